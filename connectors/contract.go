@@ -83,6 +83,12 @@ type ReaderContext struct {
 	// Acknowledge is for a reader that is Acknowledged and may have another one around it, which hides that. It is nil where there are no
 	// checkpoints.
 	Acknowledge func(a Acknowledged)
+	// DeadLetter takes the whole of what the next call of Reject is about, and keeps its slices. It is nil where nobody wants dead
+	// letters. Readers need not call it: the letter is made of the Reject then.
+	DeadLetter func(DeadLetter)
+	// BeforeCheckpoint adds a function that the subtask calls at each checkpoint, between two Polls. If it returns an error, the
+	// checkpoint does not complete. BeforeCheckpoint is nil where there are no checkpoints.
+	BeforeCheckpoint func(flush func() error)
 }
 
 // Reject is a piece of input that could not be read as a record.
@@ -240,6 +246,12 @@ type Settler interface {
 // CommitHearer is a Writer that wants to hear when committables were committed, which may be those of another attempt.
 type CommitHearer interface {
 	Committed(committables [][]byte)
+}
+
+// WatermarkHearer is a Writer that wants to know how far event time has come. At the end of input it hears flow.MaxTime, also in a job
+// without event time.
+type WatermarkHearer interface {
+	Watermark(w flow.Watermark)
 }
 
 // Recoverer is a Committer that cleans up behind attempts that are lost, such as transactions that they left open. Recover is

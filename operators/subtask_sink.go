@@ -176,9 +176,14 @@ func appendList(b []byte, items [][]byte) []byte {
 	return b
 }
 
-func (s *Sink) Watermark(flow.Watermark) bool { return true }
+func (s *Sink) Watermark(w flow.Watermark) bool {
+	if h, ok := s.writer.(connectors.WatermarkHearer); ok {
+		h.Watermark(w)
+	}
+	return true
+}
 
-func (s *Sink) Finish() bool { return true }
+func (s *Sink) Finish() bool { return s.Watermark(flow.Watermark{Time: flow.MaxTime}) }
 
 // Flush implements Flusher.
 func (s *Sink) Flush() {

@@ -58,6 +58,7 @@ type Source[T any] struct {
 	ctx       *Context
 	out       Output[T]
 	rejects   Output[connectors.Reject]
+	flushes   []func() error // of the reader, for each checkpoint
 	reader    connectors.Reader[T]
 	watermark *timeservice.SplitWatermarks
 	splits    []*sourceSplit[T]
@@ -149,6 +150,8 @@ func (s *Source[T]) Open(ctx *Context) (err error) {
 		},
 		Measure:     func(split string, progress func() connectors.Progress) { s.progress[split] = progress },
 		Acknowledge: func(a connectors.Acknowledged) { s.hears = a },
+
+		BeforeCheckpoint: func(flush func() error) { s.flushes = append(s.flushes, flush) },
 	})
 	if a, ok := s.reader.(connectors.Acknowledged); ok && s.hears == nil {
 		s.hears = a
@@ -347,7 +350,14 @@ func (s *Source[T]) CheckpointCompleted(id flow.CheckpointID) {
 	s.finished = kept
 }
 
-func (s *Source[T]) Snapshot(*state.Snapshot, flow.Barrier) error { return nil }
+func (s *Source[T]) Snapshot(*state.Snapshot, flow.Barrier) error {
+	for _, flush := range s.flushes {
+		if err := flush(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 func (s *Source[T]) Close() error {
 	if s.reader == nil {

@@ -59,7 +59,7 @@ func from[T any](j *Job, src connectors.Source[T], w WatermarkStrategy[T], polic
 		make:   func() operators.Operator { return operators.NewSource(src, w, policy) },
 		source: &jobgraph.Source{Bounded: src.Bounded(), Enumerator: src.Enumerator},
 		check:  func() error { return firstOf(mistake, src.Check()) },
-		format: codec.TypeName(reflect.TypeOf(src)),
+		format: codec.TypeName(reflect.TypeOf(connectors.Unwrap(src))),
 	}, opts)
 	return streamOf[T](j, n, 0)
 }

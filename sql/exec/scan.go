@@ -38,7 +38,11 @@ func NewScan(spec ScanSpec) operators.Operator {
 		// A batch has the watermark to go out behind it as its time.
 		w = timeservice.Punctuated(func(_ *column.Batch, t flow.Time) (flow.Time, bool) { return t, t != flow.MinTime })
 	}
-	return &scan{operators.NewSource[column.Batch](&scanned{spec.Source, spec}, w, operators.FailJob), Out{Form: FormOf(spec.Calc.Types...)}}
+	policy := operators.FailJob
+	if _, ok := spec.Source.(interface{ JudgesRejects() }); ok { // such a source fails by itself where its table says so
+		policy = operators.Divert
+	}
+	return &scan{operators.NewSource[column.Batch](&scanned{spec.Source, spec}, w, policy), Out{Form: FormOf(spec.Calc.Types...)}}
 }
 
 // scan is a source whose exchanges know of columns.

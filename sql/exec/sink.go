@@ -36,7 +36,7 @@ func (c *checked) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 	if err != nil {
 		return nil, err
 	}
-	k := &checkedWriter{Writer: w, upserts: c.spec.Upserts, names: c.spec.Names}
+	k := &checkedWriter{WrappedWriter: connectors.WrappedWriter[column.Batch]{Writer: w}, upserts: c.spec.Upserts, names: c.spec.Names}
 	for i, t := range c.spec.Types {
 		if t.NotNull {
 			k.required = append(k.required, i)
@@ -46,7 +46,7 @@ func (c *checked) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 }
 
 type checkedWriter struct {
-	connectors.Writer[column.Batch]
+	connectors.WrappedWriter[column.Batch]
 	required []int
 	names    []string
 	upserts  bool

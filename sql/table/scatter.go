@@ -30,11 +30,11 @@ func (s *scattered[T]) Writer(ctx connectors.WriterContext, states [][]byte) (co
 	if err != nil {
 		return nil, err
 	}
-	return &scatteredWriter[T]{Writer: inner, make: make}, nil
+	return &scatteredWriter[T]{WrappedWriter: connectors.WrappedWriter[T]{Writer: inner}, make: make}, nil
 }
 
 type scatteredWriter[T any] struct {
-	connectors.Writer[T]
+	connectors.WrappedWriter[T]
 	make func(b *column.Batch, i int, v *T) error
 	v    T
 }
