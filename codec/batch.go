@@ -61,7 +61,7 @@ func batchesOf[T any](record flow.Codec[T]) *batches {
 	c := &batches{
 		typ:         reflect.TypeFor[T](),
 		batch:       reflect.TypeFor[*flow.Records[T]](),
-		fingerprint: shorten(batchVersion + record.Fingerprint()),
+		fingerprint: Shorten(batchVersion + record.Fingerprint()),
 		make:        func() flow.Batch { return &flow.Records[T]{} },
 		grow: func(b flow.Batch, n int) {
 			r := b.(*flow.Records[T])

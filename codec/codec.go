@@ -1,8 +1,6 @@
 package codec
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"reflect"
@@ -17,10 +15,6 @@ var ErrDamaged = errors.New("damaged input")
 // version begins every fingerprint of a compiled codec. It changes when bytes on disk change their meaning.
 const version = "w1:"
 
-// maxFingerprint is the longest fingerprint in bytes. Snapshots carry one with every section; of a longer one only the
-// beginning is kept, and a checksum of the whole.
-const maxFingerprint = 1024
-
 // compiled is the codec of T as a tree of functions.
 type compiled[T any] struct {
 	root        *plan
@@ -33,6 +27,9 @@ type compiled[T any] struct {
 //
 // All fields are stored, unexported ones too, but for those named _. Two pointers to one value are read as pointers to
 // two; a time.Time loses its zone and its monotonic reading and is read in UTC.
+//
+// State finds the fields of a struct by their names when the struct has changed. The tag `weir:"Old"` stores a field under another name than its
+// own, so that a renamed field keeps its state.
 func For[T any]() (flow.Codec[T], error) {
 	if own := foreignOf(reflect.TypeFor[T]()); own != nil {
 		return own.codec.(flow.Codec[T]), nil
@@ -63,7 +60,7 @@ func compileFor[T any](c *compiler) (*compiled[T], error) {
 	if err != nil {
 		return nil, fmt.Errorf("codec: %w", err)
 	}
-	return &compiled[T]{root: root, name: name, fingerprint: shorten(version + root.format)}, nil
+	return &compiled[T]{root: root, name: name, fingerprint: Shorten(version + root.format)}, nil
 }
 
 // Append implements flow.Codec.
@@ -87,15 +84,6 @@ func (c *compiled[T]) Read(buf []byte, v *T) ([]byte, error) {
 
 // Fingerprint implements flow.Codec.
 func (c *compiled[T]) Fingerprint() string { return c.fingerprint }
-
-func shorten(s string) string {
-	if len(s) <= maxFingerprint {
-		return s
-	}
-	sum := sha256.Sum256([]byte(s))
-	tail := "...#" + hex.EncodeToString(sum[:])
-	return s[:maxFingerprint-len(tail)] + tail
-}
 
 // fieldError says where in a value an error arose.
 type fieldError struct {

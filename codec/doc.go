@@ -4,7 +4,7 @@
 // Read in this order: codec.go (For and the errors), plan.go (the tree of functions), scalars.go, struct.go, collections.go,
 // maps.go, marshaler.go (the kinds of types), layout.go (what a type has in it), key.go; apart from these msgpack.go with
 // msgpackscan.go and packable.go; then registry.go (codecs of users', and which one is the default) and batch.go with
-// times.go (what travels between processes), and names.go (what types are called in fingerprints).
+// times.go (what travels between processes), fingerprint.go, and names.go (what types are called in fingerprints).
 //
 // A type is inspected by reflection once, by For. What comes out is a tree of functions over unsafe.Pointer that knows sizes
 // and offsets; only maps, pointers, and slices whose elements are not plain bytes ask reflection for memory again. The

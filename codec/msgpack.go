@@ -18,7 +18,7 @@ import (
 // themselves.
 func Msgpack[T any]() flow.Codec[T] {
 	t := reflect.TypeFor[T]()
-	return &compiled[T]{root: packedPlan(t), name: t.String(), fingerprint: shorten("m1:" + TypeName(t))}
+	return &compiled[T]{root: packedPlan(t), name: t.String(), fingerprint: Shorten("m1:" + TypeName(t))}
 }
 
 // packedPlan stores values of t in MessagePack. The fingerprint of its codec names the type and not its fields: MessagePack

@@ -1,6 +1,8 @@
 package codec
 
 import (
+	"fmt"
+	gotoken "go/token"
 	"reflect"
 	"slices"
 	"strings"
@@ -32,6 +34,7 @@ type step struct {
 func (c *compiler) structPlan(t reflect.Type, path string) (*plan, error) {
 	p := &plan{size: t.Size()}
 	var format strings.Builder
+	names := map[string]bool{}
 	for i := range t.NumField() {
 		f := t.Field(i)
 		if f.Name == "_" {
@@ -44,7 +47,12 @@ func (c *compiler) structPlan(t reflect.Type, path string) (*plan, error) {
 		if format.Len() > 0 {
 			format.WriteByte(';')
 		}
-		format.WriteString(f.Name + " " + fp.format)
+		name := storedName(f)
+		if names[name] {
+			return nil, fmt.Errorf("%s.%s: another field is stored as %s already: change the tag `weir:%q`", path, f.Name, name, name)
+		}
+		names[name] = true
+		format.WriteString(name + " " + fp.format)
 		p.min += fp.min
 		p.steps = join(p.steps, fieldSteps(fp, f.Offset, pointerFree(f.Type) || fp.format == timeFormat, path+"."+f.Name))
 	}
@@ -69,6 +77,14 @@ func (c *compiler) structPlan(t reflect.Type, path string) (*plan, error) {
 		p.apart = func(buf []byte, v unsafe.Pointer, t *texts) ([]byte, error) { return readSteps(steps, buf, v, t) }
 	}
 	return p, nil
+}
+
+// storedName is the name of a field in fingerprints: its tag, if that could be the name of a field, or else its own.
+func storedName(f reflect.StructField) string {
+	if tag := f.Tag.Get("weir"); gotoken.IsIdentifier(tag) {
+		return tag
+	}
+	return f.Name
 }
 
 // fieldSteps are the steps of a field at off.

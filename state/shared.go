@@ -334,8 +334,9 @@ func (r *Restore) entries(operator, name, format string, groups flow.KeyGroupRan
 			continue
 		}
 		err := f.Entries(operator, name, groups.Contains, func(s Section, b []byte, changed Hashes) error {
-			if s.Format != format {
-				return otherType(s.Format, format)
+			b, err := r.inFormat(format, f, s, b)
+			if err != nil {
+				return err
 			}
 			return read(s.KeyGroup, b, changed)
 		})
@@ -344,8 +345,4 @@ func (r *Restore) entries(operator, name, format string, groups flow.KeyGroupRan
 		}
 	}
 	return nil
-}
-
-func otherType(written, read string) error {
-	return fmt.Errorf("it was written as %q and this job reads %q: %w", written, read, ErrOtherType)
 }

@@ -111,6 +111,9 @@ func (s *Snapshot) WriteFile(out io.Writer) (size int64, sum uint32, err error) 
 	if err := s.writeOlder(w); err != nil {
 		return 0, 0, err
 	}
+	if err := w.writeTypes(); err != nil {
+		return 0, 0, err
+	}
 	if err := w.finish(); err != nil {
 		return 0, 0, err
 	}
@@ -283,16 +286,17 @@ func (f *SnapshotFile) Sections() []Section {
 	return s
 }
 
-// Heads calls visit with every section, its size, and its first most bytes.
-func (f *SnapshotFile) Heads(most int64, visit func(s Section, size int64, head []byte) error) error {
+// Heads calls visit with the size and the first most bytes of every section of one state.
+func (f *SnapshotFile) Heads(operator, name string, most int64, visit func(size int64, head []byte)) error {
 	for _, e := range f.index {
+		if e.Operator != operator || e.Name != name {
+			continue
+		}
 		head := make([]byte, min(most, e.len))
 		if _, err := f.r.ReadAt(head, e.off); err != nil && err != io.EOF {
 			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
 		}
-		if err := visit(e.Section, e.len, head); err != nil {
-			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
-		}
+		visit(e.len, head)
 	}
 	return nil
 }
@@ -304,12 +308,9 @@ func (f *SnapshotFile) Each(operator, name string, want func(Section) bool, read
 		if e.Operator != operator || e.Name != name || (want != nil && !want(e.Section)) {
 			continue
 		}
-		body := make([]byte, e.len)
-		if _, err := f.r.ReadAt(body, e.off); err != nil && err != io.EOF {
-			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
-		}
-		if crc32.Checksum(body, castagnoli) != e.sum {
-			return f.damaged("%v: checksum does not match", e.Section)
+		body, err := f.body(e)
+		if err != nil {
+			return err
 		}
 		if err := read(e.Section, body); err != nil {
 			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
@@ -318,8 +319,37 @@ func (f *SnapshotFile) Each(operator, name string, want func(Section) bool, read
 	return nil
 }
 
-// ErrOtherType is in the chain of errors about state that was written by the codec of another type.
-var ErrOtherType = errors.New("the type of the state has changed")
+// body reads a section and checks its checksum.
+func (f *SnapshotFile) body(e entry) ([]byte, error) {
+	body := make([]byte, e.len)
+	if _, err := f.r.ReadAt(body, e.off); err != nil && err != io.EOF {
+		return nil, fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
+	}
+	if crc32.Checksum(body, castagnoli) != e.sum {
+		return nil, f.damaged("%v: checksum does not match", e.Section)
+	}
+	return body, nil
+}
+
+// CopyTo writes the sections of f for which keep is true. keep may rename them. A file that builds on older ones is refused.
+func (f *SnapshotFile) CopyTo(w *SnapshotWriter, keep func(*Section) bool) error {
+	if len(f.older) > 0 {
+		return fmt.Errorf("%s is of an incremental checkpoint, and has only what has changed: take a savepoint", f.name)
+	}
+	for _, e := range f.index {
+		if !keep(&e.Section) {
+			continue
+		}
+		body, err := f.body(e)
+		if err == nil {
+			err = w.Write(e.Section, body)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // Restore is what a subtask may read at Open: the snapshots of all subtasks that its vertex had. nil means a fresh start.
 type Restore struct {
@@ -332,6 +362,8 @@ type Restore struct {
 	Watermark flow.Time
 	// Shared is the checkpoint that Own is of, if the next snapshots may build on it.
 	Shared flow.CheckpointID
+
+	evolved []Evolution
 }
 
 func (r *Restore) shared() flow.CheckpointID {
@@ -350,7 +382,7 @@ func (r *Restore) Share(subtask, parallelism int) (i, n int) {
 }
 
 // Keyed reads the sections of a keyed state that lie in groups. format is what the reader understands; a section
-// written in another is an error that names both.
+// written with other types is converted, or the error is an ErrOtherType.
 func (r *Restore) Keyed(operator, name, format string, groups flow.KeyGroupRange, read func(group int, body []byte) error) error {
 	in := func(s Section) bool { return s.Kind == Keyed && groups.Contains(s.KeyGroup) }
 	return r.each(operator, name, format, in, func(s Section, b []byte) error { return read(s.KeyGroup, b) })
@@ -372,8 +404,9 @@ func (r *Restore) each(operator, name, format string, want func(Section) bool, r
 			mine = func(s Section) bool { return s.Kind == Union && (want == nil || want(s)) }
 		}
 		err := f.Each(operator, name, mine, func(s Section, b []byte) error {
-			if s.Format != format {
-				return otherType(s.Format, format)
+			b, err := r.inFormat(format, f, s, b)
+			if err != nil {
+				return err
 			}
 			return read(s, b)
 		})

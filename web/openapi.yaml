@@ -1263,6 +1263,37 @@ paths:
                 $ref: '#/components/schemas/Checkpoints'
         default:
           $ref: '#/components/responses/Error'
+  /weir/v1/jobs/{jobid}/state:
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+    get:
+      summary: 'The states of a job, or the entries of one, as of its last completed checkpoint.'
+      parameters:
+        - name: operator
+          in: query
+          description: 'A UID or its beginning. Without it the states are listed.'
+          schema: {type: string}
+        - name: state
+          in: query
+          description: 'May be left out if the operator has only one.'
+          schema: {type: string}
+        - name: key
+          in: query
+          description: 'A text or an integer as it is, any other key as JSON.'
+          schema: {type: string}
+        - name: limit
+          in: query
+          description: 'The most entries, 1 to 1,000,000; 1,000 by default. An answer has at most 32 MiB of them.'
+          schema: {type: integer}
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/StateView'
+        default:
+          $ref: '#/components/responses/Error'
   /weir/v1/jobs/{jobid}/logs:
     parameters:
       - $ref: '#/components/parameters/jobid'
@@ -4854,6 +4885,32 @@ components:
           format: int64
         location:
           type: string
+    StateView:
+      description: 'Has the states of a job, or entries of one. more says that a limit has cut the entries short.'
+      type: object
+      additionalProperties: false
+      required: [checkpoint, completed, location]
+      properties:
+        checkpoint: {type: integer}
+        completed: {type: integer}
+        location: {type: string}
+        more: {type: boolean}
+        entries:
+          type: array
+          items: {type: object, additionalProperties: {}}
+        states:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [step, operator, state, format, entries, bytes]
+            properties:
+              step: {type: string}
+              operator: {type: string}
+              state: {type: string}
+              format: {type: string}
+              entries: {type: integer}
+              bytes: {type: integer}
     KeptList:
       description: 'Has the checkpoints in the store.'
       type: object

@@ -132,6 +132,7 @@ func weirRoutes() []route {
 		{method: post, path: job + "/rescale", leader: true, answer: postRescale},
 		{method: get, path: job + "/triggers/{triggerid}", leader: true, answer: getTrigger},
 		{method: get, path: job + "/checkpoints", leader: true, answer: getCheckpoints},
+		{method: get, path: job + "/state", leader: true, answer: getStateView},
 		{method: get, path: job + "/logs", answer: getJobLogs},
 		{method: get, path: job + "/events", leader: true, stream: streamEvents},
 		{method: get, path: root + "/members", answer: getMembers},

@@ -190,7 +190,7 @@ func TestIncremental(t *testing.T) {
 				entries = 25
 			}
 			var out bytes.Buffer
-			if err := c.Dump(&out, s.Operator, s.Name); err != nil {
+			if err := c.Dump(&out, s.Operator, s.Name, nil); err != nil {
 				t.Fatal(err)
 			}
 			got := strings.Split(strings.TrimSpace(out.String()), "\n")
@@ -207,7 +207,7 @@ func TestIncremental(t *testing.T) {
 }
 
 func restoreIncremental(t *testing.T, c *Checkpoint, keys int) {
-	err := c.files(func(_ string, f *state.SnapshotFile) error {
+	err := c.Files(&c.Vertices[0], func(_ int, f *state.SnapshotFile) error {
 		k := newKeeper(t, nil, &state.Restore{Files: []*state.SnapshotFile{f}})
 		if v := k.last.Get(k.at(6)); v != "at 61" || k.rows.Rows.Len() != keys || k.last.Get(k.at(5)) != "" {
 			t.Errorf("restored: %q for 6, %d rows", v, k.rows.Rows.Len())

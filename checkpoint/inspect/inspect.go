@@ -1,14 +1,14 @@
 package inspect
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/schema"
 )
 
 // Checkpoint is a completed checkpoint or a savepoint.
@@ -28,6 +28,9 @@ type State struct {
 	// Entries is how many there are: keys, or records and timers; less than 0 if only the program could tell.
 	Entries int64 `json:"entries"`
 	Bytes   int64 `json:"bytes"`
+
+	vertex *checkpoint.VertexState
+	kind   state.Kind
 }
 
 // Open finds the checkpoint in a directory of this machine: a savepoint, a checkpoint, or a job's directory, of which it is the newest.
@@ -57,160 +60,129 @@ func OpenIn(store checkpoint.Store, at, path string) (*Checkpoint, error) {
 	return &Checkpoint{m, store, checkpoint.Directory(at, ids[0])}, err
 }
 
-// files calls visit with the snapshot of each subtask.
-func (c *Checkpoint) files(visit func(step string, f *state.SnapshotFile) error) error {
-	for i := range c.Vertices {
-		for _, t := range c.Vertices[i].Subtasks {
-			if t.File == "" {
-				continue
-			}
-			if err := c.file(t.File, func(f *state.SnapshotFile) error { return visit(c.Vertices[i].Name, f) }); err != nil {
-				return err
-			}
+// Files calls visit with the snapshot of each subtask of v that has one.
+func (c *Checkpoint) Files(v *checkpoint.VertexState, visit func(subtask int, f *state.SnapshotFile) error) error {
+	for _, t := range v.Subtasks {
+		if t.File == "" {
+			continue
+		}
+		f, err := checkpoint.OpenState(c.store, checkpoint.Locate(c.at, t.File))
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(visit(t.Index, f.SnapshotFile), f.Close()); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (c *Checkpoint) file(name string, visit func(f *state.SnapshotFile) error) error {
-	f, err := checkpoint.OpenState(c.store, checkpoint.Locate(c.at, name))
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return visit(f.SnapshotFile)
-}
-
-// States lists what there is, in the order of the job's steps.
-func (c *Checkpoint) States() ([]State, error) {
-	var all []State
-	find := map[[2]string]int{}
-	err := c.files(func(step string, f *state.SnapshotFile) error {
-		read := map[int]bool{} // the states whose entries have to be counted one by one
-		err := f.Heads(headBytes, func(sec state.Section, size int64, head []byte) error {
-			if sec.Kind == state.Task || sec.Kind == state.Older {
-				return nil // how far the subtask was in event time, and where the rest is
+// Names lists the states in the order of the job's steps, without Entries and Bytes. It reads only the indexes of the files.
+func (c *Checkpoint) Names() (all []State, err error) {
+	seen := map[[2]string]bool{}
+	for i := 0; i < len(c.Vertices) && err == nil; i++ {
+		v := &c.Vertices[i]
+		err = c.Files(v, func(_ int, f *state.SnapshotFile) error {
+			for _, sec := range f.Sections() {
+				id := [2]string{sec.Operator, sec.Name}
+				if seen[id] || sec.Kind == state.Task || sec.Kind == state.Older { // these kinds are the engine's bookkeeping
+					continue
+				}
+				seen[id] = true
+				format, err := f.WholeFormat(sec)
+				if err != nil {
+					return err
+				}
+				all = append(all, State{Step: v.Name, Operator: sec.Operator, Name: sec.Name, Format: format, vertex: v, kind: sec.Kind})
 			}
-			id := [2]string{sec.Operator, sec.Name}
-			i, ok := find[id]
-			if !ok {
-				i = len(all)
-				find[id] = i
-				all = append(all, State{Step: step, Operator: sec.Operator, Name: sec.Name, Format: sec.Format})
-			}
-			if f.Builds(sec.Operator, sec.Name) {
-				read[i] = true
-				return nil
-			}
-			all[i].Bytes += size
-			uncounted, err := all[i].count(sec, head)
-			if uncounted {
-				read[i] = true
-			}
-			return err
+			return nil
 		})
-		for i := range all {
-			if err == nil && read[i] {
-				err = all[i].countIn(f)
-			}
-		}
-		return err
-	})
+	}
 	return all, err
 }
 
-// headBytes is enough of a section to know the number of its entries.
-const headBytes = 16 + countSize
-
-// count adds the entries of a section. Where their number is not in front of them they have to be read.
-func (s *State) count(sec state.Section, head []byte) (uncounted bool, err error) {
-	form := formOf(sec.Format)
-	switch {
-	case s.Entries < 0:
-	case sec.Kind != state.Keyed || !form.counted && form.entry == nil:
-		s.Entries = -1
-	case form.counted:
-		n, _, _, err := form.cut(head)
-		s.Entries += n
-		return false, err
-	default:
-		return true, nil
+// States is Names with the numbers of entries and bytes.
+func (c *Checkpoint) States() ([]State, error) {
+	all, err := c.Names()
+	for i := 0; i < len(all) && err == nil; i++ {
+		err = c.measure(&all[i])
 	}
-	return false, nil
+	return all, err
 }
 
-func (s *State) countIn(f *state.SnapshotFile) error {
-	partly := f.Builds(s.Operator, s.Name)
-	return f.Entries(s.Operator, s.Name, anyGroup, func(sec state.Section, body []byte, changed state.Hashes) error {
-		form := formOf(sec.Format)
-		if partly {
-			s.Bytes += int64(len(body))
+// measure counts the entries and bytes of s. It reads the entries only where their number is not in front of them.
+func (c *Checkpoint) measure(s *State) error {
+	layout := schema.ParseLayout(s.Format)
+	counted := s.kind != state.Broadcast // each subtask has a copy
+	err := c.Files(s.vertex, func(_ int, f *state.SnapshotFile) error {
+		if f.Builds(s.Operator, s.Name) {
+			counted = false
+			return f.Entries(s.Operator, s.Name, anyGroup, func(_ state.Section, body []byte, _ state.Hashes) error {
+				s.Bytes += int64(len(body))
+				return nil
+			})
 		}
-		if s.Entries < 0 || form.entry == nil {
-			s.Entries = -1
-			return nil
-		}
-		return form.each(body, changed, func([]byte) error { s.Entries++; return nil })
+		return f.Heads(s.Operator, s.Name, schema.HeadSize, func(size int64, head []byte) {
+			n, ok := layout.Count(head)
+			s.Bytes, s.Entries, counted = s.Bytes+size, s.Entries+n, counted && ok
+		})
 	})
+	switch {
+	case err != nil || counted:
+		return err
+	case !layout.Readable():
+		s.Entries = -1
+		return nil
+	}
+	s.Entries = 0
+	return c.Entries(s, layout, nil, func(schema.Entry) error { s.Entries++; return nil })
 }
 
-func anyGroup(int) bool { return true }
-
-// Dump writes the entries of one state, a JSON object a line. operator may be the beginning of an operator's UID, if no other begins so.
-func (c *Checkpoint) Dump(w io.Writer, operator, name string) error {
-	all, err := c.States()
+// Find looks a state up. operator may be the beginning of an operator's UID, if no other begins so. name may be empty if the operator has one state.
+// If there is no such state, the error is an ErrNoState.
+func (c *Checkpoint) Find(operator, name string) (*State, error) {
+	all, err := c.Names()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	s, err := find(all, operator, name)
 	if err != nil {
-		return err
+		return nil, fmt.Errorf("%w: %w", ErrNoState, err)
 	}
-	out := bufio.NewWriter(w)
-	err = c.files(func(_ string, f *state.SnapshotFile) error {
-		if f.Holds(s.Operator, s.Name, func(k state.Kind) bool { return k != state.Keyed && k != state.Changed }) {
-			return errNoEntries
-		}
-		return f.Entries(s.Operator, s.Name, anyGroup, func(sec state.Section, body []byte, changed state.Hashes) error {
-			form := formOf(sec.Format)
-			if form.entry == nil {
-				return fmt.Errorf("it was written as %q: %w", sec.Format, errOpaque)
-			}
-			return form.each(body, changed, func(line []byte) error {
-				_, err := out.Write(append(line, '\n'))
-				return err
-			})
-		})
-	})
-	return errors.Join(err, out.Flush())
+	return s, nil
 }
+
+// ErrNoState is in the chain of errors about a name that finds no state, or several.
+var ErrNoState = errors.New("state not found")
 
 // find is the state that somebody means.
 func find(all []State, operator, name string) (*State, error) {
-	var found *State
-	var others []string
+	exact := slices.ContainsFunc(all, func(s State) bool { return s.Operator == operator })
+	var found []*State
+	var names []string
 	for i := range all {
 		s := &all[i]
-		if !strings.HasPrefix(s.Operator, operator) {
+		if !strings.HasPrefix(s.Operator, operator) || exact && s.Operator != operator {
 			continue
 		}
-		if s.Name != name && strings.TrimPrefix(s.Name, "state/") != name {
-			others = append(others, s.Operator+" "+s.Name)
-			continue
+		names = append(names, s.Operator+" "+s.Name)
+		if name == "" || Called(s.Name, name) {
+			found = append(found, s)
 		}
-		if s.Operator == operator {
-			return s, nil
-		}
-		if found != nil {
-			return nil, fmt.Errorf("operators %s and %s begin with %q: say more of the name", found.Operator, s.Operator, operator)
-		}
-		found = s
 	}
 	switch {
-	case found != nil:
-		return found, nil
-	case len(others) > 0:
-		return nil, fmt.Errorf("there is no state %q of operator %q: there are %s", name, operator, strings.Join(others, ", "))
+	case len(found) == 1:
+		return found[0], nil
+	case len(names) == 0:
+		return nil, fmt.Errorf("no operator's name begins with %q: without a name all that have state are listed", operator)
+	case len(found) == 0:
+		return nil, fmt.Errorf("there is no state %q of operator %q: there are %s", name, operator, strings.Join(names, ", "))
 	}
-	return nil, fmt.Errorf("no operator's name begins with %q: without a name all are listed", operator)
+	return nil, fmt.Errorf("there are %s: say more of the name", strings.Join(names, ", "))
+}
+
+// Called reports whether name means the state that is stored under a name. The name that a function has declared is enough.
+func Called(stored, name string) bool {
+	_, declared, ok := strings.Cut(stored, "/")
+	return stored == name || ok && declared == name
 }

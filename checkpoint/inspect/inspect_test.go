@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/schema"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -33,9 +33,9 @@ func TestReleased(t *testing.T) {
 	read := map[string]bool{}
 	for _, s := range all {
 		var out bytes.Buffer
-		err := c.Dump(&out, s.Operator, s.Name)
+		err := c.Dump(&out, s.Operator, s.Name, nil)
 		if s.Entries < 0 {
-			if !errors.Is(err, errNoEntries) || !strings.HasPrefix(s.Name, "sink.") {
+			if !errors.Is(err, schema.ErrOpaque) || !strings.HasPrefix(s.Name, "sink.") {
 				t.Errorf("%s %s: %v", s.Operator, s.Name, err)
 			}
 			continue
@@ -64,50 +64,6 @@ func TestReleased(t *testing.T) {
 	}
 }
 
-type shaped struct {
-	B      bool
-	I      int
-	S      string
-	Small  [2]uint16
-	Raw    []byte
-	List   []float64
-	Map    map[string]int8
-	To     *struct{ X float32 }
-	Nobody *int64
-	At     time.Time
-	C      complex64
-	_      int
-}
-
-// TestShapes writes a value by its codec and reads it by the name of that.
-func TestShapes(t *testing.T) {
-	c := codec.MustFor[shaped]()
-	v := shaped{
-		B: true, I: -5, S: "a \"b\"", Small: [2]uint16{1, 65535}, Raw: []byte("xyz"), List: []float64{1.5, math.Inf(1)}, Map: map[string]int8{"k": -1},
-		To: &struct{ X float32 }{0.5}, At: time.Unix(1, 5).UTC(), C: 1 + 2i,
-	}
-	b, err := c.Append(nil, &v)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := &parser{c.Fingerprint()}
-	s, err := p.codec()
-	if err != nil || p.rest != "" {
-		t.Fatalf("%s: %v, left %q", c.Fingerprint(), err, p.rest)
-	}
-	got, rest, err := s(nil, b)
-	want := `{"B":true,"I":-5,"S":"a \"b\"","Small":[1,65535],"Raw":"eHl6","List":[1.5,"+Inf"],"Map":[{"key":"k","value":-1}],` +
-		`"To":{"X":0.5},"Nobody":null,"At":"1970-01-01T00:00:01.000000005Z","C":[1,2]}`
-	if err != nil || len(rest) > 0 || string(got) != want {
-		t.Errorf("got  %s, %d bytes left, %v\nwant %s", got, len(rest), err, want)
-	}
-	for n := range b {
-		if _, _, err := s(nil, b[:n]); !errors.Is(err, state.ErrDamaged) {
-			t.Fatalf("the first %d bytes of %d: %v", n, len(b), err)
-		}
-	}
-}
-
 // TestMistakes names what is wrong.
 func TestMistakes(t *testing.T) {
 	c, err := Open(released)
@@ -120,7 +76,7 @@ func TestMistakes(t *testing.T) {
 		"say more of the name":          {"group", "groups"},
 		"has no entries that could be ": {"sink-53d", "sink.writers"},
 	} {
-		if err := c.Dump(&bytes.Buffer{}, args[0], args[1]); err == nil || !strings.Contains(err.Error(), want) {
+		if err := c.Dump(&bytes.Buffer{}, args[0], args[1], nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %q", args, err, want)
 		}
 	}
@@ -143,7 +99,7 @@ func TestMistakes(t *testing.T) {
 	if c, err = Open(dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.Dump(&bytes.Buffer{}, "fold", "accumulators"); !errors.Is(err, state.ErrDamaged) || !strings.Contains(err.Error(), "15-0-1.state") {
+	if err := c.Dump(&bytes.Buffer{}, "fold", "accumulators", nil); !errors.Is(err, state.ErrDamaged) || !strings.Contains(err.Error(), "15-0-1.state") {
 		t.Errorf("a damaged file: %v", err)
 	}
 }
@@ -188,18 +144,18 @@ func TestUserState(t *testing.T) {
 		"own":   "",
 	} {
 		err := f.Each("op", "state/"+name, nil, func(sec state.Section, body []byte) error {
-			form := formOf(sec.Format)
-			if n, _, _, err := form.cut(body); n != 1 || err != nil {
-				t.Errorf("%s: %d entries, %v", name, n, err)
+			form := schema.ParseLayout(sec.Format)
+			if n, ok := form.Count(body); n != 1 || !ok {
+				t.Errorf("%s: %d entries, %v", name, n, ok)
 			}
-			if form.entry == nil {
+			if !form.Readable() {
 				if want != "" {
 					t.Errorf("%s: %s is not understood", name, sec.Format)
 				}
 				return nil
 			}
-			return form.each(body, nil, func(line []byte) error {
-				if string(line) != want {
+			return form.Each(body, func(e schema.Entry) error {
+				if line, err := e.AppendJSON(nil); err != nil || string(line) != want {
 					t.Errorf("%s: %s, want %s", name, line, want)
 				}
 				return nil

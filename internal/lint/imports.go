@@ -14,6 +14,8 @@ var levels = map[string]int{
 	"metrics/export":      9,
 	"timeservice":         2,
 	"state":               3,
+	"state/schema":        2,
+	"savepoint":           12,
 	"state/disk":          4,
 	"connectors/framing":  2,
 	"connectors/format":   3,

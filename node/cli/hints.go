@@ -39,7 +39,7 @@ func quoted(word string) string {
 }
 
 // commandNames finds "node" where one of the commands follows.
-var commandNames = regexp.MustCompile(`\bnode (actors|cancel|checkpoints|completion|config|info|inspect|jobs|kafka|keys|list|logs|members|metrics|rescale|run|savepoint|sql|start|stop|trace|try|version|why|--help)\b`)
+var commandNames = regexp.MustCompile(`\bnode (actors|cancel|checkpoints|completion|config|info|inspect|jobs|kafka|keys|list|logs|members|metrics|rescale|run|savepoint|sql|start|state|stop|trace|try|version|why|--help)\b`)
 
 // hinted has the commands in a text begin as this binary was called.
 func hinted(text string) string {

@@ -18,14 +18,15 @@ import (
 func inspectCommand() *cobra.Command {
 	var asJSON bool
 	var f settingFlags
+	var key func() *string
 	c := &cobra.Command{
-		Use: "inspect PATH [OPERATOR STATE]", Short: "Show the state in a checkpoint or savepoint",
+		Use: "inspect PATH [OPERATOR [STATE]]", Short: "Show the state in a checkpoint or savepoint",
 		Long: "List the operators and states in a checkpoint or savepoint, or print the entries of one state, a JSON object a line.\n" +
 			"PATH is a directory of this machine, or s3://bucket/directory: of a savepoint, of a checkpoint, or of a job, whose newest checkpoint is taken.\n" +
 			"Buckets are reached by the settings of a node, and its files and variables with credentials: see s3.endpoint in node config --all.\n" +
-			"Of an operator's name the beginning is enough, if no other begins so.",
+			stateNames,
 		Args: func(c *cobra.Command, args []string) error {
-			if len(args) != 1 && len(args) != 3 {
+			if len(args) < 1 || len(args) > 3 || len(args) == 1 && key() != nil {
 				return usageError{errors.New("say where the checkpoint is, and to print a state also its operator and its name; see node inspect --help")}
 			}
 			return nil
@@ -35,8 +36,8 @@ func inspectCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if len(args) == 3 {
-				return found.Dump(c.OutOrStdout(), args[1], args[2])
+			if len(args) > 1 {
+				return found.Dump(c.OutOrStdout(), args[1], append(args, "")[2], key())
 			}
 			all, err := found.States()
 			if err != nil {
@@ -52,6 +53,7 @@ func inspectCommand() *cobra.Command {
 			return err
 		},
 	}
+	key = keyFlag(c)
 	c.Flags().BoolVar(&asJSON, "json", false, "the list as JSON")
 	c.Flags().StringVar(&f.config, "config", "", "file of a node's settings, YAML: for buckets")
 	c.Flags().StringArrayVarP(&f.define, "define", "D", nil, "a setting, as KEY=VALUE; may be repeated")

@@ -29,7 +29,7 @@ const (
 func clusterCommands() []*cobra.Command {
 	return []*cobra.Command{
 		listCommand(), infoCommand(), logsCommand(), cancelCommand(), stopCommand(), savepointCommand(), checkpointsCommand(),
-		rescaleCommand(), whyCommand(), traceCommand(), membersCommand(), keysCommand(), actorsCommand(),
+		rescaleCommand(), stateCommand(), whyCommand(), traceCommand(), membersCommand(), keysCommand(), actorsCommand(),
 	}
 }
 

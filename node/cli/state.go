@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/checkpoint/inspect"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/web"
+)
+
+// stateCommand looks into the state of a job that goes on.
+func stateCommand() *cobra.Command {
+	var q web.StateQuery
+	var now bool
+	c := &cobra.Command{
+		Use: "state JOB [OPERATOR [STATE]]", Short: "Show the state of a running job", Args: takes(1, 3), ValidArgsFunction: completeJobs(anyJob),
+		Long: "List the states of a job, or print the entries of one, a JSON object a line. They are those of its last completed checkpoint; the job goes on.\n" + stateNames,
+	}
+	key := keyFlag(c)
+	c.Flags().IntVar(&q.Limit, "limit", web.DefaultStateEntries, "the most entries to print")
+	c.Flags().BoolVar(&now, "now", false, "take a checkpoint first")
+	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
+		j, err := s.job(args[0], anyJob)
+		if err == nil && now {
+			err = s.Checkpoint(s.ctx, j.ID)
+		}
+		if err != nil {
+			return err
+		}
+		args = append(args, "", "")
+		q.Operator, q.State, q.Key = args[1], args[2], key()
+		view, err := s.ReadState(s.ctx, j.ID, q)
+		if err != nil {
+			return err
+		}
+		s.say("job %s, as of %v at %s", j.ID, flow.CheckpointID(view.Checkpoint), moment(flow.Time(view.Completed)))
+		err = s.print(view, func() string { return stateViewText(view, s.width) })
+		switch {
+		case view.More:
+			s.say("there are more than these %d entries: raise --limit, or print all with node inspect, from %s in the checkpoint store", len(view.Entries), view.Location)
+		case len(view.States)+len(view.Entries) == 0:
+			s.say("no entries")
+		}
+		return err
+	})
+}
+
+const stateNames = "The beginning of an operator's name is enough, if no other begins so. STATE may be left out if the operator has only one."
+
+// keyFlag adds --key. The function returns nil if it was not given: the empty text is a key too.
+func keyFlag(c *cobra.Command) func() *string {
+	key := c.Flags().String("key", "", "only the entries of this key: a text, a number, or a struct as JSON")
+	return func() *string {
+		if !c.Flags().Changed("key") {
+			return nil
+		}
+		return key
+	}
+}
+
+func stateViewText(view web.StateView, width int) string {
+	var all []inspect.State
+	for _, s := range view.States {
+		all = append(all, inspect.State{Step: s.Step, Operator: s.Operator, Name: s.Name, Format: s.Format, Entries: s.Entries, Bytes: s.Bytes})
+	}
+	if len(all) > 0 {
+		return stateTable(all).fit(width, "Types", "Step")
+	}
+	var b strings.Builder
+	for _, e := range view.Entries {
+		fmt.Fprintf(&b, "%s\n", e)
+	}
+	return b.String()
+}
