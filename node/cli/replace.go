@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/state/schema"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
@@ -131,6 +133,9 @@ func (f *runFlags) compare(s *session, id string, was, next web.Submission) erro
 	for _, line := range c.changed {
 		s.say("changed: %s", line)
 	}
+	if len(c.refused) > 0 {
+		return fmt.Errorf("job %s goes on as it was: the new version cannot read the state of %s", id, strings.Join(c.refused, "\nnor that of "))
+	}
 	if len(c.lost) == 0 {
 		return nil
 	}
@@ -149,7 +154,10 @@ func none(names []string) string {
 }
 
 // stateChange is what becomes of the steps of a job in another version of it. Steps are found by their UIDs.
-type stateChange struct{ kept, lost, added, changed []string }
+type stateChange struct{ kept, lost, added, changed, refused []string }
+
+// stateless are the kinds of steps that never keep state.
+var stateless = []string{"map", "filter", "flatmap"}
 
 func compareState(before, after *jobgraph.Description) (c stateChange) {
 	now := map[string]jobgraph.NodeDescription{}
@@ -162,20 +170,36 @@ func compareState(before, after *jobgraph.Description) (c stateChange) {
 		m, stays := now[n.UID]
 		what := fmt.Sprintf("%s (%s)", n.UID, n.Name)
 		switch {
+		case slices.Contains(stateless, n.Kind):
 		case !stays:
 			c.lost = append(c.lost, what)
 		case m.State != n.State:
-			c.changed = append(c.changed, fmt.Sprintf("%s: %s, now %s", what, stateOr(n.State), stateOr(m.State)))
+			c.compareTypes(what, n.State, m.State)
 		default:
 			c.kept = append(c.kept, what)
 		}
 	}
 	for _, n := range after.Nodes {
-		if !had[n.UID] {
+		if !had[n.UID] && !slices.Contains(stateless, n.Kind) {
 			c.added = append(c.added, fmt.Sprintf("%s (%s)", n.UID, n.Name))
 		}
 	}
 	return c
+}
+
+// compareTypes enters a step whose state is described otherwise than before.
+func (c *stateChange) compareTypes(step, before, after string) {
+	switch changes, known, err := schema.CompareSteps(before, after); {
+	case err != nil:
+		c.refused = append(c.refused, fmt.Sprintf("%s: %v", step, err))
+	case !known:
+		c.changed = append(c.changed, fmt.Sprintf("%s: %s, now %s", step, stateOr(before), stateOr(after)))
+	default:
+		c.kept = append(c.kept, step)
+		for _, change := range changes {
+			c.changed = append(c.changed, step+": "+change)
+		}
+	}
 }
 
 func stateOr(state string) string {
