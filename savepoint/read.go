@@ -1,0 +1,85 @@
+package savepoint
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+
+	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state/schema"
+)
+
+// Entry is one entry of a state.
+type Entry[K, V any] struct {
+	// Key is zero for operator state, and for the records that joins and ranks keep.
+	Key K
+	// Value is zero for timers.
+	Value V
+	// Time is the start of a window, or of a sliding window's slice. It is also the time of a timer or a kept record. Otherwise it is 0.
+	Time flow.Time
+}
+
+var errEnough = errors.New("the caller has left the loop")
+
+// Read yields the entries of a state, key group by key group. It holds one key group in memory at a time.
+//
+// V is the type of a value or accumulator, []T for a list state, and map[K2]V2 for a map state. K and V may differ from the stored types as those of a
+// job may: a struct needs only the fields that are wanted. Values that have outlived their time to live are read too.
+//
+// An error is yielded last. It says that there is no such state, that K or V does not fit, or that a file is damaged.
+func Read[K, V any](s *Savepoint, uid, name string) iter.Seq2[Entry[K, V], error] {
+	return func(yield func(Entry[K, V], error) bool) {
+		if err := read(s, uid, name, yield); err != nil && !errors.Is(err, errEnough) {
+			yield(Entry[K, V]{}, fmt.Errorf("read state %q of operator %q: %w", name, uid, err))
+		}
+	}
+}
+
+func read[K, V any](s *Savepoint, uid, name string, yield func(Entry[K, V], error) bool) error {
+	_, st, err := s.state(uid, name)
+	if err != nil {
+		return err
+	}
+	layout := schema.ParseLayout(codec.Whole(st.format()))
+	key, keyErr := decoder[K](layout, "key")
+	value, valueErr := decoder[V](layout, "value")
+	record, recordErr := decoder[V](layout, "record")
+	if err := errors.Join(keyErr, valueErr, recordErr); err != nil {
+		return err
+	}
+	visit := func(stored schema.Entry) error {
+		e := Entry[K, V]{Time: flow.Time(stored.Time())}
+		if err := errors.Join(key(stored, &e.Key), value(stored, &e.Value), record(stored, &e.Value)); err != nil {
+			return err
+		}
+		if !yield(e, nil) {
+			return errEnough
+		}
+		return nil
+	}
+	if st.filled != nil {
+		return st.filled.each(flow.KeyGroupRange{To: len(st.filled.sections)}, func(_ int, section []byte) error { return layout.Each(section, visit) })
+	}
+	return s.from.Entries(st.stored, layout, nil, visit)
+}
+
+// decoder returns a function that reads one field of an entry into a T. It leaves the T alone if the entry has no such field.
+func decoder[T any](layout *schema.Layout, field string) (func(schema.Entry, *T) error, error) {
+	c, err := codec.For[T]()
+	if err != nil {
+		return nil, err
+	}
+	t, err := schema.ParseType(codec.Whole(c.Fingerprint()))
+	if err != nil {
+		return nil, err
+	}
+	convert, err := layout.Reader(field, t)
+	return func(e schema.Entry, v *T) error {
+		b, ok, err := convert(nil, e) // fresh memory: the strings of v refer to it
+		if ok && err == nil {
+			_, err = c.Read(b, v)
+		}
+		return err
+	}, err
+}
