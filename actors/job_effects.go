@@ -209,7 +209,7 @@ func (j *job) settle() {
 
 func (j *job) regionRunning(e scheduler.RegionRunning) {
 	j.running[e.Region] = true
-	j.event(RegionRunning, e.String(), "")
+	j.tell(Event{Kind: RegionRunning, Region: int(e.Region), Text: e.String()})
 	j.allRunning()
 }
 

@@ -13,6 +13,7 @@ type details struct {
 	idle   bool // event time does not count here
 	splits []operators.SplitView
 	waits  []operators.Waits
+	keys   []operators.HotKey
 }
 
 const (
@@ -36,7 +37,7 @@ func (s *subtask) detail() {
 		return
 	}
 	s.detailedAt = now
-	d := &details{idle: s.runner.Watermark().Idle, waits: s.runner.Waits()}
+	d := &details{idle: s.runner.Watermark().Idle, waits: s.runner.Waits(), keys: s.runner.HotKeys()}
 	if src := s.runner.Source(); src != nil {
 		d.splits = src.Splits()
 		slices.SortFunc(d.splits, func(a, b operators.SplitView) int {

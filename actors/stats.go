@@ -206,6 +206,8 @@ type Reading struct {
 	// Place is the slot that it runs in, Actor its actor's name there.
 	Place scheduler.Place
 	Actor string
+	// HotKeys are the most frequent keys of the recent records.
+	HotKeys []operators.HotKey
 }
 
 // Read returns the numbers of all subtasks of a job, by vertex and index.
@@ -272,6 +274,7 @@ func (s *SubtaskStats) read() Reading {
 	if d := s.details.Load(); d != nil {
 		shown := min(len(d.splits), maxSplits)
 		r.Idle, r.Splits, r.MoreSplits, r.Waits, r.Pending = d.idle, d.splits[:shown], len(d.splits)-shown, d.waits, d.pending()
+		r.HotKeys = d.keys
 	}
 	if at := s.at.Load(); at != nil {
 		r.Place, r.Actor = at.place, at.actor

@@ -13,7 +13,7 @@ type Tracing interface {
 	Sampling(job flow.JobID) operators.Sampling
 	// Report takes a step of a record's way that is over.
 	Report(flow.Span)
-	// Wall is the time in nanoseconds since 1970; it goes back for nobody.
+	// Wall is the time in nanoseconds since 1970.
 	Wall() int64
 }
 

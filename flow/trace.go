@@ -1,6 +1,9 @@
 package flow
 
-import "encoding/hex"
+import (
+	"encoding/hex"
+	"strings"
+)
 
 // Trace stands before a batch whose first record is followed on its way. Few are: a batch without one costs nothing.
 type Trace struct {
@@ -23,23 +26,49 @@ type (
 func (t TraceID) String() string { return hex.EncodeToString(t[:]) }
 func (s SpanID) String() string  { return hex.EncodeToString(s[:]) }
 
-// Span is one step of a traced record's way.
+// ParseTraceParent reads a W3C traceparent. It reports false for one that is malformed or not sampled.
+func ParseTraceParent(s string) (Trace, bool) {
+	const size = 55 // of version 00; a later version may have more behind a dash
+	if len(s) < size || s[2] != '-' || s[35] != '-' || s[52] != '-' || len(s) > size && (s[:2] == "00" || s[size] != '-') {
+		return Trace{}, false
+	}
+	if !strings.Contains("13579bdf", s[size-1:size]) {
+		return Trace{}, false
+	}
+	b, err := hex.DecodeString(s[:2] + s[3:35] + s[36:52] + s[53:size])
+	if err != nil || b[0] == 0xff || TraceID(b[1:]) == (TraceID{}) || SpanID(b[17:]) == (SpanID{}) {
+		return Trace{}, false
+	}
+	return Trace{ID: TraceID(b[1:]), Span: SpanID(b[17:])}, true
+}
+
+// Span is one step of a traced record's way, or a part of a checkpoint, a restart or a rescale.
 type Span struct {
 	Trace  TraceID
 	ID     SpanID
 	Parent SpanID // zero for the first
 	Name   string
-	// Start and End are nanoseconds since 1970; Waited is for how long the record was on its way to this step before.
-	Start, End, Waited int64
-	// Links are the records that were merged into this one.
+	// Start and End are nanoseconds since 1970. The span of a step ends when the step emits its first record.
+	Start, End int64
+	// Waited is for how many nanoseconds the record waited before this step. WaitedFor says where or why: "in the exchange".
+	Waited    int64
+	WaitedFor string
+	// Children is how many spans will have this one as their parent, at least.
+	Children int
+	// Links are the records of other traces that were merged into this one. Their last spans name this span as Into.
 	Links []Trace
-	// In is the record as it came in, Out what became of it; both as JSON, cut off.
-	In, Out string
-	// Note says in words what is special: "visible", "kept in a window".
-	Note string
+	Into  Trace
+	// In is the record as it came in, Key its key, and Out a line for each record that was emitted. All are JSON, cut off.
+	In, Key, Out string
+	State        []StateChange
+	// Note says in words what is special. Failure is why the work has failed; "" if it has not.
+	Note, Failure string
 
 	Job     JobID
 	Vertex  VertexID
-	Subtask int
+	Subtask int    // -1 for a span of the whole job
 	Place   string // the process
 }
+
+// StateChange is one state of a record's key before and after a step, as JSON that is cut off. An empty state is "".
+type StateChange struct{ Name, Before, After string }

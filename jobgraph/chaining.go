@@ -127,7 +127,12 @@ func (c *chainer) chain() *JobGraph {
 	c.vertex, c.step = make([]flow.VertexID, len(c.nodes)), make([]int, len(c.nodes))
 	for i := range c.nodes {
 		n := &c.nodes[i]
-		s := operators.Step{UID: n.UID, Name: n.Name, New: n.New}
+		s := operators.Step{UID: n.UID, Name: n.Name, New: n.New, Text: n.Text}
+		for _, k := range c.in[i] {
+			e := c.edges[k]
+			key, _ := e.Route.(operators.KeyTexter)
+			s.Views = append(s.Views, operators.InputView{Input: e.Input, Text: c.nodes[e.From].Text, Key: key})
+		}
 		if len(c.in[i]) == 1 && c.chained(c.edges[c.in[i][0]]) {
 			e := c.edges[c.in[i][0]]
 			v := j.Vertices[c.vertex[e.From]]

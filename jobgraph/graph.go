@@ -42,6 +42,8 @@ type Node struct {
 	// NoChainBefore and NoChainAfter keep the node out of the chain of its input or of its outputs.
 	NoChainBefore, NoChainAfter bool
 	New                         func() operators.Operator
+	// Text is operators.Step.Text.
+	Text func(v any) string
 	// Source is set for sources.
 	Source *Source
 	// Format describes the node's state for the fingerprint.

@@ -44,6 +44,8 @@ type Config struct {
 	Log *slog.Logger
 	// Events is told what happens, from any goroutine; nil for nobody.
 	Events func(actors.Event)
+	// Tracing chooses records to be traced, and takes their spans; nil traces none.
+	Tracing actors.Tracing
 }
 
 // Limits of Config.

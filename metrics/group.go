@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // MaxGroup is how many metrics one operator may have: more come of names that are made of data, and would fill every dashboard.
@@ -88,6 +89,52 @@ func (c *Counter) Add(n int64) { c.n.Store(c.n.Load() + n) } // one writer: no l
 
 func (c *Counter) read(add func(string, string, float64)) { add("", "", float64(c.n.Load())) }
 
+// Meter says how often something happens. Like Flink's, it is shown as the events a second over the last minute. NAME_count has the total.
+type Meter struct {
+	events Counter
+	rate   Gauge
+	past   []meterReading // the oldest first; Group.mu guards it
+}
+
+type meterReading struct {
+	at     time.Duration
+	events int64
+}
+
+// meterSpan is over how long a rate is measured.
+const meterSpan = time.Minute
+
+// Meter makes a meter, or returns the one of that name.
+func (g *Group) Meter(name string) *Meter { return made(g, name, &Meter{}) }
+
+// Mark adds n events.
+func (m *Meter) Mark(n int64) { m.events.Add(n) }
+
+func (m *Meter) read(add func(string, string, float64)) {
+	m.rate.read(add)
+	add("_count", "", float64(m.events.n.Load()))
+}
+
+// Tick brings the rates of all meters up to date. The node calls it every few seconds; now is of a monotonic clock.
+func (g *Group) Tick(now time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, x := range g.all {
+		m, ok := x.(*Meter)
+		if !ok {
+			continue
+		}
+		for len(m.past) > 1 && now-m.past[1].at >= meterSpan {
+			m.past = m.past[1:]
+		}
+		events := m.events.n.Load()
+		m.past = append(m.past, meterReading{now, events})
+		if first := m.past[0]; now > first.at {
+			m.rate.Set(float64(events-first.events) / (now - first.at).Seconds())
+		}
+	}
+}
+
 // Gauge is a value of now.
 type Gauge struct{ bits atomic.Uint64 }
 
@@ -103,7 +150,7 @@ func (x *Gauge) read(add func(string, string, float64)) {
 
 // Histogram says how values are spread.
 type Histogram struct {
-	buckets [histogramBuckets]atomic.Uint32
+	buckets [histogramBuckets]atomic.Int64
 	count   atomic.Int64
 	sum     atomic.Uint64
 }
@@ -150,7 +197,7 @@ func (h *Histogram) read(add func(string, string, float64)) {
 func (h *Histogram) quantile(q float64, n int64) float64 {
 	rank, seen := int64(math.Ceil(q*float64(n))), int64(0)
 	for i := range h.buckets {
-		if seen += int64(h.buckets[i].Load()); seen >= rank && seen > 0 {
+		if seen += h.buckets[i].Load(); seen >= rank && seen > 0 {
 			if i == 0 {
 				return 0
 			}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"testing"
+	"time"
 )
 
 func TestGroup(t *testing.T) {
@@ -47,5 +48,20 @@ func BenchmarkCounter(b *testing.B) {
 	c := g.Counter("n")
 	for b.Loop() {
 		c.Inc()
+	}
+}
+
+func TestMeter(t *testing.T) {
+	var g Group
+	m, got := g.Meter("orders"), map[string]float64{}
+	for i, want := range []float64{0, 10, 10, 10, 5, 0} { // events end after a minute and a half
+		g.Tick(time.Duration(i) * 30 * time.Second)
+		g.Read(func(name, _ string, v float64) { got[name] = v })
+		if got["orders"] != want || got["orders_count"] != float64(300*min(i, 3)) {
+			t.Errorf("at tick %d: %v, want a rate of %g", i, got, want)
+		}
+		if i < 3 {
+			m.Mark(300)
+		}
 	}
 }

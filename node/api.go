@@ -370,11 +370,13 @@ func (a *api) Savepoint(ctx context.Context, id, directory string) (string, erro
 }
 
 // Rescale implements web.Commands.
-func (a *api) Rescale(ctx context.Context, id string, parallelism int) error {
+func (a *api) Rescale(ctx context.Context, id string, parallelism int) (err error) {
 	j, err := a.live(id)
 	if err != nil {
 		return err
 	}
+	begun := a.p.clock.Now()
+	defer func() { a.p.traceRescale(j.ID, parallelism, begun, err) }()
 	request := cluster.NewIncarnation()
 	before := a.p.env.Jobs.Status(j.ID).Attempt
 	if _, err = a.ask(ctx, j.ID, request, actors.RescaleJob{Job: j.ID, Parallelism: parallelism, All: true, Request: request}); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/metrics"
@@ -31,6 +32,7 @@ func (p *program) metrics(_ context.Context, labels []metrics.Label) (out worker
 	for i := range tasks {
 		addTask(&set, labels, &tasks[i])
 	}
+	a.p.addOutages(&set, append(labels[:len(labels):len(labels)], metrics.Label{Name: "worker", Value: a.p.name}))
 	out.Families = set.Families()
 	for _, f := range out.Families {
 		finite := f.Samples[:0]
@@ -52,7 +54,7 @@ func (p *program) recent(context.Context, struct{}) (map[string]history.Sample, 
 	if err != nil {
 		return all, nil //nolint:nilerr // it measures nothing yet
 	}
-	recentOf(a.p.env.Stats.Tasks(), a.p.clock.Now(), func(name string, s history.Sample) { all[name] = s })
+	recentOf(a.p.tick(), a.p.clock.Now(), func(name string, s history.Sample) { all[name] = s })
 	return all, nil
 }
 
@@ -75,9 +77,14 @@ func (h *host) running() (all []*programs.Process) {
 
 // askWorkers makes a call to all worker processes at once. One that ends or hangs is left out.
 func askWorkers[Out any](ctx context.Context, h *host, op string, in any) []Out {
+	return askWorkersFor[Out](ctx, h, op, in, workerTime)
+}
+
+// askWorkersFor is askWorkers for a call that may take as long as limit.
+func askWorkersFor[Out any](ctx context.Context, h *host, op string, in any, limit time.Duration) []Out {
 	running := h.running()
 	answers := make([]*Out, len(running))
-	ctx, cancel := context.WithTimeout(ctx, workerTime)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var asked sync.WaitGroup
 	for i, process := range running {

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"strings"
 	"time"
 
@@ -40,8 +39,19 @@ func (p *process) measure() {
 func (p *process) remember(now flow.Time) {
 	u := p.usage.read(p.clock)
 	p.history.Add(now, nodeSeries+p.name, history.Sample{In: float32(u.committed), Busy: float32(u.load / float64(max(1, u.cores))), Behind: -1})
-	recentOf(p.env.Stats.Tasks(), now, func(name string, s history.Sample) { p.history.Add(now, name, s) })
+	recentOf(p.tick(), now, func(name string, s history.Sample) { p.history.Add(now, name, s) })
 	p.rememberWorkers(now)
+}
+
+// tick updates the meters of users' functions, and returns the subtasks of this process.
+func (p *process) tick() []actors.Task {
+	tasks, now := p.env.Stats.Tasks(), time.Duration(p.clock.Nanos())
+	for i := range tasks {
+		for _, c := range tasks[i].Steps {
+			c.User.Tick(now)
+		}
+	}
+	return tasks
 }
 
 // recentOf gives add the newest readings of jobs and of their vertices. tasks are sorted by job and vertex.
@@ -107,9 +117,4 @@ func (p *process) usageOf() actors.Usage {
 		Cores: u.cores, Load: u.load, Machine: int64(u.limit), MachineFree: u.free, Taken: int64(u.committed), Heap: int64(u.heap),
 		Collections: int64(u.collections), CollectionMs: int64(u.collecting * 1e3), Threads: int64(u.threads),
 	}
-}
-
-// Profile implements web.Watching.
-func (a *api) Profile(ctx context.Context, q web.ProfileQuery) (web.Profile, error) {
-	return a.p.profile(ctx, q)
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -116,17 +117,17 @@ func distinct(t *testing.T, name string, f *metrics.Family) {
 
 // testTrace follows a record from its source to the file that readers see.
 func testTrace(t *testing.T, x *apiTest) {
-	id := ""
+	var list web.SpanList
 	await(x.ctx, t, x.api, "a record is followed", func() bool {
-		id = x.Trace(x.id, "r", `"n":`)
-		return id != ""
+		list, _ = x.Traces(x.ctx, web.TraceQuery{Job: x.id, Request: "r", Where: "n >= 0"})
+		return list.Found != ""
 	})
-	var spans []web.Span
+	q := web.TraceQuery{Job: x.id, Trace: list.Found}
 	await(x.ctx, t, x.api, "it is written", func() bool {
-		spans = x.Spans(x.id, id)
-		return len(spans) > 1 && spans[1].Note != ""
+		list, _ = x.Traces(x.ctx, q)
+		return slices.ContainsFunc(list.Spans, func(s web.Span) bool { return strings.HasPrefix(s.Note, "written") && s.In != "" })
 	})
-	if a, b := spans[0], spans[1]; a.In == "" || b.Parent != a.ID || b.In != a.Out || !strings.HasPrefix(b.Note, "written by ") {
-		t.Errorf("spans %+v", spans)
+	if _, err := x.Traces(x.ctx, web.TraceQuery{Job: x.id, Request: "s", Where: "n"}); err == nil {
+		t.Error("a condition without a comparison is taken")
 	}
 }

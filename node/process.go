@@ -109,7 +109,7 @@ func startProcessBy(clock timeservice.Clock, set *settings.Settings, jobs []Job,
 		ctx: ctx, stop: cancel, fenced: make(chan struct{}), events: newJobEvents(),
 	}
 	p.started = p.clock.Now()
-	p.traces = newTraces(clock, int64(set.TraceEvery))
+	p.traces = newTraces(p.set)
 	defer func() {
 		if err != nil {
 			p.close()
@@ -322,6 +322,7 @@ func (p *process) openControl() error {
 // happened remembers and logs what has become of a job: actors.Env.Events.
 func (p *process) happened(e actors.Event) {
 	p.events.add(e)
+	p.traceEvent(e)
 	switch e.Kind {
 	case actors.JobChanged:
 		p.log.Info("a job's state has changed", "job", string(e.Job), "state", e.State.String(), "text", e.Text)

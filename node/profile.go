@@ -17,6 +17,37 @@ import (
 // leastShare of the whole is shown of a profile: less is no pixel wide.
 const leastShare = 1e-3
 
+// Profile implements web.Watching. The node and its worker processes are measured at the same time, and added up.
+func (a *api) Profile(ctx context.Context, q web.ProfileQuery) (web.Profile, error) {
+	workers := make(chan []web.Profile, 1)
+	go func() { workers <- askWorkersFor[web.Profile](ctx, a.p.host, callProfile, q, q.For+2*workerTime) }() // ends by its limit
+	out, err := a.p.profile(ctx, q)
+	if err != nil {
+		return out, err
+	}
+	for _, w := range <-workers {
+		out.Total += w.Total
+		addFrames(&out.Root, &w.Root)
+	}
+	out.Root.Value = out.Total
+	return out, nil
+}
+
+func addFrames(to, from *web.Frame) {
+	for _, c := range from.Children {
+		addFrames(child(to, c.Name, c.Value), c)
+	}
+}
+
+// profile answers callProfile.
+func (p *program) profile(ctx context.Context, q web.ProfileQuery) (web.Profile, error) {
+	a, err := p.working()
+	if err != nil {
+		return web.Profile{}, err
+	}
+	return a.p.profile(ctx, q)
+}
+
 // profile measures this process, or one vertex in it.
 func (p *process) profile(ctx context.Context, q web.ProfileQuery) (web.Profile, error) {
 	var taken bytes.Buffer

@@ -53,6 +53,8 @@ const (
 	callKill     = "kill"
 	callMetrics  = "metrics"
 	callRecent   = "recent"
+	callTraces   = "traces"
+	callProfile  = "profile"
 )
 
 // serveProgram is what Main does in a process that a node has started.
@@ -62,7 +64,7 @@ func serveProgram(jobs []Job) int {
 	err := programs.Serve(programs.Hello{Protocol: actors.Protocol, Jobs: jobsOf(jobs)}, map[string]programs.Handler{
 		callWiring: handler(p.wiring), callDiscover: handler(p.discover), callClose: handler(p.close), callWork: handler(p.work),
 		callActors: handler(p.actors), callActor: handler(p.actor), callKill: handler(p.kill), programs.CallVerify: handler(p.verify),
-		callMetrics: handler(p.metrics), callRecent: handler(p.recent),
+		callMetrics: handler(p.metrics), callRecent: handler(p.recent), callTraces: handler(p.traces), callProfile: handler(p.profile),
 	})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
@@ -209,7 +211,7 @@ func startWorker(in workerSettings, jobs []Job, log *slog.Logger, ring *logring.
 		set: in.Set, jobs: jobs, log: log, ring: ring, clock: clock, changed: make(chan struct{}, 1), ctx: ctx, stop: cancel,
 		fenced: make(chan struct{}), events: newJobEvents(), worker: &in.Worker, started: clock.Now(),
 	}
-	p.traces = newTraces(clock, int64(in.Set.TraceEvery))
+	p.traces = newTraces(p.set)
 	p.clusterID.Store(in.Cluster)
 	cores := runtime.GOMAXPROCS(0)
 	p.held = func(slots int) {
@@ -223,7 +225,7 @@ func startWorker(in workerSettings, jobs []Job, log *slog.Logger, ring *logring.
 		return nil, err
 	}
 	p.dataPort, p.name = ln, in.Name+workerData+at
-	for _, step := range []func() error{p.openTLS, p.openStore, p.openPlaces, p.openControl, p.openState, p.openData, p.openActors} {
+	for _, step := range []func() error{p.openTLS, p.openStore, p.openPlaces, p.openControl, p.openState, p.openData, p.openActors, p.openReporters} {
 		if err := step(); err != nil {
 			p.close()
 			return nil, err

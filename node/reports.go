@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/metrics/export"
 	"github.com/weirstream/weir/node/settings"
@@ -16,10 +15,10 @@ import (
 
 // outage says once that something is away and once that it is back, and counts what was lost meanwhile.
 type outage struct {
-	log  *slog.Logger
-	what string
-	away bool
-	lost atomic.Int64
+	log            *slog.Logger
+	reporter, what string
+	away           bool
+	lost           atomic.Int64
 }
 
 func (o *outage) note(err error, n int64) {
@@ -38,21 +37,21 @@ func (o *outage) note(err error, n int64) {
 // openReporters starts to send metrics and traces to where the settings say.
 func (p *process) openReporters() error {
 	for _, r := range p.set.Reporters {
-		if r.Kind == export.Scraped {
-			continue // it asks GET /metrics
+		if r.Kind == export.Scraped || p.worker != nil && !r.Traces {
+			continue // Prometheus asks GET /metrics; a node reports the metrics of its worker processes
 		}
-		said := &outage{log: p.log.With("reporter", r.Name), what: "metrics"}
+		said := &outage{log: p.log.With("reporter", r.Name), reporter: r.Name, what: "metrics"}
 		if r.Traces {
 			said.what = "traces"
 			to, err := export.NewOTLP(r.Options)
 			if err != nil {
 				return err
 			}
-			p.traces.queue = []flow.Span{}
+			queue := p.traces.newQueue(said)
 			p.ended.Add(1)
 			go func() { // ends when the process is closed
 				defer p.ended.Done()
-				p.traces.export(p.ctx, to, said)
+				p.traces.export(p.ctx, queue, to)
 			}()
 		} else {
 			password, err := passwordOf(r)
@@ -110,6 +109,7 @@ func (p *process) report(r settings.Reporter, to export.Reporter, said *outage) 
 // addOutages tells what could not be sent.
 func (p *process) addOutages(set *metrics.Set, node []metrics.Label) {
 	for _, o := range p.outages {
-		own(set, "", "dropped_"+o.what, "Samples or spans that could not be sent to a reporter.").Add(float64(o.lost.Load()), node)
+		labels := append(node[:len(node):len(node)], metrics.Label{Name: "reporter", Value: o.reporter})
+		own(set, "", "dropped_"+o.what, "Samples or spans that could not be sent to a reporter.").Add(float64(o.lost.Load()), labels)
 	}
 }

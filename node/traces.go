@@ -2,190 +2,255 @@ package node
 
 import (
 	"context"
+	"encoding/hex"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/preview"
 	"github.com/weirstream/weir/metrics/export"
+	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/timeservice"
 	"github.com/weirstream/weir/web"
 )
 
 // Limits of what a process keeps of traced records.
 const (
-	maxSpans = 2048 // the newest, some 3 KB each
+	maxSpans = 8192 // the newest, and those that wait for a collector; mostly below 1 KB each
 	maxSend  = 512  // in one request
-	// wantedFor is for how long a record is looked for after somebody has asked: who waits asks again.
-	wantedFor = 5 * time.Second
-	// sendSpans is how often they are sent on, sendTime how long that may take.
+	// maxSearches is how many records are looked for at a time.
+	maxSearches = 16
+	// searchTime is for how long a record is looked for after somebody has asked. A client that waits asks again.
+	searchTime = 5 * time.Second
+	// sendSpans is how often spans are sent on, sendTime how long that may take.
 	sendSpans = time.Second
 	sendTime  = 10 * time.Second
 )
 
-// traces follows single records: actors.Tracing. It keeps the newest steps, and sends all to a collector where one is set.
+// traces follows single records: actors.Tracing. It keeps the newest spans, and queues all for the collectors that are set.
 type traces struct {
-	every int64
-	begun int64 // nanoseconds since 1970 when mono was 0
-	clock timeservice.Clock
+	sampling operators.Sampling
 
-	asked atomic.Int32 // how many jobs have a wish
-	mu    sync.Mutex   // guards all below
-	wants map[flow.JobID]*wish
-	spans []flow.Span // a ring
-	next  int
-	queue []flow.Span // to be sent; nil where nobody wants them
-	lost  int64
+	searching atomic.Bool // searches is not empty
+	mu        sync.Mutex  // guards all below
+	searches  []*search
+	turn      int         // of searches
+	spans     []flow.Span // a ring
+	next      int
+	queues    []*spanQueue
 }
 
-// wish is a record that somebody waits for.
-type wish struct {
-	request, match string
-	until          flow.Time
-	taken          flow.TraceID
+// search is a record that somebody waits for.
+type search struct {
+	operators.Search
+	job     flow.JobID
+	request string
+	until   time.Time
+	found   string // its trace
 }
 
-func newTraces(clock timeservice.Clock, every int64) *traces {
-	return &traces{every: every, clock: clock, begun: int64(clock.Now())*int64(time.Millisecond) - clock.Nanos(), wants: map[flow.JobID]*wish{}}
+// spanQueue is what waits for one collector.
+type spanQueue struct {
+	spans []flow.Span
+	said  *outage
+}
+
+func newTraces(set *settings.Settings) *traces {
+	return &traces{sampling: operators.Sampling{
+		Every: int64(set.TraceEvery), PerSecond: set.TracesPerSecond,
+		Exported: slices.ContainsFunc(set.Reporters, func(r settings.Reporter) bool { return r.Traces }),
+	}}
 }
 
 // Wall implements actors.Tracing.
-func (t *traces) Wall() int64 { return t.begun + t.clock.Nanos() }
+func (t *traces) Wall() int64 { return time.Now().UnixNano() }
 
-// Sampling implements actors.Tracing. Without a wish it is one atomic load.
+// Sampling implements actors.Tracing. Without a search it is one atomic load. Searches in one job take turns.
 func (t *traces) Sampling(job flow.JobID) operators.Sampling {
-	s := operators.Sampling{Every: t.every}
-	if t.asked.Load() == 0 {
+	s := t.sampling
+	if !t.searching.Load() {
 		return s
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	w := t.wants[job]
-	if w == nil || w.taken != (flow.TraceID{}) {
-		return s
-	}
-	if t.clock.Now() > w.until {
-		delete(t.wants, job)
-		t.asked.Add(-1)
-		return s
-	}
-	s.Next, s.Match = true, w.match
-	s.Taken = func(id flow.TraceID) {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		w.taken = id
+	t.expire()
+	for range t.searches {
+		t.turn = (t.turn + 1) % len(t.searches)
+		if w := t.searches[t.turn]; w.job == job && w.found == "" {
+			s.Search = &w.Search
+			break
+		}
 	}
 	return s
+}
+
+// expire forgets the searches that nobody asks for any more. The caller holds mu.
+func (t *traces) expire() {
+	now := time.Now()
+	t.searches = slices.DeleteFunc(t.searches, func(w *search) bool { return now.After(w.until) })
+	t.searching.Store(len(t.searches) > 0)
 }
 
 // Report implements actors.Tracing.
 func (t *traces) Report(s flow.Span) {
 	t.mu.Lock()
-	defer t.mu.Unlock()
 	if len(t.spans) < maxSpans {
 		t.spans = append(t.spans, s)
 	} else {
 		t.spans[t.next] = s
 		t.next = (t.next + 1) % maxSpans
 	}
-	switch {
-	case t.queue == nil:
-	case len(t.queue) < maxSpans:
-		t.queue = append(t.queue, s)
-	default:
-		t.lost++
-	}
+	t.mu.Unlock()
+	t.send(s)
 }
 
-// look asks for the next record of a job that has match in it, and returns the trace of one that was found for the same request.
-func (t *traces) look(job flow.JobID, request, match string) flow.TraceID {
+// send queues a span for all collectors.
+func (t *traces) send(s flow.Span) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	w := t.wants[job]
-	if w == nil {
-		t.asked.Add(1)
-	}
-	if w == nil || w.request != request {
-		w = &wish{request: request, match: match}
-		t.wants[job] = w
-	}
-	w.until = t.clock.Now().Add(flow.Duration(wantedFor))
-	return w.taken
-}
-
-// of are the steps that keep is true for, by their begin.
-func (t *traces) of(keep func(*flow.Span) bool) []flow.Span {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	var all []flow.Span
-	for i := range t.spans {
-		if keep(&t.spans[i]) {
-			all = append(all, t.spans[i])
+	for _, q := range t.queues {
+		if len(q.spans) < maxSpans {
+			q.spans = append(q.spans, s)
+		} else {
+			q.said.lost.Add(1)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b flow.Span) int { return int(a.Start - b.Start) })
+}
+
+// look begins or prolongs a search, and returns the trace of the record that it has found, or "".
+func (t *traces) look(q web.TraceQuery) (string, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.expire()
+	for _, w := range t.searches {
+		if w.request == q.Request {
+			w.until = time.Now().Add(searchTime)
+			return w.found, nil
+		}
+	}
+	if len(t.searches) == maxSearches {
+		return "", web.Conflictf("%d records are being looked for already, which is the limit: ask again in some seconds", maxSearches)
+	}
+	where, err := preview.ParseCondition(q.Where)
+	if err != nil {
+		return "", web.Invalidf("where: %v", err)
+	}
+	w := &search{job: flow.JobID(q.Job), request: q.Request, until: time.Now().Add(searchTime)}
+	w.Search = operators.Search{Key: q.Key, Match: where.Match, Taken: func(id flow.TraceID) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if w.found == "" { // several subtasks may find one
+			w.found = id.String()
+		}
+	}}
+	t.searches = append(t.searches, w)
+	t.searching.Store(true)
+	return "", nil
+}
+
+// maxListed is how many spans a process lists, the newest.
+const maxListed = 1024
+
+// of are the spans of one trace, or with "" the first span of each trace.
+func (t *traces) of(job, trace string) (all []flow.Span) {
+	var id flow.TraceID
+	_, _ = hex.Decode(id[:], []byte(trace[:min(len(trace), 2*len(id))])) // a malformed one finds nothing
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i := len(t.spans) - 1; i >= 0 && len(all) < maxListed; i-- {
+		s := &t.spans[(t.next+i)%len(t.spans)]
+		if string(s.Job) == job && (s.Trace == id || trace == "" && s.In == "" && s.WaitedFor == "") {
+			all = append(all, *s)
+		}
+	}
 	return all
 }
 
-// take is what is to be sent next.
-func (t *traces) take() []flow.Span {
+// newQueue adds the queue of a collector.
+func (t *traces) newQueue(said *outage) *spanQueue {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	n := min(len(t.queue), maxSend)
-	out := slices.Clone(t.queue[:n])
-	t.queue = append(t.queue[:0], t.queue[n:]...)
-	return out
+	q := &spanQueue{said: said}
+	t.queues = append(t.queues, q)
+	return q
 }
 
 // export sends what is queued until ctx ends. A collector that is away costs its spans, and one line in the log.
-func (t *traces) export(ctx context.Context, to *export.OTLP, said *outage) {
+func (t *traces) export(ctx context.Context, q *spanQueue, to *export.OTLP) {
 	tick := time.NewTicker(sendSpans)
 	defer tick.Stop()
+	var spans []flow.Span
 	for {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			return
 		}
-		for spans := t.take(); len(spans) > 0; spans = t.take() {
-			limited, cancel := context.WithTimeout(ctx, sendTime)
-			err := to.Spans(limited, spans)
-			cancel()
-			said.note(err, int64(len(spans)))
-			if err != nil {
-				break
+		t.mu.Lock()
+		spans, q.spans = q.spans, spans[:0]
+		t.mu.Unlock()
+		var err error
+		for some := range slices.Chunk(spans, maxSend) {
+			if err == nil {
+				limited, cancel := context.WithTimeout(ctx, sendTime)
+				err = to.Spans(limited, some)
+				cancel()
+			}
+			if ctx.Err() == nil {
+				q.said.note(err, int64(len(some)))
 			}
 		}
 	}
 }
 
-// Trace implements web.Watching.
-func (a *api) Trace(job, request, match string) string {
-	if id := a.p.traces.look(flow.JobID(job), request, match); id != (flow.TraceID{}) {
-		return id.String()
+// Traces implements web.Watching.
+func (a *api) Traces(ctx context.Context, q web.TraceQuery) (out web.SpanList, err error) {
+	if q.Request != "" {
+		if out.Found, err = a.p.traces.look(q); err != nil {
+			return out, err
+		}
+	} else {
+		for _, s := range a.p.traces.of(q.Job, q.Trace) {
+			out.Spans = append(out.Spans, spanOf(&s))
+		}
 	}
-	return ""
+	for _, part := range askWorkers[web.SpanList](ctx, a.p.host, callTraces, q) {
+		out.Add(part)
+	}
+	for i := range out.Spans {
+		out.Spans[i].Member = a.p.name
+	}
+	return out, nil
 }
 
-// Spans implements web.Watching.
-func (a *api) Spans(job, trace string) []web.Span {
-	all := []web.Span{}
-	for _, s := range a.p.traces.of(func(s *flow.Span) bool {
-		return (job == "" || string(s.Job) == job) && (trace == "" || s.Trace.String() == trace)
-	}) {
-		w := web.Span{
-			Trace: s.Trace.String(), ID: s.ID.String(), Name: s.Name, Start: s.Start / 1e3, End: s.End / 1e3, Waited: s.Waited / 1e3,
-			In: s.In, Out: s.Out, Note: s.Note, Job: string(s.Job), Vertex: vertexID(s.Vertex), Subtask: s.Subtask, Member: a.p.name,
-		}
-		if s.Parent != (flow.SpanID{}) {
-			w.Parent = s.Parent.String()
-		}
-		for _, l := range s.Links {
-			w.Links = append(w.Links, l.ID.String())
-		}
-		all = append(all, w)
+// traces answers callTraces.
+func (p *program) traces(ctx context.Context, q web.TraceQuery) (web.SpanList, error) {
+	a, err := p.working()
+	if err != nil {
+		return web.SpanList{}, err
 	}
-	return all
+	return a.Traces(ctx, q)
+}
+
+func spanOf(s *flow.Span) web.Span {
+	w := web.Span{
+		Trace: s.Trace.String(), ID: s.ID.String(), Name: s.Name, Start: s.Start / 1e3, End: max(s.Start, s.End) / 1e3,
+		Waited: s.Waited / 1e3, WaitedFor: s.WaitedFor, Children: s.Children, In: s.In, Key: s.Key, Out: s.Out, Note: s.Note,
+		Job: string(s.Job), Vertex: vertexID(s.Vertex), Subtask: s.Subtask,
+	}
+	if s.Parent != (flow.SpanID{}) {
+		w.Parent = s.Parent.String()
+	}
+	if s.Into != (flow.Trace{}) {
+		w.IntoTrace, w.IntoSpan = s.Into.ID.String(), s.Into.Span.String()
+	}
+	for _, l := range s.Links {
+		w.Links = append(w.Links, l.ID.String())
+	}
+	for _, c := range s.State {
+		w.State = append(w.State, web.StateChange(c))
+	}
+	return w
 }

@@ -98,8 +98,10 @@ type Context struct {
 	Wake func()
 	// Task is the surrounding subtask.
 	Task Runtime
-	// Tracer follows single records. The runner gives one to all operators.
+	// Tracer follows single records; nil where none is traced.
 	Tracer *Tracer
+
+	step int // the operator's place in its chain
 }
 
 // Runtime is the part of a subtask that operators call. All calls are made on the subtask's goroutine.

@@ -22,18 +22,20 @@ func ownReduce[T any](combine func(acc, v *T)) (add, first func(acc, v *T)) {
 		}
 }
 
-// ownResults is next for results that are made of accumulators which change later on: it gives each memory of its own, if an A has
+// bindOwned is Output.Bind for results that are made of accumulators which change later on: it gives each memory of its own, if an A has
 // any to share.
-func ownResults[A, O any](next Next[O]) Next[O] {
+func bindOwned[A, O any](out *Output[O], next *Next[O]) {
 	own := ownResult[A, O]()
 	if own == nil {
-		return next
+		out.Bind(next)
+		return
 	}
+	out.Next()
 	mine := new(O)
-	return func(v *O, t flow.Time) {
+	*next = func(v *O, t flow.Time) {
 		*mine = *v
 		own(mine)
-		next(mine, t)
+		out.next(mine, t)
 	}
 }
 

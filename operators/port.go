@@ -18,6 +18,11 @@ type InputPort interface {
 	Type() reflect.Type
 }
 
+// inputID is where in its chain an input is. It is zero for one that belongs to no step behind the head.
+type inputID struct{ step, input int }
+
+func (in *Input[T]) place(id inputID) { in.id = id }
+
 // Input is where records of T enter an operator, whose Open sets Record, and the rest if it likes.
 type Input[T any] struct {
 	Record Next[T]
@@ -26,6 +31,8 @@ type Input[T any] struct {
 	Many func(values []T, times []flow.Time)
 	// Gather says that Many is so much faster that records are worth copying for it.
 	Gather bool
+
+	id inputID
 }
 
 // Consume implements InputPort: the one type assertion per batch.
@@ -56,12 +63,16 @@ type OutputPort interface {
 	// Partition puts the tail of a chain behind this output: records go to channels as spec says.
 	Partition(spec PartitionSpec, ship Shipper) (Partition, error)
 	Type() reflect.Type
+	// tap returns a switch that has t told of all that is emitted. It is called before the operator's Open.
+	tap(t *Tracer, step, output int) func(on bool)
 }
 
 // Output is where records of T leave an operator. Emit is set when the operator is opened.
 type Output[T any] struct {
 	targets []target[T]
 	next    Next[T]
+	tapped  bool     // a tracer replaces next and *bound while it follows a record
+	bound   *Next[T] // see Bind
 }
 
 // target is where an Output's records go: an Input of the same subtask, or the router of an exchange.
@@ -75,12 +86,21 @@ type target[T any] interface {
 // Emit passes one record on to all that is downstream. v is only read, and only during the call.
 func (o *Output[T]) Emit(v *T, t flow.Time) { o.next(v, t) }
 
-// Next is the function behind Emit, to be captured by Open. All downstream operators have been opened by then.
+// Next is a function that does what Emit does, to be captured by Open. All downstream operators have been opened by then.
 func (o *Output[T]) Next() Next[T] {
 	if o.next == nil {
 		o.next = o.fuse()
 	}
+	if o.tapped {
+		return func(v *T, t flow.Time) { o.next(v, t) }
+	}
 	return o.next
+}
+
+// Bind is Next for an operator that keeps the function in *next, and reads it there for each batch. That saves a call for each record.
+func (o *Output[T]) Bind(next *Next[T]) {
+	o.Next()
+	*next, o.bound = o.next, next
 }
 
 func (o *Output[T]) fuse() Next[T] {

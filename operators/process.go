@@ -182,7 +182,7 @@ func (p *plainCore[O]) openPlain(ctx *Context, open func(*OpenContext) error, cl
 	if err := p.c.openOn(ctx); err != nil {
 		return err
 	}
-	p.c.next = p.out.Next()
+	p.out.Bind(&p.c.next)
 	return p.open(ctx, open, close)
 }
 

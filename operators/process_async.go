@@ -73,6 +73,7 @@ type Async[I, O any] struct {
 	ctx      *Context
 	spans    []*asyncSpan[I, O] // oldest first; never empty
 	waiting  []*asyncCall[I, O] // not begun
+	links    Links[*asyncCall[I, O], struct{}]
 	running  int
 	left     int // calls whose results were not emitted
 	heard    flow.Time
@@ -201,9 +202,11 @@ func (a *Async[I, O]) answered(c *asyncCall[I, O]) {
 
 func (a *Async[I, O]) emit(c *asyncCall[I, O]) {
 	c.emitted = true
-	for i := range c.results {
-		a.next(&c.results[i], c.time)
-	}
+	a.links.Resume(a.links.Take(c, nil), "answer", "", func() {
+		for i := range c.results {
+			a.next(&c.results[i], c.time)
+		}
+	})
 	c.results = nil
 	c.span.left--
 	a.left--

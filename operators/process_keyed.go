@@ -117,7 +117,7 @@ func (k *keyedCore[K, O]) openKeyed(ctx *Context, open func(*OpenContext) error,
 	if err := k.c.openOn(ctx); err != nil {
 		return err
 	}
-	k.c.next = k.out.Next()
+	k.out.Bind(&k.c.next)
 	k.c.keyed.timers = &k.timers
 	k.tc.KeyedContext = &k.c
 	if err := k.timers.open(ctx, k.keyType, k.call()); err != nil {
@@ -156,6 +156,10 @@ func (k *keyedCore[K, O]) call() func(d TimeDomain, tm keyTimer[K]) {
 		}
 		if d == ProcessingTime {
 			c.time = flow.MinTime
+		}
+		if k.timers.links.Any() {
+			k.timerTraced(d, tm.Time)
+			return
 		}
 		onTimer(tc, tm.Time)
 	}

@@ -20,23 +20,26 @@ func (s *mapping) Open(*Context) error {
 	return nil
 }
 
-// newMapping makes an operator of which open makes what it does with one record and with many, when next is known.
-func newMapping[I, O any](open func(next Next[O]) (Next[I], func(values []I, times []flow.Time))) Operator {
+// newMapping makes an operator of which open makes what it does with one record and with many, when its output is wired.
+func newMapping[I, O any](open func(to *Output[O]) (Next[I], func(values []I, times []flow.Time))) Operator {
 	in, out := new(Input[I]), new(Output[O])
-	return &mapping{in: in, out: out, start: func() { in.Record, in.Many = open(out.Next()) }}
+	return &mapping{in: in, out: out, start: func() {
+		out.Next()
+		in.Record, in.Many = open(out)
+	}}
 }
 
 // NewMap returns an operator that emits f of every record.
 func NewMap[I, O any](f func(v *I) O) Operator {
-	return newMapping(func(next Next[O]) (Next[I], func([]I, []flow.Time)) {
+	return newMapping(func(to *Output[O]) (Next[I], func([]I, []flow.Time)) {
 		scratch := new(O)
 		return func(v *I, t flow.Time) {
 				*scratch = f(v)
-				next(scratch, t)
+				to.next(scratch, t)
 			}, func(values []I, times []flow.Time) {
 				for i := range values {
 					*scratch = f(&values[i])
-					next(scratch, times[i])
+					to.next(scratch, times[i])
 				}
 			}
 	})
@@ -45,15 +48,15 @@ func NewMap[I, O any](f func(v *I) O) Operator {
 // NewMapInto returns an operator that emits what f writes to out. out holds the result before: f must set every field
 // that matters. This is NewMap for wide results.
 func NewMapInto[I, O any](f func(v *I, out *O)) Operator {
-	return newMapping(func(next Next[O]) (Next[I], func([]I, []flow.Time)) {
+	return newMapping(func(to *Output[O]) (Next[I], func([]I, []flow.Time)) {
 		scratch := new(O)
 		return func(v *I, t flow.Time) {
 				f(v, scratch)
-				next(scratch, t)
+				to.next(scratch, t)
 			}, func(values []I, times []flow.Time) {
 				for i := range values {
 					f(&values[i], scratch)
-					next(scratch, times[i])
+					to.next(scratch, times[i])
 				}
 			}
 	})
@@ -61,15 +64,15 @@ func NewMapInto[I, O any](f func(v *I, out *O)) Operator {
 
 // NewFilter returns an operator that passes on the records for which keep is true.
 func NewFilter[T any](keep func(v *T) bool) Operator {
-	return newMapping(func(next Next[T]) (Next[T], func([]T, []flow.Time)) {
+	return newMapping(func(to *Output[T]) (Next[T], func([]T, []flow.Time)) {
 		return func(v *T, t flow.Time) {
 				if keep(v) {
-					next(v, t)
+					to.next(v, t)
 				}
 			}, func(values []T, times []flow.Time) {
 				for i := range values {
 					if v := &values[i]; keep(v) {
-						next(v, times[i])
+						to.next(v, times[i])
 					}
 				}
 			}
@@ -103,8 +106,9 @@ func (c *Collector[O]) Fail(err error) { panic(&Failed{err}) }
 
 // NewFlatMap returns an operator that emits what f gives to out: any number of records for each.
 func NewFlatMap[I, O any](f func(v *I, out *Collector[O])) Operator {
-	return newMapping(func(next Next[O]) (Next[I], func([]I, []flow.Time)) {
-		out := &Collector[O]{next: next}
+	return newMapping(func(to *Output[O]) (Next[I], func([]I, []flow.Time)) {
+		out := &Collector[O]{}
+		to.Bind(&out.next)
 		return func(v *I, t flow.Time) {
 				out.time = t
 				f(v, out)

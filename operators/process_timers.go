@@ -43,6 +43,7 @@ type keyTimers[K comparable] struct {
 	codec      timeservice.TimerCodec[K, struct{}]
 	wake       flow.Time                          // what WakeAt was told; MaxTime for nothing
 	call       func(d TimeDomain, tm keyTimer[K]) // nil: nobody wants timers
+	links      Links[timerLink[K], struct{}]
 }
 
 // open makes the timers, or reads those of the key groups of this subtask.
@@ -81,6 +82,9 @@ func (ts *keyTimers[K]) arm() {
 func (ts *keyTimers[K]) register(d TimeDomain, t flow.Time, hash uint64, key K) {
 	if ts.call == nil {
 		ts.ctx.Fail(fmt.Errorf("%s: a timer was registered, and there is no OnTimer", ts.ctx.Name))
+	}
+	if ts.ctx.Tracer.follows() {
+		ts.traceTimer(d, t, key)
 	}
 	if d == EventTime {
 		ts.event.Register(t, hash, key, struct{}{})

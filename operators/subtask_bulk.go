@@ -93,15 +93,16 @@ func (p *single) filled(n int) {
 	}
 }
 
-// gather is Next for an operator that emits several records in a row: an input that wants them gathered gets many at once. flush
+// gather is Bind for an operator that emits several records in a row: an input that wants them gathered gets many at once. flush
 // hands on what is held back; the operator calls it before it returns.
-func (o *Output[T]) gather() (next Next[T], flush func()) {
+func (o *Output[T]) gather(next *Next[T]) (flush func()) {
+	o.Bind(next)
 	if len(o.targets) != 1 {
-		return o.Next(), func() {}
+		return func() {}
 	}
 	in, ok := o.targets[0].(*Input[T])
 	if !ok || !in.Gather {
-		return o.Next(), func() {}
+		return func() {}
 	}
 	room := stageRoom[T]()
 	held, take := flow.NewRecords[T](room), in.Many
@@ -111,10 +112,11 @@ func (o *Output[T]) gather() (next Next[T], flush func()) {
 			held.Reset()
 		}
 	}
-	return func(v *T, t flow.Time) {
+	*next = func(v *T, t flow.Time) {
 		held.Append(v, t)
 		if held.Len() == room {
 			flush()
 		}
-	}, flush
+	}
+	return flush
 }

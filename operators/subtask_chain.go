@@ -16,6 +16,10 @@ type Step struct {
 	Inputs []Link
 	// Exits are the outputs that leave the subtask.
 	Exits []Exit
+	// Text shows a record that the step emits to people, by a pointer to it; nil shows it as JSON.
+	Text func(v any) string
+	// Views say the same of what comes in.
+	Views []InputView
 }
 
 // Link joins output Output of step From to input Input of the step that has it.
@@ -54,6 +58,9 @@ func NewChain(steps []Step, ships []Shipper) (*Chain, error) {
 		for _, l := range s.Inputs {
 			if l.From >= i || l.Output >= len(c.outs[l.From]) || l.Input >= len(c.ins[i]) {
 				return nil, fmt.Errorf("%s: no such link: output %d of %s to input %d", s.Name, l.Output, steps[l.From].Name, l.Input)
+			}
+			if in, ok := c.ins[i][l.Input].(interface{ place(inputID) }); ok {
+				in.place(inputID{i, l.Input})
 			}
 			if err := c.outs[l.From][l.Output].Attach(c.ins[i][l.Input]); err != nil {
 				return nil, fmt.Errorf("%s → %s: %w", steps[l.From].Name, s.Name, err)

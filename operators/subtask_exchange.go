@@ -14,6 +14,7 @@ func (o *Output[T]) Partition(spec PartitionSpec, ship Shipper) (Partition, erro
 	if err != nil {
 		return nil, err
 	}
+	p.bundles = isBundle(o.Type())
 	r := &router[T]{exchange: p}
 	if r.next, r.scatter, err = route[T](p, spec); err != nil {
 		return nil, err
@@ -57,6 +58,7 @@ type exchange struct {
 	size     uintptr // of a record
 	max      int     // records of a batch
 	records  int64
+	bundles  bool // rows are counted, when they are shipped
 	newBatch func(room int) flow.Batch
 	siblings []*exchange
 	follow   *following // nil for most of the time
@@ -236,7 +238,7 @@ func add[T any](p *exchange, c int, v *T, t flow.Time) {
 	ch := &p.channels[c]
 	if ch.n >= len(ch.times) || ch.told != p.wm {
 		if p.follow != nil {
-			p.announce(c, v)
+			p.announce(c)
 		}
 		p.begin(c)
 	}
@@ -314,7 +316,11 @@ func (p *exchange) send(c int) {
 	b := ch.open
 	m := b.Memory()
 	m.Values.Len, m.Times = ch.n, ch.times[:ch.n]
-	p.records += int64(ch.n)
+	if p.bundles {
+		p.records += int64(rowCount(b))
+	} else {
+		p.records += int64(ch.n)
+	}
 	ch.open, ch.values, ch.times, ch.n = nil, nil, nil, 0
 	p.ship.Ship(c, b)
 }
@@ -363,6 +369,9 @@ func (p *exchange) Broadcast(e flow.Element) {
 
 func (p *exchange) Records() int64 {
 	n := p.records
+	if p.bundles {
+		return n
+	}
 	for i := range p.channels {
 		n += int64(p.channels[i].n)
 	}
@@ -395,8 +404,8 @@ func (p *exchange) Follow(t *Tracer) {
 	p.follow = nil
 }
 
-// announce ships what is open on channel c and says that the next batch begins with a record that is followed: v.
-func (p *exchange) announce(c int, v any) {
+// announce ships what is open on channel c and says that the next batch begins with a record that is followed.
+func (p *exchange) announce(c int) {
 	ch := &p.channels[c]
 	if ch.told != notTold {
 		return // it has gone there already
@@ -405,5 +414,5 @@ func (p *exchange) announce(c int, v any) {
 	if ch.open != nil {
 		p.send(c)
 	}
-	p.ship.Ship(c, p.follow.tracer.sent(v))
+	p.ship.Ship(c, p.follow.tracer.sent())
 }

@@ -60,6 +60,8 @@ type HashRoute[T any] struct {
 	One func(v *T) uint64
 	// Many makes, for each subtask, a function that hashes many records at once, which is faster; nil to do without.
 	Many func() func(values []T, hashes []uint64)
+	// Key is the key of a record, for people; nil to do without.
+	Key func(v *T) any
 }
 
 // Shipper takes filled batches and signals from a partition, and gives empty batches back.

@@ -98,9 +98,11 @@ type TaskRunner struct {
 	restored  flow.CheckpointID
 	in        int64
 
-	cold   *state.Cold // nil: all state is in memory
-	tracer *Tracer
-	traced []tracedLane // lanes whose next batch begins with a followed record; nil for none
+	cold    *state.Cold        // nil: all state is in memory
+	tracer  *Tracer            // nil: no record is traced
+	traced  map[int]flow.Trace // by lane: the next batch begins with a traced record
+	bundles []bool             // by input: its records are Bundles
+	keys    keySampler
 }
 
 // NewTaskRunner makes and opens a subtask's operators.
@@ -111,10 +113,13 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	}
 	t := &TaskRunner{chain: chain, host: host, lanes: spec.Lanes, ports: chain.Inputs(), uid: spec.Steps[0].UID, restored: spec.Context.RestoredCheckpoint, cold: spec.Context.Cold}
 	t.source, _ = chain.Head().(SourceHead)
-	if t.tracer = spec.Context.Tracer; t.tracer == nil {
-		t.tracer = &Tracer{Wall: func() int64 { return 0 }, Random: func() uint64 { return 1 }, Report: func(flow.Span) {}}
+	if t.tracer = spec.Context.Tracer; t.tracer != nil {
+		t.traced = map[int]flow.Trace{}
+		t.tracer.attach(chain, spec.Counters)
 	}
-	spec.Context.Tracer, t.tracer.tails = t.tracer, chain.tails
+	for _, in := range t.ports {
+		t.bundles = append(t.bundles, isBundle(in.Type()))
+	}
 	from, err := restoredWatermark(spec.Context.Restore, t.uid)
 	if err != nil {
 		return nil, err
@@ -126,7 +131,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 		i--
 		ctx := spec.Context
 		ctx.UID, ctx.Name, ctx.Task, ctx.RestoredWatermark = s.UID, s.Name, t.operatorTask(), from
-		ctx.Counters = spec.Counters[i]
+		ctx.Counters, ctx.step = spec.Counters[i], i
 		return &ctx
 	})
 	if err != nil {
@@ -183,8 +188,14 @@ func (t *TaskRunner) Phase() Phase { return t.phase }
 // Watermark is where event time stands.
 func (t *TaskRunner) Watermark() flow.Watermark { return t.watermark }
 
-// Records are the numbers of records taken from channels (for sources: 0) and sent to channels.
-func (t *TaskRunner) Records() (in, out int64) { return t.in, t.chain.RecordsOut() }
+// Records are the numbers of records taken from channels (for sources: 0) and sent to channels. A job that is one chain has no channels:
+// out is what its source has read.
+func (t *TaskRunner) Records() (in, out int64) {
+	if t.source != nil && len(t.chain.tails) == 0 {
+		return 0, t.source.Read()
+	}
+	return t.in, t.chain.RecordsOut()
+}
 
 // Source is the head if this is a source's subtask, otherwise nil.
 func (t *TaskRunner) Source() SourceHead { return t.source }
@@ -277,18 +288,15 @@ func (t *TaskRunner) consume() bool {
 	case flow.Batch:
 		if t.pos == 0 && t.mark == 0 {
 			t.gate.Active(f.Lane)
-			t.in += int64(e.Len())
+			t.count(t.lanes[f.Lane], e)
 		}
 		marks := e.Watermarks()
 		to := e.Len()
 		if t.mark < len(marks) {
 			to = marks[t.mark].At
 		}
-		if t.traced != nil && t.pos == 0 && to > 0 {
-			if from, ok := t.followed(f.Lane); ok {
-				t.follow(f.Lane, e, from)
-				t.pos = 1
-			}
+		if len(t.traced) > 0 && t.pos == 0 && to > 0 {
+			t.follow(f.Lane, e)
 		}
 		if to > t.pos {
 			t.ports[t.lanes[f.Lane]].Consume(e, t.pos, to)
@@ -305,7 +313,9 @@ func (t *TaskRunner) consume() bool {
 	case flow.Barrier:
 		t.barrier(f.Lane, e)
 	case flow.Trace:
-		t.traced = append(t.traced, tracedLane{f.Lane, e})
+		if t.tracer != nil {
+			t.traced[f.Lane] = e
+		}
 	case flow.EndOfInput:
 		if t.gate.End(f.Lane) {
 			t.end()
@@ -316,6 +326,34 @@ func (t *TaskRunner) consume() bool {
 	t.frame = nil
 	f.Origin.Recycle(f)
 	return true
+}
+
+// count notes a batch that has come to an input.
+func (t *TaskRunner) count(input int, b flow.Batch) {
+	n := b.Len()
+	if t.bundles[input] {
+		n = rowCount(b)
+	}
+	t.in += int64(n)
+	if t.tracer == nil {
+		return
+	}
+	if key := t.chain.steps[0].view(input).Key; key != nil {
+		t.keys.sample(b, n, t.bundles[input], key)
+	}
+}
+
+// follow consumes the first record of a batch if that is traced.
+func (t *TaskRunner) follow(lane int, b flow.Batch) {
+	from, ok := t.traced[lane]
+	if !ok {
+		return
+	}
+	delete(t.traced, lane)
+	t.tracer.arrive(0, t.lanes[lane], from, recordAt(b, 0), b.Memory().Times[0])
+	t.ports[t.lanes[lane]].Consume(b, 0, 1)
+	t.tracer.leave()
+	t.pos = 1
 }
 
 func (t *TaskRunner) laneWatermark(lane int, w flow.Watermark) {

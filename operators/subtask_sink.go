@@ -83,7 +83,7 @@ func NewSink[T any](sink connectors.Sink[T]) *Sink {
 				ctx.Fail(fmt.Errorf("%s: %w", ctx.Name, err))
 			}
 			if ctx.Tracer.follows() {
-				s.written(v)
+				s.written()
 			}
 		}
 		return w, nil
@@ -92,23 +92,24 @@ func NewSink[T any](sink connectors.Sink[T]) *Sink {
 	return s
 }
 
-// written notes that a followed record was written.
-func (s *Sink) written(v any) {
-	t := s.ctx.Tracer.sent(v)
-	s.ctx.Tracer.span.Note = "written by " + s.ctx.Name
-	if len(s.followed) < maxLinks {
-		s.followed = append(s.followed, t)
+// written notes that a traced record was written.
+func (s *Sink) written() {
+	t := s.ctx.Tracer
+	if !t.in(s.ctx.step) {
+		return
+	}
+	t.current.Note = "written"
+	if s.committer != nil && t.key == "" && len(s.followed) < maxLinks {
+		t.current.Note = "written, not committed yet"
+		s.followed = append(s.followed, t.sent())
 	}
 }
 
-// visible ends the way of followed records.
+// visible ends the way of traced records.
 func (s *Sink) visible(p prepared) {
-	for _, t := range p.followed {
-		span := s.ctx.Tracer.About
-		span.Trace, span.Parent, span.ID, span.Name = t.ID, t.Span, s.ctx.Tracer.newSpanID(), s.ctx.Name+", visible"
-		span.Start = s.ctx.Tracer.Wall()
-		span.End, span.Waited = span.Start, max(0, span.Start-t.Sent)
-		span.Note = fmt.Sprintf("committed with checkpoint %d", p.id)
+	for _, from := range p.followed {
+		span := s.ctx.Tracer.newSpan(s.ctx.Name+", visible", from, "for a checkpoint and its commit")
+		span.End, span.Note = span.Start, fmt.Sprintf("committed with checkpoint %d", p.id)
 		s.ctx.Tracer.Report(span)
 	}
 }

@@ -27,6 +27,8 @@ type SourceHead interface {
 	Positions(id flow.CheckpointID) Positions
 	// Splits says how the splits being read stand, for people.
 	Splits() []SplitView
+	// Read is how many records were emitted.
+	Read() int64
 }
 
 // Positions are a source subtask's part of a checkpoint. They go into its manifest, not into the subtask's snapshot, so
@@ -69,10 +71,11 @@ type Source[T any] struct {
 	progress  map[string]func() connectors.Progress
 	noMore    bool
 	emit      Next[T]
+	watched   Next[T] // watch, made once
 	current   *timeservice.SplitWatermark
 	emitted   int
 	bulk      bulk // nil if watermarks come between the records of a batch
-	sampler   sampler
+	sampler   sampler[T]
 }
 
 type sourceSplit[T any] struct {
@@ -114,7 +117,10 @@ func (s *Source[T]) Ports() ([]InputPort, []OutputPort) {
 func (s *Source[T]) Open(ctx *Context) (err error) {
 	s.ctx, s.progress = ctx, map[string]func() connectors.Progress{}
 	s.watermark = timeservice.NewSplitWatermarks(s.strategy, ctx.RestoredWatermark, ctx.Clock.Now())
-	next, rejects, strategy := s.out.Next(), s.rejects.Next(), s.strategy
+	s.sampler.open()
+	s.watched = s.watch
+	s.out.Next()
+	next, rejects, strategy := s.out.next, s.rejects.Next(), s.strategy // traced records take another way: watchOne
 	s.emit = func(v *T, t flow.Time) {
 		if strategy.Timestamp != nil {
 			t = strategy.Timestamp(v)
@@ -213,20 +219,22 @@ func (s *Source[T]) Poll(max int) (next flow.Time, ended bool) {
 
 func (s *Source[T]) poll(split *sourceSplit[T], max int, now flow.Time) {
 	s.current, s.emitted = split.marks, 0
-	max, want := s.sampler.choose(s.ctx.Tracer, max)
+	max, watch := s.sampler.plan(s.ctx.Tracer, max, now)
 	var (
 		status connectors.Status
 		next   flow.Time
 		err    error
 	)
-	if batches, ok := split.reader.(connectors.BatchReader[T]); want != nil {
-		status, next, err = split.reader.Poll(max, func(v *T, t flow.Time) { s.begin(v, t, want) })
+	if batches, ok := split.reader.(connectors.BatchReader[T]); watch {
+		status, next, err = split.reader.Poll(max, s.watched)
 	} else if ok && s.bulk != nil {
 		status, next, err = s.pollBatches(batches, max)
 	} else {
 		status, next, err = split.reader.Poll(max, s.emit)
 	}
-	s.sampler.polled(s.emitted, want)
+	if !watch {
+		s.sampler.read += int64(s.emitted)
+	}
 	split.marks.Polled(s.emitted, now)
 	if err != nil {
 		s.ctx.Fail(fmt.Errorf("%s: split %s: %w", s.ctx.Name, split.id, err))

@@ -29,7 +29,8 @@ func NewAssignTimestamps[T any](s timeservice.WatermarkStrategy[T]) Operator {
 			return timeservice.NewSplitWatermarks(s, restored, now)
 		},
 		start: func(a *timestamps) {
-			next := out.Next()
+			var next Next[T]
+			out.Bind(&next)
 			in.Record = func(v *T, t flow.Time) {
 				t = s.Time(v, t)
 				next(v, t)

@@ -73,6 +73,7 @@ type CoGroup[K comparable, L, R, O any] struct {
 	ctx    *Context
 	keys   keyIndex[K] // the memory for keys alone
 	firing Firing[K]
+	links  Links[K, inWindow]
 
 	panes     []*coPane[K, L, R] // by time
 	free      []*coPane[K, L, R]
@@ -109,7 +110,8 @@ func (g *CoGroup[K, L, R, O]) Open(ctx *Context) error {
 	case Sliding:
 		g.grid = a.grid()
 	}
-	g.ctx, g.next = ctx, g.out.Next()
+	g.ctx = ctx
+	g.out.Bind(&g.next)
 	g.lateL.Next()
 	g.lateR.Next()
 	g.keys = newKeyIndex(g.spec.KeyType)
@@ -243,7 +245,11 @@ func (g *CoGroup[K, L, R, O]) fire(p *coPane[K, L, R]) (done bool) {
 		}
 		g.left, g.right = collect(&p.left, &at.left, g.left[:0]), collect(&p.right, &at.right, g.right[:0])
 		f.Key = *k
-		g.spec.Fire(f, g.left, g.right, g.next)
+		if g.links.Has(*k) {
+			fireTraced(&g.links, f, func() { g.spec.Fire(f, g.left, g.right, g.next) })
+		} else {
+			g.spec.Fire(f, g.left, g.right, g.next)
+		}
 		fired++
 		return true
 	})

@@ -62,7 +62,7 @@ func (d *Dedup[K, T]) Open(ctx *Context) error {
 	case d.spec.Keep > KeepEarliest:
 		return errors.New("deduplication: Keep must be KeepLast, KeepLatest or KeepEarliest")
 	}
-	d.next = d.out.Next()
+	d.out.Bind(&d.next)
 	inPieces(&d.in, d.piece)
 	return d.open(ctx, keptRecords, d.spec.KeyType, d.spec.Key, d.spec.Codec)
 }
@@ -127,7 +127,8 @@ func (f *KeepFirst[K, T]) Open(ctx *Context) error {
 	if err := f.table.Rows.Restore(ctx.Restore, ctx.UID, seenKeys); err != nil {
 		return err
 	}
-	next := f.Out.Next()
+	var next Next[T]
+	f.Out.Bind(&next)
 	keys, hashes, at := make([]K, BatchRecords), make([]uint64, BatchRecords), make([]*keyEntry, BatchRecords)
 	inPieces(&f.In, func(values []T, times []flow.Time) {
 		for i := range values {

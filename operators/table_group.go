@@ -106,7 +106,8 @@ func (g *group[K, A, O]) open(ctx *Context, typ codec.Key[K], c flow.Codec[Count
 			return row
 		}
 	}
-	g.ctx, g.next, g.typ, g.result, g.same = ctx, g.out.Next(), typ, result, same
+	g.ctx, g.typ, g.result, g.same = ctx, typ, result, same
+	g.out.Bind(&g.next)
 	g.keys, g.hashes = make([]K, BatchRecords), make([]uint64, BatchRecords)
 	g.accs = make([]*Counted[A], BatchRecords)
 	g.runs = newRecordGroups(miniBatch)

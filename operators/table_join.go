@@ -99,6 +99,7 @@ type Join[K comparable, L, R, O any] struct {
 	lateR Output[R]
 	next  Next[O]
 	flush func() // of next
+	links joinLinks[K, L, R, O]
 	ctx   *Context
 	keys  keyIndex[K]
 
@@ -136,7 +137,7 @@ func (j *Join[K, L, R, O]) Open(ctx *Context) error {
 		return err
 	}
 	j.ctx = ctx
-	j.next, j.flush = j.out.gather()
+	j.flush = j.out.gather(&j.next)
 	j.keys = newKeyIndex(j.spec.KeyType)
 	j.left, j.right = newRecordStore[L](), newRecordStore[R]()
 	j.kept = make([]int32, BatchRecords)

@@ -71,7 +71,7 @@ func (n *TopN[K, T, O]) Open(ctx *Context) error {
 	if err := n.spec.Check(); err != nil {
 		return err
 	}
-	n.next = n.out.Next()
+	n.out.Bind(&n.next)
 	inPieces(&n.in, n.piece)
 	return n.open(ctx, topRecords, n.spec.KeyType, n.spec.Key, n.spec.Codec)
 }

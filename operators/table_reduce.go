@@ -101,7 +101,8 @@ func (r *Fold[K, T, A, O]) Open(ctx *Context) error {
 	case r.codec == nil:
 		return errors.New("fold: no codec for the accumulator")
 	}
-	r.ctx, r.next = ctx, ownResults[A](r.out.Next())
+	r.ctx = ctx
+	bindOwned[A](&r.out, &r.next)
 	r.table = state.NewKeyedRawTable(state.KeyLayoutOf(r.keyType), state.FormOf(r.codec), ctx.Groups, ctx.MaxParallelism)
 	r.table.Cool(ctx.Cold)
 	if err := r.table.Restore(ctx.Restore, ctx.UID, foldState); err != nil {

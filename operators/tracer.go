@@ -2,213 +2,268 @@ package operators
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
-	"reflect"
-	"strings"
 
 	"github.com/weirstream/weir/flow"
 )
 
-// Tracer follows single records through a subtask. The runner calls it from the subtask's goroutine; while no record is followed
-// nothing asks it but a source, once a poll.
+// Tracer follows single records through a subtask, with a span for each step of its chain. It belongs to the subtask's goroutine.
+//
+// While a record is traced, the outputs of all steps are switched to functions that tell the tracer (Output.tap). At all other times
+// steps call each other directly, so that records which are not traced cost nothing.
 type Tracer struct {
 	// Wall is nanoseconds since 1970.
 	Wall func() int64
-	// Random makes ids that are nobody else's in the cluster.
+	// Random makes ids that are unique in the cluster.
 	Random func() uint64
-	// Report takes a step that is over. It must not block.
+	// Report takes a span that has ended. It must not block.
 	Report func(flow.Span)
-	// Wanted is asked by a source before each poll. nil: nothing is followed from here on.
+	// Wanted is asked by a source before each poll. With nil no trace begins here.
 	Wanted func() Sampling
 	// About is copied into each span: job, vertex, subtask, place.
 	About flow.Span
 
-	tails []Partition
-	span  *flow.Span // of the current record; nil for none
+	chain    *Chain
+	counters []*Counters
+	switches []func(on bool) // one for each output of the chain
+	current  *visit          // nil while no record is traced
+	ended    []flow.Span     // reported when the record has left the chain
+	// key is set while a source tries out a record: its trace counts only if it leaves the chain with this key, which found says.
+	key   string
+	found bool
 }
 
-// Sampling says which records a source begins to follow.
-type Sampling struct {
-	// Every is one in so many records; 0 for none.
-	Every int64
-	// Next asks for the next record whose text has Match in it, "" for any; Taken is called when there was one.
-	Next  bool
-	Match string
-	Taken func(flow.TraceID)
-
-	done bool // in the poll at hand
+// visit is a traced record inside one step.
+type visit struct {
+	flow.Span
+	outer   *visit
+	step    int
+	outputs int
+	late    int64 // the step's count of late records before this one
+	kept    bool
+	state   func(show func(name string, v any))
+	after   func()
 }
 
-// maxValue is how much of a record is shown, in bytes.
-const maxValue = 1 << 10
+// Limits of the trace of one record in one chain: a step may make thousands of records of one.
+const (
+	maxVisits       = 64
+	maxShownOutputs = 4
+)
 
-// follows reports whether a record is being followed right now.
-func (t *Tracer) follows() bool { return t != nil && t.span != nil }
+// Traceable is an operator that has more to say of a traced record than what comes out of it.
+type Traceable interface {
+	// Trace is called just before the operator takes a traced record at an input. v points to the record. Trace may call
+	// Tracer.ShowState and Tracer.IfHeld.
+	Trace(t *Tracer, input int, v any, at flow.Time)
+}
 
-// enter begins a step. from is where the record comes from; its ID is zero for one that begins here.
-func (t *Tracer) enter(name string, from flow.Trace, in any, links []flow.Trace) {
+// attach prepares the outputs of a chain that is not open yet.
+func (t *Tracer) attach(c *Chain, counters []*Counters) {
+	t.chain, t.counters = c, counters
+	for step, outs := range c.outs {
+		for output, o := range outs {
+			t.switches = append(t.switches, o.tap(t, step, output))
+		}
+	}
+}
+
+// follows reports whether a record is being traced right now.
+func (t *Tracer) follows() bool { return t != nil && t.current != nil }
+
+// in reports whether a traced record is in this step right now.
+func (t *Tracer) in(step int) bool { return t.follows() && t.current.step == step }
+
+// newSpan makes a child of from, or the root of a new trace if from is zero.
+func (t *Tracer) newSpan(name string, from flow.Trace, waitedFor string) flow.Span {
 	s := t.About
-	s.Trace, s.Parent, s.Name, s.Links, s.Start = from.ID, from.Span, name, links, t.Wall()
+	s.Trace, s.Parent, s.Name, s.Start = from.ID, from.Span, name, t.Wall()
 	if from.Sent != 0 {
-		s.Waited = max(0, s.Start-from.Sent)
+		s.Waited, s.WaitedFor = max(0, s.Start-from.Sent), waitedFor
 	}
 	if s.Trace == (flow.TraceID{}) {
-		s.Trace = t.newTraceID()
+		binary.LittleEndian.PutUint64(s.Trace[:], t.Random())
+		binary.LittleEndian.PutUint64(s.Trace[8:], t.Random())
 	}
-	s.ID = t.newSpanID()
-	if in != nil {
-		s.In = valueText(in)
-	}
-	t.span = &s
-	for _, p := range t.tails {
-		p.Follow(t)
-	}
-}
-
-// leave ends the step.
-func (t *Tracer) leave() *flow.Span {
-	s := t.span
-	t.span = nil
-	for _, p := range t.tails {
-		p.Follow(nil)
-	}
-	s.End = t.Wall()
-	t.Report(*s)
+	binary.LittleEndian.PutUint64(s.ID[:], t.Random())
 	return s
 }
 
-// sent is what travels in front of the record; v is the record.
-func (t *Tracer) sent(v any) flow.Trace {
-	if t.span.Out == "" {
-		t.span.Out = valueText(v)
+// enter begins the span of a step.
+func (t *Tracer) enter(step int, from flow.Trace, waitedFor string) *visit {
+	if t.current == nil {
+		t.turn(true)
 	}
-	return flow.Trace{ID: t.span.Trace, Span: t.span.ID, Sent: t.Wall()}
+	span := t.newSpan(t.chain.steps[step].Name, from, waitedFor)
+	t.current = &visit{Span: span, outer: t.current, step: step, late: t.counters[step].LateDropped.Load()}
+	return t.current
 }
 
-func (t *Tracer) newSpanID() (id flow.SpanID) {
-	binary.LittleEndian.PutUint64(id[:], t.Random())
-	return id
-}
-
-func (t *Tracer) newTraceID() (id flow.TraceID) {
-	binary.LittleEndian.PutUint64(id[:], t.Random())
-	binary.LittleEndian.PutUint64(id[8:], t.Random())
-	return id
-}
-
-// valueText is a record for people: JSON where that is possible.
-func valueText(v any) string {
-	b, err := json.Marshal(v)
-	text := string(b)
-	if err != nil {
-		text = fmt.Sprintf("%+v", reflect.Indirect(reflect.ValueOf(v)))
+// arrive begins the span of a step that is about to take record v at an input.
+func (t *Tracer) arrive(step, input int, from flow.Trace, v any, at flow.Time) {
+	s, view := t.enter(step, from, "in the exchange"), t.chain.steps[step].view(input)
+	s.In = textBy(view.Text, v, maxValue)
+	if view.Key != nil {
+		s.Key = view.Key.KeyText(v)
 	}
-	if len(text) > maxValue {
-		text = strings.ToValidUTF8(text[:maxValue], "") + "…"
+	if op, ok := t.chain.ops[step].(Traceable); ok {
+		op.Trace(t, input, v, at)
 	}
-	return text
+	s.Start = t.Wall() // without what the lines above took
 }
 
-// recordAt is a record of a batch whose type is not known here.
-func recordAt(b flow.Batch, i int) any {
-	return reflect.ValueOf(b).Elem().FieldByName("Values").Index(i).Addr().Interface()
-}
-
-// linker is an operator that keeps records and gives out later what became of them: it remembers which of them are followed.
-type linker interface {
-	link(t *Tracer, b flow.Batch, at int, from flow.Trace)
-}
-
-// maxLinks bounds what an operator remembers of followed records.
-const maxLinks = 64
-
-// link is a followed record that a window keeps.
-type link[K comparable] struct {
-	key  K
-	time flow.Time
-	from flow.Trace
-}
-
-// tracedLane is a lane whose next batch begins with a followed record.
-type tracedLane struct {
-	lane int
-	from flow.Trace
-}
-
-// followed takes out what a lane has been told.
-func (t *TaskRunner) followed(lane int) (flow.Trace, bool) {
-	for i, l := range t.traced {
-		if l.lane == lane {
-			t.traced = append(t.traced[:i], t.traced[i+1:]...)
-			if len(t.traced) == 0 {
-				t.traced = nil
-			}
-			return l.from, true
-		}
+// leave ends the span of the current step.
+func (t *Tracer) leave() {
+	s := t.current
+	if s.End == 0 {
+		s.End = t.Wall()
 	}
-	return flow.Trace{}, false
-}
-
-// follow consumes the first record of a batch, which is followed.
-func (t *TaskRunner) follow(lane int, b flow.Batch, from flow.Trace) {
-	tr := t.tracer
-	tr.enter(t.chain.steps[0].Name, from, recordAt(b, 0), nil)
-	t.ports[t.lanes[lane]].Consume(b, 0, 1)
-	if l, ok := t.chain.Head().(linker); ok {
-		l.link(tr, b, 0, flow.Trace{ID: tr.span.Trace, Span: tr.span.ID})
+	if s.state != nil {
+		i := 0
+		s.state(func(_ string, v any) {
+			s.State[i].After = stateText(v)
+			i++
+		})
 	}
-	tr.leave()
-}
-
-// link implements linker.
-func (c *windowCore) link(t *Tracer, b flow.Batch, at int, from flow.Trace) {
-	from.Sent = t.Wall()
-	t.span.Note = "kept in a window until its end"
-	c.face.keep(t, b, at, from)
-}
-
-// keep remembers a followed record of b. Those that no window to come has are forgotten when one fires.
-func (f *windowAdapter[K, T, A, O]) keep(t *Tracer, b flow.Batch, at int, from flow.Trace) {
-	r := b.(*flow.Records[T])
-	f.tracer = t
-	if len(f.links) == maxLinks {
-		f.links = append(f.links[:0], f.links[1:]...)
-	}
-	f.links = append(f.links, link[K]{f.spec.Key(&r.Values[at]), r.Times[at], from})
-}
-
-// emitFollowed is emit while some records in windows are followed: the result of one of theirs is followed, too, and linked to
-// them.
-func (f *windowAdapter[K, T, A, O]) emitFollowed(acc *A) {
-	var merged []flow.Trace
-	kept := f.links[:0]
-	byEvent := f.event()
-	for _, l := range f.links {
-		if l.key == f.firing.Key && (!byEvent || f.firing.Window.Contains(l.time)) {
-			merged = append(merged, l.from)
-		}
-		if byEvent && l.time >= f.firing.Window.Start || !byEvent && l.key != f.firing.Key {
-			kept = append(kept, l)
-		}
-	}
-	clear(f.links[len(kept):])
-	if f.links = kept; len(kept) == 0 {
-		f.links = nil
-	}
-	if len(merged) == 0 || f.tracer.follows() {
-		f.spec.Emit(&f.firing, acc, f.emitNext)
+	t.conclude(s)
+	t.ended = append(t.ended, s.Span)
+	if t.current = s.outer; t.current != nil {
 		return
 	}
-	// The first goes on as the same trace, so that it has a way from its source to a sink; the others are linked.
-	f.tracer.enter("result of "+f.firing.Window.String(), merged[0], &f.firing.Key, merged)
-	f.spec.Emit(&f.firing, acc, f.emitNext)
-	f.tracer.leave()
+	t.turn(false)
+	if t.key == "" || t.found {
+		for i := range t.ended {
+			t.Report(t.ended[i])
+		}
+	}
+	clear(t.ended)
+	t.ended = t.ended[:0]
 }
 
-func (f *windowAdapter[K, T, A, O]) event() bool {
-	if f.slices != nil {
-		return f.slices.event
+// conclude notes what has become of the record.
+func (t *Tracer) conclude(s *visit) {
+	late := t.counters[s.step].LateDropped.Load() > s.late
+	if s.after != nil && s.outputs == 0 && !late {
+		s.after()
 	}
-	return f.panes.event
+	switch {
+	case late:
+		s.Note = "late: the watermark had passed it"
+	case s.outputs > maxShownOutputs:
+		s.Out += fmt.Sprintf("\n… %d records in all", s.outputs)
+	case s.outputs > 0:
+	case s.kept:
+		s.Children++
+	case s.Note == "":
+		s.Note = "the step emitted nothing for it"
+	}
+}
+
+// turn switches all outputs of the chain.
+func (t *Tracer) turn(on bool) {
+	for _, set := range t.switches {
+		set(on)
+	}
+	if t.key == "" {
+		t.announce(on)
+	}
+}
+
+// announce has the exchanges send the trace along with the next record of each channel, or ends that.
+func (t *Tracer) announce(on bool) {
+	for _, p := range t.chain.tails {
+		if on {
+			p.Follow(t)
+		} else {
+			p.Follow(nil)
+		}
+	}
+}
+
+// emitted notes that a step has emitted v. It reports whether v is the record with the key that is looked for.
+func (t *Tracer) emitted(step, output int, v any) (wanted bool) {
+	spec := &t.chain.steps[step]
+	if t.in(step) {
+		s := t.current
+		switch s.outputs++; {
+		case s.outputs == 1:
+			s.End, s.Out = t.Wall(), textBy(spec.Text, v, maxValue)
+		case s.outputs <= maxShownOutputs:
+			s.Out += "\n" + textBy(spec.Text, v, maxValue)
+		}
+	}
+	if t.key == "" || t.found {
+		return false
+	}
+	for _, x := range spec.Exits {
+		if k, ok := x.Spec.Route.(KeyTexter); ok && x.Output == output && hasKey(k.KeyText(v), t.key) {
+			t.found = true
+		}
+	}
+	return t.found
+}
+
+// descend begins the span of the step behind an output of step from, and reports whether it did.
+func (t *Tracer) descend(from int, to inputID, v any, at flow.Time) bool {
+	if !t.in(from) || to.step == 0 || len(t.ended) >= maxVisits {
+		return false
+	}
+	t.current.Children++
+	t.arrive(to.step, to.input, t.current.context(0), v, at)
+	return true
+}
+
+func (s *visit) context(sent int64) flow.Trace {
+	return flow.Trace{ID: s.Trace, Span: s.ID, Sent: sent}
+}
+
+// sent is the context of a record that leaves the current step for another span.
+func (t *Tracer) sent() flow.Trace {
+	t.current.Children++
+	return t.current.context(t.Wall())
+}
+
+// ShowState adds the state of the record's key to the current span. read is called now and when the step is done. Both times it shows
+// the same names in the same order, with nil for a state that is empty. It must change nothing.
+func (t *Tracer) ShowState(read func(show func(name string, v any))) {
+	s := t.current
+	s.state = read
+	read(func(name string, v any) {
+		s.State = append(s.State, flow.StateChange{Name: name, Before: stateText(v)})
+	})
+}
+
+// IfHeld has f called when the current step is done, if the record was not late and nothing was emitted for it.
+func (t *Tracer) IfHeld(f func()) { t.current.after = f }
+
+// tap implements OutputPort.
+func (o *Output[T]) tap(t *Tracer, step, output int) func(on bool) {
+	o.tapped = true
+	traced := func(v *T, at flow.Time) {
+		wanted := t.emitted(step, output, v)
+		if wanted {
+			t.announce(true)
+		}
+		for _, to := range o.targets {
+			in, chained := to.(*Input[T])
+			entered := chained && t.descend(step, in.id, v, at)
+			to.one()(v, at)
+			if entered {
+				t.leave()
+			}
+		}
+		if wanted {
+			t.announce(false)
+		}
+	}
+	var next, bound Next[T]
+	return func(on bool) {
+		if on {
+			next, bound = traced, traced
+		}
+		o.next, next = next, o.next
+		if o.bound != nil {
+			*o.bound, bound = bound, *o.bound
+		}
+	}
 }

@@ -33,14 +33,15 @@ func TestFollowedRecordComesFirst(t *testing.T) {
 			t.Fatal(err)
 		}
 		var spans []flow.Span
-		tr := &Tracer{Wall: func() int64 { return 1 }, Random: func() uint64 { return 7 }, Report: func(s flow.Span) { spans = append(spans, s) }, tails: []Partition{tail}}
+		tr := &Tracer{Wall: func() int64 { return 1 }, Random: func() uint64 { return 7 }, Report: func(s flow.Span) { spans = append(spans, s) }}
+		tr.attach(&Chain{steps: []Step{{}}, outs: [][]OutputPort{{&out}}, tails: []Partition{tail}}, []*Counters{{}})
 		tail.Watermark(flow.Watermark{Time: watermark})
 		emit := out.Next()
 		for i := range int64(4) {
 			emit(&i, 10)
 		}
 		v := int64(4)
-		tr.enter("step", flow.Trace{}, &v, nil)
+		tr.enter(0, flow.Trace{}, "")
 		emit(&v, 10)
 		emit(&v, 10)
 		tr.leave()
@@ -56,37 +57,58 @@ func TestFollowedRecordComesFirst(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("from watermark %v on: sent %q, want %q", watermark, sent.lines, want)
 		}
-		if len(spans) != 1 || spans[0].In != "4" || spans[0].Out != "4" || spans[0].Trace == (flow.TraceID{}) {
+		if len(spans) != 1 || spans[0].Children != 1 || spans[0].Out != "4\n4" || spans[0].Trace == (flow.TraceID{}) {
 			t.Errorf("spans %+v", spans)
 		}
 	}
 }
 
+// TestSampler: one record in ten is chosen, but not more than three in a second.
 func TestSampler(t *testing.T) {
-	var s sampler
-	tr := &Tracer{Wanted: func() Sampling { return Sampling{Every: 10} }}
-	number, followed := int64(0), []int64{}
-	for number < 35 {
-		n, want := s.choose(tr, 4)
-		if n < 1 || n > 4 {
-			t.Fatalf("a poll of %d records", n)
+	var s sampler[int]
+	tr := &Tracer{Wanted: func() Sampling { return Sampling{Every: 10, PerSecond: 3} }}
+	var followed []int64
+	for s.read < 100 {
+		n, watch := s.plan(tr, 4, flow.Time(s.read/70*1000))
+		if !watch {
+			s.read += int64(n)
+		} else if _, ok := s.choose(new(int)); ok && n == 1 {
+			followed = append(followed, s.read-1)
 		}
-		if want != nil {
-			want.done = true
-			followed = append(followed, number)
-		}
-		s.polled(n, want)
-		number += int64(n)
 	}
-	if want := []int64{9, 19, 29}; !slices.Equal(followed, want) {
+	if want := []int64{9, 19, 29, 70, 80, 90}; !slices.Equal(followed, want) {
 		t.Errorf("followed are %v, want %v", followed, want)
 	}
-	s.polled(100, nil)
-	if n, want := s.choose(tr, 4); n != 1 || want == nil {
-		t.Errorf("behind more than enough records: %d, %v", n, want)
+}
+
+func TestLinksAreBounded(t *testing.T) {
+	var l Links[int, int]
+	tr := &Tracer{Wall: func() int64 { return 1 }, current: &visit{}}
+	for i := range 10 * maxLinks {
+		l.Keep(tr, i, i, "")
 	}
-	tr.Wanted = func() Sampling { return Sampling{} }
-	if n, want := s.choose(tr, 4); n != 4 || want != nil {
-		t.Errorf("without sampling: %d, %v", n, want)
+	if l.n > maxLinks || len(l.byKey) != l.n || l.Has(0) || len(l.Take(10*maxLinks-1, nil)) != 1 {
+		t.Errorf("%d links of %d keys", l.n, len(l.byKey))
+	}
+}
+
+// TestHotKeys: every other record has one key, a pattern that a fixed stride would miss or see alone.
+func TestHotKeys(t *testing.T) {
+	var runner TaskRunner
+	asked := 0
+	route := HashRoute[int]{Key: func(v *int) any { asked++; return *v }}
+	b := flow.NewRecords[int](1000)
+	var hot []HotKey
+	for batch := range 1000 {
+		b.Reset()
+		for i := range 1000 {
+			b.Append(new((1000*batch+i)*(i%2)), 0)
+		}
+		if runner.keys.sample(b, b.Len(), false, route); batch%100 == 99 {
+			hot = runner.HotKeys()
+		}
+	}
+	if len(hot) != 1 || hot[0].Key != "0" || hot[0].Share < 0.4 || hot[0].Share > 0.6 || asked > 2000 {
+		t.Errorf("%v, after a look at %d of a million keys", hot, asked)
 	}
 }

@@ -5,24 +5,24 @@ import "github.com/weirstream/weir/flow"
 // Waits says what a step keeps until event time has come to it.
 type Waits struct {
 	Step int
-	Kind string // window, session, timers, co-group
+	Kind string // window, session, timers, co-group, join
 	// Next is when the first of it is due, flow.MaxTime when there is nothing.
 	Next  flow.Time
 	Count int64 // of it
 }
 
-// waiter is what operators over event time are. The subtask asks now and then: it is for people.
-type waiter interface {
-	// waits reports false for an operator that does not go by event time.
-	waits() (Waits, bool)
+// Waiter is what operators over event time are. The subtask asks now and then: it is for people.
+type Waiter interface {
+	// Waits reports false for an operator that does not go by event time.
+	Waits() (Waits, bool)
 }
 
 // Waits lists the steps that go by event time.
 func (t *TaskRunner) Waits() []Waits {
 	var all []Waits
 	for i, op := range t.chain.ops {
-		if o, ok := op.(waiter); ok {
-			if w, ok := o.waits(); ok {
+		if o, ok := op.(Waiter); ok {
+			if w, ok := o.Waits(); ok {
 				w.Step = i
 				all = append(all, w)
 			}
@@ -31,7 +31,7 @@ func (t *TaskRunner) Waits() []Waits {
 	return all
 }
 
-func (p *sliceWindow) waits() (Waits, bool) {
+func (p *sliceWindow) Waits() (Waits, bool) {
 	w := Waits{Kind: "window", Next: p.nextEnd, Count: int64(len(p.live))}
 	if p.nextEnd != flow.MaxTime {
 		w.Next++ // the end of the window, not its last time
@@ -39,7 +39,7 @@ func (p *sliceWindow) waits() (Waits, bool) {
 	return w, p.event
 }
 
-func (p *paneWindow[K]) waits() (Waits, bool) {
+func (p *paneWindow[K]) Waits() (Waits, bool) {
 	w := Waits{Kind: "window", Next: flow.MaxTime, Count: int64(p.eventTimers.Len())}
 	next, some := p.eventTimers.Next()
 	if p.trigger == nil {
@@ -52,7 +52,7 @@ func (p *paneWindow[K]) waits() (Waits, bool) {
 	return w, p.event
 }
 
-func (k *keyedCore[K, O]) waits() (Waits, bool) {
+func (k *keyedCore[K, O]) Waits() (Waits, bool) {
 	w := Waits{Kind: "timers", Next: flow.MaxTime, Count: int64(k.timers.event.Len())}
 	if next, some := k.timers.event.Next(); some {
 		w.Next = next
@@ -60,7 +60,7 @@ func (k *keyedCore[K, O]) waits() (Waits, bool) {
 	return w, k.onTimer != nil && (w.Count > 0 || k.timers.processing.Len() == 0)
 }
 
-func (g *CoGroup[K, L, R, O]) waits() (Waits, bool) {
+func (g *CoGroup[K, L, R, O]) Waits() (Waits, bool) {
 	w := Waits{Kind: "co-group", Next: flow.MaxTime, Count: int64(len(g.panes))}
 	for _, p := range g.panes {
 		if p.MaxTimestamp() > g.watermark {
@@ -69,6 +69,18 @@ func (g *CoGroup[K, L, R, O]) waits() (Waits, bool) {
 		}
 	}
 	return w, true
+}
+
+func (b *bothWindowOp[L, R, O]) Waits() (Waits, bool) {
+	if window, ok := b.Operator.(Waiter); ok {
+		return window.Waits()
+	}
+	return Waits{}, false
+}
+
+// Waits implements Waiter. No result of a join waits: event time only frees its state.
+func (j *Join[K, L, R, O]) Waits() (Waits, bool) {
+	return Waits{Kind: "join", Next: flow.MaxTime}, j.spec.Interval != nil
 }
 
 // SplitView is how a split of a source stands.

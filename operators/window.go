@@ -169,8 +169,8 @@ type typedWindow interface {
 	// aim says what the firings to come are of; emit makes one of them. acc is only lent.
 	aim(w Window, watermark flow.Time, p Pane)
 	emit(key, acc unsafe.Pointer)
-	// keep remembers that record at of b is followed.
-	keep(t *Tracer, b flow.Batch, at int, from flow.Trace)
+	// trace is Traceable.Trace. event says that the windows are over event time.
+	trace(t *Tracer, v any, at flow.Time, event bool)
 }
 
 // rawAggregate is an Aggregate whose types are forgotten.

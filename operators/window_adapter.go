@@ -23,9 +23,7 @@ type windowAdapter[K comparable, T, A, O any] struct {
 	lateNext Next[T]
 	firing   Firing[K]
 
-	// links are the followed records that windows keep; nil for none.
-	links  []link[K]
-	tracer *Tracer
+	links Links[K, inWindow]
 
 	key K // of a record that goes alone
 	// Scratch of one batch.
@@ -42,9 +40,11 @@ func (f *windowAdapter[K, T, A, O]) open() (rawAggregate, state.ValueLayout, err
 	if err := f.spec.Check(); err != nil {
 		return rawAggregate{}, state.ValueLayout{}, err
 	}
-	f.emitNext, f.lateNext = f.out.Next(), f.lateOut.Next()
-	if !f.spec.firesOnce() {
-		f.emitNext = ownResults[A](f.emitNext)
+	f.lateNext = f.lateOut.Next()
+	if f.spec.firesOnce() {
+		f.out.Bind(&f.emitNext)
+	} else {
+		bindOwned[A](&f.out, &f.emitNext)
 	}
 	if f.slices != nil {
 		f.slices.keys = state.KeyLayoutOf(f.spec.KeyType)
@@ -65,8 +65,8 @@ func (f *windowAdapter[K, T, A, O]) aim(w Window, watermark flow.Time, p Pane) {
 
 func (f *windowAdapter[K, T, A, O]) emit(key, acc unsafe.Pointer) {
 	f.firing.Key = *(*K)(key)
-	if f.links != nil {
-		f.emitFollowed((*A)(acc))
+	if f.links.Has(f.firing.Key) {
+		fireTraced(&f.links, &f.firing, func() { f.spec.Emit(&f.firing, (*A)(acc), f.emitNext) })
 		return
 	}
 	f.spec.Emit(&f.firing, (*A)(acc), f.emitNext)

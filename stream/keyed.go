@@ -66,7 +66,7 @@ func KeyBy[K comparable, T any](s Stream[T], key func(v *T) K) Keyed[K, T] {
 			k.key = normalKey(key, normalize)
 			key = k.key
 		}
-		route = operators.HashRoute[T]{One: hashRoute(key, k.typ.Hash), Many: hashRoutes(key, k.typ.HashAll)}
+		route = operators.HashRoute[T]{One: hashRoute(key, k.typ.Hash), Many: hashRoutes(key, k.typ.HashAll), Key: func(v *T) any { return key(v) }}
 	}
 	k.in = s.spread(operators.Hash, route)
 	return k

@@ -469,9 +469,10 @@ func (f *fakeCluster) Profile(context.Context, ProfileQuery) (Profile, error) {
 	return Profile{Seconds: 1, Total: 2, Root: Frame{Name: "all", Value: 2}}, nil
 }
 
-func (f *fakeCluster) Trace(string, string, string) string { return "0123456789abcdef0123456789abcdef" }
-
-func (f *fakeCluster) Spans(job, trace string) []Span {
-	return []Span{{Trace: "0123456789abcdef0123456789abcdef", ID: "0123456789abcdef", Name: "clicks", Start: 1000, End: 1010, In: "{}", Job: job},
-		{Trace: trace, ID: "1123456789abcdef", Parent: "0123456789abcdef", Name: "out, visible", Start: 9000, End: 9000, Waited: 7000, Note: "committed with checkpoint 3", Job: job}}
+func (f *fakeCluster) Traces(_ context.Context, q TraceQuery) (SpanList, error) {
+	const trace = "0123456789abcdef0123456789abcdef"
+	return SpanList{Found: trace, Spans: []Span{
+		{Trace: trace, ID: "0123456789abcdef", Name: "clicks", Start: 1000, End: 1010, In: "{}", Key: "7", State: []StateChange{{Name: "n", After: "1"}}, Children: 1, Job: q.Job},
+		{Trace: trace, ID: "1123456789abcdef", Parent: "0123456789abcdef", Name: "out, visible", Start: 9000, End: 9000, Waited: 7000, Note: "committed with checkpoint 3", Job: q.Job},
+	}}, nil
 }

@@ -46,11 +46,8 @@ type HistoryQuery struct {
 type Watching interface {
 	// History never waits.
 	History(q HistoryQuery) History
-	// Trace has the next record of a job followed that has match in its text, "" for any. It returns the trace of the record that was
-	// found for the same request, or "": who waits asks again.
-	Trace(job, request, match string) string
-	// Spans are the steps that this process knows of a job's records, all or those of one trace, by their begin.
-	Spans(job, trace string) []Span
+	// Traces answers for this node and its worker processes, with spans in no order.
+	Traces(ctx context.Context, q TraceQuery) (SpanList, error)
 	// Profile measures for d where the processor's time goes.
 	Profile(ctx context.Context, q ProfileQuery) (Profile, error)
 }

@@ -133,6 +133,16 @@ type Subtask struct {
 	Waits []StepWaits `json:"waits,omitempty"`
 	// RejectReason is where the first rejected input is, and why; "" for none.
 	RejectReason string `json:"reject-reason,omitempty"`
+	// HotKeys are the five most frequent keys of its recent records at most, the busiest first.
+	HotKeys []HotKey `json:"hot-keys,omitempty"`
+}
+
+// HotKey is a key that many records of a subtask have.
+type HotKey struct {
+	// Key is JSON, cut off.
+	Key string `json:"key"`
+	// Share of the subtask's records, 0 to 1, in a sample of 512.
+	Share float64 `json:"share"`
 }
 
 // Rates are means of the last minute, a second.

@@ -1700,15 +1700,19 @@ paths:
       parameters:
         - name: trace
           in: query
-          description: 'Only those of this trace.'
+          description: 'The spans of this trace. Without it the first spans of recent traces are listed.'
           schema: {type: string}
         - name: request
           in: query
-          description: '32 hex digits of your choice: has the next record followed that has match in it. Ask again until found is set.'
+          description: '32 hex digits of your choice: has the next record traced that meets key and where. Ask again until found is set.'
           schema: {type: string}
-        - name: match
+        - name: key
           in: query
-          description: 'A text in the record.'
+          description: 'The key by which the record is spread first.'
+          schema: {type: string}
+        - name: where
+          in: query
+          description: 'A condition on the fields of the record, such as "bid.price > 100 and city = Oslo".'
           schema: {type: string}
         - name: local
           in: query
@@ -5499,6 +5503,19 @@ components:
           description: 'Is for how long the record was on its way to this step, in microseconds.'
           type: integer
           format: int64
+        waited-for: {type: string, description: 'Where or why it waited.'}
+        children: {type: integer, description: 'How many spans will have this one as their parent, at least.'}
+        into-trace: {type: string, description: 'The trace that the record was merged into.'}
+        into-span: {type: string, description: 'The span of the result in that trace.'}
+        key: {type: string, description: 'The key of the record, as JSON.'}
+        state:
+          description: 'The state of the key before and after the step, as JSON; empty for none.'
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [name, before, after]
+            properties: {name: {type: string}, before: {type: string}, after: {type: string}}
         links:
           description: 'Are the traces that were merged into this record.'
           type: array
@@ -5529,8 +5546,9 @@ components:
         found:
           description: 'Is the trace of the record that was asked for with request, "" while there is none.'
           type: string
+        complete: {type: boolean, description: 'The record is visible in a sink, or was dropped.'}
         spans:
-          description: 'Are of the trace that was asked for, or of all that are remembered, by their begin.'
+          description: 'Those of a trace, parents first; or the first spans of recent traces, the newest first.'
           type: array
           items:
             $ref: '#/components/schemas/Span'
@@ -5728,6 +5746,14 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/StepWaits'
+        hot-keys:
+          description: 'The most frequent keys of its recent records, with their share in a sample of 512.'
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [key, share]
+            properties: {key: {type: string}, share: {type: number}}
         reject-reason:
           description: 'Where the first rejected input is, and why.'
           type: string

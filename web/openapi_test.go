@@ -231,7 +231,7 @@ func calls() []call {
 		{"GET /weir/v1/jobs/{jobid}/history", []string{j}, "", "", 200, `"series":[{"id":"0"`},
 		{"GET /weir/v1/jobs/{jobid}/history/events", []string{j}, "", "", 200, `"number":1,`},
 		{"GET /weir/v1/members/{member}/profile", []string{"a"}, "seconds=1", "", 200, `"name":"all"`},
-		{"GET /weir/v1/jobs/{jobid}/traces", []string{j}, "request=" + triggerOf(60) + "&match=x", "", 200, `"found":"0123456789abcdef0123456789abcdef"`},
+		{"GET /weir/v1/jobs/{jobid}/traces", []string{j}, "request=" + triggerOf(60) + "&key=x", "", 200, `"found":"0123456789abcdef0123456789abcdef"`},
 		{"GET /weir/v1/jobs/{jobid}/traces", []string{j}, "request=x", "", 400, "hex digits"},
 		{"GET /metrics", nil, "", "", 200, "flink_jobmanager_taskSlotsTotal 8"},
 		{"GET /weir/v1/openapi.yaml", nil, "", "", 200, "openapi: 3.0.3"},

@@ -14,67 +14,164 @@ type Span struct {
 	Name   string `json:"name"`
 	Start  int64  `json:"start"`
 	End    int64  `json:"end"`
-	// Waited is for how long the record was on its way to this step, in microseconds.
-	Waited int64 `json:"waited"`
-	// Links are the traces that were merged into this record.
-	Links []string `json:"links,omitempty"`
-	// In is the record as it came, Out what became of it.
-	In      string `json:"in,omitempty"`
-	Out     string `json:"out,omitempty"`
-	Note    string `json:"note,omitempty"`
-	Job     string `json:"job"`
-	Vertex  string `json:"vertex"`
-	Subtask int    `json:"subtask"`
-	Member  string `json:"member"`
+	// Waited is for how many microseconds the record waited before this step. WaitedFor says where or why: "in the exchange".
+	Waited    int64  `json:"waited"`
+	WaitedFor string `json:"waited-for,omitempty"`
+	// Children is how many spans will have this one as their parent, at least.
+	Children int `json:"children,omitempty"`
+	// Links are the traces that were merged into this record. Each of them ends with a span whose IntoTrace and IntoSpan name this one.
+	Links     []string `json:"links,omitempty"`
+	IntoTrace string   `json:"into-trace,omitempty"`
+	IntoSpan  string   `json:"into-span,omitempty"`
+	// In is the record as it came, Key its key, and Out a line for each record that the step emitted. All are JSON, cut off.
+	In      string        `json:"in,omitempty"`
+	Key     string        `json:"key,omitempty"`
+	Out     string        `json:"out,omitempty"`
+	State   []StateChange `json:"state,omitempty"`
+	Note    string        `json:"note,omitempty"`
+	Job     string        `json:"job"`
+	Vertex  string        `json:"vertex"`
+	Subtask int           `json:"subtask"`
+	Member  string        `json:"member"`
+}
+
+// StateChange is one state of a record's key before and after a step, as JSON that is cut off. An empty state is "".
+type StateChange struct {
+	Name   string `json:"name"`
+	Before string `json:"before"`
+	After  string `json:"after"`
+}
+
+// TraceQuery asks for the spans of a trace, for the first spans of recent traces, or for a record to be traced.
+type TraceQuery struct {
+	Job string
+	// Trace is "" for the recent ones.
+	Trace string
+	// Request is 32 hex digits of the client's choice, and has the next record traced. The client asks again until Found is set.
+	Request string
+	// Key is the key by which that record is spread first. Where is a condition on its fields, such as "price > 100". "" is any.
+	Key, Where string
+}
+
+// Values is the query of the HTTP request.
+func (q TraceQuery) Values() url.Values {
+	return url.Values{"trace": {q.Trace}, "request": {q.Request}, "key": {q.Key}, "where": {q.Where}}
 }
 
 // SpanList is the answer to GET /weir/v1/jobs/{jobid}/traces.
 type SpanList struct {
 	// Found is the trace of the record that was asked for with request, "" while there is none.
 	Found string `json:"found,omitempty"`
-	// Spans are of the trace that was asked for, or of all that are remembered, by their begin.
+	// Spans of a trace have each parent before its children. Where the record was merged into another trace, they go on with that.
+	// The first spans of recent traces are the newest first.
 	Spans []Span `json:"spans"`
+	// Complete says that the record has come to its end: it is visible in a sink, or was dropped.
+	Complete bool `json:"complete,omitempty"`
 }
 
-// maxMatch bounds the text that a record is looked for by, in bytes.
-const maxMatch = 256
+// Add takes in what another process has answered.
+func (l *SpanList) Add(other SpanList) {
+	l.Found, l.Spans = cmp.Or(l.Found, other.Found), append(l.Spans, other.Spans...)
+}
 
-// getTraces tells of records that were followed. With request=ID it has the next one followed that has match in it: who waits for it
-// asks again and again.
+// Limits of getTraces.
+const (
+	maxMatch  = 256 // bytes of a key or a condition
+	maxMerges = 16  // other traces that one record is followed into
+	maxRecent = 50  // traces in a list
+)
+
 func getTraces(r *request) (reply, error) {
 	id, err := r.jobID()
 	if err != nil {
 		return reply{}, err
 	}
-	q := r.URL.Query()
-	request, match := q.Get("request"), q.Get("match")
-	if request != "" && !isHexID(request) {
-		return reply{}, Invalidf("request %.64q: it must be %d lower-case hex digits", request, hexDigits)
+	v := r.URL.Query()
+	q := TraceQuery{Job: id, Trace: v.Get("trace"), Request: v.Get("request"), Key: v.Get("key"), Where: v.Get("where")}
+	for _, name := range []string{"request", "trace"} {
+		if text := v.Get(name); text != "" && !isHexID(text) {
+			return reply{}, Invalidf("%s %.64q: it must be %d lower-case hex digits", name, text, hexDigits)
+		}
 	}
-	if len(match) > maxMatch {
-		return reply{}, Invalidf("match has %d bytes, the limit is %d", len(match), maxMatch)
+	if n := max(len(q.Key), len(q.Where)); n > maxMatch {
+		return reply{}, Invalidf("the key or the condition has %d bytes, the limit is %d", n, maxMatch)
 	}
 	local, err := r.flag("local")
 	if err != nil {
 		return reply{}, err
 	}
-	out := SpanList{}
-	if request != "" {
-		out.Found = r.cluster().Trace(id, request, match)
-	}
-	out.Spans = r.cluster().Spans(id, q.Get("trace"))
-	if local || r.forwarded() {
-		return ok(out)
-	}
-	q.Set("local", "true")
-	parts, err := askAll[SpanList](r.Context(), r.server, "/weir/v1/jobs/"+url.PathEscape(id)+"/traces?"+q.Encode())
-	if err != nil {
+	local = local || r.forwarded()
+	out, err := r.spans(q, local)
+	switch {
+	case err != nil:
 		return reply{}, err
+	case local || len(out.Spans) == 0:
+	case q.Trace == "":
+		slices.Reverse(out.Spans)
+		out.Spans = out.Spans[:min(len(out.Spans), maxRecent)]
+	default:
+		out = wayOf(out.Spans, func(trace string) []Span {
+			other, _ := r.spans(TraceQuery{Job: id, Trace: trace}, false) // without them the way is not complete
+			return other.Spans
+		})
 	}
+	return ok(out)
+}
+
+// spans asks this node, and all others unless local is set. The spans are sorted by their start.
+func (r *request) spans(q TraceQuery, local bool) (SpanList, error) {
+	out := SpanList{Spans: []Span{}}
+	own, err := r.cluster().Traces(r.Context(), q)
+	if out.Add(own); err != nil || local {
+		return out, err
+	}
+	parts, err := askAll[SpanList](r.Context(), r.server, "/weir/v1/jobs/"+url.PathEscape(q.Job)+"/traces?local=true&"+q.Values().Encode())
 	for i := range parts {
-		out.Found = cmp.Or(out.Found, parts[i].value.Found)
-		out.Spans = append(out.Spans, parts[i].value.Spans...)
+		out.Add(parts[i].value)
 	}
 	slices.SortStableFunc(out.Spans, func(a, b Span) int { return cmp.Compare(a.Start, b.Start) })
-	return ok(out)
+	return out, err
+}
+
+// wayOf orders the spans of a trace by their parents, as the clocks of processes differ. fetch gets a trace that it was merged into.
+func wayOf(spans []Span, fetch func(trace string) []Span) SpanList {
+	out := SpanList{Complete: true}
+	byID, children, fetched, seen := map[string]Span{}, map[string][]Span{}, map[string]bool{}, map[string]bool{}
+	index := func(trace string, spans []Span) {
+		fetched[trace] = true
+		for _, s := range spans {
+			byID[s.ID], children[s.Parent] = s, append(children[s.Parent], s)
+		}
+	}
+	index(spans[0].Trace, spans)
+	var walk func(s Span)
+	walk = func(s Span) {
+		if s.IntoSpan != "" {
+			if !fetched[s.IntoTrace] && len(fetched) <= maxMerges {
+				index(s.IntoTrace, fetch(s.IntoTrace))
+			}
+			result, known := byID[s.IntoSpan]
+			if !known {
+				out.Complete = false
+				return
+			}
+			result.Parent, result.Waited, result.WaitedFor = s.Parent, s.Waited, s.WaitedFor
+			s = result
+		}
+		if seen[s.ID] {
+			return
+		}
+		seen[s.ID], out.Spans = true, append(out.Spans, s)
+		out.Complete = out.Complete && len(children[s.ID]) >= s.Children
+		for _, c := range children[s.ID] {
+			walk(c)
+		}
+	}
+	out.Spans = []Span{}
+	for _, s := range spans {
+		if _, inner := byID[s.Parent]; !inner {
+			walk(s)
+		}
+	}
+	return out
 }

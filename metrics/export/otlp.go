@@ -111,31 +111,49 @@ var scope = &commonpb.InstrumentationScope{Name: "weir"}
 func (x *OTLP) Spans(ctx context.Context, spans []flow.Span) error {
 	out := make([]*tracepb.Span, len(spans))
 	for i := range spans {
-		s := &spans[i]
-		p := &tracepb.Span{
-			TraceId: s.Trace[:], SpanId: s.ID[:], Name: strings.ToValidUTF8(s.Name, "\uFFFD"), Kind: tracepb.Span_SPAN_KIND_INTERNAL,
-			StartTimeUnixNano: uint64(s.Start), EndTimeUnixNano: uint64(max(s.Start, s.End)),
-			Attributes: []*commonpb.KeyValue{
-				attribute("weir.job", string(s.Job)), whole("weir.vertex", int64(s.Vertex)), whole("weir.subtask", int64(s.Subtask)),
-				attribute("weir.process", s.Place), whole("weir.waited.ns", s.Waited),
-			},
-		}
-		if s.Parent != (flow.SpanID{}) {
-			p.ParentSpanId = s.Parent[:]
-		}
-		for _, a := range [][2]string{{"weir.record.in", s.In}, {"weir.record.out", s.Out}, {"weir.note", s.Note}} {
-			if a[1] != "" {
-				p.Attributes = append(p.Attributes, attribute(a[0], a[1]))
-			}
-		}
-		for _, l := range s.Links {
-			p.Links = append(p.Links, &tracepb.Span_Link{TraceId: l.ID[:], SpanId: l.Span[:]})
-		}
-		out[i] = p
+		out[i] = spanOf(&spans[i])
 	}
 	return x.send(ctx, tracesCall, &tracepb.TracesData{ResourceSpans: []*tracepb.ResourceSpans{{
 		Resource: x.resource, ScopeSpans: []*tracepb.ScopeSpans{{Scope: scope, Spans: out}},
 	}}})
+}
+
+func spanOf(s *flow.Span) *tracepb.Span {
+	p := &tracepb.Span{
+		TraceId: s.Trace[:], SpanId: s.ID[:], Name: strings.ToValidUTF8(s.Name, "\uFFFD"), Kind: tracepb.Span_SPAN_KIND_INTERNAL,
+		StartTimeUnixNano: uint64(s.Start), EndTimeUnixNano: uint64(max(s.Start, s.End)),
+	}
+	if s.Parent != (flow.SpanID{}) {
+		p.ParentSpanId = s.Parent[:]
+	}
+	if s.Failure != "" {
+		p.Status = &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: strings.ToValidUTF8(s.Failure, "\uFFFD")}
+	}
+	if s.Subtask >= 0 {
+		p.Attributes = append(p.Attributes, whole("weir.vertex", int64(s.Vertex)), whole("weir.subtask", int64(s.Subtask)))
+	}
+	if s.Waited > 0 {
+		p.Attributes = append(p.Attributes, whole("weir.waited.ns", s.Waited))
+	}
+	texts := [][2]string{
+		{"weir.job", string(s.Job)}, {"weir.process", s.Place}, {"weir.waited.for", s.WaitedFor},
+		{"weir.record.in", s.In}, {"weir.record.key", s.Key}, {"weir.record.out", s.Out}, {"weir.note", s.Note},
+	}
+	for _, c := range s.State {
+		name := "weir.state." + metrics.Plain(c.Name)
+		texts = append(texts, [2]string{name + ".before", c.Before}, [2]string{name + ".after", c.After})
+	}
+	for _, a := range texts {
+		if a[1] != "" {
+			p.Attributes = append(p.Attributes, attribute(a[0], a[1]))
+		}
+	}
+	for _, l := range append([]flow.Trace{s.Into}, s.Links...) {
+		if l.ID != (flow.TraceID{}) {
+			p.Links = append(p.Links, &tracepb.Span_Link{TraceId: l.ID[:], SpanId: l.Span[:]})
+		}
+	}
+	return p
 }
 
 // Report implements Reporter.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -12,23 +13,22 @@ import (
 	"github.com/weirstream/weir/web/client"
 )
 
-const (
-	// traceEvery is from one look to the next while a record is on its way.
-	traceEvery = 300 * time.Millisecond
-	visible    = ", visible" // ends the name of a record's last step
-)
+// traceEvery is from one look to the next while a record is on its way.
+const traceEvery = 300 * time.Millisecond
 
 func traceCommand() *cobra.Command {
-	var key string
+	var q web.TraceQuery
 	var next bool
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "trace JOB", Short: "Follow one record through a job", Args: takes(1, 1), ValidArgsFunction: completeJobs(liveJob),
-		Long: "Follow the next record through a job, or the next with --key, and print each step of its way as it happens: what came in, what\n" +
-			"became of it, and where it waited. It ends when the result is visible to readers, or after --wait.",
+		Long: "Follow the next record through a job, and print each step of its way as it happens: what came in and out, the state of its key,\n" +
+			"and where it waited. It ends when the result is visible to readers, when the record is dropped, or after --wait.\n" +
+			"While --key or --where look for a record, the sources turn each record into text, which slows a job that runs at its limit.",
 	}
-	c.Flags().StringVar(&key, "key", "", "a text that the record has as it comes from the source, such as the value of its key")
-	c.Flags().BoolVar(&next, "next", false, "the next record, whichever that is; the same as no --key")
+	c.Flags().StringVar(&q.Key, "key", "", "the next record with this key at the job's first keyed step")
+	c.Flags().StringVar(&q.Where, "where", "", `the next record whose fields meet a condition, such as "bid.price > 100 and city = Oslo"`)
+	c.Flags().BoolVar(&next, "next", false, "the next record, whichever that is: the default")
 	c.Flags().DurationVar(&wait, "wait", time.Minute, "for how long")
 	c.MarkFlagsMutuallyExclusive("key", "next")
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
@@ -39,9 +39,10 @@ func traceCommand() *cobra.Command {
 		ctx, cancel := context.WithTimeout(s.ctx, wait)
 		defer cancel()
 		way := &traceWay{s: s, seen: map[string]bool{}}
-		err = way.follow(ctx, j.ID, key)
+		q.Job, q.Request = j.ID, client.NewKey()
+		err = way.follow(ctx, q)
 		if s.flags.json && len(way.all) > 0 {
-			return s.print(web.SpanList{Found: way.trace, Spans: way.all}, nil)
+			return s.print(web.SpanList{Found: way.trace, Spans: way.all, Complete: way.complete}, nil)
 		}
 		return err
 	})
@@ -49,30 +50,32 @@ func traceCommand() *cobra.Command {
 
 // traceWay is what was seen of a record's way.
 type traceWay struct {
-	s     *session
-	trace string
-	all   []web.Span
-	seen  map[string]bool // by id of a step
-	begun int64           // of the first, in microseconds
+	s        *session
+	trace    string
+	complete bool
+	all      []web.Span
+	seen     map[string]bool // by id of a step
+	begun    int64           // of the first, in microseconds
 }
 
-func (w *traceWay) follow(ctx context.Context, job, key string) error {
-	request := client.NewKey()
+func (w *traceWay) follow(ctx context.Context, q web.TraceQuery) error {
 	for {
-		list, err := w.s.Traces(ctx, job, w.trace, request, key)
+		list, err := w.s.Traces(ctx, q)
 		switch {
 		case ctx.Err() != nil && w.trace == "":
-			return fmt.Errorf("no such record has come from a source of %s", job)
+			return fmt.Errorf("no such record has come from a source of %s: --next shows the fields and keys that records have, --where goes by any field, --wait gives it longer", q.Job)
 		case ctx.Err() != nil:
-			fmt.Fprintln(w.s.errOut, "its result is not visible yet: a window may keep it, or it was dropped on the way; --wait gives it longer")
+			fmt.Fprintln(w.s.errOut, "the record is still on its way, or the job was restarted meanwhile; --wait gives it longer")
 			return nil
 		case err != nil:
 			return err
-		}
-		if w.trace == "" {
-			w.trace = list.Found
-		} else if w.take(list.Spans) {
-			return nil
+		case w.trace != "":
+			w.take(list.Spans)
+			if w.complete = list.Complete; w.complete {
+				return nil
+			}
+		case list.Found != "":
+			w.trace, q = list.Found, web.TraceQuery{Job: q.Job, Trace: list.Found}
 		}
 		select {
 		case <-time.After(traceEvery):
@@ -81,40 +84,57 @@ func (w *traceWay) follow(ctx context.Context, job, key string) error {
 	}
 }
 
-// take prints the steps that are new, and reports whether the way has come to its end.
-func (w *traceWay) take(spans []web.Span) (over bool) {
+// take prints the steps that are new.
+func (w *traceWay) take(spans []web.Span) {
 	for _, s := range spans {
-		if w.seen[s.ID] || s.Trace != w.trace {
+		if w.seen[s.ID] {
 			continue
 		}
-		w.seen[s.ID] = true
-		w.all = append(w.all, s)
-		if w.begun == 0 {
+		text, before := "trace "+w.trace+"\n", &web.Span{}
+		if n := len(w.all); n > 0 {
+			text, before = "", &w.all[n-1]
+		} else {
 			w.begun = s.Start
 		}
 		if !w.s.flags.json {
-			fmt.Fprint(w.s.out, stepText(&s, w.begun))
+			fmt.Fprint(w.s.out, text, stepText(&s, before, w.begun))
 		}
-		over = over || strings.HasSuffix(s.Name, visible)
+		w.seen[s.ID], w.all = true, append(w.all, s)
 	}
-	return over
 }
 
-// stepText is one step for a terminal.
-func stepText(s *web.Span, begun int64) string {
+// stepText is one step for a terminal. It does not repeat the value that the step before has printed.
+func stepText(s, before *web.Span, begun int64) string {
 	var b strings.Builder
 	micros := func(n int64) time.Duration { return time.Duration(n) * time.Microsecond }
-	if s.Waited > 0 {
-		fmt.Fprintf(&b, "%12s  waited %v\n", "", micros(s.Waited))
-	}
-	fmt.Fprintf(&b, "%12s  %s, subtask %d on %s, took %v\n", "+"+micros(s.Start-begun).String(), s.Name, s.Subtask+1, s.Member, micros(s.End-s.Start))
-	for _, l := range [][2]string{{"in", s.In}, {"out", s.Out}, {"", s.Note}} {
-		if l[1] != "" && !(l[0] == "out" && s.Out == s.In) {
-			fmt.Fprintf(&b, "%12s  %-4s%s\n", "", l[0], printableText(l[1]))
+	add := func(label, text string) {
+		for line := range strings.Lines(text) {
+			fmt.Fprintf(&b, "%14s  %-6s%s\n", "", label, printableText(strings.TrimSuffix(line, "\n")))
 		}
 	}
-	if n := len(s.Links); n > 1 {
-		fmt.Fprintf(&b, "%12s  merged with %d other followed records\n", "", n-1)
+	if s.Waited > 0 {
+		fmt.Fprintf(&b, "%12s  waited %v %s\n", "", micros(s.Waited), s.WaitedFor)
+	}
+	fmt.Fprintf(&b, "%12s  %s, subtask %d on %s, took %v\n", "+"+micros(max(0, s.Start-begun)).String(), printableText(s.Name), s.Subtask+1, s.Member, micros(s.End-s.Start))
+	if s.In != before.Out {
+		add("in", s.In)
+	}
+	add("key", s.Key)
+	for _, c := range s.State {
+		text := c.Name + ": " + cmp.Or(c.Before, "empty")
+		if c.After != c.Before {
+			text += " → " + cmp.Or(c.After, "empty")
+		}
+		add("state", text)
+	}
+	if s.Out != "" && s.Out == s.In {
+		add("out", "unchanged")
+	} else {
+		add("out", s.Out)
+	}
+	add("", s.Note)
+	if n := len(s.Links); n > 0 {
+		add("", fmt.Sprintf("%d traced records are part of this result", n+1))
 	}
 	return b.String()
 }

@@ -134,6 +134,8 @@ func nodeRows() []row {
 			field: size(64<<10, maxLogMemory, func(s *Settings) *int64 { return &s.LogMemory })},
 		{name: "weir.trace.every", doc: "One in so many records of each source subtask is followed through the job, and sent to traces.reporter.NAME; 0 for none.",
 			field: whole(0, math.MaxInt32, func(s *Settings) *int { return &s.TraceEvery })},
+		{name: "weir.trace.max-per-second", doc: "The most traces that a source subtask begins in a second: by weir.trace.every, by a predicate or by a trace context.",
+			field: whole(0, math.MaxInt32, func(s *Settings) *int { return &s.TracesPerSecond })},
 	}
 }
 

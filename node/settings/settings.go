@@ -80,6 +80,8 @@ type Settings struct {
 	// Reporters are where metrics and traces are sent to. TraceEvery is one in how many records are followed from each source; 0 for none.
 	Reporters  []Reporter
 	TraceEvery int
+	// TracesPerSecond bounds the traces that a source subtask begins.
+	TracesPerSecond int
 
 	reporterKeys map[string]string // what was given of metrics.reporter.* and traces.reporter.*
 
@@ -170,6 +172,8 @@ const (
 	maxManaged     = 1 << 42
 	// defaultLogMemory, in bytes, is some 20,000 lines.
 	defaultLogMemory = 4 << 20
+	// defaultTracesPerSecond keeps the cost of tracing below 1 % of a core, however fast a source is.
+	defaultTracesPerSecond = 20
 )
 
 // defaults is what a node does that is told nothing, but for what derive finds out.
@@ -177,7 +181,7 @@ func defaults() *Settings {
 	s := &Settings{
 		Roles:   cluster.JobManager | cluster.TaskManager,
 		DataDir: defaultDataDir, LeaveTimeout: time.Duration(scheduler.DefaultLeaveTimeout) * time.Millisecond,
-		LogLevel: slog.LevelInfo, LogFormat: LogText, LogMemory: defaultLogMemory,
+		LogLevel: slog.LevelInfo, LogFormat: LogText, LogMemory: defaultLogMemory, TracesPerSecond: defaultTracesPerSecond,
 		Submit: true,
 		TLS:    TLS{Name: defaultTLSName}, HandshakeTimeout: defaultHandshakeTimeout,
 		HeartbeatInterval: time.Second, HeartbeatTimeout: 20 * time.Second,

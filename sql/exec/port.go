@@ -6,12 +6,15 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // Route says by which columns an exchange spreads rows.
 type Route struct {
 	Form    Form
 	Columns []int
+	// Types are those of all columns of the rows. They are needed to show keys to people.
+	Types []types.Type
 }
 
 // hash is that of the packed key, by which state is found as well.
@@ -24,6 +27,7 @@ func (r *Route) hash(buf []byte, b *column.Batch, i int) (uint64, []byte) {
 type Out struct {
 	operators.Output[column.Batch]
 	Form Form
+	held [2]heldRows // of each input
 }
 
 // Partition implements operators.OutputPort.

@@ -57,7 +57,7 @@ func (b *builder) add(n *Node) []int {
 	}
 	step := b.graph.AddNode(&jobgraph.Node{
 		Kind: kindOf(n), Name: b.unique(b.names, nameOf(n), " "), UID: uid,
-		New: n.make, Source: n.source, Check: func() error { return nil }, Format: b.format(n), Place: n.place,
+		New: n.make, Source: n.source, Check: func() error { return nil }, Format: b.format(n), Place: n.place, Text: rowsText(n),
 	})
 	if n.single {
 		step.Parallelism, step.Fixed = 1, true
@@ -100,7 +100,7 @@ func (b *builder) edge(n *Node, input, from, to int) *jobgraph.Edge {
 		for i, k := range keys {
 			form[i] = ts[k].Physical()
 		}
-		e.Auto, e.Strategy, e.Route = false, operators.Hash, &exec.Route{Form: form, Columns: keys}
+		e.Auto, e.Strategy, e.Route = false, operators.Hash, &exec.Route{Form: form, Columns: keys, Types: ts}
 	}
 	return e
 }
@@ -151,4 +151,13 @@ func recordOf(ts []types.Type) jobgraph.Record {
 		names[i].Name = t.String()
 	}
 	return jobgraph.Record{Layout: names, Batches: codec.BatchOf[column.Batch](c), Format: c.Fingerprint()}
+}
+
+// rowsText is how traces show the rows of a step.
+func rowsText(n *Node) func(v any) string {
+	names := make([]string, len(n.Columns))
+	for i, c := range n.Columns {
+		names[i] = c.Name
+	}
+	return exec.RowsText(names, n.types())
 }

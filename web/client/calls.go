@@ -204,16 +204,9 @@ func (c *Client) Diagnosis(ctx context.Context, id string) (web.Diagnosis, error
 	return out, err
 }
 
-// Traces are the steps of a job's followed records: of one trace, or "" for all. With a request, of 32 hex digits, it has the next
-// record followed that has match in it; ask again until Found is set.
-func (c *Client) Traces(ctx context.Context, id, trace, request, match string) (web.SpanList, error) {
-	q := url.Values{}
-	for k, v := range map[string]string{"trace": trace, "request": request, "match": match} {
-		if v != "" {
-			q.Set(k, v)
-		}
-	}
+// Traces asks for the spans of traced records, or for a record to be traced.
+func (c *Client) Traces(ctx context.Context, q web.TraceQuery) (web.SpanList, error) {
 	var out web.SpanList
-	err := c.get(ctx, jobPath(id)+"/traces", q, &out)
+	err := c.get(ctx, jobPath(q.Job)+"/traces", q.Values(), &out)
 	return out, err
 }

@@ -1,0 +1,113 @@
+package operators
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+)
+
+// Limits of the traced records that a step holds: of all, and of those that one result is linked to.
+const (
+	maxLinks     = 4096
+	maxSpanLinks = 128 // OpenTelemetry's default
+)
+
+// Links remembers the traced records that a step holds for later, by key. V tells the records of one key apart. Each record is traced
+// to the first result that it is part of. When there are too many, the older half is forgotten. Links are in no snapshot. The zero
+// value is ready.
+type Links[K comparable, V any] struct {
+	byKey   map[K][]link[V]
+	n, last int
+	resumer
+}
+
+type link[V any] struct {
+	number int
+	what   V
+	from   flow.Trace
+}
+
+// resumer goes on with traces in a step.
+type resumer struct {
+	tracer    *Tracer
+	step      int
+	waitedFor string
+}
+
+// Any reports whether a traced record is held.
+func (l *Links[K, V]) Any() bool { return l.n > 0 }
+
+// Has reports whether a traced record of a key is held.
+func (l *Links[K, V]) Has(key K) bool { return l.n > 0 && len(l.byKey[key]) > 0 }
+
+// Keep remembers the record of the current span. waitsFor completes "it waits …".
+func (l *Links[K, V]) Keep(t *Tracer, key K, what V, waitsFor string) {
+	if t.key != "" { // the trace may be thrown away
+		return
+	}
+	if l.byKey == nil {
+		l.byKey = map[K][]link[V]{}
+	}
+	if l.n >= maxLinks {
+		for k := range l.byKey {
+			l.remove(k, func(x link[V]) bool { return x.number <= l.last-maxLinks/2 })
+		}
+	}
+	s := t.current
+	s.kept, s.Note = true, "it waits "+waitsFor
+	l.resumer = resumer{t, s.step, waitsFor}
+	l.n, l.last = l.n+1, l.last+1
+	l.byKey[key] = append(l.byKey[key], link[V]{l.last, what, s.context(t.Wall())})
+}
+
+// Take forgets the records of a key for which part is true, and returns their traces. nil takes all of the key.
+func (l *Links[K, V]) Take(key K, part func(what V) bool) (from []flow.Trace) {
+	if !l.Has(key) {
+		return nil
+	}
+	l.remove(key, func(x link[V]) bool {
+		taken := part == nil || part(x.what)
+		if taken {
+			from = append(from, x.from)
+		}
+		return taken
+	})
+	return from
+}
+
+func (l *Links[K, V]) remove(key K, gone func(link[V]) bool) {
+	all := l.byKey[key]
+	rest := slices.DeleteFunc(all, gone)
+	l.n -= len(all) - len(rest)
+	if l.byKey[key] = rest; len(rest) == 0 {
+		delete(l.byKey, key)
+	}
+}
+
+// Resume calls emit, which emits a result of the records that Take returned. The result goes on in the trace of the first record, in a
+// span named after the step and what. The other traces end with a link to that span.
+func (r *resumer) Resume(from []flow.Trace, what, note string, emit func()) {
+	t := r.tracer
+	if len(from) == 0 {
+		emit()
+		return
+	}
+	entered := !t.in(r.step) // otherwise a traced record has caused the result, and its trace goes on
+	if entered {
+		s := t.enter(r.step, from[0], r.waitedFor)
+		s.Name, s.Note, from = s.Name+", "+what, note, from[1:]
+	}
+	s := t.current
+	for _, other := range from {
+		if len(s.Links) < maxSpanLinks {
+			s.Links = append(s.Links, other)
+		}
+		m := t.newSpan(t.chain.steps[r.step].Name+", merged", other, r.waitedFor)
+		m.End, m.Into, m.Note = m.Start, s.context(0), "it is part of a result that goes on in trace "+s.Trace.String()
+		t.Report(m)
+	}
+	emit()
+	if entered {
+		t.leave()
+	}
+}

@@ -1,0 +1,224 @@
+package exec
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+	"unsafe"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/preview"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// A traced row travels in a batch of its own. An operator that holds it for later says which of its columns the result will have. The
+// operator's Out finds that result among the rows that leave, and the trace goes on with it.
+
+// Limits of what a trace shows: rows of a batch, and bytes of a value and of a key.
+const (
+	shownRows  = 4
+	shownValue = 4 << 10
+	shownKey   = 128
+)
+
+// RowsText shows batches of these columns to people, a line of JSON for each row: operators.Step.Text.
+func RowsText(names []string, ts []types.Type) func(v any) string {
+	return func(v any) string {
+		b, ok := v.(*column.Batch)
+		if !ok || len(b.Columns) < len(ts) {
+			return preview.JSON(v, shownValue)
+		}
+		var lines []string
+		for _, i := range rowsOf(b) {
+			if len(lines) == shownRows {
+				lines = append(lines, fmt.Sprintf("… %d rows in all", b.RowCount()))
+				break
+			}
+			var fields []string
+			if op := b.Op(int(i)); op != operators.Insert {
+				fields = append(fields, `"op":"`+op.String()+`"`)
+			}
+			for k, t := range ts {
+				fields = append(fields, preview.JSON(names[k], shownValue)+":"+valueText(&b.Columns[k], t, int(i)))
+			}
+			lines = append(lines, "{"+strings.Join(fields, ",")+"}")
+		}
+		return strings.Join(lines, "\n")
+	}
+}
+
+// valueText is a value as JSON.
+func valueText(c *column.Column, t types.Type, i int) string {
+	if i >= len(c.Ints)+len(c.Floats)+len(c.Texts) || c.Null(i) { // a column that nobody reads may be left empty
+		return "null"
+	}
+	text := types.Text(t, c.Value(t, i), time.UTC)
+	if t.IsNumber() && json.Valid([]byte(text)) { // not NaN or Infinity
+		return text
+	}
+	return preview.JSON(preview.Cut(text, shownValue), 8*shownValue)
+}
+
+// KeyText implements operators.KeyTexter.
+func (r *Route) KeyText(v any) string {
+	b := v.(*column.Batch)
+	if r.Types == nil || b.RowCount() == 0 {
+		return ""
+	}
+	values := make([]string, len(r.Columns))
+	for k, at := range r.Columns {
+		values[k] = valueText(&b.Columns[at], r.Types[at], int(rowsOf(b)[0]))
+	}
+	return preview.Cut(tupleText(values), shownKey)
+}
+
+func tupleText(values []string) string {
+	if len(values) == 1 {
+		return values[0]
+	}
+	return "[" + strings.Join(values, ",") + "]"
+}
+
+// heldRows are the traced rows of one input that an operator holds, by their packed values in some columns of the result.
+type heldRows struct {
+	operators.Links[string, struct{}]
+	form    Form
+	columns []int
+	buf     []byte
+}
+
+// hold has the trace of a batch go on with the first result that has the batch's values of some columns, from column first on.
+func (o *Out) hold(t *operators.Tracer, input int, v any, columns []int, first int, waitsFor string) {
+	b := v.(*column.Batch)
+	if b.RowCount() == 0 || first+len(columns) > len(o.Form) {
+		return
+	}
+	t.IfHeld(func() {
+		h := &o.held[input]
+		h.form, h.columns = o.Form[first:first+len(columns)], upTo(first + len(columns))[first:]
+		h.Keep(t, string(h.form.Append(nil, b, columns, int(rowsOf(b)[0]))), struct{}{}, waitsFor)
+	})
+}
+
+// Next is operators.Output.Next. It also finds the results of traced rows.
+func (o *Out) Next() operators.Next[column.Batch] {
+	next := o.Output.Next()
+	return func(b *column.Batch, t flow.Time) {
+		if o.held[0].Any() || o.held[1].Any() {
+			o.emitTraced(b, t)
+			return
+		}
+		next(b, t)
+	}
+}
+
+// emitTraced emits a batch in pieces, so that each result of a traced row is alone.
+func (o *Out) emitTraced(b *column.Batch, t flow.Time) {
+	emit := func(from, to int) {
+		if from < to {
+			o.Emit(b.Cut(from, to).(*column.Batch), t)
+		}
+	}
+	done := 0
+	for k, i := range rowsOf(b) {
+		var from []flow.Trace
+		var by *heldRows
+		for input := range o.held {
+			if h := &o.held[input]; h.Any() {
+				h.buf = h.form.Append(h.buf[:0], b, h.columns, int(i))
+				if h.Has(unsafe.String(unsafe.SliceData(h.buf), len(h.buf))) {
+					from, by = append(from, h.Take(string(h.buf), nil)...), h
+				}
+			}
+		}
+		if by != nil {
+			emit(done, k)
+			by.Resume(from, "result", "", func() { emit(k, k+1) })
+			done = k + 1
+		}
+	}
+	emit(done, b.RowCount())
+}
+
+// What a traced row waits for.
+const (
+	forWindow    = "for the end of its window"
+	forWatermark = "for the watermark"
+	forEnd       = "for the end of the input"
+	forMatch     = "for a match"
+)
+
+// Trace implements operators.Traceable.
+func (g *group) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	b := v.(*column.Batch)
+	switch {
+	case b.RowCount() == 0:
+		return
+	case g.spec.Due >= 0:
+		g.out.hold(t, 0, v, g.spec.Keys, 0, forWindow)
+	case g.spec.AtEnd:
+		g.out.hold(t, 0, v, g.spec.Keys, 0, forEnd)
+	}
+	key := string(g.key.Append(nil, b, g.spec.Keys, int(rowsOf(b)[0])))
+	t.ShowState(func(show func(string, any)) { show("aggregates", g.peek(key)) })
+}
+
+// peek is the results that a group has now; nil for a group without rows.
+func (g *group) peek(key string) (results any) {
+	v := g.table.find(key)
+	if v == nil || v.head().n <= 0 {
+		return nil
+	}
+	defer func() { _ = recover() }() // a result that cannot be computed yet, such as a sum that overflows, must not fail the job
+	columns := make([]column.Column, len(g.spec.Aggregates))
+	g.aggs.results([]unsafe.Pointer{v.memo}, columns)
+	var values []string
+	for k, t := range resultTypes(g.spec.Aggregates) {
+		values = append(values, valueText(&columns[k], t, 0))
+	}
+	return preview.Raw(tupleText(values))
+}
+
+// Trace implements operators.Traceable.
+func (j *join) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
+	j.out.hold(t, input, v, upTo(len(j.sideOf(input).Types)), input*len(j.spec.Left.Types), forMatch)
+}
+
+// Trace implements operators.Traceable.
+func (o *temporal) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
+	if input == 1 {
+		o.out.hold(t, 1, v, o.all[1], len(o.spec.Left.Types), forMatch)
+	} else if !o.spec.Now {
+		o.out.hold(t, 0, v, o.all[0], 0, forWatermark)
+	}
+}
+
+// Trace implements operators.Traceable.
+func (o *sessions) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	o.out.hold(t, 0, v, o.all, 0, forWindow)
+}
+
+// Trace implements operators.Traceable.
+func (o *over) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	o.out.hold(t, 0, v, o.all, 0, forWatermark)
+}
+
+// Trace implements operators.Traceable.
+func (o *sorter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	o.out.hold(t, 0, v, o.all, 0, "for its turn in the order")
+}
+
+// Trace implements operators.Traceable.
+func (r *rank) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	if r.spec.Due >= 0 {
+		r.out.hold(t, 0, v, r.all, 0, "for a place among the first rows, which the watermark decides")
+	}
+}
+
+// Trace implements operators.Traceable.
+func (m *match) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	m.out.hold(t, 0, v, m.spec.Partition, 0, "for the next match of its partition")
+}

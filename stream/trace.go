@@ -1,0 +1,44 @@
+package stream
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/operators"
+)
+
+// TraceIf is an option of From: each record for which predicate is true is traced through the job, up to weir.trace.max-per-second in
+// each subtask. Many subtasks call predicate at once.
+func TraceIf[T any](predicate func(v *T) bool) Option {
+	return sourceOption("TraceIf", predicate == nil, func(s *operators.Source[T]) { s.TraceIf(predicate) })
+}
+
+// TraceParent is an option of From for records that bring a W3C trace context. parent returns a record's traceparent, which has the form
+// "00-TRACEID-SPANID-01". The job adds its spans to that trace. A context that is empty, malformed or
+// not sampled is ignored. Limits are as for TraceIf.
+func TraceParent[T any](parent func(v *T) string) Option {
+	return sourceOption("TraceParent", parent == nil, func(s *operators.Source[T]) { s.TraceParent(parent) })
+}
+
+// sourceOption has set called for the operator of each subtask of a source.
+func sourceOption[T any](name string, isNil bool, set func(*operators.Source[T])) Option {
+	return func(n *jobgraph.Node) {
+		build, fits := n.New, false
+		if n.Source != nil {
+			_, fits = build().(*operators.Source[T])
+		}
+		switch {
+		case isNil:
+			n.Check = check(fmt.Errorf("%s: the function is nil", name))
+		case !fits:
+			n.Check = check(fmt.Errorf("%s is for a source of %v: give it to the From that makes such records", name, reflect.TypeFor[T]()))
+		default:
+			n.New = func() operators.Operator {
+				source := build().(*operators.Source[T])
+				set(source)
+				return source
+			}
+		}
+	}
+}
