@@ -218,11 +218,13 @@ func (j *job) allRunning() {
 	if len(j.running) < j.slotPlan().Regions {
 		return
 	}
-	if j.coord.State() == checkpoint.Created {
+	switch j.coord.State() {
+	case checkpoint.Created:
 		j.startCoordinator()
-		return
+	case checkpoint.Stopping: // the final checkpoint is complete: the regions were restarted only to commit it
+	default:
+		j.post(checkpoint.Resume{Plan: j.plan(), Ended: j.machine.State() == scheduler.Committing})
 	}
-	j.post(checkpoint.Resume{Plan: j.plan(), Ended: j.machine.State() == scheduler.Committing})
 }
 
 // plan is what the coordinator is told of the running job.

@@ -54,6 +54,9 @@ func Run(seed uint64, out io.Writer) (Result, error) {
 		r.Faults, r.Status = c.struck-c.faults.left, c.raft.record.Status
 	}
 	if err == nil {
+		err = w.trace.bug
+	}
+	if err == nil {
 		err = p.check()
 	}
 	if err == nil {

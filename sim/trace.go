@@ -16,6 +16,8 @@ type trace struct {
 	hash  hash.Hash64
 	out   io.Writer // nil for nobody
 	lines int
+	// bug is the first panic that no fault has caused. Supervisors recover from it, so the results alone would not show it.
+	bug error
 }
 
 func newTrace(w *World, out io.Writer) *trace { return &trace{world: w, hash: fnv.New64a(), out: out} }
@@ -49,6 +51,8 @@ func (h logs) Handle(_ context.Context, r slog.Record) error {
 	add := func(a slog.Attr) bool {
 		if a.Key != "stack" {
 			fmt.Fprintf(&b, " %s=%v", a.Key, a.Value)
+		} else if a.Value.String() != "" && h.trace.bug == nil {
+			h.trace.bug = fmt.Errorf("%s\n%v", &b, a.Value)
 		}
 		return true
 	}
