@@ -15,6 +15,7 @@ import (
 type Failure struct {
 	Cause error
 	Stack string // of a panic; empty for Fail
+	line  string // where the panic began
 }
 
 func (f *Failure) Error() string { return f.Cause.Error() }
@@ -27,11 +28,51 @@ func failureOf(r any) *Failure {
 	case *Failure:
 		return r
 	case *operators.Failed:
-		return &Failure{Cause: r.Err}
-	case error:
-		return &Failure{Cause: fmt.Errorf("panic%s: %w", panicked(), r), Stack: string(debug.Stack())}
+		return &Failure{Cause: r}
 	}
-	return &Failure{Cause: fmt.Errorf("panic%s: %v", panicked(), r), Stack: string(debug.Stack())}
+	cause, ok := r.(error)
+	if !ok {
+		cause = fmt.Errorf("%v", r)
+	}
+	line := panicked()
+	return &Failure{Cause: fmt.Errorf("panic%s: %w", line, cause), Stack: string(debug.Stack()), line: line}
+}
+
+// site is scheduler.SlotFailed.Site. Panics are known by their line, because their texts may differ from attempt to attempt.
+func (f *Failure) site() string {
+	switch {
+	case transient(f.Cause):
+		return ""
+	case f.Stack != "":
+		return "panic" + f.line
+	case errors.As(f.Cause, new(*operators.Failed)):
+		return "Fail"
+	}
+	return ""
+}
+
+// transient reports whether err comes from the network, the operating system or a time-out. Such trouble may pass, however long it lasts.
+func transient(err error) bool {
+	return errors.As(err, new(interface{ Timeout() bool }))
+}
+
+// guarded calls a function of the user's where the actor must not fail. A panic or a runtime.Goexit in it becomes a *Failure.
+func guarded(f func() error) error {
+	result := make(chan error, 1)
+	go func() { // ends with f, which the caller waits for
+		var err error
+		returned := false
+		defer func() {
+			if r := recover(); r != nil {
+				err = failureOf(r)
+			} else if !returned {
+				err = failureOfExit()
+			}
+			result <- err
+		}()
+		err, returned = f(), true
+	}()
+	return <-result
 }
 
 // errExit is why something failed that has ended its goroutine.

@@ -47,6 +47,7 @@ type job struct {
 	running     map[scheduler.RegionID]bool // those that do, and no others
 	assigned    map[flow.CheckpointID]*checkpoint.Assignment
 	rescaling   *RescaleJob  // waits for its checkpoint
+	positions   uint64       // readSoFar of the last completed checkpoint
 	lastFailure slotFailed   // that was the slot's own
 	settleFor   flow.Attempt // RegionFailed.Next that waits for the coordinator
 	manifests   map[flow.CheckpointID]manifestAt
@@ -298,7 +299,7 @@ func (j *job) slotFailed(m slotFailed) {
 		j.env.Log.Warn("a subtask has failed", "job", j.id, "actor", m.Subtask, "attempt", int64(m.Attempt), "cause", m.Cause, "stack", m.Stack)
 		j.lastFailure = m
 	}
-	j.post(scheduler.SlotFailed{Slot: m.Slot, Attempt: m.Attempt, Cause: m.Cause, Permanent: m.Permanent, Panic: m.Stack != "", Unreadable: m.Unreadable})
+	j.post(scheduler.SlotFailed{Slot: m.Slot, Attempt: m.Attempt, Cause: m.Cause, Permanent: m.Permanent, Site: m.Site, Unreadable: m.Unreadable})
 }
 
 func (j *job) event(kind EventKind, text, stack string) {

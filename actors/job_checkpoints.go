@@ -215,7 +215,9 @@ func (j *job) writeManifest(m *checkpoint.Manifest, savepoint string) {
 // completed tells everybody that a checkpoint is complete: the job, its split assigners, and all subtasks.
 func (j *job) completed(e checkpoint.NotifyComplete) {
 	m := j.manifests[e.ID]
-	done := scheduler.CheckpointCompleted{ID: e.ID, Kind: e.Kind}
+	positions := readSoFar(m.Manifest)
+	done := scheduler.CheckpointCompleted{ID: e.ID, Kind: e.Kind, Stalled: positions == j.positions}
+	j.positions = positions
 	for _, c := range j.coord.Retained() {
 		if _, known := j.manifests[c.ID]; known {
 			done.Retained = append(done.Retained, c.ID)

@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -46,18 +47,42 @@ func (j *job) rewind(id flow.CheckpointID) {
 			continue
 		}
 		s := &sourceMaster{job: j, vertex: v, uid: v.Steps[0].UID}
-		if err := s.open(j.manifests[id].Manifest); err != nil {
+		if err := guarded(func() error { return s.open(j.manifests[id].Manifest) }); err != nil {
 			// Later: the state machine rewinds at once when it hears of a failure, and would do so for ever.
 			attempt := j.machine.Attempt()
 			j.env.later(j.self, j.life, rewindAgain, func() {
 				if j.machine.Attempt() == attempt {
-					j.post(scheduler.MasterFailed{Cause: err.Error()})
+					j.post(masterFailed(err))
 				}
 			})
 			continue
 		}
 		j.sources[s.uid] = s
 	}
+}
+
+// masterFailed is the event for an error of an enumerator.
+func masterFailed(err error) scheduler.MasterFailed {
+	ev := scheduler.MasterFailed{Cause: err.Error(), Permanent: connectors.IsPermanent(err)}
+	if f, ok := errors.AsType[*Failure](err); ok {
+		ev.Site = f.site()
+	}
+	return ev
+}
+
+// readSoFar is a checksum of the positions of all open splits, whichever readers have them.
+func readSoFar(m *checkpoint.Manifest) (sum uint64) {
+	for _, source := range m.Sources {
+		for _, r := range source.Readers {
+			for _, split := range r.Splits {
+				sum += flow.HashString(source.UID + string(split.ID) + string(split.State))
+			}
+			for _, id := range r.Finished {
+				sum += flow.HashString(source.UID + string(id))
+			}
+		}
+	}
+	return sum
 }
 
 func (j *job) closeSources() {
@@ -121,9 +146,12 @@ func (s *sourceMaster) discover() {
 	var err error
 	s.use.Store(looking)
 	s.job.env.async(s.job.self, s.job.life, func() {
-		if fresh, done, err = s.enumerator.Discover(ctx); err == nil {
-			state, err = s.enumerator.Snapshot()
-		}
+		err = guarded(func() (err error) {
+			if fresh, done, err = s.enumerator.Discover(ctx); err == nil {
+				state, err = s.enumerator.Snapshot()
+			}
+			return err
+		})
 		if !s.use.CompareAndSwap(looking, unused) { // close came meanwhile
 			s.closeEnumerator()
 		}
@@ -137,7 +165,7 @@ func (s *sourceMaster) discover() {
 			answers, err = s.splits.Discovered(fresh, done, state)
 		}
 		if err != nil {
-			s.job.post(scheduler.MasterFailed{Cause: fmt.Sprintf("source %s: %v", s.uid, err), Permanent: connectors.IsPermanent(err)})
+			s.job.post(masterFailed(fmt.Errorf("source %s: %w", s.uid, err)))
 			return
 		}
 		s.answer(answers)
@@ -174,7 +202,7 @@ const (
 )
 
 func (s *sourceMaster) closeEnumerator() {
-	if err := s.enumerator.Close(); err != nil {
+	if err := guarded(s.enumerator.Close); err != nil {
 		s.job.env.Log.Warn("closing an enumerator", "source", s.uid, "error", err)
 	}
 }

@@ -121,6 +121,7 @@ type (
 		Subtask string // the actor that failed first
 		Cause   string
 		Stack   string // of a panic
+		Site    string // as in scheduler.SlotFailed
 		// Asked: the slot was told to fail, with its region.
 		Asked bool
 		// Damaged is the checkpoint that could not be read, if that is the cause.

@@ -211,7 +211,7 @@ type slotFailure struct {
 func (f *slotFailure) report(id scheduler.SlotID) slotFailed {
 	m := slotFailed{
 		Slot: id, Attempt: f.attempt, Subtask: f.subtask, Cause: f.cause.Error(), Stack: f.cause.Stack,
-		Asked: errors.Is(f.cause, errRestart), Permanent: connectors.IsPermanent(f.cause),
+		Asked: errors.Is(f.cause, errRestart), Permanent: connectors.IsPermanent(f.cause), Site: f.cause.site(),
 	}
 	var damaged *RestoreError
 	if errors.As(f.cause, &damaged) {

@@ -375,7 +375,7 @@ func (s *subtask) close() {
 			s.env.Log.Error("subtask panicked while closing", "subtask", s.id.String(), "error", failureOf(r))
 		}
 	}()
-	if err := s.runner.Close(); err != nil {
+	if err := guarded(s.runner.Close); err != nil {
 		s.env.Log.Warn("subtask did not close cleanly", "subtask", s.id.String(), "error", err)
 	}
 	s.publish()

@@ -128,7 +128,7 @@ func (e *emitter) Watermark() flow.Time { return e.watermark }
 func (e *emitter) ProcessingTime() flow.Time { return e.op.Clock.Now() }
 
 // Fail fails the subtask; the job goes on from the last checkpoint. It does not return.
-func (e *emitter) Fail(err error) { e.op.Fail(fmt.Errorf("%s: %w", e.op.Name, err)) }
+func (e *emitter) Fail(err error) { e.op.Fail(&Failed{fmt.Errorf("%s: %w", e.op.Name, err)}) }
 
 // Counters are the operator's.
 func (e *emitter) Counters() *Counters { return e.op.Counters }

@@ -85,8 +85,8 @@ type SlotFailed struct {
 	Cause   string
 	// Permanent: another attempt would fail as well, so the restart strategy is not asked.
 	Permanent bool
-	// Panic: a function has panicked.
-	Panic bool
+	// Site is set when a function of the user's has failed by itself, and not by trouble outside. Failures of one site count as the same.
+	Site string
 	// Unreadable: the checkpoint store could not be read, so that nothing was restored. It is no failure of the job: the strategy is not
 	// asked, and the store is tried again.
 	Unreadable bool
@@ -130,6 +130,8 @@ type CheckpointCompleted struct {
 	Kind flow.BarrierKind
 	// Retained are all checkpoints that can be restored from, oldest first, ID among them.
 	Retained []flow.CheckpointID
+	// Stalled says that the sources have read nothing since the checkpoint before.
+	Stalled bool
 }
 
 // CheckpointFailed says that a checkpoint was declined, has expired or could not be written. Checkpoints that were given
@@ -149,6 +151,8 @@ type MasterFailed struct {
 	Cause string
 	// Permanent: another attempt would fail as well, so the job does.
 	Permanent bool
+	// Site is as in SlotFailed.
+	Site string
 }
 
 // TaskManagerLeaving says that a TaskManager wants to go: what runs there moves away once a checkpoint is complete, and its

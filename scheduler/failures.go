@@ -19,7 +19,10 @@ func (j *Job) onSlotFailed(ev SlotFailed) {
 		j.restartRegions([]*region{s.region}, f, CheckpointRetry)
 		return
 	}
-	why := j.hopeless(ev)
+	if ev.Site != "" {
+		ev.Site += fmt.Sprint(" in region ", s.region.id) // many regions that fail once each are no repetition
+	}
+	why := j.hopeless(ev.Cause, ev.Site, ev.Permanent)
 	if why != "" && j.state.live() {
 		j.do(s.region.failed(j.now, f, s.region.attempt, 0))
 		j.giveUp(why)
@@ -29,22 +32,21 @@ func (j *Job) onSlotFailed(ev SlotFailed) {
 }
 
 // hopeless says why a failure would come again at every attempt; "" if it may be over then.
-func (j *Job) hopeless(ev SlotFailed) string {
-	if ev.Permanent {
-		return ev.Cause
+func (j *Job) hopeless(cause, site string, permanent bool) string {
+	if permanent {
+		return cause
 	}
-	if !ev.Panic {
-		j.panics, j.panic = 0, ""
+	if site == "" || j.cfg.Restart.SameFailures == 0 {
 		return ""
 	}
-	if j.panic != ev.Cause {
-		j.panics, j.panic = 0, ev.Cause
+	if j.repeated == nil {
+		j.repeated = map[string]int{}
 	}
-	j.panics++
-	if j.cfg.Restart.SamePanics == 0 || j.panics < j.cfg.Restart.SamePanics {
+	j.repeated[site]++
+	if j.repeated[site] < j.cfg.Restart.SameFailures {
 		return ""
 	}
-	return fmt.Sprintf("%s; the same %d times in a row, without a checkpoint in between: mend what makes it panic, or set restart-strategy.type to have it tried on", ev.Cause, j.panics)
+	return fmt.Sprintf("%s; the same %d times in a row, and the job has not got any further: mend the function, or set restart-strategy.type to keep trying", cause, j.repeated[site])
 }
 
 // onRestoreFailed takes the whole job back to the checkpoint before the damaged one (I4). The restart strategy is not

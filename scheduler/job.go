@@ -84,9 +84,8 @@ type Job struct {
 	asked             bool
 	askAt             flow.Time
 	failedCheckpoints int // in a row
-	// panics is how many times in a row a function has panicked with the message panic.
-	panics int
-	panic  string
+	// repeated counts the failures of each site (SlotFailed.Site) since a checkpoint last had new input.
+	repeated map[string]int
 	// ending is how the job was told to stop, as long as it is on its way there; drain is set while sources are to end.
 	ending StopRequested
 	drain  bool
@@ -466,7 +465,10 @@ func (j *Job) onCheckpointCompleted(ev CheckpointCompleted) {
 	if !j.state.live() {
 		return
 	}
-	j.retained, j.failedCheckpoints, j.panics = slices.Clone(ev.Retained), 0, 0
+	j.retained, j.failedCheckpoints = slices.Clone(ev.Retained), 0
+	if !ev.Stalled {
+		j.repeated = nil
+	}
 	if ev.Kind != flow.Periodic && j.state != Committing {
 		j.become(Committing)
 		j.finalKind, j.asked = ev.Kind, false
@@ -519,8 +521,8 @@ func (j *Job) onMasterFailed(ev MasterFailed) {
 	if !j.state.live() || j.state == Committing {
 		return // in Committing all splits are read
 	}
-	if ev.Permanent {
-		j.giveUp(ev.Cause)
+	if why := j.hopeless(ev.Cause, ev.Site, ev.Permanent); why != "" {
+		j.giveUp(why)
 		return
 	}
 	j.rewind = true

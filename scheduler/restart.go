@@ -44,9 +44,9 @@ type RestartConfig struct {
 	// .backoff-multiplier, .max-backoff, .reset-backoff-threshold, .jitter-factor.
 	InitialBackoff, MaxBackoff, ResetThreshold flow.Time
 	BackoffMultiplier, JitterFactor            float64
-	// SamePanics is how many times in a row a function may panic in the same way, without a checkpoint in between, until the job fails
+	// SameFailures is how many times in a row a function may fail at one place, while no checkpoint has new input, until the job fails
 	// whatever the strategy says; 0 is for any number. A setting of restart-strategy.type is such a wish.
-	SamePanics int
+	SameFailures int
 	// MaxAttempts is how many failures without a reset are followed by a restart, 0 for any number:
 	// exponential-delay.attempts-before-reset-backoff.
 	MaxAttempts int
@@ -57,8 +57,8 @@ const (
 	maxRestartDelay    flow.Time = 24 * 60 * 60 * 1000 // longer than that nobody waits for a restart
 	maxFailuresCounted           = 10_000              // failure-rate remembers a time for each
 
-	// defaultSamePanics takes about a second with the pauses of the default: a record that makes a function panic does so each time.
-	defaultSamePanics = 7
+	// defaultSameFailures takes about a second with the pauses of the default: a record that makes a function panic does so each time.
+	defaultSameFailures = 7
 )
 
 // DefaultRestartConfig restarts for ever, with growing delays. Most failures are over when they are noticed, so the first
@@ -67,7 +67,7 @@ func DefaultRestartConfig() RestartConfig {
 	return RestartConfig{
 		Type: ExponentialDelay, Attempts: 1, Delay: 1000, MaxFailures: 1, Interval: 60_000,
 		InitialBackoff: 50, MaxBackoff: 30_000, ResetThreshold: 60_000, BackoffMultiplier: 1.5, JitterFactor: 0.1,
-		SamePanics: defaultSamePanics,
+		SameFailures: defaultSameFailures,
 	}
 }
 
@@ -76,7 +76,7 @@ const restartPrefix = "restart-strategy."
 // restartKeys set one option each. duration reads texts such as "10 s".
 var restartKeys = map[string]func(c *RestartConfig, v string, duration func(string) (flow.Time, error)) error{
 	"type": func(c *RestartConfig, v string, _ func(string) (flow.Time, error)) error {
-		c.SamePanics = 0
+		c.SameFailures = 0
 		switch v {
 		case "none", "off", "disable":
 			c.Type = NoRestart

@@ -78,7 +78,7 @@ func TestReadRestartConfig(t *testing.T) {
 		"restart-strategy.exponential-delay.backoff-multiplier": "3",
 	}, millis)
 	want := DefaultRestartConfig()
-	want.Type, want.Attempts, want.Delay, want.BackoffMultiplier, want.SamePanics = FixedDelay, 7, 20, 3, 0
+	want.Type, want.Attempts, want.Delay, want.BackoffMultiplier, want.SameFailures = FixedDelay, 7, 20, 3, 0
 	if err != nil || got != want {
 		t.Fatalf("got %+v, %v, want %+v", got, err, want)
 	}

@@ -145,7 +145,7 @@ func (p *plane) coordinate(ev checkpoint.Event) {
 			p.manifests = append(p.manifests, fx.Manifest)
 			p.coordinate(checkpoint.ManifestWritten{ID: fx.Manifest.ID})
 		case checkpoint.NotifyComplete:
-			p.handle(CheckpointCompleted{fx.ID, fx.Kind, []flow.CheckpointID{fx.ID}})
+			p.handle(CheckpointCompleted{ID: fx.ID, Kind: fx.Kind, Retained: []flow.CheckpointID{fx.ID}})
 		}
 	}
 }

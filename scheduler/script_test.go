@@ -228,7 +228,7 @@ func (s *script) event(t *testing.T, d *datadriven.TestData, id flow.JobID, f []
 		}
 	case "completed": // completed <kind> <retained>...
 		ids := checkpoints(f[2:])
-		s.handle(id, CheckpointCompleted{ids[len(ids)-1], kindOf(f[1]), ids})
+		s.handle(id, CheckpointCompleted{ID: ids[len(ids)-1], Kind: kindOf(f[1]), Retained: ids})
 	case "uncompleted": // uncompleted <kind> <id> <cause>
 		s.handle(id, CheckpointFailed{flow.CheckpointID(number1(f[2])), kindOf(f[1]), rest(3)})
 	case "settled":

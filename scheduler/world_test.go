@@ -473,7 +473,7 @@ func (w *world) coordinate(sj *simJob, fault bool) {
 			sj.last = sj.kind
 		}
 		sj.next++
-		w.handle(sj, CheckpointCompleted{sj.newest(), sj.kind, sj.retained})
+		w.handle(sj, CheckpointCompleted{ID: sj.newest(), Kind: sj.kind, Retained: sj.retained})
 	}
 }
 

@@ -39,9 +39,9 @@
 //
 // A function that cannot go on calls Fail of its Collector or context with an error; one that has neither (of Map, Filter, Reduce)
 // panics. Both fail the subtask: the job goes back to its last checkpoint and tries again, as its restart strategy says. An error
-// that trying again cannot mend is wrapped in connectors.Permanent, and ends the job. A function that panics at the same record again
-// and again ends it too, unless a restart strategy was asked for. A bad record that should not stop the job is better counted, or
-// sent to a side output.
+// that trying again cannot mend is wrapped in connectors.Permanent, and ends the job. A function that fails seven times at the same
+// record ends it too, unless a restart strategy was asked for. Errors of the network and the operating system, and time-outs, are tried
+// for ever. A bad record that should not stop the job is better counted, or sent to a side output.
 //
 // # Changes
 //

@@ -84,7 +84,7 @@ func (s *Settings) readRestart() []error {
 		c, err = scheduler.ReadRestartConfig(c, used, restartDuration)
 	}
 	if chosen == "" { // nobody has asked for a strategy
-		c.SamePanics = scheduler.DefaultRestartConfig().SamePanics
+		c.SameFailures = scheduler.DefaultRestartConfig().SameFailures
 	}
 	s.Restart = c
 	return s.located(err)

@@ -352,7 +352,7 @@ func TestRestartStrategies(t *testing.T) {
 		case scheduler.FailureRate:
 			want = scheduler.RestartConfig{Type: got.Type, Delay: want.Delay, MaxFailures: want.MaxFailures, Interval: want.Interval}
 		default:
-			want.Attempts, want.Delay, want.MaxFailures, want.Interval, want.SamePanics = 0, 0, 0, 0, 0 // who asks for a strategy has just that
+			want.Attempts, want.Delay, want.MaxFailures, want.Interval, want.SameFailures = 0, 0, 0, 0, 0 // who asks for a strategy has just that
 		}
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("defaults of %s: %s", kind, d)
