@@ -1,7 +1,6 @@
 package checkpoint
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/fsync"
+	"github.com/weirstream/weir/filesystem"
 )
 
 // Dir is a Store in a directory of this machine, or of a file system that all machines mount and that has hard links.
@@ -18,14 +17,12 @@ import (
 // A blob is written to a temporary file beside its place (".tmp-…", invisible to List), flushed to disk, and moved to its
 // name; then the directory is flushed.
 type Dir struct {
+	disk  filesystem.Disk
 	root  string
 	limit int // of what List looks at; 0 is none
 }
 
-const (
-	tempName    = ".tmp-"
-	tempPattern = tempName + "*"
-)
+const tempPattern = filesystem.TempPrefix + "*"
 
 // NewDir makes a store in directory root, which is created if need be.
 func NewDir(root string) (*Dir, error) {
@@ -33,7 +30,7 @@ func NewDir(root string) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("store: %s: %w", root, err)
 	}
-	if err := mkdirs(abs); err != nil {
+	if err := filesystem.MakeDirs(abs); err != nil {
 		return nil, fmt.Errorf("store: %w: give a directory that can be written", err)
 	}
 	if probe, err := os.CreateTemp(abs, tempPattern); err != nil {
@@ -72,65 +69,32 @@ func (d *Dir) Create(name string) (Writer, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
-	f, err := d.temp(name)
+	w, err := d.disk.Create(d.path(name))
 	if err != nil {
 		return nil, fmt.Errorf("store: create %s: %w", name, err)
 	}
-	return &dirWriter{f: f, name: name, path: d.path(name)}, nil
+	return dirWriter{w, name}, nil
 }
 
-func (d *Dir) temp(name string) (*os.File, error) {
-	dir := filepath.Dir(d.path(name))
-	if err := mkdirs(dir); err != nil {
-		return nil, err
-	}
-	f, err := createTemp(dir)
-	if errors.Is(err, fs.ErrNotExist) { // Delete has taken the empty directory away meanwhile
-		if err := mkdirs(dir); err != nil {
-			return nil, err
-		}
-		f, err = createTemp(dir)
-	}
-	return f, err
-}
-
-// createTemp is os.CreateTemp, but for the rights of the file: those that the umask leaves, as nodes of other users may share the
-// directory.
-func createTemp(dir string) (*os.File, error) {
-	return os.OpenFile(filepath.Join(dir, tempName+rand.Text()), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o666)
-}
-
+// dirWriter names the blob in errors.
 type dirWriter struct {
-	f          *os.File // nil once ended
-	name, path string
+	filesystem.Writer
+	name string
 }
 
-func (w *dirWriter) Write(b []byte) (int, error) {
-	if w.f == nil {
-		return 0, fmt.Errorf("store: write %s: %w", w.name, fs.ErrClosed)
-	}
-	n, err := w.f.Write(b)
+func (w dirWriter) Write(b []byte) (int, error) {
+	n, err := w.Writer.Write(b)
 	if err != nil {
 		err = fmt.Errorf("store: write %s: %w", w.name, err)
 	}
 	return n, err
 }
 
-func (w *dirWriter) Commit() error {
-	if w.f == nil {
-		return fmt.Errorf("store: commit %s: %w", w.name, fs.ErrClosed)
-	}
-	f := w.f
-	w.f = nil
-	err := errors.Join(fsync.File(f), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), w.path)
-	}
-	if err != nil {
-		os.Remove(f.Name()) // best effort: Clean finds it otherwise
+func (w dirWriter) Commit() error {
+	if err := w.Writer.Commit(); err != nil {
 		return fmt.Errorf("store: commit %s: %w", w.name, err)
 	}
-	return flushed(syncDir(filepath.Dir(w.path)), w.name)
+	return nil
 }
 
 // flushed wraps the error of flushing a directory: the blob is there but may not outlive a crash.
@@ -141,35 +105,18 @@ func flushed(err error, name string) error {
 	return nil
 }
 
-func (w *dirWriter) Abort() {
-	if w.f != nil {
-		w.f.Close()
-		os.Remove(w.f.Name())
-		w.f = nil
-	}
-}
-
-// CreateIfAbsent implements Store. link(2) is what lets one of many win, with whole contents, also over NFS.
+// CreateIfAbsent implements Store.
 func (d *Dir) CreateIfAbsent(name string, data []byte) error {
 	if err := CheckName(name); err != nil {
 		return err
 	}
-	f, err := d.temp(name)
-	if err != nil {
-		return fmt.Errorf("store: create %s: %w", name, err)
-	}
-	defer os.Remove(f.Name())
-	_, err = f.Write(data)
-	if err = errors.Join(err, fsync.File(f), f.Close()); err != nil {
-		return fmt.Errorf("store: create %s: %w", name, err)
-	}
-	switch err := os.Link(f.Name(), d.path(name)); {
+	switch err := d.disk.CreateIfAbsent(d.path(name), data); {
 	case errors.Is(err, fs.ErrExist):
 		return fmt.Errorf("store: %s %w", name, ErrExists)
 	case err != nil:
-		return fmt.Errorf("store: create %s: %w (the file system must have hard links)", name, err)
+		return fmt.Errorf("store: create %s: %w", name, err)
 	}
-	return flushed(syncDir(filepath.Dir(d.path(name))), name)
+	return nil
 }
 
 // Open implements Store.
@@ -177,7 +124,7 @@ func (d *Dir) Open(name string) (File, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
-	f, err := os.Open(d.path(name))
+	f, err := d.disk.Open(d.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("store: %s %w", name, ErrNotFound)
 	}
@@ -196,7 +143,7 @@ func (d *Dir) Open(name string) (File, error) {
 }
 
 type dirFile struct {
-	*os.File
+	filesystem.File
 	size int64
 }
 
@@ -262,7 +209,7 @@ func (d *Dir) Delete(name string) error {
 	if parent != d.root && os.Remove(parent) == nil { // it was the last one there
 		parent = filepath.Dir(parent)
 	}
-	return flushed(syncDir(parent), name)
+	return flushed(filesystem.SyncDir(parent), name)
 }
 
 // DeleteAll implements Store. The directory itself goes too.
@@ -274,38 +221,11 @@ func (d *Dir) DeleteAll(dir string) error {
 	if err := os.RemoveAll(path); err != nil {
 		return fmt.Errorf("store: delete %s: %w", dir, err)
 	}
-	err := syncDir(filepath.Dir(path))
+	err := filesystem.SyncDir(filepath.Dir(path))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return flushed(err, dir)
-}
-
-// mkdirs makes directory path and those above it, and flushes the parent of each one that is new.
-func mkdirs(path string) error {
-	st, err := os.Stat(path)
-	if err == nil && !st.IsDir() {
-		return fmt.Errorf("%s is no directory", path)
-	}
-	if err == nil || !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	parent := filepath.Dir(path)
-	if err := mkdirs(parent); err != nil {
-		return err
-	}
-	if err := os.Mkdir(path, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return syncDir(parent)
-}
-
-func syncDir(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(fsync.File(f), f.Close())
 }
 
 // Copy implements Copier: blobs never change in place, so a second name is as good as a second blob.
@@ -315,24 +235,11 @@ func (d *Dir) Copy(from, to string) error {
 			return err
 		}
 	}
-	f, err := d.temp(to)
-	if err != nil {
-		return fmt.Errorf("store: create %s: %w", to, err)
-	}
-	temp := f.Name()
-	defer os.Remove(temp)
-	err = errors.Join(f.Close(), os.Remove(temp)) // its name is what is wanted
-	if err == nil {
-		err = os.Link(d.path(from), temp)
-	}
-	if errors.Is(err, fs.ErrNotExist) {
+	switch err := d.disk.Link(d.path(from), d.path(to)); {
+	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("store: %s %w", from, ErrNotFound)
-	}
-	if err == nil {
-		err = os.Rename(temp, d.path(to))
-	}
-	if err != nil {
+	case err != nil:
 		return fmt.Errorf("store: copy %s to %s: %w", from, to, err)
 	}
-	return flushed(syncDir(filepath.Dir(d.path(to))), to)
+	return nil
 }

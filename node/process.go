@@ -31,6 +31,7 @@ import (
 	"github.com/weirstream/weir/cluster/consensus"
 	"github.com/weirstream/weir/cluster/membership"
 	"github.com/weirstream/weir/cluster/metadata"
+	buckets "github.com/weirstream/weir/filesystem/s3"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/history"
 	"github.com/weirstream/weir/node/logring"
@@ -228,6 +229,7 @@ func (p *process) internalTLS() (server, client func() (*tls.Config, error)) {
 }
 
 func (p *process) openStore() (err error) {
+	buckets.Configure(p.set.S3) // for the file sources and sinks of its jobs
 	if p.store, err = openStore(p.set, p.set.CheckpointDir); err != nil {
 		return fmt.Errorf("execution.checkpointing.dir, where checkpoints are kept, cannot be used: %w", err)
 	}

@@ -2,7 +2,6 @@ package s3
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -10,25 +9,18 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awss3 "github.com/aws/aws-sdk-go-v2/service/s3"
-
-	"github.com/weirstream/weir/checkpoint"
 )
 
 // copyPiece, in bytes, is what one request copies: as much as servers do well within Options.RequestTimeout. 10,000 pieces
 // are more than S3 lets an object have.
 const copyPiece = 512 << 20
 
-var _ checkpoint.Copier = (*Store)(nil)
-
-// Copy implements checkpoint.Copier, within the server.
-func (s *Store) Copy(from, to string) error {
-	if err := errors.Join(checkpoint.CheckName(from), checkpoint.CheckName(to)); err != nil {
-		return err
-	}
+// Copy copies an object within the server.
+func (s *Bucket) Copy(from, to string) error {
 	return s.copy(from, to, copyPiece)
 }
 
-func (s *Store) copy(from, to string, piece int64) error {
+func (s *Bucket) copy(from, to string, piece int64) error {
 	c := call{"copy", from}
 	var size int64
 	var etag *string
@@ -63,8 +55,8 @@ func (s *Store) copy(from, to string, piece int64) error {
 }
 
 // origin is how a request names the object that it copies.
-func (s *Store) origin(name string) *string {
-	segments := strings.Split(s.bucket+"/"+s.prefix+name, "/")
+func (s *Bucket) origin(name string) *string {
+	segments := strings.Split(s.bucket+"/"+*s.key(name), "/")
 	for i := range segments {
 		segments[i] = url.PathEscape(segments[i])
 	}
@@ -74,7 +66,7 @@ func (s *Store) origin(name string) *string {
 // replaced is err, unless it says that the source is not what it was.
 func replaced(err error) error {
 	if status, _ := answer(err); status == http.StatusPreconditionFailed {
-		return &contentError{"it was replaced while it was copied: nothing may write over a checkpoint"}
+		return &contentError{"it was replaced while it was copied: an object must not change while a job uses it"}
 	}
 	return err
 }

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"strings"
 
 	"github.com/aws/smithy-go"
-
-	"github.com/weirstream/weir/checkpoint"
 )
 
 var errClosed = errors.New("the store was closed")
@@ -76,7 +75,7 @@ type contentError struct{ text string }
 func (e *contentError) Error() string { return e.text }
 
 // explain puts the failure of a call into words: what, where, why and what to do. It keeps err inside.
-func (s *Store) explain(c call, err error, tries int) error {
+func (s *Bucket) explain(c call, err error, tries int) error {
 	what := s.reason(err)
 	if tries > 1 {
 		what = fmt.Sprintf("%s (%d tries)", what, tries)
@@ -93,7 +92,7 @@ func (e *storeError) Error() string { return e.text }
 func (e *storeError) Unwrap() error { return e.err }
 
 // reason is why a request failed.
-func (s *Store) reason(err error) string {
+func (s *Bucket) reason(err error) string {
 	status, code := answer(err)
 	var (
 		dns         *net.DNSError
@@ -112,7 +111,7 @@ func (s *Store) reason(err error) string {
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return "the server speaks HTTP and not TLS: correct the scheme of s3.endpoint"
 	case code == "NoSuchBucket":
-		return fmt.Sprintf("there is no bucket %q: create it, or correct the URL of the checkpoints", s.bucket)
+		return fmt.Sprintf("there is no bucket %q: create it, or correct the URL", s.bucket)
 	case code == "RequestTimeTooSkewed":
 		return fmt.Sprintf("the clocks of this machine and of the server differ by too much (%s): set them", said(err, status, code))
 	case status == http.StatusForbidden || status == http.StatusUnauthorized || strings.HasSuffix(code, "UserNotFound"):
@@ -174,7 +173,7 @@ func innermost(err error) error {
 }
 
 // notFound is the error for a blob that is not there.
-func notFound(name string) error { return fmt.Errorf("store: %s %w", name, checkpoint.ErrNotFound) }
+func notFound(name string) error { return fmt.Errorf("store: %s: %w", name, fs.ErrNotExist) }
 
 // missing reports whether err says that an object, and not its bucket, is not there.
 func missing(err error) bool {

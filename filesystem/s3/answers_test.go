@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log"
 	"net"
 	"net/http"
@@ -14,8 +15,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/weirstream/weir/checkpoint"
 )
 
 // These need no server: answers are made up here.
@@ -58,7 +57,7 @@ func TestAnswersInWords(t *testing.T) {
 		})
 		err := open(t, at).CreateIfAbsent("j/m", nil)
 		wrong(t, err, append(c.says, "store: create j/m in s3://weir/", at)...)
-		if asked != 1 || errors.Is(err, checkpoint.ErrExists) {
+		if asked != 1 || errors.Is(err, fs.ErrExist) {
 			t.Errorf("%s: asked %d times: %v", c.code, asked, err)
 		}
 	}
@@ -90,7 +89,7 @@ func TestTornRefusal(t *testing.T) {
 		}
 		refuse(w, http.StatusNotFound, "NoSuchKey", "")
 	}))
-	if _, err := s.Open("j/m"); !errors.Is(err, checkpoint.ErrNotFound) || asked != 2 {
+	if _, err := s.Open("j/m"); !errors.Is(err, fs.ErrNotExist) || asked != 2 {
 		t.Errorf("asked %d times: %v", asked, err)
 	}
 }
@@ -102,7 +101,7 @@ func TestTakenName(t *testing.T) {
 		}
 		refuse(w, http.StatusPreconditionFailed, "PreconditionFailed", "")
 	}))
-	if err := s.CreateIfAbsent("j/m", nil); !errors.Is(err, checkpoint.ErrExists) || !strings.Contains(err.Error(), "j/m") {
+	if err := s.CreateIfAbsent("j/m", nil); !errors.Is(err, fs.ErrExist) || !strings.Contains(err.Error(), "j/m") {
 		t.Error(err)
 	}
 }
@@ -155,8 +154,6 @@ func TestOptions(t *testing.T) {
 		"no URL":     {func(o *Options) { o.URL = "" }, "s3://bucket/prefix"},
 		"a path":     {func(o *Options) { o.URL = "/var/lib" }, "s3://bucket/prefix"},
 		"bucket":     {func(o *Options) { o.URL = "s3://My_Bucket" }, `"My_Bucket" cannot be a bucket`},
-		"prefix":     {func(o *Options) { o.URL = "s3://bucket/a b" }, "its prefix"},
-		"up":         {func(o *Options) { o.URL = "s3://bucket/../x" }, "its prefix"},
 		"endpoint":   {func(o *Options) { o.Endpoint = "minio:9000" }, "such as https://minio:9000"},
 		"user":       {func(o *Options) { o.Endpoint = "http://u:hidden@minio" }, "without user"},
 		"half a key": {func(o *Options) { o.SecretKey = "" }, "give both or none"},
@@ -236,21 +233,6 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-func TestSplitPath(t *testing.T) {
-	for in, want := range map[string]string{
-		"s3://buc": "s3://buc .", "s3://buc/j/": "s3://buc/j .", "s3://buc/j/chk-7": "s3://buc/j ./chk-7", "s3://buc/chk-7/": "s3://buc ./chk-7",
-		"s3://buc/chk-07": "s3://buc/chk-07 .", "s3://chk-7": "s3://chk-7 .",
-	} {
-		store, ref, err := SplitPath(in)
-		if got := store + " " + ref; got != want || err != nil {
-			t.Errorf("%s: %s %v", in, got, err)
-		}
-	}
-	if _, _, err := SplitPath("b/j"); err == nil {
-		t.Error("no URL, and taken")
-	}
-}
-
 func TestPausesGrowAndDiffer(t *testing.T) {
 	different := map[time.Duration]bool{}
 	for n := 1; n <= maxTries; n++ {
@@ -265,18 +247,5 @@ func TestPausesGrowAndDiffer(t *testing.T) {
 	}
 	if len(different) < maxTries {
 		t.Error("only so many pauses:", len(different))
-	}
-}
-
-func TestBadNames(t *testing.T) {
-	s := open(t, "http://127.0.0.1:1")
-	_, create := s.Create("a/../b")
-	_, opened := s.Open("/a")
-	_, listed := s.List("a/")
-	_, aborted := s.AbortUploads(".x")
-	for i, err := range []error{create, opened, listed, aborted, s.CreateIfAbsent("", nil), s.Delete("a b"), s.DeleteAll("")} {
-		if err == nil || strings.Contains(err.Error(), "reach") {
-			t.Errorf("%d: %v", i, err)
-		}
 	}
 }

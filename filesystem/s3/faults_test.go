@@ -3,6 +3,7 @@ package s3
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"net/http"
 	"strings"
@@ -10,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/filesystem/s3/s3test"
 )
 
 // One failure of any kind is got over by another try.
 func TestFaultsAreTriedAgain(t *testing.T) {
 	t.Parallel()
-	p := through(t, endpoint(t), always(none))
+	p := through(t, s3test.Endpoint(t), always(none))
 	s := open(t, p.URL, func(o *Options) { o.RequestTimeout, o.RetryTimeout = 500*time.Millisecond, 20*time.Second })
 	data := noise(9000)
 	for h := answer500; h <= cutResponse; h++ {
@@ -28,7 +29,7 @@ func TestFaultsAreTriedAgain(t *testing.T) {
 			"create": {http.MethodPut, func() error { s.Delete("once"); return s.CreateIfAbsent("once", data[:500]) }},
 			"get":    {http.MethodGet, func() error { return same(s, "there", data[:9000]) }},
 			"list": {http.MethodGet, func() error {
-				infos, err := s.List("")
+				infos, err := listAll(s, "")
 				if err == nil && len(infos) == 0 {
 					err = errors.New("nothing listed")
 				}
@@ -58,7 +59,7 @@ func TestFaultsAreTriedAgain(t *testing.T) {
 // A large blob comes through whatever request of its upload fails.
 func TestFaultsInAnUploadAreTriedAgain(t *testing.T) {
 	t.Parallel()
-	p := through(t, endpoint(t), always(none))
+	p := through(t, s3test.Endpoint(t), always(none))
 	s := open(t, p.URL, func(o *Options) { o.RequestTimeout, o.RetryTimeout = 2*time.Second, 20*time.Second })
 	data := noise(minPartSize + 100)
 	// begin, part 1, part 2, complete
@@ -85,7 +86,7 @@ func TestFaultsInAnUploadAreTriedAgain(t *testing.T) {
 // What does not pass is said, within the time that was given, and leaves nothing that can be seen.
 func TestFaultsThatStayAreErrors(t *testing.T) {
 	t.Parallel()
-	p := through(t, endpoint(t), always(none))
+	p := through(t, s3test.Endpoint(t), always(none))
 	patient := open(t, p.URL)
 	if err := write(patient, "there", []byte("old")); err != nil {
 		t.Fatal(err)
@@ -104,14 +105,14 @@ func TestFaultsThatStayAreErrors(t *testing.T) {
 			"write new":    func() error { return write(s, "new", []byte("12345")) },
 			"write large":  func() error { return write(s, "large", noise(minPartSize+1)) },
 			"open there":   func() error { _, err := s.Open("there"); return err },
-			"list":         func() error { _, err := s.List(""); return err },
+			"list":         func() error { _, err := listAll(s, ""); return err },
 			"create once":  func() error { return s.CreateIfAbsent("once", []byte("1")) },
 			"delete there": func() error { return s.Delete("there") },
 		} {
 			done.Go(func() {
 				err := do()
 				wrong(t, err, "store: "+what+" in s3://weir/", p.URL, says)
-				if errors.Is(err, checkpoint.ErrExists) || errors.Is(err, checkpoint.ErrNotFound) {
+				if errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist) {
 					t.Errorf("%v: %v", h, err)
 				}
 			})
@@ -127,7 +128,7 @@ func TestFaultsThatStayAreErrors(t *testing.T) {
 // An answer that is always cut is an error, not a short file.
 func TestFaultsTruncatedAnswers(t *testing.T) {
 	t.Parallel()
-	p := through(t, endpoint(t), always(none))
+	p := through(t, s3test.Endpoint(t), always(none))
 	s := open(t, p.URL, calm, func(o *Options) { o.ReadAhead = 1000 })
 	data := noise(5000)
 	if err := write(s, "a", data); err != nil {
@@ -146,7 +147,7 @@ func TestFaultsTruncatedAnswers(t *testing.T) {
 	}
 	_, err = s.Open("a")
 	wrong(t, err, "open a in s3://", "the server's answer broke off")
-	_, err = s.List("")
+	_, err = listAll(s, "")
 	wrong(t, err, "list in s3://")
 	p.set(always(none))
 	if n, err := f.ReadAt(b, 1500); n != 3000 || err != nil || string(b) != string(data[1500:4500]) {
@@ -157,7 +158,7 @@ func TestFaultsTruncatedAnswers(t *testing.T) {
 // The one whose answer was lost finds that it won, and does not take itself for another.
 func TestFaultsCreateIfAbsentKnowsItself(t *testing.T) {
 	t.Parallel()
-	p := through(t, endpoint(t), nth(1, resetAfter, method(http.MethodPut)))
+	p := through(t, s3test.Endpoint(t), nth(1, resetAfter, method(http.MethodPut)))
 	s := open(t, p.URL)
 	if err := s.CreateIfAbsent("m", []byte("mine")); err != nil {
 		t.Errorf("%v (%s)", err, p.log())
@@ -166,7 +167,7 @@ func TestFaultsCreateIfAbsentKnowsItself(t *testing.T) {
 		t.Error(p.log())
 	}
 	p.set(nth(1, reset, method(http.MethodPut)))
-	if err := s.CreateIfAbsent("m", []byte("other")); !errors.Is(err, checkpoint.ErrExists) {
+	if err := s.CreateIfAbsent("m", []byte("other")); !errors.Is(err, fs.ErrExist) {
 		t.Error(err)
 	}
 	if got := get(t, s, "m"); got != "mine" {
@@ -179,13 +180,13 @@ func TestFaultsRaceHasOneWinner(t *testing.T) {
 	t.Parallel()
 	const seed, racers = 1, 20
 	random := rand.New(rand.NewPCG(seed, seed)) // used under the proxy's lock
-	p := through(t, endpoint(t), func(*http.Request) harm {
+	p := through(t, s3test.Endpoint(t), func(*http.Request) harm {
 		if random.IntN(3) == 0 {
 			return []harm{answer500, reset, resetAfter, cutRequest}[random.IntN(4)]
 		}
 		return none
 	})
-	stores := make([]*Store, racers)
+	stores := make([]*Bucket, racers)
 	for i := range stores {
 		stores[i] = open(t, p.URL)
 	}
@@ -194,7 +195,7 @@ func TestFaultsRaceHasOneWinner(t *testing.T) {
 	}
 }
 
-func write(s checkpoint.Store, name string, data []byte) error {
+func write(s *Bucket, name string, data []byte) error {
 	w, err := s.Create(name)
 	if err != nil {
 		return err
@@ -206,8 +207,8 @@ func write(s checkpoint.Store, name string, data []byte) error {
 	return w.Commit()
 }
 
-func same(s checkpoint.Store, name string, want []byte) error {
-	got, err := checkpoint.ReadAll(s, name, 64<<20)
+func same(s *Bucket, name string, want []byte) error {
+	got, err := readAll(s, name)
 	if err == nil && string(got) != string(want) {
 		err = fmt.Errorf("%s: read %d other bytes, not the %d", name, len(got), len(want))
 	}

@@ -5,24 +5,27 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awss3 "github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/filesystem"
 )
 
 // file reads one object. What Options.ReadAhead covers is read once, by Open, and does not change any more. Larger ones
 // are read in pieces, each only if the object is still the same.
 type file struct {
-	s    *Store
-	name string
-	size int64
-	etag *string // nil: the server gave none
+	s        *Bucket
+	name     string
+	size     int64
+	etag     *string // nil: the server gave none
+	modified *time.Time
 
 	// Guards window: ReadAt may be called by several goroutines. Held while the window is moved, so that they wait for one
 	// request and do not make each its own.
@@ -31,11 +34,8 @@ type file struct {
 	start  int64 // of window in the object
 }
 
-// Open implements checkpoint.Store.
-func (s *Store) Open(name string) (checkpoint.File, error) {
-	if err := checkpoint.CheckName(name); err != nil {
-		return nil, err
-	}
+// Open implements filesystem.FS.
+func (s *Bucket) Open(name string) (filesystem.File, error) {
 	f := &file{s: s, name: name, size: -1}
 	err := s.do(call{"open", name}, func(ctx context.Context, _ bool) (err error) {
 		f.window, err = f.fetch(ctx, 0, make([]byte, s.options.ReadAhead))
@@ -62,7 +62,7 @@ func (f *file) empty(ctx context.Context) error {
 	if size := aws.ToInt64(out.ContentLength); size != 0 {
 		return &contentError{fmt.Sprintf("the server has %d bytes, and cannot read from the first", size)}
 	}
-	f.size, f.etag, f.window = 0, out.ETag, nil
+	f.size, f.etag, f.modified, f.window = 0, out.ETag, out.LastModified, nil
 	return nil
 }
 
@@ -99,13 +99,13 @@ func (f *file) fetch(ctx context.Context, off int64, b []byte) ([]byte, error) {
 		return nil, fmt.Errorf("after %d of %d bytes: %w", n, len(b), err)
 	}
 	if f.size < 0 {
-		f.size, f.etag = size, out.ETag
+		f.size, f.etag, f.modified = size, out.ETag, out.LastModified
 	}
 	return b, nil
 }
 
 func (f *file) changed() error {
-	return &contentError{"it was replaced while it was read: nothing may write over a checkpoint"}
+	return &contentError{"it was replaced while it was read: an object must not change while a job uses it"}
 }
 
 // parseRange reads "bytes 0-99/1234".
@@ -121,10 +121,12 @@ func parseRange(s string) (start, size int64, ok bool) {
 	return start, size, ok && errors.Join(errStart, errSize) == nil && start >= 0 && start < size
 }
 
-// Size implements checkpoint.File.
-func (f *file) Size() int64 { return f.size }
+// Stat implements filesystem.File, with what Open has found.
+func (f *file) Stat() (fs.FileInfo, error) {
+	return objectInfo{name: f.name, size: f.size, changed: f.modified, etag: f.etag}, nil
+}
 
-// Close implements checkpoint.File.
+// Close implements filesystem.File.
 func (f *file) Close() error { return nil }
 
 // ReadAt implements io.ReaderAt.

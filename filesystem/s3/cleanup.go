@@ -4,40 +4,39 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awss3 "github.com/aws/aws-sdk-go-v2/service/s3"
-
-	"github.com/weirstream/weir/checkpoint"
 )
 
 // checkTimeout bounds each request of Check: it runs while somebody waits for a node to start.
 const checkTimeout = 10 * time.Second
 
-// Check does once, with a small object that it deletes again, all that a Store needs of its server. Its error says what to
+// Check does once, with a small object that it deletes again, all that a Bucket needs of its server. Its error says what to
 // do. It finds servers that ignore If-None-Match, with which two JobManagers could complete one checkpoint.
-func (s *Store) Check() error {
+func (s *Bucket) Check() error {
 	quick := *s
 	quick.options.RetryTimeout = min(s.options.RetryTimeout, checkTimeout)
 	quick.options.RequestTimeout = min(s.options.RequestTimeout, checkTimeout)
-	return quick.check(".probe-" + s.newToken()) // the dot hides it from List
+	return quick.check(".probe-" + s.newToken()) // the dot hides it from readers
 }
 
-func (s *Store) check(probe string) error {
+func (s *Bucket) check(probe string) error {
 	err := s.createIfAbsent(call{"create", probe}, []byte("weir"))
 	if err != nil {
 		return err
 	}
 	twice := s.createIfAbsent(call{"create", probe}, []byte("riew"))
-	_, listErr := s.List("a-directory-that-does-not-exist")
-	gone := s.delete(probe)
+	listErr := s.Walk("a-directory-that-does-not-exist", nil, func(string, fs.FileInfo) error { return nil })
+	gone := s.Delete(probe)
 	switch {
 	case twice == nil:
 		return fmt.Errorf("store: %s at %s created an object twice: the server ignores If-None-Match, so two JobManagers could "+
 			"complete one checkpoint: use a server that has conditional writes", s.URL(), s.endpoint)
-	case !errors.Is(twice, checkpoint.ErrExists):
+	case !errors.Is(twice, fs.ErrExist):
 		return twice
 	}
 	return errors.Join(listErr, gone)
@@ -46,30 +45,16 @@ func (s *Store) check(probe string) error {
 // AbortUploads aborts the multipart uploads under directory dir that were begun and never ended: their parts cost room and
 // no listing shows them. Call it when nobody writes there: before the first attempt of a job that is recovered. It returns
 // how many there were. DeleteAll does it for what it deletes.
-func (s *Store) AbortUploads(dir string) (int, error) {
-	if dir != "" {
-		if err := checkpoint.CheckName(dir); err != nil {
-			return 0, err
-		}
-	}
+func (s *Bucket) AbortUploads(dir string) (int, error) {
 	return s.abortUploads(call{"abort the uploads of", dir}, s.under(dir))
 }
 
 // abortUploads lists from the start after every page, for what is aborted is gone: not every server goes on from a marker,
 // least of all from one that is gone.
-func (s *Store) abortUploads(c call, prefix string) (int, error) {
+func (s *Bucket) abortUploads(c call, prefix string) (int, error) {
 	aborted := make(map[string]bool)
 	for {
-		var out *awss3.ListMultipartUploadsOutput
-		err := s.do(c, func(ctx context.Context, _ bool) (err error) {
-			out, err = s.client.ListMultipartUploads(ctx, &awss3.ListMultipartUploadsInput{
-				Bucket: &s.bucket, Prefix: &prefix, MaxUploads: &s.page,
-			})
-			return err
-		})
-		if status, _ := answer(err); status == http.StatusNotImplemented {
-			return len(aborted), nil // such a server cleans up on its own
-		}
+		out, err := s.uploads(c, &awss3.ListMultipartUploadsInput{Bucket: &s.bucket, Prefix: &prefix, MaxUploads: &s.page})
 		if err != nil {
 			return len(aborted), err
 		}
@@ -90,7 +75,7 @@ func (s *Store) abortUploads(c call, prefix string) (int, error) {
 }
 
 // abortUpload aborts one upload; one that is gone already is no error.
-func (s *Store) abortUpload(limit time.Duration, c call, key, id string) error {
+func (s *Bucket) abortUpload(limit time.Duration, c call, key, id string) error {
 	return s.within(limit, c, func(ctx context.Context, _ bool) error {
 		_, err := s.client.AbortMultipartUpload(ctx, &awss3.AbortMultipartUploadInput{Bucket: &s.bucket, Key: &key, UploadId: &id})
 		if _, code := answer(err); code == "NoSuchUpload" {
@@ -98,4 +83,16 @@ func (s *Store) abortUpload(limit time.Duration, c call, key, id string) error {
 		}
 		return err
 	})
+}
+
+// uploads lists one page of uploads.
+func (s *Bucket) uploads(c call, in *awss3.ListMultipartUploadsInput) (out *awss3.ListMultipartUploadsOutput, err error) {
+	err = s.do(c, func(ctx context.Context, _ bool) (err error) {
+		out, err = s.client.ListMultipartUploads(ctx, in)
+		return err
+	})
+	if status, _ := answer(err); status == http.StatusNotImplemented { // such a server cleans up on its own
+		return &awss3.ListMultipartUploadsOutput{}, nil
+	}
+	return out, err
 }

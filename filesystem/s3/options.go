@@ -9,12 +9,9 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"path"
 	"regexp"
 	"strings"
 	"time"
-
-	"github.com/weirstream/weir/checkpoint"
 )
 
 // Defaults and bounds of Options.
@@ -37,7 +34,7 @@ const (
 	idleConnections = 64 // kept for reuse: about as many subtasks as one node has
 )
 
-// maxPrefix, in bytes: S3 allows keys of 1024, and checkpoint.MaxName of these are names.
+// maxPrefix, in bytes: S3 allows keys of 1024, and names need the rest.
 const maxPrefix = 500
 
 // Options say where the bucket is and how to reach it. The keys in configuration files are beside the fields; those that
@@ -76,13 +73,10 @@ type Options struct {
 	RetryTimeout time.Duration
 }
 
-var (
-	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
-	chkSegment = regexp.MustCompile(`^chk-[1-9][0-9]{0,18}$`)
-)
+var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 
-// parseURL takes s3://bucket/prefix apart.
-func parseURL(s string) (bucket, prefix string, err error) {
+// ParseURL takes s3://bucket/prefix apart.
+func ParseURL(s string) (bucket, prefix string, err error) {
 	rest, ok := strings.CutPrefix(s, "s3://")
 	if !ok {
 		return "", "", fmt.Errorf("s3: %q is no URL of a bucket: write s3://bucket/prefix", s)
@@ -98,23 +92,7 @@ func parseURL(s string) (bucket, prefix string, err error) {
 	if len(prefix) > maxPrefix {
 		return "", "", fmt.Errorf("s3: %q: the prefix has %d bytes, and %d are allowed", s, len(prefix), maxPrefix)
 	}
-	if err := checkpoint.CheckName(prefix); err != nil {
-		return "", "", fmt.Errorf("s3: %q: its prefix: %w", s, err)
-	}
 	return bucket, prefix, nil
-}
-
-// SplitPath takes the URL of a job's directory, or of one checkpoint in it, apart: into the URL to open as a Store, and
-// the reference that checkpoint.FindRestore takes to find it there.
-func SplitPath(rawURL string) (store, ref string, err error) {
-	if _, _, err := parseURL(rawURL); err != nil {
-		return "", "", err
-	}
-	trimmed := strings.TrimSuffix(rawURL, "/")
-	if last := path.Base(trimmed); chkSegment.MatchString(last) && strings.Count(trimmed, "/") > 2 {
-		return strings.TrimSuffix(trimmed, "/"+last), "./" + last, nil
-	}
-	return trimmed, ".", nil
 }
 
 // withDefaults fills in what is empty, from the environment where that has it, and says what is wrong with the rest.
@@ -167,7 +145,7 @@ func first(values ...string) string {
 	return ""
 }
 
-// httpClient makes the connections of a Store. It follows no redirects: the SDK signs for one host.
+// httpClient makes the connections of a Bucket. It follows no redirects: the SDK signs for one host.
 func (o Options) httpClient() (*http.Client, error) {
 	trust := &tls.Config{MinVersion: tls.VersionTLS12}
 	if o.CAFile != "" {

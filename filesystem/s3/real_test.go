@@ -6,17 +6,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"strings"
 	"sync"
 	"testing"
 
 	awss3 "github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/filesystem"
+	"github.com/weirstream/weir/filesystem/s3/s3test"
 )
 
 func TestRealBlobs(t *testing.T) {
-	s := open(t, endpoint(t))
+	s := open(t, s3test.Endpoint(t))
 	if got := list(t, s, "") + list(t, s, "no/where"); got != "" {
 		t.Errorf("an empty store lists %s", got)
 	}
@@ -60,7 +62,7 @@ func TestRealBlobs(t *testing.T) {
 
 // Names with all the bytes that they may have are signed and listed as they are.
 func TestRealNames(t *testing.T) {
-	s := open(t, endpoint(t))
+	s := open(t, s3test.Endpoint(t))
 	name := "a%20b@c/x-_.=+@%2F.state"
 	put(t, s, name, []byte("1"))
 	if got := list(t, s, "a%20b@c") + get(t, s, name); got != "{"+name+" 1}1" {
@@ -72,7 +74,7 @@ func TestRealNames(t *testing.T) {
 }
 
 func TestRealLargeBlobsGoInParts(t *testing.T) {
-	s := open(t, endpoint(t))
+	s := open(t, s3test.Endpoint(t))
 	data := noise(2*minPartSize + 12345)
 	for i, cut := range []int{len(data), 1 << 20, minPartSize, 3_333_333} { // what one Write is given
 		name := fmt.Sprintf("j/%d", i)
@@ -111,9 +113,9 @@ func TestRealLargeBlobsGoInParts(t *testing.T) {
 }
 
 func TestRealUploadsAreAborted(t *testing.T) {
-	s := open(t, endpoint(t))
+	s := open(t, s3test.Endpoint(t))
 	s.page = 2
-	begin := func(name string) checkpoint.Writer {
+	begin := func(name string) filesystem.Writer {
 		w, err := s.Create(name)
 		if err != nil {
 			t.Fatal(err)
@@ -144,7 +146,7 @@ func TestRealUploadsAreAborted(t *testing.T) {
 }
 
 func TestRealListsAndDeletesByPages(t *testing.T) {
-	s := open(t, endpoint(t))
+	s := open(t, s3test.Endpoint(t))
 	s.page = 3
 	var want []string
 	for i := range 10 {
@@ -165,7 +167,7 @@ func TestRealListsAndDeletesByPages(t *testing.T) {
 }
 
 func TestRealReads(t *testing.T) {
-	s := open(t, endpoint(t), func(o *Options) { o.ReadAhead = 1000 })
+	s := open(t, s3test.Endpoint(t), func(o *Options) { o.ReadAhead = 1000 })
 	data := noise(10_500)
 	put(t, s, "a", data)
 	f, err := s.Open("a")
@@ -188,8 +190,8 @@ func TestRealReads(t *testing.T) {
 	if n, err := f.ReadAt(b, 10_500); n != 0 || err != io.EOF {
 		t.Error(n, err)
 	}
-	if _, err := f.ReadAt(b, -1); err == nil || f.Size() != 10_500 {
-		t.Error(err, f.Size())
+	if _, err := f.ReadAt(b, -1); err == nil || f.(*file).size != 10_500 {
+		t.Error(err, f.(*file).size)
 	}
 	var readers sync.WaitGroup
 	for r := range 8 {
@@ -219,34 +221,31 @@ func TestRealReads(t *testing.T) {
 	if err := s.Delete("a"); err != nil {
 		t.Error(err)
 	}
-	if _, err := f.ReadAt(b, 9_999); !errors.Is(err, checkpoint.ErrNotFound) {
+	if _, err := f.ReadAt(b, 9_999); !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
 	}
-	if _, err := s.Open("b"); !errors.Is(err, checkpoint.ErrNotFound) || !strings.Contains(err.Error(), "b") {
+	if _, err := s.Open("b"); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "b") {
 		t.Error(err)
-	}
-	if _, err := checkpoint.ReadAll(s, "small", 2); !errors.Is(err, checkpoint.ErrDamaged) {
-		t.Error("over the limit:", err)
 	}
 }
 
 // Of many racing creators, in as many stores as there would be processes, one wins, and what is there is the winner's.
 func TestRealCreateIfAbsentHasOneWinner(t *testing.T) {
 	const rounds, racers = 5, 20
-	stores := make([]*Store, racers)
+	stores := make([]*Bucket, racers)
 	for i := range stores {
-		stores[i] = open(t, endpoint(t))
+		stores[i] = open(t, s3test.Endpoint(t))
 	}
 	for r := range rounds {
 		name := fmt.Sprintf("j/chk-%d/manifest.json", r+1)
 		raceFor(t, stores, name)
 	}
-	if infos, err := stores[0].List("j"); err != nil || len(infos) != rounds {
+	if infos, err := listAll(stores[0], "j"); err != nil || len(infos) != rounds {
 		t.Error(infos, err)
 	}
 }
 
-func raceFor(t *testing.T, stores []*Store, name string) {
+func raceFor(t *testing.T, stores []*Bucket, name string) {
 	t.Helper()
 	var start, done sync.WaitGroup
 	errs := make([]error, len(stores))
@@ -266,7 +265,7 @@ func raceFor(t *testing.T, stores []*Store, name string) {
 			t.Fatalf("%s: %d and %d both won", name, winner, i)
 		case err == nil:
 			winner = i
-		case !errors.Is(err, checkpoint.ErrExists):
+		case !errors.Is(err, fs.ErrExist):
 			t.Fatal(err)
 		}
 	}
@@ -278,41 +277,9 @@ func raceFor(t *testing.T, stores []*Store, name string) {
 	}
 }
 
-func TestRealCheckpoint(t *testing.T) {
-	s := open(t, endpoint(t))
-	if err := s.Check(); err != nil {
-		t.Fatal(err)
-	}
-	if got := list(t, s, ""); got != "" {
-		t.Error("Check left", got)
-	}
-	m := &checkpoint.Manifest{Job: "words", Run: "r-1", Fingerprint: "f00d", ID: 7, Term: 2, Vertices: []checkpoint.VertexState{{
-		Name: "all", UIDs: []string{"all"}, Parallelism: 1, MaxParallelism: 128, Subtasks: []checkpoint.SubtaskState{{Attempt: 1}},
-	}}}
-	if err := checkpoint.CreateManifest(s, "words", m); err != nil {
-		t.Fatal(err)
-	}
-	if err := checkpoint.CreateManifest(s, "words", m); err != nil {
-		t.Error("repeated:", err)
-	}
-	other := *m
-	other.Term = 3
-	var conflict *checkpoint.ConflictError
-	if err := checkpoint.CreateManifest(s, "words", &other); !errors.As(err, &conflict) || conflict.Term != 2 {
-		t.Error(err)
-	}
-	put(t, s, "words/chk-6/0-0-1.state", []byte("left"))
-	if gone, err := checkpoint.Clean(s, "words"); fmt.Sprint(gone) != "[chk-6]" || err != nil {
-		t.Error(gone, err)
-	}
-	if err := checkpoint.Remove(s, "words", 7, 99); err != nil || list(t, s, "") != "" {
-		t.Error(err, list(t, s, ""))
-	}
-}
-
 // A copy is the server's work, in one request or, of large ones, in parts.
 func TestRealCopies(t *testing.T) {
-	s := open(t, endpoint(t))
+	s := open(t, s3test.Endpoint(t))
 	data := noise(2*minPartSize + 99)
 	put(t, s, "j/chk-1/a+b%20.state", data)
 	put(t, s, "empty", nil)
@@ -325,17 +292,14 @@ func TestRealCopies(t *testing.T) {
 	if get(t, s, "sp/one") != string(data) || get(t, s, "sp/parts") != string(data) || get(t, s, "sp/zero") != "" {
 		t.Error("copies differ: " + list(t, s, "sp"))
 	}
-	if err := s.Copy("j/chk-1/x", "y"); !errors.Is(err, checkpoint.ErrNotFound) {
+	if err := s.Copy("j/chk-1/x", "y"); !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
-	}
-	if s.Copy("../a", "b") == nil || s.Copy("a", "/b") == nil {
-		t.Error("bad names were taken")
 	}
 }
 
 // What is wrong is said in words, at the start.
 func TestRealRefusals(t *testing.T) {
-	at := endpoint(t)
+	at := s3test.Endpoint(t)
 	for name, c := range map[string]struct {
 		change func(*Options)
 		says   []string
@@ -350,7 +314,7 @@ func TestRealRefusals(t *testing.T) {
 			wrong(t, s.CreateIfAbsent("a", nil), c.says...)
 			_, err := s.Open("a")
 			wrong(t, err, c.says...)
-			_, err = s.List("")
+			_, err = listAll(s, "")
 			wrong(t, err, c.says...)
 			wrong(t, s.DeleteAll("a"), c.says...)
 		})
@@ -358,7 +322,7 @@ func TestRealRefusals(t *testing.T) {
 }
 
 func TestRealCloseEndsCalls(t *testing.T) {
-	s := open(t, endpoint(t))
+	s := open(t, s3test.Endpoint(t))
 	put(t, s, "a", []byte("1"))
 	s.Close()
 	if _, err := s.Open("a"); !errors.Is(err, errClosed) {
@@ -367,7 +331,7 @@ func TestRealCloseEndsCalls(t *testing.T) {
 }
 
 // objects are all keys of the bucket below the store, those that List hides too.
-func objects(t *testing.T, s *Store) []string {
+func objects(t *testing.T, s *Bucket) []string {
 	t.Helper()
 	out, err := s.client.ListObjectsV2(context.Background(), &awss3.ListObjectsV2Input{Bucket: &s.bucket, Prefix: &s.prefix})
 	if err != nil {
@@ -382,7 +346,7 @@ func objects(t *testing.T, s *Store) []string {
 
 // BenchmarkWriteAndRead moves 32 MiB up in parts and down again.
 func BenchmarkWriteAndRead(b *testing.B) {
-	s := open(b, endpoint(b), func(o *Options) { o.PartSize = DefaultPartSize })
+	s := open(b, s3test.Endpoint(b), func(o *Options) { o.PartSize = DefaultPartSize })
 	data := noise(32 << 20)
 	buf := make([]byte, 1<<20)
 	for _, way := range []string{"write", "read"} {

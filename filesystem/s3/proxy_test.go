@@ -32,7 +32,7 @@ func (h harm) String() string {
 	return [...]string{"none", "500", "503", "stall", "stall after", "reset", "reset after", "cut request", "cut response"}[h]
 }
 
-// proxy stands between a Store and its server. The host name that was signed is passed on as it is.
+// proxy stands between a Bucket and its server. The host name that was signed is passed on as it is.
 type proxy struct {
 	*httptest.Server
 	to   *httputil.ReverseProxy

@@ -15,7 +15,7 @@ const (
 	maxTries   = 30 // more than RetryTimeout leaves room for, unless its pauses were cut
 )
 
-// call is one thing that is asked of a Store: for the words of its errors.
+// call is one thing that is asked of a Bucket: for the words of its errors.
 type call struct {
 	op   string // "read", "write", …
 	name string // of the blob or directory; "" is the whole store
@@ -30,11 +30,11 @@ func (c call) String() string {
 
 // do makes a request until it succeeds, fails for good, or its time is up; then the error is in words for people. try is
 // told whether an earlier try may have had its effect although no answer came.
-func (s *Store) do(c call, try func(ctx context.Context, again bool) error) error {
+func (s *Bucket) do(c call, try func(ctx context.Context, again bool) error) error {
 	return s.within(s.options.RetryTimeout, c, try)
 }
 
-func (s *Store) within(limit time.Duration, c call, try func(ctx context.Context, again bool) error) error {
+func (s *Bucket) within(limit time.Duration, c call, try func(ctx context.Context, again bool) error) error {
 	all, cancel := context.WithTimeout(s.life, limit)
 	defer cancel()
 	var before error
@@ -58,7 +58,7 @@ func (s *Store) within(limit time.Duration, c call, try func(ctx context.Context
 }
 
 // pause waits before try n+1. It reports whether there is time for one.
-func (s *Store) pause(ctx context.Context, name string, n int) bool {
+func (s *Bucket) pause(ctx context.Context, name string, n int) bool {
 	wait, cancel := context.WithTimeout(ctx, jittered(s.token, name, n))
 	defer cancel()
 	<-wait.Done()

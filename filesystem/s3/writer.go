@@ -24,7 +24,7 @@ const (
 
 // writer collects a part and uploads it before it takes more. What fits one part is one put.
 type writer struct {
-	s      *Store
+	s      *Bucket
 	name   string
 	buf    []byte // at most Options.PartSize
 	size   int64  // of the parts
@@ -125,7 +125,7 @@ func (w *writer) begin() error {
 	})
 }
 
-// Commit implements checkpoint.Writer.
+// Commit implements filesystem.Writer.
 func (w *writer) Commit() error {
 	if w.ended {
 		return fmt.Errorf("store: commit %s: %w", w.name, fs.ErrClosed)
@@ -173,7 +173,7 @@ func (w *writer) complete() error {
 	})
 }
 
-// Abort implements checkpoint.Writer.
+// Abort implements filesystem.Writer.
 func (w *writer) Abort() {
 	if w.ended {
 		return
