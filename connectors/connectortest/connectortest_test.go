@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -216,3 +217,6 @@ func TestVerifySinkFinds(t *testing.T) {
 		}
 	}
 }
+
+// One of the faulty sources never wakes its subtask.
+func init() { longest = 10 * time.Millisecond }

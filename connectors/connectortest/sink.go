@@ -156,10 +156,6 @@ type checkpoint struct {
 // attempt goes on from the last complete checkpoint and reports whether it came to the end.
 func (j *job[T]) attempt(n flow.Attempt, parallelism int, point crash, when int) (done bool, err error) {
 	committers, err := j.restore(n, parallelism)
-	if err != nil {
-		return false, fmt.Errorf("restore: %w", err)
-	}
-	j.haunt()
 	defer func() {
 		for _, k := range committers {
 			if k != nil {
@@ -169,6 +165,10 @@ func (j *job[T]) attempt(n flow.Attempt, parallelism int, point crash, when int)
 		j.dead, j.writers = append(j.dead, j.writers...), nil
 		j.haunt()
 	}()
+	if err != nil {
+		return false, fmt.Errorf("restore: %w", err)
+	}
+	j.haunt()
 	for k := 0; ; k++ {
 		here := never
 		if k == when {

@@ -23,8 +23,10 @@ const (
 	maxPolls       = 10_000_000
 	patience       = 3 // Polls in a row that are idle, before time on the wall is given to the source
 	wakeWithin     = 20 * time.Millisecond
-	longest        = 5 * time.Second // for a source that only wants to be woken
 )
+
+// longest is waited for a source that only wants to be woken.
+var longest = time.Minute
 
 // Record is a record and its time.
 type Record[T any] struct {

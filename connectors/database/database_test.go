@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -176,4 +177,33 @@ func TestMistakes(t *testing.T) {
 	if s := fmt.Sprintf("%v %+v %#v", server, server, server); strings.Contains(s, "secret") {
 		t.Errorf("the password is printed: %s", s)
 	}
+}
+
+// The connection is cut, also while the answer to a commit is on its way. Rows that do not fit are rejects.
+func TestCutOffAndBadRows(t *testing.T) {
+	each(t, func(t *testing.T, s *server) {
+		u, _ := url.Parse(s.config.URL)
+		link := connectortest.NewLink(t, u.Host)
+		u.Host = link.Addr().String()
+		linked, records := database.Server{URL: u.String()}, []stock{{1, "a", 1}, {2, "b", 2}, {4, "c", 3}, {5, "d", 4}}
+		source := database.Source(database.SourceConfig[stock]{Server: linked, Table: "stock", Range: "id", Splits: 2})
+		connectortest.VerifySinkOutages(t, link, connectortest.SinkCase[stock]{Records: records, New: func(t testing.TB) (connectors.Sink[stock], func() []stock) {
+			s.exec("DROP TABLE IF EXISTS stock, weir_commits")
+			s.exec(stocks)
+			return database.Sink(database.SinkConfig[stock]{Server: linked, Table: "stock", ExactlyOnce: true}), func() (all []stock) {
+				for _, row := range s.list("SELECT id, CONCAT(item, ' ', number) FROM stock") {
+					var v stock
+					fmt.Sscan(row, &v.ID, &v.Item, &v.N)
+					all = append(all, v)
+				}
+				return all
+			}
+		}})
+		connectortest.VerifySourceOutages(t, link, source, records)
+
+		s.exec("INSERT INTO stock VALUES (3, NULL, 7)")
+		if got := connectortest.VerifySource(t, source, records).Rejects; len(got) != 1 || got[0].Data != `{"id":"3","item":null,"number":"7"}` {
+			t.Errorf("%+v", got)
+		}
+	})
 }

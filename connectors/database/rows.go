@@ -3,9 +3,13 @@ package database
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
+	"time"
+
+	"github.com/weirstream/weir/connectors"
 )
 
 // DB is a connection for those whose columns are known only when the program runs, such as tables of SQL. Any number of goroutines may use it.
@@ -100,4 +104,30 @@ func (d dialect) names(columns []string) string {
 		quoted[i] = fmt.Sprint(q, strings.ReplaceAll(n, q, q+q), q)
 	}
 	return strings.Join(quoted, ", ")
+}
+
+// BadRow is a row that does not fit the records of its source.
+type BadRow struct {
+	Reject connectors.Reject
+	// JSON is an object with the row's values as texts.
+	JSON []byte
+}
+
+// NewBadRow describes the row at a position of a table, whose cells the driver has read.
+func NewBadRow(table string, at int64, names []string, cells []any, why error) *BadRow {
+	row := map[string]connectors.Payload{}
+	for i, name := range names {
+		switch cell := cells[i].(type) {
+		case nil:
+			row[name] = nil
+		case []byte:
+			row[name] = cell
+		case time.Time:
+			row[name] = cell.AppendFormat(nil, time.RFC3339Nano)
+		default:
+			row[name] = []byte(fmt.Sprint(cell))
+		}
+	}
+	text, _ := json.Marshal(row) // of texts
+	return &BadRow{connectors.Reject{Source: table, Offset: at, Reason: why.Error()}, text}
 }

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/binary"
@@ -20,7 +21,7 @@ const (
 )
 
 // SourceConfig says what a source reads. A record is a struct, and its fields are the columns: by their tag db, or their name in lower
-// case. A column that may be NULL needs a pointer, or a type such as sql.NullString.
+// case. A column that may be NULL needs a pointer, or a type such as sql.NullString. A row that does not fit is a reject.
 type SourceConfig[T any] struct {
 	Server Server
 	// Table is read, or what Query selects.
@@ -172,7 +173,7 @@ func (s *source[T]) Reader(ctx connectors.ReaderContext) (connectors.Reader[T], 
 	by := d.quote(s.Range)
 	query := fmt.Sprintf("SELECT %[1]s, %[2]s FROM %[3]s WHERE %[1]s >= %[4]s AND %[1]s <= %[5]s ORDER BY %[1]s LIMIT %[6]d",
 		by, d.quoteAll(namesOf(columns)), s.from(d), d.holder(1), d.holder(2), pageRows+1)
-	r := &reader[T]{server: &s.Server, db: db, query: query, columns: columns, wake: ctx.Wake}
+	r := &reader[T]{server: &s.Server, db: db, query: query, columns: columns, ctx: ctx, name: cmp.Or(s.Table, "the query")}
 	r.life, r.stop = context.WithCancel(context.Background())
 	return r, nil
 }
@@ -182,7 +183,8 @@ type reader[T any] struct {
 	db      *sql.DB
 	query   string
 	columns []column
-	wake    func()
+	ctx     connectors.ReaderContext
+	name    string // of what is read
 	life    context.Context
 	stop    context.CancelFunc
 }
@@ -203,14 +205,16 @@ func (r *reader[T]) Close() error {
 // page is the next rows of a split.
 type page[T any] struct {
 	rows []T
-	at   []int64 // the rows' values of the Range column
-	more bool    // behind these
+	at   []int64           // the rows' values of the Range column
+	more bool              // behind these
+	bad  map[int64]*BadRow // by their values of the Range column
 	err  error
 }
 
 func (r *reader[T]) fetch(s span) (p page[T]) {
 	p.err = r.server.again(r.life, "read", func(ctx context.Context) error {
 		p.rows, p.at, p.more = p.rows[:0], p.at[:0], false
+		p.bad = map[int64]*BadRow{}
 		rows, err := r.db.QueryContext(ctx, r.query, s.next, s.last)
 		if err != nil {
 			return err
@@ -220,7 +224,14 @@ func (r *reader[T]) fetch(s span) (p page[T]) {
 			var v T
 			var at int64
 			if err := rows.Scan(append([]any{&at}, placesOf(r.columns, &v)...)...); err != nil {
-				return err
+				cells, places := make([]any, len(r.columns)), []any{&at}
+				for i := range cells {
+					places = append(places, &cells[i])
+				}
+				if rows.Scan(places...) != nil { // it is not the fault of the fields
+					return err
+				}
+				p.bad[at] = NewBadRow(r.name, at, namesOf(r.columns), cells, err)
 			}
 			if n := len(p.at); n > 0 && p.at[n-1] == at {
 				return connectors.Permanent(fmt.Errorf("two rows have %d in the Range column, which must tell the rows apart", at))
@@ -255,7 +266,7 @@ func (r *splitReader[T]) Poll(most int, emit func(v *T, t flow.Time)) (connector
 				// Ends by itself, at the latest when the reader's Close has ended its query.
 				go func() {
 					coming <- r.fetch(from)
-					r.wake()
+					r.ctx.Wake()
 				}()
 			}
 			select {
@@ -273,7 +284,11 @@ func (r *splitReader[T]) Poll(most int, emit func(v *T, t flow.Time)) (connector
 			}
 		}
 		at := r.page.at[0]
-		emit(&r.page.rows[0], flow.MinTime)
+		if bad := r.page.bad[at]; bad == nil {
+			emit(&r.page.rows[0], flow.MinTime)
+		} else if err := r.ctx.RejectWhole(bad.Reject, bad.JSON); err != nil {
+			return connectors.Idle, flow.MaxTime, err
+		}
 		r.page.rows, r.page.at = r.page.rows[1:], r.page.at[1:]
 		if r.done = at == r.last || len(r.page.rows) == 0 && !r.page.more; !r.done {
 			r.next = at + 1

@@ -53,7 +53,7 @@ func (a avroFile[T]) position() framing.Position {
 
 func (a avroFile[T]) next(v *T) error {
 	err := a.Next(v)
-	if bad := (*avro.BadDatum)(nil); errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*avro.BadDatum](err); ok {
 		return &badRecord{data: bad.JSON, err: bad.Err}
 	}
 	return err

@@ -1,6 +1,8 @@
 package files
 
 import (
+	"fmt"
+
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/format"
 )
@@ -16,13 +18,31 @@ func BytesSink(dir, ext string, opts ...SinkOption) connectors.Sink[[]byte] {
 	}, opts)
 }
 
-// WholeSink writes parts that cannot be written on: there is one for each subtask and checkpoint. start makes the functions of one writer:
-// encode appends a record to buf or keeps it, end appends what stands at the end of a part. Otherwise it is as JSONSink.
-func WholeSink[T any](dir, ext string, start func() (encode func(buf []byte, v *T) ([]byte, error), end func(buf []byte) ([]byte, error), err error), opts ...SinkOption) connectors.Sink[T] {
-	return newSink(dir, ext, func(*sinkOptions) (encoder[T], error) {
-		return encoder[T]{whole: true, start: func() (partEncoder[T], error) {
-			encode, end, err := start()
-			return partEncoder[T]{encode: encode, end: end}, err
-		}}, nil
+// Encoding is a kind of file for EncodedSink.
+type Encoding[T any] struct {
+	// Ext ends the names of parts, and Header begins each part.
+	Ext    string
+	Header []byte
+	// Whole says that a part cannot be written on after a checkpoint, since it has a footer.
+	Whole bool
+	// Start makes the functions of one open part. encode appends a record to buf, or keeps it. flush appends all that was kept, and
+	// the footer; the next record may begin another part. flush is nil for text, which alone takes Compress.
+	Start func() (encode format.Encoder[T], flush func(buf []byte) ([]byte, error), err error)
+}
+
+// EncodedSink writes files of one's own kind. Otherwise it is as JSONSink.
+func EncodedSink[T any](dir string, e Encoding[T], opts ...SinkOption) connectors.Sink[T] {
+	return newSink(dir, e.Ext, func(o *sinkOptions) (encoder[T], error) {
+		_, flush, err := e.Start()
+		if err == nil && flush != nil && o.compression != "" {
+			err = fmt.Errorf("%s files are not compressed as a whole", e.Ext)
+		}
+		if err != nil {
+			return encoder[T]{}, err
+		}
+		return compressed(encoder[T]{header: e.Header, whole: e.Whole, start: func() (partEncoder[T], error) {
+			encode, flush, err := e.Start()
+			return partEncoder[T]{encode: encode, flush: flush}, err
+		}}, o)
 	}, opts)
 }

@@ -5,128 +5,104 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
+	"strings"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/filesystem"
 )
 
-// committer gives parts their final names. It runs on the subtask's helper goroutine and starts none of its own.
+// committer makes parts visible, and marks complete folders.
 type committer struct {
-	ctx   connectors.WriterContext
-	owner string
+	ctx     connectors.WriterContext
+	options sinkOptions
+	board   board
 	// done are the parts that became visible in a Commit that has not returned nil yet.
-	done map[string]bool
+	done map[part]bool
+	// cleared are the folders in which Overwrite has done its work.
+	cleared map[string]bool
 }
 
 func (c *committer) Commit(ctx context.Context, committables [][]byte) error {
-	changed := ""
 	for _, b := range committables {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		k, err := decodeCommittable(b)
 		if err != nil {
-			return fmt.Errorf("files: a committable of step %s: %w", c.ctx.Name, err)
+			return connectors.Permanent(fmt.Errorf("files: a committable of step %s: %w", c.ctx.Name, err))
 		}
-		if changed != "" && changed != k.part.dir {
-			if err := syncDir(changed); err != nil {
-				return fmt.Errorf("files: %w", err)
-			}
-		}
-		changed = k.part.dir
-		if k.action == discard {
-			err = removeTemp(k.part)
-		} else {
-			err = c.publish(k)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if changed != "" {
-		if err := syncDir(changed); err != nil {
-			return fmt.Errorf("files: %w", err)
+		if err := c.commit(k); err != nil {
+			return fmt.Errorf("files: commit: %w", err)
 		}
 	}
 	clear(c.done)
 	return nil
 }
 
-// publish links a part to its final name and then removes the temporary one, so that it is visible under one name or the
-// other after a crash at any point, and never replaces a file (I3).
-func (c *committer) publish(k committable) error {
-	temp, final := k.part.temp(), k.part.final()
-	before, err := os.Lstat(temp)
-	if errors.Is(err, fs.ErrNotExist) {
-		return c.published(k)
-	}
+func (c *committer) commit(k committable) error {
+	in, err := systemOf(k.part.dir) // a restored part may be elsewhere than the sink writes today
 	if err != nil {
-		return fmt.Errorf("files: commit: %w", err)
+		return err
 	}
-	if before.Size() != k.size {
-		return fmt.Errorf("files: commit: %s has %d bytes, and %d were prepared; it was changed by somebody else", temp, before.Size(), k.size)
-	}
-	err = os.Link(temp, final)
-	switch {
-	case errors.Is(err, fs.ErrExist):
-		there, err := os.Lstat(final)
-		if err == nil && !os.SameFile(before, there) {
-			if _, err := os.Lstat(temp); errors.Is(err, fs.ErrNotExist) {
-				return c.published(k)
-			}
-			return fmt.Errorf("files: commit: %s is there already and is another file; move it away and the commit goes on", final)
+	switch k.action {
+	case discard:
+		if err := in.Discard(k.part.final()); err != nil { // the output is right without that
+			c.ctx.Log.Warn("a part of a lost attempt could not be removed", "error", err)
 		}
-		if err != nil {
-			return fmt.Errorf("files: commit: %w", err)
-		}
-	case errors.Is(err, fs.ErrNotExist): // another committer of the same part was faster
-		return c.published(k)
-	case err != nil:
-		if err := renameNew(temp, final, err); err != nil {
-			return err
-		}
-	}
-	c.done[final] = true
-	return removeTemp(k.part)
-}
-
-// renameNew is for file systems without hard links. Only a committer of the same part could make final between the look
-// and the rename, of the same file.
-func renameNew(temp, final string, linkErr error) error {
-	if _, err := os.Lstat(final); !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("files: commit: %s cannot get its final name: %w", temp, linkErr)
-	}
-	if err := os.Rename(temp, final); err != nil {
-		return fmt.Errorf("files: commit: %s cannot get its final name: %w", temp, errors.Join(linkErr, err))
-	}
-	return nil
-}
-
-// published judges a part whose temporary file is gone: it was committed before.
-func (c *committer) published(k committable) error {
-	final := k.part.final()
-	info, err := os.Lstat(final)
-	switch {
-	case err == nil && info.Size() == k.size, c.done[final]:
 		return nil
-	case err == nil:
-		return fmt.Errorf("files: commit: %s has %d bytes, and the part that was committed had %d; it was changed by somebody else: move it away and the commit goes on", final, info.Size(), k.size)
-	case !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("files: commit: %w", err)
-	case k.part.owner == c.owner && k.part.attempt == c.ctx.Attempt:
-		return fmt.Errorf("files: commit: %s is gone before it was committed; output is lost, restore from the checkpoint before", k.part.temp())
+	case replace:
+		return c.clear(in, k.part)
+	case advance:
+		if !c.own(k.part) { // other subtasks may have the parts that it speaks of
+			return nil
+		}
+		return c.board.advance(report{c.ctx.Parallelism, c.ctx.Subtask, c.ctx.Attempt, k.part.n, int64(k.time), k.idle})
 	}
-	// Committed before the restore, and taken away since by those for whom it was made.
-	c.ctx.Log.Warn("a part of the checkpoint was committed before and is not there any more", "part", filepath.Base(final))
+	if err := c.publish(in, k); err != nil {
+		return err
+	}
+	if err := c.clear(in, k.part); err != nil || c.options.marker == nil || join(c.board.root, k.folder) != k.part.dir {
+		return err
+	}
+	return c.board.note(k.folder, k.time)
+}
+
+// own reports whether the writer of this attempt has made p.
+func (c *committer) own(p part) bool { return p.owner == c.board.owner && p.attempt == c.ctx.Attempt }
+
+// publish makes a part visible (I3).
+func (c *committer) publish(in filesystem.FS, k committable) error {
+	if c.done[k.part] {
+		return nil
+	}
+	final := k.part.final()
+	switch err := in.Publish(final, k.size, []byte(k.receipt)); {
+	case !errors.Is(err, fs.ErrNotExist):
+		c.done[k.part] = err == nil
+		return err
+	case inBucket(final) && !c.options.ignoreMissing:
+		return connectors.Permanent(fmt.Errorf("the server has neither %s nor its upload of %d bytes: a lifecycle rule has aborted the upload and the "+
+			"output is lost, or the object was moved; to go on without it, set IgnoreMissingParts ('sink.ignore-missing-parts' in SQL)", final, k.size))
+	case c.own(k.part):
+		return connectors.Permanent(fmt.Errorf("%s is gone before it was committed; output is lost, restore from the checkpoint before", final))
+	}
+	c.ctx.Log.Warn("a part of the checkpoint is not there any more, and is taken for committed and moved away", "part", final)
 	return nil
 }
 
-func removeTemp(p part) error {
-	if err := os.Remove(p.temp()); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("files: commit: %w", err)
+// clear removes what Overwrite replaces in the folder of p: the files of other runs.
+func (c *committer) clear(in filesystem.FS, p part) error {
+	if !c.options.overwrite || c.cleared[p.dir] {
+		return nil
 	}
-	return nil
+	err := in.Walk(p.dir, nil, func(name string, _ fs.FileInfo) error {
+		if name[0] == '.' || strings.HasPrefix(name, "part-"+runOf(c.ctx)+"-") {
+			return nil
+		}
+		return in.Delete(join(p.dir, name))
+	})
+	c.cleared[p.dir] = err == nil
+	return err
 }
 
 func (c *committer) Close() error { return nil }

@@ -59,26 +59,27 @@ func (r *reader[T]) openContainer(sr splitReader[T]) (connectors.SplitReader[T],
 
 func (c *containerReader[T]) Poll(max int, emit func(v *T, t flow.Time)) (connectors.Status, flow.Time, error) {
 	if c.refused != nil {
-		return connectors.SplitDone, flow.MaxTime, c.reject(*c.refused)
+		return connectors.SplitDone, flow.MaxTime, c.reject(*c.refused, nil)
 	}
 	var zero T
 	for range max {
 		at := c.records.position()
 		c.v = zero
 		err := c.records.next(&c.v)
-		bad := (*badRecord)(nil)
-		switch {
-		case err == nil:
+		if err == nil {
 			emit(&c.v, flow.MinTime)
+			continue
+		}
+		switch bad, isBad := errors.AsType[*badRecord](err); {
 		case err == io.EOF:
 			return connectors.SplitDone, flow.MaxTime, c.in.verifyEnd(c.state.print)
-		case errors.As(err, &bad):
-			if err := c.reject(connectors.Reject{Offset: at.Pos, Reason: err.Error(), Data: string(bad.data[:min(len(bad.data), connectors.MaxRejectData)])}); err != nil {
+		case isBad:
+			if err := c.reject(connectors.Reject{Offset: at.Pos, Reason: err.Error()}, bad.data); err != nil {
 				return connectors.More, flow.MinTime, err
 			}
 		default:
 			err = fmt.Errorf("%w; the rest of this part of the file is not read", err)
-			return connectors.SplitDone, flow.MaxTime, c.reject(connectors.Reject{Offset: at.Pos, Reason: err.Error()})
+			return connectors.SplitDone, flow.MaxTime, c.reject(connectors.Reject{Offset: at.Pos, Reason: err.Error()}, nil)
 		}
 	}
 	return connectors.More, flow.MinTime, nil

@@ -18,14 +18,12 @@ type encoder[T any] struct {
 	start  func() (partEncoder[T], error)
 }
 
-// partEncoder is an encoder of one writer.
+// partEncoder is an encoder of one open part.
 type partEncoder[T any] struct {
 	// encode appends a record to buf, or keeps it.
 	encode format.Encoder[T]
-	// flush, if any, appends all that encode has kept.
+	// flush, if any, appends all that encode has kept, and the end of a whole part.
 	flush func(buf []byte) ([]byte, error)
-	// end, if any, appends what stands at the end of a part; then a new one begins.
-	end func(buf []byte) ([]byte, error)
 }
 
 // linesOf writes a line for each record.

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -11,14 +12,16 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/framing"
+	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/flow"
 )
 
 // inProgress ends the names of files that are still being written.
-const inProgress = ".inprogress"
+const inProgress = filesystem.InProgress
 
 // enumerator finds files and cuts them into splits. A bounded one looks once; one that watches keeps what it has taken for as
 // long as the files are there.
@@ -32,6 +35,8 @@ type enumerator struct {
 	taken   map[string]taken
 	waiting map[string]waiting
 	turns   int64 // how many rotated files there were: it tells apart splits of one name
+	pause   int   // discoveries that Monitor leaves out before the next look
+	failed  error // of a peek in this discovery
 }
 
 func (e *enumerator) Assignment() connectors.Assignment { return connectors.Pull }
@@ -40,11 +45,12 @@ func (e *enumerator) Discover(ctx context.Context) (fresh []connectors.Split, do
 	if e.done {
 		return nil, true, nil
 	}
-	names, err := find(e.path)
-	if err != nil {
-		return nil, false, err
+	if e.pause > 0 && len(e.waiting) == 0 {
+		e.pause--
+		return nil, false, nil
 	}
-	found, err := e.stat(ctx, names)
+	e.pause, e.failed = int(e.options.monitor/time.Second)-1, nil
+	found, err := find(ctx, e.path, &e.options)
 	if err != nil {
 		return nil, false, err
 	}
@@ -64,17 +70,17 @@ func (e *enumerator) Discover(ctx context.Context) (fresh []connectors.Split, do
 			return nil, false, err
 		}
 	}
+	if e.failed != nil {
+		return nil, false, e.failed
+	}
 	e.done = true
 	return fresh, true, nil
 }
 
-// found is a file at a discovery.
-type found struct {
-	name string
-	info fs.FileInfo
-}
-
 func (f found) print(size int64) (uint64, error) {
+	if v, ok := f.info.(filesystem.Versioned); ok {
+		return printOfVersion(v), nil
+	}
 	in, err := os.Open(f.name)
 	if err != nil {
 		return 0, fmt.Errorf("files: %w", err)
@@ -85,40 +91,6 @@ func (f found) print(size int64) (uint64, error) {
 		return 0, fmt.Errorf("files: %s has become shorter while it was looked at: %w", f.name, err)
 	}
 	return print, nil
-}
-
-// stat looks at files, and leaves out those that are there under another name, too: links are left out before files.
-func (e *enumerator) stat(ctx context.Context, names []string) ([]found, error) {
-	all := make([]found, 0, len(names))
-	same := map[look][]int{} // by how they look, indices in all
-	for _, name := range names {
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-		info, err := os.Stat(name)
-		if errors.Is(err, fs.ErrNotExist) && e.options.watch {
-			continue // gone since it was listed
-		}
-		if err != nil {
-			return nil, fmt.Errorf("files: %w", err)
-		}
-		alike := same[lookOf(info)]
-		if i := slices.IndexFunc(alike, func(i int) bool { return os.SameFile(all[i].info, info) }); i >= 0 {
-			if other := &all[alike[i]]; isLink(other.name) && !isLink(name) {
-				other.name = name
-			}
-			continue
-		}
-		same[lookOf(info)] = append(alike, len(all))
-		all = append(all, found{name, info})
-	}
-	slices.SortFunc(all, func(a, b found) int { return strings.Compare(a.name, b.name) })
-	return all, nil
-}
-
-func isLink(name string) bool {
-	info, err := os.Lstat(name)
-	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
 // cut appends the splits of one file from a position to its end. size is how much of it counts.
@@ -144,7 +116,7 @@ func (e *enumerator) cut(splits []connectors.Split, f found, turn string, from, 
 		}
 		return splits, nil
 	}
-	switch members := membersOf(f, size); {
+	switch members := e.membersOf(f, size); {
 	case members != nil:
 		for _, m := range members {
 			if err := add(f.name+"/"+m, splitState{member: m, end: unlimited, Position: first}); err != nil {
@@ -181,12 +153,27 @@ func (e *enumerator) cut(splits []connectors.Split, f found, turn string, from, 
 	return splits, nil
 }
 
+// peek looks into a file. If it cannot be read, what was seen does not count, and the discovery fails.
+func (e *enumerator) peek(f found, size int64, look func(in *input)) {
+	in, err := openInput(f.name, size)
+	if err == nil {
+		look(in)
+		err = errors.Join(in.failed, in.Close())
+	}
+	if e.options.watch && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, errChanged)) {
+		return // it was rotated, and the reader looks for it
+	}
+	e.failed = cmp.Or(e.failed, err)
+}
+
 // partsOf divides a container: as it can be, or into ranges of bytes.
 func (e *enumerator) partsOf(f found, size int64) []span {
-	var parts []span
-	if in, err := openInput(f.name, size); err == nil {
-		parts = e.parts(in.file)
-		in.Close()
+	if size == 0 {
+		return nil
+	}
+	parts := []span{{0, unlimited}}
+	if !inBucket(f.name) || size > e.options.splitSize { // a request for each small object would hold up the start
+		e.peek(f, size, func(in *input) { parts = e.parts(in.file) })
 	}
 	if parts != nil {
 		return parts
@@ -198,40 +185,29 @@ func (e *enumerator) partsOf(f found, size int64) []span {
 }
 
 // divisible reports whether reading a file can begin at any of its lines.
-func (e *enumerator) divisible(f found, size int64) bool {
-	in, err := openInput(f.name, size)
-	if err != nil {
-		return false // the reader says what is wrong
-	}
-	defer in.Close()
+func (e *enumerator) divisible(f found, size int64) (is bool) {
 	if e.kind == containers {
 		return false
 	}
-	if in.look("", e.options.charset, headSize) != nil || !in.layout.Seekable() {
-		return false
-	}
-	if e.kind == jsonValues {
-		_, values := framing.ValuesAt(in.layout.Head, in.layout.Whole, e.arrays)
-		return !values
-	}
-	return true
+	e.peek(f, size, func(in *input) {
+		if is = in.look("", e.options.charset, headSize) == nil && in.layout.Seekable(); is && e.kind == jsonValues {
+			_, values := framing.ValuesAt(in.layout.Head, in.layout.Whole, e.arrays)
+			is = !values
+		}
+	})
+	return is
 }
 
 var archiveName = regexp.MustCompile(`(?i)\.(zip|tar(\.\w+)?|t(gz|bz|bz2|xz|zst))$`)
 
 // membersOf lists the files of an archive; nil for another file.
-func membersOf(f found, size int64) []string {
-	if !archiveName.MatchString(f.name) {
-		return nil
-	}
-	in, err := openInput(f.name, size)
-	if err != nil {
-		return nil
-	}
-	defer in.Close()
-	members, err := framing.Members(in.file)
-	if err != nil || len(members) == 1 && members[0] == "" {
-		return nil
+func (e *enumerator) membersOf(f found, size int64) (members []string) {
+	if archiveName.MatchString(f.name) {
+		e.peek(f, size, func(in *input) {
+			if all, err := framing.Members(in.file); err == nil && !slices.Equal(all, []string{""}) {
+				members = all
+			}
+		})
 	}
 	return members
 }

@@ -1,89 +1,171 @@
 package files
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/internal/nearest"
 )
 
-// find lists the files that path stands for, in order.
-func find(path string) ([]string, error) {
-	if path == "" {
+// found is a file at a discovery.
+type found struct {
+	name string
+	info fs.FileInfo
+}
+
+// finder lists the files that a path stands for.
+type finder struct {
+	ctx     context.Context
+	fs      filesystem.FS
+	path    string
+	options *options
+	all     []found
+}
+
+const wildcards = "*?["
+
+// find lists the files that a path stands for, in order, each under one of its names.
+func find(ctx context.Context, at string, o *options) ([]found, error) {
+	if at == "" {
 		return nil, errors.New("files: no path was given")
 	}
-	info, err := os.Stat(path)
-	switch {
-	case err == nil && info.IsDir():
-		return list(path)
-	case err == nil && info.Mode().IsRegular():
-		return []string{filepath.Clean(path)}, nil
-	case err == nil:
-		return nil, fmt.Errorf("files: %s is neither a file nor a directory (%v)", path, info.Mode())
-	case strings.ContainsAny(path, "*?["):
-		return glob(path)
-	case errors.Is(err, fs.ErrNotExist) && isLink(path):
-		to, _ := os.Readlink(path)
-		return nil, fmt.Errorf("files: %s is a link to %s, which does not exist", path, to)
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("files: %s does not exist%s", path, suggestion(path))
-	}
-	return nil, fmt.Errorf("files: %w", err)
-}
-
-func list(dir string) ([]string, error) {
-	entries, err := os.ReadDir(dir)
+	in, err := systemOf(at)
 	if err != nil {
+		return nil, err
+	}
+	f := &finder{ctx: ctx, fs: in, path: at, options: o}
+	if err := f.search(); err != nil {
 		return nil, fmt.Errorf("files: %w", err)
 	}
-	var names []string
-	for _, entry := range entries {
-		name := filepath.Join(dir, entry.Name())
-		if !hidden(entry.Name()) && isFile(name, entry.Type()) {
-			names = append(names, name)
-		}
+	byName := func(a, b found) int { return strings.Compare(a.name, b.name) }
+	slices.SortFunc(f.all, byName)
+	if !inBucket(at) {
+		f.all = distinct(f.all)
+		slices.SortFunc(f.all, byName)
 	}
-	return limited(dir, names)
+	return f.all, nil
 }
 
-func glob(pattern string) ([]string, error) {
-	matches, err := filepath.Glob(pattern)
+func (f *finder) search() error {
+	info, err := f.fs.Stat(f.path)
+	switch remote := inBucket(f.path); {
+	case err == nil && info.IsDir():
+		return f.fs.Walk(f.path, f.enter(f.options.recursive), func(name string, info fs.FileInfo) error { return f.add(join(f.path, name), info) })
+	case err == nil && remote:
+		f.all = []found{{f.path, info}}
+	case err == nil && info.Mode().IsRegular():
+		f.all = []found{{filepath.Clean(f.path), info}}
+	case err == nil:
+		return fmt.Errorf("%s is neither a file nor a directory (%v)", f.path, info.Mode())
+	case strings.ContainsAny(f.path, wildcards) && remote:
+		return f.globKeys()
+	case strings.ContainsAny(f.path, wildcards):
+		return f.glob()
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	case remote && !f.options.watch && !f.options.allowEmpty: // a bucket has no empty directories
+		return fmt.Errorf("%s does not exist", f.path)
+	case !remote && isLink(f.path):
+		return brokenLink(f.path)
+	case !remote:
+		return fmt.Errorf("%s does not exist%s", f.path, suggestion(f.path))
+	}
+	return nil
+}
+
+func brokenLink(name string) error {
+	to, _ := os.Readlink(name)
+	return fmt.Errorf("%s is a link to %s, which does not exist", name, to)
+}
+
+func (f *finder) enter(deep bool) func(string) bool {
+	if !deep {
+		return nil
+	}
+	return func(name string) bool { return !f.hidden(name) }
+}
+
+// hidden reports whether a file or a directory has no records, by its name.
+func (f *finder) hidden(name string) bool {
+	if strings.HasPrefix(name, "_") && !strings.Contains(name, "=") && f.options.recursive {
+		return true
+	}
+	return strings.HasPrefix(name, ".") || strings.HasSuffix(name, inProgress) || name == successName
+}
+
+func (f *finder) add(name string, info fs.FileInfo) error {
+	switch {
+	case f.hidden(filepath.Base(name)), f.options.match != nil && !f.options.match(name):
+	case info.Mode()&fs.ModeSymlink != 0 && f.options.recursive && !f.options.watch:
+		return brokenLink(name)
+	case len(f.all) == maxFiles:
+		return fmt.Errorf("%s has more than the %d files that one source may read; narrow the pattern or move what was read away", f.path, maxFiles)
+	case info.Mode().IsRegular():
+		f.all = append(f.all, found{name, info})
+	}
+	return f.ctx.Err()
+}
+
+func (f *finder) glob() error {
+	matches, err := filepath.Glob(f.path)
 	if err != nil {
-		return nil, fmt.Errorf("files: the pattern %s cannot be read: %w", pattern, err)
+		return fmt.Errorf("the pattern %s cannot be read: %w", f.path, err)
 	}
-	var names []string
 	for _, name := range matches {
-		if info, err := os.Lstat(name); err == nil && !hidden(filepath.Base(name)) && isFile(name, info.Mode().Type()) {
-			names = append(names, filepath.Clean(name))
+		if info, err := os.Stat(name); err == nil {
+			if err := f.add(filepath.Clean(name), info); err != nil {
+				return err
+			}
 		}
 	}
-	return limited(pattern, names)
+	return nil
 }
 
-func limited(path string, names []string) ([]string, error) {
-	if len(names) > maxFiles {
-		return nil, fmt.Errorf("files: %s has %d files, more than the %d that one source may read; narrow the pattern or move what was read away", path, len(names), maxFiles)
+// globKeys lists the directory in front of the first wildcard.
+func (f *finder) globKeys() error {
+	dir, _ := path.Split(f.path[:strings.IndexAny(f.path, wildcards)])
+	pattern := f.path[len(dir):]
+	return f.fs.Walk(dir, f.enter(strings.Contains(pattern, "/")), func(name string, info fs.FileInfo) error {
+		ok, err := path.Match(pattern, name)
+		if err != nil {
+			return fmt.Errorf("the pattern %s cannot be read: %w", f.path, err)
+		}
+		if !ok {
+			return nil
+		}
+		return f.add(dir+name, info)
+	})
+}
+
+// distinct leaves out the files that are there under another name, too: links are left out before files.
+func distinct(listed []found) []found {
+	all := make([]found, 0, len(listed))
+	same := map[look][]int{} // by how they look, indices in all
+	for _, f := range listed {
+		alike := same[lookOf(f.info)]
+		if i := slices.IndexFunc(alike, func(i int) bool { return os.SameFile(all[i].info, f.info) }); i >= 0 {
+			if other := &all[alike[i]]; isLink(other.name) && !isLink(f.name) {
+				other.name = f.name
+			}
+			continue
+		}
+		same[lookOf(f.info)] = append(alike, len(all))
+		all = append(all, f)
 	}
-	slices.Sort(names)
-	return slices.Compact(names), nil
+	return all
 }
 
-func hidden(name string) bool {
-	return strings.HasPrefix(name, ".") || strings.HasSuffix(name, inProgress)
-}
-
-// isFile reports whether name is a regular file, or a link to one.
-func isFile(name string, kind fs.FileMode) bool {
-	if kind&fs.ModeSymlink != 0 {
-		info, err := os.Stat(name)
-		return err == nil && info.Mode().IsRegular()
-	}
-	return kind.IsRegular()
+func isLink(name string) bool {
+	info, err := os.Lstat(name)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
 // suggestion names the file beside path whose name is nearest, if any is near.

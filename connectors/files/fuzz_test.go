@@ -11,9 +11,9 @@ func FuzzDecoders(f *testing.F) {
 	p := part{dir: "d", owner: "o-1", subtask: 1, attempt: 2, n: 3, ext: "csv"}
 	f.Add(splitState{path: "x.gz", size: 10, end: unlimited, Position: framing.Position{Pos: 5, Line: 2, Skip: true}, member: "m", print: 7}.encode())
 	f.Add(splitState{path: "x", size: 10, end: 9, Position: framing.Position{Pos: 5}, old: true}.encode())
-	f.Add(committable{publish, p, 7}.encode())
-	f.Add(writerState{part: p, parallelism: 2, open: true, size: 3, created: -1, header: "a\n", old: []part{p, p}}.encode())
-	f.Add([]byte{formatVersion, 0, 2, 1, 'a', 1, 'b'})
+	f.Add(committable{action: publish, part: p, size: 7}.encode())
+	f.Add(writerState{next: p, parallelism: 2, open: []partState{{part: p, size: 3, created: -1}}, header: "a\n", old: []part{p, p}}.encode())
+	f.Add([]byte{1, 0, 2, 1, 'a', 1, 'b'})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if s, err := decodeSplit(b); err == nil {
 			if again, err := decodeSplit(s.encode()); err != nil || again != s {

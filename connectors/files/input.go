@@ -5,23 +5,48 @@ import (
 	"hash/crc64"
 	"io"
 	"io/fs"
-	"os"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/framing"
+	"github.com/weirstream/weir/filesystem"
 )
 
 // input is an open file of which a part is read.
 type input struct {
-	f      *os.File
+	f      filesystem.File
 	info   fs.FileInfo // when it was opened
 	file   framing.File
 	layout framing.Layout
+	// failed is the first error of the file system. Decoders and decompressors report it as damaged input, or as its end. It must
+	// fail the job, whatever they say: the bytes may be there at the next attempt.
+	failed error
+}
+
+// ReadAt implements io.ReaderAt.
+func (in *input) ReadAt(b []byte, off int64) (int, error) {
+	if off < 0 { // a damaged file has said so
+		return 0, io.ErrUnexpectedEOF
+	}
+	if off >= in.file.Size {
+		return 0, io.EOF
+	}
+	if in.failed != nil {
+		return 0, in.failed
+	}
+	n, err := in.f.ReadAt(b, off)
+	if err != nil && err != io.EOF {
+		in.failed = fmt.Errorf("files: %w", err)
+	}
+	return n, err
 }
 
 // openInput opens a file of which size bytes are to be read; -1 for all.
 func openInput(path string, size int64) (*input, error) {
-	f, err := os.Open(path)
+	system, err := systemOf(path)
+	if err != nil {
+		return nil, err
+	}
+	f, err := system.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("files: %w", err)
 	}
@@ -33,7 +58,8 @@ func openInput(path string, size int64) (*input, error) {
 	if size < 0 {
 		size = info.Size()
 	}
-	in := &input{f: f, info: info, file: framing.File{At: f, Size: size, Name: path}}
+	in := &input{f: f, info: info}
+	in.file = framing.File{At: in, Size: size, Name: path}
 	if info.Size() < size {
 		f.Close()
 		return nil, &changedError{fmt.Sprintf("%s had %d bytes when it was found and has %d now", path, size, info.Size())}
@@ -78,12 +104,24 @@ func printOf(f io.ReaderAt, size int64) (uint64, error) {
 	return max(sum, 1), nil
 }
 
+// printOfVersion is the print of a file that its file system tells from others; 0 if it does not.
+func printOfVersion(v filesystem.Versioned) uint64 {
+	return crc64.Checksum([]byte(v.Version()), printTable)
+}
+
+func (in *input) print() (uint64, error) {
+	if v, ok := in.info.(filesystem.Versioned); ok {
+		return printOfVersion(v), nil
+	}
+	return printOf(in.f, in.file.Size)
+}
+
 // verify reports as an error that the file is another one than that of the print.
 func (in *input) verify(print uint64) error {
 	if print == 0 {
 		return nil
 	}
-	now, err := printOf(in.f, in.file.Size)
+	now, err := in.print()
 	if err != nil && err != io.EOF {
 		return fmt.Errorf("files: %w", err)
 	}
@@ -95,6 +133,9 @@ func (in *input) verify(print uint64) error {
 
 // verifyEnd does so at the end of a split, if the file was written to in the meantime.
 func (in *input) verifyEnd(print uint64) error {
+	if in.failed != nil {
+		return in.failed
+	}
 	info, err := in.f.Stat()
 	if err != nil {
 		return fmt.Errorf("files: %w", err)

@@ -38,6 +38,26 @@ type options struct {
 	columns   []string
 	cells     format.Cells
 	schema    string // of Avro
+
+	monitor    time.Duration
+	recursive  bool
+	allowEmpty bool
+	match      func(path string) bool
+}
+
+// Recursive reads the directories within a directory, too. Names that begin with '_' are left out, as Hadoop's tools do.
+func Recursive() Option { return func(o *options) { o.recursive = true } }
+
+// Match reads only those files of a directory or a pattern whose path keep accepts.
+func Match(keep func(path string) bool) Option { return func(o *options) { o.match = keep } }
+
+// AllowEmpty takes a directory without files for an input without records. Without it that is an error.
+func AllowEmpty() Option { return func(o *options) { o.allowEmpty = true } }
+
+// Monitor is Watch for a place to which whole files are delivered. It is listed at about that interval, in whole seconds, and the last
+// line of a new file is read at once, with or without a line end.
+func Monitor(interval time.Duration) Option {
+	return func(o *options) { o.watch, o.monitor = true, max(interval, time.Second) }
 }
 
 // SplitSize sets how many bytes of a plain file one split has; DefaultSplitSize without it.
@@ -52,6 +72,7 @@ func MaxLine(bytes int) Option { return func(o *options) { o.maxLine = bytes } }
 // keeps growing; a last line without a line end is taken when the file has not changed for a minute. A log that is rotated,
 // by renaming it or by cutting it to nothing, is read on from where it was, and the new one from its start. Whoever writes
 // compressed files should do so under a hidden name or one ending in ".inprogress", and rename the finished file.
+// An object in a bucket is read once, as soon as it is seen.
 func Watch() Option { return func(o *options) { o.watch = true } }
 
 // Comma sets the byte that separates the fields of a CSV file, for example ';' or '\t'. Without it, each file's first lines

@@ -1,6 +1,9 @@
 package files
 
 import (
+	"reflect"
+	"unsafe"
+
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/format/parquet"
 	"github.com/weirstream/weir/connectors/framing"
@@ -12,13 +15,22 @@ import (
 // error, unless the field is a pointer, a list, a map, or tagged `parquet:"name,optional"`. Row groups are read side by side. path is
 // as for Lines.
 func Parquet[T any](path string, opts ...Option) connectors.Source[T] {
+	return parquetSource(path, reflect.TypeFor[T](), func(v *T, row unsafe.Pointer) { *v = *(*T)(row) }, opts)
+}
+
+// ParquetOf is Parquet for a struct t that is made while the program runs. A record is a t, and valid until the next one.
+func ParquetOf(path string, t reflect.Type, opts ...Option) connectors.Source[reflect.Value] {
+	return parquetSource(path, t, func(v *reflect.Value, row unsafe.Pointer) { *v = reflect.NewAt(t, row).Elem() }, opts)
+}
+
+func parquetSource[T any](path string, t reflect.Type, set func(v *T, row unsafe.Pointer), opts []Option) connectors.Source[T] {
 	return newSource(path, func(*options) (reading[T], error) {
 		return reading[T]{kind: containers, open: func(f framing.File) (container[T], error) {
-			p, err := parquet.Open[T](f.At, f.Size)
+			p, err := parquet.Open(f.At, f.Size, t)
 			if err != nil {
 				return nil, err
 			}
-			return parquetFile[T]{p}, nil
+			return parquetFile[T]{p, set}, nil
 		}}, nil
 	}, opts)
 }
@@ -34,13 +46,16 @@ func ParquetSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 			if err != nil {
 				return partEncoder[T]{}, err
 			}
-			return partEncoder[T]{encode: w.Append, end: w.End}, nil
+			return partEncoder[T]{encode: w.Append, flush: w.End}, nil
 		}}, err
 	}, opts)
 }
 
 // parquetFile makes a file of package parquet a container. Positions are rows.
-type parquetFile[T any] struct{ *parquet.File[T] }
+type parquetFile[T any] struct {
+	*parquet.File
+	set func(v *T, row unsafe.Pointer)
+}
 
 func (p parquetFile[T]) parts() []span {
 	parts := []span{}
@@ -57,4 +72,10 @@ func (p parquetFile[T]) seek(at framing.Position, to int64) error { return p.See
 
 func (p parquetFile[T]) position() framing.Position { return framing.Position{Pos: p.Row()} }
 
-func (p parquetFile[T]) next(v *T) error { return p.Next(v) }
+func (p parquetFile[T]) next(v *T) error {
+	row, err := p.Next()
+	if err == nil {
+		p.set(v, row)
+	}
+	return err
+}

@@ -4,14 +4,13 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
-	"os"
-	"path/filepath"
+	"path"
 	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/internal/fsync"
 )
 
 // part names one file that a sink makes. owner, subtask and attempt name the only writer there ever is of that name (I4),
@@ -25,8 +24,8 @@ type part struct {
 	ext     string
 }
 
-// ownerOf names the run and the step, in letters that any file system takes.
-func ownerOf(ctx connectors.WriterContext) string {
+// runOf names the run, in letters that any file system takes.
+func runOf(ctx connectors.WriterContext) string {
 	var b strings.Builder
 	for _, c := range []byte(ctx.Run) {
 		if c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' {
@@ -35,27 +34,29 @@ func ownerOf(ctx connectors.WriterContext) string {
 			fmt.Fprintf(&b, "~%02x", c)
 		}
 	}
+	return b.String()
+}
+
+// ownerOf names the run and the step.
+func ownerOf(ctx connectors.WriterContext) string {
 	h := fnv.New32a()
 	h.Write([]byte(string(ctx.Job) + "\x00" + ctx.UID))
-	return fmt.Sprintf("%s-%08x", b.String(), h.Sum32())
+	return fmt.Sprintf("%s-%08x", runOf(ctx), h.Sum32())
 }
 
 func (p part) stem() string {
 	return fmt.Sprintf("part-%s-%d-%d-%d.%s", p.owner, p.subtask, p.attempt, p.n, p.ext)
 }
 
-// temp is the path while the part is not committed.
-func (p part) temp() string { return filepath.Join(p.dir, "."+p.stem()+inProgress) }
+// temp is the path on a disk while the part is not committed.
+func (p part) temp() string { return filesystem.StagedPath(p.final()) }
 
 // final is the path once it is.
-func (p part) final() string { return filepath.Join(p.dir, p.stem()) }
+func (p part) final() string { return join(p.dir, p.stem()) }
 
-// parseTemp reads the name of a temporary part.
-func parseTemp(dir, name string) (part, bool) {
-	stem, ok := strings.CutPrefix(name, ".part-")
-	if ok {
-		stem, ok = strings.CutSuffix(stem, inProgress)
-	}
+// parsePart reads the name of a part.
+func parsePart(dir, name string) (part, bool) {
+	stem, ok := strings.CutPrefix(name, "part-")
 	dot := strings.IndexByte(stem, '.') // an owner has none
 	if !ok || dot < 0 {
 		return part{}, false
@@ -76,7 +77,7 @@ func parseTemp(dir, name string) (part, bool) {
 		numbers[i] = n
 	}
 	p.subtask, p.attempt, p.n = int(numbers[0]), flow.Attempt(numbers[1]), numbers[2]
-	return p, filepath.Base(p.temp()) == name
+	return p, p.stem() == name
 }
 
 func (p part) encode(b []byte) []byte {
@@ -90,7 +91,7 @@ func (p part) encode(b []byte) []byte {
 func decodePart(d *decoder) part {
 	p := part{dir: d.string(), owner: d.string(), ext: d.string(), subtask: int(d.int64()), attempt: flow.Attempt(d.int64()), n: d.int64()}
 	// The name of a file that will be linked or removed must be one of ours.
-	if q, ok := parseTemp(p.dir, filepath.Base(p.temp())); d.err == nil && (!ok || p != q) {
+	if q, ok := parsePart(p.dir, path.Base(p.stem())); d.err == nil && (!ok || p != q) {
 		d.fail()
 	}
 	return p
@@ -102,27 +103,37 @@ type action uint8
 const (
 	publish action = 1 // give a part its final name
 	discard action = 2 // remove a temporary part whose bytes are in another
+	advance action = 3 // report how far the writer has come; the part's number is that of the checkpoint
+	replace action = 4 // remove the files of other runs from the part's folder
 )
 
 // committable is one thing to be done once a checkpoint is complete.
 type committable struct {
-	action action
-	part   part
-	size   int64
+	action  action
+	part    part
+	size    int64
+	receipt string    // of the file system
+	folder  string    // below the sink's directory
+	time    flow.Time // when the folder is due, or how far the writer has come
+	idle    bool
 }
 
 func (c committable) encode() []byte {
-	return binary.AppendUvarint(c.part.encode([]byte{formatVersion, byte(c.action)}), uint64(c.size))
+	b := binary.AppendUvarint(c.part.encode([]byte{writeVersion, byte(c.action)}), uint64(c.size))
+	return appendBool(binary.AppendVarint(appendString(appendString(b, c.receipt), c.folder), int64(c.time)), c.idle)
 }
 
 func decodeCommittable(b []byte) (committable, error) {
 	d := decoder{b: b}
-	d.version()
-	c := committable{action: action(d.byte()), part: decodePart(&d), size: d.int64()}
+	version := d.versionTo(writeVersion)
+	c := committable{action: action(d.byte()), part: decodePart(&d), size: d.int64(), time: flow.MaxTime}
+	if version > 1 {
+		c.receipt, c.folder, c.time, c.idle = d.string(), d.string(), flow.Time(d.varint()), d.bool()
+	}
 	if err := d.finish(); err != nil {
 		return committable{}, err
 	}
-	if c.action != publish && c.action != discard {
+	if c.action < publish || c.action > replace {
 		return committable{}, errNotOurs
 	}
 	return c, nil
@@ -130,25 +141,36 @@ func decodeCommittable(b []byte) (committable, error) {
 
 // writerState is what a writer leaves in a checkpoint.
 type writerState struct {
-	// part is the open part, or the next one if none is open: of those before it this checkpoint and the ones before have
-	// the committables, and those behind it came after the checkpoint.
-	part        part
+	// next is the first part that came after the checkpoint. Those before it are open, or committables.
+	next        part
 	parallelism int
-	open        bool
-	size        int64 // bytes of the open part that are durable
-	created     flow.Time
-	header      string // with which the open part begins
+	header      string // with which the open parts begin
+	open        []partState
 	// old are the parts whose bytes were taken over after a restore, to be discarded.
 	old []part
 }
 
+// partState is what a checkpoint has of an open part.
+type partState struct {
+	part    part
+	size    int64 // bytes that were written
+	created flow.Time
+	folder  folder
+	name    string    // of the folder
+	due     flow.Time // when the folder is complete
+	kept    []byte    // what the file system needs to recover the part
+}
+
 func (s writerState) encode() []byte {
-	b := s.part.encode([]byte{formatVersion})
-	b = binary.AppendUvarint(b, uint64(s.parallelism))
-	b = appendBool(b, s.open)
-	b = binary.AppendUvarint(b, uint64(s.size))
-	b = binary.AppendVarint(b, int64(s.created))
-	b = appendString(b, s.header)
+	b := appendString(binary.AppendUvarint(s.next.encode([]byte{writeVersion}), uint64(s.parallelism)), s.header)
+	b = binary.AppendUvarint(b, uint64(len(s.open)))
+	for _, p := range s.open {
+		b = binary.AppendUvarint(p.part.encode(b), uint64(p.size))
+		for _, t := range []flow.Time{p.created, p.due, p.folder.period} {
+			b = binary.AppendVarint(b, int64(t))
+		}
+		b = appendString(appendString(appendString(b, p.folder.key), p.name), string(p.kept))
+	}
 	b = binary.AppendUvarint(b, uint64(len(s.old)))
 	for _, p := range s.old {
 		b = p.encode(b)
@@ -158,20 +180,25 @@ func (s writerState) encode() []byte {
 
 func decodeWriterState(b []byte) (writerState, error) {
 	d := decoder{b: b}
-	d.version()
-	s := writerState{part: decodePart(&d), parallelism: int(d.int64()), open: d.bool(), size: d.int64(), created: flow.Time(d.varint()), header: d.string()}
+	version := d.versionTo(writeVersion)
+	s := writerState{next: decodePart(&d), parallelism: int(d.int64())}
+	if version == 1 { // it names the open part if there is one, and else the next
+		open, p := d.bool(), partState{part: s.next, size: d.int64(), created: flow.Time(d.varint()), due: flow.MaxTime, kept: []byte{}}
+		if s.header = d.string(); open {
+			s.open = append(s.open, p)
+			s.next.n++
+		}
+	} else {
+		s.header = d.string()
+		for n := d.uvarint(); n > 0 && d.err == nil; n-- {
+			s.open = append(s.open, partState{
+				part: decodePart(&d), size: d.int64(), created: flow.Time(d.varint()), due: flow.Time(d.varint()),
+				folder: folder{flow.Time(d.varint()), d.string()}, name: d.string(), kept: []byte(d.string()),
+			})
+		}
+	}
 	for n := d.uvarint(); n > 0 && d.err == nil; n-- {
 		s.old = append(s.old, decodePart(&d))
 	}
 	return s, d.finish()
-}
-
-// syncDir makes the names in a directory durable.
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return fsync.File(f)
 }

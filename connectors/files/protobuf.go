@@ -63,7 +63,7 @@ func (p *protobufFile[T]) position() framing.Position { return framing.Position{
 
 func (p *protobufFile[T]) next(v *T) error {
 	err := p.Next(v)
-	if bad := (*protobuf.BadMessage)(nil); errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*protobuf.BadMessage](err); ok {
 		return &badRecord{data: bad.Data, err: bad.Err}
 	}
 	return err

@@ -1,8 +1,10 @@
 package files
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -30,7 +32,7 @@ func (r *reader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) 
 	if err == nil {
 		err = sr.in.verify(state.print)
 	}
-	if err != nil && r.options.watch {
+	if r.options.watch && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, errChanged) || errors.Is(err, fs.ErrPermission)) {
 		err = sr.findRotated(err)
 	}
 	if err == nil && r.reading.kind == containers {
@@ -38,6 +40,9 @@ func (r *reader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) 
 	}
 	if err == nil {
 		err = sr.start()
+	}
+	if err == nil && sr.in != nil {
+		err = sr.in.failed
 	}
 	if err != nil {
 		return nil, errors.Join(err, sr.Close())
@@ -77,8 +82,15 @@ func (r *splitReader[T]) start() error {
 		return r.startOver()
 	}
 	at, frame := framing.Position{Line: 1}, framing.Framer(framing.Lines{})
-	switch reading.kind {
-	case csvRecords:
+	switch {
+	case reading.text != nil:
+		t, err := reading.text(&r.in.layout)
+		if err != nil {
+			r.refuse(at, nil, fmt.Errorf("%w; the file is not read", err))
+			return nil
+		}
+		r.decode, frame, at = t.Decode, t.Framer, cmp.Or(t.Start, at)
+	case reading.kind == csvRecords:
 		t, err := reading.table(r.in, r.state.member, o)
 		if errors.Is(err, errNoRecords) {
 			t.Start.Pos, err = r.state.end, nil
@@ -88,7 +100,7 @@ func (r *splitReader[T]) start() error {
 			return nil
 		}
 		r.decode, frame, at = t.decode, t.CSV, t.Start
-	case jsonValues:
+	case reading.kind == jsonValues:
 		if start, ok := framing.ValuesAt(r.in.layout.Head, r.in.layout.Whole, reading.arrays); ok {
 			frame = framing.Values{}
 			at = framing.Position{Pos: start + int64(r.in.layout.Mark), Line: 1 + int64(strings.Count(string(r.in.layout.Head[:start]), "\n"))}
@@ -132,7 +144,7 @@ func (r *splitReader[T]) refuse(at framing.Position, data []byte, why error) {
 
 func (r *splitReader[T]) Poll(max int, emit func(v *T, t flow.Time)) (connectors.Status, flow.Time, error) {
 	if r.scanner == nil {
-		return connectors.SplitDone, flow.MaxTime, r.reject(*r.refused)
+		return connectors.SplitDone, flow.MaxTime, r.reject(*r.refused, []byte(r.refused.Data))
 	}
 	r.scanner.Budget = maxPollBytes
 	var zero T
@@ -142,6 +154,9 @@ func (r *splitReader[T]) Poll(max int, emit func(v *T, t flow.Time)) (connectors
 		case framing.Record:
 			r.v = zero
 			ok, err := r.decode(t.Data, &r.v)
+			if err != nil && format.IsUnavailable(err) {
+				return connectors.More, flow.MinTime, err
+			}
 			if err != nil {
 				if err := r.rejectToken(t, err); err != nil {
 					return connectors.More, flow.MinTime, err
@@ -184,13 +199,16 @@ func (r *splitReader[T]) rejectToken(t framing.Token, why error) error {
 	if errors.Is(why, format.ErrNotUTF8) {
 		why = fmt.Errorf("%w: if the file is in a code page, name it with Charset, as in Charset(\"windows-1252\")", why)
 	}
-	return r.reject(connectors.Reject{Offset: t.Off, Line: t.Line, Reason: why.Error(), Data: string(t.Data[:min(len(t.Data), connectors.MaxRejectData)])})
+	return r.reject(connectors.Reject{Offset: t.Off, Line: t.Line, Reason: why.Error()}, t.Data)
 }
 
 // maxReason is how long the reason of a reject may be, in bytes: names of columns and values are in it.
 const maxReason = 1000
 
-func (r *splitReader[T]) reject(x connectors.Reject) error {
+func (r *splitReader[T]) reject(x connectors.Reject, data []byte) error {
+	if r.in != nil && r.in.failed != nil {
+		return r.in.failed
+	}
 	x.Source = r.state.path
 	if r.state.member != "" {
 		x.Source += "/" + r.state.member
@@ -198,7 +216,21 @@ func (r *splitReader[T]) reject(x connectors.Reject) error {
 	if len(x.Reason) > maxReason {
 		x.Reason = strings.ToValidUTF8(x.Reason[:maxReason], "") + "…"
 	}
-	return r.reader.ctx.Reject(x)
+	return r.reader.ctx.RejectWhole(x, data)
+}
+
+// Opened is implemented by the split readers of this package.
+type Opened interface {
+	// File is the file that is read. info is nil if it is gone.
+	File() (path string, info fs.FileInfo)
+}
+
+// File implements Opened.
+func (r *splitReader[T]) File() (string, fs.FileInfo) {
+	if r.in == nil {
+		return r.state.path, nil
+	}
+	return r.state.path, r.in.info
 }
 
 func (r *splitReader[T]) Position() []byte {

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/flow"
 )
 
 // Defaults of writing.
@@ -31,7 +33,24 @@ type sinkOptions struct {
 	csv              format.CSVWriter
 	compression      string
 	schema           string
+	overwrite        bool
+	ignoreMissing    bool
+
+	key    any // of FolderBy: a func(*T) string
+	period time.Duration
+	layout string
+	marker *Marker
 }
+
+func (o *sinkOptions) hasFolders() bool { return o.key != nil || o.period > 0 }
+
+// Overwrite deletes the files of other runs from each folder to which this run commits a part. Without folders, the sink's directory
+// is emptied at the end of input even if no record came. It is for jobs that end.
+func Overwrite() SinkOption { return func(o *sinkOptions) { o.overwrite = true } }
+
+// IgnoreMissingParts lets a job go on from a checkpoint whose parts are neither in the bucket nor among its uploads, as when they were
+// moved away after their commit. Without it the job fails: it looks the same when the server has aborted the uploads.
+func IgnoreMissingParts() SinkOption { return func(o *sinkOptions) { o.ignoreMissing = true } }
 
 // RollSize sets the bytes at which a part is finished; DefaultRollSize without it.
 func RollSize(bytes int64) SinkOption { return func(o *sinkOptions) { o.rollSize = bytes } }
@@ -61,6 +80,9 @@ func SinkSchema(json string) SinkOption { return func(o *sinkOptions) { o.schema
 // JSONSink writes every record as a line of JSON, by the rules of format.JSON, to parts of the name part-<run>-<step>-<subtask>-<attempt>-<n>.jsonl in dir. A part appears in one go, once the
 // checkpoint is complete that it belongs to, and each record of the job is in exactly one part. Until then its bytes are
 // in a hidden file. All nodes of a cluster must have dir, on a file system that they share.
+//
+// dir may be s3://bucket/prefix, reached as s3.Configure says. A part is a multipart upload there, which the commit completes.
+// Checkpoints keep up to 4 MiB of a subtask's open parts, and finish those that are larger.
 func JSONSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, "jsonl", linesOf(format.JSON[T]()), opts)
 }
@@ -77,7 +99,7 @@ func CSVSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 }
 
 func newSink[T any](dir, ext string, f func(*sinkOptions) (encoder[T], error), opts []SinkOption) connectors.Sink[T] {
-	s := &sink[T]{dir: dir, ext: ext, make: f, options: sinkOptions{rollSize: DefaultRollSize, rollAge: DefaultRollAge}}
+	s := &sink[T]{dir: Canonical(dir), ext: ext, make: f, options: sinkOptions{rollSize: DefaultRollSize, rollAge: DefaultRollAge}}
 	for _, opt := range opts {
 		opt(&s.options)
 	}
@@ -92,7 +114,7 @@ type sink[T any] struct {
 
 // Place implements connectors.Owner.
 func (s *sink[T]) Place() string {
-	if abs, err := filepath.Abs(s.dir); err == nil {
+	if abs, err := filepath.Abs(s.dir); err == nil && !inBucket(s.dir) {
 		return abs
 	}
 	return s.dir
@@ -118,13 +140,25 @@ func (s *sink[T]) checked() (encoder[T], error) {
 	if err != nil {
 		return e, fmt.Errorf("files: %w", err)
 	}
-	return e, nil
+	return e, checkFolders[T](o)
 }
 
 // Check makes the directory, and tries whether files can be made in it.
 func (s *sink[T]) Check() error {
 	if _, err := s.checked(); err != nil {
 		return err
+	}
+	in, err := systemOf(s.dir)
+	if err != nil {
+		return err
+	}
+	if inBucket(s.dir) {
+		probe := join(s.dir, ".check-"+rand.Text())
+		if err := putFile(in, probe, ""); err != nil {
+			return fmt.Errorf("files: %s is not writable: %w", s.dir, err)
+		}
+		_ = in.Delete(probe) // a sink need not have the right to delete
+		return nil
 	}
 	if err := os.MkdirAll(s.dir, 0o777); err != nil {
 		return fmt.Errorf("files: the output directory: %w", err)
@@ -147,16 +181,19 @@ func (s *sink[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 	if ctx.Run == "" {
 		return nil, errors.New("files: the job has no run id, by which the names of its parts are told from another's")
 	}
-	if err := os.MkdirAll(s.dir, 0o777); err != nil {
-		return nil, fmt.Errorf("files: the output directory: %w", err)
+	in, err := systemOf(s.dir)
+	if err != nil {
+		return nil, err
 	}
 	encode, err := e.start()
 	if err != nil {
 		return nil, fmt.Errorf("files: %w", err)
 	}
 	ctx.Log = logOf(ctx)
-	w := &writer[T]{ctx: ctx, options: s.options, header: e.header, encoder: encode, whole: e.whole,
+	w := &writer[T]{ctx: ctx, options: s.options, fs: in, encoder: e, spare: &encode,
+		open: map[folder]*openPart[T]{}, dues: map[string]flow.Time{}, watermark: flow.Watermark{Time: flow.MinTime},
 		next: part{dir: s.dir, owner: ownerOf(ctx), subtask: ctx.Subtask, attempt: ctx.Attempt, ext: s.ext + e.ending}}
+	w.key, _ = s.options.key.(func(*T) string)
 	if err := w.restore(states); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
@@ -165,7 +202,15 @@ func (s *sink[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 
 func (s *sink[T]) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
 	ctx.Log = logOf(ctx)
-	return &committer{ctx: ctx, owner: ownerOf(ctx), done: map[string]bool{}}, nil
+	in, err := systemOf(s.dir)
+	if err != nil {
+		return nil, err
+	}
+	c := &committer{ctx: ctx, options: s.options, board: board{fs: in, root: s.dir, owner: ownerOf(ctx)}, done: map[part]bool{}, cleared: map[string]bool{}}
+	if m := s.options.marker; m != nil {
+		c.board.marker = m.Name
+	}
+	return c, nil
 }
 
 func logOf(ctx connectors.WriterContext) *slog.Logger {

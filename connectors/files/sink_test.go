@@ -372,26 +372,26 @@ func TestCommitConflicts(t *testing.T) {
 func TestCleaning(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		setup func(ctx *connectors.WriterContext, s *writerState)
+		setup func(ctx *connectors.WriterContext, s *firstState)
 		parts string // subtask, attempt and number of leftovers of this run and step
 		stay  string
 	}{
-		{"the state's writer", func(*connectors.WriterContext, *writerState) {},
+		{"the state's writer", func(*connectors.WriterContext, *firstState) {},
 			"0-2-4 0-2-5 0-2-6 0-2-7 0-1-9 0-3-0 0-4-2 0-5-9 0-6-0", "0-1-9 0-2-4 0-2-5 0-5-9 0-6-0"},
-		{"nothing was open", func(_ *connectors.WriterContext, s *writerState) { s.open = false }, "0-2-4 0-2-5 0-2-6", "0-2-4"},
-		{"other subtasks", func(*connectors.WriterContext, *writerState) {}, "1-1-0 1-2-9 1-3-0 2-2-0 2-3-0 5-4-1", "1-1-0 1-2-9 1-3-0 2-2-0"},
-		{"of subtask 1", func(ctx *connectors.WriterContext, s *writerState) { ctx.Subtask, s.part.subtask = 1, 1 },
+		{"nothing was open", func(_ *connectors.WriterContext, s *firstState) { s.open = false }, "0-2-4 0-2-5 0-2-6", "0-2-4"},
+		{"other subtasks", func(*connectors.WriterContext, *firstState) {}, "1-1-0 1-2-9 1-3-0 2-2-0 2-3-0 5-4-1", "1-1-0 1-2-9 1-3-0 2-2-0"},
+		{"of subtask 1", func(ctx *connectors.WriterContext, s *firstState) { ctx.Subtask, s.part.subtask = 1, 1 },
 			"0-3-0 1-2-4 1-2-6 1-3-1 2-3-0", "0-3-0 1-2-4 2-3-0"},
-		{"fresh", func(ctx *connectors.WriterContext, s *writerState) { ctx.Fresh, s.part.owner = true, "" },
+		{"fresh", func(ctx *connectors.WriterContext, s *firstState) { ctx.Fresh, s.part.owner = true, "" },
 			"0-1-0 0-4-7 0-5-0 1-4-0 2-1-0 3-1-0", "0-5-0 1-4-0 3-1-0"},
-		{"no state, not fresh", func(_ *connectors.WriterContext, s *writerState) { s.part.owner = "" }, "0-1-0 1-1-0", "0-1-0 1-1-0"},
-		{"of a savepoint", func(_ *connectors.WriterContext, s *writerState) { s.part.owner = "other-00000000" }, "0-1-0 1-4-0 0-5-9", "0-5-9"},
+		{"no state, not fresh", func(_ *connectors.WriterContext, s *firstState) { s.part.owner = "" }, "0-1-0 1-1-0", "0-1-0 1-1-0"},
+		{"of a savepoint", func(_ *connectors.WriterContext, s *firstState) { s.part.owner = "other-00000000" }, "0-1-0 1-4-0 0-5-9", "0-5-9"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
 			ctx := writerContext(5)
 			ctx.Parallelism = 2
-			s := writerState{part: part{dir: dir, owner: ownerOf(ctx), attempt: 2, n: 5, ext: "jsonl"}, parallelism: 2, open: true, size: 2}
+			s := firstState{part: part{dir: dir, owner: ownerOf(ctx), attempt: 2, n: 5, ext: "jsonl"}, parallelism: 2, open: true, size: 2}
 			c.setup(&ctx, &s)
 			for _, name := range strings.Fields(c.parts) {
 				put(t, dir, ".part-"+ownerOf(ctx)+"-"+name+".jsonl.inprogress", "1\n")
@@ -425,22 +425,6 @@ func TestCleaning(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestCommitWithoutHardLinks(t *testing.T) {
-	dir := t.TempDir()
-	temp, final := put(t, dir, ".temp", "1\n"), filepath.Join(dir, "final")
-	must(t, renameNew(temp, final, syscall.ENOTSUP))
-	if visible, temporary := names(t, dir); len(visible) != 1 || len(temporary) != 0 {
-		t.Errorf("after the rename %q, %q", visible, temporary)
-	}
-	temp = put(t, dir, ".temp", "2\n")
-	if err := renameNew(temp, final, syscall.ENOTSUP); err == nil || !strings.Contains(err.Error(), "cannot get its final name") {
-		t.Errorf("over another file: %v", err)
-	}
-	if b, _ := os.ReadFile(final); string(b) != "1\n" {
-		t.Errorf("it was overwritten with %q", b)
 	}
 }
 
@@ -490,15 +474,38 @@ func TestRestoreIntoAnotherRun(t *testing.T) {
 	}
 }
 
-func TestParseTemp(t *testing.T) {
+func TestParsePart(t *testing.T) {
 	p := part{dir: "d", owner: ownerOf(connectors.WriterContext{Run: "a-b.c/é"}), subtask: 3, attempt: 4, n: 5, ext: "jsonl"}
-	if got, ok := parseTemp("d", filepath.Base(p.temp())); !ok || got != p {
-		t.Errorf("parseTemp(%s) = %+v, %v", p.temp(), got, ok)
+	if got, ok := parsePart("d", p.stem()); !ok || got != p {
+		t.Errorf("parsePart(%s) = %+v, %v", p.temp(), got, ok)
 	}
-	for _, name := range []string{"", "part-o-1-2-3.x", ".part-o-1-2-3.inprogress", ".part-1-2-3.x.inprogress", ".part-o-1-2-x.x.inprogress",
-		".part-o-1-2-03.x.inprogress", ".part-o-1-2--3.x.inprogress", ".part-o-1-2-3.x"} {
-		if p, ok := parseTemp("d", name); ok {
-			t.Errorf("parseTemp(%s) = %+v", name, p)
+	for _, name := range []string{"", "part-o-1-2-3", "part-1-2-3.x", "part-o-1-2-x.x", "part-o-1-2-03.x", "part-o-1-2--3.x", ".part-o-1-2-3.x"} {
+		if p, ok := parsePart("d", name); ok {
+			t.Errorf("parsePart(%s) = %+v", name, p)
 		}
 	}
+}
+
+// firstState is the state of a writer in format 1, which checkpoints of earlier releases have.
+type firstState struct {
+	part        part
+	parallelism byte
+	open        bool
+	size        byte
+}
+
+func (s firstState) encode() []byte {
+	return append(appendBool(append(s.part.encode([]byte{1}), s.parallelism), s.open), s.size, 0, 0, 0)
+}
+
+func TestCheckpointOfFormat1(t *testing.T) {
+	t.Chdir(t.TempDir())
+	put(t, ".", ".part-o-0-1-0.jsonl.inprogress", "1\n")
+	put(t, ".", ".part-o-0-1-1.jsonl.inprogress", "2\n9\n")
+	sink, ctx := JSONSink[int]("."), writerContext(2)
+	w := newWriter(t, sink, ctx, []byte("\x01\x01.\x01o\x05jsonl\x00\x01\x01\x01\x01\x02\x00\x00\x00"))
+	write(t, w, 3)
+	committables, _ := prepare(t, w, true)
+	must(t, commit(sink, ctx, append(committables, []byte("\x01\x01\x01.\x01o\x05jsonl\x00\x01\x00\x02"))))
+	connectortest.VerifySource(t, JSON[int]("."), []int{1, 2, 3})
 }

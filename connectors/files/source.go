@@ -1,9 +1,12 @@
 package files
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/connectors"
@@ -13,9 +16,10 @@ import (
 
 // Lines reads text: every line is a record, empty ones too, without its line end.
 //
-// path is a file, a directory (its files, not those of directories within it) or a pattern as of path/filepath.Match. In
+// path is a file, a directory (its files; see Recursive) or a pattern as of path/filepath.Match. In
 // directories and patterns, names that begin with '.' or end in ".inprogress" are left out, and of several names for one
-// file, such as links, one is read. All nodes of a cluster must see the same files under path.
+// file, such as links, one is read. All nodes of a cluster must see the same files under path. Each of the three may be in a
+// bucket, as s3://bucket/key, which is reached as s3.Configure says.
 //
 // What a file is, its content tells, whatever its name: text in UTF-8 or UTF-16, with any line ends; compressed with gzip,
 // zstd, bzip2, xz, lz4 or snappy; an archive (zip, tar), whose files are read one by one. Lines in another encoding are
@@ -59,12 +63,12 @@ func mayBeArray(t reflect.Type) bool {
 
 var jsonUnmarshaler = reflect.TypeFor[interface{ UnmarshalJSON([]byte) error }]()
 
-// Records reads files whose lines are records in a format; if that is called "json", also those that JSON reads. path is as
+// Records reads files whose lines are records in a format; if that has a name that ends in "json", also those that JSON reads. path is as
 // for Lines.
 func Records[T any](path string, f format.Format[T], opts ...Option) connectors.Source[T] {
 	return newSource(path, func(*options) (reading[T], error) {
 		r := reading[T]{decoder: f.Decoder}
-		if f.Name() == "json" {
+		if strings.HasSuffix(f.Name(), "json") {
 			r.kind = jsonValues
 		}
 		return r, f.Check()
@@ -105,6 +109,20 @@ func Table[T any](path string, bind Bind[T], opts ...Option) connectors.Source[T
 	return newSource(path, func(*options) (reading[T], error) { return reading[T]{kind: csvRecords, bind: bind}, nil }, opts)
 }
 
+// Text is how one file of text is read.
+type Text[T any] struct {
+	Framer framing.Framer
+	// Start is where the first record begins; zero for the start of the file.
+	Start  framing.Position
+	Decode format.Decoder[T]
+}
+
+// Texts reads files for each of which open decides, by its beginning, how it is cut into records and decoded. An error of open
+// rejects the file. A file is one split. path is as for Lines.
+func Texts[T any](path string, open func(head *framing.Layout) (Text[T], error), opts ...Option) connectors.Source[T] {
+	return newSource(path, func(*options) (reading[T], error) { return reading[T]{kind: csvRecords, text: open}, nil }, opts)
+}
+
 type kind uint8
 
 const (
@@ -122,11 +140,12 @@ type reading[T any] struct {
 	wanted  framing.Wanted                    // for CSV
 	bind    Bind[T]                           // for CSV
 
+	text func(*framing.Layout) (Text[T], error)     // for Texts
 	open func(f framing.File) (container[T], error) // for containers
 }
 
 func newSource[T any](path string, f func(*options) (reading[T], error), opts []Option) connectors.Source[T] {
-	s := &source[T]{path: path, options: options{splitSize: DefaultSplitSize, maxLine: DefaultMaxLine}, make: f}
+	s := &source[T]{path: Canonical(path), options: options{splitSize: DefaultSplitSize, maxLine: DefaultMaxLine}, make: f}
 	for _, opt := range opts {
 		opt(&s.options)
 	}
@@ -153,17 +172,17 @@ func (s *source[T]) Check() error {
 	if err != nil {
 		return err
 	}
-	names, err := find(s.path)
+	names, err := find(context.Background(), s.path, &s.options)
 	if err != nil {
 		return err
 	}
-	if len(names) == 0 && !s.options.watch {
+	if len(names) == 0 && !s.options.watch && !s.options.allowEmpty {
 		return fmt.Errorf("files: %s has no files to read (names that begin with '.' or end in %q do not count)", s.path, inProgress)
 	}
-	if len(names) == 0 {
+	if len(names) == 0 || s.options.allowEmpty && names[0].info.Size() == 0 {
 		return nil
 	}
-	return s.checkFirst(r, names[0])
+	return s.checkFirst(r, names[0].name)
 }
 
 // checkFirst looks into the first file, so that a missing column or a file of another kind is found before the job runs.
@@ -176,6 +195,7 @@ func (s *source[T]) checkFirst(r reading[T], name string) error {
 	if r.kind == containers {
 		c, err := r.open(in.file)
 		if err != nil {
+			err = cmp.Or(in.failed, err)
 			return fmt.Errorf("files: %s: %w", name, err)
 		}
 		return c.Close()
@@ -186,7 +206,7 @@ func (s *source[T]) checkFirst(r reading[T], name string) error {
 	}
 	if err := in.look(members[0], s.options.charset, headSize); errors.As(err, new(*framing.ErrForeign)) {
 		return fmt.Errorf("files: %s: %w", name, err)
-	} else if err != nil || r.kind != csvRecords {
+	} else if err != nil || r.bind == nil {
 		return nil
 	}
 	if _, err := r.table(in, members[0], &s.options); err != nil && !errors.Is(err, errNoRecords) {
@@ -207,7 +227,7 @@ func (s *source[T]) Enumerator() (connectors.Enumerator, error) {
 		e.parts = func(f framing.File) []span {
 			c, err := r.open(f)
 			if err != nil {
-				return nil // the reader says what is wrong
+				return []span{{0, unlimited}} // the reader says what is wrong
 			}
 			defer c.Close()
 			return c.parts()

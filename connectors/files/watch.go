@@ -109,6 +109,9 @@ func (e *enumerator) watch(ctx context.Context, all []found) (fresh []connectors
 			return nil, err
 		}
 	}
+	if e.failed != nil {
+		return nil, e.failed
+	}
 	e.taken, e.waiting = next, wait
 	return fresh, nil
 }
@@ -178,7 +181,8 @@ func (e *enumerator) readOn(fresh []connectors.Split, f found, t taken) ([]conne
 func (e *enumerator) welcome(fresh []connectors.Split, f found, again bool, next map[string]taken, wait map[string]waiting) ([]connectors.Split, error) {
 	now := lookOf(f.info)
 	w, known := e.waiting[f.name]
-	if !known || w.last != now {
+	still := known && w.last == now || inBucket(f.name) // an object appears whole
+	if !still {
 		w.last, w.changes = now, w.changes+1
 		if w.changes <= busyLooks || !e.grows(f) {
 			wait[f.name] = w
@@ -190,6 +194,9 @@ func (e *enumerator) welcome(fresh []connectors.Split, f found, again bool, next
 	}
 	t := taken{turn: e.turns}
 	if e.grows(f) {
+		if still && e.options.monitor > 0 {
+			t.last, t.still = now, settledLooks-1
+		}
 		var err error
 		fresh, t, err = e.readOn(fresh, f, t)
 		next[f.name] = t
@@ -205,7 +212,7 @@ func (e *enumerator) welcome(fresh []connectors.Split, f found, again bool, next
 
 // grows reports whether what is added to a file can be read by itself.
 func (e *enumerator) grows(f found) bool {
-	return membersOf(f, f.info.Size()) == nil && e.divisible(f, f.info.Size())
+	return !inBucket(f.name) && e.membersOf(f, f.info.Size()) == nil && e.divisible(f, f.info.Size())
 }
 
 // lastLineEnd returns where the last whole line between two positions of a file ends; from if there is none.

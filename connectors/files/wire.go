@@ -9,13 +9,13 @@ import (
 	"github.com/weirstream/weir/connectors/framing"
 )
 
-// formatVersion begins everything of this package that a checkpoint keeps.
-const formatVersion = 1
+// writeVersion begins what sinks keep. Version 1 knows no folders and no buckets.
+const writeVersion = 2
 
 // readVersion begins what sources keep. Version 1 knows no members of archives, no prints and no files that grow.
 const readVersion = 2
 
-// maxName bounds the strings in it, in bytes: no path of any system is longer.
+// maxName bounds a path, in bytes: no system has longer ones.
 const maxName = 1 << 16
 
 // unlimited is the end of a split that ends with its file.
@@ -85,8 +85,6 @@ func (d *decoder) fail() {
 	}
 }
 
-func (d *decoder) version() { d.versionTo(formatVersion) }
-
 // versionTo reads a version from 1 to newest.
 func (d *decoder) versionTo(newest byte) byte {
 	v := d.byte()
@@ -136,7 +134,7 @@ func (d *decoder) int64() int64 {
 
 func (d *decoder) string() string {
 	n := d.uvarint()
-	if n > maxName || n > uint64(len(d.b)) {
+	if n > uint64(len(d.b)) {
 		d.fail()
 		return ""
 	}

@@ -1,43 +1,63 @@
 package files
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"os"
-	"path/filepath"
+	"maps"
 	"slices"
+	"sync"
 	"syscall"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/internal/fsync"
 )
 
-// writeBuffer is how many bytes are gathered before they are written to the file.
-const writeBuffer = 64 << 10
+// Limits of one writer.
+const (
+	// writeBuffer is how many bytes are gathered before they are written to the file.
+	writeBuffer = 64 << 10
+	// maxOpenParts bounds open files and their buffers. When a record needs one more, all are finished.
+	maxOpenParts = 1000
+	// maxKept is how many bytes of open parts a checkpoint keeps for a bucket, which cannot keep them. Larger parts are finished.
+	maxKept = 4 << 20
+	// maxSyncs is how many parts are made durable at a time.
+	maxSyncs = 16
+)
 
-// writer writes one part after the other. The open one, if any, has the highest number (I2).
+// writer writes one part at a time for each folder.
 type writer[T any] struct {
 	ctx     connectors.WriterContext
 	options sinkOptions
-	header  []byte
-	encoder partEncoder[T]
-	whole   bool // a part ends with its checkpoint
-	begun   bool // the open part has something of this encoder
+	fs      filesystem.FS
+	encoder encoder[T]
+	key     func(*T) string // of FolderBy
 
-	next     part     // the part to be opened next
-	f        *os.File // of the open part; nil for none
-	open     part
-	size     int64 // bytes in f
-	buf      []byte
-	created  flow.Time
-	unsynced bool // names in the directory may not be durable
+	next   part // the name of the next part, in the sink's directory (I2)
+	open   map[folder]*openPart[T]
+	recent *openPart[T]    // of the last record
+	spare  *partEncoder[T] // of a finished part
 
 	rolled []committable // finished since the last Prepare
 	old    []oldPart
+
+	watermark flow.Watermark
+	reported  *flow.Watermark      // the last progress that was prepared; nil for none
+	dues      map[string]flow.Time // of folders that end with their first record
+}
+
+// openPart is a part that is being written.
+type openPart[T any] struct {
+	partState
+	partEncoder[T]
+	file filesystem.Staged
+	buf  []byte
+	// finish says that the part takes no more records.
+	finish  bool
+	receipt []byte
 }
 
 // oldPart is a part of an earlier attempt whose bytes were taken over.
@@ -46,51 +66,103 @@ type oldPart struct {
 	prepares int // since the restore
 }
 
-func (w *writer[T]) Write(v *T, _ flow.Time) (err error) {
-	if w.f == nil {
-		if err := w.start(); err != nil {
+func (w *writer[T]) Write(v *T, t flow.Time) (err error) {
+	p := w.recent
+	if f := w.folderOf(v, t); p == nil || p.folder != f {
+		if p, err = w.partFor(f); err != nil {
 			return err
 		}
-		w.created = w.ctx.Clock.Now()
-		w.buf, w.begun = append(w.buf, w.header...), true
+		w.recent = p
 	}
-	if w.buf, err = w.encoder.encode(w.buf, v); err != nil {
-		err = fmt.Errorf("files: a record cannot be written to %s: %w: %.500s", w.open.final(), err, fmt.Sprintf("%+v", *v))
+	if p.buf, err = p.encode(p.buf, v); err != nil {
+		err = fmt.Errorf("files: a record cannot be written to %s: %w: %.500s", p.part.final(), err, fmt.Sprintf("%+v", *v))
 		if format.IsUnavailable(err) {
 			return err
 		}
 		return connectors.Permanent(err) // it will be the same record each time
 	}
-	if len(w.buf) >= writeBuffer {
-		if err := w.write(); err != nil {
-			return err
-		}
+	if p.size+int64(len(p.buf)) >= w.options.rollSize {
+		return w.roll(p)
 	}
-	if w.size+int64(len(w.buf)) >= w.options.rollSize {
-		return w.roll()
+	if len(p.buf) >= writeBuffer {
+		return w.failed(p.part, p.write())
 	}
 	return nil
+}
+
+// partFor returns the open part of a folder, and begins one if there is none.
+func (w *writer[T]) partFor(f folder) (*openPart[T], error) {
+	if p := w.open[f]; p != nil {
+		return p, nil
+	}
+	name := w.options.nameOf(f)
+	due, err := w.dueOf(f, name)
+	if err := cmp.Or(checkFolder(name), err); err != nil {
+		return nil, connectors.Permanent(err)
+	}
+	p, err := w.start(partState{folder: f, name: name, due: due, created: w.ctx.Clock.Now()}, w.next.ext)
+	if err != nil {
+		return nil, err
+	}
+	p.buf = append(p.buf, w.encoder.header...)
+	return p, w.giveEncoder(p)
+}
+
+func (w *writer[T]) giveEncoder(p *openPart[T]) (err error) {
+	if w.spare != nil {
+		p.partEncoder, w.spare = *w.spare, nil
+		return nil
+	}
+	p.partEncoder, err = w.encoder.start()
+	return err
+}
+
+// start stages the next part, whose name is ours alone (I4).
+func (w *writer[T]) start(s partState, ext string) (*openPart[T], error) {
+	if len(w.open) >= maxOpenParts {
+		if err := w.roll(w.parts()...); err != nil {
+			return nil, err
+		}
+	}
+	s.part = w.next
+	s.part.dir, s.part.ext = join(w.next.dir, s.name), ext
+	file, err := w.fs.Stage(s.part.final())
+	if errors.Is(err, fs.ErrExist) {
+		return nil, fmt.Errorf("files: %s is there already: two writers have the same run, step, subtask and attempt, or it was copied here; if no job uses it, remove it", s.part.temp())
+	}
+	if err != nil {
+		return nil, w.failed(s.part, err)
+	}
+	w.next.n++
+	w.open[s.folder] = &openPart[T]{partState: s, file: file}
+	return w.open[s.folder], nil
+}
+
+// parts are the open parts, the oldest first.
+func (w *writer[T]) parts() []*openPart[T] {
+	return slices.SortedFunc(maps.Values(w.open), func(a, b *openPart[T]) int { return cmp.Compare(a.part.n, b.part.n) })
 }
 
 // Flush does nothing: what was written cannot be seen before it is committed.
 func (w *writer[T]) Flush() error { return nil }
 
-func (w *writer[T]) Prepare(_ flow.CheckpointID, last bool) ([][]byte, error) {
-	if w.f != nil {
-		age := w.ctx.Clock.Now() - w.created
-		done := w.roll
-		if !last && !w.options.rollOnCheckpoint && !w.whole && age < flow.Duration(w.options.rollAge) {
-			done = w.sync
-		}
-		if err := done(); err != nil {
-			return nil, err
-		}
+func (w *writer[T]) Prepare(id flow.CheckpointID, last bool) ([][]byte, error) {
+	now, progress, parts := w.ctx.Clock.Now(), w.progress(), w.parts()
+	all := last || w.options.rollOnCheckpoint || w.encoder.whole || progress.Idle
+	for _, p := range parts {
+		p.finish = all || p.due <= progress.Time || now-p.created >= flow.Duration(w.options.rollAge)
 	}
-	if w.unsynced {
-		if err := syncDir(w.next.dir); err != nil {
-			return nil, fmt.Errorf("files: %w", err)
-		}
-		w.unsynced = false
+	if err := w.persist(parts); err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(w.dues, func(_ string, due flow.Time) bool { return due <= progress.Time })
+	if w.options.overwrite && w.watermark.Time == flow.MaxTime && !w.options.hasFolders() { // no record replaces the old ones, too
+		w.rolled = append(w.rolled, committable{action: replace, part: w.next})
+	}
+	if w.options.marker != nil && (len(w.rolled) > 0 || w.reported == nil || *w.reported != progress) {
+		k := committable{action: advance, part: w.next, time: progress.Time, idle: progress.Idle}
+		k.part.n = int64(id)
+		w.rolled, w.reported = append(w.rolled, k), &progress
 	}
 	var out [][]byte
 	for _, c := range w.rolled {
@@ -114,9 +186,9 @@ func (w *writer[T]) Prepare(_ flow.CheckpointID, last bool) ([][]byte, error) {
 
 // Snapshot returns one state, also when no part is open: it says which parts came after the checkpoint (I5).
 func (w *writer[T]) Snapshot() ([][]byte, error) {
-	s := writerState{part: w.next, parallelism: w.ctx.Parallelism}
-	if w.f != nil {
-		s.part, s.open, s.size, s.created, s.header = w.open, true, w.size, w.created, string(w.header)
+	s := writerState{next: w.next, parallelism: w.ctx.Parallelism, header: string(w.encoder.header)}
+	for _, p := range w.parts() {
+		s.open = append(s.open, p.partState)
 	}
 	for _, o := range w.old {
 		s.old = append(s.old, o.part)
@@ -124,68 +196,90 @@ func (w *writer[T]) Snapshot() ([][]byte, error) {
 	return [][]byte{s.encode()}, nil
 }
 
-// Close leaves the open part where it is: a restore reads it.
-func (w *writer[T]) Close() error {
-	if w.f == nil {
-		return nil
+// Close leaves of the open parts what a restore reads.
+func (w *writer[T]) Close() (err error) {
+	for _, p := range w.parts() {
+		if closed := p.file.Close(); !errors.Is(closed, fs.ErrClosed) {
+			err = errors.Join(err, w.failed(p.part, closed))
+		}
 	}
-	f := w.f
-	w.f = nil
-	return w.failed(w.open, f.Close())
+	clear(w.open)
+	w.recent = nil
+	return err
 }
 
-// start makes the next part's file, which is ours alone (I4).
-func (w *writer[T]) start() error {
-	f, err := os.OpenFile(w.next.temp(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
-	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("files: %s is there already: two writers have the same run, step, subtask and attempt, or it was copied here; if no job uses it, remove it", w.next.temp())
+// roll finishes parts.
+func (w *writer[T]) roll(parts ...*openPart[T]) error {
+	for _, p := range parts {
+		p.finish = true
 	}
-	if err != nil {
-		return w.failed(w.next, err)
+	return w.persist(parts)
+}
+
+// persist makes parts durable. Those that are finished become committables.
+func (w *writer[T]) persist(parts []*openPart[T]) error {
+	for _, p := range parts {
+		if err := p.drain(); err != nil {
+			return w.failed(p.part, err)
+		}
 	}
-	w.f, w.open, w.size, w.unsynced, w.begun = f, w.next, 0, true, false
-	w.next.n++
+	errs := make([]error, len(parts))
+	for from := 0; from < len(parts); from += maxSyncs {
+		// Waits below for the goroutines, each of which has one part to itself.
+		var syncs sync.WaitGroup
+		for i := from + 1; i < min(len(parts), from+maxSyncs); i++ {
+			syncs.Go(func() { errs[i] = w.failed(parts[i].part, parts[i].persist(maxKept/len(parts))) })
+		}
+		errs[from] = w.failed(parts[from].part, parts[from].persist(maxKept/len(parts)))
+		syncs.Wait()
+		if err := cmp.Or(errs...); err != nil {
+			return err
+		}
+	}
+	for _, p := range parts {
+		if !p.finish {
+			continue
+		}
+		delete(w.open, p.folder)
+		if w.recent = nil; p.encode != nil {
+			w.spare = new(p.partEncoder)
+		}
+		w.rolled = append(w.rolled, committable{action: publish, part: p.part, size: p.size, receipt: string(p.receipt), folder: p.name, time: p.due})
+	}
 	return nil
 }
 
-func (w *writer[T]) write() error {
-	if len(w.buf) == 0 {
+// drain moves what the encoder holds to the buffer.
+func (p *openPart[T]) drain() (err error) {
+	if p.flush != nil {
+		p.buf, err = p.flush(p.buf)
+	}
+	return err
+}
+
+func (p *openPart[T]) write() error {
+	if len(p.buf) == 0 {
 		return nil
 	}
-	n, err := w.f.Write(w.buf)
-	w.size += int64(n)
-	w.buf = w.buf[:0]
-	return w.failed(w.open, err)
+	n, err := p.file.Write(p.buf)
+	p.size += int64(n)
+	p.buf = p.buf[:0]
+	return err
 }
 
-func (w *writer[T]) sync() (err error) {
-	if w.encoder.flush != nil {
-		if w.buf, err = w.encoder.flush(w.buf); err != nil {
-			return w.failed(w.open, err)
+// persist syncs the part, or finishes it. The checkpoint keeps at most limit bytes of it.
+func (p *openPart[T]) persist(limit int) (err error) {
+	if err := p.write(); err != nil {
+		return err
+	}
+	if !p.finish {
+		if p.kept, err = p.file.Sync(limit); !errors.Is(err, filesystem.ErrMustFinish) {
+			return err
 		}
+		p.finish = true
 	}
-	if err := w.write(); err != nil {
-		return err
-	}
-	return w.failed(w.open, fsync.File(w.f))
-}
-
-// roll finishes the open part.
-func (w *writer[T]) roll() (err error) {
-	if w.encoder.end != nil && w.begun {
-		if w.buf, err = w.encoder.end(w.buf); err != nil {
-			return w.failed(w.open, err)
-		}
-	}
-	w.begun = false
-	if err := w.sync(); err != nil {
-		return err
-	}
-	if err := w.Close(); err != nil {
-		return err
-	}
-	w.rolled = append(w.rolled, committable{action: publish, part: w.open, size: w.size})
-	return nil
+	p.receipt, err = p.file.Finish()
+	return err
 }
 
 // failed says what went wrong with a part, and what to do.
@@ -194,128 +288,9 @@ func (w *writer[T]) failed(p part, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return fmt.Errorf("files: no space is left for %s: free some, or write elsewhere: %w", p.temp(), err)
+		return fmt.Errorf("files: no space is left for %s: free some, or write elsewhere: %w", p.final(), err)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("files: %s may not be written: give the process the right to write in %s: %w", p.temp(), p.dir, err)
+		return fmt.Errorf("files: %s may not be written: give the process the right to write in %s: %w", p.final(), p.dir, err)
 	}
-	return fmt.Errorf("files: writing %s: %w", p.temp(), err)
-}
-
-// restore takes over what the states have, and then cleans up what no checkpoint knows of.
-func (w *writer[T]) restore(states [][]byte) error {
-	decoded := make([]writerState, len(states))
-	for i, b := range states {
-		s, err := decodeWriterState(b)
-		if err != nil {
-			return fmt.Errorf("files: the state of a writer of %s: %w", w.next.dir, err)
-		}
-		decoded[i] = s
-	}
-	alike := true
-	for _, s := range decoded {
-		for _, p := range s.old {
-			w.old = append(w.old, oldPart{part: p})
-		}
-		if !s.open {
-			continue
-		}
-		if w.f != nil { // only the last one stays open
-			if err := w.roll(); err != nil {
-				return err
-			}
-		}
-		if err := w.takeOver(s); err != nil {
-			return err
-		}
-		alike = s.part.ext == w.next.ext && s.header == string(w.header)
-	}
-	if w.f != nil && !alike { // its columns are not those of today
-		if err := w.roll(); err != nil {
-			return err
-		}
-	}
-	return w.clean(decoded)
-}
-
-// takeOver copies the durable bytes of another writer's open part into a new part of our own (I4).
-func (w *writer[T]) takeOver(s writerState) error {
-	from := s.part.temp()
-	in, err := os.Open(from)
-	if errors.Is(err, fs.ErrNotExist) {
-		if info, err := os.Stat(s.part.final()); err == nil && info.Size() >= s.size {
-			// The checkpoint is not the newest: a later one has made these bytes visible already.
-			w.ctx.Log.Warn("a part of the checkpoint is visible already, and what comes after the checkpoint will be written again", "part", s.part.final())
-			return nil
-		}
-		return fmt.Errorf("files: %s is gone, and with it %d bytes of output that the checkpoint counts on; put it back, or start from another checkpoint", from, s.size)
-	}
-	if err != nil {
-		return fmt.Errorf("files: %w", err)
-	}
-	defer in.Close()
-	ext := w.next.ext
-	w.next.ext = s.part.ext
-	err = w.start()
-	w.next.ext = ext
-	if err != nil {
-		return err
-	}
-	w.created = s.created
-	w.size, err = io.CopyN(w.f, in, s.size)
-	if err == io.EOF {
-		return fmt.Errorf("files: %s has %d bytes, but the checkpoint counts on %d; it was damaged, start from another checkpoint", from, w.size, s.size)
-	}
-	if err != nil {
-		return w.failed(w.open, err)
-	}
-	if s.part.owner == w.next.owner { // another run's files are not ours to discard
-		w.old = append(w.old, oldPart{part: s.part})
-	}
-	return nil
-}
-
-// clean removes the parts that dead attempts of this run and step left behind, as far as it is certain that no checkpoint
-// and no committable knows of them (I5, I6).
-func (w *writer[T]) clean(states []writerState) error {
-	if !w.ctx.Fresh && len(states) == 0 {
-		return nil
-	}
-	entries, err := os.ReadDir(w.next.dir)
-	if err != nil {
-		return fmt.Errorf("files: %w", err)
-	}
-	for _, entry := range entries {
-		p, ok := parseTemp(w.next.dir, entry.Name())
-		if !ok || p.owner != w.next.owner || p.attempt >= w.ctx.Attempt || !w.orphan(p, states) {
-			continue
-		}
-		if err := os.Remove(p.temp()); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return w.failed(p, err)
-		}
-		w.ctx.Log.Debug("removed a part that a dead attempt left behind", "part", filepath.Base(p.temp()))
-	}
-	return nil
-}
-
-// orphan reports whether p, of an earlier attempt, is certain not to be needed.
-func (w *writer[T]) orphan(p part, states []writerState) bool {
-	if w.ctx.Fresh {
-		return p.subtask%w.ctx.Parallelism == w.ctx.Subtask
-	}
-	for _, s := range states {
-		switch {
-		case s.part.owner != p.owner:
-			if s.part.subtask == 0 {
-				return true // the checkpoint is of a run that was before this one
-			}
-		case p.attempt < s.part.attempt:
-		case p.subtask == s.part.subtask:
-			if p.attempt > s.part.attempt || p.n > s.part.n || p.n == s.part.n && !s.open {
-				return true
-			}
-		case s.part.subtask == 0 && p.subtask >= s.parallelism && p.attempt > s.part.attempt:
-			return true // a subtask that was there only after the checkpoint
-		}
-	}
-	return false
+	return fmt.Errorf("files: writing %s: %w", p.final(), err)
 }

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"encoding"
 	"errors"
 	"fmt"
@@ -154,21 +155,37 @@ func parseBool(f reflect.Value, cell framing.Cell, _ *Cells) error {
 	return cellError(cell, f.Type(), err)
 }
 
-func parseTime(f reflect.Value, cell framing.Cell, o *Cells) error {
-	loc := o.Location
-	if loc == nil {
-		loc = time.UTC
-	}
+// Time reads a time by the Layouts, or else as ParseTime does.
+func (o *Cells) Time(text string) (time.Time, error) {
+	loc := cmp.Or(o.Location, time.UTC)
 	for _, layout := range o.Layouts {
-		if t, err := time.ParseInLocation(layout, strings.TrimSpace(cell.Text), loc); err == nil {
-			f.Set(reflect.ValueOf(t))
-			return nil
+		if t, err := time.ParseInLocation(layout, strings.TrimSpace(text), loc); err == nil {
+			return t, nil
 		}
 	}
+	return ParseTime(text, loc)
+}
+
+// Number rewrites a number as people write it to what strconv reads. ok is false if it may mean two things, or if it is to be whole
+// and was rounded.
+func (o *Cells) Number(text string, whole bool) (plain string, ok bool) {
+	rest := strings.Trim(strings.TrimPrefix(text, "-"), "0123456789")
+	if rest == "" || rest == "." && !whole && o.Decimal != ',' {
+		return text, true
+	}
+	rewrite := number
+	if whole {
+		rewrite = wholeNumber
+	}
+	plain, err := rewrite(text, o.Decimal)
+	return plain, err == nil
+}
+
+func parseTime(f reflect.Value, cell framing.Cell, o *Cells) error {
 	if isNull(cell) {
 		return cellError(cell, timeType, errMaybeNull)
 	}
-	t, err := ParseTime(cell.Text, loc)
+	t, err := o.Time(cell.Text)
 	if err != nil {
 		return fmt.Errorf("%.100q is no time.Time that has one meaning; write it as in 2024-03-05T10:15:00Z (RFC 3339), or name its layout with TimeLayout", cell.Text)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 )
 
 // Unlimited is the End of a text that ends with its file.
@@ -286,4 +287,22 @@ func withoutCR(window []byte, n int) int {
 		return n - 1
 	}
 	return n
+}
+
+// Ends cuts at the line end that the function finds behind the first record of a text; it returns -1 if there is none. If a record
+// over several lines never ends, its first line is cut off.
+type Ends func(text []byte) int
+
+func (find Ends) cut(window []byte, final bool) cut {
+	i := find(window)
+	if i < 0 && final {
+		if i = find(append(slices.Clip(window), '\n')); i < 0 {
+			return Lines{}.cut(window, final)
+		}
+	}
+	if i < 0 {
+		return cut{more: true}
+	}
+	size := min(i+1, len(window))
+	return cut{size: size, data: withoutCR(window, i), lines: bytes.Count(window[:size], newline)}
 }

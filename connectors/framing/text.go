@@ -307,11 +307,12 @@ func (p *peeker) peek(n int) []byte {
 	if p.size > 0 && p.size < int64(n) {
 		b = b[:p.size+1]
 	}
-	got, err := io.ReadFull(p.r, b)
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = io.EOF
+	got := 0
+	for got < len(b) && p.err == nil { // io.ReadFull would not tell a short text from compressed bytes that are cut short
+		n, p.err = p.r.Read(b[got:])
+		got += n
 	}
-	p.front, p.err = b[:got], err
+	p.front = b[:got]
 	return bytes.Clone(p.front)
 }
 

@@ -242,3 +242,16 @@ func TestMistakes(t *testing.T) {
 		}
 	}
 }
+
+func TestBadRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("make test-all runs this with PostgreSQL")
+	}
+	c, db := postgres(t)
+	exec1(t, db, "CREATE TABLE mixed (id TEXT); INSERT INTO mixed VALUES ('1'), ('two'), ('3')")
+	c.Table = "mixed"
+	got := connectortest.VerifySource(t, jdbc.Source(jdbc.Scan{Config: c, Columns: columns[:1]}), nil)
+	if len(got.Records) != 1 || !slices.Equal(got.Records[0].Value.Columns[0].Ints, []int64{1, 3}) || len(got.Rejects) != 1 || got.Rejects[0].Data != `{"id":"two"}` {
+		t.Errorf("%+v", got)
+	}
+}

@@ -13,7 +13,6 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/types"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // Scan says how a table is read.
@@ -68,14 +67,13 @@ func (s *source) Reader(ctx connectors.ReaderContext) (connectors.Reader[column.
 	if err != nil {
 		return nil, err
 	}
-	return &reader{source: s, db: db, wake: ctx.Wake, clock: ctx.Clock}, nil
+	return &reader{source: s, db: db, ctx: ctx}, nil
 }
 
 type reader struct {
 	source *source
 	db     *database.DB
-	wake   func()
-	clock  timeservice.Clock
+	ctx    connectors.ReaderContext
 }
 
 func (r *reader) Close() error { return r.db.Close() }
@@ -123,6 +121,7 @@ type openPart struct {
 	// mu guards all below.
 	mu    sync.Mutex
 	batch *column.Batch
+	bad   []*database.BadRow // among the rows of batch
 	done  bool
 	err   error
 }
@@ -133,7 +132,7 @@ func (o *openPart) fetch(ctx context.Context, from part) {
 	o.mu.Lock()
 	o.done, o.err = true, err
 	o.mu.Unlock()
-	o.reader.wake()
+	o.reader.ctx.Wake()
 }
 
 // rows reads what is left of a part. from moves on with what was handed over, so that another try goes on there.
@@ -157,6 +156,7 @@ func (o *openPart) rows(ctx context.Context, from *part) error {
 	gathered := formats.NewRows(ts)
 	cells, places := scanTargets(max(1, len(columns)))
 	skip := from.Read
+	var bad []*database.BadRow
 	for n := int64(0); rows.Next(); n++ {
 		if n < skip {
 			continue
@@ -165,18 +165,20 @@ func (o *openPart) rows(ctx context.Context, from *part) error {
 			return err
 		}
 		if err := addRow(gathered, columns, cells); err != nil {
-			return err
+			gathered.Undo(gathered.Len() - 1)
+			bad = append(bad, database.NewBadRow(o.reader.source.Table, n, namesOf(columns), cells, err))
 		}
-		if gathered.Len() == column.BatchRows {
-			if err := o.hand(ctx, gathered.Take(), from); err != nil {
+		if gathered.Len()+len(bad) == column.BatchRows {
+			if err := o.hand(ctx, gathered.Take(), bad, from); err != nil {
 				return err
 			}
+			bad = nil
 		}
 	}
-	if err := rows.Err(); err != nil || gathered.Len() == 0 {
+	if err := rows.Err(); err != nil || gathered.Len()+len(bad) == 0 {
 		return err
 	}
-	return o.hand(ctx, gathered.Take(), from)
+	return o.hand(ctx, gathered.Take(), bad, from)
 }
 
 func scanTargets(n int) (cells, places []any) {
@@ -200,12 +202,12 @@ func addRow(to *formats.Rows, columns []types.Field, cells []any) error {
 }
 
 // hand gives a batch to Poll, and waits until it was taken.
-func (o *openPart) hand(ctx context.Context, b column.Batch, from *part) error {
-	from.Read += int64(b.N)
+func (o *openPart) hand(ctx context.Context, b column.Batch, bad []*database.BadRow, from *part) error {
+	from.Read += int64(b.N + len(bad))
 	o.mu.Lock()
-	o.batch = &b
+	o.batch, o.bad = &b, bad
 	o.mu.Unlock()
-	o.reader.wake()
+	o.reader.ctx.Wake()
 	select {
 	case <-o.ready:
 		return nil
@@ -216,13 +218,20 @@ func (o *openPart) hand(ctx context.Context, b column.Batch, from *part) error {
 
 func (o *openPart) Poll(_ int, emit func(*column.Batch, flow.Time)) (connectors.Status, flow.Time, error) {
 	o.mu.Lock()
-	b, done, err := o.batch, o.done, o.err
+	b, bad, done, err := o.batch, o.bad, o.done, o.err
 	o.batch = nil
 	o.mu.Unlock()
 	switch {
 	case b != nil:
-		o.part.Read += int64(b.N)
-		emit(b, flow.MinTime)
+		o.part.Read += int64(b.N + len(bad))
+		for _, row := range bad {
+			if err := o.reader.ctx.RejectWhole(row.Reject, row.JSON); err != nil {
+				return connectors.SplitDone, flow.MaxTime, err
+			}
+		}
+		if b.N > 0 {
+			emit(b, flow.MinTime)
+		}
 		o.ready <- struct{}{}
 		return connectors.More, flow.MaxTime, nil
 	case err != nil:
@@ -230,7 +239,7 @@ func (o *openPart) Poll(_ int, emit func(*column.Batch, flow.Time)) (connectors.
 	case done:
 		return connectors.SplitDone, flow.MaxTime, nil
 	}
-	return connectors.Idle, o.reader.clock.Now() + longestIdle, nil
+	return connectors.Idle, o.reader.ctx.Clock.Now() + longestIdle, nil
 }
 
 // longestIdle, in milliseconds, is how long a reader sleeps at most, though it is woken when there are rows.

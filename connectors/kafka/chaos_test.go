@@ -1,8 +1,11 @@
 package kafka_test
 
 import (
+	"bytes"
 	"context"
+	"maps"
 	"math/rand/v2"
+	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
@@ -88,7 +91,27 @@ func testKills(t *testing.T, s server) {
 			t.Fatalf("%d is there %d times", i, c)
 		}
 	}
+	if _, real := s.(*apache); real {
+		t.Run("kcat", func(t *testing.T) { readByKcat(t, cluster, "second", counts) })
+	}
 	t.Logf("%d restarts, %d checkpoints", x.Status().Restarts, x.Status().Completed)
+}
+
+// readByKcat has a client that shares no code with ours read the committed messages.
+func readByKcat(t *testing.T, c kafka.Cluster, topic string, want map[string]int) {
+	if _, err := exec.LookPath("kcat"); err != nil {
+		t.Skip("make test-all installs kcat")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, "kcat", "-C", "-b", c.Brokers[0], "-t", topic, "-e", "-q", "-m", "120", "-X", "isolation.level=read_committed").Output()
+	got := map[string]int{}
+	for v := range strings.FieldsSeq(string(out)) {
+		got[v]++
+	}
+	if err != nil || !maps.Equal(got, want) {
+		t.Errorf("kcat reads %d messages with %d values, want %d: %v", bytes.Count(out, []byte("\n")), len(got), len(want), err)
+	}
 }
 
 // logTransactions says what readers of committed messages may be waiting for.

@@ -1,9 +1,11 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -20,6 +22,32 @@ const (
 	HeaderReason    = "weir.reason"
 )
 
+// LetterSink writes the dead letters of any source to a topic: with key, value, time and headers as they came, and the headers above.
+// It is for deadletter.To.
+func LetterSink(c Cluster, topic string) connectors.Sink[connectors.DeadLetter] {
+	return Sink(SinkConfig[connectors.DeadLetter]{Cluster: c, Topic: topic, Encode: func(l *connectors.DeadLetter, _ flow.Time, m *Message) error {
+		setLetter(m, *l)
+		return nil
+	}})
+}
+
+func letterOf(m *Message, why error) connectors.DeadLetter {
+	l := connectors.DeadLetter{Source: m.Topic, Partition: m.Partition, Offset: m.Offset, Reason: why.Error(), Time: max(0, int64(m.Time)), Key: m.Key, Value: m.Value}
+	for _, h := range m.Headers {
+		l.Headers = append(l.Headers, connectors.LetterHeader{Key: strings.ToValidUTF8(h.Key, "?"), Value: h.Value})
+	}
+	return l
+}
+
+func setLetter(m *Message, l connectors.DeadLetter) {
+	m.Key, m.Value, m.Time = l.Key, l.Value, cmp.Or(flow.Time(l.Time), flow.MinTime)
+	for _, h := range l.Headers {
+		m.Headers = append(m.Headers, Header{h.Key, h.Value})
+	}
+	m.Headers = append(m.Headers, Header{HeaderTopic, []byte(l.Source)}, Header{HeaderPartition, strconv.AppendInt(nil, int64(l.Partition), 10)},
+		Header{HeaderOffset, strconv.AppendInt(nil, l.Offset, 10)}, Header{HeaderReason, []byte(l.Reason)})
+}
+
 // deadLetters writes messages that could not be read to a topic of their own. They have arrived when the Poll that met them returns,
 // so that no position can be behind one that is lost.
 type deadLetters struct {
@@ -34,11 +62,8 @@ func (d *deadLetters) write(c *Cluster, ctx *connectors.ReaderContext, m *Messag
 			return err
 		}
 	}
-	letter := *m
-	letter.Topic, letter.Partition = d.topic, -1
-	letter.Headers = append(letter.Headers[:len(letter.Headers):len(letter.Headers)],
-		Header{HeaderTopic, []byte(m.Topic)}, Header{HeaderPartition, strconv.AppendInt(nil, int64(m.Partition), 10)},
-		Header{HeaderOffset, strconv.AppendInt(nil, m.Offset, 10)}, Header{HeaderReason, []byte(why.Error())})
+	letter := Message{Topic: d.topic, Partition: -1}
+	setLetter(&letter, letterOf(m, why))
 	d.some = true
 	return d.out.write(letter.record())
 }

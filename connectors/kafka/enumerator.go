@@ -5,8 +5,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"math"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,11 +29,13 @@ const DefaultDiscovery = 10 * time.Second
 
 // enumerator finds partitions.
 type enumerator struct {
-	scan   scan
-	client *kgo.Client
-	admin  *kadm.Client
-	known  map[string]int32 // topics, and how many partitions of each were found; nil before the first look
-	whole  bool             // all topics that were asked for by name are there
+	scan    scan
+	client  *kgo.Client
+	admin   *kadm.Client
+	known   map[string]int32 // topics, and how many partitions of each were found; nil before the first look
+	whole   bool             // all topics that were asked for by name are there
+	missed  int              // looks in a row at which one of them was gone
+	contact *contact
 }
 
 // scan is what an enumerator looks for.
@@ -60,17 +64,57 @@ func (e *enumerator) Discover(ctx context.Context) (fresh []connectors.Split, do
 	}
 	asked, cancel := context.WithTimeout(ctx, e.scan.giveUp)
 	defer cancel()
-	counts, err := e.partitions(asked)
-	if err == nil {
-		fresh, err = e.splits(asked, counts, first)
+	fresh, err = e.look(asked, first)
+	for try, wait := 1, firstLookAgain; first && unreachable(err, try); try, wait = try+1, min(2*wait, lookAgain) {
+		if !pause(asked, wait) {
+			return nil, false, fmt.Errorf("kafka: no broker has answered for %v: %w", e.scan.giveUp, e.contact.reason())
+		}
+		fresh, err = e.look(asked, first)
 	}
 	switch {
 	case err == nil:
 		return fresh, bounded, nil
-	case first || errors.Is(err, errFewer):
+	case first || errors.Is(err, errFewer) || errors.Is(err, errDeleted):
 		return nil, false, fmt.Errorf("kafka: %w", err)
 	}
 	return nil, false, nil // the readers notice brokers that stay away
+}
+
+// firstLookAgain is the first pause of a source whose brokers are away at its start.
+const firstLookAgain = 50 * time.Millisecond
+
+// hangUps is how often a broker may close the connection without an answer. A port that is forwarded to a starting broker does so, but also
+// a broker that wants TLS or SASL, and that should be said soon.
+const hangUps = 10
+
+// unreachable reports whether err is of the network, and no answer of a broker.
+func unreachable(err error, try int) bool {
+	if errors.As(err, new(*kgo.ErrFirstReadEOF)) || errors.Is(err, io.EOF) {
+		return try < hangUps
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		return op.Op != "remote error" // an alert of TLS is an answer
+	}
+	return errors.Is(err, context.DeadlineExceeded)
+}
+
+// missedLooks is at how many looks in a row a topic must be missing to count as deleted: a broker that has just started may not know it.
+const missedLooks = 10
+
+var errDeleted = errors.New("make it again, or take it out of the source's topics")
+
+func (e *enumerator) look(ctx context.Context, first bool) ([]connectors.Split, error) {
+	counts, err := e.partitions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	gone := slices.IndexFunc(e.scan.topics, func(topic string) bool { return e.known[topic] > 0 && counts[topic] == 0 })
+	if e.missed++; gone < 0 {
+		e.missed = 0
+	} else if e.missed >= missedLooks {
+		return nil, fmt.Errorf("topic %s was deleted: %w", e.scan.topics[gone], errDeleted)
+	}
+	return e.splits(ctx, counts, first)
 }
 
 // pause reports whether it was a whole one.

@@ -87,3 +87,6 @@ func (m *Message) record() *kgo.Record {
 	}
 	return r
 }
+
+// Modulo is a Partition for Encode to set: the message goes to partition n modulo the number that its topic has.
+func Modulo(n int32) int32 { return -2 - n&(1<<30-1) }

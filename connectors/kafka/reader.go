@@ -193,6 +193,9 @@ func (r *splitReader[T]) reject(m *Message, why error) (wait bool, err error) {
 			return false, err
 		}
 	}
+	if tell := r.reader.ctx.DeadLetter; tell != nil {
+		tell(letterOf(m, why))
+	}
 	return false, r.reader.ctx.Reject(connectors.Reject{
 		Source: partition{m.Topic, m.Partition}.String(), Offset: m.Offset, Reason: why.Error(),
 		Data: string(m.Value[:min(len(m.Value), connectors.MaxRejectData)]),

@@ -66,21 +66,26 @@ func (s *embeddedServer) kill() { s.broker.Close() }
 
 // apache is a broker of Apache Kafka in a process of its own.
 type apache struct {
-	t       testing.TB
-	jars    string
-	config  string
-	address string
-	command *exec.Cmd
+	t          testing.TB
+	jars       string
+	config     string
+	address    string
+	withTokens string // the address that wants OAUTHBEARER
+	command    *exec.Cmd
 }
 
 func newApache(t testing.TB, jars string, partitions int) *apache {
-	dir, port := t.TempDir(), 23100+2*rand.N(400)
+	dir, port := t.TempDir(), 23100+3*rand.N(260)
 	s := &apache{t: t, jars: jars, config: filepath.Join(dir, "server.properties"), address: fmt.Sprintf("127.0.0.1:%d", port)}
+	s.withTokens = fmt.Sprintf("127.0.0.1:%d", port+2)
 	// Records have the times of a test's clock, which are far in the past: with retention the broker would delete them.
 	config := fmt.Sprintf(`process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@127.0.0.1:%[2]d
-listeners=PLAINTEXT://127.0.0.1:%[1]d,CONTROLLER://127.0.0.1:%[2]d
+listeners=PLAINTEXT://127.0.0.1:%[1]d,CONTROLLER://127.0.0.1:%[2]d,SASL_PLAINTEXT://%[5]s
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT
+sasl.enabled.mechanisms=OAUTHBEARER
+listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;
 controller.listener.names=CONTROLLER
 log.dirs=%[3]s
 num.partitions=%[4]d
@@ -92,7 +97,7 @@ transaction.state.log.num.partitions=3
 transaction.abort.timed.out.transaction.cleanup.interval.ms=500
 group.initial.rebalance.delay.ms=0
 log.retention.ms=-1
-`, port, port+1, filepath.Join(dir, "data"), partitions)
+`, port, port+1, filepath.Join(dir, "data"), partitions, s.withTokens)
 	if err := os.WriteFile(s.config, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -149,12 +149,15 @@ type topicPartitioner struct {
 }
 
 func (p *topicPartitioner) RequiresConsistency(r *kgo.Record) bool {
-	return r.Partition >= 0 || p.TopicPartitioner.RequiresConsistency(r)
+	return r.Partition != -1 || p.TopicPartitioner.RequiresConsistency(r)
 }
 
 func (p *topicPartitioner) Partition(r *kgo.Record, n int) int {
 	if r.Partition >= 0 {
 		return int(r.Partition)
+	}
+	if r.Partition < -1 { // of Modulo
+		return int(-2-r.Partition) % n
 	}
 	return p.TopicPartitioner.Partition(r, n)
 }

@@ -134,11 +134,12 @@ func (s *source[T]) Enumerator() (connectors.Enumerator, error) {
 	if every == 0 {
 		every = DefaultDiscovery
 	}
-	client, err := s.Cluster.client(nil, kgo.MetadataMinAge(knownFor))
+	contact := newContact()
+	client, err := s.Cluster.client(nil, kgo.MetadataMinAge(knownFor), kgo.WithHooks(contact))
 	if err != nil {
 		return nil, err
 	}
-	return &enumerator{client: client, admin: kadm.NewClient(client), scan: scan{
+	return &enumerator{contact: contact, client: client, admin: kadm.NewClient(client), scan: scan{
 		topics: s.Topics, pattern: pattern, autoCreate: s.AutoCreate, committed: !s.Uncommitted, from: s.From, to: s.To, reset: s.Reset, every: every, giveUp: s.Cluster.giveUp(),
 	}}, nil
 }

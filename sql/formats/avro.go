@@ -1,10 +1,12 @@
 package formats
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math/big"
+	"strconv"
 	"time"
 
 	"github.com/weirstream/weir/connectors/format"
@@ -22,18 +24,37 @@ func Avro() *Format {
 	return avroOf("avro", of, of)
 }
 
-// Registered is a datum behind the header of Confluent's serializers. Each message is read with its own schema.
-func Registered(r avro.Registry, subject string) *Format {
+// Registered is a datum behind the header of Confluent's serializers. Each message is read with its own schema. Rows are written
+// with the given one, or with that of the columns if it is "".
+func Registered(r avro.Registry, subject, given string) *Format {
 	return avroOf("avro-confluent", func(string) format.Format[map[string]any] {
 		return avro.Registered[map[string]any](r, subject) // fields are found by their names, whatever the records are called
 	}, func(schema string) format.Format[map[string]any] {
-		return avro.Registered[map[string]any](r, subject, avro.Schema(schema))
+		return avro.Registered[map[string]any](r, subject, avro.Schema(cmp.Or(given, schema)))
 	})
 }
 
 // RegisteredChanges is the changelog of Debezium as Confluent's serializers write it.
-func RegisteredChanges(r avro.Registry) *Format {
-	return &Format{Name: "debezium-avro-confluent", Changes: true, Decoder: func(s Schema) (Decoder, error) {
+func RegisteredChanges(r avro.Registry, subject, given string) *Format {
+	encoder := func(s Schema) (Encoder, error) {
+		row := types.Type{Kind: types.Row, Fields: s.Fields}
+		schema, err := avroSchema([]types.Field{{Name: "before", Type: row}, {Name: "after", Type: row}, {Name: "op", Type: types.Of(types.Varchar)}}, true)
+		if err != nil {
+			return nil, err
+		}
+		encode, err := avro.Registered[map[string]any](r, subject, avro.Schema(cmp.Or(given, schema))).Encoder()
+		return func(buf []byte, b *column.Batch, i int) ([]byte, error) {
+			record, err := recordOf(s.Fields, b, i)
+			if err != nil {
+				return buf, err
+			}
+			if op := b.Op(i); op == operators.Delete || op == operators.UpdateBefore {
+				return encode(buf, &map[string]any{"before": record, "after": nil, "op": "d"})
+			}
+			return encode(buf, &map[string]any{"before": nil, "after": record, "op": "c"})
+		}, err
+	}
+	return &Format{Name: "debezium-avro-confluent", Changes: true, Encoder: encoder, Decoder: func(s Schema) (Decoder, error) {
 		columns := s.columns()
 		decode, err := avro.Registered[map[string]any](r, "").Decoder()
 		return func(data []byte, to *Rows) error {
@@ -69,7 +90,11 @@ func addChange(to *Rows, columns []types.Field, record map[string]any) error {
 		if err := add(operators.UpdateBefore, before); err != nil {
 			return err
 		}
-		return add(operators.UpdateAfter, after)
+		err := add(operators.UpdateAfter, after)
+		if err != nil {
+			to.Undo(to.Len() - 1)
+		}
+		return err
 	}
 	return fmt.Errorf("the message has the op %q: it is no change of Debezium's", op)
 }
@@ -79,7 +104,7 @@ func avroOf(name string, reads, writes func(schema string) format.Format[map[str
 		Name: name,
 		Decoder: func(s Schema) (Decoder, error) {
 			columns := s.columns()
-			schema, err := avroSchema(columns, false)
+			schema, err := avroSchema(s.Fields, false) // a datum has all fields, whichever are wanted
 			if err != nil {
 				return nil, err
 			}
@@ -234,6 +259,9 @@ var errAvroForm = errors.New("the value has another form than the column")
 
 // fromAvro makes a value of what the decoder gives for a schema without logical types.
 func fromAvro(t types.Type, v any) (types.Value, error) {
+	if !avroFits(t, v) {
+		return nil, fmt.Errorf("the data has %.60s, a %T, and the table wants %s", fmt.Sprint(v), v, t.Nullable())
+	}
 	switch x := v.(type) {
 	case nil:
 		return nil, nil
@@ -248,6 +276,9 @@ func fromAvro(t types.Type, v any) (types.Value, error) {
 	case time.Time:
 		if t.Kind == types.Date {
 			return floorDays(x), nil
+		}
+		if t.Kind == types.BigInt {
+			return x.UnixMilli(), nil
 		}
 		return t.OfStd(x), nil
 	case time.Duration:
@@ -290,12 +321,54 @@ func fromAvro(t types.Type, v any) (types.Value, error) {
 	return nil, fmt.Errorf("%w: %T", errAvroForm, v)
 }
 
+// avroFits reports whether a column of type t can take what the decoder has given.
+func avroFits(t types.Type, v any) bool {
+	switch x := v.(type) {
+	case bool:
+		return t.Kind == types.Boolean
+	case int32:
+		return avroFits(t, int64(x))
+	case int64:
+		switch t.Kind {
+		case types.TinyInt:
+			return x == int64(int8(x))
+		case types.SmallInt:
+			return x == int64(int16(x))
+		case types.Int:
+			return x == int64(int32(x))
+		}
+		return t.IsNumber() || t.IsTemporal() || t.IsText()
+	case float32, float64:
+		return t.IsFloating()
+	case time.Time:
+		return t.Kind == types.Date || t.IsTimestamp() || t.Kind == types.BigInt
+	case time.Duration:
+		return t.Kind == types.Time
+	case string:
+		if !t.IsText() && !t.IsBytes() {
+			_, ok := ParseText(t, x)
+			return ok
+		}
+	case []byte:
+		return t.IsText() || t.IsBytes() || t.Kind == types.Decimal
+	case []any:
+		return t.Kind == types.Array
+	case map[string]any:
+		return t.Kind == types.Row || t.Kind == types.Map && t.Key.IsText() || t.Kind == types.Multiset && t.Elem.IsText()
+	}
+	return true
+}
+
 func avroInt(t types.Type, v int64) types.Value {
 	switch {
 	case t.Kind == types.Time:
 		return v * 1_000_000
 	case t.IsTimestamp() && t.Precision <= 3:
 		return t.OfMillis(v)
+	case t.IsFloating():
+		return float64(v)
+	case t.Kind == types.Decimal, t.IsText():
+		return avroText(t, strconv.FormatInt(v, 10))
 	}
 	return v
 }
@@ -306,7 +379,10 @@ func floorDays(t time.Time) int64 {
 	return (s - ((s%day)+day)%day) / day
 }
 
-func avroRat(t types.Type, r *big.Rat) types.Value { return avroText(t, r.FloatString(t.Scale)) }
+func avroRat(t types.Type, r *big.Rat) types.Value {
+	digits, _ := r.FloatPrec()
+	return avroText(t, r.FloatString(digits))
+}
 
 // avroText reads what has come as a text; null if it does not fit.
 func avroText(t types.Type, s string) types.Value {

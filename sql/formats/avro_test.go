@@ -43,11 +43,28 @@ func TestRegisteredSchemaOfOthers(t *testing.T) {
 		{"name":"ts","type":{"type":"long","logicalType":"timestamp-millis"}},{"name":"sub","type":{"type":"record","name":"Inner","fields":[{"name":"x","type":"int"}]}},
 		{"name":"id","type":"int"}]}`)
 	data := append([]byte{0, 0, 0, 0, 7}, 2, 'e', 0xe8, 0x07, 4, 10) // "e", 500 ms, 2, 5
-	rows, err := read(t, Registered(r, "s"), schemaOf(t, "id BIGINT, ts TIMESTAMP(3), sub ROW<x INT>, missing STRING"), string(data))
+	rows, err := read(t, Registered(r, "s", ""), schemaOf(t, "id BIGINT, ts TIMESTAMP(3), sub ROW<x INT>, missing STRING"), string(data))
 	if want := "+I 5|1970-01-01 00:00:00.500|(2)|NULL"; err != nil || len(rows) != 1 || rows[0] != want {
 		t.Errorf("got %q %v, want %s", rows, err, want)
 	}
-	if got := transcode(t, JSON(JSONOptions{}), Registered(r, "s"), schemaOf(t, "a INT"), []byte(`{"a":1}`)); len(got) != 7 || got[4] != 7 {
+	if got := transcode(t, JSON(JSONOptions{}), Registered(r, "s", ""), schemaOf(t, "a INT"), []byte(`{"a":1}`)); len(got) != 7 || got[4] != 7 {
 		t.Errorf("written as % x", got)
+	}
+}
+
+func TestAvroWithSomeColumnsWanted(t *testing.T) {
+	s := schemaOf(t, "a INT, b INT, c STRING")
+	data := transcode(t, JSON(JSONOptions{}), Avro(), s, []byte(`{"a":1,"b":2,"c":"x"}`))
+	s.Wanted = []int{2, 1}
+	if rows, err := read(t, Avro(), s, string(data)); fmt.Sprint(rows) != "[+I x|2]" {
+		t.Error(rows, err)
+	}
+}
+
+func TestRegisteredChanges(t *testing.T) {
+	f, s := RegisteredChanges(registry(t, ""), "s", ""), schemaOf(t, "a INT")
+	data := transcode(t, Changes(Debezium, JSONOptions{}, false), f, s, []byte(`{"op":"d","before":{"a":1}}`))
+	if rows, err := read(t, f, s, string(data)); fmt.Sprint(rows) != "[-D 1]" {
+		t.Error(rows, err)
 	}
 }

@@ -188,7 +188,7 @@ func FuzzJSON(f *testing.F) {
 		ts := []types.Type{schema.Fields[0].Type, schema.Fields[1].Type, schema.Fields[2].Type}
 		rows := NewRows(ts)
 		_ = decode([]byte(s), rows)
-		if b := rows.Take(); b.N > 1 || len(b.Columns[0].Ints) != b.N || len(b.Columns[2].Texts) != b.N {
+		if b := rows.Take(); len(b.Columns[0].Ints) != b.N || len(b.Columns[2].Texts) != b.N {
 			t.Errorf("%d rows, of which the columns have %d and %d", b.N, len(b.Columns[0].Ints), len(b.Columns[2].Texts))
 		}
 	})

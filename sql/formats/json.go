@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 	"unsafe"
 
 	"github.com/weirstream/weir/operators"
@@ -16,6 +17,7 @@ type JSONOptions struct {
 	FailOnMissingField bool
 	IgnoreParseErrors  bool
 	ISO8601            bool // timestamp-format.standard; else SQL
+	RFC3339            bool // besides ISO8601: timestamps that are read may have Z or an offset
 	// MapNullKey is map-null-key.mode: FAIL, DROP or LITERAL, with MapNullLiteral.
 	MapNullKey, MapNullLiteral string
 	IgnoreNullFields           bool // encode.ignore-null-fields
@@ -185,7 +187,7 @@ func (r *jsonRow) set(to *Rows, i int, v token) error {
 			break
 		}
 		text := str(r.plain(v))
-		if n, ok := intOf(*t, text, r.options.ISO8601); ok && strict(*t, text) {
+		if n, ok := r.intOf(*t, text); ok && strict(*t, text) {
 			to.SetInt(i, n)
 			return nil
 		}
@@ -336,7 +338,7 @@ func (r *jsonRow) scalar(t types.Type, s string) (types.Value, bool) {
 		b, err := base64.StdEncoding.DecodeString(s)
 		return string(b), err == nil
 	}
-	n, ok := intOf(t, s, r.options.ISO8601)
+	n, ok := r.intOf(t, s)
 	return n, ok && strict(t, s)
 }
 
@@ -450,4 +452,14 @@ func (r *jsonRow) mapValue(t types.Type, v token, field string) (types.Value, er
 		return err
 	})
 	return entries, err
+}
+
+// intOf is the function of that name, with the standard of timestamps that the options name.
+func (r *jsonRow) intOf(t types.Type, s string) (int64, bool) {
+	if r.options.RFC3339 && t.IsTimestamp() {
+		if at, err := time.Parse(time.RFC3339Nano, s); err == nil {
+			return t.OfStd(at), true
+		}
+	}
+	return intOf(t, s, r.options.ISO8601)
 }

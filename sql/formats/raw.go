@@ -114,5 +114,8 @@ func appendRaw(buf []byte, t types.Type, order binary.AppendByteOrder, c *column
 	case types.Double:
 		return order.AppendUint64(buf, math.Float64bits(c.Floats[i]))
 	}
+	if buf == nil { // an empty text is no tombstone
+		buf = []byte{}
+	}
 	return append(buf, c.Texts[i]...)
 }

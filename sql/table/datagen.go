@@ -79,8 +79,8 @@ func (g *generated) Scan() (*plan.Scan, error) {
 			opts = append(opts, generator.Splits(8))
 		}
 		numbers := generator.New(g.count, func(n int64, v *int64) flow.Time { *v = n; return flow.MinTime }, opts...)
-		return &gathered[int64]{Source: numbers, types: ts, start: func(ctx connectors.ReaderContext) (func(*int64, *formats.Rows) error, error) {
-			return func(n *int64, rows *formats.Rows) error {
+		return &gathered[int64]{Source: numbers, types: ts, start: func(ctx connectors.ReaderContext, rows *formats.Rows) (connectors.Source[int64], func(*int64) error, error) {
+			return numbers, func(n *int64) error {
 				now := time.UnixMilli(int64(ctx.Clock.Now()))
 				rows.Begin(0)
 				for i, f := range from {

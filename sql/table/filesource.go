@@ -1,229 +1,151 @@
 package table
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/url"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/files"
+	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/framing"
-	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
 
-// fileSource reads files into batches of columns. Columns that no file has are the same for all rows of one: partitions and
+// fileSource is what a query reads of a table's files. Columns that no file has are the same for all rows of one: partitions and
 // metadata.
 type fileSource struct {
 	*filesystem
 	columns   []plan.Column
 	schema    formats.Schema
-	read      []int // the columns that the format fills, in the order of schema.Wanted
+	wanted    []types.Field // those of schema.Wanted
+	decoded   []int         // their columns
 	constants []int
 }
 
-// fileSplit is a range of a file. Records that begin in it are read.
-type fileSplit struct {
-	Path string `json:"path"`
-	Size int64  `json:"size"`
-	Pos  int64  `json:"pos"`
-	End  int64  `json:"end"`
-	Line int64  `json:"line"` // of Pos; 0 where it is not known
-	Skip bool   `json:"skip"` // Pos is within a record of the split before
-}
+// fileMetadata are the metadata columns of files.
+var fileMetadata = []string{"file.path", "file.name", "file.size", "file.modification-time"}
 
-// splitSize is how many bytes of a large file one reader takes at a time.
-const splitSize = 64 << 20
-
-func (s *fileSource) Check() error {
-	_, err := s.files()
-	return err
-}
-
-func (s *fileSource) Bounded() bool { return s.watch == 0 }
-
-// files are all files below the path, sorted. Names that begin with . or _ are left out.
-func (s *fileSource) files() ([]string, error) {
-	pattern, err := regexp.Compile("^(?:" + s.pattern + ")$")
-	if err != nil {
-		return nil, fmt.Errorf("'source.path.regex-pattern': %w", err)
-	}
-	var found []string
-	err = filepath.WalkDir(s.path, func(path string, d fs.DirEntry, err error) error {
-		hidden := path != s.path && (d.Name()[0] == '.' || d.Name()[0] == '_')
-		switch {
-		case err != nil:
-			return err
-		case hidden && d.IsDir():
-			return fs.SkipDir
-		case d.IsDir() || hidden || s.pattern != "" && !pattern.MatchString(path):
-			return nil
-		}
-		found = append(found, path)
-		return nil
-	})
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s does not exist", s.path)
-	}
-	return found, err
-}
-
-func (s *fileSource) Enumerator() (connectors.Enumerator, error) {
-	return &fileEnumerator{source: s, taken: map[string]bool{}}, nil
-}
-
-// fileEnumerator finds files: once, or again and again.
-type fileEnumerator struct {
-	source *fileSource
-	taken  map[string]bool
-	done   bool
-}
-
-func (e *fileEnumerator) Assignment() connectors.Assignment { return connectors.Pull }
-
-func (e *fileEnumerator) Discover(context.Context) (fresh []connectors.Split, done bool, err error) {
-	if e.done {
-		return nil, true, nil
-	}
-	names, err := e.source.files()
-	if err != nil {
-		return nil, false, err
-	}
-	for _, name := range names {
-		if e.taken[name] {
-			continue
-		}
-		info, err := os.Stat(name)
-		if to, linked := os.Readlink(name); linked == nil && errors.Is(err, fs.ErrNotExist) {
-			return nil, false, fmt.Errorf("%s is a link to %s, which does not exist", name, to)
-		}
-		if err != nil {
-			return nil, false, err
-		}
-		e.taken[name] = true
-		fresh = append(fresh, e.source.cut(name, info.Size())...)
-	}
-	e.done = e.source.Bounded()
-	return fresh, e.done, nil
-}
-
-// cut makes the splits of a file. Only plain lines can be found from the middle of a file.
-func (s *fileSource) cut(name string, size int64) []connectors.Split {
-	step := int64(splitSize)
-	if s.format.End != nil || s.format.Name == "parquet" || size > step && !s.divisible(name, size) {
-		step = max(size, 1)
-	}
-	var splits []connectors.Split
-	for start := int64(0); start < size; start += step {
-		f := fileSplit{Path: name, Size: size, Pos: start, End: min(size, start+step), Line: 1}
-		if step >= size {
-			f.End = framing.Unlimited // its text may be longer than the file
-		}
-		if start > 0 {
-			f.Pos, f.Skip, f.Line = start-1, true, 0
-		}
-		state, _ := json.Marshal(f) // of texts and numbers
-		splits = append(splits, connectors.Split{ID: fmt.Sprintf("%s:%d", name, start), State: state, Watermark: flow.MinTime})
-	}
-	return splits
-}
-
-// divisible reports whether the file's text lies there as it is, so that reading can begin anywhere.
-func (s *fileSource) divisible(name string, size int64) bool {
-	f, err := os.Open(name)
-	if err != nil {
-		return false // the reader says what is wrong
-	}
-	defer f.Close()
-	_, layout, err := s.layout(f, &fileSplit{Path: name, Size: size})
-	return err == nil && layout.Seekable()
-}
-
-func (e *fileEnumerator) Snapshot() ([]byte, error) {
-	names := make([]string, 0, len(e.taken))
-	if !e.done { // else nobody looks again
-		for n := range e.taken {
-			names = append(names, n)
+func (f *filesystem) source(columns []plan.Column) (connectors.Source[column.Batch], error) {
+	s := &fileSource{filesystem: f, columns: columns, schema: formats.Schema{Fields: f.fields, Wanted: []int{}}}
+	for i, c := range columns {
+		switch at := indexOf(f.fields, c.Name); {
+		case c.Metadata != "" && !slices.Contains(fileMetadata, c.Metadata):
+			return nil, fmt.Errorf("files have no metadata '%s'; there are %s", c.Metadata, strings.Join(fileMetadata, ", "))
+		case c.Metadata != "" || at < 0:
+			s.constants = append(s.constants, i)
+		default:
+			s.schema.Wanted, s.decoded = append(s.schema.Wanted, at), append(s.decoded, i)
+			s.wanted = append(s.wanted, types.Field{Name: c.Name, Type: c.Type})
 		}
 	}
-	slices.Sort(names)
-	return json.Marshal(struct {
-		Done  bool     `json:"done"`
-		Taken []string `json:"taken"`
-	}{e.done, names})
+	switch f.format.Name {
+	case "parquet":
+		return gatherFiles(s, s.parquetRecords)
+	case "avro":
+		return gatherFiles(s, s.avroRecords)
+	}
+	return gatherFiles(s, s.decodedRecords)
 }
 
-func (e *fileEnumerator) Restore(state []byte) error {
-	var s struct {
-		Done  bool     `json:"done"`
-		Taken []string `json:"taken"`
-	}
-	if err := json.Unmarshal(state, &s); err != nil {
-		return fmt.Errorf("the checkpoint's list of files of %s: %w", e.source.path, err)
-	}
-	e.done = s.Done
-	for _, n := range s.Taken {
-		e.taken[n] = true
-	}
-	return nil
-}
-
-func (e *fileEnumerator) Close() error { return nil }
-
-// constant is the value that a column has in all rows of a file.
-func (s *fileSource) constant(c plan.Column, split *fileSplit) (types.Value, error) {
-	switch c.Metadata {
-	case "file.path":
-		return split.Path, nil
-	case "file.name":
-		return filepath.Base(split.Path), nil
-	case "file.size":
-		return split.Size, nil
-	case "file.modification-time":
-		info, err := os.Stat(split.Path)
-		if err != nil {
-			return nil, err
-		}
-		return c.Type.OfStd(info.ModTime()), nil
-	}
-	rel, err := filepath.Rel(s.path, split.Path)
-	if err != nil {
-		return nil, err
-	}
-	for _, dir := range strings.Split(filepath.Dir(rel), string(filepath.Separator)) {
-		name, text, ok := strings.Cut(dir, "=")
-		if name, _ = url.PathUnescape(name); !ok || name != c.Name {
-			continue
-		}
-		if text == s.null {
+func gatherFiles[T any](s *fileSource, start func(connectors.ReaderContext, *formats.Rows) (connectors.Source[T], func(*T) error, error)) (connectors.Source[column.Batch], error) {
+	g := &gathered[T]{types: typesOf(s.wanted), start: start, open: func(split connectors.SplitReader[T]) (func(*column.Batch), error) {
+		name, info := split.(files.Opened).File()
+		if info == nil || len(s.constants) == 0 {
 			return nil, nil
 		}
-		if unescaped, err := url.PathUnescape(text); err == nil {
-			text = unescaped
+		values := make([]types.Value, len(s.constants))
+		for i, at := range s.constants {
+			var err error
+			if values[i], err = s.constant(s.columns[at], name, info); err != nil {
+				return nil, connectors.Permanent(err)
+			}
 		}
-		v, ok := formats.ParseText(c.Type, text)
-		if !ok {
-			return nil, fmt.Errorf("%s: the folder's name has %q for the partition column %s, which is no %s", split.Path, text, c.Name, c.Type.Nullable())
-		}
-		return v, nil
+		return func(b *column.Batch) { s.fill(b, values) }, nil
+	}}
+	return g.checked()
+}
+
+func (s *fileSource) avroRecords(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[map[string]any], func(*map[string]any) error, error) {
+	return files.Avro[map[string]any](s.path, s.read...), func(record *map[string]any) error { return formats.SetRecord(rows, s.wanted, *record) }, nil
+}
+
+// decodedRecords reads the formats that messages have too. Their decoders append to rows.
+func (s *fileSource) decodedRecords(_ connectors.ReaderContext, rows *formats.Rows) (src connectors.Source[struct{}], _ func(*struct{}) error, err error) {
+	decode, err := s.format.Decoder(s.schema)
+	opaque := rowFormat{s.format.Name, func(data []byte, _ *struct{}) (bool, error) { return true, decode(data, rows) }}
+	switch s.format.Name {
+	case "csv":
+		src = files.Texts(s.path, func(head *framing.Layout) (files.Text[struct{}], error) { return s.openCSV(head, decode, rows) }, s.read...)
+	case "protobuf":
+		src = files.Protobuf(s.path, opaque, s.read...)
+	case "raw":
+		src = files.Records(s.path, opaque, s.read...)
+	default:
+		src = files.Records(s.path, rowFormat{s.format.Name, textDecoder(decode, rows)}, s.read...)
 	}
-	return nil, nil
+	return src, nil, err
+}
+
+var errCharset = errors.New("the line is not UTF-8: if the file is in a code page, name it, as in 'source.charset' = 'windows-1252'")
+
+func textDecoder(decode formats.Decoder, rows *formats.Rows) format.Decoder[struct{}] {
+	return func(data []byte, _ *struct{}) (bool, error) {
+		if !utf8.Valid(data) {
+			return false, errCharset
+		}
+		return true, decode(data, rows)
+	}
+}
+
+// rowFormat hands the decoder of one reader to package files.
+type rowFormat struct {
+	name   string
+	decode format.Decoder[struct{}]
+}
+
+func (f rowFormat) Name() string                               { return f.name }
+func (f rowFormat) Check() error                               { return nil }
+func (f rowFormat) Decoder() (format.Decoder[struct{}], error) { return f.decode, nil }
+func (f rowFormat) Encoder() (format.Encoder[struct{}], error) { return nil, errors.ErrUnsupported }
+
+// hiveNull stands for null in the folders that Hive, Spark and Arrow write.
+const hiveNull = "__HIVE_DEFAULT_PARTITION__"
+
+// constant is the value that a column has in all rows of a file.
+func (s *fileSource) constant(c plan.Column, name string, info fs.FileInfo) (types.Value, error) {
+	switch c.Metadata {
+	case "file.path":
+		return name, nil
+	case "file.name":
+		return filepath.Base(name), nil
+	case "file.size":
+		return info.Size(), nil
+	case "file.modification-time":
+		return c.Type.OfStd(info.ModTime()), nil
+	}
+	text, ok := partitionsIn(filepath.Dir(name))[c.Name]
+	if !ok || text == s.null || text == hiveNull {
+		return nil, nil
+	}
+	v, ok := formats.ParseText(c.Type, text)
+	if !ok {
+		return nil, fmt.Errorf("%s: the folder's name has %q for the partition column %s, which is no %s", name, text, c.Name, c.Type.Nullable())
+	}
+	return v, nil
 }
 
 // fill gives a batch the columns that the format did not read, and brings them into order.
 func (s *fileSource) fill(b *column.Batch, constants []types.Value) {
 	columns := make([]column.Column, len(s.columns))
-	for i, at := range s.read {
+	for i, at := range s.decoded {
 		columns[at] = b.Columns[i]
 	}
 	for i, at := range s.constants {

@@ -35,8 +35,13 @@ func (t *Table) formatNamed(name, p string) (*formats.Format, error) {
 		o.ignored(p+"map-null-key.mode", p+"map-null-key.literal")
 		return formats.Changes(formats.Debezium, t.jsonOptions(p), o.bool(p+"schema-include", false)), nil
 	case "canal-json":
-		o.ignored(p+"database.include", p+"table.include")
-		return formats.Changes(formats.Canal, t.jsonOptions(p), false), nil
+		f := formats.Changes(formats.Canal, t.jsonOptions(p), false)
+		for _, key := range []string{"database", "table"} {
+			if pattern := o.pattern(p + key + ".include"); pattern != nil {
+				f = formats.Only(f, key, pattern)
+			}
+		}
+		return f, nil
 	case "maxwell-json":
 		return formats.Changes(formats.Maxwell, t.jsonOptions(p), false), nil
 	case "ogg-json":
@@ -57,19 +62,21 @@ func (t *Table) formatNamed(name, p string) (*formats.Format, error) {
 	case "avro-confluent", "debezium-avro-confluent":
 		registry, subject := t.registry(p)
 		if name == "avro-confluent" {
-			return formats.Registered(registry, subject), nil
+			return formats.Registered(registry, subject, o.text(p+"schema", "")), nil
 		}
-		return formats.RegisteredChanges(registry), nil
+		return formats.RegisteredChanges(registry, subject, o.text(p+"schema", "")), nil
 	}
 	return nil, fmt.Errorf("there is no format '%s'; there are json, csv, raw, avro, protobuf, parquet, avro-confluent, debezium-json, debezium-avro-confluent, canal-json, maxwell-json, ogg-json", name)
 }
 
 func (t *Table) jsonOptions(p string) formats.JSONOptions {
 	o := t.opts
+	standard := o.oneOf(p+"timestamp-format.standard", "SQL", "SQL", "ISO-8601", "RFC-3339")
 	j := formats.JSONOptions{
 		FailOnMissingField: o.bool(p+"fail-on-missing-field", false),
 		IgnoreParseErrors:  o.bool(p+"ignore-parse-errors", false),
-		ISO8601:            o.oneOf(p+"timestamp-format.standard", "SQL", "SQL", "ISO-8601") == "ISO-8601",
+		ISO8601:            standard != "SQL",
+		RFC3339:            standard == "RFC-3339",
 		MapNullKey:         o.oneOf(p+"map-null-key.mode", "FAIL", "FAIL", "DROP", "LITERAL"),
 		MapNullLiteral:     o.text(p+"map-null-key.literal", "null"),
 		IgnoreNullFields:   o.bool(p+"encode.ignore-null-fields", false),
@@ -126,7 +133,7 @@ func (t *Table) registry(p string) (avro.Registry, string) {
 		r.User, r.Password, _ = strings.Cut(info, ":")
 	}
 	r.Token = o.text(p+"bearer-auth.token", "")
-	o.ignored(p+"basic-auth.credentials-source", p+"bearer-auth.credentials-source", p+"schema")
+	o.ignored(p+"basic-auth.credentials-source", p+"bearer-auth.credentials-source")
 	o.below(p + "properties.")
 	return r, subject
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/jdbc"
+	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
@@ -21,6 +22,7 @@ type database struct {
 	write       jdbc.Write
 	lookup      jdbc.Lookup
 	parallelism int
+	onError     onError
 }
 
 func newJDBC(t *Table) (plan.Connector, error) {
@@ -53,6 +55,7 @@ func newJDBC(t *Table) (plan.Connector, error) {
 	}
 	o.ignored("lookup.partial-cache.max-rows", "lookup.partial-cache.expire-after-write", "lookup.partial-cache.expire-after-access",
 		"lookup.partial-cache.cache-missing-key", "lookup.cache.caching-missing-key", "lookup.max-retries")
+	d.onError = t.onError(kafka.Cluster{})
 	if len(o.errs) > 0 {
 		return d, nil // done reports them
 	}
@@ -72,7 +75,7 @@ func fieldsOf(columns []plan.Column) ([]types.Field, error) {
 
 func (d *database) Scan() (*plan.Scan, error) {
 	return &plan.Scan{
-		Source: func(columns []plan.Column) (connectors.Source[column.Batch], error) {
+		Source: d.onError.guard(func(columns []plan.Column) (connectors.Source[column.Batch], error) {
 			s := d.scan
 			s.Config, s.Key = d.config, d.key
 			var err error
@@ -80,7 +83,7 @@ func (d *database) Scan() (*plan.Scan, error) {
 				return nil, err
 			}
 			return jdbc.Source(s), nil
-		},
+		}),
 		Lookup: func(columns []plan.Column, keys []int) (plan.Lookup, error) {
 			l := d.lookup
 			l.Config, l.Keys, l.Now = d.config, keys, time.Now

@@ -45,6 +45,8 @@ type kafkaTable struct {
 	prefix      string
 	group       string
 	parallelism int
+	partitioner string
+	onError     onError
 }
 
 func newKafka(t *Table, upserts bool) (plan.Connector, error) {
@@ -58,19 +60,19 @@ func newKafka(t *Table, upserts bool) (plan.Connector, error) {
 		o.required("topic")
 	}
 	k.parallelism = int(o.int("sink.parallelism", 0, 1))
-	k.exactlyOnce = o.oneOf("sink.delivery-guarantee", "at-least-once", "at-least-once", "exactly-once", "none") == "exactly-once"
+	k.exactlyOnce = o.oneOf("sink.delivery-guarantee", o.text("sink.semantic", "at-least-once"), "at-least-once", "exactly-once", "none") == "exactly-once"
 	k.prefix = o.text("sink.transactional-id-prefix", "")
 	k.discovery = o.duration("scan.topic-partition-discovery.interval", 0)
-	o.ignored("sink.partitioner", "sink.semantic", "sink.buffer-flush.max-rows", "sink.buffer-flush.interval", "scan.parallelism", "sink.transaction-naming-strategy")
+	k.partitioner = o.oneOf("sink.partitioner", "default", "default", "fixed", "round-robin")
+	o.ignored("sink.buffer-flush.max-rows", "sink.buffer-flush.interval", "scan.parallelism", "sink.transaction-naming-strategy")
 	k.connection(t)
 	k.alignment(t)
 	if err := k.formats(t); err != nil {
 		return nil, err
 	}
+	k.onError = t.onError(k.cluster)
 	if upserts {
-		k.from = kafka.Earliest()
-		o.ignored("scan.bounded.mode")
-		return k, k.keyed(t)
+		return k, errors.Join(k.keyed(t), k.bounds(t))
 	}
 	return k, k.bounds(t)
 }
@@ -202,7 +204,7 @@ func (k *kafkaTable) bounds(t *Table) error {
 	}
 	modes := []string{"earliest-offset", "latest-offset", "group-offsets", "timestamp", "specific-offsets"}
 	unless := "group-offsets"
-	if group == "" {
+	if group == "" || k.upserts {
 		unless = "earliest-offset"
 	}
 	var err, err2 error
@@ -239,11 +241,12 @@ type messageReader struct {
 	columns            []plan.Column
 	key, value         formats.Decoder
 	keyRows, valueRows *formats.Rows
-	keyTo, valueTo     []int // the columns that the formats' are
+	keyTo, valueTo     []int                            // the columns that the formats' are
+	envelope           []func(value []byte) types.Value // by column, for the metadata of the format
 }
 
 func (k *kafkaTable) Scan() (*plan.Scan, error) {
-	s := &plan.Scan{Source: k.source}
+	s := &plan.Scan{Source: k.onError.guard(k.source)}
 	switch {
 	case k.upserts:
 		s.Changelog = plan.Upserts
@@ -280,32 +283,33 @@ func (k *kafkaTable) source(columns []plan.Column) (connectors.Source[column.Bat
 	ts := make([]types.Type, len(columns))
 	for i, c := range columns {
 		ts[i] = c.Type
-		if c.Metadata != "" && !slices.Contains(kafkaMetadata, c.Metadata) {
+		if c.Metadata != "" && !strings.HasPrefix(c.Metadata, "value.") && !slices.Contains(kafkaMetadata, c.Metadata) {
 			return nil, fmt.Errorf("column %s: messages have no metadata '%s'; there are %s", c.Name, c.Metadata, strings.Join(kafkaMetadata, ", "))
 		}
 	}
-	if _, err := k.reader(columns); err != nil {
-		return nil, err
-	}
-	messages := kafka.Source(kafka.SourceConfig[kafka.Message]{
-		Cluster: k.cluster, Topics: k.topics, Pattern: k.pattern, Decode: kafka.Raw, From: k.from, To: k.to, Discovery: k.discovery, Group: k.group,
-		Reset: k.reset, Uncommitted: k.uncommitted, MaxDrift: k.maxDrift, DriftGroup: k.driftGroup,
-	})
-	return &gathered[kafka.Message]{Source: messages, types: ts, start: func(connectors.ReaderContext) (func(*kafka.Message, *formats.Rows) error, error) {
+	g := &gathered[struct{}]{types: ts, start: func(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[struct{}], func(*struct{}) error, error) {
 		r, err := k.reader(columns)
-		if err != nil {
-			return nil, err
-		}
-		return r.add, nil
-	}}, nil
+		return kafka.Source(kafka.SourceConfig[struct{}]{
+			Cluster: k.cluster, Topics: k.topics, Pattern: k.pattern, From: k.from, To: k.to, Discovery: k.discovery, Group: k.group,
+			Reset: k.reset, Uncommitted: k.uncommitted, MaxDrift: k.maxDrift, DriftGroup: k.driftGroup,
+			Decode: func(m *kafka.Message, _ *struct{}) error { return r.add(m, rows) },
+		}), nil, err
+	}}
+	return g.checked()
 }
 
 func (k *kafkaTable) reader(columns []plan.Column) (*messageReader, error) {
-	r := &messageReader{table: k, columns: columns}
+	r := &messageReader{table: k, columns: columns, envelope: make([]func([]byte) types.Value, len(columns))}
 	keyFields, valueFields := k.parts()
 	keySchema, valueSchema := formats.Schema{Fields: keyFields, Wanted: []int{}}, formats.Schema{Fields: valueFields, Wanted: []int{}}
 	var keyTypes, valueTypes []types.Type
 	for i, c := range columns {
+		if key, ok := strings.CutPrefix(c.Metadata, "value."); ok {
+			var err error
+			if r.envelope[i], err = k.value.Metadata(key, c.Type); err != nil {
+				return nil, fmt.Errorf("column %s: %w", c.Name, err)
+			}
+		}
 		if c.Metadata != "" {
 			continue
 		}
@@ -331,19 +335,24 @@ func (r *messageReader) add(m *kafka.Message, to *formats.Rows) error {
 	if m.Value == nil && !r.table.upserts {
 		return nil
 	}
-	if len(r.keyTo) > 0 {
+	if len(r.valueTo) == len(r.columns) && !r.table.upserts { // there is nothing to put together
+		return r.value(m.Value, to)
+	}
+	r.keyRows.Undo(0)
+	r.valueRows.Undo(0)
+	if len(r.keyTo) > 0 && m.Key != nil {
 		if err := r.key(m.Key, r.keyRows); err != nil {
-			return r.bad(m, "key", err)
+			return fmt.Errorf("the key: %w", err)
 		}
 	}
 	if m.Value == nil {
 		to.Begin(operators.Delete)
 	} else {
 		if err := r.value(m.Value, r.valueRows); err != nil {
-			return r.bad(m, "value", err)
+			return err
 		}
 	}
-	keys, values := r.keyRows.Take(), r.valueRows.Take()
+	keys, values := &r.keyRows.Batch, &r.valueRows.Batch
 	for i := range values.N {
 		op := values.Op(i)
 		if r.table.upserts {
@@ -353,10 +362,10 @@ func (r *messageReader) add(m *kafka.Message, to *formats.Rows) error {
 		for c, at := range r.valueTo {
 			to.SetFrom(at, &values.Columns[c], i)
 		}
-		r.rest(m, &keys, to)
+		r.rest(m, keys, to)
 	}
 	if m.Value == nil {
-		r.rest(m, &keys, to)
+		r.rest(m, keys, to)
 	}
 	return nil
 }
@@ -369,7 +378,9 @@ func (r *messageReader) rest(m *kafka.Message, keys *column.Batch, to *formats.R
 		}
 	}
 	for i, c := range r.columns {
-		if c.Metadata != "" {
+		if read := r.envelope[i]; read != nil {
+			to.SetValue(i, read(m.Value))
+		} else if c.Metadata != "" {
 			to.SetValue(i, metadataOf(m, c))
 		}
 	}
@@ -386,6 +397,9 @@ func metadataOf(m *kafka.Message, c plan.Column) types.Value {
 	case "timestamp":
 		if m.Time == flow.MinTime {
 			return nil
+		}
+		if c.Type.IsWhole() {
+			return int64(m.Time)
 		}
 		return c.Type.OfMillis(int64(m.Time))
 	case "timestamp-type":
@@ -404,20 +418,16 @@ func metadataOf(m *kafka.Message, c plan.Column) types.Value {
 	return nil
 }
 
-func (r *messageReader) bad(m *kafka.Message, part string, err error) error {
-	format := r.table.value.Name
-	if part == "key" {
-		format = r.table.key.Name
-	}
-	return connectors.Permanent(fmt.Errorf("topic %s, partition %d, offset %d: the %s: %w; with '%s.ignore-parse-errors' = 'true' such values are NULL",
-		m.Topic, m.Partition, m.Offset, part, err, format))
-}
-
 func (k *kafkaTable) Write(w plan.Write) (*plan.Sink, error) {
 	if len(k.topics) != 1 {
 		return nil, errors.New("rows are written to one topic: 'topic' must name it")
 	}
 	keyFields, valueFields := k.parts()
+	for _, f := range []*formats.Format{k.key, k.value} {
+		if f != nil && f.Encoder == nil {
+			return nil, fmt.Errorf("the format '%s' is not written to topics", f.Name)
+		}
+	}
 	e := &messageWriter{table: k, write: w, timestamp: -1, headers: -1}
 	for i, c := range w.Columns {
 		switch c.Metadata {
@@ -449,7 +459,7 @@ func (k *kafkaTable) Write(w plan.Write) (*plan.Sink, error) {
 	e.start = start
 	sink := kafka.Sink(kafka.SinkConfig[kafka.Message]{
 		Cluster: k.cluster, Topic: k.topics[0], Encode: func(v *kafka.Message, _ flow.Time, m *kafka.Message) error {
-			m.Key, m.Value, m.Headers = v.Key, v.Value, v.Headers
+			m.Key, m.Value, m.Headers, m.Partition = v.Key, v.Value, v.Headers, v.Partition
 			if v.Time != flow.MinTime {
 				m.Time = v.Time
 			}
@@ -477,20 +487,30 @@ type messageWriter struct {
 }
 
 // writer makes the function of one writer.
-func (e *messageWriter) writer() (func(b *column.Batch, i int, m *kafka.Message) error, error) {
+func (e *messageWriter) writer(ctx connectors.WriterContext) (func(b *column.Batch, i int, m *kafka.Message) error, error) {
 	key, value, err := e.start()
+	keyRoom, valueRoom := make([]column.Column, len(e.keyFrom)), make([]column.Column, len(e.valueFrom))
+	var part column.Batch
+	turn := int32(ctx.Subtask)
 	return func(b *column.Batch, i int, m *kafka.Message) error {
-		*m = kafka.Message{Time: flow.MinTime}
+		*m = kafka.Message{Time: flow.MinTime, Partition: -1}
+		if e.table.partitioner == "fixed" {
+			m.Partition = kafka.Modulo(turn)
+		} else if e.table.partitioner == "round-robin" && key == nil {
+			m.Partition, turn = kafka.Modulo(turn), turn+1
+		}
 		var err error
 		if key != nil {
-			keys := narrow(b, e.keyFrom)
-			if m.Key, err = key(nil, &keys, i); err != nil {
+			part = *b
+			narrow(&part, e.keyFrom, keyRoom)
+			if m.Key, err = key(nil, &part, i); err != nil {
 				return err
 			}
 		}
 		if op := b.Op(i); !e.table.upserts || op != operators.Delete && op != operators.UpdateBefore {
-			values := narrow(b, e.valueFrom)
-			if m.Value, err = value(nil, &values, i); err != nil {
+			part = *b
+			narrow(&part, e.valueFrom, valueRoom)
+			if m.Value, err = value(nil, &part, i); err != nil {
 				return err
 			}
 		}
@@ -509,14 +529,4 @@ func (e *messageWriter) writer() (func(b *column.Batch, i int, m *kafka.Message)
 		}
 		return nil
 	}, err
-}
-
-// narrow is a batch with some of b's columns.
-func narrow(b *column.Batch, columns []int) column.Batch {
-	out := *b
-	out.Columns = make([]column.Column, len(columns))
-	for i, at := range columns {
-		out.Columns[i] = b.Columns[at]
-	}
-	return out
 }

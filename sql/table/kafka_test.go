@@ -1,6 +1,8 @@
 package table
 
 import (
+	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +14,7 @@ import (
 	"github.com/weirstream/weir/connectors/kafka/embedded"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // What people set for Kafka's own clients decides where a table is read from.
@@ -68,4 +71,76 @@ func TestKafkaProperties(t *testing.T) {
 			t.Errorf("%s: %v, want %q", options, err, want)
 		}
 	}
+}
+
+// topics starts a broker, and returns what declares a table over one of its topics.
+func topics(t *testing.T, partitions int) (table func(columns, topic, options string) string, address string) {
+	b, err := embedded.Start(embedded.Config{Partitions: partitions})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(b.Close)
+	return func(columns, topic, options string) string {
+		return fmt.Sprintf("CREATE TABLE t (%s) WITH ('connector' = 'kafka', 'topic' = '%s', 'properties.bootstrap.servers' = '%s', 'scan.bounded.mode' = 'latest-offset', 'format' = %s)",
+			columns, topic, b.Address(), options)
+	}, b.Address()
+}
+
+func TestBadMessages(t *testing.T) {
+	table, address := topics(t, 1)
+	const keyed = "'raw', 'key.format' = 'raw', 'key.fields' = 'k', 'value.fields-include' = 'EXCEPT_KEY'"
+	insert(t, table("k STRING, v STRING", "in", keyed), `{"v":"1"}`, `{"k":"key","v":"two"}`, `{"v":"3"}`)
+	if _, err := tryRows(t, table("n INT", "in", "'csv'")); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "'scan.on-error' = 'skip'") {
+		t.Error(err)
+	}
+	dir := t.TempDir()
+	for _, option := range []string{"'scan.on-error' = 'skip'", "'scan.dead-letter.topic' = 'dead'", "'scan.dead-letter.path' = '" + dir + "'"} {
+		want(t, rowsOf(t, table("n INT, o BIGINT METADATA FROM 'offset'", "in", "'csv', "+option)), "1|0", "3|2")
+	}
+	want(t, rowsOf(t, fileTable("(source STRING, `offset` INT, `key` STRING, `value` STRING)", dir, "'format' = 'json'")), "in|1|key|two")
+	want(t, rowsOf(t, fileTable("(n INT)", fileWith(t, "4\nfive\n"),
+		"'format' = 'csv', 'scan.dead-letter.topic' = 'dead', 'scan.dead-letter.properties.bootstrap.servers' = '"+address+"'")), "4")
+	want(t, rowsOf(t, table("k STRING, v STRING", "dead", keyed)), "NULL|five", "key|two")
+}
+
+func TestPartitioners(t *testing.T) {
+	table, _ := topics(t, 2)
+	for name, rows := range map[string][]string{"fixed": {"1|0", "2|0", "3|0"}, "round-robin": {"1|0", "2|1", "3|0"}} {
+		create := table("n INT, p INT METADATA FROM 'partition' VIRTUAL", name, "'json', 'sink.partitioner' = '"+name+"'")
+		insert(t, create, `{"n":1}`, `{"n":2}`, `{"n":3}`)
+		want(t, rowsOf(t, create), rows...)
+	}
+}
+
+// A checkpoint waits for the messages of its transaction, through the writers that SQL puts in front of Kafka's.
+func TestCheckpointWaitsForMessages(t *testing.T) {
+	table, _ := topics(t, 1)
+	sink, rows := sinkOf(t, table("n INT", "out", "'json', 'sink.semantic' = 'exactly-once'"), `{"n":1}`)
+	w, err := sink.Writer(connectors.WriterContext{Run: "r", Parallelism: 1, Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler)}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	w.Write(&rows, flow.MinTime)
+	if prepared, err := w.Prepare(1, false); len(prepared) != 1 || err != nil {
+		t.Fatal(prepared, err)
+	}
+	if wait := w.(connectors.Settler).Settle(); wait == nil || wait() != nil {
+		t.Error("nothing has settled")
+	}
+}
+
+func TestEnvelopesAndOldOptions(t *testing.T) {
+	table, address := topics(t, 1)
+	send := func(topic, message string) { insert(t, table("v STRING", topic, "'raw'"), `{"v":`+message+`}`) }
+	send("debezium", `{"payload":{"op":"c","after":{"n":1},"source":{"table":"a","ts_ms":1500}}}`)
+	want(t, rowsOf(t, table("n INT, s STRING METADATA FROM 'value.source.table', ts TIMESTAMP(3) METADATA FROM 'value.source.timestamp'", "debezium", "'debezium-json'")),
+		"1|a|1970-01-01 00:00:01.500")
+	send("canal", `{"type":"INSERT","data":[{"n":1}],"table":"a"}`)
+	send("canal", `{"type":"INSERT","data":[{"n":2}],"table":"ab"}`)
+	want(t, rowsOf(t, table("n INT", "canal", "'canal-json', 'canal-json.table.include' = 'a'")), "1")
+	send("old", `{"ts":"2017-11-26T01:00:00Z"}`)
+	want(t, rowsOf(t, `CREATE TABLE t (ts TIMESTAMP(3)) WITH ('connector.type' = 'kafka', 'connector.version' = 'universal', 'connector.topic' = 'old',
+		'connector.startup-mode' = 'earliest-offset', 'connector.properties.0.key' = 'bootstrap.servers', 'connector.properties.0.value' = '`+address+`',
+		'update-mode' = 'append', 'format.type' = 'json', 'format.derive-schema' = 'true', 'scan.bounded.mode' = 'latest-offset')`), "2017-11-26 01:00:00.000")
 }

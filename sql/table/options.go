@@ -3,6 +3,7 @@ package table
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -139,6 +140,18 @@ func (o *options) char(key string, unless byte) byte {
 		return unless
 	}
 	return v[0]
+}
+
+// pattern is a regular expression for a whole text; nil if the option is not there.
+func (o *options) pattern(key string) *regexp.Regexp {
+	if !o.has(key) {
+		return nil
+	}
+	pattern, err := regexp.Compile("^(?:" + o.values[key] + ")$")
+	if err != nil {
+		o.fail("the option '%s': %w", key, err)
+	}
+	return pattern
 }
 
 // below are the options whose keys begin with prefix, without it.

@@ -1,19 +1,15 @@
 package table
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/files"
-	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/format/protobuf"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
-	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -32,7 +28,7 @@ func (t *Table) protobuf(p string) (*formats.Format, error) {
 		o.fail("the option '%sdescriptor-set' is missing: the file that protoc --include_imports --descriptor_set_out=FILE writes", p)
 		return nil, nil // done reports it
 	}
-	message, err := protobuf.LoadType(localPath(set), name)
+	message, err := protobuf.LoadType(files.Canonical(set), name)
 	if err != nil {
 		return nil, err
 	}
@@ -186,41 +182,4 @@ func fieldOf(t types.Type, v types.Value) any {
 		return m
 	}
 	return v
-}
-
-var errProtobufFolders = errors.New("files of protobuf have neither partitions nor metadata here; take the format json or csv, or leave PARTITIONED BY off")
-
-// protobufSource reads files of messages that have their lengths before them.
-func (f *filesystem) protobufSource(columns []plan.Column) (connectors.Source[column.Batch], error) {
-	fields, err := fieldsOf(columns)
-	if err != nil || len(f.partitions) > 0 {
-		return nil, errProtobufFolders
-	}
-	ts := make([]types.Type, len(fields))
-	for i, c := range fields {
-		ts[i] = c.Type
-	}
-	return &gathered[[]byte]{Source: files.Protobuf(f.path, format.Raw()), types: ts, start: func(connectors.ReaderContext) (func(*[]byte, *formats.Rows) error, error) {
-		decode, err := f.format.Decoder(formats.Schema{Fields: fields})
-		return func(data *[]byte, rows *formats.Rows) error { return decode(*data, rows) }, err
-	}}, nil
-}
-
-// protobufSink writes such files.
-func (f *filesystem) protobufSink(w plan.Write) (*plan.Sink, error) {
-	fields, err := fieldsOf(w.Columns)
-	if err != nil || len(f.partitions) > 0 {
-		return nil, errProtobufFolders
-	}
-	start := func() (func(*column.Batch, int, *[]byte) error, error) {
-		encode, err := f.format.Encoder(formats.Schema{Fields: fields})
-		return func(b *column.Batch, i int, data *[]byte) (err error) {
-			*data, err = encode(nil, b, i)
-			return err
-		}, err
-	}
-	if _, err := start(); err != nil {
-		return nil, err
-	}
-	return &plan.Sink{Parallelism: f.sink.parallelism, Sink: &scattered[[]byte]{Sink: files.ProtobufSink(f.path, format.Raw(), f.sink.files...), start: start}}, nil
 }

@@ -2,6 +2,7 @@ package table
 
 import (
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
 )
@@ -10,7 +11,7 @@ import (
 type scattered[T any] struct {
 	connectors.Sink[T]
 	// start makes the function of one writer that makes the record of row i.
-	start func() (func(b *column.Batch, i int, v *T) error, error)
+	start func(connectors.WriterContext) (func(b *column.Batch, i int, v *T) error, error)
 }
 
 // Place implements connectors.Owner.
@@ -22,7 +23,7 @@ func (s *scattered[T]) Place() string {
 }
 
 func (s *scattered[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
-	make, err := s.start()
+	make, err := s.start(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +42,9 @@ type scatteredWriter[T any] struct {
 
 func (w *scatteredWriter[T]) Write(b *column.Batch, t flow.Time) error {
 	for _, i := range b.Selected() {
-		if err := w.make(b, int(i), &w.v); err != nil {
+		if err := w.make(b, int(i), &w.v); format.IsUnavailable(err) {
+			return err
+		} else if err != nil {
 			return connectors.Permanent(err)
 		}
 		at := t
@@ -53,4 +56,12 @@ func (w *scatteredWriter[T]) Write(b *column.Batch, t flow.Time) error {
 		}
 	}
 	return nil
+}
+
+// narrow leaves b with some of its columns. They are put into room, which has a place for each.
+func narrow(b *column.Batch, columns []int, room []column.Column) {
+	for i, at := range columns {
+		room[i] = b.Columns[at]
+	}
+	b.Columns = room
 }

@@ -42,10 +42,10 @@ var elsewhere = map[string]string{
 // New makes the connector of a table.
 func New(path []string, def *ast.CreateTable, env Env) (plan.Connector, error) {
 	o := newOptions(def.Options)
+	if _, old := o.values["connector.type"]; old {
+		o.values = modernized(o.values)
+	}
 	if !o.has("connector") {
-		if kind, ok := o.values["connector.type"]; ok {
-			return nil, fmt.Errorf("'connector.type' is of Flink before 1.11; write 'connector' = '%s' with today's options", kind)
-		}
 		return nil, fmt.Errorf("it has no option 'connector'; write WITH ('connector' = '…'): there are %s", strings.Join(Connectors(), ", "))
 	}
 	name := o.values["connector"]

@@ -36,13 +36,21 @@ func connect(t testing.TB, create string) (*ast.CreateTable, plan.Connector, err
 // rowsOf reads a table to its end, and shows its rows, sorted.
 func rowsOf(t testing.TB, create string) []string {
 	t.Helper()
-	def, c, err := connect(t, create)
+	rows, err := tryRows(t, create)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return rows
+}
+
+func tryRows(t testing.TB, create string) ([]string, error) {
+	def, c, err := connect(t, create)
+	if err != nil {
+		return nil, err
+	}
 	scan, err := c.Scan()
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	var columns []plan.Column
 	var ts []types.Type
@@ -52,11 +60,11 @@ func rowsOf(t testing.TB, create string) []string {
 	}
 	source, err := scan.Source(columns)
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	all, err := connectortest.ReadAll(source)
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	var rows []string
 	for _, b := range all.Values() {
@@ -69,7 +77,7 @@ func rowsOf(t testing.TB, create string) []string {
 		}
 	}
 	slices.Sort(rows)
-	return rows
+	return rows, nil
 }
 
 func write(t testing.TB, path, text string) {
@@ -101,7 +109,7 @@ func TestFolderWithPartitionsAndMetadata(t *testing.T) {
 }
 
 func TestLongRecordsAndManySplits(t *testing.T) {
-	long := strings.Repeat("x", 3*readSize)
+	long := strings.Repeat("x", 768<<10)
 	path := t.TempDir() + "/a.csv"
 	write(t, path, "1,\""+long+"\n\"\r\n2,y")
 	got := rowsOf(t, `CREATE TABLE t (id INT, s STRING) WITH ('connector' = 'filesystem', 'path' = '`+path+`', 'format' = 'csv')`)

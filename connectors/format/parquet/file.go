@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 )
@@ -14,33 +15,44 @@ import (
 // batchRows is how many rows are read at a time: columns lie apart in the file.
 const batchRows = 256
 
-// File reads the rows of a Parquet file into T, a struct.
-type File[T any] struct {
+// readSize is how many bytes of a column are read at a time: in a bucket, each read is a request.
+const readSize = 1 << 20
+
+// File reads the rows of a Parquet file into structs.
+type File struct {
 	file    *parquet.File
 	columns []field
 	starts  []int64 // the first row of each row group, and the end
 
-	group int // that is read; -1 for none
-	rows  []T
-	next  int   // in rows
-	row   int64 // of rows[next]
+	group int            // that is read; -1 for none
+	rows  reflect.Value  // a slice of batchRows structs
+	base  unsafe.Pointer // of the first one
+	size  uintptr        // of each
+	count int            // of those that were filled
+	next  int            // in rows
+	row   int64          // of rows[next]
 	to    int64
 }
 
-// Open opens a file that has size bytes.
-func Open[T any](at io.ReaderAt, size int64) (*File[T], error) {
-	t := reflect.TypeFor[T]()
+// Open opens a file that has size bytes. Only the columns that the struct t has fields for are read.
+func Open(at io.ReaderAt, size int64, t reflect.Type) (_ *File, err error) {
+	defer survive(&err)
 	if t.Kind() != reflect.Struct {
 		return nil, fmt.Errorf("records of Parquet files are structs, and %v is none", t)
 	}
-	file, err := parquet.OpenFile(at, size, parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
+	file, err := parquet.OpenFile(at, size, parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true), parquet.ReadBufferSize(readSize))
 	if err != nil {
 		return nil, fmt.Errorf("this is no whole Parquet file: %w", err)
 	}
-	f := &File[T]{file: file, starts: []int64{0}, group: -1, to: file.NumRows()}
+	f := &File{file: file, starts: []int64{0}, group: -1, to: file.NumRows()}
 	for _, g := range file.RowGroups() {
+		if g.NumRows() < 0 {
+			return nil, damaged(errors.New("a row group has a negative number of rows"))
+		}
 		f.starts = append(f.starts, f.starts[len(f.starts)-1]+g.NumRows())
 	}
+	f.rows = reflect.MakeSlice(reflect.SliceOf(t), batchRows, batchRows)
+	f.base, f.size = f.rows.UnsafePointer(), t.Size()
 	var missing []string
 	if f.columns, err = bind(nil, t, 0, file.Root(), &missing); err != nil {
 		return nil, err
@@ -57,33 +69,42 @@ func Open[T any](at io.ReaderAt, size int64) (*File[T], error) {
 }
 
 // Starts are the first rows of the row groups, and the number of rows behind them.
-func (f *File[T]) Starts() []int64 { return f.starts }
+func (f *File) Starts() []int64 { return f.starts }
 
 // SeekTo goes to a row, and ends reading before another one.
-func (f *File[T]) SeekTo(row, to int64) error {
-	f.row, f.to, f.rows, f.next = row, to, f.rows[:0], 0
+func (f *File) SeekTo(row, to int64) error {
+	f.row, f.to, f.count, f.next = row, to, 0, 0
 	f.group = -1
 	return nil
 }
 
 // Row is the number of the next row, from 0.
-func (f *File[T]) Row() int64 { return f.row }
+func (f *File) Row() int64 { return f.row }
 
-// Next fills *v with the next row. io.EOF is behind the last one.
-func (f *File[T]) Next(v *T) error {
-	if f.next == len(f.rows) {
+// Next returns the next row: a pointer to the struct, which is valid until the next call. What its fields refer to lasts. io.EOF is
+// behind the last row.
+func (f *File) Next() (unsafe.Pointer, error) {
+	if f.next == f.count {
 		if err := f.read(); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	*v = f.rows[f.next]
+	row := unsafe.Add(f.base, uintptr(f.next)*f.size)
 	f.next++
 	f.row++
-	return nil
+	return row, nil
+}
+
+// survive turns a panic into an error: the library trusts the numbers in a file.
+func survive(err *error) {
+	if p := recover(); p != nil {
+		*err = damaged(fmt.Errorf("%v", p))
+	}
 }
 
 // read reads the next batch, which is of one row group.
-func (f *File[T]) read() error {
+func (f *File) read() (err error) {
+	defer survive(&err)
 	if f.row >= min(f.to, f.starts[len(f.starts)-1]) {
 		return io.EOF
 	}
@@ -104,15 +125,13 @@ func (f *File[T]) read() error {
 		f.group = group
 	}
 	n := min(batchRows, f.to-f.row, f.starts[group+1]-f.row)
-	f.rows, f.next = make([]T, n), 0 // what was handed out keeps its slices
-	base := reflect.ValueOf(f.rows).UnsafePointer()
-	size := reflect.TypeFor[T]().Size()
+	f.rows.Clear()
 	for _, c := range f.columns {
-		if err := c.fill(base, size, int(n)); err != nil {
-			f.rows = f.rows[:0]
+		if err := c.fill(f.base, f.size, int(n)); err != nil {
 			return fmt.Errorf("column %s: %w", c.path(), err)
 		}
 	}
+	f.count, f.next = int(n), 0
 	return nil
 }
 
@@ -124,7 +143,7 @@ func damaged(err error) error {
 }
 
 // Close frees what reading took.
-func (f *File[T]) Close() error {
+func (f *File) Close() error {
 	var err error
 	for _, c := range f.columns {
 		err = errors.Join(err, c.close())

@@ -37,8 +37,14 @@ func setterOf(from parquet.Type, t reflect.Type) (setter, bool) {
 	if t == timeType {
 		return timeSetter(from)
 	}
+	if of, ok := logical(from).(*format.TimeType); ok && t == reflect.TypeFor[time.Duration]() {
+		return clockSetter(of, from), true
+	}
 	if d, ok := logical(from).(*format.DecimalType); ok {
 		return decimalSetter(d, t)
+	}
+	if _, null := logical(from).(*format.NullType); null { // pandas writes so a column without any value
+		return func(unsafe.Pointer, parquet.Value) error { return nil }, true
 	}
 	bytes := from.Kind() == parquet.ByteArray || from.Kind() == parquet.FixedLenByteArray
 	switch k := t.Kind(); {
@@ -163,8 +169,30 @@ func timeSetter(from parquet.Type) (setter, bool) {
 	return func(p unsafe.Pointer, v parquet.Value) error { *(*time.Time)(p) = read(v); return nil }, true
 }
 
+// clockSetter reads a time of day as the time since midnight.
+func clockSetter(of *format.TimeType, from parquet.Type) setter {
+	unit, read := time.Millisecond, whole(from)
+	switch of.Unit.Value.(type) {
+	case *format.MicroSeconds:
+		unit = time.Microsecond
+	case *format.NanoSeconds:
+		unit = time.Nanosecond
+	}
+	return func(p unsafe.Pointer, v parquet.Value) error {
+		n, _ := read(v)
+		*(*time.Duration)(p) = time.Duration(n) * unit
+		return nil
+	}
+}
+
+// maxScale bounds the digits of a decimal behind its point. Arrow's widest has 76.
+const maxScale = 1000
+
 // decimalSetter reads decimals as texts, floats, or integers if they have no fraction.
 func decimalSetter(d *format.DecimalType, t reflect.Type) (setter, bool) {
+	if d.Scale < 0 || d.Scale > maxScale {
+		return nil, false
+	}
 	one := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.Scale)), nil)
 	if t.Kind() != reflect.String && t.Kind() != reflect.Float64 && (t.Kind() != reflect.Int64 || d.Scale > 0) {
 		return nil, false

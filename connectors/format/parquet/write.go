@@ -2,6 +2,7 @@ package parquet
 
 import (
 	"fmt"
+	"io"
 	"reflect"
 
 	"github.com/parquet-go/parquet-go"
@@ -13,10 +14,10 @@ const groupSize = 32 << 20
 
 // Writer writes files of T, a struct.
 type Writer[T any] struct {
-	out    output
-	rows   *parquet.GenericBuffer[T]
-	writer *parquet.GenericWriter[T]
-	one    [1]T
+	out     output
+	rows    []T // gathered: the library writes a batch column by column
+	writer  *parquet.GenericWriter[T]
+	flushed int64 // bytes of the file before the present row group
 }
 
 // output lets the library append to a slice.
@@ -33,54 +34,82 @@ func NewWriter[T any](codec string) (w *Writer[T], err error) {
 	if t.Kind() != reflect.Struct {
 		return nil, fmt.Errorf("records of Parquet files are structs, and %v is none", t)
 	}
-	codecs := map[string]compress.Codec{"": &parquet.Snappy, "snappy": &parquet.Snappy, "zstd": &parquet.Zstd, "gzip": &parquet.Gzip, "none": &parquet.Uncompressed}
-	c, ok := codecs[codec]
-	if !ok {
-		return nil, fmt.Errorf("no compression of Parquet files is called %q; take snappy, zstd, gzip or none", codec)
+	options, err := writerOptions(codec)
+	if err != nil {
+		return nil, err
 	}
 	defer func() { // the library panics for types that it cannot write
 		if p := recover(); p != nil {
 			w, err = nil, fmt.Errorf("%v cannot be written to Parquet files: %v", t, p)
 		}
 	}()
-	w = &Writer[T]{rows: parquet.NewGenericBuffer[T]()}
-	w.writer = parquet.NewGenericWriter[T](&w.out, parquet.Compression(c), parquet.CreatedBy("weir", "1", ""))
+	w = &Writer[T]{}
+	w.writer = parquet.NewGenericWriter[T](&w.out, options...)
 	return w, nil
 }
 
-// Append adds a record, and appends to buf what is ready.
-func (w *Writer[T]) Append(buf []byte, v *T) ([]byte, error) {
-	w.one[0] = *v
-	if _, err := w.rows.Write(w.one[:]); err != nil {
-		return buf, err
+func writerOptions(codec string) ([]parquet.WriterOption, error) {
+	c, ok := map[string]compress.Codec{
+		"": &parquet.Snappy, "snappy": &parquet.Snappy, "zstd": &parquet.Zstd, "gzip": &parquet.Gzip, "none": &parquet.Uncompressed, "uncompressed": &parquet.Uncompressed,
+	}[codec]
+	if !ok {
+		return nil, fmt.Errorf("no compression of Parquet files is called %q; take snappy, zstd, gzip or none", codec)
 	}
-	if w.rows.Size() < groupSize {
-		return buf, nil
-	}
-	return w.group(buf)
+	// Pages of version 1 are those that all readers know.
+	return []parquet.WriterOption{parquet.Compression(c), parquet.CreatedBy("weir", "1", ""), parquet.DataPageVersion(1)}, nil
 }
 
-// group writes a row group.
-func (w *Writer[T]) group(buf []byte) ([]byte, error) {
-	w.out.buf = buf
-	if w.rows.Len() > 0 {
-		if _, err := w.writer.WriteRowGroup(w.rows); err != nil {
-			return w.out.buf, err
-		}
-		w.rows.Reset()
+// Append adds a record, and appends to buf what is ready. It keeps a copy of *v, so what that refers to must not change.
+func (w *Writer[T]) Append(buf []byte, v *T) ([]byte, error) {
+	if w.rows = append(w.rows, *v); len(w.rows) < batchRows {
+		return buf, nil
 	}
-	return w.out.buf, nil
+	w.out.buf = buf
+	err := w.write()
+	return w.out.buf, err
+}
+
+func (w *Writer[T]) write() error {
+	_, err := w.writer.Write(w.rows)
+	if w.rows = w.rows[:0]; err != nil {
+		return err
+	}
+	return flushFull(w.writer, &w.flushed)
 }
 
 // End appends the rest of the file. The next record begins another one.
 func (w *Writer[T]) End(buf []byte) ([]byte, error) {
-	buf, err := w.group(buf)
-	if err != nil {
+	w.out.buf = buf
+	if err := w.write(); err != nil {
 		return buf, err
 	}
-	w.out.buf = buf
-	err = w.writer.Close()
-	buf = w.out.buf
-	w.writer.Reset(&w.out)
+	w.flushed = 0
+	return w.out.end(w.writer)
+}
+
+// fileWriter is what the library's writers have in common.
+type fileWriter interface {
+	Size() int64
+	Flush() error
+	Close() error
+	Reset(io.Writer)
+}
+
+// flushFull ends the row group if it is full. *flushed is where it began.
+func flushFull(w fileWriter, flushed *int64) error {
+	if w.Size()-*flushed < groupSize {
+		return nil
+	}
+	err := w.Flush()
+	*flushed = w.Size()
+	return err
+}
+
+// end ends the file, and makes w ready for the next.
+func (o *output) end(w fileWriter) ([]byte, error) {
+	err := w.Close()
+	buf := o.buf
+	o.buf = nil
+	w.Reset(o)
 	return buf, err
 }

@@ -1,0 +1,142 @@
+package connectortest
+
+import (
+	"context"
+	"io"
+	"net"
+	"sync"
+	"testing"
+	"time"
+)
+
+// Link stands between a connector and the server of a test, on the loopback, and passes TCP on. VerifySourceOutages and VerifySinkOutages
+// break it.
+type Link struct {
+	listener net.Listener
+	server   string
+	// running has the goroutines, which end with the test.
+	running sync.WaitGroup
+
+	// mu guards all below.
+	mu      sync.Mutex
+	conns   map[net.Conn]bool // nil once the test has ended
+	fault   fault
+	answers int  // pieces that the server has sent since the fault was planned
+	refuse  int  // connections that are still to be refused
+	paused  bool // the test itself uses the link
+}
+
+// fault is what goes wrong with a link. It goes by what is sent, so it happens on a machine of any speed.
+type fault struct {
+	slow bool // each answer comes late
+	at   int  // this answer, from 1, is cut in half, and all connections break; 0 for none
+	away int  // so many connections are refused after that
+}
+
+// slowness is how long a slow link holds each answer.
+const slowness = 10 * time.Millisecond
+
+// NewLink makes a link to the server at HOST:PORT.
+func NewLink(t testing.TB, server string) *Link {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := &Link{listener: listener, server: server, conns: map[net.Conn]bool{}}
+	l.running.Go(func() {
+		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
+			l.running.Go(func() { l.serve(client) })
+		}
+	})
+	t.Cleanup(func() {
+		listener.Close()
+		l.locked(func() { l.cut(); l.conns = nil })
+		l.running.Wait()
+	})
+	return l
+}
+
+// Addr is what the connector is to connect to.
+func (l *Link) Addr() net.Addr { return l.listener.Addr() }
+
+func (l *Link) locked(f func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f()
+}
+
+// cut is called with mu held.
+func (l *Link) cut() {
+	for c := range l.conns {
+		c.Close()
+	}
+}
+
+// plan sets the next fault, and returns how many answers there were under the last one.
+func (l *Link) plan(f fault) (answers int) {
+	l.locked(func() { answers, l.fault, l.answers, l.refuse = l.answers, f, 0, 0 })
+	return answers
+}
+
+// unharmed runs f while nothing goes wrong.
+func (l *Link) unharmed(f func()) {
+	l.locked(func() { l.paused = true })
+	defer l.locked(func() { l.paused = false })
+	f()
+}
+
+func (l *Link) admit(client net.Conn) (ok bool) {
+	l.locked(func() {
+		if l.refuse > 0 && !l.paused {
+			l.refuse--
+		} else if ok = l.conns != nil; ok {
+			l.conns[client] = true
+		}
+	})
+	return ok
+}
+
+func (l *Link) serve(client net.Conn) {
+	defer client.Close()
+	if !l.admit(client) {
+		return
+	}
+	defer l.locked(func() { delete(l.conns, client) })
+	server, err := net.Dial("tcp", l.server)
+	if err != nil {
+		return
+	}
+	l.running.Go(func() {
+		_, _ = io.Copy(server, client) // until either side has gone
+		server.Close()
+	})
+	buf := make([]byte, 64<<10)
+	for n, err := server.Read(buf); err == nil; n, err = server.Read(buf) {
+		l.harm(client, buf[:n])
+		if _, err := client.Write(buf[:n]); err != nil {
+			return
+		}
+	}
+}
+
+// harm does to an answer what is planned for it.
+func (l *Link) harm(client net.Conn, answer []byte) {
+	slow := false
+	l.locked(func() {
+		if l.paused {
+			return
+		}
+		slow = l.fault.slow
+		if l.answers++; l.answers == l.fault.at {
+			_, _ = client.Write(answer[:len(answer)/2])
+			l.refuse = l.fault.away
+			l.cut()
+		}
+	})
+	if slow {
+		wait, cancel := context.WithTimeout(context.Background(), slowness)
+		defer cancel()
+		<-wait.Done()
+	}
+}

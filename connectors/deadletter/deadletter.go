@@ -1,0 +1,163 @@
+package deadletter
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+)
+
+// Letter is a piece of input that is no record, with its place and the reason.
+type Letter = connectors.DeadLetter
+
+// Letters are written at each checkpoint and at the end of each split, and before that within these limits.
+const (
+	maxHeld = 4 << 20           // bytes
+	maxAge  = flow.Time(10_000) // milliseconds
+)
+
+// To is src with its rejects written to sink, at least once: files.JSONSink[deadletter.Letter](dir), or kafka.LetterSink. They still count
+// as rejects. If the sink fails, the job does. A job's checkpoints fit it with and without To.
+func To[T any](src connectors.Source[T], sink connectors.Sink[Letter]) connectors.Source[T] {
+	return &source[T]{src, sink}
+}
+
+type source[T any] struct {
+	connectors.Source[T]
+	sink connectors.Sink[Letter]
+}
+
+// Unwrap is for connectors.Unwrap.
+func (s *source[T]) Unwrap() connectors.Source[T] { return s.Source }
+
+func (s *source[T]) Check() error {
+	if s.sink == nil {
+		return errors.New("dead letters: no sink was given")
+	}
+	if err := s.sink.Check(); err != nil {
+		return fmt.Errorf("dead letters: %w", err)
+	}
+	return s.Source.Check()
+}
+
+func (s *source[T]) Reader(ctx connectors.ReaderContext) (connectors.Reader[T], error) {
+	q := &queue{ctx: ctx, sink: s.sink}
+	if ctx.BeforeCheckpoint != nil {
+		ctx.BeforeCheckpoint(q.flush)
+	}
+	ctx.Reject, ctx.DeadLetter = q.reject, func(l Letter) { q.whole = &l }
+	inner, err := s.Source.Reader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &reader[T]{inner, q}, nil
+}
+
+type reader[T any] struct {
+	connectors.Reader[T]
+	queue *queue
+}
+
+func (r *reader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) {
+	inner, err := r.Reader.Open(s)
+	if err != nil {
+		return nil, err
+	}
+	return &splitReader[T]{inner, r.queue}, nil
+}
+
+// Completed implements connectors.Acknowledged.
+func (r *reader[T]) Completed(id flow.CheckpointID, splits []connectors.Split) {
+	if a, ok := r.Reader.(connectors.Acknowledged); ok {
+		a.Completed(id, splits)
+	}
+}
+
+type splitReader[T any] struct {
+	connectors.SplitReader[T]
+	queue *queue
+}
+
+func (r *splitReader[T]) Poll(most int, emit func(*T, flow.Time)) (connectors.Status, flow.Time, error) {
+	q := r.queue
+	status, next, err := r.SplitReader.Poll(most, emit)
+	switch {
+	case len(q.held) == 0:
+	case err != nil, status == connectors.SplitDone, q.ctx.BeforeCheckpoint == nil, q.ctx.Clock.Now() >= q.due:
+		err = errors.Join(err, q.flush())
+	case status == connectors.Idle:
+		next = min(next, q.due)
+	}
+	return status, next, err
+}
+
+// queue holds the letters of one reader.
+type queue struct {
+	ctx   connectors.ReaderContext
+	sink  connectors.Sink[Letter]
+	whole *Letter // of the next reject, if the reader has told it
+
+	held []Letter
+	size int
+	due  flow.Time
+}
+
+func (q *queue) reject(r connectors.Reject) error {
+	l := Letter{Source: r.Source, Offset: r.Offset, Line: r.Line, Reason: r.Reason, Value: []byte(r.Data)}
+	if q.whole != nil {
+		l, q.whole = *q.whole, nil
+	}
+	l.Source, l.Reason = strings.ToValidUTF8(l.Source, "?"), strings.ToValidUTF8(l.Reason, "?") // a reason may quote the input
+	if len(q.held) == 0 {
+		q.due = q.ctx.Clock.Now().Add(maxAge)
+	}
+	q.held, q.size = append(q.held, l), q.size+len(l.Source)+len(l.Reason)+len(l.Key)+len(l.Value)
+	if err := q.ctx.Reject(r); err != nil || q.size < maxHeld {
+		return err
+	}
+	return q.flush()
+}
+
+func (q *queue) flush() error {
+	if len(q.held) == 0 {
+		return nil
+	}
+	letters := q.held
+	q.held, q.size = nil, 0
+	if err := q.commit(letters); err != nil {
+		return fmt.Errorf("dead letters: %w", err)
+	}
+	return nil
+}
+
+// commit writes letters as a job of its own would, with one checkpoint at its end.
+func (q *queue) commit(letters []Letter) (err error) {
+	c := &q.ctx
+	ctx := connectors.WriterContext{Job: c.Job, UID: c.UID, Name: c.Name, Subtask: c.Subtask, Parallelism: c.Parallelism, Run: rand.Text(), Clock: c.Clock, Log: c.Log}
+	var w connectors.WrappedWriter[Letter]
+	if w.Writer, err = q.sink.Writer(ctx, nil); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, w.Close()) }()
+	for i := range letters {
+		if err := w.Write(&letters[i], flow.MinTime); err != nil {
+			return err
+		}
+	}
+	prepared, err := w.Prepare(1, true)
+	if wait := w.Settle(); err == nil && wait != nil {
+		err = wait()
+	}
+	if err != nil || len(prepared) == 0 {
+		return err
+	}
+	committer, err := q.sink.Committer(ctx)
+	if err != nil {
+		return err
+	}
+	return errors.Join(committer.Commit(context.Background(), prepared), committer.Close())
+}

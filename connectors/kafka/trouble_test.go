@@ -1,0 +1,230 @@
+package kafka_test
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/connectortest"
+	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/connectors/format/avro"
+	"github.com/weirstream/weir/connectors/kafka"
+	"github.com/weirstream/weir/connectors/kafka/embedded"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/timeservice"
+)
+
+func says(t testing.TB, err error, words ...string) {
+	t.Helper()
+	if err == nil || !slices.ContainsFunc(words, func(w string) bool { return strings.Contains(err.Error(), w) }) {
+		t.Errorf("%v; it should say one of %q", err, words)
+	}
+}
+
+func textsOf(c kafka.Cluster, topic string, to kafka.Position) connectors.Source[string] {
+	return kafka.Source(kafka.SourceConfig[string]{Cluster: c, Topics: []string{topic}, Format: format.Text(), To: to, Discovery: 10 * time.Millisecond})
+}
+
+// send writes one message, and waits for it.
+func send(c kafka.Cluster, topic, value string) error {
+	w, err := kafka.Sink(kafka.SinkConfig[string]{Cluster: c, Topic: topic, Format: format.Text()}).Writer(connectors.WriterContext{}, nil)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	if err = w.Write(&value, flow.MinTime); err == nil {
+		_, err = w.Prepare(1, true)
+	}
+	return err
+}
+
+// readUntilError reads the first split that finder finds with src, and calls each for its records. It is nil after two minutes.
+func readUntilError[T any](t *testing.T, finder connectors.Source[string], src connectors.Source[T], each func()) error {
+	e, _ := finder.Enumerator()
+	splits, _, err := e.Discover(t.Context())
+	if e.Close(); err != nil {
+		t.Fatal(err)
+	}
+	r, _ := src.Reader(connectors.ReaderContext{Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler), Wake: func() {},
+		Reject: func(r connectors.Reject) error { t.Error("rejected:", r); return errors.New("rejected") }})
+	defer r.Close()
+	open, err := r.Open(splits[0])
+	for end := time.Now().Add(2 * time.Minute); err == nil && time.Now().Before(end); <-time.After(5 * time.Millisecond) {
+		_, _, err = open.Poll(1, func(*T, flow.Time) { each() })
+	}
+	return err
+}
+
+// closable is a broker's port that can turn all clients away, and stays ours meanwhile.
+type closable struct {
+	net.Listener
+	refuse atomic.Int64 // so many connections
+	conns  sync.Map
+	as     net.Addr // what the broker tells clients to connect to
+}
+
+func (l *closable) Addr() net.Addr { return l.as }
+
+func (l *closable) Accept() (net.Conn, error) {
+	for {
+		c, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if l.conns.Store(c, nil); l.refuse.Add(-1) < 0 {
+			return c, nil
+		}
+		c.Close()
+	}
+}
+
+func (l *closable) goAway() {
+	l.refuse.Store(math.MaxInt64)
+	for c := range l.conns.Range {
+		c.(net.Conn).Close()
+	}
+}
+
+// linked starts an embedded broker that is reached through a link.
+func linked(t *testing.T) (kafka.Cluster, *closable, *connectortest.Link) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	link := connectortest.NewLink(t, ln.Addr().String())
+	port := &closable{Listener: ln, as: link.Addr()}
+	b, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.AllowAutoTopicCreation(), kfake.DefaultNumPartitions(1),
+		kfake.ListenFn(func(string, string) (net.Listener, error) { return port, nil }))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(b.Close)
+	return kafka.Cluster{Brokers: []string{link.Addr().String()}}, port, link
+}
+
+// waitsMuch marks a test that spends its time in the pauses of the client.
+func waitsMuch(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for retries: make test-all runs it")
+	}
+	t.Parallel()
+}
+
+func TestBrokerAway(t *testing.T) {
+	waitsMuch(t)
+	cluster, port, _ := linked(t)
+	write(t, cluster, "in", "a")
+	port.refuse.Store(5)
+	if got := readCommitted(t, cluster, "in"); len(got) != 1 {
+		t.Errorf("from a broker that comes late: %q", got)
+	}
+	hasty := cluster
+	hasty.GiveUp = 300 * time.Millisecond
+	says(t, readUntilError(t, textsOf(cluster, "in", kafka.Position{}), textsOf(hasty, "in", kafka.Position{}), port.goAway), "no broker has answered for 300ms: ")
+	_, err := connectortest.Splits(textsOf(hasty, "in", kafka.Latest()))
+	says(t, err, "no broker has answered for 300ms: ")
+	says(t, send(hasty, "in", "b"), "taken no message for 300ms: ", "was not taken")
+}
+
+func TestSourceOutages(t *testing.T) {
+	waitsMuch(t)
+	cluster, _, link := linked(t)
+	write(t, cluster, "in", "a", "b", "c")
+	connectortest.VerifySourceOutages(t, link, textsOf(cluster, "in", kafka.Latest()), []string{"a", "b", "c"})
+}
+
+func TestSinkOutages(t *testing.T) {
+	waitsMuch(t)
+	cluster, _, link := linked(t)
+	runs := 0
+	connectortest.VerifySinkOutages(t, link, connectortest.SinkCase[string]{Records: strings.Fields("a b c d e"), New: func(t testing.TB) (connectors.Sink[string], func() []string) {
+		runs++
+		topic := fmt.Sprint("out", runs)
+		return kafka.Sink(kafka.SinkConfig[string]{Cluster: cluster, Topic: topic, Format: format.Text(), ExactlyOnce: true, TransactionalID: topic}),
+			func() []string { return committed(t, cluster, topic) }
+	}})
+}
+
+func TestTopicTrouble(t *testing.T) {
+	waitsMuch(t)
+	each(t, 2, func(t *testing.T, s server) {
+		cluster := s.cluster()
+		write(t, cluster, "in", "a")
+		_, err := connectortest.Splits(textsOf(cluster, "none", kafka.Latest()))
+		says(t, err, "there is no topic none")
+
+		err = send(cluster, "in", strings.Repeat("x", 2<<20))
+		if says(t, err, "a value of 2097152 bytes was not taken: MESSAGE_TOO_LARGE"); !connectors.IsPermanent(err) {
+			t.Error("a message that is too large would be tried again")
+		}
+		if real, ok := s.(*apache); ok {
+			testToken(t, real)
+		}
+
+		e, _ := textsOf(cluster, "in", kafka.Position{}).Enumerator()
+		defer e.Close()
+		if splits, _, err := e.Discover(t.Context()); len(splits) != 2 {
+			t.Fatal(splits, err)
+		}
+		notices := func(words string) {
+			var err error
+			for end := time.Now().Add(2 * time.Minute); time.Now().Before(end) && (err == nil || !strings.Contains(err.Error(), words)); {
+				_, _, err = e.Discover(t.Context())
+			}
+			says(t, err, words)
+		}
+		if _, err := admin(t, cluster).DeleteTopic(t.Context(), "in"); err != nil {
+			t.Fatal(err)
+		}
+		notices("topic in was deleted")
+		if err := create(t.Context(), cluster, "in", 1); err != nil {
+			t.Fatal(err)
+		}
+		notices("has 1 partitions, and had 2")
+	})
+}
+
+// testToken logs in with the unsigned tokens that a broker takes unless it is given an issuer.
+func testToken(t *testing.T, s *apache) {
+	with := func(expires time.Time) connectors.Source[string] {
+		part := func(s string) string { return base64.RawURLEncoding.EncodeToString([]byte(s)) + "." }
+		token := part(`{"alg":"none"}`) + part(fmt.Sprintf(`{"sub":"ann","iat":1,"exp":%d}`, expires.Unix()))
+		login := &kafka.SASL{Mechanism: "OAUTHBEARER", Token: func(context.Context) (string, error) { return token, nil }}
+		return textsOf(kafka.Cluster{Brokers: []string{s.withTokens}, SASL: login}, "in", kafka.Latest())
+	}
+	if splits, err := connectortest.Splits(with(time.Now().Add(time.Hour))); len(splits) != 2 {
+		t.Error(splits, err)
+	}
+	_, err := connectortest.Splits(with(time.Unix(2, 0)))
+	says(t, err, "oauth", "invalid_token")
+}
+
+// Messages wait for a registry that is away. They are no rejects.
+func TestRegistryAway(t *testing.T) {
+	cluster := broker(t, embedded.Config{Partitions: 1})
+	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
+	defer registry.Close()
+	write(t, cluster, "in", "\x00\x00\x00\x00\x01\x00\x00")
+	hasty := cluster
+	hasty.GiveUp = 100 * time.Millisecond
+	src := kafka.Source(kafka.SourceConfig[sale]{Cluster: hasty, Topics: []string{"in"}, Format: avro.Registered[sale](avro.Registry{URL: []string{registry.URL}}, "")})
+	err := readUntilError(t, textsOf(cluster, "in", kafka.Latest()), src, func() { t.Error("a record without its schema") })
+	if says(t, err, "registry"); connectors.IsPermanent(err) {
+		t.Error("the job would not be tried again")
+	}
+}

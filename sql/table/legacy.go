@@ -1,0 +1,49 @@
+package table
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// legacyKeys are the options of Flink before 1.11 whose names of today are not just those without "connector.". "" is for options
+// that mean nothing any more.
+var legacyKeys = map[string]string{
+	"connector.type": "connector", "format.type": "format", "connector.table": "table-name",
+	"connector.startup-mode": "scan.startup.mode", "connector.specific-offsets": "scan.startup.specific-offsets",
+	"connector.startup-timestamp-millis": "scan.startup.timestamp-millis", "connector.sink-partitioner": "sink.partitioner",
+	"connector.write.flush.max-rows": "sink.buffer-flush.max-rows", "connector.write.flush.interval": "sink.buffer-flush.interval",
+	"connector.write.max-retries": "sink.max-retries",
+
+	"connector.version": "", "connector.property-version": "", "format.property-version": "", "format.derive-schema": "",
+	"format.json-schema": "", "format.line-delimiter": "", "update-mode": "", "connector.properties.zookeeper.connect": "",
+}
+
+// legacyProperty is one half of a setting for Kafka's client in its oldest form.
+var legacyProperty = regexp.MustCompile(`^(connector\.properties\.\d+\.)(key|value)$`)
+
+// modernized rewrites the options of a table with 'connector.type' to those of today.
+func modernized(old map[string]string) map[string]string {
+	now := map[string]string{}
+	if old["format.type"] == "json" { // which had times as in RFC 3339
+		now["json.timestamp-format.standard"] = "RFC-3339"
+	}
+	for _, key := range slices.Sorted(maps.Keys(old)) {
+		value := old[key]
+		if m := legacyProperty.FindStringSubmatch(key); m != nil {
+			key, value = "connector.properties."+old[m[1]+"key"], old[m[1]+"value"]
+		}
+		switch renamed, known := legacyKeys[key]; {
+		case known:
+			now[renamed] = value
+		case strings.HasPrefix(key, "format.fields."): // the columns once more
+		case strings.HasPrefix(key, "format."):
+			now[old["format.type"]+strings.TrimPrefix(key, "format")] = value
+		default:
+			now[strings.TrimPrefix(strings.Replace(key, "connector.read.", "scan.", 1), "connector.")] = value
+		}
+	}
+	delete(now, "")
+	return now
+}
