@@ -257,8 +257,13 @@ func whereWords(c *cobra.Command) []string {
 
 // print writes v as JSON if that was asked for, else what text makes.
 func (s *session) print(v any, text func() string) error {
+	return s.printAsIs(v, func() string { return hinted(text()) })
+}
+
+// printAsIs is print for the data of users, in which nothing is a hint.
+func (s *session) printAsIs(v any, text func() string) error {
 	if !s.flags.json {
-		_, err := io.WriteString(s.out, hinted(text()))
+		_, err := io.WriteString(s.out, text())
 		return err
 	}
 	e := json.NewEncoder(s.out)

@@ -38,15 +38,15 @@ func quoted(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// commandNames finds "node" where one of the commands follows.
-var commandNames = regexp.MustCompile(`\bnode (actors|cancel|checkpoints|completion|config|info|inspect|jobs|kafka|keys|list|logs|members|metrics|rescale|run|savepoint|sql|start|state|stop|trace|try|version|why|--help)\b`)
+// commandNames finds "node" where one of the commands follows. The end of a path such as bin/node is left alone.
+var commandNames = regexp.MustCompile(`(^|[\s(])node (actors|cancel|checkpoints|completion|config|info|inspect|jobs|kafka|keys|list|logs|members|metrics|rescale|run|savepoint|sql|start|state|stop|trace|try|version|why|--help)\b`)
 
 // hinted has the commands in a text begin as this binary was called.
 func hinted(text string) string {
 	if self == "node" {
 		return text
 	}
-	return commandNames.ReplaceAllStringFunc(text, func(s string) string { return self + strings.TrimPrefix(s, "node") })
+	return commandNames.ReplaceAllStringFunc(text, func(s string) string { return strings.Replace(s, "node", self, 1) })
 }
 
 // hintHelp does so in the help of all commands.

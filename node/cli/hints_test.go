@@ -27,3 +27,13 @@ func TestHintsNameThisBinary(t *testing.T) {
 		t.Errorf("%s", errOut)
 	}
 }
+
+// A command that names the binary already is left as it is.
+func TestHintsOnce(t *testing.T) {
+	for _, name := range []string{"bin/node", "./node", "/usr/bin/weir-node"} {
+		calledBy(t, name)
+		if got, want := hinted("go on with: "+commandLine("run", "x")+" (node list)"), "go on with: "+name+" run x ("+name+" list)"; got != want {
+			t.Errorf("%q, expected %q", got, want)
+		}
+	}
+}

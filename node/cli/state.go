@@ -37,7 +37,7 @@ func stateCommand() *cobra.Command {
 			return err
 		}
 		s.say("job %s, as of %v at %s", j.ID, flow.CheckpointID(view.Checkpoint), moment(flow.Time(view.Completed)))
-		err = s.print(view, func() string { return stateViewText(view, s.width) })
+		err = s.printAsIs(view, func() string { return stateViewText(view, s.width) })
 		switch {
 		case view.More:
 			s.say("there are more than these %d entries: raise --limit, or print all with node inspect, from %s in the checkpoint store", len(view.Entries), view.Location)
