@@ -41,3 +41,6 @@ func (g *Graph) Notes() []string {
 	}
 	return notes
 }
+
+// Notes are those of the graph that j was made of.
+func (j *JobGraph) Notes() []string { return j.graph.Notes() }

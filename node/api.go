@@ -290,7 +290,11 @@ func (a *api) Warnings(id string) []string {
 	if !ok {
 		return nil
 	}
-	return a.p.shared(j)
+	warnings := a.p.shared(j)
+	if spec, ok := a.p.env.Jobs.Spec(j.ID); ok && spec.Graph != nil {
+		warnings = append(warnings, spec.Graph.Notes()...)
+	}
+	return warnings
 }
 
 // Cancel implements web.Commands.

@@ -30,7 +30,7 @@ func (p *process) askWiring(id flow.JobID, c actors.Code) ([]byte, error) {
 	defer cancel()
 	var w jobgraph.Wiring
 	if err := p.host.ask(ctx, m, id, c.Program, callWiring, c, &w); err != nil {
-		return nil, fmt.Errorf("job %s: %w", c.Job, err)
+		return nil, fmt.Errorf("in the program: %w", err)
 	}
 	var b bytes.Buffer
 	z := gzip.NewWriter(&b)

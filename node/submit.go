@@ -70,7 +70,7 @@ func (p *process) submit(s submission) (flow.JobID, error) {
 	if err := p.record(term, j); err != nil {
 		return "", err
 	}
-	for _, w := range p.shared(j) {
+	for _, w := range append(p.shared(j), spec.Graph.Notes()...) {
 		p.log.Warn(w)
 	}
 	return id, p.begin(spec)
