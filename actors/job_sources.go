@@ -36,6 +36,9 @@ type sourceMaster struct {
 	looked     bool // at least once, so that there is nothing for readers that wait
 	eager      bool // readers have several splits
 	dead       bool
+	readers    []readerProgress // by subtask
+	watermark  flow.Time        // the largest that a reader has reported
+	dealt      int              // readers that were given a split
 }
 
 // rewind makes all enumerators and assigners anew, from a checkpoint or from the beginning.
@@ -97,6 +100,7 @@ func (s *sourceMaster) open(m *checkpoint.Manifest) (err error) {
 		return fmt.Errorf("source %s: %w", s.uid, err)
 	}
 	assignment, p := s.enumerator.Assignment(), s.vertex.Parallelism
+	s.readers, s.watermark = make([]readerProgress, p), flow.MinTime
 	s.eager = assignment == connectors.Eager
 	s.splits = scheduler.NewSplits(s.uid, assignment, p)
 	if m != nil {
@@ -231,39 +235,33 @@ func (j *job) rewindReaders(e scheduler.RegionRestored) {
 	for _, v := range j.graph.Vertices {
 		uid := v.Steps[0].UID
 		if s := j.sources[uid]; s != nil && len(readers[uid]) > 0 {
+			s.forget(readers[uid], e.Attempt)
 			s.answer(s.splits.Rewind(readers[uid], e.Attempt))
 		}
 	}
 }
 
 func (j *job) requestSplits(m requestSplits) {
-	if s := j.sources[m.UID]; s != nil {
-		s.answer(s.splits.Requested(scheduler.SplitRequest{Subtask: m.Subtask.Index, Attempt: m.Attempt, Request: m.Request}))
-		s.tellWaiting(m.Subtask.Index)
-	}
-}
-
-// everybody is no subtask, but all.
-const everybody = -1
-
-// tellWaiting tells a reader that waits, or all that do, that there is nothing for them to read for now. A reader asks again and again
-// while it waits, so that it hears of it though a message is lost.
-func (s *sourceMaster) tellWaiting(subtask int) {
-	if !s.looked {
+	s := j.sources[m.UID]
+	if s == nil {
 		return
 	}
-	for _, r := range s.splits.Waiting() {
-		if subtask == everybody || subtask == r.Subtask {
-			s.assign(assignSplits{Attempt: r.Attempt, Subtask: flow.SubtaskID{Vertex: s.vertex.ID, Index: r.Subtask}, Request: r.Request, NoneYet: true})
-		}
+	if m.Request != 0 {
+		s.answer(s.splits.Requested(scheduler.SplitRequest{Subtask: m.Subtask.Index, Attempt: m.Attempt, Request: m.Request}))
 	}
+	s.reported(m)
+	s.tellWaiting(m.Subtask.Index)
 }
 
 func (s *sourceMaster) answer(answers []scheduler.SplitAnswer) {
 	more := s.eager && !s.splits.Done()
 	for _, a := range answers {
 		id := flow.SubtaskID{Vertex: s.vertex.ID, Index: a.Subtask}
-		s.assign(assignSplits{Attempt: a.Attempt, Subtask: id, Request: a.Request, Splits: a.Splits, NoMore: a.NoMore, More: more && !a.NoMore})
+		s.assign(assignSplits{Attempt: a.Attempt, Subtask: id, Request: a.Request, Splits: a.Splits, NoMore: a.NoMore, More: more && !a.NoMore, Report: !s.eager && !s.splits.Done()})
+		if r := &s.readers[a.Subtask]; len(a.Splits) > 0 && !r.hadSplit {
+			r.hadSplit = true
+			s.dealt++
+		}
 	}
 }
 

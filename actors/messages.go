@@ -192,6 +192,11 @@ type (
 		NoMore  bool
 		// NoneYet: the request waits, as there is nothing to read for now.
 		NoneYet bool
+		// With NoneYet, the reader goes on to Watermark, or turns idle if Spare: see sourceMaster.tellWaiting.
+		Watermark flow.Time
+		Spare     bool
+		// Report asks the reader to tell its watermark while it reads: other readers may follow it.
+		Report bool
 		// More may be found later for a reader that has splits already: it is to ask again at once.
 		More bool
 	}
@@ -207,10 +212,11 @@ type (
 	subtaskDrained struct{ scheduler.SubtaskDrained }
 	subtaskClosed  struct{ scheduler.SubtaskClosed }
 	requestSplits  struct {
-		Subtask flow.SubtaskID
-		UID     string
-		Attempt flow.Attempt
-		Request int64
+		Subtask   flow.SubtaskID
+		UID       string
+		Attempt   flow.Attempt
+		Request   int64     // 0 asks for nothing, and only reports Watermark
+		Watermark flow.Time // the reader's
 	}
 )
 

@@ -21,8 +21,8 @@ type SourceHead interface {
 	Assign(splits []connectors.Split, noMore bool) error
 	// Wants reports whether the reader has nothing to read and could take a split.
 	Wants() bool
-	// NoneYet says that there is no split for this reader for now: it does not hold back event time.
-	NoneYet()
+	// NoneYet says that there is no split for this reader for now. A reader without any takes w as its watermark.
+	NoneYet(w flow.Watermark)
 	// Positions is where the splits stand, for checkpoint id.
 	Positions(id flow.CheckpointID) Positions
 	// Splits says how the splits being read stand, for people.
@@ -181,8 +181,8 @@ func (s *Source[T]) Assign(splits []connectors.Split, noMore bool) error {
 func (s *Source[T]) Wants() bool { return len(s.splits) == 0 && !s.noMore }
 
 // NoneYet implements SourceHead.
-func (s *Source[T]) NoneYet() {
-	s.watermark.Vacate()
+func (s *Source[T]) NoneYet(w flow.Watermark) {
+	s.watermark.Vacate(w)
 	s.advance()
 }
 

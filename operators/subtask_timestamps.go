@@ -18,7 +18,14 @@ type timestamps struct {
 	ctx   *Context
 	all   *timeservice.SplitWatermarks
 	marks *timeservice.SplitWatermark
+	// inputIdle is what the last watermark that came in has said.
+	inputIdle bool
+	// warnAt is when the log hears that no record has come; flow.MaxTime for never.
+	warnAt flow.Time
 }
+
+// silenceWarned is how long a subtask may go without its first record before the log says that event time waits for it, in milliseconds.
+const silenceWarned = 10_000
 
 // NewAssignTimestamps returns an operator that stamps records and makes watermarks as s says.
 func NewAssignTimestamps[T any](s timeservice.WatermarkStrategy[T]) Operator {
@@ -49,6 +56,15 @@ func NewAssignTimestamps[T any](s timeservice.WatermarkStrategy[T]) Operator {
 // OwnsWatermarks implements WatermarkOwner.
 func (a *timestamps) OwnsWatermarks() {}
 
+// HearWatermark implements WatermarkHearer. The times that come in are dropped, but an idle input makes this step idle.
+func (a *timestamps) HearWatermark(w flow.Watermark) {
+	if w.Idle != a.inputIdle {
+		a.inputIdle = w.Idle
+		a.marks.SetIdle(w.Idle)
+		a.check()
+	}
+}
+
 // Ports implements Operator.
 func (a *timestamps) Ports() ([]InputPort, []OutputPort) {
 	return []InputPort{a.in}, []OutputPort{a.out}
@@ -60,6 +76,11 @@ func (a *timestamps) Open(ctx *Context) error {
 	now := ctx.Clock.Now()
 	a.all = a.open(ctx.RestoredWatermark, now)
 	a.marks = a.all.Open(ctx.RestoredWatermark, now)
+	a.warnAt = flow.MaxTime
+	if ctx.Parallelism > 1 {
+		a.warnAt = now.Add(silenceWarned)
+		ctx.Task.WakeAt(a.warnAt)
+	}
 	a.start(a)
 	a.check()
 	return nil
@@ -88,7 +109,22 @@ func (a *timestamps) check() {
 }
 
 // ProcessingTime implements Operator.
-func (a *timestamps) ProcessingTime(flow.Time) bool {
+func (a *timestamps) ProcessingTime(now flow.Time) bool {
 	a.check()
+	switch {
+	case a.warnAt == flow.MaxTime || a.marks.Began() || a.marks.Idle():
+	case now < a.warnAt:
+		a.ctx.Task.WakeAt(a.warnAt)
+	default:
+		a.warnAt = flow.MaxTime
+		a.ctx.Log.Warn("event time stands still: no record has come to this subtask; give its watermark strategy WithIdleness, or give the strategy to the source",
+			"operator", a.ctx.Name)
+	}
+	return true
+}
+
+// Finish implements Operator.
+func (a *timestamps) Finish() bool {
+	a.warnAt = flow.MaxTime
 	return true
 }

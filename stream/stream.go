@@ -114,6 +114,9 @@ func Filter[T any](s Stream[T], keep func(v *T) bool, opts ...Option) Stream[T] 
 }
 
 // AssignTimestamps gives records new times and makes watermarks from those, instead of the ones that come in.
+//
+// A subtask that gets no records stops event time, unless its input is idle or w has WithIdleness; the log says so after 10 s. Where there may be
+// fewer files than subtasks, give the strategy to From.
 func (s Stream[T]) AssignTimestamps(w WatermarkStrategy[T], opts ...Option) Stream[T] {
 	opts = append([]Option{StartNewChain()}, opts...)
 	return then[T, T](s, "timestamps", func() operators.Operator { return operators.NewAssignTimestamps(w) }, checkWatermarks(w), opts)

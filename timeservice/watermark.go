@@ -84,7 +84,7 @@ func (p punctuated[T]) OnPeriodic() flow.Time                        { return fl
 
 // SplitWatermarks makes the watermark of one source subtask of those of its splits: the least over all that are not idle.
 // A split that has ended is out of it. With no split at all the watermark stands still and is not idle, unless that has
-// lasted for the strategy's Idleness as well, or Vacate has said that there is none to be had.
+// lasted for the strategy's Idleness as well, or Vacate says otherwise.
 //
 // The source calls Record for every record and emits what that returns, Polled behind every poll, and CheckIdle when
 // processing time has come to what CheckIdle returned; behind the last two it emits what Advanced returns.
@@ -146,8 +146,15 @@ func (ws *SplitWatermarks) Open(restored, now flow.Time) *SplitWatermark {
 	return s
 }
 
-// Vacate says that there is nothing to read for this subtask until Open is called: it is idle then if it has no split.
-func (ws *SplitWatermarks) Vacate() { ws.vacant = len(ws.splits) == 0 }
+// Vacate says that there is nothing to read for this subtask until Open is called. If it has no split, it goes on to w, or turns idle if w is.
+func (ws *SplitWatermarks) Vacate(w flow.Watermark) {
+	if len(ws.splits) > 0 {
+		return
+	}
+	if ws.vacant = w.Idle; !w.Idle {
+		ws.merger.current = max(ws.merger.current, w.Time)
+	}
+}
 
 // Close takes out a split that has come to its end.
 func (ws *SplitWatermarks) Close(s *SplitWatermark, now flow.Time) {
@@ -274,6 +281,12 @@ func (s *SplitWatermark) Active() flow.Time { return s.active }
 
 // Idle reports whether the split holds back nothing because it gives nothing.
 func (s *SplitWatermark) Idle() bool { return s.idle }
+
+// SetIdle makes the split idle, or active again, whatever it has given.
+func (s *SplitWatermark) SetIdle(idle bool) {
+	s.idle = idle
+	s.owner.merger.set(s.input, flow.MinTime, idle)
+}
 
 func (s *SplitWatermark) bound() flow.Time {
 	return s.seen.Add(-s.owner.delay).Add(-1)
