@@ -13,7 +13,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -24,6 +23,7 @@ import (
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/node/version"
 )
@@ -298,7 +298,7 @@ func (h *host) worker(w actors.WorkerProcess) workerSettings {
 	set.Control.Bind, set.Control.Advertise = any(set.Control.Bind, h.p.env.System.Address())
 	set.Data.Bind, set.Data.Advertise = any(set.Data.Bind, advertised(h.p.set.Data, h.p.data.Addr()))
 	in := workerSettings{Name: "worker-" + cluster.NewIncarnation(), Cluster: h.p.ownCluster(), Worker: w, Set: &set}
-	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 { // GOMEMLIMIT of the node
+	if limit := heapgoal.Limit(); limit != math.MaxInt64 { // GOMEMLIMIT of the node
 		in.Memory = limit / int64(max(set.Slots, 1))
 	}
 	return in

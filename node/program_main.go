@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"sync"
 
 	"github.com/weirstream/weir/actors"
@@ -217,7 +216,7 @@ func startWorker(in workerSettings, jobs []Job, log *slog.Logger, ring *logring.
 	p.held = func(slots int) {
 		runtime.GOMAXPROCS(coresFor(slots, in.Set.Slots, cores))
 		if in.Memory > 0 {
-			debug.SetMemoryLimit(in.Memory * int64(max(slots, 1)))
+			heapgoal.SetLimit(in.Memory * int64(max(slots, 1)))
 		}
 	}
 	ln, at, err := listen("data", in.Set.Data)

@@ -3,11 +3,11 @@ package node
 import (
 	"math"
 	"runtime"
-	"runtime/debug"
 	runtimemetrics "runtime/metrics"
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/timeservice"
 )
@@ -71,7 +71,7 @@ func readUsage() usage {
 	}
 	u.machine, u.free = machineMemory()
 	u.limit = float64(u.machine)
-	if l := debug.SetMemoryLimit(-1); l != math.MaxInt64 {
+	if l := heapgoal.Limit(); l != math.MaxInt64 {
 		u.limit = float64(l)
 	}
 	return u

@@ -26,7 +26,9 @@ const (
 // Set has the heap grow further before it is collected, for the rest of the process. GOGC in the environment has its way instead.
 func Set() {
 	if _, set := os.LookupEnv("GOGC"); !set {
-		k := &keeper{limit: uint64(debug.SetMemoryLimit(-1)), percent: normal}
+		ceiling.Store(Limit())
+		active.Store(true)
+		k := &keeper{limit: uint64(Limit()), percent: normal}
 		k.collected()
 	}
 }
@@ -44,6 +46,7 @@ func (k *keeper) collected() {
 		k.percent = p
 		debug.SetGCPercent(p)
 	}
+	adjust()
 	// What nobody refers to is cleaned up behind the next collection.
 	runtime.AddCleanup(new([16]byte), (*keeper).collected, k)
 }

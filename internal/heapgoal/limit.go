@@ -1,0 +1,76 @@
+package heapgoal
+
+import (
+	"runtime/debug"
+	"runtime/metrics"
+	"sync/atomic"
+)
+
+// budget is memory whose owner keeps count of it.
+type budget struct {
+	bytes, used func() int64
+}
+
+var (
+	active  atomic.Bool // Set has taken charge of the collector
+	held    atomic.Pointer[budget]
+	ceiling atomic.Int64 // what Limit returns while active
+)
+
+// Limit is the most bytes that the process may take, by GOMEMLIMIT or SetLimit; math.MaxInt64 for no limit. Go's own limit may be lower: see Hold.
+func Limit() int64 {
+	if active.Load() {
+		return ceiling.Load()
+	}
+	return debug.SetMemoryLimit(-1)
+}
+
+// SetLimit sets what Limit returns.
+func SetLimit(bytes int64) {
+	ceiling.Store(bytes)
+	debug.SetMemoryLimit(bytes)
+	adjust()
+}
+
+// Hold has Go's memory limit keep the heap within a budget of bytes(), of which used() are alive. Without it the heap would grow to twice of
+// what is alive. The limit rises when more is alive than the budget knows of, so the collector never runs without pause.
+//
+// One budget counts, the latest, until release is called. Hold has no effect in a process that has not called Set.
+func Hold(bytes, used func() int64) (release func()) {
+	b := &budget{bytes, used}
+	held.Store(b)
+	adjust()
+	return func() {
+		held.CompareAndSwap(b, nil)
+		adjust()
+	}
+}
+
+// limitStep is what a budget's limit is a multiple of, in bytes: to set another one stops the world for a moment.
+const limitStep = 1 << 20
+
+// adjust sets Go's memory limit.
+func adjust() {
+	if !active.Load() {
+		return
+	}
+	m := []metrics.Sample{
+		{Name: "/gc/gomemlimit:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
+	}
+	metrics.Read(m)
+	at := func(i int) int64 { return int64(m[i].Value.Uint64()) }
+	limit := ceiling.Load()
+	if b := held.Load(); b != nil {
+		overhead := at(2) - at(3) - at(4) - at(5) // stacks, the runtime's own tables, gaps between objects
+		limit = min(limit, limitFor(b.bytes(), b.used(), at(1), overhead)/limitStep*limitStep)
+	}
+	if limit != at(0) {
+		debug.SetMemoryLimit(limit)
+	}
+}
+
+// limitFor is the budget, or more where that leaves too little room for garbage. What is alive outside the budget may double, as it does without one.
+func limitFor(budget, used, live, overhead int64) int64 {
+	return max(budget, overhead+live+max(live-used-budget/8, budget/8, least))
+}

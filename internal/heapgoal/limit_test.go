@@ -1,0 +1,19 @@
+package heapgoal
+
+import "testing"
+
+func TestLimitFor(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		used, live, want int64 // MiB, with a budget of 800
+	}{
+		{"no state yet", 0, 10, 800},
+		{"full tables", 560, 620, 800},
+		{"a job on the heap beside them may double", 560, 1660, 2660},
+		{"a key that is larger than the budget", 1000, 1000, 1100},
+	} {
+		if got := limitFor(800<<20, c.used<<20, c.live<<20, 0) >> 20; got != c.want {
+			t.Errorf("%s: %d MiB, want %d", c.name, got, c.want)
+		}
+	}
+}
