@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/memory"
 	"github.com/weirstream/weir/local"
@@ -85,6 +86,33 @@ func TestGoldenStopAndRestore(t *testing.T) {
 				mustEqual(t, g.got(t, dir), want)
 			})
 		}
+	}
+}
+
+// TestGoldenOnDisk has hardly any memory for state. The job is cancelled, and goes on from an incremental checkpoint at another parallelism.
+func TestGoldenOnDisk(t *testing.T) {
+	for _, g := range goldens {
+		t.Run(g.name, func(t *testing.T) {
+			dir, every := t.TempDir(), checkpoint.DefaultConfig()
+			every.Interval, every.MinPause, every.Incremental = 20, 0, true
+			cfg := local.Config{Parallelism: 2, CheckpointDir: t.TempDir(), Checkpointing: &every, StateDir: t.TempDir()}
+			for _, rate := range []float64{float64(g.count) / 60, 0} { // the first run would take a minute
+				x, err := local.Start(g.job(dir, g.count, rate), cfg)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if x.LimitState(4 << 10); rate > 0 {
+					waitFor(t, x, func() bool { return x.Status().Completed >= 6 })
+					x.Cancel()
+				}
+				r, err := x.Wait()
+				if x.Close(); err != nil {
+					t.Fatal(r, err)
+				}
+				cfg.Parallelism, cfg.Restore = 3, "latest"
+			}
+			mustEqual(t, g.got(t, dir), g.want(g.count))
+		})
 	}
 }
 

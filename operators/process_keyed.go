@@ -125,6 +125,9 @@ func (k *keyedCore[K, O]) openKeyed(ctx *Context, open func(*OpenContext) error,
 	}
 	k.backend = state.NewBackend(k.keyType, ctx.Groups, ctx.MaxParallelism, ctx.Clock)
 	k.backend.Cool(ctx.Cold)
+	if ctx.Restore != nil {
+		k.backend.AdvanceTo(ctx.RestoredWatermark)
+	}
 	k.keyed = &k.backend.Backend
 	k.c.keyed.hashOf = k.keyType.Hash
 	return k.open(ctx, open, close)
@@ -137,6 +140,7 @@ func (k *keyedCore[K, O]) at(key K, t flow.Time) *KeyedContext[K, O] {
 	if c.hashed = k.stateful; c.hashed {
 		c.hash = k.keyType.Hash(&c.key)
 		k.backend.At(&c.scope, c.hash, &c.key)
+		k.backend.SetTimestamp(t)
 	}
 	return c
 }
@@ -157,6 +161,8 @@ func (k *keyedCore[K, O]) call() func(d TimeDomain, tm keyTimer[K]) {
 		if d == ProcessingTime {
 			c.time = flow.MinTime
 		}
+		k.backend.AdvanceTo(c.time)
+		k.backend.SetTimestamp(c.time)
 		if k.timers.links.Any() {
 			k.timerTraced(d, tm.Time)
 			return
@@ -169,7 +175,10 @@ func (k *keyedCore[K, O]) call() func(d TimeDomain, tm keyTimer[K]) {
 func (k *keyedCore[K, O]) Watermark(w flow.Watermark) (done bool) {
 	k.c.watermark = w.Time
 	k.backend.Sweep(sweepBudget)
-	return k.timers.fire(EventTime, w.Time)
+	if done = k.timers.fire(EventTime, w.Time); done { // each timer has seen the state of its own time
+		k.backend.AdvanceTo(w.Time)
+	}
+	return done
 }
 
 // ProcessingTime implements Operator.

@@ -35,6 +35,13 @@ const (
 // keyTimer is a timer of a process function: the key is all it knows.
 type keyTimer[K comparable] = timeservice.Timer[K, struct{}]
 
+// NewKeyTimers makes empty timers by key, which go to the operator's disk, if it has one, when memory is short. name is for the readings of state.
+func NewKeyTimers[K comparable](ctx *Context, name string, key codec.Key[K]) *timeservice.Timers[K, struct{}] {
+	ts := timeservice.NewTimers[K, struct{}](key.Compare, nil)
+	state.CoolTimers(ctx.Cold, ctx.UID, name, ts, timeservice.TimerCodec[K, struct{}]{Key: key.Codec, Hash: key.Hash})
+	return ts
+}
+
 // keyTimers are the timers of one keyed process operator, of both kinds.
 type keyTimers[K comparable] struct {
 	ctx        *Context
@@ -49,8 +56,7 @@ type keyTimers[K comparable] struct {
 // open makes the timers, or reads those of the key groups of this subtask.
 func (ts *keyTimers[K]) open(ctx *Context, key codec.Key[K], call func(TimeDomain, keyTimer[K])) error {
 	ts.ctx, ts.call = ctx, call
-	ts.event = timeservice.NewTimers[K, struct{}](key.Compare, nil)
-	ts.processing = timeservice.NewTimers[K, struct{}](key.Compare, nil)
+	ts.event, ts.processing = NewKeyTimers(ctx, eventTimers, key), NewKeyTimers(ctx, processingTimers, key)
 	ts.codec = timeservice.TimerCodec[K, struct{}]{Key: key.Codec, Hash: key.Hash}
 	ts.wake = flow.MaxTime
 	read := func(name string, into *timeservice.Timers[K, struct{}]) error {

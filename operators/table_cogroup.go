@@ -92,6 +92,7 @@ type coPane[K comparable, L, R any] struct {
 	table *state.Table[K, keyEntry]
 	left  recordStore[L]
 	right recordStore[R]
+	cold  *coldRecords[K] // nil: all keys are in the table
 }
 
 // Ports implements Operator.
@@ -159,14 +160,14 @@ func coAdd[K comparable, L, R, O, T any](g *CoGroup[K, L, R, O], values []T, tim
 			if w.MaxTimestamp() <= g.ahead {
 				for i := from; i < to; i++ {
 					if !g.had(w, g.keys.hashes[i]) {
-						at, _ := p.table.Upsert(g.keys.hashes[i], &g.keys.keys[i])
+						at := p.cold.upsert(p.table, g.keys.hashes[i], &g.keys.keys[i])
 						put(p, at, &values[i], times[i])
 					}
 				}
 				continue
 			}
-			at := g.keys.at[from:to]
-			p.table.UpsertBatch(g.keys.hashes[from:to], g.keys.keys[from:to], at)
+			hashes, keys, at := g.keys.hashes[from:to], g.keys.keys[from:to], g.keys.at[from:to]
+			p.cold.bring(p.table.UpsertBatch(hashes, keys, at), hashes, keys, at)
 			for i, a := range at {
 				put(p, a, &values[from+i], times[from+i])
 			}
@@ -202,6 +203,7 @@ func (g *CoGroup[K, L, R, O]) pane(w Window) *coPane[K, L, R] {
 		p, g.free = g.free[n-1], g.free[:n-1]
 	} else {
 		p = &coPane[K, L, R]{table: state.NewTable[K, keyEntry](g.spec.KeyType, noKeyEntry{}), left: newRecordStore[L](), right: newRecordStore[R]()}
+		p.cold = coolRecords(g.ctx, g.spec.KeyType, p.table, sideOf(leftRecords, &p.left, g.spec.Left.Codec), sideOf(rightRecords, &p.right, g.spec.Right.Codec))
 	}
 	p.Window = w
 	g.panes = slices.Insert(g.panes, i, p)
@@ -227,7 +229,7 @@ func (g *CoGroup[K, L, R, O]) Watermark(w flow.Watermark) bool {
 		p.table.Rows.Reset()
 		p.left.reset()
 		p.right.reset()
-		if len(g.free) < keptTables {
+		if len(g.free) < keptTables || p.cold != nil { // a place on the disk is for good
 			g.free = append(g.free, p)
 		}
 	}
@@ -257,6 +259,10 @@ func (g *CoGroup[K, L, R, O]) fire(p *coPane[K, L, R]) (done bool) {
 	if done {
 		g.pos = 0
 	}
+	if p.cold != nil {
+		p.cold.pinned = true
+		return done && !p.cold.advance()
+	}
 	return done
 }
 
@@ -283,6 +289,7 @@ func (g *CoGroup[K, L, R, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error 
 		mine := func(t flow.Time) bool { return gr.lastStart(gr.clamp(t)) == start }
 		writeRecords(s, g.ctx, leftRecords, &p.left, g.spec.Left.Codec, hashOf(g.spec.KeyType, g.spec.Left.Key), mine)
 		writeRecords(s, g.ctx, rightRecords, &p.right, g.spec.Right.Codec, hashOf(g.spec.KeyType, g.spec.Right.Key), mine)
+		p.cold.snapshot(s, mine)
 	}
 	g.writePassed(s, g.ctx, g.watermark)
 	return nil

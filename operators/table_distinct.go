@@ -256,6 +256,7 @@ func (g *GroupDistinct[K, T, D, A, O]) Open(ctx *Context) (err error) {
 	}
 	for i := range g.spec.Columns {
 		t := state.NewKeyedTable(g.value, marks, ctx.Groups, ctx.MaxParallelism)
+		t.Rows.Cool(ctx.Cold)
 		if err := t.Rows.Restore(ctx.Restore, ctx.UID, seenValues(i)); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // JoinSide describes one input of a Join.
@@ -109,6 +110,7 @@ type Join[K comparable, L, R, O any] struct {
 	earlyR    early[R]
 	leftDue   expiryBuckets
 	rightDue  expiryBuckets
+	keysDue   *timeservice.Timers[K, struct{}] // with a disk, in place of the buckets' chains: when a key has rows that are over
 	watermark flow.Time
 	kept      []int32 // the current records that are not late
 	touched   uint64  // takes what is read only to have it near
@@ -140,12 +142,16 @@ func (j *Join[K, L, R, O]) Open(ctx *Context) error {
 	j.flush = j.out.gather(&j.next)
 	j.keys = newKeyIndex(j.spec.KeyType)
 	j.left, j.right = newRecordStore[L](), newRecordStore[R]()
+	j.keys.cold = coolRecords(ctx, j.spec.KeyType, j.keys.table, sideOf(leftRecords, &j.left, j.spec.Left.Codec), sideOf(rightRecords, &j.right, j.spec.Right.Codec))
 	j.kept = make([]int32, BatchRecords)
 	j.watermark = flow.MinTime
 	span := maxDueWidth * dueBuckets
 	if i := j.spec.Interval; i != nil {
 		if j.spec.Until == nil {
 			span = i.Upper - i.Lower
+		}
+		if ctx.Cold != nil {
+			j.keysDue = NewKeyTimers(ctx, "expiry", j.spec.KeyType)
 		}
 		j.lateL.Next()
 		j.lateR.Next()
@@ -155,14 +161,14 @@ func (j *Join[K, L, R, O]) Open(ctx *Context) error {
 	}
 	j.leftDue, j.rightDue = newExpiryBuckets(span), newExpiryBuckets(span)
 	err := readRecords(ctx, leftRecords, j.spec.Left.Codec, func(v *L, t flow.Time) {
-		j.keepLeft(j.keys.one(j.spec.Left.Key(v)), v, t)
+		j.keepLeft(j.keys.one(j.spec.Left.Key(v)), 0, v, t)
 		j.tidy(1)
 	})
 	if err != nil {
 		return err
 	}
 	err = readRecords(ctx, rightRecords, j.spec.Right.Codec, func(v *R, t flow.Time) {
-		j.keepRight(j.keys.one(j.spec.Right.Key(v)), v, t)
+		j.keepRight(j.keys.one(j.spec.Right.Key(v)), 0, v, t)
 		j.tidy(1)
 	})
 	if err != nil {
@@ -216,7 +222,7 @@ func (j *Join[K, L, R, O]) lefts(values []L, times []flow.Time) {
 			j.spec.Emit(Insert, v, nil, t, j.next)
 		}
 		if !one || !met {
-			j.keepLeft(p, v, t)
+			j.keepLeft(p, i, v, t)
 		}
 	}
 	j.flush()
@@ -252,7 +258,7 @@ func (j *Join[K, L, R, O]) rights(values []R, times []flow.Time) {
 			}
 		}
 		if !one || !met {
-			j.keepRight(p, v, t)
+			j.keepRight(p, i, v, t)
 		}
 	}
 	j.flush()
@@ -306,8 +312,8 @@ func intoEntries[K comparable, T any](p *keyIndex[K], values []T, times []flow.T
 	return kept[:n]
 }
 
-// keepLeft keeps a record of the left for as long as one of the right may come that matches it.
-func (j *Join[K, L, R, O]) keepLeft(p *keyEntry, v *L, t flow.Time) {
+// keepLeft keeps a record of the left for as long as one of the right may come that matches it. i is which of the current keys it has.
+func (j *Join[K, L, R, O]) keepLeft(p *keyEntry, i int, v *L, t flow.Time) {
 	if j.spec.Interval == nil {
 		j.left.append(&p.left, v, t)
 		return
@@ -318,11 +324,15 @@ func (j *Join[K, L, R, O]) keepLeft(p *keyEntry, v *L, t flow.Time) {
 		return
 	}
 	r := j.left.insert(&p.left, v, t)
+	if j.keysDue != nil {
+		j.keysDue.Register(j.leftDue.end(last), j.keys.hashes[i], j.keys.keys[i], struct{}{})
+		return
+	}
 	due := j.leftDue.add(r, last)
 	j.left.write(r).nextExpiring = due
 }
 
-func (j *Join[K, L, R, O]) keepRight(p *keyEntry, v *R, t flow.Time) {
+func (j *Join[K, L, R, O]) keepRight(p *keyEntry, i int, v *R, t flow.Time) {
 	if j.spec.Interval == nil {
 		j.right.append(&p.right, v, t)
 		return
@@ -333,6 +343,10 @@ func (j *Join[K, L, R, O]) keepRight(p *keyEntry, v *R, t flow.Time) {
 		return
 	}
 	r := j.right.insert(&p.right, v, t)
+	if j.keysDue != nil {
+		j.keysDue.Register(j.rightDue.end(last), j.keys.hashes[i], j.keys.keys[i], struct{}{})
+		return
+	}
 	due := j.rightDue.add(r, last)
 	j.right.write(r).nextExpiring = due
 }
@@ -462,9 +476,44 @@ func (j *Join[K, L, R, O]) Watermark(w flow.Watermark) bool {
 		return true
 	}
 	j.watermark = w.Time
+	if j.keysDue != nil {
+		return j.expireKeys()
+	}
 	budget := firingBudget
 	return expire(&j.leftDue, w.Time, &j.left, &j.keys, j.spec.Left.Key, func(p *keyEntry) *recordList { return &p.left }, &budget) &&
 		expire(&j.rightDue, w.Time, &j.right, &j.keys, j.spec.Right.Key, func(p *keyEntry) *recordList { return &p.right }, &budget)
+}
+
+// expireKeys is expire for a join with a disk, where rows do not keep their numbers. It does one batch of keys, so that memory is looked at in between.
+func (j *Join[K, L, R, O]) expireKeys() (done bool) {
+	n := 0
+	for ; n < BatchRecords; n++ {
+		tm, ok := j.keysDue.PopDue(j.watermark.Add(-1))
+		if !ok {
+			break
+		}
+		j.keys.keys[n] = tm.Key
+	}
+	for _, p := range j.keys.find(n) {
+		removeOver(&j.left, &p.left, j.spec.Until == nil, func(v *L, t flow.Time) bool { return j.leftDue.end(j.until(v, t)) < j.watermark })
+		removeOver(&j.right, &p.right, true, func(_ *R, t flow.Time) bool { return j.rightDue.end(t.Add(-j.spec.Interval.Lower)) < j.watermark })
+	}
+	j.keys.forget(n)
+	return n < BatchRecords
+}
+
+// removeOver removes the rows of a chain that are over. inOrder says that those are the first ones.
+func removeOver[T any](s *recordStore[T], e *recordList, inOrder bool, over func(v *T, t flow.Time) bool) {
+	for r := e.first; r != 0; {
+		row := s.at(r)
+		next := row.next
+		if over(&row.val, row.time) {
+			s.remove(e, r)
+		} else if inOrder {
+			return
+		}
+		r = next
+	}
 }
 
 // expire removes the rows of s that were needed before now only, many at a time, until there are none or budget of them are
@@ -503,6 +552,7 @@ func (j *Join[K, L, R, O]) Finish() bool { return true }
 func (j *Join[K, L, R, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	writeRecords(s, j.ctx, leftRecords, &j.left, j.spec.Left.Codec, hashOf(j.spec.KeyType, j.spec.Left.Key), nil)
 	writeRecords(s, j.ctx, rightRecords, &j.right, j.spec.Right.Codec, hashOf(j.spec.KeyType, j.spec.Right.Key), nil)
+	j.keys.cold.snapshot(s, nil)
 	if err := j.earlyL.write(s, j.ctx, leftEarly, j.spec.Left.Codec); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 type keyIndex[K comparable] struct {
 	typ   codec.Key[K]
 	table *state.Table[K, keyEntry]
+	cold  *coldRecords[K] // nil: all keys are in the table
 
 	// Of the current records.
 	keys   []K
@@ -39,7 +40,7 @@ func newKeyIndex[K comparable](typ codec.Key[K]) keyIndex[K] {
 func (p *keyIndex[K]) find(n int) []*keyEntry {
 	keys, hashes, at := p.keys[:n], p.hashes[:n], p.at[:n]
 	p.typ.HashAll(keys, hashes)
-	p.table.UpsertBatch(hashes, keys, at)
+	p.cold.bring(p.table.UpsertBatch(hashes, keys, at), hashes, keys, at)
 	return at
 }
 
@@ -47,7 +48,7 @@ func (p *keyIndex[K]) find(n int) []*keyEntry {
 func (p *keyIndex[K]) one(k K) *keyEntry {
 	p.keys[0] = k
 	p.hashes[0] = p.typ.Hash(&p.keys[0])
-	p.at[0], _ = p.table.Upsert(p.hashes[0], &p.keys[0])
+	p.at[0] = p.cold.upsert(p.table, p.hashes[0], &p.keys[0])
 	return p.at[0]
 }
 

@@ -145,6 +145,7 @@ type keyedRecords[K comparable, T any] struct {
 func (s *keyedRecords[K, T]) open(ctx *Context, section string, typ codec.Key[K], key func(v *T) K, c flow.Codec[T]) error {
 	s.ctx, s.keys, s.rows = ctx, newKeyIndex(typ), newRecordStore[T]()
 	s.section, s.key, s.codec = section, key, c
+	s.keys.cold = coolRecords(ctx, typ, s.keys.table, sideOf(section, &s.rows, c))
 	return readRecords(ctx, section, c, func(v *T, t flow.Time) { s.rows.append(&s.keys.one(key(v)).left, v, t) })
 }
 
@@ -174,6 +175,7 @@ func (s *keyedRecords[K, T]) Finish() bool { return true }
 // Snapshot implements Operator.
 func (s *keyedRecords[K, T]) Snapshot(snap *state.Snapshot, _ flow.Barrier) error {
 	writeRecords(snap, s.ctx, s.section, &s.rows, s.codec, hashOf(s.keys.typ, s.key), nil)
+	s.keys.cold.snapshot(snap, nil)
 	return nil
 }
 

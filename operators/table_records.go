@@ -313,6 +313,7 @@ var errShelfTime = errors.New("kept records: a time does not parse")
 
 // readRecords gives back what frozenRecordStore.write has written, in the same order within each key.
 func readRecords[T any](ctx *Context, name string, c flow.Codec[T], put func(v *T, t flow.Time)) error {
+	read := 0
 	return ctx.Restore.Keyed(ctx.UID, name, recordFormat(c), ctx.Groups, func(_ int, body []byte) error {
 		for len(body) > 0 {
 			t, n := binary.Varint(body)
@@ -325,6 +326,9 @@ func readRecords[T any](ctx *Context, name string, c flow.Codec[T], put func(v *
 				return fmt.Errorf("a kept record of time %v: %w", flow.Time(t), err)
 			}
 			put(&v, flow.Time(t))
+			if read++; ctx.Cold != nil && read%BatchRecords == 0 {
+				ctx.Cold.MakeRoom()
+			}
 		}
 		return nil
 	})

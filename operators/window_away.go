@@ -28,14 +28,11 @@ func (p *paneWindow[K]) openAway() {
 	}
 	lists := state.NewKeyedRawTable(state.KeyLayoutOf(p.typ), state.FormOf[[]byte](allBytes{}), p.ctx.Groups, p.ctx.MaxParallelism)
 	lists.Cool(p.ctx.Cold)
-	p.away = &awayPanes[K]{lists: lists, near: flow.MinTime}
-	p.away.startOver(p)
-	p.ctx.Cold.Hold(paneCache[K]{p})
-}
-
-func (a *awayPanes[K]) startOver(p *paneWindow[K]) {
-	a.lists.Reset()
-	a.ends = timeservice.NewTimers(p.typ.Compare, func(_, _ *struct{}) int { return 0 })
+	lists.Name(p.ctx.UID, sectionPanes)
+	p.away = &awayPanes[K]{lists: lists, near: flow.MinTime, ends: NewKeyTimers(p.ctx, "window.ends", p.typ)}
+	p.ctx.Cold.NewSpace(p.ctx.UID, sectionPanes, paneCache[K]{p})
+	state.CoolTimers(p.ctx.Cold, p.ctx.UID, sectionEventTimers, p.eventTimers, p.timerCodec())
+	state.CoolTimers(p.ctx.Cold, p.ctx.UID, sectionClockTimers, p.clockTimers, p.timerCodec())
 }
 
 // paneCache is what a paneWindow has in memory.

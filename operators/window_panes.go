@@ -128,7 +128,10 @@ func (p *paneWindow[K]) Open(ctx *Context) error {
 	if a, ok := p.assigner.(Session); ok {
 		p.gap = func(unsafe.Pointer) flow.Time { return a.Gap }
 	}
-	p.clear()
+	byWindow := func(a, b *Window) int { return compareWindows(*a, *b) }
+	p.eventTimers = timeservice.NewTimers(p.typ.Compare, byWindow)
+	p.clockTimers = timeservice.NewTimers(p.typ.Compare, byWindow)
+	p.clearPanes()
 	p.openAway()
 	p.trigCtx = TriggerContext{ByEvent: p.event, timers: p}
 	if err := p.restore(); err != nil {
@@ -142,11 +145,11 @@ func (p *paneWindow[K]) Open(ctx *Context) error {
 func (p *paneWindow[K]) clear() {
 	p.clearPanes()
 	if p.away != nil {
-		p.away.startOver(p)
+		p.away.lists.Reset()
+		p.away.ends.Clear()
 	}
-	byWindow := func(a, b *Window) int { return compareWindows(*a, *b) }
-	p.eventTimers = timeservice.NewTimers(p.typ.Compare, byWindow)
-	p.clockTimers = timeservice.NewTimers(p.typ.Compare, byWindow)
+	p.eventTimers.Clear()
+	p.clockTimers.Clear()
 }
 
 // clearPanes makes empty what there is in memory but for timers.

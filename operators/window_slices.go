@@ -358,6 +358,7 @@ func (p *sliceWindow) newTable() *state.RawTable {
 	}
 	t := state.NewKeyedRawTable(p.keys, p.acc, p.ctx.Groups, p.ctx.MaxParallelism)
 	t.Cool(p.ctx.Cold)
+	t.Name(p.ctx.UID, sectionSlices)
 	return t
 }
 

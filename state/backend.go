@@ -30,6 +30,9 @@ type Backend struct {
 	operator string
 	swept    int // the state that Sweep goes on with
 
+	// For states whose time to live is in event time.
+	watermark, timestamp flow.Time
+
 	cold     *coldRows // what memory has no room for; nil: all is in memory
 	sweeping diskSweep
 }
@@ -81,8 +84,20 @@ func NewBackend[K comparable](key codec.Key[K], groups flow.KeyGroupRange, max i
 	held := new(atomic.Int32)
 	rows := newRawTable(key, FormOf[uint32](nil), groups, max, held)
 	keys := directory{rows: rows, max: max, key: rows.keys.newKey()}
-	return &KeyedBackend[K]{Backend{keys: keys, groups: groups, max: max, clock: clock, held: held}}
+	return &KeyedBackend[K]{Backend{keys: keys, groups: groups, max: max, clock: clock, held: held, watermark: flow.MinTime, timestamp: flow.MinTime}}
 }
+
+// AdvanceTo says that event time has come to t, for states whose time to live is in event time. The end of the input, flow.MaxTime, lets nothing expire.
+func (b *Backend) AdvanceTo(t flow.Time) {
+	if t != flow.MaxTime {
+		b.watermark = max(b.watermark, t)
+	}
+}
+
+// SetTimestamp gives the event time of the record or timer that the next updates are made for.
+func (b *Backend) SetTimestamp(t flow.Time) { b.timestamp = t }
+
+func (b *Backend) now() moment { return moment{b.clock.Now(), b.watermark} }
 
 // At puts *k, whose hash is given, at hand. k must stay valid and unchanged as long as s is used.
 func (b *KeyedBackend[K]) At(s *Scope, hash uint64, k *K) {
@@ -130,8 +145,19 @@ func (s *Scope) disuse() {
 	}
 }
 
-// time is the processing time of the access: one for all accesses of a record.
-func (s *Scope) time() flow.Time {
+// stamp is the time that an update gets.
+func (s *Scope) stamp(l lifetime) flow.Time {
+	if l.event {
+		return max(s.backend.timestamp, s.backend.watermark)
+	}
+	return s.time(l)
+}
+
+// time is the time by which values have expired: one for all accesses of a record.
+func (s *Scope) time(l lifetime) flow.Time {
+	if l.event {
+		return s.backend.watermark
+	}
 	if !s.timed {
 		s.now, s.timed = s.backend.clock.Now(), true
 	}
@@ -178,14 +204,15 @@ func (b *Backend) Sweep(budget int) {
 	if n == 0 {
 		return
 	}
-	now, share := b.clock.Now(), max(budget/n, 1)
+	now, share := b.now(), max(budget/n, 1)
 	if b.cold != nil && b.cold.spilled {
-		b.sweepDisk(now, budget)
+		b.sweeping.asked = min(b.sweeping.asked+budget, sweptEntries)
+		b.sweepDisk(&b.sweeping.asked)
 	}
 	for range b.states {
 		b.swept = (b.swept + 1) % len(b.states)
 		if st := b.states[b.swept]; st.lifetime().on() {
-			st.sweep(now, share)
+			st.sweep(now.of(st), share)
 			if budget -= share; budget <= 0 {
 				return
 			}
@@ -204,6 +231,7 @@ func (b *Backend) declare(st declared, errs ...error) {
 		return
 	}
 	b.states = append(b.states, st)
+	b.nameCold()
 	if err := b.load(st); err != nil {
 		b.errs = append(b.errs, err)
 	}
@@ -219,6 +247,7 @@ const sectionPrefix = "state/"
 func (b *Backend) Restore(r *Restore, operator string) error {
 	b.restore, b.operator = r, operator
 	if b.cold != nil {
+		b.nameCold()
 		b.cold.changes.begin(r.shared())
 	}
 	for _, st := range b.states {
@@ -254,11 +283,17 @@ func undeclared(r *Restore, operator, prefix string, known func(name string) boo
 }
 
 func (b *Backend) load(st declared) error {
-	now := b.clock.Now()
+	now := b.now()
 	format := b.sectionFormat(st)
 	if b.cold != nil {
 		b.cold.loading = !b.cold.spilled && b.Len() == 0
 		defer func() { b.cold.loading = false }()
+	}
+	if l, ok := st.(*lists); ok && l.long != nil && b.restore.unchanged(b.operator, sectionPrefix+st.name(), format) {
+		ahead := int(min(b.cold.budget.piece(), coldBody)) + 1
+		return b.restore.stream(b.operator, sectionPrefix+st.name(), b.groups, ahead, func(group int, in *sectionReader, changed Hashes) error {
+			return l.loadLarge(in, group-b.groups.From, changed, now)
+		})
 	}
 	return b.restore.entries(b.operator, sectionPrefix+st.name(), format, b.groups, func(group int, body []byte, changed Hashes) error {
 		return b.loadBody(st, group-b.groups.From, body, changed, now)
@@ -267,13 +302,18 @@ func (b *Backend) load(st declared) error {
 
 func (b *Backend) sectionFormat(st declared) string { return b.keys.format() + ":" + st.format() }
 
-// loadBody reads what a section has of the keys that have not changed since.
-func (b *Backend) loadBody(st declared, shard int, body []byte, changed Hashes, now flow.Time) error {
+// readHead reads what is in front of the n entries of a section.
+func readHead(body []byte) (f flags, n uint32, rest []byte, err error) {
 	if len(body) == 0 || flags(body[0])&^allFlags != 0 {
-		return fmt.Errorf("%w: unknown flags in front", ErrDamaged)
+		return 0, 0, nil, fmt.Errorf("%w: unknown flags in front", ErrDamaged)
 	}
-	f := flags(body[0])
-	n, rest, err := readCount(body[1:])
+	n, rest, err = readCount(body[1:])
+	return flags(body[0]), n, rest, err
+}
+
+// loadBody reads what a section has of the keys that have not changed since.
+func (b *Backend) loadBody(st declared, shard int, body []byte, changed Hashes, now moment) error {
+	f, n, rest, err := readHead(body)
 	if err != nil {
 		return err
 	}
@@ -294,7 +334,7 @@ func (b *Backend) loadBody(st declared, shard int, body []byte, changed Hashes, 
 			continue
 		}
 		r := b.rowOfKey(shard, hash, now)
-		if rest, alive, err = st.load(shard, r, f, rest, now); err != nil {
+		if rest, alive, err = st.load(shard, r, f, rest, now.of(st)); err != nil {
 			return fmt.Errorf("%w: entry %d of %d: %w", ErrDamaged, i, n, err)
 		}
 		if !alive {
@@ -308,7 +348,7 @@ func (b *Backend) loadBody(st declared, shard int, body []byte, changed Hashes, 
 }
 
 // rowOfKey finds or makes the row of the key that was read.
-func (b *Backend) rowOfKey(shard int, hash uint64, now flow.Time) uint32 {
+func (b *Backend) rowOfKey(shard int, hash uint64, now moment) uint32 {
 	r := b.keys.find(shard, hash, b.keys.key)
 	if r == none && b.cold != nil {
 		r = b.warm(shard, hash, b.keys.key, now)
@@ -331,17 +371,17 @@ func (b *Backend) Snapshot(s *Snapshot, operator string) {
 		return
 	}
 	b.held.Add(1)
-	now, keys := b.clock.Now(), b.keys.rows.freeze(b.max)
+	now, keys := b.now(), b.keys.rows.freeze(b.max)
 	parts := make([]frozenState, len(b.states))
 	secs := make([]Section, len(b.states))
 	for i, st := range b.states {
-		parts[i] = st.freeze(now, 0, b.groups.Len())
+		parts[i] = st.freeze(now.of(st), 0, b.groups.Len())
 		secs[i] = Section{Operator: operator, Name: sectionPrefix + st.name(), Kind: Keyed, Format: b.sectionFormat(st)}
 	}
 	groups, held := b.groups, b.held
 	var cold *coldSnapshot
 	if onDisk || only != nil {
-		cold = b.newColdSnapshot(b.cold.view(), keys, parts, secs)
+		cold = b.newColdSnapshot(now, keys, parts, secs)
 		cold.only = only
 	}
 	s.Add(func(w *SnapshotWriter) error {

@@ -533,7 +533,7 @@ func FuzzBackendLoad(f *testing.F) {
 	f.Fuzz(func(t *testing.T, i int, body []byte) {
 		kb, b := make()
 		declare(b)
-		err := kb.loadBody(kb.states[uint(i)%uint(len(kb.states))], 0, body, nil, 0)
+		err := kb.loadBody(kb.states[uint(i)%uint(len(kb.states))], 0, body, nil, moment{})
 		if err != nil && !errors.Is(err, ErrDamaged) {
 			t.Fatal(err)
 		}

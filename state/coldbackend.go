@@ -1,16 +1,19 @@
 package state
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
 )
 
-// What a Backend has of a key is in memory as a whole, or on the disk as a whole. An entry there is a part for each state that has
-// something:
+// What a Backend has of a key is in memory as a whole, or on the disk as a whole, but for the fronts of long lists (longlist.go). An entry
+// there is a part for each state that has something:
 //
 //	uvarint  the state, in the order of declarations
 //	4 bytes  length of what follows
@@ -25,33 +28,53 @@ func (b *Backend) Cool(c *Cold) {
 	}
 }
 
+// nameCold says what Readings calls the states. They share their entries on the disk, and so one reading.
+func (b *Backend) nameCold() {
+	if b.cold == nil || len(b.states) == 0 {
+		return
+	}
+	var names []string
+	for _, st := range b.states {
+		names = append(names, st.name())
+	}
+	name := sectionPrefix + strings.Join(names, "+")
+	b.cold.name(b.operator, name)
+	for _, st := range b.states {
+		if l, ok := st.(*lists); ok && l.long != nil {
+			l.long.chunks.account.name(b.operator, name)
+		}
+	}
+}
+
 // findCold is the row of the key at hand, or none. Rows that were found before are not valid any more.
 func (b *Backend) findCold(s *Scope) uint32 {
 	b.cold.news++ // it may be given anything
 	b.cold.touch(s.hash)
 	b.cold.makeRoom()
+	b.sweepDisk(&b.sweeping.written)
 	if r := b.keys.find(s.shard, s.hash, s.key); r != none {
 		return r
 	}
-	return b.warm(s.shard, s.hash, s.key, s.time())
+	return b.warm(s.shard, s.hash, s.key, moment{s.time(lifetime{}), b.watermark})
 }
 
 // warm brings into memory what the disk has of a key, and returns its row; none if there is nothing.
-func (b *Backend) warm(shard int, hash uint64, k unsafe.Pointer, now flow.Time) uint32 {
+func (b *Backend) warm(shard int, hash uint64, k unsafe.Pointer, now moment) uint32 {
 	c := b.cold
 	if !c.spilled || c.loading {
 		return none
 	}
 	c.key = b.keys.rows.keyOn(c.key, hash, k)
 	var entry []byte
-	found, err := c.disk.Get(c.key, func(value []byte) error {
+	found := c.get(c.key, func(value []byte) error {
 		entry = append([]byte(nil), value...) // what is read may refer to it
 		return nil
 	})
-	mustDisk(err)
 	if !found {
 		return none
 	}
+	c.keep(shard, len(entry))
+	c.news += len(entry) / bytesPerLookup
 	r := b.keys.add(shard, hash, k)
 	*(*uint32)(b.keys.rows.write(shard, r)) = onDisk
 	mustDisk(eachPart(entry, func(i int, payload []byte) error {
@@ -59,7 +82,7 @@ func (b *Backend) warm(shard int, hash uint64, k unsafe.Pointer, now flow.Time) 
 			return fmt.Errorf("%w: no state has number %d", ErrDamaged, i)
 		}
 		st := b.states[i]
-		rest, _, err := st.load(shard, r, st.lifetime().flags(), payload, now)
+		rest, _, err := st.load(shard, r, st.lifetime().flags(), payload, now.of(st))
 		if err == nil && len(rest) > 0 {
 			err = fmt.Errorf("%w: %d bytes behind its value", ErrDamaged, len(rest))
 		}
@@ -105,7 +128,7 @@ func appendPart(buf []byte, state int, write func(buf []byte) ([]byte, error)) (
 	return buf, nil
 }
 
-// maxPayload is the most bytes that one state may have of one key on the disk: what an entry of it can say, and the database takes.
+// maxPayload is the most bytes that one state may have of one key on the disk: what an entry of it can say.
 const maxPayload = 1 << 30
 
 var errLargeState = fmt.Errorf("one key has more than %d bytes of one state, which cannot be written to disk: spread it over several keys", maxPayload)
@@ -122,10 +145,16 @@ func (b *Backend) memory() int64 {
 
 // spill implements warmRows.
 func (b *Backend) spill(shard int) {
-	c, now := b.cold, b.clock.Now()
+	c, now := b.cold, b.now()
+	if slices.ContainsFunc(b.states, func(st declared) bool { return st.lifetime().on() }) {
+		b.sweeping.written += sweptPerWrite * b.rowsOf(shard)
+	}
 	parts := make([]frozenState, len(b.states))
 	for i, st := range b.states {
-		parts[i] = st.freeze(now, shard, shard+1)
+		if l, ok := st.(*lists); ok {
+			l.shedShard(shard, now.of(st))
+		}
+		parts[i] = st.freeze(now.of(st), shard, shard+1)
 	}
 	rows := b.keys.rows
 	rows.live(shard).all(func(r uint32) bool {
@@ -155,65 +184,69 @@ func (b *Backend) spill(shard int) {
 	rows.shards[shard].drop()
 }
 
-// sweptEntries is how many entries on the disk are looked at at once for what has expired: less than a millisecond.
-const sweptEntries = 512
+const (
+	// sweptEntries is how many entries on the disk are looked at at once for what has expired: less than a millisecond.
+	sweptEntries = 512
+	// sweptPerWrite is how many are looked at for each that is written. So the search keeps up with any rate of new keys, also without watermarks.
+	sweptPerWrite = 2
+)
 
-// sweepDisk frees what has expired on the disk. It looks at budget entries for each call, once these are worth the way.
-func (b *Backend) sweepDisk(now flow.Time, budget int) {
-	c := &b.sweeping
-	if c.owed += budget; c.owed < sweptEntries {
+// sweepDisk frees what has expired on the disk, once enough entries are owed to be worth the way.
+func (b *Backend) sweepDisk(owed *int) {
+	c, disk := &b.sweeping, b.cold.disk
+	if *owed < sweptEntries {
 		return
 	}
-	c.owed = 0
-	view, err := b.cold.disk.View()
-	mustDisk(err)
-	defer view.Close()
-	from, _ := b.keys.rows.groupRange(b.groups.From)
-	_, to := b.keys.rows.groupRange(b.groups.To - 1)
+	*owed -= sweptEntries
+	from := b.cold.prefix
 	if c.next != nil {
 		from = c.next
 	}
 	c.next = nil
-	parts := b.shapes(now)
-	n := 0
-	err = view.Scan(from, to, func(key, value []byte) error {
+	type change struct{ key, alive []byte }
+	var changes []change
+	var alive []byte
+	parts, n := b.shapes(b.now()), 0
+	err := disk.Scan(from, b.cold.end, func(key, value []byte) (err error) {
 		if n++; n > sweptEntries {
-			c.next = append([]byte(nil), key...)
+			c.next = bytes.Clone(key)
 			return errStopped
 		}
-		alive, err := pruned(parts, value)
-		switch {
-		case err != nil:
-			return err
-		case len(alive) == 0:
-			return b.cold.disk.Delete(key)
-		case len(alive) < len(value):
-			return b.cold.disk.Put(key, alive)
+		if alive, err = pruned(alive[:0], parts, value); len(alive) < len(value) {
+			changes = append(changes, change{bytes.Clone(key), bytes.Clone(alive)})
 		}
-		return nil
+		return err
 	})
 	if !errors.Is(err, errStopped) {
 		mustDisk(err)
+	}
+	for _, ch := range changes {
+		if len(ch.alive) == 0 {
+			mustDisk(disk.Delete(ch.key))
+		} else {
+			mustDisk(disk.Put(ch.key, ch.alive))
+		}
 	}
 }
 
 // diskSweep is where the search for what has expired on the disk stands.
 type diskSweep struct {
 	next []byte // the key to go on with; nil is the first
-	owed int    // entries that were to be looked at and were not
+	// Entries that are still to be looked at: for calls of Sweep, and for those that were written.
+	asked, written int
 }
 
 // shapes are the states without any rows: what they know of payloads.
-func (b *Backend) shapes(now flow.Time) []frozenState {
+func (b *Backend) shapes(now moment) []frozenState {
 	parts := make([]frozenState, len(b.states))
 	for i, st := range b.states {
-		parts[i] = st.freeze(now, 0, 0)
+		parts[i] = st.freeze(now.of(st), 0, 0)
 	}
 	return parts
 }
 
-// pruned is an entry without what has expired.
-func pruned(parts []frozenState, entry []byte) (alive []byte, err error) {
+// pruned appends an entry to alive, without what has expired.
+func pruned(alive []byte, parts []frozenState, entry []byte) (_ []byte, err error) {
 	err = eachPart(entry, func(i int, payload []byte) error {
 		payload, err := parts[i].prune(payload)
 		if err != nil || len(payload) == 0 {
@@ -266,16 +299,21 @@ type coldSnapshot struct {
 	rows   *RawTable // only what never changes
 	keys   *frozenRows
 	states []frozenState
-	out    []bodies // one for each state
-	only   *part    // what it keeps; nil is all
+	out    []bodies       // one for each state
+	fronts []frozenFronts // the same
+	only   *part          // what it keeps; nil is all
 }
 
-// newColdSnapshot takes over view, which write closes.
-func (b *Backend) newColdSnapshot(view DiskView, keys *frozenRows, states []frozenState, secs []Section) *coldSnapshot {
-	c := &coldSnapshot{view: view, rows: b.keys.rows, keys: keys, states: states, out: make([]bodies, len(states))}
+// newColdSnapshot opens a view, which the caller closes.
+func (b *Backend) newColdSnapshot(now moment, keys *frozenRows, states []frozenState, secs []Section) *coldSnapshot {
+	c := &coldSnapshot{fronts: make([]frozenFronts, len(states)), rows: b.keys.rows, keys: keys, states: states, out: make([]bodies, len(states))}
 	for i, st := range states {
-		c.out[i] = bodies{sec: secs[i], buf: []byte{byte(st.flags()), 0, 0, 0, 0}, head: 5, most: coldBody / len(states)}
+		c.out[i] = bodies{sec: secs[i], buf: []byte{byte(st.flags()), 0, 0, 0, 0}, head: 5, most: coldBody}
+		if l, ok := b.states[i].(*lists); ok {
+			c.fronts[i] = l.freezeFronts(now.of(l))
+		}
 	}
+	c.view = b.cold.view()
 	return c
 }
 
@@ -330,30 +368,29 @@ func (c *coldSnapshot) writeGroup(shard, group int, used Hashes) error {
 }
 
 // inMemory writes the rows of a key group, and returns the keys of those of which the disk has an older value.
-func (c *coldSnapshot) inMemory(shard int, used Hashes) (newer map[string]struct{}, err error) {
-	newer = map[string]struct{}{}
+func (c *coldSnapshot) inMemory(shard int, used Hashes) (newer *newerRows, err error) {
+	newer = &newerRows{rows: c.keys, shard: shard}
 	scratch := c.keys.keys.newKey()
 	kept := func(r uint32) bool {
 		return c.only == nil || used.Has(c.keys.keys.hash(c.keys.key(shard, r, scratch)))
 	}
 	c.keys.shards[shard].live.all(func(r uint32) bool {
-		if *(*uint32)(c.keys.at(shard, r))&onDisk != 0 {
-			k := c.keys.key(shard, r, scratch)
-			newer[string(c.rows.keyOn(nil, c.keys.keys.hash(k), k))] = struct{}{}
+		if *(*uint32)(c.keys.at(shard, r))&onDisk != 0 && kept(r) {
+			newer.add(c.keys.keys.hash(c.keys.key(shard, r, scratch)), r)
 		}
 		return true
 	})
+	var key, payload []byte
 	for i, part := range c.states {
-		body := &c.out[i]
 		part.each(shard, func(r uint32) bool {
 			if !kept(r) {
 				return true
 			}
-			if body.buf, err = c.keys.appendKey(body.buf, shard, r); err == nil {
-				body.buf, err = part.appendPayload(body.buf, shard, r)
+			if key, err = c.keys.appendKey(key[:0], shard, r); err == nil {
+				payload, err = part.appendPayload(payload[:0], shard, r)
 			}
 			if err == nil {
-				err = body.added()
+				err = c.add(i, key, payload)
 			}
 			return err == nil
 		})
@@ -364,10 +401,20 @@ func (c *coldSnapshot) inMemory(shard int, used Hashes) (newer map[string]struct
 	return newer, nil
 }
 
+// add writes what state i has of a key.
+func (c *coldSnapshot) add(i int, key, payload []byte) error {
+	body := &c.out[i]
+	if _, long := c.fronts[i].byKey[string(key)]; long {
+		return c.fronts[i].write(body.w, body.sec, c.view, key, payload)
+	}
+	body.buf = append(append(body.buf, key...), payload...)
+	return body.added()
+}
+
 // onDisk writes what the disk has of a key group, but for the keys in newer.
-func (c *coldSnapshot) onDisk(group int, newer map[string]struct{}, used Hashes) error {
+func (c *coldSnapshot) onDisk(group int, newer *newerRows, used Hashes) error {
 	visit := func(key, entry []byte) error {
-		if _, ok := newer[string(key)]; ok {
+		if newer.hide(key) {
 			return nil
 		}
 		return eachPart(entry, func(i int, payload []byte) error {
@@ -375,9 +422,7 @@ func (c *coldSnapshot) onDisk(group int, newer map[string]struct{}, used Hashes)
 			if err != nil || len(payload) == 0 {
 				return err
 			}
-			body := &c.out[i]
-			body.buf = append(append(body.buf, key[keyAt:]...), payload...)
-			return body.added()
+			return c.add(i, key[keyAt:], payload)
 		})
 	}
 	if c.only != nil {

@@ -16,7 +16,7 @@ import (
 var errTwice = errors.New("it is there twice")
 
 // List is a list of T per key. Elements are kept one by one in rows, each knowing the next: appending costs the same
-// whatever the length.
+// whatever the length. With state on disk a list may be larger than memory, unless its time to live has UpdateOnRead.
 type List[T any] struct{ l *lists }
 
 // NewList declares a List.
@@ -48,7 +48,7 @@ func (h List[T]) Len(s Scoped) int {
 	sc := h.l.b.scope(s)
 	h.l.trim(sc)
 	if head := h.l.head(sc); head != nil {
-		return int(head.n)
+		return int(head.n) + h.l.front(sc).n
 	}
 	return 0
 }
@@ -64,6 +64,7 @@ func (h List[T]) Clear(s Scoped) {
 	sc := h.l.b.scope(s)
 	if head := h.l.head(sc); head != nil {
 		h.l.version++
+		h.l.dropFront(sc)
 		if h.l.cut(sc.shard, sc.row, head.n) {
 			sc.row = none
 		}
@@ -90,7 +91,8 @@ type lists struct {
 	elems   []pool
 	stamps  []stamps // of elements, never going down within a list
 	cursor  cursor
-	version int // goes up when elements are removed that a loop may stand on
+	version int        // goes up when elements are removed that a loop may stand on
+	long    *longLists // nil: every list is in memory or on the disk as a whole
 }
 
 // declareLists adds a state whose rows are of type elem, with a value of ValueLayout f at val.
@@ -104,6 +106,9 @@ func declareLists(b *Backend, name string, f ValueLayout, elem reflect.Type, val
 		p := &l.elems[i]
 		p.Array = blocks.New(row.cells, b.held, row.cloneOf(&p.live))
 	}
+	if b.cold != nil && !life.onRead {
+		l.long = &longLists{chunks: b.cold.NewSpace("", "", nil), fronts: map[string]listFront{}}
+	}
 	b.declare(l, err)
 	return l
 }
@@ -115,9 +120,12 @@ func next(at unsafe.Pointer) uint32 { return *(*uint32)(at) }
 
 // append makes room for an element of the key at hand.
 func (l *lists) append(s *Scope) unsafe.Pointer {
+	if l.long != nil {
+		l.shedIfShort(s)
+	}
 	var now flow.Time
 	if l.stamps != nil {
-		now = s.time()
+		now = s.stamp(l.life)
 	}
 	return l.push(s.shard, s.make(), now)
 }
@@ -177,7 +185,7 @@ func (l *lists) trim(s *Scope) {
 		return
 	}
 	if head := l.head(s); head != nil {
-		if n := l.expired(s.shard, head, s.time()); n > 0 && l.cut(s.shard, s.row, n) {
+		if n := l.expired(s.shard, head, s.time(l.life)); n > 0 && l.cut(s.shard, s.row, n) {
 			s.row = none
 		}
 	}
@@ -190,12 +198,19 @@ func (l *lists) all(s *Scope, yield func(v unsafe.Pointer) bool) {
 		return
 	}
 	p, version := &l.elems[s.shard], l.version
-	at := head.first
-	for n := head.n; n > 0; n-- {
+	at, n := head.first, head.n
+	if l.long != nil {
+		l.long.loops++
+		defer func() { l.long.loops-- }()
+		if !l.allOfFront(l.front(s), yield) {
+			return
+		}
+	}
+	for ; n > 0; n-- {
 		e := p.At(at)
 		next := next(e)
 		if l.life.onRead {
-			l.stamps[s.shard].mark(at, max(s.time(), l.stamps[s.shard].get(head.last)))
+			l.stamps[s.shard].mark(at, max(s.stamp(l.life), l.stamps[s.shard].get(at), l.stamps[s.shard].get(head.last)))
 		}
 		if !yield(unsafe.Add(e, l.val)) || l.version != version {
 			return
@@ -228,6 +243,9 @@ func (l *lists) bytes() (n int64) {
 	}
 	for i := range l.stamps {
 		n += l.stamps[i].Bytes()
+	}
+	if l.long != nil {
+		n += int64(len(l.long.fronts)) * frontBytes
 	}
 	return n
 }
@@ -283,6 +301,7 @@ func (f flags) skipElements(buf []byte, skip func(buf []byte) ([]byte, error)) (
 }
 
 func (l *lists) sweep(now flow.Time, budget int) {
+	l.trimFronts(now, budget)
 	live := func(shard int) bitset { return l.heads[shard].has }
 	l.cursor.advance(len(l.heads), budget, live, func(shard int, r uint32) {
 		if n := l.expired(shard, (*listHead)(l.heads[shard].get(r)), now); n > 0 {

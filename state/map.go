@@ -52,7 +52,7 @@ func (h Map[K, V]) Get(s Scoped, k K) (V, bool) {
 		return *new(V), false
 	}
 	if h.m.life.onRead {
-		h.m.stamps[sc.shard].mark(r, sc.time())
+		h.m.stamps[sc.shard].update(r, sc, false)
 	}
 	return *(*V)(h.m.valueAt(sc.shard, r)), true
 }
@@ -62,12 +62,13 @@ func (h Map[K, V]) Put(s Scoped, k K, v V) {
 	sc := h.m.b.scope(s)
 	h.seek(sc, k)
 	r := h.m.find(sc)
-	if r == none {
+	fresh := r == none
+	if fresh {
 		r = h.m.insert(sc.shard, sc.make())
 	}
 	*(*V)(unsafe.Add(h.m.rows.write(sc.shard, r), h.m.val)) = v
 	if h.m.stamps != nil {
-		h.m.stamps[sc.shard].mark(r, sc.time())
+		h.m.stamps[sc.shard].update(r, sc, fresh)
 	}
 }
 
@@ -189,7 +190,7 @@ func (m *maps) find(s *Scope) uint32 {
 
 // dead reports whether entry r has expired.
 func (m *maps) dead(s *Scope, r uint32) bool {
-	return m.life.expired(m.stamps[s.shard].get(r), s.time())
+	return m.life.expired(m.stamps[s.shard].get(r), s.time(m.life))
 }
 
 // insert makes an entry for the key that is looked for, which is not there, behind the others of owner.
@@ -252,7 +253,7 @@ func (m *maps) all(s *Scope, yield func(k, v unsafe.Pointer) bool) {
 		e := *m.links(shard, r)
 		if m.stamps == nil || !m.dead(s, r) {
 			if m.life.onRead {
-				m.stamps[shard].mark(r, s.time())
+				m.stamps[shard].update(r, s, false)
 			}
 			k := unsafe.Add(m.rows.key(shard, r, m.probe), m.own)
 			version := m.version

@@ -41,7 +41,7 @@ func AllKeys(b *Backend) int {
 	}
 	view, err := b.cold.disk.View()
 	mustDisk(err)
-	mustDisk(view.Scan(nil, nil, func(key, _ []byte) error {
+	mustDisk(view.Scan(b.cold.prefix, b.cold.end, func(key, _ []byte) error {
 		k := b.keys.rows.keys.newKey()
 		_, err := b.keys.rows.keys.codec.read(append([]byte(nil), key[keyAt:]...), k)
 		hash := b.keys.rows.keys.hash(k)

@@ -17,13 +17,21 @@ type options struct {
 	err   error
 }
 
-// WithTTL lets the state expire.
+// WithTTL lets the state expire by the clock.
 func WithTTL(t TTL) Option {
 	return func(o *options) {
 		var err error
 		if o.life, err = t.lifetime(); err != nil {
 			o.err = err
 		}
+	}
+}
+
+// WithEventTimeTTL lets the state expire by event time, which the operator tells with Backend.AdvanceTo and Backend.SetTimestamp.
+func WithEventTimeTTL(t TTL) Option {
+	return func(o *options) {
+		WithTTL(t)(o)
+		o.life.event = true
 	}
 }
 

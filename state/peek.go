@@ -28,7 +28,7 @@ func (*typedCodec[V]) copyOf(v unsafe.Pointer) any { return *(*V)(v) }
 
 func (v *values) peek(s *Scope) any {
 	at := v.cols[s.shard].get(s.find())
-	if at == nil || v.stamps != nil && v.life.expired(v.stamps[s.shard].get(s.row), s.time()) {
+	if at == nil || v.stamps != nil && v.life.expired(v.stamps[s.shard].get(s.row), s.time(v.life)) {
 		return nil
 	}
 	return v.value.boxed(at)
@@ -41,12 +41,15 @@ func (l *lists) peek(s *Scope) any {
 		return nil
 	}
 	var all []any
+	if n := l.front(s).n; n > 0 {
+		all = append(all, fmt.Sprintf("(%d on disk)", n))
+	}
 	for i, r := uint32(0), head.first; i < min(head.n, maxPeeked); i++ {
 		if i == maxPeeked-1 && head.n > maxPeeked {
 			all, r = append(all, fmt.Sprintf("(%d more)", head.n-maxPeeked)), head.last
 		}
 		e := l.elems[s.shard].At(r)
-		if l.stamps == nil || !l.life.expired(l.stamps[s.shard].get(r), s.time()) {
+		if l.stamps == nil || !l.life.expired(l.stamps[s.shard].get(r), s.time(l.life)) {
 			all = append(all, l.value.boxed(unsafe.Add(e, l.val)))
 		}
 		r = next(e)

@@ -144,6 +144,9 @@ func (s *RawTable) Get(hash uint64, k unsafe.Pointer) unsafe.Pointer {
 	if s.hashed != nil {
 		return s.hashed.get(hash, *(*uint64)(k))
 	}
+	if s.cold != nil {
+		s.cold.reading.Lookups++
+	}
 	t := s.pick(hash)
 	if r := t.find(hash, k, s.enc(k)); r != none {
 		return t.rows.At(r)
@@ -311,6 +314,7 @@ func (s *RawTable) SnapshotBehind(snap *Snapshot, sec Section, head []byte, maxP
 // Restore adds the entries of all sections of this state that lie in the table's key groups.
 func (s *RawTable) Restore(r *Restore, operator, name string) error {
 	if s.cold != nil {
+		s.Name(operator, name)
 		s.cold.loading = true
 		defer func() { s.cold.loading = false }()
 		s.cold.changes.begin(r.shared())

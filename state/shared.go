@@ -205,7 +205,7 @@ type part struct {
 
 // cut is what snap keeps of the table.
 func (c *coldRows) cut(snap *Snapshot, max int) *part {
-	if used, ok := c.changes.cut(snap, c.budget.limit); ok {
+	if used, ok := c.changes.cut(snap, c.budget.limit.Load()); ok {
 		return &part{used, max}
 	}
 	return nil
@@ -279,10 +279,17 @@ func (f *SnapshotFile) Follow(older []*SnapshotFile) { f.older = older }
 // Entries is Each for the entries of a keyed state, which are partly in older files. Of a body those entries do not count whose keys have hashes in
 // changed: a newer file has them, or they were deleted.
 func (f *SnapshotFile) Entries(operator, name string, want func(group int) bool, read func(s Section, body []byte, changed Hashes) error) error {
+	return f.layers(operator, name, want, func(f *SnapshotFile, changed Hashes) error {
+		return f.Each(operator, name, func(s Section) bool { return s.Kind == Keyed && want(s.KeyGroup) },
+			func(s Section, body []byte) error { return read(s, body, changed) })
+	})
+}
+
+// layers visits the files that have entries of a state, the newest first, each with the hashes of the keys that do not count in it.
+func (f *SnapshotFile) layers(operator, name string, want func(group int) bool, visit func(f *SnapshotFile, changed Hashes) error) error {
 	var changed Hashes
 	for older := f.older; ; older = older[1:] {
-		err := f.Each(operator, name, func(s Section) bool { return s.Kind == Keyed && want(s.KeyGroup) },
-			func(s Section, body []byte) error { return read(s, body, changed) })
+		err := visit(f, changed)
 		if err != nil || !f.Builds(operator, name) {
 			return err
 		}

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// TTL lets state expire, in processing time. What has expired is never returned again; its memory is freed when it is
+// TTL lets state expire, by the clock (WithTTL) or by event time (WithEventTimeTTL).
+// What has expired is never returned again; its memory is freed when it is
 // come across, or by Backend.Sweep. Values expire as a whole; of lists and maps, each element by itself.
 type TTL struct {
 	// Duration is how long after its last update a value lives. It is at least a millisecond.
@@ -23,6 +24,7 @@ type TTL struct {
 type lifetime struct {
 	d      flow.Time
 	onRead bool
+	event  bool
 }
 
 func (t TTL) lifetime() (lifetime, error) {
@@ -30,10 +32,21 @@ func (t TTL) lifetime() (lifetime, error) {
 	if d <= 0 {
 		return lifetime{}, fmt.Errorf("its time to live is %v: make it at least a millisecond", t.Duration)
 	}
-	return lifetime{d, t.UpdateOnRead}, nil
+	return lifetime{d: d, onRead: t.UpdateOnRead}, nil
 }
 
 func (l lifetime) on() bool { return l.d > 0 }
+
+// moment is now, by the clock and in event time.
+type moment struct{ clock, event flow.Time }
+
+// of is the time that a state goes by.
+func (m moment) of(st declared) flow.Time {
+	if st.lifetime().event {
+		return m.event
+	}
+	return m.clock
+}
 
 // expired reports whether what was stamped then is gone now.
 func (l lifetime) expired(then, now flow.Time) bool { return then.Add(l.d) <= now }
@@ -48,6 +61,15 @@ type stamps struct {
 func (s *stamps) mark(r uint32, now flow.Time) {
 	s.Extend(r)
 	*(*flow.Time)(s.Write(r)) = now
+}
+
+// update stamps row r for the record at hand. Records come out of order, so a stamp of event time never goes back.
+func (s *stamps) update(r uint32, sc *Scope, fresh bool) {
+	now := sc.stamp(s.life)
+	if s.life.event && !fresh {
+		now = max(now, s.get(r))
+	}
+	s.mark(r, now)
 }
 
 func (s *stamps) get(r uint32) flow.Time { return *(*flow.Time)(s.At(r)) }

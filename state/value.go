@@ -94,14 +94,14 @@ func (v *values) read(s *Scope) unsafe.Pointer {
 		return nil
 	}
 	if v.life.onRead {
-		v.stamps[s.shard].mark(s.row, s.time())
+		v.stamps[s.shard].update(s.row, s, false)
 	}
 	return at
 }
 
 // expire removes the value at hand, which exists, if its time is over.
 func (v *values) expire(s *Scope) bool {
-	if !v.life.expired(v.stamps[s.shard].get(s.row), s.time()) {
+	if !v.life.expired(v.stamps[s.shard].get(s.row), s.time(v.life)) {
 		return false
 	}
 	v.cols[s.shard].drop(s.row)
@@ -120,7 +120,7 @@ func (v *values) write(s *Scope) (at unsafe.Pointer, fresh bool) {
 		v.b.keys.use(s.shard, s.row)
 	}
 	if v.stamps != nil {
-		v.stamps[s.shard].mark(s.row, s.time())
+		v.stamps[s.shard].update(s.row, s, fresh)
 	}
 	return at, fresh
 }

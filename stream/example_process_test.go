@@ -134,6 +134,32 @@ func ExampleWithTTL() {
 	// bob is new
 }
 
+// A user is forgotten when the watermark is 5 seconds past their last click, however fast the clicks are read.
+func ExampleWithEventTimeTTL() {
+	job := stream.NewJob("visits")
+	visits := stream.ProcessKeyed(stream.KeyBy(clicks(job), clicker), func() stream.KeyedProcessSpec[string, click, string] {
+		var here stream.ValueState[bool]
+		return stream.KeyedProcessSpec[string, click, string]{
+			Open: func(o *stream.OpenContext) error {
+				here = stream.NewValueState[bool](o, "here", stream.WithEventTimeTTL(stream.TTL{Duration: 5 * time.Second}))
+				return nil
+			},
+			Process: func(c *stream.KeyedContext[string, string], v *click) {
+				if !here.Get(c) {
+					c.Emit(c.Key() + " arrives at " + v.Page)
+				}
+				here.Set(c, true)
+			},
+		}
+	})
+	visits.To(print.Sink[string](os.Stdout, nil))
+	run(job)
+	// Output:
+	// ann arrives at /
+	// bob arrives at /
+	// bob arrives at /tea
+}
+
 // State of the subtask, whatever the key: a list that is dealt out, and one that every subtask has all of, when the job goes on at
 // another parallelism.
 func ExampleNewOperatorListState() {

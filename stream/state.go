@@ -91,8 +91,14 @@ type (
 	TTL = state.TTL
 )
 
-// WithTTL lets keyed state expire.
+// WithTTL lets keyed state expire by the clock.
 func WithTTL(t TTL) StateOption { return state.WithTTL(t) }
+
+// WithEventTimeTTL lets keyed state expire by event time, so that a replay of old data forgets as the first run did. An update has the timestamp of
+// its record or timer, or the watermark if that is later. A value has expired when the watermark is t.Duration past its latest update; without
+// watermarks nothing expires. A timer of event time sees the state as it is at the timer's time. An element of a list lives at least as long as
+// the one before it.
+func WithEventTimeTTL(t TTL) StateOption { return state.WithEventTimeTTL(t) }
 
 // WithStateCodec has values of a state (elements of a list, values of a map, accumulators) written by c in snapshots,
 // instead of by the compiled codec of their type.

@@ -28,7 +28,7 @@ func (ts *Timers[K, N]) PopLast() (tm Timer[K, N], ok bool) {
 			ts.abandon()
 			return tm, false
 		}
-		e.begun, e.until, e.left = true, ts.latest(), ts.live
+		e.begun, e.until, e.left = true, ts.latest(), ts.Len()
 		e.rounds++
 	}
 	e.left--
@@ -41,11 +41,17 @@ func (ts *Timers[K, N]) Abandoned() int { return ts.last.abandoned }
 // latest is the time of the last timer before flow.MaxTime, or that.
 func (ts *Timers[K, N]) latest() flow.Time {
 	last, some := flow.MinTime, false
-	for i := range ts.end {
-		if n := ts.at(i); n.state == nodeLive && n.Time < flow.MaxTime {
-			last, some = max(last, n.Time), true
+	note := func(t flow.Time) {
+		if t < flow.MaxTime {
+			last, some = max(last, t), true
 		}
 	}
+	for i := range ts.end {
+		if n := ts.at(i); n.state == nodeLive {
+			note(n.Time)
+		}
+	}
+	ts.cold.times(note)
 	if !some {
 		return flow.MaxTime
 	}
@@ -54,10 +60,6 @@ func (ts *Timers[K, N]) latest() flow.Time {
 
 // abandon drops all timers.
 func (ts *Timers[K, N]) abandon() {
-	ts.last.abandoned += ts.live
-	for i := range ts.end {
-		if n := *ts.at(i); n.state == nodeLive {
-			ts.Delete(n.Time, n.Hash, n.Key, n.NS)
-		}
-	}
+	ts.last.abandoned += ts.Len()
+	ts.Clear()
 }

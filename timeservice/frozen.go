@@ -15,23 +15,27 @@ import (
 type Frozen[K, N comparable] struct {
 	nodes blocks.Frozen
 	end   uint32
-	held  *atomic.Int32 // nil for no timers
+	held  *atomic.Int32     // nil for no timers in memory
+	disk  *frozenDisk[K, N] // nil for none on a disk
 }
 
 // Freeze keeps the timers as they are now, so that they can be written while the operator goes on. It costs a pointer for
 // each block of them; a block is copied when a timer in it changes before the Frozen was read.
 func (ts *Timers[K, N]) Freeze() Frozen[K, N] {
 	if ts.live == 0 {
-		return Frozen[K, N]{}
+		return Frozen[K, N]{disk: ts.cold.freeze()}
 	}
 	ts.held.Add(1)
-	return Frozen[K, N]{ts.nodes.Freeze(), ts.end, ts.held}
+	return Frozen[K, N]{ts.nodes.Freeze(), ts.end, ts.held, ts.cold.freeze()}
 }
 
 // release says that nothing will be read any more.
 func (f *Frozen[K, N]) release() {
 	if f.held != nil {
 		f.held.Add(-1)
+	}
+	if f.disk != nil {
+		f.disk.release()
 	}
 }
 
@@ -46,11 +50,16 @@ func (f *Frozen[K, N]) alive(yield func(uint32, *Timer[K, N]) bool) {
 
 func (f *Frozen[K, N]) at(i uint32) *node[K, N] { return (*node[K, N])(f.nodes.At(i)) }
 
-// Each calls f for every timer, in no meaningful order, but the same one after the same history.
+// Each calls f for every timer, in no meaningful order, but the same one after the same history. It panics if a disk fails.
 func (f Frozen[K, N]) Each(each func(Timer[K, N])) {
 	defer f.release()
 	for _, t := range f.alive {
 		each(*t)
+	}
+	if f.disk != nil {
+		if err := f.disk.each(each); err != nil {
+			panic(fmt.Errorf("timeservice: timers on disk: %w", err))
+		}
 	}
 }
 
@@ -70,7 +79,7 @@ func (c TimerCodec[K, N]) Fingerprint() string {
 }
 
 // Sections writes the timers of each of max key groups that has any: their times, keys and namespaces, one after the
-// other. body is valid during the call of write.
+// other. body is valid during the call of write. With a disk, a key group may have several bodies.
 func (f Frozen[K, N]) Sections(max int, c TimerCodec[K, N], write func(group int, body []byte) error) error {
 	defer f.release()
 	first := make([]int, max+1) // by counting sort: where each group's timers begin
@@ -104,6 +113,9 @@ func (f Frozen[K, N]) Sections(max int, c TimerCodec[K, N], write func(group int
 			return err
 		}
 	}
+	if f.disk != nil {
+		return f.disk.sections(max, write)
+	}
 	return nil
 }
 
@@ -121,24 +133,31 @@ func (c TimerCodec[K, N]) append(buf []byte, t *Timer[K, N]) ([]byte, error) {
 
 var errTimer = errors.New("a timer's time does not parse")
 
+// read reads all of a timer but its hash.
+func (c TimerCodec[K, N]) read(buf []byte, t *Timer[K, N]) (rest []byte, err error) {
+	at, n := binary.Varint(buf)
+	if n <= 0 {
+		return nil, errTimer
+	}
+	t.Time = flow.Time(at)
+	if rest, err = c.Key.Read(buf[n:], &t.Key); err == nil && c.NS != nil {
+		rest, err = c.NS.Read(rest, &t.NS)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("timer at %v: %w", t.Time, err)
+	}
+	return rest, nil
+}
+
 // Restore registers the timers of one section that Frozen.Sections has written.
-func (ts *Timers[K, N]) Restore(body []byte, c TimerCodec[K, N]) error {
+func (ts *Timers[K, N]) Restore(body []byte, c TimerCodec[K, N]) (err error) {
+	var t Timer[K, N]
 	for len(body) > 0 {
-		at, n := binary.Varint(body)
-		if n <= 0 {
-			return errTimer
+		t = Timer[K, N]{}
+		if body, err = c.read(body, &t); err != nil {
+			return err
 		}
-		body = body[n:]
-		var key K
-		var ns N
-		var err error
-		if body, err = c.Key.Read(body, &key); err == nil && c.NS != nil {
-			body, err = c.NS.Read(body, &ns)
-		}
-		if err != nil {
-			return fmt.Errorf("timer at %v: %w", flow.Time(at), err)
-		}
-		ts.Register(flow.Time(at), c.Hash(&key), key, ns)
+		ts.Register(t.Time, c.Hash(&t.Key), t.Key, t.NS)
 	}
 	return nil
 }

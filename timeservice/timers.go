@@ -55,6 +55,7 @@ type Timers[K, N comparable] struct {
 	live   int
 	dead   int // nodes that were deleted but are still in the heap or in a run
 	last   ending
+	cold   *coldTimers[K, N] // nil: all are in memory
 }
 
 type node[K, N comparable] struct {
@@ -113,10 +114,20 @@ func (ts *Timers[K, N]) write(n uint32) *node[K, N] {
 }
 
 // Len is the number of timers.
-func (ts *Timers[K, N]) Len() int { return ts.live }
+func (ts *Timers[K, N]) Len() int {
+	if ts.cold != nil {
+		return ts.live + ts.cold.n
+	}
+	return ts.live
+}
 
 // Register adds a timer. It reports whether it was new: the same (t, key, ns) is held once (I1). hash is the key's.
 func (ts *Timers[K, N]) Register(t flow.Time, hash uint64, key K, ns N) bool {
+	if ts.cold != nil {
+		if fresh, done := ts.registerCold(Timer[K, N]{t, hash, key, ns}); done {
+			return fresh
+		}
+	}
 	if (ts.live+1)*4 > len(ts.table)*3 {
 		ts.growTable()
 	}
@@ -141,6 +152,9 @@ func (ts *Timers[K, N]) Register(t flow.Time, hash uint64, key K, ns N) bool {
 
 // Delete takes a timer away. It reports whether there was one.
 func (ts *Timers[K, N]) Delete(t flow.Time, hash uint64, key K, ns N) bool {
+	if ts.cold != nil && ts.cold.owns(Timer[K, N]{t, hash, key, ns}) {
+		return ts.cold.delete()
+	}
 	if ts.live == 0 {
 		return false
 	}
@@ -206,6 +220,9 @@ func (ts *Timers[K, N]) run() *run {
 // settle drops deleted timers and finished runs from the front, until the first of the heap (if it is not after limit) and
 // the first of the earliest run are alive.
 func (ts *Timers[K, N]) settle(limit flow.Time) {
+	if ts.live == 0 && ts.cold != nil {
+		ts.refill()
+	}
 	for len(ts.heap) > 0 && ts.heap[0].time <= limit && ts.at(ts.heap[0].node).state == nodeDead {
 		n := ts.heap[0].node
 		ts.pop()

@@ -37,6 +37,8 @@ type Setup struct {
 	AllowNonRestoredState bool
 	// Disk has state written to a disk at every chance, as if there were no memory for it.
 	Disk bool
+	// Memory is how many bytes of state may stay in memory all the same.
+	Memory int64
 }
 
 // uid is the operator's UID in all harnesses.
@@ -140,7 +142,7 @@ func open(t testing.TB, s Setup) (*Harness, error) {
 		RestoredWatermark: flow.MinTime, AllowNonRestoredState: s.AllowNonRestoredState, Log: slog.New(slog.DiscardHandler), Run: "test", Wake: func() {},
 	}
 	if s.Disk {
-		h.cold = state.NewCold(memoryDisk{memdisk.New()}, state.NewBudget(0))
+		h.cold = state.NewCold(memoryDisk{memdisk.New()}, state.NewBudget(s.Memory))
 		ctx.Cold = h.cold
 	}
 	if len(s.Restore) > 0 {
@@ -459,6 +461,14 @@ func (h *Harness) Close() {
 			h.t.Errorf("close the disk: %v", err)
 		}
 	}
+}
+
+// StateSize adds up the readings of all states. It needs Setup.Disk.
+func (h *Harness) StateSize() (sum state.Reading) {
+	for _, r := range h.cold.Readings() {
+		sum.Add(r)
+	}
+	return sum
 }
 
 // memoryDisk is a state.Disk.

@@ -189,7 +189,7 @@ func (j *join) Open(ctx *operators.Context) (err error) {
 	if j.table, err = openTable(ctx, "join", c); err != nil {
 		return err
 	}
-	j.dues = timeservice.NewTimers[string, struct{}](textKey.Compare, nil)
+	j.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	for s := range j.ttl {
 		j.ttl[s].open(ctx, j.sideOf(s).TTL)
 	}

@@ -153,7 +153,7 @@ func (m *match) Open(ctx *operators.Context) (err error) {
 	if m.table, err = openTable(ctx, "rows", c); err != nil {
 		return err
 	}
-	m.dues = timeservice.NewTimers[string, struct{}](textKey.Compare, nil)
+	m.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	m.table.each(func(key string, v *pending) {
 		for _, r := range v.waiting {
 			m.register(key, r.row)

@@ -144,7 +144,7 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.dues = timeservice.NewTimers[string, struct{}](textKey.Compare, nil)
+	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	o.table.each(func(key string, v *partition) {
 		if o.spec.Time == ByWatermark {
 			for _, r := range v.waiting {

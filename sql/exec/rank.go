@@ -116,7 +116,7 @@ func (r *rank) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	r.ttl.open(ctx, r.spec.TTL)
-	r.dues = timeservice.NewTimers[string, struct{}](textKey.Compare, nil)
+	r.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	if r.spec.Due >= 0 {
 		r.unit = MillisUnit(r.spec.Types[r.spec.Due])
 	}

@@ -107,7 +107,7 @@ func (o *temporal) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.dues = timeservice.NewTimers[string, struct{}](textKey.Compare, nil)
+	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	o.table.each(func(key string, v *versions) {
 		for _, r := range v.waiting {
 			o.due(key, r.time)

@@ -237,7 +237,7 @@ func (o *sessions) Open(ctx *operators.Context) (err error) {
 	if o.table, err = openTable(ctx, "sessions", c); err != nil {
 		return err
 	}
-	o.dues = timeservice.NewTimers[string, struct{}](textKey.Compare, nil)
+	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	o.table.each(func(key string, v *[]session) {
 		for _, s := range *v {
 			o.due(key, s.end)

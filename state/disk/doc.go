@@ -1,10 +1,19 @@
-// Package disk is the part of keyed state that memory has no room for: a Pebble database for each process, in which each subtask
-// has a range of keys of its own.
+// Package disk keeps the part of keyed state that memory has no room for, in sorted runs of Pebble's table blocks with Pebble's Bloom filters.
 //
-// Nothing in it outlives the process: what a job must not lose is in its checkpoints. So there is no log, nothing is synced, and Open empties
-// the directory.
+//	Store      the directory and the memory budget of a process
+//	area       the files of one subtask; it implements state.Disk
+//	tree       the entries of one table, cut by key into partitions
+//	partition  a write buffer and a few runs, about a megabyte: the unit of merging
+//	run        sorted pages in a file; its index and its filter are in memory
 //
-// Read store.go, files.go, backlog.go, temp.go.
+// A look-up reads one page. The subtask's goroutine writes and merges, one partition at a time, so a slow disk slows the subtask and nothing
+// piles up. Nothing here outlives the process: what a job must not lose is in its checkpoints. So there is no log, nothing is synced, and
+// Open empties the directory.
+//
+// Read store.go, area.go, tree.go, buffer.go, run.go, merger.go, compaction.go, segment.go, view.go, temp.go.
 //
 //	I1  What a view shows does not change, and a view that is open when its subtask ends is closed by it.
+//	I2  A run, and a partition's list of runs, never change: they are replaced.
+//	I3  No byte of a page is used before its checksum was compared.
+//	I4  After a write has failed, the area answers every call with that error.
 package disk

@@ -6,4 +6,7 @@ import "github.com/weirstream/weir/state"
 var OpenOn = openOn
 
 // SubtaskWith is Subtask with memory of its own.
-func (s *Store) SubtaskWith(b *state.Budget) *state.Cold { return s.subtask(b) }
+func (s *Store) SubtaskWith(b *state.Budget) *state.Cold { return state.NewCold(newArea(s), b) }
+
+// Shrink makes pages, partitions and files so small that a few hundred entries need many of each.
+func (s *Store) Shrink() { s.sizes = sizes{page: 64, ripe: 128, partition: 512, segment: 2048} }

@@ -86,7 +86,7 @@ func (f *faults) play(t *testing.T) bool {
 	return f.hit.Load()
 }
 
-// manySeeds has TestFaults fail every access, and not some.
+// manySeeds has TestFaults fail every read, and not some. Every write is failed unless the tests are short.
 const manySeeds = 100
 
 // TestFaults fails accesses to files, once or for good. State is right all the same, or the subtask fails with the reason. For every access: go
@@ -100,7 +100,7 @@ func TestFaults(t *testing.T) {
 			n, some := none.n.Load(), int64(20)
 			if testing.Short() {
 				some = 5
-			} else if *seeds >= manySeeds {
+			} else if *seeds >= manySeeds || !f.reads {
 				some = n
 			}
 			step, hit := max(n/some, 1), 0

@@ -32,7 +32,11 @@ type model struct {
 	list       []stamped
 	entries    []stamped // of the map, in the order of insertion
 	row        *int64    // of a table without a time to live
+	timers     []flow.Time
 }
+
+// tally counts what games have done.
+type tally struct{ operations, fired, snapshots, partial, aborted, crashes, rescales, diskReads int }
 
 type stamped struct {
 	k  string
@@ -42,10 +46,12 @@ type stamped struct {
 
 // game does the same to state in memory, to state on a disk, and to models.
 type game struct {
-	t      *testing.T
-	rng    *rand.Rand
-	clock  *timeservice.Manual
-	ttl    bool
+	t     *testing.T
+	rng   *rand.Rand
+	clock *timeservice.Manual
+	ttl   bool
+	event bool // the time to live is in event time, which clock stands for
+	*tally
 	keys   map[string]*model
 	worlds []*world
 
@@ -62,19 +68,20 @@ type world struct {
 	incremental bool
 	last        flow.CheckpointID
 	uploads     map[string][]byte // all files that were written
-	partial     int               // how many of them build on others
 }
 
 type task struct {
 	state.Scope
-	cold  *state.Cold
-	b     *state.KeyedBackend[string]
-	key   string
-	value state.Value[int64]
-	list  state.List[int64]
-	table state.Map[string, int64]
-	sum   state.Reducing[int64]
-	rows  *state.Table[string, int64]
+	cold   *state.Cold
+	b      *state.KeyedBackend[string]
+	key    string
+	value  state.Value[int64]
+	list   state.List[int64]
+	table  state.Map[string, int64]
+	sum    state.Reducing[int64]
+	rows   *state.Table[string, int64]
+	timers *timeservice.Timers[string, struct{}]
+	codec  timeservice.TimerCodec[string, struct{}]
 }
 
 func (t *task) StateBackend() *state.Backend { return &t.b.Backend }
@@ -97,7 +104,11 @@ func (w *world) open(n int, all *state.Restore, kept bool) {
 		own := flow.Range(i, n, groups)
 		key, err := codec.KeyFor[string]()
 		w.must(err)
-		t := &task{b: state.NewBackend(key, own, groups, w.game.clock), rows: state.NewKeyedTable(key, codec.MustFor[int64](), own, groups)}
+		clock, withTTL := w.game.clock, state.WithTTL
+		if w.game.event {
+			clock, withTTL = timeservice.NewManual(0), state.WithEventTimeTTL
+		}
+		t := &task{b: state.NewBackend(key, own, groups, clock), rows: state.NewKeyedTable(key, codec.MustFor[int64](), own, groups)}
 		if w.cold != nil {
 			t.cold = w.cold()
 			if kept {
@@ -108,11 +119,15 @@ func (w *world) open(n int, all *state.Restore, kept bool) {
 			t.b.Cool(t.cold)
 			t.rows.Rows.Cool(t.cold)
 		}
+		t.b.AdvanceTo(w.game.clock.Now())
+		t.timers, t.codec = timeservice.NewTimers[string, struct{}](key.Compare, nil), timeservice.TimerCodec[string, struct{}]{Key: key.Codec, Hash: key.Hash}
+		state.CoolTimers(t.cold, "op", "timers", t.timers, t.codec)
+		w.must(from.Keyed("op", "timers", t.codec.Fingerprint(), own, func(_ int, body []byte) error { return t.timers.Restore(body, t.codec) }))
 		w.must(t.b.Restore(from, "op"))
 		w.must(t.rows.Rows.Restore(from, "op", "rows"))
 		var opts []state.Option
 		if w.game.ttl {
-			opts = append(opts, state.WithTTL(state.TTL{Duration: lifetime * time.Millisecond}))
+			opts = append(opts, withTTL(state.TTL{Duration: lifetime * time.Millisecond}))
 		}
 		t.value = state.NewValue[int64](t, "value", opts...)
 		t.list = state.NewList[int64](t, "list", opts...)
@@ -126,6 +141,9 @@ func (w *world) open(n int, all *state.Restore, kept bool) {
 func (w *world) close() {
 	for _, t := range w.tasks {
 		if t.cold != nil {
+			for _, r := range t.cold.Readings() {
+				w.game.diskReads += int(r.DiskReads)
+			}
 			w.must(t.cold.Close())
 		}
 	}
@@ -150,6 +168,12 @@ func (w *world) freeze() (all []*state.Snapshot) {
 		}
 		t.b.Snapshot(s, "op")
 		t.rows.Rows.Snapshot(s, state.Section{Operator: "op", Name: "rows"})
+		timers := t.timers.Freeze()
+		s.Add(func(out *state.SnapshotWriter) error {
+			return timers.Sections(groups, t.codec, func(g int, body []byte) error {
+				return out.Write(state.Section{Operator: "op", Name: "timers", Kind: state.Keyed, Format: t.codec.Fingerprint(), KeyGroup: g}, body)
+			})
+		})
 		all = append(all, s)
 	}
 	return all
@@ -165,7 +189,7 @@ func (w *world) read(all []*state.Snapshot) *state.Restore {
 		w.uploads[name] = out.Bytes()
 		if w.incremental {
 			w.tasks[i].cold.Wrote(w.game.checkpoint, append([]state.SharedFile{{Name: name, Size: int64(out.Len())}}, s.Older()...))
-			w.partial += min(len(s.Older()), 1)
+			w.game.partial += min(len(s.Older()), 1)
 		}
 		f := w.uploaded(name)
 		older, err := f.Older()
@@ -246,7 +270,7 @@ func (m *model) show() string {
 }
 
 func (m *model) copy() *model {
-	c := &model{list: slices.Clone(m.list), entries: slices.Clone(m.entries)}
+	c := &model{list: slices.Clone(m.list), entries: slices.Clone(m.entries), timers: slices.Clone(m.timers)}
 	if m.value != nil {
 		v := *m.value
 		c.value = &v
@@ -285,6 +309,15 @@ var operations = []operation{
 	{"clear", func(m *model, _ string, _ int64, _ flow.Time) { m.value = nil }, func(t *task, _ string, _ int64) { t.value.Clear(t) }},
 	{"append", func(m *model, _ string, v int64, now flow.Time) { m.list = append(m.list, stamped{v: v, at: now}) },
 		func(t *task, _ string, v int64) { t.list.Append(t, v) }},
+	{"append many", func(m *model, _ string, v int64, now flow.Time) {
+		for i := range v % 40 {
+			m.list = append(m.list, stamped{v: v + i, at: now})
+		}
+	}, func(t *task, _ string, v int64) {
+		for i := range v % 40 {
+			t.list.Append(t, v+i)
+		}
+	}},
 	{"clear list", func(m *model, _ string, _ int64, _ flow.Time) { m.list = nil }, func(t *task, _ string, _ int64) { t.list.Clear(t) }},
 	{"put", func(m *model, k string, v int64, now flow.Time) {
 		if i := slices.IndexFunc(m.entries, func(e stamped) bool { return e.k == k }); i >= 0 {
@@ -313,9 +346,61 @@ var operations = []operation{
 		func(t *task, _ string, _ int64) { t.rows.Delete(flow.HashString(t.key), &t.key) }},
 }
 
+// changeTimer registers or deletes a timer of a key. Many timers have the same time.
+func (g *game) changeTimer(k string) {
+	m, at := g.model(k), g.clock.Now()/64*64+flow.Time(64*g.rng.IntN(4))
+	had, register := slices.Contains(m.timers, at), g.rng.IntN(3) > 0
+	if m.timers = slices.DeleteFunc(m.timers, func(t flow.Time) bool { return t == at }); register {
+		m.timers = append(m.timers, at)
+	}
+	for _, w := range g.worlds {
+		change := w.of(k).timers.Delete
+		if register {
+			change = w.of(k).timers.Register
+		}
+		if changed := change(at, flow.HashString(k), k, struct{}{}); changed != (had != register) {
+			g.t.Fatalf("%s: timer %d of %q: it was there: %v, registered: %v, changed: %v", w.name, at, k, had, register, changed)
+		}
+	}
+}
+
+// advance moves time on. Each subtask must fire its timers by time and key.
+func (g *game) advance(now flow.Time) {
+	g.clock.Set(now)
+	var want []string
+	for k, m := range g.keys {
+		m.timers = slices.DeleteFunc(m.timers, func(at flow.Time) bool {
+			if at <= now {
+				want = append(want, fmt.Sprintf("%09d %s", at, k))
+			}
+			return at <= now
+		})
+	}
+	slices.Sort(want)
+	g.fired += len(want)
+	for _, w := range g.worlds {
+		var got []string
+		for _, t := range w.tasks {
+			t.b.AdvanceTo(now)
+			from := len(got)
+			for tm, ok := t.timers.PopDue(now); ok; tm, ok = t.timers.PopDue(now) {
+				got = append(got, fmt.Sprintf("%09d %s", tm.Time, tm.Key))
+			}
+			if !slices.IsSorted(got[from:]) {
+				g.t.Fatalf("%s fires out of order: %q", w.name, got[from:])
+			}
+		}
+		if slices.Sort(got); !slices.Equal(got, want) {
+			g.t.Fatalf("%s fires %q, want %q", w.name, got, want)
+		}
+	}
+}
+
 // step changes a random key, and looks at it and at another one.
 func (g *game) step(keys int) {
 	k := fmt.Sprint("key ", g.rng.IntN(keys))
+	g.operations += 2
+	g.changeTimer(k)
 	op := operations[g.rng.IntN(len(operations))]
 	entry, v := fmt.Sprint("e", g.rng.IntN(6)), g.rng.Int64N(1000)
 	op.model(g.model(k), entry, v, g.clock.Now())
@@ -341,7 +426,7 @@ func (g *game) step(keys int) {
 		}
 	}
 	if g.rng.IntN(4) == 0 {
-		g.clock.Set(g.clock.Now() + flow.Time(g.rng.IntN(8)))
+		g.advance(g.clock.Now() + flow.Time(g.rng.IntN(8)))
 	}
 }
 
@@ -349,6 +434,7 @@ func (g *game) step(keys int) {
 // written.
 func (g *game) rescale(keys int) {
 	g.checkpoint++
+	g.snapshots++
 	var frozen [][]*state.Snapshot
 	for _, w := range g.worlds {
 		frozen = append(frozen, w.freeze())
@@ -365,7 +451,8 @@ func (g *game) rescale(keys int) {
 		written = append(written, w.read(frozen[i]))
 	}
 	if g.rng.IntN(4) == 0 {
-		return // it was aborted
+		g.aborted++
+		return
 	}
 	for _, w := range g.worlds {
 		w.last = g.checkpoint
@@ -378,7 +465,10 @@ func (g *game) rescale(keys int) {
 	if kept {
 		n = len(g.worlds[0].tasks)
 	}
-	g.keys = then
+	g.keys = then // all since the snapshot is lost, as in a crash
+	if g.crashes++; n != len(g.worlds[0].tasks) {
+		g.rescales++
+	}
 	for i, w := range g.worlds {
 		if w.open(n, written[(i+other)%len(written)], kept && w.incremental); !kept {
 			w.last = 0
@@ -394,11 +484,10 @@ func (g *game) rescale(keys int) {
 	}
 }
 
-// playGame returns how many snapshots were kept that are not whole.
-func playGame(t *testing.T, store *disk.Store, seed uint64) (partial int) {
+func playGame(t *testing.T, store *disk.Store, seed uint64, count *tally) {
 	rng := rand.New(rand.NewPCG(seed, 7))
-	g := &game{t: t, rng: rng, clock: timeservice.NewManual(1000), ttl: rng.IntN(2) == 0, keys: map[string]*model{}}
-	memory := []int64{0, 20_000, 100_000}[rng.IntN(3)]
+	g := &game{t: t, rng: rng, clock: timeservice.NewManual(1000), ttl: seed%3 > 0, event: seed%3 == 2, tally: count, keys: map[string]*model{}}
+	memory := []int64{0, 6_000, 12_000, 20_000, 100_000}[seed%5]
 	cold := func() *state.Cold { return store.SubtaskWith(state.NewBudget(memory)) }
 	sharing := func() *state.Cold {
 		c := cold()
@@ -418,23 +507,24 @@ func playGame(t *testing.T, store *disk.Store, seed uint64) (partial int) {
 		}
 		g.rescale(keys)
 	}
-	return g.worlds[2].partial
 }
 
-// TestMetamorphic plays random operations, expiry, snapshots, restores and rescales over state in memory, on a disk, and in plain Go. All must
-// agree at every step. More seeds: go test ./state/disk -run Metamorphic -seeds 1000
+// TestMetamorphic plays random operations, timers, expiry, snapshots, crashes and rescales over state in memory, on a disk, and in plain Go. All must
+// agree at every step. More seeds: go test ./state/disk -run Metamorphic -v -seeds 1000
 func TestMetamorphic(t *testing.T) {
 	store, err := disk.Open(filepath.Join(t.TempDir(), "state"), disk.MinBudget)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer store.Close()
-	partial := 0
+	store.Shrink()
+	var n tally
 	for seed := range *seeds {
-		t.Run(fmt.Sprint("seed=", *first+seed), func(t *testing.T) { partial += playGame(t, store, uint64(*first+seed)) })
+		t.Run(fmt.Sprint("seed=", *first+seed), func(t *testing.T) { playGame(t, store, uint64(*first+seed), &n) })
 	}
-	if partial == 0 && *seeds > 3 {
-		t.Fatal("no snapshot was built on another one")
+	t.Logf("%d seeds, %d operations, %d timers fired, %d checkpoints (%d aborted, %d incremental files), %d crashes (%d rescaled), %d reads from disk",
+		*seeds, n.operations, n.fired, n.snapshots, n.aborted, n.partial, n.crashes, n.rescales, n.diskReads)
+	if min(n.fired, n.partial, n.aborted, n.rescales, n.diskReads) == 0 && *seeds > 3 {
+		t.Error("something was never tried")
 	}
-	t.Logf("%d snapshots were built on others", partial)
 }

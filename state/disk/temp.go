@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,7 +13,7 @@ import (
 // tempName begins the name of a temporary store; the id of its process and a random part follow.
 const tempName = "weir-state-"
 
-// lockName is the file that the database has locked while it is open.
+// lockName is the file that a temporary store has locked while it is open.
 const lockName = "LOCK"
 
 // OpenTemp is Open in a directory of its own below parent, whatever else is there. Those that killed processes have left are
@@ -35,7 +36,17 @@ func OpenTemp(parent string, memory int64) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("state on disk: %w", err)
 	}
-	return Open(dir, memory)
+	s, err := Open(dir, memory)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	// The file gets its name when it is locked, so that no other process finds it without the lock.
+	lock := filepath.Join(dir, lockName)
+	if s.lock, err = vfs.Default.Lock(lock + ".new"); err == nil {
+		_ = os.Rename(lock+".new", lock) // where an open file cannot be renamed, only Close deletes the directory
+		return s, nil
+	}
+	return nil, errors.Join(fmt.Errorf("state on disk: %w", err), s.Close())
 }
 
 // abandoned reports whether no process has the lock.

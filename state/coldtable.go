@@ -1,0 +1,604 @@
+package state
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"unsafe"
+)
+
+// coldRows is the disk below a RawTable or a Backend. A key is in memory, where its row counts, or on the disk, which may also have an older
+// value of a key that is in memory.
+type coldRows struct {
+	*Cold
+	*account
+	rows     warmRows // what it is below
+	shards   int
+	next     []byte                   // the key on the disk that Read goes on with
+	pinned   bool                     // Read has not come to its end: rows stay where they are
+	spilled  bool                     // something was written to the disk
+	loading  bool                     // a snapshot is being read: its keys are all different, so that none is looked for
+	hand     int                      // the shard to be written next
+	news     int                      // rows that came since the budget was told
+	every    int                      // so many may come before it is told again
+	measured int64                    // how many look-ups there had been then
+	huge     int                      // the shard of the latest huge value that was read
+	until    int64                    // up to which look-up that shard stays in memory
+	into     unsafe.Pointer           // where read puts a value
+	read     func(value []byte) error // made once, so that a look-up allocates nothing
+	size     int                      // of the value that was read
+	key      []byte
+	value    []byte
+	changes  changes
+}
+
+// touch notes that a key may be changed now.
+func (c *coldRows) touch(hash uint64) {
+	if !c.loading {
+		c.reading.Lookups++
+		c.changes.add(hash, c.budget.limit.Load())
+	}
+}
+
+// warmRows is what a coldRows is below: rows in shards, of which any can be written to the disk.
+type warmRows interface {
+	// rowsOf is how many rows a shard has in memory.
+	rowsOf(shard int) int
+	// spill writes all rows of a shard to the disk and takes them out of memory.
+	spill(shard int)
+	// memory is what all rows take, with what they point to.
+	memory() int64
+}
+
+const (
+	// measureRows is after how many new rows a table measures itself at the latest. That goes through all its shards.
+	measureRows = 4096
+	// measureLookups is the same for look-ups: values may grow.
+	measureLookups = 1 << 16
+	// sampledRows is of how many rows the memory is estimated that they point to.
+	sampledRows = 16
+	// coldBody is about the most bytes of a section of a snapshot: what is written and read at once.
+	coldBody = 1 << 20
+)
+
+// Cool gives an empty keyed table a disk, which it needs before it is restored. nil leaves all in memory. Rows are written there, a whole
+// shard at a time, when the budget is used up.
+func (s *RawTable) Cool(c *Cold) {
+	if c == nil {
+		return
+	}
+	s.cold = &coldRows{Cold: c, rows: s, shards: len(s.shards), account: c.newAccount()}
+	s.cold.read = func(value []byte) error {
+		s.cold.size = len(value)
+		return s.readCold(value, s.cold.into)
+	}
+	c.tables = append(c.tables, s.cold)
+}
+
+// Name says what Cold.Readings calls the table. Restore does so, too.
+func (s *RawTable) Name(operator, name string) {
+	if s.cold != nil {
+		s.cold.name(operator, name)
+	}
+}
+
+// keep has a shard stay in memory for a while if the value of size bytes that it has just read is huge.
+func (c *coldRows) keep(shard, size int) {
+	if until := c.stay(size); until > 0 {
+		c.huge, c.until = shard, until
+	}
+}
+
+// keyOn is k as the disk has it: the table, the hash, and the key by its codec. So key groups lie one behind the other.
+func (s *RawTable) keyOn(buf []byte, hash uint64, k unsafe.Pointer) []byte {
+	buf = binary.BigEndian.AppendUint64(append(buf[:0], s.cold.prefix...), hash)
+	buf, err := s.keys.codec.append(buf, k)
+	mustDisk(err)
+	return buf
+}
+
+// hashAt is where the hash begins in a key on the disk, and keyAt the key itself.
+const hashAt, keyAt = 2, 2 + 8
+
+// view is what the disk has now.
+func (c *coldRows) view() DiskView {
+	if !c.spilled {
+		return nothing{}
+	}
+	view, err := c.disk.View()
+	mustDisk(err)
+	return view
+}
+
+// nothing is the view of a disk that was not needed yet.
+type nothing struct{}
+
+func (nothing) Scan(_, _ []byte, _ func(key, value []byte) error) error        { return nil }
+func (nothing) Find(_ iter.Seq[[]byte], _ func(key, value []byte) error) error { return nil }
+func (nothing) Close() error                                                   { return nil }
+
+// fetch reads the value of k into v, if the disk has it.
+func (s *RawTable) fetch(hash uint64, k, v unsafe.Pointer) bool {
+	c := s.cold
+	if !c.spilled || c.loading {
+		return false
+	}
+	c.key = s.keyOn(c.key, hash, k)
+	c.into, c.size = v, 0
+	ok := c.get(c.key, c.read)
+	c.keep(s.shardOf(hash), c.size)
+	return ok
+}
+
+func (s *RawTable) readCold(value []byte, v unsafe.Pointer) error {
+	if s.value.cells.Type != nil {
+		value = append([]byte(nil), value...) // what is read may refer to it
+	}
+	rest, err := s.value.codec.read(value, v)
+	if err == nil && len(rest) > 0 {
+		err = fmt.Errorf("%w: %d bytes behind a value", ErrDamaged, len(rest))
+	}
+	return err
+}
+
+// warm brings the row of a key into memory that is only on the disk, and returns it; nil if there is none.
+func (s *RawTable) warm(hash uint64, k unsafe.Pointer) unsafe.Pointer {
+	if !s.cold.spilled {
+		return nil
+	}
+	t, enc := s.pick(hash), s.enc(k)
+	r, v := t.add(hash, k, enc)
+	if !s.fetch(hash, k, v) {
+		t.remove(hash, r)
+		return nil
+	}
+	s.cold.news++
+	return v
+}
+
+// forget deletes k on the disk, and reports whether it was there.
+func (s *RawTable) forget(hash uint64, k unsafe.Pointer) bool {
+	c := s.cold
+	if !c.spilled {
+		return false
+	}
+	c.key = s.keyOn(c.key, hash, k)
+	ok, err := c.disk.Get(c.key, func([]byte) error { return nil })
+	if err == nil && ok {
+		err = c.disk.Delete(c.key)
+	}
+	mustDisk(err)
+	return ok
+}
+
+// makeRoom writes shards to the disk while memory is short. Pointers to rows are not valid any more.
+func (c *coldRows) makeRoom() {
+	c.measureIfDue()
+	for range c.shards {
+		if c.pinned || !c.short() || !c.advance() {
+			return
+		}
+		c.rows.spill(c.hand)
+		c.spilled = true
+		c.measure()
+	}
+}
+
+// advance moves the hand to the next shard that has anything, if there is one.
+func (c *coldRows) advance() bool {
+	for range c.shards {
+		if c.hand = (c.hand + 1) % c.shards; c.rows.rowsOf(c.hand) > 0 && (c.hand != c.huge || c.reading.Lookups >= c.until) {
+			return true
+		}
+	}
+	return false
+}
+
+// measure tells the budget what the rows take now.
+func (c *coldRows) measure() {
+	c.takes(c.rows.memory())
+	c.news, c.measured = 0, c.reading.Lookups
+}
+
+// measureIfDue measures whenever the table may have grown by a piece of the budget, at the pace at which it grew last.
+func (c *coldRows) measureIfDue() (measured bool) {
+	if c.news < c.every && c.reading.Lookups-c.measured < measureLookups {
+		return false
+	}
+	before, news := c.reading.Memory, int64(c.news)
+	c.measure()
+	c.every = int(min(measureRows, 2*news+1, (news+1)*c.budget.piece()/max(c.reading.Memory-before, 1)))
+	return true
+}
+
+func (s *RawTable) rowsOf(shard int) int { return s.shards[shard].rows.n }
+
+func (s *RawTable) memory() int64 {
+	return s.Bytes() + s.value.referred(s.cold.hand, len(s.shards), s.live, s.at)
+}
+
+// referred estimates what values refer to, by the length of what is written of a few. Those are taken from shard from on.
+func (f *ValueLayout) referred(from, shards int, live func(shard int) bitset, at func(shard int, r uint32) unsafe.Pointer) int64 {
+	if f.cells.Type == nil {
+		return 0
+	}
+	var buf []byte
+	n, sampled, bytes := 0, 0, 0
+	for i := range shards {
+		shard := (from + i) % shards
+		rows := live(shard)
+		n += rows.count()
+		if sampled == sampledRows {
+			continue
+		}
+		rows.all(func(r uint32) bool {
+			var err error
+			buf, err = f.codec.append(buf[:0], at(shard, r))
+			mustDisk(err)
+			sampled, bytes = sampled+1, bytes+len(buf)
+			return sampled < sampledRows
+		})
+	}
+	return int64(n) * int64(bytes/max(sampled, 1))
+}
+
+// spill writes all rows of a shard to the disk and takes them out of memory.
+func (s *RawTable) spill(shard int) {
+	c, t := s.cold, &s.shards[shard]
+	t.rows.live.all(func(r uint32) bool {
+		e := t.rows.At(r)
+		k := t.key(e, s.scratch)
+		c.key = s.keyOn(c.key, s.keys.hash(k), k)
+		var err error
+		if c.value, err = s.value.codec.append(c.value[:0], e); err == nil {
+			err = c.disk.Put(c.key, c.value)
+		}
+		mustDisk(err)
+		return true
+	})
+	t.drop()
+}
+
+// groupRange is where the keys of a key group begin on the disk, and where those of the next one do.
+func (s *RawTable) groupRange(group int) (from, to []byte) {
+	at := func(g uint64) []byte {
+		first := (g<<32 + s.max - 1) / s.max // the least upper half of a hash that is in group g
+		if first >= 1<<32 {
+			return s.cold.end
+		}
+		return binary.BigEndian.AppendUint64(append([]byte(nil), s.cold.prefix...), first<<32)
+	}
+	return at(uint64(group)), at(uint64(group) + 1)
+}
+
+// snapshotCold is Snapshot for a table that is partly on the disk. The sections have the same form; a key group may have several.
+// only is what it keeps, if not all.
+func (s *RawTable) snapshotCold(snap *Snapshot, sec Section, head []byte, only *part) {
+	view := s.cold.view()
+	f, groups := s.Freeze(int(s.max)), s.groups
+	snap.Add(func(w *SnapshotWriter) error {
+		defer f.Release()
+		defer view.Close()
+		if f.held == nil {
+			return fmt.Errorf("%v: %w", sec, errReleased)
+		}
+		f.rows.writer = w
+		for i := range groups.Len() {
+			sec.KeyGroup = groups.From + i
+			if err := s.writeColdGroup(w, sec, head, f.rows, view, i, only); err != nil {
+				return fmt.Errorf("%v: %w", sec, err)
+			}
+		}
+		return nil
+	})
+}
+
+// writeColdGroup runs on the goroutine of the upload: of s it reads only what never changes.
+func (s *RawTable) writeColdGroup(w *SnapshotWriter, sec Section, head []byte, rows *frozenRows, view DiskView, shard int, only *part) (err error) {
+	var used Hashes
+	if only != nil {
+		if used, err = only.of(w, sec, s.groups.From); err != nil || len(used) == 0 {
+			return err
+		}
+	}
+	body := bodies{w: w, sec: sec, buf: append(append(w.Buffer(), head...), 0, 0, 0, 0), head: len(head) + 4, most: coldBody}
+	defer func() { w.Recycle(body.buf) }()
+	inMemory := func(r uint32) (err error) {
+		if body.buf, err = rows.appendEntry(body.buf, shard, r); err == nil {
+			err = body.added()
+		}
+		return err
+	}
+	onDisk := func(key, value []byte) error {
+		body.buf = append(append(body.buf, key[keyAt:]...), value...)
+		return body.added()
+	}
+	if err := s.eachFrozen(rows, view, shard, only, used, inMemory, onDisk); err != nil {
+		return err
+	}
+	return body.flush()
+}
+
+// eachFrozen visits what a key group had: rows in memory, then entries on the disk. Of what is there twice it takes the row.
+func (s *RawTable) eachFrozen(rows *frozenRows, view DiskView, shard int, only *part, used Hashes, inMemory func(r uint32) error, onDisk func(key, value []byte) error) error {
+	defer func() { rows.shards[shard] = frozenShard{} }() // the table may have written it to the disk meanwhile, and counts it as free
+	newer := newerRows{rows: rows, shard: shard}
+	scratch := rows.keys.newKey()
+	var err error
+	rows.shards[shard].live.all(func(r uint32) bool {
+		k := rows.key(shard, r, scratch)
+		hash := rows.keys.hash(k)
+		if only != nil && !used.Has(hash) {
+			return true
+		}
+		newer.add(hash, r)
+		err = inMemory(r)
+		return err == nil
+	})
+	if err != nil {
+		return err
+	}
+	older := func(key, value []byte) error {
+		if newer.hide(key) {
+			return nil
+		}
+		return onDisk(key, value)
+	}
+	if only != nil {
+		return s.cold.find(view, used, older)
+	}
+	from, to := s.groupRange(s.groups.From + shard)
+	return view.Scan(from, to, older)
+}
+
+// newerRows is frozen rows of one shard, which hide what the disk has of their keys.
+type newerRows struct {
+	rows   *frozenRows
+	shard  int
+	list   []hashedRow
+	sorted bool
+	key    []byte
+}
+
+type hashedRow struct {
+	hash uint64
+	row  uint32
+}
+
+func (n *newerRows) add(hash uint64, r uint32) { n.list = append(n.list, hashedRow{hash, r}) }
+
+// hide reports whether there is a row for a key of the disk. It is asked in the order of the keys, when all rows were added.
+func (n *newerRows) hide(key []byte) bool {
+	if !n.sorted {
+		slices.SortFunc(n.list, func(a, b hashedRow) int { return cmp.Compare(a.hash, b.hash) })
+		n.sorted = true
+	}
+	hash := binary.BigEndian.Uint64(key[hashAt:])
+	for len(n.list) > 0 && n.list[0].hash < hash {
+		n.list = n.list[1:]
+	}
+	for i := 0; i < len(n.list) && n.list[i].hash == hash; i++ {
+		var err error // a key that cannot be encoded is not on the disk
+		if n.key, err = n.rows.appendKey(n.key[:0], n.shard, n.list[i].row); err == nil && bytes.Equal(n.key, key[keyAt:]) {
+			return true
+		}
+	}
+	return false
+}
+
+// SnapshotValues freezes a table with a disk now, and has its values written: sections with head in front of as many values as there are, without keys.
+func (s *RawTable) SnapshotValues(snap *Snapshot, sec Section, head []byte) {
+	if s.Len() == 0 && !s.cold.spilled {
+		return
+	}
+	view, f, groups := s.cold.view(), s.Freeze(int(s.max)), s.groups
+	sec.Kind = Keyed
+	snap.Add(func(w *SnapshotWriter) error {
+		defer f.Release()
+		defer view.Close()
+		if f.held == nil {
+			return fmt.Errorf("%v: %w", sec, errReleased)
+		}
+		for i := range groups.Len() {
+			sec.KeyGroup = groups.From + i
+			if err := s.writeValues(w, sec, head, f.rows, view, i); err != nil {
+				return fmt.Errorf("%v: %w", sec, err)
+			}
+		}
+		return nil
+	})
+}
+
+func (s *RawTable) writeValues(w *SnapshotWriter, sec Section, head []byte, rows *frozenRows, view DiskView, shard int) error {
+	buf, n := append(w.Buffer(), head...), 0
+	defer func() { w.Recycle(buf) }()
+	flush := func(least int) (err error) {
+		if n++; len(buf) > least {
+			w.Row(n)
+			err = w.Write(sec, buf)
+			buf = buf[:len(head)]
+		}
+		return err
+	}
+	err := s.eachFrozen(rows, view, shard, nil, nil, func(r uint32) (err error) {
+		if buf, err = rows.value.append(buf, rows.at(shard, r)); err != nil {
+			return err
+		}
+		return flush(coldBody)
+	}, func(_, value []byte) error {
+		buf = append(buf, value...)
+		return flush(coldBody)
+	})
+	if err != nil {
+		return err
+	}
+	return flush(len(head))
+}
+
+// bodies cuts the entries of a key group into sections.
+type bodies struct {
+	w    *SnapshotWriter
+	sec  Section
+	buf  []byte
+	head int // how many bytes are in front of the entries: the last four are the number of entries
+	most int // about the most bytes of a section
+	n    uint32
+}
+
+func (b *bodies) added() error {
+	b.n++
+	b.w.Row(int(b.n))
+	if len(b.buf) < b.most {
+		return nil
+	}
+	return b.flush()
+}
+
+func (b *bodies) flush() error {
+	if b.n == 0 {
+		return nil
+	}
+	binary.LittleEndian.PutUint32(b.buf[b.head-4:], b.n)
+	err := b.w.Write(b.sec, b.buf)
+	b.buf, b.n = b.buf[:b.head], 0
+	return err
+}
+
+// upsertCold is UpsertBatch for a table with a disk, where it looks for the keys that memory does not have.
+func (s *RawTable) upsertCold(hashes []uint64, keys unsafe.Pointer, out []unsafe.Pointer) (fresh []int32) {
+	if s.cold.reading.Lookups += int64(len(out)); s.cold.changes.on {
+		for _, hash := range hashes[:len(out)] {
+			s.cold.changes.add(hash, s.cold.budget.limit.Load())
+		}
+	}
+	fresh = s.upsertAll(hashes, keys, out)
+	s.cold.news += len(fresh)
+	if !s.cold.spilled {
+		return fresh
+	}
+	absent, size := fresh[:0], s.keys.size()
+	for _, i := range fresh {
+		if !s.fetch(hashes[i], unsafe.Add(keys, uintptr(i)*size), out[i]) {
+			absent = append(absent, i)
+		}
+	}
+	return absent
+}
+
+// scanCold visits the rows in memory, then those on the disk. visit must not look up keys of the table: what comes into memory meanwhile is
+// missed.
+func (s *RawTable) scanCold(from, budget int, write bool, visit func(k, v unsafe.Pointer) bool) (next int, done bool) {
+	if write {
+		panic("state: a table with a disk can be read by a scan, but not changed")
+	}
+	if from == 0 {
+		s.cold.next = nil
+	}
+	if from < coldFrom {
+		if next, done = s.scanShards(from, budget, false, visit); !done {
+			return next, false
+		}
+		return coldFrom, false
+	}
+	return coldFrom, s.readDisk(budget, visit)
+}
+
+// coldFrom is the position of Read from which on it reads the disk, where coldRows.next says.
+const coldFrom = 1 << 62
+
+// readDisk goes on with Read behind what is in memory, for about budget rows. It reports whether it has come to the end.
+func (s *RawTable) readDisk(budget int, visit func(k, v unsafe.Pointer) bool) (done bool) {
+	c := s.cold
+	from := c.prefix
+	if c.next != nil {
+		from = c.next
+	}
+	entry := s.coldEntry()
+	err := c.disk.Scan(from, c.end, func(key, value []byte) error {
+		if budget--; budget < 0 {
+			c.next = append([]byte(nil), key...)
+			return errStopped
+		}
+		k, v, err := entry(key, value)
+		if err == nil && k != nil && !visit(k, v) {
+			c.next = append(append([]byte(nil), key...), 0) // the least key behind it
+			return errStopped
+		}
+		return err
+	})
+	if errors.Is(err, errStopped) {
+		return false
+	}
+	mustDisk(err)
+	return true
+}
+
+// coldEntry reads entries of the disk, into memory that the next one takes again. k is nil where memory has a newer value.
+func (s *RawTable) coldEntry() func(key, value []byte) (k, v unsafe.Pointer, err error) {
+	k, v := s.keys.newKey(), s.value.New()
+	return func(key, value []byte) (_, _ unsafe.Pointer, err error) {
+		hash := binary.BigEndian.Uint64(key[hashAt:])
+		if key = key[keyAt:]; !s.keys.inline {
+			key = bytes.Clone(key) // what is read may refer to it
+		}
+		if _, err := s.keys.codec.read(key, k); err != nil {
+			return nil, nil, err
+		}
+		if s.pick(hash).find(hash, k, s.enc(k)) != none {
+			return nil, nil, nil
+		}
+		s.value.Clear(v)
+		return k, v, s.readCold(value, v)
+	}
+}
+
+// ReadGroup visits all rows of one key group of a keyed table: those in memory, then those on the disk. k and v are valid during the visit, which must not use the table.
+func (s *RawTable) ReadGroup(group int, visit func(k, v unsafe.Pointer)) {
+	t := &s.shards[group-s.groups.From]
+	t.scan(0, math.MaxInt, false, func(k, v unsafe.Pointer) bool { visit(k, v); return true })
+	if s.cold == nil || !s.cold.spilled {
+		return
+	}
+	entry := s.coldEntry()
+	from, to := s.groupRange(group)
+	mustDisk(s.cold.disk.Scan(from, to, func(key, value []byte) error {
+		k, v, err := entry(key, value)
+		if err == nil && k != nil {
+			visit(k, v)
+		}
+		return err
+	}))
+}
+
+var errStopped = errors.New("the visitor has seen enough")
+
+// resetCold is what Reset does on the disk.
+func (s *RawTable) resetCold() {
+	c := s.cold
+	if c.spilled {
+		mustDisk(c.disk.Drop(c.prefix, c.end))
+	}
+	c.spilled, c.pinned = false, false
+	c.changes.everything()
+	c.measure()
+}
+
+// Count is the number of keys, wherever they are. Those on the disk have to be read for it.
+func (s *RawTable) Count() int {
+	if s.cold == nil || !s.cold.spilled {
+		return s.Len()
+	}
+	n := 0
+	for at, done := 0, false; !done; {
+		at, done = s.scan(at, countedRows, false, func(_, _ unsafe.Pointer) bool { n++; return true })
+	}
+	return n
+}
+
+// countedRows is how many rows Count looks at in one go.
+const countedRows = 1 << 16

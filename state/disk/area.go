@@ -1,0 +1,186 @@
+package disk
+
+import (
+	"encoding/binary"
+	"sync"
+
+	"github.com/weirstream/weir/state"
+)
+
+// area is the entries of one subtask. It implements state.Disk.
+type area struct {
+	store  *Store
+	trees  []*tree // by the number of the table
+	failed error   // I4
+	lookup cursor
+
+	buffered int          // bytes in write buffers
+	dirty    []*partition // those that got a write buffer, the oldest first
+	todo     []*partition // those that Work has to flush or to merge
+
+	segments   []*segment // runs are appended to the last
+	size, live int64      // bytes of all segments, and of the runs in them
+	indexes    int64      // bytes of memory that the runs take
+
+	// mu guards views, which the goroutine of an upload closes.
+	mu    sync.Mutex
+	views map[*view]bool
+}
+
+func newArea(s *Store) *area { return &area{store: s, views: map[*view]bool{}} }
+
+// tableBytes at the front of a key are the number of its table.
+const tableBytes = 2
+
+func tableOf(key []byte) int { return int(binary.BigEndian.Uint16(key)) }
+
+// tree is the tree that key belongs to.
+func (a *area) tree(key []byte) *tree {
+	if a.trees == nil {
+		a.store.writers.Add(1)
+	}
+	for tableOf(key) >= len(a.trees) {
+		a.trees = append(a.trees, newTree())
+	}
+	return a.trees[tableOf(key)]
+}
+
+// Get implements state.Disk.
+func (a *area) Get(key []byte, found func(value []byte) error) (_ bool, err error) {
+	if a.failed != nil {
+		return false, a.failed
+	}
+	p := a.tree(key).partitionOf(key)
+	v := p.buffer.get(key)
+	for i := 0; v == nil && err == nil && i < len(p.runs); i++ {
+		v, err = a.lookup.get(p.runs[i], key)
+	}
+	if err != nil || v == nil || v.deleted() {
+		return false, err
+	}
+	return true, found(v.value())
+}
+
+// Put implements state.Disk.
+func (a *area) Put(key, value []byte) error { return a.write(key, kindValue, value) }
+
+// Delete implements state.Disk.
+func (a *area) Delete(key []byte) error { return a.write(key, kindTombstone, nil) }
+
+func (a *area) write(key []byte, kind byte, value []byte) error {
+	if a.failed != nil {
+		return a.failed
+	}
+	p, z := a.tree(key).partitionOf(key), &a.store.sizes
+	if !p.dirty {
+		p.dirty, a.dirty = true, append(a.dirty, p)
+	}
+	grown := p.buffer.add(key, kind, value)
+	a.buffered += grown
+	p.tree.buffered += grown
+	switch n := len(p.buffer.data); {
+	case n >= 2*z.partition:
+		a.flush(p)
+	case n >= z.ripe:
+		a.schedule(p)
+	}
+	if grown > 0 {
+		a.flushTo(a.store.bufferLimit())
+	}
+	return a.failed
+}
+
+// flushTo writes the oldest buffers until the others take limit bytes at most.
+func (a *area) flushTo(limit int) {
+	for len(a.dirty) > 0 && a.failed == nil && (a.buffered > limit || a.dirty[0].buffer.empty()) {
+		p := a.dirty[0]
+		p.dirty, a.dirty = false, a.dirty[1:]
+		a.flush(p)
+	}
+}
+
+// flushed is the number of the partition of key, whose buffer is empty then. A flush may hand the key to a neighbour.
+func (a *area) flushed(t *tree, key []byte) int {
+	for {
+		i := t.search(key)
+		if a.failed != nil || t.partitions[i].buffer.empty() {
+			return i
+		}
+		a.flush(t.partitions[i])
+	}
+}
+
+// Scan implements state.Disk. visit may write, so each partition is looked for anew.
+func (a *area) Scan(from, to []byte, visit func(key, value []byte) error) error {
+	m := newMerger()
+	defer m.release()
+	for t := a.tree(from); from != nil && before(from, to); {
+		i := a.flushed(t, from)
+		if a.failed != nil {
+			return a.failed
+		}
+		runs, next := t.partitions[i].runs, t.end(i)
+		if err := scanPinned(m, runs, from, to, visit); err != nil {
+			return err
+		}
+		from = next
+	}
+	return nil
+}
+
+// scanPinned keeps the files of runs while they are read.
+func scanPinned(m *merger, runs []*run, from, to []byte, visit func(key, value []byte) error) error {
+	for _, r := range runs {
+		r.segment.refs.Add(1)
+		defer r.segment.unref()
+	}
+	return m.scan(runs, from, to, visit)
+}
+
+// Drop implements state.Disk. It reads only the partitions that the range ends in.
+func (a *area) Drop(from, to []byte) error {
+	t, dropped := a.tree(from), keyRange{from, to}
+	for at := from; at != nil && before(at, to) && a.failed == nil; {
+		i := a.flushed(t, at)
+		p := t.partitions[i]
+		at = t.end(i)
+		switch some, all := dropped.covers(p.runs); {
+		case all:
+			a.replace(p, nil)
+		case some:
+			a.mergeAll(p, dropped)
+		}
+	}
+	return a.failed
+}
+
+// Usage implements state.Disk.
+func (a *area) Usage(table int) (stored, pending int64) {
+	if table >= len(a.trees) {
+		return 0, 0
+	}
+	return a.trees[table].bytes, int64(a.trees[table].buffered)
+}
+
+// Close implements state.Disk.
+func (a *area) Close() error {
+	a.endViews()
+	for _, s := range a.segments {
+		s.unref()
+	}
+	if a.trees != nil {
+		a.store.writers.Add(-1)
+	}
+	a.account(-a.indexes)
+	a.trees, a.segments, a.dirty, a.todo, a.failed = nil, nil, nil, nil, errEnded
+	return nil
+}
+
+// account tells the store that the runs take n bytes of memory more.
+func (a *area) account(n int64) {
+	a.indexes += n
+	a.store.indexes.Add(n)
+	a.store.budget.Reserve(n)
+}
+
+var _ state.Disk = (*area)(nil)

@@ -1,0 +1,227 @@
+package disk
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"sort"
+	"sync"
+	"unsafe"
+
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/sstable/rowblk"
+)
+
+const (
+	// filterPolicy has 10 bits for each key: one of a hundred absent keys looks as if it were there.
+	filterPolicy = bloom.FilterPolicy(10)
+	// restartInterval is after how many entries of a page a key is written whole. A look-up decodes half as many.
+	restartInterval = 8
+	// maxReadAhead is the most bytes that a scan reads at once, unless a page is larger.
+	maxReadAhead = 32 << 10
+	// maxKept is the most bytes of a scratch buffer that is used again. Only huge values make larger ones.
+	maxKept = 2 << 20
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// run is entries in the order of their keys. In its file it is pages, each a block of Pebble's tables and the block's CRC-32C.
+type run struct {
+	segment *segment
+	offset  int64
+
+	pages       []pageStart // one for each page, and one for the end
+	separators  []byte      // of each page: a short key behind all keys of the page before, and not behind the page's first
+	filter      []byte      // nil: any key may be there
+	first, last []byte      // keys
+	entries     int         // with the tombstones
+	tombstones  int
+}
+
+// pageStart is where a page begins in the run, and its separator in the separators.
+type pageStart struct{ offset, separator uint32 }
+
+func (r *run) size() int { return int(r.pages[len(r.pages)-1].offset) }
+
+func (r *run) memory() int64 {
+	return int64(int(unsafe.Sizeof(*r)) + 8*cap(r.pages) + cap(r.separators) + cap(r.filter) + cap(r.first) + cap(r.last))
+}
+
+// pageOf is the only page that may have key.
+func (r *run) pageOf(key []byte) int {
+	key = key[tableBytes:]
+	return sort.Search(len(r.pages)-2, func(i int) bool {
+		return bytes.Compare(r.separators[r.pages[i+1].separator:r.pages[i+2].separator], key) > 0
+	})
+}
+
+// runWriter builds runs in memory, one after the other.
+type runWriter struct {
+	layout
+	run    run
+	data   []byte
+	block  rowblk.Writer
+	bloom  sstable.FilterWriter
+	order  []uint64 // for buffer.sorted
+	failed error
+}
+
+var runWriters = sync.Pool{New: func() any {
+	return &runWriter{block: rowblk.Writer{RestartInterval: restartInterval}, bloom: filterPolicy.NewWriter(sstable.TableFilter)}
+}}
+
+func newRunWriter(l layout) *runWriter {
+	w := runWriters.Get().(*runWriter)
+	w.layout = l
+	return w
+}
+
+func (w *runWriter) release() {
+	if w.run.entries == 0 && w.failed == nil && cap(w.data) <= maxKept {
+		runWriters.Put(w)
+	}
+}
+
+// add takes an entry whose key is behind all that were added.
+func (w *runWriter) add(key []byte, v version) {
+	r := &w.run
+	if len(v) >= w.page { // a look-up of a neighbour shall not read it
+		w.endPage()
+	}
+	if w.block.EntryCount() == 0 {
+		w.beginPage(key)
+	}
+	if err := w.block.AddRaw(key, v); err != nil {
+		w.failed = err
+	}
+	if w.filter {
+		w.bloom.AddKey(key)
+	}
+	if r.entries++; v.deleted() {
+		r.tombstones++
+	}
+	r.last = append(r.last[:0], key...)
+	if w.block.EstimatedSize() >= w.page {
+		w.endPage()
+	}
+}
+
+func (w *runWriter) beginPage(key []byte) {
+	r := &w.run
+	r.pages = append(r.pages, pageStart{uint32(len(w.data)), uint32(len(r.separators))})
+	if r.entries == 0 {
+		r.first = bytes.Clone(key)
+		return
+	}
+	same := tableBytes
+	for same < len(r.last) && r.last[same] == key[same] {
+		same++
+	}
+	r.separators = append(r.separators, key[tableBytes:same+1]...)
+}
+
+func (w *runWriter) endPage() {
+	if w.block.EntryCount() > 0 {
+		block := w.block.Finish()
+		w.data = binary.LittleEndian.AppendUint32(append(w.data, block...), crc32.Checksum(block, castagnoli))
+	}
+}
+
+// finish returns the run, which is in no file yet, and its bytes. These are valid until the next add.
+func (w *runWriter) finish() (*run, []byte) {
+	w.endPage()
+	r, data := w.run, w.data
+	r.pages = append(r.pages, pageStart{uint32(len(data)), uint32(len(r.separators))})
+	w.run, w.data = run{pages: r.pages[:0], separators: r.separators[:0]}, data[:0]
+	r.pages, r.separators = slices.Clone(r.pages), append([]byte(nil), r.separators...)
+	if w.filter {
+		r.filter = w.bloom.Finish(make([]byte, 0, r.entries*int(filterPolicy)/8+filterSlack))
+	}
+	return &r, data
+}
+
+// filterSlack is the most bytes that rounding and the trailer add to a filter.
+const filterSlack = 2*64 + 8
+
+// cursor reads a run.
+type cursor struct {
+	run      *run
+	page     int
+	from, to int // the pages in buf
+	buf      []byte
+	block    rowblk.RawIter
+	key      []byte // of the current entry; nil at the end
+}
+
+// get is the version of key in r, or nil. It is valid until the next call.
+func (c *cursor) get(r *run, key []byte) (version, error) {
+	if r.filter != nil && !filterPolicy.MayContain(sstable.TableFilter, r.filter, key) || before(key, r.first) || before(r.last, key) {
+		return nil, nil
+	}
+	if err := c.open(r, key); err != nil || !c.block.SeekGE(key) || !bytes.Equal(c.block.Key().UserKey, key) {
+		return nil, err
+	}
+	return c.block.Value(), nil
+}
+
+// open loads the page of key.
+func (c *cursor) open(r *run, key []byte) error {
+	if cap(c.buf) > maxKept {
+		c.buf = nil
+	}
+	c.run, c.page, c.from, c.to, c.buf = r, r.pageOf(key), 0, 0, c.buf[:0]
+	return c.load()
+}
+
+// seek goes to the first entry of r from key on.
+func (c *cursor) seek(r *run, key []byte) error {
+	if err := c.open(r, key); err != nil {
+		return err
+	}
+	return c.settle(c.block.SeekGE(key))
+}
+
+func (c *cursor) next() error { return c.settle(c.block.Next()) }
+
+// settle goes on to the next page unless the block stands on an entry.
+func (c *cursor) settle(valid bool) error {
+	if !valid {
+		if c.page++; c.page == len(c.run.pages)-1 {
+			c.key = nil
+			return nil
+		}
+		if err := c.load(); err != nil {
+			return err
+		}
+		c.block.First()
+	}
+	c.key = c.block.Key().UserKey
+	return nil
+}
+
+// load makes c.page the current block. Each read of a scan is larger than the one before.
+func (c *cursor) load() error {
+	r, pages := c.run, c.run.pages
+	start := pages[c.page].offset
+	if c.page >= c.to {
+		ahead := uint32(min(4*len(c.buf), maxReadAhead))
+		c.from, c.to = c.page, c.page+1
+		for c.to+1 < len(pages) && pages[c.to+1].offset-start <= ahead {
+			c.to++
+		}
+		n := int(pages[c.to].offset - start)
+		c.buf = slices.Grow(c.buf[:0], n)[:n]
+		if err := r.segment.read(c.buf, r.offset+int64(start)); err != nil {
+			return err
+		}
+	}
+	page := c.buf[start-pages[c.from].offset:][:pages[c.page+1].offset-start]
+	block := page[:len(page)-crc32.Size]
+	if crc32.Checksum(block, castagnoli) != binary.LittleEndian.Uint32(page[len(block):]) {
+		return fmt.Errorf("%s is damaged: the checksum of the page at byte %d does not match: check the disk", r.segment.name, r.offset+int64(start))
+	}
+	return c.block.Init(bytes.Compare, block)
+}

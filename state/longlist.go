@@ -1,0 +1,311 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"unsafe"
+
+	"github.com/weirstream/weir/flow"
+)
+
+// longLists keeps the fronts of long lists on the disk, in chunks, each written as the payload of a short list. The rest of such a list is kept as any
+// list is, and has its last element at least. So an append reads no chunk, and a loop has one chunk in memory at a time.
+type longLists struct {
+	chunks *Space
+	fronts map[string]listFront // by the encoded key
+	lastID uint64
+	loops  int // loops over lists that are under way: their elements must not move
+	key    []byte
+	buf    []byte
+}
+
+// listFront is the chunks of one list. The zero listFront has none.
+type listFront struct {
+	id       uint64
+	from, to uint64    // the numbers of the chunks
+	n        int       // elements
+	oldest   flow.Time // the stamp of the first element, or less
+}
+
+const (
+	// frontBytes is about the memory that a listFront takes.
+	frontBytes = 96
+	// fewElements are not worth finding out whether they fill a chunk.
+	fewElements = 8
+)
+
+var errLongList = fmt.Errorf("one key has more than %d elements in a list: spread them over several keys", uint32(math.MaxUint32))
+
+func (f *listFront) chunk(i uint64) []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, f.id), i)
+}
+
+// encode is the key of fronts for k. It is valid until the next call.
+func (l *lists) encode(k unsafe.Pointer) []byte {
+	var err error
+	l.long.key, err = l.b.keys.rows.keys.codec.append(l.long.key[:0], k)
+	mustDisk(err)
+	return l.long.key
+}
+
+func (l *lists) hasFronts() bool { return l.long != nil && len(l.long.fronts) > 0 }
+
+// front is that of the list at hand, without what has expired.
+func (l *lists) front(s *Scope) listFront {
+	if !l.hasFronts() {
+		return listFront{}
+	}
+	key := l.encode(s.key)
+	f, ok := l.long.fronts[string(key)]
+	if ok && l.life.on() {
+		return l.trimFront(string(key), f, s.time(l.life))
+	}
+	return f
+}
+
+// dropFront deletes the front of the list at hand.
+func (l *lists) dropFront(s *Scope) {
+	if f := l.front(s); f.n > 0 {
+		l.long.chunks.Drop(f.chunk(f.from), f.chunk(f.to))
+		delete(l.long.fronts, string(l.encode(s.key)))
+	}
+}
+
+// readChunk returns the number of elements of a chunk and their bytes, which the caller may keep.
+func (l *lists) readChunk(key []byte) (n uint64, elements []byte) {
+	found, err := l.b.cold.disk.Get(l.long.chunks.at(key), func(value []byte) (err error) {
+		n, elements, err = readLength(bytes.Clone(value))
+		return err
+	})
+	if mustDisk(err); !found {
+		mustDisk(fmt.Errorf("state %q: a part of a list is missing", l.id))
+	}
+	return n, elements
+}
+
+// readElement reads the first element of buf into v.
+func (l *lists) readElement(f flags, buf []byte, v unsafe.Pointer, now flow.Time) (stamp flow.Time, rest []byte, err error) {
+	if stamp, rest, err = f.readStamp(buf, now); err == nil {
+		l.value.Clear(v)
+		rest, err = l.codec.read(rest, v)
+	}
+	if err != nil {
+		err = fmt.Errorf("state %q: an element: %w", l.id, err)
+	}
+	return stamp, rest, err
+}
+
+// allOfFront yields the elements of f, and reports whether the loop goes on.
+func (l *lists) allOfFront(f listFront, yield func(v unsafe.Pointer) bool) bool {
+	version := l.version
+	for i := f.from; i < f.to; i++ {
+		v := l.value.New()
+		for n, rest := l.readChunk(f.chunk(i)); n > 0; n-- {
+			var err error
+			_, rest, err = l.readElement(l.life.flags(), rest, v, 0)
+			if mustDisk(err); !yield(v) || l.version != version {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// trimFront removes the elements of f that have expired: the first ones.
+func (l *lists) trimFront(key string, f listFront, now flow.Time) listFront {
+	for f.n > 0 && l.life.expired(f.oldest, now) {
+		v := l.value.New()
+		n, alive := l.readChunk(f.chunk(f.from))
+		for ; n > 0; n, f.n = n-1, f.n-1 {
+			stamp, rest, err := l.readElement(stamped, alive, v, now)
+			mustDisk(err)
+			if f.oldest = stamp; !l.life.expired(stamp, now) {
+				break
+			}
+			alive = rest
+		}
+		if n > 0 {
+			l.long.chunks.Put(f.chunk(f.from), append(binary.AppendUvarint(nil, n), alive...))
+		} else {
+			l.long.chunks.Delete(f.chunk(f.from))
+			f.from++
+		}
+		if l.long.fronts[key] = f; f.n == 0 {
+			delete(l.long.fronts, key)
+		}
+	}
+	return f
+}
+
+// trimFronts trims up to budget fronts. Which ones makes no difference to any result.
+func (l *lists) trimFronts(now flow.Time, budget int) {
+	if !l.hasFronts() || !l.life.on() {
+		return
+	}
+	for key, f := range l.long.fronts {
+		if budget--; budget < 0 {
+			return
+		}
+		l.trimFront(key, f, now)
+	}
+}
+
+// shedIfShort is called before each append, because one call of a function may append more than there is memory for.
+func (l *lists) shedIfShort(s *Scope) {
+	c, head := l.b.cold, l.head(s)
+	if c.news++; head != nil && l.long.loops == 0 && c.measureIfDue() && c.short() {
+		l.shed(s.shard, s.row)
+	}
+}
+
+// shedShard sheds the lists of a shard that is about to be written to the disk.
+func (l *lists) shedShard(shard int, now flow.Time) {
+	if l.long == nil {
+		return
+	}
+	l.trimFronts(now, sweptPerWrite*l.b.rowsOf(shard))
+	l.heads[shard].has.all(func(r uint32) bool {
+		n := int((*listHead)(l.heads[shard].get(r)).n)
+		if n*int(l.value.Size()) >= l.long.chunks.Piece() || !l.value.PointerFree() && n > fewElements {
+			l.shed(shard, r)
+		}
+		return true
+	})
+}
+
+// shed moves as many full chunks as there are from the list of row r to its front. The last element stays.
+func (l *lists) shed(shard int, r uint32) {
+	long, rows := l.long, l.b.keys.rows
+	for size := max(long.chunks.Piece(), 1); ; {
+		head := *(*listHead)(l.heads[shard].get(r))
+		buf, n := append(long.buf[:0], make([]byte, binary.MaxVarintLen32)...), uint32(0) // room for the count
+		for at := head.first; n < head.n-1 && len(buf)-binary.MaxVarintLen32 < size; n++ {
+			if l.life.on() {
+				buf = appendStamp(buf, l.stamps[shard].get(at))
+			}
+			e := l.elems[shard].At(at)
+			var err error
+			buf, err = l.codec.append(buf, unsafe.Add(e, l.val))
+			mustDisk(err)
+			at = next(e)
+		}
+		if long.buf = buf; len(buf)-binary.MaxVarintLen32 < size {
+			return
+		}
+		count := binary.AppendUvarint(nil, uint64(n))
+		buf = buf[binary.MaxVarintLen32-len(count):]
+		copy(buf, count)
+
+		key := l.encode(rows.key(shard, r, rows.scratch))
+		f, ok := long.fronts[string(key)]
+		if !ok {
+			long.lastID++
+			f = listFront{id: long.lastID, oldest: flow.MinTime}
+		}
+		long.chunks.Put(f.chunk(f.to), buf)
+		f.to, f.n = f.to+1, f.n+int(n)
+		long.fronts[string(key)], l.b.cold.spilled = f, true
+		l.cut(shard, r, n)
+	}
+}
+
+// frozenFronts is the fronts of a state as they were at a snapshot.
+type frozenFronts struct {
+	byKey  map[string]listFront
+	chunks *Space // only its bounds
+	flags  flags
+}
+
+func (l *lists) freezeFronts(now flow.Time) frozenFronts {
+	if !l.hasFronts() {
+		return frozenFronts{}
+	}
+	l.trimFronts(now, math.MaxInt)
+	frozen := frozenFronts{make(map[string]listFront, len(l.long.fronts)), l.long.chunks, l.life.flags()}
+	for key, f := range l.long.fronts {
+		frozen.byKey[key] = f
+	}
+	return frozen
+}
+
+// write writes a long list as a section of its own, chunk by chunk. rest is the payload of what follows the front.
+func (fs *frozenFronts) write(w *SnapshotWriter, sec Section, view DiskView, key, rest []byte) error {
+	f := fs.byKey[string(key)]
+	n, rest, err := readLength(rest)
+	if err != nil {
+		return err
+	}
+	if n += uint64(f.n); n > math.MaxUint32 {
+		return errLongList
+	}
+	head := binary.LittleEndian.AppendUint32([]byte{byte(fs.flags)}, 1)
+	if err := w.Write(sec, binary.AppendUvarint(append(head, key...), n)); err != nil {
+		return err
+	}
+	from, to := fs.chunks.bounds(f.chunk(f.from), f.chunk(f.to))
+	err = view.Scan(from, to, func(_, chunk []byte) error {
+		_, elements, err := readLength(chunk)
+		if err != nil {
+			return err
+		}
+		return w.extend(elements)
+	})
+	if err != nil {
+		return err
+	}
+	return w.extend(rest)
+}
+
+// loadLarge is Backend.loadBody for a section of lists that is not read at once.
+func (l *lists) loadLarge(in *sectionReader, shard int, changed Hashes, now moment) error {
+	var f flags
+	var keys uint32
+	in.parse(func(buf []byte) (rest []byte, err error) {
+		f, keys, rest, err = readHead(buf)
+		return rest, err
+	})
+	for b := l.b; keys > 0 && in.err == nil; keys-- {
+		b.cold.news++
+		b.cold.makeRoom()
+		var hash, n uint64
+		in.parse(func(buf []byte) (rest []byte, err error) {
+			if hash, rest, err = b.keys.read(shard, buf); err == nil {
+				n, rest, err = readLength(rest)
+			}
+			return rest, err
+		})
+		if in.err != nil || changed.Has(hash) {
+			l.loadElements(in, f, n, shard, none, now.of(l))
+			continue
+		}
+		r := b.rowOfKey(shard, hash, now)
+		if l.heads[shard].has.has(r) {
+			return fmt.Errorf("%w: a key: %w", ErrDamaged, errTwice)
+		}
+		l.loadElements(in, f, n, shard, r, now.of(l))
+		b.keys.tidy(shard, r)
+	}
+	return in.end()
+}
+
+// loadElements reads n elements into the list of row r, or skips them if r is none.
+func (l *lists) loadElements(in *sectionReader, f flags, n uint64, shard int, r uint32, now flow.Time) {
+	v, shed := l.value.New(), in.parsed
+	for ; n > 0 && in.err == nil; n-- {
+		var stamp flow.Time
+		in.parse(func(buf []byte) (rest []byte, err error) {
+			stamp, rest, err = l.readElement(f, buf, v, now)
+			return rest, err
+		})
+		if in.err != nil || r == none || l.life.on() && l.life.expired(stamp, now) {
+			continue
+		}
+		l.value.Copy(l.push(shard, r, stamp), v)
+		if l.b.cold.news++; in.parsed-shed >= int64(in.ahead) {
+			l.shed(shard, r)
+			shed = in.parsed
+		}
+	}
+}

@@ -1,0 +1,313 @@
+package timeservice
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"reflect"
+	"unsafe"
+
+	"github.com/weirstream/weir/flow"
+)
+
+// Disk keeps timers that memory has no room for, as entries in the order of their keys. state.Space is one, and documents the methods.
+type Disk interface {
+	Get(key []byte, found func(value []byte) error) bool
+	Put(key, value []byte)
+	Delete(key []byte)
+	Drop(from, to []byte)
+	Scan(from []byte, visit func(key, value []byte) (more bool, err error))
+	Freeze(from []byte) (scan func(visit func(key, value []byte) error) error, release func())
+	MakeRoom()
+	Piece() int
+	Asked(n int)
+}
+
+// coldTimers is the timers on a disk. Those from the horizon on are there, and those before it in memory (I4).
+//
+// The key of an entry is the timer's position, which is its time and key as bytes that sort as timers fire, and then its namespace. The value is
+// the key's hash, and the timer as a snapshot has it.
+type coldTimers[K, N comparable] struct {
+	disk       Disk
+	codec      TimerCodec[K, N]
+	n          int    // how many there are
+	horizon    []byte // a position; it counts while n > 0
+	stale      int    // entries before the horizon, which were loaded and are not dropped yet
+	loaded     int    // how many came into memory last time
+	registered int    // since the budget was told
+	keyBytes   int    // about what a key refers to
+	timer      Timer[K, N]
+	key, value []byte
+}
+
+const (
+	// timerBytes is about what a timer takes.
+	timerBytes = 64
+	// maxStale is how many loaded timers are dropped from the disk at once.
+	maxStale = 1 << 16
+)
+
+// Cool gives empty timers a disk. Their keys must be compared by the Compare of a codec.Key, and c.Key must be its Codec.
+func (ts *Timers[K, N]) Cool(d Disk, c TimerCodec[K, N]) {
+	ts.cold = &coldTimers[K, N]{disk: d, codec: c}
+}
+
+// Memory is about how many bytes the timers in memory take.
+func (ts *Timers[K, N]) Memory() int64 {
+	n := ts.nodes.Bytes() + int64(8*len(ts.table)+16*cap(ts.heap)+16*cap(ts.ranked))
+	if ts.cold != nil {
+		n += int64(ts.live * ts.cold.keyBytes)
+	}
+	return n
+}
+
+// PutAway moves all timers to the disk, unless they are hardly more than have to come back at once.
+func (ts *Timers[K, N]) PutAway() {
+	c := ts.cold
+	if c == nil || int(ts.end) <= 2*max(c.loaded, c.batch()) {
+		return
+	}
+	c.dropStale()
+	for i := range ts.end {
+		if n := ts.at(i); n.state == nodeLive {
+			c.aim(n.Timer)
+			c.put()
+		}
+	}
+	c.horizon, c.loaded = nil, 0
+	ts.clearMemory()
+}
+
+// Clear removes all timers.
+func (ts *Timers[K, N]) Clear() {
+	ts.clearMemory()
+	if c := ts.cold; c != nil {
+		c.n = 0
+		c.dropStale()
+	}
+}
+
+func (ts *Timers[K, N]) clearMemory() {
+	ts.nodes.Drop()
+	ts.end, ts.free, ts.live, ts.dead = 0, 0, 0, 0
+	ts.table, ts.heap, ts.runs, ts.ranked = nil, nil, nil, nil
+}
+
+// batch is how many timers are loaded at once.
+func (c *coldTimers[K, N]) batch() int { return c.disk.Piece() / timerBytes }
+
+// aim makes t the timer that key is of, and returns its position.
+func (c *coldTimers[K, N]) aim(t Timer[K, N]) (position []byte) {
+	c.timer = t
+	var err error
+	c.key, err = c.appendOrdered(binary.BigEndian.AppendUint64(c.key[:0], uint64(t.Time)^1<<63), &c.timer.Key)
+	n := len(c.key)
+	if err == nil && c.codec.NS != nil {
+		c.key, err = c.codec.NS.Append(c.key, &c.timer.NS)
+	}
+	mustEncode(err)
+	return c.key[:n]
+}
+
+func mustEncode(err error) {
+	if err != nil {
+		panic(fmt.Errorf("timeservice: a timer cannot be written to disk: %w", err))
+	}
+}
+
+// appendOrdered appends bytes that sort as codec.Key compares. Those of one key never begin those of another.
+func (c *coldTimers[K, N]) appendOrdered(buf []byte, k *K) ([]byte, error) {
+	switch v := reflect.ValueOf(k).Elem(); {
+	case v.CanInt():
+		return binary.BigEndian.AppendUint64(buf, uint64(v.Int())^1<<63), nil
+	case v.CanUint() && v.Kind() != reflect.Uintptr:
+		return binary.BigEndian.AppendUint64(buf, v.Uint()), nil
+	case v.CanFloat():
+		return binary.BigEndian.AppendUint64(buf, orderedFloat(v.Float())), nil
+	case v.Kind() == reflect.Bool:
+		return append(buf, *(*byte)(unsafe.Pointer(k))), nil
+	case v.Kind() == reflect.String:
+		for _, b := range []byte(v.String()) {
+			if buf = append(buf, b); b == 0 {
+				buf = append(buf, 1)
+			}
+		}
+		return append(buf, 0, 0), nil
+	}
+	return c.codec.Key.Append(buf, k)
+}
+
+// orderedFloat sorts as cmp.Compare does: all NaNs are equal and first, and -0 is 0.
+func orderedFloat(f float64) uint64 {
+	switch {
+	case math.IsNaN(f):
+		return 0
+	case f < 0:
+		return ^math.Float64bits(f)
+	}
+	return math.Float64bits(f) | 1<<63
+}
+
+// owns reports whether t belongs on the disk, and aims at it if so.
+func (c *coldTimers[K, N]) owns(t Timer[K, N]) bool {
+	c.disk.Asked(1)
+	return c.n > 0 && bytes.Compare(c.aim(t), c.horizon) >= 0
+}
+
+func ignore([]byte) error { return nil }
+
+// put writes the timer that was aimed at.
+func (c *coldTimers[K, N]) put() {
+	var err error
+	c.value, err = c.codec.append(binary.LittleEndian.AppendUint64(c.value[:0], c.timer.Hash), &c.timer)
+	mustEncode(err)
+	c.disk.Put(c.key, c.value)
+	c.n++
+}
+
+// registerCold registers t if it belongs on the disk. It makes room itself, because a restore registers any number of timers in one go.
+func (ts *Timers[K, N]) registerCold(t Timer[K, N]) (fresh, done bool) {
+	c := ts.cold
+	if c.registered++; c.registered > c.batch() {
+		if c.registered = 0; ts.nodes.Cells.Type != nil {
+			c.keyBytes = (3*c.keyBytes + len(c.aim(t))) / 4
+		}
+		c.disk.MakeRoom()
+	}
+	if !c.owns(t) {
+		return false, false
+	}
+	if fresh = !c.disk.Get(c.key, ignore); fresh {
+		c.put()
+	}
+	return fresh, true
+}
+
+// delete deletes the timer that was aimed at.
+func (c *coldTimers[K, N]) delete() bool {
+	if !c.disk.Get(c.key, ignore) {
+		return false
+	}
+	c.disk.Delete(c.key)
+	if c.n--; c.n == 0 {
+		c.dropStale()
+	}
+	return true
+}
+
+func (c *coldTimers[K, N]) dropStale() {
+	if c.n == 0 {
+		c.disk.Drop(nil, nil)
+	} else if c.stale > 0 {
+		c.disk.Drop(nil, c.horizon)
+	}
+	c.stale = 0
+}
+
+// refill brings the first timers of the disk into memory, which has none. All of one position come together.
+func (ts *Timers[K, N]) refill() {
+	c := ts.cold
+	if c.n == 0 {
+		return
+	}
+	batch := max(c.batch(), 1)
+	if int(ts.end) > 2*batch {
+		ts.clearMemory()
+	}
+	ts.cold = nil // Register puts them in memory
+	defer func() { ts.cold = c }()
+	var position []byte // of the last of the batch
+	var t Timer[K, N]
+	c.disk.Scan(c.horizon, func(key, value []byte) (bool, error) {
+		if ts.nodes.Cells.Type != nil {
+			value = bytes.Clone(value) // the key may refer to it
+		}
+		t = Timer[K, N]{Hash: binary.LittleEndian.Uint64(value)}
+		if _, err := c.codec.read(value[8:], &t); err != nil {
+			return false, err
+		}
+		if ts.live >= batch && !bytes.HasPrefix(key, position) {
+			c.horizon = bytes.Clone(c.aim(t))
+			return false, nil
+		}
+		if ts.Register(t.Time, t.Hash, t.Key, t.NS); ts.live == batch {
+			position = c.aim(t)
+		}
+		return true, nil
+	})
+	c.n, c.loaded, c.stale = c.n-ts.live, ts.live, c.stale+ts.live
+	if c.n == 0 || c.stale >= maxStale {
+		c.dropStale()
+	}
+}
+
+// times visits the times of all timers on the disk.
+func (c *coldTimers[K, N]) times(visit func(flow.Time)) {
+	if c == nil || c.n == 0 {
+		return
+	}
+	c.disk.Scan(c.horizon, func(key, _ []byte) (bool, error) {
+		visit(flow.Time(binary.BigEndian.Uint64(key) ^ 1<<63))
+		return true, nil
+	})
+}
+
+// frozenDisk is the timers that were on the disk at a Freeze.
+type frozenDisk[K, N comparable] struct {
+	scan    func(visit func(key, value []byte) error) error
+	release func()
+	codec   TimerCodec[K, N]
+}
+
+// freeze returns nil if there are none.
+func (c *coldTimers[K, N]) freeze() *frozenDisk[K, N] {
+	if c == nil || c.n == 0 {
+		return nil
+	}
+	scan, release := c.disk.Freeze(c.horizon)
+	return &frozenDisk[K, N]{scan, release, c.codec}
+}
+
+func (f *frozenDisk[K, N]) each(each func(Timer[K, N])) error {
+	return f.scan(func(_, value []byte) error {
+		t := Timer[K, N]{Hash: binary.LittleEndian.Uint64(value)}
+		_, err := f.codec.read(bytes.Clone(value[8:]), &t)
+		if err == nil {
+			each(t)
+		}
+		return err
+	})
+}
+
+// sectionBytes is how many bytes of timers are collected, for all key groups together, before they are written. The disk has them by time.
+const sectionBytes = 4 << 20
+
+func (f *frozenDisk[K, N]) sections(groups int, write func(group int, body []byte) error) error {
+	bodies, size := make([][]byte, groups), 0
+	flush := func() error {
+		for g, body := range bodies {
+			if len(body) == 0 {
+				continue
+			}
+			if err := write(g, body); err != nil {
+				return err
+			}
+			bodies[g] = body[:0]
+		}
+		size = 0
+		return nil
+	}
+	err := f.scan(func(_, value []byte) error {
+		g := flow.KeyGroup(binary.LittleEndian.Uint64(value), groups)
+		bodies[g] = append(bodies[g], value[8:]...)
+		if size += len(value) - 8; size < sectionBytes {
+			return nil
+		}
+		return flush()
+	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}
