@@ -14,7 +14,7 @@ BENCHARGS ?=
 FUZZTIME ?= 10s
 
 .DEFAULT_GOAL := help
-.PHONY: help build run run-local test test-all check lint race sim chaos bench bench-flink bench-peers bench-scaling bench-recovery sim-scale golden fuzz
+.PHONY: help build run run-local test test-all check lint race sim chaos bench bench-flink bench-peers bench-scaling bench-recovery bench-state sim-scale golden fuzz
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -95,6 +95,9 @@ bench-scaling: ## curves of Weir's speed over keys, overlaps, operators, paralle
 
 bench-recovery: ## kill -9, starts and memory of clusters, Weir's and Apache Flink's in turns: QUICK=1 for 4 minutes, ROUNDS=10 ENGINES=weir,flink SCENES=worker,node,leader
 	go run ./bench/recovery/cmd $(if $(QUICK),-quick) -rounds "$(or $(ROUNDS),0)" -engines "$(ENGINES)" -scenes "$(SCENES)" $(BENCHARGS)
+
+bench-state: ## state on disk against bare Pebble, the heap and its memory budget: BENCHARGS="-keys 2000000 -list 128" for a short run
+	CGO_ENABLED=0 go run ./bench/state $(BENCHARGS)
 
 golden: ## golden jobs and scripts: REWRITE=1 takes the output as expected
 ifdef REWRITE

@@ -124,7 +124,7 @@ var owners = map[string][]string{
 	"github.com/hashicorp/raft":         {"cluster"},
 	"go.etcd.io/bbolt":                  {"cluster"},
 	"github.com/hashicorp/go-hclog":     {"cluster"},
-	"github.com/cockroachdb/pebble":     {"state/disk"},
+	"github.com/cockroachdb/pebble":     {"state/disk", "bench/state"},
 	"github.com/dlclark/regexp2":        {"sql/expr"},
 	"go.yaml.in/yaml":                   {"node", "web"},
 	"github.com/google/pprof":           {"node"},

@@ -1,0 +1,208 @@
+package main
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/weirstream/weir/bench/runner"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/heapgoal"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/disk"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// result is what a case has measured.
+type result struct {
+	Micros            float64 // for each record
+	PauseMillis       float64 // of the longest batch
+	Resident          int64   // bytes at the peak, above what the process began with
+	Whole, Changed    int64   // bytes of a whole checkpoint and of an incremental one
+	CheckpointSeconds float64 // of the incremental one
+	RestoreSeconds    float64
+}
+
+var cases = []struct {
+	name string
+	run  func(s sizes) result
+}{
+	{"pebble-uniform", func(s sizes) result { return onPebble(s, uniform(s)) }},
+	{"uniform", func(s sizes) result { return onDisk(s, s.budget(), uniform(s)) }},
+	{"pebble-zipf", func(s sizes) result { return onPebble(s, zipf(s)) }},
+	{"zipf", func(s sizes) result { return onDisk(s, s.budget(), zipf(s)) }},
+	{"heap", func(s sizes) result { return count(newTable(nil), s, uniform(s)) }},
+	{"fits", func(s sizes) result { return onDisk(s, 16*s.budget(), uniform(s)) }},
+	{"checkpoints", checkpoints},
+	{"list", longList},
+}
+
+func measure(run func(s sizes) result, s sizes) result {
+	_, before := runner.Usage()
+	r := run(s)
+	_, after := runner.Usage()
+	r.Resident = after - before
+	return r
+}
+
+func cpuOf(work func()) time.Duration {
+	before, _ := runner.Usage()
+	work()
+	after, _ := runner.Usage()
+	return after - before
+}
+
+func uniform(s sizes) func() int64 {
+	r := rand.New(rand.NewPCG(1, 2))
+	return func() int64 { return r.Int64N(int64(s.keys)) }
+}
+
+// zipf scatters the ranks over the keys: frequent keys are no neighbours.
+func zipf(s sizes) func() int64 {
+	const prime = 2654435761
+	z := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.1, 1, uint64(s.keys-1))
+	return func() int64 { return int64(z.Uint64() * prime % uint64(s.keys)) }
+}
+
+// feed gives n keys to take, in batches.
+func feed(n int, next func() int64, take func(keys []int64)) {
+	for keys := make([]int64, batch); n > 0; n -= batch {
+		keys = keys[:min(n, batch)]
+		for i := range keys {
+			keys[i] = next()
+		}
+		take(keys)
+	}
+}
+
+func fill(c counters, s sizes) {
+	k := int64(-1)
+	feed(s.keys, func() int64 { k++; return k }, c.create)
+}
+
+func expect(got int64, want int) {
+	if got != int64(want) {
+		panic(fmt.Sprintf("the state counts %d records of %d", got, want))
+	}
+}
+
+// count fills c, warms it up with half as many records as are timed, and times them.
+func count(c counters, s sizes, next func() int64) result {
+	fill(c, s)
+	feed(s.records/2, next, c.add)
+	var total, longest time.Duration
+	feed(s.records, next, func(keys []int64) {
+		start := time.Now()
+		cpu := cpuOf(func() { c.add(keys) })
+		// The clock also counts other processes, and processor time also counts other threads: the lesser is nearer to the pause.
+		total, longest = total+cpu, max(longest, min(cpu, time.Since(start)))
+	})
+	expect(c.sum(), s.keys+s.records/2+s.records)
+	return result{Micros: total.Seconds() * 1e6 / float64(s.records), PauseMillis: longest.Seconds() * 1e3}
+}
+
+func onPebble(s sizes, next func() int64) result {
+	db := openBare(s)
+	defer db.Close()
+	s.records /= 20
+	return count(db, s, next)
+}
+
+func openStore(s sizes, budget int64) *disk.Store {
+	heapgoal.Set() // as a node does
+	return must(disk.Open(filepath.Join(s.dir, "state"), budget))
+}
+
+func onDisk(s sizes, budget int64, next func() int64) result {
+	store := openStore(s, budget)
+	defer store.Close()
+	return count(newTable(store.Subtask()), s, next)
+}
+
+// save writes a snapshot into a file.
+func save(s sizes, snap *state.Snapshot) (f *os.File, size int64) {
+	f = must(os.CreateTemp(s.dir, "snapshot"))
+	size, _, err := snap.WriteFile(f)
+	check(err)
+	return f, size
+}
+
+// checkpoints takes a whole checkpoint while records go on, changes 1 % of the keys, takes an incremental one, and restores that.
+func checkpoints(s sizes) (r result) {
+	store := openStore(s, s.budget())
+	defer store.Close()
+	t := newTable(store.Subtask())
+	fill(t, s)
+	var files []*state.SnapshotFile
+	take := func(id flow.CheckpointID, meanwhile int) int64 {
+		snap := &state.Snapshot{}
+		t.cold.Share(snap, id, id-1)
+		t.Rows.Snapshot(snap, state.Section{Operator: "op", Name: "sums"})
+		feed(meanwhile, uniform(s), t.add)
+		f, size := save(s, snap)
+		t.cold.Wrote(id, snap.Lineage(f.Name(), size, 0))
+		files = append(files, must(state.OpenSnapshot(f.Name(), f, size)))
+		return size
+	}
+	r.Whole = take(1, s.keys/100)
+	r.CheckpointSeconds = cpuOf(func() { r.Changed = take(2, 0) }).Seconds()
+	check(t.cold.Close())
+	files[1].Follow(files[:1])
+	t = newTable(store.Subtask())
+	r.RestoreSeconds = cpuOf(func() { check(t.Rows.Restore(&state.Restore{Files: files[1:]}, "op", "sums")) }).Seconds()
+	expect(t.sum(), s.keys+s.keys/100)
+	return r
+}
+
+// function is a process function with one key and a list of 128 bytes an element.
+type function struct {
+	*state.KeyedBackend[int64]
+	scope state.Scope
+	key   int64
+	list  state.List[[16]int64]
+}
+
+func (f *function) StateBackend() *state.Backend { return &f.Backend }
+func (f *function) StateScope() *state.Scope     { return &f.scope }
+
+func (f *function) record() *function {
+	f.At(&f.scope, intKey.Hash(&f.key), &f.key)
+	return f
+}
+
+func openFunction(cold *state.Cold, from *state.Restore) *function {
+	f := &function{KeyedBackend: state.NewBackend(intKey, allGroups, groups, timeservice.Wall{})}
+	f.Cool(cold)
+	check(f.Restore(from, "op"))
+	f.list = state.NewList[[16]int64](f, "list")
+	check(f.Err())
+	return f
+}
+
+// longList appends to the list of one key, takes a checkpoint, restores it, and reads the list.
+func longList(s sizes) (r result) {
+	store := openStore(s, s.budget())
+	defer store.Close()
+	cold, n := store.Subtask(), s.listMiB<<20/128
+	f := openFunction(cold, nil)
+	r.Micros = cpuOf(func() {
+		for i := range int64(n) {
+			f.list.Append(f.record(), [16]int64{i})
+		}
+	}).Seconds() * 1e6 / float64(n)
+	snap := &state.Snapshot{}
+	f.Snapshot(snap, "op")
+	file, size := save(s, snap)
+	defer file.Close()
+	check(cold.Close())
+	f = openFunction(store.Subtask(), &state.Restore{Files: []*state.SnapshotFile{must(state.OpenSnapshot("list", file, size))}})
+	read := 0
+	for e := range f.list.All(f.record()) {
+		expect(e[0], read)
+		read++
+	}
+	expect(int64(read), n)
+	return r
+}

@@ -1,0 +1,8 @@
+// Command state measures keyed state on disk: against Get and Set on a bare Pebble database, against state on the heap, and against
+// its memory budget. `make bench-state` runs it.
+//
+// Read main.go (flags and the table), then cases.go (what is measured) and counters.go (the stores that are compared).
+//
+//	I1  Each case runs in a process of its own, so that its resident memory is its own.
+//	I2  Each case checks the sum of its counters: a store that loses an update has no figure.
+package main
