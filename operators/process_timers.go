@@ -35,13 +35,6 @@ const (
 // keyTimer is a timer of a process function: the key is all it knows.
 type keyTimer[K comparable] = timeservice.Timer[K, struct{}]
 
-// NewKeyTimers makes empty timers by key, which go to the operator's disk, if it has one, when memory is short. name is for the readings of state.
-func NewKeyTimers[K comparable](ctx *Context, name string, key codec.Key[K]) *timeservice.Timers[K, struct{}] {
-	ts := timeservice.NewTimers[K, struct{}](key.Compare, nil)
-	state.CoolTimers(ctx.Cold, ctx.UID, name, ts, timeservice.TimerCodec[K, struct{}]{Key: key.Codec, Hash: key.Hash})
-	return ts
-}
-
 // keyTimers are the timers of one keyed process operator, of both kinds.
 type keyTimers[K comparable] struct {
 	ctx        *Context

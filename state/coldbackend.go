@@ -405,7 +405,7 @@ func (c *coldSnapshot) inMemory(shard int, used Hashes) (newer *newerRows, err e
 func (c *coldSnapshot) add(i int, key, payload []byte) error {
 	body := &c.out[i]
 	if _, long := c.fronts[i].byKey[string(key)]; long {
-		return c.fronts[i].write(body.w, body.sec, c.view, key, payload)
+		return c.fronts[i].write(body, c.view, key, payload)
 	}
 	body.buf = append(append(body.buf, key...), payload...)
 	return body.added()

@@ -6,7 +6,7 @@
 //
 // Read in this order: snapshot.go (the file of one subtask), table.go, form.go, keyform.go, rows.go, batch.go, words.go, shard.go,
 // rowform.go, index.go, pool.go, arena.go, slots.go (keyed values in memory),
-// cold.go, budget.go, coldtable.go, coldbackend.go, longlist.go, largesection.go, space.go (those on disk),
+// cold.go, budget.go, coldtable.go, coldsnapshot.go, coldbackend.go, longlist.go, largesection.go, space.go (those on disk),
 // shared.go (snapshots that build on others), frozen.go with image.go (how they are written);
 // backend.go, directory.go, column.go, value.go, list.go, map.go, reducing.go, aggregating.go, ttl.go (the handles of
 // user functions); operatorstates.go, operatorlist.go, broadcast.go (state without keys). keys.go is for operators that

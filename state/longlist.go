@@ -26,14 +26,21 @@ type listFront struct {
 	id       uint64
 	from, to uint64    // the numbers of the chunks
 	n        int       // elements
+	bytes    int       // that were put into chunks
 	oldest   flow.Time // the stamp of the first element, or less
 }
 
 const (
 	// frontBytes is about the memory that a listFront takes.
-	frontBytes = 96
+	frontBytes = 112
 	// fewElements are not worth finding out whether they fill a chunk.
 	fewElements = 8
+	// minListChunk is the fewest bytes of a chunk: about the most that an append has to read of a list on the disk.
+	minListChunk = 1 << 10
+	// manyFronts is from how many fronts on only a list with a full chunk gets one. A snapshot copies them all.
+	manyFronts = 1 << 16
+	// fewChunks are deleted one by one, which is cheaper than to drop a range.
+	fewChunks = 64
 )
 
 var errLongList = fmt.Errorf("one key has more than %d elements in a list: spread them over several keys", uint32(math.MaxUint32))
@@ -68,8 +75,14 @@ func (l *lists) front(s *Scope) listFront {
 // dropFront deletes the front of the list at hand.
 func (l *lists) dropFront(s *Scope) {
 	if f := l.front(s); f.n > 0 {
-		l.long.chunks.Drop(f.chunk(f.from), f.chunk(f.to))
 		delete(l.long.fronts, string(l.encode(s.key)))
+		if f.to-f.from > fewChunks {
+			l.long.chunks.Drop(f.chunk(f.from), f.chunk(f.to))
+			return
+		}
+		for i := f.from; i < f.to; i++ {
+			l.long.chunks.Delete(f.chunk(i))
+		}
 	}
 }
 
@@ -168,17 +181,25 @@ func (l *lists) shedShard(shard int, now flow.Time) {
 	l.trimFronts(now, sweptPerWrite*l.b.rowsOf(shard))
 	l.heads[shard].has.all(func(r uint32) bool {
 		n := int((*listHead)(l.heads[shard].get(r)).n)
-		if n*int(l.value.Size()) >= l.long.chunks.Piece() || !l.value.PointerFree() && n > fewElements {
+		if n*int(l.value.Size()) >= min(l.long.chunks.Piece(), minListChunk) || !l.value.PointerFree() && n > fewElements {
 			l.shed(shard, r)
 		}
 		return true
 	})
 }
 
-// shed moves as many full chunks as there are from the list of row r to its front. The last element stays.
+// shed moves as many chunks as there are from the list of row r to its front. The last element stays.
 func (l *lists) shed(shard int, r uint32) {
 	long, rows := l.long, l.b.keys.rows
-	for size := max(long.chunks.Piece(), 1); ; {
+	key := l.encode(rows.key(shard, r, rows.scratch))
+	f := long.fronts[string(key)]
+	size := max(long.chunks.Piece(), 1)
+	least := size
+	const frontsShare = 16 // of the budget
+	if f.n > 0 || int64(len(long.fronts)) < min(manyFronts, l.b.cold.budget.limit.Load()/frontsShare/frontBytes) {
+		least = min(size, minListChunk)
+	}
+	for {
 		head := *(*listHead)(l.heads[shard].get(r))
 		buf, n := append(long.buf[:0], make([]byte, binary.MaxVarintLen32)...), uint32(0) // room for the count
 		for at := head.first; n < head.n-1 && len(buf)-binary.MaxVarintLen32 < size; n++ {
@@ -191,21 +212,18 @@ func (l *lists) shed(shard int, r uint32) {
 			mustDisk(err)
 			at = next(e)
 		}
-		if long.buf = buf; len(buf)-binary.MaxVarintLen32 < size {
+		if long.buf = buf; len(buf)-binary.MaxVarintLen32 < least {
 			return
 		}
 		count := binary.AppendUvarint(nil, uint64(n))
 		buf = buf[binary.MaxVarintLen32-len(count):]
 		copy(buf, count)
-
-		key := l.encode(rows.key(shard, r, rows.scratch))
-		f, ok := long.fronts[string(key)]
-		if !ok {
+		if f.n == 0 {
 			long.lastID++
 			f = listFront{id: long.lastID, oldest: flow.MinTime}
 		}
 		long.chunks.Put(f.chunk(f.to), buf)
-		f.to, f.n = f.to+1, f.n+int(n)
+		f.to, f.n, f.bytes = f.to+1, f.n+int(n), f.bytes+len(buf)
 		long.fronts[string(key)], l.b.cold.spilled = f, true
 		l.cut(shard, r, n)
 	}
@@ -230,8 +248,8 @@ func (l *lists) freezeFronts(now flow.Time) frozenFronts {
 	return frozen
 }
 
-// write writes a long list as a section of its own, chunk by chunk. rest is the payload of what follows the front.
-func (fs *frozenFronts) write(w *SnapshotWriter, sec Section, view DiskView, key, rest []byte) error {
+// write adds a list to body, or writes a large one chunk by chunk as a section of its own. rest is the payload of what follows the front.
+func (fs *frozenFronts) write(body *bodies, view DiskView, key, rest []byte) error {
 	f := fs.byKey[string(key)]
 	n, rest, err := readLength(rest)
 	if err != nil {
@@ -240,22 +258,34 @@ func (fs *frozenFronts) write(w *SnapshotWriter, sec Section, view DiskView, key
 	if n += uint64(f.n); n > math.MaxUint32 {
 		return errLongList
 	}
-	head := binary.LittleEndian.AppendUint32([]byte{byte(fs.flags)}, 1)
-	if err := w.Write(sec, binary.AppendUvarint(append(head, key...), n)); err != nil {
+	head := binary.AppendUvarint(bytes.Clone(key), n)
+	if f.bytes >= body.most {
+		if err := body.w.Write(body.sec, append([]byte{byte(fs.flags), 1, 0, 0, 0}, head...)); err != nil {
+			return err
+		}
+		return fs.copy(view, f, rest, body.w.extend)
+	}
+	body.buf = append(body.buf, head...)
+	if err := fs.copy(view, f, rest, func(b []byte) error { body.buf = append(body.buf, b...); return nil }); err != nil {
 		return err
 	}
+	return body.added()
+}
+
+// copy hands the bytes of all elements of f to out, and then rest.
+func (fs *frozenFronts) copy(view DiskView, f listFront, rest []byte, out func([]byte) error) error {
 	from, to := fs.chunks.bounds(f.chunk(f.from), f.chunk(f.to))
-	err = view.Scan(from, to, func(_, chunk []byte) error {
+	err := view.Scan(from, to, func(_, chunk []byte) error {
 		_, elements, err := readLength(chunk)
 		if err != nil {
 			return err
 		}
-		return w.extend(elements)
+		return out(elements)
 	})
 	if err != nil {
 		return err
 	}
-	return w.extend(rest)
+	return out(rest)
 }
 
 // loadLarge is Backend.loadBody for a section of lists that is not read at once.
