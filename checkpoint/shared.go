@@ -151,13 +151,29 @@ again:
 // StateFiles is a state file with those that it builds on.
 type StateFiles struct {
 	*state.SnapshotFile
+	// Local is how many of the files are local copies.
+	Local int
 	files []File
 }
 
 // OpenState opens the state file of that name in the store, and the older ones that it builds on.
-func OpenState(s Store, name string) (*StateFiles, error) {
+func OpenState(s Store, name string) (*StateFiles, error) { return Recovery{Store: s}.Open(name) }
+
+// Recovery says how a subtask that is restored reads a state file.
+type Recovery struct {
+	Store Store
+	// Groups are the key groups that the subtask will read. They are fetched ahead, in parallel.
+	Groups flow.KeyGroupRange
+	// Copies are read in the place of the store, where they have the file that Checkpoint has written with checksum Sum, or one that it builds on.
+	Copies     *SubtaskCopies
+	Checkpoint flow.CheckpointID
+	Sum        Sum
+}
+
+// Open is OpenState.
+func (r Recovery) Open(name string) (*StateFiles, error) {
 	all := &StateFiles{}
-	own, err := all.open(s, name)
+	own, err := all.open(r, name, r.Copies.open(r.Checkpoint, uint32(r.Sum)))
 	if err != nil {
 		return nil, errors.Join(err, all.Close())
 	}
@@ -168,7 +184,7 @@ func OpenState(s Store, name string) (*StateFiles, error) {
 	var follow []*state.SnapshotFile
 	for _, o := range older {
 		at := name[:strings.LastIndexByte(name, '/')+1] + o.Name
-		f, err := all.open(s, at)
+		f, err := all.open(r, at, r.Copies.open(writer(o.Name), o.Sum))
 		if err == nil && all.files[len(all.files)-1].Size() != o.Size {
 			err = fmt.Errorf("%s: %w: %d bytes, and %d were written", at, ErrDamaged, all.files[len(all.files)-1].Size(), o.Size)
 		}
@@ -182,13 +198,23 @@ func OpenState(s Store, name string) (*StateFiles, error) {
 	return all, nil
 }
 
-func (a *StateFiles) open(s Store, name string) (*state.SnapshotFile, error) {
-	f, err := s.Open(name)
+// open takes the local copy, unless that is nil.
+func (a *StateFiles) open(r Recovery, name string, local File) (*state.SnapshotFile, error) {
+	if local != nil {
+		a.files, a.Local = append(a.files, local), a.Local+1
+		return state.OpenSnapshot(name, local, local.Size())
+	}
+	f, err := r.Store.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	a.files = append(a.files, f)
-	return state.OpenSnapshot(name, f, f.Size())
+	ahead := &prefetcher{File: f}
+	a.files = append(a.files, ahead)
+	snapshot, err := state.OpenSnapshot(name, ahead, f.Size())
+	if err == nil {
+		ahead.plan(snapshot, r.Groups)
+	}
+	return snapshot, err
 }
 
 // Size is that of the newest file, in bytes.
