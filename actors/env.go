@@ -30,7 +30,10 @@ type Env struct {
 	// Store keeps the checkpoints.
 	Store checkpoint.Store
 	// Cold makes a place on disk for the state of one subtask that memory has no room for; nil keeps all state in memory.
-	Cold func() *state.Cold
+	// backend is JobSpec.Backend. For the heap it returns nil.
+	Cold func(backend string) (*state.Cold, error)
+	// Copies keeps on this machine what subtasks upload, for their recovery; nil keeps nothing.
+	Copies *checkpoint.LocalCopies
 	// Exchange carries elements to and from other processes; nil where there are none.
 	Exchange Exchange
 	// Events is told what happens, for logs, metrics and tests; any goroutine calls it.

@@ -105,7 +105,7 @@ func (j *job) deployment(e scheduler.Deploy) deploy {
 	for _, p := range d.Peers {
 		d.Slots = append(d.Slots, j.slotAt(p.Place, p.Slot))
 	}
-	d.AllowNonRestored = j.spec.AllowNonRestored
+	d.AllowNonRestored, d.Backend = j.spec.AllowNonRestored, j.spec.Backend
 	if e.Deployment.Checkpoint == 0 {
 		return d
 	}

@@ -60,6 +60,8 @@ type JobSpec struct {
 	Assigned *checkpoint.Assignment
 	// AllowNonRestored lets state be dropped that the job does not have any more.
 	AllowNonRestored bool
+	// Backend is the job's own state.backend.type; "" leaves it to each node.
+	Backend string
 	// SlotTimeout is how long the job waits for slots, CancelTimeout how long a slot may take to stop; see scheduler.Config.
 	SlotTimeout, CancelTimeout flow.Time
 	OnDamage                   scheduler.DamagePolicy

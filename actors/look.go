@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/state"
 )
 
 // details are what a subtask says of itself for people, about once a second: nothing of it is needed to run.
@@ -14,6 +15,7 @@ type details struct {
 	splits []operators.SplitView
 	waits  []operators.Waits
 	keys   []operators.HotKey
+	states []state.Reading
 }
 
 const (
@@ -38,6 +40,9 @@ func (s *subtask) detail() {
 	}
 	s.detailedAt = now
 	d := &details{idle: s.runner.Watermark().Idle, waits: s.runner.Waits(), keys: s.runner.HotKeys()}
+	if s.cold != nil {
+		d.states = s.cold.Readings()
+	}
 	if src := s.runner.Source(); src != nil {
 		d.splits = src.Splits()
 		slices.SortFunc(d.splits, func(a, b operators.SplitView) int {

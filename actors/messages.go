@@ -156,6 +156,8 @@ type (
 		scheduler.Deployment
 		// AllowNonRestored lets state be dropped that no function declares any more.
 		AllowNonRestored bool
+		// Backend is JobSpec.Backend.
+		Backend string
 		// Slots are the actors of the slots in Peers, in their order. Peers are those that have channels from or to this one.
 		Slots []Ref
 		// Restore says what each of Subtasks reads in the store, in their order; nil for a fresh start.

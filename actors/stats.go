@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/state"
 )
 
 // Stats is what the subtasks of a process measure. Subtasks write their own entries, anybody reads.
@@ -208,6 +209,8 @@ type Reading struct {
 	Actor string
 	// HotKeys are the most frequent keys of the recent records.
 	HotKeys []operators.HotKey
+	// States are the keyed states, if they have a disk.
+	States []state.Reading
 }
 
 // Read returns the numbers of all subtasks of a job, by vertex and index.
@@ -274,7 +277,7 @@ func (s *SubtaskStats) read() Reading {
 	if d := s.details.Load(); d != nil {
 		shown := min(len(d.splits), maxSplits)
 		r.Idle, r.Splits, r.MoreSplits, r.Waits, r.Pending = d.idle, d.splits[:shown], len(d.splits)-shown, d.waits, d.pending()
-		r.HotKeys = d.keys
+		r.HotKeys, r.States = d.keys, d.states
 	}
 	if at := s.at.Load(); at != nil {
 		r.Place, r.Actor = at.place, at.actor

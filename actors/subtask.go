@@ -9,7 +9,6 @@ import (
 	"path"
 	"runtime"
 	"runtime/pprof"
-	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -66,7 +65,10 @@ type subtask struct {
 	life  *lifetime // until the incarnation is told to stop
 	files []io.Closer
 	// lineage is what the restored checkpoint consists of, if the next ones may build on it.
-	lineage []state.SharedFile
+	lineage    []state.SharedFile
+	copies     *checkpoint.SubtaskCopies
+	fromCopies int               // how many files of the restored checkpoint were local copies
+	completed  flow.CheckpointID // the newest that is known to be
 
 	started   bool // the region runs
 	closed    bool // nothing is delivered any more: Next must not ask for turns
@@ -161,6 +163,7 @@ func (s *subtask) control(msg any) (handled bool) {
 	case triggerCheckpoint:
 		s.runner.Trigger(m.Barrier)
 	case checkpointCompleted:
+		s.completed = max(s.completed, m.ID)
 		s.runner.CheckpointCompleted(m.ID)
 	case checkpointAborted:
 		s.runner.Abort(m.ID)
@@ -221,6 +224,7 @@ func (s *subtask) Next(pendingOnly bool) any {
 // nothing else to do before.
 func (s *subtask) open(c actor.Context) {
 	s.self = c.Self()
+	s.copies, s.completed = s.env.Copies.Of(s.jobID, s.id), s.deploy.Checkpoint
 	restore, err := s.openRestore()
 	if err != nil {
 		s.Fail(err)
@@ -281,81 +285,16 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 		spec.Context.Wait = func(done <-chan struct{}) { <-done }
 	}
 	if s.env.Cold != nil {
-		s.cold = s.env.Cold()
+		var err error
+		if s.cold, err = s.env.Cold(s.deploy.Backend); err != nil {
+			s.Fail(err)
+		}
+	}
+	if s.cold != nil {
 		spec.Context.Cold = s.cold
 		s.cold.Wrote(s.deploy.Checkpoint, s.lineage)
 	}
 	return spec
-}
-
-// RestoreError says that a checkpoint is damaged: reading it again would not help.
-type RestoreError struct {
-	Checkpoint flow.CheckpointID
-	Err        error
-}
-
-func (e *RestoreError) Error() string {
-	return fmt.Sprintf("restore from %v: %v", e.Checkpoint, e.Err)
-}
-func (e *RestoreError) Unwrap() error { return e.Err }
-
-// storeError says that a checkpoint cannot be read just now, though nothing is known to be wrong with it.
-type storeError struct{ error }
-
-func (e *storeError) Unwrap() error { return e.error }
-
-func (s *subtask) openRestore() (*state.Restore, error) {
-	if s.deploy.Checkpoint == 0 {
-		return nil, nil
-	}
-	part := s.deploy.Restore[slices.Index(s.deploy.Subtasks, s.id)]
-	r := &state.Restore{Kept: part.Kept, Watermark: part.Watermark}
-	for _, name := range part.Files {
-		f, err := checkpoint.OpenState(s.env.Store, name)
-		if err != nil && !checkpoint.IsDamage(err) {
-			return nil, &storeError{err}
-		} else if err != nil {
-			return nil, s.damage(err)
-		}
-		s.files = append(s.files, f)
-		r.Files = append(r.Files, f.SnapshotFile)
-		if name != part.Own {
-			continue
-		}
-		r.Own = f.SnapshotFile
-		if s.lineage, err = checkpoint.Lineage(s.deploy.Dir, name, part.Sum, f); err != nil {
-			return nil, s.damage(err)
-		}
-		if len(s.lineage) > 0 {
-			r.Shared = s.deploy.Checkpoint
-		}
-	}
-	return r, nil
-}
-
-// origin says what the subtask is restored from.
-func (s *subtask) origin() string {
-	if s.deploy.Checkpoint == 0 {
-		return "nothing"
-	}
-	return s.deploy.Checkpoint.String()
-}
-
-// damage tells damage of a checkpoint, for which an older one helps, from a store that cannot be read for now.
-func (s *subtask) damage(err error) error {
-	if s.deploy.Checkpoint != 0 && checkpoint.IsDamage(err) {
-		return &RestoreError{s.deploy.Checkpoint, err}
-	}
-	return err
-}
-
-func (s *subtask) closeFiles() {
-	for _, f := range s.files {
-		if err := f.Close(); err != nil {
-			s.env.Log.Warn("closing a snapshot after restore", "error", err)
-		}
-	}
-	s.files = nil
 }
 
 // close ends the incarnation. A panic here would leave a zombie behind, so there is none.
@@ -365,6 +304,7 @@ func (s *subtask) close() {
 	s.stats.mailbox.Store(nil)
 	s.stats.ended.Store(int64(s.env.Clock.Now()))
 	s.closeFiles()
+	s.copies.Release()
 	s.hangUp()
 	defer s.closeCold()
 	if s.runner == nil {
@@ -515,7 +455,14 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		ack.Info.Readers = []checkpoint.ReaderAck{readerAck(s.graph.Vertices[s.id.Vertex].Steps[0].UID, positions)}
 	}
 	var err error
-	s.Go(func(<-chan struct{}) { ack.Info, err = s.upload(b, ack.Info, snap) }, func() {
+	completed := s.completed
+	s.Go(func(<-chan struct{}) {
+		local := s.copies.Begin(b.Checkpoint, completed)
+		ack.Info, err = s.upload(b, ack.Info, snap, local)
+		if err := local.End(err == nil, ack.Info.Sum); err != nil {
+			s.env.Log.Warn("a checkpoint has no local copy; a recovery will read the store", "job", s.jobID, "subtask", s.id.String(), "error", err)
+		}
+	}, func() {
 		if err != nil {
 			s.Decline(b, err.Error())
 			return
@@ -574,8 +521,8 @@ type yielding struct{ io.Writer }
 // Yield implements state.Yielder.
 func (yielding) Yield() { runtime.Gosched() }
 
-// upload writes a snapshot to the store. It runs on a helper goroutine.
-func (s *subtask) upload(b flow.Barrier, info checkpoint.AckInfo, snap *state.Snapshot) (checkpoint.AckInfo, error) {
+// upload writes a snapshot to the store, and to its local copy. It runs on a helper goroutine.
+func (s *subtask) upload(b flow.Barrier, info checkpoint.AckInfo, snap *state.Snapshot, local io.Writer) (checkpoint.AckInfo, error) {
 	info.File = checkpoint.StateFile(s.id, s.deploy.Attempt)
 	if snap.Shared() {
 		info.File = checkpoint.SharedStateFile(b.Checkpoint, s.id, s.deploy.Attempt)
@@ -586,7 +533,7 @@ func (s *subtask) upload(b flow.Barrier, info checkpoint.AckInfo, snap *state.Sn
 		return info, err
 	}
 	defer w.Abort()
-	if info.Size, info.Sum, err = snap.WriteFile(yielding{w}); err != nil {
+	if info.Size, info.Sum, err = snap.WriteFile(yielding{io.MultiWriter(w, local)}); err != nil {
 		return info, err
 	}
 	info.Private, info.Watermark, info.Older = snap.Private(), snap.Watermark, checkpoint.OlderFiles(snap.Older())

@@ -133,6 +133,9 @@ func (c *Cluster) command(n *Node, data, store string) []string {
 		"restart-strategy.exponential-delay.max-backoff=1s", "restart-strategy.exponential-delay.reset-backoff-threshold=5s",
 	}
 	values = append(values, c.net.Settings(n.Index)...)
+	if o.Disk {
+		values = append(values, "taskmanager.memory.managed.size=4mb", "execution.state-recovery.from-local=true")
+	}
 	values = append(values, o.Settings...)
 	if store != "" {
 		values = append(values, "weir.chaos.store="+store)

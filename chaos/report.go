@@ -33,8 +33,9 @@ type Report struct {
 	Records, Entries, Missing, Duplicated, Wrong int64
 	Restarts                                     int64 // of regions, over all jobs
 	Checkpoints                                  int64
-	SelfEnded                                    int // node processes
-	Late                                         int // things that took longer than they should
+	DiskReads                                    int64 // the most that the subtasks of a job have told of at once
+	SelfEnded                                    int   // node processes
+	Late                                         int   // things that took longer than they should
 	Took                                         time.Duration
 
 	jobs map[string]int64 // restarts by job
@@ -82,6 +83,15 @@ func (r *Report) first() string {
 // see takes in how a job stands.
 func (r *Report) see(j web.Job) {
 	defer r.lock()()
+	reads := int64(0)
+	for _, v := range j.Vertices {
+		for _, s := range v.Subtasks {
+			for _, k := range s.KeyedStates {
+				reads += k.DiskReads
+			}
+		}
+	}
+	r.DiskReads = max(r.DiskReads, reads)
 	before := r.jobs[j.ID]
 	if j.Restarts < before {
 		before = 0 // another leader, which counts anew
@@ -167,6 +177,9 @@ func (r *Report) Write(w io.Writer) error {
 	}
 	fmt.Fprintf(&b, "restarts of regions: %d; nodes that ended by themselves: %d; late: %d\n", r.Restarts, r.SelfEnded, r.Late)
 	fmt.Fprintf(&b, "rounds: %d, records: %d, results: %d\n", r.Rounds, r.Records, r.Entries)
+	if r.options.Disk {
+		fmt.Fprintf(&b, "keys read from disk between two restarts: up to %d\n", r.DiskReads)
+	}
 	fmt.Fprintf(&b, "losses: %d, duplicates: %d, wrong: %d\n", r.Missing, r.Duplicated, r.Wrong)
 	for _, p := range r.Problems {
 		fmt.Fprintf(&b, "WRONG: %s\n", p)

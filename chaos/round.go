@@ -59,10 +59,27 @@ func (j *job) state() (id string, swapping bool) {
 // ledgerOf is the job of a round.
 func (r *Run) ledgerOf(round int) ledger.Config {
 	o := r.options
-	return ledger.Config{
+	c := ledger.Config{
 		Seed: (o.Seed + uint64(round)) & math.MaxInt64, Count: max(1, int64(o.Round.Seconds()*float64(o.Rate))), Rate: o.Rate, Keys: o.Keys,
 		Output: filepath.Join(o.Dir, "output", fmt.Sprintf("round-%d", round)),
 	}
+	if o.onDisk(round) {
+		c.Keys = max(c.Keys, c.Count/2)
+	}
+	return c
+}
+
+// onDisk says whether the job of a round has its state on disk: two of four do, one of which is a program.
+func (o *Options) onDisk(round int) bool { return o.Disk && round%4 >= 2 }
+
+// jobSettings are those of the job of the round.
+func (r *Run) jobSettings() map[string]string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.options.onDisk(r.number) {
+		return nil
+	}
+	return map[string]string{"state.backend.type": "pebble", "execution.checkpointing.incremental": "true"}
 }
 
 func params(c ledger.Config) map[string]string {
@@ -77,7 +94,7 @@ func params(c ledger.Config) map[string]string {
 func (r *Run) submit(ctx context.Context, from string, parallelism int) (id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, submitLimit)
 	defer cancel()
-	s := web.Submission{Program: "ledger", Params: params(r.config()), Parallelism: parallelism, FromSavepoint: from, Detached: true}
+	s := web.Submission{Program: "ledger", Params: params(r.config()), Parallelism: parallelism, FromSavepoint: from, Detached: true, Settings: r.jobSettings()}
 	for try := uint64(0); ; try++ {
 		unknown, uploads := false, r.byProgram()
 		err = r.cluster.ask(try, func(cl *client.Client) error {
@@ -204,6 +221,9 @@ func (r *Run) rounds(ctx context.Context) {
 		how := ""
 		if r.byProgram() {
 			how = ", as a program"
+		}
+		if r.options.onDisk(round) {
+			how += ", with state on disk"
 		}
 		r.print("round %d: %s, %d records%s", round, id, r.config().Count, how)
 		if !r.follow(ctx, round) {

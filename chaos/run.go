@@ -31,6 +31,7 @@ type Options struct {
 	Round    time.Duration // how long one job would take if nothing failed
 	Settings []string      // more settings of all nodes, key=value
 	Programs bool          // every other job is handed to the cluster as a program
+	Disk     bool          // half of the jobs have more state than memory, and incremental checkpoints
 	Out      io.Writer     // progress and report
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
 	"github.com/weirstream/weir/stream"
 	"github.com/weirstream/weir/timeservice"
@@ -180,7 +181,7 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 		if x.disk, err = disk.OpenTemp(cfg.StateDir, cmp.Or(cfg.StateMemory, defaultStateMemory)); err != nil {
 			return err
 		}
-		x.env.Cold = x.disk.Subtask
+		x.env.Cold = func(string) (*state.Cold, error) { return x.disk.Subtask(), nil }
 	}
 	x.env.Jobs.Begin(term)
 	if x.done, err = x.env.Jobs.Add(spec); err != nil {

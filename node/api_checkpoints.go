@@ -26,7 +26,7 @@ func (a *api) Checkpoints(_ context.Context, id string) (web.Checkpoints, error)
 		return web.Checkpoints{}, fmt.Errorf("job %s: options: %w", j.ID, err)
 	}
 	known := a.p.env.Jobs.Checkpoints(j.ID)
-	c := web.Checkpoints{Settings: a.checkpointSettings(o.Checkpointing), History: checkpointHistory(j, known)}
+	c := web.Checkpoints{Settings: a.checkpointSettings(o), History: checkpointHistory(j, known)}
 	for i := range c.History {
 		h := &c.History[i]
 		switch {
@@ -50,10 +50,11 @@ func (a *api) Checkpoints(_ context.Context, id string) (web.Checkpoints, error)
 	return c, nil
 }
 
-func (a *api) checkpointSettings(c checkpoint.Config) web.CheckpointSettings {
+func (a *api) checkpointSettings(o jobOptions) web.CheckpointSettings {
+	c := o.Checkpointing
 	return web.CheckpointSettings{
 		Interval: int64(c.Interval), Timeout: int64(c.Timeout), MinPause: int64(c.MinPause), Tolerable: c.Tolerable, Retained: c.Retained,
-		DeleteOnCancel: c.OnCancel == checkpoint.DeleteOnCancel, Storage: a.p.set.CheckpointDir, Backend: fmt.Sprint(a.p.set.StateBackend),
+		DeleteOnCancel: c.OnCancel == checkpoint.DeleteOnCancel, Storage: a.p.set.CheckpointDir, Backend: fmt.Sprint(cmp.Or(o.Backend, a.p.set.StateBackend)),
 	}
 }
 

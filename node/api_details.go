@@ -150,6 +150,9 @@ func subtaskOf(index int, r actors.Reading, read bool) web.Subtask {
 	s.Busy, s.Backpressured = r.Busy, r.Backpressured
 	s.BusyTime, s.BackpressuredTime = r.BusyNanos/1e6, r.BackpressuredNanos/1e6
 	s.Watermark, s.LateDropped, s.Rejected = r.Watermark, r.LateDropped, r.Rejected
+	for _, x := range r.States {
+		s.KeyedStates = append(s.KeyedStates, web.KeyedState(x))
+	}
 	for _, k := range r.HotKeys {
 		s.HotKeys = append(s.HotKeys, web.HotKey(k))
 	}

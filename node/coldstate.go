@@ -1,36 +1,150 @@
 package node
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
+	"time"
 
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/node/settings"
+	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
 )
 
-// stateDir is in the data directory: the state of subtasks that memory has no room for. It is worth nothing once the process has ended.
-const stateDir = "state"
+// Directories in the data directory.
+const (
+	// stateDir has the state that memory has no room for, in a directory for each process. It is worth nothing once the process has ended.
+	stateDir = "state"
+	// copiesDir has local copies of checkpoints.
+	copiesDir = "recovery"
+)
 
-// openState gives subtasks a disk for their state, where the settings say so. The process of a program has no data directory, and
-// uses a temporary one.
-func (p *process) openState() (err error) {
-	if p.set.StateBackend != settings.Pebble {
-		return nil
+// coldState is the disk for the state of a process. It is opened when the first job needs it.
+type coldState struct {
+	set     *settings.Settings
+	managed int64 // bytes for the whole node
+
+	mu     sync.Mutex // guards what follows
+	memory int64      // bytes for this process
+	store  *disk.Store
+}
+
+// managedMemory is the node's budget for state in bytes, on a machine or in a container of total bytes.
+func managedMemory(set *settings.Settings, total int64) (int64, error) {
+	switch {
+	case set.ManagedFraction == 0:
+		return set.ManagedMemory, nil
+	case total == 0:
+		return 0, errors.New("taskmanager.memory.managed.fraction: this system does not tell how much memory it has: set taskmanager.memory.managed.size")
 	}
-	var store *disk.Store
-	if p.dir != nil {
-		store, err = disk.Open(filepath.Join(p.dir.Path(), stateDir), p.set.ManagedMemory)
-	} else {
-		store, err = disk.OpenTemp(os.TempDir(), p.set.ManagedMemory)
-	}
+	return max(int64(set.ManagedFraction*float64(total)), disk.MinBudget), nil
+}
+
+// openState gives subtasks a disk for their state, and for copies of their checkpoints. The process of a program uses the data directory of its node.
+func (p *process) openState() error {
+	total, _ := machineMemory()
+	managed, err := managedMemory(p.set, total)
 	if err != nil {
 		return err
 	}
+	if p.dir != nil {
+		if err := os.RemoveAll(filepath.Join(p.set.DataDir, stateDir)); err != nil {
+			p.log.Warn("the state of an earlier process was not deleted", "error", err)
+		}
+	}
+	p.cold = &coldState{set: p.set, managed: managed, memory: managed}
+	p.env.Cold = p.cold.subtask
 	p.closing(func() {
-		if err := store.Close(); err != nil {
+		if err := p.cold.close(); err != nil {
 			p.log.Warn("the state on disk was not deleted; the next start does it", "error", err)
 		}
 	})
-	p.env.Cold = store.Subtask
+	copies := checkpoint.NewLocalCopies(filepath.Join(p.set.DataDir, copiesDir))
+	if p.set.LocalRecovery {
+		p.env.Copies = copies
+	}
+	p.ended.Go(func() { p.sweepCopies(copies) }) // also those from before the setting was turned off
 	return nil
+}
+
+// sweepCopies ends with the process.
+func (p *process) sweepCopies(copies *checkpoint.LocalCopies) {
+	tick := time.NewTicker(checkpoint.SweepCopiesEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-p.ctx.Done():
+			return
+		case now := <-tick.C:
+			if err := copies.Sweep(now); err != nil {
+				p.log.Warn("old local copies of checkpoints were not deleted", "error", err)
+			}
+		}
+	}
+}
+
+// subtask is actors.Env.Cold.
+func (c *coldState) subtask(backend string) (_ *state.Cold, err error) {
+	if cmp.Or(settings.Backend(backend), c.set.StateBackend) != settings.Pebble {
+		return nil, nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.store == nil {
+		if c.store, err = disk.OpenTemp(filepath.Join(c.set.DataDir, stateDir), c.memory); err != nil {
+			return nil, fmt.Errorf("state.backend.type pebble: %w", err)
+		}
+	}
+	return c.store.Subtask(), nil
+}
+
+// holdSlots gives the process of a program the share of the node's budget that its slots have.
+func (c *coldState) holdSlots(slots int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.memory = max(c.managed/int64(max(c.set.Slots, 1))*int64(max(slots, 1)), disk.MinBudget)
+	if c.store != nil {
+		c.store.SetMemory(c.memory)
+	}
+}
+
+func (c *coldState) close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.store == nil {
+		return nil
+	}
+	return c.store.Close()
+}
+
+func (c *coldState) addMetrics(set *metrics.Set, labels []metrics.Label) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	used := int64(0)
+	if c.store != nil {
+		used = c.store.Budget().Used()
+	}
+	set.Define(taskManagerScope, "Status.Flink.Memory.Managed.Used", "Bytes of memory that state with a disk takes in the node's own process.").Add(float64(used), labels)
+	set.Define(taskManagerScope, "Status.Flink.Memory.Managed.Total", "Bytes of memory that state with a disk may take.").Add(float64(c.managed), labels)
+}
+
+// addStates tells the figures of the states of one operator.
+func addStates(set *metrics.Set, states []state.Reading, operator string, of []metrics.Label) {
+	for _, r := range states {
+		if r.Operator != operator {
+			continue
+		}
+		labels := append(of[:len(of):len(of)], metrics.Label{Name: "state_name", Value: r.State})
+		add := func(name, help string, v int64) { own(set, operatorScope, name, help).Add(float64(v), labels) }
+		add("state_memory_bytes", "Bytes of a state that are in memory.", r.Memory)
+		add("state_disk_bytes", "Bytes of a state that are on disk.", r.Disk)
+		add("state_pending_bytes", "Bytes of a state that wait to be written to disk.", r.Pending)
+		add("state_lookups", "Look-ups of keys in a state.", r.Lookups)
+		add("state_disk_reads", "Look-ups that found their key on disk and not in memory.", r.DiskReads)
+	}
 }

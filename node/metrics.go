@@ -46,6 +46,7 @@ func (a *api) gather(ctx context.Context) ([]*metrics.Family, error) {
 	if a.p.set.Roles.Has(cluster.TaskManager) {
 		tm := append(node[:1:1], metrics.Label{Name: "tm_id", Value: a.p.name})
 		usage.add(&set, taskManagerScope, tm)
+		a.p.cold.addMetrics(&set, tm)
 		for _, t := range a.p.env.Stats.Tasks() {
 			addTask(&set, tm, &t)
 		}
@@ -116,6 +117,7 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task) {
 		if i < len(t.LateByStep) {
 			add("numLateRecordsDropped", "Records that came too late for all windows of the operator.", float64(t.LateByStep[i]))
 		}
+		addStates(set, t.States, step.UID, of)
 		if i < len(t.Steps) {
 			addUser(set, &t.Steps[i].User, of)
 		}

@@ -75,7 +75,8 @@ type process struct {
 	worker   *actors.WorkerProcess // what this process is, if it was started by a node
 	workers  sync.Map              // control addresses of worker processes that were written to
 	held     func(slots int)       // limits such a process to its share
-	dataPort net.Listener          // opened before its time, in such a process
+	cold     *coldState
+	dataPort net.Listener // opened before its time, in such a process
 	http     *web.Server
 	httpPort net.Listener // from openHTTP to serveHTTP
 	httpAt   string       // as others reach it

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/scheduler"
 )
 
@@ -27,6 +28,7 @@ type jobOptions struct {
 	OnDamage         scheduler.DamagePolicy
 	Settings         map[string]string // that were given for this job alone: the above has what became of them
 	Places           []string          `json:",omitempty"` // that no other job should write to
+	Backend          settings.Backend  `json:",omitempty"` // if the job has its own
 }
 
 // recordOf makes what the actors need of a replicated record.
@@ -78,7 +80,7 @@ func (p *process) specOf(j metadata.Job) (actors.JobSpec, error) {
 	return actors.JobSpec{
 		ID: j.ID, Code: code, Graph: graph, Dir: jobDir(j.ID), Run: j.Run, Checkpointing: o.Checkpointing, Restart: o.Restart,
 		AllowNonRestored: o.AllowNonRestored, SlotTimeout: o.SlotTimeout, CancelTimeout: o.CancelTimeout, OnDamage: o.OnDamage,
-		Rand: rand.Float64,
+		Backend: string(o.Backend), Rand: rand.Float64,
 	}, nil
 }
 

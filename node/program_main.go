@@ -214,6 +214,7 @@ func startWorker(in workerSettings, jobs []Job, log *slog.Logger, ring *logring.
 	p.clusterID.Store(in.Cluster)
 	cores := runtime.GOMAXPROCS(0)
 	p.held = func(slots int) {
+		p.cold.holdSlots(slots)
 		runtime.GOMAXPROCS(coresFor(slots, in.Set.Slots, cores))
 		if in.Memory > 0 {
 			heapgoal.SetLimit(in.Memory * int64(max(slots, 1)))

@@ -198,6 +198,6 @@ func (p *process) optionsOf(s *submission, places []string) ([]byte, error) {
 	return json.Marshal(jobOptions{
 		Checkpointing: set.Checkpointing, Restart: set.Restart, NoChaining: !p.set.Chaining, AllowNonRestored: s.allowNonRestored,
 		SlotTimeout: flow.Duration(p.set.SlotRequestTimeout), CancelTimeout: flow.Duration(p.set.CancelTimeout), OnDamage: set.OnDamage, Settings: s.settings,
-		Places: places,
+		Places: places, Backend: set.JobBackend(),
 	})
 }

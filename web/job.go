@@ -135,6 +135,20 @@ type Subtask struct {
 	RejectReason string `json:"reject-reason,omitempty"`
 	// HotKeys are the five most frequent keys of its recent records at most, the busiest first.
 	HotKeys []HotKey `json:"hot-keys,omitempty"`
+	// KeyedStates are its states that have been used, with state.backend.type pebble.
+	KeyedStates []KeyedState `json:"keyed-states,omitempty"`
+}
+
+// KeyedState is the figures of one state of a subtask, since the attempt began.
+type KeyedState struct {
+	Operator string `json:"operator"` // its UID
+	State    string `json:"state"`
+	Memory   int64  `json:"memory-bytes"`
+	Disk     int64  `json:"disk-bytes"`
+	Pending  int64  `json:"pending-bytes"` // that wait to be written to disk
+	Lookups  int64  `json:"lookups"`
+	// DiskReads are the look-ups that found their key on disk and not in memory.
+	DiskReads int64 `json:"disk-reads"`
 }
 
 // HotKey is a key that many records of a subtask have.
@@ -308,7 +322,7 @@ type Submission struct {
 	FromSavepoint string `json:"from-savepoint,omitempty"`
 	// AllowNonRestored starts although state of the savepoint has no operator in the job.
 	AllowNonRestored bool `json:"allow-non-restored-state,omitempty"`
-	// Settings hold for this job in the place of the nodes': restart-strategy.* and execution.checkpointing.*, as in a file of
+	// Settings hold for this job in the place of the nodes': state.backend.type, restart-strategy.* and execution.checkpointing.*, as in a file of
 	// settings.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Detached says that no client waits for the end of the job. It is for the log: a job goes on without its client anyway.

@@ -88,7 +88,7 @@ var jobNumbers = []Number[JobAt]{
 		return ofLast(j, func(c *Checkpoint) int64 { return int64(c.Completed - c.Triggered) })
 	}},
 	{Name: "lastCheckpointSize", Help: "Bytes that the last checkpoint wrote; -1 before the first.", Int: func(j JobAt) int64 { return ofLast(j, func(c *Checkpoint) int64 { return c.Size }) }},
-	{Name: "lastCheckpointFullSize", Help: "Bytes that the last checkpoint has; -1 before the first.", Int: func(j JobAt) int64 { return ofLast(j, func(c *Checkpoint) int64 { return c.Size }) }},
+	{Name: "lastCheckpointFullSize", Help: "Bytes that the last checkpoint has; -1 before the first.", Int: func(j JobAt) int64 { return ofLast(j, func(c *Checkpoint) int64 { return c.Size + c.Shared }) }},
 	{Name: "lastCompletedCheckpointId", Help: "Number of the last checkpoint; -1 before the first.", Int: func(j JobAt) int64 { return ofLast(j, func(c *Checkpoint) int64 { return c.ID }) }},
 	{Name: "lastCheckpointRestoreTimestamp", Help: "When the job was last restored, in milliseconds since 1970; -1 if it never was.", Int: func(j JobAt) int64 {
 		if j.Checks.Restored == nil {

@@ -5630,7 +5630,7 @@ components:
           description: 'Starts although state of the savepoint has no operator in the job.'
           type: boolean
         settings:
-          description: 'Hold for this job in the place of the nodes'': restart-strategy.* and execution.checkpointing.*, as in a file of settings.'
+          description: 'Hold for this job in the place of the nodes'': state.backend.type, restart-strategy.* and execution.checkpointing.*, as in a file of settings.'
           type: object
           additionalProperties:
             type: string
@@ -5746,6 +5746,21 @@ components:
           type: array
           items:
             $ref: '#/components/schemas/StepWaits'
+        keyed-states:
+          description: 'Its states that have been used, with state.backend.type pebble. pending-bytes wait to be written; disk-reads are the lookups that found their key on disk.'
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [operator, state, memory-bytes, disk-bytes, pending-bytes, lookups, disk-reads]
+            properties:
+              operator: {type: string}
+              state: {type: string}
+              memory-bytes: {type: integer}
+              disk-bytes: {type: integer}
+              pending-bytes: {type: integer}
+              lookups: {type: integer}
+              disk-reads: {type: integer}
         hot-keys:
           description: 'The most frequent keys of its recent records, with their share in a sample of 512.'
           type: array

@@ -137,7 +137,7 @@ func jobText(j web.Job, now time.Time, width int) string {
 		fmt.Fprintf(&b, "  restored from %s\n", j.Config.FromSavepoint)
 	}
 	if len(j.Vertices) > 0 {
-		b.WriteString(vertexTable(j, width))
+		b.WriteString(vertexTable(j, width) + keyedStateTable(j, width))
 	}
 	for i, f := range j.Failures {
 		if i == maxFailures {
@@ -359,7 +359,7 @@ func checkpointText(all web.Checkpoints, width int) string {
 			if c.Cause != "" {
 				causes = append(causes, fmt.Sprintf("%d failed: %s\n", c.ID, firstLine(c.Cause)))
 			}
-			t.AppendRow(table.Row{c.ID, kind, c.Status, moment(c.Triggered), took, units.Size(c.Size), acks, text})
+			t.AppendRow(table.Row{c.ID, kind, c.Status, moment(c.Triggered), took, checkpointSize(c), acks, text})
 		}
 		b.WriteString(t.fit(width, "Acks", "Size") + strings.Join(causes, ""))
 	}

@@ -205,11 +205,11 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 		Parallelism: f.parallelism, TaskManagers: f.taskManagers, CheckpointDir: dir, CheckpointInterval: f.interval,
 		Restore: restore, Events: v.event,
 	}
-	if f.backend == "pebble" {
-		cfg.StateDir, cfg.StateMemory = os.TempDir(), int64(f.stateMemory)<<20
-	}
 	if err := f.localSettings(&cfg); err != nil {
 		return err
+	}
+	if f.backend == "pebble" {
+		cfg.StateDir, cfg.StateMemory = os.TempDir(), int64(f.stateMemory)<<20
 	}
 	if f.verbose {
 		cfg.Log = slog.New(slog.NewTextHandler(errOut, nil))
@@ -262,6 +262,10 @@ func (f *runFlags) localSettings(cfg *local.Config) error {
 		return usageError{err}
 	}
 	for key := range sub.Settings {
+		if key == "state.backend.type" {
+			f.backend = string(set.StateBackend)
+			continue
+		}
 		if strings.HasPrefix(key, "restart-strategy.") {
 			cfg.Restart = &set.Restart
 			continue

@@ -28,7 +28,7 @@ import (
 var localOnly = []struct{ flag, instead string }{
 	{"checkpoint-dir", "the setting execution.checkpointing.dir of the nodes says where checkpoints are"},
 	{"checkpoint-interval", "say -D execution.checkpointing.interval=DURATION, or give it to the nodes"},
-	{"state-backend", "the setting state.backend.type of the nodes says it"},
+	{"state-backend", "say -D state.backend.type=pebble, or give it to the nodes"},
 	{"restore", "say --from-savepoint"},
 	{"taskmanagers", "each node is one"},
 }
@@ -62,7 +62,7 @@ func (f *runFlags) addCluster(c *cobra.Command) {
 	fl.DurationVar(&f.replaceTime, "replace-timeout", replaceTime, "with --replace: how long the new version has until its first checkpoint; then the old one goes on")
 	fl.StringArrayVar(&f.also, "also", nil, "on a cluster: the executable of the same PROGRAM for nodes of another system or processor; may be repeated")
 	fl.BoolVar(&f.allowNonRestored, "allow-non-restored-state", false, "on a cluster: start though the savepoint has state that the job has no place for")
-	fl.StringArrayVarP(&f.define, "define", "D", nil, "a setting for this job alone, as KEY=VALUE; may be repeated: restart-strategy.* and execution.checkpointing.*")
+	fl.StringArrayVarP(&f.define, "define", "D", nil, "a setting for this job alone, as KEY=VALUE; may be repeated: state.backend.type, restart-strategy.* and execution.checkpointing.*")
 	for _, name := range []string{"detached", "from-savepoint", "replace", "replace-timeout", "allow-non-restored-state", "also"} {
 		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
 	}

@@ -44,6 +44,10 @@ func (s *Settings) derive(processors int) []error {
 		s.Slots = processors
 		s.from("taskmanager.numberOfTaskSlots", "this machine's processors")
 	}
+	if s.ManagedFraction > 0 && s.isGiven("taskmanager.memory.managed.size") { // the size wins, as in Flink
+		s.ManagedFraction = 0
+		s.from("taskmanager.memory.managed.fraction", "taskmanager.memory.managed.size")
+	}
 	errs := s.deriveDirs()
 	return append(append(errs, s.deriveEndpoints()...), s.readRestart()...)
 }

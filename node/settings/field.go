@@ -254,6 +254,18 @@ func period(least, most flow.Time, orNone string, f func(*Settings) *flow.Time) 
 	}
 }
 
+func fraction(most float64, f func(*Settings) *float64) field {
+	return field{
+		kind: "fraction", allowed: fmt.Sprintf("a number from 0 to %g", most),
+		set: func(s *Settings, v string) bool {
+			n, err := strconv.ParseFloat(v, 64)
+			*f(s) = n
+			return err == nil && n >= 0 && n <= most
+		},
+		show: func(s *Settings) string { return fmt.Sprint(*f(s)) },
+	}
+}
+
 func size(least, most int64, f func(*Settings) *int64) field {
 	return field{
 		kind: "size", allowed: fmt.Sprintf("a size such as 64 mb, from %s to %s", formatSize(least), formatSize(most)),

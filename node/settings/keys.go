@@ -271,10 +271,14 @@ func checkpointRows() []row {
 			field: place(func(s *Settings) *string { return &s.CheckpointDir }), derived: "checkpoints in weir.node.data-dir"},
 		{name: "execution.checkpointing.savepoint-dir", doc: "Where savepoints go that are asked for without a place.",
 			field: place(func(s *Settings) *string { return &s.SavepointDir }), derived: "none"},
-		{name: "state.backend.type", doc: "Where state is kept while a job runs.",
+		{name: "state.backend.type", doc: "Where state is kept while a job runs. A job may have its own.",
 			field: oneOf(func(s *Settings) *Backend { return &s.StateBackend }, choice[Backend]{Heap, []string{"heap", "hashmap"}}, choice[Backend]{Pebble, []string{"pebble", "rocksdb"}})},
 		{name: "taskmanager.memory.managed.size", doc: "With state.backend.type pebble: memory for state; what does not fit goes to disk, below weir.node.data-dir.",
 			field: size(disk.MinBudget, maxManaged, func(s *Settings) *int64 { return &s.ManagedMemory })},
+		{name: "taskmanager.memory.managed.fraction", doc: "The same as a share of the machine's or container's memory. It counts unless it is 0 or taskmanager.memory.managed.size is given.",
+			field: fraction(maxManagedFraction, func(s *Settings) *float64 { return &s.ManagedFraction })},
+		{name: "execution.state-recovery.from-local", doc: "Keep a copy of each subtask's checkpoint below weir.node.data-dir. A subtask that is restored on the same node reads the copy and not the store.",
+			field: boolean(func(s *Settings) *bool { return &s.LocalRecovery })},
 	}
 }
 

@@ -8,16 +8,30 @@ import (
 	"strings"
 )
 
+const backendKey = "state.backend.type"
+
+// JobBackend is the state backend that was given to ForJob; "" if none was.
+func (s *Settings) JobBackend() Backend {
+	if s.sources[backendKey] != ofJob {
+		return ""
+	}
+	return s.StateBackend
+}
+
+var ofJob = Source{FromJob, "of the job"}
+
 // OfJob reports whether a job may have a setting of its own.
 func OfJob(key string) bool {
 	switch key {
 	case "execution.checkpointing.dir", "execution.checkpointing.savepoint-dir": // one store for all jobs
 		return false
+	case backendKey:
+		return true
 	}
 	return strings.HasPrefix(key, "restart-strategy.") || strings.HasPrefix(key, "execution.checkpointing.")
 }
 
-// ForJob are the settings with what somebody gave for one job in the place of the node's: its restart strategy and its
+// ForJob are the settings with what somebody gave for one job in the place of the node's: its state backend, its restart strategy and its
 // checkpoints. s is not changed.
 func (s *Settings) ForJob(own map[string]string) (*Settings, error) {
 	if len(own) == 0 {
@@ -27,12 +41,12 @@ func (s *Settings) ForJob(own map[string]string) (*Settings, error) {
 	c.sources, c.restart = maps.Clone(s.sources), maps.Clone(s.restart)
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(own)) {
-		g := given{key, own[key], Source{FromJob, "of the job"}}
+		g := given{key, own[key], ofJob}
 		switch r := rowOf(key); {
 		case r == nil:
 			errs = append(errs, unknown(g))
 		case !OfJob(key):
-			errs = append(errs, fmt.Errorf("%s is a setting of nodes: a job has restart-strategy.* and execution.checkpointing.* of its own, but for the directories", key))
+			errs = append(errs, fmt.Errorf("%s is a setting of nodes: a job has restart-strategy.*, state.backend.type and execution.checkpointing.* of its own, but for the directories", key))
 		default:
 			c.sources[key] = g.source
 			if err := c.assign(r, g); err != nil {

@@ -66,6 +66,10 @@ type Settings struct {
 	StateBackend Backend
 	// ManagedMemory is in bytes.
 	ManagedMemory int64
+	// ManagedFraction of the machine's or container's memory counts in the place of ManagedMemory, unless it is 0.
+	ManagedFraction float64
+	// LocalRecovery keeps copies of checkpoints in the data directory.
+	LocalRecovery bool
 	Checkpointing checkpoint.Config
 	// OnDamage is what becomes of a job whose newest checkpoint is damaged.
 	OnDamage scheduler.DamagePolicy
@@ -170,6 +174,8 @@ const (
 	// defaultManaged and maxManaged are bytes. Flink's default share of a TaskManager of usual size is about as much.
 	defaultManaged = 512 << 20
 	maxManaged     = 1 << 42
+	// maxManagedFraction leaves some memory for batches, functions and the system.
+	maxManagedFraction = 0.9
 	// defaultLogMemory, in bytes, is some 20,000 lines.
 	defaultLogMemory = 4 << 20
 	// defaultTracesPerSecond keeps the cost of tracing below 1 % of a core, however fast a source is.

@@ -376,6 +376,8 @@ func TestEveryKeyReadsWhatItPrints(t *testing.T) {
 		case "choice":
 			v = r.field.allowed[strings.LastIndexAny(r.field.allowed, " ")+1:]
 			ok = true
+		case "fraction":
+			v, ok = "0.4", true
 		case "boolean":
 			v, ok = fmt.Sprint(r.field.show(defaults()) != "true"), true
 		}
@@ -520,7 +522,7 @@ A later source wins: defaults, the YAML file (` + "`--config FILE`" + `, or ` + 
 In YAML a key is written as it is, or as nested maps. Durations are written as ` + "`10 s`, `500 ms`, `1 min` or `1h30m`" + `; a number
 alone is milliseconds. Sizes are written as ` + "`64 mb`" + `; a kb is 1024 bytes. Secrets are in files only.
 
-` + "`node run -D KEY=VALUE`" + ` sets ` + "`restart-strategy.*`" + ` and ` + "`execution.checkpointing.*`" + `, but for the directories, for one job alone.
+` + "`node run -D KEY=VALUE`" + ` sets ` + "`state.backend.type`, `restart-strategy.*`" + ` and ` + "`execution.checkpointing.*`" + `, but for the directories, for one job alone.
 `
 
 func TestConfigDocIsCurrent(t *testing.T) {

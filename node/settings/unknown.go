@@ -20,6 +20,8 @@ var instead = []struct{ key, hint string }{
 	{"state.savepoints.dir", "use execution.checkpointing.savepoint-dir"},
 	{"state.checkpoints.num-retained", "use execution.checkpointing.num-retained"},
 	{"state.backend.incremental", "use execution.checkpointing.incremental"},
+	{"state.backend.local-recovery", "use execution.state-recovery.from-local"},
+	{"state.backend.rocksdb.", "state on disk needs no tuning but taskmanager.memory.managed.size: leave it out"},
 	{"restart-strategy", "use restart-strategy.type"},
 	{"s3.access-key", secretHint},
 	{"s3.secret-key", secretHint},

@@ -52,7 +52,7 @@ func SubmissionOf(j sql.Job) (web.Submission, error) {
 	}
 	s := web.Submission{Program: registry.SQL, Params: map[string]string{"script": j.Script, "name": j.Name}, Parallelism: parallelism, Settings: map[string]string{}}
 	for k, v := range j.Settings {
-		if strings.HasPrefix(k, "execution.checkpointing.") || strings.HasPrefix(k, "restart-strategy.") {
+		if strings.HasPrefix(k, "execution.checkpointing.") || strings.HasPrefix(k, "restart-strategy.") || k == "state.backend.type" {
 			s.Settings[k] = v
 		}
 	}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/weirstream/weir/local"
+	"github.com/weirstream/weir/node/settings"
 	sql "github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -41,6 +43,15 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 	if every := j.Settings["execution.checkpointing.interval"]; every != "" && !j.Query {
 		if cfg.CheckpointInterval, err = types.ParseDuration(every); err != nil {
 			return nil, fmt.Errorf("execution.checkpointing.interval is %q: %w", every, err)
+		}
+	}
+	if backend := j.Settings["state.backend.type"]; backend != "" {
+		set, err := settings.Read(settings.Sources{Define: []string{"state.backend.type=" + backend}})
+		if err != nil {
+			return nil, err
+		}
+		if set.StateBackend == settings.Pebble {
+			cfg.StateDir = os.TempDir()
 		}
 	}
 	x, err := local.Start(j.Graph, cfg)

@@ -1,0 +1,88 @@
+package actors
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state"
+)
+
+// RestoreError says that a checkpoint is damaged: reading it again would not help.
+type RestoreError struct {
+	Checkpoint flow.CheckpointID
+	Err        error
+}
+
+func (e *RestoreError) Error() string {
+	return fmt.Sprintf("restore from %v: %v", e.Checkpoint, e.Err)
+}
+func (e *RestoreError) Unwrap() error { return e.Err }
+
+// storeError says that a checkpoint cannot be read just now, though nothing is known to be wrong with it.
+type storeError struct{ error }
+
+func (e *storeError) Unwrap() error { return e.error }
+
+func (s *subtask) openRestore() (*state.Restore, error) {
+	if s.deploy.Checkpoint == 0 {
+		return nil, nil
+	}
+	part := s.deploy.Restore[slices.Index(s.deploy.Subtasks, s.id)]
+	r := &state.Restore{Kept: part.Kept, Watermark: part.Watermark}
+	v := s.graph.Vertices[s.id.Vertex]
+	for _, name := range part.Files {
+		how := checkpoint.Recovery{Store: s.env.Store, Groups: flow.Range(s.id.Index, v.Parallelism, v.MaxParallelism)}
+		if name == part.Own {
+			how.Copies, how.Checkpoint, how.Sum = s.copies, s.deploy.Checkpoint, part.Sum
+		}
+		f, err := how.Open(name)
+		if err != nil && !checkpoint.IsDamage(err) {
+			return nil, &storeError{err}
+		} else if err != nil {
+			return nil, s.damage(err)
+		}
+		s.files = append(s.files, f)
+		r.Files = append(r.Files, f.SnapshotFile)
+		if name != part.Own {
+			continue
+		}
+		r.Own, s.fromCopies = f.SnapshotFile, f.Local
+		if s.lineage, err = checkpoint.Lineage(s.deploy.Dir, name, part.Sum, f); err != nil {
+			return nil, s.damage(err)
+		}
+		if len(s.lineage) > 0 {
+			r.Shared = s.deploy.Checkpoint
+		}
+	}
+	return r, nil
+}
+
+// origin says what the subtask is restored from.
+func (s *subtask) origin() string {
+	if s.deploy.Checkpoint == 0 {
+		return "nothing"
+	}
+	if s.fromCopies > 0 {
+		return "a local copy of " + s.deploy.Checkpoint.String()
+	}
+	return s.deploy.Checkpoint.String()
+}
+
+// damage tells damage of a checkpoint, for which an older one helps, from a store that cannot be read for now.
+func (s *subtask) damage(err error) error {
+	if s.deploy.Checkpoint != 0 && checkpoint.IsDamage(err) {
+		return &RestoreError{s.deploy.Checkpoint, err}
+	}
+	return err
+}
+
+func (s *subtask) closeFiles() {
+	for _, f := range s.files {
+		if err := f.Close(); err != nil {
+			s.env.Log.Warn("closing a snapshot after restore", "error", err)
+		}
+	}
+	s.files = nil
+}

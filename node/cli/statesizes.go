@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"slices"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+
+	"github.com/weirstream/weir/internal/units"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/web"
+)
+
+// keyedStateTable has a row for each state with a disk, over all subtasks; "" if there is none.
+func keyedStateTable(j web.Job, width int) string {
+	var sums []state.Reading
+	for _, v := range j.Vertices {
+		for _, s := range v.Subtasks {
+			for _, k := range s.KeyedStates {
+				if i := slices.IndexFunc(sums, func(r state.Reading) bool { return r.Operator == k.Operator && r.State == k.State }); i >= 0 {
+					sums[i].Add(state.Reading(k))
+				} else {
+					sums = append(sums, state.Reading(k))
+				}
+			}
+		}
+	}
+	if len(sums) == 0 {
+		return ""
+	}
+	t := newTable("Operator", "State", "Memory", "Disk", "To write", "Hit rate")
+	for _, r := range sums {
+		t.AppendRow(table.Row{r.Operator, r.State, units.Size(r.Memory), units.Size(r.Disk), units.Size(r.Pending),
+			units.Percent(1 - float64(r.DiskReads)/float64(max(r.Lookups, r.DiskReads, 1)))})
+	}
+	alignRight(t, 3, 6)
+	return t.fit(width, "To write")
+}
+
+// checkpointSize is what a checkpoint has written, and of an incremental one also what it consists of.
+func checkpointSize(c web.Checkpoint) string {
+	if c.Shared == 0 {
+		return units.Size(c.Size)
+	}
+	return units.Size(c.Size) + " of " + units.Size(c.Size+c.Shared)
+}
