@@ -42,12 +42,20 @@ bin/kafka: testservers/kafka/pom.xml
 
 .PHONY: databases
 databases:
-	@test -x /usr/sbin/mariadbd -a -n "$(wildcard /usr/lib/postgresql/*/bin/postgres)" || { apt-get update -q && apt-get install -y --no-install-recommends postgresql mariadb-server; }
+	@test -x /usr/bin/kcat -a -x /usr/sbin/mariadbd -a -n "$(wildcard /usr/lib/postgresql/*/bin/postgres)" || { apt-get update -q && apt-get install -y --no-install-recommends postgresql mariadb-server kcat; }
 
 test-all: bin/s3server bin/kafka databases ## every test, run afresh, with a real S3 server, Apache Kafka (Maven, Java 17), PostgreSQL and MariaDB (Debian's packages); and a node binary of another module
 	WEIR_S3_SERVER=$(CURDIR)/bin/s3server WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test -count=1 ./...
 	cd testservers && go vet ./...
 	cd ownnode && go vet . && $(BUILD) -o ../bin/ownnode . && ../bin/ownnode try temperatures --kill-after 5s --param readings=1000000 --param output=$$(mktemp -d)
+
+.PHONY: test-formats bench-connectors
+test-formats: ## Parquet and Avro files of Weir are read by pyarrow and fastavro, which are installed in bin/python
+	python3 -m venv bin/python && bin/python/bin/pip install -q 'pyarrow>=20' fastavro cramjam
+	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python go test -count=1 ./sql/table -run ReadByOthers
+
+bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"
+	go run ./bench/connectors $(BENCHARGS)
 
 check: ## what must be green before a commit: format, vet, house rules, unit tests, SEEDS=200 of the simulator
 	@bad=$$(gofmt -l .); test -z "$$bad" || { echo "not formatted, run gofmt -w on:"; echo "$$bad"; exit 1; }

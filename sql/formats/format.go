@@ -61,7 +61,11 @@ func (e *fieldError) Error() string {
 	if r := []rune(data); len(r) > shownData {
 		data = string(r[:shownData]) + "…"
 	}
-	return fmt.Sprintf("field %q: %q is no %s", e.field, data, e.t.Nullable())
+	cure := ""
+	if e.t.IsTimestamp() && shaped(data, "0000-00-00T00:00") {
+		cure = " (in JSON, 'json.timestamp-format.standard' = 'ISO-8601' reads the T, and 'RFC-3339' offsets too)"
+	}
+	return fmt.Sprintf("field %q: %q is no %s%s", e.field, data, e.t.Nullable(), cure)
 }
 
 // insert is the op of formats without changes.

@@ -67,7 +67,19 @@ func (c *csvFiles) headerOf(fields []types.Field) ([]byte, error) {
 // so does Weir: with ignore-parse-errors, and in a table of texts.
 func (c *csvFiles) detects(fields []types.Field) bool {
 	return c.header == "auto" && !c.skipFirst && !c.IgnoreParseErrors && c.usualQuotes() &&
-		slices.ContainsFunc(fields, func(f types.Field) bool { return f.Type.IsNumber() || f.Type.IsTemporal() })
+		slices.ContainsFunc(fields, refusesNames)
+}
+
+func refusesNames(f types.Field) bool { return f.Type.IsNumber() || f.Type.IsTemporal() }
+
+// isHeader reports whether a line, in which so many columns' names were found, names most columns and can be no row.
+func isHeader(cells []string, fields []types.Field, found int) bool {
+	at := slices.IndexFunc(fields, refusesNames)
+	if 2*found <= len(fields) || len(cells) != len(fields) {
+		return 2*found > len(fields)
+	}
+	_, isValue := formats.ParseText(fields[at].Type, cells[at])
+	return !isValue
 }
 
 // openCSV decides how one file is read: by the names in its header, or by the order of the columns with positional.
@@ -86,7 +98,7 @@ func (s *fileSource) openCSV(head *framing.Layout, positional formats.Decoder, r
 		if err != nil && c.header == "true" {
 			return files.Text[struct{}]{}, err
 		}
-		if d.Names != nil && (c.header == "true" || found(d.Names) == len(s.fields)) {
+		if d.Names != nil && (c.header == "true" || isHeader(d.Names, s.fields, found(d.Names))) {
 			decode, err := formats.NamedCSV(c.CSVOptions, s.schema, d, c.cells)
 			return files.Text[struct{}]{Framer: d.CSV, Start: d.Start, Decode: textDecoder(decode, rows)}, err
 		}

@@ -126,7 +126,7 @@ func TestTextFiles(t *testing.T) {
 		{"'csv', 'csv.timestamp-pattern' = 'dd/MM/yyyy'", "id,name,price,d\n1,Jörg,1234.5,05/03/2024\n", row},
 		{"'csv', 'csv.ignore-parse-errors' = 'true'", "id,name,price,d\n", "NULL|name|NULL|NULL"},
 		{"'csv', 'csv.ignore-first-line' = 'true'", "a,b\n1,Jörg,1234.5,\"2024-03-05\"", row},
-		{"'csv', 'csv.header' = 'true'", "id,name,cost,d\n", `the header has no column "price"`},
+		{"'csv'", "id,name,cost,d\n", `the header has no column "price"`},
 		{"'csv'", "1,J\xf6rg,1234.5,2024-03-05\n", "'source.charset'"},
 		{"'csv', 'source.charset' = 'windows-1252'", "1,J\xf6rg,1234.5,2024-03-05\n", row},
 		{"'csv', 'scan.on-error' = 'skip'", "2,\"open,1,2024-03-05\n1,Jörg,1234.5,2024-03-05\n", row},

@@ -20,7 +20,6 @@ type RowWriter struct {
 	columns [][]parquet.Value // of the present row
 	row     [1]parquet.Row
 	rows    int
-	flushed int64 // bytes of the file before the present row group
 }
 
 // NewRowWriter makes a writer that compresses as NewWriter does.
@@ -200,13 +199,13 @@ func (w *RowWriter) Append(buf []byte, row []types.Value) (_ []byte, err error) 
 	w.out.buf = buf
 	_, err = w.writer.WriteRows(w.row[:])
 	if w.rows++; err == nil && w.rows%batchRows == 0 {
-		err = flushFull(w.writer, &w.flushed)
+		err = w.out.flushFull(w.writer)
 	}
 	return w.out.buf, err
 }
 
 // End appends the rest of the file. The next row begins another one.
 func (w *RowWriter) End(buf []byte) ([]byte, error) {
-	w.out.buf, w.flushed = buf, 0
+	w.out.buf = buf
 	return w.out.end(w.writer)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress"
@@ -14,14 +15,16 @@ const groupSize = 32 << 20
 
 // Writer writes files of T, a struct.
 type Writer[T any] struct {
-	out     output
-	rows    []T // gathered: the library writes a batch column by column
-	writer  *parquet.GenericWriter[T]
-	flushed int64 // bytes of the file before the present row group
+	out    output
+	rows   []T // gathered: the library writes a batch column by column
+	writer *parquet.GenericWriter[T]
 }
 
 // output lets the library append to a slice.
-type output struct{ buf []byte }
+type output struct {
+	buf     []byte
+	flushed int64 // bytes of the file before the present row group
+}
 
 func (o *output) Write(b []byte) (int, error) {
 	o.buf = append(o.buf, b...)
@@ -74,7 +77,7 @@ func (w *Writer[T]) write() error {
 	if w.rows = w.rows[:0]; err != nil {
 		return err
 	}
-	return flushFull(w.writer, &w.flushed)
+	return w.out.flushFull(w.writer)
 }
 
 // End appends the rest of the file. The next record begins another one.
@@ -83,7 +86,6 @@ func (w *Writer[T]) End(buf []byte) ([]byte, error) {
 	if err := w.write(); err != nil {
 		return buf, err
 	}
-	w.flushed = 0
 	return w.out.end(w.writer)
 }
 
@@ -95,21 +97,26 @@ type fileWriter interface {
 	Reset(io.Writer)
 }
 
-// flushFull ends the row group if it is full. *flushed is where it began.
-func flushFull(w fileWriter, flushed *int64) error {
-	if w.Size()-*flushed < groupSize {
+// flushFull ends the row group if it is full.
+func (o *output) flushFull(w fileWriter) error {
+	if w.Size()-o.flushed < groupSize {
 		return nil
 	}
+	o.reserve(w)
 	err := w.Flush()
-	*flushed = w.Size()
+	o.flushed = w.Size()
 	return err
 }
 
+// reserve makes room for the row group at once. It comes in small pieces, and would be copied many times.
+func (o *output) reserve(w fileWriter) { o.buf = slices.Grow(o.buf, int(max(0, w.Size()-o.flushed))) }
+
 // end ends the file, and makes w ready for the next.
 func (o *output) end(w fileWriter) ([]byte, error) {
+	o.reserve(w)
 	err := w.Close()
 	buf := o.buf
-	o.buf = nil
+	*o = output{}
 	w.Reset(o)
 	return buf, err
 }
