@@ -7,11 +7,13 @@
 //
 // Read in this order: server.go (connections, and what differs between the two), columns.go (fields and columns), sink.go, batch.go (the
 // statements), exactly.go (the ledger), source.go, lookup.go. rows.go is for package jdbc, whose columns
-// are known only when the program runs.
+// are known only when the program runs. Changes of PostgreSQL: changes.go, follower.go (the slot, the copy, the connection), pgoutput.go.
 //
 // Who runs it: the job's master calls the enumerator, subtasks call readers and writers, a helper goroutine of the subtask calls the
-// committer, the goroutines of stream.Async call lookups. Readers and lookups start goroutines for single queries.
+// committer, the goroutines of stream.Async call lookups. Readers and lookups start goroutines for single queries, and the
+// reader of changes one that follows the log.
 //
 //	I1  With a Key a statement that runs twice changes nothing the second time.
 //	I2  Exactly once: rows are written in the transaction that enters them into the ledger, and an entry is made once.
+//	I3  A slot is moved only to the position of a completed checkpoint. A slot that is further than the reader fails the job.
 package database

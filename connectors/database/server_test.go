@@ -35,11 +35,15 @@ type server struct {
 
 // each runs a test against PostgreSQL and MariaDB of Debian's packages.
 func each(t *testing.T, test func(t *testing.T, s *server)) {
+	needsServers(t)
+	t.Run("postgres", func(t *testing.T) { test(t, postgres(t)) })
+	t.Run("mariadb", func(t *testing.T) { test(t, mariadb(t)) })
+}
+
+func needsServers(t *testing.T) {
 	if os.Getenv("WEIR_TEST_DATABASES") == "" {
 		t.Skip("make test-all runs this with PostgreSQL and MariaDB")
 	}
-	t.Run("postgres", func(t *testing.T) { test(t, postgres(t)) })
-	t.Run("mariadb", func(t *testing.T) { test(t, mariadb(t)) })
 }
 
 // owner makes a folder that the server's user has: neither server runs as root.
@@ -80,7 +84,7 @@ func postgres(t *testing.T) *server {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
 	s := &server{t: t, name: "pgx", config: database.Server{URL: "postgres://weir@127.0.0.1:" + port + "/postgres?sslmode=disable"}, command: func() *exec.Cmd {
-		c := exec.Command(found[0], "-D", dir+"/data", "-p", port, "-h", "127.0.0.1", "-k", dir)
+		c := exec.Command(found[0], "-D", dir+"/data", "-p", port, "-h", "127.0.0.1", "-k", dir, "-c", "wal_level=logical")
 		c.SysProcAttr, c.Dir = who, dir
 		return c
 	}}

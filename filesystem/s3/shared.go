@@ -37,12 +37,13 @@ func bucketURL(at string) string {
 func For(at string) (*Bucket, error) {
 	shared.Lock()
 	defer shared.Unlock()
-	o, own := shared.settings[bucketURL(at)]
-	if !own {
-		o = shared.settings[""]
+	o, configured := shared.settings[bucketURL(at)]
+	if !configured {
+		o, configured = shared.settings[""]
 	}
 	o.URL = bucketURL(at)
 	o, err := o.withDefaults()
+	o.PathStyle = o.PathStyle || !configured && o.Endpoint != "" // no variable can say so, and most servers but Amazon's want it
 	if b := shared.buckets[o]; b != nil || err != nil {
 		return b, err
 	}

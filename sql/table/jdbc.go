@@ -14,8 +14,8 @@ import (
 
 func init() { register("jdbc", newJDBC) }
 
-// database is a table of PostgreSQL, MySQL or MariaDB.
-type database struct {
+// jdbcTable is a table of PostgreSQL, MySQL or MariaDB.
+type jdbcTable struct {
 	config      jdbc.Config
 	key         []string
 	scan        jdbc.Scan
@@ -27,7 +27,7 @@ type database struct {
 
 func newJDBC(t *Table) (plan.Connector, error) {
 	o := t.opts
-	d := &database{config: jdbc.Config{URL: o.required("url"), Table: o.required("table-name"), User: o.text("username", ""), Password: o.text("password", "")}}
+	d := &jdbcTable{config: jdbc.Config{URL: o.required("url"), Table: o.required("table-name"), User: o.text("username", ""), Password: o.text("password", "")}}
 	if t.Def.PrimaryKey != nil {
 		d.key = t.Def.PrimaryKey.Columns
 	}
@@ -73,7 +73,7 @@ func fieldsOf(columns []plan.Column) ([]types.Field, error) {
 	return fields, nil
 }
 
-func (d *database) Scan() (*plan.Scan, error) {
+func (d *jdbcTable) Scan() (*plan.Scan, error) {
 	return &plan.Scan{
 		Source: d.onError.guard(func(columns []plan.Column) (connectors.Source[column.Batch], error) {
 			s := d.scan
@@ -99,7 +99,7 @@ type lookup struct{ *jdbc.Lookup }
 
 func (l lookup) Open() (plan.LookupConn, error) { return l.Lookup.Open() }
 
-func (d *database) Write(w plan.Write) (*plan.Sink, error) {
+func (d *jdbcTable) Write(w plan.Write) (*plan.Sink, error) {
 	s := d.write
 	s.Config, s.Key = d.config, w.Key
 	var err error

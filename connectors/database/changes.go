@@ -1,0 +1,176 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+)
+
+// ChangesConfig says which table of PostgreSQL is followed. The server needs wal_level = logical, and the user the right REPLICATION.
+type ChangesConfig struct {
+	Server Server
+	// Table may have the name of its schema before it.
+	Table string
+	// Columns are those whose values a Change has.
+	Columns []string
+	// Key are the columns of the table's primary key, or of the index that is its replica identity.
+	Key []string
+	// Slot is the replication slot, which is made if it is missing. One source uses it. The server keeps its log from the last completed
+	// checkpoint on, until somebody calls pg_drop_replication_slot.
+	Slot string
+	// Publication is made for the table if it is missing, which only the table's owner may do; the name of Slot without it.
+	Publication string
+	// SkipSnapshot leaves out the rows that the table has at the start.
+	SkipSnapshot bool
+}
+
+// Change says that the row of a key has new values, or is gone.
+type Change struct {
+	Deleted bool
+	// Values are those of the Columns as PostgreSQL prints them, with times in UTC; nil for NULL. A deleted row may have its key only.
+	Values []*string
+	// Time is that of the commit; 0 for the rows that the table had at the start.
+	Time flow.Time
+}
+
+// Changes reads the rows of a table, and then its changes, without end and without a lock on the table (change data capture).
+//
+// Applied by key and in order, the changes give the table. A row may go back to an older version on the way: what was changed while the
+// table was read comes again behind it, and so does a transaction that a failure has interrupted. A TRUNCATE is a reject.
+func Changes(c ChangesConfig) connectors.Source[Change] {
+	c.Publication = cmp.Or(c.Publication, c.Slot)
+	return &changeSource{c}
+}
+
+type changeSource struct{ ChangesConfig }
+
+var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
+
+func (s *changeSource) Check() error {
+	switch {
+	case !strings.HasPrefix(s.Server.URL, "postgres"):
+		return fmt.Errorf("database: changes are read from PostgreSQL only, and not from %v", s.Server)
+	case s.Table == "" || len(s.Key) == 0:
+		return errors.New("database: Table and Key must say whose changes are read")
+	case !slotName.MatchString(s.Slot):
+		return fmt.Errorf("database: the name of a slot has 1 to 63 small letters, digits and underscores, and %q has not", s.Slot)
+	}
+	return s.Server.check()
+}
+
+func (s *changeSource) Bounded() bool { return false }
+
+// logPosition is the state of the one split.
+type logPosition struct {
+	// LSN is where the log is read on; 0 before the slot was looked at.
+	LSN uint64 `json:"lsn"`
+	// Copied says that the table's rows were read. Until then After is the key of the last one.
+	Copied bool     `json:"copied"`
+	After  []string `json:"after,omitempty"`
+}
+
+func (p logPosition) encode() []byte {
+	state, _ := json.Marshal(p) // of texts and numbers
+	return state
+}
+
+func (s *changeSource) Enumerator() (connectors.Enumerator, error) {
+	return connectors.Fixed(connectors.Eager, []connectors.Split{{ID: s.Table, State: logPosition{Copied: s.SkipSnapshot}.encode(), Watermark: flow.MinTime}}), nil
+}
+
+func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Change], error) {
+	r := &changeReader{ChangesConfig: &s.ChangesConfig, ctx: ctx}
+	if ctx.Acknowledge != nil {
+		ctx.Acknowledge(r)
+	}
+	return r, nil
+}
+
+type changeReader struct {
+	*ChangesConfig
+	ctx connectors.ReaderContext
+	// durable is the LSN of the last completed checkpoint: the server may forget its log up to there.
+	durable atomic.Uint64
+}
+
+// Completed implements connectors.Acknowledged.
+func (r *changeReader) Completed(_ flow.CheckpointID, splits []connectors.Split) {
+	var at logPosition
+	if len(splits) > 0 && json.Unmarshal(splits[0].State, &at) == nil {
+		r.durable.Store(at.LSN)
+	}
+}
+
+func (r *changeReader) Close() error { return nil }
+
+func (r *changeReader) Open(s connectors.Split) (connectors.SplitReader[Change], error) {
+	split := &changeSplit{changeReader: r, events: make(chan event, pageRows)}
+	if err := json.Unmarshal(s.State, &split.at); err != nil {
+		return nil, fmt.Errorf("database: the state of split %s: %w", s.ID, err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	split.stop = stop
+	f := &follower{changeReader: r, at: split.at, events: split.events, columns: slices.Concat(r.Columns, r.Key)}
+	// Ends with an error, at the latest that of Close.
+	go func() {
+		split.err = f.run(ctx)
+		close(split.events)
+		r.ctx.Wake()
+	}()
+	return split, nil
+}
+
+// event is a step of the follower, with the position behind it.
+type event struct {
+	change    *Change // nil if only the position has moved
+	truncated bool
+	at        logPosition
+}
+
+type changeSplit struct {
+	*changeReader
+	at     logPosition
+	events chan event
+	err    error // once events is closed
+	stop   context.CancelFunc
+}
+
+func (s *changeSplit) Poll(most int, emit func(*Change, flow.Time)) (connectors.Status, flow.Time, error) {
+	for range most {
+		select {
+		case e, open := <-s.events:
+			if !open {
+				return connectors.Idle, flow.MaxTime, s.err
+			}
+			if s.at = e.at; e.truncated {
+				return connectors.More, flow.MinTime, s.ctx.Reject(connectors.Reject{
+					Source: s.Table, Offset: int64(e.at.LSN), Reason: "the table was truncated, and the log does not say which rows it had",
+				})
+			}
+			if e.change != nil {
+				emit(e.change, cmp.Or(e.change.Time, flow.MinTime))
+			}
+		default:
+			return connectors.Idle, flow.MaxTime, nil
+		}
+	}
+	return connectors.More, flow.MinTime, nil
+}
+
+func (s *changeSplit) Position() []byte { return s.at.encode() }
+
+func (s *changeSplit) Close() error {
+	s.stop()
+	for range s.events { // until the follower has given up its connections
+	}
+	return nil
+}
