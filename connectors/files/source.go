@@ -179,7 +179,7 @@ func (s *source[T]) Check() error {
 	if len(names) == 0 && !s.options.watch && !s.options.allowEmpty {
 		return fmt.Errorf("files: %s has no files to read (names that begin with '.' or end in %q do not count)", s.path, inProgress)
 	}
-	if len(names) == 0 || s.options.allowEmpty && names[0].info.Size() == 0 {
+	if len(names) == 0 || s.options.monitor > 0 || s.options.allowEmpty && names[0].info.Size() == 0 {
 		return nil
 	}
 	return s.checkFirst(r, names[0].name)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"math"
 	"net"
@@ -66,6 +67,9 @@ func (e *enumerator) Discover(ctx context.Context) (fresh []connectors.Split, do
 	defer cancel()
 	fresh, err = e.look(asked, first)
 	for try, wait := 1, firstLookAgain; first && unreachable(err, try); try, wait = try+1, min(2*wait, lookAgain) {
+		if try == 1 { // an enumerator has no log of its own
+			slog.Warn("kafka: no broker answers, and the source waits for one", "topics", e.scan.topics, "for", e.scan.giveUp, "error", err)
+		}
 		if !pause(asked, wait) {
 			return nil, false, fmt.Errorf("kafka: no broker has answered for %v: %w", e.scan.giveUp, e.contact.reason())
 		}
