@@ -88,26 +88,75 @@ func distinct(c Call, f *Function) *Function {
 
 // Seen is the accumulator in front of that of a function over different whole numbers, of which none is taken away.
 type Seen struct {
-	Values map[int64]bool
-	Null   bool
+	// Slots is an open hash table whose length is a power of two; 0 marks a free slot. Snapshots have it as it is, so home must not change.
+	Slots      []int64
+	Used       int32
+	Zero, Null bool
+}
+
+// home is the slot at which the search for a value begins.
+func (s *Seen) home(v int64) int {
+	return int(uint64(v) * 0x9e3779b97f4a7c15 >> 32 * uint64(len(s.Slots)) >> 32)
+}
+
+// slot is where a value is, or belongs.
+func (s *Seen) slot(v int64) *int64 {
+	at := s.home(v)
+	for s.Slots[at] != v && s.Slots[at] != 0 {
+		at = (at + 1) & (len(s.Slots) - 1)
+	}
+	return &s.Slots[at]
 }
 
 // first says whether a value has not been seen, and takes it in.
-func (s *Seen) first(in *column.Column, r int) bool {
-	if in.Null(r) {
-		was := s.Null
-		s.Null = true
-		return !was
-	}
+func (s *Seen) first(in *column.Column, r int) (first bool) {
 	v := in.Ints[r]
-	if s.Values[v] {
-		return false
+	switch {
+	case in.Null(r):
+		first, s.Null = !s.Null, true
+	case v == 0:
+		first, s.Zero = !s.Zero, true
+	default:
+		if int(s.Used) >= len(s.Slots)/4*3 {
+			s.grow()
+		}
+		if slot := s.slot(v); *slot == 0 {
+			*slot, first = v, true
+			s.Used++
+		}
 	}
-	if s.Values == nil {
-		s.Values = map[int64]bool{}
+	return first
+}
+
+// minSlots fill one cache line.
+const minSlots = 8
+
+func (s *Seen) grow() {
+	old := s.Slots
+	s.Slots = make([]int64, max(minSlots, 2*len(old)))
+	for _, v := range old {
+		if v != 0 {
+			*s.slot(v) = v
+		}
 	}
-	s.Values[v] = true
-	return true
+}
+
+// probeRows is how many rows look into their sets side by side.
+const probeRows = 128
+
+// notAtHome fills to with the places in rows whose value is not in its home slot. No branch depends on what a slot has, so the processor
+// waits for many slots at once.
+func notAtHome(to *[probeRows]uint8, accs []unsafe.Pointer, at uintptr, in *column.Column, rows []int32) []uint8 {
+	n := 0
+	for i, r := range rows {
+		s, v, differs := (*Seen)(unsafe.Add(accs[i], at)), in.Ints[r], int64(1)
+		if len(s.Slots) > 0 && v != 0 && !in.Null(int(r)) {
+			differs = s.Slots[s.home(v)] ^ v
+		}
+		to[n] = uint8(i)
+		n += int(uint64(differs|-differs) >> 63)
+	}
+	return to[:n]
 }
 
 // distinctInts is distinct for whole numbers, and what lies in columns as such.
@@ -116,22 +165,19 @@ func distinctInts(f *Function) *Function {
 	inner := both.Field(1).Offset
 	d := behind[Seen](f, both)
 	d.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
-		var to []unsafe.Pointer // most batches have nothing new
-		var pass []int32
-		for i, r := range rows {
-			if (*Seen)(unsafe.Add(accs[i], at)).first(args[0], int(r)) {
-				to, pass = append(to, accs[i]), append(pass, r)
+		var open [probeRows]uint8
+		for some := range slices.Chunk(rows, probeRows) {
+			for _, i := range notAtHome(&open, accs, at, args[0], some) {
+				d.add(unsafe.Add(accs[i], at), args, int(some[i]), 1)
 			}
-		}
-		if len(pass) > 0 {
-			f.Add(to, at+inner, args, pass, ops)
+			accs = accs[len(some):]
 		}
 	}
 	d.Merge = func(acc, other unsafe.Pointer, at uintptr) {
 		o := (*Seen)(unsafe.Add(other, at))
-		in := column.Column{}
-		for v := range o.Values {
-			in.Ints = append(in.Ints, v)
+		in := column.Column{Ints: slices.DeleteFunc(slices.Clone(o.Slots), func(v int64) bool { return v == 0 })}
+		if o.Zero {
+			in.Ints = append(in.Ints, 0)
 		}
 		slices.Sort(in.Ints) // the same order each time
 		if o.Null {

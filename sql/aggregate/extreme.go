@@ -3,7 +3,9 @@ package aggregate
 import (
 	"cmp"
 	"math"
+	"unsafe"
 
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -40,8 +42,29 @@ func bindExtreme(c Call) (*Function, error) {
 		return extreme(c, t, most, func(c *column.Column, r int32) int64 { return ordered(c.Floats[r]) },
 			func(out *column.Column, i int, v int64) { out.Floats[i] = unordered(v) }), nil
 	}
-	return extreme(c, t, most, func(c *column.Column, r int32) int64 { return c.Ints[r] },
-		func(out *column.Column, i int, v int64) { out.Ints[i] = v }), nil
+	f := extreme(c, t, most, func(c *column.Column, r int32) int64 { return c.Ints[r] },
+		func(out *column.Column, i int, v int64) { out.Ints[i] = v })
+	if !c.Retract {
+		f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, _ []operators.Op) {
+			bestInts(accs, at, args[0], rows, most)
+		}
+	}
+	return f, nil
+}
+
+// bestInts adds many whole numbers to accumulators of MAX, or of MIN.
+func bestInts(accs []unsafe.Pointer, at uintptr, in *column.Column, rows []int32, most bool) {
+	for i, r := range rows {
+		switch a, v := (*Best[int64])(unsafe.Add(accs[i], at)), in.Ints[r]; {
+		case in.Null(int(r)):
+		case !a.Some:
+			a.Value, a.Some = v, true
+		case most:
+			a.Value = max(a.Value, v)
+		default:
+			a.Value = min(a.Value, v)
+		}
+	}
 }
 
 // ordered is a whole number that orders as f does, with NaN highest.
@@ -56,7 +79,7 @@ func ordered(f float64) int64 {
 func unordered(v int64) float64 { return math.Float64frombits(uint64(v ^ v>>63&math.MaxInt64)) }
 
 func extreme[T int64 | string](c Call, t types.Type, most bool, get func(c *column.Column, r int32) T, set func(out *column.Column, i int, v T)) *Function {
-	before := func(a, b T) bool { return cmp.Less(a, b) != most && a != b }
+	before := func(a, b T) bool { return a != b && cmp.Less(a, b) != most }
 	if !c.Retract {
 		return parts[Best[T]]{result: t, add: func(a *Best[T], args []*column.Column, r int, _ int64) {
 			if v := get(args[0], int32(r)); !a.Some || before(v, a.Value) {

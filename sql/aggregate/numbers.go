@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"cmp"
 	"math/big"
 	"unsafe"
 
@@ -18,10 +19,21 @@ func bindCount(c Call) (*Function, error) {
 		put:    func(a *int64, out *column.Column, i int) { out.Ints[i] = *a },
 	}.make()
 	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
+		if ops == nil && len(args) == 0 {
+			for _, acc := range accs[:len(rows)] {
+				*(*int64)(unsafe.Add(acc, at))++
+			}
+			return
+		}
 		for i, r := range rows {
 			if !anyNull(args, int(r)) {
 				*(*int64)(unsafe.Add(accs[i], at)) += sign(ops, r)
 			}
+		}
+	}
+	f.Value = func(accs []unsafe.Pointer, at uintptr, out *column.Column) {
+		for i, acc := range accs {
+			out.Ints[i] = *(*int64)(unsafe.Add(acc, at))
 		}
 	}
 	return f, nil
@@ -169,20 +181,18 @@ func bindAvg(c Call) (*Function, error) {
 	}
 	switch {
 	case t.IsWhole():
-		f := parts[Sum[int64]]{result: t, add: addInt, merge: (*Sum[int64]).merge, value: func(a *Sum[int64]) types.Value {
-			if a.N == 0 {
-				return nil
+		f := parts[Sum[int64]]{result: t, add: addInt, merge: (*Sum[int64]).merge, put: func(a *Sum[int64], out *column.Column, i int) {
+			if out.Ints[i] = a.Sum / cmp.Or(a.N, 1); a.N == 0 {
+				out.SetNull(i)
 			}
-			return a.Sum / a.N
 		}}.make()
 		f.Add = sumInts
 		return f, nil
 	case t.IsFloating():
-		return parts[Sum[float64]]{result: t, add: addFloat, merge: (*Sum[float64]).merge, value: func(a *Sum[float64]) types.Value {
-			if a.N == 0 {
-				return nil
+		return parts[Sum[float64]]{result: t, add: addFloat, merge: (*Sum[float64]).merge, put: func(a *Sum[float64], out *column.Column, i int) {
+			if out.Floats[i] = shorten(t, a.Sum/float64(a.N)); a.N == 0 {
+				out.SetNull(i)
 			}
-			return shorten(t, a.Sum/float64(a.N))
 		}}.make(), nil
 	case t.Kind == types.Decimal:
 		result := types.Type{Kind: types.Decimal, Precision: types.MaxDigits, Scale: max(6, t.Scale)}

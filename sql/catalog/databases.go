@@ -35,7 +35,7 @@ func (s *Session) CreateCatalog(c *ast.CreateCatalog) error {
 	if err := s.store.Put(keyOf(ofCatalog, c.Name), "", optionsText("CREATE CATALOG "+Quote(c.Name), c.Comment, c.Options)); err != nil {
 		return err
 	}
-	database := DefaultDatabase
+	database := firstDatabase
 	for _, o := range c.Options {
 		if o.Key == "default-database" {
 			database = o.Value

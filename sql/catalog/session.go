@@ -17,6 +17,9 @@ const (
 	DefaultDatabase = "default_database"
 )
 
+// firstDatabase is the one that a new catalog has, unless its option default-database names another.
+const firstDatabase = "default"
+
 // Connect makes the connector of a table. It is package table's.
 type Connect func(path []string, def *ast.CreateTable) (plan.Connector, error)
 
@@ -260,7 +263,10 @@ func (s *Session) Use(u *ast.Use) error {
 			return err
 		}
 		s.catalog, s.database = name, DefaultDatabase
-		if !slices.Contains(databases, DefaultDatabase) && len(databases) > 0 {
+		if name != DefaultCatalog {
+			s.database = firstDatabase
+		}
+		if !slices.Contains(databases, s.database) && len(databases) > 0 {
 			s.database = databases[0]
 		}
 		return nil

@@ -70,7 +70,12 @@ const oldSavepoint = 11 * time.Second
 // runProgram runs the statement over the first rows, stops it with a savepoint, and goes on from there with the others.
 func runProgram(steps []step) string {
 	p := &program{steps: steps}
+	sources := 0
 	for _, s := range steps {
+		if s.Source != nil {
+			sources++
+		}
+		p.joins = sources > 1
 		p.byClock = p.byClock || strings.Contains(s.RunSQL, "INTERVAL") && strings.Contains(s.RunSQL, "proc_time")
 	}
 	dir, err := os.MkdirTemp("", "conformance")
@@ -96,6 +101,7 @@ type program struct {
 	// byClock says that results depend on the clock. Flink restores savepoints that are old: what was kept for seconds is over then. And
 	// windows end by the clock, not with the input.
 	byClock bool
+	joins   bool // it has several sources
 	sink    *tableStep
 	got     []change // of both halves
 }
@@ -140,6 +146,7 @@ func (p *program) open(second bool, read func()) (*values, *stream.Job, int, err
 				continue
 			}
 			sources++
+			v.paced = t.def.Watermark != nil && p.joins
 			if v.rows, err = t.changes(t.Before); err == nil && second {
 				var more []change
 				more, err = t.changes(t.After)
@@ -171,6 +178,8 @@ func planInsert(c plan.Catalog, text string, settings map[string]string) (*strea
 		return nil, fmt.Errorf("this is no INSERT: %s", text)
 	}
 	s := plan.Settings{Zone: time.UTC, Now: time.Now, Catalog: catalog.DefaultCatalog, Database: catalog.DefaultDatabase}
+	s.Duplicates = settings["table.exec.source.cdc-events-duplicate"] == "true"
+	s.RememberLookups = strings.Contains(settings["table.optimizer.non-deterministic-update.strategy"], "TRY_RESOLVE")
 	if name := settings["table.local-time-zone"]; name != "" {
 		if s.Zone, err = time.LoadLocation(name); err != nil {
 			return nil, err
@@ -410,6 +419,8 @@ func setting(config []json.RawMessage) (name, value string) {
 	}
 	_, constant, _ = strings.Cut(constant, ".")
 	switch constant {
+	case "TABLE_OPTIMIZER_NONDETERMINISTIC_UPDATE_STRATEGY":
+		return "table.optimizer.non-deterministic-update.strategy", value
 	case "LOCAL_TIME_ZONE":
 		return "table.local-time-zone", value
 	case "TABLE_EXEC_SOURCE_CDC_EVENTS_DUPLICATE":

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // change is one row of a changelog.
@@ -29,6 +30,9 @@ type values struct {
 	found     []change // what look-ups find
 	// stays keeps a source from ending behind its last row.
 	stays bool
+	// paced has a source give one row in each tick of the clock. The watermarks of two such sources go side by side, as they do in
+	// Flink's tests, and so the same rows are late.
+	paced bool
 	// read is called when all rows have been read.
 	read func()
 
@@ -89,27 +93,39 @@ func (s *valuesSource) Enumerator() (connectors.Enumerator, error) {
 	return connectors.Fixed(connectors.Eager, []connectors.Split{{ID: "rows", Watermark: flow.MinTime}}), nil
 }
 
-func (s *valuesSource) Reader(connectors.ReaderContext) (connectors.Reader[column.Batch], error) {
-	return valuesReader{s}, nil
+func (s *valuesSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[column.Batch], error) {
+	return valuesReader{s, ctx.Clock}, nil
 }
 
-type valuesReader struct{ source *valuesSource }
+type valuesReader struct {
+	source *valuesSource
+	clock  timeservice.Clock
+}
 
 func (r valuesReader) Close() error { return nil }
 
 func (r valuesReader) Open(s connectors.Split) (connectors.SplitReader[column.Batch], error) {
 	next, _ := binary.Uvarint(s.State)
-	return &valuesSplit{source: r.source, next: int(next)}, nil
+	return &valuesSplit{valuesReader: r, next: int(next)}, nil
 }
 
+// tick is the milliseconds from one row of a paced source to the next.
+const tick = 50
+
 type valuesSplit struct {
-	source *valuesSource
-	next   int
-	told   bool
+	valuesReader
+	due  flow.Time // of the next row
+	next int
+	told bool
 }
 
 func (r *valuesSplit) Poll(most int, emit func(b *column.Batch, t flow.Time)) (connectors.Status, flow.Time, error) {
 	for ; most > 0 && r.next < len(r.source.batches); most-- {
+		if now := r.clock.Now(); now < r.due {
+			return connectors.Idle, r.due, nil
+		} else if r.source.table.paced {
+			r.due = now/tick*tick + tick
+		}
 		b := r.source.batches[r.next]
 		r.next++
 		emit(&b, flow.MinTime)

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/state"
 )
 
 // Aggregate is one call of an aggregate function.
@@ -41,8 +43,6 @@ type Accumulator interface {
 type groupHead struct {
 	n    int64 // of its rows
 	seen flow.Time
-	in   int64 // the number of the current rows that have touched it; not kept
-	gone bool  // from the table
 }
 
 // aggregator applies the aggregates of a step to rows of its batches. The accumulators of a group lie side by side, in memory of a type
@@ -53,7 +53,11 @@ type aggregator struct {
 	forms Form
 	args  [][]*column.Column
 	memo  reflect.Type
+	words int       // of memo, if it has no pointers; else 0
+	order []int     // of specs, so that those with the same filter follow each other
 	at    []uintptr // of each accumulator; those of Accumulators hold an interface
+	// written has for each accumulator of what readParts reads which one it is now, or -1.
+	written []int
 
 	accs []unsafe.Pointer // of the current rows
 	rows []int32
@@ -78,11 +82,19 @@ func newAggregator(specs []Aggregate) aggregator {
 	for i := range specs {
 		a.at = append(a.at, a.memo.Field(i+1).Offset)
 	}
+	if codec.PointerFreeType(a.memo) {
+		a.words = int(a.memo.Size()+7) / 8
+	}
+	a.order = upTo(len(specs))
+	slices.SortStableFunc(a.order, func(x, y int) int { return specs[x].Filter - specs[y].Filter })
 	return a
 }
 
 // make is the accumulators of a new group.
 func (a *aggregator) make() unsafe.Pointer {
+	if a.words > 0 { // which is faster without reflection
+		return unsafe.Pointer(&make([]uint64, a.words)[0])
+	}
 	p := reflect.New(a.memo).UnsafePointer()
 	for i := range a.specs {
 		if a.specs[i].Func == nil {
@@ -108,18 +120,12 @@ func (a *aggregator) use(b *column.Batch) {
 
 // add takes rows of b in, or out where ops say so: rows[k] by the accumulators accs[k]. use was called with b.
 func (a *aggregator) add(accs []unsafe.Pointer, b *column.Batch, rows []int32, ops []operators.Op) {
-	for i := range a.specs {
+	to, some, filter := accs, rows, -1
+	for _, i := range a.order {
 		s := &a.specs[i]
-		to, some := accs, rows
-		if s.Filter >= 0 {
-			f := &b.Columns[s.Filter]
-			a.accs, a.rows = a.accs[:0], a.rows[:0]
-			for k, r := range rows {
-				if f.Ints[r] != 0 && !f.Null(int(r)) {
-					a.accs, a.rows = append(a.accs, accs[k]), append(a.rows, r)
-				}
-			}
-			to, some = a.accs, a.rows
+		if s.Filter != filter {
+			filter = s.Filter
+			to, some = a.filtered(accs, rows, &b.Columns[filter])
 		}
 		if s.Func != nil {
 			s.Func.Add(to, a.at[i], a.args[i], some, ops)
@@ -129,6 +135,18 @@ func (a *aggregator) add(accs []unsafe.Pointer, b *column.Batch, rows []int32, o
 			(*a.ordered(to[k], i)).Add(a.args[i], int(r))
 		}
 	}
+}
+
+// filtered are the rows for which a column is true, and their accumulators.
+func (a *aggregator) filtered(accs []unsafe.Pointer, rows []int32, by *column.Column) ([]unsafe.Pointer, []int32) {
+	a.accs, a.rows = sized(a.accs, len(rows)), sized(a.rows, len(rows))
+	to, some, n := a.accs, a.rows, 0
+	for k, r := range rows {
+		if to[n], some[n] = accs[k], r; !by.Null(int(r)) {
+			n += int(by.Ints[r] & 1)
+		}
+	}
+	return to[:n], some[:n]
 }
 
 // single takes one row of b in or out.
@@ -144,17 +162,23 @@ func (a *aggregator) single(p unsafe.Pointer, b *column.Batch, i int, out bool) 
 	a.add([]unsafe.Pointer{p}, b, a.one[:], ops)
 }
 
-// results makes columns of the values of some groups.
+// merge adds all that the accumulators of another group have to those of a group.
+func (a *aggregator) merge(p, other unsafe.Pointer) {
+	for i := range a.specs {
+		a.specs[i].Func.Merge(p, other, a.at[i])
+	}
+}
+
+// results makes columns of the values of some groups. It uses the memory of out again.
 func (a *aggregator) results(accs []unsafe.Pointer, out []column.Column) {
 	for i := range a.specs {
 		c := &out[i]
+		c.Ints, c.Floats, c.Texts, c.Nulls = c.Ints[:0], c.Floats[:0], c.Texts[:0], nil
 		if a.specs[i].Func != nil {
-			*c = column.Column{}
 			c.Grow(a.forms[i], len(accs))
 			a.specs[i].Func.Value(accs, a.at[i], c)
 			continue
 		}
-		c.Ints, c.Floats, c.Texts, c.Nulls = c.Ints[:0], c.Floats[:0], c.Texts[:0], nil
 		for k, p := range accs {
 			(*a.ordered(p, i)).Result(c, k)
 		}
@@ -210,10 +234,10 @@ func (a *aggregator) appendParts(buf []byte, p unsafe.Pointer) []byte {
 	return buf
 }
 
-// readParts reads what appendParts has written: to has for each accumulator which one it is now, or -1. Others stay as they are made.
-func (a *aggregator) readParts(d *decoder, to []int) unsafe.Pointer {
+// readParts reads what appendParts has written. Accumulators that were not written stay as they are made.
+func (a *aggregator) readParts(d *decoder) unsafe.Pointer {
 	p := a.make()
-	for _, i := range to {
+	for _, i := range a.written {
 		if len(d.buf) < partLength || uint64(binary.LittleEndian.Uint32(d.buf)) > uint64(len(d.buf)-partLength) {
 			d.bad = true
 			return p
@@ -229,6 +253,35 @@ func (a *aggregator) readParts(d *decoder, to []int) unsafe.Pointer {
 		}
 	}
 	return p
+}
+
+// The names of the aggregates are a state of their own: a changed query finds those that it still has, and begins the others anew.
+const (
+	namesState  = "aggregates"
+	namesFormat = "names1"
+)
+
+// openGroups is openTable for values that are read by readParts.
+func openGroups[V any](ctx *operators.Context, a *aggregator, c coding[V]) (*table[V], error) {
+	a.written = upTo(len(a.specs))
+	err := ctx.Restore.All(ctx.UID, namesState, namesFormat, func(body []byte) (err error) {
+		a.written, err = a.places(body)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	t, err := openTable(ctx, "groups", c)
+	a.written = upTo(len(a.specs)) // the table reads what it has written itself, too
+	return t, err
+}
+
+// snapshotGroups adds a table of openGroups to a snapshot.
+func snapshotGroups[V any](s *state.Snapshot, ctx *operators.Context, a *aggregator, t *table[V]) {
+	if t.Rows.Len() > 0 || ctx.Cold != nil { // Len does not count what is on disk
+		s.AddBytes(ctx.Section(namesState, state.Broadcast, namesFormat), a.appendNames(nil))
+	}
+	t.snapshot(s, ctx)
 }
 
 // appendNames writes what appendParts writes, by name.

@@ -18,7 +18,7 @@ func NewBuilder(ts []types.Type, emit func(b *column.Batch)) *Builder {
 	return &Builder{form: FormOf(ts...), batch: column.Batch{Columns: make([]column.Column, len(ts))}, emit: emit}
 }
 
-// op notes what the row does whose values were appended, and ends it.
+// end notes what the row does whose values were appended, and ends it.
 func (b *Builder) end(op operators.Op) {
 	x := &b.batch
 	if op != operators.Insert && x.Ops == nil {
@@ -39,12 +39,7 @@ func (b *Builder) Flush() {
 		return
 	}
 	b.emit(x)
-	x.N, x.Ops = 0, nil
-	for i := range x.Columns {
-		c := &x.Columns[i]
-		clear(c.Texts)
-		c.Ints, c.Floats, c.Texts, c.Nulls = c.Ints[:0], c.Floats[:0], c.Texts[:0], nil
-	}
+	reset(x)
 }
 
 // Packed adds a packed row of all columns.
@@ -84,38 +79,56 @@ func (b *Builder) row(first int, from *column.Batch, i int) {
 
 // compact copies the rows of b that count into memory of their own.
 func compact(b *column.Batch, form Form) column.Batch {
-	rows := rowsOf(b)
-	out := column.Batch{Columns: make([]column.Column, len(b.Columns)), N: len(rows)}
-	for k := range b.Columns {
-		gather(&out.Columns[k], &b.Columns[k], form[k], rows)
-	}
-	if b.Ops != nil {
-		out.Ops = make([]operators.Op, len(rows))
-		for i, r := range rows {
-			out.Ops[i] = b.Ops[r]
-		}
-	}
+	var out column.Batch
+	copyRows(&out, b, form, rowsOf(b))
 	return out
 }
 
-// gather sets out to the given rows of c.
+// copyRows sets out to the given rows of b. It uses the memory of out again.
+func copyRows(out, b *column.Batch, form Form, rows []int32) {
+	out.Columns, out.N = sized(out.Columns, len(b.Columns)), len(rows)
+	for k := range b.Columns {
+		gather(&out.Columns[k], &b.Columns[k], form[k], rows)
+	}
+	if b.Ops == nil {
+		out.Ops = nil
+	} else {
+		out.Ops = picked(out.Ops, b.Ops, rows)
+	}
+}
+
+// picked is the values of rows, in the memory of to if that is large enough.
+func picked[T any](to, from []T, rows []int32) []T {
+	to = sized(to, len(rows))
+	if len(rows) > 0 && &rows[0] == &identity[0] {
+		copy(to, from)
+		return to
+	}
+	for i, r := range rows {
+		to[i] = from[r]
+	}
+	return to
+}
+
+// reset empties a batch, and keeps its memory.
+func reset(b *column.Batch) {
+	b.N, b.Ops = 0, nil
+	for i := range b.Columns {
+		c := &b.Columns[i]
+		clear(c.Texts)
+		c.Ints, c.Floats, c.Texts, c.Nulls = c.Ints[:0], c.Floats[:0], c.Texts[:0], nil
+	}
+}
+
+// gather sets out to the given rows of c. It uses the memory of out again.
 func gather(out, c *column.Column, p types.Physical, rows []int32) {
-	switch p {
+	switch out.Nulls = nil; p {
 	case types.Ints:
-		out.Ints = make([]int64, len(rows))
-		for i, r := range rows {
-			out.Ints[i] = c.Ints[r]
-		}
+		out.Ints = picked(out.Ints, c.Ints, rows)
 	case types.Floats:
-		out.Floats = make([]float64, len(rows))
-		for i, r := range rows {
-			out.Floats[i] = c.Floats[r]
-		}
+		out.Floats = picked(out.Floats, c.Floats, rows)
 	default:
-		out.Texts = make([]string, len(rows))
-		for i, r := range rows {
-			out.Texts[i] = c.Texts[r]
-		}
+		out.Texts = picked(out.Texts, c.Texts, rows)
 	}
 	if c.Nulls == nil {
 		return

@@ -1,68 +1,189 @@
 package exec
 
 import (
-	"bytes"
+	"math/bits"
+	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
 )
 
-// distincts are the different keys of the current rows: state is asked for each once, for many at a time.
+// distincts are the different keys of the current rows: state is asked for each once, for many at a time. Rows are told apart by a cheap
+// hash that is made column by column. Only the first row of each key is packed.
 type distincts struct {
-	bytes  []byte
-	ends   []int // of each key in bytes
-	hashes []uint64
-	place  []int32 // of each row: the number of its key
-	slots  []int32 // an open table of the numbers of keys, plus 1
-	keys   []string
+	keys   []string // packed
+	hashes []uint64 // of keys, as tables want them
+	first  []int32  // of each key: its first row in the batch
+	counts []int32  // of each key: how many rows have it
+	place  []int32  // of each of the rows: the number of its key
+
+	cheap []uint64 // of each of the rows
+	slots []int32  // an open table of the numbers of keys, plus 1
+	bytes []byte   // of keys
 }
 
 // of finds the keys of rows. All is valid until the next call.
 func (d *distincts) of(f Form, b *column.Batch, columns []int, rows []int32) {
-	d.bytes, d.ends, d.hashes, d.place, d.keys = d.bytes[:0], d.ends[:0], d.hashes[:0], d.place[:0], d.keys[:0]
-	size := 64
-	for size < 2*len(rows) {
-		size *= 2
+	d.cheap, d.place = sized(d.cheap, len(rows)), sized(d.place, len(rows))
+	clear(d.cheap)
+	for k, at := range columns {
+		mixColumn(d.cheap, &b.Columns[at], f[k], rows)
 	}
-	if len(d.slots) != size {
-		d.slots = make([]int32, size)
-	} else {
-		clear(d.slots)
+	d.byHash(rows)
+	exact := len(f) == 1 && f[0] != types.Texts && b.Columns[columns[0]].Nulls == nil // mix is one-to-one
+	for k, at := range columns {
+		if !exact && !d.agree(&b.Columns[at], f[k], rows) {
+			d.byBytes(f, b, columns, rows)
+			break
+		}
 	}
-	for _, r := range rows {
+	d.bytes, d.keys, d.hashes = d.bytes[:0], sized(d.keys, len(d.first)), sized(d.hashes, len(d.first))
+	for k, r := range d.first {
 		from := len(d.bytes)
 		d.bytes = f.Append(d.bytes, b, columns, int(r))
-		key := d.bytes[from:]
-		h := flow.HashBytes(key)
-		at := int(h) & (size - 1)
-		for ; d.slots[at] != 0; at = (at + 1) & (size - 1) {
-			if k := int(d.slots[at] - 1); d.hashes[k] == h && bytes.Equal(d.at(k), key) {
-				break
-			}
-		}
-		if d.slots[at] == 0 {
-			d.slots[at] = int32(len(d.hashes) + 1)
-			d.hashes, d.ends = append(d.hashes, h), append(d.ends, len(d.bytes))
-		} else {
-			d.bytes = d.bytes[:from]
-		}
-		d.place = append(d.place, d.slots[at]-1)
+		d.keys[k] = view(d.bytes[from:])
 	}
-	from := 0
-	for _, to := range d.ends {
-		d.keys = append(d.keys, view(d.bytes[from:to]))
-		from = to
+	for k, key := range d.keys {
+		d.hashes[k] = flow.HashString(key)
 	}
 }
 
-func (d *distincts) at(k int) []byte {
-	from := 0
-	if k > 0 {
-		from = d.ends[k-1]
+// mix adds a value to a cheap hash, whose upper bits are its best.
+func mix(h, v uint64) uint64 { return (bits.RotateLeft64(h, 29) ^ v) * 0x9e3779b97f4a7c15 }
+
+// nullMark stands for null in cheap hashes. Any rare number does.
+const nullMark = 0x9ae16a3b2f90404f
+
+// mixColumn adds the values of rows to their hashes.
+func mixColumn(hashes []uint64, c *column.Column, p types.Physical, rows []int32) {
+	hashes = hashes[:len(rows)]
+	if ints := c.Ints; p == types.Ints && c.Nulls == nil {
+		for i, r := range rows {
+			hashes[i] = mix(hashes[i], uint64(ints[r]))
+		}
+		return
 	}
-	return d.bytes[from:d.ends[k]]
+	last, ofLast := "", flow.HashString("")
+	for i, r := range rows {
+		var v uint64
+		switch {
+		case c.Null(int(r)):
+			v = nullMark
+		case p == types.Texts:
+			if s := c.Texts[r]; !sameMemory(s, last) {
+				last, ofLast = s, flow.HashString(s)
+			}
+			v = ofLast
+		case p == types.Ints:
+			v = uint64(c.Ints[r])
+		default:
+			v = floatBits(c.Floats[r])
+		}
+		hashes[i] = mix(hashes[i], v)
+	}
+}
+
+func sameMemory(a, b string) bool {
+	return unsafe.StringData(a) == unsafe.StringData(b) && len(a) == len(b)
+}
+
+// byHash numbers the keys as if rows with equal cheap hashes had equal keys.
+func (d *distincts) byHash(rows []int32) {
+	width := bits.Len(uint(3 * len(rows)))
+	d.slots = sized(d.slots, 1<<width)
+	clear(d.slots)
+	slots, place, seen := d.slots, d.place, sized(d.hashes, len(rows))
+	first, counts, n := sized(d.first, len(rows)), sized(d.counts, len(rows)), int32(0)
+	for i, h := range d.cheap {
+		at := int(h >> ((64 - width) & 63))
+		for slots[at] != 0 && seen[slots[at]-1] != h {
+			at = (at + 1) & (len(slots) - 1)
+		}
+		if slots[at] == 0 {
+			seen[n], first[n], counts[n] = h, rows[i], 0
+			n++
+			slots[at] = n
+		}
+		k := slots[at] - 1
+		place[i] = k
+		counts[k]++
+	}
+	d.hashes, d.first, d.counts = seen, first[:n], counts[:n]
+}
+
+// agree says whether each row has in a column what the first row of its key has.
+func (d *distincts) agree(c *column.Column, p types.Physical, rows []int32) bool {
+	first, place := d.first, d.place[:len(rows)]
+	switch {
+	case len(first) == len(rows):
+	case c.Nulls == nil && p == types.Ints:
+		ints, differ := c.Ints, int64(0)
+		for i, r := range rows {
+			differ |= ints[r] ^ ints[first[place[i]]]
+		}
+		return differ == 0
+	case c.Nulls == nil && p == types.Texts:
+		for i, r := range rows {
+			if a, b := c.Texts[r], c.Texts[first[place[i]]]; !sameMemory(a, b) && a != b {
+				return false
+			}
+		}
+	default:
+		for i, r := range rows {
+			if !sameValue(c, p, r, first[place[i]]) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// sameValue says whether two rows of a column are equal as keys are: null is equal to null, and NaN to NaN.
+func sameValue(c *column.Column, p types.Physical, a, b int32) bool {
+	switch x, y := c.Null(int(a)), c.Null(int(b)); {
+	case x || y:
+		return x == y
+	case p == types.Ints:
+		return c.Ints[a] == c.Ints[b]
+	case p == types.Floats:
+		return floatBits(c.Floats[a]) == floatBits(c.Floats[b])
+	}
+	return c.Texts[a] == c.Texts[b]
+}
+
+// byBytes numbers the keys of the rare batch in which two of them have the same cheap hash.
+func (d *distincts) byBytes(f Form, b *column.Batch, columns []int, rows []int32) {
+	known := map[string]int32{}
+	d.first, d.counts = d.first[:0], d.counts[:0]
+	for i, r := range rows {
+		d.bytes = f.Append(d.bytes[:0], b, columns, int(r))
+		k, ok := known[string(d.bytes)]
+		if !ok {
+			k = int32(len(d.first))
+			known[string(d.bytes)], d.first, d.counts = k, append(d.first, r), append(d.counts, 0)
+		}
+		d.place[i] = k
+		d.counts[k]++
+	}
+}
+
+// sorted fills to with the rows key by key, those of one key in their order. starts is memory for it to use.
+func (d *distincts) sorted(to, starts, rows []int32) {
+	n := int32(0)
+	for k, count := range d.counts {
+		starts[k] = n
+		n += count
+	}
+	for i, k := range d.place {
+		to[starts[k]] = rows[i]
+		starts[k]++
+	}
 }
 
 // view is b as a text that is valid as long as b is not written to. Tables copy the keys that they keep.
 func view(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+
+// sized is s with n places, of which the values do not count.
+func sized[T any](s []T, n int) []T { return slices.Grow(s[:0], n)[:n] }

@@ -1,7 +1,8 @@
 // Package exec has the operators of queries. A record of theirs is a column.Batch: the engine carries it as any other.
 //
-// Read in this order: row.go (rows as bytes, for keys and state), builder.go (batches row by row), port.go (exchanges split
-// batches by key), table.go (keyed state), scan.go (event time of sources), calc.go. Then the operators, each for itself.
+// Read in this order: row.go (rows as bytes, for keys and some state) with builder.go (batches of those), stored.go (rows as joins, Top-N
+// and sessions keep them) with output.go (batches of those), port.go (exchanges split batches by key), distincts.go (the keys of a batch),
+// table.go (keyed state), agenda.go (timers), scan.go (event time of sources), calc.go. Then the operators, each for itself.
 //
 // A subtask's goroutine makes all calls. Kernels keep scratch memory, so each subtask makes its own when it opens.
 //

@@ -3,6 +3,7 @@ package exec
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -39,12 +40,12 @@ func (e *expiry) now() flow.Time {
 	return e.ctx.Clock.Now() / step * step
 }
 
-// touch notes that a key has got its last row at a time made by now, which is to be kept with the key's state.
+// touch notes that a key has got its last row at a time made by now, which is to be kept with the key's state. It copies key.
 func (e *expiry) touch(key string, at flow.Time) {
 	if e.ttl == 0 {
 		return
 	}
-	e.old = append(e.old, aged{key, at})
+	e.old = append(e.old, aged{strings.Clone(key), at})
 	if e.wake == flow.MaxTime {
 		e.arm()
 	}

@@ -1,9 +1,7 @@
 package exec
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
@@ -11,7 +9,6 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // GroupSpec describes a GROUP BY. Its result has the keys, then the aggregates.
@@ -27,8 +24,6 @@ type GroupSpec struct {
 	Early   flow.Time
 	ToEpoch func(ms int64) int64
 	Clock   bool
-	// Late is for how many milliseconds a window still takes rows when it was emitted. They make a row of their own.
-	Late flow.Time
 	// AtEnd emits groups when the input has ended, and Empty a row though there was none.
 	AtEnd, Empty bool
 	// MiniBatch makes one change of all that the rows of a batch make of a group.
@@ -39,44 +34,50 @@ type GroupSpec struct {
 // grouped is what is kept of a group: a groupHead, and the accumulators behind it.
 type grouped struct{ memo unsafe.Pointer }
 
-func (v grouped) head() *groupHead { return (*groupHead)(v.memo) }
+func (v *grouped) head() *groupHead { return (*groupHead)(v.memo) }
+
+func (v *grouped) empty() bool { return v.memo == nil }
 
 type group struct {
-	spec  GroupSpec
-	in    operators.Input[column.Batch]
-	out   Out
-	ctx   *operators.Context
-	key   Form
-	texts bool // among the keys
-	aggs  aggregator
-	table *table[grouped]
-	emit  *Builder
-	ttl   expiry
-	due   int // of the keys
-	unit  int64
-	wm    flow.Time
-	ends  *timeservice.Timers[int64, struct{}]
-	open  map[flow.Time][]string // the groups of windows that are due at a time
+	spec   GroupSpec
+	in     operators.Input[column.Batch]
+	out    Out
+	ctx    *operators.Context
+	key    Form
+	finals *finals
+	aggs   aggregator
+	table  *table[grouped]
+	emit   func(b *column.Batch)
+	ttl    expiry
+	due    int // of the keys
+	unit   int64
+	wm     flow.Time
+	dues   *agenda
 
 	// Of the current batch.
-	found   distincts
-	places  []*grouped
-	memos   []grouped // of each distinct key
-	intime  []int32
-	steps   int64
-	accs    []unsafe.Pointer // of the rows
-	rows    []int32
-	touched []touch
-	olds    []unsafe.Pointer // of the groups that were there before
-	news    []unsafe.Pointer // of those that are there now
-	keys    []string
-	was, is []column.Column // their results
+	found    distincts
+	groups   []*grouped // of each distinct key
+	shown    []int32    // of each distinct key: its last result in values; -1 for none
+	pending  []bool     // of each distinct key: it is among the rows that are taken together
+	intime   []int32
+	accs     []unsafe.Pointer // of rows
+	rows     []int32
+	asked    []unsafe.Pointer // the groups whose results are wanted
+	latest   column.Batch     // the results of asked
+	values   column.Batch     // all results that groups have had
+	changes  groupChanges
+	batchOut column.Batch
 }
 
-type touch struct {
-	key string
-	grouped
-	old int // in olds; -1 for a new group
+// groupChanges are rows to be emitted.
+type groupChanges struct {
+	ops    []operators.Op
+	keys   []int32 // rows of the input
+	values []int32 // rows of group.values
+}
+
+func (c *groupChanges) add(op operators.Op, key, value int32) {
+	c.ops, c.keys, c.values = append(c.ops, op), append(c.keys, key), append(c.values, value)
 }
 
 // NewGroup returns an operator as spec says.
@@ -103,17 +104,15 @@ func (g *group) Ports() ([]operators.InputPort, []operators.OutputPort) {
 func (g *group) Open(ctx *operators.Context) error {
 	g.ctx, g.wm = ctx, ctx.RestoredWatermark
 	g.key = pick(FormOf(g.spec.Types...), g.spec.Keys)
-	g.texts = slices.Contains(g.key, types.Texts)
+	g.finals = newFinals(g.key, &g.aggs, &g.out)
 	g.aggs = newAggregator(g.spec.Aggregates)
-	g.was, g.is = make([]column.Column, len(g.spec.Aggregates)), make([]column.Column, len(g.spec.Aggregates))
-	next := g.out.Next()
-	g.emit = NewBuilder(g.result(), func(b *column.Batch) { next(b, flow.MinTime) })
+	g.latest.Columns, g.values.Columns = make([]column.Column, len(g.aggs.forms)), make([]column.Column, len(g.aggs.forms))
+	g.batchOut.Columns = make([]column.Column, len(g.out.Form))
+	g.emit, g.dues = g.out.emitter(), newAgenda()
 	if err := g.restore(); err != nil {
 		return err
 	}
 	g.ttl.open(ctx, g.spec.TTL)
-	g.ends = timeservice.NewTimers[int64, struct{}](func(a, b *int64) int { return cmp.Compare(*a, *b) }, nil)
-	g.open = map[flow.Time][]string{}
 	if g.spec.Due >= 0 {
 		g.due = slices.Index(g.spec.Keys, g.spec.Due)
 		g.unit = MillisUnit(g.spec.Types[g.spec.Due])
@@ -121,109 +120,80 @@ func (g *group) Open(ctx *operators.Context) error {
 	g.table.each(func(key string, v *grouped) {
 		g.ttl.touch(key, v.head().seen)
 		if g.spec.Due >= 0 {
-			g.register(key)
+			g.dues.add(g.dueAt(g.key.integer(key, g.due)), key)
 		}
 	})
 	g.ttl.restored()
+	g.wake()
 	g.in.Record = g.batch
 	return nil
 }
 
-// The names of the aggregates are a state of their own: a changed query finds those that it still has, and begins the others anew.
-const (
-	namesState  = "aggregates"
-	namesFormat = "names1"
-)
-
 // restore makes the table, with what was kept of its groups.
 func (g *group) restore() (err error) {
-	to := upTo(len(g.aggs.specs))
-	err = g.ctx.Restore.All(g.ctx.UID, namesState, namesFormat, func(body []byte) (err error) {
-		to, err = g.aggs.places(body)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	g.table, err = openTable(g.ctx, "groups", coding[grouped]{
+	g.table, err = openGroups(g.ctx, &g.aggs, coding[grouped]{
 		name: "group2:" + g.key.fingerprint(),
 		append: func(buf []byte, v *grouped) []byte {
 			return g.aggs.appendParts(appendInt(appendInt(buf, v.head().n), int64(v.head().seen)), v.memo)
 		},
 		read: func(d *decoder, v *grouped) {
 			n, seen := d.int(), flow.Time(d.int())
-			v.memo = g.aggs.readParts(d, to)
+			v.memo = g.aggs.readParts(d)
 			v.head().n, v.head().seen = n, seen
 		},
 	})
-	to = upTo(len(g.aggs.specs)) // the table reads what it has written itself, too
 	return err
 }
 
-// dueAt is when a group's window has ended.
-func (g *group) dueAt(key string) flow.Time {
-	ms := FloorDiv(g.key.integer(key, g.due), g.unit)
-	if g.spec.ToEpoch != nil {
-		ms = g.spec.ToEpoch(ms)
-	}
-	return flow.Time(ms).Add(-g.spec.Early)
+// dueAt is when a window with this end is emitted.
+func (g *group) dueAt(end int64) flow.Time {
+	return epochTime(end, g.unit, g.spec.ToEpoch).Add(-g.spec.Early)
 }
 
-// register has a group be emitted when its window has ended.
-func (g *group) register(key string) {
-	t := g.dueAt(key)
-	waiting := g.open[t]
-	if g.open[t] = append(waiting, key); len(waiting) > 0 {
-		return
-	}
-	g.ends.Register(t, flow.HashUint64(uint64(t)), int64(t), struct{}{})
+func (g *group) wake() {
 	if g.spec.Clock {
-		g.ctx.Task.WakeAt(t)
+		g.dues.wake(g.ctx)
 	}
 }
 
 // notLate are the rows whose window has not ended.
 func (g *group) notLate(b *column.Batch, rows []int32) []int32 {
-	ends := b.Columns[g.spec.Due].Ints
+	g.intime = sized(g.intime, len(rows))
+	ends, intime, n := b.Columns[g.spec.Due].Ints, g.intime, 0
 	last, late := int64(0), false
 	for k, r := range rows {
 		if end := ends[r]; k == 0 || end != last {
-			ms := FloorDiv(end, g.unit)
-			if g.spec.ToEpoch != nil {
-				ms = g.spec.ToEpoch(ms)
-			}
-			last, late = end, flow.Time(ms).Add(g.spec.Late-g.spec.Early) <= g.wm
+			last, late = end, g.dueAt(end) <= g.wm
 		}
-		if late {
-			g.ctx.Counters.LateDropped.Add(1)
-			continue
+		if intime[n] = r; !late {
+			n++
 		}
-		g.intime = append(g.intime, r)
 	}
-	return g.intime
+	g.ctx.Counters.LateDropped.Add(int64(len(rows) - n))
+	return intime[:n]
 }
 
-// find has memos be the groups of the rows.
+// find sets groups to those of the rows.
 func (g *group) find(b *column.Batch, rows []int32) {
 	g.found.of(g.key, b, g.spec.Keys, rows)
-	n := len(g.found.keys)
-	g.places = slices.Grow(g.places[:0], n)[:n]
-	for _, k := range g.table.UpsertBatch(g.found.hashes, g.found.keys, g.places) {
-		if g.places[k].memo = g.aggs.make(); g.spec.Due >= 0 {
-			g.register(strings.Clone(g.found.keys[k]))
+	g.groups = g.table.all(g.found.keys, g.found.hashes)
+	now := g.ttl.now()
+	for k, v := range g.groups {
+		if v.empty() {
+			if v.memo = g.aggs.make(); g.spec.Due >= 0 {
+				g.dues.add(g.dueAt(b.Columns[g.spec.Due].Ints[g.found.first[k]]), g.found.keys[k])
+			}
+		}
+		if g.spec.TTL > 0 && v.head().seen != now {
+			v.head().seen = now
+			g.ttl.touch(g.found.keys[k], now)
 		}
 	}
-	g.memos = g.memos[:0]
-	for _, v := range g.places {
-		g.memos = append(g.memos, *v)
-	}
-	clear(g.places)
 }
 
 func (g *group) batch(b *column.Batch, _ flow.Time) {
 	rows := rowsOf(b)
-	if g.spec.Due >= 0 && !g.spec.Clock {
-		g.intime = g.intime[:0]
+	if g.spec.Due >= 0 && !g.spec.Clock && len(rows) > 0 {
 		rows = g.notLate(b, rows)
 	}
 	if len(rows) == 0 {
@@ -231,192 +201,151 @@ func (g *group) batch(b *column.Batch, _ flow.Time) {
 	}
 	g.find(b, rows)
 	g.aggs.use(b)
-	g.steps++
-	now := g.ttl.now()
-	final := g.spec.Due >= 0 || g.spec.AtEnd
-	for k, i := range rows {
-		place := g.found.place[k]
-		v := g.memos[place]
-		h := v.head()
-		if h.in == g.steps && !final && !g.spec.MiniBatch { // each row makes a change of its own
-			g.settle(b)
-			g.steps++
+	if g.spec.Due >= 0 || g.spec.AtEnd {
+		g.add(b, rows, g.found.place)
+		g.wake()
+		return
+	}
+	g.begin()
+	if g.spec.MiniBatch {
+		g.add(b, rows, g.found.place)
+		g.settle(b, column.All(len(g.groups)))
+	} else {
+		g.rowByRow(b, rows)
+	}
+	g.table.sweep(func(v *grouped) bool { return v.head().n == 0 })
+	g.flush(b)
+}
+
+// begin notes the results that the groups have before the batch.
+func (g *group) begin() {
+	reset(&g.values)
+	g.shown, g.asked = sized(g.shown, len(g.groups)), g.asked[:0]
+	for k, v := range g.groups {
+		if g.shown[k] = -1; v.head().n > 0 {
+			g.shown[k], g.asked = int32(len(g.asked)), append(g.asked, v.memo)
 		}
-		if h.gone { // and has got a row again
-			at, _ := g.table.at(g.found.keys[place])
-			at.memo = g.aggs.make()
-			v, g.memos[place] = *at, *at
-			h = v.head()
+	}
+	g.aggs.results(g.asked, g.values.Columns)
+	g.values.N, g.asked = len(g.asked), g.asked[:0]
+}
+
+// rowByRow makes a change of each row. It takes rows together as long as their keys are different.
+func (g *group) rowByRow(b *column.Batch, rows []int32) {
+	g.pending = sized(g.pending, len(g.groups))
+	clear(g.pending)
+	for keys := g.found.place; len(keys) > 0; {
+		n := 0
+		for ; n < len(keys) && !g.pending[keys[n]]; n++ {
+			g.pending[keys[n]] = true
 		}
-		if g.ttl.ttl > 0 && h.seen != now {
-			h.seen = now
-			g.ttl.touch(strings.Clone(g.found.keys[place]), now)
+		g.add(b, rows[:n], keys[:n])
+		g.settle(b, keys[:n])
+		for _, k := range keys[:n] {
+			g.pending[k] = false
 		}
-		if h.in != g.steps && !final {
-			h.in = g.steps
-			t := touch{g.found.keys[place], v, -1}
-			if g.texts { // which who is behind may keep
-				t.key = strings.Clone(t.key)
-			}
-			if h.n > 0 {
-				t.old, g.olds = len(g.olds), append(g.olds, v.memo)
-			}
-			g.touched = append(g.touched, t)
-		}
-		if goes := b.Ops != nil && b.Ops[i].Retracts(); !goes {
+		rows, keys = rows[n:], keys[n:]
+	}
+}
+
+// add takes rows into their groups, or out of them. keys has the number of each row's key.
+func (g *group) add(b *column.Batch, rows, keys []int32) {
+	g.accs, g.rows = sized(g.accs, len(rows)), sized(g.rows, len(rows))
+	accs, taken, groups, n := g.accs, g.rows, g.groups, 0
+	for i, r := range rows {
+		v := groups[keys[i]]
+		switch h := v.head(); {
+		case b.Ops == nil || !b.Ops[r].Retracts():
 			h.n++
-		} else if h.n--; h.n < 0 { // it was never there, or its time to live was over
-			h.n = 0
+		case h.n == 0: // it was never there, or its time to live was over
 			continue
-		}
-		g.accs, g.rows = append(g.accs, v.memo), append(g.rows, i)
-	}
-	g.settle(b)
-	clear(g.memos)
-	g.emit.Flush()
-}
-
-// settle has the current rows change their groups, of which each has one unless that makes no difference.
-func (g *group) settle(b *column.Batch) {
-	g.aggs.results(g.olds, g.was)
-	g.aggs.add(g.accs, b, g.rows, b.Ops)
-	if len(g.touched) > 0 {
-		g.changes()
-	}
-	clear(g.accs)
-	g.accs, g.rows = g.accs[:0], g.rows[:0]
-}
-
-// changes emits what has become of the groups that were touched.
-func (g *group) changes() {
-	for i := range g.touched {
-		t := &g.touched[i]
-		if t.head().n == 0 {
-			t.head().gone = true
-			g.table.drop(t.key)
-			continue
-		}
-		g.news = append(g.news, t.memo)
-	}
-	g.aggs.results(g.news, g.is)
-	now := 0
-	for _, t := range g.touched {
-		switch {
-		case t.head().gone && t.old >= 0:
-			g.row(operators.Delete, t.key, g.was, t.old)
-		case t.head().gone:
-		case t.old < 0:
-			g.row(operators.Insert, t.key, g.is, now)
-		case !g.equal(t.old, now):
-			g.row(operators.UpdateBefore, t.key, g.was, t.old)
-			g.row(operators.UpdateAfter, t.key, g.is, now)
-		}
-		if !t.head().gone {
-			now++
-		}
-	}
-	clear(g.touched)
-	clear(g.olds)
-	clear(g.news)
-	g.touched, g.olds, g.news = g.touched[:0], g.olds[:0], g.news[:0]
-}
-
-// reset empties a batch, and keeps its memory.
-func reset(b *column.Batch) {
-	b.N, b.Ops = 0, nil
-	for i := range b.Columns {
-		c := &b.Columns[i]
-		clear(c.Texts)
-		c.Ints, c.Floats, c.Texts, c.Nulls = c.Ints[:0], c.Floats[:0], c.Texts[:0], nil
-	}
-}
-
-func (g *group) row(op operators.Op, key string, results []column.Column, i int) {
-	g.emit.part(0, g.key, key)
-	for k := range results {
-		g.emit.value(len(g.key)+k, &results[k], i)
-	}
-	g.emit.end(op)
-}
-
-// equal says whether a group's results are what they were.
-func (g *group) equal(old, now int) bool {
-	for k := range g.was {
-		a, b := &g.was[k], &g.is[k]
-		if a.Null(old) != b.Null(now) {
-			return false
-		}
-		if a.Null(old) {
-			continue
-		}
-		switch g.out.Form[len(g.key)+k] {
-		case types.Ints:
-			if a.Ints[old] != b.Ints[now] {
-				return false
-			}
-		case types.Floats:
-			if floatBits(a.Floats[old]) != floatBits(b.Floats[now]) {
-				return false
-			}
 		default:
-			if a.Texts[old] != b.Texts[now] {
-				return false
-			}
+			h.n--
+		}
+		accs[n], taken[n] = v.memo, r
+		n++
+	}
+	g.aggs.add(accs[:n], b, taken[:n], b.Ops)
+}
+
+// settle notes the changes of the groups of some keys, which are all different.
+func (g *group) settle(b *column.Batch, keys []int32) {
+	for _, k := range keys {
+		if v := g.groups[k]; v.head().n > 0 {
+			g.asked = append(g.asked, v.memo)
+		}
+	}
+	now := int32(g.values.N)
+	g.aggs.results(g.asked, g.latest.Columns)
+	g.values.Gather(g.aggs.forms, &g.latest, column.All(len(g.asked)))
+	g.asked = g.asked[:0]
+	for _, k := range keys {
+		if len(g.changes.ops) >= column.BatchRows-1 {
+			g.flush(b)
+		}
+		v, key, old := g.groups[k], g.found.first[k], g.shown[k]
+		switch {
+		case v.head().n == 0 && old < 0:
+			continue
+		case v.head().n == 0: // a later row of the batch begins the group anew
+			g.changes.add(operators.Delete, key, old)
+			head := *v.head()
+			v.memo, g.shown[k] = g.aggs.make(), -1
+			*v.head() = head
+			continue
+		case old < 0:
+			g.changes.add(operators.Insert, key, now)
+		case !g.equal(old, now):
+			g.changes.add(operators.UpdateBefore, key, old)
+			g.changes.add(operators.UpdateAfter, key, now)
+		}
+		g.shown[k] = now
+		now++
+	}
+}
+
+// equal compares two rows of values.
+func (g *group) equal(old, now int32) bool {
+	for k, p := range g.aggs.forms {
+		if !sameValue(&g.values.Columns[k], p, old, now) {
+			return false
 		}
 	}
 	return true
 }
 
-// final takes a group that is emitted for good, by the next call of finals at the latest.
-func (g *group) final(key string, v *grouped) {
-	if v.head().n <= 0 {
+// flush emits the changes that rows of b have made.
+func (g *group) flush(b *column.Batch) {
+	c, out := &g.changes, &g.batchOut
+	if len(c.ops) == 0 {
 		return
 	}
-	g.keys, g.news = append(g.keys, key), append(g.news, v.memo)
-	if len(g.keys) == column.BatchRows {
-		g.finals()
+	for k, at := range g.spec.Keys {
+		gather(&out.Columns[k], &b.Columns[at], g.key[k], c.keys)
 	}
+	for k, p := range g.aggs.forms {
+		gather(&out.Columns[len(g.key)+k], &g.values.Columns[k], p, c.values)
+	}
+	out.N, out.Ops = len(c.ops), c.ops
+	g.emit(out)
+	c.ops, c.keys, c.values = c.ops[:0], c.keys[:0], c.values[:0]
 }
 
-func (g *group) finals() {
-	g.aggs.results(g.news, g.is)
-	for i, key := range g.keys {
-		g.row(operators.Insert, key, g.is, i)
+// final emits a group for good, if it has a row.
+func (g *group) final(key string, v *grouped) {
+	if v.head().n > 0 {
+		g.finals.add(key, v.memo)
 	}
-	clear(g.keys)
-	clear(g.news)
-	g.keys, g.news = g.keys[:0], g.news[:0]
-	g.emit.Flush()
 }
 
 // fire emits the windows that have ended by now.
 func (g *group) fire(now flow.Time) bool {
-	for n := 0; ; n++ {
-		t, ok := g.ends.Next()
-		if !ok || t > now {
-			break
-		}
-		waiting := g.open[t]
-		if len(waiting) == 0 {
-			g.ends.PopDue(now)
-			delete(g.open, t)
-			continue
-		}
-		some := waiting[:min(len(waiting), column.BatchRows)]
-		for _, key := range some {
-			if v := g.table.find(key); v != nil {
-				g.final(key, v)
-				g.table.drop(key)
-			}
-		}
-		g.open[t] = waiting[len(some):]
-		if g.ctx.Task.Full() {
-			g.finals()
-			return false
-		}
-	}
-	g.finals()
-	return true
+	done := g.table.due(g.ctx, g.dues, now, (*grouped).empty, func(_ flow.Time, key string, v *grouped) {
+		g.final(key, v)
+		v.memo = nil
+	})
+	g.finals.flush()
+	return done
 }
 
 // Watermark implements operators.Operator.
@@ -436,20 +365,15 @@ func (g *group) Watermark(w flow.Watermark) bool {
 		g.table.each(g.final)
 		g.table.Rows.Reset()
 		g.spec.Empty = false
-		g.finals()
+		g.finals.flush()
 	}
 	return true
 }
 
 // ProcessingTime implements operators.Operator.
 func (g *group) ProcessingTime(now flow.Time) bool {
-	done := true
-	if g.spec.Clock {
-		done = g.fire(now)
-		if next, ok := g.ends.Next(); ok {
-			g.ctx.Task.WakeAt(next)
-		}
-	}
+	done := !g.spec.Clock || g.fire(now)
+	g.wake()
 	g.ttl.expire(now, func(key string) flow.Time {
 		if v := g.table.find(key); v != nil {
 			return v.head().seen
@@ -464,10 +388,7 @@ func (g *group) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (g *group) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	if g.table.Rows.Len() > 0 {
-		s.AddBytes(g.ctx.Section(namesState, state.Broadcast, namesFormat), g.aggs.appendNames(nil))
-	}
-	g.table.snapshot(s, g.ctx)
+	snapshotGroups(s, g.ctx, &g.aggs, g.table)
 	return nil
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // JoinKind is the kind of a join.
@@ -53,51 +52,27 @@ type JoinSpec struct {
 	// Interval says that the condition bounds the distance of the rows' times: rows are forgotten when no other can match, and those
 	// that had no match are emitted only then.
 	Interval bool
-	// DropLate drops rows that could be kept no more when they come, whatever they match.
-	DropLate bool
+	// Windows says that the interval is a window, which is among the keys. Its rows are joined when it ends, and later ones are dropped.
+	Windows bool
+	// Clock says that the interval is one of processing time.
+	Clock bool
 }
 
 // joined is what is kept of a key: the rows of both sides, in the order in which they came.
 type joined struct {
-	sides [2][]joinedRow
-	seen  flow.Time // when the last row came, of rows without a time of their own: earlier versions wrote those
+	sides [2]rowList
+	due   flow.Time // when the key is on the agenda, in a join with an interval: when its first row can match no more
 }
 
-type joinedRow struct {
-	row     string
-	matches int64
-	time    flow.Time // event time in a join with an interval; else when the row came, if it has a time to live
-}
+func (v *joined) empty() bool { return v.sides[0].n == 0 && v.sides[1].n == 0 }
 
-// came is when a row came.
-func (v *joined) came(r *joinedRow) flow.Time {
-	if r.time == 0 {
-		return v.seen
-	}
-	return r.time
-}
-
-var joinedCoding = coding[joined]{
-	append: func(buf []byte, v *joined) []byte {
-		buf = appendInt(buf, int64(v.seen))
-		for _, side := range v.sides {
-			buf = appendInt(buf, int64(len(side)))
-			for _, r := range side {
-				buf = appendInt(appendInt(appendText(buf, r.row), r.matches), int64(r.time))
-			}
-		}
-		return buf
-	},
-	read: func(d *decoder, v *joined) {
-		v.seen = flow.Time(d.int())
-		for s := range v.sides {
-			v.sides[s] = nil
-			for range d.count() {
-				v.sides[s] = append(v.sides[s], joinedRow{d.text(), d.int(), flow.Time(d.int())})
-			}
-		}
-	},
-}
+// The words that a join keeps with a row.
+const (
+	// timeWord is until when the row can match, in a join with an interval; else when it came, if it has a time to live.
+	timeWord = iota
+	// matchesWord is how many rows of the other side it matches. Only a side that counts has it.
+	matchesWord
+)
 
 type join struct {
 	spec  JoinSpec
@@ -106,26 +81,27 @@ type join struct {
 	ctx   *operators.Context
 	table *table[joined]
 	side  [2]joinSide
-	emit  *Builder
-	pairs *Builder // candidates, for the condition
-	test  Filter
-	ttl   [2]expiry // of each side
-	dues  *timeservice.Timers[string, struct{}]
+	emit  *rowOutput
+	pairs *rowOutput // candidates for the condition, where matches are counted; else nil
+	dues  *agenda
 	wm    flow.Time
 
 	// Of the current rows.
-	passed []bool
-	keys   []string
-	at     int // how many of passed are known
+	found  distincts
+	passed []bool // of each candidate
 }
 
 type joinSide struct {
-	rows, key Form
-	all       []int
-	outer     bool // rows without a match are emitted with nulls
-	counts    bool // matches must be known
-	first     int  // column of the result
-	unit      int64
+	*Side
+	rows   *layout
+	key    Form
+	nulls  storedRow
+	outer  bool // rows without a match are emitted with nulls
+	counts bool // matches must be known
+	first  int  // column of the result
+	unit   int64
+	ttl    expiry
+	input  rowList // the current rows
 }
 
 // NewJoin returns an operator as spec says, with two inputs. Its result has the columns of the left, then those of the right.
@@ -139,13 +115,6 @@ func NewJoin(spec JoinSpec) operators.Operator {
 	return j
 }
 
-func (j *join) sideOf(s int) *Side {
-	if s == 0 {
-		return &j.spec.Left
-	}
-	return &j.spec.Right
-}
-
 // Ports implements operators.Operator.
 func (j *join) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&j.in[0], &j.in[1]}, []operators.OutputPort{&j.out}
@@ -153,352 +122,346 @@ func (j *join) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (j *join) Open(ctx *operators.Context) (err error) {
-	j.ctx, j.wm = ctx, ctx.RestoredWatermark
-	kind := j.spec.Kind
+	j.ctx, j.wm, j.dues = ctx, ctx.RestoredWatermark, newAgenda()
+	kind, left, right := j.spec.Kind, &j.side[0], &j.side[1]
+	left.Side, right.Side, right.first = &j.spec.Left, &j.spec.Right, len(j.spec.Left.Types)
+	left.outer, right.outer = kind == LeftOuter || kind == FullOuter, kind == RightOuter || kind == FullOuter
+	left.counts, right.counts = left.outer || kind >= Semi, right.outer
 	for s := range j.side {
-		spec := j.sideOf(s)
-		key := make([]types.Type, len(spec.Keys))
-		for i, k := range spec.Keys {
-			key[i] = spec.Types[k]
+		side, own := &j.side[s], timeWord+1
+		if side.counts {
+			own = matchesWord + 1
 		}
-		side := &j.side[s]
-		side.rows, side.key, side.all = FormOf(spec.Types...), FormOf(key...), upTo(len(spec.Types))
-		if s == 1 {
-			side.first = len(j.spec.Left.Types)
-		}
+		side.rows = newLayout(FormOf(side.Types...), own)
+		side.key, side.nulls = pick(side.rows.form, side.Keys), side.rows.nullRow()
 		if j.spec.Interval {
-			side.unit = MillisUnit(spec.Types[spec.Rowtime])
+			side.unit = MillisUnit(side.Types[side.Rowtime])
 		}
+		side.ttl.open(ctx, side.TTL)
+		j.in[s].Record = func(b *column.Batch, _ flow.Time) { j.batch(s, b) }
 	}
-	j.side[0].outer = kind == LeftOuter || kind == FullOuter
-	j.side[1].outer = kind == RightOuter || kind == FullOuter
-	j.side[0].counts, j.side[1].counts = j.side[0].outer || kind >= Semi, j.side[1].outer
-	next := j.out.Next()
-	result := j.spec.Left.Types
-	both := append(slices.Clone(result), j.spec.Right.Types...)
-	if kind < Semi {
-		result = both
-	}
-	j.emit = NewBuilder(result, func(b *column.Batch) { next(b, flow.MinTime) })
-	if j.spec.Condition != nil {
-		j.test = j.spec.Condition(newRuntime(ctx.Clock))
-		j.pairs = NewBuilder(both, j.check)
-	}
-	c := joinedCoding
-	c.name = "join1:" + j.side[0].rows.fingerprint() + ":" + j.side[1].rows.fingerprint()
-	if j.table, err = openTable(ctx, "join", c); err != nil {
+	j.openOutputs()
+	j.table, err = openTable(ctx, "join", coding[joined]{
+		name: "join2:" + kind.String() + ":" + left.rows.form.fingerprint() + ":" + right.rows.form.fingerprint(),
+		append: func(buf []byte, v *joined) []byte {
+			return appendInt(right.rows.append(left.rows.append(buf, &v.sides[0]), &v.sides[1]), int64(v.due))
+		},
+		read: func(d *decoder, v *joined) {
+			*v = joined{[2]rowList{left.rows.read(d), right.rows.read(d)}, flow.Time(d.int())}
+		},
+	})
+	if err != nil {
 		return err
 	}
-	j.dues = operators.NewKeyTimers(ctx, "timers", textKey)
-	for s := range j.ttl {
-		j.ttl[s].open(ctx, j.sideOf(s).TTL)
-	}
 	j.table.each(j.restored)
-	for s := range j.ttl {
-		j.ttl[s].restored()
-	}
-	j.in[0].Record = func(b *column.Batch, _ flow.Time) { j.batch(0, b) }
-	j.in[1].Record = func(b *column.Batch, _ flow.Time) { j.batch(1, b) }
+	left.ttl.restored()
+	right.ttl.restored()
+	j.wake()
 	return nil
+}
+
+// openOutputs makes emit and pairs. An inner join counts no matches, so its condition is a filter over all that it emits.
+func (j *join) openOutputs() {
+	next := j.out.emitter()
+	j.emit = newRowOutput(j.out.Form, next)
+	if j.spec.Condition == nil {
+		return
+	}
+	test := j.spec.Condition(newRuntime(j.ctx.Clock))
+	if j.spec.Kind == Inner {
+		j.emit.emit = func(b *column.Batch) {
+			if b.Rows = test(b, rowsOf(b)); len(b.Rows) > 0 {
+				next(b)
+			}
+		}
+		return
+	}
+	j.pairs = newRowOutput(slices.Concat(j.side[0].rows.form, j.side[1].rows.form), func(b *column.Batch) {
+		from := len(j.passed)
+		j.passed = append(j.passed, make([]bool, b.N)...)
+		for _, i := range test(b, rowsOf(b)) {
+			j.passed[from+int(i)] = true
+		}
+	})
 }
 
 // restored has what is kept of a key go when its time comes.
 func (j *join) restored(key string, v *joined) {
+	if j.spec.Interval {
+		j.dues.add(v.due, key)
+		return
+	}
 	for s := range v.sides {
-		last := flow.MinTime
-		for k := range v.sides[s] {
-			r := &v.sides[s][k]
-			if j.spec.Interval {
-				j.due(key, j.until(s, r.time))
-				continue
-			}
-			at := v.came(r)
+		side, last := &j.side[s], flow.MinTime
+		for k := range v.sides[s].len() {
+			at := flow.Time(*side.rows.row(&v.sides[s], k).word(timeWord))
 			if at == 0 { // it had no time to live before
-				at = j.ttl[s].now()
+				at = side.ttl.now()
 			}
 			if at != last {
-				j.ttl[s].touch(key, at)
+				side.ttl.touch(key, at)
 				last = at
 			}
 		}
 	}
 }
 
-// check notes which of the candidates pass.
-func (j *join) check(b *column.Batch) {
-	from := j.at
-	j.at += b.N
-	for _, i := range j.test(b, rowsOf(b)) {
-		j.passed[from+int(i)] = true
+func (j *join) wake() {
+	if j.spec.Clock {
+		j.dues.wake(j.ctx)
 	}
 }
-
-// unmatched stands for keys with a null that equals nothing. No packed key is like it.
-const unmatched = "-"
 
 // maxPairs bounds the candidates that are looked at together, but for those of one row.
 const maxPairs = 1 << 14
 
 // batch takes rows of side s.
 func (j *join) batch(s int, b *column.Batch) {
-	rows := rowsOf(b)
-	other, side := 1-s, &j.side[s]
-	now := j.ttl[s].now()
-	var buf []byte
-	for len(rows) > 0 {
-		j.keys, j.passed, j.at = j.keys[:0], j.passed[:0], 0
-		n := 0
-		for _, i := range rows {
-			buf = side.key.Append(buf[:0], b, j.sideOf(s).Keys, int(i))
-			key := string(buf)
-			n++
-			if j.lost(side.key, key) {
-				j.keys = append(j.keys, unmatched)
-				continue
+	rows, side := rowsOf(b), &j.side[s]
+	j.found.of(side.key, b, side.Keys, rows)
+	side.rows.load(&side.input, b, rows)
+	j.stamp(side)
+	values := j.table.all(j.found.keys, j.found.hashes)
+	nullKeys := slices.ContainsFunc(side.Keys, func(k int) bool { return b.Columns[k].Nulls != nil })
+	checks := j.pairs != nil && !j.spec.Windows
+	for i := 0; i < len(rows); {
+		to := len(rows)
+		if checks {
+			to = j.check(s, i, values)
+		}
+		for passed := j.passed; i < to; i++ {
+			k, row, op := j.found.place[i], side.rows.row(&side.input, i), operators.Insert
+			if b.Op(int(rows[i])).Retracts() {
+				op = operators.Delete
 			}
-			j.keys = append(j.keys, key)
-			if j.test == nil {
-				continue
+			switch {
+			case j.spec.Windows && flow.Time(*row.word(timeWord)) <= j.wm:
+				j.ctx.Counters.LateDropped.Add(1)
+			case j.spec.Windows:
+				j.keep(s, k, values[k], row, op)
+			case nullKeys && j.lost(side, row):
+				j.alone(s, row, op)
+			default:
+				j.match(s, values[k], row, op, passed)
+				j.keep(s, k, values[k], row, op)
 			}
-			if v := j.table.find(key); v != nil {
-				j.candidates(s, b, int(i), v.sides[other])
-			}
-			if len(j.passed) >= maxPairs {
-				break
+			if checks {
+				passed = passed[values[k].sides[1-s].n:]
 			}
 		}
-		if j.test != nil {
-			j.pairs.Flush()
-		}
-		passed := j.passed
-		for k, i := range rows[:n] {
-			buf = side.rows.Append(buf[:0], b, side.all, int(i))
-			op := operators.Insert
-			if b.Ops != nil {
-				op = b.Ops[i]
-			}
-			passed = j.take(s, j.keys[k], string(buf), op.Retracts(), passed, now)
-		}
-		rows = rows[n:]
 	}
-	j.emit.Flush()
+	j.table.sweep((*joined).empty)
+	j.emit.flush()
+	j.wake()
 }
 
-// lost says whether a key matches nothing, because of a null.
-func (j *join) lost(f Form, key string) bool {
-	for k := range f {
-		if f.null(key, k) && (j.spec.NullSafe == nil || !j.spec.NullSafe[k]) {
+// stamp sets the timeWord of the current rows.
+func (j *join) stamp(side *joinSide) {
+	if !j.spec.Interval && side.TTL == 0 {
+		return
+	}
+	t := side.ttl.now()
+	if j.spec.Clock {
+		t = j.ctx.Clock.Now().Add(side.Keep)
+	}
+	for i := range side.input.len() {
+		row := side.rows.row(&side.input, i)
+		if j.spec.Interval && !j.spec.Clock {
+			t = epochTime(side.rows.integer(row, side.Rowtime), side.unit, side.ToEpoch).Add(side.Keep)
+		}
+		*row.word(timeWord) = int64(t)
+	}
+}
+
+// lost says whether a row matches nothing, because of a null in its key.
+func (j *join) lost(side *joinSide, row storedRow) bool {
+	for k, c := range side.Keys {
+		if side.rows.null(row, c) && (j.spec.NullSafe == nil || !j.spec.NullSafe[k]) {
 			return true
 		}
 	}
 	return false
 }
 
-// candidates adds the pairs of a row with all of the other side.
-func (j *join) candidates(s int, b *column.Batch, i int, others []joinedRow) {
-	other := &j.side[1-s]
-	j.passed = append(j.passed, make([]bool, len(others))...)
-	for k := range others {
-		j.pairs.row(j.side[s].first, b, i)
-		j.pairs.part(other.first, other.rows, others[k].row)
-		j.pairs.end(operators.Insert)
+// check fills passed for the pairs of the current rows from i on with the other side. It returns the first row that it has not come to.
+func (j *join) check(s, i int, values []*joined) int {
+	side := &j.side[s]
+	for j.passed = j.passed[:0]; i < side.input.len() && len(j.passed) < maxPairs; i++ {
+		j.candidates(s, side.rows.row(&side.input, i), values[j.found.place[i]])
+	}
+	j.pairs.flush()
+	return i
+}
+
+// candidates hands the pairs of a row with the other side to the condition.
+func (j *join) candidates(s int, row storedRow, v *joined) {
+	for k := range v.sides[1-s].len() {
+		j.pair(j.pairs, s, row, j.side[1-s].rows.row(&v.sides[1-s], k), operators.Insert)
 	}
 }
 
-// take has a row come or go. It uses up its part of passed.
-func (j *join) take(s int, key, row string, goes bool, passed []bool, now flow.Time) []bool {
-	side, other := &j.side[s], &j.side[1-s]
-	if key == unmatched {
-		j.alone(s, row, goes)
-		return passed
+// closeWindow joins the rows of a key whose window has ended.
+func (j *join) closeWindow(v *joined) {
+	left := &j.side[0]
+	if v.sides[0].n == 0 || j.lost(left, v.sides[0].first) {
+		return
 	}
-	if j.spec.DropLate && j.until(s, j.timeOf(s, row)) <= j.wm {
-		j.ctx.Counters.LateDropped.Add(1)
-		if v := j.table.find(key); v != nil && j.test != nil {
-			passed = passed[len(v.sides[1-s]):]
+	for i := range v.sides[0].len() {
+		row := left.rows.row(&v.sides[0], i)
+		if j.pairs != nil {
+			j.passed = j.passed[:0]
+			j.candidates(0, row, v)
+			j.pairs.flush()
 		}
-		return passed
+		j.match(0, v, row, operators.Insert, j.passed)
 	}
-	v, _ := j.table.at(key)
-	others := v.sides[1-s]
-	n := int64(0)
-	for k := range others {
-		if j.test != nil && !passed[k] {
+}
+
+// pair writes a row of side s together with one of the other side.
+func (j *join) pair(to *rowOutput, s int, row, partner storedRow, op operators.Op) {
+	to.put(j.side[s].first, j.side[s].rows, row)
+	to.put(j.side[1-s].first, j.side[1-s].rows, partner)
+	to.end(op)
+}
+
+// match emits what a row that comes or goes makes of the result. passed begins with the row's candidates.
+func (j *join) match(s int, v *joined, row storedRow, op operators.Op, passed []bool) {
+	other, others, n := &j.side[1-s], &v.sides[1-s], int64(0)
+	for k := range others.len() {
+		if j.pairs != nil && !passed[k] {
 			continue
 		}
 		n++
-		j.pair(s, row, &others[k], goes)
-		if other.counts {
-			if goes {
-				others[k].matches--
-			} else {
-				others[k].matches++
+		partner := other.rows.row(others, k)
+		if other.counts && op == operators.Insert {
+			if *partner.word(matchesWord)++; *partner.word(matchesWord) == 1 {
+				j.turned(1-s, partner, operators.Insert, operators.Delete)
+			}
+		}
+		if j.spec.Kind < Semi {
+			j.pair(j.emit, s, row, partner, op)
+		}
+		if other.counts && op == operators.Delete {
+			if *partner.word(matchesWord)--; *partner.word(matchesWord) == 0 {
+				j.turned(1-s, partner, operators.Delete, operators.Insert)
 			}
 		}
 	}
-	if j.test != nil {
-		passed = passed[len(others):]
-	}
-	if side.counts && n == 0 && !j.spec.Interval {
-		j.alone(s, row, goes)
-	} else if side.counts && n > 0 && s == 0 && j.spec.Kind == Semi {
-		j.left(row, goes)
-	}
-	if goes {
-		v.sides[s] = without(v.sides[s], row)
-		if len(v.sides[0])+len(v.sides[1]) == 0 {
-			j.table.drop(key)
-		}
-		return passed
-	}
-	r := joinedRow{row: row, matches: n, time: now}
-	if now > 0 && (len(v.sides[s]) == 0 || v.sides[s][len(v.sides[s])-1].time != now) {
-		j.ttl[s].touch(key, now)
-	}
-	if j.spec.Interval {
-		r.time = j.timeOf(s, row)
-		until := j.until(s, r.time)
-		if until <= j.wm { // nothing can match it any more
-			if n == 0 && side.counts {
-				j.alone(s, row, false)
-			}
-			return passed
-		}
-		j.due(key, until)
-	}
-	v.sides[s] = append(v.sides[s], r)
-	return passed
-}
-
-// pair emits a match, and what it changes for the other row.
-func (j *join) pair(s int, row string, other *joinedRow, goes bool) {
-	first := other.matches == 0 && !goes
-	last := other.matches == 1 && goes
-	op := operators.Insert
-	if goes {
-		op = operators.Delete
-	}
-	if j.spec.Kind >= Semi {
-		if s == 1 && (first || last) {
-			j.left(other.row, (j.spec.Kind == Semi) == last)
-		}
+	if !j.side[s].counts {
 		return
 	}
-	outer := j.side[1-s].outer && !j.spec.Interval
-	if outer && first {
-		j.padded(1-s, other.row, operators.Delete)
+	if *row.word(matchesWord) = n; n == 0 && !j.spec.Interval {
+		j.alone(s, row, op)
+	} else if n > 0 && j.spec.Kind == Semi {
+		j.left(row, op)
 	}
-	j.emit.part(j.side[s].first, j.side[s].rows, row)
-	j.emit.part(j.side[1-s].first, j.side[1-s].rows, other.row)
-	j.emit.end(op)
-	if outer && last {
-		j.padded(1-s, other.row, operators.Insert)
+}
+
+// turned emits what changes when a kept row gets its first match, or loses its last: the op of the row as one with a match, or the op of
+// the row as one without.
+func (j *join) turned(s int, row storedRow, matched, unmatched operators.Op) {
+	if j.spec.Kind == Semi {
+		j.left(row, matched)
+	} else if !j.spec.Interval {
+		j.alone(s, row, unmatched)
 	}
+}
+
+// keep adds a row to those of its key, which is key k of the batch, or takes it out.
+func (j *join) keep(s int, k int32, v *joined, row storedRow, op operators.Op) {
+	side, kept, t := &j.side[s], &v.sides[s], flow.Time(*row.word(timeWord))
+	j.found.counts[k]-- // those that are still to come
+	switch {
+	case op == operators.Delete:
+		side.rows.removeEqual(kept, row)
+		return
+	case j.spec.Interval && !j.spec.Clock && t <= j.wm:
+		j.forget(s, row)
+		return
+	case j.spec.Interval && (v.empty() || t < v.due):
+		v.due = t
+		j.dues.add(t, j.found.keys[k])
+	case side.TTL > 0 && (kept.n == 0 || *side.rows.row(kept, kept.len()-1).word(timeWord) != int64(t)):
+		side.ttl.touch(j.found.keys[k], t)
+	}
+	if kept.n == kept.room {
+		side.rows.reserve(kept, kept.len()+1+int(j.found.counts[k]))
+	}
+	side.rows.add(kept, row)
 }
 
 // left emits a row of the left alone.
-func (j *join) left(row string, goes bool) {
-	if goes {
-		j.emit.Packed(operators.Delete, row)
-	} else {
-		j.emit.Packed(operators.Insert, row)
-	}
-}
-
-// alone emits a row that has no match, if the join wants such rows.
-func (j *join) alone(s int, row string, goes bool) {
-	op := operators.Insert
-	if goes {
-		op = operators.Delete
-	}
-	switch {
-	case s == 0 && j.spec.Kind == Anti:
-		j.left(row, goes)
-	case j.side[s].outer:
-		j.padded(s, row, op)
-	}
-}
-
-func (j *join) padded(s int, row string, op operators.Op) {
-	other := &j.side[1-s]
-	j.emit.part(j.side[s].first, j.side[s].rows, row)
-	j.emit.nulls(other.first, len(other.rows))
+func (j *join) left(row storedRow, op operators.Op) {
+	j.emit.put(0, j.side[0].rows, row)
 	j.emit.end(op)
 }
 
-// without removes the newest row that is equal.
-func without(rows []joinedRow, row string) []joinedRow {
-	for i := len(rows) - 1; i >= 0; i-- {
-		if rows[i].row == row {
-			return slices.Delete(rows, i, i+1)
+// alone emits a row that has no match, if the join wants such rows.
+func (j *join) alone(s int, row storedRow, op operators.Op) {
+	switch {
+	case s == 0 && j.spec.Kind == Anti:
+		j.left(row, op)
+	case j.side[s].outer:
+		j.pair(j.emit, s, row, j.side[1-s].nulls, op)
+	}
+}
+
+// forget is called with a row of an interval that can match no more.
+func (j *join) forget(s int, row storedRow) {
+	if j.side[s].counts && *row.word(matchesWord) == 0 {
+		j.alone(s, row, operators.Insert)
+	}
+}
+
+// fire forgets the rows of an interval that can match no more by now.
+func (j *join) fire(now flow.Time) bool {
+	done := j.table.due(j.ctx, j.dues, now, (*joined).empty, func(t flow.Time, key string, v *joined) {
+		if v.due != t {
+			return
 		}
-	}
-	return rows
+		if j.spec.Windows {
+			j.closeWindow(v)
+		}
+		v.due = flow.MaxTime
+		for s := range v.sides {
+			j.side[s].rows.filter(&v.sides[s], func(row storedRow) bool {
+				until := flow.Time(*row.word(timeWord))
+				if until <= now {
+					j.forget(s, row)
+					return false
+				}
+				v.due = min(v.due, until)
+				return true
+			})
+		}
+		if !v.empty() {
+			j.dues.add(v.due, key)
+		}
+	})
+	j.emit.flush()
+	return done
 }
 
-// timeOf is the time of a packed row of side s, in milliseconds.
-func (j *join) timeOf(s int, row string) flow.Time {
-	ms := FloorDiv(j.side[s].rows.integer(row, j.sideOf(s).Rowtime), j.side[s].unit)
-	if f := j.sideOf(s).ToEpoch; f != nil {
-		ms = f(ms)
-	}
-	return flow.Time(ms)
-}
-
-func (j *join) until(s int, t flow.Time) flow.Time { return t.Add(j.sideOf(s).Keep) }
-
-func (j *join) due(key string, t flow.Time) {
-	j.dues.Register(t, flow.HashString(key), key, struct{}{})
-}
-
-// Watermark implements operators.Operator: rows of an interval that no other can match any more are forgotten.
+// Watermark implements operators.Operator.
 func (j *join) Watermark(w flow.Watermark) bool {
 	j.wm = max(j.wm, w.Time)
-	for n := 0; ; n++ {
-		t, ok := j.dues.PopDue(w.Time)
-		if !ok {
-			break
-		}
-		v, _ := j.table.at(t.Key)
-		for s := range v.sides {
-			kept := v.sides[s][:0]
-			for _, r := range v.sides[s] {
-				if j.until(s, r.time) > w.Time {
-					kept = append(kept, r)
-				} else if r.matches == 0 && j.side[s].counts {
-					j.alone(s, r.row, false)
-				}
-			}
-			clear(v.sides[s][len(kept):])
-			v.sides[s] = kept
-		}
-		if len(v.sides[0])+len(v.sides[1]) == 0 {
-			j.table.drop(t.Key)
-		}
-		if pause(j.ctx, n) {
-			j.emit.Flush()
-			return false
-		}
-	}
-	j.emit.Flush()
-	return true
+	return j.spec.Clock && w.Time < flow.MaxTime || j.fire(w.Time)
 }
 
 // ProcessingTime implements operators.Operator: rows whose time to live is over go, without a word to what is behind.
 func (j *join) ProcessingTime(now flow.Time) bool {
-	for s := range j.ttl {
-		j.ttl[s].each(now, func(key string, at flow.Time) {
-			if j.table.find(key) == nil {
-				return
-			}
+	for s := range j.side {
+		j.side[s].ttl.each(now, func(key string, at flow.Time) {
 			v, _ := j.table.at(key)
-			v.sides[s] = slices.DeleteFunc(v.sides[s], func(r joinedRow) bool { return v.came(&r) <= at })
-			if len(v.sides[0])+len(v.sides[1]) == 0 {
+			j.side[s].rows.filter(&v.sides[s], func(row storedRow) bool { return flow.Time(*row.word(timeWord)) > at })
+			if v.empty() {
 				j.table.drop(key)
 			}
 		})
 	}
-	return true
+	done := !j.spec.Clock || j.fire(now)
+	j.wake()
+	return done
 }
 
 // Finish implements operators.Operator.
@@ -512,19 +475,3 @@ func (j *join) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 
 // Close implements operators.Operator.
 func (j *join) Close() error { return nil }
-
-// integer is column k of a packed row, which is not null.
-func (f Form) integer(row string, k int) int64 {
-	at := (len(f) + 7) / 8
-	for i, p := range f[:k] {
-		switch {
-		case f.null(row, i):
-		case p == types.Texts:
-			size, w := uvarint(row[at:])
-			at += size + w
-		default:
-			at += 8
-		}
-	}
-	return int64(load(row[at:]))
-}

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/state"
 )
 
 // LookupConn finds rows in a table outside.
@@ -27,14 +28,26 @@ type LookupSpec struct {
 	Outer     bool
 	Condition func(*Runtime) Filter
 	Open      func() (LookupConn, error)
+	// Remember are the columns that tell rows of the input apart, if what was found for a row is to be kept until the row goes. It is
+	// taken back as it was then, though the table has changed. nil keeps no state.
+	Remember []int
 }
 
 type lookup struct {
 	operators.Stateless
-	spec LookupSpec
-	in   operators.Input[column.Batch]
-	out  Out
-	conn LookupConn
+	spec   LookupSpec
+	in     operators.Input[column.Batch]
+	out    Out
+	ctx    *operators.Context
+	conn   LookupConn
+	emit   *Builder
+	test   Filter   // nil for no condition
+	pairs  *Builder // the current row with what was found for it
+	passed []string // those of pairs that are emitted, packed
+	all    []int
+	buf    []byte
+	// given has for each row what was emitted for it, and then an empty text. A row that is there twice has that twice.
+	given *table[[]string]
 }
 
 // NewLookup returns an operator as spec says. Its result has the columns of the input, then those that were found.
@@ -52,66 +65,87 @@ func (o *lookup) Open(ctx *operators.Context) (err error) {
 	if o.conn, err = o.spec.Open(); err != nil {
 		return err
 	}
-	next, n := o.out.Next(), len(o.spec.Types)
-	both := append(slices.Clone(o.spec.Types), o.spec.Found...)
-	emit := NewBuilder(both, func(b *column.Batch) { next(b, flow.MinTime) })
-	var test Filter
-	passed := 0
-	pairs := NewBuilder(both, func(b *column.Batch) {
-		for _, i := range test(b, rowsOf(b)) {
-			passed++
-			emit.row(0, b, int(i))
-			if b.Ops != nil {
-				emit.end(b.Ops[i])
-			} else {
-				emit.end(operators.Insert)
-			}
-		}
-	})
+	both := slices.Concat(o.spec.Types, o.spec.Found)
+	o.ctx, o.all, o.emit, o.pairs = ctx, upTo(len(both)), NewBuilder(both, o.out.emitter()), NewBuilder(both, o.check)
 	if o.spec.Condition != nil {
-		test = o.spec.Condition(newRuntime(ctx.Clock))
+		o.test = o.spec.Condition(newRuntime(ctx.Clock))
 	}
-	keys := make([]column.Column, len(o.spec.Keys))
-	form := pick(o.out.Form, o.spec.Keys)
-	o.in.Record = func(b *column.Batch, _ flow.Time) {
-		rows := rowsOf(b)
-		for k, c := range o.spec.Keys {
-			keys[k] = column.Column{}
-			gather(&keys[k], &b.Columns[c], form[k], rows)
-		}
-		err := o.conn.Find(&column.Batch{Columns: keys, N: len(rows)}, func(i int, found *column.Batch) {
-			at, op := int(rows[i]), operators.Insert
-			if b.Ops != nil {
-				op = b.Ops[at]
-			}
-			to := emit
-			if passed = 0; test != nil {
-				to = pairs
-			}
-			for _, f := range rowsOf(found) {
-				for k := range o.spec.Types {
-					to.value(k, &b.Columns[k], at)
-				}
-				to.row(n, found, int(f))
-				to.end(op)
-				passed++
-			}
-			if test != nil {
-				passed = 0
-				pairs.Flush()
-			}
-			if passed == 0 && o.spec.Outer {
-				for k := range o.spec.Types {
-					emit.value(k, &b.Columns[k], at)
-				}
-				emit.nulls(n, len(o.spec.Found))
-				emit.end(op)
-			}
-		})
-		if err != nil {
-			ctx.Fail(fmt.Errorf("%s: %w", ctx.Name, err))
-		}
-		emit.Flush()
+	if o.spec.Remember != nil {
+		o.given, err = openTable(ctx, "found", textsCoding("found1:"+o.out.Form.fingerprint()))
+	}
+	o.in.Record = o.batch
+	return err
+}
+
+func (o *lookup) batch(b *column.Batch, _ flow.Time) {
+	rows := rowsOf(b)
+	keys := column.Batch{Columns: make([]column.Column, len(o.spec.Keys)), N: len(rows)}
+	for k, c := range o.spec.Keys {
+		gather(&keys.Columns[k], &b.Columns[c], o.out.Form[c], rows)
+	}
+	if err := o.conn.Find(&keys, func(i int, found *column.Batch) { o.join(b, int(rows[i]), found) }); err != nil {
+		o.ctx.Fail(fmt.Errorf("%s: %w", o.ctx.Name, err))
+	}
+	o.emit.Flush()
+}
+
+// join emits row i of b with the rows that were found for it.
+func (o *lookup) join(b *column.Batch, i int, found *column.Batch) {
+	n := len(o.spec.Types)
+	o.passed = o.passed[:0]
+	for _, f := range rowsOf(found) {
+		o.pairs.row(0, b, i)
+		o.pairs.row(n, found, int(f))
+		o.pairs.end(operators.Insert)
+	}
+	if o.pairs.Flush(); len(o.passed) == 0 && o.spec.Outer {
+		o.pairs.row(0, b, i)
+		o.pairs.nulls(n, len(o.spec.Found))
+		o.pass(&o.pairs.batch, 0)
+		reset(&o.pairs.batch)
+	}
+	if o.given != nil {
+		o.remember(b, i)
+	}
+	for _, row := range o.passed {
+		o.emit.Packed(b.Op(i), row)
+	}
+}
+
+// check notes the pairs for which the condition is true.
+func (o *lookup) check(pairs *column.Batch) {
+	rows := rowsOf(pairs)
+	if o.test != nil {
+		rows = o.test(pairs, rows)
+	}
+	for _, i := range rows {
+		o.pass(pairs, int(i))
+	}
+}
+
+func (o *lookup) pass(pairs *column.Batch, i int) {
+	o.buf = o.out.Form.Append(o.buf[:0], pairs, o.all, i)
+	o.passed = append(o.passed, string(o.buf))
+}
+
+// remember keeps what has passed for a row that comes. For a row that goes it has that pass which was kept.
+func (o *lookup) remember(b *column.Batch, i int) {
+	key := string(pick(o.out.Form, o.spec.Remember).Append(nil, b, o.spec.Remember, i))
+	v, _ := o.given.at(key)
+	if !b.Op(i).Retracts() {
+		*v = append(append(*v, o.passed...), "")
+	} else if end := slices.Index(*v, ""); end >= 0 {
+		o.passed, *v = append(o.passed[:0], (*v)[:end]...), (*v)[end+1:]
+	}
+	if len(*v) == 0 {
+		o.given.drop(key)
+	}
+}
+
+// Snapshot implements operators.Operator.
+func (o *lookup) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	if o.given != nil {
+		o.given.snapshot(s, o.ctx)
 	}
 	return nil
 }

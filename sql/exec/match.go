@@ -67,23 +67,8 @@ type MatchRead struct {
 type pending struct{ waiting, rows []rankedRow }
 
 var pendingCoding = coding[pending]{
-	append: func(buf []byte, v *pending) []byte {
-		for _, rows := range [][]rankedRow{v.waiting, v.rows} {
-			buf = appendInt(buf, int64(len(rows)))
-			for _, r := range rows {
-				buf = appendText(appendText(buf, r.order), r.row)
-			}
-		}
-		return buf
-	},
-	read: func(d *decoder, v *pending) {
-		*v = pending{}
-		for _, rows := range []*[]rankedRow{&v.waiting, &v.rows} {
-			for range d.count() {
-				*rows = append(*rows, rankedRow{d.text(), d.text()})
-			}
-		}
-	},
+	append: func(buf []byte, v *pending) []byte { return appendRanked(appendRanked(buf, v.waiting), v.rows) },
+	read:   func(d *decoder, v *pending) { *v = pending{readRanked(d), readRanked(d)} },
 }
 
 type match struct {
@@ -155,6 +140,7 @@ func (m *match) Open(ctx *operators.Context) (err error) {
 	}
 	m.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	m.table.each(func(key string, v *pending) {
+		m.timeOut(key, v)
 		for _, r := range v.waiting {
 			m.register(key, r.row)
 		}
@@ -171,10 +157,17 @@ func (m *match) register(key, row string) {
 	m.dues.Register(flow.Time(m.timeOf(row)), flow.HashString(key), key, struct{}{})
 }
 
+// timeOut has a partition looked at when WITHIN is over for the match that it has begun, so that a key without more rows is forgotten.
+func (m *match) timeOut(key string, v *pending) {
+	if m.spec.Within > 0 && !m.spec.Clock && len(v.rows) > 0 {
+		m.dues.Register(flow.Time(m.timeOf(v.rows[0].row)+m.spec.Within), flow.HashString(key), key, struct{}{})
+	}
+}
+
 func (m *match) batch(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	for _, i := range rowsOf(b) {
-		if b.Ops != nil && b.Ops[i].Retracts() {
+		if b.Columns[m.spec.By[0].Column].Null(int(i)) {
 			continue
 		}
 		buf = m.rows.Append(buf[:0], b, m.all, int(i))
@@ -188,13 +181,21 @@ func (m *match) batch(b *column.Batch, _ flow.Time) {
 		buf = m.key.Append(buf[:0], b, m.spec.Partition, int(i))
 		key := string(buf)
 		v, _ := m.table.at(key)
-		if m.spec.Clock {
+		switch {
+		case m.spec.Clock:
 			v.rows = append(v.rows, r)
 			m.find(key, v)
-			continue
+		case b.Op(int(i)).Retracts():
+			if at := slices.Index(v.waiting, r); at >= 0 {
+				v.waiting = slices.Delete(v.waiting, at, at+1)
+			}
+		default:
+			v.waiting = append(v.waiting, r)
+			m.register(key, r.row)
 		}
-		v.waiting = append(v.waiting, r)
-		m.register(key, r.row)
+		if len(v.waiting)+len(v.rows) == 0 {
+			m.table.drop(key)
+		}
 	}
 	m.emit.Flush()
 }
@@ -245,6 +246,7 @@ func (m *match) find(key string, v *pending) {
 					break
 				}
 			}
+			over = over || !m.spec.Clock && flow.Time(first+m.spec.Within) <= m.wm
 		}
 		end := 0
 		switch s.run(&m.spec.Pattern, 0, func(at int) outcome { end = at; return matched }) {
@@ -254,6 +256,7 @@ func (m *match) find(key string, v *pending) {
 				continue
 			}
 			v.rows = slices.Delete(v.rows, 0, start)
+			m.timeOut(key, v)
 			return
 		case failed:
 			start++

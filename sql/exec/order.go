@@ -1,8 +1,10 @@
 package exec
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
+	"strings"
 
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -84,4 +86,48 @@ func appendOrdered(buf []byte, s string) []byte {
 		}
 	}
 	return append(buf, 0, 0)
+}
+
+// rankedRow is a packed row with its orderKey.
+type rankedRow struct{ order, row string }
+
+func appendRanked(buf []byte, rows []rankedRow) []byte {
+	buf = appendInt(buf, int64(len(rows)))
+	for _, r := range rows {
+		buf = appendText(appendText(buf, r.order), r.row)
+	}
+	return buf
+}
+
+func readRanked(d *decoder) (rows []rankedRow) {
+	for range d.count() {
+		rows = append(rows, rankedRow{d.text(), d.text()})
+	}
+	return rows
+}
+
+// compare orders two stored rows as their orderKeys would.
+func (l *layout) compare(by []Order, a, b storedRow) int {
+	for _, o := range by {
+		c, at := 0, l.at[o.Column]
+		switch x, y := l.null(a, o.Column), l.null(b, o.Column); {
+		case x != y && x == o.NullsLast:
+			return 1
+		case x != y:
+			return -1
+		case l.form[o.Column] == types.Ints:
+			c = cmp.Compare(*a.word(at), *b.word(at))
+		case l.form[o.Column] == types.Floats:
+			c = cmp.Compare(orderedFloat(math.Float64frombits(uint64(*a.word(at)))), orderedFloat(math.Float64frombits(uint64(*b.word(at)))))
+		default:
+			c = strings.Compare(*a.text(at), *b.text(at))
+		}
+		if o.Desc {
+			c = -c
+		}
+		if c != 0 {
+			return c
+		}
+	}
+	return 0
 }

@@ -27,6 +27,10 @@ type OverSpec struct {
 	Preceding int64
 	// Span is a frame that Preceding cannot say; nil for none.
 	Span *Span
+	// Reverse goes through the ordered rows from the last to the first, for LEAD. Time is AtTheEnd then.
+	Reverse bool
+	// TTL is for how many milliseconds a partition is kept after its last row; 0 is for ever.
+	TTL flow.Time
 }
 
 // OverTime is when rows of OVER have their results.
@@ -49,6 +53,7 @@ type partition struct {
 	accs           unsafe.Pointer
 	results        []string // of frame, for ByChange
 	last           string   // the order of the last row that has its result, of a frame that does not begin with the partition
+	seen           flow.Time
 }
 
 type over struct {
@@ -65,6 +70,7 @@ type over struct {
 	table *table[partition]
 	emit  *Builder
 	dues  *timeservice.Timers[string, struct{}]
+	ttl   expiry
 	unit  int64
 	wm    flow.Time
 	one   column.Batch // the current row
@@ -103,14 +109,9 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 	next := o.out.Next()
 	o.emit = NewBuilder(o.result(), func(b *column.Batch) { next(b, flow.MinTime) })
 	o.table, err = openTable(ctx, "partitions", coding[partition]{
-		name: "over1:" + o.rows.fingerprint() + o.aggs.fingerprint(),
+		name: "over2:" + o.rows.fingerprint() + o.aggs.fingerprint(),
 		append: func(buf []byte, v *partition) []byte {
-			for _, rows := range [][]rankedRow{v.waiting, v.frame} {
-				buf = appendInt(buf, int64(len(rows)))
-				for _, r := range rows {
-					buf = appendText(appendText(buf, r.order), r.row)
-				}
-			}
+			buf = appendRanked(appendRanked(appendInt(buf, int64(v.seen)), v.waiting), v.frame)
 			buf = appendInt(appendText(buf, v.last), int64(len(v.results)))
 			for _, r := range v.results {
 				buf = appendText(buf, r)
@@ -121,12 +122,7 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 			return o.aggs.append(append(buf, 1), v.accs)
 		},
 		read: func(d *decoder, v *partition) {
-			*v = partition{}
-			for _, rows := range []*[]rankedRow{&v.waiting, &v.frame} {
-				for range d.count() {
-					*rows = append(*rows, rankedRow{d.text(), d.text()})
-				}
-			}
+			*v = partition{seen: flow.Time(d.int()), waiting: readRanked(d), frame: readRanked(d)}
 			v.last = d.text()
 			for range d.count() {
 				v.results = append(v.results, d.text())
@@ -145,13 +141,16 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
+	o.ttl.open(ctx, o.spec.TTL)
 	o.table.each(func(key string, v *partition) {
+		o.ttl.touch(key, v.seen)
 		if o.spec.Time == ByWatermark {
 			for _, r := range v.waiting {
 				o.register(key, r.row)
 			}
 		}
 	})
+	o.ttl.restored()
 	o.in.Record = o.batch
 	return nil
 }
@@ -167,7 +166,7 @@ func (o *over) register(key, row string) {
 func (o *over) batch(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	var touched []string
-	before := map[string]bool{}
+	before, now := map[string]bool{}, o.ttl.now()
 	for _, i := range rowsOf(b) {
 		buf = o.rows.Append(buf[:0], b, o.all, int(i))
 		r := rankedRow{row: string(buf)}
@@ -182,6 +181,7 @@ func (o *over) batch(b *column.Batch, _ flow.Time) {
 		buf = o.order.append(buf[:0], b, int(i))
 		r.order = string(buf)
 		v, _ := o.table.at(key)
+		o.touch(key, v, now)
 		if o.spec.Time == ByWatermark && o.spec.Preceding >= 0 && v.last != "" && r.order <= v.last {
 			o.ctx.Counters.LateDropped.Add(1)
 			continue
@@ -342,7 +342,7 @@ func (o *over) again(v *partition) {
 	for _, r := range came {
 		o.give(operators.Insert, r.row, r.order)
 	}
-	*v = partition{frame: rows, results: results}
+	*v = partition{frame: rows, results: results, seen: v.seen}
 }
 
 func (o *over) give(op operators.Op, row, result string) {
@@ -373,13 +373,17 @@ func (o *over) Watermark(w flow.Watermark) bool {
 	if o.spec.Time == AtTheEnd && w.Time == flow.MaxTime {
 		o.table.each(func(key string, _ *partition) { o.dueNow(key) })
 	}
-	for n := 0; ; n++ {
+	for n, now := 0, o.ttl.now(); ; n++ {
 		t, ok := o.dues.PopDue(w.Time)
 		if !ok {
 			break
 		}
 		v, _ := o.table.at(t.Key)
+		o.touch(t.Key, v, now)
 		slices.SortStableFunc(v.waiting, func(a, b rankedRow) int { return strings.Compare(a.order, b.order) })
+		if o.spec.Reverse {
+			slices.Reverse(v.waiting)
+		}
 		ready := len(v.waiting)
 		if o.spec.Time == ByWatermark {
 			ready = 0
@@ -409,7 +413,23 @@ func (o *over) dueNow(key string) {
 }
 
 // ProcessingTime implements operators.Operator.
-func (o *over) ProcessingTime(flow.Time) bool { return true }
+func (o *over) ProcessingTime(now flow.Time) bool {
+	o.ttl.expire(now, func(key string) flow.Time {
+		if v := o.table.find(key); v != nil && len(v.waiting) == 0 {
+			return v.seen
+		}
+		return flow.MinTime
+	}, o.table.drop)
+	return true
+}
+
+// touch has a partition live on from now.
+func (o *over) touch(key string, v *partition, now flow.Time) {
+	if v.seen != now {
+		v.seen = now
+		o.ttl.touch(key, now)
+	}
+}
 
 // Finish implements operators.Operator.
 func (o *over) Finish() bool { return true }

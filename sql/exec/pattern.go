@@ -37,8 +37,11 @@ func (s *search) run(p *Pattern, at int, then func(at int) outcome) outcome {
 	return s.times(p, 0, at, then)
 }
 
-// times has matched p n times.
+// times has matched p n times. Quantifiers of variables are Flink's, not the standard's: a greedy variable leaves no row that fits it to the
+// variable behind it, and an optional one is left out where that gives a match.
 func (s *search) times(p *Pattern, n, at int, then func(at int) outcome) outcome {
+	optional := p.Var >= 0 && p.Min == 0 && p.Max == 1
+	greedy := p.Var >= 0 && p.Min != p.Max && !p.Reluctant && !optional
 	again := func() outcome {
 		if p.Max >= 0 && n >= p.Max {
 			return failed
@@ -51,13 +54,13 @@ func (s *search) times(p *Pattern, n, at int, then func(at int) outcome) outcome
 		})
 	}
 	stop := func() outcome {
-		if n < p.Min {
+		if n < p.Min || greedy && at < s.rows && s.test(s.so, p.Var, at) {
 			return failed
 		}
 		return then(at)
 	}
 	first, second := again, stop
-	if p.Reluctant {
+	if p.Reluctant || optional {
 		first, second = stop, again
 	}
 	if r := first(); r != failed {

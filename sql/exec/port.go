@@ -30,9 +30,23 @@ type Out struct {
 	held [2]heldRows // of each input
 }
 
+// emitter returns the function that emits a batch. It is for Open.
+func (o *Out) emitter() func(b *column.Batch) {
+	next := o.Next()
+	return func(b *column.Batch) { next(b, flow.MinTime) }
+}
+
+// frameRows is after how many rows for each channel an exchange ships what it has. The engine counts a batch as one record, so its own
+// limits would let millions of rows wait in a channel, far from the processor's caches. Rows that a filter has dropped count, too: so the
+// rare side of a join keeps up with the busy one.
+const frameRows = 2 * column.BatchRows
+
 // Partition implements operators.OutputPort.
 func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (operators.Partition, error) {
-	s := &splitter{form: o.Form}
+	s := &splitter{Shipper: ship, form: o.Form, limit: frameRows * spec.Channels}
+	if spec.Strategy != operators.Broadcast { // whose batches are in several channels at once
+		ship = s
+	}
 	if spec.Strategy == operators.Hash && spec.Channels > 1 {
 		route, ok := spec.Route.(*Route)
 		if !ok {
@@ -50,20 +64,25 @@ func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (o
 	if err != nil {
 		return nil, err
 	}
-	s.next = s.out.Next()
+	s.next, s.exchange = s.out.Next(), p
 	return p, o.Attach(&operators.Input[column.Batch]{Record: s.record})
 }
 
 // splitter is in front of an exchange.
 type splitter struct {
-	out     operators.Output[column.Batch]
-	next    operators.Next[column.Batch]
-	form    Form
-	route   *Route // nil if a batch stays whole
-	channel []uint16
-	parts   [][]int32 // the rows of each channel
-	target  int
-	key     []byte
+	operators.Shipper
+	exchange       operators.Partition
+	waiting, limit int            // rows since the exchange was flushed, and how many make it flush
+	free           []column.Batch // that their consumers are done with
+	out            operators.Output[column.Batch]
+	next           operators.Next[column.Batch]
+	form           Form
+	route          *Route // nil if a batch stays whole
+	channel        []uint16
+	parts          [][]int32 // the rows of each channel
+	target         int
+	key            []byte
+	copy           column.Batch
 }
 
 func (s *splitter) record(b *column.Batch, t flow.Time) {
@@ -72,10 +91,18 @@ func (s *splitter) record(b *column.Batch, t flow.Time) {
 		return
 	}
 	if s.route == nil {
-		whole := compact(b, s.form)
-		s.next(&whole, t)
-		return
+		s.send(b, rows, t)
+	} else {
+		s.split(b, rows, t)
 	}
+	if s.waiting += b.N; s.waiting >= s.limit {
+		s.waiting = 0
+		s.exchange.Flush()
+	}
+}
+
+// split sends each row to the channel of its key.
+func (s *splitter) split(b *column.Batch, rows []int32, t flow.Time) {
 	for c := range s.parts {
 		s.parts[c] = s.parts[c][:0]
 	}
@@ -85,13 +112,39 @@ func (s *splitter) record(b *column.Batch, t flow.Time) {
 		c := s.channel[flow.KeyGroup(h, len(s.channel))]
 		s.parts[c] = append(s.parts[c], r)
 	}
-	part := *b
 	for c, rows := range s.parts {
-		if len(rows) == 0 {
-			continue
+		if len(rows) > 0 {
+			s.target = c
+			s.send(b, rows, t)
 		}
-		part.Rows, s.target = rows, c
-		own := compact(&part, s.form)
-		s.next(&own, t)
 	}
+}
+
+// send hands a copy of some rows to the exchange.
+func (s *splitter) send(b *column.Batch, rows []int32, t flow.Time) {
+	if len(s.free) == 0 {
+		s.free = append(s.free, column.Batch{})
+	}
+	last := len(s.free) - 1
+	s.copy, s.free = s.free[last], s.free[:last]
+	copyRows(&s.copy, b, s.form, rows)
+	s.next(&s.copy, t)
+}
+
+// freePerChannel is how many batches are kept to be used again, for each channel: about as many full ones as can be under way.
+const freePerChannel = 32
+
+// Empty implements operators.Shipper. A frame that comes back still has the batches that it has carried, and their memory is used again.
+func (s *splitter) Empty(channel int) flow.Batch {
+	frame := s.Shipper.Empty(channel)
+	if r, ok := frame.(*flow.Records[column.Batch]); ok {
+		carried := r.Values[:cap(r.Values)]
+		for i := 0; i < len(carried) && carried[i].N > 0; i++ {
+			if len(s.free) < freePerChannel*max(1, len(s.parts)) {
+				s.free = append(s.free, carried[i])
+			}
+			carried[i] = column.Batch{}
+		}
+	}
+	return frame
 }

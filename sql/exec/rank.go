@@ -2,14 +2,13 @@ package exec
 
 import (
 	"slices"
-	"strings"
+	"sort"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // RankSpec describes Top-N: of each partition the rows in places Offset < n ≤ End by an order.
@@ -33,53 +32,53 @@ type RankSpec struct {
 	ToEpoch func(ms int64) int64
 	// Remember keeps a mark of partitions that were emitted, so that what comes for them later is dropped.
 	Remember bool
-	TTL      flow.Time
+	// MiniBatch lets a place have one change for all rows of a batch.
+	MiniBatch bool
+	TTL       flow.Time
 }
 
+// ranked is what is kept of a partition.
 type ranked struct {
-	rows []rankedRow
+	rows rowList // in order
 	done bool
 	seen flow.Time
 }
 
-type rankedRow struct{ order, row string }
-
-var rankedCoding = coding[ranked]{
-	append: func(buf []byte, v *ranked) []byte {
-		done := int64(0)
-		if v.done {
-			done = 1
-		}
-		buf = appendInt(appendInt(appendInt(buf, done), int64(v.seen)), int64(len(v.rows)))
-		for _, r := range v.rows {
-			buf = appendText(appendText(buf, r.order), r.row)
-		}
-		return buf
-	},
-	read: func(d *decoder, v *ranked) {
-		*v = ranked{done: d.int() != 0, seen: flow.Time(d.int())}
-		for range d.count() {
-			v.rows = append(v.rows, rankedRow{d.text(), d.text()})
-		}
-	},
-}
+func (v *ranked) empty() bool { return v.rows.n == 0 && !v.done }
 
 type rank struct {
-	spec   RankSpec
-	in     operators.Input[column.Batch]
-	out    Out
-	ctx    *operators.Context
-	rows   Form
-	key    Form
-	all    []int
-	order  orderKey
-	table  *table[ranked]
-	emit   *Builder
-	ttl    expiry
-	dues   *timeservice.Timers[string, struct{}]
-	unit   int64
-	wm     flow.Time
-	before []rankedRow
+	spec  RankSpec
+	in    operators.Input[column.Batch]
+	out   Out
+	ctx   *operators.Context
+	rows  *layout
+	key   Form
+	table *table[ranked]
+	emit  *rowOutput
+	ttl   expiry
+	dues  *agenda
+	unit  int64
+	wm    flow.Time
+
+	// Of the current batch.
+	found          distincts
+	input          rowList
+	sorted, starts []int32
+	best           []storedRow
+}
+
+func (r *rank) coding() coding[ranked] {
+	return coding[ranked]{
+		name: "rank2:" + r.rows.form.fingerprint(),
+		append: func(buf []byte, v *ranked) []byte {
+			done := int64(0)
+			if v.done {
+				done = 1
+			}
+			return appendInt(appendInt(r.rows.append(buf, &v.rows), done), int64(v.seen))
+		},
+		read: func(d *decoder, v *ranked) { *v = ranked{r.rows.read(d), d.int() != 0, flow.Time(d.int())} },
+	}
 }
 
 // NewRank returns an operator as spec says.
@@ -105,25 +104,20 @@ func (r *rank) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // Open implements operators.Operator.
 func (r *rank) Open(ctx *operators.Context) (err error) {
 	r.ctx, r.wm = ctx, ctx.RestoredWatermark
-	r.rows, r.all = FormOf(r.spec.Types...), upTo(len(r.spec.Types))
-	r.key = pick(r.rows, r.spec.Partition)
-	r.order = newOrderKey(r.spec.By, r.spec.Types)
-	next := r.out.Next()
-	r.emit = NewBuilder(r.result(), func(b *column.Batch) { next(b, flow.MinTime) })
-	c := rankedCoding
-	c.name = "rank1:" + r.rows.fingerprint()
-	if r.table, err = openTable(ctx, "rank", c); err != nil {
+	r.rows = newLayout(FormOf(r.spec.Types...), 0)
+	r.key = pick(r.rows.form, r.spec.Partition)
+	r.emit, r.dues = newRowOutput(r.out.Form, r.out.emitter()), newAgenda()
+	if r.table, err = openTable(ctx, "rank", r.coding()); err != nil {
 		return err
 	}
 	r.ttl.open(ctx, r.spec.TTL)
-	r.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	if r.spec.Due >= 0 {
 		r.unit = MillisUnit(r.spec.Types[r.spec.Due])
 	}
 	r.table.each(func(key string, v *ranked) {
 		r.ttl.touch(key, v.seen)
-		if r.spec.Due >= 0 && !v.done && len(v.rows) > 0 {
-			r.dues.Register(r.due(v), flow.HashString(key), key, struct{}{})
+		if r.spec.Due >= 0 && v.rows.n > 0 {
+			r.dues.add(r.due(v.rows.first), key)
 		}
 	})
 	r.ttl.restored()
@@ -139,152 +133,185 @@ func pick(f Form, columns []int) Form {
 	return p
 }
 
-// due is when a partition is emitted.
-func (r *rank) due(v *ranked) flow.Time {
-	ms := FloorDiv(r.rows.integer(v.rows[0].row, r.spec.Due), r.unit)
-	if r.spec.ToEpoch != nil {
-		ms = r.spec.ToEpoch(ms)
-	}
-	return flow.Time(ms).Add(-r.spec.Early)
+// due is when a partition is emitted that has this row first.
+func (r *rank) due(row storedRow) flow.Time {
+	return epochTime(r.rows.integer(row, r.spec.Due), r.unit, r.spec.ToEpoch).Add(-r.spec.Early)
 }
+
+// maxMerged is the most places of a partition that takes the rows of a batch at once: each of its places is looked at then.
+const maxMerged = 128
 
 func (r *rank) batch(b *column.Batch, _ flow.Time) {
-	now := r.ttl.now()
-	var buf []byte
-	for _, i := range rowsOf(b) {
-		buf = r.key.Append(buf[:0], b, r.spec.Partition, int(i))
-		key := string(buf)
-		buf = r.order.append(buf[:0], b, int(i))
-		row := rankedRow{order: string(buf)}
-		v, _ := r.table.at(key)
-		if r.ttl.ttl > 0 && v.seen != now {
+	rows, s := rowsOf(b), &r.spec
+	if s.End <= s.Offset {
+		return
+	}
+	r.found.of(r.key, b, s.Partition, rows)
+	values, now := r.table.all(r.found.keys, r.found.hashes), r.ttl.now()
+	for k, v := range values {
+		if s.TTL > 0 && v.seen != now {
 			v.seen = now
-			r.ttl.touch(key, now)
-		}
-		goes := b.Ops != nil && b.Ops[i].Retracts()
-		if v.done || !goes && !r.spec.Changes && len(v.rows) >= r.spec.End && !r.better(row.order, v.rows[len(v.rows)-1].order) {
-			continue // it has no place, and will get none
-		}
-		buf = r.rows.Append(buf[:0], b, r.all, int(i))
-		row.row = string(buf)
-		if r.spec.Due >= 0 {
-			r.later(key, v, row, goes)
-			continue
-		}
-		r.change(v, row, goes)
-		if len(v.rows) == 0 {
-			r.table.drop(key)
+			r.ttl.touch(r.found.keys[k], now)
 		}
 	}
-	r.emit.Flush()
+	if s.MiniBatch && s.Number && !s.Changes && s.Due < 0 && s.End <= maxMerged {
+		r.byPartition(b, rows, values)
+	} else {
+		r.byRow(b, rows, values)
+	}
+	r.table.sweep((*ranked).empty)
+	r.emit.flush()
 }
 
-func (r *rank) better(a, b string) bool { return a < b || r.spec.NewestFirst && a == b }
+// byRow takes rows one after the other.
+func (r *rank) byRow(b *column.Batch, rows []int32, values []*ranked) {
+	r.rows.load(&r.input, b, rows)
+	for i, k := range r.found.place {
+		switch v, row := values[k], r.rows.row(&r.input, i); {
+		case v.done:
+		case b.Op(int(rows[i])).Retracts():
+			r.remove(&v.rows, row)
+		case r.spec.Due < 0:
+			r.insert(&v.rows, row)
+		default:
+			r.later(r.found.keys[k], &v.rows, row)
+		}
+	}
+}
+
+// byPartition takes the rows of each partition at once.
+func (r *rank) byPartition(b *column.Batch, rows []int32, values []*ranked) {
+	r.sorted, r.starts = sized(r.sorted, len(rows)), sized(r.starts, len(values))
+	r.found.sorted(r.sorted, r.starts, rows)
+	r.rows.load(&r.input, b, r.sorted)
+	from := 0
+	for k, v := range values {
+		to := from + int(r.found.counts[k])
+		r.merge(&v.rows, from, to)
+		from = to
+	}
+}
+
+// merge takes the current rows from ≤ i < to into a partition, and emits one change for each place that has another row then.
+func (r *rank) merge(kept *rowList, from, to int) {
+	had := kept.len()
+	r.rows.reserve(kept, min(r.spec.End, had+to-from))
+	r.best = sized(r.best, r.spec.End)
+	best := r.best[:had]
+	for n := range best {
+		best[n] = r.rows.row(kept, n)
+	}
+	for i := from; i < to; i++ {
+		row, at := r.rows.row(&r.input, i), len(best)
+		for at > 0 && r.before(row, best[at-1]) {
+			at--
+		}
+		if at < r.spec.End {
+			best = best[:min(len(best)+1, r.spec.End)]
+			copy(best[at+1:], best[at:])
+			best[at] = row
+		}
+	}
+	for n := r.spec.Offset; n < len(best); n++ {
+		r.replace(r.rowAt(kept, n), best[n], n)
+	}
+	kept.n = int32(len(best))
+	for n := len(best) - 1; n >= 0 && best[n] != r.rows.row(kept, n); n-- { // kept rows only move to the back
+		r.rows.set(r.rows.row(kept, n), best[n])
+	}
+}
+
+// before says whether a row that comes stands in front of one that is there.
+func (r *rank) before(row, other storedRow) bool {
+	c := r.rows.compare(r.spec.By, row, other)
+	return c < 0 || c == 0 && r.spec.NewestFirst
+}
 
 // later takes a row of a partition that is emitted when it is due.
-func (r *rank) later(key string, v *ranked, row rankedRow, goes bool) {
-	old := flow.MinTime
-	if len(v.rows) > 0 {
-		old = r.due(v)
-	}
-	if !goes && r.due(&ranked{rows: []rankedRow{row}}) <= r.wm {
+func (r *rank) later(key string, kept *rowList, row storedRow) {
+	due := r.due(row)
+	if due <= r.wm {
 		r.ctx.Counters.LateDropped.Add(1)
-		if len(v.rows) == 0 {
-			r.table.drop(key)
-		}
 		return
 	}
-	r.place(v, row, goes)
-	if len(v.rows) == 0 {
-		r.table.drop(key)
-		return
+	if kept.n == 0 || due < r.due(kept.first) {
+		r.dues.add(due, key)
 	}
-	if due := r.due(v); due != old {
-		r.dues.Register(due, flow.HashString(key), key, struct{}{})
-	}
+	r.insert(kept, row)
 }
 
-// place puts a row where it belongs, or takes it away, and returns where that was; -1 for a row that was not there.
-func (r *rank) place(v *ranked, row rankedRow, goes bool) int {
-	at, _ := slices.BinarySearchFunc(v.rows, row, func(a, b rankedRow) int { return strings.Compare(a.order, b.order) })
-	if goes {
-		for ; at < len(v.rows) && v.rows[at].order == row.order; at++ {
-			if v.rows[at].row == row.row {
-				v.rows = slices.Delete(v.rows, at, at+1)
-				return at
-			}
-		}
-		return -1
-	}
-	if !r.spec.NewestFirst {
-		for at < len(v.rows) && v.rows[at].order == row.order {
-			at++
-		}
-	}
-	v.rows = slices.Insert(v.rows, at, row)
-	if !r.spec.Changes && len(v.rows) > r.spec.End {
-		v.rows = slices.Delete(v.rows, r.spec.End, len(v.rows))
-	}
-	return at
-}
-
-// shown are the rows that have a place in the result.
-func (r *rank) shown(rows []rankedRow) []rankedRow {
-	return rows[min(r.spec.Offset, len(rows)):min(r.spec.End, len(rows))]
-}
-
-// change emits what a row that comes or goes makes of the result.
-func (r *rank) change(v *ranked, row rankedRow, goes bool) {
-	r.before = append(r.before[:0], r.shown(v.rows)...)
-	at := r.place(v, row, goes)
-	if at < 0 || at >= r.spec.End {
-		return
-	}
-	after := r.shown(v.rows)
-	if !r.spec.Number {
-		r.swap(at, after, goes)
-		return
-	}
-	for n := max(0, at-r.spec.Offset); n < max(len(r.before), len(after)); n++ {
-		place := int64(r.spec.Offset + n + 1)
-		switch {
-		case n >= len(after):
-			r.one(operators.Delete, r.before[n].row, place)
-		case n >= len(r.before):
-			r.one(operators.Insert, after[n].row, place)
-		case r.before[n].row != after[n].row:
-			r.one(operators.UpdateBefore, r.before[n].row, place)
-			r.one(operators.UpdateAfter, after[n].row, place)
-		}
-	}
-}
-
-// swap emits the row that has left the result, and the one that has come into it, because of a row that came or went at place at.
-func (r *rank) swap(at int, after []rankedRow, goes bool) {
-	room := r.spec.End - r.spec.Offset
-	first, last := max(0, at-r.spec.Offset), room-1
-	out, in := last, first
-	if goes {
-		out, in = first, last
-	}
-	left, entered := out < len(r.before), in < len(after)
+// insert puts a row in its place.
+func (r *rank) insert(kept *rowList, row storedRow) {
+	full := !r.spec.Changes && kept.len() >= r.spec.End
 	switch {
-	case left && entered:
-		if r.before[out].row != after[in].row {
-			r.one(operators.UpdateBefore, r.before[out].row, 0)
-			r.one(operators.UpdateAfter, after[in].row, 0)
+	case full && !r.before(row, r.rows.row(kept, kept.len()-1)): // it has no place, and will get none
+	case full && kept.n == 1:
+		r.replace(kept.first, row, 0)
+		r.rows.set(kept.first, row)
+	default:
+		at := sort.Search(kept.len(), func(n int) bool { return r.before(row, r.rows.row(kept, n)) })
+		r.rows.insert(kept, at, row)
+		if r.shifted(kept, at, false); full {
+			r.rows.truncate(kept, r.spec.End)
 		}
-	case left:
-		r.one(operators.Delete, r.before[out].row, 0)
-	case entered:
-		r.one(operators.Insert, after[in].row, 0)
 	}
 }
 
-func (r *rank) one(op operators.Op, row string, place int64) {
-	r.emit.part(0, r.rows, row)
+// remove takes a row out, if it is there.
+func (r *rank) remove(kept *rowList, row storedRow) {
+	order := func(n int) int { return r.rows.compare(r.spec.By, row, r.rows.row(kept, n)) }
+	for at, _ := sort.Find(kept.len(), order); at < kept.len() && order(at) == 0; at++ {
+		if r.rows.equal(row, r.rows.row(kept, at)) {
+			r.shifted(kept, at, true)
+			r.rows.remove(kept, at)
+			return
+		}
+	}
+}
+
+// shifted emits what changes because row at of kept has come, or is about to go.
+func (r *rank) shifted(kept *rowList, at int, goes bool) {
+	for n := max(at, r.spec.Offset); n < min(kept.len(), r.spec.End); n++ {
+		with, without := r.rowAt(kept, n), r.rowAt(kept, n+1)
+		if !r.spec.Number { // the rows in between stay in the result
+			without = r.rowAt(kept, r.spec.End)
+		}
+		if goes {
+			with, without = without, with
+		}
+		if r.replace(without, with, n); !r.spec.Number {
+			return
+		}
+	}
+}
+
+// rowAt is row n of kept; the zero row if there are fewer.
+func (r *rank) rowAt(kept *rowList, n int) storedRow {
+	if n >= kept.len() {
+		return storedRow{}
+	}
+	return r.rows.row(kept, n)
+}
+
+// replace emits that place n has another row now, unless partitions are emitted when they are due. The zero row stands for none.
+func (r *rank) replace(old, now storedRow, n int) {
+	switch {
+	case r.spec.Due >= 0 || old == now:
+	case old.words == nil:
+		r.one(operators.Insert, now, n)
+	case now.words == nil:
+		r.one(operators.Delete, old, n)
+	case !r.rows.equal(old, now):
+		r.one(operators.UpdateBefore, old, n)
+		r.one(operators.UpdateAfter, now, n)
+	}
+}
+
+// one emits the row of place n, which counts from 0.
+func (r *rank) one(op operators.Op, row storedRow, n int) {
+	r.emit.put(0, r.rows, row)
 	if r.spec.Number {
-		r.emit.integer(len(r.rows), place)
+		r.emit.integer(len(r.spec.Types), int64(n+1))
 	}
 	r.emit.end(op)
 }
@@ -292,31 +319,17 @@ func (r *rank) one(op operators.Op, row string, place int64) {
 // Watermark implements operators.Operator: it emits the partitions that are due.
 func (r *rank) Watermark(w flow.Watermark) bool {
 	r.wm = max(r.wm, w.Time)
-	for n := 0; r.spec.Due >= 0; n++ {
-		t, ok := r.dues.PopDue(w.Time)
-		if !ok {
-			break
+	done := r.table.due(r.ctx, r.dues, w.Time, (*ranked).empty, func(t flow.Time, _ string, v *ranked) {
+		if v.done || r.due(v.rows.first) != t {
+			return
 		}
-		v := r.table.find(t.Key)
-		if v == nil || v.done || len(v.rows) == 0 || r.due(v) != t.Time {
-			continue
+		for n := r.spec.Offset; n < min(v.rows.len(), r.spec.End); n++ {
+			r.one(operators.Insert, r.rows.row(&v.rows, n), n)
 		}
-		for i, row := range r.shown(v.rows) {
-			r.one(operators.Insert, row.row, int64(r.spec.Offset+i+1))
-		}
-		if r.spec.Remember {
-			v, _ := r.table.at(t.Key)
-			v.rows, v.done = nil, true
-		} else {
-			r.table.drop(t.Key)
-		}
-		if pause(r.ctx, n) {
-			r.emit.Flush()
-			return false
-		}
-	}
-	r.emit.Flush()
-	return true
+		v.rows, v.done = rowList{}, r.spec.Remember
+	})
+	r.emit.flush()
+	return done
 }
 
 // ProcessingTime implements operators.Operator.

@@ -197,3 +197,19 @@ func rowsOf(b *column.Batch) []int32 {
 	}
 	return r
 }
+
+// integer is column k of a packed row, which is not null.
+func (f Form) integer(row string, k int) int64 {
+	at := (len(f) + 7) / 8
+	for i, p := range f[:k] {
+		switch {
+		case f.null(row, i):
+		case p == types.Texts:
+			size, w := uvarint(row[at:])
+			at += size + w
+		default:
+			at += 8
+		}
+	}
+	return int64(load(row[at:]))
+}

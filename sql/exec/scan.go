@@ -2,6 +2,8 @@ package exec
 
 import (
 	"errors"
+	"math"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -29,6 +31,8 @@ type ScanSpec struct {
 	Watermark func(*Runtime) Kernel
 	Rowtime   int
 	TimeType  types.Type
+	// Idleness is after how long without a row a split holds no watermark back; 0 is for never.
+	Idleness time.Duration
 }
 
 // NewScan returns the operator of a source.
@@ -36,7 +40,7 @@ func NewScan(spec ScanSpec) operators.Operator {
 	w := timeservice.NoWatermarks[column.Batch]()
 	if spec.Watermark != nil {
 		// A batch has the watermark to go out behind it as its time.
-		w = timeservice.Punctuated(func(_ *column.Batch, t flow.Time) (flow.Time, bool) { return t, t != flow.MinTime })
+		w = timeservice.Punctuated(func(_ *column.Batch, t flow.Time) (flow.Time, bool) { return t, t != flow.MinTime }).WithIdleness(spec.Idleness)
 	}
 	policy := operators.FailJob
 	if _, ok := spec.Source.(interface{ JudgesRejects() }); ok { // such a source fails by itself where its table says so
@@ -94,7 +98,7 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	return m, nil
 }
 
-// scanReader is what all splits of a subtask share: Flink has one watermark for them.
+// scanReader is what all splits of a subtask share.
 type scanReader struct {
 	connectors.Reader[column.Batch]
 	clock     timeservice.Clock
@@ -102,9 +106,6 @@ type scanReader struct {
 	watermark Kernel
 	rowtime   int
 	unit      int64
-	seen      flow.Time // largest watermark of a row
-	sent      flow.Time // that went out last
-	at        flow.Time // when, by the clock
 	piece     column.Batch
 	err       error
 }
@@ -115,32 +116,36 @@ func (r *scanReader) Open(s connectors.Split) (connectors.SplitReader[column.Bat
 	if err != nil {
 		return nil, err
 	}
-	return &scanSplit{inner, r}, nil
+	return &scanSplit{SplitReader: inner, r: r}, nil
 }
 
+// scanSplit has a watermark of its own: a partition that is read ahead of the others must not make their rows late.
 type scanSplit struct {
 	connectors.SplitReader[column.Batch]
-	r *scanReader
+	r    *scanReader
+	seen flow.Time // largest watermark of a row
+	sent flow.Time // that went out last
+	at   flow.Time // when, by the clock
 }
 
 // Poll implements connectors.SplitReader.
 func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (connectors.Status, flow.Time, error) {
 	r := s.r
 	status, next, err := s.SplitReader.Poll(min(max, batchesPerPoll), func(b *column.Batch, _ flow.Time) {
-		r.take(b, emit)
+		s.take(b, emit)
 	})
 	if err = errors.Join(err, r.err); err != nil || r.watermark == nil {
 		return status, next, err
 	}
 	now := r.clock.Now()
-	switch due := r.at.Add(watermarkInterval); {
-	case r.seen <= r.sent || r.at == 0:
-		if r.at == 0 {
-			r.at = now
+	switch due := s.at.Add(watermarkInterval); {
+	case s.seen <= s.sent || s.at == 0:
+		if s.at == 0 {
+			s.at = now
 		}
 	case now >= due:
-		r.sent, r.at = r.seen, now
-		emit(&column.Batch{Columns: r.piece.Columns}, r.seen) // no rows, but the watermark
+		s.sent, s.at = s.seen, now
+		emit(&column.Batch{Columns: r.piece.Columns}, s.seen) // no rows, but the watermark
 	case status == connectors.Idle:
 		next = min(next, due)
 	}
@@ -150,7 +155,8 @@ func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (conn
 var errRowtimeNull = errors.New("the rowtime column has a null, and event time needs a value in each row: filter such rows out in front, or compute the column with COALESCE")
 
 // take computes a batch, and emits it in pieces with a watermark behind each.
-func (r *scanReader) take(b *column.Batch, emit func(b *column.Batch, t flow.Time)) {
+func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time)) {
+	r := s.r
 	out := r.calc(b)
 	if out == nil || r.err != nil {
 		return
@@ -171,16 +177,17 @@ func (r *scanReader) take(b *column.Batch, emit func(b *column.Batch, t flow.Tim
 	}
 	marks := r.watermark(out, rows)
 	r.piece = *out
-	from := 0
+	from, highest := 0, int64(math.MinInt64)
 	for k, i := range rows {
-		if marks.Nulls != nil && marks.Null(int(i)) {
+		if marks.Ints[i] <= highest || marks.Null(int(i)) {
 			continue
 		}
-		r.seen = max(r.seen, flow.Time(FloorDiv(marks.Ints[i], r.unit)))
-		if r.seen-r.sent > watermarkInterval {
-			r.sent, r.at = r.seen, r.clock.Now()
+		highest = marks.Ints[i]
+		s.seen = max(s.seen, flow.Time(millis(highest, r.unit)))
+		if s.seen-s.sent > watermarkInterval {
+			s.sent, s.at = s.seen, r.clock.Now()
 			r.piece.Rows = rows[from : k+1]
-			emit(&r.piece, r.seen)
+			emit(&r.piece, s.seen)
 			from = k + 1
 		}
 	}
@@ -196,6 +203,14 @@ func MillisUnit(t types.Type) int64 {
 		return 1_000_000
 	}
 	return 1_000
+}
+
+// millis is FloorDiv by a MillisUnit. A division by a constant is several times as fast as one by a variable.
+func millis(v, unit int64) int64 {
+	if unit == 1_000 {
+		return FloorDiv(v, 1_000)
+	}
+	return FloorDiv(v, 1_000_000)
 }
 
 // microPrecision is the largest precision of times that are kept in microseconds.

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -16,8 +17,10 @@ type SinkSpec struct {
 	// Types and Names are those of the table: a null in a column that is NOT NULL fails the job. nil for no such check.
 	Types []types.Type
 	Names []string
-	// Upserts leaves out what an UpdateAfter behind it replaces.
-	Upserts bool
+	// DropNulls drops such a row instead.
+	DropNulls bool
+	// Upserts is the key of a table that takes no UpdateBefore; nil for other tables.
+	Upserts []int
 }
 
 // NewSink returns an operator as spec says.
@@ -36,7 +39,7 @@ func (c *checked) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 	if err != nil {
 		return nil, err
 	}
-	k := &checkedWriter{WrappedWriter: connectors.WrappedWriter[column.Batch]{Writer: w}, upserts: c.spec.Upserts, names: c.spec.Names}
+	k := &checkedWriter{WrappedWriter: connectors.WrappedWriter[column.Batch]{Writer: w}, spec: &c.spec}
 	for i, t := range c.spec.Types {
 		if t.NotNull {
 			k.required = append(k.required, i)
@@ -48,8 +51,7 @@ func (c *checked) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 type checkedWriter struct {
 	connectors.WrappedWriter[column.Batch]
 	required []int
-	names    []string
-	upserts  bool
+	spec     *SinkSpec
 }
 
 // Write implements connectors.Writer.
@@ -60,28 +62,40 @@ func (w *checkedWriter) Write(b *column.Batch, t flow.Time) error {
 	}
 	for _, k := range w.required {
 		c := &b.Columns[k]
-		if c.Nulls == nil {
+		null := func(i int32) bool { return c.Null(int(i)) }
+		if c.Nulls == nil || !slices.ContainsFunc(rows, null) {
 			continue
 		}
-		for _, i := range rows {
-			if c.Null(int(i)) {
-				return connectors.Permanent(fmt.Errorf("column %s is NOT NULL, and a row has null there: filter such rows out, or use COALESCE", w.names[k]))
-			}
+		if !w.spec.DropNulls {
+			return connectors.Permanent(fmt.Errorf("column %s is NOT NULL, and a row has null there: filter such rows out, use COALESCE, "+
+				"or SET 'table.exec.sink.not-null-enforcer' = 'DROP'", w.spec.Names[k]))
 		}
-	}
-	if w.upserts && b.Ops != nil {
-		kept := make([]int32, 0, len(rows))
-		for _, i := range rows {
-			if b.Ops[i] != operators.UpdateBefore {
-				kept = append(kept, i)
-			}
-		}
-		if len(kept) == 0 {
+		if rows = slices.DeleteFunc(slices.Clone(rows), null); len(rows) == 0 {
 			return nil
 		}
 		part := *b
-		part.Rows = kept
-		return w.Writer.Write(&part, t)
+		part.Rows, b = rows, &part
+	}
+	if w.spec.Upserts != nil && b.Ops != nil {
+		b = w.upserts(b, rows)
 	}
 	return w.Writer.Write(b, t)
+}
+
+// upserts leaves out each UpdateBefore that the next row replaces. Any other becomes a Delete: a filter has dropped its UpdateAfter, or
+// that has another key.
+func (w *checkedWriter) upserts(b *column.Batch, rows []int32) *column.Batch {
+	part := *b
+	part.Rows, part.Ops = make([]int32, 0, len(rows)), slices.Clone(b.Ops)
+	for n, i := range rows {
+		if b.Ops[i] == operators.UpdateBefore {
+			differs := func(k int) bool { return !sameValue(&b.Columns[k], w.spec.Types[k].Physical(), i, rows[n+1]) }
+			if n+1 < len(rows) && !slices.ContainsFunc(w.spec.Upserts, differs) {
+				continue
+			}
+			part.Ops[i] = operators.Delete
+		}
+		part.Rows = append(part.Rows, i)
+	}
+	return &part
 }

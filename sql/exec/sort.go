@@ -22,6 +22,17 @@ type SortSpec struct {
 	Skip, Limit int
 }
 
+// sorting is the state of a sorter.
+type sorting struct {
+	last flow.Time
+	rows []rankedRow
+}
+
+var sortingCoding = coding[sorting]{
+	append: func(buf []byte, v *sorting) []byte { return appendRanked(appendInt(buf, int64(v.last)), v.rows) },
+	read:   func(d *decoder, v *sorting) { *v = sorting{flow.Time(d.int()), readRanked(d)} },
+}
+
 type sorter struct {
 	spec  SortSpec
 	in    operators.Input[column.Batch]
@@ -29,7 +40,7 @@ type sorter struct {
 	ctx   *operators.Context
 	all   []int
 	order orderKey
-	table *table[ranked]
+	table *table[sorting]
 	emit  *Builder
 	rows  []rankedRow       // all that wait; the table has them at checkpoints only
 	gone  map[rankedRow]int // how many of them were taken away
@@ -57,12 +68,12 @@ func (o *sorter) Open(ctx *operators.Context) (err error) {
 	if o.spec.Rowtime >= 0 {
 		o.unit = MillisUnit(o.spec.Types[o.spec.Rowtime])
 	}
-	c := rankedCoding
-	c.name = "sort1:" + o.out.Form.fingerprint()
+	c := sortingCoding
+	c.name = "sort2:" + o.out.Form.fingerprint()
 	if o.table, err = openTable(ctx, "rows", c); err != nil {
 		return err
 	}
-	o.table.each(func(_ string, v *ranked) { o.rows, o.last = append(o.rows, v.rows...), v.seen })
+	o.table.each(func(_ string, v *sorting) { o.rows, o.last = append(o.rows, v.rows...), v.last })
 	o.in.Record = o.batch
 	return nil
 }
@@ -143,7 +154,7 @@ func (o *sorter) Finish() bool { return true }
 func (o *sorter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	o.settle()
 	v, _ := o.table.at("")
-	v.rows, v.seen = slices.Clone(o.rows), o.last
+	v.rows, v.last = slices.Clone(o.rows), o.last
 	o.table.snapshot(s, o.ctx)
 	return nil
 }

@@ -22,11 +22,17 @@ var textKey = func() codec.Key[string] {
 type table[V any] struct {
 	*state.Table[string, V]
 	name string
+
+	// Of the last call of all.
+	keys   []string
+	hashes []uint64
+	values []*V
+	unused []int
 }
 
 // openTable makes a table, with what was restored.
 func openTable[V any](ctx *operators.Context, name string, c flow.Codec[V]) (*table[V], error) {
-	t := &table[V]{state.NewKeyedTable(textKey, c, ctx.Groups, ctx.MaxParallelism), name}
+	t := &table[V]{Table: state.NewKeyedTable(textKey, c, ctx.Groups, ctx.MaxParallelism), name: name}
 	t.Rows.Cool(ctx.Cold)
 	return t, t.Rows.Restore(ctx.Restore, ctx.UID, name)
 }
@@ -35,6 +41,43 @@ func openTable[V any](ctx *operators.Context, name string, c flow.Codec[V]) (*ta
 func (t *table[V]) at(key string) (v *V, fresh bool) {
 	h := flow.HashString(key)
 	return t.Upsert(h, &key)
+}
+
+// all are the values of many keys, made where they are not there. They may be written to until the next call on the table.
+func (t *table[V]) all(keys []string, hashes []uint64) []*V {
+	t.keys, t.hashes, t.values = keys, hashes, sized(t.values, len(keys))
+	t.UpsertBatch(hashes, keys, t.values)
+	return t.values
+}
+
+// sweep deletes those keys of the last call of all whose values are empty now.
+func (t *table[V]) sweep(empty func(v *V) bool) {
+	t.unused = t.unused[:0]
+	for k, v := range t.values {
+		if empty(v) {
+			t.unused = append(t.unused, k)
+		}
+	}
+	clear(t.values)
+	for _, k := range t.unused {
+		t.Delete(t.hashes[k], &t.keys[k])
+	}
+}
+
+// due visits the keys of an agenda whose time has come by now, but for those that are empty, and deletes those that are empty afterwards.
+// It returns false when it pauses because the outputs are full.
+func (t *table[V]) due(ctx *operators.Context, a *agenda, now flow.Time, empty func(v *V) bool, visit func(at flow.Time, key string, v *V)) (done bool) {
+	for at, ok := a.next(now); ok; at, ok = a.next(now) {
+		for k, v := range t.all(a.keys, a.hashes) {
+			if !empty(v) {
+				visit(at, a.keys[k], v)
+			}
+		}
+		if t.sweep(empty); ctx.Task.Full() {
+			return false
+		}
+	}
+	return true
 }
 
 // find is the value of a key to read, nil for none.

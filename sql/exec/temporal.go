@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// TemporalSpec describes a join of rows with the version of a table that was valid at their time: input 0 has the rows, which are only
-// inserted, input 1 the versions, each valid from its time to that of the next of its key.
+// TemporalSpec describes a join of rows with the version of a table that was valid at their time: input 0 has the rows,
+// input 1 the versions, each valid from its time to that of the next of its key.
 type TemporalSpec struct {
 	Left, Right Side
 	// Outer emits rows without a version as well.
@@ -124,13 +124,10 @@ func (o *temporal) due(key string, t flow.Time) {
 func (o *temporal) left(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	for _, i := range rowsOf(b) {
-		if b.Ops != nil && b.Ops[i].Retracts() {
-			continue
-		}
 		buf = o.keys[0].Append(buf[:0], b, o.spec.Left.Keys, int(i))
 		key := string(buf)
 		buf = o.rows[0].Append(buf[:0], b, o.all[0], int(i))
-		row := version{row: string(buf)}
+		row := version{row: string(buf), gone: b.Op(int(i)).Retracts()}
 		if o.spec.Now {
 			var v versions
 			if at := o.table.find(key); at != nil && !o.keys[0].anyNull(key) {
@@ -208,7 +205,11 @@ func (o *temporal) join(row version, known []version) {
 	} else {
 		o.emit.nulls(len(o.rows[0]), len(o.rows[1]))
 	}
-	o.emit.end(operators.Insert)
+	if row.gone {
+		o.emit.end(operators.Delete)
+	} else {
+		o.emit.end(operators.Insert)
+	}
 }
 
 // Watermark implements operators.Operator: what has waited for it is joined.

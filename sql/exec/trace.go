@@ -184,7 +184,7 @@ func (g *group) peek(key string) (results any) {
 
 // Trace implements operators.Traceable.
 func (j *join) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
-	j.out.hold(t, input, v, upTo(len(j.sideOf(input).Types)), input*len(j.spec.Left.Types), forMatch)
+	j.out.hold(t, input, v, upTo(len(j.side[input].Types)), input*len(j.spec.Left.Types), forMatch)
 }
 
 // Trace implements operators.Traceable.
@@ -198,7 +198,12 @@ func (o *temporal) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 
 // Trace implements operators.Traceable.
 func (o *sessions) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	o.out.hold(t, 0, v, o.all, 0, forWindow)
+	o.out.hold(t, 0, v, upTo(len(o.spec.Types)), 0, forWindow)
+}
+
+// Trace implements operators.Traceable. The trace goes on with the next window of the row's key.
+func (o *panes) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	o.out.hold(t, 0, v, o.spec.Keys, 0, forWindow)
 }
 
 // Trace implements operators.Traceable.
@@ -214,7 +219,7 @@ func (o *sorter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 // Trace implements operators.Traceable.
 func (r *rank) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	if r.spec.Due >= 0 {
-		r.out.hold(t, 0, v, r.all, 0, "for a place among the first rows, which the watermark decides")
+		r.out.hold(t, 0, v, upTo(len(r.spec.Types)), 0, "for a place among the first rows, which the watermark decides")
 	}
 }
 

@@ -22,24 +22,33 @@ func waitsOf(kind string, dues dueTimes) operators.Waits {
 }
 
 func (g *group) Waits() (operators.Waits, bool) {
-	return waitsOf("window", g.ends), g.spec.Due >= 0 && !g.spec.Clock
+	return waitsOf("window", g.dues.times), g.spec.Due >= 0 && !g.spec.Clock
+}
+
+func (o *panes) Waits() (operators.Waits, bool) {
+	if o.window.Kind == Session {
+		return waitsOf("session", o.dues.times), !o.byClock()
+	}
+	return waitsOf("window", o.dues.times), !o.byClock()
 }
 
 func (o *sessions) Waits() (operators.Waits, bool) {
-	return waitsOf("session", o.dues), o.spec.Rowtime >= 0
+	return waitsOf("session", o.dues.times), o.spec.Rowtime >= 0
 }
 
 func (o *temporal) Waits() (operators.Waits, bool) { return waitsOf("join", o.dues), !o.spec.Now }
 
-func (r *rank) Waits() (operators.Waits, bool) { return waitsOf("timers", r.dues), r.spec.Due >= 0 }
+func (r *rank) Waits() (operators.Waits, bool) {
+	return waitsOf("timers", r.dues.times), r.spec.Due >= 0
+}
 
 func (m *match) Waits() (operators.Waits, bool) { return waitsOf("timers", m.dues), !m.spec.Clock }
 
 func (o *over) Waits() (operators.Waits, bool) { return waitsOf("timers", o.dues), o.dues.Len() > 0 }
 
 func (j *join) Waits() (operators.Waits, bool) {
-	if j.spec.Kind == Inner { // its results wait for nothing
-		return operators.Waits{Kind: "join", Next: flow.MaxTime}, j.spec.Interval
+	if j.spec.Kind == Inner && !j.spec.Windows { // its results wait for nothing
+		return operators.Waits{Kind: "join", Next: flow.MaxTime}, j.spec.Interval && !j.spec.Clock
 	}
-	return waitsOf("join", j.dues), j.spec.Interval
+	return waitsOf("join", j.dues.times), j.spec.Interval && !j.spec.Clock
 }

@@ -8,8 +8,6 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
-	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // WindowKind is the kind of a window table function.
@@ -54,35 +52,53 @@ func (s *WindowSpec) Columns() []types.Type {
 
 // local is the time on the clocks of the zone, as if it were UTC.
 func (s *WindowSpec) local(ms int64) int64 {
-	if s.Zone == nil {
+	if s.Zone == nil || s.Zone == time.UTC {
 		return ms
 	}
-	_, offset := time.UnixMilli(ms).In(s.Zone).Zone()
-	return ms + int64(offset)*1000
+	return ms + offsetAt(ms, s.Zone)
 }
 
-// epoch is the reverse of local.
-func (s *WindowSpec) epoch(local int64) int64 { return EpochOf(local, s.Zone) }
+// offsetAt is by how many milliseconds the clocks of a zone are ahead of UTC at a time.
+func offsetAt(ms int64, zone *time.Location) int64 {
+	_, seconds := time.UnixMilli(ms).In(zone).Zone()
+	return int64(seconds) * 1000
+}
 
-// EpochOf is the time in milliseconds at which clocks in a zone show local; nil is UTC. A time that they leave out is that behind the
-// gap.
+// last is the last time of a window that ends at end by the clocks of the zone.
+func (s *WindowSpec) last(end int64) flow.Time { return flow.Time(EpochOf(end, s.Zone) - 1) }
+
+// floor is the start of the step, of a length, that has a time.
+func (s *WindowSpec) floor(ms, step int64) int64 { return s.Offset + FloorDiv(ms-s.Offset, step)*step }
+
+// EpochOf is the time in milliseconds at which a window ends that ends at local by the clocks of a zone; nil is UTC. Of a time that the
+// clocks show twice it is the later one. A time that they leave out is moved on by the length of the gap.
 func EpochOf(local int64, zone *time.Location) int64 {
-	if zone == nil {
+	if zone == nil || zone == time.UTC {
 		return local
 	}
-	t := time.UnixMilli(local).UTC()
-	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), zone).UnixMilli()
+	after := offsetAt(local+millisPerDay, zone)
+	if offsetAt(local-1-after, zone) == after {
+		return local - after
+	}
+	return local - offsetAt(local-millisPerDay, zone)
+}
+
+// epochTime is a value of a time column, of which unit are a millisecond, as the time of watermarks. toEpoch may be nil.
+func epochTime(v, unit int64, toEpoch func(ms int64) int64) flow.Time {
+	if toEpoch != nil {
+		return flow.Time(toEpoch(millis(v, unit)))
+	}
+	return flow.Time(millis(v, unit))
 }
 
 // each calls f with the windows of a time, which begin at start and end before end, the first first.
 func (s *WindowSpec) each(ms int64, f func(start, end int64)) {
-	floor := func(step int64) int64 { return s.Offset + FloorDiv(ms-s.Offset, step)*step }
 	switch s.Kind {
 	case Tumble:
-		start := floor(s.Size)
+		start := s.floor(ms, s.Size)
 		f(start, start+s.Size)
 	case Hop:
-		last := floor(s.Step)
+		last := s.floor(ms, s.Step)
 		start := last
 		for start-s.Step > ms-s.Size {
 			start -= s.Step
@@ -93,7 +109,7 @@ func (s *WindowSpec) each(ms int64, f func(start, end int64)) {
 			}
 		}
 	case Cumulate:
-		start := floor(s.Size)
+		start := s.floor(ms, s.Size)
 		for end := start + s.Step; end <= start+s.Size; end += s.Step {
 			if end > ms {
 				f(start, end)
@@ -108,6 +124,12 @@ type window struct {
 	spec WindowSpec
 	in   operators.Input[column.Batch]
 	out  Out
+	unit int64 // of Rowtime
+
+	// Of the current batch.
+	starts, ends, times []int64
+	rows                []int32 // of the input, one for each row of the result
+	copies, result      column.Batch
 }
 
 // NewWindow returns an operator as spec says.
@@ -126,256 +148,72 @@ func (o *window) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *window) Open(ctx *operators.Context) error {
-	next, n := o.out.Next(), len(o.spec.Types)
-	unit := int64(0)
-	if o.spec.Rowtime >= 0 {
-		unit = MillisUnit(o.spec.Types[o.spec.Rowtime])
-	}
-	wide := &column.Batch{Columns: make([]column.Column, n+3)}
-	var rows []int32
-	o.in.Record = func(b *column.Batch, t flow.Time) {
-		starts, ends, times := &wide.Columns[n], &wide.Columns[n+1], &wide.Columns[n+2]
-		now := int64(0)
-		if unit == 0 {
-			now = int64(ctx.Clock.Now())
-		}
-		starts.Ints, ends.Ints, times.Ints, rows = starts.Ints[:0], ends.Ints[:0], times.Ints[:0], rows[:0]
-		for _, i := range rowsOf(b) {
-			ms := now
-			if unit != 0 {
-				c := &b.Columns[o.spec.Rowtime]
-				if c.Nulls != nil && c.Null(int(i)) {
-					continue
-				}
-				ms = FloorDiv(c.Ints[i], unit)
-			}
-			o.spec.each(o.spec.local(ms), func(start, end int64) {
-				starts.Ints, ends.Ints = append(starts.Ints, start*1000), append(ends.Ints, end*1000)
-				times.Ints = append(times.Ints, (o.spec.epoch(end)-1)*1000)
-				rows = append(rows, i)
-			})
-		}
-		for k := range b.Columns {
-			gather(&wide.Columns[k], &b.Columns[k], o.out.Form[k], rows)
-		}
-		if wide.N, wide.Ops = len(rows), nil; b.Ops != nil {
-			wide.Ops = make([]operators.Op, len(rows))
-			for k, i := range rows {
-				wide.Ops[k] = b.Ops[i]
-			}
-		}
-		next(wide, t)
-		for k := range b.Columns {
-			wide.Columns[k] = column.Column{}
-		}
-	}
-	return nil
-}
-
-// sessions keeps rows until their session has ended.
-type sessions struct {
-	spec  WindowSpec
-	in    operators.Input[column.Batch]
-	out   Out
-	ctx   *operators.Context
-	rows  Form
-	key   Form
-	all   []int
-	unit  int64
-	table *table[[]session]
-	emit  *Builder
-	dues  *timeservice.Timers[string, struct{}]
-	wm    flow.Time
-}
-
-// session is rows with no gap between them, from the first's time to the gap behind the last's.
-type session struct {
-	start, end int64
-	rows       []string
-}
-
-var sessionCoding = coding[[]session]{
-	append: func(buf []byte, v *[]session) []byte {
-		buf = appendInt(buf, int64(len(*v)))
-		for _, s := range *v {
-			buf = appendInt(appendInt(appendInt(buf, s.start), s.end), int64(len(s.rows)))
-			for _, r := range s.rows {
-				buf = appendText(buf, r)
-			}
-		}
-		return buf
-	},
-	read: func(d *decoder, v *[]session) {
-		*v = nil
-		for range d.count() {
-			s := session{start: d.int(), end: d.int()}
-			for range d.count() {
-				s.rows = append(s.rows, d.text())
-			}
-			*v = append(*v, s)
-		}
-	},
-}
-
-// Ports implements operators.Operator.
-func (o *sessions) Ports() ([]operators.InputPort, []operators.OutputPort) {
-	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
-}
-
-// Open implements operators.Operator.
-func (o *sessions) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.wm = ctx, ctx.RestoredWatermark
-	o.rows, o.all = FormOf(o.spec.Types...), upTo(len(o.spec.Types))
-	o.key = pick(o.rows, o.spec.Partition)
+	next := o.out.Next()
 	if o.spec.Rowtime >= 0 {
 		o.unit = MillisUnit(o.spec.Types[o.spec.Rowtime])
 	}
-	next := o.out.Next()
-	o.emit = NewBuilder(append(slices.Clone(o.spec.Types), o.spec.Columns()...), func(b *column.Batch) { next(b, flow.MinTime) })
-	c := sessionCoding
-	c.name = "session1:" + o.rows.fingerprint()
-	if o.table, err = openTable(ctx, "sessions", c); err != nil {
-		return err
-	}
-	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
-	o.table.each(func(key string, v *[]session) {
-		for _, s := range *v {
-			o.due(key, s.end)
-		}
-	})
-	o.in.Record = o.batch
-	return nil
-}
-
-// due has a session's end looked at when the watermark, or the clock, has come to it.
-func (o *sessions) due(key string, end int64) {
-	t := flow.Time(o.spec.epoch(end) - 1)
-	o.dues.Register(t, flow.HashString(key), key, struct{}{})
-	if o.spec.Rowtime < 0 {
-		o.ctx.Task.WakeAt(t)
-	}
-}
-
-func (o *sessions) batch(b *column.Batch, _ flow.Time) {
-	now := int64(o.ctx.Clock.Now())
-	var buf []byte
-	for _, i := range rowsOf(b) {
-		ms := now
-		if o.spec.Rowtime >= 0 {
-			c := &b.Columns[o.spec.Rowtime]
-			if c.Nulls != nil && c.Null(int(i)) {
-				continue
-			}
-			ms = FloorDiv(c.Ints[i], o.unit)
-		}
-		ms = o.spec.local(ms)
-		buf = o.key.Append(buf[:0], b, o.spec.Partition, int(i))
-		key := string(buf)
-		buf = o.rows.Append(buf[:0], b, o.all, int(i))
-		row := string(buf)
-		v, _ := o.table.at(key)
-		if b.Ops != nil && b.Ops[i].Retracts() {
-			o.remove(*v, ms, row)
-			continue
-		}
-		s := session{start: ms, end: ms + o.spec.Size, rows: []string{row}}
-		from := 0
-		for from < len(*v) && (*v)[from].end < s.start {
-			from++
-		}
-		to := from
-		for ; to < len(*v) && (*v)[to].start <= s.end; to++ { // those that touch become one
-			t := (*v)[to]
-			s.start, s.end = min(s.start, t.start), max(s.end, t.end)
-			s.rows = append(t.rows, s.rows...)
-		}
-		if flow.Time(o.spec.epoch(s.end)-1) <= o.wm && o.spec.Rowtime >= 0 {
-			o.ctx.Counters.LateDropped.Add(1)
-			if len(*v) == 0 {
-				o.table.drop(key)
-			}
-			continue
-		}
-		*v = slices.Replace(*v, from, to, s)
-		o.due(key, s.end)
-	}
-}
-
-// remove takes a row out of its session, which goes on as it is.
-func (o *sessions) remove(all []session, ms int64, row string) {
-	for k := range all {
-		if s := &all[k]; s.start <= ms && ms < s.end {
-			if at := slices.Index(s.rows, row); at >= 0 {
-				s.rows = slices.Delete(s.rows, at, at+1)
-			}
+	o.in.Record = func(b *column.Batch, t flow.Time) {
+		if len(rowsOf(b)) == 0 {
 			return
 		}
-	}
-}
-
-// fire emits the sessions that have ended by now.
-func (o *sessions) fire(now flow.Time) bool {
-	n := len(o.rows)
-	for k := 0; ; k++ {
-		t, ok := o.dues.PopDue(now)
-		if !ok {
-			break
+		rowtime, now := &column.Column{}, int64(0)
+		if o.spec.Rowtime >= 0 {
+			rowtime = &b.Columns[o.spec.Rowtime]
+		} else {
+			now = int64(ctx.Clock.Now())
 		}
-		v, _ := o.table.at(t.Key)
-		kept := (*v)[:0]
-		for _, s := range *v {
-			end := o.spec.epoch(s.end)
-			if flow.Time(end-1) > now {
-				kept = append(kept, s)
-				continue
-			}
-			for _, row := range s.rows {
-				o.emit.part(0, o.rows, row)
-				o.emit.integer(n, s.start*1000)
-				o.emit.integer(n+1, s.end*1000)
-				o.emit.integer(n+2, (end-1)*1000)
-				o.emit.end(operators.Insert)
-			}
+		if o.spec.Kind == Tumble && rowtime.Nulls == nil {
+			o.tumble(b, rowtime, now)
+			next(o.widened(b), t)
+			return
 		}
-		clear((*v)[len(kept):])
-		if *v = kept; len(kept) == 0 {
-			o.table.drop(t.Key)
-		}
-		if pause(o.ctx, k) {
-			o.emit.Flush()
-			return false
+		for rows := rowsOf(b); len(rows) > 0; {
+			rows = o.repeat(b, rows, rowtime, now)
+			next(o.widened(&o.copies), t)
 		}
 	}
-	o.emit.Flush()
-	return true
-}
-
-// Watermark implements operators.Operator.
-func (o *sessions) Watermark(w flow.Watermark) bool {
-	o.wm = max(o.wm, w.Time)
-	return o.spec.Rowtime < 0 || o.fire(w.Time)
-}
-
-// ProcessingTime implements operators.Operator.
-func (o *sessions) ProcessingTime(now flow.Time) bool {
-	if o.spec.Rowtime >= 0 {
-		return true
-	}
-	done := o.fire(now)
-	if next, ok := o.dues.Next(); ok {
-		o.ctx.Task.WakeAt(next)
-	}
-	return done
-}
-
-// Finish implements operators.Operator.
-func (o *sessions) Finish() bool { return true }
-
-// Snapshot implements operators.Operator.
-func (o *sessions) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx)
 	return nil
 }
 
-// Close implements operators.Operator.
-func (o *sessions) Close() error { return nil }
+// widened is a batch with the columns of the windows behind its own.
+func (o *window) widened(b *column.Batch) *column.Batch {
+	columns := append(o.result.Columns[:0], b.Columns...)
+	o.result = *b
+	o.result.Columns = append(columns, column.Column{Ints: o.starts}, column.Column{Ints: o.ends}, column.Column{Ints: o.times})
+	return &o.result
+}
+
+// tumble finds the one window of each row. The rows stay where they are. ms is the time of all rows if windows go by the clock.
+func (o *window) tumble(b *column.Batch, rowtime *column.Column, ms int64) {
+	o.starts, o.ends, o.times = sized(o.starts, b.N), sized(o.ends, b.N), sized(o.times, b.N)
+	starts, ends, times := o.starts, o.ends, o.times
+	var start, end, last int64 // of the row before
+	for _, r := range rowsOf(b) {
+		if o.unit != 0 {
+			ms = millis(rowtime.Ints[r], o.unit)
+		}
+		if local := o.spec.local(ms); local < start || local >= end {
+			o.spec.each(local, func(from, to int64) { start, end, last = from, to, int64(o.spec.last(to)) })
+		}
+		starts[r], ends[r], times[r] = start*1000, end*1000, last*1000
+	}
+}
+
+// repeat copies rows once for each of their windows, until a batch is full. It returns the rows that are left.
+func (o *window) repeat(b *column.Batch, rows []int32, rowtime *column.Column, ms int64) []int32 {
+	o.starts, o.ends, o.times, o.rows = o.starts[:0], o.ends[:0], o.times[:0], o.rows[:0]
+	for ; len(rows) > 0 && len(o.rows) < column.BatchRows; rows = rows[1:] {
+		if rowtime.Null(int(rows[0])) {
+			continue
+		}
+		if o.unit != 0 {
+			ms = millis(rowtime.Ints[rows[0]], o.unit)
+		}
+		o.spec.each(o.spec.local(ms), func(start, end int64) {
+			o.starts, o.ends = append(o.starts, start*1000), append(o.ends, end*1000)
+			o.times, o.rows = append(o.times, int64(o.spec.last(end))*1000), append(o.rows, rows[0])
+		})
+	}
+	copyRows(&o.copies, b, o.out.Form, o.rows)
+	return rows
+}

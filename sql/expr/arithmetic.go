@@ -79,7 +79,7 @@ func wholes[T int8 | int16 | int32 | int64](op string) func(to, a, b []int64, ro
 
 // quotients checks for 0, and that a null has no say in it.
 func quotients(c *Call, args []Kernel) Kernel {
-	out, t := &result{}, c.T
+	out, t, divide := &result{}, c.T, c.Name == "/"
 	return func(b *column.Batch, rows []int32) *column.Column {
 		x, y := args[0](b, rows), args[1](b, rows)
 		to := out.ints(b.N)
@@ -93,7 +93,7 @@ func quotients(c *Call, args []Kernel) Kernel {
 				to[r] = 0
 				continue
 			}
-			if c.Name == "/" {
+			if divide {
 				to[r] = wrap(t.Kind, x.Ints[r]/d)
 			} else {
 				to[r] = wrap(t.Kind, x.Ints[r]%d)
@@ -218,8 +218,9 @@ func smallSum(args []Kernel, fa, fb int64, minus bool) Kernel {
 	return func(b *column.Batch, rows []int32) *column.Column {
 		x, y := args[0](b, rows), args[1](b, rows)
 		to := out.ints(b.N)
+		xs, ys, fa, fb := x.Ints, y.Ints, fa, fb
 		for _, r := range rows {
-			to[r] = x.Ints[r]*fa + y.Ints[r]*fb
+			to[r] = xs[r]*fa + ys[r]*fb
 		}
 		out.nullWhere(x, y)
 		return &out.Column

@@ -243,11 +243,14 @@ func (b *binder) arithmetic(e *ast.Binary, l, r Expr) (Expr, error) {
 	return nil, wrong(e, "no "+e.Op+" for "+kindOf(lt)+" and "+kindOf(rt), hint)
 }
 
-// compare is l op r with the implicit casts that Flink makes: between numbers, from a text to a date or time, and, but for = and <>, to
+// compare is l op r with the implicit casts that Flink makes: between numbers, from a text to a date, time or BOOLEAN, and, but for = and <>, to
 // a number.
 func (b *binder) compare(e ast.Node, op string, l, r Expr) (Expr, error) {
 	lt, rt := l.Type(), r.Type()
 	t, ok := comparable(lt, rt)
+	if lt.Kind == types.Boolean && rt.IsText() || lt.IsText() && rt.Kind == types.Boolean {
+		t, ok = types.Of(types.Boolean), true
+	}
 	if !ok && (op[0] == '<' && op != "<>" || op[0] == '>') {
 		if t, ok = rt, lt.IsText() && rt.IsNumber(); !ok {
 			t, ok = lt, rt.IsText() && lt.IsNumber()
@@ -462,7 +465,7 @@ func (b *binder) cast(e *ast.Cast) (Expr, error) {
 		}
 		return nil, wrong(e, "no cast from "+kindOf(from)+" to "+kindOf(e.To), hint)
 	}
-	return newCast(x, e.To, e.Try), nil
+	return newCast(x, e.To, e.Try || b.scope.Env != nil && b.scope.Env.LegacyCasts), nil
 }
 
 // field is x.name.

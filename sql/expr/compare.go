@@ -227,14 +227,14 @@ func pickConstant[T cmp.Ordered](op string) func(a []T, v T, rows, kept []int32)
 
 // pickPairs is pickConstant for two columns.
 func pickPairs[T cmp.Ordered](op string) func(a, b []T, rows, kept []int32) int {
-	less, equal, greater := truth(op)
+	answer := answers[T](op)
+	var truths []int64
 	return func(a, b []T, rows, kept []int32) (n int) {
+		truths = sized(truths, len(a))
+		answer(truths, a, b, rows)
 		for _, r := range rows {
-			x, y := a[r], b[r]
 			kept[n] = r
-			if x < y && less || x == y && equal || x > y && greater || op == "<>" && x != y {
-				n++
-			}
+			n += int(truths[r])
 		}
 		return n
 	}

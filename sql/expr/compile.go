@@ -114,7 +114,7 @@ func notNull(c *column.Column, rows []int32) []int32 {
 // sized is s with n places; what is in them does not count.
 func sized[T any](s []T, n int) []T {
 	if cap(s) < n {
-		return make([]T, max(n, column.BatchRows))
+		return make([]T, n, max(n, 2*cap(s)))
 	}
 	return s[:n]
 }

@@ -116,7 +116,7 @@ func defineClock() {
 	clock := func(name string, t types.Type, at func(now time.Time, env *Env) int64) {
 		t.NotNull = true
 		define(name+"()", prepared(func(_ *Call, env *Env) any {
-			return intFunc(func(*row) int64 { return at(env.now(), env) })
+			return batchFunc(func() int64 { return at(env.now(), env) })
 		}), isVolatile, returns(func([]Expr) types.Type { return t }))
 	}
 	instant := func(now time.Time, _ *Env) int64 { return ltz.OfStd(now) }
@@ -142,7 +142,7 @@ func defineClock() {
 
 func defineUnix() {
 	define("UNIX_TIMESTAMP() bigint!", prepared(func(_ *Call, env *Env) any {
-		return intFunc(func(*row) int64 { return env.now().Unix() })
+		return batchFunc(func() int64 { return env.now().Unix() })
 	}), isVolatile)
 	define("UNIX_TIMESTAMP(text[, text]) bigint", prepared(func(_ *Call, env *Env) any {
 		var cache datePatterns
@@ -266,8 +266,17 @@ func formatTime(c *Call, env *Env) any {
 	var last moment // and its text: times that come one after the other are often the same in it
 	var pattern, text string
 	t := c.Args[0].Type()
+	_, fixed := constantText(c.Args[1])
+	var from, to int64 // of a timestamp with a fixed pattern: the values from ≤ v < to have that text, too
 	return textFunc(func(r *row) string {
+		if v := r.int(0); from <= v && v < to {
+			return text
+		}
 		p := cache.of(r, r.text(1), t.Kind == types.Date)
+		if fixed && t.IsTimestamp() && p.unit >= int64(time.Second) {
+			from = r.int(0) - floorMod(r.int(0), t.PerSecond())
+			to = from + t.PerSecond()
+		}
 		m := momentOf(t, r.int(0), env.zone())
 		short := m
 		short.nanos -= m.nanos % p.unit

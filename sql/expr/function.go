@@ -39,6 +39,8 @@ type (
 	textFunc    func(r *row) string
 	decimalFunc func(r *row) types.Int128
 	valueFunc   func(r *row) types.Value
+	// batchFunc is called once for all rows of a batch: reading the clock costs more than most functions.
+	batchFunc func() int64
 )
 
 // rowByRow makes a kernel of one of the forms above. A strict function is not called for rows with a null argument: its result is
@@ -82,6 +84,13 @@ func loopOf(f any, t types.Type) func(out *result, r *row, rows []int32, n int) 
 	switch f := f.(type) {
 	case intFunc:
 		return func(out *result, r *row, rows []int32, n int) { fill(out.Ints, f, out, r, rows, n) }
+	case batchFunc:
+		return func(out *result, _ *row, rows []int32, _ int) {
+			v, to := f(), out.Ints
+			for _, i := range rows {
+				to[i] = v
+			}
+		}
 	case boolFunc:
 		as := func(r *row) int64 { return bit(f(r)) }
 		return func(out *result, r *row, rows []int32, n int) { fill(out.Ints, as, out, r, rows, n) }

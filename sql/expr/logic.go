@@ -23,9 +23,8 @@ func compileLogic(args []Kernel, or bool) Kernel {
 		n := 0
 		for _, r := range rows {
 			to[r] = x.Ints[r]
-			if open[n] = r; x.Ints[r] != decided || x.Null(int(r)) {
-				n++
-			}
+			open[n] = r
+			n += int(bit(x.Ints[r] != decided) | bit(x.Null(int(r)))) // no branch that depends on the value
 		}
 		if n == 0 {
 			return &out.Column

@@ -35,10 +35,44 @@ func quickCast(from, to types.Type, x Kernel) Kernel {
 		}
 	case from.Kind == types.Decimal && to.Kind == types.Decimal && from.Scale == to.Scale && from.Precision <= to.Precision && from.Physical() == to.Physical():
 		return x
+	case (from.Kind == types.Decimal || from.IsWhole()) && to.Kind == types.Decimal:
+		return rescaled(from, to, x)
 	case from.Kind == types.Float && to.Kind == types.Double:
 		return x
 	}
 	return nil
+}
+
+// rescaled is the cast of an exact number to a DECIMAL. A number that has no room is null.
+func rescaled(from, to types.Type, x Kernel) Kernel {
+	out, scale := &result{}, from.AsDecimal().Scale
+	packed, form := from.Physical() == types.Texts, to.Physical()
+	var packer types.DecimalPacker
+	return func(b *column.Batch, rows []int32) *column.Column {
+		in := x(b, rows)
+		out.room(form, b.N)
+		out.Nulls = in.Nulls
+		for _, r := range rows {
+			var v types.Int128
+			if packed {
+				v = types.UnpackDecimal(in.Texts[r])
+			} else {
+				v = types.Of128(in.Ints[r])
+			}
+			switch w, ok := v.Rescale(scale, to.Scale, to.Precision); {
+			case !ok:
+				out.ownNulls(b.N)
+				out.SetNull(int(r))
+			case form == types.Ints:
+				out.Ints[r] = int64(w.Lo)
+			case packed && w == v:
+				out.Texts[r] = in.Texts[r]
+			default:
+				out.Texts[r] = packer.Pack(w)
+			}
+		}
+		return &out.Column
+	}
 }
 
 func intsTo(x Kernel, loop func(to []int64, in *column.Column, rows []int32)) Kernel {

@@ -45,6 +45,8 @@ type Env struct {
 	Watermark func() flow.Time
 	// Catalog and Database are the current ones.
 	Catalog, Database string
+	// LegacyCasts has every CAST be a TRY_CAST.
+	LegacyCasts bool
 
 	cells map[*Call]**column.Column // what LET has worked out
 }

@@ -48,6 +48,9 @@ func shift(op string, x, by Expr) *Call {
 	}
 	months := by.Type().Kind == types.IntervalMonths
 	return &Call{Name: op, Args: []Expr{x, by}, T: t, compile: func(c *Call, args []Kernel, _ *Env) Kernel {
+		if t.IsTimestamp() && !months {
+			return smallSum(args, 1, t.PerSecond()/1000, op == "-")
+		}
 		return rowByRow(c, args, intFunc(func(r *row) int64 {
 			if months {
 				return addMonths(t, r.int(0), sign*r.int(1))

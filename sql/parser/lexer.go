@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -136,7 +137,7 @@ func (l *lexer) quotedText(quote byte, what string) string {
 	}
 }
 
-// prefixedText reads texts that begin with letters: X'00ff', U&'\00e9', N'…', _UTF8'…'.
+// prefixedText reads texts that begin with letters: X'00ff', U&'\00e9', E'a\tb', N'…', _UTF8'…'.
 func (l *lexer) prefixedText() (token, bool) {
 	rest := l.src[l.pos:]
 	start := l.pos
@@ -155,12 +156,39 @@ func (l *lexer) prefixedText() (token, bool) {
 	case prefix == "N" || prefix[0] == '_' && isWord(prefix):
 		l.pos += n
 		return token{kind: text, text: l.quotedText('\'', "a text")}, true
+	case prefix == "E":
+		l.pos += n
+		return token{kind: text, text: l.escapedText(start)}, true
 	case prefix == "U&":
 		l.pos += n
 		raw := l.quotedText('\'', "a text")
 		return token{kind: text, text: l.unicodeText(start, raw, l.escape())}, true
 	}
 	return token{}, false
+}
+
+// escapedText reads a text with the escapes of C. A backslash before any other character stands for that character.
+func (l *lexer) escapedText(start int) string {
+	var b strings.Builder
+	for rest := l.src[l.pos+1:]; rest != ""; {
+		r, _, tail, err := strconv.UnquoteChar(rest, '\'')
+		switch {
+		case err == nil:
+			b.WriteRune(r)
+			rest = tail
+		case rest[0] == '\\' && len(rest) > 1 || strings.HasPrefix(rest, "''"):
+			r, size := utf8.DecodeRuneInString(rest[1:])
+			b.WriteRune(r)
+			rest = rest[1+size:]
+		case rest[0] == '\'':
+			l.pos = len(l.src) - len(rest) + 1
+			return b.String()
+		default:
+			rest = ""
+		}
+	}
+	l.fail(start, start+2, "a text that begins with E' has no end; close it with '")
+	return ""
 }
 
 // escape reads UESCAPE 'c' behind U&'…'; the escape is a backslash unless written.

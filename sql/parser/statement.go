@@ -10,7 +10,7 @@ func (p *parser) statement() ast.Statement {
 	p.enter()
 	defer p.leave()
 	t := p.peek()
-	if t.kind == symbol && t.text == "(" || p.queryFollows(0) {
+	if t.kind == symbol && t.text == "(" || p.queryFollows(0) || t.isWord("TABLE") {
 		q := p.query()
 		return &ast.QueryStatement{At: p.at(t.start), Query: q}
 	}

@@ -44,7 +44,7 @@ func (p *planner) zone() *time.Location {
 }
 
 func (p *planner) env(r *exec.Runtime) *expr.Env {
-	e := &expr.Env{Zone: p.zone(), Now: p.settings.Now, Catalog: p.settings.Catalog, Database: p.settings.Database}
+	e := &expr.Env{Zone: p.zone(), Now: p.settings.Now, Catalog: p.settings.Catalog, Database: p.settings.Database, LegacyCasts: p.settings.LegacyCasts}
 	if r != nil {
 		e.Now, e.Watermark = r.Now, r.Watermark
 	}
@@ -207,7 +207,7 @@ func (p *planner) assign(e ast.Expr, s *scope, c Column, table string) (bound, e
 	if !ok {
 		return b, at(e, "column %s of table %s is %v, and the query gives it %v: write CAST(… AS %[3]v)", c.Name, table, c.Type.Nullable(), from.Nullable())
 	}
-	if x == b.x {
+	if x == b.x || !p.settings.FitLengths && (from.IsText() || from.IsBytes()) {
 		return b, nil
 	}
 	return p.ofExpr(x, e, s), nil

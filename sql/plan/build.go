@@ -58,6 +58,7 @@ func (b *builder) add(n *Node) []int {
 	step := b.graph.AddNode(&jobgraph.Node{
 		Kind: kindOf(n), Name: b.unique(b.names, nameOf(n), " "), UID: uid,
 		New: n.make, Source: n.source, Check: func() error { return nil }, Format: b.format(n), Place: n.place, Text: rowsText(n),
+		NoChainBefore: n.Kind == kindDelay,
 	})
 	if n.single {
 		step.Parallelism, step.Fixed = 1, true
@@ -88,6 +89,8 @@ func (b *builder) edge(n *Node, input, from, to int) *jobgraph.Edge {
 	var keys []int
 	switch {
 	case n.single:
+	case len(n.keys) == 1 && slices.ContainsFunc(n.Inputs[0].hashed, func(by []int) bool { return slices.Equal(by, n.keys[0]) }):
+		e.Auto, e.Strategy = false, operators.Forward // each row is in the subtask of its key already
 	case n.keys != nil:
 		keys = n.keys[input]
 	case n.Kind == "Records": // whose order stays as it is

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,7 +52,7 @@ func (p *planner) dependent(l rel, t *ast.Join, kind exec.JoinKind) (r rel, ok b
 		if kind > exec.LeftOuter {
 			return r, false, refuse()
 		}
-		q, err := p.query(x.Query, l.scope, false)
+		q, err := p.correlated(x.Query, l, true)
 		if err != nil {
 			return r, false, err
 		}
@@ -68,8 +69,7 @@ func (p *planner) dependent(l rel, t *ast.Join, kind exec.JoinKind) (r rel, ok b
 		if kind > exec.LeftOuter {
 			return r, false, refuse()
 		}
-		on := conjuncts(t.On)
-		r, err = p.temporal(l, x, kind == exec.LeftOuter, on, t)
+		r, err = p.temporalUsing(l, x, kind == exec.LeftOuter, t)
 		return r, err == nil, err
 	}
 	return r, false, nil
@@ -78,6 +78,28 @@ func (p *planner) dependent(l rel, t *ast.Join, kind exec.JoinKind) (r rel, ok b
 // tableCall is a table function in Go: an array of rows that it makes is taken apart.
 func tableCall(f *ast.TableFunc) *ast.Unnest {
 	return &ast.Unnest{At: f.At, Args: []ast.Expr{f.Call}, Alias: f.Alias}
+}
+
+// temporalUsing is temporal under the conditions of ON, or of USING.
+func (p *planner) temporalUsing(l rel, t *ast.TableRef, outer bool, j *ast.Join) (rel, error) {
+	on := conjuncts(j.On)
+	for _, name := range j.Using {
+		left, ok, _ := l.scope.inLeaves([]string{name}, ast.Name{At: j.At})
+		if !ok {
+			return rel{}, at(j, "USING (%s): there is no such column on the left, or several", name)
+		}
+		right := &ast.Ref{At: j.At, Name: ast.Name{At: j.At, Parts: []string{cmp.Or(t.Alias.Name, t.Name.Last()), name}}}
+		on = append(on, &ast.Binary{At: j.At, Op: "=", L: place(j.At, 0, left.column), R: right})
+	}
+	r, err := p.temporal(l, t, outer, on, j)
+	if err != nil {
+		return r, err
+	}
+	r.node.windows = l.node.windows
+	right := r.scope.leaves[len(l.scope.leaves):]
+	right[0].merged = j.Using
+	r.scope.usingFirst(l.scope, &scope{leaves: right}, j.Using)
+	return r, nil
 }
 
 // temporal joins rows with the version of a table at their time.
@@ -148,7 +170,7 @@ func (p *planner) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j 
 	}
 	spec.Left, spec.Right = exec.Side{Types: l.node.types(), Keys: left, Rowtime: time}, exec.Side{Types: r.node.types(), Keys: right, Rowtime: rowtime}
 	n := &Node{
-		Kind: "TemporalJoin", Inputs: []*Node{l.node, r.node},
+		Kind: "TemporalJoin", Inputs: []*Node{l.node, r.node}, changes: l.node.changes,
 		Text: fmt.Sprintf("%s = %s", columnNames(l.node, left), columnNames(r.node, right)),
 		meaning: fmt.Sprintf("%s with versions of %s by %s = %s", strings.Join(l.node.tables(), ", "), strings.Join(r.node.tables(), ", "),
 			keyNames(l.node, left), keyNames(r.node, right)),
@@ -273,6 +295,11 @@ func (p *planner) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, 
 	n := &Node{
 		Kind: "LookupJoin", Text: strings.Join(found.Path, ".") + " by " + columnNames(r.node, right), Inputs: []*Node{l.node}, changes: l.node.changes,
 		Columns: joinedColumns(l.node, r.node, kind, true), make: func() operators.Operator { return exec.NewLookup(spec) },
+	}
+	if n.changes && p.settings.RememberLookups {
+		spec.Remember = slices.DeleteFunc(upTo(len(spec.Types)), func(k int) bool { return n.Columns[k].Time == Proctime })
+		n.meaning, n.how = "rows of "+strings.Join(l.node.tables(), ", ")+" with those found in "+n.Text, fmt.Sprint(n.Text, spec.Found)
+		n.keyed(spec.Remember)
 	}
 	p.retype(both, n)
 	return rel{n, &scope{leaves: both.leaves}}, true, nil

@@ -49,7 +49,7 @@ func (p *planner) table(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (r rel,
 		if expr.IsTable(t.Call.Name.Last()) {
 			return p.unnest(rel{p.oneRow(), &scope{}}, tableCall(t), false, outer)
 		}
-		r, err = p.tableFunc(t, outer)
+		r, err = p.tableFunc(t, pool)
 	case *ast.MatchRecognize:
 		r, err = p.match(t)
 	case *ast.Unnest:
@@ -69,23 +69,26 @@ func (p *planner) use(r rel, pool *[]ast.Expr) (rel, error) {
 	if pool == nil {
 		return r, nil
 	}
-	var rest []ast.Expr
-	for i, c := range *pool {
-		if !r.scope.has(c) || hasQuery(c) {
-			rest = append(rest, c)
-			continue
-		}
+	var filters []bound
+	for _, c := range take(pool, func(c ast.Expr) bool { return r.scope.has(c) && !hasQuery(c) }) {
 		if err := p.noAggregate(c, "WHERE"); err != nil {
 			return r, err
 		}
-		next, err := p.restrict(r, c)
+		top, ok, err := p.top(r, c)
 		if err != nil {
-			*pool = append(rest, (*pool)[i:]...)
 			return r, err
 		}
-		r = next
+		if r = top; ok {
+			continue
+		}
+		r.scope.fields = r.node.Columns
+		b, err := p.condition(c, r.scope)
+		if err != nil {
+			return r, err
+		}
+		filters = append(filters, b)
 	}
-	*pool = rest
+	r.node = p.filter(r.node, filters...)
 	return r, nil
 }
 
@@ -115,7 +118,7 @@ func (p *planner) under(q *result, a ast.Alias, t ast.Node) (rel, error) {
 			fields[i].Name = a.Columns[i]
 		}
 	}
-	return rel{q.node, &scope{leaves: []leaf{{alias: a.Name, columns: fields}}}}, nil
+	return rel{q.node, &scope{leaves: []leaf{{alias: a.Name, columns: fields, places: placesOf(fields)}}}}, nil
 }
 
 // named plans a table, a view or a query of WITH.
@@ -182,7 +185,7 @@ func (p *planner) view(v *Relation, t *ast.TableRef) (*result, error) {
 		return nil, at(t, "view %s reads itself", name)
 	}
 	query, id := v.View, name
-	if len(v.Columns) == 0 {
+	if s, ok := query.Body.(*ast.Select); ok && len(v.Columns)+len(t.Alias.Columns) == 0 && (len(s.GroupBy) > 0 || !p.aggregating(s)) {
 		query, id = p.needs.some(v.View, name)
 	}
 	if q := p.planned[id]; q != nil {
@@ -201,7 +204,7 @@ func (p *planner) view(v *Relation, t *ast.TableRef) (*result, error) {
 }
 
 // tableFunc plans a window table function.
-func (p *planner) tableFunc(t *ast.TableFunc, outer *scope) (rel, error) {
+func (p *planner) tableFunc(t *ast.TableFunc, pool *[]ast.Expr) (rel, error) {
 	c := t.Call
 	name := strings.ToUpper(c.Name.Last())
 	kind, ok := map[string]exec.WindowKind{"TUMBLE": exec.Tumble, "HOP": exec.Hop, "CUMULATE": exec.Cumulate, "SESSION": exec.Session}[name]
@@ -216,6 +219,15 @@ func (p *planner) tableFunc(t *ast.TableFunc, outer *scope) (rel, error) {
 	in, err := p.tableArg(args.table)
 	if err != nil {
 		return rel{}, err
+	}
+	if kind == exec.Session && p.asked != nil && p.asked.grouped && len(t.Alias.Columns) == 0 {
+		// As in Flink, a row that the WHERE of an aggregation drops belongs to no session.
+		before := rel{in.node, in.scope.moved(0)}
+		before.scope.leaves[0].alias = t.Alias.Name
+		if before, err = p.use(before, pool); err != nil {
+			return rel{}, err
+		}
+		in.node = before.node
 	}
 	spec := exec.WindowSpec{Kind: kind}
 	var column int
@@ -322,6 +334,11 @@ func windowArgs(c *ast.Call, kind exec.WindowKind) (w windowCall, err error) {
 	return w, nil
 }
 
+// ordersTime says whether windows and patterns can go by a column. In batch mode any timestamp does: all rows are there at the end.
+func (p *planner) ordersTime(f Field) bool {
+	return f.Time != NoTime || p.settings.Batch && f.Type.IsTimestamp()
+}
+
 // windowTime is the column that windows go by.
 func (p *planner) windowTime(in rel, d *ast.Descriptor, name string) (int, error) {
 	f, ok, err := in.scope.lookup(d.Columns[0])
@@ -330,9 +347,10 @@ func (p *planner) windowTime(in rel, d *ast.Descriptor, name string) (int, error
 		return 0, err
 	case !ok:
 		return 0, at(d, "there is no column %s: there are %s", d.Columns[0].Last(), in.scope.names())
-	case f.field.Time == NoTime && in.node.step != nil:
+	case p.ordersTime(f.field):
+	case in.node.step != nil:
 		return 0, at(d, "%s needs a time attribute, and %s is a plain %v: give the table the option sql.Rowtime(%[2]q)", name, f.field.Name, f.field.Type)
-	case f.field.Time == NoTime:
+	default:
 		return 0, at(d, "%s needs a time attribute, and %s is a plain %v: declare WATERMARK FOR %[2]s AS %[2]s - INTERVAL '5' SECOND in CREATE TABLE, "+
 			"or use a column AS PROCTIME()", name, f.field.Name, f.field.Type)
 	}
@@ -380,9 +398,7 @@ func (p *planner) window(in *Node, spec exec.WindowSpec, column int) *Node {
 		n.how = fmt.Sprint(spec.Size)
 		n.keyed(spec.Partition)
 	}
-	if n.same = fmt.Sprint(spec); spec.Kind == exec.Hop || spec.Kind == exec.Cumulate {
-		n.hop = &spec
-	}
+	n.same, n.window, n.reads = fmt.Sprint(spec), &spec, []int{column}
 	n.make = func() operators.Operator { return exec.NewWindow(spec) }
 	return n
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -83,6 +84,7 @@ func (p *planner) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel
 		}
 		g.keys = append(g.keys, e)
 	}
+	r.node = p.computeInputs(r, g.keys, calls)
 	for _, k := range g.keys {
 		if err := p.noAggregate(k, "GROUP BY"); err != nil {
 			return r, err
@@ -111,12 +113,12 @@ func (p *planner) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel
 	if g.sets != nil {
 		r.node, ids = p.expand(r, g, exprs)
 	}
-	n, ok, err := p.sliced(r.node, g.columns, specs)
+	n, ok, err := p.paned(r.node, g.columns, specs)
 	if err != nil {
 		return r, err
 	}
 	if !ok {
-		n = p.aggregated(r.node, g.columns, specs, len(s.GroupBy) == 0 && len(refs) == 0, 0, p.ttl(r))
+		n = p.aggregated(r.node, g.columns, specs, len(s.GroupBy) == 0 && len(refs) == 0, p.ttl(r))
 	}
 	known := &scope{leaves: r.scope.leaves, fields: r.scope.fields, outer: r.scope.outer, grouped: true}
 	for i, k := range append(slices.Clone(g.keys), ids...) {
@@ -126,6 +128,24 @@ func (p *planner) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel
 		known.learn(c, len(g.columns)+i, n.Columns[len(g.columns)+i])
 	}
 	return rel{n, known}, p.windowCalls(s, exprs, r.scope, known, n)
+}
+
+// computeInputs adds what keys and calls compute of a row in one step, where extend would make a step of each. It leaves out what cannot be
+// bound yet: extend deals with that.
+func (p *planner) computeInputs(r rel, keys []ast.Expr, calls []*ast.Call) *Node {
+	exprs := slices.Clone(keys)
+	for _, c := range calls {
+		if exprs = append(exprs, c.Args...); c.Filter != nil {
+			exprs = append(exprs, c.Filter)
+		}
+	}
+	var more []bound
+	for _, e := range exprs {
+		if b, err := p.bind(e, r.scope); err == nil && b.column < 0 && expr.IsDeterministic(b.x) {
+			more = append(more, b)
+		}
+	}
+	return p.compute(r.node, more...)
 }
 
 // groupings are the keys of GROUP BY, and the sets of them that ROLLUP, CUBE and GROUPING SETS stand for.
@@ -158,23 +178,41 @@ func (p *planner) groupings(s *ast.Select, r rel) (*grouping, error) {
 				}
 				continue
 			}
-			sets = cross(sets, [][]int{{key(item.X)}})
+			parts := []ast.Expr{item.X}
+			if row, ok := item.X.(*ast.RowExpr); ok { // GROUP BY (a, b)
+				parts = row.Items
+			}
+			sets = cross(sets, [][]int{keys(parts)})
 			continue
 		}
 		several = true
-		sets = cross(sets, setsOf(item, keys))
+		more := setsOf(item, keys)
+		if len(sets)*len(more) > maxGroupings {
+			return nil, at(s, "GROUP BY stands for more than %d groupings, which is the limit: name those that you need in GROUPING SETS", maxGroupings)
+		}
+		sets = cross(sets, more)
 	}
-	const most = 4096
-	if len(sets) > most {
-		return nil, at(s, "GROUP BY stands for %d groupings, the limit is %d", len(sets), most)
-	}
+	walk([]any{s.Items, s.Having}, func(n ast.Node) bool {
+		c, ok := n.(*ast.Call)
+		several = several || ok && isGrouping(c)
+		return !several
+	})
 	if several {
 		g.sets = sets
 	}
 	return g, nil
 }
 
-// setsOf are the groupings that one element stands for.
+// isGrouping says whether a call asks which of the groupings a row is of.
+func isGrouping(c *ast.Call) bool {
+	name := strings.ToUpper(c.Name.Last())
+	return name == "GROUPING" || name == "GROUPING_ID" || name == "GROUP_ID"
+}
+
+// maxGroupings bounds how often GROUPING SETS, ROLLUP and CUBE have each row.
+const maxGroupings = 4096
+
+// setsOf are the groupings that one element stands for. It may stop when there are more than maxGroupings.
 func setsOf(item *ast.GroupItem, keys func(exprs []ast.Expr) []int) (sets [][]int) {
 	parts := make([][]int, len(item.Sets))
 	for i, s := range item.Sets {
@@ -182,11 +220,11 @@ func setsOf(item *ast.GroupItem, keys func(exprs []ast.Expr) []int) (sets [][]in
 	}
 	switch item.Kind {
 	case ast.Rollup:
-		for n := len(parts); n >= 0; n-- {
+		for n := len(parts); n >= 0 && len(sets) <= maxGroupings; n-- {
 			sets = append(sets, slices.Concat(parts[:n]...))
 		}
 	case ast.Cube:
-		for mask := 1<<len(parts) - 1; mask >= 0; mask-- {
+		for mask := 1<<min(len(parts), 32) - 1; mask >= 0 && len(sets) <= maxGroupings; mask-- {
 			var set []int
 			for i, part := range parts {
 				if mask>>(len(parts)-1-i)&1 != 0 {
@@ -206,9 +244,13 @@ func setsOf(item *ast.GroupItem, keys func(exprs []ast.Expr) []int) (sets [][]in
 	return sets
 }
 
-// cross joins each of a with each of b.
+// cross joins each of a with each of b. It uses the memory of a.
 func cross(a, b [][]int) (all [][]int) {
 	for _, x := range a {
+		if len(b) == 1 {
+			all = append(all, append(x, b[0]...))
+			continue
+		}
 		for _, y := range b {
 			all = append(all, append(slices.Clone(x), y...))
 		}
@@ -230,8 +272,7 @@ func (p *planner) expand(r rel, g *grouping, exprs []any) (*Node, []ast.Expr) {
 			if !ok {
 				return true
 			}
-			name := strings.ToUpper(c.Name.Last())
-			if name != "GROUPING" && name != "GROUPING_ID" && name != "GROUP_ID" || seen[r.scope.digest(c)] {
+			if !isGrouping(c) || seen[r.scope.digest(c)] {
 				return true
 			}
 			seen[r.scope.digest(c)] = true
@@ -299,23 +340,33 @@ func (p *planner) expand(r rel, g *grouping, exprs []any) (*Node, []ast.Expr) {
 	return n, ids
 }
 
-// aggregated is the step of a GROUP BY: the keys, then the aggregates. Windows take rows for late milliseconds after their end, and are
-// emitted again then. Other groups live for ttl.
-func (p *planner) aggregated(in *Node, keys []int, calls []called, global bool, late int64, ttl flow.Time) *Node {
-	spec := exec.GroupSpec{Types: in.types(), Keys: keys, Changes: in.changes, Due: -1, Late: flow.Time(late), TTL: ttl, MiniBatch: p.settings.MiniBatch}
-	n := &Node{Kind: "GroupAggregate", Inputs: []*Node{in}, changes: true}
-	var names []string
+// groupNode begins a step that has the keys, then the aggregates.
+func groupNode(kind string, in *Node, keys []int, calls []called) (n *Node, aggregates []exec.Aggregate) {
+	n = &Node{Kind: kind, Inputs: []*Node{in}, same: fmt.Sprint(keys), hashed: [][]int{upTo(len(keys))}}
 	for _, k := range keys {
-		f := in.Columns[k]
-		if f.Time != NoTime {
-			f.Time = NoTime
-		}
-		n.Columns = append(n.Columns, f)
+		n.Columns = append(n.Columns, in.Columns[k])
 	}
+	n.Columns = timeless(n.Columns)
+	var names []string
+	var same strings.Builder
 	for _, c := range calls {
-		spec.Aggregates = append(spec.Aggregates, c.spec)
+		aggregates = append(aggregates, c.spec)
 		n.Columns, names, n.parts = append(n.Columns, c.field), append(names, c.text), append(n.parts, c.spec.Name)
+		fmt.Fprintf(&same, " %q%v%d ", c.spec.Name, c.spec.Args, c.spec.Filter)
 	}
+	n.same += same.String()
+	n.Text = "groupBy=[" + columnNames(in, keys) + "], select=[" + strings.Join(names, ", ") + "]"
+	n.meaning = "groups of " + strings.Join(in.tables(), ", ") + " by " + keyNames(in, keys)
+	n.keyed(keys)
+	return n, aggregates
+}
+
+// aggregated is the step of a GROUP BY: the keys, then the aggregates. Groups that are no windows live for ttl.
+func (p *planner) aggregated(in *Node, keys []int, calls []called, global bool, ttl flow.Time) *Node {
+	in, keys, calls = p.narrowGroups(in, keys, calls)
+	n, aggregates := groupNode("GroupAggregate", in, keys, calls)
+	n.changes = true
+	spec := exec.GroupSpec{Types: in.types(), Keys: keys, Aggregates: aggregates, Changes: in.changes, Due: -1, TTL: ttl, MiniBatch: p.settings.MiniBatch}
 	w := in.windows
 	switch {
 	case w.complete() && slices.Contains(keys, w.start) && slices.Contains(keys, w.end):
@@ -330,13 +381,7 @@ func (p *planner) aggregated(in *Node, keys []int, calls []called, global bool, 
 		n.changes, spec.AtEnd, spec.Empty = false, true, global
 	}
 	n.unique, n.lives = [][]int{upTo(len(keys))}, []flow.Time{spec.TTL}
-	n.Text = "groupBy=[" + columnNames(in, keys) + "], select=[" + strings.Join(names, ", ") + "]"
-	n.meaning = "groups of " + strings.Join(in.tables(), ", ") + " by " + keyNames(in, keys)
-	n.keyed(keys)
-	n.same = fmt.Sprint(keys, spec.Due, spec.Early, spec.Late, spec.Clock, spec.AtEnd, spec.Empty, spec.MiniBatch, spec.TTL)
-	for _, a := range spec.Aggregates {
-		n.same += fmt.Sprintf(" %q%v%d", a.Name, a.Args, a.Filter)
-	}
+	n.same += fmt.Sprint(spec.Due, spec.Clock, spec.AtEnd, spec.Empty, spec.TTL)
 	n.make = func() operators.Operator { return exec.NewGroup(spec) }
 	return n
 }

@@ -50,7 +50,11 @@ type Query struct {
 // Query plans a query, whose rows go nowhere yet.
 func (j *Job) Query(q *ast.Query) (*Query, error) {
 	j.planner.needs.of(q, true)
-	r, err := j.planner.query(q, nil, true)
+	var r *result
+	err := j.plan(func() (err error) {
+		r, err = j.planner.query(q, nil, true)
+		return err
+	})
 	if err != nil && !j.planner.needs.all { // with all columns the error can say more
 		j.again(needs{all: true})
 		j.planner.complete = true
@@ -96,7 +100,11 @@ func (j *Job) To(q *Query, name string, sink connectors.Sink[column.Batch]) {
 func (j *Job) Insert(i *ast.Insert) error {
 	all := append(slices.Clone(j.inserts), i)
 	j.planner.needs.of(i.Query, true)
-	sinks, err := j.plan(all)
+	var sinks []*Node
+	err := j.plan(func() (err error) {
+		sinks, err = j.planner.inserts(all)
+		return err
+	})
 	if err != nil {
 		j.again(needs{all: true})
 		j.planner.complete = true
@@ -110,15 +118,15 @@ func (j *Job) Insert(i *ast.Insert) error {
 	return nil
 }
 
-// plan plans INSERTs, again if views have turned out to need more columns of a table that was read without them: it is read once.
-func (j *Job) plan(all []*ast.Insert) (sinks []*Node, err error) {
+// plan calls once, and again if views have turned out to need more columns of a table that was read without them: it is read once.
+func (j *Job) plan(once func() error) error {
 	for {
 		n := j.planner.needs
 		whole, known := n.all, len(n.names)
 		j.again(n)
-		sinks, err = j.planner.inserts(all)
+		err := once()
 		if now := j.planner.needs; err != nil || now.all == whole && len(now.names) == known {
-			return sinks, err
+			return err
 		}
 	}
 }
@@ -218,7 +226,7 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 	if err != nil {
 		return nil, at(i.Table, "table %s cannot be written: %s", name, err)
 	}
-	spec := exec.SinkSpec{Sink: sink.Sink, Types: n.types(), Names: columnsOf(w.Columns)}
+	spec := exec.SinkSpec{Sink: sink.Sink, Types: n.types(), Names: columnsOf(w.Columns), DropNulls: p.settings.DropNulls}
 	switch {
 	case n.changes && sink.Changelog == Appends:
 		return nil, at(i.Table, "table %s takes inserts only, and the query changes its rows: %s. Write to a table that takes changes "+
@@ -230,7 +238,7 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 		if !uniqueBy(n, w.Key) { // rows of one key may come from several places
 			n = p.lastOf(n, w.Key)
 		}
-		spec.Upserts = true
+		spec.Upserts = w.Key
 	}
 	out := &Node{Kind: "Sink", Text: name, Inputs: []*Node{n}, Columns: n.Columns, changes: n.changes, meaning: "output to " + name}
 	if n.changes && len(w.Key) > 0 {
@@ -253,10 +261,11 @@ func columnsOf(columns []Column) (names []string) {
 
 // bounded says whether the input of all sources below ends.
 func (n *Node) bounded() bool {
-	if n.source != nil && !n.source.Bounded || n.step != nil && !n.step.Bounded {
-		return false
-	}
-	return !slices.ContainsFunc(n.Inputs, func(in *Node) bool { return !in.bounded() })
+	ends := true
+	n.each(map[*Node]bool{}, func(n *Node) {
+		ends = ends && (n.source == nil || n.source.Bounded) && (n.step == nil || n.step.Bounded)
+	})
+	return ends
 }
 
 // whyChanges names the step that begins to take rows away.

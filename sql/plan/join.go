@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,21 +13,12 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// joinKinds are the kinds by their words, but for Inner.
+var joinKinds = map[string]exec.JoinKind{"LEFT": exec.LeftOuter, "RIGHT": exec.RightOuter, "FULL": exec.FullOuter, "SEMI": exec.Semi, "ANTI": exec.Anti}
+
 // join plans l JOIN r. pool are conditions of WHERE, of which inner joins use those that are about both sides.
 func (p *planner) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
-	kind := exec.Inner
-	switch t.Kind {
-	case "LEFT":
-		kind = exec.LeftOuter
-	case "RIGHT":
-		kind = exec.RightOuter
-	case "FULL":
-		kind = exec.FullOuter
-	case "SEMI":
-		kind = exec.Semi
-	case "ANTI":
-		kind = exec.Anti
-	}
+	kind := joinKinds[t.Kind]
 	mine, theirs := pool, pool
 	if kind == exec.RightOuter || kind == exec.FullOuter {
 		mine = nil
@@ -57,6 +47,9 @@ func (p *planner) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error)
 	}
 	if err := p.apart(l, r, t); err != nil {
 		return rel{}, err
+	}
+	if kind == exec.LeftOuter && pool != nil && slices.ContainsFunc(*pool, func(c ast.Expr) bool { return rejectsNulls(c, l.scope, r.scope) }) {
+		kind = exec.Inner // WHERE drops the rows without a match
 	}
 	using := t.Using
 	if t.Natural {
@@ -106,6 +99,25 @@ func (p *planner) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error)
 	}
 	j.scope.usingFirst(l.scope, right, using)
 	return j, nil
+}
+
+// rejectsNulls says whether a condition is sure not to be true where all columns of the right of a join are null.
+func rejectsNulls(c ast.Expr, left, right *scope) bool {
+	column := func(e ast.Expr) bool {
+		_, ok := e.(*ast.Ref)
+		return ok && right.has(e) && !left.has(e)
+	}
+	switch c := c.(type) {
+	case *ast.Binary:
+		return strings.Trim(c.Op, "<=>") == "" && (column(c.L) || column(c.R))
+	case *ast.Between:
+		return column(c.X)
+	case *ast.In:
+		return c.Query == nil && column(c.X)
+	case *ast.Is:
+		return c.Not && c.What == "NULL" && column(c.X)
+	}
+	return false
 }
 
 // eitherSide has the columns of USING be those of the side that has the row, in joins where the left may lack it.
@@ -257,10 +269,10 @@ func (p *planner) joined(l, r rel, kind exec.JoinKind, on []ast.Expr, t ast.Node
 		node.Text += ", where=[" + strings.Join(text, " AND ") + "]"
 	}
 	node.keyed(leftKeys, rightKeys)
-	timed := kind < exec.Semi && (p.windowJoin(&spec, l.node, r.node, leftKeys, rightKeys) || p.interval(&spec, l.node, r.node, rest, both, n))
+	timed := p.windowJoin(&spec, l.node, r.node, leftKeys, rightKeys) || kind < exec.Semi && p.interval(&spec, l.node, r.node, on, both, n)
 	if timed {
 		node.Kind, node.changes = "IntervalJoin", l.node.changes || r.node.changes
-		if spec.DropLate {
+		if spec.Windows {
 			node.Kind = "WindowJoin"
 		}
 	} else {
@@ -269,15 +281,33 @@ func (p *planner) joined(l, r rel, kind exec.JoinKind, on []ast.Expr, t ast.Node
 	}
 	node.make = func() operators.Operator { return exec.NewJoin(spec) }
 	node.Columns = joinedColumns(l.node, r.node, kind, timed || kind >= exec.Semi)
+	node.inherit(&spec)
 	if kind >= exec.Semi {
-		node.windows, node.unique = l.node.windows, l.node.unique
 		return rel{node, l.scope}, nil
 	}
-	if timed && spec.DropLate {
-		node.windows = l.node.windows
-	}
 	p.retype(both, node)
-	return rel{node, &scope{leaves: both.leaves}}, nil
+	return rel{p.delayed(node, &spec), &scope{leaves: both.leaves}}, nil
+}
+
+// inherit notes what still holds of the rows of a join's inputs.
+func (n *Node) inherit(spec *exec.JoinSpec) {
+	left := n.Inputs[0]
+	if spec.Windows && spec.Kind != exec.RightOuter && spec.Kind != exec.FullOuter {
+		n.windows = left.windows
+	}
+	if spec.Kind >= exec.Semi && !left.changes { // the two rows of an update may take different ways, and overtake each other
+		n.unique = left.unique
+	}
+	if spec.Kind != exec.RightOuter && spec.Kind != exec.FullOuter {
+		n.hashed = append(n.hashed, spec.Left.Keys)
+	}
+	if spec.Kind == exec.Inner || spec.Kind == exec.RightOuter {
+		keys := slices.Clone(spec.Right.Keys)
+		for i := range keys {
+			keys[i] += len(left.Columns)
+		}
+		n.hashed = append(n.hashed, keys)
+	}
 }
 
 // retype has the leaves of a scope know what has become of their columns.
@@ -325,106 +355,6 @@ func allOf(conditions []bound) func(r *exec.Runtime) exec.Filter {
 		}
 		return exec.All(filters)
 	}
-}
-
-// windowJoin makes spec one of rows of equal windows, if it is.
-func (p *planner) windowJoin(spec *exec.JoinSpec, l, r *Node, leftKeys, rightKeys []int) bool {
-	a, b := l.windows, r.windows
-	if !a.complete() || !b.complete() || a.clock || b.clock || l.changes || r.changes {
-		return false
-	}
-	paired := func(x, y int) bool {
-		for i, k := range leftKeys {
-			if k == x && rightKeys[i] == y {
-				return true
-			}
-		}
-		return false
-	}
-	if !paired(a.start, b.start) || !paired(a.end, b.end) {
-		return false
-	}
-	spec.Interval, spec.DropLate = true, true
-	spec.Left.Rowtime, spec.Left.Keep, spec.Left.ToEpoch = a.end, -1, toEpoch(a.zone)
-	spec.Right.Rowtime, spec.Right.Keep, spec.Right.ToEpoch = b.end, -1, toEpoch(b.zone)
-	return true
-}
-
-// interval makes spec one of rows whose times are near each other, if the conditions say so.
-func (p *planner) interval(spec *exec.JoinSpec, l, r *Node, on []ast.Expr, both *scope, n int) bool {
-	if l.changes || r.changes {
-		return false
-	}
-	low, high := int64(math.MinInt64), int64(math.MaxInt64) // of the left's time less the right's
-	left, right := -1, -1
-	note := func(a, b ast.Expr, op string) {
-		x, i, ok := p.timeTerm(a, both)
-		y, k, also := p.timeTerm(b, both)
-		if !ok || !also || (i < n) == (k < n) {
-			return
-		}
-		if i >= n { // turn it round: the left's time first
-			x, i, y, k = y, k, x, i
-			op = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<=", "=": "="}[op]
-		}
-		if left >= 0 && (left != i || right != k-n) {
-			return
-		}
-		left, right = i, k-n
-		if op == "=" || op == "<" || op == "<=" {
-			high = min(high, y-x)
-		}
-		if op == "=" || op == ">" || op == ">=" {
-			low = max(low, y-x)
-		}
-	}
-	for _, c := range on {
-		switch c := c.(type) {
-		case *ast.Binary:
-			if strings.ContainsAny(c.Op, "<>=") && c.Op != "<>" {
-				note(c.L, c.R, c.Op)
-			}
-		case *ast.Between:
-			if !c.Not && !c.Symmetric {
-				note(c.X, c.Low, ">=")
-				note(c.X, c.High, "<=")
-			}
-		}
-	}
-	if low == math.MinInt64 || high == math.MaxInt64 {
-		return false
-	}
-	spec.Interval = true
-	spec.Left.Rowtime, spec.Left.Keep = left, flow.Time(-low)
-	spec.Right.Rowtime, spec.Right.Keep = right, flow.Time(high)
-	return true
-}
-
-// timeTerm is a rowtime column and milliseconds added to it.
-func (p *planner) timeTerm(e ast.Expr, sc *scope) (ms int64, column int, ok bool) {
-	switch e := e.(type) {
-	case *ast.Ref:
-		f, ok, err := sc.lookup(e.Name)
-		return 0, f.column, ok && err == nil && f.field.Time == Rowtime && len(f.rest) == 0
-	case *ast.Binary:
-		if e.Op != "+" && e.Op != "-" {
-			return 0, 0, false
-		}
-		x, by := e.L, e.R
-		if _, is := x.(*ast.IntervalLiteral); is && e.Op == "+" {
-			x, by = by, x
-		}
-		add, err := p.milliseconds(by)
-		if err != nil {
-			return 0, 0, false
-		}
-		if e.Op == "-" {
-			add = -add
-		}
-		ms, column, ok = p.timeTerm(x, sc)
-		return ms + add, column, ok
-	}
-	return 0, 0, false
 }
 
 // alike binds the two sides of an equation as columns of one form, so that equal values have equal bytes.

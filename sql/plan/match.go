@@ -61,10 +61,13 @@ func (p *planner) match(t *ast.MatchRecognize) (rel, error) {
 		}
 		spec.By = append(spec.By, orderBy(o, k))
 	}
-	if len(spec.By) == 0 || spec.By[0].Desc || m.in.node.Columns[spec.By[0].Column].Time == NoTime {
+	if len(spec.By) == 0 || spec.By[0].Desc || !p.ordersTime(m.in.node.Columns[spec.By[0].Column]) {
 		return rel{}, at(t, "MATCH_RECOGNIZE needs ORDER BY a time attribute, ascending, first")
 	}
 	spec.Clock = m.in.node.Columns[spec.By[0].Column].Time == Proctime && !p.settings.Batch
+	if spec.Clock && in.node.changes {
+		return rel{}, at(t, "MATCH_RECOGNIZE by processing time takes inserts only, and its rows change: %s. Order by a column with a WATERMARK", in.node.whyChanges())
+	}
 	if err := p.defines(m, t, &spec); err != nil {
 		return rel{}, err
 	}

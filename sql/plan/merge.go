@@ -2,13 +2,14 @@ package plan
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/weirstream/weir/sql/expr"
 )
 
 // sameExpressions is Node.same and Node.reads of a step that works expressions out.
 func sameExpressions(what string, all []bound) (same string, reads []int) {
-	same = what
+	texts, repeatable := []string{what}, true
 	for _, b := range all {
 		if b.x == nil {
 			return "", nil
@@ -16,14 +17,12 @@ func sameExpressions(what string, all []bound) (same string, reads []int) {
 		if b.column < 0 || what == "where" {
 			reads = append(reads, b.uses()...)
 		}
-		if !expr.IsDeterministic(b.x) {
-			same = ""
-		}
-		if same != "" {
-			same += "\n" + b.x.String()
-		}
+		texts, repeatable = append(texts, b.x.String()), repeatable && expr.IsDeterministic(b.x)
 	}
-	return same, reads
+	if !repeatable {
+		return "", reads
+	}
+	return strings.Join(texts, "\n"), reads
 }
 
 // merged has steps that do the same with the same rows run once.

@@ -12,8 +12,9 @@ import (
 
 // asked is what a SELECT may still want of the tables in its FROM.
 type asked struct {
-	names needs
-	where *[]ast.Expr // conditions that no table has used yet
+	names   needs
+	where   *[]ast.Expr // conditions that no table has used yet
+	grouped bool        // it has a GROUP BY
 }
 
 // asks has the joins of a SELECT know what it wants, until the returned function is called.
@@ -21,7 +22,7 @@ func (p *planner) asks(s *ast.Select, order []ast.OrderItem, where *[]ast.Expr) 
 	saved := p.asked
 	less := *s
 	less.Where = nil
-	a := &asked{where: where}
+	a := &asked{where: where, grouped: len(s.GroupBy) > 0}
 	a.names.of(&ast.Query{Body: &less, OrderBy: order}, true)
 	p.asked = a
 	return func() { p.asked = saved }
@@ -66,12 +67,33 @@ func (p *planner) narrow(r rel) rel {
 				columns, left = append(columns, l.first+k), append(left, c)
 			}
 		}
-		l.first, l.columns = first, left
+		l.first, l.columns, l.places = first, left, placesOf(left)
 	}
 	if len(columns) == 0 || len(columns) == len(r.node.Columns) {
 		return r
 	}
 	return rel{p.some(r.node, columns), &s}
+}
+
+// narrowGroups takes out the columns that a GROUP BY does not read, so that its exchange does not carry them. It returns the keys and the
+// calls as they are over the new step.
+func (p *planner) narrowGroups(in *Node, keys []int, calls []called) (*Node, []int, []called) {
+	read := slices.Clone(keys)
+	for _, c := range calls {
+		if read = append(read, c.spec.Args...); c.spec.Filter >= 0 {
+			read = append(read, c.spec.Filter)
+		}
+	}
+	slices.Sort(read)
+	if read = slices.Compact(read); len(read) == 0 || len(read) == len(in.Columns) {
+		return in, keys, calls
+	}
+	calls = slices.Clone(calls)
+	for i := range calls {
+		s := &calls[i].spec
+		s.Args, s.Filter = movedSets(read, [][]int{s.Args})[0], moved(read, s.Filter)
+	}
+	return p.some(in, read), movedSets(read, [][]int{keys})[0], calls
 }
 
 // some is a step with some columns of another.
@@ -90,6 +112,9 @@ func (p *planner) share(n *Node, t *ast.CreateTable) *Node {
 		return n
 	}
 	shown, _ := p.mine.columns(t)
+	if len(shown) == len(n.Columns) {
+		return n
+	}
 	wanted := names(shown)
 	var columns []int
 	for i, c := range n.Columns {

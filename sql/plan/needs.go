@@ -69,13 +69,14 @@ func (n *needs) of(q *ast.Query, whole bool) {
 // some is a view's query without the columns that nobody names, and a name for it.
 func (n *needs) some(q *ast.Query, name string) (*ast.Query, string) {
 	s, ok := q.Body.(*ast.Select)
-	if !ok || n.all || s.Distinct || len(q.OrderBy) > 0 {
+	if !ok || n.all || s.Distinct || s.Qualify != nil || len(q.OrderBy) > 0 {
 		return q, name
 	}
 	less := *s
 	less.Items = nil
 	for i, item := range s.Items {
 		if _, star := item.X.(*ast.Star); star || n.has(nameOfItem(item, i)) {
+			item.Alias = nameOfItem(item, i) // which may be made of its place
 			less.Items = append(less.Items, item)
 			name += "," + nameOfItem(item, i)
 		}

@@ -23,6 +23,8 @@ type Node struct {
 	// keys are the columns by which rows find the subtask of a step with state, for each input; nil for a step that takes rows where
 	// they are.
 	keys [][]int
+	// branches is how many steps a union has the rows of.
+	branches int
 	// single says that there is one subtask.
 	single bool
 	source *jobgraph.Source
@@ -43,9 +45,14 @@ type Node struct {
 	// through is for each column the column of the input that it is; -1 for what is computed. nil for steps that are no projection.
 	through []int
 	lives   []flow.Time      // for how long state is kept, of each input; 0 for ever
-	reads   []int            // columns of the input that a projection or a filter computes with
-	hop     *exec.WindowSpec // of overlapping windows
+	reads   []int            // columns of the input that a projection, a filter or a window function computes with
+	drops   bool             // it is a filter
+	window  *exec.WindowSpec // of a window function
 	same    string           // is equal for steps of a kind that do the same with the same input; empty where that is not known
+	// computed are the columns that compute has added, by their expressions.
+	computed map[string]int
+	// hashed are sets of columns by whose hash the rows lie in the subtasks of a step with keys.
+	hashed  [][]int
 	windows *windowed
 	numbers *numbering
 	unique  [][]int // sets of columns that no two rows have alike
@@ -102,26 +109,38 @@ func (n *Node) Changes() bool { return n.changes }
 // tables are the tables below n, in order, each once: what state of a step above is about.
 func (n *Node) tables() []string {
 	var all []string
-	seen := map[*Node]bool{}
-	var visit func(n *Node)
-	visit = func(n *Node) {
-		if seen[n] {
-			return
-		}
-		seen[n] = true
+	n.each(map[*Node]bool{}, func(n *Node) {
 		if (n.source != nil || n.step != nil) && !slices.Contains(all, n.Text) {
 			all = append(all, n.Text)
 		}
-		for _, in := range n.Inputs {
-			visit(in)
-		}
-	}
-	visit(n)
+	})
 	return all
 }
 
+// each visits n and the steps below it that were not seen yet.
+func (n *Node) each(seen map[*Node]bool, visit func(n *Node)) {
+	if seen[n] {
+		return
+	}
+	seen[n] = true
+	visit(n)
+	for _, in := range n.Inputs {
+		in.each(seen, visit)
+	}
+}
+
+// copies says whether two columns are the same, or copies that a projection has made of one.
+func (n *Node) copies(a, b int) bool {
+	return a == b || n.through != nil && n.through[a] >= 0 && n.through[b] >= 0 && n.Inputs[0].copies(n.through[a], n.through[b])
+}
+
 // moved is where columns of an input are behind a projection; -1 for those that are not there.
-func moved(through []int, column int) int { return slices.Index(through, column) }
+func moved(through []int, column int) int {
+	if column < 0 {
+		return -1
+	}
+	return slices.Index(through, column)
+}
 
 // project says what becomes of the windows and unique columns of a step behind a projection.
 func (n *Node) project(in *Node, through []int) {
@@ -129,15 +148,21 @@ func (n *Node) project(in *Node, through []int) {
 	if w := in.windows; w != nil {
 		n.windows = &windowed{moved(through, w.start), moved(through, w.end), moved(through, w.time), w.zone, w.clock}
 	}
-	for _, key := range in.unique {
-		now := make([]int, len(key))
-		for i, c := range key {
+	n.unique, n.hashed = movedSets(through, in.unique), movedSets(through, in.hashed)
+}
+
+// movedSets is where sets of columns are behind a projection, but for those that lose a column.
+func movedSets(through []int, sets [][]int) (all [][]int) {
+	for _, set := range sets {
+		now := make([]int, len(set))
+		for i, c := range set {
 			now[i] = moved(through, c)
 		}
 		if !slices.Contains(now, -1) {
-			n.unique = append(n.unique, now)
+			all = append(all, now)
 		}
 	}
+	return all
 }
 
 // keyed has the rows of each input find their subtask by some of their columns; without any there is one subtask for all.

@@ -40,11 +40,13 @@ func (p *planner) oldWindow(s *ast.Select, r rel) (rel, error) {
 	if len(call.Args) < want || len(call.Args) > want+1 {
 		return r, at(call, "%s takes a time column and %d intervals", name, want-1)
 	}
-	ref, ok := call.Args[0].(*ast.Ref)
-	if !ok {
-		return r, at(call, "%s takes a time attribute, such as the column of a WATERMARK", name)
+	var column int
+	var err error
+	if ref, ok := call.Args[0].(*ast.Ref); ok {
+		column, err = p.windowTime(r, &ast.Descriptor{At: ref.At, Columns: []ast.Name{ref.Name}}, name)
+	} else if r.node, column, err = p.extend(r.node, r.scope, call.Args[0]); err == nil && !p.ordersTime(r.node.Columns[column]) {
+		err = at(call, "%s takes a time attribute, such as the column of a WATERMARK, or PROCTIME()", name)
 	}
-	column, err := p.windowTime(r, &ast.Descriptor{At: ref.At, Columns: []ast.Name{ref.Name}}, name)
 	if err != nil {
 		return r, err
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec"
@@ -99,14 +100,12 @@ func (p *planner) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 	name := strings.ToUpper(c.Name.Last())
 	if ordered(name) {
 		f.rows = true
-		if f.reverse = name == "LEAD"; f.reverse {
-			if !p.settings.Batch {
-				return nil, at(c, "LEAD needs rows that have not come yet: use LAG, or SET 'execution.runtime-mode' = 'batch'")
-			}
-			f.by = slices.Clone(f.by)
-			for i := range f.by {
-				f.by[i].Desc = !f.by[i].Desc
-			}
+		if f.reverse = name == "LEAD"; len(c.Args) > 1 {
+			_, negative := withoutMinus(c.Args[1])
+			f.reverse = f.reverse != negative
+		}
+		if f.reverse && !p.settings.Batch {
+			return nil, at(c, "%s needs rows that have not come yet: look back with LAG, or SET 'execution.runtime-mode' = 'batch'", name)
 		}
 		return f, nil
 	}
@@ -114,8 +113,8 @@ func (p *planner) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 		return f, nil
 	}
 	f.rows = o.Frame.Rows
-	if p.settings.Batch && o.Frame.Start.Unbounded && o.Frame.End.Unbounded { // all rows of the partition
-		f.by, f.rows = nil, false
+	if p.settings.Batch && o.Frame.Start.Unbounded && o.Frame.End.Unbounded && len(f.by) == 0 { // all rows of the partition
+		f.rows = false
 		return f, nil
 	}
 	if p.settings.Batch {
@@ -149,6 +148,14 @@ func (p *planner) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 		f.preceding = ms
 	}
 	return f, nil
+}
+
+// withoutMinus is x of -x, and any other expression as it is.
+func withoutMinus(e ast.Expr) (x ast.Expr, had bool) {
+	if u, ok := e.(*ast.Unary); ok && u.Op == "-" {
+		return u.X, true
+	}
+	return e, false
 }
 
 // ordered says that a function is about the order of rows: it is known with OVER alone.
@@ -200,14 +207,14 @@ func (p *planner) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 			plain := *c
 			plain.Over = nil
 			r.node, specs[i], err = p.aggregate(r.node, r.scope, &plain,
-				rowsOf{retract: r.node.changes || f.preceding >= 0 || f.span != nil, some: f.span == nil, over: true})
+				rowsOf{retract: r.node.changes || f.preceding >= 0 || f.span != nil && !f.span.From.Unbounded, some: f.span == nil || f.span.From.Unbounded && f.span.To.Unbounded, over: true})
 		}
 		if err != nil {
 			return r, err
 		}
 	}
 	in := r.node
-	spec := exec.OverSpec{Types: in.types(), Partition: partition, By: by, Rows: f.rows, Preceding: f.preceding, Span: f.span}
+	spec := exec.OverSpec{Types: in.types(), Partition: partition, By: by, Rows: f.rows, Preceding: f.preceding, Span: f.span, Reverse: f.reverse}
 	n := &Node{
 		Kind: "OverAggregate", Inputs: []*Node{in}, Columns: slices.Clone(in.Columns), windows: in.windows,
 		meaning: "rows of " + strings.Join(in.tables(), ", ") + " over " + keyNames(in, partition),
@@ -227,6 +234,11 @@ func (p *planner) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	default:
 		spec.Time, n.changes = exec.ByChange, true
 	}
+	if n.changes { // a row may go when its window has ended
+		n.windows = nil
+	}
+	spec.TTL = flow.Duration(p.settings.TTL)
+	n.lives = []flow.Time{spec.TTL}
 	first := len(in.Columns)
 	r.scope = r.scope.clone()
 	for i, c := range calls {
@@ -240,6 +252,7 @@ func (p *planner) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	}
 	n.how += fmt.Sprintf("%s %v %d", n.Text, f.rows, f.preceding)
 	n.keyed(partition)
+	n.hashed = [][]int{partition}
 	n.make = func() operators.Operator { return exec.NewOver(spec) }
 	return rel{n, r.scope}, nil
 }
@@ -266,7 +279,8 @@ func (p *planner) numbering(r rel, c *ast.Call, by []exec.Order) (*Node, called,
 	}
 	back := 1
 	if len(c.Args) > 1 {
-		l, ok := c.Args[1].(*ast.Literal)
+		offset, _ := withoutMinus(c.Args[1])
+		l, ok := offset.(*ast.Literal)
 		var err error
 		if ok {
 			back, err = strconv.Atoi(l.Text)

@@ -198,6 +198,12 @@ func TestQueries(t *testing.T) {
 		{"SELECT id, twice + 1 AS x FROM clicks WHERE who = 'ann'", "1 7; 3 11; 6 3", false},
 		{"SELECT who, COUNT(*) AS c, SUM(n) AS s FROM clicks GROUP BY who", "- 1 6; ann 3 9; bob 2 4", false},
 		{"SELECT who FROM clicks GROUP BY who HAVING COUNT(*) > 1", "ann; bob", false},
+		{"SELECT id FROM clicks LIMIT 0", "", false},
+		{"SELECT city, name, GROUPING(city) FROM people GROUP BY (city, name)", "Oslo bob 0; Oslo cid 0; Rome ann 0", false},
+		{"SELECT id, ROW_NUMBER() OVER (PARTITION BY who ORDER BY id) AS place FROM clicks QUALIFY place = 2", "3 2; 5 2", false},
+		{"SELECT id AS x FROM clicks ORDER BY -x LIMIT 1", "6", false},
+		{"SELECT id, (SELECT COUNT(*) + 1 FROM clicks d WHERE d.n > c.n) FROM clicks c", "1 4; 2 3; 3 2; 4 1; 5 1; 6 5", false},
+		{"SELECT who FROM clicks c GROUP BY who HAVING EXISTS (SELECT 1 FROM people WHERE name = c.who AND city = 'Rome')", "ann", false},
 		{"SELECT DISTINCT city FROM people", "Oslo; Rome", false},
 		{"SELECT id, city FROM clicks JOIN people ON who = name", "1 Rome; 2 Oslo; 3 Rome; 5 Oslo; 6 Rome", false},
 		{"SELECT p.name, c.id FROM people p LEFT JOIN clicks c ON c.who = p.name AND c.n > 3", "ann 3; bob 2; cid -", false},
@@ -243,6 +249,8 @@ func TestRefusals(t *testing.T) {
 		{"SELECT SUM(COUNT(*)) FROM t", "aggregate"},
 		{"SELECT * FROM TABLE(TUMBLE(TABLE t, DESCRIPTOR(ts), INTERVAL '1' MINUTE))", "WATERMARK"},
 		{"SELECT id FROM t UNION SELECT id, v FROM t", "columns"},
+		{"SELECT 1 FROM t GROUP BY CUBE (" + series("v + %d", ", ", 70) + ")", "4096 groupings"},
+		{series("SELECT v + %d FROM t", " UNION ALL ", 1001), "1000 parts"},
 		{"SELECT PERCENTILE(v, 90) FROM t", "0.9"},
 		{"SELECT PERCENTILE(v, ARRAY[0.5, -0.1]) FROM t", "-0.1"},
 	} {
@@ -253,19 +261,25 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// Overlapping windows have the results of groups of one step put together, late rows too. With an AVG, which cannot be put together, all
-// goes by the windows themselves.
-func TestSlices(t *testing.T) {
+// Windows that are made of panes have the results of the plain form, late rows too. An aggregate of a window's own column needs the
+// plain form.
+func TestPanes(t *testing.T) {
 	c, rng, rows := tables{}, rand.New(rand.NewPCG(7, 7)), ""
 	for i := range 400 {
 		rows += fmt.Sprintf("%c %d %d\n", 'a'+rng.IntN(3), rng.IntN(100), max(0, i/4-rng.IntN(12)))
 	}
 	c.add(t, `CREATE TABLE t (k STRING, v BIGINT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '3' SECOND)`, rows)
-	for _, window := range []string{"HOP(TABLE t, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '10' SECOND)", "CUMULATE(TABLE t, DESCRIPTOR(ts), INTERVAL '5' SECOND, INTERVAL '20' SECOND)"} {
+	for _, window := range []string{
+		"HOP(TABLE t, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '10' SECOND)",
+		"HOP(TABLE t, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '4' SECOND, INTERVAL '1' SECOND)",
+		"CUMULATE(TABLE t, DESCRIPTOR(ts), INTERVAL '5' SECOND, INTERVAL '20' SECOND)",
+		"CUMULATE(TABLE t, DESCRIPTOR(ts), INTERVAL '1' SECOND, INTERVAL '7' SECOND, INTERVAL '-3' SECOND)",
+		"SESSION(TABLE t PARTITION BY k, DESCRIPTOR(ts), INTERVAL '1' SECOND)",
+	} {
 		const text = "SELECT k, window_start, window_end, n, few, s, least, most FROM (SELECT k, window_start, window_end, COUNT(*) AS n, COUNT(*) FILTER (WHERE v > 50) AS few, " +
 			"SUM(v) AS s, MIN(v) AS least, MAX(v + 1) AS most%s FROM TABLE(%s) GROUP BY k, window_start, window_end)"
-		sliced, plain := fmt.Sprintf(text, "", window), fmt.Sprintf(text, ", AVG(v) AS a", window)
-		if plan := c.explain(t, sliced); !strings.Contains(plan, "GlobalWindowAggregate") || strings.Contains(c.explain(t, plain), "Global") {
+		sliced, plain := fmt.Sprintf(text, "", window), fmt.Sprintf(text, ", MAX(window_end) AS a", window)
+		if plan := c.explain(t, sliced); !strings.Contains(plan, "Pane") || strings.Contains(c.explain(t, plain), "Pane") {
 			t.Fatalf("%s", plan)
 		}
 		want, err := c.run(t, plain, plan.Settings{}, 1)

@@ -25,6 +25,19 @@ type Settings struct {
 	TTL time.Duration
 	// MiniBatch is table.exec.mini-batch.enabled: a group has one change for all rows that are at hand.
 	MiniBatch bool
+	// Idleness is table.exec.source.idle-timeout: a split that has had no row for so long holds no watermark back. 0 is for never.
+	Idleness time.Duration
+	// Duplicates is table.exec.source.cdc-events-duplicate: a change of a table with a primary key may come twice.
+	Duplicates bool
+	// DropNulls is table.exec.sink.not-null-enforcer = DROP: a row with a null in a NOT NULL column is not written.
+	DropNulls bool
+	// FitLengths is table.exec.sink.type-length-enforcer = TRIM_PAD: texts and bytes are cut or filled up to the length of their column.
+	FitLengths bool
+	// LegacyCasts is table.exec.legacy-cast-behaviour = ENABLED: a CAST that fails gives null.
+	LegacyCasts bool
+	// RememberLookups is table.optimizer.non-deterministic-update.strategy = TRY_RESOLVE: a lookup join takes back what it has found for a
+	// row, and not what the table has when the row goes.
+	RememberLookups bool
 	// Now is the clock by which constants such as CURRENT_DATE are worked out in VALUES.
 	Now func() time.Time
 	// Catalog and Database are the current ones.
@@ -64,6 +77,8 @@ type result struct {
 	// for them.
 	lifted []ast.Expr
 	hidden int
+	// ofNoRows is the first column for an outer row that the lifted conditions find no row for; nil for null.
+	ofNoRows ast.Expr
 }
 
 // columns are the query's own.
@@ -215,6 +230,8 @@ func (p *planner) ordered(q *ast.Query, r *result, by []exec.Order, skip, limit 
 			end = skip + limit
 		}
 		return p.rank(in, p.liftedColumns(r), by, skip, end, false), nil
+	case !by[0].Desc && in.Columns[by[0].Column].Time == Proctime: // the order in which rows come
+		return in, nil
 	case rowtime >= 0:
 		spec := exec.SortSpec{Types: in.types(), By: by, Rowtime: rowtime, Limit: -1}
 		return &Node{
@@ -235,7 +252,7 @@ func (p *planner) liftedColumns(r *result) []int {
 func (p *planner) rank(in *Node, partition []int, by []exec.Order, offset, end int, number bool) *Node {
 	spec := exec.RankSpec{
 		Types: in.types(), Partition: partition, By: by, Offset: offset, End: end, Number: number, Changes: in.changes, Due: -1,
-		TTL: flow.Duration(p.settings.TTL),
+		TTL: flow.Duration(p.settings.TTL), MiniBatch: p.settings.MiniBatch,
 	}
 	n := &Node{
 		Kind: "Rank", Inputs: []*Node{in}, Columns: slices.Clone(in.Columns), changes: true,
@@ -267,8 +284,11 @@ func (p *planner) rank(in *Node, partition []int, by []exec.Order, offset, end i
 	if number {
 		n.Columns = append(n.Columns, Field{Name: "$n", Type: types.Type{Kind: types.BigInt, NotNull: true}})
 	}
-	n.windows = w
+	if !n.changes { // else a row may go when its window has ended
+		n.windows = w
+	}
 	n.keyed(partition)
+	n.hashed = [][]int{partition}
 	n.make = func() operators.Operator { return exec.NewRank(spec) }
 	return n
 }
@@ -331,11 +351,11 @@ func uniquely(fields []Field) []Field {
 	for _, f := range fields {
 		taken[f.Name] = true
 	}
-	seen := map[string]bool{}
+	seen, tried := map[string]bool{}, map[string]int{}
 	for i := range fields {
 		name := fields[i].Name
-		for n := 0; seen[fields[i].Name]; n++ {
-			if next := name + strconv.Itoa(n); !taken[next] {
+		for ; seen[fields[i].Name]; tried[name]++ {
+			if next := name + strconv.Itoa(tried[name]); !taken[next] {
 				fields[i].Name = next
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // scan plans the reading of a table: its columns, computed ones too, and its watermark.
@@ -50,11 +51,11 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 	}
 	spec := exec.ScanSpec{Source: source}
 	n := &Node{Kind: "TableSourceScan", Text: name, meaning: "how far " + name + " was read", source: &jobgraph.Source{Bounded: source.Bounded(), Enumerator: source.Enumerator}}
-	sc := &scope{leaves: []leaf{{alias: t.Path[len(t.Path)-1], columns: read}}}
+	sc := &scope{leaves: []leaf{{alias: t.Path[len(t.Path)-1], columns: read, places: placesOf(read)}}}
 	for _, c := range shown {
 		b := bound{}
 		if c.As == nil {
-			at := slices.IndexFunc(read, func(f Field) bool { return f.Name == c.Name })
+			at := sc.leaves[0].named(c.Name)[0]
 			b = plain(at, read[at])
 		} else if b, err = p.bind(c.As, sc); err != nil {
 			return nil, err
@@ -69,7 +70,7 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 	}
 	n.make = func() operators.Operator { return exec.NewScan(spec) }
 	n.unique = primaryKey(t.Table, n)
-	if n.changes = from.Changelog != Appends; from.Changelog == Upserts {
+	if n.changes = from.Changelog != Appends; from.Changelog == Upserts || n.changes && p.settings.Duplicates && n.unique != nil {
 		if n, err = p.normalize(n, ref); err != nil {
 			return nil, err
 		}
@@ -132,6 +133,15 @@ func (p *planner) watermark(t *ast.CreateTable, n *Node, spec *exec.ScanSpec) er
 	spec.Rowtime, spec.TimeType = f.column, b.field.Type
 	if !p.settings.Batch {
 		spec.Watermark = b.kernel
+	}
+	spec.Idleness = p.settings.Idleness
+	for _, o := range t.Options {
+		if o.Key != "scan.watermark.idle-timeout" {
+			continue
+		}
+		if spec.Idleness, err = types.ParseDuration(o.Value); err != nil {
+			return fmt.Errorf("table %s: '%s' is %q: %w", n.Text, o.Key, o.Value, err)
+		}
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,35 @@ type leaf struct {
 	first   int // of its columns in the step
 	// merged are columns that USING has made one with those of a table before; they are found only behind the alias.
 	merged []string
+	// places finds the columns of a wide table by their names; nil where they are searched.
+	places map[string][]int
+}
+
+// wideTable is from how many columns on a table has places.
+const wideTable = 64
+
+func placesOf(columns []Field) map[string][]int {
+	if len(columns) < wideTable {
+		return nil
+	}
+	places := make(map[string][]int, len(columns))
+	for k := range columns {
+		places[columns[k].Name] = append(places[columns[k].Name], k)
+	}
+	return places
+}
+
+// named are the places of the columns with a name.
+func (l *leaf) named(name string) (places []int) {
+	if l.places != nil {
+		return l.places[name]
+	}
+	for k := range l.columns {
+		if l.columns[k].Name == name {
+			places = append(places, k)
+		}
+	}
+	return places
 }
 
 // scope is what an expression may name.
@@ -26,9 +56,12 @@ type scope struct {
 	leaves []leaf
 	// outer is that of the query around; a name that is found there makes the condition one between the two.
 	outer *scope
+	// rows is the step with these columns, for a query within that needs the values which they have; else nil. See correlated.go.
+	rows *Node
 	// known has columns for expressions: group keys, aggregates, results of OVER and of queries.
-	known map[string]int
-	types map[int]Field // of the columns of known
+	known   map[string]int
+	types   map[int]Field // of the columns of known
+	longest int           // of the keys of known
 	// grouped says that only what is known may be named.
 	grouped bool
 	// fields are all columns, for those that are named by their place. Of a join, side says which one this is (1 or 2), and offset where
@@ -108,10 +141,8 @@ func (s *scope) inLeaves(parts []string, n ast.Name) (f found, ok bool, err erro
 		if len(parts) < 2 || len(rest) == 0 {
 			continue
 		}
-		for k, c := range l.columns {
-			if c.Name == rest[0] {
-				return found{column: l.first + k, field: c, rest: rest[1:]}, true, nil
-			}
+		if k := l.named(rest[0]); k != nil {
+			return found{column: l.first + k[0], field: l.columns[k[0]], rest: rest[1:]}, true, nil
 		}
 	}
 	for i := range s.leaves {
@@ -119,8 +150,9 @@ func (s *scope) inLeaves(parts []string, n ast.Name) (f found, ok bool, err erro
 		if slices.Contains(l.merged, parts[0]) {
 			continue
 		}
-		for k, c := range l.columns {
-			if c.Name != parts[0] || len(parts) > 1 && c.Type.Kind != types.Row {
+		for _, k := range l.named(parts[0]) {
+			c := l.columns[k]
+			if len(parts) > 1 && c.Type.Kind != types.Row {
 				continue
 			}
 			if ok {
@@ -160,7 +192,7 @@ func (s *scope) names() string {
 	var all []string
 	for _, l := range s.leaves {
 		for _, c := range l.columns {
-			if !slices.Contains(all, c.Name) {
+			if len(all) <= most && !slices.Contains(all, c.Name) {
 				all = append(all, c.Name)
 			}
 		}
@@ -172,10 +204,14 @@ func (s *scope) names() string {
 }
 
 // digest is that of an expression, with the columns that its names stand for.
-func (s *scope) digest(e any) string {
-	return digest(e, func(n *ast.Ref) string {
+func (s *scope) digest(e any) string { return s.digestUpTo(e, math.MaxInt) }
+
+// digestUpTo is digest, but may stop once that is longer than limit.
+func (s *scope) digestUpTo(e any, limit int) string {
+	return digestUpTo(e, limit, func(n *ast.Ref) string {
 		f, ok, err := s.lookup(n.Name)
-		if !ok || err != nil || f.outer {
+		placed := strings.HasPrefix(n.Name.Parts[0], "\x00") // which fields need not have any more behind a GROUP BY
+		if !ok && !placed || err != nil || f.outer {
 			return ""
 		}
 		if len(f.rest) > 0 {
@@ -190,7 +226,7 @@ func (s *scope) knows(e ast.Expr) (column int, f Field, ok bool) {
 	if len(s.known) == 0 {
 		return 0, Field{}, false
 	}
-	column, ok = s.known[s.digest(e)]
+	column, ok = s.known[s.digestUpTo(e, s.longest)]
 	return column, s.types[column], ok
 }
 
@@ -198,7 +234,8 @@ func (s *scope) learn(e any, column int, f Field) {
 	if s.known == nil {
 		s.known, s.types = map[string]int{}, map[int]Field{}
 	}
-	s.known[s.digest(e)], s.types[column] = column, f
+	d := s.digest(e)
+	s.known[d], s.types[column], s.longest = column, f, max(s.longest, len(d))
 }
 
 // clone is a scope that may learn more.

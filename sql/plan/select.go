@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,7 +11,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec"
-	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/sql/expr"
 )
 
 // rel is a step and the tables whose columns it has.
@@ -57,15 +58,16 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 	}
 	order = slices.Clone(order)
 	for i := range order { // an alias or a place stands for what it names
-		if order[i].X, err = aliased(order[i].X, items); err != nil {
+		if order[i].X, err = aliased(order[i].X, items, r.scope); err != nil {
 			return nil, nil, err
 		}
 	}
-	lifted, refs, err := p.lift(lifted, r.scope, len(items))
+	r, lifted, refs, err := p.lift(lifted, r, len(items))
 	if err != nil {
 		return nil, nil, err
 	}
-	exprs := []any{s.Having, s.Qualify}
+	qualify := withAliases(s.Qualify, items, r.scope)
+	exprs := []any{s.Having, qualify}
 	for _, i := range items {
 		exprs = append(exprs, i.X)
 	}
@@ -83,16 +85,19 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 	if r, err = p.overs(s, r, exprs); err != nil {
 		return nil, nil, err
 	}
-	for _, c := range conjuncts(s.Qualify) {
+	for _, c := range conjuncts(qualify) {
 		if r, err = p.restrict(r, c); err != nil {
 			return nil, nil, err
 		}
 	}
 	out, by, err := p.projected(s, r, items, order, lifted, refs)
-	if err == nil {
-		err = p.alive.check(tables)
+	if err != nil {
+		return nil, nil, err
 	}
-	return out, by, err
+	if len(lifted) > 0 && r.scope.grouped && len(s.GroupBy) == 0 && s.Having == nil {
+		out.ofNoRows = p.ofNoRows(items[0].X, r.scope)
+	}
+	return out, by, p.alive.check(tables)
 }
 
 // projected is the end of a SELECT: its items, DISTINCT, and the columns that others need behind them.
@@ -215,7 +220,7 @@ func numbered(at ast.At, column int) ast.Expr {
 }
 
 // aliased is what an expression of ORDER BY stands for: an alias or a place of SELECT, or itself.
-func aliased(e ast.Expr, items []ast.SelectItem) (ast.Expr, error) {
+func aliased(e ast.Expr, items []ast.SelectItem, sc *scope) (ast.Expr, error) {
 	n, err := ordinal(e, len(items))
 	if err != nil {
 		return nil, err
@@ -223,56 +228,25 @@ func aliased(e ast.Expr, items []ast.SelectItem) (ast.Expr, error) {
 	if n >= 0 {
 		return items[n].X, nil
 	}
-	if r, ok := e.(*ast.Ref); ok && len(r.Name.Parts) == 1 {
-		for _, i := range items {
-			if i.Alias == r.Name.Parts[0] {
-				return i.X, nil
+	if _, alone := e.(*ast.Ref); alone { // the alias comes before a column of that name
+		sc = &scope{}
+	}
+	return withAliases(e, items, sc), nil
+}
+
+// withAliases is e with the items of SELECT in place of those of their aliases that are no columns of sc.
+func withAliases(e ast.Expr, items []ast.SelectItem, sc *scope) ast.Expr {
+	return rewrite(e, func(r *ast.Ref) ast.Expr {
+		for k, item := range items {
+			if len(r.Name.Parts) == 1 && nameOfItem(item, k) == r.Name.Parts[0] && !sc.has(r) {
+				return item.X
 			}
 		}
-	}
-	return e, nil
+		return r
+	})
 }
 
-// lift turns conditions with the query around into ones of a join with it: columns are named by their place there. refs are the columns
-// that stand behind the query's own for that.
-func (p *planner) lift(conditions []ast.Expr, sc *scope, fields int) (lifted, refs []ast.Expr, err error) {
-	var known []string
-	for _, c := range conditions {
-		x := rewrite(c, func(r *ast.Ref) ast.Expr {
-			f, ok, e := sc.lookup(r.Name)
-			switch {
-			case e != nil:
-				err = e
-			case !ok:
-				err = p.unknown(r, sc)
-			case f.deep:
-				err = at(r, "%s is of a query that stands two levels further out: join the tables instead", r.Name.Last())
-			}
-			if err != nil {
-				return r
-			}
-			if f.outer {
-				return withRest(place(r.At, 0, f.column), f.rest)
-			}
-			d := sc.digest(r)
-			k := slices.Index(known, d)
-			if k < 0 {
-				k, known, refs = len(known), append(known, d), append(refs, r)
-			}
-			return place(r.At, 1, fields+k)
-		})
-		lifted = append(lifted, x)
-	}
-	return lifted, refs, err
-}
-
-func withRest(e ast.Expr, rest []string) ast.Expr {
-	r := e.(*ast.Ref)
-	r.Name.Parts = append(r.Name.Parts, rest...)
-	return r
-}
-
-// where keeps the rows for which a condition is true.
+// restrict keeps the rows for which a condition is true.
 func (p *planner) restrict(r rel, c ast.Expr) (rel, error) {
 	if n, ok, err := p.top(r, c); ok || err != nil {
 		return n, err
@@ -305,7 +279,7 @@ func (p *planner) filter(in *Node, conditions ...bound) *Node {
 		text = append(text, c.text)
 	}
 	same, reads := sameExpressions("where", conditions)
-	n := &Node{same: same, reads: reads, Kind: "Calc", Text: "where=[" + strings.Join(text, " AND ") + "]", Inputs: []*Node{in}, Columns: in.Columns, changes: in.changes}
+	n := &Node{same: same, drops: true, reads: reads, Kind: "Calc", Text: "where=[" + strings.Join(text, " AND ") + "]", Inputs: []*Node{in}, Columns: in.Columns, changes: in.changes}
 	n.project(in, upTo(len(in.Columns)))
 	n.make = func() operators.Operator { return exec.NewCalc(spec) }
 	n.redo = func(in *Node) (*Node, error) { return p.filter(in, conditions...), nil }
@@ -346,6 +320,9 @@ func (p *planner) alias(in *Node, fields []Field) *Node {
 
 // distinct has each row once. Rows are known for ttl.
 func (p *planner) distinct(in *Node, ttl flow.Time) *Node {
+	if in.windows.complete() { // which are forgotten when they end
+		return p.aggregated(in, upTo(len(in.Columns)), nil, false, 0)
+	}
 	spec := exec.SetSpec{Kind: exec.Distinct, Types: in.types(), TTL: ttl}
 	n := &Node{
 		Kind: "Distinct", Inputs: []*Node{in}, Columns: in.Columns, changes: in.changes,
@@ -373,8 +350,32 @@ func (p *planner) with1(n *Node, b bound) (*Node, int) {
 	if b.column >= 0 {
 		return n, b.column
 	}
-	n = p.append(n, b)
+	if k, ok := n.computed[b.text]; ok {
+		return n, k
+	}
+	n = p.compute(n, b)
 	return n, len(n.Columns) - 1
+}
+
+// compute is append for those expressions that are not columns yet.
+func (p *planner) compute(n *Node, all ...bound) *Node {
+	computed := map[string]int{}
+	maps.Copy(computed, n.computed)
+	var more []bound
+	for _, b := range all {
+		if _, known := computed[b.text]; known {
+			continue
+		}
+		if expr.IsDeterministic(b.x) {
+			computed[b.text] = len(n.Columns) + len(more)
+		}
+		more = append(more, b)
+	}
+	if len(more) > 0 {
+		n = p.append(n, more...)
+		n.computed = computed
+	}
+	return n
 }
 
 // append adds columns behind those of a step.
@@ -402,5 +403,3 @@ func upTo(n int) []int {
 	}
 	return s
 }
-
-var _ = types.Null

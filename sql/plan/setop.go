@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// maxBranches bounds the parts of a UNION, each of which is an edge of the job. Unions of unions may double them with each level.
+const maxBranches = 1000
+
 // setOp plans UNION, INTERSECT and EXCEPT.
 func (p *planner) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	l, err := p.body(s.L, outer)
@@ -56,6 +59,12 @@ func (p *planner) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		n.Columns = append(n.Columns, c)
 	}
 	if s.Op == "UNION" {
+		if n.branches = max(1, a.real().branches) + max(1, b.real().branches); n.branches > maxBranches {
+			return nil, at(s, "UNION has more than %d parts, which is the limit: write rows as VALUES, or make several jobs", maxBranches)
+		}
+		if a.windows != nil && b.windows != nil && *a.windows == *b.windows {
+			n.windows = a.windows
+		}
 		if !s.All {
 			n = p.distinct(n, flow.Duration(p.settings.TTL))
 		}

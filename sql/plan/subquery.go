@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec"
-	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/sql/expr"
 )
 
 // membership is a condition that asks whether a query has a row: EXISTS, IN, = ANY, < ALL and their like.
@@ -67,7 +67,7 @@ func (p *planner) semi(r rel, c ast.Expr) (out rel, ok bool, err error) {
 	if r, err = p.queries(r, m.x); err != nil {
 		return r, false, err
 	}
-	sub, err := p.query(m.query, r.scope, false)
+	sub, err := p.correlated(m.query, r, true)
 	if err != nil {
 		return r, false, err
 	}
@@ -103,9 +103,10 @@ func (p *planner) semi(r rel, c ast.Expr) (out rel, ok bool, err error) {
 	return rel{j.node, r.scope}, true, nil
 }
 
-// beside joins r with a query of which it has one row at most. The columns of r stay where they are; column is the query's first.
-func (p *planner) beside(r rel, sub *Node, on []ast.Expr, t ast.Node) (out rel, column int, err error) {
-	j, err := p.joined(rel{r.node, &scope{}}, rel{sub, &scope{}}, exec.LeftOuter, on, t)
+// beside joins r with a query whose columns have no names for it. The columns of r stay where they are; column is the query's first.
+func (p *planner) beside(r rel, sub *Node, kind exec.JoinKind, on []ast.Expr, t ast.Node) (out rel, column int, err error) {
+	sub = p.alias(sub, timeless(sub.Columns))
+	j, err := p.joined(rel{r.node, &scope{}}, rel{sub, &scope{}}, kind, on, t)
 	if err != nil {
 		return r, 0, err
 	}
@@ -172,7 +173,7 @@ func (p *planner) queries(r rel, exprs []ast.Expr) (rel, error) {
 
 // scalar joins r with a query that has one row at most.
 func (p *planner) scalar(r rel, q *ast.Subquery) (rel, error) {
-	sub, err := p.query(q.Query, r.scope, false)
+	sub, err := p.correlated(q.Query, r, false)
 	if err != nil {
 		return r, err
 	}
@@ -184,32 +185,25 @@ func (p *planner) scalar(r rel, q *ast.Subquery) (rel, error) {
 	if !uniqueBy(n, key) {
 		n = p.one(n, key)
 	}
-	r, column, err := p.beside(r, n, sub.lifted, q)
+	if sub.ofNoRows != nil {
+		n = p.append(n, p.there())
+	}
+	r, column, err := p.beside(r, n, exec.LeftOuter, sub.lifted, q)
 	if err != nil {
 		return r, err
 	}
-	if len(sub.lifted) > 0 && countsOnly(q.Query) { // nothing to count is 0, and not null
-		zero, err := p.bind(&ast.Call{At: q.At, Name: ast.Name{At: q.At, Parts: []string{"COALESCE"}}, Args: []ast.Expr{numbered(q.At, column),
-			&ast.Cast{X: &ast.Literal{Kind: ast.Number, Text: "0"}, To: types.Of(types.BigInt)}}}, &scope{fields: r.node.Columns})
-		if err != nil {
+	if sub.ofNoRows != nil {
+		found := ast.When{Cond: numbered(q.At, column+len(n.Columns)-1), Then: numbered(q.At, column)}
+		if r.node, column, err = p.extend(r.node, &scope{}, &ast.Case{At: q.At, Whens: []ast.When{found}, Else: sub.ofNoRows}); err != nil {
 			return r, err
 		}
-		r.node = p.append(r.node, zero)
-		column = len(r.node.Columns) - 1
 	}
 	r.scope.learn(q, column, r.node.Columns[column])
 	return r, nil
 }
 
-// countsOnly says whether a query is SELECT COUNT(…) FROM ….
-func countsOnly(q *ast.Query) bool {
-	s, ok := q.Body.(*ast.Select)
-	if !ok || len(s.Items) != 1 || len(s.GroupBy) > 0 {
-		return false
-	}
-	c, ok := s.Items[0].X.(*ast.Call)
-	return ok && strings.EqualFold(c.Name.Last(), "COUNT")
-}
+// there is TRUE: as a column of the right of a LEFT JOIN it tells a row that was found from one of nulls.
+func (p *planner) there() bound { return p.ofExpr(expr.And(), nil, &scope{}) }
 
 // uniqueBy says whether no two rows have the same key.
 func uniqueBy(n *Node, key []int) bool {
@@ -232,7 +226,7 @@ func (p *planner) one(in *Node, key []int) *Node {
 
 // marker joins r with a query of which only matters whether it has a row, or one that is equal.
 func (p *planner) marker(r rel, e ast.Expr, q *ast.Query, in *ast.In) (rel, error) {
-	sub, err := p.query(q, r.scope, false)
+	sub, err := p.correlated(q, r, false)
 	if err != nil {
 		return r, err
 	}
@@ -310,10 +304,7 @@ func (p *planner) mark(r rel, e ast.Expr, sub *result, in *ast.In) (rel, int, er
 		key = append([]int{0}, key...)
 	}
 	// The marker, then the key.
-	there, err := p.bind(&ast.Literal{Kind: ast.Bool, Text: "TRUE"}, &scope{})
-	if err != nil {
-		return r, 0, err
-	}
+	there := p.there()
 	columns, fields := []bound{there}, []Field{{Name: "$there", Type: there.field.Type}}
 	for _, k := range key {
 		columns, fields = append(columns, plain(k, sub.node.Columns[k])), append(fields, sub.node.Columns[k])
@@ -335,7 +326,7 @@ func (p *planner) mark(r rel, e ast.Expr, sub *result, in *ast.In) (rel, int, er
 		}
 		on = append(on, &ast.Binary{At: in.At, Op: "=", L: p.placeOf(&r, b, in.X), R: place(in.At, 1, 1)})
 	}
-	r, column, err := p.beside(r, n, on, e)
+	r, column, err := p.beside(r, n, exec.LeftOuter, on, e)
 	if err != nil {
 		return r, 0, err
 	}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"math"
 	"reflect"
 	"strings"
 
@@ -41,15 +42,26 @@ func walkValue(v reflect.Value, f func(n ast.Node) bool) {
 
 // digest is a text that is the same for expressions that mean the same: it leaves out where they stand, and has the columns that
 // names stand for. ref returns "" for a name that it does not know.
-func digest(e any, ref func(n *ast.Ref) string) string {
-	var b strings.Builder
+func digest(e any, ref func(n *ast.Ref) string) string { return digestUpTo(e, math.MaxInt, ref) }
+
+// digester writes a digest. It goes no deeper once that is longer than limit.
+type digester struct {
+	strings.Builder
+	limit int
+}
+
+func digestUpTo(e any, limit int, ref func(n *ast.Ref) string) string {
+	b := digester{limit: limit}
 	digestValue(&b, reflect.ValueOf(e), ref)
 	return b.String()
 }
 
 var atType = reflect.TypeFor[ast.At]()
 
-func digestValue(b *strings.Builder, v reflect.Value, ref func(n *ast.Ref) string) {
+func digestValue(b *digester, v reflect.Value, ref func(n *ast.Ref) string) {
+	if b.Len() > b.limit {
+		return
+	}
 	switch v.Kind() {
 	case reflect.Interface:
 		if v.IsNil() {
@@ -86,7 +98,7 @@ func digestValue(b *strings.Builder, v reflect.Value, ref func(n *ast.Ref) strin
 		b.WriteString(v.Type().Name())
 		b.WriteByte('{')
 		for i := range v.NumField() {
-			if v.Type().Field(i).Type != atType && !v.Field(i).IsZero() {
+			if v.Field(i).Type() != atType && !v.Field(i).IsZero() {
 				b.WriteString(v.Type().Field(i).Name)
 				b.WriteByte(':')
 				digestValue(b, v.Field(i), ref)

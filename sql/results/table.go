@@ -70,10 +70,12 @@ func count(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
+const nullText = "<NULL>"
+
 // textOf is a value as people read it.
 func textOf(t types.Type, v types.Value, o Options) string {
 	if v == nil {
-		return "<NULL>"
+		return nullText
 	}
 	if t.IsBytes() {
 		return "x'" + hex.EncodeToString([]byte(v.(string))) + "'"
@@ -162,7 +164,7 @@ func (t *tableau) Begin(columns []types.Field, _ bool) error {
 	t.ts, t.rows, t.begun = typesOf(columns), 0, false
 	t.widths = []int{2}
 	for _, f := range columns {
-		t.widths = append(t.widths, max(Width(f.Name), t.widthOf(f.Type)))
+		t.widths = append(t.widths, max(Width(f.Name), t.widthOf(f.Type), len(nullText)))
 	}
 	return nil
 }
@@ -171,7 +173,7 @@ func (t *tableau) Begin(columns []types.Field, _ bool) error {
 func (t *tableau) widthOf(ty types.Type) int {
 	switch ty.Kind {
 	case types.Char, types.Varchar:
-		return min(ty.Length, t.options.MaxWidth)
+		return t.options.MaxWidth // a table may have longer texts than its type says
 	case types.Boolean:
 		return 6
 	case types.TinyInt:

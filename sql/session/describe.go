@@ -51,7 +51,7 @@ func all(name ast.Name) *ast.Query {
 
 // typed plans a table to see the types of all its columns.
 func (s *Session) typed(path []string, def *ast.CreateTable) ([]plan.Field, error) {
-	set, err := s.Settings.plan()
+	set, err := s.planning()
 	if err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ import (
 
 // query runs a SELECT, and shows its rows as they come.
 func (s *Session) query(ctx context.Context, q *ast.Query) error {
-	set, err := s.Settings.plan()
+	set, err := s.planning()
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func jobName(name string) string {
 
 // inserted plans one or several INSERTs, and names their tables.
 func (s *Session) inserted(inserts []*ast.Insert) (*plan.Job, []string, error) {
-	set, err := s.Settings.plan()
+	set, err := s.planning()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -250,7 +250,7 @@ func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) er
 	if slices.Contains(e.Details, "CHANGES") {
 		return s.changes(ctx, e, script)
 	}
-	set, err := s.Settings.plan()
+	set, err := s.planning()
 	if err != nil {
 		return err
 	}
@@ -296,7 +296,7 @@ func (s *Session) replay(script string, inserts []*ast.Insert) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for _, key := range []string{keyMode, keyZone, keyTTL} {
+	for _, key := range plannedKeys() {
 		if v := s.Settings[key]; v != "" {
 			all = append(all, fmt.Sprintf("SET '%s' = '%s'", key, strings.ReplaceAll(v, "'", "''")))
 		}

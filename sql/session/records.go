@@ -21,7 +21,7 @@ func (s *Session) Records(query, scope string, r plan.Records) (*jobgraph.Node, 
 	if !ok {
 		return nil, ast.Locate(query, ast.Errorf(parsed[0].Statement, "a query is needed here: SELECT, VALUES or WITH; run other statements before"))
 	}
-	set, err := s.Settings.plan()
+	set, err := s.planning()
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/ast"
@@ -19,6 +20,7 @@ import (
 	"github.com/weirstream/weir/sql/table"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/stream"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // Engine runs jobs.
@@ -108,8 +110,16 @@ func New(c Config) *Session {
 	return s
 }
 
-func (s *Session) connect(path []string, def *ast.CreateTable) (plan.Connector, error) {
+// planning is what the planner needs to know of the session.
+func (s *Session) planning() (plan.Settings, error) {
 	set, err := s.Settings.plan()
+	set.Catalog, set.Database = s.Catalog.Current()
+	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }
+	return set, err
+}
+
+func (s *Session) connect(path []string, def *ast.CreateTable) (plan.Connector, error) {
+	set, err := s.planning()
 	if err != nil {
 		return nil, err
 	}
@@ -281,7 +291,7 @@ func (s *Session) createTable(ctx context.Context, t *ast.CreateTable, script st
 
 // planned plans a query to see its columns.
 func (s *Session) planned(q *ast.Query) (*plan.Query, error) {
-	set, err := s.Settings.plan()
+	set, err := s.planning()
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,7 @@ const (
 	keyMode        = "execution.runtime-mode"
 	keyZone        = "table.local-time-zone"
 	keyTTL         = "table.exec.state.ttl"
+	keyIdle        = "table.exec.source.idle-timeout"
 	keyParallelism = "parallelism.default"
 	keyName        = "pipeline.name"
 	keySync        = "table.dml-sync"
@@ -50,14 +51,43 @@ func (s Settings) set(key, value string) error {
 	return nil
 }
 
+// switches are the settings of the planner that are on or off: the value for on, and that for off.
+var switches = []struct {
+	key    string
+	values []string
+	of     func(p *plan.Settings) *bool
+}{
+	{keyMode, []string{"batch", "streaming"}, func(p *plan.Settings) *bool { return &p.Batch }},
+	{"table.exec.mini-batch.enabled", []string{"true", "false"}, func(p *plan.Settings) *bool { return &p.MiniBatch }},
+	{"table.exec.source.cdc-events-duplicate", []string{"true", "false"}, func(p *plan.Settings) *bool { return &p.Duplicates }},
+	{"table.exec.sink.not-null-enforcer", []string{"drop", "error"}, func(p *plan.Settings) *bool { return &p.DropNulls }},
+	{"table.exec.sink.type-length-enforcer", []string{"trim_pad", "ignore"}, func(p *plan.Settings) *bool { return &p.FitLengths }},
+	{"table.exec.legacy-cast-behaviour", []string{"enabled", "disabled"}, func(p *plan.Settings) *bool { return &p.LegacyCasts }},
+	{"table.optimizer.non-deterministic-update.strategy", []string{"try_resolve", "ignore"}, func(p *plan.Settings) *bool { return &p.RememberLookups }},
+}
+
+// plannedKeys are the keys of all settings that plan reads.
+func plannedKeys() []string {
+	keys := []string{keyZone, keyTTL, keyIdle}
+	for _, s := range switches {
+		keys = append(keys, s.key)
+	}
+	return keys
+}
+
 // plan are the settings that change what a query means.
 func (s Settings) plan() (p plan.Settings, err error) {
-	switch mode := strings.ToLower(s[keyMode]); mode {
-	case "", "streaming":
-	case "batch":
-		p.Batch = true
-	default:
-		return p, fmt.Errorf("%s is %q, and takes streaming or batch", keyMode, s[keyMode])
+	for _, x := range switches {
+		value := strings.ToLower(s[x.key])
+		if value != "" && !slices.Contains(x.values, value) {
+			return p, fmt.Errorf("%s is %q, and takes %s or %s", x.key, s[x.key], x.values[1], x.values[0])
+		}
+		*x.of(&p) = value == x.values[0]
+	}
+	if idle := s[keyIdle]; idle != "" && !strings.HasPrefix(idle, "-") {
+		if p.Idleness, err = types.ParseDuration(idle); err != nil {
+			return p, fmt.Errorf("%s is %q: %w", keyIdle, idle, err)
+		}
 	}
 	if p.Zone, err = zone(s[keyZone]); err != nil {
 		return p, err

@@ -184,7 +184,12 @@ func (q *querier) member(in []source) string {
 	if q.IntN(2) == 0 {
 		return q.value(k, in, 1) + q.pick(" IN ", " NOT IN ") + "(SELECT " + column + " FROM " + table + " WHERE " + q.condition([]source{of}, 1) + ")"
 	}
-	return q.pick("", "NOT ") + "EXISTS (SELECT 1 FROM " + table + " WHERE " + column + " = " + q.value(k, in, 0) + ")"
+	from := " FROM " + table + " WHERE " + q.pick(column, "COALESCE("+column+", "+q.value(k, nil, 0)+")") + q.pick(" = ", " = ", " < ", " <> ") + q.value(k, in, 0)
+	if q.IntN(2) == 0 {
+		q.global = q.global || !strings.Contains(from[strings.LastIndex(from, " "):], ".") // it names no outer column
+		return q.value(integer, in, 0) + " < (SELECT " + q.pick("COUNT(*) - 2", "MAX("+a+".c0)", "COALESCE(SUM("+a+".c2), 1)") + from + ")"
+	}
+	return q.pick("", "NOT ") + "EXISTS (SELECT 1" + from + ")"
 }
 
 // aggregate makes a call for each group.

@@ -142,6 +142,11 @@ func (x Int128) Rescale(from, to, digits int) (Int128, bool) {
 			return out, out.Fits(digits)
 		}
 	}
+	if v, ok := x.Int64(); ok && to < from && from-to <= SmallDecimal {
+		unit := int64(pow10[from-to].Lo)
+		out := Of128(v/unit + v%unit*2/unit) // half away from zero
+		return out, out.Fits(digits)
+	}
 	v := x.Big()
 	if to > from {
 		v.Mul(v, bigPow10(to-from))

@@ -1,0 +1,193 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/exec"
+)
+
+// A query that names columns of the query around it is planned once, for all outer rows, and joined with them. Its conditions on outer
+// columns are lifted to that join. What they compare stands behind the query's own columns, and is a key of its groups and limits.
+
+// correlated plans a query that may name the columns of r. anyPairs says that the join above it can take any condition, as it does not
+// count on one row of the query for each outer row.
+func (p *planner) correlated(q *ast.Query, r rel, anyPairs bool) (*result, error) {
+	outer := *r.scope
+	if !anyPairs || !p.rowByRow(q) {
+		outer.rows = r.node
+	}
+	return p.query(q, &outer, false)
+}
+
+// rowByRow says whether each row of a query's result is made of one row of its FROM, whatever other rows there are.
+func (p *planner) rowByRow(q *ast.Query) bool {
+	s, ok := q.Body.(*ast.Select)
+	return ok && q.Limit == nil && q.Offset == nil && !s.Distinct && len(s.GroupBy) == 0 && s.Having == nil && !p.aggregating(s) &&
+		len(overCalls([]any{s.Items, s.Qualify}, &scope{})) == 0
+}
+
+// aggregating says whether an aggregate is among the items of a SELECT.
+func (p *planner) aggregating(s *ast.Select) bool {
+	calls, _ := p.aggregates([]any{s.Items}, &scope{})
+	return len(calls) > 0
+}
+
+// lifting is the conditions of a query on their way to the join with the query around, which is the left of that join.
+type lifting struct {
+	*planner
+	scope  *scope
+	fields int        // how many columns of its own the query has
+	on     []ast.Expr // columns are named by their place in the join
+	refs   []ast.Expr // what stands behind the query's own columns
+	err    error
+}
+
+// lift turns conditions with the query around into ones of a join with it.
+func (p *planner) lift(conditions []ast.Expr, r rel, fields int) (out rel, lifted, refs []ast.Expr, err error) {
+	l := &lifting{planner: p, scope: r.scope, fields: fields}
+	if slices.ContainsFunc(conditions, func(c ast.Expr) bool { return l.equation(c) == nil }) && r.scope.outer.rows != nil {
+		r, err = l.byValues(conditions, r)
+		return r, l.on, l.refs, cmp.Or(l.err, err)
+	}
+	for _, c := range conditions {
+		if e := l.equation(c); e != nil {
+			l.on = append(l.on, &ast.Binary{At: e.At, Op: e.Op, L: rewrite(e.L, l.placed), R: l.hidden(e.At, e.R)})
+		} else {
+			l.on = append(l.on, rewrite(c, l.placed))
+		}
+	}
+	return r, l.on, l.refs, l.err
+}
+
+// equation is a condition as outer = inner; nil for one of another form.
+func (l *lifting) equation(c ast.Expr) *ast.Binary {
+	b, ok := c.(*ast.Binary)
+	if !ok || b.Op != "=" && b.Op != "IS NOT DISTINCT FROM" {
+		return nil
+	}
+	e := *b
+	if l.scope.has(e.L) {
+		e.L, e.R = e.R, e.L
+	}
+	ok = l.scope.has(e.R)
+	walk(e.L, func(n ast.Node) bool {
+		if r, is := n.(*ast.Ref); is && l.scope.has(r) {
+			ok = false
+		}
+		return ok
+	})
+	if !ok {
+		return nil
+	}
+	return &e
+}
+
+// hidden puts an expression behind the query's own columns, and names it by its place.
+func (l *lifting) hidden(at ast.At, e ast.Expr) ast.Expr {
+	d := l.scope.digest(e)
+	k := slices.IndexFunc(l.refs, func(x ast.Expr) bool { return l.scope.digest(x) == d })
+	if k < 0 {
+		k, l.refs = len(l.refs), append(l.refs, e)
+	}
+	return place(at, 1, l.fields+k)
+}
+
+// placed names a column by its place in the join.
+func (l *lifting) placed(r *ast.Ref) ast.Expr {
+	if f := l.resolve(r); f.outer {
+		return withRest(place(r.At, 0, f.column), f.rest)
+	}
+	return l.hidden(r.At, r)
+}
+
+// resolve finds a column of the query or of the query around. It notes errors in l.
+func (l *lifting) resolve(r *ast.Ref) found {
+	f, ok, err := l.scope.lookup(r.Name)
+	switch {
+	case err != nil:
+	case !ok:
+		err = l.unknown(r, l.scope)
+	case f.deep:
+		err = at(r, "%s is of a query that stands two levels further out: join the tables instead", r.Name.Last())
+	case f.outer && l.scope.outer.grouped:
+		f.rest = nil
+		if f.column, _, ok = l.scope.outer.knows(r); !ok {
+			err = at(r, "column %s is not in the GROUP BY of the query around: add it there", r.Name.Last())
+		}
+	}
+	l.err = cmp.Or(l.err, err)
+	return f
+}
+
+// byValues is for conditions such as inner < outer, by which a row belongs to the groups of several outer rows. It joins r with the
+// distinct values that the outer columns have. What is lifted is then that these values are equal.
+func (l *lifting) byValues(conditions []ast.Expr, r rel) (rel, error) {
+	var columns []int // of the query around
+	var on []ast.Expr
+	for _, c := range conditions {
+		on = append(on, rewrite(c, func(ref *ast.Ref) ast.Expr {
+			f := l.resolve(ref)
+			if !f.outer {
+				return withRest(place(ref.At, 0, f.column), f.rest)
+			}
+			if !slices.Contains(columns, f.column) {
+				columns = append(columns, f.column)
+			}
+			return withRest(place(ref.At, 1, slices.Index(columns, f.column)), f.rest)
+		}))
+	}
+	if l.err != nil {
+		return r, l.err
+	}
+	values := l.some(r.scope.outer.rows, columns)
+	values = l.distinct(l.alias(values, timeless(values.Columns)), flow.Duration(l.settings.TTL))
+	r, first, err := l.beside(r, values, exec.Inner, on, conditions[0])
+	if err != nil {
+		return r, err
+	}
+	l.scope = r.scope
+	for k, c := range columns {
+		l.on = append(l.on, &ast.Binary{Op: "IS NOT DISTINCT FROM", L: place(ast.At{}, 0, c), R: l.hidden(ast.At{}, numbered(ast.At{}, first+k))})
+	}
+	return r, nil
+}
+
+// timeless are columns of which none is a time attribute.
+func timeless(columns []Field) []Field {
+	columns = slices.Clone(columns)
+	for i := range columns {
+		columns[i].Time = NoTime
+	}
+	return columns
+}
+
+func withRest(e ast.Expr, rest []string) ast.Expr {
+	r := e.(*ast.Ref)
+	r.Name.Parts = append(r.Name.Parts, rest...)
+	return r
+}
+
+// ofNoRows is what an expression over aggregates gives where there is no row: COUNT is 0 then, and all others are null. It is nil for an
+// expression that is plainly null. sc knows the aggregates.
+func (p *planner) ofNoRows(e ast.Expr, sc *scope) ast.Expr {
+	counts := func(c *ast.Call) bool { return strings.EqualFold(c.Name.Last(), "COUNT") }
+	if c, ok := e.(*ast.Call); ok && p.isAggregate(c) && !counts(c) || hasQuery(e) {
+		return nil
+	}
+	return replace(e, func(e ast.Expr) ast.Expr {
+		c, ok := e.(*ast.Call)
+		if !ok || !p.isAggregate(c) {
+			return nil
+		}
+		value := &ast.Literal{At: c.At, Kind: ast.Null}
+		if counts(c) {
+			value.Kind, value.Text = ast.Number, "0"
+		}
+		_, f, _ := sc.knows(c)
+		return &ast.Cast{At: c.At, X: value, To: f.Type.Nullable()}
+	})
+}
