@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/bench/runner"
+	"github.com/weirstream/weir/stream"
 )
 
 // feedOf is what the request's events are.
@@ -95,6 +96,11 @@ func runJob(r *runner.Request, a *runner.Answer) error {
 	if err != nil {
 		return err
 	}
+	return runTimed(r, job, to, a)
+}
+
+// runTimed runs the job of a query.
+func runTimed(r *runner.Request, job *stream.Job, to *outcome, a *runner.Answer) error {
 	if err := runner.RunJob(r, job, to.Outcome, a); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unsafe"
 
 	"github.com/weirstream/weir/bench/flink"
 	"github.com/weirstream/weir/bench/runner"
@@ -31,34 +32,34 @@ var scores = map[string]string{
 type eventColumn struct {
 	name  string
 	kind  Kind
-	whole func(e *Event) int64
-	text  func(e *Event) string
+	whole func(e *Event) *int64
+	text  func(e *Event) *string
 	time  bool
 }
 
 var eventColumns = []eventColumn{
-	{name: "p_id", kind: KindPerson, whole: func(e *Event) int64 { return e.Person.ID }},
-	{name: "p_name", kind: KindPerson, text: func(e *Event) string { return e.Person.Name }},
-	{name: "p_email", kind: KindPerson, text: func(e *Event) string { return e.Person.Email }},
-	{name: "p_card", kind: KindPerson, text: func(e *Event) string { return e.Person.CreditCard }},
-	{name: "p_city", kind: KindPerson, text: func(e *Event) string { return e.Person.City }},
-	{name: "p_state", kind: KindPerson, text: func(e *Event) string { return e.Person.State }},
-	{name: "p_extra", kind: KindPerson, text: func(e *Event) string { return e.Person.Extra }},
-	{name: "a_id", kind: KindAuction, whole: func(e *Event) int64 { return e.Auction.ID }},
-	{name: "a_item", kind: KindAuction, text: func(e *Event) string { return e.Auction.ItemName }},
-	{name: "a_description", kind: KindAuction, text: func(e *Event) string { return e.Auction.Description }},
-	{name: "a_initial", kind: KindAuction, whole: func(e *Event) int64 { return e.Auction.InitialBid }},
-	{name: "a_reserve", kind: KindAuction, whole: func(e *Event) int64 { return e.Auction.Reserve }},
-	{name: "a_expires", kind: KindAuction, whole: func(e *Event) int64 { return int64(e.Auction.Expires) * 1000 }, time: true},
-	{name: "a_seller", kind: KindAuction, whole: func(e *Event) int64 { return e.Auction.Seller }},
-	{name: "a_category", kind: KindAuction, whole: func(e *Event) int64 { return e.Auction.Category }},
-	{name: "a_extra", kind: KindAuction, text: func(e *Event) string { return e.Auction.Extra }},
-	{name: "b_auction", kind: KindBid, whole: func(e *Event) int64 { return e.Bid.Auction }},
-	{name: "b_bidder", kind: KindBid, whole: func(e *Event) int64 { return e.Bid.Bidder }},
-	{name: "b_price", kind: KindBid, whole: func(e *Event) int64 { return e.Bid.Price }},
-	{name: "b_channel", kind: KindBid, text: func(e *Event) string { return e.Bid.Channel }},
-	{name: "b_url", kind: KindBid, text: func(e *Event) string { return e.Bid.URL }},
-	{name: "b_extra", kind: KindBid, text: func(e *Event) string { return e.Bid.Extra }},
+	{name: "p_id", kind: KindPerson, whole: func(e *Event) *int64 { return &e.Person.ID }},
+	{name: "p_name", kind: KindPerson, text: func(e *Event) *string { return &e.Person.Name }},
+	{name: "p_email", kind: KindPerson, text: func(e *Event) *string { return &e.Person.Email }},
+	{name: "p_card", kind: KindPerson, text: func(e *Event) *string { return &e.Person.CreditCard }},
+	{name: "p_city", kind: KindPerson, text: func(e *Event) *string { return &e.Person.City }},
+	{name: "p_state", kind: KindPerson, text: func(e *Event) *string { return &e.Person.State }},
+	{name: "p_extra", kind: KindPerson, text: func(e *Event) *string { return &e.Person.Extra }},
+	{name: "a_id", kind: KindAuction, whole: func(e *Event) *int64 { return &e.Auction.ID }},
+	{name: "a_item", kind: KindAuction, text: func(e *Event) *string { return &e.Auction.ItemName }},
+	{name: "a_description", kind: KindAuction, text: func(e *Event) *string { return &e.Auction.Description }},
+	{name: "a_initial", kind: KindAuction, whole: func(e *Event) *int64 { return &e.Auction.InitialBid }},
+	{name: "a_reserve", kind: KindAuction, whole: func(e *Event) *int64 { return &e.Auction.Reserve }},
+	{name: "a_expires", kind: KindAuction, whole: func(e *Event) *int64 { return (*int64)(&e.Auction.Expires) }, time: true},
+	{name: "a_seller", kind: KindAuction, whole: func(e *Event) *int64 { return &e.Auction.Seller }},
+	{name: "a_category", kind: KindAuction, whole: func(e *Event) *int64 { return &e.Auction.Category }},
+	{name: "a_extra", kind: KindAuction, text: func(e *Event) *string { return &e.Auction.Extra }},
+	{name: "b_auction", kind: KindBid, whole: func(e *Event) *int64 { return &e.Bid.Auction }},
+	{name: "b_bidder", kind: KindBid, whole: func(e *Event) *int64 { return &e.Bid.Bidder }},
+	{name: "b_price", kind: KindBid, whole: func(e *Event) *int64 { return &e.Bid.Price }},
+	{name: "b_channel", kind: KindBid, text: func(e *Event) *string { return &e.Bid.Channel }},
+	{name: "b_url", kind: KindBid, text: func(e *Event) *string { return &e.Bid.URL }},
+	{name: "b_extra", kind: KindBid, text: func(e *Event) *string { return &e.Bid.Extra }},
 }
 
 // The views that the queries read, over the flat table of events.
@@ -162,7 +163,7 @@ func (r *eventReader) Open(split connectors.Split) (connectors.SplitReader[colum
 		return nil, err
 	}
 	s := &eventSplit{
-		SplitReader: inner, columns: r.columns, events: make([]Event, column.BatchRows), times: make([]stream.Time, column.BatchRows),
+		SplitReader: inner, columns: r.columns, events: make([]Event, eventsAtOnce), times: make([]stream.Time, eventsAtOnce),
 		batch: column.Batch{Columns: make([]column.Column, len(r.columns))},
 	}
 	for k, c := range r.columns {
@@ -175,111 +176,138 @@ func (r *eventReader) Open(split connectors.Split) (connectors.SplitReader[colum
 	return s, nil
 }
 
+// eventsAtOnce is how many events are made before they are copied to columns: so many stay in the processor's first cache.
+const eventsAtOnce = 128
+
 type eventSplit struct {
 	connectors.SplitReader[Event]
 	columns []int
 	events  []Event
 	times   []stream.Time
 	batch   column.Batch
+	byKind  [KindBid + 1][]int32 // places in events
 }
 
 // Poll implements connectors.SplitReader.
-func (s *eventSplit) Poll(_ int, emit func(b *column.Batch, t flow.Time)) (connectors.Status, flow.Time, error) {
-	n, status, next, err := s.SplitReader.(connectors.BatchReader[Event]).PollBatch(s.events, s.times)
-	if n == 0 {
-		return status, next, err
+func (s *eventSplit) Poll(_ int, emit func(b *column.Batch, t flow.Time)) (status connectors.Status, next flow.Time, err error) {
+	for s.batch.N, status = 0, connectors.More; s.batch.N+eventsAtOnce <= column.BatchRows && status == connectors.More && err == nil; {
+		var n int
+		n, status, next, err = s.SplitReader.(connectors.BatchReader[Event]).PollBatch(s.events, s.times)
+		for kind := range s.byKind {
+			s.byKind[kind] = s.byKind[kind][:0]
+		}
+		for i := range n {
+			of := &s.byKind[s.events[i].Kind]
+			*of = append(*of, int32(i))
+		}
+		for k, c := range s.columns {
+			s.fill(&s.batch.Columns[k], c, s.events[:n])
+		}
+		s.batch.N += n
 	}
-	for k, c := range s.columns {
-		s.fill(&s.batch.Columns[k], c, s.events[:n])
+	if s.batch.N > 0 {
+		emit(&s.batch, flow.MinTime)
 	}
-	s.batch.N = n
-	emit(&s.batch, flow.MinTime)
 	return status, next, err
 }
 
-// fill has a column of the events. Where an event has none, that of another is left: the views do not look there.
+// fill appends a column of the events. Where an event has none, that of another is left: the views do not look there.
 func (s *eventSplit) fill(to *column.Column, c int, events []Event) {
-	switch {
+	if to.Texts != nil {
+		copyField(to.Texts[s.batch.N:], eventColumns[c].text(&s.events[0]), s.byKind[eventColumns[c].kind])
+		return
+	}
+	switch ints := to.Ints[s.batch.N:]; {
 	case c == ofTime:
-		for i := range events {
-			to.Ints[i] = int64(s.times[i]) * 1000
+		for i, t := range s.times[:len(events)] {
+			ints[i] = int64(t) * 1000
 		}
 	case c == ofKind:
 		for i := range events {
-			to.Ints[i] = int64(events[i].Kind)
+			ints[i] = int64(events[i].Kind)
 		}
-	case eventColumns[c].text != nil:
-		kind, text := eventColumns[c].kind, eventColumns[c].text
-		for i := range events {
-			if events[i].Kind == kind {
-				to.Texts[i] = text(&events[i])
-			}
+	case eventColumns[c].time:
+		for _, i := range s.byKind[eventColumns[c].kind] {
+			ints[i] = *eventColumns[c].whole(&events[i]) * 1000
 		}
 	default:
-		kind, whole := eventColumns[c].kind, eventColumns[c].whole
-		for i := range events {
-			if events[i].Kind == kind {
-				to.Ints[i] = whole(&events[i])
-			}
-		}
+		copyField(ints, eventColumns[c].whole(&s.events[0]), s.byKind[eventColumns[c].kind])
+	}
+}
+
+// copyField copies a field of some events of a slice. first is that field of the slice's first event.
+func copyField[T any](to []T, first *T, events []int32) {
+	for _, i := range events {
+		to[i] = *(*T)(unsafe.Add(unsafe.Pointer(first), uintptr(i)*unsafe.Sizeof(Event{})))
 	}
 }
 
 // scored is the weight and the hash of a row.
 type scored struct {
 	weight int64
-	hash   uint64
+	hash   runner.Hash
 }
 
 // rowSink hashes the rows of a query in SQL.
 type rowSink struct {
 	*runner.Sink[scored]
 	columns []string
-	types   []types.Type
 }
 
 // Writer implements connectors.Sink.
 func (s *rowSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
 	w, err := s.Sink.Writer(ctx, states)
-	return &rowWriter{w, s}, err
+	return &rowWriter{Writer: w, sink: s}, err
 }
 
 type rowWriter struct {
 	connectors.Writer[scored]
 	sink *rowSink
+	rows []scored
 }
 
 // Write implements connectors.Writer.
 func (w *rowWriter) Write(b *column.Batch, t flow.Time) error {
-	for _, i := range b.Selected() {
-		r := scored{weight: b.Op(int(i)).Weight()}
-		h := runner.NewHash()
-		for k, spec := range w.sink.columns {
-			c := &b.Columns[k]
-			switch spec[len(spec)-1] {
-			case 's':
-				h = h.Text(c.Texts[i])
-			case 't':
-				h = h.Long(c.Ints[i] / 1000)
-			case 'w':
-				r.weight *= c.Ints[i]
-			case 'd':
-				h = h.Long(w.thousandths(k, c, int(i)))
-			case 'n':
-				h = h.Long(c.Ints[i])
-			}
-		}
-		r.hash = h.Sum()
-		if err := w.Writer.Write(&r, t); err != nil {
+	rows := b.Selected()
+	w.rows = slices.Grow(w.rows[:0], len(rows))[:len(rows)]
+	for n, i := range rows {
+		w.rows[n] = scored{b.Op(int(i)).Weight(), runner.NewHash()}
+	}
+	for k, spec := range w.sink.columns {
+		score(w.rows, spec[len(spec)-1], &b.Columns[k], rows)
+	}
+	for n := range w.rows {
+		if err := w.Writer.Write(&w.rows[n], t); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *rowWriter) thousandths(k int, c *column.Column, i int) int64 {
-	v, _ := c.Value(w.sink.types[k], i).(types.Int128).Int64()
-	return v
+// score puts a column into the scores of rows, as a letter of scores says.
+func score(to []scored, letter byte, c *column.Column, rows []int32) {
+	switch letter {
+	case 's':
+		for n, i := range rows {
+			to[n].hash = to[n].hash.Text(c.Texts[i])
+		}
+	case 't':
+		for n, i := range rows {
+			to[n].hash = to[n].hash.Long(c.Ints[i] / 1000)
+		}
+	case 'w':
+		for n, i := range rows {
+			to[n].weight *= c.Ints[i]
+		}
+	case 'd':
+		for n, i := range rows {
+			to[n].hash = to[n].hash.Long(int64(types.UnpackDecimal(c.Texts[i]).Lo))
+		}
+	case 'n':
+		for n, i := range rows {
+			to[n].hash = to[n].hash.Long(c.Ints[i])
+		}
+	}
 }
 
 // runSQL runs a query that is Flink's SQL text.
@@ -300,7 +328,7 @@ func runSQL(r *runner.Request, a *runner.Answer) error {
 	if err != nil {
 		return err
 	}
-	return runner.RunJob(r, job, to.Outcome, a)
+	return runTimed(r, job, to, a)
 }
 
 // sqlJob plans a query.
@@ -322,10 +350,10 @@ func sqlJob(query string, src *runner.Source[Event], to *outcome) (*stream.Job, 
 	if err != nil {
 		return nil, err
 	}
-	sink := &rowSink{Sink: &runner.Sink[scored]{To: to.Outcome, Weigh: func(s *scored) (int64, uint64) { return s.weight, s.hash }}}
+	sink := &rowSink{Sink: &runner.Sink[scored]{To: to.Outcome, Weigh: func(s *scored) (int64, uint64) { return s.weight, s.hash.Sum() }}}
 	sink.columns = make([]string, len(planned.Columns))
-	for k, c := range planned.Columns {
-		sink.types, sink.columns[k] = append(sink.types, c.Type), "-"
+	for k := range sink.columns {
+		sink.columns[k] = "-"
 	}
 	for _, spec := range strings.Fields(scores[query]) {
 		var k int

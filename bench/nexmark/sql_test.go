@@ -27,3 +27,22 @@ func TestSQL(t *testing.T) {
 		})
 	}
 }
+
+// BenchmarkPlanning goes from the text of a query, of its views and of its table to a job that can be started.
+func BenchmarkPlanning(b *testing.B) {
+	f := Feed{Events: 1}
+	to := newOutcome(f)
+	src, err := newSource(f, to)
+	if err != nil {
+		b.Fatal(err)
+	}
+	for _, q := range queries {
+		b.Run(q.name, func(b *testing.B) {
+			for b.Loop() {
+				if _, err := sqlJob(q.name, src, to); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

@@ -2,6 +2,7 @@ package versus
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -231,7 +232,7 @@ func (r *Result) Goals(s *Suite) (lines []string) {
 			if at < 0 || !g.Queries(q) {
 				continue
 			}
-			ratio, ok := r.Rows[at].ratio(first, g.Than)
+			ratio, ok := r.Rows[at].ratio(cmp.Or(g.Of, first), g.Than)
 			if !ok {
 				continue
 			}

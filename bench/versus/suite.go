@@ -69,6 +69,7 @@ func (q *Query) on(engine string) bool {
 
 // Goal is a least ratio of events per CPU-second to those of another engine.
 type Goal struct {
+	Of        string // the engine that has the goal; "" for the first
 	Than      string
 	Queries   func(q *Query) bool
 	What      string // the queries, in words
@@ -82,6 +83,10 @@ func stateful(q *Query) bool  { return !q.Stateless }
 func only(names ...string) func(q *Query) bool {
 	return func(q *Query) bool { return slices.Contains(names, q.Name) }
 }
+
+// sameState leaves out the joins whose Go jobs forget rows, because they know what the SQL text does not say: that a key is unique, or
+// until when a row can match.
+func sameState(q *Query) bool { return !only("q3", "q4", "q7", "q9", "q20")(q) }
 
 func flink(api string) Engine {
 	return Engine{Name: "flink-" + api, Command: []string{"sh", "bench/flink/run.sh", api}, Env: []string{"BENCH_HEAP=HEAP"}}
@@ -98,6 +103,10 @@ func Nexmark() *Suite {
 		Engines: []Engine{
 			weirNexmark, flink("sql"), flink("datastream"),
 			{
+				Name: "weir-sql", Command: []string{"bench/results/.bin/nexmark", "-engine", "sql"}, Env: []string{"GOMEMLIMIT=GOHEAP"},
+				Repeat: true, NoLatency: true,
+			},
+			{
 				Name: "loop", Command: []string{"bench/results/.bin/nexmark", "-engine", "loop"}, Env: []string{"GOMEMLIMIT=GOHEAP"},
 				Repeat: true, NoLatency: true,
 			},
@@ -108,6 +117,8 @@ func Nexmark() *Suite {
 			{Than: "flink-datastream", What: "stateless queries", Queries: stateless, Each: 2},
 			{Than: "flink-datastream", What: "stateful queries", Queries: stateful, Each: 6, Geometric: 12},
 			{Than: "loop", What: "queries that have a kernel", Queries: only("q0", "q4", "q5", "q7", "q8"), Each: 0.3},
+			{Of: "weir-sql", Than: "flink-sql", What: "every query as SQL", Queries: every, Each: 5, Geometric: 10},
+			{Of: "weir-sql", Than: "weir", What: "queries as SQL that keep the state of their Go job", Queries: sameState, Each: 0.67},
 		},
 	}
 	for _, name := range []string{"q0", "q1", "q2", "q3", "q4", "q5", "q7", "q8", "q9", "q11", "q12", "q15", "q16", "q17", "q18", "q19", "q20"} {
