@@ -178,8 +178,9 @@ func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time
 	marks := r.watermark(out, rows)
 	r.piece = *out
 	from, highest := 0, int64(math.MinInt64)
-	for k, i := range rows {
-		if marks.Ints[i] <= highest || marks.Null(int(i)) {
+	for k := above(marks.Ints, rows, 0, highest); k < len(rows); k = above(marks.Ints, rows, k+1, highest) {
+		i := rows[k]
+		if marks.Null(int(i)) {
 			continue
 		}
 		highest = marks.Ints[i]
@@ -195,6 +196,14 @@ func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time
 		r.piece.Rows = rows[from:]
 		emit(&r.piece, flow.MinTime)
 	}
+}
+
+// above is the first place in rows, from k on, whose value is above a limit; len(rows) for none.
+func above(values []int64, rows []int32, k int, limit int64) int {
+	for k < len(rows) && values[rows[k]] <= limit {
+		k++
+	}
+	return k
 }
 
 // MillisUnit is how many units of a time type are a millisecond.

@@ -47,9 +47,13 @@ func quickCast(from, to types.Type, x Kernel) Kernel {
 func rescaled(from, to types.Type, x Kernel) Kernel {
 	out, scale := &result{}, from.AsDecimal().Scale
 	packed, form := from.Physical() == types.Texts, to.Physical()
+	roomy := packed && form == types.Texts && scale == to.Scale // for any number of 64 bits, as it is
 	var packer types.DecimalPacker
 	return func(b *column.Batch, rows []int32) *column.Column {
 		in := x(b, rows)
+		if roomy && allSmall(in.Texts, rows) {
+			return in
+		}
 		out.room(form, b.N)
 		out.Nulls = in.Nulls
 		for _, r := range rows {
@@ -65,14 +69,22 @@ func rescaled(from, to types.Type, x Kernel) Kernel {
 				out.SetNull(int(r))
 			case form == types.Ints:
 				out.Ints[r] = int64(w.Lo)
-			case packed && w == v:
-				out.Texts[r] = in.Texts[r]
 			default:
 				out.Texts[r] = packer.Pack(w)
 			}
 		}
 		return &out.Column
 	}
+}
+
+// allSmall says whether the packed decimals of rows fit into 64 bits.
+func allSmall(packed []string, rows []int32) bool {
+	for _, r := range rows {
+		if _, ok := types.UnpackDecimal(packed[r]).Int64(); !ok {
+			return false
+		}
+	}
+	return true
 }
 
 func intsTo(x Kernel, loop func(to []int64, in *column.Column, rows []int32)) Kernel {
