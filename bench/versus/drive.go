@@ -233,7 +233,8 @@ func (d *driver) warm(q *Query, row *Row, able []*process) []*process {
 				d.fails(row, e, err)
 				return true
 			}
-			slowest[e.Name] = perSecond(a.Events, a.WallNanos)
+			// On a busy machine the wall clock would make runs so short that they measure an engine's start.
+			slowest[e.Name] = perSecond(a.Events, min(a.WallNanos, a.CPUNanos))
 			return false
 		})
 	}
