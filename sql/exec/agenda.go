@@ -1,81 +1,109 @@
 package exec
 
 import (
-	"cmp"
 	"encoding/binary"
 	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/timeservice"
 )
 
-// agenda has the keys that are to be looked at when a time has come. The keys of one time lie side by side, in the order in which they
-// were added, and share one timer. A key may be there twice. An agenda is in no snapshot: operators fill it from their restored state.
+// agenda has the keys that are to be looked at when a time has come, those of one time in the order in which they were added. A key may be
+// there twice. A block of keys shares one timer, and goes to the disk with it when memory is short. An agenda is in no snapshot: operators
+// fill it from their restored state.
 type agenda struct {
-	times *timeservice.Timers[int64, struct{}]
-	lists map[flow.Time]*dueKeys
-	last  *dueKeys // that a key was added to; nil when it is gone
+	timers *timeservice.Timers[string, struct{}] // whose keys are blocks
+	open   []keyBlock                            // that have no timer yet
+	places map[flow.Time]int                     // in open
+	bytes  int                                   // in open
+	blocks uint64                                // how many there have been
+	n      int                                   // of keys
 
-	// What next has found.
+	// What take has found.
 	keys   []string
 	hashes []uint64
 }
 
-// dueKeys are the keys of one time, each behind its length. Its bytes are never written over.
-type dueKeys struct {
+// keyBlock is keys of one time. Its bytes are its number, by which timers of one time are in order, then each key behind its length.
+type keyBlock struct {
 	time  flow.Time
 	bytes []byte
 }
 
-func newAgenda() *agenda {
-	return &agenda{
-		times: timeservice.NewTimers[int64, struct{}](func(a, b *int64) int { return cmp.Compare(*a, *b) }, nil),
-		lists: map[flow.Time]*dueKeys{},
-	}
+const (
+	// blockHead is the bytes of a block's number.
+	blockHead = 8
+	// openBytes is how many bytes of keys are collected before they get their timers: a few hundred keys, which a table finds side by side.
+	openBytes = 4 << 10
+)
+
+func newAgenda(ctx *operators.Context) *agenda {
+	return &agenda{timers: operators.NewKeyTimers(ctx, "timers", textKey), places: map[flow.Time]int{}}
 }
 
 // add notes a copy of a key for a time.
 func (a *agenda) add(t flow.Time, key string) {
-	if a.last == nil || a.last.time != t {
-		if a.last = a.lists[t]; a.last == nil {
-			a.last = &dueKeys{time: t}
-			a.lists[t] = a.last
-			a.times.Register(t, flow.HashUint64(uint64(t)), int64(t), struct{}{})
-		}
+	b := a.block(t)
+	b.bytes = append(binary.AppendUvarint(b.bytes, uint64(len(key))), key...)
+	a.n++
+	if a.bytes += 1 + len(key); a.bytes >= openBytes {
+		a.seal()
 	}
-	l := a.last
-	if cap(l.bytes)-len(l.bytes) <= len(key) { // append alone would grow a long list by a quarter only
-		l.bytes = slices.Grow(l.bytes, len(l.bytes)+len(key)+1)
-	}
-	l.bytes = append(binary.AppendUvarint(l.bytes, uint64(len(key))), key...)
 }
 
-// next takes out up to a batch of the keys of the earliest time, if that has come by now.
-func (a *agenda) next(now flow.Time) (t flow.Time, ok bool) {
-	clear(a.keys)
-	a.keys, a.hashes = a.keys[:0], a.hashes[:0]
-	if t, ok = a.times.Next(); !ok || t > now {
+// block is the open block of a time.
+func (a *agenda) block(t flow.Time) *keyBlock {
+	n := len(a.open)
+	if n > 0 && a.open[n-1].time == t {
+		return &a.open[n-1]
+	}
+	if at, ok := a.places[t]; ok {
+		return &a.open[at]
+	}
+	a.blocks++
+	a.places[t], a.open = n, slices.Grow(a.open, 1)[:n+1]
+	a.open[n] = keyBlock{t, binary.BigEndian.AppendUint64(a.open[n].bytes[:0], a.blocks)}
+	return &a.open[n]
+}
+
+// seal gives the open blocks their timers.
+func (a *agenda) seal() {
+	for _, b := range a.open {
+		a.timers.Register(b.time, flow.HashBytes(b.bytes), string(b.bytes), struct{}{})
+		delete(a.places, b.time)
+	}
+	a.open, a.bytes = a.open[:0], 0
+}
+
+// take takes out a block of the earliest time, if that has come by now.
+func (a *agenda) take(now flow.Time) (t flow.Time, ok bool) {
+	a.seal()
+	timer, ok := a.timers.PopDue(now)
+	if !ok {
 		return 0, false
 	}
-	l := a.lists[t]
-	for len(l.bytes) > 0 && len(a.keys) < column.BatchRows {
-		size, w := uvarint(view(l.bytes))
-		key := view(l.bytes[w : w+size])
-		a.keys, a.hashes, l.bytes = append(a.keys, key), append(a.hashes, flow.HashString(key)), l.bytes[w+size:]
+	a.keys, a.hashes = a.keys[:0], a.hashes[:0]
+	for rest := timer.Key[blockHead:]; rest != ""; a.n-- {
+		size, w := uvarint(rest)
+		key := rest[w : w+size]
+		a.keys, a.hashes, rest = append(a.keys, key), append(a.hashes, flow.HashString(key)), rest[w+size:]
 	}
-	if len(l.bytes) == 0 {
-		a.times.PopDue(now)
-		delete(a.lists, t)
-		a.last = nil
-	}
-	return t, true
+	return timer.Time, true
 }
+
+// Next is the earliest time, if there is a key.
+func (a *agenda) Next() (flow.Time, bool) {
+	a.seal()
+	return a.timers.Next()
+}
+
+// Len is the number of keys.
+func (a *agenda) Len() int { return a.n }
 
 // wake asks for a call of ProcessingTime at the earliest time, for an agenda that goes by the clock.
 func (a *agenda) wake(ctx *operators.Context) {
-	if t, ok := a.times.Next(); ok {
+	if t, ok := a.Next(); ok {
 		ctx.Task.WakeAt(t)
 	}
 }

@@ -27,7 +27,7 @@ func newFinals(key Form, aggs *aggregator, out *Out) *finals {
 
 // add takes a group, whose accumulators must stay as they are until flush.
 func (f *finals) add(key string, memo unsafe.Pointer, numbers ...int64) {
-	if f.texts { // a text that is kept downstream must not keep all keys of its window alive
+	if f.texts { // a text that is kept downstream must not keep its block of the agenda alive
 		key = strings.Clone(key)
 	}
 	f.key.appendTo(key, f.batch.Columns, len(f.memos))

@@ -108,7 +108,7 @@ func (g *group) Open(ctx *operators.Context) error {
 	g.aggs = newAggregator(g.spec.Aggregates)
 	g.latest.Columns, g.values.Columns = make([]column.Column, len(g.aggs.forms)), make([]column.Column, len(g.aggs.forms))
 	g.batchOut.Columns = make([]column.Column, len(g.out.Form))
-	g.emit, g.dues = g.out.emitter(), newAgenda()
+	g.emit, g.dues = g.out.emitter(), newAgenda(ctx)
 	if err := g.restore(); err != nil {
 		return err
 	}

@@ -122,7 +122,7 @@ func (j *join) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (j *join) Open(ctx *operators.Context) (err error) {
-	j.ctx, j.wm, j.dues = ctx, ctx.RestoredWatermark, newAgenda()
+	j.ctx, j.wm, j.dues = ctx, ctx.RestoredWatermark, newAgenda(ctx)
 	kind, left, right := j.spec.Kind, &j.side[0], &j.side[1]
 	left.Side, right.Side, right.first = &j.spec.Left, &j.spec.Right, len(j.spec.Left.Types)
 	left.outer, right.outer = kind == LeftOuter || kind == FullOuter, kind == RightOuter || kind == FullOuter

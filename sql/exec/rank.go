@@ -106,7 +106,7 @@ func (r *rank) Open(ctx *operators.Context) (err error) {
 	r.ctx, r.wm = ctx, ctx.RestoredWatermark
 	r.rows = newLayout(FormOf(r.spec.Types...), 0)
 	r.key = pick(r.rows.form, r.spec.Partition)
-	r.emit, r.dues = newRowOutput(r.out.Form, r.out.emitter()), newAgenda()
+	r.emit, r.dues = newRowOutput(r.out.Form, r.out.emitter()), newAgenda(ctx)
 	if r.table, err = openTable(ctx, "rank", r.coding()); err != nil {
 		return err
 	}

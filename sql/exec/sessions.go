@@ -75,7 +75,7 @@ func (o *sessions) Open(ctx *operators.Context) (err error) {
 	if o.spec.Rowtime >= 0 {
 		o.unit = MillisUnit(o.spec.Types[o.spec.Rowtime])
 	}
-	o.emit, o.dues = newRowOutput(o.out.Form, o.out.emitter()), newAgenda()
+	o.emit, o.dues = newRowOutput(o.out.Form, o.out.emitter()), newAgenda(ctx)
 	if o.table, err = openTable(ctx, "sessions", o.coding()); err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func (t *table[V]) sweep(empty func(v *V) bool) {
 // due visits the keys of an agenda whose time has come by now, but for those that are empty, and deletes those that are empty afterwards.
 // It returns false when it pauses because the outputs are full.
 func (t *table[V]) due(ctx *operators.Context, a *agenda, now flow.Time, empty func(v *V) bool, visit func(at flow.Time, key string, v *V)) (done bool) {
-	for at, ok := a.next(now); ok; at, ok = a.next(now) {
+	for at, ok := a.take(now); ok; at, ok = a.take(now) {
 		for k, v := range t.all(a.keys, a.hashes) {
 			if !empty(v) {
 				visit(at, a.keys[k], v)

@@ -22,24 +22,24 @@ func waitsOf(kind string, dues dueTimes) operators.Waits {
 }
 
 func (g *group) Waits() (operators.Waits, bool) {
-	return waitsOf("window", g.dues.times), g.spec.Due >= 0 && !g.spec.Clock
+	return waitsOf("window", g.dues), g.spec.Due >= 0 && !g.spec.Clock
 }
 
 func (o *panes) Waits() (operators.Waits, bool) {
 	if o.window.Kind == Session {
-		return waitsOf("session", o.dues.times), !o.byClock()
+		return waitsOf("session", o.dues), !o.byClock()
 	}
-	return waitsOf("window", o.dues.times), !o.byClock()
+	return waitsOf("window", o.dues), !o.byClock()
 }
 
 func (o *sessions) Waits() (operators.Waits, bool) {
-	return waitsOf("session", o.dues.times), o.spec.Rowtime >= 0
+	return waitsOf("session", o.dues), o.spec.Rowtime >= 0
 }
 
 func (o *temporal) Waits() (operators.Waits, bool) { return waitsOf("join", o.dues), !o.spec.Now }
 
 func (r *rank) Waits() (operators.Waits, bool) {
-	return waitsOf("timers", r.dues.times), r.spec.Due >= 0
+	return waitsOf("timers", r.dues), r.spec.Due >= 0
 }
 
 func (m *match) Waits() (operators.Waits, bool) { return waitsOf("timers", m.dues), !m.spec.Clock }
@@ -50,5 +50,5 @@ func (j *join) Waits() (operators.Waits, bool) {
 	if j.spec.Kind == Inner && !j.spec.Windows { // its results wait for nothing
 		return operators.Waits{Kind: "join", Next: flow.MaxTime}, j.spec.Interval && !j.spec.Clock
 	}
-	return waitsOf("join", j.dues.times), j.spec.Interval && !j.spec.Clock
+	return waitsOf("join", j.dues), j.spec.Interval && !j.spec.Clock
 }
