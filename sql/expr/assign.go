@@ -3,7 +3,7 @@ package expr
 import "github.com/weirstream/weir/sql/types"
 
 // Assign is e as a value of a table's column, or of another query of a UNION; ok is false where that would lose something, and needs
-// a CAST. Texts that are too long are for the sink to cut.
+// a CAST. Texts that are too long are cut.
 func Assign(e Expr, to types.Type) (as Expr, ok bool) {
 	if !canAssign(e.Type(), to) {
 		return nil, false

@@ -243,14 +243,11 @@ func (b *binder) arithmetic(e *ast.Binary, l, r Expr) (Expr, error) {
 	return nil, wrong(e, "no "+e.Op+" for "+kindOf(lt)+" and "+kindOf(rt), hint)
 }
 
-// compare is l op r with the implicit casts that Flink makes: between numbers, from a text to a date, time or BOOLEAN, and, but for = and <>, to
+// compare is l op r with the implicit casts that Flink makes: between numbers, from a text to a date or time, and, but for = and <>, to
 // a number.
 func (b *binder) compare(e ast.Node, op string, l, r Expr) (Expr, error) {
 	lt, rt := l.Type(), r.Type()
 	t, ok := comparable(lt, rt)
-	if lt.Kind == types.Boolean && rt.IsText() || lt.IsText() && rt.Kind == types.Boolean {
-		t, ok = types.Of(types.Boolean), true
-	}
 	if !ok && (op[0] == '<' && op != "<>" || op[0] == '>') {
 		if t, ok = rt, lt.IsText() && rt.IsNumber(); !ok {
 			t, ok = lt, rt.IsText() && lt.IsNumber()

@@ -207,7 +207,7 @@ func (p *planner) assign(e ast.Expr, s *scope, c Column, table string) (bound, e
 	if !ok {
 		return b, at(e, "column %s of table %s is %v, and the query gives it %v: write CAST(… AS %[3]v)", c.Name, table, c.Type.Nullable(), from.Nullable())
 	}
-	if x == b.x || !p.settings.FitLengths && (from.IsText() || from.IsBytes()) {
+	if x == b.x {
 		return b, nil
 	}
 	return p.ofExpr(x, e, s), nil

@@ -31,8 +31,6 @@ type Settings struct {
 	Duplicates bool
 	// DropNulls is table.exec.sink.not-null-enforcer = DROP: a row with a null in a NOT NULL column is not written.
 	DropNulls bool
-	// FitLengths is table.exec.sink.type-length-enforcer = TRIM_PAD: texts and bytes are cut or filled up to the length of their column.
-	FitLengths bool
 	// LegacyCasts is table.exec.legacy-cast-behaviour = ENABLED: a CAST that fails gives null.
 	LegacyCasts bool
 	// RememberLookups is table.optimizer.non-deterministic-update.strategy = TRY_RESOLVE: a lookup join takes back what it has found for a

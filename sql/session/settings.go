@@ -61,7 +61,6 @@ var switches = []struct {
 	{"table.exec.mini-batch.enabled", []string{"true", "false"}, func(p *plan.Settings) *bool { return &p.MiniBatch }},
 	{"table.exec.source.cdc-events-duplicate", []string{"true", "false"}, func(p *plan.Settings) *bool { return &p.Duplicates }},
 	{"table.exec.sink.not-null-enforcer", []string{"drop", "error"}, func(p *plan.Settings) *bool { return &p.DropNulls }},
-	{"table.exec.sink.type-length-enforcer", []string{"trim_pad", "ignore"}, func(p *plan.Settings) *bool { return &p.FitLengths }},
 	{"table.exec.legacy-cast-behaviour", []string{"enabled", "disabled"}, func(p *plan.Settings) *bool { return &p.LegacyCasts }},
 	{"table.optimizer.non-deterministic-update.strategy", []string{"try_resolve", "ignore"}, func(p *plan.Settings) *bool { return &p.RememberLookups }},
 }
