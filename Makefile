@@ -57,6 +57,23 @@ test-formats: ## Parquet and Avro files of Weir are read by pyarrow and fastavro
 bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"
 	go run ./bench/connectors $(BENCHARGS)
 
+bin/jaeger: testservers/jaeger/go.mod
+	cd testservers/jaeger && $(BUILD) -o ../../$@ github.com/jaegertracing/jaeger/cmd/jaeger
+
+bin/flink-dashboard: testservers/flink-dashboard/pom.xml
+	mvn -q -B -f $< dependency:unpack-dependencies -DexcludeTransitive '-Dmdep.unpack.includes=web/**' -DoutputDirectory=$(CURDIR)/$@ -Dmdep.overWriteReleases -DmarkersDirectory=$(CURDIR)/$@
+	touch $@
+
+.PHONY: test-watch bench-watch
+bench-watch: ## what metrics, traces and an open page cost a job, and the memory of an idle node. Needs Node.js and Linux
+	$(BUILD) -o bin/e2e-node ./web/e2e
+	cd web/e2e && npm ci && node speed.js
+
+test-watch: bin/jaeger bin/flink-dashboard ## the page and Flink's dashboard in chromium; Prometheus, InfluxDB, Graphite and Jaeger as receivers. Needs Node.js and Maven: ONLY=page
+	@which chromium prometheus influxd carbon-cache >/dev/null || { apt-get update -q && apt-get install -y --no-install-recommends chromium prometheus influxdb graphite-carbon; }
+	$(BUILD) -o bin/e2e-node ./web/e2e
+	cd web/e2e && npm ci && node --test --test-concurrency=1 --test-reporter=spec $(or $(ONLY),*).test.js
+
 check: ## what must be green before a commit: format, vet, house rules, unit tests, SEEDS=200 of the simulator
 	@bad=$$(gofmt -l .); test -z "$$bad" || { echo "not formatted, run gofmt -w on:"; echo "$$bad"; exit 1; }
 	go vet ./...

@@ -278,7 +278,7 @@ func (m *Mailbox) pop() (msg any, system, ok bool) {
 		m.mu.Unlock()
 		return nil, false, false
 	case !open:
-		m.meter.blocked(m.frames > 0)
+		m.meter.blocked(m.frames > 0 || len(m.lanes) == 0) // a source has no lanes in which input could wait
 		m.mu.Unlock()
 		return nil, false, false
 	}

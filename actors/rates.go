@@ -6,7 +6,11 @@ import (
 )
 
 // Rates are what goes through a subtask in a second: the mean of the last minute, as Flink's meters have it.
-type Rates struct{ RecordsIn, RecordsOut, BytesIn, BytesOut float64 }
+type Rates struct {
+	RecordsIn, RecordsOut, BytesIn, BytesOut float64
+	// Read is the records of a source, before its chain drops or copies any.
+	Read float64
+}
 
 // Rates are measured over rateNanos, between looks that are rateStep apart at least.
 const (
@@ -24,8 +28,8 @@ type rateMeter struct {
 }
 
 type totals struct {
-	at                         int64 // nanoseconds
-	in, out, bytesIn, bytesOut int64
+	at                               int64 // nanoseconds
+	in, out, bytesIn, bytesOut, read int64
 }
 
 // read takes the totals of now and returns the rates up to them: over the last minute, and over the last seconds.
@@ -56,5 +60,5 @@ func between(from, now totals) Rates {
 		return Rates{}
 	}
 	per := func(from, to int64) float64 { return max(0, float64(to-from)/seconds) }
-	return Rates{per(from.in, now.in), per(from.out, now.out), per(from.bytesIn, now.bytesIn), per(from.bytesOut, now.bytesOut)}
+	return Rates{per(from.in, now.in), per(from.out, now.out), per(from.bytesIn, now.bytesIn), per(from.bytesOut, now.bytesOut), per(from.read, now.read)}
 }

@@ -41,6 +41,7 @@ type SubtaskStats struct {
 	in, out   atomic.Int64
 	bytesIn   atomic.Int64 // from and to other processes
 	bytesOut  atomic.Int64
+	sourced   atomic.Int64 // records that a source has read
 	watermark atomic.Int64
 	phase     atomic.Int32
 	attempt   atomic.Int64
@@ -52,8 +53,8 @@ type SubtaskStats struct {
 	mailbox   atomic.Pointer[Mailbox] // while the attempt lives
 	details   atomic.Pointer[details]
 	// earlier attempts' totals
-	rates                                                             rateMeter
-	pastIn, pastOut, pastBytesIn, pastBytesOut, pastBusy, pastBlocked atomic.Int64
+	rates                                                                          rateMeter
+	pastSourced, pastIn, pastOut, pastBytesIn, pastBytesOut, pastBusy, pastBlocked atomic.Int64
 }
 
 // NewStats makes an empty Stats.
@@ -164,6 +165,7 @@ func (s *SubtaskStats) attach(a flow.Attempt, m *Meter, now flow.Time, at runsAt
 		s.pastBusy.Add(old.busy.Load())
 		s.pastBlocked.Add(old.backpressure.Load())
 	}
+	s.pastSourced.Add(s.sourced.Swap(0))
 	s.pastIn.Add(s.in.Swap(0))
 	s.pastOut.Add(s.out.Swap(0))
 	s.pastBytesIn.Add(s.bytesIn.Swap(0))
@@ -184,6 +186,7 @@ type Reading struct {
 	Attempt                       flow.Attempt
 	Phase                         operators.Phase
 	In, Out                       int64 // records
+	Read                          int64 // records that a source has read
 	BytesIn, BytesOut             int64 // from and to other processes
 	PerSecond, Recent             Rates // over the last minute, and the last seconds
 	Inbox, InboxLimit             int   // frames that wait, and how many can
@@ -271,7 +274,7 @@ func (s *SubtaskStats) read() Reading {
 		BytesIn: s.pastBytesIn.Load() + s.bytesIn.Load(), BytesOut: s.pastBytesOut.Load() + s.bytesOut.Load(),
 		BusyNanos: s.pastBusy.Load(), BackpressuredNanos: s.pastBlocked.Load(),
 		Started: flow.Time(s.started.Load()), Ended: flow.Time(s.ended.Load()), Failed: s.failed.Load(),
-		Pending: -1,
+		Pending: -1, Read: s.pastSourced.Load() + s.sourced.Load(),
 	}
 	r.Inbox, r.InboxLimit = inboxOf(s.mailbox.Load())
 	if d := s.details.Load(); d != nil {
@@ -288,7 +291,7 @@ func (s *SubtaskStats) read() Reading {
 		busy, blocked := m.totals(now)
 		r.BusyNanos += busy
 		r.BackpressuredNanos += blocked
-		r.PerSecond, r.Recent = s.rates.read(totals{now, r.In, r.Out, r.BytesIn, r.BytesOut})
+		r.PerSecond, r.Recent = s.rates.read(totals{now, r.In, r.Out, r.BytesIn, r.BytesOut, r.Read})
 	}
 	for _, c := range s.steps {
 		late, rejected := c.LateDropped.Load(), c.Rejected.Load()

@@ -342,6 +342,9 @@ func (s *subtask) publish() {
 	in, out := s.runner.Records()
 	s.stats.in.Store(in)
 	s.stats.out.Store(out)
+	if source := s.runner.Source(); source != nil {
+		s.stats.sourced.Store(source.Read())
+	}
 	s.stats.bytesIn.Store(bytesOf(s.received))
 	s.stats.bytesOut.Store(bytesOf(s.sent))
 	s.stats.watermark.Store(int64(s.runner.Watermark().Time))

@@ -1,10 +1,13 @@
 package node
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/history"
 	"github.com/weirstream/weir/web"
@@ -41,6 +44,20 @@ func (p *process) remember(now flow.Time) {
 	p.history.Add(now, nodeSeries+p.name, history.Sample{In: float32(u.committed), Busy: float32(u.load / float64(max(1, u.cores))), Behind: -1})
 	recentOf(p.tick(), now, func(name string, s history.Sample) { p.history.Add(now, name, s) })
 	p.rememberWorkers(now)
+	p.rememberCheckpoints(now)
+}
+
+// rememberCheckpoints adds the last checkpoint of each job. Each jobmanager has it in its records, so the history outlives a leader.
+func (p *process) rememberCheckpoints(now flow.Time) {
+	if p.records == nil {
+		return
+	}
+	for _, j := range p.records.Jobs() {
+		if j.Ended == 0 && len(j.Checkpoints) > 0 {
+			c := slices.MaxFunc(j.Checkpoints, func(a, b metadata.Checkpoint) int { return cmp.Compare(a.ID, b.ID) })
+			p.history.Add(now, vertexSeries+string(j.ID)+"/"+web.CheckpointSeries, history.Sample{In: float32(c.Bytes), Out: float32(c.Completed - c.Started), Behind: -1})
+		}
+	}
 }
 
 // tick updates the meters of users' functions, and returns the subtasks of this process.
@@ -74,7 +91,7 @@ func recentOfJob(tasks []actors.Task, now flow.Time, add func(name string, s his
 		vertex, n := tasks[0].Vertex, 0
 		for ; n < len(tasks) && tasks[n].Vertex.ID == vertex.ID; n++ {
 			t := &tasks[n]
-			v.In, v.Out = v.In+float32(t.Recent.RecordsIn), v.Out+float32(t.Recent.RecordsOut)
+			v.In, v.Out = v.In+float32(t.Recent.RecordsIn+t.Recent.Read), v.Out+float32(t.Recent.RecordsOut)
 			v.Busy, v.Blocked = v.Busy+float32(t.Busy), v.Blocked+float32(t.Backpressured)
 			if !t.Idle {
 				v.Behind = max(v.Behind, float32(web.Behind(t.Watermark, now)))
@@ -83,7 +100,7 @@ func recentOfJob(tasks []actors.Task, now flow.Time, add func(name string, s his
 		v.Busy, v.Blocked = v.Busy/float32(n), v.Blocked/float32(n)
 		add(vertexSeries+id+"/"+vertexID(vertex.ID), v)
 		if vertex.Source != nil {
-			job.In, job.Out = job.In+v.Out, job.Out+v.Out
+			job.In, job.Out = job.In+v.In, job.Out+v.Out
 		}
 		job.Busy, job.Blocked, job.Behind = max(job.Busy, v.Busy), max(job.Blocked, v.Blocked), max(job.Behind, v.Behind)
 		tasks = tasks[n:]
@@ -116,5 +133,13 @@ func (p *process) usageOf() actors.Usage {
 	return actors.Usage{
 		Cores: u.cores, Load: u.load, Machine: int64(u.limit), MachineFree: u.free, Taken: int64(u.committed), Heap: int64(u.heap),
 		Collections: int64(u.collections), CollectionMs: int64(u.collecting * 1e3), Threads: int64(u.threads),
+	}
+}
+
+// Process implements web.Watching.
+func (a *api) Process() web.TaskManager {
+	u := a.p.usageOf()
+	return web.TaskManager{
+		Cores: u.Cores, Load: u.Load, MemoryTotal: u.Machine, MemoryUsed: u.Taken, HeapUsed: u.Heap, Collections: u.Collections, CollectionMs: u.CollectionMs,
 	}
 }

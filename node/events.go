@@ -70,6 +70,12 @@ func (t *jobTrail) add(e actors.Event) {
 	if len(t.events) > 0 {
 		n = t.events[len(t.events)-1].n + 1
 	}
+	if len(t.events) == maxJobEvents { // routine checkpoints go first: what a restart did last night stays
+		routine := func(e numberedEvent) bool { return e.Kind == actors.CheckpointEnded && e.Cause == "" }
+		if at := slices.IndexFunc(t.events[:maxJobEvents*3/4], routine); at >= 0 {
+			t.events = slices.Delete(t.events, at, at+1)
+		}
+	}
 	t.events = append(newestOf(t.events, maxJobEvents-1), numberedEvent{n, e})
 	switch e.Kind {
 	case actors.JobChanged:

@@ -105,8 +105,8 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task) {
 			set.Define(operatorScope, name, "Records of the first operator of a chain, or given out by the last.")
 		}
 		if i == 0 {
-			add("numRecordsIn", "Records that the first operator of a chain has taken in.", float64(t.In))
-			add("numRecordsInPerSecond", "The same a second, over the last minute.", t.PerSecond.RecordsIn)
+			add("numRecordsIn", "Records that the first operator of a chain has taken in.", float64(t.In+t.Read))
+			add("numRecordsInPerSecond", "The same a second, over the last minute.", t.PerSecond.RecordsIn+t.PerSecond.Read)
 			addSplits(set, t, of)
 		}
 		if i == len(t.Vertex.Steps)-1 {

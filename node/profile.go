@@ -17,6 +17,9 @@ import (
 // leastShare of the whole is shown of a profile: less is no pixel wide.
 const leastShare = 1e-3
 
+// profiling is held while a profile is taken. A process has one profiler, so requests take turns.
+var profiling = make(chan struct{}, 1)
+
 // Profile implements web.Watching. The node and its worker processes are measured at the same time, and added up.
 func (a *api) Profile(ctx context.Context, q web.ProfileQuery) (web.Profile, error) {
 	workers := make(chan []web.Profile, 1)
@@ -50,6 +53,12 @@ func (p *program) profile(ctx context.Context, q web.ProfileQuery) (web.Profile,
 
 // profile measures this process, or one vertex in it.
 func (p *process) profile(ctx context.Context, q web.ProfileQuery) (web.Profile, error) {
+	select {
+	case profiling <- struct{}{}:
+		defer func() { <-profiling }()
+	case <-ctx.Done():
+		return web.Profile{}, ctx.Err()
+	}
 	var taken bytes.Buffer
 	if err := pprof.StartCPUProfile(&taken); err != nil {
 		return web.Profile{}, web.Conflictf("a profile of this process is being taken already: ask again in some seconds")

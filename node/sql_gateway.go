@@ -8,7 +8,6 @@ import (
 
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/sqlengine"
-	"github.com/weirstream/weir/web/client"
 )
 
 // openSQL has the node answer the SQL gateway protocol, if it is to. Sessions are clients of the node's own API.
@@ -20,11 +19,7 @@ func (p *process) openSQL() error {
 		return errors.New("sql-gateway.endpoint.rest.port: the protocol has no password, and weir.http.token.file asks for one: " +
 			"leave it off, and run node sql gateway --token-file FILE where only you reach it")
 	}
-	cfg := client.Config{Addresses: []string{p.httpAt}}
-	if p.tls != nil && p.set.TLS.REST {
-		cfg.TLS = p.tls.Client()
-	}
-	own, err := client.New(cfg)
+	own, err := p.ownClient()
 	if err != nil {
 		return err
 	}

@@ -108,7 +108,7 @@ func (s *Sink) written() {
 // visible ends the way of traced records.
 func (s *Sink) visible(p prepared) {
 	for _, from := range p.followed {
-		span := s.ctx.Tracer.newSpan(s.ctx.Name+", visible", from, "for a checkpoint and its commit")
+		span := s.ctx.Tracer.newSpan(s.ctx.Name+", visible", from, "for the sink to finish its file or transaction, and for a checkpoint")
 		span.End, span.Note = span.Start, fmt.Sprintf("committed with checkpoint %d", p.id)
 		s.ctx.Tracer.Report(span)
 	}

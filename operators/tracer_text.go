@@ -65,10 +65,21 @@ func textBy(text func(v any) string, v any, limit int) string {
 
 // stateText is "" for a state that is empty.
 func stateText(v any) string {
+	if r, ok := v.(interface{ shown() any }); ok {
+		v = r.shown()
+	}
 	if text := preview.JSON(v, maxValue); text != "null" {
 		return text
 	}
 	return ""
+}
+
+// shown is the accumulator as the user knows it.
+func (r *Reduced[T]) shown() any {
+	if r == nil || !r.Set {
+		return nil
+	}
+	return &r.Value
 }
 
 // hasKey reports whether a key's text is what a person asks for: the key itself, or one part of a key that has several.

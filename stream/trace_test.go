@@ -61,7 +61,7 @@ func TestTraceThroughSteps(t *testing.T) {
 		"flat map": {func(s ints) ints {
 			return stream.FlatMap(s, func(n *int, out *stream.Collector[int]) { out.Emit(*n); out.Emit(-*n) }, x)
 		}, "x 7 -7|sink|sink"},
-		"window": {func(s ints) ints { return byParity(s).Window(second).Reduce(addInts, x) }, "|x, result 17|sink"},
+		"window": {func(s ints) ints { return byParity(s).Window(second).Reduce(addInts, x) }, "x [accumulator: 1 → 8]|x, result 17|sink"},
 		"session": {func(s ints) ints {
 			return byParity(s).Window(stream.SessionWindow(3*time.Millisecond)).Reduce(addInts, x)
 		}, "x|x, result 16|sink"},

@@ -20,7 +20,7 @@ func stalled() *Job {
 	return &Job{
 		ID: "j", Name: "clicks", State: "RUNNING",
 		Vertices: []Vertex{
-			{ID: "0", Name: "clicks", Subtasks: []Subtask{run(Subtask{Recent: Rates{RecordsOut: 1000}, Splits: []Split{{ID: "a", Watermark: noon - 1000, Moved: noon}, {ID: "b", Watermark: noon - 900, Moved: noon}}})}},
+			{ID: "0", Name: "clicks", Subtasks: []Subtask{run(Subtask{Recent: Rates{Read: 1000}, Splits: []Split{{ID: "a", Watermark: noon - 1000, Moved: noon}, {ID: "b", Watermark: noon - 900, Moved: noon}}})}},
 			{ID: "1", Name: "per minute", Subtasks: []Subtask{window}},
 			{ID: "2", Name: "sink", Subtasks: []Subtask{run(Subtask{}), run(Subtask{Index: 1})}},
 		},
@@ -45,6 +45,20 @@ func TestDiagnose(t *testing.T) {
 		{"no split at all", func(j *Job) {
 			j.Vertices[0].Subtasks = append(j.Vertices[0].Subtasks, Subtask{Index: 1, State: "RUNNING", Started: noon - 60_000, Watermark: flow.MinTime})
 		}, timeHeld, "subtask 2 of clicks has no split to read"},
+		{"no data at all", func(j *Job) {
+			s := &j.Vertices[1].Subtasks[0]
+			split(j).Moved, split(j).Watermark, s.Watermark, s.Waits[0].Next = 0, flow.MinTime, flow.MinTime, flow.MaxTime
+		}, timeHeld, "has never sent a record"},
+		{"clock in the future", func(j *Job) {
+			s := &j.Vertices[1].Subtasks[0]
+			j.Vertices[0].Subtasks[0].Watermark, s.Watermark, s.LateDropped = noon+7_200_000, noon+7_200_000, 5
+		}, timeHeld, "split a of clicks has sent a time that is 2 h ahead of the clock"},
+		{"between two failures", func(j *Job) {
+			j.Failures = []Failure{{Time: noon - 1000, Attempt: 2, Cause: "no room"}, {Time: noon - 9000, Attempt: 1}}
+		}, failed, "fails again and again: no room"},
+		{"slow calls", func(j *Job) {
+			j.Vertices[0].Subtasks[0].Backpressured, j.Vertices[1].Subtasks[0].Backpressured = 0.9, 0.9
+		}, atLimit, "per minute holds this job back: it waits 90% of the time"},
 		{"slow sink", func(j *Job) {
 			j.Vertices[0].Subtasks[0].Backpressured, j.Vertices[1].Subtasks[0].Backpressured = 0.9, 0.8
 			j.Vertices[2].Subtasks[0].Busy, j.Vertices[2].Subtasks[1].Busy = 1, 0.98

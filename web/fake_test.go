@@ -476,3 +476,5 @@ func (f *fakeCluster) Traces(_ context.Context, q TraceQuery) (SpanList, error) 
 		{Trace: trace, ID: "1123456789abcdef", Parent: "0123456789abcdef", Name: "out, visible", Start: 9000, End: 9000, Waited: 7000, Note: "committed with checkpoint 3", Job: q.Job},
 	}}, nil
 }
+
+func (f *fakeCluster) Process() TaskManager { return TaskManager{Cores: 2} }

@@ -229,10 +229,7 @@ func getFlinkJobConfig(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	user := j.Config.Params
-	if user == nil {
-		user = map[string]string{}
-	}
+	user := redacted(j.Config.Params)
 	return ok(flinkJobConfig{j.FlinkID, j.Name, flinkExecution{j.Config.RestartStrategy, j.Parallelism, true, user}})
 }
 

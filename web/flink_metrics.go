@@ -115,6 +115,7 @@ func getFlinkJobManagerMetrics(r *request) (reply, error) {
 	}
 	var m metrics
 	add(&m, "", clusterNumbers, &o)
+	add(&m, "", processNumbers, new(r.cluster().Process()))
 	return m.chosen(r)
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,9 +16,9 @@ import (
 
 // Series is what was measured in one place over time: -1 where nothing is known.
 type Series struct {
-	// ID is a job's, node/NAME, or in the history of one job the vertex'.
+	// ID is a job's, node/NAME, or in the history of one job the vertex' or CheckpointSeries.
 	ID string `json:"id"`
-	// In and Out are records a second. Of a job both are what its sources give, of a node In is its memory in bytes.
+	// In and Out are records a second. Of a job they are what its sources read and send on, of a node In is its memory in bytes.
 	In  []float64 `json:"in"`
 	Out []float64 `json:"out"`
 	// Busy and Blocked are shares of the time.
@@ -26,6 +27,9 @@ type Series struct {
 	// Behind is event time behind the clock, in milliseconds.
 	Behind []float64 `json:"behind"`
 }
+
+// CheckpointSeries is the series of a job's last completed checkpoint: In is its size in bytes, Out its duration in milliseconds.
+const CheckpointSeries = "checkpoints"
 
 // History has series of one length: the last point is of the time To, each Step milliseconds behind the one before.
 type History struct {
@@ -44,6 +48,8 @@ type HistoryQuery struct {
 
 // Watching is what a process has measured, for those who look. It tells of this process only.
 type Watching interface {
+	// Process is what this process takes of its machine: a TaskManager with only these fields.
+	Process() TaskManager
 	// History never waits.
 	History(q HistoryQuery) History
 	// Traces answers for this node and its worker processes, with spans in no order.
@@ -133,6 +139,9 @@ func (h *History) join(other *History) {
 			}
 		}
 		sum, most := func(a, b float64) float64 { return a + b }, func(a, b float64) float64 { return max(a, b) }
+		if s.ID == CheckpointSeries { // each jobmanager has the same
+			sum = most
+		}
 		both(s.In, o.In, sum)
 		both(s.Out, o.Out, sum)
 		both(s.Busy, o.Busy, most)
@@ -207,7 +216,7 @@ func getLogs(r *request) (reply, error) {
 	return ok(out)
 }
 
-// lineFilter keeps lines of a level or above, with a text in them, from one time to another.
+// lineFilter keeps lines of a level or above, of an actor, with a text in them, from one time to another.
 func (r *request) lineFilter() (func(*LogLine) bool, error) {
 	q := r.URL.Query()
 	levels := []string{"DEBUG", "INFO", "WARN", "ERROR"}
@@ -225,8 +234,15 @@ func (r *request) lineFilter() (func(*LogLine) bool, error) {
 			times[i] = flow.Time(n)
 		}
 	}
-	text := strings.ToLower(q.Get("text"))
+	text, actor := strings.ToLower(q.Get("text")), q.Get("actor")
+	ofActor, err := regexp.Compile(`\b(subtask|actor)="?(\S*/)?` + regexp.QuoteMeta(actor) + `(\.\d+)?([#" ]|$)`)
+	if err != nil {
+		return nil, Invalidf("actor=%.64q: it must be a vertex or a subtask, such as 1 or 1.0", actor)
+	}
 	return func(l *LogLine) bool {
+		if actor != "" && !ofActor.MatchString(l.Text) {
+			return false
+		}
 		level, _, _ := strings.Cut(l.Level, "+") // INFO+1 and the like
 		at := slices.Index(levels, level)
 		return (at < 0 || at >= least) && l.Time >= times[0] && l.Time <= times[1] && strings.Contains(strings.ToLower(l.Text), text)

@@ -13,6 +13,8 @@ const (
 	limitShare   = 0.8
 	// skewed is how many times the mean the busiest subtask has of the records, for its keys to be named as the cause.
 	skewed = 2
+	// hotShare is how much of a subtask's records a key has, to be named.
+	hotShare = 0.3
 )
 
 // vertexLoad is how the subtasks of a vertex that run spend their time.
@@ -22,6 +24,8 @@ type vertexLoad struct {
 	index         int     // of that
 	skew          float64 // records of the one that has the most, by the mean
 	running       int
+	inbox         int     // frames that wait
+	records       float64 // a second
 }
 
 func loadOf(v *Vertex) vertexLoad {
@@ -33,6 +37,7 @@ func loadOf(v *Vertex) vertexLoad {
 			continue
 		}
 		l.running++
+		l.inbox += s.Inbox
 		l.busy += share(s.Busy)
 		l.blocked += share(s.Backpressured)
 		if s.Busy > l.most {
@@ -45,7 +50,7 @@ func loadOf(v *Vertex) vertexLoad {
 		l.busy /= float64(l.running)
 		l.blocked /= float64(l.running)
 	}
-	if records > 0 {
+	if l.records = records; records > 0 {
 		l.skew = most * float64(l.running) / records
 	}
 	return l
@@ -56,6 +61,9 @@ func holdsBack(j *Job) *Finding {
 	loads := map[string]vertexLoad{}
 	for i := range j.Vertices {
 		loads[j.Vertices[i].ID] = loadOf(&j.Vertices[i])
+	}
+	if f := waitsOutside(j, loads); f != nil {
+		return f
 	}
 	worst := -1
 	for i := range j.Vertices {
@@ -78,7 +86,29 @@ func holdsBack(j *Job) *Finding {
 		f.Text = fmt.Sprintf("holds this job back: subtask %d of %d is busy %.0f%% of the time, as it has %.1f times the records of the mean.",
 			l.index+1, len(v.Subtasks), 100*l.most, l.skew)
 	}
+	if l.records > 0 {
+		f.More = fmt.Sprintf("A record takes it %s. ", shortText(l.busy*float64(l.running)/l.records))
+	}
+	if keys := v.Subtasks[l.index].HotKeys; len(keys) > 0 && keys[0].Share >= hotShare {
+		f.More += fmt.Sprintf("Key %s has %.0f%% of the records of subtask %d. ", keys[0].Key, 100*keys[0].Share, l.index+1)
+	}
 	return f
+}
+
+// waitsOutside finds a vertex that is blocked although all behind it have time and empty mailboxes. nil is for none.
+func waitsOutside(j *Job, loads map[string]vertexLoad) *Finding {
+	for i := range j.Vertices {
+		v := &j.Vertices[i]
+		loaded := func(e Edge) bool {
+			to := loads[e.To]
+			return e.From == v.ID && (to.inbox > 0 || to.most+to.blocked >= blockedShare)
+		}
+		if l := loads[v.ID]; l.blocked >= limitShare && !slices.ContainsFunc(j.Edges, loaded) {
+			text := fmt.Sprintf("holds this job back: it waits %.0f%% of the time, for asynchronous calls or for the network.", 100*l.blocked)
+			return &Finding{Kind: atLimit, Vertex: v.ID, Subject: v.Name, Text: text}
+		}
+	}
+	return nil
 }
 
 // sourcesOf are the vertices without an input.
@@ -97,7 +127,7 @@ func readsOf(j *Job) (sum float64) {
 	for _, v := range sourcesOf(j) {
 		for i := range v.Subtasks {
 			if v.Subtasks[i].State == "RUNNING" {
-				sum += v.Subtasks[i].Recent.RecordsOut
+				sum += v.Subtasks[i].Recent.Read
 			}
 		}
 	}

@@ -165,6 +165,8 @@ type Rates struct {
 	RecordsOut float64 `json:"records-out"`
 	BytesIn    float64 `json:"bytes-in"`
 	BytesOut   float64 `json:"bytes-out"`
+	// Read is the records of a source, before its chain drops or copies any.
+	Read float64 `json:"read,omitempty"`
 }
 
 // Edge is an exchange between two vertices.

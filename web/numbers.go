@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/flow"
@@ -128,14 +129,18 @@ var clusterNumbers = []Number[*Overview]{
 	{Name: "taskSlotsAvailable", Help: "Slots that are free.", Int: func(o *Overview) int64 { return int64(o.SlotsFree) }},
 }
 
-// taskManagerNumbers are those of a TaskManager's process.
-var taskManagerNumbers = []Number[*TaskManager]{
+// processNumbers are those of any process.
+var processNumbers = []Number[*TaskManager]{
 	{Name: "Status.JVM.Memory.Heap.Used", Help: "Bytes of objects on the heap.", Int: func(t *TaskManager) int64 { return t.HeapUsed }},
 	{Name: "Status.JVM.Memory.Heap.Committed", Help: "Bytes of memory that the process has of the machine.", Int: func(t *TaskManager) int64 { return t.MemoryUsed }},
 	{Name: "Status.JVM.Memory.Heap.Max", Help: "Bytes that the process may take.", Int: func(t *TaskManager) int64 { return t.MemoryTotal }},
 	{Name: "Status.JVM.CPU.Load", Help: "Share of the cores that was busy in the recent time.", Float: func(t *TaskManager) float64 { return t.Load / float64(max(1, t.Cores)) }},
 	{Name: "Status.JVM.GarbageCollector.All.Count", Help: "Garbage collections.", Int: func(t *TaskManager) int64 { return t.Collections }},
 	{Name: "Status.JVM.GarbageCollector.All.Time", Help: "Milliseconds that garbage collections took.", Int: func(t *TaskManager) int64 { return t.CollectionMs }},
+}
+
+// taskManagerNumbers are those of a TaskManager.
+var taskManagerNumbers = slices.Concat(processNumbers, []Number[*TaskManager]{
 	{Name: "Status.Slots.Total", Help: "Slots.", Int: func(t *TaskManager) int64 { return int64(t.Slots) }},
 	{Name: "Status.Slots.Free", Help: "Slots that are free.", Int: func(t *TaskManager) int64 { return int64(t.Free) }},
-}
+})

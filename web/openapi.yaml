@@ -1573,6 +1573,10 @@ paths:
           in: query
           description: 'Only lines about this job.'
           schema: {type: string}
+        - name: actor
+          in: query
+          description: 'Only lines of a subtask, VERTEX.INDEX, or of all subtasks of a VERTEX.'
+          schema: {type: string}
         - name: level
           in: query
           description: 'Only lines of this level and above: DEBUG, INFO, WARN or ERROR.'
@@ -1690,6 +1694,25 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/Profile'
+        default:
+          $ref: '#/components/responses/Error'
+  /weir/v1/sql:
+    post:
+      summary: 'Runs a script of SQL in a session of its own. A query runs on this node until the client goes away; an INSERT becomes a job.'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [script]
+              properties: {script: {type: string}}
+      responses:
+        '200':
+          description: 'Lines of JSON, each with one of: plan, columns (name, type), rows (op, values as text), job, note, error.'
+          content:
+            application/x-ndjson:
+              schema: {type: string}
         default:
           $ref: '#/components/responses/Error'
   /weir/v1/jobs/{jobid}/traces:
@@ -5778,6 +5801,7 @@ components:
       additionalProperties: false
       required: [records-in, records-out, bytes-in, bytes-out]
       properties:
+        read: {type: number, description: 'Records that a source reads, before its chain drops or copies any.'}
         records-in: {type: number}
         records-out: {type: number}
         bytes-in: {type: number}

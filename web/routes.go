@@ -144,6 +144,7 @@ func weirRoutes() []route {
 		{method: get, path: root + "/checkpoints", leader: true, answer: getKept},
 		{method: "DELETE", path: root + "/checkpoints/{job}", leader: true, answer: deleteKept},
 		{method: "DELETE", path: root + "/savepoints", leader: true, answer: deleteSavepoint},
+		{method: post, path: root + "/sql", stream: streamSQL},
 		{method: get, path: root + "/watch", leader: true, answer: getWatch},
 		{method: get, path: root + "/history", answer: getHistory},
 		{method: get, path: root + "/logs", answer: getLogs},

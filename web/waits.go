@@ -2,6 +2,8 @@ package web
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 )
@@ -9,7 +11,7 @@ import (
 // StepWaits is what a step of a subtask keeps until event time has come to it.
 type StepWaits struct {
 	Step string `json:"step"`
-	Kind string `json:"kind"` // window, session, timers, co-group
+	Kind string `json:"kind"` // window, session, timers, co-group, join
 	// Next is when the first of it is due, flow.MaxTime for nothing; Count is how much of it there is.
 	Next  flow.Time `json:"next"`
 	Count int64     `json:"count"`
@@ -79,6 +81,9 @@ const (
 	silentAfter = flow.Time(10_000)
 	// farBehind is how far a split that gives records is behind the others before it is, in milliseconds.
 	farBehind = flow.Time(60_000)
+	// farAhead is how far event time is ahead of the clock before that is named, in milliseconds. No more than a century is told.
+	farAhead = flow.Time(10 * 60_000)
+	century  = flow.Time(36525 * 24 * 3600_000)
 )
 
 // eventTimeWaits lists the steps that go by event time, those that are held back first.
@@ -88,10 +93,17 @@ func eventTimeWaits(j *Job, now flow.Time) []Wait {
 		v := &j.Vertices[i]
 		for _, w := range waitsOf(v) {
 			w.Behind = Behind(w.EventTime, now)
-			if w.Next != nil && j.State == "RUNNING" {
+			switch {
+			case j.State != "RUNNING":
+			case ranAhead(v, w.EventTime, now):
+				w.Holder = aheadOf(j, v, now)
+			case w.Next != nil:
 				w.Holder = holderOf(j, v, *w.Next, now)
+			case w.EventTime == flow.MinTime && w.Kind != "timers": // nothing has come at all
+				w.Holder = holderOf(j, v, flow.MinTime+1, now)
 			}
 			if w.Holder != nil {
+				w.Holder.adviseFor(j)
 				held = append(held, w)
 			} else {
 				free = append(free, w)
@@ -128,10 +140,8 @@ func waitsOf(v *Vertex) []Wait {
 	return all
 }
 
-// holderOf goes from a vertex up to the source whose event time is the least, and looks what is the matter with it. due is what
-// waits.
-func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
-	var s *Subtask
+// slowestSource goes from a vertex up to the subtask of a source whose event time is the least. h is nil for none.
+func slowestSource(j *Job, v *Vertex) (source *Vertex, s *Subtask, h *Holder) {
 	for range len(j.Vertices) + 1 {
 		before, b := slowestBefore(j, v)
 		if before == nil {
@@ -141,10 +151,48 @@ func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
 	}
 	if s == nil {
 		if s = slowest(v); s == nil {
-			return nil
+			return nil, nil, nil
 		}
 	}
-	h := &Holder{Vertex: v.ID, Name: v.Name, Subtask: s.Index + 1, TaskManager: s.TaskManager}
+	return v, s, &Holder{Vertex: v.ID, Name: v.Name, Subtask: s.Index + 1, TaskManager: s.TaskManager}
+}
+
+// ranAhead reports whether event time is far in the future, and records are late.
+func ranAhead(v *Vertex, eventTime, now flow.Time) bool {
+	return eventTime != flow.MaxTime && eventTime > now+farAhead && slices.ContainsFunc(v.Subtasks, func(s Subtask) bool { return s.LateDropped > 0 })
+}
+
+// aheadOf names the source that has taken event time into the future.
+func aheadOf(j *Job, v *Vertex, now flow.Time) *Holder {
+	_, s, h := slowestSource(j, v)
+	if h == nil {
+		return nil
+	}
+	if len(s.Splits) > 0 {
+		h.Split = s.Splits[0].ID
+	}
+	h.Why = fmt.Sprintf("has sent a time that is %s ahead of the clock: records with the right time are dropped as late", spanText(int64(min(s.Watermark-now, century))))
+	h.Release = []string{"Keep wrong times out of the watermarks\nEvent time never goes back. Correct such times where records get their timestamps, " +
+		"and start the job from a savepoint of before that record."}
+	return h
+}
+
+// adviseFor makes the advice fit a job: it has the job's id, and no Go for a job of SQL.
+func (h *Holder) adviseFor(j *Job) {
+	if j.Config.Program == "sql" {
+		h.Release = slices.DeleteFunc(h.Release, func(r string) bool { return strings.Contains(r, "\tstream.") })
+	}
+	for i, r := range h.Release {
+		h.Release[i] = strings.Replace(r, "stop JOB", "stop "+j.ID, 1)
+	}
+}
+
+// holderOf looks what is the matter with the source that a vertex waits for. due is what waits.
+func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
+	v, s, h := slowestSource(j, v)
+	if h == nil || s.Backpressured >= limitShare { // a source that is blocked is not silent by itself
+		return nil
+	}
 	newest, moving := flow.MinTime, false
 	for i := range v.Subtasks {
 		for _, x := range v.Subtasks[i].Splits {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 )
@@ -97,6 +98,7 @@ func getDiagnosis(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	j.Config.Params = redacted(j.Config.Params)
 	return ok(Diagnose(j, r.server.cfg.Clock.Now()))
 }
 
@@ -125,9 +127,11 @@ func (d *Diagnosis) answer() Finding {
 		return Finding{Kind: calm, Text: fmt.Sprintf("This job has ended after %s: it is %s.", spanText(int64(j.Ended-j.Started)), stateWords(j.State))}
 	case j.State != "RUNNING":
 		return Finding{Kind: failed, Text: fmt.Sprintf("This job does not run: it is %s.", stateWords(j.State)), More: j.Reason}
+	case len(j.Failures) > 1 && d.Now-j.Failures[1].Time < failingTime && j.Failures[0].Attempt != j.Failures[1].Attempt:
+		return Finding{Kind: failed, Text: "This job fails again and again: " + j.Failures[0].Cause, More: reads, Page: "failures"}
 	case d.Holds != nil:
 		f := *d.Holds
-		f.More = "What is before it is blocked. " + reads
+		f.More += "What is before it is blocked. " + strings.Replace(reads, "It", "The job", 1)
 		return f
 	}
 	for i := range d.Waits {
@@ -187,6 +191,9 @@ func overviewAnswer(live, ill int, nodes []ClusterNode) Finding {
 	return f
 }
 
+// failingTime is within how many milliseconds two failures make a job a failing one, though it runs between them.
+const failingTime = flow.Time(2 * 60 * 1000)
+
 // failedLately is for how long a job that has failed is called wrong.
 const failedLately = flow.Time(24 * 3600 * 1000)
 
@@ -218,7 +225,10 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 	var wrong []Finding
 	switch a := d.Answer; a.Kind {
 	case failed:
-		wrong = append(wrong, about(failed, "does not run: it is "+stateWords(j.State)+". "+g.Reason, "failures", full.Changed))
+		if full.State == "RUNNING" {
+			g.Holds = &Finding{Kind: failed, Text: "It fails again and again"}
+		}
+		wrong = append(wrong, about(failed, strings.TrimPrefix(a.Text, "This job ")+" "+g.Reason, "failures", full.Changed))
 	case atLimit:
 		g.Holds = &Finding{Kind: atLimit, Subject: a.Subject, Text: "is at its limit"}
 		wrong = append(wrong, about(atLimit, fmt.Sprintf("is held back by %s.", a.Subject), "", 0))
@@ -226,7 +236,7 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 		g.Holds = &Finding{Kind: timeHeld, Subject: a.Subject, Text: "waits for event time", Since: a.Since}
 		wrong = append(wrong, about(timeHeld, a.Text, "why", a.Since))
 	}
-	if k := c.Failed; k != nil && (c.Completed == nil || k.ID > c.Completed.ID) {
+	if k := c.Failed; k != nil && d.Answer.Kind != failed && (c.Completed == nil || k.ID > c.Completed.ID) {
 		wrong = append(wrong, about(failed, "makes no checkpoints: "+firstLine(k.Cause), "checkpoints", k.FailedAt))
 	}
 	return g, wrong, nil

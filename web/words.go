@@ -2,6 +2,7 @@ package web
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 )
@@ -69,4 +70,14 @@ func spanText(ms int64) string {
 		return text
 	}
 	return "0 s"
+}
+
+// shortText writes seconds that may be far less than a millisecond.
+func shortText(seconds float64) string {
+	for i, unit := range []string{"ns", "µs", "ms"} {
+		if n := seconds * math.Pow10(9-3*i); n < 999.5 {
+			return fmt.Sprintf("%.3g %s", n, unit)
+		}
+	}
+	return spanText(int64(seconds * 1000))
 }

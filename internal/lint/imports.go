@@ -77,6 +77,7 @@ var levels = map[string]int{
 	"examples/ledger":     16,
 	"examples/views":      16,
 	"examples":            17,
+	"web/e2e":             18,
 	"chaos":               18,
 	"cmd":                 18,
 	"internal/launch":     16,

@@ -29,7 +29,7 @@ func traceCommand() *cobra.Command {
 	c.Flags().StringVar(&q.Key, "key", "", "the next record with this key at the job's first keyed step")
 	c.Flags().StringVar(&q.Where, "where", "", `the next record whose fields meet a condition, such as "bid.price > 100 and city = Oslo"`)
 	c.Flags().BoolVar(&next, "next", false, "the next record, whichever that is: the default")
-	c.Flags().DurationVar(&wait, "wait", time.Minute, "for how long")
+	c.Flags().DurationVar(&wait, "wait", 2*time.Minute, "for how long")
 	c.MarkFlagsMutuallyExclusive("key", "next")
 	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
 		j, err := s.job(args[0], liveJob)

@@ -39,10 +39,10 @@ func whyText(d *web.Diagnosis) string {
 	for _, w := range d.Waits {
 		fmt.Fprintf(&b, "\n%s (%s): ", w.Step, w.Kind)
 		if w.Next == nil {
-			fmt.Fprintln(&b, "nothing waits in it")
-			continue
+			fmt.Fprintln(&b, "no result waits in it")
+		} else {
+			fmt.Fprintf(&b, "the next result is due at %s, and event time is at %s\n", timeText(*w.Next), timeText(w.EventTime))
 		}
-		fmt.Fprintf(&b, "the next result is due at %s, and event time is at %s\n", timeText(*w.Next), timeText(w.EventTime))
 		h := w.Holder
 		if h == nil {
 			continue

@@ -3,6 +3,6 @@
 //
 // Who runs it: the node feeds it every 10 s, and reads it when somebody looks. Any goroutine may.
 //
-//	I1  A series takes 22 KB, and there are MaxSeries at most: those fed last.
+//	I1  A series takes 35 KB, and there are MaxSeries at most: those fed last.
 //	I2  Steps are counted from 1970, so that what nodes measured at one time is put together.
 package history

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// MaxSeries bounds a Store: with 22 KB each they take 22 MB.
+// MaxSeries bounds a Store: with 35 KB each they take 35 MB.
 const MaxSeries = 1000
 
 // Rings of a series, by the length of their steps in milliseconds.

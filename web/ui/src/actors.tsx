@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { type Actor, type Finding, post, useLive } from './api'
 import { plural, span } from './format'
-import { Answer, Choice, Empty, Icon, Load } from './parts'
+import { Answer, Cells, Choice, Empty, Icon, Load } from './parts'
 import { choose, route } from './route'
 
 interface Answered { actors: Actor[]; errors?: Record<string, string> }
@@ -54,13 +54,31 @@ function answer(all: Actor[]): Finding {
   return { kind: 'none', subject: '', text: text + 'No mailbox is full.' }
 }
 
+interface Detail {
+  inputs?: { from: string; frames: number; limit: number; held: boolean; ended: boolean }[]
+  channels?: { to: string; credit: number; waiting: number }[]
+  history?: { cause: string }[]
+}
+
+/** What waits in each lane of an actor's mailbox, and the credit of each of its channels. */
+function Lanes({ pid }: { pid: string }) {
+  const d = useLive<Detail>('weir/v1/actors/' + encodeURIComponent(pid)).data
+  return <>
+    {!!d?.inputs?.length && <table class="result"><thead><tr><th>Lane from</th><th>Frames that wait</th></tr></thead>
+      <tbody>{d.inputs.map((l) => <tr><td>{l.from}</td><td><Cells on={l.frames} of={l.limit} /> {l.held && 'held by a barrier'}{l.ended && 'ended'}</td></tr>)}</tbody></table>}
+    {!!d?.channels?.length && <table class="result"><thead><tr><th>Channel to</th><th>Credit</th><th>Frames without credit</th></tr></thead>
+      <tbody>{d.channels.map((c) => <tr><td>{c.to}</td><td>{c.credit}</td><td>{c.waiting}</td></tr>)}</tbody></table>}
+    {!!d?.history?.length && <p class="wrapany">Its last restart: {d.history.at(-1)!.cause}</p>}
+  </>
+}
+
 /** Breaking an actor on purpose shows how the job recovers. */
 function Break({ a }: { a: Actor }) {
   const [said, say] = useState('')
   const kill = async (mode: string) => {
-    try { await post(`weir/v1/actors/${encodeURIComponent(a.pid)}/kill`, { mode, ...(mode === 'hang' ? { for: 5000 } : {}) }); say('It was told to.') } catch (e) { say((e as Error).message) }
+    try { await post(`weir/v1/actors/${encodeURIComponent(a.pid)}/kill`, { mode, ...(mode === 'hang' ? { for: '5s' } : {}) }); say('It was told to.') } catch (e) { say((e as Error).message) }
   }
-  return <div class="panel"><code class="wrapany">{a.pid}</code><p>Break it on purpose, to see what its supervisor does:</p>
+  return <div class="panel"><code class="wrapany">{a.pid}</code><Lanes pid={a.pid} /><p>Break it on purpose, to see what its supervisor does:</p>
     <span class="acts"><button type="button" class="btn danger" onClick={() => kill('panic')}>Let it panic</button><button type="button" class="btn danger" onClick={() => kill('stop')}>Stop it</button>
       <button type="button" class="btn" onClick={() => kill('hang')}>Let it hang for 5 s</button></span>{said && <p role="status">{said}</p>}</div>
 }

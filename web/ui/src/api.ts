@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 
 // What the node answers: web/watch.go and web/job.go have the same in Go.
 
-export interface Rates { 'records-in': number; 'records-out': number; 'bytes-in': number; 'bytes-out': number }
+export interface Rates { 'records-in': number; 'records-out': number; 'bytes-in': number; 'bytes-out': number; read?: number }
 
 export interface Lag { pending: number; records: number; bytes: number; 'per-second': number }
 export interface Split { id: string; watermark: number; moved: number; idle: boolean; lag?: Lag }
@@ -12,7 +12,7 @@ export interface Subtask {
   index: number; state: string; attempt: number; taskmanager: string; host: string; pid?: string; started: number; ended: number
   'records-in': number; 'records-out': number; 'bytes-in': number; 'bytes-out': number
   recent: Rates; busy: number; backpressured: number; watermark: number; 'late-dropped': number; rejected: number
-  'inbox-frames': number; 'inbox-limit': number; splits?: Split[]
+  'inbox-frames': number; 'inbox-limit': number; splits?: Split[]; 'hot-keys'?: { key: string; share: number }[]
 }
 
 export interface Vertex { id: string; name: string; parallelism: number; 'max-parallelism': number; 'slot-sharing-group': string; subtasks: Subtask[] }
@@ -22,7 +22,7 @@ export interface Failure { time: number; cause: string; stack?: string; region: 
 export interface Job {
   id: string; name: string; state: string; reason?: string; started: number; ended: number; changed: number; parallelism: number
   'max-parallelism': number; attempt: number; restarts: number; fingerprint?: string
-  config: { 'restart-strategy': string; params?: Record<string, string>; 'from-savepoint'?: string }
+  config: { 'restart-strategy': string; params?: Record<string, string>; 'from-savepoint'?: string; program?: string; executable?: string; settings?: Record<string, string> }
   vertices?: Vertex[]; edges?: Edge[]; failures?: Failure[]
 }
 
@@ -51,7 +51,7 @@ export interface History { to: number; step: number; series: Series[] }
 
 export interface CheckpointVertex {
   id: string; size: number; subtasks: number; acknowledged: number; 'last-acknowledged': number
-  parts?: { index: number; acked: number; size: number; barrier: number; wrote: number }[]
+  parts?: { index: number; acked: number; size: number; barrier: number; aligned: number; wrote: number }[]
 }
 export interface Checkpoint {
   id: number; status: string; savepoint: boolean; stops: boolean; triggered: number; completed: number; size: number; subtasks: number
@@ -92,23 +92,31 @@ export class Refused extends Error {
   constructor(readonly status: number, text: string) { super(text) }
 }
 
-export async function call<T>(path: string, init: RequestInit = {}): Promise<T> {
+/** fetch with the token. It throws what the node refuses. */
+export async function request(path: string, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers)
   const token = sessionStorage.getItem(tokenKey)
   if (token) headers.set('Authorization', 'Bearer ' + token)
   if (init.body && !(init.body instanceof FormData)) headers.set('Content-Type', 'application/json')
   const r = await fetch(path, { ...init, headers })
   if (r.status === 401) tokenNeeded.value = true
-  const text = await r.text()
   if (!r.ok) {
     let said = r.statusText
-    try { said = JSON.parse(text).errors.join('; ') } catch { /* no JSON: the status has to do */ }
+    try { said = (await r.json()).errors.join('; ') } catch { /* no JSON: the status has to do */ }
     throw new Refused(r.status, said)
   }
+  return r
+}
+
+export async function call<T>(path: string, init: RequestInit = {}): Promise<T> {
+  const text = await (await request(path, init)).text()
   return text === '' ? (undefined as T) : JSON.parse(text)
 }
 
 export const post = <T>(path: string, body: unknown = {}) => call<T>(path, { method: 'POST', body: JSON.stringify(body) })
+
+/** 32 hex digits that make a request safe to repeat. */
+export const newKey = () => Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('')
 
 export function retry() { again.value++ }
 

@@ -1,11 +1,15 @@
-import type { Checkpoint, Checkpoints as All, Diagnosis, Finding } from './api'
-import { useLive } from './api'
+import { useState } from 'preact/hooks'
+import type { Checkpoint, Checkpoints as All, Diagnosis, Finding, Job } from './api'
+import { call, newKey, post, useLive } from './api'
 import { count, percent, size, span, when } from './format'
+import { Plot, SpanChoice, useHistory } from './history'
 import { Answer, Empty, Mark } from './parts'
-import { choose, route } from './route'
+import { choose, jobPage, route } from './route'
 
 export function Checkpoints({ d }: { d: Diagnosis }) {
   const { data: c } = useLive<All>(`weir/v1/jobs/${encodeURIComponent(d.job.id)}/checkpoints`)
+  const past = useHistory(d.job.id)
+  const series = past?.series.find((s) => s.id === 'checkpoints')
   if (!c) return null
   const picked = c.history.find((k) => String(k.id) === route.value.query.get('checkpoint')) ?? c.history.find((k) => k.status !== 'IN_PROGRESS')
   return <>
@@ -16,10 +20,31 @@ export function Checkpoints({ d }: { d: Diagnosis }) {
         <Bars of={[...c.history].reverse()} picked={picked?.id} now={d.now} />
       </section>
       {picked && <One k={picked} d={d} />}
+      <Savepoints of={c.history.filter((k) => k.savepoint && k.status === 'COMPLETED')} d={d} />
+      <section><div class="h"><h2>History</h2><div class="end"><SpanChoice /></div></div>
+        <div class="cols"><Plot title="Duration" past={past} values={series?.out} unit="span" /><Plot title="Size" past={past} values={series?.in} unit="size" /></div></section>
       <section><div class="h"><h2>How they are made</h2></div><dl class="kv"><dt>Every</dt><dd>{c.settings.interval > 0 ? span(c.settings.interval) : 'only when asked for'}</dd>
         <dt>Given up after</dt><dd>{span(c.settings.timeout)}</dd><dt>Kept</dt><dd>{c.settings.retained}</dd><dt>In</dt><dd><code>{c.settings.storage}</code></dd></dl></section>
     </>}
   </>
+}
+
+/** A job that has ended can be started again from each of its savepoints, as it was submitted. */
+function Savepoints({ of, d }: { of: Checkpoint[]; d: Diagnosis }) {
+  const [error, fail] = useState('')
+  const [key] = useState(newKey) // two clicks start one job
+  const restore = async (k: Checkpoint) => {
+    try {
+      const { config: { program, executable, params, settings }, parallelism } = await call<Job>('weir/v1/jobs/' + encodeURIComponent(d.job.id))
+      location.hash = jobPage((await post<{ id: string }>('weir/v1/jobs', { program, executable, params, settings, parallelism, key, 'from-savepoint': k.location })).id)
+    } catch (e) { fail((e as Error).message) }
+  }
+  if (of.length === 0) return null
+  return <section><div class="h"><h2>Savepoints</h2>{!d.job.ended && <span class="q">Stop the job to restore one</span>}</div>
+    {error && <div class="banner" role="alert"><Mark kind="fail" /><span class="wrapany">{error}</span></div>}
+    <table class="stack"><thead><tr><th>Where</th><th class="n">Made</th><th class="n">Size</th><th /></tr></thead>
+      <tbody>{of.map((k) => <tr key={k.id}><td class="all"><code class="wrapany">{k.location}</code></td><td class="n" data-l="Made">{when(k.triggered, d.now)}</td><td class="n" data-l="Size">{size(k.size)}</td>
+        <td class="n">{d.job.ended > 0 && <button type="button" class="btn" onClick={() => restore(k)}>Restore</button>}</td></tr>)}</tbody></table></section>
 }
 
 function took(k: Checkpoint, now: number): number {
@@ -64,13 +89,13 @@ function One({ k, d }: { k: Checkpoint; d: Diagnosis }) {
     {k.cause && <div class="banner"><Mark kind="fail" /><span>{k.cause}</span></div>}
     {k.location && <p class="q">{k.discarded ? 'Its files are deleted; they were in' : 'In'} <code>{k.location}</code></p>}
     {(k.vertices ?? []).length > 0 && <div class="scroll"><table class="stack">
-      <thead><tr><th>Vertex</th><th>Slowest subtask</th><th style={{ width: '32%' }}>0 s to {span(total)}</th><th class="n">Barrier came after</th><th class="n">Written in</th><th class="n">State</th></tr></thead>
+      <thead><tr><th>Vertex</th><th>Slowest subtask</th><th style={{ width: '32%' }}>0 s to {span(total)}</th><th class="n">Barrier came after</th><th class="n">Aligned for</th><th class="n">Written in</th><th class="n">State</th></tr></thead>
       <tbody>{k.vertices!.map((v) => {
         const p = [...(v.parts ?? [])].sort((a, b) => b.acked - a.acked)[0]
         return <tr key={v.id}><td class="all"><b>{d.job.vertices?.find((x) => x.id === v.id)?.name ?? v.id}</b></td>
           <td data-l="Slowest subtask">{p && `${p.index + 1} of ${v.subtasks}`}</td>
           <td class="all">{p && <div class="gantt"><i class="k" style={{ left: 0, width: percent(p.barrier / total) }} /><i style={{ left: percent(p.barrier / total), width: percent((p.acked - p.barrier) / total) }} /></div>}</td>
-          <td class="n" data-l="Barrier came after">{p && span(p.barrier)}</td><td class="n" data-l="Written in">{p && span(p.wrote)}</td><td class="n" data-l="State">{size(v.size)}</td></tr>
+          <td class="n" data-l="Barrier came after">{p && span(p.barrier)}</td><td class="n" data-l="Aligned for">{p && span(Math.max(...v.parts!.map((x) => x.aligned)))}</td><td class="n" data-l="Written in">{p && span(p.wrote)}</td><td class="n" data-l="State">{size(v.size)}</td></tr>
       })}</tbody></table></div>}
   </section>
 }

@@ -1,6 +1,6 @@
 import type { Diagnosis, Event, Failure, Finding, LogLine } from './api'
 import { useLive } from './api'
-import { plural, span, when } from './format'
+import { nodeName, plural, span, when } from './format'
 import { Lines } from './logs'
 import { Answer, Empty, Mark } from './parts'
 import { choose, jobPage, route } from './route'
@@ -16,10 +16,16 @@ export function Failures({ d }: { d: Diagnosis }) {
     <div class="cols list">
       <nav class="pickl" aria-label="Failures">{all.map((f) => <a href={jobPage(d.job.id, 'failures', { at: String(f.time) })} aria-current={f === picked ? 'true' : undefined}
         onClick={(e) => { e.preventDefault(); choose('at', String(f.time)) }}>
-        <b class="cut"><Mark kind="fail" /> {f.cause}</b><span class="q">{when(f.time, d.now)}{f.task && ', ' + f.task}</span><span class="q">{down(f, events)}</span></a>)}</nav>
+        <b class="cut"><Mark kind="fail" /> {brief(f.cause)}</b><span class="q">{when(f.time, d.now)}{f.task && ', ' + f.task}</span><span class="q">{down(f, events)}</span></a>)}</nav>
       <One f={picked} d={d} events={events} />
     </div>
   </>
+}
+
+/** A cause in few words. A node that dies is mostly noticed first by a channel that breaks. */
+function brief(cause: string): string {
+  const peer = /data connection (?:from|to) (\S+) at /.exec(cause)
+  return peer ? `the connection to ${nodeName(peer[1])} was lost` : cause.replace(/\.$/, '')
 }
 
 function recovered(f: Failure, events: Event[]): Event | undefined {
@@ -32,25 +38,25 @@ function down(f: Failure, events: Event[]): string {
 }
 
 function answer(d: Diagnosis, all: Failure[], events: Event[]): Finding {
-  const causes = new Set(all.map((f) => f.cause)).size
+  const causes = new Set(all.map((f) => brief(f.cause))).size
   const last = all[0]
   const r = recovered(last, events)
   return {
-    kind: 'fail', subject: '', text: `${plural(all.length, 'failure')}${all.length > 1 ? (causes === 1 ? ', all of one cause' : `, of ${causes} causes`) : ''}: ${last.cause}${last.cause.endsWith('.') ? '' : '.'}`,
-    more: d.job.state === 'FAILED' ? `The job has given up: ${d.job.reason}` : r ? `After the last one the job went on by itself, ${span(r.time - last.time)} later.` : 'The job is being restored.',
+    kind: 'fail', subject: '', text: `${plural(all.length, 'failure')}${all.length > 1 ? (causes === 1 ? ', all of one cause' : `, of ${causes} causes`) : ''}: ${brief(last.cause)}.`,
+    more: d.job.state === 'FAILED' ? `The job has given up: ${d.job.reason}` : r ? `After the last one the job went on by itself, ${span(r.time - last.time)} later.` : d.job.state === 'RUNNING' ? 'The job runs again.' : d.job.ended ? '' : 'The job is being restored.',
   }
 }
 
 function One({ f, d, events }: { f: Failure; d: Diagnosis; events: Event[] }) {
-  const log = useLive<{ lines: LogLine[] }>(`weir/v1/logs?job=${encodeURIComponent(d.job.id)}&from=${f.time - 15_000}&to=${f.time + 15_000}&limit=200`, 30_000).data?.lines ?? []
+  const log = useLive<{ lines: LogLine[] }>(`weir/v1/logs?job=${encodeURIComponent(d.job.id)}&from=${f.time - 15_000}&to=${f.time + 15_000}&limit=1000`, 5000).data?.lines ?? []
   const end = recovered(f, events)
   const went = events.filter((e) => e.time >= f.time && e.time <= (end?.time ?? f.time + 60_000) && !e.kind.startsWith('checkpoint'))
   return <div>
     <section><div class="h"><h2 class="wrapany">{f.cause}</h2></div>
       <dl class="kv"><dt>Where</dt><dd>{f.task ?? 'no subtask of its own'}{f.taskmanager && `, on ${f.taskmanager}`}</dd><dt>When</dt><dd>{when(f.time, d.now, true)}, in attempt {f.attempt % 2 ** 32}</dd></dl></section>
     <section><div class="h"><h2>What the restart did</h2></div>
-      <ol class="went">{went.map((e, i) => <li><time>{when(e.time, d.now, true)}</time><span class="d">{i > 0 && '+ ' + span(e.time - went[i - 1].time)}</span><span class="wrapany">{e.kind === 'region-failed' && <Mark kind="fail" />} {e.text.split('\n')[0]}</span></li>)}</ol></section>
+      <ol class="went">{went.map((e, i) => <li><time>{when(e.time, d.now, true)}</time><span class="d">{i > 0 && '+ ' + span(e.time - went[i - 1].time)}</span><span class="wrapany">{e.kind === 'region-failed' && <Mark kind="fail" />} {e.text.split('\n')[0].replace(': ' + f.cause, '')}</span></li>)}</ol></section>
     {f.stack && <section><div class="h"><h2>Stack</h2></div><pre class="log mono">{f.stack}</pre></section>}
-    <section><div class="h"><h2>Log around it</h2><div class="end"><a class="btn" href={jobPage(d.job.id, 'logs')}>Open in Logs</a></div></div><Lines of={log} now={d.now} hit={f.time} /></section>
+    <section><div class="h"><h2>Log around it</h2><div class="end"><a class="btn" href={jobPage(d.job.id, 'logs')}>Open in Logs</a></div></div><Lines of={log.slice(Math.max(0, log.findIndex((l) => l.time >= f.time) - 4)).slice(0, 12)} now={d.now} hit={f.time} members /></section>
   </div>
 }

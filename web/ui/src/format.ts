@@ -92,3 +92,8 @@ export function stateText(s: string): string {
 export function plural(n: number, one: string, many = one + 's'): string {
   return `${count(n)} ${n === 1 ? one : many}`
 }
+
+/** A member's name without the part that changes with each start. */
+export function nodeName(member: string): string {
+  return member.split('-').slice(0, 2).join('-')
+}

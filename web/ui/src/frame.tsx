@@ -17,7 +17,7 @@ function turn() {
   localStorage.setItem('theme', theme.value)
 }
 
-const pages: [string, string][] = [['', 'Overview'], ['actors', 'Actors'], ['logs', 'Logs'], ['start', 'Start a job']]
+const pages: [string, string][] = [['', 'Overview'], ['sql', 'SQL'], ['actors', 'Actors'], ['logs', 'Logs'], ['start', 'Start a job']]
 const page = computed(() => route.value.parts[0] ?? '')
 
 export function Frame({ watch, children }: { watch?: Watch; children: ComponentChildren }) {

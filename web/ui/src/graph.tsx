@@ -86,13 +86,13 @@ export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Ver
 const track = width - 24 - 40
 
 function Vertex_({ v, at, w, picked, far, onPick }: { v: Vertex; at: Box; w: Work; picked: boolean; far: boolean; onPick: (id: string) => void }) {
-  const kind = w.kind === 'limit' || w.kind === 'held' || w.kind === 'fail' ? ' v-' + w.kind : ''
+  const kind = w.kind === 'none' ? '' : ' v-' + w.kind
   const { x, y } = at
   return <a href="#" role="button" class={(picked ? 'pick' : '') + kind} aria-label={`${v.name}, ${w.says}`} onClick={(e) => { e.preventDefault(); onPick(v.id) }}>
     <title>{v.name}</title>
     <rect class="box" x={x} y={y} width={width} height={height} rx="4" />
     {w.kind === 'limit' && <rect class="gate" x={x - 5} y={y - 6} width="6" height={height + 12} rx="1" />}
-    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(v.name, far ? 14 : 22)}</text>
+    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(v.name, far ? 11 : 22)}</text>
     {!far && <>
       <text class="st" x={x + 12} y={y + 42}>{w.says}</text><text x={x + width - 10} y={y + 42} text-anchor="end">× {v.parallelism}</text>
       <rect class="trk" x={x + 12} y={y + 54} width={track} height="9" rx="2" />

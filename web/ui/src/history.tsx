@@ -1,12 +1,25 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
-import type { Edge, History, Kind, Vertex } from './api'
-import { rate, span, when } from './format'
+import { type Edge, type History, type Kind, type Vertex, useLive } from './api'
+import { percent, rate, size, span, when } from './format'
 import { theme } from './frame'
+import { Choice } from './parts'
+import { choose, route } from './route'
 
 /** From which share of its time on a vertex counts as blocked: web/holds.go has the same. */
 export const lastHeld = 0.3
 const atLimit = 0.8
+
+const units = { rate, span, size, percent }
+
+/** The seconds of history that the address asks for. */
+export const chosenSpan = () => route.value.query.get('span') ?? '3600'
+
+export const SpanChoice = () => <Choice name="Span" of={[['600', '10 min'], ['3600', '1 h'], ['21600', '6 h'], ['86400', '24 h']]} value={chosenSpan()} onChoose={(v) => choose('span', v)} />
+
+export function useHistory(job?: string): History | undefined {
+  return useLive<History>(`weir/v1${job ? '/jobs/' + encodeURIComponent(job) : ''}/history?span=${encodeURIComponent(chosenSpan())}&points=180`, 10_000).data
+}
 
 /** The page's colours as the canvas needs them. */
 function colour(name: string): string {
@@ -20,11 +33,11 @@ function colour(name: string): string {
 
 /** One line over time, with two grid lines and their values above them. */
 export function Plot({ title, past, values, unit, onPoint, limit }: {
-  title: string; past?: History; values?: number[]; unit: 'rate' | 'span'; onPoint?: (i: number | null) => void; limit?: boolean
+  title: string; past?: History; values?: number[]; unit: keyof typeof units; onPoint?: (i: number | null) => void; limit?: boolean
 }) {
   const box = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
-  const say = (v: number) => (unit === 'rate' ? rate(v) : span(v))
+  const say = units[unit]
   const dark = theme.value
   useEffect(() => {
     const el = box.current!
@@ -35,7 +48,7 @@ export function Plot({ title, past, values, unit, onPoint, limit }: {
       width: el.clientWidth, height: 128, legend: { show: false }, padding: [18, 0, 0, 0],
       cursor: { y: false, sync: { key: 'past' }, points: { show: false } },
       scales: { x: { time: true }, y: { range: (_u, _min, max) => [0, nice(max || 1, unit)] } },
-      axes: [{ stroke: ink2, font, size: 22, grid: { show: false }, ticks: { show: false }, values: (_u, at) => at.map((t) => when(t * 1000, Date.now()).slice(-8, -3)) }, { show: false }],
+      axes: [{ stroke: ink2, font, size: 22, space: 80, grid: { show: false }, ticks: { show: false }, values: (_u, at) => at.map((t) => when(t * 1000, Date.now()).slice(-8, -3)) }, { show: false }],
       series: [{}, { stroke: colour(limit ? '--limit-f' : '--ink'), width: 1.5, points: { show: false }, spanGaps: false }],
       hooks: {
         drawAxes: [(u) => {
@@ -74,8 +87,10 @@ export function Plot({ title, past, values, unit, onPoint, limit }: {
 }
 
 /** The end of an axis: so that its half is round, too. */
-function nice(max: number, unit: 'rate' | 'span'): number {
-  const steps = unit === 'span' ? [1e3, 2e3, 6e3, 12e3, 2e4, 3e4, 6e4, 12e4, 36e4, 72e4, 12e5, 18e5, 36e5, 72e5, 216e5, 432e5, 864e5] : []
+function nice(max: number, unit: keyof typeof units): number {
+  if (unit === 'percent') return 1
+  if (unit === 'size') return 2 ** Math.ceil(Math.log2(Math.max(2, max)))
+  const steps = unit === 'span' && max > 800 ? [1e3, 2e3, 6e3, 12e3, 2e4, 3e4, 6e4, 12e4, 36e4, 72e4, 12e5, 18e5, 36e5, 72e5, 216e5, 432e5, 864e5] : []
   const fit = steps.find((s) => s >= max)
   if (fit) return fit
   const p = 10 ** Math.floor(Math.log10(max))

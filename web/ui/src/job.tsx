@@ -1,20 +1,18 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { type Diagnosis, type Edge, type History, type Job, type Kind, type Subtask, type Vertex, finished, post, useLive } from './api'
 import { Actors } from './actors'
 import { Checkpoints } from './checkpoints'
 import { Failures } from './failures'
-import { count, eventTime, plural, span, stateText, when } from './format'
+import { count, eventTime, nodeName, percent, plural, size, span, stateText, when } from './format'
 import { jobPages } from './frame'
 import { Graph } from './graph'
-import { Plot, Ribbons, heldSince, lastHeld } from './history'
+import { Plot, Ribbons, SpanChoice, heldSince, lastHeld, useHistory } from './history'
 import { Logs } from './logs'
-import { Answer, Cells, Choice, Empty, Icon, Load, Mark, Rate } from './parts'
+import { Answer, Cells, Empty, Icon, Load, Mark, Rate } from './parts'
 import { Profile } from './profile'
 import { choose, jobPage, route } from './route'
 import { Trace } from './trace'
 import { Why } from './why'
-
-export const spans: [string, string][] = [['3600', '1 h'], ['21600', '6 h'], ['86400', '24 h']]
 
 export function JobPage({ id, page }: { id: string; page: string }) {
   const { data: d, error } = useLive<Diagnosis>(`weir/v1/jobs/${encodeURIComponent(id)}/diagnosis`)
@@ -28,7 +26,7 @@ export function JobPage({ id, page }: { id: string; page: string }) {
       {page === 'checkpoints' && <Checkpoints d={d} />}
       {page === 'failures' && <Failures d={d} />}
       {page === 'trace' && <Trace job={j} />}
-      {page === 'logs' && <Logs job={j.id} />}
+      {page === 'logs' && <Logs job={j} />}
       {page === 'profile' && <Profile job={j} />}
       {page === 'actors' && <Actors job={j.id} />}
       {page === 'settings' && <Settings j={j} />}
@@ -38,6 +36,7 @@ export function JobPage({ id, page }: { id: string; page: string }) {
 
 function Head({ d, page }: { d: Diagnosis; page: string }) {
   const j = d.job
+  useEffect(() => { document.querySelector('.tabs [aria-current]')?.scrollIntoView({ inline: 'center', block: 'nearest' }) }, [page])
   const failures = j.failures?.length ?? 0
   const marks: Record<string, Kind | undefined> = { '': d.holds?.kind, why: d.waits.some((w) => w.holder) ? 'time' : undefined }
   return <div class="jobhead">
@@ -45,7 +44,7 @@ function Head({ d, page }: { d: Diagnosis; page: string }) {
       <h1>{j.name}</h1>
       <div class="facts"><span><b>{stateText(j.state)}</b></span><span>for {span((j.ended || d.now) - j.started)}</span>
         <span>parallelism {j.parallelism}</span>{j.restarts > 0 && <span>{plural(j.restarts, 'restart')}</span>}<code>{j.id}</code></div>
-      {!j.ended && <Acts j={j} />}
+      <Acts j={j} />
     </div>
     <nav class="tabs" aria-label="Job">{jobPages.map(([p, name]) => <a href={jobPage(j.id, p)} aria-current={p === page ? 'page' : undefined}>
       {name} {marks[p] && <Mark kind={marks[p]} />}{p === 'failures' && failures > 0 && <span class="u">{failures}</span>}</a>)}</nav>
@@ -70,8 +69,8 @@ function Acts({ j }: { j: Job }) {
   const cancel = () => run('Cancelling', async () => { await post(`weir/v1/jobs/${enc(j.id)}/cancel`); return 'The job is being cancelled.' })
   const rescale = () => run('Rescaling', async () => { await triggered(`weir/v1/jobs/${enc(j.id)}/rescale`, { parallelism: n }); return `It runs with parallelism ${n}.` })
   return <>
-    <div class="acts"><button type="button" class="btn" onClick={savepoint}>Savepoint</button>
-      <button type="button" class="btn" onClick={() => ask('rescale')}>Rescale…</button><button type="button" class="btn" onClick={() => ask('stop')}>Stop…</button></div>
+    {!j.ended && <div class="acts"><button type="button" class="btn" onClick={savepoint}>Savepoint</button>
+      <button type="button" class="btn" onClick={() => ask('rescale')}>Rescale…</button><button type="button" class="btn" onClick={() => ask('stop')}>Stop…</button></div>}
     {asked === 'rescale' && <form class="panel ask" onSubmit={(e) => { e.preventDefault(); rescale() }}>
       <h3>Give {j.name} another parallelism?</h3><p>It goes on from a checkpoint that is made for this.</p>
       <span class="acts"><input type="number" min={1} max={j['max-parallelism'] || undefined} value={n} aria-label="Parallelism" onInput={(e) => setN(e.currentTarget.valueAsNumber)} />
@@ -107,23 +106,23 @@ function judge(w: { busy: number; blocked: number }, v: Vertex, holds?: string):
 
 function GraphPage({ d }: { d: Diagnosis }) {
   const q = route.value.query
-  const time = q.get('span') ?? '3600'
   const [at, point] = useState<number | null>(null)
-  const { data: past } = useLive<History>(`weir/v1/jobs/${enc(d.job.id)}/history?span=${time}&points=180`, 10_000)
+  const past = useHistory(d.job.id)
   const vertices = d.job.vertices ?? []
   const picked = vertices.find((v) => v.id === (q.get('vertex') ?? d.holds?.vertex))
   const closed = q.get('vertex') === 'none'
   const work = new Map(vertices.map((v) => [v.id, at === null || !past ? workOf(v, d.holds?.vertex) : then(v, past, at)]))
+  if (at === null) for (const w of d.waits) if (w.holder && work.get(w.vertex)?.kind === 'none') Object.assign(work.get(w.vertex)!, { kind: 'time', says: 'waits for event time' })
   const sources = new Set(vertices.filter((v) => !d.job.edges?.some((e) => e.to === v.id)).map((v) => v.id))
   const since = heldSince(past, d.holds?.vertex, d.job.edges ?? [])
-  const reads = sum(past, (s) => (sources.has(s.id) ? s.out : null))
+  const reads = sum(past, (s) => (sources.has(s.id) ? s.in : null))
   const behind = greatest(past, (s) => (sources.has(s.id) ? null : s.behind)) ?? greatest(past, (s) => s.behind)
   return <>
     <Answer of={since ? { ...d.answer, text: `${d.answer.text.replace(/\.$/, '')}, since ${when(since, d.now)}.` } : d.answer} />
     {vertices.length === 0 && <Empty title="This node's binary does not have the job's graph."><span class="q">Look at it on a node with the binary that runs it.</span></Empty>}
     <div class={picked && !closed ? 'cols side' : ''}>
       <section>
-        <div class="h"><h2>Graph</h2><div class="legend"><span><Mark kind="limit" />at its limit</span><span><Mark kind="held" />blocked by what is behind it</span><span><Mark kind="none" />has time left</span></div>
+        <div class="h"><h2>Graph</h2><div class="legend"><span><Mark kind="limit" />at its limit</span><span><Mark kind="held" />blocked by what is behind it</span><span><Mark kind="time" />waits for event time</span><span><Mark kind="none" />has time left</span></div>
           {at !== null && past && <span class="q">as it was {span(past.to - past.step * (past.series[0].in.length - 1 - at) > 0 ? d.now - (past.to - past.step * (past.series[0].in.length - 1 - at)) : 0)} ago</span>}</div>
         <Graph vertices={vertices} edges={d.job.edges ?? []} work={work} picked={closed ? undefined : picked?.id} onPick={(id) => choose('vertex', id)} />
         {past && past.series.length > 0 && <><div class="h" style={{ marginTop: '24px' }}><h2>What held the job back, and when</h2></div><Ribbons past={past} vertices={vertices} edges={d.job.edges ?? []} /></>}
@@ -131,10 +130,11 @@ function GraphPage({ d }: { d: Diagnosis }) {
       {picked && !closed && <VertexPanel v={picked} w={work.get(picked.id)!} now={d.now} job={d.job} />}
     </div>
     <section>
-      <div class="h"><h2>History</h2><span class="q wide">Point at a time to see the graph as it was then</span><div class="end"><Choice name="Span" of={spans} value={time} onChoose={(v) => choose('span', v)} /></div></div>
+      <div class="h"><h2>History</h2><span class="q wide">Point at a time to see the graph as it was then</span><div class="end"><SpanChoice /></div></div>
       <div class="cols">
         <Plot title="Records read a second" past={past} values={reads} unit="rate" onPoint={point} />
         <Plot title="Event time behind the clock" past={past} values={behind} unit="span" onPoint={point} limit={d.holds?.kind === 'limit'} />
+        <Plot title={picked ? `Busy share of ${picked.name}` : 'Busy share of the busiest vertex'} past={past} values={greatest(past, (s) => (!picked || s.id === picked.id ? s.busy : null))} unit="percent" onPoint={point} />
       </div>
     </section>
   </>
@@ -166,28 +166,42 @@ function VertexPanel({ v, w, now, job }: { v: Vertex; w: Work; now: number; job:
   const mean = rates.reduce((a, b) => a + b, 0) / rates.length
   const late = v.subtasks.reduce((n, s) => n + s['late-dropped'], 0)
   const rejected = v.subtasks.reduce((n, s) => n + s.rejected, 0)
+  const watermark = Math.min(...v.subtasks.map((s) => s.watermark))
+  const lags = v.subtasks.flatMap((s) => s.splits ?? []).map((s) => s.lag?.pending ?? -1).filter((n) => n >= 0)
   const source = !(job.edges ?? []).some((e: Edge) => e.to === v.id)
   return <aside class="panel" aria-label="Vertex">
     <div class="title"><Mark kind={w.kind} /><h2>{v.name}</h2><span class="q">× {v.parallelism}</span>
       <button type="button" class="btn icon" aria-label="Close" onClick={() => choose('vertex', 'none')}><Icon path="M1 1l8 8M9 1l-8 8" /></button></div>
-    <p>{skew(most, mean, rates.indexOf(most))}{late > 0 && ` ${plural(late, 'record')} came too late.`}{rejected > 0 && ` ${plural(rejected, 'piece')} of input could not be read.`}</p>
+    <p>{v.parallelism > 1 && skew(most, mean, rates.indexOf(most))}{late > 0 && ` ${plural(late, 'record')} came too late.`}{rejected > 0 && ` ${plural(rejected, 'piece')} of input could not be read.`}</p>
     <div class="scroll"><table><thead><tr><th>#</th><th>Node</th><th class="n">{source ? 'Reads' : 'Takes'}</th><th>Busy or blocked</th><th class="n">{source ? 'Event time' : 'Inbox'}</th></tr></thead>
-      <tbody>{v.subtasks.map((s) => <tr key={s.index}><td>{s.index + 1}</td><td class="cut" title={s.taskmanager}>{s.taskmanager || s.state.toLowerCase()}</td>
-        <td class="n"><Rate of={source ? s.recent['records-out'] : s.recent['records-in']} /></td>
+      <tbody>{v.subtasks.map((s) => <tr key={s.index}><td>{s.index + 1}</td><td class="cut" title={s.taskmanager}>{nodeName(s.taskmanager).replace('taskmanager', 'tm') || s.state.toLowerCase()}</td>
+        <td class="n"><Rate of={source ? s.recent.read ?? 0 : s.recent['records-in']} /></td>
         <td style={{ width: '30%' }}><Load busy={s.busy} blocked={s.backpressured} limit={w.kind === 'limit'} /></td>
         <td class="n">{source ? eventTime(s.watermark, now) : <Cells on={s['inbox-frames']} of={s['inbox-limit']} />}</td></tr>)}</tbody></table></div>
+    <HotKeys v={v} />
     <dl class="kv"><dt>Records in, out</dt><dd>{count(total(v, 'records-in'))}, {count(total(v, 'records-out'))}</dd>
-      <dt>Event time</dt><dd>{eventTime(Math.min(...v.subtasks.map((s) => s.watermark)), now) || 'has not begun'}</dd></dl>
+      <dt>Network in, out</dt><dd>{size(total(v, 'bytes-in'))}, {size(total(v, 'bytes-out'))}</dd>
+      {lags.length > 0 && <><dt>Waiting at the source</dt><dd>{plural(lags.reduce((a, b) => a + b), 'record')}</dd></>}
+      <dt>Event time</dt><dd>{eventTime(watermark, now) || 'has not begun'}{watermark > 0 && watermark < now && `, ${span(now - watermark)} behind`}</dd></dl>
     <div class="acts"><a class="btn" href={jobPage(job.id, 'profile', { vertex: v.id })}>Profile</a>
-      <a class="btn" href={jobPage(job.id, 'trace')}>Trace a record</a><a class="btn" href={jobPage(job.id, 'actors')}>Actors</a></div>
+      <a class="btn" href={jobPage(job.id, 'trace')}>Trace a record</a><a class="btn" href={jobPage(job.id, 'actors')}>Actors</a><a class="btn" href={jobPage(job.id, 'logs', { actor: v.id })}>Logs</a></div>
   </aside>
 }
 
-function total(v: Vertex, key: 'records-in' | 'records-out') { return v.subtasks.reduce((n, s) => n + s[key], 0) }
+/** The keys with the most records, over all subtasks. */
+function HotKeys({ v }: { v: Vertex }) {
+  const all = v.subtasks.reduce((n, s) => n + s.recent['records-in'], 0)
+  const keys = v.subtasks.flatMap((s) => (s['hot-keys'] ?? []).map((k) => ({ key: k.key, rate: k.share * s.recent['records-in'] }))).sort((a, b) => b.rate - a.rate).slice(0, 5)
+  if (keys.length === 0 || all === 0) return null
+  return <table class="result"><thead><tr><th style={{ width: '56%' }}>Busiest keys, in a sample</th><th class="n">Records</th><th class="n">Of all</th></tr></thead>
+    <tbody>{keys.map((k) => <tr><td class="mono">{k.key}</td><td class="n"><Rate of={k.rate} /></td><td class="n">{percent(k.rate / all)}</td></tr>)}</tbody></table>
+}
+
+function total(v: Vertex, key: keyof Subtask['recent'] & keyof Subtask) { return v.subtasks.reduce((n, s) => n + s[key], 0) }
 
 function skew(most: number, mean: number, index: number): string {
   if (mean < 1) return 'Nothing goes through it right now.'
-  if (most > 1.5 * mean) return `Subtask ${index + 1} has ${(most / mean).toFixed(1)} times the records of the mean: its keys are busier than the others.`
+  if (most > 1.25 * mean) return `Subtask ${index + 1} has ${(most / mean).toFixed(1)} times the records of the mean: its keys are busier than the others.`
   return 'Its subtasks are loaded alike.'
 }
 
@@ -196,5 +210,5 @@ function Settings({ j }: { j: Job }) {
     <dl class="kv"><dt>Restarts</dt><dd>{j.config['restart-strategy']}</dd>
       <dt>Key groups</dt><dd>{count(j['max-parallelism'])}</dd>
       {j.config['from-savepoint'] && <><dt>From savepoint</dt><dd><code>{j.config['from-savepoint']}</code></dd></>}
-      {Object.entries(j.config.params ?? {}).map(([k, v]) => <><dt><code>{k}</code></dt><dd><code>{v}</code></dd></>)}</dl></section>
+      {Object.entries({ ...j.config.params, ...j.config.settings }).map(([k, v]) => <><dt><code>{k}</code></dt><dd><code class="script">{v}</code></dd></>)}</dl></section>
 }

@@ -10,6 +10,7 @@ import { Logs } from './logs'
 import { Overview } from './overview'
 import { Empty } from './parts'
 import { route } from './route'
+import { Sql } from './sql'
 import { Start } from './start'
 
 function App() {
@@ -23,7 +24,8 @@ function view(watch: Watch | undefined, first = '', id = '', page = '') {
   if (first === '') return <Overview watch={watch} />
   if (first === 'jobs' && id) return <JobPage key={id} id={id} page={page} />
   if (first === 'actors') return <main id="main" tabIndex={-1}><Actors /></main>
-  if (first === 'logs') return <main id="main" tabIndex={-1}><Logs /></main>
+  if (first === 'logs') return <main id="main" tabIndex={-1}><Logs jobs={watch?.jobs} /></main>
+  if (first === 'sql') return <Sql />
   if (first === 'start') return <Start />
   return <main id="main" tabIndex={-1}><Empty title="There is no such page."><a href="#/">To the overview</a></Empty></main>
 }

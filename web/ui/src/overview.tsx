@@ -1,11 +1,13 @@
 import { type Finding, type Glance, type History, type Node, type Watch, useLive } from './api'
-import { percent, plural, size, span, stateText } from './format'
+import { nodeName, percent, plural, size, span, stateText } from './format'
+import { Plot, SpanChoice, useHistory } from './history'
 import { Answer, Cells, Empty, Mark, Rate, Spark } from './parts'
-import { jobPage, to } from './route'
+import { jobPage, route, to } from './route'
 
 export function Overview({ watch }: { watch?: Watch }) {
   const { data: history } = useLive<History>('weir/v1/history?span=3600&points=60', 10_000)
   if (!watch) return <main id="main" tabIndex={-1} />
+  const node = route.value.query.get('node')
   const running = watch.jobs.filter((j) => !j.ended)
   const ended = watch.jobs.filter((j) => j.ended)
   return <main id="main" tabIndex={-1}>
@@ -23,6 +25,7 @@ export function Overview({ watch }: { watch?: Watch }) {
       <section><div class="h"><h2>Nodes</h2></div><Nodes of={watch.nodes} now={watch.now} history={history} /></section>
       {ended.length > 0 && <section><div class="h"><h2>Jobs that have ended</h2></div><Ended of={ended} now={watch.now} /></section>}
     </div>
+    {node && <NodeHistory name={node} />}
   </main>
 }
 
@@ -63,15 +66,25 @@ function Nodes({ of, now, history }: { of: Node[]; now: number; history?: Histor
   return <div class="scroll"><table class="stack">
     <thead><tr><th>Node</th><th>Slots in use</th><th class="n">Processor</th><th>Last hour</th><th class="n">Memory</th></tr></thead>
     <tbody>{of.map((n) => {
-      const u = n.usage
+      const u = n.usage // a node without slots tells it in its history only
+      const past = history?.series.find((s) => s.id === 'node/' + n.name)
+      const load = u ? u.load / u.cores : past?.busy.findLast((v) => v >= 0)
+      const memory = u?.memory ?? past?.in.findLast((v) => v >= 0)
       return <tr key={n.name}>
-        <td class="all"><b>{n.name}</b><span class="sub">{n.leader ? 'leads, ' : ''}for {span(now - n.started)}</span></td>
+        <td class="all"><a class="row" href={'#/?node=' + encodeURIComponent(n.name)} title={n.name}>{nodeName(n.name)}</a><span class="sub">{n.leader ? 'leads, ' : ''}for {span(now - n.started)}</span></td>
         <td data-l="Slots in use">{n.slots > 0 && <><Cells on={n.slots - n.free} of={n.slots} slots /> <span class="nb">{n.slots - n.free} of {n.slots}</span></>}</td>
-        <td class="n" data-l="Processor">{u && percent(u.load / u.cores)}<span class="sub">{u && plural(u.cores, 'core')}</span></td>
-        <td data-l="Last hour"><Spark of={history?.series.find((s) => s.id === 'node/' + n.name)?.busy} label={`${n.name}: processor in the last hour`} /></td>
-        <td class="n" data-l="Memory">{u && size(u.memory)}<span class="sub">{u && u['memory-limit'] > 0 && 'of ' + size(u['memory-limit'])}</span></td>
+        <td class="n" data-l="Processor">{load !== undefined && percent(load)}<span class="sub">{u && plural(u.cores, 'core')}</span></td>
+        <td data-l="Last hour"><Spark of={past?.busy} label={`${n.name}: processor in the last hour`} /></td>
+        <td class="n" data-l="Memory">{memory !== undefined && size(memory)}<span class="sub">{u && u['memory-limit'] > 0 && 'of ' + size(u['memory-limit'])}</span></td>
       </tr>
     })}</tbody></table></div>
+}
+
+function NodeHistory({ name }: { name: string }) {
+  const past = useHistory()
+  const series = past?.series.find((s) => s.id === 'node/' + name)
+  return <section><div class="h"><h2>History of {nodeName(name)}</h2><div class="end"><SpanChoice /></div></div>
+    <div class="cols"><Plot title="Processor" past={past} values={series?.busy} unit="percent" /><Plot title="Memory" past={past} values={series?.in} unit="size" /></div></section>
 }
 
 function Ended({ of, now }: { of: Glance[]; now: number }) {

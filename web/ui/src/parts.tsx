@@ -43,7 +43,7 @@ export function Spark({ of, kind = 'none', label }: { of: number[] | undefined; 
     d += `${gap ? 'M' : 'L'}${((116 * i) / (of.length - 1)).toFixed(1)} ${(21 - (19 * v) / top).toFixed(1)}`
     gap = false
   })
-  return <svg class={'spark ' + (kind === 'none' ? '' : kind)} viewBox="0 0 116 22" preserveAspectRatio="none" role="img" aria-label={label}><path d={d} /></svg>
+  return <svg class={'spark ' + (kind === 'none' ? '' : kind)} viewBox="0 0 116 22" preserveAspectRatio="none" role="img" aria-label={label}><line x2="116" y1="21.5" y2="21.5" /><path d={d} /></svg>
 }
 
 /** The one sentence that a screen begins with. */

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { type Job, call, useLive } from './api'
 import { percent, plural, span } from './format'
-import { Answer, Choice, Empty } from './parts'
+import { Answer, Empty } from './parts'
 import { choose, route } from './route'
 
 interface Frame { name: string; value: number; children?: Frame[] }
@@ -11,7 +11,7 @@ interface Taken { seconds: number; total: number; root: Frame; missing?: string[
 export function Profile({ job }: { job: Job }) {
   const vertex = route.value.query.get('vertex') ?? ''
   const members = useLive<{ members: { name: string; state: string }[] }>('weir/v1/members', 10_000).data?.members ?? []
-  const here = new Set(job.vertices?.flatMap((v) => v.subtasks.map((s) => s.taskmanager)))
+  const here = new Set(job.vertices?.filter((v) => !vertex || v.id === vertex).flatMap((v) => v.subtasks.map((s) => s.taskmanager)))
   const nodes = members.filter((m) => here.has(m.name))
   const node = route.value.query.get('node') ?? nodes[0]?.name ?? ''
   const [got, set] = useState<Taken | null>(null)
@@ -30,7 +30,7 @@ export function Profile({ job }: { job: Job }) {
   return <>
     <Answer of={{ kind: 'none', subject: '', text: got ? `${name ?? node} took ${span(got.total)} of the processor in ${got.seconds} s.` : `Where does the processor's time go?`, more: got ? 'Width is time. Click a part to look into it.' : 'A profile is taken for five seconds, and costs the job next to nothing.' }} />
     <div class="h"><span class="acts">
-      <Choice name="Vertex" of={[['', 'Whole node'], ...(job.vertices ?? []).slice(0, 6).map((v): [string, string] => [v.id, v.name.length > 24 ? v.name.slice(0, 23) + '…' : v.name])]} value={vertex} onChoose={(v) => choose('vertex', v)} />
+      <select aria-label="Vertex" value={vertex} onChange={(e) => { set(null); choose('vertex', e.currentTarget.value) }}><option value="">Whole node</option>{job.vertices?.map((v) => <option value={v.id}>{v.name}</option>)}</select>
       <select aria-label="Node" value={node} onChange={(e) => choose('node', e.currentTarget.value)}>{nodes.map((m) => <option>{m.name}</option>)}</select>
       <button type="button" class="btn main" disabled={busy || !node} onClick={take}>{busy ? 'Measuring …' : 'Take a profile'}</button></span></div>
     {error && <Empty title={error} />}

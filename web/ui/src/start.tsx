@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { call, type Executable, type Program, post, retry, useLive } from './api'
+import { call, type Executable, type Program, newKey, post, retry, useLive } from './api'
 import { Answer, Empty, Mark } from './parts'
 import { choose, jobPage, route } from './route'
 
@@ -68,7 +68,7 @@ function Form({ p }: { p: Choice }) {
     const params: Record<string, string> = {}
     for (const q of p.params ?? []) { const v = String(f.get('param.' + q.name)); if (v !== q.default) params[q.name] = v }
     const from = String(f.get('from')).trim()
-    const key = Array.from(crypto.getRandomValues(new Uint8Array(16)), (b) => b.toString(16).padStart(2, '0')).join('')
+    const key = newKey()
     try {
       const { id } = await post<{ id: string }>('weir/v1/jobs', { program: p.name, ...(p.program ? { executable: p.program.digest } : {}), params, parallelism: Number(f.get('parallelism')) || 0, key, ...(from ? { 'from-savepoint': from } : {}) })
       location.hash = jobPage(id)

@@ -22,7 +22,7 @@ export function Why({ d }: { d: Diagnosis }) {
           <thead><tr><th>Step</th><th>Waits for</th><th class="n">Event time</th><th class="n">Behind the clock</th><th>Held back by</th></tr></thead>
           <tbody>{d.waits.map((w) => <tr>
             <td class="all"><a class="row" href={jobPage(d.job.id, '', { vertex: w.vertex })}>{w.step}</a><span class="sub">{w.kind}</span></td>
-            <td data-l="Waits for">{w.next !== undefined && w.next > noTime / 2 ? <>{when(w.next, d.now)}{w.waiting ? <span class="sub">the next of {count(w.waiting)}</span> : null}</> : <span class="q">nothing: it is empty</span>}</td>
+            <td data-l="Waits for">{w.next !== undefined && w.next > noTime / 2 ? <>{when(w.next, d.now)}{w.waiting ? <span class="sub">the next of {count(w.waiting)}</span> : null}</> : <span class="q">no result waits</span>}</td>
             <td class="n" data-l="Event time">{eventTime(w['event-time'], d.now) || 'has not begun'}</td>
             <td class="n" data-l="Behind the clock">{w.behind >= 0 && span(w.behind)}</td>
             <td data-l="Held back by">{w.holder ? <><span class="time-t"><Mark kind="time" /> {w.holder.name}{w.holder.split && `, ${w.holder.split}`}</span><span class="sub">{w.holder.why}</span></> : 'nothing'}</td></tr>)}</tbody></table></div>}
@@ -32,7 +32,8 @@ export function Why({ d }: { d: Diagnosis }) {
 
 function answer(d: Diagnosis, w?: Wait) {
   const h = w?.holder
-  if (h) return { kind: 'time' as const, subject: w.step, text: `waits, because ${h.name}${h.split ? ` (${h.split})` : ''} ${h.why}.`, more: 'Event time is that of the slowest input, so nothing fires before it has moved on. Nothing is lost.' }
+  if (h) return { kind: 'time' as const, subject: w.step, text: `waits, because ${h.name}${h.split ? ` (${h.split})` : ''} ${h.why}.`, more: w['event-time'] > d.now ? '' : 'Event time is that of the slowest input, so nothing fires before it has moved on. Nothing is lost.' }
+  if (d.job.state === 'RUNNING' && d.answer.kind !== 'none') return d.answer
   if (d.job.state !== 'RUNNING') return { kind: 'none' as const, subject: '', text: `The job does not run: it is ${d.job.state.toLowerCase().replaceAll('_', ' ')}.`, more: d.job.reason }
   return { kind: 'none' as const, subject: '', text: 'Event time moves on: no step waits for an input that is silent.', more: 'A window gives its result when event time passes its end; sinks show theirs with the next checkpoint.' }
 }

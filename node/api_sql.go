@@ -1,0 +1,105 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/weirstream/weir/node/cli"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/sql/results"
+	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
+)
+
+// ownClient is a client of this node's API.
+func (p *process) ownClient() (*client.Client, error) {
+	token, err := p.set.HTTPToken()
+	if err != nil {
+		return nil, err
+	}
+	cfg := client.Config{Addresses: []string{p.httpAt}, Token: token}
+	if p.tls != nil && p.set.TLS.REST {
+		cfg.TLS = p.tls.Client()
+	}
+	return client.New(cfg)
+}
+
+// RunSQL implements web.SQLRunner.
+func (a *api) RunSQL(ctx context.Context, script string, send func(web.SQLMessage)) error {
+	statements, err := parser.Parse(script)
+	if err != nil {
+		return err
+	}
+	own, err := a.p.ownClient()
+	if err != nil {
+		return err
+	}
+	defer own.Close()
+	cfg, explaining := cli.SQLSession(ctx, own), false
+	cfg.Detach = true
+	cfg.Notes = func(text string) { send(web.SQLMessage{Note: text}) }
+	cfg.Started = func(id string, query bool) {
+		if !query {
+			send(web.SQLMessage{Job: id})
+		}
+	}
+	cfg.Output = func(s session.Settings, _ bool) (results.Output, error) {
+		return &sqlOutput{send: send, zone: s.Zone(), plan: explaining}, nil
+	}
+	s := session.New(cfg)
+	for _, p := range statements {
+		if q, ok := p.Statement.(*ast.QueryStatement); ok {
+			explaining = true
+			_ = s.Execute(ctx, parser.Parsed{Statement: &ast.Explain{At: q.At, Statement: q}}, script) // the query reports its mistakes itself
+			explaining = false
+		}
+		if err := s.Execute(ctx, p, script); err != nil || ctx.Err() != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sqlOutput sends one result as text: results.Output.
+type sqlOutput struct {
+	send  func(web.SQLMessage)
+	zone  *time.Location
+	plan  bool // the result is that of EXPLAIN
+	types []types.Type
+}
+
+func (o *sqlOutput) Begin(fields []types.Field, _ bool) error {
+	var m web.SQLMessage
+	for _, f := range fields {
+		m.Columns, o.types = append(m.Columns, web.SQLColumn{Name: f.Name, Type: f.Type.String()}), append(o.types, f.Type)
+	}
+	if !o.plan {
+		o.send(m)
+	}
+	return nil
+}
+
+func (o *sqlOutput) Rows(b *column.Batch) error {
+	var m web.SQLMessage
+	for _, i := range b.Selected() {
+		row := web.SQLRow{Op: b.Op(int(i)).String(), Values: make([]*string, len(o.types))}
+		for k, v := range b.Values(o.types, int(i)) {
+			if v != nil {
+				row.Values[k] = new(types.Text(o.types[k], v, o.zone))
+			}
+		}
+		if !o.plan {
+			m.Rows = append(m.Rows, row)
+		} else if text := row.Values[0]; text != nil {
+			m.Plan += *text + "\n"
+		}
+	}
+	o.send(m)
+	return nil
+}
+
+func (o *sqlOutput) End(error) error { return nil }

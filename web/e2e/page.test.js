@@ -1,0 +1,194 @@
+// The page in chromium, through each question of an operator, on a cluster with a token.
+import assert from 'node:assert/strict'
+import fs from 'node:fs'
+import { after, afterEach, before, test } from 'node:test'
+import { Cluster, until } from './cluster.js'
+
+const cluster = new Cluster('page', 'a-token-for-this-test')
+const jobs = {}
+const addresses = []
+const tooWide = []
+let page
+
+const open = (at) => page.goto(`${cluster.url}/#/${at}`)
+const see = (text, within = 'body') => page.locator(within).filter({ hasText: text }).first().waitFor()
+const press = (name) => page.getByRole('button', { name, exact: true }).first().click()
+const cancel = (id) => cluster.api(`/weir/v1/jobs/${id}/cancel`, {})
+
+/** Takes pictures on a phone and in both themes. */
+async function shoot(name) {
+  for (const [look, width, colorScheme] of [['phone', 390, 'light'], ['dark', 1400, 'dark'], ['light', 1400, 'light']]) {
+    await page.setViewportSize({ width, height: 700 })
+    await page.emulateMedia({ colorScheme })
+    await page.evaluate(() => new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r))))
+    await page.screenshot({ path: `${cluster.dir}/${name}-${look}.png`, fullPage: true })
+    if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) tooWide.push(`${name}-${look}`)
+  }
+}
+
+before(async () => {
+  await cluster.start(8)
+  jobs.turnover = await cluster.submit('turnover', 1, { password: 'not-for-the-screen' })
+  jobs.ledger = await cluster.submit('ledger', 2)
+  jobs.stalled = await cluster.submit('stalled')
+  jobs.archive = await cluster.submit('archive', 1, { dir: cluster.dir })
+  page = await cluster.browse()
+  page.on('request', (r) => addresses.push(r.url()))
+  await open('')
+  await page.getByLabel('This cluster asks for a token.').fill(cluster.token)
+  await page.keyboard.press('Enter')
+})
+afterEach(() => assert.deepEqual([...cluster.errors.splice(0), ...tooWide.splice(0)], []))
+after(() => cluster.close())
+
+test('the first view is small', async (t) => {
+  await (await page.context().newCDPSession(page)).send('Network.clearBrowserCache')
+  await page.addInitScript(() => new MutationObserver(() => { if (document.querySelector('.answer')) window.shownAt ??= performance.now() }).observe(document, { childList: true, subtree: true }))
+  await page.reload()
+  await see('turnover')
+  const [ms, bytes] = await page.evaluate(() => [window.shownAt, performance.getEntries().reduce((n, e) => n + (e.encodedBodySize ?? 0), 0)])
+  t.diagnostic(`first view after ${Math.round(ms)} ms, ${bytes} bytes; chromium ${cluster.browser.version()}`)
+  assert(bytes > 10_000 && bytes < 150_000)
+})
+
+test('where did this one record go', async (t) => {
+  await open(`jobs/${jobs.turnover}/trace`)
+  await page.getByLabel('Key').fill('shop-7')
+  await press('Follow the next one')
+  await see(/took .* to its result/, '.answer')
+  await see(/less the fee.*"shop-7".*accumulator.*end of its window.*committed with checkpoint/s, '.way')
+  await shoot('trace')
+  await page.getByLabel('Key').fill('')
+  await page.getByLabel('Condition').fill('shop ~ img')
+  await press('Follow the next one')
+  await see('<img/src=x>', '.way')
+  const printed = await cluster.cli('trace', jobs.turnover, '--key', 'shop-7')
+  t.diagnostic(printed)
+  assert.match(printed, /key +"shop-7".*state +accumulator: .* → .*committed with checkpoint/s)
+})
+
+test('why is there no result', async () => {
+  await page.locator('.answer').click()
+  await page.keyboard.press('/')
+  await page.getByLabel('Find', { exact: true }).fill('stalled why')
+  await page.keyboard.press('Enter')
+  await see(/per shop waits, because payments .* has sent nothing/, '.answer')
+  await see('Let silent splits go idle')
+  await shoot('why')
+  assert.match(await cluster.cli('why', jobs.stalled), /held back by split .* has sent nothing/)
+})
+
+test('a query, and a job of SQL', async () => {
+  await open('sql')
+  await press('Run')
+  await see('6 rows so far')
+  await see('dice', 'aside')
+  await shoot('sql')
+  await page.getByLabel('Script').fill('SELECT x FROM nowhere')
+  await page.keyboard.press('Control+Enter')
+  await see('nowhere', '[role=alert]')
+  await page.getByLabel('Script').fill(`
+    CREATE TABLE clicks (page INT, ts AS LOCALTIMESTAMP, WATERMARK FOR ts AS ts) WITH ('connector' = 'datagen', 'rows-per-second' = '3000', 'fields.page.min' = '1', 'fields.page.max' = '4');
+    CREATE TABLE counts (page INT, clicks BIGINT) WITH ('connector' = 'blackhole');
+    INSERT INTO counts SELECT page, COUNT(*) FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(ts), INTERVAL '2' SECOND)) GROUP BY page, window_start, window_end`)
+  await press('Run')
+  const id = await page.locator('.said a').innerText()
+  await open(`jobs/${id}?vertex=1`)
+  await see(/It reads [23]\.\d k\/s/, '.answer') // rows, not batches
+  await shoot('sql-job')
+  await open(`jobs/${id}/why`)
+  await see('window', 'td .sub')
+  await open(`jobs/${id}/trace`)
+  await page.getByLabel('Condition').fill('page = 3')
+  await press('Follow the next one')
+  await see(/took .* to its result/, '.answer')
+  await shoot('sql-trace')
+  await cancel(id)
+})
+
+test('what holds it back', async () => {
+  await open(`jobs/${jobs.ledger}?span=600`)
+  await see('latest → store holds this job back', '.answer')
+  await see(/Busiest keys.*Of all"shop-0"/, 'aside')
+  await page.getByLabel('payments, blocked').waitFor()
+  await shoot('job')
+  await page.getByRole('link', { name: 'Profile' }).first().click()
+  await press('Take a profile')
+  await page.locator('.flame').waitFor()
+  await shoot('profile')
+  await open(`jobs/${jobs.ledger}/actors`)
+  await page.getByRole('button', { name: /^balance/ }).first().click()
+  await see(/Lane from.*payments.*Channel to.*latest/)
+  await shoot('actors')
+  await press('Let it hang for 5 s')
+  await see('It was told to.')
+})
+
+test('is it healthy, with a sink that fails', async () => {
+  const full = cluster.file('full', '')
+  await open('')
+  for (const text of [/archive .*no space left/, /ledger is held back by/, /stalled gives no result/]) await see(text, '.wrong li')
+  await shoot('overview')
+  fs.rmSync(full)
+  await open(`jobs/${jobs.archive}/failures`)
+  await see(/no space left.*went on by itself/, '.answer')
+  await shoot('failing-sink')
+  await open(`jobs/${jobs.archive}/logs?actor=1.0&level=WARN`)
+  await see('no space left', '.log')
+  await shoot('logs')
+  await page.getByLabel('Actor').selectOption('0')
+  await see('No line is like that.')
+  for (const id of [jobs.archive, jobs.ledger, jobs.stalled]) await cancel(id)
+})
+
+test('what failed, with a killed taskmanager', async () => {
+  const { vertices } = await cluster.api('/weir/v1/jobs/' + jobs.turnover)
+  cluster.nodes.findLast((n) => vertices.some((v) => v.subtasks[0].taskmanager === n.name)).child.kill('SIGKILL')
+  await open(`jobs/${jobs.turnover}/failures`)
+  await see('went on by itself', '.answer')
+  await see('has failed', '.log')
+  await shoot('failures')
+})
+
+test('savepoint, rescale, stop and restore', async () => {
+  await open(`jobs/${jobs.turnover}/checkpoints?span=600`)
+  await press('Savepoint')
+  await see('The savepoint is')
+  await see(/Sizenow \d/)
+  await shoot('checkpoints')
+  await press('Rescale…')
+  await page.getByLabel('Parallelism').fill('2')
+  await press('Rescale')
+  await see('It runs with parallelism 2.')
+  await press('Stop…')
+  await press('Stop with a savepoint')
+  await press('Restore')
+  await until('the restored job is shown', () => !page.url().includes(jobs.turnover))
+  await see(/Running.*parallelism 2/, '.facts')
+  await page.getByRole('link', { name: 'Settings' }).click()
+  await see(/From savepoint.*password\*{6}/)
+})
+
+test('start a job with 200 vertices', async (t) => {
+  await open('start?job=wide')
+  await page.getByLabel('Parallelism').fill('1')
+  await shoot('start')
+  await press('Start wide')
+  await see('Running', '.facts')
+  await page.locator('.graph a').nth(200).waitFor()
+  const devtools = await page.context().newCDPSession(page)
+  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' })
+  for (let i = 0; i < 5; i++) await page.waitForResponse(/diagnosis/)
+  const { metrics } = await devtools.send('Performance.getMetrics')
+  t.diagnostic(`an update takes ${Math.round(metrics.find((m) => m.name === 'TaskDuration').value * 1000 / 5)} ms of the processor`)
+  await page.locator('.graph a').nth(150).press('Enter')
+  await see(/It reads \d\.\d \/s/, '.answer') // once, not for each of its 20 branches
+  await see('map-', 'aside')
+  await shoot('wide')
+})
+
+test('the node is gone, and the token was in no address or log', async () => {
+  cluster.nodes[0].child.kill('SIGKILL')
+  await see('No answer from the node since')
+  assert(![...addresses, fs.readFileSync(cluster.dir + '/node-0.log', 'utf8')].some((text) => text.includes(cluster.token)))
+})
