@@ -30,6 +30,9 @@ func (p *process) ownClient() (*client.Client, error) {
 
 // RunSQL implements web.SQLRunner.
 func (a *api) RunSQL(ctx context.Context, script string, send func(web.SQLMessage)) error {
+	if !a.p.set.Submit { // a query reads all files that the node can read, as a program does
+		return web.Conflictf("this node runs no queries, as web.submit.enable is false: run them with node sql")
+	}
 	statements, err := parser.Parse(script)
 	if err != nil {
 		return err

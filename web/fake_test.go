@@ -478,3 +478,8 @@ func (f *fakeCluster) Traces(_ context.Context, q TraceQuery) (SpanList, error) 
 }
 
 func (f *fakeCluster) Process() TaskManager { return TaskManager{Cores: 2} }
+
+func (f *fakeCluster) RunSQL(_ context.Context, script string, send func(SQLMessage)) error {
+	send(SQLMessage{Note: script})
+	return nil
+}

@@ -289,7 +289,7 @@ func calls() []call {
 		{"POST /weir/v1/keys", nil, "", `{"operation":"use","key":"0123456789abcdef"}`, 200, `"primary":2`},
 		{"POST /weir/v1/keys", nil, "", `{"operation":"install","key":"c2VjcmV0"}`, 400, "16, 24 or 32 bytes"},
 		{"POST /weir/v1/sql", nil, "", `{"script":" "}`, 400, "the script is empty"},
-		{"POST /weir/v1/sql", nil, "", `{"script":"SELECT 1"}`, 409, "web.submit.enable"},
+		{"POST /weir/v1/sql", nil, "", `{"script":"SELECT 1"}`, 200, `{"note":"SELECT 1"}`},
 		{"GET /weir/v1/catalog", nil, "", "", 200, `"CREATE TABLE t (a INT)"`},
 		{"POST /weir/v1/catalog", nil, "", `{"key":"v","old":"","text":"CREATE VIEW v"}`, 200, `"CREATE TABLE t (a INT)"`},
 		{"POST /weir/v1/catalog", nil, "", `{"key":"","old":"","text":""}`, 400, "the key is missing"},

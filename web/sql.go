@@ -54,8 +54,8 @@ func streamSQL(w http.ResponseWriter, r *request) error {
 		return Invalidf("the script is empty: give statements of SQL")
 	}
 	runner, ok := r.cluster().(SQLRunner)
-	if !ok || !r.server.cfg.Submit { // a query reads all files that the node can read, as a program does
-		return Conflictf("this node runs no queries, as web.submit.enable is false: run them with node sql")
+	if !ok {
+		return Conflictf("this node runs no queries: run them with node sql")
 	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")

@@ -62,15 +62,23 @@ func valueText(c *column.Column, t types.Type, i int) string {
 	return preview.JSON(preview.Cut(text, shownValue), 8*shownValue)
 }
 
-// KeyText implements operators.KeyTexter.
+// isWindowBound reports whether a type is that of window_start, window_end and window_time.
+func isWindowBound(t types.Type) bool { return t.IsTimestamp() && t.NotNull && t.Precision == 3 }
+
+// KeyText implements operators.KeyTexter. The bounds of a window are left out, so that a key stays the same from window to window.
 func (r *Route) KeyText(v any) string {
 	b := v.(*column.Batch)
 	if r.Types == nil || b.RowCount() == 0 {
 		return ""
 	}
-	values := make([]string, len(r.Columns))
-	for k, at := range r.Columns {
-		values[k] = valueText(&b.Columns[at], r.Types[at], int(rowsOf(b)[0]))
+	var values []string
+	for _, at := range r.Columns {
+		if t := r.Types[at]; !isWindowBound(t) {
+			values = append(values, valueText(&b.Columns[at], t, int(rowsOf(b)[0])))
+		}
+	}
+	if values == nil && len(r.Columns) > 0 {
+		return valueText(&b.Columns[r.Columns[0]], r.Types[r.Columns[0]], int(rowsOf(b)[0]))
 	}
 	return preview.Cut(tupleText(values), shownKey)
 }

@@ -14,6 +14,7 @@ const open = (at) => page.goto(`${cluster.url}/#/${at}`)
 const see = (text, within = 'body') => page.locator(within).filter({ hasText: text }).first().waitFor()
 const press = (name) => page.getByRole('button', { name, exact: true }).first().click()
 const cancel = (id) => cluster.api(`/weir/v1/jobs/${id}/cancel`, {})
+const processorTime = async (devtools) => Math.round((await devtools.send('Performance.getMetrics')).metrics.find((m) => m.name === 'TaskDuration').value * 1000)
 
 /** Takes pictures on a phone and in both themes. */
 async function shoot(name) {
@@ -42,12 +43,15 @@ afterEach(() => assert.deepEqual([...cluster.errors.splice(0), ...tooWide.splice
 after(() => cluster.close())
 
 test('the first view is small', async (t) => {
-  await (await page.context().newCDPSession(page)).send('Network.clearBrowserCache')
+  await see('turnover')
+  const devtools = await page.context().newCDPSession(page)
+  await devtools.send('Network.clearBrowserCache')
+  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' })
   await page.addInitScript(() => new MutationObserver(() => { if (document.querySelector('.answer')) window.shownAt ??= performance.now() }).observe(document, { childList: true, subtree: true }))
   await page.reload()
   await see('turnover')
   const [ms, bytes] = await page.evaluate(() => [window.shownAt, performance.getEntries().reduce((n, e) => n + (e.encodedBodySize ?? 0), 0)])
-  t.diagnostic(`first view after ${Math.round(ms)} ms, ${bytes} bytes; chromium ${cluster.browser.version()}`)
+  t.diagnostic(`first view after ${Math.round(ms)} ms (${await processorTime(devtools)} ms of the processor), ${bytes} bytes; chromium ${cluster.browser.version()}`)
   assert(bytes > 10_000 && bytes < 150_000)
 })
 
@@ -133,7 +137,7 @@ test('is it healthy, with a sink that fails', async () => {
   await open(`jobs/${jobs.archive}/failures`)
   await see(/no space left.*went on by itself/, '.answer')
   await shoot('failing-sink')
-  await open(`jobs/${jobs.archive}/logs?actor=1.0&level=WARN`)
+  await open(`jobs/${jobs.archive}/logs?actor=1&level=WARN`)
   await see('no space left', '.log')
   await shoot('logs')
   await page.getByLabel('Actor').selectOption('0')
@@ -179,8 +183,7 @@ test('start a job with 200 vertices', async (t) => {
   const devtools = await page.context().newCDPSession(page)
   await devtools.send('Performance.enable', { timeDomain: 'threadTicks' })
   for (let i = 0; i < 5; i++) await page.waitForResponse(/diagnosis/)
-  const { metrics } = await devtools.send('Performance.getMetrics')
-  t.diagnostic(`an update takes ${Math.round(metrics.find((m) => m.name === 'TaskDuration').value * 1000 / 5)} ms of the processor`)
+  t.diagnostic(`an update takes ${await processorTime(devtools) / 5} ms of the processor`)
   await page.locator('.graph a').nth(150).press('Enter')
   await see(/It reads \d\.\d \/s/, '.answer') // once, not for each of its 20 branches
   await see('map-', 'aside')

@@ -97,3 +97,6 @@ export function plural(n: number, one: string, many = one + 's'): string {
 export function nodeName(member: string): string {
   return member.split('-').slice(0, 2).join('-')
 }
+
+/** A name or a plan of SQL without the default catalog and database. */
+export const unqualified = (text: string) => text.replaceAll('default_catalog.default_database.', '')

@@ -8,12 +8,16 @@ import { jobPage, route, to } from './route'
 
 const root = document.documentElement
 
-export const theme = signal(localStorage.getItem('theme') ?? '')
+const theme = signal(localStorage.getItem('theme') ?? '')
 root.dataset.theme = theme.value
 
+const system = matchMedia('(prefers-color-scheme: dark)')
+const systemDark = signal(system.matches)
+system.addEventListener('change', () => { systemDark.value = system.matches })
+export const isDark = computed(() => (theme.value ? theme.value === 'dark' : systemDark.value))
+
 function turn() {
-  const dark = theme.value === 'dark' || (theme.value === '' && matchMedia('(prefers-color-scheme: dark)').matches)
-  theme.value = root.dataset.theme = dark ? 'light' : 'dark'
+  theme.value = root.dataset.theme = isDark.value ? 'light' : 'dark'
   localStorage.setItem('theme', theme.value)
 }
 

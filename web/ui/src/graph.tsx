@@ -1,7 +1,7 @@
 import dagre from '@dagrejs/dagre'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Edge, Vertex } from './api'
-import { percent, rate } from './format'
+import { percent, rate, unqualified } from './format'
 import type { Work } from './job'
 
 const width = 184
@@ -92,7 +92,7 @@ function Vertex_({ v, at, w, picked, far, onPick }: { v: Vertex; at: Box; w: Wor
     <title>{v.name}</title>
     <rect class="box" x={x} y={y} width={width} height={height} rx="4" />
     {w.kind === 'limit' && <rect class="gate" x={x - 5} y={y - 6} width="6" height={height + 12} rx="1" />}
-    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(v.name, far ? 11 : 22)}</text>
+    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(label(v.name), far ? 11 : 19)}</text>
     {!far && <>
       <text class="st" x={x + 12} y={y + 42}>{w.says}</text><text x={x + width - 10} y={y + 42} text-anchor="end">× {v.parallelism}</text>
       <rect class="trk" x={x + 12} y={y + 54} width={track} height="9" rx="2" />
@@ -101,6 +101,11 @@ function Vertex_({ v, at, w, picked, far, onPick }: { v: Vertex; at: Box; w: Wor
       <text x={x + width - 10} y={y + 63} text-anchor="end">{percent(Math.max(w.busy, w.blocked))}</text>
     </>}
   </a>
+}
+
+/** The steps of a chain. Of SQL, tables go by their names and other steps by their kinds. */
+function label(name: string): string {
+  return unqualified(name).split(' → ').map((step) => step.replace(/^(?:TableSourceScan|Sink)\(([^)]*)\)?/, '$1').replace(/^([A-Z]\w+)\(.*/, '$1')).join(' → ')
 }
 
 function cut(s: string, n: number): string { return s.length > n ? s.slice(0, n - 1) + '…' : s }

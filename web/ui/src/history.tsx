@@ -2,7 +2,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import { type Edge, type History, type Kind, type Vertex, useLive } from './api'
 import { percent, rate, size, span, when } from './format'
-import { theme } from './frame'
+import { isDark } from './frame'
 import { Choice } from './parts'
 import { choose, route } from './route'
 
@@ -38,7 +38,7 @@ export function Plot({ title, past, values, unit, onPoint, limit }: {
   const box = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
   const say = units[unit]
-  const dark = theme.value
+  const dark = isDark.value
   useEffect(() => {
     const el = box.current!
     const ink2 = colour('--ink-2')
@@ -47,7 +47,7 @@ export function Plot({ title, past, values, unit, onPoint, limit }: {
     const u = new uPlot({
       width: el.clientWidth, height: 128, legend: { show: false }, padding: [18, 0, 0, 0],
       cursor: { y: false, sync: { key: 'past' }, points: { show: false } },
-      scales: { x: { time: true }, y: { range: (_u, _min, max) => [0, nice(max || 1, unit)] } },
+      scales: { x: { time: true }, y: { range: (_u, _min, max) => [0, nice(max || 2, unit)] } },
       axes: [{ stroke: ink2, font, size: 22, space: 80, grid: { show: false }, ticks: { show: false }, values: (_u, at) => at.map((t) => when(t * 1000, Date.now()).slice(-8, -3)) }, { show: false }],
       series: [{}, { stroke: colour(limit ? '--limit-f' : '--ink'), width: 1.5, points: { show: false }, spanGaps: false }],
       hooks: {

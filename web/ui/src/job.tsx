@@ -3,7 +3,7 @@ import { type Diagnosis, type Edge, type History, type Job, type Kind, type Subt
 import { Actors } from './actors'
 import { Checkpoints } from './checkpoints'
 import { Failures } from './failures'
-import { count, eventTime, nodeName, percent, plural, size, span, stateText, when } from './format'
+import { count, eventTime, nodeName, percent, plural, size, span, stateText, unqualified, when } from './format'
 import { jobPages } from './frame'
 import { Graph } from './graph'
 import { Plot, Ribbons, SpanChoice, heldSince, lastHeld, useHistory } from './history'
@@ -41,7 +41,7 @@ function Head({ d, page }: { d: Diagnosis; page: string }) {
   const marks: Record<string, Kind | undefined> = { '': d.holds?.kind, why: d.waits.some((w) => w.holder) ? 'time' : undefined }
   return <div class="jobhead">
     <div class="row">
-      <h1>{j.name}</h1>
+      <h1>{unqualified(j.name)}</h1>
       <div class="facts"><span><b>{stateText(j.state)}</b></span><span>for {span((j.ended || d.now) - j.started)}</span>
         <span>parallelism {j.parallelism}</span>{j.restarts > 0 && <span>{plural(j.restarts, 'restart')}</span>}<code>{j.id}</code></div>
       <Acts j={j} />
@@ -170,7 +170,7 @@ function VertexPanel({ v, w, now, job }: { v: Vertex; w: Work; now: number; job:
   const lags = v.subtasks.flatMap((s) => s.splits ?? []).map((s) => s.lag?.pending ?? -1).filter((n) => n >= 0)
   const source = !(job.edges ?? []).some((e: Edge) => e.to === v.id)
   return <aside class="panel" aria-label="Vertex">
-    <div class="title"><Mark kind={w.kind} /><h2>{v.name}</h2><span class="q">× {v.parallelism}</span>
+    <div class="title"><Mark kind={w.kind} /><h2>{unqualified(v.name)}</h2><span class="q">× {v.parallelism}</span>
       <button type="button" class="btn icon" aria-label="Close" onClick={() => choose('vertex', 'none')}><Icon path="M1 1l8 8M9 1l-8 8" /></button></div>
     <p>{v.parallelism > 1 && skew(most, mean, rates.indexOf(most))}{late > 0 && ` ${plural(late, 'record')} came too late.`}{rejected > 0 && ` ${plural(rejected, 'piece')} of input could not be read.`}</p>
     <div class="scroll"><table><thead><tr><th>#</th><th>Node</th><th class="n">{source ? 'Reads' : 'Takes'}</th><th>Busy or blocked</th><th class="n">{source ? 'Event time' : 'Inbox'}</th></tr></thead>

@@ -1,5 +1,5 @@
 import { type Finding, type Glance, type History, type Node, type Watch, useLive } from './api'
-import { nodeName, percent, plural, size, span, stateText } from './format'
+import { nodeName, percent, plural, size, span, stateText, unqualified } from './format'
 import { Plot, SpanChoice, useHistory } from './history'
 import { Answer, Cells, Empty, Mark, Rate, Spark } from './parts'
 import { jobPage, route, to } from './route'
@@ -43,7 +43,7 @@ function Jobs({ of, now, history }: { of: Glance[]; now: number; history?: Histo
       const past = history?.series.find((s) => s.id === j.id)
       const kind = j.holds?.kind ?? 'none'
       return <tr key={j.id}>
-        <td class="all"><a class="row" href={jobPage(j.id)}>{j.name}</a><span class="sub">× {j.parallelism}, for {span(now - j.started)}</span></td>
+        <td class="all"><a class="row" href={jobPage(j.id)}>{unqualified(j.name)}</a><span class="sub">× {j.parallelism}, for {span(now - j.started)}</span></td>
         <td class="all" data-l="What holds it back"><Holds of={j} now={now} /></td>
         <td class="n" data-l="Reads"><Rate of={j.reads} /></td>
         <td data-l="Last hour"><Spark of={past?.in} kind={kind === 'limit' ? 'limit' : 'none'} label={`${j.name}: records read in the last hour`} /></td>
@@ -91,7 +91,7 @@ function Ended({ of, now }: { of: Glance[]; now: number }) {
   return <div class="scroll"><table>
     <thead><tr><th>Job</th><th>How</th><th class="n">Ended</th><th class="n">Ran for</th></tr></thead>
     <tbody>{of.slice(0, 20).map((j) => <tr key={j.id}>
-      <td><a class="row" href={jobPage(j.id)}>{j.name}</a><span class="sub">{j.id}</span></td>
+      <td><a class="row" href={jobPage(j.id)}>{unqualified(j.name)}</a><span class="sub">{j.id}</span></td>
       <td>{j.state === 'FAILED' ? <span class="mark"><Mark kind="fail" /><span>Failed<span class="sub cut">{j.reason}</span></span></span> : stateText(j.state)}</td>
       <td class="n">{span(now - j.ended)} ago</td><td class="n">{span(j.ended - j.started)}</td></tr>)}</tbody></table></div>
 }

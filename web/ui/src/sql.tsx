@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { paused, request } from './api'
-import { count, plural } from './format'
+import { count, plural, unqualified } from './format'
 import { Choice, Empty, Mark } from './parts'
 import { jobPage } from './route'
 
@@ -120,7 +120,7 @@ export function Sql() {
       {run?.last.columns && <Result run={run} drawn={drawn} />}
     </div>
     <aside class="panel"><div class="title"><h2>Plan</h2></div>
-      {run?.last.plan && <pre class="mono script">{run.last.plan.trim()}</pre>}
+      {run?.last.plan && <pre class="mono scroll">{unqualified(run.last.plan).trim()}</pre>}
       <p class="q">A SELECT runs on this node until you stop it or leave the page. An INSERT becomes a job of the cluster. Tables that are not TEMPORARY stay in the cluster's catalog.</p></aside>
   </div></main>
 }

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type Finding, type Job, call, newKey, useLive } from './api'
-import { nodeName, span, when } from './format'
+import { nodeName, span, unqualified, when } from './format'
 import { Answer, Empty } from './parts'
 import { choose, jobPage, route } from './route'
 
@@ -68,7 +68,7 @@ function Way({ of: way }: { of: Span[] }) {
   return <section><ol class="way">{way.map((s, i) => <>
     {s.waited > 0 && <li class={'wait' + (/window|timer|watermark/.test(s['waited-for'] ?? '') ? ' t' : '')}><time /><span class="dot" /><div><b class="nb">{micros(s.waited)}</b><span>{s['waited-for']}</span></div></li>}
     <li><time>+ {micros(s.start - way[0].start)}</time><span class="dot" />
-      <div><h3 class="wrapany">{s.name}</h3><span class="sub">subtask {s.subtask + 1}, on {nodeName(s.member)}{s.end > s.start && `, took ${micros(s.end - s.start)}`}</span>
+      <div><h3 class="wrapany">{unqualified(s.name)}</h3><span class="sub">subtask {s.subtask + 1}, on {nodeName(s.member)}{s.end > s.start && `, took ${micros(s.end - s.start)}`}</span>
         {i > 0 && s.parent !== way[i - 1].id && <span class="sub">after {way.find((p) => p.id === s.parent)?.name}</span>}</div>
       <div class="val">{s.in && s.in !== way[i - 1]?.out && <><span class="lbl">In</span>{s.in}</>}
         {s.out && (s.out === s.in ? <span class="lbl">passed on unchanged</span> : <><span class="lbl">{i > 0 ? 'Out' : 'Read'}</span>{s.out}</>)}
@@ -81,6 +81,6 @@ function Recent({ of, job }: { of: Span[]; job: Job }) {
   const [held, hold] = useState<Span[] | null>(null) // rows keep their places while they are pointed at
   if (of.length === 0) return <Empty title="No record was followed yet."><span class="q"><code>weir.trace.every</code> has one in so many followed all the time.</span></Empty>
   return <div class="scroll" onMouseEnter={() => hold(of)} onMouseLeave={() => hold(null)}><table><thead><tr><th>Record</th><th class="n">Read at</th></tr></thead>
-    <tbody>{(held ?? of).map((s) => <tr key={s.id}><td><a class="row" href={jobPage(job.id, 'trace', { trace: s.trace })}>{s.name}</a><span class="sub wrapany mono">{s.out}</span></td>
+    <tbody>{(held ?? of).map((s) => <tr key={s.id}><td><a class="row" href={jobPage(job.id, 'trace', { trace: s.trace })}>{unqualified(s.name)}</a><span class="sub wrapany mono">{s.out}</span></td>
       <td class="n">{when(s.start / 1000, Date.now())}</td></tr>)}</tbody></table></div>
 }
