@@ -180,7 +180,7 @@ func (f *sqlFlags) outputOf(out io.Writer, s sql.Settings, bounded bool) (result
 			mode = "tableau" // a table is drawn when it is complete
 		}
 	}
-	return results.New(mode, out, results.Options{Zone: s.Zone(), MaxWidth: s.Width()})
+	return results.New(mode, out, s.Display())
 }
 
 // scripts are the texts of -i, -f and -e, or of the standard input.

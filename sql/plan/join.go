@@ -69,6 +69,9 @@ func (p *planner) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error)
 		if r, err = p.use(r, own); err != nil {
 			return rel{}, err
 		}
+		if kind == exec.LeftOuter {
+			r = p.useQueries(r, own)
+		}
 		l, r = p.narrow(l), p.narrow(r)
 	}
 	if kind == exec.Inner && pool != nil {
@@ -99,6 +102,21 @@ func (p *planner) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error)
 	}
 	j.scope.usingFirst(l.scope, right, using)
 	return j, nil
+}
+
+// useQueries filters the right of a LEFT JOIN by those conditions with a query that can be planned without the left. The join refuses others.
+func (p *planner) useQueries(r rel, on *[]ast.Expr) rel {
+	take(on, func(c ast.Expr) bool {
+		if !hasQuery(c) {
+			return false
+		}
+		next, err := p.restrict(r, c)
+		if err == nil {
+			r = next
+		}
+		return err == nil
+	})
+	return r
 }
 
 // rejectsNulls says whether a condition is sure not to be true where all columns of the right of a join are null.

@@ -198,6 +198,7 @@ func TestQueries(t *testing.T) {
 		{"SELECT id, twice + 1 AS x FROM clicks WHERE who = 'ann'", "1 7; 3 11; 6 3", false},
 		{"SELECT who, COUNT(*) AS c, SUM(n) AS s FROM clicks GROUP BY who", "- 1 6; ann 3 9; bob 2 4", false},
 		{"SELECT who FROM clicks GROUP BY who HAVING COUNT(*) > 1", "ann; bob", false},
+		{"SELECT name, id FROM people LEFT JOIN clicks ON who = name AND n = (SELECT MIN(n) FROM clicks)", "ann 6; bob -; cid -", false},
 		{"SELECT id FROM clicks LIMIT 0", "", false},
 		{"SELECT city, name, GROUPING(city) FROM people GROUP BY (city, name)", "Oslo bob 0; Oslo cid 0; Rome ann 0", false},
 		{"SELECT id, ROW_NUMBER() OVER (PARTITION BY who ORDER BY id) AS place FROM clicks QUALIFY place = 2", "3 2; 5 2", false},

@@ -27,6 +27,8 @@ type Options struct {
 	Zone *time.Location
 	// MaxWidth is the most characters of a text in a table; 0 is DefaultWidth.
 	MaxWidth int
+	// BlankNulls shows a null in a table as nothing, in place of <NULL>.
+	BlankNulls bool
 }
 
 // DefaultWidth is Flink's sql-client.display.max-column-width.

@@ -74,6 +74,9 @@ const nullText = "<NULL>"
 
 // textOf is a value as people read it.
 func textOf(t types.Type, v types.Value, o Options) string {
+	if v == nil && o.BlankNulls {
+		return ""
+	}
 	if v == nil {
 		return nullText
 	}

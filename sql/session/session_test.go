@@ -64,7 +64,7 @@ func TestScripts(t *testing.T) {
 			Store: catalog.NewMemory(), Engine: engine{t}, Out: &out, Err: &out,
 			Notes: func(text string) { out.WriteString(text + "\n") },
 			Output: func(s session.Settings, _ bool) (results.Output, error) {
-				return results.New("table", &out, results.Options{Zone: s.Zone(), MaxWidth: s.Width()})
+				return results.New("table", &out, s.Display())
 			},
 		})
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

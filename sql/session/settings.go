@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -26,6 +27,8 @@ const (
 	KeyResultMode = "sql-client.execution.result-mode"
 	// KeyWidth is the most characters of a text in a table.
 	KeyWidth = "sql-client.display.max-column-width"
+	// keyBlank is set for the results of SHOW and DESCRIBE, whose nulls are not shown.
+	keyBlank = "weir.display.blank-nulls"
 )
 
 // Settings are those of a session, by their keys. Those of before Flink 1.13 are known by today's names.
@@ -163,4 +166,9 @@ func (s Settings) Width() int {
 		return 0
 	}
 	return n
+}
+
+// Display is how results are shown to people.
+func (s Settings) Display() results.Options {
+	return results.Options{Zone: s.Zone(), MaxWidth: s.Width(), BlankNulls: s.isTrue(keyBlank)}
 }

@@ -233,6 +233,6 @@ func (s *Session) wide(longest int) Settings {
 	if w == nil {
 		w = Settings{}
 	}
-	w[KeyWidth] = strconv.Itoa(longest)
+	w[KeyWidth], w[keyBlank] = strconv.Itoa(longest), "true"
 	return w
 }

@@ -67,6 +67,7 @@ func New(path []string, def *ast.CreateTable, env Env) (plan.Connector, error) {
 	if env.Zone == nil {
 		env.Zone = time.UTC
 	}
+	o.ignored("scan.watermark.idle-timeout", "scan.watermark.emit.strategy") // watermarks are made by the planner's scan
 	t := &Table{Path: path, Def: def, Env: env, opts: o}
 	c, err := f(t)
 	if failed := o.done(); failed != nil {
