@@ -80,7 +80,7 @@ type ReaderContext struct {
 	// Measure is for a reader that knows how much of an open split it has read and how much waits, for people who watch the job. The subtask
 	// calls progress about once a second, until it closes the split; it must not block. Measure is nil where nobody watches.
 	Measure func(split string, progress func() Progress)
-	// Acknowledge is for a reader that is Acknowledged and may have another one around it, which hides that. It is nil where there are no
+	// Acknowledge registers an Acknowledged reader. A wrapper around the reader would otherwise hide that interface. It is nil where there are no
 	// checkpoints.
 	Acknowledge func(a Acknowledged)
 	// DeadLetter takes the whole of what the next call of Reject is about, and keeps its slices. It is nil where nobody wants dead
@@ -134,9 +134,8 @@ type Reader[T any] interface {
 	Close() error
 }
 
-// Acknowledged is a Reader that wants to hear of completed checkpoints, to tell others how far the job has come. splits is what
-// the checkpoint has of those that this reader had open, or has read to their end since the checkpoint before: a restore would go on
-// from there. The call must not block for long.
+// Acknowledged is a Reader that wants to hear of completed checkpoints, to tell others how far the job has come. splits are this reader's
+// positions in the checkpoint. They include the splits that it has finished since the checkpoint before. The call must not block for long.
 type Acknowledged interface {
 	Completed(id flow.CheckpointID, splits []Split)
 }
@@ -193,7 +192,7 @@ type Sink[T any] interface {
 	Committer(ctx WriterContext) (Committer, error)
 }
 
-// Owner is implemented by sinks whose place should be written to by one job at a time: readers of it could not tell the results of two apart.
+// Owner is implemented by sinks whose destination only one job should write to. Readers could not tell the results of two jobs apart.
 type Owner interface {
 	// Place is an absolute path, or a URL; "" for none. Two sinks with equal ones write to one place.
 	Place() string
@@ -260,9 +259,9 @@ type Recoverer interface {
 	Recover(ctx context.Context, r Recovery) error
 }
 
-// Recovery is what the restored checkpoint has of a sink; nothing for a fresh start. After a restore at the same parallelism it is what the
-// subtask of the same number had, otherwise what all subtasks had: with either, subtask i can look after what old subtasks i, i+p,
-// i+2p, … of p subtasks now have left behind.
+// Recovery is what the restored checkpoint has of a sink; nothing for a fresh start. At the same parallelism it has the state of the old
+// subtask of the same number. At another it has the state of all old subtasks. So subtask i of p can clean up for the old subtasks i, i+p,
+// i+2p, and so on.
 type Recovery struct {
 	States       [][]byte // as writers' Snapshots returned them
 	Committables [][]byte // they will be committed, by this subtask or others: leave them alone

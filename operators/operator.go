@@ -14,7 +14,7 @@ import (
 // once the input has ended; Close at the end or after a failure. After Finish only Snapshot, Close and the optional
 // interfaces below are called.
 //
-// No call may block but for bounded local work. Errors at run time go to Context.Fail.
+// A call may do bounded local work, and must not block. Errors at run time go to Context.Fail.
 type Operator interface {
 	// Ports are the operator's inputs and outputs: the same values at every call. Output 0 is the main output.
 	Ports() ([]InputPort, []OutputPort)
@@ -81,8 +81,7 @@ type Context struct {
 	RestoredWatermark flow.Time
 	// Cold is where tables put what memory has no room for; nil keeps all in memory.
 	Cold *state.Cold
-	// AllowNonRestoredState lets an operator open though Restore has state of it that nothing declares any more, which is
-	// gone then. Otherwise that is an error.
+	// AllowNonRestoredState drops restored state that the operator no longer declares. Without it, such state is an error.
 	AllowNonRestoredState bool
 	Counters              *Counters
 	// Log is for what people should know of; never called per record.
@@ -91,8 +90,8 @@ type Context struct {
 	Run string
 	// CheckpointInterval is the pause between two checkpoints; 0 where only the last one is taken.
 	CheckpointInterval time.Duration
-	// Wait returns when done is closed, which work of Task.Go does that Close must not leave behind. nil: there is nobody else to do the
-	// work, and Close must not wait.
+	// Wait blocks until done is closed. Close uses it to wait for work of Task.Go. It is nil where one goroutine runs everything, as in the
+	// simulator.
 	Wait func(done <-chan struct{})
 	// Wake makes a source's subtask poll again; any goroutine may call it.
 	Wake func()
@@ -119,7 +118,7 @@ type Runtime interface {
 	Full() bool
 }
 
-// Failed is what a function panics with that fails its job on purpose, where no Context is near.
+// Failed is the error of a user's function that fails on purpose. Code without a Context panics with it.
 type Failed struct{ Err error }
 
 // Error implements error.

@@ -43,7 +43,7 @@ type WithBroadcast[I, B any] struct {
 }
 
 // ConnectBroadcast joins a stream with one that every subtask is to know: rules, settings, a small table. It is to be given
-// to BroadcastProcess. However all is spread, here it is broadcast.
+// to BroadcastProcess. The stream all is broadcast, whatever its partitioning was.
 func ConnectBroadcast[I, B any](in Stream[I], all Stream[B]) WithBroadcast[I, B] {
 	return WithBroadcast[I, B]{in, all.Broadcast()}
 }
@@ -59,9 +59,9 @@ func ConnectBroadcastKeyed[K comparable, I, B any](in Keyed[K, I], all Stream[B]
 	return KeyedWithBroadcast[K, I, B]{in, all.Broadcast()}
 }
 
-// BroadcastProcess gives the records of a stream to Process, which reads what ProcessBroadcast has written down of the
-// broadcast ones, in BroadcastState. ProcessBroadcast is called on every subtask with every broadcast record. What it does
-// to the state must depend on the record and the state alone; what it emits is emitted by every subtask.
+// BroadcastProcess calls Process with each record of the main stream. Process reads the BroadcastState that ProcessBroadcast writes.
+// ProcessBroadcast is called on every subtask with every broadcast record. Its changes to the state must depend only on the record and the
+// state. Every subtask emits its output.
 //
 // There is no order between the two streams: a record may come before the broadcast one that it needs. Where that matters,
 // keep it in state until then.

@@ -49,8 +49,8 @@
 // Change[T], as Flink's changelog streams: rows that are added, and rows that are taken away again. JoinChanges,
 // LeftJoinChanges and AggregateChanges take them in.
 //
-// What joins without an interval, ranks, deduplication and such aggregates know of a key they keep for as long as the job lives: there is
-// no watermark that ends it, and no time to live. Where there are ever more keys, take windows, IntervalJoin, or ProcessKeyed with
+// Joins without an interval, ranks, deduplication and such aggregates keep the state of a key for as long as the job lives. No watermark and
+// no time to live ends it. Where there are ever more keys, take windows, IntervalJoin, or ProcessKeyed with
 // state that has a TTL.
 //
 // # State

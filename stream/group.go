@@ -10,15 +10,15 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// GroupAggregate keeps an aggregate of each key, and emits how the row changes that result makes of it: an Insert with the
-// first record of a key, and an update with every other that changes it. acc is borrowed, and result must make the same of the same.
+// GroupAggregate keeps an aggregate of each key, and turns it into a row with result. The first record of a key emits an Insert. Each later
+// record that changes the row emits an update. acc is borrowed, and result must be deterministic.
 func GroupAggregate[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], result func(key K, acc *A) O, opts ...Option) Stream[Change[O]] {
 	spec := operators.GroupSpec[K, T, A, O]{Create: agg.Create, Add: agg.Add}
 	return groupThen(k, spec, agg.Codec, result, nil, opts)
 }
 
-// AggregateChanges is GroupAggregate of a result that is not final: rows that are taken away are taken out of the aggregate,
-// which must have Retract. A key that has no row any more has none in the result: its row is deleted.
+// AggregateChanges is GroupAggregate of a changelog. Retracted rows are taken out of the aggregate, so agg must have Retract. When the last
+// row of a key is retracted, its result is deleted.
 //
 // Rows are not kept. So an aggregate of floating-point numbers keeps the rounding of those that were taken away, and a NaN or an infinity,
 // until its key has no row: count them apart, or use whole numbers, where that matters.

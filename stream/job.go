@@ -50,7 +50,7 @@ func (j *Job) Graph() *jobgraph.Graph { return &j.graph }
 // Build checks the job and returns its graph, which can be run at any parallelism. The error lists all mistakes, each with
 // the name of its step.
 //
-// Steps behind a zero Stream belong to no job, unless a stream of this one is joined with them: that is reported here.
+// Steps that follow a zero Stream belong to no job. Build reports them only if they are connected to a stream of this job.
 func (j *Job) Build() (*jobgraph.Graph, error) {
 	var errs []error
 	if j.graph.Name == "" || strings.ContainsAny(j.graph.Name, "/\\ \t\n") {

@@ -9,14 +9,14 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// Interval is how much later than a record of the left one of the right may be, to match it. Its methods return changed
+// Interval bounds the time of a right record minus the time of a left record, for the two to match. Its methods return changed
 // copies.
 type Interval struct {
 	lower, upper         time.Duration
 	openLower, openUpper bool
 }
 
-// Between is the interval from lower to upper, both included; what is before the left is below 0.
+// Between is the interval from lower to upper, both included; a negative bound lies before the left record.
 func Between(lower, upper time.Duration) Interval { return Interval{lower: lower, upper: upper} }
 
 // LowerBoundExclusive leaves the lower bound out.
@@ -43,8 +43,8 @@ func (i Interval) build() (*operators.JoinInterval, error) {
 	return in, firstOf(wholeMillis("lower bound", i.lower), wholeMillis("upper bound", i.upper))
 }
 
-// IntervalJoin calls f with every two records l and r that have the same key and event times that are near: r's is in the
-// interval that within makes of l's. What f emits has the later of the two times. l and r are borrowed.
+// IntervalJoin calls f with every two records l and r that have the same key and whose event times are close: the time of r minus the time of
+// l lies in within. What f emits has the later of the two times. l and r are borrowed.
 //
 // Records are kept until the watermark says that no other can match them. Those that come later than the watermark are
 // counted and dropped, unless LateLeft and LateRight take them.
@@ -84,14 +84,13 @@ const (
 )
 
 // Join calls f with every two records l and r that have the same key, whenever they come. What f emits has the later of
-// the two times. l and r are borrowed. All records are kept for ever, but those that have met the one record of a side that is
-// Unique.
+// the two times. l and r are borrowed. Records are kept for ever, unless they have matched the record of a side that is Unique.
 func Join[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l *L, r *R, out *Collector[O]), opts ...Option) Stream[O] {
 	return joinThen(l, r, "join", "inner", joinOf[O](l, r, f != nil), func() joinEmit[L, R, O] { return emitPairs(f) }, nil, opts)
 }
 
-// LeftJoin is Join with a row for those of the left as well that match nothing: f is called with nil for r then, and that row
-// is deleted when the first match comes. f must make the same of the same. It is called again for rows that are deleted.
+// LeftJoin is a left outer join. For a left record without a match, f is called with a nil r. That row is deleted when the first match comes.
+// f must be deterministic. It is called again for rows that are deleted.
 func LeftJoin[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l *L, r *R) O, opts ...Option) Stream[Change[O]] {
 	spec := joinOf[Change[O]](l, r, f != nil)
 	spec.Outer = true
@@ -104,13 +103,12 @@ func LeftJoin[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l 
 	}, nil, opts)
 }
 
-// JoinChanges is Join of results that are not final. Rows that are taken away on either side take away what came of them.
-// f must make the same of the same.
+// JoinChanges is Join of two changelogs. Retracting a row on either side retracts its joined rows. f must be deterministic.
 func JoinChanges[K comparable, L, R, O any](l Keyed[K, Change[L]], r Keyed[K, Change[R]], f func(l *L, r *R) O, opts ...Option) Stream[Change[O]] {
 	return joinChanges(l, r, "join", false, f, opts)
 }
 
-// LeftJoinChanges is LeftJoin of results that are not final.
+// LeftJoinChanges is LeftJoin of two changelogs.
 func LeftJoinChanges[K comparable, L, R, O any](l Keyed[K, Change[L]], r Keyed[K, Change[R]], f func(l *L, r *R) O, opts ...Option) Stream[Change[O]] {
 	return joinChanges(l, r, "left-join", true, f, opts)
 }

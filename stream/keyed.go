@@ -33,23 +33,23 @@ type Keyed[K comparable, T any] struct {
 	miniBatch bool
 }
 
-// Unique promises that no two records of the stream have the same key: people by their number, for one. Joins need not keep
-// then what has met the one record of its key on this side. Where the promise is broken, they miss results.
+// Unique promises that no two records of the stream have the same key: people by their number, for one. A join then drops a record of the
+// other side once it has matched. If the promise is broken, the join misses results.
 func (k Keyed[K, T]) Unique() Keyed[K, T] {
 	k.unique = true
 	return k
 }
 
-// MiniBatch has a group aggregation (GroupAggregate, AggregateChanges, GroupDistinct) emit one change of a row for all records of its
-// key that came in one batch, instead of one for each record: far less where many records change few rows. Nothing waits for more
+// MiniBatch makes a group aggregation (GroupAggregate, AggregateChanges, GroupDistinct) emit one change of a row for all records of its
+// key that came in one batch, instead of one for each record. The output is far smaller where many records change few rows. Nothing waits for
+// more
 // records to come. Other steps take no notice.
 func (k Keyed[K, T]) MiniBatch() Keyed[K, T] {
 	k.miniBatch = true
 	return k
 }
 
-// KeyBy spreads records by their key. key must give the same for the same record whenever it is called: it is called
-// where the record leaves and once more where it arrives.
+// KeyBy spreads records by their key. key must be deterministic: the sending subtask calls it, and the receiving subtask calls it again.
 //
 // Keys are booleans, numbers, strings, and arrays and structs of them; Build reports others. Of floating-point numbers -0 and +0 are
 // one key, +0, and all NaNs are one key.
@@ -78,10 +78,9 @@ func normalKey[K comparable, T any](key func(v *T) K, normalize func(k K) K) fun
 	return func(v *T) K { return normalize(key(v)) }
 }
 
-// ReinterpretAsKeyed is KeyBy for a stream whose records are where they belong already: those of a step after KeyBy, whose
-// key they still have. They stay in their subtask, and the next step can be chained to it. key must make of a record the key
-// that it was spread by, and the next step must have the parallelism of the one before. The job does not check that, and
-// state is not found again after a restore where it is wrong.
+// ReinterpretAsKeyed is KeyBy for a stream that an earlier KeyBy has partitioned by the same key. Records stay in their subtask, and the next
+// step can be chained to it. key must return the key that the record was partitioned by, and the next step must have the parallelism of the
+// one before. The job checks neither. If one is wrong, a restore does not find the state.
 func ReinterpretAsKeyed[K comparable, T any](s Stream[T], key func(v *T) K) Keyed[K, T] {
 	k := KeyBy(s, key)
 	k.in = s.Forward()
@@ -97,8 +96,7 @@ func (k *Keyed[K, T]) mistake() error {
 }
 
 // Reduce folds all records of a key into one and emits that after every record: f takes v into acc, which holds the
-// records so far. The first record of a key is emitted as it is. All that acc refers to belongs to it and may be changed, and it may
-// take over what v has.
+// records so far. The first record of a key is emitted as it is. f may change the maps and slices of acc, and may keep those of v.
 func (k Keyed[K, T]) Reduce(f func(acc, v *T), opts ...Option) Stream[T] {
 	records, err := codecOf[T]("records")
 	return keyedThen[K, T, T](k, "reduce", func() operators.Operator {

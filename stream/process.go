@@ -164,7 +164,7 @@ func ConnectKeyed[K comparable, A, B any](a Keyed[K, A], b Keyed[K, B]) KeyedCon
 	return KeyedConnected[K, A, B]{a, b}
 }
 
-// CoProcess gives the records of two streams to functions that may share what they know.
+// CoProcess gives the records of two streams to two functions that may share state.
 func CoProcess[A, B, O any](c Connected[A, B], newSpec func() CoProcessSpec[A, B, O], opts ...Option) Stream[O] {
 	var sides Sides
 	err := missing("the function that makes the spec", newSpec == nil)

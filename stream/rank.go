@@ -13,8 +13,8 @@ type Ranked[T any] struct {
 	Value T
 }
 
-// TopN keeps the first n records of each key, and emits how they change. less says whether a ranks before b; of those of which
-// neither does, the one that came first ranks first.
+// TopN keeps the first n records of each key, and emits how they change. less says whether a ranks before b; in a tie, the record that came
+// first wins.
 //
 // It is Flink's ROW_NUMBER() ≤ n without the number in the result: a record that comes in is one Insert, and one Delete of
 // the record that it pushes out; with n = 1 they are an update.

@@ -151,8 +151,8 @@ func Union[T any](first Stream[T], others ...Stream[T]) Stream[T] {
 	return Stream[T]{u}
 }
 
-// WithCodec has records written by c where they go on to a step in another process, instead of by the compiled codec of
-// their type (codec.For), or codec.Msgpack for types which that refuses. Inside a process nothing is written.
+// WithCodec sets the codec for records that go to another process. The default is codec.For, or codec.Msgpack for types that codec.For
+// refuses. Inside a process nothing is written.
 func (s Stream[T]) WithCodec(c flow.Codec[T]) Stream[T] {
 	if c == nil {
 		s.up.err = errors.New("WithCodec: the codec is nil")

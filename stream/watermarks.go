@@ -15,8 +15,9 @@ import (
 // Each split of a source has its own watermark, and the source's is the least of them.
 //
 // A record is late if the watermark has passed its window before it comes. Watermarks go out behind batches, and records of several splits
-// or subtasks come in any order, so that which records are late may differ from run to run, and with the parallelism. It does not when the
-// bound is at least as large as the disorder over all splits, for then none is; nor with EveryRecord, one split and a source of one subtask.
+// or subtasks come in any order, so that which records are late may differ from run to run, and with the parallelism. Two set-ups are
+// deterministic. With a bound that covers the disorder over all splits, no record is late. With EveryRecord, one split and one source subtask,
+// the same records are late in each run.
 //
 //	Timestamp func(v *T) Time        // the event time of a record
 //	Delay Time                       // how much later than a later record one may come, in milliseconds
@@ -39,7 +40,7 @@ type WatermarkGenerator[T any] = timeservice.WatermarkGenerator[T]
 // Monotonous is for times that never go back within a split of the source.
 func Monotonous[T any]() WatermarkStrategy[T] { return timeservice.Monotonous[T]() }
 
-// BoundedOutOfOrderness is for records that come at most d later than a record of a later time.
+// BoundedOutOfOrderness is for records that are out of order by at most d.
 func BoundedOutOfOrderness[T any](d time.Duration) WatermarkStrategy[T] {
 	if d < 0 || d%time.Millisecond != 0 {
 		return WatermarkStrategy[T]{Delay: mistakenDelay}

@@ -54,7 +54,7 @@ func (w Windowed[K, T]) Trigger(t Trigger[T]) Windowed[K, T] {
 	return w
 }
 
-// AllowedLateness is for how much longer than to its end a window takes records that come late. It fires again for each.
+// AllowedLateness keeps a window open for d after its end. The window fires again for each late record.
 func (w Windowed[K, T]) AllowedLateness(d time.Duration) Windowed[K, T] {
 	w.lateness = d
 	return w
@@ -87,8 +87,8 @@ func AggregateWindow[K comparable, T, A, O any](w Windowed[K, T], agg Aggregate[
 }
 
 // ApplyWindow keeps all records of each window of a key, and calls f with them when the window fires. They take up memory
-// until the window is forgotten: where it can be done, AggregateWindow is cheaper by far. records is borrowed. They come in
-// the order in which they arrived, but where sessions grew together.
+// until the window is forgotten: where it can be done, AggregateWindow is cheaper by far. records is borrowed. Records are in the order of
+// their arrival, except in sessions that were merged.
 func ApplyWindow[K comparable, T, O any](w Windowed[K, T], f func(win *WindowResult[K], records []T, out *Collector[O]), opts ...Option) Stream[O] {
 	records, err := codecOf[T]("records")
 	return windowThen(w, operators.BufferAggregate(records), func() windowEmit[K, []T, O] { return emitMany(f) },
@@ -229,8 +229,7 @@ func GlobalWindow() WindowAssigner {
 	}
 }
 
-// WithOffset moves the edges of tumbling and sliding windows by d from the epoch, which may be below 0: for days that begin
-// at midnight in a zone east of Greenwich by two hours, -2h.
+// WithOffset shifts tumbling and sliding windows by d, which may be negative. Days that begin at midnight in UTC+2 need -2h.
 func (a WindowAssigner) WithOffset(d time.Duration) WindowAssigner {
 	if a.err == nil {
 		a.err = wholeMillis("offset", d)
@@ -242,7 +241,7 @@ func (a WindowAssigner) WithOffset(d time.Duration) WindowAssigner {
 	return a
 }
 
-// ProcessingTime has the windows go by the clock instead of the records' times. No record is late then. Global windows go
+// ProcessingTime assigns windows by the wall clock instead of the records' times. No record is late then. Global windows go
 // by no time, and stay as they are.
 func (a WindowAssigner) ProcessingTime() WindowAssigner {
 	a.processing = true
