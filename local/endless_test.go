@@ -73,6 +73,21 @@ func TestTimersEndWithTheInput(t *testing.T) {
 	}
 }
 
+// A timer that is set behind the last watermark overflows, and comes again for the same time.
+func TestTimerRenewedForItsOwnTime(t *testing.T) {
+	job := stream.NewJob("renewed")
+	keys := stream.KeyBy(stream.From(job, memory.Source([]int64{1, 2}, nil), stream.NoWatermarks[int64]()), func(v *int64) int64 { return *v })
+	stream.ProcessKeyed(keys, func() stream.KeyedProcessSpec[int64, int64, int] {
+		return stream.KeyedProcessSpec[int64, int64, int]{
+			Process: func(c *stream.KeyedContext[int64, int], _ *int64) { c.RegisterEventTimer(1000) },
+			OnTimer: func(c *stream.TimerContext[int64, int], _ stream.Time) { c.RegisterEventTimer(c.Watermark() + 1000) },
+		}
+	}).To(blackhole.Sink[int]())
+	if _, err := local.Run(t.Context(), job, local.Config{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestFailsForGood: what comes again at every attempt fails the job with its reason, though nobody has limited its restarts.
 func TestFailsForGood(t *testing.T) {
 	for name, f := range map[string]func(v *int64) int64{

@@ -76,6 +76,9 @@ func TestRepeatedFailures(t *testing.T) {
 		{"panics whose texts differ", "the same 7 times", atTwo(func(try int64) error { panic(try) }, nil)},
 		{"final commit", "no commit; the same 7 times", func(job *stream.Job) { from(job, three).To(brokenSink{memory.Collect[int64]()}) }},
 		{"enumerator", "no splits; the same 7 times", func(job *stream.Job) { from(job, brokenSource{three}).To(blackhole.Sink[int64]()) }},
+		{"window without timestamps", "a record has no timestamp", func(job *stream.Job) {
+			stream.WindowAll(from(job, three), stream.TumblingWindow(time.Second)).Reduce(func(_, _ *int64) {}).To(blackhole.Sink[int64]())
+		}},
 		{"outage", "", atTwo(outage, nil)},
 		{"Goexit in Close", "", atTwo(func(int64) error { return nil }, func() error { runtime.Goexit(); return nil })},
 	} {

@@ -1,9 +1,11 @@
 package operators
 
 import (
+	"fmt"
 	"log/slog"
 	"time"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/timeservice"
@@ -126,6 +128,9 @@ func (f *Failed) Error() string { return f.Err.Error() }
 
 // Unwrap returns the reason.
 func (f *Failed) Unwrap() error { return f.Err }
+
+// mistakef makes the error for a mistake in the job itself, which no restart mends.
+func mistakef(format string, a ...any) error { return connectors.Permanent(fmt.Errorf(format, a...)) }
 
 // Fail is Runtime.Fail.
 func (c *Context) Fail(err error) { c.Task.Fail(err) }

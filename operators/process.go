@@ -50,7 +50,7 @@ func (g Tag[T]) EmitAt(c Emitter, v T, t flow.Time) {
 			}
 		}
 	}
-	e.Fail(fmt.Errorf("side output %q of %v was not declared: add its tag to Sides", g.id, g.Type()))
+	e.Fail(mistakef("side output %q of %v was not declared: add its tag to Sides", g.id, g.Type()))
 }
 
 // Emitter is what records can be emitted through: the context of a process function.

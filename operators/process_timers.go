@@ -64,7 +64,7 @@ func (ts *keyTimers[K]) open(ctx *Context, key codec.Key[K], call func(TimeDomai
 		return err
 	}
 	if call == nil && ts.event.Len()+ts.processing.Len() > 0 {
-		return fmt.Errorf("%d timers were restored, and there is no OnTimer any more", ts.event.Len()+ts.processing.Len())
+		return mistakef("%d timers were restored, and there is no OnTimer any more", ts.event.Len()+ts.processing.Len())
 	}
 	ts.arm()
 	return nil
@@ -80,7 +80,7 @@ func (ts *keyTimers[K]) arm() {
 
 func (ts *keyTimers[K]) register(d TimeDomain, t flow.Time, hash uint64, key K) {
 	if ts.call == nil {
-		ts.ctx.Fail(fmt.Errorf("%s: a timer was registered, and there is no OnTimer", ts.ctx.Name))
+		ts.ctx.Fail(mistakef("%s: a timer was registered, and there is no OnTimer", ts.ctx.Name))
 	}
 	if ts.ctx.Tracer.follows() {
 		ts.traceTimer(d, t, key)

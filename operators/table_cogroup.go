@@ -2,7 +2,6 @@ package operators
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/codec"
@@ -184,7 +183,7 @@ func coAdd[K comparable, L, R, O, T any](g *CoGroup[K, L, R, O], values []T, tim
 
 func (g *CoGroup[K, L, R, O]) tooLate(t flow.Time) {
 	if t == flow.MinTime {
-		g.ctx.Fail(fmt.Errorf("%s: a record has no timestamp, and the windows are over event time: assign timestamps and watermarks before this step, or use processing time", g.ctx.Name))
+		g.ctx.Fail(mistakef("%s: a record has no timestamp, and the windows are over event time: assign timestamps and watermarks before this step, or use processing time", g.ctx.Name))
 	}
 	g.ctx.Counters.LateDropped.Add(1)
 }

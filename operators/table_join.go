@@ -293,7 +293,7 @@ func (j *Join[K, L, R, O]) tooLateR(v *R, t flow.Time) {
 
 func (j *Join[K, L, R, O]) late(t flow.Time) {
 	if t == flow.MinTime {
-		j.ctx.Fail(fmt.Errorf("%s: a record has no timestamp, and the join is over event time: assign timestamps and watermarks before this step", j.ctx.Name))
+		j.ctx.Fail(mistakef("%s: a record has no timestamp, and the join is over event time: assign timestamps and watermarks before this step", j.ctx.Name))
 	}
 	j.ctx.Counters.LateDropped.Add(1)
 }

@@ -243,7 +243,7 @@ func (c *windowCore) dropped(open int) {
 
 // timeless fails the subtask for a record without a time.
 func (c *windowCore) timeless() {
-	c.ctx.Fail(fmt.Errorf("%s: a record has no timestamp, and the windows are over event time: assign timestamps and watermarks before this step, or use processing time", c.ctx.Name))
+	c.ctx.Fail(mistakef("%s: a record has no timestamp, and the windows are over event time: assign timestamps and watermarks before this step, or use processing time", c.ctx.Name))
 }
 
 // emit hands one firing to the user. acc is only lent.

@@ -2,7 +2,6 @@ package operators
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/flow"
@@ -14,7 +13,7 @@ import (
 // the cover of all of them touches no other.
 
 func (p *paneWindow[K]) badGap(gap flow.Time) {
-	p.ctx.Fail(fmt.Errorf("%s: a session gap of %d ms: the gap of a record must be above 0", p.ctx.Name, gap))
+	p.ctx.Fail(mistakef("%s: a session gap of %d ms: the gap of a record must be above 0", p.ctx.Name, gap))
 }
 
 // session finds the session that a record with window w belongs to, growing and merging what w touches. It is 0 when the

@@ -9,11 +9,28 @@ type ending struct {
 	left      int       // of those of the round
 	rounds    int
 	abandoned int
+	firing    flow.Time // of the timer that was popped last
+	renewals  int       // how many more timers may be registered for that very time
 }
 
 // endRounds is how often timers are fired at the end of the input that were registered behind the last one there was: one that cleans up
 // behind another fires, and one that is registered whenever it fires comes to an end.
 const endRounds = 2
+
+// spareRenewals is how often timers may renew themselves for their own time at the end of the input, beyond endRounds for each timer.
+const spareRenewals = 1000
+
+// refuses reports whether a timer for t is dropped, because timers keep renewing themselves without time moving on.
+func (e *ending) refuses(t flow.Time) bool {
+	if !e.begun || t != e.firing {
+		return false
+	}
+	if e.renewals--; e.renewals >= 0 {
+		return false
+	}
+	e.abandoned++
+	return true
+}
 
 // PopLast is PopDue at the end of the input, when event time comes to flow.MaxTime. Timers that are registered meanwhile take part up
 // to the time of the last there was, and then endRounds times over; what is left is dropped, and counted by Abandoned.
@@ -29,9 +46,11 @@ func (ts *Timers[K, N]) PopLast() (tm Timer[K, N], ok bool) {
 			return tm, false
 		}
 		e.begun, e.until, e.left = true, ts.latest(), ts.Len()
+		e.renewals = spareRenewals + endRounds*ts.Len()
 		e.rounds++
 	}
 	e.left--
+	e.firing = next
 	return ts.PopDue(e.until)
 }
 

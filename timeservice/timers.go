@@ -123,6 +123,9 @@ func (ts *Timers[K, N]) Len() int {
 
 // Register adds a timer. It reports whether it was new: the same (t, key, ns) is held once (I1). hash is the key's.
 func (ts *Timers[K, N]) Register(t flow.Time, hash uint64, key K, ns N) bool {
+	if ts.last.refuses(t) {
+		return false
+	}
 	if ts.cold != nil {
 		if fresh, done := ts.registerCold(Timer[K, N]{t, hash, key, ns}); done {
 			return fresh
