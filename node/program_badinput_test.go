@@ -23,6 +23,7 @@ const (
 	markNewer  = "\nweir test: of another release"
 	markLazy   = "\nweir test: takes no slots"
 	markSilent = "\nweir test: does not call node.Main"
+	markHoards = "\nweir test: takes too much memory"
 	markLength = 100 // bytes, more than any of them
 )
 
@@ -41,6 +42,8 @@ func serveTestProgram() int {
 	case bytes.HasSuffix(end, []byte(markSilent)):
 		fmt.Println("hello, world")
 		return 0
+	case bytes.HasSuffix(end, []byte(markHoards)):
+		jobs = []Job{hoardingJob()}
 	case bytes.HasSuffix(end, []byte(markNewer)):
 		actors.Protocol = "of tomorrow"
 	case bytes.HasSuffix(end, []byte(markLazy)):

@@ -212,6 +212,7 @@ func startWorker(in workerSettings, jobs []Job, log *slog.Logger, ring *logring.
 	}
 	p.traces = newTraces(p.set)
 	p.clusterID.Store(in.Cluster)
+	go guardMemory(ctx)
 	cores := runtime.GOMAXPROCS(0)
 	p.held = func(slots int) {
 		p.cold.holdSlots(slots)
