@@ -77,19 +77,19 @@ func (d *deploy) slotOf() map[flow.SubtaskID]Ref {
 // no sender can be early: senders open their channels when all of the region are ready.
 func (s *subtask) serve(slot *actor.PID) {
 	slots := s.deploy.slotOf()
-	var far []*jobgraph.JobEdge
+	var remote []*jobgraph.JobEdge
 	any := false
 	for _, l := range s.graph.Lanes(s.id) {
 		var edge *jobgraph.JobEdge
 		if slots[l.From].Address != slot.Address {
 			edge, any = s.graph.Edges[l.Edge], true
 		}
-		far = append(far, edge)
+		remote = append(remote, edge)
 	}
 	if !any {
 		return
 	}
-	end, err := s.env.Exchange.Serve(s.jobID, s.deploy.Attempt, s.id, far, laneCapacity, func(f *flow.Frame) {
+	end, err := s.env.Exchange.Serve(s.jobID, s.deploy.Attempt, s.id, remote, laneCapacity, func(f *flow.Frame) {
 		s.mailbox.PostUserMessage(f)
 	}, func(lane int, err error) { s.broken(ChannelID{s.jobID, s.id, s.deploy.Attempt, lane}, err) })
 	if err != nil {
@@ -111,14 +111,14 @@ type remoteChannel struct {
 
 // dial opens the channels to other processes.
 func (s *subtask) dial() {
-	for _, far := range s.remote {
-		link, err := s.env.Exchange.Open(far.node, far.id, far.edge, ChannelEvents{
-			Credit: far.channel.grant, Broken: func(err error) { s.broken(far.id, err) },
+	for _, remote := range s.remote {
+		link, err := s.env.Exchange.Open(remote.node, remote.id, remote.edge, ChannelEvents{
+			Credit: remote.channel.grant, Broken: func(err error) { s.broken(remote.id, err) },
 		})
 		if err != nil {
-			s.Fail(fmt.Errorf("channel %v: %w", far.id, err))
+			s.Fail(fmt.Errorf("channel %v: %w", remote.id, err))
 		}
-		far.channel.link = link
+		remote.channel.link = link
 		s.links = append(s.links, link)
 		if m, ok := link.(Metered); ok {
 			s.sent = append(s.sent, m)

@@ -136,7 +136,7 @@ type wiring struct {
 	id       flow.SubtaskID
 	attempt  flow.Attempt
 	graph    *jobgraph.JobGraph
-	far      []bool // by lane: fed by another process
+	remote   []bool // by lane: fed by another process
 	to       []flow.SubtaskID
 	channels []*channel
 }
@@ -146,7 +146,7 @@ func (s *subtask) publishWiring() {
 	w := &wiring{job: s.jobID, id: s.id, attempt: s.deploy.Attempt, graph: s.graph, channels: slices.Clone(s.outbox.channels)}
 	slots := s.deploy.slotOf()
 	for _, l := range s.graph.Lanes(s.id) {
-		w.far = append(w.far, slots[l.From].Address != s.self.Address)
+		w.remote = append(w.remote, slots[l.From].Address != s.self.Address)
 	}
 	for _, channels := range s.graph.Channels(s.id) {
 		for _, c := range channels {
@@ -169,11 +169,11 @@ func (l *look) subtask() *SubtaskView {
 	}
 	v := &SubtaskView{Job: w.job, ID: w.id, Attempt: w.attempt, Name: SubtaskTitle(w.graph, w.id), Phase: l.phase, Lanes: l.lanes}
 	for i, lane := range w.graph.Lanes(w.id) {
-		v.Lanes[i].From, v.Lanes[i].Remote = SubtaskTitle(w.graph, lane.From), w.far[i]
+		v.Lanes[i].From, v.Lanes[i].Remote = SubtaskTitle(w.graph, lane.From), w.remote[i]
 	}
 	for i, c := range w.channels {
 		v.Channels = append(v.Channels, ChannelView{
-			To: SubtaskTitle(w.graph, w.to[i]), Remote: c.far, Credit: max(0, int(c.credit.Load())),
+			To: SubtaskTitle(w.graph, w.to[i]), Remote: c.remote, Credit: max(0, int(c.credit.Load())),
 			Waiting: int(c.shownWaiting.Load()), Sent: c.shownSent.Load(),
 		})
 	}

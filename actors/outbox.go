@@ -38,7 +38,7 @@ type channel struct {
 	queue  []flow.Element // waits for credit; bounded by what one turn can produce
 	free   chan *flow.Frame
 	spare  []*flow.Frame // frames whose batch is in use again; the producer's own
-	far    bool          // leads to another process, over link once that is open
+	remote bool          // leads to another process, over link once that is open
 	link   Link
 	// What is shown of the two above: the subtask stores them when it publishes its numbers.
 	shownSent    atomic.Int64
@@ -66,9 +66,9 @@ func (o *Outbox) connect(to *actor.PID, lane int) *channel {
 	return c
 }
 
-// leadFar makes c a channel to another process, which gives it credit when it is open.
-func (c *channel) leadFar() {
-	c.far = true
+// makeRemote makes c a channel to another process, which gives it credit when it is open.
+func (c *channel) makeRemote() {
+	c.remote = true
 	c.credit.Store(0)
 	c.outbox.blocked.Add(1)
 }
@@ -150,8 +150,8 @@ func (e *edge) Ship(i int, el flow.Element) {
 
 func (c *channel) transmit(e flow.Element) {
 	c.seq++
-	if c.far {
-		c.transmitFar(e)
+	if c.remote {
+		c.transmitRemote(e)
 		return
 	}
 	f := c.frame()
@@ -162,9 +162,9 @@ func (c *channel) transmit(e flow.Element) {
 	c.outbox.send(c.to, f)
 }
 
-// transmitFar sends an element to another process. A batch is encoded on the spot, so its memory is free at once; its
+// transmitRemote sends an element to another process. A batch is encoded on the spot, so its memory is free at once; its
 // credit comes back when the consumer is done with it.
-func (c *channel) transmitFar(e flow.Element) {
+func (c *channel) transmitRemote(e flow.Element) {
 	if c.credit.Add(-1) == 0 {
 		c.outbox.blocked.Add(1)
 	}

@@ -111,7 +111,7 @@ func (s *outboxScript) make(t *testing.T, d *datadriven.TestData) {
 	for i := range channels {
 		c := s.box.connect(actor.NewPID(here, fmt.Sprintf("subtask-%d", i)), i)
 		if i == s.far {
-			c.leadFar()
+			c.makeRemote()
 		}
 		s.edge.channels = append(s.edge.channels, c)
 	}

@@ -265,7 +265,7 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 			to := slots[ch.To].child(subtaskName(ch.To, s.deploy.Attempt))
 			c := s.outbox.connect(to.pid(), ch.Lane)
 			if to.Address != s.self.Address {
-				c.leadFar()
+				c.makeRemote()
 				s.remote = append(s.remote, remoteChannel{c, to.nodeRef(), ChannelID{s.jobID, ch.To, s.deploy.Attempt, ch.Lane}, s.graph.Edges[edges[o]]})
 			}
 			e.channels = append(e.channels, c)

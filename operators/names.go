@@ -26,3 +26,8 @@ func init() {
 	codec.FixName[flow.Time]("github.com/weirstream/weir/flow.Time")
 	codec.FixName[connectors.Reject]("github.com/weirstream/weir/connectors.Reject")
 }
+
+// Task is the former name of Runtime.
+//
+// Deprecated: use Runtime.
+type Task = Runtime

@@ -208,8 +208,8 @@ type frozenRecordStore[T any] struct {
 	shift  uint32
 	n      int
 
-	rows [shelfAhead]uint32 // of fetch
-	near byte               // takes what is read only to have it near
+	rows [prefetchChains]uint32 // of fetch
+	near byte                   // takes what is read only to have it near
 }
 
 func (s *recordStore[T]) freeze() *frozenRecordStore[T] {
@@ -225,13 +225,13 @@ func (f *frozenRecordStore[T]) at(r uint32) *storedRecord[T] {
 	return &f.blocks[r>>f.shift][r&(1<<f.shift-1)]
 }
 
-var errShelfWritten = errors.New("kept records have been written before: a snapshot can be written once")
+var errRecordsWritten = errors.New("kept records have been written before: a snapshot can be written once")
 
 // write writes one section for each of max key groups that has records, named like sec, and releases f. Each has whole
 // chains, one after the other.
 func (f *frozenRecordStore[T]) write(w *state.SnapshotWriter, sec state.Section, max int, c flow.Codec[T], hash func(v *T) uint64, mine func(t flow.Time) bool) (err error) {
 	if f.held == nil {
-		return fmt.Errorf("%v: %w", sec, errShelfWritten)
+		return fmt.Errorf("%v: %w", sec, errRecordsWritten)
 	}
 	defer func() {
 		f.held.Add(-1)
@@ -252,12 +252,12 @@ func (f *frozenRecordStore[T]) write(w *state.SnapshotWriter, sec state.Section,
 		}
 		buf := w.Buffer()
 		for i, r := range firsts {
-			if i%shelfAhead == 0 {
-				f.fetch(firsts[i:min(i+shelfAhead, len(firsts))])
+			if i%prefetchChains == 0 {
+				f.fetch(firsts[i:min(i+prefetchChains, len(firsts))])
 			}
 			for ; r != 0; r = f.at(r).next {
 				row := f.at(r)
-				if written++; written%shelfYields == 0 {
+				if written++; written%yieldRecords == 0 {
 					w.Row(0)
 				}
 				if mine != nil && !mine(row.time) {
@@ -280,11 +280,11 @@ func (f *frozenRecordStore[T]) write(w *state.SnapshotWriter, sec state.Section,
 	return nil
 }
 
-// shelfAhead is how many chains are brought near at once, and shelfDeep how many rows of each: more would push out the first.
-const shelfAhead, shelfDeep = 64, 16
+// prefetchChains is how many chains are prefetched at once, and prefetchRows how many rows of each: more would push out the first.
+const prefetchChains, prefetchRows = 64, 16
 
-// shelfYields is after how many rows the core is offered to others: they are large, and take up to a microsecond.
-const shelfYields = 128
+// yieldRecords is after how many rows the core is offered to others: they are large, and take up to a microsecond.
+const yieldRecords = 128
 
 // fetch reads the rows of some chains, and does nothing else: rows of one key group lie anywhere, and a core fetches many side by side
 // when none has to wait for another.
@@ -292,7 +292,7 @@ func (f *frozenRecordStore[T]) fetch(firsts []uint32) {
 	const line = 64
 	var near byte
 	rows := f.rows[:copy(f.rows[:], firsts)]
-	for range shelfDeep {
+	for range prefetchRows {
 		for i, r := range rows {
 			row := f.at(r)
 			for at := uintptr(line); at < unsafe.Sizeof(*row); at += line {
@@ -309,7 +309,7 @@ func (f *frozenRecordStore[T]) fetch(firsts []uint32) {
 // recordFormat names what frozenRecordStore.write writes.
 func recordFormat[T any](c flow.Codec[T]) string { return "records1(" + c.Fingerprint() + ")" }
 
-var errShelfTime = errors.New("kept records: a time does not parse")
+var errRecordsTime = errors.New("kept records: a time does not parse")
 
 // readRecords gives back what frozenRecordStore.write has written, in the same order within each key.
 func readRecords[T any](ctx *Context, name string, c flow.Codec[T], put func(v *T, t flow.Time)) error {
@@ -318,7 +318,7 @@ func readRecords[T any](ctx *Context, name string, c flow.Codec[T], put func(v *
 		for len(body) > 0 {
 			t, n := binary.Varint(body)
 			if n <= 0 {
-				return errShelfTime
+				return errRecordsTime
 			}
 			var v T
 			var err error

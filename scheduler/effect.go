@@ -238,3 +238,8 @@ func (e JobStatus) String() string {
 	}
 	return fmt.Sprintf("status %v: %s", e.State, e.Reason)
 }
+
+// Go is the former name of Start.
+//
+// Deprecated: use Start.
+type Go = Start

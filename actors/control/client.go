@@ -254,3 +254,13 @@ func (p *Client) greet(conn net.Conn) error {
 	}
 	return conn.SetDeadline(time.Time{})
 }
+
+// Post is the former name of Client.
+//
+// Deprecated: use Client.
+type Post = Client
+
+// NewPost is the former name of NewClient.
+//
+// Deprecated: use NewClient.
+func NewPost(o Options) *Client { return NewClient(o) }

@@ -1,7 +1,7 @@
 // Package control carries control messages between the actors of different processes: small, at most once, and in order as
 // long as a connection lives. What must arrive is sent again by the actors themselves.
 //
-// Read in this order: post.go (what a process sends), server.go (what it takes), wire.go (the bytes).
+// Read in this order: client.go (what a process sends), server.go (what it takes), wire.go (the bytes).
 //
 // Who runs it: a Client has a goroutine for each peer that it has sent to lately; a Server has one that accepts and one for
 // each connection. They end with Close, or when a peer has not been written to for a while.

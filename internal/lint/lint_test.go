@@ -94,6 +94,7 @@ func TestRules(t *testing.T) {
 
 		{"no doc.go", "state/table.go", head, "state/table.go:2: [doc] package state has no doc.go"},
 		{"no comment", "state/doc.go", "package state\n", "state/doc.go:1: [doc]"},
+		{"a file that is gone", "state/doc.go", "// Read rows.go first.\npackage state\n", "state/doc.go:1: [doc] the package comment names rows.go"},
 		{"program", "examples/wordcount/main.go", "// Command wordcount counts.\npackage main\n", ""},
 
 		{"no example", "stream/doc.go", head + "func Map() {}\n", "stream/doc.go:4: [examples] no Example uses Map"},

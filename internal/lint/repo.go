@@ -62,6 +62,7 @@ func Rules() []Rule {
 		{"clocks", checkClocks},
 		{"sleep", checkSleep},
 		{"doc", checkDoc},
+		{"doc", checkReadingOrder},
 		{"examples", checkExamples},
 		{"aliases", checkAliases},
 		{"size", checkSizes},

@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -119,6 +120,24 @@ func checkDoc(r *Repo, report func(*File, token.Pos, string, ...any)) {
 	for _, dir := range dirs {
 		if _, free := unowned[dir]; !documented[dir] && !free {
 			report(first[dir], first[dir].AST.Package, "package %s has no doc.go with a package comment: say what it is, what to read in which order, who runs it, and its invariants", dir)
+		}
+	}
+}
+
+// fileName matches the name of a file without a folder.
+var fileName = regexp.MustCompile(`(?:^|[\s(])(\w+\.go)\b`)
+
+// checkReadingOrder wants each file that a package comment names to be in the package.
+func checkReadingOrder(r *Repo, report func(*File, token.Pos, string, ...any)) {
+	there := map[string]bool{}
+	for _, f := range r.Files {
+		there[f.Path] = true
+	}
+	for _, f := range r.Files {
+		for _, m := range fileName.FindAllStringSubmatch(f.AST.Doc.Text(), -1) {
+			if !there[path.Join(f.Dir, m[1])] {
+				report(f, f.AST.Doc.Pos(), "the package comment names %s, which is not in %s: write its name of today", m[1], f.Dir)
+			}
 		}
 	}
 }

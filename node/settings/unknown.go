@@ -62,7 +62,7 @@ func unknown(g given) error {
 
 func unknownVariable(name string, names []string) error {
 	end := ": node config --all lists all settings; variables that are none of them may not begin with " + envPrefix
-	if found := near(name, names); found != "" {
+	if found := Nearest(name, names); found != "" {
 		end = ": did you mean " + found + "?"
 	}
 	return fmt.Errorf("unknown environment variable %.80s%s", name, end)
@@ -75,11 +75,11 @@ func nearKey(key string, names []string) string {
 	if i >= 0 && !slices.ContainsFunc(names[i+1:], func(n string) bool { return strings.HasSuffix(strings.ToLower(n), end) }) {
 		return names[i]
 	}
-	return near(key, names)
+	return Nearest(key, names)
 }
 
-// near is the name that differs from got in at most a quarter of its letters, or in two, and least; "" for none. Case does
+// Nearest is the name that differs from got in at most a quarter of its letters, or in two, and least; "" for none. Case does
 // not count.
-func near(got string, names []string) string {
+func Nearest(got string, names []string) string {
 	return nearest.Of(got, names, max(nearest.Typo, len(got)/4))
 }
