@@ -52,7 +52,7 @@ test-all: bin/s3server bin/kafka databases ## every test, run afresh, with a rea
 .PHONY: test-formats bench-connectors
 test-formats: ## Parquet and Avro files of Weir are read by pyarrow and fastavro, which are installed in bin/python
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'pyarrow>=20' fastavro cramjam
-	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python go test -count=1 ./sql/table -run ReadByOthers
+	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python go test -count=1 ./connectors/files ./sql/table -run ReadByOthers
 
 bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"
 	go run ./bench/connectors $(BENCHARGS)

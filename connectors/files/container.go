@@ -67,7 +67,9 @@ func (c *containerReader[T]) Poll(max int, emit func(v *T, t flow.Time)) (connec
 		c.v = zero
 		err := c.records.next(&c.v)
 		if err == nil {
-			emit(&c.v, flow.MinTime)
+			if c.wanted() {
+				emit(&c.v, flow.MinTime)
+			}
 			continue
 		}
 		switch bad, isBad := errors.AsType[*badRecord](err); {

@@ -43,6 +43,13 @@ type options struct {
 	recursive  bool
 	allowEmpty bool
 	match      func(path string) bool
+	where      []format.Condition
+}
+
+// Where leaves out the records for which a condition does not hold, as format.Where does. Row groups of Parquet files whose statistics show
+// that they have no such record are not read.
+func Where(conditions ...format.Condition) Option {
+	return func(o *options) { o.where = append(o.where, conditions...) }
 }
 
 // Recursive reads the directories within a directory, too. Names that begin with '_' are left out, as Hadoop's tools do.

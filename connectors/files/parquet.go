@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/format/parquet"
 	"github.com/weirstream/weir/connectors/framing"
 )
@@ -24,14 +25,15 @@ func ParquetOf(path string, t reflect.Type, opts ...Option) connectors.Source[re
 }
 
 func parquetSource[T any](path string, t reflect.Type, set func(v *T, row unsafe.Pointer), opts []Option) connectors.Source[T] {
-	return newSource(path, func(*options) (reading[T], error) {
+	return newSource(path, func(o *options) (reading[T], error) {
+		tests, err := format.Bind(t, o.where)
 		return reading[T]{kind: containers, open: func(f framing.File) (container[T], error) {
 			p, err := parquet.Open(f.At, f.Size, t)
 			if err != nil {
 				return nil, err
 			}
-			return parquetFile[T]{p, set}, nil
-		}}, nil
+			return parquetFile[T]{p, tests, set}, nil
+		}}, err
 	}, opts)
 }
 
@@ -54,14 +56,15 @@ func ParquetSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 // parquetFile makes a file of package parquet a container. Positions are rows.
 type parquetFile[T any] struct {
 	*parquet.File
-	set func(v *T, row unsafe.Pointer)
+	tests format.Tests
+	set   func(v *T, row unsafe.Pointer)
 }
 
 func (p parquetFile[T]) parts() []span {
 	parts := []span{}
 	starts := p.Starts()
 	for i := range len(starts) - 1 {
-		if starts[i] < starts[i+1] {
+		if starts[i] < starts[i+1] && !p.Excludes(i, p.tests) {
 			parts = append(parts, span{starts[i], starts[i+1]})
 		}
 	}

@@ -2,6 +2,8 @@ package files
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
 	"reflect"
 	"strings"
 	"testing"
@@ -152,5 +154,25 @@ func TestNestedParquetOfOthers(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Check: %v, want %q", err, want)
 		}
+	}
+}
+
+func TestReadByOthers(t *testing.T) {
+	python := os.Getenv("WEIR_TEST_PYTHON")
+	if python == "" {
+		t.Skip("make test-formats runs this with pyarrow and fastavro")
+	}
+	dir, records := t.TempDir(), make([]order2, 100_000) // more than one row group
+	for i := range records {
+		records[i] = order2{i, fmt.Sprintf("%0400d", i)}
+	}
+	writeAll(t, ParquetSink[order2](dir, Compress("none")), records)
+	writeAll(t, AvroSink[order2](dir, Compress("deflate")), records)
+	out, err := exec.Command(python, "-c", `import sys, fastavro, pyarrow.parquet as pq
+p, want = pq.ParquetFile(sys.argv[1]), [{"ID": i, "Item": "%0400d" % i} for i in range(100000)]
+print(p.num_row_groups, p.read().to_pylist() == want, list(fastavro.reader(open(sys.argv[2], "rb"))) == want)`,
+		join(dir, tree(t, dir, ".parquet")), join(dir, tree(t, dir, ".avro"))).CombinedOutput()
+	if string(out) != "2 True True\n" {
+		t.Errorf("%s, %v", out, err)
 	}
 }

@@ -161,7 +161,7 @@ func (r *splitReader[T]) Poll(max int, emit func(v *T, t flow.Time)) (connectors
 				if err := r.rejectToken(t, err); err != nil {
 					return connectors.More, flow.MinTime, err
 				}
-			} else if ok {
+			} else if ok && r.wanted() {
 				emit(&r.v, flow.MinTime)
 				n++
 			}
@@ -181,6 +181,11 @@ func (r *splitReader[T]) Poll(max int, emit func(v *T, t flow.Time)) (connectors
 		}
 	}
 	return connectors.More, flow.MinTime, nil
+}
+
+func (r *splitReader[T]) wanted() bool {
+	tests := r.reader.reading.tests
+	return tests == nil || tests.Hold(&r.v)
 }
 
 // failed says what it means that nothing more can be read: damaged compressed bytes are a reject, and the end of the

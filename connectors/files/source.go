@@ -45,8 +45,8 @@ func anyLine() (format.Decoder[string], error) {
 // or have values written over several lines; each element or value is a record then. Rejected are values of the wrong type,
 // numbers that do not fit, bad syntax, invalid UTF-8, and null. Blank lines are skipped. path is as for Lines.
 func JSON[T any](path string, opts ...Option) connectors.Source[T] {
-	return newSource(path, func(*options) (reading[T], error) {
-		return reading[T]{kind: jsonValues, decoder: format.JSON[T]().Decoder, arrays: mayBeArray(reflect.TypeFor[T]())}, nil
+	return newSource(path, func(o *options) (reading[T], error) {
+		return reading[T]{kind: jsonValues, decoder: format.Where(format.JSON[T](), o.where...).Decoder, arrays: mayBeArray(reflect.TypeFor[T]())}, nil
 	}, opts)
 }
 
@@ -135,6 +135,7 @@ const (
 // reading is how the text of a file becomes records.
 type reading[T any] struct {
 	kind    kind
+	tests   format.Tests                      // of Where
 	decoder func() (format.Decoder[T], error) // but for CSV
 	arrays  bool                              // a JSON array may be a record
 	wanted  framing.Wanted                    // for CSV
@@ -161,6 +162,9 @@ type source[T any] struct {
 // reading checks the options and makes the way of reading.
 func (s *source[T]) reading() (reading[T], error) {
 	r, err := s.make(&s.options)
+	if err == nil {
+		r.tests, err = format.Bind(reflect.TypeFor[T](), s.options.where)
+	}
 	if err != nil {
 		return r, fmt.Errorf("files: %w", err)
 	}

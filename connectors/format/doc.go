@@ -20,7 +20,7 @@
 //	case ok:                        // emit it
 //	}
 //
-// Read in this order: format.go, text.go, json.go.
+// Read in this order: format.go, text.go, json.go, where.go.
 //
 // Who runs it: readers and writers of connectors, on their own goroutines. Nothing here starts one.
 //

@@ -24,3 +24,18 @@ func ExampleJSON() {
 	// {7 bolt} true <nil>
 	// field ID: a JSON string does not fit int
 }
+
+func ExampleWhere() {
+	type bid struct {
+		Price int
+		URL   string
+	}
+	decode, _ := format.Where(format.JSON[bid](), format.Condition{Field: "Price", Op: ">=", Value: 100}).Decoder()
+	for _, message := range []string{`{"price":250,"url":"/a"}`, `{"price":5,"url":never read}`, `{"url":"/c"}`} {
+		fmt.Println(decode([]byte(message), new(bid)))
+	}
+	// Output:
+	// true <nil>
+	// false <nil>
+	// false <nil>
+}

@@ -24,12 +24,12 @@ import (
 // Written are compact values in which '<', '>' and '&' stay as they are. A text that is not valid UTF-8, NaN and infinity
 // are errors that name the field.
 func JSON[T any]() Format[T] {
-	return funcs[T]{
+	return selectiveJSON[T]{funcs[T]{
 		name:    "json",
 		check:   checkJSON[T],
 		decoder: func() (Decoder[T], error) { return newJSONDecoder[T](), nil },
 		encoder: func() (Encoder[T], error) { return newJSONEncoder[T](), checkJSON[T]() },
-	}
+	}}
 }
 
 func checkJSON[T any]() error {
@@ -40,9 +40,12 @@ func checkJSON[T any]() error {
 	return nil
 }
 
-func newJSONDecoder[T any]() Decoder[T] {
+func newJSONDecoder[T any](tests ...Test) Decoder[T] {
 	t := reflect.TypeFor[T]()
 	object := jsonStructOf(t, 0)
+	for i := 0; object != nil && i < len(tests); i++ {
+		object.stopUnless(tests[i])
+	}
 	free := hasAny(t, map[reflect.Type]bool{})
 	return func(data []byte, v *T) (bool, error) {
 		data = bytes.Trim(data, " \t\r\n")
@@ -62,6 +65,9 @@ func newJSONDecoder[T any]() Decoder[T] {
 					err = checkMembers[T](data)
 				}
 				return err == nil, err
+			}
+			if errors.Is(err, errUnwanted) {
+				return false, nil
 			}
 			if err != nil && !errors.Is(err, errJSONSyntax) && json.Valid(data) {
 				return false, err

@@ -147,10 +147,10 @@ func setNull(f *jsonField, p unsafe.Pointer) error {
 
 // located puts the field's name before that of a field within it.
 func (f *jsonField) located(err error) error {
-	var wrong *jsonTypeError
-	if errors.Is(err, errJSONSyntax) {
+	if errors.Is(err, errJSONSyntax) || errors.Is(err, errUnwanted) {
 		return err
 	}
+	var wrong *jsonTypeError
 	if !errors.As(err, &wrong) {
 		return fmt.Errorf("field %s: %w", f.name, err)
 	}

@@ -135,9 +135,9 @@ func TestBrokerAway(t *testing.T) {
 	}
 	hasty := cluster
 	hasty.GiveUp = 300 * time.Millisecond
-	says(t, readUntilError(t, textsOf(cluster, "in", kafka.Position{}), textsOf(hasty, "in", kafka.Position{}), port.goAway), "no broker has answered for 300ms: ")
+	says(t, readUntilError(t, textsOf(cluster, "in", kafka.Position{}), textsOf(hasty, "in", kafka.Position{}), port.goAway), "no broker has answered for 300ms: ", "closed the connection")
 	_, err := connectortest.Splits(textsOf(hasty, "in", kafka.Latest()))
-	says(t, err, "no broker has answered for 300ms: ")
+	says(t, err, "no broker has answered for 300ms: ", "closed the connection")
 	says(t, send(hasty, "in", "b"), "taken no message for 300ms: ", "was not taken")
 }
 

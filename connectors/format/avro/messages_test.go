@@ -2,6 +2,7 @@ package avro
 
 import (
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -83,6 +84,10 @@ func TestRegistered(t *testing.T) {
 	const schema = `{"type":"record","name":"order","fields":[{"name":"number","aliases":["id"],"type":"long"},{"name":"shop","type":["null","string"],"default":null}]}`
 	if got, err := decode(t, Registered[renamed](r, "", Schema(schema)), b); err != nil || got.Number != 7 || got.Shop != nil {
 		t.Errorf("%+v %v", got, err)
+	}
+	_, err := decode(t, Registered[renamed](r, "", Schema(strings.Replace(schema, `"long"`, `"boolean"`, 1))), b)
+	if err == nil || !regexp.MustCompile(`written with: .*"price".*\nread with: .*"boolean"`).MatchString(err.Error()) {
+		t.Errorf("schemas that do not match are not both shown: %v", err)
 	}
 	unknown := append([]byte{0, 0, 0, 9, 9}, b[headerSize:]...)
 	if _, err := decode(t, Registered[order](r, ""), unknown); err == nil || format.IsUnavailable(err) || !strings.Contains(err.Error(), "schema 2313") {

@@ -80,7 +80,7 @@ func (w *RowWriter) compile(t types.Type) (s *shredder, node parquet.Node, err e
 		node = parquet.Map(child(*t.Elem), parquet.Optional(child(types.Of(types.Int))))
 	default:
 		if node, s.leaf = leafFor(t); node == nil {
-			err = fmt.Errorf("Parquet has no form for %s; cast it", t)
+			err = fmt.Errorf("a Parquet file has no form for %s; cast it", t)
 		}
 		w.columns = append(w.columns, nil)
 	}
