@@ -30,12 +30,14 @@ export async function json(url, init) {
   return JSON.parse(text)
 }
 
+// Ports are counted up below the range from which the system gives them out, so that none is taken before its server starts.
+let lastPort = 21_000
+
 export async function freePort() {
-  const server = net.createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address()
+  const server = net.createServer().listen(++lastPort, '127.0.0.1')
+  try { await once(server, 'listening') } catch { return freePort() }
   await once(server.close(), 'close')
-  return port
+  return lastPort
 }
 
 /** Nodes and other servers, with their files in out/watch/NAME. */
