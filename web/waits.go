@@ -180,6 +180,9 @@ func aheadOf(j *Job, v *Vertex, now flow.Time) *Holder {
 // adviseFor makes the advice fit a job: it has the job's id, and no Go for a job of SQL.
 func (h *Holder) adviseFor(j *Job) {
 	if j.Config.Program == "sql" {
+		if i := slices.Index(h.Release, idleness); i >= 0 {
+			h.Release[i] = idlenessSQL
+		}
 		h.Release = slices.DeleteFunc(h.Release, func(r string) bool { return strings.Contains(r, "\tstream.") })
 	}
 	for i, r := range h.Release {
@@ -223,6 +226,9 @@ func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
 
 const idleness = "Let silent splits go idle\nIn the watermarks of the source. The job goes on from a savepoint with the new binary.\n" +
 	"\tstream.BoundedOutOfOrderness[T](5 * time.Second).\n\t\tWithIdleness(time.Minute)"
+
+const idlenessSQL = "Let silent splits go idle\nIn front of the INSERT. The job goes on from a savepoint with the new script.\n" +
+	"\tSET 'table.exec.source.idle-timeout' = '1 min';"
 
 // look says what is the matter with a split; nil for nothing.
 func (h *Holder) look(x *Split, s *Subtask, due, newest, now flow.Time, moving bool) *Holder {
