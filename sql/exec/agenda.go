@@ -107,3 +107,23 @@ func (a *agenda) wake(ctx *operators.Context) {
 		ctx.Task.WakeAt(t)
 	}
 }
+
+// eachDue is for operators with a timer for each row. It visits each key once that has timers up to now, so visit must deal with all rows
+// of the key that are due. It returns false when it pauses because the outputs are full.
+func eachDue(ctx *operators.Context, timers *timeservice.Timers[string, struct{}], now flow.Time, visit func(key string)) (done bool) {
+	const lookEvery, remembered = 64, 1 << 16 // keys
+	seen := map[string]bool{}
+	for t, ok := timers.PopDue(now); ok; t, ok = timers.PopDue(now) {
+		if seen[t.Key] {
+			continue
+		}
+		if len(seen) == remembered {
+			clear(seen)
+		}
+		seen[t.Key] = true
+		if visit(t.Key); len(seen)%lookEvery == 0 && ctx.Task.Full() {
+			return false
+		}
+	}
+	return true
+}

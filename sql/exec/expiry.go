@@ -93,9 +93,3 @@ func (e *expiry) each(now flow.Time, f func(key string, at flow.Time)) {
 	e.wake = flow.MaxTime
 	e.arm()
 }
-
-// pause reports whether a long firing should go on in another turn, after n keys.
-func pause(ctx *operators.Context, n int) bool {
-	const check = 64
-	return n%check == check-1 && ctx.Task.Full()
-}

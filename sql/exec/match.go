@@ -203,12 +203,8 @@ func (m *match) batch(b *column.Batch, _ flow.Time) {
 // Watermark implements operators.Operator.
 func (m *match) Watermark(w flow.Watermark) bool {
 	m.wm = max(m.wm, w.Time)
-	for n := 0; ; n++ {
-		t, ok := m.dues.PopDue(w.Time)
-		if !ok {
-			break
-		}
-		v, _ := m.table.at(t.Key)
+	done := eachDue(m.ctx, m.dues, w.Time, func(key string) {
+		v, _ := m.table.at(key)
 		slices.SortStableFunc(v.waiting, func(a, b rankedRow) int { return strings.Compare(a.order, b.order) })
 		ready := 0
 		for ready < len(v.waiting) && m.timeOf(v.waiting[ready].row) <= int64(w.Time) {
@@ -216,16 +212,12 @@ func (m *match) Watermark(w flow.Watermark) bool {
 		}
 		v.rows = append(v.rows, v.waiting[:ready]...)
 		v.waiting = slices.Delete(v.waiting, 0, ready)
-		if m.find(t.Key, v); len(v.waiting)+len(v.rows) == 0 {
-			m.table.drop(t.Key)
+		if m.find(key, v); len(v.waiting)+len(v.rows) == 0 {
+			m.table.drop(key)
 		}
-		if pause(m.ctx, n) {
-			m.emit.Flush()
-			return false
-		}
-	}
+	})
 	m.emit.Flush()
-	return true
+	return done
 }
 
 var errSkip = connectors.Permanent(errors.New("AFTER MATCH SKIP TO leads to the first row of the match, so that the same match is found for ever: " +

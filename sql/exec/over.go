@@ -294,7 +294,8 @@ func (o *over) leave(v *partition, next string) {
 		o.load(&o.gone, r.row)
 		o.aggs.single(v.accs, &o.gone, 0, true)
 	}
-	v.frame = slices.Delete(v.frame, 0, n)
+	clear(v.frame[:n])
+	v.frame = v.frame[n:]
 }
 
 // again works out a partition from its beginning, and emits what has changed.
@@ -370,16 +371,13 @@ func (o *over) inOrder(v *partition, rows []rankedRow, give func(row, result str
 // Watermark implements operators.Operator.
 func (o *over) Watermark(w flow.Watermark) bool {
 	o.wm = max(o.wm, w.Time)
-	if o.spec.Time == AtTheEnd && w.Time == flow.MaxTime {
+	if o.spec.Time == AtTheEnd && w.Time == flow.MaxTime && o.dues.Len() == 0 { // else it goes on after a pause
 		o.table.each(func(key string, _ *partition) { o.dueNow(key) })
 	}
-	for n, now := 0, o.ttl.now(); ; n++ {
-		t, ok := o.dues.PopDue(w.Time)
-		if !ok {
-			break
-		}
-		v, _ := o.table.at(t.Key)
-		o.touch(t.Key, v, now)
+	now := o.ttl.now()
+	done := eachDue(o.ctx, o.dues, w.Time, func(key string) {
+		v, _ := o.table.at(key)
+		o.touch(key, v, now)
 		slices.SortStableFunc(v.waiting, func(a, b rankedRow) int { return strings.Compare(a.order, b.order) })
 		if o.spec.Reverse {
 			slices.Reverse(v.waiting)
@@ -396,15 +394,11 @@ func (o *over) Watermark(w flow.Watermark) bool {
 			v.last = v.waiting[ready-1].order
 		}
 		if v.waiting = slices.Delete(v.waiting, 0, ready); o.spec.Time == AtTheEnd {
-			o.table.drop(t.Key)
+			o.table.drop(key)
 		}
-		if pause(o.ctx, n) {
-			o.emit.Flush()
-			return false
-		}
-	}
+	})
 	o.emit.Flush()
-	return true
+	return done
 }
 
 // dueNow has a partition worked out at once.

@@ -214,17 +214,13 @@ func (o *temporal) join(row version, known []version) {
 
 // Watermark implements operators.Operator: what has waited for it is joined.
 func (o *temporal) Watermark(w flow.Watermark) bool {
-	for n := 0; ; n++ {
-		t, ok := o.dues.PopDue(w.Time)
-		if !ok {
-			break
-		}
-		v, _ := o.table.at(t.Key)
+	done := eachDue(o.ctx, o.dues, w.Time, func(key string) {
+		v, _ := o.table.at(key)
 		slices.SortStableFunc(v.waiting, func(a, b version) int { return cmp.Compare(a.time, b.time) })
 		ready := 0
 		for ready < len(v.waiting) && v.waiting[ready].time <= w.Time {
 			known := v.known
-			if o.keys[0].anyNull(t.Key) {
+			if o.keys[0].anyNull(key) {
 				known = nil
 			}
 			o.join(v.waiting[ready], known)
@@ -237,15 +233,11 @@ func (o *temporal) Watermark(w flow.Watermark) bool {
 		}
 		v.known = slices.Delete(v.known, 0, old)
 		if len(v.waiting)+len(v.known) == 0 {
-			o.table.drop(t.Key)
+			o.table.drop(key)
 		}
-		if pause(o.ctx, n) {
-			o.emit.Flush()
-			return false
-		}
-	}
+	})
 	o.emit.Flush()
-	return true
+	return done
 }
 
 // ProcessingTime implements operators.Operator.
