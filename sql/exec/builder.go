@@ -65,11 +65,6 @@ func (b *Builder) value(k int, from *column.Column, i int) {
 	appendValue(&b.batch.Columns[k], b.form[k], b.batch.N, from, i)
 }
 
-// integer appends v to column k.
-func (b *Builder) integer(k int, v int64) {
-	b.batch.Columns[k].Ints = append(b.batch.Columns[k].Ints, v)
-}
-
 // row appends the values of row i of from to the columns from first on.
 func (b *Builder) row(first int, from *column.Batch, i int) {
 	for k := range from.Columns {
