@@ -144,6 +144,16 @@ func (s *RawTable) readCold(value []byte, v unsafe.Pointer) error {
 	return err
 }
 
+// loadCold puts the value at the front of buf straight on the disk: a restore has filled memory already. scratch is memory for a value.
+func (s *RawTable) loadCold(hash uint64, k, scratch unsafe.Pointer, buf []byte) (rest []byte, err error) {
+	s.value.Clear(scratch)
+	if rest, err = s.value.codec.read(buf, scratch); err == nil {
+		s.cold.key = s.keyOn(s.cold.key, hash, k)
+		mustDisk(s.cold.disk.Put(s.cold.key, buf[:len(buf)-len(rest)]))
+	}
+	return rest, err
+}
+
 // warm brings the row of a key into memory that is only on the disk, and returns it; nil if there is none.
 func (s *RawTable) warm(hash uint64, k unsafe.Pointer) unsafe.Pointer {
 	if !s.cold.spilled {

@@ -63,6 +63,8 @@ type sectionReader struct {
 	entry  entry
 	ahead  int    // how many bytes a parser gets at least, where the section has them
 	buf    []byte // read and not parsed
+	memory []byte // that buf is the end of
+	reuse  bool   // parsers keep no references to buf
 	parsed int64  // bytes
 	sum    uint32
 	err    error
@@ -70,7 +72,7 @@ type sectionReader struct {
 
 func (r *sectionReader) unread() int64 { return r.entry.len - r.parsed - int64(len(r.buf)) }
 
-// parse has parser take one item from the front of buf. parser is called again with more bytes if it fails or takes all, and may keep references to buf.
+// parse has parser take one item from the front of buf. parser is called again with more bytes if it fails or takes all.
 func (r *sectionReader) parse(parser func(buf []byte) (rest []byte, err error)) {
 	if len(r.buf) < r.ahead {
 		r.fill()
@@ -93,7 +95,10 @@ func (r *sectionReader) fill() {
 	if n == 0 || r.err != nil {
 		return
 	}
-	r.buf = append(make([]byte, 0, had+n), r.buf...)[:had+n]
+	if !r.reuse || cap(r.memory) < had+n {
+		r.memory = make([]byte, 0, had+n)
+	}
+	r.buf = append(r.memory, r.buf...)[:had+n]
 	if _, err := r.from.ReadAt(r.buf[had:], r.entry.off+r.parsed+int64(had)); err != nil && err != io.EOF {
 		r.err = err
 	}

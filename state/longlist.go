@@ -86,10 +86,14 @@ func (l *lists) dropFront(s *Scope) {
 	}
 }
 
-// readChunk returns the number of elements of a chunk and their bytes, which the caller may keep.
-func (l *lists) readChunk(key []byte) (n uint64, elements []byte) {
+// readChunk returns the number of elements of a chunk and their bytes. These are in *buf, which is used again unless values may refer to it.
+func (l *lists) readChunk(key []byte, buf *[]byte) (n uint64, elements []byte) {
 	found, err := l.b.cold.disk.Get(l.long.chunks.at(key), func(value []byte) (err error) {
-		n, elements, err = readLength(bytes.Clone(value))
+		if !l.value.PointerFree() {
+			*buf = nil
+		}
+		*buf = append((*buf)[:0], value...)
+		n, elements, err = readLength(*buf)
 		return err
 	})
 	if mustDisk(err); !found {
@@ -112,10 +116,11 @@ func (l *lists) readElement(f flags, buf []byte, v unsafe.Pointer, now flow.Time
 
 // allOfFront yields the elements of f, and reports whether the loop goes on.
 func (l *lists) allOfFront(f listFront, yield func(v unsafe.Pointer) bool) bool {
+	var buf []byte
 	version := l.version
 	for i := f.from; i < f.to; i++ {
 		v := l.value.New()
-		for n, rest := l.readChunk(f.chunk(i)); n > 0; n-- {
+		for n, rest := l.readChunk(f.chunk(i), &buf); n > 0; n-- {
 			var err error
 			_, rest, err = l.readElement(l.life.flags(), rest, v, 0)
 			if mustDisk(err); !yield(v) || l.version != version {
@@ -130,7 +135,7 @@ func (l *lists) allOfFront(f listFront, yield func(v unsafe.Pointer) bool) bool 
 func (l *lists) trimFront(key string, f listFront, now flow.Time) listFront {
 	for f.n > 0 && l.life.expired(f.oldest, now) {
 		v := l.value.New()
-		n, alive := l.readChunk(f.chunk(f.from))
+		n, alive := l.readChunk(f.chunk(f.from), &l.long.buf)
 		for ; n > 0; n, f.n = n-1, f.n-1 {
 			stamp, rest, err := l.readElement(stamped, alive, v, now)
 			mustDisk(err)
@@ -165,10 +170,11 @@ func (l *lists) trimFronts(now flow.Time, budget int) {
 	}
 }
 
-// shedIfShort is called before each append, because one call of a function may append more than there is memory for.
+// shedIfShort is called before each append, because one call of a function may append more than there is memory for. A list that has a front
+// goes on to it, and leaves the memory to other keys.
 func (l *lists) shedIfShort(s *Scope) {
 	c, head := l.b.cold, l.head(s)
-	if c.news++; head != nil && l.long.loops == 0 && c.measureIfDue() && c.short() {
+	if c.news++; head != nil && l.long.loops == 0 && c.measureIfDue() && (c.short() || l.front(s).n > 0) {
 		l.shed(s.shard, s.row)
 	}
 }
@@ -292,6 +298,7 @@ func (fs *frozenFronts) copy(view DiskView, f listFront, rest []byte, out func([
 func (l *lists) loadLarge(in *sectionReader, shard int, changed Hashes, now moment) error {
 	var f flags
 	var keys uint32
+	in.reuse = l.value.PointerFree() // a key is copied into its row before more is parsed
 	in.parse(func(buf []byte) (rest []byte, err error) {
 		f, keys, rest, err = readHead(buf)
 		return rest, err

@@ -320,7 +320,7 @@ func (s *RawTable) Restore(r *Restore, operator, name string) error {
 		s.cold.changes.begin(r.shared())
 	}
 	return r.entries(operator, name, s.Format(), s.groups, func(group int, body []byte, changed Hashes) error {
-		return s.load(group-s.groups.From, body, changed)
+		return s.load(group-s.groups.From, body, changed.of(group, int(s.max)))
 	})
 }
 
@@ -334,7 +334,7 @@ func (s *RawTable) load(shard int, body []byte, changed Hashes) error {
 	if err != nil {
 		return err
 	}
-	k := s.keys.newKey()
+	k, scratch := s.keys.newKey(), s.value.New()
 	for i := range n {
 		if s.cold != nil && i%loadedRows == 0 {
 			s.cold.makeRoom()
@@ -353,6 +353,12 @@ func (s *RawTable) load(shard int, body []byte, changed Hashes) error {
 		fresh := false
 		g := s.shardOf(hash)
 		here := g >= 0 && g < len(s.shards) && (shard < 0 || g == shard)
+		if here && s.cold != nil && s.cold.loading && s.cold.spilled && !s.keys.hasNaN(k) {
+			if rest, err = s.loadCold(hash, k, scratch, rest); err != nil {
+				return fmt.Errorf("%w: value of entry %d of %d: %w", ErrDamaged, i, n, err)
+			}
+			continue
+		}
 		if here {
 			v, fresh = s.Upsert(hash, k)
 		}

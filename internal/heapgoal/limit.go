@@ -9,6 +9,7 @@ import (
 // budget is memory whose owner keeps count of it.
 type budget struct {
 	bytes, used func() int64
+	outside     atomic.Int64 // bytes that were alive and not counted by used, at the collection before
 }
 
 var (
@@ -37,7 +38,7 @@ func SetLimit(bytes int64) {
 //
 // One budget counts, the latest, until release is called. Hold has no effect in a process that has not called Set.
 func Hold(bytes, used func() int64) (release func()) {
-	b := &budget{bytes, used}
+	b := &budget{bytes: bytes, used: used}
 	held.Store(b)
 	adjust()
 	return func() {
@@ -63,7 +64,10 @@ func adjust() {
 	limit := ceiling.Load()
 	if b := held.Load(); b != nil {
 		overhead := at(2) - at(3) - at(4) - at(5) // stacks, the runtime's own tables, gaps between objects
-		limit = min(limit, limitFor(b.bytes(), b.used(), at(1), overhead)/limitStep*limitStep)
+		// What was allocated or freed during a collection looks alive once. It must not raise the limit, which would make more of it.
+		now := at(1) - b.used()
+		outside := min(now, b.outside.Swap(now))
+		limit = min(limit, limitFor(b.bytes(), outside, at(1), overhead)/limitStep*limitStep)
 	}
 	if limit != at(0) {
 		debug.SetMemoryLimit(limit)
@@ -71,6 +75,6 @@ func adjust() {
 }
 
 // limitFor is the budget, or more where that leaves too little room for garbage. What is alive outside the budget may double, as it does without one.
-func limitFor(budget, used, live, overhead int64) int64 {
-	return max(budget, overhead+live+max(live-used-budget/8, budget/8, least))
+func limitFor(budget, outside, live, overhead int64) int64 {
+	return max(budget, overhead+live+max(outside-budget/8, budget/8, least))
 }

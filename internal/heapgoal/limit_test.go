@@ -12,7 +12,7 @@ func TestLimitFor(t *testing.T) {
 		{"a job on the heap beside them may double", 560, 1660, 2660},
 		{"a key that is larger than the budget", 1000, 1000, 1100},
 	} {
-		if got := limitFor(800<<20, c.used<<20, c.live<<20, 0) >> 20; got != c.want {
+		if got := limitFor(800<<20, (c.live-c.used)<<20, c.live<<20, 0) >> 20; got != c.want {
 			t.Errorf("%s: %d MiB, want %d", c.name, got, c.want)
 		}
 	}

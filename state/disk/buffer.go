@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"sync"
 
 	"github.com/weirstream/weir/flow"
 )
@@ -32,13 +33,35 @@ type buffer struct {
 	indexed int // bytes of data that are in slots
 }
 
+// spare has the memory of earlier buffers, by the binary logarithm of its size. Without it, each byte that is written would make two of garbage.
+var spare [21]sync.Pool
+
+func allocate(size int) []byte {
+	class := bits.Len(uint(size - 1))
+	if class >= len(spare) {
+		return make([]byte, 0, size)
+	}
+	if b, ok := spare[class].Get().(*[]byte); ok {
+		return (*b)[:0]
+	}
+	return make([]byte, 0, 1<<class)
+}
+
+func recycle(b []byte) {
+	if class := bits.Len(uint(cap(b) - 1)); class < len(spare) {
+		spare[class].Put(&b)
+	}
+}
+
 func (b *buffer) empty() bool { return b.n == 0 }
 
 // add returns by how many bytes the buffer's memory has grown.
 func (b *buffer) add(key []byte, kind byte, value []byte) (grown int) {
 	had := cap(b.data)
 	if need := len(b.data) + len(key) + len(value) + 2*binary.MaxVarintLen32 + 1; need > had {
-		b.data = append(make([]byte, 0, max(need, 2*had)), b.data...)
+		old := b.data
+		b.data = append(allocate(need), old...)
+		recycle(old)
 	}
 	d := binary.AppendUvarint(binary.AppendUvarint(b.data, uint64(len(key))), uint64(len(value)+1))
 	b.data = append(append(append(d, key...), kind), value...)

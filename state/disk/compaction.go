@@ -63,6 +63,7 @@ func (a *area) flushOnly(p *partition) bool {
 	})
 	a.buffered -= cap(p.buffer.data)
 	p.tree.buffered -= cap(p.buffer.data)
+	recycle(p.buffer.data)
 	p.buffer = buffer{}
 	fresh := a.finishRun(w, p.tree, nil)
 	if len(fresh) == 0 {
@@ -180,6 +181,7 @@ func (a *area) replace(p *partition, runs []*run) {
 	case len(t.partitions) > 1:
 		i := t.search(p.from)
 		t.partitions = slices.Delete(t.partitions, i, i+1)
+		t.starts = slices.Delete(t.starts, max(i, 1)-1, max(i, 1))
 		t.partitions[0].from = nil
 	}
 }
@@ -189,5 +191,6 @@ func (t *tree) insertBehind(p *partition, runs []*run) {
 	at := t.search(p.from) + 1
 	for i, r := range runs {
 		t.partitions = slices.Insert(t.partitions, at+i, &partition{span: span{r.first, []*run{r}}, tree: t})
+		t.starts = slices.Insert(t.starts, at+i-1, abbreviate(r.first))
 	}
 }

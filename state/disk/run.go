@@ -37,6 +37,7 @@ type run struct {
 	separators  []byte      // of each page: a short key behind all keys of the page before, and not behind the page's first
 	filter      []byte      // nil: any key may be there
 	first, last []byte      // keys
+	least, most uint64      // the same, abbreviated
 	entries     int         // with the tombstones
 	tombstones  int
 }
@@ -52,10 +53,22 @@ func (r *run) memory() int64 {
 
 // pageOf is the only page that may have key.
 func (r *run) pageOf(key []byte) int {
-	key = key[tableBytes:]
-	return sort.Search(len(r.pages)-2, func(i int) bool {
-		return bytes.Compare(r.separators[r.pages[i+1].separator:r.pages[i+2].separator], key) > 0
-	})
+	behind := func(page int) bool {
+		return bytes.Compare(r.separators[r.pages[page].separator:r.pages[page+1].separator], key[tableBytes:]) > 0
+	}
+	// Most keys begin with a hash, so their place can be guessed. That spares the cache misses of a search through all pages.
+	const near = 2
+	from, to := 0, len(r.pages)-1
+	if short := abbreviate(key); r.least <= short && short < r.most {
+		guess := int(float64(short-r.least) / float64(r.most-r.least) * float64(to))
+		if guess > near && !behind(guess-near) {
+			from = guess - near
+		}
+		if guess+near < to && behind(guess+near) {
+			to = guess + near
+		}
+	}
+	return from + sort.Search(to-from-1, func(i int) bool { return behind(from + i + 1) })
 }
 
 // runWriter builds runs in memory, one after the other.
@@ -137,6 +150,7 @@ func (w *runWriter) finish() (*run, []byte) {
 	r.pages = append(r.pages, pageStart{uint32(len(data)), uint32(len(r.separators))})
 	w.run, w.data = run{pages: r.pages[:0], separators: r.separators[:0]}, data[:0]
 	r.pages, r.separators = slices.Clone(r.pages), append([]byte(nil), r.separators...)
+	r.least, r.most = abbreviate(r.first), abbreviate(r.last)
 	if w.filter {
 		r.filter = w.bloom.Finish(make([]byte, 0, r.entries*int(filterPolicy)/8+filterSlack))
 	}
@@ -158,7 +172,7 @@ type cursor struct {
 
 // get is the version of key in r, or nil. It is valid until the next call.
 func (c *cursor) get(r *run, key []byte) (version, error) {
-	if r.filter != nil && !filterPolicy.MayContain(sstable.TableFilter, r.filter, key) || before(key, r.first) || before(r.last, key) {
+	if short := abbreviate(key); short < r.least || short > r.most || r.filter != nil && !filterPolicy.MayContain(sstable.TableFilter, r.filter, key) {
 		return nil, nil
 	}
 	if err := c.open(r, key); err != nil || !c.block.SeekGE(key) || !bytes.Equal(c.block.Key().UserKey, key) {

@@ -8,6 +8,7 @@ import (
 // tree is the entries of one table.
 type tree struct {
 	partitions []*partition // in the order of their keys; never none
+	starts     []uint64     // the abbreviated first keys of all partitions but the first
 	frozen     []span       // the partitions as views have them; nil after a change
 	bytes      int64        // of all runs
 	buffered   int          // bytes in write buffers
@@ -35,8 +36,13 @@ func newTree() *tree {
 
 // search is the number of the partition of key.
 func (t *tree) search(key []byte) int {
-	rest := t.partitions[1:]
-	return sort.Search(len(rest), func(i int) bool { return bytes.Compare(rest[i].from, key) > 0 })
+	if key == nil {
+		return 0
+	}
+	short := abbreviate(key)
+	return sort.Search(len(t.starts), func(i int) bool {
+		return t.starts[i] > short || t.starts[i] == short && bytes.Compare(t.partitions[i+1].from, key) > 0
+	})
 }
 
 func (t *tree) partitionOf(key []byte) *partition { return t.partitions[t.search(key)] }
