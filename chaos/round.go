@@ -64,10 +64,13 @@ func (r *Run) ledgerOf(round int) ledger.Config {
 		Output: filepath.Join(o.Dir, "output", fmt.Sprintf("round-%d", round)),
 	}
 	if o.onDisk(round) {
-		c.Keys = max(c.Keys, c.Count/2)
+		c.Keys, c.Ballast = max(c.Keys, diskKeys), min(diskBytes/c.Count+1, 4<<10)
 	}
 	return c
 }
+
+// A job with state on disk has so many keys that a checkpoint finds few of them changed, and in the end so many bytes of state: 8 times a node's budget.
+const diskKeys, diskBytes = 20_000, 32 << 20
 
 // onDisk says whether the job of a round has its state on disk: two of four do, one of which is a program.
 func (o *Options) onDisk(round int) bool { return o.Disk && round%4 >= 2 }
@@ -85,7 +88,7 @@ func (r *Run) jobSettings() map[string]string {
 func params(c ledger.Config) map[string]string {
 	return map[string]string{
 		"seed": strconv.FormatUint(c.Seed, 10), "count": strconv.FormatInt(c.Count, 10), "rate": strconv.FormatInt(c.Rate, 10),
-		"keys": strconv.FormatInt(c.Keys, 10), "output": c.Output,
+		"keys": strconv.FormatInt(c.Keys, 10), "output": c.Output, "ballast": strconv.FormatInt(c.Ballast, 10),
 	}
 }
 

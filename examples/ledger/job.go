@@ -65,6 +65,8 @@ type Config struct {
 	Rate   int64  // events a second by the clock on the wall; 0 for as fast as possible
 	Keys   int64
 	Output string // directory of the entries
+	// Ballast is how many bytes of state each event leaves behind; it changes no entry.
+	Ballast int64
 }
 
 func (c Config) check() error {
@@ -75,6 +77,8 @@ func (c Config) check() error {
 		return fmt.Errorf("ledger: rate %d is below 0", c.Rate)
 	case c.Keys < 1 || c.Keys > maxKeys:
 		return fmt.Errorf("ledger: keys %d is not from 1 to %d", c.Keys, maxKeys)
+	case c.Ballast < 0 || c.Ballast > maxBallast:
+		return fmt.Errorf("ledger: ballast %d is not from 0 to %d", c.Ballast, maxBallast)
 	case c.Output == "":
 		return errors.New("ledger: output: the directory of the entries is missing")
 	}
@@ -106,7 +110,7 @@ func build(c Config, fill func(n int64, v *Event) stream.Time) *stream.Job {
 	byKey := func(s stream.Stream[Event]) stream.Keyed[int64, Event] {
 		return stream.KeyBy(s, func(v *Event) int64 { return v.Key })
 	}
-	checked := stream.ProcessKeyed(byKey(all), newChecks, stream.Name("checks"), stream.UID("checks"))
+	checked := stream.ProcessKeyed(byKey(all), checksWithBallast(c.Ballast), stream.Name("checks"), stream.UID("checks"))
 	windows := stream.AggregateWindow(
 		stream.KeyBy(checked, func(v *Event) int64 { return group(v.Key) }).Window(stream.TumblingWindow(millis(windowMillis))),
 		stream.Aggregate[Event, tally]{Add: (*tally).add, Merge: (*tally).merge}, tumblingEntry,
@@ -150,6 +154,7 @@ func Job() node.Job {
 			{Name: "rate", Default: "20000", Doc: "events a second by the clock on the wall; 0 for as fast as possible"},
 			{Name: "keys", Default: "100", Doc: "how many keys the events have"},
 			{Name: "output", Default: "output/ledger", Doc: "directory of the entries, JSON lines"},
+			{Name: "ballast", Default: "0", Doc: "bytes of state that each event leaves behind, to outgrow memory"},
 		},
 		Build: func(p map[string]string) (*stream.Job, error) {
 			c, err := parse(p)
@@ -195,7 +200,7 @@ func parse(p map[string]string) (Config, error) {
 		}
 		return n
 	}
-	c := Config{Seed: uint64(integer("seed", 0)), Count: integer("count", 1), Rate: integer("rate", 0), Keys: integer("keys", 1), Output: values["output"]}
+	c := Config{Seed: uint64(integer("seed", 0)), Count: integer("count", 1), Rate: integer("rate", 0), Keys: integer("keys", 1), Output: values["output"], Ballast: integer("ballast", 0)}
 	if len(errs) == 0 {
 		return c, c.check()
 	}
