@@ -42,7 +42,7 @@ type coldTimers[K, N comparable] struct {
 }
 
 const (
-	// timerBytes is about what a timer takes.
+	// timerBytes is about what a timer takes, without what its key refers to.
 	timerBytes = 64
 	// maxStale is how many loaded timers are dropped from the disk at once.
 	maxStale = 1 << 16
@@ -95,7 +95,7 @@ func (ts *Timers[K, N]) clearMemory() {
 }
 
 // batch is how many timers are loaded at once.
-func (c *coldTimers[K, N]) batch() int { return c.disk.Piece() / timerBytes }
+func (c *coldTimers[K, N]) batch() int { return c.disk.Piece() / (timerBytes + c.keyBytes) }
 
 // aim makes t the timer that key is of, and returns its position.
 func (c *coldTimers[K, N]) aim(t Timer[K, N]) (position []byte) {
