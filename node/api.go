@@ -276,6 +276,8 @@ func (a *api) Submit(_ context.Context, s web.Submission) (string, error) {
 		return "", &web.NotLeader{Leader: a.leader()}
 	case errors.Is(err, errUncertain):
 		return "", web.Unavailablef("%v: submit it again with the same key", err)
+	case errors.Is(err, errFetch):
+		return "", programError(err)
 	case errors.Is(err, metadata.ErrExists):
 		return "", web.Conflictf("%v", err)
 	case err != nil:

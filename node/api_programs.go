@@ -130,7 +130,7 @@ func (a *api) Complete(ctx context.Context, digest string, c web.Completion) (we
 	}
 	e.Keep, e.Uploaded = c.Keep || known.Keep, a.p.clock.Now()
 	if err := a.p.host.library.Add(e); err != nil {
-		return web.Executable{}, err
+		return web.Executable{}, programError(err)
 	}
 	a.p.log.Info("a program was handed to the cluster", "name", e.Name, "digest", digest, "bytes", e.Size, "weir", e.Weir)
 	return executableOf(e), nil
@@ -165,7 +165,10 @@ func (h *host) look(ctx context.Context, digest, name string, other bool) (progr
 	}
 	defer done()
 	refuse := func(err error) (programs.Executable, error) {
-		if _, missing := h.library.Get(digest); missing == nil { // for nodes of another platform it is right
+		if ctx.Err() != nil || errors.Is(err, errFetch) { // the file is not to blame, and the client may be asking again through another node
+			return e, web.Unavailablef("%v", err)
+		}
+		if _, missing := h.library.Get(digest); !errors.Is(missing, programs.ErrNotFound) { // for nodes of another platform it is right
 			return e, web.Invalidf("%v", err)
 		}
 		if gone := h.library.Delete(digest); gone != nil {

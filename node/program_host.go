@@ -147,11 +147,14 @@ func (h *host) copy(digest string) (path string, done func(), _ error) {
 	return path, func() { release(); forget() }, nil
 }
 
+// errFetch marks trouble of the store or of this node, for which the program and its user are not to blame.
+var errFetch = errors.New("the program cannot be fetched")
+
 // begin starts a program that has no job yet.
 func (h *host) begin(ctx context.Context, digest string) (_ *readyProgram, err error) {
 	path, done, err := h.copy(digest)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", errFetch, err)
 	}
 	defer func() {
 		if err != nil {

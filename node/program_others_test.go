@@ -1,6 +1,9 @@
 package node
 
 import (
+	"context"
+	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -37,5 +40,27 @@ func TestCompleteAgain(t *testing.T) {
 	}
 	if _, err := a.Complete(a.ctx, digest("b"), web.Completion{}); err == nil {
 		t.Error("an executable for another platform is taken for one that can be run alone")
+	}
+}
+
+// A completion whose client has gone leaves the pieces for its repetition. An executable without its pieces is never called complete.
+func TestCompletionBrokenOff(t *testing.T) {
+	a := startNode(t, nil).leads(1)
+	e, err := a.Upload(a.ctx, os.Args[0], false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	library := a.p.host.library
+	if err := library.Store.Delete("programs/" + e.Digest + "/program.json"); err != nil { // as before the completion
+		t.Fatal(err)
+	}
+	gone, cancel := context.WithCancel(a.ctx)
+	cancel()
+	a.api.Complete(gone, e.Digest, web.Completion{})
+	if have, err := library.Have(e.Digest); err != nil || len(have) != programs.Pieces(e.Size) {
+		t.Errorf("pieces %v, %v", have, err)
+	}
+	if err := library.Add(programs.Executable{Digest: strings.Repeat("a", 64), Size: 1}); !errors.Is(err, programs.ErrNotFound) {
+		t.Errorf("without pieces: %v", err)
 	}
 }

@@ -148,8 +148,15 @@ var ErrDamaged = errors.New("it was changed or cut short on its way: send it aga
 
 func short(digest string) string { return digest[:min(12, len(digest))] }
 
-// Add says that an executable is complete.
+// Add says that an executable is complete. It is ErrNotFound if pieces were deleted while the executable was checked.
 func (l Library) Add(e Executable) error {
+	have, err := l.Have(e.Digest)
+	if err != nil {
+		return err
+	}
+	if len(have) < Pieces(e.Size) {
+		return fmt.Errorf("executable %s was removed meanwhile, send it again: %w", short(e.Digest), ErrNotFound)
+	}
 	b, err := json.Marshal(e)
 	if err != nil {
 		return err
