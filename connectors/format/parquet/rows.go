@@ -15,7 +15,7 @@ import (
 // RowWriter writes whole files of rows that have the types of SQL, nested ones too. All columns are optional.
 type RowWriter struct {
 	out     output
-	writer  *parquet.Writer
+	writer  *parquet.GenericWriter[any]
 	fields  []*shredder
 	columns [][]parquet.Value // of the present row
 	row     [1]parquet.Row
@@ -33,7 +33,7 @@ func NewRowWriter(fields []types.Field, codec string) (*RowWriter, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.fields, w.writer = root.children, parquet.NewWriter(&w.out, append(options, parquet.NewSchema("row", schema))...)
+	w.fields, w.writer = root.children, parquet.NewGenericWriter[any](&w.out, append(options, parquet.NewSchema("row", schema))...)
 	return w, nil
 }
 
