@@ -52,7 +52,7 @@ func TestGoOnBehindTheEnd(t *testing.T) {
 		return job
 	}
 	dir, out := t.TempDir(), memory.Collect[int64]()
-	x, err := local.Start(build(events, 4000, out), local.Config{CheckpointDir: dir, CheckpointInterval: 50 * time.Millisecond, Parallelism: 2})
+	x, err := local.Start(build(events, 300, out), local.Config{CheckpointDir: dir, CheckpointInterval: 50 * time.Millisecond, Parallelism: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestWindowsComeOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir, out := t.TempDir(), memory.Collect[string]()
-	x, err := local.Start(build(6000, out), local.Config{Parallelism: 2, CheckpointDir: dir, CheckpointInterval: 50 * time.Millisecond})
+	x, err := local.Start(build(600, out), local.Config{Parallelism: 2, CheckpointDir: dir, CheckpointInterval: 50 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

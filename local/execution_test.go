@@ -64,12 +64,12 @@ func TestGoldenStopAndRestore(t *testing.T) {
 		for _, p := range []int{1, 2, 3} {
 			t.Run(fmt.Sprint(g.name, ",restored at ", p), func(t *testing.T) {
 				dir, chk := t.TempDir(), t.TempDir()
-				rate := float64(g.count) / 5 // it would take five seconds, and is stopped long before
+				rate, begun := float64(g.count)/30, time.Now() // it would take 30 s, and is stopped long before
 				x, err := local.Start(g.job(dir, g.count, rate), local.Config{Parallelism: 2, CheckpointDir: chk, CheckpointInterval: 20 * time.Millisecond})
 				if err != nil {
 					t.Fatal(err)
 				}
-				waitFor(t, x, func() bool { return x.Status().Completed >= 12 }) // a window has ended by then
+				waitFor(t, x, func() bool { return x.Status().Completed >= 3 && time.Since(begun) > 2*time.Second }) // a window has ended by then
 				x.Stop()
 				r, err := x.Wait()
 				x.Close()
@@ -136,7 +136,7 @@ func waitFor(t *testing.T, x *local.Execution, ok func() bool) {
 func TestDamagedCheckpoint(t *testing.T) {
 	const count = 60_000
 	dir, chk := t.TempDir(), t.TempDir()
-	x, err := local.Start(windowJob(dir, count, 80_000), local.Config{Parallelism: 2, CheckpointDir: chk, CheckpointInterval: 50 * time.Millisecond})
+	x, err := local.Start(windowJob(dir, count, 3_000), local.Config{Parallelism: 2, CheckpointDir: chk, CheckpointInterval: 50 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
 )
 
 // TestCompleteAgain: an executable that is handed over once more keeps its jobs, and those for other platforms that have no successor.
@@ -46,7 +47,11 @@ func TestCompleteAgain(t *testing.T) {
 // A completion whose client has gone leaves the pieces for its repetition. An executable without its pieces is never called complete.
 func TestCompletionBrokenOff(t *testing.T) {
 	a := startNode(t, nil).leads(1)
-	e, err := a.Upload(a.ctx, os.Args[0], false)
+	c, err := client.New(client.Config{Addresses: []string{a.p.url(a.p.httpAt)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := c.Upload(a.ctx, os.Args[0], false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +61,7 @@ func TestCompletionBrokenOff(t *testing.T) {
 	}
 	gone, cancel := context.WithCancel(a.ctx)
 	cancel()
-	a.api.Complete(gone, e.Digest, web.Completion{})
+	a.Complete(gone, e.Digest, web.Completion{})
 	if have, err := library.Have(e.Digest); err != nil || len(have) != programs.Pieces(e.Size) {
 		t.Errorf("pieces %v, %v", have, err)
 	}
