@@ -90,7 +90,7 @@ RACY = $(shell git grep -lE '^[[:space:]]*go [a-z]|\.Go.func|sync\.|atomic\.' --
          | xargs -n1 dirname | sort -u | sed 's|^|./|') ./local
 
 race: ## the short tests of the packages with goroutines, or of PKG=, under the race detector
-	GORACE='suppressions="$(CURDIR)/tools/race.supp"' CGO_ENABLED=1 go test -race -short -timeout 30m $(if $(filter command line,$(origin PKG)),$(PKG),$(RACY))
+	CGO_ENABLED=1 go test -race -short -timeout 30m $(if $(filter command line,$(origin PKG)),$(PKG),$(RACY))
 
 sim: ## simulate a cluster: SEED=n for one schedule and its trace, else SEEDS=200 of them
 ifdef SEED

@@ -79,7 +79,7 @@ func (n *Node) lookAtLeader() {
 
 func (n *Node) announce(l Leadership) {
 	n.mu.Lock()
-	n.current = l
+	n.current, n.settled = l, n.raftAt
 	close(n.changed)
 	n.changed = make(chan struct{})
 	n.mu.Unlock()

@@ -71,6 +71,7 @@ type Node struct {
 	peers   []peer
 	control map[string]string // control addresses by node id
 	raftAt  map[string]string // raft addresses by node id
+	settled map[string]string // those of raftAt that this node may use while it leads: see ServerAddr
 	gone    []string
 	current Leadership
 	changed chan struct{} // closed at the next change of current
@@ -149,10 +150,16 @@ func (n *Node) raftConfig(log raftLog) *raft.Config {
 
 // ServerAddr implements raft.ServerAddressProvider: a server is where gossip shows it; where the log says it was, if
 // gossip does not.
+//
+// A leader reaches a server that moves during its term only once the log has the new address. hashicorp/raft has a data race if an append
+// succeeds while the address is changed. A leader that needs this server for its majority steps down, and then goes by gossip again.
 func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if a := n.raftAt[string(id)]; a != "" {
+		if n.current.IsLeader && n.settled[string(id)] != a {
+			return "", fmt.Errorf("node %s has just appeared at %s", id, a)
+		}
 		return raft.ServerAddress(a), nil
 	}
 	return "", fmt.Errorf("gossip does not show node %s", id)

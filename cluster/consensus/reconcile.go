@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -40,7 +41,9 @@ func (n *Node) reconcile() {
 				plan = newCensus(n.cfg.NodeID, n.cfg.RemoveDeadAfter)
 			}
 			led = true
+			n.settleAddresses()
 			n.change(plan)
+			n.settleAddresses()
 		case !n.Bootstrapped():
 			f, now := n.founders(), n.cfg.Clock.Nanos()
 			if !slices.Equal(f, wish) {
@@ -64,6 +67,20 @@ func (n *Node) reconcile() {
 		}
 		tick.Stop()
 	}
+}
+
+// settleAddresses lets the leader use each address of gossip that the log does not contradict.
+func (n *Node) settleAddresses() {
+	servers := n.servers()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	settled := maps.Clone(n.raftAt)
+	for _, s := range servers {
+		if id := string(s.ID); settled[id] != string(s.Address) && settled[id] != n.settled[id] {
+			delete(settled, id)
+		}
+	}
+	n.settled = settled
 }
 
 func (n *Node) founders() []raft.Server {
