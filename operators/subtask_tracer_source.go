@@ -42,6 +42,7 @@ type TraceCarrier interface {
 type sampler[T any] struct {
 	predicate func(v *T) bool
 	parent    func(v *T) string
+	rows      func(v *T) (int, flow.Trace)
 	bundles   bool
 	carriers  bool
 
@@ -58,6 +59,10 @@ func (s *Source[T]) TraceIf(predicate func(v *T) bool) { s.sampler.predicate = p
 // TraceParent has the source go on with the traces that records bring. parent is a record's W3C traceparent, or "". It is called before
 // Open.
 func (s *Source[T]) TraceParent(parent func(v *T) string) { s.sampler.parent = parent }
+
+// TraceRows is TraceParent for a source of Bundles, where spans are exported. first is the first row of v that brings a sampled trace context,
+// with that context; the number of rows if there is none. It is called before Open.
+func (s *Source[T]) TraceRows(first func(v *T) (row int, from flow.Trace)) { s.sampler.rows = first }
 
 // Read implements SourceHead.
 func (s *Source[T]) Read() int64 { return s.sampler.read }
@@ -88,7 +93,7 @@ func (s *sampler[T]) plan(t *Tracer, most int, now flow.Time) (n int, watch bool
 
 // looks reports whether a record's content may begin a trace now.
 func (s *sampler[T]) looks() bool {
-	return s.begun < s.want.PerSecond && (s.predicate != nil || s.parent != nil || s.carriers && s.want.Exported)
+	return s.begun < s.want.PerSecond && (s.predicate != nil || s.parent != nil || (s.carriers || s.rows != nil) && s.want.Exported)
 }
 
 // skip is how many records pass before Every chooses one; -1 for all.
@@ -106,6 +111,9 @@ func (s *sampler[T]) choose(v *T) (from flow.Trace, ok bool) {
 			from, ok = flow.ParseTraceParent(s.parent(v))
 		} else if s.carriers && s.want.Exported {
 			from, ok = flow.ParseTraceParent(any(v).(TraceCarrier).TraceParent())
+		} else if s.rows != nil {
+			row, parent := s.rows(v)
+			from, ok = parent, row == 0
 		}
 		ok = ok || s.predicate != nil && s.predicate(v)
 	}
@@ -148,6 +156,10 @@ func (s *Source[T]) watch(v *T, t flow.Time) {
 func (s *Source[T]) nextTraced(b Bundle, n int) int {
 	if skip := s.sampler.skip(); skip >= 0 {
 		n = int(min(int64(n), skip))
+	}
+	if s.sampler.rows != nil && s.sampler.looks() {
+		row, _ := s.sampler.rows(any(b).(*T))
+		n = min(n, row)
 	}
 	for i := 0; i < n && s.sampler.want.Search != nil; i++ {
 		if s.sought(b.Cut(i, i+1)) {

@@ -23,18 +23,11 @@ type inWindow struct {
 func (f *windowAdapter[K, T, A, O]) trace(t *Tracer, v any, at flow.Time, event bool) {
 	key := f.spec.Key(v.(*T))
 	t.IfHeld(func() { f.links.Keep(t, key, inWindow{at, event}, forWindow) })
-	if f.slices == nil || !event {
-		return
+	if f.slices != nil {
+		f.showSlice(t, key, at)
+	} else {
+		f.showPanes(t, key)
 	}
-	t.ShowState(func(show func(string, any)) {
-		var acc *A
-		for _, s := range f.slices.live {
-			if s.Contains(at) {
-				acc = (*A)(s.table.Get(f.spec.KeyType.Hash(&key), unsafe.Pointer(&key)))
-			}
-		}
-		show("accumulator", acc)
-	})
 }
 
 // fireTraced emits the result of a window whose key has traced records.
@@ -47,6 +40,7 @@ func fireTraced[K comparable](l *Links[K, inWindow], f *Firing[K], emit func()) 
 func (g *CoGroup[K, L, R, O]) Trace(t *Tracer, input int, v any, at flow.Time) {
 	key := keyOfEither(input, v, g.spec.Left.Key, g.spec.Right.Key)
 	t.IfHeld(func() { g.links.Keep(t, key, inWindow{at, true}, forWindow) })
+	g.showState(t, key, at)
 }
 
 // Trace implements Traceable.
@@ -81,6 +75,8 @@ const maxJoinLinks = 8
 
 // Trace implements Traceable.
 func (j *Join[K, L, R, O]) Trace(t *Tracer, input int, v any, _ flow.Time) {
+	key := keyOfEither(input, v, j.spec.Left.Key, j.spec.Right.Key)
+	j.showState(t, key)
 	t.IfHeld(func() {
 		var held either[*L, *R]
 		if held.right = input == 1; held.right {
@@ -91,7 +87,6 @@ func (j *Join[K, L, R, O]) Trace(t *Tracer, input int, v any, _ flow.Time) {
 		if j.links.emit == nil {
 			j.links.emit = j.spec.Emit
 		}
-		key := keyOfEither(input, v, j.spec.Left.Key, j.spec.Right.Key)
 		if all := j.links.byKey[key]; len(all) == maxJoinLinks {
 			oldest := all[0].what
 			j.links.Take(key, func(x either[*L, *R]) bool { return x == oldest })

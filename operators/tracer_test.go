@@ -112,3 +112,15 @@ func TestHotKeys(t *testing.T) {
 		t.Errorf("%v, after a look at %d of a million keys", hot, asked)
 	}
 }
+
+func TestLongListShowsBothEnds(t *testing.T) {
+	store := newRecordStore[int]()
+	var list recordList
+	want := map[int]string{0: "", 1: "[0]", 5: "[0,1,2,3,4]", 1000: `[0,1,"… 996 more",998,999]`}
+	for n := range 1001 {
+		if text, ok := want[n]; ok && stateText(store.shown(list)) != text {
+			t.Errorf("got %s, want %s", stateText(store.shown(list)), text)
+		}
+		store.append(&list, &n, 0)
+	}
+}

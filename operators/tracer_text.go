@@ -63,12 +63,17 @@ func textBy(text func(v any) string, v any, limit int) string {
 	return preview.Cut(text(v), limit)
 }
 
-// stateText is "" for a state that is empty.
-func stateText(v any) string {
+// valueText is a value of a state as JSON.
+func valueText(v any) string {
 	if r, ok := v.(interface{ shown() any }); ok {
 		v = r.shown()
 	}
-	if text := preview.JSON(v, maxValue); text != "null" {
+	return preview.JSON(v, maxValue)
+}
+
+// stateText is "" for a state that is empty.
+func stateText(v any) string {
+	if text := valueText(v); text != "null" {
 		return text
 	}
 	return ""

@@ -2,6 +2,7 @@ package stream_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -53,6 +54,12 @@ func TestTraceThroughSteps(t *testing.T) {
 	type ints = stream.Stream[int]
 	x, second := stream.Name("x"), stream.TumblingWindow(time.Second)
 	pairs := func(_ *stream.WindowResult[int], l, r []int, out *stream.Collector[int]) { out.Emit(len(l) * len(r)) }
+	session := func(start, end flow.Time, sum int) string {
+		return fmt.Sprintf(`{"window":"[%v, %v)","accumulator":%d}`, start, end, sum)
+	}
+	values := func(s stream.Stream[stream.Change[int]]) ints {
+		return stream.Map(s.Filter(func(*stream.Change[int]) bool { return false }), func(c *stream.Change[int]) int { return c.Value })
+	}
 	for name, c := range map[string]struct {
 		step func(s ints) ints
 		want string
@@ -64,10 +71,16 @@ func TestTraceThroughSteps(t *testing.T) {
 		"window": {func(s ints) ints { return byParity(s).Window(second).Reduce(addInts, x) }, "x [accumulator: 1 → 8]|x, result 17|sink"},
 		"session": {func(s ints) ints {
 			return byParity(s).Window(stream.SessionWindow(3*time.Millisecond)).Reduce(addInts, x)
-		}, "x|x, result 16|sink"},
+		}, `x [windows: [` + session(1, 4, 1) + `] → [` + session(1, 4, 1) + `,` + session(7, 10, 7) + `]]|x, result 16|sink`},
 		"co-group": {func(s ints) ints {
-			return stream.CoGroup(byParity(s), byParity(s.Filter(func(n *int) bool { return *n < 7 })), second, pairs, x)
-		}, "x|x, result 3|sink"},
+			return stream.CoGroup(byParity(s), byParity(s.Filter(func(n *int) bool { return *n == 2 })), second, pairs, x)
+		}, "x [left: [1] → [1,7]] [right: → ]|x, result 0|sink"},
+		"top n": {func(s ints) ints {
+			return values(stream.TopN(byParity(s), 2, func(a, b *int) bool { return *a > *b }, x))
+		},
+			`x [top: [1] → [7,1]] {"Op":0,"Value":7}|filter`},
+		"keep earliest": {func(s ints) ints { return values(stream.KeepEarliest(byParity(s), x)) }, "x [kept: [1] → [1]]"},
+		"keep first":    {func(s ints) ints { return stream.KeepFirst(stream.KeyBy(s, func(n *int) int { return *n }), x) }, "x [seen: false → true] 7|sink"},
 		"timer": {func(s ints) ints { return stream.ProcessKeyed(byParity(s), laterByTimer, x) },
 			"x [v: 1 → 7] [l: [1] → [1,7]] [m: [[1,true]] → [[1,true],[7,true]]]|x, timer [v: 9 → 9] [l: → ] [m: → ] 107|sink"},
 		"async": {func(s ints) ints {
@@ -123,7 +136,7 @@ func TestTraceWaitsInAJoin(t *testing.T) {
 	if _, err := local.Run(t.Context(), job, local.Config{Parallelism: 1, Tracing: log}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := log.below(flow.SpanID{}), "source 7\njoin\njoin, match 707\nreduce [accumulator: 101 → 808] 808\nsink\n"; got != want {
+	if got, want := log.below(flow.SpanID{}), "source 7\njoin [left: [1] → [1,7]] [right: → ]\njoin, match 707\nreduce [accumulator: 101 → 808] 808\nsink\n"; got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }

@@ -46,7 +46,10 @@ func NewScan(spec ScanSpec) operators.Operator {
 	if _, ok := spec.Source.(interface{ JudgesRejects() }); ok { // such a source fails by itself where its table says so
 		policy = operators.Divert
 	}
-	return &scan{operators.NewSource[column.Batch](&scanned{spec.Source, spec}, w, policy), Out{Form: FormOf(spec.Calc.Types...)}}
+	rows := &scanned{Source: spec.Source, spec: spec}
+	source := operators.NewSource[column.Batch](rows, w, policy)
+	source.TraceRows(rows.firstTraced)
+	return &scan{source, Out{Form: FormOf(spec.Calc.Types...)}}
 }
 
 // scan is a source whose exchanges know of columns.
@@ -81,7 +84,8 @@ func (o *scanOut) Partition(spec operators.PartitionSpec, ship operators.Shipper
 // scanned is a source whose readers compute columns and watermarks.
 type scanned struct {
 	connectors.Source[column.Batch]
-	spec ScanSpec
+	spec   ScanSpec
+	traces TraceReader // the subtask's reader, if it is one
 }
 
 // Reader implements connectors.Source.
@@ -90,6 +94,7 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	if err != nil {
 		return nil, err
 	}
+	s.traces, _ = r.(TraceReader)
 	run := newRuntime(ctx.Clock)
 	m := &scanReader{Reader: r, clock: ctx.Clock, calc: s.spec.Calc.open(run), rowtime: s.spec.Rowtime, unit: MillisUnit(s.spec.TimeType)}
 	if s.spec.Watermark != nil {

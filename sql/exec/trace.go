@@ -90,6 +90,21 @@ func tupleText(values []string) string {
 	return "[" + strings.Join(values, ",") + "]"
 }
 
+// TraceReader is the reader of a table whose rows may bring W3C trace contexts.
+type TraceReader interface {
+	// FirstTraced is asked while a batch is emitted. rows are rising numbers of its rows. at is the first place in rows whose row has a
+	// sampled context, or len(rows).
+	FirstTraced(rows []int32) (at int, from flow.Trace)
+}
+
+// firstTraced is for operators.Source.TraceRows.
+func (s *scanned) firstTraced(b *column.Batch) (int, flow.Trace) {
+	if s.traces == nil {
+		return b.RowCount(), flow.Trace{}
+	}
+	return s.traces.FirstTraced(rowsOf(b))
+}
+
 // heldRows are the traced rows of one input that an operator holds, by their packed values in some columns of the result.
 type heldRows struct {
 	operators.Links[string, struct{}]
@@ -171,28 +186,23 @@ func (g *group) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 		g.out.hold(t, 0, v, g.spec.Keys, 0, forEnd)
 	}
 	key := string(g.key.Append(nil, b, g.spec.Keys, int(rowsOf(b)[0])))
-	t.ShowState(func(show func(string, any)) { show("aggregates", g.peek(key)) })
-}
-
-// peek is the results that a group has now; nil for a group without rows.
-func (g *group) peek(key string) (results any) {
-	v := g.table.find(key)
-	if v == nil || v.head().n <= 0 {
-		return nil
-	}
-	defer func() { _ = recover() }() // a result that cannot be computed yet, such as a sum that overflows, must not fail the job
-	columns := make([]column.Column, len(g.spec.Aggregates))
-	g.aggs.results([]unsafe.Pointer{v.memo}, columns)
-	var values []string
-	for k, t := range resultTypes(g.spec.Aggregates) {
-		values = append(values, valueText(&columns[k], t, 0))
-	}
-	return preview.Raw(tupleText(values))
+	t.ShowState(func(show showFunc) {
+		var results any
+		if kept := g.table.find(key); kept != nil && kept.head().n > 0 {
+			results = g.aggs.shown(kept.memo, g.spec.Aggregates)
+		}
+		show("aggregates", results)
+	})
 }
 
 // Trace implements operators.Traceable.
 func (j *join) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 	j.out.hold(t, input, v, upTo(len(j.side[input].Types)), input*len(j.spec.Left.Types), forMatch)
+	showKey(t, j.table, v, j.side[input].Types, j.side[input].Keys, func(kept *joined, show showFunc) {
+		for s, name := range []string{"left", "right"} {
+			show(name, j.side[s].rows.shown(&kept.sides[s], j.side[s].Types))
+		}
+	})
 }
 
 // Trace implements operators.Traceable.
@@ -202,21 +212,42 @@ func (o *temporal) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 	} else if !o.spec.Now {
 		o.out.hold(t, 0, v, o.all[0], 0, forWatermark)
 	}
+	side := []*Side{&o.spec.Left, &o.spec.Right}[input]
+	showKey(t, o.table, v, side.Types, side.Keys, func(kept *versions, show showFunc) {
+		show("waiting", shownPacked(len(kept.waiting), o.spec.Left.Types, func(i int) string { return kept.waiting[i].row }))
+		show("versions", shownPacked(len(kept.known), o.spec.Right.Types, func(i int) string { return kept.known[i].row }))
+	})
 }
 
 // Trace implements operators.Traceable.
 func (o *sessions) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	o.out.hold(t, 0, v, upTo(len(o.spec.Types)), 0, forWindow)
+	showKey(t, o.table, v, o.spec.Types, o.spec.Partition, func(kept *openSessions, show showFunc) {
+		show("sessions", operators.ListState(len(kept.all), func(i int) string {
+			s := &kept.all[i]
+			return windowText(s.start, s.end, "rows", o.rows.shown(&s.rows, o.spec.Types))
+		}))
+	})
 }
 
 // Trace implements operators.Traceable. The trace goes on with the next window of the row's key.
 func (o *panes) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	o.out.hold(t, 0, v, o.spec.Keys, 0, forWindow)
+	showKey(t, o.table, v, o.spec.Types, o.spec.Keys, func(kept *keyPanes, show showFunc) {
+		show("panes", operators.ListState(len(kept.all), func(i int) string {
+			p := &kept.all[i]
+			return windowText(p.start, p.end, "aggregates", o.aggs.shown(p.memo, o.spec.Aggregates))
+		}))
+	})
 }
 
 // Trace implements operators.Traceable.
 func (o *over) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	o.out.hold(t, 0, v, o.all, 0, forWatermark)
+	showKey(t, o.table, v, o.spec.Types, o.spec.Partition, func(kept *partition, show showFunc) {
+		show("waiting", shownPacked(len(kept.waiting), o.spec.Types, func(i int) string { return kept.waiting[i].row }))
+		show("aggregates", o.aggs.shown(kept.accs, o.spec.Aggregates))
+	})
 }
 
 // Trace implements operators.Traceable.
@@ -229,6 +260,23 @@ func (r *rank) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	if r.spec.Due >= 0 {
 		r.out.hold(t, 0, v, upTo(len(r.spec.Types)), 0, "for a place among the first rows, which the watermark decides")
 	}
+	showKey(t, r.table, v, r.spec.Types, r.spec.Partition, func(kept *ranked, show showFunc) {
+		show("top", r.rows.shown(&kept.rows, r.spec.Types))
+	})
+}
+
+// Trace implements operators.Traceable.
+func (o *last) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	showKey(t, o.table, v, o.spec.Types, o.spec.Key, func(kept *[]string, show showFunc) {
+		show("kept", shownPacked(len(*kept), o.spec.Types, func(i int) string { return (*kept)[i] }))
+	})
+}
+
+// Trace implements operators.Traceable.
+func (o *normalize) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	showKey(t, o.table, v, o.spec.Types, o.spec.Key, func(kept *lastRow, show showFunc) {
+		show("kept", shownPacked(min(1, len(kept.row)), o.spec.Types, func(int) string { return kept.row }))
+	})
 }
 
 // Trace implements operators.Traceable.

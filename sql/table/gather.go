@@ -20,6 +20,8 @@ type gathered[T any] struct {
 	start func(ctx connectors.ReaderContext, rows *formats.Rows) (src connectors.Source[T], add func(v *T) error, err error)
 	// open makes the function that changes the batches of a split before they go out; nil for none.
 	open func(split connectors.SplitReader[T]) (finish func(b *column.Batch), err error)
+	// traceParent is the W3C trace context that a record brings, or ""; nil where none does.
+	traceParent func(v *T) string
 }
 
 // checked makes one source, which finds the mistakes of the table, and its splits.
@@ -47,6 +49,7 @@ type gatheredReader[T any] struct {
 	ctx  connectors.ReaderContext
 	add  func(v *T) error
 	rows *formats.Rows // empty between two Polls
+	rowParents
 }
 
 func (r *gatheredReader[T]) Open(s connectors.Split) (connectors.SplitReader[column.Batch], error) {
@@ -74,7 +77,11 @@ type gatheredSplit[T any] struct {
 func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (connectors.Status, flow.Time, error) {
 	r := s.of
 	var failed error
+	r.reset()
 	status, next, err := s.SplitReader.Poll(column.BatchRows, func(v *T, _ flow.Time) {
+		if r.of.traceParent != nil {
+			r.note(r.of.traceParent(v), r.rows.Len())
+		}
 		if r.add == nil || failed != nil {
 			return
 		}

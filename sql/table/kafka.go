@@ -287,14 +287,15 @@ func (k *kafkaTable) source(columns []plan.Column) (connectors.Source[column.Bat
 			return nil, fmt.Errorf("column %s: messages have no metadata '%s'; there are %s", c.Name, c.Metadata, strings.Join(kafkaMetadata, ", "))
 		}
 	}
-	g := &gathered[struct{}]{types: ts, start: func(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[struct{}], func(*struct{}) error, error) {
+	g := &gathered[string]{types: ts, start: func(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[string], func(*string) error, error) {
 		r, err := k.reader(columns)
-		return kafka.Source(kafka.SourceConfig[struct{}]{
+		return kafka.Source(kafka.SourceConfig[string]{
 			Cluster: k.cluster, Topics: k.topics, Pattern: k.pattern, From: k.from, To: k.to, Discovery: k.discovery, Group: k.group,
 			Reset: k.reset, Uncommitted: k.uncommitted, MaxDrift: k.maxDrift, DriftGroup: k.driftGroup,
-			Decode: func(m *kafka.Message, _ *struct{}) error { return r.add(m, rows) },
+			Decode: func(m *kafka.Message, parent *string) error { *parent = m.TraceParent(); return r.add(m, rows) },
 		}), nil, err
 	}}
+	g.traceParent = func(parent *string) string { return *parent }
 	return g.checked()
 }
 
