@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/operators"
 )
 
@@ -18,7 +19,7 @@ type Failure struct {
 	line  string // where the panic began
 }
 
-func (f *Failure) Error() string { return f.Cause.Error() }
+func (f *Failure) Error() string { return secret.ScrubKnown(f.Cause.Error()) }
 
 func (f *Failure) Unwrap() error { return f.Cause }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/version"
 	"github.com/weirstream/weir/scheduler"
@@ -168,6 +169,7 @@ func (a *api) job(j metadata.Job) web.Job {
 	if s := a.p.env.Jobs.Status(j.ID); j.Ended == 0 && s.Attempt > 0 {
 		w.State, w.Reason, w.Attempt, w.Restarts = web.JobState(s.State.String()), s.Reason, int64(s.Attempt), int64(s.Restarts)
 	}
+	w.Reason = secret.Scrub(w.Reason)
 	return w
 }
 
@@ -213,7 +215,7 @@ func (a *api) Programs(context.Context) ([]web.Program, error) {
 func programOf(j Job) web.Program {
 	w := web.Program{Name: j.Name, Doc: j.Doc}
 	for _, q := range j.Params {
-		w.Params = append(w.Params, web.Param{Name: q.Name, Default: q.Default, Doc: q.Doc})
+		w.Params = append(w.Params, web.Param{Name: q.Name, Default: secret.Hide(q.Name, q.Default), Doc: q.Doc})
 	}
 	return w
 }
@@ -234,6 +236,9 @@ func (a *api) given(s web.Submission) (Job, map[string]string, error) {
 	}
 	var given []string
 	for k, v := range s.Params {
+		if v, err = a.unmasked(job, k, v); err != nil {
+			return job, nil, err
+		}
 		given = append(given, k+"="+v)
 	}
 	params, err := job.Values(given)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/web"
 )
@@ -173,6 +174,7 @@ func (a *api) Actor(ctx context.Context, pid string) (web.ActorDetail, error) {
 	}
 	d := web.ActorDetail{Actor: a.actor(t, v), Notes: notes(t, v)}
 	for _, i := range a.p.env.Incidents(id) {
+		i.Text = secret.Scrub(i.Text)
 		d.Events = append(d.Events, web.ActorEvent{Time: i.Time, Text: i.Text})
 		if i.Ended {
 			d.History = append(d.History, web.ActorRestart{Time: i.Time, Attempt: i.Attempt, Cause: i.Text})

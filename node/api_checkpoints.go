@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/web"
 )
 
@@ -102,7 +103,7 @@ func checkpointOf(j metadata.Job, s checkpoint.Stats, status string, known actor
 	c.Vertices = checkpointVertices(&s)
 	switch status {
 	case web.Failed:
-		c.Cause, c.FailedAt = s.Reason, s.Ended
+		c.Cause, c.FailedAt = secret.Scrub(s.Reason), s.Ended
 	case web.Completed:
 		c.Completed, c.Location = s.Ended, s.Savepoint
 		if !c.Savepoint {

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/units"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
@@ -64,7 +65,7 @@ func jobConfig(j metadata.Job) web.JobConfig {
 	c := web.JobConfig{Program: j.Name, FromSavepoint: j.Restore, Executable: j.Program, Params: map[string]string{}}
 	for _, arg := range j.Args {
 		k, v, _ := strings.Cut(arg, "=")
-		c.Params[k] = v
+		c.Params[k] = secret.HideBy(maskOf(j.ID), k, v)
 	}
 	var o jobOptions
 	if json.Unmarshal(j.Options, &o) == nil { // what cannot be read was refused when the job was submitted
@@ -141,7 +142,7 @@ func subtaskOf(index int, r actors.Reading, read bool) web.Subtask {
 	s.PerSecond, s.Recent = web.Rates(r.PerSecond), web.Rates(r.Recent)
 	s.Inbox, s.InboxLimit, s.Idle, s.MoreSplits = r.Inbox, r.InboxLimit, r.Idle, r.MoreSplits
 	for _, x := range r.Splits {
-		split := web.Split{ID: x.ID, Watermark: x.Watermark, Moved: x.Gave, Idle: x.Idle}
+		split := web.Split{ID: secret.Hide("", x.ID), Watermark: x.Watermark, Moved: x.Gave, Idle: x.Idle}
 		if x.Measured {
 			split.Lag = &web.Lag{Pending: x.Pending, Records: x.Records, Bytes: x.Bytes, PerSecond: x.PerSecond}
 		}
@@ -154,9 +155,10 @@ func subtaskOf(index int, r actors.Reading, read bool) web.Subtask {
 		s.KeyedStates = append(s.KeyedStates, web.KeyedState(x))
 	}
 	for _, k := range r.HotKeys {
+		k.Key = secret.ScrubKnown(k.Key)
 		s.HotKeys = append(s.HotKeys, web.HotKey(k))
 	}
-	s.RejectReason = r.RejectReason
+	s.RejectReason = secret.Scrub(r.RejectReason)
 	return s
 }
 

@@ -33,6 +33,7 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	buckets "github.com/weirstream/weir/filesystem/s3"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/history"
 	"github.com/weirstream/weir/node/logring"
 	"github.com/weirstream/weir/node/settings"
@@ -324,6 +325,7 @@ func (p *process) openControl() error {
 
 // happened remembers and logs what has become of a job: actors.Env.Events.
 func (p *process) happened(e actors.Event) {
+	e.Text, e.Cause = secret.Scrub(e.Text), secret.Scrub(e.Cause)
 	p.events.add(e)
 	p.traceEvent(e)
 	switch e.Kind {

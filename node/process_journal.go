@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // journal is the replicated record as the actors see it: actors.Journal.
@@ -66,7 +67,7 @@ func (j journal) Save(term flow.Term, job flow.JobID, s actors.Status, savepoint
 	if err := j.do(term, &metadata.Raise{ID: job, Attempt: s.Attempt, Restarts: int64(s.Restarts), Failed: s.Failed}); err != nil {
 		return err
 	}
-	c := &metadata.SetState{ID: job, State: s.State.String(), Reason: s.Reason}
+	c := &metadata.SetState{ID: job, State: s.State.String(), Reason: secret.Scrub(s.Reason)}
 	if s.State.Terminal() {
 		c.Ended = j.p.clock.Now()
 	}

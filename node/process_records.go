@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
@@ -67,6 +68,7 @@ func (p *process) specOf(j metadata.Job) (actors.JobSpec, error) {
 	code := actors.Code{Job: j.Name, Name: registry.ShownName(j), Parallelism: j.Parallelism, Override: o.Override, NoChaining: o.NoChaining, Fingerprint: j.Fingerprint}
 	for _, a := range j.Args {
 		k, v, _ := strings.Cut(a, "=")
+		secret.Learn(k, v)
 		code.Params = append(code.Params, actors.Param{Name: k, Value: v})
 	}
 	code.Program = j.Program

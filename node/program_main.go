@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/internal/heapgoal"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/timerwake"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/cli"
@@ -193,7 +194,7 @@ func (p *program) work(_ context.Context, in workerSettings) (actors.Ref, error)
 	}
 	timerwake.Start()
 	ring := logring.New(0)
-	log := slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: in.Set.LogLevel}))
+	log := slog.New(secret.Handler(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: in.Set.LogLevel})))
 	w, err := startWorker(in, p.jobs, log, ring)
 	if err != nil {
 		return actors.Ref{}, err

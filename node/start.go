@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/heapgoal"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/timerwake"
 	"github.com/weirstream/weir/node/logring"
 	"github.com/weirstream/weir/node/settings"
@@ -26,7 +27,7 @@ func logger(set *settings.Settings, w io.Writer) (*slog.Logger, *logring.Ring) {
 		h = slog.NewJSONHandler(w, o)
 	}
 	ring := logring.New(int(set.LogMemory))
-	return slog.New(ring.Handler(h, set.LogLevel)), ring
+	return slog.New(secret.Handler(ring.Handler(h, set.LogLevel))), ring
 }
 
 // errFenced ends a process that could not be trusted any more. A supervisor of processes starts it again.

@@ -95,6 +95,7 @@ func (t *traces) expire() {
 
 // Report implements actors.Tracing.
 func (t *traces) Report(s flow.Span) {
+	scrubSpan(&s)
 	t.mu.Lock()
 	if len(t.spans) < maxSpans {
 		t.spans = append(t.spans, s)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/scheduler"
 )
 
@@ -50,7 +51,7 @@ func (p *process) traceCheckpoint(job flow.JobID) {
 	c := &all[len(all)-1]
 	root := p.jobTrace(job, "Checkpoint", c.Started, c.Ended) // Flink's name
 	if root.Note = c.String(); !c.Completed {
-		root.Failure = c.Reason
+		root.Failure = secret.Scrub(c.Reason)
 	}
 	p.traces.send(root)
 	for i, v := range checkpointVertices(c) {
@@ -99,7 +100,7 @@ func (p *process) traceRescale(job flow.JobID, parallelism int, from flow.Time, 
 	to := p.clock.Now()
 	root := p.jobTrace(job, "Rescale", from, to)
 	if root.Note = fmt.Sprintf("to parallelism %d", parallelism); err != nil {
-		root.Failure = err.Error()
+		root.Failure = secret.Scrub(err.Error())
 	}
 	p.sendWithPhases(root, from, to)
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // Flink's calls for jars, with an executable in the place of a jar: what its dashboard and people's scripts upload and start jobs by. The
@@ -248,5 +249,6 @@ func postGraph(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	g.Params = secret.HideAll(g.Params)
 	return ok(g)
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 type flinkJobs struct {
@@ -229,7 +230,7 @@ func getFlinkJobConfig(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	user := redacted(j.Config.Params)
+	user := secret.HideAll(j.Config.Params)
 	return ok(flinkJobConfig{j.FlinkID, j.Name, flinkExecution{j.Config.RestartStrategy, j.Parallelism, true, user}})
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // flinkTriggered is the answer to what was begun.
@@ -30,7 +32,7 @@ func flinkCauseOf(err error) *flinkCause {
 	if err == nil {
 		return nil
 	}
-	return newFlinkCause(fmt.Sprintf("weir.%d", status(err)), err.Error())
+	return newFlinkCause(fmt.Sprintf("weir.%d", status(err)), secret.Scrub(err.Error()))
 }
 
 type savepointBody struct {

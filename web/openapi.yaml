@@ -1396,7 +1396,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/catalog:
     get:
-      summary: 'The tables, views and databases of SQL.'
+      summary: 'The tables, views and databases of SQL. Secrets are asterisks, unless a SQL client asks: it sends the header `Weir-Secrets: include`.'
       responses:
         '200':
           description: Done.

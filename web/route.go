@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // route is one call of the API.
@@ -263,7 +265,7 @@ func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
 		return // nobody is there to read it
 	}
 	code := status(err)
-	text := err.Error()
+	text := secret.Scrub(err.Error())
 	switch code {
 	case http.StatusInternalServerError:
 		s.cfg.Log.Error("a request has failed", "method", r.Method, "path", r.URL.Path, "error", err)

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // SQLRunner is a Cluster that runs SQL for the page.
@@ -71,7 +73,7 @@ func streamSQL(w http.ResponseWriter, r *request) error {
 		}
 	}
 	if err := runner.RunSQL(ctx, body.Script, send); err != nil {
-		send(SQLMessage{Error: err.Error()})
+		send(SQLMessage{Error: secret.Scrub(err.Error())})
 	}
 	return nil
 }

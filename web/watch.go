@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // Finding is something that people should know, as a sentence: Subject, then Text.
@@ -98,7 +99,7 @@ func getDiagnosis(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	j.Config.Params = redacted(j.Config.Params)
+	j.Config.Params = secret.HideAll(j.Config.Params)
 	return ok(Diagnose(j, r.server.cfg.Clock.Now()))
 }
 

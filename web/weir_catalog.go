@@ -1,6 +1,11 @@
 package web
 
-import "context"
+import (
+	"context"
+	"strings"
+
+	"github.com/weirstream/weir/internal/secret"
+)
 
 // Catalog keeps the tables, views and databases of SQL in the cluster's replicated record, as the texts of their definitions. Leader
 // only. A Cluster may have it.
@@ -40,7 +45,24 @@ func getCatalog(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	return ok(ObjectList{all})
+	if r.connectsToTables() {
+		return ok(ObjectList{all})
+	}
+	shown := map[string]string{}
+	for key, text := range all {
+		shown[key] = secret.Hide("", text)
+	}
+	return ok(ObjectList{shown})
+}
+
+// SecretsHeader with the value "include" asks GET /weir/v1/catalog for definitions with their passwords. A SQL client needs them,
+// because its queries connect to the tables from its own process.
+const SecretsHeader = "Weir-Secrets"
+
+// connectsToTables reports whether a SQL client asks. Those of releases without SecretsHeader are known by the headers that they send.
+func (r *request) connectsToTables() bool {
+	earlier := strings.HasPrefix(r.UserAgent(), "Go-http-client/") && r.Header.Get("Accept") == ""
+	return r.Method == get && (r.Header.Get(SecretsHeader) == "include" || earlier)
 }
 
 func postCatalog(r *request) (reply, error) {
@@ -54,6 +76,16 @@ func postCatalog(r *request) (reply, error) {
 	}
 	if change.Key == "" {
 		return reply{}, Invalidf("the key is missing")
+	}
+	all, err := c.Objects(r.Context())
+	if err != nil {
+		return reply{}, err
+	}
+	if now := all[change.Key]; change.Old != now && change.Old == secret.Hide("", now) {
+		if strings.Contains(change.Text, secret.Mask) {
+			return reply{}, Invalidf("the new text of %.128q has %s in the place of a secret: write the secret there", change.Key, secret.Mask)
+		}
+		change.Old = now
 	}
 	if err := c.PutObject(r.Context(), change); err != nil {
 		return reply{}, err

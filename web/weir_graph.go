@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/jobgraph"
 )
 
@@ -20,7 +21,7 @@ type Graph struct {
 	Member  string `json:"member"`
 	Version string `json:"version"`
 	Commit  string `json:"commit,omitempty"`
-	// Params are those that were given and the defaults of the others.
+	// Params are those that were given and the defaults of the others. The API hides their secrets.
 	Params map[string]string `json:"params,omitempty"`
 	// Parallelism is the one that was asked for, or this node's default.
 	Parallelism int `json:"parallelism"`
@@ -53,6 +54,7 @@ func getGraph(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	g.Params = secret.HideAll(g.Params)
 	return ok(g)
 }
 

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // JobList is the answer to GET /weir/v1/jobs.
@@ -145,7 +147,7 @@ func getTrigger(r *request) (reply, error) {
 	}
 	out := Progress{Kind: string(tr.kind), Done: tr.done, Location: tr.location}
 	if tr.err != nil {
-		out.Error, out.Status = tr.err.Error(), status(tr.err)
+		out.Error, out.Status = secret.Scrub(tr.err.Error()), status(tr.err)
 	}
 	return ok(out)
 }

@@ -84,6 +84,7 @@ var levels = map[string]int{
 	"internal/heapgoal":   0,
 	"internal/nearest":    0,
 	"internal/preview":    0,
+	"internal/secret":     0,
 	"internal/units":      0,
 	"internal/memdisk":    0,
 	"internal/blocks":     0,

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
 )
@@ -45,7 +46,7 @@ func Execute(jobs []registry.Job, start Start, args []string, out, errOut io.Wri
 	if err == nil {
 		return 0
 	}
-	fmt.Fprintln(errOut, "error:", hinted(err.Error()))
+	fmt.Fprintln(errOut, "error:", hinted(secret.Scrub(err.Error())))
 	return exitCode(err)
 }
 
@@ -90,7 +91,7 @@ func jobsCommand(jobs []registry.Job) *cobra.Command {
 			for _, j := range jobs {
 				t.AppendRow(table.Row{j.Name, "", "", j.Doc})
 				for _, p := range j.Params {
-					t.AppendRow(table.Row{"", p.Name, p.Default, p.Doc})
+					t.AppendRow(table.Row{"", p.Name, secret.Hide(p.Name, p.Default), p.Doc})
 				}
 				t.AppendSeparator()
 			}

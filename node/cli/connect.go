@@ -98,7 +98,7 @@ func (f *connectFlags) client(errOut io.Writer) (*client.Client, error) {
 	}
 	cfg := client.Config{Addresses: addresses, Learn: true, Warn: func(text string) { fmt.Fprintln(errOut, "warning:", text) }}
 	if f.tokenFile != "" {
-		if cfg.Token, err = secret(f.tokenFile); err != nil {
+		if cfg.Token, err = readSecret(f.tokenFile); err != nil {
 			return nil, usageError{fmt.Errorf("--token-file: %w", err)}
 		}
 	}
@@ -171,8 +171,8 @@ func (f *connectFlags) tls() (*tls.Config, error) {
 	return files.Client(), nil
 }
 
-// secret reads the one line of a file; "-" is the standard input.
-func secret(path string) (string, error) {
+// readSecret reads the one line of a file; "-" is the standard input.
+func readSecret(path string) (string, error) {
 	in := os.Stdin
 	if path != "-" {
 		file, err := os.Open(path)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/registry"
 )
 
@@ -70,7 +71,7 @@ func commandLine(words ...string) string {
 	return strings.Join(out, " ")
 }
 
-// flagWords are the flags that were given to c and that want lets through, as they can be given again.
+// flagWords are the flags that were given to c and that want lets through, as they can be given again. Secrets are hidden.
 func flagWords(c *cobra.Command, want func(f *pflag.Flag) bool) (words []string) {
 	c.Flags().Visit(func(f *pflag.Flag) {
 		if !want(f) {
@@ -84,6 +85,9 @@ func flagWords(c *cobra.Command, want func(f *pflag.Flag) bool) (words []string)
 			if f.Value.Type() == "bool" {
 				words = append(words, fmt.Sprintf("--%s=%s", f.Name, v))
 				continue
+			}
+			if name, value, ok := strings.Cut(v, "="); ok {
+				v = name + "=" + secret.Hide(name, value)
 			}
 			words = append(words, "--"+f.Name, v)
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/timerwake"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/registry"
@@ -212,7 +213,7 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 		cfg.StateDir, cfg.StateMemory = os.TempDir(), int64(f.stateMemory)<<20
 	}
 	if f.verbose {
-		cfg.Log = slog.New(slog.NewTextHandler(errOut, nil))
+		cfg.Log = slog.New(secret.Handler(slog.NewTextHandler(errOut, nil)))
 	}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)

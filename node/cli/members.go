@@ -117,7 +117,7 @@ func keyOf(op web.KeyOperation, arg string) (string, error) {
 	if op != web.InstallKey && isDigest(arg) {
 		return arg, nil
 	}
-	text, err := secret(arg)
+	text, err := readSecret(arg)
 	if err != nil {
 		if op == web.InstallKey {
 			return "", fmt.Errorf("the key is read from a file, and this one cannot be: %w", err)

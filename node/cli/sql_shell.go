@@ -10,13 +10,12 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/term"
 
-	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/parser"
 	sql "github.com/weirstream/weir/sql/session"
 )
@@ -166,15 +165,10 @@ func (sh *sqlShell) remember() {
 	}
 }
 
-// secretOption finds values that must not be written to a file.
-var secretOption = regexp.MustCompile(`'([^']*)'\s*=\s*'`)
-
 // keep adds a statement to the history file, unless it has a secret.
 func (sh *sqlShell) keep(script string) {
-	for _, m := range secretOption.FindAllStringSubmatch(script, -1) {
-		if catalog.Secret(m[1]) {
-			return
-		}
+	if secret.Hide("", script) != script {
+		return
 	}
 	if sh.history == "" || os.MkdirAll(filepath.Dir(sh.history), 0o700) != nil {
 		return

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/units"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/local"
@@ -54,7 +55,7 @@ func (v *view) event(e actors.Event) {
 	switch e.Kind {
 	case actors.RegionFailed:
 		v.failedAt = e.Time
-		v.lines = append(v.lines, "failed: "+e.Text)
+		v.lines = append(v.lines, "failed: "+secret.Scrub(e.Text))
 	case actors.RegionRunning:
 		if v.failedAt != 0 {
 			v.lines = append(v.lines, fmt.Sprintf("recovered in %d ms: %s", e.Time-v.failedAt, e.Text))
@@ -173,7 +174,7 @@ func stateText(st actors.Status) string {
 	if st.Reason == "" {
 		return st.State.String()
 	}
-	return fmt.Sprintf("%v (%s)", st.State, firstLine(st.Reason))
+	return fmt.Sprintf("%v (%s)", st.State, firstLine(secret.Scrub(st.Reason)))
 }
 
 // line is how a job stands, for logs.

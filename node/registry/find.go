@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // ArgumentError says what is wrong with a name or a value that somebody has given, and what there is instead.
@@ -29,6 +30,7 @@ func Find(jobs []Job, name string) (Job, error) {
 }
 
 // Values are the parameters of a run: those given as name=value, and the defaults of the others. What the job does not have is refused.
+// From then on this process keeps their secrets out of its log and its errors.
 func (j Job) Values(given []string) (map[string]string, error) {
 	p := map[string]string{}
 	var names []string
@@ -49,6 +51,9 @@ func (j Job) Values(given []string) (map[string]string, error) {
 			return nil, wrong("job %s has no parameter %q%s; %s", j.Name, k, nearest.Hint(k, names, ""), has)
 		}
 		p[k] = v
+	}
+	for k, v := range p {
+		secret.Learn(k, v)
 	}
 	return p, nil
 }

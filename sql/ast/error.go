@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // Error is a fault at a place in a script. The parser, the binder and the planner return it.
@@ -41,6 +43,7 @@ func (e *Error) Error() string {
 	if e.Script == "" {
 		return e.Message
 	}
+	e = e.withoutSecrets()
 	line, column, text := e.place()
 	text, from := window(text, column-1)
 	width := max(1, min(int(e.End-e.Start), len(text)-from))
@@ -52,6 +55,24 @@ func (e *Error) Error() string {
 	}, text[:from])
 	marks := strings.Repeat("^", max(1, utf8.RuneCountInString(text[from:min(len(text), from+width)])))
 	return fmt.Sprintf("line %d, column %d: %s\n  %s\n  %s%s", line, utf8.RuneCountInString(e.lineStart())+1, e.Message, text, pad, marks)
+}
+
+// withoutSecrets has an asterisk for each byte of a secret in the script, so that all places stay as they are.
+func (e *Error) withoutSecrets() *Error {
+	out := *e
+	out.Script = secret.Replace(e.Script, func(s string) string {
+		lines := strings.Split(s, "\n")
+		for i, line := range lines {
+			lines[i] = strings.Repeat("*", len(line))
+		}
+		return strings.Join(lines, "\n")
+	})
+	if from, to := max(0, int(e.Start)), min(int(e.End), len(e.Script)); from < to && out.Script[from:to] != e.Script[from:to] {
+		if expected, _, ok := strings.Cut(e.Message, ", but found "); ok { // the parser has stopped at the secret itself
+			out.Message = expected
+		}
+	}
+	return &out
 }
 
 // place is the line and the byte column (from 1), and the line's text.

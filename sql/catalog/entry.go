@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
@@ -171,31 +172,18 @@ func viewText(path []string, v *ast.CreateView) string {
 	return b.String()
 }
 
-// secrets are parts of the keys of options whose values are not shown.
-var secrets = []string{"password", "secret", "token", "apikey", "api-key", "auth-params", "service-key", "basic-auth", "jaas.config", "fs.azure.account.key"}
-
 // Secret says whether the value of an option or a setting must not be printed.
-func Secret(key string) bool {
-	key = strings.ToLower(key)
-	for _, s := range secrets {
-		if strings.Contains(key, s) {
-			return true
-		}
-	}
-	return false
-}
+func Secret(key string) bool { return secret.IsName(key) }
 
 // Redacted is Text with the values of secret options as asterisks.
 func (e *Entry) Redacted() string {
 	if e.Table == nil {
-		return e.Text
+		return secret.Hide("", e.Text) // a view may have the hint OPTIONS
 	}
 	shown := *e.Table
 	shown.Options = append([]ast.Option(nil), e.Table.Options...)
 	for i, o := range shown.Options {
-		if Secret(o.Key) {
-			shown.Options[i].Value = "******"
-		}
+		shown.Options[i].Value = secret.Hide(o.Key, o.Value)
 	}
 	return tableText(e.Path, &shown, e.texts)
 }

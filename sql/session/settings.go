@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/types"
@@ -141,11 +141,7 @@ func (s Settings) isTrue(key string) bool { return strings.EqualFold(s[key], "tr
 func (s Settings) shown() [][]string {
 	var rows [][]string
 	for _, k := range slices.Sorted(maps.Keys(s)) {
-		v := s[k]
-		if catalog.Secret(k) {
-			v = "******"
-		}
-		rows = append(rows, []string{k, v})
+		rows = append(rows, []string{k, secret.Hide(k, s[k])})
 	}
 	return rows
 }

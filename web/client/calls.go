@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/http"
 	"net/url"
 	"strconv"
 	"time"
@@ -148,7 +149,7 @@ func (c *Client) ChangeKey(ctx context.Context, change web.KeyChange) (web.Keyri
 // Catalog is the tables, views and databases of SQL, as the texts of their definitions.
 func (c *Client) Catalog(ctx context.Context) (map[string]string, error) {
 	var out web.ObjectList
-	err := c.get(ctx, root+"/catalog", nil, &out)
+	err := c.do(ctx, call{method: "GET", path: root + "/catalog", repeatable: true, header: http.Header{web.SecretsHeader: {"include"}}}, &out)
 	return out.Objects, err
 }
 

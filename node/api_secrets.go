@@ -1,0 +1,56 @@
+package node
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/web"
+)
+
+// The API shows a job's parameters with a mask for each secret, and the mask names the job. A client that restores or upgrades the job
+// sends the parameter back as it was shown, and the node puts the real one in. A parameter that was changed is refused, so that a
+// secret cannot be moved to a place where it would be printed.
+
+// maskOf stands for the secrets of a job. It has the hex digits that end the job's id.
+func maskOf(job flow.JobID) string {
+	return secret.Mask + "(job-" + string(job[max(0, len(job)-2*tailBytes):]) + ")"
+}
+
+var anyJobMask = regexp.MustCompile(regexp.QuoteMeta(secret.Mask) + `\(job-[0-9a-f]+\)`)
+
+// unmasked is the real value of a submitted parameter, which may be one that the API has shown: of another job, or as a default.
+func (a *api) unmasked(job Job, name, value string) (string, error) {
+	if !strings.Contains(value, secret.Mask) {
+		return value, nil
+	}
+	for _, p := range job.Params {
+		if p.Name == name && secret.Hide(name, p.Default) == value {
+			return p.Default, nil
+		}
+	}
+	mask := anyJobMask.FindString(value)
+	if mask == "" {
+		return value, nil
+	}
+	for _, j := range a.p.records.Jobs() {
+		for _, arg := range j.Args {
+			if own, ok := strings.CutPrefix(arg, name+"="); ok && maskOf(j.ID) == mask && secret.HideBy(mask, name, own) == value {
+				return own, nil
+			}
+		}
+	}
+	return "", web.Invalidf("parameter %s has %s in the place of a secret, but the cluster has forgotten that job, or the parameter was changed: write the secret there", name, mask)
+}
+
+// scrubSpan removes the secrets of this process's jobs from a span.
+func scrubSpan(s *flow.Span) {
+	for _, text := range []*string{&s.In, &s.Out, &s.Key, &s.Note} {
+		*text = secret.ScrubKnown(*text)
+	}
+	for i := range s.State {
+		c := &s.State[i]
+		c.Before, c.After = secret.ScrubKnown(c.Before), secret.ScrubKnown(c.After)
+	}
+}
