@@ -15,7 +15,7 @@ import (
 )
 
 // job is the master of one job: the shell around scheduler.Job, checkpoint.Coordinator and scheduler.Splits, which decide.
-// It passes them what it hears and carries out what they want. job_effects.go, job_checkpoints.go and job_sources.go have
+// It passes them what it hears and carries out what they want. job_effects.go, job_checkpoints.go, job_sinks.go and job_sources.go have
 // its parts.
 type job struct {
 	env        *Env
@@ -172,6 +172,7 @@ func (j *job) begin(record jobRecord, retained []flow.CheckpointID) (err error) 
 	}
 	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) { r.started, r.journaled = true, j.env.Journal != nil })
 	if j.recovered == nil {
+		j.cleanUpPredecessor()
 		j.post(scheduler.Submitted{Retained: retained})
 		return nil
 	}

@@ -55,11 +55,12 @@ func (j *job) do(fx scheduler.Effect) {
 	case scheduler.SetTimer:
 		j.setTimer(e)
 	case scheduler.JobStatus:
+		if e.State.Terminal() {
+			j.conclude(e)
+			return
+		}
 		j.status(e.State, e.Reason)
-		switch {
-		case e.State.Terminal(): // checkpoints are deleted only when nobody could want them any more
-			j.save(func() { j.end(e.State) })
-		case worthSaving(e.State):
+		if worthSaving(e.State) {
 			j.save(nil)
 		}
 	default:

@@ -163,6 +163,9 @@ func (c *Coordinator) Restore() (id flow.CheckpointID, settled bool) {
 	return c.restore, c.doubts() == 0
 }
 
+// Quiet reports whether no checkpoint or savepoint is under way or in doubt.
+func (c *Coordinator) Quiet() bool { return c.pending == nil && len(c.exports) == 0 && c.doubts() == 0 }
+
 // doubts counts the manifests newer than the last completed one of which it is not known whether they exist.
 func (c *Coordinator) doubts() (n int) {
 	for _, d := range c.deleting {

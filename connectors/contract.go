@@ -212,6 +212,8 @@ type WriterContext struct {
 	Run string
 	// Fresh says that no checkpoint was restored, so that nothing of earlier attempts of this Run is needed any more.
 	Fresh bool
+	// Restored is what a Recoverer gets. Unlike the states of a writer, it is not dealt out. It may be nil if there is nothing.
+	Restored *Recovery
 	// CheckpointInterval is the pause between two checkpoints, and so for how long what is written waits to be committed; 0 where there is
 	// only one, at the end.
 	CheckpointInterval time.Duration
@@ -240,6 +242,12 @@ type Writer[T any] interface {
 // its next Prepare. Close ends it.
 type Settler interface {
 	Settle() func() error
+}
+
+// Deferrer is a Writer whose Flush may hold records back, for larger batches. FlushDue is called after each Flush. It returns the
+// processing time at which Flush is to be called again; flow.MaxTime if nothing waits.
+type Deferrer interface {
+	FlushDue() flow.Time
 }
 
 // CommitHearer is a Writer that wants to hear when committables were committed, which may be those of another attempt.

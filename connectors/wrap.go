@@ -16,6 +16,14 @@ func (w WrappedWriter[T]) Settle() func() error {
 	return nil
 }
 
+// FlushDue implements Deferrer.
+func (w WrappedWriter[T]) FlushDue() flow.Time {
+	if d, ok := w.Writer.(Deferrer); ok {
+		return d.FlushDue()
+	}
+	return flow.MaxTime
+}
+
 // Committed implements CommitHearer.
 func (w WrappedWriter[T]) Committed(committables [][]byte) {
 	if h, ok := w.Writer.(CommitHearer); ok {

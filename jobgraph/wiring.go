@@ -28,6 +28,7 @@ type WiringNode struct {
 	NoChainAfter   bool          `json:"noChainAfter,omitempty"`
 	Format         string        `json:"format,omitempty"`
 	Place          string        `json:"place,omitempty"`
+	CleansUp       bool          `json:"cleansUp,omitempty"`
 	Source         *WiringSource `json:"source,omitempty"`
 }
 
@@ -55,7 +56,7 @@ func (g *Graph) Wiring() (*Wiring, error) {
 	for _, n := range g.Nodes {
 		wn := WiringNode{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,
-			Group: n.Group, NoChainBefore: n.NoChainBefore, NoChainAfter: n.NoChainAfter, Format: n.Format, Place: n.Place,
+			Group: n.Group, NoChainBefore: n.NoChainBefore, NoChainAfter: n.NoChainAfter, Format: n.Format, Place: n.Place, CleansUp: n.CleanUp != nil,
 		}
 		if n.Source != nil {
 			e, err := n.Source.Enumerator()
@@ -77,7 +78,7 @@ func (g *Graph) Wiring() (*Wiring, error) {
 	return w, nil
 }
 
-// Graph is the graph of w. enumerator makes that of the source with this UID. Operators cannot be made: New is nil.
+// Graph is the graph of w. enumerator makes that of the source with this UID. Operators cannot be made: New is nil, and so is CleanUp.
 func (w *Wiring) Graph(enumerator func(uid string, a connectors.Assignment) (connectors.Enumerator, error)) (*Graph, error) {
 	g := &Graph{Name: w.Name}
 	for _, n := range w.Nodes {

@@ -420,7 +420,7 @@ func (e *farEnumerator) Discover(ctx context.Context) ([]connectors.Split, bool,
 		e.program, e.release = e.h.use(e.job)
 	}
 	var out discovered
-	in := discovery{Session: e.session, Code: e.code, UID: e.uid, State: e.state, Begun: e.begun}
+	in := discovery{Session: e.session, Code: e.code, UID: e.uid, State: e.state, Begun: e.begun, S3: e.h.p.set.S3}
 	if err := e.h.ask(ctx, e.program, e.job, e.code.Program, callDiscover, in, &out); err != nil {
 		return nil, false, err
 	}

@@ -60,6 +60,11 @@ func (p *process) graphFor(id flow.JobID, c actors.Code, wiring []byte) (*jobgra
 	if err != nil {
 		return nil, err
 	}
+	for i, n := range w.Nodes {
+		if n.CleansUp {
+			g.Nodes[i].CleanUp = p.host.cleanUp(c)
+		}
+	}
 	return jobOf(g, c)
 }
 

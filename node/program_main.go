@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/filesystem/s3"
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/timerwake"
@@ -47,6 +48,7 @@ const (
 	callWiring   = "wiring"
 	callDiscover = "discover"
 	callClose    = "close"
+	callCleanUp  = "clean-up"
 	callWork     = "work"
 	callActors   = "actors"
 	callActor    = "actor"
@@ -62,7 +64,7 @@ func serveProgram(jobs []Job) int {
 	heapgoal.Set()
 	p := &program{jobs: jobs, enumerators: map[string]*openEnumerator{}}
 	err := programs.Serve(programs.Hello{Protocol: actors.Protocol, Jobs: jobsOf(jobs)}, map[string]programs.Handler{
-		callWiring: handler(p.wiring), callDiscover: handler(p.discover), callClose: handler(p.close), callWork: handler(p.work),
+		callWiring: handler(p.wiring), callDiscover: handler(p.discover), callClose: handler(p.close), callCleanUp: handler(p.cleanUp), callWork: handler(p.work),
 		callActors: handler(p.actors), callActor: handler(p.actor), callKill: handler(p.kill), programs.CallVerify: handler(p.verify),
 		callMetrics: handler(p.metrics), callRecent: handler(p.recent), callTraces: handler(p.traces), callProfile: handler(p.profile),
 	})
@@ -113,6 +115,7 @@ type discovery struct {
 	UID     string
 	State   []byte
 	Begun   bool
+	S3      s3.Options // the node's, for sources that list a bucket
 }
 
 type discovered struct {
@@ -122,6 +125,7 @@ type discovered struct {
 }
 
 func (p *program) discover(ctx context.Context, in discovery) (out discovered, err error) {
+	s3.Configure(in.S3)
 	e, err := p.enumerator(in)
 	if err != nil {
 		return out, err

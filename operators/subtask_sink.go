@@ -25,6 +25,9 @@ const (
 	sinkWriters = "sink.writers"
 	sinkPending = "sink.pending"
 	sinkFormat  = "bytes"
+	// sinkInherited tells all subtasks of pending committables that a rescale has dealt out. Without it the subtask that cleans up for
+	// their writer would take them for lost after the next restore.
+	sinkInherited = "sink.inherited"
 )
 
 // Sink writes records and commits them in step with the checkpoints: what was written before a barrier is prepared at the
@@ -42,8 +45,10 @@ type Sink struct {
 	pending   []prepared
 	completed flow.CheckpointID
 	busy      bool // a commit is under way
+	inherits  bool // pending[0] may be of other subtasks
 	tries     int
 	retryAt   flow.Time
+	flushAt   flow.Time            // of a connectors.Deferrer
 	recovery  *connectors.Recovery // for a committer that has still to clean up
 	followed  []flow.Trace         // records written since the last barrier
 }
@@ -118,19 +123,21 @@ func (s *Sink) visible(p prepared) {
 func (s *Sink) Ports() ([]InputPort, []OutputPort) { return []InputPort{s.in}, nil }
 
 func (s *Sink) Open(ctx *Context) error {
-	s.ctx, s.retryAt = ctx, flow.MaxTime
+	s.ctx, s.retryAt, s.flushAt = ctx, flow.MaxTime, flow.MaxTime
 	wc := connectors.WriterContext{
 		Job: ctx.Job, UID: ctx.UID, Name: ctx.Name, Subtask: ctx.Subtask, Parallelism: ctx.Parallelism,
 		Attempt: ctx.Attempt, Run: ctx.Run, Fresh: ctx.Restore == nil, CheckpointInterval: ctx.CheckpointInterval, Clock: ctx.Clock, Log: ctx.Log,
 	}
-	states, allStates, err := s.restored(sinkWriters)
+	all, err := SinkState(ctx.Restore, ctx.UID)
 	if err != nil {
 		return err
 	}
-	again, allPending, err := s.restored(sinkPending)
+	inherited, err := restoredList(ctx.Restore, ctx.UID, sinkInherited)
 	if err != nil {
 		return err
 	}
+	states, again := s.share(all.States), s.share(all.Committables)
+	all.Committables, wc.Restored = append(inherited, all.Committables...), &all
 	if s.committer, err = s.commits(wc); err != nil {
 		return err
 	}
@@ -138,7 +145,8 @@ func (s *Sink) Open(ctx *Context) error {
 		return err
 	}
 	if _, ok := s.committer.(connectors.Recoverer); ok {
-		s.recovery = &connectors.Recovery{States: allStates, Committables: allPending}
+		s.recovery = &all
+		s.inherits = len(again) > 0 && (!ctx.Restore.Kept || len(inherited) > 0)
 	}
 	if len(again) > 0 {
 		s.pending, s.completed = []prepared{{id: ctx.RestoredCheckpoint, committables: again}}, ctx.RestoredCheckpoint
@@ -147,26 +155,37 @@ func (s *Sink) Open(ctx *Context) error {
 	return nil
 }
 
-// restored reads a list of byte strings, dealt out over the subtasks. all is what this one could read of it.
-func (s *Sink) restored(name string) (mine, all [][]byte, err error) {
-	i := 0
+// SinkState reads what a checkpoint has of the sink with this UID.
+func SinkState(r *state.Restore, uid string) (all connectors.Recovery, err error) {
+	if all.States, err = restoredList(r, uid, sinkWriters); err == nil {
+		all.Committables, err = restoredList(r, uid, sinkPending)
+	}
+	return all, err
+}
+
+// share is this subtask's part of a restored list.
+func (s *Sink) share(all [][]byte) (mine [][]byte) {
 	part, parts := s.ctx.Restore.Share(s.ctx.Subtask, s.ctx.Parallelism)
-	err = s.ctx.Restore.All(s.ctx.UID, name, sinkFormat, func(b []byte) error {
+	for i := part; i < len(all); i += parts {
+		mine = append(mine, all[i])
+	}
+	return mine
+}
+
+// restoredList reads what appendList wrote.
+func restoredList(r *state.Restore, uid, name string) (all [][]byte, err error) {
+	err = r.All(uid, name, sinkFormat, func(b []byte) error {
 		for len(b) > 0 {
 			n, k := binary.Uvarint(b)
 			if k <= 0 || n > uint64(len(b)-k) {
 				return state.ErrDamaged
 			}
 			all = append(all, b[k:k+int(n)])
-			if i%parts == part {
-				mine = append(mine, b[k:k+int(n)])
-			}
 			b = b[k+int(n):]
-			i++
 		}
 		return nil
 	})
-	return mine, all, err
+	return all, err
 }
 
 func appendList(b []byte, items [][]byte) []byte {
@@ -190,6 +209,11 @@ func (s *Sink) Finish() bool { return s.Watermark(flow.Watermark{Time: flow.MaxT
 func (s *Sink) Flush() {
 	if err := s.writer.Flush(); err != nil {
 		s.ctx.Fail(fmt.Errorf("%s: %w", s.ctx.Name, err))
+	}
+	if d, ok := s.writer.(connectors.Deferrer); ok {
+		if s.flushAt = d.FlushDue(); s.flushAt != flow.MaxTime {
+			s.ctx.Task.WakeAt(s.flushAt)
+		}
 	}
 }
 
@@ -217,6 +241,9 @@ func (s *Sink) Snapshot(snap *state.Snapshot, b flow.Barrier) error {
 	}
 	snap.AddBytes(s.ctx.Section(sinkWriters, state.Split, sinkFormat), appendList(nil, states))
 	snap.AddBytes(s.ctx.Section(sinkPending, state.Split, sinkFormat), pending)
+	if s.inherits {
+		snap.AddBytes(s.ctx.Section(sinkInherited, state.Union, sinkFormat), appendList(nil, s.pending[0].committables))
+	}
 	return nil
 }
 
@@ -240,6 +267,9 @@ func (s *Sink) Retry(now flow.Time) {
 
 func (s *Sink) ProcessingTime(now flow.Time) bool {
 	s.Retry(now)
+	if s.flushAt != flow.MaxTime {
+		s.Flush() // if it is too early, that sets the alarm again
+	}
 	return true
 }
 
@@ -262,7 +292,7 @@ func (s *Sink) commit() {
 		return s.committer.Commit(ctx, p.committables)
 	}, func() {
 		s.visible(p)
-		s.pending = s.pending[1:]
+		s.pending, s.inherits = s.pending[1:], false
 		if w, ok := s.writer.(connectors.CommitHearer); ok {
 			w.Committed(p.committables)
 		}

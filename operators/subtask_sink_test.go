@@ -107,3 +107,81 @@ func TestSinkCommitsBehindTheEnd(t *testing.T) {
 		t.Errorf("closed: %v, committed %q", h.Settled(), collector.Values())
 	}
 }
+
+// recovering is a sink that never commits, and notes what its last Recover was told to leave alone.
+type recovering struct {
+	connectors.Sink[string]
+	spared map[string]bool
+}
+
+func (r *recovering) Committer(connectors.WriterContext) (connectors.Committer, error) { return r, nil }
+func (r *recovering) Commit(context.Context, [][]byte) error                           { return errNotNow }
+func (r *recovering) Close() error                                                     { return nil }
+
+func (r *recovering) Recover(_ context.Context, from connectors.Recovery) error {
+	r.spared = map[string]bool{}
+	for _, c := range from.Committables {
+		r.spared[string(c)] = true
+	}
+	return nil
+}
+
+// A rescale deals pending work out. Until that is committed, all subtasks must know it, also after restores at the same parallelism.
+func TestSinkSparesInheritedWork(t *testing.T) {
+	sink := &recovering{Sink: memory.Collect[string]()}
+	setup := ot.Setup{New: func() operators.Operator { return operators.NewSink[string](sink) }}
+	h := ot.Open(t, setup)
+	for _, v := range []string{"a", "b"} {
+		ot.Push(h, 0, v, 1)
+		setup.Restore, setup.Parallelism = []*ot.Snapshot{h.Snapshot()}, 2
+	}
+	for restore := range 3 {
+		var next []*ot.Snapshot
+		for setup.Subtask = range 2 {
+			if next = append(next, ot.Open(t, setup).Snapshot()); len(sink.spared) != 2 {
+				t.Errorf("restore %d: subtask %d spares %d of 2 committables", restore, setup.Subtask, len(sink.spared))
+			}
+		}
+		setup.Restore, setup.Kept = next, true
+	}
+}
+
+// deferring is a sink that holds its records back until the time 100.
+type deferring struct {
+	connectors.Sink[string]
+	flushes int
+}
+
+type deferringWriter struct {
+	connectors.Writer[string]
+	sink *deferring
+}
+
+func (d *deferring) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[string], error) {
+	w, err := d.Sink.Writer(ctx, states)
+	return connectors.WrappedWriter[string]{Writer: deferringWriter{w, d}}, err
+}
+
+func (w deferringWriter) Flush() error { w.sink.flushes++; return nil }
+
+func (w deferringWriter) FlushDue() flow.Time {
+	if w.sink.flushes > 1 {
+		return flow.MaxTime
+	}
+	return 100
+}
+
+func TestSinkFlushesWhenDue(t *testing.T) {
+	sink := &deferring{Sink: memory.Collect[string]()}
+	op := operators.NewSink[string](sink)
+	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return op }})
+	op.Flush()
+	var flushes []int
+	for _, now := range []flow.Time{99, 100, 200} {
+		h.Clock(now)
+		flushes = append(flushes, sink.flushes)
+	}
+	if !slices.Equal(flushes, []int{1, 2, 2}) {
+		t.Error(flushes)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
@@ -108,10 +109,11 @@ type step struct {
 	make   func() operators.Operator
 	source *jobgraph.Source
 	// check reports mistakes that are known already, and those that only Build should look for; nil for none.
-	check  func() error
-	format string
-	place  string // of a sink that is to be the only one there
-	inputs []feed
+	check   func() error
+	format  string
+	cleanUp connectors.CleanUp
+	place   string // of a sink that is to be the only one there
+	inputs  []feed
 }
 
 // feed joins an upstream to one input of a step.
@@ -166,7 +168,7 @@ func add(s step, opts []Option) (*Job, *jobgraph.Node) {
 }
 
 func (j *Job) add(s step, opts []Option) *jobgraph.Node {
-	n := &jobgraph.Node{Kind: s.kind, New: s.make, Source: s.source, Check: s.check, Format: s.format, Place: s.place}
+	n := &jobgraph.Node{Kind: s.kind, New: s.make, Source: s.source, Check: s.check, Format: s.format, Place: s.place, CleanUp: s.cleanUp}
 	if n.Check == nil {
 		n.Check = check(nil)
 	}

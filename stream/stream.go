@@ -200,9 +200,10 @@ func (s Stream[T]) To(sink connectors.Sink[T], opts ...Option) {
 		place = o.Place()
 	}
 	add(step{
-		place: place,
-		kind:  kindSink,
-		make:  func() operators.Operator { return operators.NewSink(sink) },
+		place:   place,
+		cleanUp: connectors.CleanUpOf(sink),
+		kind:    kindSink,
+		make:    func() operators.Operator { return operators.NewSink(sink) },
 		check: func() error {
 			if sink == nil {
 				return missing("the sink", true)

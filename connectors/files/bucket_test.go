@@ -148,3 +148,41 @@ func TestBucketFailsWhileRead(t *testing.T) {
 		}
 	}
 }
+
+// Of the uploads of an ended run, those of its checkpoint are completed and those of a savepoint stay.
+func TestBucketCleanUp(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		killed, saved bool
+		visible       []int
+		uploads       int // with that of another run
+	}{
+		{name: "cancelled", visible: []int{0}, uploads: 1},
+		{name: "cancelled behind a savepoint", saved: true, visible: []int{0}, uploads: 2},
+		{name: "killed", killed: true, uploads: 2},
+	} {
+		dir := s3test.Dir(t)
+		sink, other := JSONSink[int](dir, RollOnCheckpoint()), writerContext(1)
+		other.Run = "other"
+		own := newWriter(t, sink, writerContext(1))
+		var all [4]connectors.Recovery
+		for i, w := range []connectors.Writer[int]{own, own, own, newWriter(t, sink, other)} {
+			write(t, w, i)
+			all[i].Committables, all[i].States = prepare(t, w, false)
+		}
+		r := connectors.Remains{Checkpoint: all[0]}
+		if c.saved {
+			r.Saved = all[1].Committables
+		}
+		if !c.killed {
+			must(t, connectors.CleanUpOf(sink)(t.Context(), writerContext(2), r))
+		}
+		next := writerContext(2)
+		next.Job = "next"
+		must(t, connectors.CleanUpOf(sink)(t.Context(), next, connectors.Remains{Checkpoint: all[0], Resumed: true}))
+		if uploads := stagedIn(t, dir); len(uploads) != c.uploads || c.visible != nil && !slices.Equal(numbersIn(t, dir), c.visible) {
+			t.Errorf("%s: uploads %q, visible %q", c.name, uploads, tree(t, dir, ""))
+		}
+		must(t, commit(sink, next, slices.Concat(all[0].Committables, r.Saved, all[3].Committables)))
+	}
+}

@@ -3,7 +3,7 @@
 // Read in this order. For sources: source.go (what is read), find.go and enumerator.go (which files, which splits), watch.go
 // and rotated.go (files that grow, are renamed, or are cut), reader.go (a Poll), input.go (a file, and whether it is still
 // the same). How bytes become records is in package framing, and how those become values in package format. For sinks:
-// sink.go, writer.go, restore.go, committer.go, folders.go, marker.go, part.go (names and states). wire.go has what checkpoints keep,
+// sink.go, writer.go, restore.go, committer.go, cleanup.go, folders.go, marker.go, part.go (names and states). wire.go has what checkpoints keep,
 // and place.go finds the file system of a path: the disk or a bucket.
 //
 // Who runs it: the job's master calls the enumerator, subtasks call readers and writers, a helper goroutine of the subtask
@@ -55,8 +55,9 @@
 //	    that will be restored knows of them: they are removed as soon as the state was read. The same goes for subtasks
 //	    that the checkpoint had not, for all earlier attempts when no checkpoint was restored at all, and when the
 //	    checkpoint is of another run.
-//	I6  Nobody removes what is of another run or of another step. What a cancelled run leaves behind stays, hidden, since
-//	    a savepoint may refer to it; once there is none, ".part-<run>-*" can be removed by hand.
+//	I6  No writer removes what is of another run or step. What a cancelled run leaves on a disk stays, hidden, since
+//	    a savepoint may refer to it; once there is none, ".part-<run>-*" can be removed by hand. In a bucket only
+//	    committables need their uploads, so the others are aborted when the run has ended (connectors.CleanUp).
 //	I7  A marker follows all parts of its folder. A writer finishes the parts of the folders that are due, and prepares a report of
 //	    its time behind them. Its committer publishes the parts, posts a note for each folder and then the report in ".markers", and
 //	    reads the reports of all subtasks. Whoever finds that all have reached a note's time writes the marker.

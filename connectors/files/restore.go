@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"strings"
 
 	"github.com/weirstream/weir/connectors"
 )
@@ -90,8 +89,7 @@ func (w *writer[T]) clean(states []writerState) {
 	if !w.ctx.Fresh && len(states) == 0 {
 		return
 	}
-	enter := func(name string) bool { return w.options.hasFolders() && !strings.HasPrefix(name, ".") }
-	err := w.fs.Sweep(w.next.dir, enter, func(name string) bool {
+	err := w.fs.Sweep(w.next.dir, w.options.mayHaveParts, func(name string) bool {
 		p, ok := parsePart("", path.Base(name))
 		return ok && p.owner == w.next.owner && p.attempt < w.ctx.Attempt && w.orphan(p, states)
 	})

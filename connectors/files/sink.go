@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -201,16 +202,20 @@ func (s *sink[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 }
 
 func (s *sink[T]) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
-	ctx.Log = logOf(ctx)
 	in, err := systemOf(s.dir)
 	if err != nil {
 		return nil, err
 	}
+	return s.committer(ctx, in), nil
+}
+
+func (s *sink[T]) committer(ctx connectors.WriterContext, in filesystem.FS) *committer {
+	ctx.Log = logOf(ctx)
 	c := &committer{ctx: ctx, options: s.options, board: board{fs: in, root: s.dir, owner: ownerOf(ctx)}, done: map[part]bool{}, cleared: map[string]bool{}}
 	if m := s.options.marker; m != nil {
 		c.board.marker = m.Name
 	}
-	return c, nil
+	return c
 }
 
 func logOf(ctx connectors.WriterContext) *slog.Logger {

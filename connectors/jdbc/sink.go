@@ -88,6 +88,14 @@ func (w *writer) Flush() error {
 	return w.write()
 }
 
+// FlushDue implements connectors.Deferrer.
+func (w *writer) FlushDue() flow.Time {
+	if w.waiting.Len() == 0 {
+		return flow.MaxTime
+	}
+	return w.since.Add(flow.Duration(w.sink.Interval))
+}
+
 func (w *writer) Prepare(flow.CheckpointID, bool) ([][]byte, error) { return nil, w.write() }
 func (w *writer) Snapshot() ([][]byte, error)                       { return nil, nil }
 func (w *writer) Close() error                                      { return w.db.Close() }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,6 +18,8 @@ import (
 type committer struct {
 	self       author
 	adopt      bool // the prefix is the job's alone, whatever run used it
+	fresh      bool // no checkpoint was restored
+	topic      string
 	timeout    time.Duration
 	interval   time.Duration // between two checkpoints; 0 for none
 	acceptLost bool
@@ -25,7 +28,7 @@ type committer struct {
 	clock      timeservice.Clock
 	brokers    *coordinator
 
-	runs  map[string]bool     // earlier runs whose transactions are to be cleaned up
+	runs  map[lineage]bool    // earlier runs whose transactions are to be cleaned up
 	keep  map[string]prepared // transactions of the restored checkpoint, by their ids
 	swept int64               // when that was done last
 }
@@ -38,6 +41,16 @@ func (c *committer) Commit(ctx context.Context, committables [][]byte) error {
 	if err := c.brokers.connect(ctx); err != nil {
 		return err
 	}
+	if err := c.commit(ctx, committables); err != nil || time.Duration(c.clock.Nanos()-c.swept) < sweepEvery {
+		return err
+	}
+	if err := c.sweep(ctx, false); err != nil {
+		c.log.Warn("transactions of lost attempts may be open, and will be looked for again", "error", err)
+	}
+	return nil
+}
+
+func (c *committer) commit(ctx context.Context, committables [][]byte) error {
 	for _, b := range committables {
 		p, err := decodePrepared(b)
 		if err != nil {
@@ -67,12 +80,6 @@ func (c *committer) Commit(ctx context.Context, committables [][]byte) error {
 		}
 		c.log.Error("going on without messages", "error", lost)
 	}
-	if time.Duration(c.clock.Nanos()-c.swept) < sweepEvery {
-		return nil
-	}
-	if err := c.sweep(ctx); err != nil {
-		c.log.Warn("transactions of lost attempts may be open, and will be looked for again", "error", err)
-	}
 	return nil
 }
 
@@ -84,25 +91,51 @@ func (c *committer) Recover(ctx context.Context, r connectors.Recovery) error {
 	if err := c.brokers.checkTimeout(ctx, c.timeout, c.interval); err != nil {
 		return err
 	}
-	c.runs, c.keep = map[string]bool{}, map[string]prepared{}
+	c.runs = map[lineage]bool{}
+	resumed := false
 	for _, b := range r.States {
 		s, err := decodeState(b)
 		if err != nil {
 			return connectors.Permanent(fmt.Errorf("kafka: a writer's state in the checkpoint: %w", err))
 		}
-		c.runs[s.run] = c.runs[s.run] || s.prefix == c.self.prefix
+		c.runs[s.lineage] = c.runs[s.lineage] || s.prefix == c.self.prefix
+		resumed = s.run != c.self.run
 	}
-	for _, b := range r.Committables {
+	if err := c.spare(r.Committables); err != nil {
+		return err
+	}
+	return c.sweep(ctx, resumed)
+}
+
+// cleanUp ends the transactions of a run that has ended, but for those of savepoints.
+func (c *committer) cleanUp(ctx context.Context, r connectors.Remains) error {
+	if err := errors.Join(c.brokers.connect(ctx), c.spare(slices.Concat(r.Checkpoint.Committables, r.Saved))); err != nil {
+		return err
+	}
+	c.adopt = false // other runs are not this one's to end: its successor may be running
+	var errs []error
+	for one := range slices.Chunk(r.Checkpoint.Committables, 1) { // a lost one must not keep the others open
+		errs = append(errs, c.commit(ctx, one))
+	}
+	return errors.Join(append(errs, c.sweep(ctx, false))...)
+}
+
+// spare notes the transactions that must not be aborted.
+func (c *committer) spare(committables [][]byte) error {
+	c.keep = map[string]prepared{}
+	for _, b := range committables {
 		p, err := decodePrepared(b)
 		if err != nil {
 			return connectors.Permanent(fmt.Errorf("kafka: a transaction in the checkpoint: %w", err))
 		}
 		c.keep[p.id] = p
 	}
-	return c.sweep(ctx)
+	return nil
 }
 
-func (c *committer) sweep(ctx context.Context) error {
+// sweep aborts the transactions of lost writers. With siblings, those include other runs of the same origin that write to the topic:
+// such a run began from this savepoint or a related one, and this run replaces it.
+func (c *committer) sweep(ctx context.Context, siblings bool) error {
 	c.swept = c.clock.Nanos()
 	open, err := c.brokers.open(ctx, c.self.prefix)
 	if errors.Is(err, kerr.UnsupportedVersion) {
@@ -114,7 +147,16 @@ func (c *committer) sweep(ctx context.Context) error {
 	}
 	for _, id := range open {
 		a, _, ours := parseName(c.self.prefix, id)
-		if !ours || !c.lost(a) {
+		if !ours || a.subtask%c.parts != c.self.subtask {
+			continue
+		}
+		lost := c.lost(a)
+		if !lost && siblings && a.run != c.self.run && a.root() == c.self.root() && a.step == c.self.step {
+			if lost, err = c.brokers.writesTo(ctx, id, c.topic); err != nil {
+				return err
+			}
+		}
+		if !lost {
 			continue
 		}
 		if p, kept := c.keep[id]; kept {
@@ -134,15 +176,13 @@ func (c *committer) sweep(ctx context.Context) error {
 	return nil
 }
 
-// lost reports whether a writer is gone, and what it left is this subtask's to clean up.
+// lost reports whether a writer is gone, and what it left is this step's to clean up.
 func (c *committer) lost(a author) bool {
-	if a.subtask%c.parts != c.self.subtask {
-		return false
-	}
+	sameStep := a.step == c.self.step || a.step == ""
 	if a.run == c.self.run {
-		return a.attempt < c.self.attempt
+		return sameStep && a.attempt < c.self.attempt
 	}
-	return c.adopt || c.runs[a.run]
+	return c.runs[a.lineage] || c.adopt && (sameStep || c.fresh) // another step may have restored its transactions
 }
 
 func (c *committer) Close() error {

@@ -3,7 +3,7 @@
 // Read in this order: cluster.go (how brokers are reached), properties.go and tuning.go (the settings of Kafka's own clients), message.go,
 // decode.go and encode.go (between messages and records). For sources: source.go (what is read), position.go and enumerator.go (which
 // partitions, from where to where), fetcher.go (messages from the brokers), reader.go (a Poll), lag.go (what waits), drift.go (partitions
-// that wait for others). For sinks: sink.go, writer.go (at least once), transactional.go (exactly once), committer.go, timeout.go,
+// that wait for others). For sinks: sink.go, writer.go (at least once), transactional.go (exactly once), author.go, committer.go, timeout.go,
 // transaction.go (what is said to the brokers). wire.go has what checkpoints keep. Package embedded is a broker to try things with.
 //
 // # The raw face
@@ -30,7 +30,8 @@
 //	I3  Each transaction commits an offset, which counts the uses of its id, to the consumer group that has the id's name. So a
 //	    transaction that cannot be committed was committed before if that offset has come to it, and else it is lost.
 //	I4  A transaction is aborted only by its writer before it is prepared, by the brokers after its time-out, or as one of a lost attempt
-//	    that the restored checkpoint does not have.
+//	    that the restored checkpoint does not have. When a job is cancelled or fails, all its attempts are lost, and its last
+//	    checkpoint and newer savepoints say what stays.
 //
 // Who runs it: the job's master calls the enumerator; subtasks call readers and writers; a helper goroutine of the subtask calls the
 // committer. A reader has a goroutine that waits for messages, ended by its Close; the clients of franz-go have their own, which end

@@ -27,12 +27,17 @@ type attempt struct {
 
 func newAttempt(t testing.TB, c kafka.SinkConfig[string], run string, n flow.Attempt) *attempt {
 	t.Helper()
+	return attemptOf(t, c, connectors.WriterContext{Run: run, UID: "out", Attempt: n})
+}
+
+func attemptOf(t testing.TB, c kafka.SinkConfig[string], ctx connectors.WriterContext) *attempt {
+	t.Helper()
 	c.Format, c.ExactlyOnce = format.Text(), true
 	sink := kafka.Sink(c)
 	if err := sink.Check(); err != nil {
 		t.Fatal(err)
 	}
-	ctx := connectors.WriterContext{Run: run, UID: "out", Parallelism: 1, Attempt: n, Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler)}
+	ctx.Parallelism, ctx.Clock, ctx.Log = 1, timeservice.Wall{}, slog.New(slog.DiscardHandler)
 	w, err := sink.Writer(ctx, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -42,6 +47,11 @@ func newAttempt(t testing.TB, c kafka.SinkConfig[string], run string, n flow.Att
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _, _ = k.Close(), w.Close() })
+	if ctx.Restored != nil {
+		if err := k.(connectors.Recoverer).Recover(t.Context(), *ctx.Restored); err != nil {
+			t.Fatal(err)
+		}
+	}
 	return &attempt{t, w, k}
 }
 
@@ -172,7 +182,14 @@ func waitForNoTransaction(t testing.TB, c kafka.Cluster) {
 }
 
 // Readers wait for open transactions, so those of lost attempts end with the next one.
-func TestCleanUp(t *testing.T) { each(t, 1, testCleanUp) }
+func TestCleanUp(t *testing.T) {
+	each(t, 1, func(t *testing.T, s server) {
+		testCleanUp(t, s)
+		t.Run("same savepoint", func(t *testing.T) { testSameSavepoint(t, s.cluster()) })
+		t.Run("shared prefix", func(t *testing.T) { testSharedPrefix(t, s.cluster()) })
+		t.Run("ended job", func(t *testing.T) { testEndedJob(t, s.cluster()) })
+	})
+}
 
 func testCleanUp(t *testing.T, s server) {
 	c := kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out"}

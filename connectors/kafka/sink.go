@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -36,7 +37,7 @@ type SinkConfig[T any] struct {
 	ExactlyOnce bool
 	// TransactionalID begins the names of the transactions; the user must be allowed to write with transactional ids, and to read
 	// consumer groups, that begin so. Without it they begin with "weir/" and the step's UID. One that is given must be used by one
-	// running job and step alone: whatever an earlier one has left open under it is aborted when the job starts, also if it does not start
+	// running job alone: whatever an earlier one has left open under it is aborted when the job starts, also if it does not start
 	// from a checkpoint.
 	TransactionalID string
 	// TransactionTimeout is after how long the brokers abort a transaction that nobody has committed; DefaultTransactionTimeout for 0. For so
@@ -94,7 +95,7 @@ func (s *sink[T]) Writer(ctx connectors.WriterContext, _ [][]byte) (connectors.W
 		return nil, err
 	}
 	if s.ExactlyOnce {
-		return newTransactional(&s.SinkConfig, encoder, s.author(ctx), ctx, producing()), nil
+		return newTransactional(&s.SinkConfig, encoder, authorOf(s.TransactionalID, ctx), ctx, producing()), nil
 	}
 	out, err := s.Cluster.outbox(ctx.Log, new(atomic.Pointer[error]), producing()...)
 	if err != nil {
@@ -105,14 +106,6 @@ func (s *sink[T]) Writer(ctx connectors.WriterContext, _ [][]byte) (connectors.W
 
 // maxPrefix bounds TransactionalID, in bytes, so that the whole names stay short.
 const maxPrefix = 1 << 10
-
-func (s *sink[T]) author(ctx connectors.WriterContext) author {
-	prefix := s.TransactionalID
-	if prefix == "" {
-		prefix = "weir/" + ctx.UID
-	}
-	return author{prefix: prefix, run: ctx.Run, subtask: ctx.Subtask, attempt: int64(ctx.Attempt)}
-}
 
 func (c *SinkConfig[T]) transactionTimeout() time.Duration {
 	if c.TransactionTimeout == 0 {
@@ -125,13 +118,32 @@ func (s *sink[T]) Committer(ctx connectors.WriterContext) (connectors.Committer,
 	if !s.ExactlyOnce {
 		return nil, nil
 	}
+	return s.committer(ctx), nil
+}
+
+// CleanUp implements connectors.Cleaner, so that no reader waits for a job that was cancelled or has failed.
+func (s *sink[T]) CleanUp() connectors.CleanUp {
+	if !s.ExactlyOnce {
+		return nil
+	}
+	return func(ctx context.Context, w connectors.WriterContext, r connectors.Remains) error {
+		if r.Resumed { // the new job's Recover does it
+			return nil
+		}
+		c := s.committer(w)
+		return errors.Join(c.cleanUp(ctx, r), c.Close())
+	}
+}
+
+func (s *sink[T]) committer(ctx connectors.WriterContext) *committer {
 	if ctx.Log == nil {
 		ctx.Log = slog.New(slog.DiscardHandler)
 	}
 	return &committer{
-		self: s.author(ctx), adopt: s.TransactionalID != "", timeout: s.transactionTimeout(), interval: ctx.CheckpointInterval, acceptLost: s.AcceptLost, parts: ctx.Parallelism,
+		self: authorOf(s.TransactionalID, ctx), topic: s.Topic, adopt: s.TransactionalID != "", fresh: ctx.Fresh,
+		timeout: s.transactionTimeout(), interval: ctx.CheckpointInterval, acceptLost: s.AcceptLost, parts: ctx.Parallelism,
 		log: ctx.Log, clock: ctx.Clock, brokers: &coordinator{cluster: &s.Cluster, log: ctx.Log},
-	}, nil
+	}
 }
 
 // partitioner takes the partition that a message names, and one by the key for others.

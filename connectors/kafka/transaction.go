@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -18,32 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 )
-
-// author is whose transactions they are: those of one writer.
-type author struct {
-	prefix  string
-	run     string
-	subtask int
-	attempt int64
-}
-
-// name is the transactional id of one of its slots. Everything of a prefix can be listed and told apart by it.
-func (a author) name(slot int) string {
-	return fmt.Sprintf("%s/%s/%d/%d/%d", a.prefix, a.run, a.subtask, a.attempt, slot)
-}
-
-// parseName reads what name made, for a prefix.
-func parseName(prefix, id string) (a author, slot int, ok bool) {
-	rest, ours := strings.CutPrefix(id, prefix+"/")
-	part := strings.Split(rest, "/")
-	if !ours || len(part) != 4 {
-		return author{}, 0, false
-	}
-	subtask, err1 := strconv.Atoi(part[1])
-	attempt, err2 := strconv.ParseInt(part[2], 10, 64)
-	slot, err3 := strconv.Atoi(part[3])
-	return author{prefix, part[0], subtask, attempt}, slot, err1 == nil && err2 == nil && err3 == nil
-}
 
 // prepared is a transaction that waits for its checkpoint to be complete.
 type prepared struct {
@@ -249,6 +222,15 @@ func (c *coordinator) usedAgain(ctx context.Context, p prepared) (bool, error) {
 		return true, nil
 	}
 	return c.marked(ctx, p) // before transaction.version 2 a producer keeps its epoch
+}
+
+// writesTo reports whether the open transaction of an id has messages in a topic.
+func (c *coordinator) writesTo(ctx context.Context, id, topic string) (bool, error) {
+	all, err := c.admin.DescribeTransactions(ctx, id)
+	if err != nil {
+		return false, fmt.Errorf("kafka: transaction %s: %w", id, err)
+	}
+	return len(all[id].Topics[topic]) > 0, nil
 }
 
 // abort takes a transactional id away from whoever uses it, and with it aborts its transaction.

@@ -62,16 +62,19 @@ type transaction struct {
 }
 
 // state is what a writer leaves in the checkpoint: whose transactions to look for after it.
-type state struct{ prefix, run string }
+type state struct {
+	prefix string
+	lineage
+}
 
 func (s state) encode() []byte {
-	return appendString(appendString([]byte{formatVersion}, s.prefix), s.run)
+	return appendString(appendString([]byte{formatVersion}, s.prefix), s.String())
 }
 
 func decodeState(b []byte) (state, error) {
 	d := decoder{b: b}
 	d.version()
-	s := state{d.string(), d.string()}
+	s := state{d.string(), parseLineage(d.string())}
 	d.finish()
 	return s, d.err
 }
@@ -256,7 +259,7 @@ func (w *transactional[T]) Committed(committables [][]byte) {
 }
 
 func (w *transactional[T]) Snapshot() ([][]byte, error) {
-	return [][]byte{state{w.self.prefix, w.self.run}.encode()}, nil
+	return [][]byte{state{w.self.prefix, w.self.lineage}.encode()}, nil
 }
 
 func (w *transactional[T]) Close() error {

@@ -67,7 +67,10 @@ func Build(c Config) (*stream.Job, error) {
 	}, func(w *stream.WindowResult[string], n *int64) Count {
 		return Count{Start: w.Window.Start.Std(), Page: w.Key, Views: *n}
 	}, stream.UID("counts"))
-	counts.To(kafka.Sink(kafka.SinkConfig[Count]{Cluster: cluster, Topic: c.Output, Format: format.JSON[Count](), Key: page, ExactlyOnce: true}), stream.UID("write-counts"))
+	counts.To(kafka.Sink(kafka.SinkConfig[Count]{
+		Cluster: cluster, Topic: c.Output, Format: format.JSON[Count](), Key: page, ExactlyOnce: true,
+		TransactionalID: "views-" + c.Output, // by it a fresh start finds what a killed process left open
+	}), stream.UID("write-counts"))
 	if c.Out != nil {
 		counts.To(print.Sink(c.Out, line), stream.UID("print"))
 	}

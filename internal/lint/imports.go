@@ -81,6 +81,7 @@ var levels = map[string]int{
 	"chaos":               18,
 	"cmd":                 18,
 	"internal/launch":     16,
+	"internal/servertest": 17,
 	"internal/heapgoal":   0,
 	"internal/nearest":    0,
 	"internal/preview":    0,

@@ -31,6 +31,8 @@ type Setup struct {
 	Splits []connectors.Split
 	// Restore is the snapshots of all subtasks of the run to go on from; none for a fresh start.
 	Restore []*Snapshot
+	// Kept restores as a job does whose parallelism has not changed: see state.Restore.
+	Kept bool
 	// Full is what Task.Full says; nil is never full. A harness goes on with what was paused all the same.
 	Full func() bool
 	// AllowNonRestoredState is Context.AllowNonRestoredState.
@@ -182,6 +184,9 @@ func (h *Harness) restored() (*state.Restore, error) {
 		}
 		r.Files = append(r.Files, f)
 		h.next, h.attempt = max(h.next, s.id+1), max(h.attempt, s.attempt+1)
+	}
+	if h.setup.Kept {
+		r.Kept, r.Own, r.Watermark = true, r.Files[h.setup.Subtask], flow.MinTime
 	}
 	first := h.setup.Restore[0]
 	h.clock.Set(max(h.clock.Now(), first.now))

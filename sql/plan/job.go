@@ -248,6 +248,7 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 	if o, ok := sink.Sink.(connectors.Owner); ok {
 		out.place = o.Place()
 	}
+	out.cleanUp = connectors.CleanUpOf(sink.Sink)
 	out.make = func() operators.Operator { return exec.NewSink(spec) }
 	return out, nil
 }

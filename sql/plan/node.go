@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
@@ -42,6 +43,8 @@ type Node struct {
 	how     string
 	// place is where a sink writes to that no other job should write to.
 	place string
+	// cleanUp is that of a sink.
+	cleanUp connectors.CleanUp
 	// through is for each column the column of the input that it is; -1 for what is computed. nil for steps that are no projection.
 	through []int
 	lives   []flow.Time      // for how long state is kept, of each input; 0 for ever

@@ -22,6 +22,9 @@ func (s *scattered[T]) Place() string {
 	return ""
 }
 
+// CleanUp implements connectors.Cleaner.
+func (s *scattered[T]) CleanUp() connectors.CleanUp { return connectors.CleanUpOf(s.Sink) }
+
 func (s *scattered[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
 	make, err := s.start(ctx)
 	if err != nil {

@@ -1,0 +1,98 @@
+package servertest
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/launch"
+)
+
+// Ports are given out in blocks, below those that the system picks for outgoing connections: a server that is killed gets its own again.
+const firstPort, lastPort, blockSize = 23100, 23900, 10
+
+// Ports returns the first of nine free ports. No other test gets them, in any process, until this one ends.
+func Ports(t testing.TB) int {
+	t.Helper()
+blocks:
+	for block := firstPort; block < lastPort; block += blockSize {
+		lock, err := net.Listen("tcp", Address(block))
+		if err != nil {
+			continue
+		}
+		t.Cleanup(func() { _ = lock.Close() })
+		for port := block + 1; port < block+blockSize; port++ {
+			l, err := net.Listen("tcp", Address(port))
+			if err != nil {
+				continue blocks
+			}
+			_ = l.Close()
+		}
+		return block + 1
+	}
+	t.Fatalf("no ports from %d to %d are free", firstPort, lastPort)
+	return 0
+}
+
+// Address is a port of the loopback.
+func Address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
+
+// startLimit is how long a server may take to start on a busy machine.
+const startLimit = 5 * time.Minute
+
+// Server is a Java process that can be killed and started again.
+type Server struct {
+	// Address is its HOST:PORT.
+	Address string
+
+	t        testing.TB
+	dir      string
+	args     []string
+	ready    func() bool
+	launcher *launch.Launcher
+	process  *launch.Process
+}
+
+// newServer also returns the folder that the variable names, and the first of the server's ports.
+func newServer(t testing.TB, variable, target string) (s *Server, jars string, port int) {
+	t.Helper()
+	if jars = os.Getenv(variable); jars == "" {
+		t.Skipf("make %s runs this with a real server, whose jars %s names", target, variable)
+	}
+	port = Ports(t)
+	s = &Server{Address: Address(port), t: t, dir: t.TempDir(), launcher: launch.New()}
+	t.Cleanup(func() {
+		s.Kill()
+		s.launcher.Close()
+	})
+	return s, jars, port
+}
+
+func java(args ...string) []string {
+	return append([]string{"java", "-Xmx384m", "-XX:TieredStopAtLevel=1"}, args...)
+}
+
+// Start starts a server that was killed, and waits until it listens.
+func (s *Server) Start() {
+	s.t.Helper()
+	var err error
+	if s.process, err = s.launcher.Start("server", launch.Command{Args: s.args}, filepath.Join(s.dir, "log")); err != nil {
+		s.t.Fatal(err)
+	}
+	for end, tick := time.Now().Add(startLimit), time.Tick(50*time.Millisecond); !s.ready(); {
+		if how, ended := s.process.Ended(); ended || (<-tick).After(end) {
+			log, _ := os.ReadFile(s.process.Log)
+			s.t.Fatalf("%q does not answer (%s):\n%s", s.args, how, log)
+		}
+	}
+}
+
+// Kill ends the process as kill -9 does. Its data stay.
+func (s *Server) Kill() {
+	if s.process != nil {
+		s.process.Kill()
+	}
+}
