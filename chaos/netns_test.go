@@ -26,6 +26,8 @@ func TestMain(m *testing.M) {
 		ask(os.Getenv(addrEnv))
 	case "gossip":
 		gossip()
+	case relayNode:
+		relayMain()
 	case "":
 		os.Exit(m.Run())
 	default:
