@@ -386,8 +386,8 @@ func (a *api) Rescale(ctx context.Context, id string, parallelism int) (err erro
 	if err != nil {
 		return err
 	}
-	begun := a.p.clock.Now()
-	defer func() { a.p.traceRescale(j.ID, parallelism, begun, err) }()
+	end := a.p.noteRescale(j.ID, parallelism)
+	defer func() { end(err) }()
 	request := cluster.NewIncarnation()
 	before := a.p.env.Jobs.Status(j.ID).Attempt
 	if _, err = a.ask(ctx, j.ID, request, actors.RescaleJob{Job: j.ID, Parallelism: parallelism, All: true, Request: request}); err != nil {

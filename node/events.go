@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/web"
 )
 
 // Limits of what is remembered of jobs.
@@ -37,6 +38,7 @@ type jobEvents struct {
 type jobTrail struct {
 	events   []numberedEvent
 	failures []actors.Event // RegionFailed, the oldest first
+	rescales []*web.Rescale // the oldest first
 	state    scheduler.State
 	since    flow.Time                     // of state
 	entered  map[scheduler.State]flow.Time // when the job first came into each
@@ -94,6 +96,15 @@ func newestOf[T any](all []T, n int) []T {
 		return all
 	}
 	return slices.Clone(all[len(all)-n:])
+}
+
+// with calls f under the lock, if this process has heard of the job.
+func (j *jobEvents) with(id flow.JobID, f func(t *jobTrail)) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if t := j.jobs[id]; t != nil {
+		f(t)
+	}
 }
 
 // states says when a job came into its state, and first into each; false if this process has not heard of the job.

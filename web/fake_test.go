@@ -483,3 +483,13 @@ func (f *fakeCluster) RunSQL(_ context.Context, script string, send func(SQLMess
 	send(SQLMessage{Note: script})
 	return nil
 }
+
+// Rescales implements RescaleHistory: one has succeeded, one has failed, and one is under way.
+func (*fakeCluster) Rescales(string) []Rescale {
+	two, three := []Vertex{{ID: "0", Parallelism: 2}, {ID: "1", Parallelism: 1}}, []Vertex{{ID: "0", Parallelism: 3}, {ID: "1", Parallelism: 1}}
+	return []Rescale{
+		{Number: 1, Started: 100, Ended: 150, Parallelism: 3, Before: two, After: three},
+		{Number: 2, Started: 200, Ended: 210, Parallelism: 999, Before: three, Error: "too many", Phases: []Phase{{"RUNNING", 200, 210}}},
+		{Number: 3, Started: 300, Parallelism: 1, Before: three},
+	}
+}

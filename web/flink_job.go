@@ -52,7 +52,8 @@ type flinkKind struct {
 	Pending   int    `json:"pending-operators"` // those of batch jobs that no vertex has yet
 }
 
-var ofStreams = flinkKind{Scheduler: "Default"}
+// ofStreams names the scheduler of Flink that can rescale a running job: the dashboard shows its tab Rescales for that one only.
+var ofStreams = flinkKind{Scheduler: "Adaptive"}
 
 type flinkTaskCount struct {
 	Running      int `json:"running"`

@@ -1985,6 +1985,92 @@ paths:
                   $ref: '#/components/schemas/FlinkAggregate'
         default:
           $ref: '#/components/responses/Error'
+  /jobs/{jobid}/rescales/overview:
+    servers:
+      - url: /
+      - url: /v1
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+    get:
+      summary: 'How many rescales the leader remembers, and the latest.'
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/FlinkRescalesOverview'
+        default:
+          $ref: '#/components/responses/Error'
+  /jobs/{jobid}/rescales/summary:
+    servers:
+      - url: /
+      - url: /v1
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+    get:
+      summary: 'How long they took.'
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/FlinkRescalesSummary'
+        default:
+          $ref: '#/components/responses/Error'
+  /jobs/{jobid}/rescales/history:
+    servers:
+      - url: /
+      - url: /v1
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+    get:
+      summary: 'The rescales that the leader remembers, the newest first.'
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/FlinkRescalesHistory'
+        default:
+          $ref: '#/components/responses/Error'
+  /jobs/{jobid}/rescales/details/{rescaleuuid}:
+    servers:
+      - url: /
+      - url: /v1
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+      - $ref: '#/components/parameters/rescaleuuid'
+    get:
+      summary: 'One rescale.'
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/FlinkRescaleDetails'
+        default:
+          $ref: '#/components/responses/Error'
+  /jobs/{jobid}/rescales/config:
+    servers:
+      - url: /
+      - url: /v1
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+    get:
+      summary: 'How many rescales are remembered.'
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/FlinkRescalesConfig'
+        default:
+          $ref: '#/components/responses/Error'
   /jobs/{jobid}/resource-requirements:
     servers:
       - url: /
@@ -2211,6 +2297,12 @@ components:
       in: path
       required: true
       description: 'A taskmanager: the name of its member.'
+      schema: {type: string}
+    rescaleuuid:
+      name: rescaleuuid
+      in: path
+      required: true
+      description: 'The rescaleUuid of a rescale in the history.'
       schema: {type: string}
     triggerid:
       name: triggerid
@@ -2446,6 +2538,69 @@ components:
           type: array
           items:
             type: string
+    FlinkRescaleDetails:
+      type: object
+      additionalProperties: false
+      properties:
+        rescaleUuid: {type: string}
+        resourceRequirementsUuid: {type: string}
+        terminalState: {type: string}
+        triggerCause: {type: string}
+        terminatedReason: {type: string}
+        rescaleAttemptId: {type: integer, format: int64}
+        startTimestampInMillis: {type: integer, format: int64}
+        endTimestampInMillis: {type: integer, format: int64}
+        vertices: {type: object, additionalProperties: {$ref: '#/components/schemas/FlinkRescaleVertex'}}
+        slots: {type: object, additionalProperties: {$ref: '#/components/schemas/FlinkRescaleSlots'}}
+        schedulerStates: {type: array, items: {$ref: '#/components/schemas/FlinkRescalePhase'}}
+    FlinkRescaleVertex:
+      type: object
+      additionalProperties: false
+      properties:
+        slotSharingGroupId: {type: string}
+        slotSharingGroupName: {type: string}
+        jobVertexId: {type: string}
+        jobVertexName: {type: string}
+        desiredParallelism: {type: integer, format: int64}
+        sufficientParallelism: {type: integer, format: int64}
+        preRescaleParallelism: {type: integer, format: int64}
+        postRescaleParallelism: {type: integer, format: int64}
+    FlinkRescaleSlots:
+      type: object
+      additionalProperties: false
+      properties:
+        slotSharingGroupId: {type: string}
+        slotSharingGroupName: {type: string}
+        desiredSlots: {type: integer, format: int64}
+        minimalRequiredSlots: {type: integer, format: int64}
+        preRescaleSlots: {type: integer, format: int64}
+        postRescaleSlots: {type: integer, format: int64}
+    FlinkRescalePhase:
+      type: object
+      additionalProperties: false
+      properties:
+        state: {type: string}
+        stringifiedException: {type: string}
+        enterTimestampInMillis: {type: integer, format: int64}
+        leaveTimestampInMillis: {type: integer, format: int64}
+        durationInMillis: {type: integer, format: int64}
+    FlinkRescalesOverview:
+      type: object
+      additionalProperties: false
+      properties:
+        rescalesCounts: {type: object, additionalProperties: {type: integer}}
+        latest: {type: object, additionalProperties: {nullable: true, allOf: [{$ref: '#/components/schemas/FlinkRescaleDetails'}]}}
+    FlinkRescalesSummary:
+      type: object
+      additionalProperties: false
+      properties:
+        rescalesCounts: {type: object, additionalProperties: {type: integer}}
+        rescalesDurationStatsInMillis: {$ref: '#/components/schemas/FlinkSpread'}
+        completedRescalesDurationStatsInMillis: {$ref: '#/components/schemas/FlinkSpread'}
+        failedRescalesDurationStatsInMillis: {$ref: '#/components/schemas/FlinkSpread'}
+        ignoredRescalesDurationStatsInMillis: {$ref: '#/components/schemas/FlinkSpread'}
+    FlinkRescalesHistory: {type: array, items: {$ref: '#/components/schemas/FlinkRescaleDetails'}}
+    FlinkRescalesConfig: {type: object, additionalProperties: {type: integer}}
     FlinkRequirement:
       description: ''
       type: object
@@ -3469,7 +3624,7 @@ components:
           $ref: '#/components/schemas/FlinkPlan'
         schedulerType:
           type: string
-          enum: [Default]
+          enum: [Adaptive]
         pending-operators:
           description: 'Those of batch jobs that no vertex has yet'
           type: integer
@@ -3556,7 +3711,7 @@ components:
           $ref: '#/components/schemas/FlinkTaskCount'
         schedulerType:
           type: string
-          enum: [Default]
+          enum: [Adaptive]
         pending-operators:
           description: 'Those of batch jobs that no vertex has yet'
           type: integer

@@ -1,5 +1,4 @@
 // Every page of Apache Flink's dashboard, served beside the API of a node. No request may fail, and no script.
-// The dashboard offers no tab Rescales here: that is for Flink's adaptive scheduler.
 import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import { test } from 'node:test'
@@ -47,6 +46,13 @@ test("Flink's dashboard", async (t) => {
   })
   for (const at of ['detail', 'subtasks', 'taskmanagers', 'watermarks', 'accumulators', 'backpressure', 'metrics']) await visit(`${job}/overview/${vertices[1].id}/${at}`, 'per shop')
   await visit(`${job}/overview/${vertices[1].id}/flamegraph`, 'per shop', () => page.waitForResponse(/flamegraph\?/))
+  await cluster.cli('rescale', id, '--parallelism', '2')
+  await assert.rejects(cluster.cli('rescale', id, '--parallelism', '30000'))
+  await visit(job + '/rescales', /COMPLETED.*per shop/s, async () => {
+    for (const tab of await page.locator('flink-job-rescales [role=tab]').all()) await tab.click()
+    await page.getByRole('tab', { name: 'History' }).click()
+    await page.locator('.ant-table-row-expand-icon:visible').last().click()
+  })
   const { name } = cluster.nodes[2]
   await visit('task-manager', name)
   for (const at of ['metrics', 'logs', 'stdout', 'log-list', 'thread-dump', 'profiler']) await visit(`task-manager/${name}/${at}`, name)
