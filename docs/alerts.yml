@@ -3,7 +3,7 @@ groups:
   - name: weir
     rules:
       - alert: WeirHasNoLeader
-        expr: sum(weir_leading) == 0
+        expr: absent(weir_leading == 1)
         for: 30s
         labels: {severity: critical}
         annotations:

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/cluster"
@@ -32,6 +33,12 @@ func (a *api) Metrics(ctx context.Context, accept http.Header) (body []byte, con
 	all, err := a.gather(ctx)
 	if err != nil {
 		return nil, "", err
+	}
+	for _, r := range a.p.set.Reporters {
+		if r.Kind == export.Scraped {
+			filter, _ := r.Options.Filter() // the settings have checked it
+			return export.Prometheus(filter.Apply(all), accept, strings.EqualFold(r.Options["filterLabelValueCharacters"], "false"))
+		}
 	}
 	return export.Prometheus(all, accept, false)
 }
@@ -114,6 +121,9 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task) {
 			add("numRecordsOutPerSecond", "The same a second, over the last minute.", t.PerSecond.RecordsOut)
 		}
 		add("currentInputWatermark", "Event time that the operator has reached, in milliseconds since 1970.", float64(t.Watermark))
+		if i == len(t.Vertex.Steps)-1 || i == 0 && t.Vertex.Source != nil {
+			add("currentOutputWatermark", "Event time that a source or the last operator of a chain has passed on, in milliseconds since 1970.", float64(t.Watermark))
+		}
 		if i < len(t.LateByStep) {
 			add("numLateRecordsDropped", "Records that came too late for all windows of the operator.", float64(t.LateByStep[i]))
 		}

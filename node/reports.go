@@ -3,7 +3,9 @@ package node
 import (
 	"context"
 	"log/slog"
+	"net"
 	"os"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -36,9 +38,14 @@ func (o *outage) note(err error, n int64) {
 
 // openReporters starts to send metrics and traces to where the settings say.
 func (p *process) openReporters() error {
+	var scraped []settings.Reporter
 	for _, r := range p.set.Reporters {
-		if r.Kind == export.Scraped || p.worker != nil && !r.Traces {
-			continue // Prometheus asks GET /metrics; a node reports the metrics of its worker processes
+		if p.worker != nil && !r.Traces {
+			continue // a node reports the metrics of its worker processes
+		}
+		if r.Kind == export.Scraped {
+			scraped = append(scraped, r)
+			continue
 		}
 		said := &outage{log: p.log.With("reporter", r.Name), reporter: r.Name, what: "metrics"}
 		if r.Traces {
@@ -51,7 +58,7 @@ func (p *process) openReporters() error {
 			p.ended.Add(1)
 			go func() { // ends when the process is closed
 				defer p.ended.Done()
-				p.traces.export(p.ctx, queue, to)
+				p.traces.export(p.ctx, queue, to, r.Timeout)
 			}()
 		} else {
 			password, err := passwordOf(r)
@@ -67,7 +74,29 @@ func (p *process) openReporters() error {
 		}
 		p.outages = append(p.outages, said)
 	}
+	for _, r := range scraped { // last, because a scrape reads p.outages
+		p.openScrapePort(r)
+	}
 	return nil
+}
+
+// openScrapePort serves the metrics at the first free port of a Prometheus reporter. Without a free one the node goes on, as Flink's do.
+func (p *process) openScrapePort(r settings.Reporter) {
+	host, _, _ := net.SplitHostPort(p.set.HTTP.Bind)
+	ports, err := r.Options.Ports()
+	for _, port := range ports {
+		var l net.Listener
+		if l, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err == nil {
+			p.log.Info("metrics for Prometheus", "reporter", r.Name, "address", l.Addr().String())
+			p.ended.Go(func() { // ends when the HTTP server is shut down
+				if err := p.http.ServeMetrics(l); err != nil {
+					p.log.Warn("the port for Prometheus has failed", "reporter", r.Name, "error", err)
+				}
+			})
+			return
+		}
+	}
+	p.log.Warn("no port for Prometheus: give a range such as 9249-9259, or scrape /metrics at the HTTP port", "reporter", r.Name, "error", err)
 }
 
 func passwordOf(r settings.Reporter) (string, error) {
@@ -82,6 +111,7 @@ func passwordOf(r settings.Reporter) (string, error) {
 // report sends all metrics every now and then.
 func (p *process) report(r settings.Reporter, to export.Reporter, said *outage) {
 	defer p.ended.Done()
+	filter, _ := r.Options.Filter() // the settings have checked it
 	tick := time.NewTicker(r.Every)
 	defer tick.Stop()
 	for {
@@ -90,8 +120,9 @@ func (p *process) report(r settings.Reporter, to export.Reporter, said *outage) 
 		case <-p.ctx.Done():
 			return
 		}
-		ctx, cancel := context.WithTimeout(p.ctx, min(r.Every, sendTime))
+		ctx, cancel := context.WithTimeout(p.ctx, r.Timeout)
 		all, err := (&api{p}).gather(ctx)
+		all = filter.Apply(all)
 		samples := int64(0)
 		for _, f := range all {
 			samples += int64(len(f.Samples))

@@ -24,9 +24,8 @@ const (
 	maxSearches = 16
 	// searchTime is for how long a record is looked for after somebody has asked. A client that waits asks again.
 	searchTime = 5 * time.Second
-	// sendSpans is how often spans are sent on, sendTime how long that may take.
+	// sendSpans is how often spans are sent on.
 	sendSpans = time.Second
-	sendTime  = 10 * time.Second
 )
 
 // traces follows single records: actors.Tracing. It keeps the newest spans, and queues all for the collectors that are set.
@@ -179,7 +178,7 @@ func (t *traces) newQueue(said *outage) *spanQueue {
 }
 
 // export sends what is queued until ctx ends. A collector that is away costs its spans, and one line in the log.
-func (t *traces) export(ctx context.Context, q *spanQueue, to *export.OTLP) {
+func (t *traces) export(ctx context.Context, q *spanQueue, to *export.OTLP, timeout time.Duration) {
 	tick := time.NewTicker(sendSpans)
 	defer tick.Stop()
 	var spans []flow.Span
@@ -195,7 +194,7 @@ func (t *traces) export(ctx context.Context, q *spanQueue, to *export.OTLP) {
 		var err error
 		for some := range slices.Chunk(spans, maxSend) {
 			if err == nil {
-				limited, cancel := context.WithTimeout(ctx, sendTime)
+				limited, cancel := context.WithTimeout(ctx, timeout)
 				err = to.Spans(limited, some)
 				cancel()
 			}

@@ -52,6 +52,10 @@ var subtaskNumbers = []Number[*Subtask]{
 	{Name: "numRecordsOutPerSecond", Help: "Records given out a second, over the last minute.", Float: func(s *Subtask) float64 { return s.PerSecond.RecordsOut }},
 	{Name: "numBytesInPerSecond", Help: "Bytes from other processes a second, over the last minute.", Float: func(s *Subtask) float64 { return s.PerSecond.BytesIn }},
 	{Name: "numBytesOutPerSecond", Help: "Bytes to other processes a second, over the last minute.", Float: func(s *Subtask) float64 { return s.PerSecond.BytesOut }},
+	{Name: "numBytesInRemote", Help: "The same as numBytesIn: records within a process are not encoded.", Int: func(s *Subtask) int64 { return s.BytesIn }},
+	{Name: "numBytesInRemotePerSecond", Help: "The same as numBytesInPerSecond.", Float: func(s *Subtask) float64 { return s.PerSecond.BytesIn }},
+	{Name: "buffers.inputQueueLength", Help: "Frames that wait in its lanes.", Int: func(s *Subtask) int64 { return int64(s.Inbox) }},
+	{Name: "buffers.inPoolUsage", Help: "Share of the room in its lanes that is taken, 0 to 1.", Float: func(s *Subtask) float64 { return float64(s.Inbox) / float64(max(1, s.InboxLimit)) }},
 	{Name: "busyTimeMsPerSecond", Help: "Milliseconds of the recent second that it worked.", Float: func(s *Subtask) float64 { return 1000 * share(s.Busy) }},
 	{Name: "backPressuredTimeMsPerSecond", Help: "Milliseconds of the recent second that it could not give out.", Float: func(s *Subtask) float64 { return 1000 * share(s.Backpressured) }},
 	{Name: "idleTimeMsPerSecond", Help: "Milliseconds of the recent second that it waited for input.", Float: func(s *Subtask) float64 { return 1000 * share(1-share(s.Busy)-share(s.Backpressured)) }},
@@ -97,18 +101,29 @@ var jobNumbers = []Number[JobAt]{
 		}
 		return int64(j.Checks.Restored.Time)
 	}},
-	{Name: "uptime", Help: "Milliseconds that the job has run since it last began to; 0 while it does not.", Int: func(j JobAt) int64 {
-		if j.State != "RUNNING" {
-			return 0
-		}
-		return int64(j.Now - j.Changed)
+	{Name: "lastCheckpointCompletedTimestamp", Help: "When the last checkpoint was complete, in milliseconds since 1970; -1 before the first.", Int: func(j JobAt) int64 {
+		return ofLast(j, func(c *Checkpoint) int64 { return int64(c.Completed) })
 	}},
+	{Name: "uptime", Help: "Milliseconds that the job has run since it last began to; 0 while it does not.", Int: timeIn("RUNNING")},
+	{Name: "runningTime", Help: "The same, by its new name.", Int: timeIn("RUNNING")},
+	{Name: "restartingTime", Help: "Milliseconds that the job has been restarting; 0 while it is not.", Int: timeIn("RESTARTING")},
+	{Name: "failingTime", Help: "Milliseconds that the job has been failing; 0 while it is not.", Int: timeIn("FAILING")},
+	{Name: "cancellingTime", Help: "Milliseconds that the job has been cancelling; 0 while it is not.", Int: timeIn("CANCELLING")},
 	{Name: "downtime", Help: "Milliseconds since the job last ran; 0 while it does.", Int: func(j JobAt) int64 {
 		if j.State == "RUNNING" || j.State.Terminal() {
 			return 0
 		}
 		return int64(j.Now - j.Changed)
 	}},
+}
+
+func timeIn(state JobState) func(JobAt) int64 {
+	return func(j JobAt) int64 {
+		if j.State != state {
+			return 0
+		}
+		return int64(j.Now - j.Changed)
+	}
 }
 
 // ofLast is a number of the last completed checkpoint, -1 without one, as Flink has it.

@@ -70,6 +70,8 @@ type Server struct {
 	asking   chan struct{} // one token per answer that is made of all members'
 	uploads  chan struct{} // one token per file that is being read
 	noise    *noise
+	// metricsPorts has the ports of ServeMetrics as keys.
+	metricsPorts sync.Map
 	// life ends with Shutdown: streams and triggered work end with it.
 	life context.Context
 	end  context.CancelFunc
@@ -124,6 +126,12 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
+// ServeMetrics is Serve for the TCP port of a Prometheus reporter: every path of it is /metrics.
+func (s *Server) ServeMetrics(l net.Listener) error {
+	s.metricsPorts.Store(l.Addr().(*net.TCPAddr).Port, true)
+	return s.Serve(l)
+}
+
 // Shutdown ends streams and triggered work, waits for requests until ctx ends, and then closes what is left.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.end()
@@ -148,6 +156,11 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // ServeHTTP answers one request: authentication, then the route; a panic is answered 500 and logged once.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	hasAsked(r.Context())
+	if at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok {
+		if _, only := s.metricsPorts.Load(at.Port); only {
+			r.URL.Path, r.URL.RawPath = "/metrics", ""
+		}
+	}
 	sent := &sentWriter{ResponseWriter: w}
 	defer func() { s.note(r, sent.status) }()
 	defer s.recovered(sent, r)

@@ -26,6 +26,12 @@ type lines struct {
 // maxPacket is how much goes into one packet of UDP: what passes any network whole.
 const maxPacket = 1400
 
+// A pause behind each burst keeps a large report from overflowing the receiver's socket, which would drop the same metrics each time.
+const (
+	burstPackets = 16
+	burstPause   = 20 * time.Millisecond
+)
+
 func (l *lines) Report(ctx context.Context, families []*metrics.Family, now time.Time) error {
 	conn, err := (&net.Dialer{}).DialContext(ctx, l.network, l.address)
 	if err != nil {
@@ -36,6 +42,7 @@ func (l *lines) Report(ctx context.Context, families []*metrics.Family, now time
 		_ = conn.SetDeadline(at)
 	}
 	var b []byte
+	packets := 0
 	for _, f := range families {
 		for i := range f.Samples {
 			v := f.Samples[i].Value
@@ -49,6 +56,9 @@ func (l *lines) Report(ctx context.Context, families []*metrics.Family, now time
 					return err
 				}
 				b = append(b[:0], b[begun:]...)
+				if packets++; packets%burstPackets == 0 {
+					time.Sleep(burstPause)
+				}
 			}
 		}
 	}
@@ -82,7 +92,11 @@ func dotted(f *metrics.Family, s *metrics.Sample) string {
 	case "jobmanager":
 		parts = append(parts, scope, label["job_name"])
 	}
+	parts = append(parts, label["worker"], label["reporter"], label["split"], label["state_name"])
 	parts = append(parts, strings.Split(f.Name, ".")...)
+	if q, ok := strings.CutPrefix(label["quantile"], "0."); ok {
+		parts = append(parts, "p"+(q + "0")[:max(2, len(q))]) // p50, p999
+	}
 	kept := parts[:0]
 	for _, p := range parts {
 		if p != "" {
@@ -137,7 +151,7 @@ func (x *influx) Report(ctx context.Context, families []*metrics.Family, now tim
 					b.WriteString("," + influxText(l.Name, ",= ") + "=" + influxText(l.Value, ",= "))
 				}
 			}
-			fmt.Fprintf(&b, " value=%s %d\n", number(s.Value), now.UnixMilli())
+			fmt.Fprintf(&b, " value=%s%s %d\n", number(s.Value), flinkField(f.Name, s.Value), now.UnixMilli())
 		}
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, x.url, &b)
@@ -148,6 +162,17 @@ func (x *influx) Report(ctx context.Context, families []*metrics.Family, now tim
 		req.SetBasicAuth(x.user, x.password)
 	}
 	return send(x.client, req, nil)
+}
+
+// flinkField is the second field of Flink's own counters and meters, which its reporter calls count and rate.
+func flinkField(name string, v float64) string {
+	switch {
+	case !strings.HasPrefix(name, "numRecords") && !strings.HasPrefix(name, "numBytes") && name != "numLateRecordsDropped":
+		return ""
+	case strings.HasSuffix(name, "PerSecond"):
+		return ",rate=" + number(v)
+	}
+	return ",count=" + strconv.FormatInt(int64(v), 10) + "i"
 }
 
 // influxText escapes what parts a line.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -156,20 +157,40 @@ func spanOf(s *flow.Span) *tracepb.Span {
 	return p
 }
 
+// maxPoints is the most samples of one request. A collector takes 4 MiB by default, and a sample has some 500 bytes.
+const maxPoints = 1000
+
 // Report implements Reporter.
 func (x *OTLP) Report(ctx context.Context, families []*metrics.Family, now time.Time) error {
-	out := make([]*metricspb.Metric, len(families))
-	for i, f := range families {
-		g := &metricspb.Gauge{}
-		for _, s := range f.Samples {
-			p := &metricspb.NumberDataPoint{TimeUnixNano: uint64(now.UnixNano()), Value: &metricspb.NumberDataPoint_AsDouble{AsDouble: s.Value}}
-			for _, l := range s.Labels {
-				p.Attributes = append(p.Attributes, attribute(l.Name, l.Value))
+	var out []*metricspb.Metric
+	points := 0
+	for _, f := range families {
+		for some := range slices.Chunk(f.Samples, maxPoints) {
+			if points += len(some); points > maxPoints {
+				if err := x.sendMetrics(ctx, out); err != nil {
+					return err
+				}
+				out, points = nil, len(some)
 			}
-			g.DataPoints = append(g.DataPoints, p)
+			out = append(out, gaugeOf(f, some, now))
 		}
-		out[i] = &metricspb.Metric{Name: otelName(f), Description: f.Help, Data: &metricspb.Metric_Gauge{Gauge: g}}
 	}
+	return x.sendMetrics(ctx, out)
+}
+
+func gaugeOf(f *metrics.Family, samples []metrics.Sample, now time.Time) *metricspb.Metric {
+	g := &metricspb.Gauge{}
+	for _, s := range samples {
+		p := &metricspb.NumberDataPoint{TimeUnixNano: uint64(now.UnixNano()), Value: &metricspb.NumberDataPoint_AsDouble{AsDouble: s.Value}}
+		for _, l := range s.Labels {
+			p.Attributes = append(p.Attributes, attribute(l.Name, l.Value))
+		}
+		g.DataPoints = append(g.DataPoints, p)
+	}
+	return &metricspb.Metric{Name: otelName(f), Description: f.Help, Data: &metricspb.Metric_Gauge{Gauge: g}}
+}
+
+func (x *OTLP) sendMetrics(ctx context.Context, out []*metricspb.Metric) error {
 	return x.send(ctx, metricsCall, &metricspb.MetricsData{ResourceMetrics: []*metricspb.ResourceMetrics{{
 		Resource: x.resource, ScopeMetrics: []*metricspb.ScopeMetrics{{Scope: scope, Metrics: out}},
 	}}})

@@ -3,6 +3,7 @@ package export
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -105,7 +106,7 @@ func TestInfluxDB(t *testing.T) {
 	if err := report(t, o, "p"); err != nil {
 		t.Fatal(err)
 	}
-	want := `taskmanager_job_task_numRecordsIn,host=10.0.0.1,tm_id=tm-1,job_name=my\ job_\,a\=b,task_name=a\ →\ b,subtask_index=0 value=12 1700000000000` + "\n"
+	want := `taskmanager_job_task_numRecordsIn,host=10.0.0.1,tm_id=tm-1,job_name=my\ job_\,a\=b,task_name=a\ →\ b,subtask_index=0 value=12,count=12i 1700000000000` + "\n"
 	if query != "/write?db=flink&precision=ms" || !strings.HasPrefix(body, want) || user != "u" || password != "p" {
 		t.Errorf("%s as %s: %q, want %q", query, user, body, want)
 	}
@@ -195,5 +196,31 @@ func TestOptions(t *testing.T) {
 	}
 	if _, err := NewOTLP(Options{"exporter.endpoint": "ftp://x"}); err == nil || errors.Is(err, io.EOF) {
 		t.Error("an endpoint that is no HTTP is taken")
+	}
+}
+
+func TestDottedNamesTellSamplesApart(t *testing.T) {
+	for want, l := range map[string]metrics.Label{
+		"weir.x.p50": {Name: "quantile", Value: "0.5"}, "weir.x.p999": {Name: "quantile", Value: "0.999"}, "weir.a-1.x": {Name: "split", Value: "a.1"},
+	} {
+		if got := dotted(&metrics.Family{Name: "x"}, &metrics.Sample{Labels: []metrics.Label{l}}); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestFilter(t *testing.T) {
+	for want, o := range map[string]Options{
+		"[{[{host h}] -3.5}]":         {"filter.excludes": "*.task:numBytes*,numRecords*"},
+		"[{[{host x} {dc eu}] -3.5}]": {"filter.includes": "nothing; jobmanager", "scope.variables.additional": "host:x, dc:eu"},
+		"[{[{tm_id tm-1}] 12}]":       {"filter.includes": "*:numRecordsIn:*", "scope.variables.excludes": "host;job_name;task_name;<subtask_index>"},
+	} {
+		f, err := o.Filter()
+		if got := f.Apply(sample()); err != nil || len(got) != 1 || fmt.Sprint(got[0].Samples) != want {
+			t.Errorf("%v: got %v, %v, want %s", o, got, err, want)
+		}
+	}
+	if _, err := (Options{"factory.class": "prometheus", "filter.includes": "*:*:gauge"}).Check(); err == nil {
+		t.Error("a filter by type is taken")
 	}
 }

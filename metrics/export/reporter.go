@@ -1,12 +1,14 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -47,13 +49,13 @@ type Options map[string]string
 var keys = map[Kind]map[string]bool{
 	Graphite: {"host": true, "port": true, "protocol": false},
 	StatsD:   {"host": true, "port": true},
-	InfluxDB: {"scheme": false, "host": true, "port": false, "db": true, "username": false, "password.file": false, "retentionPolicy": false, "consistency": false},
-	OTel:     {"exporter.endpoint": true, "exporter.protocol": false, "service.name": false, "service.version": false},
+	InfluxDB: {"scheme": false, "host": true, "port": false, "db": true, "username": false, "password.file": false, "retentionPolicy": false, "consistency": false, "connectTimeout": false, "writeTimeout": false},
+	OTel:     {"exporter.endpoint": true, "exporter.protocol": false, "service.name": false, "service.version": false, "exporter.timeout": false},
 	Scraped:  {"port": false, "filterLabelValueCharacters": false},
 }
 
 // common are for the node, not for the reporter.
-var common = []string{"factory.class", "interval"}
+var common = []string{"factory.class", "interval", "filter.includes", "filter.excludes", "scope.variables.excludes", "scope.variables.additional"}
 
 // Check says what is wrong with the options of a reporter, and which kind it is.
 func (o Options) Check() (Kind, error) {
@@ -81,7 +83,24 @@ func (o Options) Check() (Kind, error) {
 			return kind, fmt.Errorf("%s is no option of %s: it has %s", k, kind, strings.Join(append(names, common...), ", "))
 		}
 	}
-	return kind, nil
+	_, err := o.Filter()
+	return kind, err
+}
+
+// Ports are those that a Prometheus reporter tries in turn. Its option port is a list of ports and ranges: 9249,9260-9269.
+func (o Options) Ports() (all []int, err error) {
+	for _, item := range items(cmp.Or(o["port"], "9249"), ",") {
+		first, last, _ := strings.Cut(item, "-")
+		from, err1 := strconv.ParseUint(first, 10, 16)
+		to, err2 := strconv.ParseUint(cmp.Or(last, first), 10, 16)
+		if err1 != nil || err2 != nil || from > to {
+			return nil, fmt.Errorf("port %.40q: it must be a port, or a range such as 9249-9259", item)
+		}
+		for port := from; port <= to; port++ {
+			all = append(all, int(port))
+		}
+	}
+	return all, nil
 }
 
 // New makes a reporter. password is what password.file has.

@@ -1,12 +1,14 @@
 package settings
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/metrics/export"
 )
 
@@ -17,10 +19,14 @@ type Reporter struct {
 	Kind    export.Kind
 	Every   time.Duration
 	Options export.Options
+	Timeout time.Duration // of one report
 }
 
-// reportEvery is Flink's.
-const reportEvery = 10 * time.Second
+// Defaults of a reporter, which are Flink's.
+const (
+	reportEvery   = 10 * time.Second
+	reportTimeout = 10 * time.Second
+)
 
 // reporterPrefixes are what their keys begin with.
 var reporterPrefixes = []string{"metrics.reporter.", "traces.reporter."}
@@ -95,7 +101,16 @@ func (r *Reporter) complete() (err error) {
 	if r.Traces && r.Kind != export.OTel {
 		return fmt.Errorf("traces can be sent to otel only, not to %s", r.Kind)
 	}
-	r.Every = reportEvery
+	for _, key := range []string{"connectTimeout", "writeTimeout", "exporter.timeout"} {
+		if text := r.Options[key]; text != "" {
+			d, err := ParseDuration(text)
+			if err != nil || d < 0 {
+				return fmt.Errorf("%s %.40q: it must be a duration", key, text)
+			}
+			r.Timeout += d
+		}
+	}
+	r.Every, r.Timeout = reportEvery, cmp.Or(r.Timeout, reportTimeout)
 	if text := r.Options["interval"]; text != "" {
 		if r.Every, err = ParseDuration(text); err != nil || r.Every < time.Second || r.Every > time.Hour {
 			return fmt.Errorf("interval %.40q: it must be a duration from 1 s to 1 h", text)
@@ -108,7 +123,7 @@ func (r *Reporter) complete() (err error) {
 func (s *Settings) reporterValues() []Value {
 	var all []Value
 	for _, key := range slices.Sorted(maps.Keys(s.reporterKeys)) {
-		all = append(all, Value{key, s.reporterKeys[key], s.source(key), "Where metrics and traces are sent to: docs/WATCH.md."})
+		all = append(all, Value{key, secret.Hide("", s.reporterKeys[key]), s.source(key), "Where metrics and traces are sent to: docs/WATCH.md."})
 	}
 	return all
 }

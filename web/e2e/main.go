@@ -21,7 +21,7 @@ func main() {
 	for _, j := range []struct {
 		name string
 		wire func(job *stream.Job, dir string)
-	}{{"turnover", turnover}, {"ledger", ledger}, {"stalled", stalled}, {"archive", archive}, {"wide", wide}, {"flat-out", flatOut}} {
+	}{{"turnover", turnover}, {"ledger", ledger}, {"stalled", stalled}, {"archive", archive}, {"wide", wide}, {"flat-out", flatOut}, {"paced", paced}} {
 		jobs = append(jobs, node.Job{Name: j.name, Doc: "a job for tests", Params: []node.Param{{Name: "dir", Default: "results"}, {Name: "password"}},
 			Build: func(p map[string]string) (*stream.Job, error) {
 				job := stream.NewJob(j.name)
@@ -68,13 +68,15 @@ func turnover(job *stream.Job, dir string) {
 	}))
 	net := stream.Process(all, func() stream.ProcessSpec[payment, payment] {
 		var fees *metrics.Meter
+		var amounts *metrics.Histogram
 		return stream.ProcessSpec[payment, payment]{
 			Open: func(o *stream.OpenContext) error {
-				fees = o.Metrics().Meter("fees")
+				fees, amounts = o.Metrics().Meter("fees"), o.Metrics().Histogram("amounts")
 				return nil
 			},
 			Process: func(c *stream.ProcessContext[payment], p *payment) {
 				fees.Mark(1)
+				amounts.Observe(float64(p.Cents))
 				c.Emit(payment{p.Shop, p.Cents - 10})
 			},
 		}
@@ -123,12 +125,17 @@ func wide(job *stream.Job, _ string) {
 }
 
 // flatOut runs as fast as it can, and does little for each record: what watching costs shows most.
-func flatOut(job *stream.Job, _ string) {
+func flatOut(job *stream.Job, _ string) { sumSales(job) }
+
+// paced has the highest rate at which one record in 10,000 is traced: 20 a second.
+func paced(job *stream.Job, _ string) { sumSales(job, generator.Rate(200_000)) }
+
+func sumSales(job *stream.Job, opts ...generator.Option) {
 	type sale struct{ Shop, Cents int64 }
 	sales := stream.From(job, generator.New(0, func(n int64, s *sale) flow.Time {
 		*s = sale{n * 7919 % 10_007, n % 900}
 		return flow.Time(n / 1000)
-	}), stream.Monotonous[sale]())
+	}, opts...), stream.Monotonous[sale]())
 	net := stream.Map(sales, func(s *sale) sale { return sale{s.Shop, s.Cents - 10} })
 	stream.KeyBy(net, func(s *sale) int64 { return s.Shop }).Window(stream.TumblingWindow(time.Second)).
 		Reduce(func(sum, s *sale) { sum.Cents += s.Cents }).To(blackhole.Sink[sale]())

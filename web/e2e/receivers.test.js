@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
+import net from 'node:net'
 import { after, before, test } from 'node:test'
 import { Cluster, binary, freePort, json, root, until } from './cluster.js'
 
@@ -16,7 +17,7 @@ const jaeger = async (route) => (await json(`http://${at('query')}/api/traces${r
 const tag = (span, key) => span.tags.find((t) => t.key === key)?.value
 
 before(async () => {
-  for (const name of ['influx', 'influxRpc', 'carbon', 'carbonQuery', 'prometheus', 'grpc', 'http', 'query', 'queryGrpc']) port[name] = await freePort()
+  for (const name of ['influx', 'influxRpc', 'carbon', 'carbonQuery', 'prometheus', 'grpc', 'http', 'query', 'queryGrpc', 'collected', 'statsd', 'statsdAdmin', 'scrape0', 'scrape1', 'scrape2']) port[name] = await freePort()
   influxd = cluster.spawn('influx', 'influxd', ['-config', cluster.file('influx.conf', [
     'reporting-enabled = false', 'reporting-disabled = true', `bind-address = "${at('influxRpc')}"`, '[meta]', 'dir = "influx/meta"',
     '[data]', 'dir = "influx/data"', 'wal-dir = "influx/wal"', '[http]', `bind-address = "${at('influx')}"`,
@@ -27,27 +28,37 @@ before(async () => {
     'LINE_RECEIVER_INTERFACE = 127.0.0.1', `LINE_RECEIVER_PORT = ${port.carbon}`, 'PICKLE_RECEIVER_PORT = 0', 'CACHE_QUERY_INTERFACE = 127.0.0.1', `CACHE_QUERY_PORT = ${port.carbonQuery}`,
   ].join('\n')), 'start'])
   cluster.spawn('jaeger', root + '/bin/jaeger', ['--config', cluster.file('jaeger.yaml', JSON.stringify({
-    service: { extensions: ['jaeger_storage', 'jaeger_query'], pipelines: { traces: { receivers: ['otlp'], exporters: ['jaeger_storage_exporter'] } }, telemetry: { metrics: { level: 'none' } } },
+    service: { // Jaeger is a build of OpenTelemetry's collector, so it takes metrics, too
+      extensions: ['jaeger_storage', 'jaeger_query'], telemetry: { metrics: { level: 'none' } },
+      pipelines: { traces: { receivers: ['otlp'], exporters: ['jaeger_storage_exporter'] }, metrics: { receivers: ['otlp'], exporters: ['prometheus'] } },
+    },
     extensions: {
       jaeger_storage: { backends: { all: { memory: { max_traces: 10000 } } } },
       jaeger_query: { storage: { traces: 'all' }, http: { endpoint: at('query') }, grpc: { endpoint: at('queryGrpc') } },
     },
     receivers: { otlp: { protocols: { grpc: { endpoint: at('grpc') }, http: { endpoint: at('http') } } } },
-    exporters: { jaeger_storage_exporter: { trace_storage: 'all' } },
+    exporters: { jaeger_storage_exporter: { trace_storage: 'all' }, prometheus: { endpoint: at('collected') } },
+  }))])
+  cluster.spawn('statsd', process.execPath, [import.meta.dirname + '/node_modules/statsd/stats.js', cluster.file('statsd.json', JSON.stringify({
+    address: '127.0.0.1', port: port.statsd, mgmt_address: '127.0.0.1', mgmt_port: port.statsdAdmin, backends: [],
   }))])
   await until('InfluxDB is up', () => influx('CREATE DATABASE flink'))
   await until('Jaeger is up', () => json(`http://${at('query')}/api/services`))
   const reporter = (prefix, options) => Object.fromEntries(Object.entries(options).map(([k, v]) => [`${prefix}.${k}`, v]))
   await cluster.start(2, {
     'weir.trace.every': 101,
-    ...reporter('metrics.reporter.influx', { 'factory.class': 'influxdb', host: '127.0.0.1', port: port.influx, db: 'flink', interval: '3s' }),
+    ...reporter('metrics.reporter.influx', { 'factory.class': 'influxdb', host: '127.0.0.1', port: port.influx, db: 'flink', connectTimeout: 60000, interval: '3s' }),
     ...reporter('metrics.reporter.carbon', { 'factory.class': 'org.apache.flink.metrics.graphite.GraphiteReporterFactory', host: '127.0.0.1', port: port.carbon, interval: '3s' }),
+    ...reporter('metrics.reporter.statsd', { 'factory.class': 'statsd', host: '127.0.0.1', port: port.statsd, interval: '3 SECONDS' }),
+    ...reporter('metrics.reporter.grpc', { 'factory.class': 'otel', 'exporter.endpoint': 'http://' + at('grpc'), interval: '3s' }),
+    ...reporter('metrics.reporter.http', { 'factory.class': 'otel', 'exporter.endpoint': 'http://' + at('http'), 'exporter.protocol': 'HTTP', 'service.name': 'by-http', interval: '3s' }),
+    ...reporter('metrics.reporter.prom', { 'factory.class': 'org.apache.flink.metrics.prometheus.PrometheusReporterFactory', port: `${port.scrape0}-${port.scrape2}` }),
     ...reporter('traces.reporter.grpc', { 'exporter.endpoint': 'http://' + at('grpc') }),
     ...reporter('traces.reporter.http', { 'exporter.endpoint': 'http://' + at('http'), 'exporter.protocol': 'HTTP', 'service.name': 'by-http' }),
   })
   job = await cluster.submit('turnover')
   cluster.spawn('prometheus', 'prometheus', ['--web.listen-address', at('prometheus'), '--storage.tsdb.path', 'prometheus', '--config.file', cluster.file('prometheus.yml', JSON.stringify({
-    rule_files: [root + '/docs/alerts.yml'], scrape_configs: [{ job_name: 'weir', scrape_interval: '3s', static_configs: [{ targets: cluster.nodes.map((n) => n.http) }] }],
+    rule_files: [root + '/docs/alerts.yml'], scrape_configs: [{ job_name: 'weir', scrape_interval: '3s', static_configs: [{ targets: [cluster.nodes[0].http, at('scrape1'), at('scrape2')] }] }],
   }))])
 })
 after(() => cluster.close())
@@ -61,13 +72,41 @@ test('Prometheus scrapes, and has what the dashboard and the alerts ask for', as
   for (const [name] of fs.readFileSync(root + '/docs/alerts.yml', 'utf8').matchAll(/\b(flink|weir)_\w+/g)) assert((await prometheus(name)).length > 0, name)
 })
 
+test('the alert rules fire when they should', () => {
+  execFileSync('promtool', ['test', 'rules', import.meta.dirname + '/alerts.test.yml'])
+})
+
+test("a reporter's port has the metrics and nothing else", async () => {
+  assert.match(await (await fetch(`http://${at('scrape0')}/weir/v1/jobs`)).text(), /^# HELP/)
+})
+
+/** Asks the console of StatsD. */
+async function statsd(command) {
+  const socket = net.connect(port.statsdAdmin, '127.0.0.1')
+  let text = ''
+  socket.write(command + '\n')
+  for await (const part of socket) if ((text += part).endsWith('END\n\n')) return text
+}
+
+test('StatsD has counts, and each quantile of a histogram', async () => {
+  for (const want of [/turnover\.per-shop\.0\.numRecordsIn': [1-9]/, /amounts\.p50': [456]\d\d/, /amounts\.p99': (9|10)\d\d/]) await until(want, async () => want.test(await statsd('gauges')))
+  assert.match(await statsd('stats'), /bad_lines_seen: 0/)
+})
+
+test("OpenTelemetry's collector has the metrics, by gRPC and by HTTP", async () => {
+  for (const service of ['weir', 'by-http']) {
+    const want = new RegExp(`^flink_taskmanager_job_task_numRecordsIn\\{.*job="${service}".*task_name="per shop".*\\} [1-9]`, 'm')
+    await until(want, async () => want.test(await (await fetch(`http://${at('collected')}/metrics`)).text()))
+  }
+})
+
 test('Graphite stores the records of a vertex', () => until('a file of Whisper has a count', () => {
   const file = fs.readdirSync(cluster.dir + '/whisper', { recursive: true }).find((f) => f.endsWith('turnover/per-shop/0/numRecordsIn.wsp'))
   return JSON.parse(execFileSync('whisper-fetch', ['--json', `${cluster.dir}/whisper/${file}`], { stdio: 'pipe' })).values.some((v) => v > 0)
 }))
 
 test('InfluxDB answers, and its end costs one line in the log', async () => {
-  await until('it has a count', async () => (await influx(`SELECT last(value) FROM taskmanager_job_task_numRecordsIn WHERE task_name = 'per shop'`)).results[0].series[0].values[0][1] > 0)
+  await until('it has a count', async () => (await influx(`SELECT last(count) FROM taskmanager_job_task_numRecordsIn WHERE task_name = 'per shop'`)).results[0].series[0].values[0][1] > 0)
   const lines = () => fs.readFileSync(cluster.dir + '/node-0.log', 'utf8').match(/cannot be sent.*influx/g)?.length ?? 0
   const earlier = lines()
   influxd.kill('SIGKILL')
@@ -109,4 +148,10 @@ test('the worker processes of a program are traced and profiled', async () => {
   assert(complete)
   await until('Jaeger has the trace', async () => (await jaeger('/' + found)).length === 1)
   await until('a profile has the source', async () => (await cluster.api(`/weir/v1/members/${spans[0].member}/profile?seconds=3&job=${spans[0].job}&vertex=0`)).total > 0)
+})
+
+test('a job of 200 vertices reaches StatsD and the collector whole', async () => {
+  await cluster.submit('wide')
+  await until('StatsD has all', async () => (await statsd('gauges')).match(/wide\..*\.fired'/g).length === 201)
+  await until('the collector has all', async () => (await (await fetch(`http://${at('collected')}/metrics`)).text()).match(/_fired\{.*job="weir".*"wide"/g).length === 201)
 })

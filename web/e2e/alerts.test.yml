@@ -1,0 +1,29 @@
+# For promtool: a healthy job raises no alert, and one that goes wrong in every way raises all.
+rule_files: [../../docs/alerts.yml]
+tests:
+  - name: healthy
+    interval: 1m
+    input_series:
+      - {series: weir_leading, values: 1x30}
+      - {series: flink_jobmanager_job_downtime, values: 0x30}
+      - {series: flink_jobmanager_job_numRestarts, values: 9x30}
+      - {series: flink_jobmanager_job_numberOfFailedCheckpoints, values: 0+1x30}
+      - {series: flink_jobmanager_job_numberOfCompletedCheckpoints, values: 0+6x30}
+      - {series: flink_taskmanager_job_task_currentInputWatermark, values: 1+60000x30}
+      - {series: flink_taskmanager_job_task_busyTimeMsPerSecond, values: 700x30}
+      - {series: weir_dropped_metrics, values: 5x30}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 30m, exp_samples: []}
+  - name: all is wrong
+    interval: 1m
+    input_series:
+      - {series: weir_leading, values: 1x5} # the only node is gone
+      - {series: flink_jobmanager_job_downtime, values: 0+60000x30}
+      - {series: flink_jobmanager_job_numRestarts, values: 0+1x30}
+      - {series: flink_jobmanager_job_numberOfFailedCheckpoints, values: 0+1x30}
+      - {series: flink_jobmanager_job_numberOfCompletedCheckpoints, values: 6x30}
+      - {series: flink_taskmanager_job_task_currentInputWatermark, values: 1x30}
+      - {series: flink_taskmanager_job_task_busyTimeMsPerSecond, values: 1000x30}
+      - {series: weir_dropped_metrics, values: 0+5x30}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 7}]}
