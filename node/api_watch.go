@@ -113,13 +113,19 @@ func (a *api) History(q web.HistoryQuery) web.History {
 	prefixes := []string{jobSeries, nodeSeries}
 	if q.Job != "" {
 		prefixes = []string{vertexSeries + q.Job + "/"}
+	} else if a.p.records != nil {
+		for _, j := range a.p.records.Jobs() {
+			if j.Ended == 0 {
+				prefixes = append(prefixes, vertexSeries+string(j.ID)+"/"+web.CheckpointSeries)
+			}
+		}
 	}
 	out := web.History{To: q.To, Step: history.Step(q.Span, q.Points), Series: []web.Series{}}
 	for _, prefix := range prefixes {
 		for _, s := range a.p.history.Read(prefix, q.To, q.Span, q.Points) {
 			id := strings.TrimPrefix(s.Name, prefix)
-			if prefix == nodeSeries {
-				id = s.Name
+			if q.Job == "" && prefix != jobSeries {
+				id = strings.TrimPrefix(s.Name, vertexSeries)
 			}
 			out.Series = append(out.Series, web.Series{ID: id, In: s.In, Out: s.Out, Busy: s.Busy, Blocked: s.Blocked, Behind: s.Behind})
 		}

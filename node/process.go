@@ -87,6 +87,7 @@ type process struct {
 	leading    atomic.Int64 // the term that this node's JobManager leads in; 0 for none
 	events     *jobEvents   // of the jobs of this leader
 	usage      usageMeter
+	lost       lostNodes
 	history    history.Store
 	traces     *traces
 	outages    []*outage

@@ -75,6 +75,7 @@ func (p *process) member(name string) (cluster.Member, bool) {
 
 // memberChanged follows gossip.
 func (p *process) memberChanged(e cluster.Event) {
+	p.lost.note(e, p.clock.Now())
 	switch e.Kind {
 	case cluster.Joined:
 		p.log.Debug("a member has joined", "name", e.Member.Name, "control", e.Member.Control)

@@ -23,14 +23,17 @@ type Sampling struct {
 
 // Search asks for the next record with some properties. Each record is turned into text while a search goes on.
 type Search struct {
-	// Key is the key with which the record leaves the source's chain; "" for any. It must stand in the record as a word. In a chain
-	// without a keyed exchange that is enough.
+	// Key is the key with which the record leaves the source's chain; "" for any. Each record that has it as a word is tried out, and
+	// maxGuesses others a second, because the key may be computed. In a chain without a keyed exchange the word is enough.
 	Key string
 	// Match is a condition on the record as JSON; nil for any. Many subtasks call it at once.
 	Match func(text string) bool
 	// Taken is told the trace of a record that was found.
 	Taken func(flow.TraceID)
 }
+
+// maxGuesses records a second cost a few percent of a core.
+const maxGuesses = 2000
 
 // TraceCarrier is a record that may bring a W3C trace context.
 type TraceCarrier interface {
@@ -51,6 +54,7 @@ type sampler[T any] struct {
 	chosen int64     // what read was when Every last chose one
 	second flow.Time // in which so many traces were begun
 	begun  int
+	tried  int // records that a search has tried out in that second
 }
 
 // TraceIf has the source trace the records for which predicate is true. It is called before Open.
@@ -78,7 +82,7 @@ func (s *sampler[T]) plan(t *Tracer, most int, now flow.Time) (n int, watch bool
 		return most, s.bundles
 	}
 	if s.want = t.Wanted(); now/1000 != s.second {
-		s.second, s.begun = now/1000, 0
+		s.second, s.begun, s.tried = now/1000, 0, 0
 	}
 	switch skip := s.skip(); {
 	case s.bundles || s.want.Search != nil || s.looks():
@@ -173,7 +177,8 @@ func (s *Source[T]) nextTraced(b Bundle, n int) int {
 func (s *Source[T]) sought(v any) bool {
 	search := s.sampler.want.Search
 	text := textBy(s.ctx.Tracer.chain.steps[0].Text, v, maxSearched)
-	return (search.Key == "" || preview.HasWord(text, search.Key)) && (search.Match == nil || search.Match(text))
+	guess := s.sampler.tried < maxGuesses && s.ctx.Tracer.chain.keyed()
+	return (search.Key == "" || guess || preview.HasWord(text, search.Key)) && (search.Match == nil || search.Match(text))
 }
 
 func (s *Source[T]) watchOne(v *T, t flow.Time) {
@@ -187,6 +192,7 @@ func (s *Source[T]) watchOne(v *T, t flow.Time) {
 	tr := s.ctx.Tracer
 	if sought && tr.chain.keyed() {
 		tr.key = search.Key
+		s.sampler.tried++
 	}
 	span := tr.enter(0, from, "")
 	span.Note = "split " + s.splits[s.turn].id

@@ -152,6 +152,15 @@ func TestTraceByKey(t *testing.T) {
 	}
 }
 
+func TestTraceByComputedKey(t *testing.T) {
+	job := stream.NewJob("traced")
+	byParity(tracedNumbers(job, 2, 4, 5, 6)).Reduce(addInts).To(memory.Collect[int]())
+	log := runTraced(job, operators.Sampling{Search: &operators.Search{Key: "1", Taken: func(flow.TraceID) {}}})
+	if got, want := log.below(flow.SpanID{}), "source 5\nreduce [accumulator: → 5] 5\nsink\n"; got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
 func TestTraceOptionOfAnotherType(t *testing.T) {
 	job := stream.NewJob("traced")
 	stream.From(job, memory.Source([]int{1}, nil), stream.NoWatermarks[int](), stream.TraceIf(func(*string) bool { return true })).To(memory.Collect[int]())

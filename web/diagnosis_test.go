@@ -53,6 +53,17 @@ func TestDiagnose(t *testing.T) {
 			s := &j.Vertices[1].Subtasks[0]
 			j.Vertices[0].Subtasks[0].Watermark, s.Watermark, s.LateDropped = noon+7_200_000, noon+7_200_000, 5
 		}, timeHeld, "split a of clicks has sent a time that is 2 h ahead of the clock"},
+		{"one split in the future", func(j *Job) { split(j).Watermark = noon + 7_200_000 }, timeHeld, "split a of clicks has sent a time that is 2 h ahead"},
+		{"all splits idle", func(j *Job) {
+			s := &j.Vertices[0].Subtasks[0]
+			s.Idle, s.Splits = true, []Split{{ID: "a", Moved: noon - 30_000, Idle: true}, {ID: "b", Moved: noon - 50_000, Idle: true}}
+		}, timeHeld, "split a of clicks has sent nothing for 30 s, and all inputs are idle"},
+		{"empty directory", func(j *Job) { j.Vertices[0].Subtasks[0].Splits = nil }, timeHeld, "subtask 1 of clicks has nothing to read"},
+		{"another input far behind", func(j *Job) {
+			old := Subtask{State: "RUNNING", Watermark: noon - 3_600_000, Splits: []Split{{ID: "c", Watermark: noon - 3_600_000, Moved: noon}}}
+			j.Vertices, j.Edges = append([]Vertex{{ID: "3", Name: "views", Subtasks: []Subtask{old}}}, j.Vertices...), append(j.Edges, Edge{"3", "1", "HASH"})
+		}, timeHeld, "split c of views is 59 min 59 s behind"},
+		{"slow step in the chain of the source", func(j *Job) { j.Vertices[0].Subtasks[0].Busy = 1 }, atLimit, "clicks holds this job back: it is busy 100% of the time. A record takes it 1"},
 		{"between two failures", func(j *Job) {
 			j.Failures = []Failure{{Time: noon - 1000, Attempt: 2, Cause: "no room"}, {Time: noon - 9000, Attempt: 1}}
 		}, failed, "fails again and again: no room"},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,7 +17,7 @@ import (
 
 // Series is what was measured in one place over time: -1 where nothing is known.
 type Series struct {
-	// ID is a job's, node/NAME, or in the history of one job the vertex' or CheckpointSeries.
+	// ID is a job's, JOB/checkpoints, node/NAME, or in the history of one job the vertex' or CheckpointSeries.
 	ID string `json:"id"`
 	// In and Out are records a second. Of a job they are what its sources read and send on, of a node In is its memory in bytes.
 	In  []float64 `json:"in"`
@@ -139,7 +140,7 @@ func (h *History) join(other *History) {
 			}
 		}
 		sum, most := func(a, b float64) float64 { return a + b }, func(a, b float64) float64 { return max(a, b) }
-		if s.ID == CheckpointSeries { // each jobmanager has the same
+		if path.Base(s.ID) == CheckpointSeries { // each jobmanager has the same
 			sum = most
 		}
 		both(s.In, o.In, sum)

@@ -11,6 +11,8 @@ import (
 const (
 	blockedShare = 0.3
 	limitShare   = 0.8
+	// saturatedShare is how busy a source is when it reads as fast as it can.
+	saturatedShare = 0.95
 	// skewed is how many times the mean the busiest subtask has of the records, for its keys to be named as the cause.
 	skewed = 2
 	// hotShare is how much of a subtask's records a key has, to be named.
@@ -77,11 +79,14 @@ func holdsBack(j *Job) *Finding {
 		}
 	}
 	if worst < 0 {
-		return nil
+		return busySource(j, loads)
 	}
 	v := &j.Vertices[worst]
 	l := loads[v.ID]
 	f := &Finding{Kind: atLimit, Vertex: v.ID, Subject: v.Name, Text: fmt.Sprintf("holds this job back: it is busy %.0f%% of the time.", 100*l.busy)}
+	if l.running > 1 && l.busy < limitShare && l.most >= limitShare {
+		f.Text = fmt.Sprintf("holds this job back: subtask %d of %d is busy %.0f%% of the time.", l.index+1, len(v.Subtasks), 100*l.most)
+	}
 	if l.running > 1 && l.skew >= skewed && l.most >= limitShare {
 		f.Text = fmt.Sprintf("holds this job back: subtask %d of %d is busy %.0f%% of the time, as it has %.1f times the records of the mean.",
 			l.index+1, len(v.Subtasks), 100*l.most, l.skew)
@@ -93,6 +98,36 @@ func holdsBack(j *Job) *Finding {
 		f.More += fmt.Sprintf("Key %s has %.0f%% of the records of subtask %d. ", keys[0].Key, 100*keys[0].Share, l.index+1)
 	}
 	return f
+}
+
+// busySource finds a source whose own chain is the limit: no vertex is before it that could be blocked. nil is for none.
+func busySource(j *Job, loads map[string]vertexLoad) *Finding {
+	for _, v := range sourcesOf(j) {
+		l := loads[v.ID]
+		if l.most < saturatedShare {
+			continue
+		}
+		f := &Finding{Kind: atLimit, Vertex: v.ID, Subject: v.Name, Text: fmt.Sprintf("holds this job back: it is busy %.0f%% of the time.", 100*l.most)}
+		if f.More = "It finishes no record: one of its calls may hang. "; v.Subtasks[l.index].Recent.Read > 0 {
+			f.More = fmt.Sprintf("A record takes it %s. ", shortText(l.most/v.Subtasks[l.index].Recent.Read))
+		}
+		return f
+	}
+	return nil
+}
+
+// pendingOf is how many records wait in the splits that tell it.
+func pendingOf(j *Job) (sum int64) {
+	for i := range j.Vertices {
+		for k := range j.Vertices[i].Subtasks {
+			for _, x := range j.Vertices[i].Subtasks[k].Splits {
+				if x.Lag != nil {
+					sum += max(0, x.Lag.Pending)
+				}
+			}
+		}
+	}
+	return sum
 }
 
 // waitsOutside finds a vertex that is blocked although all behind it have time and empty mailboxes. nil is for none.

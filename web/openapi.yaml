@@ -4781,6 +4781,10 @@ components:
       additionalProperties: false
       required: [id, name, state, started, ended, parallelism, reads, behind, restarts]
       properties:
+        pending:
+          description: 'Records that wait at its sources, as far as they tell.'
+          type: integer
+          format: int64
         id:
           type: string
         name:

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -154,7 +155,7 @@ func slowestSource(j *Job, v *Vertex) (source *Vertex, s *Subtask, h *Holder) {
 			return nil, nil, nil
 		}
 	}
-	return v, s, &Holder{Vertex: v.ID, Name: v.Name, Subtask: s.Index + 1, TaskManager: s.TaskManager}
+	return v, s, holderAt(v, s)
 }
 
 // ranAhead reports whether event time is far in the future, and records are late.
@@ -192,15 +193,23 @@ func (h *Holder) adviseFor(j *Job) {
 
 // holderOf looks what is the matter with the source that a vertex waits for. due is what waits.
 func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
+	sources := sourcesBefore(j, v)
+	if h := allIdle(sources, now); h != nil {
+		return h
+	}
 	v, s, h := slowestSource(j, v)
 	if h == nil || s.Backpressured >= limitShare { // a source that is blocked is not silent by itself
 		return nil
 	}
 	newest, moving := flow.MinTime, false
-	for i := range v.Subtasks {
-		for _, x := range v.Subtasks[i].Splits {
-			newest = max(newest, x.Watermark)
-			moving = moving || x.Moved != 0 && now-x.Moved < silentAfter
+	for _, source := range sources {
+		for i := range source.Subtasks {
+			for _, x := range source.Subtasks[i].Splits {
+				if x.Watermark <= max(now, s.Watermark)+farAhead { // nobody is behind because of another's wrong clock
+					newest = max(newest, x.Watermark)
+				}
+				moving = moving || x.Moved != 0 && now-x.Moved < silentAfter
+			}
 		}
 	}
 	var split *Split
@@ -213,6 +222,14 @@ func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
 		if len(s.Splits) > 0 || now-s.Started < silentAfter || s.Watermark >= due {
 			return nil
 		}
+		if !slices.ContainsFunc(v.Subtasks, func(s Subtask) bool { return len(s.Splits) > 0 }) {
+			h.Why = "has nothing to read"
+			h.Release = []string{"New input comes\nLook whether the path or the topic is the right one, and whether what writes to it still runs.", drain}
+			if moving {
+				h.Release = slices.Insert(h.Release, 1, idleness)
+			}
+			return h
+		}
 		h.Why = "has no split to read, and does not count as idle"
 		h.Release = []string{
 			"Give it something to read\nThere are fewer splits than subtasks. Rescale the job to as many as there are splits.",
@@ -221,8 +238,84 @@ func holderOf(j *Job, v *Vertex, due, now flow.Time) *Holder {
 		return h
 	}
 	h.Split, h.Since = split.ID, split.Moved
-	return h.look(split, s, due, newest, now, moving)
+	return cmp.Or(h.look(split, s, due, newest, now, moving), splitAhead(sources, max(now, s.Watermark), now))
 }
+
+// sourcesBefore are the sources whose records reach v, which may be one itself.
+func sourcesBefore(j *Job, v *Vertex) (sources []*Vertex) {
+	inputs, reaches := map[string][]string{}, map[string]bool{v.ID: true}
+	for _, e := range j.Edges {
+		inputs[e.To] = append(inputs[e.To], e.From)
+	}
+	for i := len(j.Vertices) - 1; i >= 0; i-- {
+		id := j.Vertices[i].ID
+		for _, from := range inputs[id] {
+			reaches[from] = reaches[from] || reaches[id]
+		}
+		if reaches[id] && inputs[id] == nil {
+			sources = append(sources, &j.Vertices[i])
+		}
+	}
+	return sources
+}
+
+func holderAt(v *Vertex, s *Subtask) *Holder {
+	return &Holder{Vertex: v.ID, Name: v.Name, Subtask: s.Index + 1, TaskManager: s.TaskManager}
+}
+
+// allIdle names the split that sent last, if no input is left that could move event time on.
+func allIdle(sources []*Vertex, now flow.Time) (h *Holder) {
+	for _, v := range sources {
+		for i := range v.Subtasks {
+			s := &v.Subtasks[i]
+			if s.State == "FINISHED" {
+				continue
+			}
+			if !s.Idle || now-s.Started < silentAfter {
+				return nil
+			}
+			h = cmp.Or(h, holderAt(v, s))
+			for _, x := range s.Splits {
+				if x.Moved >= h.Since {
+					h = holderAt(v, s)
+					h.Split, h.Since = x.ID, x.Moved
+				}
+			}
+		}
+	}
+	switch {
+	case h == nil || now-h.Since < silentAfter:
+		return nil
+	case h.Split == "":
+		h.Why = "has nothing to read, and no other input has"
+	case h.Since == 0:
+		h.Why = "has never sent a record, and all inputs are idle"
+	default:
+		h.Why = fmt.Sprintf("has sent nothing for %s, and all inputs are idle", spanText(int64(now-h.Since)))
+	}
+	h.Release = []string{"A newer record comes\nOnly records move event time on, also where inputs count as idle. Look whether what writes them still runs.", drain}
+	return h
+}
+
+// splitAhead names a split whose times are far ahead of the others and of the clock; nil for none. Only its own records wait.
+func splitAhead(sources []*Vertex, others, now flow.Time) *Holder {
+	for _, v := range sources {
+		for i := range v.Subtasks {
+			for _, x := range v.Subtasks[i].Splits {
+				if x.Watermark != flow.MaxTime && x.Watermark > others+farAhead {
+					h := holderAt(v, &v.Subtasks[i])
+					h.Split, h.Since = x.ID, x.Moved
+					h.Why = fmt.Sprintf("has sent a time that is %s ahead of the clock: its records wait until the other splits are there", spanText(int64(min(x.Watermark-now, century))))
+					h.Release = []string{"Correct the clock of what writes to it\nIf the other splits go idle meanwhile, event time jumps ahead, and their records are dropped as late."}
+					return h
+				}
+			}
+		}
+	}
+	return nil
+}
+
+const drain = "End the input\nAll windows and timers fire, and the job ends with a savepoint.\n\tnode stop JOB --drain"
 
 const idleness = "Let silent splits go idle\nIn the watermarks of the source. The job goes on from a savepoint with the new binary.\n" +
 	"\tstream.BoundedOutOfOrderness[T](5 * time.Second).\n\t\tWithIdleness(time.Minute)"
@@ -233,7 +326,6 @@ const idlenessSQL = "Let silent splits go idle\nIn front of the INSERT. The job 
 // look says what is the matter with a split; nil for nothing.
 func (h *Holder) look(x *Split, s *Subtask, due, newest, now flow.Time, moving bool) *Holder {
 	silent := x.Moved == 0 && now-s.Started >= silentAfter || x.Moved != 0 && now-x.Moved >= silentAfter
-	drain := "End the input\n" + "All windows and timers fire, and the job ends with a savepoint.\n\tnode stop JOB --drain"
 	sends := "It sends a record again\nThe first result comes as soon as event time passes what waits. Look whether what writes to it still runs."
 	switch {
 	case x.Watermark >= due:

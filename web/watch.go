@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/units"
 )
 
 // Finding is something that people should know, as a sentence: Subject, then Text.
@@ -61,6 +62,8 @@ type Glance struct {
 	CheckpointAt   flow.Time `json:"checkpoint-at,omitempty"`
 	CheckpointTook int64     `json:"checkpoint-took,omitempty"`
 	Restarts       int64     `json:"restarts"`
+	// Pending is how many records wait at its sources, as far as they tell.
+	Pending int64 `json:"pending,omitempty"`
 }
 
 // ClusterNode is a member with what it takes of its machine.
@@ -121,6 +124,9 @@ func (d *Diagnosis) answer() Finding {
 		reads += fmt.Sprintf(", and its event time is %s behind the clock", spanText(behind))
 	}
 	reads += "."
+	if n := pendingOf(j); n > 1 {
+		reads += fmt.Sprintf(" %s records wait at its sources.", units.Count(n))
+	}
 	switch {
 	case j.State == "FAILED":
 		return Finding{Kind: failed, Text: "This job has failed: " + firstLine(j.Reason), Page: "failures"}
@@ -130,9 +136,12 @@ func (d *Diagnosis) answer() Finding {
 		return Finding{Kind: failed, Text: fmt.Sprintf("This job does not run: it is %s.", stateWords(j.State)), More: j.Reason}
 	case len(j.Failures) > 1 && d.Now-j.Failures[1].Time < failingTime && j.Failures[0].Attempt != j.Failures[1].Attempt:
 		return Finding{Kind: failed, Text: "This job fails again and again: " + j.Failures[0].Cause, More: reads, Page: "failures"}
-	case d.Holds != nil:
+	case d.Holds != nil && (d.blocked() || len(d.Waits) == 0 || d.Waits[0].Holder == nil): // a busy source does not explain a missing result
 		f := *d.Holds
-		f.More += "What is before it is blocked. " + strings.Replace(reads, "It", "The job", 1)
+		if d.blocked() {
+			f.More += "What is before it is blocked. "
+		}
+		f.More += strings.Replace(reads, "It", "The job", 1)
 		return f
 	}
 	for i := range d.Waits {
@@ -141,6 +150,38 @@ func (d *Diagnosis) answer() Finding {
 		}
 	}
 	return Finding{Kind: calm, Text: "Nothing holds this job back.", More: reads}
+}
+
+// blocked reports whether the vertex that holds the job back has inputs, which wait for it.
+func (d *Diagnosis) blocked() bool {
+	return slices.ContainsFunc(d.Job.Edges, func(e Edge) bool { return e.To == d.Holds.Vertex })
+}
+
+// LossHistory is a Cluster that remembers the nodes that have died.
+type LossHistory interface {
+	// LostNodes are those that have not come back.
+	LostNodes() []LostNode
+}
+
+// LostNode is a node that went away without saying so.
+type LostNode struct {
+	Name, NodeID string
+	Slots        int
+	Since        flow.Time
+}
+
+// lostLately is for how many milliseconds the overview names a dead node. Another may have taken its place for good.
+const lostLately = flow.Time(15 * 60_000)
+
+func (r *request) lostNodes(now flow.Time) (all []Finding) {
+	if h, ok := r.cluster().(LossHistory); ok {
+		for _, n := range h.LostNodes() {
+			if now-n.Since < lostLately {
+				all = append(all, Finding{Kind: failed, Subject: n.Name, Text: fmt.Sprintf("does not answer any more. It had %s.", plural(n.Slots, "slot")), Since: n.Since})
+			}
+		}
+	}
+	return all
 }
 
 func getWatch(r *request) (reply, error) {
@@ -167,6 +208,10 @@ func getWatch(r *request) (reply, error) {
 		return reply{}, err
 	}
 	out.Answer = overviewAnswer(live, ill, out.Nodes)
+	if lost := r.lostNodes(out.Now); lost != nil {
+		out.Wrong = append(lost, out.Wrong...)
+		out.Answer.Text = fmt.Sprintf("%s %s gone. %s", plural(len(lost), "node"), isAre(len(lost)), out.Answer.Text)
+	}
 	return ok(out)
 }
 
@@ -219,7 +264,7 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 		return g, nil, err
 	}
 	d := Diagnose(&full, now)
-	g.Reads, g.Behind = readsOf(&full), behindOf(&full, now)
+	g.Reads, g.Pending, g.Behind = readsOf(&full), pendingOf(&full), behindOf(&full, now)
 	if k := c.Completed; k != nil {
 		g.CheckpointAt, g.CheckpointTook = k.Completed, int64(k.Completed-k.Triggered)
 	}
@@ -232,7 +277,7 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 		wrong = append(wrong, about(failed, strings.TrimPrefix(a.Text, "This job ")+" "+g.Reason, "failures", full.Changed))
 	case atLimit:
 		g.Holds = &Finding{Kind: atLimit, Subject: a.Subject, Text: "is at its limit"}
-		wrong = append(wrong, about(atLimit, fmt.Sprintf("is held back by %s.", a.Subject), "", 0))
+		wrong = append(wrong, about(atLimit, "is held back by "+a.Subject+strings.TrimPrefix(a.Text, "holds this job back"), "", 0))
 	case timeHeld:
 		g.Holds = &Finding{Kind: timeHeld, Subject: a.Subject, Text: "waits for event time", Since: a.Since}
 		wrong = append(wrong, about(timeHeld, a.Text, "why", a.Since))

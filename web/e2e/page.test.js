@@ -91,12 +91,22 @@ test('a query, and a job of SQL', async () => {
   await page.getByLabel('Script').fill('SELECT x FROM nowhere')
   await page.keyboard.press('Control+Enter')
   await see('nowhere', '[role=alert]')
+  await see(/^nowhere$/, '.editor .bad')
+  await see(/^SELECT$/, '.editor b')
+  const [download] = await Promise.all([page.waitForEvent('download'), press('Save')])
+  assert.equal(fs.readFileSync(await download.path(), 'utf8'), 'SELECT x FROM nowhere')
+  await page.locator('[type=file]').setInputFiles(cluster.file('mine.sql', 'SELECT 1 -- <b>mine'))
+  await see('-- <b>mine', '.editor em')
   await page.getByLabel('Script').fill(`
     CREATE TABLE clicks (page INT, ts AS LOCALTIMESTAMP, WATERMARK FOR ts AS ts) WITH ('connector' = 'datagen', 'rows-per-second' = '3000', 'fields.page.min' = '1', 'fields.page.max' = '4');
     CREATE TABLE counts (page INT, clicks BIGINT) WITH ('connector' = 'blackhole');
     INSERT INTO counts SELECT page, COUNT(*) FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(ts), INTERVAL '2' SECOND)) GROUP BY page, window_start, window_end`)
   await press('Run')
   const id = await page.locator('.said a').innerText()
+  await press('Tables')
+  await press('counts')
+  await see('BIGINT', '.result')
+  await shoot('sql-tables')
   await open(`jobs/${id}?vertex=1`)
   await see(/It reads [23]\.\d k\/s/, '.answer') // rows, not batches
   await shoot('sql-job')
@@ -112,7 +122,7 @@ test('a query, and a job of SQL', async () => {
 
 test('what holds it back', async () => {
   await open(`jobs/${jobs.ledger}?span=600`)
-  await see('latest → store holds this job back', '.answer')
+  await see(/latest → store (holds|has held) this job back/, '.answer')
   await see(/Busiest keys.*Of all"shop-0"/, 'aside')
   await page.getByLabel('payments, blocked').waitFor()
   await shoot('job')
@@ -126,6 +136,42 @@ test('what holds it back', async () => {
   await shoot('actors')
   await press('Let it hang for 5 s')
   await see('It was told to.')
+})
+
+test('with the keyboard alone', async () => {
+  const focused = (selector) => page.locator(selector).and(page.locator(':focus'))
+  const tabTo = async (selector) => { for (let n = 0; await focused(selector).count() === 0; n++) { assert(n < 100, selector); await page.keyboard.press('Tab') } }
+  await open(`jobs/${jobs.ledger}`)
+  for (const [opener, opened] of [['.graph a', 'aside'], ['text=Rescale…', '[role=dialog] input'], ['text=Stop…', '[role=dialog]']]) {
+    await tabTo(opener)
+    await page.keyboard.press('Enter')
+    await focused(opened).waitFor()
+    await page.keyboard.press('Escape')
+    await focused(opener).waitFor()
+  }
+  await page.waitForResponse(/diagnosis/)
+  await page.keyboard.press('/')
+  await focused('dialog input').waitFor()
+  for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await page.keyboard.press(key)
+  await page.getByLabel('Script').waitFor()
+})
+
+test('a join of SQL, one of whose inputs has no data at all', async () => {
+  fs.mkdirSync(cluster.dir + '/refunds')
+  const id = await cluster.submit('sql', 2, { name: 'unrefunded', script: `
+    CREATE TABLE orders (id INT, ts AS LOCALTIMESTAMP, WATERMARK FOR ts AS ts) WITH ('connector' = 'datagen', 'rows-per-second' = '20', 'fields.id.min' = '1', 'fields.id.max' = '9');
+    CREATE TABLE refunds (id INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) WITH ('connector' = 'filesystem', 'path' = '${cluster.dir}/refunds', 'format' = 'json', 'source.monitor-interval' = '1s');
+    CREATE TABLE kept (id INT) WITH ('connector' = 'blackhole');
+    INSERT INTO kept SELECT o.id FROM orders o LEFT JOIN refunds r ON o.id = r.id AND r.ts BETWEEN o.ts AND o.ts + INTERVAL '5' SECOND` })
+  await open(`jobs/${id}/why`)
+  await see(/refunds.* has nothing to read/, '.answer')
+  await shoot('join-why')
+  await open(`jobs/${id}/trace`)
+  await page.getByLabel('Key').fill('7')
+  await press('Follow the next one')
+  await see(/left: .*\[7,.*right: empty/, '.way')
+  await shoot('join-trace')
+  await cancel(id)
 })
 
 test('is it healthy, with a sink that fails', async () => {
@@ -152,6 +198,14 @@ test('what failed, with a killed taskmanager', async () => {
   await see('went on by itself', '.answer')
   await see('has failed', '.log')
   await shoot('failures')
+  await open('')
+  await see('1 node is gone', '.answer')
+  await page.getByLabel('turnover: how long checkpoints took').waitFor()
+  await shoot('node-gone')
+  await page.getByTitle(cluster.nodes[0].name).click()
+  await press('Take a profile')
+  await see('of the processor in', '.answer')
+  await shoot('node')
 })
 
 test('savepoint, rescale, stop and restore', async () => {
@@ -161,7 +215,7 @@ test('savepoint, rescale, stop and restore', async () => {
   await see(/Sizenow \d/)
   await shoot('checkpoints')
   await press('Rescale…')
-  await page.getByLabel('Parallelism').fill('2')
+  await page.getByLabel('Parallelism', { exact: true }).fill('2')
   await press('Rescale')
   await see('It runs with parallelism 2.')
   await press('Stop…')

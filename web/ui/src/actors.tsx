@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { type Actor, type Finding, post, useLive } from './api'
-import { plural, span } from './format'
+import { nodeName, plural, span } from './format'
 import { Answer, Cells, Choice, Empty, Icon, Load } from './parts'
 import { choose, route } from './route'
 
@@ -11,12 +11,14 @@ const filters: [string, string][] = [['', 'All'], ['busy', 'Busy or blocked'], [
 export function Actors({ job }: { job?: string }) {
   const { data, error } = useLive<Answered>('weir/v1/actors')
   const [folded, fold] = useState(new Set<string>())
-  const [picked, pick] = useState('')
+  const picked = route.value.query.get('actor')
+  const pick = (pid: string) => choose('actor', pid)
   if (!data) return error ? <Empty title={error.message} /> : null
   const filter = route.value.query.get('show') ?? ''
   const all = data.actors.filter((a) => !job || a.job === job)
-  const parents = new Map(data.actors.map((a) => [a.pid, a]))
-  const depth = (a: Actor): number => { const p = a.parent && all.includes(parents.get(a.parent)!) ? parents.get(a.parent) : undefined; return p ? depth(p) + 1 : 0 }
+  const parents = new Map(all.map((a) => [a.pid, a]))
+  const withChildren = new Set(all.map((a) => a.parent))
+  const depth = (a: Actor): number => { const p = parents.get(a.parent ?? ''); return p ? depth(p) + 1 : 0 }
   const hidden = (a: Actor): boolean => { const p = a.parent ? parents.get(a.parent) : undefined; return !!p && (folded.has(p.pid) || hidden(p)) }
   const shown = all.filter((a) => (filter === 'busy' ? Math.max(a.busy, a.backpressured) > 0.5 : filter === 'restarted' ? a.restarts > 0 : !hidden(a)))
   const now = Date.now()
@@ -27,13 +29,13 @@ export function Actors({ job }: { job?: string }) {
       <div class="h"><h2>Tree</h2><div class="end"><Choice name="Actors" of={filters} value={filter} onChoose={(v) => choose('show', v)} /></div></div>
       <div class="scroll"><table class="tree"><thead><tr><th>Actor</th><th>State</th><th class="n">Mailbox</th><th class="n">Held</th><th class="n">Credit</th><th>Busy or blocked</th><th class="n">Restarts</th><th>Last message</th></tr></thead>
         <tbody>{shown.map((a) => {
-          const children = data.actors.some((c) => c.parent === a.pid)
+          const children = withChildren.has(a.pid)
           return <><tr key={a.pid} class={a.pid === picked ? 'pick' : ''} onClick={() => pick(a.pid === picked ? '' : a.pid)}>
             <td><span style={{ display: 'inline-block', width: (filter ? 0 : depth(a)) * 18 + 'px' }} />
               {children && !filter ? <button type="button" class="tw" aria-label={folded.has(a.pid) ? 'Unfold' : 'Fold'} aria-expanded={!folded.has(a.pid)} onClick={(e) => {
                 e.stopPropagation(); const f = new Set(folded); if (!f.delete(a.pid)) f.add(a.pid); fold(f)
               }}><Icon path={folded.has(a.pid) ? 'M3 1l4 4-4 4' : 'M1 3l4 4 4-4'} size={9} /></button> : <span class="tw" />}
-              <button type="button" class="plain" aria-expanded={a.pid === picked}>{a.parent ? a.name : <b>{a.name}</b>}</button></td>
+              <button type="button" class="plain" aria-expanded={a.pid === picked}>{a.parent ? a.name : <b>{a.name}</b>}</button>{job && depth(a) === 0 && <span class="q wide"> {a.kind} on {nodeName(a.member)}</span>}</td>
             <td>{a.state.charAt(0) + a.state.slice(1).toLowerCase()}</td><td class={'n' + (a.mailbox ? '' : ' o0')}>{a.mailbox}</td>
             <td class="n">{a['held-lanes'] > 0 && `${a['held-lanes']}/${a.lanes}`}</td><td class="n">{a.outputs > 0 && a.credit}</td>
             <td style={{ width: '130px' }}>{a.kind === 'subtask' && <Load busy={a.busy} blocked={a.backpressured} />}</td>

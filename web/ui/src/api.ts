@@ -38,7 +38,7 @@ export interface Diagnosis { now: number; job: Job; holds?: Finding; answer: Fin
 
 export interface Glance {
   id: string; name: string; state: string; reason?: string; started: number; ended: number; parallelism: number; reads: number; behind: number
-  holds?: Finding; 'checkpoint-at'?: number; 'checkpoint-took'?: number; restarts: number
+  holds?: Finding; 'checkpoint-at'?: number; 'checkpoint-took'?: number; restarts: number; pending?: number
 }
 export interface Node {
   name: string; roles: string; leader: boolean; http: string; slots: number; free: number; started: number
@@ -81,6 +81,8 @@ export const paused = signal(false)
 export const heard = signal(0)
 export const silent = signal('')
 const again = signal(0)
+
+export const hasToken = () => !!sessionStorage.getItem(tokenKey)
 
 export function setToken(t: string) {
   sessionStorage.setItem(tokenKey, t.trim())

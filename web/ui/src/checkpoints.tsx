@@ -3,7 +3,7 @@ import type { Checkpoint, Checkpoints as All, Diagnosis, Finding, Job } from './
 import { call, newKey, post, useLive } from './api'
 import { count, percent, size, span, when } from './format'
 import { Plot, SpanChoice, useHistory } from './history'
-import { Answer, Empty, Mark } from './parts'
+import { Answer, Choice, Empty, Mark } from './parts'
 import { choose, jobPage, route } from './route'
 
 export function Checkpoints({ d }: { d: Diagnosis }) {
@@ -11,15 +11,19 @@ export function Checkpoints({ d }: { d: Diagnosis }) {
   const past = useHistory(d.job.id)
   const series = past?.series.find((s) => s.id === 'checkpoints')
   if (!c) return null
+  const measure = measures.find((m) => m.name === route.value.query.get('by')) ?? measures[0]
   const picked = c.history.find((k) => String(k.id) === route.value.query.get('checkpoint')) ?? c.history.find((k) => k.status !== 'IN_PROGRESS')
   return <>
     <Answer of={answer(c, d)} />
     {c.history.length === 0 ? <Empty title="There is no checkpoint yet."><span class="q">{c.settings.interval > 0 ? `One is made every ${span(c.settings.interval)}.` : 'This job makes one only when it is told to: press Savepoint.'}</span></Empty> : <>
       <section>
-        <div class="h"><h2>The last {count(c.history.length)}</h2><div class="legend"><span><i class="m" style={{ borderRadius: 0 }} />completed</span><span><Mark kind="held" />under way</span><span><Mark kind="fail" />failed</span></div></div>
-        <Bars of={[...c.history].reverse()} picked={picked?.id} now={d.now} />
+        <div class="h"><h2>The last {count(c.history.length)}</h2><div class="legend"><span><i class="m" style={{ borderRadius: 0 }} />completed</span><span><Mark kind="held" />under way</span><span><Mark kind="fail" />failed</span></div>
+          <div class="end"><Choice name="Height of the bars" of={measures.map((m) => [m.name, m.name])} value={measure.name} onChoose={(v) => choose('by', v)} /></div></div>
+        <Bars of={[...c.history].reverse()} picked={picked?.id} now={d.now} by={measure} />
       </section>
       {picked && <One k={picked} d={d} />}
+      {c.failed && <section><div class="h"><h2>Checkpoints that failed</h2></div><table><tbody>{c.history.filter((k) => k.status === 'FAILED').slice(0, 10).map((k) =>
+        <tr key={k.id}><td><a class="row" href={jobPage(d.job.id, 'checkpoints', { checkpoint: String(k.id) })}>{k.id}</a></td><td class="wrapany">{k.cause}</td><td class="n">{when(k.triggered, d.now)}</td></tr>)}</tbody></table></section>}
       <Savepoints of={c.history.filter((k) => k.savepoint && k.status === 'COMPLETED')} d={d} />
       <section><div class="h"><h2>History</h2><div class="end"><SpanChoice /></div></div>
         <div class="cols"><Plot title="Duration" past={past} values={series?.out} unit="span" /><Plot title="Size" past={past} values={series?.in} unit="size" /></div></section>
@@ -51,6 +55,13 @@ function took(k: Checkpoint, now: number): number {
   return (k.completed || k['failed-at'] || now) - k.triggered
 }
 
+/** What the height of a checkpoint's bar can show. */
+const measures: { name: string; of: typeof took; say: (n: number) => string }[] = [
+  { name: 'Duration', of: took, say: span },
+  { name: 'Size', of: (k) => k.size, say: size },
+  { name: 'Alignment', of: (k) => (k.vertices ?? []).flatMap((v) => v.parts ?? []).reduce((n, p) => Math.max(n, p.aligned), 0), say: span },
+]
+
 function answer(c: All, d: Diagnosis): Finding {
   const last = c.completed
   const counts = `${count(c.counts.completed)} were completed and ${count(c.counts.failed)} failed.`
@@ -71,13 +82,13 @@ function slowest(k: Checkpoint, d: Diagnosis): string {
   return worst.text
 }
 
-function Bars({ of, picked, now }: { of: Checkpoint[]; picked?: number; now: number }) {
-  const longest = Math.max(1, ...of.map((k) => took(k, now)))
+function Bars({ of, picked, now, by }: { of: Checkpoint[]; picked?: number; now: number; by: typeof measures[0] }) {
+  const top = Math.max(1, ...of.map((k) => by.of(k, now)))
   return <><div class="bars">
-    <span class="y" style={{ top: 0 }}><span>{span(longest)}</span></span><span class="y" style={{ top: '50%' }}><span>{span(longest / 2)}</span></span>
-    {of.map((k) => <a href="#" key={k.id} class={k.id === picked ? 'pick' : ''} title={`${k.id}: ${k.status === 'FAILED' ? 'failed' : span(took(k, now))}`} aria-label={`${k.id}: ${k.status === 'FAILED' ? 'failed' : span(took(k, now))}`}
+    <span class="y" style={{ top: 0 }}><span>{by.say(top)}</span></span><span class="y" style={{ top: '50%' }}><span>{by.say(top / 2)}</span></span>
+    {of.map((k) => <a href="#" key={k.id} class={k.id === picked ? 'pick' : ''} title={`${k.id}: ${k.status === 'FAILED' ? 'failed' : by.say(by.of(k, now))}`} aria-label={`${k.id}: ${k.status === 'FAILED' ? 'failed' : by.say(by.of(k, now))}`}
       onClick={(e) => { e.preventDefault(); choose('checkpoint', String(k.id)) }}>
-      {k.status === 'FAILED' ? <><Mark kind="fail" /><i class="x" /></> : <i class={k.status === 'IN_PROGRESS' ? 'k' : ''} style={{ height: `${Math.max(1.5, (100 * took(k, now)) / longest)}%` }} />}</a>)}
+      {k.status === 'FAILED' ? <><Mark kind="fail" /><i class="x" /></> : <i class={k.status === 'IN_PROGRESS' ? 'k' : ''} style={{ height: `${Math.max(1.5, (100 * by.of(k, now)) / top)}%` }} />}</a>)}
   </div><div class="ticks"><span>{when(of[0].triggered, now)}</span><span>{when(of[of.length - 1].triggered, now)}</span></div></>
 }
 

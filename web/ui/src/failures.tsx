@@ -8,7 +8,9 @@ import { choose, jobPage, route } from './route'
 export function Failures({ d }: { d: Diagnosis }) {
   const all = d.job.failures ?? []
   const events = useLive<{ events: Event[] }>(`weir/v1/jobs/${encodeURIComponent(d.job.id)}/history/events`, 3000).data?.events ?? []
-  if (all.length === 0) return <><Answer of={{ kind: 'none', subject: '', text: d.job.state === 'FAILED' ? `The job has failed: ${d.job.reason}` : 'Nothing has failed since this leader knows the job.' }} />
+  if (all.length === 0) return <><Answer of={{ kind: 'none', subject: '', text: d.job.state === 'FAILED' ? `The job has failed: ${d.job.reason}`
+    : d.job.restarts > 0 ? `The job had ${plural(d.job.restarts, 'restart')} under an earlier leader. The logs of the other nodes have the causes.` : 'Nothing has failed since this leader knows the job.' }}>
+    {d.job.restarts > 0 && <a class="btn" href={jobPage(d.job.id, 'logs', { level: 'WARN' })}>Open the logs</a>}</Answer>
     <Empty title="No failure to show."><span class="q">To see what one would do, <a href={jobPage(d.job.id, 'actors')}>break one of its actors</a>.</span></Empty></>
   const picked = all.find((f) => String(f.time) === route.value.query.get('at')) ?? all[0]
   return <>

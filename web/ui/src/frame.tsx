@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Watch, heard, paused, retry, setToken, silent, tokenNeeded } from './api'
+import { type Watch, hasToken, heard, paused, retry, setToken, silent, tokenNeeded } from './api'
 import { when } from './format'
 import { Icon, Mark } from './parts'
 import { jobPage, route, to } from './route'
@@ -59,8 +59,8 @@ export function Frame({ watch, children }: { watch?: Watch; children: ComponentC
 }
 
 function Live() {
-  const text = paused.value ? 'paused' : heard.value ? 'live, ' + when(heard.value, Date.now()) : ''
-  return <span class="live"><Mark kind={silent.value ? 'fail' : paused.value ? 'none' : 'none'} /><span class="txt">{text}</span></span>
+  const text = paused.value ? 'paused' : heard.value ? (silent.value ? 'as of ' : 'live, ') + when(heard.value, Date.now()) : ''
+  return <span class="live"><Mark kind={silent.value ? 'fail' : 'none'} /><span class="txt">{text}</span></span>
 }
 
 function Token() {
@@ -70,6 +70,7 @@ function Token() {
     <form class="empty" onSubmit={(e) => { e.preventDefault(); setToken(field.current?.value ?? '') }}>
       <label for="token"><b>This cluster asks for a token.</b></label>
       <span class="q">It is in the file that <code>weir.http.token.file</code> names. It stays in this tab.</span>
+      {hasToken() && <span role="alert"><Mark kind="fail" /> The node has refused the token that was given.</span>}
       <span class="acts"><input id="token" ref={field} type="password" autocomplete="off" /><button class="btn main">Go on</button></span>
     </form>
   </main>
@@ -85,10 +86,18 @@ function Find({ watch, close }: { watch?: Watch; close: () => void }) {
     places.push([j.name, j.id, jobPage(j.id)])
     for (const [p, name] of jobPages.slice(1)) places.push([`${j.name}: ${name}`, j.id, jobPage(j.id, p)])
   }
+  for (const n of watch?.nodes ?? []) places.push([n.name, 'history and profile', '#/?node=' + encodeURIComponent(n.name)])
   const words = text.toLowerCase().split(/\s+/)
   const found = places.filter(([name, id]) => words.every((w) => (name + ' ' + id).toLowerCase().includes(w))).slice(0, 12)
   const go = (at: string) => { location.hash = at; close() }
-  return <dialog ref={box} class="panel findbox" onClose={close} onClick={(e) => e.target === box.current && close()}>
+  const step = (e: KeyboardEvent) => {
+    const by = { ArrowDown: 1, ArrowUp: -1 }[e.key]
+    if (!by) return
+    e.preventDefault()
+    const all = [...box.current!.querySelectorAll<HTMLElement>('input, a')]
+    all.at((all.indexOf(e.target as HTMLElement) + by) % all.length)?.focus()
+  }
+  return <dialog ref={box} class="panel findbox" onKeyDown={step} onClose={close} onClick={(e) => e.target === box.current && close()}>
     <form onSubmit={(e) => { e.preventDefault(); if (found[0]) go(found[0][2]) }}>
       <input aria-label="Find" placeholder="A job or a page" value={text} onInput={(e) => type(e.currentTarget.value)} />
     </form>
@@ -99,5 +108,5 @@ function Find({ watch, close }: { watch?: Watch; close: () => void }) {
 
 export const jobPages: [string, string][] = [
   ['', 'Graph'], ['why', 'Why is there no result?'], ['checkpoints', 'Checkpoints'], ['failures', 'Failures'], ['trace', 'Trace'],
-  ['logs', 'Logs'], ['profile', 'Profile'], ['settings', 'Settings'],
+  ['actors', 'Actors'], ['logs', 'Logs'], ['profile', 'Profile'], ['settings', 'Settings'],
 ]

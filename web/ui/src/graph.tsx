@@ -3,6 +3,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Edge, Vertex } from './api'
 import { percent, rate, unqualified } from './format'
 import type { Work } from './job'
+import { jobPage, route } from './route'
 
 const width = 184
 const height = 78
@@ -36,11 +37,24 @@ function layout(vertices: Vertex[], edges: Edge[], down: boolean): Layout {
 
 const r = (n: number) => Math.round(n * 10) / 10
 
-/** What goes over an edge is known where its vertex has no other on that side. */
-function edgeRate(e: Edge, edges: Edge[], work: Map<string, Work>): number | undefined {
-  if (edges.filter((o) => o.to === e.to).length === 1) return work.get(e.to)?.in
-  if (edges.filter((o) => o.from === e.from).length === 1) return work.get(e.from)?.out
-  return undefined
+/** Vertices count records, edges do not. An edge has what the other edges on one side of a vertex leave of that vertex' rate. */
+function edgeRates(edges: Edge[], work: Map<string, Work>): Map<Edge, number> {
+  const sides = new Map<string, { rate: number; edges: Edge[] }>()
+  for (const [end, side] of [['to', 'in'], ['from', 'out']] as const) for (const e of edges) {
+    const name = side + e[end]
+    if (!sides.has(name)) sides.set(name, { rate: work.get(e[end])?.[side] ?? 0, edges: [] })
+    sides.get(name)!.edges.push(e)
+  }
+  const rates = new Map<Edge, number>()
+  for (const s of sides.values()) if (s.edges.length === 1 && !rates.has(s.edges[0])) rates.set(s.edges[0], s.rate)
+  for (let known = -1; known < rates.size;) {
+    known = rates.size
+    for (const s of sides.values()) {
+      const open = s.edges.filter((e) => !rates.has(e))
+      if (open.length === 1) rates.set(open[0], Math.max(0, s.edges.reduce((n, e) => n - (rates.get(e) ?? 0), s.rate)))
+    }
+  }
+  return rates
 }
 
 export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Vertex[]; edges: Edge[]; work: Map<string, Work>; picked?: string; onPick: (id: string) => void }) {
@@ -55,9 +69,14 @@ export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Ver
   const down = innerWidth <= 720
   const shape = vertices.map((v) => v.id).join() + '|' + edges.map((e) => e.from + '>' + e.to).join() + down
   const l = useMemo(() => layout(vertices, edges, down), [shape])
-  const fit = Math.min(1, room / l.w)
+  const fit = Math.min(1, room / l.w, 0.7 * innerHeight / l.h)
   const scale = Math.min(1.5, Math.max(0.08, zoom || Math.min(1.25, Math.max(room / l.w, vertices.length > 40 ? 0.08 : 0.55))))
   const far = scale < 0.5
+  const rates = edgeRates(edges, work)
+  useEffect(() => {
+    const [at, view] = [picked && l.boxes.get(picked), box.current!]
+    if (at) view.scrollTo((at.x + width / 2) * scale - view.clientWidth / 2, (at.y + height / 2) * scale - view.clientHeight / 2)
+  }, [picked, scale])
   return <>
     {(room / l.w < 0.95 || zoom > 0) && <div class="acts zoom"><button type="button" class="btn" aria-label="Smaller" onClick={() => setZoom(scale / 1.4)}>−</button>
       <button type="button" class="btn" aria-label="Larger" onClick={() => setZoom(scale * 1.4)}>+</button><button type="button" class="btn" onClick={() => setZoom(fit)}>All of it</button></div>}
@@ -65,13 +84,13 @@ export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Ver
     <div class="scroll graphbox" ref={box}>
       <svg class={'graph' + (far ? ' far' : '')} style={{ width: l.w * scale, height: l.h * scale }} viewBox={`0 0 ${l.w} ${l.h}`} role="group" aria-label="Graph of the job">
         {edges.map((e, i) => {
-          const n = edgeRate(e, edges, work)
+          const n = rates.get(e)
           const dammed = work.get(e.from)?.kind === 'held' && work.get(e.to)?.kind !== 'none'
           const thick = 1.2 + Math.log10(1 + (n ?? 0)) * 0.8
           return <>{dammed && <path class="dam" d={l.lines[i].d} />}<path class="flow" stroke-width={thick} d={l.lines[i].d} /></>
         })}
         {!far && edges.map((e, i) => {
-          const n = edgeRate(e, edges, work)
+          const n = rates.get(e)
           if (n === undefined) return null
           const text = rate(n)
           const { x, y } = l.lines[i]
@@ -88,11 +107,11 @@ const track = width - 24 - 40
 function Vertex_({ v, at, w, picked, far, onPick }: { v: Vertex; at: Box; w: Work; picked: boolean; far: boolean; onPick: (id: string) => void }) {
   const kind = w.kind === 'none' ? '' : ' v-' + w.kind
   const { x, y } = at
-  return <a href="#" role="button" class={(picked ? 'pick' : '') + kind} aria-label={`${v.name}, ${w.says}`} onClick={(e) => { e.preventDefault(); onPick(v.id) }}>
+  return <a href={jobPage(route.peek().parts[1], '', { vertex: v.id })} class={(picked ? 'pick' : '') + kind} aria-label={`${v.name}, ${w.says}`} onClick={(e) => { e.preventDefault(); onPick(v.id) }}>
     <title>{v.name}</title>
     <rect class="box" x={x} y={y} width={width} height={height} rx="4" />
     {w.kind === 'limit' && <rect class="gate" x={x - 5} y={y - 6} width="6" height={height + 12} rx="1" />}
-    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(label(v.name), far ? 11 : 19)}</text>
+    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(label(v.name), far ? 10 : 18)}</text>
     {!far && <>
       <text class="st" x={x + 12} y={y + 42}>{w.says}</text><text x={x + width - 10} y={y + 42} text-anchor="end">× {v.parallelism}</text>
       <rect class="trk" x={x + 12} y={y + 54} width={track} height="9" rx="2" />

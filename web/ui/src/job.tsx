@@ -8,7 +8,7 @@ import { jobPages } from './frame'
 import { Graph } from './graph'
 import { Plot, Ribbons, SpanChoice, heldSince, lastHeld, useHistory } from './history'
 import { Logs } from './logs'
-import { Answer, Cells, Empty, Icon, Load, Mark, Rate } from './parts'
+import { Answer, Cells, Empty, Icon, Load, Mark, Question, Rate } from './parts'
 import { Profile } from './profile'
 import { choose, jobPage, route } from './route'
 import { Trace } from './trace'
@@ -30,6 +30,7 @@ export function JobPage({ id, page }: { id: string; page: string }) {
       {page === 'profile' && <Profile job={j} />}
       {page === 'actors' && <Actors job={j.id} />}
       {page === 'settings' && <Settings j={j} />}
+      {!jobPages.some(([p]) => p === page) && <Empty title="A job has no such page." />}
     </main>
   </>
 }
@@ -71,14 +72,14 @@ function Acts({ j }: { j: Job }) {
   return <>
     {!j.ended && <div class="acts"><button type="button" class="btn" onClick={savepoint}>Savepoint</button>
       <button type="button" class="btn" onClick={() => ask('rescale')}>Rescale…</button><button type="button" class="btn" onClick={() => ask('stop')}>Stop…</button></div>}
-    {asked === 'rescale' && <form class="panel ask" onSubmit={(e) => { e.preventDefault(); rescale() }}>
-      <h3>Give {j.name} another parallelism?</h3><p>It goes on from a checkpoint that is made for this.</p>
-      <span class="acts"><input type="number" min={1} max={j['max-parallelism'] || undefined} value={n} aria-label="Parallelism" onInput={(e) => setN(e.currentTarget.valueAsNumber)} />
-        <button class="btn main">Rescale</button><button type="button" class="btn" onClick={() => ask('')}>Leave it</button></span></form>}
-    {asked === 'stop' && <div class="panel ask" role="dialog" aria-label={'Stop ' + j.name}>
-      <h3>Stop {j.name}?</h3><p>It makes a savepoint first. Nothing is lost: start it again from the savepoint.</p>
+    {asked === 'rescale' && <Question title={`Give ${j.name} another parallelism?`} close={() => ask('')}>
+      <p>It goes on from a checkpoint that is made for this.</p>
+      <form class="acts" onSubmit={(e) => { e.preventDefault(); rescale() }}><input type="number" required min={1} max={j['max-parallelism'] || undefined} value={n} aria-label="Parallelism" onInput={(e) => setN(e.currentTarget.valueAsNumber)} />
+        <button class="btn main">Rescale</button><button type="button" class="btn" onClick={() => ask('')}>Leave it</button></form></Question>}
+    {asked === 'stop' && <Question title={`Stop ${j.name}?`} close={() => ask('')}>
+      <p>It makes a savepoint first. Nothing is lost: start it again from the savepoint.</p>
       <span class="acts"><button type="button" class="btn main" onClick={stop}>Stop with a savepoint</button>
-        <button type="button" class="btn danger" onClick={cancel}>Cancel the job without one</button><button type="button" class="btn" onClick={() => ask('')}>Keep it running</button></span></div>}
+        <button type="button" class="btn danger" onClick={cancel}>Cancel the job without one</button><button type="button" class="btn" onClick={() => ask('')}>Keep it running</button></span></Question>}
     {said && <div class={'banner said' + (said.kind === 'fail' ? '' : ' calm')} role="status">{said.kind === 'fail' && <Mark kind="fail" />}<span>{said.text}</span>
       <button type="button" class="btn icon" aria-label="Close" onClick={() => say(null)}><Icon path="M1 1l8 8M9 1l-8 8" /></button></div>}
   </>
@@ -92,6 +93,7 @@ export function workOf(v: Vertex, holds?: string): Work {
   const sum = (f: (s: Subtask) => number) => live.reduce((n, s) => n + f(s), 0)
   const mean = (f: (s: Subtask) => number) => (live.length ? sum(f) / live.length : 0)
   const w = { in: sum((s) => s.recent['records-in']), out: sum((s) => s.recent['records-out']), busy: mean((s) => s.busy), blocked: mean((s) => s.backpressured) }
+  if (holds === v.id) w.busy = Math.max(0, ...live.map((s) => s.busy)) // one subtask is enough to hold a job back
   return { ...w, ...judge(w, v, holds) }
 }
 
@@ -102,6 +104,17 @@ function judge(w: { busy: number; blocked: number }, v: Vertex, holds?: string):
   if (holds === v.id) return { kind: 'limit', says: 'holds the job back' }
   if (w.blocked >= lastHeld) return { kind: 'held', says: 'blocked' }
   return { kind: 'none', says: w.busy > 0.5 ? 'works' : v.subtasks.some((s) => s.splits) ? 'reads' : 'waits for input' }
+}
+
+/** The focus goes to the panel: hundreds of vertices may lie between the two, and on a phone it is out of sight. */
+function openVertex(id: string) {
+  choose('vertex', id)
+  requestAnimationFrame(() => document.querySelector<HTMLElement>('aside')?.focus())
+}
+
+function closeVertex() {
+  document.querySelector<SVGElement>('.graph .pick')?.focus()
+  choose('vertex', 'none')
 }
 
 function GraphPage({ d }: { d: Diagnosis }) {
@@ -118,13 +131,13 @@ function GraphPage({ d }: { d: Diagnosis }) {
   const reads = sum(past, (s) => (sources.has(s.id) ? s.in : null))
   const behind = greatest(past, (s) => (sources.has(s.id) ? null : s.behind)) ?? greatest(past, (s) => s.behind)
   return <>
-    <Answer of={since ? { ...d.answer, text: `${d.answer.text.replace(/\.$/, '')}, since ${when(since, d.now)}.` } : d.answer} />
+    <Answer of={since ? { ...d.answer, text: d.answer.text.replace('holds this job back', `has held this job back since ${when(since, d.now)}`) } : d.answer} />
     {vertices.length === 0 && <Empty title="This node's binary does not have the job's graph."><span class="q">Look at it on a node with the binary that runs it.</span></Empty>}
     <div class={picked && !closed ? 'cols side' : ''}>
       <section>
         <div class="h"><h2>Graph</h2><div class="legend"><span><Mark kind="limit" />at its limit</span><span><Mark kind="held" />blocked by what is behind it</span><span><Mark kind="time" />waits for event time</span><span><Mark kind="none" />has time left</span></div>
           {at !== null && past && <span class="q">as it was {span(past.to - past.step * (past.series[0].in.length - 1 - at) > 0 ? d.now - (past.to - past.step * (past.series[0].in.length - 1 - at)) : 0)} ago</span>}</div>
-        <Graph vertices={vertices} edges={d.job.edges ?? []} work={work} picked={closed ? undefined : picked?.id} onPick={(id) => choose('vertex', id)} />
+        <Graph vertices={vertices} edges={d.job.edges ?? []} work={work} picked={closed ? undefined : picked?.id} onPick={openVertex} />
         {past && past.series.length > 0 && <><div class="h" style={{ marginTop: '24px' }}><h2>What held the job back, and when</h2></div><Ribbons past={past} vertices={vertices} edges={d.job.edges ?? []} /></>}
       </section>
       {picked && !closed && <VertexPanel v={picked} w={work.get(picked.id)!} now={d.now} job={d.job} />}
@@ -169,15 +182,16 @@ function VertexPanel({ v, w, now, job }: { v: Vertex; w: Work; now: number; job:
   const watermark = Math.min(...v.subtasks.map((s) => s.watermark))
   const lags = v.subtasks.flatMap((s) => s.splits ?? []).map((s) => s.lag?.pending ?? -1).filter((n) => n >= 0)
   const source = !(job.edges ?? []).some((e: Edge) => e.to === v.id)
-  return <aside class="panel" aria-label="Vertex">
+  return <aside class="panel" aria-label="Vertex" tabIndex={-1} onKeyDown={(e) => e.key === 'Escape' && closeVertex()}>
     <div class="title"><Mark kind={w.kind} /><h2>{unqualified(v.name)}</h2><span class="q">× {v.parallelism}</span>
-      <button type="button" class="btn icon" aria-label="Close" onClick={() => choose('vertex', 'none')}><Icon path="M1 1l8 8M9 1l-8 8" /></button></div>
+      <button type="button" class="btn icon" aria-label="Close" onClick={closeVertex}><Icon path="M1 1l8 8M9 1l-8 8" /></button></div>
     <p>{v.parallelism > 1 && skew(most, mean, rates.indexOf(most))}{late > 0 && ` ${plural(late, 'record')} came too late.`}{rejected > 0 && ` ${plural(rejected, 'piece')} of input could not be read.`}</p>
     <div class="scroll"><table><thead><tr><th>#</th><th>Node</th><th class="n">{source ? 'Reads' : 'Takes'}</th><th>Busy or blocked</th><th class="n">{source ? 'Event time' : 'Inbox'}</th></tr></thead>
       <tbody>{v.subtasks.map((s) => <tr key={s.index}><td>{s.index + 1}</td><td class="cut" title={s.taskmanager}>{nodeName(s.taskmanager).replace('taskmanager', 'tm') || s.state.toLowerCase()}</td>
         <td class="n"><Rate of={source ? s.recent.read ?? 0 : s.recent['records-in']} /></td>
         <td style={{ width: '30%' }}><Load busy={s.busy} blocked={s.backpressured} limit={w.kind === 'limit'} /></td>
         <td class="n">{source ? eventTime(s.watermark, now) : <Cells on={s['inbox-frames']} of={s['inbox-limit']} />}</td></tr>)}</tbody></table></div>
+    {v.parallelism > 1 && <SubtaskTotals v={v} now={now} />}
     <HotKeys v={v} />
     <dl class="kv"><dt>Records in, out</dt><dd>{count(total(v, 'records-in'))}, {count(total(v, 'records-out'))}</dd>
       <dt>Network in, out</dt><dd>{size(total(v, 'bytes-in'))}, {size(total(v, 'bytes-out'))}</dd>
@@ -186,6 +200,16 @@ function VertexPanel({ v, w, now, job }: { v: Vertex; w: Work; now: number; job:
     <div class="acts"><a class="btn" href={jobPage(job.id, 'profile', { vertex: v.id })}>Profile</a>
       <a class="btn" href={jobPage(job.id, 'trace')}>Trace a record</a><a class="btn" href={jobPage(job.id, 'actors')}>Actors</a><a class="btn" href={jobPage(job.id, 'logs', { actor: v.id })}>Logs</a></div>
   </aside>
+}
+
+/** What each subtask has done, and how far it is behind. */
+function SubtaskTotals({ v, now }: { v: Vertex; now: number }) {
+  return <div class="scroll"><table><thead><tr><th>#</th><th class="n">Records in</th><th class="n">out</th><th class="n">Network in, out</th><th class="n">Behind</th></tr></thead>
+    <tbody>{v.subtasks.map((s) => {
+      const pending = (s.splits ?? []).reduce((n, x) => n + Math.max(0, x.lag?.pending ?? 0), 0)
+      return <tr key={s.index}><td>{s.index + 1}</td><td class="n">{count(s['records-in'])}</td><td class="n">{count(s['records-out'])}</td><td class="n">{size(s['bytes-in'])}, {size(s['bytes-out'])}</td>
+        <td class="n">{s.watermark > 0 && s.watermark < now && span(now - s.watermark)}{pending > 0 && <span class="sub">{plural(pending, 'record')}</span>}</td></tr>
+    })}</tbody></table></div>
 }
 
 /** The keys with the most records, over all subtasks. */

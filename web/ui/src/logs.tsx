@@ -33,5 +33,5 @@ export function Logs({ job, jobs }: { job?: Job; jobs?: Glance[] }) {
 
 export function Lines({ of, now, hit, members }: { of: LogLine[]; now: number; hit?: number; members?: boolean }) {
   return <div class="log mono" tabIndex={0}>{of.map((l) => <div class={l.level === 'ERROR' || (hit && l.level === 'WARN' && Math.abs(l.time - hit) < 50) ? 'hit' : ''}>
-    {when(l.time, now, true)} <span class="lv">{l.level.padEnd(5)}</span> {members && <span class="lv">{nodeName(l.member)} </span>}{l.text.replace(/ member=\S+/, '')}</div>)}</div>
+    {when(l.time, now, true)} <span class="lv">{l.level.padEnd(5)}</span> {members && <span class="lv">{nodeName(l.member)} </span>}{l.text.replace(/ member=\S+| stack=""/g, '')}</div>)}</div>
 }

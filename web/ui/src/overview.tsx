@@ -2,18 +2,20 @@ import { type Finding, type Glance, type History, type Node, type Watch, useLive
 import { nodeName, percent, plural, size, span, stateText, unqualified } from './format'
 import { Plot, SpanChoice, useHistory } from './history'
 import { Answer, Cells, Empty, Mark, Rate, Spark } from './parts'
+import { Profile } from './profile'
 import { jobPage, route, to } from './route'
 
 export function Overview({ watch }: { watch?: Watch }) {
   const { data: history } = useLive<History>('weir/v1/history?span=3600&points=60', 10_000)
   if (!watch) return <main id="main" tabIndex={-1} />
   const node = route.value.query.get('node')
+  if (node) return <main id="main" tabIndex={-1}><NodeHistory name={node} /><Profile key={node} /></main>
   const running = watch.jobs.filter((j) => !j.ended)
   const ended = watch.jobs.filter((j) => j.ended)
   return <main id="main" tabIndex={-1}>
     <Answer of={watch.answer} />
     {watch.wrong.length > 0 && <section aria-label="What is wrong now">
-      <ul class="wrong">{watch.wrong.map((f) => <Wrong of={f} now={watch.now} />)}</ul>
+      <ul class="wrong">{watch.wrong.map((f) => <Wrong key={(f.job ?? f.subject) + f.page} of={f} now={watch.now} />)}</ul>
     </section>}
     <section>
       <div class="h"><h2>Jobs</h2><div class="end"><a class="btn" href={to('start')}>Start a job</a></div></div>
@@ -25,20 +27,19 @@ export function Overview({ watch }: { watch?: Watch }) {
       <section><div class="h"><h2>Nodes</h2></div><Nodes of={watch.nodes} now={watch.now} history={history} /></section>
       {ended.length > 0 && <section><div class="h"><h2>Jobs that have ended</h2></div><Ended of={ended} now={watch.now} /></section>}
     </div>
-    {node && <NodeHistory name={node} />}
   </main>
 }
 
 const pageText: Record<string, string> = { why: 'Why no result?', checkpoints: 'Checkpoints', failures: 'What failed?', '': 'What holds it back?' }
 
 function Wrong({ of: f, now }: { of: Finding; now: number }) {
-  return <li><Mark kind={f.kind} /><span><b>{f.subject}</b> {f.text}</span><span class="q nb">{f.since ? span(now - f.since) : ''}</span>
-    {f.job ? <a class="btn" href={jobPage(f.job, f.page)}>{pageText[f.page ?? '']}</a> : <span />}</li>
+  return <li><Mark kind={f.kind} /><span><b>{unqualified(f.subject)}</b> {unqualified(f.text)}</span><span class="q nb">{f.since ? span(now - f.since) : ''}</span>
+    {f.job ? <a class="btn" href={jobPage(f.job, f.page)}>{pageText[f.page ?? '']}</a> : <a class="btn" href={to('logs') + '?level=WARN'}>Logs</a>}</li>
 }
 
 function Jobs({ of, now, history }: { of: Glance[]; now: number; history?: History }) {
   return <div class="scroll"><table class="stack">
-    <thead><tr><th style={{ width: '17%' }}>Job</th><th style={{ width: '25%' }}>What holds it back</th><th class="n">Reads</th><th>Last hour</th><th class="n">Behind</th><th>Last hour</th><th class="n">Last checkpoint</th><th class="n">Restarts</th></tr></thead>
+    <thead><tr><th style={{ width: '15%' }}>Job</th><th style={{ width: '22%' }}>What holds it back</th><th class="n">Reads</th><th>Last hour</th><th class="n">Behind</th><th>Last hour</th><th class="n">Last checkpoint</th><th>Last hour</th><th class="n">Restarts</th></tr></thead>
     <tbody>{of.map((j) => {
       const past = history?.series.find((s) => s.id === j.id)
       const kind = j.holds?.kind ?? 'none'
@@ -47,9 +48,10 @@ function Jobs({ of, now, history }: { of: Glance[]; now: number; history?: Histo
         <td class="all" data-l="What holds it back"><Holds of={j} now={now} /></td>
         <td class="n" data-l="Reads"><Rate of={j.reads} /></td>
         <td data-l="Last hour"><Spark of={past?.in} kind={kind === 'limit' ? 'limit' : 'none'} label={`${j.name}: records read in the last hour`} /></td>
-        <td class="n" data-l="Behind">{j.behind >= 0 && span(j.behind)}</td>
+        <td class="n" data-l="Behind">{j.behind >= 0 && span(j.behind)}{j.pending ? <span class="sub">{plural(j.pending, 'record')}</span> : null}</td>
         <td data-l="Last hour"><Spark of={past?.behind} kind={kind === 'limit' || kind === 'time' ? kind : 'none'} label={`${j.name}: how far it was behind in the last hour`} /></td>
         <td class="n" data-l="Last checkpoint">{j['checkpoint-at'] ? <><span class="nb">{span(now - j['checkpoint-at'])} ago</span><span class="sub">took {span(j['checkpoint-took'] ?? 0)}</span></> : null}</td>
+        <td data-l="Last hour"><Spark of={history?.series.find((s) => s.id === j.id + '/checkpoints')?.out} label={`${j.name}: how long checkpoints took in the last hour`} /></td>
         <td class="n" data-l="Restarts">{j.restarts}</td>
       </tr>
     })}</tbody></table></div>
@@ -59,7 +61,7 @@ function Holds({ of: j, now }: { of: Glance; now: number }) {
   if (j.state !== 'RUNNING') return <span><b>{stateText(j.state)}</b>{j.reason && <span class="sub">{j.reason}</span>}</span>
   if (!j.holds) return <span class="q">Nothing</span>
   const f = j.holds
-  return <span class="mark"><Mark kind={f.kind} /><span><b class={f.kind + '-t'}><i>{f.subject}</i> {f.text}</b>{f.since ? <span class="sub">for {span(now - f.since)}</span> : null}</span></span>
+  return <span class="mark"><Mark kind={f.kind} /><span><b class={f.kind + '-t'}><i>{unqualified(f.subject)}</i> {f.text}</b>{f.since ? <span class="sub">for {span(now - f.since)}</span> : null}</span></span>
 }
 
 function Nodes({ of, now, history }: { of: Node[]; now: number; history?: History }) {

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { Finding, Kind } from './api'
-import { percent, scaled } from './format'
+import { percent, scaled, unqualified } from './format'
 
 /** A shape for each meaning, so that colour is never alone. */
 export const Mark = ({ kind }: { kind: Kind }) => <i class={'m ' + kind} aria-hidden="true" />
@@ -34,13 +35,13 @@ export function Cells({ on, of, slots }: { on: number; of: number; slots?: boole
 
 export function Spark({ of, kind = 'none', label }: { of: number[] | undefined; kind?: Kind; label: string }) {
   const known = of?.filter((v) => v >= 0)
-  if (!of || !known || known.length < 2) return <svg class="spark" aria-hidden="true" />
+  if (!of || !known || known.length === 0) return <svg class="spark" aria-hidden="true" />
   const top = Math.max(...known) || 1
   let d = ''
   let gap = true
   of.forEach((v, i) => {
     if (v < 0) { gap = true; return }
-    d += `${gap ? 'M' : 'L'}${((116 * i) / (of.length - 1)).toFixed(1)} ${(21 - (19 * v) / top).toFixed(1)}`
+    d += `${gap ? 'M' : 'L'}${((116 * i) / (of.length - 1)).toFixed(1)} ${(21 - (19 * v) / top).toFixed(1)}${gap ? 'h-2h2' : ''}` // a single value is a dash
     gap = false
   })
   return <svg class={'spark ' + (kind === 'none' ? '' : kind)} viewBox="0 0 116 22" preserveAspectRatio="none" role="img" aria-label={label}><line x2="116" y1="21.5" y2="21.5" /><path d={d} /></svg>
@@ -50,7 +51,7 @@ export function Spark({ of, kind = 'none', label }: { of: number[] | undefined; 
 export function Answer({ of, children }: { of?: Finding; children?: ComponentChildren }) {
   return <div class="answer">
     <div>
-      <h2>{of ? <>{of.subject && <b>{of.subject}</b>} {of.text}</> : ' '}</h2>
+      <h2>{of ? <>{of.subject && <b>{unqualified(of.subject)}</b>} {unqualified(of.text)}</> : ' '}</h2>
       {of?.more && <p>{of.more}</p>}
     </div>
     {children && <div class="acts">{children}</div>}
@@ -69,4 +70,16 @@ export function Choice({ name, of, value, onChoose }: { name: string; of: [strin
 
 export function Icon({ path, size = 10 }: { path: string; size?: number }) {
   return <svg width={size} height={size} viewBox="0 0 10 10" fill="none" stroke="currentColor" stroke-width="1.5" aria-hidden="true"><path d={path} /></svg>
+}
+
+/** A question that has opened in the page. It takes the focus and gives it back, and Escape closes it. */
+export function Question({ title, close, children }: { title: string; close: () => void; children: ComponentChildren }) {
+  const box = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    const opener = document.activeElement as HTMLElement | null
+    const first = box.current!.querySelector<HTMLElement>('input, select') ?? box.current!
+    first.focus()
+    return () => opener?.focus()
+  }, [])
+  return <div class="panel ask" role="dialog" aria-label={title} tabIndex={-1} ref={box} onKeyDown={(e) => e.key === 'Escape' && close()}><h3>{title}</h3>{children}</div>
 }

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { type Job, call, useLive } from './api'
-import { percent, plural, span } from './format'
+import { percent, span } from './format'
 import { Answer, Empty } from './parts'
 import { choose, route } from './route'
 
@@ -8,11 +8,11 @@ interface Frame { name: string; value: number; children?: Frame[] }
 interface Taken { seconds: number; total: number; root: Frame; missing?: string[] }
 
 /** Where the processor's time goes: a flame graph, taken on click. */
-export function Profile({ job }: { job: Job }) {
+export function Profile({ job }: { job?: Job }) {
   const vertex = route.value.query.get('vertex') ?? ''
   const members = useLive<{ members: { name: string; state: string }[] }>('weir/v1/members', 10_000).data?.members ?? []
-  const here = new Set(job.vertices?.filter((v) => !vertex || v.id === vertex).flatMap((v) => v.subtasks.map((s) => s.taskmanager)))
-  const nodes = members.filter((m) => here.has(m.name))
+  const here = new Set(job?.vertices?.filter((v) => !vertex || v.id === vertex).flatMap((v) => v.subtasks.map((s) => s.taskmanager)))
+  const nodes = members.filter((m) => !job || here.has(m.name))
   const node = route.value.query.get('node') ?? nodes[0]?.name ?? ''
   const [got, set] = useState<Taken | null>(null)
   const [root, zoom] = useState<Frame | null>(null)
@@ -21,21 +21,20 @@ export function Profile({ job }: { job: Job }) {
   const take = async () => {
     work(true); fail(''); set(null); zoom(null)
     try {
-      const q = new URLSearchParams({ seconds: '5', ...(vertex ? { job: job.id, vertex } : {}) })
+      const q = new URLSearchParams({ seconds: '5', ...(job && vertex ? { job: job.id, vertex } : {}) })
       set(await call<Taken>(`weir/v1/members/${encodeURIComponent(node)}/profile?${q}`))
     } catch (e) { fail((e as Error).message) }
     work(false)
   }
-  const name = job.vertices?.find((v) => v.id === vertex)?.name
+  const name = job?.vertices?.find((v) => v.id === vertex)?.name
   return <>
     <Answer of={{ kind: 'none', subject: '', text: got ? `${name ?? node} took ${span(got.total)} of the processor in ${got.seconds} s.` : `Where does the processor's time go?`, more: got ? 'Width is time. Click a part to look into it.' : 'A profile is taken for five seconds, and costs the job next to nothing.' }} />
     <div class="h"><span class="acts">
-      <select aria-label="Vertex" value={vertex} onChange={(e) => { set(null); choose('vertex', e.currentTarget.value) }}><option value="">Whole node</option>{job.vertices?.map((v) => <option value={v.id}>{v.name}</option>)}</select>
-      <select aria-label="Node" value={node} onChange={(e) => choose('node', e.currentTarget.value)}>{nodes.map((m) => <option>{m.name}</option>)}</select>
+      {job && <select aria-label="Vertex" value={vertex} onChange={(e) => { set(null); choose('vertex', e.currentTarget.value) }}><option value="">Whole node</option>{job?.vertices?.map((v) => <option value={v.id}>{v.name}</option>)}</select>}
+      <select aria-label="Node" value={node} onChange={(e) => { set(null); choose('node', e.currentTarget.value) }}>{nodes.map((m) => <option>{m.name}</option>)}</select>
       <button type="button" class="btn main" disabled={busy || !node} onClick={take}>{busy ? 'Measuring …' : 'Take a profile'}</button></span></div>
     {error && <Empty title={error} />}
-    {got && (got.total > 0 ? <><div class="flame" role="tree">{flame(root ?? got.root, got.total, zoom)}</div>{root && <button type="button" class="btn" onClick={() => zoom(null)}>All of it</button>}</> : <Empty title="It did next to nothing in that time." />)}
-    {!got && !error && !busy && <Empty title={plural(nodes.length, 'node') + ' run this job.'} />}
+    {got && (got.total > 0 ? <><div class="flame" role="group" aria-label="Flame graph">{flame(root ?? got.root, got.total, zoom)}</div>{root && <button type="button" class="btn" onClick={() => zoom(null)}>All of it</button>}</> : <Empty title="It did next to nothing in that time." />)}
   </>
 }
 

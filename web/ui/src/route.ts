@@ -5,7 +5,12 @@ export const route = signal(read())
 
 function read(): { parts: string[]; query: URLSearchParams } {
   const [path, query] = location.hash.replace(/^#\/?/, '').split('?')
-  return { parts: path.split('/').filter(Boolean).map(decodeURIComponent), query: new URLSearchParams(query) }
+  return { parts: path.split('/').filter(Boolean).map(decoded), query: new URLSearchParams(query) }
+}
+
+/** An address that was cut off on its way names nothing, but the page still opens. */
+function decoded(part: string): string {
+  try { return decodeURIComponent(part) } catch { return part }
 }
 
 addEventListener('hashchange', () => { route.value = read() })

@@ -1,16 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { paused, request } from './api'
+import { paused } from './api'
+import { Editor } from './editor'
 import { count, plural, unqualified } from './format'
 import { Choice, Empty, Mark } from './parts'
 import { jobPage } from './route'
+import { Run, shownRows } from './sqlrun'
 
-// One line of the answer: web/sql.go has the same in Go.
-interface Row { op: string; values: (string | null)[] }
-interface Message { plan?: string; columns?: { name: string; type: string }[]; rows?: Row[]; job?: string; note?: string; error?: string }
-
-const shownRows = 200
-/** Of a larger result the oldest rows are forgotten. */
-const keptRows = 50_000
 /** Milliseconds from one drawing of a result to the next. */
 const drawEvery = 500
 
@@ -20,77 +15,43 @@ const example = `CREATE TEMPORARY TABLE dice (eyes INT) WITH (
 
 SELECT eyes, COUNT(*) AS throws FROM dice GROUP BY eyes;`
 
-/** What a script has given so far. The table is what the changes add up to; an updated row keeps its place. */
-class Run {
-  last: Message = {}
-  said: Message[] = []
-  table = new Map<number, Row>()
-  changes: Row[] = []
-  forgotten = 0
-  running = true
-  readonly quit = new AbortController()
-  private places = new Map<string, number[]>()
-  private updated?: number
-  private next = 0
+/** A script, the name of its file, and its text when it was last opened or saved. */
+interface Draft { name: string; script: string; saved: string }
 
-  take(m: Message) {
-    this.last = { ...this.last, ...m }
-    if (m.job || m.note) this.said.push(m)
-    if (m.columns) { this.table.clear(); this.places.clear(); this.changes = []; this.forgotten = 0 }
-    for (const row of m.rows ?? []) this.change(row)
-    this.changes = this.changes.concat(m.rows ?? []).slice(-shownRows)
-    this.settle()
-    for (const row of this.table.values()) {
-      if (this.table.size <= keptRows) break
-      this.change({ ...row, op: '-D' })
-      this.settle()
-      this.forgotten++
-    }
-  }
-
-  private change(row: Row) {
-    const key = JSON.stringify(row.values)
-    const places = this.places.get(key) ?? []
-    if (row.op.startsWith('-')) {
-      this.settle()
-      this.updated = places.shift()
-    } else {
-      const place = this.updated ?? this.next++
-      this.updated = undefined
-      places.push(place)
-      this.table.set(place, row)
-    }
-    if (places.length > 0) this.places.set(key, places)
-    else this.places.delete(key)
-  }
-
-  /** Removes a row that was taken away, as no other has come in its place. */
-  private settle() {
-    if (this.updated !== undefined) this.table.delete(this.updated)
-    this.updated = undefined
-  }
-
-  async read(script: string) {
-    try {
-      const answer = await request('weir/v1/sql', { method: 'POST', body: JSON.stringify({ script }), signal: this.quit.signal })
-      const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader()
-      for (let rest = '', part = await reader.read(); !part.done; part = await reader.read()) {
-        const lines = (rest + part.value).split('\n')
-        rest = lines.pop()!
-        for (const line of lines) this.take(JSON.parse(line))
-        await new Promise((r) => setTimeout(r, 20)) // a fast query waits, and the page stays usable
-      }
-    } catch (e) {
-      if (!this.quit.signal.aborted) this.take({ error: (e as Error).message })
-    }
-    this.running = false
-  }
+/** A script may have passwords, so the browser keeps it for this tab only. Save writes a file, which node sql -f runs, too. */
+function useDraft(): [Draft, (change: Partial<Draft>) => void] {
+  const [draft, set] = useState<Draft>(() => JSON.parse(sessionStorage.getItem('draft') ?? 'null') ?? { name: 'query.sql', script: example, saved: example })
+  useEffect(() => sessionStorage.setItem('draft', JSON.stringify(draft)), [draft])
+  return [draft, (change) => set((old) => ({ ...old, ...change }))]
 }
 
-/** An editor for a script, with its live result and its plan. The script may have passwords: it stays in this tab. */
+function Files({ draft, change }: { draft: Draft; change: (to: Partial<Draft>) => void }) {
+  const chooser = useRef<HTMLInputElement>(null)
+  const changed = draft.script !== draft.saved
+  const open = async (file?: File) => {
+    if (file && (!changed || confirm(`Give up the changes to ${draft.name}?`))) {
+      const script = await file.text()
+      change({ name: file.name, script, saved: script })
+    }
+    chooser.current!.value = ''
+  }
+  const save = () => {
+    const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(new Blob([draft.script])), download: draft.name })
+    link.click()
+    URL.revokeObjectURL(link.href)
+    change({ saved: draft.script })
+  }
+  return <div class="h"><input class="filename" aria-label="Name of the file" value={draft.name} onInput={(e) => change({ name: e.currentTarget.value })} /><span class="q">{changed && 'not saved'}</span>
+    <div class="end"><button type="button" class="btn" onClick={() => chooser.current!.click()}>Open…</button><button type="button" class="btn" onClick={save}>Save</button>
+      <input ref={chooser} type="file" accept=".sql,text/plain" hidden onChange={(e) => open(e.currentTarget.files?.[0])} /></div></div>
+}
+
+/** An editor for a script, with its live result, its plan, and the tables of the catalog. */
 export function Sql() {
-  const [script, edit] = useState(sessionStorage.getItem('sql') ?? example)
+  const [draft, change] = useDraft()
   const [drawn, draw] = useState(0)
+  const [side, show] = useState('plan')
+  const [ran, setRan] = useState('')
   const current = useRef<Run | null>(null)
   useEffect(() => {
     const timer = setInterval(() => current.current?.running && !paused.peek() && draw((n) => n + 1), drawEvery)
@@ -99,6 +60,7 @@ export function Sql() {
   const start = async (text: string) => {
     current.current?.quit.abort()
     current.current = new Run()
+    setRan(text)
     draw((n) => n + 1)
     await current.current.read(text)
     draw((n) => n + 1)
@@ -106,23 +68,41 @@ export function Sql() {
   const run = current.current
   return <main id="main" tabIndex={-1}><div class="cols side">
     <div>
-      <section><div class="h"><h2>SQL</h2></div>
+      <section><Files draft={draft} change={change} />
         <div class="edit">
-          <textarea aria-label="Script" spellcheck={false} rows={Math.min(24, Math.max(8, script.split('\n').length + 1))} value={script}
-            onInput={(e) => { edit(e.currentTarget.value); sessionStorage.setItem('sql', e.currentTarget.value) }}
-            onKeyDown={(e) => { if (e.key === 'Enter' && (e.ctrlKey || e.metaKey)) start(script) }} />
-          <div class="bar"><button type="button" class="btn main" onClick={() => start(script)}>Run</button>
-            <button type="button" class="btn" onClick={() => start('SHOW TABLES')}>Show tables</button><span class="q wide"><kbd>Ctrl ↵</kbd> runs it</span></div>
+          <Editor script={draft.script} error={ran === draft.script ? run?.last.error : undefined} onEdit={(script) => change({ script })} onRun={start} />
+          <div class="bar"><button type="button" class="btn main" onClick={() => start(draft.script)}>Run</button><span class="q wide"><kbd>Ctrl ↵</kbd> runs it, or what is selected</span></div>
         </div>
         {run?.said.map((m) => <p class="q said">{m.job ? <>Job <a href={jobPage(m.job)}>{m.job}</a> was started.</> : m.note}</p>)}
         {run?.last.error && <div class="banner said" role="alert"><Mark kind="fail" /><pre class="mono scroll">{run.last.error}</pre></div>}
       </section>
       {run?.last.columns && <Result run={run} drawn={drawn} />}
     </div>
-    <aside class="panel"><div class="title"><h2>Plan</h2></div>
-      {run?.last.plan && <pre class="mono scroll">{unqualified(run.last.plan).trim()}</pre>}
-      <p class="q">A SELECT runs on this node until you stop it or leave the page. An INSERT becomes a job of the cluster. Tables that are not TEMPORARY stay in the cluster's catalog.</p></aside>
+    <aside class="panel"><div class="title"><Choice name="Beside the editor" of={[['plan', 'Plan'], ['tables', 'Tables']]} value={side} onChoose={show} /></div>
+      {side === 'tables' ? <Tables version={run?.said.at(-1)} onPick={(name) => start('DESCRIBE `' + name.replaceAll('`', '``') + '`')} /> : run?.last.plan && <Plan text={run.last.plan} />}
+      <p class="q">A SELECT runs on this node until you stop it or leave the page. An INSERT becomes a job of the cluster. Tables that are not TEMPORARY stay in the cluster's catalog.</p>
+      <p class="q"><code>EXPLAIN CHANGES AGAINST 'job'</code> in front of an INSERT compares it with a running job.</p></aside>
   </div></main>
+}
+
+/** The steps of EXPLAIN in the order of the data. A plan with branches stays a tree. */
+function Plan({ text }: { text: string }) {
+  const tree = unqualified(text).trim()
+  const steps = tree.split('\n').map((line) => /^ *(?:\+- )?(\w+)(?:\((.*)\))?$/.exec(line))
+  if (steps.includes(null)) return <pre class="mono scroll" tabIndex={0}>{tree}</pre>
+  return <ol class="plan">{steps.reverse().map((s) => <li><b>{s![1]}</b><p class="q wrapany">{s![2]}</p></li>)}</ol>
+}
+
+/** The tables and views of the catalog. They are read again when version changes. */
+function Tables({ version, onPick }: { version: unknown; onPick: (name: string) => void }) {
+  const [listed, set] = useState<Run | null>(null)
+  useEffect(() => {
+    const run = new Run()
+    run.read('SHOW TABLES').then(() => run.quit.signal.aborted || set(run))
+    return () => run.quit.abort()
+  }, [version])
+  if (!listed?.table.size) return listed && <p>{listed.last.error ?? 'The catalog has no tables.'}</p>
+  return <div class="acts">{[...listed.table.values()].map(({ values: [name] }) => <button type="button" class="btn" onClick={() => onPick(name!)}>{name}</button>)}</div>
 }
 
 /** run changes in place: drawn makes it a new set of properties. */

@@ -50,6 +50,9 @@ function Upload() {
   </div>
 }
 
+/** The common names among those that internal/secret knows. */
+const isSecret = (name: string) => /(pass(word|wd|phrase)|pwd|secret|token|credentials?|(api|access|secret|private).?key)$/i.test(name)
+
 function Form({ p }: { p: Choice }) {
   const [error, fail] = useState('')
   const [busy, work] = useState(false)
@@ -76,7 +79,7 @@ function Form({ p }: { p: Choice }) {
   }
   return <form class="form" onSubmit={submit}>
     <div class="h"><h2>{p.name}</h2><span class="q">{p.doc}</span></div>
-    {(p.params ?? []).map((q) => <label><span>{q.name}<span class="sub">{q.doc}</span></span><input name={'param.' + q.name} defaultValue={q.default} autocomplete="off" /></label>)}
+    {(p.params ?? []).map((q) => <label><span>{q.name}<span class="sub">{q.doc}</span></span><input name={'param.' + q.name} type={isSecret(q.name) ? 'password' : 'text'} defaultValue={q.default} autocomplete="off" /></label>)}
     <label><span>Parallelism<span class="sub">empty: as the nodes are set up</span></span><input name="parallelism" type="number" min="1" /></label>
     <label><span>From a savepoint<span class="sub">where it is, as the Savepoint button said</span></span><input name="from" autocomplete="off" /></label>
     {error && <div class="banner" role="alert"><Mark kind="fail" /><span class="wrapany">{error}</span></div>}

@@ -1,5 +1,5 @@
 import type { Diagnosis, Split, Vertex, Wait } from './api'
-import { count, eventTime, noTime, span, when } from './format'
+import { count, eventTime, noTime, nodeName, span, unqualified, when } from './format'
 import { Answer, Empty, Mark } from './parts'
 import { jobPage } from './route'
 
@@ -21,11 +21,11 @@ export function Why({ d }: { d: Diagnosis }) {
         : <div class="scroll"><table class="stack">
           <thead><tr><th>Step</th><th>Waits for</th><th class="n">Event time</th><th class="n">Behind the clock</th><th>Held back by</th></tr></thead>
           <tbody>{d.waits.map((w) => <tr>
-            <td class="all"><a class="row" href={jobPage(d.job.id, '', { vertex: w.vertex })}>{w.step}</a><span class="sub">{w.kind}</span></td>
+            <td class="all"><a class="row" href={jobPage(d.job.id, '', { vertex: w.vertex })}>{unqualified(w.step)}</a><span class="sub">{w.kind}</span></td>
             <td data-l="Waits for">{w.next !== undefined && w.next > noTime / 2 ? <>{when(w.next, d.now)}{w.waiting ? <span class="sub">the next of {count(w.waiting)}</span> : null}</> : <span class="q">no result waits</span>}</td>
             <td class="n" data-l="Event time">{eventTime(w['event-time'], d.now) || 'has not begun'}</td>
             <td class="n" data-l="Behind the clock">{w.behind >= 0 && span(w.behind)}</td>
-            <td data-l="Held back by">{w.holder ? <><span class="time-t"><Mark kind="time" /> {w.holder.name}{w.holder.split && `, ${w.holder.split}`}</span><span class="sub">{w.holder.why}</span></> : 'nothing'}</td></tr>)}</tbody></table></div>}
+            <td data-l="Held back by">{w.holder ? <><span class="time-t"><Mark kind="time" /> {unqualified(w.holder.name)}{w.holder.split && `, ${w.holder.split}`}</span><span class="sub">{w.holder.why}</span><span class="sub">subtask {w.holder.subtask} on {nodeName(w.holder.taskmanager ?? '')}</span></> : 'nothing'}</td></tr>)}</tbody></table></div>}
     </section>
   </>
 }
@@ -51,14 +51,14 @@ function Lanes({ v, now, holder }: { v: Vertex; now: number; holder?: Wait['hold
   const at = (t: number) => (t <= noTime / 2 ? '0%' : `${(Math.min(1, (t - from) / (newest - from || 1)) * 92).toFixed(1)}%`)
   all.sort((a, b) => a.watermark - b.watermark)
   return <section>
-    <div class="h"><h2>How far each split of <i>{v.name}</i> is</h2><span class="q">in event time{all.length > shown && `, the slowest ${shown} of ${count(all.length)}`}</span></div>
+    <div class="h"><h2>How far each split of <i>{unqualified(v.name)}</i> is</h2><span class="q">in event time{all.length > shown && `, the slowest ${shown} of ${count(all.length)}`}</span></div>
     <div class="lanes" style={{ '--stands': at(oldest), '--next': '200%', '--now': '92%' }}>
       <span /><div class="heads">{newest - oldest > 1000 && <span style={{ left: at(oldest) }} class="time-t">{eventTime(oldest, now)}</span>}<span class={newest - oldest > 1000 ? 'wide' : ''} style={{ left: '92%', transform: 'translateX(-100%)' }}>{known.length > 0 && eventTime(newest, now)}</span></div><span class="q small wide">Last record</span>
       {all.slice(0, shown).map((s) => {
         const mute = holder?.split === s.id && holder.vertex === v.id
         return <>
           <span class="cut" title={`subtask ${s.subtask}, ${s.node}`}>{mute ? <b class="time-t">{s.id}</b> : s.id}</span>
-          <div class={'lane' + (mute ? ' mute' : '')} style={{ '--to': at(s.watermark) }}><b />{mute && s.moved > 0 && <em>silent for {span(now - s.moved)}</em>}{s.idle && <em class="q">idle: it holds nothing back</em>}</div>
+          <div class={'lane' + (mute ? ' mute' : '')} style={{ '--to': at(s.watermark) }}><b />{mute && s.moved > 0 && !s.idle && now - s.moved > 5000 && <em>silent for {span(now - s.moved)}</em>}{s.idle && <em class="q">idle: it holds nothing back</em>}</div>
           <span class="q wide">{s.moved > 0 ? when(s.moved, now) : 'none yet'}{s.lag && <>, {count(s.lag['per-second'])}/s{s.lag.pending >= 0 && `, ${count(s.lag.pending)} wait`}</>}</span></>
       })}
     </div>
