@@ -1,6 +1,7 @@
 package sqlengine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,12 +57,16 @@ func SubmissionOf(j sql.Job) (web.Submission, error) {
 			s.Settings[k] = v
 		}
 	}
-	s.FromSavepoint = j.Settings["execution.savepoint.path"]
-	if path := j.Settings["execution.state-recovery.path"]; path != "" {
-		s.FromSavepoint = path
-	}
-	s.AllowNonRestored = strings.EqualFold(j.Settings["execution.savepoint.ignore-unclaimed-state"], "true")
+	s.FromSavepoint, s.AllowNonRestored = savepointOf(j.Settings)
 	return s, nil
+}
+
+// savepointOf is the savepoint that a job starts from, by the settings of Flink 2 or of Flink 1, and whether its state may be given up.
+func savepointOf(s sql.Settings) (path string, allowNonRestored bool) {
+	setting := func(name string) string {
+		return cmp.Or(s["execution.state-recovery."+name], s["execution.savepoint."+name])
+	}
+	return setting("path"), strings.EqualFold(setting("ignore-unclaimed-state"), "true")
 }
 
 type clusterJob struct {

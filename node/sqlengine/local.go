@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/weirstream/weir/local"
+	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
 	sql "github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/sql/types"
@@ -52,6 +55,17 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 		}
 		if set.StateBackend == settings.Pebble {
 			cfg.StateDir = os.TempDir()
+		}
+	}
+	if !j.Query {
+		cfg.Restore, cfg.AllowNonRestoredState = savepointOf(j.Settings)
+	}
+	if cfg.Restore != "" {
+		j.Graph.Graph().Name = registry.SQL // a cluster makes the savepoints of all SQL jobs under this name
+	}
+	if cfg.Restore != "" && !strings.Contains(cfg.Restore, ":/") {
+		if cfg.Restore, err = filepath.Abs(cfg.Restore); err != nil {
+			return nil, err
 		}
 	}
 	x, err := local.Start(j.Graph, cfg)

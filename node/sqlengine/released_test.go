@@ -1,0 +1,52 @@
+package sqlengine
+
+import (
+	"bytes"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/sql/catalog"
+	sql "github.com/weirstream/weir/sql/session"
+)
+
+// testdata/released was written by commit 690bbbe: a savepoint of job.sql half-way through its input, what the job had printed by then, and
+// the rows that are left after a whole run. It is never written anew.
+func released(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("testdata/released", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// Each kind of step finds the state that the release has written, and goes on to the same result.
+func TestReleasedSavepoint(t *testing.T) {
+	for _, backend := range []string{"hashmap", "pebble"} {
+		t.Run(backend, func(t *testing.T) {
+			var out bytes.Buffer
+			s := sql.New(sql.Config{Store: catalog.NewMemory(), Engine: &Local{}, Out: &out, Settings: sql.Settings{
+				"execution.savepoint.path": "testdata/released/savepoint", "state.backend.type": backend,
+			}})
+			if err := s.Run(t.Context(), strings.Replace(released(t, "job.sql"), "'rows-per-second' = '10'", "'rows-per-second' = '500'", 1)); err != nil {
+				t.Fatal(err)
+			}
+			rows := map[string]int{}
+			for line := range strings.Lines(released(t, "before.txt") + out.String()) {
+				rows[line[2:]] += map[byte]int{'+': 1, '-': -1}[line[0]]
+			}
+			for line := range strings.Lines(released(t, "result.txt")) {
+				rows[line]--
+			}
+			for _, row := range slices.Sorted(maps.Keys(rows)) {
+				if rows[row] != 0 {
+					t.Errorf("%+d of %s", rows[row], row)
+				}
+			}
+		})
+	}
+}
