@@ -20,6 +20,7 @@ func Parquet[T any](path string, opts ...Option) connectors.Source[T] {
 }
 
 // ParquetOf is Parquet for a struct t that is made while the program runs. A record is a t, and valid until the next one.
+// Where leaves out whole row groups only.
 func ParquetOf(path string, t reflect.Type, opts ...Option) connectors.Source[reflect.Value] {
 	return parquetSource(path, t, func(v *reflect.Value, row unsafe.Pointer) { *v = reflect.NewAt(t, row).Elem() }, opts)
 }

@@ -162,8 +162,8 @@ type source[T any] struct {
 // reading checks the options and makes the way of reading.
 func (s *source[T]) reading() (reading[T], error) {
 	r, err := s.make(&s.options)
-	if err == nil {
-		r.tests, err = format.Bind(reflect.TypeFor[T](), s.options.where)
+	if t := reflect.TypeFor[T](); err == nil && t != reflect.TypeFor[reflect.Value]() {
+		r.tests, err = format.Bind(t, s.options.where)
 	}
 	if err != nil {
 		return r, fmt.Errorf("files: %w", err)

@@ -12,7 +12,8 @@ import (
 
 // Condition compares a field of the records with a constant.
 type Condition struct {
-	// Field is the name in Go of a signed integer, a float or a string in the record, which is a struct.
+	// Field is the name in Go of a signed integer, a float or a string in the record, which is a struct. It may be a pointer to
+	// one of these: no condition holds for nil.
 	Field string
 	// Op is =, <>, <, <=, > or >=. Strings compare by their bytes, and NaN is less than all numbers.
 	Op string
@@ -46,7 +47,7 @@ func Bind(t reflect.Type, conditions []Condition) (Tests, error) {
 		if len(test.Field.Index) != 1 {
 			return nil, fmt.Errorf("a condition is about %s, and %v has no such field of its own", c.Field, t)
 		}
-		switch field, v := reflect.Zero(test.Field.Type), reflect.ValueOf(c.Value); {
+		switch field, v := test.Zero(), reflect.ValueOf(c.Value); {
 		case field.CanInt() && v.CanInt():
 			test.compare = func(f reflect.Value) int { return cmp.Compare(f.Int(), v.Int()) }
 		case field.CanFloat() && (v.CanFloat() || v.CanInt()):
@@ -67,7 +68,18 @@ func Bind(t reflect.Type, conditions []Condition) (Tests, error) {
 }
 
 // Holds reports whether the test holds for a value of its field.
-func (t *Test) Holds(v reflect.Value) bool { return t.accepts[t.compare(v)+1] }
+func (t *Test) Holds(v reflect.Value) bool {
+	v = reflect.Indirect(v)
+	return v.IsValid() && t.accepts[t.compare(v)+1]
+}
+
+// Zero is the zero value of the field, or of what the field points to.
+func (t *Test) Zero() reflect.Value {
+	if t.Field.Type.Kind() == reflect.Pointer {
+		return reflect.Zero(t.Field.Type.Elem())
+	}
+	return reflect.Zero(t.Field.Type)
+}
 
 // MayHold reports whether it can hold for a value from low to high.
 func (t *Test) MayHold(low, high reflect.Value) bool {

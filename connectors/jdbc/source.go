@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/weirstream/weir/connectors"
@@ -27,6 +28,8 @@ type Scan struct {
 	Partition    string
 	Parts        int
 	Lower, Upper int64
+	// Where lets the database leave out rows. Rows that fail a condition may still come.
+	Where []Condition
 }
 
 // Source reads all rows of a table, once.
@@ -39,6 +42,7 @@ type part struct {
 	From, To int64
 	Bounded  bool
 	Read     int64
+	Where    []Condition `json:",omitempty"`
 }
 
 func (s *source) Check() error { return errors.Join(s.Config.Check(), checkTypes(s.Columns)) }
@@ -79,7 +83,7 @@ type reader struct {
 func (r *reader) Close() error { return r.db.Close() }
 
 // statement selects the rows of a part.
-func (r *reader) statement(p part) (text string, args []any) {
+func (r *reader) statement(p part, where []string) (text string, args []any) {
 	s, d := r.source, r.db
 	selected := d.Names(namesOf(s.Columns)...)
 	if selected == "" {
@@ -87,8 +91,11 @@ func (r *reader) statement(p part) (text string, args []any) {
 	}
 	text = "SELECT " + selected + " FROM " + d.Table(s.Table)
 	if p.Bounded {
-		text += fmt.Sprintf(" WHERE %s BETWEEN %s AND %s", d.Names(s.Partition), d.Place(1), d.Place(2))
+		where = append(where, fmt.Sprintf("%s BETWEEN %s AND %s", d.Names(s.Partition), d.Place(1), d.Place(2)))
 		args = []any{p.From, p.To}
+	}
+	if len(where) > 0 {
+		text += " WHERE " + strings.Join(where, " AND ")
 	}
 	if len(s.Key) > 0 {
 		text += " ORDER BY " + d.Names(s.Key...)
@@ -100,6 +107,9 @@ func (r *reader) Open(split connectors.Split) (connectors.SplitReader[column.Bat
 	o := &openPart{reader: r, ready: make(chan struct{}, 1)}
 	if err := json.Unmarshal(split.State, &o.part); err != nil {
 		return nil, fmt.Errorf("the state of split %s: %w", split.ID, err)
+	}
+	if err := o.part.adopt(r.source.Where); err != nil {
+		return nil, fmt.Errorf("split %s: %w", split.ID, err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	o.cancel = cancel
@@ -137,12 +147,16 @@ func (o *openPart) fetch(ctx context.Context, from part) {
 
 // rows reads what is left of a part. from moves on with what was handed over, so that another try goes on there.
 func (o *openPart) rows(ctx context.Context, from *part) error {
-	text, args := o.reader.statement(*from)
 	db, err := o.reader.db.Steady(ctx)
 	if err != nil {
 		return err
 	}
 	defer db.Close()
+	where, err := o.reader.where(ctx, db, from.Where)
+	if err != nil {
+		return err
+	}
+	text, args := o.reader.statement(*from, where)
 	rows, err := db.QueryContext(ctx, text, args...)
 	if err != nil {
 		return err

@@ -30,7 +30,7 @@ func (f *File) Excludes(group int, tests format.Tests) bool {
 
 func (c *column) excludes(s *parquetformat.Statistics, test format.Test) bool {
 	zero := reflect.Zero(test.Field.Type) // what a null is read as
-	low, high := c.bound(s.MinValue, zero), c.bound(s.MaxValue, zero)
+	low, high := c.bound(s.MinValue, test.Zero()), c.bound(s.MaxValue, test.Zero())
 	return low != nil && high != nil && (s.NullCount == 0 || !test.Holds(zero)) && !test.MayHold(reflect.ValueOf(low), reflect.ValueOf(high))
 }
 
