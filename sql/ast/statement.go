@@ -117,6 +117,13 @@ type (
 		As       *Query
 		Text     string
 	}
+	AlterCatalog struct {
+		At
+		Name    Name
+		Set     []Option
+		Reset   []string
+		Comment *string
+	}
 	AlterDatabase struct {
 		At
 		Name Name
@@ -273,6 +280,7 @@ func (*CreateDatabase) statement() {}
 func (*CreateFunction) statement() {}
 func (*AlterTable) statement()     {}
 func (*AlterView) statement()      {}
+func (*AlterCatalog) statement()   {}
 func (*AlterDatabase) statement()  {}
 func (*Drop) statement()           {}
 func (*Use) statement()            {}

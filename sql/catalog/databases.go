@@ -1,11 +1,15 @@
 package catalog
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/parser"
 )
 
 // inMemory is the kind of catalogs that can be made: their tables lie in the Store. Others keep theirs in a system of their own.
@@ -42,6 +46,39 @@ func (s *Session) CreateCatalog(c *ast.CreateCatalog) error {
 		}
 	}
 	return s.store.Put(keyOf(ofDatabase, c.Name, database), "", optionsText("CREATE DATABASE "+quotePath([]string{c.Name, database}), "", nil))
+}
+
+// AlterCatalog changes the options or the comment of a catalog. Its tables stay.
+func (s *Session) AlterCatalog(a *ast.AlterCatalog) error {
+	old, err := s.Created("CATALOG", a.Name)
+	switch {
+	case err != nil:
+		return err
+	case a.Name.Parts[0] == DefaultCatalog:
+		return ast.Errorf(a.Name, "the default catalog stays as it is")
+	}
+	stored, err := parser.Stored(old)
+	c, ok := stored.(*ast.CreateCatalog)
+	if !ok {
+		return errors.Join(ast.Errorf(a.Name, "the catalog's entry cannot be read"), err)
+	}
+	options := map[string]string{}
+	for _, o := range append(c.Options, a.Set...) {
+		if !slices.Contains(a.Reset, o.Key) {
+			options[o.Key] = o.Value
+		}
+	}
+	if options["type"] != inMemory {
+		return ast.Errorf(a, "the type of a catalog stays: drop this one, and create another")
+	}
+	var sorted []ast.Option
+	for _, key := range slices.Sorted(maps.Keys(options)) {
+		sorted = append(sorted, ast.Option{Key: key, Value: options[key]})
+	}
+	if err := s.store.Put(keyOf(ofCatalog, c.Name), old, optionsText("CREATE CATALOG "+Quote(c.Name), *cmp.Or(a.Comment, &c.Comment), sorted)); err != nil {
+		return err
+	}
+	return s.CreateDatabase(&ast.CreateDatabase{Name: ast.Name{Parts: []string{c.Name, cmp.Or(options["default-database"], firstDatabase)}}, IfNotExists: true})
 }
 
 // CreateDatabase makes a database.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -21,11 +22,12 @@ type testCase struct {
 	Expected json.RawMessage `json:"expected"`
 	Config   []string        `json:"config"`
 
-	Spec   string            `json:"spec"`
-	Fields []json.RawMessage `json:"fields"`
-	Types  []string          `json:"types"`
-	Type   string            `json:"type"`
-	Error  *string           `json:"error"`
+	Spec         string            `json:"spec"`
+	Fields       []json.RawMessage `json:"fields"`
+	Types        []string          `json:"types"`
+	Type         string            `json:"type"`
+	Error        *string           `json:"error"`
+	RuntimeError *string           `json:"runtime_error"`
 
 	CastTo string          `json:"cast_to"`
 	From   string          `json:"from"`
@@ -141,9 +143,9 @@ func (c *testCase) checkFunction(env *expr.Env) string {
 	one := b.Take()
 	one.N = 1
 	v, t, err := evaluate(c.SQL, scope, &one)
-	if c.Error != nil {
+	if wanted := cmp.Or(c.Error, c.RuntimeError); wanted != nil {
 		if err == nil {
-			return fmt.Sprintf("%s, and no error: %s", types.Text(t, v, env.Zone), *c.Error)
+			return fmt.Sprintf("%s, and no error: %s", types.Text(t, v, env.Zone), *wanted)
 		}
 		return ""
 	}

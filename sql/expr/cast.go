@@ -295,6 +295,8 @@ func toTemporal(from, to types.Type, zone *time.Location) converter {
 		return parseTemporal(to, zone)
 	}
 	switch {
+	case from.Kind == types.Time && to.Kind == types.Time && to.Precision < from.Precision:
+		return func(v types.Value) (types.Value, string) { return cutTime(v.(int64), to), "" }
 	case from.Kind == to.Kind && !to.IsTimestamp():
 		return same
 	case from.Kind == types.Date:
@@ -327,7 +329,7 @@ func toTemporal(from, to types.Type, zone *time.Location) converter {
 		case types.Date:
 			return days, ""
 		case types.Time:
-			return nanos / 1_000_000_000 * 1_000_000_000, ""
+			return cutTime(nanos, to), ""
 		}
 		if !to.Holds(days) {
 			return outside(to)
@@ -338,6 +340,11 @@ func toTemporal(from, to types.Type, zone *time.Location) converter {
 		}
 		return at, ""
 	}
+}
+
+// cutTime drops the digits of a time of the day that its type does not have.
+func cutTime(nanos int64, t types.Type) int64 {
+	return nanos - nanos%int64(types.Pow10(9-t.Precision).Lo)
 }
 
 func outside(to types.Type) (types.Value, string) {

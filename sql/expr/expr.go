@@ -199,6 +199,9 @@ func And(all ...Expr) Expr {
 	return e
 }
 
+// Or joins two conditions.
+func Or(a, b Expr) Expr { return logic("OR", a, b) }
+
 // Failure is a row that an expression cannot be worked out for: a division by zero, a text that is no number.
 type Failure struct {
 	// Expr is the call that failed.
@@ -264,14 +267,22 @@ func describeCall(e *Call, depth int) string {
 	args := make([]string, len(shown))
 	for i, a := range shown {
 		args[i] = describeTo(a, depth)
+		if c, ok := a.(*Call); ok && c.infix() && e.infix() {
+			args[i] = "(" + args[i] + ")"
+		}
 	}
 	switch {
 	case e.Name == "CAST" || e.Name == "TRY_CAST":
 		return e.Name + "(" + args[0] + " AS " + e.T.Nullable().String() + ")"
-	case len(args) == 2 && (e.Name[0] < 'A' || e.Name == "AND" || e.Name == "OR"):
+	case e.infix():
 		return args[0] + " " + e.Name + " " + args[1]
 	}
 	return e.Name + "(" + strings.Join(args, ", ") + ")"
+}
+
+// infix says whether the call is written between its arguments.
+func (c *Call) infix() bool {
+	return len(c.Args) == 2 && (c.Name[0] < 'A' || c.Name == "AND" || c.Name == "OR")
 }
 
 // maxShown is how many bytes of a value a message shows.

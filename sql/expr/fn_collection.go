@@ -343,8 +343,11 @@ func (b *binder) index(e *ast.Index) (Expr, error) {
 			i = cast(i, *t.Key)
 		}
 	case types.Row:
+		if name, ok := constantText(i); ok {
+			return field(e, x, name)
+		}
 		n, ok := i.(*Literal)
-		if !ok || !n.T.IsWhole() || n.Value.(int64) < 1 || n.Value.(int64) > int64(len(t.Fields)) {
+		if !ok || n.Value == nil || !n.T.IsWhole() || n.Value.(int64) < 1 || n.Value.(int64) > int64(len(t.Fields)) {
 			return nil, wrong(e.Index, "there is no such field", "write .name")
 		}
 		return field(e, x, t.Fields[n.Value.(int64)-1].Name)

@@ -29,7 +29,7 @@ func init() {
 	define("JSON_QUOTE(text) text", map1(jsontext.Quote))
 	define("JSON_UNQUOTE(text) text", textFunc(func(r *row) string { return unquote(r, r.text(0)) }))
 	define("JSON_STRING(any) text", prepared(func(c *Call, _ *Env) any {
-		return textFunc(func(r *row) string { return string(jsontext.Append(nil, r.json(0))) })
+		return textFunc(func(r *row) string { return string(jsontext.Append(nil, r.jsonOrNested(0, nested(c.Args[0])))) })
 	}))
 	define("JSON(text) text", textFunc(func(r *row) string {
 		v, err := jsontext.Parse(r.text(0))

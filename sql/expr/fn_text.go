@@ -107,14 +107,15 @@ func defineParts() {
 		s := r.text(0)
 		return cutRunes(s, max(runes(s)-int(max(r.int(1), 0)), 0))
 	}))
-	define("POSITION(text, text) int", intFunc(func(r *row) int64 { return find(r.text(1), r.text(0), 1) }))
-	define("LOCATE(text, text[, int]) int", intFunc(func(r *row) int64 {
+	locate := intFunc(func(r *row) int64 {
 		from := int64(1)
 		if len(r.args) == 3 {
 			from = r.int(2)
 		}
 		return find(r.text(1), r.text(0), from)
-	}))
+	})
+	define("POSITION(text, text[, int]) int", locate)
+	define("LOCATE(text, text[, int]) int", locate)
 	define("INSTR(text, text[, int, int]) int", intFunc(func(r *row) int64 {
 		from, nth := int64(1), int64(1)
 		if len(r.args) > 2 {

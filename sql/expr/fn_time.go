@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
@@ -89,9 +90,18 @@ func orNull(r *row) func(v int64, ok bool) int64 {
 	}
 }
 
+// shortZones are the names of three letters that Java knows, and the database of zones does not.
+var shortZones = map[string]string{
+	"PST": "America/Los_Angeles", "CST": "America/Chicago", "AST": "America/Anchorage", "PNT": "America/Phoenix", "PRT": "America/Puerto_Rico",
+	"CNT": "America/St_Johns", "IET": "America/Indiana/Indianapolis", "BET": "America/Sao_Paulo", "AGT": "America/Argentina/Buenos_Aires",
+	"ECT": "Europe/Paris", "ART": "Africa/Cairo", "CAT": "Africa/Harare", "EAT": "Africa/Addis_Ababa", "NET": "Asia/Yerevan", "PLT": "Asia/Karachi",
+	"IST": "Asia/Kolkata", "BST": "Asia/Dhaka", "VST": "Asia/Ho_Chi_Minh", "CTT": "Asia/Shanghai", "JST": "Asia/Tokyo", "ACT": "Australia/Darwin",
+	"AET": "Australia/Sydney", "SST": "Pacific/Guadalcanal", "NST": "Pacific/Auckland", "MIT": "Pacific/Apia",
+}
+
 // zoneOf is a zone by its name or as GMT+2; UTC for what is none.
 func zoneOf(name string) *time.Location {
-	if z, err := time.LoadLocation(name); err == nil && name != "Local" && name != "" {
+	if z, err := time.LoadLocation(cmp.Or(shortZones[name], name)); err == nil && name != "Local" && name != "" {
 		return z
 	}
 	if rest, ok := strings.CutPrefix(name, "GMT"); ok && len(rest) > 1 {
@@ -175,41 +185,16 @@ func defineUnix() {
 			return cache.of(r, form, true).format(momentOf(ltz, at.UnixMicro(), env.zone()))
 		})
 	}))
-	ofNumber := func(r *row, digits int64, seconds, millis func() (int64, bool)) int64 {
-		ms, ok := int64(0), false
-		switch digits {
-		case 0:
-			ms, ok = seconds()
-		case 3:
-			ms, ok = millis()
-		default:
-			r.call.fail("write 0 for seconds or 3 for milliseconds", "no precision of %d", digits)
-		}
-		if !ok || ms < minSeconds*1000 || ms > maxSeconds*1000+999 {
-			r.setNull()
-			return 0
-		}
-		return ltz.OfMillis(ms)
-	}
-	result := returns(func([]Expr) types.Type { return ltz })
-	digits := func(r *row) int64 {
-		if len(r.args) == 1 {
-			return 3
-		}
-		return r.int(1)
-	}
 	define("TO_TIMESTAMP_LTZ(bigint[, int])", intFunc(func(r *row) int64 {
-		v := r.int(0)
-		return ofNumber(r, digits(r), func() (int64, bool) { return v * 1000, v >= minSeconds && v <= maxSeconds },
-			func() (int64, bool) { return v, true })
-	}), result)
-	define("TO_TIMESTAMP_LTZ(double[, int])", prepared(func(c *Call, _ *Env) any {
-		return intFunc(func(r *row) int64 {
-			v := r.float(0)
-			return ofNumber(r, digits(r), func() (int64, bool) { return int64(v * 1000), math.Abs(v) <= maxSeconds },
-				func() (int64, bool) { return int64(v), math.Abs(v) <= maxSeconds*1000 })
-		})
-	}), result)
+		per := unitsPerSecond(r)
+		return ofEpoch(r, floorDiv(r.int(0), per), floorMod(r.int(0), per)*(1e9/per))
+	}), returns(epochType))
+	define("TO_TIMESTAMP_LTZ(double[, int])", intFunc(func(r *row) int64 {
+		per := int64(types.Pow10(r.call.T.Precision).Lo)
+		v := floatToWhole(types.BigInt, r.float(0)*(float64(per)/float64(unitsPerSecond(r))))
+		r.null = math.IsNaN(r.float(0))
+		return ofEpoch(r, floorDiv(v, per), floorMod(v, per)*(1e9/per))
+	}), returns(epochType))
 	define("TO_TIMESTAMP_LTZ(text[, text, text])", prepared(func(_ *Call, _ *Env) any {
 		var cache datePatterns
 		return intFunc(func(r *row) int64 {
@@ -219,7 +204,38 @@ func defineUnix() {
 			}
 			return orNull(r)(at, ok)
 		})
-	}), result)
+	}), returns(func([]Expr) types.Type { return ltz }))
+}
+
+// epochType is that of TO_TIMESTAMP_LTZ of a number: it has three digits, or more if a constant precision says so.
+func epochType(args []Expr) types.Type {
+	t := ltz
+	if l, ok := args[len(args)-1].(*Literal); ok && len(args) == 2 && l.Value != nil {
+		t.Precision = min(max(int(l.Value.(int64)), t.Precision), 9)
+	}
+	return t
+}
+
+// unitsPerSecond reads the precision of TO_TIMESTAMP_LTZ.
+func unitsPerSecond(r *row) int64 {
+	if len(r.args) == 1 {
+		return 1000
+	}
+	if r.int(1) < 0 || r.int(1) > 9 {
+		r.call.fail("write 0 for seconds, 3 for milliseconds, 6 for microseconds or 9 for nanoseconds", "no precision of %d", r.int(1))
+	}
+	return int64(types.Pow10(int(r.int(1))).Lo)
+}
+
+// ofEpoch is a time since 1970 as the result of a call; null outside the years 0 to 9999.
+func ofEpoch(r *row, seconds, nanos int64) int64 {
+	const secondsPerDay = 86_400
+	days := floorDiv(seconds, secondsPerDay)
+	if seconds < minSeconds || seconds > maxSeconds || !r.call.T.Holds(days) {
+		r.setNull()
+		return 0
+	}
+	return r.call.T.At(days, floorMod(seconds, secondsPerDay)*1e9+nanos)
 }
 
 // minSeconds and maxSeconds are the years 0 to 9999.

@@ -73,6 +73,8 @@ func temporalLiteral(l *ast.Literal, t types.Type) (Expr, error) {
 	case ast.Time:
 		t.Kind, form = types.Time, "TIME '10:00:00'"
 		v, ok = types.ParseTime(l.Text)
+		_, fraction, _ := strings.Cut(l.Text, ".")
+		t.Precision = min(len(fraction), types.MaxTimePrecision)
 		ok = ok && strings.Count(l.Text, ":") == 2
 	default:
 		t.Kind, form = types.Timestamp, "TIMESTAMP '2025-01-31 10:00:00'"

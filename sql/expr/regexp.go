@@ -1,7 +1,9 @@
 package expr
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -15,6 +17,8 @@ type pattern struct {
 	quick *regexp.Regexp
 	full  *regexp2.Regexp
 	n     int // groups
+	// empty is the match of an empty text, for a quick pattern that has such a match at every place; else nil.
+	empty []int
 }
 
 // maxMatch is how long a pattern that looks around may take for one text.
@@ -26,15 +30,32 @@ var classes = strings.NewReplacer(`\p{Alpha}`, `[[:alpha:]]`, `\p{Digit}`, `[[:d
 	`\p{IsAlphabetic}`, `\p{L}`, `\p{javaLowerCase}`, `\p{Ll}`, `\p{javaUpperCase}`, `\p{Lu}`, `\p{IsDigit}`, `\p{Nd}`, `\p{IsLetter}`, `\p{L}`,
 	`\h`, `[ \t\x{A0}]`, `\R`, `(?:\r\n|[\n\r\x0b\f])`, `\\`, `\\`)
 
+var (
+	// possessive finds x++, x*+ and x?+ of a character, a class or a group without another one in it.
+	possessive = regexp.MustCompile(`((?:\\[pP]\{\w+\}|\\.|\[[^\]]+\]+|\([^()]*\)|[^\\)])[*+?])\+`)
+	// anchored finds what may make a pattern depend on the text around its match.
+	anchored = regexp.MustCompile(`(^|[^\[])\^|\$|\\[AbBz]`)
+	// intersections turns Java's [a-z&&[^b]] into the other library's [a-z-[b]].
+	intersections = strings.NewReplacer("&&[^", "-[", "&&[", "-[^")
+	intersected   = regexp.MustCompile(`\[[^\]]+&&\[`)
+)
+
 func compilePattern(s string) (*pattern, error) {
 	s = classes.Replace(s)
 	quick, err := regexp.Compile(s)
-	if err == nil {
-		return &pattern{quick: quick, n: quick.NumSubexp()}, nil
+	if err == nil && !intersected.MatchString(s) {
+		p := &pattern{quick: quick, n: quick.NumSubexp()}
+		if !anchored.MatchString(s) {
+			p.empty = quick.FindStringSubmatchIndex("")
+		}
+		return p, nil
 	}
-	full, err2 := regexp2.Compile(s, regexp2.RE2)
+	full, err2 := regexp2.Compile(intersections.Replace(s), regexp2.RE2)
 	if err2 != nil {
-		return nil, err
+		full, err2 = regexp2.Compile(possessive.ReplaceAllString(s, "(?>$1)"), regexp2.RE2)
+	}
+	if err2 != nil {
+		return nil, cmp.Or(err, err2)
 	}
 	full.MatchTimeout = maxMatch
 	return &pattern{full: full, n: len(full.GetGroupNumbers()) - 1}, nil
@@ -43,6 +64,9 @@ func compilePattern(s string) (*pattern, error) {
 // find are up to most matches in s, or all when most is below 0: the bytes at which each group begins and ends, -1 for a group that
 // has no part in it.
 func (p *pattern) find(s string, most int) [][]int {
+	if p.empty != nil && most < 0 {
+		return p.withEmpty(p.quick.FindAllStringSubmatchIndex(s, most))
+	}
 	if p.quick != nil {
 		return p.quick.FindAllStringSubmatchIndex(s, most)
 	}
@@ -67,6 +91,23 @@ func (p *pattern) find(s string, most int) [][]int {
 			}
 		}
 		all = append(all, groups)
+	}
+	return all
+}
+
+// withEmpty adds the empty matches right behind others. Java has these, and Go leaves them out.
+func (p *pattern) withEmpty(found [][]int) (all [][]int) {
+	for i, m := range found {
+		if all = append(all, m); m[0] == m[1] || i+1 < len(found) && found[i+1][0] == m[1] {
+			continue
+		}
+		empty := slices.Clone(p.empty)
+		for g := range empty {
+			if empty[g] == 0 {
+				empty[g] = m[1]
+			}
+		}
+		all = append(all, empty)
 	}
 	return all
 }

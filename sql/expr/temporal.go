@@ -1,6 +1,10 @@
 package expr
 
-import "github.com/weirstream/weir/sql/types"
+import (
+	"time"
+
+	"github.com/weirstream/weir/sql/types"
+)
 
 // temporal is l op r of dates, times and intervals; nil where there is no such operation.
 func temporal(op string, l, r Expr) Expr {
@@ -101,3 +105,15 @@ func floorDiv(a, b int64) int64 {
 }
 
 func floorMod(a, b int64) int64 { return a - floorDiv(a, b)*b }
+
+func init() {
+	between := func(name string, kind types.Kind, f func(from, to moment) int64) {
+		define(name+"(time, time)", intFunc(func(r *row) int64 {
+			return f(momentOf(r.typeOf(1), r.int(1), time.UTC), momentOf(r.typeOf(0), r.int(0), time.UTC))
+		}), returns(func(args []Expr) types.Type { return types.Type{Kind: kind, NotNull: allNotNull(args)} }))
+	}
+	between("MONTHS BETWEEN", types.IntervalMonths, monthsBetween)
+	between("TIME BETWEEN", types.IntervalSeconds, func(from, to moment) int64 {
+		return (to.days-from.days)*millisPerDay + to.nanos/1_000_000 - from.nanos/1_000_000
+	})
+}

@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/jsontext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -302,6 +303,13 @@ func (r *jsonRow) value(t types.Type, v token, field string) (types.Value, error
 			return string(compact(v.data)), nil
 		}
 		return string(r.plain(v)), nil
+	case types.Variant:
+		if v.kind == jsonText {
+			return string(jsontext.AppendString(nil, string(r.plain(v)))), nil
+		}
+		if s, err := jsontext.Variant(string(v.data), true); err == nil {
+			return s, nil
+		}
 	case types.TinyInt, types.SmallInt, types.Int, types.BigInt:
 		if n, ok := wholeOf(v, t.Kind); ok {
 			return n, nil

@@ -81,6 +81,8 @@ func (w *jsonWriter) append(b []byte, t types.Type, v types.Value) ([]byte, erro
 		b = append(b, '"')
 		b = base64.StdEncoding.AppendEncode(b, []byte(v.(string)))
 		return append(b, '"'), nil
+	case types.Variant:
+		return append(b, v.(string)...), nil
 	case types.Date, types.Time, types.Timestamp, types.TimestampLtz:
 		return append(append(append(b, '"'), timeText(t, v.(int64), w.options.ISO8601)...), '"'), nil
 	case types.Array:

@@ -11,9 +11,10 @@ import (
 // Path is a JSON path, such as $.a[0].b, $['a b'], $..name, $.list[*] or $.list[?(@.price < 10)].
 type Path struct {
 	// Lax paths find nothing where strict ones, the default, fail.
-	Lax   bool
-	steps []step
-	many  bool // may find several values, and gives a list
+	Lax    bool
+	steps  []step
+	many   bool // may find several values, and gives a list
+	length bool // the path ends with .length()
 }
 
 // step goes from a value to some of its parts.
@@ -38,6 +39,7 @@ const maxPath = 1 << 14
 // ParsePath reads a path with its mode.
 func ParsePath(s string) (*Path, error) {
 	p := &Path{}
+	s, p.length = strings.CutSuffix(s, ".length()")
 	if s = strings.TrimSpace(s); len(s) > maxPath {
 		return nil, ErrPath
 	}
@@ -183,7 +185,10 @@ func (st *step) index(s string) error {
 // or null, is an error; a lax one then gives nil.
 func (p *Path) Find(v any) (any, error) {
 	found := walk([]any{v}, p.steps)
-	if p.many {
+	if p.length && len(found) == 1 {
+		found[0] = json.Number(strconv.Itoa(len((&step{all: true}).from(found[0], nil))))
+	}
+	if p.many && (len(found) > 0 || p.reaches(v)) {
 		if found == nil {
 			found = []any{}
 		}
@@ -196,6 +201,12 @@ func (p *Path) Find(v any) (any, error) {
 		return nil, errNothing
 	}
 	return found[0], nil
+}
+
+// reaches says whether v has the members that the path names before its first step to several values.
+func (p *Path) reaches(v any) bool {
+	n := slices.IndexFunc(p.steps, func(st step) bool { return st.deep || len(st.names) != 1 })
+	return len(walk([]any{v}, p.steps[:max(n, 0)])) > 0
 }
 
 func walk(from []any, steps []step) []any {

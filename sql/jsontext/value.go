@@ -179,6 +179,8 @@ func Of(t types.Type, v types.Value) (out any, ok bool) {
 	switch {
 	case t.Kind == types.Boolean, t.IsText():
 		return v, true
+	case t.Kind == types.Variant:
+		return Raw(v.(string)), true
 	case t.IsNumber():
 		return Raw(numberText(t, v)), true
 	case t.IsBytes():
@@ -237,7 +239,7 @@ func numberText(t types.Type, v types.Value) string {
 	case t.Kind == types.Decimal && t.Scale > 0:
 		return Number(v.(types.Int128).Text(t.Scale))
 	case t.IsFloating():
-		s := types.Text(t, v, nil)
+		s := types.FloatText(v.(float64), 64) // also of a FLOAT, as in Flink
 		if strings.ContainsAny(s, "Na") || strings.HasSuffix(s, "y") {
 			return `"` + s + `"`
 		}

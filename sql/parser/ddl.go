@@ -345,12 +345,34 @@ func (p *parser) alter() ast.Statement {
 		a.Set = p.options()
 		a.At = p.at(start)
 		return a
-	case "CATALOG", "FUNCTION":
-		p.fail(p.peek(), "catalogs and functions are not altered; drop this one, and create it anew")
+	case "CATALOG":
+		return p.alterCatalog(start)
+	case "FUNCTION":
+		p.fail(p.peek(), "functions are not altered; drop this one, and create it anew")
 	}
 	p.notKnown()
-	p.unexpected("TABLE, VIEW or DATABASE")
+	p.unexpected("TABLE, VIEW, DATABASE or CATALOG")
 	return nil
+}
+
+func (p *parser) alterCatalog(start ast.Pos) ast.Statement {
+	a := &ast.AlterCatalog{Name: p.name("a catalog's")}
+	switch p.acceptOne("SET", "RESET", "COMMENT") {
+	case "SET":
+		a.Set = p.options()
+	case "RESET":
+		p.expectSymbol("(", "")
+		for more := true; more; more = p.acceptSymbol(",") {
+			a.Reset = append(a.Reset, p.str("an option"))
+		}
+		p.expectSymbol(")", "or a comma")
+	case "COMMENT":
+		a.Comment = new(p.str("a comment"))
+	default:
+		p.unexpected("SET, RESET or COMMENT")
+	}
+	a.At = p.at(start)
+	return a
 }
 
 func (p *parser) alterTable(a *ast.AlterTable) {

@@ -334,9 +334,21 @@ func (p *parser) parenthesized() ast.Expr {
 		if x, ok := list[0].(interface{ Widen(start, end ast.Pos) }); ok && !p.placeless {
 			x.Widen(start, p.last)
 		}
+		if b, ok := list[0].(*ast.Binary); ok && b.Op == "-" && p.isWord("YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND") && !p.counting {
+			return p.difference(start, b)
+		}
 		return list[0]
 	}
 	return &ast.RowExpr{At: p.at(start), Items: list}
+}
+
+// difference reads the units of (a - b) DAY, which is the interval between two times.
+func (p *parser) difference(start ast.Pos, b *ast.Binary) ast.Expr {
+	name := "TIME BETWEEN"
+	if p.intervalType().Kind == types.IntervalMonths {
+		name = "MONTHS BETWEEN"
+	}
+	return &ast.Call{At: p.at(start), Name: ast.Name{At: p.at(start), Parts: []string{name}}, Args: []ast.Expr{b.L, b.R}}
 }
 
 // wordExpr reads the expressions that begin with a keyword; nil for none.
@@ -461,8 +473,9 @@ func (p *parser) interval() ast.Expr {
 	case text, number, decimal:
 		i.Text = p.next().text
 	default:
+		p.counting = true
 		x = p.binds(bindSign)
-		i.Text = "1"
+		i.Text, p.counting = "1", false
 	}
 	i.Unit, i.Precision = p.unit()
 	if p.accept("TO") {

@@ -91,7 +91,8 @@ func whole(src, what string, read func(*parser)) error {
 }
 
 type parser struct {
-	lexer lexer
+	counting bool // within INTERVAL (a - b) DAY, where the unit belongs to INTERVAL
+	lexer    lexer
 	// tokens are those that were looked at, from the current one on.
 	tokens []token
 	// last is the end of the token before the current one.

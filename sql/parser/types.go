@@ -41,6 +41,7 @@ var simpleTypes = map[string]types.Type{
 	"INT": {Kind: types.Int}, "INTEGER": {Kind: types.Int}, "BIGINT": {Kind: types.BigInt},
 	"FLOAT": {Kind: types.Float}, "REAL": {Kind: types.Float}, "DATE": {Kind: types.Date}, "NULL": {Kind: types.Null},
 	"STRING": {Kind: types.Varchar, Length: types.MaxLength}, "BYTES": {Kind: types.Varbinary, Length: types.MaxLength},
+	"VARIANT": {Kind: types.Variant},
 }
 
 func (p *parser) baseType() types.Type {
@@ -74,7 +75,7 @@ func (p *parser) baseType() types.Type {
 	case "DECIMAL", "DEC", "NUMERIC":
 		return p.decimalType()
 	case "TIME":
-		return types.Type{Kind: types.Time, Precision: p.zoned(p.precision(0, 9))}
+		return types.Type{Kind: types.Time, Precision: min(p.zoned(p.precision(0, 9)), types.MaxTimePrecision)}
 	case "TIMESTAMP":
 		return p.timestampType()
 	case "TIMESTAMP_LTZ":

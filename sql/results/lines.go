@@ -46,7 +46,7 @@ func csvRow(b []byte, fields []types.Field, _ operators.Op, row []types.Value) [
 			b = append(b, ',')
 		}
 		if v != nil {
-			b = append(b, csvCell(types.Text(fields[i].Type, v, nil))...)
+			b = append(b, csvCell(valueText(fields[i].Type, v, nil))...)
 		}
 	}
 	return append(b, '\n')

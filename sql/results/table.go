@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/weirstream/weir/sql/column"
@@ -83,7 +84,15 @@ func textOf(t types.Type, v types.Value, o Options) string {
 	if t.IsBytes() {
 		return "x'" + hex.EncodeToString([]byte(v.(string))) + "'"
 	}
-	return types.Text(t, v, o.Zone)
+	return valueText(t, v, o.Zone)
+}
+
+// valueText is types.Text, but with all digits of a TIME.
+func valueText(t types.Type, v types.Value, zone *time.Location) string {
+	if t.Kind == types.Time {
+		return types.TimeText(v.(int64), t.Precision)
+	}
+	return types.Text(t, v, zone)
 }
 
 // clean keeps a cell on its line, and within its width.
@@ -192,7 +201,7 @@ func (t *tableau) widthOf(ty types.Type) int {
 	case types.Date:
 		return 10
 	case types.Time:
-		return 8
+		return len(types.TimeText(0, ty.Precision))
 	case types.Timestamp, types.TimestampLtz:
 		if ty.Precision == 0 {
 			return 19

@@ -37,7 +37,7 @@ func AppendJSON(b []byte, t types.Type, v types.Value) []byte {
 	case types.Date:
 		return quote(types.DateText(v.(int64)))
 	case types.Time:
-		return quote(types.TimeText(v.(int64), 0))
+		return quote(types.TimeText(v.(int64), t.Precision))
 	case types.Timestamp:
 		return quote(t.TimestampText(v.(int64), 'T'))
 	case types.TimestampLtz:

@@ -199,7 +199,10 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 	case *ast.AlterView:
 		return "view " + st.Name.Last() + " is changed", s.Catalog.AlterView(st, script)
 	case *ast.AlterDatabase:
-		return "the properties of databases mean nothing here", nil
+		_, err := s.Catalog.Created("DATABASE", st.Name)
+		return "the properties of databases mean nothing here", err
+	case *ast.AlterCatalog:
+		return "catalog " + st.Name.Last() + " is changed", s.Catalog.AlterCatalog(st)
 	case *ast.Drop:
 		return strings.ToLower(st.Kind) + " " + st.Name.Last() + " is gone", s.Catalog.Drop(st)
 	case *ast.Use:
@@ -270,6 +273,11 @@ func (s *Session) createTable(ctx context.Context, t *ast.CreateTable, script st
 			return err
 		}
 		fields = fieldsOf(q.Columns)
+		for i, f := range fields {
+			if f.Type.IsText() && f.Type.Length == 0 { // of '', which no column can have
+				fields[i].Type.Kind, fields[i].Type.Length = types.Varchar, 1
+			}
+		}
 	}
 	made, err := s.Catalog.CreateTable(t, script, fields)
 	if err != nil {

@@ -24,7 +24,7 @@ func Pack(t Type, v Value) string {
 // Unpack is the value of Pack's form.
 func Unpack(t Type, s string) Value {
 	switch t.Kind {
-	case Char, Varchar, Binary, Varbinary, Raw, Symbol:
+	case Char, Varchar, Binary, Varbinary, Raw, Symbol, Variant:
 		return s
 	case Decimal:
 		return UnpackDecimal(s)
@@ -179,7 +179,7 @@ func (r *reader) value(t Type) Value {
 		return math.Float64frombits(binary.BigEndian.Uint64(b[:]))
 	case Decimal:
 		return UnpackDecimal(r.take(16))
-	case Char, Varchar, Binary, Varbinary, Raw, Symbol:
+	case Char, Varchar, Binary, Varbinary, Raw, Symbol, Variant:
 		return r.take(r.uvarint())
 	case Array:
 		n := min(r.uvarint(), uint64(len(r.s)))

@@ -9,7 +9,8 @@ import (
 var names = map[Kind]string{Null: "NULL", Boolean: "BOOLEAN", TinyInt: "TINYINT", SmallInt: "SMALLINT", Int: "INT", BigInt: "BIGINT",
 	Float: "FLOAT", Double: "DOUBLE", Decimal: "DECIMAL", Char: "CHAR", Varchar: "VARCHAR", Binary: "BINARY", Varbinary: "VARBINARY",
 	Date: "DATE", Time: "TIME", Timestamp: "TIMESTAMP", TimestampLtz: "TIMESTAMP_LTZ", IntervalMonths: "INTERVAL YEAR TO MONTH",
-	IntervalSeconds: "INTERVAL DAY TO SECOND", Array: "ARRAY", Map: "MAP", Multiset: "MULTISET", Row: "ROW", Raw: "RAW", Symbol: "SYMBOL"}
+	IntervalSeconds: "INTERVAL DAY TO SECOND", Array: "ARRAY", Map: "MAP", Multiset: "MULTISET", Row: "ROW", Raw: "RAW", Symbol: "SYMBOL",
+	Variant: "VARIANT"}
 
 // String is the name of a kind.
 func (k Kind) String() string { return names[k] }
@@ -37,14 +38,12 @@ func (t Type) text(full bool) string {
 		}
 	case Decimal:
 		s += "(" + strconv.Itoa(t.Precision) + ", " + strconv.Itoa(t.Scale) + ")"
-	case Timestamp:
+	case Time, Timestamp:
 		s = length(t.Precision)
 	case TimestampLtz:
 		if s = length(t.Precision); full {
 			s = "TIMESTAMP(" + strconv.Itoa(t.Precision) + ") WITH LOCAL TIME ZONE"
 		}
-	case Time:
-		s = length(0) // whatever was written: as in Flink, fractions are kept and not shown
 	case IntervalMonths, IntervalSeconds:
 		if t.Interval != "" {
 			s = "INTERVAL " + t.Interval

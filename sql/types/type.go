@@ -29,11 +29,15 @@ const (
 	Multiset
 	Row
 	Raw
-	Symbol // a word that a function takes, such as DAY
+	Symbol  // a word that a function takes, such as DAY
+	Variant // any JSON value; it lies in a column as its text
 )
 
 // MaxLength is that of STRING and BYTES, which are VARCHAR and VARBINARY of it.
 const MaxLength = 1<<31 - 1
+
+// MaxTimePrecision is that of TIME: as in Flink, TIME(6) is TIME(3).
+const MaxTimePrecision = 3
 
 // Type is a data type. The zero Type is that of a bare NULL.
 type Type struct {
@@ -84,7 +88,7 @@ func (t Type) Physical() Physical {
 	switch t.Kind {
 	case Float, Double:
 		return Floats
-	case Char, Varchar, Binary, Varbinary, Array, Map, Multiset, Row, Raw, Symbol:
+	case Char, Varchar, Binary, Varbinary, Array, Map, Multiset, Row, Raw, Symbol, Variant:
 		return Texts
 	case Decimal:
 		if t.Precision > SmallDecimal {

@@ -79,6 +79,7 @@ func resultsOf(fields []types.Field, batches []column.Batch, plain bool, zone *t
 var roots = map[types.Kind]string{
 	types.Null: "NULL", types.Boolean: "BOOLEAN", types.TinyInt: "TINYINT", types.SmallInt: "SMALLINT", types.Int: "INTEGER", types.BigInt: "BIGINT",
 	types.Float: "FLOAT", types.Double: "DOUBLE", types.Decimal: "DECIMAL", types.Char: "CHAR", types.Varchar: "VARCHAR", types.Binary: "BINARY",
+	types.Variant:   "VARIANT",
 	types.Varbinary: "VARBINARY", types.Date: "DATE", types.Time: "TIME_WITHOUT_TIME_ZONE", types.Timestamp: "TIMESTAMP_WITHOUT_TIME_ZONE",
 	types.TimestampLtz: "TIMESTAMP_WITH_LOCAL_TIME_ZONE", types.IntervalMonths: "INTERVAL_YEAR_MONTH", types.IntervalSeconds: "INTERVAL_DAY_TIME",
 	types.Array: "ARRAY", types.Map: "MAP", types.Multiset: "MULTISET", types.Row: "ROW",
