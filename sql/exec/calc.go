@@ -4,6 +4,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -22,6 +23,9 @@ type CalcSpec struct {
 	Columns []func(*Runtime) Kernel
 	// Types are those of the result.
 	Types []types.Type
+	// Sparing takes over when an expression fails for a row; nil for none. It leaves out the rows and columns that no later step uses, so
+	// the job fails only for a value that counts. It is not the first choice, because later steps check its conditions once more.
+	Sparing *CalcSpec
 }
 
 // calc filters and projects batches.
@@ -65,6 +69,28 @@ func (c *calc) Watermark(w flow.Watermark) bool {
 
 // open makes the function that does it; it returns nil when no row is left. The result is valid until the next call.
 func (s *CalcSpec) open(run *Runtime) func(b *column.Batch) *column.Batch {
+	apply := s.compile(run)
+	if s.Sparing == nil {
+		return apply
+	}
+	var failed error
+	try := func(b *column.Batch) *column.Batch {
+		defer expr.Recover(&failed)
+		return apply(b)
+	}
+	return func(b *column.Batch) *column.Batch {
+		if failed == nil {
+			if out := try(b); failed == nil {
+				return out
+			}
+			apply = s.Sparing.compile(run)
+		}
+		return apply(b)
+	}
+}
+
+// compile is open without regard to Sparing.
+func (s *CalcSpec) compile(run *Runtime) func(b *column.Batch) *column.Batch {
 	filters := make([]Filter, len(s.Filters))
 	for i, f := range s.Filters {
 		filters[i] = f(run)

@@ -1,8 +1,12 @@
 package exec
 
 import (
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
@@ -10,10 +14,35 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// LastSpec describes a changelog of which only the newest row of each key is to be seen.
+// Conflict says which row of a key is seen when the key has several: the choices of ON CONFLICT DO.
+type Conflict uint8
+
+// The choices.
+const (
+	KeepNewest Conflict = iota // DEDUPLICATE
+	KeepOldest                 // NOTHING
+	// Refuse fails the job. Where rows change, the new row of a key may overtake the retraction of the old one. So such a conflict counts
+	// if it is still there at a checkpoint or at the end of the input. Until then the oldest row is seen.
+	Refuse
+)
+
+// conflictPatience is for how many milliseconds a conflict may last in a job that has taken no checkpoint.
+const conflictPatience flow.Time = 60_000
+
+// LastSpec describes a changelog of which only one row of each key is to be seen.
 type LastSpec struct {
-	Types []types.Type
-	Key   []int
+	Types      []types.Type
+	Key        []int
+	OnConflict Conflict
+	// InsertsOnly says that no row is taken away.
+	InsertsOnly bool
+	TTL         flow.Time
+}
+
+// rivals are the packed rows of a key, the oldest first.
+type rivals struct {
+	rows []string
+	seen flow.Time
 }
 
 type last struct {
@@ -21,11 +50,18 @@ type last struct {
 	in    operators.Input[column.Batch]
 	out   Out
 	ctx   *operators.Context
-	table *table[[]string]
+	table *table[rivals]
 	emit  *Builder
+	ttl   expiry
+	key   Form
+	all   []int
+	buf   []byte
+
+	conflicts    map[string]flow.Time // for Refuse: since when keys have several rows
+	checkpointed bool
 }
 
-// NewLast returns an operator as spec says. When the newest row is taken away, the one before is seen again.
+// NewLast returns an operator as spec says. When the row that is seen is taken away, the next one of its key is seen.
 func NewLast(spec LastSpec) operators.Operator {
 	return &last{spec: spec, out: Out{Form: FormOf(spec.Types...)}}
 }
@@ -37,54 +73,138 @@ func (o *last) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *last) Open(ctx *operators.Context) (err error) {
-	o.ctx = ctx
-	next := o.out.Next()
-	o.emit = NewBuilder(o.spec.Types, func(b *column.Batch) { next(b, flow.MinTime) })
-	o.table, err = openTable(ctx, "rows", textsCoding("all1:"+o.out.Form.fingerprint()))
-	key, all := pick(o.out.Form, o.spec.Key), upTo(len(o.spec.Types))
-	var buf []byte
-	o.in.Record = func(b *column.Batch, _ flow.Time) {
-		for _, i := range rowsOf(b) {
-			buf = key.Append(buf[:0], b, o.spec.Key, int(i))
-			k := string(buf)
-			buf = o.out.Form.Append(buf[:0], b, all, int(i))
-			v, _ := o.table.at(k)
-			o.change(v, string(buf), b.Ops != nil && b.Ops[i].Retracts())
-			if len(*v) == 0 {
-				o.table.drop(k)
-			}
-		}
-		o.emit.Flush()
+	o.ctx, o.conflicts = ctx, map[string]flow.Time{}
+	o.emit = NewBuilder(o.spec.Types, o.out.emitter())
+	o.key, o.all = pick(o.out.Form, o.spec.Key), upTo(len(o.spec.Types))
+	if o.table, err = openTable(ctx, "rows", rivalsCoding("all1:"+o.out.Form.fingerprint())); err != nil {
+		return err
 	}
-	return err
+	o.ttl.open(ctx, o.spec.TTL)
+	o.table.each(func(key string, v *rivals) {
+		if v.seen != 0 {
+			o.ttl.touch(key, v.seen)
+		}
+	})
+	o.ttl.restored()
+	o.in.Record = o.batch
+	return nil
 }
 
-func (o *last) change(v *[]string, row string, goes bool) {
-	n := len(*v)
-	if !goes {
-		if *v = append(*v, row); n == 0 {
-			o.emit.Packed(operators.Insert, row)
-		} else if (*v)[n-1] != row {
-			o.emit.Packed(operators.UpdateBefore, (*v)[n-1])
-			o.emit.Packed(operators.UpdateAfter, row)
+// rivalsCoding writes a list of rows. A time to live adds an empty list and the time in front: no key has an empty list.
+func rivalsCoding(name string) coding[rivals] {
+	rows := textsCoding(name)
+	return coding[rivals]{
+		name: name,
+		append: func(buf []byte, v *rivals) []byte {
+			if v.seen != 0 || len(v.rows) == 0 {
+				buf = appendInt(appendInt(buf, 0), int64(v.seen))
+			}
+			return rows.append(buf, &v.rows)
+		},
+		read: func(d *decoder, v *rivals) {
+			*v = rivals{}
+			if rows.read(d, &v.rows); len(v.rows) == 0 {
+				v.seen = flow.Time(d.int())
+				rows.read(d, &v.rows)
+			}
+		},
+	}
+}
+
+func (o *last) pack(f Form, b *column.Batch, columns []int, i int32) string {
+	o.buf = f.Append(o.buf[:0], b, columns, int(i))
+	return string(o.buf)
+}
+
+func (o *last) batch(b *column.Batch, _ flow.Time) {
+	now := o.ttl.now()
+	for rows := rowsOf(b); len(rows) > 0; rows = rows[1:] {
+		op, key, row := b.Op(int(rows[0])), o.pack(o.key, b, o.spec.Key, rows[0]), o.pack(o.out.Form, b, o.all, rows[0])
+		v, _ := o.table.at(key)
+		before, at := o.shown(v), len(v.rows)-1
+		for op.Retracts() && at >= 0 && v.rows[at] != row {
+			at--
 		}
-		return
+		switch {
+		case !op.Retracts():
+			if len(v.rows) == 0 || !o.spec.InsertsOnly || o.spec.OnConflict != KeepOldest {
+				v.rows = append(v.rows, row)
+			}
+		case at < 0:
+		case o.spec.OnConflict != KeepNewest && o.updates(b, rows, key): // the row keeps its age
+			rows = rows[1:]
+			v.rows[at] = o.pack(o.out.Form, b, o.all, rows[0])
+		default:
+			v.rows = slices.Delete(v.rows, at, at+1)
+		}
+		o.replace(before, o.shown(v))
+		if o.spec.OnConflict == Refuse {
+			o.noteConflict(key, len(v.rows) > 1)
+		}
+		if len(v.rows) == 0 {
+			o.table.drop(key)
+		} else if v.seen != now {
+			v.seen = now
+			o.ttl.touch(key, now)
+		}
 	}
-	at := n - 1
-	for at >= 0 && (*v)[at] != row {
-		at--
+	if o.emit.Flush(); o.spec.InsertsOnly {
+		o.refuse(flow.MaxTime)
 	}
-	if at < 0 {
-		return
-	}
-	*v = slices.Delete(*v, at, at+1)
+}
+
+// updates says whether the first two of rows are an update that leaves the key as it is.
+func (o *last) updates(b *column.Batch, rows []int32, key string) bool {
+	return len(rows) > 1 && b.Ops[rows[0]] == operators.UpdateBefore && b.Ops[rows[1]] == operators.UpdateAfter && o.pack(o.key, b, o.spec.Key, rows[1]) == key
+}
+
+// shown is the row of a key that is seen; empty for none.
+func (o *last) shown(v *rivals) string {
 	switch {
-	case at < n-1:
-	case n == 1:
-		o.emit.Packed(operators.Delete, row)
-	case (*v)[n-2] != row:
-		o.emit.Packed(operators.UpdateBefore, row)
-		o.emit.Packed(operators.UpdateAfter, (*v)[n-2])
+	case len(v.rows) == 0:
+		return ""
+	case o.spec.OnConflict == KeepNewest:
+		return v.rows[len(v.rows)-1]
+	}
+	return v.rows[0]
+}
+
+func (o *last) replace(old, now string) {
+	switch {
+	case old == now:
+	case old == "":
+		o.emit.Packed(operators.Insert, now)
+	case now == "":
+		o.emit.Packed(operators.Delete, old)
+	default:
+		o.emit.Packed(operators.UpdateBefore, old)
+		o.emit.Packed(operators.UpdateAfter, now)
+	}
+}
+
+func (o *last) noteConflict(key string, is bool) {
+	if !is {
+		delete(o.conflicts, key)
+	} else if _, known := o.conflicts[key]; !known {
+		if o.conflicts[key] = o.ctx.Clock.Now(); len(o.conflicts) == 1 && !o.checkpointed {
+			o.ctx.Task.WakeAt(o.conflicts[key].Add(conflictPatience))
+		}
+	}
+}
+
+// refuse fails the job if a conflict has begun by a time.
+func (o *last) refuse(by flow.Time) {
+	for _, key := range slices.Sorted(maps.Keys(o.conflicts)) {
+		if o.conflicts[key] > by {
+			continue
+		}
+		columns, values := make([]column.Column, len(o.key)), make([]string, len(o.key))
+		o.key.appendTo(key, columns, 0)
+		for k, c := range o.spec.Key {
+			values[k] = types.Text(o.spec.Types[c], columns[k].Value(o.spec.Types[c], 0), nil)
+		}
+		panic(&operators.Failed{Err: connectors.Permanent(fmt.Errorf("several rows have the primary key (%s), and the INSERT says ON CONFLICT DO ERROR: "+
+			"DO NOTHING keeps the first row, and DO DEDUPLICATE the newest", strings.Join(values, ", ")))})
 	}
 }
 
@@ -112,13 +232,30 @@ func textsCoding(name string) coding[[]string] {
 func (o *last) Watermark(flow.Watermark) bool { return true }
 
 // ProcessingTime implements operators.Operator.
-func (o *last) ProcessingTime(flow.Time) bool { return true }
+func (o *last) ProcessingTime(now flow.Time) bool {
+	o.ttl.expire(now, func(key string) flow.Time {
+		if v := o.table.find(key); v != nil {
+			return v.seen
+		}
+		return flow.MinTime
+	}, o.table.drop)
+	if !o.checkpointed && len(o.conflicts) > 0 {
+		o.refuse(now.Add(-conflictPatience))
+		o.ctx.Task.WakeAt(now.Add(conflictPatience))
+	}
+	return true
+}
 
 // Finish implements operators.Operator.
-func (o *last) Finish() bool { return true }
+func (o *last) Finish() bool {
+	o.refuse(flow.MaxTime)
+	return true
+}
 
 // Snapshot implements operators.Operator.
 func (o *last) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	o.refuse(flow.MaxTime)
+	o.checkpointed = true
 	o.table.snapshot(s, o.ctx)
 	return nil
 }

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -69,12 +70,33 @@ type lag struct {
 	form   Form
 	back   int
 	values []string // of the last rows, this one too
+	null   string   // what stands for a null among values; empty for null itself
 	other  string   // the default of this one
 }
 
 // NewLag makes the accumulator of LAG over values of type t; the second argument is the default, if there is one.
 func NewLag(t types.Type, back int) func() Accumulator {
 	return func() Accumulator { return &lag{form: FormOf(t), back: back} }
+}
+
+// NewRequiredLag is NewLag for a default that is NOT NULL. Flink takes the result for NOT NULL then, and gives -1, FALSE or an empty text
+// where the earlier row has null. So does this.
+func NewRequiredLag(t types.Type, back int) func() Accumulator {
+	b := column.Builder{Types: []types.Type{t}}
+	switch {
+	case t.IsWhole():
+		b.Row(operators.Insert, int64(-1))
+	case t.IsFloating():
+		b.Row(operators.Insert, -1.0)
+	case t.IsText():
+		b.Row(operators.Insert, "")
+	case t.Kind == types.Boolean:
+		b.Row(operators.Insert, false)
+	default:
+		return NewLag(t, back)
+	}
+	null := string(FormOf(t).Append(nil, &b.Batch, []int{0}, 0))
+	return func() Accumulator { return &lag{form: FormOf(t), back: back, null: null} }
 }
 
 func (a *lag) Add(args []*column.Column, i int) {
@@ -93,6 +115,8 @@ func (a *lag) Add(args []*column.Column, i int) {
 func (a *lag) Result(out *column.Column, n int) {
 	one := []column.Column{*out}
 	switch {
+	case len(a.values) > a.back && a.null != "" && a.form.null(a.values[0], 0):
+		a.form.appendTo(a.null, one, n)
 	case len(a.values) > a.back:
 		a.form.appendTo(a.values[0], one, n)
 	case a.other != "":

@@ -33,6 +33,8 @@ type ScanSpec struct {
 	TimeType  types.Type
 	// Idleness is after how long without a row a split holds no watermark back; 0 is for never.
 	Idleness time.Duration
+	// Limit is after how many rows of a subtask its splits end; 0 is for never.
+	Limit int
 }
 
 // NewScan returns the operator of a source.
@@ -96,7 +98,7 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	}
 	s.traces, _ = r.(TraceReader)
 	run := newRuntime(ctx.Clock)
-	m := &scanReader{Reader: r, clock: ctx.Clock, calc: s.spec.Calc.open(run), rowtime: s.spec.Rowtime, unit: MillisUnit(s.spec.TimeType)}
+	m := &scanReader{Reader: r, clock: ctx.Clock, calc: s.spec.Calc.open(run), limit: s.spec.Limit, rowtime: s.spec.Rowtime, unit: MillisUnit(s.spec.TimeType)}
 	if s.spec.Watermark != nil {
 		m.watermark = s.spec.Watermark(run)
 	}
@@ -106,13 +108,14 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 // scanReader is what all splits of a subtask share.
 type scanReader struct {
 	connectors.Reader[column.Batch]
-	clock     timeservice.Clock
-	calc      func(b *column.Batch) *column.Batch
-	watermark Kernel
-	rowtime   int
-	unit      int64
-	piece     column.Batch
-	err       error
+	clock       timeservice.Clock
+	calc        func(b *column.Batch) *column.Batch
+	watermark   Kernel
+	rowtime     int
+	unit        int64
+	piece       column.Batch
+	limit, read int // in rows
+	err         error
 }
 
 // Open implements connectors.Reader.
@@ -136,6 +139,9 @@ type scanSplit struct {
 // Poll implements connectors.SplitReader.
 func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (connectors.Status, flow.Time, error) {
 	r := s.r
+	if r.limit > 0 && r.read >= r.limit {
+		return connectors.SplitDone, flow.MaxTime, nil
+	}
 	status, next, err := s.SplitReader.Poll(min(max, batchesPerPoll), func(b *column.Batch, _ flow.Time) {
 		s.take(b, emit)
 	})
@@ -166,7 +172,7 @@ func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time
 	if out == nil || r.err != nil {
 		return
 	}
-	if r.watermark == nil {
+	if r.read += len(rowsOf(out)); r.watermark == nil {
 		emit(out, flow.MinTime)
 		return
 	}

@@ -267,8 +267,8 @@ func (r *rank) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 
 // Trace implements operators.Traceable.
 func (o *last) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	showKey(t, o.table, v, o.spec.Types, o.spec.Key, func(kept *[]string, show showFunc) {
-		show("kept", shownPacked(len(*kept), o.spec.Types, func(i int) string { return (*kept)[i] }))
+	showKey(t, o.table, v, o.spec.Types, o.spec.Key, func(kept *rivals, show showFunc) {
+		show("kept", shownPacked(len(kept.rows), o.spec.Types, func(i int) string { return kept.rows[i] }))
 	})
 }
 

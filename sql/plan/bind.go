@@ -71,7 +71,7 @@ func (p *planner) scopeOf(s *scope) *expr.Scope {
 		case s.grouped && !f.outer:
 			return nil, at(r, "column %s is neither in GROUP BY nor in an aggregate: add it to GROUP BY, or write MAX(%[1]s), FIRST_VALUE(%[1]s) or the like", name(r, f))
 		case f.outer:
-			return nil, at(r, "column %s is of the query around, which can be compared in WHERE only", r.Name.Last())
+			return nil, at(r, "column %s is of the query around, which can be named in WHERE, and in items of SELECT without aggregates", r.Name.Last())
 		}
 		if len(f.rest) == 0 {
 			return &expr.Column{Index: f.column, Name: f.field.Name, T: f.field.Type}, nil
@@ -290,7 +290,7 @@ func (p *planner) aggregate(n *Node, s *scope, c *ast.Call, rows rowsOf) (*Node,
 	}
 	out.name, out.distinct = call.Name, call.Distinct
 	out.text = call.Name + "(" + strings.Join(names, ", ") + ")"
-	out.spec.Func, out.spec.Type, out.spec.Name = f, f.Result, partName(call, of)+filter
+	out.spec.Func, out.spec.Type, out.spec.Name = f, f.Result, anyTime.Replace(partName(call, of)+filter)
 	out.field = Field{Name: "$" + call.Name, Type: f.Result, of: out.spec.Name}
 	if rows.some && c.Filter == nil && aggregate.Filled(call) {
 		out.field.Type.NotNull = true

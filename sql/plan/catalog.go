@@ -54,6 +54,11 @@ type Scan struct {
 	Changelog Changelog
 	// Source makes the source of the given columns, in that order: physical ones (Metadata is empty) and metadata ones.
 	Source func(columns []Column) (connectors.Source[column.Batch], error)
+	// Filtered is Source for a job that uses only some rows; nil where that saves nothing. It returns the columns by which the source
+	// leaves rows out, or a nil source if this filter is of no use to it. Both sources go on from the positions of the other.
+	Filtered func(columns []Column, used Filter) (source connectors.Source[column.Batch], by []int)
+	// Generated says that rows are made up, in a fixed number of splits: the source ends when a LIMIT has enough of them.
+	Generated bool
 	// Step is set in place of Source by a table whose rows come from other steps of the same job. Its columns are physical.
 	Step func(columns []Column) (*Step, error)
 	// Lookup makes a way to find rows by the values of keys, which are indexes in columns; nil where the table has none.

@@ -17,9 +17,7 @@ import (
 // count on one row of the query for each outer row.
 func (p *planner) correlated(q *ast.Query, r rel, anyPairs bool) (*result, error) {
 	outer := *r.scope
-	if !anyPairs || !p.rowByRow(q) {
-		outer.rows = r.node
-	}
+	outer.rows, outer.anyPairs = r.node, anyPairs && p.rowByRow(q)
 	return p.query(q, &outer, false)
 }
 
@@ -47,10 +45,16 @@ type lifting struct {
 }
 
 // lift turns conditions with the query around into ones of a join with it.
-func (p *planner) lift(conditions []ast.Expr, r rel, fields int) (out rel, lifted, refs []ast.Expr, err error) {
-	l := &lifting{planner: p, scope: r.scope, fields: fields}
-	if slices.ContainsFunc(conditions, func(c ast.Expr) bool { return l.equation(c) == nil }) && r.scope.outer.rows != nil {
-		r, err = l.byValues(conditions, r)
+// Items that name outer columns are changed to name copies of them.
+func (p *planner) lift(conditions []ast.Expr, r rel, items []ast.SelectItem) (out rel, lifted, refs []ast.Expr, err error) {
+	l := &lifting{planner: p, scope: r.scope, fields: len(items)}
+	outer := r.scope.outer
+	if outer == nil {
+		return r, nil, nil, nil
+	}
+	unequal := slices.ContainsFunc(conditions, func(c ast.Expr) bool { return l.equation(c) == nil })
+	if outer.rows != nil && (unequal && !outer.anyPairs || slices.ContainsFunc(items, l.namesOuter)) {
+		r, err = l.byValues(conditions, items, r)
 		return r, l.on, l.refs, cmp.Or(l.err, err)
 	}
 	for _, c := range conditions {
@@ -61,6 +65,11 @@ func (p *planner) lift(conditions []ast.Expr, r rel, fields int) (out rel, lifte
 		}
 	}
 	return r, l.on, l.refs, l.err
+}
+
+// namesOuter says whether an item has columns of the query around, and neither a query nor an aggregate.
+func (l *lifting) namesOuter(item ast.SelectItem) bool {
+	return !hasQuery(item.X) && l.scope.correlated(item.X) && !l.aggregating(&ast.Select{Items: []ast.SelectItem{item}})
 }
 
 // equation is a condition as outer = inner; nil for one of another form.
@@ -125,29 +134,49 @@ func (l *lifting) resolve(r *ast.Ref) found {
 
 // byValues is for conditions such as inner < outer, by which a row belongs to the groups of several outer rows. It joins r with the
 // distinct values that the outer columns have. What is lifted is then that these values are equal.
-func (l *lifting) byValues(conditions []ast.Expr, r rel) (rel, error) {
+func (l *lifting) byValues(conditions []ast.Expr, items []ast.SelectItem, r rel) (rel, error) {
 	var columns []int // of the query around
+	valueOf := func(f found) int {
+		if !slices.Contains(columns, f.column) {
+			columns = append(columns, f.column)
+		}
+		return slices.Index(columns, f.column)
+	}
+	sided := func(ref *ast.Ref) ast.Expr {
+		f := l.resolve(ref)
+		if !f.outer {
+			return withRest(place(ref.At, 0, f.column), f.rest)
+		}
+		return withRest(place(ref.At, 1, valueOf(f)), f.rest)
+	}
 	var on []ast.Expr
 	for _, c := range conditions {
-		on = append(on, rewrite(c, func(ref *ast.Ref) ast.Expr {
-			f := l.resolve(ref)
-			if !f.outer {
-				return withRest(place(ref.At, 0, f.column), f.rest)
-			}
-			if !slices.Contains(columns, f.column) {
-				columns = append(columns, f.column)
-			}
-			return withRest(place(ref.At, 1, slices.Index(columns, f.column)), f.rest)
-		}))
+		on = append(on, rewrite(c, sided))
+	}
+	var naming []int // of items
+	for i, item := range items {
+		if l.namesOuter(item) {
+			naming = append(naming, i)
+			rewrite(item.X, sided) // which notes its columns
+		}
 	}
 	if l.err != nil {
 		return r, l.err
 	}
 	values := l.some(r.scope.outer.rows, columns)
 	values = l.distinct(l.alias(values, timeless(values.Columns)), flow.Duration(l.settings.TTL))
-	r, first, err := l.beside(r, values, exec.Inner, on, conditions[0])
+	r, first, err := l.beside(r, values, exec.Inner, on, append(on, items[0].X)[0])
 	if err != nil {
 		return r, err
+	}
+	for _, i := range naming {
+		items[i].Alias = nameOfItem(items[i], i)
+		items[i].X = rewrite(items[i].X, func(ref *ast.Ref) ast.Expr {
+			if f := l.resolve(ref); f.outer {
+				return withRest(numbered(ref.At, first+valueOf(f)), f.rest)
+			}
+			return ref
+		})
 	}
 	l.scope = r.scope
 	for k, c := range columns {

@@ -11,7 +11,7 @@ import (
 // With changelog it says which steps take rows away again.
 func (n *Node) Explain(changelog bool) string { return n.explain(changelog, true) }
 
-// explain leaves out, without lives, for how long state is kept: steps are told apart by the rest.
+// explain leaves out, without lives, for how long state is kept and what sources have taken over: steps are told apart by the rest.
 func (n *Node) explain(changelog, lives bool) string {
 	e := explainer{changelog: changelog, lives: lives, readers: map[*Node]int{}, numbers: map[*Node]int{}}
 	e.count(n)
@@ -55,6 +55,9 @@ func (e *explainer) write(n *Node, depth int) {
 	}
 	e.WriteString(n.Kind)
 	text := n.Text
+	if e.lives {
+		text = strings.Join(append([]string{text}, n.pushed...), ", ")
+	}
 	if e.changelog {
 		mode := "changelogMode=[I]"
 		if n.changes {

@@ -141,26 +141,31 @@ func (p *planner) named(t *ast.TableRef) (rel, error) {
 	if err != nil {
 		return rel{}, at(t, "%s", err)
 	}
-	if found.View != nil {
-		q, err := p.view(found, t)
-		if err != nil {
-			return rel{}, err
-		}
-		if len(a.Columns) == 0 {
-			a.Columns = found.Columns
-		}
-		return p.under(q, a, t)
-	}
-	n, err := p.scan(found, t)
+	q, err := p.relation(found, t)
 	if err != nil {
 		return rel{}, err
 	}
-	n = p.share(n, found.Table)
-	r, err := p.under(&result{node: n, fields: len(n.Columns)}, a, t)
+	if len(a.Columns) == 0 {
+		a.Columns = found.Columns
+	}
+	r, err := p.under(q, a, t)
 	if err == nil && t.Alias.Name == "" {
 		r.scope.leaves[0].path = found.Path
 	}
 	return r, err
+}
+
+// relation plans a view or a table of the catalog.
+func (p *planner) relation(found *Relation, t *ast.TableRef) (*result, error) {
+	if found.View != nil {
+		return p.view(found, t)
+	}
+	n, err := p.scan(found, t)
+	if err != nil {
+		return nil, err
+	}
+	n = p.share(n, found.Table)
+	return &result{node: n, fields: len(n.Columns)}, nil
 }
 
 // cte plans a query of WITH, once.
@@ -207,9 +212,13 @@ func (p *planner) view(v *Relation, t *ast.TableRef) (*result, error) {
 func (p *planner) tableFunc(t *ast.TableFunc, pool *[]ast.Expr) (rel, error) {
 	c := t.Call
 	name := strings.ToUpper(c.Name.Last())
+	if name == "TO_CHANGELOG" || name == "FROM_CHANGELOG" {
+		return p.changelog(t, name)
+	}
 	kind, ok := map[string]exec.WindowKind{"TUMBLE": exec.Tumble, "HOP": exec.Hop, "CUMULATE": exec.Cumulate, "SESSION": exec.Session}[name]
 	if !ok {
-		return rel{}, at(c, "there is no table function %s: TUMBLE, HOP, CUMULATE, SESSION and UNNEST are known, and those that sql.TableFunction was given",
+		return rel{}, at(c, "there is no table function %s: TUMBLE, HOP, CUMULATE, SESSION, UNNEST, TO_CHANGELOG and FROM_CHANGELOG are known, "+
+			"and those that sql.TableFunction was given",
 			c.Name.Last())
 	}
 	args, err := windowArgs(c, kind)
@@ -293,26 +302,35 @@ type windowCall struct {
 	sizes []ast.Expr // size, slide or step, offset; nil for what is not there
 }
 
-// windowArgs sorts the arguments of a window function, which may be named.
-func windowArgs(c *ast.Call, kind exec.WindowKind) (w windowCall, err error) {
-	names := map[exec.WindowKind][]string{
-		exec.Tumble: {"DATA", "TIMECOL", "SIZE", "OFFSET"}, exec.Hop: {"DATA", "TIMECOL", "SLIDE", "SIZE", "OFFSET"},
-		exec.Cumulate: {"DATA", "TIMECOL", "STEP", "SIZE", "OFFSET"}, exec.Session: {"DATA", "TIMECOL", "GAP"},
-	}[kind]
+// placedArgs puts the arguments of a table function, which may be named, into the order of names. Those that are not given are nil.
+func placedArgs(c *ast.Call, names []string) ([]ast.Expr, error) {
 	args := make([]ast.Expr, len(names))
 	for i, a := range c.Args {
 		if n, ok := a.(*ast.NamedArg); ok {
 			i, a = slices.Index(names, strings.ToUpper(n.Name)), n.Value
 		}
 		if i < 0 || i >= len(args) {
-			return w, at(c, "%s takes %s", strings.ToUpper(c.Name.Last()), strings.Join(names, ", "))
+			return nil, at(c, "%s takes %s", strings.ToUpper(c.Name.Last()), strings.Join(names, ", "))
 		}
 		args[i] = a
 	}
-	var ok bool
 	if q, is := args[0].(*ast.Subquery); is {
 		args[0] = &ast.TableArg{At: q.At, Query: q.Query}
 	}
+	return args, nil
+}
+
+// windowArgs sorts the arguments of a window function, which may be named.
+func windowArgs(c *ast.Call, kind exec.WindowKind) (w windowCall, err error) {
+	names := map[exec.WindowKind][]string{
+		exec.Tumble: {"DATA", "TIMECOL", "SIZE", "OFFSET"}, exec.Hop: {"DATA", "TIMECOL", "SLIDE", "SIZE", "OFFSET"},
+		exec.Cumulate: {"DATA", "TIMECOL", "STEP", "SIZE", "OFFSET"}, exec.Session: {"DATA", "TIMECOL", "GAP"},
+	}[kind]
+	args, err := placedArgs(c, names)
+	if err != nil {
+		return w, err
+	}
+	var ok bool
 	if w.table, ok = args[0].(*ast.TableArg); !ok {
 		return w, at(c, "%s takes a table first: %[1]s(TABLE t, DESCRIPTOR(ts), …)", strings.ToUpper(c.Name.Last()))
 	}

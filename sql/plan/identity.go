@@ -17,8 +17,11 @@ import (
 // idBytes are enough of a digest for the steps of a job.
 const idBytes = 8
 
+// anyTime leaves the precision of TIME out of the names of state. All lie in it in the same way.
+var anyTime = strings.NewReplacer("TIME(1)", "TIME(0)", "TIME(2)", "TIME(0)", "TIME(3)", "TIME(0)")
+
 func short(text string) string {
-	h := sha256.Sum256([]byte(text))
+	h := sha256.Sum256([]byte(anyTime.Replace(text)))
 	return hex.EncodeToString(h[:idBytes])
 }
 

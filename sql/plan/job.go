@@ -1,11 +1,13 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
@@ -146,14 +148,16 @@ func (p *planner) inserts(all []*ast.Insert) (sinks []*Node, err error) {
 // Explain is the plan of all queries: see Node.Explain.
 func (j *Job) Explain(changelog bool) string {
 	var all []string
-	for _, s := range merged(j.sinks) {
+	for _, s := range pushDown(merged(j.sinks)) {
 		all = append(all, s.Explain(changelog))
 	}
 	return strings.Join(all, "\n")
 }
 
 // Explain is the query's plan: see Node.Explain.
-func (q *Query) Explain(changelog bool) string { return merged([]*Node{q.node})[0].Explain(changelog) }
+func (q *Query) Explain(changelog bool) string {
+	return pushDown(merged([]*Node{q.node}))[0].Explain(changelog)
+}
 
 // Build makes a job that runs as any other.
 func (j *Job) Build(name string) (*stream.Job, error) {
@@ -167,7 +171,7 @@ func (j *Job) Build(name string) (*stream.Job, error) {
 
 // AddTo adds the steps of all queries to a job that has others, too.
 func (j *Job) AddTo(job *stream.Job) {
-	b := newBuilder(job.Graph(), merged(j.sinks))
+	b := newBuilder(job.Graph(), pushDown(merged(j.sinks)))
 	b.renamed, b.scope = j.Names, j.Scope
 	for _, s := range j.sinks {
 		b.add(s)
@@ -196,25 +200,13 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 	}
 	n := p.whole(r)
 	w := Write{Overwrite: i.Overwrite, Bounded: n.bounded()}
-	for _, c := range t.Table.Columns {
-		if c.As != nil || c.Metadata && c.Virtual {
-			continue
-		}
-		column := Column{Name: c.Name, Type: c.Type}
-		if c.Metadata {
-			if column.Metadata = c.MetadataKey; column.Metadata == "" {
-				column.Metadata = c.Name
-			}
-		}
-		w.Columns = append(w.Columns, column)
-	}
-	if t.Table.PrimaryKey != nil {
-		for _, k := range t.Table.PrimaryKey.Columns {
-			w.Key = append(w.Key, slices.IndexFunc(w.Columns, func(c Column) bool { return c.Name == k }))
-		}
-	}
+	w.Columns, w.Key = writable(t.Table)
 	if n, err = p.sinkColumns(i, name, n, w.Columns); err != nil {
 		return nil, err
+	}
+	if n.changes && len(w.Key) == 0 && n.insertsOnly(nil, map[*Node]bool{}) {
+		n = p.alias(n, n.Columns)
+		n.changes = false
 	}
 	if n.changes {
 		w.Changelog = Retracts
@@ -227,6 +219,13 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 		return nil, at(i.Table, "table %s cannot be written: %s", name, err)
 	}
 	spec := exec.SinkSpec{Sink: sink.Sink, Types: n.types(), Names: columnsOf(w.Columns), DropNulls: p.settings.DropNulls}
+	conflict := conflicts[i.OnConflict]
+	if conflict != exec.KeepNewest && len(w.Key) == 0 {
+		return nil, at(i.Table, "ON CONFLICT is about the primary key, and table %s has none: declare PRIMARY KEY (…) NOT ENFORCED", name)
+	}
+	if conflict != exec.KeepNewest && !uniqueBy(n, w.Key) {
+		n = p.lastOf(n, w.Key, conflict)
+	}
 	switch {
 	case n.changes && sink.Changelog == Appends:
 		return nil, at(i.Table, "table %s takes inserts only, and the query changes its rows: %s. Write to a table that takes changes "+
@@ -236,7 +235,7 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 			return nil, at(i.Table, "table %s takes changes by primary key, and has none: declare PRIMARY KEY (…) NOT ENFORCED", name)
 		}
 		if !uniqueBy(n, w.Key) { // rows of one key may come from several places
-			n = p.lastOf(n, w.Key)
+			n = p.lastOf(n, w.Key, conflict)
 		}
 		spec.Upserts = w.Key
 	}
@@ -244,6 +243,7 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 	if n.changes && len(w.Key) > 0 {
 		out.keyed(w.Key)
 	}
+	out.partitioned = len(t.Table.PartitionedBy) > 0
 	out.single = out.single || sink.Parallelism == 1
 	if o, ok := sink.Sink.(connectors.Owner); ok {
 		out.place = o.Place()
@@ -251,6 +251,29 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 	out.cleanUp = connectors.CleanUpOf(sink.Sink)
 	out.make = func() operators.Operator { return exec.NewSink(spec) }
 	return out, nil
+}
+
+// writable are the columns of a table that an INSERT gives values, and the primary key among them.
+func writable(t *ast.CreateTable) (columns []Column, key []int) {
+	for _, c := range t.Columns {
+		if c.As == nil && !(c.Metadata && c.Virtual) {
+			columns = append(columns, connectorColumn(c))
+		}
+	}
+	if t.PrimaryKey != nil {
+		for _, k := range t.PrimaryKey.Columns {
+			key = append(key, slices.IndexFunc(columns, func(c Column) bool { return c.Name == k }))
+		}
+	}
+	return columns, key
+}
+
+// connectorColumn is a physical or a metadata column as connectors see it.
+func connectorColumn(c ast.ColumnDef) Column {
+	if c.Metadata {
+		return Column{Name: c.Name, Type: c.Type, Metadata: cmp.Or(c.MetadataKey, c.Name)}
+	}
+	return Column{Name: c.Name, Type: c.Type}
 }
 
 func columnsOf(columns []Column) (names []string) {
@@ -280,11 +303,14 @@ func (n *Node) whyChanges() string {
 	}
 }
 
-// lastOf keeps the newest row of each key, and goes back to the one before when that is taken away.
-func (p *planner) lastOf(in *Node, key []int) *Node {
-	spec := exec.LastSpec{Types: in.types(), Key: key}
-	n := &Node{Kind: "SinkMaterializer", Text: columnNames(in, key), Inputs: []*Node{in}, Columns: in.Columns, changes: true, unique: [][]int{key},
-		meaning: "last row of " + strings.Join(in.tables(), ", ") + " by " + keyNames(in, key)}
+// conflicts are the choices of ON CONFLICT DO, but for DEDUPLICATE, which is the default.
+var conflicts = map[string]exec.Conflict{"NOTHING": exec.KeepOldest, "ERROR": exec.Refuse}
+
+// lastOf shows one row of each key, and the next one when that is taken away.
+func (p *planner) lastOf(in *Node, key []int, conflict exec.Conflict) *Node {
+	spec := exec.LastSpec{Types: in.types(), Key: key, OnConflict: conflict, InsertsOnly: !in.changes, TTL: flow.Duration(p.settings.TTL)}
+	n := &Node{Kind: "SinkMaterializer", Text: columnNames(in, key), Inputs: []*Node{in}, Columns: in.Columns, changes: in.changes, unique: [][]int{key},
+		lives: []flow.Time{spec.TTL}, meaning: "last row of " + strings.Join(in.tables(), ", ") + " by " + keyNames(in, key)}
 	n.keyed(key)
 	n.make = func() operators.Operator { return exec.NewLast(spec) }
 	return n

@@ -50,7 +50,7 @@ func (p *planner) interval(spec *exec.JoinSpec, l, r *Node, on []ast.Expr, both 
 		}
 		if i >= n { // turn it round: the left's time first
 			x, i, y, k = y, k, x, i
-			op = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<=", "=": "="}[op]
+			op = mirrored[op]
 		}
 		if left >= 0 && (left != i || right != k-n) {
 			return

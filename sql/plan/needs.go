@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
 )
@@ -59,6 +60,9 @@ func (n *needs) of(q *ast.Query, whole bool) {
 		case *ast.Derived:
 			placed = placed || len(x.Alias.Columns) > 0
 		case *ast.TableFunc:
+			if strings.EqualFold(x.Call.Name.Last(), "FROM_CHANGELOG") {
+				n.names["op"] = true
+			}
 			placed = placed || len(x.Alias.Columns) > 0
 		}
 		return true

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -60,6 +61,13 @@ type Node struct {
 	numbers *numbering
 	unique  [][]int // sets of columns that no two rows have alike
 	redo    func(in *Node) (*Node, error)
+
+	// See demand.go.
+	expressions []expr.Expr    // the columns of a projection or a scan, or the conditions of a filter
+	limit       int            // of a step that takes the first rows that come: how many
+	partitioned bool           // of a sink: watermarks may complete its partitions
+	supply      func(d demand) // has the step make no more than is used; nil where it cannot
+	pushed      []string       // what a source has taken over, for EXPLAIN
 }
 
 // Field is a column of a step.

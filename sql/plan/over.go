@@ -295,16 +295,18 @@ func (p *planner) numbering(r rel, c *ast.Call, by []exec.Order) (*Node, called,
 	}
 	t := n.Columns[value].Type
 	a.spec.Args = []int{value}
-	a.field.Type = t.Nullable()
+	a.field.Type, a.spec.New = t.Nullable(), exec.NewLag(t, back)
 	if len(c.Args) == 3 {
 		var other int
 		if n, other, err = p.extend(n, r.scope, &ast.Cast{At: c.At, X: c.Args[2], To: t}); err != nil {
 			return n, a, err
 		}
 		a.spec.Args = append(a.spec.Args, other)
-		a.field.Type = t
+		if given, err := p.bind(c.Args[2], r.scope); err == nil && given.field.Type.NotNull {
+			a.field.Type, a.spec.New = t, exec.NewRequiredLag(t, back)
+		}
 	}
-	a.spec.New, a.spec.Type, a.text = exec.NewLag(t, back), a.field.Type, name+"("+n.Columns[value].Name+")"
+	a.spec.Type, a.text = a.field.Type, name+"("+n.Columns[value].Name+")"
 	return n, a, nil
 }
 
@@ -371,7 +373,7 @@ func (p *planner) bounded(c ast.Expr, sc *scope) (low, high int64, column int, o
 		l, r, op := e.L, e.R, e.Op
 		if _, is := number(l); is {
 			l, r = r, l
-			op = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<=", "=": "="}[op]
+			op = mirrored[op]
 		}
 		n, is := number(r)
 		if !is || !name(l) {

@@ -266,6 +266,9 @@ func (p *planner) rank(in *Node, partition []int, by []exec.Order, offset, end i
 	switch {
 	case len(by) == 0 && !in.changes:
 		n.changes = false // those that come first stay
+		if len(partition) == 0 && end < math.MaxInt {
+			n.limit = max(end, 1)
+		}
 	case w.complete() && slices.Contains(partition, w.start) && slices.Contains(partition, w.end) && !w.clock && !in.changes:
 		spec.Due, spec.Early, spec.ToEpoch = w.end, 1, toEpoch(w.zone)
 		n.changes, n.Kind = false, "WindowRank"

@@ -34,13 +34,7 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 	var columns []Column
 	var read []Field
 	for _, c := range needed {
-		column := Column{Name: c.Name, Type: c.Type}
-		if c.Metadata {
-			if column.Metadata = c.MetadataKey; column.Metadata == "" {
-				column.Metadata = c.Name
-			}
-		}
-		columns, read = append(columns, column), append(read, Field{Name: c.Name, Type: c.Type})
+		columns, read = append(columns, connectorColumn(c)), append(read, Field{Name: c.Name, Type: c.Type})
 	}
 	source, err := from.Source(columns)
 	if err == nil {
@@ -61,7 +55,7 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 			return nil, err
 		}
 		b.field.Name, b.field.of = c.Name, t.Path[len(t.Path)-1]+"."+c.Name
-		n.Columns = append(n.Columns, b.field)
+		n.Columns, n.expressions = append(n.Columns, b.field), append(n.expressions, b.x)
 		spec.Calc.Columns = append(spec.Calc.Columns, b.kernel)
 	}
 	spec.Calc.Types = n.types()
@@ -69,6 +63,8 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 		return nil, err
 	}
 	n.make = func() operators.Operator { return exec.NewScan(spec) }
+	scan := n
+	n.supply = func(d demand) { p.supplyScan(scan, from, columns, spec, d) }
 	n.unique = primaryKey(t.Table, n)
 	if n.changes = from.Changelog != Appends; from.Changelog == Upserts || n.changes && p.settings.Duplicates && n.unique != nil {
 		if n, err = p.normalize(n, ref); err != nil {

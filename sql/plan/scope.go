@@ -58,6 +58,8 @@ type scope struct {
 	outer *scope
 	// rows is the step with these columns, for a query within that needs the values which they have; else nil. See correlated.go.
 	rows *Node
+	// anyPairs says that the query within needs those values for none of its conditions.
+	anyPairs bool
 	// known has columns for expressions: group keys, aggregates, results of OVER and of queries.
 	known   map[string]int
 	types   map[int]Field // of the columns of known

@@ -62,7 +62,7 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 			return nil, nil, err
 		}
 	}
-	r, lifted, refs, err := p.lift(lifted, r, len(items))
+	r, lifted, refs, err := p.lift(lifted, r, items)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -165,7 +165,7 @@ func (p *planner) items(items []ast.SelectItem, sc *scope) ([]ast.SelectItem, er
 		}
 		if star.Table == nil && sc.star != nil {
 			for _, c := range sc.star {
-				f, _ := sc.placed(strconv.Itoa(c))
+				f, _ := (&scope{leaves: sc.leaves}).placed(strconv.Itoa(c)) // which have the names that the query gives
 				all = append(all, ast.SelectItem{X: numbered(star.At, c), Alias: f.field.Name})
 			}
 			continue
@@ -281,6 +281,7 @@ func (p *planner) filter(in *Node, conditions ...bound) *Node {
 	same, reads := sameExpressions("where", conditions)
 	n := &Node{same: same, drops: true, reads: reads, Kind: "Calc", Text: "where=[" + strings.Join(text, " AND ") + "]", Inputs: []*Node{in}, Columns: in.Columns, changes: in.changes}
 	n.project(in, upTo(len(in.Columns)))
+	n.expressions = expressionsOf(conditions)
 	n.make = func() operators.Operator { return exec.NewCalc(spec) }
 	n.redo = func(in *Node) (*Node, error) { return p.filter(in, conditions...), nil }
 	return n
@@ -304,6 +305,8 @@ func (p *planner) project(in *Node, columns []bound, fields []Field) *Node {
 		return p.alias(in, fields)
 	}
 	n.same, n.reads = sameExpressions("select", columns)
+	n.expressions = expressionsOf(columns)
+	n.supply = func(d demand) { spec.Sparing = p.sparing(n.expressions, len(in.Columns), spec.Types, d) }
 	n.Text = "select=[" + strings.Join(text, ", ") + "]"
 	n.make = func() operators.Operator { return exec.NewCalc(spec) }
 	n.redo = func(in *Node) (*Node, error) { return p.project(in, columns, fields), nil }

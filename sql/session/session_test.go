@@ -27,7 +27,9 @@ func (e engine) Start(_ context.Context, j session.Job) (session.Execution, erro
 			e.t.Errorf("the script of a job is not planned again: %v\n%s", err, j.Script)
 			return nil, err
 		}
-		j.Graph = again
+		if !strings.Contains(j.Script, "'print'") { // which would write to the standard output then
+			j.Graph = again
+		}
 	}
 	x, err := local.Start(j.Graph, local.Config{})
 	return execution{x}, err
@@ -70,7 +72,7 @@ func TestScripts(t *testing.T) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			text := strings.ReplaceAll(d.Input, "${DIR}", dir)
 			if d.Cmd == "file" {
-				name := filepath.Join(dir, d.CmdArgs[0].Key)
+				name := filepath.Join(dir, d.CmdArgs[0].String())
 				if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o777), os.WriteFile(name, []byte(text+"\n"), 0o666)); err != nil {
 					t.Fatal(err)
 				}

@@ -65,7 +65,7 @@ func (r *random) between(least, most int64) int64 {
 const fastRate = 1_000_000
 
 func (g *generated) Scan() (*plan.Scan, error) {
-	return &plan.Scan{Source: func(columns []plan.Column) (connectors.Source[column.Batch], error) {
+	return &plan.Scan{Generated: true, Source: func(columns []plan.Column) (connectors.Source[column.Batch], error) {
 		ts := make([]types.Type, len(columns))
 		from := make([]int, len(columns))
 		for i, c := range columns {

@@ -44,6 +44,9 @@ func parquetField(t types.Type) reflect.Type {
 	return parquetFields[t.Kind]
 }
 
+// parquetName is that of field i of a parquetRow.
+func parquetName(i int) string { return "C" + strconv.Itoa(i) }
+
 func parquetRow(fields []types.Field) reflect.Type {
 	var all []reflect.StructField
 	for i, f := range fields {
@@ -51,7 +54,7 @@ func parquetRow(fields []types.Field) reflect.Type {
 		if t == nil {
 			return nil
 		}
-		all = append(all, reflect.StructField{Name: "C" + strconv.Itoa(i), Type: t, Tag: reflect.StructTag(`parquet:` + strconv.Quote(f.Name))})
+		all = append(all, reflect.StructField{Name: parquetName(i), Type: t, Tag: reflect.StructTag(`parquet:` + strconv.Quote(f.Name))})
 	}
 	return reflect.StructOf(all)
 }

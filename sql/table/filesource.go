@@ -120,7 +120,7 @@ func (f rowFormat) Encoder() (format.Encoder[struct{}], error) { return nil, err
 const hiveNull = "__HIVE_DEFAULT_PARTITION__"
 
 // constant is the value that a column has in all rows of a file.
-func (s *fileSource) constant(c plan.Column, name string, info fs.FileInfo) (types.Value, error) {
+func (f *filesystem) constant(c plan.Column, name string, info fs.FileInfo) (types.Value, error) {
 	switch c.Metadata {
 	case "file.path":
 		return name, nil
@@ -132,7 +132,7 @@ func (s *fileSource) constant(c plan.Column, name string, info fs.FileInfo) (typ
 		return c.Type.OfStd(info.ModTime()), nil
 	}
 	text, ok := partitionsIn(filepath.Dir(name))[c.Name]
-	if !ok || text == s.null || text == hiveNull {
+	if !ok || text == f.null || text == hiveNull {
 		return nil, nil
 	}
 	v, ok := formats.ParseText(c.Type, text)

@@ -25,8 +25,10 @@ type filesystem struct {
 	csv        csvFiles
 	codec      string // within Avro and Parquet files
 
-	read    []files.Option
-	onError onError
+	read      []files.Option
+	onError   onError
+	monitored bool
+	match     func(path string) bool // nil for all files
 
 	write       []files.SinkOption
 	parallelism int
@@ -65,10 +67,10 @@ func newFilesystem(t *Table) (plan.Connector, error) {
 func (f *filesystem) readOptions(o *options) {
 	f.read = []files.Option{files.Recursive(), files.AllowEmpty(), files.MaxLine(maxRecord), files.Charset(o.text("source.charset", ""))}
 	if every := o.duration("source.monitor-interval", 0); every > 0 {
-		f.read = append(f.read, files.Monitor(every))
+		f.read, f.monitored = append(f.read, files.Monitor(every)), true
 	}
 	if pattern := o.pattern("source.path.regex-pattern"); pattern != nil {
-		f.read = append(f.read, files.Match(pattern.MatchString))
+		f.read, f.match = append(f.read, files.Match(pattern.MatchString)), pattern.MatchString
 	}
 	o.ignored("source.report-statistics")
 }
@@ -100,5 +102,5 @@ func (f *filesystem) changelog() plan.Changelog {
 }
 
 func (f *filesystem) Scan() (*plan.Scan, error) {
-	return &plan.Scan{Source: f.onError.guard(f.source), Changelog: f.changelog()}, nil
+	return &plan.Scan{Source: f.onError.guard(f.source), Filtered: f.filtered, Changelog: f.changelog()}, nil
 }

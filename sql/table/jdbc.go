@@ -22,6 +22,7 @@ type jdbcTable struct {
 	write       jdbc.Write
 	lookup      jdbc.Lookup
 	parallelism int
+	filters     bool // conditions go to the database
 	onError     onError
 }
 
@@ -31,7 +32,8 @@ func newJDBC(t *Table) (plan.Connector, error) {
 	if t.Def.PrimaryKey != nil {
 		d.key = t.Def.PrimaryKey.Columns
 	}
-	o.ignored("driver", "connection.max-retry-timeout", "scan.fetch-size", "scan.auto-commit", "filter.handling.policy", "compatible-mode")
+	o.ignored("driver", "connection.max-retry-timeout", "scan.fetch-size", "scan.auto-commit", "compatible-mode")
+	d.filters = o.oneOf("filter.handling.policy", "always", "always", "never") == "always"
 	if d.scan.Partition = o.text("scan.partition.column", ""); d.scan.Partition != "" {
 		d.scan.Parts = int(o.int("scan.partition.num", 1, 1))
 		o.required("scan.partition.lower-bound")
@@ -73,17 +75,36 @@ func fieldsOf(columns []plan.Column) ([]types.Field, error) {
 	return fields, nil
 }
 
+// source reads the rows that may pass some conditions.
+func (d *jdbcTable) source(where []jdbc.Condition) sourceMaker {
+	return d.onError.guard(func(columns []plan.Column) (connectors.Source[column.Batch], error) {
+		s := d.scan
+		s.Config, s.Key, s.Where = d.config, d.key, where
+		var err error
+		if s.Columns, err = fieldsOf(columns); err != nil {
+			return nil, err
+		}
+		return jdbc.Source(s), nil
+	})
+}
+
+// filtered is plan.Scan.Filtered.
+func (d *jdbcTable) filtered(columns []plan.Column, filter plan.Filter) (_ connectors.Source[column.Batch], by []int) {
+	var where []jdbc.Condition
+	for _, c := range filter.Comparisons() {
+		if condition, ok := jdbc.Compare(types.Field{Name: columns[c.Column].Name, Type: columns[c.Column].Type}, c.Op, c.Value); ok && d.filters {
+			where, by = append(where, condition), append(by, c.Column)
+		}
+	}
+	if source, err := d.source(where)(columns); err == nil && len(where) > 0 {
+		return source, by
+	}
+	return nil, nil
+}
+
 func (d *jdbcTable) Scan() (*plan.Scan, error) {
 	return &plan.Scan{
-		Source: d.onError.guard(func(columns []plan.Column) (connectors.Source[column.Batch], error) {
-			s := d.scan
-			s.Config, s.Key = d.config, d.key
-			var err error
-			if s.Columns, err = fieldsOf(columns); err != nil {
-				return nil, err
-			}
-			return jdbc.Source(s), nil
-		}),
+		Source: d.source(nil), Filtered: d.filtered,
 		Lookup: func(columns []plan.Column, keys []int) (plan.Lookup, error) {
 			l := d.lookup
 			l.Config, l.Keys, l.Now = d.config, keys, time.Now

@@ -1,0 +1,83 @@
+package exec
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// OpCodes are the texts that stand for ops in a column. Several texts may stand for one op, and one text for several.
+type OpCodes []OpCode
+
+// OpCode is a text and its op.
+type OpCode struct {
+	Text string
+	Op   operators.Op
+}
+
+// recoder turns ops into a column, or a column into ops.
+type recoder struct {
+	operators.Stateless
+	in     operators.Input[column.Batch]
+	out    Out
+	recode func(to, from *column.Batch)
+}
+
+// NewToChangelog returns the operator of TO_CHANGELOG: each change is inserted, with its code as the first column. Changes without a code
+// are dropped. ts are the types of the result.
+func NewToChangelog(ts []types.Type, codes OpCodes) operators.Operator {
+	var texts []string
+	return &recoder{out: Out{Form: FormOf(ts...)}, recode: func(to, from *column.Batch) {
+		texts, to.Rows = sized(texts, from.N), to.Rows[:0]
+		for _, i := range rowsOf(from) {
+			if at := slices.IndexFunc(codes, func(c OpCode) bool { return c.Op == from.Op(int(i)) }); at >= 0 {
+				texts[i], to.Rows = codes[at].Text, append(to.Rows, i)
+			}
+		}
+		to.Columns = append(append(to.Columns[:0], column.Column{Texts: texts}), from.Columns...)
+	}}
+}
+
+// NewFromChangelog returns the operator of FROM_CHANGELOG: column op says what each row does, and is taken out. An unknown code fails the
+// job. ts are the types of the result.
+func NewFromChangelog(ts []types.Type, op int, codes OpCodes) operators.Operator {
+	return &recoder{out: Out{Form: FormOf(ts...)}, recode: func(to, from *column.Batch) {
+		given := &from.Columns[op]
+		to.Ops, to.Rows = sized(to.Ops, from.N), rowsOf(from)
+		for _, i := range to.Rows {
+			at := slices.IndexFunc(codes, func(c OpCode) bool { return !given.Null(int(i)) && c.Text == given.Texts[i] })
+			if at < 0 {
+				t := types.Of(types.Varchar)
+				panic(&operators.Failed{Err: connectors.Permanent(fmt.Errorf("FROM_CHANGELOG: a row has the op code %.100s: name it in op_mapping, "+
+					"or filter such rows out in front", types.Text(t, given.Value(t, int(i)), nil)))})
+			}
+			to.Ops[i] = codes[at].Op
+		}
+		to.Columns = append(append(to.Columns[:0], from.Columns[:op]...), from.Columns[op+1:]...)
+	}}
+}
+
+// Ports implements operators.Operator.
+func (o *recoder) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *recoder) Open(*operators.Context) error {
+	next, result := o.out.Next(), &column.Batch{}
+	o.in.Record = func(b *column.Batch, t flow.Time) {
+		if len(rowsOf(b)) == 0 {
+			return
+		}
+		if o.recode(result, b); len(result.Rows) > 0 {
+			result.N = b.N
+			next(result, t)
+		}
+	}
+	return nil
+}
