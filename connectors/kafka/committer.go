@@ -74,7 +74,7 @@ func (c *committer) commit(ctx context.Context, committables [][]byte) error {
 		}
 		lost := fmt.Errorf("kafka: %d messages to topic %s are lost: transaction %s, begun at %v for checkpoint %d, was aborted before it could be "+
 			"committed, as the brokers do after its time-out (TransactionTimeout, here %v): %w. Start from a checkpoint before that one to write them again, "+
-			"or set AcceptLost to go on without them", p.messages, p.topic, p.id, time.UnixMilli(p.at).UTC().Format(time.RFC3339), p.checkpoint, c.timeout, err)
+			"or set AcceptLost ('sink.accept-lost' in SQL) to go on without them", p.messages, p.topic, p.id, time.UnixMilli(p.at).UTC().Format(time.RFC3339), p.checkpoint, c.timeout, err)
 		if !c.acceptLost {
 			return connectors.Permanent(lost)
 		}

@@ -1,6 +1,6 @@
 // Package kafka reads and writes topics of Apache Kafka, and of what speaks its protocol.
 //
-// Read in this order: cluster.go (how brokers are reached), properties.go and tuning.go (the settings of Kafka's own clients), message.go,
+// Read in this order: cluster.go (how brokers are reached), properties.go, tls.go, oauth.go and tuning.go (the settings of Kafka's own clients), message.go,
 // decode.go and encode.go (between messages and records). For sources: source.go (what is read), position.go and enumerator.go (which
 // partitions, from where to where), fetcher.go (messages from the brokers), reader.go (a Poll), lag.go (what waits), drift.go (partitions
 // that wait for others). For sinks: sink.go, writer.go (at least once), transactional.go (exactly once), author.go, committer.go, timeout.go,

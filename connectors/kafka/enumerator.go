@@ -196,7 +196,7 @@ func (e *enumerator) inRange(ctx context.Context, begin map[partition]int64, par
 		}
 		if e.scan.reset.kind == unset {
 			return connectors.Permanent(fmt.Errorf("%v is to be read from offset %d on, and ends at %d: the topic was made anew, or the offset is wrong; "+
-				"Reset says whether to go on with the earliest or the latest that is there", p, begin[p], ends[p]))
+				"Reset ('properties.auto.offset.reset' in SQL) says whether to go on with the earliest or the latest that is there", p, begin[p], ends[p]))
 		}
 		beyond = append(beyond, p)
 	}
@@ -244,7 +244,7 @@ func (e *enumerator) partitions(ctx context.Context) (map[string]int32, error) {
 	}
 	e.whole = len(missing) == 0
 	if len(missing) > 0 && e.known == nil && !e.scan.autoCreate {
-		return nil, fmt.Errorf("there is no topic %s: make it, or set AutoCreate", strings.Join(missing, ", "))
+		return nil, fmt.Errorf("there is no topic %s: make it, or set AutoCreate ('properties.allow.auto.create.topics' in SQL)", strings.Join(missing, ", "))
 	}
 	return counts, nil
 }

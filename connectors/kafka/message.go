@@ -19,6 +19,8 @@ type Message struct {
 	// Key and Value are nil when the message has none. One without a value is a tombstone: it deletes its key.
 	Key, Value []byte
 	Headers    []Header
+	// LeaderEpoch is that of the partition when the message was written; negative if the broker does not say.
+	LeaderEpoch int32
 }
 
 // Header is a name and a value beside a message. A name may be there more than once.
@@ -53,7 +55,7 @@ func (k TimeKind) String() string {
 
 // set takes over what the client has read.
 func (m *Message) set(r *kgo.Record) {
-	*m = Message{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Time: flow.MinTime, Key: r.Key, Value: r.Value}
+	*m = Message{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Time: flow.MinTime, Key: r.Key, Value: r.Value, LeaderEpoch: r.LeaderEpoch}
 	switch r.Attrs.TimestampType() {
 	case 0:
 		m.Kind = CreateTime

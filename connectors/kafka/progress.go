@@ -87,7 +87,7 @@ func (r *splitReader[T]) missing(err error) error {
 	reset := r.reader.config.Reset
 	if reset.kind == unset {
 		return connectors.Permanent(fmt.Errorf("%w: the messages from offset %d on were deleted before they were read, or the topic was made anew; "+
-			"Reset says whether to go on with the earliest or the latest that is there", err, r.state.next))
+			"Reset ('properties.auto.offset.reset' in SQL) says whether to go on with the earliest or the latest that is there", err, r.state.next))
 	}
 	r.reader.fetcher.relocate(r.lane, reset)
 	return nil

@@ -19,6 +19,8 @@ type SASL struct {
 	Password  string
 	// Token is asked for a token of OAUTHBEARER at every connection.
 	Token func(ctx context.Context) (string, error)
+	// Extensions go with the token, such as the logicalCluster of Confluent Cloud.
+	Extensions map[string]string
 }
 
 // String leaves the secret out.
@@ -34,7 +36,7 @@ func (s *SASL) mechanism() (sasl.Mechanism, error) {
 		}
 		return oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
 			token, err := s.Token(ctx)
-			return oauth.Auth{Token: token}, err
+			return oauth.Auth{Token: token, Extensions: s.Extensions}, err
 		}), nil
 	}
 	if s.User == "" || s.Password == "" {

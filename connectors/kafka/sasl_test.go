@@ -51,11 +51,14 @@ func TestClusterOf(t *testing.T) {
 	for _, c := range []struct{ key, value, want string }{
 		{"security.protocol", "TLS", `security.protocol "TLS" is none of`},
 		{"sasl.mechanism", "", `the SASL mechanism "GSSAPI" is not known`},
-		{"ssl.truststore.location", "a.jks", "only PEM can be read"},
+		{"ssl.truststore.location", "a.jks", "ssl.truststore.location: open a.jks"},
+		{"ssl.truststore.location", "testdata/trust.jks", "ssl.truststore.password is wrong"},
+		{"ssl.keystore.location", "testdata/key.p12", "ssl.keystore.password is wrong"},
+		{"sasl.mechanism", "OAUTHBEARER", "needs sasl.oauthbearer.token.endpoint.url"},
 		{"ssl.truststore.certificates", "nothing", "no certificate in PEM"},
 		{"ssl.keystore.certificate.chain", "nothing", "ssl.keystore:"},
 	} {
-		p := map[string]string{"bootstrap.servers": "a:1, b:2", "security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "sasl.jaas.config": "x username=u password='p';"}
+		p := map[string]string{"bootstrap.servers": "a:1, SASL_SSL://b:2", "security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "sasl.jaas.config": "x username=u password='p';"}
 		if got, err := kafka.ClusterOf(p); err != nil || !slices.Equal(got.Brokers, []string{"a:1", "b:2"}) || got.TLS == nil || got.SASL.Password != "p" {
 			t.Errorf("%+v, %v", got, err)
 		}

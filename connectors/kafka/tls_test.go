@@ -116,3 +116,35 @@ func TestClientCertificate(t *testing.T) {
 	cluster.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key}}}
 	refused("a broker that is not trusted", "certificate signed by unknown authority")
 }
+
+// Stores that Java's keytool has written: testdata/stores.sh. Their certificate is for another host.
+func TestJavaStores(t *testing.T) {
+	for _, kind := range []string{"jks", "p12"} {
+		properties := map[string]string{
+			"security.protocol": "SSL", "ssl.truststore.location": "testdata/trust." + kind, "ssl.truststore.password": "changeit",
+			"ssl.keystore.location": "testdata/key." + kind, "ssl.keystore.password": "changeit", "ssl.key.password": "another",
+		}
+		cluster := func() kafka.Cluster {
+			c, err := kafka.ClusterOf(properties)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return c
+		}
+		own := cluster().TLS
+		b, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.AllowAutoTopicCreation(),
+			kfake.TLS(&tls.Config{Certificates: own.Certificates, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: own.RootCAs}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(b.Close)
+		properties["bootstrap.servers"] = b.ListenAddrs()[0]
+		_, err = tls.Dial("tcp", b.ListenAddrs()[0], own)
+		says(t, err, "127.0.0.1")
+		properties["ssl.endpoint.identification.algorithm"] = ""
+		write(t, cluster(), "in", "a")
+		delete(properties, "ssl.truststore.location")
+		_, err = tls.Dial("tcp", b.ListenAddrs()[0], cluster().TLS)
+		says(t, err, "x509")
+	}
+}

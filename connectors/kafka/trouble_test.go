@@ -10,6 +10,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -212,6 +214,49 @@ func testToken(t *testing.T, s *apache) {
 	}
 	_, err := connectortest.Splits(with(time.Unix(2, 0)))
 	says(t, err, "oauth", "invalid_token")
+	testTokenProperties(t, s)
+}
+
+// testTokenProperties gets tokens in the three ways of Kafka's own clients. The identity provider is a fake.
+func testTokenProperties(t *testing.T, s *apache) {
+	logIn := func(endpoint, jaas string) (kafka.Cluster, error) {
+		c, err := kafka.ClusterOf(map[string]string{
+			"bootstrap.servers": s.withTokens, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER",
+			"sasl.oauthbearer.token.endpoint.url": endpoint, "sasl.jaas.config": "a.OAuthBearerLoginModule required " + jaas + ";",
+		})
+		if err == nil {
+			_, err = connectortest.Splits(textsOf(c, "in", kafka.Latest()))
+		}
+		return c, err
+	}
+	c, err := logIn("", `unsecuredLoginStringClaim_sub="ann"`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	token, _ := c.SASL.Token(t.Context())
+	file := filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(file, []byte(token+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := logIn("file://"+file, ""); err != nil {
+		t.Error(err)
+	}
+	var issued atomic.Int32
+	fakeProvider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if id, secret, _ := r.BasicAuth(); id+secret+r.FormValue("scope") != "annrightread" {
+			http.Error(w, `{"error":"invalid_client"}`, http.StatusUnauthorized)
+			return
+		}
+		issued.Add(1)
+		fmt.Fprintf(w, `{"access_token":%q,"expires_in":3600}`, token)
+	}))
+	defer fakeProvider.Close()
+	if _, err := logIn(fakeProvider.URL, `clientId="ann" clientSecret="right" scope="read" extension_pool="p"`); err != nil || issued.Load() != 1 {
+		t.Errorf("%d tokens: %v", issued.Load(), err)
+	}
+	_, err = logIn(fakeProvider.URL, `clientId="ann" clientSecret="wrong"`)
+	says(t, err, "gives client ann no token", "invalid_client")
 }
 
 // Messages wait for a registry that is away. They are no rejects.

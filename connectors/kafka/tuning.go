@@ -16,6 +16,7 @@ import (
 // tuning is what the settings of Kafka's own clients ask of ours.
 type tuning struct {
 	all, reading, writing []kgo.Opt
+	giveUp                time.Duration
 	// ignored are settings without an equal.
 	ignored []string
 }
@@ -32,6 +33,8 @@ var tunings = map[string]func(t *tuning, value string) error{
 	"max.partition.fetch.bytes":          size(func(t *tuning, n int32) { t.reading = append(t.reading, kgo.FetchMaxPartitionBytes(n)) }),
 	"max.request.size":                   size(func(t *tuning, n int32) { t.writing = append(t.writing, kgo.ProducerBatchMaxBytes(n)) }),
 	"linger.ms":                          millis(func(t *tuning, d time.Duration) { t.writing = append(t.writing, kgo.ProducerLinger(d)) }),
+	"default.api.timeout.ms":             millis(patience),
+	"delivery.timeout.ms":                millis(patience),
 	"acks":                               acks,
 	"compression.type":                   compression,
 }
@@ -41,6 +44,8 @@ var tunings = map[string]func(t *tuning, value string) error{
 var elsewhere = []string{
 	"bootstrap.servers", "client.id", "security.protocol", "sasl.mechanism", "sasl.jaas.config", "ssl.truststore.location", "ssl.truststore.type",
 	"ssl.truststore.certificates", "ssl.keystore.location", "ssl.keystore.type", "ssl.keystore.certificate.chain", "ssl.keystore.key",
+	"ssl.truststore.password", "ssl.keystore.password", "ssl.key.password", "ssl.endpoint.identification.algorithm", tokenEndpoint,
+	"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.scope",
 	"group.id", "auto.offset.reset", "isolation.level", "transaction.timeout.ms", "partition.discovery.interval.ms", "allow.auto.create.topics",
 	"enable.auto.commit", "enable.idempotence", "key.deserializer", "value.deserializer", "key.serializer", "value.serializer",
 }
@@ -97,6 +102,8 @@ func size(set func(t *tuning, n int32)) func(*tuning, string) error {
 		return nil
 	}
 }
+
+func patience(t *tuning, d time.Duration) { t.giveUp = max(t.giveUp, d) }
 
 func acks(t *tuning, v string) error {
 	switch v {
