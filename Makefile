@@ -49,10 +49,18 @@ test-all: bin/s3server bin/kafka databases ## every test, run afresh, with a rea
 	cd testservers && go vet ./...
 	cd ownnode && go vet . && $(BUILD) -o ../bin/ownnode . && ../bin/ownnode try temperatures --kill-after 5s --param readings=1000000 --param output=$$(mktemp -d)
 
-.PHONY: test-formats bench-connectors
+.PHONY: test-formats test-services bench-connectors
 test-formats: ## Parquet and Avro files of Weir are read by pyarrow and fastavro, which are installed in bin/python
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'pyarrow>=20' fastavro cramjam
 	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python go test -count=1 ./connectors/files ./sql/table -run ReadByOthers
+
+bin/registry: testservers/registry/pom.xml
+	mvn -q -B -f $< dependency:unpack-dependencies -DoutputDirectory=$(CURDIR)/$@ -Dmdep.overWriteReleases -DmarkersDirectory=$(CURDIR)/$@
+	touch $@
+
+test-services: bin/registry ## connectors against Apicurio's schema registry, with Confluent's client from PyPI. Needs Maven and Java 17
+	python3 -m venv bin/python && bin/python/bin/pip install -q 'confluent-kafka[avro]'
+	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python WEIR_TEST_REGISTRY_JARS=$(CURDIR)/bin/registry go test -count=1 ./connectors/format/avro -run Real
 
 bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"
 	go run ./bench/connectors $(BENCHARGS)

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"encoding/json"
 	"reflect"
 	"unsafe"
 
@@ -33,14 +34,14 @@ func parquetSource[T any](path string, t reflect.Type, set func(v *T, row unsafe
 			if err != nil {
 				return nil, err
 			}
-			return parquetFile[T]{p, tests, set}, nil
+			return parquetFile[T]{p, t, tests, set}, nil
 		}}, err
 	}, opts)
 }
 
 // ParquetSink writes records to Parquet files, whose columns are the fields of T, a struct, by their `parquet:"name"` tags.
 // Such a file cannot be written on, so there is one for each subtask and checkpoint. Compress takes snappy, which is the
-// default, zstd, gzip or none. Otherwise it is as JSONSink.
+// default, zstd, gzip, lz4 or none. Otherwise it is as JSONSink.
 func ParquetSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, "parquet", func(o *sinkOptions) (encoder[T], error) {
 		_, err := parquet.NewWriter[T](o.compression)
@@ -57,6 +58,7 @@ func ParquetSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 // parquetFile makes a file of package parquet a container. Positions are rows.
 type parquetFile[T any] struct {
 	*parquet.File
+	row   reflect.Type
 	tests format.Tests
 	set   func(v *T, row unsafe.Pointer)
 }
@@ -80,6 +82,9 @@ func (p parquetFile[T]) next(v *T) error {
 	row, err := p.Next()
 	if err == nil {
 		p.set(v, row)
+	} else if row != nil {
+		data, _ := json.Marshal(reflect.NewAt(p.row, row).Interface()) // as far as it can be shown
+		return &badRecord{data, err}
 	}
 	return err
 }

@@ -37,7 +37,7 @@ func TestParquetOfOthers(t *testing.T) {
 		}
 		want = append(want, s)
 	}
-	for name, groups := range map[string]int{"snappy": 3, "zstd": 3, "old": 3, "nanos": 3, "int96": 1} {
+	for name, groups := range map[string]int{"snappy": 3, "zstd": 3, "lz4": 3, "old": 3, "nanos": 3, "int96": 1} {
 		got := connectortest.VerifySource(t, Parquet[parquetSale]("testdata/sales-"+name+".parquet"), want)
 		if len(got.Rejects) > 0 || len(got.Splits) != groups {
 			t.Errorf("%s: splits %q, rejects %+v", name, got.Splits, got.Rejects)
@@ -48,7 +48,6 @@ func TestParquetOfOthers(t *testing.T) {
 		Parquet[struct{ Name, City string }]("testdata/sales-old.parquet").Check():   `no column "City", only ["id"`,
 		Parquet[struct{ Name []string }]("testdata/sales-old.parquet").Check():       "column name is no list",
 		Parquet[struct{ Tags map[string]int }]("testdata/sales-old.parquet").Check(): "column tags is no map",
-		Parquet[parquetSale]("testdata/sales-lz4.parquet").Check():                   "compressed with LZ4",
 		Parquet[parquetSale]("testdata/sales-null.avro").Check():                     "no whole Parquet file",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {

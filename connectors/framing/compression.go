@@ -133,6 +133,21 @@ func (c Compression) decompress(r io.Reader) (io.Reader, error) {
 	return r, nil
 }
 
+// Decompress returns the bytes that data has in it. More than limit of them are an error.
+func (c Compression) Decompress(data []byte, limit int64) ([]byte, error) {
+	r, err := c.decompress(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	if closer, ok := r.(io.Closer); ok {
+		defer closer.Close()
+	}
+	if data, err = io.ReadAll(io.LimitReader(r, limit+1)); int64(len(data)) > limit {
+		return nil, fmt.Errorf("%v data of more than %d bytes", c, limit)
+	}
+	return data, err
+}
+
 // gzipFile reads the members of a gzip file, and the zeros behind the last one that tapes and block devices leave.
 type gzipFile struct {
 	in *bufio.Reader
@@ -194,6 +209,8 @@ func (c Compression) Compress(w io.Writer) (io.WriteCloser, error) {
 		return lz4.NewWriter(w), nil
 	case Snappy:
 		return s2.NewWriter(w, s2.WriterSnappyCompat(), s2.WriterConcurrency(1)), nil
+	case XZ:
+		return xz.WriterConfig{DictCap: 1 << 20}.NewWriter(w) // no writer compresses more at once
 	case Plain:
 		return passOn{w}, nil
 	}

@@ -21,17 +21,40 @@ func Avro() *Format {
 	of := func(schema string) format.Format[map[string]any] {
 		return avro.Messages[map[string]any](avro.Schema(schema))
 	}
-	return avroOf("avro", of, of)
+	return avroOf("avro", func(s string) (avroDecoder, error) { return of(s).Decoder() }, func(s string) (avroEncoder, error) { return of(s).Encoder() })
 }
 
 // Registered is a datum behind the header of Confluent's serializers. Each message is read with its own schema. Rows are written
-// with the given one, or with that of the columns if it is "".
+// with the given one, or with that of the columns if it is "". The given one's defaults and aliases apply to what is read.
 func Registered(r avro.Registry, subject, given string) *Format {
-	return avroOf("avro-confluent", func(string) format.Format[map[string]any] {
-		return avro.Registered[map[string]any](r, subject) // fields are found by their names, whatever the records are called
-	}, func(schema string) format.Format[map[string]any] {
-		return avro.Registered[map[string]any](r, subject, avro.Schema(cmp.Or(given, schema)))
-	})
+	return avroOf("avro-confluent", func(string) (avroDecoder, error) {
+		byName, err := avro.Registered[map[string]any](r, subject).Decoder()
+		if err != nil || given == "" {
+			return byName, err
+		}
+		resolved, err := avro.Registered[map[string]any](r, subject, avro.Schema(given)).Decoder()
+		return func(data []byte, record *map[string]any) (bool, error) {
+			if ok, err := resolved(data, record); err == nil || format.IsUnavailable(err) {
+				return ok, err
+			}
+			clear(*record)
+			return byName(data, record) // whatever the records are called
+		}, err
+	}, func(schema string) (avroEncoder, error) { return registeredEncoder(r, subject, schema, given) })
+}
+
+type (
+	avroDecoder = format.Decoder[map[string]any]
+	avroEncoder = format.Encoder[map[string]any]
+)
+
+// registeredEncoder writes the values of the columns' schema with the given one.
+func registeredEncoder(r avro.Registry, subject, columns, given string) (avroEncoder, error) {
+	given = cmp.Or(given, columns)
+	if err := avro.SameUnits(columns, given); err != nil {
+		return nil, fmt.Errorf("the columns do not fit the option 'schema': %w\ncolumns: %.1000s\noption: %.1000s", err, columns, given)
+	}
+	return avro.Registered[map[string]any](r, subject, avro.Schema(given)).Encoder()
 }
 
 // RegisteredChanges is the changelog of Debezium as Confluent's serializers write it.
@@ -42,7 +65,7 @@ func RegisteredChanges(r avro.Registry, subject, given string) *Format {
 		if err != nil {
 			return nil, err
 		}
-		encode, err := avro.Registered[map[string]any](r, subject, avro.Schema(cmp.Or(given, schema))).Encoder()
+		encode, err := registeredEncoder(r, subject, schema, given)
 		return func(buf []byte, b *column.Batch, i int) ([]byte, error) {
 			record, err := recordOf(s.Fields, b, i)
 			if err != nil {
@@ -99,7 +122,7 @@ func addChange(to *Rows, columns []types.Field, record map[string]any) error {
 	return fmt.Errorf("the message has the op %q: it is no change of Debezium's", op)
 }
 
-func avroOf(name string, reads, writes func(schema string) format.Format[map[string]any]) *Format {
+func avroOf(name string, reads func(schema string) (avroDecoder, error), writes func(schema string) (avroEncoder, error)) *Format {
 	return &Format{
 		Name: name,
 		Decoder: func(s Schema) (Decoder, error) {
@@ -108,7 +131,7 @@ func avroOf(name string, reads, writes func(schema string) format.Format[map[str
 			if err != nil {
 				return nil, err
 			}
-			decode, err := reads(schema).Decoder()
+			decode, err := reads(schema)
 			return func(data []byte, to *Rows) error {
 				record := map[string]any{}
 				ok, err := decode(data, &record)
@@ -125,7 +148,7 @@ func avroOf(name string, reads, writes func(schema string) format.Format[map[str
 			if err != nil {
 				return nil, err
 			}
-			encode, err := writes(schema).Encoder()
+			encode, err := writes(schema)
 			return func(buf []byte, b *column.Batch, i int) ([]byte, error) {
 				record, err := recordOf(columns, b, i)
 				if err != nil {
@@ -139,7 +162,11 @@ func avroOf(name string, reads, writes func(schema string) format.Format[map[str
 
 func setRecord(to *Rows, columns []types.Field, record map[string]any) error {
 	for i, c := range columns {
-		v, err := fromAvro(c.Type, record[c.Name])
+		field, there := record[c.Name]
+		v, err := fromAvro(c.Type, field)
+		if !there && c.Type.NotNull {
+			err = fmt.Errorf("the table wants %s, and the schema of the data has only %.500s", c.Type, fmt.Sprint(sortedKeys(record)))
+		}
 		if err != nil {
 			to.Undo(to.Len() - 1)
 			return fmt.Errorf("field %q: %w", c.Name, err)
@@ -268,11 +295,11 @@ func fromAvro(t types.Type, v any) (types.Value, error) {
 	case bool:
 		return x, nil
 	case int:
-		return avroInt(t, int64(x)), nil
+		return avroInt(t, int64(x))
 	case int32:
-		return avroInt(t, int64(x)), nil
+		return avroInt(t, int64(x))
 	case int64:
-		return avroInt(t, x), nil
+		return avroInt(t, x)
 	case time.Time:
 		if t.Kind == types.Date {
 			return floorDays(x), nil
@@ -280,22 +307,27 @@ func fromAvro(t types.Type, v any) (types.Value, error) {
 		if t.Kind == types.BigInt {
 			return x.UnixMilli(), nil
 		}
-		return t.OfStd(x), nil
+		return OfTime(t, x)
 	case time.Duration:
 		return int64(x), nil
 	case *big.Rat:
-		return avroRat(t, x), nil
+		return avroRat(t, x)
 	case big.Rat:
-		return avroRat(t, &x), nil
+		return avroRat(t, &x)
 	case json.Number:
-		return avroText(t, string(x)), nil
+		return OfText(t, string(x))
 	case float32:
-		return float64(x), nil
+		return OfFloat(t, float64(x))
 	case float64:
-		return x, nil
+		return OfFloat(t, x)
+	case [16]byte: // a UUID
+		if t.IsBytes() {
+			return string(x[:]), nil
+		}
+		return OfText(t, fmt.Sprintf("%x-%x-%x-%x-%x", x[:4], x[4:6], x[6:8], x[8:10], x[10:]))
 	case string:
 		if !t.IsText() && !t.IsBytes() {
-			return avroText(t, x), nil
+			return OfText(t, x)
 		}
 		return x, nil
 	case []byte:
@@ -339,7 +371,7 @@ func avroFits(t types.Type, v any) bool {
 		}
 		return t.IsNumber() || t.IsTemporal() || t.IsText()
 	case float32, float64:
-		return t.IsFloating()
+		return t.IsFloating() || t.Kind == types.Decimal
 	case time.Time:
 		return t.Kind == types.Date || t.IsTimestamp() || t.Kind == types.BigInt
 	case time.Duration:
@@ -359,18 +391,18 @@ func avroFits(t types.Type, v any) bool {
 	return true
 }
 
-func avroInt(t types.Type, v int64) types.Value {
+func avroInt(t types.Type, v int64) (types.Value, error) {
 	switch {
 	case t.Kind == types.Time:
-		return v * 1_000_000
+		return v * 1_000_000, nil
 	case t.IsTimestamp() && t.Precision <= 3:
-		return t.OfMillis(v)
+		return t.OfMillis(v), nil
 	case t.IsFloating():
-		return float64(v)
+		return OfFloat(t, float64(v))
 	case t.Kind == types.Decimal, t.IsText():
-		return avroText(t, strconv.FormatInt(v, 10))
+		return OfText(t, strconv.FormatInt(v, 10))
 	}
-	return v
+	return v, nil
 }
 
 func floorDays(t time.Time) int64 {
@@ -379,15 +411,9 @@ func floorDays(t time.Time) int64 {
 	return (s - ((s%day)+day)%day) / day
 }
 
-func avroRat(t types.Type, r *big.Rat) types.Value {
+func avroRat(t types.Type, r *big.Rat) (types.Value, error) {
 	digits, _ := r.FloatPrec()
-	return avroText(t, r.FloatString(digits))
-}
-
-// avroText reads what has come as a text; null if it does not fit.
-func avroText(t types.Type, s string) types.Value {
-	v, _ := ParseText(t, s)
-	return v
+	return OfText(t, r.FloatString(digits))
 }
 
 func avroDecimal(t types.Type, b []byte) (types.Value, error) {
@@ -397,7 +423,7 @@ func avroDecimal(t types.Type, b []byte) (types.Value, error) {
 	}
 	x, ok := types.OfBig(n, t.Precision)
 	if !ok {
-		return nil, nil // as everywhere, a DECIMAL that overflows is null
+		return nil, fmt.Errorf("the number has more digits than %s", t.Nullable())
 	}
 	return x, nil
 }

@@ -68,3 +68,16 @@ func TestRegisteredChanges(t *testing.T) {
 		t.Error(rows, err)
 	}
 }
+
+func TestGivenSchema(t *testing.T) {
+	r := registry(t, `{"type":"record","name":"R","fields":[{"name":"old","type":"int"}]}`)
+	f := Registered(r, "s", `{"type":"record","name":"R","fields":[{"name":"n","aliases":["old"],"type":"int"},
+		{"name":"ts","type":{"type":"long","logicalType":"timestamp-micros"},"default":1000}]}`)
+	s := schemaOf(t, "n INT, ts TIMESTAMP(3)")
+	if rows, err := read(t, f, s, "\x00\x00\x00\x00\x07\x02"); fmt.Sprint(rows) != "[+I 1|1970-01-01 00:00:00.001]" {
+		t.Error(rows, err)
+	}
+	if _, err := f.Encoder(s); err == nil || !strings.Contains(err.Error(), "field ts: timestamp-millis is not timestamp-micros") {
+		t.Error(err)
+	}
+}

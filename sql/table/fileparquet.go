@@ -1,6 +1,8 @@
 package table
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"strconv"
@@ -15,10 +17,10 @@ import (
 
 // parquetFields are the types of the fields by which package parquet reads columns. Pointers are nil for null.
 var parquetFields = map[types.Kind]reflect.Type{
-	types.Boolean: reflect.TypeFor[*bool](), types.TinyInt: reflect.TypeFor[*int32](), types.SmallInt: reflect.TypeFor[*int32](), types.Int: reflect.TypeFor[*int32](),
+	types.Boolean: reflect.TypeFor[*bool](), types.TinyInt: reflect.TypeFor[*int8](), types.SmallInt: reflect.TypeFor[*int16](), types.Int: reflect.TypeFor[*int32](),
 	types.BigInt: reflect.TypeFor[*int64](), types.Float: reflect.TypeFor[*float32](), types.Double: reflect.TypeFor[*float64](),
 	types.Char: reflect.TypeFor[*string](), types.Varchar: reflect.TypeFor[*string](), types.Binary: reflect.TypeFor[[]byte](), types.Varbinary: reflect.TypeFor[[]byte](),
-	types.Date: reflect.TypeFor[*int32](), types.Timestamp: reflect.TypeFor[*time.Time](), types.TimestampLtz: reflect.TypeFor[*time.Time](), types.Decimal: reflect.TypeFor[*string](),
+	types.Date: reflect.TypeFor[*int32](), types.Timestamp: reflect.TypeFor[*time.Time](), types.TimestampLtz: reflect.TypeFor[*time.Time](), types.Decimal: reflect.TypeFor[*json.Number](),
 	types.Time: reflect.TypeFor[*time.Duration](),
 }
 
@@ -69,7 +71,11 @@ func (s *fileSource) parquetRecords(_ connectors.ReaderContext, rows *formats.Ro
 	return files.ParquetOf(s.path, parquetRow(s.wanted), s.read...), func(record *reflect.Value) error {
 		rows.Begin(operators.Insert)
 		for c := range s.wanted {
-			rows.SetValue(c, fromParquet(s.wanted[c].Type, record.Field(c)))
+			var unfit error
+			if rows.SetValue(c, fromParquet(s.wanted[c].Type, record.Field(c), &unfit)); unfit != nil {
+				rows.Undo(rows.Len() - 1)
+				return fmt.Errorf("column %s: %w", s.wanted[c].Name, unfit)
+			}
 		}
 		return nil
 	}, nil
@@ -83,7 +89,8 @@ func asMap(t types.Type) types.Type {
 	return types.Type{Kind: types.Map, Key: t.Elem, Elem: &types.Type{Kind: types.Int}}
 }
 
-func fromParquet(t types.Type, v reflect.Value) types.Value {
+// fromParquet sets *unfit if t cannot hold the value, or a part of it.
+func fromParquet(t types.Type, v reflect.Value, unfit *error) (out types.Value) {
 	if v.IsNil() {
 		return nil
 	}
@@ -95,38 +102,35 @@ func fromParquet(t types.Type, v reflect.Value) types.Value {
 	case types.Array:
 		list := make([]types.Value, of.Len())
 		for i := range list {
-			list[i] = fromParquet(*t.Elem, of.Index(i))
+			list[i] = fromParquet(*t.Elem, of.Index(i), unfit)
 		}
 		return list
 	case types.Map:
 		entries := make([]types.Entry, of.Len())
 		for i := range entries {
-			entries[i] = types.Entry{Key: fromParquet(*t.Key, of.Index(i).Field(0)), Value: fromParquet(*t.Elem, of.Index(i).Field(1))}
+			entries[i] = types.Entry{Key: fromParquet(*t.Key, of.Index(i).Field(0), unfit), Value: fromParquet(*t.Elem, of.Index(i).Field(1), unfit)}
 		}
 		return entries
 	case types.Row:
 		row := make([]types.Value, of.NumField())
 		for i := range row {
-			row[i] = fromParquet(t.Fields[i].Type, of.Field(i))
+			row[i] = fromParquet(t.Fields[i].Type, of.Field(i), unfit)
 		}
 		return row
 	}
-	switch x := v.Elem().Interface().(type) {
-	case int32:
-		return int64(x)
-	case time.Duration:
-		return int64(x)
-	case float32:
-		return float64(x)
-	case time.Time:
-		return t.OfStd(x)
-	case string:
-		if t.Kind == types.Decimal {
-			d, _ := formats.ParseText(t, x)
-			return d
-		}
-		return x
+	var err error
+	switch of := v.Elem(); {
+	case of.CanInt():
+		return of.Int()
+	case of.CanFloat():
+		return of.Float()
+	case t.IsTimestamp():
+		out, err = formats.OfTime(t, *v.Interface().(*time.Time))
+	case t.Kind == types.Decimal:
+		out, err = formats.OfText(t, of.String())
 	default:
-		return x
+		return of.Interface()
 	}
+	*unfit = cmp.Or(*unfit, err)
+	return out
 }

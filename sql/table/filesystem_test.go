@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -35,9 +36,11 @@ func sinkOf(t testing.TB, create string, lines ...string) (connectors.Sink[colum
 		t.Fatal(err)
 	}
 	var w plan.Write
-	fields := (&Table{Def: def}).physical()
-	for _, f := range fields {
-		w.Columns = append(w.Columns, plan.Column{Name: f.Name, Type: f.Type})
+	var fields []types.Field
+	for _, f := range def.Columns {
+		if !f.Virtual {
+			fields, w.Columns = append(fields, types.Field{Name: f.Name, Type: f.Type}), append(w.Columns, plan.Column{Name: f.Name, Type: f.Type, Metadata: f.MetadataKey})
+		}
 	}
 	sink, err := c.Write(w)
 	rows := formats.NewRows(typesOf(fields))
@@ -69,7 +72,8 @@ func TestNestedRowsInPartitions(t *testing.T) {
 	expected := rowsOf(t, fileTable(nestedColumns, fileWith(t, strings.Join(nestedRows, "\n")), "'format' = 'json'"))
 	for name, dir := range map[string]func(testing.TB) string{"disk": testing.TB.TempDir, "s3": s3test.Dir} {
 		t.Run(name, func(t *testing.T) {
-			for _, options := range []string{"'parquet'", "'parquet', 'parquet.compression' = 'ZSTD'", "'avro'", "'json', 'sink.compression' = 'gzip'"} {
+			for _, options := range []string{"'parquet'", "'parquet', 'parquet.compression' = 'ZSTD'", "'parquet', 'parquet.compression' = 'LZ4_RAW'",
+				"'avro'", "'avro', 'avro.codec' = 'xz'", "'json', 'sink.compression' = 'gzip'"} {
 				at := dir(t)
 				create := fileTable(nestedColumns+" PARTITIONED BY (p)", at, "'sink.partition-commit.policy.kind' = 'success-file', 'format' = "+options)
 				want(t, rowsOf(t, create))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/connectors/format/avro"
+	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/sql/formats"
 )
 
@@ -129,11 +130,22 @@ func (t *Table) registry(p string) (avro.Registry, string) {
 		part = "-key"
 	}
 	subject := o.text(p+"subject", o.text(p+"schema-registry.subject", o.values["topic"]+part))
-	if info := o.text(p+"basic-auth.user-info", ""); info != "" {
+	properties := o.below(p + "properties.") // those of Confluent's client
+	if info := o.text(p+"basic-auth.user-info", properties["basic.auth.user.info"]); info != "" {
 		r.User, r.Password, _ = strings.Cut(info, ":")
 	}
-	r.Token = o.text(p+"bearer-auth.token", "")
+	r.Token = o.text(p+"bearer-auth.token", properties["bearer.auth.token"])
+	r.LookUp = !o.bool(p+"auto.register.schemas", o.bool(p+"properties.auto.register.schemas", true))
 	o.ignored(p+"basic-auth.credentials-source", p+"bearer-auth.credentials-source")
-	o.below(p + "properties.")
+	ssl := o.below(p + "properties.schema.registry.")
+	for key, value := range o.below(p + "ssl.") {
+		ssl["ssl."+key] = value
+	}
+	if len(ssl) > 0 {
+		var err error
+		if r.Client, err = kafka.HTTPClientOf(ssl); err != nil {
+			o.fail("'%sssl.*': %v", p, err)
+		}
+	}
 	return r, subject
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"reflect"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -86,8 +87,7 @@ func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (con
 			return
 		}
 		if err := r.add(v); err != nil {
-			data, _ := json.Marshal(v) // as far as it can be shown
-			failed = r.ctx.RejectWhole(connectors.Reject{Source: s.id, Reason: err.Error()}, data)
+			failed = r.ctx.RejectWhole(connectors.Reject{Source: s.id, Reason: err.Error()}, shown(v))
 		}
 	})
 	if err = cmp.Or(failed, err); err != nil || r.rows.Len() == 0 {
@@ -99,6 +99,15 @@ func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (con
 	}
 	emit(&b, flow.MinTime)
 	return status, next, nil
+}
+
+// shown is a record as JSON, as far as it can be shown.
+func shown(record any) []byte {
+	if v, ok := record.(*reflect.Value); ok {
+		record = v.Interface()
+	}
+	data, _ := json.Marshal(record)
+	return data
 }
 
 func typesOf(fields []types.Field) []types.Type {

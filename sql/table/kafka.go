@@ -3,6 +3,7 @@ package table
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,9 @@ type kafkaTable struct {
 	cluster     kafka.Cluster
 	topics      []string
 	pattern     string
+	matches     *regexp.Regexp // of pattern
+	autoCreate  bool
+	zone        *time.Location
 	key, value  *formats.Format // key is nil for none
 	fields      []types.Field
 	keyFields   []int  // of fields, which the key holds
@@ -43,6 +47,7 @@ type kafkaTable struct {
 	upserts     bool
 	exactlyOnce bool
 	prefix      string
+	acceptLost  bool
 	group       string
 	parallelism int
 	partitioner string
@@ -51,17 +56,17 @@ type kafkaTable struct {
 
 func newKafka(t *Table, upserts bool) (plan.Connector, error) {
 	o := t.opts
-	k := &kafkaTable{upserts: upserts, fields: t.physical(), from: kafka.Committed("", kafka.Earliest())}
+	k := &kafkaTable{upserts: upserts, zone: t.Env.Zone, fields: t.physical(), from: kafka.Committed("", kafka.Earliest())}
 	k.topics = list(o.text("topic", ""), ";")
-	if !upserts {
-		k.pattern = o.text("topic-pattern", "")
-	}
+	k.pattern, k.matches = o.text("topic-pattern", ""), o.pattern("topic-pattern")
 	if len(k.topics) == 0 && k.pattern == "" {
 		o.required("topic")
 	}
 	k.parallelism = int(o.int("sink.parallelism", 0, 1))
 	k.exactlyOnce = o.oneOf("sink.delivery-guarantee", o.text("sink.semantic", "at-least-once"), "at-least-once", "exactly-once", "none") == "exactly-once"
-	k.prefix = o.text("sink.transactional-id-prefix", "")
+	if prefix, lost := o.text("sink.transactional-id-prefix", ""), o.bool("sink.accept-lost", false); k.exactlyOnce {
+		k.prefix, k.acceptLost = prefix, lost
+	}
 	k.discovery = o.duration("scan.topic-partition-discovery.interval", 0)
 	k.partitioner = o.oneOf("sink.partitioner", "default", "default", "fixed", "round-robin")
 	o.ignored("sink.buffer-flush.max-rows", "sink.buffer-flush.interval", "scan.parallelism", "sink.transaction-naming-strategy")
@@ -92,7 +97,7 @@ func (k *kafkaTable) connection(t *Table) {
 	o := t.opts
 	o.required("properties.bootstrap.servers")
 	properties := o.below("properties.")
-	k.group = properties["group.id"]
+	k.group, k.autoCreate = properties["group.id"], o.bool("properties.allow.auto.create.topics", false)
 	var err error
 	if k.cluster, err = kafka.ClusterOf(properties); err != nil {
 		o.fail("'properties.*': %v", err)
@@ -192,6 +197,7 @@ func (k *kafkaTable) bounds(t *Table) error {
 			}
 			return kafka.Committed(group, reset), nil
 		case "timestamp":
+			o.required(prefix + ".timestamp-millis")
 			return kafka.At(time.UnixMilli(o.int(prefix+".timestamp-millis", 0, 0))), nil
 		case "specific-offsets":
 			offsets, err := offsetsOf(o.required(prefix + ".specific-offsets"))
@@ -231,9 +237,6 @@ func offsetsOf(s string) (map[int32]int64, error) {
 	return all, nil
 }
 
-// kafkaMetadata are the metadata columns of messages, but for those that begin with "value.".
-var kafkaMetadata = []string{"topic", "partition", "headers", "leader-epoch", "offset", "timestamp", "timestamp-type"}
-
 // messageReader turns messages into rows. The columns of the value, then those of the key, are decoded to rows of their own,
 // which are put together.
 type messageReader struct {
@@ -241,8 +244,8 @@ type messageReader struct {
 	columns            []plan.Column
 	key, value         formats.Decoder
 	keyRows, valueRows *formats.Rows
-	keyTo, valueTo     []int                            // the columns that the formats' are
-	envelope           []func(value []byte) types.Value // by column, for the metadata of the format
+	keyTo, valueTo     []int            // the columns that the formats' are
+	metadata           []metadataReader // by column; nil for physical ones
 }
 
 func (k *kafkaTable) Scan() (*plan.Scan, error) {
@@ -283,15 +286,12 @@ func (k *kafkaTable) source(columns []plan.Column) (connectors.Source[column.Bat
 	ts := make([]types.Type, len(columns))
 	for i, c := range columns {
 		ts[i] = c.Type
-		if c.Metadata != "" && !strings.HasPrefix(c.Metadata, "value.") && !slices.Contains(kafkaMetadata, c.Metadata) {
-			return nil, fmt.Errorf("column %s: messages have no metadata '%s'; there are %s", c.Name, c.Metadata, strings.Join(kafkaMetadata, ", "))
-		}
 	}
 	g := &gathered[string]{types: ts, start: func(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[string], func(*string) error, error) {
 		r, err := k.reader(columns)
 		return kafka.Source(kafka.SourceConfig[string]{
 			Cluster: k.cluster, Topics: k.topics, Pattern: k.pattern, From: k.from, To: k.to, Discovery: k.discovery, Group: k.group,
-			Reset: k.reset, Uncommitted: k.uncommitted, MaxDrift: k.maxDrift, DriftGroup: k.driftGroup,
+			AutoCreate: k.autoCreate, Reset: k.reset, Uncommitted: k.uncommitted, MaxDrift: k.maxDrift, DriftGroup: k.driftGroup,
 			Decode: func(m *kafka.Message, parent *string) error { *parent = m.TraceParent(); return r.add(m, rows) },
 		}), nil, err
 	}}
@@ -300,18 +300,16 @@ func (k *kafkaTable) source(columns []plan.Column) (connectors.Source[column.Bat
 }
 
 func (k *kafkaTable) reader(columns []plan.Column) (*messageReader, error) {
-	r := &messageReader{table: k, columns: columns, envelope: make([]func([]byte) types.Value, len(columns))}
+	r := &messageReader{table: k, columns: columns, metadata: make([]metadataReader, len(columns))}
 	keyFields, valueFields := k.parts()
 	keySchema, valueSchema := formats.Schema{Fields: keyFields, Wanted: []int{}}, formats.Schema{Fields: valueFields, Wanted: []int{}}
 	var keyTypes, valueTypes []types.Type
 	for i, c := range columns {
-		if key, ok := strings.CutPrefix(c.Metadata, "value."); ok {
+		if c.Metadata != "" {
 			var err error
-			if r.envelope[i], err = k.value.Metadata(key, c.Type); err != nil {
+			if r.metadata[i], err = k.metadata(c); err != nil {
 				return nil, fmt.Errorf("column %s: %w", c.Name, err)
 			}
-		}
-		if c.Metadata != "" {
 			continue
 		}
 		if at := indexOf(valueFields, c.Name); at >= 0 && !(k.upserts && slices.Contains(k.keyFields, indexOf(k.fields, c.Name))) {
@@ -378,50 +376,29 @@ func (r *messageReader) rest(m *kafka.Message, keys *column.Batch, to *formats.R
 			to.SetFrom(at, &keys.Columns[c], 0)
 		}
 	}
-	for i, c := range r.columns {
-		if read := r.envelope[i]; read != nil {
-			to.SetValue(i, read(m.Value))
-		} else if c.Metadata != "" {
-			to.SetValue(i, metadataOf(m, c))
+	for i, read := range r.metadata {
+		if read != nil {
+			to.SetValue(i, read(m))
 		}
 	}
 }
 
-func metadataOf(m *kafka.Message, c plan.Column) types.Value {
-	switch c.Metadata {
-	case "topic":
-		return m.Topic
-	case "partition":
-		return int64(m.Partition)
-	case "offset":
-		return m.Offset
-	case "timestamp":
-		if m.Time == flow.MinTime {
-			return nil
-		}
-		if c.Type.IsWhole() {
-			return int64(m.Time)
-		}
-		return c.Type.OfMillis(int64(m.Time))
-	case "timestamp-type":
-		return m.Kind.String()
-	case "headers":
-		entries := []types.Entry{}
-		for _, h := range m.Headers {
-			if at := types.Find(*c.Type.Key, entries, h.Key); at >= 0 {
-				entries[at].Value = string(h.Value)
-			} else {
-				entries = append(entries, types.Entry{Key: h.Key, Value: string(h.Value)})
-			}
-		}
-		return entries
+// metadata reads a column from the message, or from the envelope of its format.
+func (k *kafkaTable) metadata(c plan.Column) (metadataReader, error) {
+	key, ok := strings.CutPrefix(c.Metadata, "value.")
+	if !ok {
+		return readMetadata(c, k.zone)
 	}
-	return nil
+	read, err := k.value.Metadata(key, c.Type)
+	return func(m *kafka.Message) types.Value { return read(m.Value) }, err
 }
 
-func (k *kafkaTable) Write(w plan.Write) (*plan.Sink, error) {
-	if len(k.topics) != 1 {
-		return nil, errors.New("rows are written to one topic: 'topic' must name it")
+func (k *kafkaTable) Write(w plan.Write) (_ *plan.Sink, err error) {
+	e := &messageWriter{table: k, write: w, metadata: make([]metadataWriter, len(w.Columns))}
+	if len(k.topics) == 1 {
+		e.topic = k.topics[0]
+	} else if !slices.ContainsFunc(w.Columns, func(c plan.Column) bool { return c.Metadata == "topic" }) {
+		return nil, errors.New("rows are written to one topic: 'topic' must name it, or a column METADATA FROM 'topic'")
 	}
 	keyFields, valueFields := k.parts()
 	for _, f := range []*formats.Format{k.key, k.value} {
@@ -429,25 +406,24 @@ func (k *kafkaTable) Write(w plan.Write) (*plan.Sink, error) {
 			return nil, fmt.Errorf("the format '%s' is not written to topics", f.Name)
 		}
 	}
-	e := &messageWriter{table: k, write: w, timestamp: -1, headers: -1}
 	for i, c := range w.Columns {
-		switch c.Metadata {
-		case "":
-		case "timestamp":
-			e.timestamp = i
-		case "headers":
-			e.headers = i
-		default:
-			return nil, fmt.Errorf("column %s: the metadata '%s' is not written; declare it VIRTUAL", c.Name, c.Metadata)
+		if c.Metadata == "" {
+			continue
+		}
+		if e.metadata[i], err = writeMetadata(c, k.zone); err != nil {
+			return nil, fmt.Errorf("column %s: %w", c.Name, err)
 		}
 	}
-	find := func(fields []types.Field, prefix string) (out []int) {
+	find := func(fields ...types.Field) (out []int) {
 		for _, f := range fields {
-			out = append(out, slices.IndexFunc(w.Columns, func(c plan.Column) bool { return c.Metadata == "" && (c.Name == f.Name || c.Name == prefix+f.Name) }))
+			out = append(out, slices.IndexFunc(w.Columns, func(c plan.Column) bool { return c.Metadata == "" && c.Name == f.Name }))
 		}
 		return out
 	}
-	e.keyFrom, e.valueFrom = find(keyFields, k.keyPrefix), find(valueFields, "")
+	e.valueFrom = find(valueFields...)
+	for _, i := range k.keyFields { // by their whole names: without its prefix a name may be that of another column
+		e.keyFrom = append(e.keyFrom, find(k.fields[i])...)
+	}
 	start := func() (key, value formats.Encoder, err error) {
 		if value, err = k.value.Encoder(formats.Schema{Fields: valueFields}); err == nil && k.key != nil {
 			key, err = k.key.Encoder(formats.Schema{Fields: keyFields})
@@ -459,14 +435,14 @@ func (k *kafkaTable) Write(w plan.Write) (*plan.Sink, error) {
 	}
 	e.start = start
 	sink := kafka.Sink(kafka.SinkConfig[kafka.Message]{
-		Cluster: k.cluster, Topic: k.topics[0], Encode: func(v *kafka.Message, _ flow.Time, m *kafka.Message) error {
-			m.Key, m.Value, m.Headers, m.Partition = v.Key, v.Value, v.Headers, v.Partition
+		Cluster: k.cluster, Topic: e.topic, Encode: func(v *kafka.Message, _ flow.Time, m *kafka.Message) error {
+			m.Topic, m.Key, m.Value, m.Headers, m.Partition = v.Topic, v.Key, v.Value, v.Headers, v.Partition
 			if v.Time != flow.MinTime {
 				m.Time = v.Time
 			}
 			return nil
 		},
-		ExactlyOnce: k.exactlyOnce, TransactionalID: k.prefix, TransactionTimeout: k.timeout,
+		ExactlyOnce: k.exactlyOnce, TransactionalID: k.prefix, TransactionTimeout: k.timeout, AcceptLost: k.acceptLost,
 	})
 	out := &plan.Sink{Sink: &scattered[kafka.Message]{Sink: sink, start: e.writer}, Parallelism: k.parallelism}
 	switch {
@@ -482,8 +458,9 @@ func (k *kafkaTable) Write(w plan.Write) (*plan.Sink, error) {
 type messageWriter struct {
 	table              *kafkaTable
 	write              plan.Write
-	keyFrom, valueFrom []int // columns of the batches
-	timestamp, headers int   // -1 for none
+	keyFrom, valueFrom []int            // columns of the batches
+	metadata           []metadataWriter // by column; nil for physical ones
+	topic              string           // of rows that name none
 	start              func() (key, value formats.Encoder, err error)
 }
 
@@ -494,7 +471,7 @@ func (e *messageWriter) writer(ctx connectors.WriterContext) (func(b *column.Bat
 	var part column.Batch
 	turn := int32(ctx.Subtask)
 	return func(b *column.Batch, i int, m *kafka.Message) error {
-		*m = kafka.Message{Time: flow.MinTime, Partition: -1}
+		*m = kafka.Message{Topic: e.topic, Time: flow.MinTime, Partition: -1}
 		if e.table.partitioner == "fixed" {
 			m.Partition = kafka.Modulo(turn)
 		} else if e.table.partitioner == "round-robin" && key == nil {
@@ -515,18 +492,13 @@ func (e *messageWriter) writer(ctx connectors.WriterContext) (func(b *column.Bat
 				return err
 			}
 		}
-		if e.timestamp >= 0 && !b.Columns[e.timestamp].Null(i) {
-			t := e.write.Columns[e.timestamp].Type
-			m.Time = flow.Time(t.Millis(b.Columns[e.timestamp].Ints[i]))
-		}
-		if e.headers >= 0 {
-			t := e.write.Columns[e.headers].Type
-			entries, _ := b.Columns[e.headers].Value(t, i).([]types.Entry)
-			for _, h := range entries {
-				name, _ := h.Key.(string)
-				text, _ := h.Value.(string)
-				m.Headers = append(m.Headers, kafka.Header{Key: name, Value: []byte(text)})
+		for c, set := range e.metadata {
+			if set != nil && !b.Columns[c].Null(i) {
+				set(m, b.Columns[c].Value(e.write.Columns[c].Type, i))
 			}
+		}
+		if k := e.table; !slices.Contains(k.topics, m.Topic) && (k.matches == nil || !k.matches.MatchString(m.Topic)) {
+			return fmt.Errorf("a row is for the topic %q, which the table's 'topic' or 'topic-pattern' does not have", m.Topic)
 		}
 		return nil
 	}, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/connectortest"
@@ -14,6 +15,7 @@ import (
 	"github.com/weirstream/weir/connectors/kafka/embedded"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -101,6 +103,32 @@ func TestBadMessages(t *testing.T) {
 	want(t, rowsOf(t, fileTable("(n INT)", fileWith(t, "4\nfive\n"),
 		"'format' = 'csv', 'scan.dead-letter.topic' = 'dead', 'scan.dead-letter.properties.bootstrap.servers' = '"+address+"'")), "4")
 	want(t, rowsOf(t, table("k STRING, v STRING", "dead", keyed)), "NULL|five", "key|two")
+}
+
+// A field of the key and one of the value may have the same name.
+func TestKeyPrefix(t *testing.T) {
+	table, _ := topics(t, 1)
+	create := table("id INT, k_id INT", "in", `'json', 'key.format' = 'json', 'key.fields' = 'k_id', 'key.fields-prefix' = 'k_', 'value.fields-include' = 'EXCEPT_KEY',
+		'sink.transactional-id-prefix' = 'unused'`)
+	insert(t, create, `{"id":1,"k_id":2}`)
+	want(t, rowsOf(t, create), "1|2")
+}
+
+func TestMetadata(t *testing.T) {
+	table, _ := topics(t, 1)
+	const columns = "n INT, t STRING METADATA FROM 'topic', ms BIGINT METADATA FROM 'timestamp', h MAP<STRING, STRING> METADATA FROM 'headers'"
+	insert(t, table(columns, "a;b", "'json'"), `{"n":1,"t":"a"}`, `{"n":2,"t":"b","ms":1500,"h":{"x":null,"y":""}}`)
+	want(t, rowsOf(t, table(columns+", o STRING METADATA FROM 'offset', e INT METADATA FROM 'leader-epoch'", "b", "'json'")), "2|b|1500|{x=NULL, y=}|0|0")
+	if _, err := tryRows(t, table("n INT, h STRING METADATA FROM 'headers'", "b", "'json'")); err == nil || !strings.Contains(err.Error(), "'headers' is no STRING") {
+		t.Error(err)
+	}
+	c, zone, back := plan.Column{Metadata: "timestamp", Type: types.Type{Kind: types.Timestamp, Precision: 3}}, time.FixedZone("", 8*3600), kafka.Message{}
+	read, _ := readMetadata(c, zone)
+	set, _ := writeMetadata(c, zone)
+	v := read(&kafka.Message{Time: 1500})
+	if set(&back, v); back.Time != 1500 || types.Text(c.Type, v, nil) != "1970-01-01 08:00:01.500" {
+		t.Error(v, back.Time)
+	}
 }
 
 func TestPartitioners(t *testing.T) {

@@ -60,7 +60,7 @@ func Open[T any](at io.ReaderAt, size int64, opts ...Option) (*Container[T], err
 	}
 	c.start = header.n
 	c.pos = header.n
-	if c.writer, err = avro.Parse(string(meta["avro.schema"])); err != nil {
+	if c.writer, err = avro.Parse(string(meta["avro.schema"]), anyNames); err != nil {
 		return nil, fmt.Errorf("the schema in the file: %w", err)
 	}
 	if c.codec, err = codecOf(string(meta["avro.codec"])); err != nil {

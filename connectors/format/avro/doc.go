@@ -13,7 +13,7 @@
 // Schema. A struct takes the fields that it has, and the rest is skipped without being decoded. Data of another schema than
 // the one that is read with follows Avro's rules for evolution: defaults, aliases, wider numbers.
 //
-// Read in this order: schema.go, messages.go, native.go, registry.go, container.go, write.go.
+// Read in this order: schema.go, evolution.go, messages.go, native.go, registry.go, container.go, write.go, codec.go.
 //
 // Who runs it: readers and writers of connectors, on their own goroutines. The only calls to elsewhere are those to the
 // registry: once for each schema.

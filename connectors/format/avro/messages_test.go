@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"net/http"
 	"net/http/httptest"
 	"regexp"
 	"strings"
@@ -66,9 +67,24 @@ func TestMessages(t *testing.T) {
 }
 
 func TestRegistered(t *testing.T) {
-	server := srfake.New()
-	defer server.Close()
-	r := Registry{URL: []string{server.URL()}}
+	fake := srfake.New()
+	defer fake.Close()
+	CheckRegistry(t, Registry{URL: []string{fake.URL()}})
+}
+
+// Messages are not bad records because the registry refuses the client.
+func TestRegistryRefusesClient(t *testing.T) {
+	for _, status := range []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusBadRequest} {
+		fake := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+		_, err := decode(t, Registered[order](Registry{URL: []string{fake.URL}}, ""), []byte{0, 0, 0, 0, 1})
+		if fake.Close(); !format.IsUnavailable(err) || !strings.Contains(err.Error(), http.StatusText(status)) {
+			t.Errorf("%d: %v", status, err)
+		}
+	}
+}
+
+// CheckRegistry is what the fake registry and the real one must both pass.
+func CheckRegistry(t *testing.T, r Registry) {
 	want := order{7, "bolt", 0.5}
 	b := encode(t, Registered[order](r, "orders-value"), want)
 	if b[0] != 0 || len(b) < headerSize {
@@ -76,6 +92,13 @@ func TestRegistered(t *testing.T) {
 	}
 	if got, err := decode(t, Registered[order](r, ""), b); err != nil || got != want {
 		t.Errorf("%+v %v", got, err)
+	}
+	type tagged struct {
+		Number int64 `avro:"number,alias=id"`
+		Count  int32 `avro:"count,default=3"`
+	}
+	if got, err := decode(t, Registered[tagged](r, ""), b); err != nil || got != (tagged{7, 3}) {
+		t.Errorf("by tags: %+v %v", got, err)
 	}
 	type renamed struct {
 		Number int64   `avro:"number"`
@@ -97,6 +120,9 @@ func TestRegistered(t *testing.T) {
 		t.Errorf("JSON: %v", err)
 	}
 	r.LookUp = true
+	if again := encode(t, Registered[order](r, "orders-value"), want); string(again) != string(b) {
+		t.Errorf("looked up: % x, want % x", again, b)
+	}
 	e, err := Registered[order](r, "new-value").Encoder()
 	if err != nil {
 		t.Fatal(err)

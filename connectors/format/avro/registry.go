@@ -73,6 +73,9 @@ func (m registered[T]) Check() error {
 // headerSize is the length of what is before a datum: a zero and a number of four bytes.
 const headerSize = 5
 
+// maxSchemas bounds the schemas that a decoder remembers. A topic has few, but bad messages may name any number.
+const maxSchemas = 1000
+
 func (m registered[T]) Decoder() (format.Decoder[T], error) {
 	client, err := m.registry.client()
 	if err != nil {
@@ -82,7 +85,7 @@ func (m registered[T]) Decoder() (format.Decoder[T], error) {
 		decode decodeDatum[T]
 		err    error
 	}
-	schemas := map[uint32]known{} // a topic has few
+	schemas := map[uint32]known{}
 	return func(data []byte, v *T) (bool, error) {
 		if len(data) < headerSize || data[0] != 0 {
 			return false, errors.New("it does not begin with a zero and the number of a schema, as Confluent's serializers write it")
@@ -96,6 +99,9 @@ func (m registered[T]) Decoder() (format.Decoder[T], error) {
 			}
 			if k.err = err; err == nil {
 				k.decode, k.err = decoderOf[T](schema, &m.options)
+			}
+			if len(schemas) == maxSchemas {
+				clear(schemas)
 			}
 			schemas[id] = k
 		}
@@ -122,7 +128,7 @@ func fetch(client *sr.Client, id int) (*avro.Schema, error) {
 	if err := parseReferences(ctx, client, &cache, s.References, map[string]bool{}); err != nil {
 		return nil, err
 	}
-	return cache.Parse(s.Schema)
+	return cache.Parse(s.Schema, anyNames)
 }
 
 func parseReferences(ctx context.Context, client *sr.Client, cache *avro.SchemaCache, refs []sr.SchemaReference, seen map[string]bool) error {
@@ -139,20 +145,26 @@ func parseReferences(ctx context.Context, client *sr.Client, cache *avro.SchemaC
 		if err := parseReferences(ctx, client, cache, s.References, seen); err != nil {
 			return err
 		}
-		if _, err := cache.Parse(s.Schema.Schema); err != nil {
+		if _, err := cache.Parse(s.Schema.Schema, anyNames); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// judged tells apart what the registry says of a schema from a registry that cannot be asked.
+// judged tells apart what the registry says of a schema from a registry that cannot be asked. A wrong password or URL is the latter:
+// otherwise every message would count as a bad record.
 func judged(err error) error {
-	if refusal := (*sr.ResponseError)(nil); errors.As(err, &refusal) && refusal.StatusCode >= 400 && refusal.StatusCode < 500 &&
-		refusal.StatusCode != http.StatusTooManyRequests && refusal.StatusCode != http.StatusRequestTimeout {
+	refusal, ok := errors.AsType[*sr.ResponseError](err)
+	if !ok {
+		return format.Unavailable(fmt.Errorf("the schema registry does not answer: %w", err))
+	}
+	const subjectNotFound, schemaNotFound = 40401, 40403 // a missing version is between them
+	if refusal.ErrorCode >= subjectNotFound && refusal.ErrorCode <= schemaNotFound ||
+		refusal.StatusCode == http.StatusConflict || refusal.StatusCode == http.StatusUnprocessableEntity {
 		return fmt.Errorf("the schema registry refuses: %w", err)
 	}
-	return format.Unavailable(fmt.Errorf("the schema registry does not answer: %w", err))
+	return format.Unavailable(fmt.Errorf("the schema registry answers %d %s; check its URL and the credentials: %.300s", refusal.StatusCode, http.StatusText(refusal.StatusCode), err.Error()))
 }
 
 func (m registered[T]) Encoder() (format.Encoder[T], error) {
@@ -186,13 +198,21 @@ func (m registered[T]) Encoder() (format.Encoder[T], error) {
 func (m registered[T]) register(client *sr.Client, schema *avro.Schema) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), registryTimeout)
 	defer cancel()
-	ask := client.CreateSchema
-	if m.registry.LookUp {
-		ask = client.LookupSchema
+	var found sr.SubjectSchema
+	var err error
+	if wanted := (sr.Schema{Schema: schema.String(), Type: sr.TypeAvro}); m.registry.LookUp {
+		found, err = client.LookupSchema(ctx, m.subject, wanted)
+	} else {
+		found.ID, err = client.RegisterSchema(ctx, m.subject, wanted, -1, -1)
 	}
-	s, err := ask(ctx, m.subject, sr.Schema{Schema: schema.String(), Type: sr.TypeAvro})
-	if err != nil {
-		return 0, fmt.Errorf("subject %s: %w", m.subject, judged(err))
+	if err == nil {
+		return found.ID, nil
 	}
-	return s.ID, nil
+	if err = fmt.Errorf("subject %s: %w", m.subject, judged(err)); format.IsUnavailable(err) {
+		return 0, err
+	}
+	if latest, failed := client.SchemaByVersion(ctx, m.subject, -1); failed == nil {
+		err = fmt.Errorf("%w\nthe subject has: %.1000s", err, latest.Schema.Schema)
+	}
+	return 0, fmt.Errorf("%w\nwritten with: %.1000s", err, schema)
 }

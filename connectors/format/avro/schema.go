@@ -62,20 +62,29 @@ type decodeDatum[T any] func(data []byte, v *T) (rest []byte, err error)
 // decoderOf makes the decoder of data that was written with a schema.
 func decoderOf[T any](writer *avro.Schema, o *options) (decodeDatum[T], error) {
 	schema := writer
-	if o.schema != "" {
-		reader, err := own[T](o)
-		if err != nil {
-			return nil, err
-		}
+	reader, err := readerOf[T](writer, o)
+	if err != nil {
+		return nil, err
+	}
+	if reader != nil {
 		if schema, err = avro.Resolve(writer, reader); err != nil {
 			return nil, fmt.Errorf("the data was written with a schema that cannot be read with the one that was given: %w\nwritten with: %.1000s\nread with: %.1000s", err, writer, reader)
 		}
-	} else if err := hasFields(reflect.TypeFor[T](), writer.Root()); err != nil {
-		return nil, err
 	}
 	return func(data []byte, v *T) ([]byte, error) {
 		return schema.Decode(data, v, avro.SkipUnknown())
 	}, nil
+}
+
+// readerOf is the schema to which data of writer is brought; nil if it is read as it is.
+func readerOf[T any](writer *avro.Schema, o *options) (*avro.Schema, error) {
+	if o.schema != "" {
+		return own[T](o)
+	}
+	if err := hasFields(reflect.TypeFor[T](), writer.Root()); err != nil {
+		return nil, err
+	}
+	return withTags[T](writer)
 }
 
 // hasFields reports whether a record has the fields of a struct, but for pointers, which may stay nil.

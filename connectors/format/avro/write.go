@@ -1,7 +1,6 @@
 package avro
 
 import (
-	"compress/flate"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -9,21 +8,6 @@ import (
 	"github.com/twmb/avro"
 	"github.com/twmb/avro/ocf"
 )
-
-// codecOf finds a compression by its name in Avro; nil for none.
-func codecOf(name string) (ocf.Codec, error) {
-	switch name {
-	case "", "null":
-		return nil, nil
-	case "deflate":
-		return ocf.DeflateCodec(flate.DefaultCompression), nil
-	case "snappy":
-		return ocf.SnappyCodec(), nil
-	case "zstandard", "zstd":
-		return ocf.ZstdCodec(nil, nil)
-	}
-	return nil, fmt.Errorf("no Avro codec is called %q; known are null, deflate, snappy and zstandard", name)
-}
 
 // blockSize is how many bytes of data are gathered in a block before they are compressed.
 const blockSize = 64 << 10
@@ -38,7 +22,7 @@ type ContainerWriter[T any] struct {
 	count  int64
 }
 
-// NewContainerWriter makes a writer that compresses with codec: null, deflate, snappy or zstandard.
+// NewContainerWriter makes a writer that compresses with codec: null, deflate, snappy, zstandard or xz.
 func NewContainerWriter[T any](codec string, opts ...Option) (*ContainerWriter[T], error) {
 	o := optionsOf(opts)
 	schema, err := own[T](&o)
@@ -52,6 +36,9 @@ func NewContainerWriter[T any](codec string, opts ...Option) (*ContainerWriter[T
 	name := "null"
 	if w.codec != nil {
 		name = w.codec.Name()
+		if _, err := w.codec.Compress(nil); err != nil {
+			return nil, fmt.Errorf("the Avro codec %s is only read; take deflate, snappy, zstandard or xz", name)
+		}
 	}
 	h := append([]byte(magic), 4) // two pairs
 	for _, s := range []string{"avro.codec", name, "avro.schema", schema.String()} {

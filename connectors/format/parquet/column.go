@@ -16,8 +16,9 @@ import (
 type field interface {
 	// open begins to read in a row group, at one of its rows.
 	open(chunks []parquet.ColumnChunk, row int64) error
-	// fill sets the field in n records, the first of which is at base. They are zero before.
-	fill(base unsafe.Pointer, size uintptr, n int) error
+	// fill sets the field in records, the first of which is at base. They are zero before. bad has a place for each
+	// record, which gets the error of a value that does not fit.
+	fill(base unsafe.Pointer, size uintptr, bad []error) error
 	close() error
 	path() string
 }
@@ -27,6 +28,7 @@ type column struct {
 	leaf   *parquet.Column
 	offset uintptr
 	set    setter
+	unfit  error // of a value of the present row
 	// For a list, present is the definition level from which a value belongs to an element; 0 for others.
 	present int
 	list    reflect.Type
@@ -61,6 +63,9 @@ func bind(columns []field, t reflect.Type, offset uintptr, group *parquet.Column
 			if k := f.Type.Kind(); k != reflect.Pointer && k != reflect.Slice && k != reflect.Map && !strings.Contains(rest, "optional") {
 				*missing = append(*missing, fmt.Sprintf("%q", name))
 			}
+			continue
+		}
+		if _, null := logical(at.Type()).(*format.NullType); null {
 			continue
 		}
 		if f.Type.Kind() == reflect.Struct && f.Type != timeType && !at.Leaf() {
@@ -128,10 +133,6 @@ func columnOf(at *parquet.Column, t reflect.Type, offset uintptr) (*column, erro
 
 // leafOf makes the column of single values.
 func leafOf(at *parquet.Column, t reflect.Type) (*column, error) {
-	if codec := at.Compression(); codec != nil && codec.CompressionCodec() == format.Lz4Raw {
-		// parquet-go 0.32 keeps the pages of this codec only if they were compressed to less than a third.
-		return nil, fmt.Errorf("column %s is compressed with LZ4, which is not read; write the file with zstd or snappy", at.Name())
-	}
 	set, ok := setterOf(at.Type(), t)
 	if !ok {
 		return nil, fmt.Errorf("column %s is of type %v, which does not fit %v", at.Name(), at.Type(), t)
@@ -196,26 +197,36 @@ func (c *column) more() error {
 	return nil
 }
 
-// fill sets the field in n records, the first of which is at base.
-func (c *column) fill(base unsafe.Pointer, size uintptr, n int) error {
-	for i := range n {
+// put sets a field. Reading goes on behind a value that does not fit, so that all columns stay at the same row.
+func (c *column) put(p unsafe.Pointer, v parquet.Value) {
+	if v.IsNull() {
+		return
+	}
+	if err := c.set(p, v); err != nil {
+		c.unfit = fmt.Errorf("column %s: %w", c.path(), err)
+	}
+}
+
+// endRow moves the error of the present row, if there is one.
+func (c *column) endRow(to *error) {
+	if c.unfit != nil {
+		*to, c.unfit = c.unfit, nil
+	}
+}
+
+func (c *column) fill(base unsafe.Pointer, size uintptr, bad []error) error {
+	for i := range bad {
 		if err := c.more(); err != nil {
 			return damaged(err)
 		}
 		p := unsafe.Add(base, uintptr(i)*size+c.offset)
 		if c.list == nil {
-			v := c.values[0]
+			c.put(p, c.values[0])
 			c.values = c.values[1:]
-			if !v.IsNull() {
-				if err := c.set(p, v); err != nil {
-					return err
-				}
-			}
-			continue
-		}
-		if err := c.fillList(reflect.NewAt(c.list, p).Elem()); err != nil {
+		} else if err := c.fillList(reflect.NewAt(c.list, p).Elem()); err != nil {
 			return err
 		}
+		c.endRow(&bad[i])
 	}
 	return nil
 }
@@ -239,10 +250,6 @@ func (c *column) fillList(list reflect.Value) error {
 		n := list.Len()
 		list.Grow(1)
 		list.SetLen(n + 1)
-		if !v.IsNull() {
-			if err := c.set(list.Index(n).Addr().UnsafePointer(), v); err != nil {
-				return err
-			}
-		}
+		c.put(list.Index(n).Addr().UnsafePointer(), v)
 	}
 }

@@ -32,6 +32,7 @@ type File struct {
 	next  int            // in rows
 	row   int64          // of rows[next]
 	to    int64
+	bad   [batchRows]error // by row
 }
 
 // Open opens a file that has size bytes. Only the columns that the struct t has fields for are read.
@@ -82,7 +83,7 @@ func (f *File) SeekTo(row, to int64) error {
 func (f *File) Row() int64 { return f.row }
 
 // Next returns the next row: a pointer to the struct, which is valid until the next call. What its fields refer to lasts. io.EOF is
-// behind the last row.
+// behind the last row. An error together with a row says that one of its values does not fit its field; reading can go on then.
 func (f *File) Next() (unsafe.Pointer, error) {
 	if f.next == f.count {
 		if err := f.read(); err != nil {
@@ -92,7 +93,7 @@ func (f *File) Next() (unsafe.Pointer, error) {
 	row := unsafe.Add(f.base, uintptr(f.next)*f.size)
 	f.next++
 	f.row++
-	return row, nil
+	return row, f.bad[f.next-1]
 }
 
 // survive turns a panic into an error: the library trusts the numbers in a file.
@@ -126,8 +127,9 @@ func (f *File) read() (err error) {
 	}
 	n := min(batchRows, f.to-f.row, f.starts[group+1]-f.row)
 	f.rows.Clear()
+	clear(f.bad[:])
 	for _, c := range f.columns {
-		if err := c.fill(f.base, f.size, int(n)); err != nil {
+		if err := c.fill(f.base, f.size, f.bad[:n]); err != nil {
 			return fmt.Errorf("column %s: %w", c.path(), err)
 		}
 	}

@@ -175,12 +175,9 @@ func (l *leaf) read(to reflect.Value) error {
 	if err := l.c.more(); err != nil {
 		return damaged(err)
 	}
-	v := l.c.values[0]
+	l.c.put(to.Addr().UnsafePointer(), l.c.values[0])
 	l.c.values = l.c.values[1:]
-	if v.IsNull() {
-		return nil
-	}
-	return l.c.set(to.Addr().UnsafePointer(), v)
+	return nil
 }
 
 // group is a struct.
@@ -312,10 +309,13 @@ func (f *nested) close() error {
 	return err
 }
 
-func (f *nested) fill(base unsafe.Pointer, size uintptr, n int) error {
-	for i := range n {
+func (f *nested) fill(base unsafe.Pointer, size uintptr, bad []error) error {
+	for i := range bad {
 		if err := f.node.read(reflect.NewAt(f.t, unsafe.Add(base, uintptr(i)*size+f.offset)).Elem()); err != nil {
 			return err
+		}
+		for _, c := range f.all {
+			c.endRow(&bad[i])
 		}
 	}
 	return nil

@@ -1,10 +1,14 @@
 package parquet
 
 import (
+	"encoding/binary"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
+	"math"
 	"math/big"
 	"reflect"
+	"strconv"
 	"time"
 	"unsafe"
 
@@ -34,9 +38,6 @@ func setterOf(from parquet.Type, t reflect.Type) (setter, bool) {
 			return set(to, v)
 		}, ok
 	}
-	if t == timeType {
-		return timeSetter(from)
-	}
 	if of, ok := logical(from).(*format.TimeType); ok && t == reflect.TypeFor[time.Duration]() {
 		return clockSetter(of, from), true
 	}
@@ -45,6 +46,12 @@ func setterOf(from parquet.Type, t reflect.Type) (setter, bool) {
 	}
 	if _, null := logical(from).(*format.NullType); null { // pandas writes so a column without any value
 		return func(unsafe.Pointer, parquet.Value) error { return nil }, true
+	}
+	if t == timeType {
+		return timeSetter(from)
+	}
+	if set, ok := numberSetter(from); ok && t == reflect.TypeFor[json.Number]() {
+		return set, true
 	}
 	bytes := from.Kind() == parquet.ByteArray || from.Kind() == parquet.FixedLenByteArray
 	switch k := t.Kind(); {
@@ -109,6 +116,7 @@ func wholeSetter(from parquet.Type, t reflect.Type) setter {
 			to.SetUint(uint64(n))
 		}
 		if !fits {
+			to.SetZero()
 			return fmt.Errorf("%v does not fit %v", v, t)
 		}
 		return nil
@@ -132,12 +140,48 @@ func floatSetter(from parquet.Type, t reflect.Type) (setter, bool) {
 			return float64(n)
 		}
 	default:
-		return nil, false
+		if _, half := logical(from).(*format.Float16Type); !half {
+			return nil, false
+		}
+		read = func(v parquet.Value) float64 { return float16(binary.LittleEndian.Uint16(v.ByteArray())) }
 	}
 	if t.Kind() == reflect.Float32 {
 		return func(p unsafe.Pointer, v parquet.Value) error { *(*float32)(p) = float32(read(v)); return nil }, true
 	}
 	return func(p unsafe.Pointer, v parquet.Value) error { *(*float64)(p) = read(v); return nil }, true
+}
+
+// float16 is the value of a number in IEEE 754's half precision.
+func float16(bits uint16) float64 {
+	sign, exponent, fraction := 1-2*float64(bits>>15), int(bits>>10&31), float64(bits&1023)
+	switch {
+	case exponent == 0:
+		return sign * math.Ldexp(fraction, -24)
+	case exponent < 31:
+		return sign * math.Ldexp(1024+fraction, exponent-25)
+	case fraction == 0:
+		return math.Inf(int(sign))
+	}
+	return math.NaN()
+}
+
+// numberSetter reads integers and floats as texts.
+func numberSetter(from parquet.Type) (setter, bool) {
+	read, kind := whole(from), from.Kind()
+	_, sized := logical(from).(*format.IntType)
+	return func(p unsafe.Pointer, v parquet.Value) error {
+		switch n, unsigned := read(v); {
+		case kind == parquet.Float:
+			*(*string)(p) = strconv.FormatFloat(float64(v.Float()), 'f', -1, 32)
+		case kind == parquet.Double:
+			*(*string)(p) = strconv.FormatFloat(v.Double(), 'f', -1, 64)
+		case unsigned:
+			*(*string)(p) = strconv.FormatUint(uint64(n), 10)
+		default:
+			*(*string)(p) = strconv.FormatInt(n, 10)
+		}
+		return nil
+	}, kind == parquet.Float || kind == parquet.Double || (kind == parquet.Int32 || kind == parquet.Int64) && (sized || logical(from) == nil)
 }
 
 // julianEpoch is the Julian day of 1970-01-01, from which INT96 counts.
@@ -194,7 +238,7 @@ func decimalSetter(d *format.DecimalType, t reflect.Type) (setter, bool) {
 		return nil, false
 	}
 	one := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.Scale)), nil)
-	if t.Kind() != reflect.String && t.Kind() != reflect.Float64 && (t.Kind() != reflect.Int64 || d.Scale > 0) {
+	if zero := reflect.Zero(t); t.Kind() != reflect.String && !zero.CanFloat() && (!zero.CanInt() || d.Scale > 0) {
 		return nil, false
 	}
 	return func(p unsafe.Pointer, v parquet.Value) error {
@@ -204,11 +248,13 @@ func decimalSetter(d *format.DecimalType, t reflect.Type) (setter, bool) {
 			*(*string)(p) = new(big.Rat).SetFrac(n, one).FloatString(int(d.Scale))
 		case reflect.Float64:
 			*(*float64)(p), _ = new(big.Rat).SetFrac(n, one).Float64()
+		case reflect.Float32:
+			*(*float32)(p), _ = new(big.Rat).SetFrac(n, one).Float32()
 		default:
-			if !n.IsInt64() {
+			if !n.IsInt64() || t.OverflowInt(n.Int64()) {
 				return fmt.Errorf("%v does not fit %v", n, t)
 			}
-			*(*int64)(p) = n.Int64()
+			reflect.NewAt(t, p).Elem().SetInt(n.Int64())
 		}
 		return nil
 	}, true

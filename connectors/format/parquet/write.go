@@ -31,7 +31,7 @@ func (o *output) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// NewWriter makes a writer that compresses with codec: snappy (as "" does), zstd, gzip or none.
+// NewWriter makes a writer that compresses with codec: snappy (as "" does), zstd, gzip, lz4 or none.
 func NewWriter[T any](codec string) (w *Writer[T], err error) {
 	t := reflect.TypeFor[T]()
 	if t.Kind() != reflect.Struct {
@@ -54,9 +54,10 @@ func NewWriter[T any](codec string) (w *Writer[T], err error) {
 func writerOptions(codec string) ([]parquet.WriterOption, error) {
 	c, ok := map[string]compress.Codec{
 		"": &parquet.Snappy, "snappy": &parquet.Snappy, "zstd": &parquet.Zstd, "gzip": &parquet.Gzip, "none": &parquet.Uncompressed, "uncompressed": &parquet.Uncompressed,
+		"lz4": &parquet.Lz4Raw, "lz4_raw": &parquet.Lz4Raw,
 	}[codec]
 	if !ok {
-		return nil, fmt.Errorf("no compression of Parquet files is called %q; take snappy, zstd, gzip or none", codec)
+		return nil, fmt.Errorf("no compression of Parquet files is called %q; take snappy, zstd, gzip, lz4 or none", codec)
 	}
 	// Pages of version 1 are those that all readers know.
 	return []parquet.WriterOption{parquet.Compression(c), parquet.CreatedBy("weir", "1", ""), parquet.DataPageVersion(1)}, nil
