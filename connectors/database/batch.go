@@ -3,12 +3,18 @@ package database
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"fmt"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // maxArguments bounds the arguments of a statement: PostgreSQL and MySQL take 65,535.
 const maxArguments = 60_000
+
+// maxStatementRows bounds the rows of a statement: PostgreSQL runs out of stack on some thousand keys of two columns.
+const maxStatementRows = 1000
 
 // table is where rows go.
 type table struct {
@@ -38,7 +44,7 @@ func (b *batch) add(r row) {
 	}
 	var key strings.Builder
 	for _, k := range b.table.keys {
-		fmt.Fprintf(&key, "%T %[1]v\x00", r.values[k])
+		key.WriteString(strconv.Quote(keyText(r.values[k])))
 	}
 	if b.byKey == nil {
 		b.byKey = map[string]int{}
@@ -67,22 +73,41 @@ func (b *batch) write(ctx context.Context, tx *sql.Tx) error {
 		}
 	}
 	t := b.table
-	if err := inParts(sets, len(t.columns), func(rows []row) error {
-		text, args := t.upsert(rows)
+	// Deletes go first: a new row may take over a unique value of a deleted one, or its key in another case.
+	if err := inParts(deletes, len(t.keys), func(rows []row) error {
+		text, args := t.remove(rows)
 		_, err := tx.ExecContext(ctx, text, args...)
 		return err
 	}); err != nil {
 		return err
 	}
-	return inParts(deletes, len(t.keys), func(rows []row) error {
-		text, args := t.remove(rows)
+	return inParts(sets, len(t.columns), func(rows []row) error {
+		text, args := t.upsert(rows)
 		_, err := tx.ExecContext(ctx, text, args...)
 		return err
 	})
 }
 
+// commit writes the rows in a transaction of their own.
+func (b *batch) commit(ctx context.Context, s *Server, db *sql.DB) error {
+	return s.inTime(ctx, len(b.rows), func(ctx context.Context) error {
+		return inTransaction(ctx, db, func(tx *sql.Tx) error { return b.write(ctx, tx) })
+	})
+}
+
+// keyText is equal for values that the driver sends alike, wherever they point to and whatever their zone is.
+func keyText(v any) string {
+	if plain, err := driver.DefaultParameterConverter.ConvertValue(v); err == nil {
+		v = plain
+	}
+	if t, ok := v.(time.Time); ok {
+		v = t.UTC()
+	}
+	return fmt.Sprintf("%T %[1]v", v)
+}
+
 func inParts(rows []row, width int, do func([]row) error) error {
-	most := maxArguments / max(width, 1)
+	most := min(maxArguments/max(width, 1), maxStatementRows)
 	for len(rows) > 0 {
 		n := min(most, len(rows))
 		if err := do(rows[:n]); err != nil {

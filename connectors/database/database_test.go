@@ -46,7 +46,29 @@ func TestUpserts(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%q, want %q", got, want)
 		}
+		testOneBatch(t, s)
 	})
+}
+
+// testOneBatch has keys behind pointers, many deletes by two columns, and a unique value that goes from a deleted row to a new one.
+func testOneBatch(t *testing.T, s *server) {
+	s.exec("CREATE TABLE seats (a INT, b INT, who VARCHAR(9) UNIQUE, PRIMARY KEY (a, b))")
+	s.exec("INSERT INTO seats VALUES (0, 0, 'ann')")
+	db, err := s.config.Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	b := db.NewBatch("seats", []string{"a", "b", "who"}, []int{0, 1})
+	for i := range 10_000 {
+		b.Add([]any{i, 0, nil}, true)
+	}
+	b.Add([]any{new(1), 1, "bob"}, false)
+	b.Add([]any{new(1), 1, "ann"}, false)
+	err = b.Write(t.Context())
+	if got := s.list("SELECT a, who FROM seats"); err != nil || !slices.Equal(got, []string{"1 ann"}) {
+		t.Error(got, err)
+	}
 }
 
 // line is added to a table without a key, where every repetition shows.

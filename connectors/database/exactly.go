@@ -21,7 +21,7 @@ const (
 	ledger = "weir_commits"
 	// keepEntries is for how long: a checkpoint that is older is not restored beside newer results any more.
 	keepEntries = 30 * 24 * time.Hour
-	// sweepEvery is how often older entries are deleted.
+	// sweepEvery is how often older entries are deleted. That is not done at the start: an old savepoint needs its entries then.
 	sweepEvery = time.Hour
 	// entrySize is the length of an entry's name.
 	entrySize = 32
@@ -79,7 +79,7 @@ func newCommitter[T any](w *writer[T], ctx connectors.WriterContext) (*committer
 	if err != nil {
 		return nil, fmt.Errorf("database: %w", err)
 	}
-	return &committer[T]{rows: w, codec: c, clock: ctx.Clock}, nil
+	return &committer[T]{rows: w, codec: c, clock: ctx.Clock, swept: ctx.Clock.Nanos()}, nil
 }
 
 func (c *committer[T]) Commit(ctx context.Context, committables [][]byte) error {
@@ -98,7 +98,7 @@ func (c *committer[T]) Commit(ctx context.Context, committables [][]byte) error 
 			c.rows.add(&v)
 		}
 		if err := c.rows.config.Server.again(ctx, "commit to "+c.rows.config.Table, func(ctx context.Context) error {
-			return c.commit(ctx, name)
+			return c.rows.config.Server.inTime(ctx, len(c.rows.batch.rows), func(ctx context.Context) error { return c.commit(ctx, name) })
 		}); err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (c *committer[T]) commit(ctx context.Context, name string) error {
 		c.made = true
 	}
 	now := int64(c.clock.Now())
-	if nanos := c.clock.Nanos(); c.swept == 0 || time.Duration(nanos-c.swept) > sweepEvery {
+	if nanos := c.clock.Nanos(); time.Duration(nanos-c.swept) > sweepEvery {
 		if _, err := c.rows.db.ExecContext(ctx, "DELETE FROM "+ledger+" WHERE at < "+d.holder(1), now-keepEntries.Milliseconds()); err != nil {
 			return err
 		}

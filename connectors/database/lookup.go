@@ -135,7 +135,9 @@ func (l *Lookup[K, V]) ask(q *question[K, V]) {
 		l.next = nil
 	}
 	l.mu.Unlock()
-	q.err = l.config.Server.again(context.Background(), "look up in "+l.config.Table, func(ctx context.Context) error { return l.query(ctx, q) })
+	q.err = l.config.Server.again(context.Background(), "look up in "+l.config.Table, func(ctx context.Context) error {
+		return l.config.Server.inTime(ctx, len(q.keys), func(ctx context.Context) error { return l.query(ctx, q) })
+	})
 	if q.err != nil || l.config.Cache < 0 {
 		return
 	}

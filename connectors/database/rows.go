@@ -58,7 +58,17 @@ func (d *DB) Place(n int) string { return d.dialect.holder(n) }
 // Again does work until it succeeds, for as long as its errors may pass by themselves and Server.GiveUp allows it. Other errors are
 // permanent. what is what is done, for the message.
 func (d *DB) Again(ctx context.Context, what string, work func(ctx context.Context) error) error {
-	return d.server.again(ctx, what, work)
+	return d.server.again(ctx, what, func(ctx context.Context) error {
+		if err := d.InTime(ctx, 0, func(ctx context.Context) error { return d.dialect.spelling.learn(ctx, d.DB) }); err != nil {
+			return err
+		}
+		return work(ctx)
+	})
+}
+
+// InTime ends the context of work on so many rows when the server has been silent for longer than Server.GiveUp.
+func (d *DB) InTime(ctx context.Context, rows int, work func(ctx context.Context) error) error {
+	return d.server.inTime(ctx, rows, work)
 }
 
 // Batch gathers rows for a table, and writes them in one transaction.
@@ -85,7 +95,7 @@ func (b *Batch) Write(ctx context.Context) error {
 		return nil
 	}
 	err := b.db.Again(ctx, "write to "+b.batch.table.name, func(ctx context.Context) error {
-		return inTransaction(ctx, b.db.DB, func(tx *sql.Tx) error { return b.batch.write(ctx, tx) })
+		return b.batch.commit(ctx, &b.db.server, b.db.DB)
 	})
 	if err == nil {
 		b.batch.clear()
@@ -101,7 +111,7 @@ func (d dialect) names(columns []string) string {
 	}
 	quoted := make([]string, len(columns))
 	for i, n := range columns {
-		quoted[i] = fmt.Sprint(q, strings.ReplaceAll(n, q, q+q), q)
+		quoted[i] = fmt.Sprint(q, strings.ReplaceAll(d.spelling.names().column(n), q, q+q), q)
 	}
 	return strings.Join(quoted, ", ")
 }

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -46,10 +47,14 @@ func (s Server) GoString() string { return s.String() }
 
 // dialect is what differs between databases.
 type dialect struct {
-	mysql bool
+	mysql    bool
+	spelling *spelling // nil where names are exact
 }
 
 func (d dialect) quote(name string) string {
+	if known := d.spelling.names().table; known != "" && name == d.spelling.table {
+		return known
+	}
 	q := `"`
 	if d.mysql {
 		q = "`"
@@ -122,7 +127,7 @@ func passing(err error) bool {
 	case errors.As(err, &pg):
 		return slices.Contains([]string{"08", "40", "53", "57"}, pg.Code[:min(2, len(pg.Code))]) || pg.Code == "55P03" || pg.Code == "55006"
 	case errors.As(err, &my):
-		return slices.Contains([]uint16{1040, 1053, 1152, 1158, 1159, 1160, 1161, 1203, 1205, 1213, 1226}, my.Number)
+		return slices.Contains([]uint16{1040, 1053, 1152, 1158, 1159, 1160, 1161, 1203, 1205, 1213, 1226, 1927}, my.Number)
 	}
 	return errors.Is(err, io.EOF) || errors.Is(err, driver.ErrBadConn) || errors.Is(err, mysql.ErrInvalidConn) || errors.As(err, new(net.Error)) ||
 		errors.As(err, new(*pgconn.ConnectError)) || pgconn.SafeToRetry(err) || strings.Contains(err.Error(), "unexpected EOF")
@@ -131,7 +136,25 @@ func passing(err error) bool {
 // alreadyThere reports whether a table could not be made since another session has just done so.
 func alreadyThere(err error) bool {
 	var pg *pgconn.PgError
-	return errors.As(err, &pg) && (pg.Code == "23505" || pg.Code == "42P07")
+	return errors.As(err, &pg) && (pg.Code == "23505" || pg.Code == "42P07" || pg.Code == "42710")
+}
+
+// Bounds of the time that a server may take to answer. A server that is cut off may stay silent for as long as TCP tries.
+const (
+	leastSilence  = 30 * time.Second
+	silencePerRow = 10 * time.Millisecond
+)
+
+// inTime gives work on so many rows up if the server stays silent.
+func (s *Server) inTime(ctx context.Context, rows int, work func(context.Context) error) error {
+	limit := max(cmp.Or(s.GiveUp, DefaultGiveUp), leastSilence) + time.Duration(rows)*silencePerRow
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	err := work(ctx)
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%v has not answered within %v: %w", s, limit, ctx.Err())
+	}
+	return err
 }
 
 // again does work until it succeeds, for as long as its errors are passing ones. Others fail the job for good.

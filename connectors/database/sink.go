@@ -135,7 +135,7 @@ func (w *writer[T]) Flush() error {
 		return nil
 	}
 	err := w.config.Server.again(context.Background(), "write to "+w.config.Table, func(ctx context.Context) error {
-		return inTransaction(ctx, w.db, func(tx *sql.Tx) error { return w.batch.write(ctx, tx) })
+		return w.batch.commit(ctx, &w.config.Server, w.db)
 	})
 	w.batch.clear()
 	return err

@@ -1,8 +1,10 @@
 package jdbc
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -19,8 +21,39 @@ type Config struct {
 	User, Password string
 }
 
-// driverOptions are those behind the question mark that PostgreSQL's driver for Go has too; others are for that of the JVM.
-var driverOptions = []string{"sslmode", "application_name", "connect_timeout", "search_path"}
+// postgresOptions maps the options of the JVM's driver to those of the driver for Go. Others tune what does not exist here.
+var postgresOptions = map[string]string{
+	"sslmode": "sslmode", "sslrootcert": "sslrootcert", "sslcert": "sslcert", "sslkey": "sslkey", "sslpassword": "sslpassword", "options": "options",
+	"ApplicationName": "application_name", "connectTimeout": "connect_timeout", "currentSchema": "search_path",
+	"application_name": "application_name", "connect_timeout": "connect_timeout", "search_path": "search_path",
+}
+
+func postgresQuery(jvm url.Values) url.Values {
+	q := url.Values{}
+	if jvm.Has("ssl") && jvm.Get("ssl") != "false" {
+		q.Set("sslmode", "verify-full")
+	}
+	for _, key := range slices.Sorted(maps.Keys(jvm)) {
+		if name := postgresOptions[key]; name != "" {
+			q.Set(name, jvm.Get(key))
+		}
+	}
+	return q
+}
+
+// mysqlQuery asks for at least the protection that the JVM's driver would.
+func mysqlQuery(jvm url.Values) url.Values {
+	is := func(key string) bool { return strings.EqualFold(jvm.Get(key), "true") }
+	switch mode := strings.ToLower(jvm.Get("sslMode")); {
+	case strings.HasPrefix(mode, "verify"), is("verifyServerCertificate"):
+		return url.Values{"tls": {"true"}}
+	case mode == "required", mode == "trust", is("requireSSL"):
+		return url.Values{"tls": {"skip-verify"}}
+	case mode == "preferred", is("useSSL"):
+		return url.Values{"tls": {"preferred"}}
+	}
+	return nil
+}
 
 // server is the URL as package database has it.
 func (c *Config) server() (database.Server, error) {
@@ -30,25 +63,21 @@ func (c *Config) server() (database.Server, error) {
 		return database.Server{}, errors.New("the url is not written as jdbc:postgresql://host:5432/database")
 	}
 	q := u.Query()
+	if user := cmp.Or(c.User, q.Get("user")); user != "" {
+		u.User = url.UserPassword(user, cmp.Or(c.Password, q.Get("password")))
+	}
 	switch u.Scheme {
 	case "postgresql":
-		for k := range q {
-			if !slices.Contains(driverOptions, k) {
-				q.Del(k)
-			}
-		}
+		q = postgresQuery(q)
 	case "mysql", "mariadb":
-		q = nil
+		q = mysqlQuery(q)
 		if u.Port() == "" {
 			u.Host += ":3306"
 		}
 	default:
 		return database.Server{}, fmt.Errorf("databases of jdbc:%s are not known; there are postgresql, mysql and mariadb", u.Scheme)
 	}
-	u.RawQuery = q.Encode()
-	if c.User != "" {
-		u.User = url.UserPassword(c.User, c.Password)
-	}
+	u.RawQuery = strings.ReplaceAll(q.Encode(), "+", "%20")
 	return database.Server{URL: u.String()}, nil
 }
 
@@ -69,7 +98,11 @@ func (c *Config) open() (*database.DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.Open()
+	db, err := s.Open()
+	if err == nil {
+		db.FoldNames(c.Table)
+	}
+	return db, err
 }
 
 func namesOf(fields []types.Field) []string {

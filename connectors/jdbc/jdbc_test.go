@@ -154,6 +154,13 @@ func TestPostgres(t *testing.T) {
 		t.Errorf("%d rows", len(got))
 	}
 
+	// Names as a table of Flink has them, in the schema and with the user that the URL names.
+	exec1(t, db, "CREATE SCHEMA other; CREATE TABLE other.T (userId INT); INSERT INTO other.T VALUES (7), (300)")
+	other := jdbc.Config{URL: c.URL + "&currentSchema=other&user=weir", Table: "T"}
+	if got := rowsOf(t, jdbc.Scan{Config: other, Columns: []types.Field{{Name: "userId", Type: types.Of(types.TinyInt)}}}); !slices.Equal(got, []string{"7"}) {
+		t.Error(got)
+	}
+
 	l := jdbc.Lookup{Config: c, Columns: columns[:2], Keys: []int{0}, CacheRows: 10, CacheFor: time.Hour, Now: time.Now}
 	conn, err := l.Open()
 	if err != nil {

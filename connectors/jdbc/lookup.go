@@ -2,8 +2,8 @@ package jdbc
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +28,6 @@ type Lookup struct {
 type Conn struct {
 	lookup *Lookup
 	db     *database.DB
-	find   *sql.Stmt
 	types  []types.Type
 	keys   []types.Type
 	cache  map[string]answer
@@ -39,7 +38,7 @@ type answer struct {
 	until time.Time
 }
 
-// Open connects.
+// Open connects when the first key is looked up.
 func (l *Lookup) Open() (*Conn, error) {
 	db, err := l.open()
 	if err != nil {
@@ -49,15 +48,8 @@ func (l *Lookup) Open() (*Conn, error) {
 	for _, f := range l.Columns {
 		c.types = append(c.types, f.Type)
 	}
-	var conditions []string
-	for n, k := range l.Keys {
+	for _, k := range l.Keys {
 		c.keys = append(c.keys, l.Columns[k].Type)
-		conditions = append(conditions, db.Names(l.Columns[k].Name)+" = "+db.Place(n+1))
-	}
-	text := fmt.Sprintf("SELECT %s FROM %s WHERE %s", db.Names(namesOf(l.Columns)...), db.Table(l.Table), strings.Join(conditions, " AND "))
-	if c.find, err = db.PrepareContext(context.Background(), text); err != nil {
-		_ = db.Close() // the first error tells more
-		return nil, fmt.Errorf("table %s: %w", l.Table, err)
 	}
 	return c, nil
 }
@@ -65,59 +57,97 @@ func (l *Lookup) Open() (*Conn, error) {
 // Close ends the connection.
 func (c *Conn) Close() error { return c.db.Close() }
 
+// keysPerQuery is how many misses are asked for together.
+const keysPerQuery = 64
+
+// miss is a key that the cache does not have.
+type miss struct {
+	name string
+	key  []types.Value
+}
+
 // Find calls found with the rows that match for each selected row of keys, in order.
 func (c *Conn) Find(keys *column.Batch, found func(i int, rows *column.Batch)) error {
 	places := make([]int, len(c.keys))
 	for i := range places {
 		places[i] = i
 	}
+	now, answers := c.lookup.Now(), map[string]column.Batch{}
+	var names []string
+	var misses []miss
 	for _, i := range keys.Selected() {
 		name := string(keys.AppendKey(nil, c.keys, places, int(i)))
-		known, ok := c.cache[name]
-		if !ok || c.lookup.Now().After(known.until) {
-			var rows column.Batch
-			err := c.db.Again(context.Background(), "look up", func(ctx context.Context) (err error) {
-				rows, err = c.ask(ctx, keys.Values(c.keys, int(i)))
-				return err
-			})
-			if err != nil {
-				return fmt.Errorf("table %s: %w", c.lookup.Table, err)
-			}
-			known = answer{rows, c.lookup.Now().Add(c.lookup.CacheFor)}
-			if c.lookup.CacheRows > 0 {
-				if len(c.cache) >= c.lookup.CacheRows {
-					clear(c.cache)
-				}
-				c.cache[name] = known
-			}
+		names = append(names, name)
+		if _, seen := answers[name]; seen {
+			continue
 		}
-		found(int(i), &known.rows)
+		known, ok := c.cache[name]
+		if answers[name] = known.rows; !ok || now.After(known.until) {
+			misses = append(misses, miss{name, keys.Values(c.keys, int(i))})
+		}
+	}
+	for some := range slices.Chunk(misses, keysPerQuery) {
+		err := c.db.Again(context.Background(), "look up", func(ctx context.Context) error {
+			return c.db.InTime(ctx, len(some), func(ctx context.Context) error { return c.ask(ctx, some, answers) })
+		})
+		if err != nil {
+			return fmt.Errorf("table %s: %w", c.lookup.Table, err)
+		}
+	}
+	for n, i := range keys.Selected() {
+		found(int(i), new(answers[names[n]]))
 	}
 	return nil
 }
 
-func (c *Conn) ask(ctx context.Context, key []types.Value) (column.Batch, error) {
-	gathered := formats.NewRows(c.types)
-	args := make([]any, len(key))
-	for i, v := range key {
-		if v == nil {
-			return gathered.Take(), nil // null equals nothing
+// statement has a SELECT for each key, whose rows begin with the key's number. So the database decides which values are equal.
+func (c *Conn) statement(misses []miss) (text string, args []any) {
+	l, selects := c.lookup, make([]string, len(misses))
+	from := c.db.Names(namesOf(l.Columns)...) + " FROM " + c.db.Table(l.Table)
+	for n, m := range misses {
+		conditions := make([]string, len(m.key))
+		for i, v := range m.key {
+			args = append(args, toDriver(c.keys[i], v))
+			conditions[i] = c.db.Names(l.Columns[l.Keys[i]].Name) + " = " + c.db.Place(len(args))
 		}
-		args[i] = toDriver(c.keys[i], v)
+		selects[n] = fmt.Sprintf("SELECT %d, %s WHERE %s", n, from, strings.Join(conditions, " AND "))
 	}
-	rows, err := c.find.QueryContext(ctx, args...)
+	return strings.Join(selects, " UNION ALL "), args
+}
+
+// ask puts the rows of some keys into answers and into the cache.
+func (c *Conn) ask(ctx context.Context, misses []miss, answers map[string]column.Batch) error {
+	text, args := c.statement(misses)
+	rows, err := c.db.QueryContext(ctx, text, args...)
 	if err != nil {
-		return column.Batch{}, err
+		return err
 	}
 	defer rows.Close()
-	cells, places := scanTargets(len(c.types))
-	for rows.Next() {
+	gathered := make([]*formats.Rows, len(misses))
+	for i := range gathered {
+		gathered[i] = formats.NewRows(c.types)
+	}
+	var n int
+	cells, places := scanTargets(1 + len(c.types))
+	for places[0] = &n; rows.Next(); {
 		if err := rows.Scan(places...); err != nil {
-			return column.Batch{}, err
+			return err
 		}
-		if err := addRow(gathered, c.lookup.Columns, cells); err != nil {
-			return column.Batch{}, err
+		if err := addRow(gathered[n], c.lookup.Columns, cells[1:]); err != nil {
+			return err
 		}
 	}
-	return gathered.Take(), rows.Err()
+	if err := rows.Err(); err != nil {
+		return err
+	}
+	for i, m := range misses {
+		if answers[m.name] = gathered[i].Take(); c.lookup.CacheRows <= 0 {
+			continue
+		}
+		if len(c.cache) >= c.lookup.CacheRows {
+			clear(c.cache)
+		}
+		c.cache[m.name] = answer{answers[m.name], c.lookup.Now().Add(c.lookup.CacheFor)}
+	}
+	return nil
 }

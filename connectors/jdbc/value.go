@@ -20,7 +20,7 @@ func fromDriver(t types.Type, v any) (types.Value, error) {
 		v = fmt.Sprint(x)
 	case int64:
 		switch {
-		case t.IsWhole():
+		case t.Kind == types.BigInt, t.Kind == types.Int && x == int64(int32(x)): // others are checked as texts
 			return x, nil
 		case t.Kind == types.Boolean:
 			return x != 0, nil
@@ -28,17 +28,17 @@ func fromDriver(t types.Type, v any) (types.Value, error) {
 	case float32:
 		return fromDriver(t, float64(x))
 	case float64:
-		if t.IsFloating() {
-			return x, nil
+		if t.IsNumber() {
+			return formats.OfFloat(t, x)
 		}
 	case time.Time:
 		switch t.Kind {
 		case types.Date:
 			return types.Days(x.Year(), int(x.Month()), x.Day()), nil
 		case types.TimestampLtz:
-			return t.OfStd(x), nil
+			return formats.OfTime(t, x)
 		case types.Timestamp: // what its clock shows
-			return t.OfStd(time.Date(x.Year(), x.Month(), x.Day(), x.Hour(), x.Minute(), x.Second(), x.Nanosecond(), time.UTC)), nil
+			return formats.OfTime(t, time.Date(x.Year(), x.Month(), x.Day(), x.Hour(), x.Minute(), x.Second(), x.Nanosecond(), time.UTC))
 		}
 		v = x.Format(time.RFC3339Nano)
 	case []byte:
@@ -48,14 +48,10 @@ func fromDriver(t types.Type, v any) (types.Value, error) {
 	if t.IsText() || t.IsBytes() {
 		return text, nil
 	}
-	if t.Kind == types.Boolean && len(text) == 1 { // BIT(1)
-		return text == "\x01" || text == "1" || text == "t", nil
+	if t.Kind == types.Boolean && len(text) == 1 && text[0] <= 1 { // BIT(1)
+		return text[0] == 1, nil
 	}
-	out, ok := formats.ParseText(t, text)
-	if !ok {
-		return nil, fmt.Errorf("%q is no %s", text, t.Nullable())
-	}
-	return out, nil
+	return formats.OfText(t, text)
 }
 
 // toDriver makes what drivers take for a value.

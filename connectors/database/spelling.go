@@ -1,0 +1,70 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"strings"
+	"sync/atomic"
+)
+
+// spelling is how PostgreSQL spells a table and its columns. It folds names that are not quoted to lower case, and Flink does not quote:
+// a column userId of a Flink table is the column userid.
+type spelling struct {
+	table string // as it was given
+	known atomic.Pointer[catalogNames]
+}
+
+type catalogNames struct {
+	table   string // quoted
+	columns map[string]bool
+}
+
+// FoldNames lets the DB find a table of PostgreSQL and its columns also as if their names were not quoted. An exact match goes first.
+// Call it before any other method. It takes effect within Again, which asks the server once.
+func (d *DB) FoldNames(table string) {
+	if !d.dialect.mysql {
+		d.dialect.spelling = &spelling{table: table}
+	}
+}
+
+// learn asks the catalog. If that knows nothing, names stay as they were given, and the statement that follows says what is wrong.
+func (s *spelling) learn(ctx context.Context, db *sql.DB) error {
+	if s == nil || s.known.Load() != nil {
+		return nil
+	}
+	names := &catalogNames{columns: map[string]bool{}}
+	rows, err := db.QueryContext(ctx, "SELECT attrelid::regclass::text, attname FROM pg_attribute WHERE attrelid = COALESCE(to_regclass($1), to_regclass($2))",
+		dialect{}.quote(s.table), s.table)
+	if err == nil {
+		defer rows.Close()
+		for err == nil && rows.Next() {
+			var column string
+			err = rows.Scan(&names.table, &column)
+			names.columns[column] = true
+		}
+		err = cmp.Or(err, rows.Err())
+	}
+	if err != nil && (passing(err) || ctx.Err() != nil) {
+		return err
+	}
+	s.known.Store(names)
+	return nil
+}
+
+func (s *spelling) names() catalogNames {
+	if s == nil || s.known.Load() == nil {
+		return catalogNames{}
+	}
+	return *s.known.Load()
+}
+
+// column is the name that the table has for a column.
+func (n catalogNames) column(name string) string {
+	for _, as := range []string{name, strings.ToLower(name), strings.Trim(name, `"`)} {
+		if n.columns[as] {
+			return as
+		}
+	}
+	return name
+}
