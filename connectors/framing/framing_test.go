@@ -46,7 +46,7 @@ func TestCompressionsByContent(t *testing.T) {
 	for c := Gzip; c <= Snappy; c++ {
 		var b bytes.Buffer
 		w, err := c.Compress(&b)
-		if c == Bzip2 || c == XZ {
+		if c == Bzip2 {
 			if err == nil {
 				t.Errorf("%v is written", c)
 			}
@@ -55,12 +55,15 @@ func TestCompressionsByContent(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for range 2 { // files of several pieces are as good as of one
+		for piece := range 2 { // files of several pieces are as good as of one
 			if _, err := w.Write([]byte("a\nb\n")); err != nil {
 				t.Fatal(err)
 			}
 			if err := w.Close(); err != nil {
 				t.Fatal(err)
+			}
+			if piece == 1 {
+				break // a writer of xz begins its piece at once
 			}
 			if w, err = c.Compress(&b); err != nil {
 				t.Fatal(err)
