@@ -179,6 +179,36 @@ func TestPostgres(t *testing.T) {
 	if want := []string{"0 1", "1 0", "2 0", "3 1"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+	testDeletedMeanwhile(t, c, db)
+}
+
+// Each row is read once, though the job is restored behind every batch and the rows before it are deleted.
+func testDeletedMeanwhile(t *testing.T, c jdbc.Config, db *sql.DB) {
+	exec1(t, db, "CREATE TABLE queue AS SELECT 'a'::TEXT AS kind, id FROM generate_series(1, 5000) id")
+	c.Table = "queue"
+	source := jdbc.Source(jdbc.Scan{Config: c, Columns: columns[:1], Key: []string{"kind", "id"}})
+	splits, _ := connectortest.Splits(source)
+	reader, err := source.Reader(connectors.ReaderContext{Clock: timeservice.Wall{}, Wake: func() {}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reader.Close()
+	var ids []int64
+	for status := connectors.More; status != connectors.SplitDone; {
+		split, err := reader.Open(splits[0])
+		for status = connectors.Idle; err == nil && status == connectors.Idle; <-time.After(time.Millisecond) {
+			status, _, err = split.Poll(1, func(b *column.Batch, _ flow.Time) { ids = append(ids, b.Columns[0].Ints[:b.N]...) })
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		splits[0].State = split.Position()
+		split.Close()
+		exec1(t, db, fmt.Sprint("DELETE FROM queue WHERE id < ", len(ids)))
+	}
+	if len(ids) != 5000 || ids[4999] != 5000 {
+		t.Errorf("%d rows", len(ids))
+	}
 }
 
 // TestBrokenConnection reads a large table without a key, and loses the connection in between: each row must come once.

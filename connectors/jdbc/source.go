@@ -20,8 +20,8 @@ import (
 type Scan struct {
 	Config
 	Columns []types.Field
-	// Key orders the rows, so that reading can go on behind the last one after a failure. It is empty where the table has no key: nobody may write to the
-	// table then while it is read.
+	// Key orders the rows, so that reading can go on behind the last one after a failure. Without a key of whole numbers, texts or
+	// UUIDs, rows are counted instead: nobody may add or delete rows then while the table is read.
 	Key []string
 	// Partition is a numeric column by which Parts of the table are read side by side; empty for one part. Lower and Upper bound the
 	// column's values in the parts.
@@ -43,6 +43,8 @@ type part struct {
 	Bounded  bool
 	Read     int64
 	Where    []Condition `json:",omitempty"`
+	// After is the key of the last row, where reading can go on by it.
+	After []keyCell `json:",omitempty"`
 }
 
 func (s *source) Check() error { return errors.Join(s.Config.Check(), checkTypes(s.Columns)) }
@@ -85,7 +87,7 @@ func (r *reader) Close() error { return r.db.Close() }
 // statement selects the rows of a part.
 func (r *reader) statement(p part, where []string) (text string, args []any) {
 	s, d := r.source, r.db
-	selected := d.Names(namesOf(s.Columns)...)
+	selected := d.Names(append(namesOf(s.Columns), s.Key...)...)
 	if selected == "" {
 		selected = "1"
 	}
@@ -93,6 +95,14 @@ func (r *reader) statement(p part, where []string) (text string, args []any) {
 	if p.Bounded {
 		where = append(where, fmt.Sprintf("%s BETWEEN %s AND %s", d.Names(s.Partition), d.Place(1), d.Place(2)))
 		args = []any{p.From, p.To}
+	}
+	if p.byKey(s.Key) {
+		places := make([]string, len(p.After))
+		for i, c := range p.After {
+			args = append(args, c.value())
+			places[i] = d.Place(len(args))
+		}
+		where = append(where, "("+d.Names(s.Key...)+") > ("+strings.Join(places, ", ")+")")
 	}
 	if len(where) > 0 {
 		text += " WHERE " + strings.Join(where, " AND ")
@@ -129,11 +139,12 @@ type openPart struct {
 	ended sync.WaitGroup
 
 	// mu guards all below.
-	mu    sync.Mutex
-	batch *column.Batch
-	bad   []*database.BadRow // among the rows of batch
-	done  bool
-	err   error
+	mu     sync.Mutex
+	batch  *column.Batch
+	bad    []*database.BadRow // among the rows of batch
+	behind part               // the position behind batch
+	done   bool
+	err    error
 }
 
 func (o *openPart) fetch(ctx context.Context, from part) {
@@ -168,10 +179,21 @@ func (o *openPart) rows(ctx context.Context, from *part) error {
 		ts[i] = c.Type
 	}
 	gathered := formats.NewRows(ts)
-	cells, places := scanTargets(max(1, len(columns)))
-	skip := from.Read
+	cells, places := scanTargets(max(1, len(columns)+len(o.reader.source.Key)))
+	found, err := rows.ColumnTypes()
+	if err != nil {
+		return err
+	}
+	skip, n := from.Read, int64(0)
+	if from.byKey(o.reader.source.Key) {
+		n = skip
+	}
+	hand := func(bad []*database.BadRow) error {
+		from.After = keyOf(o.reader.source.Key, found[len(columns):], cells[len(columns):])
+		return o.hand(ctx, gathered.Take(), bad, from)
+	}
 	var bad []*database.BadRow
-	for n := int64(0); rows.Next(); n++ {
+	for ; rows.Next(); n++ {
 		if n < skip {
 			continue
 		}
@@ -183,7 +205,7 @@ func (o *openPart) rows(ctx context.Context, from *part) error {
 			bad = append(bad, database.NewBadRow(o.reader.source.Table, n, namesOf(columns), cells, err))
 		}
 		if gathered.Len()+len(bad) == column.BatchRows {
-			if err := o.hand(ctx, gathered.Take(), bad, from); err != nil {
+			if err := hand(bad); err != nil {
 				return err
 			}
 			bad = nil
@@ -192,7 +214,7 @@ func (o *openPart) rows(ctx context.Context, from *part) error {
 	if err := rows.Err(); err != nil || gathered.Len()+len(bad) == 0 {
 		return err
 	}
-	return o.hand(ctx, gathered.Take(), bad, from)
+	return hand(bad)
 }
 
 func scanTargets(n int) (cells, places []any) {
@@ -219,7 +241,7 @@ func addRow(to *formats.Rows, columns []types.Field, cells []any) error {
 func (o *openPart) hand(ctx context.Context, b column.Batch, bad []*database.BadRow, from *part) error {
 	from.Read += int64(b.N + len(bad))
 	o.mu.Lock()
-	o.batch, o.bad = &b, bad
+	o.batch, o.bad, o.behind = &b, bad, *from
 	o.mu.Unlock()
 	o.reader.ctx.Wake()
 	select {
@@ -232,12 +254,12 @@ func (o *openPart) hand(ctx context.Context, b column.Batch, bad []*database.Bad
 
 func (o *openPart) Poll(_ int, emit func(*column.Batch, flow.Time)) (connectors.Status, flow.Time, error) {
 	o.mu.Lock()
-	b, bad, done, err := o.batch, o.bad, o.done, o.err
+	b, bad, behind, done, err := o.batch, o.bad, o.behind, o.done, o.err
 	o.batch = nil
 	o.mu.Unlock()
 	switch {
 	case b != nil:
-		o.part.Read += int64(b.N + len(bad))
+		o.part = behind
 		for _, row := range bad {
 			if err := o.reader.ctx.RejectWhole(row.Reject, row.JSON); err != nil {
 				return connectors.SplitDone, flow.MaxTime, err
