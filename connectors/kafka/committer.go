@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ type committer struct {
 	log        *slog.Logger
 	clock      timeservice.Clock
 	brokers    *coordinator
+	waiting    int64 // since when await has waited for them
 
 	runs  map[lineage]bool    // earlier runs whose transactions are to be cleaned up
 	keep  map[string]prepared // transactions of the restored checkpoint, by their ids
@@ -85,7 +87,7 @@ func (c *committer) commit(ctx context.Context, committables [][]byte) error {
 
 // Recover aborts the transactions that lost attempts have left open, so that nobody who reads the topics waits for them.
 func (c *committer) Recover(ctx context.Context, r connectors.Recovery) error {
-	if err := c.brokers.connect(ctx); err != nil {
+	if err := c.await(ctx); err != nil {
 		return err
 	}
 	if err := c.brokers.checkTimeout(ctx, c.timeout, c.interval); err != nil {
@@ -105,6 +107,18 @@ func (c *committer) Recover(ctx context.Context, r connectors.Recovery) error {
 		return err
 	}
 	return c.sweep(ctx, resumed)
+}
+
+// await connects. Brokers that are away at the start are tried for GiveUp, over all calls.
+func (c *committer) await(ctx context.Context) error {
+	clock := timeservice.Wall{}
+	c.waiting = cmp.Or(c.waiting, max(clock.Nanos(), 1))
+	for try, wait := 1, firstLookAgain; ; try, wait = try+1, min(2*wait, lookAgain) {
+		err := c.brokers.connect(ctx)
+		if !unreachable(err, try) || time.Duration(clock.Nanos()-c.waiting) > c.brokers.cluster.giveUp() || !pause(ctx, wait) {
+			return err
+		}
+	}
 }
 
 // cleanUp ends the transactions of a run that has ended, but for those of savepoints.

@@ -346,11 +346,16 @@ func (c *contact) reason() error {
 	return c.why
 }
 
+// refused reports whether a broker has turned the client's login down.
+func refused(err error) bool {
+	return errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerr.UnsupportedSaslMechanism) || errors.Is(err, kerr.IllegalSaslState)
+}
+
 // lost is an error when no broker has answered for so long.
 func (c *contact) lost(after time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if errors.Is(c.why, kerr.SaslAuthenticationFailed) || errors.Is(c.why, kerr.UnsupportedSaslMechanism) {
+	if refused(c.why) {
 		return fmt.Errorf("kafka: the brokers refuse the client: %w", c.why)
 	}
 	if c.since == 0 || time.Duration(c.clock.Nanos()-c.since) < after {

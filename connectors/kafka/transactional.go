@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ import (
 const leave = 2 * time.Second
 
 // waitToBegin is for how long a subtask waits for brokers to begin a transaction, before it fails and is restarted: a broker may be
-// back by then, and a job that is cancelled has to wait no longer.
+// back by then, and a job that is cancelled has to wait no longer. A GiveUp that was set goes first.
 const waitToBegin = 15 * time.Second
 
 // transactional writes a subtask's messages in one transaction per checkpoint. Each has a client of its own, since that of an
@@ -140,10 +141,14 @@ func (w *transactional[T]) ready() {
 // open begins a transaction. It tries again while the brokers do not answer.
 func (w *transactional[T]) open(s slot) *transaction {
 	clock := timeservice.Wall{} // that of the context belongs to the subtask's goroutine
+	limit := cmp.Or(w.config.Cluster.GiveUp, waitToBegin)
+	if w.ctx.CheckpointInterval == 0 { // such a job is not restarted
+		limit = w.config.Cluster.giveUp()
+	}
 	for since := clock.Nanos(); ; {
 		t := &transaction{slot: s, prepared: prepared{id: w.self.name(s.n), use: s.use}}
 		t.err = w.start(t)
-		if t.err == nil || connectors.IsPermanent(t.err) || time.Duration(clock.Nanos()-since) > waitToBegin || !pause(w.stopped, markerPause) {
+		if t.err == nil || connectors.IsPermanent(t.err) || refused(t.err) || time.Duration(clock.Nanos()-since) > limit || !pause(w.stopped, markerPause) {
 			return t
 		}
 	}

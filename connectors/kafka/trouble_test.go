@@ -215,6 +215,8 @@ func testToken(t *testing.T, s *apache) {
 	_, err := connectortest.Splits(with(time.Unix(2, 0)))
 	says(t, err, "oauth", "invalid_token")
 	testTokenProperties(t, s)
+	wrong := kafka.Cluster{Brokers: []string{s.withTokens}, SASL: &kafka.SASL{Mechanism: "PLAIN", User: "ann", Password: "x"}, GiveUp: time.Hour}
+	says(t, send(wrong, "in", "a"), "UNSUPPORTED_SASL_MECHANISM")
 }
 
 // testTokenProperties gets tokens in the three ways of Kafka's own clients. The identity provider is a fake.
@@ -272,4 +274,32 @@ func TestRegistryAway(t *testing.T) {
 	if says(t, err, "registry"); connectors.IsPermanent(err) {
 		t.Error("the job would not be tried again")
 	}
+}
+
+// At least once, too, it is the checkpoint that waits for the brokers, and not the subtask. The next checkpoint waits for the same messages.
+func TestPrepareDoesNotWait(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cluster := kafka.Cluster{Brokers: []string{silent.Addr().String()}, GiveUp: time.Millisecond}
+	w, err := kafka.Sink(kafka.SinkConfig[string]{Cluster: cluster, Topic: "out", Format: format.Text()}).Writer(connectors.WriterContext{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	defer silent.Close()
+	var wait func() error
+	for id := range flow.CheckpointID(3) {
+		if id == 1 {
+			w.Write(new("a"), flow.MinTime)
+		}
+		if _, err := w.Prepare(id, false); err != nil {
+			t.Fatal(err)
+		}
+		wait = w.(connectors.Settler).Settle()
+	}
+	says(t, wait(), "have taken no message")
+	_, err = w.Prepare(3, false)
+	says(t, err, "have taken no message")
 }

@@ -31,6 +31,9 @@ const (
 type writer[T any] struct {
 	encoder *encoder[T]
 	out     *outbox
+	// settles says that the caller knows connectors.Settler. A writer in front of this one may hide it, and Prepare has to wait then.
+	settles bool
+	earlier []*cohort // of checkpoints, while they are under way
 }
 
 // outbox is messages under way.
@@ -41,6 +44,24 @@ type outbox struct {
 	failed  *atomic.Pointer[error] // why the first that did not arrive did not
 	put     int
 	arrived atomic.Int64
+	now     *cohort
+}
+
+// cohort counts the messages of one checkpoint that are under way.
+type cohort struct {
+	pending atomic.Int64
+	sent    func(*kgo.Record, error)
+}
+
+func (c *cohort) underWay() bool { return c.pending.Load() > 0 }
+
+func (o *outbox) newCohort() {
+	c := &cohort{}
+	c.sent = func(r *kgo.Record, err error) {
+		o.sent(r, err) // first: who finds nothing pending must find the error
+		c.pending.Add(-1)
+	}
+	o.now = c
 }
 
 // client makes the client of an outbox. Messages have no time-out of their own: the client would reckon it from their times, which
@@ -49,6 +70,7 @@ func (c *Cluster) outbox(log *slog.Logger, failed *atomic.Pointer[error], opts .
 	o := &outbox{contact: newContact(), giveUp: c.giveUp(), failed: failed}
 	client, err := c.client(log, slices.Concat(opts, []kgo.Opt{kgo.WithHooks(o.contact)}, c.tuning.writing)...)
 	o.client = client
+	o.newCohort()
 	return o, err
 }
 
@@ -64,7 +86,8 @@ func (o *outbox) write(r *kgo.Record) error {
 			return err
 		}
 	}
-	o.client.Produce(context.Background(), r, o.sent)
+	o.now.pending.Add(1)
+	o.client.Produce(context.Background(), r, o.now.sent)
 	return o.err()
 }
 
@@ -109,6 +132,8 @@ func (o *outbox) wait(ctx context.Context, done func(ctx context.Context) bool) 
 			return nil
 		case ctx.Err() != nil:
 			return fmt.Errorf("kafka: messages are still under way: %w", ctx.Err())
+		case refused(o.contact.reason()):
+			return fmt.Errorf("kafka: the brokers refuse the client: %w", o.contact.reason())
 		case now != arrived:
 			arrived, since = now, clock.Nanos()
 		case time.Duration(clock.Nanos()-since) > o.giveUp:
@@ -129,7 +154,31 @@ func (w *writer[T]) Write(v *T, t flow.Time) error {
 func (w *writer[T]) Flush() error { return w.out.err() }
 
 func (w *writer[T]) Prepare(flow.CheckpointID, bool) ([][]byte, error) {
+	if w.settles {
+		return nil, w.out.err()
+	}
 	return nil, w.out.empty(context.Background())
+}
+
+// Settle implements connectors.Settler. It waits for the messages before the barrier, and not for those that are written meanwhile.
+func (w *writer[T]) Settle() func() error {
+	w.settles, w.earlier = true, slices.DeleteFunc(append(w.earlier, w.out.now), func(c *cohort) bool { return !c.underWay() })
+	w.out.newCohort()
+	earlier := slices.Clone(w.earlier)
+	return func() error {
+		err := w.out.wait(w.out.client.Context(), func(ctx context.Context) bool {
+			for slices.ContainsFunc(earlier, (*cohort).underWay) {
+				if !pause(ctx, linger) {
+					return false
+				}
+			}
+			return true
+		})
+		if err != nil {
+			w.out.failed.CompareAndSwap(nil, &err)
+		}
+		return err
+	}
 }
 
 func (w *writer[T]) Snapshot() ([][]byte, error) { return nil, nil }

@@ -56,7 +56,7 @@ func parquetRow(fields []types.Field) reflect.Type {
 		if t == nil {
 			return nil
 		}
-		all = append(all, reflect.StructField{Name: parquetName(i), Type: t, Tag: reflect.StructTag(`parquet:` + strconv.Quote(f.Name))})
+		all = append(all, reflect.StructField{Name: parquetName(i), Type: t, Tag: reflect.StructTag(`parquet:` + strconv.Quote(f.Name) + ` json:` + strconv.Quote(f.Name))})
 	}
 	return reflect.StructOf(all)
 }
