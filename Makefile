@@ -73,8 +73,8 @@ bin/flink-dashboard: testservers/flink-dashboard/pom.xml
 	touch $@
 
 .PHONY: test-watch bench-watch
-bench-watch: ## what metrics, traces and an open page cost a job, and the memory of an idle node. Needs Node.js and Linux
-	$(BUILD) -o bin/e2e-node ./web/e2e
+bench-watch: ## what metrics, traces and an open page cost a job, and the memory of an idle node. Needs Node.js and Linux with perf
+	CGO_ENABLED=0 go build -trimpath -o bin/e2e-node ./web/e2e
 	cd web/e2e && npm ci && node speed.js
 
 test-watch: bin/jaeger bin/flink-dashboard ## the page and Flink's dashboard in chromium; Prometheus, InfluxDB, Graphite and Jaeger as receivers. Needs Node.js and Maven: ONLY=page

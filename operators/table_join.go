@@ -213,6 +213,9 @@ func (j *Join[K, L, R, O]) lefts(values []L, times []flow.Time) {
 		}
 		met := p.right.n > 0
 		if met {
+			if j.links.Any() {
+				j.aim(i)
+			}
 			j.matchRights(p, v, t, Insert)
 			if j.spec.Left.Unique && j.spec.Interval == nil { // no other will match them
 				j.right.removeAll(&p.right)
@@ -251,6 +254,9 @@ func (j *Join[K, L, R, O]) rights(values []R, times []flow.Time) {
 		}
 		met := p.left.n > 0
 		if met {
+			if j.links.Any() {
+				j.aim(i)
+			}
 			j.matchLefts(p, v, t, Insert)
 			if j.spec.Right.Unique && j.spec.Interval == nil {
 				j.left.removeAll(&p.left)

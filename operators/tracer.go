@@ -39,7 +39,8 @@ type visit struct {
 	outer   *visit
 	step    int
 	outputs int
-	late    int64 // the step's count of late records before this one
+	last    string // the text of the newest output, if it is shown
+	late    int64  // the step's count of late records before this one
 	kept    bool
 	state   func(show func(name string, v any))
 	after   func()
@@ -102,7 +103,11 @@ func (t *Tracer) enter(step int, from flow.Trace, waitedFor string) *visit {
 // arrive begins the span of a step that is about to take record v at an input.
 func (t *Tracer) arrive(step, input int, from flow.Trace, v any, at flow.Time) {
 	s, view := t.enter(step, from, "in the exchange"), t.chain.steps[step].view(input)
-	s.In = textBy(view.Text, v, maxValue)
+	if s.outer != nil && s.outer.last != "" {
+		s.In = s.outer.last
+	} else {
+		s.In = textBy(view.Text, v, maxValue)
+	}
 	if view.Key != nil {
 		s.Key = view.Key.KeyText(v)
 	}
@@ -187,9 +192,13 @@ func (t *Tracer) emitted(step, output int, v any) (wanted bool) {
 		s := t.current
 		switch s.outputs++; {
 		case s.outputs == 1:
-			s.End, s.Out = t.Wall(), textBy(spec.Text, v, maxValue)
+			s.End, s.last = t.Wall(), textBy(spec.Text, v, maxValue)
+			s.Out = s.last
 		case s.outputs <= maxShownOutputs:
-			s.Out += "\n" + textBy(spec.Text, v, maxValue)
+			s.last = textBy(spec.Text, v, maxValue)
+			s.Out += "\n" + s.last
+		default:
+			s.last = ""
 		}
 	}
 	if t.key == "" || t.found {

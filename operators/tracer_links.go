@@ -18,13 +18,43 @@ const (
 type Links[K comparable, V any] struct {
 	byKey   map[K][]link[V]
 	n, last int
+	hashes  hashFilter
 	resumer
 }
 
 type link[V any] struct {
 	number int
+	hash   uint64
 	what   V
 	from   flow.Trace
+}
+
+// filterBits is the binary logarithm of a hashFilter's size. With maxLinks hashes in it, one test in 64 is a false hit.
+const filterBits = 18
+
+// hashFilter is a counting Bloom filter with one bit for each hash.
+type hashFilter struct {
+	bits   *[1 << filterBits / 64]uint64
+	counts map[uint64]int // by bit
+}
+
+func filterBit(hash uint64) uint64 { return hash * 0x9e3779b97f4a7c15 >> (64 - filterBits) }
+
+func (f *hashFilter) add(hash uint64) {
+	if f.bits == nil {
+		f.bits, f.counts = new([1 << filterBits / 64]uint64), map[uint64]int{}
+	}
+	b := filterBit(hash)
+	f.counts[b]++
+	f.bits[b/64] |= 1 << (b % 64)
+}
+
+func (f *hashFilter) remove(hash uint64) {
+	b := filterBit(hash)
+	if f.counts[b]--; f.counts[b] == 0 {
+		delete(f.counts, b)
+		f.bits[b/64] &^= 1 << (b % 64)
+	}
 }
 
 // resumer goes on with traces in a step.
@@ -40,8 +70,19 @@ func (l *Links[K, V]) Any() bool { return l.n > 0 }
 // Has reports whether a traced record of a key is held.
 func (l *Links[K, V]) Has(key K) bool { return l.n > 0 && len(l.byKey[key]) > 0 }
 
+// MayHave is false if no held record was given this hash by KeepHashed. It is cheap enough to be asked for each result.
+func (l *Links[K, V]) MayHave(hash uint64) bool {
+	b := filterBit(hash)
+	return l.n > 0 && l.hashes.bits[b/64]>>(b%64)&1 != 0
+}
+
 // Keep remembers the record of the current span. waitsFor completes "it waits …".
 func (l *Links[K, V]) Keep(t *Tracer, key K, what V, waitsFor string) {
+	l.KeepHashed(t, key, 0, what, waitsFor)
+}
+
+// KeepHashed is Keep with a hash of the key, for MayHave.
+func (l *Links[K, V]) KeepHashed(t *Tracer, key K, hash uint64, what V, waitsFor string) {
 	if t.key != "" { // the trace may be thrown away
 		return
 	}
@@ -57,7 +98,8 @@ func (l *Links[K, V]) Keep(t *Tracer, key K, what V, waitsFor string) {
 	s.kept, s.Note = true, "it waits "+waitsFor
 	l.resumer = resumer{t, s.step, waitsFor}
 	l.n, l.last = l.n+1, l.last+1
-	l.byKey[key] = append(l.byKey[key], link[V]{l.last, what, s.context(t.Wall())})
+	l.byKey[key] = append(l.byKey[key], link[V]{l.last, hash, what, s.context(t.Wall())})
+	l.hashes.add(hash)
 }
 
 // Take forgets the records of a key for which part is true, and returns their traces. nil takes all of the key.
@@ -77,7 +119,13 @@ func (l *Links[K, V]) Take(key K, part func(what V) bool) (from []flow.Trace) {
 
 func (l *Links[K, V]) remove(key K, gone func(link[V]) bool) {
 	all := l.byKey[key]
-	rest := slices.DeleteFunc(all, gone)
+	rest := slices.DeleteFunc(all, func(x link[V]) bool {
+		if !gone(x) {
+			return false
+		}
+		l.hashes.remove(x.hash)
+		return true
+	})
 	l.n -= len(all) - len(rest)
 	if l.byKey[key] = rest; len(rest) == 0 {
 		delete(l.byKey, key)

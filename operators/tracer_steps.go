@@ -65,41 +65,69 @@ func keyOfEither[K, L, R any](input int, v any, left func(*L) K, right func(*R) 
 
 // joinLinks are the traced records that wait in a join.
 type joinLinks[K comparable, L, R, O any] struct {
-	Links[K, either[*L, *R]]
-	// emit is JoinSpec.Emit. Join.emitTraced takes its place while records wait.
-	emit func(op Op, l *L, r *R, t flow.Time, out Next[O])
+	Links[K, heldInJoin[L, R]]
+	// emit is JoinSpec.Emit. Join.emitTraced takes its place for a key that may have such records, which aimed says.
+	emit  func(op Op, l *L, r *R, t flow.Time, out Next[O])
+	aimed bool
+}
+
+// heldInJoin is a copy of a traced record, and the last watermark at which it can match.
+type heldInJoin[L, R any] struct {
+	either[*L, *R]
+	until flow.Time
 }
 
 // maxJoinLinks is how many traced records of one key wait in a join. Each result of the key is compared with all of them.
 const maxJoinLinks = 8
 
 // Trace implements Traceable.
-func (j *Join[K, L, R, O]) Trace(t *Tracer, input int, v any, _ flow.Time) {
+func (j *Join[K, L, R, O]) Trace(t *Tracer, input int, v any, at flow.Time) {
 	key := keyOfEither(input, v, j.spec.Left.Key, j.spec.Right.Key)
 	j.showState(t, key)
 	t.IfHeld(func() {
-		var held either[*L, *R]
+		var held heldInJoin[L, R]
 		if held.right = input == 1; held.right {
 			held.r = new(*v.(*R))
 		} else {
 			held.l = new(*v.(*L))
+		}
+		switch {
+		case j.spec.Interval == nil:
+			held.until = flow.MaxTime
+		case held.right:
+			held.until = at.Add(-j.spec.Interval.Lower)
+		default:
+			held.until = j.until(held.l, at)
 		}
 		if j.links.emit == nil {
 			j.links.emit = j.spec.Emit
 		}
 		if all := j.links.byKey[key]; len(all) == maxJoinLinks {
 			oldest := all[0].what
-			j.links.Take(key, func(x either[*L, *R]) bool { return x == oldest })
+			j.links.Take(key, func(x heldInJoin[L, R]) bool { return x == oldest })
 		}
-		j.links.Keep(t, key, held, "for a match from the other input")
-		j.spec.Emit = j.emitTraced
+		j.links.KeepHashed(t, key, j.spec.KeyType.Hash(&key), held, "for a match from the other input")
 	})
+}
+
+// aim is called while traced records wait, before the matches of current record i are emitted. Other keys keep the direct way.
+func (j *Join[K, L, R, O]) aim(i int) {
+	may := j.links.MayHave(j.keys.hashes[i])
+	if may {
+		j.links.Take(j.keys.keys[i], func(x heldInJoin[L, R]) bool { return x.until < j.watermark })
+		may = j.links.Has(j.keys.keys[i])
+	}
+	if may != j.links.aimed {
+		if j.spec.Emit, j.links.aimed = j.links.emit, may; may {
+			j.spec.Emit = j.emitTraced
+		}
+	}
 }
 
 func (j *Join[K, L, R, O]) emitTraced(op Op, l *L, r *R, t flow.Time, out Next[O]) {
 	var from []flow.Trace
 	if key := j.spec.Left.Key(l); j.links.Has(key) {
-		from = j.links.Take(key, func(x either[*L, *R]) bool {
+		from = j.links.Take(key, func(x heldInJoin[L, R]) bool {
 			return x.right && reflect.DeepEqual(x.r, r) || !x.right && reflect.DeepEqual(x.l, l)
 		})
 	}
@@ -110,7 +138,7 @@ func (j *Join[K, L, R, O]) emitTraced(op Op, l *L, r *R, t flow.Time, out Next[O
 	j.flush() // earlier results stay in front
 	j.links.Resume(from, "match", "", func() { j.links.emit(op, l, r, t, j.next) })
 	if !j.links.Any() {
-		j.spec.Emit = j.links.emit
+		j.spec.Emit, j.links.aimed = j.links.emit, false
 	}
 }
 

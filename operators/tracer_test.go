@@ -85,7 +85,18 @@ func TestLinksAreBounded(t *testing.T) {
 	var l Links[int, int]
 	tr := &Tracer{Wall: func() int64 { return 1 }, current: &visit{}}
 	for i := range 10 * maxLinks {
-		l.Keep(tr, i, i, "")
+		l.KeepHashed(tr, i, uint64(i), i, "")
+	}
+	wrong := 0
+	for i := range 10 * maxLinks {
+		if may := l.MayHave(uint64(i)); l.Has(i) && !may {
+			t.Fatalf("the filter has lost %d", i)
+		} else if may && !l.Has(i) {
+			wrong++
+		}
+	}
+	if wrong > maxLinks/4 {
+		t.Errorf("the filter has %d keys that are gone", wrong)
 	}
 	if l.n > maxLinks || len(l.byKey) != l.n || l.Has(0) || len(l.Take(10*maxLinks-1, nil)) != 1 {
 		t.Errorf("%d links of %d keys", l.n, len(l.byKey))

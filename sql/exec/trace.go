@@ -3,6 +3,7 @@ package exec
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unsafe"
@@ -26,6 +27,10 @@ const (
 
 // RowsText shows batches of these columns to people, a line of JSON for each row: operators.Step.Text.
 func RowsText(names []string, ts []types.Type) func(v any) string {
+	quoted := make([]string, len(names))
+	for k, name := range names {
+		quoted[k] = preview.JSON(name, shownValue)
+	}
 	return func(v any) string {
 		b, ok := v.(*column.Batch)
 		if !ok || len(b.Columns) < len(ts) {
@@ -42,7 +47,7 @@ func RowsText(names []string, ts []types.Type) func(v any) string {
 				fields = append(fields, `"op":"`+op.String()+`"`)
 			}
 			for k, t := range ts {
-				fields = append(fields, preview.JSON(names[k], shownValue)+":"+valueText(&b.Columns[k], t, int(i)))
+				fields = append(fields, quoted[k]+":"+valueText(&b.Columns[k], t, int(i)))
 			}
 			lines = append(lines, "{"+strings.Join(fields, ",")+"}")
 		}
@@ -111,6 +116,65 @@ type heldRows struct {
 	form    Form
 	columns []int
 	buf     []byte
+	hashes  []uint64
+}
+
+// hashedColumns bounds what each result costs while traced rows are held.
+const hashedColumns = 3
+
+// hash is a quick hash of each row, of the first whole numbers and texts among some columns. It is valid until the next call.
+func (h *heldRows) hash(b *column.Batch, columns []int, rows []int32) []uint64 {
+	h.hashes = sized(h.hashes, len(rows))
+	hashes, taken := h.hashes[:len(rows)], 0
+	clear(hashes)
+	for k, p := range h.form {
+		if p == types.Floats || taken == hashedColumns {
+			continue
+		}
+		taken++
+		c, factor := &b.Columns[columns[k]], uint64(taken)<<21|1
+		if values := c.Ints; p == types.Ints && c.Nulls == nil {
+			for n, i := range rows {
+				hashes[n] += uint64(values[i]) * factor
+			}
+			continue
+		}
+		for n, i := range rows {
+			switch {
+			case c.Null(int(i)):
+			case p == types.Ints:
+				hashes[n] += uint64(c.Ints[i]) * factor
+			default:
+				hashes[n] += flow.HashString(c.Texts[i][max(0, len(c.Texts[i])-16):]) * factor
+			}
+		}
+	}
+	return hashes
+}
+
+// candidates appends the places of those rows of a batch of results that may belong to a held row.
+func (h *heldRows) candidates(places []int, b *column.Batch) []int {
+	if !h.Any() {
+		return places
+	}
+	for n, hash := range h.hash(b, h.columns, rowsOf(b)) {
+		if h.MayHave(hash) {
+			places = append(places, n)
+		}
+	}
+	return places
+}
+
+// take returns the traces of the held rows that row i of a batch of results belongs to.
+func (h *heldRows) take(b *column.Batch, i int32) []flow.Trace {
+	if !h.Any() {
+		return nil
+	}
+	h.buf = h.form.Append(h.buf[:0], b, h.columns, int(i))
+	if !h.Has(unsafe.String(unsafe.SliceData(h.buf), len(h.buf))) {
+		return nil
+	}
+	return h.Take(string(h.buf), nil)
 }
 
 // hold has the trace of a batch go on with the first result that has the batch's values of some columns, from column first on.
@@ -122,7 +186,7 @@ func (o *Out) hold(t *operators.Tracer, input int, v any, columns []int, first i
 	t.IfHeld(func() {
 		h := &o.held[input]
 		h.form, h.columns = o.Form[first:first+len(columns)], upTo(first + len(columns))[first:]
-		h.Keep(t, string(h.form.Append(nil, b, columns, int(rowsOf(b)[0]))), struct{}{}, waitsFor)
+		h.KeepHashed(t, string(h.form.Append(nil, b, columns, int(rowsOf(b)[0]))), h.hash(b, columns, rowsOf(b))[0], struct{}{}, waitsFor)
 	})
 }
 
@@ -145,16 +209,14 @@ func (o *Out) emitTraced(b *column.Batch, t flow.Time) {
 			o.Emit(b.Cut(from, to).(*column.Batch), t)
 		}
 	}
-	done := 0
-	for k, i := range rowsOf(b) {
+	done, places := 0, o.held[1].candidates(o.held[0].candidates(make([]int, 0, 64), b), b)
+	slices.Sort(places)
+	for _, k := range places {
 		var from []flow.Trace
 		var by *heldRows
 		for input := range o.held {
-			if h := &o.held[input]; h.Any() {
-				h.buf = h.form.Append(h.buf[:0], b, h.columns, int(i))
-				if h.Has(unsafe.String(unsafe.SliceData(h.buf), len(h.buf))) {
-					from, by = append(from, h.Take(string(h.buf), nil)...), h
-				}
+			if taken := o.held[input].take(b, rowsOf(b)[k]); taken != nil {
+				from, by = append(from, taken...), &o.held[input]
 			}
 		}
 		if by != nil {
@@ -162,6 +224,10 @@ func (o *Out) emitTraced(b *column.Batch, t flow.Time) {
 			by.Resume(from, "result", "", func() { emit(k, k+1) })
 			done = k + 1
 		}
+	}
+	if done == 0 {
+		o.Emit(b, t)
+		return
 	}
 	emit(done, b.RowCount())
 }

@@ -21,7 +21,7 @@ func main() {
 	for _, j := range []struct {
 		name string
 		wire func(job *stream.Job, dir string)
-	}{{"turnover", turnover}, {"ledger", ledger}, {"stalled", stalled}, {"archive", archive}, {"wide", wide}, {"flat-out", flatOut}, {"paced", paced}} {
+	}{{"turnover", turnover}, {"ledger", ledger}, {"stalled", stalled}, {"archive", archive}, {"wide", wide}, {"flat-out", flatOut}, {"paced", paced}, {"pairs", pairs}} {
 		jobs = append(jobs, node.Job{Name: j.name, Doc: "a job for tests", Params: []node.Param{{Name: "dir", Default: "results"}, {Name: "password"}},
 			Build: func(p map[string]string) (*stream.Job, error) {
 				job := stream.NewJob(j.name)
@@ -139,6 +139,14 @@ func sumSales(job *stream.Job, opts ...generator.Option) {
 	net := stream.Map(sales, func(s *sale) sale { return sale{s.Shop, s.Cents - 10} })
 	stream.KeyBy(net, func(s *sale) int64 { return s.Shop }).Window(stream.TumblingWindow(time.Second)).
 		Reduce(func(sum, s *sale) { sum.Cents += s.Cents }).To(blackhole.Sink[sale]())
+}
+
+// pairs joins as fast as it can. A third of the records find no partner, so traces wait in the join all the time.
+func pairs(job *stream.Job, _ string) {
+	all := stream.From(job, generator.New(0, func(n int64, v *int64) flow.Time { *v = n; return flow.Time(n / 1000) }), stream.Monotonous[int64]())
+	itself := func(n *int64) int64 { return *n }
+	stream.IntervalJoin(stream.KeyBy(all, itself), stream.KeyBy(all.Filter(func(n *int64) bool { return *n%3 > 0 }), itself), stream.Between(0, 10*time.Millisecond),
+		func(l, r *int64, out *stream.Collector[int64]) { out.Emit(*l + *r) }).To(blackhole.Sink[int64]())
 }
 
 // fakeSink is its own writer, and keeps nothing.

@@ -1,14 +1,18 @@
-// Records per CPU-second of one job on three nodes that run at the same time, so that they share the machine's noise: one is left alone,
-// one traces, and one is watched in every way. The collector is a fake that drops what it gets.
-// Watching costs a fixed time each second, so it weighs more the less of a core a node gets.
+// What watching costs a job. Two runs of one job differ by more than the 1 % that is looked for, so speeds are not compared. The cost
+// has two parts, and each is measured where it stands out:
+//   by the second: the CPU time that a node takes more than one beside it, with a job that is slow enough to need little else
+//   by the record: the share of tracing in a profile of perf, with jobs that run as fast as they can
+// The collector is a fake that drops what it gets.
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import http from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { Cluster } from './cluster.js'
 
 const rounds = 5
-const seconds = 15
+const seconds = 20
 
 const collector = http.createServer((r, w) => r.resume().on('end', () => w.end())).listen(0, '127.0.0.1')
 await once(collector, 'listening')
@@ -22,11 +26,8 @@ async function measure([name, settings]) {
   const get = async (route) => (await fetch(cluster.url + route)).text()
   await Promise.all([get('/'), get('/metrics'), sleep(2000)])
   const idle = /VmRSS:\s+(\d+)/.exec(fs.readFileSync(`/proc/${cluster.nodes[0].pid}/status`, 'utf8'))[1] * 1024 / 1e6
-  const job = await cluster.submit('flat-out')
-  const read = async () => {
-    const text = await get('/metrics')
-    return [/^flink_taskmanager_job_task_numRecordsOut\{.*"source.* (\S+)$/m, /^flink_taskmanager_Status_JVM_CPU_Time\{.* (\S+)$/m].map((re) => re.exec(text)[1])
-  }
+  const job = await cluster.submit('paced')
+  const read = async () => [/^flink_taskmanager_Status_JVM_CPU_Time\{.* (\S+)$/m.exec(await get('/metrics'))[1] / 1e6, performance.now()]
   await sleep(4000)
   const from = await read()
   for (let s = 0; s < seconds; s++) {
@@ -35,12 +36,46 @@ async function measure([name, settings]) {
   }
   const to = await read()
   await cluster.close()
-  return { idle, share: (to[1] - from[1]) / 1e7 / seconds, speed: (to[0] - from[0]) / (to[1] - from[1]) * 1e3 }
+  return { idle, share: 100 * (to[0] - from[0]) / (to[1] - from[1]) }
+}
+
+async function bySecond() {
+  const all = []
+  for (let i = 0; i < rounds; i++) all.push(await Promise.all(kinds.map(measure)))
+  const spread = (of) => { const v = all.map(of).sort((a, b) => a - b).map((n) => n.toFixed(2)); return `${v[rounds >> 1]} (${v[0]} to ${v.at(-1)})` }
+  kinds.forEach(([name], k) => console.log(`${name.padEnd(8)} ${spread((r) => r[k].share)} % of a core, more than alone ${spread((r) => r[k].share - r[0].share)}; idle ${spread((r) => r[k].idle)} MB`))
+}
+
+const tables = `
+  CREATE TABLE sales (n BIGINT, shop AS MOD(n * 7919, 10007), ts AS TO_TIMESTAMP_LTZ(n / 1000, 3), WATERMARK FOR ts AS ts)
+    WITH ('connector' = 'datagen', 'rows-per-second' = '1000000000', 'fields.n.kind' = 'sequence', 'fields.n.start' = '1', 'fields.n.end' = '100000000000');
+  CREATE TABLE gone (a BIGINT, b BIGINT) WITH ('connector' = 'blackhole');
+  INSERT INTO gone `
+const jobs = [
+  ['Go, window', 'flat-out', {}],
+  ['Go, join', 'pairs', {}],
+  ['SQL, window', 'sql', { script: tables + `SELECT shop, SUM(n) FROM TABLE(TUMBLE(TABLE sales, DESCRIPTOR(ts), INTERVAL '1' SECOND)) GROUP BY shop, window_start, window_end` }],
+  ['SQL, join', 'sql', { script: tables + `SELECT a.n, b.n FROM sales a JOIN (SELECT * FROM sales WHERE MOD(n, 3) > 0) b ON a.n = b.n AND a.ts BETWEEN b.ts AND b.ts + INTERVAL '0.01' SECOND` }],
+]
+
+/** Functions that trace, with all that they call. */
+const tracing = /operators\.\(\*(Tracer|Links|resumer|sampler)\b|\.(watchOne|nextTraced|follow)\b|Join.*\.(aim|emitTraced)|heldRows|node\.\(\*traces\)|net\/http\./
+
+async function byRecord([name, program, params]) {
+  const cluster = new Cluster('speed-profile')
+  await cluster.start(1, traced, 1)
+  await cluster.submit(program, 1, params)
+  await sleep(4000)
+  const perf = async (args) => (await promisify(execFile)('perf', args.split(' '), { cwd: cluster.dir, maxBuffer: 2 ** 29 })).stdout
+  await perf(`record -N -e cpu-clock -F 1999 -g -p ${cluster.nodes[0].pid} -o perf.data -- sleep ${seconds}`)
+  await cluster.close()
+  const stacks = (await perf('script -i perf.data --no-inline -F ip,sym')).trim().split(/\n\n+/)
+  const found = stacks.filter((s) => tracing.test(s))
+  fs.writeFileSync(`${cluster.dir}-${name.replace(/\W+/, '-')}.txt`, found.join('\n\n'))
+  console.log(`${name.padEnd(12)} tracing has ${(100 * found.length / stacks.length).toFixed(2)} % of ${stacks.length} samples, on ${Math.round(stacks.length / 20 / seconds)} % of a core`)
 }
 
 process.setMaxListeners(0)
-const all = []
-for (let i = 0; i < rounds; i++) all.push(await Promise.all(kinds.map(measure)))
-const spread = (of) => { const v = all.map(of).sort((a, b) => a - b).map((n) => n.toFixed(1)); return `${v[rounds >> 1]} (${v[0]} to ${v.at(-1)})` }
-kinds.forEach(([name], k) => console.log(`${name.padEnd(8)} ${spread((r) => r[k].speed)} million records per CPU-second, ${spread((r) => 100 * r[k].speed / r[0].speed)} %, on ${spread((r) => r[k].share)} % of a core; idle ${spread((r) => r[k].idle)} MB`))
+if (process.argv[2] !== 'record') await bySecond()
+if (process.argv[2] !== 'second') for (const job of jobs) await byRecord(job)
 collector.close()

@@ -100,3 +100,8 @@ export function nodeName(member: string): string {
 
 /** A name or a plan of SQL without the default catalog and database. */
 export const unqualified = (text: string) => text.replaceAll('default_catalog.default_database.', '')
+
+/** The steps of a chain. Of SQL, tables go by their names and other steps by their kinds. */
+export function label(name: string): string {
+  return unqualified(name).split(' → ').map((step) => step.replace(/^(?:TableSourceScan|Sink)\(([^)]*)\)?/, '$1').replace(/^([A-Z]\w+)\(.*/, '$1')).join(' → ')
+}

@@ -1,7 +1,7 @@
 import dagre from '@dagrejs/dagre'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Edge, Vertex } from './api'
-import { percent, rate, unqualified } from './format'
+import { label, percent, rate } from './format'
 import type { Work } from './job'
 import { jobPage, route } from './route'
 
@@ -120,11 +120,6 @@ function Vertex_({ v, at, w, picked, far, onPick }: { v: Vertex; at: Box; w: Wor
       <text x={x + width - 10} y={y + 63} text-anchor="end">{percent(Math.max(w.busy, w.blocked))}</text>
     </>}
   </a>
-}
-
-/** The steps of a chain. Of SQL, tables go by their names and other steps by their kinds. */
-function label(name: string): string {
-  return unqualified(name).split(' → ').map((step) => step.replace(/^(?:TableSourceScan|Sink)\(([^)]*)\)?/, '$1').replace(/^([A-Z]\w+)\(.*/, '$1')).join(' → ')
 }
 
 function cut(s: string, n: number): string { return s.length > n ? s.slice(0, n - 1) + '…' : s }

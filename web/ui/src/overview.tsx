@@ -1,5 +1,5 @@
 import { type Finding, type Glance, type History, type Node, type Watch, useLive } from './api'
-import { nodeName, percent, plural, size, span, stateText, unqualified } from './format'
+import { label, nodeName, percent, plural, size, span, stateText, unqualified } from './format'
 import { Plot, SpanChoice, useHistory } from './history'
 import { Answer, Cells, Empty, Mark, Rate, Spark } from './parts'
 import { Profile } from './profile'
@@ -61,7 +61,7 @@ function Holds({ of: j, now }: { of: Glance; now: number }) {
   if (j.state !== 'RUNNING') return <span><b>{stateText(j.state)}</b>{j.reason && <span class="sub">{j.reason}</span>}</span>
   if (!j.holds) return <span class="q">Nothing</span>
   const f = j.holds
-  return <span class="mark"><Mark kind={f.kind} /><span><b class={f.kind + '-t'}><i>{unqualified(f.subject)}</i> {f.text}</b>{f.since ? <span class="sub">for {span(now - f.since)}</span> : null}</span></span>
+  return <span class="mark"><Mark kind={f.kind} /><span><b class={f.kind + '-t'}><i>{label(f.subject)}</i> {f.text}</b>{f.since ? <span class="sub">for {span(now - f.since)}</span> : null}</span></span>
 }
 
 function Nodes({ of, now, history }: { of: Node[]; now: number; history?: History }) {

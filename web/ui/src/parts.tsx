@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { Finding, Kind } from './api'
-import { percent, scaled, unqualified } from './format'
+import { label, percent, scaled, unqualified } from './format'
 
 /** A shape for each meaning, so that colour is never alone. */
 export const Mark = ({ kind }: { kind: Kind }) => <i class={'m ' + kind} aria-hidden="true" />
@@ -51,7 +51,7 @@ export function Spark({ of, kind = 'none', label }: { of: number[] | undefined; 
 export function Answer({ of, children }: { of?: Finding; children?: ComponentChildren }) {
   return <div class="answer">
     <div>
-      <h2>{of ? <>{of.subject && <b>{unqualified(of.subject)}</b>} {unqualified(of.text)}</> : ' '}</h2>
+      <h2>{of ? <>{of.subject && <b>{label(of.subject)}</b>} {unqualified(of.text)}</> : ' '}</h2>
       {of?.more && <p>{of.more}</p>}
     </div>
     {children && <div class="acts">{children}</div>}

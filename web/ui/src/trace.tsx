@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type Finding, type Job, call, newKey, useLive } from './api'
-import { nodeName, span, unqualified, when } from './format'
+import { label, nodeName, span, unqualified, when } from './format'
 import { Answer, Empty } from './parts'
 import { choose, jobPage, route } from './route'
 
@@ -58,8 +58,8 @@ function answer(way: Span[], complete: boolean): Finding {
   const all = micros(Math.max(...way.map((s) => s.end)) - way[0].start)
   const longest = way.reduce((a, b) => (b.waited > a.waited ? b : a))
   const last = way.at(-1)!
-  const text = !complete ? `This record is at ${last.name}${last.note ? ': ' + last.note : ''}.`
-    : way.some((s) => s.note?.startsWith('written')) ? `This record took ${all} to its result.` : `This record ended at ${last.name}${last.note ? ': ' + last.note : ''}.`
+  const text = !complete ? `This record is at ${label(last.name)}${last.note ? ': ' + last.note : ''}.`
+    : way.some((s) => s.note?.startsWith('written')) ? `This record took ${all} to its result.` : `This record ended at ${label(last.name)}${last.note ? ': ' + last.note : ''}.`
   const waited = longest.waited > 0 ? ` Its longest wait was ${micros(longest.waited)}, ${longest['waited-for']}.` : ''
   return { kind: 'none', subject: '', text, more: `It was worked on for ${micros(way.reduce((n, s) => n + s.end - s.start, 0))}.${waited}` }
 }
@@ -74,7 +74,7 @@ function Way({ of: way }: { of: Span[] }) {
         {s.out && (s.out === s.in ? <span class="lbl">passed on unchanged</span> : <><span class="lbl">{i > 0 ? 'Out' : 'Read'}</span>{s.out}</>)}
         {s.note && <span class="lbl">{s.note}</span>}{s.links && <span class="lbl">{s.links.length + 1} traced records are part of this result</span>}</div>
       <div class="val">{(s.key || s.state) && <span class="lbl">{s.state ? 'State of its key' : 'Key'} {s.key}</span>}
-        {s.state?.map((c) => <div>{c.name}: {c.before === c.after ? c.before || 'empty' : <><del>{c.before || 'empty'}</del> → <ins>{c.after || 'empty'}</ins></>}</div>)}</div></li></>)}</ol></section>
+        {s.state?.map((c) => <div>{c.name}: {c.before === c.after ? c.before || 'empty' : <><del>{c.before || 'empty'}</del>{c.before.length > 40 && <br />} → <ins>{c.after || 'empty'}</ins></>}</div>)}</div></li></>)}</ol></section>
 }
 
 function Recent({ of, job }: { of: Span[]; job: Job }) {

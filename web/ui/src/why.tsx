@@ -1,5 +1,5 @@
 import type { Diagnosis, Split, Vertex, Wait } from './api'
-import { count, eventTime, noTime, nodeName, span, unqualified, when } from './format'
+import { count, eventTime, label, noTime, nodeName, span, unqualified, when } from './format'
 import { Answer, Empty, Mark } from './parts'
 import { jobPage } from './route'
 
@@ -25,14 +25,14 @@ export function Why({ d }: { d: Diagnosis }) {
             <td data-l="Waits for">{w.next !== undefined && w.next > noTime / 2 ? <>{when(w.next, d.now)}{w.waiting ? <span class="sub">the next of {count(w.waiting)}</span> : null}</> : <span class="q">no result waits</span>}</td>
             <td class="n" data-l="Event time">{eventTime(w['event-time'], d.now) || 'has not begun'}</td>
             <td class="n" data-l="Behind the clock">{w.behind >= 0 && span(w.behind)}</td>
-            <td data-l="Held back by">{w.holder ? <><span class="time-t"><Mark kind="time" /> {unqualified(w.holder.name)}{w.holder.split && `, ${w.holder.split}`}</span><span class="sub">{w.holder.why}</span><span class="sub">subtask {w.holder.subtask} on {nodeName(w.holder.taskmanager ?? '')}</span></> : 'nothing'}</td></tr>)}</tbody></table></div>}
+            <td data-l="Held back by">{w.holder ? <><span class="time-t"><Mark kind="time" /> {label(w.holder.name)}{w.holder.split && `, ${w.holder.split}`}</span><span class="sub">{w.holder.why}</span><span class="sub">subtask {w.holder.subtask} on {nodeName(w.holder.taskmanager ?? '')}</span></> : 'nothing'}</td></tr>)}</tbody></table></div>}
     </section>
   </>
 }
 
 function answer(d: Diagnosis, w?: Wait) {
   const h = w?.holder
-  if (h) return { kind: 'time' as const, subject: w.step, text: `waits, because ${h.name}${h.split ? ` (${h.split})` : ''} ${h.why}.`, more: w['event-time'] > d.now ? '' : 'Event time is that of the slowest input, so nothing fires before it has moved on. Nothing is lost.' }
+  if (h) return { kind: 'time' as const, subject: w.step, text: `waits, because ${label(h.name)}${h.split ? ` (${h.split})` : ''} ${h.why}.`, more: w['event-time'] > d.now ? '' : 'Event time is that of the slowest input, so nothing fires before it has moved on. Nothing is lost.' }
   if (d.job.state === 'RUNNING' && d.answer.kind !== 'none') return d.answer
   if (d.job.state !== 'RUNNING') return { kind: 'none' as const, subject: '', text: `The job does not run: it is ${d.job.state.toLowerCase().replaceAll('_', ' ')}.`, more: d.job.reason }
   return { kind: 'none' as const, subject: '', text: 'Event time moves on: no step waits for an input that is silent.', more: 'A window gives its result when event time passes its end; sinks show theirs with the next checkpoint.' }
@@ -51,7 +51,7 @@ function Lanes({ v, now, holder }: { v: Vertex; now: number; holder?: Wait['hold
   const at = (t: number) => (t <= noTime / 2 ? '0%' : `${(Math.min(1, (t - from) / (newest - from || 1)) * 92).toFixed(1)}%`)
   all.sort((a, b) => a.watermark - b.watermark)
   return <section>
-    <div class="h"><h2>How far each split of <i>{unqualified(v.name)}</i> is</h2><span class="q">in event time{all.length > shown && `, the slowest ${shown} of ${count(all.length)}`}</span></div>
+    <div class="h"><h2>How far each split of <i>{label(v.name)}</i> is</h2><span class="q">in event time{all.length > shown && `, the slowest ${shown} of ${count(all.length)}`}</span></div>
     <div class="lanes" style={{ '--stands': at(oldest), '--next': '200%', '--now': '92%' }}>
       <span /><div class="heads">{newest - oldest > 1000 && <span style={{ left: at(oldest) }} class="time-t">{eventTime(oldest, now)}</span>}<span class={newest - oldest > 1000 ? 'wide' : ''} style={{ left: '92%', transform: 'translateX(-100%)' }}>{known.length > 0 && eventTime(newest, now)}</span></div><span class="q small wide">Last record</span>
       {all.slice(0, shown).map((s) => {
