@@ -482,6 +482,7 @@ func (j *Join[K, L, R, O]) Watermark(w flow.Watermark) bool {
 		return true
 	}
 	j.watermark = w.Time
+	j.expireTraces()
 	if j.keysDue != nil {
 		return j.expireKeys()
 	}

@@ -29,8 +29,8 @@ type link[V any] struct {
 	from   flow.Trace
 }
 
-// filterBits is the binary logarithm of a hashFilter's size. With maxLinks hashes in it, one test in 64 is a false hit.
-const filterBits = 18
+// filterBits is the binary logarithm of a hashFilter's size. With maxLinks hashes in it, one test in 16 is a false hit.
+const filterBits = 16
 
 // hashFilter is a counting Bloom filter with one bit for each hash.
 type hashFilter struct {

@@ -2,6 +2,7 @@ package operators
 
 import (
 	"reflect"
+	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
@@ -69,6 +70,7 @@ type joinLinks[K comparable, L, R, O any] struct {
 	// emit is JoinSpec.Emit. Join.emitTraced takes its place for a key that may have such records, which aimed says.
 	emit  func(op Op, l *L, r *R, t flow.Time, out Next[O])
 	aimed bool
+	due   flow.Time // the watermark behind which records are expired next
 }
 
 // heldInJoin is a copy of a traced record, and the last watermark at which it can match.
@@ -99,6 +101,7 @@ func (j *Join[K, L, R, O]) Trace(t *Tracer, input int, v any, at flow.Time) {
 		default:
 			held.until = j.until(held.l, at)
 		}
+		j.links.due = min(j.links.due, held.until)
 		if j.links.emit == nil {
 			j.links.emit = j.spec.Emit
 		}
@@ -110,13 +113,35 @@ func (j *Join[K, L, R, O]) Trace(t *Tracer, input int, v any, at flow.Time) {
 	})
 }
 
+// expireTraces ends the traces of the records that can match no more.
+func (j *Join[K, L, R, O]) expireTraces() {
+	l := &j.links
+	if !l.Any() || j.watermark <= l.due || l.tracer.follows() {
+		return
+	}
+	var over []link[heldInJoin[L, R]]
+	l.due = flow.MaxTime
+	for key := range l.byKey {
+		l.remove(key, func(x link[heldInJoin[L, R]]) bool {
+			if x.what.until >= j.watermark {
+				l.due = min(l.due, x.what.until)
+				return false
+			}
+			over = append(over, x)
+			return true
+		})
+	}
+	slices.SortFunc(over, func(a, b link[heldInJoin[L, R]]) int { return a.number - b.number })
+	for _, x := range over {
+		l.Resume([]flow.Trace{x.from}, "no match", "its interval has passed", func() {})
+	}
+	j.spec.Emit, l.aimed = l.emit, false
+	l.due = max(l.due, j.watermark.Add(flow.Time(l.n))) // the more there are, the less often all are looked at
+}
+
 // aim is called while traced records wait, before the matches of current record i are emitted. Other keys keep the direct way.
 func (j *Join[K, L, R, O]) aim(i int) {
-	may := j.links.MayHave(j.keys.hashes[i])
-	if may {
-		j.links.Take(j.keys.keys[i], func(x heldInJoin[L, R]) bool { return x.until < j.watermark })
-		may = j.links.Has(j.keys.keys[i])
-	}
+	may := j.links.MayHave(j.keys.hashes[i]) && j.links.Has(j.keys.keys[i])
 	if may != j.links.aimed {
 		if j.spec.Emit, j.links.aimed = j.links.emit, may; may {
 			j.spec.Emit = j.emitTraced

@@ -95,7 +95,7 @@ func TestLinksAreBounded(t *testing.T) {
 			wrong++
 		}
 	}
-	if wrong > maxLinks/4 {
+	if wrong > maxLinks {
 		t.Errorf("the filter has %d keys that are gone", wrong)
 	}
 	if l.n > maxLinks || len(l.byKey) != l.n || l.Has(0) || len(l.Take(10*maxLinks-1, nil)) != 1 {

@@ -75,6 +75,9 @@ func TestTraceThroughSteps(t *testing.T) {
 		"co-group": {func(s ints) ints {
 			return stream.CoGroup(byParity(s), byParity(s.Filter(func(n *int) bool { return *n == 2 })), second, pairs, x)
 		}, "x [left: [1] → [1,7]] [right: → ]|x, result 0|sink"},
+		"no match": {func(s ints) ints {
+			return stream.IntervalJoin(byParity(s), byParity(s.Filter(func(n *int) bool { return *n == 2 })), stream.Between(0, time.Second), func(_, _ *int, _ *stream.Collector[int]) {}, x)
+		}, "x [left: [1] → [1,7]] [right: → ]|x, no match"},
 		"top n": {func(s ints) ints {
 			return values(stream.TopN(byParity(s), 2, func(a, b *int) bool { return *a > *b }, x))
 		},
