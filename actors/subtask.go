@@ -239,9 +239,6 @@ func (s *subtask) open(c actor.Context) {
 	}
 	for _, e := range restore.Evolved() {
 		spec.Context.Log.Info("state is converted to its new type", "operator", e.Operator, "state", e.Name, "changes", e.Changes)
-		if s.cold != nil {
-			s.cold.Wrote(s.deploy.Checkpoint, nil) // the next snapshot must not build on files of the old type
-		}
 	}
 	s.closeFiles()
 	s.runner = runner

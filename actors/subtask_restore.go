@@ -45,6 +45,11 @@ func (s *subtask) openRestore() (*state.Restore, error) {
 		}
 		s.files = append(s.files, f)
 		r.Files = append(r.Files, f.SnapshotFile)
+		if !part.Kept && f.HasRuns() && s.lineage == nil {
+			if s.lineage, err = checkpoint.LineageOfAll(s.env.Store, s.deploy.Dir, s.deploy.Checkpoint, name); err != nil {
+				s.env.Log.Warn("the next checkpoint cannot build on the restored one, and will be whole", "job", s.jobID, "subtask", s.id.String(), "error", err)
+			}
+		}
 		if name != part.Own {
 			continue
 		}
@@ -64,10 +69,14 @@ func (s *subtask) origin() string {
 	if s.deploy.Checkpoint == 0 {
 		return "nothing"
 	}
+	origin := s.deploy.Checkpoint.String()
 	if s.fromCopies > 0 {
-		return "a local copy of " + s.deploy.Checkpoint.String()
+		origin = "a local copy of " + origin
 	}
-	return s.deploy.Checkpoint.String()
+	if s.cold != nil && s.cold.Adopted() > 0 {
+		origin += ", whose runs were adopted"
+	}
+	return origin
 }
 
 // damage tells damage of a checkpoint, for which an older one helps, from a store that cannot be read for now.

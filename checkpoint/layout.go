@@ -132,17 +132,14 @@ func checkSizes(s Store, at string, m *Manifest) error {
 	for _, f := range infos {
 		sizes[f.Name] = f.Size
 	}
-	for i := range m.Vertices {
-		for k := range m.Vertices[i].Subtasks {
-			for _, f := range m.Vertices[i].Subtasks[k].files() {
-				name := Locate(at, f.File)
-				switch size, there := sizes[name]; {
-				case !there:
-					return fmt.Errorf("%s: %w: the file is missing", name, ErrDamaged)
-				case size != f.Size:
-					return fmt.Errorf("%s: %w: %d bytes, and %d were written", name, ErrDamaged, size, f.Size)
-				}
-			}
+	for _, f := range m.allFiles() {
+		name := Locate(at, f.File)
+		size, there := sizes[name]
+		if !there {
+			return fmt.Errorf("%s: %w: the file is missing", name, ErrDamaged)
+		}
+		if err := checkSize(name, size, f.Size); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -364,13 +361,9 @@ func Verify(s Store, dir string, m *Manifest) error { return VerifyAt(s, Directo
 // VerifyAt is Verify for a manifest that lies in directory at, beside its files.
 func VerifyAt(s Store, at string, m *Manifest) error {
 	buf := make([]byte, verifyBuffer)
-	for i := range m.Vertices {
-		for k := range m.Vertices[i].Subtasks {
-			for _, f := range m.Vertices[i].Subtasks[k].files() {
-				if err := readFile(s, Locate(at, f.File), f, buf, func([]byte) error { return nil }); err != nil {
-					return needsShared(f.File, err)
-				}
-			}
+	for _, f := range m.allFiles() {
+		if err := readFile(s, Locate(at, f.File), f, buf, func([]byte) error { return nil }); err != nil {
+			return needsShared(f.File, err)
 		}
 	}
 	return nil

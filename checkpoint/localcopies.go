@@ -97,13 +97,34 @@ func (c *SubtaskCopies) open(id flow.CheckpointID, sum uint32) File {
 	if err != nil {
 		return nil
 	}
-	h := crc32.New(crc32.MakeTable(crc32.Castagnoli))
-	size, err := io.Copy(h, f)
-	if err != nil || h.Sum32() != sum {
+	info, err := f.Stat()
+	if err != nil || !intact(f, info.Size(), sum) {
 		_ = f.Close() // it was only read
 		return nil
 	}
-	return dirFile{f, size}
+	return dirFile{f, info.Size()}
+}
+
+// intact reports whether a copy is as it was written. Runs are not read for that: each page is checked when it is used.
+func intact(f *os.File, size int64, sum uint32) bool {
+	if snapshot, err := state.OpenSnapshot(f.Name(), f, size); err == nil && snapshot.HasRuns() {
+		return snapshot.Check() == nil
+	}
+	h := crc32.New(castagnoli)
+	_, err := io.Copy(h, f)
+	return err == nil && h.Sum32() == sum
+}
+
+// path is where the copy lies of a file that checkpoint id has written, or "".
+func (c *SubtaskCopies) path(id flow.CheckpointID, sum uint32, size int64) string {
+	if c == nil {
+		return ""
+	}
+	path := filepath.Join(c.dir, copyName(id, sum))
+	if info, err := os.Stat(path); err != nil || info.Size() != size {
+		return ""
+	}
+	return path
 }
 
 // Copy takes the bytes of one state file. Its Write never fails, because a checkpoint does not need it: End tells what went wrong.

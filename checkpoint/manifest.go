@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,8 +18,8 @@ import (
 )
 
 // FormatVersion is the newest version of manifests; all up to it are read. Each is written in the oldest that can say it:
-// 1 is a checkpoint's, 2 a savepoint's, 3 that of a checkpoint with shared files.
-const FormatVersion = 3
+// 1 is a checkpoint's, 2 a savepoint's, 3 that of a checkpoint with shared files, 4 that of one in which several subtasks build on the same file.
+const FormatVersion = 4
 
 // MaxManifest, in bytes, bounds a manifest: some hundred thousand splits. It is held in memory as a whole.
 const MaxManifest = 64 << 20
@@ -68,7 +69,7 @@ type SubtaskState struct {
 	Records int64        `json:"records"`
 	// Private says that only the subtask that wrote the file needs it, as long as the parallelism stays.
 	Private bool `json:"private,omitempty"`
-	// Older are the files that File builds on, the newest first.
+	// Older are the files that File builds on. Other subtasks may build on them, too.
 	Older []OlderFile `json:"older,omitempty"`
 }
 
@@ -168,6 +169,8 @@ type manifestFile struct {
 
 func (m *Manifest) format() int {
 	switch {
+	case m.shares() && m.sharesAcrossSubtasks():
+		return 4
 	case m.shares():
 		return 3
 	case m.Savepoint:
@@ -367,6 +370,7 @@ func (m *Manifest) Validate() error {
 
 var errNotShared = errors.New("it is not among the shared files")
 
+// validate checks one vertex. files has those that were named so far, and whether each is a subtask's own.
 func (v *VertexState) validate(files map[string]bool) error {
 	if !utf8.ValidString(v.Name) || v.MaxParallelism < 1 || v.MaxParallelism > flow.MaxKeyGroups {
 		return fmt.Errorf("its name is not UTF-8, or it has %d key groups", v.MaxParallelism)
@@ -387,10 +391,10 @@ func (v *VertexState) validate(files map[string]bool) error {
 			return fmt.Errorf("subtask %d: %w", i, err)
 		}
 		for k, f := range s.files() {
-			if files[f.File] {
+			if own, named := files[f.File]; named && (own || k == 0 || slices.Contains(s.Older[:k-1], f)) {
 				return fmt.Errorf("subtask %d: file %q belongs to another one too", i, f.File)
 			}
-			files[f.File] = true
+			files[f.File] = k == 0
 			if err := checkStateFile(f.File, f.Size); err != nil || k > 0 && !IsShared(f.File) {
 				return fmt.Errorf("subtask %d builds on %q: %w", i, f.File, cmp.Or(err, errNotShared))
 			}
@@ -462,12 +466,8 @@ func (m *Manifest) Source(uid string) *SourceState {
 
 // Bytes is the size of all state files, with those that earlier checkpoints have written.
 func (m *Manifest) Bytes() (n int64) {
-	for i := range m.Vertices {
-		for k := range m.Vertices[i].Subtasks {
-			for _, f := range m.Vertices[i].Subtasks[k].files() {
-				n += f.Size
-			}
-		}
+	for _, f := range m.allFiles() {
+		n += f.Size
 	}
 	return n
 }

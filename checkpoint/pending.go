@@ -66,6 +66,7 @@ type pending struct {
 	missing     int
 	bytes       int64
 	shared      int64             // bytes of older files
+	older       map[string]bool   // their names: several subtasks may build on one
 	splits      int               // bytes of what readers have acknowledged
 	enumerators []EnumeratorState // in the order of plan.Sources, once saved
 	saved       bool
@@ -132,7 +133,12 @@ func (p *pending) ack(e Ack, now flow.Time) (verdict, error) {
 	p.missing--
 	p.bytes += e.Info.Size
 	for _, f := range e.Info.Older {
-		p.shared += f.Size
+		if p.older == nil {
+			p.older = map[string]bool{}
+		}
+		if !p.older[f.File] {
+			p.older[f.File], p.shared = true, p.shared+f.Size
+		}
 	}
 	return ackTaken, nil
 }

@@ -34,6 +34,23 @@ func Lineage(dir, name string, sum Sum, f *StateFiles) ([]state.SharedFile, erro
 	return append([]state.SharedFile{{Name: file, Size: f.Size(), Sum: uint32(sum)}}, older...), err
 }
 
+// LineageOfAll is Lineage for a subtask that has taken over key groups of others: all shared files of checkpoint id, if the state file name is one of them.
+func LineageOfAll(s Store, dir string, id flow.CheckpointID, name string) (files []state.SharedFile, err error) {
+	if !strings.HasPrefix(name, join(dir, sharedPrefix)) {
+		return nil, nil
+	}
+	m, err := Load(s, dir, id)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range m.allFiles() {
+		if file, ok := strings.CutPrefix(f.File, sharedPrefix); ok {
+			files = append(files, state.SharedFile{Name: file, Size: f.Size, Sum: uint32(f.Sum)})
+		}
+	}
+	return files, nil
+}
+
 // OlderFiles is what a manifest says of the files that a snapshot builds on.
 func OlderFiles(shared []state.SharedFile) (files []OlderFile) {
 	for _, f := range shared {
@@ -69,6 +86,32 @@ func (m *Manifest) shares() bool {
 		}
 	}
 	return false
+}
+
+// sharesAcrossSubtasks reports whether several subtasks build on one file, as they do after a rescale.
+func (m *Manifest) sharesAcrossSubtasks() bool {
+	named := 0
+	for i := range m.Vertices {
+		for k := range m.Vertices[i].Subtasks {
+			named += len(m.Vertices[i].Subtasks[k].files())
+		}
+	}
+	return named > len(m.allFiles())
+}
+
+// allFiles lists the files of all subtasks, each once.
+func (m *Manifest) allFiles() (all []OlderFile) {
+	seen := map[OlderFile]bool{}
+	for i := range m.Vertices {
+		for k := range m.Vertices[i].Subtasks {
+			for _, f := range m.Vertices[i].Subtasks[k].files() {
+				if !seen[f] {
+					seen[f], all = true, append(all, f)
+				}
+			}
+		}
+	}
+	return all
 }
 
 // writer is the checkpoint that wrote a shared file, or 0.
@@ -135,96 +178,11 @@ again:
 			if err != nil {
 				return nil, err
 			}
-			for i := range m.Vertices {
-				for k := range m.Vertices[i].Subtasks {
-					for _, f := range m.Vertices[i].Subtasks[k].files() {
-						named[f.File] = true
-					}
-				}
+			for _, f := range m.allFiles() {
+				named[f.File] = true
 			}
 		}
 		return named, nil
 	}
 	return nil, fmt.Errorf("store: the manifests in %s changed %d times while they were read", dir, maxRelists)
-}
-
-// StateFiles is a state file with those that it builds on.
-type StateFiles struct {
-	*state.SnapshotFile
-	// Local is how many of the files are local copies.
-	Local int
-	files []File
-}
-
-// OpenState opens the state file of that name in the store, and the older ones that it builds on.
-func OpenState(s Store, name string) (*StateFiles, error) { return Recovery{Store: s}.Open(name) }
-
-// Recovery says how a subtask that is restored reads a state file.
-type Recovery struct {
-	Store Store
-	// Groups are the key groups that the subtask will read. They are fetched ahead, in parallel.
-	Groups flow.KeyGroupRange
-	// Copies are read in the place of the store, where they have the file that Checkpoint has written with checksum Sum, or one that it builds on.
-	Copies     *SubtaskCopies
-	Checkpoint flow.CheckpointID
-	Sum        Sum
-}
-
-// Open is OpenState.
-func (r Recovery) Open(name string) (*StateFiles, error) {
-	all := &StateFiles{}
-	own, err := all.open(r, name, r.Copies.open(r.Checkpoint, uint32(r.Sum)))
-	if err != nil {
-		return nil, errors.Join(err, all.Close())
-	}
-	older, err := own.Older()
-	if err != nil {
-		return nil, errors.Join(err, all.Close())
-	}
-	var follow []*state.SnapshotFile
-	for _, o := range older {
-		at := name[:strings.LastIndexByte(name, '/')+1] + o.Name
-		f, err := all.open(r, at, r.Copies.open(writer(o.Name), o.Sum))
-		if err == nil && all.files[len(all.files)-1].Size() != o.Size {
-			err = fmt.Errorf("%s: %w: %d bytes, and %d were written", at, ErrDamaged, all.files[len(all.files)-1].Size(), o.Size)
-		}
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("%s builds on it: %w", name, err), all.Close())
-		}
-		follow = append(follow, f)
-	}
-	own.Follow(follow)
-	all.SnapshotFile = own
-	return all, nil
-}
-
-// open takes the local copy, unless that is nil.
-func (a *StateFiles) open(r Recovery, name string, local File) (*state.SnapshotFile, error) {
-	if local != nil {
-		a.files, a.Local = append(a.files, local), a.Local+1
-		return state.OpenSnapshot(name, local, local.Size())
-	}
-	f, err := r.Store.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	ahead := &prefetcher{File: f}
-	a.files = append(a.files, ahead)
-	snapshot, err := state.OpenSnapshot(name, ahead, f.Size())
-	if err == nil {
-		ahead.plan(snapshot, r.Groups)
-	}
-	return snapshot, err
-}
-
-// Size is that of the newest file, in bytes.
-func (a *StateFiles) Size() int64 { return a.files[0].Size() }
-
-// Close closes all of them.
-func (a *StateFiles) Close() error {
-	var errs []error
-	for _, f := range a.files {
-		errs = append(errs, f.Close())
-	}
-	return errors.Join(errs...)
 }

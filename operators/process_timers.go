@@ -1,8 +1,6 @@
 package operators
 
 import (
-	"fmt"
-
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
@@ -52,16 +50,10 @@ func (ts *keyTimers[K]) open(ctx *Context, key codec.Key[K], call func(TimeDomai
 	ts.event, ts.processing = NewKeyTimers(ctx, eventTimers, key), NewKeyTimers(ctx, processingTimers, key)
 	ts.codec = timeservice.TimerCodec[K, struct{}]{Key: key.Codec, Hash: key.Hash}
 	ts.wake = flow.MaxTime
-	read := func(name string, into *timeservice.Timers[K, struct{}]) error {
-		return ctx.Restore.Keyed(ctx.UID, name, ts.codec.Fingerprint(), ctx.Groups, func(_ int, body []byte) error {
-			return into.Restore(body, ts.codec)
-		})
-	}
-	if err := read(eventTimers, ts.event); err != nil {
-		return err
-	}
-	if err := read(processingTimers, ts.processing); err != nil {
-		return err
+	for _, st := range ts.states() {
+		if err := st.Restore(ctx.Restore); err != nil {
+			return err
+		}
 	}
 	if call == nil && ts.event.Len()+ts.processing.Len() > 0 {
 		return mistakef("%d timers were restored, and there is no OnTimer any more", ts.event.Len()+ts.processing.Len())
@@ -139,19 +131,13 @@ func (ts *keyTimers[K]) fire(d TimeDomain, now flow.Time) (done bool) {
 }
 
 func (ts *keyTimers[K]) snapshot(s *state.Snapshot) {
-	write := func(name string, f timeservice.Frozen[K, struct{}]) {
-		s.Add(func(w *state.SnapshotWriter) error {
-			err := f.Sections(ts.ctx.MaxParallelism, ts.codec, func(group int, body []byte) error {
-				sec := ts.ctx.Section(name, state.Keyed, ts.codec.Fingerprint())
-				sec.KeyGroup = group
-				return w.Write(sec, body)
-			})
-			if err != nil {
-				return fmt.Errorf("%s: %w", name, err)
-			}
-			return nil
-		})
+	for _, st := range ts.states() {
+		st.Snapshot(s)
 	}
-	write(eventTimers, ts.event.Freeze())
-	write(processingTimers, ts.processing.Freeze())
+}
+
+func (ts *keyTimers[K]) states() [2]state.TimerState[K, struct{}] {
+	return [...]state.TimerState[K, struct{}]{
+		timerState(ts.ctx, eventTimers, state.Keyed, ts.event, ts.codec), timerState(ts.ctx, processingTimers, state.Keyed, ts.processing, ts.codec),
+	}
 }

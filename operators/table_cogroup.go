@@ -2,6 +2,7 @@ package operators
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/codec"
@@ -125,11 +126,15 @@ func (g *CoGroup[K, L, R, O]) Open(ctx *Context) error {
 	rights := func(v []R, t []flow.Time) { coAdd(g, v, t, g.spec.Right.Key, onRight, &g.lateR) }
 	inPieces(&g.inL, lefts)
 	inPieces(&g.inR, rights)
-	err := readRecords(ctx, leftRecords, g.spec.Left.Codec, func(v *L, t flow.Time) { g.inL.Record(v, t) })
+	rest, err := g.adopt()
 	if err != nil {
 		return err
 	}
-	return readRecords(ctx, rightRecords, g.spec.Right.Codec, func(v *R, t flow.Time) { g.inR.Record(v, t) })
+	err = readRecords(ctx, rest, leftRecords, g.spec.Left.Codec, func(v *L, t flow.Time) { g.inL.Record(v, t) })
+	if err != nil {
+		return err
+	}
+	return readRecords(ctx, rest, rightRecords, g.spec.Right.Codec, func(v *R, t flow.Time) { g.inR.Record(v, t) })
 }
 
 // coAdd adds records of one side to their windows, those that follow each other in the same windows together.
@@ -288,10 +293,41 @@ func (g *CoGroup[K, L, R, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error 
 		mine := func(t flow.Time) bool { return gr.lastStart(gr.clamp(t)) == start }
 		writeRecords(s, g.ctx, leftRecords, &p.left, g.spec.Left.Codec, hashOf(g.spec.KeyType, g.spec.Left.Key), mine)
 		writeRecords(s, g.ctx, rightRecords, &p.right, g.spec.Right.Codec, hashOf(g.spec.KeyType, g.spec.Right.Key), mine)
-		p.cold.snapshot(s, mine)
+		if p.cold == nil {
+			continue
+		}
+		spec, last := g.tableSpec(), start+gr.slide-1
+		if mine(flow.MaxTime) {
+			last = flow.MaxTime
+		}
+		if spec.Head = state.RecordsHead(start, last); !p.cold.space.Share(s, spec) {
+			p.cold.snapshot(s, mine)
+		}
 	}
 	g.writePassed(s, g.ctx, g.watermark)
 	return nil
+}
+
+// tableSpec describes the records of one window as runs.
+func (g *CoGroup[K, L, R, O]) tableSpec() state.TableSpec {
+	layout := fmt.Sprintf("windows %d %d %d", g.grid.size, g.grid.slide, g.grid.offset)
+	return recordsSpec(g.ctx, g.spec.KeyType, layout, sideOf(leftRecords, nil, g.spec.Left.Codec), sideOf(rightRecords, nil, g.spec.Right.Codec))
+}
+
+// adopt takes the windows that a checkpoint has as runs, and returns what else it has. Windows that overlap are filled anew: a record may have been on the
+// disk for one of them and in memory for another.
+func (g *CoGroup[K, L, R, O]) adopt() (rest *state.Restore, err error) {
+	if g.grid.size > g.grid.slide {
+		return g.ctx.Restore, nil
+	}
+	tables, rest := g.ctx.Cold.Adoptable(g.ctx.Restore, g.tableSpec())
+	for _, t := range tables {
+		start, _ := t.RecordTimes()
+		if err := g.pane(Window{start, start + g.grid.size}).cold.space.Adopt(t, g.ctx.Groups); err != nil {
+			return nil, err
+		}
+	}
+	return rest, nil
 }
 
 // restorePassed finds out where event time stands, and for which keys it had come further.

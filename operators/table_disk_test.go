@@ -96,8 +96,8 @@ func largeCases() []largeCase {
 }
 
 // run restores the operator halfway, and returns its sorted output.
-func (c largeCase) run(t *testing.T, disk bool) (lines []string) {
-	setup := ot.Setup{New: c.new, Disk: disk, Memory: largeMemory, MaxParallelism: 8}
+func (c largeCase) run(t *testing.T, disk, incremental bool) (lines []string) {
+	setup := ot.Setup{New: c.new, Disk: disk, Incremental: incremental, Memory: largeMemory, MaxParallelism: 8}
 	h := ot.Open(t, setup)
 	var most state.Reading
 	pass := func(now flow.Time) {
@@ -120,6 +120,9 @@ func (c largeCase) run(t *testing.T, disk bool) (lines []string) {
 		if i%200 == 0 {
 			pass(flow.Time(i))
 		}
+		if incremental && i%700 == 0 {
+			h.Snapshot()
+		}
 		if i == largeRecords/2 {
 			setup.Restore = []*ot.Snapshot{h.Snapshot()}
 			h = ot.Open(t, setup)
@@ -127,6 +130,14 @@ func (c largeCase) run(t *testing.T, disk bool) (lines []string) {
 	}
 	for i := range flow.Time(50) {
 		pass(10*largeRecords + i)
+	}
+	for i := flow.Time(0); incremental && c.forgets && i < 2000 && h.StateSize().Disk > 0; i++ { // runs are merged a little at each turn
+		for lane := range c.inputs {
+			h.Watermark(lane, 20*largeRecords+i)
+		}
+		if i%100 == 0 {
+			h.Snapshot()
+		}
 	}
 	if disk && (most.Memory > largeMemory*3/2 || most.Disk < largeMemory/2) {
 		t.Errorf("with a budget of %d bytes there were up to %d in memory and %d on disk", largeMemory, most.Memory, most.Disk)
@@ -142,8 +153,11 @@ func (c largeCase) run(t *testing.T, disk bool) (lines []string) {
 func TestStateLargerThanMemory(t *testing.T) {
 	for _, c := range largeCases() {
 		t.Run(c.name, func(t *testing.T) {
-			if heap, disk := c.run(t, false), c.run(t, true); !slices.Equal(heap, disk) || len(heap) < largeKeys {
-				t.Errorf("the %d results on the heap are not the %d on disk", len(heap), len(disk))
+			heap := c.run(t, false, false)
+			for _, incremental := range []bool{false, true} {
+				if disk := c.run(t, true, incremental); !slices.Equal(heap, disk) || len(heap) < largeKeys {
+					t.Errorf("incremental %v: the %d results on the heap are not the %d on disk", incremental, len(heap), len(disk))
+				}
 			}
 		})
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -151,7 +150,7 @@ func (j *Join[K, L, R, O]) Open(ctx *Context) error {
 			span = i.Upper - i.Lower
 		}
 		if ctx.Cold != nil {
-			j.keysDue = NewKeyTimers(ctx, "expiry", j.spec.KeyType)
+			j.keysDue = NewKeyTimers(ctx, expiryTimers, j.spec.KeyType)
 		}
 		j.lateL.Next()
 		j.lateR.Next()
@@ -160,35 +159,12 @@ func (j *Join[K, L, R, O]) Open(ctx *Context) error {
 		}
 	}
 	j.leftDue, j.rightDue = newExpiryBuckets(span), newExpiryBuckets(span)
-	err := readRecords(ctx, leftRecords, j.spec.Left.Codec, func(v *L, t flow.Time) {
-		j.keepLeft(j.keys.one(j.spec.Left.Key(v)), 0, v, t)
-		j.tidy(1)
-	})
-	if err != nil {
-		return err
-	}
-	err = readRecords(ctx, rightRecords, j.spec.Right.Codec, func(v *R, t flow.Time) {
-		j.keepRight(j.keys.one(j.spec.Right.Key(v)), 0, v, t)
-		j.tidy(1)
-	})
-	if err != nil {
-		return err
-	}
-	if err := j.readEarly(); err != nil {
+	if err := j.restore(); err != nil {
 		return err
 	}
 	inPieces(&j.inL, j.lefts)
 	inPieces(&j.inR, j.rights)
 	return nil
-}
-
-func (j *Join[K, L, R, O]) readEarly() error {
-	left, right := hashOf(j.spec.KeyType, j.spec.Left.Key), hashOf(j.spec.KeyType, j.spec.Right.Key)
-	err := readRecords(j.ctx, leftEarly, j.spec.Left.Codec, func(v *L, t flow.Time) { j.earlyL.add(left(v), v, t) })
-	if err != nil {
-		return err
-	}
-	return readRecords(j.ctx, rightEarly, j.spec.Right.Codec, func(v *R, t flow.Time) { j.earlyR.add(right(v), v, t) })
 }
 
 // lefts takes records of the left: all their keys, then all entries, then the records.
@@ -554,17 +530,6 @@ func (j *Join[K, L, R, O]) ProcessingTime(flow.Time) bool { return true }
 
 // Finish implements Operator.
 func (j *Join[K, L, R, O]) Finish() bool { return true }
-
-// Snapshot implements Operator.
-func (j *Join[K, L, R, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	writeRecords(s, j.ctx, leftRecords, &j.left, j.spec.Left.Codec, hashOf(j.spec.KeyType, j.spec.Left.Key), nil)
-	writeRecords(s, j.ctx, rightRecords, &j.right, j.spec.Right.Codec, hashOf(j.spec.KeyType, j.spec.Right.Key), nil)
-	j.keys.cold.snapshot(s, nil)
-	if err := j.earlyL.write(s, j.ctx, leftEarly, j.spec.Left.Codec); err != nil {
-		return err
-	}
-	return j.earlyR.write(s, j.ctx, rightEarly, j.spec.Right.Codec)
-}
 
 // Close implements Operator.
 func (j *Join[K, L, R, O]) Close() error { return nil }

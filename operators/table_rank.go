@@ -146,7 +146,11 @@ func (s *keyedRecords[K, T]) open(ctx *Context, section string, typ codec.Key[K]
 	s.ctx, s.keys, s.rows = ctx, newKeyIndex(typ), newRecordStore[T]()
 	s.section, s.key, s.codec = section, key, c
 	s.keys.cold = coolRecords(ctx, typ, s.keys.table, sideOf(section, &s.rows, c))
-	return readRecords(ctx, section, c, func(v *T, t flow.Time) { s.rows.append(&s.keys.one(key(v)).left, v, t) })
+	rest, err := s.keys.cold.adopt(ctx.Restore, "")
+	if err != nil {
+		return err
+	}
+	return readRecords(ctx, rest, section, c, func(v *T, t flow.Time) { s.rows.append(&s.keys.one(key(v)).left, v, t) })
 }
 
 // find is the places of records, whose last rows are brought near.
@@ -175,7 +179,7 @@ func (s *keyedRecords[K, T]) Finish() bool { return true }
 // Snapshot implements Operator.
 func (s *keyedRecords[K, T]) Snapshot(snap *state.Snapshot, _ flow.Barrier) error {
 	writeRecords(snap, s.ctx, s.section, &s.rows, s.codec, hashOf(s.keys.typ, s.key), nil)
-	s.keys.cold.snapshot(snap, nil)
+	s.keys.cold.share(snap, "")
 	return nil
 }
 

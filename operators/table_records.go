@@ -4,11 +4,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/blocks"
 	"github.com/weirstream/weir/state"
 )
 
@@ -36,54 +39,23 @@ type storedRecord[T any] struct {
 
 // recordStore is rows in blocks.
 type recordStore[T any] struct {
-	blocks [][]storedRecord[T]
-	shared []bool        // blocks that a frozen store may hold
-	frozen bool          // some are
-	held   *atomic.Int32 // how many frozen stores are alive
-	free   uint32
-	end    uint32 // rows from end on were never taken
-	n      int
-	shift  uint32
+	rows blocks.Array  // of storedRecord[T]
+	held *atomic.Int32 // how many frozen stores are alive
+	free uint32
+	end  uint32 // rows from end on were never taken
+	n    int
 }
 
-const (
-	// recordBlock is about how many bytes a block has: what a write copies at most while a snapshot is being written.
-	recordBlock = 32 << 10
-	// minRecordShift is the binary logarithm of the fewest rows of a block, maxRecordShift that of the most.
-	minRecordShift = 4
-	maxRecordShift = 9
-)
-
 func newRecordStore[T any]() recordStore[T] {
-	s := recordStore[T]{held: new(atomic.Int32), shift: minRecordShift, end: 1}
-	for s.shift < maxRecordShift && unsafe.Sizeof(storedRecord[T]{})<<(s.shift+1) <= recordBlock {
-		s.shift++
-	}
-	return s
+	t, held := reflect.TypeFor[storedRecord[T]](), new(atomic.Int32)
+	return recordStore[T]{rows: blocks.New(blocks.CellsOf(t, codec.PointerFreeType(t)), held, nil), held: held, end: 1}
 }
 
 // at is row r, to be read.
-func (s *recordStore[T]) at(r uint32) *storedRecord[T] {
-	return &s.blocks[r>>s.shift][r&(1<<s.shift-1)]
-}
+func (s *recordStore[T]) at(r uint32) *storedRecord[T] { return (*storedRecord[T])(s.rows.At(r)) }
 
 // write is row r, to be written to.
-func (s *recordStore[T]) write(r uint32) *storedRecord[T] {
-	if s.frozen && s.shared[r>>s.shift] {
-		s.own(r >> s.shift)
-	}
-	return s.at(r)
-}
-
-// own makes block b the store's alone.
-func (s *recordStore[T]) own(b uint32) {
-	if s.held.Load() == 0 {
-		s.frozen = false
-		clear(s.shared)
-		return
-	}
-	s.blocks[b], s.shared[b] = slices.Clone(s.blocks[b]), false
-}
+func (s *recordStore[T]) write(r uint32) *storedRecord[T] { return (*storedRecord[T])(s.rows.Write(r)) }
 
 // take fills a new row.
 func (s *recordStore[T]) take(v *T, t flow.Time) uint32 {
@@ -92,10 +64,7 @@ func (s *recordStore[T]) take(v *T, t flow.Time) uint32 {
 		if r = s.end; r == 0 { // it has come round
 			panic("operators: more than 2^32 records are kept in one subtask: raise the operator's parallelism")
 		}
-		if r>>s.shift == uint32(len(s.blocks)) {
-			s.blocks = append(s.blocks, make([]storedRecord[T], 1<<s.shift))
-			s.shared = append(s.shared, false)
-		}
+		s.rows.ExtendFixed(r)
 		s.end++
 	}
 	row := s.write(r)
@@ -187,14 +156,11 @@ func (s *recordStore[T]) removeAll(e *recordList) {
 
 // reset frees all rows, and keeps their memory unless a snapshot holds it.
 func (s *recordStore[T]) reset() {
-	for b := range s.blocks {
-		if s.frozen && s.shared[b] && s.held.Load() > 0 {
-			s.blocks, s.shared = nil, nil
-			break
-		}
-		clear(s.blocks[b][:min(int(s.end)-b<<s.shift, 1<<s.shift)])
-		if b == int(s.end-1)>>s.shift {
-			break
+	if s.rows.Shared() {
+		s.rows.Drop()
+	} else if s.rows.Cells.Type != nil { // they must keep nothing alive
+		for r := uint32(1); r < s.end; r++ {
+			*s.at(r) = storedRecord[T]{}
 		}
 	}
 	s.free, s.end, s.n = 0, 1, 0
@@ -202,10 +168,9 @@ func (s *recordStore[T]) reset() {
 
 // frozenRecordStore is a record store as it was at freeze. write reads it on another goroutine.
 type frozenRecordStore[T any] struct {
-	blocks [][]storedRecord[T]
+	blocks blocks.Frozen
 	held   *atomic.Int32
 	end    uint32
-	shift  uint32
 	n      int
 
 	rows [prefetchChains]uint32 // of fetch
@@ -214,15 +179,11 @@ type frozenRecordStore[T any] struct {
 
 func (s *recordStore[T]) freeze() *frozenRecordStore[T] {
 	s.held.Add(1)
-	s.frozen = true
-	for b := range s.shared {
-		s.shared[b] = true
-	}
-	return &frozenRecordStore[T]{blocks: slices.Clone(s.blocks), held: s.held, end: s.end, shift: s.shift, n: s.n}
+	return &frozenRecordStore[T]{blocks: s.rows.Freeze(), held: s.held, end: s.end, n: s.n}
 }
 
 func (f *frozenRecordStore[T]) at(r uint32) *storedRecord[T] {
-	return &f.blocks[r>>f.shift][r&(1<<f.shift-1)]
+	return (*storedRecord[T])(f.blocks.At(r))
 }
 
 var errRecordsWritten = errors.New("kept records have been written before: a snapshot can be written once")
@@ -235,7 +196,7 @@ func (f *frozenRecordStore[T]) write(w *state.SnapshotWriter, sec state.Section,
 	}
 	defer func() {
 		f.held.Add(-1)
-		f.held, f.blocks = nil, nil
+		f.held, f.blocks = nil, blocks.Frozen{}
 	}()
 	chains := make([][]uint32, max) // the first rows, by key group
 	for r := uint32(1); r < f.end; r++ {
@@ -312,9 +273,9 @@ func recordFormat[T any](c flow.Codec[T]) string { return "records1(" + c.Finger
 var errRecordsTime = errors.New("kept records: a time does not parse")
 
 // readRecords gives back what frozenRecordStore.write has written, in the same order within each key.
-func readRecords[T any](ctx *Context, name string, c flow.Codec[T], put func(v *T, t flow.Time)) error {
+func readRecords[T any](ctx *Context, from *state.Restore, name string, c flow.Codec[T], put func(v *T, t flow.Time)) error {
 	read := 0
-	return ctx.Restore.Keyed(ctx.UID, name, recordFormat(c), ctx.Groups, func(_ int, body []byte) error {
+	return from.Keyed(ctx.UID, name, recordFormat(c), ctx.Groups, func(_ int, body []byte) error {
 		for len(body) > 0 {
 			t, n := binary.Varint(body)
 			if n <= 0 {

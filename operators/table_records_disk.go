@@ -106,19 +106,7 @@ func (c *coldRecords[K]) upsert(table *state.Table[K, keyEntry], hash uint64, k 
 }
 
 func (c *coldRecords[K]) load(e *keyEntry, value []byte) error {
-	return eachColdRecord(value, func(side int, record []byte) error { return c.sides[side].load(e.side(side), record) })
-}
-
-func eachColdRecord(value []byte, visit func(side int, record []byte) error) error {
-	for len(value) > 0 {
-		head := binary.LittleEndian.Uint32(value)
-		end := 4 + head/2
-		if err := visit(int(head%2), value[4:end:end]); err != nil {
-			return err
-		}
-		value = value[end:]
-	}
-	return nil
+	return state.EachRecord(value, func(side int, record []byte) error { return c.sides[side].load(e.side(side), record) })
 }
 
 // indexBytes is about what a table takes for a key besides the key and its entry.
@@ -145,7 +133,7 @@ func (c *coldRecords[K]) Memory() int64 {
 	return live
 }
 
-// PutAway implements state.Cache. It evicts the keys that have been in memory for longest, or all, to give freed rows back.
+// PutAway implements state.Cache. It evicts the keys that have been in memory for longest. When most rows are free, it goes on faster until all are.
 func (c *coldRecords[K]) PutAway() {
 	if c.pinned {
 		return
@@ -153,16 +141,15 @@ func (c *coldRecords[K]) PutAway() {
 	if c.evict(c.space.Piece()); c.live() >= c.peak/2 {
 		return
 	}
-	c.hand = 0
-	if c.evict(math.MaxInt); c.table.Rows.Len() == 0 {
+	const emptyingBytes = 512 << 10 // more than a batch brings
+	if c.evict(emptyingBytes); c.table.Rows.Len() == 0 {
 		c.clearMemory()
 	}
-	c.peak = 0
 }
 
-// evict writes about size bytes, or less if the hand comes to the end of the table.
+// evict writes about size bytes, or all that may go.
 func (c *coldRecords[K]) evict(size int) {
-	var done bool
+	from, done := c.hand, false
 	c.hand, done = c.table.Scan(c.hand, math.MaxInt, func(k *K, e *keyEntry) bool {
 		hash := c.typ.Hash(k)
 		key := c.keyOn(hash, k)
@@ -182,8 +169,11 @@ func (c *coldRecords[K]) evict(size int) {
 		size -= len(key) + len(c.value)
 		return size > 0
 	})
-	if done {
-		c.hand = 0
+	if !done {
+		return
+	}
+	if c.hand = 0; from > 0 && size > 0 {
+		c.evict(size)
 	}
 }
 
@@ -216,6 +206,42 @@ func (c *coldRecords[K]) advance() (more bool) {
 	return more
 }
 
+// recordsSpec describes the records of some sides as runs. layout is what else their order, and the timers beside them, depend on.
+func recordsSpec[K comparable](ctx *Context, typ codec.Key[K], layout string, sides ...recordSide) state.TableSpec {
+	spec := state.TableSpec{
+		Form: state.RecordsForm, Layout: typ.Codec.Fingerprint() + " " + layout, Head: state.RecordsHead(flow.MinTime, flow.MaxTime),
+		Groups: ctx.Groups, MaxGroups: ctx.MaxParallelism,
+	}
+	for _, s := range sides {
+		name, format := s.section()
+		spec.Sections = append(spec.Sections, ctx.Section(name, state.Keyed, format))
+	}
+	return spec
+}
+
+// share keeps what is on the disk as runs, and reports whether it did. Otherwise it is snapshot.
+func (c *coldRecords[K]) share(snap *state.Snapshot, layout string) bool {
+	if c != nil && c.space.Share(snap, recordsSpec(c.ctx, c.typ, layout, c.sides...)) {
+		return true
+	}
+	c.snapshot(snap, nil)
+	return false
+}
+
+// adopt takes what share has kept as runs. It returns what else there is to read, which is from itself if nothing was adopted.
+func (c *coldRecords[K]) adopt(from *state.Restore, layout string) (rest *state.Restore, err error) {
+	if c == nil {
+		return from, nil
+	}
+	tables, rest := c.ctx.Cold.Adoptable(from, recordsSpec(c.ctx, c.typ, layout, c.sides...))
+	for _, t := range tables {
+		if err := c.space.Adopt(t, c.ctx.Groups); err != nil {
+			return nil, err
+		}
+	}
+	return rest, nil
+}
+
 // coldSection is about the most bytes of a section of records from the disk.
 const coldSection = 1 << 20
 
@@ -226,10 +252,7 @@ func (c *coldRecords[K]) snapshot(snap *state.Snapshot, mine func(t flow.Time) b
 	}
 	scan, release := c.space.Freeze(nil)
 	out := recordSections{groups: c.ctx.MaxParallelism, mine: mine}
-	for i, s := range c.sides {
-		name, format := s.section()
-		out.sections[i] = c.ctx.Section(name, state.Keyed, format)
-	}
+	copy(out.sections[:], recordsSpec(c.ctx, c.typ, "", c.sides...).Sections)
 	snap.Add(func(w *state.SnapshotWriter) error {
 		defer release()
 		out.w = w
@@ -258,7 +281,7 @@ func (s *recordSections) add(key, value []byte) error {
 		}
 		s.sections[0].KeyGroup, s.sections[1].KeyGroup = g, g
 	}
-	return eachColdRecord(value, func(side int, record []byte) error {
+	return state.EachRecord(value, func(side int, record []byte) error {
 		s.records++
 		s.w.Row(s.records)
 		if t, _ := binary.Varint(record); s.mine == nil || s.mine(flow.Time(t)) {

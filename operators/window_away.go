@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"cmp"
 	"fmt"
 	"unsafe"
 
@@ -11,6 +12,7 @@ import (
 
 // awayPanes has the panes of keys for which memory has no room. A key has all its panes there, or all in memory, where all work on them is done.
 type awayPanes[K comparable] struct {
+	space *state.Space    // counts the panes in memory
 	lists *state.RawTable // for each key its panes, one behind the other, as paneCodec writes them
 	// Sessions with the default trigger have to be looked at when time has come to here. Of those that have, all up to the time near are in memory.
 	ends *timeservice.Timers[K, struct{}]
@@ -29,10 +31,50 @@ func (p *paneWindow[K]) openAway() {
 	lists := state.NewKeyedRawTable(state.KeyLayoutOf(p.typ), state.FormOf[[]byte](allBytes{}), p.ctx.Groups, p.ctx.MaxParallelism)
 	lists.Cool(p.ctx.Cold)
 	lists.Name(p.ctx.UID, sectionPanes)
-	p.away = &awayPanes[K]{lists: lists, near: flow.MinTime, ends: NewKeyTimers(p.ctx, "window.ends", p.typ)}
-	p.ctx.Cold.NewSpace(p.ctx.UID, sectionPanes, paneCache[K]{p})
+	p.away = &awayPanes[K]{lists: lists, near: flow.MinTime, ends: NewKeyTimers(p.ctx, sectionEnds, p.typ)}
+	p.away.space = p.ctx.Cold.NewSpace(p.ctx.UID, sectionPanes, paneCache[K]{p})
 	state.CoolTimers(p.ctx.Cold, p.ctx.UID, sectionEventTimers, p.eventTimers, p.timerCodec())
 	state.CoolTimers(p.ctx.Cold, p.ctx.UID, sectionClockTimers, p.clockTimers, p.timerCodec())
+}
+
+// asked counts n look-ups of keys. a may be nil.
+func (a *awayPanes[K]) asked(n int) {
+	if a != nil {
+		a.space.Asked(n)
+	}
+}
+
+// awaySpec describes the lists as runs. The layout has what the times of their timers follow from.
+func (p *paneWindow[K]) awaySpec() state.TableSpec {
+	layout := fmt.Sprintf("event time %v, lateness %d, trigger %v", p.event, p.late, p.trigger != nil)
+	return p.away.lists.ValuesSpec(p.ctx.Section(sectionPanes, state.Keyed, p.format()), layout)
+}
+
+func (p *paneWindow[K]) snapshotAway(s *state.Snapshot, sec state.Section, head []byte) {
+	switch {
+	case p.away == nil:
+	case p.away.lists.Share(s, p.awaySpec(), head):
+		DerivedTimers(p.ctx, sectionEnds, p.away.ends, p.typ).Snapshot(s)
+	default:
+		p.away.lists.SnapshotValues(s, sec, head)
+	}
+}
+
+// adoptAway takes the lists that a checkpoint has as runs, and returns what else it has.
+func (p *paneWindow[K]) adoptAway() (rest *state.Restore, err error) {
+	if p.away == nil {
+		return p.ctx.Restore, nil
+	}
+	tables, rest := p.ctx.Cold.Adoptable(p.ctx.Restore, p.awaySpec())
+	for _, t := range tables {
+		if err := cmp.Or(p.restoreWatermark(t.Head), p.away.lists.Adopt(t)); err != nil {
+			return nil, err
+		}
+	}
+	if len(tables) > 0 {
+		err = DerivedTimers(p.ctx, sectionEnds, p.away.ends, p.typ).Restore(p.ctx.Restore)
+	}
+	return rest, err
 }
 
 // paneCache is what a paneWindow has in memory.
@@ -41,7 +83,7 @@ type paneCache[K comparable] struct{ p *paneWindow[K] }
 // Memory implements state.Cache.
 func (c paneCache[K]) Memory() int64 {
 	s := &c.p.panes
-	return c.p.heads.Rows.Bytes() + int64(len(s.blocks))*paneBlockLen*int64(s.cells.Size()) + int64(s.end)*c.p.accBytes
+	return c.p.heads.Rows.Bytes() + s.panes.Bytes() + s.states.Bytes() + int64(s.end)*c.p.accBytes
 }
 
 // PutAway implements state.Cache.

@@ -2,80 +2,59 @@ package operators
 
 import (
 	"reflect"
-	"slices"
+	"sync/atomic"
 	"unsafe"
 
+	"github.com/weirstream/weir/internal/blocks"
 	"github.com/weirstream/weir/state"
 )
 
-// paneSlab keeps panes in blocks, numbered from 1. Blocks are copied when they are first written to after a freeze.
+// paneSlab keeps panes in blocks, numbered from 1.
 type paneSlab[K comparable] struct {
-	cells  state.ValueLayout // a pane and its accumulator
-	blocks []unsafe.Pointer  // of paneBlockLen each
-	states []*paneStates     // for each block; nil without triggers
-	shared []bool            // a frozen copy of the slab may hold the block
-	free   int32             // first of the free panes
-	sink   uint64            // takes what is read only to have it near
-	end    int32             // panes ≥ end were never handed out
+	cells    state.ValueLayout // a pane and its accumulator
+	panes    blocks.Array
+	states   blocks.Array // what the trigger remembers for each pane; empty without triggers
+	triggers bool
+	held     *atomic.Int32 // how many frozenPanes are alive
+	free     int32         // first of the free panes
+	sink     uint64        // takes what is read only to have it near
+	end      int32         // panes ≥ end were never handed out
 }
 
-const (
-	paneBlockBits = 7
-	paneBlockLen  = 1 << paneBlockBits
-)
-
-// paneStates are what the trigger remembers for the panes of a block.
-type paneStates [paneBlockLen]TriggerState
-
 func newPaneSlab[K comparable](acc state.ValueLayout, triggers bool) paneSlab[K] {
-	s := paneSlab[K]{cells: acc.Behind(reflect.TypeFor[pane[K]]())}
-	if triggers {
-		s.states = []*paneStates{}
-	}
+	s := paneSlab[K]{cells: acc.Behind(reflect.TypeFor[pane[K]]()), triggers: triggers, held: new(atomic.Int32)}
+	s.panes, s.states = blocks.New(s.cells.Cells(), s.held, nil), blocks.New(blocks.Cells{Size: unsafe.Sizeof(TriggerState{})}, s.held, nil)
 	return s
 }
 
-// state is what the trigger remembers for pane i, to be written if the pane is; nil without a trigger.
+// state is what the trigger remembers for pane i, to be written; nil without a trigger.
 func (s *paneSlab[K]) state(i int32) *TriggerState {
-	if s.states == nil {
+	if !s.triggers {
 		return nil
 	}
-	return &s.states[i>>paneBlockBits][i&(paneBlockLen-1)]
+	return (*TriggerState)(s.states.Write(uint32(i)))
 }
 
 // acc is a pane's accumulator, which lies behind it.
 func (e *pane[K]) acc() unsafe.Pointer { return unsafe.Add(unsafe.Pointer(e), unsafe.Sizeof(*e)) }
 
 // at is pane i, to be read.
-func (s *paneSlab[K]) at(i int32) *pane[K] {
-	return (*pane[K])(unsafe.Add(s.blocks[i>>paneBlockBits], uintptr(i&(paneBlockLen-1))*s.cells.Size()))
-}
+func (s *paneSlab[K]) at(i int32) *pane[K] { return (*pane[K])(s.panes.At(uint32(i))) }
 
 // fetch reads something of panes, or of pane 0, in a loop of nothing else, so that a core has many misses of its cache under way.
 func (s *paneSlab[K]) fetch(panes []int32) {
-	if len(s.blocks) == 0 {
+	if s.end == 0 {
 		return
 	}
-	blocks, size, sink := s.blocks, s.cells.Size(), uint64(0)
+	all, sink := s.panes.View(), uint64(0)
 	for _, i := range panes {
-		e := (*pane[K])(unsafe.Add(blocks[i>>paneBlockBits], uintptr(i&(paneBlockLen-1))*size))
-		sink += uint64(e.flags)
+		sink += uint64((*pane[K])(all.At(uint32(i))).flags)
 	}
 	s.sink += sink
 }
 
 // own is pane i, to be written.
-func (s *paneSlab[K]) own(i int32) *pane[K] {
-	b := i >> paneBlockBits
-	if s.shared[b] {
-		s.blocks[b], s.shared[b] = s.cells.CopyArray(s.blocks[b], paneBlockLen), false
-		if s.states != nil {
-			own := *s.states[b]
-			s.states[b] = &own
-		}
-	}
-	return s.at(i)
-}
+func (s *paneSlab[K]) own(i int32) *pane[K] { return (*pane[K])(s.panes.Write(uint32(i))) }
 
 // take hands out a pane.
 func (s *paneSlab[K]) take() int32 {
@@ -87,12 +66,8 @@ func (s *paneSlab[K]) take() int32 {
 		s.end = 1 // 0 is no pane
 	}
 	i := s.end
-	if int(i>>paneBlockBits) == len(s.blocks) {
-		s.blocks = append(s.blocks, s.cells.NewArray(paneBlockLen))
-		s.shared = append(s.shared, false)
-		if s.states != nil {
-			s.states = append(s.states, new(paneStates))
-		}
+	if s.panes.ExtendFixed(uint32(i)); s.triggers {
+		s.states.ExtendFixed(uint32(i))
 	}
 	s.end++
 	return i
@@ -102,27 +77,43 @@ func (s *paneSlab[K]) take() int32 {
 func (s *paneSlab[K]) release(i int32) {
 	e := s.own(i)
 	s.cells.Clear(unsafe.Pointer(e))
-	if s.states != nil {
+	if s.triggers {
 		*s.state(i) = TriggerState{}
 	}
 	e.next = s.free
 	s.free = i
 }
 
-// freeze returns the slab as it is now, to be read by another goroutine. Accumulators that share memory with their copies
-// are not protected by it.
-func (s *paneSlab[K]) freeze() *paneSlab[K] {
-	f := &paneSlab[K]{blocks: slices.Clone(s.blocks), states: slices.Clone(s.states), cells: s.cells, end: s.end}
-	for i := range s.shared {
-		s.shared[i] = true
-	}
-	return f
-}
-
 // each visits all live panes in the order of their numbers.
 func (s *paneSlab[K]) each(visit func(i int32, e *pane[K])) {
-	for i := int32(1); i < s.end; i++ {
-		if e := s.at(i); e.flags&paneLive != 0 {
+	(&frozenPanes[K]{panes: s.panes.View(), end: s.end}).each(visit)
+}
+
+// frozenPanes is a paneSlab as it was at freeze. Accumulators that share memory with their copies are not protected by it.
+type frozenPanes[K comparable] struct {
+	panes, states blocks.Frozen
+	held          *atomic.Int32
+	end           int32
+}
+
+// freeze returns the slab as it is now, for writePanes.
+func (s *paneSlab[K]) freeze() *frozenPanes[K] {
+	s.held.Add(1)
+	return &frozenPanes[K]{s.panes.Freeze(), s.states.Freeze(), s.held, s.end}
+}
+
+func (f *frozenPanes[K]) at(i int32) *pane[K] { return (*pane[K])(f.panes.At(uint32(i))) }
+
+func (f *frozenPanes[K]) state(i int32) *TriggerState {
+	if f.states.Base == nil {
+		return nil
+	}
+	return (*TriggerState)(f.states.At(uint32(i)))
+}
+
+func (f *frozenPanes[K]) each(visit func(i int32, e *pane[K])) {
+	for i := int32(1); i < f.end; i++ {
+		if e := f.at(i); e.flags&paneLive != 0 {
 			visit(i, e)
 		}
 	}

@@ -175,6 +175,7 @@ func (p *paneWindow[K]) isLate(w Window) bool { return p.event && p.cleanup(w) <
 // record takes one record, for what hands them on one by one. Its key is in p.key.
 func (p *paneWindow[K]) record(v unsafe.Pointer, t flow.Time) {
 	p.tick()
+	p.away.asked(1)
 	hash := p.typ.Hash(&p.key)
 	head, fresh := p.heads.Upsert(hash, &p.key)
 	if fresh {
@@ -191,6 +192,7 @@ func (p *paneWindow[K]) record(v unsafe.Pointer, t flow.Time) {
 func (p *paneWindow[K]) batch(values unsafe.Pointer, size uintptr, times []flow.Time) {
 	p.tick()
 	n := len(times)
+	p.away.asked(n)
 	p.hashes, p.lists = grown(p.hashes, n), grown(p.lists, n)
 	p.typ.HashAll(p.keys, p.hashes)
 	for _, i := range p.heads.UpsertBatch(p.hashes, p.keys, p.lists) {

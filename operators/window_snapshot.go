@@ -2,6 +2,7 @@ package operators
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -10,7 +11,7 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// Names of the sections of window operators. All are of kind Keyed.
+// Names of the sections of window operators. Slices, panes and timers are of kind Keyed.
 //
 // Every section of slices and panes begins with how far the time had come that its subtask's windows go by: what had fired,
 // and must not fire again. Subtasks come to the same watermark at a barrier, but not to the same processing time: for
@@ -20,6 +21,7 @@ const (
 	sectionPanes       = "window.panes"
 	sectionEventTimers = "window.timers.event"
 	sectionClockTimers = "window.timers.processing"
+	sectionEnds        = "window.ends"
 	sectionPassed      = "window.passed"
 	passedFormat       = "int64"
 )
@@ -55,27 +57,20 @@ func (p *sliceWindow) restore() error {
 		}
 	}
 	least := flow.MaxTime // of the event times to which the old subtasks had come
-	err := p.ctx.Restore.Keyed(p.ctx.UID, sectionSlices, p.format(), p.ctx.Groups, func(group int, body []byte) error {
-		if len(body) < sliceHeader {
-			return fmt.Errorf("%w: %d bytes are too few for a slice", state.ErrDamaged, len(body))
+	tables, rest := p.ctx.Cold.Adoptable(p.ctx.Restore, state.RowsSpec(p.ctx.Section(sectionSlices, state.Keyed, p.format()), p.ctx.Groups, p.ctx.MaxParallelism))
+	for _, t := range tables {
+		s, err := p.restoreSlice(t.Head, t.Groups, &least)
+		if err == nil {
+			err = s.table.Adopt(t)
 		}
-		at := flow.Time(binary.LittleEndian.Uint64(body))
-		if p.event {
-			at = unended(at)
-			least, p.maxFiredByGroup = min(least, at), max(p.maxFiredByGroup, at)
-		} else {
-			p.firedUpTo = min(p.firedUpTo, at)
+		if err != nil {
+			return err
 		}
-		p.firedByGroup[group-p.ctx.Groups.From] = at
-		start := flow.Time(binary.LittleEndian.Uint64(body[8:]))
-		w := p.grid.slice(start)
-		first, last, ok := p.grid.windowsOf(w)
-		if w.Start != start || !ok {
-			return fmt.Errorf("%w: a slice at %v, where none begins", state.ErrDamaged, start)
-		}
-		s := p.search(start)
-		if s == nil {
-			s = p.enlist(w, first, last)
+	}
+	err := rest.Keyed(p.ctx.UID, sectionSlices, p.format(), p.ctx.Groups, func(group int, body []byte) error {
+		s, err := p.restoreSlice(body, flow.KeyGroupRange{From: group, To: group + 1}, &least)
+		if err != nil {
+			return err
 		}
 		return s.table.Load(body[sliceHeader:])
 	})
@@ -83,6 +78,34 @@ func (p *sliceWindow) restore() error {
 		p.watermark = max(p.watermark, least)
 	}
 	return err
+}
+
+// restoreSlice reads the header that some key groups have of a slice, and finds or makes the slice. It lowers least to their event time.
+func (p *sliceWindow) restoreSlice(header []byte, groups flow.KeyGroupRange, least *flow.Time) (*timeSlice, error) {
+	if len(header) < sliceHeader {
+		return nil, fmt.Errorf("%w: %d bytes are too few for a slice", state.ErrDamaged, len(header))
+	}
+	at := flow.Time(binary.LittleEndian.Uint64(header))
+	if p.event {
+		at = unended(at)
+		*least, p.maxFiredByGroup = min(*least, at), max(p.maxFiredByGroup, at)
+	} else {
+		p.firedUpTo = min(p.firedUpTo, at)
+	}
+	own := p.ctx.Groups
+	for g := max(groups.From, own.From); g < min(groups.To, own.To); g++ {
+		p.firedByGroup[g-own.From] = at
+	}
+	start := flow.Time(binary.LittleEndian.Uint64(header[8:]))
+	w := p.grid.slice(start)
+	first, last, ok := p.grid.windowsOf(w)
+	if w.Start != start || !ok {
+		return nil, fmt.Errorf("%w: a slice at %v, where none begins", state.ErrDamaged, start)
+	}
+	if s := p.search(start); s != nil {
+		return s, nil
+	}
+	return p.enlist(w, first, last), nil
 }
 
 // restorePassed reads how far the old subtasks had come in processing time. The slices that are restored may lower firedUpTo:
@@ -125,7 +148,7 @@ func (p *paneWindow[K]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 			})
 		})
 	} else {
-		err := writePanes(&p.panes, groups, c, head, nil, func(g int, body []byte) error {
+		err := writePanes(p.panes.freeze(), groups, c, head, nil, func(g int, body []byte) error {
 			sec.KeyGroup = g
 			s.AddBytes(sec, append([]byte(nil), body...))
 			return nil
@@ -134,30 +157,28 @@ func (p *paneWindow[K]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 			return fmt.Errorf("%v: %w", sec, err)
 		}
 	}
-	if p.away != nil {
-		p.away.lists.SnapshotValues(s, sec, head)
-	}
+	p.snapshotAway(s, sec, head)
 	if p.trigger != nil {
-		p.snapshotTimers(s, sectionEventTimers, p.eventTimers)
-		p.snapshotTimers(s, sectionClockTimers, p.clockTimers)
+		p.timerState(sectionEventTimers, p.eventTimers).Snapshot(s)
+		p.timerState(sectionClockTimers, p.clockTimers).Snapshot(s)
 	}
 	return nil
 }
 
-func (p *paneWindow[K]) snapshotTimers(s *state.Snapshot, name string, timers *timeservice.Timers[K, Window]) {
-	frozen, c, groups := timers.Freeze(), p.timerCodec(), p.ctx.MaxParallelism
-	sec := p.ctx.Section(name, state.Keyed, c.Fingerprint())
-	s.Add(func(w *state.SnapshotWriter) error {
-		return frozen.Sections(groups, c, func(g int, body []byte) error {
-			sec.KeyGroup = g
-			return w.Write(sec, body)
-		})
-	})
+func (p *paneWindow[K]) timerState(name string, timers *timeservice.Timers[K, Window]) state.TimerState[K, Window] {
+	return timerState(p.ctx, name, state.Keyed, timers, p.timerCodec())
 }
 
 // writePanes makes a body for each key group that has panes. buf is memory to build them in; a body is valid during the
-// call of write.
-func writePanes[K comparable](s *paneSlab[K], groups int, c paneCodec[K], head, buf []byte, write func(g int, body []byte) error) (err error) {
+// call of write. It releases s.
+func writePanes[K comparable](s *frozenPanes[K], groups int, c paneCodec[K], head, buf []byte, write func(g int, body []byte) error) (err error) {
+	if s.held == nil {
+		return errors.New("the panes have been written before: a snapshot can be written once")
+	}
+	defer func() {
+		s.held.Add(-1)
+		*s = frozenPanes[K]{}
+	}()
 	first, n := make([]int, groups+1), 0 // by counting sort: where each group's panes begin
 	s.each(func(_ int32, e *pane[K]) {
 		first[flow.KeyGroup(e.hash, groups)+1]++
@@ -191,29 +212,35 @@ func writePanes[K comparable](s *paneSlab[K], groups int, c paneCodec[K], head, 
 
 func (p *paneWindow[K]) restore() error {
 	ctx := p.ctx
-	err := ctx.Restore.Keyed(ctx.UID, sectionPanes, p.format(), ctx.Groups, func(_ int, body []byte) error {
-		if len(body) < 8 {
-			return fmt.Errorf("%w: %d bytes are too few for panes", state.ErrDamaged, len(body))
+	if p.trigger != nil { // first: timers are adopted only while there are none, and a pane registers one
+		if err := p.timerState(sectionEventTimers, p.eventTimers).Restore(ctx.Restore); err != nil {
+			return err
 		}
-		p.watermark = max(p.watermark, unended(flow.Time(binary.LittleEndian.Uint64(body))))
+		if err := p.timerState(sectionClockTimers, p.clockTimers).Restore(ctx.Restore); err != nil {
+			return err
+		}
+	}
+	rest, err := p.adoptAway()
+	if err != nil {
+		return err
+	}
+	return rest.Keyed(ctx.UID, sectionPanes, p.format(), ctx.Groups, func(_ int, body []byte) error {
+		if err := p.restoreWatermark(body); err != nil {
+			return err
+		}
 		if ctx.Cold != nil {
 			defer ctx.Cold.MakeRoom()
 		}
 		return p.eachOf(body[8:], p.adopt)
 	})
-	if err != nil || p.trigger == nil {
-		return err
+}
+
+func (p *paneWindow[K]) restoreWatermark(header []byte) error {
+	if len(header) < 8 {
+		return fmt.Errorf("%w: %d bytes are too few for panes", state.ErrDamaged, len(header))
 	}
-	timers := p.timerCodec()
-	load := func(name string, ts *timeservice.Timers[K, Window]) error {
-		return ctx.Restore.Keyed(ctx.UID, name, timers.Fingerprint(), ctx.Groups, func(_ int, body []byte) error {
-			return ts.Restore(body, timers)
-		})
-	}
-	if err := load(sectionEventTimers, p.eventTimers); err != nil {
-		return err
-	}
-	return load(sectionClockTimers, p.clockTimers)
+	p.watermark = max(p.watermark, unended(flow.Time(binary.LittleEndian.Uint64(header))))
+	return nil
 }
 
 // adopt takes in a pane that was restored.

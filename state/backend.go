@@ -26,7 +26,8 @@ type Backend struct {
 	states []declared
 	errs   []error
 
-	restore  *Restore // what to read for states that are declared from now on
+	restore  *Restore       // what to read for states that are declared from now on
+	stored   []*StoredTable // of restore; while there are some, states wait for settle
 	operator string
 	swept    int // the state that Sweep goes on with
 
@@ -178,7 +179,15 @@ var errForeignScope = errors.New("state: a state is used with a context of anoth
 
 // Err returns what was wrong with declarations: names used twice, types without a codec, state that was written in
 // another format. The operator returns it from its Open.
-func (b *Backend) Err() error { return errors.Join(b.errs...) }
+// It is called when all states are declared: what an incremental checkpoint has of them is restored only now.
+func (b *Backend) Err() error {
+	if len(b.errs) == 0 {
+		if err := b.settle(); err != nil {
+			b.errs = append(b.errs, err)
+		}
+	}
+	return errors.Join(b.errs...)
+}
 
 // Len is the number of keys in memory that have state.
 func (b *Backend) Len() int { return b.keys.rows.Len() }
@@ -246,9 +255,8 @@ const sectionPrefix = "state/"
 // that will be.
 func (b *Backend) Restore(r *Restore, operator string) error {
 	b.restore, b.operator = r, operator
-	if b.cold != nil {
-		b.nameCold()
-		b.cold.changes.begin(r.shared())
+	if b.nameCold(); b.cold != nil && b.cold.adopts() {
+		b.stored = r.tables(operator, statesForm, b.groups)
 	}
 	for _, st := range b.states {
 		if err := b.load(st); err != nil {
@@ -283,19 +291,26 @@ func undeclared(r *Restore, operator, prefix string, known func(name string) boo
 }
 
 func (b *Backend) load(st declared) error {
+	if len(b.stored) > 0 {
+		return nil
+	}
+	return b.loadFrom(b.restore, st)
+}
+
+func (b *Backend) loadFrom(r *Restore, st declared) error {
 	now := b.now()
 	format := b.sectionFormat(st)
 	if b.cold != nil {
 		b.cold.loading = !b.cold.spilled && b.Len() == 0
 		defer func() { b.cold.loading = false }()
 	}
-	if l, ok := st.(*lists); ok && l.long != nil && b.restore.unchanged(b.operator, sectionPrefix+st.name(), format) {
+	if l, ok := st.(*lists); ok && l.long != nil && r.unchanged(b.operator, sectionPrefix+st.name(), format) {
 		ahead := int(min(b.cold.budget.piece(), coldBody)) + 1
-		return b.restore.stream(b.operator, sectionPrefix+st.name(), b.groups, ahead, func(group int, in *sectionReader, changed Hashes) error {
+		return r.stream(b.operator, sectionPrefix+st.name(), b.groups, ahead, func(group int, in *sectionReader, changed Hashes) error {
 			return l.loadLarge(in, group-b.groups.From, changed, now)
 		})
 	}
-	return b.restore.entries(b.operator, sectionPrefix+st.name(), format, b.groups, func(group int, body []byte, changed Hashes) error {
+	return r.entries(b.operator, sectionPrefix+st.name(), format, b.groups, func(group int, body []byte, changed Hashes) error {
 		return b.loadBody(st, group-b.groups.From, body, changed, now)
 	})
 }
@@ -356,17 +371,18 @@ func (b *Backend) rowOfKey(shard int, hash uint64, now moment) uint32 {
 	if r == none {
 		r = b.keys.add(shard, hash, b.keys.key)
 	}
+	b.keys.rows.shards[shard].touch(r)
 	return r
 }
 
 // Snapshot freezes all states now, at the cost of about a word per block of rows and a bit per row, and has them written
 // later as sections of operator. While they are being written, first writes to blocks copy them (Table.Freeze).
 func (b *Backend) Snapshot(s *Snapshot, operator string) {
-	onDisk := b.cold != nil && b.cold.spilled
-	var only *part
-	if b.cold != nil {
-		only = b.cold.cut(s, b.max)
+	if mustDisk(b.settle()); len(b.states) > 0 && b.cold.shares(s) {
+		b.share(s, operator)
+		return
 	}
+	onDisk := b.cold != nil && b.cold.spilled
 	if b.Len() == 0 && !onDisk {
 		return
 	}
@@ -376,13 +392,12 @@ func (b *Backend) Snapshot(s *Snapshot, operator string) {
 	secs := make([]Section, len(b.states))
 	for i, st := range b.states {
 		parts[i] = st.freeze(now.of(st), 0, b.groups.Len())
-		secs[i] = Section{Operator: operator, Name: sectionPrefix + st.name(), Kind: Keyed, Format: b.sectionFormat(st)}
+		secs[i] = b.section(operator, st)
 	}
 	groups, held := b.groups, b.held
 	var cold *coldSnapshot
-	if onDisk || only != nil {
+	if onDisk {
 		cold = b.newColdSnapshot(now, keys, parts, secs)
-		cold.only = only
 	}
 	s.Add(func(w *SnapshotWriter) error {
 		if held == nil {

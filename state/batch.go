@@ -102,6 +102,18 @@ func (s *RawTable) probe(hashes []uint64, l *probedRows) {
 		}
 	}
 	s.batch.sink += sink
+	if s.cold != nil {
+		s.touchRows(hashes, &l.row)
+	}
+}
+
+// touchRows makes the likely rows of hashes dirty. The few that are of other keys are written without need.
+func (s *RawTable) touchRows(hashes []uint64, rows *[probeKeys]uint32) {
+	for i, h := range hashes[:min(len(hashes), probeKeys)] {
+		if rows[i] != none {
+			s.pick(h).dirty.set(rows[i])
+		}
+	}
 }
 
 // homes are the home buckets of hashes.
@@ -206,6 +218,7 @@ func (s *RawTable) upsertLane(hash uint64, k unsafe.Pointer, enc []byte, out []u
 	if t.index.may(hash & tagMask) {
 		if r := t.find(hash, k, enc); r != none {
 			out[i] = t.rows.Write(r)
+			t.touch(r)
 			return false
 		}
 	}

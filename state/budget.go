@@ -43,9 +43,22 @@ func (b *Budget) update(before, now int64) {
 }
 
 // short reports whether a table that takes own bytes has to give some up: memory is short, and it takes more than its share.
-func (b *Budget) short(own int64) bool {
+func (b *Budget) short(own int64) bool { return b.above(b.room(), own) }
+
+// nearlyShort is short a little earlier.
+func (b *Budget) nearlyShort(own int64) bool {
+	const slackShare = 32
+	room := b.room()
+	return b.above(room-room/slackShare, own)
+}
+
+// room is the bytes for tables.
+func (b *Budget) room() int64 {
 	limit := b.limit.Load()
-	room := max(limit-b.reserved.Load(), limit/4)
+	return max(limit-b.reserved.Load(), limit/4)
+}
+
+func (b *Budget) above(room, own int64) bool {
 	return b.used.Load() > room && own > room/max(b.tables.Load(), 1)
 }
 

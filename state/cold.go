@@ -62,6 +62,11 @@ type Cold struct {
 	// FileCost is how many bytes more a snapshot may have if it spares a file that others build on.
 	FileCost int64
 	written  map[flow.CheckpointID][]SharedFile // what checkpoints consist of that others may build on
+
+	upload    DiskUpload // of checkpoint uploading, until Wrote; else nil
+	uploading flow.CheckpointID
+	shared    int // how many incremental checkpoints were begun
+	adopted   int
 }
 
 // NewCold makes a Cold for the tables of one subtask.
@@ -75,6 +80,7 @@ func (c *Cold) MakeRoom() {
 	}
 	for _, t := range c.tables {
 		t.makeRoom()
+		t.evictAhead()
 	}
 	mustDisk(c.disk.Work())
 }
@@ -84,6 +90,7 @@ func (c *Cold) Close() error {
 	for _, a := range c.accounts {
 		a.takes(0)
 	}
+	c.abandonUpload()
 	c.accounts, c.tables, c.spaces = nil, nil, nil
 	return c.disk.Close()
 }
@@ -122,6 +129,7 @@ func (c *Cold) Readings() (all []Reading) {
 // account is what one table or Space has of the disk and of the budget.
 type account struct {
 	cold        *Cold
+	number      int    // of its table on the disk
 	prefix, end []byte // its keys on the disk begin with prefix, and are less than end
 	reading     Reading
 }
@@ -134,11 +142,19 @@ func (c *Cold) newAccount() *account {
 		mustDisk(errTooManyTables)
 	}
 	number := func(n int) []byte { return slices.Clip(binary.BigEndian.AppendUint16(nil, uint16(n))) }
-	c.accounts = append(c.accounts, &account{cold: c, prefix: number(n), end: number(n + 1)})
+	c.accounts = append(c.accounts, &account{cold: c, number: n, prefix: number(n), end: number(n + 1)})
 	return c.accounts[n]
 }
 
 func (a *account) name(operator, state string) { a.reading.Operator, a.reading.State = operator, state }
+
+// bounds is a range as the disk has it. A nil to is the end.
+func (a *account) bounds(from, to []byte) (_, _ []byte) {
+	if to == nil {
+		return append(a.prefix, from...), a.end
+	}
+	return append(a.prefix, from...), append(a.prefix, to...)
+}
 
 // takes tells the budget how many bytes of memory are taken now.
 func (a *account) takes(bytes int64) {

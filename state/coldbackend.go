@@ -48,11 +48,13 @@ func (b *Backend) nameCold() {
 
 // findCold is the row of the key at hand, or none. Rows that were found before are not valid any more.
 func (b *Backend) findCold(s *Scope) uint32 {
+	mustDisk(b.settle())
 	b.cold.news++ // it may be given anything
-	b.cold.touch(s.hash)
+	b.cold.asked()
 	b.cold.makeRoom()
 	b.sweepDisk(&b.sweeping.written)
 	if r := b.keys.find(s.shard, s.hash, s.key); r != none {
+		b.keys.rows.shards[s.shard].touch(r)
 		return r
 	}
 	return b.warm(s.shard, s.hash, s.key, moment{s.time(lifetime{}), b.watermark})
@@ -143,45 +145,45 @@ func (b *Backend) memory() int64 {
 	return n
 }
 
-// spill implements warmRows.
-func (b *Backend) spill(shard int) {
-	c, now := b.cold, b.now()
-	if slices.ContainsFunc(b.states, func(st declared) bool { return st.lifetime().on() }) {
-		b.sweeping.written += sweptPerWrite * b.rowsOf(shard)
-	}
-	parts := make([]frozenState, len(b.states))
-	for i, st := range b.states {
-		if l, ok := st.(*lists); ok {
+// encoder implements warmRows.
+func (b *Backend) encoder(shard int, anew bool) rowEncoder {
+	now := b.now()
+	for _, st := range b.states {
+		if l, ok := st.(*lists); ok && anew {
 			l.shedShard(shard, now.of(st))
 		}
-		parts[i] = st.freeze(now.of(st), shard, shard+1)
 	}
-	rows := b.keys.rows
-	rows.live(shard).all(func(r uint32) bool {
-		k := rows.key(shard, r, rows.scratch)
-		c.key, c.value = rows.keyOn(c.key, rows.keys.hash(k), k), c.value[:0]
+	return b.entryEncoder(now, shard, shard+1)
+}
+
+// entryEncoder freezes some shards of all states, and makes entries of them.
+func (b *Backend) entryEncoder(now moment, from, to int) rowEncoder {
+	parts, names := make([]frozenState, len(b.states)), make([]string, len(b.states))
+	for i, st := range b.states {
+		parts[i], names[i] = st.freeze(now.of(st), from, to), st.name()
+	}
+	return func(entry []byte, shard int, r uint32) (_ []byte, ok bool, err error) {
 		for i, part := range parts {
 			if !part.alive(shard, r) {
 				continue
 			}
-			var err error
-			c.value, err = appendPart(c.value, i, func(buf []byte) ([]byte, error) { return part.appendPayload(buf, shard, r) })
-			if err != nil {
-				mustDisk(fmt.Errorf("state %q: %w", b.states[i].name(), err))
+			if entry, err = appendPart(entry, i, func(buf []byte) ([]byte, error) { return part.appendPayload(buf, shard, r) }); err != nil {
+				return entry, false, fmt.Errorf("state %q: %w", names[i], err)
 			}
 		}
-		switch {
-		case len(c.value) > 0:
-			mustDisk(c.disk.Put(c.key, c.value))
-		case *(*uint32)(rows.at(shard, r))&onDisk != 0:
-			mustDisk(c.disk.Delete(c.key))
-		}
-		return true
-	})
+		return entry, len(entry) > 0, nil
+	}
+}
+
+// drop implements warmRows.
+func (b *Backend) drop(shard int) {
+	if slices.ContainsFunc(b.states, func(st declared) bool { return st.lifetime().on() }) {
+		b.sweeping.written += sweptPerWrite * b.rowsOf(shard)
+	}
 	for _, st := range b.states {
 		st.drop(shard)
 	}
-	rows.shards[shard].drop()
+	b.keys.rows.drop(shard)
 }
 
 const (
@@ -301,7 +303,6 @@ type coldSnapshot struct {
 	states []frozenState
 	out    []bodies       // one for each state
 	fronts []frozenFronts // the same
-	only   *part          // what it keeps; nil is all
 }
 
 // newColdSnapshot opens a view, which the caller closes.
@@ -326,10 +327,7 @@ func (c *coldSnapshot) write(w *SnapshotWriter, groups flow.KeyGroupRange) error
 		for i := range c.out {
 			c.out[i].sec.KeyGroup = groups.From + shard
 		}
-		used, err := c.used(groups.From)
-		if err == nil && (c.only == nil || len(used) > 0) {
-			err = c.writeGroup(shard, groups.From+shard, used)
-		}
+		err := c.writeGroup(shard, groups.From+shard)
 		for i := range c.out {
 			if err == nil {
 				err = c.out[i].flush()
@@ -349,43 +347,25 @@ func (c *coldSnapshot) operator() string {
 	return c.out[0].sec.Operator
 }
 
-// used is what is kept of the key group at hand, if not all.
-func (c *coldSnapshot) used(first int) (used Hashes, err error) {
-	for i := range c.out {
-		if c.only != nil && err == nil {
-			used, err = c.only.of(c.out[i].w, c.out[i].sec, first)
-		}
-	}
-	return used, err
-}
-
-func (c *coldSnapshot) writeGroup(shard, group int, used Hashes) error {
-	newer, err := c.inMemory(shard, used)
+func (c *coldSnapshot) writeGroup(shard, group int) error {
+	newer, err := c.inMemory(shard)
 	if err != nil {
 		return err
 	}
-	return c.onDisk(group, newer, used)
+	return c.onDisk(group, newer)
 }
 
-// inMemory writes the rows of a key group, and returns the keys of those of which the disk has an older value.
-func (c *coldSnapshot) inMemory(shard int, used Hashes) (newer *newerRows, err error) {
+// inMemory writes the rows of a key group, and returns their keys, of which the disk may have older values.
+func (c *coldSnapshot) inMemory(shard int) (newer *newerRows, err error) {
 	newer = &newerRows{rows: c.keys, shard: shard}
 	scratch := c.keys.keys.newKey()
-	kept := func(r uint32) bool {
-		return c.only == nil || used.Has(c.keys.keys.hash(c.keys.key(shard, r, scratch)))
-	}
 	c.keys.shards[shard].live.all(func(r uint32) bool {
-		if *(*uint32)(c.keys.at(shard, r))&onDisk != 0 && kept(r) {
-			newer.add(c.keys.keys.hash(c.keys.key(shard, r, scratch)), r)
-		}
+		newer.add(c.keys.keys.hash(c.keys.key(shard, r, scratch)), r)
 		return true
 	})
 	var key, payload []byte
 	for i, part := range c.states {
 		part.each(shard, func(r uint32) bool {
-			if !kept(r) {
-				return true
-			}
 			if key, err = c.keys.appendKey(key[:0], shard, r); err == nil {
 				payload, err = part.appendPayload(payload[:0], shard, r)
 			}
@@ -412,7 +392,7 @@ func (c *coldSnapshot) add(i int, key, payload []byte) error {
 }
 
 // onDisk writes what the disk has of a key group, but for the keys in newer.
-func (c *coldSnapshot) onDisk(group int, newer *newerRows, used Hashes) error {
+func (c *coldSnapshot) onDisk(group int, newer *newerRows) error {
 	visit := func(key, entry []byte) error {
 		if newer.hide(key) {
 			return nil
@@ -424,9 +404,6 @@ func (c *coldSnapshot) onDisk(group int, newer *newerRows, used Hashes) error {
 			}
 			return c.add(i, key[keyAt:], payload)
 		})
-	}
-	if c.only != nil {
-		return c.rows.cold.find(c.view, used, visit)
 	}
 	from, to := c.rows.groupRange(group)
 	return c.view.Scan(from, to, visit)

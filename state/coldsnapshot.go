@@ -9,8 +9,7 @@ import (
 )
 
 // snapshotCold is Snapshot for a table that is partly on the disk. The sections have the same form; a key group may have several.
-// only is what it keeps, if not all.
-func (s *RawTable) snapshotCold(snap *Snapshot, sec Section, head []byte, only *part) {
+func (s *RawTable) snapshotCold(snap *Snapshot, sec Section, head []byte) {
 	view := s.cold.view()
 	f, groups := s.Freeze(int(s.max)), s.groups
 	snap.Add(func(w *SnapshotWriter) error {
@@ -22,7 +21,7 @@ func (s *RawTable) snapshotCold(snap *Snapshot, sec Section, head []byte, only *
 		f.rows.writer = w
 		for i := range groups.Len() {
 			sec.KeyGroup = groups.From + i
-			if err := s.writeColdGroup(w, sec, head, f.rows, view, i, only); err != nil {
+			if err := s.writeColdGroup(w, sec, head, f.rows, view, i); err != nil {
 				return fmt.Errorf("%v: %w", sec, err)
 			}
 		}
@@ -31,13 +30,7 @@ func (s *RawTable) snapshotCold(snap *Snapshot, sec Section, head []byte, only *
 }
 
 // writeColdGroup runs on the goroutine of the upload: of s it reads only what never changes.
-func (s *RawTable) writeColdGroup(w *SnapshotWriter, sec Section, head []byte, rows *frozenRows, view DiskView, shard int, only *part) (err error) {
-	var used Hashes
-	if only != nil {
-		if used, err = only.of(w, sec, s.groups.From); err != nil || len(used) == 0 {
-			return err
-		}
-	}
+func (s *RawTable) writeColdGroup(w *SnapshotWriter, sec Section, head []byte, rows *frozenRows, view DiskView, shard int) (err error) {
 	body := bodies{w: w, sec: sec, buf: append(append(w.Buffer(), head...), 0, 0, 0, 0), head: len(head) + 4, most: coldBody}
 	defer func() { w.Recycle(body.buf) }()
 	inMemory := func(r uint32) (err error) {
@@ -50,25 +43,20 @@ func (s *RawTable) writeColdGroup(w *SnapshotWriter, sec Section, head []byte, r
 		body.buf = append(append(body.buf, key[keyAt:]...), value...)
 		return body.added()
 	}
-	if err := s.eachFrozen(rows, view, shard, only, used, inMemory, onDisk); err != nil {
+	if err := s.eachFrozen(rows, view, shard, inMemory, onDisk); err != nil {
 		return err
 	}
 	return body.flush()
 }
 
 // eachFrozen visits what a key group had: rows in memory, then entries on the disk. Of what is there twice it takes the row.
-func (s *RawTable) eachFrozen(rows *frozenRows, view DiskView, shard int, only *part, used Hashes, inMemory func(r uint32) error, onDisk func(key, value []byte) error) error {
+func (s *RawTable) eachFrozen(rows *frozenRows, view DiskView, shard int, inMemory func(r uint32) error, onDisk func(key, value []byte) error) error {
 	defer func() { rows.shards[shard] = frozenShard{} }() // the table may have written it to the disk meanwhile, and counts it as free
 	newer := newerRows{rows: rows, shard: shard}
 	scratch := rows.keys.newKey()
 	var err error
 	rows.shards[shard].live.all(func(r uint32) bool {
-		k := rows.key(shard, r, scratch)
-		hash := rows.keys.hash(k)
-		if only != nil && !used.Has(hash) {
-			return true
-		}
-		newer.add(hash, r)
+		newer.add(rows.keys.hash(rows.key(shard, r, scratch)), r)
 		err = inMemory(r)
 		return err == nil
 	})
@@ -80,9 +68,6 @@ func (s *RawTable) eachFrozen(rows *frozenRows, view DiskView, shard int, only *
 			return nil
 		}
 		return onDisk(key, value)
-	}
-	if only != nil {
-		return s.cold.find(view, used, older)
 	}
 	from, to := s.groupRange(s.groups.From + shard)
 	return view.Scan(from, to, older)
@@ -157,7 +142,7 @@ func (s *RawTable) writeValues(w *SnapshotWriter, sec Section, head []byte, rows
 		}
 		return err
 	}
-	err := s.eachFrozen(rows, view, shard, nil, nil, func(r uint32) (err error) {
+	err := s.eachFrozen(rows, view, shard, func(r uint32) (err error) {
 		if buf, err = rows.value.append(buf, rows.at(shard, r)); err != nil {
 			return err
 		}

@@ -15,13 +15,16 @@ import (
 type coldRows struct {
 	*Cold
 	*account
-	rows     warmRows // what it is below
+	rows     warmRows  // what it is below
+	keys     *RawTable // of those rows
 	shards   int
 	next     []byte                   // the key on the disk that Read goes on with
 	pinned   bool                     // Read has not come to its end: rows stay where they are
-	spilled  bool                     // something was written to the disk
+	spilled  bool                     // the disk may have keys that memory has not
+	mirrored bool                     // the disk may have entries
 	loading  bool                     // a snapshot is being read: its keys are all different, so that none is looked for
-	hand     int                      // the shard to be written next
+	hand     int                      // the shard to be evicted next
+	cursor   uint32                   // the row of it to be written next
 	news     int                      // rows that came since the budget was told
 	every    int                      // so many may come before it is told again
 	measured int64                    // how many look-ups there had been then
@@ -32,23 +35,22 @@ type coldRows struct {
 	size     int                      // of the value that was read
 	key      []byte
 	value    []byte
-	changes  changes
+	saving   *savingRows // nil unless a checkpoint with its rows is being written
 }
 
-// touch notes that a key may be changed now.
-func (c *coldRows) touch(hash uint64) {
+// asked counts a look-up.
+func (c *coldRows) asked() {
 	if !c.loading {
 		c.reading.Lookups++
-		c.changes.add(hash, c.budget.limit.Load())
 	}
 }
 
 // warmRows is what a coldRows is below: rows in shards, of which any can be written to the disk.
 type warmRows interface {
-	// rowsOf is how many rows a shard has in memory.
-	rowsOf(shard int) int
-	// spill writes all rows of a shard to the disk and takes them out of memory.
-	spill(shard int)
+	// encoder encodes the rows of a shard, until the next change. anew says that the first of them are about to be written.
+	encoder(shard int, anew bool) rowEncoder
+	// drop takes all rows of a shard out of memory.
+	drop(shard int)
 	// memory is what all rows take, with what they point to.
 	memory() int64
 }
@@ -70,10 +72,13 @@ func (s *RawTable) Cool(c *Cold) {
 	if c == nil {
 		return
 	}
-	s.cold = &coldRows{Cold: c, rows: s, shards: len(s.shards), account: c.newAccount()}
+	s.cold = &coldRows{Cold: c, rows: s, keys: s, shards: len(s.shards), account: c.newAccount()}
 	s.cold.read = func(value []byte) error {
 		s.cold.size = len(value)
 		return s.readCold(value, s.cold.into)
+	}
+	for i := range s.shards {
+		s.shards[i].tracked = true
 	}
 	c.tables = append(c.tables, s.cold)
 }
@@ -94,11 +99,13 @@ func (c *coldRows) keep(shard, size int) {
 
 // keyOn is k as the disk has it: the table, the hash, and the key by its codec. So key groups lie one behind the other.
 func (s *RawTable) keyOn(buf []byte, hash uint64, k unsafe.Pointer) []byte {
-	buf = binary.BigEndian.AppendUint64(append(buf[:0], s.cold.prefix...), hash)
+	buf = appendHash(append(buf[:0], s.cold.prefix...), hash)
 	buf, err := s.keys.codec.append(buf, k)
 	mustDisk(err)
 	return buf
 }
+
+func appendHash(key []byte, hash uint64) []byte { return binary.BigEndian.AppendUint64(key, hash) }
 
 // hashAt is where the hash begins in a key on the disk, and keyAt the key itself.
 const hashAt, keyAt = 2, 2 + 8
@@ -165,46 +172,22 @@ func (s *RawTable) warm(hash uint64, k unsafe.Pointer) unsafe.Pointer {
 		t.remove(hash, r)
 		return nil
 	}
+	t.clean(r)
 	s.cold.news++
 	return v
 }
 
-// forget deletes k on the disk, and reports whether it was there.
-func (s *RawTable) forget(hash uint64, k unsafe.Pointer) bool {
+// forget deletes k on the disk, and reports whether it was there. r is its row, which is about to be deleted, or none.
+func (s *RawTable) forget(hash uint64, k unsafe.Pointer, r uint32) bool {
 	c := s.cold
-	if !c.spilled {
+	if r != none {
+		c.deleting(s.shardOf(hash), r)
+	}
+	if !c.mirrored {
 		return false
 	}
 	c.key = s.keyOn(c.key, hash, k)
-	ok, err := c.disk.Get(c.key, func([]byte) error { return nil })
-	if err == nil && ok {
-		err = c.disk.Delete(c.key)
-	}
-	mustDisk(err)
-	return ok
-}
-
-// makeRoom writes shards to the disk while memory is short. Pointers to rows are not valid any more.
-func (c *coldRows) makeRoom() {
-	c.measureIfDue()
-	for range c.shards {
-		if c.pinned || !c.short() || !c.advance() {
-			return
-		}
-		c.rows.spill(c.hand)
-		c.spilled = true
-		c.measure()
-	}
-}
-
-// advance moves the hand to the next shard that has anything, if there is one.
-func (c *coldRows) advance() bool {
-	for range c.shards {
-		if c.hand = (c.hand + 1) % c.shards; c.rows.rowsOf(c.hand) > 0 && (c.hand != c.huge || c.reading.Lookups >= c.until) {
-			return true
-		}
-	}
-	return false
+	return c.forget()
 }
 
 // measure tells the budget what the rows take now.
@@ -255,42 +238,25 @@ func (f *ValueLayout) referred(from, shards int, live func(shard int) bitset, at
 	return int64(n) * int64(bytes/max(sampled, 1))
 }
 
-// spill writes all rows of a shard to the disk and takes them out of memory.
-func (s *RawTable) spill(shard int) {
-	c, t := s.cold, &s.shards[shard]
-	t.rows.live.all(func(r uint32) bool {
-		e := t.rows.At(r)
-		k := t.key(e, s.scratch)
-		c.key = s.keyOn(c.key, s.keys.hash(k), k)
-		var err error
-		if c.value, err = s.value.codec.append(c.value[:0], e); err == nil {
-			err = c.disk.Put(c.key, c.value)
-		}
-		mustDisk(err)
-		return true
-	})
-	t.drop()
+// encoder implements warmRows.
+func (s *RawTable) encoder(int, bool) rowEncoder {
+	return func(buf []byte, shard int, r uint32) ([]byte, bool, error) {
+		buf, err := s.value.codec.append(buf, s.at(shard, r))
+		return buf, true, err
+	}
 }
+
+// drop implements warmRows.
+func (s *RawTable) drop(shard int) { s.shards[shard].drop() }
 
 // groupRange is where the keys of a key group begin on the disk, and where those of the next one do.
 func (s *RawTable) groupRange(group int) (from, to []byte) {
-	at := func(g uint64) []byte {
-		first := (g<<32 + s.max - 1) / s.max // the least upper half of a hash that is in group g
-		if first >= 1<<32 {
-			return s.cold.end
-		}
-		return binary.BigEndian.AppendUint64(append([]byte(nil), s.cold.prefix...), first<<32)
-	}
-	return at(uint64(group)), at(uint64(group) + 1)
+	return s.cold.bounds(firstOf(group, int(s.max)), firstOf(group+1, int(s.max)))
 }
 
 // upsertCold is UpsertBatch for a table with a disk, where it looks for the keys that memory does not have.
 func (s *RawTable) upsertCold(hashes []uint64, keys unsafe.Pointer, out []unsafe.Pointer) (fresh []int32) {
-	if s.cold.reading.Lookups += int64(len(out)); s.cold.changes.on {
-		for _, hash := range hashes[:len(out)] {
-			s.cold.changes.add(hash, s.cold.budget.limit.Load())
-		}
-	}
+	s.cold.reading.Lookups += int64(len(out))
 	fresh = s.upsertAll(hashes, keys, out)
 	s.cold.news += len(fresh)
 	if !s.cold.spilled {
@@ -395,11 +361,8 @@ var errStopped = errors.New("the visitor has seen enough")
 // resetCold is what Reset does on the disk.
 func (s *RawTable) resetCold() {
 	c := s.cold
-	if c.spilled {
-		mustDisk(c.disk.Drop(c.prefix, c.end))
-	}
-	c.spilled, c.pinned = false, false
-	c.changes.everything()
+	c.dropDisk()
+	c.pinned = false
 	c.measure()
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// directory gives the keys of a Backend rows. A row of it counts the states that have something for it, and says onDisk if the disk has an
-// older value.
+// directory gives the keys of a Backend rows. A row of it counts the states that have something for it, and says onDisk if it was read
+// from the disk.
 type directory struct {
 	rows *RawTable // of uint32
 	max  int
@@ -43,13 +43,23 @@ func (d *directory) tidy(shard int, r uint32) bool {
 	if n&^onDisk > 0 {
 		return false
 	}
-	if n != 0 {
-		c, k := d.rows.cold, d.rows.key(shard, r, d.rows.scratch)
-		c.key = d.rows.keyOn(c.key, d.rows.keys.hash(k), k)
-		mustDisk(c.disk.Delete(c.key))
+	if c := d.rows.cold; c != nil {
+		if c.deleting(shard, r); c.mirrored {
+			d.forget(shard, r, n == onDisk)
+		}
 	}
 	d.rows.remove(shard, r)
 	return true
+}
+
+// forget deletes the key of row r on the disk. Unless it is known to be there, a look-up spares most keys the tombstone.
+func (d *directory) forget(shard int, r uint32, known bool) {
+	c, k := d.rows.cold, d.rows.key(shard, r, d.rows.scratch)
+	if c.key = d.rows.keyOn(c.key, d.rows.keys.hash(k), k); known {
+		mustDisk(c.disk.Delete(c.key))
+	} else {
+		c.forget()
+	}
 }
 
 // read reads a key into d.key, and returns its hash.

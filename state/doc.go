@@ -4,10 +4,11 @@
 // What is below them is compiled once, not for each type of each job, and sees values and keys as memory: a ValueLayout and a
 // KeyLayout say all that is known of their types.
 //
-// Read in this order: snapshot.go (the file of one subtask), table.go, valuelayout.go, keylayout.go, rawtable.go, batch.go, words.go, shard.go,
+// Read in this order: snapshot.go, snapshotfile.go (the file of one subtask), table.go, valuelayout.go, keylayout.go, rawtable.go, batch.go, words.go, shard.go,
 // rowlayout.go, index.go, pool.go, arena.go, hashtable.go (keyed values in memory),
-// cold.go, budget.go, coldtable.go, coldsnapshot.go, coldbackend.go, longlist.go, largesection.go, space.go (those on disk),
-// shared.go (snapshots that build on others), evolve.go (types that change), frozen.go with image.go (how they are written);
+// cold.go, budget.go, coldtable.go, eviction.go, coldsnapshot.go, coldbackend.go, longlist.go, largesection.go, space.go, timers.go (those on disk),
+// shared.go, storedtable.go, sharedrows.go, sharedbackend.go, tablesections.go, layers.go (incremental checkpoints),
+// evolve.go (types that change), frozen.go with image.go (how they are written);
 // backend.go, directory.go, column.go, value.go, list.go, map.go, reducing.go, aggregating.go, ttl.go (the handles of
 // user functions); operatorstates.go, operatorlist.go, broadcast.go (state without keys). keys.go is for operators that
 // work without types themselves.
@@ -22,4 +23,5 @@
 //	    time; Reserve allocates maxCleared bytes at most.
 //	I5  Bytes of an arena are never overwritten.
 //	I6  The order of rows, and so of everything that is written or visited, follows from the calls alone.
+//	I7  A row in memory that is neither dirty nor being saved is on the disk as it is.
 package state

@@ -1,12 +1,12 @@
 package state
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/internal/fields"
 	"github.com/weirstream/weir/state/schema"
 )
 
@@ -64,8 +64,13 @@ func (r *Restore) inFormat(format string, f *SnapshotFile, s Section, body []byt
 var typesSection = Section{Name: "long types", Kind: Task, Format: "texts1"}
 
 // writeTypes writes typesSection, if there is any such fingerprint.
-func (w *SnapshotWriter) writeTypes() error {
+func (w *SnapshotWriter) writeTypes(tables []TableSpec) error {
 	var wholes []string
+	for _, t := range tables {
+		for _, s := range t.Sections {
+			wholes = append(wholes, codec.Unshortened(s.Format)...)
+		}
+	}
 	for i, e := range w.index {
 		if i == 0 || e.Format != w.index[i-1].Format {
 			wholes = append(wholes, codec.Unshortened(e.Format)...)
@@ -77,7 +82,7 @@ func (w *SnapshotWriter) writeTypes() error {
 	slices.Sort(wholes)
 	var body []byte
 	for _, whole := range slices.Compact(wholes) {
-		body = append(binary.AppendUvarint(body, uint64(len(whole))), whole...)
+		body = fields.AppendBytes(body, whole)
 	}
 	return w.Write(typesSection, body)
 }
@@ -86,11 +91,11 @@ func (w *SnapshotWriter) writeTypes() error {
 func (f *SnapshotFile) WholeFormat(s Section) (string, error) {
 	wholes := codec.Unshortened(s.Format)
 	err := f.Each("", typesSection.Name, nil, func(_ Section, body []byte) error {
-		d := decoder{b: body}
-		for len(d.b) > 0 {
-			wholes = append(wholes, string(d.take(d.uvarint())))
+		in := fields.NewReader(body)
+		for in.More() {
+			wholes = append(wholes, in.Text())
 		}
-		if d.bad {
+		if !in.Done() {
 			return ErrDamaged
 		}
 		return nil

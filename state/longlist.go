@@ -23,7 +23,7 @@ type longLists struct {
 
 // listFront is the chunks of one list. The zero listFront has none.
 type listFront struct {
-	id       uint64
+	hash, id uint64    // of the key; among the fronts with that hash
 	from, to uint64    // the numbers of the chunks
 	n        int       // elements
 	bytes    int       // that were put into chunks
@@ -32,7 +32,7 @@ type listFront struct {
 
 const (
 	// frontBytes is about the memory that a listFront takes.
-	frontBytes = 112
+	frontBytes = 120
 	// fewElements are not worth finding out whether they fill a chunk.
 	fewElements = 8
 	// minListChunk is the fewest bytes of a chunk: about the most that an append has to read of a list on the disk.
@@ -46,7 +46,7 @@ const (
 var errLongList = fmt.Errorf("one key has more than %d elements in a list: spread them over several keys", uint32(math.MaxUint32))
 
 func (f *listFront) chunk(i uint64) []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, f.id), i)
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(appendHash(nil, f.hash), f.id), i)
 }
 
 // encode is the key of fronts for k. It is valid until the next call.
@@ -226,12 +226,13 @@ func (l *lists) shed(shard int, r uint32) {
 		copy(buf, count)
 		if f.n == 0 {
 			long.lastID++
-			f = listFront{id: long.lastID, oldest: flow.MinTime}
+			f = listFront{hash: rows.keys.hash(rows.key(shard, r, rows.scratch)), id: long.lastID, oldest: flow.MinTime}
 		}
 		long.chunks.Put(f.chunk(f.to), buf)
 		f.to, f.n, f.bytes = f.to+1, f.n+int(n), f.bytes+len(buf)
-		long.fronts[string(key)], l.b.cold.spilled = f, true
+		long.fronts[string(key)], l.b.cold.spilled, l.b.cold.mirrored = f, true, true
 		l.cut(shard, r, n)
+		rows.shards[shard].touch(r)
 	}
 }
 
@@ -280,7 +281,7 @@ func (fs *frozenFronts) write(body *bodies, view DiskView, key, rest []byte) err
 
 // copy hands the bytes of all elements of f to out, and then rest.
 func (fs *frozenFronts) copy(view DiskView, f listFront, rest []byte, out func([]byte) error) error {
-	from, to := fs.chunks.bounds(f.chunk(f.from), f.chunk(f.to))
+	from, to := fs.chunks.account.bounds(f.chunk(f.from), f.chunk(f.to))
 	err := view.Scan(from, to, func(_, chunk []byte) error {
 		_, elements, err := readLength(chunk)
 		if err != nil {

@@ -26,6 +26,20 @@ func (s *bitset) set(r uint32) {
 
 func (s bitset) unset(r uint32) { s[r>>6] &^= 1 << (r & 63) }
 
+// remove is unset for any r.
+func (s bitset) remove(r uint32) {
+	if s.has(r) {
+		s.unset(r)
+	}
+}
+
+func (s bitset) word(i int) uint64 {
+	if i < len(s) {
+		return s[i]
+	}
+	return 0
+}
+
 // count is the number of set bits.
 func (s bitset) count() (n int) {
 	for _, w := range s {

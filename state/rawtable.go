@@ -163,7 +163,7 @@ func (s *RawTable) Upsert(hash uint64, k unsafe.Pointer) (v unsafe.Pointer, fres
 		s.toHashTable()
 	}
 	if s.cold != nil {
-		s.cold.touch(hash)
+		s.cold.asked()
 	}
 	if s.hashed != nil {
 		if e, fresh, ok := s.hashed.upsert(hash, *(*uint64)(k), s.cow()); ok {
@@ -173,6 +173,7 @@ func (s *RawTable) Upsert(hash uint64, k unsafe.Pointer) (v unsafe.Pointer, fres
 	}
 	t, enc := s.pick(hash), s.enc(k)
 	if r := t.find(hash, k, enc); r != none {
+		t.touch(r)
 		return t.rows.Write(r), false
 	}
 	_, v = t.add(hash, k, enc)
@@ -189,14 +190,15 @@ func (s *RawTable) Delete(hash uint64, k unsafe.Pointer) bool {
 		s.toOrdered()
 	}
 	if s.cold != nil {
-		s.cold.touch(hash)
+		s.cold.asked()
 	}
 	t := s.pick(hash)
 	r := t.find(hash, k, s.enc(k))
+	onDisk := s.cold != nil && s.forget(hash, k, r) // first, as k may lie in the row
 	if r != none {
 		t.remove(hash, r)
 	}
-	return s.cold != nil && s.forget(hash, k) || r != none
+	return onDisk || r != none
 }
 
 // Read is Table.Read.
@@ -214,9 +216,6 @@ func (s *RawTable) scan(from, budget int, write bool, visit func(k, v unsafe.Poi
 	}
 	if s.cold == nil {
 		return s.scanShards(from, budget, write, visit)
-	}
-	if write {
-		s.cold.changes.everything()
 	}
 	if s.cold.spilled {
 		next, done = s.scanCold(from, budget, write, visit)
@@ -294,15 +293,12 @@ func (s *RawTable) Snapshot(snap *Snapshot, sec Section) {
 // keyed is cut into the key groups of maxParallelism.
 func (s *RawTable) SnapshotBehind(snap *Snapshot, sec Section, head []byte, maxParallelism int) {
 	sec.Kind = Keyed
-	if s.cold != nil {
-		var only *part
-		if head == nil {
-			only = s.cold.cut(snap, int(s.max))
-		}
-		if s.cold.spilled || only != nil {
-			s.snapshotCold(snap, sec, head, only)
-			return
-		}
+	if s.Share(snap, RowsSpec(sec, s.groups, int(s.max)), head) {
+		return
+	}
+	if s.cold != nil && s.cold.spilled {
+		s.snapshotCold(snap, sec, head)
+		return
 	}
 	if s.Len() == 0 {
 		return
@@ -317,7 +313,11 @@ func (s *RawTable) Restore(r *Restore, operator, name string) error {
 		s.Name(operator, name)
 		s.cold.loading = true
 		defer func() { s.cold.loading = false }()
-		s.cold.changes.begin(r.shared())
+		var tables []*StoredTable
+		tables, r = s.cold.Adoptable(r, RowsSpec(Section{Operator: operator, Name: name, Format: s.Format()}, s.groups, int(s.max)))
+		if err := s.Adopt(tables...); err != nil {
+			return err
+		}
 	}
 	return r.entries(operator, name, s.Format(), s.groups, func(group int, body []byte, changed Hashes) error {
 		return s.load(group-s.groups.From, body, changed.of(group, int(s.max)))

@@ -11,6 +11,10 @@ type shard struct {
 	keys  *KeyLayout
 	empty unsafe.Pointer // a row that is none, to be read in the place of one
 	near  byte           // takes what is read only to have it near
+
+	// With a disk: the rows that were changed since the last incremental checkpoint, and the older changes that the disk does not have yet.
+	tracked       bool
+	dirty, saving bitset
 }
 
 const tagMask = 1<<32 - 1
@@ -59,6 +63,7 @@ func (t *shard) add(hash uint64, k unsafe.Pointer, enc []byte) (r uint32, v unsa
 		*t.row.arenaKeyOf(v) = arenaKey{t.arena.add(enc), uint32(hash & tagMask)}
 	}
 	t.index.add(hash&tagMask, r)
+	t.touch(r)
 	return r, v
 }
 
@@ -126,6 +131,7 @@ func (t *shard) tags(rows []uint32, tags []uint64) {
 func (t *shard) reset() {
 	t.index.reset()
 	t.rows.reset()
+	t.dirty, t.saving = nil, nil
 	if t.arena != nil {
 		*t.arena = arena{}
 	}
@@ -134,6 +140,7 @@ func (t *shard) reset() {
 // drop is reset that keeps no memory.
 func (t *shard) drop() {
 	t.rows.forget()
+	t.dirty, t.saving = nil, nil
 	t.index = newIndex(t.index.tags)
 	if t.arena != nil {
 		*t.arena = arena{}
@@ -161,6 +168,7 @@ func (t *shard) scan(from uint32, budget int, write bool, visit func(k, v unsafe
 		e := t.rows.At(r)
 		if write {
 			e = t.rows.Write(r)
+			t.touch(r)
 		}
 		budget--
 		if !visit(t.key(e, scratch), e) {

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/fields"
 )
 
 // Kind says how the sections of a state find their readers after the parallelism has changed.
@@ -29,6 +31,8 @@ const (
 	Changed
 	// Older is the list of the files that have the rest.
 	Older
+	// Runs sections have the states that an incremental checkpoint keeps as the disk has them. Readers see these states as Keyed sections.
+	Runs
 )
 
 // Section names one piece of a subtask's snapshot.
@@ -56,9 +60,10 @@ type Snapshot struct {
 	parts   []func(*SnapshotWriter) error
 	private bool
 	// For later snapshots to build on: see Cold.Share.
-	id    flow.CheckpointID // 0: none does
-	since flow.CheckpointID // the one that this builds on; 0: it is whole
-	older []SharedFile
+	upload    DiskUpload // nil: none does
+	tables    []TableSpec
+	older     []SharedFile
+	smallFile int64
 }
 
 // Add registers one asynchronous piece of work. It is called on the subtask's goroutine.
@@ -70,7 +75,7 @@ func (s *Snapshot) AddBytes(sec Section, body []byte) {
 }
 
 // Empty reports whether nothing was added.
-func (s *Snapshot) Empty() bool { return len(s.parts) == 0 }
+func (s *Snapshot) Empty() bool { return len(s.parts)+len(s.tables) == 0 }
 
 // Private reports, after WriteFile, whether only this subtask needs what was written, as long as the parallelism stays.
 func (s *Snapshot) Private() bool { return s.private }
@@ -82,12 +87,24 @@ type discarded struct{}
 
 func (discarded) Write([]byte) (int, error) { return 0, errDiscarded }
 
+func (w *SnapshotWriter) discards() bool {
+	_, ok := w.out.(discarded)
+	return ok
+}
+
 // Discard lets go of what was frozen and will not be written. Until then every change of it would be made to a copy.
 func (s *Snapshot) Discard() {
 	for _, part := range s.parts {
 		_ = part(&SnapshotWriter{out: discarded{}}) // it fails at its first byte, and releases
 	}
 	s.parts = nil
+	s.release()
+}
+
+func (s *Snapshot) release() {
+	if s.upload != nil {
+		s.upload.Release()
+	}
 }
 
 // Yielder is implemented by a file that wants to be told, about every 100 µs, that its writer could do without the core for a moment.
@@ -96,9 +113,13 @@ type Yielder interface{ Yield() }
 // WriteFile writes all sections to out and returns the file's size in bytes and its CRC-32C. It runs on the upload's
 // goroutine.
 func (s *Snapshot) WriteFile(out io.Writer) (size int64, sum uint32, err error) {
-	w := &SnapshotWriter{out: out}
-	w.yielder, _ = out.(Yielder)
-	if err := w.raw([]byte(snapshotMagic)); err != nil {
+	defer s.release()
+	w, magic := &SnapshotWriter{out: out}, snapshotMagic
+	if w.yielder, _ = out.(Yielder); len(s.tables) > 0 {
+		magic = runsMagic
+	}
+	if err := w.raw([]byte(magic)); err != nil {
+		s.Discard()
 		return 0, 0, err
 	}
 	for i, part := range s.parts {
@@ -108,13 +129,16 @@ func (s *Snapshot) WriteFile(out io.Writer) (size int64, sum uint32, err error) 
 			return 0, 0, err
 		}
 	}
+	if err := s.writeTables(w); err != nil {
+		return 0, 0, err
+	}
 	if err := s.writeOlder(w); err != nil {
 		return 0, 0, err
 	}
-	if err := w.writeTypes(); err != nil {
+	if err := w.writeTypes(s.tables); err != nil {
 		return 0, 0, err
 	}
-	if err := w.finish(); err != nil {
+	if err := w.finish(magic); err != nil {
 		return 0, 0, err
 	}
 	s.private = !slices.ContainsFunc(w.index, func(e entry) bool { return e.Kind == Union })
@@ -125,6 +149,7 @@ func (s *Snapshot) WriteFile(out io.Writer) (size int64, sum uint32, err error) 
 // footer has the index's offset, length and CRC, and the magic again.
 const (
 	snapshotMagic  = "WEIRSNP1"
+	runsMagic      = "WEIRSNP2" // of a file with sections of kind Runs: a release that would pass them over refuses it
 	footerLen      = 8 + 8 + 4 + 8
 	maxSectionName = 1 << 12 // bytes of UID, name or format; longer ones mean a damaged index
 )
@@ -188,17 +213,10 @@ func (w *SnapshotWriter) raw(b []byte) error {
 	return err
 }
 
-func (w *SnapshotWriter) finish() error {
+func (w *SnapshotWriter) finish(magic string) error {
 	b := binary.AppendUvarint(nil, uint64(len(w.index)))
 	for _, e := range w.index {
-		for _, s := range []string{e.Operator, e.Name, e.Format} {
-			b = binary.AppendUvarint(b, uint64(len(s)))
-			b = append(b, s...)
-		}
-		b = append(b, byte(e.Kind))
-		b = binary.AppendUvarint(b, uint64(e.KeyGroup))
-		b = binary.AppendUvarint(b, uint64(e.off))
-		b = binary.AppendUvarint(b, uint64(e.len))
+		b = fields.AppendInts(appendSection(b, e.Section), e.off, e.len)
 		b = binary.LittleEndian.AppendUint32(b, e.sum)
 	}
 	off := w.size
@@ -208,259 +226,19 @@ func (w *SnapshotWriter) finish() error {
 	f := binary.LittleEndian.AppendUint64(nil, uint64(off))
 	f = binary.LittleEndian.AppendUint64(f, uint64(len(b)))
 	f = binary.LittleEndian.AppendUint32(f, crc32.Checksum(b, castagnoli))
-	f = append(f, snapshotMagic...)
+	f = append(f, magic...)
 	return w.raw(f)
 }
 
-// ErrDamaged is wrapped by every error that says that bytes of a snapshot are not what was written.
-var ErrDamaged = errors.New("damaged snapshot")
-
-// SnapshotFile reads one subtask's snapshot. It is not safe for concurrent use.
-type SnapshotFile struct {
-	name  string
-	r     io.ReaderAt
-	index []entry
-	older []*SnapshotFile // what it builds on, the newest first
+func appendSection(b []byte, s Section) []byte {
+	for _, text := range []string{s.Operator, s.Name, s.Format} {
+		b = fields.AppendBytes(b, text)
+	}
+	return fields.AppendInts(b, int(s.Kind), s.KeyGroup)
 }
 
-// OpenSnapshot reads the index of a snapshot of size bytes; name is for error messages.
-func OpenSnapshot(name string, r io.ReaderAt, size int64) (*SnapshotFile, error) {
-	f := &SnapshotFile{name: name, r: r}
-	if size < int64(len(snapshotMagic)+footerLen) {
-		return nil, f.damaged("%d bytes are too few for a snapshot", size)
-	}
-	foot := make([]byte, footerLen)
-	if _, err := r.ReadAt(foot, size-footerLen); err != nil && err != io.EOF {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	off, n := binary.LittleEndian.Uint64(foot), binary.LittleEndian.Uint64(foot[8:])
-	if string(foot[20:]) != snapshotMagic {
-		return nil, f.damaged("no footer")
-	}
-	if off > uint64(size) || n > uint64(size) || off+n+footerLen != uint64(size) {
-		return nil, f.damaged("index at %d+%d of %d bytes", off, n, size)
-	}
-	b := make([]byte, n)
-	if _, err := r.ReadAt(b, int64(off)); err != nil && err != io.EOF {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	if crc32.Checksum(b, castagnoli) != binary.LittleEndian.Uint32(foot[16:]) {
-		return nil, f.damaged("checksum of the index does not match")
-	}
-	if err := f.parse(b, int64(off)); err != nil {
-		return nil, err
-	}
-	return f, nil
-}
-
-func (f *SnapshotFile) parse(b []byte, end int64) error {
-	d := decoder{b: b}
-	n := d.uvarint()
-	for i := uint64(0); i < n && !d.bad; i++ {
-		e := entry{Section: Section{Operator: d.str(), Name: d.str(), Format: d.str()}}
-		e.Kind = Kind(d.byte())
-		e.KeyGroup = int(d.uvarint())
-		e.off, e.len = int64(d.uvarint()), int64(d.uvarint())
-		e.sum = d.uint32()
-		if e.off < 0 || e.len < 0 || e.off > end || e.len > end-e.off || e.KeyGroup < 0 || e.KeyGroup >= flow.MaxKeyGroups {
-			return f.damaged("entry %d of the index points outside the file", i)
-		}
-		f.index = append(f.index, e)
-	}
-	if d.bad || len(d.b) != 0 {
-		return f.damaged("index does not parse")
-	}
-	return nil
-}
-
-func (f *SnapshotFile) damaged(format string, a ...any) error {
-	return fmt.Errorf("%s: %w: %s", f.name, ErrDamaged, fmt.Sprintf(format, a...))
-}
-
-// Sections lists what the file holds, in the order in which it was written.
-func (f *SnapshotFile) Sections() []Section {
-	s := make([]Section, len(f.index))
-	for i, e := range f.index {
-		s[i] = e.Section
-	}
+func readSection(in *fields.Reader) Section {
+	s := Section{Operator: in.Text(), Name: in.Text(), Format: in.Text(), Kind: Kind(in.Int(math.MaxInt8)), KeyGroup: int(in.Int(flow.MaxKeyGroups - 1))}
+	in.Require(max(len(s.Operator), len(s.Name), len(s.Format)) <= maxSectionName)
 	return s
-}
-
-// Heads calls visit with the size and the first most bytes of every section of one state.
-func (f *SnapshotFile) Heads(operator, name string, most int64, visit func(size int64, head []byte)) error {
-	for _, e := range f.index {
-		if e.Operator != operator || e.Name != name {
-			continue
-		}
-		head := make([]byte, min(most, e.len))
-		if _, err := f.r.ReadAt(head, e.off); err != nil && err != io.EOF {
-			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
-		}
-		visit(e.len, head)
-	}
-	return nil
-}
-
-// Each calls read with the body of every section of one state for which want (nil: all) is true, in file order. body is
-// fresh memory that read may keep.
-func (f *SnapshotFile) Each(operator, name string, want func(Section) bool, read func(s Section, body []byte) error) error {
-	for _, e := range f.index {
-		if e.Operator != operator || e.Name != name || (want != nil && !want(e.Section)) {
-			continue
-		}
-		body, err := f.body(e)
-		if err != nil {
-			return err
-		}
-		if err := read(e.Section, body); err != nil {
-			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
-		}
-	}
-	return nil
-}
-
-// body reads a section and checks its checksum.
-func (f *SnapshotFile) body(e entry) ([]byte, error) {
-	body := make([]byte, e.len)
-	if _, err := f.r.ReadAt(body, e.off); err != nil && err != io.EOF {
-		return nil, fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
-	}
-	if crc32.Checksum(body, castagnoli) != e.sum {
-		return nil, f.damaged("%v: checksum does not match", e.Section)
-	}
-	return body, nil
-}
-
-// CopyTo writes the sections of f for which keep is true. keep may rename them. A file that builds on older ones is refused.
-func (f *SnapshotFile) CopyTo(w *SnapshotWriter, keep func(*Section) bool) error {
-	if len(f.older) > 0 {
-		return fmt.Errorf("%s is of an incremental checkpoint, and has only what has changed: take a savepoint", f.name)
-	}
-	for _, e := range f.index {
-		if !keep(&e.Section) {
-			continue
-		}
-		body, err := f.body(e)
-		if err == nil {
-			err = w.Write(e.Section, body)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// Restore is what a subtask may read at Open: the snapshots of all subtasks that its vertex had. nil means a fresh start.
-type Restore struct {
-	Files []*SnapshotFile
-	// Kept says that the vertex has as many subtasks as it had: each goes on as the one that wrote Own, nil if that had nothing to
-	// keep. Of Files that others wrote it reads the Union sections.
-	Kept bool
-	Own  *SnapshotFile
-	// Watermark is the smallest of all old subtasks', if Kept: splits of a source may find other readers.
-	Watermark flow.Time
-	// Shared is the checkpoint that Own is of, if the next snapshots may build on it.
-	Shared flow.CheckpointID
-
-	evolved []Evolution
-}
-
-func (r *Restore) shared() flow.CheckpointID {
-	if r == nil {
-		return 0
-	}
-	return r.Shared
-}
-
-// Share says which part of all Split elements that All reads is that of a subtask: part i of n equal ones.
-func (r *Restore) Share(subtask, parallelism int) (i, n int) {
-	if r != nil && r.Kept {
-		return 0, 1 // they are its own
-	}
-	return subtask, parallelism
-}
-
-// Keyed reads the sections of a keyed state that lie in groups. format is what the reader understands; a section
-// written with other types is converted, or the error is an ErrOtherType.
-func (r *Restore) Keyed(operator, name, format string, groups flow.KeyGroupRange, read func(group int, body []byte) error) error {
-	in := func(s Section) bool { return s.Kind == Keyed && groups.Contains(s.KeyGroup) }
-	return r.each(operator, name, format, in, func(s Section, b []byte) error { return read(s.KeyGroup, b) })
-}
-
-// All reads every section of a state that this subtask has a part in, of every old subtask in order. How they are shared out is the
-// caller's business: see Share.
-func (r *Restore) All(operator, name, format string, read func(body []byte) error) error {
-	return r.each(operator, name, format, nil, func(_ Section, b []byte) error { return read(b) })
-}
-
-func (r *Restore) each(operator, name, format string, want func(Section) bool, read func(Section, []byte) error) error {
-	if r == nil {
-		return nil
-	}
-	for _, f := range r.Files {
-		mine := want
-		if r.Kept && f != r.Own {
-			mine = func(s Section) bool { return s.Kind == Union && (want == nil || want(s)) }
-		}
-		err := f.Each(operator, name, mine, func(s Section, b []byte) error {
-			b, err := r.inFormat(format, f, s, b)
-			if err != nil {
-				return err
-			}
-			return read(s, b)
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// decoder reads the index; after a fault bad is true and everything reads as zero.
-type decoder struct {
-	b   []byte
-	bad bool
-}
-
-func (d *decoder) uvarint() uint64 {
-	v, n := binary.Uvarint(d.b)
-	if n <= 0 {
-		d.bad, d.b = true, nil
-		return 0
-	}
-	d.b = d.b[n:]
-	return v
-}
-
-func (d *decoder) take(n uint64) []byte {
-	if d.bad || n > uint64(len(d.b)) {
-		d.bad, d.b = true, nil
-		return nil
-	}
-	b := d.b[:n]
-	d.b = d.b[n:]
-	return b
-}
-
-func (d *decoder) str() string {
-	n := d.uvarint()
-	if n > maxSectionName {
-		d.bad = true
-	}
-	return string(d.take(n))
-}
-
-func (d *decoder) byte() byte {
-	if b := d.take(1); b != nil {
-		return b[0]
-	}
-	return 0
-}
-
-func (d *decoder) uint32() uint32 {
-	if b := d.take(4); b != nil {
-		return binary.LittleEndian.Uint32(b)
-	}
-	return 0
 }

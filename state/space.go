@@ -3,7 +3,7 @@ package state
 import (
 	"errors"
 
-	"github.com/weirstream/weir/timeservice"
+	"github.com/weirstream/weir/flow"
 )
 
 // Cache is state that has a form of its own in memory, and can be moved to a Space or into a table.
@@ -17,12 +17,14 @@ type Cache interface {
 // Space is the part of a subtask's disk that belongs to one Cache: entries in the order of their keys. Its methods panic with a DiskError when the
 // disk or a visitor fails. Keys and values that it hands out are valid during the call.
 type Space struct {
-	account *account
-	cache   Cache // nil: its owner's memory is counted elsewhere
-	written bool  // there may be entries
-	key     []byte
-	huge    string // the key of the latest huge value that was read
-	until   int64  // up to which look-up that stays in memory
+	account  *account
+	cache    Cache // nil: its owner's memory is counted elsewhere
+	written  bool  // there may be entries
+	key      []byte
+	huge     string // the key of the latest huge value that was read
+	until    int64  // up to which look-up that stays in memory
+	asked    int64  // look-ups up to the last incremental checkpoint
+	draining bool   // the Cache is put away though memory is not short
 }
 
 // NewSpace counts h among what takes memory, has it put away when that is short, and gives it a Space. operator and name are for Readings.
@@ -35,16 +37,13 @@ func (c *Cold) NewSpace(operator, name string, h Cache) *Space {
 	return s
 }
 
-// CoolTimers gives empty timers a disk. A nil c leaves them in memory. Keys must be compared by their codec.Key.
-func CoolTimers[K, N comparable](c *Cold, operator, name string, ts *timeservice.Timers[K, N], codec timeservice.TimerCodec[K, N]) {
-	if c != nil {
-		ts.Cool(c.NewSpace(operator, name, ts), codec)
-	}
-}
-
 // MakeRoom has the Cache put away while memory is short and that helps.
 func (s *Space) MakeRoom() {
 	a := s.account
+	if s.draining {
+		s.cache.PutAway()
+		s.draining = s.cache.Memory() > leastShared*a.cold.FileCost
+	}
 	for a.takes(s.cache.Memory()); a.short(); {
 		before := a.reading.Memory
 		s.cache.PutAway()
@@ -52,6 +51,32 @@ func (s *Space) MakeRoom() {
 			return
 		}
 	}
+}
+
+// planDrain is called at each incremental checkpoint, which writes a Cache whole. A Cache that is mostly idle goes to the disk instead, where it is written once.
+// It stays if reading the keys in use back would slow the job: they are many, and memory has most of the state.
+func (s *Space) planDrain() {
+	const idleBytes, fewLookups = 512, 1 << 15 // bytes of the Cache for each look-up; look-ups that take a tenth of a second on the disk
+	a := s.account
+	memory, lookups := s.cache.Memory(), a.reading.Lookups-s.asked
+	stored, _ := a.cold.disk.Usage(a.number)
+	s.asked = a.reading.Lookups
+	s.draining = memory > 4*leastShared*a.cold.FileCost && memory > idleBytes*lookups && (lookups <= fewLookups || stored > 2*memory)
+}
+
+// Share keeps the entries as runs in an incremental checkpoint. It does nothing and reports false for any other snapshot, and if the Space is Empty.
+func (s *Space) Share(snap *Snapshot, spec TableSpec) bool {
+	if !snap.Shared() || !s.written {
+		return false
+	}
+	snap.addTable(s.account, spec)
+	return true
+}
+
+// Adopt takes some key groups of a table that Cold.Adoptable has listed. Nothing but the tables before it may have been added.
+func (s *Space) Adopt(t *StoredTable, groups flow.KeyGroupRange) error {
+	s.written = true
+	return s.account.adoptGroups(t, groups)
 }
 
 // Piece is about how many bytes should be moved between memory and disk at once. It may be 0.
@@ -69,15 +94,6 @@ func (s *Space) Empty() bool { return !s.written }
 func (s *Space) at(key []byte) []byte {
 	s.key = append(append(s.key[:0], s.account.prefix...), key...)
 	return s.key
-}
-
-// bounds is a range as the disk has it. A nil to is the end.
-func (s *Space) bounds(from, to []byte) (_, _ []byte) {
-	a := s.account
-	if to == nil {
-		return append(a.prefix, from...), a.end
-	}
-	return append(a.prefix, from...), append(a.prefix, to...)
 }
 
 // Get calls found with the value of key and returns true, or returns false.
@@ -117,7 +133,7 @@ func (s *Space) Delete(key []byte) { mustDisk(s.account.cold.disk.Delete(s.at(ke
 // Drop removes the entries with from ≤ key < to. A nil to is the end.
 func (s *Space) Drop(from, to []byte) {
 	if s.written {
-		mustDisk(s.account.cold.disk.Drop(s.bounds(from, to)))
+		mustDisk(s.account.cold.disk.Drop(s.account.bounds(from, to)))
 		s.written = from != nil || to != nil
 	}
 }
@@ -127,7 +143,7 @@ func (s *Space) Scan(from []byte, visit func(key, value []byte) (more bool, err 
 	if !s.written {
 		return
 	}
-	from, to := s.bounds(from, nil)
+	from, to := s.account.bounds(from, nil)
 	err := s.account.cold.disk.Scan(from, to, func(key, value []byte) error {
 		more, err := visit(key[len(s.account.prefix):], value)
 		if err == nil && !more {
@@ -144,7 +160,7 @@ func (s *Space) Scan(from []byte, visit func(key, value []byte) (more bool, err 
 func (s *Space) Freeze(from []byte) (scan func(visit func(key, value []byte) error) error, release func()) {
 	view, err := s.account.cold.disk.View()
 	mustDisk(err)
-	from, to := s.bounds(from, nil)
+	from, to := s.account.bounds(from, nil)
 	return func(visit func(key, value []byte) error) error {
 		return view.Scan(from, to, func(key, value []byte) error { return visit(key[len(s.account.prefix):], value) })
 	}, func() { _ = view.Close() } // what it holds goes with the subtask at the latest

@@ -61,6 +61,9 @@ func newForm(t reflect.Type, c memoryCodec, of any) ValueLayout {
 // Size is the size of a value in bytes.
 func (f *ValueLayout) Size() uintptr { return f.cells.Size }
 
+// Cells is how the engine keeps such values in blocks.
+func (f *ValueLayout) Cells() blocks.Cells { return f.cells }
+
 // New returns a zero value.
 func (f *ValueLayout) New() unsafe.Pointer { return reflect.New(f.typ).UnsafePointer() }
 

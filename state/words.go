@@ -15,7 +15,7 @@ type wordRound struct {
 // looked for afterwards.
 func (s *RawTable) probeWords(hashes, keys []uint64, out []unsafe.Pointer, at int) {
 	var l wordRound
-	if len(s.shards) == 1 {
+	if len(s.shards) == 1 && s.cold == nil {
 		s.shards[0].locate(hashes, &l, &s.batch.sink)
 	} else {
 		s.locate(hashes, &l)
@@ -73,13 +73,18 @@ func (s *RawTable) locate(hashes []uint64, l *wordRound) {
 		l.home[i] = seg.bucket(seg.home(h & tagMask))
 	}
 	s.batch.sink += touch(l.home[:len(hashes)])
+	var rows [probeKeys]uint32
 	for i, h := range hashes {
 		b, t := l.home[i], s.pick(h)
 		if slots := b.slots(markOf(h & tagMask)); slots != 0 {
-			l.row[i] = t.rows.At(*b.row(slotOf(slots)))
+			rows[i] = *b.row(slotOf(slots))
+			l.row[i] = t.rows.At(rows[i])
 		} else {
-			l.row[i], l.none[i] = t.empty, 1
+			l.row[i], l.none[i], rows[i] = t.empty, 1, none
 		}
+	}
+	if s.cold != nil {
+		s.touchRows(hashes, &rows)
 	}
 }
 

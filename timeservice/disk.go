@@ -31,12 +31,13 @@ type Disk interface {
 type coldTimers[K, N comparable] struct {
 	disk       Disk
 	codec      TimerCodec[K, N]
-	n          int    // how many there are
-	horizon    []byte // a position; it counts while n > 0
-	stale      int    // entries before the horizon, which were loaded and are not dropped yet
-	loaded     int    // how many came into memory last time
-	registered int    // since the budget was told
-	keyBytes   int    // about what a key refers to
+	n          int           // how many there are, with those that are leaving
+	leaving    *Timers[K, N] // those that are still to be written; nil for none
+	horizon    []byte        // a position; it counts while n > 0
+	stale      int           // entries before the horizon, which were loaded and are not dropped yet
+	loaded     int           // how many came into memory last time
+	registered int           // since the budget was told
+	keyBytes   int           // about what a key refers to
 	timer      Timer[K, N]
 	key, value []byte
 }
@@ -58,26 +59,64 @@ func (ts *Timers[K, N]) Memory() int64 {
 	n := ts.nodes.Bytes() + int64(8*len(ts.table)+16*cap(ts.heap)+16*cap(ts.ranked))
 	if ts.cold != nil {
 		n += int64(ts.live * ts.cold.keyBytes)
+		if l := ts.cold.leaving; l != nil {
+			n += l.Memory() + int64(int(l.end)*ts.cold.keyBytes)
+		}
 	}
 	return n
 }
 
-// PutAway moves all timers to the disk, unless they are hardly more than have to come back at once.
+// PutAway gives all timers to the disk, unless they are hardly more than have to come back at once. Each call writes a piece of them, and their memory is
+// free after the last.
 func (ts *Timers[K, N]) PutAway() {
 	c := ts.cold
-	if c == nil || int(ts.end) <= 2*max(c.loaded, c.batch()) {
+	if c == nil {
 		return
 	}
-	c.dropStale()
-	for i := range ts.end {
-		if n := ts.at(i); n.state == nodeLive {
-			c.aim(n.Timer)
-			c.put()
+	if c.leaving == nil && int(ts.end) > 2*max(c.loaded, c.batch()) {
+		c.dropStale()
+		leaving := *ts
+		leaving.cold = nil
+		c.leaving, c.n, c.horizon, c.loaded = &leaving, c.n+ts.live, nil, 0
+		ts.clearMemory()
+	}
+	c.writeLeaving()
+}
+
+// writeLeaving writes the earliest of the timers that are leaving, of two positions at least. All before the position that it returns are on the disk
+// then; nil is the end.
+func (c *coldTimers[K, N]) writeLeaving() (upTo []byte) {
+	const batches = 3 // more than are registered or loaded between two calls
+	for n := batches * (c.batch() + 1); c.leaving != nil; n-- {
+		t, ok := c.leaving.PopDue(flow.MaxTime)
+		if !ok {
+			c.leaving = nil
+			break
+		}
+		position := c.aim(t)
+		if c.put(); upTo == nil {
+			upTo = bytes.Clone(position)
+		} else if n <= 0 && !bytes.Equal(position, upTo) {
+			return bytes.Clone(position)
 		}
 	}
-	c.horizon, c.loaded = nil, 0
-	ts.clearMemory()
+	return nil
 }
+
+// OnDisk says where the timers are that are not in memory: the n entries of d from a key on. d is nil without a disk.
+func (ts *Timers[K, N]) OnDisk() (d Disk, n int, from []byte) {
+	c := ts.cold
+	if c == nil {
+		return nil, 0, nil
+	}
+	if n = c.n; c.leaving != nil {
+		n -= c.leaving.live
+	}
+	return c.disk, n, c.horizon
+}
+
+// Adopt says that the disk of empty timers was given entries that OnDisk has described.
+func (ts *Timers[K, N]) Adopt(n int, from []byte) { ts.cold.n, ts.cold.horizon = n, bytes.Clone(from) }
 
 // Clear removes all timers.
 func (ts *Timers[K, N]) Clear() {
@@ -163,7 +202,6 @@ func (c *coldTimers[K, N]) put() {
 	c.value, err = c.codec.append(binary.LittleEndian.AppendUint64(c.value[:0], c.timer.Hash), &c.timer)
 	mustEncode(err)
 	c.disk.Put(c.key, c.value)
-	c.n++
 }
 
 // registerCold registers t if it belongs on the disk. It makes room itself, because a restore registers any number of timers in one go.
@@ -178,18 +216,32 @@ func (ts *Timers[K, N]) registerCold(t Timer[K, N]) (fresh, done bool) {
 	if !c.owns(t) {
 		return false, false
 	}
-	if fresh = !c.disk.Get(c.key, ignore); fresh {
+	if fresh = !c.leaving.has(t) && !c.disk.Get(c.key, ignore); fresh {
 		c.put()
+		c.n++
 	}
 	return fresh, true
 }
 
-// delete deletes the timer that was aimed at.
-func (c *coldTimers[K, N]) delete() bool {
-	if !c.disk.Get(c.key, ignore) {
+// has reports whether ts, which may be nil, has t in memory.
+func (ts *Timers[K, N]) has(t Timer[K, N]) bool {
+	if ts == nil || ts.live == 0 {
 		return false
 	}
-	c.disk.Delete(c.key)
+	_, found := ts.find(tagOf(t.Time, t.Hash), t.Time, t.Key, t.NS)
+	return found
+}
+
+// delete deletes the timer that was aimed at.
+func (c *coldTimers[K, N]) delete() bool {
+	switch t := c.timer; {
+	case c.leaving.has(t):
+		c.leaving.Delete(t.Time, t.Hash, t.Key, t.NS)
+	case c.disk.Get(c.key, ignore):
+		c.disk.Delete(c.key)
+	default:
+		return false
+	}
 	if c.n--; c.n == 0 {
 		c.dropStale()
 	}
@@ -198,6 +250,7 @@ func (c *coldTimers[K, N]) delete() bool {
 
 func (c *coldTimers[K, N]) dropStale() {
 	if c.n == 0 {
+		c.leaving = nil
 		c.disk.Drop(nil, nil)
 	} else if c.stale > 0 {
 		c.disk.Drop(nil, c.horizon)
@@ -217,6 +270,7 @@ func (ts *Timers[K, N]) refill() {
 	}
 	ts.cold = nil // Register puts them in memory
 	defer func() { ts.cold = c }()
+	upTo := c.writeLeaving()
 	var position []byte // of the last of the batch
 	var t Timer[K, N]
 	c.disk.Scan(c.horizon, func(key, value []byte) (bool, error) {
@@ -227,7 +281,7 @@ func (ts *Timers[K, N]) refill() {
 		if _, err := c.codec.read(value[8:], &t); err != nil {
 			return false, err
 		}
-		if ts.live >= batch && !bytes.HasPrefix(key, position) {
+		if ts.live >= batch && !bytes.HasPrefix(key, position) || upTo != nil && bytes.Compare(key, upTo) >= 0 {
 			c.horizon = bytes.Clone(c.aim(t))
 			return false, nil
 		}
@@ -242,10 +296,13 @@ func (ts *Timers[K, N]) refill() {
 	}
 }
 
-// times visits the times of all timers on the disk.
+// times visits the times of all timers on the disk, and the latest of those that are leaving.
 func (c *coldTimers[K, N]) times(visit func(flow.Time)) {
 	if c == nil || c.n == 0 {
 		return
+	}
+	if c.leaving != nil {
+		visit(c.leaving.latest())
 	}
 	c.disk.Scan(c.horizon, func(key, _ []byte) (bool, error) {
 		visit(flow.Time(binary.BigEndian.Uint64(key) ^ 1<<63))

@@ -13,20 +13,31 @@ import (
 
 // Frozen is timers as they stood at Freeze. It is read once, by Each or Sections.
 type Frozen[K, N comparable] struct {
-	nodes blocks.Frozen
-	end   uint32
-	held  *atomic.Int32     // nil for no timers in memory
-	disk  *frozenDisk[K, N] // nil for none on a disk
+	nodes   blocks.Frozen
+	end     uint32
+	held    *atomic.Int32     // nil for no timers in memory
+	disk    *frozenDisk[K, N] // nil for none on a disk
+	leaving *Frozen[K, N]     // those on their way to the disk; nil for none
 }
 
 // Freeze keeps the timers as they are now, so that they can be written while the operator goes on. It costs a pointer for
 // each block of them; a block is copied when a timer in it changes before the Frozen was read.
 func (ts *Timers[K, N]) Freeze() Frozen[K, N] {
-	if ts.live == 0 {
-		return Frozen[K, N]{disk: ts.cold.freeze()}
+	f := ts.FreezeMemory()
+	f.disk = ts.cold.freeze()
+	return f
+}
+
+// FreezeMemory is Freeze without the timers that OnDisk tells of.
+func (ts *Timers[K, N]) FreezeMemory() (f Frozen[K, N]) {
+	if ts.cold != nil && ts.cold.leaving != nil {
+		f.leaving = new(ts.cold.leaving.FreezeMemory())
 	}
-	ts.held.Add(1)
-	return Frozen[K, N]{ts.nodes.Freeze(), ts.end, ts.held, ts.cold.freeze()}
+	if ts.live > 0 {
+		ts.held.Add(1)
+		f.nodes, f.end, f.held = ts.nodes.Freeze(), ts.end, ts.held
+	}
+	return f
 }
 
 // release says that nothing will be read any more.
@@ -53,6 +64,9 @@ func (f *Frozen[K, N]) at(i uint32) *node[K, N] { return (*node[K, N])(f.nodes.A
 // Each calls f for every timer, in no meaningful order, but the same one after the same history. It panics if a disk fails.
 func (f Frozen[K, N]) Each(each func(Timer[K, N])) {
 	defer f.release()
+	if f.leaving != nil {
+		f.leaving.Each(each)
+	}
 	for _, t := range f.alive {
 		each(*t)
 	}
@@ -82,6 +96,11 @@ func (c TimerCodec[K, N]) Fingerprint() string {
 // other. body is valid during the call of write. With a disk, a key group may have several bodies.
 func (f Frozen[K, N]) Sections(max int, c TimerCodec[K, N], write func(group int, body []byte) error) error {
 	defer f.release()
+	if f.leaving != nil {
+		if err := f.leaving.Sections(max, c, write); err != nil {
+			return err
+		}
+	}
 	first := make([]int, max+1) // by counting sort: where each group's timers begin
 	n := 0
 	for _, t := range f.alive {

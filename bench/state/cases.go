@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/bench/runner"
-	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
@@ -17,12 +16,10 @@ import (
 
 // result is what a case has measured.
 type result struct {
-	Micros            float64 // for each record
-	PauseMillis       float64 // of the longest batch
-	Resident          int64   // bytes at the peak, above what the process began with
-	Whole, Changed    int64   // bytes of a whole checkpoint and of an incremental one
-	CheckpointSeconds float64 // of the incremental one
-	RestoreSeconds    float64
+	Micros      float64 // for each record
+	PauseMillis float64 // of the longest batch
+	Resident    int64   // bytes at the peak, above what the process began with
+	checkpointResult
 }
 
 var cases = []struct {
@@ -33,9 +30,10 @@ var cases = []struct {
 	{"uniform", func(s sizes) result { return onDisk(s, s.budget(), uniform(s)) }},
 	{"pebble-zipf", func(s sizes) result { return onPebble(s, zipf(s)) }},
 	{"zipf", func(s sizes) result { return onDisk(s, s.budget(), zipf(s)) }},
-	{"heap", func(s sizes) result { return count(newTable(nil), s, uniform(s)) }},
+	{"heap", func(s sizes) result { return count(newTable[[1]int64](nil, allGroups), s, uniform(s)) }},
 	{"fits", func(s sizes) result { return onDisk(s, 16*s.budget(), uniform(s)) }},
-	{"checkpoints", checkpoints},
+	{"checkpoints", smallCheckpoints},
+	{"large", largeCheckpoints},
 	{"list", longList},
 }
 
@@ -52,6 +50,16 @@ func cpuOf(work func()) time.Duration {
 	work()
 	after, _ := runner.Usage()
 	return after - before
+}
+
+// stopwatch times the turns of a subtask.
+type stopwatch struct{ total, longest time.Duration }
+
+func (w *stopwatch) time(turn func()) {
+	start := time.Now()
+	cpu := cpuOf(turn)
+	// The clock also counts other processes, and processor time also counts other threads: the lesser is nearer to the pause.
+	w.total, w.longest = w.total+cpu, max(w.longest, min(cpu, time.Since(start)))
 }
 
 func uniform(s sizes) func() int64 {
@@ -92,15 +100,10 @@ func expect(got int64, want int) {
 func count(c counters, s sizes, next func() int64) result {
 	fill(c, s)
 	feed(s.records/2, next, c.add)
-	var total, longest time.Duration
-	feed(s.records, next, func(keys []int64) {
-		start := time.Now()
-		cpu := cpuOf(func() { c.add(keys) })
-		// The clock also counts other processes, and processor time also counts other threads: the lesser is nearer to the pause.
-		total, longest = total+cpu, max(longest, min(cpu, time.Since(start)))
-	})
+	var turns stopwatch
+	feed(s.records, next, func(keys []int64) { turns.time(func() { c.add(keys) }) })
 	expect(c.sum(), s.keys+s.records/2+s.records)
-	return result{Micros: total.Seconds() * 1e6 / float64(s.records), PauseMillis: longest.Seconds() * 1e3}
+	return result{Micros: turns.total.Seconds() * 1e6 / float64(s.records), PauseMillis: turns.longest.Seconds() * 1e3}
 }
 
 func onPebble(s sizes, next func() int64) result {
@@ -118,7 +121,7 @@ func openStore(s sizes, budget int64) *disk.Store {
 func onDisk(s sizes, budget int64, next func() int64) result {
 	store := openStore(s, budget)
 	defer store.Close()
-	return count(newTable(store.Subtask()), s, next)
+	return count(newTable[[1]int64](store.Subtask(), allGroups), s, next)
 }
 
 // save writes a snapshot into a file.
@@ -127,33 +130,6 @@ func save(s sizes, snap *state.Snapshot) (f *os.File, size int64) {
 	size, _, err := snap.WriteFile(f)
 	check(err)
 	return f, size
-}
-
-// checkpoints takes a whole checkpoint while records go on, changes 1 % of the keys, takes an incremental one, and restores that.
-func checkpoints(s sizes) (r result) {
-	store := openStore(s, s.budget())
-	defer store.Close()
-	t := newTable(store.Subtask())
-	fill(t, s)
-	var files []*state.SnapshotFile
-	take := func(id flow.CheckpointID, meanwhile int) int64 {
-		snap := &state.Snapshot{}
-		t.cold.Share(snap, id, id-1)
-		t.Rows.Snapshot(snap, state.Section{Operator: "op", Name: "sums"})
-		feed(meanwhile, uniform(s), t.add)
-		f, size := save(s, snap)
-		t.cold.Wrote(id, snap.Lineage(f.Name(), size, 0))
-		files = append(files, must(state.OpenSnapshot(f.Name(), f, size)))
-		return size
-	}
-	r.Whole = take(1, s.keys/100)
-	r.CheckpointSeconds = cpuOf(func() { r.Changed = take(2, 0) }).Seconds()
-	check(t.cold.Close())
-	files[1].Follow(files[:1])
-	t = newTable(store.Subtask())
-	r.RestoreSeconds = cpuOf(func() { check(t.Rows.Restore(&state.Restore{Files: files[1:]}, "op", "sums")) }).Seconds()
-	expect(t.sum(), s.keys+s.keys/100)
-	return r
 }
 
 // function is a process function with one key and a list of 128 bytes an element.

@@ -33,36 +33,39 @@ type counters interface {
 	sum() int64
 }
 
+// counter is a value whose first number counts.
+type counter interface{ [1]int64 | [15]int64 }
+
 // table uses state as a fold does.
-type table struct {
-	*state.Table[int64, int64]
+type table[V counter] struct {
+	*state.Table[int64, V]
 	cold   *state.Cold // nil: on the heap
 	hashes [batch]uint64
-	values [batch]*int64
+	values [batch]*V
 }
 
-func newTable(cold *state.Cold) *table {
-	t := &table{Table: state.NewKeyedTable(intKey, codec.MustFor[int64](), allGroups, groups), cold: cold}
+func newTable[V counter](cold *state.Cold, own flow.KeyGroupRange) *table[V] {
+	t := &table[V]{Table: state.NewKeyedTable(intKey, codec.MustFor[V](), own, groups), cold: cold}
 	t.Rows.Cool(cold)
 	return t
 }
 
-func (t *table) create(keys []int64) { t.add(keys) }
+func (t *table[V]) create(keys []int64) { t.add(keys) }
 
-func (t *table) add(keys []int64) {
+func (t *table[V]) add(keys []int64) {
 	intKey.HashAll(keys, t.hashes[:])
 	t.UpsertBatch(t.hashes[:], keys, t.values[:])
 	for _, v := range t.values[:len(keys)] {
-		*v++
+		(*v)[0]++
 	}
 	if t.cold != nil {
 		t.cold.MakeRoom()
 	}
 }
 
-func (t *table) sum() (n int64) {
+func (t *table[V]) sum() (n int64) {
 	for at, done := 0, false; !done; {
-		at, done = t.Read(at, 1<<16, func(_, v *int64) bool { n += *v; return true })
+		at, done = t.Read(at, 1<<16, func(_ *int64, v *V) bool { n += (*v)[0]; return true })
 	}
 	return n
 }

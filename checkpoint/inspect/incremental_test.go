@@ -13,19 +13,16 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/internal/memdisk"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/disk"
 	"github.com/weirstream/weir/timeservice"
 )
 
-// testdata/incremental was written with this flag by the release that brought incremental checkpoints. It is never written anew.
+// testdata/incremental was written with this flag by the release that brought incremental checkpoints, and testdata/runs by the one that brought runs into
+// them. They are never written anew.
 var writeIncremental = flag.String("write-incremental", "", "write what testdata/incremental has to this folder")
 
 const incrementalGroups = 8
-
-type memoryDisk struct{ *memdisk.Disk }
-
-func (d memoryDisk) View() (state.DiskView, error) { return d.Entries(), nil }
 
 // keeper has a table and two states of a process function.
 type keeper struct {
@@ -111,7 +108,7 @@ func writeIncrementally(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cold := state.NewCold(memoryDisk{memdisk.New()}, state.NewBudget(0))
+	cold := disk.InMemory(state.NewBudget(0))
 	cold.FileCost = -1 << 20
 	k := newKeeper(t, cold, nil)
 	for key := int32(-5); key < 20; key++ {
@@ -164,14 +161,14 @@ func writeIncrementally(t *testing.T, dir string) {
 	}
 }
 
-// TestIncremental reads an incremental checkpoint, of which only the newest file is whole in itself: as a person does, and as a job with its state in memory.
+// TestIncremental reads an incremental checkpoint, of which only the newest file is whole in itself: as a person does, and as a job with either backend.
 func TestIncremental(t *testing.T) {
 	if *writeIncremental != "" {
 		writeIncrementally(t, *writeIncremental)
 	}
 	fresh := t.TempDir()
 	writeIncrementally(t, fresh)
-	for _, dir := range []string{filepath.Join("testdata", "incremental"), fresh} {
+	for _, dir := range []string{filepath.Join("testdata", "incremental"), filepath.Join("testdata", "runs"), fresh} {
 		rows, last := incrementalLines()
 		c, err := Open(dir)
 		if err != nil {
@@ -208,9 +205,14 @@ func TestIncremental(t *testing.T) {
 
 func restoreIncremental(t *testing.T, c *Checkpoint, keys int) {
 	err := c.Files(&c.Vertices[0], func(_ int, f *state.SnapshotFile) error {
-		k := newKeeper(t, nil, &state.Restore{Files: []*state.SnapshotFile{f}})
-		if v := k.last.Get(k.at(6)); v != "at 61" || k.rows.Rows.Len() != keys || k.last.Get(k.at(5)) != "" {
-			t.Errorf("restored: %q for 6, %d rows", v, k.rows.Rows.Len())
+		for _, cold := range []*state.Cold{nil, disk.InMemory(state.NewBudget(0))} {
+			k := newKeeper(t, cold, &state.Restore{Files: []*state.SnapshotFile{f}})
+			if v := k.last.Get(k.at(6)); v != "at 61" || k.rows.Rows.Count() != keys || k.last.Get(k.at(5)) != "" {
+				t.Errorf("restored: %q for 6, %d rows", v, k.rows.Rows.Count())
+			}
+			if cold != nil && f.HasRuns() != (cold.Adopted() == 2) {
+				t.Errorf("%d tables were adopted", cold.Adopted())
+			}
 		}
 		return nil
 	})

@@ -104,6 +104,13 @@ func (b *Array) Extend(r uint32) {
 	}
 }
 
+// ExtendFixed is Extend for rows that must keep their place: the first block has its full size at once.
+func (b *Array) ExtendFixed(r uint32) {
+	if r >= b.Room {
+		b.Extend(r | b.Mask)
+	}
+}
+
 // Freeze starts a new epoch and returns the blocks as they are. The caller has counted itself in held.
 func (b *Array) Freeze() Frozen {
 	b.now++

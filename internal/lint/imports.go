@@ -88,6 +88,7 @@ var levels = map[string]int{
 	"internal/secret":     0,
 	"internal/units":      0,
 	"internal/memdisk":    0,
+	"internal/fields":     0,
 	"internal/blocks":     0,
 	"internal/fsync":      0,
 	"internal/timerwake":  0,

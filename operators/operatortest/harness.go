@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/memdisk"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/disk"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -41,6 +42,8 @@ type Setup struct {
 	Disk bool
 	// Memory is how many bytes of state may stay in memory all the same.
 	Memory int64
+	// Incremental, with Disk, has snapshots keep the state as runs, which a restore adopts. Each snapshot is complete in itself.
+	Incremental bool
 }
 
 // uid is the operator's UID in all harnesses.
@@ -145,6 +148,10 @@ func open(t testing.TB, s Setup) (*Harness, error) {
 	}
 	if s.Disk {
 		h.cold = state.NewCold(memoryDisk{memdisk.New()}, state.NewBudget(s.Memory))
+		if s.Incremental {
+			h.cold = disk.InMemory(state.NewBudget(s.Memory))
+			h.cold.FileCost = 0 // no state is too small
+		}
 		ctx.Cold = h.cold
 	}
 	if len(s.Restore) > 0 {
@@ -421,6 +428,9 @@ func (h *Harness) Complete(s *Snapshot) {
 func (h *Harness) freeze(kind flow.BarrierKind) (*Snapshot, *state.Snapshot) {
 	h.t.Helper()
 	b := flow.Barrier{Checkpoint: h.next, Kind: kind}
+	if h.setup.Incremental {
+		b.Since = b.Checkpoint
+	}
 	h.next++
 	h.taken = nil
 	if h.runner.Source() != nil {
@@ -447,7 +457,9 @@ func (h *Harness) write(s *Snapshot, frozen *state.Snapshot) *Snapshot {
 	if _, _, err := frozen.WriteFile(&file); err != nil {
 		h.t.Fatalf("write the snapshot: %v", err)
 	}
-	s.file = file.Bytes()
+	if s.file = file.Bytes(); frozen.Shared() && !h.closed {
+		h.cold.Wrote(s.id, frozen.Lineage(s.id.String(), int64(len(s.file)), 0))
+	}
 	return s
 }
 

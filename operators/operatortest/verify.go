@@ -54,7 +54,7 @@ const (
 //   - with outputs that are full all the time, so that every firing is paused and resumed;
 //   - with a snapshot behind every event, a new operator going on from each;
 //   - cut in two anywhere, the first operator having gone on before its snapshot is written;
-//   - with no memory for keyed state, so that all of it goes to a disk;
+//   - with no memory for keyed state, so that all of it goes to a disk, with whole snapshots and with incremental ones;
 //   - for keyed operators and sources of several splits, over two subtasks, from one to two, and from two to one anywhere;
 //   - for several lanes, in other interleavings.
 //
@@ -99,10 +99,10 @@ func (c *Case) end() {
 
 type verifier struct {
 	Case
-	t    testing.TB
-	want []*log
-	owns bool // the operator makes its own watermarks
-	disk bool // Setup.Disk
+	t                 testing.TB
+	want              []*log
+	owns              bool // the operator makes its own watermarks
+	disk, incremental bool // of Setup
 }
 
 // newVerifier completes the case and makes the plain run.
@@ -158,7 +158,7 @@ func (v *verifier) ways() []way {
 		ways = append(ways, way{"shuffled lanes", v.shuffled})
 	}
 	if v.Routes != nil {
-		ways = append(ways, way{"state on disk", v.onDisk})
+		ways = append(ways, way{"state on disk", v.onDisk}, way{"state in runs", v.inRuns})
 	}
 	return ways
 }
@@ -174,8 +174,17 @@ func (v *verifier) onDisk(t testing.TB) {
 	v.twoToOne(t)
 }
 
+// inRuns is onDisk with incremental snapshots.
+func (v *verifier) inRuns(t testing.TB) {
+	v.disk, v.incremental = true, true
+	defer func() { v.disk, v.incremental = false, false }()
+	v.cuts(t)
+	v.oneToTwo(t)
+	v.twoToOne(t)
+}
+
 func (v *verifier) setup(restore []*Snapshot) Setup {
-	return Setup{Disk: v.disk, New: v.New, Lanes: v.Lanes, MaxParallelism: v.MaxParallelism, Start: v.Start, Splits: v.Splits, Restore: restore}
+	return Setup{Disk: v.disk, Incremental: v.incremental, New: v.New, Lanes: v.Lanes, MaxParallelism: v.MaxParallelism, Start: v.Start, Splits: v.Splits, Restore: restore}
 }
 
 // open makes a harness that goes on with the output of the snapshot that it is restored from.

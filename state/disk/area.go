@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"bytes"
 	"encoding/binary"
 	"sync"
 
@@ -17,32 +18,54 @@ type area struct {
 	buffered int          // bytes in write buffers
 	dirty    []*partition // those that got a write buffer, the oldest first
 	todo     []*partition // those that Work has to flush or to merge
+	credit   int          // bytes of uploaded runs that merges may write anew
+	overdue  int          // bytes of write buffers that a checkpoint has seen: Work flushes them, or the next one would write them again
 
 	segments   []*segment // runs are appended to the last
 	size, live int64      // bytes of all segments, and of the runs in them
 	indexes    int64      // bytes of memory that the runs take
+
+	adopted map[state.SharedFile]*storedFile // the files that the area was restored from
 
 	// mu guards views, which the goroutine of an upload closes.
 	mu    sync.Mutex
 	views map[*view]bool
 }
 
-func newArea(s *Store) *area { return &area{store: s, views: map[*view]bool{}} }
+func newArea(s *Store) *area {
+	return &area{store: s, adopted: map[state.SharedFile]*storedFile{}, views: map[*view]bool{}}
+}
 
-// tableBytes at the front of a key are the number of its table.
+// tableBytes at the front of a key are the number of its table. Trees and runs have keys without them: a run that is adopted gets another number.
 const tableBytes = 2
 
 func tableOf(key []byte) int { return int(binary.BigEndian.Uint16(key)) }
 
-// tree is the tree that key belongs to.
-func (a *area) tree(key []byte) *tree {
+// within is a range of keys as the tree of from has them.
+func within(from, to []byte) keyRange {
+	if to == nil || tableOf(to) > tableOf(from) {
+		return keyRange{from: from[tableBytes:]}
+	}
+	return keyRange{from[tableBytes:], to[tableBytes:]}
+}
+
+// withTable puts the table of from in front of the keys that visit gets.
+func withTable(from []byte, visit func(key, value []byte) error) func(key, value []byte) error {
+	whole := bytes.Clone(from[:tableBytes])
+	return func(key, value []byte) error {
+		whole = append(whole[:tableBytes], key...)
+		return visit(whole, value)
+	}
+}
+
+func (a *area) tree(table int) *tree {
 	if a.trees == nil {
 		a.store.writers.Add(1)
 	}
-	for tableOf(key) >= len(a.trees) {
+	for table >= len(a.trees) {
 		a.trees = append(a.trees, newTree())
 	}
-	return a.trees[tableOf(key)]
+	return a.trees[table]
 }
 
 // Get implements state.Disk.
@@ -50,7 +73,8 @@ func (a *area) Get(key []byte, found func(value []byte) error) (_ bool, err erro
 	if a.failed != nil {
 		return false, a.failed
 	}
-	p := a.tree(key).partitionOf(key)
+	t, key := a.tree(tableOf(key)), key[tableBytes:]
+	p := t.partitionOf(key)
 	v := p.buffer.get(key)
 	for i := 0; v == nil && err == nil && i < len(p.runs); i++ {
 		v, err = a.lookup.get(p.runs[i], key)
@@ -62,16 +86,20 @@ func (a *area) Get(key []byte, found func(value []byte) error) (_ bool, err erro
 }
 
 // Put implements state.Disk.
-func (a *area) Put(key, value []byte) error { return a.write(key, kindValue, value) }
+func (a *area) Put(key, value []byte) error {
+	return a.write(tableOf(key), key[tableBytes:], kindValue, value)
+}
 
 // Delete implements state.Disk.
-func (a *area) Delete(key []byte) error { return a.write(key, kindTombstone, nil) }
+func (a *area) Delete(key []byte) error {
+	return a.write(tableOf(key), key[tableBytes:], kindTombstone, nil)
+}
 
-func (a *area) write(key []byte, kind byte, value []byte) error {
+func (a *area) write(table int, key []byte, kind byte, value []byte) error {
 	if a.failed != nil {
 		return a.failed
 	}
-	p, z := a.tree(key).partitionOf(key), &a.store.sizes
+	p, z := a.tree(table).partitionOf(key), &a.store.sizes
 	if !p.dirty {
 		p.dirty, a.dirty = true, append(a.dirty, p)
 	}
@@ -114,7 +142,8 @@ func (a *area) flushed(t *tree, key []byte) int {
 func (a *area) Scan(from, to []byte, visit func(key, value []byte) error) error {
 	m := newMerger()
 	defer m.release()
-	for t := a.tree(from); from != nil && before(from, to); {
+	t, keys, visit := a.tree(tableOf(from)), within(from, to), withTable(from, visit)
+	for from, to = keys.from, keys.to; from != nil && before(from, to); {
 		i := a.flushed(t, from)
 		if a.failed != nil {
 			return a.failed
@@ -139,8 +168,8 @@ func scanPinned(m *merger, runs []*run, from, to []byte, visit func(key, value [
 
 // Drop implements state.Disk. It reads only the partitions that the range ends in.
 func (a *area) Drop(from, to []byte) error {
-	t, dropped := a.tree(from), keyRange{from, to}
-	for at := from; at != nil && before(at, to) && a.failed == nil; {
+	t, dropped := a.tree(tableOf(from)), within(from, to)
+	for at := dropped.from; at != nil && before(at, dropped.to) && a.failed == nil; {
 		i := a.flushed(t, at)
 		p := t.partitions[i]
 		at = t.end(i)
@@ -148,7 +177,7 @@ func (a *area) Drop(from, to []byte) error {
 		case all:
 			a.replace(p, nil)
 		case some:
-			a.mergeAll(p, dropped)
+			a.mergeAll(p, dropped.has)
 		}
 	}
 	return a.failed
@@ -183,4 +212,4 @@ func (a *area) account(n int64) {
 	a.store.budget.Reserve(n)
 }
 
-var _ state.Disk = (*area)(nil)
+var _ state.SharingDisk = (*area)(nil)

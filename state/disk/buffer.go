@@ -30,7 +30,8 @@ type buffer struct {
 	n    int
 	// slots is a hash table of offsets in data, plus 1. Only look-ups fill it: many buffers are flushed before there is one.
 	slots   []uint32
-	indexed int // bytes of data that are in slots
+	frozen  bool // an upload may read data, which therefore is not used again
+	indexed int  // bytes of data that are in slots
 }
 
 // spare has the memory of earlier buffers, by the binary logarithm of its size. Without it, each byte that is written would make two of garbage.
@@ -47,10 +48,12 @@ func allocate(size int) []byte {
 	return make([]byte, 0, 1<<class)
 }
 
-func recycle(b []byte) {
-	if class := bits.Len(uint(cap(b) - 1)); class < len(spare) {
-		spare[class].Put(&b)
+// release empties b, and gives its memory to later buffers.
+func (b *buffer) release() {
+	if class, data := bits.Len(uint(cap(b.data)-1)), b.data; class < len(spare) && !b.frozen {
+		spare[class].Put(&data)
 	}
+	*b = buffer{}
 }
 
 func (b *buffer) empty() bool { return b.n == 0 }
@@ -59,9 +62,9 @@ func (b *buffer) empty() bool { return b.n == 0 }
 func (b *buffer) add(key []byte, kind byte, value []byte) (grown int) {
 	had := cap(b.data)
 	if need := len(b.data) + len(key) + len(value) + 2*binary.MaxVarintLen32 + 1; need > had {
-		old := b.data
-		b.data = append(allocate(need), old...)
-		recycle(old)
+		old := *b
+		b.data, b.frozen = append(allocate(need), old.data...), false
+		old.release()
 	}
 	d := binary.AppendUvarint(binary.AppendUvarint(b.data, uint64(len(key))), uint64(len(value)+1))
 	b.data = append(append(append(d, key...), kind), value...)
@@ -108,9 +111,9 @@ func (b *buffer) find(key []byte) (*uint32, version) {
 	}
 }
 
-// abbreviate is the first 8 bytes of a key behind its table, as a number that sorts as they do.
+// abbreviate is the first 8 bytes of a key, as a number that sorts as they do.
 func abbreviate(key []byte) uint64 {
-	if key = key[tableBytes:]; len(key) >= 8 {
+	if len(key) >= 8 {
 		return binary.BigEndian.Uint64(key)
 	}
 	var padded [8]byte

@@ -10,6 +10,8 @@ const (
 	maxRuns = 6
 	// stallRuns is from how many runs on a write merges them itself, because Work is not called often enough.
 	stallRuns = 2 * maxRuns
+	// creditPerByte is how many bytes of uploaded runs may be merged for each new byte. The next checkpoint has to upload them again.
+	creditPerByte = 2
 	// stallPartitions is the same for the size of a partition, in multiples of the size that it should have.
 	stallPartitions = 6
 )
@@ -26,8 +28,47 @@ func (a *area) Work() error {
 			done += a.merge(p)
 		}
 	}
+	a.flushOverdue()
 	a.reclaim()
 	return a.failed
+}
+
+// affordable is toMerge as far as there is credit, which it spends. So checkpoints are of even size, though partitions ripen together. Without credit only
+// the newest runs of like size are merged, when there are too many. The others are due again with the partition's next run.
+func (a *area) affordable(runs []*run) int {
+	due := a.toMerge(runs)
+	n := due
+	if uploadedSize(runs[:due]) > max(a.credit, 0) && !mostlyDeleted(runs) {
+		for n = 1; n < due && runs[n].size() <= 2*sizeOf(runs[:n]); {
+			n++
+		}
+		switch {
+		case len(runs) >= 2*stallRuns || sizeOf(runs) >= stallPartitions*a.store.layout(true).partition:
+			n = due
+		case n == 1 || len(runs) < stallRuns:
+			return 0
+		}
+	}
+	a.credit -= uploadedSize(runs[:n])
+	return n
+}
+
+// uploadedSize is the bytes of those runs that a checkpoint has.
+func uploadedSize(runs []*run) (n int) {
+	for _, r := range runs {
+		if r.stored.Load() != nil {
+			n += r.size()
+		}
+	}
+	return n
+}
+
+// flushOverdue flushes some of the oldest buffers, if a checkpoint has seen them.
+func (a *area) flushOverdue() {
+	if n := min(a.overdue, a.store.sizes.partition); n > 0 {
+		a.overdue -= n
+		a.flushTo(a.buffered - n)
+	}
 }
 
 func (a *area) schedule(p *partition) {
@@ -38,8 +79,15 @@ func (a *area) schedule(p *partition) {
 
 // flush makes a run of the buffer of p.
 func (a *area) flush(p *partition) {
-	if a.flushOnly(p) && a.toMerge(p.runs) > 0 {
-		if len(p.runs) >= stallRuns || sizeOf(p.runs) >= stallPartitions*a.store.layout(true).partition {
+	if a.flushOnly(p) {
+		a.grown(p, 1)
+	}
+}
+
+// grown has the runs of p merged, if that is due now that it has one more. patience multiplies the limits at which that cannot wait for Work.
+func (a *area) grown(p *partition, patience int) {
+	if a.credit += creditPerByte * p.runs[0].size(); a.toMerge(p.runs) > 0 {
+		if len(p.runs) >= patience*stallRuns || sizeOf(p.runs) >= patience*stallPartitions*a.store.layout(true).partition {
 			a.merge(p)
 			a.reclaim()
 		} else {
@@ -63,14 +111,13 @@ func (a *area) flushOnly(p *partition) bool {
 	})
 	a.buffered -= cap(p.buffer.data)
 	p.tree.buffered -= cap(p.buffer.data)
-	recycle(p.buffer.data)
-	p.buffer = buffer{}
+	p.buffer.release()
 	fresh := a.finishRun(w, p.tree, nil)
 	if len(fresh) == 0 {
 		return false
 	}
 	// Keys that ascend, as those of timers and lists do, begin a new partition and are never merged.
-	if overlaps, _ := (keyRange{from: fresh[0].first}).covers(p.runs); !overlaps && fresh[0].tombstones == 0 && sizeOf(p.runs) >= w.partition {
+	if fresh[0].follows(p.runs) && fresh[0].tombstones == 0 && sizeOf(p.runs) >= w.partition {
 		p.tree.insertBehind(p, fresh)
 		return false
 	}
@@ -97,22 +144,30 @@ func sizeOf(runs []*run) (n int) {
 	return n
 }
 
-func entriesOf(runs []*run) (entries, tombstones int) {
+func entriesOf(runs []*run) (entries int) {
 	for _, r := range runs {
-		entries, tombstones = entries+r.entries, tombstones+r.tombstones
+		entries += r.entries
 	}
-	return entries, tombstones
+	return entries
+}
+
+// mostlyDeleted reports whether the tombstones may cover most keys. Runs may have the same keys, so the largest stands for all.
+func mostlyDeleted(runs []*run) bool {
+	tombstones, largest := 0, 0
+	for _, r := range runs {
+		tombstones, largest = tombstones+r.tombstones, max(largest, r.entries-r.tombstones)
+	}
+	return tombstones > 0 && (tombstones >= largest || 3*tombstones >= entriesOf(runs))
 }
 
 // toMerge is how many of the newest runs should become one; 0 for none. A run takes part when it is not much larger than all newer ones
 // together, so an entry is written a logarithmic number of times.
 func (a *area) toMerge(runs []*run) int {
-	if len(runs) < 2 {
+	if len(runs) == 0 {
 		return 0
 	}
 	size := sizeOf(runs)
-	entries, tombstones := entriesOf(runs)
-	if 3*tombstones >= entries || size >= 2*runs[len(runs)-1].size() && size >= 2*a.store.layout(true).partition {
+	if mostlyDeleted(runs) || size >= 2*runs[len(runs)-1].size() && size >= 2*a.store.layout(true).partition {
 		return len(runs)
 	}
 	if len(runs) <= maxRuns {
@@ -127,35 +182,35 @@ func (a *area) toMerge(runs []*run) int {
 
 // merge merges runs of p if that is due, and returns how many bytes it has read.
 func (a *area) merge(p *partition) (read int) {
-	n := a.toMerge(p.runs)
+	n := a.affordable(p.runs)
 	old := p.runs[:n]
 	switch n {
 	case 0:
 	case len(p.runs):
 		a.flushOnly(p)
-		a.mergeAll(p, keyRange{})
+		a.mergeAll(p, keyRange{}.has)
 	default:
 		w, m := newRunWriter(a.store.layout(false)), newMerger()
 		defer w.release()
 		defer m.release()
-		err := m.versions(old, old[0].first[:tableBytes], nil, func(key []byte, v version) error { w.add(key, v); return nil })
+		err := m.versions(old, nil, nil, func(key []byte, v version) error { w.add(key, v); return nil })
 		a.failed = cmp.Or(a.failed, err)
 		p.runs = append(a.finishRun(w, p.tree, nil), p.runs[n:]...)
 		a.free(p.tree, old)
 	}
-	return sizeOf(old)
+	return sizeOf(old) + len(old)*a.store.sizes.page // each run costs a read, however small it is
 }
 
 // mergeAll writes p anew, without tombstones and dropped keys, as partitions of one run each. The buffer of p must be empty.
-func (a *area) mergeAll(p *partition, dropped keyRange) {
+func (a *area) mergeAll(p *partition, dropped func(key []byte) bool) {
 	w, m := newRunWriter(a.store.layout(true)), newMerger()
 	defer w.release()
 	defer m.release()
 	var fresh []*run
-	total, _ := entriesOf(p.runs)
+	total := entriesOf(p.runs)
 	begun := 0 // m.read when the current run began
-	err := m.versions(p.runs, p.runs[0].first[:tableBytes], nil, func(key []byte, v version) error {
-		if v.deleted() || dropped.has(key) {
+	err := m.versions(p.runs, nil, nil, func(key []byte, v version) error {
+		if v.deleted() || dropped(key) {
 			return nil
 		}
 		// A small rest stays with the run before it.

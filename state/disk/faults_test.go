@@ -1,6 +1,7 @@
 package disk_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -11,16 +12,18 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
 )
 
 // faults fails accesses to files: the one with number at, or all from there on. reads says of which kind.
 type faults struct {
-	n, at   atomic.Int64
-	forever bool
-	reads   bool
-	hit     atomic.Bool
+	n, at     atomic.Int64
+	forever   bool
+	reads     bool
+	restoring bool
+	hit       atomic.Bool
 }
 
 func (f *faults) MaybeError(op errorfs.Op) error {
@@ -37,7 +40,8 @@ func (f *faults) MaybeError(op errorfs.Op) error {
 func (f *faults) String() string { return "faults" }
 
 // count adds to counters of more keys than there is memory for, and checks each. It returns what a subtask would fail with.
-func count(store *disk.Store) (err error) {
+// If restoring, it takes an incremental checkpoint after each round, and goes on from the second.
+func count(store *disk.Store, restoring bool) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			failure, ok := r.(*state.DiskError)
@@ -52,7 +56,7 @@ func count(store *disk.Store) (err error) {
 		return err
 	}
 	cold := store.SubtaskWith(state.NewBudget(64 << 10))
-	defer cold.Close()
+	defer func() { cold.Close() }()
 	table := state.NewKeyedTable(key, codec.MustFor[[12]int64](), all, groups)
 	table.Rows.Cool(cold)
 	for round := range int64(3) {
@@ -66,8 +70,35 @@ func count(store *disk.Store) (err error) {
 				cold.MakeRoom()
 			}
 		}
+		if !restoring {
+			continue
+		}
+		from, err := checkpointOf(cold, table.Rows, flow.CheckpointID(1+round))
+		if err == nil && round == 1 {
+			cold.Close()
+			cold, table = store.SubtaskWith(state.NewBudget(64<<10)), state.NewKeyedTable(key, codec.MustFor[[12]int64](), all, groups)
+			table.Rows.Cool(cold)
+			err = table.Rows.Restore(from, "op", "rows")
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// checkpointOf takes an incremental checkpoint that builds on no other.
+func checkpointOf(cold *state.Cold, rows *state.RawTable, id flow.CheckpointID) (*state.Restore, error) {
+	s, file := &state.Snapshot{}, new(bytes.Buffer)
+	cold.Share(s, id, id)
+	rows.Snapshot(s, state.Section{Operator: "op", Name: "rows"})
+	size, sum, err := s.WriteFile(file)
+	if err != nil {
+		return nil, err
+	}
+	cold.Wrote(id, s.Lineage("file", size, sum))
+	f, err := state.OpenSnapshot("file", bytes.NewReader(file.Bytes()), size)
+	return &state.Restore{Files: []*state.SnapshotFile{f}}, err
 }
 
 // play runs count with a fault, and reports whether there was one.
@@ -75,7 +106,7 @@ func (f *faults) play(t *testing.T) bool {
 	t.Helper()
 	store, err := disk.OpenOn(errorfs.Wrap(vfs.NewMem(), f), "/state", disk.MinBudget)
 	if err == nil {
-		err = count(store)
+		err = count(store, f.restoring)
 		if closed := store.Close(); err == nil {
 			err = closed
 		}
@@ -92,9 +123,9 @@ const manySeeds = 100
 // TestFaults fails accesses to files, once or for good. State is right all the same, or the subtask fails with the reason. For every access: go
 // test ./state/disk -run Faults -seeds 100
 func TestFaults(t *testing.T) {
-	for _, f := range []*faults{{}, {forever: true}, {reads: true}, {reads: true, forever: true}} {
-		t.Run(fmt.Sprintf("reads=%v/forever=%v", f.reads, f.forever), func(t *testing.T) {
-			none := &faults{reads: f.reads}
+	for _, f := range []*faults{{}, {forever: true}, {reads: true}, {reads: true, forever: true}, {restoring: true}, {restoring: true, forever: true}, {restoring: true, reads: true}} {
+		t.Run(fmt.Sprintf("reads=%v/forever=%v/restoring=%v", f.reads, f.forever, f.restoring), func(t *testing.T) {
+			none := &faults{restoring: f.restoring, reads: f.reads}
 			none.at.Store(-1)
 			none.play(t)
 			n, some := none.n.Load(), int64(20)
@@ -105,7 +136,7 @@ func TestFaults(t *testing.T) {
 			}
 			step, hit := max(n/some, 1), 0
 			for at := int64(0); at < n && !t.Failed(); at += step {
-				one := &faults{reads: f.reads, forever: f.forever}
+				one := &faults{restoring: f.restoring, reads: f.reads, forever: f.forever}
 				if one.at.Store(at); one.play(t) {
 					hit++
 				}

@@ -65,7 +65,7 @@ func (m *merger) versions(runs []*run, from, to []byte, visit func(key []byte, v
 func (m *merger) seek(runs []*run, from, to []byte) error {
 	m.open, m.read = m.open[:0], 0
 	for _, r := range runs {
-		if before(r.last, from) || !before(r.first, to) {
+		if bytes.Compare(r.last, from) < 0 || !before(r.first, to) {
 			continue
 		}
 		if len(m.open) == len(m.cursors) {

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	seeds = flag.Int("seeds", 4, "how many seeds TestMetamorphic plays")
+	seeds = flag.Int("seeds", 7, "how many seeds TestMetamorphic plays")
 	first = flag.Int("seed", 0, "the first of them")
 )
 
@@ -36,7 +36,7 @@ type model struct {
 }
 
 // tally counts what games have done.
-type tally struct{ operations, fired, snapshots, partial, aborted, crashes, rescales, diskReads int }
+type tally struct{ operations, fired, snapshots, partial, aborted, crashes, rescales, adopted, diskReads int }
 
 type stamped struct {
 	k  string
@@ -81,7 +81,7 @@ type task struct {
 	sum    state.Reducing[int64]
 	rows   *state.Table[string, int64]
 	timers *timeservice.Timers[string, struct{}]
-	codec  timeservice.TimerCodec[string, struct{}]
+	saved  state.TimerState[string, struct{}]
 }
 
 func (t *task) StateBackend() *state.Backend { return &t.b.Backend }
@@ -96,6 +96,7 @@ func (t *task) at(k string) *task {
 // open makes n subtasks, from snapshots if there are some. If kept, each goes on as the one that wrote its file.
 func (w *world) open(n int, all *state.Restore, kept bool) {
 	w.close()
+	order := w.game.rng.Perm(4) // of the declarations
 	for i := range n {
 		from := all
 		if kept {
@@ -111,28 +112,32 @@ func (w *world) open(n int, all *state.Restore, kept bool) {
 		t := &task{b: state.NewBackend(key, own, groups, clock), rows: state.NewKeyedTable(key, codec.MustFor[int64](), own, groups)}
 		if w.cold != nil {
 			t.cold = w.cold()
-			if kept {
-				older, err := from.Own.Older()
-				w.must(err)
-				t.cold.Wrote(w.last, append([]state.SharedFile{w.file(i)}, older...))
-			}
+			t.cold.Wrote(w.last, w.lineage(all))
 			t.b.Cool(t.cold)
 			t.rows.Rows.Cool(t.cold)
 		}
 		t.b.AdvanceTo(w.game.clock.Now())
-		t.timers, t.codec = timeservice.NewTimers[string, struct{}](key.Compare, nil), timeservice.TimerCodec[string, struct{}]{Key: key.Codec, Hash: key.Hash}
-		state.CoolTimers(t.cold, "op", "timers", t.timers, t.codec)
-		w.must(from.Keyed("op", "timers", t.codec.Fingerprint(), own, func(_ int, body []byte) error { return t.timers.Restore(body, t.codec) }))
+		t.timers = timeservice.NewTimers[string, struct{}](key.Compare, nil)
+		c := timeservice.TimerCodec[string, struct{}]{Key: key.Codec, Hash: key.Hash}
+		sec := state.Section{Operator: "op", Name: "timers", Kind: state.Keyed, Format: c.Fingerprint()}
+		t.saved = state.TimerState[string, struct{}]{Timers: t.timers, Codec: c, Section: sec, Groups: own, MaxGroups: groups}
+		state.CoolTimers(t.cold, "op", "timers", t.timers, c)
+		w.must(t.saved.Restore(from))
 		w.must(t.b.Restore(from, "op"))
 		w.must(t.rows.Rows.Restore(from, "op", "rows"))
 		var opts []state.Option
 		if w.game.ttl {
 			opts = append(opts, withTTL(state.TTL{Duration: lifetime * time.Millisecond}))
 		}
-		t.value = state.NewValue[int64](t, "value", opts...)
-		t.list = state.NewList[int64](t, "list", opts...)
-		t.table = state.NewMap[string, int64](t, "map", opts...)
-		t.sum = state.NewReducing(t, "sum", func(into, v *int64) { *into += *v }, opts...)
+		declarations := []func(){
+			func() { t.value = state.NewValue[int64](t, "value", opts...) },
+			func() { t.list = state.NewList[int64](t, "list", opts...) },
+			func() { t.table = state.NewMap[string, int64](t, "map", opts...) },
+			func() { t.sum = state.NewReducing(t, "sum", func(into, v *int64) { *into += *v }, opts...) },
+		}
+		for _, d := range order {
+			declarations[d]()
+		}
 		w.must(t.b.Err())
 		w.tasks = append(w.tasks, t)
 	}
@@ -144,6 +149,7 @@ func (w *world) close() {
 			for _, r := range t.cold.Readings() {
 				w.game.diskReads += int(r.DiskReads)
 			}
+			w.game.adopted += t.cold.Adopted()
 			w.must(t.cold.Close())
 		}
 	}
@@ -168,12 +174,7 @@ func (w *world) freeze() (all []*state.Snapshot) {
 		}
 		t.b.Snapshot(s, "op")
 		t.rows.Rows.Snapshot(s, state.Section{Operator: "op", Name: "rows"})
-		timers := t.timers.Freeze()
-		s.Add(func(out *state.SnapshotWriter) error {
-			return timers.Sections(groups, t.codec, func(g int, body []byte) error {
-				return out.Write(state.Section{Operator: "op", Name: "timers", Kind: state.Keyed, Format: t.codec.Fingerprint(), KeyGroup: g}, body)
-			})
-		})
+		t.saved.Snapshot(s)
 		all = append(all, s)
 	}
 	return all
@@ -187,7 +188,7 @@ func (w *world) read(all []*state.Snapshot) *state.Restore {
 		w.must(err)
 		name := fmt.Sprint(w.game.checkpoint, "-", i)
 		w.uploads[name] = out.Bytes()
-		if w.incremental {
+		if w.incremental && w.game.rng.IntN(8) > 0 { // or the next barrier comes before the subtask hears of it
 			w.tasks[i].cold.Wrote(w.game.checkpoint, append([]state.SharedFile{{Name: name, Size: int64(out.Len())}}, s.Older()...))
 			w.game.partial += min(len(s.Older()), 1)
 		}
@@ -204,15 +205,30 @@ func (w *world) read(all []*state.Snapshot) *state.Restore {
 	return r
 }
 
-// file is what subtask i has written last.
-func (w *world) file(i int) state.SharedFile {
-	name := fmt.Sprint(w.last, "-", i)
-	return state.SharedFile{Name: name, Size: int64(len(w.uploads[name]))}
+// lineage is the files of the last complete checkpoint, which is from. Those of all other checkpoints are deleted.
+func (w *world) lineage(from *state.Restore) (files []state.SharedFile) {
+	if w.last == 0 {
+		return nil
+	}
+	for i, f := range from.Files {
+		name := fmt.Sprint(w.last, "-", i)
+		older, err := f.Older()
+		w.must(err)
+		for _, f := range append(older, state.SharedFile{Name: name, Size: int64(len(w.uploads[name]))}) {
+			if !slices.Contains(files, f) {
+				files = append(files, f)
+			}
+		}
+	}
+	maps.DeleteFunc(w.uploads, func(name string, _ []byte) bool {
+		return !slices.ContainsFunc(files, func(f state.SharedFile) bool { return f.Name == name })
+	})
+	return files
 }
 
 func (w *world) uploaded(name string) *state.SnapshotFile {
 	b := w.uploads[name]
-	f, err := state.OpenSnapshot(w.name, bytes.NewReader(b), int64(len(b)))
+	f, err := state.OpenSnapshot(name, bytes.NewReader(b), int64(len(b)))
 	w.must(err)
 	return f
 }
@@ -454,14 +470,15 @@ func (g *game) rescale(keys int) {
 		g.aborted++
 		return
 	}
-	for _, w := range g.worlds {
+	for i, w := range g.worlds {
 		w.last = g.checkpoint
+		w.lineage(written[i])
 	}
 	if g.rng.IntN(2) == 0 {
 		return
 	}
-	n, other := 1+g.rng.IntN(4), g.rng.IntN(len(g.worlds))
-	kept := other == 0 && g.rng.IntN(4) > 0
+	n, other := 1+g.rng.IntN(4), g.rng.IntN(len(g.worlds)+1)%len(g.worlds)
+	kept := other == 0 && g.rng.IntN(2) > 0
 	if kept {
 		n = len(g.worlds[0].tasks)
 	}
@@ -470,9 +487,10 @@ func (g *game) rescale(keys int) {
 		g.rescales++
 	}
 	for i, w := range g.worlds {
-		if w.open(n, written[(i+other)%len(written)], kept && w.incremental); !kept {
+		if other != 0 {
 			w.last = 0
 		}
+		w.open(n, written[(i+other)%len(written)], kept && w.incremental)
 	}
 	for _, k := range slices.Sorted(maps.Keys(g.keys)) {
 		want := g.model(k).show()
@@ -487,11 +505,11 @@ func (g *game) rescale(keys int) {
 func playGame(t *testing.T, store *disk.Store, seed uint64, count *tally) {
 	rng := rand.New(rand.NewPCG(seed, 7))
 	g := &game{t: t, rng: rng, clock: timeservice.NewManual(1000), ttl: seed%3 > 0, event: seed%3 == 2, tally: count, keys: map[string]*model{}}
-	memory := []int64{0, 6_000, 12_000, 20_000, 100_000}[seed%5]
+	memory := []int64{0, 6_000, 12_000, 20_000, 100_000, 50_000, 1 << 24}[seed%7]
 	cold := func() *state.Cold { return store.SubtaskWith(state.NewBudget(memory)) }
 	sharing := func() *state.Cold {
 		c := cold()
-		c.FileCost = -rng.Int64N(2) << 20 // less than nothing has nearly all snapshots build on others
+		c.FileCost = []int64{0, 0, 300, c.FileCost}[rng.IntN(4)] // with 0 no table is too small for runs, and no file to be built on
 		return c
 	}
 	g.worlds = []*world{{game: g, name: "heap"}, {game: g, name: "disk", cold: cold}, {game: g, name: "incremental", cold: sharing, incremental: true}}
@@ -522,9 +540,9 @@ func TestMetamorphic(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint("seed=", *first+seed), func(t *testing.T) { playGame(t, store, uint64(*first+seed), &n) })
 	}
-	t.Logf("%d seeds, %d operations, %d timers fired, %d checkpoints (%d aborted, %d incremental files), %d crashes (%d rescaled), %d reads from disk",
-		*seeds, n.operations, n.fired, n.snapshots, n.aborted, n.partial, n.crashes, n.rescales, n.diskReads)
-	if min(n.fired, n.partial, n.aborted, n.rescales, n.diskReads) == 0 && *seeds > 3 {
+	t.Logf("%d seeds, %d operations, %d timers fired, %d checkpoints (%d aborted, %d incremental files), %d crashes (%d rescaled, %d tables adopted), %d reads from disk",
+		*seeds, n.operations, n.fired, n.snapshots, n.aborted, n.partial, n.crashes, n.rescales, n.adopted, n.diskReads)
+	if min(n.fired, n.partial, n.aborted, n.rescales, n.adopted, n.diskReads) == 0 && *seeds > 3 {
 		t.Error("something was never tried")
 	}
 }

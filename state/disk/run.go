@@ -3,11 +3,11 @@ package disk
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 	"hash/crc32"
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/cockroachdb/pebble/v2/bloom"
@@ -20,6 +20,8 @@ const (
 	filterPolicy = bloom.FilterPolicy(10)
 	// restartInterval is after how many entries of a page a key is written whole. A look-up decodes half as many.
 	restartInterval = 8
+	// A page of wide entries grows to pageEntries of them, or to widePage bytes. Its place in the index costs as much as the filter of ten keys.
+	pageEntries, widePage = 16, 3 << 10
 	// maxReadAhead is the most bytes that a scan reads at once, unless a page is larger.
 	maxReadAhead = 32 << 10
 	// maxKept is the most bytes of a scratch buffer that is used again. Only huge values make larger ones.
@@ -32,6 +34,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type run struct {
 	segment *segment
 	offset  int64
+	// stored is where a checkpoint has the run, if one has. It is a pointer because a run that moves to another file is copied.
+	stored *atomic.Pointer[place]
 
 	pages       []pageStart // one for each page, and one for the end
 	separators  []byte      // of each page: a short key behind all keys of the page before, and not behind the page's first
@@ -51,10 +55,16 @@ func (r *run) memory() int64 {
 	return int64(int(unsafe.Sizeof(*r)) + 8*cap(r.pages) + cap(r.separators) + cap(r.filter) + cap(r.first) + cap(r.last))
 }
 
+// follows reports whether all keys of r are behind all keys of runs.
+func (r *run) follows(runs []*run) bool {
+	overlaps, _ := keyRange{from: r.first}.covers(runs)
+	return !overlaps
+}
+
 // pageOf is the only page that may have key.
 func (r *run) pageOf(key []byte) int {
 	behind := func(page int) bool {
-		return bytes.Compare(r.separators[r.pages[page].separator:r.pages[page+1].separator], key[tableBytes:]) > 0
+		return bytes.Compare(r.separators[r.pages[page].separator:r.pages[page+1].separator], key) > 0
 	}
 	// Most keys begin with a hash, so their place can be guessed. That spares the cache misses of a search through all pages.
 	const near = 2
@@ -117,7 +127,7 @@ func (w *runWriter) add(key []byte, v version) {
 		r.tombstones++
 	}
 	r.last = append(r.last[:0], key...)
-	if w.block.EstimatedSize() >= w.page {
+	if size := w.block.EstimatedSize(); size >= w.page && (w.block.EntryCount() >= pageEntries || size >= min(3*w.page, widePage)) {
 		w.endPage()
 	}
 }
@@ -126,14 +136,14 @@ func (w *runWriter) beginPage(key []byte) {
 	r := &w.run
 	r.pages = append(r.pages, pageStart{uint32(len(w.data)), uint32(len(r.separators))})
 	if r.entries == 0 {
-		r.first = bytes.Clone(key)
+		r.first = append([]byte{}, key...)
 		return
 	}
-	same := tableBytes
+	same := 0
 	for same < len(r.last) && r.last[same] == key[same] {
 		same++
 	}
-	r.separators = append(r.separators, key[tableBytes:same+1]...)
+	r.separators = append(r.separators, key[:same+1]...)
 }
 
 func (w *runWriter) endPage() {
@@ -150,7 +160,7 @@ func (w *runWriter) finish() (*run, []byte) {
 	r.pages = append(r.pages, pageStart{uint32(len(data)), uint32(len(r.separators))})
 	w.run, w.data = run{pages: r.pages[:0], separators: r.separators[:0]}, data[:0]
 	r.pages, r.separators = slices.Clone(r.pages), append([]byte(nil), r.separators...)
-	r.least, r.most = abbreviate(r.first), abbreviate(r.last)
+	r.least, r.most, r.stored = abbreviate(r.first), abbreviate(r.last), new(atomic.Pointer[place])
 	if w.filter {
 		r.filter = w.bloom.Finish(make([]byte, 0, r.entries*int(filterPolicy)/8+filterSlack))
 	}
@@ -233,9 +243,28 @@ func (c *cursor) load() error {
 		}
 	}
 	page := c.buf[start-pages[c.from].offset:][:pages[c.page+1].offset-start]
-	block := page[:len(page)-crc32.Size]
-	if crc32.Checksum(block, castagnoli) != binary.LittleEndian.Uint32(page[len(block):]) {
-		return fmt.Errorf("%s is damaged: the checksum of the page at byte %d does not match: check the disk", r.segment.name, r.offset+int64(start))
+	block, ok := unsealed(page)
+	if !ok {
+		return r.segment.damaged("page", r.offset+int64(start))
 	}
 	return c.block.Init(bytes.Compare, block)
+}
+
+// unsealed is bytes without the CRC-32C at their end, and whether that matches.
+func unsealed(b []byte) ([]byte, bool) {
+	n := len(b) - crc32.Size
+	if n < 0 {
+		return nil, false
+	}
+	return b[:n], crc32.Checksum(b[:n], castagnoli) == binary.LittleEndian.Uint32(b[n:])
+}
+
+// verify compares the checksums of all pages of r, whose bytes are data.
+func (r *run) verify(data []byte) error {
+	for i, p := range r.pages[:len(r.pages)-1] {
+		if _, ok := unsealed(data[p.offset:r.pages[i+1].offset]); !ok {
+			return r.segment.damaged("page", r.offset+int64(p.offset))
+		}
+	}
+	return nil
 }

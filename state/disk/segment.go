@@ -3,41 +3,95 @@ package disk
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/state"
 )
 
 const (
 	// segmentShare is which part of an area's bytes a file takes before the next one is begun. It bounds the open files.
 	segmentShare = 16
+	// maxSegments bounds the open files of an area, as each checkpoint adds one.
+	maxSegments = 128
 	// writeAttempts is how often a write is tried.
 	writeAttempts = 2
 )
 
 // segment is a file of runs. It is only appended to.
 type segment struct {
-	fs         vfs.FS
+	store      *Store // nil for the file of a checkpoint that is read where it lies
 	name       string
+	reader     io.ReaderAt
 	file       vfs.File
+	linked     string       // the path of a checkpoint's file that this is a hard link to, or ""
+	sealed     bool         // nothing is appended any more
 	size, live int64        // bytes in all, and of runs that the area still has
 	refs       atomic.Int32 // the area, views and scans
 }
 
+func (s *Store) nextName() string {
+	return s.fs.PathJoin(s.dir, fmt.Sprintf("%06d.runs", s.lastFile.Add(1)))
+}
+
+// newSegment makes an empty file, which nobody refers to yet.
+func (s *Store) newSegment() (*segment, error) {
+	name := s.nextName()
+	file, err := s.fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return nil, err
+	}
+	return &segment{store: s, name: name, reader: file, file: file}, nil
+}
+
 func (s *segment) read(into []byte, offset int64) error {
-	if n, err := s.file.ReadAt(into, offset); n < len(into) {
-		return fmt.Errorf("read %d bytes at byte %d of %s: %w", len(into), offset, s.name, err)
+	if n, err := s.reader.ReadAt(into, offset); n < len(into) {
+		s.suspect()
+		return fmt.Errorf("read %d bytes at byte %d of %s: %w", len(into), offset, cmp.Or(s.linked, s.name), err)
 	}
 	return nil
+}
+
+// suspect keeps the next restore from linking the file again. That restore reads the store, and checks every page.
+func (s *segment) suspect() {
+	if s.linked != "" {
+		s.store.suspects.Store(s.linked, true)
+	}
+}
+
+// damaged is the error for a part of the file whose checksum is wrong.
+func (s *segment) damaged(part string, offset int64) error {
+	if s.store == nil {
+		return fmt.Errorf("%s: %w: the checksum of the %s at byte %d does not match", s.name, state.ErrDamaged, part, offset)
+	}
+	s.suspect()
+	return fmt.Errorf("%s is damaged: the checksum of the %s at byte %d does not match: check the disk", cmp.Or(s.linked, s.name), part, offset)
 }
 
 // unref deletes the file when nobody needs it. A file that cannot be deleted now goes with the store's directory.
 func (s *segment) unref() {
 	if s.refs.Add(-1) == 0 {
 		_ = s.file.Close()
-		_ = s.fs.Remove(s.name)
+		_ = s.store.fs.Remove(s.name)
 	}
+}
+
+// join makes a sealed file one of the area's, unless it is.
+func (a *area) join(s *segment) {
+	if s.live == 0 {
+		s.refs.Add(1)
+		a.segments, a.size = slices.Insert(a.segments, 0, s), a.size+s.size
+	}
+}
+
+// count adds a run of t, which lies in one of the area's files, to all figures.
+func (a *area) count(t *tree, r *run) {
+	n := int64(r.size())
+	r.segment.live, a.live, t.bytes, t.frozen = r.segment.live+n, a.live+n, t.bytes+n, nil
+	a.account(r.memory())
 }
 
 // place writes the bytes of a run of t to a file.
@@ -50,10 +104,8 @@ func (a *area) place(t *tree, r *run, data []byte) (err error) {
 		if _, err = s.file.WriteAt(data, s.size); err != nil {
 			continue
 		}
-		r.offset = s.size
-		s.size, s.live, a.size, a.live = s.size+n, s.live+n, a.size+n, a.live+n
-		t.bytes, t.frozen = t.bytes+n, nil
-		a.account(r.memory())
+		r.offset, s.size, a.size = s.size, s.size+n, a.size+n
+		a.count(t, r)
 		return nil
 	}
 	return fmt.Errorf("write in %s: %w", a.store.dir, err)
@@ -62,15 +114,13 @@ func (a *area) place(t *tree, r *run, data []byte) (err error) {
 // writable is the file that the next run goes to.
 func (a *area) writable() (*segment, error) {
 	st := a.store
-	if n := len(a.segments); n > 0 && a.segments[n-1].size < max(st.sizes.segment, a.live/segmentShare) {
+	if n := len(a.segments); n > 0 && !a.segments[n-1].sealed && a.segments[n-1].size < max(st.sizes.segment, a.live/segmentShare) {
 		return a.segments[n-1], nil
 	}
-	name := st.fs.PathJoin(st.dir, fmt.Sprintf("%06d.runs", st.lastFile.Add(1)))
-	file, err := st.fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
+	s, err := st.newSegment()
 	if err != nil {
 		return nil, err
 	}
-	s := &segment{fs: st.fs, name: name, file: file}
 	s.refs.Store(1)
 	a.segments = append(a.segments, s)
 	return s, nil
@@ -91,15 +141,26 @@ func (a *area) free(t *tree, runs []*run) {
 	}
 }
 
-// reclaim moves some runs out of the emptiest file, if the files are more than twice as large as their runs.
+// victim is the file to be emptied: the one with most garbage if the files are more than twice as large as their runs, the one with fewest runs if there
+// are too many files, or nil.
+func (a *area) victim() *segment {
+	switch {
+	case a.size > 2*(a.live+a.store.sizes.segment):
+		return slices.MinFunc(a.segments, func(x, y *segment) int {
+			return cmp.Compare(float64(x.live)/float64(x.size), float64(y.live)/float64(y.size))
+		})
+	case len(a.segments) > maxSegments:
+		return slices.MinFunc(a.segments[:len(a.segments)-1], func(x, y *segment) int { return cmp.Compare(x.live, y.live) })
+	}
+	return nil
+}
+
+// reclaim moves some runs out of the victim, if there is one.
 func (a *area) reclaim() {
-	z := a.store.sizes
-	if a.failed != nil || a.size <= 2*(a.live+z.segment) {
+	z, victim := a.store.sizes, a.victim()
+	if a.failed != nil || victim == nil {
 		return
 	}
-	victim := slices.MinFunc(a.segments, func(x, y *segment) int {
-		return cmp.Compare(float64(x.live)/float64(x.size), float64(y.live)/float64(y.size))
-	})
 	var data []byte
 	left := stallPartitions * z.partition
 	for _, t := range a.trees {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -18,7 +19,7 @@ const (
 	livePercent = 70
 	// bufferShare is which part the write buffers of all subtasks take.
 	bufferShare = 24
-	// minBuffers and maxBuffers bound the bytes in the write buffers of one subtask. A checkpoint waits until they are written.
+	// minBuffers and maxBuffers bound the bytes in the write buffers of one subtask. A whole checkpoint waits until they are written.
 	minBuffers, maxBuffers = 64 << 10, 16 << 20
 )
 
@@ -35,6 +36,7 @@ type Store struct {
 	release func() // ends the hold on Go's memory limit
 	sizes   sizes
 
+	suspects sync.Map // paths of linked files that had a wrong checksum or could not be read
 	lastFile atomic.Int64
 	writers  atomic.Int64 // areas that have written anything
 	indexes  atomic.Int64 // bytes of memory that all runs take
@@ -49,6 +51,16 @@ type sizes struct {
 }
 
 var defaultSizes = sizes{page: 1 << 10, ripe: 32 << 10, partition: 256 << 10, segment: 4 << 20}
+
+// tinySizes are so small that a few hundred entries need many pages, partitions and files.
+var tinySizes = sizes{page: 64, ripe: 128, partition: 512, segment: 2048}
+
+// InMemory makes the disk of one subtask for a test. Its files are tiny and lie in memory.
+func InMemory(b *state.Budget) *state.Cold {
+	s := &Store{fs: vfs.NewMem(), budget: state.NewBudget(0), sizes: tinySizes}
+	s.SetMemory(MinBudget)
+	return state.NewCold(newArea(s), b)
+}
 
 // Open makes an empty store in dir, which is deleted first and belongs to the store. memory is what the store and the tables above it may
 // take together, in bytes. In a node, Go's memory limit holds that.

@@ -312,9 +312,8 @@ func TestOnePercent(t *testing.T) {
 		}
 	}
 
-	// What windows have is written whole: nothing of it is in older files.
+	// A snapshot that is not shared is whole: nothing of it is in older files.
 	s := &state.Snapshot{}
-	cold.Share(s, 5, 4)
 	table.Rows.SnapshotBehind(s, state.Section{Operator: "op", Name: "rows"}, []byte("head"), groups)
 	if _, _, err := s.WriteFile(io.Discard); err != nil || len(s.Older()) > 0 {
 		t.Errorf("a whole snapshot builds on %v, %v", s.Older(), err)

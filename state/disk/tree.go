@@ -20,6 +20,11 @@ type span struct {
 	runs []*run // the newest first
 }
 
+// spanOf is the number of the span that key belongs to.
+func spanOf(spans []span, key []byte) int {
+	return sort.Search(len(spans)-1, func(i int) bool { return bytes.Compare(spans[i+1].from, key) > 0 })
+}
+
 // partition is a span that is written to.
 type partition struct {
 	span

@@ -1,12 +1,10 @@
 package disk
 
 import (
-	"bytes"
 	"errors"
 	"iter"
 	"maps"
 	"slices"
-	"sort"
 	"sync"
 	"sync/atomic"
 
@@ -32,17 +30,33 @@ func (a *area) View() (state.DiskView, error) {
 	if a.flushTo(0); a.failed != nil {
 		return nil, a.failed
 	}
-	v := &view{area: a, segments: slices.Clone(a.segments)}
+	v := a.newView()
 	for _, t := range a.trees {
 		v.trees = append(v.trees, t.freeze())
 	}
-	for _, s := range v.segments {
-		s.refs.Add(1)
-	}
+	v.pin(a.segments...)
+	return v, nil
+}
+
+// newView makes an empty view, which ends with the area at the latest.
+func (a *area) newView() *view {
+	v := &view{area: a}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.views[v] = true
-	return v, nil
+	return v
+}
+
+// pin keeps files until the view is closed and not read any more.
+func (v *view) pin(segments ...*segment) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, s := range segments {
+		if (v.readers > 0 || !v.ended.Load()) && !slices.Contains(v.segments, s) {
+			s.refs.Add(1)
+			v.segments = append(v.segments, s)
+		}
+	}
 }
 
 func (a *area) endViews() {
@@ -66,15 +80,15 @@ func (v *view) Scan(from, to []byte, visit func(key, value []byte) error) error 
 	}
 	m, spans := newMerger(), v.trees[tableOf(from)]
 	defer m.release()
-	first := sort.Search(len(spans)-1, func(i int) bool { return bytes.Compare(spans[i+1].from, from) > 0 })
-	for _, s := range spans[first:] {
-		if !before(s.from, to) {
+	keys, visit := within(from, to), withTable(from, visit)
+	for _, s := range spans[spanOf(spans, keys.from):] {
+		if !before(s.from, keys.to) {
 			break
 		}
 		if v.ended.Load() {
 			return errEnded
 		}
-		if err := m.scan(s.runs, from, to, visit); err != nil {
+		if err := m.scan(s.runs, keys.from, keys.to, visit); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"path"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/disk"
+)
+
+// rounds is how many incremental checkpoints are taken: enough for runs and files to be merged.
+const rounds = 20
+
+type checkpointResult struct {
+	// Bytes of the first checkpoint, and the mean and the most of the later ones.
+	Whole, Changed, MostChanged float64
+	// Mean seconds to change 1 % of the keys, while a checkpoint is written and without any.
+	RoundSeconds, PlainSeconds float64
+	// Seconds from opening the checkpoint to the end of the first batch, and to open a third of the key groups.
+	RestoreSeconds, RescaleSeconds float64
+}
+
+func smallCheckpoints(s sizes) result { return checkpoints[[1]int64](s, s.budget()) }
+
+func largeCheckpoints(s sizes) result {
+	s.keys = s.largeMB * 1e6 / 128
+	return checkpoints[[15]int64](s, s.largeBudget())
+}
+
+// subtask checkpoints a table into a directory, as a job's subtask does.
+type subtask[V counter] struct {
+	*table[V]
+	store   checkpoint.Store
+	turns   stopwatch
+	id      flow.CheckpointID
+	lineage []state.SharedFile // of checkpoint id
+}
+
+func (t *subtask[V]) file() string { return checkpoint.SharedStateFile(t.id, flow.SubtaskID{}, 1) }
+
+// checkpoint takes the next checkpoint, which another goroutine writes while n records come. It returns the bytes written.
+func (t *subtask[V]) checkpoint(n int, next func() int64) float64 {
+	t.id++
+	snap, written := &state.Snapshot{}, make(chan []state.SharedFile, 1)
+	t.turns.time(func() {
+		t.cold.Share(snap, t.id, t.id-1)
+		t.Rows.Snapshot(snap, state.Section{Operator: "op", Name: "sums"})
+	})
+	// It ends with its file, which is waited for below.
+	go func() { written <- t.write(snap) }()
+	wrote := func() {
+		t.lineage, written = <-written, nil
+		t.turns.time(func() { t.cold.Wrote(t.id, t.lineage) })
+	}
+	feed(n, next, func(keys []int64) {
+		if t.turns.time(func() { t.add(keys) }); len(written) > 0 {
+			wrote()
+		}
+	})
+	if written != nil {
+		wrote()
+	}
+	return float64(t.lineage[0].Size)
+}
+
+// write writes the file of snap, and deletes those that are not needed any more.
+func (t *subtask[V]) write(snap *state.Snapshot) []state.SharedFile {
+	w := must(t.store.Create(t.file()))
+	size, sum, err := snap.WriteFile(w)
+	check(err)
+	check(w.Commit())
+	for _, f := range t.lineage {
+		if !slices.Contains(snap.Older(), f) {
+			check(t.store.Delete(path.Join(path.Dir(t.file()), f.Name)))
+		}
+	}
+	return snap.Lineage(path.Base(t.file()), size, sum)
+}
+
+// restore forgets all, and opens some key groups of the last checkpoint. It returns when it began to.
+func (t *subtask[V]) restore(on *disk.Store, own flow.KeyGroupRange) time.Time {
+	check(t.cold.Close())
+	t.table = newTable[V](on.Subtask(), own)
+	start := time.Now()
+	f := must(checkpoint.Recovery{Store: t.store, Groups: own}.Open(t.file()))
+	defer f.Close()
+	check(t.Rows.Restore(&state.Restore{Files: []*state.SnapshotFile{f.SnapshotFile}}, "op", "sums"))
+	return start
+}
+
+// checkpoints changes 1 % of the keys again and again, first without checkpoints and then with one each time, and restores the last.
+func checkpoints[V counter](s sizes, budget int64) (r result) {
+	store := openStore(s, budget)
+	defer store.Close()
+	t := &subtask[V]{table: newTable[V](store.Subtask(), allGroups), store: must(checkpoint.NewDir(filepath.Join(s.dir, "checkpoints")))}
+	fill(t, s)
+	next, some := uniform(s), s.keys/100
+	start := time.Now()
+	feed(rounds*some, next, t.add)
+	r.PlainSeconds = time.Since(start).Seconds() / rounds
+	r.Whole, start = t.checkpoint(some, next), time.Now()
+	for range rounds {
+		size := t.checkpoint(some, next)
+		r.Changed, r.MostChanged = r.Changed+size/rounds, max(r.MostChanged, size)
+	}
+	r.RoundSeconds, r.PauseMillis = time.Since(start).Seconds()/rounds, t.turns.longest.Seconds()*1e3
+	r.RescaleSeconds = time.Since(t.restore(store, flow.Range(1, 3, groups))).Seconds()
+	start = t.restore(store, allGroups)
+	feed(batch, next, t.add)
+	r.RestoreSeconds = time.Since(start).Seconds()
+	expect(t.sum(), s.keys+2*rounds*some+batch)
+	return r
+}

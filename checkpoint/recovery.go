@@ -1,0 +1,177 @@
+package checkpoint
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state"
+	_ "github.com/weirstream/weir/state/disk" // it reads the runs in state files
+)
+
+// StateFiles is a state file with those that it builds on.
+type StateFiles struct {
+	*state.SnapshotFile
+	// Local is how many of the files are local copies.
+	Local int
+	files []File
+}
+
+// OpenState opens the state file of that name in the store, and the older ones that it builds on.
+func OpenState(s Store, name string) (*StateFiles, error) { return Recovery{Store: s}.Open(name) }
+
+// Recovery says how a subtask that is restored reads a state file.
+type Recovery struct {
+	Store Store
+	// Groups are the key groups that the subtask will read. They are fetched ahead, in parallel.
+	Groups flow.KeyGroupRange
+	// Copies are read in the place of the store, where they have the file that Checkpoint has written with checksum Sum, or one that it builds on.
+	Copies     *SubtaskCopies
+	Checkpoint flow.CheckpointID
+	Sum        Sum
+}
+
+// Open is OpenState.
+func (r Recovery) Open(name string) (*StateFiles, error) {
+	all := &StateFiles{}
+	own, err := all.open(r, name, r.Copies.open(r.Checkpoint, uint32(r.Sum)))
+	if err != nil {
+		return nil, errors.Join(err, all.Close())
+	}
+	older, err := own.Older()
+	if err != nil {
+		return nil, errors.Join(err, all.Close())
+	}
+	if all.SnapshotFile = own; own.HasRuns() {
+		if err := all.followRuns(r, name, older); err != nil {
+			return nil, errors.Join(err, all.Close())
+		}
+		return all, nil
+	}
+	var follow []*state.SnapshotFile
+	for _, o := range older {
+		at := beside(name, o.Name)
+		f, err := all.open(r, at, r.Copies.open(writer(o.Name), o.Sum))
+		if err == nil {
+			err = checkSize(at, all.files[len(all.files)-1].Size(), o.Size)
+		}
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("%s builds on it: %w", name, err), all.Close())
+		}
+		follow = append(follow, f)
+	}
+	own.Follow(follow)
+	return all, nil
+}
+
+// followRuns says where the runs of the state file lie. Files with a local copy are opened in the store only if that copy is of no use.
+func (a *StateFiles) followRuns(r Recovery, name string, older []state.SharedFile) error {
+	files := []state.RunFile{{Name: name, Size: a.Size()}}
+	if a.Local > 0 {
+		files[0].Path = r.Copies.path(r.Checkpoint, uint32(r.Sum), a.Size())
+	}
+	for _, o := range older {
+		files = append(files, state.RunFile{Name: beside(name, o.Name), Size: o.Size, Path: r.Copies.path(writer(o.Name), o.Sum, o.Size)})
+	}
+	for i := range files {
+		f := &files[i]
+		stored := &lazyFile{store: r.Store, name: f.Name, size: f.Size}
+		if f.Reader, a.files = stored, append(a.files, stored); f.Path != "" {
+			continue
+		}
+		if err := stored.open(); err != nil {
+			return fmt.Errorf("%s builds on it: %w", name, err)
+		}
+		f.Path = pathOf(stored.file)
+	}
+	a.FollowRuns(files)
+	return nil
+}
+
+// beside is the name of a file in the directory of another.
+func beside(other, file string) string { return other[:strings.LastIndexByte(other, '/')+1] + file }
+
+// pathOf is where this machine has a file of a store, or "".
+func pathOf(f File) string {
+	if d, ok := f.(dirFile); ok {
+		if named, ok := d.File.(interface{ Name() string }); ok {
+			return named.Name()
+		}
+	}
+	return ""
+}
+
+// lazyFile is a File of a known size that is opened when it is first read.
+type lazyFile struct {
+	store Store
+	name  string
+	size  int64
+	once  sync.Once
+	file  File
+	err   error
+}
+
+func (l *lazyFile) open() error {
+	l.once.Do(func() {
+		if l.file, l.err = l.store.Open(l.name); l.err == nil {
+			l.err = checkSize(l.name, l.file.Size(), l.size)
+		}
+	})
+	return l.err
+}
+
+func (l *lazyFile) Size() int64 { return l.size }
+
+func (l *lazyFile) ReadAt(into []byte, offset int64) (int, error) {
+	if err := l.open(); err != nil {
+		return 0, err
+	}
+	return l.file.ReadAt(into, offset)
+}
+
+func (l *lazyFile) Close() error {
+	if l.file == nil {
+		return nil
+	}
+	return l.file.Close()
+}
+
+func checkSize(name string, size, written int64) error {
+	if size != written {
+		return fmt.Errorf("%s: %w: %d bytes, and %d were written", name, ErrDamaged, size, written)
+	}
+	return nil
+}
+
+// open takes the local copy, unless that is nil.
+func (a *StateFiles) open(r Recovery, name string, local File) (*state.SnapshotFile, error) {
+	if local != nil {
+		a.files, a.Local = append(a.files, local), a.Local+1
+		return state.OpenSnapshot(name, local, local.Size())
+	}
+	f, err := r.Store.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	ahead := &prefetcher{File: f}
+	a.files = append(a.files, ahead)
+	snapshot, err := state.OpenSnapshot(name, ahead, f.Size())
+	if err == nil {
+		ahead.plan(snapshot, r.Groups)
+	}
+	return snapshot, err
+}
+
+// Size is that of the newest file, in bytes.
+func (a *StateFiles) Size() int64 { return a.files[0].Size() }
+
+// Close closes all of them.
+func (a *StateFiles) Close() error {
+	var errs []error
+	for _, f := range a.files {
+		errs = append(errs, f.Close())
+	}
+	return errors.Join(errs...)
+}
