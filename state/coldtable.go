@@ -154,11 +154,15 @@ func (s *RawTable) readCold(value []byte, v unsafe.Pointer) error {
 // loadCold puts the value at the front of buf straight on the disk: a restore has filled memory already. scratch is memory for a value.
 func (s *RawTable) loadCold(hash uint64, k, scratch unsafe.Pointer, buf []byte) (rest []byte, err error) {
 	s.value.Clear(scratch)
-	if rest, err = s.value.codec.read(buf, scratch); err == nil {
-		s.cold.key = s.keyOn(s.cold.key, hash, k)
-		mustDisk(s.cold.disk.Put(s.cold.key, buf[:len(buf)-len(rest)]))
+	if rest, err = s.value.codec.read(buf, scratch); err != nil {
+		return rest, err
 	}
-	return rest, err
+	c := s.cold
+	c.key = s.keyOn(c.key, hash, k)
+	c.value, err = s.value.codec.append(c.value[:0], scratch) // not the bytes that were read: they may be of an older form
+	mustDisk(err)
+	mustDisk(c.disk.Put(c.key, c.value))
+	return rest, nil
 }
 
 // warm brings the row of a key into memory that is only on the disk, and returns it; nil if there is none.

@@ -308,16 +308,24 @@ func (s *RawTable) SnapshotBehind(snap *Snapshot, sec Section, head []byte, maxP
 }
 
 // Restore adds the entries of all sections of this state that lie in the table's key groups.
+// Runs of an incremental checkpoint are adopted, and their values are read when they are asked for.
 func (s *RawTable) Restore(r *Restore, operator, name string) error {
 	if s.cold != nil {
-		s.Name(operator, name)
-		s.cold.loading = true
-		defer func() { s.cold.loading = false }()
 		var tables []*StoredTable
 		tables, r = s.cold.Adoptable(r, RowsSpec(Section{Operator: operator, Name: name, Format: s.Format()}, s.groups, int(s.max)))
 		if err := s.Adopt(tables...); err != nil {
 			return err
 		}
+	}
+	return s.Convert(r, operator, name)
+}
+
+// Convert is Restore that reads every value now. It is for a codec that reads an older form only during this call.
+func (s *RawTable) Convert(r *Restore, operator, name string) error {
+	if s.cold != nil {
+		s.Name(operator, name)
+		s.cold.loading = true
+		defer func() { s.cold.loading = false }()
 	}
 	return r.entries(operator, name, s.Format(), s.groups, func(group int, body []byte, changed Hashes) error {
 		return s.load(group-s.groups.From, body, changed.of(group, int(s.max)))

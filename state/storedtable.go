@@ -61,6 +61,11 @@ func (s *Snapshot) addTable(a *account, spec TableSpec) {
 	s.tables = append(s.tables, spec)
 }
 
+// HasRuns reports whether a state was added to s as runs.
+func (s *Snapshot) HasRuns(operator, name string) bool {
+	return slices.ContainsFunc(s.tables, func(t TableSpec) bool { return t.sectionOf(operator, name) >= 0 })
+}
+
 // writeTables writes the new runs and the list of the tables. It leaves those files in s.older that are needed.
 func (s *Snapshot) writeTables(w *SnapshotWriter) error {
 	if len(s.tables) == 0 {

@@ -70,7 +70,7 @@ func (f *SnapshotFile) copyTables(w *SnapshotWriter, keep func(*Section) bool) e
 }
 
 // sectionOf is the number of a state among the Sections of t, or -1. Fronts are shown as parts of their lists.
-func (t *StoredTable) sectionOf(operator, name string) int {
+func (t *TableSpec) sectionOf(operator, name string) int {
 	return slices.IndexFunc(t.Sections, func(s Section) bool { return s.Operator == operator && s.Name == name && t.Form != frontsForm })
 }
 

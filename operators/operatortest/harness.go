@@ -53,6 +53,7 @@ const uid = "operator"
 type Snapshot struct {
 	id        flow.CheckpointID
 	attempt   flow.Attempt
+	watermark flow.Time
 	file      []byte
 	lanes     []lane
 	now       flow.Time
@@ -193,7 +194,10 @@ func (h *Harness) restored() (*state.Restore, error) {
 		h.next, h.attempt = max(h.next, s.id+1), max(h.attempt, s.attempt+1)
 	}
 	if h.setup.Kept {
-		r.Kept, r.Own, r.Watermark = true, r.Files[h.setup.Subtask], flow.MinTime
+		r.Kept, r.Own, r.Watermark = true, r.Files[h.setup.Subtask], flow.MaxTime
+		for _, s := range h.setup.Restore {
+			r.Watermark = min(r.Watermark, s.watermark)
+		}
 	}
 	first := h.setup.Restore[0]
 	h.clock.Set(max(h.clock.Now(), first.now))
@@ -442,7 +446,7 @@ func (h *Harness) freeze(kind flow.BarrierKind) (*Snapshot, *state.Snapshot) {
 	if h.taken == nil {
 		h.t.Fatal("no snapshot came of a barrier on every lane")
 	}
-	s := &Snapshot{id: b.Checkpoint, attempt: h.attempt, lanes: slices.Clone(h.lanes), now: h.clock.Now(), positions: h.positions}
+	s := &Snapshot{id: b.Checkpoint, attempt: h.attempt, watermark: h.taken.Watermark, lanes: slices.Clone(h.lanes), now: h.clock.Now(), positions: h.positions}
 	for _, l := range h.logs {
 		s.logs = append(s.logs, &log{entries: slices.Clone(l.entries), fences: slices.Clone(l.fences)})
 	}

@@ -194,7 +194,9 @@ func (v *verifier) open(restore *Snapshot) *Harness {
 	if restore != nil {
 		from = append(from, restore)
 	}
-	return v.goOn(v.setup(from), restore)
+	s := v.setup(from)
+	s.Kept = v.incremental // what follows from runs is kept for the same subtask only
+	return v.goOn(s, restore)
 }
 
 func (v *verifier) goOn(s Setup, from *Snapshot) *Harness {

@@ -10,8 +10,7 @@ import (
 )
 
 // agenda has the keys that are to be looked at when a time has come, those of one time in the order in which they were added. A key may be
-// there twice. A block of keys shares one timer, and goes to the disk with it when memory is short. An agenda is in no snapshot: operators
-// fill it from their restored state.
+// there twice. A block of keys shares one timer, and goes to the disk with it when memory is short. It is an index of a table: see index.go.
 type agenda struct {
 	timers *timeservice.Timers[string, struct{}] // whose keys are blocks
 	open   []keyBlock                            // that have no timer yet
@@ -109,7 +108,7 @@ func (a *agenda) wake(ctx *operators.Context) {
 }
 
 // eachDue is for operators with a timer for each row. It visits each key once that has timers up to now, so visit must deal with all rows
-// of the key that are due. It returns false when it pauses because the outputs are full.
+// of the key that are due. It returns false when it pauses.
 func eachDue(ctx *operators.Context, timers *timeservice.Timers[string, struct{}], now flow.Time, visit func(key string)) (done bool) {
 	const lookEvery, remembered = 64, 1 << 16 // keys
 	seen := map[string]bool{}
@@ -121,7 +120,7 @@ func eachDue(ctx *operators.Context, timers *timeservice.Timers[string, struct{}
 			clear(seen)
 		}
 		seen[t.Key] = true
-		if visit(t.Key); len(seen)%lookEvery == 0 && ctx.Task.Full() {
+		if visit(t.Key); len(seen)%lookEvery == 0 && pauses(ctx, len(seen)) {
 			return false
 		}
 	}

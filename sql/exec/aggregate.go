@@ -271,7 +271,12 @@ func openGroups[V any](ctx *operators.Context, a *aggregator, c coding[V]) (*tab
 	if err != nil {
 		return nil, err
 	}
-	t, err := openTable(ctx, "groups", c)
+	const name = "groups"
+	if slices.Equal(a.written, upTo(len(a.specs))) {
+		return openTable(ctx, name, c)
+	}
+	t := newTable(ctx, name, c)
+	err = t.Rows.Convert(ctx.Restore, ctx.UID, name)
 	a.written = upTo(len(a.specs)) // the table reads what it has written itself, too
 	return t, err
 }

@@ -1,10 +1,6 @@
 package exec
 
 import (
-	"cmp"
-	"slices"
-	"strings"
-
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 )
@@ -15,13 +11,7 @@ type expiry struct {
 	ctx  *operators.Context
 	ttl  flow.Time // 0: for ever
 	wake flow.Time
-	old  []aged // in the order in which they were touched
-	head int
-}
-
-type aged struct {
-	key string
-	at  flow.Time
+	keys *agenda // by the times at which they were touched; nil where nothing expires
 }
 
 // ttlStep is in how many steps a time to live passes: a key is kept for up to one step longer.
@@ -29,6 +19,9 @@ const ttlStep = 8
 
 func (e *expiry) open(ctx *operators.Context, ttl flow.Time) {
 	e.ctx, e.ttl, e.wake = ctx, ttl, flow.MaxTime
+	if ttl > 0 {
+		e.keys = newAgenda(ctx)
+	}
 }
 
 // now is the time to give rows; 0 where nothing expires.
@@ -45,23 +38,19 @@ func (e *expiry) touch(key string, at flow.Time) {
 	if e.ttl == 0 {
 		return
 	}
-	e.old = append(e.old, aged{strings.Clone(key), at})
+	e.keys.add(at, key)
 	if e.wake == flow.MaxTime {
 		e.arm()
 	}
 }
 
-// restored is called when all keys of a snapshot were touched, in any order.
-func (e *expiry) restored() {
-	slices.SortStableFunc(e.old, func(a, b aged) int { return cmp.Compare(a.at, b.at) })
-	if len(e.old) > 0 {
-		e.arm()
-	}
-}
-
+// arm asks to be woken when the first key is due. It is also called when the keys were restored.
 func (e *expiry) arm() {
-	if e.head < len(e.old) {
-		e.wake = e.old[e.head].at.Add(e.ttl + max(1, e.ttl/ttlStep))
+	if e.ttl == 0 {
+		return
+	}
+	if at, ok := e.keys.Next(); ok {
+		e.wake = at.Add(e.ttl + max(1, e.ttl/ttlStep))
 		e.ctx.Task.WakeAt(e.wake)
 	}
 }
@@ -84,11 +73,13 @@ func (e *expiry) each(now flow.Time, f func(key string, at flow.Time)) {
 		return
 	}
 	last := now.Add(-e.ttl - max(1, e.ttl/ttlStep))
-	for ; e.head < len(e.old) && e.old[e.head].at <= last; e.head++ {
-		f(e.old[e.head].key, e.old[e.head].at)
-	}
-	if e.head > len(e.old)/2 {
-		e.old, e.head = append(e.old[:0], e.old[e.head:]...), 0
+	for at, ok := e.keys.take(last); ok; at, ok = e.keys.take(last) {
+		for _, key := range e.keys.keys {
+			f(key, at)
+		}
+		if e.ctx.Cold != nil {
+			e.ctx.Cold.MakeRoom() // f has read the keys from the disk
+		}
 	}
 	e.wake = flow.MaxTime
 	e.arm()

@@ -113,17 +113,22 @@ func (g *group) Open(ctx *operators.Context) error {
 		return err
 	}
 	g.ttl.open(ctx, g.spec.TTL)
+	var shift flow.Time // from the end of a window to when it is due
 	if g.spec.Due >= 0 {
 		g.due = slices.Index(g.spec.Keys, g.spec.Due)
 		g.unit = MillisUnit(g.spec.Types[g.spec.Due])
+		shift = g.dueAt(0)
 	}
-	g.table.each(func(key string, v *grouped) {
+	err := g.table.openIndexes(ctx, shift, func(key string, v *grouped) {
 		g.ttl.touch(key, v.head().seen)
 		if g.spec.Due >= 0 {
 			g.dues.add(g.dueAt(g.key.integer(key, g.due)), key)
 		}
-	})
-	g.ttl.restored()
+	}, g.ttl.keys, g.dues.when(g.spec.Due >= 0))
+	if err != nil {
+		return err
+	}
+	g.ttl.arm()
 	g.wake()
 	g.in.Record = g.batch
 	return nil

@@ -153,9 +153,12 @@ func (j *join) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	j.table.each(j.restored)
-	left.ttl.restored()
-	right.ttl.restored()
+	err = j.table.openIndexes(ctx, nil, j.restored, left.ttl.keys, right.ttl.keys, j.dues.when(j.spec.Interval))
+	if err != nil {
+		return err
+	}
+	left.ttl.arm()
+	right.ttl.arm()
 	j.wake()
 	return nil
 }

@@ -80,14 +80,14 @@ func (o *last) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.ttl.open(ctx, o.spec.TTL)
-	o.table.each(func(key string, v *rivals) {
+	err = o.table.openIndexes(ctx, nil, func(key string, v *rivals) {
 		if v.seen != 0 {
 			o.ttl.touch(key, v.seen)
 		}
-	})
-	o.ttl.restored()
+	}, o.ttl.keys)
+	o.ttl.arm()
 	o.in.Record = o.batch
-	return nil
+	return err
 }
 
 // rivalsCoding writes a list of rows. A time to live adds an empty list and the time in front: no key has an empty list.

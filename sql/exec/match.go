@@ -139,12 +139,15 @@ func (m *match) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	m.dues = operators.NewKeyTimers(ctx, "timers", textKey)
-	m.table.each(func(key string, v *pending) {
+	err = m.table.openIndexes(ctx, m.spec.Within, func(key string, v *pending) {
 		m.timeOut(key, v)
 		for _, r := range v.waiting {
 			m.register(key, r.row)
 		}
-	})
+	}, timerIndex(m.dues))
+	if err != nil {
+		return err
+	}
 	m.in.Record = m.batch
 	return nil
 }

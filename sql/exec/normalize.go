@@ -55,8 +55,11 @@ func (o *normalize) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.ttl.open(ctx, o.spec.TTL)
-	o.table.each(func(key string, v *lastRow) { o.ttl.touch(key, v.seen) })
-	o.ttl.restored()
+	err = o.table.openIndexes(ctx, nil, func(key string, v *lastRow) { o.ttl.touch(key, v.seen) }, o.ttl.keys)
+	if err != nil {
+		return err
+	}
+	o.ttl.arm()
 	key, all := pick(o.out.Form, o.spec.Key), upTo(len(o.spec.Types))
 	var buf []byte
 	o.in.Record = func(b *column.Batch, _ flow.Time) {

@@ -142,15 +142,18 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 	}
 	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
 	o.ttl.open(ctx, o.spec.TTL)
-	o.table.each(func(key string, v *partition) {
+	err = o.table.openIndexes(ctx, nil, func(key string, v *partition) {
 		o.ttl.touch(key, v.seen)
 		if o.spec.Time == ByWatermark {
 			for _, r := range v.waiting {
 				o.register(key, r.row)
 			}
 		}
-	})
-	o.ttl.restored()
+	}, o.ttl.keys, timerIndex(o.dues).when(o.spec.Time == ByWatermark))
+	if err != nil {
+		return err
+	}
+	o.ttl.arm()
 	o.in.Record = o.batch
 	return nil
 }

@@ -100,7 +100,10 @@ func (o *panes) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.table.each(func(key string, v *keyPanes) { o.dues.add(o.window.last(v.next), key) })
+	err = o.table.openIndexes(ctx, o.window.last(0), func(key string, v *keyPanes) { o.dues.add(o.window.last(v.next), key) }, o.dues)
+	if err != nil {
+		return err
+	}
 	o.wake()
 	o.in.Record = o.batch
 	return nil

@@ -111,16 +111,21 @@ func (r *rank) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	r.ttl.open(ctx, r.spec.TTL)
+	var shift flow.Time // from the end of a window to when it is due
 	if r.spec.Due >= 0 {
 		r.unit = MillisUnit(r.spec.Types[r.spec.Due])
+		shift = epochTime(0, r.unit, r.spec.ToEpoch).Add(-r.spec.Early)
 	}
-	r.table.each(func(key string, v *ranked) {
+	err = r.table.openIndexes(ctx, shift, func(key string, v *ranked) {
 		r.ttl.touch(key, v.seen)
 		if r.spec.Due >= 0 && v.rows.n > 0 {
 			r.dues.add(r.due(v.rows.first), key)
 		}
-	})
-	r.ttl.restored()
+	}, r.ttl.keys, r.dues.when(r.spec.Due >= 0))
+	if err != nil {
+		return err
+	}
+	r.ttl.arm()
 	r.in.Record = r.batch
 	return nil
 }

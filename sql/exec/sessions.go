@@ -79,7 +79,10 @@ func (o *sessions) Open(ctx *operators.Context) (err error) {
 	if o.table, err = openTable(ctx, "sessions", o.coding()); err != nil {
 		return err
 	}
-	o.table.each(func(key string, v *openSessions) { o.dues.add(v.due, key) })
+	err = o.table.openIndexes(ctx, nil, func(key string, v *openSessions) { o.dues.add(v.due, key) }, o.dues)
+	if err != nil {
+		return err
+	}
 	o.wake()
 	o.in.Record = o.batch
 	return nil

@@ -90,8 +90,11 @@ func (o *setop) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.ttl.open(ctx, o.spec.TTL)
-	o.table.each(func(key string, v *setCounts) { o.ttl.touch(key, v.seen) })
-	o.ttl.restored()
+	err = o.table.openIndexes(ctx, nil, func(key string, v *setCounts) { o.ttl.touch(key, v.seen) }, o.ttl.keys)
+	if err != nil {
+		return err
+	}
+	o.ttl.arm()
 	for s := range o.in {
 		o.in[s].Record = func(b *column.Batch, _ flow.Time) { o.batch(s, b) }
 	}

@@ -22,6 +22,9 @@ var textKey = func() codec.Key[string] {
 type table[V any] struct {
 	*state.Table[string, V]
 	name string
+	// Of openIndexes.
+	indexes []*agenda
+	layout  string
 
 	// Of the last call of all.
 	keys   []string
@@ -32,9 +35,14 @@ type table[V any] struct {
 
 // openTable makes a table, with what was restored.
 func openTable[V any](ctx *operators.Context, name string, c flow.Codec[V]) (*table[V], error) {
+	t := newTable(ctx, name, c)
+	return t, t.Rows.Restore(ctx.Restore, ctx.UID, name)
+}
+
+func newTable[V any](ctx *operators.Context, name string, c flow.Codec[V]) *table[V] {
 	t := &table[V]{Table: state.NewKeyedTable(textKey, c, ctx.Groups, ctx.MaxParallelism), name: name}
 	t.Rows.Cool(ctx.Cold)
-	return t, t.Rows.Restore(ctx.Restore, ctx.UID, name)
+	return t
 }
 
 // at is the value of a key, made if it is not there. key is copied then.
@@ -65,19 +73,28 @@ func (t *table[V]) sweep(empty func(v *V) bool) {
 }
 
 // due visits the keys of an agenda whose time has come by now, but for those that are empty, and deletes those that are empty afterwards.
-// It returns false when it pauses because the outputs are full.
+// It returns false when it pauses.
 func (t *table[V]) due(ctx *operators.Context, a *agenda, now flow.Time, empty func(v *V) bool, visit func(at flow.Time, key string, v *V)) (done bool) {
+	visited := 0
 	for at, ok := a.take(now); ok; at, ok = a.take(now) {
 		for k, v := range t.all(a.keys, a.hashes) {
 			if !empty(v) {
 				visit(at, a.keys[k], v)
 			}
 		}
-		if t.sweep(empty); ctx.Task.Full() {
+		visited += len(a.keys)
+		if t.sweep(empty); pauses(ctx, visited) {
 			return false
 		}
 	}
 	return true
+}
+
+// pauses reports whether an operator that has visited so many keys in one call should return: its outputs are full, or the keys that it has read from
+// the disk may have to leave memory again.
+func pauses(ctx *operators.Context, visited int) bool {
+	const keysPerTurn = 2048
+	return ctx.Task.Full() || ctx.Cold != nil && visited >= keysPerTurn
 }
 
 // find is the value of a key to read, nil for none.
@@ -94,6 +111,7 @@ func (t *table[V]) each(visit func(key string, v *V)) {
 
 func (t *table[V]) snapshot(s *state.Snapshot, ctx *operators.Context) {
 	t.Rows.Snapshot(s, ctx.Section(t.name, state.Keyed, ""))
+	t.snapshotIndexes(s, ctx)
 }
 
 // coding writes and reads values by two functions.

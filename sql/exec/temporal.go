@@ -108,11 +108,14 @@ func (o *temporal) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
-	o.table.each(func(key string, v *versions) {
+	err = o.table.openIndexes(ctx, nil, func(key string, v *versions) {
 		for _, r := range v.waiting {
 			o.due(key, r.time)
 		}
-	})
+	}, timerIndex(o.dues))
+	if err != nil {
+		return err
+	}
 	o.in[0].Record, o.in[1].Record = o.left, o.right
 	return nil
 }

@@ -1,0 +1,87 @@
+package exec
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/weirstream/weir/operators"
+	ot "github.com/weirstream/weir/operators/operatortest"
+	"github.com/weirstream/weir/sql/types"
+)
+
+const diskKeys, diskMemory = 5000, 64 << 10
+
+// onDisk runs a test with whole snapshots and with incremental ones.
+func onDisk(t *testing.T, test func(t *testing.T, s ot.Setup)) {
+	for _, incremental := range []bool{false, true} {
+		t.Run(fmt.Sprint("incremental=", incremental), func(t *testing.T) {
+			test(t, ot.Setup{Disk: true, Incremental: incremental, Kept: true, Memory: diskMemory, MaxParallelism: 8, Start: 10_000})
+		})
+	}
+}
+
+func pushKeys(h *ot.Harness, format string) {
+	for k := range diskKeys {
+		ot.Push(h, 0, put(fmt.Sprintf(format, k)), 0)
+	}
+}
+
+func restart(t *testing.T, h *ot.Harness, s ot.Setup) *ot.Harness {
+	s.Restore = []*ot.Snapshot{h.Snapshot()}
+	return ot.Open(t, s)
+}
+
+// expectKeys checks that the output has one row for each key.
+func expectKeys(t *testing.T, h *ot.Harness, format string) {
+	t.Helper()
+	got, rows := map[string]bool{}, ot.Take[change](h, 0)
+	for _, r := range rows {
+		got[fmt.Sprint(r)] = true
+	}
+	for k := range diskKeys {
+		if want := fmt.Sprint(put(fmt.Sprintf(format, k))); !got[want] || len(rows) != diskKeys {
+			t.Fatalf("%d rows, %q among them: %v", len(rows), want, got[want])
+		}
+	}
+}
+
+// A changed query finds its aggregates by name, also those of keys that go straight to the disk.
+func TestAggregatesChangePlacesOnDisk(t *testing.T) {
+	ts, result := []types.Type{integer, datetime, integer, integer}, []types.Type{integer, datetime, integer, integer}
+	a, b := sumOf(2, false), sumOf(3, false)
+	a.Name, b.Name = "a", "b"
+	query := func(aggregates ...Aggregate) func() operators.Operator {
+		return func() operators.Operator {
+			return byRow(NewGroup(GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: aggregates, Due: 1, Early: 1}), result, ts)
+		}
+	}
+	onDisk(t, func(t *testing.T, s ot.Setup) {
+		s.New = query(a, b)
+		h := ot.Open(t, s)
+		pushKeys(h, "%d 100 1 20")
+		s.New = query(b, a)
+		h = restart(t, restart(t, h, s), s)
+		h.Watermark(0, 100)
+		expectKeys(t, h, "%d 100 20 1")
+	})
+}
+
+// The keys that wait for their time to live are on the disk too, and expire after a restore.
+func TestTimeToLiveOnDisk(t *testing.T) {
+	ts := []types.Type{text}
+	onDisk(t, func(t *testing.T, s ot.Setup) {
+		s.New = func() operators.Operator { return byRow(NewSetOp(SetSpec{Kind: Distinct, Types: ts, TTL: 800}), ts, ts) }
+		h := ot.Open(t, s)
+		pushKeys(h, "%040d")
+		h = restart(t, h, s)
+		if pushKeys(h, "%040d"); len(ot.Take[change](h, 0)) > 0 {
+			t.Error("keys were forgotten before their time")
+		}
+		if size := h.StateSize(); size.Memory > 2*diskMemory || size.Disk < 2*40*diskKeys {
+			t.Errorf("%d bytes are in memory and %d on disk", size.Memory, size.Disk)
+		}
+		h.Clock(11_200)
+		pushKeys(h, "%040d")
+		expectKeys(t, h, "%040d")
+	})
+}
