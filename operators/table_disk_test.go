@@ -91,7 +91,47 @@ func largeCases() []largeCase {
 				},
 			})
 		}},
+		{"tumbling windows", 1, true, offerWindows(operators.Tumbling{Size: 4000}, nil)},
+		{"sliding windows", 1, true, offerWindows(operators.Sliding{Size: 4000, Slide: 2000}, nil)},
+		{"sessions", 1, true, offerWindows(operators.Session{Gap: 3000}, nil)},
+		{"windows with a trigger", 1, true, offerWindows(operators.Tumbling{Size: 4000}, operators.ContinuousEventTimeTrigger[offer](2000))},
 		{"timers and time to live", 1, true, counting(4 * time.Second)},
+	}
+}
+
+// offerWindows keeps the offers of each window.
+func offerWindows(a operators.Assigner, trigger operators.Trigger[offer]) func() operators.Operator {
+	return func() operators.Operator {
+		return operators.NewWindow(operators.WindowSpec[int64, offer, []offer, string]{
+			Key: offerKey, KeyType: joinSpec().KeyType, Assigner: a, Trigger: trigger, Aggregate: operators.BufferAggregate(codec.MustFor[offer]()),
+			Emit: func(f *operators.Firing[int64], all *[]offer, out operators.Next[string]) {
+				line := fmt.Sprint(f.Key, f.Window, *all)
+				out(&line, f.Window.MaxTimestamp())
+			},
+		})
+	}
+}
+
+// Sessions leave memory some at a time. Records and a checkpoint come while that goes on, and freed panes are used again.
+func TestSessionsLeaveWhileRecordsCome(t *testing.T) {
+	const keys = 30_011
+	run := func(s ot.Setup) []string {
+		s.New, s.Memory = offerWindows(operators.Session{Gap: 1000}, nil), 3<<20
+		h := ot.Open(t, s)
+		for i := range int64(3 * keys) {
+			if ot.Push(h, 0, offer{Key: i * 7 % keys, Name: fmt.Sprint(i)}, flow.Time(i/keys)); i == 2*keys {
+				s.Restore = []*ot.Snapshot{h.Snapshot()}
+				h = ot.Open(t, s)
+			}
+		}
+		if s.Disk && h.StateSize().Disk == 0 {
+			t.Error("nothing went to the disk")
+		}
+		h.Watermark(0, 2000)
+		return slices.Sorted(slices.Values(ot.Take[string](h, 0)))
+	}
+	if heap, disk := run(ot.Setup{}), run(ot.Setup{Disk: true, Incremental: true}); !slices.Equal(heap, disk) || len(heap) != keys {
+		t.Errorf("the %d results on the heap are not the %d on disk", len(heap), len(disk))
 	}
 }
 

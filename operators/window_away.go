@@ -17,11 +17,18 @@ type awayPanes[K comparable] struct {
 	// Sessions with the default trigger have to be looked at when time has come to here. Of those that have, all up to the time near are in memory.
 	ends *timeservice.Timers[K, struct{}]
 	near flow.Time
-	busy bool // those up to near have not all been fired: they stay in memory
+	hand int // where in the heads PutAway goes on
+	// For sample: how many look-ups are to pass before the next, and the pane that was taken last.
+	untilSample int
+	sampled     int32
+	busy        bool // those up to near have not all been fired: they stay in memory
 }
 
 // nearKeys is for about how many keys sessions that end are in memory at once.
 const nearKeys = 4096
+
+// leavingKeys is how many keys leave memory at once.
+const leavingKeys = 4 * BatchRecords
 
 // openAway prepares for memory being short.
 func (p *paneWindow[K]) openAway() {
@@ -41,6 +48,7 @@ func (p *paneWindow[K]) openAway() {
 func (a *awayPanes[K]) asked(n int) {
 	if a != nil {
 		a.space.Asked(n)
+		a.untilSample -= n
 	}
 }
 
@@ -82,42 +90,68 @@ type paneCache[K comparable] struct{ p *paneWindow[K] }
 
 // Memory implements state.Cache.
 func (c paneCache[K]) Memory() int64 {
+	c.p.sample()
 	s := &c.p.panes
 	return c.p.heads.Rows.Bytes() + s.panes.Bytes() + s.states.Bytes() + int64(s.end)*c.p.accBytes
 }
 
-// PutAway implements state.Cache.
-func (c paneCache[K]) PutAway() {
-	p := c.p
-	if p.away.busy || len(p.left) > 0 || p.heads.Rows.Len() == 0 {
+// sample estimates what accumulators refer to, by the encoding of one more of them. A large one puts the next sample off, which bounds the cost for a record.
+func (p *paneWindow[K]) sample() {
+	const stride, weight, bytesPerLookup = 7919, 8, 16 // a prime; of the samples so far against a new one
+	a := p.away
+	if p.acc.PointerFree() || p.panes.end < 2 || a.untilSample > 0 {
 		return
 	}
-	codec, all := paneCodec[K]{key: p.typ.Codec, acc: &p.acc}, 0
-	for at, done := 0, false; !done; {
-		at, done = p.heads.Read(at, lookupRows, func(_ *K, head *int32) bool {
-			var list []byte
-			var err error
-			first, due := p.panes.at(*head), flow.MaxTime
-			for i := *head; i != 0 && err == nil; {
-				e := p.panes.at(i)
-				list, err = codec.append(list, e, p.panes.state(i))
-				due, i = min(due, p.nextLook(e)), e.next
-			}
-			if err != nil {
-				p.ctx.Fail(fmt.Errorf("%s: a window cannot be written to disk: %w", p.ctx.Name, err))
-			}
-			v, _ := p.away.lists.Upsert(first.hash, unsafe.Pointer(&first.key))
-			*(*[]byte)(v) = list
-			if all += len(list); p.trigger == nil {
-				p.away.ends.Register(due, first.hash, first.key, struct{}{})
-			}
+	a.sampled = (a.sampled + stride) % (p.panes.end - 1)
+	if e := p.panes.at(a.sampled + 1); e.flags&paneHas != 0 {
+		encoded, _ := p.acc.Append(nil, e.acc()) // an error comes again when the pane is written
+		size := int64(len(encoded))
+		p.accBytes, a.untilSample = (weight*cmp.Or(p.accBytes, size)+size)/(weight+1), 1+len(encoded)/bytesPerLookup
+	}
+}
+
+// PutAway implements state.Cache. Each call moves more keys than a batch brings, and memory is free when the last has gone.
+func (c paneCache[K]) PutAway() {
+	p := c.p
+	if p.away.busy || len(p.left) > 0 || p.panes.end == 0 {
+		return
+	}
+	for n := 0; n < leavingKeys && p.heads.Rows.Len() > 0; {
+		var done bool
+		p.away.hand, done = p.heads.Scan(p.away.hand, lookupRows, func(_ *K, head *int32) bool {
+			p.putAway(*head)
+			n++
 			return true
 		})
+		if done {
+			p.away.hand = 0
+		}
 	}
-	if !p.acc.PointerFree() {
-		p.accBytes = int64(all / max(int(p.panes.end), 1))
+	if p.heads.Rows.Len() == 0 {
+		p.clearPanes()
 	}
-	p.clearPanes()
+}
+
+// putAway moves the panes of one key, which begin at head, to the lists.
+func (p *paneWindow[K]) putAway(head int32) {
+	codec, first, due := paneCodec[K]{key: p.typ.Codec, acc: &p.acc}, *p.panes.at(head), flow.MaxTime
+	var list []byte
+	for i := head; i != 0; {
+		e := p.panes.at(i)
+		var err error
+		if list, err = codec.append(list, e, p.panes.state(i)); err != nil {
+			p.ctx.Fail(fmt.Errorf("%s: a window cannot be written to disk: %w", p.ctx.Name, err))
+		}
+		next := e.next
+		due = min(due, p.nextLook(e))
+		p.panes.release(i)
+		i = next
+	}
+	v, _ := p.away.lists.Upsert(first.hash, unsafe.Pointer(&first.key))
+	if *(*[]byte)(v) = list; p.trigger == nil {
+		p.away.ends.Register(due, first.hash, first.key, struct{}{})
+	}
+	p.heads.Delete(first.hash, &first.key)
 }
 
 // bring gets the panes of a key into memory, which has none of it. head is where its list begins.

@@ -224,14 +224,17 @@ func (p *paneWindow[K]) restore() error {
 	if err != nil {
 		return err
 	}
+	read := 0
 	return rest.Keyed(ctx.UID, sectionPanes, p.format(), ctx.Groups, func(_ int, body []byte) error {
 		if err := p.restoreWatermark(body); err != nil {
 			return err
 		}
-		if ctx.Cold != nil {
-			defer ctx.Cold.MakeRoom()
-		}
-		return p.eachOf(body[8:], p.adopt)
+		return p.eachOf(body[8:], func(e *pane[K], trigger TriggerState) {
+			p.adopt(e, trigger)
+			if read++; ctx.Cold != nil && read%BatchRecords == 0 {
+				ctx.Cold.MakeRoom()
+			}
+		})
 	})
 }
 

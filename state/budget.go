@@ -8,6 +8,7 @@ type Budget struct {
 	used     atomic.Int64 // by tables
 	reserved atomic.Int64 // by disks
 	tables   atomic.Int64 // that are not small
+	small    atomic.Int64 // bytes of used that small tables take
 }
 
 // smallTable is about the bytes that an empty table takes. Small tables have no share of the budget.
@@ -35,10 +36,16 @@ func (b *Budget) update(before, now int64) {
 		return
 	}
 	b.used.Add(now - before)
-	if before <= smallTable && now > smallTable {
-		b.tables.Add(1)
-	} else if before > smallTable && now <= smallTable {
-		b.tables.Add(-1)
+	b.count(before, -1)
+	b.count(now, 1)
+}
+
+// count adds n tables of a size.
+func (b *Budget) count(size, n int64) {
+	if size > smallTable {
+		b.tables.Add(n)
+	} else {
+		b.small.Add(n * size)
 	}
 }
 
@@ -59,7 +66,7 @@ func (b *Budget) room() int64 {
 }
 
 func (b *Budget) above(room, own int64) bool {
-	return b.used.Load() > room && own > room/max(b.tables.Load(), 1)
+	return b.used.Load() > room && own > max(room-b.small.Load(), room/4)/max(b.tables.Load(), 1)
 }
 
 // pieceShare is which part of the budget is moved at once, and by which a table may grow before the budget hears of it.
