@@ -70,7 +70,9 @@ func TestAggregatesChangePlacesOnDisk(t *testing.T) {
 func TestTimeToLiveOnDisk(t *testing.T) {
 	ts := []types.Type{text}
 	onDisk(t, func(t *testing.T, s ot.Setup) {
-		s.New = func() operators.Operator { return byRow(NewSetOp(SetSpec{Kind: Distinct, Types: ts, TTL: 800}), ts, ts) }
+		s.New = func() operators.Operator {
+			return byRow(NewSetOp(SetSpec{Kind: Distinct, Types: ts, TTL: 800}), ts, ts)
+		}
 		h := ot.Open(t, s)
 		pushKeys(h, "%040d")
 		h = restart(t, h, s)
