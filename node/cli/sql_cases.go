@@ -2,7 +2,9 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,9 +15,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/jsontext"
 	"github.com/weirstream/weir/sql/results"
 	sql "github.com/weirstream/weir/sql/session"
 )
@@ -33,6 +35,9 @@ const caseLong = `Run scripts over given inputs, and compare what their last SEL
 A case is a file name.sql with name.expected.jsonl beside it, or a folder with job.sql and expected.jsonl. ${DIR} in the script stands for its
 folder. Scripts run in a copy of the folder, so that they may write to it: where the last statement is an INSERT, the rows are those of
 ${DIR}/out. Rows come in the order of their files, at parallelism 1: what is late for a window is late every time.
+
+A file name.TABLE.input.jsonl, or TABLE.input.jsonl beside job.sql, gives the rows of a table, with a member for each column. A case with such a file
+uses no connector of its script: all tables are read from such files, and the rows of INSERTs are compared and not written.
 
 Expected rows are lines of JSON, as --output json writes them; their order does not count, unless the first line is // ordered.`
 
@@ -116,8 +121,9 @@ func (k *sqlCase) report(ctx context.Context, out io.Writer, write bool) bool {
 		return err == nil
 	}
 	want := slices.DeleteFunc(strings.Split(string(old), "\n"), func(l string) bool { return strings.TrimSpace(l) == "" })
-	if !ordered {
+	if respell(want, got); !ordered {
 		slices.Sort(want)
+		slices.Sort(got)
 	}
 	if slices.Equal(want, got) {
 		return true
@@ -125,6 +131,39 @@ func (k *sqlCase) report(ctx context.Context, out io.Writer, write bool) bool {
 	fmt.Fprintf(out, "%s: %d rows wanted, %d came\n", k.name, len(want), len(got))
 	difference(out, want, got)
 	return false
+}
+
+// respell writes each wanted line as the line of got that has the same JSON value, if there is one.
+func respell(want, got []string) {
+	spelling := map[string]string{}
+	for _, line := range got {
+		spelling[valueOfLine(line)] = line
+	}
+	for _, lines := range [][]string{want, got} {
+		for i, line := range lines {
+			lines[i] = cmp.Or(spelling[valueOfLine(line)], line)
+		}
+	}
+}
+
+// valueOfLine is the same for lines that differ only in blanks, the order of members, and zeros at the end of numbers.
+func valueOfLine(line string) string {
+	if v, err := jsontext.Variant(line, false); err == nil && json.Valid([]byte(line)) {
+		return v
+	}
+	return strings.TrimSuffix(line, "\r")
+}
+
+// standIns are those of a case that gives the rows of its tables; nil for another.
+func (k *sqlCase) standIns() *standIns {
+	prefix := strings.TrimSuffix(filepath.Base(k.expected), "expected.jsonl")
+	files, _ := os.ReadDir(k.dir) // it has just been copied
+	if !slices.ContainsFunc(files, func(f fs.DirEntry) bool {
+		return strings.HasPrefix(f.Name(), prefix) && strings.HasSuffix(f.Name(), inputSuffix)
+	}) {
+		return nil
+	}
+	return &standIns{prefix: k.dir + string(filepath.Separator) + prefix, written: map[string]*results.Collected{}}
 }
 
 // maxDifferences bounds what is shown of one case.
@@ -179,19 +218,26 @@ func (k *sqlCase) run(ctx context.Context, ordered bool) ([]string, error) {
 	_ = os.RemoveAll(filepath.Join(work, "out")) // of an earlier run by hand
 	var rows results.Collected
 	selected := false
-	s := sql.New(sql.Config{
+	cfg := sql.Config{
 		Store: catalog.NewMemory(), Engine: &sqlengine.Local{}, Out: io.Discard, Err: io.Discard, Settings: sql.Settings{"parallelism.default": "1"},
 		Output: func(sql.Settings, bool) (results.Output, error) {
 			selected = true
 			return &rows, nil
 		},
 		Started: func(_ string, query bool) { selected = selected && query },
-	})
-	if err := s.Run(ctx, strings.ReplaceAll(string(script), "${DIR}", work)); err != nil && !errors.Is(err, sql.ErrQuit) {
+	}
+	given := k.standIns()
+	if given != nil {
+		cfg.Connect = given.connect
+	}
+	if err := sql.New(cfg).Run(ctx, strings.ReplaceAll(string(script), "${DIR}", work)); err != nil && !errors.Is(err, sql.ErrQuit) {
 		return nil, err
 	}
 	if selected {
 		return rows.Lines(ordered), nil
+	}
+	if given != nil {
+		return given.lines(ordered), nil
 	}
 	return writtenLines(filepath.Join(work, "out"))
 }

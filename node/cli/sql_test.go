@@ -19,3 +19,28 @@ func TestSQLBrokenLink(t *testing.T) {
 		t.Errorf("status %d, %s", code, errOut)
 	}
 }
+
+// A script of production is tested as it stands: its topics are given as files, and a late row is late.
+func TestSQLCaseWithGivenRows(t *testing.T) {
+	dir := t.TempDir()
+	write := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("hours.sql", `
+		CREATE TABLE clicks (page STRING, ts TIMESTAMP(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts) WITH ('connector' = 'kafka');
+		CREATE TABLE hours (page STRING, n DOUBLE) WITH ('connector' = 'jdbc');
+		INSERT INTO hours SELECT page, COUNT(*) FROM clicks GROUP BY page, TUMBLE(ts, INTERVAL '1' HOUR);`)
+	write("hours.clicks.input.jsonl", `{"page":"a","ts":"2025-01-01 10:00:00"}
+		{"page":"b","ts":"2025-01-01 12:00:00"}
+		{"page":"a","ts":"2025-01-01 10:30:00"}`)
+	write("hours.expected.jsonl", `{"n": 1, "page": "b"}`+"\r\n"+`{ "page": "a", "n": 1.0 }`)
+	if code, out, errOut := node(t, nil, "sql", "test", dir); code != 0 || out != "1 of 1 right\n" {
+		t.Errorf("status %d\n%s%s", code, out, errOut)
+	}
+	write("hours.expected.jsonl", `{"n": 1, "page": "b"}`+"\n"+`{"page": "a", "n": 2}`)
+	if code, out, _ := node(t, nil, "sql", "test", dir); code != 1 || !strings.Contains(out, "came\n"+`  - {"page": "a", "n": 2}`+"\n"+`  + {"page":"a","n":1.0}`+"\n0 of") {
+		t.Errorf("status %d\n%s", code, out)
+	}
+}

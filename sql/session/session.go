@@ -52,6 +52,8 @@ type Job struct {
 	Settings Settings
 	// Bounded says that the input ends.
 	Bounded bool
+	// Unused is told of settings that have no effect; it may be nil.
+	Unused func(text string)
 }
 
 // Execution is a job that runs.
@@ -69,6 +71,10 @@ type Config struct {
 	Output func(s Settings, bounded bool) (results.Output, error)
 	// Notes is told what statements without a result have done; nil for nobody.
 	Notes func(text string)
+	// Unused is told of what a script has and Weir does not need, such as jars and drivers; nil for Notes.
+	Unused func(text string)
+	// Connect makes the connectors of tables in place of those that their options name; nil for these.
+	Connect func(path []string, def *ast.CreateTable) (plan.Connector, error)
 	// Started is told of each job when it has begun. A query's session is free for the next statement from then on, on another goroutine.
 	Started func(id string, query bool)
 	// Out and Err are where the connector 'print' writes; nil is the process's own.
@@ -100,6 +106,9 @@ func New(c Config) *Session {
 	if c.Notes == nil {
 		c.Notes = func(string) {}
 	}
+	if c.Unused == nil {
+		c.Unused = c.Notes
+	}
 	if c.Started == nil {
 		c.Started = func(string, bool) {}
 	}
@@ -119,6 +128,9 @@ func (s *Session) planning() (plan.Settings, error) {
 }
 
 func (s *Session) connect(path []string, def *ast.CreateTable) (plan.Connector, error) {
+	if s.config.Connect != nil {
+		return s.config.Connect(path, def)
+	}
 	set, err := s.planning()
 	if err != nil {
 		return nil, err
@@ -166,6 +178,9 @@ func (s *Session) execute(ctx context.Context, st ast.Statement, script string) 
 		return s.describe(st)
 	case *ast.CreateTable:
 		return s.createTable(ctx, st, script)
+	case *ast.Jar:
+		s.config.Unused(s.jar(st))
+		return nil
 	case *ast.StopJob:
 		return s.stopJob(ctx, st)
 	case *ast.Command:
@@ -210,8 +225,6 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 			return "there is one module, core", nil
 		}
 		return "using " + strings.Join(st.Name.Parts, "."), s.Catalog.Use(st)
-	case *ast.Jar:
-		return s.jar(st), nil
 	case *ast.Module:
 		return "modules are not needed: all functions are there", nil
 	case *ast.Modify:
@@ -284,6 +297,9 @@ func (s *Session) createTable(ctx context.Context, t *ast.CreateTable, script st
 		return err
 	}
 	s.config.Notes(madeNote(made, "table "+t.Name.Last()))
+	if slices.ContainsFunc(t.Options, func(o ast.Option) bool { return o.Key == "driver" }) {
+		s.config.Unused("the 'driver' of table " + t.Name.Last() + " is not needed: drivers are part of Weir")
+	}
 	if t.As == nil || !made {
 		return nil
 	}
