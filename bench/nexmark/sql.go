@@ -185,8 +185,11 @@ type eventSplit struct {
 	events  []Event
 	times   []stream.Time
 	batch   column.Batch
-	byKind  [KindBid + 1][]int32 // places in events
+	byKind  [KindBid + 1][]eventRun
 }
+
+// eventRun is the places from ≤ i < to of events, which are of one kind.
+type eventRun struct{ from, to int }
 
 // Poll implements connectors.SplitReader.
 func (s *eventSplit) Poll(_ int, emit func(b *column.Batch, t flow.Time)) (status connectors.Status, next flow.Time, err error) {
@@ -196,9 +199,12 @@ func (s *eventSplit) Poll(_ int, emit func(b *column.Batch, t flow.Time)) (statu
 		for kind := range s.byKind {
 			s.byKind[kind] = s.byKind[kind][:0]
 		}
-		for i := range n {
-			of := &s.byKind[s.events[i].Kind]
-			*of = append(*of, int32(i))
+		for events, from, to := s.events[:n], 0, 0; from < n; from = to {
+			kind := events[from].Kind
+			for to < n && events[to].Kind == kind {
+				to++
+			}
+			s.byKind[kind] = append(s.byKind[kind], eventRun{from, to})
 		}
 		for k, c := range s.columns {
 			s.fill(&s.batch.Columns[k], c, s.events[:n])
@@ -227,8 +233,10 @@ func (s *eventSplit) fill(to *column.Column, c int, events []Event) {
 			ints[i] = int64(events[i].Kind)
 		}
 	case eventColumns[c].time:
-		for _, i := range s.byKind[eventColumns[c].kind] {
-			ints[i] = *eventColumns[c].whole(&events[i]) * 1000
+		for _, r := range s.byKind[eventColumns[c].kind] {
+			for i := r.from; i < r.to; i++ {
+				ints[i] = *eventColumns[c].whole(&events[i]) * 1000
+			}
 		}
 	default:
 		copyField(ints, eventColumns[c].whole(&s.events[0]), s.byKind[eventColumns[c].kind])
@@ -236,9 +244,11 @@ func (s *eventSplit) fill(to *column.Column, c int, events []Event) {
 }
 
 // copyField copies a field of some events of a slice. first is that field of the slice's first event.
-func copyField[T any](to []T, first *T, events []int32) {
-	for _, i := range events {
-		to[i] = *(*T)(unsafe.Add(unsafe.Pointer(first), uintptr(i)*unsafe.Sizeof(Event{})))
+func copyField[T any](to []T, first *T, runs []eventRun) {
+	for _, r := range runs {
+		for i := r.from; i < r.to; i++ {
+			to[i] = *(*T)(unsafe.Add(unsafe.Pointer(first), uintptr(i)*unsafe.Sizeof(Event{})))
+		}
 	}
 }
 

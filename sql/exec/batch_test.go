@@ -186,3 +186,24 @@ func TestLookupRemembers(t *testing.T) {
 		t.Errorf("%v, with %d keys left", got, op.given.Rows.Len())
 	}
 }
+
+// Held windows give what keyed state gives, wherever a checkpoint moves them there.
+func TestWindowJoinOfUniqueKeys(t *testing.T) {
+	ts := []types.Type{integer, integer, datetime}
+	for unique := range 2 {
+		side := Side{Types: ts, Keys: []int{0, 2}, Rowtime: 2, Keep: -1}
+		spec := JoinSpec{Left: side, Right: side, Interval: true, Windows: true, Condition: less(3*unique+1, 4-3*unique)}
+		spec.Left.Unique, spec.Right.Unique = unique == 0, unique == 1
+		one := func(row string) ot.Event { return ot.Record(unique, put(row), 0) }
+		many := func(row string) ot.Event { return ot.Record(1-unique, put(row), 0) }
+		got := ot.Verify(t, ot.Case{
+			New: func() operators.Operator { return byRow(NewJoin(spec), slices.Concat(ts, ts), ts, ts) },
+			Script: ot.Script(
+				one("1 5 20"), one("1 5 10"), one("- 5 10"), many("1 6 10"), many("1 4 10"), many("- 6 10"), many("2 6 10"), many("2 7 10"), many("1 7 10"),
+				ot.Watermark(0, 9), ot.Watermark(1, 9), ot.Fence(), many("1 9 10"), many("1 8 20"), many("1 8 30"),
+			),
+			Routes: []any{routeBy(ts, 0, 2), routeBy(ts, 0, 2)}, AnyOrder: true,
+		})
+		check(t, got[0], once([]string{"1 5 10 1 6 10; 1 5 10 1 7 10; 1 5 20 1 8 20", "1 6 10 1 5 10; 1 7 10 1 5 10; 1 8 20 1 5 20"}[unique]))
+	}
+}

@@ -19,26 +19,15 @@ type distincts struct {
 	counts []int32  // of each key: how many rows have it
 	place  []int32  // of each of the rows: the number of its key
 
-	cheap []uint64 // of each of the rows
-	slots []int32  // an open table of the numbers of keys, plus 1
-	bytes []byte   // of keys
+	cheap   []uint64 // of each of the rows
+	varying []int    // of the columns of the key
+	slots   []int32  // an open table of the numbers of keys, plus 1
+	bytes   []byte   // of keys
 }
 
 // of finds the keys of rows. All is valid until the next call.
 func (d *distincts) of(f Form, b *column.Batch, columns []int, rows []int32) {
-	d.cheap, d.place = sized(d.cheap, len(rows)), sized(d.place, len(rows))
-	clear(d.cheap)
-	for k, at := range columns {
-		mixColumn(d.cheap, &b.Columns[at], f[k], rows)
-	}
-	d.byHash(rows)
-	exact := len(f) == 1 && f[0] != types.Texts && b.Columns[columns[0]].Nulls == nil // mix is one-to-one
-	for k, at := range columns {
-		if !exact && !d.agree(&b.Columns[at], f[k], rows) {
-			d.byBytes(f, b, columns, rows)
-			break
-		}
-	}
+	d.number(f, b, columns, rows)
 	d.bytes, d.keys, d.hashes = d.bytes[:0], sized(d.keys, len(d.first)), sized(d.hashes, len(d.first))
 	for k, r := range d.first {
 		from := len(d.bytes)
@@ -48,6 +37,56 @@ func (d *distincts) of(f Form, b *column.Batch, columns []int, rows []int32) {
 	for k, key := range d.keys {
 		d.hashes[k] = flow.HashString(key)
 	}
+}
+
+// number sets place, first and counts. Columns that are the same in all rows are left out, as the bounds of a window mostly are.
+func (d *distincts) number(f Form, b *column.Batch, columns []int, rows []int32) {
+	d.cheap, d.place, d.varying = sized(d.cheap, len(rows)), sized(d.place, len(rows)), d.varying[:0]
+	for k, at := range columns {
+		if !uniform(&b.Columns[at], f[k], rows) {
+			d.varying = append(d.varying, k)
+		}
+	}
+	if len(d.varying) == 0 && len(rows) > 0 {
+		clear(d.place)
+		d.first, d.counts = append(d.first[:0], rows[0]), append(d.counts[:0], int32(len(rows)))
+		return
+	}
+	clear(d.cheap)
+	for _, k := range d.varying {
+		mixColumn(d.cheap, &b.Columns[columns[k]], f[k], rows)
+	}
+	d.byHash(rows)
+	for _, k := range d.varying {
+		c := &b.Columns[columns[k]]
+		exact := len(d.varying) == 1 && f[k] != types.Texts && c.Nulls == nil // mix is one-to-one
+		if !exact && !d.agree(c, f[k], rows) {
+			d.byBytes(f, b, columns, rows)
+			return
+		}
+	}
+}
+
+// uniform says whether a quick look shows that all rows have the same value.
+func uniform(c *column.Column, p types.Physical, rows []int32) bool {
+	if c.Nulls != nil || p == types.Floats || len(rows) == 0 {
+		return false
+	}
+	if p == types.Ints {
+		return within(c.Ints, rows, c.Ints[rows[0]], 1)
+	}
+	first := c.Texts[rows[0]]
+	return !slices.ContainsFunc(rows, func(r int32) bool { return !sameMemory(c.Texts[r], first) })
+}
+
+// within says whether from ≤ v < from + size for the values v of all rows.
+func within(values []int64, rows []int32, from, size int64) bool {
+	for _, r := range rows {
+		if uint64(values[r]-from) >= uint64(size) {
+			return false
+		}
+	}
+	return true
 }
 
 // mix adds a value to a cheap hash, whose upper bits are its best.

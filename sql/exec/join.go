@@ -31,6 +31,8 @@ func (k JoinKind) String() string {
 type Side struct {
 	Types []types.Type
 	Keys  []int
+	// Unique says that no two rows have the same keys.
+	Unique bool
 	// Rowtime is the column of the row's time, and Keep for how many milliseconds behind it rows of the other side may match; for
 	// joins with an interval.
 	Rowtime int
@@ -112,6 +114,9 @@ func NewJoin(spec JoinSpec) operators.Operator {
 		ts = append(slices.Clone(ts), spec.Right.Types...)
 	}
 	j.out.Form = FormOf(ts...)
+	if spec.Windows && spec.Kind == Inner && (spec.Left.Unique || spec.Right.Unique) {
+		return &windowJoin{join: j}
+	}
 	return j
 }
 

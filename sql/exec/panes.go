@@ -57,6 +57,7 @@ type panes struct {
 	found distincts
 	rows  []int32 // that are not added yet
 	accs  []unsafe.Pointer
+	memos []unsafe.Pointer // of each key
 }
 
 // NewPanes returns an operator as spec says.
@@ -129,30 +130,65 @@ func (o *panes) batch(b *column.Batch, _ flow.Time) {
 	o.aggs.use(b)
 	o.found.of(o.key, b, o.spec.Keys, rows)
 	values := o.table.all(o.found.keys, o.found.hashes)
+	if w.Kind != Session && len(rows) > 0 && (times == nil || within(times, rows, times[rows[0]], 1)) {
+		if times != nil {
+			ms = times[rows[0]] / 1000
+		}
+		o.addToStep(values, rows, ms)
+	} else {
+		o.addEach(values, rows, times, ms)
+	}
+	o.table.sweep((*keyPanes).empty)
+	o.wake()
+}
+
+// addToStep adds rows that are all of one step: the pane is found once for each key.
+func (o *panes) addToStep(values []*keyPanes, rows []int32, ms int64) {
+	o.memos = sized(o.memos, len(values))
+	for k, v := range values {
+		p := o.paneOf(k, v, ms)
+		if p == nil {
+			o.addEach(values, rows, nil, ms)
+			return
+		}
+		o.memos[k] = p.memo
+	}
+	accs, memos := sized(o.accs, len(rows)), o.memos
+	for i, k := range o.found.place {
+		accs[i] = memos[k]
+	}
+	o.aggs.add(accs, o.input, rows, nil)
+	o.accs = accs[:0]
+}
+
+// addEach finds the pane of each row by times, or by ms if that is nil.
+func (o *panes) addEach(values []*keyPanes, rows []int32, times []int64, ms int64) {
 	for i, k := range o.found.place {
 		if times != nil {
 			ms = times[rows[i]] / 1000
 		}
-		var p *pane
-		switch v, last := values[k], len(values[k].all)-1; {
-		case last >= 0 && v.all[last].start <= ms && ms < v.all[last].end: // as most rows are
-			if p = &v.all[last]; w.Kind == Session {
-				p.end = max(p.end, ms+w.Size)
-			}
-		case w.Kind == Session:
-			p = o.session(o.found.keys[k], v, ms)
-		default:
-			p = o.step(o.found.keys[k], v, ms)
-		}
-		if p == nil {
+		if p := o.paneOf(int(k), values[k], ms); p != nil {
+			o.rows, o.accs = append(o.rows, rows[i]), append(o.accs, p.memo)
+		} else {
 			o.ctx.Counters.LateDropped.Add(1)
-			continue
 		}
-		o.rows, o.accs = append(o.rows, rows[i]), append(o.accs, p.memo)
 	}
 	o.addRows()
-	o.table.sweep((*keyPanes).empty)
-	o.wake()
+}
+
+// paneOf is the pane of a time for key k of the batch; nil if the time is late.
+func (o *panes) paneOf(k int, v *keyPanes, ms int64) *pane {
+	switch w, last := o.window, len(v.all)-1; {
+	case last >= 0 && v.all[last].start <= ms && ms < v.all[last].end: // as most rows are
+		p := &v.all[last]
+		if w.Kind == Session {
+			p.end = max(p.end, ms+w.Size)
+		}
+		return p
+	case w.Kind == Session:
+		return o.session(o.found.keys[k], v, ms)
+	}
+	return o.step(o.found.keys[k], v, ms)
 }
 
 // addRows adds the rows that have found their panes.

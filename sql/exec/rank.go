@@ -65,6 +65,8 @@ type rank struct {
 	input          rowList
 	sorted, starts []int32
 	best           []storedRow
+
+	slab rowList // rows for partitions that are still to come: see allot
 }
 
 func (r *rank) coding() coding[ranked] {
@@ -159,6 +161,9 @@ func (r *rank) batch(b *column.Batch, _ flow.Time) {
 			r.ttl.touch(r.found.keys[k], now)
 		}
 	}
+	if s.End == 1 && !s.Changes && s.Due < 0 && s.TTL == 0 && r.ctx.Cold == nil {
+		r.allot(values)
+	}
 	if s.MiniBatch && s.Number && !s.Changes && s.Due < 0 && s.End <= maxMerged {
 		r.byPartition(b, rows, values)
 	} else {
@@ -166,6 +171,25 @@ func (r *rank) batch(b *column.Batch, _ flow.Time) {
 	}
 	r.table.sweep((*ranked).empty)
 	r.emit.flush()
+}
+
+// slabRows is for how many partitions memory is allocated at once.
+const slabRows = 128
+
+// allot gives new partitions room for one row. They share their memory, which spares the garbage collector work. So it is only for
+// partitions that stay for ever.
+func (r *rank) allot(values []*ranked) {
+	for _, v := range values {
+		if v.rows.room > 0 {
+			continue
+		}
+		if r.slab.n == r.slab.room {
+			r.slab = rowList{}
+			r.rows.reserve(&r.slab, slabRows)
+		}
+		v.rows = rowList{first: r.rows.row(&r.slab, r.slab.len()), room: 1}
+		r.slab.n++
+	}
 }
 
 // byRow takes rows one after the other.

@@ -129,6 +129,7 @@ type window struct {
 	// Of the current batch.
 	starts, ends, times []int64
 	rows                []int32 // of the input, one for each row of the result
+	filled              int     // so many places of starts, ends and times have the same window
 	copies, result      column.Batch
 }
 
@@ -186,6 +187,10 @@ func (o *window) widened(b *column.Batch) *column.Batch {
 // tumble finds the one window of each row. The rows stay where they are. ms is the time of all rows if windows go by the clock.
 func (o *window) tumble(b *column.Batch, rowtime *column.Column, ms int64) {
 	o.starts, o.ends, o.times = sized(o.starts, b.N), sized(o.ends, b.N), sized(o.times, b.N)
+	if o.oneWindow(b, rowtime, ms) {
+		return
+	}
+	o.filled = 0
 	starts, ends, times := o.starts, o.ends, o.times
 	var start, end, last int64 // of the row before
 	for _, r := range rowsOf(b) {
@@ -199,9 +204,30 @@ func (o *window) tumble(b *column.Batch, rowtime *column.Column, ms int64) {
 	}
 }
 
+// oneWindow is tumble for the usual batch, whose rows are all in one window. It returns false for another.
+func (o *window) oneWindow(b *column.Batch, rowtime *column.Column, ms int64) bool {
+	rows, size := rowsOf(b), o.spec.Size
+	if o.unit != 0 {
+		ms = millis(rowtime.Ints[rows[0]], o.unit)
+	}
+	start := o.spec.floor(o.spec.local(ms), size)
+	if o.unit != 0 && (o.spec.Zone != nil && o.spec.Zone != time.UTC || !within(rowtime.Ints, rows, start*o.unit, size*o.unit)) {
+		return false
+	}
+	if o.filled < b.N || o.starts[0] != start*1000 {
+		last := int64(o.spec.last(start + size))
+		for i := range b.N {
+			o.starts[i], o.ends[i], o.times[i] = start*1000, (start+size)*1000, last*1000
+		}
+		o.filled = b.N
+	}
+	return true
+}
+
 // repeat copies rows once for each of their windows, until a batch is full. It returns the rows that are left.
 func (o *window) repeat(b *column.Batch, rows []int32, rowtime *column.Column, ms int64) []int32 {
 	o.starts, o.ends, o.times, o.rows = o.starts[:0], o.ends[:0], o.times[:0], o.rows[:0]
+	o.filled = 0
 	for ; len(rows) > 0 && len(o.rows) < column.BatchRows; rows = rows[1:] {
 		if rowtime.Null(int(rows[0])) {
 			continue

@@ -30,9 +30,19 @@ func (p *planner) windowJoin(spec *exec.JoinSpec, l, r *Node, leftKeys, rightKey
 		return false
 	}
 	spec.Interval, spec.Windows = true, true
+	spec.Left.Unique, spec.Right.Unique = l.groupedBy(leftKeys), r.groupedBy(rightKeys)
 	spec.Left.Rowtime, spec.Left.Keep, spec.Left.ToEpoch = a.end, -1, toEpoch(a.zone)
 	spec.Right.Rowtime, spec.Right.Keep, spec.Right.ToEpoch = b.end, -1, toEpoch(b.zone)
 	return true
+}
+
+// groupedBy says whether the rows are groups of windows, no two of which have the same key. A declared primary key does not count: it is not enforced.
+func (n *Node) groupedBy(key []int) bool {
+	below := n
+	for below.through != nil {
+		below = below.Inputs[0]
+	}
+	return strings.HasSuffix(below.Kind, "WindowAggregate") && uniqueBy(n, key)
 }
 
 // interval makes spec one of rows whose times are near each other, if the conditions say so.
