@@ -2,6 +2,7 @@ package table
 
 import (
 	"io"
+	"sync"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/blackhole"
@@ -60,7 +61,19 @@ func (p *printTable) Write(w plan.Write) (*plan.Sink, error) {
 		}
 		return buf
 	}
-	return &plan.Sink{Changelog: plan.Retracts, Sink: notEmpty{print.Sink(p.out, line)}, Parallelism: p.parallelism}, nil
+	return &plan.Sink{Changelog: plan.Retracts, Sink: notEmpty{print.Sink(inTurn{p.out}, line)}, Parallelism: p.parallelism}, nil
+}
+
+// printing guards the writers of all tables of 'print': the INSERTs of a session share one.
+var printing sync.Mutex
+
+// inTurn is a writer that several sinks may share.
+type inTurn struct{ io.Writer }
+
+func (w inTurn) Write(b []byte) (int, error) {
+	printing.Lock()
+	defer printing.Unlock()
+	return w.Writer.Write(b)
 }
 
 // notEmpty keeps batches without rows from a sink that writes something for each.
