@@ -65,6 +65,17 @@ test-services: bin/registry ## connectors against Apicurio's schema registry, wi
 bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"
 	go run ./bench/connectors $(BENCHARGS)
 
+bin/flink-sql: testservers/flink-sql/pom.xml
+	mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(CURDIR)/$@
+	touch $@
+
+bin/dbt/bin/dbt:
+	$(or $(PYTHON),python3) -m venv bin/dbt && bin/dbt/bin/pip install -q dbt-flink-adapter==1.3.11
+
+.PHONY: test-gateway
+test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDBC driver and dbt against the SQL gateway of a node. Needs Maven, Java 17, and PYTHON= 3.10 or older
+	WEIR_TEST_SQL_TOOLS=$(CURDIR)/bin go test -count=1 -v ./node/sqlengine -run FlinkTools
+
 bin/jaeger: testservers/jaeger/go.mod
 	cd testservers/jaeger && $(BUILD) -o ../../$@ github.com/jaegertracing/jaeger/cmd/jaeger
 

@@ -9,7 +9,18 @@ done
 case "$1" in
 gateway)
 	shift
-	echo "sql-client.sh: gateway mode is for Flink's own client; this one asks the cluster of WEIR_NODE" >&2
+	# The gateway's host has a node: this client asks that directly.
+	endpoint=127.0.0.1 option=
+	for word; do
+		shift
+		case "$option$word" in
+		-e | --endpoint) option=--endpoint= ;;
+		--endpoint=*) endpoint=${word#--endpoint=} option= ;;
+		*) set -- "$@" "$word" ;;
+		esac
+	done
+	endpoint=${endpoint#*://}
+	export WEIR_NODE="${WEIR_NODE:-${endpoint%:*}:8081}"
 	;;
 embedded) shift ;;
 esac

@@ -94,3 +94,6 @@ func vertexTimes(v *Vertex) (started, ended flow.Time) {
 	}
 	return started, ended
 }
+
+// FlinkJobState is the state of a job as Flink calls it.
+func FlinkJobState(s JobState) string { return flinkJobState(s) }

@@ -100,6 +100,10 @@ func (f *sqlFlags) run(c *cobra.Command) error {
 		return err
 	}
 	cfg.Output = func(s sql.Settings, bounded bool) (results.Output, error) { return f.outputOf(out, s, bounded) }
+	cfg.Unused = func(text string) { fmt.Fprintln(c.ErrOrStderr(), "note:", text) }
+	for _, path := range f.ignored {
+		cfg.Unused(path + " is for Flink's client, and not needed here")
+	}
 	if f.verbose {
 		cfg.Notes = func(text string) { fmt.Fprintln(c.ErrOrStderr(), text) }
 	}

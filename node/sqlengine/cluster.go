@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,6 +39,9 @@ func (c *Cluster) Start(ctx context.Context, j sql.Job) (sql.Execution, error) {
 	if err != nil {
 		return nil, err
 	}
+	if _, unused := jobSettings(j.Settings); len(unused) > 0 && j.Unused != nil {
+		j.Unused("without effect here: " + strings.Join(unused, ", ") + ". Checkpoints are exactly-once, and their directories are settings of the nodes")
+	}
 	id, err := c.Client.Submit(ctx, s)
 	if err != nil {
 		return nil, err
@@ -51,22 +55,10 @@ func SubmissionOf(j sql.Job) (web.Submission, error) {
 	if err != nil {
 		return web.Submission{}, err
 	}
-	s := web.Submission{Program: registry.SQL, Params: map[string]string{"script": j.Script, "name": j.Name}, Parallelism: parallelism, Settings: map[string]string{}}
-	for k, v := range j.Settings {
-		if strings.HasPrefix(k, "execution.checkpointing.") || strings.HasPrefix(k, "restart-strategy.") || k == "state.backend.type" {
-			s.Settings[k] = v
-		}
-	}
+	s := web.Submission{Program: registry.SQL, Params: map[string]string{"script": j.Script, "name": cmp.Or(j.Settings["pipeline.name"], j.Name)}, Parallelism: parallelism}
+	s.Settings, _ = jobSettings(j.Settings)
 	s.FromSavepoint, s.AllowNonRestored = savepointOf(j.Settings)
 	return s, nil
-}
-
-// savepointOf is the savepoint that a job starts from, by the settings of Flink 2 or of Flink 1, and whether its state may be given up.
-func savepointOf(s sql.Settings) (path string, allowNonRestored bool) {
-	setting := func(name string) string {
-		return cmp.Or(s["execution.state-recovery."+name], s["execution.savepoint."+name])
-	}
-	return setting("path"), strings.EqualFold(setting("ignore-unclaimed-state"), "true")
 }
 
 type clusterJob struct {
@@ -92,13 +84,20 @@ func (c *Cluster) Jobs(ctx context.Context) ([][]string, error) {
 	}
 	var rows [][]string
 	for _, j := range all {
-		rows = append(rows, []string{j.ID, j.Name, string(j.State), time.UnixMilli(int64(j.Started)).UTC().Format("2006-01-02T15:04:05.000")})
+		rows = append(rows, []string{j.ID, j.Name, web.FlinkJobState(j.State), time.UnixMilli(int64(j.Started)).UTC().Format("2006-01-02T15:04:05.000")})
 	}
 	return rows, nil
 }
 
 // Stop implements sql.Engine.
 func (c *Cluster) Stop(ctx context.Context, id string, savepoint, drain bool) (string, error) {
+	all, err := c.Client.Jobs(ctx)
+	if err != nil {
+		return "", err
+	}
+	if at := slices.IndexFunc(all, func(j web.Job) bool { return j.FlinkID == id }); at >= 0 { // as Flink's client shows it
+		id = all[at].ID
+	}
 	if !savepoint && !drain {
 		return "", c.Client.Cancel(ctx, id)
 	}

@@ -48,8 +48,8 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 			return nil, fmt.Errorf("execution.checkpointing.interval is %q: %w", every, err)
 		}
 	}
-	if backend := j.Settings["state.backend.type"]; backend != "" {
-		set, err := settings.Read(settings.Sources{Define: []string{"state.backend.type=" + backend}})
+	if own, _ := jobSettings(j.Settings); own[backendKey] != "" {
+		set, err := settings.Read(settings.Sources{Define: []string{backendKey + "=" + own[backendKey]}})
 		if err != nil {
 			return nil, err
 		}

@@ -452,3 +452,13 @@ func Keywords() []string {
 	slices.Sort(words)
 	return slices.Compact(words)
 }
+
+// OpensSet says whether src is BEGIN STATEMENT SET with whole INSERTs behind it, or with none, and lacks only its END.
+func OpensSet(src string) (opens bool) {
+	p := newParser(src)
+	if p.try(func() { opens = p.isWords("BEGIN", "STATEMENT", "SET") }) != nil || !opens {
+		return false
+	}
+	all, err := Parse(src + "\nINSERT INTO t VALUES 1; END;")
+	return err == nil && len(all) == 1
+}

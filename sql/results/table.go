@@ -45,7 +45,7 @@ func (t *table) End(err error) error {
 	_ = t.folded.each(func(row []types.Value) error { // the function has no errors
 		cells := make([]string, len(row))
 		for i, v := range row {
-			cells[i] = clean(textOf(t.ts[i], v, t.options), t.options.MaxWidth)
+			cells[i] = clean(Text(t.ts[i], v, t.options), t.options.MaxWidth)
 			widths[i] = max(widths[i], Width(cells[i]))
 		}
 		rows = append(rows, cells)
@@ -73,8 +73,8 @@ func count(n int, one, many string) string {
 
 const nullText = "<NULL>"
 
-// textOf is a value as people read it.
-func textOf(t types.Type, v types.Value, o Options) string {
+// Text is a value as people read it.
+func Text(t types.Type, v types.Value, o Options) string {
 	if v == nil && o.BlankNulls {
 		return ""
 	}
@@ -233,7 +233,7 @@ func (t *tableau) Rows(b *column.Batch) error {
 	for _, i := range b.Selected() {
 		cells := []string{OpName(b.Op(int(i)))}
 		for c, v := range b.Values(t.ts, int(i)) {
-			cells = append(cells, clean(textOf(t.ts[c], v, t.options), t.widths[c+1]))
+			cells = append(cells, clean(Text(t.ts[c], v, t.options), t.widths[c+1]))
 		}
 		for c, s := range cells {
 			fmt.Fprintf(&out, "| %s%s ", strings.Repeat(" ", max(0, t.widths[c]-Width(s))), s)

@@ -59,12 +59,12 @@ func (s *Session) build(j *plan.Job, name string) (Job, error) {
 	if n := s.Settings[keyName]; n != "" {
 		name = n
 	}
-	name = jobName(name)
+	name = JobName(name)
 	graph, err := j.Build(name)
 	if err != nil {
 		return Job{}, err
 	}
-	job := Job{Name: name, Graph: graph, Settings: s.Settings, Bounded: true}
+	job := Job{Name: name, Graph: graph, Settings: s.Settings, Bounded: true, Unused: s.config.Unused}
 	for _, n := range graph.Graph().Nodes {
 		job.Bounded = job.Bounded && (n.Source == nil || n.Source.Bounded)
 	}
@@ -74,8 +74,8 @@ func (s *Session) build(j *plan.Job, name string) (Job, error) {
 // maxName is the most characters of a job's name: it becomes a directory.
 const maxName = 100
 
-// jobName is name with what a job's name may have.
-func jobName(name string) string {
+// JobName is name with what a job's name may have.
+func JobName(name string) string {
 	clean := strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '.' || r == '_' || r == '-' {
 			return r
@@ -348,6 +348,10 @@ func insertText(script string, i *ast.Insert) string {
 	for n, c := range i.Columns {
 		columns[n] = catalog.Quote(c.Last())
 	}
+	var table []string
+	for _, part := range i.Table.Parts {
+		table = append(table, catalog.Quote(part))
+	}
 	from, to := i.Query.Span()
-	return fmt.Sprintf("INSERT INTO %s (%s) %s", catalog.Quote(i.Table.Last()), strings.Join(columns, ", "), script[from:to])
+	return fmt.Sprintf("INSERT INTO %s (%s) %s", strings.Join(table, "."), strings.Join(columns, ", "), script[from:to])
 }

@@ -111,9 +111,14 @@ func zone(name string) (*time.Location, error) {
 		return time.UTC, nil
 	}
 	offset := strings.TrimPrefix(strings.TrimPrefix(name, "GMT"), "UTC")
-	if at, err := time.Parse("-07:00", offset); err == nil {
-		_, seconds := at.Zone()
-		return time.FixedZone(name, seconds), nil
+	if len(offset) == len("+8") {
+		offset = offset[:1] + "0" + offset[1:]
+	}
+	for _, layout := range []string{"-07:00", "-0700", "-07"} {
+		if at, err := time.Parse(layout, offset); err == nil {
+			_, seconds := at.Zone()
+			return time.FixedZone(name, seconds), nil
+		}
 	}
 	z, err := time.LoadLocation(name)
 	if err != nil || name == "Local" {

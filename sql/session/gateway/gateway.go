@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/sql/parser"
@@ -55,6 +57,10 @@ type client struct {
 	sql    *session.Session
 	onto   *operation // the one that is being planned: it takes the results
 	opened map[string]string
+	// set is the statements from BEGIN STATEMENT SET on, which clients send one by one; empty outside of such a set.
+	set string
+	// newest is the operation that was started last. The next one waits for its turn behind it.
+	newest atomic.Pointer[operation]
 
 	ops  sync.Map // of *operation by handle
 	used time.Time
@@ -201,7 +207,7 @@ func (g *Gateway) properties(r *request) (any, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return map[string]any{"properties": c.sql.Settings}, nil
+	return map[string]any{"properties": maps.Clone(c.sql.Settings)}, nil
 }
 
 func (g *Gateway) close(r *request) (any, error) {

@@ -94,7 +94,7 @@ func (c *client) execute(statement string) string {
 func (c *client) rows(operation, format string, enough int) (rows []string) {
 	c.t.Helper()
 	next := operation + "/result/0?rowFormat=" + format
-	for range 10_000 {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		p := c.call("GET", next, "", 200)
 		if p["resultType"] == "EOS" || len(rows) >= enough {
 			return rows
@@ -169,4 +169,20 @@ func TestQueryWithoutEndIsRead(t *testing.T) {
 	}
 	c.call("DELETE", c.session, "", 200)
 	c.call("POST", c.session+"/heartbeat", "", 404)
+}
+
+// dbt reads the columns of a query as soon as it has begun, and gives single statements settings of their own.
+func TestQueryWithoutRowsYet(t *testing.T) {
+	c := start(t)
+	c.execute("CREATE TABLE g (a INT) WITH ('connector' = 'datagen', 'rows-per-second' = '1')") // and does not wait for it
+	query := c.call("POST", c.session+"/statements", `{"statement":"SELECT a FROM g WHERE a <> a","executionConfig":{"pipeline.name":"mine"}}`, 200)
+	operation := c.session + "/operations/" + query["operationHandle"].(string)
+	for c.call("GET", operation+"/status", "", 200)["status"] == "RUNNING" { // a moment
+	}
+	if p := c.call("GET", operation+"/result/0", "", 200); p["resultType"] != "PAYLOAD" || p["results"] == nil {
+		t.Errorf("the first page is %v", p)
+	}
+	if got := fmt.Sprint(c.call("GET", c.session, "", 200)); strings.Contains(got, "mine") {
+		t.Errorf("the session has kept a setting of one statement: %s", got)
+	}
 }

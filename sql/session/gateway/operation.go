@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"strings"
 	"sync"
@@ -17,18 +18,21 @@ import (
 
 // operation is a statement that runs, and its rows that nobody has read.
 type operation struct {
-	client *client
-	handle string
-	cancel context.CancelFunc
-	ctx    context.Context
-	done   chan struct{} // closed when the statement has ended
+	client  *client
+	handle  string
+	cancel  context.CancelFunc
+	ctx     context.Context
+	done    chan struct{} // closed when the statement has ended
+	planned chan struct{} // closed when the session is free for the next statement
+	release func()        // makes it so; only the first call counts
 
 	mu      sync.Mutex // guards all below
 	fields  []types.Field
 	forms   []types.Physical
 	query   bool
 	single  bool // the text is one statement
-	free    bool // the session is another's: see Started
+	display results.Options
+	content bool // the statement has a result of its own
 	jobID   string
 	waiting []column.Batch
 	rows    int // in waiting
@@ -57,15 +61,20 @@ func (g *Gateway) newSession(c *client) *session.Session {
 	}
 	cfg.Detach = true
 	cfg.Notes = nil
-	cfg.Output = func(session.Settings, bool) (results.Output, error) { return c.onto, nil }
+	cfg.Output = func(s session.Settings, _ bool) (results.Output, error) {
+		o := c.onto
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.display, o.content = s.Display(), true
+		return o, nil
+	}
 	cfg.Started = func(id string, query bool) {
 		o := c.onto
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		o.jobID, o.query = g.config.JobID(id), query
 		if query && o.single {
-			o.free = true
-			c.mu.Unlock() // run has locked it, and does not use the session any more (I1)
+			o.release() // run does not use the session any more (I1)
 		}
 	}
 	return session.New(cfg)
@@ -78,29 +87,66 @@ func (c *client) start(body statement) (*operation, error) {
 	if n >= maxOperations {
 		return nil, &refused{http.StatusServiceUnavailable, fmt.Errorf("the session has %d open operations, the limit; close some", maxOperations)}
 	}
-	o := &operation{client: c, handle: newHandle(), done: make(chan struct{}), room: make(chan struct{}, 1)}
+	o := &operation{client: c, handle: newHandle(), done: make(chan struct{}), planned: make(chan struct{}), room: make(chan struct{}, 1)}
 	o.ctx, o.cancel = context.WithCancel(c.ctx)
 	c.ops.Store(o.handle, o)
-	go o.run(body) // ends with the statement, which the session's end cancels
+	go o.run(body, c.newest.Swap(o)) // ends with the statement, which the session's end cancels
 	return o, nil
 }
 
-func (o *operation) run(body statement) {
+// override sets what one statement has of its own, until the returned function is called.
+func (c *client) override(own map[string]string) (undo func()) {
+	before := maps.Clone(c.sql.Settings)
+	maps.Copy(c.sql.Settings, own)
+	return func() {
+		for key := range own {
+			if delete(c.sql.Settings, key); before[key] != "" {
+				c.sql.Settings[key] = before[key]
+			}
+		}
+	}
+}
+
+// collect returns what is to run of a statement: nothing from BEGIN STATEMENT SET on, and the whole set at its END.
+func (c *client) collect(statement string) string {
+	all := c.set + statement + "\n"
+	if !strings.HasSuffix(statement, ";") {
+		all += ";"
+	}
+	if parser.OpensSet(all) {
+		c.set = all
+		return ""
+	}
+	if c.set == "" {
+		return statement
+	}
+	if _, err := parser.Parse(all); err == nil { // else the client may send the statement again, mended
+		c.set = ""
+	}
+	return all
+}
+
+// run runs a statement when the one before, which may be nil, has been planned.
+func (o *operation) run(body statement, before *operation) {
 	defer close(o.done)
+	if before != nil {
+		<-before.planned
+	}
 	c := o.client
 	c.mu.Lock()
 	c.onto = o
-	for k, v := range body.ExecutionConfig {
-		c.sql.Settings[k] = v
-	}
-	script := strings.TrimSpace(body.Statement)
+	undo := c.override(body.ExecutionConfig)
+	o.release = sync.OnceFunc(func() {
+		undo()
+		c.mu.Unlock()
+		close(o.planned)
+	})
+	script := c.collect(strings.TrimSpace(body.Statement))
 	parsed, _ := parser.Parse(script) // Run reports its faults
 	o.single = len(parsed) == 1
 	err := c.sql.Run(o.ctx, script)
+	o.release()
 	o.mu.Lock()
-	if !o.free {
-		c.mu.Unlock()
-	}
 	defer o.mu.Unlock()
 	o.ended = true
 	if o.err == nil && !errors.Is(err, session.ErrQuit) {
@@ -192,7 +238,7 @@ func (o *operation) page(token int64, plain bool) (*page, error) {
 		return nil, o.err
 	}
 	if token == o.next-1 && o.last != nil {
-		return o.last, nil
+		return new(*o.last), nil
 	}
 	if token != o.next {
 		return nil, &refused{http.StatusBadRequest, fmt.Errorf("the next token is %d, not %d", o.next, token)}
@@ -204,10 +250,10 @@ func (o *operation) page(token int64, plain bool) (*page, error) {
 	switch {
 	case len(o.waiting) == 0 && o.ended && o.next > 0:
 		p.ResultType = "EOS"
-	case o.fields == nil, len(o.waiting) == 0 && !o.ended:
+	case !o.ended && !o.query: // a query that runs has pages without rows
 		return &page{ResultType: "NOT_READY"}, nil
 	}
-	if !o.query && o.jobID == "" && len(o.fields) == 1 && o.fields[0].Name == "result" {
+	if !o.content && o.jobID == "" {
 		p.ResultKind = "SUCCESS"
 	}
 	n, rows := 0, 0
@@ -216,7 +262,7 @@ func (o *operation) page(token int64, plain bool) (*page, error) {
 		n++
 	}
 	var err error
-	if p.Results, err = resultsOf(o.fields, o.waiting[:n], plain, o.client.sql.Settings.Zone()); err != nil {
+	if p.Results, err = resultsOf(o.fields, o.waiting[:n], plain, o.display); err != nil {
 		return nil, err
 	}
 	o.waiting = append([]column.Batch(nil), o.waiting[n:]...)
@@ -227,7 +273,7 @@ func (o *operation) page(token int64, plain bool) (*page, error) {
 	}
 	if p.ResultType == "PAYLOAD" {
 		o.next++
-		o.last = p
+		o.last = new(*p)
 	}
 	return p, nil
 }

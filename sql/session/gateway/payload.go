@@ -1,13 +1,12 @@
 package gateway
 
 import (
-	"encoding/hex"
 	"encoding/json"
-	"time"
 
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -40,7 +39,7 @@ type row struct {
 
 var kinds = map[operators.Op]string{operators.Insert: "INSERT", operators.UpdateBefore: "UPDATE_BEFORE", operators.UpdateAfter: "UPDATE_AFTER", operators.Delete: "DELETE"}
 
-func resultsOf(fields []types.Field, batches []column.Batch, plain bool, zone *time.Location) (*payload, error) {
+func resultsOf(fields []types.Field, batches []column.Batch, plain bool, display results.Options) (*payload, error) {
 	p := &payload{Columns: []columnInfo{}, RowFormat: "JSON", Data: []row{}}
 	if plain {
 		p.RowFormat = "PLAIN_TEXT"
@@ -56,11 +55,9 @@ func resultsOf(fields []types.Field, batches []column.Batch, plain bool, zone *t
 			r := row{Kind: kinds[b.Op(int(i))], Fields: make([]any, len(ts))}
 			for c, v := range b.Values(ts, int(i)) {
 				switch {
-				case v == nil:
-				case plain && ts[c].IsBytes():
-					r.Fields[c] = "x'" + hex.EncodeToString([]byte(v.(string))) + "'"
 				case plain:
-					r.Fields[c] = types.Text(ts[c], v, zone)
+					r.Fields[c] = results.Text(ts[c], v, display)
+				case v == nil:
 				default:
 					text, err := write(nil, ts[c], v)
 					if err != nil {
