@@ -86,12 +86,12 @@ bin/flink-dashboard: testservers/flink-dashboard/pom.xml
 .PHONY: test-watch bench-watch
 bench-watch: ## what metrics, traces and an open page cost a job, and the memory of an idle node. Needs Node.js and Linux with perf
 	CGO_ENABLED=0 go build -trimpath -o bin/e2e-node ./web/e2e
-	cd web/e2e && npm ci && node speed.js
+	cd web/e2e && npm ci --omit=optional && node speed.js
 
-test-watch: bin/jaeger bin/flink-dashboard ## the page and Flink's dashboard in chromium; Prometheus, InfluxDB, Graphite and Jaeger as receivers. Needs Node.js and Maven: ONLY=page
+test-watch: bin/jaeger bin/flink-dashboard ## the page and Flink's dashboard in chromium; Prometheus, InfluxDB, Graphite, StatsD and Jaeger as receivers. Needs Node.js and Maven: ONLY=page
 	@which chromium prometheus influxd carbon-cache >/dev/null || { apt-get update -q && apt-get install -y --no-install-recommends chromium prometheus influxdb graphite-carbon; }
 	$(BUILD) -o bin/e2e-node ./web/e2e
-	cd web/e2e && npm ci && node --test --test-concurrency=1 --test-reporter=spec $(or $(ONLY),*).test.js
+	cd web/e2e && npm ci --omit=optional && node --test --test-concurrency=1 --test-reporter=spec $(or $(ONLY),*).test.js
 
 check: ## what must be green before a commit: format, vet, house rules, unit tests, SEEDS=200 of the simulator
 	@bad=$$(gofmt -l .); test -z "$$bad" || { echo "not formatted, run gofmt -w on:"; echo "$$bad"; exit 1; }
