@@ -120,6 +120,8 @@ func (f *sqlFlags) run(c *cobra.Command) error {
 	for _, script := range scripts {
 		if err := s.Run(ctx, script); errors.Is(err, sql.ErrQuit) {
 			return nil
+		} else if errors.Is(err, context.Canceled) {
+			return errors.New("the script was interrupted")
 		} else if err != nil {
 			return err
 		}

@@ -122,6 +122,8 @@ func (sh *sqlShell) readLine(more bool) (string, error) {
 	if width, height, err := term.GetSize(int(sh.in.Fd())); err == nil && width > 0 {
 		_ = sh.term.SetSize(width, height)
 	}
+	sh.term.SetBracketedPasteMode(true) // a pasted tab completes nothing then
+	defer sh.term.SetBracketedPasteMode(false)
 	sh.term.SetPrompt(firstPrompt)
 	if more {
 		sh.term.SetPrompt(morePrompt)
@@ -173,7 +175,7 @@ func (sh *sqlShell) keep(script string) {
 	if sh.history == "" || os.MkdirAll(filepath.Dir(sh.history), 0o700) != nil {
 		return
 	}
-	line := strings.Join(strings.Fields(script), " ")
+	line := parser.OneLine(script)
 	old, _ := os.ReadFile(sh.history) // none is as good as an empty one
 	lines := append(strings.Split(strings.TrimSpace(string(old)), "\n"), line)
 	if len(lines) > maxHistory {
@@ -193,7 +195,7 @@ func (sh *sqlShell) complete(line string, pos int, key rune) (string, int, bool)
 	}
 	typed := line[start:pos]
 	if typed == "" {
-		return line, pos, true
+		return line[:pos] + " " + line[pos:], pos + 1, true
 	}
 	var fits []string
 	for _, w := range append(sh.session.Words(), sh.words...) {

@@ -462,3 +462,18 @@ func OpensSet(src string) (opens bool) {
 	all, err := Parse(src + "\nINSERT INTO t VALUES 1; END;")
 	return err == nil && len(all) == 1
 }
+
+// OneLine is src on one line, without its comments. What cannot be read, from an open quote on, is left out.
+func OneLine(src string) string {
+	p, line := newParser(src), []byte(nil)
+	_ = p.try(func() {
+		for end := ast.Pos(0); p.peek().kind != eof; end = p.last {
+			t := p.next()
+			if t.start > end && line != nil {
+				line = append(line, ' ')
+			}
+			line = append(line, src[t.start:t.end]...)
+		}
+	})
+	return strings.ReplaceAll(string(line), "\n", " ")
+}

@@ -172,3 +172,9 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestOneLine(t *testing.T) {
+	if got, want := OneLine("-- it's\nSELECT\t'a  b', f(x) -- why\nFROM t /*+ H */;\n"), "SELECT 'a  b', f(x) FROM t /*+ H */;"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -2,6 +2,7 @@ package table
 
 import (
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/weirstream/weir/connectors"
@@ -43,10 +44,7 @@ func (p *printTable) Write(w plan.Write) (*plan.Sink, error) {
 		ts[i] = c.Type
 	}
 	line := func(buf []byte, b *column.Batch, _ flow.Time) []byte {
-		for n, i := range b.Selected() {
-			if n > 0 {
-				buf = append(buf, '\n')
-			}
+		for _, i := range b.Selected() {
 			if p.prefix != "" {
 				buf = append(append(buf, p.prefix...), "> "...)
 			}
@@ -61,7 +59,7 @@ func (p *printTable) Write(w plan.Write) (*plan.Sink, error) {
 		}
 		return buf
 	}
-	return &plan.Sink{Changelog: plan.Retracts, Sink: notEmpty{print.Sink(inTurn{p.out}, line)}, Parallelism: p.parallelism}, nil
+	return &plan.Sink{Changelog: plan.Retracts, Sink: lineByLine{print.Sink(inTurn{p.out}, line)}, Parallelism: p.parallelism}, nil
 }
 
 // printing guards the writers of all tables of 'print': the INSERTs of a session share one.
@@ -76,25 +74,28 @@ func (w inTurn) Write(b []byte) (int, error) {
 	return w.Writer.Write(b)
 }
 
-// notEmpty keeps batches without rows from a sink that writes something for each.
-type notEmpty struct {
+// lineByLine gives a sink batches of one row, so that each line gets the number of its subtask.
+type lineByLine struct {
 	connectors.Sink[column.Batch]
 }
 
-func (s notEmpty) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
+func (s lineByLine) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
 	w, err := s.Sink.Writer(ctx, states)
-	return notEmptyWriter{w}, err
+	return lineByLineWriter{w}, err
 }
 
-type notEmptyWriter struct {
+type lineByLineWriter struct {
 	connectors.Writer[column.Batch]
 }
 
-func (w notEmptyWriter) Write(b *column.Batch, t flow.Time) error {
-	if len(b.Selected()) == 0 {
-		return nil
+func (w lineByLineWriter) Write(b *column.Batch, t flow.Time) error {
+	one := *b
+	for one.Rows = range slices.Chunk(b.Selected(), 1) {
+		if err := w.Writer.Write(&one, t); err != nil {
+			return err
+		}
 	}
-	return w.Writer.Write(b, t)
+	return nil
 }
 
 type blackholeTable struct{ sinkOnly }
