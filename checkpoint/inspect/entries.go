@@ -61,6 +61,11 @@ func (c *Checkpoint) Lines(operator, name string, key *string, visit func(line [
 		return err
 	}
 	layout := schema.ParseLayout(s.Format)
+	if !layout.Readable() && c.Decode != nil && (s.kind == state.Keyed || s.kind == state.Changed) {
+		if found, err := c.describedLines(s, key, visit); found || err != nil {
+			return err
+		}
+	}
 	var filter *schema.KeyFilter
 	if key != nil && layout.Readable() {
 		if filter, err = layout.KeyFilter(*key); err != nil {

@@ -14,8 +14,10 @@ import (
 // Checkpoint is a completed checkpoint or a savepoint.
 type Checkpoint struct {
 	*checkpoint.Manifest
-	store checkpoint.Store
-	at    string
+	// Decode reads states that their operators describe; nil leaves them unread.
+	Decode Decoder
+	store  checkpoint.Store
+	at     string
 }
 
 // State is what one operator keeps under one name.
@@ -47,7 +49,7 @@ func Open(path string) (*Checkpoint, error) {
 func OpenIn(store checkpoint.Store, at, path string) (*Checkpoint, error) {
 	m, err := checkpoint.LoadAt(store, at)
 	if !errors.Is(err, checkpoint.ErrNotFound) {
-		return &Checkpoint{m, store, at}, err
+		return &Checkpoint{Manifest: m, store: store, at: at}, err
 	}
 	ids, err := checkpoint.Latest(store, at)
 	if err != nil {
@@ -57,7 +59,7 @@ func OpenIn(store checkpoint.Store, at, path string) (*Checkpoint, error) {
 		return nil, fmt.Errorf("%s: %w: give the directory of a savepoint, a checkpoint or a job", path, checkpoint.ErrNoCheckpoint)
 	}
 	m, err = checkpoint.Load(store, at, ids[0])
-	return &Checkpoint{m, store, checkpoint.Directory(at, ids[0])}, err
+	return &Checkpoint{Manifest: m, store: store, at: checkpoint.Directory(at, ids[0])}, err
 }
 
 // Files calls visit with the snapshot of each subtask of v that has one.

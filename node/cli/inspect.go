@@ -8,10 +8,10 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
-
 	"github.com/weirstream/weir/checkpoint/inspect"
 	"github.com/weirstream/weir/checkpoint/s3"
 	"github.com/weirstream/weir/internal/units"
+	"github.com/weirstream/weir/sql/exec"
 )
 
 // inspectCommand looks into a checkpoint without a cluster.
@@ -37,6 +37,7 @@ func inspectCommand() *cobra.Command {
 				return err
 			}
 			if len(args) > 1 {
+				found.Decode = exec.DecodeState
 				return found.Dump(c.OutOrStdout(), args[1], append(args, "")[2], key())
 			}
 			all, err := found.States()

@@ -282,11 +282,11 @@ func openGroups[V any](ctx *operators.Context, a *aggregator, c coding[V]) (*tab
 }
 
 // snapshotGroups adds a table of openGroups to a snapshot.
-func snapshotGroups[V any](s *state.Snapshot, ctx *operators.Context, a *aggregator, t *table[V]) {
+func snapshotGroups[V any](s *state.Snapshot, ctx *operators.Context, out *Out, a *aggregator, t *table[V]) {
 	if t.Rows.Len() > 0 || ctx.Cold != nil { // Len does not count what is on disk
 		s.AddBytes(ctx.Section(namesState, state.Broadcast, namesFormat), a.appendNames(nil))
 	}
-	t.snapshot(s, ctx)
+	t.snapshot(s, ctx, out)
 }
 
 // appendNames writes what appendParts writes, by name.

@@ -136,7 +136,12 @@ func (g *group) Open(ctx *operators.Context) error {
 
 // restore makes the table, with what was kept of its groups.
 func (g *group) restore() (err error) {
-	g.table, err = openGroups(g.ctx, &g.aggs, coding[grouped]{
+	g.table, err = openGroups(g.ctx, &g.aggs, g.coding())
+	return err
+}
+
+func (g *group) coding() coding[grouped] {
+	return coding[grouped]{
 		name: "group2:" + g.key.fingerprint(),
 		append: func(buf []byte, v *grouped) []byte {
 			return g.aggs.appendParts(appendInt(appendInt(buf, v.head().n), int64(v.head().seen)), v.memo)
@@ -146,8 +151,7 @@ func (g *group) restore() (err error) {
 			v.memo = g.aggs.readParts(d)
 			v.head().n, v.head().seen = n, seen
 		},
-	})
-	return err
+	}
 }
 
 // dueAt is when a window with this end is emitted.
@@ -393,7 +397,7 @@ func (g *group) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (g *group) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	snapshotGroups(s, g.ctx, &g.aggs, g.table)
+	snapshotGroups(s, g.ctx, &g.out, &g.aggs, g.table)
 	return nil
 }
 

@@ -128,17 +128,10 @@ func (j *join) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // Open implements operators.Operator.
 func (j *join) Open(ctx *operators.Context) (err error) {
 	j.ctx, j.wm, j.dues = ctx, ctx.RestoredWatermark, newAgenda(ctx)
-	kind, left, right := j.spec.Kind, &j.side[0], &j.side[1]
-	left.Side, right.Side, right.first = &j.spec.Left, &j.spec.Right, len(j.spec.Left.Types)
-	left.outer, right.outer = kind == LeftOuter || kind == FullOuter, kind == RightOuter || kind == FullOuter
-	left.counts, right.counts = left.outer || kind >= Semi, right.outer
+	j.laySides()
+	left, right := &j.side[0], &j.side[1]
 	for s := range j.side {
-		side, own := &j.side[s], timeWord+1
-		if side.counts {
-			own = matchesWord + 1
-		}
-		side.rows = newLayout(FormOf(side.Types...), own)
-		side.key, side.nulls = pick(side.rows.form, side.Keys), side.rows.nullRow()
+		side := &j.side[s]
 		if j.spec.Interval {
 			side.unit = MillisUnit(side.Types[side.Rowtime])
 		}
@@ -146,15 +139,7 @@ func (j *join) Open(ctx *operators.Context) (err error) {
 		j.in[s].Record = func(b *column.Batch, _ flow.Time) { j.batch(s, b) }
 	}
 	j.openOutputs()
-	j.table, err = openTable(ctx, "join", coding[joined]{
-		name: "join2:" + kind.String() + ":" + left.rows.form.fingerprint() + ":" + right.rows.form.fingerprint(),
-		append: func(buf []byte, v *joined) []byte {
-			return appendInt(right.rows.append(left.rows.append(buf, &v.sides[0]), &v.sides[1]), int64(v.due))
-		},
-		read: func(d *decoder, v *joined) {
-			*v = joined{[2]rowList{left.rows.read(d), right.rows.read(d)}, flow.Time(d.int())}
-		},
-	})
+	j.table, err = openTable(ctx, "join", j.coding())
 	if err != nil {
 		return err
 	}
@@ -166,6 +151,35 @@ func (j *join) Open(ctx *operators.Context) (err error) {
 	right.ttl.arm()
 	j.wake()
 	return nil
+}
+
+// laySides works out how the rows of both sides are kept.
+func (j *join) laySides() {
+	kind, left, right := j.spec.Kind, &j.side[0], &j.side[1]
+	left.Side, right.Side, right.first = &j.spec.Left, &j.spec.Right, len(j.spec.Left.Types)
+	left.outer, right.outer = kind == LeftOuter || kind == FullOuter, kind == RightOuter || kind == FullOuter
+	left.counts, right.counts = left.outer || kind >= Semi, right.outer
+	for s := range j.side {
+		side, own := &j.side[s], timeWord+1
+		if side.counts {
+			own = matchesWord + 1
+		}
+		side.rows = newLayout(FormOf(side.Types...), own)
+		side.key, side.nulls = pick(side.rows.form, side.Keys), side.rows.nullRow()
+	}
+}
+
+func (j *join) coding() coding[joined] {
+	kind, left, right := j.spec.Kind, &j.side[0], &j.side[1]
+	return coding[joined]{
+		name: "join2:" + kind.String() + ":" + left.rows.form.fingerprint() + ":" + right.rows.form.fingerprint(),
+		append: func(buf []byte, v *joined) []byte {
+			return appendInt(right.rows.append(left.rows.append(buf, &v.sides[0]), &v.sides[1]), int64(v.due))
+		},
+		read: func(d *decoder, v *joined) {
+			*v = joined{[2]rowList{left.rows.read(d), right.rows.read(d)}, flow.Time(d.int())}
+		},
+	}
 }
 
 // openOutputs makes emit and pairs. An inner join counts no matches, so its condition is a filter over all that it emits.
@@ -477,7 +491,7 @@ func (j *join) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (j *join) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	j.table.snapshot(s, j.ctx)
+	j.table.snapshot(s, j.ctx, &j.out)
 	return nil
 }
 

@@ -46,11 +46,7 @@ func (o *normalize) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
 	next := o.out.Next()
 	o.emit = NewBuilder(o.spec.Types, func(b *column.Batch) { next(b, flow.MinTime) })
-	o.table, err = openTable(ctx, "rows", coding[lastRow]{
-		name:   "last1:" + o.out.Form.fingerprint(),
-		append: func(buf []byte, v *lastRow) []byte { return appendInt(appendText(buf, v.row), int64(v.seen)) },
-		read:   func(d *decoder, v *lastRow) { *v = lastRow{d.text(), flow.Time(d.int())} },
-	})
+	o.table, err = openTable(ctx, "rows", o.coding())
 	if err != nil {
 		return err
 	}
@@ -102,6 +98,14 @@ func (o *normalize) Open(ctx *operators.Context) (err error) {
 	return nil
 }
 
+func (o *normalize) coding() coding[lastRow] {
+	return coding[lastRow]{
+		name:   "last1:" + o.out.Form.fingerprint(),
+		append: func(buf []byte, v *lastRow) []byte { return appendInt(appendText(buf, v.row), int64(v.seen)) },
+		read:   func(d *decoder, v *lastRow) { *v = lastRow{d.text(), flow.Time(d.int())} },
+	}
+}
+
 // Watermark implements operators.Operator.
 func (o *normalize) Watermark(flow.Watermark) bool { return true }
 
@@ -121,7 +125,7 @@ func (o *normalize) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *normalize) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx)
+	o.table.snapshot(s, o.ctx, &o.out)
 	return nil
 }
 

@@ -108,7 +108,30 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 	}
 	next := o.out.Next()
 	o.emit = NewBuilder(o.result(), func(b *column.Batch) { next(b, flow.MinTime) })
-	o.table, err = openTable(ctx, "partitions", coding[partition]{
+	o.table, err = openTable(ctx, "partitions", o.coding())
+	if err != nil {
+		return err
+	}
+	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
+	o.ttl.open(ctx, o.spec.TTL)
+	err = o.table.openIndexes(ctx, nil, func(key string, v *partition) {
+		o.ttl.touch(key, v.seen)
+		if o.spec.Time == ByWatermark {
+			for _, r := range v.waiting {
+				o.register(key, r.row)
+			}
+		}
+	}, o.ttl.keys, timerIndex(o.dues).when(o.spec.Time == ByWatermark))
+	if err != nil {
+		return err
+	}
+	o.ttl.arm()
+	o.in.Record = o.batch
+	return nil
+}
+
+func (o *over) coding() coding[partition] {
+	return coding[partition]{
 		name: "over2:" + o.rows.fingerprint() + o.aggs.fingerprint(),
 		append: func(buf []byte, v *partition) []byte {
 			buf = appendRanked(appendRanked(appendInt(buf, int64(v.seen)), v.waiting), v.frame)
@@ -136,26 +159,7 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 				v.accs = o.aggs.read(d)
 			}
 		},
-	})
-	if err != nil {
-		return err
 	}
-	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
-	o.ttl.open(ctx, o.spec.TTL)
-	err = o.table.openIndexes(ctx, nil, func(key string, v *partition) {
-		o.ttl.touch(key, v.seen)
-		if o.spec.Time == ByWatermark {
-			for _, r := range v.waiting {
-				o.register(key, r.row)
-			}
-		}
-	}, o.ttl.keys, timerIndex(o.dues).when(o.spec.Time == ByWatermark))
-	if err != nil {
-		return err
-	}
-	o.ttl.arm()
-	o.in.Record = o.batch
-	return nil
 }
 
 func (o *over) timeOf(row string) flow.Time {
@@ -433,7 +437,7 @@ func (o *over) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *over) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx)
+	o.table.snapshot(s, o.ctx, &o.out)
 	return nil
 }
 

@@ -82,7 +82,21 @@ func (o *panes) Open(ctx *operators.Context) (err error) {
 		o.fired = flow.MinTime
 	}
 	o.finals = newFinals(o.key, &o.aggs, &o.out)
-	o.table, err = openGroups(ctx, &o.aggs, coding[keyPanes]{
+	o.table, err = openGroups(ctx, &o.aggs, o.coding())
+	if err != nil {
+		return err
+	}
+	err = o.table.openIndexes(ctx, o.window.last(0), func(key string, v *keyPanes) { o.dues.add(o.window.last(v.next), key) }, o.dues)
+	if err != nil {
+		return err
+	}
+	o.wake()
+	o.in.Record = o.batch
+	return nil
+}
+
+func (o *panes) coding() coding[keyPanes] {
+	return coding[keyPanes]{
 		name: "panes1:" + o.key.fingerprint(),
 		append: func(buf []byte, v *keyPanes) []byte {
 			buf = appendInt(appendInt(buf, v.next), int64(len(v.all)))
@@ -97,17 +111,7 @@ func (o *panes) Open(ctx *operators.Context) (err error) {
 				v.all = append(v.all, pane{d.int(), d.int(), o.aggs.readParts(d)})
 			}
 		},
-	})
-	if err != nil {
-		return err
 	}
-	err = o.table.openIndexes(ctx, o.window.last(0), func(key string, v *keyPanes) { o.dues.add(o.window.last(v.next), key) }, o.dues)
-	if err != nil {
-		return err
-	}
-	o.wake()
-	o.in.Record = o.batch
-	return nil
 }
 
 func (o *panes) byClock() bool { return o.window.Rowtime < 0 }
@@ -321,7 +325,7 @@ func (o *panes) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *panes) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	snapshotGroups(s, o.ctx, &o.aggs, o.table)
+	snapshotGroups(s, o.ctx, &o.out, &o.aggs, o.table)
 	return nil
 }
 

@@ -26,8 +26,9 @@ func (r *Route) hash(buf []byte, b *column.Batch, i int) (uint64, []byte) {
 // Out is an output for batches. An exchange behind it copies the rows that count, and spreads them one by one.
 type Out struct {
 	operators.Output[column.Batch]
-	Form Form
-	held [2]heldRows // of each input
+	Form        Form
+	held        [2]heldRows // of each input
+	description []byte      // of the operator's state: see Describe
 }
 
 // emitter returns the function that emits a batch. It is for Open.

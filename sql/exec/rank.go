@@ -377,7 +377,7 @@ func (r *rank) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (r *rank) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	r.table.snapshot(s, r.ctx)
+	r.table.snapshot(s, r.ctx, &r.out)
 	return nil
 }
 

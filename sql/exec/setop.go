@@ -79,13 +79,7 @@ func (o *setop) Open(ctx *operators.Context) (err error) {
 	o.ctx, o.all = ctx, upTo(len(o.spec.Types))
 	next := o.out.Next()
 	o.emit = NewBuilder(o.spec.Types, func(b *column.Batch) { next(b, flow.MinTime) })
-	o.table, err = openTable(ctx, "rows", coding[setCounts]{
-		name: "set1:" + o.out.Form.fingerprint(),
-		append: func(buf []byte, v *setCounts) []byte {
-			return appendInt(appendInt(appendInt(buf, v.n[0]), v.n[1]), int64(v.seen))
-		},
-		read: func(d *decoder, v *setCounts) { *v = setCounts{[2]int64{d.int(), d.int()}, flow.Time(d.int())} },
-	})
+	o.table, err = openTable(ctx, "rows", o.coding())
 	if err != nil {
 		return err
 	}
@@ -99,6 +93,16 @@ func (o *setop) Open(ctx *operators.Context) (err error) {
 		o.in[s].Record = func(b *column.Batch, _ flow.Time) { o.batch(s, b) }
 	}
 	return nil
+}
+
+func (o *setop) coding() coding[setCounts] {
+	return coding[setCounts]{
+		name: "set1:" + o.out.Form.fingerprint(),
+		append: func(buf []byte, v *setCounts) []byte {
+			return appendInt(appendInt(appendInt(buf, v.n[0]), v.n[1]), int64(v.seen))
+		},
+		read: func(d *decoder, v *setCounts) { *v = setCounts{[2]int64{d.int(), d.int()}, flow.Time(d.int())} },
+	}
 }
 
 func (o *setop) batch(s int, b *column.Batch) {
@@ -151,7 +155,7 @@ func (o *setop) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *setop) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx)
+	o.table.snapshot(s, o.ctx, &o.out)
 	return nil
 }
 

@@ -262,3 +262,21 @@ func (l *layout) read(d *decoder) (s rowList) {
 	}
 	return s
 }
+
+// columnsOf is a stored row as columns, which share its memory.
+func (l *layout) columnsOf(row storedRow) []column.Column {
+	columns := make([]column.Column, len(l.form))
+	for k, p := range l.form {
+		switch c := &columns[k]; {
+		case l.null(row, k):
+			c.SetNull(0)
+		case p == types.Texts:
+			c.Texts = unsafe.Slice(row.text(l.at[k]), 1)
+		case p == types.Floats:
+			c.Floats = unsafe.Slice((*float64)(unsafe.Pointer(row.word(l.at[k]))), 1)
+		default:
+			c.Ints = unsafe.Slice(row.word(l.at[k]), 1)
+		}
+	}
+	return columns
+}

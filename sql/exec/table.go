@@ -109,7 +109,11 @@ func (t *table[V]) each(visit func(key string, v *V)) {
 	}
 }
 
-func (t *table[V]) snapshot(s *state.Snapshot, ctx *operators.Context) {
+// snapshot adds the table to a snapshot, with the description that the operator's output was given.
+func (t *table[V]) snapshot(s *state.Snapshot, ctx *operators.Context, out *Out) {
+	if out.description != nil && (t.Rows.Len() > 0 || ctx.Cold != nil) {
+		s.AddBytes(ctx.Section(descriptionState, state.Task, descriptionFormat), out.description)
+	}
 	t.Rows.Snapshot(s, ctx.Section(t.name, state.Keyed, ""))
 	t.snapshotIndexes(s, ctx)
 }

@@ -99,11 +99,7 @@ func (o *temporal) Open(ctx *operators.Context) (err error) {
 		o.test = o.spec.Condition(newRuntime(ctx.Clock))
 		o.pair = NewBuilder(both, func(b *column.Batch) { o.pass = len(o.test(b, rowsOf(b))) > 0 })
 	}
-	o.table, err = openTable(ctx, "versions", coding[versions]{
-		name:   "temporal1:" + o.rows[0].fingerprint() + ":" + o.rows[1].fingerprint(),
-		append: func(buf []byte, v *versions) []byte { return appendVersions(appendVersions(buf, v.waiting), v.known) },
-		read:   func(d *decoder, v *versions) { v.waiting = readVersions(d); v.known = readVersions(d) },
-	})
+	o.table, err = openTable(ctx, "versions", o.coding())
 	if err != nil {
 		return err
 	}
@@ -118,6 +114,14 @@ func (o *temporal) Open(ctx *operators.Context) (err error) {
 	}
 	o.in[0].Record, o.in[1].Record = o.left, o.right
 	return nil
+}
+
+func (o *temporal) coding() coding[versions] {
+	return coding[versions]{
+		name:   "temporal1:" + o.rows[0].fingerprint() + ":" + o.rows[1].fingerprint(),
+		append: func(buf []byte, v *versions) []byte { return appendVersions(appendVersions(buf, v.waiting), v.known) },
+		read:   func(d *decoder, v *versions) { v.waiting = readVersions(d); v.known = readVersions(d) },
+	}
 }
 
 func (o *temporal) due(key string, t flow.Time) {
@@ -251,7 +255,7 @@ func (o *temporal) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *temporal) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx)
+	o.table.snapshot(s, o.ctx, &o.out)
 	return nil
 }
 

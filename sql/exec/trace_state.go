@@ -50,19 +50,7 @@ func rowText(columns []column.Column, ts []types.Type) string {
 // shown is a list of stored rows for a trace.
 func (l *layout) shown(s *rowList, ts []types.Type) any {
 	return operators.ListState(s.len(), func(i int) string {
-		row, columns := l.row(s, i), make([]column.Column, len(ts))
-		for k, p := range l.form {
-			switch c := &columns[k]; {
-			case l.null(row, k):
-			case p == types.Texts:
-				c.Texts = unsafe.Slice(row.text(l.at[k]), 1)
-			case p == types.Floats:
-				c.Floats = unsafe.Slice((*float64)(unsafe.Pointer(row.word(l.at[k]))), 1)
-			default:
-				c.Ints = unsafe.Slice(row.word(l.at[k]), 1)
-			}
-		}
-		return rowText(columns, ts)
+		return rowText(l.columnsOf(l.row(s, i)), ts)
 	})
 }
 

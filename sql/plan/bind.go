@@ -226,11 +226,10 @@ func (p *planner) evaluate(b bound, one *column.Batch, e ast.Expr) (c *column.Co
 
 // called is a call of an aggregate function, with its arguments as columns.
 type called struct {
-	spec     exec.Aggregate
-	field    Field
-	text     string
-	name     string
-	distinct bool
+	spec  exec.Aggregate
+	field Field
+	text  string
+	call  aggregate.Call
 }
 
 // isAggregate says whether a call is one of an aggregate function.
@@ -288,7 +287,7 @@ func (p *planner) aggregate(n *Node, s *scope, c *ast.Call, rows rowsOf) (*Node,
 			return n, out, err
 		}
 	}
-	out.name, out.distinct = call.Name, call.Distinct
+	out.call = call
 	out.text = call.Name + "(" + strings.Join(names, ", ") + ")"
 	out.spec.Func, out.spec.Type, out.spec.Name = f, f.Result, anyTime.Replace(partName(call, of)+filter)
 	out.field = Field{Name: "$" + call.Name, Type: f.Result, of: out.spec.Name}

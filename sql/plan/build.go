@@ -57,7 +57,7 @@ func (b *builder) add(n *Node) []int {
 	}
 	step := b.graph.AddNode(&jobgraph.Node{
 		Kind: kindOf(n), Name: b.unique(b.names, nameOf(n), " "), UID: uid,
-		New: n.make, Source: n.source, Check: func() error { return nil }, Format: b.format(n), Place: n.place, Text: rowsText(n),
+		New: n.described(), Source: n.source, Check: func() error { return nil }, Format: b.format(n), Place: n.place, Text: rowsText(n),
 		NoChainBefore: n.Kind == kindDelay, CleanUp: n.cleanUp,
 	})
 	if n.single {

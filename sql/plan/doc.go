@@ -1,5 +1,5 @@
 // Package plan turns queries into jobs: names and types are resolved, each step is known to insert only or to change its rows,
 // and package exec's operators are joined to a graph.
 //
-// Read catalog.go first: it is what the planner asks of tables.
+// Read catalog.go first: it is what the planner asks of tables. demand.go says what goes down to them.
 package plan

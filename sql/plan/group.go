@@ -342,7 +342,7 @@ func (p *planner) expand(r rel, g *grouping, exprs []any) (*Node, []ast.Expr) {
 
 // groupNode begins a step that has the keys, then the aggregates.
 func groupNode(kind string, in *Node, keys []int, calls []called) (n *Node, aggregates []exec.Aggregate) {
-	n = &Node{Kind: kind, Inputs: []*Node{in}, same: fmt.Sprint(keys), hashed: [][]int{upTo(len(keys))}}
+	n = &Node{Kind: kind, Inputs: []*Node{in}, calls: calls, same: fmt.Sprint(keys), hashed: [][]int{upTo(len(keys))}}
 	for _, k := range keys {
 		n.Columns = append(n.Columns, in.Columns[k])
 	}

@@ -42,6 +42,7 @@ type Node struct {
 	meaning string
 	parts   []string
 	how     string
+	calls   []called // of a step with aggregates
 	// place is where a sink writes to that no other job should write to.
 	place string
 	// cleanUp is that of a sink.

@@ -216,7 +216,7 @@ func (p *planner) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	in := r.node
 	spec := exec.OverSpec{Types: in.types(), Partition: partition, By: by, Rows: f.rows, Preceding: f.preceding, Span: f.span, Reverse: f.reverse}
 	n := &Node{
-		Kind: "OverAggregate", Inputs: []*Node{in}, Columns: slices.Clone(in.Columns), windows: in.windows,
+		Kind: "OverAggregate", Inputs: []*Node{in}, Columns: slices.Clone(in.Columns), windows: in.windows, calls: specs,
 		meaning: "rows of " + strings.Join(in.tables(), ", ") + " over " + keyNames(in, partition),
 		Text:    rankText(in, partition, by, 0, 1<<62),
 	}
@@ -261,7 +261,7 @@ func (p *planner) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 func (p *planner) numbering(r rel, c *ast.Call, by []exec.Order) (*Node, called, error) {
 	n, name := r.node, strings.ToUpper(c.Name.Last())
 	a := called{text: name + "()", field: Field{Name: "$" + name, Type: types.Type{Kind: types.BigInt, NotNull: true}}, spec: exec.Aggregate{Filter: -1}}
-	a.spec.Type = a.field.Type
+	a.spec.Type, a.call.Name = a.field.Type, name
 	switch name {
 	case "ROW_NUMBER":
 		a.spec.New = exec.NewRowNumber

@@ -15,7 +15,7 @@ import (
 
 // byPanes says whether a call's result for a window is made of its panes.
 func (c *called) byPanes(w *exec.WindowSpec) bool {
-	switch _, own := aggregate.Params(c.name); {
+	switch _, own := aggregate.Params(c.call.Name); {
 	case w.Kind == exec.Tumble: // nothing is merged
 		return true
 	case own: // an aggregate in Go cannot be merged
@@ -23,7 +23,7 @@ func (c *called) byPanes(w *exec.WindowSpec) bool {
 	case w.Kind == exec.Session || w.Rowtime < 0:
 		return true
 	}
-	return !c.distinct && slices.Contains([]string{"COUNT", "SUM", "AVG", "MIN", "MAX"}, c.name) // others grow with their rows
+	return !c.call.Distinct && slices.Contains([]string{"COUNT", "SUM", "AVG", "MIN", "MAX"}, c.call.Name) // others grow with their rows
 }
 
 // uses are the columns that an expression reads.
