@@ -58,9 +58,14 @@ bin/registry: testservers/registry/pom.xml
 	mvn -q -B -f $< dependency:unpack-dependencies -DoutputDirectory=$(CURDIR)/$@ -Dmdep.overWriteReleases -DmarkersDirectory=$(CURDIR)/$@
 	touch $@
 
-test-services: bin/registry ## connectors against Apicurio's schema registry, with Confluent's client from PyPI. Needs Maven and Java 17
+bin/opensearch: testservers/opensearch/pom.xml testservers/opensearch/Node.java
+	mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(CURDIR)/$@
+	cp testservers/opensearch/Node.java $@ && touch $@
+
+test-services: bin/registry bin/opensearch ## connectors against OpenSearch, and Apicurio's schema registry, with Confluent's client from PyPI. Needs Maven and Java 17
 	python3 -m venv bin/python && bin/python/bin/pip install -q 'confluent-kafka[avro]'
 	WEIR_TEST_PYTHON=$(CURDIR)/bin/python/bin/python WEIR_TEST_REGISTRY_JARS=$(CURDIR)/bin/registry go test -count=1 ./connectors/format/avro -run Real
+	WEIR_TEST_OPENSEARCH_JARS=$(CURDIR)/bin/opensearch go test -count=1 ./connectors/elasticsearch ./sql/table -run Real
 
 bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"
 	go run ./bench/connectors $(BENCHARGS)

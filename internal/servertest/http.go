@@ -1,6 +1,7 @@
 package servertest
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -27,4 +28,42 @@ func Registry(t testing.TB) (s *Server, url string) {
 	s.ready = func() bool { return answers(url + "/subjects") }
 	s.Start()
 	return s, url
+}
+
+// Search is a node of OpenSearch.
+type Search struct{ *Server }
+
+// OpenSearch starts one.
+func OpenSearch(t testing.TB) Search {
+	t.Helper()
+	s, jars, port := newServer(t, "WEIR_TEST_OPENSEARCH_JARS", "test-services")
+	s.args = java("-cp", filepath.Join(jars, "*"), filepath.Join(jars, "Node.java"), s.dir, fmt.Sprint(port), fmt.Sprint(port+1))
+	s.ready = func() bool { return answers("http://" + s.Address + "/_cluster/health?wait_for_status=yellow") }
+	s.Start()
+	return Search{s}
+}
+
+// Document is one of an index.
+type Document struct {
+	ID     string          `json:"_id"`
+	Source json.RawMessage `json:"_source"`
+}
+
+// Documents are the first hundred of an index, by their ids.
+func (s Search) Documents(index string) []Document {
+	s.t.Helper()
+	at := "http://" + s.Address + "/" + index
+	if !answers(at + "/_refresh") {
+		return nil
+	}
+	resp, err := http.Get(at + "/_search?size=100&sort=_id")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	var found struct{ Hits struct{ Hits []Document } }
+	if err := json.NewDecoder(resp.Body).Decode(&found); err != nil {
+		s.t.Fatal(err)
+	}
+	return found.Hits.Hits
 }

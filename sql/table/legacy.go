@@ -14,7 +14,7 @@ var legacyKeys = map[string]string{
 	"connector.startup-mode": "scan.startup.mode", "connector.specific-offsets": "scan.startup.specific-offsets",
 	"connector.startup-timestamp-millis": "scan.startup.timestamp-millis", "connector.sink-partitioner": "sink.partitioner",
 	"connector.write.flush.max-rows": "sink.buffer-flush.max-rows", "connector.write.flush.interval": "sink.buffer-flush.interval",
-	"connector.write.max-retries": "sink.max-retries",
+	"connector.write.max-retries": "sink.max-retries", "connector.key-delimiter": "document-id.key-delimiter", "connector.flush-on-checkpoint": "",
 
 	"connector.version": "", "connector.property-version": "", "format.property-version": "", "format.derive-schema": "",
 	"format.json-schema": "", "format.line-delimiter": "", "update-mode": "", "connector.properties.zookeeper.connect": "",
@@ -40,9 +40,14 @@ func modernized(old map[string]string) map[string]string {
 		case strings.HasPrefix(key, "format.fields."): // the columns once more
 		case strings.HasPrefix(key, "format."):
 			now[old["format.type"]+strings.TrimPrefix(key, "format")] = value
+		case strings.HasPrefix(key, "connector.bulk-flush."):
+			now["sink"+strings.TrimPrefix(key, "connector")] = value
 		default:
 			now[strings.TrimPrefix(strings.Replace(key, "connector.read.", "scan.", 1), "connector.")] = value
 		}
+	}
+	if now["connector"] == "elasticsearch" {
+		now["connector"] += "-" + old["connector.version"]
 	}
 	delete(now, "")
 	return now

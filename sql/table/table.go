@@ -34,11 +34,6 @@ var makers = map[string]func(t *Table) (plan.Connector, error){}
 
 func register(name string, f func(t *Table) (plan.Connector, error)) { makers[name] = f }
 
-// elsewhere are connectors that Weir has not, and what to take instead.
-var elsewhere = map[string]string{
-	"elasticsearch-6": "elasticsearch-7", "hbase-1.4": "", "hbase-2.2": "", "hive": "", "pulsar": "", "iceberg": "", "paimon": "", "hudi": "", "fluss": "",
-}
-
 // New makes the connector of a table.
 func New(path []string, def *ast.CreateTable, env Env) (plan.Connector, error) {
 	o := newOptions(def.Options)
@@ -52,11 +47,7 @@ func New(path []string, def *ast.CreateTable, env Env) (plan.Connector, error) {
 	o.connector = name
 	f := makers[name]
 	if f == nil {
-		near := ""
-		if instead, ok := elsewhere[name]; ok && instead != "" {
-			near = "; take '" + instead + "'"
-		}
-		return nil, fmt.Errorf("there is no connector '%s'%s; there are %s", name, near, strings.Join(Connectors(), ", "))
+		return nil, fmt.Errorf("there is no connector '%s'; there are %s", name, strings.Join(Connectors(), ", "))
 	}
 	if env.Out == nil {
 		env.Out = os.Stdout

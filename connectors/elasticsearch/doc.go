@@ -1,0 +1,10 @@
+// Package elasticsearch writes documents to Elasticsearch and OpenSearch, by their bulk API.
+//
+// Read in this order: sink.go (what is written, and when), bulk.go (a request and its answer).
+//
+// Who runs it: subtasks call the writers, and wait for each request. There are no goroutines but those of net/http.
+//
+//	I1  A checkpoint completes only when the server has taken all documents before its barrier: the sink is at least once.
+//	I2  Actions on one id take effect in their order, also when some are sent again. So documents with ids end up the same, whatever is
+//	    written twice.
+package elasticsearch

@@ -1,0 +1,186 @@
+package elasticsearch
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/flow"
+)
+
+// Defaults of Cluster and Batching. The sizes are Flink's.
+const (
+	DefaultGiveUp     = time.Minute
+	DefaultMaxActions = 1000
+	DefaultMaxBytes   = 2 << 20
+)
+
+// Cluster is how the servers are reached.
+type Cluster struct {
+	// Hosts are URLs such as http://127.0.0.1:9200. A writer takes the next one when a request fails.
+	Hosts []string
+	// User and Password are for basic authentication. APIKey is the encoded key of Elasticsearch.
+	User, Password, APIKey string
+	// Client is for TLS and proxies; http.DefaultClient without it.
+	Client *http.Client
+	// GiveUp is for how long servers may be away or overloaded before the job fails; DefaultGiveUp for 0.
+	GiveUp time.Duration
+}
+
+// String leaves the secrets out.
+func (c Cluster) String() string { return fmt.Sprintf("%d hosts as %q", len(c.Hosts), c.User) }
+
+// GoString leaves the secrets out.
+func (c Cluster) GoString() string { return c.String() }
+
+// Batching says when a request is sent. One is sent at each checkpoint, too.
+type Batching struct {
+	// MaxActions and MaxBytes fill a request; 0 takes the default.
+	MaxActions, MaxBytes int
+	// Interval is how long a document waits for others while the subtask is idle.
+	Interval time.Duration
+}
+
+// Op is what an action does to its document.
+type Op uint8
+
+// The operations. All but Index and Create need an ID.
+const (
+	Index  Op = iota // adds the document, or replaces the one of its ID
+	Upsert           // sets the document's fields, and leaves other fields as they are
+	Delete           // deletes it, if it is there
+	Create           // adds it, unless its ID is there; data streams take nothing else
+)
+
+// Action says what is done with a record.
+type Action struct {
+	Op    Op     `json:"-"`
+	Index string `json:"_index"`
+	// ID is chosen by the server if it is empty. Such a document may be there twice after a failure.
+	ID string `json:"_id,omitempty"`
+	// Type is the mapping type, for Elasticsearch 6.
+	Type string `json:"_type,omitempty"`
+}
+
+// SinkConfig says what a sink writes.
+type SinkConfig[T any] struct {
+	Cluster Cluster
+	// Index gets the documents, unless Action names another one.
+	Index string
+	// Action changes a, which has Index already; nil leaves it so. Records of one ID must come to one subtask. Several subtasks call it
+	// at a time.
+	Action func(v *T, a *Action)
+	// Format makes a document, which is a JSON object; format.JSON without it.
+	Format   format.Format[T]
+	Batching Batching
+	// SkipRefused logs a document that the server refuses, as for its mapping, and goes on. Without it the job fails for good.
+	SkipRefused bool
+}
+
+// Sink writes documents, at least once.
+func Sink[T any](c SinkConfig[T]) connectors.Sink[T] {
+	if c.Format == nil {
+		c.Format = format.JSON[T]()
+	}
+	c.Batching.MaxActions, c.Batching.MaxBytes = cmp.Or(c.Batching.MaxActions, DefaultMaxActions), cmp.Or(c.Batching.MaxBytes, DefaultMaxBytes)
+	c.Cluster.GiveUp, c.Cluster.Client = cmp.Or(c.Cluster.GiveUp, DefaultGiveUp), cmp.Or(c.Cluster.Client, http.DefaultClient)
+	return &sink[T]{c}
+}
+
+type sink[T any] struct{ SinkConfig[T] }
+
+func (s *sink[T]) Check() error {
+	switch b := s.Batching; {
+	case len(s.Cluster.Hosts) == 0:
+		return errors.New("elasticsearch: no Hosts were given: at least one URL, such as http://127.0.0.1:9200")
+	case s.Index == "" && s.Action == nil:
+		return errors.New("elasticsearch: neither Index nor Action says where documents go")
+	case b.MaxActions < 0 || b.MaxBytes < 0 || b.Interval < 0 || s.Cluster.GiveUp < 0:
+		return errors.New("elasticsearch: GiveUp and the numbers of Batching must not be negative")
+	}
+	for i, host := range s.Cluster.Hosts {
+		if u, err := url.Parse(host); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return fmt.Errorf("elasticsearch: host %d is not written as http://HOST:9200", i+1) // it may have a password
+		}
+	}
+	return s.Format.Check()
+}
+
+func (s *sink[T]) Committer(connectors.WriterContext) (connectors.Committer, error) { return nil, nil }
+
+func (s *sink[T]) Writer(ctx connectors.WriterContext, _ [][]byte) (connectors.Writer[T], error) {
+	if err := s.Check(); err != nil {
+		return nil, err
+	}
+	encode, err := s.Format.Encoder()
+	w := &writer[T]{config: &s.SinkConfig, ctx: ctx, encode: encode, bulk: bulk{cluster: &s.Cluster, host: ctx.Subtask, refused: connectors.Permanent}}
+	if s.SkipRefused {
+		w.bulk.refused = w.skip
+	}
+	return w, err
+}
+
+type writer[T any] struct {
+	config   *SinkConfig[T]
+	ctx      connectors.WriterContext
+	encode   format.Encoder[T]
+	bulk     bulk
+	document []byte
+	since    flow.Time // of the oldest action that waits
+	skipped  int64
+}
+
+// skip logs the 1st, 2nd, 4th, 8th … refused document.
+func (w *writer[T]) skip(why error) error {
+	if w.skipped++; w.skipped&(w.skipped-1) == 0 && w.ctx.Log != nil {
+		w.ctx.Log.Warn("refused documents are left out", "count", w.skipped, "last", why)
+	}
+	return nil
+}
+
+func (w *writer[T]) Write(v *T, _ flow.Time) (err error) {
+	a := Action{Index: w.config.Index}
+	if w.config.Action != nil {
+		w.config.Action(v, &a)
+	}
+	if len(w.bulk.items) == 0 {
+		w.since = w.ctx.Clock.Now()
+	}
+	if a.Op != Delete {
+		w.document, err = w.encode(w.document[:0], v)
+	}
+	if err == nil {
+		err = w.bulk.add(a, w.document)
+	}
+	if err != nil {
+		return w.bulk.refused(fmt.Errorf("elasticsearch: a record cannot be made a document: %w", err))
+	}
+	if b := &w.config.Batching; len(w.bulk.items) >= b.MaxActions || w.bulk.size >= b.MaxBytes {
+		return w.bulk.send()
+	}
+	return nil
+}
+
+// FlushDue implements connectors.Deferrer.
+func (w *writer[T]) FlushDue() flow.Time {
+	if len(w.bulk.items) == 0 {
+		return flow.MaxTime
+	}
+	return w.since.Add(flow.Duration(w.config.Batching.Interval))
+}
+
+func (w *writer[T]) Flush() error {
+	if w.ctx.Clock.Now() < w.FlushDue() {
+		return nil
+	}
+	return w.bulk.send()
+}
+
+func (w *writer[T]) Prepare(flow.CheckpointID, bool) ([][]byte, error) { return nil, w.bulk.send() }
+func (w *writer[T]) Snapshot() ([][]byte, error)                       { return nil, nil }
+func (w *writer[T]) Close() error                                      { return nil }
