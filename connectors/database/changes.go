@@ -8,14 +8,14 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 )
 
-// ChangesConfig says which table of PostgreSQL is followed. The server needs wal_level = logical, and the user the right REPLICATION.
+// ChangesConfig says which table is followed. PostgreSQL needs wal_level = logical, and the user the right REPLICATION. MySQL and MariaDB
+// need log_bin with binlog_format = ROW, and the user REPLICATION SLAVE and REPLICATION CLIENT; they have no Slot and no Publication.
 type ChangesConfig struct {
 	Server Server
 	// Table may have the name of its schema before it.
@@ -36,9 +36,10 @@ type ChangesConfig struct {
 // Change says that the row of a key has new values, or is gone.
 type Change struct {
 	Deleted bool
-	// Values are those of the Columns as PostgreSQL prints them, with times in UTC; nil for NULL. A deleted row may have its key only.
+	// Values are those of the Columns as the server prints them; nil for NULL. Instants are in UTC and end in +00, and bytes are
+	// \x and hex digits. A deleted row may have its key only.
 	Values []*string
-	// Time is that of the commit; 0 for the rows that the table had at the start.
+	// Time is that of the commit, in MySQL that of the statement; 0 for the rows that the table had at the start.
 	Time flow.Time
 }
 
@@ -57,11 +58,9 @@ var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
 
 func (s *changeSource) Check() error {
 	switch {
-	case !strings.HasPrefix(s.Server.URL, "postgres"):
-		return fmt.Errorf("database: changes are read from PostgreSQL only, and not from %v", s.Server)
 	case s.Table == "" || len(s.Key) == 0:
 		return errors.New("database: Table and Key must say whose changes are read")
-	case !slotName.MatchString(s.Slot):
+	case !s.Server.isMySQL() && !slotName.MatchString(s.Slot):
 		return fmt.Errorf("database: the name of a slot has 1 to 63 small letters, digits and underscores, and %q has not", s.Slot)
 	}
 	return s.Server.check()
@@ -76,6 +75,15 @@ type logPosition struct {
 	// Copied says that the table's rows were read. Until then After is the key of the last one.
 	Copied bool     `json:"copied"`
 	After  []string `json:"after,omitempty"`
+
+	// For MySQL, LSN is an offset in a File of the log of one server. Older are the layouts before the newest known one.
+	File     string   `json:"file,omitempty"`
+	ServerID uint32   `json:"server,omitempty"`
+	Layout   layout   `json:"layout,omitempty"`
+	Older    []layout `json:"older,omitempty"`
+	// Hidden counts the columns that only the log has, for some indexes. It is learned from rows until the table is Altered.
+	Hidden  int  `json:"hidden,omitempty"`
+	Altered bool `json:"altered,omitempty"`
 }
 
 func (p logPosition) encode() []byte {

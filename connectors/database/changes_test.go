@@ -24,6 +24,7 @@ type replica struct {
 	open        connectors.SplitReader[database.Change]
 	split       connectors.Split // of the checkpoint
 	rows, saved map[string]string
+	last        database.Change
 }
 
 func newReplica(t *testing.T, c database.ChangesConfig) *replica {
@@ -57,6 +58,7 @@ func (r *replica) until(done func(n int) bool, fails string) {
 	r.t.Helper()
 	for n, end := 0, time.Now().Add(2*time.Minute); done == nil || !done(n); {
 		status, _, err := r.open.Poll(1, func(c *database.Change, _ flow.Time) {
+			r.last = *c
 			if n++; c.Deleted {
 				delete(r.rows, *c.Values[0])
 			} else {

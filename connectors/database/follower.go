@@ -36,10 +36,14 @@ type follower struct {
 
 // run connects again for as long as that brings it further.
 func (f *follower) run(ctx context.Context) (err error) {
+	session := f.session
+	if f.Server.isMySQL() {
+		session = (&binlogFollower{follower: f}).session
+	}
 	for err == nil {
 		err = f.Server.again(ctx, "follow "+f.Table, func(ctx context.Context) error {
 			before := f.at.encode()
-			if err := f.session(ctx); ctx.Err() != nil || !passing(err) || bytes.Equal(before, f.at.encode()) {
+			if err := session(ctx); ctx.Err() != nil || !passing(err) || bytes.Equal(before, f.at.encode()) {
 				return err
 			}
 			return nil
@@ -204,6 +208,14 @@ func (f *follower) copyPage(ctx context.Context) error {
 		text = f.selecting("")
 	}
 	rows, err := f.query(ctx, fmt.Sprintf("%s ORDER BY %s LIMIT %d", text, quoted(f.Key...), pageRows), f.at.After...)
+	if err != nil {
+		return err
+	}
+	return f.handPage(ctx, rows)
+}
+
+// handPage hands on rows of the copy, which ends with a page that is not full.
+func (f *follower) handPage(ctx context.Context, rows [][]*string) (err error) {
 	for i := 0; err == nil && i < len(rows); i++ {
 		f.at.After = f.keyOf(rows[i])
 		err = f.handRow(ctx, rows[i], false)

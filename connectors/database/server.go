@@ -96,12 +96,10 @@ func (s *Server) open() (*sql.DB, dialect, error) {
 		}
 		return db, dialect{}, nil
 	case "mysql", "mariadb":
-		c, err := mysql.ParseDSN("/?" + u.RawQuery)
+		c, err := s.mysqlConfig()
 		if err != nil {
-			return nil, dialect{}, fmt.Errorf("database: the options of %v: %w", s, err)
+			return nil, dialect{}, err
 		}
-		c.User, c.Net, c.Addr, c.DBName, c.ParseTime = u.User.Username(), "tcp", u.Host, strings.TrimPrefix(u.Path, "/"), true
-		c.Passwd, _ = u.User.Password()
 		connector, err := mysql.NewConnector(c)
 		if err != nil {
 			return nil, dialect{}, fmt.Errorf("database: %v: %w", s, err)
@@ -109,6 +107,22 @@ func (s *Server) open() (*sql.DB, dialect, error) {
 		return sql.OpenDB(connector), dialect{mysql: true}, nil
 	}
 	return nil, dialect{}, fmt.Errorf("database: %q is no kind of server; there are postgres and mysql", u.Scheme)
+}
+
+func (s *Server) isMySQL() bool { return !strings.HasPrefix(s.URL, "postgres") }
+
+func (s *Server) mysqlConfig() (*mysql.Config, error) {
+	u, err := url.Parse(s.URL)
+	if err != nil {
+		return nil, errors.New("database: the server's URL is not mysql://USER:PASSWORD@HOST:PORT/DATABASE")
+	}
+	c, err := mysql.ParseDSN("tcp(" + u.Host + ")/?" + u.RawQuery) // TLS takes the server's name from there
+	if err != nil {
+		return nil, fmt.Errorf("database: the options of %v: %w", s, err)
+	}
+	c.User, c.DBName, c.ParseTime = u.User.Username(), strings.TrimPrefix(u.Path, "/"), true
+	c.Passwd, _ = u.User.Password()
+	return c, nil
 }
 
 func (s *Server) check() error {

@@ -92,16 +92,23 @@ func postgres(t *testing.T) *server {
 	return s
 }
 
-func mariadb(t *testing.T) *server {
+// mariadb starts MariaDB with more options. If WEIR_TEST_MYSQLD names the server of MySQL, it starts that.
+func mariadb(t *testing.T, options ...string) *server {
 	dir, who := owner(t, "mysql")
 	port := strconv.Itoa(23950 + rand.N(50))
 	init := exec.Command("mariadb-install-db", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db", "--no-defaults")
+	binary := "/usr/sbin/mariadbd"
+	if mysqld := os.Getenv("WEIR_TEST_MYSQLD"); mysqld != "" {
+		binary, options = mysqld, append(options, "--loose-mysqlx=OFF")
+		init = exec.Command(binary, "--no-defaults", "--initialize-insecure", "--datadir="+dir+"/data")
+	}
 	init.SysProcAttr, init.Dir = who, dir
 	if out, err := init.CombinedOutput(); err != nil {
 		t.Fatalf("mariadb-install-db: %v\n%s", err, out)
 	}
 	s := &server{t: t, name: "mysql", config: database.Server{URL: "mysql://root@127.0.0.1:" + port + "/mysql"}, command: func() *exec.Cmd {
-		c := exec.Command("/usr/sbin/mariadbd", "--no-defaults", "--datadir="+dir+"/data", "--port="+port, "--bind-address=127.0.0.1", "--socket="+dir+"/socket")
+		c := exec.Command(binary, "--no-defaults", "--datadir="+dir+"/data", "--port="+port, "--bind-address=127.0.0.1", "--socket="+dir+"/socket")
+		c.Args = append(c.Args, options...)
 		c.SysProcAttr, c.Dir = who, dir
 		return c
 	}}

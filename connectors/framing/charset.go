@@ -42,6 +42,15 @@ func CheckCharset(name string) error {
 	return err
 }
 
+// Decode returns a text of a charset in UTF-8.
+func Decode(text, charset string) (string, error) {
+	e, err := charsetOf(charset)
+	if e == nil {
+		return text, err
+	}
+	return e.NewDecoder().String(text)
+}
+
 var bom = []byte("\xef\xbb\xbf")
 
 // marked tells by the mark at the front of a text, or by the zeros in it, that it is UTF-16 or UTF-32; "" for others.

@@ -41,8 +41,8 @@ func postgresQuery(jvm url.Values) url.Values {
 	return q
 }
 
-// mysqlQuery asks for at least the protection that the JVM's driver would.
-func mysqlQuery(jvm url.Values) url.Values {
+// MySQLOptions translates the options of the JVM's driver. It asks for at least the protection that that driver would.
+func MySQLOptions(jvm url.Values) url.Values {
 	is := func(key string) bool { return strings.EqualFold(jvm.Get(key), "true") }
 	switch mode := strings.ToLower(jvm.Get("sslMode")); {
 	case strings.HasPrefix(mode, "verify"), is("verifyServerCertificate"):
@@ -70,7 +70,7 @@ func (c *Config) server() (database.Server, error) {
 	case "postgresql":
 		q = postgresQuery(q)
 	case "mysql", "mariadb":
-		q = mysqlQuery(q)
+		q = MySQLOptions(q)
 		if u.Port() == "" {
 			u.Host += ":3306"
 		}

@@ -141,6 +141,7 @@ var owners = map[string][]string{
 	"golang.org/x/oauth2":               {"connectors/kafka"},
 	"software.sslmate.com/src":          {"connectors/kafka"},
 	"github.com/pavlo-v-chernykh":       {"connectors/kafka"},
+	"github.com/go-mysql-org/go-mysql":  {"connectors/database"},
 	"github.com/jackc/pgx":              {"connectors/database"},
 	"github.com/go-sql-driver/mysql":    {"connectors/database"},
 	"github.com/cockroachdb/datadriven": forTests,

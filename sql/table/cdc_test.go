@@ -22,11 +22,11 @@ func TestChangesBecomeRows(t *testing.T) {
 		columns, ts = append(columns, plan.Column{Name: d.Name, Type: d.Type, Metadata: d.MetadataKey}), append(ts, d.Type)
 	}
 	rows, change := formats.NewRows(ts), database.Change{Time: 1500, Values: []*string{new("7"), new("t"), new("2025-01-02 03:04:05.6+00"), new(`\x4142`), nil}}
-	if err := c.(*postgresCDC).add(rows, columns, &change); err != nil {
+	if err := c.(*changesTable).add(rows, columns, &change); err != nil {
 		t.Fatal(err)
 	}
 	change.Values[4] = new("NaN")
-	if err := c.(*postgresCDC).add(rows, columns, &change); err == nil || rows.Len() != 1 {
+	if err := c.(*changesTable).add(rows, columns, &change); err == nil || rows.Len() != 1 {
 		t.Errorf("NaN as a decimal: %v, %d rows", err, rows.Len())
 	}
 	var cells []string
