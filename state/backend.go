@@ -73,6 +73,8 @@ type frozenState interface {
 	alive(shard int, r uint32) bool
 	// appendPayload writes what row r has, for declared.load.
 	appendPayload(buf []byte, shard int, r uint32) ([]byte, error)
+	// release gives up a shard that is not read any more. The state may have dropped or copied its blocks, and counts them as free.
+	release(shard int)
 	// prune is a payload without what has expired since it was written; nil if that is all.
 	prune(payload []byte) ([]byte, error)
 }

@@ -156,13 +156,18 @@ func (b *Backend) encoder(shard int, anew bool) rowEncoder {
 	return b.entryEncoder(now, shard, shard+1)
 }
 
-// entryEncoder freezes some shards of all states, and makes entries of them.
+// entryEncoder freezes some shards of all states, and makes entries of them. Shards must be asked for in their order.
 func (b *Backend) entryEncoder(now moment, from, to int) rowEncoder {
 	parts, names := make([]frozenState, len(b.states)), make([]string, len(b.states))
 	for i, st := range b.states {
 		parts[i], names[i] = st.freeze(now.of(st), from, to), st.name()
 	}
 	return func(entry []byte, shard int, r uint32) (_ []byte, ok bool, err error) {
+		for ; from < shard; from++ {
+			for _, part := range parts {
+				part.release(from)
+			}
+		}
 		for i, part := range parts {
 			if !part.alive(shard, r) {
 				continue
@@ -352,6 +357,10 @@ func (c *coldSnapshot) writeGroup(shard, group int) error {
 	if err != nil {
 		return err
 	}
+	for _, st := range c.states {
+		st.release(shard)
+	}
+	defer func() { c.keys.shards[shard] = frozenShard{} }()
 	return c.onDisk(group, newer)
 }
 

@@ -15,27 +15,29 @@ import (
 type coldRows struct {
 	*Cold
 	*account
-	rows     warmRows  // what it is below
-	keys     *RawTable // of those rows
-	shards   int
-	next     []byte                   // the key on the disk that Read goes on with
-	pinned   bool                     // Read has not come to its end: rows stay where they are
-	spilled  bool                     // the disk may have keys that memory has not
-	mirrored bool                     // the disk may have entries
-	loading  bool                     // a snapshot is being read: its keys are all different, so that none is looked for
-	hand     int                      // the shard to be evicted next
-	cursor   uint32                   // the row of it to be written next
-	news     int                      // rows that came since the budget was told
-	every    int                      // so many may come before it is told again
-	measured int64                    // how many look-ups there had been then
-	huge     int                      // the shard of the latest huge value that was read
-	until    int64                    // up to which look-up that shard stays in memory
-	into     unsafe.Pointer           // where read puts a value
-	read     func(value []byte) error // made once, so that a look-up allocates nothing
-	size     int                      // of the value that was read
-	key      []byte
-	value    []byte
-	saving   *savingRows // nil unless a checkpoint with its rows is being written
+	rows        warmRows  // what it is below
+	keys        *RawTable // of those rows
+	shards      int
+	next        []byte                   // the key on the disk that Read goes on with
+	pinned      bool                     // Read has not come to its end: rows stay where they are
+	spilled     bool                     // the disk may have keys that memory has not
+	mirrored    bool                     // the disk may have entries
+	snapshotted bool                     // a snapshot was taken
+	squeezed    bool                     // and rows were evicted after that
+	loading     bool                     // a snapshot is being read: its keys are all different, so that none is looked for
+	hand        int                      // the shard to be evicted next
+	cursor      uint32                   // the row of it to be written next
+	news        int                      // rows that came since the budget was told
+	every       int                      // so many may come before it is told again
+	measured    int64                    // how many look-ups there had been then
+	huge        int                      // the shard of the latest huge value that was read
+	until       int64                    // up to which look-up that shard stays in memory
+	into        unsafe.Pointer           // where read puts a value
+	read        func(value []byte) error // made once, so that a look-up allocates nothing
+	size        int                      // of the value that was read
+	key         []byte
+	value       []byte
+	saving      *savingRows // nil unless a checkpoint with its rows is being written
 }
 
 // asked counts a look-up.

@@ -24,7 +24,7 @@ func (c *coldRows) makeRoom() {
 
 // evictAhead does a piece of the work of makeRoom before memory is short, so that a large shard causes no long pause.
 func (c *coldRows) evictAhead() {
-	if c.pinned || !c.budget.nearlyShort(c.reading.Memory) || !c.aim() {
+	if c.pinned || !c.budget.nearlyShort(c.reading.Memory, c.squeezed) || !c.aim() {
 		return
 	}
 	if c.cursor = c.writeBack(c.cursor, evictedBytes); c.cursor == none {
@@ -44,6 +44,7 @@ func (c *coldRows) aim() bool {
 }
 
 func (c *coldRows) evict() {
+	c.squeezed = c.snapshotted
 	c.writeBack(0, math.MaxInt)
 	c.rows.drop(c.hand)
 	c.spilled, c.mirrored, c.hand, c.cursor = true, true, (c.hand+1)%c.shards, 0

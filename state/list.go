@@ -332,6 +332,11 @@ func (l *lists) freeze(now flow.Time, from, to int) frozenState {
 	return f
 }
 
+func (f *frozenLists) release(shard int) {
+	f.heads[shard], f.elems[shard] = frozenColumn{}, blocks.Frozen{}
+	releaseStamps(f.stamps, shard)
+}
+
 func (f *frozenLists) flags() flags { return f.life.flags() }
 
 // dead reports whether an element has expired.

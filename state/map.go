@@ -387,6 +387,11 @@ func (m *maps) freeze(now flow.Time, from, to int) frozenState {
 	return f
 }
 
+func (f *frozenMaps) release(shard int) {
+	f.heads[shard], f.rows.shards[shard] = frozenColumn{}, frozenShard{}
+	releaseStamps(f.stamps, shard)
+}
+
 func (f *frozenMaps) flags() flags { return f.life.flags() }
 
 func (f *frozenMaps) dead(shard int, r uint32) bool {

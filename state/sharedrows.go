@@ -100,7 +100,10 @@ const leastShared = 4
 // shares reports whether snap keeps the table as runs. A table that is all in memory is written whole if it is small or much of it has changed,
 // which is several times cheaper for each row.
 func (c *coldRows) shares(snap *Snapshot) bool {
-	if c == nil || !snap.Shared() {
+	if c == nil {
+		return false
+	}
+	if c.snapshotted = true; !snap.Shared() {
 		return false
 	}
 	changed, rows := 0, c.keys.Len()

@@ -219,6 +219,17 @@ func freezeStamps(s []stamps, from, to int) []blocks.Frozen {
 	return f
 }
 
+func (f *frozenValues) release(shard int) {
+	f.cols[shard] = frozenColumn{}
+	releaseStamps(f.stamps, shard)
+}
+
+func releaseStamps(s []blocks.Frozen, shard int) {
+	if len(s) > 0 {
+		s[shard] = blocks.Frozen{}
+	}
+}
+
 func (f *frozenValues) flags() flags { return f.life.flags() }
 
 func (f *frozenValues) each(shard int, visit func(r uint32) bool) {

@@ -97,6 +97,7 @@ func checkpoints[V counter](s sizes, budget int64) (r result) {
 	store := openStore(s, budget)
 	defer store.Close()
 	t := &subtask[V]{table: newTable[V](store.Subtask(), allGroups), store: must(checkpoint.NewDir(filepath.Join(s.dir, "checkpoints")))}
+	t.checkpoint(0, nil) // as a job takes them from its start
 	fill(t, s)
 	next, some := uniform(s), s.keys/100
 	start := time.Now()
