@@ -133,6 +133,22 @@ func (k *keyedCore[K, O]) openKeyed(ctx *Context, open func(*OpenContext) error,
 	return k.open(ctx, open, close)
 }
 
+// readAhead lets a disk read for all records of a batch at once, though the function asks for one key at a time.
+func readAhead[K comparable, I, O any](ctx *Context, k *keyedCore[K, O], in *Input[I], key func(v *I) K) {
+	if ctx.Cold == nil {
+		return
+	}
+	record := in.Record
+	in.Many = func(values []I, times []flow.Time) {
+		if k.backend.Spilled() {
+			k.backend.ReadAhead(len(values), func(i int) K { return key(&values[i]) })
+		}
+		for i := range values {
+			record(&values[i], times[i])
+		}
+	}
+}
+
 // at sets the context to a key and the time of a record.
 func (k *keyedCore[K, O]) at(key K, t flow.Time) *KeyedContext[K, O] {
 	c := &k.c
@@ -231,5 +247,6 @@ func (p *KeyedProcess[K, I, O]) Open(ctx *Context) error {
 	}
 	key, process := p.spec.Key, p.spec.Process
 	p.in.Record = func(v *I, t flow.Time) { process(p.at(key(v), t), v) }
+	readAhead(ctx, &p.keyedCore, &p.in, key)
 	return p.openKeyed(ctx, p.spec.Open, p.spec.Close)
 }

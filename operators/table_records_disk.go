@@ -88,6 +88,7 @@ func (c *coldRecords[K]) bring(fresh []int32, hashes []uint64, keys []K, at []*k
 	if c.space.Asked(len(keys)); c.space.Empty() {
 		return
 	}
+	c.space.ReadAhead(len(fresh), func(n int) []byte { return c.keyOn(hashes[fresh[n]], &keys[fresh[n]]) })
 	for _, i := range fresh {
 		c.must(c.load(at[i], c.space.Take(c.keyOn(hashes[i], &keys[i]))))
 	}

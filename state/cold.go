@@ -31,6 +31,12 @@ type Disk interface {
 	Close() error
 }
 
+// ReadAheadDisk is a Disk that can read for many look-ups at once.
+type ReadAheadDisk interface {
+	// ReadAhead says that n keys are about to be looked up. It may ask for them, and each is valid until it asks for the next. A nil key is in memory.
+	ReadAhead(n int, key func(i int) []byte)
+}
+
 // DiskView is what a Disk had at some moment. Any one goroutine may use it.
 type DiskView interface {
 	// Scan visits the entries with from ≤ key < to in the order of their keys.
@@ -83,6 +89,12 @@ func (c *Cold) MakeRoom() {
 		t.evictAhead()
 	}
 	mustDisk(c.disk.Work())
+}
+
+func (c *Cold) readAhead(n int, key func(i int) []byte) {
+	if d, ok := c.disk.(ReadAheadDisk); ok {
+		d.ReadAhead(n, key)
+	}
 }
 
 // Close gives memory and disk back. The tables must not be used any more.

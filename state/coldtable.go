@@ -269,6 +269,11 @@ func (s *RawTable) upsertCold(hashes []uint64, keys unsafe.Pointer, out []unsafe
 		return fresh
 	}
 	absent, size := fresh[:0], s.keys.size()
+	missed := fresh // not the result itself, which would move to the heap for tables in memory, too
+	s.cold.readAhead(len(missed), func(n int) []byte {
+		s.cold.key = s.keyOn(s.cold.key, hashes[missed[n]], unsafe.Add(keys, uintptr(missed[n])*size))
+		return s.cold.key
+	})
 	for _, i := range fresh {
 		if !s.fetch(hashes[i], unsafe.Add(keys, uintptr(i)*size), out[i]) {
 			absent = append(absent, i)

@@ -27,8 +27,7 @@ func (f *SnapshotFile) Extents(visit func(s Section, offset, size int64)) {
 // unchanged reports whether there is something to restore, and no section of a state in another format or in runs.
 func (r *Restore) unchanged(operator, name, format string) bool {
 	other := func(f *SnapshotFile) bool {
-		return slices.ContainsFunc(f.index, func(e entry) bool { return e.Operator == operator && e.Name == name && e.Format != format }) ||
-			slices.ContainsFunc(f.tables, func(t *StoredTable) bool { return t.sectionOf(operator, name) >= 0 })
+		return slices.ContainsFunc(f.index, func(e entry) bool { return e.Operator == operator && e.Name == name && e.Format != format }) || f.InRuns(operator, name)
 	}
 	return r != nil && !slices.ContainsFunc(r.Files, func(f *SnapshotFile) bool { return other(f) || slices.ContainsFunc(f.older, other) })
 }

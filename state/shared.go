@@ -202,5 +202,10 @@ func (f *SnapshotFile) Follow(older []*SnapshotFile) {
 // HasRuns reports whether f has states as tables of runs. It needs nothing else of its older files then.
 func (f *SnapshotFile) HasRuns() bool { return len(f.tables) > 0 }
 
+// InRuns reports whether f has one state as a table of runs.
+func (f *SnapshotFile) InRuns(operator, name string) bool {
+	return slices.ContainsFunc(f.tables, func(t *StoredTable) bool { return t.sectionOf(operator, name) >= 0 })
+}
+
 // FollowRuns is Follow for a file that HasRuns. files are f itself, and then those that Older lists.
 func (f *SnapshotFile) FollowRuns(files []RunFile) { f.runFiles = files }

@@ -101,6 +101,11 @@ func (s *Space) Get(key []byte, found func(value []byte) error) bool {
 	return s.written && s.account.get(s.at(key), found)
 }
 
+// ReadAhead says that n keys are about to be looked up. Each is valid until the next is asked for.
+func (s *Space) ReadAhead(n int, key func(i int) []byte) {
+	s.account.cold.readAhead(n, func(i int) []byte { return s.at(key(i)) })
+}
+
 // Take deletes key and returns its value, which the caller may keep; nil if there is none.
 func (s *Space) Take(key []byte) (value []byte) {
 	if !s.Get(key, func(v []byte) error { value = append([]byte{}, v...); return nil }) {

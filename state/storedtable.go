@@ -61,8 +61,8 @@ func (s *Snapshot) addTable(a *account, spec TableSpec) {
 	s.tables = append(s.tables, spec)
 }
 
-// HasRuns reports whether a state was added to s as runs.
-func (s *Snapshot) HasRuns(operator, name string) bool {
+// InRuns reports whether a state was added to s as runs.
+func (s *Snapshot) InRuns(operator, name string) bool {
 	return slices.ContainsFunc(s.tables, func(t TableSpec) bool { return t.sectionOf(operator, name) >= 0 })
 }
 

@@ -67,7 +67,7 @@ func (t *table[V]) restoreIndexes(ctx *operators.Context) (restored bool, err er
 }
 
 func (t *table[V]) snapshotIndexes(s *state.Snapshot, ctx *operators.Context) {
-	if len(t.indexes) == 0 || !s.HasRuns(ctx.UID, t.name) {
+	if len(t.indexes) == 0 || !s.InRuns(ctx.UID, t.name) {
 		return
 	}
 	body := appendText(nil, t.layout)

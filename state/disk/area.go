@@ -14,6 +14,9 @@ type area struct {
 	trees  []*tree // by the number of the table
 	failed error   // I4
 	lookup cursor
+	near   uint64 // takes what is read only to have it near
+	// For ReadAhead: keys until reads are timed again, and how often in a row they were fast.
+	untilProbe, fastProbes int
 
 	buffered int          // bytes in write buffers
 	dirty    []*partition // those that got a write buffer, the oldest first
@@ -75,6 +78,9 @@ func (a *area) Get(key []byte, found func(value []byte) error) (_ bool, err erro
 	}
 	t, key := a.tree(tableOf(key)), key[tableBytes:]
 	p := t.partitionOf(key)
+	for _, r := range p.runs { // a core fetches them side by side
+		a.near += r.least
+	}
 	v := p.buffer.get(key)
 	for i := 0; v == nil && err == nil && i < len(p.runs); i++ {
 		v, err = a.lookup.get(p.runs[i], key)
@@ -212,4 +218,7 @@ func (a *area) account(n int64) {
 	a.store.budget.Reserve(n)
 }
 
-var _ state.SharingDisk = (*area)(nil)
+var (
+	_ state.SharingDisk   = (*area)(nil)
+	_ state.ReadAheadDisk = (*area)(nil)
+)

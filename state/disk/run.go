@@ -32,6 +32,10 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // run is entries in the order of their keys. In its file it is pages, each a block of Pebble's tables and the block's CRC-32C.
 type run struct {
+	// These come first, so that a look-up finds all that mayHave needs in one line of the cache.
+	least, most uint64 // first and last, abbreviated
+	filter      []byte // nil: any key may be there
+
 	segment *segment
 	offset  int64
 	// stored is where a checkpoint has the run, if one has. It is a pointer because a run that moves to another file is copied.
@@ -39,9 +43,7 @@ type run struct {
 
 	pages       []pageStart // one for each page, and one for the end
 	separators  []byte      // of each page: a short key behind all keys of the page before, and not behind the page's first
-	filter      []byte      // nil: any key may be there
 	first, last []byte      // keys
-	least, most uint64      // the same, abbreviated
 	entries     int         // with the tombstones
 	tombstones  int
 }
@@ -59,6 +61,12 @@ func (r *run) memory() int64 {
 func (r *run) follows(runs []*run) bool {
 	overlaps, _ := keyRange{from: r.first}.covers(runs)
 	return !overlaps
+}
+
+// mayHave is false for most keys that r does not have, and reads no page.
+func (r *run) mayHave(key []byte) bool {
+	short := abbreviate(key)
+	return r.least <= short && short <= r.most && (r.filter == nil || filterPolicy.MayContain(sstable.TableFilter, r.filter, key))
 }
 
 // pageOf is the only page that may have key.
@@ -182,7 +190,7 @@ type cursor struct {
 
 // get is the version of key in r, or nil. It is valid until the next call.
 func (c *cursor) get(r *run, key []byte) (version, error) {
-	if short := abbreviate(key); short < r.least || short > r.most || r.filter != nil && !filterPolicy.MayContain(sstable.TableFilter, r.filter, key) {
+	if !r.mayHave(key) {
 		return nil, nil
 	}
 	if err := c.open(r, key); err != nil || !c.block.SeekGE(key) || !bytes.Equal(c.block.Key().UserKey, key) {

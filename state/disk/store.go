@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // How the memory of a Store is shared out.
@@ -35,6 +36,7 @@ type Store struct {
 	budget  *state.Budget
 	release func() // ends the hold on Go's memory limit
 	sizes   sizes
+	clock   timeservice.Clock // times reads; no result depends on it
 
 	suspects sync.Map // paths of linked files that had a wrong checksum or could not be read
 	lastFile atomic.Int64
@@ -57,7 +59,7 @@ var tinySizes = sizes{page: 64, ripe: 128, partition: 512, segment: 2048}
 
 // InMemory makes the disk of one subtask for a test. Its files are tiny and lie in memory.
 func InMemory(b *state.Budget) *state.Cold {
-	s := &Store{fs: vfs.NewMem(), budget: state.NewBudget(0), sizes: tinySizes}
+	s := &Store{fs: vfs.NewMem(), budget: state.NewBudget(0), sizes: tinySizes, clock: timeservice.Wall{}}
 	s.SetMemory(MinBudget)
 	return state.NewCold(newArea(s), b)
 }
@@ -73,7 +75,7 @@ func openOn(fs vfs.FS, dir string, memory int64) (*Store, error) {
 	if err := errors.Join(fs.RemoveAll(dir), fs.MkdirAll(dir, 0o700)); err != nil {
 		return nil, fmt.Errorf("state on disk: %w", err)
 	}
-	s := &Store{fs: fs, dir: dir, budget: state.NewBudget(0), sizes: defaultSizes}
+	s := &Store{fs: fs, dir: dir, budget: state.NewBudget(0), sizes: defaultSizes, clock: timeservice.Wall{}}
 	s.SetMemory(memory)
 	s.release = heapgoal.Hold(s.memory.Load, s.budget.Used)
 	return s, nil
