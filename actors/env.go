@@ -62,6 +62,8 @@ type Env struct {
 	Worker *WorkerProcess
 	// Held is told how many slots the TaskManager of this process has, when that has changed; nil for nobody.
 	Held func(slots int)
+	// Lent is the same for the slots that its worker processes have.
+	Lent func(slots int)
 	// Heartbeat is how often TaskManagers and JobManager hear of each other; Lease is after what silence a TaskManager stops
 	// its slots. 0 is a default. heartbeat.interval, heartbeat.timeout
 	Heartbeat, Lease time.Duration

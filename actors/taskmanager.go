@@ -216,6 +216,9 @@ func (t *taskManager) register(self *actor.PID) {
 	if t.env.Held != nil {
 		t.env.Held(len(t.held))
 	}
+	if t.env.Lent != nil {
+		t.env.Lent(len(held))
+	}
 	for k, h := range t.held {
 		held = append(held, heldSlot{k.job, scheduler.HeldSlot{Slot: k.slot, Place: h.place, Incarnation: h.incarnation.Load()}})
 	}

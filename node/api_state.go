@@ -51,9 +51,10 @@ func (a *api) stateAt(ctx context.Context, c metadata.Checkpoint, q web.StateQue
 		return view, err
 	}
 	if q.Operator == "" {
-		all, err := found.States()
+		const readBytes = 128 << 20 // for each state: a fraction of a second
+		all, err := found.Estimate(readBytes)
 		for _, s := range all {
-			view.States = append(view.States, web.StoredState{Step: s.Step, Operator: s.Operator, Name: s.Name, Format: s.Format, Entries: s.Entries, Bytes: s.Bytes})
+			view.States = append(view.States, web.StoredState{Step: s.Step, Operator: s.Operator, Name: s.Name, Format: s.Format, Entries: s.Entries, Bytes: s.Bytes, Estimated: s.Estimated})
 		}
 		return view, err
 	}

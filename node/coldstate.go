@@ -58,7 +58,9 @@ func (p *process) openState() error {
 		}
 	}
 	p.cold = &coldState{set: p.set, managed: managed, memory: managed}
-	p.env.Cold = p.cold.subtask
+	if p.env.Cold = p.cold.subtask; p.worker == nil {
+		p.env.Lent = func(slots int) { p.cold.holdSlots(p.set.Slots - slots) }
+	}
 	p.closing(func() {
 		if err := p.cold.close(); err != nil {
 			p.log.Warn("the state on disk was not deleted; the next start does it", "error", err)
@@ -103,11 +105,11 @@ func (c *coldState) subtask(backend string) (_ *state.Cold, err error) {
 	return c.store.Subtask(), nil
 }
 
-// holdSlots gives the process of a program the share of the node's budget that its slots have.
+// holdSlots gives the process the share of the node's budget that so many slots have. The node's own process has those that no program has.
 func (c *coldState) holdSlots(slots int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.memory = max(c.managed/int64(max(c.set.Slots, 1))*int64(max(slots, 1)), disk.MinBudget)
+	c.memory = max(c.managed*int64(max(slots, 1))/int64(max(c.set.Slots, 1)), disk.MinBudget)
 	if c.store != nil {
 		c.store.SetMemory(c.memory)
 	}

@@ -5095,6 +5095,7 @@ components:
               operator: {type: string}
               state: {type: string}
               format: {type: string}
+              estimated: {type: boolean}
               entries: {type: integer}
               bytes: {type: integer}
     KeptList:

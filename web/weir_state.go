@@ -50,6 +50,8 @@ type StoredState struct {
 	Format   string `json:"format"`
 	Entries  int64  `json:"entries"` // -1 if only the program could count them
 	Bytes    int64  `json:"bytes"`
+	// Estimated says that both numbers are projected from some of the key groups.
+	Estimated bool `json:"estimated,omitempty"`
 }
 
 func getStateView(r *request) (reply, error) {

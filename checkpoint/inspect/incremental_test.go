@@ -221,6 +221,23 @@ func restoreIncremental(t *testing.T, c *Checkpoint, keys int) {
 	}
 }
 
+func TestEstimate(t *testing.T) {
+	c, err := Open(filepath.Join("testdata", "runs"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	exact, _ := c.Estimate(c.Bytes())
+	half, err := c.Estimate(c.Bytes() - 1)
+	if err != nil || len(half) != 3 {
+		t.Fatal(half, err)
+	}
+	for i, s := range half {
+		if want := exact[i].Entries; exact[i].Estimated || !s.Estimated || s.Entries < want*6/10 || s.Entries > want*14/10 {
+			t.Errorf("%+v is estimated as %+v", exact[i], s)
+		}
+	}
+}
+
 // TestFixtureIsThere keeps testdata/incremental from being lost: it shows that what was written is read for ever.
 func TestFixtureIsThere(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join("testdata", "incremental", "shared", "*.state"))

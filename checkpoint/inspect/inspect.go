@@ -3,6 +3,7 @@ package inspect
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -30,6 +31,8 @@ type State struct {
 	// Entries is how many there are: keys, or records and timers; less than 0 if only the program could tell.
 	Entries int64 `json:"entries"`
 	Bytes   int64 `json:"bytes"`
+	// Estimated says that Entries and Bytes are projected from some of the key groups.
+	Estimated bool `json:"estimated,omitempty"`
 
 	vertex *checkpoint.VertexState
 	kind   state.Kind
@@ -104,10 +107,15 @@ func (c *Checkpoint) Names() (all []State, err error) {
 }
 
 // States is Names with the numbers of entries and bytes.
-func (c *Checkpoint) States() ([]State, error) {
+func (c *Checkpoint) States() ([]State, error) { return c.Estimate(math.MaxInt64) }
+
+// Estimate is States that reads about so many bytes for a state that is stored as runs. It estimates the numbers of a larger one.
+func (c *Checkpoint) Estimate(bytes int64) ([]State, error) {
 	all, err := c.Names()
 	for i := 0; i < len(all) && err == nil; i++ {
-		err = c.measure(&all[i])
+		if err = c.sample(&all[i], bytes); err == nil && !all[i].Estimated {
+			err = c.measure(&all[i])
+		}
 	}
 	return all, err
 }

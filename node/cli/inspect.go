@@ -84,11 +84,14 @@ func openCheckpoint(c *cobra.Command, f *settingFlags, path string) (*inspect.Ch
 func stateTable(all []inspect.State) *grid {
 	t := newTable("Step", "Operator", "State", "Entries", "Size", "Types")
 	for _, s := range all {
-		entries := ""
-		if s.Entries >= 0 {
-			entries = units.Count(s.Entries)
+		entries, about := "", ""
+		if s.Estimated {
+			about = "≈ "
 		}
-		t.AppendRow(table.Row{s.Step, s.Operator, s.Name, entries, units.Size(s.Bytes), s.Format})
+		if s.Entries >= 0 {
+			entries = about + units.Count(s.Entries)
+		}
+		t.AppendRow(table.Row{s.Step, s.Operator, s.Name, entries, about + units.Size(s.Bytes), s.Format})
 	}
 	alignRight(t, 4, 5)
 	return t

@@ -64,7 +64,7 @@ func keyFlag(c *cobra.Command) func() *string {
 func stateViewText(view web.StateView, width int) string {
 	var all []inspect.State
 	for _, s := range view.States {
-		all = append(all, inspect.State{Step: s.Step, Operator: s.Operator, Name: s.Name, Format: s.Format, Entries: s.Entries, Bytes: s.Bytes})
+		all = append(all, inspect.State{Step: s.Step, Operator: s.Operator, Name: s.Name, Format: s.Format, Entries: s.Entries, Bytes: s.Bytes, Estimated: s.Estimated})
 	}
 	if len(all) > 0 {
 		return stateTable(all).fit(width, "Types", "Step")
