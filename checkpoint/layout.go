@@ -179,32 +179,36 @@ func createManifest(s Store, at string, m *Manifest) error {
 // incomplete and not damaged. What a later term has written is left alone: that JobManager gives out ids again that this
 // one has used and not completed.
 func Remove(s Store, dir string, id flow.CheckpointID, term flow.Term) error {
-	shared, err := removeOwn(s, dir, id, term)
+	shared, complete, err := removeOwn(s, dir, id, term)
+	if err == nil && !complete {
+		abortUploadsUpTo(s, dir, term, id)
+	}
 	if err != nil || !shared {
 		return err
 	}
 	return sweepShared(s, dir, term, id)
 }
 
-// removeOwn is Remove but for shared files. It reports whether the checkpoint may have had some.
-func removeOwn(s Store, dir string, id flow.CheckpointID, term flow.Term) (shared bool, err error) {
+// removeOwn is Remove but for shared files. It reports whether the checkpoint may have had some, and whether it had a manifest.
+func removeOwn(s Store, dir string, id flow.CheckpointID, term flow.Term) (shared, complete bool, err error) {
 	at := Directory(dir, id)
 	infos, err := s.List(at)
 	if err != nil {
-		return false, err
+		return false, complete, err
 	}
 	var files []string
 	shared = true // without a manifest it is not known
 	for _, f := range infos {
 		switch file := strings.TrimPrefix(f.Name, at+"/"); {
 		case file == manifestName:
+			complete = true
 			m, err := LoadAt(s, at)
 			if err == nil && m.Term > term || err != nil && !IsDamage(err) {
-				return false, err // of a later term, all of it; or it cannot be told
+				return false, complete, err // of a later term, all of it; or it cannot be told
 			}
 			shared = err != nil || m.shares()
 			if err := s.Delete(f.Name); err != nil {
-				return false, err
+				return false, complete, err
 			}
 		case termOf(file) <= term:
 			files = append(files, f.Name)
@@ -212,10 +216,10 @@ func removeOwn(s Store, dir string, id flow.CheckpointID, term flow.Term) (share
 	}
 	for _, name := range files {
 		if err := s.Delete(name); err != nil {
-			return false, err
+			return false, complete, err
 		}
 	}
-	return shared, nil
+	return shared, complete, nil
 }
 
 // termOf is the term of the attempt that wrote a state file; 0 for other files.
@@ -303,11 +307,6 @@ func Clean(s Store, dir string, keep ...flow.CheckpointID) ([]flow.CheckpointID,
 	return gone, nil
 }
 
-// uploadAborter is a store in which files that were begun and never ended take room that no listing shows.
-type uploadAborter interface {
-	AbortUploads(dir string) (int, error)
-}
-
 // CleanUp deletes what processes have left behind in dir that ended in the middle of a checkpoint. Nobody may be writing there but masters
 // of terms before, whose work counts no more. It returns the checkpoints that were deleted.
 func CleanUp(s Store, dir string, term flow.Term) ([]flow.CheckpointID, error) {
@@ -318,20 +317,14 @@ func CleanUp(s Store, dir string, term flow.Term) ([]flow.CheckpointID, error) {
 	var errs []error
 	var gone []flow.CheckpointID
 	for _, id := range incomplete {
-		if _, err := removeOwn(s, dir, id, term); err != nil {
+		if _, _, err := removeOwn(s, dir, id, term); err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		gone = append(gone, id)
 	}
 	errs = append(errs, sweepShared(s, dir, term, math.MaxInt64))
-	if p, ok := s.(*Places); ok {
-		s = p.home
-	}
-	if a, ok := s.(uploadAborter); ok {
-		_, err := a.AbortUploads(dir)
-		errs = append(errs, err)
-	}
+	errs = append(errs, abortUploads(s, dir, term))
 	return gone, errors.Join(errs...)
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 
 	"github.com/weirstream/weir/internal/fsync"
 )
@@ -75,7 +76,25 @@ func (Disk) Create(name string) (Writer, error) {
 	return &diskWriter{f, name}, nil
 }
 
-func tempBeside(name string) string { return filepath.Join(filepath.Dir(name), TempPrefix+rand.Text()) }
+// tempBeside is a new temporary name, which ends with the name that it stands for unless that is too long.
+func tempBeside(name string) string {
+	const maxName = 255 // bytes, in most file systems
+	temp := TempPrefix + rand.Text()
+	if named := temp + "-" + filepath.Base(name) + tempSuffix; len(named) <= maxName {
+		temp = named
+	}
+	return filepath.Join(filepath.Dir(name), temp)
+}
+
+// tempSuffix keeps a temporary file from matching the patterns that its target does.
+const tempSuffix = "~"
+
+// TempTarget reports whether base is the name of a temporary file, and which file in the same directory it was to become; "" if it does not tell.
+func TempTarget(base string) (target string, temporary bool) {
+	rest, temporary := strings.CutPrefix(base, TempPrefix)
+	_, target, _ = strings.Cut(strings.TrimSuffix(rest, tempSuffix), "-")
+	return target, temporary
+}
 
 // createTries is how often a directory is made for one file: others remove directories that they find empty.
 const createTries = 4

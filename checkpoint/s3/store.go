@@ -181,11 +181,14 @@ func (s *Store) Copy(from, to string) error {
 
 // AbortUploads aborts the multipart uploads under dir that were never ended, and returns how many there were. Call it when nobody
 // writes there: before the first attempt of a job that is recovered.
-func (s *Store) AbortUploads(dir string) (int, error) {
+func (s *Store) AbortUploads(dir string) (int, error) { return s.AbortUploadsIf(dir, nil) }
+
+// AbortUploadsIf is AbortUploads for those that over reports true of. It gets their names within dir; nil is true of all.
+func (s *Store) AbortUploadsIf(dir string, over func(name string) bool) (int, error) {
 	if err := checkDir(dir); err != nil {
 		return 0, err
 	}
-	return s.bucket.AbortUploads(dir)
+	return s.bucket.AbortUploadsIf(dir, over)
 }
 
 var chkSegment = regexp.MustCompile(`^chk-[1-9][0-9]{0,18}$`)

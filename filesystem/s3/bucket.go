@@ -208,7 +208,7 @@ func (s *Bucket) Delete(name string) error {
 // DeleteAll deletes all below dir. Uploads under way below dir are aborted.
 func (s *Bucket) DeleteAll(dir string) error {
 	c := call{"delete", dir}
-	if _, err := s.abortUploads(c, s.under(dir)); err != nil {
+	if _, err := s.abortUploads(c, s.under(dir), nil); err != nil {
 		return err
 	}
 	return s.eachPage(c, s.under(dir), true, func(objects []types.Object) error { return s.deleteBatch(c, objects) })

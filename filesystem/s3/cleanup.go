@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -46,12 +47,17 @@ func (s *Bucket) check(probe string) error {
 // no listing shows them. Call it when nobody writes there: before the first attempt of a job that is recovered. It returns
 // how many there were. DeleteAll does it for what it deletes.
 func (s *Bucket) AbortUploads(dir string) (int, error) {
-	return s.abortUploads(call{"abort the uploads of", dir}, s.under(dir))
+	return s.AbortUploadsIf(dir, nil)
+}
+
+// AbortUploadsIf is AbortUploads for those that over reports true of. It gets their names within dir; nil is true of all.
+func (s *Bucket) AbortUploadsIf(dir string, over func(name string) bool) (int, error) {
+	return s.abortUploads(call{"abort the uploads of", dir}, s.under(dir), over)
 }
 
 // abortUploads lists from the start after every page, for what is aborted is gone: not every server goes on from a marker,
 // least of all from one that is gone.
-func (s *Bucket) abortUploads(c call, prefix string) (int, error) {
+func (s *Bucket) abortUploads(c call, prefix string, over func(name string) bool) (int, error) {
 	aborted := make(map[string]bool)
 	for {
 		out, err := s.uploads(c, &awss3.ListMultipartUploadsInput{Bucket: &s.bucket, Prefix: &prefix, MaxUploads: &s.page})
@@ -60,7 +66,7 @@ func (s *Bucket) abortUploads(c call, prefix string) (int, error) {
 		}
 		before := len(aborted)
 		for _, u := range out.Uploads {
-			if aborted[aws.ToString(u.UploadId)] {
+			if aborted[aws.ToString(u.UploadId)] || over != nil && !over(strings.TrimPrefix(aws.ToString(u.Key), prefix)) {
 				continue
 			}
 			if err := s.abortUpload(s.options.RetryTimeout, c, aws.ToString(u.Key), aws.ToString(u.UploadId)); err != nil {

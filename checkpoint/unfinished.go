@@ -1,0 +1,84 @@
+package checkpoint
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/weirstream/weir/filesystem"
+	"github.com/weirstream/weir/flow"
+)
+
+// A process that is killed while it writes a file leaves an upload behind, which takes room and which no listing shows.
+type (
+	uploadAborter interface {
+		AbortUploads(dir string) (int, error)
+	}
+	choosingAborter interface {
+		AbortUploadsIf(dir string, over func(name string) bool) (int, error)
+	}
+)
+
+func homeOf(s Store) Store {
+	if p, ok := s.(*Places); ok {
+		return p.home
+	}
+	return s
+}
+
+// abortUploads deletes all uploads in a job's directory, but for those of a later term if the store can tell them apart.
+func abortUploads(s Store, dir string, term flow.Term) (err error) {
+	switch a := homeOf(s).(type) {
+	case choosingAborter:
+		_, err = a.AbortUploadsIf(dir, func(name string) bool { return termOf(name) <= term })
+	case uploadAborter:
+		_, err = a.AbortUploads(dir)
+	}
+	return err
+}
+
+// abortUploadsUpTo deletes the uploads of the state files of checkpoints up to last, which was given up. A later checkpoint may be under way.
+func abortUploadsUpTo(s Store, dir string, term flow.Term, last flow.CheckpointID) {
+	a, ok := homeOf(s).(choosingAborter)
+	if !ok {
+		return
+	}
+	// A store may forbid this and still keep checkpoints. CleanUp tries again, and reports it.
+	_, _ = a.AbortUploadsIf(dir, func(name string) bool {
+		id, ok := parseCheckpoint(path.Dir(name))
+		if IsShared(name) {
+			id, ok = writer(name), true
+		}
+		return ok && id <= last && strings.HasSuffix(name, stateSuffix) && termOf(name) <= term
+	})
+}
+
+// AbortUploadsIf deletes the temporary files under dir that over reports true of, and returns how many there were. over gets the names, within dir, that
+// they were to have.
+func (d *Dir) AbortUploadsIf(dir string, over func(name string) bool) (n int, err error) {
+	if err := checkDir(dir); err != nil {
+		return 0, err
+	}
+	root := d.path(dir)
+	err = fs.WalkDir(os.DirFS(root), ".", func(name string, _ fs.DirEntry, err error) error {
+		if target, temporary := filesystem.TempTarget(path.Base(name)); err == nil && temporary && over(path.Join(path.Dir(name), target)) {
+			n++
+			file := filepath.Join(root, filepath.FromSlash(name))
+			if err = os.Remove(file); path.Dir(name) != "." {
+				_ = os.Remove(filepath.Dir(file)) // if it was the last one there
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // never there, or finished meanwhile
+		}
+		return err
+	})
+	if err != nil {
+		return n, fmt.Errorf("store: delete the unfinished files in %q: %w", dir, err)
+	}
+	return n, nil
+}
