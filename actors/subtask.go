@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path"
-	"runtime"
 	"runtime/pprof"
 	"strconv"
 	"sync/atomic"
@@ -69,6 +67,8 @@ type subtask struct {
 	copies     *checkpoint.SubtaskCopies
 	fromCopies int               // how many files of the restored checkpoint were local copies
 	completed  flow.CheckpointID // the newest that is known to be
+
+	largeSnapshots int // whole ones in a row, of state with a disk
 
 	started   bool // the region runs
 	closed    bool // nothing is delivered any more: Next must not ask for turns
@@ -443,58 +443,6 @@ func (s *subtask) Release() {
 	}
 }
 
-// Acknowledge implements operators.Host: it uploads the snapshot on another goroutine and then reports it.
-func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *operators.Positions) {
-	ack := checkpoint.Ack{ID: b.Checkpoint, Subtask: s.id, Attempt: s.deploy.Attempt}
-	ack.Info.Records, _ = s.runner.Records()
-	frozen := s.env.Clock.Nanos()
-	if s.heldAt != 0 {
-		ack.Info.Aligned = flow.Time((frozen - s.heldAt) / int64(time.Millisecond))
-	}
-	if positions != nil {
-		ack.Info.Readers = []checkpoint.ReaderAck{readerAck(s.graph.Vertices[s.id.Vertex].Steps[0].UID, positions)}
-	}
-	var err error
-	completed := s.completed
-	s.Go(func(<-chan struct{}) {
-		local := s.copies.Begin(b.Checkpoint, completed)
-		ack.Info, err = s.upload(b, ack.Info, snap, local)
-		if err := local.End(err == nil, ack.Info.Sum); err != nil {
-			s.env.Log.Warn("a checkpoint has no local copy; a recovery will read the store", "job", s.jobID, "subtask", s.id.String(), "error", err)
-		}
-	}, func() {
-		if err != nil {
-			s.Decline(b, err.Error())
-			return
-		}
-		if s.cold != nil && snap.Shared() {
-			s.cold.Wrote(b.Checkpoint, snap.Lineage(path.Base(ack.Info.File), ack.Info.Size, ack.Info.Sum))
-		}
-		ack.Info.Wrote = flow.Time((s.env.Clock.Nanos() - frozen) / int64(time.Millisecond))
-		s.env.send(s.job, acknowledge{ack})
-	})
-}
-
-func readerAck(uid string, p *operators.Positions) checkpoint.ReaderAck {
-	r := checkpoint.ReaderAck{UID: uid}
-	for _, split := range p.Splits {
-		r.Splits = append(r.Splits, splitState(split))
-	}
-	for _, id := range p.Finished {
-		r.Finished = append(r.Finished, checkpoint.SplitID(id))
-	}
-	return r
-}
-
-func splitState(s connectors.Split) checkpoint.SplitState {
-	return checkpoint.SplitState{ID: checkpoint.SplitID(s.ID), State: s.State, Watermark: s.Watermark}
-}
-
-// Decline implements operators.Host.
-func (s *subtask) Decline(b flow.Barrier, reason string) {
-	s.env.send(s.job, decline{checkpoint.Decline{ID: b.Checkpoint, Subtask: s.id, Attempt: s.deploy.Attempt, Reason: reason}})
-}
-
 // Drained implements operators.Host.
 func (s *subtask) Drained() {
 	s.tell(func() bool { return s.runner.Phase() != operators.Drained }, subtaskDrained{scheduler.SubtaskDrained{Subtask: s.id, Attempt: s.deploy.Attempt}})
@@ -513,29 +461,4 @@ func (s *subtask) tell(stale func() bool, report any) {
 	}
 	s.env.send(s.job, report)
 	s.later(askAgain, func() { s.tell(stale, report) })
-}
-
-// yielding lets the stream go on where there is no core for the writer alone: Go would do so after 10 ms only.
-type yielding struct{ io.Writer }
-
-// Yield implements state.Yielder.
-func (yielding) Yield() { runtime.Gosched() }
-
-// upload writes a snapshot to the store, and to its local copy. It runs on a helper goroutine.
-func (s *subtask) upload(b flow.Barrier, info checkpoint.AckInfo, snap *state.Snapshot, local io.Writer) (checkpoint.AckInfo, error) {
-	info.File = checkpoint.StateFile(s.id, s.deploy.Attempt)
-	if snap.Shared() {
-		info.File = checkpoint.SharedStateFile(b.Checkpoint, s.id, s.deploy.Attempt)
-	}
-	w, err := s.env.Store.Create(checkpoint.Locate(cmp.Or(b.Elsewhere, checkpoint.Directory(s.deploy.Dir, b.Checkpoint)), info.File))
-	if err != nil {
-		snap.Discard()
-		return info, err
-	}
-	defer w.Abort()
-	if info.Size, info.Sum, err = snap.WriteFile(yielding{io.MultiWriter(w, local)}); err != nil {
-		return info, err
-	}
-	info.Private, info.Watermark, info.Older = snap.Private(), snap.Watermark, checkpoint.OlderFiles(snap.Older())
-	return info, w.Commit()
 }

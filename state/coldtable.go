@@ -237,11 +237,17 @@ func (f *ValueLayout) referred(from, shards int, live func(shard int) bitset, at
 			var err error
 			buf, err = f.codec.append(buf[:0], at(shard, r))
 			mustDisk(err)
-			sampled, bytes = sampled+1, bytes+len(buf)
+			sampled, bytes = sampled+1, bytes+heapBytes(len(buf))
 			return sampled < sampledRows
 		})
 	}
 	return int64(n) * int64(bytes/max(sampled, 1))
+}
+
+// heapBytes estimates what a value refers to whose encoding has n bytes. Numbers are wider in memory, and allocations are rounded up.
+func heapBytes(n int) int {
+	const small = 48
+	return n + n/8 + min(n, small)
 }
 
 // encoder implements warmRows.

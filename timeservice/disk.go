@@ -2,6 +2,7 @@ package timeservice
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -207,10 +208,13 @@ func (c *coldTimers[K, N]) put() {
 // registerCold registers t if it belongs on the disk. It makes room itself, because a restore registers any number of timers in one go.
 func (ts *Timers[K, N]) registerCold(t Timer[K, N]) (fresh, done bool) {
 	c := ts.cold
+	const sampleEvery = 16 // timers
+	if c.registered%sampleEvery == 0 && ts.nodes.Cells.Type != nil {
+		size := len(c.aim(t))
+		c.keyBytes = (3*cmp.Or(c.keyBytes, size) + size) / 4
+	}
 	if c.registered++; c.registered > c.batch() {
-		if c.registered = 0; ts.nodes.Cells.Type != nil {
-			c.keyBytes = (3*c.keyBytes + len(c.aim(t))) / 4
-		}
+		c.registered = 0
 		c.disk.MakeRoom()
 	}
 	if !c.owns(t) {
@@ -284,6 +288,10 @@ func (ts *Timers[K, N]) refill() {
 		if ts.live >= batch && !bytes.HasPrefix(key, position) || upTo != nil && bytes.Compare(key, upTo) >= 0 {
 			c.horizon = bytes.Clone(c.aim(t))
 			return false, nil
+		}
+		if c.keyBytes == 0 && ts.nodes.Cells.Type != nil { // the timers were adopted, and none was registered
+			c.keyBytes = len(key)
+			batch = max(c.batch(), 1)
 		}
 		if ts.Register(t.Time, t.Hash, t.Key, t.NS); ts.live == batch {
 			position = c.aim(t)

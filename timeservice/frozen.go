@@ -92,8 +92,11 @@ func (c TimerCodec[K, N]) Fingerprint() string {
 	return "timers1(" + c.Key.Fingerprint() + "," + c.NS.Fingerprint() + ")"
 }
 
+// maxBody is about the most bytes of timers from memory in one section.
+const maxBody = 1 << 20
+
 // Sections writes the timers of each of max key groups that has any: their times, keys and namespaces, one after the
-// other. body is valid during the call of write. With a disk, a key group may have several bodies.
+// other. body is valid during the call of write. A key group may have several bodies.
 func (f Frozen[K, N]) Sections(max int, c TimerCodec[K, N], write func(group int, body []byte) error) error {
 	defer f.release()
 	if f.leaving != nil {
@@ -124,6 +127,12 @@ func (f Frozen[K, N]) Sections(max int, c TimerCodec[K, N], write func(group int
 		}
 		buf = buf[:0]
 		for _, i := range order[first[g]:first[g+1]] {
+			if len(buf) >= maxBody {
+				if err := write(g, buf); err != nil {
+					return err
+				}
+				buf = buf[:0]
+			}
 			if buf, err = c.append(buf, &f.at(i).Timer); err != nil {
 				return err
 			}
