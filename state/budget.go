@@ -52,22 +52,13 @@ func (b *Budget) count(size, n int64) {
 // short reports whether a table that takes own bytes has to give some up: memory is short, and it takes more than its share.
 func (b *Budget) short(own int64) bool { return b.above(b.room(), own) }
 
-// nearlyShort is short a little earlier. With snapshots it is much earlier, to leave room for the rows that are copied while one is written.
-func (b *Budget) nearlyShort(own int64, snapshots bool) bool {
-	const slackShare, copiesShare = 32, 4
-	room := b.room()
-	if snapshots {
-		return b.above(room-room/copiesShare, own)
-	}
-	return b.above(room-room/slackShare, own)
-}
-
 // room is the bytes for tables.
 func (b *Budget) room() int64 {
 	limit := b.limit.Load()
 	return max(limit-b.reserved.Load(), limit/4)
 }
 
+// above is short for less room.
 func (b *Budget) above(room, own int64) bool {
 	return b.used.Load() > room && own > max(room-b.small.Load(), room/4)/max(b.tables.Load(), 1)
 }

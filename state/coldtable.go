@@ -27,6 +27,7 @@ type coldRows struct {
 	loading     bool                     // a snapshot is being read: its keys are all different, so that none is looked for
 	hand        int                      // the shard to be evicted next
 	cursor      uint32                   // the row of it to be written next
+	rowsSeen    int                      // in memory at the last evictAhead; math.MaxInt if they were not counted
 	news        int                      // rows that came since the budget was told
 	every       int                      // so many may come before it is told again
 	measured    int64                    // how many look-ups there had been then
@@ -74,7 +75,7 @@ func (s *RawTable) Cool(c *Cold) {
 	if c == nil {
 		return
 	}
-	s.cold = &coldRows{Cold: c, rows: s, keys: s, shards: len(s.shards), account: c.newAccount()}
+	s.cold = &coldRows{Cold: c, rows: s, keys: s, rowsSeen: math.MaxInt, shards: len(s.shards), account: c.newAccount()}
 	s.cold.read = func(value []byte) error {
 		s.cold.size = len(value)
 		return s.readCold(value, s.cold.into)

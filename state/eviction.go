@@ -24,12 +24,42 @@ func (c *coldRows) makeRoom() {
 
 // evictAhead does a piece of the work of makeRoom before memory is short, so that a large shard causes no long pause.
 func (c *coldRows) evictAhead() {
-	if c.pinned || !c.budget.nearlyShort(c.reading.Memory, c.squeezed) || !c.aim() {
+	const (
+		slackShare  = 32 // of the room
+		copiesShare = 4  // of the room: for the rows that are copied while a snapshot is written
+		pace        = 4  // so many times as fast as rows come they are written
+	)
+	room, own, before := c.budget.room(), c.reading.Memory, c.rowsSeen
+	if c.rowsSeen = math.MaxInt; c.pinned || !c.budget.above(room-room/(pace-1), own) {
 		return
 	}
-	if c.cursor = c.writeBack(c.cursor, evictedBytes); c.cursor == none {
+	c.rowsSeen = c.keys.Len()
+	rowBytes, largest := own/int64(max(c.rowsSeen, 1)), c.largestShard()
+	slack := max(room/slackShare, int64(c.keys.rowsOf(largest))*rowBytes/(pace-1)) // what comes while that shard is written
+	if c.squeezed {
+		slack = max(slack, room/copiesShare)
+	}
+	if !c.budget.above(room-slack, own) {
+		return
+	}
+	if c.cursor == 0 && 2*c.keys.rowsOf(largest) > c.rowsSeen { // the others would free too little
+		c.hand = largest
+	}
+	if !c.aim() {
+		return
+	}
+	if c.cursor = c.writeBack(c.cursor, max(evictedBytes, pace*max(c.rowsSeen-before, 0)*int(rowBytes+evictedRowCost))); c.cursor == none {
 		c.evict()
 	}
+}
+
+func (c *coldRows) largestShard() (largest int) {
+	for i := range c.shards {
+		if c.keys.rowsOf(i) > c.keys.rowsOf(largest) {
+			largest = i
+		}
+	}
+	return largest
 }
 
 // aim moves the hand to a shard that has anything, if there is one.

@@ -1,0 +1,33 @@
+package disk
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"testing"
+
+	"github.com/weirstream/weir/state"
+)
+
+// FuzzStoredRuns reads good pages with any directory, and with any index whose checksum is right. That ends in entries or in ErrDamaged.
+func FuzzStoredRuns(f *testing.F) {
+	w := newRunWriter(layout{page: 64, filter: true})
+	for i := range 50 {
+		w.add(fmt.Appendf(nil, "key %02d", i), version{kindValue, byte(i)})
+	}
+	r, pages := w.finish()
+	index := r.appendIndex(nil)
+	f.Add(appendSpan(nil, storedSpan{runs: []extent{{pages: int64(len(pages)), index: int64(len(index))}}}), index[:len(index)-crc32.Size], []byte("key 2"))
+	f.Fuzz(func(t *testing.T, directory, index, from []byte) {
+		file := binary.LittleEndian.AppendUint32(append(bytes.Clone(pages), index...), crc32.Checksum(index, castagnoli))
+		scan, err := openStored(state.StoredRuns{Directory: directory, Files: []state.RunFile{{Size: int64(len(file)), Reader: bytes.NewReader(file)}}})
+		if err == nil {
+			err = scan(from, nil, func(_, _ []byte) error { return nil })
+		}
+		if err != nil && !errors.Is(err, state.ErrDamaged) {
+			t.Error(err)
+		}
+	})
+}
