@@ -95,6 +95,9 @@ func (sh *sqlShell) run(ctx context.Context) error {
 			sh.keys.interrupted, text = false, ""
 			continue
 		}
+		if text == "" && slices.Contains([]string{"quit", "exit", "help"}, strings.ToLower(strings.TrimSpace(line))) {
+			line += ";"
+		}
 		text += line + "\n"
 		if !parser.Complete(text) {
 			continue

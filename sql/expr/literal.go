@@ -84,7 +84,10 @@ func temporalLiteral(l *ast.Literal, t types.Type) (Expr, error) {
 		if _, fraction, has := strings.Cut(l.Text, "."); has {
 			t.Precision = min(len(fraction), 9)
 		}
-		v, ok = t.ParseTimestamp(l.Text, ' ')
+		day, _, _ := strings.Cut(strings.TrimSpace(l.Text), " ")
+		if _, ok = types.ParseDate(day); ok { // which a cast does not ask
+			v, ok = t.ParseTimestamp(l.Text, ' ')
+		}
 	}
 	if !ok {
 		return nil, wrong(l, "'"+shorten(l.Text)+"' is no "+t.Kind.String(), "write it as in "+form)

@@ -192,15 +192,23 @@ func (p *planner) groupings(s *ast.Select, r rel) (*grouping, error) {
 		}
 		sets = cross(sets, more)
 	}
+	var err error
 	walk([]any{s.Items, s.Having}, func(n ast.Node) bool {
-		c, ok := n.(*ast.Call)
-		several = several || ok && isGrouping(c)
-		return !several
+		if c, ok := n.(*ast.Call); ok && isGrouping(c) {
+			several = true
+			for _, a := range c.Args {
+				if _, grouped := index[sc.digest(a)]; !grouped {
+					err = at(a, "%s is about expressions of GROUP BY: add this one there", c.Name.Last())
+				}
+			}
+		}
+		_, query := n.(*ast.Query)
+		return !query
 	})
 	if several {
 		g.sets = sets
 	}
-	return g, nil
+	return g, err
 }
 
 // isGrouping says whether a call asks which of the groupings a row is of.

@@ -64,7 +64,9 @@ func (p *planner) overs(s *ast.Select, r rel, exprs []any) (rel, error) {
 		}
 		byWindow[d] = append(byWindow[d], c)
 	}
-	for _, d := range windows {
+	// LEAD turns the order of equal rows round, so it comes last: all functions see them in one order then.
+	leads := slices.DeleteFunc(slices.Clone(windows), func(d string) bool { return !frames[d].reverse })
+	for _, d := range append(without(windows, leads), leads...) {
 		var err error
 		if r, err = p.over(r, frames[d], byWindow[d]); err != nil {
 			return r, err

@@ -124,6 +124,9 @@ func (p *planner) watermark(t *ast.CreateTable, n *Node, spec *exec.ScanSpec) er
 	if err != nil {
 		return err
 	}
+	if !b.field.Type.IsTimestamp() && f.field.Type.IsTimestamp() {
+		return at(w.As, "a watermark is a timestamp, and this is %v: write %s - INTERVAL '5' SECOND", b.field.Type, f.field.Name)
+	}
 	n.Columns = slices.Clone(n.Columns)
 	n.Columns[f.column].Time = Rowtime
 	spec.Rowtime, spec.TimeType = f.column, b.field.Type

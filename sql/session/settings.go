@@ -50,6 +50,9 @@ func (s Settings) set(key, value string) error {
 	if _, err := checked.Parallelism(); err != nil {
 		return err
 	}
+	if key == KeyResultMode && !slices.Contains(results.Modes, strings.ToLower(value)) {
+		return fmt.Errorf("%s is %q, and takes %s", key, value, strings.Join(results.Modes, ", "))
+	}
 	s[key] = value
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"regexp/syntax"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,7 +26,7 @@ func init() { // the table refers to itself
 			return choice(args...), nil
 		},
 		"number.numberbetween": numberBetween, "number.randomdouble": randomDouble, "number.digits": digits,
-		"number.randomdigit": numbers(0, 9), "number.randomdigitnotzero": numbers(1, 9), "number.randomnumber": numbers(0, 1<<31-1),
+		"number.randomdigit": numbers(0, 9), "number.randomdigitnotzero": numbers(1, 9), "number.randomnumber": randomNumber,
 		"number.positive": numbers(1, 1<<31-1), "number.negative": numbers(-1<<31, -1), "random.nextint": numberBetween, "random.nextlong": numbers(0, 1<<53),
 		"bool.bool": words("true", "false"),
 		"date.past": dates(-1), "date.future": dates(1), "time.past": dates(-1), "time.future": dates(1),
@@ -61,7 +62,11 @@ func init() { // the table refers to itself
 		"phonenumber.phonenumber": func([]string) (fake, error) { return pattern([]string{"+1 555 ### ####"}) },
 		"phonenumber.cellphone":   func([]string) (fake, error) { return pattern([]string{"+1 555 ### ####"}) },
 		"crypto.md5":              hexText(32), "crypto.sha1": hexText(40), "crypto.sha256": hexText(64),
+		"internet.privateipv4address": shaped(`10(\.1?[1-9][0-9]){3}`), "internet.macaddress": shaped(`([0-9a-f]{2}:){5}[0-9a-f]{2}`),
+		"internet.useragent": shaped(`Mozilla/5\.0 \((X11; Linux|Macintosh|Windows NT 10\.0)\) (Firefox|Chrome|Safari)/1[0-2]0\.0`),
+		"finance.creditcard": shaped(`[45][0-9]{3}(-[0-9]{4}){3}`), "idnumber.valid": shaped(`[0-9]{3}-[0-9]{2}-[0-9]{4}`), "number.digit": numbers(0, 9),
 	}
+	fakers["internet.publicipv4address"], fakers["internet.useragentany"] = fakers["internet.ipv4address"], fakers["internet.useragent"]
 }
 
 var (
@@ -191,21 +196,42 @@ func birthday(r *random, now time.Time) string {
 	return now.UTC().AddDate(-int(r.between(18, 65)), 0, -int(r.below(365))).Format(fakeTime)
 }
 
-// dates makes times within a span before or after now: date.past '15','SECONDS'.
+// dates makes times before or after now. The arguments are the longest distance, perhaps the shortest, and their unit: date.past '15','5','SECONDS'.
 func dates(sign int) func(args []string) (fake, error) {
-	return func(args []string) (fake, error) {
-		span := 24 * time.Hour
-		if len(args) >= 2 {
-			n, err := types.ParseDuration(args[0] + " " + args[1])
-			if err != nil {
+	return func(args []string) (_ fake, err error) {
+		distance := [2]time.Duration{24 * time.Hour, 0}
+		unit := slices.IndexFunc(args, func(a string) bool { return strings.Trim(a, "0123456789") != "" })
+		for i := range min(unit, len(distance)) {
+			if distance[i], err = types.ParseDuration(args[i] + " " + args[unit]); err != nil {
 				return nil, err
 			}
-			span = n
 		}
+		least, most := int64(slices.Min(distance[:])), int64(slices.Max(distance[:]))
 		return func(r *random, now time.Time) string {
-			return now.UTC().Add(time.Duration(sign) * time.Duration(r.below(uint64(span)+1))).Format(fakeTime)
+			return now.UTC().Add(time.Duration(int64(sign) * r.between(least, most))).Format(fakeTime)
 		}, nil
 	}
+}
+
+// randomNumber makes numbers of so many digits at most, or of exactly so many if the second argument is true.
+func randomNumber(args []string) (fake, error) {
+	if len(args) == 0 {
+		return numbers(0, 1<<31-1)(nil)
+	}
+	n, err := strconv.Atoi(args[0])
+	if err != nil || n < 1 || n > types.SmallDecimal {
+		return nil, fmt.Errorf("randomNumber takes 1 to %d digits, not %q", types.SmallDecimal, args[0])
+	}
+	least, end := int64(0), int64(types.Pow10(n).Lo)
+	if slices.Contains(args, "true") {
+		least = end / 10
+	}
+	return numbers(least, end-1)(nil)
+}
+
+// shaped makes texts that match a regular expression.
+func shaped(expression string) func([]string) (fake, error) {
+	return func([]string) (fake, error) { return fakeRegexp([]string{expression}) }
 }
 
 // fakeRegexp makes texts that match a regular expression.
