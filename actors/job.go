@@ -280,7 +280,9 @@ func (j *job) handle(ev any) {
 		j.settle()
 	case checkpoint.Event:
 		if j.coord.State() == checkpoint.Created {
-			if _, first := ev.(checkpoint.Start); !first {
+			request, _ := ev.(checkpoint.Trigger)
+			awaited := request.Requester != "" && request.Kind == flow.Periodic // a savepoint or a rescale needs its answer
+			if _, first := ev.(checkpoint.Start); !first && !awaited {
 				return // nothing was ever triggered: it is of the master before
 			}
 		}

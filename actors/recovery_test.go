@@ -424,3 +424,21 @@ func TestLateTaskManagerEndsWhatItHolds(t *testing.T) {
 		t.Errorf("the late one is told %v: its slot goes on with an old attempt for ever", sent)
 	}
 }
+
+// Requests are answered while the job has not run yet under its new master.
+func TestRequestsBeforeTheJobRuns(t *testing.T) {
+	o := newOffice(t, 1)
+	defer o.close()
+	o.tell(o.self.ID, o.registration(0))
+	for i, ask := range []func(id string) any{
+		func(id string) any { return SavepointJob{Job: testJob, Request: id, Target: "saved"} },
+		func(id string) any { return RescaleJob{Job: testJob, Request: id, Parallelism: 1} },
+	} {
+		id := fmt.Sprint(i)
+		o.node.Ask(ask(id))
+		o.run()
+		if a, _ := o.env.Jobs.Answer(testJob, id); !a.Done || (i == 0) != strings.Contains(a.Err, "not started yet") {
+			t.Errorf("%T: %+v", ask(id), a)
+		}
+	}
+}

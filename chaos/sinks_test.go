@@ -50,7 +50,11 @@ func TestSinks(t *testing.T) {
 				}
 			}
 		}
-		s.call("rescale", func(cl *client.Client) error { return cl.Rescale(t.Context(), s.job, 3-i) })
+		s.call("rescale", func(cl *client.Client) error {
+			ctx, cancel := context.WithTimeout(t.Context(), patience/3)
+			defer cancel()
+			return cl.Rescale(ctx, s.job, 3-i)
+		})
 	}
 	for _, sink := range []string{"kafka", "s3"} {
 		s.await(sink+" has every result once", func() error { return s.compare(sink) })
