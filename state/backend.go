@@ -28,6 +28,7 @@ type Backend struct {
 
 	restore  *Restore       // what to read for states that are declared from now on
 	stored   []*StoredTable // of restore; while there are some, states wait for settle
+	cutoff   storedCutoff   // of the section that is being restored
 	operator string
 	swept    int // the state that Sweep goes on with
 
@@ -313,6 +314,8 @@ func (b *Backend) loadFrom(r *Restore, st declared) error {
 		})
 	}
 	return r.entries(b.operator, sectionPrefix+st.name(), format, b.groups, func(group int, body []byte, changed Hashes) error {
+		b.cutoff = b.cutoffIn(r, st, group)
+		defer func() { b.cutoff = storedCutoff{} }()
 		return b.loadBody(st, group-b.groups.From, body, changed, now)
 	})
 }

@@ -263,7 +263,7 @@ func (l *lists) load(shard int, r uint32, f flags, buf []byte, now flow.Time) (r
 		if at, rest, err = f.readStamp(rest, now); err != nil {
 			return rest, alive, err
 		}
-		if l.life.on() && l.life.expired(at, now) {
+		if l.b.outlived(l, at, now) {
 			rest, err = l.codec.read(rest, l.value.New()) // only to be skipped
 		} else {
 			rest, err = l.codec.read(rest, l.push(shard, r, at))

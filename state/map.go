@@ -319,7 +319,7 @@ func (m *maps) load(shard int, r uint32, f flags, buf []byte, now flow.Time) (re
 		if rest, err = m.key.read(rest, unsafe.Add(m.probe, m.own)); err != nil {
 			return rest, alive, fmt.Errorf("key of element %d of %d: %w", i, n, err)
 		}
-		if m.life.on() && m.life.expired(at, now) {
+		if m.b.outlived(m, at, now) {
 			if rest, err = m.codec.read(rest, m.value.New()); err != nil { // only to be skipped
 				return rest, alive, fmt.Errorf("value of element %d of %d: %w", i, n, err)
 			}

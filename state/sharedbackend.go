@@ -40,7 +40,9 @@ func (b *Backend) share(snap *Snapshot, operator string) {
 			snap.addTable(l.long.chunks.account, spec)
 		}
 	}
-	b.cold.share(snap, b.tableSpec(operator, b.states), func(*frozenRows) rowEncoder { return b.entryEncoder(now, 0, b.groups.Len()) })
+	spec := b.tableSpec(operator, b.states)
+	spec.Head = appendCutoffs(spec.Head, b.states, now)
+	b.cold.share(snap, spec, func(*frozenRows) rowEncoder { return b.entryEncoder(now, 0, b.groups.Len()) })
 }
 
 // settle reads what was restored for the states that wait for it. The states share their entries, so a stored table can be adopted only when all are declared.
@@ -63,7 +65,8 @@ func (b *Backend) settle() error {
 	return nil
 }
 
-// arrangeAs gives the states the numbers that they have in tables. It reports false if a stored state is not declared, or has another type or kind of lifetime.
+// arrangeAs gives the states the numbers that they have in tables. It reports false if a stored state is not declared, has another type or kind of lifetime,
+// or would get expired values back.
 func (b *Backend) arrangeAs(tables []*StoredTable) bool {
 	var stored []declared
 	added := slices.Clone(b.states)
@@ -75,7 +78,7 @@ func (b *Backend) arrangeAs(tables []*StoredTable) bool {
 	}
 	spec := b.tableSpec(b.operator, stored)
 	for _, t := range tables {
-		if !slices.Equal(t.Sections, spec.Sections) || !bytes.Equal(t.Head, spec.Head) || t.MaxGroups != b.max {
+		if !slices.Equal(t.Sections, spec.Sections) || !bytes.HasPrefix(t.Head, spec.Head) || t.MaxGroups != b.max || t.revives(stored, b.now()) {
 			return false
 		}
 	}

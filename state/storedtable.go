@@ -19,7 +19,7 @@ const (
 	rowsForm TableForm = iota + 1
 	// valuesForm is rowsForm whose sections have the values alone.
 	valuesForm
-	// statesForm has the entries of a Backend. Head has two bytes for each state: see Backend.tableSpec.
+	// statesForm has the entries of a Backend. Head has two bytes for each state (Backend.tableSpec), and then their cutoffs (appendCutoffs).
 	statesForm
 	// frontsForm has the chunks of the long lists of one state. Head lists the fronts.
 	frontsForm

@@ -167,7 +167,7 @@ func (v *values) load(shard int, r uint32, f flags, buf []byte, now flow.Time) (
 	if !fresh {
 		return rest, false, errTwice
 	}
-	if rest, err = v.codec.read(buf, p); err != nil || v.life.on() && v.life.expired(at, now) {
+	if rest, err = v.codec.read(buf, p); err != nil || v.b.outlived(v, at, now) {
 		v.cols[shard].drop(r)
 		return rest, false, err
 	}
