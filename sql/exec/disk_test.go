@@ -1,12 +1,14 @@
 package exec
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/state"
 )
 
 const diskKeys, diskMemory = 5000, 64 << 10
@@ -85,5 +87,43 @@ func TestTimeToLiveOnDisk(t *testing.T) {
 		h.Clock(11_200)
 		pushKeys(h, "%040d")
 		expectKeys(t, h, "%040d")
+	})
+}
+
+// rewritten restores an operator from a copy of its file, as package savepoint makes one.
+type rewritten struct{ operators.Operator }
+
+func (r rewritten) Open(ctx *operators.Context) error {
+	var snap state.Snapshot
+	var out bytes.Buffer
+	snap.Add(func(w *state.SnapshotWriter) error {
+		return ctx.Restore.Own.CopyTo(w, func(*state.Section) bool { return true })
+	})
+	size, _, err := snap.WriteFile(&out)
+	if err != nil {
+		return err
+	}
+	f, err := state.OpenSnapshot("copy", bytes.NewReader(out.Bytes()), size)
+	if err != nil {
+		return err
+	}
+	ctx.Restore.Own, ctx.Restore.Files = f, []*state.SnapshotFile{f}
+	return r.Operator.Open(ctx)
+}
+
+// A savepoint that is made of a checkpoint has no runs, and so only a part of each index. All windows fire all the same.
+func TestWindowsFireAfterACheckpointIsRewritten(t *testing.T) {
+	ts := []types.Type{integer, datetime, integer}
+	query := func() operators.Operator {
+		return byRow(NewGroup(GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: []Aggregate{sumOf(2, false)}, Due: 1, Early: 1}), ts, ts)
+	}
+	onDisk(t, func(t *testing.T, s ot.Setup) {
+		s.New = query
+		h := ot.Open(t, s)
+		pushKeys(h, "%d 100 1")
+		s.New = func() operators.Operator { return rewritten{query()} }
+		h = restart(t, h, s)
+		h.Watermark(0, 100)
+		expectKeys(t, h, "%d 100 1")
 	})
 }

@@ -46,7 +46,8 @@ func (t *table[V]) openIndexes(ctx *operators.Context, layout any, fill func(key
 }
 
 func (t *table[V]) restoreIndexes(ctx *operators.Context) (restored bool, err error) {
-	if !ctx.Restore.Kept {
+	// A savepoint that was made of the checkpoint has no runs, and of each index only the part that was in memory.
+	if r := ctx.Restore; !r.Kept || r.Own == nil || !r.Own.InRuns(ctx.UID, t.name) {
 		return false, nil
 	}
 	err = ctx.Restore.All(ctx.UID, indexesState, indexesFormat, func(body []byte) error {
