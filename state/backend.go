@@ -300,14 +300,20 @@ func (b *Backend) load(st declared) error {
 	return b.loadFrom(b.restore, st)
 }
 
-func (b *Backend) loadFrom(r *Restore, st declared) error {
+func (b *Backend) loadFrom(r *Restore, st declared) (err error) {
 	now := b.now()
 	format := b.sectionFormat(st)
 	if b.cold != nil {
 		b.cold.loading = !b.cold.spilled && b.Len() == 0
 		defer func() { b.cold.loading = false }()
 	}
-	if l, ok := st.(*lists); ok && l.long != nil && r.unchanged(b.operator, sectionPrefix+st.name(), format) {
+	l, long := st.(*lists)
+	if long = long && l.long != nil; long {
+		if r, err = l.loadRuns(r, now); err != nil {
+			return err
+		}
+	}
+	if long && r.unchanged(b.operator, sectionPrefix+st.name(), format) {
 		ahead := int(min(b.cold.budget.piece(), coldBody)) + 1
 		return r.stream(b.operator, sectionPrefix+st.name(), b.groups, ahead, func(group int, in *sectionReader, changed Hashes) error {
 			return l.loadLarge(in, group-b.groups.From, changed, now)

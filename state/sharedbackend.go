@@ -133,17 +133,23 @@ func parseFronts(head []byte) (map[string]listFront, error) {
 	return fronts, nil
 }
 
-// frontsOf returns a function that makes the whole payload of a key of one state, out of what the entry has and the front of its list.
-func (t *StoredTable) frontsOf(state int) (func(key, payload []byte) ([]byte, error), error) {
+// openFronts returns the fronts of the long lists of one state, if it has any, and what reads their chunks.
+func (t *StoredTable) openFronts(state int) (map[string]listFront, RunScanner, error) {
 	i := slices.IndexFunc(t.file.tables, func(o *StoredTable) bool { return o.Form == frontsForm && o.Sections[0] == t.Sections[state] })
 	if i < 0 {
-		return func(_, payload []byte) ([]byte, error) { return payload, nil }, nil
+		return nil, nil, nil
 	}
 	fronts, err := parseFronts(t.file.tables[i].Head)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	scan, err := t.file.tables[i].open()
+	return fronts, scan, err
+}
+
+// frontsOf returns a function that makes the whole payload of a key of one state, out of what the entry has and the front of its list.
+func (t *StoredTable) frontsOf(state int) (func(key, payload []byte) ([]byte, error), error) {
+	fronts, scan, err := t.openFronts(state)
 	return func(key, payload []byte) ([]byte, error) {
 		f, long := fronts[string(key)]
 		if !long {

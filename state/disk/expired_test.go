@@ -3,6 +3,7 @@ package disk_test
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -40,6 +41,22 @@ func openExpiring(t *testing.T, from *state.Restore, onDisk bool, ttl time.Durat
 	return s
 }
 
+// inRuns takes an incremental checkpoint.
+func inRuns(t *testing.T, old *task) *state.Restore {
+	var snap state.Snapshot
+	var out bytes.Buffer
+	old.cold.Share(&snap, 1, 1)
+	old.b.Snapshot(&snap, "op")
+	if _, _, err := snap.WriteFile(&out); err != nil {
+		t.Fatal(err)
+	}
+	file, err := state.OpenSnapshot("1", bytes.NewReader(out.Bytes()), int64(out.Len()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &state.Restore{Files: []*state.SnapshotFile{file}}
+}
+
 // Runs still have values that had expired at the checkpoint. No restore brings them back.
 func TestExpiredValuesStayAwayAfterARestore(t *testing.T) {
 	const keys, ttl, watermark, lastExpired = 20, 100 * time.Millisecond, 110, 10
@@ -52,17 +69,7 @@ func TestExpiredValuesStayAwayAfterARestore(t *testing.T) {
 		old.cold.MakeRoom()
 	}
 	old.b.AdvanceTo(watermark)
-	var snap state.Snapshot
-	var out bytes.Buffer
-	old.cold.Share(&snap, 1, 1)
-	old.b.Snapshot(&snap, "op")
-	if _, _, err := snap.WriteFile(&out); err != nil {
-		t.Fatal(err)
-	}
-	file, err := state.OpenSnapshot("1", bytes.NewReader(out.Bytes()), int64(out.Len()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	from := inRuns(t, old)
 	for _, c := range []struct {
 		name      string
 		ttl       time.Duration
@@ -76,7 +83,7 @@ func TestExpiredValuesStayAwayAfterARestore(t *testing.T) {
 	} {
 		for _, onDisk := range []bool{false, true} {
 			t.Run(fmt.Sprint(c.name, ", on disk ", onDisk), func(t *testing.T) {
-				s := openExpiring(t, &state.Restore{Files: []*state.SnapshotFile{file}}, onDisk, c.ttl, c.watermark)
+				s := openExpiring(t, from, onDisk, c.ttl, c.watermark)
 				if onDisk && c.adopts && s.cold.Adopted() == 0 {
 					t.Error("the runs were not adopted")
 				}
@@ -91,5 +98,25 @@ func TestExpiredValuesStayAwayAfterARestore(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// Runs are not adopted when a time to live was removed. A long list in them is read chunk by chunk all the same.
+func TestLongListInRunsIsNotReadAtOnce(t *testing.T) {
+	const elements, firstAlive, ttl = 30_000, 1001, time.Minute
+	old := openExpiring(t, nil, true, ttl, 0)
+	var want []int64
+	for i := range int64(elements) {
+		old.b.SetTimestamp(flow.Time(i))
+		old.list.Append(old.at("key"), i)
+		want = append(want, i)
+	}
+	old.b.AdvanceTo(flow.Duration(ttl) + firstAlive - 1)
+	s := openExpiring(t, inRuns(t, old), true, 0, 0)
+	if n := s.b.Bytes(); n > 4*elements {
+		t.Errorf("%d bytes are in memory", n)
+	}
+	if got := slices.Collect(s.list.All(s.at("key"))); !slices.Equal(got, want[firstAlive:]) {
+		t.Errorf("the %d elements are not the %d that were alive", len(got), elements-firstAlive)
 	}
 }
