@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/twmb/avro"
 	"github.com/twmb/avro/ocf"
@@ -33,12 +34,13 @@ type Container[T any] struct {
 	writer *avro.Schema
 	decode decodeDatum[T]
 
-	pos   int64 // of the block
-	next  int64 // of the one behind it; 0 while none was read
-	count int64 // data in the block
-	done  int64 // of these
-	block []byte
-	start int64 // of the first block
+	pos    int64 // of the block
+	next   int64 // of the one behind it; 0 while none was read
+	count  int64 // data in the block
+	done   int64 // of these
+	block  []byte
+	stored []byte // the block as the file has it; records are copied out of it, so it is used again
+	start  int64  // of the first block
 }
 
 // BadDatum says that a datum cannot be read into T. Reading can go on behind it.
@@ -230,7 +232,11 @@ func (c *Container[T]) Next(v *T) error {
 
 // read reads the block at pos.
 func (c *Container[T]) read() error {
-	r := &counter{r: io.NewSectionReader(c.at, c.pos, c.size-c.pos)}
+	head := make([]byte, min(2*binary.MaxVarintLen64, max(0, c.size-c.pos)))
+	if n, err := c.at.ReadAt(head, c.pos); n < len(head) {
+		return cutShort(err)
+	}
+	r := bytes.NewReader(head)
 	count, err := binary.ReadVarint(r)
 	if err != nil {
 		return cutShort(err)
@@ -242,8 +248,13 @@ func (c *Container[T]) read() error {
 	if err != nil {
 		return cutShort(err)
 	}
-	data, err := r.take(size + syncSize)
-	if err != nil {
+	from := c.pos + int64(len(head)-r.Len())
+	if size+syncSize > c.size-from {
+		return cutShort(io.ErrUnexpectedEOF)
+	}
+	c.stored = slices.Grow(c.stored[:0], int(size+syncSize))
+	data := c.stored[:size+syncSize]
+	if n, err := c.at.ReadAt(data, from); n < len(data) {
 		return cutShort(err)
 	}
 	if !bytes.Equal(data[size:], c.sync[:]) {
@@ -252,7 +263,7 @@ func (c *Container[T]) read() error {
 	if c.block, err = decompress(c.codec, data[:size]); err != nil {
 		return cutShort(err)
 	}
-	c.next, c.count, c.done = c.pos+r.n, count, 0
+	c.next, c.count, c.done = from+size+syncSize, count, 0
 	return nil
 }
 

@@ -71,8 +71,9 @@ func decoderOf[T any](writer *avro.Schema, o *options) (decodeDatum[T], error) {
 			return nil, fmt.Errorf("the data was written with a schema that cannot be read with the one that was given: %w\nwritten with: %.1000s\nread with: %.1000s", err, writer, reader)
 		}
 	}
+	opts := []avro.Opt{avro.SkipUnknown()}
 	return func(data []byte, v *T) ([]byte, error) {
-		return schema.Decode(data, v, avro.SkipUnknown())
+		return schema.Decode(data, v, opts...)
 	}, nil
 }
 
