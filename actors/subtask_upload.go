@@ -2,6 +2,7 @@ package actors
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"path"
 	"runtime"
@@ -34,6 +35,9 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 			s.env.Log.Warn("a checkpoint has no local copy; a recovery will read the store", "job", s.jobID, "subtask", s.id.String(), "error", err)
 		}
 	}, func() {
+		if local := new(state.DiskError); errors.As(err, &local) {
+			s.Fail(err) // each further checkpoint would meet the same page
+		}
 		if err != nil {
 			s.Decline(b, err.Error())
 			return

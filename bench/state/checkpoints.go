@@ -92,7 +92,7 @@ func (t *subtask[V]) restore(on *disk.Store, own flow.KeyGroupRange) time.Time {
 	return start
 }
 
-// checkpoints changes 1 % of the keys again and again, first without checkpoints and then with one each time, and restores the last.
+// checkpoints changes 1 % of the keys again and again, with a checkpoint each time, and without any before and after that. It restores the last.
 func checkpoints[V counter](s sizes, budget int64) (r result) {
 	store := openStore(s, budget)
 	defer store.Close()
@@ -100,19 +100,24 @@ func checkpoints[V counter](s sizes, budget int64) (r result) {
 	t.checkpoint(0, nil) // as a job takes them from its start
 	fill(t, s)
 	next, some := uniform(s), s.keys/100
+	plain := func() {
+		start := time.Now()
+		feed(rounds/2*some, next, t.add)
+		r.PlainSeconds += time.Since(start).Seconds() / rounds
+	}
+	plain()
+	r.Whole = t.checkpoint(some, next)
 	start := time.Now()
-	feed(rounds*some, next, t.add)
-	r.PlainSeconds = time.Since(start).Seconds() / rounds
-	r.Whole, start = t.checkpoint(some, next), time.Now()
 	for range rounds {
 		size := t.checkpoint(some, next)
 		r.Changed, r.MostChanged = r.Changed+size/rounds, max(r.MostChanged, size)
 	}
 	r.RoundSeconds, r.PauseMillis = time.Since(start).Seconds()/rounds, t.turns.longest.Seconds()*1e3
+	plain() // the restore undoes it
 	r.RescaleSeconds = time.Since(t.restore(store, flow.Range(1, 3, groups))).Seconds()
 	start = t.restore(store, allGroups)
 	feed(batch, next, t.add)
 	r.RestoreSeconds = time.Since(start).Seconds()
-	expect(t.sum(), s.keys+2*rounds*some+batch)
+	expect(t.sum(), s.keys+(rounds/2+rounds)*some+batch)
 	return r
 }

@@ -25,7 +25,7 @@ func (a *area) Work() error {
 			a.flush(p)
 			done += n
 		} else {
-			done += a.merge(p)
+			done += max(a.merge(p), a.store.sizes.page)
 		}
 	}
 	a.flushOverdue()
@@ -80,14 +80,14 @@ func (a *area) schedule(p *partition) {
 // flush makes a run of the buffer of p.
 func (a *area) flush(p *partition) {
 	if a.flushOnly(p) {
-		a.grown(p, 1)
+		a.grown(p)
 	}
 }
 
-// grown has the runs of p merged, if that is due now that it has one more. patience multiplies the limits at which that cannot wait for Work.
-func (a *area) grown(p *partition, patience int) {
+// grown has the runs of p merged, if that is due now that it has one more.
+func (a *area) grown(p *partition) {
 	if a.credit += creditPerByte * p.runs[0].size(); a.toMerge(p.runs) > 0 {
-		if len(p.runs) >= patience*stallRuns || sizeOf(p.runs) >= patience*stallPartitions*a.store.layout(true).partition {
+		if len(p.runs) >= stallRuns || sizeOf(p.runs) >= stallPartitions*a.store.layout(true).partition {
 			a.merge(p)
 			a.reclaim()
 		} else {

@@ -5,8 +5,8 @@ import "time"
 const (
 	// probedKeys are looked up to find out whether pages come from the disk or from the operating system's cache.
 	probedKeys = 6
-	// slowProbe is more than they take from the cache, and less than one read of a fast disk.
-	slowProbe = 80 * time.Microsecond
+	// slowProbe is more than a look-up takes from the cache, and less than one read of a fast disk.
+	slowProbe = 50 * time.Microsecond
 	// probeEvery is after how many keys that is tried again while the cache has the pages.
 	probeEvery = 2048
 )
@@ -22,7 +22,7 @@ func (a *area) ReadAhead(n int, key func(i int) []byte) {
 		if k := key(i); k != nil {
 			start := a.store.clock.Nanos()
 			_, _ = a.Get(k, func([]byte) error { return nil }) // an error comes again with the look-up itself
-			probed, took = probed+1, took+a.store.clock.Nanos()-start
+			probed, took = probed+1, max(took, a.store.clock.Nanos()-start)
 		}
 	}
 	if time.Duration(took) < slowProbe {

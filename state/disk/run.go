@@ -59,8 +59,7 @@ func (r *run) memory() int64 {
 
 // follows reports whether all keys of r are behind all keys of runs.
 func (r *run) follows(runs []*run) bool {
-	overlaps, _ := keyRange{from: r.first}.covers(runs)
-	return !overlaps
+	return !slices.ContainsFunc(runs, func(o *run) bool { return o.most > r.least || o.most == r.least && bytes.Compare(o.last, r.first) >= 0 })
 }
 
 // mayHave is false for most keys that r does not have, and reads no page.

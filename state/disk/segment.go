@@ -73,10 +73,16 @@ func (s *segment) damaged(part string, offset int64) error {
 
 // unref deletes the file when nobody needs it. A file that cannot be deleted now goes with the store's directory.
 func (s *segment) unref() {
-	if s.refs.Add(-1) == 0 {
+	if s.refs.Add(-1) > 0 {
+		return
+	}
+	if s.store.fs.Remove(s.name) != nil { // some systems keep a file that is open
 		_ = s.file.Close()
 		_ = s.store.fs.Remove(s.name)
+		return
 	}
+	// The system frees the blocks at the close, which takes tenths of a second for a large file. The goroutine ends with that call.
+	go func() { _ = s.file.Close() }()
 }
 
 // join makes a sealed file one of the area's, unless it is.

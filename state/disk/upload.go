@@ -148,7 +148,7 @@ func (u *upload) flush(t *frozenTree, b *buffer) (runs []*run, err error) {
 func (s *Store) beginsPartition(r *run, runs []*run) bool {
 	const smallShare = 32 // of the size that a partition should have
 	least := s.sizes.partition / smallShare
-	return r.follows(runs) && sizeOf(runs) >= least && (r.size() >= least || len(runs) > maxRuns/2)
+	return (r.size() >= least || len(runs) > maxRuns/2) && r.follows(runs) && sizeOf(runs) >= least
 }
 
 // place writes the bytes of a new run to the upload's file.
@@ -219,6 +219,11 @@ func (a *area) ingest(table int, r *run, current state.CurrentKeys) {
 		t.insertBehind(p, []*run{r})
 	} else {
 		p.runs = append([]*run{r}, p.runs...)
-		a.grown(p, 2) // all partitions get a run at once, and cannot all be merged now
+		if len(p.runs) >= 2*stallRuns {
+			a.grown(p)
+		} else { // all partitions get a run at once: Work looks at them, one after the other
+			a.credit += creditPerByte * r.size()
+			a.schedule(p)
+		}
 	}
 }
