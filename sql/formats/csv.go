@@ -17,6 +17,9 @@ type CSVOptions struct {
 	NullLiteral              *string
 	IgnoreParseErrors        bool
 	AllowComments            bool
+	// These are for reading only. RefuseTrailingComma is the opposite of Flink's allow-trailing-comma.
+	TrimSpaces, EmptyStringAsNull                                       bool
+	IgnoreTrailingUnmappable, RefuseTrailingComma, FailOnMissingColumns bool
 }
 
 // CSVDefaults are the options that CREATE TABLE need not name.
@@ -78,7 +81,7 @@ func (r *csvRow) decode(data []byte, to *Rows) error {
 func (r *csvRow) row(data []byte, to *Rows) error {
 	for i := 0; ; i++ {
 		if i == len(r.fields) {
-			if len(data) == 0 { // a delimiter may end the line
+			if r.options.IgnoreTrailingUnmappable || len(data) == 0 && !r.options.RefuseTrailingComma { // a delimiter may end the line
 				return nil
 			}
 			return errTooMany
@@ -93,7 +96,7 @@ func (r *csvRow) row(data []byte, to *Rows) error {
 			}
 		}
 		if !more {
-			if i+1 < len(r.fields) && !r.options.IgnoreParseErrors {
+			if i+1 < len(r.fields) && (!r.options.IgnoreParseErrors || r.options.FailOnMissingColumns) {
 				return fmt.Errorf("the line has %d fields, and the table %d columns", i+1, len(r.fields))
 			}
 			return nil
@@ -105,6 +108,9 @@ func (r *csvRow) row(data []byte, to *Rows) error {
 // cell cuts off the first cell; more says that a delimiter follows it.
 func (r *csvRow) cell(data []byte) (cell, rest []byte, more bool, err error) {
 	o := &r.options
+	for o.TrimSpaces && len(data) > 0 && data[0] <= ' ' && data[0] != o.Delimiter {
+		data = data[1:]
+	}
 	if o.Quote == 0 || len(data) == 0 || data[0] != o.Quote {
 		for i := 0; i < len(data); i++ {
 			switch c := data[i]; {
@@ -146,6 +152,9 @@ func (r *csvRow) cell(data []byte) (cell, rest []byte, more bool, err error) {
 }
 
 func (r *csvRow) unescaped(cell []byte) []byte {
+	if r.options.TrimSpaces {
+		cell = trim(cell)
+	}
 	if r.options.Escape == 0 {
 		return cell
 	}
@@ -161,7 +170,7 @@ func (r *csvRow) unescaped(cell []byte) []byte {
 
 func (r *csvRow) set(to *Rows, column, field int, cell []byte) error {
 	t := &r.fields[field].Type
-	if null := r.options.NullLiteral; null != nil && str(cell) == *null {
+	if null := r.options.NullLiteral; null != nil && str(cell) == *null || len(cell) == 0 && r.options.EmptyStringAsNull {
 		to.SetNull(column)
 		return nil
 	}
@@ -263,7 +272,7 @@ func (o CSVOptions) end() func([]byte) int {
 				i += n + 1
 				begin = false
 			default:
-				begin = c == o.Delimiter
+				begin = c == o.Delimiter || begin && o.TrimSpaces && c <= ' '
 			}
 		}
 		return -1

@@ -99,6 +99,11 @@ func (t *Table) csvOptions(p string) formats.CSVOptions {
 	c.ArrayDelimiter = o.text(p+"array-element-delimiter", c.ArrayDelimiter)
 	c.AllowComments = o.bool(p+"allow-comments", false)
 	c.IgnoreParseErrors = o.bool(p+"ignore-parse-errors", false)
+	c.TrimSpaces = o.bool(p+"trim-spaces", false)
+	c.EmptyStringAsNull = o.bool(p+"empty-string-as-null", false)
+	c.IgnoreTrailingUnmappable = o.bool(p+"ignore-trailing-unmappable", false)
+	c.RefuseTrailingComma = !o.bool(p+"allow-trailing-comma", true)
+	c.FailOnMissingColumns = o.bool(p+"fail-on-missing-columns", false)
 	o.ignored(p + "write-bigdecimal-in-scientific-notation")
 	if o.bool(p+"disable-quote-character", false) {
 		if o.has(p + "quote-character") {
