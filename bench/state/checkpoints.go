@@ -114,10 +114,10 @@ func checkpoints[V counter](s sizes, budget int64) (r result) {
 	}
 	r.RoundSeconds, r.PauseMillis = time.Since(start).Seconds()/rounds, t.turns.longest.Seconds()*1e3
 	plain() // the restore undoes it
-	r.RescaleSeconds = time.Since(t.restore(store, flow.Range(1, 3, groups))).Seconds()
 	start = t.restore(store, allGroups)
 	feed(batch, next, t.add)
 	r.RestoreSeconds = time.Since(start).Seconds()
 	expect(t.sum(), s.keys+(rounds/2+rounds)*some+batch)
+	r.RescaleSeconds = time.Since(t.restore(store, flow.Range(1, 3, groups))).Seconds()
 	return r
 }

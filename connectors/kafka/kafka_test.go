@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/kafka"
@@ -135,7 +134,7 @@ func TestCheck(t *testing.T) {
 			t.Errorf("Check: %v, want %q", err, want)
 		}
 	}
-	var sink connectors.Sink[string] = kafka.Sink(kafka.SinkConfig[string]{Cluster: ok, Topic: "a"})
+	sink := kafka.Sink(kafka.SinkConfig[string]{Cluster: ok, Topic: "a"})
 	if err := sink.Check(); err == nil || !strings.Contains(err.Error(), "one of Format and Encode") {
 		t.Errorf("Check: %v", err)
 	}

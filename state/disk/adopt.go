@@ -101,6 +101,9 @@ func (a *area) takeLinked(t *tree, path string, runs []wanted) (rest []wanted) {
 	}
 	s.refs.Add(1)
 	defer s.unref()
+	for _, w := range runs { // the disk fetches them side by side, where the cache does not have them
+		_ = s.file.Prefetch(w.offset+w.pages, w.index) // it is a hint
+	}
 	var index []byte
 	for i, w := range runs {
 		index = slices.Grow(index[:0], int(w.index))[:w.index]
