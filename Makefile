@@ -145,7 +145,7 @@ bench-scaling: ## curves of Weir's speed over keys, overlaps, operators, paralle
 bench-recovery: ## kill -9, starts and memory of clusters, Weir's and Apache Flink's in turns: QUICK=1 for 4 minutes, ROUNDS=10 ENGINES=weir,flink SCENES=worker,node,leader
 	go run ./bench/recovery/cmd $(if $(QUICK),-quick) -rounds "$(or $(ROUNDS),0)" -engines "$(ENGINES)" -scenes "$(SCENES)" $(BENCHARGS)
 
-bench-state: ## state on disk against bare Pebble, the heap and its memory budget: BENCHARGS="-keys 2000000 -list 128" for a short run
+bench-state: ## state on disk against bare Pebble, the heap and its memory budget: BENCHARGS="-keys 2000000 -list 128 -large 500" for a short run
 	CGO_ENABLED=0 go run ./bench/state $(BENCHARGS)
 
 golden: ## golden jobs and scripts: REWRITE=1 takes the output as expected
