@@ -88,13 +88,17 @@ func testMaxDrift(t *testing.T, subtasks int) {
 		}
 		return some
 	}
-	await(t, "the first partition waits for the second, and not for the third", func() bool {
+	await(t, "the first partition reads as far as it may", func() bool {
 		poll(2, 1)
 		for poll(0, 1000) {
 		}
 		return at[0] > drift
 	})
-	for read[0]+read[1] < 2*n {
+	for end := time.Now().Add(2 * time.Minute); read[0]+read[1] < 2*n; {
+		if time.Now().After(end) {
+			t.Fatalf("the partitions stand still at %v", read)
+		}
+		poll(2, 1) // a partition learns that it is empty when it is polled, and the broker may not have said so yet
 		some := poll(1, 37)
 		if some = poll(0, 1000) || some; !some {
 			select {
