@@ -1,9 +1,11 @@
 package operators
 
+import "github.com/weirstream/weir/state/keyed"
+
 // Limits of a channel's batches: whichever is reached first closes a batch. They bound, with the credit, the memory of
 // an exchange.
 const (
-	BatchRecords = 1024
+	BatchRecords = keyed.BatchKeys // 1024
 	BatchBytes   = 64 << 10
 	// minBatchRecords keeps wide records from travelling alone: a batch has room for at least so many.
 	minBatchRecords = 16

@@ -58,11 +58,6 @@ func (o *opened) open(ctx *Context, open func(*OpenContext) error, close func() 
 	if err := o.unkeyed.Restore(ctx.Restore, ctx.UID); err != nil {
 		return err
 	}
-	if o.keyed != nil {
-		if err := o.keyed.Restore(ctx.Restore, ctx.UID); err != nil {
-			return err
-		}
-	}
 	o.close = close
 	if open != nil {
 		if err := open(&OpenContext{Context: ctx, op: o}); err != nil {
@@ -111,8 +106,8 @@ func (e *NonRestoredError) Error() string {
 
 // Snapshot implements Operator.
 func (o *opened) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	if o.keyed != nil {
-		o.keyed.Snapshot(s, o.ctx.UID)
+	if err := o.ctx.State().Snapshot(s); err != nil {
+		return err
 	}
 	return o.unkeyed.Snapshot(s, o.ctx.UID)
 }

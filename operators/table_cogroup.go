@@ -341,3 +341,6 @@ func (g *CoGroup[K, L, R, O]) restorePassed() (err error) {
 
 // Close implements Operator.
 func (g *CoGroup[K, L, R, O]) Close() error { return nil }
+
+// keptTables is how many empty tables are kept for slices to come. In the steady state one comes for one that goes.
+const keptTables = 4

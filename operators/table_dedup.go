@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // Keep says which record of a key is kept.
@@ -122,9 +123,8 @@ func (f *KeepFirst[K, T]) Open(ctx *Context) error {
 		return errNoDedupKey
 	}
 	f.ctx = ctx
-	f.table = state.NewKeyedTable[K, keyEntry](f.spec.KeyType, noKeyEntry{}, ctx.Groups, ctx.MaxParallelism)
-	f.table.Rows.Cool(ctx.Cold)
-	if err := f.table.Rows.Restore(ctx.Restore, ctx.UID, seenKeys); err != nil {
+	var err error
+	if f.table, err = keyed.OpenTable[K, keyEntry](ctx.State(), seenKeys, f.spec.KeyType, noKeyEntry{}); err != nil {
 		return err
 	}
 	var next Next[T]
@@ -144,6 +144,5 @@ func (f *KeepFirst[K, T]) Open(ctx *Context) error {
 
 // Snapshot implements Operator.
 func (f *KeepFirst[K, T]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	f.table.Rows.Snapshot(s, f.ctx.Section(seenKeys, state.Keyed, ""))
-	return nil
+	return f.ctx.State().Snapshot(s)
 }

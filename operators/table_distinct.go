@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // DistinctSet is different values, in the order in which they came. It is copied with its memory shared.
@@ -255,9 +256,8 @@ func (g *GroupDistinct[K, T, D, A, O]) Open(ctx *Context) (err error) {
 		return err
 	}
 	for i := range g.spec.Columns {
-		t := state.NewKeyedTable(g.value, marks, ctx.Groups, ctx.MaxParallelism)
-		t.Rows.Cool(ctx.Cold)
-		if err := t.Rows.Restore(ctx.Restore, ctx.UID, seenValues(i)); err != nil {
+		t, err := keyed.OpenTable(ctx.State(), seenValues(i), g.value, marks)
+		if err != nil {
 			return err
 		}
 		g.seen = append(g.seen, t)
@@ -316,12 +316,4 @@ func (g *GroupDistinct[K, T, D, A, O]) piece(values []T, times []flow.Time) {
 		}
 		g.after(int(first), a, before, times[last])
 	}
-}
-
-// Snapshot implements Operator.
-func (g *GroupDistinct[K, T, D, A, O]) Snapshot(s *state.Snapshot, b flow.Barrier) error {
-	for i, t := range g.seen {
-		t.Rows.Snapshot(s, g.ctx.Section(seenValues(i), state.Keyed, ""))
-	}
-	return g.group.Snapshot(s, b)
 }

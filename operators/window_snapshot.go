@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -37,16 +38,23 @@ func (p *sliceWindow) format() string {
 
 // Snapshot implements Operator.
 func (p *sliceWindow) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	sec := p.ctx.Section(sectionSlices, state.Keyed, p.format())
-	for _, sl := range p.live {
-		head := binary.LittleEndian.AppendUint64(nil, uint64(p.now()))
-		head = binary.LittleEndian.AppendUint64(head, uint64(sl.Start))
-		sl.table.SnapshotBehind(s, sec, head, p.ctx.MaxParallelism)
+	if err := p.ctx.State().Snapshot(s); err != nil {
+		return err
 	}
 	if !p.event {
 		s.AddBytes(p.ctx.Section(sectionPassed, state.Task, passedFormat), binary.LittleEndian.AppendUint64(nil, uint64(p.firedUpTo)))
 	}
 	return nil
+}
+
+// liveTables lists the table of each slice with its header.
+func (p *sliceWindow) liveTables(yield func([]byte, *state.RawTable) bool) {
+	for _, s := range p.live {
+		header := binary.LittleEndian.AppendUint64(nil, uint64(p.now()))
+		if !yield(binary.LittleEndian.AppendUint64(header, uint64(s.Start)), s.table) {
+			return
+		}
+	}
 }
 
 func (p *sliceWindow) restore() error {
@@ -57,22 +65,11 @@ func (p *sliceWindow) restore() error {
 		}
 	}
 	least := flow.MaxTime // of the event times to which the old subtasks had come
-	tables, rest := p.ctx.Cold.Adoptable(p.ctx.Restore, state.RowsSpec(p.ctx.Section(sectionSlices, state.Keyed, p.format()), p.ctx.Groups, p.ctx.MaxParallelism))
-	for _, t := range tables {
-		s, err := p.restoreSlice(t.Head, t.Groups, &least)
-		if err == nil {
-			err = s.table.Adopt(t)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	err := rest.Keyed(p.ctx.UID, sectionSlices, p.format(), p.ctx.Groups, func(group int, body []byte) error {
-		s, err := p.restoreSlice(body, flow.KeyGroupRange{From: group, To: group + 1}, &least)
-		if err != nil {
-			return err
-		}
-		return s.table.Load(body[sliceHeader:])
+	err := p.tables.Open(p.ctx.State(), keyed.SlicesSpec{
+		Name: sectionSlices, Format: p.format(), Keys: p.keys, Value: p.acc, HeaderBytes: sliceHeader, Live: p.liveTables,
+		Restored: func(header []byte, groups flow.KeyGroupRange) (*state.RawTable, error) {
+			return p.restoreSlice(header, groups, &least)
+		},
 	})
 	if p.event && least != flow.MaxTime {
 		p.watermark = max(p.watermark, least)
@@ -80,11 +77,8 @@ func (p *sliceWindow) restore() error {
 	return err
 }
 
-// restoreSlice reads the header that some key groups have of a slice, and finds or makes the slice. It lowers least to their event time.
-func (p *sliceWindow) restoreSlice(header []byte, groups flow.KeyGroupRange, least *flow.Time) (*timeSlice, error) {
-	if len(header) < sliceHeader {
-		return nil, fmt.Errorf("%w: %d bytes are too few for a slice", state.ErrDamaged, len(header))
-	}
+// restoreSlice reads the header that some key groups have of a slice, and finds or makes its table. It lowers least to their event time.
+func (p *sliceWindow) restoreSlice(header []byte, groups flow.KeyGroupRange, least *flow.Time) (*state.RawTable, error) {
 	at := flow.Time(binary.LittleEndian.Uint64(header))
 	if p.event {
 		at = unended(at)
@@ -103,9 +97,9 @@ func (p *sliceWindow) restoreSlice(header []byte, groups flow.KeyGroupRange, lea
 		return nil, fmt.Errorf("%w: a slice at %v, where none begins", state.ErrDamaged, start)
 	}
 	if s := p.search(start); s != nil {
-		return s, nil
+		return s.table, nil
 	}
-	return p.enlist(w, first, last), nil
+	return p.enlist(w, first, last).table, nil
 }
 
 // restorePassed reads how far the old subtasks had come in processing time. The slices that are restored may lower firedUpTo:

@@ -18,6 +18,7 @@ var levels = map[string]int{
 	"state/schema":        2,
 	"savepoint":           12,
 	"state/disk":          4,
+	"state/keyed":         4,
 	"connectors/framing":  2,
 	"connectors/format":   3,
 	"connectors":          4,

@@ -10,7 +10,7 @@ import (
 )
 
 // agenda has the keys that are to be looked at when a time has come, those of one time in the order in which they were added. A key may be
-// there twice. A block of keys shares one timer, and goes to the disk with it when memory is short. It is an index of a table: see index.go.
+// there twice. A block of keys shares one timer. It is an index of a table: see index.go.
 type agenda struct {
 	timers *timeservice.Timers[string, struct{}] // whose keys are blocks
 	open   []keyBlock                            // that have no timer yet
