@@ -25,7 +25,7 @@ type SharingDisk interface {
 }
 
 // DiskUpload is the disk's part of one checkpoint. The subtask calls Freeze. Then the upload's goroutine calls Add, Write and Release.
-// The subtask ends with Install after that, or with Abandon at any time.
+// After that the subtask calls Written, and Install until it is done. It ends with Abandon, at any time.
 type DiskUpload interface {
 	// Freeze makes a table, as it is now, a part of the checkpoint.
 	Freeze(table int) error
@@ -35,8 +35,10 @@ type DiskUpload interface {
 	Write(to RunTarget) (directories [][]byte, older []SharedFile, err error)
 	// Release gives up the frozen tables.
 	Release()
-	// Install says which file was written. The disk takes over what Add was given, as far as it is current.
-	Install(file SharedFile, current CurrentKeys) error
+	// Written says which file was written.
+	Written(file SharedFile)
+	// Install has the disk take over the next rows that Add was given, as far as they are current. It works for a few milliseconds at most.
+	Install(current CurrentKeys) (done bool, err error)
 	Abandon()
 }
 
@@ -94,6 +96,9 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 	if !ok || len(c.accounts) == 0 {
 		return false
 	}
+	for c.installing {
+		c.install()
+	}
 	c.abandonUpload()
 	c.upload, c.uploading = disk.NewUpload(), id
 	c.shared++
@@ -118,14 +123,23 @@ func (c *Cold) Wrote(id flow.CheckpointID, files []SharedFile) {
 	if c.written[id] = files; c.upload == nil || id != c.uploading || len(files) == 0 {
 		return
 	}
-	defer c.abandonUpload()
-	tables := map[int]*coldRows{}
+	c.upload.Written(files[0])
+	c.installing = true
+	c.install()
+}
+
+// install has the disk take over some rows of the checkpoint that was written. MakeRoom goes on with it, so the pause does not grow with the state.
+func (c *Cold) install() {
+	done, err := c.upload.Install(func(table int, first, last []byte) (some, all bool) {
+		i, _ := slices.BinarySearchFunc(c.tables, table, func(t *coldRows, number int) int { return t.number - number })
+		return c.tables[i].installing(first, last)
+	})
+	mustDisk(err)
 	for _, t := range c.tables {
-		tables[t.number] = t
+		t.installed(done)
 	}
-	mustDisk(c.upload.Install(files[0], func(table int, first, last []byte) (some, all bool) { return tables[table].current(first, last) }))
-	for _, t := range c.tables {
-		t.saved()
+	if done {
+		c.abandonUpload()
 	}
 }
 
@@ -135,7 +149,7 @@ func (c *Cold) abandonUpload() {
 		return
 	}
 	c.upload.Abandon()
-	c.upload = nil
+	c.upload, c.installing = nil, false
 	for _, t := range c.tables {
 		t.saving = nil
 	}

@@ -98,6 +98,7 @@ func (a *area) count(t *tree, r *run) {
 	n := int64(r.size())
 	r.segment.live, a.live, t.bytes, t.frozen = r.segment.live+n, a.live+n, t.bytes+n, nil
 	a.account(r.memory())
+	a.lookups.invalidate()
 }
 
 // place writes the bytes of a run of t to a file.
@@ -110,7 +111,7 @@ func (a *area) place(t *tree, r *run, data []byte) (err error) {
 		if _, err = s.file.WriteAt(data, s.size); err != nil {
 			continue
 		}
-		r.offset, s.size, a.size = s.size, s.size+n, a.size+n
+		r.offset, s.size, a.size, a.written = s.size, s.size+n, a.size+n, a.written+len(data)
 		a.count(t, r)
 		return nil
 	}
@@ -135,6 +136,7 @@ func (a *area) writable() (*segment, error) {
 // free forgets runs of t, and the files that have no others.
 func (a *area) free(t *tree, runs []*run) {
 	t.frozen = nil
+	a.lookups.invalidate()
 	for _, r := range runs {
 		s, n := r.segment, int64(r.size())
 		s.live, a.live, t.bytes = s.live-n, a.live-n, t.bytes-n
