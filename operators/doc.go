@@ -23,7 +23,7 @@
 //     all of a window operator that knows the types of records, accumulators and results. Below it, window_slices.go with
 //     window_sliding.go, or window_by_group.go with a disk below, is the fast way for aligned windows. window_panes.go is the way for sessions and triggers, with
 //     window_pane_slab.go, window_session.go, window_calendar.go and window_away.go (what is on disk). window_snapshot.go writes both down.
-//   - table_records.go keeps records in chains and table_key_index.go finds them by key. On them stand table_join.go (joins over
+//   - table_pieces.go cuts the input into batches of keys, for table_join.go (joins over
 //     an interval, and for ever), table_cogroup.go with table_cogroup_both.go (windows of two inputs), table_rank.go and
 //     table_dedup.go. table_change.go is what operators emit whose results are not final. table_reduce.go, table_group.go and
 //     table_distinct.go aggregate by key.

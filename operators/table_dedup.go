@@ -74,20 +74,20 @@ func (d *Dedup[K, T]) piece(values []T, times []flow.Time) {
 	keep, c := d.spec.Keep, &d.change
 	for i, p := range d.find(values) {
 		v, t := &values[i], times[i]
-		if p.left.n == 0 {
-			d.rows.append(&p.left, v, t)
+		if p.Left.Len == 0 {
+			d.rows.Append(&p.Left, v, t)
 			c.Op, c.Value = Insert, *v
 			d.next(c, t)
 			continue
 		}
-		row := d.rows.at(p.left.first)
-		if keep == KeepLatest && t < row.time || keep == KeepEarliest && t >= row.time {
+		row := d.rows.At(p.Left.First)
+		if keep == KeepLatest && t < row.Time || keep == KeepEarliest && t >= row.Time {
 			continue
 		}
-		c.Op, c.Value = UpdateBefore, row.val
+		c.Op, c.Value = UpdateBefore, row.Value
 		d.next(c, t)
-		row = d.rows.write(p.left.first)
-		row.val, row.time = *v, t
+		row = d.rows.Write(p.Left.First)
+		row.Value, row.Time = *v, t
 		c.Op, c.Value = UpdateAfter, *v
 		d.next(c, t)
 	}
@@ -103,13 +103,22 @@ type KeepFirstSpec[K comparable, T any] struct {
 // seenKeys is the section in which the keys are kept.
 const seenKeys = "seen"
 
+// present is the value of a key that was seen. Nothing is written of it.
+type present bool
+
+type presentCodec struct{}
+
+func (presentCodec) Append(buf []byte, _ *present) ([]byte, error) { return buf, nil }
+func (presentCodec) Read(buf []byte, _ *present) ([]byte, error)   { return buf, nil }
+func (presentCodec) Fingerprint() string                           { return "present" }
+
 // KeepFirst keeps the keys that it has seen, and nothing else.
 type KeepFirst[K comparable, T any] struct {
 	Stateless
 	oneInOneOut[T, T]
 	spec  KeepFirstSpec[K, T]
 	ctx   *Context
-	table *state.Table[K, keyEntry]
+	table *state.Table[K, present]
 }
 
 // NewKeepFirst returns an operator as spec says. Mistakes in spec are reported by Open.
@@ -124,12 +133,12 @@ func (f *KeepFirst[K, T]) Open(ctx *Context) error {
 	}
 	f.ctx = ctx
 	var err error
-	if f.table, err = keyed.OpenTable[K, keyEntry](ctx.State(), seenKeys, f.spec.KeyType, noKeyEntry{}); err != nil {
+	if f.table, err = keyed.OpenTable[K, present](ctx.State(), seenKeys, f.spec.KeyType, presentCodec{}); err != nil {
 		return err
 	}
 	var next Next[T]
 	f.Out.Bind(&next)
-	keys, hashes, at := make([]K, BatchRecords), make([]uint64, BatchRecords), make([]*keyEntry, BatchRecords)
+	keys, hashes, at := make([]K, BatchRecords), make([]uint64, BatchRecords), make([]*present, BatchRecords)
 	inPieces(&f.In, func(values []T, times []flow.Time) {
 		for i := range values {
 			keys[i] = f.spec.Key(&values[i])

@@ -61,10 +61,10 @@ func (k *keyedCore[K, O]) Waits() (Waits, bool) {
 }
 
 func (g *CoGroup[K, L, R, O]) Waits() (Waits, bool) {
-	w := Waits{Kind: "co-group", Next: flow.MaxTime, Count: int64(len(g.panes))}
-	for _, p := range g.panes {
-		if p.MaxTimestamp() > g.watermark {
-			w.Next = p.End
+	w := Waits{Kind: "co-group", Next: flow.MaxTime, Count: int64(len(g.panes.Live))}
+	for _, p := range g.panes.Live {
+		if win := g.windowOf(p); win.MaxTimestamp() > g.watermark {
+			w.Next = win.End
 			break
 		}
 	}

@@ -1,0 +1,137 @@
+package keyed
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state"
+)
+
+// WindowsSpec describes Windows.
+type WindowsSpec[K comparable, L, R any] struct {
+	Key codec.Key[K]
+	// Left and Right are the models of the sides of each window.
+	Left  Side[K, L]
+	Right Side[K, R]
+	// Size, Slide and Offset are those of the windows, in milliseconds.
+	Size, Slide, Offset flow.Time
+	// LastStart is the start of the last window that has a time. Other goroutines call it, too.
+	LastStart func(t flow.Time) flow.Time
+	// AddLeft and AddRight put a restored record into all its windows that are open.
+	AddLeft  func(v *L, t flow.Time)
+	AddRight func(v *R, t flow.Time)
+}
+
+// Windows keeps the records of two sides by window and key. A record of several windows is in each. A snapshot has it once, with the last
+// of them, which outlives the others.
+type Windows[K comparable, L, R any] struct {
+	// Live are the open windows in the order of time, to be read.
+	Live []*Window[K, L, R]
+
+	store *Store
+	spec  WindowsSpec[K, L, R]
+	runs  state.TableSpec // of each window, but for its Head
+	free  []*Window[K, L, R]
+	pos   int // of DrainFirst
+}
+
+// Window is the records of one window.
+type Window[K comparable, L, R any] struct {
+	Start flow.Time
+	Left  Side[K, L]
+	Right Side[K, R]
+	index recordTable[K]
+}
+
+// Find sets at to the entries of keys. New keys get an empty entry. The entries are valid until the next look-up.
+func (w *Window[K, L, R]) Find(hashes []uint64, keys []K, at []*Entry) {
+	w.index.find(hashes, keys, at)
+}
+
+// FindOne is Find for one key.
+func (w *Window[K, L, R]) FindOne(hash uint64, key *K) *Entry { return w.index.upsert(hash, key) }
+
+// Peek is the entry of a key, to be read.
+func (w *Window[K, L, R]) Peek(key K) Entry { return w.index.peek(key) }
+
+// Open opens the windows in a Store. They must not be copied afterwards.
+func (c *Windows[K, L, R]) Open(s *Store, spec WindowsSpec[K, L, R]) error {
+	layout := fmt.Sprintf("windows %d %d %d", spec.Size, spec.Slide, spec.Offset)
+	*c = Windows[K, L, R]{store: s, spec: spec, runs: recordsSpec(s, spec.Key, layout, &spec.Left, &spec.Right)}
+	s.onSnapshot(c.snapshot)
+	return c.restore()
+}
+
+// At is the window that begins at start. It is made if there is none.
+func (c *Windows[K, L, R]) At(start flow.Time) (w *Window[K, L, R]) {
+	i := len(c.Live)
+	for i > 0 && c.Live[i-1].Start > start {
+		i--
+	}
+	if i > 0 && c.Live[i-1].Start == start {
+		return c.Live[i-1]
+	}
+	if n := len(c.free); n > 0 {
+		w, c.free = c.free[n-1], c.free[:n-1]
+	} else {
+		w = &Window[K, L, R]{Left: c.spec.Left, Right: c.spec.Right}
+		w.index.open(c.store, c.spec.Key, &w.Left, &w.Right)
+	}
+	w.Start = start
+	c.Live = slices.Insert(c.Live, i, w)
+	return w
+}
+
+// DrainFirst visits about n more keys of the first window, and deletes the window after its last key. No record may be added to it, and no
+// snapshot taken, until then. visit returns false to end the call early.
+func (c *Windows[K, L, R]) DrainFirst(n int, visit func(key *K, e *Entry) bool) {
+	w, done := c.Live[0], false
+	w.index.pinned = w.index.space != nil
+	if c.pos, done = w.index.table.Read(c.pos, n, visit); !done {
+		return
+	}
+	if c.pos = 0; w.index.space != nil && w.index.advance() {
+		return
+	}
+	c.Live = slices.Delete(c.Live, 0, 1)
+	w.index.table.Rows.Reset()
+	w.Left.reset()
+	w.Right.reset()
+	if c.store.reuses(len(c.free)) {
+		c.free = append(c.free, w)
+	}
+}
+
+func (c *Windows[K, L, R]) snapshot(snap *state.Snapshot) {
+	lastStart := c.spec.LastStart
+	for _, w := range c.Live {
+		runs, start, last := c.runs, w.Start, w.Start+c.spec.Slide-1
+		mine := func(t flow.Time) bool { return lastStart(t) == start }
+		if mine(flow.MaxTime) {
+			last = flow.MaxTime
+		}
+		runs.Head = state.RecordsHead(start, last)
+		w.index.snapshot(snap, runs, mine)
+	}
+}
+
+// restore fills windows that overlap anew: a record may have been on the disk for one of them and in memory for another.
+func (c *Windows[K, L, R]) restore() error {
+	cfg, spec := &c.store.cfg, &c.spec
+	stored, rest := cfg.Cold.Adoptable(cfg.Restore, c.runs)
+	if spec.Size > spec.Slide {
+		stored, rest = nil, cfg.Restore
+	}
+	for _, runs := range stored {
+		start, _ := runs.RecordTimes()
+		if err := c.At(start).index.space.Adopt(runs, cfg.Groups); err != nil {
+			return err
+		}
+	}
+	if err := readRecords(c.store, rest, spec.Left.Name, spec.Left.Codec, spec.AddLeft); err != nil {
+		return err
+	}
+	return readRecords(c.store, rest, spec.Right.Name, spec.Right.Codec, spec.AddRight)
+}
