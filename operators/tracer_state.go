@@ -124,29 +124,17 @@ func (f *windowAdapter[K, T, A, O]) showSlice(t *Tracer, key K, at flow.Time) {
 // showPanes shows all open windows of a key, because a record may merge sessions.
 func (f *windowAdapter[K, T, A, O]) showPanes(t *Tracer, key K) {
 	t.ShowState(func(show func(string, any)) {
-		all := f.panes.peek(&key)
+		var all []*pane[K]
+		panes := &f.panes.panes
+		for i := panes.First(f.spec.KeyType.Hash(&key), &key); i != 0; i = panes.At(i).Next {
+			all = append(all, panes.At(i))
+		}
 		show("windows", ListState(len(all), func(i int) string {
 			acc := "null"
-			if all[i].flags&paneHas != 0 {
-				acc = valueText((*A)(all[i].acc()))
+			if all[i].Flags&keyed.PaneHas != 0 {
+				acc = valueText((*A)(all[i].Acc()))
 			}
-			return fmt.Sprintf(`{"window":%q,"accumulator":%s}`, all[i].win, acc)
+			return fmt.Sprintf(`{"window":%q,"accumulator":%s}`, all[i].Win, acc)
 		}))
 	})
-}
-
-// peek is the panes of a key, to be read.
-func (p *paneWindow[K]) peek(key *K) (all []*pane[K]) {
-	hash := p.typ.Hash(key)
-	head, fresh := p.heads.Upsert(hash, key)
-	if fresh {
-		p.bring(head, key, hash)
-	}
-	for i := *head; i != 0; i = p.panes.at(i).next {
-		all = append(all, p.panes.at(i))
-	}
-	if all == nil {
-		p.heads.Delete(hash, key)
-	}
-	return all
 }

@@ -40,11 +40,11 @@ func (p *sliceWindow) Waits() (Waits, bool) {
 }
 
 func (p *paneWindow[K]) Waits() (Waits, bool) {
-	w := Waits{Kind: "window", Next: flow.MaxTime, Count: int64(p.eventTimers.Len())}
-	next, some := p.eventTimers.Next()
+	w := Waits{Kind: "window", Next: flow.MaxTime, Count: int64(p.panes.EventTimers.Len())}
+	next, some := p.panes.EventTimers.Next()
 	if p.trigger == nil {
 		w.Kind = "session"
-		next, some = p.ends.next()
+		next, some = p.panes.NextDue()
 	}
 	if some {
 		w.Next = next.Add(1)
