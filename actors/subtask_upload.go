@@ -51,6 +51,11 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 	})
 }
 
+// Native reports whether the snapshot for b may be in the backend's own format. The runner asks.
+func (s *subtask) Native(b flow.Barrier) bool {
+	return b.Elsewhere == checkpoint.Directory(s.deploy.Dir, b.Checkpoint)
+}
+
 func readerAck(uid string, p *operators.Positions) checkpoint.ReaderAck {
 	r := checkpoint.ReaderAck{UID: uid}
 	for _, split := range p.Splits {
@@ -103,7 +108,7 @@ func (s *subtask) suggestIncremental(b flow.Barrier, size int64) {
 		s.largeSnapshots = 0
 	}
 	if s.largeSnapshots == inARow {
-		s.env.Log.Info("each checkpoint writes all state, and a restart reads it all: set execution.checkpointing.incremental to true",
+		s.env.Log.Info("each checkpoint writes all state: set execution.checkpointing.incremental to true",
 			"job", s.jobID, "subtask", s.id.String(), "bytes", size)
 	}
 }

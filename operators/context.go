@@ -93,11 +93,21 @@ func (s subtaskState) trim() {
 	}
 }
 
-// newSnapshot begins the snapshot for a barrier: an incremental one, if the barrier asks for that and the backend can.
-func (s subtaskState) newSnapshot(b flow.Barrier, watermark flow.Time) *state.Snapshot {
+// nativeHost is a Host that tells checkpoints from savepoints.
+type nativeHost interface {
+	// Native reports whether the snapshot for b may be in the backend's own format.
+	Native(b flow.Barrier) bool
+}
+
+// newSnapshot begins the snapshot for a barrier: an incremental or a native one, if that is allowed and the backend can.
+func (s subtaskState) newSnapshot(host Host, b flow.Barrier, watermark flow.Time) *state.Snapshot {
 	snap := &state.Snapshot{Watermark: watermark}
-	if s.cold != nil && b.Since != 0 {
+	switch h, ok := host.(nativeHost); {
+	case s.cold == nil:
+	case b.Since != 0:
 		s.cold.Share(snap, b.Checkpoint, b.Since)
+	case ok && h.Native(b):
+		s.cold.Native(snap, b.Checkpoint)
 	}
 	return snap
 }

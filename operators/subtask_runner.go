@@ -424,7 +424,7 @@ func (t *TaskRunner) barrier(lane int, b flow.Barrier) {
 // snapshot passes the barrier on and takes the state as of now: the synchronous part of a checkpoint.
 func (t *TaskRunner) snapshot(b flow.Barrier) {
 	t.chain.Broadcast(b)
-	s := t.state.newSnapshot(b, t.watermark.Time)
+	s := t.state.newSnapshot(t.host, b, t.watermark.Time)
 	s.AddBytes(state.Section{Operator: t.uid, Name: taskWatermark, Kind: state.Task, Format: taskWatermarkFormat},
 		binary.LittleEndian.AppendUint64(nil, uint64(t.watermark.Time)))
 	if err := t.chain.Snapshot(s, b); err != nil {

@@ -96,11 +96,7 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 	if !ok || len(c.accounts) == 0 {
 		return false
 	}
-	for c.installing {
-		c.install()
-	}
-	c.abandonUpload()
-	c.upload, c.uploading = disk.NewUpload(), id
+	c.beginUpload(disk, id)
 	c.shared++
 	s.upload, s.older, s.smallFile = c.upload, c.written[since], c.FileCost
 	for other := range c.written {
@@ -112,6 +108,34 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 		space.planDrain()
 	}
 	return true
+}
+
+// leastNative is from how many bytes on the disk on a whole checkpoint keeps runs, in multiples of Cold.FileCost. Less is decoded within a second.
+const leastNative = 512
+
+// Native has s, the snapshot of checkpoint id, keep the runs that are on the disk, so that neither the checkpoint nor a restore decodes entries. s is complete in
+// itself, and nothing builds on it. Native is called before anything is added to s. It reports false, and leaves s as it is, if the disk has little.
+func (c *Cold) Native(s *Snapshot, id flow.CheckpointID) bool {
+	var all int64
+	for table := range c.accounts {
+		stored, _ := c.disk.Usage(table)
+		all += stored
+	}
+	disk, ok := c.disk.(SharingDisk)
+	if !ok || all <= leastNative*c.FileCost {
+		return false
+	}
+	c.beginUpload(disk, id)
+	s.upload, s.alone = c.upload, true
+	return true
+}
+
+func (c *Cold) beginUpload(disk SharingDisk, id flow.CheckpointID) {
+	for c.installing {
+		c.install()
+	}
+	c.abandonUpload()
+	c.upload, c.uploading = disk.NewUpload(), id
 }
 
 // Wrote says that checkpoint id consists of files, its own first: later ones may build on it. For the checkpoint that the subtask is restored from, it is
@@ -166,7 +190,7 @@ func (c *Cold) sharedAs(name string, size int64) SharedFile {
 }
 
 // Shared reports whether later snapshots may build on s.
-func (s *Snapshot) Shared() bool { return s.upload != nil }
+func (s *Snapshot) Shared() bool { return s.upload != nil && !s.alone }
 
 // Lineage is what a checkpoint consists of whose snapshot s was written into a file of that name.
 func (s *Snapshot) Lineage(name string, size int64, sum uint32) []SharedFile {

@@ -118,12 +118,15 @@ func (c *coldRows) shares(snap *Snapshot) bool {
 	if c == nil {
 		return false
 	}
-	if c.snapshotted = true; !snap.Shared() {
+	if c.snapshotted = true; snap.upload == nil || snap.alone && !c.spilled {
 		return false
 	}
 	changed, rows := 0, c.keys.Len()
 	for i := range c.keys.shards {
 		changed += c.keys.shards[i].beginSaving()
+	}
+	if snap.alone { // the disk takes nothing over, and the rows stay unsaved
+		return true
 	}
 	// The limits differ, so that a table near one of them does not go back and forth. The first checkpoint cannot know how much changes.
 	calm := changed <= rows/8 || c.mirrored && changed <= rows/3 || c.shared == 1
@@ -226,7 +229,7 @@ func (s *RawTable) ValuesSpec(sec Section, layout string) TableSpec {
 	return spec
 }
 
-// Share keeps the table as runs in an incremental checkpoint. It does nothing and reports false if the table is to be written whole.
+// Share keeps the table as runs in an incremental or native checkpoint. It does nothing and reports false if the table is to be written whole.
 func (s *RawTable) Share(snap *Snapshot, spec TableSpec, head []byte) bool {
 	if !s.cold.shares(snap) {
 		return false

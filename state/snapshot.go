@@ -59,8 +59,9 @@ type Snapshot struct {
 
 	parts   []func(*SnapshotWriter) error
 	private bool
-	// For later snapshots to build on: see Cold.Share.
-	upload    DiskUpload // nil: none does
+	// For the runs of a disk: see Cold.Share and Cold.Native.
+	upload    DiskUpload // nil: there are none
+	alone     bool       // no later snapshot builds on it
 	tables    []TableSpec
 	older     []SharedFile
 	smallFile int64

@@ -55,7 +55,7 @@ var (
 	tablesSection = Section{Name: "tables", Kind: Runs, Format: "tables1"}
 )
 
-// addTable freezes what a has on the disk for s, which must be Shared.
+// addTable freezes what a has on the disk for s, which must have an upload.
 func (s *Snapshot) addTable(a *account, spec TableSpec) {
 	mustDisk(s.upload.Freeze(a.number))
 	s.tables = append(s.tables, spec)
