@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -53,7 +52,7 @@ func (p *process) openState() error {
 		return err
 	}
 	if p.dir != nil {
-		if err := os.RemoveAll(filepath.Join(p.set.DataDir, stateDir)); err != nil {
+		if err := disk.RemoveAll(filepath.Join(p.set.DataDir, stateDir)); err != nil {
 			p.log.Warn("the state of an earlier process was not deleted", "error", err)
 		}
 	}

@@ -136,6 +136,7 @@ func (a *area) link(path string) *segment {
 		_ = st.fs.Remove(name) // or it goes with the store's directory
 		return nil
 	}
+	skipAccessTimes(file)
 	return &segment{store: st, name: name, reader: file, file: file, linked: path, sealed: true}
 }
 

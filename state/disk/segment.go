@@ -44,6 +44,7 @@ func (s *Store) newSegment() (*segment, error) {
 	if err != nil {
 		return nil, err
 	}
+	skipAccessTimes(file)
 	return &segment{store: s, name: name, reader: file, file: file}, nil
 }
 
