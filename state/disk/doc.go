@@ -13,7 +13,7 @@
 // An incremental checkpoint takes the runs that no earlier one has, as they are. A restore adopts them: it links their files or fetches them, and reads
 // their indexes and no entries.
 //
-// Read store.go, area.go, tree.go, buffer.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go, view.go, readahead.go, temp.go; for checkpoints stored.go, upload.go,
+// Read store.go, area.go, tree.go, buffer.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go, view.go, readahead.go, temp.go, deletion.go; for checkpoints stored.go, upload.go,
 // sharing.go, adopt.go, transfer.go.
 //
 //	I1  What a view shows does not change, and a view that is open when its subtask ends is closed by it.

@@ -7,6 +7,8 @@ const (
 	probedKeys = 6
 	// slowProbe is more than a look-up takes from the cache, and less than one read of a fast disk.
 	slowProbe = 50 * time.Microsecond
+	// trustedProbes must be fast in a row: one may have been lucky.
+	trustedProbes = 3
 	// probeEvery is after how many keys that is tried again while the cache has the pages.
 	probeEvery = 2048
 )
@@ -31,7 +33,7 @@ func (a *area) ReadAhead(n int, key func(i int) []byte) {
 	rest, took := a.probe(b.all)
 	if took >= slowProbe {
 		a.fastProbes = 0
-	} else if a.fastProbes++; a.fastProbes > 2 { // one may have been lucky
+	} else if a.fastProbes++; a.fastProbes >= trustedProbes {
 		a.untilProbe = probeEvery
 		return
 	}
@@ -53,4 +55,14 @@ func (a *area) probe(all []lookup) (rest []lookup, took time.Duration) {
 		}
 	}
 	return all, took
+}
+
+// request has the disk fetch runs side by side that are about to be read whole, unless reads are known to be fast.
+func (a *area) request(runs []*run) {
+	if a.fastProbes >= trustedProbes {
+		return
+	}
+	for _, r := range runs {
+		_ = r.segment.file.Prefetch(r.offset, int64(r.size())) // it is a hint
+	}
 }

@@ -82,8 +82,7 @@ func (s *segment) unref() {
 		_ = s.store.fs.Remove(s.name)
 		return
 	}
-	// The system frees the blocks at the close, which takes tenths of a second for a large file. The goroutine ends with that call.
-	go func() { _ = s.file.Close() }()
+	closeDeleted(s.file, s.size)
 }
 
 // join makes a sealed file one of the area's, unless it is.

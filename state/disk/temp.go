@@ -3,7 +3,6 @@ package disk
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -54,31 +53,4 @@ func OpenTemp(parent string, memory int64) (*Store, error) {
 func abandoned(lock string) bool {
 	l, err := vfs.Default.Lock(lock)
 	return err == nil && l.Close() == nil
-}
-
-// RemoveAll is os.RemoveAll for the stores that a killed process has left. It does not wait until the system has freed large files, which takes
-// seconds for some gigabytes: their names go now, and their blocks when another goroutine closes them.
-func RemoveAll(dir string) error {
-	const large, mostOpen = 4 << 20, 256
-	var open []*os.File
-	_ = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error { // os.RemoveAll meets the same errors
-		if err == nil && info.Mode().IsRegular() && info.Size() >= large && len(open) < mostOpen {
-			if f, err := os.Open(path); err == nil {
-				open = append(open, f)
-			}
-		}
-		return nil
-	})
-	closeAll := func() {
-		for _, f := range open {
-			_ = f.Close() // it was not written to
-		}
-	}
-	if os.RemoveAll(dir) != nil { // some systems keep a file that is open
-		closeAll()
-		return os.RemoveAll(dir)
-	}
-	// It ends with the last file.
-	go closeAll()
-	return nil
 }
