@@ -271,6 +271,10 @@ func (a *api) Graph(_ context.Context, s web.Submission) (web.Graph, error) {
 
 // Submit implements web.Commands.
 func (a *api) Submit(_ context.Context, s web.Submission) (string, error) {
+	if s.Executable != "" {
+		a.p.host.removing.RLock()
+		defer a.p.host.removing.RUnlock()
+	}
 	job, params, err := a.given(s)
 	if err != nil {
 		return "", err
