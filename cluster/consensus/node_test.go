@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -416,12 +417,7 @@ func TestAnUnreachableServerIsNotAdded(t *testing.T) {
 	t.Parallel()
 	a := start(t, config(t, "a", 1))
 	a.await(t, "leadership", anyLeader)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	nobody := l.Addr().String()
-	l.Close()
+	nobody := portblock.Address(portblock.For(t))
 	ghost := cluster.Member{Name: "g", Meta: cluster.Meta{NodeID: "ghost", ClusterID: "test", Roles: cluster.JobManager, Raft: nobody}}
 	a.Observe([]cluster.Member{a.member(), ghost})
 	a.waitLog(t, "could not be changed")

@@ -81,6 +81,7 @@ var levels = map[string]int{
 	"web/e2e":             18,
 	"chaos":               18,
 	"cmd":                 18,
+	"internal/portblock":  0,
 	"internal/launch":     16,
 	"internal/servertest": 17,
 	"internal/heapgoal":   0,
