@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/state"
 )
 
 // Failure is why an actor failed: an error that an operator gave to Fail, or a panic with its stack.
@@ -30,6 +31,8 @@ func failureOf(r any) *Failure {
 		return r
 	case *operators.Failed:
 		return &Failure{Cause: r}
+	case *state.DiskError:
+		return &Failure{Cause: r}
 	}
 	cause, ok := r.(error)
 	if !ok {
@@ -48,6 +51,8 @@ func (f *Failure) site() string {
 		return "panic" + f.line
 	case errors.As(f.Cause, new(*operators.Failed)):
 		return "Fail"
+	case errors.As(f.Cause, new(*state.DiskError)):
+		return "disk"
 	}
 	return ""
 }

@@ -45,6 +45,7 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		if s.cold != nil && snap.Shared() {
 			s.cold.Wrote(b.Checkpoint, snap.Lineage(path.Base(ack.Info.File), ack.Info.Size, ack.Info.Sum))
 		}
+		s.sizes = snap.Sizes(s.cold != nil)
 		s.suggestIncremental(b, ack.Info.Size)
 		ack.Info.Wrote = flow.Time((s.env.Clock.Nanos() - frozen) / int64(time.Millisecond))
 		s.env.send(s.job, acknowledge{ack})

@@ -263,6 +263,9 @@ func (a *api) Graph(_ context.Context, s web.Submission) (web.Graph, error) {
 		return web.Graph{}, web.Invalidf("%v", err)
 	}
 	d, err := g.Describe()
+	if err == nil && s.FromSavepoint != "" {
+		err = a.p.previewRestore(&actors.JobSpec{Code: code, Graph: g, AllowNonRestored: s.AllowNonRestored}, s.FromSavepoint)
+	}
 	if err != nil {
 		return web.Graph{}, web.Invalidf("%v", err)
 	}

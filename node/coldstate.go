@@ -142,7 +142,7 @@ func addStates(set *metrics.Set, states []state.Reading, operator string, of []m
 		}
 		labels := append(of[:len(of):len(of)], metrics.Label{Name: "state_name", Value: r.State})
 		add := func(name, help string, v int64) { own(set, operatorScope, name, help).Add(float64(v), labels) }
-		add("state_memory_bytes", "Bytes of a state that are in memory.", r.Memory)
+		add("state_memory_bytes", "Bytes of a state that are in memory. Without a disk, its encoded size in the last checkpoint.", r.Memory)
 		add("state_disk_bytes", "Bytes of a state that are on disk.", r.Disk)
 		add("state_pending_bytes", "Bytes of a state that wait to be written to disk.", r.Pending)
 		add("state_lookups", "Look-ups of keys in a state.", r.Lookups)

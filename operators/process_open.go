@@ -58,6 +58,9 @@ func (o *opened) open(ctx *Context, open func(*OpenContext) error, close func() 
 	if err := o.unkeyed.Restore(ctx.Restore, ctx.UID); err != nil {
 		return err
 	}
+	if !ctx.Restore.NeedsDeclarations() {
+		return nil
+	}
 	o.close = close
 	if open != nil {
 		if err := open(&OpenContext{Context: ctx, op: o}); err != nil {

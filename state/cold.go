@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -184,7 +185,10 @@ func (a *account) short() bool { return a.cold.budget.short(a.reading.Memory) }
 // get is Disk.Get for a key that memory does not have.
 func (a *account) get(key []byte, found func(value []byte) error) bool {
 	ok, err := a.cold.disk.Get(key, found)
-	if mustDisk(err); ok {
+	if err != nil {
+		mustDisk(fmt.Errorf("state %q of operator %q: %w", a.reading.State, a.reading.Operator, err))
+	}
+	if ok {
 		a.reading.DiskReads++
 	}
 	return ok

@@ -88,19 +88,14 @@ func (c *Checkpoint) Names() (all []State, err error) {
 	for i := 0; i < len(c.Vertices) && err == nil; i++ {
 		v := &c.Vertices[i]
 		err = c.Files(v, func(_ int, f *state.SnapshotFile) error {
-			for _, sec := range f.Sections() {
-				id := [2]string{sec.Operator, sec.Name}
-				if seen[id] || sec.Kind == state.Task || sec.Kind == state.Older { // these kinds are the engine's bookkeeping
-					continue
+			states, err := f.States()
+			for _, s := range states {
+				if id := [2]string{s.Operator, s.Name}; !seen[id] {
+					seen[id] = true
+					all = append(all, State{Step: v.Name, Operator: s.Operator, Name: s.Name, Format: s.Format, vertex: v, kind: s.Kind})
 				}
-				seen[id] = true
-				format, err := f.WholeFormat(sec)
-				if err != nil {
-					return err
-				}
-				all = append(all, State{Step: v.Name, Operator: sec.Operator, Name: sec.Name, Format: format, vertex: v, kind: sec.Kind})
 			}
-			return nil
+			return err
 		})
 	}
 	return all, err

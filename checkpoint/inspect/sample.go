@@ -28,13 +28,16 @@ func (c *Checkpoint) sample(s *State, bytes int64) error {
 	groups, layout := int64(s.vertex.MaxParallelism), schema.ParseLayout(s.Format)
 	step, countable := min(stored/max(bytes, 1)+1, groups), true
 	err = c.Files(s.vertex, func(_ int, f *state.SnapshotFile) error {
-		return f.Each(s.Operator, s.Name, func(sec state.Section) bool { return int64(sec.KeyGroup)%step == 0 }, func(_ state.Section, body []byte) error {
-			n, counted := layout.Count(body)
-			s.Bytes, s.Entries, countable = s.Bytes+int64(len(body)), s.Entries+n, counted || layout.Readable()
+		return f.Pieces(s.Operator, s.Name, func(group int) bool { return int64(group)%step == 0 }, func(p state.Piece) error {
+			if s.Bytes += int64(len(p.Body)); p.Continued {
+				return nil
+			}
+			n, counted := layout.Count(p.Body)
+			s.Entries, countable = s.Entries+n, counted || layout.Readable()
 			if counted || !countable {
 				return nil
 			}
-			return layout.Each(body, func(schema.Entry) error { s.Entries++; return nil })
+			return layout.Each(p.Body, func(schema.Entry) error { s.Entries++; return nil })
 		})
 	})
 	sampled := (groups + step - 1) / step

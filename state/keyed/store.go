@@ -85,10 +85,10 @@ func (s *Store) countRestored() {
 	}
 }
 
-// must fails the subtask if err is not nil.
+// must fails the subtask if err, which is that of a codec, is not nil.
 func (s *Store) must(what string, err error) {
 	if err != nil {
-		s.cfg.Fail(fmt.Errorf("%s: %s: %w", s.cfg.Name, what, err))
+		s.cfg.Fail(fmt.Errorf("operator %q: %s: %w", s.cfg.Operator, what, state.CodecError(err)))
 	}
 }
 

@@ -117,7 +117,7 @@ func (t *Type) leaves(path string, visit func(path, name string)) {
 				f.typ.leaves(path+"."+f.name, visit)
 			}
 		}
-	case t.kind == framedKind || t.kind == pointerKind && t.elem.kind == structKind:
+	case t.kind == framedKind || strings.HasPrefix(t.name, "reduced(") || t.kind == pointerKind && t.elem.kind == structKind:
 		t.elem.leaves(path, visit)
 	case t.elem != nil && (t.name == "" || t.elem.kind == structKind):
 		t.elem.leaves(path+"[]", visit)
