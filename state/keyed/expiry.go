@@ -91,18 +91,27 @@ func (r *Records[K]) expireKeys() (done bool) {
 }
 
 // expireKey removes the expired records of current key i.
+//
+// Each record has had a timer, but adopted timers follow from the Until of the job that wrote them. Expiry.Layout cannot tell whether that of an
+// Unordered side has changed, so the key gets a timer for the next of the records that stay.
 func (s *Side[K, T]) expireKey(i int) {
 	of := s.records
-	chain := of.at[i].side(s.number)
+	chain, due := of.at[i].side(s.number), flow.MaxTime
 	for r := chain.First; r != 0; {
 		row := s.At(r)
 		next := row.Next
-		if s.buckets.end(s.Until(&row.Value, row.Time)) < of.watermark {
+		switch end := s.buckets.end(s.Until(&row.Value, row.Time)); {
+		case end < of.watermark:
 			s.Remove(chain, r)
-		} else if !s.Unordered {
+		case s.Unordered:
+			due = min(due, end)
+		default:
 			return
 		}
 		r = next
+	}
+	if due < flow.MaxTime {
+		of.keysDue.Register(due, of.Hashes[i], of.Keys[i], struct{}{})
 	}
 }
 
