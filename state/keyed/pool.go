@@ -195,9 +195,9 @@ func (f *frozenPool[T]) at(r uint32) *Record[T] {
 
 var errRecordsWritten = errors.New("kept records have been written before: a snapshot can be written once")
 
-// write writes one section for each of max key groups that has records, named like sec, and releases f. Each has whole
+// write writes one section for each of max key groups that has records, named like sec, and releases f. Each has head and then whole
 // chains, one after the other.
-func (f *frozenPool[T]) write(w *state.SnapshotWriter, sec state.Section, max int, c flow.Codec[T], hash func(v *T) uint64, mine func(t flow.Time) bool) (err error) {
+func (f *frozenPool[T]) write(w *state.SnapshotWriter, sec state.Section, head []byte, max int, c flow.Codec[T], hash func(v *T) uint64, mine func(t flow.Time) bool) (err error) {
 	if f.held == nil {
 		return fmt.Errorf("%v: %w", sec, errRecordsWritten)
 	}
@@ -218,7 +218,7 @@ func (f *frozenPool[T]) write(w *state.SnapshotWriter, sec state.Section, max in
 		if len(firsts) == 0 {
 			continue
 		}
-		buf := w.Buffer()
+		buf := append(w.Buffer(), head...)
 		for i, r := range firsts {
 			if i%prefetchChains == 0 {
 				f.fetch(firsts[i:min(i+prefetchChains, len(firsts))])
@@ -238,7 +238,7 @@ func (f *frozenPool[T]) write(w *state.SnapshotWriter, sec state.Section, max in
 			}
 		}
 		sec.KeyGroup = g
-		if len(buf) > 0 {
+		if len(buf) > len(head) {
 			if err := w.Write(sec, buf); err != nil {
 				return err
 			}

@@ -216,7 +216,7 @@ const coldSection = 1 << 20
 // snapshot adds all records, or those of times that are mine, and reports whether it has kept those on the disk as runs.
 func (c *recordTable[K]) snapshot(snap *state.Snapshot, spec state.TableSpec, mine func(t flow.Time) bool) (inRuns bool) {
 	for i, s := range c.sides {
-		s.snapshot(snap, c, spec.Sections[i], mine)
+		s.snapshot(snap, c, spec.Sections[i], nil, mine)
 	}
 	if c.space == nil || c.space.Empty() {
 		return false

@@ -36,8 +36,8 @@ type Side[K comparable, T any] struct {
 // AnySide is a *Side without the type of its records.
 type AnySide[K comparable] interface {
 	section(s *Store) state.Section
-	// snapshot freezes the records in memory and has them written: all, or those of times that are mine.
-	snapshot(snap *state.Snapshot, of *recordTable[K], sec state.Section, mine func(t flow.Time) bool)
+	// snapshot freezes the records in memory and has them written behind head: all, or those of times that are mine.
+	snapshot(snap *state.Snapshot, of *recordTable[K], sec state.Section, head []byte, mine func(t flow.Time) bool)
 	// evict appends the records of a chain to a value for the disk, and frees them.
 	evict(value []byte, side int, e *Chain) ([]byte, error)
 	// load appends one record to a chain. It may keep references to record.
@@ -68,12 +68,12 @@ func (s *Side[K, T]) hasher(typ codec.Key[K]) func(v *T) uint64 {
 	}
 }
 
-func (s *Side[K, T]) snapshot(snap *state.Snapshot, of *recordTable[K], sec state.Section, mine func(t flow.Time) bool) {
+func (s *Side[K, T]) snapshot(snap *state.Snapshot, of *recordTable[K], sec state.Section, head []byte, mine func(t flow.Time) bool) {
 	if s.n == 0 {
 		return
 	}
 	f, groups, c, hash := s.freeze(), of.store.cfg.MaxGroups, s.Codec, s.hasher(of.typ)
-	snap.Add(func(w *state.SnapshotWriter) error { return f.write(w, sec, groups, c, hash, mine) })
+	snap.Add(func(w *state.SnapshotWriter) error { return f.write(w, sec, head, groups, c, hash, mine) })
 }
 
 func (s *Side[K, T]) restore(r *Records[K], number int, from *state.Restore) error {

@@ -24,8 +24,7 @@ type WindowsSpec[K comparable, L, R any] struct {
 	AddRight func(v *R, t flow.Time)
 }
 
-// Windows keeps the records of two sides by window and key. A record of several windows is in each. A snapshot has it once, with the last
-// of them, which outlives the others.
+// Windows keeps the records of two sides by window and key. A record of several windows is in each.
 type Windows[K comparable, L, R any] struct {
 	// Live are the open windows in the order of time, to be read.
 	Live []*Window[K, L, R]
@@ -59,6 +58,9 @@ func (w *Window[K, L, R]) Peek(key K) Entry { return w.index.peek(key) }
 // Open opens the windows in a Store. They must not be copied afterwards.
 func (c *Windows[K, L, R]) Open(s *Store, spec WindowsSpec[K, L, R]) error {
 	layout := fmt.Sprintf("windows %d %d %d", spec.Size, spec.Slide, spec.Offset)
+	if spec.Size > spec.Slide {
+		layout += " " + copiesFormat
+	}
 	*c = Windows[K, L, R]{store: s, spec: spec, runs: recordsSpec(s, spec.Key, layout, &spec.Left, &spec.Right)}
 	s.onSnapshot(c.snapshot)
 	return c.restore()
@@ -102,36 +104,4 @@ func (c *Windows[K, L, R]) DrainFirst(n int, visit func(key *K, e *Entry) bool) 
 	if c.store.reuses(len(c.free)) {
 		c.free = append(c.free, w)
 	}
-}
-
-func (c *Windows[K, L, R]) snapshot(snap *state.Snapshot) {
-	lastStart := c.spec.LastStart
-	for _, w := range c.Live {
-		runs, start, last := c.runs, w.Start, w.Start+c.spec.Slide-1
-		mine := func(t flow.Time) bool { return lastStart(t) == start }
-		if mine(flow.MaxTime) {
-			last = flow.MaxTime
-		}
-		runs.Head = state.RecordsHead(start, last)
-		w.index.snapshot(snap, runs, mine)
-	}
-}
-
-// restore fills windows that overlap anew: a record may have been on the disk for one of them and in memory for another.
-func (c *Windows[K, L, R]) restore() error {
-	cfg, spec := &c.store.cfg, &c.spec
-	stored, rest := cfg.Cold.Adoptable(cfg.Restore, c.runs)
-	if spec.Size > spec.Slide {
-		stored, rest = nil, cfg.Restore
-	}
-	for _, runs := range stored {
-		start, _ := runs.RecordTimes()
-		if err := c.At(start).index.space.Adopt(runs, cfg.Groups); err != nil {
-			return err
-		}
-	}
-	if err := readRecords(c.store, rest, spec.Left.Name, spec.Left.Codec, spec.AddLeft); err != nil {
-		return err
-	}
-	return readRecords(c.store, rest, spec.Right.Name, spec.Right.Codec, spec.AddRight)
 }
