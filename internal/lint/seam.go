@@ -9,7 +9,7 @@ import (
 )
 
 // operatorDirs have the operators. seamFile is the one file there that knows of the state backend.
-var operatorDirs = []string{"operators", "sql/exec", "cep", "stream"}
+var operatorDirs = []string{"operators", "sql/exec", "stream"}
 
 const seamFile = "operators/context.go"
 
