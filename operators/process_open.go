@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/state"
@@ -73,7 +74,7 @@ func (o *opened) open(ctx *Context, open func(*OpenContext) error, close func() 
 // declared returns what was wrong with declarations: among that, what was restored and is not declared any more.
 func (o *opened) declared() error {
 	if o.keyless {
-		return fmt.Errorf("operator %q declares keyed state and has no key: key its input first", o.ctx.UID)
+		return mistakef("operator %q declares keyed state and has no key: key its input first", o.ctx.UID)
 	}
 	keyed := o.keyed
 	if keyed == nil { // it may have had a key before
@@ -83,6 +84,9 @@ func (o *opened) declared() error {
 		}
 	}
 	if err := errors.Join(o.unkeyed.Err(), keyed.Err()); err != nil {
+		if o.ctx.Restore == nil { // otherwise the checkpoint store may be the cause
+			return connectors.Permanent(err)
+		}
 		return err
 	}
 	lost := append(o.unkeyed.Undeclared(), keyed.Undeclared()...)
