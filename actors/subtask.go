@@ -156,6 +156,7 @@ func (s *subtask) control(msg any) (handled bool) {
 	case start:
 		s.started = true
 		s.dial()
+		s.relayWatermark()
 		if s.deploy.Last {
 			s.runner.CloseAfterRestore()
 		}
