@@ -107,7 +107,7 @@ func (s subtaskState) newSnapshot(host Host, b flow.Barrier, watermark flow.Time
 	case b.Since != 0:
 		s.cold.Share(snap, b.Checkpoint, b.Since)
 	case ok && h.Native(b):
-		s.cold.Native(snap, b.Checkpoint)
+		s.cold.Native(snap)
 	}
 	return snap
 }

@@ -39,6 +39,7 @@ type DiskUpload interface {
 	Written(file SharedFile)
 	// Install has the disk take over the next rows that Add was given, as far as they are current. It works for a few milliseconds at most.
 	Install(current CurrentKeys) (done bool, err error)
+	// Abandon says that nothing more will be installed. The checkpoint can still be written.
 	Abandon()
 }
 
@@ -96,7 +97,8 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 	if !ok || len(c.accounts) == 0 {
 		return false
 	}
-	c.beginUpload(disk, id)
+	c.endUpload()
+	c.upload, c.uploading = disk.NewUpload(), id
 	c.shared++
 	s.upload, s.older, s.smallFile = c.upload, c.written[since], c.FileCost
 	for other := range c.written {
@@ -113,9 +115,9 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 // leastNative is from how many bytes on the disk on a whole checkpoint keeps runs, in multiples of Cold.FileCost. Less is decoded within a second.
 const leastNative = 512
 
-// Native has s, the snapshot of checkpoint id, keep the runs that are on the disk, so that neither the checkpoint nor a restore decodes entries. s is complete in
+// Native has s, the snapshot of a checkpoint, keep the runs that are on the disk, so that neither the checkpoint nor a restore decodes entries. s is complete in
 // itself, and nothing builds on it. Native is called before anything is added to s. It reports false, and leaves s as it is, if the disk has little.
-func (c *Cold) Native(s *Snapshot, id flow.CheckpointID) bool {
+func (c *Cold) Native(s *Snapshot) bool {
 	var all int64
 	for table := range c.accounts {
 		stored, _ := c.disk.Usage(table)
@@ -125,17 +127,18 @@ func (c *Cold) Native(s *Snapshot, id flow.CheckpointID) bool {
 	if !ok || all <= leastNative*c.FileCost {
 		return false
 	}
-	c.beginUpload(disk, id)
-	s.upload, s.alone = c.upload, true
+	c.endUpload()
+	s.upload, s.alone = disk.NewUpload(), true
+	s.upload.Abandon() // nothing will be installed, so its file and its runs are freed with s
 	return true
 }
 
-func (c *Cold) beginUpload(disk SharingDisk, id flow.CheckpointID) {
+// endUpload installs the rest of the checkpoint before, or gives its rows up if it is not written yet.
+func (c *Cold) endUpload() {
 	for c.installing {
 		c.install()
 	}
 	c.abandonUpload()
-	c.upload, c.uploading = disk.NewUpload(), id
 }
 
 // Wrote says that checkpoint id consists of files, its own first: later ones may build on it. For the checkpoint that the subtask is restored from, it is

@@ -26,6 +26,7 @@ type area struct {
 	overdue  int          // bytes of write buffers that a checkpoint has seen: Work flushes them, or the next one would write them again
 
 	segments   []*segment // runs are appended to the last
+	incoming   *segment   // the file of a checkpoint whose runs are being installed, or nil
 	size, live int64      // bytes of all segments, and of the runs in them
 	indexes    int64      // bytes of memory that the runs take
 

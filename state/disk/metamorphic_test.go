@@ -173,7 +173,7 @@ func (w *world) freeze() (all []*state.Snapshot) {
 		if w.incremental {
 			t.cold.Share(s, w.game.checkpoint, w.last)
 		} else if w.native {
-			t.cold.Native(s, w.game.checkpoint)
+			t.cold.Native(s)
 		}
 		t.b.Snapshot(s, "op")
 		t.rows.Rows.Snapshot(s, state.Section{Operator: "op", Name: "rows"})

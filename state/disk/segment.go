@@ -152,15 +152,27 @@ func (a *area) free(t *tree, runs []*run) {
 // victim is the file to be emptied: the one with most garbage if the files are more than twice as large as their runs, the one with fewest runs if there
 // are too many files, or nil.
 func (a *area) victim() *segment {
+	live := a.live
+	if s := a.incoming; s != nil && s.live > 0 {
+		live += s.size - s.live
+	}
 	switch {
-	case a.size > 2*(a.live+a.store.sizes.segment):
+	case a.size > 2*(live+a.store.sizes.segment):
 		return slices.MinFunc(a.segments, func(x, y *segment) int {
-			return cmp.Compare(float64(x.live)/float64(x.size), float64(y.live)/float64(y.size))
+			return cmp.Compare(float64(a.needed(x))/float64(x.size), float64(a.needed(y))/float64(y.size))
 		})
 	case len(a.segments) > maxSegments:
-		return slices.MinFunc(a.segments[:len(a.segments)-1], func(x, y *segment) int { return cmp.Compare(x.live, y.live) })
+		return slices.MinFunc(a.segments[:len(a.segments)-1], func(x, y *segment) int { return cmp.Compare(a.needed(x), a.needed(y)) })
 	}
 	return nil
+}
+
+// needed is the bytes of s that are no garbage. Runs that wait to be installed are none.
+func (a *area) needed(s *segment) int64 {
+	if s == a.incoming {
+		return s.size
+	}
+	return s.live
 }
 
 // reclaim moves some runs out of the victim, if there is one.
@@ -192,6 +204,11 @@ func (a *area) move(p *partition, i int, data []byte) error {
 	moved := *p.runs[i]
 	if err := moved.segment.read(data, moved.offset); err != nil {
 		return err
+	}
+	if moved.segment.linked != "" { // damage must be blamed on the checkpoint's file, and not on the copy
+		if err := moved.verify(data); err != nil {
+			return err
+		}
 	}
 	if err := a.place(p.tree, &moved, data); err != nil {
 		return err

@@ -175,11 +175,14 @@ func (u *upload) place(r *run, data []byte) (err error) {
 func (u *upload) Release() { _ = u.reading.Close() } // it cannot fail
 
 // Abandon implements state.DiskUpload.
-func (u *upload) Abandon() { _ = u.awaiting.Close() } // it cannot fail
+func (u *upload) Abandon() {
+	u.area.incoming = nil
+	_ = u.awaiting.Close() // it cannot fail
+}
 
 // Written implements state.DiskUpload.
 func (u *upload) Written(file state.SharedFile) {
-	*u.stored = storedFile{file, file.Size}
+	*u.stored, u.area.incoming = storedFile{file, file.Size}, u.file
 	for _, r := range u.uploaded {
 		r.stored.Store(r.at)
 	}
