@@ -1,6 +1,7 @@
 package operators_test
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
+	"github.com/weirstream/weir/state"
 )
 
 // countingCodec counts the values that are decoded.
@@ -56,6 +58,8 @@ type rescaling struct {
 	push func(h *ot.Harness, key int64, i int)
 	// reads counts what is decoded.
 	reads *int
+	// native has native snapshots taken, and not incremental ones.
+	native bool
 }
 
 // run has a subtask for each memory budget of a phase; -1 is the heap. It returns the sorted output, and the reads of each restore.
@@ -71,7 +75,7 @@ func (r rescaling) run(t *testing.T, phases ...[]int64) (lines []string, reads [
 			*r.reads = 0
 			h := ot.Open(t, ot.Setup{
 				New: r.new, MaxParallelism: groups, Subtask: subtask, Parallelism: len(budgets),
-				Disk: memory >= 0, Incremental: true, Memory: memory, Restore: from, Kept: len(from) == len(budgets),
+				Disk: memory >= 0, Incremental: !r.native, Native: r.native, Memory: memory, Restore: from, Kept: len(from) == len(budgets),
 			})
 			reads[phase] += *r.reads
 			for i := phase * records; i < (phase+1)*records; i++ {
@@ -98,6 +102,12 @@ func (r rescaling) run(t *testing.T, phases ...[]int64) (lines []string, reads [
 
 // check wants the results of the heap, and nothing decoded at a restore of state that was all on disk.
 func (r rescaling) check(t *testing.T) {
+	t.Run("incremental", r.checkKind)
+	r.native = true
+	t.Run("native", r.checkKind)
+}
+
+func (r rescaling) checkKind(t *testing.T) {
 	const heap, none, some, plenty = -1, 0, 60 << 10, 1 << 30
 	want, _ := r.run(t, slices.Repeat([][]int64{{heap}}, 5)...)
 	got, reads := r.run(t, []int64{none}, []int64{none}, []int64{none, none, none}, []int64{none, none}, []int64{none})
@@ -142,4 +152,29 @@ func TestSlidingCoGroupAdoptsRuns(t *testing.T) {
 		},
 		reads: reads,
 	}.check(t)
+}
+
+// A savepoint that was made of a checkpoint, without some state, must not have its records in what was derived from it.
+func TestDroppedRecordsLeaveNoCopies(t *testing.T) {
+	spec := coGroupSpec(operators.Sliding{Size: 2000, Slide: 700}, false)
+	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return operators.NewCoGroup(spec) }, Disk: true, Incremental: true, Memory: 60 << 10})
+	for key := range int64(1500) {
+		ot.Push(h, 0, offer{Key: key, Name: "dropped"}, 1)
+	}
+	file := h.Snapshot().Bytes()
+	f, err := state.OpenSnapshot("checkpoint", bytes.NewReader(file), int64(len(file)))
+	if err != nil || !bytes.Contains(file, []byte("left.copies")) {
+		t.Fatalf("the checkpoint has no copies: %v", err)
+	}
+	var rewritten state.Snapshot
+	rewritten.Add(func(w *state.SnapshotWriter) error {
+		return f.CopyTo(w, func(s *state.Section) bool { return s.Name != "left" })
+	})
+	var out bytes.Buffer
+	if _, _, err := rewritten.WriteFile(&out); err != nil {
+		t.Fatal(err)
+	}
+	if n := bytes.Count(out.Bytes(), []byte("dropped")); n > 0 {
+		t.Errorf("%d records are left", n)
+	}
 }

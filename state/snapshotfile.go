@@ -163,14 +163,14 @@ func (f *SnapshotFile) body(e entry) ([]byte, error) {
 	return body, nil
 }
 
-// CopyTo writes the sections of f for which keep is true. keep may rename them. Tables of runs become sections. A file with sections
-// of kind Changed is refused.
+// CopyTo writes the sections of f for which keep is true. keep may rename them. Tables of runs become sections, and what serves only
+// them is left out. A file with sections of kind Changed is refused.
 func (f *SnapshotFile) CopyTo(w *SnapshotWriter, keep func(*Section) bool) error {
 	if len(f.older) > 0 && !f.HasRuns() {
 		return fmt.Errorf("%s is of an incremental checkpoint, and has only what has changed: take a savepoint", f.name)
 	}
 	for _, e := range f.index {
-		if e.Kind == Runs || e.Kind == Older || !keep(&e.Section) {
+		if e.Kind == Runs || e.Kind == Older || e.onlyBesideRuns() || !keep(&e.Section) {
 			continue
 		}
 		err := w.Write(e.Section, nil)

@@ -6,6 +6,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/fields"
@@ -54,6 +55,14 @@ var (
 	runsSection   = Section{Name: "runs", Kind: Runs, Format: "runs1"}
 	tablesSection = Section{Name: "tables", Kind: Runs, Format: "tables1"}
 )
+
+// CopiesFormat is that of Task sections with copies of records, which a restore needs only if it adopts runs.
+const CopiesFormat = "copies1"
+
+// onlyBesideRuns reports whether s repeats records or keys of another state, for a restore that adopts the runs of that state.
+func (s Section) onlyBesideRuns() bool {
+	return s.Kind == Task && (s.Format == CopiesFormat || strings.HasPrefix(s.Format, "timers1("))
+}
 
 // addTable freezes what a has on the disk for s, which must have an upload.
 func (s *Snapshot) addTable(a *account, spec TableSpec) {

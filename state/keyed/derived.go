@@ -28,8 +28,8 @@ func (s *Store) Derive(d Derived) error {
 	return s.besideRuns(d.Table, d.Name, func(o state.Section) bool { return o == sec }, d.Read)
 }
 
-// besideRuns reads sections of those restored files that have a table as runs. A savepoint that was made of such a file has the sections
-// too, but its table may have been changed.
+// besideRuns reads sections of those restored files that have a table as runs. A savepoint that was made of such a file has some of the
+// sections too, but its table may have been changed.
 func (s *Store) besideRuns(table, name string, want func(state.Section) bool, read func(body []byte) error) error {
 	r := s.cfg.Restore
 	if r == nil {

@@ -59,7 +59,7 @@ func (w *Window[K, L, R]) Peek(key K) Entry { return w.index.peek(key) }
 func (c *Windows[K, L, R]) Open(s *Store, spec WindowsSpec[K, L, R]) error {
 	layout := fmt.Sprintf("windows %d %d %d", spec.Size, spec.Slide, spec.Offset)
 	if spec.Size > spec.Slide {
-		layout += " " + copiesFormat
+		layout += " " + state.CopiesFormat
 	}
 	*c = Windows[K, L, R]{store: s, spec: spec, runs: recordsSpec(s, spec.Key, layout, &spec.Left, &spec.Right)}
 	s.onSnapshot(c.snapshot)

@@ -11,10 +11,7 @@ import (
 // A snapshot has each record once, with its last window, and a restore puts it into all its windows again. That does not work beside adopted
 // runs: a record may be on the disk for one window and in memory for another. So a snapshot with runs also has the copies that earlier windows
 // have in memory. Each section of copies begins with the start of its window. Whoever does not adopt the runs ignores them.
-const (
-	copiesSuffix = ".copies"
-	copiesFormat = "copies1"
-)
+const copiesSuffix = ".copies"
 
 func (c *Windows[K, L, R]) snapshot(snap *state.Snapshot) {
 	lastStart, inRuns := c.spec.LastStart, false
@@ -33,7 +30,7 @@ func (c *Windows[K, L, R]) snapshot(snap *state.Snapshot) {
 	for _, w := range c.Live {
 		start := w.Start
 		for i, side := range w.index.sides {
-			sec := c.store.section(c.runs.Sections[i].Name+copiesSuffix, state.Task, copiesFormat)
+			sec := c.store.section(c.runs.Sections[i].Name+copiesSuffix, state.Task, state.CopiesFormat)
 			side.snapshot(snap, &w.index, sec, binary.AppendVarint(nil, int64(start)), func(t flow.Time) bool { return lastStart(t) != start })
 		}
 	}
