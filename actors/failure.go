@@ -3,6 +3,7 @@ package actors
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"runtime"
 	"runtime/debug"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/state"
 )
 
@@ -44,15 +46,18 @@ func failureOf(r any) *Failure {
 
 // site is scheduler.SlotFailed.Site. Panics are known by their line, because their texts may differ from attempt to attempt.
 func (f *Failure) site() string {
+	onDisk := errors.As(f.Cause, new(*state.DiskError))
 	switch {
+	case onDisk && errors.As(f.Cause, new(*fs.PathError)):
+		return scheduler.DiskSite
 	case transient(f.Cause):
 		return ""
 	case f.Stack != "":
 		return "panic" + f.line
 	case errors.As(f.Cause, new(*operators.Failed)):
 		return "Fail"
-	case errors.As(f.Cause, new(*state.DiskError)):
-		return "disk"
+	case onDisk:
+		return "state"
 	}
 	return ""
 }

@@ -75,7 +75,7 @@ func (j *Job) allocate() {
 		wants = nil
 		for _, sh := range j.shares {
 			if sh.place == (Place{}) && j.needs(sh) {
-				wants = append(wants, Want{sh.Share, sh.had})
+				wants = append(wants, Want{sh.Share, sh.had, sh.badDisk})
 			}
 		}
 	}

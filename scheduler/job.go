@@ -114,6 +114,8 @@ type share struct {
 	touched    bool
 	// vacate says that the place is to be given back, and another one asked for.
 	vacate bool
+	// badDisk is the last TaskManager whose disk has failed a slot of the share.
+	badDisk TaskManagerID
 }
 
 // slot is one slot actor as the master knows it.
