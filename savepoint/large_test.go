@@ -118,7 +118,7 @@ func TestLongList(t *testing.T) {
 		want = append(want, wide{int64(i), v.Text})
 	}
 	f.inBothForms(t, func(s *savepoint.Savepoint, c *inspect.Checkpoint) {
-		states, err := c.States()
+		states, err := c.Estimate(1) // no sample of the key groups can tell
 		if err != nil || states[0].Entries != 2 || states[0].Bytes < 105*elements {
 			t.Fatalf("%+v, %v", states, err)
 		}

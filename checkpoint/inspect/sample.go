@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/schema"
 )
@@ -8,13 +9,7 @@ import (
 // sample estimates the numbers of s from some key groups, if s is stored as runs in files of more than so many bytes. Runs have old versions of keys, so
 // only reading them tells how many entries there are.
 func (c *Checkpoint) sample(s *State, bytes int64) error {
-	stored := int64(0)
-	for _, t := range s.vertex.Subtasks {
-		stored += t.Size
-		for _, f := range t.Older {
-			stored += f.Size
-		}
-	}
+	stored := storedBytes(s.vertex)
 	if stored <= bytes {
 		return nil
 	}
@@ -45,4 +40,37 @@ func (c *Checkpoint) sample(s *State, bytes int64) error {
 		s.Entries = -1
 	}
 	return err
+}
+
+func storedBytes(v *checkpoint.VertexState) (n int64) {
+	for _, t := range v.Subtasks {
+		n += t.Size
+		for _, f := range t.Older {
+			n += f.Size
+		}
+	}
+	return n
+}
+
+// recountSkewed counts the states of v if their estimates do not fit the size of its files. Most of the state is in a few key groups then.
+func (c *Checkpoint) recountSkewed(v *checkpoint.VertexState, all []State) error {
+	const maxOverhead = 16 // bytes of files for a byte of entries: hashes, indexes and old versions
+	sum, stored := int64(0), storedBytes(v)
+	for _, s := range all {
+		if s.vertex == v {
+			sum += s.Bytes
+		}
+	}
+	if stored/maxOverhead <= sum && sum <= stored+stored/4 {
+		return nil
+	}
+	for i := range all {
+		if s := &all[i]; s.vertex == v && s.Estimated {
+			s.Bytes, s.Entries, s.Estimated = 0, 0, false
+			if err := c.measure(s); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

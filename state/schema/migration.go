@@ -22,7 +22,7 @@ func NewMigration(written, read string) (*Migration, error) {
 	from, to := ParseLayout(written), ParseLayout(read)
 	switch {
 	case !from.Readable() || !to.Readable():
-		return nil, fmt.Errorf("it was written as %q and this job reads %q", written, read)
+		return nil, fmt.Errorf("its format cannot be converted\n  stored  %q\n  now     %q", written, read)
 	case from.form != to.form:
 		return nil, fmt.Errorf("it was written as %s and this job reads %s", from.form, to.form)
 	}
@@ -121,6 +121,8 @@ func (t *Type) leaves(path string, visit func(path, name string)) {
 		t.elem.leaves(path, visit)
 	case t.elem != nil && (t.name == "" || t.elem.kind == structKind):
 		t.elem.leaves(path+"[]", visit)
+	case t.kind == familyKind:
+		schemaLeaves(path, []byte(t.schema), visit)
 	default:
 		visit(path, t.name)
 	}
