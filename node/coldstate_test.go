@@ -147,3 +147,21 @@ func TestManagedMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestRoomBesideTheTables(t *testing.T) {
+	c := &coldState{set: &settings.Settings{DataDir: t.TempDir()}, memory: 64 << 20}
+	cold, err := c.subtask("pebble")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.close()
+	defer cold.Close()
+	for _, mib := range []struct{ live, want int64 }{{18, 10}, {1000, 16}, {5, 0}} {
+		for range 10 {
+			c.setAside(mib.live << 20)
+		}
+		if got := (c.store.Budget().Used() + 1<<19) >> 20; got != mib.want {
+			t.Errorf("%d MiB are set aside for %+v", got, mib)
+		}
+	}
+}
