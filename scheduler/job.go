@@ -80,6 +80,8 @@ type Job struct {
 	finalKind flow.BarrierKind
 	// rewind says that the next deployment takes all regions and makes the enumerators anew.
 	rewind bool
+	// rewindLater says that an enumerator has failed. The new ones wait for the delay of the restart, since they may fail again at once.
+	rewindLater bool
 	// asked says that the Final or Stop checkpoint was asked for; askAt is when it may be asked for (again).
 	asked             bool
 	askAt             flow.Time
@@ -527,7 +529,10 @@ func (j *Job) onMasterFailed(ev MasterFailed) {
 		j.giveUp(why)
 		return
 	}
-	j.rewind = true
+	if j.rewindLater { // the enumerator belongs to attempts that have failed already
+		return
+	}
+	j.rewind, j.rewindLater = true, true
 	j.failAll(ev.Cause)
 }
 
