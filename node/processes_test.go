@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -15,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/programs"
@@ -55,12 +53,7 @@ func startNodeProcess(t *testing.T, env []string, define ...string) *nodeProcess
 	t.Helper()
 	n := &nodeProcess{dir: filepath.Join(t.TempDir(), "data"), log: &logLines{}}
 	args := []string{"start", "--data-dir", n.dir}
-	port := portblock.For(t) // they stay the node's while it is down
-	for _, key := range portKeys {
-		args = append(args, "-D", fmt.Sprint(key, "=", port))
-		port++
-	}
-	for _, d := range define {
+	for _, d := range append(freePorts(), define...) {
 		args = append(args, "-D", d)
 	}
 	n.start(t, append(append(os.Environ(), asNode+"=1"), env...), args)
@@ -76,7 +69,16 @@ func startNodeProcess(t *testing.T, env []string, define ...string) *nodeProcess
 // again starts a node that was killed once more at its old addresses, as whatever supervises it would.
 func (n *nodeProcess) again(t *testing.T) {
 	t.Helper()
-	n.start(t, n.cmd.Env, n.cmd.Args[1:])
+	args := slices.Clone(n.cmd.Args[1:])
+	for key, at := range map[string]string{
+		"weir.gossip.port": n.at.Gossip, "weir.control.port": n.at.Control, "taskmanager.data.port": n.at.Data, "rest.port": n.at.HTTP, "weir.raft.port": n.at.Raft,
+	} {
+		if i := slices.Index(args, key+"=0"); i >= 0 {
+			_, port, _ := strings.Cut(strings.TrimPrefix(at, "http://"), ":")
+			args[i] = key + "=" + port
+		}
+	}
+	n.start(t, n.cmd.Env, args)
 }
 
 func (n *nodeProcess) start(t *testing.T, env, args []string) {

@@ -37,7 +37,6 @@ type Exit struct {
 type Chain struct {
 	ops    []Operator
 	steps  []Step
-	ctxs   []*Context
 	ins    [][]InputPort
 	outs   [][]OutputPort
 	tails  []Partition
@@ -48,7 +47,7 @@ type Chain struct {
 
 // NewChain makes the operators and wires them. ships has a Shipper for each output edge of the subtask.
 func NewChain(steps []Step, ships []Shipper) (*Chain, error) {
-	c := &Chain{steps: steps, ctxs: make([]*Context, len(steps))}
+	c := &Chain{steps: steps}
 	var specs []PartitionSpec // of the tails
 	for _, s := range steps {
 		op := s.New()
@@ -86,8 +85,7 @@ func NewChain(steps []Step, ships []Shipper) (*Chain, error) {
 func (c *Chain) Open(context func(s Step) *Context) error {
 	for i := len(c.ops) - 1; i >= 0; i-- {
 		c.opened++
-		c.ctxs[i] = context(c.steps[i])
-		if err := c.ops[i].Open(c.ctxs[i]); err != nil {
+		if err := c.ops[i].Open(context(c.steps[i])); err != nil {
 			return fmt.Errorf("%s: %w", c.steps[i].Name, err)
 		}
 	}
@@ -164,11 +162,7 @@ func (c *Chain) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 		if _, commits := op.(Committing); b.Kind == flow.Commit && !commits {
 			continue
 		}
-		err := op.Snapshot(s, b)
-		if err == nil {
-			err = c.ctxs[i].State().Snapshot(s)
-		}
-		if err != nil {
+		if err := op.Snapshot(s, b); err != nil {
 			return fmt.Errorf("%s: %w", c.steps[i].Name, err)
 		}
 	}

@@ -14,9 +14,7 @@ func (o *Output[T]) Partition(spec PartitionSpec, ship Shipper) (Partition, erro
 	if err != nil {
 		return nil, err
 	}
-	if p.bundles = isBundle(o.Type()); p.bundles {
-		p.max = min(p.max, batchBundles)
-	}
+	p.bundles = isBundle(o.Type())
 	r := &router[T]{exchange: p}
 	if r.next, r.scatter, err = route[T](p, spec); err != nil {
 		return nil, err

@@ -1,7 +1,6 @@
 package operators
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 	"unsafe"
@@ -63,7 +62,7 @@ func (q *sliceQueue) pop() {
 
 // put puts s in its place by time, and returns that.
 func (q *sliceQueue) put(s *timeSlice) int {
-	i, _ := slices.BinarySearchFunc(q.slices, s, func(a, b *timeSlice) int { return cmp.Compare(a.Start, b.Start) })
+	i, _ := slices.BinarySearchFunc(q.slices, s, func(a, b *timeSlice) int { return compareWindows(a.Window, b.Window) })
 	q.slices = slices.Insert(q.slices, i, s)
 	s.in = true
 	return i

@@ -109,7 +109,10 @@ func (f *SnapshotFile) changed(operator, name string, want func(group int) bool)
 
 // entries is Keyed for states of which later snapshots may keep only what has changed.
 func (r *Restore) entries(operator, name, format string, groups flow.KeyGroupRange, read func(group int, body []byte, changed Hashes) error) error {
-	for _, f := range r.filesFor(name, format) {
+	if r == nil {
+		return nil
+	}
+	for _, f := range r.Files {
 		if r.Kept && f != r.Own {
 			continue
 		}
@@ -118,7 +121,7 @@ func (r *Restore) entries(operator, name, format string, groups flow.KeyGroupRan
 			if err != nil {
 				return err
 			}
-			return asDamage(read(s.KeyGroup, b, changed))
+			return read(s.KeyGroup, b, changed)
 		})
 		if err != nil {
 			return err

@@ -36,11 +36,7 @@ func (c *typedCodec[V]) append(buf []byte, v unsafe.Pointer) ([]byte, error) {
 }
 
 func (c *typedCodec[V]) read(buf []byte, v unsafe.Pointer) ([]byte, error) {
-	rest, err := c.flow.Read(buf, (*V)(v))
-	if err != nil {
-		return rest, decodeError{err}
-	}
-	return rest, nil
+	return c.flow.Read(buf, (*V)(v))
 }
 
 func (c *typedCodec[V]) fingerprint() string { return c.flow.Fingerprint() }

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/launch"
-	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
@@ -61,16 +60,13 @@ func (w *weir) About() (About, error) {
 }
 
 func (w *weir) Open(dir string, masters int) (Site, error) {
-	if 2*masters > portblock.Size {
-		return nil, fmt.Errorf("weir: %d masters: there are ports for %d", masters, portblock.Size/2)
-	}
-	ports, err := portblock.Reserve()
+	ports, err := freePorts(2 * masters)
 	if err != nil {
 		return nil, err
 	}
-	s := &weirSite{Block: ports, node: w.node, dir: dir}
+	s := &weirSite{node: w.node, dir: dir}
 	for i := range masters {
-		s.gossip, s.http = append(s.gossip, ports.First+2*i), append(s.http, ports.First+2*i+1)
+		s.gossip, s.http = append(s.gossip, ports[2*i]), append(s.http, ports[2*i+1])
 	}
 	s.client, err = client.New(client.Config{Addresses: s.addresses(), Timeout: callTime})
 	return s, err
@@ -78,7 +74,6 @@ func (w *weir) Open(dir string, masters int) (Site, error) {
 
 // weirSite is a cluster of nodes.
 type weirSite struct {
-	portblock.Block
 	node, dir    string
 	gossip, http []int // ports of the masters
 	client       *client.Client

@@ -46,9 +46,10 @@ func measure(run func(s sizes) result, s sizes) result {
 }
 
 func cpuOf(work func()) time.Duration {
-	before := runner.ProcessorTime()
+	before, _ := runner.Usage()
 	work()
-	return runner.ProcessorTime() - before
+	after, _ := runner.Usage()
+	return after - before
 }
 
 // stopwatch times the turns of a subtask.

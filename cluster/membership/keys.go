@@ -253,9 +253,8 @@ func (m *Membership) takeMessage(b []byte) {
 	}
 	if k.kind == leaveMessage {
 		m.mu.Lock()
-		events := m.table.leaves(k.from)
+		m.table.leaves(k.from)
 		m.mu.Unlock()
-		m.announce(events)
 		return
 	}
 	if k.kind == answerMessage {

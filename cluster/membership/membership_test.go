@@ -18,7 +18,6 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/weirstream/weir/cluster"
-	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -295,7 +294,12 @@ func TestPartitionHeals(t *testing.T) {
 
 func TestAnUnreachableSeedIsTriedUntilItAnswers(t *testing.T) {
 	t.Parallel()
-	addr := portblock.Address(portblock.For(t))
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	addr := l.Addr().String()
+	l.Close()
 	cfg := config("bbb")
 	cfg.Seeds = []string{addr}
 	b := start(t, cfg)

@@ -154,8 +154,7 @@ func alreadyThere(err error) bool {
 }
 
 // Bounds of the time that a server may take to answer. A server that is cut off may stay silent for as long as TCP tries.
-// Only tests change them.
-var (
+const (
 	leastSilence  = 30 * time.Second
 	silencePerRow = 10 * time.Millisecond
 )

@@ -16,10 +16,10 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// await asks again and again until something is so, for two minutes.
+// await asks again and again until something is so, for half a minute.
 func await(t testing.TB, what string, so func() bool) {
 	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); {
+	for range 3000 {
 		if so() {
 			return
 		}

@@ -3,6 +3,7 @@ package kafka_test
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -100,9 +101,13 @@ func testCommitAgainMuchLater(t *testing.T, s server) {
 	}
 	a.write("open")
 	newAttempt(t, kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out"}, "other run", 1).commit(all)
-	wantCommitted(t, s.cluster(), "out", want...)
+	if got := readCommitted(t, s.cluster(), "out"); !slices.Equal(got, want) {
+		t.Errorf("the topic has %q, want %q", got, want)
+	}
 	a.commit(a.prepare(9)) // and nobody has disturbed the one that is alive
-	wantCommitted(t, s.cluster(), "out", append(want, "open")...)
+	if got := readCommitted(t, s.cluster(), "out"); !slices.Equal(got, append(want, "open")) {
+		t.Errorf("the topic has %q, want %q and the last", got, want)
+	}
 }
 
 // A checkpoint commits what an aborted one has prepared, so it waits until that is whole too.
@@ -124,24 +129,16 @@ func testAbortedCheckpoint(t *testing.T, s server) {
 		a.commit(a.prepare(flow.CheckpointID(i + 3)))
 	}
 	a.commit(all)
-	wantCommitted(t, s.cluster(), "out", "a", "b", "more", "more")
+	if got, want := readCommitted(t, s.cluster(), "out"), []string{"a", "b", "more", "more"}; !slices.Equal(got, want) {
+		t.Errorf("the topic has %q, want %q", got, want)
+	}
 }
 
 // The brokers' time-out must not lose anything silently.
-func TestTimedOut(t *testing.T) {
-	t.Parallel()
-	each(t, 1, testTimedOut)
-}
+func TestTimedOut(t *testing.T) { each(t, 1, testTimedOut) }
 
 func testTimedOut(t *testing.T, s server) {
-	c := kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out"}
-	// The transaction must be prepared before its time is over. The first one of a broker is slow: it makes the topics.
-	first := newAttempt(t, c, "earlier run", 1)
-	first.commit(first.checkpoint("first").Committables)
-	c.TransactionTimeout = 4 * time.Second
-	if _, real := s.(*apache); real {
-		c.TransactionTimeout = 15 * time.Second
-	}
+	c := kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out", TransactionTimeout: time.Second}
 	a := newAttempt(t, c, "run", 1)
 	a.write("x", "y")
 	lost := a.prepare(7)
@@ -167,7 +164,7 @@ func waitForNoTransaction(t testing.TB, c kafka.Cluster) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	await(t, "all transactions have ended", func() bool {
+	for {
 		open, err := kadm.NewClient(client).ListTransactions(t.Context(), nil, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -178,8 +175,10 @@ func waitForNoTransaction(t testing.TB, c kafka.Cluster) {
 				busy++
 			}
 		}
-		return busy == 0
-	})
+		if busy == 0 {
+			return
+		}
+	}
 }
 
 // Readers wait for open transactions, so those of lost attempts end with the next one.
@@ -211,5 +210,7 @@ func testCleanUp(t *testing.T, s server) {
 	second.commit(kept)
 	second.write("new")
 	second.commit(second.prepare(3))
-	wantCommitted(t, s.cluster(), "out", "kept", "new")
+	if got, want := readCommitted(t, s.cluster(), "out"), []string{"kept", "new"}; !slices.Equal(got, want) {
+		t.Errorf("the topic has %q, want %q", got, want)
+	}
 }

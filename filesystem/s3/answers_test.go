@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -14,8 +15,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/weirstream/weir/internal/portblock"
 )
 
 // These need no server: answers are made up here.
@@ -118,7 +117,12 @@ func TestCheckFindsServersWithoutConditionalWrites(t *testing.T) {
 }
 
 func TestUnreachable(t *testing.T) {
-	at := "http://" + portblock.Address(portblock.For(t))
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := "http://" + l.Addr().String()
+	l.Close()
 	wrong(t, open(t, at, calm).Check(), at, `cannot reach the server of bucket "weir"`, "connection refused", "check s3.endpoint", "tries)")
 }
 

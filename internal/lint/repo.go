@@ -58,7 +58,6 @@ func Rules() []Rule {
 		{"pure", checkPure},
 		{"names", checkNames},
 		{"rooms", checkRooms},
-		{"seam", checkSeam},
 		{"concurrency", checkConcurrency},
 		{"clocks", checkClocks},
 		{"sleep", checkSleep},

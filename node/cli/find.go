@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,9 +14,6 @@ import (
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
-
-// completionTimeout is how long somebody who presses Tab waits for the cluster. Tests wait longer.
-var completionTimeout = time.Second
 
 // which says among which jobs a name is looked for.
 type which uint8

@@ -77,7 +77,9 @@ func (e *expiry) each(now flow.Time, f func(key string, at flow.Time)) {
 		for _, key := range e.keys.keys {
 			f(key, at)
 		}
-		e.ctx.State().Trim()
+		if e.ctx.Cold != nil {
+			e.ctx.Cold.MakeRoom() // f has read the keys from the disk
+		}
 	}
 	e.wake = flow.MaxTime
 	e.arm()

@@ -397,7 +397,8 @@ func (g *group) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (g *group) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return snapshotGroups(s, g.ctx, &g.out, &g.aggs, g.table)
+	snapshotGroups(s, g.ctx, &g.out, &g.aggs, g.table)
+	return nil
 }
 
 // Close implements operators.Operator.

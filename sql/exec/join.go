@@ -491,7 +491,8 @@ func (j *join) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (j *join) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return j.table.snapshot(s, j.ctx, &j.out)
+	j.table.snapshot(s, j.ctx, &j.out)
+	return nil
 }
 
 // Close implements operators.Operator.

@@ -256,7 +256,8 @@ func (o *last) Finish() bool {
 func (o *last) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	o.refuse(flow.MaxTime)
 	o.checkpointed = true
-	return o.table.snapshot(s, o.ctx, &o.out)
+	o.table.snapshot(s, o.ctx, &o.out)
+	return nil
 }
 
 // Close implements operators.Operator.

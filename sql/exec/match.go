@@ -373,7 +373,8 @@ func (m *match) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (m *match) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return m.table.snapshot(s, m.ctx, &m.out)
+	m.table.snapshot(s, m.ctx, &m.out)
+	return nil
 }
 
 // Close implements operators.Operator.

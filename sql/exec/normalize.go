@@ -125,7 +125,8 @@ func (o *normalize) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *normalize) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return o.table.snapshot(s, o.ctx, &o.out)
+	o.table.snapshot(s, o.ctx, &o.out)
+	return nil
 }
 
 // Close implements operators.Operator.

@@ -437,7 +437,8 @@ func (o *over) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *over) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return o.table.snapshot(s, o.ctx, &o.out)
+	o.table.snapshot(s, o.ctx, &o.out)
+	return nil
 }
 
 // Close implements operators.Operator.

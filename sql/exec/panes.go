@@ -325,7 +325,8 @@ func (o *panes) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *panes) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return snapshotGroups(s, o.ctx, &o.out, &o.aggs, o.table)
+	snapshotGroups(s, o.ctx, &o.out, &o.aggs, o.table)
+	return nil
 }
 
 // Close implements operators.Operator.

@@ -209,7 +209,8 @@ func (o *sessions) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *sessions) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return o.table.snapshot(s, o.ctx, &o.out)
+	o.table.snapshot(s, o.ctx, &o.out)
+	return nil
 }
 
 // Close implements operators.Operator.

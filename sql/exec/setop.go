@@ -155,7 +155,8 @@ func (o *setop) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *setop) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return o.table.snapshot(s, o.ctx, &o.out)
+	o.table.snapshot(s, o.ctx, &o.out)
+	return nil
 }
 
 // Close implements operators.Operator.

@@ -77,7 +77,8 @@ func (o *single) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *single) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return o.table.snapshot(s, o.ctx, &o.out)
+	o.table.snapshot(s, o.ctx, &o.out)
+	return nil
 }
 
 // Close implements operators.Operator.

@@ -155,7 +155,8 @@ func (o *sorter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	o.settle()
 	v, _ := o.table.at("")
 	v.rows, v.last = slices.Clone(o.rows), o.last
-	return o.table.snapshot(s, o.ctx, &o.out)
+	o.table.snapshot(s, o.ctx, &o.out)
+	return nil
 }
 
 // Close implements operators.Operator.

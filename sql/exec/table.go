@@ -7,7 +7,6 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/state/keyed"
 )
 
 // textKey is the key of all keyed state here: the packed key columns.
@@ -23,6 +22,9 @@ var textKey = func() codec.Key[string] {
 type table[V any] struct {
 	*state.Table[string, V]
 	name string
+	// Of openIndexes.
+	indexes []*agenda
+	layout  string
 
 	// Of the last call of all.
 	keys   []string
@@ -33,8 +35,14 @@ type table[V any] struct {
 
 // openTable makes a table, with what was restored.
 func openTable[V any](ctx *operators.Context, name string, c flow.Codec[V]) (*table[V], error) {
-	t, err := keyed.OpenTable(ctx.State(), name, textKey, c)
-	return &table[V]{Table: t, name: name}, err
+	t := newTable(ctx, name, c)
+	return t, t.Rows.Restore(ctx.Restore, ctx.UID, name)
+}
+
+func newTable[V any](ctx *operators.Context, name string, c flow.Codec[V]) *table[V] {
+	t := &table[V]{Table: state.NewKeyedTable(textKey, c, ctx.Groups, ctx.MaxParallelism), name: name}
+	t.Rows.Cool(ctx.Cold)
+	return t
 }
 
 // at is the value of a key, made if it is not there. key is copied then.
@@ -82,9 +90,11 @@ func (t *table[V]) due(ctx *operators.Context, a *agenda, now flow.Time, empty f
 	return true
 }
 
-// pauses reports whether an operator that has visited so many keys in one call should return: its outputs are full, or state has to be trimmed.
+// pauses reports whether an operator that has visited so many keys in one call should return: its outputs are full, or the keys that it has read from
+// the disk may have to leave memory again.
 func pauses(ctx *operators.Context, visited int) bool {
-	return ctx.Task.Full() || ctx.State().NeedsTrim(visited)
+	const keysPerTurn = 2048
+	return ctx.Task.Full() || ctx.Cold != nil && visited >= keysPerTurn
 }
 
 // find is the value of a key to read, nil for none.
@@ -99,12 +109,13 @@ func (t *table[V]) each(visit func(key string, v *V)) {
 	}
 }
 
-// snapshot adds the state of the operator to a snapshot, with the description that the operator's output was given.
-func (t *table[V]) snapshot(s *state.Snapshot, ctx *operators.Context, out *Out) error {
-	if out.description != nil && ctx.State().MayHaveKeys(t.Rows) {
+// snapshot adds the table to a snapshot, with the description that the operator's output was given.
+func (t *table[V]) snapshot(s *state.Snapshot, ctx *operators.Context, out *Out) {
+	if out.description != nil && (t.Rows.Len() > 0 || ctx.Cold != nil) {
 		s.AddBytes(ctx.Section(descriptionState, state.Task, descriptionFormat), out.description)
 	}
-	return ctx.State().Snapshot(s)
+	t.Rows.Snapshot(s, ctx.Section(t.name, state.Keyed, ""))
+	t.snapshotIndexes(s, ctx)
 }
 
 // coding writes and reads values by two functions.

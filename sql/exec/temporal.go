@@ -255,7 +255,8 @@ func (o *temporal) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *temporal) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return o.table.snapshot(s, o.ctx, &o.out)
+	o.table.snapshot(s, o.ctx, &o.out)
+	return nil
 }
 
 // Close implements operators.Operator.

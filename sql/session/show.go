@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/ast"
@@ -199,7 +198,7 @@ func (s *Session) showCreate(st *ast.Show) error {
 		if err != nil {
 			return err
 		}
-		return s.text(secret.Hide("", text))
+		return s.text(text)
 	}
 	e, err := s.Catalog.Find(*st.Name)
 	if err != nil {

@@ -26,7 +26,7 @@ type upload struct {
 	whole    bool     // the checkpoint builds on no other
 	fresh    []freshRun
 	uploaded []uploadedRun
-	stored   *storedFile // that they are in; Written fills it in
+	stored   *storedFile // that they are in; Install fills it in
 }
 
 type frozenTree struct {
@@ -175,32 +175,22 @@ func (u *upload) place(r *run, data []byte) (err error) {
 func (u *upload) Release() { _ = u.reading.Close() } // it cannot fail
 
 // Abandon implements state.DiskUpload.
-func (u *upload) Abandon() {
-	u.area.incoming = nil
-	_ = u.awaiting.Close() // it cannot fail
-}
+func (u *upload) Abandon() { _ = u.awaiting.Close() } // it cannot fail
 
-// Written implements state.DiskUpload.
-func (u *upload) Written(file state.SharedFile) {
-	*u.stored, u.area.incoming = storedFile{file, file.Size}, u.file
+// Install implements state.DiskUpload.
+func (u *upload) Install(file state.SharedFile, current state.CurrentKeys) error {
+	defer u.Abandon()
+	*u.stored = storedFile{file, file.Size}
 	for _, r := range u.uploaded {
 		r.stored.Store(r.at)
 	}
-	u.uploaded, u.tables, u.byNumber = nil, nil, nil
-}
-
-// Install implements state.DiskUpload. A run counts as a page, and a step is a partition.
-func (u *upload) Install(current state.CurrentKeys) (done bool, err error) {
-	a := u.area
-	z, written := a.store.sizes, a.written
-	for runs := 0; len(u.fresh) > 0 && runs*z.page+a.written-written < z.partition; runs++ {
-		a.ingest(u.fresh[0].table, u.fresh[0].run, current)
-		u.fresh = u.fresh[1:]
+	for _, r := range u.fresh {
+		u.area.ingest(r.table, r.run, current)
 	}
 	if u.whole {
-		a.credit = 0
+		u.area.credit = 0
 	}
-	return len(u.fresh) == 0, a.failed
+	return u.area.failed
 }
 
 // ingest makes the current entries of r the newest of their keys.

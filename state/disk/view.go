@@ -80,11 +80,7 @@ func (v *view) Scan(from, to []byte, visit func(key, value []byte) error) error 
 	}
 	m, spans := newMerger(), v.trees[tableOf(from)]
 	defer m.release()
-	var visitErr error
-	keys, each := within(from, to), withTable(from, func(key, value []byte) error {
-		visitErr = visit(key, value)
-		return visitErr
-	})
+	keys, visit := within(from, to), withTable(from, visit)
 	for _, s := range spans[spanOf(spans, keys.from):] {
 		if !before(s.from, keys.to) {
 			break
@@ -92,10 +88,8 @@ func (v *view) Scan(from, to []byte, visit func(key, value []byte) error) error 
 		if v.ended.Load() {
 			return errEnded
 		}
-		if err := m.scan(s.runs, keys.from, keys.to, each); visitErr != nil {
+		if err := m.scan(s.runs, keys.from, keys.to, visit); err != nil {
 			return err
-		} else if err != nil {
-			return &state.DiskError{Err: err} // it fails the subtask, and not only the checkpoint
 		}
 	}
 	return nil

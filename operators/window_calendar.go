@@ -1,4 +1,4 @@
-package keyed
+package operators
 
 import (
 	"math/bits"
