@@ -3,6 +3,7 @@ package actors
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"runtime"
 	"runtime/debug"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/state"
 )
 
 // Failure is why an actor failed: an error that an operator gave to Fail, or a panic with its stack.
@@ -30,6 +33,8 @@ func failureOf(r any) *Failure {
 		return r
 	case *operators.Failed:
 		return &Failure{Cause: r}
+	case *state.DiskError:
+		return &Failure{Cause: r}
 	}
 	cause, ok := r.(error)
 	if !ok {
@@ -41,13 +46,18 @@ func failureOf(r any) *Failure {
 
 // site is scheduler.SlotFailed.Site. Panics are known by their line, because their texts may differ from attempt to attempt.
 func (f *Failure) site() string {
+	onDisk := errors.As(f.Cause, new(*state.DiskError))
 	switch {
+	case onDisk && errors.As(f.Cause, new(*fs.PathError)):
+		return scheduler.DiskSite
 	case transient(f.Cause):
 		return ""
 	case f.Stack != "":
 		return "panic" + f.line
 	case errors.As(f.Cause, new(*operators.Failed)):
 		return "Fail"
+	case onDisk:
+		return "state"
 	}
 	return ""
 }

@@ -151,7 +151,11 @@ func (j *job) noteRestored(id flow.CheckpointID) {
 
 // trigger sends a barrier to all slots with sources, and again while the checkpoint waits: sources ignore repetitions.
 func (j *job) trigger(b flow.Barrier) {
-	j.toSlots(func(a flow.Attempt) any { return triggerCheckpoint{a, b} })
+	sent := b
+	if b.Since == 0 && j.coord.ForRecovery(b.Checkpoint) { // subtasks of older releases write there as they always did
+		sent.Elsewhere = checkpoint.Directory(j.dir, b.Checkpoint)
+	}
+	j.toSlots(func(a flow.Attempt) any { return triggerCheckpoint{a, sent} })
 	j.env.later(j.self, j.life, triggerAgain, func() {
 		if p, _, ok := j.coord.Pending(); ok && p == b {
 			j.trigger(b)

@@ -43,6 +43,7 @@ func (s *subtask) detail() {
 	if s.cold != nil {
 		d.states = s.cold.Readings()
 	}
+	d.states = append(d.states, s.sizes...)
 	if src := s.runner.Source(); src != nil {
 		d.splits = src.Splits()
 		slices.SortFunc(d.splits, func(a, b operators.SplitView) int {

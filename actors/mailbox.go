@@ -90,6 +90,7 @@ func newMailbox(lanes int, hooks Hooks, onStop func(), meter *Meter) *Mailbox {
 		m.lanes[i].watermark = flow.MinTime
 	}
 	m.pass = m.process
+	m.scheduled.Store(1) // until Start
 	return m
 }
 
@@ -98,8 +99,14 @@ func (m *Mailbox) RegisterHandlers(i actor.MessageInvoker, d actor.Dispatcher) {
 	m.invoker, m.dispatcher = i, d
 }
 
-// Start implements actor.Mailbox.
-func (m *Mailbox) Start() {}
+// Start implements actor.Mailbox. No pass runs before it: Proto.Actor makes an actor's name known before it registers the handlers and
+// posts Started, and others may post to that name at once.
+func (m *Mailbox) Start() {
+	m.scheduled.Store(0)
+	if m.wakes.Load() != 0 {
+		m.Wake()
+	}
+}
 
 // UserMessageCount implements actor.Mailbox.
 func (m *Mailbox) UserMessageCount() int { return int(m.queued.Load()) }

@@ -275,6 +275,7 @@ func TestMailboxWakesUp(t *testing.T) {
 		c := &counter{}
 		box := newMailbox(2, c, nil, nil)
 		box.RegisterHandlers(c, Goroutines{})
+		box.Start()
 		var wg sync.WaitGroup
 		for range posters {
 			wg.Go(func() {
@@ -308,6 +309,22 @@ func TestMailboxWakesUp(t *testing.T) {
 		}
 		if n := box.UserMessageCount(); n != 0 {
 			t.Errorf("%d messages are left", n)
+		}
+	})
+}
+
+// A message that comes while its actor is being spawned waits until the actor has started.
+func TestMailboxBeforeItsStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, box := &counter{}, newMailbox(0, nil, nil, nil)
+		box.PostUserMessage(note("before the handlers"))
+		box.RegisterHandlers(c, Goroutines{})
+		box.PostUserMessage(note("before Started"))
+		synctest.Wait()
+		early := c.user.Load()
+		box.Start()
+		if synctest.Wait(); early != 0 || c.user.Load() != 2 {
+			t.Errorf("%d messages came before the start, and %d of 2 in all", early, c.user.Load())
 		}
 	})
 }

@@ -144,7 +144,7 @@ func (n *node) Receive(c actor.Context) {
 
 // lead follows an election. A JobManager of an earlier term is stopped first, and the next one made when it has ended.
 func (n *node) lead(c actor.Context, term flow.Term) {
-	if term != 0 && term <= n.term {
+	if n.stopping || term != 0 && term <= n.term { // nobody would stop a JobManager that is made while the node stops
 		return
 	}
 	n.term = term

@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
 )
 
 // Outbox is the sending side of a subtask: its channels, their credit, and what waits for credit. The subtask's goroutine
@@ -169,7 +170,8 @@ func (c *channel) transmitRemote(e flow.Element) {
 		c.outbox.blocked.Add(1)
 	}
 	if err := c.link.Send(c.seq, e); err != nil {
-		panic(&Failure{Cause: fmt.Errorf("element %d cannot be sent to %s: %w", c.seq, c.to.Id, err)})
+		// The codec has refused a record, or the batch is too large. That counts as a failure of a function.
+		panic(&Failure{Cause: &operators.Failed{Err: fmt.Errorf("element %d cannot be sent to %s: %w", c.seq, c.to.Id, err)}})
 	}
 	if _, ok := e.(flow.Batch); !ok {
 		return

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/state"
 )
 
 // slot runs the subtasks of one deployment: it is the unit of restart. It is itself the supervisor of its subtasks: the
@@ -211,7 +212,7 @@ type slotFailure struct {
 func (f *slotFailure) report(id scheduler.SlotID) slotFailed {
 	m := slotFailed{
 		Slot: id, Attempt: f.attempt, Subtask: f.subtask, Cause: f.cause.Error(), Stack: f.cause.Stack,
-		Asked: errors.Is(f.cause, errRestart), Permanent: connectors.IsPermanent(f.cause), Site: f.cause.site(),
+		Asked: errors.Is(f.cause, errRestart), Permanent: connectors.IsPermanent(f.cause) || state.Undecodable(f.cause), Site: f.cause.site(),
 	}
 	var damaged *RestoreError
 	if errors.As(f.cause, &damaged) {

@@ -68,7 +68,8 @@ type subtask struct {
 	fromCopies int               // how many files of the restored checkpoint were local copies
 	completed  flow.CheckpointID // the newest that is known to be
 
-	largeSnapshots int // whole ones in a row, of state with a disk
+	sizes          []state.Reading // of the states without a disk, in the last snapshot
+	largeSnapshots int             // whole ones in a row, of state with a disk
 
 	started   bool // the region runs
 	closed    bool // nothing is delivered any more: Next must not ask for turns
@@ -155,6 +156,7 @@ func (s *subtask) control(msg any) (handled bool) {
 	case start:
 		s.started = true
 		s.dial()
+		s.relayWatermark()
 		if s.deploy.Last {
 			s.runner.CloseAfterRestore()
 		}

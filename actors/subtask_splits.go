@@ -1,6 +1,8 @@
 package actors
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 )
@@ -32,6 +34,27 @@ func (s *subtask) reportWatermark(answered int64) {
 			s.sendRequest(0)
 			s.reportWatermark(answered)
 		}
+	})
+}
+
+// relayWatermark tells the watermark again and again to the masters of the sources that relay it: see operators.NewRelayedTimestamps. It
+// speaks as one of their readers, which is of the same region and so of the same attempt.
+func (s *subtask) relayWatermark() {
+	if s.runner.Relays() == nil {
+		return
+	}
+	s.later(askAgain, func() {
+		w := s.runner.Watermark().Time
+		if s.runner.Phase() != operators.Running || w == flow.MaxTime { // the other subtasks may still have input
+			return
+		}
+		for _, v := range s.graph.Vertices {
+			if uid := v.Steps[0].UID; slices.Contains(s.runner.Relays(), uid) && !v.Source.Bounded {
+				reader := flow.SubtaskID{Vertex: v.ID, Index: s.id.Index * v.Parallelism / s.graph.Vertices[s.id.Vertex].Parallelism}
+				s.env.send(s.job, requestSplits{Subtask: reader, UID: uid, Attempt: s.deploy.Attempt, Watermark: w})
+			}
+		}
+		s.relayWatermark()
 	})
 }
 

@@ -45,10 +45,16 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		if s.cold != nil && snap.Shared() {
 			s.cold.Wrote(b.Checkpoint, snap.Lineage(path.Base(ack.Info.File), ack.Info.Size, ack.Info.Sum))
 		}
+		s.sizes = snap.Sizes(s.cold != nil)
 		s.suggestIncremental(b, ack.Info.Size)
 		ack.Info.Wrote = flow.Time((s.env.Clock.Nanos() - frozen) / int64(time.Millisecond))
 		s.env.send(s.job, acknowledge{ack})
 	})
+}
+
+// Native reports whether the snapshot for b may be in the backend's own format. The runner asks.
+func (s *subtask) Native(b flow.Barrier) bool {
+	return b.Elsewhere == checkpoint.Directory(s.deploy.Dir, b.Checkpoint)
 }
 
 func readerAck(uid string, p *operators.Positions) checkpoint.ReaderAck {
@@ -103,7 +109,7 @@ func (s *subtask) suggestIncremental(b flow.Barrier, size int64) {
 		s.largeSnapshots = 0
 	}
 	if s.largeSnapshots == inARow {
-		s.env.Log.Info("each checkpoint writes all state, and a restart reads it all: set execution.checkpointing.incremental to true",
+		s.env.Log.Info("each checkpoint writes all state: set execution.checkpointing.incremental to true",
 			"job", s.jobID, "subtask", s.id.String(), "bytes", size)
 	}
 }

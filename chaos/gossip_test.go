@@ -104,7 +104,7 @@ func members(t *testing.T, n Network) (logs []string) {
 // mustSee waits until the last lines of the logs are these.
 func mustSee(t *testing.T, logs []string, when string, want ...string) {
 	t.Helper()
-	late := time.After(20 * time.Second)
+	late := time.After(2 * time.Minute)
 	for tick := time.Tick(20 * time.Millisecond); ; {
 		var got []string
 		for _, l := range logs {

@@ -49,7 +49,7 @@ func echo(at string) {
 	}
 }
 
-// ask prints a line for each answer.
+// ask prints a line for each answer, with the time of its question.
 func ask(at string) {
 	c, err := net.Dial("udp", at)
 	if err != nil {
@@ -57,8 +57,8 @@ func ask(at string) {
 		return
 	}
 	b := make([]byte, 100)
-	for i := 0; ; i++ {
-		_, _ = fmt.Fprintf(c, "%d", i)
+	for {
+		_, _ = fmt.Fprint(c, time.Now().UnixNano())
 		_ = c.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
 		if n, err := c.Read(b); err == nil {
 			fmt.Printf("answer %s\n", b[:n])
@@ -97,7 +97,7 @@ func TestNetns(t *testing.T) {
 		}
 		defer p.Kill()
 	}
-	answers := func() int {
+	answers := func(askedAfter time.Time) int {
 		f, err := os.Open(log)
 		if err != nil {
 			t.Fatal(err)
@@ -105,14 +105,17 @@ func TestNetns(t *testing.T) {
 		defer func() { _ = f.Close() }()
 		lines := 0
 		for sc := bufio.NewScanner(f); sc.Scan(); {
-			lines++
+			var asked int64
+			if _, err := fmt.Sscanf(sc.Text(), "answer %d", &asked); err == nil && asked > askedAfter.UnixNano() {
+				lines++
+			}
 		}
 		return lines
 	}
 	mustTalk := func(when string) {
 		t.Helper()
-		from, late := answers(), time.After(10*time.Second)
-		for tick := time.Tick(10 * time.Millisecond); answers() < from+3; {
+		from, late := time.Now(), time.After(time.Minute)
+		for tick := time.Tick(10 * time.Millisecond); answers(from) < 3; {
 			select {
 			case <-tick:
 			case <-late:
@@ -125,11 +128,10 @@ func TestNetns(t *testing.T) {
 		if err := n.Cut(link[0], link[1], true); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(100 * time.Millisecond) // what was under way
-		from := answers()
+		from := time.Now()
 		<-time.After(200 * time.Millisecond)
-		if got := answers(); got != from {
-			t.Errorf("%d answers over a cut from %d to %d", got-from, link[0], link[1])
+		if got := answers(from); got > 0 {
+			t.Errorf("%d answers over a cut from %d to %d", got, link[0], link[1])
 		}
 		if err := n.Cut(link[0], link[1], false); err != nil {
 			t.Fatal(err)

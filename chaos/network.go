@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/weirstream/weir/internal/portblock"
 )
 
 // Network is what is between the nodes. Nodes have numbers from 0.
@@ -72,16 +74,20 @@ func newNetwork(ctx context.Context, kind string, nodes int) (Network, error) {
 type ports struct{ gossip, control, raft, data, http int }
 
 // plain is loopback without faults.
-type plain struct{ nodes []ports }
+type plain struct {
+	nodes  []ports
+	blocks []portblock.Block
+}
 
 func newPlain(nodes int) (*plain, error) {
 	p := &plain{}
 	for range nodes {
-		ps, err := freePorts()
+		b, err := portblock.Reserve()
 		if err != nil {
-			return nil, err
+			return nil, errors.Join(err, p.Close())
 		}
-		p.nodes = append(p.nodes, ps)
+		p.blocks = append(p.blocks, b)
+		p.nodes = append(p.nodes, ports{b.First, b.First + 1, b.First + 2, b.First + 3, b.First + 4})
 	}
 	return p, nil
 }
@@ -98,7 +104,13 @@ func (p *plain) Slow(int, bool) error                  { return errNoFaults }
 func (p *plain) Lossy(context.Context, int) error      { return errNoFaults }
 func (p *plain) CanCut() bool                          { return false }
 func (p *plain) CanSlow() bool                         { return false }
-func (p *plain) Close() error                          { return nil }
+
+func (p *plain) Close() error {
+	for _, b := range p.blocks {
+		b.Release()
+	}
+	return nil
+}
 
 var errNoFaults = errors.New("this network has no faults")
 

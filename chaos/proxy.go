@@ -38,12 +38,13 @@ const (
 //
 // A connection cannot lose bytes, so on a link that is cut it stands still in that direction, as a real one would seem to.
 type proxy struct {
-	notes []string
-	links *links
-	nodes []*proxied
-	work  sync.WaitGroup // all goroutines: ended by Close
-	ends  context.CancelFunc
-	ctx   context.Context
+	notes  []string
+	links  *links
+	nodes  []*proxied
+	behind *plain         // holds the ports that the nodes listen on
+	work   sync.WaitGroup // all goroutines: ended by Close
+	ends   context.CancelFunc
+	ctx    context.Context
 }
 
 // proxied is one node behind the proxy.
@@ -122,13 +123,13 @@ func (l *links) pump(ctx context.Context, to io.Writer, from io.Reader, sender, 
 
 // newProxy listens for so many nodes.
 func newProxy(nodes int) (*proxy, error) {
-	p := &proxy{links: newLinks(nodes)}
+	behind, err := newPlain(nodes)
+	if err != nil {
+		return nil, err
+	}
+	p := &proxy{links: newLinks(nodes), behind: behind}
 	p.ctx, p.ends = context.WithCancel(context.Background())
-	for range nodes {
-		own, err := freePorts()
-		if err != nil {
-			return nil, err
-		}
+	for _, own := range behind.nodes {
 		p.nodes = append(p.nodes, &proxied{own: own})
 	}
 	for i := range nodes {
@@ -181,32 +182,6 @@ func port(a net.Addr) int {
 	_, text, _ := net.SplitHostPort(a.String())
 	n, _ := strconv.Atoi(text)
 	return n
-}
-
-// freePorts finds ports that nobody listens on now.
-func freePorts() (ports, error) {
-	var ps ports
-	var close []io.Closer
-	defer func() {
-		for _, c := range close {
-			_ = c.Close()
-		}
-	}()
-	u, l, err := both()
-	if err != nil {
-		return ps, err
-	}
-	close = append(close, u, l)
-	ps.gossip = port(l.Addr())
-	for _, to := range []*int{&ps.control, &ps.raft, &ps.data, &ps.http} {
-		l, err := net.Listen("tcp", local(0))
-		if err != nil {
-			return ps, err
-		}
-		close = append(close, l)
-		*to = port(l.Addr())
-	}
-	return ps, nil
 }
 
 // spawn runs something until Close.
@@ -384,5 +359,5 @@ func (p *proxy) CanSlow() bool { return true }
 func (p *proxy) Close() error {
 	p.ends()
 	p.work.Wait()
-	return nil
+	return p.behind.Close()
 }

@@ -98,11 +98,11 @@ func newScene(t *testing.T) *scene {
 		"execution.checkpointing.interval=300ms", "execution.checkpointing.timeout=1min", "heartbeat.timeout=10s",
 		"s3.endpoint=" + s3test.Endpoint(t), "s3.path.style.access=true",
 	}}
-	net := &plain{}
-	for range o.Nodes + 1 {
-		p := servertest.Ports(t)
-		net.nodes = append(net.nodes, ports{p, p + 1, p + 2, p + 3, p + 4})
+	net, err := newPlain(o.Nodes + 1)
+	if err != nil {
+		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = net.Close() })
 	s.cluster = newCluster(o, net, t.Errorf, t.Logf)
 	t.Cleanup(func() {
 		s.cluster.close()

@@ -176,6 +176,12 @@ func (c *Coordinator) doubts() (n int) {
 	return n
 }
 
+// ForRecovery reports whether checkpoint id is under way, and is neither a savepoint nor the last one of its job.
+func (c *Coordinator) ForRecovery(id flow.CheckpointID) bool {
+	p := c.pending
+	return p != nil && p.id == id && p.kind == flow.Periodic && p.target == ""
+}
+
 // Pending describes the checkpoint under way and lists the subtasks that have not acknowledged; ok is false for none.
 func (c *Coordinator) Pending() (b flow.Barrier, missing []flow.SubtaskID, ok bool) {
 	if c.pending == nil {
@@ -334,7 +340,7 @@ func (c *Coordinator) begin(kind flow.BarrierKind, served []request) {
 // checkpoint is not deleted before the next one is complete (I4), nor are the files that it names.
 func (c *Coordinator) base() flow.CheckpointID {
 	p := c.pending
-	if !c.cfg.Incremental || p.kind != flow.Periodic || p.target != "" {
+	if !c.cfg.Incremental || !c.ForRecovery(p.id) {
 		return 0
 	}
 	if n := len(c.retained); n > 0 && c.retained[n-1].ID == c.restore && !c.damaged {

@@ -117,7 +117,8 @@ func (k BarrierKind) String() string {
 type Barrier struct {
 	Checkpoint CheckpointID
 	Kind       BarrierKind
-	// Elsewhere is the directory in the store that the state goes to; "" for that of the checkpoint.
+	// Elsewhere is the directory in the store that the state goes to; "" for that of the checkpoint. A barrier that names the checkpoint's own directory
+	// is not for a savepoint, so its state may be in the backend's own format.
 	Elsewhere string
 	// Since is the completed checkpoint that state on disk may build on, so that only changes are written. It is Checkpoint if there is none yet, and 0 if
 	// nothing may build on this one either.

@@ -18,13 +18,13 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// eventually looks again and again until ok, for as long as a test may take.
+// eventually looks again and again until ok, for two minutes.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for tick := time.NewTicker(5 * time.Millisecond); !ok(); {
+	for tick, late := time.NewTicker(5*time.Millisecond), time.After(2*time.Minute); !ok(); {
 		select {
 		case <-tick.C:
-		case <-t.Context().Done():
+		case <-late:
 			t.Fatal(what)
 		}
 	}

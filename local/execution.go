@@ -125,6 +125,13 @@ func (x *Execution) open(cfg Config, spec *actors.JobSpec) (checkpoint.Store, er
 	}
 	x.notes = append(x.notes, found.Notes()...)
 	spec.Restore, spec.AllowNonRestored = found, cfg.AllowNonRestoredState
+	check, err := actors.NewRestoreCheck(store, spec)
+	if err == nil {
+		err = check.Against(x.graph)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s%w", where, err)
+	}
 	return store, nil
 }
 

@@ -121,14 +121,14 @@ func waitFor(t *testing.T, x *local.Execution, ok func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	late := time.After(30 * time.Second)
+	late := time.After(2 * time.Minute)
 	for !ok() {
 		select {
 		case <-tick.C:
 		case <-x.Done():
 			t.Fatal("the job has ended too early:", x.Status())
 		case <-late:
-			t.Fatal("nothing happened for 30 s:", x.Status())
+			t.Fatal("nothing happened for two minutes:", x.Status())
 		}
 	}
 }

@@ -263,6 +263,9 @@ func (a *api) Graph(_ context.Context, s web.Submission) (web.Graph, error) {
 		return web.Graph{}, web.Invalidf("%v", err)
 	}
 	d, err := g.Describe()
+	if err == nil && s.FromSavepoint != "" {
+		err = a.p.previewRestore(&actors.JobSpec{Code: code, Graph: g, AllowNonRestored: s.AllowNonRestored}, s.FromSavepoint)
+	}
 	if err != nil {
 		return web.Graph{}, web.Invalidf("%v", err)
 	}
@@ -271,6 +274,10 @@ func (a *api) Graph(_ context.Context, s web.Submission) (web.Graph, error) {
 
 // Submit implements web.Commands.
 func (a *api) Submit(_ context.Context, s web.Submission) (string, error) {
+	if s.Executable != "" {
+		a.p.host.removing.RLock()
+		defer a.p.host.removing.RUnlock()
+	}
 	job, params, err := a.given(s)
 	if err != nil {
 		return "", err

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/web"
 )
 
@@ -27,6 +28,7 @@ func (a *api) Checkpoints(_ context.Context, id string) (web.Checkpoints, error)
 		return web.Checkpoints{}, fmt.Errorf("job %s: options: %w", j.ID, err)
 	}
 	known := a.p.env.Jobs.Checkpoints(j.ID)
+	known.Completed = stillKept(j, known.Completed, o.Checkpointing)
 	c := web.Checkpoints{Settings: a.checkpointSettings(o), History: checkpointHistory(j, known)}
 	for i := range c.History {
 		h := &c.History[i]
@@ -57,6 +59,19 @@ func (a *api) checkpointSettings(o jobOptions) web.CheckpointSettings {
 		Interval: int64(c.Interval), Timeout: int64(c.Timeout), MinPause: int64(c.MinPause), Tolerable: c.Tolerable, Retained: c.Retained,
 		DeleteOnCancel: c.OnCancel == checkpoint.DeleteOnCancel, Storage: a.p.set.CheckpointDir, Backend: fmt.Sprint(cmp.Or(o.Backend, a.p.set.StateBackend)),
 	}
+}
+
+// stillKept are the checkpoints that retention has left of those that this leader knows as completed. A leader does not know which ones its
+// predecessor has deleted, and it knows none of a job that had ended before.
+func stillKept(j metadata.Job, completed []flow.CheckpointID, cfg checkpoint.Config) []flow.CheckpointID {
+	if j.Ended != 0 && len(completed) == 0 {
+		for _, c := range newestOf(j.Checkpoints, cfg.Retained) {
+			if cfg.OnCancel != checkpoint.DeleteOnCancel || c.Kind == flow.Stop || j.State == scheduler.Failed.String() {
+				completed = append(completed, c.ID)
+			}
+		}
+	}
+	return newestOf(slices.Sorted(slices.Values(completed)), cfg.Retained)
 }
 
 // checkpointHistory is the newest first.

@@ -84,6 +84,8 @@ func (a *api) Executable(_ context.Context, digest string) (web.Executable, erro
 	if !programs.IsDigest(digest) {
 		return web.Executable{}, web.Invalidf("digest %.80q: it must be the SHA-256 of the file, 64 lower-case hex digits", digest)
 	}
+	a.p.host.removing.RLock()
+	defer a.p.host.removing.RUnlock()
 	e, err := a.p.host.library.Get(digest)
 	if err == nil {
 		return executableOf(e), nil
@@ -114,6 +116,8 @@ func (a *api) Complete(ctx context.Context, digest string, c web.Completion) (we
 	if err := a.maySubmit(); err != nil {
 		return web.Executable{}, err
 	}
+	a.p.host.removing.RLock()
+	defer a.p.host.removing.RUnlock()
 	known, err := a.p.host.library.Get(digest)
 	looked := err == nil && (c.Other || len(known.Jobs) > 0) // one that came for another platform was not asked for its jobs
 	if looked && (known.Keep || !c.Keep) && len(c.Others) == 0 {

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// handshakes are short in these tests.
-const shortHandshake = "weir.handshake.timeout=100ms"
+// shortHandshake is short enough to wait for, and long enough for the test's own requests on a busy machine.
+const shortHandshake = "weir.handshake.timeout=2s"
 
 // stranger connects to a port, sends text, and waits until the node has closed the connection. cut says that the stranger
 // closes its own half behind the text.
@@ -55,7 +55,7 @@ const clientHello = "\x16\x03\x01\x05\xb7\x01\x00\x05\xb3\x03\x03 and so on"
 
 // TestGarbage: what is no message closes its connection, with a line in the log that says why, on each port; the job goes on.
 func TestGarbage(t *testing.T) {
-	n := startNode(t, []Job{crossedJob()}, "weir.handshake.timeout=2s", "taskmanager.numberOfTaskSlots=2").leads(2)
+	n := startNode(t, []Job{crossedJob()}, shortHandshake, "taskmanager.numberOfTaskSlots=2").leads(2)
 	id := n.submit("crossed", 1, map[string]string{"output": t.TempDir(), "count": endless})
 	n.await("it runs", func() bool { return n.state(id) == "RUNNING" })
 	control, data, raft := n.p.env.System.Address(), n.p.data.Addr().String(), n.p.raft.RaftAddress()
@@ -145,9 +145,9 @@ func TestSlowClients(t *testing.T) {
 		}
 	}
 	n.says("closed a connection that sent no HTTP request", "bytes=")
-	n.says("a control connection is closed", "no hello came within 100ms")
-	n.says("data connection failed", "no HELLO came within 100ms")
-	n.says("raft refuses a connection", "no hello came within 100ms")
+	n.says("a control connection is closed", "no hello came within 2s")
+	n.says("data connection failed", "no HELLO came within 2s")
+	n.says("raft refuses a connection", "no hello came within 2s")
 	n.lives(1)
 }
 
@@ -159,9 +159,9 @@ func drip(at, begin string) error {
 	}
 	defer conn.Close()
 	text := begin
-	tick := time.NewTicker(20 * time.Millisecond)
+	tick := time.NewTicker(400 * time.Millisecond) // five bytes within shortHandshake: less than any hello
 	defer tick.Stop()
-	for range 1000 {
+	for range 150 {
 		if _, err := io.WriteString(conn, text); err != nil {
 			return nil
 		}

@@ -28,10 +28,7 @@ func (n *testNode) alone() {
 // TestUnreachableSeed: the node says which seed does not answer, and joins when there is somebody.
 func TestUnreachableSeed(t *testing.T) {
 	shared := sharedStore(t)
-	ln, port := takenPort(t)
-	if err := ln.Close(); err != nil {
-		t.Fatal(err)
-	}
+	port := freePort(t)
 	n := startNode(t, []Job{crossedJob()}, "weir.join=127.0.0.1:"+port, shared)
 	n.says("a node cannot be joined, it is tried again", "address=127.0.0.1:"+port, "nothing listens there: is the node running, and is this its gossip port?")
 	seed := startNode(t, []Job{crossedJob()}, "weir.gossip.port="+port, shared).leads(2)

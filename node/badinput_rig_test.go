@@ -37,7 +37,7 @@ const patience = 2 * time.Minute
 
 // freePorts are settings by which a node takes any ports that are free.
 func freePorts() (define []string) {
-	for _, key := range []string{"weir.gossip.port", "weir.control.port", "weir.raft.port", "taskmanager.data.port", "rest.port"} {
+	for _, key := range portKeys {
 		define = append(define, key+"=0")
 	}
 	return define
@@ -219,16 +219,16 @@ func (c *testClock) Nanos() int64 { return c.Wall.Nanos() + c.ahead.Load() }
 func (c *testClock) advance(d time.Duration) { c.ahead.Add(int64(d)) }
 
 // takenPort is a port of this machine that somebody listens on.
-func takenPort(t *testing.T) (ln net.Listener, port string) {
+func takenPort(t *testing.T) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = ln.Close() })
-	_, port, err = net.SplitHostPort(ln.Addr().String())
+	_, port, err := net.SplitHostPort(ln.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return ln, port
+	return port
 }

@@ -31,7 +31,7 @@ func refusedToStart(t *testing.T, define []string, words ...string) {
 
 // TestPortTaken: which port, which setting, what to do; and nothing is left behind: the next start works.
 func TestPortTaken(t *testing.T) {
-	_, port := takenPort(t)
+	port := takenPort(t)
 	dir := filepath.Join(t.TempDir(), "data")
 	for what, key := range portKeys {
 		refusedToStart(t, []string{"weir.node.data-dir=" + dir, key + "=" + port},
@@ -71,13 +71,10 @@ func TestDataDirs(t *testing.T) {
 
 // TestUnreachableStore: an S3 server that is not there is said at the start, with its address and the setting.
 func TestUnreachableStore(t *testing.T) {
-	ln, port := takenPort(t)
-	if err := ln.Close(); err != nil {
-		t.Fatal(err)
-	}
+	port := freePort(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "a")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "b")
 	refusedToStart(t, []string{"weir.node.data-dir=" + t.TempDir(), "execution.checkpointing.dir=s3://bucket/weir", "s3.endpoint=http://127.0.0.1:" + port,
-		"s3.request-timeout=20ms", "s3.retry-timeout=20ms"},
+		"s3.request-timeout=2s", "s3.retry-timeout=2s"},
 		"execution.checkpointing.dir", "s3://bucket/weir at http://127.0.0.1:"+port, "cannot reach the server", "connection refused: check s3.endpoint, and that the server runs")
 }

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/portblock"
 )
 
 // bucket is as much of an S3 server as a small job's checkpoints need. It can go away and come back with what it had.
@@ -30,7 +32,7 @@ type object struct {
 }
 
 func startBucket(t *testing.T) *bucket {
-	b := &bucket{t: t, at: "127.0.0.1:0", data: map[string]object{}}
+	b := &bucket{t: t, at: portblock.Address(portblock.For(t)), data: map[string]object{}}
 	b.up()
 	t.Cleanup(b.down)
 	return b
@@ -42,7 +44,7 @@ func (b *bucket) up() {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.at, b.srv = ln.Addr().String(), &http.Server{Handler: b, ReadHeaderTimeout: time.Minute}
+	b.srv = &http.Server{Handler: b, ReadHeaderTimeout: time.Minute}
 	go func(s *http.Server) { _ = s.Serve(ln) }(b.srv) // ends with down
 }
 
@@ -115,7 +117,7 @@ func TestStoreGoesAway(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "b")
 	b := startBucket(t)
 	n := startNode(t, []Job{crossedJob()}, "execution.checkpointing.dir=s3://bucket/weir", "s3.endpoint=http://"+b.at, "s3.path.style.access=true",
-		"s3.request-timeout=100ms", "s3.retry-timeout=200ms", "execution.checkpointing.interval=20ms", "execution.checkpointing.tolerable-failed-checkpoints=1000").leads(1)
+		"s3.request-timeout=2s", "s3.retry-timeout=2s", "execution.checkpointing.interval=20ms", "execution.checkpointing.tolerable-failed-checkpoints=1000").leads(1)
 	id := n.submit("crossed", 1, map[string]string{"output": t.TempDir(), "count": endless})
 	completed := func() int64 {
 		all, err := n.Checkpoints(n.ctx, id)

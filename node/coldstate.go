@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/state"
@@ -32,6 +32,7 @@ type coldState struct {
 	mu     sync.Mutex // guards what follows
 	memory int64      // bytes for this process
 	store  *disk.Store
+	aside  int64 // bytes of the store's budget that are set aside for what it does not count
 }
 
 // managedMemory is the node's budget for state in bytes, on a machine or in a container of total bytes.
@@ -53,7 +54,7 @@ func (p *process) openState() error {
 		return err
 	}
 	if p.dir != nil {
-		if err := os.RemoveAll(filepath.Join(p.set.DataDir, stateDir)); err != nil {
+		if err := disk.RemoveAll(filepath.Join(p.set.DataDir, stateDir)); err != nil {
 			p.log.Warn("the state of an earlier process was not deleted", "error", err)
 		}
 	}
@@ -106,13 +107,27 @@ func (c *coldState) subtask(backend string) (_ *state.Cold, err error) {
 }
 
 // holdSlots gives the process the share of the node's budget that so many slots have. The node's own process has those that no program has.
+// It is called at each heartbeat.
 func (c *coldState) holdSlots(slots int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.memory = max(c.managed*int64(max(slots, 1))/int64(max(c.set.Slots, 1)), disk.MinBudget)
 	if c.store != nil {
 		c.store.SetMemory(c.memory)
+		c.setAside(heapgoal.Live())
 	}
+}
+
+// setAside has the tables leave room for what else is alive on a heap of so many bytes, mostly records on their way. A large budget has that
+// room anyway. The room is bounded, because jobs on the heap may take any amount.
+func (c *coldState) setAside(live int64) {
+	const most = 32 << 20 // bytes
+	budget := c.store.Budget()
+	uncounted := live - (budget.Used() - c.aside)
+	want := min(max(uncounted-c.memory/8, 0), c.memory/4, most)
+	step := (want - c.aside) / 2 // live is as old as the last collection
+	budget.Reserve(step)
+	c.aside += step
 }
 
 func (c *coldState) close() error {
@@ -129,7 +144,7 @@ func (c *coldState) addMetrics(set *metrics.Set, labels []metrics.Label) {
 	defer c.mu.Unlock()
 	used := int64(0)
 	if c.store != nil {
-		used = c.store.Budget().Used()
+		used = c.store.Budget().Used() - c.aside
 	}
 	set.Define(taskManagerScope, "Status.Flink.Memory.Managed.Used", "Bytes of memory that state with a disk takes in the node's own process.").Add(float64(used), labels)
 	set.Define(taskManagerScope, "Status.Flink.Memory.Managed.Total", "Bytes of memory that state with a disk may take.").Add(float64(c.managed), labels)
@@ -143,7 +158,7 @@ func addStates(set *metrics.Set, states []state.Reading, operator string, of []m
 		}
 		labels := append(of[:len(of):len(of)], metrics.Label{Name: "state_name", Value: r.State})
 		add := func(name, help string, v int64) { own(set, operatorScope, name, help).Add(float64(v), labels) }
-		add("state_memory_bytes", "Bytes of a state that are in memory.", r.Memory)
+		add("state_memory_bytes", "Bytes of a state that are in memory. Without a disk, its encoded size in the last checkpoint.", r.Memory)
 		add("state_disk_bytes", "Bytes of a state that are on disk.", r.Disk)
 		add("state_pending_bytes", "Bytes of a state that wait to be written to disk.", r.Pending)
 		add("state_lookups", "Look-ups of keys in a state.", r.Lookups)

@@ -2,7 +2,9 @@ package node
 
 import (
 	"fmt"
+	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -16,13 +18,11 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// TestBackendOfJob: a job has its state on disk on a node whose backend is the heap, shows its readings, and recovers from a local copy.
-func TestBackendOfJob(t *testing.T) {
-	const keys = 600
-	var fail, wrong atomic.Bool
-	wide := Job{Name: "wide", Build: func(map[string]string) (*stream.Job, error) {
+// wideJob counts in 4 KiB for each key. It panics once when fail is set, and sets wrong for a count that is not right.
+func wideJob(keys int64, rate float64, fail, wrong *atomic.Bool) Job {
+	return Job{Name: "wide", Build: func(map[string]string) (*stream.Job, error) {
 		job := stream.NewJob("wide")
-		made := stream.From(job, generator.New(1<<40, nodetest.Fill, generator.Rate(1000)), stream.NoWatermarks[nodetest.Number]())
+		made := stream.From(job, generator.New(1<<40, nodetest.Fill, generator.Rate(rate)), stream.NoWatermarks[nodetest.Number]())
 		stream.ProcessKeyed(stream.KeyBy(made, func(v *nodetest.Number) int64 { return v.N % keys }), func() stream.KeyedProcessSpec[int64, nodetest.Number, int64] {
 			var count stream.ValueState[[512]int64]
 			return stream.KeyedProcessSpec[int64, nodetest.Number, int64]{
@@ -40,6 +40,12 @@ func TestBackendOfJob(t *testing.T) {
 		}, stream.UID("counts")).To(blackhole.Sink[int64]())
 		return job, nil
 	}}
+}
+
+// TestBackendOfJob: a job has its state on disk on a node whose backend is the heap, shows its readings, and recovers from a local copy.
+func TestBackendOfJob(t *testing.T) {
+	var fail, wrong atomic.Bool
+	wide := wideJob(600, 1000, &fail, &wrong)
 	n := startNode(t, []Job{wide}, "execution.checkpointing.interval=300ms", "taskmanager.memory.managed.size=4mb", "execution.state-recovery.from-local=true").leads(1)
 	id, err := n.Submit(n.ctx, web.Submission{Program: "wide", Parallelism: 1, Settings: map[string]string{"state.backend.type": "rocksdb", "execution.checkpointing.incremental": "true"}})
 	if err != nil {
@@ -80,6 +86,51 @@ func TestBackendOfJob(t *testing.T) {
 	}
 }
 
+// Checkpoints of large state have runs though they are not incremental, and each is complete in itself. Savepoints stay in the format for all backends.
+func TestNativeCheckpoints(t *testing.T) {
+	var fail, wrong atomic.Bool
+	store := t.TempDir()
+	n := startNode(t, []Job{wideJob(10_000, 10_000, &fail, &wrong)}, "execution.checkpointing.interval=1s", "execution.checkpointing.dir="+store,
+		"taskmanager.memory.managed.size=4mb", "state.backend.type=pebble").leads(1)
+	id, err := n.Submit(n.ctx, web.Submission{Program: "wide", Parallelism: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	magics := func(dirs string) (all string) {
+		complete, _ := filepath.Glob(filepath.Join(store, dirs, "manifest.json"))
+		for _, manifest := range complete {
+			files, _ := filepath.Glob(filepath.Join(filepath.Dir(manifest), "1-*.state"))
+			for _, name := range files {
+				if f, err := os.Open(name); err == nil { // or it was deleted meanwhile
+					magic, _ := io.ReadAll(io.LimitReader(f, 8))
+					all += string(magic)
+					f.Close()
+				}
+			}
+		}
+		return all
+	}
+	n.await("a checkpoint has runs", func() bool { return strings.Contains(magics("*/chk-*"), "WEIRSNP2") })
+	fail.Store(true)
+	n.await("the job is restored", func() bool {
+		c, err := n.Checkpoints(n.ctx, id)
+		return err == nil && c.Counts.Restored > 0
+	})
+	n.await("it reads from disk", func() bool {
+		j, err := n.Job(n.ctx, id)
+		if err != nil || j.State != "RUNNING" {
+			return false
+		}
+		states := j.Vertices[1].Subtasks[0].KeyedStates
+		return len(states) == 1 && states[0].DiskReads > 1000
+	})
+	_, err = n.Savepoint(n.ctx, id, "kept")
+	shared, _ := filepath.Glob(filepath.Join(store, "*", "shared", "*"))
+	if err != nil || magics("kept/*") != "WEIRSNP1" || len(shared) > 0 || wrong.Load() {
+		t.Errorf("savepoint: %q, %v; shared files: %q; a count was wrong: %v", magics("kept/*"), err, shared, wrong.Load())
+	}
+}
+
 func TestManagedMemory(t *testing.T) {
 	const size, fraction = "taskmanager.memory.managed.size=", "taskmanager.memory.managed.fraction="
 	for given, want := range map[string]int64{
@@ -93,6 +144,24 @@ func TestManagedMemory(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%q: %d bytes, want %d: %v", given, got, want, err)
+		}
+	}
+}
+
+func TestRoomBesideTheTables(t *testing.T) {
+	c := &coldState{set: &settings.Settings{DataDir: t.TempDir()}, memory: 64 << 20}
+	cold, err := c.subtask("pebble")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.close()
+	defer cold.Close()
+	for _, mib := range []struct{ live, want int64 }{{18, 10}, {1000, 16}, {5, 0}} {
+		for range 10 {
+			c.setAside(mib.live << 20)
+		}
+		if got := (c.store.Budget().Used() + 1<<19) >> 20; got != mib.want {
+			t.Errorf("%d MiB are set aside for %+v", got, mib)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/programs"
@@ -53,7 +55,12 @@ func startNodeProcess(t *testing.T, env []string, define ...string) *nodeProcess
 	t.Helper()
 	n := &nodeProcess{dir: filepath.Join(t.TempDir(), "data"), log: &logLines{}}
 	args := []string{"start", "--data-dir", n.dir}
-	for _, d := range append(freePorts(), define...) {
+	port := portblock.For(t) // they stay the node's while it is down
+	for _, key := range portKeys {
+		args = append(args, "-D", fmt.Sprint(key, "=", port))
+		port++
+	}
+	for _, d := range define {
 		args = append(args, "-D", d)
 	}
 	n.start(t, append(append(os.Environ(), asNode+"=1"), env...), args)
@@ -69,16 +76,7 @@ func startNodeProcess(t *testing.T, env []string, define ...string) *nodeProcess
 // again starts a node that was killed once more at its old addresses, as whatever supervises it would.
 func (n *nodeProcess) again(t *testing.T) {
 	t.Helper()
-	args := slices.Clone(n.cmd.Args[1:])
-	for key, at := range map[string]string{
-		"weir.gossip.port": n.at.Gossip, "weir.control.port": n.at.Control, "taskmanager.data.port": n.at.Data, "rest.port": n.at.HTTP, "weir.raft.port": n.at.Raft,
-	} {
-		if i := slices.Index(args, key+"=0"); i >= 0 {
-			_, port, _ := strings.Cut(strings.TrimPrefix(at, "http://"), ":")
-			args[i] = key + "=" + port
-		}
-	}
-	n.start(t, n.cmd.Env, args)
+	n.start(t, n.cmd.Env, n.cmd.Args[1:])
 }
 
 func (n *nodeProcess) start(t *testing.T, env, args []string) {

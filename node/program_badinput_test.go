@@ -24,6 +24,7 @@ const (
 	markLazy   = "\nweir test: takes no slots"
 	markSilent = "\nweir test: does not call node.Main"
 	markHoards = "\nweir test: takes too much memory"
+	markTyped  = "\nweir test: has state of a chosen type"
 	markLength = 100 // bytes, more than any of them
 )
 
@@ -44,6 +45,8 @@ func serveTestProgram() int {
 		return 0
 	case bytes.HasSuffix(end, []byte(markHoards)):
 		jobs = []Job{hoardingJob()}
+	case bytes.HasSuffix(end, []byte(markTyped)):
+		jobs = []Job{typedJob()}
 	case bytes.HasSuffix(end, []byte(markNewer)):
 		actors.Protocol = "of tomorrow"
 	case bytes.HasSuffix(end, []byte(markLazy)):

@@ -36,6 +36,9 @@ type host struct {
 	copies  *programs.Copies
 	// forHere has the executable for this platform by the digest of each program that runs here.
 	forHere sync.Map
+	// removing is held while an executable that no job needs is removed. Uploads and submissions hold it for reading, so they find an
+	// executable whole or not at all.
+	removing sync.RWMutex
 
 	mu      sync.Mutex // guards what follows
 	masters map[flow.JobID]*masterProgram

@@ -45,18 +45,19 @@ type openEnumerator struct {
 
 // The calls to a program.
 const (
-	callWiring   = "wiring"
-	callDiscover = "discover"
-	callClose    = "close"
-	callCleanUp  = "clean-up"
-	callWork     = "work"
-	callActors   = "actors"
-	callActor    = "actor"
-	callKill     = "kill"
-	callMetrics  = "metrics"
-	callRecent   = "recent"
-	callTraces   = "traces"
-	callProfile  = "profile"
+	callWiring       = "wiring"
+	callDiscover     = "discover"
+	callClose        = "close"
+	callCleanUp      = "clean-up"
+	callCheckRestore = "check-restore"
+	callWork         = "work"
+	callActors       = "actors"
+	callActor        = "actor"
+	callKill         = "kill"
+	callMetrics      = "metrics"
+	callRecent       = "recent"
+	callTraces       = "traces"
+	callProfile      = "profile"
 )
 
 // serveProgram is what Main does in a process that a node has started.
@@ -67,6 +68,7 @@ func serveProgram(jobs []Job) int {
 		callWiring: handler(p.wiring), callDiscover: handler(p.discover), callClose: handler(p.close), callCleanUp: handler(p.cleanUp), callWork: handler(p.work),
 		callActors: handler(p.actors), callActor: handler(p.actor), callKill: handler(p.kill), programs.CallVerify: handler(p.verify),
 		callMetrics: handler(p.metrics), callRecent: handler(p.recent), callTraces: handler(p.traces), callProfile: handler(p.profile),
+		callCheckRestore: handler(p.checkRestore),
 	})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)

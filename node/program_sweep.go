@@ -48,6 +48,15 @@ func (p *process) executables(program string) []string {
 
 // freeProgram removes an executable after the end of a job, if nobody else needs it.
 func (p *process) freeProgram(digest string) {
+	if !p.host.removing.TryLock() { // waiting for one slow submission would hold up all others
+		time.AfterFunc(freeAgain, func() { p.freeProgram(digest) })
+		return
+	}
+	defer p.host.removing.Unlock()
+	p.freeLocked(digest)
+}
+
+func (p *process) freeLocked(digest string) {
 	e, err := p.host.library.Get(digest)
 	if err != nil || e.Keep || p.ctx.Err() != nil || p.leading.Load() == 0 || p.needed()[digest] {
 		return
@@ -60,7 +69,7 @@ func (p *process) freeProgram(digest string) {
 		p.log.Warn("a program that no job needs is still in the store", "digest", digest, "error", err)
 	}
 	for _, other := range e.Others {
-		p.freeProgram(other)
+		p.freeLocked(other)
 	}
 }
 

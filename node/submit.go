@@ -184,6 +184,9 @@ func (p *process) newJob(s *submission, id flow.JobID, run string) (metadata.Job
 		if err := p.restoreFrom(&spec, s.restore); err != nil {
 			return j, none, err
 		}
+		if err := p.checkRestore(&spec); err != nil {
+			return j, none, err
+		}
 		j.Restore = spec.Restore.At
 	}
 	return j, spec, nil

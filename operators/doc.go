@@ -7,7 +7,7 @@
 //
 // Read in this order:
 //
-//  1. operator.go: the contract, and who calls what when.
+//  1. operator.go: the contract, and who calls what when. context.go: what an operator is given, among that its state (package state/keyed).
 //  2. port.go: how records pass from one operator to the next.
 //  3. subtask_partition.go, subtask_exchange.go, subtask_bulk.go: how they leave the subtask, and how many at once do.
 //  4. subtask_gate.go: how several lanes become one event time and one barrier.
@@ -21,9 +21,9 @@
 //     what they stand on.
 //   - window.go says what windows are; window_assigner.go, window_trigger.go and aggregate.go are its parts. window_adapter.go is
 //     all of a window operator that knows the types of records, accumulators and results. Below it, window_slices.go with
-//     window_sliding.go, or window_by_group.go with a disk below, is the fast way for aligned windows. window_panes.go is the way for sessions and triggers, with
-//     window_pane_slab.go, window_session.go, window_calendar.go and window_away.go (what is on disk). window_snapshot.go writes both down.
-//   - table_records.go keeps records in chains and table_key_index.go finds them by key. On them stand table_join.go (joins over
+//     window_sliding.go, or window_by_group.go within a memory budget, is the fast way for aligned windows, and window_snapshot.go
+//     writes them down. window_panes.go with window_session.go is the way for sessions and triggers.
+//   - table_pieces.go cuts the input into batches of keys, for table_join.go (joins over
 //     an interval, and for ever), table_cogroup.go with table_cogroup_both.go (windows of two inputs), table_rank.go and
 //     table_dedup.go. table_change.go is what operators emit whose results are not final. table_reduce.go, table_group.go and
 //     table_distinct.go aggregate by key.

@@ -1,12 +1,16 @@
 package operators
 
+import "github.com/weirstream/weir/state/keyed"
+
 // Limits of a channel's batches: whichever is reached first closes a batch. They bound, with the credit, the memory of
 // an exchange.
 const (
-	BatchRecords = 1024
+	BatchRecords = keyed.BatchKeys // 1024
 	BatchBytes   = 64 << 10
 	// minBatchRecords keeps wide records from travelling alone: a batch has room for at least so many.
 	minBatchRecords = 16
+	// batchBundles is how many Bundles a batch has room for. Each has many rows, outside the batch.
+	batchBundles = 64
 )
 
 // Limits of a turn. A firing of a million keys is cut into turns, so that the subtask looks at its mailbox in between.

@@ -2,13 +2,10 @@ package operators
 
 import (
 	"fmt"
-	"log/slog"
-	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // Operator is one step of a chain. The subtask that owns it makes every call, one at a time, on its own goroutine, in
@@ -61,48 +58,6 @@ type Committing interface {
 	Committed() bool
 	// Retry is called instead of ProcessingTime after Finish.
 	Retry(now flow.Time)
-}
-
-// Context is what the surrounding subtask offers an operator. It is valid until Close.
-type Context struct {
-	Job            flow.JobID
-	Attempt        flow.Attempt
-	Vertex         string // name of the vertex
-	UID            string // of the operator; state is found by it
-	Name           string // of the operator; for people
-	Subtask        int
-	Parallelism    int
-	MaxParallelism int
-	Groups         flow.KeyGroupRange
-	Clock          timeservice.Clock
-	// Restore is the state to start from; nil for a fresh start.
-	Restore *state.Restore
-	// RestoredCheckpoint is the checkpoint that Restore was taken from; 0 for a fresh start.
-	RestoredCheckpoint flow.CheckpointID
-	// RestoredWatermark is where event time stood at that checkpoint; flow.MinTime for a fresh start.
-	RestoredWatermark flow.Time
-	// Cold is where tables put what memory has no room for; nil keeps all in memory.
-	Cold *state.Cold
-	// AllowNonRestoredState drops restored state that the operator no longer declares. Without it, such state is an error.
-	AllowNonRestoredState bool
-	Counters              *Counters
-	// Log is for what people should know of; never called per record.
-	Log *slog.Logger
-	// Run is the same for all attempts and restores of one submission of the job.
-	Run string
-	// CheckpointInterval is the pause between two checkpoints; 0 where only the last one is taken.
-	CheckpointInterval time.Duration
-	// Wait blocks until done is closed. Close uses it to wait for work of Task.Go. It is nil where one goroutine runs everything, as in the
-	// simulator.
-	Wait func(done <-chan struct{})
-	// Wake makes a source's subtask poll again; any goroutine may call it.
-	Wake func()
-	// Task is the surrounding subtask.
-	Task Runtime
-	// Tracer follows single records; nil where none is traced.
-	Tracer *Tracer
-
-	step int // the operator's place in its chain
 }
 
 // Runtime is the part of a subtask that operators call. All calls are made on the subtask's goroutine.

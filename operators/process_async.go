@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/timeservice"
@@ -36,7 +37,7 @@ type AsyncSpec[I, O any] struct {
 	// Timeout is how long one try may take; DefaultAsyncTimeout for 0.
 	Timeout time.Duration
 	// Retries is how often a call that returned an error is tried again, and Pause the time before the first of these; DefaultAsyncPause
-	// for 0.
+	// for 0. A call whose error is connectors.Permanent is not tried again.
 	Retries int
 	Pause   time.Duration
 	// Failed decides what becomes of a record whose tries have all failed. It may emit something in its place; its error fails the job, and
@@ -164,7 +165,7 @@ func (s *AsyncSpec[I, O]) call(ctx context.Context, clock timeservice.Clock, c *
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		if try == s.Retries {
+		if try == s.Retries || connectors.IsPermanent(err) {
 			c.results = c.results[:0]
 			if s.Failed != nil {
 				return s.Failed(&c.v, err, emit)

@@ -106,7 +106,7 @@ func (p *KeyedCoProcess[K, A, B, O]) Open(ctx *Context) error {
 		return errNoFunctions
 	}
 	p.b.Record = func(v *B, t flow.Time) { b(p.at(keyB(v), t), v) }
-	readAhead(ctx, &p.keyedCore, &p.b, keyB)
+	announceKeys(&p.keyedCore, &p.b, keyB)
 	return p.openA(ctx)
 }
 
@@ -120,6 +120,6 @@ func (p *KeyedCoProcess[K, A, B, O]) openA(ctx *Context) error {
 		return errNoFunctions
 	}
 	p.a.Record = func(v *A, t flow.Time) { a(p.at(keyA(v), t), v) }
-	readAhead(ctx, &p.keyedCore, &p.a, keyA)
+	announceKeys(&p.keyedCore, &p.a, keyA)
 	return p.openKeyed(ctx, p.spec.Open, p.spec.Close)
 }

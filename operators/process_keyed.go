@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // KeyedProcessSpec describes a KeyedProcess operator. Key, KeyType and Process are needed. The functions belong to one
@@ -32,7 +33,7 @@ type KeyedProcessSpec[K comparable, I, O any] struct {
 // call.
 type KeyedContext[K comparable, O any] struct {
 	emission[O]
-	keyed[K]
+	keyScope[K]
 }
 
 // TimerContext is what OnTimer may see and do for the timer's key. Emit gives records the timer's time if that is one of
@@ -45,8 +46,8 @@ type TimerContext[K comparable, O any] struct {
 // Domain is the kind of timer that has fired.
 func (c *TimerContext[K, O]) Domain() TimeDomain { return c.domain }
 
-// keyed is the part of a context that knows a key: state and timers.
-type keyed[K comparable] struct {
+// keyScope is the part of a context that knows a key: state and timers.
+type keyScope[K comparable] struct {
 	key    K
 	timers *keyTimers[K]
 	hashOf func(k *K) uint64
@@ -56,12 +57,12 @@ type keyed[K comparable] struct {
 }
 
 // Key is the key of the current record or timer.
-func (c *keyed[K]) Key() K { return c.key }
+func (c *keyScope[K]) Key() K { return c.key }
 
 // StateScope implements state.Scoped: state is read and written for the key of the current record or timer.
-func (c *keyed[K]) StateScope() *state.Scope { return &c.scope }
+func (c *keyScope[K]) StateScope() *state.Scope { return &c.scope }
 
-func (c *keyed[K]) keyHash() uint64 {
+func (c *keyScope[K]) keyHash() uint64 {
 	if !c.hashed {
 		c.hash, c.hashed = c.hashOf(&c.key), true
 	}
@@ -73,21 +74,23 @@ func (c *keyed[K]) keyHash() uint64 {
 //
 // At the end of the input the watermark moves to flow.MaxTime and all timers fire, and those too that they register, but for what would
 // go on for ever: a timer that is registered anew whenever it fires does so until the last of all timers, and twice behind that.
-func (c *keyed[K]) RegisterEventTimer(t flow.Time) {
+func (c *keyScope[K]) RegisterEventTimer(t flow.Time) {
 	c.timers.register(EventTime, t, c.keyHash(), c.key)
 }
 
 // RegisterProcessingTimer has OnTimer called for this key once the clock has come to t; once, however often it is
 // registered. Timers that are still pending when the input has ended are dropped.
-func (c *keyed[K]) RegisterProcessingTimer(t flow.Time) {
+func (c *keyScope[K]) RegisterProcessingTimer(t flow.Time) {
 	c.timers.register(ProcessingTime, t, c.keyHash(), c.key)
 }
 
 // DeleteEventTimer takes back RegisterEventTimer. It does nothing when there is no such timer.
-func (c *keyed[K]) DeleteEventTimer(t flow.Time) { c.timers.delete(EventTime, t, c.keyHash(), c.key) }
+func (c *keyScope[K]) DeleteEventTimer(t flow.Time) {
+	c.timers.delete(EventTime, t, c.keyHash(), c.key)
+}
 
 // DeleteProcessingTimer takes back RegisterProcessingTimer. It does nothing when there is no such timer.
-func (c *keyed[K]) DeleteProcessingTimer(t flow.Time) {
+func (c *keyScope[K]) DeleteProcessingTimer(t flow.Time) {
 	c.timers.delete(ProcessingTime, t, c.keyHash(), c.key)
 }
 
@@ -118,31 +121,28 @@ func (k *keyedCore[K, O]) openKeyed(ctx *Context, open func(*OpenContext) error,
 		return err
 	}
 	k.out.Bind(&k.c.next)
-	k.c.keyed.timers = &k.timers
+	k.c.keyScope.timers = &k.timers
 	k.tc.KeyedContext = &k.c
 	if err := k.timers.open(ctx, k.keyType, k.call()); err != nil {
 		return err
 	}
-	k.backend = state.NewBackend(k.keyType, ctx.Groups, ctx.MaxParallelism, ctx.Clock)
-	k.backend.Cool(ctx.Cold)
-	if ctx.Restore != nil {
-		k.backend.AdvanceTo(ctx.RestoredWatermark)
+	var err error
+	if k.backend, err = keyed.OpenBackend(ctx.State(), k.keyType, ctx.Clock); err != nil {
+		return err
 	}
 	k.keyed = &k.backend.Backend
-	k.c.keyed.hashOf = k.keyType.Hash
+	k.c.keyScope.hashOf = k.keyType.Hash
 	return k.open(ctx, open, close)
 }
 
-// readAhead lets a disk read for all records of a batch at once, though the function asks for one key at a time.
-func readAhead[K comparable, I, O any](ctx *Context, k *keyedCore[K, O], in *Input[I], key func(v *I) K) {
-	if ctx.Cold == nil {
-		return
-	}
-	record := in.Record
+// announceKeys tells the state of all keys of a batch at once, though the function asks for one key at a time.
+func announceKeys[K comparable, I, O any](k *keyedCore[K, O], in *Input[I], key func(v *I) K) {
+	var batch []I
+	record, keyAt := in.Record, func(i int) K { return key(&batch[i]) }
 	in.Many = func(values []I, times []flow.Time) {
-		if k.backend.Spilled() {
-			k.backend.ReadAhead(len(values), func(i int) K { return key(&values[i]) })
-		}
+		batch = values
+		k.backend.ReadAhead(len(values), keyAt)
+		batch = nil
 		for i := range values {
 			record(&values[i], times[i])
 		}
@@ -210,12 +210,6 @@ func (k *keyedCore[K, O]) Finish() bool {
 	return true
 }
 
-// Snapshot implements Operator.
-func (k *keyedCore[K, O]) Snapshot(s *state.Snapshot, b flow.Barrier) error {
-	k.timers.snapshot(s)
-	return k.opened.Snapshot(s, b)
-}
-
 // KeyedProcess gives every record to a function that keeps state and timers for the record's key, and may emit anything on
 // any output.
 type KeyedProcess[K comparable, I, O any] struct {
@@ -247,6 +241,6 @@ func (p *KeyedProcess[K, I, O]) Open(ctx *Context) error {
 	}
 	key, process := p.spec.Key, p.spec.Process
 	p.in.Record = func(v *I, t flow.Time) { process(p.at(key(v), t), v) }
-	readAhead(ctx, &p.keyedCore, &p.in, key)
+	announceKeys(&p.keyedCore, &p.in, key)
 	return p.openKeyed(ctx, p.spec.Open, p.spec.Close)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/state"
@@ -58,10 +59,8 @@ func (o *opened) open(ctx *Context, open func(*OpenContext) error, close func() 
 	if err := o.unkeyed.Restore(ctx.Restore, ctx.UID); err != nil {
 		return err
 	}
-	if o.keyed != nil {
-		if err := o.keyed.Restore(ctx.Restore, ctx.UID); err != nil {
-			return err
-		}
+	if !ctx.Restore.NeedsDeclarations() {
+		return nil
 	}
 	o.close = close
 	if open != nil {
@@ -75,7 +74,7 @@ func (o *opened) open(ctx *Context, open func(*OpenContext) error, close func() 
 // declared returns what was wrong with declarations: among that, what was restored and is not declared any more.
 func (o *opened) declared() error {
 	if o.keyless {
-		return fmt.Errorf("operator %q declares keyed state and has no key: key its input first", o.ctx.UID)
+		return mistakef("operator %q declares keyed state and has no key: key its input first", o.ctx.UID)
 	}
 	keyed := o.keyed
 	if keyed == nil { // it may have had a key before
@@ -85,6 +84,9 @@ func (o *opened) declared() error {
 		}
 	}
 	if err := errors.Join(o.unkeyed.Err(), keyed.Err()); err != nil {
+		if o.ctx.Restore == nil { // otherwise the checkpoint store may be the cause
+			return connectors.Permanent(err)
+		}
 		return err
 	}
 	lost := append(o.unkeyed.Undeclared(), keyed.Undeclared()...)
@@ -111,8 +113,8 @@ func (e *NonRestoredError) Error() string {
 
 // Snapshot implements Operator.
 func (o *opened) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	if o.keyed != nil {
-		o.keyed.Snapshot(s, o.ctx.UID)
+	if err := o.ctx.State().Snapshot(s); err != nil {
+		return err
 	}
 	return o.unkeyed.Snapshot(s, o.ctx.UID)
 }

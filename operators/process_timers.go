@@ -3,7 +3,7 @@ package operators
 import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -38,22 +38,19 @@ type keyTimers[K comparable] struct {
 	ctx        *Context
 	event      *timeservice.Timers[K, struct{}]
 	processing *timeservice.Timers[K, struct{}]
-	codec      timeservice.TimerCodec[K, struct{}]
 	wake       flow.Time                          // what WakeAt was told; MaxTime for nothing
 	call       func(d TimeDomain, tm keyTimer[K]) // nil: nobody wants timers
 	links      Links[timerLink[K], struct{}]
 }
 
 // open makes the timers, or reads those of the key groups of this subtask.
-func (ts *keyTimers[K]) open(ctx *Context, key codec.Key[K], call func(TimeDomain, keyTimer[K])) error {
-	ts.ctx, ts.call = ctx, call
-	ts.event, ts.processing = NewKeyTimers(ctx, eventTimers, key), NewKeyTimers(ctx, processingTimers, key)
-	ts.codec = timeservice.TimerCodec[K, struct{}]{Key: key.Codec, Hash: key.Hash}
-	ts.wake = flow.MaxTime
-	for _, st := range ts.states() {
-		if err := st.Restore(ctx.Restore); err != nil {
-			return err
-		}
+func (ts *keyTimers[K]) open(ctx *Context, key codec.Key[K], call func(TimeDomain, keyTimer[K])) (err error) {
+	ts.ctx, ts.call, ts.wake = ctx, call, flow.MaxTime
+	if ts.event, err = keyed.OpenTimers(ctx.State(), eventTimers, key); err != nil {
+		return err
+	}
+	if ts.processing, err = keyed.OpenTimers(ctx.State(), processingTimers, key); err != nil {
+		return err
 	}
 	if call == nil && ts.event.Len()+ts.processing.Len() > 0 {
 		return mistakef("%d timers were restored, and there is no OnTimer any more", ts.event.Len()+ts.processing.Len())
@@ -128,16 +125,4 @@ func (ts *keyTimers[K]) fire(d TimeDomain, now flow.Time) (done bool) {
 		ts.arm()
 	}
 	return done
-}
-
-func (ts *keyTimers[K]) snapshot(s *state.Snapshot) {
-	for _, st := range ts.states() {
-		st.Snapshot(s)
-	}
-}
-
-func (ts *keyTimers[K]) states() [2]state.TimerState[K, struct{}] {
-	return [...]state.TimerState[K, struct{}]{
-		timerState(ts.ctx, eventTimers, state.Keyed, ts.event, ts.codec), timerState(ts.ctx, processingTimers, state.Keyed, ts.processing, ts.codec),
-	}
 }

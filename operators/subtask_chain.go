@@ -37,6 +37,7 @@ type Exit struct {
 type Chain struct {
 	ops    []Operator
 	steps  []Step
+	ctxs   []*Context
 	ins    [][]InputPort
 	outs   [][]OutputPort
 	tails  []Partition
@@ -47,7 +48,7 @@ type Chain struct {
 
 // NewChain makes the operators and wires them. ships has a Shipper for each output edge of the subtask.
 func NewChain(steps []Step, ships []Shipper) (*Chain, error) {
-	c := &Chain{steps: steps}
+	c := &Chain{steps: steps, ctxs: make([]*Context, len(steps))}
 	var specs []PartitionSpec // of the tails
 	for _, s := range steps {
 		op := s.New()
@@ -85,7 +86,8 @@ func NewChain(steps []Step, ships []Shipper) (*Chain, error) {
 func (c *Chain) Open(context func(s Step) *Context) error {
 	for i := len(c.ops) - 1; i >= 0; i-- {
 		c.opened++
-		if err := c.ops[i].Open(context(c.steps[i])); err != nil {
+		c.ctxs[i] = context(c.steps[i])
+		if err := c.ops[i].Open(c.ctxs[i]); err != nil {
 			return fmt.Errorf("%s: %w", c.steps[i].Name, err)
 		}
 	}
@@ -162,7 +164,11 @@ func (c *Chain) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 		if _, commits := op.(Committing); b.Kind == flow.Commit && !commits {
 			continue
 		}
-		if err := op.Snapshot(s, b); err != nil {
+		err := op.Snapshot(s, b)
+		if err == nil {
+			err = c.ctxs[i].State().Snapshot(s)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", c.steps[i].Name, err)
 		}
 	}

@@ -14,7 +14,9 @@ func (o *Output[T]) Partition(spec PartitionSpec, ship Shipper) (Partition, erro
 	if err != nil {
 		return nil, err
 	}
-	p.bundles = isBundle(o.Type())
+	if p.bundles = isBundle(o.Type()); p.bundles {
+		p.max = min(p.max, batchBundles)
+	}
 	r := &router[T]{exchange: p}
 	if r.next, r.scatter, err = route[T](p, spec); err != nil {
 		return nil, err

@@ -98,7 +98,7 @@ type TaskRunner struct {
 	restored  flow.CheckpointID
 	in        int64
 
-	cold    *state.Cold        // nil: all state is in memory
+	state   subtaskState
 	tracer  *Tracer            // nil: no record is traced
 	traced  map[int]flow.Trace // by lane: the next batch begins with a traced record
 	bundles []bool             // by input: its records are Bundles
@@ -111,7 +111,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &TaskRunner{chain: chain, host: host, lanes: spec.Lanes, ports: chain.Inputs(), uid: spec.Steps[0].UID, restored: spec.Context.RestoredCheckpoint, cold: spec.Context.Cold}
+	t := &TaskRunner{chain: chain, host: host, lanes: spec.Lanes, ports: chain.Inputs(), uid: spec.Steps[0].UID, restored: spec.Context.RestoredCheckpoint, state: subtaskStateOf(&spec.Context)}
 	t.source, _ = chain.Head().(SourceHead)
 	if t.tracer = spec.Context.Tracer; t.tracer != nil {
 		t.traced = map[int]flow.Trace{}
@@ -249,9 +249,7 @@ func (t *TaskRunner) Frame(f *flow.Frame) {
 func (t *TaskRunner) Resume() {
 	for range stepsPerTurn {
 		more := t.step()
-		if t.cold != nil {
-			t.cold.MakeRoom()
-		}
+		t.state.trim()
 		if !more {
 			return
 		}
@@ -426,10 +424,7 @@ func (t *TaskRunner) barrier(lane int, b flow.Barrier) {
 // snapshot passes the barrier on and takes the state as of now: the synchronous part of a checkpoint.
 func (t *TaskRunner) snapshot(b flow.Barrier) {
 	t.chain.Broadcast(b)
-	s := &state.Snapshot{Watermark: t.watermark.Time}
-	if t.cold != nil && b.Since != 0 {
-		t.cold.Share(s, b.Checkpoint, b.Since)
-	}
+	s := t.state.newSnapshot(t.host, b, t.watermark.Time)
 	s.AddBytes(state.Section{Operator: t.uid, Name: taskWatermark, Kind: state.Task, Format: taskWatermarkFormat},
 		binary.LittleEndian.AppendUint64(nil, uint64(t.watermark.Time)))
 	if err := t.chain.Snapshot(s, b); err != nil {

@@ -18,6 +18,8 @@ type timestamps struct {
 	ctx   *Context
 	all   *timeservice.SplitWatermarks
 	marks *timeservice.SplitWatermark
+	// relays are those of NewRelayedTimestamps.
+	relays []string
 	// inputIdle is what the last watermark that came in has said.
 	inputIdle bool
 	// warnAt is when the log hears that no record has come; flow.MaxTime for never.
@@ -29,9 +31,16 @@ const silenceWarned = 10_000
 
 // NewAssignTimestamps returns an operator that stamps records and makes watermarks as s says.
 func NewAssignTimestamps[T any](s timeservice.WatermarkStrategy[T]) Operator {
+	return NewRelayedTimestamps(s, nil)
+}
+
+// NewRelayedTimestamps is NewAssignTimestamps behind sources that make no watermarks; relays are their UIDs. Each subtask reports its
+// watermark to the masters of these sources. A reader without a split emits the largest one, and the subtask behind it goes on to that.
+// So a subtask without records does not stop event time.
+func NewRelayedTimestamps[T any](s timeservice.WatermarkStrategy[T], relays []string) Operator {
 	in, out := new(Input[T]), new(Output[T])
 	return &timestamps{
-		in: in, out: out,
+		in: in, out: out, relays: relays,
 		open: func(restored, now flow.Time) *timeservice.SplitWatermarks {
 			return timeservice.NewSplitWatermarks(s, restored, now)
 		},
@@ -56,13 +65,25 @@ func NewAssignTimestamps[T any](s timeservice.WatermarkStrategy[T]) Operator {
 // OwnsWatermarks implements WatermarkOwner.
 func (a *timestamps) OwnsWatermarks() {}
 
-// HearWatermark implements WatermarkHearer. The times that come in are dropped, but an idle input makes this step idle.
+// HearWatermark implements WatermarkHearer. The times that come in are dropped, unless they are relayed. An idle input makes this step idle.
 func (a *timestamps) HearWatermark(w flow.Watermark) {
 	if w.Idle != a.inputIdle {
 		a.inputIdle = w.Idle
 		a.marks.SetIdle(w.Idle)
 		a.check()
 	}
+	if own := a.all.Current(); a.relays != nil && w.Time > own.Time {
+		a.warnAt = flow.MaxTime
+		a.ctx.Task.EmitWatermark(flow.Watermark{Time: w.Time, Idle: own.Idle})
+	}
+}
+
+// Relays are the UIDs of the sources that are to hear of this subtask's watermark: see NewRelayedTimestamps.
+func (t *TaskRunner) Relays() []string {
+	if a, ok := t.chain.Head().(*timestamps); ok {
+		return a.relays
+	}
+	return nil
 }
 
 // Ports implements Operator.

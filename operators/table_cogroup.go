@@ -2,12 +2,11 @@ package operators
 
 import (
 	"errors"
-	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // CoGroupSpec describes an operator that brings together the records of two inputs that have the same key and are in the same
@@ -71,28 +70,21 @@ type CoGroup[K comparable, L, R, O any] struct {
 	lateR  Output[R]
 	next   Next[O]
 	ctx    *Context
-	keys   keyIndex[K] // the memory for keys alone
 	firing Firing[K]
 	links  Links[K, inWindow]
 
-	panes     []*coPane[K, L, R] // by time
-	free      []*coPane[K, L, R]
+	panes     keyed.Windows[K, L, R]
 	watermark flow.Time
 	passed        // before a restore
-	pos       int // in the pane that fires
 	left      []L // of the key that fires
 	right     []R
 	windows   []Window
-	starts    []flow.Time // of the last window of each current record
-}
 
-// coPane is one window.
-type coPane[K comparable, L, R any] struct {
-	Window
-	table *state.Table[K, keyEntry]
-	left  recordStore[L]
-	right recordStore[R]
-	cold  *coldRecords[K] // nil: all keys are in the table
+	// Of the current records.
+	keys   []K
+	hashes []uint64
+	at     []*keyed.Entry
+	starts []flow.Time // of the last window of each
 }
 
 // Ports implements Operator.
@@ -115,39 +107,41 @@ func (g *CoGroup[K, L, R, O]) Open(ctx *Context) error {
 	g.out.Bind(&g.next)
 	g.lateL.Next()
 	g.lateR.Next()
-	g.keys = newKeyIndex(g.spec.KeyType)
+	g.keys, g.hashes, g.at = make([]K, BatchRecords), make([]uint64, BatchRecords), make([]*keyed.Entry, BatchRecords)
 	g.starts = make([]flow.Time, BatchRecords)
 	if err := g.restorePassed(); err != nil {
 		return err
 	}
-	onLeft := func(p *coPane[K, L, R], at *keyEntry, v *L, t flow.Time) { p.left.append(&at.left, v, t) }
-	onRight := func(p *coPane[K, L, R], at *keyEntry, v *R, t flow.Time) { p.right.append(&at.right, v, t) }
+	onLeft := func(p *keyed.Window[K, L, R], at *keyed.Entry, v *L, t flow.Time) { p.Left.Append(&at.Left, v, t) }
+	onRight := func(p *keyed.Window[K, L, R], at *keyed.Entry, v *R, t flow.Time) { p.Right.Append(&at.Right, v, t) }
 	lefts := func(v []L, t []flow.Time) { coAdd(g, v, t, g.spec.Left.Key, onLeft, &g.lateL) }
 	rights := func(v []R, t []flow.Time) { coAdd(g, v, t, g.spec.Right.Key, onRight, &g.lateR) }
 	inPieces(&g.inL, lefts)
 	inPieces(&g.inR, rights)
-	rest, err := g.adopt()
-	if err != nil {
-		return err
-	}
-	err = readRecords(ctx, rest, leftRecords, g.spec.Left.Codec, func(v *L, t flow.Time) { g.inL.Record(v, t) })
-	if err != nil {
-		return err
-	}
-	return readRecords(ctx, rest, rightRecords, g.spec.Right.Codec, func(v *R, t flow.Time) { g.inR.Record(v, t) })
+	gr := g.grid
+	return g.panes.Open(ctx.State(), keyed.WindowsSpec[K, L, R]{
+		Key: g.spec.KeyType, Left: g.spec.Left.side(leftRecords), Right: g.spec.Right.side(rightRecords),
+		Size: gr.size, Slide: gr.slide, Offset: gr.offset, LastStart: func(t flow.Time) flow.Time { return gr.lastStart(gr.clamp(t)) },
+		AddLeft: g.inL.Record, AddRight: g.inR.Record,
+	})
+}
+
+// windowOf is the span of time of a pane.
+func (g *CoGroup[K, L, R, O]) windowOf(p *keyed.Window[K, L, R]) Window {
+	return Window{p.Start, p.Start + g.grid.size}
 }
 
 // coAdd adds records of one side to their windows, those that follow each other in the same windows together.
-func coAdd[K comparable, L, R, O, T any](g *CoGroup[K, L, R, O], values []T, times []flow.Time, key func(v *T) K, put func(p *coPane[K, L, R], at *keyEntry, v *T, t flow.Time), late *Output[T]) {
+func coAdd[K comparable, L, R, O, T any](g *CoGroup[K, L, R, O], values []T, times []flow.Time, key func(v *T) K, put func(p *keyed.Window[K, L, R], at *keyed.Entry, v *T, t flow.Time), late *Output[T]) {
 	n := len(values)
 	for i := range values {
 		if times[i] == flow.MinTime {
 			g.tooLate(times[i])
 		}
-		g.keys.keys[i] = key(&values[i])
+		g.keys[i] = key(&values[i])
 		g.starts[i] = g.grid.lastStart(g.grid.clamp(times[i]))
 	}
-	g.spec.KeyType.HashAll(g.keys.keys[:n], g.keys.hashes)
+	g.spec.KeyType.HashAll(g.keys[:n], g.hashes)
 	for from := 0; from < n; {
 		to := from + 1
 		for to < n && g.starts[to] == g.starts[from] && g.grid.rest == 0 {
@@ -160,18 +154,18 @@ func coAdd[K comparable, L, R, O, T any](g *CoGroup[K, L, R, O], values []T, tim
 				continue
 			}
 			taken = true
-			p := g.pane(w)
+			p := g.panes.At(w.Start)
 			if w.MaxTimestamp() <= g.ahead {
 				for i := from; i < to; i++ {
-					if !g.had(w, g.keys.hashes[i]) {
-						at := p.cold.upsert(p.table, g.keys.hashes[i], &g.keys.keys[i])
+					if !g.had(w, g.hashes[i]) {
+						at := p.FindOne(g.hashes[i], &g.keys[i])
 						put(p, at, &values[i], times[i])
 					}
 				}
 				continue
 			}
-			hashes, keys, at := g.keys.hashes[from:to], g.keys.keys[from:to], g.keys.at[from:to]
-			p.cold.bring(p.table.UpsertBatch(hashes, keys, at), hashes, keys, at)
+			hashes, keys, at := g.hashes[from:to], g.keys[from:to], g.at[from:to]
+			p.Find(hashes, keys, at)
 			for i, a := range at {
 				put(p, a, &values[from+i], times[from+i])
 			}
@@ -193,63 +187,32 @@ func (g *CoGroup[K, L, R, O]) tooLate(t flow.Time) {
 	g.ctx.Counters.LateDropped.Add(1)
 }
 
-// pane is the pane of a window, which is made if there is none.
-func (g *CoGroup[K, L, R, O]) pane(w Window) *coPane[K, L, R] {
-	i := len(g.panes)
-	for i > 0 && g.panes[i-1].Start > w.Start {
-		i--
-	}
-	if i > 0 && g.panes[i-1].Start == w.Start {
-		return g.panes[i-1]
-	}
-	var p *coPane[K, L, R]
-	if n := len(g.free); n > 0 {
-		p, g.free = g.free[n-1], g.free[:n-1]
-	} else {
-		p = &coPane[K, L, R]{table: state.NewTable[K, keyEntry](g.spec.KeyType, noKeyEntry{}), left: newRecordStore[L](), right: newRecordStore[R]()}
-		p.cold = coolRecords(g.ctx, g.spec.KeyType, p.table, sideOf(leftRecords, &p.left, g.spec.Left.Codec), sideOf(rightRecords, &p.right, g.spec.Right.Codec))
-	}
-	p.Window = w
-	g.panes = slices.Insert(g.panes, i, p)
-	return p
-}
-
 // Watermark implements Operator: it fires the windows that end.
 func (g *CoGroup[K, L, R, O]) Watermark(w flow.Watermark) bool {
 	if w.Time < g.watermark {
 		return true
 	}
 	g.watermark = w.Time
-	for budget := firingBudget; len(g.panes) > 0 && g.panes[0].MaxTimestamp() <= w.Time; {
+	for budget := firingBudget; len(g.panes.Live) > 0 && g.windowOf(g.panes.Live[0]).MaxTimestamp() <= w.Time; {
 		if budget <= 0 || g.ctx.Task.Full() && budget < firingBudget {
 			return false
 		}
 		budget -= firingCheck
-		if !g.fire(g.panes[0]) {
-			continue
-		}
-		p := g.panes[0]
-		g.panes = slices.Delete(g.panes, 0, 1)
-		p.table.Rows.Reset()
-		p.left.reset()
-		p.right.reset()
-		if len(g.free) < keptTables || p.cold != nil { // a place on the disk is for good
-			g.free = append(g.free, p)
-		}
+		g.fire()
 	}
 	return true
 }
 
-// fire fires some of the keys of p and reports whether that were the last.
-func (g *CoGroup[K, L, R, O]) fire(p *coPane[K, L, R]) (done bool) {
-	f := &g.firing
-	f.Window, f.Watermark, f.Pane = p.Window, g.watermark, Pane{Timing: OnTime}
+// fire fires some of the keys of the first window.
+func (g *CoGroup[K, L, R, O]) fire() {
+	f, p := &g.firing, g.panes.Live[0]
+	f.Window, f.Watermark, f.Pane = g.windowOf(p), g.watermark, Pane{Timing: OnTime}
 	fired := int64(0)
-	g.pos, done = p.table.Read(g.pos, firingCheck, func(k *K, at *keyEntry) bool {
-		if g.spec.Inner && (at.left.n == 0 || at.right.n == 0) {
+	g.panes.DrainFirst(firingCheck, func(k *K, at *keyed.Entry) bool {
+		if g.spec.Inner && (at.Left.Len == 0 || at.Right.Len == 0) {
 			return true
 		}
-		g.left, g.right = collect(&p.left, &at.left, g.left[:0]), collect(&p.right, &at.right, g.right[:0])
+		g.left, g.right = collect(&p.Left.Pool, &at.Left, g.left[:0]), collect(&p.Right.Pool, &at.Right, g.right[:0])
 		f.Key = *k
 		if g.links.Has(*k) {
 			fireTraced(&g.links, f, func() { g.spec.Fire(f, g.left, g.right, g.next) })
@@ -260,22 +223,14 @@ func (g *CoGroup[K, L, R, O]) fire(p *coPane[K, L, R]) (done bool) {
 		return true
 	})
 	g.ctx.Counters.Fired.Add(fired)
-	if done {
-		g.pos = 0
-	}
-	if p.cold != nil {
-		p.cold.pinned = true
-		return done && !p.cold.advance()
-	}
-	return done
 }
 
 // collect appends the records of a chain.
-func collect[T any](s *recordStore[T], e *recordList, to []T) []T {
-	for r := e.first; r != 0; {
-		row := s.at(r)
-		to = append(to, row.val)
-		r = row.next
+func collect[T any](s *keyed.Pool[T], e *keyed.Chain, to []T) []T {
+	for r := e.First; r != 0; {
+		row := s.At(r)
+		to = append(to, row.Value)
+		r = row.Next
 	}
 	return to
 }
@@ -286,48 +241,13 @@ func (g *CoGroup[K, L, R, O]) ProcessingTime(flow.Time) bool { return true }
 // Finish implements Operator.
 func (g *CoGroup[K, L, R, O]) Finish() bool { return true }
 
-// Snapshot implements Operator. A record of several windows is written with the last of them, which outlives the others.
+// Snapshot implements Operator.
 func (g *CoGroup[K, L, R, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	for _, p := range g.panes {
-		start, gr := p.Start, g.grid
-		mine := func(t flow.Time) bool { return gr.lastStart(gr.clamp(t)) == start }
-		writeRecords(s, g.ctx, leftRecords, &p.left, g.spec.Left.Codec, hashOf(g.spec.KeyType, g.spec.Left.Key), mine)
-		writeRecords(s, g.ctx, rightRecords, &p.right, g.spec.Right.Codec, hashOf(g.spec.KeyType, g.spec.Right.Key), mine)
-		if p.cold == nil {
-			continue
-		}
-		spec, last := g.tableSpec(), start+gr.slide-1
-		if mine(flow.MaxTime) {
-			last = flow.MaxTime
-		}
-		if spec.Head = state.RecordsHead(start, last); !p.cold.space.Share(s, spec) {
-			p.cold.snapshot(s, mine)
-		}
+	if err := g.ctx.State().Snapshot(s); err != nil {
+		return err
 	}
 	g.writePassed(s, g.ctx, g.watermark)
 	return nil
-}
-
-// tableSpec describes the records of one window as runs.
-func (g *CoGroup[K, L, R, O]) tableSpec() state.TableSpec {
-	layout := fmt.Sprintf("windows %d %d %d", g.grid.size, g.grid.slide, g.grid.offset)
-	return recordsSpec(g.ctx, g.spec.KeyType, layout, sideOf(leftRecords, nil, g.spec.Left.Codec), sideOf(rightRecords, nil, g.spec.Right.Codec))
-}
-
-// adopt takes the windows that a checkpoint has as runs, and returns what else it has. Windows that overlap are filled anew: a record may have been on the
-// disk for one of them and in memory for another.
-func (g *CoGroup[K, L, R, O]) adopt() (rest *state.Restore, err error) {
-	if g.grid.size > g.grid.slide {
-		return g.ctx.Restore, nil
-	}
-	tables, rest := g.ctx.Cold.Adoptable(g.ctx.Restore, g.tableSpec())
-	for _, t := range tables {
-		start, _ := t.RecordTimes()
-		if err := g.pane(Window{start, start + g.grid.size}).cold.space.Adopt(t, g.ctx.Groups); err != nil {
-			return nil, err
-		}
-	}
-	return rest, nil
 }
 
 // restorePassed finds out where event time stands, and for which keys it had come further.

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // Keep says which record of a key is kept.
@@ -73,20 +74,20 @@ func (d *Dedup[K, T]) piece(values []T, times []flow.Time) {
 	keep, c := d.spec.Keep, &d.change
 	for i, p := range d.find(values) {
 		v, t := &values[i], times[i]
-		if p.left.n == 0 {
-			d.rows.append(&p.left, v, t)
+		if p.Left.Len == 0 {
+			d.rows.Append(&p.Left, v, t)
 			c.Op, c.Value = Insert, *v
 			d.next(c, t)
 			continue
 		}
-		row := d.rows.at(p.left.first)
-		if keep == KeepLatest && t < row.time || keep == KeepEarliest && t >= row.time {
+		row := d.rows.At(p.Left.First)
+		if keep == KeepLatest && t < row.Time || keep == KeepEarliest && t >= row.Time {
 			continue
 		}
-		c.Op, c.Value = UpdateBefore, row.val
+		c.Op, c.Value = UpdateBefore, row.Value
 		d.next(c, t)
-		row = d.rows.write(p.left.first)
-		row.val, row.time = *v, t
+		row = d.rows.Write(p.Left.First)
+		row.Value, row.Time = *v, t
 		c.Op, c.Value = UpdateAfter, *v
 		d.next(c, t)
 	}
@@ -102,13 +103,22 @@ type KeepFirstSpec[K comparable, T any] struct {
 // seenKeys is the section in which the keys are kept.
 const seenKeys = "seen"
 
+// present is the value of a key that was seen. Nothing is written of it.
+type present bool
+
+type presentCodec struct{}
+
+func (presentCodec) Append(buf []byte, _ *present) ([]byte, error) { return buf, nil }
+func (presentCodec) Read(buf []byte, _ *present) ([]byte, error)   { return buf, nil }
+func (presentCodec) Fingerprint() string                           { return "present" }
+
 // KeepFirst keeps the keys that it has seen, and nothing else.
 type KeepFirst[K comparable, T any] struct {
 	Stateless
 	oneInOneOut[T, T]
 	spec  KeepFirstSpec[K, T]
 	ctx   *Context
-	table *state.Table[K, keyEntry]
+	table *state.Table[K, present]
 }
 
 // NewKeepFirst returns an operator as spec says. Mistakes in spec are reported by Open.
@@ -122,14 +132,13 @@ func (f *KeepFirst[K, T]) Open(ctx *Context) error {
 		return errNoDedupKey
 	}
 	f.ctx = ctx
-	f.table = state.NewKeyedTable[K, keyEntry](f.spec.KeyType, noKeyEntry{}, ctx.Groups, ctx.MaxParallelism)
-	f.table.Rows.Cool(ctx.Cold)
-	if err := f.table.Rows.Restore(ctx.Restore, ctx.UID, seenKeys); err != nil {
+	var err error
+	if f.table, err = keyed.OpenTable[K, present](ctx.State(), seenKeys, f.spec.KeyType, presentCodec{}); err != nil {
 		return err
 	}
 	var next Next[T]
 	f.Out.Bind(&next)
-	keys, hashes, at := make([]K, BatchRecords), make([]uint64, BatchRecords), make([]*keyEntry, BatchRecords)
+	keys, hashes, at := make([]K, BatchRecords), make([]uint64, BatchRecords), make([]*present, BatchRecords)
 	inPieces(&f.In, func(values []T, times []flow.Time) {
 		for i := range values {
 			keys[i] = f.spec.Key(&values[i])
@@ -144,6 +153,5 @@ func (f *KeepFirst[K, T]) Open(ctx *Context) error {
 
 // Snapshot implements Operator.
 func (f *KeepFirst[K, T]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	f.table.Rows.Snapshot(s, f.ctx.Section(seenKeys, state.Keyed, ""))
-	return nil
+	return f.ctx.State().Snapshot(s)
 }

@@ -4,10 +4,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"unsafe"
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/fields"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // DistinctSet is different values, in the order in which they came. It is copied with its memory shared.
@@ -239,13 +242,8 @@ func (g *GroupDistinct[K, T, D, A, O]) Open(ctx *Context) (err error) {
 	if err := g.open(ctx, g.spec.KeyType, g.spec.Codec, result, g.spec.Same, g.spec.MiniBatch); err != nil {
 		return err
 	}
-	g.numbers = make([]uint32, ctx.Groups.Len())
-	for at, done := 0, false; !done; {
-		at, done = g.table.Read(at, BatchRecords, func(_ *K, a *Counted[Numbered[A]]) bool {
-			n := &g.numbers[g.groupOf(a.Acc.Number)]
-			*n = max(*n, uint32(a.Acc.Number))
-			return true
-		})
+	if err := g.openNumbers(); err != nil {
+		return err
 	}
 	if g.value, err = seenValueType[D](); err != nil {
 		return err
@@ -255,9 +253,8 @@ func (g *GroupDistinct[K, T, D, A, O]) Open(ctx *Context) (err error) {
 		return err
 	}
 	for i := range g.spec.Columns {
-		t := state.NewKeyedTable(g.value, marks, ctx.Groups, ctx.MaxParallelism)
-		t.Rows.Cool(ctx.Cold)
-		if err := t.Rows.Restore(ctx.Restore, ctx.UID, seenValues(i)); err != nil {
+		t, err := keyed.OpenTable(ctx.State(), seenValues(i), g.value, marks)
+		if err != nil {
 			return err
 		}
 		g.seen = append(g.seen, t)
@@ -265,6 +262,42 @@ func (g *GroupDistinct[K, T, D, A, O]) Open(ctx *Context) (err error) {
 	g.values, g.at, g.marks = make([]seenValue[D], BatchRecords), make([]uint64, BatchRecords), make([]*uint32, BatchRecords)
 	g.fresh = make([]uint32, BatchRecords*len(g.seen))
 	inPieces(&g.in, g.piece)
+	return nil
+}
+
+// openNumbers finds out how many numbers each key group has given. It scans those key groups for which the snapshot does not say so.
+func (g *GroupDistinct[K, T, D, A, O]) openNumbers() error {
+	groups := g.ctx.Groups
+	g.numbers = make([]uint32, groups.Len())
+	known := make([]bool, groups.Len())
+	err := g.ctx.State().Derive(keyed.Derived{
+		Table: groupState, Name: "numbers", Format: "numbers1", // the first key group, then a number for each
+		Write: func(*state.Snapshot) []byte {
+			return fields.AppendInts(fields.AppendInts(nil, groups.From), g.numbers...)
+		},
+		Read: func(body []byte) error {
+			in := fields.NewReader(body)
+			for group := int(in.Int(flow.MaxKeyGroups)); in.More(); group++ {
+				if n := in.Int(lower); groups.Contains(group) {
+					g.numbers[group-groups.From], known[group-groups.From] = uint32(n), true
+				}
+			}
+			if !in.Done() {
+				return fmt.Errorf("%w: the numbers of keys do not parse", state.ErrDamaged)
+			}
+			return nil
+		},
+	})
+	if err != nil {
+		return err
+	}
+	for i := range known {
+		if !known[i] {
+			g.table.Rows.ReadGroup(groups.From+i, func(_, v unsafe.Pointer) {
+				g.numbers[i] = max(g.numbers[i], uint32((*Counted[Numbered[A]])(v).Acc.Number))
+			})
+		}
+	}
 	return nil
 }
 
@@ -316,12 +349,4 @@ func (g *GroupDistinct[K, T, D, A, O]) piece(values []T, times []flow.Time) {
 		}
 		g.after(int(first), a, before, times[last])
 	}
-}
-
-// Snapshot implements Operator.
-func (g *GroupDistinct[K, T, D, A, O]) Snapshot(s *state.Snapshot, b flow.Barrier) error {
-	for i, t := range g.seen {
-		t.Rows.Snapshot(s, g.ctx.Section(seenValues(i), state.Keyed, ""))
-	}
-	return g.group.Snapshot(s, b)
 }

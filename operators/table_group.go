@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // Counted is an accumulator and the number of records in it.
@@ -97,7 +98,7 @@ type group[K comparable, A, O any] struct {
 	runs   recordGroups
 }
 
-func (g *group[K, A, O]) open(ctx *Context, typ codec.Key[K], c flow.Codec[Counted[A]], result func(key *K, acc *A) O, same func(a, b *O) bool, miniBatch bool) error {
+func (g *group[K, A, O]) open(ctx *Context, typ codec.Key[K], c flow.Codec[Counted[A]], result func(key *K, acc *A) O, same func(a, b *O) bool, miniBatch bool) (err error) {
 	if own := ownResult[A, O](); own != nil { // the row before a change is emitted behind it
 		shared := result
 		result = func(key *K, acc *A) O {
@@ -111,9 +112,8 @@ func (g *group[K, A, O]) open(ctx *Context, typ codec.Key[K], c flow.Codec[Count
 	g.keys, g.hashes = make([]K, BatchRecords), make([]uint64, BatchRecords)
 	g.accs = make([]*Counted[A], BatchRecords)
 	g.runs = newRecordGroups(miniBatch)
-	g.table = state.NewKeyedTable(typ, c, ctx.Groups, ctx.MaxParallelism)
-	g.table.Rows.Cool(ctx.Cold)
-	return g.table.Rows.Restore(ctx.Restore, ctx.UID, groupState)
+	g.table, err = keyed.OpenTable(ctx.State(), groupState, typ, c)
+	return err
 }
 
 // find is the accumulators of the first n of keys.
@@ -152,8 +152,7 @@ func (g *group[K, A, O]) after(i int, a *Counted[A], n int64, t flow.Time) {
 
 // Snapshot implements Operator.
 func (g *group[K, A, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	g.table.Rows.Snapshot(s, g.ctx.Section(groupState, state.Keyed, ""))
-	return nil
+	return g.ctx.State().Snapshot(s)
 }
 
 // Group keeps one accumulator for each key that has records, and emits changes of the row that is made of it.

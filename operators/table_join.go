@@ -6,7 +6,8 @@ import (
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/timeservice"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // JoinSide describes one input of a Join.
@@ -22,6 +23,11 @@ type JoinSide[K comparable, T any] struct {
 	// never taken away.
 	Retracts func(v *T) bool
 	Same     func(a, b *T) bool
+}
+
+// side describes the state of the input's records.
+func (s *JoinSide[K, T]) side(name string) keyed.Side[K, T] {
+	return keyed.Side[K, T]{Name: name, Key: s.Key, Codec: s.Codec}
 }
 
 // JoinInterval is which records match by their event times: those of l with those of r from l+Lower to l+Upper, both
@@ -91,25 +97,22 @@ const (
 // a pair differ in two things: only a left record can come out without a match (Outer), and only a left record can say itself until
 // when it matches (Until).
 type Join[K comparable, L, R, O any] struct {
-	spec  JoinSpec[K, L, R, O]
-	inL   Input[L]
-	inR   Input[R]
-	out   Output[O]
-	lateL Output[L]
-	lateR Output[R]
-	next  Next[O]
-	flush func() // of next
-	links joinLinks[K, L, R, O]
-	ctx   *Context
-	keys  keyIndex[K]
+	spec    JoinSpec[K, L, R, O]
+	inL     Input[L]
+	inR     Input[R]
+	out     Output[O]
+	lateL   Output[L]
+	lateR   Output[R]
+	next    Next[O]
+	flush   func() // of next
+	links   joinLinks[K, L, R, O]
+	ctx     *Context
+	records keyed.Records[K]
 
-	left      recordStore[L]
-	right     recordStore[R]
-	earlyL    early[L]
-	earlyR    early[R]
-	leftDue   expiryBuckets
-	rightDue  expiryBuckets
-	keysDue   *timeservice.Timers[K, struct{}] // with a disk, in place of the buckets' chains: when a key has rows that are over
+	left      keyed.Side[K, L]
+	right     keyed.Side[K, R]
+	earlyL    *keyed.Retractions[L]
+	earlyR    *keyed.Retractions[R]
 	watermark flow.Time
 	kept      []int32 // the current records that are not late
 	touched   uint64  // takes what is read only to have it near
@@ -139,27 +142,16 @@ func (j *Join[K, L, R, O]) Open(ctx *Context) error {
 	}
 	j.ctx = ctx
 	j.flush = j.out.gather(&j.next)
-	j.keys = newKeyIndex(j.spec.KeyType)
-	j.left, j.right = newRecordStore[L](), newRecordStore[R]()
-	j.keys.cold = coolRecords(ctx, j.spec.KeyType, j.keys.table, sideOf(leftRecords, &j.left, j.spec.Left.Codec), sideOf(rightRecords, &j.right, j.spec.Right.Codec))
 	j.kept = make([]int32, BatchRecords)
 	j.watermark = flow.MinTime
-	span := maxDueWidth * dueBuckets
-	if i := j.spec.Interval; i != nil {
-		if j.spec.Until == nil {
-			span = i.Upper - i.Lower
-		}
-		if ctx.Cold != nil {
-			j.keysDue = NewKeyTimers(ctx, expiryTimers, j.spec.KeyType)
-		}
+	if j.spec.Interval != nil {
 		j.lateL.Next()
 		j.lateR.Next()
 		if ctx.Restore != nil {
 			j.watermark = ctx.RestoredWatermark
 		}
 	}
-	j.leftDue, j.rightDue = newExpiryBuckets(span), newExpiryBuckets(span)
-	if err := j.restore(); err != nil {
+	if err := j.openState(); err != nil {
 		return err
 	}
 	inPieces(&j.inL, j.lefts)
@@ -167,34 +159,54 @@ func (j *Join[K, L, R, O]) Open(ctx *Context) error {
 	return nil
 }
 
+func (j *Join[K, L, R, O]) openState() (err error) {
+	j.left, j.right = j.spec.Left.side(leftRecords), j.spec.Right.side(rightRecords)
+	var expiry *keyed.Expiry
+	if i := j.spec.Interval; i != nil {
+		j.left.Until, j.left.Unordered, j.right.Until = j.until, j.spec.Until != nil, j.rightUntil
+		expiry = &keyed.Expiry{Span: i.Upper - i.Lower, Layout: fmt.Sprintf("from %d to %d, until %v", i.Lower, i.Upper, j.spec.Until != nil)}
+		if j.spec.Until != nil {
+			expiry.Span = flow.MaxTime
+		}
+	}
+	if err = j.records.Open(j.ctx.State(), j.spec.KeyType, expiry, &j.left, &j.right); err != nil {
+		return err
+	}
+	if j.earlyL, err = j.left.OpenRetractions(); err != nil {
+		return err
+	}
+	j.earlyR, err = j.right.OpenRetractions()
+	return err
+}
+
 // lefts takes records of the left: all their keys, then all entries, then the records.
 func (j *Join[K, L, R, O]) lefts(values []L, times []flow.Time) {
-	kept := intoEntries(&j.keys, values, times, j.spec.Left.Key, j.kept, j.floor(), j.tooLateL)
-	at := j.keys.find(len(kept))
+	kept := intoEntries(j.records.Keys, values, times, j.spec.Left.Key, j.kept, j.floor(), j.tooLateL)
+	at := j.records.Find(len(kept))
 	for _, p := range at {
-		if p.right.n > 0 {
-			j.touched += uint64(j.right.at(p.right.first).next)
+		if p.Right.Len > 0 {
+			j.touched += uint64(j.right.At(p.Right.First).Next)
 		}
 	}
 	retracts, one := j.spec.Left.Retracts, j.spec.Right.Unique
 	for i, p := range at {
 		v, t := &values[kept[i]], times[kept[i]]
 		if retracts != nil && retracts(v) {
-			j.retractLeft(p, v, t, j.keys.hashes[i])
+			j.retractLeft(p, v, t, j.records.Hashes[i])
 			continue
 		}
-		if j.earlyL.meets(j.keys.hashes[i], v, j.spec.Left.Same) {
+		if j.earlyL.Meets(j.records.Hashes[i], v, j.spec.Left.Same) {
 			j.emptied = true
 			continue
 		}
-		met := p.right.n > 0
+		met := p.Right.Len > 0
 		if met {
 			if j.links.Any() {
 				j.aim(i)
 			}
 			j.matchRights(p, v, t, Insert)
 			if j.spec.Left.Unique && j.spec.Interval == nil { // no other will match them
-				j.right.removeAll(&p.right)
+				j.right.RemoveAll(&p.Right)
 				j.emptied = true
 			}
 		} else if j.spec.Outer {
@@ -210,32 +222,32 @@ func (j *Join[K, L, R, O]) lefts(values []L, times []flow.Time) {
 
 // rights is lefts for the other side.
 func (j *Join[K, L, R, O]) rights(values []R, times []flow.Time) {
-	kept := intoEntries(&j.keys, values, times, j.spec.Right.Key, j.kept, j.floor(), j.tooLateR)
-	at := j.keys.find(len(kept))
+	kept := intoEntries(j.records.Keys, values, times, j.spec.Right.Key, j.kept, j.floor(), j.tooLateR)
+	at := j.records.Find(len(kept))
 	for _, p := range at {
-		if p.left.n > 0 {
-			j.touched += uint64(j.left.at(p.left.first).next)
+		if p.Left.Len > 0 {
+			j.touched += uint64(j.left.At(p.Left.First).Next)
 		}
 	}
 	retracts, one := j.spec.Right.Retracts, j.spec.Left.Unique
 	for i, p := range at {
 		v, t := &values[kept[i]], times[kept[i]]
 		if retracts != nil && retracts(v) {
-			j.retractRight(p, v, t, j.keys.hashes[i])
+			j.retractRight(p, v, t, j.records.Hashes[i])
 			continue
 		}
-		if j.earlyR.meets(j.keys.hashes[i], v, j.spec.Right.Same) {
+		if j.earlyR.Meets(j.records.Hashes[i], v, j.spec.Right.Same) {
 			j.emptied = true
 			continue
 		}
-		met := p.left.n > 0
+		met := p.Left.Len > 0
 		if met {
 			if j.links.Any() {
 				j.aim(i)
 			}
 			j.matchLefts(p, v, t, Insert)
 			if j.spec.Right.Unique && j.spec.Interval == nil {
-				j.left.removeAll(&p.left)
+				j.left.RemoveAll(&p.Left)
 				j.emptied = true
 			}
 		}
@@ -251,7 +263,7 @@ func (j *Join[K, L, R, O]) rights(values []R, times []flow.Time) {
 func (j *Join[K, L, R, O]) tidy(n int) {
 	if j.emptied {
 		j.emptied = false
-		j.keys.forget(n)
+		j.records.Forget(n)
 	}
 }
 
@@ -280,57 +292,40 @@ func (j *Join[K, L, R, O]) late(t flow.Time) {
 	j.ctx.Counters.LateDropped.Add(1)
 }
 
-// intoEntries puts the keys of the records with a time of at least floor into p, and their numbers into kept.
-func intoEntries[K comparable, T any](p *keyIndex[K], values []T, times []flow.Time, key func(v *T) K, kept []int32, floor flow.Time, late Next[T]) []int32 {
+// intoEntries puts the keys of the records with a time of at least floor into keys, and their numbers into kept.
+func intoEntries[K comparable, T any](keys []K, values []T, times []flow.Time, key func(v *T) K, kept []int32, floor flow.Time, late Next[T]) []int32 {
 	n := 0
 	for i, t := range times {
 		if t < floor {
 			late(&values[i], t)
 			continue
 		}
-		p.keys[n], kept[n] = key(&values[i]), int32(i)
+		keys[n], kept[n] = key(&values[i]), int32(i)
 		n++
 	}
 	return kept[:n]
 }
 
 // keepLeft keeps a record of the left for as long as one of the right may come that matches it. i is which of the current keys it has.
-func (j *Join[K, L, R, O]) keepLeft(p *keyEntry, i int, v *L, t flow.Time) {
+func (j *Join[K, L, R, O]) keepLeft(p *keyed.Entry, i int, v *L, t flow.Time) {
 	if j.spec.Interval == nil {
-		j.left.append(&p.left, v, t)
-		return
-	}
-	last := j.until(v, t)
-	if last < j.watermark {
+		j.left.Append(&p.Left, v, t)
+	} else if !j.left.Keep(&p.Left, i, v, t, j.until(v, t)) {
 		j.emptied = true
-		return
 	}
-	r := j.left.insert(&p.left, v, t)
-	if j.keysDue != nil {
-		j.keysDue.Register(j.leftDue.end(last), j.keys.hashes[i], j.keys.keys[i], struct{}{})
-		return
-	}
-	due := j.leftDue.add(r, last)
-	j.left.write(r).nextExpiring = due
 }
 
-func (j *Join[K, L, R, O]) keepRight(p *keyEntry, i int, v *R, t flow.Time) {
+func (j *Join[K, L, R, O]) keepRight(p *keyed.Entry, i int, v *R, t flow.Time) {
 	if j.spec.Interval == nil {
-		j.right.append(&p.right, v, t)
-		return
-	}
-	last := t.Add(-j.spec.Interval.Lower)
-	if last < j.watermark {
+		j.right.Append(&p.Right, v, t)
+	} else if !j.right.Keep(&p.Right, i, v, t, j.rightUntil(v, t)) {
 		j.emptied = true
-		return
 	}
-	r := j.right.insert(&p.right, v, t)
-	if j.keysDue != nil {
-		j.keysDue.Register(j.rightDue.end(last), j.keys.hashes[i], j.keys.keys[i], struct{}{})
-		return
-	}
-	due := j.rightDue.add(r, last)
-	j.right.write(r).nextExpiring = due
+}
+
+// rightUntil is the last time of what matches a record of the right.
+func (j *Join[K, L, R, O]) rightUntil(_ *R, t flow.Time) flow.Time {
+	return t.Add(-j.spec.Interval.Lower)
 }
 
 // until is the last time of what matches l.
@@ -342,113 +337,113 @@ func (j *Join[K, L, R, O]) until(l *L, t flow.Time) flow.Time {
 }
 
 // matchRights emits v of the left with all of the right that match it, in the order in which they are kept.
-func (j *Join[K, L, R, O]) matchRights(p *keyEntry, v *L, t flow.Time, op Op) {
+func (j *Join[K, L, R, O]) matchRights(p *keyed.Entry, v *L, t flow.Time, op Op) {
 	emit, next := j.spec.Emit, j.next
 	if j.spec.Interval == nil {
-		for r := p.right.first; r != 0; {
-			row := j.right.at(r)
-			emit(op, v, &row.val, max(t, row.time), next)
-			r = row.next
+		for r := p.Right.First; r != 0; {
+			row := j.right.At(r)
+			emit(op, v, &row.Value, max(t, row.Time), next)
+			r = row.Next
 		}
 		return
 	}
 	from, to := t.Add(j.spec.Interval.Lower), j.until(v, t)
-	r := p.right.last
+	r := p.Right.Last
 	for first := r; first != 0; { // back to the first that matches
-		row := j.right.at(first)
-		if row.time < from {
+		row := j.right.At(first)
+		if row.Time < from {
 			break
 		}
-		r, first = first, row.prev
+		r, first = first, row.Prev
 	}
 	for r != 0 {
-		row := j.right.at(r)
-		if row.time > to {
+		row := j.right.At(r)
+		if row.Time > to {
 			return
 		}
-		if row.time >= from {
-			emit(op, v, &row.val, max(t, row.time), next)
+		if row.Time >= from {
+			emit(op, v, &row.Value, max(t, row.Time), next)
 		}
-		r = row.next
+		r = row.Next
 	}
 }
 
 // matchLefts is matchRights for the other side.
-func (j *Join[K, L, R, O]) matchLefts(p *keyEntry, v *R, t flow.Time, op Op) {
+func (j *Join[K, L, R, O]) matchLefts(p *keyed.Entry, v *R, t flow.Time, op Op) {
 	emit, next := j.spec.Emit, j.next
 	i, until := j.spec.Interval, j.spec.Until
 	if i == nil {
-		for r := p.left.first; r != 0; {
-			row := j.left.at(r)
-			at := max(t, row.time)
-			if j.spec.Outer && p.right.n == 0 && op == Insert {
-				emit(Delete, &row.val, nil, at, next)
+		for r := p.Left.First; r != 0; {
+			row := j.left.At(r)
+			at := max(t, row.Time)
+			if j.spec.Outer && p.Right.Len == 0 && op == Insert {
+				emit(Delete, &row.Value, nil, at, next)
 			}
-			emit(op, &row.val, v, at, next)
-			if j.spec.Outer && p.right.n == 0 && op == Delete {
-				emit(Insert, &row.val, nil, at, next)
+			emit(op, &row.Value, v, at, next)
+			if j.spec.Outer && p.Right.Len == 0 && op == Delete {
+				emit(Insert, &row.Value, nil, at, next)
 			}
-			r = row.next
+			r = row.Next
 		}
 		return
 	}
-	r, to := p.left.first, t.Add(-i.Lower)
+	r, to := p.Left.First, t.Add(-i.Lower)
 	if until == nil {
 		from := t.Add(-i.Upper)
-		r = p.left.last
+		r = p.Left.Last
 		for first := r; first != 0; {
-			row := j.left.at(first)
-			if row.time < from {
+			row := j.left.At(first)
+			if row.Time < from {
 				break
 			}
-			r, first = first, row.prev
+			r, first = first, row.Prev
 		}
-		if r != 0 && j.left.at(r).time < from {
+		if r != 0 && j.left.At(r).Time < from {
 			return
 		}
 	}
 	for r != 0 {
-		row := j.left.at(r)
-		if row.time > to {
+		row := j.left.At(r)
+		if row.Time > to {
 			return
 		}
-		if until == nil || t <= until(&row.val) {
-			emit(op, &row.val, v, max(t, row.time), next)
+		if until == nil || t <= until(&row.Value) {
+			emit(op, &row.Value, v, max(t, row.Time), next)
 		}
-		r = row.next
+		r = row.Next
 	}
 }
 
 // retractLeft takes away the newest record that is the same as v, and what came of it. Without one it waits for that.
-func (j *Join[K, L, R, O]) retractLeft(p *keyEntry, v *L, t flow.Time, hash uint64) {
+func (j *Join[K, L, R, O]) retractLeft(p *keyed.Entry, v *L, t flow.Time, hash uint64) {
 	j.emptied = true
-	r := p.left.last
-	for r != 0 && !j.spec.Left.Same(&j.left.at(r).val, v) {
-		r = j.left.at(r).prev
+	r := p.Left.Last
+	for r != 0 && !j.spec.Left.Same(&j.left.At(r).Value, v) {
+		r = j.left.At(r).Prev
 	}
 	if r == 0 {
-		j.earlyL.add(hash, v, t)
+		j.earlyL.Add(hash, v, t)
 		return
 	}
-	j.left.remove(&p.left, r)
-	if p.right.n > 0 {
+	j.left.Remove(&p.Left, r)
+	if p.Right.Len > 0 {
 		j.matchRights(p, v, t, Delete)
 	} else if j.spec.Outer {
 		j.spec.Emit(Delete, v, nil, t, j.next)
 	}
 }
 
-func (j *Join[K, L, R, O]) retractRight(p *keyEntry, v *R, t flow.Time, hash uint64) {
+func (j *Join[K, L, R, O]) retractRight(p *keyed.Entry, v *R, t flow.Time, hash uint64) {
 	j.emptied = true
-	r := p.right.last
-	for r != 0 && !j.spec.Right.Same(&j.right.at(r).val, v) {
-		r = j.right.at(r).prev
+	r := p.Right.Last
+	for r != 0 && !j.spec.Right.Same(&j.right.At(r).Value, v) {
+		r = j.right.At(r).Prev
 	}
 	if r == 0 {
-		j.earlyR.add(hash, v, t)
+		j.earlyR.Add(hash, v, t)
 		return
 	}
-	j.right.remove(&p.right, r)
+	j.right.Remove(&p.Right, r)
 	j.matchLefts(p, v, t, Delete)
 }
 
@@ -459,70 +454,12 @@ func (j *Join[K, L, R, O]) Watermark(w flow.Watermark) bool {
 	}
 	j.watermark = w.Time
 	j.expireTraces()
-	if j.keysDue != nil {
-		return j.expireKeys()
-	}
-	budget := firingBudget
-	return expire(&j.leftDue, w.Time, &j.left, &j.keys, j.spec.Left.Key, func(p *keyEntry) *recordList { return &p.left }, &budget) &&
-		expire(&j.rightDue, w.Time, &j.right, &j.keys, j.spec.Right.Key, func(p *keyEntry) *recordList { return &p.right }, &budget)
+	return j.records.Expire(w.Time, firingBudget)
 }
 
-// expireKeys is expire for a join with a disk, where rows do not keep their numbers. It does one batch of keys, so that memory is looked at in between.
-func (j *Join[K, L, R, O]) expireKeys() (done bool) {
-	n := 0
-	for ; n < BatchRecords; n++ {
-		tm, ok := j.keysDue.PopDue(j.watermark.Add(-1))
-		if !ok {
-			break
-		}
-		j.keys.keys[n] = tm.Key
-	}
-	for _, p := range j.keys.find(n) {
-		removeOver(&j.left, &p.left, j.spec.Until == nil, func(v *L, t flow.Time) bool { return j.leftDue.end(j.until(v, t)) < j.watermark })
-		removeOver(&j.right, &p.right, true, func(_ *R, t flow.Time) bool { return j.rightDue.end(t.Add(-j.spec.Interval.Lower)) < j.watermark })
-	}
-	j.keys.forget(n)
-	return n < BatchRecords
-}
-
-// removeOver removes the rows of a chain that are over. inOrder says that those are the first ones.
-func removeOver[T any](s *recordStore[T], e *recordList, inOrder bool, over func(v *T, t flow.Time) bool) {
-	for r := e.first; r != 0; {
-		row := s.at(r)
-		next := row.next
-		if over(&row.val, row.time) {
-			s.remove(e, r)
-		} else if inOrder {
-			return
-		}
-		r = next
-	}
-}
-
-// expire removes the rows of s that were needed before now only, many at a time, until there are none or budget of them are
-// removed.
-func expire[K comparable, T any](d *expiryBuckets, now flow.Time, s *recordStore[T], p *keyIndex[K], key func(v *T) K, of func(p *keyEntry) *recordList, budget *int) (done bool) {
-	var rows [BatchRecords]uint32
-	for r := d.pop(now); r != 0; r = d.pop(now) {
-		for r != 0 {
-			if *budget <= 0 {
-				d.rest = r
-				return false
-			}
-			n := 0
-			for ; r != 0 && n < len(rows); n++ {
-				row := s.at(r)
-				rows[n], p.keys[n] = r, key(&row.val)
-				r = row.nextExpiring
-			}
-			for i, at := range p.find(n) {
-				s.remove(of(at), rows[i])
-			}
-			p.forget(n)
-			*budget -= n
-		}
-	}
-	return true
+// Snapshot implements Operator.
+func (j *Join[K, L, R, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	return j.ctx.State().Snapshot(s)
 }
 
 // ProcessingTime implements Operator.

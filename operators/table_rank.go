@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // TopNSpec describes an operator that keeps the first N records of each key.
@@ -78,53 +79,53 @@ func (n *TopN[K, T, O]) Open(ctx *Context) error {
 
 func (n *TopN[K, T, O]) piece(values []T, times []flow.Time) {
 	for i, p := range n.find(values) {
-		e, v := &p.left, &values[i]
-		if e.n == uint32(n.spec.N) && !n.spec.Less(v, &n.rows.at(e.last).val) {
+		e, v := &p.Left, &values[i]
+		if e.Len == uint32(n.spec.N) && !n.spec.Less(v, &n.rows.At(e.Last).Value) {
 			continue
 		}
-		after, rank := e.last, int(e.n)
-		for after != 0 && n.spec.Less(v, &n.rows.at(after).val) {
-			after = n.rows.at(after).prev
+		after, rank := e.Last, int(e.Len)
+		for after != 0 && n.spec.Less(v, &n.rows.At(after).Value) {
+			after = n.rows.At(after).Prev
 			rank--
 		}
-		r := n.rows.take(v, times[i])
-		n.rows.link(e, r, after)
-		full := e.n > uint32(n.spec.N)
+		r := n.rows.Take(v, times[i])
+		n.rows.Link(e, r, after)
+		full := e.Len > uint32(n.spec.N)
 		if n.spec.Ranked {
 			n.shift(e, r, rank+1, full, times[i])
 		} else {
 			n.replace(e, r, full, times[i])
 		}
 		if full {
-			n.rows.remove(e, e.last)
+			n.rows.Remove(e, e.Last)
 		}
 	}
 }
 
 // replace emits that row r has come, and if full, that the last one goes.
-func (n *TopN[K, T, O]) replace(e *recordList, r uint32, full bool, t flow.Time) {
+func (n *TopN[K, T, O]) replace(e *keyed.Chain, r uint32, full bool, t flow.Time) {
 	op := Insert
 	if full {
 		away := Delete
 		if n.spec.N == 1 {
 			away, op = UpdateBefore, UpdateAfter
 		}
-		n.spec.Emit(away, 0, &n.rows.at(e.last).val, t, n.next)
+		n.spec.Emit(away, 0, &n.rows.At(e.Last).Value, t, n.next)
 	}
-	n.spec.Emit(op, 0, &n.rows.at(r).val, t, n.next)
+	n.spec.Emit(op, 0, &n.rows.At(r).Value, t, n.next)
 }
 
 // shift emits that row r has come to rank and those behind it are one lower; if full, the last one goes.
-func (n *TopN[K, T, O]) shift(e *recordList, r uint32, rank int, full bool, t flow.Time) {
+func (n *TopN[K, T, O]) shift(e *keyed.Chain, r uint32, rank int, full bool, t flow.Time) {
 	for ; ; rank++ {
-		row := n.rows.at(r)
-		if row.next == 0 {
-			n.spec.Emit(Insert, rank, &row.val, t, n.next)
+		row := n.rows.At(r)
+		if row.Next == 0 {
+			n.spec.Emit(Insert, rank, &row.Value, t, n.next)
 			return
 		}
-		n.spec.Emit(UpdateBefore, rank, &n.rows.at(row.next).val, t, n.next)
-		n.spec.Emit(UpdateAfter, rank, &row.val, t, n.next)
-		if r = row.next; full && r == e.last {
+		n.spec.Emit(UpdateBefore, rank, &n.rows.At(row.Next).Value, t, n.next)
+		n.spec.Emit(UpdateAfter, rank, &row.Value, t, n.next)
+		if r = row.Next; full && r == e.Last {
 			return
 		}
 	}
@@ -134,34 +135,25 @@ func (n *TopN[K, T, O]) shift(e *recordList, r uint32, rank int, full bool, t fl
 type keyedRecords[K comparable, T any] struct {
 	in      Input[T]
 	ctx     *Context
-	keys    keyIndex[K]
-	rows    recordStore[T]
-	section string
-	key     func(v *T) K
-	codec   flow.Codec[T]
+	records keyed.Records[K]
+	rows    keyed.Side[K, T]
 	touched uint64 // takes what is read only to have it near
 }
 
 func (s *keyedRecords[K, T]) open(ctx *Context, section string, typ codec.Key[K], key func(v *T) K, c flow.Codec[T]) error {
-	s.ctx, s.keys, s.rows = ctx, newKeyIndex(typ), newRecordStore[T]()
-	s.section, s.key, s.codec = section, key, c
-	s.keys.cold = coolRecords(ctx, typ, s.keys.table, sideOf(section, &s.rows, c))
-	rest, err := s.keys.cold.adopt(ctx.Restore, "")
-	if err != nil {
-		return err
-	}
-	return readRecords(ctx, rest, section, c, func(v *T, t flow.Time) { s.rows.append(&s.keys.one(key(v)).left, v, t) })
+	s.ctx, s.rows = ctx, keyed.Side[K, T]{Name: section, Key: key, Codec: c}
+	return s.records.Open(ctx.State(), typ, nil, &s.rows)
 }
 
 // find is the places of records, whose last rows are brought near.
-func (s *keyedRecords[K, T]) find(values []T) []*keyEntry {
+func (s *keyedRecords[K, T]) find(values []T) []*keyed.Entry {
 	for i := range values {
-		s.keys.keys[i] = s.key(&values[i])
+		s.records.Keys[i] = s.rows.Key(&values[i])
 	}
-	at := s.keys.find(len(values))
+	at := s.records.Find(len(values))
 	for _, p := range at {
-		if p.left.n > 0 {
-			s.touched += uint64(s.rows.at(p.left.last).next)
+		if p.Left.Len > 0 {
+			s.touched += uint64(s.rows.At(p.Left.Last).Next)
 		}
 	}
 	return at
@@ -178,9 +170,7 @@ func (s *keyedRecords[K, T]) Finish() bool { return true }
 
 // Snapshot implements Operator.
 func (s *keyedRecords[K, T]) Snapshot(snap *state.Snapshot, _ flow.Barrier) error {
-	writeRecords(snap, s.ctx, s.section, &s.rows, s.codec, hashOf(s.keys.typ, s.key), nil)
-	s.keys.cold.share(snap, "")
-	return nil
+	return s.ctx.State().Snapshot(snap)
 }
 
 // Close implements Operator.

@@ -103,9 +103,8 @@ func (r *Fold[K, T, A, O]) Open(ctx *Context) error {
 	}
 	r.ctx = ctx
 	bindOwned[A](&r.out, &r.next)
-	r.table = state.NewKeyedRawTable(state.KeyLayoutOf(r.keyType), state.FormOf(r.codec), ctx.Groups, ctx.MaxParallelism)
-	r.table.Cool(ctx.Cold)
-	if err := r.table.Restore(ctx.Restore, ctx.UID, foldState); err != nil {
+	var err error
+	if r.table, err = ctx.Rows(foldState, state.KeyLayoutOf(r.keyType), state.FormOf(r.codec)); err != nil {
 		return err
 	}
 	r.in.Record, r.in.Many, r.in.Gather = r.record, r.batch, true
@@ -179,8 +178,7 @@ func (r *Fold[K, T, A, O]) Finish() bool { return true }
 
 // Snapshot implements Operator.
 func (r *Fold[K, T, A, O]) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	r.table.Snapshot(s, r.ctx.Section(foldState, state.Keyed, ""))
-	return nil
+	return r.ctx.State().Snapshot(s)
 }
 
 // Close implements Operator.

@@ -7,11 +7,10 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/preview"
-	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
-// This file reads the state of a traced record's key in windows, joins, ranks and deduplications. Reading may bring the key from the disk
-// into memory, as the record itself is about to do.
+// This file reads the state of a traced record's key in windows, joins, ranks and deduplications.
 
 // shownItems is how many items a trace shows of each end of a long list.
 const shownItems = 2
@@ -34,62 +33,45 @@ func ListState(n int, item func(i int) string) any {
 	return preview.Raw("[" + strings.Join(texts, ",") + "]")
 }
 
-// shown is the records of a chain as ListState has them.
-func (s *recordStore[T]) shown(e recordList) any {
-	n := int(e.n)
+// chainState is the records of a chain as ListState has them.
+func chainState[T any](s *keyed.Pool[T], e keyed.Chain) any {
+	n := int(e.Len)
 	return ListState(n, func(i int) string {
-		r := e.first
+		r := e.First
 		if i < n/2 {
 			for range i {
-				r = s.at(r).next
+				r = s.At(r).Next
 			}
 		} else {
-			for r = e.last; i < n-1; i++ {
-				r = s.at(r).prev
+			for r = e.Last; i < n-1; i++ {
+				r = s.At(r).Prev
 			}
 		}
-		return preview.JSON(&s.at(r).val, maxValue)
+		return preview.JSON(&s.At(r).Value, maxValue)
 	})
 }
 
-// peekEntry is the entry of a key. It leaves no entry behind for a key that has no records.
-func peekEntry[K comparable](table *state.Table[K, keyEntry], cold *coldRecords[K], hash uint64, key *K) keyEntry {
-	if e := table.Get(hash, key); e != nil {
-		return *e
-	}
-	if cold == nil {
-		return keyEntry{}
-	}
-	e := *cold.upsert(table, hash, key)
-	if e.empty() {
-		table.Delete(hash, key)
-	}
-	return e
-}
-
-func (p *keyIndex[K]) peek(key K) keyEntry { return peekEntry(p.table, p.cold, p.typ.Hash(&key), &key) }
-
 func (j *Join[K, L, R, O]) showState(t *Tracer, key K) {
 	t.ShowState(func(show func(string, any)) {
-		e := j.keys.peek(key)
-		show(leftRecords, j.left.shown(e.left))
-		show(rightRecords, j.right.shown(e.right))
+		e := j.records.Peek(key)
+		show(leftRecords, chainState(&j.left.Pool, e.Left))
+		show(rightRecords, chainState(&j.right.Pool, e.Right))
 	})
 }
 
 // showState shows the last window that has the time.
 func (g *CoGroup[K, L, R, O]) showState(t *Tracer, key K, at flow.Time) {
 	t.ShowState(func(show func(string, any)) {
-		var last *coPane[K, L, R]
-		for _, p := range g.panes {
-			if p.Start == g.grid.lastStart(g.grid.clamp(at)) && p.MaxTimestamp() > g.watermark {
+		var last *keyed.Window[K, L, R]
+		for _, p := range g.panes.Live {
+			if p.Start == g.grid.lastStart(g.grid.clamp(at)) && g.windowOf(p).MaxTimestamp() > g.watermark {
 				last = p
 			}
 		}
 		var left, right any
 		if last != nil {
-			e := peekEntry(last.table, last.cold, g.spec.KeyType.Hash(&key), &key)
-			left, right = last.left.shown(e.left), last.right.shown(e.right)
+			e := last.Peek(key)
+			left, right = chainState(&last.Left.Pool, e.Left), chainState(&last.Right.Pool, e.Right)
 		}
 		show(leftRecords, left)
 		show(rightRecords, right)
@@ -98,8 +80,8 @@ func (g *CoGroup[K, L, R, O]) showState(t *Tracer, key K, at flow.Time) {
 
 // Trace implements Traceable, for TopN and Dedup.
 func (s *keyedRecords[K, T]) Trace(t *Tracer, _ int, v any, _ flow.Time) {
-	key := s.key(v.(*T))
-	t.ShowState(func(show func(string, any)) { show(s.section, s.rows.shown(s.keys.peek(key).left)) })
+	key := s.rows.Key(v.(*T))
+	t.ShowState(func(show func(string, any)) { show(s.rows.Name, chainState(&s.rows.Pool, s.records.Peek(key).Left)) })
 }
 
 // Trace implements Traceable.
@@ -142,29 +124,17 @@ func (f *windowAdapter[K, T, A, O]) showSlice(t *Tracer, key K, at flow.Time) {
 // showPanes shows all open windows of a key, because a record may merge sessions.
 func (f *windowAdapter[K, T, A, O]) showPanes(t *Tracer, key K) {
 	t.ShowState(func(show func(string, any)) {
-		all := f.panes.peek(&key)
+		var all []*pane[K]
+		panes := &f.panes.panes
+		for i := panes.First(f.spec.KeyType.Hash(&key), &key); i != 0; i = panes.At(i).Next {
+			all = append(all, panes.At(i))
+		}
 		show("windows", ListState(len(all), func(i int) string {
 			acc := "null"
-			if all[i].flags&paneHas != 0 {
-				acc = valueText((*A)(all[i].acc()))
+			if all[i].Flags&keyed.PaneHas != 0 {
+				acc = valueText((*A)(all[i].Acc()))
 			}
-			return fmt.Sprintf(`{"window":%q,"accumulator":%s}`, all[i].win, acc)
+			return fmt.Sprintf(`{"window":%q,"accumulator":%s}`, all[i].Win, acc)
 		}))
 	})
-}
-
-// peek is the panes of a key, to be read.
-func (p *paneWindow[K]) peek(key *K) (all []*pane[K]) {
-	hash := p.typ.Hash(key)
-	head, fresh := p.heads.Upsert(hash, key)
-	if fresh {
-		p.bring(head, key, hash)
-	}
-	for i := *head; i != 0; i = p.panes.at(i).next {
-		all = append(all, p.panes.at(i))
-	}
-	if all == nil {
-		p.heads.Delete(hash, key)
-	}
-	return all
 }

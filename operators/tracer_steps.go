@@ -141,7 +141,7 @@ func (j *Join[K, L, R, O]) expireTraces() {
 
 // aim is called while traced records wait, before the matches of current record i are emitted. Other keys keep the direct way.
 func (j *Join[K, L, R, O]) aim(i int) {
-	may := j.links.MayHave(j.keys.hashes[i]) && j.links.Has(j.keys.keys[i])
+	may := j.links.MayHave(j.records.Hashes[i]) && j.links.Has(j.records.Keys[i])
 	if may != j.links.aimed {
 		if j.spec.Emit, j.links.aimed = j.links.emit, may; may {
 			j.spec.Emit = j.emitTraced

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // travelled writes down what a channel carries.
@@ -125,13 +127,17 @@ func TestHotKeys(t *testing.T) {
 }
 
 func TestLongListShowsBothEnds(t *testing.T) {
-	store := newRecordStore[int]()
-	var list recordList
+	store := keyed.Side[int, int]{Codec: codec.MustFor[int]()}
+	key, _ := codec.KeyFor[int]()
+	if err := new(keyed.Records[int]).Open(new(Context).State(), key, nil, &store); err != nil {
+		t.Fatal(err)
+	}
+	var list keyed.Chain
 	want := map[int]string{0: "", 1: "[0]", 5: "[0,1,2,3,4]", 1000: `[0,1,"… 996 more",998,999]`}
 	for n := range 1001 {
-		if text, ok := want[n]; ok && stateText(store.shown(list)) != text {
-			t.Errorf("got %s, want %s", stateText(store.shown(list)), text)
+		if text, ok := want[n]; ok && stateText(chainState(&store.Pool, list)) != text {
+			t.Errorf("got %s, want %s", stateText(chainState(&store.Pool, list)), text)
 		}
-		store.append(&list, &n, 0)
+		store.Append(&list, &n, 0)
 	}
 }

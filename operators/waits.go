@@ -40,11 +40,11 @@ func (p *sliceWindow) Waits() (Waits, bool) {
 }
 
 func (p *paneWindow[K]) Waits() (Waits, bool) {
-	w := Waits{Kind: "window", Next: flow.MaxTime, Count: int64(p.eventTimers.Len())}
-	next, some := p.eventTimers.Next()
+	w := Waits{Kind: "window", Next: flow.MaxTime, Count: int64(p.panes.EventTimers.Len())}
+	next, some := p.panes.EventTimers.Next()
 	if p.trigger == nil {
 		w.Kind = "session"
-		next, some = p.ends.next()
+		next, some = p.panes.NextDue()
 	}
 	if some {
 		w.Next = next.Add(1)
@@ -61,10 +61,10 @@ func (k *keyedCore[K, O]) Waits() (Waits, bool) {
 }
 
 func (g *CoGroup[K, L, R, O]) Waits() (Waits, bool) {
-	w := Waits{Kind: "co-group", Next: flow.MaxTime, Count: int64(len(g.panes))}
-	for _, p := range g.panes {
-		if p.MaxTimestamp() > g.watermark {
-			w.Next = p.End
+	w := Waits{Kind: "co-group", Next: flow.MaxTime, Count: int64(len(g.panes.Live))}
+	for _, p := range g.panes.Live {
+		if win := g.windowOf(p); win.MaxTimestamp() > g.watermark {
+			w.Next = win.End
 			break
 		}
 	}

@@ -28,17 +28,6 @@ func (w Window) Cover(o Window) Window { return Window{min(w.Start, o.Start), ma
 
 func (w Window) String() string { return "[" + w.Start.String() + ", " + w.End.String() + ")" }
 
-// compareWindows orders windows by their start, then by their end.
-func compareWindows(a, b Window) int {
-	switch {
-	case a.Start < b.Start || a.Start == b.Start && a.End < b.End:
-		return -1
-	case a == b:
-		return 0
-	}
-	return 1
-}
-
 // Limits of the assigners. They keep the arithmetic of windows inside int64, and what one record can cost bounded.
 const (
 	// maxWindowSpan bounds sizes, slides, gaps and lateness, in milliseconds: 36 million years.

@@ -6,50 +6,36 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// groupFiring is how far a window has fired whose slices are partly on a disk. They are merged anew for each window, one key group after the other: reading
-// them in order costs less than finding single keys of a running aggregate there, and no more has to be in memory than one key group.
-type groupFiring struct {
-	merged *state.RawTable // the window's accumulators of one key group
-	group  int             // its number among those of the subtask
-	ready  bool            // merged is complete
-	pos    int             // in merged
-}
-
-// fireByGroup goes on with the current window. A turn may take as long as the merging of one key group.
+// fireByGroup goes on with the current window, which has no running aggregate: that would need memory for all keys. Its slices are merged
+// one key group after the other, and a turn may take as long as one of them.
 func (p *sliceWindow) fireByGroup() (done bool) {
-	f, w := &p.byGroup, p.underway.win
-	p.face.aim(w, p.watermark, Pane{Timing: OnTime})
+	f := &p.underway
+	p.face.aim(f.win, p.watermark, Pane{Timing: OnTime})
 	stop := false
 	pause := func() bool {
 		stop = p.pause() || stop
 		return stop
 	}
-	for ; f.group < p.ctx.Groups.Len(); f.group++ {
-		if !f.ready {
-			p.mergeGroup(w, pause)
-			f.ready = true
+	merge := func(acc, v unsafe.Pointer, first bool) {
+		if first {
+			p.folds.fresh(acc)
 		}
-		if stop || !each(f.merged, &f.pos, pause, p.fires) {
-			return false
-		}
-		f.merged.Reset()
-		f.ready = false
+		p.folds.merge(acc, v)
+		pause()
 	}
-	f.group, p.underway.step = 0, fireIdle
-	return true
+	emit := func(merged *state.RawTable) bool { return !stop && each(merged, &f.pos, pause, p.fires) }
+	if done = p.tables.Merge(p.firingTables, merge, emit); done {
+		f.step = fireIdle
+	}
+	return done
 }
 
-// mergeGroup merges what the slices of w have of a key group, the earliest first.
-func (p *sliceWindow) mergeGroup(w Window, pause func() bool) {
-	into := p.byGroup.merged
-	for i := p.indexOf(w.Start); i < len(p.live) && p.live[i].End <= w.End; i++ {
-		p.live[i].table.ReadGroup(p.ctx.Groups.From+p.byGroup.group, func(k, v unsafe.Pointer) {
-			acc, fresh := into.Upsert(p.keys.Hash(k), k)
-			if fresh {
-				p.folds.fresh(acc)
-			}
-			p.folds.merge(acc, v)
-			pause()
-		})
+// firingTables lists the tables of the current window, the earliest first.
+func (p *sliceWindow) firingTables(yield func(*state.RawTable) bool) {
+	w := p.underway.win
+	for _, s := range p.live[p.indexOf(w.Start):] {
+		if s.End > w.End || !yield(s.table) {
+			return
+		}
 	}
 }

@@ -159,11 +159,11 @@ func TestSessionNotesDoNotPileUp(t *testing.T) {
 	for i := range int64(10_000) {
 		feedHits(r, [3]int64{1, 1, i})
 	}
-	if n := p.ends.notes; n != 1 {
+	if n := p.panes.Scheduled(); n != 1 {
 		t.Errorf("%d notes for one session", n)
 	}
 	r.watermark(9_000)
-	if n := p.ends.notes; n != 1 {
+	if n := p.panes.Scheduled(); n != 1 {
 		t.Errorf("%d notes for one session after the first came due", n)
 	}
 	wantResults(t, r)
@@ -176,7 +176,7 @@ func TestTriggeredSessionTimersDoNotPileUp(t *testing.T) {
 		for i := range int64(1000) {
 			feedHits(r, [3]int64{1, 1, i})
 		}
-		if n := r.op.(*paneWindow[int64]).eventTimers.Len(); n > 3 {
+		if n := r.op.(*paneWindow[int64]).panes.EventTimers.Len(); n > 3 {
 			t.Errorf("%T: %d timers for one session", trigger, n)
 		}
 	}
@@ -196,12 +196,12 @@ func TestFiredSessionGrows(t *testing.T) {
 	wantResults(t, r, "1 [0,18) sum 7 of 3 max 4 LATE 2")
 	r.watermark(116)
 	p := r.op.(*paneWindow[int64])
-	if p.heads.Rows.Len() != 1 {
+	if p.panes.Len() != 1 {
 		t.Error("forgotten before the allowed lateness")
 	}
 	r.watermark(117)
-	if p.heads.Rows.Len()+p.ends.notes > 0 {
-		t.Errorf("%d keys and %d notes are left over", p.heads.Rows.Len(), p.ends.notes)
+	if p.panes.Len()+p.panes.Scheduled() > 0 {
+		t.Errorf("%d keys and %d notes are left over", p.panes.Len(), p.panes.Scheduled())
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // sliceWindow is the window operator for tumbling and sliding windows with the default trigger.
@@ -15,8 +16,8 @@ import (
 // keys of the subtask, so a window's end is one event and not one timer per key, and what is over is reset as a whole and
 // used again for a slice to come.
 //
-// A window of one slice (tumbling) fires by a scan of its table, and one whose slices are partly on a disk by a scan of all of them, key group by
-// key group (window_by_group.go). Otherwise a window of many keeps a running aggregate over the
+// A window of one slice (tumbling) fires by a scan of its table. Within a memory budget, a window of many is merged anew when it fires
+// (window_by_group.go). Otherwise it keeps a running aggregate over the
 // slices that are in the window next to fire; when a window fires, the slices that are new to it enter, and behind it those
 // leave that are not in the next (window_sliding.go says how). So a record costs one update, however many windows it is in, and
 // a slice costs its number of keys, twice.
@@ -34,9 +35,9 @@ type sliceWindow struct {
 	grid grid
 	keys *state.KeyLayout
 	// live are the slices that some remembered window has, by time. cur is the one the last record went to.
-	live []*timeSlice
-	cur  *timeSlice
-	free []*state.RawTable
+	live   []*timeSlice
+	cur    *timeSlice
+	tables keyed.Slices
 	// firedUpTo: all windows with a MaxTimestamp up to here have fired. nextEnd is the MaxTimestamp of the first to fire of the
 	// others, flow.MaxTime when there is none.
 	firedUpTo, nextEnd flow.Time
@@ -45,12 +46,11 @@ type sliceWindow struct {
 	firedByGroup    []flow.Time
 	maxFiredByGroup flow.Time
 
-	run      slidingAggregate // nil when a window is one slice, or slices are partly on a disk
-	byGroup  groupFiring
-	underway struct { // the firing that is under way
+	run      slidingAggregate // nil when a window is one slice, or state has a memory budget
+	underway struct {         // the firing that is under way
 		step fireStep
 		win  Window
-		pos  int // in the table being scanned, when a window is one slice
+		pos  int // in the table being scanned, when run is nil
 	}
 	// What run has is the slices from covered.Start to covered.End. One that comes to be between those has a window still
 	// to fire: the first window that begins at covered.Start or after has a slice there already.
@@ -86,9 +86,6 @@ const (
 	fireLeave             // slices that are not in the next window leave
 )
 
-// keptTables is how many empty tables are kept for slices to come. In the steady state one comes for one that goes.
-const keptTables = 4
-
 // Open implements Operator.
 func (p *sliceWindow) Open(ctx *Context) error {
 	if err := p.open(ctx); err != nil {
@@ -110,11 +107,7 @@ func (p *sliceWindow) Open(ctx *Context) error {
 
 // startOver makes the running aggregate empty.
 func (p *sliceWindow) startOver() {
-	switch {
-	case p.single():
-	case p.ctx.Cold != nil:
-		p.byGroup = groupFiring{merged: state.NewRawTable(p.keys, p.acc)}
-	default:
+	if !p.single() && !p.ctx.State().Budgeted() {
 		p.run = newRunning(&p.folds, p.acc, p.keys)
 	}
 	p.covered = Window{flow.MinTime, flow.MinTime}
@@ -337,29 +330,15 @@ func (p *sliceWindow) enlist(w, first, last Window) *timeSlice {
 	s := &timeSlice{Window: w, first: first.MaxTimestamp(), last: last.MaxTimestamp(), head: -1}
 	s.plain = s.first > p.now()
 	i := p.indexOf(w.Start)
-	if n := len(p.free); n > 0 {
-		s.table, p.free = p.free[n-1], p.free[:n-1]
-	} else {
-		s.table = p.newTable()
-		if i > 0 && i == len(p.live) {
-			s.table.Reserve(p.live[i-1].table.Len()) // what comes is likely to be like what came; what comes late is less
-		}
+	var like *state.RawTable
+	if i > 0 && i == len(p.live) {
+		like = p.live[i-1].table // what comes is likely to be like what came; what comes late is less
 	}
+	s.table = p.tables.New(like)
 	p.live = append(p.live, nil)
 	copy(p.live[i+1:], p.live[i:])
 	p.live[i] = s
 	return s
-}
-
-// newTable makes an empty table for a slice.
-func (p *sliceWindow) newTable() *state.RawTable {
-	if p.ctx.Cold == nil {
-		return state.NewLooseRawTable(p.keys, p.acc)
-	}
-	t := state.NewKeyedRawTable(p.keys, p.acc, p.ctx.Groups, p.ctx.MaxParallelism)
-	t.Cool(p.ctx.Cold)
-	t.Name(p.ctx.UID, sectionSlices)
-	return t
 }
 
 // now is where the time stands that the windows go by.
@@ -456,10 +435,7 @@ func (p *sliceWindow) settle() {
 		if s.last.Add(p.late) > p.firedUpTo {
 			break
 		}
-		s.table.Reset()
-		if len(p.free) < keptTables || p.ctx.Cold != nil { // a place on the disk is for good
-			p.free = append(p.free, s.table)
-		}
+		p.tables.Free(s.table)
 		dead++
 	}
 	if dead > 0 {

@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"unsafe"
@@ -62,7 +63,7 @@ func (q *sliceQueue) pop() {
 
 // put puts s in its place by time, and returns that.
 func (q *sliceQueue) put(s *timeSlice) int {
-	i, _ := slices.BinarySearchFunc(q.slices, s, func(a, b *timeSlice) int { return compareWindows(a.Window, b.Window) })
+	i, _ := slices.BinarySearchFunc(q.slices, s, func(a, b *timeSlice) int { return cmp.Compare(a.Start, b.Start) })
 	q.slices = slices.Insert(q.slices, i, s)
 	s.in = true
 	return i

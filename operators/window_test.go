@@ -204,8 +204,8 @@ func mustBeEmpty(t *rapid.T, op Operator) {
 			}
 		}
 	case *paneWindow[int64]:
-		if p.heads.Rows.Len()+p.eventTimers.Len()+p.clockTimers.Len()+p.ends.notes > 0 {
-			t.Fatalf("%d keys, %d and %d timers and %d notes are left over", p.heads.Rows.Len(), p.eventTimers.Len(), p.clockTimers.Len(), p.ends.notes)
+		if p.panes.Len()+p.panes.EventTimers.Len()+p.panes.ClockTimers.Len()+p.panes.Scheduled() > 0 {
+			t.Fatalf("%d keys, %d and %d timers and %d notes are left over", p.panes.Len(), p.panes.EventTimers.Len(), p.panes.ClockTimers.Len(), p.panes.Scheduled())
 		}
 	}
 }

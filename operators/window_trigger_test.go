@@ -25,8 +25,8 @@ func TestCountTriggerPurging(t *testing.T) {
 	r.watermark(1000) // what is left is cleaned up without firing
 	wantResults(t, r, "1 [0,100) sum 3 of 2 max 2 EARLY 0", "1 [0,100) sum 20 of 2 max 16 EARLY 1")
 	p := r.op.(*paneWindow[int64])
-	if p.heads.Rows.Len()+p.eventTimers.Len() > 0 {
-		t.Errorf("%d keys and %d timers are left over", p.heads.Rows.Len(), p.eventTimers.Len())
+	if p.panes.Len()+p.panes.EventTimers.Len() > 0 {
+		t.Errorf("%d keys and %d timers are left over", p.panes.Len(), p.panes.EventTimers.Len())
 	}
 }
 
@@ -69,8 +69,8 @@ func TestContinuousEventTimeMerges(t *testing.T) {
 	r.watermark(1000) // 14, 21 and the end
 	wantResults(t, r, "1 [0,25) sum 7 of 3 max 4 EARLY 1", "1 [0,25) sum 7 of 3 max 4 EARLY 2", "1 [0,25) sum 7 of 3 max 4 ON_TIME 3")
 	p := r.op.(*paneWindow[int64])
-	if p.eventTimers.Len() > 0 {
-		t.Errorf("%d timers are left over", p.eventTimers.Len())
+	if p.panes.EventTimers.Len() > 0 {
+		t.Errorf("%d timers are left over", p.panes.EventTimers.Len())
 	}
 }
 
@@ -121,8 +121,8 @@ func TestProcessingTimeTriggerOnSessions(t *testing.T) {
 	r.advance(17)
 	wantResults(t, r, "1 [0,18) sum 3 of 2 max 2 ON_TIME 0")
 	p := r.op.(*paneWindow[int64])
-	if p.heads.Rows.Len()+p.clockTimers.Len() > 0 {
-		t.Errorf("%d keys and %d timers are left over", p.heads.Rows.Len(), p.clockTimers.Len())
+	if p.panes.Len()+p.panes.ClockTimers.Len() > 0 {
+		t.Errorf("%d keys and %d timers are left over", p.panes.Len(), p.panes.ClockTimers.Len())
 	}
 }
 
@@ -192,8 +192,8 @@ func TestTriggerCannotKeepWindowsForEver(t *testing.T) {
 	feedHits(r, [3]int64{1, 1, 5}, [3]int64{2, 1, 5})
 	r.watermark(9)
 	p := r.op.(*paneWindow[int64])
-	if p.heads.Rows.Len()+p.eventTimers.Len()+p.clockTimers.Len() > 0 {
-		t.Errorf("%d keys, %d and %d timers are left over", p.heads.Rows.Len(), p.eventTimers.Len(), p.clockTimers.Len())
+	if p.panes.Len()+p.panes.EventTimers.Len()+p.panes.ClockTimers.Len() > 0 {
+		t.Errorf("%d keys, %d and %d timers are left over", p.panes.Len(), p.panes.EventTimers.Len(), p.panes.ClockTimers.Len())
 	}
 	wantResults(t, r)
 }

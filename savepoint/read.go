@@ -25,18 +25,39 @@ var errEnough = errors.New("the caller has left the loop")
 // Read yields the entries of a state, key group by key group. It holds one key group in memory at a time.
 //
 // V is the type of a value or accumulator, []T for a list state, and map[K2]V2 for a map state. K and V may differ from the stored types as those of a
-// job may: a struct needs only the fields that are wanted. Values that have outlived their time to live are read too.
+// job may: a struct needs only the fields that are wanted. Values that had expired when the checkpoint was taken are left out.
 //
 // An error is yielded last. It says that there is no such state, that K or V does not fit, or that a file is damaged.
 func Read[K, V any](s *Savepoint, uid, name string) iter.Seq2[Entry[K, V], error] {
+	return entriesOf[K, V](s, uid, name, false)
+}
+
+// ReadList is Read for a list state whose lists may be larger than memory. It yields each element with its key, in the order of its list.
+func ReadList[K, T any](s *Savepoint, uid, name string) iter.Seq2[Entry[K, T], error] {
+	return func(yield func(Entry[K, T], error) bool) {
+		for piece, err := range entriesOf[K, []T](s, uid, name, true) {
+			if err != nil {
+				yield(Entry[K, T]{}, err)
+				return
+			}
+			for _, v := range piece.Value {
+				if !yield(Entry[K, T]{piece.Key, v, piece.Time}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func entriesOf[K, V any](s *Savepoint, uid, name string, inPieces bool) iter.Seq2[Entry[K, V], error] {
 	return func(yield func(Entry[K, V], error) bool) {
-		if err := read(s, uid, name, yield); err != nil && !errors.Is(err, errEnough) {
+		if err := read(s, uid, name, inPieces, yield); err != nil && !errors.Is(err, errEnough) {
 			yield(Entry[K, V]{}, fmt.Errorf("read state %q of operator %q: %w", name, uid, err))
 		}
 	}
 }
 
-func read[K, V any](s *Savepoint, uid, name string, yield func(Entry[K, V], error) bool) error {
+func read[K, V any](s *Savepoint, uid, name string, inPieces bool, yield func(Entry[K, V], error) bool) error {
 	_, st, err := s.state(uid, name)
 	if err != nil {
 		return err
@@ -60,6 +81,9 @@ func read[K, V any](s *Savepoint, uid, name string, yield func(Entry[K, V], erro
 	}
 	if st.filled != nil {
 		return st.filled.each(flow.KeyGroupRange{To: len(st.filled.sections)}, func(_ int, section []byte) error { return layout.Each(section, visit) })
+	}
+	if inPieces {
+		return s.from.Pieces(st.stored, layout, nil, func(e schema.Entry, _ bool) error { return visit(e) })
 	}
 	return s.from.Entries(st.stored, layout, nil, visit)
 }

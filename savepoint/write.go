@@ -14,7 +14,7 @@ import (
 
 // Write writes the savepoint with all changes into dir, which must not exist or be empty. After an error nothing is left there.
 //
-// An incremental checkpoint can be read, but not written again: the error then says to take a savepoint.
+// An incremental checkpoint becomes a whole savepoint. One of an earlier release cannot be written: the error says to take a savepoint.
 func (s *Savepoint) Write(dir string) error {
 	if len(s.operators) == 0 {
 		return errors.New("the savepoint has no operator: Fill a state first")

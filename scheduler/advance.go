@@ -44,11 +44,11 @@ func (j *Job) tryRewind() {
 		return
 	}
 	for _, r := range j.regions {
-		if r.state != regionRestoring || r.settled != r.attempt {
+		if r.state != regionRestoring || r.settled != r.attempt || j.rewindLater && j.now < r.notBefore {
 			return
 		}
 	}
-	j.rewind, j.census.all = false, true
+	j.rewind, j.rewindLater, j.census.all = false, false, true
 	j.do(Rewound{j.newest()})
 }
 
@@ -75,7 +75,7 @@ func (j *Job) allocate() {
 		wants = nil
 		for _, sh := range j.shares {
 			if sh.place == (Place{}) && j.needs(sh) {
-				wants = append(wants, Want{sh.Share, sh.had})
+				wants = append(wants, Want{sh.Share, sh.had, sh.badDisk})
 			}
 		}
 	}

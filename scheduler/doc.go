@@ -22,7 +22,7 @@
 //	I4  A region that restarts alone restarts from the newest completed checkpoint, and only when no checkpoint that was
 //	    begun before its failure can complete any more. Going further back takes all regions: splits may have moved from
 //	    one region to another since.
-//	I5  A region that has not failed is not touched by the failure of another.
+//	I5  A region that has not failed is not touched by the failure of another, unless both leave a share whose disk fails.
 //	I6  A job that has ended holds no place: it ends only after every slot was stopped or its TaskManager was lost.
 //	I7  A request to a TaskManager is repeated until its answer has come, and may arrive any number of times.
 //	I8  No split is lost and none is read twice, as seen by state that is restored from a completed checkpoint.

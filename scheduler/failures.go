@@ -19,6 +19,10 @@ func (j *Job) onSlotFailed(ev SlotFailed) {
 		j.restartRegions([]*region{s.region}, f, CheckpointRetry)
 		return
 	}
+	failed := []*region{s.region}
+	if ev.Site == DiskSite {
+		ev.Site, failed = "", j.diskFailed(s)
+	}
 	if ev.Site != "" {
 		ev.Site += fmt.Sprint(" in region ", s.region.id) // many regions that fail once each are no repetition
 	}
@@ -28,7 +32,27 @@ func (j *Job) onSlotFailed(ev SlotFailed) {
 		j.giveUp(why)
 		return
 	}
-	j.fail([]*region{s.region}, f)
+	j.fail(failed, f)
+}
+
+// DiskSite is the SlotFailed.Site of a TaskManager's disk that is full or broken. Such failures are never hopeless: another TaskManager may do.
+const DiskSite = "local disk"
+
+// diskFailed returns the regions to restart. After the first failure the share keeps its place, which a waiting job might take. After the
+// second it asks for another one, with all its regions.
+func (j *Job) diskFailed(s *slot) []*region {
+	sh, failed := s.share, []*region{s.region}
+	if sh.badDisk != sh.place.TaskManager || !j.state.live() || j.state == Committing {
+		sh.badDisk = sh.place.TaskManager
+		return failed
+	}
+	sh.vacate = true
+	for _, other := range sh.slots {
+		if !slices.Contains(failed, other.region) {
+			failed = append(failed, other.region)
+		}
+	}
+	return failed
 }
 
 // hopeless says why a failure would come again at every attempt; "" if it may be over then.

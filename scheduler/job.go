@@ -80,6 +80,8 @@ type Job struct {
 	finalKind flow.BarrierKind
 	// rewind says that the next deployment takes all regions and makes the enumerators anew.
 	rewind bool
+	// rewindLater says that an enumerator has failed. The new ones wait for the delay of the restart, since they may fail again at once.
+	rewindLater bool
 	// asked says that the Final or Stop checkpoint was asked for; askAt is when it may be asked for (again).
 	asked             bool
 	askAt             flow.Time
@@ -114,6 +116,8 @@ type share struct {
 	touched    bool
 	// vacate says that the place is to be given back, and another one asked for.
 	vacate bool
+	// badDisk is the last TaskManager whose disk has failed a slot of the share.
+	badDisk TaskManagerID
 }
 
 // slot is one slot actor as the master knows it.
@@ -525,7 +529,10 @@ func (j *Job) onMasterFailed(ev MasterFailed) {
 		j.giveUp(why)
 		return
 	}
-	j.rewind = true
+	if j.rewindLater { // the enumerator belongs to attempts that have failed already
+		return
+	}
+	j.rewind, j.rewindLater = true, true
 	j.failAll(ev.Cause)
 }
 

@@ -197,6 +197,9 @@ func (s *script) event(t *testing.T, d *datadriven.TestData, id flow.JobID, f []
 	case "fail":
 		sl := j.slots[number1(f[1])]
 		s.handle(id, SlotFailed{Slot: sl.ID, Attempt: of(sl), Cause: rest(2)})
+	case "diskfull":
+		sl := j.slots[number1(f[1])]
+		s.handle(id, SlotFailed{Slot: sl.ID, Attempt: of(sl), Cause: "no space left", Site: DiskSite})
 	case "unreadable":
 		sl := j.slots[number1(f[1])]
 		s.handle(id, SlotFailed{Slot: sl.ID, Attempt: of(sl), Cause: rest(2), Unreadable: true})

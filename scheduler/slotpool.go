@@ -51,6 +51,8 @@ const (
 type Want struct {
 	Share  Share
 	Prefer string
+	// Avoid is a TaskManager whose disk has failed the share, or "". It is taken only if no other has a free slot.
+	Avoid TaskManagerID
 }
 
 func (w Want) String() string {
@@ -86,6 +88,7 @@ type SlotPool struct {
 	total     int
 	requests  []request // oldest first
 	builds    builds
+	avoided   int // counts the Wants with an Avoid
 }
 
 type member struct {
@@ -95,6 +98,7 @@ type member struct {
 	// leaving: it wants to go, and nothing more is put there.
 	leaving bool
 	kind    *kind // all that have its build
+	avoided int   // SlotPool.avoided when it was last avoided; 0 for never
 }
 
 type request struct {
@@ -340,23 +344,33 @@ func (p *SlotPool) grant(r request, of alike) []Grant {
 		grants[i] = Grant{w.Share, p.take(there[k], r.job)}
 	}
 	for _, i := range rest {
-		grants[i] = Grant{r.wants[i].Share, p.take(p.choose(of), r.job)}
+		better := p.better
+		if k, known := p.find(r.wants[i].Avoid); known {
+			p.avoided++
+			p.members[k].avoided, better = p.avoided, p.healthier
+		}
+		grants[i] = Grant{r.wants[i].Share, p.take(p.choose(of, better), r.job)}
 	}
 	return grants
 }
 
 // choose is the TaskManager that the next slot is taken from; one of these builds has a free slot.
-func (p *SlotPool) choose(of alike) *member {
+func (p *SlotPool) choose(of alike, better func(a, b *member) bool) *member {
 	var best *member
 	for _, m := range p.members {
 		if m.free() == 0 || !of.has(m.kind) {
 			continue
 		}
-		if best == nil || p.better(m, best) {
+		if best == nil || better(m, best) {
 			best = m
 		}
 	}
 	return best
+}
+
+// healthier prefers the member whose disk has failed longer ago. So a share does not go back and forth between two bad disks.
+func (p *SlotPool) healthier(a, b *member) bool {
+	return a.avoided < b.avoided || a.avoided == b.avoided && p.better(a, b)
 }
 
 func (p *SlotPool) better(a, b *member) bool {

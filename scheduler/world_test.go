@@ -190,7 +190,11 @@ func (w *world) handle(sj *simJob, ev Event) {
 		case CloseSlot:
 			w.send(letter{job: sj, to: fx.Place, fx: fx})
 		case RegionFailed:
-			if !whole && fx.Region != sj.plan.Slots[fx.Slot].Region {
+			failed, _ := ev.(SlotFailed)
+			sameDisk := failed.Site == DiskSite && slices.ContainsFunc(sj.plan.Slots, func(s Slot) bool {
+				return s.Region == fx.Region && s.Share == sj.plan.Slots[fx.Slot].Share
+			})
+			if !whole && !sameDisk && fx.Region != sj.plan.Slots[fx.Slot].Region {
 				w.Fatalf("%v after %v: not its region (I5)", fx, ev)
 			}
 			if sj.running[fx.Region] = false; fx.Next != fx.Attempt {
@@ -404,6 +408,10 @@ func (w *world) act(a *actor, fault int) {
 		}
 	}
 	switch {
+	case fault < 4 && a.state != "pulling":
+		to(SlotFailed{Slot: a.slot, Attempt: a.d.Attempt, Cause: "no space left", Site: DiskSite})
+		w.tms[a.place.TaskManager].restart(a)
+		return
 	case fault < 8 && a.state != "pulling":
 		to(SlotFailed{Slot: a.slot, Attempt: a.d.Attempt, Cause: "panic"})
 		w.tms[a.place.TaskManager].restart(a)

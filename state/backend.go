@@ -300,7 +300,7 @@ func (b *Backend) load(st declared) error {
 	return b.loadFrom(b.restore, st)
 }
 
-func (b *Backend) loadFrom(r *Restore, st declared) (err error) {
+func (b *Backend) loadFrom(r *Restore, st declared) error {
 	now := b.now()
 	format := b.sectionFormat(st)
 	if b.cold != nil {
@@ -308,16 +308,15 @@ func (b *Backend) loadFrom(r *Restore, st declared) (err error) {
 		defer func() { b.cold.loading = false }()
 	}
 	l, long := st.(*lists)
-	if long = long && l.long != nil; long {
-		if r, err = l.loadRuns(r, now); err != nil {
-			return err
-		}
-	}
+	long = long && l.long != nil
 	if long && r.unchanged(b.operator, sectionPrefix+st.name(), format) {
 		ahead := int(min(b.cold.budget.piece(), coldBody)) + 1
 		return r.stream(b.operator, sectionPrefix+st.name(), b.groups, ahead, func(group int, in *sectionReader, changed Hashes) error {
 			return l.loadLarge(in, group-b.groups.From, changed, now)
 		})
+	}
+	if long {
+		return l.loadPieces(r, now)
 	}
 	return r.entries(b.operator, sectionPrefix+st.name(), format, b.groups, func(group int, body []byte, changed Hashes) error {
 		b.cutoff = b.cutoffIn(r, st, group)

@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -33,7 +34,7 @@ type Disk interface {
 
 // ReadAheadDisk is a Disk that can read for many look-ups at once.
 type ReadAheadDisk interface {
-	// ReadAhead says that n keys are about to be looked up. It may ask for them, and each is valid until it asks for the next. A nil key is in memory.
+	// ReadAhead says that n keys are about to be looked up. Each key is valid until it asks for the next. A nil key is in memory.
 	ReadAhead(n int, key func(i int) []byte)
 }
 
@@ -69,10 +70,11 @@ type Cold struct {
 	FileCost int64
 	written  map[flow.CheckpointID][]SharedFile // what checkpoints consist of that others may build on
 
-	upload    DiskUpload // of checkpoint uploading, until Wrote; else nil
-	uploading flow.CheckpointID
-	shared    int // how many incremental checkpoints were begun
-	adopted   int
+	upload     DiskUpload // of checkpoint uploading, until its rows are installed; else nil
+	uploading  flow.CheckpointID
+	installing bool // that checkpoint is written
+	shared     int  // how many incremental checkpoints were begun
+	adopted    int
 }
 
 // NewCold makes a Cold for the tables of one subtask.
@@ -81,6 +83,9 @@ func NewCold(d Disk, b *Budget) *Cold { return &Cold{disk: d, budget: b, FileCos
 // MakeRoom writes rows to the disk while memory is short. Pointers to rows of any table are not valid any more. The subtask calls it between
 // calls of operators: so these need not care.
 func (c *Cold) MakeRoom() {
+	if c.installing {
+		c.install()
+	}
 	for _, s := range c.spaces {
 		s.MakeRoom()
 	}
@@ -180,7 +185,10 @@ func (a *account) short() bool { return a.cold.budget.short(a.reading.Memory) }
 // get is Disk.Get for a key that memory does not have.
 func (a *account) get(key []byte, found func(value []byte) error) bool {
 	ok, err := a.cold.disk.Get(key, found)
-	if mustDisk(err); ok {
+	if err != nil {
+		mustDisk(fmt.Errorf("state %q of operator %q: %w", a.reading.State, a.reading.Operator, err))
+	}
+	if ok {
 		a.reading.DiskReads++
 	}
 	return ok

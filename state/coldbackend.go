@@ -109,7 +109,7 @@ func (b *Backend) warm(shard int, hash uint64, k unsafe.Pointer, now moment) uin
 			err = fmt.Errorf("%w: %d bytes behind its value", ErrDamaged, len(rest))
 		}
 		if err != nil {
-			return fmt.Errorf("state %q: %w", st.name(), err)
+			return fmt.Errorf("state %q of operator %q: %w", st.name(), b.operator, CodecError(err))
 		}
 		return nil
 	}))

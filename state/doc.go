@@ -8,7 +8,7 @@
 // rowlayout.go, index.go, pool.go, arena.go, hashtable.go (keyed values in memory),
 // cold.go, budget.go, coldtable.go, eviction.go, coldsnapshot.go, coldbackend.go, longlist.go, largesection.go, space.go, timers.go (those on disk),
 // shared.go, storedtable.go, sharedrows.go, sharedbackend.go, tablesections.go, layers.go (incremental checkpoints),
-// evolve.go (types that change), frozen.go with image.go (how they are written);
+// evolve.go, dryrun.go (types that change), pieces.go (long lists without their codecs), frozen.go with image.go (how they are written);
 // backend.go, directory.go, column.go, value.go, list.go, map.go, reducing.go, aggregating.go, ttl.go (the handles of
 // user functions); operatorstates.go, operatorlist.go, broadcast.go (state without keys). keys.go is for operators that
 // work without types themselves.

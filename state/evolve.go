@@ -44,9 +44,9 @@ func (r *Restore) inFormat(format string, f *SnapshotFile, s Section, body []byt
 		if err != nil {
 			return nil, err
 		}
-		m, err := schema.NewMigration(written, codec.Whole(format))
+		m, err := migration(written, format)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w\ngo back to the old type, or convert or drop the state with package savepoint", ErrOtherType, err)
+			return nil, err
 		}
 		i, r.evolved = len(r.evolved), append(r.evolved, Evolution{s.Operator, s.Name, m.Changes, s.Format, format, m})
 	}
@@ -58,6 +58,27 @@ func (r *Restore) inFormat(format string, f *SnapshotFile, s Section, body []byt
 		return nil, fmt.Errorf("%w: %w", ErrOtherType, err)
 	}
 	return body, nil
+}
+
+// migration plans how the job reads a whole format that was written. The error is an ErrOtherType.
+func migration(written, read string) (*schema.Migration, error) {
+	m, err := schema.NewMigration(written, codec.Whole(read))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w\ngo back to the old type, or convert or drop the state with package savepoint", ErrOtherType, err)
+	}
+	return m, nil
+}
+
+// filesFor is the files to look for a state in. A fresh start has none. Neither has a dry run, which compares the formats.
+func (r *Restore) filesFor(name, format string) []*SnapshotFile {
+	switch {
+	case r == nil:
+		return nil
+	case r.dryRun != nil:
+		r.dryRun.compare(name, format)
+		return nil
+	}
+	return r.Files
 }
 
 // typesSection has the whole text of the fingerprints that are shortened in the index, each behind its length. Types of many fields need it to evolve.

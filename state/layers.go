@@ -109,10 +109,7 @@ func (f *SnapshotFile) changed(operator, name string, want func(group int) bool)
 
 // entries is Keyed for states of which later snapshots may keep only what has changed.
 func (r *Restore) entries(operator, name, format string, groups flow.KeyGroupRange, read func(group int, body []byte, changed Hashes) error) error {
-	if r == nil {
-		return nil
-	}
-	for _, f := range r.Files {
+	for _, f := range r.filesFor(name, format) {
 		if r.Kept && f != r.Own {
 			continue
 		}
@@ -121,7 +118,7 @@ func (r *Restore) entries(operator, name, format string, groups flow.KeyGroupRan
 			if err != nil {
 				return err
 			}
-			return read(s.KeyGroup, b, changed)
+			return asDamage(read(s.KeyGroup, b, changed))
 		})
 		if err != nil {
 			return err

@@ -93,7 +93,7 @@ func (o *OperatorStates) load(st unkeyed) error {
 	}
 	i, n := o.restore.Share(o.subtask, o.parallelism)
 	if err := st.load(bodies, i, n); err != nil {
-		return fmt.Errorf("state %q of operator %q: %w", st.name(), o.operator, err)
+		return fmt.Errorf("state %q of operator %q: %w", st.name(), o.operator, asDamage(err))
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ type SharingDisk interface {
 }
 
 // DiskUpload is the disk's part of one checkpoint. The subtask calls Freeze. Then the upload's goroutine calls Add, Write and Release.
-// The subtask ends with Install after that, or with Abandon at any time.
+// After that the subtask calls Written, and Install until it is done. It ends with Abandon, at any time.
 type DiskUpload interface {
 	// Freeze makes a table, as it is now, a part of the checkpoint.
 	Freeze(table int) error
@@ -35,8 +35,11 @@ type DiskUpload interface {
 	Write(to RunTarget) (directories [][]byte, older []SharedFile, err error)
 	// Release gives up the frozen tables.
 	Release()
-	// Install says which file was written. The disk takes over what Add was given, as far as it is current.
-	Install(file SharedFile, current CurrentKeys) error
+	// Written says which file was written.
+	Written(file SharedFile)
+	// Install has the disk take over the next rows that Add was given, as far as they are current. It works for a few milliseconds at most.
+	Install(current CurrentKeys) (done bool, err error)
+	// Abandon says that nothing more will be installed. The checkpoint can still be written.
 	Abandon()
 }
 
@@ -94,7 +97,7 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 	if !ok || len(c.accounts) == 0 {
 		return false
 	}
-	c.abandonUpload()
+	c.endUpload()
 	c.upload, c.uploading = disk.NewUpload(), id
 	c.shared++
 	s.upload, s.older, s.smallFile = c.upload, c.written[since], c.FileCost
@@ -109,6 +112,35 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 	return true
 }
 
+// leastNative is from how many bytes on the disk on a whole checkpoint keeps runs, in multiples of Cold.FileCost. Less is decoded within a second.
+const leastNative = 512
+
+// Native has s, the snapshot of a checkpoint, keep the runs that are on the disk, so that neither the checkpoint nor a restore decodes entries. s is complete in
+// itself, and nothing builds on it. Native is called before anything is added to s. It reports false, and leaves s as it is, if the disk has little.
+func (c *Cold) Native(s *Snapshot) bool {
+	var all int64
+	for table := range c.accounts {
+		stored, _ := c.disk.Usage(table)
+		all += stored
+	}
+	disk, ok := c.disk.(SharingDisk)
+	if !ok || all <= leastNative*c.FileCost {
+		return false
+	}
+	c.endUpload()
+	s.upload, s.alone = disk.NewUpload(), true
+	s.upload.Abandon() // nothing will be installed, so its file and its runs are freed with s
+	return true
+}
+
+// endUpload installs the rest of the checkpoint before, or gives its rows up if it is not written yet.
+func (c *Cold) endUpload() {
+	for c.installing {
+		c.install()
+	}
+	c.abandonUpload()
+}
+
 // Wrote says that checkpoint id consists of files, its own first: later ones may build on it. For the checkpoint that the subtask is restored from, it is
 // called before any state is opened. It panics with a DiskError.
 func (c *Cold) Wrote(id flow.CheckpointID, files []SharedFile) {
@@ -118,14 +150,23 @@ func (c *Cold) Wrote(id flow.CheckpointID, files []SharedFile) {
 	if c.written[id] = files; c.upload == nil || id != c.uploading || len(files) == 0 {
 		return
 	}
-	defer c.abandonUpload()
-	tables := map[int]*coldRows{}
+	c.upload.Written(files[0])
+	c.installing = true
+	c.install()
+}
+
+// install has the disk take over some rows of the checkpoint that was written. MakeRoom goes on with it, so the pause does not grow with the state.
+func (c *Cold) install() {
+	done, err := c.upload.Install(func(table int, first, last []byte) (some, all bool) {
+		i, _ := slices.BinarySearchFunc(c.tables, table, func(t *coldRows, number int) int { return t.number - number })
+		return c.tables[i].installing(first, last)
+	})
+	mustDisk(err)
 	for _, t := range c.tables {
-		tables[t.number] = t
+		t.installed(done)
 	}
-	mustDisk(c.upload.Install(files[0], func(table int, first, last []byte) (some, all bool) { return tables[table].current(first, last) }))
-	for _, t := range c.tables {
-		t.saved()
+	if done {
+		c.abandonUpload()
 	}
 }
 
@@ -135,7 +176,7 @@ func (c *Cold) abandonUpload() {
 		return
 	}
 	c.upload.Abandon()
-	c.upload = nil
+	c.upload, c.installing = nil, false
 	for _, t := range c.tables {
 		t.saving = nil
 	}
@@ -152,7 +193,7 @@ func (c *Cold) sharedAs(name string, size int64) SharedFile {
 }
 
 // Shared reports whether later snapshots may build on s.
-func (s *Snapshot) Shared() bool { return s.upload != nil }
+func (s *Snapshot) Shared() bool { return s.upload != nil && !s.alone }
 
 // Lineage is what a checkpoint consists of whose snapshot s was written into a file of that name.
 func (s *Snapshot) Lineage(name string, size int64, sum uint32) []SharedFile {

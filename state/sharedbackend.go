@@ -2,7 +2,6 @@ package state
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	stdmaps "maps"
 	"math"
@@ -145,26 +144,4 @@ func (t *StoredTable) openFronts(state int) (map[string]listFront, RunScanner, e
 	}
 	scan, err := t.file.tables[i].open()
 	return fronts, scan, err
-}
-
-// frontsOf returns a function that makes the whole payload of a key of one state, out of what the entry has and the front of its list.
-func (t *StoredTable) frontsOf(state int) (func(key, payload []byte) ([]byte, error), error) {
-	fronts, scan, err := t.openFronts(state)
-	return func(key, payload []byte) ([]byte, error) {
-		f, long := fronts[string(key)]
-		if !long {
-			return payload, nil
-		}
-		n, rest, err := readLength(payload)
-		if err != nil {
-			return nil, err
-		}
-		whole := binary.AppendUvarint(nil, n+uint64(f.n))
-		err = scan(f.chunk(f.from), f.chunk(f.to), func(_, chunk []byte) error {
-			_, elements, err := readLength(chunk)
-			whole = append(whole, elements...)
-			return err
-		})
-		return append(whole, rest...), err
-	}, err
 }

@@ -44,23 +44,30 @@ func (t *shard) beginSaving() (changed int) {
 // savingRows is what has happened to a table since its rows were frozen for the checkpoint that is being written.
 type savingRows struct {
 	written bitset // shards with rows that went to the disk, and are newer than the checkpoint's
-	deleted []deletedRow
-}
-
-// deletedRow is a row that the checkpoint has and the table has not.
-type deletedRow struct {
-	shard int
-	key   []byte // on the disk
+	// deleted has, by shard, the keys on the disk of the rows that the checkpoint has and the table has not.
+	deleted map[int][][]byte
+	// done is before which shard the disk has taken over all rows.
+	done int
+	// moved says that the disk has just taken over rows, whose hashes are from least to most.
+	moved       bool
+	least, most uint64
 }
 
 // current reports whether the disk may take over the checkpoint's rows of a shard.
 func (s *savingRows) current(shard int) bool { return s != nil && !s.written.has(uint32(shard)) }
 
-// current is CurrentKeys for one table.
-func (c *coldRows) current(first, last []byte) (some, all bool) {
-	all = true
-	for shard := c.keys.shardOf(binary.BigEndian.Uint64(first)); shard <= c.keys.shardOf(binary.BigEndian.Uint64(last)); shard++ {
-		ok := c.saving.current(shard)
+// installing is CurrentKeys for one table. The disk asks in the order of the shards.
+func (c *coldRows) installing(first, last []byte) (some, all bool) {
+	s, from, to := c.saving, binary.BigEndian.Uint64(first), binary.BigEndian.Uint64(last)
+	if s == nil {
+		return false, false
+	}
+	if !s.moved {
+		s.moved, s.least, s.most = true, from, to
+	}
+	s.least, s.most, all = min(s.least, from), max(s.most, to), true
+	for shard := c.keys.shardOf(from); shard <= c.keys.shardOf(to); shard++ {
+		ok := s.current(shard)
 		some, all = some || ok, all && ok
 	}
 	return some, all
@@ -71,27 +78,35 @@ func (c *coldRows) deleting(shard int, r uint32) {
 	t := &c.keys.shards[shard]
 	if c.saving.current(shard) && t.saving.has(r) {
 		k := c.keys.key(shard, r, c.keys.scratch)
-		c.saving.deleted = append(c.saving.deleted, deletedRow{shard, c.keys.keyOn(nil, c.keys.keys.hash(k), k)})
+		c.saving.deleted[shard] = append(c.saving.deleted[shard], c.keys.keyOn(nil, c.keys.keys.hash(k), k))
 	}
 	t.clean(r)
 }
 
-// saved is called when the disk has taken over the checkpoint's rows.
-func (c *coldRows) saved() {
-	if c.saving == nil {
+// installed is called when the disk has taken over some of the checkpoint's rows, or the last ones. No look-up may find a deleted row among them.
+func (c *coldRows) installed(last bool) {
+	s := c.saving
+	if s == nil || !s.moved && !last {
 		return
 	}
-	c.mirrored = true
-	for _, d := range c.saving.deleted {
-		if c.saving.current(d.shard) {
-			mustDisk(c.disk.Delete(d.key))
+	end := c.shards
+	if !last {
+		end = c.keys.shardOf(s.most) // the next rows may be of that shard too
+	}
+	for shard := s.done; shard <= end; shard++ {
+		if !s.current(shard) {
+			continue
+		}
+		for _, key := range s.deleted[shard] {
+			if hash := binary.BigEndian.Uint64(key[hashAt:]); s.moved && s.least <= hash && hash <= s.most {
+				mustDisk(c.disk.Delete(key))
+			}
+		}
+		if shard < end {
+			c.keys.shards[shard].saving = nil
 		}
 	}
-	for i := range c.keys.shards {
-		if c.saving.current(i) {
-			c.keys.shards[i].saving = nil
-		}
-	}
+	c.mirrored, s.done, s.moved = true, end, false
 }
 
 // leastShared is from which size on a table in memory is worth runs, in multiples of Cold.FileCost.
@@ -103,17 +118,20 @@ func (c *coldRows) shares(snap *Snapshot) bool {
 	if c == nil {
 		return false
 	}
-	if c.snapshotted = true; !snap.Shared() {
+	if c.snapshotted = true; snap.upload == nil || snap.alone && !c.spilled {
 		return false
 	}
 	changed, rows := 0, c.keys.Len()
 	for i := range c.keys.shards {
 		changed += c.keys.shards[i].beginSaving()
 	}
+	if snap.alone { // the disk takes nothing over, and the rows stay unsaved
+		return true
+	}
 	// The limits differ, so that a table near one of them does not go back and forth. The first checkpoint cannot know how much changes.
 	calm := changed <= rows/8 || c.mirrored && changed <= rows/3 || c.shared == 1
 	if c.spilled || calm && rows > 0 && c.rows.memory() >= leastShared*c.FileCost {
-		c.saving = new(savingRows)
+		c.saving = &savingRows{deleted: map[int][][]byte{}}
 		return true
 	}
 	if c.mirrored {
@@ -211,7 +229,7 @@ func (s *RawTable) ValuesSpec(sec Section, layout string) TableSpec {
 	return spec
 }
 
-// Share keeps the table as runs in an incremental checkpoint. It does nothing and reports false if the table is to be written whole.
+// Share keeps the table as runs in an incremental or native checkpoint. It does nothing and reports false if the table is to be written whole.
 func (s *RawTable) Share(snap *Snapshot, spec TableSpec, head []byte) bool {
 	if !s.cold.shares(snap) {
 		return false

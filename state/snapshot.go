@@ -59,8 +59,10 @@ type Snapshot struct {
 
 	parts   []func(*SnapshotWriter) error
 	private bool
-	// For later snapshots to build on: see Cold.Share.
-	upload    DiskUpload // nil: none does
+	written []entry
+	// For the runs of a disk: see Cold.Share and Cold.Native.
+	upload    DiskUpload // nil: there are none
+	alone     bool       // no later snapshot builds on it
 	tables    []TableSpec
 	older     []SharedFile
 	smallFile int64
@@ -141,6 +143,7 @@ func (s *Snapshot) WriteFile(out io.Writer) (size int64, sum uint32, err error) 
 	if err := w.finish(magic); err != nil {
 		return 0, 0, err
 	}
+	s.written = w.index
 	s.private = !slices.ContainsFunc(w.index, func(e entry) bool { return e.Kind == Union })
 	return w.size, w.sum, nil
 }

@@ -126,6 +126,10 @@ func (f *SnapshotFile) Heads(operator, name string, most int64, visit func(size 
 	return f.eachOfTables(operator, name, nil, func(_ Section, body []byte) error {
 		visit(int64(len(body)), body[:min(most, int64(len(body)))])
 		return nil
+	}, func(_ Section, l storedList) error {
+		size, head, err := l.measure()
+		visit(size, head[:min(most, int64(len(head)))])
+		return err
 	})
 }
 
@@ -144,7 +148,7 @@ func (f *SnapshotFile) Each(operator, name string, want func(Section) bool, read
 			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
 		}
 	}
-	return f.eachOfTables(operator, name, want, read)
+	return f.eachOfTables(operator, name, want, read, nil)
 }
 
 // body reads a section and checks its checksum.
@@ -159,19 +163,19 @@ func (f *SnapshotFile) body(e entry) ([]byte, error) {
 	return body, nil
 }
 
-// CopyTo writes the sections of f for which keep is true. keep may rename them. Tables of runs become sections. A file with sections
-// of kind Changed is refused.
+// CopyTo writes the sections of f for which keep is true. keep may rename them. Tables of runs become sections, and what serves only
+// them is left out. A file with sections of kind Changed is refused.
 func (f *SnapshotFile) CopyTo(w *SnapshotWriter, keep func(*Section) bool) error {
 	if len(f.older) > 0 && !f.HasRuns() {
 		return fmt.Errorf("%s is of an incremental checkpoint, and has only what has changed: take a savepoint", f.name)
 	}
 	for _, e := range f.index {
-		if e.Kind == Runs || e.Kind == Older || !keep(&e.Section) {
+		if e.Kind == Runs || e.Kind == Older || e.onlyBesideRuns() || !keep(&e.Section) {
 			continue
 		}
-		body, err := f.body(e)
+		err := w.Write(e.Section, nil)
 		if err == nil {
-			err = w.Write(e.Section, body)
+			err = f.copyBody(e, w.extend)
 		}
 		if err != nil {
 			return err
@@ -193,6 +197,7 @@ type Restore struct {
 	Shared flow.CheckpointID
 
 	evolved []Evolution
+	dryRun  *DryRun // nil for a real restore
 }
 
 // Share says which part of all Split elements that All reads is that of a subtask: part i of n equal ones.
@@ -217,10 +222,7 @@ func (r *Restore) All(operator, name, format string, read func(body []byte) erro
 }
 
 func (r *Restore) each(operator, name, format string, want func(Section) bool, read func(Section, []byte) error) error {
-	if r == nil {
-		return nil
-	}
-	for _, f := range r.Files {
+	for _, f := range r.filesFor(name, format) {
 		mine := want
 		if r.Kept && f != r.Own {
 			mine = func(s Section) bool { return s.Kind == Union && (want == nil || want(s)) }
@@ -230,7 +232,7 @@ func (r *Restore) each(operator, name, format string, want func(Section) bool, r
 			if err != nil {
 				return err
 			}
-			return read(s, b)
+			return asDamage(read(s, b))
 		})
 		if err != nil {
 			return err

@@ -64,9 +64,9 @@ func (s *Space) planDrain() {
 	s.draining = memory > 4*leastShared*a.cold.FileCost && memory > idleBytes*lookups && (lookups <= fewLookups || stored > 2*memory)
 }
 
-// Share keeps the entries as runs in an incremental checkpoint. It does nothing and reports false for any other snapshot, and if the Space is Empty.
+// Share keeps the entries as runs in an incremental or native checkpoint. It does nothing and reports false for any other snapshot, and if the Space is Empty.
 func (s *Space) Share(snap *Snapshot, spec TableSpec) bool {
-	if !snap.Shared() || !s.written {
+	if snap.upload == nil || !s.written {
 		return false
 	}
 	snap.addTable(s.account, spec)

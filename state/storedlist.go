@@ -3,71 +3,47 @@ package state
 import (
 	"bytes"
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/flow"
 )
 
-// loadRuns reads the lists that r has in runs, and returns r without its tables. A section would have each list as a whole, which may be larger than memory.
-// If the type has changed, loadRuns reads nothing and returns r.
-func (l *lists) loadRuns(r *Restore, now moment) (rest *Restore, err error) {
+// loadPieces restores lists that are in runs, or whose type has to be converted. No long list is in memory as a whole.
+func (l *lists) loadPieces(r *Restore, now moment) error {
 	b, sec := l.b, l.b.section(l.b.operator, l)
-	tables := r.tables(b.operator, statesForm, b.groups)
-	if len(tables) == 0 || slices.ContainsFunc(tables, func(t *StoredTable) bool { return !slices.Contains(t.Sections, sec) || t.MaxGroups != b.max }) {
-		return r, nil
-	}
-	for _, t := range tables {
-		if err := l.loadTable(t, slices.Index(t.Sections, sec), now); err != nil {
-			return nil, fmt.Errorf("%s: state %q of operator %q: %w", t.file.name, sec.Name, sec.Operator, err)
-		}
-	}
-	return r.withoutTables(), nil
-}
-
-// loadTable reads the subtask's key groups of one state of t.
-func (l *lists) loadTable(t *StoredTable, state int, now moment) error {
-	scan, err := t.open()
-	if err != nil {
-		return err
-	}
-	fronts, scanChunks, err := t.openFronts(state)
-	if err != nil {
-		return err
-	}
-	b, stored := l.b, flags(t.Head[2*state])
-	b.cutoff = storedCutoff{l, t.cutoff(state)}
 	defer func() { b.cutoff = storedCutoff{} }()
-	loadKey := func(shard int, key, tail []byte) error {
-		b.cold.news++
-		b.cold.makeRoom()
-		hash, _, err := b.keys.read(shard, bytes.Clone(key))
-		if err != nil {
-			return fmt.Errorf("%w: a key: %w", ErrDamaged, err)
+	for _, f := range r.filesFor(sec.Name, sec.Format) {
+		if r.Kept && f != r.Own {
+			continue
 		}
-		row := b.rowOfKey(shard, hash, now)
-		defer b.keys.tidy(shard, row)
-		if f, long := fronts[string(key)]; long {
-			err := scanChunks(f.chunk(f.from), f.chunk(f.to), func(_, chunk []byte) error { return l.loadChunk(shard, row, stored, chunk, now.of(l)) })
-			if err != nil {
+		err := f.Pieces(sec.Operator, sec.Name, b.groups.Contains, func(p Piece) (err error) {
+			if p.Body, err = r.inFormat(sec.Format, f, p.Section, p.Body); err != nil {
 				return err
 			}
-		}
-		return l.loadChunk(shard, row, stored, tail, now.of(l))
-	}
-	for g := max(b.groups.From, t.Groups.From); g < min(b.groups.To, t.Groups.To) && err == nil; g++ {
-		err = scan(firstOf(g, b.max), firstOf(g+1, b.max), func(key, entry []byte) error {
-			if len(key) < hashBytes {
-				return errStoredEntry
+			if b.cutoff = b.cutoffIn(r, l, p.KeyGroup); p.Continued {
+				return asDamage(l.loadContinued(p, now))
 			}
-			return eachPart(entry, func(i int, payload []byte) error {
-				if i != state {
-					return nil
-				}
-				return loadKey(g-b.groups.From, key[hashBytes:], payload)
-			})
+			return b.loadBody(l, p.KeyGroup-b.groups.From, p.Body, p.Changed, now)
 		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
+}
+
+func (l *lists) loadContinued(p Piece, now moment) error {
+	f, _, rest, err := readHead(p.Body)
+	if err != nil {
+		return err
+	}
+	shard := p.KeyGroup - l.b.groups.From
+	hash, payload, err := l.b.keys.read(shard, rest)
+	if err != nil || p.Changed.Has(hash) {
+		return err
+	}
+	row := l.b.rowOfKey(shard, hash, now)
+	defer l.b.keys.tidy(shard, row)
+	return l.loadChunk(shard, row, f, payload, now.of(l))
 }
 
 // loadChunk moves what the list of row r has so far to its front, and appends the elements of a payload.

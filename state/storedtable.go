@@ -6,6 +6,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/fields"
@@ -55,7 +56,15 @@ var (
 	tablesSection = Section{Name: "tables", Kind: Runs, Format: "tables1"}
 )
 
-// addTable freezes what a has on the disk for s, which must be Shared.
+// CopiesFormat is that of Task sections with copies of records, which a restore needs only if it adopts runs.
+const CopiesFormat = "copies1"
+
+// onlyBesideRuns reports whether s repeats records or keys of another state, for a restore that adopts the runs of that state.
+func (s Section) onlyBesideRuns() bool {
+	return s.Kind == Task && (s.Format == CopiesFormat || strings.HasPrefix(s.Format, "timers1("))
+}
+
+// addTable freezes what a has on the disk for s, which must have an upload.
 func (s *Snapshot) addTable(a *account, spec TableSpec) {
 	mustDisk(s.upload.Freeze(a.number))
 	s.tables = append(s.tables, spec)

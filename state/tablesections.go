@@ -28,14 +28,14 @@ const hashBytes = keyAt - hashAt
 
 var errStoredEntry = fmt.Errorf("%w: an entry of a run does not parse", ErrDamaged)
 
-// eachOfTables is Each for the stored tables.
-func (f *SnapshotFile) eachOfTables(operator, name string, want func(Section) bool, read func(s Section, body []byte) error) error {
+// eachOfTables is Each for the stored tables. Long lists go to long, unless that is nil.
+func (f *SnapshotFile) eachOfTables(operator, name string, want func(Section) bool, read func(s Section, body []byte) error, long func(Section, storedList) error) error {
 	for _, t := range f.tables {
 		i := t.sectionOf(operator, name)
 		if i < 0 {
 			continue
 		}
-		out := &sectionCutter{table: t, sec: t.Sections[i], read: read, bodies: make([]cutBody, t.Groups.Len())}
+		out := &sectionCutter{table: t, sec: t.Sections[i], read: read, long: long, bodies: make([]cutBody, t.Groups.Len())}
 		for g := range out.bodies {
 			out.sec.KeyGroup = t.Groups.From + g
 			out.bodies[g].wanted = want == nil || want(out.sec)
@@ -60,6 +60,9 @@ func (f *SnapshotFile) copyTables(w *SnapshotWriter, keep func(*Section) bool) e
 			err := f.eachOfTables(sec.Operator, sec.Name, nil, func(s Section, body []byte) error {
 				renamed.KeyGroup = s.KeyGroup
 				return w.Write(renamed, body)
+			}, func(s Section, l storedList) error {
+				renamed.KeyGroup = s.KeyGroup
+				return l.writeTo(w, renamed)
 			})
 			if err != nil {
 				return err
@@ -83,6 +86,7 @@ type sectionCutter struct {
 	table   *StoredTable
 	sec     Section
 	read    func(s Section, body []byte) error
+	long    func(Section, storedList) error
 	head    []byte    // of each section
 	counted bool      // head ends with room for the number of entries
 	bodies  []cutBody // by key group
@@ -157,25 +161,6 @@ func (c *sectionCutter) cutRecords(scan RunScanner, side int) error {
 				return nil
 			}
 			return c.add(hash, nil, record)
-		})
-	})
-}
-
-func (c *sectionCutter) cutState(scan RunScanner, state int) error {
-	c.head, c.counted = []byte{c.table.Head[2*state], 0, 0, 0, 0}, true
-	withFront, err := c.table.frontsOf(state)
-	if err != nil {
-		return err
-	}
-	return c.byGroup(scan, func(hash uint64, key, entry []byte) error {
-		return eachPart(entry, func(i int, payload []byte) (err error) {
-			if i != state {
-				return nil
-			}
-			if payload, err = withFront(key, payload); err != nil {
-				return err
-			}
-			return c.add(hash, key, payload)
 		})
 	})
 }

@@ -36,7 +36,11 @@ func (c *typedCodec[V]) append(buf []byte, v unsafe.Pointer) ([]byte, error) {
 }
 
 func (c *typedCodec[V]) read(buf []byte, v unsafe.Pointer) ([]byte, error) {
-	return c.flow.Read(buf, (*V)(v))
+	rest, err := c.flow.Read(buf, (*V)(v))
+	if err != nil {
+		return rest, decodeError{err}
+	}
+	return rest, nil
 }
 
 func (c *typedCodec[V]) fingerprint() string { return c.flow.Fingerprint() }

@@ -41,7 +41,8 @@
 // panics. Both fail the subtask: the job goes back to its last checkpoint and tries again, as its restart strategy says. An error
 // that trying again cannot mend is wrapped in connectors.Permanent, and ends the job. A function that fails seven times at the same
 // record ends it too, unless a restart strategy was asked for. Errors of the network and the operating system, and time-outs, are tried
-// for ever. A bad record that should not stop the job is better counted, or sent to a side output.
+// for ever. So are the errors that Open and the calls of Async return, unless they are Permanent: a service that is away looks the same.
+// A bad record that should not stop the job is better counted, or sent to a side output.
 //
 // # Changes
 //
@@ -60,7 +61,7 @@
 // (OperatorListState, UnionListState, BroadcastState) by those of Process and CoProcess as well. It is found by the step's
 // UID when the job is restored: set one on each step with state.
 //
-// Read in this order: job.go, stream.go, options.go, watermarks.go, keyed.go, window.go, triggers.go, process.go, broadcast.go,
+// Read in this order: job.go, stream.go, options.go, watermarks.go, assign.go, keyed.go, window.go, triggers.go, process.go, broadcast.go,
 // state.go, changes.go, join.go, windowjoin.go, rank.go, group.go.
 //
 // It runs in the user's program, before anything else does.

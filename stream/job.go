@@ -24,6 +24,8 @@ type Job struct {
 	errs  []error
 	sides map[*jobgraph.Node][]operators.SideOutput // outputs 1, 2, … of the steps that have any
 	stray bool                                      // holds steps behind a zero Stream; nobody builds it
+
+	timeless []*jobgraph.Node // the sources with NoWatermarks
 }
 
 // NewJob starts a job. The name tells its checkpoints from those of other jobs.

@@ -57,6 +57,7 @@ type (
 	//	Log            *slog.Logger      // not to be called for each record
 	//	Clock          timeservice.Clock // the job's time on the wall, which tests may pass
 	//	Metrics()      *metrics.Group    // counters, gauges, histograms and meters of your own: make them here, and keep them
+	//	DryRun()       bool              // a job is about to start from a savepoint: only declare the states, Close follows at once
 	//	Fail(err error)                  // or return the error
 	OpenContext = operators.OpenContext
 	// ProcessContext is what a process function may see and do.

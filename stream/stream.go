@@ -61,6 +61,9 @@ func from[T any](j *Job, src connectors.Source[T], w WatermarkStrategy[T], polic
 		check:  func() error { return firstOf(mistake, src.Check()) },
 		format: codec.TypeName(reflect.TypeOf(connectors.Unwrap(src))),
 	}, opts)
+	if isNoWatermarks(w) {
+		j.timeless = append(j.timeless, n)
+	}
 	return streamOf[T](j, n, 0)
 }
 
@@ -115,11 +118,13 @@ func Filter[T any](s Stream[T], keep func(v *T) bool, opts ...Option) Stream[T] 
 
 // AssignTimestamps gives records new times and makes watermarks from those, instead of the ones that come in.
 //
-// A subtask that gets no records stops event time, unless its input is idle or w has WithIdleness; the log says so after 10 s. Where there may be
-// fewer files than subtasks, give the strategy to From.
+// A subtask whose reader has no file follows the other subtasks, if the source has NoWatermarks and its records go only here, by steps
+// without a key. Otherwise a subtask that gets no records stops event time, unless its input is idle or w has WithIdleness; the log says so after 10 s.
 func (s Stream[T]) AssignTimestamps(w WatermarkStrategy[T], opts ...Option) Stream[T] {
 	opts = append([]Option{StartNewChain()}, opts...)
-	return then[T, T](s, "timestamps", func() operators.Operator { return operators.NewAssignTimestamps(w) }, checkWatermarks(w), opts)
+	j, n := add(step{kind: "timestamps", check: check(checkWatermarks(w)), inputs: []feed{{0, s.up}}}, opts)
+	n.New = func() operators.Operator { return operators.NewRelayedTimestamps(w, j.relaysOf(n.ID)) }
+	return streamOf[T](j, n, 0)
 }
 
 // then adds a step with one input and one main output.

@@ -66,7 +66,9 @@ func CustomWatermarks[T any](make func() WatermarkGenerator[T]) WatermarkStrateg
 }
 
 // NoWatermarks is for jobs that do not use event time: the only watermark comes at the end of the input.
-func NoWatermarks[T any]() WatermarkStrategy[T] { return timeservice.NoWatermarks[T]() }
+func NoWatermarks[T any]() WatermarkStrategy[T] {
+	return timeservice.Custom(func() WatermarkGenerator[T] { return noWatermarks[T]{} })
+}
 
 // mistakenDelay stands in for a delay that cannot be meant.
 const mistakenDelay flow.Time = -1

@@ -135,7 +135,7 @@ type Subtask struct {
 	RejectReason string `json:"reject-reason,omitempty"`
 	// HotKeys are the five most frequent keys of its recent records at most, the busiest first.
 	HotKeys []HotKey `json:"hot-keys,omitempty"`
-	// KeyedStates are its states that have been used, with state.backend.type pebble.
+	// KeyedStates are its states that have been used. A state without a disk has only Memory: its encoded size in the last checkpoint.
 	KeyedStates []KeyedState `json:"keyed-states,omitempty"`
 }
 

@@ -154,7 +154,7 @@ func TestGarbageHarmsNobody(t *testing.T) {
 	o := options("c", "b")
 	lines := make(chan string, 100)
 	o.Log = slog.New(slog.NewTextHandler(lineWriter(lines), nil))
-	o.HelloTimeout, o.LetterTimeout = 50*time.Millisecond, 50*time.Millisecond
+	o.HelloTimeout, o.LetterTimeout = 3*time.Second, 3*time.Second // good clients must be in time on a busy machine
 	s, got := listen(t, o)
 	p := NewClient(options("c", "a"))
 	defer p.Close()
@@ -168,12 +168,9 @@ func TestGarbageHarmsNobody(t *testing.T) {
 	for name, c := range map[string]struct{ bytes, says string }{
 		"HTTP":             {"GET / HTTP/1.1\r\n\r\n", "it does not begin as a control connection does"},
 		"TLS":              {"\x16\x03\x01\x05\xb7\x01\x00\x05", "the other end speaks TLS, and this node does not"},
-		"half a magic":     {"weir", "no hello came within 50ms"},
-		"half a hello":     {greeting[:len(greeting)-1], "no hello came within 50ms"},
 		"huge name":        {greeting[:len(magic)] + "\xff\xff\xff\x7f", "a text of 268435455 bytes is longer than 512"},
 		"endless number":   {greeting + "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff", "overflow"},
 		"huge letter":      {greeting + "\x01x\xff\xff\xff\xff\x7f", "is longer than 8388608"},
-		"half a letter":    {greeting + "\x01x\x80\x80\x80\x02ab", "a message did not come to its end within 50ms"},
 		"no message at it": {greeting + "\x03bad\x00", "no message"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -185,6 +182,23 @@ func TestGarbageHarmsNobody(t *testing.T) {
 			awaitLine(t, lines, c.says)
 		})
 	}
+	t.Run("silent", func(t *testing.T) {
+		var conns []net.Conn // they wait at the same time
+		for i, text := range []string{"weir", greeting[:len(greeting)-1], greeting + "\x01x\x80\x80\x80\x02ab"} {
+			conns = append(conns, strangerAt(t, s))
+			if _, err := conns[i].Write([]byte(text)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var all strings.Builder
+		for _, conn := range conns {
+			untilClosed(t, conn)
+			all.WriteString(awaitLine(t, lines, "within 3s"))
+		}
+		if said := all.String(); strings.Count(said, "no hello came") != 2 || !strings.Contains(said, "a message did not come to its end") {
+			t.Error(said)
+		}
+	})
 	t.Run("cut", func(t *testing.T) {
 		for _, text := range []string{"weir", greeting[:len(greeting)-1], greeting + "\x01x\x05ab"} {
 			conn := strangerAt(t, s)
@@ -212,11 +226,13 @@ func (w lineWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func awaitLine(t *testing.T, lines chan string, words string) {
+func awaitLine(t *testing.T, lines chan string, words string) string {
 	t.Helper()
-	if line := take(t, lines); !strings.Contains(line, words) || !strings.Contains(line, "a control connection is closed") || !strings.Contains(line, "peer=127.0.0.1") {
+	line := take(t, lines)
+	if !strings.Contains(line, words) || !strings.Contains(line, "a control connection is closed") || !strings.Contains(line, "peer=127.0.0.1") {
 		t.Errorf("%s, want %q", line, words)
 	}
+	return line
 }
 
 // strangerAt connects to s.

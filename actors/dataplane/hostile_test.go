@@ -5,15 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"net"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/portblock"
 )
 
 // dial is a connection to the plane's server that a test writes to by hand.
@@ -246,13 +249,8 @@ func TestHostileServers(t *testing.T) {
 }
 
 func TestNobodyListens(t *testing.T) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = ln.Close()
 	p := newPlane(t, nil)
-	p.peer.Address = ln.Addr().String()
+	p.peer.Address = portblock.Address(portblock.For(t))
 	_, pr := p.open(t, reduceOne, 0)
 	mustContain(t, "error", await(t, "failure", pr.failed).Error(), "connection refused", p.peer.Address)
 	p.peer.Address = "no address"
@@ -300,6 +298,10 @@ func TestSilentPeerIsDead(t *testing.T) {
 		for _, l := range pool.snapshot() {
 			awaitReading(t, &l.conn)
 		}
+		p.server.mu.Lock()
+		accepted := slices.Collect(maps.Keys(p.server.conns))
+		p.server.mu.Unlock()
+		awaitReading(t, &accepted[0].conn) // silence counts from there
 		clock.advance(DefaultLimits.Ping)
 		if i < 3 {
 			if h, _, err := r.next(); err != nil || h.kind != ping {

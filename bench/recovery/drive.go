@@ -134,6 +134,9 @@ func (p *Plan) perform(ctx context.Context, scene *Scene, e Engine, l *launch.La
 	if err != nil {
 		return dir, err
 	}
+	if ports, ok := site.(interface{ Release() }); ok {
+		defer ports.Release()
+	}
 	s := &stage{site: site, dir: dir, settle: p.Settle, launcher: l, note: func(m Measure, v float64) { got[m] = v }}
 	err = scene.play(ctx, s)
 	return dir, errors.Join(err, s.close())

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"time"
@@ -67,20 +66,6 @@ type Job struct {
 	Results    string // HOST:PORT
 	Rate, Keys int64
 	Checkpoint time.Duration // from one to the next
-}
-
-// freePorts are ports of the loopback interface that nobody listens on.
-func freePorts(n int) ([]int, error) {
-	var ports []int
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer func() { _ = l.Close() }() // all stay taken until all are known
-		ports = append(ports, l.Addr().(*net.TCPAddr).Port)
-	}
-	return ports, nil
 }
 
 func local(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }

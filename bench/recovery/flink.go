@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/bench/versus"
 	"github.com/weirstream/weir/internal/launch"
+	"github.com/weirstream/weir/internal/portblock"
 )
 
 // flink is Apache Flink as a standalone session cluster, from its Maven artifacts.
@@ -119,16 +120,17 @@ func (f *flink) Open(dir string, masters int) (Site, error) {
 	if masters != 1 {
 		return nil, fmt.Errorf("flink: %d masters need ZooKeeper or Kubernetes, which are not set up here", masters)
 	}
-	ports, err := freePorts(2)
+	ports, err := portblock.Reserve()
 	if err != nil {
 		return nil, err
 	}
-	s := &flinkSite{flink: f, conf: filepath.Join(dir, "conf"), rest: newREST(local(ports[1]))}
-	return s, writeConfig(s.conf, fmt.Sprintf("jobmanager.rpc.port: %d\nrest.port: %d\nio.tmp.dirs: %s\n", ports[0], ports[1], dir))
+	s := &flinkSite{Block: ports, flink: f, conf: filepath.Join(dir, "conf"), rest: newREST(local(ports.First + 1))}
+	return s, writeConfig(s.conf, fmt.Sprintf("jobmanager.rpc.port: %d\nrest.port: %d\nio.tmp.dirs: %s\n", ports.First, ports.First+1, dir))
 }
 
 // flinkSite is a session cluster.
 type flinkSite struct {
+	portblock.Block
 	*flink
 	conf string
 	rest *rest

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/launch"
+	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
@@ -60,13 +61,16 @@ func (w *weir) About() (About, error) {
 }
 
 func (w *weir) Open(dir string, masters int) (Site, error) {
-	ports, err := freePorts(2 * masters)
+	if 2*masters > portblock.Size {
+		return nil, fmt.Errorf("weir: %d masters: there are ports for %d", masters, portblock.Size/2)
+	}
+	ports, err := portblock.Reserve()
 	if err != nil {
 		return nil, err
 	}
-	s := &weirSite{node: w.node, dir: dir}
+	s := &weirSite{Block: ports, node: w.node, dir: dir}
 	for i := range masters {
-		s.gossip, s.http = append(s.gossip, ports[2*i]), append(s.http, ports[2*i+1])
+		s.gossip, s.http = append(s.gossip, ports.First+2*i), append(s.http, ports.First+2*i+1)
 	}
 	s.client, err = client.New(client.Config{Addresses: s.addresses(), Timeout: callTime})
 	return s, err
@@ -74,6 +78,7 @@ func (w *weir) Open(dir string, masters int) (Site, error) {
 
 // weirSite is a cluster of nodes.
 type weirSite struct {
+	portblock.Block
 	node, dir    string
 	gossip, http []int // ports of the masters
 	client       *client.Client

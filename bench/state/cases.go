@@ -46,10 +46,9 @@ func measure(run func(s sizes) result, s sizes) result {
 }
 
 func cpuOf(work func()) time.Duration {
-	before, _ := runner.Usage()
+	before := runner.ProcessorTime()
 	work()
-	after, _ := runner.Usage()
-	return after - before
+	return runner.ProcessorTime() - before
 }
 
 // stopwatch times the turns of a subtask.

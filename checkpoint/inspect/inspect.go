@@ -88,19 +88,14 @@ func (c *Checkpoint) Names() (all []State, err error) {
 	for i := 0; i < len(c.Vertices) && err == nil; i++ {
 		v := &c.Vertices[i]
 		err = c.Files(v, func(_ int, f *state.SnapshotFile) error {
-			for _, sec := range f.Sections() {
-				id := [2]string{sec.Operator, sec.Name}
-				if seen[id] || sec.Kind == state.Task || sec.Kind == state.Older { // these kinds are the engine's bookkeeping
-					continue
+			states, err := f.States()
+			for _, s := range states {
+				if id := [2]string{s.Operator, s.Name}; !seen[id] {
+					seen[id] = true
+					all = append(all, State{Step: v.Name, Operator: s.Operator, Name: s.Name, Format: s.Format, vertex: v, kind: s.Kind})
 				}
-				seen[id] = true
-				format, err := f.WholeFormat(sec)
-				if err != nil {
-					return err
-				}
-				all = append(all, State{Step: v.Name, Operator: sec.Operator, Name: sec.Name, Format: format, vertex: v, kind: sec.Kind})
 			}
-			return nil
+			return err
 		})
 	}
 	return all, err
@@ -116,6 +111,9 @@ func (c *Checkpoint) Estimate(bytes int64) ([]State, error) {
 		if err = c.sample(&all[i], bytes); err == nil && !all[i].Estimated {
 			err = c.measure(&all[i])
 		}
+	}
+	for i := 0; i < len(c.Vertices) && err == nil; i++ {
+		err = c.recountSkewed(&c.Vertices[i], all)
 	}
 	return all, err
 }
@@ -148,7 +146,7 @@ func (c *Checkpoint) measure(s *State) error {
 	return c.Entries(s, layout, nil, func(schema.Entry) error { s.Entries++; return nil })
 }
 
-// Find looks a state up. operator may be the beginning of an operator's UID, if no other begins so. name may be empty if the operator has one state.
+// Find looks a state up. operator may be the beginning of an operator's UID, if no other begins so. name may be empty if the operator has one state besides its timers.
 // If there is no such state, the error is an ErrNoState.
 func (c *Checkpoint) Find(operator, name string) (*State, error) {
 	all, err := c.Names()
@@ -180,6 +178,11 @@ func find(all []State, operator, name string) (*State, error) {
 			found = append(found, s)
 		}
 	}
+	if name == "" && !slices.ContainsFunc(found, func(s *State) bool { return s.Operator != found[0].Operator }) {
+		if main := slices.DeleteFunc(slices.Clone(found), (*State).auxiliary); len(main) == 1 {
+			found = main
+		}
+	}
 	switch {
 	case len(found) == 1:
 		return found[0], nil
@@ -189,6 +192,11 @@ func find(all []State, operator, name string) (*State, error) {
 		return nil, fmt.Errorf("there is no state %q of operator %q: there are %s", name, operator, strings.Join(names, ", "))
 	}
 	return nil, fmt.Errorf("there are %s: say more of the name", strings.Join(names, ", "))
+}
+
+// auxiliary reports whether s is timers, or what the engine keeps about the other states of an operator.
+func (s *State) auxiliary() bool {
+	return strings.HasPrefix(s.Format, "timers") || s.kind == state.Broadcast && !strings.Contains(s.Name, "/")
 }
 
 // Called reports whether name means the state that is stored under a name. The name that a function has declared is enough.

@@ -53,7 +53,7 @@ func (n *Node) lookAtLeader() {
 	}
 	if n.raft.State() == raft.Leader {
 		// A barrier that was committed in one and the same term was committed by its leader (I4).
-		if !was.IsLeader && n.raft.Barrier(0).Error() == nil && n.Leads(term) {
+		if !was.IsLeader && n.outcome(n.raft.Barrier(0)) == nil && n.Leads(term) {
 			n.announce(Leadership{Term: term, IsLeader: true, LeaderID: n.cfg.NodeID, Control: n.cfg.Control})
 		}
 		return

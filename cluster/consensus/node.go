@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -61,7 +62,8 @@ type Node struct {
 	running sync.WaitGroup
 	once    sync.Once
 	closing error
-	resigns atomic.Bool // nothing is changed about servers meanwhile
+	stopped chan struct{} // closed by Close when raft has shut down
+	resigns atomic.Bool   // nothing is changed about servers meanwhile
 
 	look  chan struct{} // wakes the goroutine of leadership.go
 	weigh chan struct{} // wakes the goroutine of reconcile.go
@@ -88,7 +90,7 @@ func Start(cfg Config) (*Node, error) {
 	n := &Node{
 		cfg: cfg, log: cfg.Log.With("part", "consensus"),
 		look: make(chan struct{}, 1), weigh: make(chan struct{}, 1),
-		changed: make(chan struct{}), done: make(chan struct{}),
+		changed: make(chan struct{}), done: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.quiet = cluster.Quiet(n.log, cfg.Clock)
@@ -259,7 +261,7 @@ func (n *Node) Propose(ctx context.Context, command []byte) (any, error) {
 
 // Barrier waits until all that was committed before has been applied here. Only the leader can.
 func (n *Node) Barrier(ctx context.Context) error {
-	return n.await(ctx, func() error { return n.raft.Barrier(0).Error() })
+	return n.await(ctx, func() error { return n.outcome(n.raft.Barrier(0)) })
 }
 
 // Confirm asks a majority whether this node still leads.
@@ -332,6 +334,11 @@ func (n *Node) dispensable(ctx context.Context) error {
 		if !own || votes%2 != 0 {
 			return nil
 		}
+		if n.raft.State() == raft.Leader { // it had only lost its lease, and was elected again
+			if err := n.await(ctx, func() error { return n.transfer(ctx) }); err != nil {
+				return fmt.Errorf("leadership could not be handed over: %w", err)
+			}
+		}
 		if !n.pause(ctx) {
 			return errors.New("leadership was handed over, and the others may have no majority without this node's vote")
 		}
@@ -354,6 +361,15 @@ func (n *Node) heir() *raft.Server {
 		}
 	}
 	return heir
+}
+
+// outcome waits for an entry of the log, at most until Close. hashicorp/raft never answers entries that are committed and not yet applied
+// when it shuts down. Its futures have a field for that case, which it does not set, in a type that it does not export.
+func (n *Node) outcome(f raft.Future) error {
+	if shutdown := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); shutdown.CanSet() {
+		shutdown.Set(reflect.ValueOf(n.stopped))
+	}
+	return f.Error()
 }
 
 // await runs a call of raft that cannot be cancelled.
@@ -398,6 +414,7 @@ func (n *Node) Close() error {
 		n.cancel()
 		closed := n.trans.Close()
 		stopped := n.raft.Shutdown().Error()
+		close(n.stopped)
 		n.running.Wait()
 		n.closing = errors.Join(closed, stopped, n.store.close())
 	})

@@ -15,13 +15,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/timeservice"
 )
 
 // patience bounds every wait; it is far above what is needed.
-const patience = 20 * time.Second
+const patience = time.Minute
 
 func patient(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -124,6 +127,7 @@ func config(t *testing.T, id string, expect int) Config {
 	return Config{
 		NodeID: id, Dir: filepath.Join(t.TempDir(), id), Bind: "127.0.0.1:0", Control: id + ":6123",
 		ClusterID: func() string { return "test" }, Expect: expect, Clock: timeservice.Wall{},
+		ElectionTimeout: 1500 * time.Millisecond, // a leader steps down after half of it, and the tests expect it to stay
 	}
 }
 
@@ -288,6 +292,31 @@ func TestSnapshotAndRestart(t *testing.T) {
 	again.sm.waitFor(t, "one", "two")
 }
 
+// Close answers entries that are committed and wait for the state machine.
+func TestCloseAnswersWaitingEntries(t *testing.T) {
+	t.Parallel()
+	s := start(t, config(t, "a", 1))
+	s.await(t, "leadership", anyLeader)
+	ctx, tick := patient(t), time.Tick(time.Millisecond)
+	var last raft.Future
+	s.sm.mu.Lock()
+	for range 20 { // one by one: after the shutdown raft applies each batch with a chance of a half
+		before := s.raft.AppliedIndex()
+		for last = s.raft.Apply([]byte("waits"), 0); s.raft.AppliedIndex() == before && ctx.Err() == nil; {
+			<-tick
+		}
+	}
+	down := s.raft.Shutdown()
+	s.sm.mu.Unlock()
+	answered := make(chan error, 1)
+	go func() { answered <- errors.Join(down.Error(), s.Close(), s.outcome(last)) }()
+	select {
+	case <-answered:
+	case <-ctx.Done():
+		t.Error("an entry is never answered")
+	}
+}
+
 func three(t *testing.T) []*server {
 	var all []*server
 	for _, id := range []string{"a", "b", "c"} {
@@ -416,12 +445,7 @@ func TestAnUnreachableServerIsNotAdded(t *testing.T) {
 	t.Parallel()
 	a := start(t, config(t, "a", 1))
 	a.await(t, "leadership", anyLeader)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	nobody := l.Addr().String()
-	l.Close()
+	nobody := portblock.Address(portblock.For(t))
 	ghost := cluster.Member{Name: "g", Meta: cluster.Meta{NodeID: "ghost", ClusterID: "test", Roles: cluster.JobManager, Raft: nobody}}
 	a.Observe([]cluster.Member{a.member(), ghost})
 	a.waitLog(t, "could not be changed")

@@ -160,13 +160,13 @@ func (n *Node) change(plan *census) {
 func (n *Node) carryOut(c change) error {
 	switch {
 	case c.step == remove:
-		if err := n.raft.RemoveServer(c.server.ID, 0, changeTimeout).Error(); err != nil {
+		if err := n.outcome(n.raft.RemoveServer(c.server.ID, 0, changeTimeout)); err != nil {
 			return err
 		}
 		n.log.Info("removed a jobmanager", "node", c.server.ID, "why", c.why)
 		return nil
 	case c.step == standby && c.server.Suffrage == raft.Voter:
-		if err := n.raft.DemoteVoter(c.server.ID, 0, changeTimeout).Error(); err != nil {
+		if err := n.outcome(n.raft.DemoteVoter(c.server.ID, 0, changeTimeout)); err != nil {
 			return err
 		}
 		n.log.Info("a jobmanager stands by, without a vote", "node", c.server.ID, "why", c.why)
@@ -183,13 +183,13 @@ func (n *Node) carryOut(c change) error {
 		}
 	}
 	if c.step == standby {
-		if err := n.raft.AddNonvoter(c.server.ID, c.server.Address, 0, changeTimeout).Error(); err != nil {
+		if err := n.outcome(n.raft.AddNonvoter(c.server.ID, c.server.Address, 0, changeTimeout)); err != nil {
 			return err
 		}
 		n.log.Info("a jobmanager stands by, without a vote", "node", c.server.ID, "address", c.server.Address, "why", c.why)
 		return nil
 	}
-	if err := n.raft.AddVoter(c.server.ID, c.server.Address, 0, changeTimeout).Error(); err != nil {
+	if err := n.outcome(n.raft.AddVoter(c.server.ID, c.server.Address, 0, changeTimeout)); err != nil {
 		return err
 	}
 	n.log.Info("a jobmanager has its place", "node", c.server.ID, "address", c.server.Address, "why", c.why)

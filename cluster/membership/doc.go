@@ -11,7 +11,7 @@
 //
 //	I1  Nothing is called from under gossip's locks: the delegate notes what it sees and returns.
 //	I2  Events come in order and without gaps: a member that is Joined is Left or Dead before it joins again, and Members
-//	    is what the events add up to.
+//	    is what the events add up to. Left may follow Dead, if the word that it leaves came late.
 //	I3  A member of another cluster is never let in, and a node that knows no cluster joins the first that it meets.
 //	I4  A member that was lost and has not said that it leaves is called again, until it comes back or is forgotten.
 //	I5  Key material is never logged.

@@ -253,8 +253,9 @@ func (m *Membership) takeMessage(b []byte) {
 	}
 	if k.kind == leaveMessage {
 		m.mu.Lock()
-		m.table.leaves(k.from)
+		events := m.table.leaves(k.from)
 		m.mu.Unlock()
+		m.announce(events)
 		return
 	}
 	if k.kind == answerMessage {

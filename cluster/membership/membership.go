@@ -223,6 +223,10 @@ func (m *Membership) take(n note) {
 	if found != "" {
 		m.adopt(found)
 	}
+	m.announce(events)
+}
+
+func (m *Membership) announce(events []cluster.Event) {
 	for _, e := range events {
 		if e.Kind != cluster.Updated {
 			m.log.Info("member "+e.Kind.String(), "name", e.Member.Name, "address", e.Member.Gossip, "roles", e.Member.Roles)

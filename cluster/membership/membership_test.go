@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -294,12 +295,7 @@ func TestPartitionHeals(t *testing.T) {
 
 func TestAnUnreachableSeedIsTriedUntilItAnswers(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	l.Close()
+	addr := portblock.Address(portblock.For(t))
 	cfg := config("bbb")
 	cfg.Seeds = []string{addr}
 	b := start(t, cfg)

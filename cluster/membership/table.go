@@ -18,8 +18,8 @@ type table struct {
 
 // lostMember is one to call again (I4).
 type lostMember struct {
-	name, nodeID, gossip string
-	at                   int64
+	cluster.Member
+	at int64
 }
 
 // Limits of what is called again.
@@ -58,17 +58,25 @@ func (t *table) alive(m cluster.Member) (events []cluster.Event) {
 		}
 	}
 	t.lost = slices.DeleteFunc(t.lost, func(l lostMember) bool {
-		return l.name == m.Name || l.nodeID == m.NodeID || l.gossip == m.Gossip
+		return l.Name == m.Name || l.NodeID == m.NodeID || l.Gossip == m.Gossip
 	})
 	t.live[m.Name] = m
 	return append(events, cluster.Event{Kind: cluster.Joined, Member: m})
 }
 
-// leaves takes a member's word that it goes; gossip does not tell that from its death.
-func (t *table) leaves(name string) {
+// leaves takes a member's word that it goes; gossip does not tell that from its death. A busy node takes its packets out of order, so the
+// word may come behind the death, and corrects it.
+func (t *table) leaves(name string) []cluster.Event {
 	if _, known := t.live[name]; known {
 		t.leaving[name] = true
 	}
+	i := slices.IndexFunc(t.lost, func(l lostMember) bool { return l.Name == name })
+	if i < 0 {
+		return nil
+	}
+	left := cluster.Event{Kind: cluster.Left, Member: t.lost[i].Member}
+	t.lost = slices.Delete(t.lost, i, i+1)
+	return []cluster.Event{left}
 }
 
 // gone takes a member that gossip does not show any more.
@@ -87,7 +95,7 @@ func (t *table) gone(now int64, name string) []cluster.Event {
 		if len(t.lost) >= maxLost {
 			t.lost = t.lost[1:]
 		}
-		t.lost = append(t.lost, lostMember{m.Name, m.NodeID, m.Gossip, now})
+		t.lost = append(t.lost, lostMember{m, now})
 	}
 	delete(t.live, name)
 	delete(t.leaving, name)
@@ -99,7 +107,7 @@ func (t *table) calls(now int64) []string {
 	t.lost = slices.DeleteFunc(t.lost, func(l lostMember) bool { return now-l.at > forgetAfter })
 	var out []string
 	for _, l := range t.lost {
-		out = append(out, l.gossip)
+		out = append(out, l.Gossip)
 	}
 	return out
 }

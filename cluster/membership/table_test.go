@@ -89,3 +89,15 @@ func TestLostMembersAreCalledUntilTheyAreForgotten(t *testing.T) {
 		t.Errorf("still calls %q after a day", got)
 	}
 }
+
+func TestLeaveBehindTheDeath(t *testing.T) {
+	known, b := newTable("a"), cluster.Member{Name: "b", Gossip: "b:1"}
+	known.alive(b)
+	known.gone(1, b.Name)
+	if got := known.leaves(b.Name); len(got) != 1 || got[0] != (cluster.Event{Kind: cluster.Left, Member: b}) {
+		t.Errorf("the events are %v", got)
+	}
+	if again, calls := known.leaves(b.Name), known.calls(2); len(again)+len(calls) > 0 {
+		t.Errorf("the same word again gives %v, and %q are still called", again, calls)
+	}
+}

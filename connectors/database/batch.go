@@ -63,7 +63,7 @@ func (b *batch) clear() {
 }
 
 // write writes the rows within a transaction.
-func (b *batch) write(ctx context.Context, tx *sql.Tx) error {
+func (b *batch) write(ctx context.Context, tx *sql.Conn) error {
 	var sets, deletes []row
 	for _, r := range b.rows {
 		if r.delete {
@@ -91,7 +91,7 @@ func (b *batch) write(ctx context.Context, tx *sql.Tx) error {
 // commit writes the rows in a transaction of their own.
 func (b *batch) commit(ctx context.Context, s *Server, db *sql.DB) error {
 	return s.inTime(ctx, len(b.rows), func(ctx context.Context) error {
-		return inTransaction(ctx, db, func(tx *sql.Tx) error { return b.write(ctx, tx) })
+		return inTransaction(ctx, db, func(tx *sql.Conn) error { return b.write(ctx, tx) })
 	})
 }
 

@@ -255,9 +255,11 @@ var (
 	sqlName    = regexp.MustCompile("(?:(`[^`]+`|[\\pL\\d_$]+)\\.)?(`[^`]+`|[\\pL\\d_$]+)")
 	removesAll = regexp.MustCompile(`(?i)^\s*(TRUNCATE|DROP\s+TABLE)\b|^\s*ALTER\b(?s:.*)\b(DROP|TRUNCATE|EXCHANGE)\s+PARTITION\b`)
 	redefines  = regexp.MustCompile(`(?i)^\s*(ALTER|RENAME|CREATE)\b`)
+	// writes matches the part of a statement that names the tables which it changes. A session may set its own binlog_format.
+	writes = regexp.MustCompile(`(?is)^\s*(INSERT|REPLACE|UPDATE|DELETE)\b.*?(\(|\s(SET|SELECT|VALUES?|WHERE)\b|$)`)
 )
 
-// statement looks at a statement of the log. truncated says that it has removed rows which the log does not list.
+// statement looks at a statement of the log. truncated says that it has removed or changed rows which the log does not list.
 func (f *binlogFollower) statement(ctx context.Context, schema, text string) (truncated bool, _ error) {
 	if !strings.Contains(strings.ToLower(text), strings.ToLower(f.table)) {
 		return false, nil
@@ -266,7 +268,7 @@ func (f *binlogFollower) statement(ctx context.Context, schema, text string) (tr
 	names := func(m []string) bool { return f.is(cmp.Or(strings.Trim(m[1], "`"), schema), strings.Trim(m[2], "`")) }
 	switch {
 	case !slices.ContainsFunc(sqlName.FindAllStringSubmatch(text, -1), names):
-	case removesAll.MatchString(text):
+	case removesAll.MatchString(text), slices.ContainsFunc(sqlName.FindAllStringSubmatch(writes.FindString(text), -1), names):
 		return true, nil
 	case redefines.MatchString(text):
 		f.at.Altered = true

@@ -84,8 +84,12 @@ func (l layout) extends(old layout) bool {
 
 // loggedColumns finds the wanted columns in rows of the log that have so many.
 func (f *binlogFollower) loggedColumns(count int) (layout, error) {
-	if !f.at.Altered {
-		f.at.Hidden = max(0, count-len(f.at.Layout))
+	if !f.at.Altered { // the rows have the first layout; newer ones are known if the table was altered during the copy
+		first := f.at.Layout
+		if n := len(f.at.Older); n > 0 {
+			first = f.at.Older[n-1]
+		}
+		f.at.Hidden = max(0, count-len(first))
 	}
 	count -= f.at.Hidden
 	for _, l := range append([]layout{f.at.Layout}, f.at.Older...) {

@@ -161,7 +161,7 @@ func (s *changeSplit) Poll(most int, emit func(*Change, flow.Time)) (connectors.
 			}
 			if s.at = e.at; e.truncated {
 				return connectors.More, flow.MinTime, s.ctx.Reject(connectors.Reject{
-					Source: s.Table, Offset: int64(e.at.LSN), Reason: "the table was truncated, and the log does not say which rows it had",
+					Source: s.Table, Offset: int64(e.at.LSN), Reason: "the table was truncated, or changed by another statement that is logged without its rows",
 				})
 			}
 			if e.change != nil {

@@ -123,7 +123,7 @@ func (c *committer[T]) commit(ctx context.Context, name string) error {
 		}
 		c.swept = nanos
 	}
-	return inTransaction(ctx, c.rows.db, func(tx *sql.Tx) error {
+	return inTransaction(ctx, c.rows.db, func(tx *sql.Conn) error {
 		enter := "INSERT INTO " + ledger + " (id, at) VALUES ($1, $2) ON CONFLICT DO NOTHING"
 		if d.mysql {
 			enter = "INSERT IGNORE INTO " + ledger + " (id, at) VALUES (?, ?)"

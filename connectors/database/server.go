@@ -154,7 +154,8 @@ func alreadyThere(err error) bool {
 }
 
 // Bounds of the time that a server may take to answer. A server that is cut off may stay silent for as long as TCP tries.
-const (
+// Only tests change them.
+var (
 	leastSilence  = 30 * time.Second
 	silencePerRow = 10 * time.Millisecond
 )

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/url"
 	"os"
@@ -20,6 +19,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/servertest"
 )
 
 // server is a database server in a process of its own.
@@ -77,7 +77,7 @@ func postgres(t *testing.T) *server {
 		t.Fatal("there is no PostgreSQL in /usr/lib/postgresql")
 	}
 	dir, who := owner(t, "postgres")
-	port := strconv.Itoa(23900 + rand.N(50))
+	port := strconv.Itoa(servertest.Ports(t))
 	init := exec.Command(filepath.Join(filepath.Dir(found[0]), "initdb"), "-D", dir+"/data", "-A", "trust", "-U", "weir", "--no-sync", "-E", "UTF8", "--locale=C")
 	init.SysProcAttr, init.Dir = who, dir
 	if out, err := init.CombinedOutput(); err != nil {
@@ -95,7 +95,7 @@ func postgres(t *testing.T) *server {
 // mariadb starts MariaDB with more options. If WEIR_TEST_MYSQLD names the server of MySQL, it starts that.
 func mariadb(t *testing.T, options ...string) *server {
 	dir, who := owner(t, "mysql")
-	port := strconv.Itoa(23950 + rand.N(50))
+	port := strconv.Itoa(servertest.Ports(t))
 	init := exec.Command("mariadb-install-db", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db", "--no-defaults")
 	binary := "/usr/sbin/mariadbd"
 	if mysqld := os.Getenv("WEIR_TEST_MYSQLD"); mysqld != "" {

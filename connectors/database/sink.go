@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"reflect"
@@ -141,16 +142,26 @@ func (w *writer[T]) Flush() error {
 	return err
 }
 
-func inTransaction(ctx context.Context, db *sql.DB, work func(tx *sql.Tx) error) error {
-	tx, err := db.BeginTx(ctx, nil)
+// inTransaction does not use sql.Tx: in the driver of MySQL, Commit and Rollback wait for a silent server whatever ctx says.
+func inTransaction(ctx context.Context, db *sql.DB, work func(tx *sql.Conn) error) error {
+	tx, err := db.Conn(ctx)
 	if err != nil {
 		return err
 	}
-	if err := work(tx); err != nil {
-		_ = tx.Rollback() // the first error says what was wrong
-		return err
+	defer tx.Close()
+	if _, err = tx.ExecContext(ctx, "START TRANSACTION"); err == nil {
+		err = work(tx)
 	}
-	return tx.Commit()
+	if err == nil {
+		_, err = tx.ExecContext(ctx, "COMMIT")
+	}
+	if err == nil {
+		return nil
+	}
+	if _, failed := tx.ExecContext(ctx, "ROLLBACK"); failed != nil {
+		_ = tx.Raw(func(any) error { return driver.ErrBadConn }) // closes the connection, whose transaction may be open
+	}
+	return err
 }
 
 func (w *writer[T]) Prepare(flow.CheckpointID, bool) ([][]byte, error) { return nil, w.Flush() }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"database/sql"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/connectors/jdbc"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/servertest"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -56,12 +56,7 @@ func postgres(t *testing.T) (jdbc.Config, *sql.DB) {
 	if out, err := run("initdb", "-D", dir+"/data", "-U", "weir", "--auth=trust", "--no-sync").CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := l.Addr().(*net.TCPAddr).Port
-	l.Close()
+	port := servertest.Ports(t)
 	server := run("postgres", "-D", dir+"/data", "-p", fmt.Sprint(port), "-c", "listen_addresses=127.0.0.1", "-k", dir, "-c", "fsync=off")
 	if err := server.Start(); err != nil {
 		t.Fatal(err)

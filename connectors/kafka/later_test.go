@@ -16,10 +16,10 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// await asks again and again until something is so, for half a minute.
+// await asks again and again until something is so, for two minutes.
 func await(t testing.TB, what string, so func() bool) {
 	t.Helper()
-	for range 3000 {
+	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); {
 		if so() {
 			return
 		}

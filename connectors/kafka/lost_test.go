@@ -3,7 +3,6 @@ package kafka_test
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -101,13 +100,9 @@ func testCommitAgainMuchLater(t *testing.T, s server) {
 	}
 	a.write("open")
 	newAttempt(t, kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out"}, "other run", 1).commit(all)
-	if got := readCommitted(t, s.cluster(), "out"); !slices.Equal(got, want) {
-		t.Errorf("the topic has %q, want %q", got, want)
-	}
+	wantCommitted(t, s.cluster(), "out", want...)
 	a.commit(a.prepare(9)) // and nobody has disturbed the one that is alive
-	if got := readCommitted(t, s.cluster(), "out"); !slices.Equal(got, append(want, "open")) {
-		t.Errorf("the topic has %q, want %q and the last", got, want)
-	}
+	wantCommitted(t, s.cluster(), "out", append(want, "open")...)
 }
 
 // A checkpoint commits what an aborted one has prepared, so it waits until that is whole too.
@@ -129,16 +124,24 @@ func testAbortedCheckpoint(t *testing.T, s server) {
 		a.commit(a.prepare(flow.CheckpointID(i + 3)))
 	}
 	a.commit(all)
-	if got, want := readCommitted(t, s.cluster(), "out"), []string{"a", "b", "more", "more"}; !slices.Equal(got, want) {
-		t.Errorf("the topic has %q, want %q", got, want)
-	}
+	wantCommitted(t, s.cluster(), "out", "a", "b", "more", "more")
 }
 
 // The brokers' time-out must not lose anything silently.
-func TestTimedOut(t *testing.T) { each(t, 1, testTimedOut) }
+func TestTimedOut(t *testing.T) {
+	t.Parallel()
+	each(t, 1, testTimedOut)
+}
 
 func testTimedOut(t *testing.T, s server) {
-	c := kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out", TransactionTimeout: time.Second}
+	c := kafka.SinkConfig[string]{Cluster: s.cluster(), Topic: "out"}
+	// The transaction must be prepared before its time is over. The first one of a broker is slow: it makes the topics.
+	first := newAttempt(t, c, "earlier run", 1)
+	first.commit(first.checkpoint("first").Committables)
+	c.TransactionTimeout = 4 * time.Second
+	if _, real := s.(*apache); real {
+		c.TransactionTimeout = 15 * time.Second
+	}
 	a := newAttempt(t, c, "run", 1)
 	a.write("x", "y")
 	lost := a.prepare(7)
@@ -164,7 +167,7 @@ func waitForNoTransaction(t testing.TB, c kafka.Cluster) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	for {
+	await(t, "all transactions have ended", func() bool {
 		open, err := kadm.NewClient(client).ListTransactions(t.Context(), nil, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -175,10 +178,8 @@ func waitForNoTransaction(t testing.TB, c kafka.Cluster) {
 				busy++
 			}
 		}
-		if busy == 0 {
-			return
-		}
-	}
+		return busy == 0
+	})
 }
 
 // Readers wait for open transactions, so those of lost attempts end with the next one.
@@ -210,7 +211,5 @@ func testCleanUp(t *testing.T, s server) {
 	second.commit(kept)
 	second.write("new")
 	second.commit(second.prepare(3))
-	if got, want := readCommitted(t, s.cluster(), "out"), []string{"kept", "new"}; !slices.Equal(got, want) {
-		t.Errorf("the topic has %q, want %q", got, want)
-	}
+	wantCommitted(t, s.cluster(), "out", "kept", "new")
 }

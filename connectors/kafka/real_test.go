@@ -22,7 +22,7 @@ type server interface {
 // each runs a test against the embedded broker, and against Apache Kafka where WEIR_TEST_KAFKA_JARS names the folder of its jars.
 func each(t *testing.T, partitions int, test func(t *testing.T, s server)) {
 	t.Run("embedded", func(t *testing.T) {
-		s := &embeddedServer{t: t, dir: t.TempDir(), partitions: partitions}
+		s := &embeddedServer{t: t, dir: t.TempDir(), partitions: partitions, address: servertest.Address(servertest.Ports(t))}
 		s.start()
 		t.Cleanup(s.kill)
 		test(t, s)
@@ -50,7 +50,7 @@ func (s *embeddedServer) start() {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.broker, s.address = b, b.Address()
+	s.broker = b
 }
 
 func (s *embeddedServer) kill() { s.broker.Close() }

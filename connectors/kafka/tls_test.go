@@ -106,7 +106,7 @@ func TestClientCertificate(t *testing.T) {
 	}
 	refused := func(what, want string) {
 		t.Helper()
-		cluster.GiveUp = 500 * time.Millisecond
+		cluster.GiveUp = time.Minute // a refusal is an answer, and comes at once
 		_, err := connectortest.ReadAll(kafka.Source(kafka.SourceConfig[string]{Cluster: cluster, Topics: []string{"in"}, Format: format.Text(), To: kafka.Latest()}))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", what, err, want)

@@ -21,7 +21,7 @@ import (
 
 const (
 	killLines = 12_000
-	killRate  = "3000" // lines a second: a run would take four seconds, and is killed within one
+	killRate  = "500" // lines a second: a run would take 24 s, and is killed after about two
 	killDelay = "720h"
 	// hang is what no step of the test takes.
 	hang = time.Minute
@@ -87,7 +87,7 @@ func kill(t *testing.T, checkpoints string, before int, node string, args ...str
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	late := time.After(hang)
-	for newestIn(t, checkpoints) < before+5 {
+	for begun := time.Now(); newestIn(t, checkpoints) < before+5 || time.Since(begun) < 2*time.Second; {
 		select {
 		case <-tick.C:
 		case err := <-ended:

@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"log"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -15,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/portblock"
 )
 
 // These need no server: answers are made up here.
@@ -117,12 +118,7 @@ func TestCheckFindsServersWithoutConditionalWrites(t *testing.T) {
 }
 
 func TestUnreachable(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := "http://" + l.Addr().String()
-	l.Close()
+	at := "http://" + portblock.Address(portblock.For(t))
 	wrong(t, open(t, at, calm).Check(), at, `cannot reach the server of bucket "weir"`, "connection refused", "check s3.endpoint", "tries)")
 }
 

@@ -78,3 +78,13 @@ func adjust() {
 func limitFor(budget, outside, live, overhead int64) int64 {
 	return max(budget, overhead+live+max(outside-budget/8, budget/8, least))
 }
+
+// Live is the bytes that were alive at the last collection. It is 0 in a process that has not called Set.
+func Live() int64 {
+	if !active.Load() {
+		return 0
+	}
+	m := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(m)
+	return int64(m[0].Value.Uint64())
+}

@@ -2,8 +2,8 @@
 // visible concurrency, passed clocks, package comments, sizes, formatting. It runs as a test: go test ./internal/lint.
 //
 // Read in this order: repo.go (the parsed source and a finding), imports.go (the table of levels and owners), clocks.go
-// (concurrency, clocks and random numbers), names.go, examples.go, sizes.go (files, functions, package comments, formatting). The
-// exemptions stand beside their rule, each with its reason.
+// (concurrency, clocks and random numbers), seam.go (no operator knows of a disk), names.go, examples.go, sizes.go (files, functions,
+// package comments, formatting). The exemptions stand beside their rule, each with its reason.
 //
 // Who runs it: go test. It imports the standard library only.
 //

@@ -72,6 +72,12 @@ func TestRules(t *testing.T) {
 		{"type", "state/doc.go", head + "type OperatorImpl struct{}\n", "state/doc.go:4: [names] type OperatorImpl is named \"impl\""},
 		{"type ok", "state/doc.go", head + "type Baseline struct{}\n\ntype helper struct{}\n", ""},
 
+		{"disk in an operator", "sql/exec/doc.go", head + "var _ = ctx.Cold\n", "sql/exec/doc.go:4: [seam] Cold in an operator"},
+		{"disk in the seam", "operators/context.go", head + "var _ = ctx.Cold\n", ""},
+		{"disk imported", "operators/doc.go", head + `import _ "github.com/weirstream/weir/state/disk"` + "\n", "operators/doc.go:4: [seam] state/disk"},
+		{"type of the disk", "operators/doc.go", head + "import s \"github.com/weirstream/weir/state\"\n\nvar _ s.Space\n", "operators/doc.go:6: [seam] state.Space"},
+		{"unlisted cache", "operators/doc.go", head + "var _ = store.Budgeted()\n", "operators/doc.go:4: [seam] Budgeted"},
+
 		{"go", "operators/doc.go", head + "func f() {\n\t// stopped by Close\n\tgo f()\n}\n", "operators/doc.go:6: [concurrency] a go statement below actors"},
 		{"go in actors", "actors/doc.go", head + "func f() { go f() }\n", ""},
 		{"go without a word", "cluster/doc.go", head + "func f() {\n\tgo f()\n}\n", "cluster/doc.go:5: [concurrency] a go statement without a comment"},

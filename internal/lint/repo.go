@@ -58,6 +58,7 @@ func Rules() []Rule {
 		{"pure", checkPure},
 		{"names", checkNames},
 		{"rooms", checkRooms},
+		{"seam", checkSeam},
 		{"concurrency", checkConcurrency},
 		{"clocks", checkClocks},
 		{"sleep", checkSleep},

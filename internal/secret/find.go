@@ -47,6 +47,8 @@ var (
 		` *= *(?:''([^']+)''|'([^'\s,;)][^']*)|"([^"]+))`, // a connection string, also inside a string of SQL
 		`=([^\s&;'"]+)`,                                   // the query of a URL
 	}, "|") + `)`)
+	// setPattern is a SET of SQL without quotes, as older versions of Flink have it.
+	setPattern = regexp.MustCompile(`(?im)(?:^|;)\s*SET\s+([\w.-]+)\s*=\s*([^\s;'"]+)`)
 	// userPattern is the password behind a user: in a URL, and in a data source name of MySQL.
 	userPattern = regexp.MustCompile(`://[^\s/:@'"]*:((?:[^\s/'"]|'')+)@|://[^\s/:@'"\[]+:(\d*[^\d\s/'",?;][^\s'"@]*)@|\w:([^\s'"]+)@(?:tcp|unix)\(`)
 )
@@ -73,6 +75,11 @@ func find(text string) (all []span) {
 	}
 	if !hasWord(separators.Replace(strings.ToLower(text))) {
 		return all
+	}
+	for _, m := range setPattern.FindAllStringSubmatchIndex(text, -1) {
+		if IsName(text[m[2]:m[3]]) {
+			all = append(all, span{m[4], m[5]})
+		}
 	}
 	done := 0
 	for _, name := range namePattern.FindAllStringIndex(text, -1) {

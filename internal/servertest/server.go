@@ -1,44 +1,20 @@
 package servertest
 
 import (
-	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/internal/launch"
+	"github.com/weirstream/weir/internal/portblock"
 )
 
-// Ports are given out in blocks, below those that the system picks for outgoing connections: a server that is killed gets its own again.
-const firstPort, lastPort, blockSize = 23100, 23900, 10
-
 // Ports returns the first of nine free ports. No other test gets them, in any process, until this one ends.
-func Ports(t testing.TB) int {
-	t.Helper()
-blocks:
-	for block := firstPort; block < lastPort; block += blockSize {
-		lock, err := net.Listen("tcp", Address(block))
-		if err != nil {
-			continue
-		}
-		t.Cleanup(func() { _ = lock.Close() })
-		for port := block + 1; port < block+blockSize; port++ {
-			l, err := net.Listen("tcp", Address(port))
-			if err != nil {
-				continue blocks
-			}
-			_ = l.Close()
-		}
-		return block + 1
-	}
-	t.Fatalf("no ports from %d to %d are free", firstPort, lastPort)
-	return 0
-}
+func Ports(t testing.TB) int { return portblock.For(t) }
 
 // Address is a port of the loopback.
-func Address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
+func Address(port int) string { return portblock.Address(port) }
 
 // startLimit is how long a server may take to start on a busy machine.
 const startLimit = 5 * time.Minute

@@ -240,6 +240,8 @@ func TestAddresses(t *testing.T) {
 }
 
 func TestCompletion(t *testing.T) {
+	usual := completionTimeout
+	completionTimeout = time.Minute
 	at := newFake().serve(t)
 	for _, c := range []struct{ args, want string }{
 		{"cancel copy", "copy-3 copy"},
@@ -257,6 +259,7 @@ func TestCompletion(t *testing.T) {
 			t.Errorf("node %s<Tab>: status %d, %s", c.args, code, out)
 		}
 	}
+	completionTimeout = usual
 	if code, out, _ := node(t, nil, "__complete", "info", "--node", "127.0.0.1:1", ""); code != 0 || strings.TrimSpace(out) != ":4" {
 		t.Errorf("without a cluster: status %d, %s", code, out)
 	}

@@ -17,7 +17,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -40,8 +39,6 @@ const (
 const (
 	// maxSecretFile, in bytes, of a token or a key: one line.
 	maxSecretFile = 64 << 10
-	// completionTimeout is how long somebody who presses Tab waits for the cluster.
-	completionTimeout = time.Second
 )
 
 // The annotation of flags by which node run tells those for a cluster from those for --local.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +15,9 @@ import (
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
+
+// completionTimeout is how long somebody who presses Tab waits for the cluster. Tests wait longer.
+var completionTimeout = time.Second
 
 // which says among which jobs a name is looked for.
 type which uint8

@@ -75,7 +75,7 @@ func TestInterruptAndRestore(t *testing.T) {
 	for _, how := range []string{"latest", "id", "path", "the job's directory", "savepoint"} {
 		t.Run(how, func(t *testing.T) {
 			dir, chk := t.TempDir(), t.TempDir()
-			args := []string{"run", "numbers", "--local", "--param", "output=" + dir, "--checkpoint-interval", "20ms"}
+			args := []string{"run", "numbers", "--local", "--param", "output=" + dir, "--checkpoint-interval", "20ms", "--param", "count=9000"} // 30 s in the first run
 			code, out, errOut := node(t, []registry.Job{nodetest.Numbers(nodetest.InterruptOnce(t, 100))}, append(args, "--param", "rate=300", "--checkpoint-dir", chk)...)
 			if code != 0 || !strings.Contains(out, "stopping with a checkpoint") || !strings.Contains(out, "STOPPED after") {
 				t.Fatalf("status %d\n%s%s", code, out, errOut)
@@ -97,7 +97,7 @@ func TestInterruptAndRestore(t *testing.T) {
 				}
 				args = append(args, "--restore", elsewhere)
 			}
-			if code, out, errOut = node(t, []registry.Job{nodetest.Numbers(nil)}, append(args, "--verify")...); code != 0 || !strings.HasSuffix(out, "\nequal: 300\n") {
+			if code, out, errOut = node(t, []registry.Job{nodetest.Numbers(nil)}, append(args, "--param", "rate=0", "--verify")...); code != 0 || !strings.HasSuffix(out, "\nequal: 9000\n") {
 				t.Errorf("status %d\n%s%s", code, out, errOut)
 			}
 		})
@@ -106,10 +106,17 @@ func TestInterruptAndRestore(t *testing.T) {
 
 func TestDamagedCheckpoints(t *testing.T) {
 	chk := t.TempDir()
-	args := []string{"run", "numbers", "--local", "--param", "output=" + t.TempDir(), "--checkpoint-dir", chk, "--checkpoint-interval", "20ms"}
-	if code, out, errOut := node(t, []registry.Job{nodetest.Numbers(nodetest.InterruptOnce(t, 200))}, args...); code != 0 {
+	args := []string{"run", "numbers", "--local", "--param", "output=" + t.TempDir(), "--checkpoint-dir", chk, "--checkpoint-interval", "20ms", "--param", "count=6000"}
+	interrupt := nodetest.InterruptOnce(t, 0)
+	behindACheckpoint := func(n int64) { // the stop makes a second one
+		if complete, _ := filepath.Glob(filepath.Join(chk, "numbers", "*", "manifest.json")); len(complete) > 0 {
+			interrupt(n)
+		}
+	}
+	if code, out, errOut := node(t, []registry.Job{nodetest.Numbers(behindACheckpoint)}, append(args, "--param", "rate=100")...); code != 0 {
 		t.Fatalf("status %d\n%s%s", code, out, errOut)
 	}
+	args = append(args, "--param", "rate=0")
 	all := nodetest.CheckpointsIn(t, filepath.Join(chk, "numbers"))
 	if len(all) < 2 {
 		t.Fatalf("there are only %v", all)

@@ -41,7 +41,21 @@ func (f *runFlags) replaceJob(s *session, path, name string, parallelism bool) e
 	if err := f.compare(s, old.ID, was, next); err != nil {
 		return err
 	}
+	if err := s.fitsLastCheckpoint(old.ID, next); err != nil {
+		return fmt.Errorf("job %s goes on as it was: %w", old.ID, err)
+	}
 	return s.handOver(old, was, next, f.replaceTime)
+}
+
+// fitsLastCheckpoint asks whether next can read the last checkpoint of a job, if it has one. The graph alone does not have the states of process functions.
+func (s *session) fitsLastCheckpoint(id string, next web.Submission) error {
+	c, err := s.Checkpoints(s.ctx, id)
+	if err != nil || c.Completed == nil {
+		return err
+	}
+	next.FromSavepoint = c.Completed.Location
+	_, err = s.Graph(s.ctx, next)
+	return err
 }
 
 // submittedAs is how a job was submitted.

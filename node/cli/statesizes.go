@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// keyedStateTable has a row for each state with a disk, over all subtasks; "" if there is none.
+// keyedStateTable has a row for each state, over all subtasks; "" if there is none.
 func keyedStateTable(j web.Job, width int) string {
 	var sums []state.Reading
 	for _, v := range j.Vertices {

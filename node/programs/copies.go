@@ -116,7 +116,7 @@ func (l Library) size(digest string, have []int) (int64, error) {
 	var size int64
 	for i, n := range have {
 		if i != n {
-			return 0, fmt.Errorf("executable %s: piece %d is missing: send it again", short(digest), i+1)
+			return 0, fmt.Errorf("executable %s: piece %d is missing, send it again: %w", short(digest), i+1, ErrNotFound)
 		}
 		f, err := l.Store.Open(piece(digest, n))
 		if err != nil {

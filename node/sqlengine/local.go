@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -36,6 +37,33 @@ type localJob struct {
 	query bool
 }
 
+// backendAndRestarts applies the settings of these two. Only a job with checkpoints takes a restart strategy: another would begin anew, and
+// give its rows twice.
+func backendAndRestarts(cfg *local.Config, j sql.Job) error {
+	own, _ := jobSettings(j.Settings)
+	restarts := own[restartKey] != "" && cfg.CheckpointInterval > 0
+	var define []string
+	for _, key := range slices.Sorted(maps.Keys(own)) {
+		if key == backendKey && own[key] != "" || restarts && strings.HasPrefix(key, "restart-strategy.") {
+			define = append(define, key+"="+own[key])
+		}
+	}
+	if define == nil {
+		return nil
+	}
+	set, err := settings.Read(settings.Sources{Define: define})
+	if err != nil {
+		return err
+	}
+	if set.StateBackend == settings.Pebble {
+		cfg.StateDir = os.TempDir()
+	}
+	if restarts {
+		cfg.Restart = &set.Restart
+	}
+	return nil
+}
+
 // Start implements sql.Engine.
 func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 	cfg := local.Config{}
@@ -48,14 +76,8 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 			return nil, fmt.Errorf("execution.checkpointing.interval is %q: %w", every, err)
 		}
 	}
-	if own, _ := jobSettings(j.Settings); own[backendKey] != "" {
-		set, err := settings.Read(settings.Sources{Define: []string{backendKey + "=" + own[backendKey]}})
-		if err != nil {
-			return nil, err
-		}
-		if set.StateBackend == settings.Pebble {
-			cfg.StateDir = os.TempDir()
-		}
+	if err := backendAndRestarts(&cfg, j); err != nil {
+		return nil, err
 	}
 	if !j.Query {
 		cfg.Restore, cfg.AllowNonRestoredState = savepointOf(j.Settings)

@@ -10,15 +10,37 @@ import (
 	sql "github.com/weirstream/weir/sql/session"
 )
 
-// backendKey chooses where state is kept.
-const backendKey = "state.backend.type"
+// The keys that choose where state is kept, and what happens after a failure.
+const (
+	backendKey = "state.backend.type"
+	restartKey = "restart-strategy.type"
+)
 
-// flinkBackends are those of Flink's that a node has no name for, with Weir's like them.
-var flinkBackends = map[string]string{"filesystem": "heap", "jobmanager": "heap", "forst": "pebble"}
+// flinkBackends has for each of Flink's backends the one of Weir that is like it.
+var flinkBackends = map[string]string{"hashmap": "heap", "filesystem": "heap", "jobmanager": "heap", "rocksdb": "pebble", "forst": "pebble"}
+
+// newerKeys are the keys of Flink 2 for those of Flink 1.
+var newerKeys = map[string]string{
+	"state.backend": backendKey, "restart-strategy": restartKey,
+	"state.backend.incremental": "execution.checkpointing.incremental", "state.checkpoints.num-retained": "execution.checkpointing.num-retained",
+}
+
+// withNewerKeys is a copy of s with the keys of Flink 2. An older key stays if the newer one is set too, or if it names the class of a backend.
+func withNewerKeys(s sql.Settings) sql.Settings {
+	s = maps.Clone(s)
+	for old, key := range newerKeys {
+		if v := strings.ToLower(s[old]); v != "" && s[key] == "" && (key != backendKey || flinkBackends[v] != "") {
+			s[key] = v
+			delete(s, old)
+		}
+	}
+	return s
+}
 
 // jobSettings are those of a session that a cluster takes for one job. Scripts for Flink set more: directories, and options of checkpoints that
 // Weir does not have. These are unused.
 func jobSettings(s sql.Settings) (own map[string]string, unused []string) {
+	s = withNewerKeys(s)
 	own, known := map[string]string{}, settings.Keys()
 	for _, key := range slices.Sorted(maps.Keys(s)) {
 		switch {

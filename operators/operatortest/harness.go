@@ -44,6 +44,8 @@ type Setup struct {
 	Memory int64
 	// Incremental, with Disk, has snapshots keep the state as runs, which a restore adopts. Each snapshot is complete in itself.
 	Incremental bool
+	// Native, with Disk and without Incremental, has snapshots keep as runs only the states that have outgrown memory.
+	Native bool
 }
 
 // uid is the operator's UID in all harnesses.
@@ -149,7 +151,7 @@ func open(t testing.TB, s Setup) (*Harness, error) {
 	}
 	if s.Disk {
 		h.cold = state.NewCold(memoryDisk{memdisk.New()}, state.NewBudget(s.Memory))
-		if s.Incremental {
+		if s.Incremental || s.Native {
 			h.cold = disk.InMemory(state.NewBudget(s.Memory))
 			h.cold.FileCost = 0 // no state is too small
 		}
@@ -554,3 +556,6 @@ func (s *shipper) Ship(_ int, e flow.Element) {
 		s.log.add(Output{Time: e.Time, Idle: e.Idle})
 	}
 }
+
+// Native tells the runner whether snapshots may keep runs.
+func (s shell) Native(flow.Barrier) bool { return s.h.setup.Native }

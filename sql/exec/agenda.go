@@ -10,7 +10,7 @@ import (
 )
 
 // agenda has the keys that are to be looked at when a time has come, those of one time in the order in which they were added. A key may be
-// there twice. A block of keys shares one timer, and goes to the disk with it when memory is short. It is an index of a table: see index.go.
+// there twice. A block of keys shares one timer. It is an index of a table: see index.go.
 type agenda struct {
 	timers *timeservice.Timers[string, struct{}] // whose keys are blocks
 	open   []keyBlock                            // that have no timer yet
@@ -33,8 +33,10 @@ type keyBlock struct {
 const (
 	// blockHead is the bytes of a block's number.
 	blockHead = 8
-	// openBytes is how many bytes of keys are collected before they get their timers: a few hundred keys, which a table finds side by side.
+	// openBytes is how many bytes of keys are collected before they get their timers: a few hundred keys.
 	openBytes = 4 << 10
+	// blockBytes is the size from which a block is full. A block is the key of a timer, and an index in memory may hold some of these keys.
+	blockBytes = 512
 )
 
 func newAgenda(ctx *operators.Context) *agenda {
@@ -54,10 +56,10 @@ func (a *agenda) add(t flow.Time, key string) {
 // block is the open block of a time.
 func (a *agenda) block(t flow.Time) *keyBlock {
 	n := len(a.open)
-	if n > 0 && a.open[n-1].time == t {
+	if n > 0 && a.open[n-1].time == t && len(a.open[n-1].bytes) < blockBytes {
 		return &a.open[n-1]
 	}
-	if at, ok := a.places[t]; ok {
+	if at, ok := a.places[t]; ok && len(a.open[at].bytes) < blockBytes {
 		return &a.open[at]
 	}
 	a.blocks++

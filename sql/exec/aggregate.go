@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // Aggregate is one call of an aggregate function.
@@ -275,18 +276,17 @@ func openGroups[V any](ctx *operators.Context, a *aggregator, c coding[V]) (*tab
 	if slices.Equal(a.written, upTo(len(a.specs))) {
 		return openTable(ctx, name, c)
 	}
-	t := newTable(ctx, name, c)
-	err = t.Rows.Convert(ctx.Restore, ctx.UID, name)
+	t, err := keyed.ConvertTable(ctx.State(), name, textKey, c)
 	a.written = upTo(len(a.specs)) // the table reads what it has written itself, too
-	return t, err
+	return &table[V]{Table: t, name: name}, err
 }
 
 // snapshotGroups adds a table of openGroups to a snapshot.
-func snapshotGroups[V any](s *state.Snapshot, ctx *operators.Context, out *Out, a *aggregator, t *table[V]) {
-	if t.Rows.Len() > 0 || ctx.Cold != nil { // Len does not count what is on disk
+func snapshotGroups[V any](s *state.Snapshot, ctx *operators.Context, out *Out, a *aggregator, t *table[V]) error {
+	if ctx.State().MayHaveKeys(t.Rows) {
 		s.AddBytes(ctx.Section(namesState, state.Broadcast, namesFormat), a.appendNames(nil))
 	}
-	t.snapshot(s, ctx, out)
+	return t.snapshot(s, ctx, out)
 }
 
 // appendNames writes what appendParts writes, by name.

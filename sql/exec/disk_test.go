@@ -13,11 +13,11 @@ import (
 
 const diskKeys, diskMemory = 5000, 64 << 10
 
-// onDisk runs a test with whole snapshots and with incremental ones.
+// onDisk runs a test with whole snapshots, with incremental and with native ones.
 func onDisk(t *testing.T, test func(t *testing.T, s ot.Setup)) {
-	for _, incremental := range []bool{false, true} {
-		t.Run(fmt.Sprint("incremental=", incremental), func(t *testing.T) {
-			test(t, ot.Setup{Disk: true, Incremental: incremental, Kept: true, Memory: diskMemory, MaxParallelism: 8, Start: 10_000})
+	for _, kind := range []string{"whole", "incremental", "native"} {
+		t.Run(kind, func(t *testing.T) {
+			test(t, ot.Setup{Disk: true, Incremental: kind == "incremental", Native: kind == "native", Kept: true, Memory: diskMemory, MaxParallelism: 8, Start: 10_000})
 		})
 	}
 }
@@ -111,7 +111,7 @@ func (r rewritten) Open(ctx *operators.Context) error {
 	return r.Operator.Open(ctx)
 }
 
-// A savepoint that is made of a checkpoint has no runs, and so only a part of each index. All windows fire all the same.
+// A savepoint that is made of a checkpoint has no runs, and no indexes. All windows fire all the same.
 func TestWindowsFireAfterACheckpointIsRewritten(t *testing.T) {
 	ts := []types.Type{integer, datetime, integer}
 	query := func() operators.Operator {

@@ -77,9 +77,7 @@ func (e *expiry) each(now flow.Time, f func(key string, at flow.Time)) {
 		for _, key := range e.keys.keys {
 			f(key, at)
 		}
-		if e.ctx.Cold != nil {
-			e.ctx.Cold.MakeRoom() // f has read the keys from the disk
-		}
+		e.ctx.State().Trim()
 	}
 	e.wake = flow.MaxTime
 	e.arm()

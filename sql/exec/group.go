@@ -397,8 +397,7 @@ func (g *group) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (g *group) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	snapshotGroups(s, g.ctx, &g.out, &g.aggs, g.table)
-	return nil
+	return snapshotGroups(s, g.ctx, &g.out, &g.aggs, g.table)
 }
 
 // Close implements operators.Operator.

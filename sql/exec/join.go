@@ -491,8 +491,7 @@ func (j *join) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (j *join) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	j.table.snapshot(s, j.ctx, &j.out)
-	return nil
+	return j.table.snapshot(s, j.ctx, &j.out)
 }
 
 // Close implements operators.Operator.

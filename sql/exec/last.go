@@ -256,8 +256,7 @@ func (o *last) Finish() bool {
 func (o *last) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	o.refuse(flow.MaxTime)
 	o.checkpointed = true
-	o.table.snapshot(s, o.ctx, &o.out)
-	return nil
+	return o.table.snapshot(s, o.ctx, &o.out)
 }
 
 // Close implements operators.Operator.

@@ -145,7 +145,7 @@ func (o *lookup) remember(b *column.Batch, i int) {
 // Snapshot implements operators.Operator.
 func (o *lookup) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	if o.given != nil {
-		o.given.snapshot(s, o.ctx, &o.out)
+		return o.given.snapshot(s, o.ctx, &o.out)
 	}
 	return nil
 }

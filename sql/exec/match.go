@@ -373,8 +373,7 @@ func (m *match) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (m *match) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	m.table.snapshot(s, m.ctx, &m.out)
-	return nil
+	return m.table.snapshot(s, m.ctx, &m.out)
 }
 
 // Close implements operators.Operator.

@@ -125,8 +125,7 @@ func (o *normalize) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *normalize) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx, &o.out)
-	return nil
+	return o.table.snapshot(s, o.ctx, &o.out)
 }
 
 // Close implements operators.Operator.

@@ -437,8 +437,7 @@ func (o *over) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *over) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx, &o.out)
-	return nil
+	return o.table.snapshot(s, o.ctx, &o.out)
 }
 
 // Close implements operators.Operator.

@@ -325,8 +325,7 @@ func (o *panes) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *panes) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	snapshotGroups(s, o.ctx, &o.out, &o.aggs, o.table)
-	return nil
+	return snapshotGroups(s, o.ctx, &o.out, &o.aggs, o.table)
 }
 
 // Close implements operators.Operator.

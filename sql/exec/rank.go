@@ -161,7 +161,7 @@ func (r *rank) batch(b *column.Batch, _ flow.Time) {
 			r.ttl.touch(r.found.keys[k], now)
 		}
 	}
-	if s.End == 1 && !s.Changes && s.Due < 0 && s.TTL == 0 && r.ctx.Cold == nil {
+	if s.End == 1 && !s.Changes && s.Due < 0 && s.TTL == 0 && !r.ctx.State().Budgeted() {
 		r.allot(values)
 	}
 	if s.MiniBatch && s.Number && !s.Changes && s.Due < 0 && s.End <= maxMerged {
@@ -377,8 +377,7 @@ func (r *rank) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (r *rank) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	r.table.snapshot(s, r.ctx, &r.out)
-	return nil
+	return r.table.snapshot(s, r.ctx, &r.out)
 }
 
 // Close implements operators.Operator.

@@ -209,8 +209,7 @@ func (o *sessions) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *sessions) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx, &o.out)
-	return nil
+	return o.table.snapshot(s, o.ctx, &o.out)
 }
 
 // Close implements operators.Operator.

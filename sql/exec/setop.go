@@ -155,8 +155,7 @@ func (o *setop) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *setop) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx, &o.out)
-	return nil
+	return o.table.snapshot(s, o.ctx, &o.out)
 }
 
 // Close implements operators.Operator.

@@ -77,8 +77,7 @@ func (o *single) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *single) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx, &o.out)
-	return nil
+	return o.table.snapshot(s, o.ctx, &o.out)
 }
 
 // Close implements operators.Operator.

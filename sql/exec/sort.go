@@ -155,8 +155,7 @@ func (o *sorter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	o.settle()
 	v, _ := o.table.at("")
 	v.rows, v.last = slices.Clone(o.rows), o.last
-	o.table.snapshot(s, o.ctx, &o.out)
-	return nil
+	return o.table.snapshot(s, o.ctx, &o.out)
 }
 
 // Close implements operators.Operator.

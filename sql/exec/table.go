@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
 )
 
 // textKey is the key of all keyed state here: the packed key columns.
@@ -22,9 +23,6 @@ var textKey = func() codec.Key[string] {
 type table[V any] struct {
 	*state.Table[string, V]
 	name string
-	// Of openIndexes.
-	indexes []*agenda
-	layout  string
 
 	// Of the last call of all.
 	keys   []string
@@ -35,14 +33,8 @@ type table[V any] struct {
 
 // openTable makes a table, with what was restored.
 func openTable[V any](ctx *operators.Context, name string, c flow.Codec[V]) (*table[V], error) {
-	t := newTable(ctx, name, c)
-	return t, t.Rows.Restore(ctx.Restore, ctx.UID, name)
-}
-
-func newTable[V any](ctx *operators.Context, name string, c flow.Codec[V]) *table[V] {
-	t := &table[V]{Table: state.NewKeyedTable(textKey, c, ctx.Groups, ctx.MaxParallelism), name: name}
-	t.Rows.Cool(ctx.Cold)
-	return t
+	t, err := keyed.OpenTable(ctx.State(), name, textKey, c)
+	return &table[V]{Table: t, name: name}, err
 }
 
 // at is the value of a key, made if it is not there. key is copied then.
@@ -90,11 +82,9 @@ func (t *table[V]) due(ctx *operators.Context, a *agenda, now flow.Time, empty f
 	return true
 }
 
-// pauses reports whether an operator that has visited so many keys in one call should return: its outputs are full, or the keys that it has read from
-// the disk may have to leave memory again.
+// pauses reports whether an operator that has visited so many keys in one call should return: its outputs are full, or state has to be trimmed.
 func pauses(ctx *operators.Context, visited int) bool {
-	const keysPerTurn = 2048
-	return ctx.Task.Full() || ctx.Cold != nil && visited >= keysPerTurn
+	return ctx.Task.Full() || ctx.State().NeedsTrim(visited)
 }
 
 // find is the value of a key to read, nil for none.
@@ -109,13 +99,12 @@ func (t *table[V]) each(visit func(key string, v *V)) {
 	}
 }
 
-// snapshot adds the table to a snapshot, with the description that the operator's output was given.
-func (t *table[V]) snapshot(s *state.Snapshot, ctx *operators.Context, out *Out) {
-	if out.description != nil && (t.Rows.Len() > 0 || ctx.Cold != nil) {
+// snapshot adds the state of the operator to a snapshot, with the description that the operator's output was given.
+func (t *table[V]) snapshot(s *state.Snapshot, ctx *operators.Context, out *Out) error {
+	if out.description != nil && ctx.State().MayHaveKeys(t.Rows) {
 		s.AddBytes(ctx.Section(descriptionState, state.Task, descriptionFormat), out.description)
 	}
-	t.Rows.Snapshot(s, ctx.Section(t.name, state.Keyed, ""))
-	t.snapshotIndexes(s, ctx)
+	return ctx.State().Snapshot(s)
 }
 
 // coding writes and reads values by two functions.

@@ -255,8 +255,7 @@ func (o *temporal) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *temporal) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.table.snapshot(s, o.ctx, &o.out)
-	return nil
+	return o.table.snapshot(s, o.ctx, &o.out)
 }
 
 // Close implements operators.Operator.

@@ -311,7 +311,7 @@ func (o *panes) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 func (o *over) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	o.out.hold(t, 0, v, o.all, 0, forWatermark)
 	showKey(t, o.table, v, o.spec.Types, o.spec.Partition, func(kept *partition, show showFunc) {
-		show("waiting", shownPacked(len(kept.waiting), o.spec.Types, func(i int) string { return kept.waiting[i].row }))
+		show("waiting", shownRanked(kept.waiting, o.spec.Types))
 		show("aggregates", o.aggs.shown(kept.accs, o.spec.Aggregates))
 	})
 }
@@ -319,6 +319,22 @@ func (o *over) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 // Trace implements operators.Traceable.
 func (o *sorter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	o.out.hold(t, 0, v, o.all, 0, "for its turn in the order")
+	t.ShowState(func(show showFunc) {
+		show("waiting", shownRanked(o.rows, o.spec.Types))
+		show("taken back", len(o.gone)) // these leave the list later, all at once
+	})
+}
+
+// Trace implements operators.Traceable. The state is how often each input has the row.
+func (o *setop) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	showKey(t, o.table, v, o.spec.Types, o.all, func(kept *setCounts, show showFunc) {
+		if o.spec.Kind == Distinct {
+			show("rows", kept.n[0])
+			return
+		}
+		show("left", kept.n[0])
+		show("right", kept.n[1])
+	})
 }
 
 // Trace implements operators.Traceable.
@@ -348,4 +364,8 @@ func (o *normalize) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 // Trace implements operators.Traceable.
 func (m *match) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	m.out.hold(t, 0, v, m.spec.Partition, 0, "for the next match of its partition")
+	showKey(t, m.table, v, m.spec.Types, m.spec.Partition, func(kept *pending, show showFunc) {
+		show("waiting", shownRanked(kept.waiting, m.spec.Types))
+		show("matching", shownRanked(kept.rows, m.spec.Types))
+	})
 }

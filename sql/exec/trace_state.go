@@ -63,6 +63,11 @@ func shownPacked(n int, ts []types.Type, row func(i int) string) any {
 	})
 }
 
+// shownRanked is shownPacked for rows that have their place in an order.
+func shownRanked(rows []rankedRow, ts []types.Type) any {
+	return shownPacked(len(rows), ts, func(i int) string { return rows[i].row })
+}
+
 // shown is the results that accumulators have now, for a trace; nil for none.
 func (a *aggregator) shown(memo unsafe.Pointer, of []Aggregate) (results any) {
 	if memo == nil {

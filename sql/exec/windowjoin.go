@@ -41,7 +41,7 @@ type windowJoin struct {
 
 // Open implements operators.Operator.
 func (j *windowJoin) Open(ctx *operators.Context) error {
-	if err := j.join.Open(ctx); err != nil || ctx.Cold != nil { // state on disk has a budget of memory
+	if err := j.join.Open(ctx); err != nil || ctx.State().Budgeted() { // held rows would be outside the budget
 		return err
 	}
 	j.stored = flow.MinTime

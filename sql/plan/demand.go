@@ -35,24 +35,11 @@ var everyRow = [][]expr.Expr{nil}
 
 // pushDown tells all steps below some sinks their demands.
 func pushDown(sinks []*Node) []*Node {
-	var order []*Node // inputs first
-	demands, seen := map[*Node]demand{}, map[*Node]bool{}
-	var visit func(n *Node)
-	visit = func(n *Node) {
-		if seen[n] {
-			return
-		}
-		seen[n] = true
-		for _, in := range n.Inputs {
-			visit(in)
-		}
-		order = append(order, n)
-	}
+	demands := map[*Node]demand{}
 	for _, s := range sinks {
-		visit(s)
 		demands[s] = demand{anyOf: everyRow}
 	}
-	for _, n := range slices.Backward(order) {
+	for _, n := range slices.Backward(inputsFirst(sinks...)) {
 		if n.supply != nil {
 			n.supply(demands[n])
 		}
@@ -98,8 +85,16 @@ func (n *Node) demandOn(in *Node, d demand) demand {
 		return d.behind(n.expressions)
 	case n.Kind == "Calc":
 		return d.below(n.expressions, len(in.Columns))
+	case n.countsRows():
+		return demand{anyOf: everyRow, columns: make([]bool, len(in.Columns)), watermarks: d.watermarks}
 	}
 	return demand{anyOf: everyRow, limit: n.limit, watermarks: d.watermarks || !n.ignoresWatermarks()}
+}
+
+// countsRows says that a step is an aggregate that reads no column. Other aggregates have a projection of what they read in front.
+func (n *Node) countsRows() bool {
+	reads := func(c called) bool { return len(c.spec.Args) > 0 || c.spec.Filter >= 0 }
+	return n.Kind == "GroupAggregate" && len(n.Columns) == len(n.calls) && !slices.ContainsFunc(n.calls, reads)
 }
 
 // ignoresWatermarks says that a step gives the same rows whatever the watermarks are.

@@ -135,16 +135,7 @@ type naming struct {
 func newNaming(sinks []*Node) *naming {
 	g := &naming{sinks: map[*Node][]string{}, alike: map[string][]*Node{}}
 	for _, s := range sinks {
-		seen := map[*Node]bool{}
-		var visit func(n *Node)
-		visit = func(n *Node) {
-			if seen[n] {
-				return
-			}
-			seen[n] = true
-			for _, in := range n.Inputs {
-				visit(in)
-			}
+		for _, n := range inputsFirst(s) {
 			if _, known := g.sinks[n]; !known {
 				g.order = append(g.order, n)
 				g.alike[n.identity()] = append(g.alike[n.identity()], n)
@@ -153,7 +144,6 @@ func newNaming(sinks []*Node) *naming {
 				g.sinks[n] = append(g.sinks[n], s.Text)
 			}
 		}
-		visit(s)
 	}
 	return g
 }

@@ -185,3 +185,20 @@ func (n *Node) keyed(columns ...[]int) {
 	}
 	n.keys = columns
 }
+
+// inputsFirst lists some steps and all below them, each once and behind its inputs.
+func inputsFirst(tops ...*Node) (order []*Node) {
+	seen := map[*Node]bool{}
+	var visit func(all []*Node)
+	visit = func(all []*Node) {
+		for _, n := range all {
+			if !seen[n] {
+				seen[n] = true
+				visit(n.Inputs)
+				order = append(order, n)
+			}
+		}
+	}
+	visit(tops)
+	return order
+}

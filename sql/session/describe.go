@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/column"
@@ -87,7 +88,7 @@ func (s *Session) describe(d *ast.Describe) error {
 		if err != nil {
 			return err
 		}
-		return s.text(text)
+		return s.text(secret.Hide("", text))
 	case "FUNCTION":
 		if f := s.Catalog.Functions()[strings.ToLower(d.Name.Last())]; f != nil {
 			return s.rows([]string{"info name", "info value"}, [][]string{{"class name", f.Class}, {"function language", f.Language}})

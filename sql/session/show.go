@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/ast"
@@ -198,7 +199,7 @@ func (s *Session) showCreate(st *ast.Show) error {
 		if err != nil {
 			return err
 		}
-		return s.text(text)
+		return s.text(secret.Hide("", text))
 	}
 	e, err := s.Catalog.Find(*st.Name)
 	if err != nil {

@@ -8,15 +8,6 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-const (
-	// fetchBytes is about how many bytes of runs are fetched with one read.
-	fetchBytes = 1 << 20
-	// fetchGap is how many bytes between two runs are read along, to spare a read.
-	fetchGap = 16 << 10
-	// fetchAhead is how many reads are under way at once.
-	fetchAhead = 4
-)
-
 // wanted is a run that is being adopted.
 type wanted struct {
 	extent
@@ -74,9 +65,10 @@ func (a *area) take(t *tree, f state.RunFile, runs []wanted) error {
 	if len(runs) == 0 {
 		return nil
 	}
-	slices.SortFunc(runs, func(x, y wanted) int { return cmp.Compare(x.offset, y.offset) })
-	if err := a.download(t, f, a.takeLinked(t, f.Path, runs)); err != nil {
-		return err
+	if !a.takeLinked(t, f.Path, runs) { // the store decides whether the checkpoint is damaged, or only this copy
+		if err := a.download(t, inStore(f), runs); err != nil {
+			return err
+		}
 	}
 	if f.Shared == (state.SharedFile{}) {
 		return nil
@@ -87,38 +79,43 @@ func (a *area) take(t *tree, f state.RunFile, runs []wanted) error {
 		a.adopted[f.Shared] = in
 	}
 	for _, w := range runs {
-		in.share += w.pages + w.index
+		in.share += w.size()
 		(*w.into).stored.Store(&place{in, w.extent})
 	}
 	return nil
 }
 
-// takeLinked reads the indexes of runs from a hard link to the file at path, and leaves their pages there. It returns the runs for which that has failed.
-func (a *area) takeLinked(t *tree, path string, runs []wanted) (rest []wanted) {
+// readIndexes makes runs whose pages lie in s, and which the area does not count yet.
+func (a *area) readIndexes(s *segment, runs []wanted) error {
+	var memory int64 // the layout of each run depends on those before it
+	defer func() { a.account(-memory) }()
+	return fetchAll(s, runs, func(w wanted) byteRange { return w.index }, func(w wanted, index []byte) error {
+		r, err := parseIndex(s, w.extent, index, a.store.layout(w.oldest).filter)
+		if err == nil {
+			*w.into, memory = r, memory+r.memory()
+			a.account(r.memory())
+		}
+		return err
+	})
+}
+
+// takeLinked reads the indexes of runs from a hard link to the file at path, and leaves their pages there. It reports whether that has worked.
+func (a *area) takeLinked(t *tree, path string, runs []wanted) bool {
 	s := a.link(path)
 	if s == nil {
-		return runs
+		return false
 	}
 	s.refs.Add(1)
 	defer s.unref()
-	for _, w := range runs { // the disk fetches them side by side, where the cache does not have them
-		_ = s.file.Prefetch(w.offset+w.pages, w.index) // it is a hint
+	if a.readIndexes(s, runs) != nil {
+		return false
 	}
-	var index []byte
-	for i, w := range runs {
-		index = slices.Grow(index[:0], int(w.index))[:w.index]
-		err := s.read(index, w.offset+w.pages)
-		if err == nil {
-			*w.into, err = parseIndex(s, w.extent, index, a.store.layout(w.oldest).filter)
-		}
-		if err != nil {
-			return runs[i:] // the store decides whether the checkpoint is damaged, or only this copy
-		}
+	for _, w := range runs {
 		a.join(s)
-		s.size, a.size = s.size+w.pages, a.size+w.pages
+		s.size, a.size = s.size+w.pages.size, a.size+w.pages.size
 		a.count(t, *w.into)
 	}
-	return nil
+	return true
 }
 
 // link is the file at path as one of the store's; nil if it is on another file system, or suspect. The link keeps it when its checkpoint is deleted.
@@ -139,60 +136,19 @@ func (a *area) link(path string) *segment {
 		_ = st.fs.Remove(name) // or it goes with the store's directory
 		return nil
 	}
+	skipAccessTimes(file)
 	return &segment{store: st, name: name, reader: file, file: file, linked: path, sealed: true}
 }
 
-// transfer is adjacent runs that are fetched with one read.
-type transfer struct {
-	piece
-	runs []wanted
-	done chan error
-}
-
-// start begins to fetch the first of runs, and returns the others.
-func (x *transfer) start(f state.RunFile, runs []wanted) (rest []wanted) {
-	n, end := 1, runs[0].end()
-	for ; n < len(runs) && runs[n].offset-end <= fetchGap && runs[n].end()-runs[0].offset <= fetchBytes; n++ {
-		end = max(end, runs[n].end())
-	}
-	x.runs, x.done = runs[:n], make(chan error, 1)
-	// It ends with its one read, and download waits for it.
-	go func() { x.done <- x.fetch(f, runs[0].offset, end) }()
-	return runs[n:]
-}
-
 // download copies runs into the area's files, and checks each page.
-func (a *area) download(t *tree, f state.RunFile, runs []wanted) (err error) {
-	var underWay []*transfer
-	for len(underWay) < fetchAhead && len(runs) > 0 {
-		x := new(transfer)
-		runs, underWay = x.start(f, runs), append(underWay, x)
+func (a *area) download(t *tree, from *segment, runs []wanted) error {
+	if err := a.readIndexes(from, runs); err != nil {
+		return err
 	}
-	for ; len(underWay) > 0; underWay = underWay[1:] {
-		x := underWay[0]
-		if err = cmp.Or(err, <-x.done); err == nil {
-			err = a.placeFetched(t, x)
-		}
-		if err == nil && len(runs) > 0 {
-			runs, underWay = x.start(f, runs), append(underWay, x)
-		}
-	}
-	return err
-}
-
-func (a *area) placeFetched(t *tree, x *transfer) error {
-	for _, w := range x.runs {
-		r, pages, err := x.run(w.extent, a.store.layout(w.oldest).filter)
-		if err == nil {
-			err = r.verify(pages)
-		}
-		if err == nil {
-			err = a.place(t, r, pages)
-		}
-		if err != nil {
+	return fetchAll(from, runs, func(w wanted) byteRange { return w.pages }, func(w wanted, pages []byte) error {
+		if err := (*w.into).verify(pages); err != nil {
 			return err
 		}
-		*w.into = r
-	}
-	return nil
+		return a.place(t, *w.into, pages)
+	})
 }

@@ -10,21 +10,23 @@ import (
 
 // area is the entries of one subtask. It implements state.Disk.
 type area struct {
-	store  *Store
-	trees  []*tree // by the number of the table
-	failed error   // I4
-	lookup cursor
-	near   uint64 // takes what is read only to have it near
+	store   *Store
+	trees   []*tree // by the number of the table
+	failed  error   // I4
+	cursor  cursor
+	lookups lookups
 	// For ReadAhead: keys until reads are timed again, and how often in a row they were fast.
 	untilProbe, fastProbes int
 
 	buffered int          // bytes in write buffers
 	dirty    []*partition // those that got a write buffer, the oldest first
 	todo     []*partition // those that Work has to flush or to merge
+	written  int          // bytes that have gone into write buffers and files: a measure of work
 	credit   int          // bytes of uploaded runs that merges may write anew
 	overdue  int          // bytes of write buffers that a checkpoint has seen: Work flushes them, or the next one would write them again
 
 	segments   []*segment // runs are appended to the last
+	incoming   *segment   // the file of a checkpoint whose runs are being installed, or nil
 	size, live int64      // bytes of all segments, and of the runs in them
 	indexes    int64      // bytes of memory that the runs take
 
@@ -76,14 +78,13 @@ func (a *area) Get(key []byte, found func(value []byte) error) (_ bool, err erro
 	if a.failed != nil {
 		return false, a.failed
 	}
-	t, key := a.tree(tableOf(key)), key[tableBytes:]
-	p := t.partitionOf(key)
-	for _, r := range p.runs { // a core fetches them side by side
-		a.near += r.least
-	}
-	v := p.buffer.get(key)
-	for i := 0; v == nil && err == nil && i < len(p.runs); i++ {
-		v, err = a.lookup.get(p.runs[i], key)
+	l := a.lookups.take(a.tree(tableOf(key)), key[tableBytes:])
+	v := l.partition.buffer.get(l.key)
+	for runs := l.partition.runs; v == nil && err == nil && l.run < len(runs); {
+		if v, err = a.cursor.get(runs[l.run], l.page, l.key); v == nil {
+			l.run++
+			l.aim()
+		}
 	}
 	if err != nil || v == nil || v.deleted() {
 		return false, err
@@ -110,7 +111,7 @@ func (a *area) write(table int, key []byte, kind byte, value []byte) error {
 		p.dirty, a.dirty = true, append(a.dirty, p)
 	}
 	grown := p.buffer.add(key, kind, value)
-	a.buffered += grown
+	a.buffered, a.written = a.buffered+grown, a.written+len(key)+len(value)
 	p.tree.buffered += grown
 	switch n := len(p.buffer.data); {
 	case n >= 2*z.partition:
@@ -207,6 +208,7 @@ func (a *area) Close() error {
 		a.store.writers.Add(-1)
 	}
 	a.account(-a.indexes)
+	a.lookups.reset()
 	a.trees, a.segments, a.dirty, a.todo, a.failed = nil, nil, nil, nil, errEnded
 	return nil
 }

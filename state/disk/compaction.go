@@ -86,8 +86,12 @@ func (a *area) flush(p *partition) {
 
 // grown has the runs of p merged, if that is due now that it has one more.
 func (a *area) grown(p *partition) {
+	stall := stallRuns
+	if p.runs[len(p.runs)-1].stored.Load() != nil { // so many are usual while merges wait for credit
+		stall *= 2
+	}
 	if a.credit += creditPerByte * p.runs[0].size(); a.toMerge(p.runs) > 0 {
-		if len(p.runs) >= stallRuns || sizeOf(p.runs) >= stallPartitions*a.store.layout(true).partition {
+		if len(p.runs) >= stall || sizeOf(p.runs) >= stallPartitions*a.store.layout(true).partition {
 			a.merge(p)
 			a.reclaim()
 		} else {
@@ -184,6 +188,7 @@ func (a *area) toMerge(runs []*run) int {
 func (a *area) merge(p *partition) (read int) {
 	n := a.affordable(p.runs)
 	old := p.runs[:n]
+	a.request(old)
 	switch n {
 	case 0:
 	case len(p.runs):

@@ -1,4 +1,4 @@
-// Package disk keeps the part of keyed state that memory has no room for, in sorted runs of Pebble's table blocks with Pebble's Bloom filters.
+// Package disk keeps the part of keyed state that memory has no room for, in sorted runs of Pebble's table blocks with Bloom filters.
 //
 //	Store      the directory and the memory budget of a process
 //	area       the files of one subtask; it implements state.Disk
@@ -13,8 +13,8 @@
 // An incremental checkpoint takes the runs that no earlier one has, as they are. A restore adopts them: it links their files or fetches them, and reads
 // their indexes and no entries.
 //
-// Read store.go, area.go, tree.go, buffer.go, run.go, merger.go, compaction.go, segment.go, view.go, readahead.go, temp.go; for checkpoints stored.go, upload.go,
-// sharing.go, adopt.go.
+// Read store.go, area.go, tree.go, buffer.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go, view.go, readahead.go, temp.go, deletion.go; for checkpoints stored.go, upload.go,
+// sharing.go, adopt.go, transfer.go.
 //
 //	I1  What a view shows does not change, and a view that is open when its subtask ends is closed by it.
 //	I2  A run, and a partition's list of runs, never change: they are replaced.

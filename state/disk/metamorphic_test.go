@@ -60,10 +60,11 @@ type game struct {
 
 // world is the subtasks of one operator.
 type world struct {
-	game  *game
-	name  string
-	cold  func() *state.Cold // nil: all in memory
-	tasks []*task
+	game   *game
+	name   string
+	cold   func() *state.Cold // nil: all in memory
+	tasks  []*task
+	native bool // snapshots have runs, and each is complete in itself
 	// Snapshots keep only what has changed, if incremental: since the one that was the last to be complete.
 	incremental bool
 	last        flow.CheckpointID
@@ -171,6 +172,8 @@ func (w *world) freeze() (all []*state.Snapshot) {
 		s := &state.Snapshot{}
 		if w.incremental {
 			t.cold.Share(s, w.game.checkpoint, w.last)
+		} else if w.native {
+			t.cold.Native(s)
 		}
 		t.b.Snapshot(s, "op")
 		t.rows.Rows.Snapshot(s, state.Section{Operator: "op", Name: "rows"})
@@ -513,6 +516,9 @@ func playGame(t *testing.T, store *disk.Store, seed uint64, count *tally) {
 		return c
 	}
 	g.worlds = []*world{{game: g, name: "heap"}, {game: g, name: "disk", cold: cold}, {game: g, name: "incremental", cold: sharing, incremental: true}}
+	if seed%2 == 1 {
+		g.worlds = append(g.worlds, &world{game: g, name: "native", cold: sharing, native: true})
+	}
 	for _, w := range g.worlds {
 		w.uploads = map[string][]byte{}
 		w.open(2, nil, false)

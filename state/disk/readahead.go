@@ -7,6 +7,8 @@ const (
 	probedKeys = 6
 	// slowProbe is more than a look-up takes from the cache, and less than one read of a fast disk.
 	slowProbe = 50 * time.Microsecond
+	// trustedProbes must be fast in a row: one may have been lucky.
+	trustedProbes = 3
 	// probeEvery is after how many keys that is tried again while the cache has the pages.
 	probeEvery = 2048
 )
@@ -14,39 +16,53 @@ const (
 // ReadAhead implements state.ReadAheadDisk. A disk serves many reads side by side several times as fast as one after the other. For pages in the cache
 // the request would only be one more system call, so it is made only while reads are slow.
 func (a *area) ReadAhead(n int, key func(i int) []byte) {
-	if a.untilProbe -= n; a.untilProbe > 0 || n < 2*probedKeys || a.failed != nil {
+	b := &a.lookups
+	if b.reset(); a.failed != nil {
 		return
 	}
-	i, took := 0, int64(0)
-	for probed := 0; i < n && probed < probedKeys; i++ {
+	for i := range n {
 		if k := key(i); k != nil {
-			start := a.store.clock.Nanos()
-			_, _ = a.Get(k, func([]byte) error { return nil }) // an error comes again with the look-up itself
-			probed, took = probed+1, max(took, a.store.clock.Nanos()-start)
+			b.add(a.tree(tableOf(k)), k[tableBytes:])
 		}
 	}
-	if time.Duration(took) < slowProbe {
-		if a.fastProbes++; a.fastProbes > 2 { // one may have been lucky
-			a.untilProbe = probeEvery
-			return
-		}
-	} else {
+	if a.untilProbe -= len(b.all); a.untilProbe > 0 || len(b.all) < 2*probedKeys {
+		return
+	}
+	b.locate(b.all)
+	b.located = len(b.all)
+	rest, took := a.probe(b.all)
+	if took >= slowProbe {
 		a.fastProbes = 0
+	} else if a.fastProbes++; a.fastProbes >= trustedProbes {
+		a.untilProbe = probeEvery
+		return
 	}
-	for ; i < n; i++ {
-		if k := key(i); k != nil {
-			a.tree(tableOf(k)).partitionOf(k[tableBytes:]).request(k[tableBytes:])
+	for i := range rest {
+		if r := rest[i].skipRuns(); r != nil {
+			page := r.pages[rest[i].page:]
+			_ = r.segment.file.Prefetch(r.offset+int64(page[0].offset), int64(page[1].offset-page[0].offset)) // it is a hint
 		}
 	}
 }
 
-// request has the page fetched that a look-up of key will read first, and does not wait for it.
-func (p *partition) request(key []byte) {
-	for _, r := range p.runs {
-		if r.mayHave(key) {
-			page := r.pages[r.pageOf(key):]
-			_ = r.segment.file.Prefetch(r.offset+int64(page[0].offset), int64(page[1].offset-page[0].offset)) // it is a hint
-			return
+// probe reads the first pages of located keys. It returns the other keys, and how long the slowest read took.
+func (a *area) probe(all []lookup) (rest []lookup, took time.Duration) {
+	for probed := 0; len(all) > 0 && probed < probedKeys; all = all[1:] {
+		if r := all[0].skipRuns(); r != nil {
+			start := a.store.clock.Nanos()
+			_ = a.cursor.open(r, all[0].page) // an error comes again with the look-up itself
+			probed, took = probed+1, max(took, time.Duration(a.store.clock.Nanos()-start))
 		}
+	}
+	return all, took
+}
+
+// request has the disk fetch runs side by side that are about to be read whole, unless reads are known to be fast.
+func (a *area) request(runs []*run) {
+	if a.fastProbes >= trustedProbes {
+		return
+	}
+	for _, r := range runs {
+		_ = r.segment.file.Prefetch(r.offset, int64(r.size())) // it is a hint
 	}
 }

@@ -10,14 +10,12 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"github.com/cockroachdb/pebble/v2/bloom"
-	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/sstable/rowblk"
+
+	"github.com/weirstream/weir/flow"
 )
 
 const (
-	// filterPolicy has 10 bits for each key: one of a hundred absent keys looks as if it were there.
-	filterPolicy = bloom.FilterPolicy(10)
 	// restartInterval is after how many entries of a page a key is written whole. A look-up decodes half as many.
 	restartInterval = 8
 	// A page of wide entries grows to pageEntries of them, or to widePage bytes. Its place in the index costs as much as the filter of ten keys.
@@ -32,19 +30,19 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // run is entries in the order of their keys. In its file it is pages, each a block of Pebble's tables and the block's CRC-32C.
 type run struct {
-	// These come first, so that a look-up finds all that mayHave needs in one line of the cache.
+	// These come first, so that a look-up finds them in two lines of the cache.
 	least, most uint64 // first and last, abbreviated
-	filter      []byte // nil: any key may be there
+	filter      filter
+	pages       []pageStart // one for each page, and one for the end
+	separators  []byte      // of each page: a short key behind all keys of the page before, and not behind the page's first
+	segment     *segment
+	offset      int64
 
-	segment *segment
-	offset  int64
 	// stored is where a checkpoint has the run, if one has. It is a pointer because a run that moves to another file is copied.
 	stored *atomic.Pointer[place]
 
-	pages       []pageStart // one for each page, and one for the end
-	separators  []byte      // of each page: a short key behind all keys of the page before, and not behind the page's first
-	first, last []byte      // keys
-	entries     int         // with the tombstones
+	first, last []byte // keys
+	entries     int    // with the tombstones
 	tombstones  int
 }
 
@@ -54,7 +52,7 @@ type pageStart struct{ offset, separator uint32 }
 func (r *run) size() int { return int(r.pages[len(r.pages)-1].offset) }
 
 func (r *run) memory() int64 {
-	return int64(int(unsafe.Sizeof(*r)) + 8*cap(r.pages) + cap(r.separators) + cap(r.filter) + cap(r.first) + cap(r.last))
+	return int64(int(unsafe.Sizeof(*r)) + 8*cap(r.pages) + cap(r.separators) + filterBlockBytes*cap(r.filter) + cap(r.first) + cap(r.last))
 }
 
 // follows reports whether all keys of r are behind all keys of runs.
@@ -62,10 +60,11 @@ func (r *run) follows(runs []*run) bool {
 	return !slices.ContainsFunc(runs, func(o *run) bool { return o.most > r.least || o.most == r.least && bytes.Compare(o.last, r.first) >= 0 })
 }
 
-// mayHave is false for most keys that r does not have, and reads no page.
-func (r *run) mayHave(key []byte) bool {
-	short := abbreviate(key)
-	return r.least <= short && short <= r.most && (r.filter == nil || filterPolicy.MayContain(sstable.TableFilter, r.filter, key))
+// guessPage is about the page of key, if keys begin with a hash, as most do.
+func (r *run) guessPage(key []byte) int {
+	last := len(r.pages) - 2
+	short := min(max(abbreviate(key), r.least), r.most)
+	return min(int(float64(short-r.least)/(float64(r.most-r.least)+1)*float64(last+1)), last)
 }
 
 // pageOf is the only page that may have key.
@@ -73,17 +72,15 @@ func (r *run) pageOf(key []byte) int {
 	behind := func(page int) bool {
 		return bytes.Compare(r.separators[r.pages[page].separator:r.pages[page+1].separator], key) > 0
 	}
-	// Most keys begin with a hash, so their place can be guessed. That spares the cache misses of a search through all pages.
+	// The guess spares the cache misses of a search through all pages.
 	const near = 2
-	from, to := 0, len(r.pages)-1
-	if short := abbreviate(key); r.least <= short && short < r.most {
-		guess := int(float64(short-r.least) / float64(r.most-r.least) * float64(to))
-		if guess > near && !behind(guess-near) {
+	from, guess, to := 0, r.guessPage(key), len(r.pages)-1
+	if behind(guess) {
+		if to = guess; guess > near && !behind(guess-near) {
 			from = guess - near
 		}
-		if guess+near < to && behind(guess+near) {
-			to = guess + near
-		}
+	} else if from = guess; guess+near < to && behind(guess+near) {
+		to = guess + near
 	}
 	return from + sort.Search(to-from-1, func(i int) bool { return behind(from + i + 1) })
 }
@@ -94,13 +91,13 @@ type runWriter struct {
 	run    run
 	data   []byte
 	block  rowblk.Writer
-	bloom  sstable.FilterWriter
+	hashes []uint64 // of the keys, for the filter
 	order  []uint64 // for buffer.sorted
 	failed error
 }
 
 var runWriters = sync.Pool{New: func() any {
-	return &runWriter{block: rowblk.Writer{RestartInterval: restartInterval}, bloom: filterPolicy.NewWriter(sstable.TableFilter)}
+	return &runWriter{block: rowblk.Writer{RestartInterval: restartInterval}}
 }}
 
 func newRunWriter(l layout) *runWriter {
@@ -128,7 +125,7 @@ func (w *runWriter) add(key []byte, v version) {
 		w.failed = err
 	}
 	if w.filter {
-		w.bloom.AddKey(key)
+		w.hashes = append(w.hashes, flow.HashBytes(key))
 	}
 	if r.entries++; v.deleted() {
 		r.tombstones++
@@ -169,13 +166,10 @@ func (w *runWriter) finish() (*run, []byte) {
 	r.pages, r.separators = slices.Clone(r.pages), append([]byte(nil), r.separators...)
 	r.least, r.most, r.stored = abbreviate(r.first), abbreviate(r.last), new(atomic.Pointer[place])
 	if w.filter {
-		r.filter = w.bloom.Finish(make([]byte, 0, r.entries*int(filterPolicy)/8+filterSlack))
+		r.filter, w.hashes = newFilter(w.hashes), w.hashes[:0]
 	}
 	return &r, data
 }
-
-// filterSlack is the most bytes that rounding and the trailer add to a filter.
-const filterSlack = 2*64 + 8
 
 // cursor reads a run.
 type cursor struct {
@@ -187,29 +181,25 @@ type cursor struct {
 	key      []byte // of the current entry; nil at the end
 }
 
-// get is the version of key in r, or nil. It is valid until the next call.
-func (c *cursor) get(r *run, key []byte) (version, error) {
-	if !r.mayHave(key) {
-		return nil, nil
-	}
-	if err := c.open(r, key); err != nil || !c.block.SeekGE(key) || !bytes.Equal(c.block.Key().UserKey, key) {
+// get is the version of key in a page of r, or nil. It is valid until the next call.
+func (c *cursor) get(r *run, page int, key []byte) (version, error) {
+	if err := c.open(r, page); err != nil || !c.block.SeekGE(key) || !bytes.Equal(c.block.Key().UserKey, key) {
 		return nil, err
 	}
 	return c.block.Value(), nil
 }
 
-// open loads the page of key.
-func (c *cursor) open(r *run, key []byte) error {
+func (c *cursor) open(r *run, page int) error {
 	if cap(c.buf) > maxKept {
 		c.buf = nil
 	}
-	c.run, c.page, c.from, c.to, c.buf = r, r.pageOf(key), 0, 0, c.buf[:0]
+	c.run, c.page, c.from, c.to, c.buf = r, page, 0, 0, c.buf[:0]
 	return c.load()
 }
 
 // seek goes to the first entry of r from key on.
 func (c *cursor) seek(r *run, key []byte) error {
-	if err := c.open(r, key); err != nil {
+	if err := c.open(r, r.pageOf(key)); err != nil {
 		return err
 	}
 	return c.settle(c.block.SeekGE(key))

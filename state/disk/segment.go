@@ -44,6 +44,7 @@ func (s *Store) newSegment() (*segment, error) {
 	if err != nil {
 		return nil, err
 	}
+	skipAccessTimes(file)
 	return &segment{store: s, name: name, reader: file, file: file}, nil
 }
 
@@ -81,8 +82,7 @@ func (s *segment) unref() {
 		_ = s.store.fs.Remove(s.name)
 		return
 	}
-	// The system frees the blocks at the close, which takes tenths of a second for a large file. The goroutine ends with that call.
-	go func() { _ = s.file.Close() }()
+	closeDeleted(s.file, s.size)
 }
 
 // join makes a sealed file one of the area's, unless it is.
@@ -98,6 +98,7 @@ func (a *area) count(t *tree, r *run) {
 	n := int64(r.size())
 	r.segment.live, a.live, t.bytes, t.frozen = r.segment.live+n, a.live+n, t.bytes+n, nil
 	a.account(r.memory())
+	a.lookups.invalidate()
 }
 
 // place writes the bytes of a run of t to a file.
@@ -110,7 +111,7 @@ func (a *area) place(t *tree, r *run, data []byte) (err error) {
 		if _, err = s.file.WriteAt(data, s.size); err != nil {
 			continue
 		}
-		r.offset, s.size, a.size = s.size, s.size+n, a.size+n
+		r.offset, s.size, a.size, a.written = s.size, s.size+n, a.size+n, a.written+len(data)
 		a.count(t, r)
 		return nil
 	}
@@ -135,6 +136,7 @@ func (a *area) writable() (*segment, error) {
 // free forgets runs of t, and the files that have no others.
 func (a *area) free(t *tree, runs []*run) {
 	t.frozen = nil
+	a.lookups.invalidate()
 	for _, r := range runs {
 		s, n := r.segment, int64(r.size())
 		s.live, a.live, t.bytes = s.live-n, a.live-n, t.bytes-n
@@ -150,15 +152,27 @@ func (a *area) free(t *tree, runs []*run) {
 // victim is the file to be emptied: the one with most garbage if the files are more than twice as large as their runs, the one with fewest runs if there
 // are too many files, or nil.
 func (a *area) victim() *segment {
+	live := a.live
+	if s := a.incoming; s != nil && s.live > 0 {
+		live += s.size - s.live
+	}
 	switch {
-	case a.size > 2*(a.live+a.store.sizes.segment):
+	case a.size > 2*(live+a.store.sizes.segment):
 		return slices.MinFunc(a.segments, func(x, y *segment) int {
-			return cmp.Compare(float64(x.live)/float64(x.size), float64(y.live)/float64(y.size))
+			return cmp.Compare(float64(a.needed(x))/float64(x.size), float64(a.needed(y))/float64(y.size))
 		})
 	case len(a.segments) > maxSegments:
-		return slices.MinFunc(a.segments[:len(a.segments)-1], func(x, y *segment) int { return cmp.Compare(x.live, y.live) })
+		return slices.MinFunc(a.segments[:len(a.segments)-1], func(x, y *segment) int { return cmp.Compare(a.needed(x), a.needed(y)) })
 	}
 	return nil
+}
+
+// needed is the bytes of s that are no garbage. Runs that wait to be installed are none.
+func (a *area) needed(s *segment) int64 {
+	if s == a.incoming {
+		return s.size
+	}
+	return s.live
 }
 
 // reclaim moves some runs out of the victim, if there is one.
@@ -190,6 +204,11 @@ func (a *area) move(p *partition, i int, data []byte) error {
 	moved := *p.runs[i]
 	if err := moved.segment.read(data, moved.offset); err != nil {
 		return err
+	}
+	if moved.segment.linked != "" { // damage must be blamed on the checkpoint's file, and not on the copy
+		if err := moved.verify(data); err != nil {
+			return err
+		}
 	}
 	if err := a.place(p.tree, &moved, data); err != nil {
 		return err

@@ -40,39 +40,47 @@ func (u *upload) Write(to state.RunTarget) (directories [][]byte, older []state.
 	}
 	w := &runUploader{upload: u, to: to, older: u.filesToKeep(to)}
 	u.whole = len(w.older) == 0
+	for r := range u.runs {
+		if err := w.writePages(r); err != nil {
+			return nil, nil, err
+		}
+	}
+	if err := w.writeIndexes(); err != nil {
+		return nil, nil, err
+	}
+	return w.directories(), w.older, nil
+}
+
+// runs yields the runs of all tables, in the order of their directories.
+func (u *upload) runs(yield func(*run) bool) {
 	for _, t := range u.tables {
-		var directory []byte
 		for _, s := range t.spans {
-			stored := storedSpan{s.from, make([]extent, len(s.runs))}
-			for i, r := range s.runs {
-				if stored.runs[i], err = w.store(r); err != nil {
-					return nil, nil, err
+			for _, r := range s.runs {
+				if !yield(r) {
+					return
 				}
 			}
-			directory = appendSpan(directory, stored)
 		}
-		directories = append(directories, directory)
 	}
-	return directories, w.older, nil
 }
 
 // runUploader writes runs into the file of a checkpoint.
 type runUploader struct {
 	*upload
-	to    state.RunTarget
-	older []state.SharedFile
-	buf   []byte
+	to     state.RunTarget
+	older  []state.SharedFile
+	places []*place // of all runs
+	buf    []byte
 }
 
-// store says where the checkpoint has r. It writes r unless one of the older files has it.
-func (w *runUploader) store(r *run) (extent, error) {
-	if p := r.stored.Load(); p != nil {
-		if i := slices.Index(w.older, p.in.SharedFile); i >= 0 {
-			return extent{1 + i, p.offset, p.pages, p.index}, nil
-		}
+// writePages writes the pages of r, unless one of the older files has them.
+func (w *runUploader) writePages(r *run) error {
+	if p := r.stored.Load(); p != nil && slices.Contains(w.older, p.in.SharedFile) {
+		w.places = append(w.places, p)
+		return nil
 	}
 	if w.reading.ended.Load() {
-		return extent{}, errEnded
+		return errEnded
 	}
 	w.buf = slices.Grow(w.buf[:0], r.size())[:r.size()]
 	err := r.segment.read(w.buf, r.offset)
@@ -80,12 +88,46 @@ func (w *runUploader) store(r *run) (extent, error) {
 		err = r.verify(w.buf) // damage of the local disk must not get into a checkpoint
 	}
 	if err != nil {
-		return extent{}, &state.DiskError{Err: err}
+		return &state.DiskError{Err: err}
 	}
-	w.buf = r.appendIndex(w.buf)
-	e := extent{0, w.to.Offset, int64(r.size()), int64(len(w.buf) - r.size())}
-	w.to.Offset, w.uploaded = e.end(), append(w.uploaded, uploadedRun{r, &place{w.stored, e}})
-	return e, w.to.Write(w.buf)
+	p := &place{in: w.stored}
+	w.places, w.uploaded = append(w.places, p), append(w.uploaded, uploadedRun{r, p})
+	p.pages, err = w.write()
+	return err
+}
+
+func (w *runUploader) writeIndexes() (err error) {
+	for _, r := range w.uploaded {
+		w.buf = r.appendIndex(w.buf[:0])
+		if r.at.index, err = w.write(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// write appends buf to the file.
+func (w *runUploader) write() (byteRange, error) {
+	at := byteRange{w.to.Offset, int64(len(w.buf))}
+	w.to.Offset = at.end()
+	return at, w.to.Write(w.buf)
+}
+
+// directories has one directory for each table.
+func (w *runUploader) directories() (all [][]byte) {
+	places := w.places
+	var runs []extent
+	for _, t := range w.tables {
+		var directory []byte
+		for _, s := range t.spans {
+			for _, p := range places[:len(s.runs)] {
+				runs = append(runs, extent{1 + slices.Index(w.older, p.in.SharedFile), p.pages, p.index}) // the new file is none of the older ones
+			}
+			directory, places, runs = appendSpan(directory, storedSpan{s.from, runs}), places[len(s.runs):], runs[:0]
+		}
+		all = append(all, directory)
+	}
+	return all
 }
 
 // maxSmallFiles is on how many small files a checkpoint builds.
@@ -95,14 +137,10 @@ const maxSmallFiles = 4
 // large as their runs, and there are few of them.
 func (u *upload) filesToKeep(to state.RunTarget) []state.SharedFile {
 	live, share := map[state.SharedFile]int64{}, map[state.SharedFile]int64{}
-	for _, t := range u.tables {
-		for _, s := range t.spans {
-			for _, r := range s.runs {
-				if p := r.stored.Load(); p != nil {
-					live[p.in.SharedFile] += p.pages + p.index
-					share[p.in.SharedFile] = p.in.share
-				}
-			}
+	for r := range u.runs {
+		if p := r.stored.Load(); p != nil {
+			live[p.in.SharedFile] += p.size()
+			share[p.in.SharedFile] = p.in.share
 		}
 	}
 	keep := slices.DeleteFunc(slices.Clone(to.Older), func(f state.SharedFile) bool {

@@ -73,7 +73,7 @@ func openOn(fs vfs.FS, dir string, memory int64) (*Store, error) {
 		return nil, fmt.Errorf("state on disk: %d bytes of memory: give it %d at least", memory, MinBudget)
 	}
 	if err := errors.Join(fs.RemoveAll(dir), fs.MkdirAll(dir, 0o700)); err != nil {
-		return nil, fmt.Errorf("state on disk: %w", err)
+		return nil, &state.DiskError{Err: err}
 	}
 	s := &Store{fs: fs, dir: dir, budget: state.NewBudget(0), sizes: defaultSizes, clock: timeservice.Wall{}}
 	s.SetMemory(memory)

@@ -15,18 +15,23 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// In a checkpoint a run is its pages and then its index. The directory of a table lists its partitions, and where their runs lie.
-// docs/SAVEPOINTS.md has the bytes.
+// A checkpoint's file has the pages of its runs, and then their indexes: a restore reads these in one go. The directory of a table lists its partitions, and
+// where their runs lie. docs/SAVEPOINTS.md has the bytes.
 
 func init() { state.RegisterRunReader(openStored) }
 
 // extent is where a run lies in a checkpoint.
 type extent struct {
-	file                 int   // 0 is the file with the directory; then come the older ones that it names
-	offset, pages, index int64 // bytes
+	file         int // 0 is the file with the directory; then come the older ones that it names
+	pages, index byteRange
 }
 
-func (e extent) end() int64 { return e.offset + e.pages + e.index }
+func (e extent) size() int64 { return e.pages.size + e.index.size }
+
+// byteRange is a part of a file.
+type byteRange struct{ offset, size int64 }
+
+func (b byteRange) end() int64 { return b.offset + b.size }
 
 // storedSpan is a span in a directory.
 type storedSpan struct {
@@ -37,7 +42,7 @@ type storedSpan struct {
 func appendSpan(b []byte, s storedSpan) []byte {
 	b = fields.AppendInts(fields.AppendBytes(b, s.from), len(s.runs))
 	for _, e := range s.runs {
-		b = fields.AppendInts(b, int64(e.file), e.offset, e.pages, e.index)
+		b = fields.AppendInts(b, int64(e.file), e.pages.offset, e.pages.size, e.index.offset, e.index.size)
 	}
 	return b
 }
@@ -50,8 +55,8 @@ func parseDirectory(s state.StoredRuns) (spans []storedSpan, err error) {
 		for range in.Count() {
 			e := extent{file: int(in.Int(int64(len(s.Files) - 1)))}
 			size := s.Files[e.file].Size
-			e.offset, e.pages, e.index = in.Int(size), in.Int(math.MaxUint32), in.Int(size)
-			in.Require(e.end() <= size)
+			e.pages, e.index = byteRange{in.Int(size), in.Int(math.MaxUint32)}, byteRange{in.Int(size), in.Int(math.MaxUint32)}
+			in.Require(max(e.pages.end(), e.index.end()) <= size)
 			span.runs = append(span.runs, e)
 		}
 		spans = append(spans, span)
@@ -76,31 +81,34 @@ func (r *run) appendIndex(b []byte) []byte {
 	for i, p := range r.pages[1:] {
 		b = fields.AppendInts(b, p.offset-r.pages[i].offset, p.separator-r.pages[i].separator)
 	}
-	for _, part := range [][]byte{r.first, r.last, r.separators, r.filter} {
+	for _, part := range [][]byte{r.first, r.last, r.separators} {
 		b = fields.AppendBytes(b, part)
 	}
+	b = r.filter.appendTo(fields.AppendInts(b, filterBlockBytes*len(r.filter)))
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b[start:], castagnoli))
 }
 
 // parseIndex makes the run that lies at e in s, with its filter or without. It keeps no reference to index.
-func parseIndex(s *segment, e extent, index []byte, filter bool) (*run, error) {
+func parseIndex(s *segment, e extent, index []byte, withFilter bool) (*run, error) {
 	index, ok := unsealed(index)
 	in := fields.NewReader(index)
 	in.Require(ok)
-	r := &run{segment: s, offset: e.offset, stored: new(atomic.Pointer[place]), entries: int(in.Int(e.pages)), tombstones: int(in.Int(e.pages))}
+	r := &run{segment: s, offset: e.pages.offset, stored: new(atomic.Pointer[place]), entries: int(in.Int(e.pages.size)), tombstones: int(in.Int(e.pages.size))}
 	r.pages = make([]pageStart, 1+in.Count())
 	var end pageStart
 	for i := range r.pages[1:] {
-		end.offset += uint32(in.Int(e.pages - int64(end.offset)))
-		end.separator += uint32(in.Int(e.index - int64(end.separator)))
+		end.offset += uint32(in.Int(e.pages.size - int64(end.offset)))
+		end.separator += uint32(in.Int(e.index.size - int64(end.separator)))
 		r.pages[i+1] = end
 	}
 	r.first, r.last, r.separators = bytes.Clone(in.Bytes()), bytes.Clone(in.Bytes()), bytes.Clone(in.Bytes())
-	if stored := in.Bytes(); filter && len(stored) > 0 {
-		r.filter = bytes.Clone(stored)
+	stored := in.Bytes()
+	if in.Require(len(stored)%filterBlockBytes == 0); withFilter {
+		r.filter = parseFilter(stored)
 	}
-	if !in.Done() || len(r.pages) < 2 || int64(end.offset) != e.pages || int(end.separator) != len(r.separators) {
-		return nil, s.damaged("index", e.offset+e.pages)
+	if !in.Done() || len(r.pages) < 2 || r.pages[1].separator != 0 || bytes.Compare(r.first, r.last) > 0 ||
+		int64(end.offset) != e.pages.size || int(end.separator) != len(r.separators) {
+		return nil, s.damaged("index", e.index.offset)
 	}
 	r.least, r.most = abbreviate(r.first), abbreviate(r.last)
 	return r, nil
@@ -108,16 +116,29 @@ func parseIndex(s *segment, e extent, index []byte, filter bool) (*run, error) {
 
 // piece is some bytes of a checkpoint's file, in memory.
 type piece struct {
-	name   string
 	offset int64
 	data   []byte
 }
 
-// fetch reads the bytes of f from one offset up to another, into the memory that p has.
-func (p *piece) fetch(f state.RunFile, from, to int64) error {
-	p.name, p.offset, p.data = f.Name, from, slices.Grow(p.data[:0], int(to-from))[:to-from]
-	return (&segment{name: f.Name, reader: f.Reader}).read(p.data, from)
+// inStore is a checkpoint's file that is read where it lies.
+func inStore(f state.RunFile) *segment { return &segment{name: f.Name, reader: f.Reader} }
+
+// fetch reads a part of a file into the memory that p has. After an error p is empty.
+func (p *piece) fetch(from *segment, part byteRange) error {
+	p.offset, p.data = part.offset, slices.Grow(p.data[:0], int(part.size))[:part.size]
+	err := from.read(p.data, part.offset)
+	if err != nil {
+		p.data = p.data[:0]
+	}
+	return err
 }
+
+func (p *piece) has(part byteRange) bool {
+	return p.offset <= part.offset && part.end() <= p.offset+int64(len(p.data))
+}
+
+// bytes is a part that p has.
+func (p *piece) bytes(part byteRange) []byte { return p.data[part.offset-p.offset:][:part.size] }
 
 // ReadAt implements io.ReaderAt, for offsets of the file.
 func (p *piece) ReadAt(into []byte, offset int64) (int, error) {
@@ -126,26 +147,20 @@ func (p *piece) ReadAt(into []byte, offset int64) (int, error) {
 
 var _ io.ReaderAt = (*piece)(nil)
 
-// run is the run at e, which lies within p, and its pages.
-func (p *piece) run(e extent, filter bool) (*run, []byte, error) {
-	data := p.data[e.offset-p.offset : e.end()-p.offset]
-	r, err := parseIndex(&segment{name: p.name, reader: p}, e, data[e.pages:], filter)
-	return r, data[:e.pages], err
-}
-
 // storedTable reads a table in a checkpoint without a disk. It has one partition in memory at a time.
 type storedTable struct {
-	files  []state.RunFile
-	spans  []storedSpan
-	loaded int // the span that runs are of, or -1
-	runs   []*run
-	pieces []*piece
-	merger merger
+	files   []state.RunFile
+	spans   []storedSpan
+	loaded  int // the span that runs are of, or -1
+	runs    []*run
+	pieces  []*piece // the pages of runs
+	indexes []piece  // of each file: some indexes that were read ahead
+	merger  merger
 }
 
 func openStored(s state.StoredRuns) (state.RunScanner, error) {
 	spans, err := parseDirectory(s)
-	return (&storedTable{files: s.Files, spans: spans, loaded: -1}).scan, err
+	return (&storedTable{files: s.Files, spans: spans, loaded: -1, indexes: make([]piece, len(s.Files))}).scan, err
 }
 
 func (t *storedTable) scan(from, to []byte, visit func(key, value []byte) error) error {
@@ -169,10 +184,7 @@ func (t *storedTable) load(span int) error {
 		if i == len(t.pieces) {
 			t.pieces = append(t.pieces, new(piece))
 		}
-		if err := t.pieces[i].fetch(t.files[e.file], e.offset, e.end()); err != nil {
-			return err
-		}
-		r, _, err := t.pieces[i].run(e, false)
+		r, err := t.read(e, t.pieces[i])
 		if err != nil {
 			return err
 		}
@@ -180,4 +192,21 @@ func (t *storedTable) load(span int) error {
 	}
 	t.loaded = span
 	return nil
+}
+
+// indexesAhead is how many bytes of indexes are read at once. A store reads ahead in one place of a file only, and the pages need that.
+const indexesAhead = 128 << 10
+
+// read is the run at e, with its pages in a piece.
+func (t *storedTable) read(e extent, pages *piece) (*run, error) {
+	f, indexes := t.files[e.file], &t.indexes[e.file]
+	if !indexes.has(e.index) {
+		if err := indexes.fetch(inStore(f), byteRange{e.index.offset, min(max(e.index.size, indexesAhead), f.Size-e.index.offset)}); err != nil {
+			return nil, err
+		}
+	}
+	if err := pages.fetch(inStore(f), e.pages); err != nil {
+		return nil, err
+	}
+	return parseIndex(&segment{name: f.Name, reader: pages}, e, indexes.bytes(e.index), false)
 }

@@ -19,7 +19,7 @@ func FuzzStoredRuns(f *testing.F) {
 	}
 	r, pages := w.finish()
 	index := r.appendIndex(nil)
-	f.Add(appendSpan(nil, storedSpan{runs: []extent{{pages: int64(len(pages)), index: int64(len(index))}}}), index[:len(index)-crc32.Size], []byte("key 2"))
+	f.Add(appendSpan(nil, storedSpan{runs: []extent{{pages: byteRange{0, int64(len(pages))}, index: byteRange{int64(len(pages)), int64(len(index))}}}}), index[:len(index)-crc32.Size], []byte("key 2"))
 	f.Fuzz(func(t *testing.T, directory, index, from []byte) {
 		file := binary.LittleEndian.AppendUint32(append(bytes.Clone(pages), index...), crc32.Checksum(index, castagnoli))
 		scan, err := openStored(state.StoredRuns{Directory: directory, Files: []state.RunFile{{Size: int64(len(file)), Reader: bytes.NewReader(file)}}})

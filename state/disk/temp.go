@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/state"
 )
 
 // tempName begins the name of a temporary store; the id of its process and a random part follow.
@@ -20,21 +22,21 @@ const lockName = "LOCK"
 // deleted.
 func OpenTemp(parent string, memory int64) (*Store, error) {
 	if err := os.MkdirAll(parent, 0o700); err != nil {
-		return nil, fmt.Errorf("state on disk: %w", err)
+		return nil, &state.DiskError{Err: err}
 	}
 	own := fmt.Sprint(tempName, os.Getpid(), "-")
 	left, err := filepath.Glob(filepath.Join(parent, tempName+"*", lockName))
 	if err != nil {
-		return nil, fmt.Errorf("state on disk: %w", err)
+		return nil, &state.DiskError{Err: err}
 	}
 	for _, lock := range left {
 		if dir := filepath.Dir(lock); !strings.HasPrefix(filepath.Base(dir), own) && abandoned(lock) {
-			_ = os.RemoveAll(dir) // the next one tries again
+			_ = RemoveAll(dir) // the next one tries again
 		}
 	}
 	dir, err := os.MkdirTemp(parent, own)
 	if err != nil {
-		return nil, fmt.Errorf("state on disk: %w", err)
+		return nil, &state.DiskError{Err: err}
 	}
 	s, err := Open(dir, memory)
 	if err != nil {
@@ -46,7 +48,7 @@ func OpenTemp(parent string, memory int64) (*Store, error) {
 		_ = os.Rename(lock+".new", lock) // where an open file cannot be renamed, only Close deletes the directory
 		return s, nil
 	}
-	return nil, errors.Join(fmt.Errorf("state on disk: %w", err), s.Close())
+	return nil, errors.Join(&state.DiskError{Err: err}, s.Close())
 }
 
 // abandoned reports whether no process has the lock.

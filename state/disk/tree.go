@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bytes"
+	"math/bits"
 	"sort"
 )
 
@@ -44,10 +45,16 @@ func (t *tree) search(key []byte) int {
 	if key == nil {
 		return 0
 	}
-	short := abbreviate(key)
-	return sort.Search(len(t.starts), func(i int) bool {
-		return t.starts[i] > short || t.starts[i] == short && bytes.Compare(t.partitions[i+1].from, key) > 0
-	})
+	// The loop has no branch that depends on the key, so a core runs the searches of several keys side by side.
+	short, i := abbreviate(key), 0
+	for n := len(t.starts) + 1; n > 1; n -= n / 2 {
+		_, less := bits.Sub64(t.starts[i+n/2-1], short, 0)
+		i += n / 2 & -int(less)
+	}
+	if i == len(t.starts) || t.starts[i] != short {
+		return i
+	}
+	return i + sort.Search(len(t.starts)-i, func(k int) bool { return t.starts[i+k] > short || bytes.Compare(t.partitions[i+k+1].from, key) > 0 })
 }
 
 func (t *tree) partitionOf(key []byte) *partition { return t.partitions[t.search(key)] }

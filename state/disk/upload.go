@@ -26,7 +26,7 @@ type upload struct {
 	whole    bool     // the checkpoint builds on no other
 	fresh    []freshRun
 	uploaded []uploadedRun
-	stored   *storedFile // that they are in; Install fills it in
+	stored   *storedFile // that they are in; Written fills it in
 }
 
 type frozenTree struct {
@@ -175,22 +175,32 @@ func (u *upload) place(r *run, data []byte) (err error) {
 func (u *upload) Release() { _ = u.reading.Close() } // it cannot fail
 
 // Abandon implements state.DiskUpload.
-func (u *upload) Abandon() { _ = u.awaiting.Close() } // it cannot fail
+func (u *upload) Abandon() {
+	u.area.incoming = nil
+	_ = u.awaiting.Close() // it cannot fail
+}
 
-// Install implements state.DiskUpload.
-func (u *upload) Install(file state.SharedFile, current state.CurrentKeys) error {
-	defer u.Abandon()
-	*u.stored = storedFile{file, file.Size}
+// Written implements state.DiskUpload.
+func (u *upload) Written(file state.SharedFile) {
+	*u.stored, u.area.incoming = storedFile{file, file.Size}, u.file
 	for _, r := range u.uploaded {
 		r.stored.Store(r.at)
 	}
-	for _, r := range u.fresh {
-		u.area.ingest(r.table, r.run, current)
+	u.uploaded, u.tables, u.byNumber = nil, nil, nil
+}
+
+// Install implements state.DiskUpload. A run counts as a page, and a step is a partition.
+func (u *upload) Install(current state.CurrentKeys) (done bool, err error) {
+	a := u.area
+	z, written := a.store.sizes, a.written
+	for runs := 0; len(u.fresh) > 0 && runs*z.page+a.written-written < z.partition; runs++ {
+		a.ingest(u.fresh[0].table, u.fresh[0].run, current)
+		u.fresh = u.fresh[1:]
 	}
 	if u.whole {
-		u.area.credit = 0
+		a.credit = 0
 	}
-	return u.area.failed
+	return len(u.fresh) == 0, a.failed
 }
 
 // ingest makes the current entries of r the newest of their keys.

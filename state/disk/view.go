@@ -80,7 +80,11 @@ func (v *view) Scan(from, to []byte, visit func(key, value []byte) error) error 
 	}
 	m, spans := newMerger(), v.trees[tableOf(from)]
 	defer m.release()
-	keys, visit := within(from, to), withTable(from, visit)
+	var visitErr error
+	keys, each := within(from, to), withTable(from, func(key, value []byte) error {
+		visitErr = visit(key, value)
+		return visitErr
+	})
 	for _, s := range spans[spanOf(spans, keys.from):] {
 		if !before(s.from, keys.to) {
 			break
@@ -88,8 +92,10 @@ func (v *view) Scan(from, to []byte, visit func(key, value []byte) error) error 
 		if v.ended.Load() {
 			return errEnded
 		}
-		if err := m.scan(s.runs, keys.from, keys.to, visit); err != nil {
+		if err := m.scan(s.runs, keys.from, keys.to, each); visitErr != nil {
 			return err
+		} else if err != nil {
+			return &state.DiskError{Err: err} // it fails the subtask, and not only the checkpoint
 		}
 	}
 	return nil

@@ -4,7 +4,7 @@
 // field. This package parses such names. docs/SAVEPOINTS.md describes the bytes, and which changes of a type are allowed.
 //
 // Read in this order: type.go (a type, and where a value ends), parse.go (the names of types), layout.go (how entries stand in a section),
-// json.go, convert.go (from one type to another), migration.go (from one section to another), family.go (Avro and its like), key.go.
+// json.go, convert.go (from one type to another), migration.go (from one section to another), family.go (Avro and its like), key.go, list.go.
 //
 // Nobody runs it. Types and layouts do not change once they are parsed, so any goroutine may use them.
 //

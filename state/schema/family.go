@@ -1,7 +1,9 @@
 package schema
 
 import (
+	"encoding/json"
 	"strconv"
+	"strings"
 
 	"github.com/weirstream/weir/codec"
 )
@@ -26,4 +28,21 @@ func Register(f *Family) { families[f.Name] = f }
 // Fingerprint is the fingerprint of f's codec for a schema.
 func (f *Family) Fingerprint(schema string) string {
 	return codec.Shorten(f.Name + "(" + strconv.Quote(schema) + ")")
+}
+
+// schemaLeaves is Type.leaves for the schema of a Family. It shows a record in Avro's JSON field by field, and any other schema as it is.
+func schemaLeaves(path string, schema []byte, visit func(path, name string)) {
+	var record struct {
+		Fields []struct {
+			Name string
+			Type json.RawMessage
+		}
+	}
+	if json.Unmarshal(schema, &record) != nil || len(record.Fields) == 0 {
+		visit(path, strings.Trim(string(schema), `"`))
+		return
+	}
+	for _, f := range record.Fields {
+		schemaLeaves(path+"."+f.Name, f.Type, visit)
+	}
 }

@@ -22,7 +22,7 @@ func NewMigration(written, read string) (*Migration, error) {
 	from, to := ParseLayout(written), ParseLayout(read)
 	switch {
 	case !from.Readable() || !to.Readable():
-		return nil, fmt.Errorf("it was written as %q and this job reads %q", written, read)
+		return nil, fmt.Errorf("its format cannot be converted\n  stored  %q\n  now     %q", written, read)
 	case from.form != to.form:
 		return nil, fmt.Errorf("it was written as %s and this job reads %s", from.form, to.form)
 	}
@@ -117,10 +117,12 @@ func (t *Type) leaves(path string, visit func(path, name string)) {
 				f.typ.leaves(path+"."+f.name, visit)
 			}
 		}
-	case t.kind == framedKind || t.kind == pointerKind && t.elem.kind == structKind:
+	case t.kind == framedKind || strings.HasPrefix(t.name, "reduced(") || t.kind == pointerKind && t.elem.kind == structKind:
 		t.elem.leaves(path, visit)
 	case t.elem != nil && (t.name == "" || t.elem.kind == structKind):
 		t.elem.leaves(path+"[]", visit)
+	case t.kind == familyKind:
+		schemaLeaves(path, []byte(t.schema), visit)
 	default:
 		visit(path, t.name)
 	}

@@ -212,8 +212,8 @@ func (c *Client) known() []string {
 	return c.addresses
 }
 
-// learnTime bounds the question for the other nodes.
-const learnTime = 2 * time.Second
+// learnTime bounds the question for the other nodes. It is asked only once, so a busy node must have time to answer.
+const learnTime = 10 * time.Second
 
 // learn is Config.Learn.
 func (c *Client) learn(ctx context.Context) {

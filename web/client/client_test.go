@@ -73,6 +73,19 @@ func dial(t *testing.T, addresses ...string) *client.Client {
 	return c
 }
 
+// A program that the cluster removes in the middle of an upload is sent again.
+func TestUploadOfRemovedProgram(t *testing.T) {
+	n := newNode(t, map[string][]said{
+		"GET":  {{200, `{"complete":true}`}, {200, `{"piece-size":1000000}`}},
+		"PUT":  {{200, `{}`}},
+		"POST": {{404, `{"errors":["the cluster does not have it"]}`}, {201, `{"complete":true}`}},
+	})
+	e, err := dial(t, n.URL).Upload(t.Context(), "doc.go", true)
+	if heard := n.heard(); err != nil || !e.Complete || len(heard) != 5 || !strings.HasPrefix(heard[3], "PUT") {
+		t.Errorf("%v after %.30q", err, heard)
+	}
+}
+
 func TestAddresses(t *testing.T) {
 	for _, bad := range []string{"", "ftp://x:1", "http://", "http://x/?a=b", "http://u:p@x", "http://x y", "http://x/#f"} {
 		if _, err := client.New(client.Config{Addresses: []string{bad}}); err == nil || !strings.Contains(err.Error(), "host:port") {

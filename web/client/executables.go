@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -54,12 +55,20 @@ func (c *Client) DeleteExecutable(ctx context.Context, digest string) error {
 
 // Upload hands the executable at path to the cluster, unless that has it. What was uploaded before a connection broke is not sent again.
 func (c *Client) Upload(ctx context.Context, path string, keep bool) (web.Executable, error) {
-	return c.upload(ctx, path, web.Completion{Keep: keep})
+	return c.UploadAll(ctx, path, nil, keep)
 }
 
 // UploadAll is Upload for a program that is several executables: path is the one for the platform of the leader, others are for nodes of
 // other systems or processors.
 func (c *Client) UploadAll(ctx context.Context, path string, others []string, keep bool) (web.Executable, error) {
+	e, err := c.uploadAll(ctx, path, others, keep)
+	if StatusOf(err) == http.StatusNotFound { // a file was there, and was then removed because its last job had ended
+		return c.uploadAll(ctx, path, others, keep)
+	}
+	return e, err
+}
+
+func (c *Client) uploadAll(ctx context.Context, path string, others []string, keep bool) (web.Executable, error) {
 	main := web.Completion{Keep: keep}
 	for _, o := range others {
 		e, err := c.upload(ctx, o, web.Completion{Keep: keep, Other: true})

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // Registry is a schema registry with the API of Confluent's.
@@ -157,14 +158,14 @@ func parseReferences(ctx context.Context, client *sr.Client, cache *avro.SchemaC
 func judged(err error) error {
 	refusal, ok := errors.AsType[*sr.ResponseError](err)
 	if !ok {
-		return format.Unavailable(fmt.Errorf("the schema registry does not answer: %w", err))
+		return format.Unavailable(fmt.Errorf("the schema registry does not answer: %s", secret.Hide("", err.Error()))) // it has the URL
 	}
 	const subjectNotFound, schemaNotFound = 40401, 40403 // a missing version is between them
 	if refusal.ErrorCode >= subjectNotFound && refusal.ErrorCode <= schemaNotFound ||
 		refusal.StatusCode == http.StatusConflict || refusal.StatusCode == http.StatusUnprocessableEntity {
 		return fmt.Errorf("the schema registry refuses: %w", err)
 	}
-	return format.Unavailable(fmt.Errorf("the schema registry answers %d %s; check its URL and the credentials: %.300s", refusal.StatusCode, http.StatusText(refusal.StatusCode), err.Error()))
+	return format.Unavailable(fmt.Errorf("the schema registry answers %d %s; check its URL and the credentials: %.300s", refusal.StatusCode, http.StatusText(refusal.StatusCode), secret.Hide("", err.Error())))
 }
 
 func (m registered[T]) Encoder() (format.Encoder[T], error) {

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/session"
 )
@@ -147,7 +148,7 @@ func (g *Gateway) answer(w http.ResponseWriter, r *request, f func(r *request) (
 		if how := (*refused)(nil); errors.As(err, &how) {
 			status = how.status
 		}
-		out = map[string]any{"errors": []string{err.Error()}}
+		out = map[string]any{"errors": []string{secret.Scrub(err.Error())}}
 	}
 	w.Header().Set("Content-Type", "application/json; charset=UTF-8")
 	w.WriteHeader(status)

@@ -142,8 +142,7 @@ func TestFaultsAndUnfinishedStatements(t *testing.T) {
 		"SELECT * FROM":         `Encountered "<EOF>"`,
 	} {
 		operation := c.execute(statement)
-		for c.call("GET", operation+"/status", "", 200)["status"] == "RUNNING" { // a moment
-		}
+		c.begun(operation)
 		if got := fmt.Sprint(c.call("GET", operation+"/result/0?rowFormat=JSON", "", 500)); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", statement, got, want)
 		}
@@ -171,14 +170,23 @@ func TestQueryWithoutEndIsRead(t *testing.T) {
 	c.call("POST", c.session+"/heartbeat", "", 404)
 }
 
+// begun waits until an operation has its first result, or has failed.
+func (c *client) begun(operation string) {
+	c.t.Helper()
+	for end := time.Now().Add(time.Minute); c.call("GET", operation+"/status", "", 200)["status"] == "RUNNING"; {
+		if time.Now().After(end) {
+			c.t.Fatal("the statement is still RUNNING")
+		}
+	}
+}
+
 // dbt reads the columns of a query as soon as it has begun, and gives single statements settings of their own.
 func TestQueryWithoutRowsYet(t *testing.T) {
 	c := start(t)
 	c.execute("CREATE TABLE g (a INT) WITH ('connector' = 'datagen', 'rows-per-second' = '1')") // and does not wait for it
 	query := c.call("POST", c.session+"/statements", `{"statement":"SELECT a FROM g WHERE a <> a","executionConfig":{"pipeline.name":"mine"}}`, 200)
 	operation := c.session + "/operations/" + query["operationHandle"].(string)
-	for c.call("GET", operation+"/status", "", 200)["status"] == "RUNNING" { // a moment
-	}
+	c.begun(operation)
 	if p := c.call("GET", operation+"/result/0", "", 200); p["resultType"] != "PAYLOAD" || p["results"] == nil {
 		t.Errorf("the first page is %v", p)
 	}

@@ -1,4 +1,4 @@
-package operators
+package keyed
 
 import (
 	"cmp"
@@ -28,20 +28,18 @@ type awayPanes[K comparable] struct {
 const nearKeys = 4096
 
 // leavingKeys is how many keys leave memory at once.
-const leavingKeys = 4 * BatchRecords
+const leavingKeys = 4 * BatchKeys
 
 // openAway prepares for memory being short.
-func (p *paneWindow[K]) openAway() {
-	if p.ctx.Cold == nil {
+func (p *Panes[K, W]) openAway() {
+	if p.store.cfg.Cold == nil {
 		return
 	}
-	lists := state.NewKeyedRawTable(state.KeyLayoutOf(p.typ), state.FormOf[[]byte](allBytes{}), p.ctx.Groups, p.ctx.MaxParallelism)
-	lists.Cool(p.ctx.Cold)
-	lists.Name(p.ctx.UID, sectionPanes)
-	p.away = &awayPanes[K]{lists: lists, near: flow.MinTime, ends: NewKeyTimers(p.ctx, sectionEnds, p.typ)}
-	p.away.space = p.ctx.Cold.NewSpace(p.ctx.UID, sectionPanes, paneCache[K]{p})
-	state.CoolTimers(p.ctx.Cold, p.ctx.UID, sectionEventTimers, p.eventTimers, p.timerCodec())
-	state.CoolTimers(p.ctx.Cold, p.ctx.UID, sectionClockTimers, p.clockTimers, p.timerCodec())
+	lists := p.store.newRows(sectionPanes, state.KeyLayoutOf(p.spec.Key), state.FormOf[[]byte](allBytes{}))
+	p.away = &awayPanes[K]{lists: lists, near: flow.MinTime, ends: NewTimers(p.store, sectionEnds, p.spec.Key)}
+	p.away.space = p.store.cfg.Cold.NewSpace(p.store.cfg.Operator, sectionPanes, paneCache[K, W]{p})
+	state.CoolTimers(p.store.cfg.Cold, p.store.cfg.Operator, sectionEventTimers, p.EventTimers, p.timerCodec())
+	state.CoolTimers(p.store.cfg.Cold, p.store.cfg.Operator, sectionClockTimers, p.ClockTimers, p.timerCodec())
 }
 
 // asked counts n look-ups of keys. a may be nil.
@@ -53,67 +51,67 @@ func (a *awayPanes[K]) asked(n int) {
 }
 
 // awaySpec describes the lists as runs. The layout has what the times of their timers follow from.
-func (p *paneWindow[K]) awaySpec() state.TableSpec {
-	layout := fmt.Sprintf("event time %v, lateness %d, trigger %v", p.event, p.late, p.trigger != nil)
-	return p.away.lists.ValuesSpec(p.ctx.Section(sectionPanes, state.Keyed, p.format()), layout)
+func (p *Panes[K, W]) awaySpec() state.TableSpec {
+	layout := fmt.Sprintf("event time %v, lateness %d, trigger %v", p.spec.EventTime, p.spec.Lateness, p.spec.Triggers)
+	return p.away.lists.ValuesSpec(p.store.section(sectionPanes, state.Keyed, p.format()), layout)
 }
 
-func (p *paneWindow[K]) snapshotAway(s *state.Snapshot, sec state.Section, head []byte) {
+func (p *Panes[K, W]) snapshotAway(s *state.Snapshot, sec state.Section, head []byte) {
 	switch {
 	case p.away == nil:
 	case p.away.lists.Share(s, p.awaySpec(), head):
-		DerivedTimers(p.ctx, sectionEnds, p.away.ends, p.typ).Snapshot(s)
+		DerivedTimers(p.store, sectionEnds, p.away.ends, p.spec.Key).Snapshot(s)
 	default:
 		p.away.lists.SnapshotValues(s, sec, head)
 	}
 }
 
 // adoptAway takes the lists that a checkpoint has as runs, and returns what else it has.
-func (p *paneWindow[K]) adoptAway() (rest *state.Restore, err error) {
+func (p *Panes[K, W]) adoptAway() (rest *state.Restore, err error) {
 	if p.away == nil {
-		return p.ctx.Restore, nil
+		return p.store.cfg.Restore, nil
 	}
-	tables, rest := p.ctx.Cold.Adoptable(p.ctx.Restore, p.awaySpec())
+	tables, rest := p.store.cfg.Cold.Adoptable(p.store.cfg.Restore, p.awaySpec())
 	for _, t := range tables {
 		if err := cmp.Or(p.restoreWatermark(t.Head), p.away.lists.Adopt(t)); err != nil {
 			return nil, err
 		}
 	}
 	if len(tables) > 0 {
-		err = DerivedTimers(p.ctx, sectionEnds, p.away.ends, p.typ).Restore(p.ctx.Restore)
+		err = DerivedTimers(p.store, sectionEnds, p.away.ends, p.spec.Key).Restore(p.store.cfg.Restore)
 	}
 	return rest, err
 }
 
-// paneCache is what a paneWindow has in memory.
-type paneCache[K comparable] struct{ p *paneWindow[K] }
+// paneCache is what a Panes has in memory.
+type paneCache[K comparable, W Span] struct{ p *Panes[K, W] }
 
 // Memory implements state.Cache.
-func (c paneCache[K]) Memory() int64 {
+func (c paneCache[K, W]) Memory() int64 {
 	c.p.sample()
-	s := &c.p.panes
+	s := &c.p.paneSlab
 	return c.p.heads.Rows.Bytes() + s.panes.Bytes() + s.states.Bytes() + int64(s.end)*c.p.accBytes
 }
 
 // sample estimates what accumulators refer to, by the encoding of one more of them. A large one puts the next sample off, which bounds the cost for a record.
-func (p *paneWindow[K]) sample() {
+func (p *Panes[K, W]) sample() {
 	const stride, weight, bytesPerLookup = 7919, 8, 16 // a prime; of the samples so far against a new one
 	a := p.away
-	if p.acc.PointerFree() || p.panes.end < 2 || a.untilSample > 0 {
+	if p.spec.Acc.PointerFree() || p.end < 2 || a.untilSample > 0 {
 		return
 	}
-	a.sampled = (a.sampled + stride) % (p.panes.end - 1)
-	if e := p.panes.at(a.sampled + 1); e.flags&paneHas != 0 {
-		encoded, _ := p.acc.Append(nil, e.acc()) // an error comes again when the pane is written
+	a.sampled = (a.sampled + stride) % (p.end - 1)
+	if e := p.At(a.sampled + 1); e.Flags&PaneHas != 0 {
+		encoded, _ := p.spec.Acc.Append(nil, e.Acc()) // an error comes again when the pane is written
 		size := int64(len(encoded))
 		p.accBytes, a.untilSample = (weight*cmp.Or(p.accBytes, size)+size)/(weight+1), 1+len(encoded)/bytesPerLookup
 	}
 }
 
 // PutAway implements state.Cache. Each call moves more keys than a batch brings, and memory is free when the last has gone.
-func (c paneCache[K]) PutAway() {
+func (c paneCache[K, W]) PutAway() {
 	p := c.p
-	if p.away.busy || len(p.left) > 0 || p.panes.end == 0 {
+	if p.away.busy || len(p.left) > 0 || p.end == 0 {
 		return
 	}
 	for n := 0; n < leavingKeys && p.heads.Rows.Len() > 0; {
@@ -133,29 +131,29 @@ func (c paneCache[K]) PutAway() {
 }
 
 // putAway moves the panes of one key, which begin at head, to the lists.
-func (p *paneWindow[K]) putAway(head int32) {
-	codec, first, due := paneCodec[K]{key: p.typ.Codec, acc: &p.acc}, *p.panes.at(head), flow.MaxTime
+func (p *Panes[K, W]) putAway(head int32) {
+	codec, first, due := paneCodec[K, W]{key: p.spec.Key.Codec, acc: &p.spec.Acc}, *p.At(head), flow.MaxTime
 	var list []byte
 	for i := head; i != 0; {
-		e := p.panes.at(i)
+		e := p.At(i)
 		var err error
-		if list, err = codec.append(list, e, p.panes.state(i)); err != nil {
-			p.ctx.Fail(fmt.Errorf("%s: a window cannot be written to disk: %w", p.ctx.Name, err))
+		if list, err = codec.append(list, e, p.State(i)); err != nil {
+			p.store.must("a window cannot be written to disk", err)
 		}
-		next := e.next
+		next := e.Next
 		due = min(due, p.nextLook(e))
-		p.panes.release(i)
+		p.Release(i)
 		i = next
 	}
-	v, _ := p.away.lists.Upsert(first.hash, unsafe.Pointer(&first.key))
-	if *(*[]byte)(v) = list; p.trigger == nil {
-		p.away.ends.Register(due, first.hash, first.key, struct{}{})
+	v, _ := p.away.lists.Upsert(first.Hash, unsafe.Pointer(&first.Key))
+	if *(*[]byte)(v) = list; !p.spec.Triggers {
+		p.away.ends.Register(due, first.Hash, first.Key, struct{}{})
 	}
-	p.heads.Delete(first.hash, &first.key)
+	p.heads.Delete(first.Hash, &first.Key)
 }
 
 // bring gets the panes of a key into memory, which has none of it. head is where its list begins.
-func (p *paneWindow[K]) bring(head *int32, key *K, hash uint64) {
+func (p *Panes[K, W]) bring(head *int32, key *K, hash uint64) {
 	if p.away == nil {
 		return
 	}
@@ -165,18 +163,16 @@ func (p *paneWindow[K]) bring(head *int32, key *K, hash uint64) {
 	}
 	list := *(*[]byte)(v)
 	p.away.lists.Delete(hash, unsafe.Pointer(key))
-	err := p.eachOf(list, func(e *pane[K], trigger TriggerState) { p.put(head, hash, e, trigger) })
-	if err != nil {
-		p.ctx.Fail(fmt.Errorf("%s: a window on disk: %w", p.ctx.Name, err))
-	}
+	err := p.eachOf(list, func(e *Pane[K, W], trigger triggerState) { p.put(head, hash, e, trigger) })
+	p.store.must("a window on disk", err)
 }
 
 // eachOf visits the panes that were written into list.
-func (p *paneWindow[K]) eachOf(list []byte, visit func(e *pane[K], trigger TriggerState)) (err error) {
-	c := paneCodec[K]{key: p.typ.Codec, acc: &p.acc}
+func (p *Panes[K, W]) eachOf(list []byte, visit func(e *Pane[K, W], trigger triggerState)) (err error) {
+	c := paneCodec[K, W]{key: p.spec.Key.Codec, acc: &p.spec.Acc}
 	for len(list) > 0 {
-		e := (*pane[K])(p.panes.cells.New())
-		var trigger TriggerState
+		e := (*Pane[K, W])(p.cells.New())
+		var trigger triggerState
 		if list, err = c.read(list, e, &trigger); err != nil {
 			return fmt.Errorf("%w: a pane: %w", state.ErrDamaged, err)
 		}
@@ -185,27 +181,8 @@ func (p *paneWindow[K]) eachOf(list []byte, visit func(e *pane[K], trigger Trigg
 	return nil
 }
 
-// endAll is endSessions for those that are away, too: some at a time, in the order of their ends.
-func (p *paneWindow[K]) endAll(now flow.Time) (done bool) {
-	if p.away == nil {
-		return p.endSessions(now)
-	}
-	for {
-		if !p.endSessions(min(now, p.away.near)) {
-			return false
-		}
-		p.away.busy = false
-		if next, ok := p.away.ends.Next(); !ok || next > now {
-			p.away.near = now
-			return p.endSessions(now)
-		}
-		p.bringDue(now)
-		p.away.busy = true
-	}
-}
-
 // bringDue gets the next sessions that end into memory, and all others that end at the same time.
-func (p *paneWindow[K]) bringDue(now flow.Time) {
+func (p *Panes[K, W]) bringDue(now flow.Time) {
 	for n := 0; ; n++ {
 		next, ok := p.away.ends.Next()
 		if !ok || next > now || n >= nearKeys && next > p.away.near {
@@ -216,25 +193,16 @@ func (p *paneWindow[K]) bringDue(now flow.Time) {
 			return
 		}
 		p.away.near = t.Time
-		if head, fresh := p.heads.Upsert(t.Hash, &t.Key); fresh {
-			if p.bring(head, &t.Key, t.Hash); *head == 0 {
-				p.heads.Delete(t.Hash, &t.Key) // a record had brought it, and it has ended since
-			}
-		}
+		p.First(t.Hash, &t.Key) // it may have none: a record had brought it, and it has ended since
 	}
 }
 
 // unfiredAway counts the panes that are away and have not fired.
-func (p *paneWindow[K]) unfiredAway() (open int) {
-	if p.away == nil {
-		return 0
-	}
+func (p *Panes[K, W]) unfiredAway() (open int) {
 	for at, done := 0, false; !done; {
 		at, done = p.away.lists.Read(at, lookupRows, func(_, v unsafe.Pointer) bool {
-			err := p.eachOf(*(*[]byte)(v), func(e *pane[K], _ TriggerState) { open += e.unfired() })
-			if err != nil {
-				p.ctx.Fail(fmt.Errorf("%s: a window on disk: %w", p.ctx.Name, err))
-			}
+			err := p.eachOf(*(*[]byte)(v), func(e *Pane[K, W], _ triggerState) { open += e.unfired() })
+			p.store.must("a window on disk", err)
 			return true
 		})
 	}
@@ -242,8 +210,8 @@ func (p *paneWindow[K]) unfiredAway() (open int) {
 }
 
 // unfired is 1 for a pane that has something and has not fired.
-func (e *pane[K]) unfired() int {
-	if e.flags&paneHas != 0 && e.flags&panePassed == 0 {
+func (e *Pane[K, W]) unfired() int {
+	if e.Flags&PaneHas != 0 && e.Flags&PanePassed == 0 {
 		return 1
 	}
 	return 0

@@ -1,0 +1,129 @@
+package actors
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// RestoreCheck finds out whether a job can read the state that it is to start from. It has names and types of states, and no entries.
+// It goes as JSON to the process that has the job's code.
+type RestoreCheck struct {
+	Job              flow.JobID
+	Run              string
+	Checkpoint       flow.CheckpointID
+	At               string
+	AllowNonRestored bool
+	Operators        []StoredOperator
+}
+
+// StoredOperator is what one subtask of an operator finds in a checkpoint. It stands for all subtasks that find no other states.
+type StoredOperator struct {
+	UID     string
+	Subtask int
+	States  []state.Section
+}
+
+// NewRestoreCheck reads the indexes of the files of spec.Restore.
+func NewRestoreCheck(store checkpoint.Store, spec *JobSpec) (*RestoreCheck, error) {
+	c := &RestoreCheck{Job: spec.ID, Run: spec.Run, Checkpoint: spec.Restore.Manifest.ID, At: spec.Restore.At, AllowNonRestored: spec.AllowNonRestored}
+	for _, v := range spec.Graph.Vertices {
+		for i := range v.Parallelism {
+			part := spec.Assigned.Part(flow.SubtaskID{Vertex: v.ID, Index: i})
+			states, err := statesOf(store, part)
+			if err != nil {
+				return nil, err
+			}
+			for _, uid := range v.UIDs() {
+				c.add(StoredOperator{uid, i, slices.DeleteFunc(slices.Clone(states), func(s state.Section) bool { return s.Operator != uid })})
+			}
+			if !part.Kept {
+				break // all subtasks open the same files
+			}
+		}
+	}
+	return c, nil
+}
+
+func (c *RestoreCheck) add(o StoredOperator) {
+	for _, s := range o.States {
+		if !slices.ContainsFunc(c.Operators, func(known StoredOperator) bool { return slices.Contains(known.States, s) }) {
+			c.Operators = append(c.Operators, o)
+			return
+		}
+	}
+}
+
+func statesOf(store checkpoint.Store, part checkpoint.Part) (all []state.Section, err error) {
+	for _, name := range part.Files {
+		if part.Kept && name != part.Own {
+			continue
+		}
+		f, err := checkpoint.OpenState(store, name)
+		if err != nil {
+			return nil, err
+		}
+		states, err := f.States()
+		if err := errors.Join(err, f.Close()); err != nil {
+			return nil, err
+		}
+		for _, s := range states {
+			if s.Kind != state.Changed && !slices.Contains(all, s) {
+				all = append(all, s)
+			}
+		}
+	}
+	return all, nil
+}
+
+// dryRunLimit is how long a submission waits for the Open functions of a job. They may wait for servers that only taskmanagers reach.
+const dryRunLimit = 10 * time.Second
+
+// Against opens the operators of g that have state, one after the other: see operators.CheckState. The error is a checkpoint.ErrIncompatible with
+// all that cannot work. What is not known after dryRunLimit is left to the subtasks.
+func (c *RestoreCheck) Against(g *jobgraph.JobGraph) error {
+	late := make(chan struct{})
+	defer time.AfterFunc(dryRunLimit, func() { close(late) }).Stop()
+	if err := errors.Join(c.refusals(g, late)...); err != nil {
+		return fmt.Errorf("%v in %q: %w: %w", c.Checkpoint, c.At, checkpoint.ErrIncompatible, err)
+	}
+	return nil
+}
+
+func (c *RestoreCheck) refusals(g *jobgraph.JobGraph, late <-chan struct{}) (all []error) {
+	for _, o := range c.Operators {
+		result := make(chan error, 1)
+		go func() { // ends with the operator's Close
+			defer close(result) // also after a runtime.Goexit
+			result <- c.dryRun(g, o)
+		}()
+		select {
+		case err := <-result:
+			all = append(all, err)
+		case <-late:
+			return all
+		}
+	}
+	return all
+}
+
+func (c *RestoreCheck) dryRun(g *jobgraph.JobGraph, o StoredOperator) error {
+	for _, v := range g.Vertices {
+		if i := slices.Index(v.UIDs(), o.UID); i >= 0 {
+			return operators.CheckState(v.Steps[i], operators.Context{
+				Job: c.Job, Run: c.Run, Vertex: v.Name, Subtask: o.Subtask, Parallelism: v.Parallelism, MaxParallelism: v.MaxParallelism,
+				Groups: flow.Range(o.Subtask, v.Parallelism, v.MaxParallelism), Clock: timeservice.Wall{},
+				RestoredCheckpoint: c.Checkpoint, AllowNonRestoredState: c.AllowNonRestored,
+			}, o.States)
+		}
+	}
+	return nil
+}

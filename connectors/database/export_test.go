@@ -1,0 +1,10 @@
+package database
+
+import "testing"
+
+// AllowShortSilence lets Server.GiveUp alone say how long a server may be silent, until a test ends. The test must not be a parallel one.
+func AllowShortSilence(t *testing.T) {
+	before := leastSilence
+	leastSilence = 0
+	t.Cleanup(func() { leastSilence = before })
+}

@@ -1,0 +1,113 @@
+package operators
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// This file is the seam to the state backend: no other file of the operators knows whether there is a disk (a house rule).
+
+// Context is what the surrounding subtask offers an operator. It is valid until Close.
+type Context struct {
+	Job            flow.JobID
+	Attempt        flow.Attempt
+	Vertex         string // name of the vertex
+	UID            string // of the operator; state is found by it
+	Name           string // of the operator; for people
+	Subtask        int
+	Parallelism    int
+	MaxParallelism int
+	Groups         flow.KeyGroupRange
+	Clock          timeservice.Clock
+	// Restore is the state to start from; nil for a fresh start.
+	Restore *state.Restore
+	// RestoredCheckpoint is the checkpoint that Restore was taken from; 0 for a fresh start.
+	RestoredCheckpoint flow.CheckpointID
+	// RestoredWatermark is where event time stood at that checkpoint; flow.MinTime for a fresh start.
+	RestoredWatermark flow.Time
+	// Cold is where tables put what memory has no room for; nil keeps all in memory. Operators use State instead.
+	Cold *state.Cold
+	// AllowNonRestoredState drops restored state that the operator no longer declares. Without it, such state is an error.
+	AllowNonRestoredState bool
+	Counters              *Counters
+	// Log is for what people should know of; never called per record.
+	Log *slog.Logger
+	// Run is the same for all attempts and restores of one submission of the job.
+	Run string
+	// CheckpointInterval is the pause between two checkpoints; 0 where only the last one is taken.
+	CheckpointInterval time.Duration
+	// Wait blocks until done is closed. Close uses it to wait for work of Task.Go. It is nil where one goroutine runs everything, as in the
+	// simulator.
+	Wait func(done <-chan struct{})
+	// Wake makes a source's subtask poll again; any goroutine may call it.
+	Wake func()
+	// Task is the surrounding subtask.
+	Task Runtime
+	// Tracer follows single records; nil where none is traced.
+	Tracer *Tracer
+
+	step  int          // the operator's place in its chain
+	store *keyed.Store // made by State
+	owner *Context     // of store: a copy of the Context gets a store of its own
+}
+
+// State is where the operator opens its keyed containers. They are restored, kept within the memory budget and added to each snapshot.
+//
+// The chain adds them after the operator's Snapshot. An operator that may be given another Context than the chain's, as one that is wrapped
+// may, calls the Store's Snapshot itself.
+func (c *Context) State() *keyed.Store {
+	if c.owner != c {
+		c.owner, c.store = c, keyed.NewStore(keyed.Config{
+			Operator: c.UID, Name: c.Name, Groups: c.Groups, MaxGroups: c.MaxParallelism,
+			Restore: c.Restore, Watermark: c.RestoredWatermark, Cold: c.Cold, Fail: c.Fail,
+		})
+	}
+	return c.store
+}
+
+// Rows opens a table of State with one value for each key. keyed.OpenTable is the same with types.
+func (c *Context) Rows(name string, keys *state.KeyLayout, value state.ValueLayout) (*state.RawTable, error) {
+	return c.State().Rows(name, keys, value)
+}
+
+// NewKeyTimers makes empty timers by key, which are kept within the memory budget and are in no snapshot. name is for the readings of state.
+func NewKeyTimers[K comparable](ctx *Context, name string, key codec.Key[K]) *timeservice.Timers[K, struct{}] {
+	return keyed.NewTimers(ctx.State(), name, key)
+}
+
+// subtaskState is what the runner does to the state of all its operators.
+type subtaskState struct{ cold *state.Cold }
+
+func subtaskStateOf(c *Context) subtaskState { return subtaskState{c.Cold} }
+
+// trim brings the state back within its budget. No operator may be in a call.
+func (s subtaskState) trim() {
+	if s.cold != nil {
+		s.cold.MakeRoom()
+	}
+}
+
+// nativeHost is a Host that tells checkpoints from savepoints.
+type nativeHost interface {
+	// Native reports whether the snapshot for b may be in the backend's own format.
+	Native(b flow.Barrier) bool
+}
+
+// newSnapshot begins the snapshot for a barrier: an incremental or a native one, if that is allowed and the backend can.
+func (s subtaskState) newSnapshot(host Host, b flow.Barrier, watermark flow.Time) *state.Snapshot {
+	snap := &state.Snapshot{Watermark: watermark}
+	switch h, ok := host.(nativeHost); {
+	case s.cold == nil:
+	case b.Since != 0:
+		s.cold.Share(snap, b.Checkpoint, b.Since)
+	case ok && h.Native(b):
+		s.cold.Native(snap)
+	}
+	return snap
+}
