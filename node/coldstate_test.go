@@ -110,7 +110,7 @@ func TestNativeCheckpoints(t *testing.T) {
 		}
 		return all
 	}
-	n.await("a checkpoint has runs", func() bool { return strings.Contains(magics("*/chk-*"), "WEIRSNP2") })
+	n.await("a checkpoint has runs", func() bool { return strings.Contains(magics("*/chk-*"), "WEIRSNP3") })
 	fail.Store(true)
 	n.await("the job is restored", func() bool {
 		c, err := n.Checkpoints(n.ctx, id)

@@ -81,6 +81,13 @@ func NewKeyTimers[K comparable](ctx *Context, name string, key codec.Key[K]) *ti
 	return keyed.NewTimers(ctx.State(), name, key)
 }
 
+// DerivedTimers is the state of timers that follow from other state of the operator.
+//
+// Deprecated: use keyed.DerivedTimers.
+func DerivedTimers[K comparable](ctx *Context, name string, ts *timeservice.Timers[K, struct{}], key codec.Key[K]) state.TimerState[K, struct{}] {
+	return keyed.DerivedTimers(ctx.State(), name, ts, key)
+}
+
 // subtaskState is what the runner does to the state of all its operators.
 type subtaskState struct{ cold *state.Cold }
 

@@ -70,7 +70,7 @@ type Cold struct {
 	FileCost int64
 	written  map[flow.CheckpointID][]SharedFile // what checkpoints consist of that others may build on
 
-	upload     DiskUpload // of checkpoint uploading, until its rows are installed; else nil
+	upload     StepwiseUpload // of checkpoint uploading, until its rows are installed; else nil
 	uploading  flow.CheckpointID
 	installing bool // that checkpoint is written
 	shared     int  // how many incremental checkpoints were begun

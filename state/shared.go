@@ -25,7 +25,7 @@ type SharingDisk interface {
 }
 
 // DiskUpload is the disk's part of one checkpoint. The subtask calls Freeze. Then the upload's goroutine calls Add, Write and Release.
-// After that the subtask calls Written, and Install until it is done. It ends with Abandon, at any time.
+// The subtask ends with Install after that, or with Abandon at any time.
 type DiskUpload interface {
 	// Freeze makes a table, as it is now, a part of the checkpoint.
 	Freeze(table int) error
@@ -35,12 +35,40 @@ type DiskUpload interface {
 	Write(to RunTarget) (directories [][]byte, older []SharedFile, err error)
 	// Release gives up the frozen tables.
 	Release()
-	// Written says which file was written.
-	Written(file SharedFile)
-	// Install has the disk take over the next rows that Add was given, as far as they are current. It works for a few milliseconds at most.
-	Install(current CurrentKeys) (done bool, err error)
+	// Install says which file was written. The disk takes over what Add was given, as far as it is current.
+	Install(file SharedFile, current CurrentKeys) error
 	// Abandon says that nothing more will be installed. The checkpoint can still be written.
 	Abandon()
+}
+
+// StepwiseUpload is a DiskUpload that installs between batches. In place of Install the subtask calls Written, then InstallSome until it is done, then Abandon.
+type StepwiseUpload interface {
+	DiskUpload
+	// Written says which file was written.
+	Written(file SharedFile)
+	// InstallSome has the disk take over the next rows that Add was given, as far as they are current. It works for a few milliseconds at most.
+	InstallSome(current CurrentKeys) (done bool, err error)
+}
+
+// oneStep installs all of a plain DiskUpload at once.
+type oneStep struct {
+	DiskUpload
+	file SharedFile
+}
+
+// Written implements StepwiseUpload.
+func (u *oneStep) Written(file SharedFile) { u.file = file }
+
+// InstallSome implements StepwiseUpload.
+func (u *oneStep) InstallSome(current CurrentKeys) (bool, error) {
+	return true, u.Install(u.file, current)
+}
+
+func stepwise(u DiskUpload) StepwiseUpload {
+	if s, ok := u.(StepwiseUpload); ok {
+		return s
+	}
+	return &oneStep{DiskUpload: u}
 }
 
 // CurrentKeys says of the keys of a table from first to last, without the number of the table, whether some are current and whether all are.
@@ -63,6 +91,8 @@ type StoredRuns struct {
 	Directory []byte
 	// Files are the file with the directory, and then the older ones that it names.
 	Files []RunFile
+	// Format1 says that the directory and all its runs are in format 1, which is not written any more.
+	Format1 bool
 }
 
 // RunFile is a file of a checkpoint that has runs.
@@ -98,7 +128,7 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 		return false
 	}
 	c.endUpload()
-	c.upload, c.uploading = disk.NewUpload(), id
+	c.upload, c.uploading = stepwise(disk.NewUpload()), id
 	c.shared++
 	s.upload, s.older, s.smallFile = c.upload, c.written[since], c.FileCost
 	for other := range c.written {
@@ -157,7 +187,7 @@ func (c *Cold) Wrote(id flow.CheckpointID, files []SharedFile) {
 
 // install has the disk take over some rows of the checkpoint that was written. MakeRoom goes on with it, so the pause does not grow with the state.
 func (c *Cold) install() {
-	done, err := c.upload.Install(func(table int, first, last []byte) (some, all bool) {
+	done, err := c.upload.InstallSome(func(table int, first, last []byte) (some, all bool) {
 		i, _ := slices.BinarySearchFunc(c.tables, table, func(t *coldRows, number int) int { return t.number - number })
 		return c.tables[i].installing(first, last)
 	})

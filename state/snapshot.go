@@ -152,7 +152,8 @@ func (s *Snapshot) WriteFile(out io.Writer) (size int64, sum uint32, err error) 
 // footer has the index's offset, length and CRC, and the magic again.
 const (
 	snapshotMagic  = "WEIRSNP1"
-	runsMagic      = "WEIRSNP2" // of a file with sections of kind Runs: a release that would pass them over refuses it
+	runs1Magic     = "WEIRSNP2" // of a file with runs in format 1, which is only read
+	runsMagic      = "WEIRSNP3" // of a file with runs: a release that would misread them refuses it
 	footerLen      = 8 + 8 + 4 + 8
 	maxSectionName = 1 << 12 // bytes of UID, name or format; longer ones mean a damaged index
 )

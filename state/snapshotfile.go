@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/fields"
@@ -37,8 +38,9 @@ func OpenSnapshot(name string, r io.ReaderAt, size int64) (*SnapshotFile, error)
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	off, n := binary.LittleEndian.Uint64(foot), binary.LittleEndian.Uint64(foot[8:])
-	if magic := string(foot[20:]); magic != snapshotMagic && magic != runsMagic {
-		return nil, f.damaged("no footer")
+	magic := string(foot[20:])
+	if err := f.checkMagic(magic); err != nil {
+		return nil, err
 	}
 	if off > uint64(size) || n > uint64(size) || off+n+footerLen != uint64(size) {
 		return nil, f.damaged("index at %d+%d of %d bytes", off, n, size)
@@ -56,10 +58,31 @@ func OpenSnapshot(name string, r io.ReaderAt, size int64) (*SnapshotFile, error)
 	if err := f.readTables(); err != nil {
 		return nil, err
 	}
-	if f.HasRuns() != (string(foot[20:]) == runsMagic) {
+	if magic != f.magic() {
 		return nil, f.damaged("its footer does not fit its sections")
 	}
 	return f, nil
+}
+
+func (f *SnapshotFile) checkMagic(magic string) error {
+	switch {
+	case magic == snapshotMagic || magic == runs1Magic || magic == runsMagic:
+		return nil
+	case magic > runsMagic && strings.HasPrefix(magic, "WEIRSNP"):
+		return f.damaged("its format is %q and this release reads up to %q: restore it with the release that wrote it, or upgrade", magic, runsMagic)
+	}
+	return f.damaged("no footer")
+}
+
+// magic is the one that fits the sections of f.
+func (f *SnapshotFile) magic() string {
+	switch {
+	case !f.HasRuns():
+		return snapshotMagic
+	case f.tables[0].format1:
+		return runs1Magic
+	}
+	return runsMagic
 }
 
 func (f *SnapshotFile) parse(b []byte, end int64) error {
@@ -101,7 +124,7 @@ func (f *SnapshotFile) Sections() []Section {
 // Check compares the checksums of all sections but the runs, whose pages have their own.
 func (f *SnapshotFile) Check() error {
 	for _, e := range f.index {
-		if e.Section == runsSection {
+		if e.Kind == Runs && e.Name == runsSection.Name {
 			continue
 		}
 		if _, err := f.body(e); err != nil {

@@ -47,13 +47,14 @@ type TableSpec struct {
 type StoredTable struct {
 	TableSpec
 	directory []byte
+	format1   bool // see StoredRuns
 	file      *SnapshotFile
 }
 
 // The sections of kind Runs: the runs themselves, and the list of the tables with their directories.
 var (
-	runsSection   = Section{Name: "runs", Kind: Runs, Format: "runs1"}
-	tablesSection = Section{Name: "tables", Kind: Runs, Format: "tables1"}
+	runsSection   = Section{Name: "runs", Kind: Runs, Format: "runs2"}
+	tablesSection = Section{Name: "tables", Kind: Runs, Format: "tables2"}
 )
 
 // CopiesFormat is that of Task sections with copies of records, which a restore needs only if it adopts runs.
@@ -100,10 +101,10 @@ func (s *Snapshot) writeTables(w *SnapshotWriter) error {
 }
 
 func (f *SnapshotFile) readTables() error {
-	return f.Each("", tablesSection.Name, func(s Section) bool { return s.Kind == Runs }, func(_ Section, body []byte) error {
+	return f.Each("", tablesSection.Name, func(s Section) bool { return s.Kind == Runs }, func(s Section, body []byte) error {
 		in := fields.NewReader(body)
 		for in.More() {
-			t := &StoredTable{file: f}
+			t := &StoredTable{file: f, format1: s.Format == "tables1"}
 			t.Form, t.MaxGroups = TableForm(in.Int(int64(timersForm))), int(in.Int(flow.MaxKeyGroups))
 			t.Groups.To = int(in.Int(int64(t.MaxGroups)))
 			t.Groups.From = int(in.Int(int64(t.Groups.To - 1)))
@@ -210,7 +211,7 @@ func (a *account) adopt(t *StoredTable, from, to []byte) error {
 	for i, f := range files {
 		files[i].Shared = a.cold.sharedAs(path.Base(f.Name), f.Size)
 	}
-	if err := a.cold.disk.(SharingDisk).Adopt(a.number, StoredRuns{t.directory, files}, from, to); err != nil {
+	if err := a.cold.disk.(SharingDisk).Adopt(a.number, StoredRuns{t.directory, files, t.format1}, from, to); err != nil {
 		return fmt.Errorf("state %q of operator %q: %w", t.Sections[0].Name, t.Sections[0].Operator, &DiskError{err})
 	}
 	a.cold.adopted++

@@ -78,7 +78,7 @@ func (t *TableSpec) sectionOf(operator, name string) int {
 }
 
 func (t *StoredTable) open() (RunScanner, error) {
-	return openRuns(StoredRuns{t.directory, t.file.runFiles})
+	return openRuns(StoredRuns{t.directory, t.file.runFiles, t.format1})
 }
 
 // sectionCutter collects the entries of one state of a stored table in sections.

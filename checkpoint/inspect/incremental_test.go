@@ -19,7 +19,7 @@ import (
 )
 
 // testdata/incremental was written with this flag by the release that brought incremental checkpoints, and testdata/runs by the one that brought runs into
-// them. They are never written anew.
+// them. testdata/runs2 has runs in format 2. They are never written anew.
 var writeIncremental = flag.String("write-incremental", "", "write what testdata/incremental has to this folder")
 
 const incrementalGroups = 8
@@ -168,7 +168,7 @@ func TestIncremental(t *testing.T) {
 	}
 	fresh := t.TempDir()
 	writeIncrementally(t, fresh)
-	for _, dir := range []string{filepath.Join("testdata", "incremental"), filepath.Join("testdata", "runs"), fresh} {
+	for _, dir := range []string{filepath.Join("testdata", "incremental"), filepath.Join("testdata", "runs"), filepath.Join("testdata", "runs2"), fresh} {
 		rows, last := incrementalLines()
 		c, err := Open(dir)
 		if err != nil {
@@ -218,6 +218,47 @@ func restoreIncremental(t *testing.T, c *Checkpoint, keys int) {
 	})
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+// A job that goes on from runs in format 1 must not name them in a directory of format 2: their filters would hide keys.
+func TestCheckpointBehindFormat1(t *testing.T) {
+	c, err := Open(filepath.Join("testdata", "runs"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	cold, was := disk.InMemory(state.NewBudget(0)), c.Vertices[0].Subtasks[0]
+	cold.FileCost = -1 << 20
+	files, err := checkpoint.LineageOfAll(c.store, "", c.ID, was.File)
+	if err != nil || len(files) != 3 {
+		t.Fatal(files, err)
+	}
+	cold.Wrote(c.ID, files)
+	var next bytes.Buffer
+	s := &state.Snapshot{}
+	err = c.Files(&c.Vertices[0], func(_ int, f *state.SnapshotFile) error {
+		k := newKeeper(t, cold, &state.Restore{Files: []*state.SnapshotFile{f}})
+		cold.Share(s, c.ID+1, c.ID)
+		k.b.Snapshot(s, "process")
+		_, _, err := s.WriteFile(&next)
+		return err
+	})
+	if err != nil || len(s.Older()) > 0 {
+		t.Fatalf("the next checkpoint builds on %v: %v", s.Older(), err)
+	}
+	f, err := state.OpenSnapshot("next", bytes.NewReader(next.Bytes()), int64(next.Len()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	k := newKeeper(t, disk.InMemory(state.NewBudget(0)), &state.Restore{Files: []*state.SnapshotFile{f}})
+	for key := int32(-5); key < 20; key++ {
+		if v := k.last.Get(k.at(key)); (v == "") != (key%5 == 0) {
+			t.Errorf("key %d has %q", key, v)
+		}
+	}
+	newer := bytes.ReplaceAll(next.Bytes(), []byte("WEIRSNP3"), []byte("WEIRSNP4"))
+	if _, err := state.OpenSnapshot("newer", bytes.NewReader(newer), int64(len(newer))); err == nil || !strings.Contains(err.Error(), "upgrade") {
+		t.Errorf("a file of a newer release: %v", err)
 	}
 }
 

@@ -30,8 +30,12 @@ func (a *area) Adopt(table int, stored state.StoredRuns, from, to []byte) error 
 			byFile[e.file] = append(byFile[e.file], wanted{e, k == len(s.runs)-1, &spans[i].runs[k]})
 		}
 	}
+	take := a.take
+	if stored.Format1 {
+		take = a.takeFormat1
+	}
 	for i, runs := range byFile {
-		if a.failed = a.take(t, stored.Files[i], runs); a.failed != nil {
+		if a.failed = take(t, stored.Files[i], runs); a.failed != nil {
 			return a.failed
 		}
 	}

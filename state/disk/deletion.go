@@ -28,23 +28,48 @@ var deletions struct {
 	// turn is held during a close and the pause behind it.
 	turn    sync.Mutex
 	waiting atomic.Int32
+	open    sync.Map // the keys are *deletedFile
+}
+
+type deletedFile struct {
+	file io.Closer
+	once sync.Once
+}
+
+// close returns when the file is closed, also if another goroutine closes it.
+func (d *deletedFile) close() {
+	d.once.Do(func() { _ = d.file.Close() }) // nothing in it counts
+	deletions.open.Delete(d)
 }
 
 // closeDeleted closes a file of size bytes that has no name any more, and does not wait for that.
 func closeDeleted(f io.Closer, size int64) {
+	d := &deletedFile{file: f}
+	deletions.open.Store(d, nil)
 	// It ends with its close.
 	go func() {
 		defer deletions.waiting.Add(-1)
 		if deletions.waiting.Add(1) > maxWaiting || size < largeFile {
-			_ = f.Close() // nothing in it counts
+			d.close()
 			return
 		}
 		deletions.turn.Lock()
 		clock := timeservice.Wall{}
 		start := clock.Nanos()
-		_ = f.Close()
+		d.close()
 		clock.AfterFunc(min(pauseFactor*time.Duration(clock.Nanos()-start), maxPause), deletions.turn.Unlock)
 	}()
+}
+
+// retryWrite calls write, and once more if that fails. In between it frees the room of all deleted files, as the disk may be full of them.
+func retryWrite(write func() error) error {
+	if write() == nil {
+		return nil
+	}
+	for d := range deletions.open.Range {
+		d.(*deletedFile).close()
+	}
+	return write()
 }
 
 // RemoveAll is os.RemoveAll for the stores that a killed process has left. The room that large files take is freed in the background.

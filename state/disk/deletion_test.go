@@ -3,6 +3,7 @@ package disk
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -46,4 +47,17 @@ func TestDeletedFilesAreClosed(t *testing.T) {
 	await(files - maxWaiting) // these do not wait for their turn
 	deletions.turn.Unlock()
 	await(maxWaiting)
+}
+
+func TestFullDiskEndsTheWait(t *testing.T) {
+	closed := make(closeSignal, 1)
+	deletions.turn.Lock()
+	defer deletions.turn.Unlock()
+	closeDeleted(closed, largeFile)
+	must(t, retryWrite(func() error {
+		if len(closed) == 0 {
+			return syscall.ENOSPC
+		}
+		return nil
+	}))
 }

@@ -17,8 +17,6 @@ const (
 	segmentShare = 16
 	// maxSegments bounds the open files of an area, as each checkpoint adds one.
 	maxSegments = 128
-	// writeAttempts is how often a write is tried.
-	writeAttempts = 2
 )
 
 // segment is a file of runs. It is only appended to.
@@ -102,20 +100,20 @@ func (a *area) count(t *tree, r *run) {
 }
 
 // place writes the bytes of a run of t to a file.
-func (a *area) place(t *tree, r *run, data []byte) (err error) {
-	for range writeAttempts {
-		if r.segment, err = a.writable(); err != nil {
-			continue
+func (a *area) place(t *tree, r *run, data []byte) error {
+	err := retryWrite(func() (err error) {
+		if r.segment, err = a.writable(); err == nil {
+			_, err = r.segment.file.WriteAt(data, r.segment.size)
 		}
-		s, n := r.segment, int64(len(data))
-		if _, err = s.file.WriteAt(data, s.size); err != nil {
-			continue
-		}
-		r.offset, s.size, a.size, a.written = s.size, s.size+n, a.size+n, a.written+len(data)
-		a.count(t, r)
-		return nil
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("write in %s: %w", a.store.dir, err)
 	}
-	return fmt.Errorf("write in %s: %w", a.store.dir, err)
+	s, n := r.segment, int64(len(data))
+	r.offset, s.size, a.size, a.written = s.size, s.size+n, a.size+n, a.written+len(data)
+	a.count(t, r)
+	return nil
 }
 
 // writable is the file that the next run goes to.

@@ -55,7 +55,11 @@ func parseDirectory(s state.StoredRuns) (spans []storedSpan, err error) {
 		for range in.Count() {
 			e := extent{file: int(in.Int(int64(len(s.Files) - 1)))}
 			size := s.Files[e.file].Size
-			e.pages, e.index = byteRange{in.Int(size), in.Int(math.MaxUint32)}, byteRange{in.Int(size), in.Int(math.MaxUint32)}
+			e.pages = byteRange{in.Int(size), in.Int(math.MaxUint32)}
+			if e.index.offset = e.pages.end(); !s.Format1 {
+				e.index.offset = in.Int(size)
+			}
+			e.index.size = in.Int(math.MaxUint32)
 			in.Require(max(e.pages.end(), e.index.end()) <= size)
 			span.runs = append(span.runs, e)
 		}
@@ -102,8 +106,8 @@ func parseIndex(s *segment, e extent, index []byte, withFilter bool) (*run, erro
 		r.pages[i+1] = end
 	}
 	r.first, r.last, r.separators = bytes.Clone(in.Bytes()), bytes.Clone(in.Bytes()), bytes.Clone(in.Bytes())
-	stored := in.Bytes()
-	if in.Require(len(stored)%filterBlockBytes == 0); withFilter {
+	if stored := in.Bytes(); withFilter {
+		in.Require(len(stored)%filterBlockBytes == 0)
 		r.filter = parseFilter(stored)
 	}
 	if !in.Done() || len(r.pages) < 2 || r.pages[1].separator != 0 || bytes.Compare(r.first, r.last) > 0 ||
@@ -150,6 +154,7 @@ var _ io.ReaderAt = (*piece)(nil)
 // storedTable reads a table in a checkpoint without a disk. It has one partition in memory at a time.
 type storedTable struct {
 	files   []state.RunFile
+	format1 bool
 	spans   []storedSpan
 	loaded  int // the span that runs are of, or -1
 	runs    []*run
@@ -160,7 +165,7 @@ type storedTable struct {
 
 func openStored(s state.StoredRuns) (state.RunScanner, error) {
 	spans, err := parseDirectory(s)
-	return (&storedTable{files: s.Files, spans: spans, loaded: -1, indexes: make([]piece, len(s.Files))}).scan, err
+	return (&storedTable{files: s.Files, format1: s.Format1, spans: spans, loaded: -1, indexes: make([]piece, len(s.Files))}).scan, err
 }
 
 func (t *storedTable) scan(from, to []byte, visit func(key, value []byte) error) error {
@@ -200,6 +205,12 @@ const indexesAhead = 128 << 10
 // read is the run at e, with its pages in a piece.
 func (t *storedTable) read(e extent, pages *piece) (*run, error) {
 	f, indexes := t.files[e.file], &t.indexes[e.file]
+	if t.format1 {
+		if err := pages.fetch(inStore(f), e.format1Range()); err != nil {
+			return nil, err
+		}
+		return parseFormat1(f.Name, e, pages)
+	}
 	if !indexes.has(e.index) {
 		if err := indexes.fetch(inStore(f), byteRange{e.index.offset, min(max(e.index.size, indexesAhead), f.Size-e.index.offset)}); err != nil {
 			return nil, err

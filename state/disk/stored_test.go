@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"testing"
 
+	"github.com/weirstream/weir/internal/fields"
 	"github.com/weirstream/weir/state"
 )
 
@@ -19,10 +20,11 @@ func FuzzStoredRuns(f *testing.F) {
 	}
 	r, pages := w.finish()
 	index := r.appendIndex(nil)
-	f.Add(appendSpan(nil, storedSpan{runs: []extent{{pages: byteRange{0, int64(len(pages))}, index: byteRange{int64(len(pages)), int64(len(index))}}}}), index[:len(index)-crc32.Size], []byte("key 2"))
-	f.Fuzz(func(t *testing.T, directory, index, from []byte) {
+	f.Add(appendSpan(nil, storedSpan{runs: []extent{{pages: byteRange{0, int64(len(pages))}, index: byteRange{int64(len(pages)), int64(len(index))}}}}), index[:len(index)-crc32.Size], []byte("key 2"), false)
+	f.Add(fields.AppendInts(nil, 0, 1, 0, 0, len(pages), len(index)), index[:len(index)-crc32.Size], []byte("key 2"), true)
+	f.Fuzz(func(t *testing.T, directory, index, from []byte, format1 bool) {
 		file := binary.LittleEndian.AppendUint32(append(bytes.Clone(pages), index...), crc32.Checksum(index, castagnoli))
-		scan, err := openStored(state.StoredRuns{Directory: directory, Files: []state.RunFile{{Size: int64(len(file)), Reader: bytes.NewReader(file)}}})
+		scan, err := openStored(state.StoredRuns{Directory: directory, Format1: format1, Files: []state.RunFile{{Size: int64(len(file)), Reader: bytes.NewReader(file)}}})
 		if err == nil {
 			err = scan(from, nil, func(_, _ []byte) error { return nil })
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// upload is some tables of an area as they were at a barrier. It implements state.DiskUpload.
+// upload is some tables of an area as they were at a barrier. It implements state.StepwiseUpload.
 //
 // Write buffers and the changed rows in memory become runs on the upload's goroutine, in a file of their own. The area takes the runs of the rows over when the
 // checkpoint is written. So a change is sorted once and uploaded once.
@@ -152,23 +152,25 @@ func (s *Store) beginsPartition(r *run, runs []*run) bool {
 }
 
 // place writes the bytes of a new run to the upload's file.
-func (u *upload) place(r *run, data []byte) (err error) {
-	for range writeAttempts {
+func (u *upload) place(r *run, data []byte) error {
+	err := retryWrite(func() (err error) {
 		if u.file == nil {
 			if u.file, err = u.area.store.newSegment(); err != nil {
-				continue
+				return err
 			}
 			u.file.sealed = true
 			u.reading.pin(u.file)
 			u.awaiting.pin(u.file)
 		}
-		if _, err = u.file.file.WriteAt(data, u.file.size); err == nil {
-			r.segment, r.offset = u.file, u.file.size
-			u.file.size += int64(len(data))
-			return nil
-		}
+		_, err = u.file.file.WriteAt(data, u.file.size)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("state on disk: write in %s: %w", u.area.store.dir, err)
 	}
-	return fmt.Errorf("state on disk: write in %s: %w", u.area.store.dir, err)
+	r.segment, r.offset = u.file, u.file.size
+	u.file.size += int64(len(data))
+	return nil
 }
 
 // Release implements state.DiskUpload.
@@ -180,7 +182,20 @@ func (u *upload) Abandon() {
 	_ = u.awaiting.Close() // it cannot fail
 }
 
-// Written implements state.DiskUpload.
+// Install implements state.DiskUpload.
+func (u *upload) Install(file state.SharedFile, current state.CurrentKeys) error {
+	defer u.Abandon()
+	u.Written(file)
+	for {
+		if done, err := u.InstallSome(current); done || err != nil {
+			return err
+		}
+	}
+}
+
+var _ state.StepwiseUpload = (*upload)(nil)
+
+// Written implements state.StepwiseUpload.
 func (u *upload) Written(file state.SharedFile) {
 	*u.stored, u.area.incoming = storedFile{file, file.Size}, u.file
 	for _, r := range u.uploaded {
@@ -189,8 +204,8 @@ func (u *upload) Written(file state.SharedFile) {
 	u.uploaded, u.tables, u.byNumber = nil, nil, nil
 }
 
-// Install implements state.DiskUpload. A run counts as a page, and a step is a partition.
-func (u *upload) Install(current state.CurrentKeys) (done bool, err error) {
+// InstallSome implements state.StepwiseUpload. A run counts as a page, and a step is a partition.
+func (u *upload) InstallSome(current state.CurrentKeys) (done bool, err error) {
 	a := u.area
 	z, written := a.store.sizes, a.written
 	for runs := 0; len(u.fresh) > 0 && runs*z.page+a.written-written < z.partition; runs++ {
