@@ -109,6 +109,9 @@ func (s *RawTable) probe(hashes []uint64, l *probedRows) {
 
 // touchRows makes the likely rows of hashes dirty. The few that are of other keys are written without need.
 func (s *RawTable) touchRows(hashes []uint64, rows *[probeKeys]uint32) {
+	if c := s.cold; !c.mirrored && !c.spilled && c.shared == 0 { // no row was ever saved, so all are dirty still
+		return
+	}
 	for i, h := range hashes[:min(len(hashes), probeKeys)] {
 		if rows[i] != none {
 			s.pick(h).dirty.set(rows[i])

@@ -202,9 +202,13 @@ const (
 	bytesPerLookup = 64
 )
 
+func (a *account) isHuge(size int) bool {
+	return int64(size) >= max(minHuge, a.cold.budget.limit.Load()/hugeShare)
+}
+
 // stay is up to which look-up a value of size bytes stays in memory that was read just now; 0 unless it is huge.
 func (a *account) stay(size int) int64 {
-	if int64(size) < max(minHuge, a.cold.budget.limit.Load()/hugeShare) {
+	if !a.isHuge(size) {
 		return 0
 	}
 	return a.reading.Lookups + int64(size/bytesPerLookup)

@@ -121,7 +121,7 @@ func next(at unsafe.Pointer) uint32 { return *(*uint32)(at) }
 // append makes room for an element of the key at hand.
 func (l *lists) append(s *Scope) unsafe.Pointer {
 	if l.long != nil {
-		l.shedIfShort(s)
+		l.shedIfDue(s)
 	}
 	var now flow.Time
 	if l.stamps != nil {

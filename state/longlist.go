@@ -170,13 +170,32 @@ func (l *lists) trimFronts(now flow.Time, budget int) {
 	}
 }
 
-// shedIfShort is called before each append, because one call of a function may append more than there is memory for. A list that has a front
+// shedIfDue is called before each append, because one call of a function may append more than there is memory for. A list that has a front
 // goes on to it, and leaves the memory to other keys.
-func (l *lists) shedIfShort(s *Scope) {
+func (l *lists) shedIfDue(s *Scope) {
 	c, head := l.b.cold, l.head(s)
-	if c.news++; head != nil && l.long.loops == 0 && c.measureIfDue() && (c.short() || l.front(s).n > 0) {
+	if c.news++; head == nil || l.long.loops > 0 {
+		return
+	}
+	if l.hasHugeTail(s.shard, head) || c.measureIfDue() && (c.short() || l.front(s).n > 0) {
 		l.shed(s.shard, s.row)
 	}
+}
+
+// hasHugeTail estimates, at some lengths only, whether memory has too much of one list. A snapshot or an eviction encodes all of that at once.
+func (l *lists) hasHugeTail(shard int, head *listHead) bool {
+	const every = 16
+	if head.n%every != 0 {
+		return false
+	}
+	size := int(l.value.Size())
+	if !l.value.PointerFree() {
+		var err error
+		l.long.buf, err = l.codec.append(l.long.buf[:0], unsafe.Add(l.elems[shard].At(head.last), l.val))
+		mustDisk(err)
+		size += len(l.long.buf)
+	}
+	return l.b.cold.isHuge(int(head.n) * size)
 }
 
 // shedShard sheds the lists of a shard that is about to be written to the disk.

@@ -90,6 +90,24 @@ func TestLongList(t *testing.T) {
 	}
 }
 
+// A snapshot and an eviction encode what memory has of a list in one piece. So that part must be small at every moment, with one append for each record too.
+func TestLongListHasAShortTail(t *testing.T) {
+	const budget = 16 << 20
+	for perRecord := 1; perRecord <= 3; perRecord++ {
+		f := function(t, budget, timeservice.NewManual(0), nil)
+		list := state.NewList[[16]int64](f, "list")
+		for i := range 2 * budget / 128 / perRecord {
+			f.at("key")
+			for range perRecord {
+				list.Append(f, [16]int64{})
+			}
+			if i%1000 == 0 && f.b.Bytes() > budget/16 {
+				t.Fatalf("%d appends a record: the rows take %d bytes after %d records", perRecord, f.b.Bytes(), i)
+			}
+		}
+	}
+}
+
 // TestHugeMap: a key that is larger than the budget must not go to the disk and back for each record.
 func TestHugeMap(t *testing.T) {
 	f := function(t, 1<<20, timeservice.NewManual(0), nil)
