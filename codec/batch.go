@@ -169,7 +169,7 @@ func (c *batches) decode(data []byte, b flow.Batch) error {
 		return err
 	}
 	if data, err = c.readValues(b, n, data); err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrRecord, err)
 	}
 	if len(data) > 0 {
 		return damaged("%d bytes behind a batch of %d records", len(data), n)

@@ -12,6 +12,9 @@ import (
 // ErrDamaged is in the chain of every error that Read returns for bytes that no Append has written.
 var ErrDamaged = errors.New("damaged input")
 
+// ErrRecord is wrapped, beside ErrDamaged, when the head of a batch is sound and one of its records is not. A codec of the user's can cause it.
+var ErrRecord = errors.New("a record cannot be decoded")
+
 // version begins every fingerprint of a compiled codec. It changes when bytes on disk change their meaning.
 const version = "w1:"
 

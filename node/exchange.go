@@ -7,8 +7,10 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/actors/dataplane"
+	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/operators"
 )
 
 // exchange is the data plane as the actors see it: actors.Exchange. It finds the data address of a node by gossip.
@@ -74,8 +76,14 @@ type consumer struct {
 	broken  func(lane int, err error)
 }
 
-func (c consumer) Deliver(f *flow.Frame)    { c.deliver(f) }
-func (c consumer) Fail(lane int, err error) { c.broken(lane, err) }
+func (c consumer) Deliver(f *flow.Frame) { c.deliver(f) }
+
+func (c consumer) Fail(lane int, err error) {
+	if errors.Is(err, codec.ErrRecord) { // the job's own codec has failed, and will do so at the next attempt
+		err = &operators.Failed{Err: err}
+	}
+	c.broken(lane, err)
+}
 
 // endpoint is io.Closer.
 type endpoint struct{ *dataplane.Endpoint }

@@ -1,6 +1,7 @@
 package dataplane
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 
@@ -33,6 +34,7 @@ type inlet struct {
 	allowed atomic.Int32 // frames granted and not come yet
 	owed    atomic.Int32 // frames recycled and not granted again
 	seq     uint64       // of the newest frame; the reader's
+	failed  atomic.Bool  // a batch could not be decoded, and later frames are dropped
 }
 
 // start opens the channel. The router's lock is held.
@@ -61,7 +63,16 @@ func (i *inlet) take(h header, payload []byte) error {
 	}
 	i.seq++
 	i.end.received.Add(int64(len(payload) + headerBytes))
+	if i.failed.Load() {
+		return nil
+	}
 	f, err := i.frame(h, payload)
+	if errors.Is(err, codec.ErrRecord) {
+		// Other jobs share the connection, so it stays. Only the consumer is told, so that its failure is the job's first cause.
+		i.failed.Store(true)
+		i.end.to.Fail(i.open.Lane, fmt.Errorf("frame %d: %w", h.number, err))
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("%v: frame %d: %w", i.open, h.number, err)
 	}
@@ -125,7 +136,7 @@ func (i *inlet) lost(err error) {
 	case waits:
 		i.in.router.forget(i)
 	case opened:
-		if err != nil {
+		if err != nil && !i.failed.Load() {
 			i.end.to.Fail(i.open.Lane, err)
 		}
 	}
