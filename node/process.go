@@ -440,7 +440,7 @@ func (p *process) openHTTP() error {
 	if err != nil {
 		return err
 	}
-	cfg := web.Config{Cluster: &api{p}, Submit: p.set.Submit, Clock: p.clock, Log: p.log, HeaderTime: p.set.HandshakeTimeout, ElectionWait: electionWait}
+	cfg := web.Config{Cluster: &api{p}, Submit: p.set.Submit, StrictSecrets: p.set.StrictSecrets, Clock: p.clock, Log: p.log, HeaderTime: p.set.HandshakeTimeout, ElectionWait: electionWait}
 	if cfg.Token, err = p.set.HTTPToken(); err != nil {
 		return errors.Join(err, ln.Close())
 	}

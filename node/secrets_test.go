@@ -203,3 +203,26 @@ func TestSecretsOfSQL(t *testing.T) {
 	}
 	n.command(0, "sql", "-e", "DROP VIEW hinted; DROP TABLE db")
 }
+
+// The passwords of the catalog need the token that also starts jobs. With strict secrets they need the header, too.
+func TestSecretsOfCatalog(t *testing.T) {
+	const token = "0123456789abcdef"
+	file := nodetest.Put(t, filepath.Join(t.TempDir(), "token"), token)
+	n := secretsTest{startNode(t, nil, "weir.http.strict-secrets=true", "weir.http.token.file="+file).leads(1)}
+	n.command(0, "sql", "--token-file", file, "-e", `CREATE TABLE db (id INT) WITH ('connector' = 'jdbc', 'url' = 'jdbc:postgresql://127.0.0.1/shop',
+		'table-name' = 't', 'username' = 'ann', 'password' = '`+planted+`')`)
+	bearer, include := []string{"Bearer " + token}, []string{"include"}
+	for _, c := range []struct {
+		who, want string
+		header    http.Header
+	}{
+		{"a SQL client", planted, http.Header{"Authorization": bearer, web.SecretsHeader: include}},
+		{"one without the token", "token", http.Header{web.SecretsHeader: include}},
+		{"a plain Go program", "******", http.Header{"Authorization": bearer}},
+		{"a browser", "******", http.Header{"Authorization": bearer, web.SecretsHeader: include, "Sec-Fetch-Dest": {"empty"}}},
+	} {
+		if got := n.request("GET", "/weir/v1/catalog", "", c.header); !strings.Contains(got, c.want) {
+			t.Errorf("%s gets %s, want %s in it", c.who, got, c.want)
+		}
+	}
+}

@@ -33,6 +33,8 @@ type Config struct {
 	PeersKnown bool
 	// Submit says that programs can be uploaded: Flink's dashboard asks for that.
 	Submit bool
+	// StrictSecrets gives the passwords of the catalog only to requests with SecretsHeader.
+	StrictSecrets bool
 	// TLS, if not nil, is served. With GetCertificate in it the certificate may change while the server runs.
 	TLS *tls.Config
 	// PeerTLS is for requests to other nodes; nil trusts the machine's authorities.

@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"maps"
 	"strings"
 
 	"github.com/weirstream/weir/internal/secret"
@@ -45,24 +46,28 @@ func getCatalog(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	if r.connectsToTables() {
-		return ok(ObjectList{all})
-	}
 	shown := map[string]string{}
 	for key, text := range all {
 		shown[key] = secret.Hide("", text)
 	}
-	return ok(ObjectList{shown})
+	if !r.connectsToTables() || maps.Equal(shown, all) {
+		return ok(ObjectList{shown})
+	}
+	if r.Header.Get(SecretsHeader) == "" {
+		r.server.noise.say("passwords of tables went to what seems a SQL client of an earlier release: upgrade it, and set weir.http.strict-secrets", "from", r.RemoteAddr)
+	}
+	return ok(ObjectList{all})
 }
 
 // SecretsHeader with the value "include" asks GET /weir/v1/catalog for definitions with their passwords. A SQL client needs them,
 // because its queries connect to the tables from its own process.
 const SecretsHeader = "Weir-Secrets"
 
-// connectsToTables reports whether a SQL client asks. Those of releases without SecretsHeader are known by the headers that they send.
+// connectsToTables reports whether a SQL client asks. Those of releases without SecretsHeader are known by the headers that they send,
+// which are those of any plain Go program. A browser is known by Sec-Fetch-Dest, which no script of a page can remove.
 func (r *request) connectsToTables() bool {
-	earlier := strings.HasPrefix(r.UserAgent(), "Go-http-client/") && r.Header.Get("Accept") == ""
-	return r.Method == get && (r.Header.Get(SecretsHeader) == "include" || earlier)
+	earlier := !r.server.cfg.StrictSecrets && strings.HasPrefix(r.UserAgent(), "Go-http-client/") && r.Header.Get("Accept") == ""
+	return r.Method == get && r.Header.Get("Sec-Fetch-Dest") == "" && (r.Header.Get(SecretsHeader) == "include" || earlier)
 }
 
 func postCatalog(r *request) (reply, error) {

@@ -201,6 +201,8 @@ func securityRows() []row {
 			field: names(func(s *Settings) *[]string { return &s.HTTPHosts }), derived: "the machine's name, rest.address, localhost and all addresses"},
 		{name: "weir.http.token.file", doc: "A secret of 16 characters or more, one line: HTTP requests must bring it as bearer token (--token-file of commands), but for health. The same on all nodes.",
 			field: path(func(s *Settings) *string { return &s.HTTPTokenFile }), derived: "none: HTTP asks for no token"},
+		{name: "weir.http.strict-secrets", doc: "The passwords of SQL tables go only to clients that ask for them with the header Weir-Secrets. The first SQL clients of Weir do not, and cannot log in to such tables then. The same on all jobmanagers.",
+			field: boolean(func(s *Settings) *bool { return &s.StrictSecrets })},
 		{name: "web.submit.enable", doc: "Programs may be handed to the cluster by whoever may cancel a job. Without it nodes run only the jobs of their own binary.",
 			field: boolean(func(s *Settings) *bool { return &s.Submit })},
 		{name: "weir.handshake.timeout", doc: "How long the other end of a new connection has to say who it is, or to send the head of an HTTP request; then it is closed.",
