@@ -80,6 +80,9 @@ func TestDiagnose(t *testing.T) {
 			s[1].Busy, s[1].Recent.RecordsIn = 1, 900
 			j.Vertices[2].Subtasks = append(s, s[0])
 		}, atLimit, "subtask 2 of 3 is busy 100% of the time, as it has 3.0 times the records of the mean"},
+		{"in a loop of restarts", func(j *Job) {
+			j.State, j.Restarts, j.Failures = "RESTARTING", 9, []Failure{{Time: noon, Attempt: 9, Cause: "no such file"}, {Time: noon, Attempt: 8}}
+		}, failed, "again and again: no such file It has had 9 restarts"},
 		{"restarting", func(j *Job) { j.State, j.Reason = "RESTARTING", "the disk is full" }, failed, "it is restarting. the disk is full"},
 		{"failed", func(j *Job) { j.State, j.Reason = "FAILED", "too often\nstack" }, failed, "This job has failed: too often"},
 		{"ended", func(j *Job) { j.State, j.Started, j.Ended = "FINISHED", noon-3_700_000, noon }, calm, "ended after 1 h 1 min: it is finished"},

@@ -132,10 +132,14 @@ func (d *Diagnosis) answer() Finding {
 		return Finding{Kind: failed, Text: "This job has failed: " + firstLine(j.Reason), Page: "failures"}
 	case j.State.Terminal():
 		return Finding{Kind: calm, Text: fmt.Sprintf("This job has ended after %s: it is %s.", spanText(int64(j.Ended-j.Started)), stateWords(j.State))}
+	case d.keepsFailing():
+		more := fmt.Sprintf("It has had %s. If the cause cannot pass, cancel the job: restarts end only where restart-strategy.* sets a limit.", plural(int(j.Restarts), "restart"))
+		if j.State == "RUNNING" {
+			more = reads + " " + more
+		}
+		return Finding{Kind: failed, Text: "This job fails again and again: " + j.Failures[0].Cause, More: more, Page: "failures"}
 	case j.State != "RUNNING":
 		return Finding{Kind: failed, Text: fmt.Sprintf("This job does not run: it is %s.", stateWords(j.State)), More: j.Reason}
-	case len(j.Failures) > 1 && d.Now-j.Failures[1].Time < failingTime && j.Failures[0].Attempt != j.Failures[1].Attempt:
-		return Finding{Kind: failed, Text: "This job fails again and again: " + j.Failures[0].Cause, More: reads, Page: "failures"}
 	case d.Holds != nil && (d.blocked() || len(d.Waits) == 0 || d.Waits[0].Holder == nil): // a busy source does not explain a missing result
 		f := *d.Holds
 		if d.blocked() {
@@ -150,6 +154,13 @@ func (d *Diagnosis) answer() Finding {
 		}
 	}
 	return Finding{Kind: calm, Text: "Nothing holds this job back.", More: reads}
+}
+
+// keepsFailing reports whether the job is in a loop of restarts.
+func (d *Diagnosis) keepsFailing() bool {
+	j := d.Job
+	before := slices.IndexFunc(j.Failures, func(f Failure) bool { return f.Attempt != j.Failures[0].Attempt })
+	return (j.State == "RUNNING" || j.State == "RESTARTING") && before > 0 && d.Now-j.Failures[before].Time < failingTime
 }
 
 // blocked reports whether the vertex that holds the job back has inputs, which wait for it.
@@ -271,10 +282,13 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 	var wrong []Finding
 	switch a := d.Answer; a.Kind {
 	case failed:
-		if full.State == "RUNNING" {
+		text := strings.TrimPrefix(a.Text, "This job ")
+		if d.keepsFailing() {
 			g.Holds = &Finding{Kind: failed, Text: "It fails again and again"}
+		} else {
+			text += " " + g.Reason
 		}
-		wrong = append(wrong, about(failed, strings.TrimPrefix(a.Text, "This job ")+" "+g.Reason, "failures", full.Changed))
+		wrong = append(wrong, about(failed, text, "failures", full.Changed))
 	case atLimit:
 		g.Holds = &Finding{Kind: atLimit, Subject: a.Subject, Text: "is at its limit"}
 		wrong = append(wrong, about(atLimit, "is held back by "+a.Subject+strings.TrimPrefix(a.Text, "holds this job back"), "", 0))
