@@ -39,6 +39,7 @@ type sourceMaster struct {
 	readers    []readerProgress // by subtask
 	watermark  flow.Time        // the largest that a reader has reported
 	dealt      int              // readers that were given a split
+	group      string           // in which its readers are aligned; "" for none
 }
 
 // rewind makes all enumerators and assigners anew, from a checkpoint or from the beginning.
@@ -242,6 +243,10 @@ func (j *job) rewindReaders(e scheduler.RegionRestored) {
 }
 
 func (j *job) requestSplits(m requestSplits) {
+	if m.Request == alignRequest {
+		j.align(m)
+		return
+	}
 	s := j.sources[m.UID]
 	if s == nil {
 		return
@@ -265,8 +270,10 @@ func (s *sourceMaster) answer(answers []scheduler.SplitAnswer) {
 	}
 }
 
-func (s *sourceMaster) assign(m assignSplits) {
-	s.job.slotPlan()
-	slot := s.job.slotOf[m.Subtask]
-	s.job.env.send(s.job.slotAt(s.job.slots[slot], slot), m)
+func (s *sourceMaster) assign(m assignSplits) { s.job.env.send(s.job.slotActorOf(m.Subtask), m) }
+
+func (j *job) slotActorOf(id flow.SubtaskID) Ref {
+	j.slotPlan()
+	slot := j.slotOf[id]
+	return j.slotAt(j.slots[slot], slot)
 }

@@ -11,8 +11,9 @@ import "github.com/weirstream/weir/flow"
 
 // readerProgress is what the master knows of one attempt of a reader.
 type readerProgress struct {
-	attempt  flow.Attempt
-	hadSplit bool
+	attempt   flow.Attempt
+	hadSplit  bool
+	alignment *alignmentReport // nil before the first
 }
 
 // reported notes the watermark that came with a request.

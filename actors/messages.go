@@ -217,7 +217,7 @@ type (
 		Subtask   flow.SubtaskID
 		UID       string
 		Attempt   flow.Attempt
-		Request   int64     // 0 asks for nothing, and only reports Watermark
+		Request   int64     // 0 asks for nothing, and only reports Watermark; see also alignRequest
 		Watermark flow.Time // the reader's
 	}
 )

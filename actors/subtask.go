@@ -85,6 +85,7 @@ type subtask struct {
 	asked      bool
 	more       bool  // splits may come though there are some
 	answered   int64 // newest answer taken
+	alignment  readerAlignment
 }
 
 // spawnSubtask starts a subtask as a child of a slot.
@@ -157,6 +158,7 @@ func (s *subtask) control(msg any) (handled bool) {
 		s.started = true
 		s.dial()
 		s.relayWatermark()
+		s.startAlignment()
 		if s.deploy.Last {
 			s.runner.CloseAfterRestore()
 		}

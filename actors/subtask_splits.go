@@ -60,6 +60,11 @@ func (s *subtask) relayWatermark() {
 
 // assign takes the answer to a request, or splits that were dealt out unasked.
 func (s *subtask) assign(m assignSplits) {
+	if m.Request == alignRequest {
+		s.aligned(m.Watermark)
+		return
+	}
+	s.alignment.dealt = true
 	if m.Request != 0 {
 		if m.Request <= s.answered {
 			return

@@ -89,6 +89,12 @@ type ReaderContext struct {
 	// BeforeCheckpoint adds a function that the subtask calls at each checkpoint, between two Polls. If it returns an error, the
 	// checkpoint does not complete. BeforeCheckpoint is nil where there are no checkpoints.
 	BeforeCheckpoint func(flush func() error)
+	// Align registers a reader with the job's other readers of that group. All subtasks of a source must call it, or none, and they
+	// must do so in Source.Reader. It is nil outside of a job.
+	Align func(group string, a Aligned)
+	// Watermark is the watermark of an open split; flow.MinTime before its first one. It is nil outside of a job, and for a SQL table
+	// without watermarks.
+	Watermark func(split string) flow.Time
 }
 
 // Reject is a piece of input that could not be read as a record.

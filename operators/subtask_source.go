@@ -69,6 +69,9 @@ type Source[T any] struct {
 	hears     connectors.Acknowledged // nil for nobody
 	reported  []report                // for hears
 	progress  map[string]func() connectors.Progress
+	marks     map[string]*timeservice.SplitWatermark // of the open splits
+	aligned   connectors.Aligned                     // nil for nobody
+	group     string                                 // of aligned
 	noMore    bool
 	emit      Next[T]
 	watched   Next[T] // watch, made once
@@ -117,6 +120,7 @@ func (s *Source[T]) Ports() ([]InputPort, []OutputPort) {
 func (s *Source[T]) Open(ctx *Context) (err error) {
 	s.ctx, s.progress = ctx, map[string]func() connectors.Progress{}
 	s.watermark = timeservice.NewSplitWatermarks(s.strategy, ctx.RestoredWatermark, ctx.Clock.Now())
+	s.marks = map[string]*timeservice.SplitWatermark{}
 	s.sampler.open()
 	s.watched = s.watch
 	s.out.Next()
@@ -156,6 +160,8 @@ func (s *Source[T]) Open(ctx *Context) (err error) {
 		},
 		Measure:     func(split string, progress func() connectors.Progress) { s.progress[split] = progress },
 		Acknowledge: func(a connectors.Acknowledged) { s.hears = a },
+		Align:       func(group string, a connectors.Aligned) { s.group, s.aligned = group, a },
+		Watermark:   s.watermarkOf,
 
 		BeforeCheckpoint: func(flush func() error) { s.flushes = append(s.flushes, flush) },
 	})
@@ -165,6 +171,16 @@ func (s *Source[T]) Open(ctx *Context) (err error) {
 	return err
 }
 
+func (s *Source[T]) watermarkOf(split string) flow.Time {
+	if m := s.marks[split]; m != nil {
+		return m.Watermark()
+	}
+	return flow.MinTime
+}
+
+// Aligned is what the reader has given to ReaderContext.Align; a is nil if it has not called that.
+func (s *Source[T]) Aligned() (group string, a connectors.Aligned) { return s.group, s.aligned }
+
 func (s *Source[T]) Assign(splits []connectors.Split, noMore bool) error {
 	now := s.ctx.Clock.Now()
 	for _, split := range splits {
@@ -172,7 +188,8 @@ func (s *Source[T]) Assign(splits []connectors.Split, noMore bool) error {
 		if err != nil {
 			return fmt.Errorf("%s: split %s: %w", s.ctx.Name, split.ID, err)
 		}
-		s.splits = append(s.splits, &sourceSplit[T]{id: split.ID, reader: r, marks: s.watermark.Open(split.Watermark, now), next: flow.MinTime})
+		s.marks[split.ID] = s.watermark.Open(split.Watermark, now)
+		s.splits = append(s.splits, &sourceSplit[T]{id: split.ID, reader: r, marks: s.marks[split.ID], next: flow.MinTime})
 	}
 	s.noMore = noMore
 	return nil
@@ -209,12 +226,25 @@ func (s *Source[T]) Poll(max int) (next flow.Time, ended bool) {
 		next = flow.MinTime
 		break
 	}
+	s.keepPausedActive(now)
 	idle := s.watermark.CheckIdle(now)
 	s.advance()
 	if next != flow.MinTime {
 		next = min(next, idle)
 	}
 	return next, false
+}
+
+// keepPausedActive counts a split that waits for slower ones as one that gives records, so that it does not turn idle.
+func (s *Source[T]) keepPausedActive(now flow.Time) {
+	if s.aligned == nil || s.strategy.Idleness <= 0 {
+		return
+	}
+	for _, split := range s.splits {
+		if s.aligned.Paused(split.id) {
+			split.marks.Polled(1, now)
+		}
+	}
 }
 
 func (s *Source[T]) poll(split *sourceSplit[T], max int, now flow.Time) {
@@ -286,6 +316,7 @@ func (s *Source[T]) close(split *sourceSplit[T], now flow.Time) {
 		s.ctx.Fail(fmt.Errorf("%s: split %s: %w", s.ctx.Name, split.id, err))
 	}
 	delete(s.progress, split.id)
+	delete(s.marks, split.id)
 	s.finished = append(s.finished, ended)
 	for i := range s.splits {
 		if s.splits[i] == split {

@@ -130,3 +130,36 @@ func TestSourceFailures(t *testing.T) {
 		t.Errorf("a split that does not open: %v", err)
 	}
 }
+
+// waiting is a source whose splits give nothing. It is its own reader and split reader.
+type waiting struct {
+	connectors.Source[string]
+	connectors.Aligned
+	paused bool
+}
+
+func (w *waiting) Reader(ctx connectors.ReaderContext) (connectors.Reader[string], error) {
+	ctx.Align("group", w)
+	return w, nil
+}
+
+func (w *waiting) Poll(int, func(*string, flow.Time)) (connectors.Status, flow.Time, error) {
+	return connectors.Idle, flow.MaxTime, nil
+}
+
+func (w *waiting) Open(connectors.Split) (connectors.SplitReader[string], error) { return w, nil }
+func (w *waiting) Paused(string) bool                                            { return w.paused }
+func (w *waiting) Position() []byte                                              { return nil }
+func (w *waiting) Close() error                                                  { return nil }
+
+// A split that waits for slower ones does not turn idle, as one does that has nothing.
+func TestPausedSplitIsNotIdle(t *testing.T) {
+	for _, paused := range []bool{false, true} {
+		source := operators.NewSource[string](&waiting{paused: paused}, timeservice.WatermarkStrategy[string]{Idleness: 10}, operators.FailJob)
+		h := ot.Open(t, ot.Setup{New: func() operators.Operator { return source }, Splits: []connectors.Split{{ID: "all"}}})
+		h.Do(ot.Poll(1), ot.Clock(50), ot.Poll(1))
+		if idle := source.Splits()[0].Idle; idle == paused {
+			t.Errorf("paused %v, idle %v", paused, idle)
+		}
+	}
+}

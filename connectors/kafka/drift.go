@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -15,7 +16,7 @@ const (
 )
 
 // alignments are the groups of partitions of this process that are read side by side in event time. Each subtask has a source of its
-// own, so that they must meet here.
+// own, so that they must meet here. The engine tells of the partitions of other processes.
 var alignments = struct {
 	// Mutex guards groups, and what others see of a standing.
 	sync.Mutex
@@ -37,32 +38,71 @@ type alignment struct {
 
 // standing is how far a partition is.
 type standing struct {
-	of    *alignment
-	max   flow.Time // how far it may be ahead
-	time  flow.Time // largest time of its records; flow.MinTime before the first
-	limit flow.Time // beyond which it has to wait; as of the last look
-	empty int64     // since when it gives nothing, by the clock; 0 for not
+	of     *alignment
+	reader *alignedReader
+	split  string
+	time   flow.Time // largest time of its records, or its watermark; flow.MinTime before the first
+	limit  flow.Time // beyond which it has to wait; as of the last look
+	empty  int64     // since when it gives nothing, by the clock; 0 for not
 
 	// What others see.
 	shown flow.Time // time
 	quiet bool      // nobody waits for it
 }
 
-// align adds a partition to a group.
-func align(key alignmentKey, most time.Duration) *standing {
+// alignedReader is the partitions of one subtask: a connectors.Aligned.
+type alignedReader struct {
+	key       alignmentKey
+	max       flow.Time // how far a partition may be ahead
+	others    flow.Time // the slowest partition of other processes
+	splits    map[string]*standing
+	watermark func(split string) flow.Time // nil where the times of records count
+}
+
+func newAlignedReader[T any](c *SourceConfig[T], ctx connectors.ReaderContext) *alignedReader {
+	r := &alignedReader{key: alignmentKey{ctx.Job, "step " + ctx.UID}, max: max(1, flow.Duration(c.MaxDrift)), others: flow.MaxTime, splits: map[string]*standing{}}
+	if c.DriftGroup != "" {
+		r.key.name = "group " + c.DriftGroup
+	}
+	if c.DriftByWatermark {
+		r.watermark = ctx.Watermark
+	}
+	if ctx.Align != nil {
+		ctx.Align(r.key.name, r)
+	}
+	return r
+}
+
+func (r *alignedReader) Slowest() flow.Time {
+	slowest := flow.MaxTime
+	for _, s := range r.splits {
+		if !s.quiet {
+			slowest = min(slowest, s.time)
+		}
+	}
+	return slowest
+}
+
+func (r *alignedReader) Others(slowest flow.Time) { r.others = slowest }
+
+func (r *alignedReader) Paused(split string) bool { return r.splits[split].ahead() }
+
+// add adds a partition to the group.
+func (r *alignedReader) add(split string) *standing {
 	alignments.Lock()
 	defer alignments.Unlock()
-	a := alignments.groups[key]
+	a := alignments.groups[r.key]
 	if a == nil {
-		a = &alignment{key: key, all: map[*standing]bool{}, first: flow.MaxTime}
-		alignments.groups[key] = a
+		a = &alignment{key: r.key, all: map[*standing]bool{}, first: flow.MaxTime}
+		alignments.groups[r.key] = a
 	}
-	s := &standing{of: a, max: max(1, flow.Duration(most)), time: flow.MinTime, limit: flow.MaxTime, shown: flow.MinTime}
-	a.all[s] = true
+	s := &standing{of: a, reader: r, split: split, time: flow.MinTime, limit: flow.MaxTime, shown: flow.MinTime}
+	a.all[s], r.splits[split] = true, s
 	return s
 }
 
 func (s *standing) leave() {
+	delete(s.reader.splits, s.split)
 	alignments.Lock()
 	defer alignments.Unlock()
 	if delete(s.of.all, s); len(s.of.all) == 0 {
@@ -77,14 +117,14 @@ func (s *standing) look() {
 	if s.shown = s.time; s.time != flow.MinTime {
 		s.of.first = min(s.of.first, s.time)
 	}
-	s.limit = flow.MaxTime
+	s.limit = s.reader.others.Add(s.reader.max)
 	for other := range s.of.all {
 		at := other.shown
 		if at == flow.MinTime {
 			at = s.of.first
 		}
 		if other != s && !other.quiet {
-			s.limit = min(s.limit, at.Add(s.max))
+			s.limit = min(s.limit, at.Add(s.reader.max))
 		}
 	}
 }
@@ -126,6 +166,9 @@ func (r *splitReader[T]) begin() (until flow.Time, wait bool) {
 		return 0, false
 	}
 	r.polledFrom = r.state.next
+	if watermark := r.reader.aligned.watermark; watermark != nil {
+		r.standing.time = watermark(r.standing.split)
+	}
 	r.standing.look()
 	wait = r.standing.ahead() && r.state.next < r.state.end
 	r.reader.fetcher.hold(r.lane, wait)
@@ -134,8 +177,7 @@ func (r *splitReader[T]) begin() (until flow.Time, wait bool) {
 
 // end is called behind a Poll that has not failed.
 func (r *splitReader[T]) end() error {
-	if r.standing != nil && !r.standing.ahead() {
-		some := r.state.next > r.polledFrom
+	if some := r.state.next > r.polledFrom; r.standing != nil && (some || !r.standing.ahead()) {
 		r.standing.polled(some, !some && r.reader.fetcher.pending(r.lane, r.state) == 0, r.reader.ctx.Clock.Nanos())
 	}
 	return r.reader.dead.arrived()
@@ -143,7 +185,7 @@ func (r *splitReader[T]) end() error {
 
 // gave notes the time of a record that goes out.
 func (r *splitReader[T]) gave(v *T, t flow.Time) {
-	if r.standing == nil {
+	if r.standing == nil || r.reader.aligned.watermark != nil {
 		return
 	}
 	if r.reader.config.EventTime != nil {

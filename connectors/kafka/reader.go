@@ -22,6 +22,7 @@ type reader[T any] struct {
 	config    *SourceConfig[T]
 	fetcher   *fetcher
 	dead      deadLetters
+	aligned   *alignedReader // nil without MaxDrift
 	decode    func(m *Message, v *T) error
 	decodeAll func(m *Message, emit func(v *T)) error
 	// commits are the goroutines of Completed.
@@ -34,12 +35,8 @@ func (r *reader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) 
 		return nil, fmt.Errorf("kafka: the state of split %s: %w", s.ID, err)
 	}
 	one := &splitReader[T]{reader: r, state: state, lane: r.fetcher.open(state.part, state.next)}
-	if r.config.MaxDrift > 0 {
-		key := alignmentKey{r.ctx.Job, "step " + r.ctx.UID}
-		if r.config.DriftGroup != "" {
-			key.name = "group " + r.config.DriftGroup
-		}
-		one.standing = align(key, r.config.MaxDrift)
+	if r.aligned != nil {
+		one.standing = r.aligned.add(s.ID)
 	}
 	if r.ctx.Measure != nil {
 		r.ctx.Measure(s.ID, one.progress)

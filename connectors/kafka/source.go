@@ -54,12 +54,15 @@ type SourceConfig[T any] struct {
 	DeadLetters string
 	// MaxDrift is how far a partition may be read ahead of the least far one in event time, so that windows need not keep what the others will
 	// still come to; 0 lets each go as fast as it can. A partition that was read to its end, or gives nothing for 10 s, is not waited for.
-	// It holds for the partitions that are read by one process: those of other taskmanagers are not waited for.
+	// It holds over all subtasks and processes. A backlog is read at about ten times MaxDrift a second at most.
 	MaxDrift time.Duration
 	// DriftGroup is a name that several sources of the job have which are to stay together; without it a source is by itself.
 	DriftGroup string
 	// EventTime is the time of a record that counts for MaxDrift; that of its message without it.
 	EventTime func(v *T) flow.Time
+	// DriftByWatermark lets the watermark of a partition count for MaxDrift, as in Flink, and not the times of its records. A partition
+	// may then be ahead by one batch of records more.
+	DriftByWatermark bool
 	// Discovery is the pause between two looks for topics and partitions that were added; DefaultDiscovery for 0.
 	Discovery time.Duration
 	// Uncommitted reads the messages of open and aborted transactions too.
@@ -149,7 +152,9 @@ func (s *source[T]) Reader(ctx connectors.ReaderContext) (connectors.Reader[T], 
 		return nil, err
 	}
 	r := &reader[T]{ctx: ctx, config: &s.SourceConfig, dead: deadLetters{topic: s.DeadLetters}, fetcher: newFetcher(&s.Cluster, s.Uncommitted, ctx)}
-	r.fetcher.drift = s.MaxDrift > 0
+	if s.MaxDrift > 0 {
+		r.fetcher.drift, r.aligned = true, newAlignedReader(&s.SourceConfig, ctx)
+	}
 	s.Cluster.tuning.tell(ctx.Log, ctx.Subtask)
 	var err error
 	switch r.decode = s.Decode; {

@@ -92,6 +92,9 @@ type scanned struct {
 
 // Reader implements connectors.Source.
 func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column.Batch], error) {
+	if s.spec.Watermark == nil {
+		ctx.Watermark = nil
+	}
 	r, err := s.Source.Reader(ctx)
 	if err != nil {
 		return nil, err

@@ -291,7 +291,7 @@ func (k *kafkaTable) source(columns []plan.Column) (connectors.Source[column.Bat
 		r, err := k.reader(columns)
 		return kafka.Source(kafka.SourceConfig[string]{
 			Cluster: k.cluster, Topics: k.topics, Pattern: k.pattern, From: k.from, To: k.to, Discovery: k.discovery, Group: k.group,
-			AutoCreate: k.autoCreate, Reset: k.reset, Uncommitted: k.uncommitted, MaxDrift: k.maxDrift, DriftGroup: k.driftGroup,
+			AutoCreate: k.autoCreate, Reset: k.reset, Uncommitted: k.uncommitted, MaxDrift: k.maxDrift, DriftGroup: k.driftGroup, DriftByWatermark: true,
 			Decode: func(m *kafka.Message, parent *string) error { *parent = m.TraceParent(); return r.add(m, rows) },
 		}), nil, err
 	}}
