@@ -8,8 +8,11 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"fmt"
 	"math/big"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,6 +24,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/connectors/format/avro"
 	"github.com/weirstream/weir/connectors/kafka"
 )
 
@@ -146,5 +150,57 @@ func TestJavaStores(t *testing.T) {
 		delete(properties, "ssl.truststore.location")
 		_, err = tls.Dial("tcp", b.ListenAddrs()[0], cluster().TLS)
 		says(t, err, "x509")
+	}
+}
+
+// A schema registry that wants a client certificate is reached with the same settings. When TLS fails, no message counts as a bad
+// record. The registry behind the TLS server is a fake.
+func TestRegistryTLS(t *testing.T) {
+	fake := func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"id": 1, "schema": %q}`, `{"type": "record", "name": "order", "fields": [{"name": "Item", "type": "string"}]}`)
+	}
+	ca := newAuthority(t)
+	cert, key, _ := ca.issue(t, "registry")
+	_, _, client := ca.issue(t, "client")
+	server := httptest.NewUnstartedServer(http.HandlerFunc(fake))
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key}}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: x509.NewCertPool()}
+	server.TLS.ClientCAs.AddCert(ca.cert)
+	server.StartTLS()
+	defer server.Close()
+	store := filepath.Join(t.TempDir(), "client.pem")
+	if err := os.WriteFile(store, client, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	type order struct{ Item string }
+	with := func(trusted *authority, keystore string) format.Format[order] {
+		c, err := kafka.HTTPClientOf(map[string]string{"ssl.truststore.certificates": string(trusted.pem), "ssl.keystore.location": keystore})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return avro.Registered[order](avro.Registry{URL: []string{server.URL}, Client: c}, "orders-value")
+	}
+	encode, err := with(ca, store).Encoder()
+	if err != nil {
+		t.Fatal(err)
+	}
+	message, err := encode(nil, &order{"tea"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := func(f format.Format[order]) (got order, err error) {
+		decode, err := f.Decoder()
+		if err == nil {
+			_, err = decode(message, &got)
+		}
+		return got, err
+	}
+	if got, err := read(with(ca, store)); err != nil || got.Item != "tea" {
+		t.Errorf("%v, %v", got, err)
+	}
+	if _, err := read(with(ca, "")); !format.IsUnavailable(err) {
+		t.Errorf("without a certificate: %v", err)
+	}
+	if _, err := read(with(newAuthority(t), store)); !format.IsUnavailable(err) || !strings.Contains(err.Error(), "unknown authority") {
+		t.Errorf("with another authority: %v", err)
 	}
 }
