@@ -51,7 +51,8 @@ type job struct {
 	lastFailure slotFailed   // that was the slot's own
 	settleFor   flow.Attempt // RegionFailed.Next that waits for the coordinator
 	manifests   map[flow.CheckpointID]manifestAt
-	restored    flow.CheckpointID // the coordinator starts from it
+	restored    flow.CheckpointID   // the coordinator starts from it
+	savepoint   *checkpoint.Promote // the newest one, unless a region was restored after it
 	tick        flow.Time
 	timers      map[scheduler.Timer]flow.Time
 

@@ -54,6 +54,7 @@ func (j *job) doCheckpoint(fx checkpoint.Effect) {
 		j.writeManifest(j.dated(e.Manifest), e.Savepoint)
 	case checkpoint.WriteSavepoint:
 		var err error
+		j.savepoint = &checkpoint.Promote{Manifest: e.Manifest, Dir: e.Dir}
 		e.Manifest = j.dated(e.Manifest)
 		j.env.async(j.self, j.life, func() {
 			if e.There {
@@ -193,6 +194,9 @@ func (j *job) writeManifest(m *checkpoint.Manifest, savepoint string) {
 			err = checkpoint.CreateManifest(j.env.Store, j.dir, m)
 		} else if refused, err = checkpoint.Adopt(j.env.Store, savepoint, j.dir, m); refused != nil {
 			at = savepoint
+			if m.Kind == flow.Periodic { // of checkpoint.Promote: only a copy makes it the latest checkpoint
+				err = refused
+			}
 		}
 		if err == nil && j.env.Journal != nil {
 			err = j.env.Journal.Complete(j.term, j.id, m, at)
@@ -218,6 +222,9 @@ func (j *job) writeManifest(m *checkpoint.Manifest, savepoint string) {
 
 // completed tells everybody that a checkpoint is complete: the job, its split assigners, and all subtasks.
 func (j *job) completed(e checkpoint.NotifyComplete) {
+	if j.machine.State().Terminal() { // the clean-up of the sinks commits it
+		return
+	}
 	m := j.manifests[e.ID]
 	positions := readSoFar(m.Manifest)
 	done := scheduler.CheckpointCompleted{ID: e.ID, Kind: e.Kind, Stalled: positions == j.positions}

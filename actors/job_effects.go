@@ -39,7 +39,7 @@ func (j *job) do(fx scheduler.Effect) {
 		for _, s := range e.Subtasks {
 			j.attempts[s] = e.Attempt
 		}
-		j.restored = e.Checkpoint
+		j.restored, j.savepoint = e.Checkpoint, nil
 		j.noteRestored(e.Checkpoint)
 		j.rewindReaders(e)
 	case scheduler.RegionRunning:

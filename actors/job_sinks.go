@@ -67,11 +67,21 @@ func (j *job) cleanUpWhenQuiet(done func()) {
 			done()
 		case !j.coord.Quiet():
 			j.cleanUpWhenQuiet(done)
+		case j.mayPromote():
+			j.post(*j.savepoint)
+			j.savepoint = nil
+			j.cleanUpWhenQuiet(done)
 		default:
 			r := j.ownRun()
 			j.env.async(j.self, j.life, func() { j.cleanUpSinks(r) }, done)
 		}
 	})
+}
+
+// mayPromote reports whether the newest savepoint can become the last checkpoint. Otherwise its work has to stay open: a commit would
+// double it for a job that resumes from the checkpoint, and an abort would lose it for one that starts from the savepoint.
+func (j *job) mayPromote() bool {
+	return j.savepoint != nil && j.savepoint.Manifest.Kind == flow.Periodic && slices.Contains(j.ownRun().savepoints, j.savepoint.Dir)
 }
 
 func (j *job) ownRun() endedRun {

@@ -120,6 +120,8 @@ func (c *Coordinator) Handle(now flow.Time, ev Event) []Effect {
 			e.Err = errNoReason
 		}
 		c.onSavepoint(e.ID, e.Err)
+	case Promote:
+		c.onPromote(e)
 	case Abort:
 		c.abort(e.Reason)
 	case Suspend:

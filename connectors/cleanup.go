@@ -34,3 +34,12 @@ func CleanUpOf[T any](sink Sink[T]) CleanUp {
 	}
 	return nil
 }
+
+// Leftover is a transaction or an upload that is still open after all processes of its job have died.
+type Leftover struct {
+	Name string // for people
+	// Commit says that the job's newest checkpoint has it.
+	Commit bool
+	// End commits or aborts it, as Commit says.
+	End func(ctx context.Context) error
+}

@@ -17,6 +17,8 @@ type Checkpoint struct {
 	*checkpoint.Manifest
 	// Decode reads states that their operators describe; nil leaves them unread.
 	Decode Decoder
+	// Newest says that it was found as the newest checkpoint in the directory of a job.
+	Newest bool
 	store  checkpoint.Store
 	at     string
 }
@@ -62,7 +64,7 @@ func OpenIn(store checkpoint.Store, at, path string) (*Checkpoint, error) {
 		return nil, fmt.Errorf("%s: %w: give the directory of a savepoint, a checkpoint or a job", path, checkpoint.ErrNoCheckpoint)
 	}
 	m, err = checkpoint.Load(store, at, ids[0])
-	return &Checkpoint{Manifest: m, store: store, at: checkpoint.Directory(at, ids[0])}, err
+	return &Checkpoint{Manifest: m, Newest: true, store: store, at: checkpoint.Directory(at, ids[0])}, err
 }
 
 // Files calls visit with the snapshot of each subtask of v that has one.

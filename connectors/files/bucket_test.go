@@ -186,3 +186,25 @@ func TestBucketCleanUp(t *testing.T) {
 		must(t, commit(sink, next, slices.Concat(all[0].Committables, r.Saved, all[3].Committables)))
 	}
 }
+
+// The uploads of a dead run are ended by its checkpoint alone. That of another run stays.
+func TestBucketLeftovers(t *testing.T) {
+	dir := s3test.Dir(t)
+	sink, other := JSONSink[int](dir, RollOnCheckpoint(), FolderBy(func(*int) string { return "below" })), writerContext(1)
+	other.Run = "other"
+	own := newWriter(t, sink, writerContext(1))
+	var all [3]connectors.Recovery
+	for i, w := range []connectors.Writer[int]{own, own, newWriter(t, sink, other)} {
+		write(t, w, i)
+		all[i].Committables, all[i].States = prepare(t, w, false)
+	}
+	left, err := Leftovers(all[0])
+	must(t, err)
+	for _, l := range left {
+		must(t, l.End(t.Context()))
+	}
+	if uploads := stagedIn(t, dir+"/below"); len(uploads) != 1 || !slices.Equal(numbersIn(t, dir+"/below"), []int{0}) {
+		t.Errorf("uploads %q, visible %q", uploads, tree(t, dir, ""))
+	}
+	must(t, commit(sink, writerContext(2), slices.Concat(all[0].Committables, all[2].Committables)))
+}

@@ -36,15 +36,9 @@ func (s *sink[T]) abortUploads(ctx context.Context, w connectors.WriterContext, 
 		}
 		owner = state.next.owner
 	}
-	needed := map[string]bool{}
-	for _, b := range slices.Concat(r.Checkpoint.Committables, r.Saved) {
-		k, err := decodeCommittable(b)
-		if err != nil {
-			return err
-		}
-		if k.action == publish {
-			needed[k.part.stem()] = true
-		}
+	needed, err := toPublish(slices.Concat(r.Checkpoint.Committables, r.Saved))
+	if err != nil {
+		return err
 	}
 	note := join(s.dir, savedNote+owner)
 	if r.Resumed {
@@ -59,8 +53,64 @@ func (s *sink[T]) abortUploads(ctx context.Context, w connectors.WriterContext, 
 	}
 	return errors.Join(err, in.Sweep(s.dir, s.options.mayHaveParts, func(name string) bool {
 		p, ok := parsePart("", path.Base(name))
-		return ok && p.owner == owner && p.attempt < w.Attempt && !needed[p.stem()]
+		_, keep := needed[p.stem()]
+		return ok && p.owner == owner && p.attempt < w.Attempt && !keep
 	}))
+}
+
+// Leftovers lists the open uploads of a sink whose job has no process left. r is what the job's newest checkpoint has of all subtasks
+// of the sink. There are none if r is not of a sink of this package that writes to a bucket.
+func Leftovers(r connectors.Recovery) (all []connectors.Leftover, err error) {
+	next, ok := nextPart(r)
+	if !ok || !inBucket(next.dir) {
+		return nil, nil
+	}
+	in, err := systemOf(next.dir)
+	if err != nil {
+		return nil, err
+	}
+	needed, err := toPublish(r.Committables)
+	if err != nil {
+		return nil, err
+	}
+	err = in.Sweep(next.dir, func(string) bool { return true }, func(name string) bool {
+		final := join(next.dir, name)
+		k, commit := needed[path.Base(name)]
+		if p, ok := parsePart("", path.Base(name)); commit || ok && p.owner == next.owner {
+			all = append(all, connectors.Leftover{Name: "upload " + final, Commit: commit, End: func(context.Context) error {
+				if commit {
+					return in.Publish(k.part.final(), k.size, []byte(k.receipt))
+				}
+				return in.Discard(final)
+			}})
+		}
+		return false
+	})
+	return all, err
+}
+
+// nextPart has the directory and the owner of a sink. ok is false for the state of another kind of sink.
+func nextPart(r connectors.Recovery) (next part, ok bool) {
+	if len(r.States) == 0 {
+		return part{}, false
+	}
+	state, err := decodeWriterState(r.States[0])
+	return state.next, err == nil
+}
+
+// toPublish has the committables that make a part visible, by the name of the part.
+func toPublish(committables [][]byte) (map[string]committable, error) {
+	all := map[string]committable{}
+	for _, b := range committables {
+		k, err := decodeCommittable(b)
+		if err != nil {
+			return nil, err
+		}
+		if k.action == publish {
+			all[k.part.stem()] = k
+		}
+	}
+	return all, nil
 }
 
 // mayHaveParts reports whether the sink can have written to a folder of this name.

@@ -5,12 +5,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/kafka"
+	"github.com/weirstream/weir/connectors/kafka/embedded"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
 )
@@ -63,14 +65,21 @@ func testSharedPrefix(t *testing.T, cluster kafka.Cluster) {
 	wantCommitted(t, cluster, "shared", "a", "b")
 }
 
-// A cancelled job aborts a transaction that it has prepared, unless a savepoint has it.
+// A job that is cancelled behind a savepoint leaves nothing open. The next one writes each result once, whether it starts from the
+// savepoint or from the latest checkpoint.
 func testEndedJob(t *testing.T, cluster kafka.Cluster) {
-	write(t, cluster, "events", "a")
+	t.Run("from the savepoint", func(t *testing.T) { cancelAndResume(t, cluster, "ended", false) })
+	t.Run("from the latest", func(t *testing.T) { cancelAndResume(t, cluster, "resumed", true) })
+}
+
+func cancelAndResume(t *testing.T, cluster kafka.Cluster, topic string, latest bool) {
+	events := topic + "-events"
+	write(t, cluster, events, "a")
 	dir := t.TempDir()
-	start := func(topic, from string) *local.Execution {
-		job, read := stream.NewJob("ended"), make(chan struct{})
+	start := func(from string) *local.Execution {
+		job, read := stream.NewJob(topic), make(chan struct{})
 		told := sync.OnceFunc(func() { close(read) })
-		stream.From(job, textsOf(cluster, "events", kafka.Position{}), stream.NoWatermarks[string](), stream.UID("in")).To(kafka.Sink(kafka.SinkConfig[string]{
+		stream.From(job, textsOf(cluster, events, kafka.Position{}), stream.NoWatermarks[string](), stream.UID("in")).To(kafka.Sink(kafka.SinkConfig[string]{
 			Cluster: cluster, Topic: topic, Format: format.Text(), ExactlyOnce: true, Key: func(*string) []byte { told(); return nil },
 		}), stream.UID(topic))
 		x, err := local.Start(job, local.Config{CheckpointDir: dir, Restore: from})
@@ -85,7 +94,7 @@ func testEndedJob(t *testing.T, cluster kafka.Cluster) {
 		}
 		return x
 	}
-	x := start("ended", "")
+	x := start("")
 	savepoint, err := x.Savepoint(t.Context(), "saved")
 	if err != nil {
 		t.Fatal(err)
@@ -95,25 +104,89 @@ func testEndedJob(t *testing.T, cluster kafka.Cluster) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return slices.DeleteFunc(all.TransactionalIDs(), func(id string) bool { return !strings.HasPrefix(id, "weir/ended/") })
+		return slices.DeleteFunc(all.TransactionalIDs(), func(id string) bool { return !strings.HasPrefix(id, "weir/"+topic+"/") })
 	}
 	saved := open()
 	if len(saved) != 1 {
 		t.Fatalf("open transactions: %q", saved)
 	}
-	dead := connectors.WriterContext{Run: strings.Split(saved[0], "/")[2], UID: "ended", Subtask: 1}
-	attemptOf(t, kafka.SinkConfig[string]{Cluster: cluster, Topic: "ended"}, dead).checkpoint("of a dead process")
+	dead := connectors.WriterContext{Run: strings.Split(saved[0], "/")[2], UID: topic, Subtask: 1}
+	attemptOf(t, kafka.SinkConfig[string]{Cluster: cluster, Topic: topic}, dead).checkpoint("of a dead process")
 	x.Cancel()
 	<-x.Done()
-	if left := open(); !slices.Equal(left, saved) {
-		t.Errorf("open transactions: %q, want %q", left, saved)
+	if left := open(); len(left) > 0 {
+		t.Errorf("open transactions: %q", left)
 	}
-	write(t, cluster, "events", "b")
-	savepoint, dir = filepath.Join(dir, savepoint), t.TempDir()
-	x = start("ended", savepoint)
+	wantCommitted(t, cluster, topic, "a")
+	write(t, cluster, events, "b")
+	from := "latest"
+	if !latest {
+		from, dir = filepath.Join(dir, savepoint), t.TempDir()
+	}
+	x = start(from)
 	x.Stop()
 	if _, err := x.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	wantCommitted(t, cluster, "ended", "a", "b")
+	wantCommitted(t, cluster, topic, "a", "b")
+}
+
+// What a dead run has left open is ended as its checkpoint says. Other runs are left alone, and the job can still resume.
+func testLeftovers(t *testing.T, cluster kafka.Cluster) {
+	start := func(run string, from *connectors.Recovery) *attempt {
+		return attemptOf(t, kafka.SinkConfig[string]{Cluster: cluster, Topic: "left"}, connectors.WriterContext{Run: run, UID: "left/over", Restored: from})
+	}
+	dead, living := start("killed", nil), start("living", nil)
+	last := dead.checkpoint("kept")
+	dead.checkpoint("lost")
+	other := living.checkpoint("other")
+	all, err := kafka.Leftovers(t.Context(), cluster, "killed", last.Committables)
+	if err != nil || len(all) != 2 || !kafka.IsTransactional(*last) {
+		t.Fatalf("%v, %v", all, err)
+	}
+	for _, l := range all {
+		if err := l.End(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	open, err := kafka.OpenTransactions(t.Context(), cluster)
+	open = slices.DeleteFunc(open, func(o kafka.Transaction) bool { return !slices.Equal(o.Topics, []string{"left"}) })
+	if err != nil || len(open) != 1 || open[0].Run != "living" || open[0].Expires.Sub(open[0].Began) != kafka.DefaultTransactionTimeout {
+		t.Errorf("%v, %v", open, err)
+	}
+	living.commit(other.Committables)
+	wantCommitted(t, cluster, "left", "kept", "other")
+	start("successor", last).commit(last.Committables)
+}
+
+// A restart aborts the transactions of a savepoint. So that savepoint must not become the latest checkpoint at a cancel.
+func TestCancelBehindRestart(t *testing.T) {
+	cluster, dir := broker(t, embedded.Config{Partitions: 1}), t.TempDir()
+	write(t, cluster, "in", "a")
+	var seen atomic.Int32
+	job := stream.NewJob("restarted")
+	stream.From(job, textsOf(cluster, "in", kafka.Position{}), stream.NoWatermarks[string]()).To(kafka.Sink(kafka.SinkConfig[string]{
+		Cluster: cluster, Topic: "out", Format: format.Text(), ExactlyOnce: true, Key: func(*string) []byte {
+			if seen.Add(1) == 2 {
+				panic("once")
+			}
+			return nil
+		},
+	}))
+	x, err := local.Start(job, local.Config{CheckpointDir: dir, CheckpointInterval: 10 * time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer x.Close()
+	await(t, "it writes", func() bool { return seen.Load() > 0 })
+	if _, err := x.Savepoint(t.Context(), "saved"); err != nil {
+		t.Fatal(err)
+	}
+	write(t, cluster, "in", "b")
+	await(t, "it writes again", func() bool { return seen.Load() > 2 })
+	x.Cancel()
+	await(t, "it has ended", func() bool { return x.Status().State.Terminal() })
+	if found, err := filepath.Glob(filepath.Join(dir, "restarted", "*", "manifest.json")); err != nil || len(found) > 0 {
+		t.Errorf("checkpoints: %q, %v", found, err)
+	}
 }

@@ -151,7 +151,7 @@ func (c *committer) spare(committables [][]byte) error {
 // such a run began from this savepoint or a related one, and this run replaces it.
 func (c *committer) sweep(ctx context.Context, siblings bool) error {
 	c.swept = c.clock.Nanos()
-	open, err := c.brokers.open(ctx, c.self.prefix)
+	open, err := c.brokers.open(ctx, c.self.prefix+"/")
 	if errors.Is(err, kerr.UnsupportedVersion) {
 		c.log.Warn("these brokers cannot list transactions: what a lost attempt left open blocks readers until its time-out", "timeout", c.timeout)
 		return nil

@@ -4,7 +4,8 @@
 // decode.go and encode.go (between messages and records). For sources: source.go (what is read), position.go and enumerator.go (which
 // partitions, from where to where), fetcher.go (messages from the brokers), reader.go (a Poll), lag.go (what waits), drift.go (partitions
 // that wait for others). For sinks: sink.go, writer.go (at least once), transactional.go (exactly once), author.go, committer.go, timeout.go,
-// transaction.go (what is said to the brokers). wire.go has what checkpoints keep. Package embedded is a broker to try things with.
+// transaction.go (what is said to the brokers), abandoned.go (behind a dead job).
+// wire.go has what checkpoints keep. Package embedded is a broker to try things with.
 //
 // # The raw face
 //

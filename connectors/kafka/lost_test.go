@@ -188,6 +188,7 @@ func TestCleanUp(t *testing.T) {
 		testCleanUp(t, s)
 		t.Run("same savepoint", func(t *testing.T) { testSameSavepoint(t, s.cluster()) })
 		t.Run("shared prefix", func(t *testing.T) { testSharedPrefix(t, s.cluster()) })
+		t.Run("leftovers", func(t *testing.T) { testLeftovers(t, s.cluster()) })
 		t.Run("ended job", func(t *testing.T) { testEndedJob(t, s.cluster()) })
 	})
 }

@@ -254,7 +254,7 @@ func (c *coordinator) open(ctx context.Context, prefix string) ([]string, error)
 	}
 	var ids []string
 	for _, t := range listed.Sorted() {
-		if t.State == "Ongoing" && strings.HasPrefix(t.TxnID, prefix+"/") {
+		if t.State == "Ongoing" && strings.HasPrefix(t.TxnID, prefix) {
 			ids = append(ids, t.TxnID)
 		}
 	}

@@ -56,10 +56,15 @@ func inspectCommand() *cobra.Command {
 	}
 	key = keyFlag(c)
 	c.Flags().BoolVar(&asJSON, "json", false, "the list as JSON")
+	f.addForBuckets(c)
+	return c
+}
+
+// addForBuckets gives a command the flags for a node's S3 settings.
+func (f *settingFlags) addForBuckets(c *cobra.Command) {
 	c.Flags().StringVar(&f.config, "config", "", "file of a node's settings, YAML: for buckets")
 	c.Flags().StringArrayVarP(&f.define, "define", "D", nil, "a setting, as KEY=VALUE; may be repeated")
 	completeSettings(c, func(key string) bool { return strings.HasPrefix(key, "s3.") })
-	return c
 }
 
 // openCheckpoint finds a checkpoint in a directory of this machine, or in a bucket.

@@ -53,19 +53,23 @@ func kafkaCommand() *cobra.Command {
 	f.StringVar(&c.Dir, "dir", c.Dir, "directory that keeps the topics")
 	f.BoolVar(&memory, "memory", false, "keep nothing")
 	f.IntVar(&c.Partitions, "partitions", c.Partitions, "partitions of topics that are made by writing to them")
-	cmd.AddCommand(kafkaReadCommand())
+	cmd.AddCommand(kafkaReadCommand(), kafkaTransactionsCommand())
 	return cmd
 }
 
 func kafkaReadCommand() *cobra.Command {
-	var brokers []string
+	var brokers brokerFlags
 	var now, asJSON bool
 	var most int
 	cmd := &cobra.Command{
 		Use: "read TOPIC…", Short: "Print the messages of topics as they come, until Ctrl-C", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, topics []string) error {
+			cluster, err := brokers.cluster()
+			if err != nil {
+				return err
+			}
 			out, n := cmd.OutOrStdout(), 0
-			return kafka.Tail(cmd.Context(), kafka.Cluster{Brokers: brokers}, topics, now, func(m *kafka.Message) bool {
+			return kafka.Tail(cmd.Context(), cluster, topics, now, func(m *kafka.Message) bool {
 				if asJSON {
 					fmt.Fprintf(out, "%s\n", messageJSON(m))
 				} else {
@@ -77,7 +81,7 @@ func kafkaReadCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&brokers, "brokers", []string{defaultBroker}, "addresses of some brokers, HOST:PORT[,…]")
+	brokers.add(cmd)
 	f.BoolVar(&now, "new", false, "only what is written from now on")
 	f.BoolVar(&asJSON, "json", false, "topic, partition, offset, time, key and headers too")
 	f.IntVarP(&most, "max", "n", 0, "end after so many messages; 0 for never")

@@ -1,0 +1,156 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/checkpoint/inspect"
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/files"
+	"github.com/weirstream/weir/connectors/kafka"
+	"github.com/weirstream/weir/filesystem/s3"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/state"
+)
+
+// defaultMinAge is for how long a job must have been silent before a command ends its work.
+const defaultMinAge = time.Minute
+
+// cleanupCommand ends what a job has left open when all its processes died.
+func cleanupCommand() *cobra.Command {
+	var f settingFlags
+	var brokers brokerFlags
+	var dry bool
+	var minAge time.Duration
+	c := &cobra.Command{
+		Use: "cleanup DIRECTORY", Short: "End the Kafka transactions and S3 uploads of a job whose processes have all died",
+		Long: "Commit the Kafka transactions and S3 uploads that the newest checkpoint of a dead job has, and abort its later ones.\n" +
+			"DIRECTORY has the job's checkpoints (chk-1, chk-2, …), on this machine or as s3://bucket/directory. No cluster is needed.\n" +
+			"A job that starts from that checkpoint later still writes each result once. A newer savepoint cannot be used afterwards.\n" +
+			"If the job's cluster can be started again, do that instead: it cleans up by itself.",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return usageError{errors.New("say which directory has the job's checkpoints; see node cleanup --help")}
+			}
+			return nil
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			set, err := f.read(c)
+			if err != nil {
+				return err
+			}
+			s3.Configure(set.S3)
+			last, err := openCheckpoint(c, &f, args[0])
+			if err != nil {
+				return err
+			}
+			if !last.Newest {
+				return usageError{fmt.Errorf("%s is a single checkpoint or savepoint, and a newer one may need what would be aborted: give the directory with all checkpoints of the job", args[0])}
+			}
+			if err := silentFor(minAge, last.ID.String(), last.Completed.Std()); err != nil && !dry {
+				return err
+			}
+			all, err := leftoversOf(c.Context(), last, &brokers)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(c.OutOrStdout(), "job %s, run %s, %v\n", last.Job, last.Run, last.ID)
+			return endLeftovers(c, all, dry)
+		},
+	}
+	brokers.add(c)
+	f.addForBuckets(c)
+	c.Flags().BoolVar(&dry, "dry-run", false, "only list what would be done")
+	c.Flags().DurationVar(&minAge, "min-age", defaultMinAge, "refuse if the checkpoint is younger, since the job may still run")
+	return c
+}
+
+// silentFor refuses a job whose last sign of life is younger than minAge.
+func silentFor(minAge time.Duration, sign string, at time.Time) error {
+	if age := max(0, time.Since(at)); age < minAge {
+		return fmt.Errorf("%s is only %v old, so the job may still run: wait, or give --min-age 0 if all its processes are dead", sign, age.Round(time.Second))
+	}
+	return nil
+}
+
+// leftoversOf asks the servers of a job's sinks what is open. Sinks are known by their states.
+func leftoversOf(ctx context.Context, last *inspect.Checkpoint, brokers *brokerFlags) (all []connectors.Leftover, err error) {
+	sinks, err := sinkStates(last)
+	if err != nil {
+		return nil, err
+	}
+	var transactions [][]byte
+	for _, sink := range sinks {
+		if kafka.IsTransactional(sink) {
+			transactions = append(transactions, sink.Committables...)
+			continue
+		}
+		uploads, err := files.Leftovers(sink)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, uploads...)
+	}
+	if !slices.ContainsFunc(sinks, kafka.IsTransactional) {
+		return all, nil
+	}
+	cluster, err := brokers.cluster()
+	if err != nil {
+		return nil, err
+	}
+	open, err := kafka.Leftovers(ctx, cluster, last.Run, transactions)
+	if err != nil {
+		return nil, fmt.Errorf("%w; --brokers and --command-config say how the job's brokers are reached", err)
+	}
+	return append(open, all...), nil
+}
+
+// sinkStates has an element for each operator, which is empty unless the operator is a sink.
+func sinkStates(c *inspect.Checkpoint) (all []connectors.Recovery, err error) {
+	for i := range c.Vertices {
+		v := &c.Vertices[i]
+		sinks := make([]connectors.Recovery, len(v.UIDs))
+		err := c.Files(v, func(_ int, f *state.SnapshotFile) error {
+			for k, uid := range v.UIDs {
+				one, err := operators.SinkState(&state.Restore{Files: []*state.SnapshotFile{f}}, uid)
+				if err != nil {
+					return err
+				}
+				sinks[k].States, sinks[k].Committables = append(sinks[k].States, one.States...), append(sinks[k].Committables, one.Committables...)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, sinks...)
+	}
+	return all, nil
+}
+
+// endLeftovers prints a line for each. One that fails does not keep the others open.
+func endLeftovers(c *cobra.Command, all []connectors.Leftover, dry bool) error {
+	if len(all) == 0 {
+		fmt.Fprintln(c.OutOrStdout(), "nothing is open")
+	}
+	var errs []error
+	for _, l := range all {
+		outcome := "aborted"
+		if l.Commit {
+			outcome = "committed"
+		}
+		if dry {
+			outcome = "would be " + outcome
+		} else if err := l.End(c.Context()); err != nil {
+			errs = append(errs, fmt.Errorf("%s could not be %s: %w", l.Name, outcome, err))
+			continue
+		}
+		fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", l.Name, outcome)
+	}
+	return errors.Join(errs...)
+}
