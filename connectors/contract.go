@@ -183,9 +183,12 @@ type BatchReader[T any] interface {
 type Progress struct {
 	// Records and Bytes are what it has read since it was opened, rejects included.
 	Records, Bytes int64
-	// Pending is how many records wait at the source behind its position; -1 while that is not known.
+	// Pending is how many records wait at the source behind its position; -1 while that is not known, or Unreachable.
 	Pending int64
 }
+
+// Unreachable is Progress.Pending while the source's server does not answer. The page and node why say so.
+const Unreachable = -2
 
 // Sink takes records of T out of the job.
 type Sink[T any] interface {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/units"
@@ -144,7 +145,7 @@ func subtaskOf(index int, r actors.Reading, read bool) web.Subtask {
 	for _, x := range r.Splits {
 		split := web.Split{ID: secret.Hide("", x.ID), Watermark: x.Watermark, Moved: x.Gave, Idle: x.Idle}
 		if x.Measured {
-			split.Lag = &web.Lag{Pending: x.Pending, Records: x.Records, Bytes: x.Bytes, PerSecond: x.PerSecond}
+			split.Lag = &web.Lag{Pending: max(x.Pending, -1), Unreachable: x.Pending == connectors.Unreachable, Records: x.Records, Bytes: x.Bytes, PerSecond: x.PerSecond}
 		}
 		s.Splits = append(s.Splits, split)
 	}

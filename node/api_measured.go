@@ -30,7 +30,7 @@ func (p *program) metrics(_ context.Context, labels []metrics.Label) (out worker
 	var set metrics.Set
 	tasks := a.p.env.Stats.Tasks()
 	for i := range tasks {
-		addTask(&set, labels, &tasks[i])
+		addTask(&set, labels, &tasks[i], a.p.clock.Now())
 	}
 	a.p.addOutages(&set, append(labels[:len(labels):len(labels)], metrics.Label{Name: "worker", Value: a.p.name}))
 	out.Families = set.Families()

@@ -55,7 +55,7 @@ func (a *api) gather(ctx context.Context) ([]*metrics.Family, error) {
 		usage.add(&set, taskManagerScope, tm)
 		a.p.cold.addMetrics(&set, tm)
 		for _, t := range a.p.env.Stats.Tasks() {
-			addTask(&set, tm, &t)
+			addTask(&set, tm, &t, a.p.clock.Now())
 		}
 		workers := askWorkers[workerMetrics](ctx, a.p.host, callMetrics, tm)
 		addWorkers(&set, workers)
@@ -92,7 +92,7 @@ func addNumbers[T any](set *metrics.Set, scope string, numbers []web.Number[T], 
 	}
 }
 
-func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task) {
+func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task, now flow.Time) {
 	s := subtaskOf(t.Subtask.Index, t.Reading, true)
 	vertex := web.FlinkVertexID(vertexID(t.Vertex.ID))
 	labels := append(tm[:len(tm):len(tm)],
@@ -116,6 +116,9 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task) {
 			add("numRecordsInPerSecond", "The same a second, over the last minute.", t.PerSecond.RecordsIn+t.PerSecond.Read)
 			addSplits(set, t, of)
 		}
+		if i == 0 && t.Vertex.Source != nil {
+			addSource(add, t, now)
+		}
 		if i == len(t.Vertex.Steps)-1 {
 			add("numRecordsOut", "Records that the last operator of a chain has given out.", float64(t.Out))
 			add("numRecordsOutPerSecond", "The same a second, over the last minute.", t.PerSecond.RecordsOut)
@@ -131,6 +134,26 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task) {
 		if i < len(t.Steps) {
 			addUser(set, &t.Steps[i].User, of)
 		}
+	}
+}
+
+// addSource tells the metrics that Flink's sources have, and the lag by the name that dashboards know from its Kafka source.
+func addSource(add func(name, help string, v float64), t *actors.Task, now flow.Time) {
+	add("numRecordsInErrors", "Input that a source could not read as a record.", float64(t.Rejected))
+	if t.Watermark != flow.MinTime && t.Watermark != flow.MaxTime {
+		add("watermarkLag", "Milliseconds by which the watermark of a source is behind the clock.", float64(now-t.Watermark))
+	}
+	gave, lag := t.Started, int64(-1)
+	for _, s := range t.AllSplits {
+		if gave = max(gave, s.Gave); s.Measured {
+			lag = max(lag, s.Pending)
+		}
+	}
+	if len(t.AllSplits) > 0 {
+		add("sourceIdleTime", "Milliseconds since an open split of a source gave a record; up to a second too many.", float64(max(0, now-gave)))
+	}
+	if lag >= 0 {
+		add("KafkaSourceReader_KafkaConsumer_records_lag_max", "Records that wait in the partition with the most.", float64(lag))
 	}
 }
 

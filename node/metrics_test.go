@@ -131,3 +131,14 @@ func testTrace(t *testing.T, x *apiTest) {
 		t.Error("a condition without a comparison is taken")
 	}
 }
+
+func TestSourceMetrics(t *testing.T) {
+	task := actors.Task{AllSplits: []operators.SplitView{{Measured: true, Pending: 7, Gave: 800}, {Measured: true, Pending: 3, Gave: 900}}}
+	task.Rejected, task.Watermark = 2, 600
+	got := map[string]float64{}
+	addSource(func(name, _ string, v float64) { got[name] = v }, &task, 1000)
+	want := map[string]float64{"numRecordsInErrors": 2, "watermarkLag": 400, "sourceIdleTime": 100, "KafkaSourceReader_KafkaConsumer_records_lag_max": 7}
+	if !maps.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}

@@ -93,7 +93,7 @@ type SplitView struct {
 	// Idle splits hold nothing back.
 	Idle bool
 	// Measured says that the connector tells what follows: what was read since the subtask has the split, how many records that was a
-	// second in the recent time, and how many wait at the source, -1 while that is not known.
+	// second in the recent time, and how many wait at the source, as connectors.Progress.Pending has it.
 	Measured       bool
 	Records, Bytes int64
 	PerSecond      float64

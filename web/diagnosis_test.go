@@ -38,6 +38,7 @@ func TestDiagnose(t *testing.T) {
 	}{
 		{"well", func(*Job) {}, calm, "Nothing holds this job back. It reads 1.0 k/s, and its event time is 1.0 s behind the clock."},
 		{"silent split", func(j *Job) { split(j).Moved, split(j).Watermark = noon-90_000, noon-90_000 }, timeHeld, "per minute gives no result, because split a of clicks has sent nothing for 1 min 30 s."},
+		{"broker away", func(j *Job) { split(j).Lag = &Lag{Pending: -1, Unreachable: true} }, failed, "cannot reach the server of split a of clicks."},
 		{"idle split", func(j *Job) { split(j).Moved, split(j).Idle = noon-90_000, true }, calm, "Nothing"},
 		{"split that never sent", func(j *Job) { split(j).Moved, split(j).Watermark = 0, flow.MinTime }, timeHeld, "split a of clicks has never sent a record"},
 		{"split with a clock of its own", func(j *Job) { split(j).Watermark = noon - 3_600_000 }, timeHeld, "is 59 min 59 s behind the other splits, though it sends records"},

@@ -130,6 +130,21 @@ func pendingOf(j *Job) (sum int64) {
 	return sum
 }
 
+// unreachableSplit names a split whose server does not answer; "" for none.
+func unreachableSplit(j *Job) string {
+	for i := range j.Vertices {
+		v := &j.Vertices[i]
+		for k := range v.Subtasks {
+			for _, x := range v.Subtasks[k].Splits {
+				if x.Lag != nil && x.Lag.Unreachable {
+					return fmt.Sprintf("split %s of %s", x.ID, v.Name)
+				}
+			}
+		}
+	}
+	return ""
+}
+
 // waitsOutside finds a vertex that is blocked although all behind it have time and empty mailboxes. nil is for none.
 func waitsOutside(j *Job, loads map[string]vertexLoad) *Finding {
 	for i := range j.Vertices {

@@ -5192,6 +5192,9 @@ components:
         per-second:
           description: 'Is how many records a second were read in the recent time.'
           type: number
+        unreachable:
+          description: 'Says that the server of the split does not answer.'
+          type: boolean
     Lane:
       description: 'Is one input of a subtask''s mailbox.'
       type: object

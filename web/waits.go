@@ -38,6 +38,8 @@ type Lag struct {
 	Records   int64   `json:"records"`
 	Bytes     int64   `json:"bytes"`
 	PerSecond float64 `json:"per-second"`
+	// Unreachable says that the server of the split does not answer.
+	Unreachable bool `json:"unreachable,omitempty"`
 }
 
 // Wait is a step that goes by event time, over all its subtasks.

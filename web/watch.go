@@ -140,6 +140,8 @@ func (d *Diagnosis) answer() Finding {
 		return Finding{Kind: failed, Text: "This job fails again and again: " + j.Failures[0].Cause, More: more, Page: "failures"}
 	case j.State != "RUNNING":
 		return Finding{Kind: failed, Text: fmt.Sprintf("This job does not run: it is %s.", stateWords(j.State)), More: j.Reason}
+	case unreachableSplit(j) != "":
+		return Finding{Kind: failed, Text: "This job cannot reach the server of " + unreachableSplit(j) + ".", More: "It keeps trying, and fails when the source's time limit has passed. " + reads}
 	case d.Holds != nil && (d.blocked() || len(d.Waits) == 0 || d.Waits[0].Holder == nil): // a busy source does not explain a missing result
 		f := *d.Holds
 		if d.blocked() {
@@ -282,13 +284,16 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 	var wrong []Finding
 	switch a := d.Answer; a.Kind {
 	case failed:
-		text := strings.TrimPrefix(a.Text, "This job ")
-		if d.keepsFailing() {
+		f := about(failed, strings.TrimPrefix(a.Text, "This job "), "failures", full.Changed)
+		switch {
+		case d.keepsFailing():
 			g.Holds = &Finding{Kind: failed, Text: "It fails again and again"}
-		} else {
-			text += " " + g.Reason
+		case full.State == "RUNNING":
+			g.Holds, f.Page, f.Since = &Finding{Kind: failed, Text: "A source cannot reach its server"}, "", 0
+		default:
+			f.Text += " " + g.Reason
 		}
-		wrong = append(wrong, about(failed, text, "failures", full.Changed))
+		wrong = append(wrong, f)
 	case atLimit:
 		g.Holds = &Finding{Kind: atLimit, Subject: a.Subject, Text: "is at its limit"}
 		wrong = append(wrong, about(atLimit, "is held back by "+a.Subject+strings.TrimPrefix(a.Text, "holds this job back"), "", 0))

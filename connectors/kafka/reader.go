@@ -16,6 +16,9 @@ import (
 // lookAgain is how often an idle split looks whether the brokers are still there.
 const lookAgain = time.Second
 
+// unreachableAfter is after how long without an answer of any broker people are told. A broker without messages answers within fetchWait.
+const unreachableAfter = fetchWait + 2*time.Second
+
 // reader opens splits.
 type reader[T any] struct {
 	ctx       connectors.ReaderContext
@@ -205,6 +208,9 @@ func (r *splitReader[T]) Position() []byte { return r.state.encode() }
 func (r *splitReader[T]) progress() connectors.Progress {
 	p := r.read
 	p.Pending = r.reader.fetcher.pending(r.lane, r.state)
+	if r.reader.fetcher.contact.lost(unreachableAfter) != nil {
+		p.Pending = connectors.Unreachable
+	}
 	return p
 }
 
