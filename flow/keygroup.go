@@ -35,6 +35,12 @@ func (r KeyGroupRange) Len() int { return r.To - r.From }
 // Contains reports whether g is in r.
 func (r KeyGroupRange) Contains(g int) bool { return g >= r.From && g < r.To }
 
+// Intersect is the key groups that are in r and in o. Its Len is 0 if there are none.
+func (r KeyGroupRange) Intersect(o KeyGroupRange) KeyGroupRange {
+	from := max(r.From, o.From)
+	return KeyGroupRange{From: from, To: max(from, min(r.To, o.To))}
+}
+
 func (r KeyGroupRange) String() string { return fmt.Sprintf("[%d,%d)", r.From, r.To) }
 
 const (

@@ -62,7 +62,7 @@ const CopiesFormat = "copies1"
 
 // onlyBesideRuns reports whether s repeats records or keys of another state, for a restore that adopts the runs of that state.
 func (s Section) onlyBesideRuns() bool {
-	return s.Kind == Task && (s.Format == CopiesFormat || strings.HasPrefix(s.Format, "timers1("))
+	return s.Kind == Task && (s.Format == CopiesFormat || s.Format == timerCountsFormat || strings.HasPrefix(s.Format, "timers1("))
 }
 
 // addTable freezes what a has on the disk for s, which must have an upload.

@@ -1,17 +1,21 @@
 package state
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
+	"math"
+	"slices"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/fields"
 	"github.com/weirstream/weir/timeservice"
 )
 
 // CoolTimers gives empty timers a disk. A nil c leaves them in memory. Keys must be compared by their codec.Key.
 func CoolTimers[K, N comparable](c *Cold, operator, name string, ts *timeservice.Timers[K, N], codec timeservice.TimerCodec[K, N]) {
 	if c != nil {
-		ts.Cool(c.NewSpace(operator, name, ts), codec)
+		ts.Cool(&timerDisk{timerPart: timerPart{Space: c.NewSpace(operator, name, ts)}}, codec)
 	}
 }
 
@@ -32,14 +36,24 @@ func (t TimerState[K, N]) spec() TableSpec {
 	return TableSpec{Form: timersForm, Sections: []Section{t.Section}, Groups: t.Groups, MaxGroups: t.MaxGroups}
 }
 
+// timerCountsFormat has the first key group of the subtask, and for each of its key groups the number of timers in runs.
+const timerCountsFormat = "timercounts1"
+
+func (t TimerState[K, N]) countsSection() Section {
+	return Section{Operator: t.Section.Operator, Name: t.Section.Name + ".counts", Kind: Task, Format: timerCountsFormat}
+}
+
 // Snapshot freezes the timers now, and has them written. An incremental checkpoint keeps those on the disk as runs.
 func (t TimerState[K, N]) Snapshot(snap *Snapshot) {
 	freeze := t.Timers.Freeze
 	disk, n, from := t.Timers.OnDisk()
-	if space, ok := disk.(*Space); ok && n > 0 {
+	if d, ok := disk.(*timerDisk); ok && n > 0 {
 		spec := t.spec()
-		if spec.Head = append(binary.LittleEndian.AppendUint64(nil, uint64(n)), from...); space.Share(snap, spec) {
+		if spec.Head = append(binary.LittleEndian.AppendUint64(nil, uint64(n)), from...); d.share(snap, spec) {
 			freeze = t.Timers.FreezeMemory
+			if counts := t.Timers.KeyGroupCounts(); len(counts) == t.MaxGroups {
+				snap.AddBytes(t.countsSection(), fields.AppendInts(fields.AppendInts(nil, t.Groups.From), counts[t.Groups.From:t.Groups.To]...))
+			}
 		}
 	}
 	frozen, sec := freeze(), t.Section
@@ -55,21 +69,92 @@ func (t TimerState[K, N]) Snapshot(snap *Snapshot) {
 	})
 }
 
-// Restore gives the timers, which must be empty, what r has of their key groups. Runs of timers are sorted by time, so they are adopted only by a
-// subtask with the same key groups.
+// Restore gives the timers, which must be empty, what r has of their key groups.
 func (t TimerState[K, N]) Restore(r *Restore) error {
-	disk, _, _ := t.Timers.OnDisk()
-	if space, ok := disk.(*Space); ok {
-		if tables, rest := space.account.cold.Adoptable(r, t.spec()); len(tables) == 1 && tables[0].Groups == t.Groups {
-			n, from := binary.LittleEndian.Uint64(tables[0].Head), tables[0].Head[timersHead:]
-			if err := space.account.adopt(tables[0], from, nil); err != nil {
-				return err
-			}
-			space.written, r = true, rest
-			t.Timers.Adopt(int(n), from)
-		}
+	t.Timers.CountByKeyGroup(t.MaxGroups)
+	r, err := t.adopt(r)
+	if err != nil {
+		return err
 	}
 	sec := t.Section
 	mine := func(s Section) bool { return s.Kind == sec.Kind && t.Groups.Contains(s.KeyGroup) }
 	return r.each(sec.Operator, sec.Name, sec.Format, mine, func(_ Section, body []byte) error { return t.Timers.Restore(body, t.Codec) })
+}
+
+// Limits of WorthInheriting.
+const (
+	// maxInherited is the most tables: a look-up may ask each of them.
+	maxInherited = 64
+	// maxInheritedSpread is how many key groups they may have for each of the subtask's: those of others take room until their time has come.
+	maxInheritedSpread = 16
+)
+
+// WorthInheriting reports whether a subtask should take whole tables that are sorted by time, and so cannot be cut by key group. tables has the key groups of
+// each. Otherwise the subtask copies its own entries.
+func WorthInheriting(own flow.KeyGroupRange, tables []flow.KeyGroupRange) bool {
+	groups := 0
+	for _, t := range tables {
+		groups += t.Len()
+	}
+	return len(tables) <= maxInherited && groups <= maxInheritedSpread*own.Len()
+}
+
+// adopt takes the timers that r has as runs, and returns what else it has.
+func (t TimerState[K, N]) adopt(r *Restore) (rest *Restore, err error) {
+	disk, _, _ := t.Timers.OnDisk()
+	d, ok := disk.(*timerDisk)
+	if !ok {
+		return r, nil
+	}
+	tables, rest := d.account.cold.Adoptable(r, t.spec())
+	var groups []flow.KeyGroupRange
+	var horizons [][]byte
+	for _, table := range tables {
+		groups, horizons = append(groups, table.Groups), append(horizons, table.Head[timersHead:])
+	}
+	if len(tables) == 0 || !WorthInheriting(t.Groups, groups) {
+		return r, nil
+	}
+	for _, table := range tables {
+		if err := d.adopt(table, t.Groups); err != nil {
+			return nil, err
+		}
+	}
+	counts, err := t.storedCounts(tables)
+	if err != nil {
+		return nil, err
+	}
+	if counts == nil {
+		counts = make([]int, t.MaxGroups)
+		d.Scan(nil, func(_, value []byte) (bool, error) {
+			counts[flow.KeyGroup(binary.LittleEndian.Uint64(value), t.MaxGroups)]++
+			return true, nil
+		})
+	}
+	t.Timers.AdoptCounted(counts, slices.MinFunc(horizons, bytes.Compare))
+	return rest, nil
+}
+
+// storedCounts is how many timers the tables have for each key group of the subtask. It is nil if a file does not say, as those of earlier releases do not.
+func (t TimerState[K, N]) storedCounts(tables []*StoredTable) ([]int, error) {
+	counts, sec := make([]int, t.MaxGroups), t.countsSection()
+	read := map[*SnapshotFile]bool{}
+	for _, table := range tables {
+		err := table.file.Each(sec.Operator, sec.Name, func(s Section) bool { return s == sec && !read[table.file] }, func(_ Section, body []byte) error {
+			in := fields.NewReader(body)
+			for group := int(in.Int(flow.MaxKeyGroups)); in.More(); group++ {
+				if n := in.Int(math.MaxInt); t.Groups.Contains(group) {
+					counts[group] = int(n)
+				}
+			}
+			if read[table.file] = true; !in.Done() {
+				return fmt.Errorf("%w: the numbers of timers do not parse", ErrDamaged)
+			}
+			return nil
+		})
+		if err != nil || !read[table.file] {
+			return nil, err
+		}
+	}
+	return counts, nil
 }

@@ -35,6 +35,8 @@ type coldTimers[K, N comparable] struct {
 	n          int           // how many there are, with those that are leaving
 	leaving    *Timers[K, N] // those that are still to be written; nil for none
 	horizon    []byte        // a position; it counts while n > 0
+	groups     int           // how many key groups there are; 0 unless they are counted
+	counts     []int         // of n without those that are leaving, by key group; nil before the first
 	stale      int           // entries before the horizon, which were loaded and are not dropped yet
 	loaded     int           // how many came into memory last time
 	registered int           // since the budget was told
@@ -119,11 +121,48 @@ func (ts *Timers[K, N]) OnDisk() (d Disk, n int, from []byte) {
 // Adopt says that the disk of empty timers was given entries that OnDisk has described.
 func (ts *Timers[K, N]) Adopt(n int, from []byte) { ts.cold.n, ts.cold.horizon = n, bytes.Clone(from) }
 
+// CountByKeyGroup has the timers on the disk counted for each of so many key groups. None may be there yet.
+func (ts *Timers[K, N]) CountByKeyGroup(groups int) {
+	if ts.cold != nil {
+		ts.cold.groups, ts.cold.counts = groups, nil
+	}
+}
+
+// KeyGroupCounts is the n of OnDisk by key group, or nil if none were counted. It must not be changed.
+func (ts *Timers[K, N]) KeyGroupCounts() []int {
+	if ts.cold == nil {
+		return nil
+	}
+	return ts.cold.counts
+}
+
+// AdoptCounted is Adopt with the number of timers for each key group. It keeps counts.
+func (ts *Timers[K, N]) AdoptCounted(counts []int, from []byte) {
+	n := 0
+	for _, c := range counts {
+		n += c
+	}
+	ts.Adopt(n, from)
+	ts.cold.groups, ts.cold.counts = len(counts), counts
+	ts.cold.dropStale()
+}
+
+// count notes that a key has n more timers on the disk.
+func (c *coldTimers[K, N]) count(hash uint64, n int) {
+	if c.groups == 0 {
+		return
+	}
+	if c.counts == nil {
+		c.counts = make([]int, c.groups)
+	}
+	c.counts[flow.KeyGroup(hash, c.groups)] += n
+}
+
 // Clear removes all timers.
 func (ts *Timers[K, N]) Clear() {
 	ts.clearMemory()
 	if c := ts.cold; c != nil {
-		c.n = 0
+		c.n, c.counts = 0, nil
 		c.dropStale()
 	}
 }
@@ -203,6 +242,7 @@ func (c *coldTimers[K, N]) put() {
 	c.value, err = c.codec.append(binary.LittleEndian.AppendUint64(c.value[:0], c.timer.Hash), &c.timer)
 	mustEncode(err)
 	c.disk.Put(c.key, c.value)
+	c.count(c.timer.Hash, 1)
 }
 
 // registerCold registers t if it belongs on the disk. It makes room itself, because a restore registers any number of timers in one go.
@@ -243,6 +283,7 @@ func (c *coldTimers[K, N]) delete() bool {
 		c.leaving.Delete(t.Time, t.Hash, t.Key, t.NS)
 	case c.disk.Get(c.key, ignore):
 		c.disk.Delete(c.key)
+		c.count(t.Hash, -1)
 	default:
 		return false
 	}
@@ -293,6 +334,7 @@ func (ts *Timers[K, N]) refill() {
 			c.keyBytes = len(key)
 			batch = max(c.batch(), 1)
 		}
+		c.count(t.Hash, -1)
 		if ts.Register(t.Time, t.Hash, t.Key, t.NS); ts.live == batch {
 			position = c.aim(t)
 		}

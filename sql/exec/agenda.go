@@ -18,10 +18,21 @@ type agenda struct {
 	bytes  int                                   // in open
 	blocks uint64                                // how many there have been
 	n      int                                   // of keys
+	byKey  bool                                  // the keys of timers are those of the table, and there are no blocks
+
+	inherited []inheritedBlocks
 
 	// What take has found.
 	keys   []string
 	hashes []uint64
+}
+
+// inheritedBlocks is the blocks of a subtask from before a rescale. Only the keys of some key groups count.
+type inheritedBlocks struct {
+	timers    *timeservice.Timers[string, struct{}]
+	groups    flow.KeyGroupRange
+	maxGroups int
+	n         int // about how many keys count
 }
 
 // keyBlock is keys of one time. Its bytes are its number, by which timers of one time are in order, then each key behind its length.
@@ -40,7 +51,14 @@ const (
 )
 
 func newAgenda(ctx *operators.Context) *agenda {
-	return &agenda{timers: operators.NewKeyTimers(ctx, "timers", textKey), places: map[flow.Time]int{}}
+	return &agenda{timers: newBlockTimers(ctx), places: map[flow.Time]int{}}
+}
+
+// newBlockTimers makes timers whose keys are blocks. A block has keys of many key groups, so all timers count as one group.
+func newBlockTimers(ctx *operators.Context) *timeservice.Timers[string, struct{}] {
+	timers := operators.NewKeyTimers(ctx, "timers", textKey)
+	timers.CountByKeyGroup(1)
+	return timers
 }
 
 // add notes a copy of a key for a time.
@@ -79,28 +97,57 @@ func (a *agenda) seal() {
 
 // take takes out a block of the earliest time, if that has come by now.
 func (a *agenda) take(now flow.Time) (t flow.Time, ok bool) {
-	a.seal()
-	timer, ok := a.timers.PopDue(now)
-	if !ok {
-		return 0, false
+	for a.keys, a.hashes = a.keys[:0], a.hashes[:0]; len(a.keys) == 0; {
+		timers, old := a.earliest()
+		timer, ok := timers.PopDue(now)
+		if !ok {
+			return 0, false
+		}
+		for rest := timer.Key[blockHead:]; rest != ""; {
+			size, w := uvarint(rest)
+			key := rest[w : w+size]
+			if hash := flow.HashString(key); old == nil || old.groups.Contains(flow.KeyGroup(hash, old.maxGroups)) {
+				a.keys, a.hashes = append(a.keys, key), append(a.hashes, hash)
+			}
+			rest = rest[w+size:]
+		}
+		if t = timer.Time; old == nil {
+			a.n -= len(a.keys)
+		} else if old.n -= len(a.keys); timers.Len() == 0 {
+			timers.Clear() // frees their memory
+			a.inherited = slices.DeleteFunc(a.inherited, func(b inheritedBlocks) bool { return b.timers == timers })
+		}
 	}
-	a.keys, a.hashes = a.keys[:0], a.hashes[:0]
-	for rest := timer.Key[blockHead:]; rest != ""; a.n-- {
-		size, w := uvarint(rest)
-		key := rest[w : w+size]
-		a.keys, a.hashes, rest = append(a.keys, key), append(a.hashes, flow.HashString(key)), rest[w+size:]
-	}
-	return timer.Time, true
+	return t, true
 }
 
-// Next is the earliest time, if there is a key.
+// earliest is the timers that have the next block. old is nil unless they are inherited; those come first among equal times.
+func (a *agenda) earliest() (timers *timeservice.Timers[string, struct{}], old *inheritedBlocks) {
+	a.seal()
+	timers = a.timers
+	for i, b := range a.inherited {
+		least, _ := timers.Next()
+		if t, ok := b.timers.Next(); ok && t <= least {
+			timers, old = b.timers, &a.inherited[i]
+		}
+	}
+	return timers, old
+}
+
+// Next is the earliest time, if there is a key. After a rescale it may be that of another subtask's key.
 func (a *agenda) Next() (flow.Time, bool) {
-	a.seal()
-	return a.timers.Next()
+	timers, _ := a.earliest()
+	return timers.Next()
 }
 
-// Len is the number of keys.
-func (a *agenda) Len() int { return a.n }
+// Len is the number of keys. After a rescale it is an estimate.
+func (a *agenda) Len() int {
+	n := a.n
+	for _, b := range a.inherited {
+		n += max(b.n, 1)
+	}
+	return n
+}
 
 // wake asks for a call of ProcessingTime at the earliest time, for an agenda that goes by the clock.
 func (a *agenda) wake(ctx *operators.Context) {

@@ -2,6 +2,8 @@ package exec
 
 import (
 	"fmt"
+	"slices"
+	"unsafe"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -11,14 +13,16 @@ import (
 )
 
 // The indexes of a table are the agendas that say when its keys are due. They follow from the table, so a restore fills them by reading all of it. To spare
-// that, some checkpoints keep them too (keyed.Derived). They serve only a subtask with the same key groups.
+// that, some checkpoints keep them too (keyed.Derived). Those of another format are filled anew.
 const (
 	indexesState  = "indexes"
-	indexesFormat = "indexes1"
+	indexesFormat = "indexes2"
 )
 
 // timerIndex is an index that has a timer for each key.
-func timerIndex(timers *timeservice.Timers[string, struct{}]) *agenda { return &agenda{timers: timers} }
+func timerIndex(timers *timeservice.Timers[string, struct{}]) *agenda {
+	return &agenda{timers: timers, byKey: true}
+}
 
 // when is a, or nil if the operator does not use it.
 func (a *agenda) when(used bool) *agenda {
@@ -39,49 +43,149 @@ func (t *table[V]) openIndexes(ctx *operators.Context, layout any, fill func(key
 	if len(set.all) == 0 {
 		return nil
 	}
+	set.parts = make([][]storedBlocks, len(set.all))
 	err := ctx.State().Derive(keyed.Derived{Table: t.name, Name: indexesState, Format: indexesFormat, Write: set.write, Read: set.read})
-	if err == nil && ctx.Restore != nil && !set.restored {
-		t.each(fill)
+	if err != nil || ctx.Restore == nil {
+		return err
 	}
-	return err
+	if !set.usable() {
+		t.each(fill)
+		return nil
+	}
+	if err := set.restore(); err != nil {
+		return err
+	}
+	for g := ctx.Groups.From; g < ctx.Groups.To; g++ {
+		if !slices.ContainsFunc(set.writers, func(w flow.KeyGroupRange) bool { return w.Contains(g) }) {
+			t.Rows.ReadGroup(g, func(k, v unsafe.Pointer) { fill(*(*string)(k), (*V)(v)) })
+		}
+	}
+	return nil
 }
 
-// indexSet writes and reads the indexes of one table.
+// indexSet writes and reads the indexes of one table. Its section has the layout and the key groups of the subtask. For each agenda of blocks follow
+// how many blocks there have been, and the number of its parts. Each part has its key groups and its number of keys; all but the first are inherited.
 type indexSet struct {
-	ctx      *operators.Context
-	all      []*agenda
-	layout   string
-	restored bool
+	ctx    *operators.Context
+	all    []*agenda
+	layout string
+
+	// What read has found for the key groups of this subtask.
+	writers []flow.KeyGroupRange // the key groups of the old subtasks that have kept their indexes
+	parts   [][]storedBlocks     // for each of all
+}
+
+// storedBlocks is a part of an agenda in a checkpoint.
+type storedBlocks struct {
+	name   string // of its timers
+	groups flow.KeyGroupRange
+	n      int
+	own    bool // it has exactly the keys of this subtask
+}
+
+// blocksName names a part of an agenda. The key groups of the writer tell it from those in other files.
+func blocksName(index, part int, writer flow.KeyGroupRange) string {
+	return fmt.Sprintf("index %d.%d of %d-%d", index, part, writer.From, writer.To)
+}
+
+func appendGroups(buf []byte, r flow.KeyGroupRange) []byte {
+	return appendInt(appendInt(buf, int64(r.From)), int64(r.To))
+}
+
+func (d *decoder) groups() flow.KeyGroupRange {
+	return flow.KeyGroupRange{From: int(d.int()), To: int(d.int())}
+}
+
+func (x *indexSet) write(s *state.Snapshot) []byte {
+	own := x.ctx.Groups
+	body := appendGroups(appendText(nil, x.layout), own)
+	for i, a := range x.all {
+		if a.byKey {
+			x.keyTimers(i).Snapshot(s)
+			continue
+		}
+		a.seal()
+		parts := append([]inheritedBlocks{{timers: a.timers, groups: own, n: a.n}}, a.inherited...)
+		body = appendInt(appendInt(body, int64(a.blocks)), int64(len(parts)))
+		for k, p := range parts {
+			x.blockTimers(blocksName(i, k, own), p.timers).Snapshot(s)
+			body = appendInt(appendGroups(body, p.groups), int64(p.n))
+		}
+	}
+	return body
 }
 
 func (x *indexSet) read(body []byte) error {
-	d := decoder{buf: body}
-	if x.restored = x.ctx.Restore.Kept && d.text() == x.layout; !x.restored {
+	d, own := decoder{buf: body}, x.ctx.Groups
+	layout, writer := d.text(), d.groups()
+	if layout != x.layout || writer.Intersect(own).Len() == 0 {
 		return nil
 	}
+	x.writers = append(x.writers, writer)
 	for i, a := range x.all {
-		a.blocks, a.n = uint64(d.int()), int(d.int())
-		if err := a.state(x.ctx, i).Restore(x.ctx.Restore); err != nil {
-			return err
+		if a.byKey {
+			continue
+		}
+		a.blocks = max(a.blocks, uint64(d.int()))
+		for k := range d.count() {
+			p := storedBlocks{blocksName(i, k, writer), d.groups(), int(d.int()), k == 0 && writer == own}
+			if p.groups.Intersect(own).Len() > 0 {
+				x.parts[i] = append(x.parts[i], p)
+			}
 		}
 	}
 	_, err := d.rest()
 	return err
 }
 
-func (x *indexSet) write(s *state.Snapshot) []byte {
-	body := appendText(nil, x.layout)
-	for i, a := range x.all {
-		a.seal()
-		a.state(x.ctx, i).Snapshot(s)
-		body = appendInt(appendInt(body, int64(a.blocks)), int64(a.n))
+// usable reports whether indexes were read, and are better than new ones.
+func (x *indexSet) usable() bool {
+	for _, parts := range x.parts {
+		var groups []flow.KeyGroupRange
+		for _, p := range parts {
+			groups = append(groups, p.groups)
+		}
+		if !state.WorthInheriting(x.ctx.Groups, groups) {
+			return false
+		}
 	}
-	return body
+	return len(x.writers) > 0
 }
 
-// state is that of index number i. A block has keys of many key groups, so all timers count as one group.
-func (a *agenda) state(ctx *operators.Context, i int) state.TimerState[string, struct{}] {
-	st := keyed.DerivedTimers(ctx.State(), fmt.Sprint("index ", i), a.timers, textKey)
+func (x *indexSet) restore() error {
+	ctx := x.ctx
+	for i, a := range x.all {
+		if a.byKey {
+			if err := x.keyTimers(i).Restore(ctx.Restore); err != nil {
+				return err
+			}
+		}
+		for _, p := range x.parts[i] {
+			timers := a.timers
+			if !p.own {
+				timers = newBlockTimers(ctx)
+			}
+			if err := x.blockTimers(p.name, timers).Restore(ctx.Restore); err != nil {
+				return err
+			}
+			if common := p.groups.Intersect(ctx.Groups); p.own {
+				a.n = p.n
+			} else if timers.Len() > 0 {
+				a.inherited = append(a.inherited, inheritedBlocks{timers, common, ctx.MaxParallelism, p.n * common.Len() / p.groups.Len()})
+			}
+		}
+	}
+	return nil
+}
+
+// keyTimers is the state of index number i, which has a timer for each key.
+func (x *indexSet) keyTimers(i int) state.TimerState[string, struct{}] {
+	return keyed.DerivedTimers(x.ctx.State(), fmt.Sprint("index ", i, " by key"), x.all[i].timers, textKey)
+}
+
+// blockTimers is the state of timers of newBlockTimers.
+func (x *indexSet) blockTimers(name string, timers *timeservice.Timers[string, struct{}]) state.TimerState[string, struct{}] {
+	st := keyed.DerivedTimers(x.ctx.State(), name, timers, textKey)
 	st.Groups, st.MaxGroups = flow.KeyGroupRange{To: 1}, 1
 	return st
 }

@@ -32,6 +32,7 @@ type Store struct {
 	parts    []func(*state.Snapshot) error
 	last     weak.Pointer[state.Snapshot] // weak, because a snapshot holds frozen state
 	restored int                          // how many entries were read one by one
+	stray    bool                         // a restored record has the key of another subtask
 }
 
 // NewStore makes a Store without containers.
@@ -147,6 +148,7 @@ func OpenBackend[K comparable](s *Store, key codec.Key[K], clock timeservice.Clo
 func NewTimers[K comparable](s *Store, name string, key codec.Key[K]) *timeservice.Timers[K, struct{}] {
 	ts := timeservice.NewTimers[K, struct{}](key.Compare, nil)
 	state.CoolTimers(s.cfg.Cold, s.cfg.Operator, name, ts, keyTimerCodec(key))
+	ts.CountByKeyGroup(s.cfg.MaxGroups)
 	return ts
 }
 

@@ -1,0 +1,109 @@
+package exec
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	ot "github.com/weirstream/weir/operators/operatortest"
+)
+
+// alarms emits each row when its index says so. It does not look at its table first, so it shows any entry that is there twice or is foreign.
+type alarms struct {
+	operators.Stateless
+	in    operators.Input[change]
+	out   operators.Output[change]
+	byKey bool
+	fills *int // counts the keys that restores have read
+
+	table *table[int64]
+	index *agenda
+}
+
+func (o *alarms) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
+}
+
+func (o *alarms) Open(ctx *operators.Context) (err error) {
+	o.out.Next()
+	o.table, err = openTable(ctx, "rows", coding[int64]{"time", func(b []byte, v *int64) []byte { return appendInt(b, *v) }, func(d *decoder, v *int64) { *v = d.int() }})
+	if err != nil {
+		return err
+	}
+	o.index = newAgenda(ctx)
+	add := o.index.add
+	if o.byKey {
+		o.index = timerIndex(operators.NewKeyTimers(ctx, "timers", textKey))
+		add = func(t flow.Time, key string) { o.index.timers.Register(t, flow.HashString(key), key, struct{}{}) }
+	}
+	o.in.Record = func(c *change, t flow.Time) {
+		v, _ := o.table.at(c.Row)
+		*v = int64(t)
+		add(t, c.Row)
+	}
+	return o.table.openIndexes(ctx, nil, func(key string, v *int64) { *o.fills++; add(flow.Time(*v), key) }, o.index)
+}
+
+func (o *alarms) Watermark(w flow.Watermark) bool {
+	for at, ok := o.index.Next(); ok && at <= w.Time; at, ok = o.index.Next() {
+		if o.byKey {
+			timer, _ := o.index.timers.PopDue(at)
+			o.index.keys = []string{timer.Key}
+		} else {
+			o.index.take(at)
+		}
+		for _, key := range o.index.keys {
+			o.table.drop(key)
+			o.out.Emit(new(put(key)), at)
+		}
+	}
+	return true
+}
+
+// ringAlarms has a subtask for each memory budget of a phase; -1 is the heap. Each key must be emitted once, in its phase.
+func ringAlarms(t *testing.T, byKey bool, phases ...[]int64) (fills int) {
+	const groups, keys, span = 32, 600, 10 // in each phase
+	var snaps []*ot.Snapshot
+	want := map[int][]string{}
+	for phase, budgets := range phases {
+		var got []string
+		from := snaps
+		snaps = nil
+		for subtask, memory := range budgets {
+			h := ot.Open(t, ot.Setup{
+				New: func() operators.Operator { return &alarms{byKey: byKey, fills: &fills} }, MaxParallelism: groups, Subtask: subtask, Parallelism: len(budgets),
+				Disk: memory >= 0, Incremental: true, Memory: memory, Restore: from, Kept: len(from) == len(budgets),
+			})
+			for i := range keys {
+				key, at := fmt.Sprint(phase, "-", i), phase*span+i%(5*span)
+				if flow.Range(subtask, len(budgets), groups).Contains(flow.KeyGroup(flow.HashString(key), groups)) {
+					ot.Push(h, 0, put(key), flow.Time(at))
+					want[at/span] = append(want[at/span], key)
+				}
+			}
+			h.Watermark(0, flow.Time((phase+1)*span-1))
+			snaps = append(snaps, h.Snapshot())
+			for _, c := range ot.Take[change](h, 0) {
+				got = append(got, c.Row)
+			}
+		}
+		slices.Sort(got)
+		if slices.Sort(want[phase]); !slices.Equal(got, want[phase]) {
+			t.Fatalf("phase %d has emitted %d keys, which are not the %d that were due", phase, len(got), len(want[phase]))
+		}
+	}
+	return fills
+}
+
+func TestRescaleKeepsIndexes(t *testing.T) {
+	const heap, some, plenty = -1, 20 << 10, 1 << 30
+	none := func(subtasks int) []int64 { return make([]int64, subtasks) }
+	for _, byKey := range []bool{false, true} {
+		if fills := ringAlarms(t, byKey, none(1), none(2), none(1), none(3), none(3), none(2), none(5), none(1)); fills > 0 {
+			t.Errorf("by key %v: the restores have read %d keys", byKey, fills)
+		}
+		ringAlarms(t, byKey, []int64{0, heap, plenty}, []int64{some, 0}, []int64{some, heap}, []int64{heap, 0, some}, none(1), none(20), none(2), []int64{heap})
+	}
+}
