@@ -2,6 +2,7 @@ package operators_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -176,5 +177,37 @@ func TestDroppedRecordsLeaveNoCopies(t *testing.T) {
 	}
 	if n := bytes.Count(out.Bytes(), []byte("dropped")); n > 0 {
 		t.Errorf("%d records are left", n)
+	}
+}
+
+// Records that were stored under another key would never be found again.
+func TestChangedKeyFunctionIsRefused(t *testing.T) {
+	for name, with := range map[string]func(key func(*offer) int64) operators.Operator{
+		"join": func(key func(*offer) int64) operators.Operator {
+			spec := joinSpec()
+			spec.Left.Key = key
+			return operators.NewJoin(spec)
+		},
+		"co-group": func(key func(*offer) int64) operators.Operator {
+			spec := coGroupSpec(operators.Sliding{Size: 2000, Slide: 700}, false)
+			spec.Left.Key = key
+			return operators.NewCoGroup(spec)
+		},
+	} {
+		s := ot.Setup{New: func() operators.Operator { return with(offerKey) }, Disk: true, Incremental: true}
+		h := ot.Open(t, s)
+		for key := range int64(50) {
+			ot.Push(h, 0, offer{Key: key}, 1)
+		}
+		s.Restore = []*ot.Snapshot{h.Snapshot()}
+		s.New = func() operators.Operator { return with(func(o *offer) int64 { return o.Key + 1000 }) }
+		h = ot.Open(t, s)
+		if err := h.Fails(func() { ot.Push(h, 1, request{Key: 1000}, 1); h.Flush() }); !errors.Is(err, state.ErrOtherType) || !state.Undecodable(err) {
+			t.Errorf("%s with adopted runs: %v", name, err)
+		}
+		s.Disk, s.Parallelism = false, 2
+		if err := ot.OpenError(t, s); !errors.Is(err, state.ErrOtherType) || errors.Is(err, state.ErrDamaged) {
+			t.Errorf("%s on the heap: %v", name, err)
+		}
 	}
 }

@@ -49,7 +49,7 @@ func (r *Records[K]) Open(s *Store, key codec.Key[K], expiry *Expiry, sides ...A
 func (r *Records[K]) restore(s *Store, spec state.TableSpec) error {
 	stored, rest := s.cfg.Cold.Adoptable(s.cfg.Restore, spec)
 	for _, runs := range stored {
-		if err := r.index.space.Adopt(runs, s.cfg.Groups); err != nil {
+		if err := r.index.adopt(runs); err != nil {
 			return err
 		}
 	}
@@ -63,7 +63,7 @@ func (r *Records[K]) restore(s *Store, spec state.TableSpec) error {
 			return err
 		}
 	}
-	return nil
+	return s.strayError()
 }
 
 // Find looks up the first n of Keys, and sets their Hashes. New keys get an empty entry. The entries are valid until the next call on r.

@@ -29,6 +29,9 @@ type recordTable[K comparable] struct {
 	pinned bool         // a window fires: its keys stay where they are
 	next   []byte       // the key on the disk that fires next
 
+	adopted, checked bool // it has runs of a checkpoint; checkAdopted has seen them
+
+	hashed     K
 	key, value []byte
 }
 
@@ -56,9 +59,10 @@ func (c *recordTable[K]) find(hashes []uint64, keys []K, at []*Entry) {
 	if c.space.Asked(len(keys)); c.space.Empty() {
 		return
 	}
+	c.checkAdopted()
 	c.space.ReadAhead(len(fresh), func(n int) []byte { return c.keyOn(hashes[fresh[n]], &keys[fresh[n]]) })
 	for _, i := range fresh {
-		c.must(c.load(at[i], c.space.Take(c.keyOn(hashes[i], &keys[i]))))
+		c.must(c.load(at[i], hashes[i], c.space.Take(c.keyOn(hashes[i], &keys[i]))))
 	}
 }
 
@@ -69,7 +73,8 @@ func (c *recordTable[K]) upsert(hash uint64, k *K) *Entry {
 		return at
 	}
 	if c.space.Asked(1); fresh {
-		c.must(c.load(at, c.space.Take(c.keyOn(hash, k))))
+		c.checkAdopted()
+		c.must(c.load(at, hash, c.space.Take(c.keyOn(hash, k))))
 	}
 	return at
 }
@@ -97,8 +102,15 @@ func (c *recordTable[K]) keyOn(hash uint64, k *K) []byte {
 	return c.key
 }
 
-func (c *recordTable[K]) load(e *Entry, value []byte) error {
-	return state.EachRecord(value, func(side int, record []byte) error { return c.sides[side].load(e.side(side), record) })
+// load reads the records of a key with that hash.
+func (c *recordTable[K]) load(e *Entry, hash uint64, value []byte) error {
+	err := state.EachRecord(value, func(side int, record []byte) error { return c.sides[side].load(e.side(side), record) })
+	for i, s := range c.sides {
+		if c.adopted && err == nil && e.side(i).Len > 0 && s.firstHash(e.side(i), c) != hash {
+			c.must(errOtherKey)
+		}
+	}
+	return err
 }
 
 // indexBytes is about what a table takes for a key besides the key and its entry.
@@ -189,7 +201,7 @@ func (c *recordTable[K]) advance() (more bool) {
 		}
 		e, _ := c.table.Upsert(binary.BigEndian.Uint64(key), &k)
 		size -= len(key) + len(value)
-		return size > 0, c.load(e, bytes.Clone(value))
+		return size > 0, c.load(e, binary.BigEndian.Uint64(key), bytes.Clone(value))
 	})
 	if !more {
 		c.space.Drop(nil, nil)

@@ -42,6 +42,10 @@ type AnySide[K comparable] interface {
 	evict(value []byte, side int, e *Chain) ([]byte, error)
 	// load appends one record to a chain. It may keep references to record.
 	load(e *Chain, record []byte) error
+	// firstHash is the hash of the key of a chain's first record.
+	firstHash(e *Chain, of *recordTable[K]) uint64
+	// RemoveAll frees the records of a chain.
+	RemoveAll(e *Chain)
 	// memory is about how many bytes the records take.
 	memory() int64
 	// clear frees all records and gives their memory back.
@@ -68,6 +72,10 @@ func (s *Side[K, T]) hasher(typ codec.Key[K]) func(v *T) uint64 {
 	}
 }
 
+func (s *Side[K, T]) firstHash(e *Chain, of *recordTable[K]) uint64 {
+	return of.hashOf(s.Key(&s.At(e.First).Value))
+}
+
 func (s *Side[K, T]) snapshot(snap *state.Snapshot, of *recordTable[K], sec state.Section, head []byte, mine func(t flow.Time) bool) {
 	if s.n == 0 {
 		return
@@ -82,6 +90,7 @@ func (s *Side[K, T]) restore(r *Records[K], number int, from *state.Restore) err
 	}
 	return readRecords(r.index.store, from, s.Name, s.Codec, func(v *T, t flow.Time) {
 		chain := r.findOne(s.Key(v)).side(number)
+		r.index.store.noteRestored(r.Hashes[0])
 		if r.expiry == nil {
 			s.Append(chain, v, t)
 		} else if !s.Keep(chain, 0, v, t, s.Until(v, t)) {

@@ -1,6 +1,7 @@
 package keyed
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -41,31 +42,32 @@ func (c *Windows[K, L, R]) restore() error {
 	stored, rest := cfg.Cold.Adoptable(cfg.Restore, c.runs)
 	for _, runs := range stored {
 		start, _ := runs.RecordTimes()
-		if err := c.At(start).index.space.Adopt(runs, cfg.Groups); err != nil {
+		if err := c.At(start).index.adopt(runs); err != nil {
 			return err
 		}
 	}
 	adopted := func(group int) bool {
 		return cfg.Groups.Contains(group) && slices.ContainsFunc(stored, func(t *state.StoredTable) bool { return t.Groups.Contains(group) })
 	}
-	left := sideRestore[K, L]{c.store, &spec.Left, spec.LastStart, spec.AddLeft, func(start flow.Time, key K, v *L, t flow.Time) {
+	left := sideRestore[K, L]{c.store, &spec.Left, spec.Left.hasher(spec.Key), spec.LastStart, spec.AddLeft, func(start flow.Time, key K, v *L, t flow.Time) {
 		w := c.At(start)
 		w.Left.Append(&w.FindOne(spec.Key.Hash(&key), &key).Left, v, t)
 	}}
-	right := sideRestore[K, R]{c.store, &spec.Right, spec.LastStart, spec.AddRight, func(start flow.Time, key K, v *R, t flow.Time) {
+	right := sideRestore[K, R]{c.store, &spec.Right, spec.Right.hasher(spec.Key), spec.LastStart, spec.AddRight, func(start flow.Time, key K, v *R, t flow.Time) {
 		w := c.At(start)
 		w.Right.Append(&w.FindOne(spec.Key.Hash(&key), &key).Right, v, t)
 	}}
 	if err := left.read(rest, adopted); err != nil {
 		return err
 	}
-	return right.read(rest, adopted)
+	return cmp.Or(right.read(rest, adopted), c.store.strayError())
 }
 
 // sideRestore restores one side of Windows.
 type sideRestore[K comparable, T any] struct {
 	store     *Store
 	model     *Side[K, T]
+	hash      func(v *T) uint64
 	lastStart func(t flow.Time) flow.Time
 	addToAll  func(v *T, t flow.Time)
 	addToOne  func(start flow.Time, key K, v *T, t flow.Time)
@@ -75,10 +77,16 @@ type sideRestore[K comparable, T any] struct {
 func (r sideRestore[K, T]) read(rest *state.Restore, adopted func(group int) bool) error {
 	s, m := r.store, r.model
 	err := rest.Keyed(s.cfg.Operator, m.Name, recordFormat(m.Codec), s.cfg.Groups, func(group int, body []byte) error {
-		if !adopted(group) {
-			return decodeRecords(s, body, m.Codec, r.addToAll)
-		}
-		return decodeRecords(s, body, m.Codec, func(v *T, t flow.Time) { r.addToOne(r.lastStart(t), m.Key(v), v, t) })
+		inRuns := adopted(group)
+		return decodeRecords(s, body, m.Codec, func(v *T, t flow.Time) {
+			switch s.noteRestored(r.hash(v)); {
+			case s.stray:
+			case inRuns:
+				r.addToOne(r.lastStart(t), m.Key(v), v, t)
+			default:
+				r.addToAll(v, t)
+			}
+		})
 	})
 	if err != nil {
 		return err
