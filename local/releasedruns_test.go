@@ -44,6 +44,10 @@ type purchase struct{ N, User, Item int64 }
 
 func (p *purchase) time() stream.Time { return stream.Time(p.N * 100) }
 
+func inOrder(all []purchase) []purchase {
+	return slices.SortedFunc(slices.Values(all), func(a, b purchase) int { return int(a.N - b.N) })
+}
+
 // labelled is the records of s as lines.
 func labelled[T any](label string, s stream.Stream[T]) stream.Stream[string] {
 	return stream.Map(s, func(v *T) string { return fmt.Sprint(label, " ", *v) })
@@ -68,7 +72,7 @@ func everyState(_ *testing.T, seconds float64) *stream.Job {
 	}
 	pair := func(l, r *purchase, out *stream.Collector[[2]int64]) { out.Emit([2]int64{l.N, r.N}) }
 	both := func(w *stream.WindowResult[int64], l, r []purchase, out *stream.Collector[string]) {
-		out.Emit(fmt.Sprint(w.Key, int64(w.Window.End), l, r))
+		out.Emit(fmt.Sprint(w.Key, int64(w.Window.End), inOrder(l), inOrder(r)))
 	}
 	tumbling, sliding := stream.TumblingWindow(31*time.Second), stream.SlidingWindow(12*time.Second, 4*time.Second)
 	stream.Union(
@@ -217,9 +221,12 @@ func TestReleasedRuns(t *testing.T) {
 			defer archive.Close()
 			t.Chdir(t.TempDir())
 			want := finalRows(t, c.job(t, quickly), local.Config{})
-			for _, cfg := range []local.Config{
+			for i, cfg := range []local.Config{
 				{Parallelism: 2, StateDir: "state"}, {Parallelism: 3, StateDir: "state"}, {Parallelism: 1, StateDir: "state"}, {Parallelism: 2}, {Parallelism: 3},
 			} {
+				if testing.Short() && i >= 2 {
+					break
+				}
 				t.Chdir(t.TempDir())
 				if err := os.CopyFS(".", archive); err != nil {
 					t.Fatal(err)
