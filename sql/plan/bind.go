@@ -71,7 +71,7 @@ func (p *planner) scopeOf(s *scope) *expr.Scope {
 		case s.grouped && !f.outer:
 			return nil, at(r, "column %s is neither in GROUP BY nor in an aggregate: add it to GROUP BY, or write MAX(%[1]s), FIRST_VALUE(%[1]s) or the like", name(r, f))
 		case f.outer:
-			return nil, at(r, "column %s is of the query around, which can be named in WHERE, and in items of SELECT without aggregates", r.Name.Last())
+			return nil, at(r, "column %s is of the query around, which has it neither in its GROUP BY nor in its own tables: join the tables instead", r.Name.Last())
 		}
 		if len(f.rest) == 0 {
 			return &expr.Column{Index: f.column, Name: f.field.Name, T: f.field.Type}, nil

@@ -5,20 +5,62 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec"
 )
 
 // A query that names columns of the query around it is planned once, for all outer rows, and joined with them. Its conditions on outer
 // columns are lifted to that join. What they compare stands behind the query's own columns, and is a key of its groups and limits.
+// So an aggregate without GROUP BY has no row for an outer row without partners. That row is made up for exactly where Flink makes up for it.
+// Queries that cannot be planned in this way have the general form of domain.go.
 
 // correlated plans a query that may name the columns of r. anyPairs says that the join above it can take any condition, as it does not
 // count on one row of the query for each outer row.
 func (p *planner) correlated(q *ast.Query, r rel, anyPairs bool) (*result, error) {
 	outer := *r.scope
 	outer.rows, outer.anyPairs = r.node, anyPairs && p.rowByRow(q)
+	if !p.needDomain[q] {
+		sub, err := p.query(q, &outer, false)
+		if p.needDomain[q] = err != nil; err == nil {
+			return sub, nil
+		}
+	}
+	outer.domain = p.domainOf(q, r)
 	return p.query(q, &outer, false)
+}
+
+// lateral joins l with a query that may name its columns.
+func (p *planner) lateral(l rel, x *ast.Derived, kind exec.JoinKind, t *ast.Join) (rel, error) {
+	q, err := p.correlated(x.Query, l, true)
+	if err != nil {
+		return l, err
+	}
+	// Flink takes this one form for a query in place of a value.
+	scalar := kind == exec.LeftOuter && q.fields == 1 && q.ofNoRows != nil && (t.On == nil || isTrue(t.On))
+	witness := 0 // a column that is null only where the join finds no row
+	if scalar && !q.node.Columns[0].Type.NotNull {
+		witness = len(q.node.Columns)
+		q.node = p.append(q.node, p.there())
+	}
+	table, err := p.under(q, x.Alias, x)
+	if err != nil {
+		return l, err
+	}
+	r, err := p.joined(l, table, kind, append(slices.Clone(q.lifted), conjuncts(t.On)...), t)
+	if err != nil || !scalar {
+		return r, err
+	}
+	m, first, columns := maker{x.At}, r.scope.leaves[len(l.scope.leaves)].first, p.all(r.node)
+	value := m.either(&ast.Is{X: numbered(x.At, first+witness), What: "NULL"}, q.ofNoRows, numbered(x.At, first))
+	if columns[first], err = p.bind(value, &scope{fields: r.node.Columns}); err != nil {
+		return r, err
+	}
+	return rel{p.project(r.node, columns, r.node.Columns), r.scope}, nil
+}
+
+func isTrue(e ast.Expr) bool {
+	l, ok := e.(*ast.Literal)
+	return ok && strings.EqualFold(l.Text, "TRUE")
 }
 
 // rowByRow says whether each row of a query's result is made of one row of its FROM, whatever other rows there are.
@@ -51,6 +93,10 @@ func (p *planner) lift(conditions []ast.Expr, r rel, items []ast.SelectItem) (ou
 	outer := r.scope.outer
 	if outer == nil {
 		return r, nil, nil, nil
+	}
+	if outer.general() {
+		lifted, refs = outer.domain.lifted(r.scope, len(items))
+		return r, lifted, refs, nil
 	}
 	unequal := slices.ContainsFunc(conditions, func(c ast.Expr) bool { return l.equation(c) == nil })
 	if outer.rows != nil && (unequal && !outer.anyPairs || slices.ContainsFunc(items, l.namesOuter)) {
@@ -163,8 +209,7 @@ func (l *lifting) byValues(conditions []ast.Expr, items []ast.SelectItem, r rel)
 	if l.err != nil {
 		return r, l.err
 	}
-	values := l.some(r.scope.outer.rows, columns)
-	values = l.distinct(l.alias(values, timeless(values.Columns)), flow.Duration(l.settings.TTL))
+	values := l.distinctValues(r.scope.outer.rows, columns)
 	r, first, err := l.beside(r, values, exec.Inner, on, append(on, items[0].X)[0])
 	if err != nil {
 		return r, err
@@ -203,7 +248,6 @@ func withRest(e ast.Expr, rest []string) ast.Expr {
 // ofNoRows is what an expression over aggregates gives where there is no row: COUNT is 0 then, and all others are null. It is nil for an
 // expression that is plainly null. sc knows the aggregates.
 func (p *planner) ofNoRows(e ast.Expr, sc *scope) ast.Expr {
-	counts := func(c *ast.Call) bool { return strings.EqualFold(c.Name.Last(), "COUNT") }
 	if c, ok := e.(*ast.Call); ok && p.isAggregate(c) && !counts(c) || hasQuery(e) {
 		return nil
 	}
@@ -219,4 +263,9 @@ func (p *planner) ofNoRows(e ast.Expr, sc *scope) ast.Expr {
 		_, f, _ := sc.knows(c)
 		return &ast.Cast{At: c.At, X: value, To: f.Type.Nullable()}
 	})
+}
+
+// counts says whether an aggregate of no rows is 0, and not null.
+func counts(c *ast.Call) bool {
+	return strings.EqualFold(c.Name.Last(), "COUNT") || strings.EqualFold(c.Name.Last(), "APPROX_COUNT_DISTINCT")
 }

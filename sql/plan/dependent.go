@@ -30,11 +30,11 @@ func (p *planner) dependent(l rel, t *ast.Join, kind exec.JoinKind) (r rel, ok b
 		if kind > exec.LeftOuter {
 			return r, false, refuse()
 		}
-		if r, err = p.unnest(l, x, kind == exec.LeftOuter, nil); err != nil {
+		if r, err = p.unnest(l, x, kind == exec.LeftOuter); err != nil {
 			return r, false, err
 		}
 		for _, c := range conjuncts(t.On) {
-			if l, is := c.(*ast.Literal); is && strings.EqualFold(l.Text, "TRUE") {
+			if isTrue(c) {
 				continue
 			}
 			if kind == exec.LeftOuter {
@@ -52,15 +52,7 @@ func (p *planner) dependent(l rel, t *ast.Join, kind exec.JoinKind) (r rel, ok b
 		if kind > exec.LeftOuter {
 			return r, false, refuse()
 		}
-		q, err := p.correlated(x.Query, l, true)
-		if err != nil {
-			return r, false, err
-		}
-		table, err := p.under(q, x.Alias, x)
-		if err != nil {
-			return r, false, err
-		}
-		r, err = p.joined(l, table, kind, append(slices.Clone(q.lifted), conjuncts(t.On)...), t)
+		r, err = p.lateral(l, x, kind, t)
 		return r, err == nil, err
 	case *ast.TableRef:
 		if x.AsOf == nil {
@@ -73,6 +65,27 @@ func (p *planner) dependent(l rel, t *ast.Join, kind exec.JoinKind) (r rel, ok b
 		return r, err == nil, err
 	}
 	return r, false, nil
+}
+
+// leftOf plans the left of a join. It has the domain if the right side is made of its rows and of outer columns.
+func (p *planner) leftOf(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
+	l, err := p.table(t.L, pool, outer)
+	if err != nil || !outer.general() {
+		return l, err
+	}
+	lateral := false
+	switch r := t.R.(type) {
+	case *ast.Unnest:
+		lateral = true
+	case *ast.TableFunc:
+		lateral = r.Lateral
+	case *ast.Derived:
+		lateral = r.Lateral
+	}
+	if lateral && outer.domain.namedIn(t.R) {
+		return p.joinDomain(l, nil, outer, t)
+	}
+	return l, nil
 }
 
 // tableCall is a table function in Go: an array of rows that it makes is taken apart.
@@ -306,7 +319,7 @@ func (p *planner) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, 
 }
 
 // unnest joins rows with the elements of collections in them.
-func (p *planner) unnest(l rel, t *ast.Unnest, outer bool, _ *scope) (rel, error) {
+func (p *planner) unnest(l rel, t *ast.Unnest, outer bool) (rel, error) {
 	if len(t.Args) != 1 {
 		return rel{}, at(t, "UNNEST takes one array, map or multiset")
 	}

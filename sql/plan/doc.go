@@ -2,4 +2,5 @@
 // and package exec's operators are joined to a graph.
 //
 // Read catalog.go first: it is what the planner asks of tables. demand.go says what goes down to them.
+// Queries within expressions are in subquery.go, correlated.go and domain.go.
 package plan

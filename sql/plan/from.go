@@ -14,6 +14,9 @@ import (
 
 // from plans a FROM clause. pool are the conditions of WHERE: those that it can use are taken out.
 func (p *planner) from(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (rel, error) {
+	if t == nil && outer.general() {
+		return outer.domain.table(outer), nil
+	}
 	if t == nil {
 		return rel{p.oneRow(), &scope{outer: outer}}, nil
 	}
@@ -21,7 +24,10 @@ func (p *planner) from(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (rel, er
 	if err != nil {
 		return r, err
 	}
-	r.scope.outer = outer
+	if r.scope.outer = outer; outer.general() && r.scope.domainAt() < 0 {
+		on := take(pool, func(c ast.Expr) bool { return !hasQuery(c) && r.scope.correlated(c) })
+		return p.joinDomain(r, on, outer, t)
+	}
 	return r, nil
 }
 
@@ -36,10 +42,7 @@ func (p *planner) table(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (r rel,
 	case *ast.TableRef:
 		r, err = p.named(t)
 	case *ast.Derived:
-		var q *result
-		if q, err = p.query(t.Query, nil, false); err == nil {
-			r, err = p.under(q, t.Alias, t)
-		}
+		r, err = p.derived(t, outer)
 	case *ast.ValuesTable:
 		var q *result
 		if q, err = p.values(t.Values); err == nil {
@@ -47,14 +50,17 @@ func (p *planner) table(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (r rel,
 		}
 	case *ast.TableFunc:
 		if expr.IsTable(t.Call.Name.Last()) {
-			return p.unnest(rel{p.oneRow(), &scope{}}, tableCall(t), false, outer)
+			return p.table(tableCall(t), pool, outer)
 		}
 		r, err = p.tableFunc(t, pool)
 	case *ast.MatchRecognize:
 		r, err = p.match(t)
 	case *ast.Unnest:
 		one := rel{p.oneRow(), &scope{}}
-		return p.unnest(one, t, false, outer)
+		if outer.general() && outer.domain.namedIn(t) {
+			one = outer.domain.table(outer)
+		}
+		return p.unnest(one, t, false)
 	default:
 		return r, at(t, "this kind of table is not known here")
 	}

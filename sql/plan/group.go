@@ -120,6 +120,11 @@ func (p *planner) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel
 	if !ok {
 		n = p.aggregated(r.node, g.columns, specs, len(s.GroupBy) == 0 && len(refs) == 0, p.ttl(r))
 	}
+	if r.scope.outer.general() && g.sets == nil && len(g.keys) == len(refs) {
+		if n, err = p.withEmptyGroups(n, calls, r.scope.outer.domain, s); err != nil {
+			return r, err
+		}
+	}
 	known := &scope{leaves: r.scope.leaves, fields: r.scope.fields, outer: r.scope.outer, grouped: true}
 	for i, k := range append(slices.Clone(g.keys), ids...) {
 		known.learn(k, i, n.Columns[i])
@@ -209,6 +214,14 @@ func (p *planner) groupings(s *ast.Select, r rel) (*grouping, error) {
 		g.sets = sets
 	}
 	return g, err
+}
+
+// hasKeys is false for the () of GROUP BY ().
+func hasKeys(item ast.GroupItem) bool {
+	if row, ok := item.X.(*ast.RowExpr); ok {
+		return len(row.Items) > 0
+	}
+	return item.X != nil || len(item.Nested) > 0 || len(item.Sets) > 1 || len(slices.Concat(item.Sets...)) > 0
 }
 
 // isGrouping says whether a call asks which of the groupings a row is of.

@@ -39,6 +39,7 @@ func NewJob(c Catalog, s Settings) *Job {
 // again has all be planned anew, with the columns that are known to be needed.
 func (j *Job) again(n needs) {
 	j.planner = &planner{catalog: j.catalog, settings: j.settings, scans: map[string]*Node{}, planned: map[string]*result{}, needs: n}
+	j.planner.needDomain = map[*ast.Query]bool{}
 }
 
 // Query is a planned query.
@@ -71,10 +72,11 @@ func (j *Job) Query(q *ast.Query) (*Query, error) {
 
 // own is a result without the columns that were for ORDER BY only.
 func (p *planner) own(r *result) *Node {
-	if len(r.node.Columns) == r.fields {
+	n := r.fields + r.hidden
+	if len(r.node.Columns) == n {
 		return r.node
 	}
-	return p.project(r.node, p.all(r.node)[:r.fields], r.columns())
+	return p.project(r.node, p.all(r.node)[:n], r.node.Columns[:n])
 }
 
 // whole is the result of a query: of one that ends and is run as such, the rows that are left in the end.

@@ -26,7 +26,7 @@ func (p *planner) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error)
 	if kind != exec.Inner {
 		theirs = nil
 	}
-	l, err := p.table(t.L, mine, outer)
+	l, err := p.leftOf(t, mine, outer)
 	if err != nil {
 		return rel{}, err
 	}
@@ -87,6 +87,16 @@ func (p *planner) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error)
 		}
 	}
 	on = slices.DeleteFunc(on, func(c ast.Expr) bool { return c == nil })
+	if outer != nil {
+		if l, on, err = p.correlatedJoin(l, r, on, pool, outer, t); err != nil {
+			return rel{}, err
+		}
+	}
+	return p.joinedUsing(l, r, kind, on, using, t)
+}
+
+// joinedUsing is joined, with the columns of USING once.
+func (p *planner) joinedUsing(l, r rel, kind exec.JoinKind, on []ast.Expr, using []string, t *ast.Join) (rel, error) {
 	j, err := p.joined(l, r, kind, on, t)
 	if err != nil {
 		return rel{}, err

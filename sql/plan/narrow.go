@@ -63,7 +63,7 @@ func (p *planner) narrow(r rel) rel {
 		first := len(columns)
 		var left []Field
 		for k, c := range l.columns {
-			if n.has(c.Name) || keep[l.first+k] {
+			if n.has(c.Name) || keep[l.first+k] || l.domain {
 				columns, left = append(columns, l.first+k), append(left, c)
 			}
 		}

@@ -41,8 +41,8 @@ type frame struct {
 	reverse   bool // LEAD: rows are gone through from the end
 }
 
-// overs plans the calls with OVER: one step for each window.
-func (p *planner) overs(s *ast.Select, r rel, exprs []any) (rel, error) {
+// overs plans the calls with OVER: one step for each window. refs are columns that the query around compares, which partition rows as well.
+func (p *planner) overs(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, error) {
 	calls := overCalls(exprs, r.scope)
 	if len(calls) == 0 {
 		return r, nil
@@ -57,6 +57,11 @@ func (p *planner) overs(s *ast.Select, r rel, exprs []any) (rel, error) {
 		f, err := p.frame(s, c)
 		if err != nil {
 			return r, err
+		}
+		for _, ref := range refs {
+			if !slices.ContainsFunc(f.partition, func(e ast.Expr) bool { return r.scope.digest(e) == r.scope.digest(ref) }) {
+				f.partition = append(slices.Clone(f.partition), ref)
+			}
 		}
 		d := r.scope.digest(f.partition) + r.scope.digest(f.by) + fmt.Sprint(f.rows, f.preceding, f.reverse, f.span)
 		if byWindow[d] == nil {

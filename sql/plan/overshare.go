@@ -78,6 +78,9 @@ func (m maker) name(s string) ast.Name { return ast.Name{At: m.at, Parts: []stri
 func (m maker) number(n int) ast.Expr {
 	return &ast.Literal{At: m.at, Kind: ast.Number, Text: strconv.Itoa(n)}
 }
+func (m maker) truth(b bool) ast.Expr {
+	return &ast.Literal{At: m.at, Kind: ast.Bool, Text: strings.ToUpper(strconv.FormatBool(b))}
+}
 func (m maker) op(l ast.Expr, op string, r ast.Expr) ast.Expr {
 	return &ast.Binary{At: m.at, Op: op, L: l, R: r}
 }

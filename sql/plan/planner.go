@@ -56,6 +56,8 @@ type planner struct {
 	asked    *asked // of the SELECT at hand
 	alive    *lifetimes
 	complete bool // all columns stay: an error can say more then
+	// needDomain has the queries that could not be planned without a domain. Each is tried once, or nested ones would double the work.
+	needDomain map[*ast.Query]bool
 }
 
 // named is the queries of WITH that can be seen, the innermost first.
@@ -77,6 +79,8 @@ type result struct {
 	hidden int
 	// ofNoRows is the first column for an outer row that the lifted conditions find no row for; nil for null.
 	ofNoRows ast.Expr
+	// oneRow says that the query stands for one row for each outer row, whether or not the lifted conditions find it.
+	oneRow bool
 }
 
 // columns are the query's own.
@@ -123,6 +127,9 @@ func (p *planner) query(q *ast.Query, outer *scope, top bool) (*result, error) {
 	}
 	if len(by) == 0 && skip == 0 && limit < 0 {
 		return r, nil
+	}
+	if skip > 0 || limit == 0 {
+		r.ofNoRows, r.oneRow = nil, false
 	}
 	r.node, err = p.ordered(q, r, by, skip, limit)
 	return r, err

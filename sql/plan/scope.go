@@ -22,6 +22,8 @@ type leaf struct {
 	merged []string
 	// places finds the columns of a wide table by their names; nil where they are searched.
 	places map[string][]int
+	// domain says that the columns are values of the query around. See domain.go.
+	domain bool
 }
 
 // wideTable is from how many columns on a table has places.
@@ -60,6 +62,8 @@ type scope struct {
 	rows *Node
 	// anyPairs says that the query within needs those values for none of its conditions.
 	anyPairs bool
+	// domain is set if the query within has the general form. See domain.go.
+	domain *domain
 	// known has columns for expressions: group keys, aggregates, results of OVER and of queries.
 	known   map[string]int
 	types   map[int]Field // of the columns of known
@@ -96,6 +100,9 @@ func (s *scope) lookup(n ast.Name) (found, bool, error) {
 	}
 	if s.outer == nil {
 		return found{}, false, nil
+	}
+	if f, ok := s.inDomain(n); ok {
+		return f, true, nil
 	}
 	f, ok, err := s.outer.lookup(n)
 	f.outer, f.deep = true, f.outer
@@ -194,7 +201,7 @@ func (s *scope) names() string {
 	var all []string
 	for _, l := range s.leaves {
 		for _, c := range l.columns {
-			if len(all) <= most && !slices.Contains(all, c.Name) {
+			if len(all) <= most && !l.domain && !slices.Contains(all, c.Name) {
 				all = append(all, c.Name)
 			}
 		}

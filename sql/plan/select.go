@@ -44,7 +44,7 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 		if err := p.noAggregate(c, "WHERE"); err != nil {
 			return nil, nil, err
 		}
-		if outer != nil && !hasQuery(c) && r.scope.correlated(c) {
+		if outer != nil && !outer.general() && !hasQuery(c) && r.scope.correlated(c) {
 			lifted = append(lifted, c)
 			continue
 		}
@@ -82,7 +82,7 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 			return nil, nil, err
 		}
 	}
-	if r, err = p.overs(s, r, exprs); err != nil {
+	if r, err = p.overs(s, r, exprs, refs); err != nil {
 		return nil, nil, err
 	}
 	for _, c := range conjuncts(qualify) {
@@ -94,8 +94,8 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(lifted) > 0 && r.scope.grouped && len(s.GroupBy) == 0 && s.Having == nil {
-		out.ofNoRows = p.ofNoRows(items[0].X, r.scope)
+	if len(lifted) > 0 && !outer.general() && r.scope.grouped && !slices.ContainsFunc(s.GroupBy, hasKeys) && s.Having == nil {
+		out.ofNoRows, out.oneRow = p.ofNoRows(items[0].X, r.scope), true
 	}
 	return out, by, p.alive.check(tables)
 }

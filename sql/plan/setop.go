@@ -26,13 +26,13 @@ func (p *planner) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(l.lifted)+len(r.lifted) > 0 {
-		return nil, at(s, "a part of %s cannot name columns of the query around", s.Op)
+	if len(l.lifted)+len(r.lifted) > 0 && (!outer.general() || l.hidden != r.hidden) {
+		return nil, at(s, "%s with VALUES cannot name columns of the query around: write SELECT in place of VALUES", s.Op)
+	}
+	if l.fields != r.fields {
+		return nil, at(s, "%s needs as many columns on both sides, and there are %d and %d", s.Op, l.fields, r.fields)
 	}
 	a, b := p.own(l), p.own(r)
-	if len(a.Columns) != len(b.Columns) {
-		return nil, at(s, "%s needs as many columns on both sides, and there are %d and %d", s.Op, len(a.Columns), len(b.Columns))
-	}
 	to := make([]types.Type, len(a.Columns))
 	for i := range to {
 		x, y := a.Columns[i].Type, b.Columns[i].Type
@@ -68,7 +68,7 @@ func (p *planner) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		if !s.All {
 			n = p.distinct(n, flow.Duration(p.settings.TTL))
 		}
-		return &result{node: n, fields: len(n.Columns)}, nil
+		return &result{node: n, fields: l.fields, lifted: l.lifted, hidden: l.hidden}, nil
 	}
 	kind := exec.Intersect
 	if s.Op == "EXCEPT" {
@@ -86,7 +86,7 @@ func (p *planner) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	}
 	n.keyed(upTo(len(to)), upTo(len(to)))
 	n.make = func() operators.Operator { return exec.NewSetOp(spec) }
-	return &result{node: n, fields: len(n.Columns)}, nil
+	return &result{node: n, fields: l.fields, lifted: l.lifted, hidden: l.hidden}, nil
 }
 
 // cast has the columns of a step be of other types.

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/flow"
@@ -70,6 +71,10 @@ func (p *planner) semi(r rel, c ast.Expr) (out rel, ok bool, err error) {
 	sub, err := p.correlated(m.query, r, true)
 	if err != nil {
 		return r, false, err
+	}
+	if len(m.x) == 0 && sub.oneRow {
+		out, err = p.restrict(r, maker{}.truth(m.kind == exec.Semi))
+		return out, err == nil, err
 	}
 	if len(m.x) > 0 && len(m.x) != sub.fields {
 		return r, false, at(c, "%d columns are compared with %d of the query", len(m.x), sub.fields)
@@ -157,7 +162,13 @@ func (p *planner) queries(r rel, exprs []ast.Expr) (rel, error) {
 				if q.Query == nil {
 					return true
 				}
-				r, err = p.marker(r, q, q.Query, q)
+				if _, row := q.X.(*ast.RowExpr); row {
+					r, err = p.quantified(r, q)
+				} else if r, err = p.queries(r, []ast.Expr{q.X}); err == nil {
+					r, err = p.marker(r, q, q.Query, q)
+				}
+			case *ast.Quantified:
+				r, err = p.quantified(r, q)
 			case *ast.Query:
 			default:
 				return true
@@ -169,6 +180,35 @@ func (p *planner) queries(r rel, exprs []ast.Expr) (rel, error) {
 		}
 	}
 	return r, nil
+}
+
+// quantified has a comparison with ANY or ALL, or IN of several columns, as a value: the best answer that a row of the query gives.
+func (p *planner) quantified(r rel, e ast.Expr) (rel, error) {
+	const no, unknown, yes = 0, 1, 2
+	m, where := membershipOf(e), ast.At{Start: e.Pos(), End: e.Pos()}
+	truth, number := maker{where}.truth, maker{where}.number
+	rows, all := &ast.Derived{At: where, Query: m.query, Alias: ast.Alias{Name: "the comparison"}}, truth(true)
+	for i, x := range m.x {
+		name := "$compared" + strconv.Itoa(i)
+		rows.Alias.Columns = append(rows.Alias.Columns, name)
+		all = &ast.Binary{At: where, Op: "AND", L: all, R: &ast.Binary{At: where, Op: m.op, L: x, R: &ast.Ref{Name: ast.Name{Parts: []string{name}}}}}
+	}
+	answer := &ast.Case{Operand: all, Whens: []ast.When{{Cond: truth(true), Then: number(yes)}, {Cond: truth(false), Then: number(no)}}, Else: number(unknown)}
+	items := []ast.SelectItem{{X: &ast.Call{At: where, Name: ast.Name{Parts: []string{"MAX"}}, Args: []ast.Expr{answer}}}}
+	best := &ast.Subquery{At: where, Query: &ast.Query{At: where, Body: &ast.Select{At: where, Items: items, From: rows}}}
+	p.needDomain[best.Query] = true
+	r, err := p.scalar(r, best)
+	if err != nil {
+		return r, err
+	}
+	value := &ast.Case{Operand: best, Else: truth(m.kind == exec.Anti), Whens: []ast.When{
+		{Cond: number(yes), Then: truth(m.kind == exec.Semi)}, {Cond: number(unknown), Then: &ast.Literal{Kind: ast.Null}},
+	}}
+	var column int
+	if r.node, column, err = p.extend(r.node, r.scope, value); err == nil {
+		r.scope.learn(e, column, r.node.Columns[column])
+	}
+	return r, err
 }
 
 // scalar joins r with a query that has one row at most.
@@ -299,6 +339,10 @@ func (p *planner) unknowns(r rel, sub *result, in *ast.In, column int) (rel, int
 
 // mark adds a column that says whether a query has a row, or one that is equal: TRUE or FALSE.
 func (p *planner) mark(r rel, e ast.Expr, sub *result, in *ast.In) (rel, int, error) {
+	if _, exists := e.(*ast.Exists); exists && sub.oneRow {
+		r.node = p.append(r.node, p.there())
+		return r, len(r.node.Columns) - 1, nil
+	}
 	key, on := p.liftedColumns(sub), slices.Clone(sub.lifted)
 	if in != nil {
 		key = append([]int{0}, key...)

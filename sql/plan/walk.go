@@ -80,6 +80,9 @@ func digestValue(b *digester, v reflect.Value, ref func(n *ast.Ref) string) {
 				return
 			}
 		}
+		if _, ok := v.Interface().(*ast.Query); ok { // its names may be those of its own tables
+			ref = func(*ast.Ref) string { return "" }
+		}
 		if c, ok := v.Interface().(*ast.Call); ok {
 			upper := *c
 			upper.Name.Parts = []string{strings.ToUpper(strings.Join(c.Name.Parts, "."))}

@@ -178,6 +178,9 @@ func (q *querier) where(in []source, depth int) string {
 
 // member makes a condition that asks whether a table has a row.
 func (q *querier) member(in []source) string {
+	if q.IntN(2) == 0 && len(in[0].columns(integer)) > 0 {
+		return q.correlated(in[0])
+	}
 	a, k := q.alias(), kind(q.IntN(2) == 0)
 	of := source{a, []kind{integer, text, integer}}
 	column, table := q.pick(of.columns(k)...), q.pick("t", "u")+" AS "+a
@@ -309,6 +312,14 @@ var seeds = flag.Uint64("seeds", 4, "random databases whose queries are compared
 
 // TestSQLite compares random queries over bounded tables with SQLite, as batch jobs and as streams.
 func TestSQLite(t *testing.T) {
+	compareWithSQLite(t, func(q *querier) string {
+		text, _ := q.query(2)
+		return text
+	})
+}
+
+func compareWithSQLite(t *testing.T, next func(q *querier) string) {
+	t.Helper()
 	const queries = 25
 	for seed := range *seeds {
 		q := &querier{Rand: rand.New(rand.NewPCG(seed, 2))}
@@ -333,8 +344,9 @@ func TestSQLite(t *testing.T) {
 		}
 		for range queries {
 			q.global = false
-			text, _ := q.query(2)
-			want, err := lite(db, text)
+			both := next(q)
+			text := dialects.ReplaceAllString(both, "$1")
+			want, err := lite(db, dialects.ReplaceAllString(both, "$2"))
 			if err != nil {
 				t.Fatalf("seed %d: SQLite: %v\n%s", seed, err, text)
 			}
