@@ -28,6 +28,11 @@ type distincts struct {
 // of finds the keys of rows. All is valid until the next call.
 func (d *distincts) of(f Form, b *column.Batch, columns []int, rows []int32) {
 	d.number(f, b, columns, rows)
+	d.pack(f, b, columns)
+}
+
+// pack sets keys and hashes to those of the rows in first.
+func (d *distincts) pack(f Form, b *column.Batch, columns []int) {
 	d.bytes, d.keys, d.hashes = d.bytes[:0], sized(d.keys, len(d.first)), sized(d.hashes, len(d.first))
 	for k, r := range d.first {
 		from := len(d.bytes)
@@ -181,15 +186,20 @@ func (d *distincts) agree(c *column.Column, p types.Physical, rows []int32) bool
 
 // sameValue says whether two rows of a column are equal as keys are: null is equal to null, and NaN to NaN.
 func sameValue(c *column.Column, p types.Physical, a, b int32) bool {
-	switch x, y := c.Null(int(a)), c.Null(int(b)); {
+	return equalValues(c, c, p, a, b)
+}
+
+// equalValues is sameValue for row a of c and row b of d.
+func equalValues(c, d *column.Column, p types.Physical, a, b int32) bool {
+	switch x, y := c.Null(int(a)), d.Null(int(b)); {
 	case x || y:
 		return x == y
 	case p == types.Ints:
-		return c.Ints[a] == c.Ints[b]
+		return c.Ints[a] == d.Ints[b]
 	case p == types.Floats:
-		return floatBits(c.Floats[a]) == floatBits(c.Floats[b])
+		return floatBits(c.Floats[a]) == floatBits(d.Floats[b])
 	}
-	return c.Texts[a] == c.Texts[b]
+	return c.Texts[a] == d.Texts[b]
 }
 
 // byBytes numbers the keys of the rare batch in which two of them have the same cheap hash.

@@ -84,6 +84,9 @@ func (c *groupChanges) add(op operators.Op, key, value int32) {
 func NewGroup(spec GroupSpec) operators.Operator {
 	g := &group{spec: spec}
 	g.out.Form = FormOf(g.result()...)
+	if spec.Due >= 0 && !spec.Clock && spec.TTL == 0 {
+		return &windowGroup{group: g}
+	}
 	return g
 }
 
@@ -200,8 +203,10 @@ func (g *group) find(b *column.Batch, rows []int32) {
 	}
 }
 
-func (g *group) batch(b *column.Batch, _ flow.Time) {
-	rows := rowsOf(b)
+func (g *group) batch(b *column.Batch, _ flow.Time) { g.take(b, rowsOf(b)) }
+
+// take adds rows to their groups in keyed state.
+func (g *group) take(b *column.Batch, rows []int32) {
 	if g.spec.Due >= 0 && !g.spec.Clock && len(rows) > 0 {
 		rows = g.notLate(b, rows)
 	}

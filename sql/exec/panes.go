@@ -51,6 +51,8 @@ type panes struct {
 	dues   *agenda
 	fired  flow.Time // windows have ended up to this time
 	finals *finals
+	// divert, if it is set, gets the groups of a window in place of finals.
+	divert func(key string, memo unsafe.Pointer)
 
 	// Of the current batch.
 	input *column.Batch
@@ -67,6 +69,9 @@ func NewPanes(spec PaneSpec) operators.Operator {
 	}
 	o := &panes{spec: spec, window: &spec.Window, key: pick(FormOf(spec.Types...), spec.Keys)}
 	o.out.Form = slices.Concat(o.key, FormOf(spec.Window.Columns()...), FormOf(resultTypes(spec.Aggregates)...))
+	if o.window.buffers() {
+		return &hop{panes: o}
+	}
 	return o
 }
 
@@ -122,8 +127,11 @@ func (o *panes) wake() {
 	}
 }
 
-func (o *panes) batch(b *column.Batch, _ flow.Time) {
-	rows, ms, w := rowsOf(b), int64(0), o.window
+func (o *panes) batch(b *column.Batch, _ flow.Time) { o.take(b, rowsOf(b)) }
+
+// take adds rows to their panes in keyed state.
+func (o *panes) take(b *column.Batch, rows []int32) {
+	ms, w := int64(0), o.window
 	var times []int64
 	if o.byClock() { // read here, behind the exchange, so that no row is late
 		ms = w.local(int64(max(o.ctx.Clock.Now(), o.fired+1)))
@@ -157,7 +165,12 @@ func (o *panes) addToStep(values []*keyPanes, rows []int32, ms int64) {
 		}
 		o.memos[k] = p.memo
 	}
-	accs, memos := sized(o.accs, len(rows)), o.memos
+	o.addTo(o.memos, rows)
+}
+
+// addTo adds rows to the accumulators of their keys.
+func (o *panes) addTo(memos []unsafe.Pointer, rows []int32) {
+	accs := sized(o.accs, len(rows))
 	for i, k := range o.found.place {
 		accs[i] = memos[k]
 	}
@@ -300,7 +313,11 @@ func (o *panes) closeWindow(key string, v *keyPanes, t flow.Time) {
 			o.aggs.merge(memo, p.memo)
 		}
 	}
-	o.finals.add(key, memo, o.startOf(end)*1000, end*1000, int64(t)*1000)
+	if o.divert != nil {
+		o.divert(key, memo)
+	} else {
+		o.finals.add(key, memo, o.startOf(end)*1000, end*1000, int64(t)*1000)
+	}
 	if o.window.Kind == Cumulate { // the next window begins with all of this one
 		v.drop(n - 1)
 		v.all[0].memo = memo

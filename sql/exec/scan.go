@@ -31,6 +31,8 @@ type ScanSpec struct {
 	Watermark func(*Runtime) Kernel
 	Rowtime   int
 	TimeType  types.Type
+	// Delay is taken from what Watermark makes, in milliseconds.
+	Delay flow.Time
 	// Idleness is after how long without a row a split holds no watermark back; 0 is for never.
 	Idleness time.Duration
 	// Limit is after how many rows of a subtask its splits end; 0 is for never.
@@ -103,7 +105,7 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	run := newRuntime(ctx.Clock)
 	m := &scanReader{Reader: r, clock: ctx.Clock, calc: s.spec.Calc.open(run), limit: s.spec.Limit, rowtime: s.spec.Rowtime, unit: MillisUnit(s.spec.TimeType)}
 	if s.spec.Watermark != nil {
-		m.watermark = s.spec.Watermark(run)
+		m.watermark, m.delay = s.spec.Watermark(run), s.spec.Delay
 	}
 	return m, nil
 }
@@ -114,6 +116,7 @@ type scanReader struct {
 	clock       timeservice.Clock
 	calc        func(b *column.Batch) *column.Batch
 	watermark   Kernel
+	delay       flow.Time
 	rowtime     int
 	unit        int64
 	piece       column.Batch
@@ -198,7 +201,7 @@ func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time
 			continue
 		}
 		highest = marks.Ints[i]
-		s.seen = max(s.seen, flow.Time(millis(highest, r.unit)))
+		s.seen = max(s.seen, flow.Time(millis(highest, r.unit))-r.delay)
 		if s.seen-s.sent > watermarkInterval {
 			s.sent, s.at = s.seen, r.clock.Now()
 			r.piece.Rows = rows[from : k+1]

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 
 	"github.com/weirstream/weir/flow"
@@ -22,7 +23,7 @@ const (
 // heldWindow is the rows of one window, of both sides.
 type heldWindow struct {
 	due   flow.Time
-	sides [2]column.Batch
+	sides [2]chunks
 }
 
 // windowJoin is an inner join of windows in which one side has each key once.
@@ -34,9 +35,13 @@ type windowJoin struct {
 	stored flow.Time // keyed state has no window that is due later
 
 	// Of the window that is being joined.
-	keys, result column.Batch
-	numbers      []int32 // 0, 1, 2, …
-	picked       [2][]int32
+	readers           [2]chunkReader
+	unique            column.Batch // the rows of the side that has each key once
+	hashes            []uint64     // of unique
+	slots             []int32      // an open table of the rows of unique, plus 1
+	probes            []uint64     // the hashes of a chunk of the other side
+	partners, matched []int32      // rows of unique, and of the chunk
+	own, result       column.Batch // the columns of unique for a chunk; those of both sides
 }
 
 // Open implements operators.Operator.
@@ -58,21 +63,29 @@ func (j *windowJoin) hold(s int, b *column.Batch) {
 	side, part := &j.side[s], *b
 	ends := b.Columns[side.Rowtime].Ints
 	for rows := rowsOf(b); len(rows) > 0; rows = rows[len(part.Rows):] {
-		n := 1
-		for n < len(rows) && ends[rows[n]] == ends[rows[0]] {
-			n++
-		}
+		n := runOf(ends, rows)
 		part.Rows = rows[:n]
 		due := epochTime(ends[rows[0]], side.unit, side.ToEpoch).Add(side.Keep)
 		if due <= max(j.stored, j.wm) {
 			j.batch(s, &part)
 			continue
 		}
-		j.window(due).sides[s].Gather(side.rows.form, b, part.Rows)
+		j.window(due).sides[s].add(side.rows.form, b, part.Rows)
 		if j.values += n * len(b.Columns); j.values > maxHeldValues || len(j.held) > maxHeldWindows {
 			j.store()
 		}
 	}
+}
+
+// runOf is how many rows at the front have the value of the first.
+func runOf(values []int64, rows []int32) int {
+	first := values[rows[0]]
+	for n, r := range rows {
+		if values[r] != first {
+			return n
+		}
+	}
+	return len(rows)
 }
 
 func (j *windowJoin) window(due flow.Time) *heldWindow {
@@ -90,21 +103,16 @@ func (j *windowJoin) window(due flow.Time) *heldWindow {
 // dropFirst forgets the earliest window, and keeps its memory.
 func (j *windowJoin) dropFirst() {
 	w := j.held[0]
-	for s := range w.sides {
-		j.values -= w.sides[s].N * len(w.sides[s].Columns)
-		reset(&w.sides[s])
+	for s, side := range w.sides {
+		for i := range side {
+			j.values -= side[i].N * len(side[i].Columns)
+			reset(&side[i])
+		}
+		w.sides[s] = side[:0]
 	}
 	if j.held = slices.Delete(j.held, 0, 1); len(j.free) < 2 {
 		j.free = append(j.free, w)
 	}
-}
-
-// first are the numbers of n rows.
-func (j *windowJoin) first(n int) []int32 {
-	if len(j.numbers) < n {
-		j.numbers = column.All(2 * n)
-	}
-	return j.numbers[:n]
 }
 
 // store moves all held rows to keyed state.
@@ -112,9 +120,9 @@ func (j *windowJoin) store() {
 	wm := j.wm
 	for j.wm = flow.MinTime; len(j.held) > 0; j.dropFirst() { // they have come in time
 		j.stored = j.held[0].due
-		for s, b := range j.held[0].sides {
-			for b.Rows = range slices.Chunk(j.first(b.N), column.BatchRows) {
-				j.batch(s, &b)
+		for s, side := range j.held[0].sides {
+			for i := range side {
+				j.batch(s, j.readers[s].read(&side[i]))
 			}
 		}
 	}
@@ -127,50 +135,88 @@ func (j *windowJoin) joinWindow(w *heldWindow) {
 	if j.spec.Right.Unique {
 		one, many = 1, 0
 	}
-	key := j.side[0].key
-	j.keys.Columns = sized(j.keys.Columns, len(key))
-	for _, s := range []int{one, many} {
-		for k, c := range j.side[s].Keys {
-			j.keys.Columns[k].Gather(key[k], j.keys.N, &w.sides[s].Columns[c], j.first(w.sides[s].N))
+	j.index(one, w.sides[one])
+	for i := range w.sides[many] {
+		b := j.readers[many].read(&w.sides[many][i])
+		if j.probe(many, b); len(j.matched) == 0 {
+			continue
 		}
-		j.keys.N += w.sides[s].N
+		copyRows(&j.own, &j.unique, j.side[one].rows.form, j.partners)
+		copy(j.result.Columns[j.side[one].first:], j.own.Columns)
+		copy(j.result.Columns[j.side[many].first:], b.Columns)
+		j.result.N, j.result.Rows = b.N, j.matched
+		j.emit.emit(&j.result)
 	}
-	j.found.number(key, &j.keys, upTo(len(key)), j.first(j.keys.N))
-	ones := int32(w.sides[one].N)
-	for i, k := range j.found.place[ones:] {
-		if partner := j.found.first[k]; partner < ones && !j.nullKey(partner) {
-			j.picked[one], j.picked[many] = append(j.picked[one], partner), append(j.picked[many], int32(i))
-		}
-		if len(j.picked[0]) == column.BatchRows {
-			j.flush(w)
-		}
-	}
-	j.flush(w)
-	reset(&j.keys)
+	reset(&j.unique)
 }
 
-// nullKey says whether a row of keys matches nothing, because of a null.
-func (j *windowJoin) nullKey(row int32) bool {
-	for k := range j.keys.Columns {
-		if j.keys.Columns[k].Null(int(row)) && (j.spec.NullSafe == nil || !j.spec.NullSafe[k]) {
-			return true
-		}
+// hash appends the hashes of the keys of rows of side s.
+func (j *windowJoin) hash(to []uint64, s int, b *column.Batch, rows []int32) []uint64 {
+	to = append(to, make([]uint64, len(rows))...)
+	for k, c := range j.side[s].Keys {
+		mixColumn(to[len(to)-len(rows):], &b.Columns[c], j.side[s].key[k], rows)
 	}
-	return false
+	return to
 }
 
-// flush emits the picked pairs that pass the condition.
-func (j *windowJoin) flush(w *heldWindow) {
-	if j.result.N, j.result.Rows = len(j.picked[0]), nil; j.result.N == 0 {
-		return
+// index makes the hash table of side s, which has each key once.
+func (j *windowJoin) index(s int, rows chunks) {
+	j.hashes = j.hashes[:0]
+	for i := range rows {
+		b := j.readers[s].read(&rows[i])
+		j.unique.Gather(j.side[s].rows.form, b, rowsOf(b))
+		j.hashes = j.hash(j.hashes, s, b, rowsOf(b))
 	}
-	for s := range j.side {
-		for k, p := range j.side[s].rows.form {
-			gather(&j.result.Columns[j.side[s].first+k], &w.sides[s].Columns[k], p, j.picked[s])
+	j.slots = sized(j.slots, 1<<bits.Len(uint(2*j.unique.N)))
+	clear(j.slots)
+	for r, h := range j.hashes {
+		at := j.home(h)
+		for j.slots[at] != 0 {
+			at = (at + 1) & (len(j.slots) - 1)
 		}
-		j.picked[s] = j.picked[s][:0]
+		j.slots[at] = int32(r + 1)
 	}
-	j.emit.emit(&j.result)
+}
+
+// home is the first slot to try for a hash.
+func (j *windowJoin) home(hash uint64) int { return int(hash >> 32 * uint64(len(j.slots)) >> 32) }
+
+// probe sets matched to the rows of a chunk of side s that have a partner, and partners to a row of unique for each row of the chunk.
+func (j *windowJoin) probe(s int, b *column.Batch) {
+	rows, oneKey := rowsOf(b), true
+	for k, c := range j.side[s].Keys {
+		oneKey = oneKey && uniform(&b.Columns[c], j.side[s].key[k], rows)
+	}
+	if oneKey {
+		rows = rows[:1]
+	}
+	j.probes, j.partners, j.matched = j.hash(j.probes[:0], s, b, rows), sized(j.partners, b.N), j.matched[:0]
+	clear(j.partners)
+	for r, h := range j.probes {
+		for at := j.home(h); j.slots[at] != 0; at = (at + 1) & (len(j.slots) - 1) {
+			if partner := j.slots[at] - 1; j.hashes[partner] == h && j.equalKeys(s, b, int32(r), partner) {
+				j.partners[r], j.matched = partner, append(j.matched, int32(r))
+				break
+			}
+		}
+	}
+	if oneKey && len(j.matched) > 0 {
+		j.matched = append(j.matched[:0], rowsOf(b)...)
+		for r := range j.partners {
+			j.partners[r] = j.partners[0]
+		}
+	}
+}
+
+// equalKeys compares a row of side s with one of unique.
+func (j *windowJoin) equalKeys(s int, b *column.Batch, row, partner int32) bool {
+	for k, p := range j.side[s].key {
+		c := &b.Columns[j.side[s].Keys[k]]
+		if !equalValues(c, &j.unique.Columns[j.side[1-s].Keys[k]], p, row, partner) || c.Null(int(row)) && (j.spec.NullSafe == nil || !j.spec.NullSafe[k]) {
+			return false
+		}
+	}
+	return true
 }
 
 // Watermark implements operators.Operator.
@@ -179,7 +225,7 @@ func (j *windowJoin) Watermark(w flow.Watermark) bool {
 		return false
 	}
 	for ; len(j.held) > 0 && j.held[0].due <= w.Time; j.dropFirst() {
-		if first := j.held[0]; first.sides[0].N > 0 && first.sides[1].N > 0 {
+		if first := j.held[0]; len(first.sides[0]) > 0 && len(first.sides[1]) > 0 {
 			j.joinWindow(first)
 		}
 	}

@@ -133,6 +133,9 @@ func compareFilter(e Expr, env *Env) Filter {
 	case types.Ints:
 		if constant {
 			f := pickConstant[int64](c.Name)
+			if c.Name == "=" {
+				f = pickEqual(f)
+			}
 			pick = func(x, y *column.Column, rows, kept []int32) int { return f(x.Ints, y.Ints[rows[0]], rows, kept) }
 		} else {
 			f := pickPairs[int64](c.Name)
@@ -221,6 +224,25 @@ func pickConstant[T cmp.Ordered](op string) func(a []T, v T, rows, kept []int32)
 				n++
 			}
 		}
+		return n
+	}
+}
+
+// pickEqual is for a value that few rows may have. While that is so, it passes over the rows of a whole batch four at a time.
+func pickEqual(usual func(a []int64, v int64, rows, kept []int32) int) func(a []int64, v int64, rows, kept []int32) int {
+	const rarity = 12 // one row of so many, at most
+	rare := false
+	return func(a []int64, v int64, rows, kept []int32) (n int) {
+		i := 0
+		if rare && int(rows[len(rows)-1]) == len(rows)-1 { // rows are in order, so these are all
+			for a := a[:len(rows)]; i+4 <= len(a); i += 4 {
+				if x := (*[4]int64)(a[i:]); x[0] == v || x[1] == v || x[2] == v || x[3] == v {
+					n += usual(a, v, rows[i:i+4], kept[n:])
+				}
+			}
+		}
+		n += usual(a, v, rows[i:], kept[n:])
+		rare = n*rarity <= len(rows)
 		return n
 	}
 }

@@ -132,6 +132,11 @@ func (p *planner) watermark(t *ast.CreateTable, n *Node, spec *exec.ScanSpec) er
 	spec.Rowtime, spec.TimeType = f.column, b.field.Type
 	if !p.settings.Batch {
 		spec.Watermark = b.kernel
+		if e, ok := w.As.(*ast.Binary); ok && e.Op == "-" && sc.digest(e.L) == sc.digest(numbered(w.At, f.column)) {
+			if delay, err := p.milliseconds(e.R); err == nil { // the usual form needs no work for each row
+				spec.Watermark, spec.Delay = plain(f.column, f.field).kernel, flow.Time(delay)
+			}
+		}
 	}
 	spec.Idleness = p.settings.Idleness
 	for _, o := range t.Options {
