@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -213,7 +214,6 @@ func (b *binder) binary(e *ast.Binary) (Expr, error) {
 	return b.compare(e, e.Op, l, r)
 }
 
-// maxDepth is how deep expressions may lie within each other. The parser has a limit of its own.
 func (b *binder) arithmetic(e *ast.Binary, l, r Expr) (Expr, error) {
 	lt, rt := l.Type(), r.Type()
 	if lt.Kind == types.Null && rt.Kind != types.Null {
@@ -276,7 +276,23 @@ func (b *binder) compare(e ast.Node, op string, l, r Expr) (Expr, error) {
 	case "IS NOT DISTINCT FROM":
 		return distinct(l, r, true), nil
 	}
-	return comparison(op, l, r), nil
+	c := comparison(op, l, r)
+	if op == "=" && t.Kind == types.Row && comparesLists(e) && slices.ContainsFunc(t.Fields, func(f types.Field) bool { return !f.Type.NotNull }) {
+		c.T.NotNull, c.compile = false, compileEqualLists
+	}
+	return c, nil
+}
+
+// comparesLists says whether e is written as (a, b) = (c, d) or (a, b) IN (…).
+func comparesLists(e ast.Node) bool {
+	isList := func(x ast.Expr) bool { _, ok := x.(*ast.RowExpr); return ok }
+	switch e := e.(type) {
+	case *ast.Binary:
+		return isList(e.L) && isList(e.R)
+	case *ast.In:
+		return isList(e.X)
+	}
+	return false
 }
 
 // attempt is a text as a time of type t, or NULL; what is no text stays.

@@ -23,7 +23,7 @@ func init() { // in a function, as they call each other
 		"TYPEOF":     bindTypeOf,
 		"JSON_VALUE": bindJSONValue, "JSON_QUERY": bindJSONQuery, "JSON_EXISTS": bindJSONExists,
 		"JSON_OBJECT": bindJSONObject, "JSON_ARRAY": bindJSONArray,
-		"TIMESTAMPADD": bindTimestampAdd, "TIMESTAMPDIFF": bindTimestampDiff,
+		"TIMESTAMPADD": bindTimestampAdd, "TIMESTAMPDIFF": bindTimestampDiff, "TO_TIMESTAMP_LTZ": bindToInstant,
 		"ARRAY_APPEND": bindElement, "ARRAY_PREPEND": bindElement, "ARRAY_REMOVE": bindElement, "ARRAY_CONTAINS": bindElement,
 		"ARRAY_POSITION": bindElement, "ARRAY_UNION": bindArrays, "ARRAY_CONCAT": bindArrays, "ARRAY_EXCEPT": bindArrays,
 		"ARRAY_INTERSECT": bindArrays, "MAP_UNION": bindArrays, "ELT": bindElt, "ROW": bindRow,
@@ -39,6 +39,9 @@ func (b *binder) call(e *ast.Call) (Expr, error) {
 		return b.bind(&ast.Ref{At: e.At, Name: e.Name})
 	}
 	given, own := e.Args, users[name]
+	if own == nil && forms[name] == nil && functions[name] == nil { // before its arguments, which may be those of an aggregate
+		return nil, unknownFunction(e, name)
+	}
 	if own != nil {
 		var err error
 		if given, err = own.named(e); err != nil {

@@ -251,6 +251,8 @@ func toFloat(from, to types.Type) converter {
 		return func(v types.Value) (types.Value, string) { return cut(v.(types.Int128).Float(from.Scale)), "" }
 	case from.IsFloating():
 		return func(v types.Value) (types.Value, string) { return cut(v.(float64)), "" }
+	case bits == 32: // by way of a DOUBLE it would be rounded twice
+		return func(v types.Value) (types.Value, string) { return float64(float32(v.(int64))), "" }
 	}
 	return func(v types.Value) (types.Value, string) { return cut(float64(v.(int64))), "" }
 }

@@ -68,6 +68,22 @@ func compileComparison(c *Call, args []Kernel, _ *Env) Kernel {
 	}
 }
 
+// compileEqualLists has (a, b) = (c, d) mean a = c AND b = d, which a null may leave unknown.
+func compileEqualLists(c *Call, args []Kernel, _ *Env) Kernel {
+	return rowByRow(c, args, boolFunc(func(r *row) bool {
+		x, y, unknown := r.value(0).([]types.Value), r.value(1).([]types.Value), false
+		for i, f := range r.typeOf(0).Fields {
+			if x[i] == nil || y[i] == nil {
+				unknown = true
+			} else if !types.Equal(f.Type, x[i], y[i]) {
+				return false
+			}
+		}
+		r.null = unknown
+		return !unknown
+	}), true)
+}
+
 // answers is one loop for each comparison and type. NaN is equal to nothing here, as in Java.
 func answers[T cmp.Ordered](op string) func(to []int64, a, b []T, rows []int32) {
 	switch op {

@@ -69,6 +69,9 @@ var params = map[string]func(types.Type) (types.Type, bool){
 	"sortable": stays(types.Null, func(t types.Type) bool {
 		return t.Kind == types.Array && (t.Elem.Comparable() || t.Elem.Kind == types.Null)
 	}),
+	"scalar": stays(types.Int, func(t types.Type) bool {
+		return t.IsText() || t.IsNumber() || t.IsTemporal() || t.Kind == types.Boolean
+	}),
 	"word": stays(types.Symbol, isKind(types.Symbol)),
 }
 
@@ -245,7 +248,9 @@ func Functions() []string {
 		}
 	}
 	for n := range forms {
-		names = append(names, n)
+		if functions[n] == nil {
+			names = append(names, n)
+		}
 	}
 	names = append(names, UserFunctions()...)
 	sort.Strings(names)

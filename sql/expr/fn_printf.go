@@ -104,6 +104,9 @@ func (r *row) formatted(i int, flags, precision, conversion string) (text string
 	if strings.ContainsAny(conversion, "DFO") || !strings.Contains("sbcdxofeg", strings.ToLower(conversion)) {
 		return "", false
 	}
+	if r.isNull(i) && conversion == "b" {
+		return "false", true
+	}
 	if r.isNull(i) {
 		return "null", true
 	}

@@ -3,6 +3,7 @@ package expr
 import (
 	"cmp"
 	"math"
+	"math/big"
 	"strconv"
 	"strings"
 	"time"
@@ -206,6 +207,42 @@ func defineUnix() {
 			return orNull(r)(at, ok)
 		})
 	}), returns(func([]Expr) types.Type { return ltz }))
+}
+
+// bindToInstant is TO_TIMESTAMP_LTZ. A DECIMAL counts with all its digits. Its CAST to DOUBLE stays in the call, unused, as names of state have it.
+func bindToInstant(b *binder, e *ast.Call, args []Expr) (Expr, error) {
+	x, err := b.function(e, "TO_TIMESTAMP_LTZ", args)
+	if err != nil {
+		return nil, err
+	}
+	c := x.(*Call)
+	if l, ok := args[0].(*Literal); ok && l.T.Kind == types.Decimal {
+		c.Args[0] = l
+	}
+	if uncast(c.Args[0]).Type().Kind == types.Decimal {
+		c.compile = func(c *Call, kernels []Kernel, env *Env) Kernel {
+			exact := *c
+			exact.Args = append([]Expr{uncast(c.Args[0])}, c.Args[1:]...)
+			return rowByRow(&exact, append([]Kernel{Compile(exact.Args[0], env)}, kernels[1:]...), intFunc(decimalToInstant), true)
+		}
+	}
+	return c, nil
+}
+
+// uncast is x of CAST(x AS DOUBLE), and any other expression as it is.
+func uncast(x Expr) Expr {
+	if c, ok := x.(*Call); ok && c.Name == "CAST" && c.T.Kind == types.Double {
+		return c.Args[0]
+	}
+	return x
+}
+
+func decimalToInstant(r *row) int64 {
+	var nanos big.Int
+	v, per := r.decimal(0).Big(), big.NewInt(unitsPerSecond(r))
+	v.Mul(v, pow10(9)).Div(v, per.Mul(per, pow10(r.typeOf(0).Scale))).DivMod(v, pow10(9), &nanos)
+	r.null = !v.IsInt64()
+	return ofEpoch(r, v.Int64(), nanos.Int64())
 }
 
 // epochType is that of TO_TIMESTAMP_LTZ of a number: it has three digits, or more if a constant precision says so.

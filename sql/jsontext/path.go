@@ -1,6 +1,7 @@
 package jsontext
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -203,10 +204,15 @@ func (p *Path) Find(v any) (any, error) {
 	return found[0], nil
 }
 
-// reaches says whether v has the members that the path names before its first step to several values.
+// reaches says whether v has the members that the path names before its first step to several values, and a list where that step has indexes.
 func (p *Path) reaches(v any) bool {
 	n := slices.IndexFunc(p.steps, func(st step) bool { return st.deep || len(st.names) != 1 })
-	return len(walk([]any{v}, p.steps[:max(n, 0)])) > 0
+	found := walk([]any{v}, p.steps[:max(n, 0)])
+	if len(found) == 0 {
+		return false
+	}
+	_, list := found[0].([]any)
+	return list || n < 0 || p.steps[n].deep || p.steps[n].slice == nil && len(p.steps[n].at) == 0
 }
 
 func walk(from []any, steps []step) []any {
@@ -451,6 +457,11 @@ func compare(a, b any) (int, bool) {
 			return -1, true
 		case f > g:
 			return 1, true
+		}
+		i, err := x.Int64() // large whole numbers may differ where their floats do not
+		k, err2 := y.Int64()
+		if err == nil && err2 == nil {
+			return cmp.Compare(i, k), true
 		}
 		return 0, true
 	}

@@ -291,6 +291,9 @@ func (p *parser) primary() ast.Expr {
 		if t.text == "(" {
 			return p.parenthesized()
 		}
+		if t.text == "{" {
+			return p.escape()
+		}
 		if t.text == "?" {
 			p.fail(t, "parameters (?) have no value here; write the value itself")
 		}

@@ -1,6 +1,9 @@
 package parser
 
 import (
+	"cmp"
+	"strings"
+
 	"github.com/weirstream/weir/sql/ast"
 )
 
@@ -228,4 +231,30 @@ func (p *parser) jsonOnNull(c *ast.Call) {
 		t := p.dataType()
 		c.JSON.Returning = &t
 	}
+}
+
+// jdbcFunctions are those that have other names in JDBC's escapes.
+var jdbcFunctions = map[string]string{
+	"UCASE": "UPPER", "LCASE": "LOWER", "LENGTH": "CHAR_LENGTH", "CHAR": "CHR", "CURDATE": "CURRENT_DATE", "CURTIME": "LOCALTIME",
+}
+
+// escape reads JDBC's {d '…'}, {t '…'}, {ts '…'} and {fn f(…)}.
+func (p *parser) escape() (x ast.Expr) {
+	start := p.next().start
+	switch word := p.acceptOne("D", "T", "TS", "FN"); word {
+	case "":
+		p.unexpected("d, t, ts or fn behind '{'")
+	case "FN":
+		x = p.expr()
+		if c, ok := x.(*ast.Call); ok {
+			c.Name.Parts[0] = cmp.Or(jdbcFunctions[strings.ToUpper(c.Name.Parts[0])], c.Name.Parts[0])
+		}
+	default:
+		x = &ast.Literal{Kind: map[string]ast.LiteralKind{"D": ast.Date, "T": ast.Time, "TS": ast.Timestamp}[word], Text: p.str("a time")}
+	}
+	p.expectSymbol("}", "behind the escape")
+	if x, ok := x.(interface{ Widen(start, end ast.Pos) }); ok && !p.placeless {
+		x.Widen(start, p.last)
+	}
+	return x
 }

@@ -195,6 +195,9 @@ func (p *parser) nestedType(tok token) types.Type {
 	if p.isSymbol("(") {
 		open, end = "(", ")"
 	}
+	if tok.upper == "RAW" && !p.isSymbol(open) { // as the catalog writes it
+		return types.Type{Kind: types.Raw}
+	}
 	if tok.upper == "ROW" && p.acceptSymbol("<>") {
 		return types.Type{Kind: types.Row}
 	}
