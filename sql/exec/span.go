@@ -1,7 +1,9 @@
 package exec
 
 import (
+	"cmp"
 	"math"
+	"math/big"
 	"sort"
 
 	"github.com/weirstream/weir/sql/types"
@@ -23,6 +25,8 @@ type Edge struct {
 // place is where the rows of a partition stand in the order, as numbers that go up.
 type place struct {
 	values []int64
+	// compare, for numbers with fractions, compares row k with row i and an offset, in place of values.
+	compare func(k, i int, offset int64) int
 	// low and high are the rows between the nulls, which have no number.
 	low, high int
 }
@@ -45,6 +49,9 @@ func (o *over) places(rows []rankedRow) place {
 	switch t := o.spec.Types[by.Column]; {
 	case t.IsWhole():
 		number = func(v int64) int64 { return v }
+	case t.IsNumber():
+		p.compare = o.fractions(rows, t, by)
+		return p
 	case t.Kind == types.Date:
 		number = func(v int64) int64 { return v * millisPerDay }
 	}
@@ -54,6 +61,26 @@ func (o *over) places(rows []rankedRow) place {
 		}
 	}
 	return p
+}
+
+// fractions makes place.compare.
+func (o *over) fractions(rows []rankedRow, t types.Type, by Order) func(k, i int, offset int64) int {
+	values, sign := make([]types.Value, len(rows)), 1
+	for i, r := range rows {
+		o.load(&o.one, r.row)
+		values[i] = o.one.Columns[by.Column].Value(t, 0)
+	}
+	if by.Desc {
+		sign = -1
+	}
+	return func(k, i int, offset int64) int {
+		if offset *= int64(sign); t.IsFloating() {
+			return sign * cmp.Compare(orderedFloat(values[k].(float64)), orderedFloat(values[i].(float64)+float64(offset)))
+		}
+		edge := types.Pow10(t.Scale).Big()
+		edge.Mul(edge, big.NewInt(offset)).Add(edge, values[i].(types.Int128).Big())
+		return sign * values[k].(types.Int128).Big().Cmp(edge)
+	}
 }
 
 // first is the first row that is not before row i and an offset; behind says that it must be behind it.
@@ -76,8 +103,11 @@ func (p *place) first(i int, offset int64, behind bool) int {
 		v = math.MinInt64
 	}
 	return p.low + sort.Search(p.high-p.low, func(k int) bool {
-		x := p.values[p.low+k]
-		return x > v || !behind && x == v
+		c := cmp.Compare(p.values[p.low+k], v)
+		if p.compare != nil {
+			c = p.compare(p.low+k, i, offset)
+		}
+		return c > 0 || !behind && c == 0
 	})
 }
 

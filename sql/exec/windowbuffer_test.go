@@ -76,8 +76,10 @@ func TestHopMergesStoredPanes(t *testing.T) {
 	const keys, steps = 300, 8
 	ts := []types.Type{integer, integer, datetime}
 	for checkpoint := range steps {
-		op := NewPanes(PaneSpec{Types: ts, Keys: []int{0}, Aggregates: []Aggregate{sumOf(1, false)}, Window: WindowSpec{Kind: Hop, Rowtime: 2, Size: 30, Step: 10}}).(*hop)
+		var op *hop
 		h := ot.Open(t, ot.Setup{New: func() operators.Operator {
+			window := WindowSpec{Kind: Hop, Rowtime: 2, Size: 30, Step: 10}
+			op = NewPanes(PaneSpec{Types: ts, Keys: []int{0}, Aggregates: []Aggregate{sumOf(1, false)}, Window: window}).(*hop)
 			return byRow(op, []types.Type{integer, datetime, datetime, datetime, integer}, ts)
 		}})
 		sums := map[[2]int]int{}

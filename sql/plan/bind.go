@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,6 +62,9 @@ func (p *planner) scopeOf(s *scope) *expr.Scope {
 			return nil, p.misplaced(e)
 		}
 		f, ok, err := s.lookup(r.Name)
+		if !ok && p.complete { // else a ROW that has the field may be left out
+			f, ok = s.inRows(r.Name)
+		}
 		switch {
 		case err != nil:
 			return nil, err
@@ -140,25 +142,24 @@ func (p *planner) ofExpr(x expr.Expr, e ast.Expr, s *scope) bound {
 	b.field.of = originOf(x, s)
 	if c, ok := x.(*expr.Column); ok {
 		b.column, b.field.Name, b.text = c.Index, c.Name, c.Name
-		b.field.Time = s.timeOf(e, c.Index)
+		f := s.fieldOf(e, c.Index)
+		b.field.Time, b.field.clock = f.Time, f.clock
 	}
 	if c, ok := e.(*ast.Call); ok && strings.EqualFold(c.Name.Last(), "PROCTIME") {
-		b.field.Time = Proctime
+		b.field.Time, b.field.clock = Proctime, true
 	}
 	b.kernel = func(r *exec.Runtime) exec.Kernel { return expr.Compile(x, p.env(r)) }
 	b.filter = func(r *exec.Runtime) exec.Filter { return expr.CompileFilter(x, p.env(r)) }
 	return b
 }
 
-// timeOf is whether a column is a time attribute.
-func (s *scope) timeOf(e ast.Expr, column int) TimeKind {
+// fieldOf is the column that an expression stands for.
+func (s *scope) fieldOf(e ast.Expr, column int) Field {
 	if k, f, ok := s.knows(e); ok && k == column {
-		return f.Time
+		return f
 	}
-	if f, ok := s.placed(fmt.Sprint(column)); ok {
-		return f.field.Time
-	}
-	return NoTime
+	f, _ := s.placed(strconv.Itoa(column))
+	return f.field
 }
 
 // condition is bind for what must be TRUE or FALSE.
@@ -291,6 +292,7 @@ func (p *planner) aggregate(n *Node, s *scope, c *ast.Call, rows rowsOf) (*Node,
 	out.text = call.Name + "(" + strings.Join(names, ", ") + ")"
 	out.spec.Func, out.spec.Type, out.spec.Name = f, f.Result, anyTime.Replace(partName(call, of)+filter)
 	out.field = Field{Name: "$" + call.Name, Type: f.Result, of: out.spec.Name}
+	out.field.clock = f.Result.IsTimestamp() && len(c.Args) == 1 && n.Columns[out.spec.Args[0]].clock
 	if rows.some && c.Filter == nil && aggregate.Filled(call) {
 		out.field.Type.NotNull = true
 	}

@@ -98,6 +98,9 @@ type LookupConn interface {
 	Close() error
 }
 
+// QueryKeyed is a Connector that takes the unique columns of a changing query as Write.Key, if its table has no primary key.
+type QueryKeyed interface{ TakesQueryKey() }
+
 // Write is what an INSERT wants to write.
 type Write struct {
 	// Columns are the table's physical columns and those metadata columns that are not VIRTUAL, in the table's order.

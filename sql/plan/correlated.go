@@ -21,8 +21,8 @@ func (p *planner) correlated(q *ast.Query, r rel, anyPairs bool) (*result, error
 	outer.rows, outer.anyPairs = r.node, anyPairs && p.rowByRow(q)
 	if !p.needDomain[q] {
 		sub, err := p.query(q, &outer, false)
-		if p.needDomain[q] = err != nil; err == nil {
-			return sub, nil
+		if p.needDomain[q] = err != nil; err == nil || p.givenUp != nil {
+			return sub, err
 		}
 	}
 	outer.domain = p.domainOf(q, r)

@@ -133,11 +133,11 @@ func (p *planner) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j 
 			return rel{}, err
 		case !ok:
 			return rel{}, p.unknown(ref, l.scope)
-		case f.field.Time == NoTime:
+		case f.field.Time == NoTime && !f.field.clock:
 			return rel{}, at(ref, "FOR SYSTEM_TIME AS OF takes a time attribute of the left table, and %s is a plain %v: declare a WATERMARK for it, "+
 				"or use a column AS PROCTIME()", f.field.Name, f.field.Type)
 		}
-		clock, time = f.field.Time == Proctime, f.column
+		clock, time = f.field.Time != Rowtime, f.column
 	}
 	plain := *t
 	plain.AsOf = nil
@@ -365,5 +365,6 @@ func (p *planner) unnest(l rel, t *ast.Unnest, outer bool) (rel, error) {
 	if err != nil {
 		return rel{}, err
 	}
+	r.scope.leaves[0].element = len(added) == 1 && of.Elem.Kind != types.Row && t.Alias.Name != "" && len(t.Alias.Columns) == 0
 	return rel{n, &scope{leaves: append(slices.Clone(l.scope.leaves), r.scope.moved(first).leaves...)}}, nil
 }

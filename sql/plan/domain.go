@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -163,6 +164,17 @@ func (p *planner) derived(t *ast.Derived, outer *scope) (rel, error) {
 		r.scope.leaves = append(r.scope.leaves, outer.domain.leaf(q.fields))
 	}
 	return r, err
+}
+
+// correlatedWith plans a query of WITH that names outer columns.
+func (p *planner) correlatedWith(t *ast.TableRef, outer *scope) (rel, error) {
+	n, saved, alias := p.find(t.Name), p.with, t.Alias
+	defer func() { p.with = saved }()
+	if alias.Name = cmp.Or(alias.Name, n.cte.Name); len(alias.Columns) == 0 {
+		alias.Columns = n.cte.Columns
+	}
+	p.with = n.with
+	return p.derived(&ast.Derived{At: t.At, Query: n.cte.Query, Alias: alias}, outer)
 }
 
 // correlatedJoin prepares the left side and the conditions of a join within a correlated query. pool is as for join.

@@ -40,7 +40,9 @@ func (p *planner) table(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (r rel,
 	case *ast.Join:
 		return p.join(t, pool, outer)
 	case *ast.TableRef:
-		r, err = p.named(t)
+		if r, err = p.named(t); err != nil && outer.general() && p.find(t.Name) != nil {
+			r, err = p.correlatedWith(t, outer)
+		}
 	case *ast.Derived:
 		r, err = p.derived(t, outer)
 	case *ast.ValuesTable:

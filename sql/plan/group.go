@@ -99,7 +99,7 @@ func (p *planner) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel
 		g.columns = append(g.columns, column)
 	}
 	for _, c := range calls {
-		if r, err = p.queries(r, c.Args); err != nil {
+		if r, err = p.queries(r, append(slices.Clone(c.Args), c.Filter)); err != nil {
 			return r, err
 		}
 	}

@@ -39,7 +39,7 @@ func NewJob(c Catalog, s Settings) *Job {
 // again has all be planned anew, with the columns that are known to be needed.
 func (j *Job) again(n needs) {
 	j.planner = &planner{catalog: j.catalog, settings: j.settings, scans: map[string]*Node{}, planned: map[string]*result{}, needs: n}
-	j.planner.needDomain = map[*ast.Query]bool{}
+	j.planner.needDomain, j.planner.failures = map[*ast.Query]bool{}, map[*ast.Query]int{}
 }
 
 // Query is a planned query.
@@ -58,7 +58,7 @@ func (j *Job) Query(q *ast.Query) (*Query, error) {
 		r, err = j.planner.query(q, nil, true)
 		return err
 	})
-	if err != nil && !j.planner.needs.all { // with all columns the error can say more
+	if err != nil { // with all columns the error can say more
 		j.again(needs{all: true})
 		j.planner.complete = true
 		r, err = j.planner.query(q, nil, true)
@@ -212,6 +212,9 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 	}
 	if n.changes {
 		w.Changelog = Retracts
+		if _, ok := t.Connector.(QueryKeyed); ok && len(w.Key) == 0 && len(n.unique) > 0 {
+			w.Key = n.unique[0]
+		}
 	}
 	sink, err := t.Connector.Write(w)
 	if err == nil {

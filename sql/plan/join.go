@@ -87,6 +87,7 @@ func (p *planner) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error)
 		}
 	}
 	on = slices.DeleteFunc(on, func(c ast.Expr) bool { return c == nil })
+	l = p.valuesOfLeft(l, on)
 	if outer != nil {
 		if l, on, err = p.correlatedJoin(l, r, on, pool, outer, t); err != nil {
 			return rel{}, err
@@ -127,6 +128,27 @@ func (p *planner) useQueries(r rel, on *[]ast.Expr) rel {
 		return err == nil
 	})
 	return r
+}
+
+// valuesOfLeft makes columns of the left of a join of the queries in its conditions that can be planned without the right.
+func (p *planner) valuesOfLeft(l rel, on []ast.Expr) rel {
+	for i, c := range on {
+		if !hasQuery(c) {
+			continue
+		}
+		on[i] = replace(c, func(e ast.Expr) ast.Expr {
+			switch e.(type) {
+			case *ast.Subquery, *ast.Exists, *ast.In:
+				next, err := p.queries(l, []ast.Expr{e})
+				if column, _, known := next.scope.knows(e); err == nil && known {
+					l = next
+					return place(ast.At{Start: e.Pos(), End: e.Pos()}, 0, column)
+				}
+			}
+			return nil
+		})
+	}
+	return l
 }
 
 // rejectsNulls says whether a condition is sure not to be true where all columns of the right of a join are null.

@@ -78,6 +78,8 @@ type Field struct {
 	Time TimeKind
 	// of says what the column is made of, in terms of the tables' columns; empty where Name says it.
 	of string
+	// clock says that the column is PROCTIME(), also where it is a time attribute no more. A lookup join can go by it.
+	clock bool
 }
 
 // TimeKind says that a column is one that watermarks, or the clock, are about.

@@ -41,7 +41,7 @@ type frame struct {
 	reverse   bool // LEAD: rows are gone through from the end
 }
 
-// overs plans the calls with OVER: one step for each window. refs are columns that the query around compares, which partition rows as well.
+// overs plans the calls with OVER: one step for each window. refs are columns that the query around compares.
 func (p *planner) overs(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, error) {
 	calls := overCalls(exprs, r.scope)
 	if len(calls) == 0 {
@@ -58,10 +58,8 @@ func (p *planner) overs(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel
 		if err != nil {
 			return r, err
 		}
-		for _, ref := range refs {
-			if !slices.ContainsFunc(f.partition, func(e ast.Expr) bool { return r.scope.digest(e) == r.scope.digest(ref) }) {
-				f.partition = append(slices.Clone(f.partition), ref)
-			}
+		if r.scope.outer.general() { // else the rows of all outer rows count, as in Flink
+			f.partition = slices.Concat(f.partition, refs)
 		}
 		d := r.scope.digest(f.partition) + r.scope.digest(f.by) + fmt.Sprint(f.rows, f.preceding, f.reverse, f.span)
 		if byWindow[d] == nil {
@@ -175,7 +173,7 @@ func ordered(name string) bool {
 }
 
 // steps says whether rows can be so far apart in the order of a column.
-func steps(t types.Type) bool { return t.IsWhole() || t.IsTimestamp() || t.Kind == types.Date }
+func steps(t types.Type) bool { return t.IsNumber() || t.IsTimestamp() || t.Kind == types.Date }
 
 // over plans the calls of one window.
 func (p *planner) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
@@ -202,7 +200,7 @@ func (p *planner) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	}
 	if f.span != nil && !f.rows && (f.span.From.Offset != 0 || f.span.To.Offset != 0) {
 		if len(by) != 1 || !steps(r.node.Columns[by[0].Column].Type) {
-			return r, at(calls[0].Over, "a RANGE with a distance needs ORDER BY one column, a whole number or a time")
+			return r, at(calls[0].Over, "a RANGE with a distance needs ORDER BY one column, a number or a time")
 		}
 	}
 	specs := make([]called, len(calls))

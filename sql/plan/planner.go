@@ -58,6 +58,8 @@ type planner struct {
 	complete bool // all columns stay: an error can say more then
 	// needDomain has the queries that could not be planned without a domain. Each is tried once, or nested ones would double the work.
 	needDomain map[*ast.Query]bool
+	failures   map[*ast.Query]int
+	givenUp    error // of the query that has had maxFailures
 }
 
 // named is the queries of WITH that can be seen, the innermost first.
@@ -89,11 +91,29 @@ func (r *result) columns() []Field { return r.node.Columns[:r.fields] }
 // maxDepth bounds how deep queries stand within each other.
 const maxDepth = 200
 
+// maxFailures bounds the attempts at one query. Each query around it may try in several ways, which would multiply.
+const maxFailures = 32
+
 // query plans a query. outer is what it may name of the query around; top says that its order matters.
 func (p *planner) query(q *ast.Query, outer *scope, top bool) (*result, error) {
-	if p.depth++; p.depth > maxDepth {
+	if p.givenUp != nil {
+		return nil, p.givenUp
+	}
+	r, err := p.attempt(q, outer, top)
+	if err != nil {
+		if p.failures[q]++; p.failures[q] == maxFailures {
+			p.givenUp = err
+		}
+	}
+	return r, err
+}
+
+// attempt is query without regard to earlier failures.
+func (p *planner) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
+	if p.depth >= maxDepth {
 		return nil, at(q, "queries stand more than %d deep within each other: make views of some", maxDepth)
 	}
+	p.depth++
 	saved := p.with
 	defer func() { p.with = saved; p.depth-- }()
 	for i := range q.With {

@@ -24,6 +24,8 @@ type leaf struct {
 	places map[string][]int
 	// domain says that the columns are values of the query around. See domain.go.
 	domain bool
+	// element says that the alias also names the only column, as in UNNEST(tags) AS tag.
+	element bool
 }
 
 // wideTable is from how many columns on a table has places.
@@ -170,7 +172,43 @@ func (s *scope) inLeaves(parts []string, n ast.Name) (f found, ok bool, err erro
 			f, ok = found{column: l.first + k, field: c, rest: parts[1:]}, true
 		}
 	}
+	for i := range s.leaves {
+		if l := &s.leaves[i]; !ok && l.element && len(l.columns) == 1 && len(parts) <= 2 && l.alias == parts[0] && l.alias == parts[len(parts)-1] {
+			return found{column: l.first, field: l.columns[0]}, true, nil
+		}
+	}
 	return f, ok, nil
+}
+
+// inRows finds a name that is no column among the fields of ROW columns, if one alone has it.
+func (s *scope) inRows(n ast.Name) (f found, ok bool) {
+	matches := 0
+	for _, l := range s.leaves {
+		parts := n.Parts
+		if rest := l.behind(parts); len(rest) > 0 {
+			parts = rest
+		}
+		for k, c := range l.columns {
+			if path, has := pathTo(c.Type, parts[0]); has && !l.domain {
+				f, matches = found{column: l.first + k, field: c, rest: append(path, parts...)}, matches+1
+			}
+		}
+	}
+	return f, matches == 1
+}
+
+// pathTo is the fields of a ROW that lead to the one ROW within it that has a field.
+func pathTo(t types.Type, name string) (path []string, ok bool) {
+	matches := 0
+	for _, f := range t.Fields {
+		if f.Name == name {
+			return nil, true
+		}
+		if below, has := pathTo(f.Type, name); has {
+			path, matches = append([]string{f.Name}, below...), matches+1
+		}
+	}
+	return path, matches == 1
 }
 
 // behind is what follows the table's name in parts; nil if they name another table.

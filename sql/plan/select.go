@@ -180,6 +180,9 @@ func (p *planner) items(items []ast.SelectItem, sc *scope) ([]ast.SelectItem, er
 				if star.Table == nil && slices.Contains(l.merged, c.Name) {
 					continue
 				}
+				if l.element && (p.depth == 1 || p.complete) { // elsewhere the name is part of the names of state, and nobody has asked for it
+					c.Name = l.alias
+				}
 				all = append(all, ast.SelectItem{X: numbered(star.At, l.first+k), Alias: c.Name})
 			}
 		}

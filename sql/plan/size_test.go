@@ -49,3 +49,17 @@ func TestPlanningGrowsWithTheText(t *testing.T) {
 		}
 	}
 }
+
+// A mistake deep within subqueries is reported, though each of them may be planned in two ways.
+func TestMistakeInNestedSubqueries(t *testing.T) {
+	const depth = 80
+	c := tables{}
+	c.add(t, "CREATE TABLE t (a BIGINT)", "")
+	query, err := parser.Query(series("SELECT a FROM t AS t%d WHERE EXISTS (", "", depth) + "SELECT b FROM t" + strings.Repeat(")", depth))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := plan.NewJob(c, plan.Settings{}).Query(query); err == nil || !strings.Contains(err.Error(), "no column b") {
+		t.Error(err)
+	}
+}

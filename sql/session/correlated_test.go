@@ -44,7 +44,7 @@ func (q *querier) correlated(outer source) string {
 		"$y $not IN (SELECT $agg FROM u $a WHERE $on"+ifPartners+")",
 		"$y $not IN (SELECT $a.c2 FROM u $a WHERE $on)",
 		"$y $not IN (SELECT $a.c2 FROM u $a WHERE $on $set SELECT c0 FROM t)",
-		"$y $not IN (SELECT ROW_NUMBER() OVER (ORDER BY $a.c2) FROM u $a WHERE $on)",
+		"$y $not IN (SELECT ROW_NUMBER() OVER (ORDER BY c2) FROM (SELECT * FROM u $a WHERE $on))",
 		"($x, $y) $not IN (SELECT c0, c2 FROM u)",
 		"$y {<> ALL#NOT IN} (SELECT $a.c2 FROM u $a WHERE $on)",
 		"$y {= ANY#IN} (SELECT c2 FROM u)",

@@ -32,6 +32,7 @@ type searchTable struct {
 	config                  elasticsearch.SinkConfig[document]
 	format                  *formats.Format
 	documentType, delimiter string
+	nullKey                 string // stands for a null in the id of a document
 	zone                    *time.Location
 	parallelism             int
 }
@@ -63,6 +64,7 @@ func newSearchTable(t *Table) (_ plan.Connector, err error) {
 		},
 		SkipRefused: o.oneOf("failure-handler", "fail", "fail", "ignore", "retry-rejected", "retry_rejected") == "ignore",
 	}
+	s.nullKey = o.text("document-id.key-null-literal", "null")
 	prefix := strings.Trim(o.text("connection.path-prefix", ""), "/")
 	for _, host := range list(o.required("hosts"), ";") {
 		s.config.Cluster.Hosts = append(s.config.Cluster.Hosts, strings.TrimSuffix(host, "/")+"/"+prefix)
@@ -96,6 +98,9 @@ func (s *searchTable) Write(w plan.Write) (*plan.Sink, error) {
 		return func(b *column.Batch, i int, d *document) (err error) {
 			for n, c := range w.Key {
 				key[n] = results.JavaText(fields[c].Type, b.Columns[c].Value(fields[c].Type, i))
+				if b.Columns[c].Null(i) {
+					key[n] = s.nullKey
+				}
 			}
 			d.action = elasticsearch.Action{Index: index(b, i), ID: strings.Join(key, s.delimiter), Type: s.documentType}
 			if op := b.Op(i); op == operators.Delete || op == operators.UpdateBefore {

@@ -18,6 +18,11 @@ func newFaker(t *Table) (plan.Connector, error) {
 	g := &generated{sourceOnly: sourceOnly{"faker"}, fields: t.physical()}
 	g.rate = float64(o.int("rows-per-second", 10_000, 1))
 	g.count = o.int("number-of-rows", 0, 1)
+	for _, c := range t.Def.Columns {
+		if c.As != nil { // scripts keep the expression of a column that has become a computed one
+			o.ignored("fields." + c.Name + ".expression")
+		}
+	}
 	for _, f := range g.fields {
 		m, err := fakeField(o, "fields."+f.Name+".", f.Type)
 		if err != nil {

@@ -130,7 +130,7 @@ func (k *kafkaTable) alignment(t *Table) {
 func (k *kafkaTable) formats(t *Table) (err error) {
 	o := t.opts
 	valueKey, prefix := "format", ""
-	if k.upserts || o.has("value.format") {
+	if k.upserts || o.has("value.format") && !o.has("format") { // of both, Flink takes 'format'
 		valueKey, prefix = "value.format", "value."
 	}
 	if k.value, err = t.format(valueKey, prefix); err != nil {

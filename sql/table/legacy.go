@@ -1,10 +1,14 @@
 package table
 
 import (
+	"cmp"
 	"maps"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/weirstream/weir/sql/plan"
 )
 
 // legacyKeys are the options of Flink before 1.11 whose names of today are not just those without "connector.". "" is for options
@@ -37,6 +41,12 @@ func modernized(old map[string]string) map[string]string {
 		switch renamed, known := legacyKeys[key]; {
 		case known:
 			now[renamed] = value
+		case key == "connector.key-null-literal":
+			now["document-id.key-null-literal"] = value
+		case strings.HasPrefix(key, "connector.hosts."):
+			if host, ok := strings.CutSuffix(key, "hostname"); ok {
+				now["hosts"] = strings.TrimPrefix(now["hosts"]+";"+cmp.Or(old[host+"protocol"], "http")+"://"+net.JoinHostPort(value, old[host+"port"]), ";")
+			}
 		case strings.HasPrefix(key, "format.fields."): // the columns once more
 		case strings.HasPrefix(key, "format."):
 			now[old["format.type"]+strings.TrimPrefix(key, "format")] = value
@@ -52,3 +62,9 @@ func modernized(old map[string]string) map[string]string {
 	delete(now, "")
 	return now
 }
+
+// keyedByQuery is a table of Flink before 1.11, which had no primary keys: changes are written by the unique columns of the query.
+type keyedByQuery struct{ plan.Connector }
+
+// TakesQueryKey implements plan.QueryKeyed.
+func (keyedByQuery) TakesQueryKey() {}

@@ -37,7 +37,9 @@ func register(name string, f func(t *Table) (plan.Connector, error)) { makers[na
 // New makes the connector of a table.
 func New(path []string, def *ast.CreateTable, env Env) (plan.Connector, error) {
 	o := newOptions(def.Options)
-	if _, old := o.values["connector.type"]; old {
+	old := o.values["connector.type"]
+	upserts := old == "jdbc" || old == "elasticsearch" && o.values["update-mode"] == "upsert"
+	if old != "" {
 		o.values = modernized(o.values)
 	}
 	if !o.has("connector") {
@@ -63,6 +65,9 @@ func New(path []string, def *ast.CreateTable, env Env) (plan.Connector, error) {
 	c, err := f(t)
 	if failed := o.done(); failed != nil {
 		return nil, failed
+	}
+	if upserts && err == nil {
+		return keyedByQuery{c}, nil
 	}
 	return c, err
 }
