@@ -124,8 +124,11 @@ func (c *coldState) setAside(live int64) {
 	const most = 32 << 20 // bytes
 	budget := c.store.Budget()
 	uncounted := live - (budget.Used() - c.aside)
-	want := min(max(uncounted-c.memory/8, 0), c.memory/4, most)
-	step := (want - c.aside) / 2 // live is as old as the last collection
+	want := min(max(uncounted-c.memory/8, 0), c.memory/3, most)
+	step := want - c.aside
+	if step < 0 {
+		step /= 4 // live is as old as the last collection, and the next checkpoint needs the room again
+	}
 	budget.Reserve(step)
 	c.aside += step
 }

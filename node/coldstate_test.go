@@ -156,8 +156,8 @@ func TestRoomBesideTheTables(t *testing.T) {
 	}
 	defer c.close()
 	defer cold.Close()
-	for _, mib := range []struct{ live, want int64 }{{18, 10}, {1000, 16}, {5, 0}} {
-		for range 10 {
+	for _, mib := range []struct{ live, want int64 }{{18, 10}, {1000, 21}, {5, 0}} {
+		for range 20 {
 			c.setAside(mib.live << 20)
 		}
 		if got := (c.store.Budget().Used() + 1<<19) >> 20; got != mib.want {

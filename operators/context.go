@@ -91,7 +91,12 @@ func DerivedTimers[K comparable](ctx *Context, name string, ts *timeservice.Time
 // subtaskState is what the runner does to the state of all its operators.
 type subtaskState struct{ cold *state.Cold }
 
-func subtaskStateOf(c *Context) subtaskState { return subtaskState{c.Cold} }
+func subtaskStateOf(c *Context) subtaskState {
+	if c.Cold != nil {
+		c.Cold.Periodic = c.CheckpointInterval > 0
+	}
+	return subtaskState{c.Cold}
+}
 
 // trim brings the state back within its budget. No operator may be in a call.
 func (s subtaskState) trim() {

@@ -68,6 +68,8 @@ type Cold struct {
 	spaces   []*Space
 	// FileCost is how many bytes more a snapshot may have if it spares a file that others build on.
 	FileCost int64
+	// Periodic says that snapshots are taken all along. Tables then leave room for the copies of the first one too.
+	Periodic bool
 	written  map[flow.CheckpointID][]SharedFile // what checkpoints consist of that others may build on
 
 	upload     StepwiseUpload // of checkpoint uploading, until its rows are installed; else nil

@@ -23,7 +23,7 @@ type coldRows struct {
 	spilled     bool                     // the disk may have keys that memory has not
 	mirrored    bool                     // the disk may have entries
 	snapshotted bool                     // a snapshot was taken
-	squeezed    bool                     // and rows were evicted after that
+	squeezed    bool                     // and rows were evicted after that, or while one was expected
 	loading     bool                     // a snapshot is being read: its keys are all different, so that none is looked for
 	hand        int                      // the shard to be evicted next
 	cursor      uint32                   // the row of it to be written next

@@ -74,7 +74,7 @@ func (c *coldRows) aim() bool {
 }
 
 func (c *coldRows) evict() {
-	c.squeezed = c.snapshotted
+	c.squeezed = c.snapshotted || c.Periodic
 	c.writeBack(0, math.MaxInt)
 	c.rows.drop(c.hand)
 	c.spilled, c.mirrored, c.hand, c.cursor = true, true, (c.hand+1)%c.shards, 0
