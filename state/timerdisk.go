@@ -23,6 +23,7 @@ type timerPart struct {
 	*Space
 	groups    flow.KeyGroupRange // that are visible
 	maxGroups int                // 0: all are
+	width     int                // of how many key groups it has adopted timers, hidden ones too
 }
 
 func (p *timerPart) visible(value []byte) bool {
@@ -52,13 +53,13 @@ func (d *timerDisk) parts(yield func(*timerPart) bool) {
 }
 
 // adopt takes the timers that t has of the subtask's key groups. Nothing may have been put.
-func (d *timerDisk) adopt(t *StoredTable, groups flow.KeyGroupRange) error {
+func (d *timerDisk) adopt(t *StoredTable, groups flow.KeyGroupRange, width int) error {
 	p, common := &d.timerPart, t.Groups.Intersect(groups)
 	if a := d.account; common != groups || !d.Empty() {
 		next := &inheritedTimers{timerPart: timerPart{Space: a.cold.NewSpace(a.reading.Operator, a.reading.State, nil)}}
 		p, d.inherited = &next.timerPart, append(d.inherited, next)
 	}
-	p.groups, p.maxGroups, p.written = common, t.MaxGroups, true
+	p.groups, p.maxGroups, p.width, p.written = common, t.MaxGroups, width, true
 	return p.account.adopt(t, t.Head[timersHead:], nil)
 }
 
@@ -91,7 +92,9 @@ func (d *timerDisk) Delete(key []byte) {
 // Drop implements timeservice.Disk.
 func (d *timerDisk) Drop(from, to []byte) {
 	for p := range d.parts {
-		p.Drop(from, to)
+		if p.Drop(from, to); p.Empty() {
+			p.width = 0
+		}
 	}
 	d.forgetEmpty()
 }

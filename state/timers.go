@@ -36,11 +36,20 @@ func (t TimerState[K, N]) spec() TableSpec {
 	return TableSpec{Form: timersForm, Sections: []Section{t.Section}, Groups: t.Groups, MaxGroups: t.MaxGroups}
 }
 
-// timerCountsFormat has the first key group of the subtask, and for each of its key groups the number of timers in runs.
+// timerCountsFormat has the number of parts of a timerDisk, and for each the start and end of its key groups and its width. Then come the first key
+// group of the subtask, and for each of its key groups the number of timers in runs.
 const timerCountsFormat = "timercounts1"
 
 func (t TimerState[K, N]) countsSection() Section {
 	return Section{Operator: t.Section.Operator, Name: t.Section.Name + ".counts", Kind: Task, Format: timerCountsFormat}
+}
+
+func (t TimerState[K, N]) encodeCounts(d *timerDisk, counts []int) []byte {
+	b := fields.AppendInts(nil, 1+len(d.inherited))
+	for p := range d.parts {
+		b = fields.AppendInts(b, p.groups.From, p.groups.To, p.width)
+	}
+	return fields.AppendInts(fields.AppendInts(b, t.Groups.From), counts[t.Groups.From:t.Groups.To]...)
 }
 
 // Snapshot freezes the timers now, and has them written. An incremental checkpoint keeps those on the disk as runs.
@@ -52,7 +61,7 @@ func (t TimerState[K, N]) Snapshot(snap *Snapshot) {
 		if spec.Head = append(binary.LittleEndian.AppendUint64(nil, uint64(n)), from...); d.share(snap, spec) {
 			freeze = t.Timers.FreezeMemory
 			if counts := t.Timers.KeyGroupCounts(); len(counts) == t.MaxGroups {
-				snap.AddBytes(t.countsSection(), fields.AppendInts(fields.AppendInts(nil, t.Groups.From), counts[t.Groups.From:t.Groups.To]...))
+				snap.AddBytes(t.countsSection(), t.encodeCounts(d, counts))
 			}
 		}
 	}
@@ -89,14 +98,14 @@ const (
 	maxInheritedSpread = 16
 )
 
-// WorthInheriting reports whether a subtask should take whole tables that are sorted by time, and so cannot be cut by key group. tables has the key groups of
-// each. Otherwise the subtask copies its own entries.
-func WorthInheriting(own flow.KeyGroupRange, tables []flow.KeyGroupRange) bool {
+// WorthInheriting reports whether a subtask should take whole tables that are sorted by time, and so cannot be cut by key group. widths says of how many
+// key groups each has entries, hidden ones too. Otherwise the subtask copies its own entries.
+func WorthInheriting(own flow.KeyGroupRange, widths []int) bool {
 	groups := 0
-	for _, t := range tables {
-		groups += t.Len()
+	for _, w := range widths {
+		groups += w
 	}
-	return len(tables) <= maxInherited && groups <= maxInheritedSpread*own.Len()
+	return len(widths) <= maxInherited && groups <= maxInheritedSpread*own.Len()
 }
 
 // adopt takes the timers that r has as runs, and returns what else it has.
@@ -107,22 +116,19 @@ func (t TimerState[K, N]) adopt(r *Restore) (rest *Restore, err error) {
 		return r, nil
 	}
 	tables, rest := d.account.cold.Adoptable(r, t.spec())
-	var groups []flow.KeyGroupRange
-	var horizons [][]byte
-	for _, table := range tables {
-		groups, horizons = append(groups, table.Groups), append(horizons, table.Head[timersHead:])
-	}
-	if len(tables) == 0 || !WorthInheriting(t.Groups, groups) {
+	if len(tables) == 0 {
 		return r, nil
 	}
-	for _, table := range tables {
-		if err := d.adopt(table, t.Groups); err != nil {
+	counts, widths, err := t.storedCounts(tables)
+	if err != nil || !r.Kept && !WorthInheriting(t.Groups, widths) {
+		return r, err
+	}
+	var horizons [][]byte
+	for i, table := range tables {
+		if err := d.adopt(table, t.Groups, widths[i]); err != nil {
 			return nil, err
 		}
-	}
-	counts, err := t.storedCounts(tables)
-	if err != nil {
-		return nil, err
+		horizons = append(horizons, table.Head[timersHead:])
 	}
 	if counts == nil {
 		counts = make([]int, t.MaxGroups)
@@ -135,26 +141,37 @@ func (t TimerState[K, N]) adopt(r *Restore) (rest *Restore, err error) {
 	return rest, nil
 }
 
-// storedCounts is how many timers the tables have for each key group of the subtask. It is nil if a file does not say, as those of earlier releases do not.
-func (t TimerState[K, N]) storedCounts(tables []*StoredTable) ([]int, error) {
-	counts, sec := make([]int, t.MaxGroups), t.countsSection()
-	read := map[*SnapshotFile]bool{}
-	for _, table := range tables {
-		err := table.file.Each(sec.Operator, sec.Name, func(s Section) bool { return s == sec && !read[table.file] }, func(_ Section, body []byte) error {
+// storedCounts is how many timers the tables have for each key group of the subtask, and the width of each table. counts is nil if a file does not say,
+// as those of earlier releases do not.
+func (t TimerState[K, N]) storedCounts(tables []*StoredTable) (counts, widths []int, err error) {
+	counts, widths = make([]int, t.MaxGroups), make([]int, len(tables))
+	sec, found := t.countsSection(), 0
+	for i, table := range tables {
+		widths[i] = table.Groups.Len()
+		err := table.file.Each(sec.Operator, sec.Name, func(s Section) bool { return s == sec }, func(_ Section, body []byte) error {
 			in := fields.NewReader(body)
-			for group := int(in.Int(flow.MaxKeyGroups)); in.More(); group++ {
-				if n := in.Int(math.MaxInt); t.Groups.Contains(group) {
-					counts[group] = int(n)
+			number := func() int { return int(in.Int(math.MaxInt)) }
+			for range in.Count() {
+				if groups, width := (flow.KeyGroupRange{From: number(), To: number()}), number(); groups == table.Groups {
+					widths[i] = max(widths[i], width)
 				}
 			}
-			if read[table.file] = true; !in.Done() {
+			for group := number(); in.More(); group++ {
+				if n := number(); t.Groups.Contains(group) {
+					counts[group] = n
+				}
+			}
+			if found++; !in.Done() {
 				return fmt.Errorf("%w: the numbers of timers do not parse", ErrDamaged)
 			}
 			return nil
 		})
-		if err != nil || !read[table.file] {
-			return nil, err
+		if err != nil {
+			return nil, nil, err
 		}
 	}
-	return counts, nil
+	if found < len(tables) {
+		counts = nil
+	}
+	return counts, widths, nil
 }

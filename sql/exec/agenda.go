@@ -32,6 +32,7 @@ type inheritedBlocks struct {
 	timers    *timeservice.Timers[string, struct{}]
 	groups    flow.KeyGroupRange
 	maxGroups int
+	width     int // of how many key groups the blocks have keys
 	n         int // about how many keys count
 }
 

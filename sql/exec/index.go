@@ -64,7 +64,7 @@ func (t *table[V]) openIndexes(ctx *operators.Context, layout any, fill func(key
 }
 
 // indexSet writes and reads the indexes of one table. Its section has the layout and the key groups of the subtask. For each agenda of blocks follow
-// how many blocks there have been, and the number of its parts. Each part has its key groups and its number of keys; all but the first are inherited.
+// how many blocks there have been, and the number of its parts. Each part has its key groups, its width and its number of keys; all but the first are inherited.
 type indexSet struct {
 	ctx    *operators.Context
 	all    []*agenda
@@ -79,6 +79,7 @@ type indexSet struct {
 type storedBlocks struct {
 	name   string // of its timers
 	groups flow.KeyGroupRange
+	width  int
 	n      int
 	own    bool // it has exactly the keys of this subtask
 }
@@ -105,11 +106,11 @@ func (x *indexSet) write(s *state.Snapshot) []byte {
 			continue
 		}
 		a.seal()
-		parts := append([]inheritedBlocks{{timers: a.timers, groups: own, n: a.n}}, a.inherited...)
+		parts := append([]inheritedBlocks{{timers: a.timers, groups: own, width: own.Len(), n: a.n}}, a.inherited...)
 		body = appendInt(appendInt(body, int64(a.blocks)), int64(len(parts)))
 		for k, p := range parts {
 			x.blockTimers(blocksName(i, k, own), p.timers).Snapshot(s)
-			body = appendInt(appendGroups(body, p.groups), int64(p.n))
+			body = appendInt(appendInt(appendGroups(body, p.groups), int64(p.width)), int64(p.n))
 		}
 	}
 	return body
@@ -128,7 +129,7 @@ func (x *indexSet) read(body []byte) error {
 		}
 		a.blocks = max(a.blocks, uint64(d.int()))
 		for k := range d.count() {
-			p := storedBlocks{blocksName(i, k, writer), d.groups(), int(d.int()), k == 0 && writer == own}
+			p := storedBlocks{blocksName(i, k, writer), d.groups(), int(d.int()), int(d.int()), k == 0 && writer == own}
 			if p.groups.Intersect(own).Len() > 0 {
 				x.parts[i] = append(x.parts[i], p)
 			}
@@ -141,11 +142,11 @@ func (x *indexSet) read(body []byte) error {
 // usable reports whether indexes were read, and are better than new ones.
 func (x *indexSet) usable() bool {
 	for _, parts := range x.parts {
-		var groups []flow.KeyGroupRange
+		var widths []int
 		for _, p := range parts {
-			groups = append(groups, p.groups)
+			widths = append(widths, p.width)
 		}
-		if !state.WorthInheriting(x.ctx.Groups, groups) {
+		if !x.ctx.Restore.Kept && !state.WorthInheriting(x.ctx.Groups, widths) {
 			return false
 		}
 	}
@@ -171,7 +172,7 @@ func (x *indexSet) restore() error {
 			if common := p.groups.Intersect(ctx.Groups); p.own {
 				a.n = p.n
 			} else if timers.Len() > 0 {
-				a.inherited = append(a.inherited, inheritedBlocks{timers, common, ctx.MaxParallelism, p.n * common.Len() / p.groups.Len()})
+				a.inherited = append(a.inherited, inheritedBlocks{timers, common, ctx.MaxParallelism, p.width, p.n * common.Len() / p.groups.Len()})
 			}
 		}
 	}

@@ -101,8 +101,11 @@ func TestRescaleKeepsIndexes(t *testing.T) {
 	const heap, some, plenty = -1, 20 << 10, 1 << 30
 	none := func(subtasks int) []int64 { return make([]int64, subtasks) }
 	for _, byKey := range []bool{false, true} {
-		if fills := ringAlarms(t, byKey, none(1), none(2), none(1), none(3), none(3), none(2), none(5), none(1)); fills > 0 {
+		if fills := ringAlarms(t, byKey, none(1), none(2), none(1), none(3), none(3), none(2), none(1)); fills > 0 {
 			t.Errorf("by key %v: the restores have read %d keys", byKey, fills)
+		}
+		if ringAlarms(t, byKey, none(1), none(8), none(32)) == 0 && !byKey {
+			t.Error("the blocks of others pile up without bound")
 		}
 		ringAlarms(t, byKey, []int64{0, heap, plenty}, []int64{some, 0}, []int64{some, heap}, []int64{heap, 0, some}, none(1), none(20), none(2), []int64{heap})
 	}

@@ -97,13 +97,14 @@ func TestRescaleDecodesNoTimers(t *testing.T) {
 		task, hash := j.of(key)
 		task.Register(flow.Time(key%100), hash, key, struct{}{})
 	}
-	for _, parallelism := range []int{2, 3, 3, 5, 1} {
+	for _, parallelism := range []int{2, 3, 3, 1, 4, 8, 32} {
+		copies := parallelism == 32 // too many timers of others have piled up
 		j.rescale(true, make([]int64, parallelism))
 		n := 0
 		for _, task := range j.tasks {
 			n += task.Len()
 		}
-		if n != timers || j.decoded > 0 {
+		if n != timers || (j.decoded > 0) != copies {
 			t.Fatalf("parallelism %d has %d timers, and has decoded %d", parallelism, n, j.decoded)
 		}
 	}
