@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -67,14 +68,25 @@ func (j *job) cleanUpWhenQuiet(done func()) {
 			done()
 		case !j.coord.Quiet():
 			j.cleanUpWhenQuiet(done)
-		case j.mayPromote():
-			j.post(*j.savepoint)
-			j.savepoint = nil
-			j.cleanUpWhenQuiet(done)
 		default:
-			r := j.ownRun()
-			j.env.async(j.self, j.life, func() { j.cleanUpSinks(r) }, done)
+			j.cleanUpAndPromote(done)
 		}
+	})
+}
+
+// cleanUpAndPromote cleans up, makes the newest savepoint the last checkpoint, and cleans up again to commit that.
+// The copy replaces the checkpoint from which lost work could be written again. So it is made only if the first clean-up has succeeded.
+// That order also keeps a slow copy from using up the time of the first clean-up.
+func (j *job) cleanUpAndPromote(done func()) {
+	r, ok := j.ownRun(), false
+	j.env.async(j.self, j.life, func() { ok = j.cleanUpSinks(r) }, func() {
+		if !ok || !j.mayPromote() {
+			done()
+			return
+		}
+		j.post(*j.savepoint)
+		j.savepoint = nil
+		j.cleanUpWhenQuiet(done)
 	})
 }
 
@@ -115,11 +127,12 @@ func (j *job) cleanUpPredecessor() {
 	j.env.async(j.self, j.life, func() { j.cleanUpSinks(r) }, func() {})
 }
 
-// cleanUpSinks runs on a helper goroutine. It reads only fields of the job that never change.
-func (j *job) cleanUpSinks(r endedRun) {
+// cleanUpSinks runs on a helper goroutine. It reads only fields of the job that never change. It reports whether all sinks have succeeded.
+func (j *job) cleanUpSinks(r endedRun) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), cleanUpLimit)
 	defer cancel()
 	var all sync.WaitGroup
+	var failed atomic.Bool
 	for _, n := range j.graph.Cleaners() {
 		all.Go(func() { // side by side, so that a server that is away does not hold up the other sinks
 			log := j.env.Log.With("job", j.id, "step", n.Name)
@@ -129,11 +142,13 @@ func (j *job) cleanUpSinks(r endedRun) {
 				err = guarded(func() error { return n.CleanUp(ctx, w, remains) })
 			}
 			if err != nil {
+				failed.Store(true)
 				log.Warn("a sink could not be cleaned up: transactions and uploads may stay open", "error", err)
 			}
 		})
 	}
 	all.Wait()
+	return !failed.Load()
 }
 
 func (r *endedRun) remains(store checkpoint.Store, uid string) (all connectors.Remains, err error) {

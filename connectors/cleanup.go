@@ -22,6 +22,7 @@ type Remains struct {
 	// committables, unless Resumed is set.
 	Checkpoint Recovery
 	// Saved are the committables of newer savepoints, the oldest first. They stay for the job that starts from such a savepoint.
+	// If no CleanUp fails, the newest savepoint may become the Checkpoint of a second call. So return an error if its work is lost.
 	Saved [][]byte
 	// Resumed says that another job goes on from Checkpoint, and commits it. That job does not know the run's savepoints.
 	Resumed bool

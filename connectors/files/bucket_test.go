@@ -187,6 +187,24 @@ func TestBucketCleanUp(t *testing.T) {
 	}
 }
 
+// When a savepoint has become the last checkpoint, its uploads are completed and its note is deleted.
+func TestBucketCleanUpTwice(t *testing.T) {
+	dir := s3test.Dir(t)
+	sink := JSONSink[int](dir, RollOnCheckpoint())
+	w := newWriter(t, sink, writerContext(1))
+	write(t, w, 7)
+	var saved connectors.Recovery
+	saved.Committables, saved.States = prepare(t, w, false)
+	for _, r := range []connectors.Remains{{Saved: saved.Committables}, {Checkpoint: saved}} {
+		must(t, connectors.CleanUpOf(sink)(t.Context(), writerContext(2), r))
+	}
+	in, err := systemOf(dir)
+	must(t, err)
+	if _, err := in.Stat(join(dir, savedNote+ownerOf(writerContext(1)))); err == nil || !slices.Equal(numbersIn(t, dir), []int{7}) {
+		t.Errorf("the note: %v; visible %q", err, tree(t, dir, ""))
+	}
+}
+
 // The uploads of a dead run are ended by its checkpoint alone. That of another run stays.
 func TestBucketLeftovers(t *testing.T) {
 	dir := s3test.Dir(t)

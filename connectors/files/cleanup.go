@@ -48,6 +48,8 @@ func (s *sink[T]) abortUploads(ctx context.Context, w connectors.WriterContext, 
 	} else {
 		if len(r.Saved) > 0 {
 			err = putFile(in, note, "")
+		} else if _, absent := in.Stat(note); absent == nil { // the savepoint has become the checkpoint
+			err = in.Delete(note)
 		}
 		err = errors.Join(err, s.committer(w, in).Commit(ctx, r.Checkpoint.Committables))
 	}

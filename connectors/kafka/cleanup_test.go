@@ -159,12 +159,10 @@ func testLeftovers(t *testing.T, cluster kafka.Cluster) {
 	start("successor", last).commit(last.Committables)
 }
 
-// A restart aborts the transactions of a savepoint. So that savepoint must not become the latest checkpoint at a cancel.
-func TestCancelBehindRestart(t *testing.T) {
-	cluster, dir := broker(t, embedded.Config{Partitions: 1}), t.TempDir()
+// savedJob starts a job that writes one message, and takes a savepoint. The sink counts its records in seen, and fails at the second.
+func savedJob(t *testing.T, cluster kafka.Cluster, dir string, seen *atomic.Int32) *local.Execution {
 	write(t, cluster, "in", "a")
-	var seen atomic.Int32
-	job := stream.NewJob("restarted")
+	job := stream.NewJob("job")
 	stream.From(job, textsOf(cluster, "in", kafka.Position{}), stream.NoWatermarks[string]()).To(kafka.Sink(kafka.SinkConfig[string]{
 		Cluster: cluster, Topic: "out", Format: format.Text(), ExactlyOnce: true, Key: func(*string) []byte {
 			if seen.Add(1) == 2 {
@@ -177,16 +175,47 @@ func TestCancelBehindRestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer x.Close()
+	t.Cleanup(x.Close)
 	await(t, "it writes", func() bool { return seen.Load() > 0 })
 	if _, err := x.Savepoint(t.Context(), "saved"); err != nil {
 		t.Fatal(err)
 	}
-	write(t, cluster, "in", "b")
-	await(t, "it writes again", func() bool { return seen.Load() > 2 })
+	return x
+}
+
+// cancelWithoutCheckpoint cancels a savedJob, whose savepoint must not become a checkpoint.
+func cancelWithoutCheckpoint(t *testing.T, x *local.Execution, dir string) {
 	x.Cancel()
 	await(t, "it has ended", func() bool { return x.Status().State.Terminal() })
-	if found, err := filepath.Glob(filepath.Join(dir, "restarted", "*", "manifest.json")); err != nil || len(found) > 0 {
+	if found, err := filepath.Glob(filepath.Join(dir, "job", "*", "manifest.json")); err != nil || len(found) > 0 {
 		t.Errorf("checkpoints: %q, %v", found, err)
 	}
+}
+
+// A restart aborts the transactions of a savepoint. So that savepoint must not become the latest checkpoint at a cancel.
+func TestCancelBehindRestart(t *testing.T) {
+	cluster, dir := broker(t, embedded.Config{Partitions: 1}), t.TempDir()
+	var seen atomic.Int32
+	x := savedJob(t, cluster, dir, &seen)
+	write(t, cluster, "in", "b")
+	await(t, "it writes again", func() bool { return seen.Load() > 2 })
+	cancelWithoutCheckpoint(t, x, dir)
+}
+
+// A savepoint whose transaction the brokers have aborted must not become the latest checkpoint: only an earlier state writes its results again.
+func TestCancelBehindAbortedSavepoint(t *testing.T) {
+	cluster, dir := broker(t, embedded.Config{Partitions: 1}), t.TempDir()
+	x := savedJob(t, cluster, dir, new(atomic.Int32))
+	open, err := kafka.OpenTransactions(t.Context(), cluster)
+	if err != nil || len(open) != 1 {
+		t.Fatalf("%v, %v", open, err)
+	}
+	left, err := kafka.Leftovers(t.Context(), cluster, open[0].Run, nil)
+	if err != nil || len(left) != 1 {
+		t.Fatalf("%v, %v", left, err)
+	}
+	if err := left[0].End(t.Context()); err != nil { // as its time-out does
+		t.Fatal(err)
+	}
+	cancelWithoutCheckpoint(t, x, dir)
 }

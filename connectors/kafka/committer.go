@@ -131,7 +131,28 @@ func (c *committer) cleanUp(ctx context.Context, r connectors.Remains) error {
 	for one := range slices.Chunk(r.Checkpoint.Committables, 1) { // a lost one must not keep the others open
 		errs = append(errs, c.commit(ctx, one))
 	}
-	return errors.Join(append(errs, c.sweep(ctx, false))...)
+	return errors.Join(append(errs, c.sweep(ctx, false), c.checkSaved(ctx, r.Saved))...)
+}
+
+// checkSaved returns an error if a transaction of a savepoint is neither open nor committed.
+func (c *committer) checkSaved(ctx context.Context, committables [][]byte) error {
+	for _, b := range committables {
+		p, err := decodePrepared(b)
+		if err != nil {
+			return err
+		}
+		all, err := c.brokers.admin.DescribeTransactions(ctx, p.id)
+		if err != nil {
+			return fmt.Errorf("kafka: transaction %s: %w", p.id, err)
+		}
+		if now := all[p.id]; now.State == "Ongoing" && now.ProducerID == p.producer && now.ProducerEpoch == p.epoch {
+			continue
+		}
+		if done, err := c.brokers.marked(ctx, p); err != nil || !done {
+			return cmp.Or(err, fmt.Errorf("kafka: transaction %s of a savepoint was aborted: start the next job from the last checkpoint", p.id))
+		}
+	}
+	return nil
 }
 
 // spare notes the transactions that must not be aborted.

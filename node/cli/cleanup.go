@@ -32,6 +32,7 @@ func cleanupCommand() *cobra.Command {
 		Long: "Commit the Kafka transactions and S3 uploads that the newest checkpoint of a dead job has, and abort its later ones.\n" +
 			"DIRECTORY has the job's checkpoints (chk-1, chk-2, …), on this machine or as s3://bucket/directory. No cluster is needed.\n" +
 			"A job that starts from that checkpoint later still writes each result once. A newer savepoint cannot be used afterwards.\n" +
+			"A job that still runs may lose results. Only the age of its checkpoint tells: set --min-age above its checkpoint interval.\n" +
 			"If the job's cluster can be started again, do that instead: it cleans up by itself.",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
