@@ -240,7 +240,8 @@ func uncast(x Expr) Expr {
 func decimalToInstant(r *row) int64 {
 	var nanos big.Int
 	v, per := r.decimal(0).Big(), big.NewInt(unitsPerSecond(r))
-	v.Mul(v, pow10(9)).Div(v, per.Mul(per, pow10(r.typeOf(0).Scale))).DivMod(v, pow10(9), &nanos)
+	digits := r.call.T.Precision // further ones are cut towards zero, as those of a DOUBLE are
+	v.Mul(v, pow10(digits)).Quo(v, per.Mul(per, pow10(r.typeOf(0).Scale))).Mul(v, pow10(9-digits)).DivMod(v, pow10(9), &nanos)
 	r.null = !v.IsInt64()
 	return ofEpoch(r, v.Int64(), nanos.Int64())
 }
