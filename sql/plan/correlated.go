@@ -35,21 +35,22 @@ func (p *planner) lateral(l rel, x *ast.Derived, kind exec.JoinKind, t *ast.Join
 	if err != nil {
 		return l, err
 	}
-	// Flink takes this one form for a query in place of a value.
-	scalar := kind == exec.LeftOuter && q.fields == 1 && q.ofNoRows != nil && (t.On == nil || isTrue(t.On))
-	witness := 0 // a column that is null only where the join finds no row
-	if scalar && !q.node.Columns[0].Type.NotNull {
-		witness = len(q.node.Columns)
-		q.node = p.append(q.node, p.there())
-	}
 	table, err := p.under(q, x.Alias, x)
 	if err != nil {
 		return l, err
+	}
+	// Flink takes this one form for a query in place of a value.
+	scalar := kind == exec.LeftOuter && q.fields == 1 && !p.isNull(q.ofNoRows) && (t.On == nil || isTrue(t.On)) && p.tellsFromNull(table.scope, q.ofNoRows)
+	witness := 0 // a column that is null only where the join finds no row
+	if scalar && !q.node.Columns[0].Type.NotNull {
+		witness = len(table.node.Columns)
+		table.node = p.append(table.node, p.there())
 	}
 	r, err := p.joined(l, table, kind, append(slices.Clone(q.lifted), conjuncts(t.On)...), t)
 	if err != nil || !scalar {
 		return r, err
 	}
+	r.node.revise()
 	m, first, columns := maker{x.At}, r.scope.leaves[len(l.scope.leaves)].first, p.all(r.node)
 	value := m.either(&ast.Is{X: numbered(x.At, first+witness), What: "NULL"}, q.ofNoRows, numbered(x.At, first))
 	if columns[first], err = p.bind(value, &scope{fields: r.node.Columns}); err != nil {
@@ -246,9 +247,9 @@ func withRest(e ast.Expr, rest []string) ast.Expr {
 }
 
 // ofNoRows is what an expression over aggregates gives where there is no row: COUNT is 0 then, and all others are null. It is nil for an
-// expression that is plainly null. sc knows the aggregates.
-func (p *planner) ofNoRows(e ast.Expr, sc *scope) ast.Expr {
-	if c, ok := e.(*ast.Call); ok && p.isAggregate(c) && !counts(c) || hasQuery(e) {
+// expression that is plainly null. sc knows the aggregates, and zero says which of them are 0.
+func (p *planner) ofNoRows(e ast.Expr, sc *scope, zero func(*ast.Call) bool) ast.Expr {
+	if c, ok := e.(*ast.Call); ok && p.isAggregate(c) && !zero(c) || hasQuery(e) {
 		return nil
 	}
 	return replace(e, func(e ast.Expr) ast.Expr {
@@ -257,7 +258,7 @@ func (p *planner) ofNoRows(e ast.Expr, sc *scope) ast.Expr {
 			return nil
 		}
 		value := &ast.Literal{At: c.At, Kind: ast.Null}
-		if counts(c) {
+		if zero(c) {
 			value.Kind, value.Text = ast.Number, "0"
 		}
 		_, f, _ := sc.knows(c)
@@ -265,7 +266,9 @@ func (p *planner) ofNoRows(e ast.Expr, sc *scope) ast.Expr {
 	})
 }
 
+func isCount(c *ast.Call) bool { return strings.EqualFold(c.Name.Last(), "COUNT") }
+
 // counts says whether an aggregate of no rows is 0, and not null.
 func counts(c *ast.Call) bool {
-	return strings.EqualFold(c.Name.Last(), "COUNT") || strings.EqualFold(c.Name.Last(), "APPROX_COUNT_DISTINCT")
+	return isCount(c) || strings.EqualFold(c.Name.Last(), "APPROX_COUNT_DISTINCT")
 }

@@ -40,6 +40,7 @@ func NewJob(c Catalog, s Settings) *Job {
 func (j *Job) again(n needs) {
 	j.planner = &planner{catalog: j.catalog, settings: j.settings, scans: map[string]*Node{}, planned: map[string]*result{}, needs: n}
 	j.planner.needDomain, j.planner.failures = map[*ast.Query]bool{}, map[*ast.Query]int{}
+	j.planner.revised = map[*ast.Query]bool{}
 }
 
 // Query is a planned query.

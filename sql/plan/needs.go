@@ -51,8 +51,6 @@ func (n *needs) of(q *ast.Query, whole bool) {
 			n.all = n.all || x.Distinct && anyStar(x)
 		case *ast.In:
 			n.all = n.all || x.Query != nil && anyStar(x.Query.Body)
-		case *ast.Quantified:
-			n.all = n.all || anyStar(x.Query.Body)
 		case *ast.Subquery:
 			n.all = n.all || anyStar(x.Query.Body)
 		case *ast.Query:

@@ -60,6 +60,10 @@ type planner struct {
 	needDomain map[*ast.Query]bool
 	failures   map[*ast.Query]int
 	givenUp    error // of the query that has had maxFailures
+	// selecting is the SELECT whose FROM is being planned, with its ORDER BY.
+	selecting *ast.Query
+	// revised has the subqueries whose joins must not take the state of older releases. See revised.go.
+	revised map[*ast.Query]bool
 }
 
 // named is the queries of WITH that can be seen, the innermost first.
@@ -83,6 +87,8 @@ type result struct {
 	ofNoRows ast.Expr
 	// oneRow says that the query stands for one row for each outer row, whether or not the lifted conditions find it.
 	oneRow bool
+	// revised says that older releases had another value for ofNoRows.
+	revised bool
 }
 
 // columns are the query's own.

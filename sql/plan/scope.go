@@ -254,18 +254,19 @@ func (s *scope) names() string {
 func (s *scope) digest(e any) string { return s.digestUpTo(e, math.MaxInt) }
 
 // digestUpTo is digest, but may stop once that is longer than limit.
-func (s *scope) digestUpTo(e any, limit int) string {
-	return digestUpTo(e, limit, func(n *ast.Ref) string {
-		f, ok, err := s.lookup(n.Name)
-		placed := strings.HasPrefix(n.Name.Parts[0], "\x00") // which fields need not have any more behind a GROUP BY
-		if !ok && !placed || err != nil || f.outer {
-			return ""
-		}
-		if len(f.rest) > 0 {
-			return fmt.Sprintf("#%d.%s", f.column, strings.Join(f.rest, "."))
-		}
-		return fmt.Sprintf("#%d", f.column)
-	})
+func (s *scope) digestUpTo(e any, limit int) string { return digestUpTo(e, limit, s.digestName) }
+
+// digestName is the column that a name stands for; empty for none of s.
+func (s *scope) digestName(n *ast.Ref) string {
+	f, ok, err := s.lookup(n.Name)
+	placed := strings.HasPrefix(n.Name.Parts[0], "\x00") // which fields need not have any more behind a GROUP BY
+	if !ok && !placed || err != nil || f.outer {
+		return ""
+	}
+	if len(f.rest) > 0 {
+		return fmt.Sprintf("#%d.%s", f.column, strings.Join(f.rest, "."))
+	}
+	return fmt.Sprintf("#%d", f.column)
 }
 
 // knows finds an expression that was worked out by a step below.

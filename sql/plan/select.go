@@ -27,8 +27,9 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 	}
 	pool := conjuncts(s.Where)
 	done := p.asks(s, order, &pool)
-	around := p.alive
-	defer func() { p.alive = around }()
+	around, selecting := p.alive, p.selecting
+	defer func() { p.alive, p.selecting = around, selecting }()
+	p.selecting = &ast.Query{Body: s, OrderBy: order}
 	var err error
 	if p.alive, err = p.lifetimes(s); err != nil {
 		return nil, nil, err
@@ -38,7 +39,9 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 	if err != nil {
 		return nil, nil, err
 	}
-	tables := r.scope
+	tables, own := r.scope, *s
+	s = &own
+	p.unifySubqueries(r, slices.Concat(pool, conjuncts(s.Having)), &pool, &s.Items, &s.GroupBy, &s.Having, &s.Qualify, &order)
 	var lifted []ast.Expr
 	for _, c := range pool {
 		if err := p.noAggregate(c, "WHERE"); err != nil {
@@ -95,7 +98,7 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 		return nil, nil, err
 	}
 	if len(lifted) > 0 && !outer.general() && r.scope.grouped && !slices.ContainsFunc(s.GroupBy, hasKeys) && s.Having == nil {
-		out.ofNoRows, out.oneRow = p.ofNoRows(items[0].X, r.scope), true
+		p.singleGroup(out, s, items[0].X, r.scope)
 	}
 	return out, by, p.alive.check(tables)
 }
@@ -180,7 +183,7 @@ func (p *planner) items(items []ast.SelectItem, sc *scope) ([]ast.SelectItem, er
 				if star.Table == nil && slices.Contains(l.merged, c.Name) {
 					continue
 				}
-				if l.element && (p.depth == 1 || p.complete) { // elsewhere the name is part of the names of state, and nobody has asked for it
+				if l.element && (p.depth == 1 && p.mine == nil || p.complete) { // elsewhere the name is part of the names of state, and nobody has asked for it
 					c.Name = l.alias
 				}
 				all = append(all, ast.SelectItem{X: numbered(star.At, l.first+k), Alias: c.Name})

@@ -115,6 +115,9 @@ func (p *planner) beside(r rel, sub *Node, kind exec.JoinKind, on []ast.Expr, t 
 	if err != nil {
 		return r, 0, err
 	}
+	if p.revised[queryOf(t)] {
+		j.node.revise()
+	}
 	column = len(j.node.Columns) - len(j.node.Inputs[1].Columns)
 	sc := r.scope.clone()
 	sc.fields = j.node.Columns
@@ -226,7 +229,7 @@ func (p *planner) scalar(r rel, q *ast.Subquery) (rel, error) {
 		n = p.one(n, key)
 	}
 	if sub.ofNoRows != nil {
-		n = p.append(n, p.there())
+		n, p.revised[q.Query] = p.append(n, p.there()), p.revised[q.Query] || sub.revised
 	}
 	r, column, err := p.beside(r, n, exec.LeftOuter, sub.lifted, q)
 	if err != nil {

@@ -48,6 +48,8 @@ func digest(e any, ref func(n *ast.Ref) string) string { return digestUpTo(e, ma
 type digester struct {
 	strings.Builder
 	limit int
+	// intoQueries takes the names within a query for those of the query around, which they may not be.
+	intoQueries bool
 }
 
 func digestUpTo(e any, limit int, ref func(n *ast.Ref) string) string {
@@ -80,7 +82,7 @@ func digestValue(b *digester, v reflect.Value, ref func(n *ast.Ref) string) {
 				return
 			}
 		}
-		if _, ok := v.Interface().(*ast.Query); ok { // its names may be those of its own tables
+		if _, ok := v.Interface().(*ast.Query); ok && !b.intoQueries { // its names may be those of its own tables
 			ref = func(*ast.Ref) string { return "" }
 		}
 		if c, ok := v.Interface().(*ast.Call); ok {
