@@ -18,9 +18,6 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// defaultMinAge is for how long a job must have been silent before a command ends its work.
-const defaultMinAge = time.Minute
-
 // cleanupCommand ends what a job has left open when all its processes died.
 func cleanupCommand() *cobra.Command {
 	var f settingFlags
@@ -53,7 +50,7 @@ func cleanupCommand() *cobra.Command {
 			if !last.Newest {
 				return usageError{fmt.Errorf("%s is a single checkpoint or savepoint, and a newer one may need what would be aborted: give the directory with all checkpoints of the job", args[0])}
 			}
-			if err := silentFor(minAge, last.ID.String(), last.Completed.Std()); err != nil && !dry {
+			if err := silentFor(c, minAge, last.ID.String(), last.Completed.Std()); err != nil && !dry {
 				return err
 			}
 			all, err := leftoversOf(c.Context(), last, &brokers)
@@ -67,13 +64,17 @@ func cleanupCommand() *cobra.Command {
 	brokers.add(c)
 	f.addForBuckets(c)
 	c.Flags().BoolVar(&dry, "dry-run", false, "only list what would be done")
-	c.Flags().DurationVar(&minAge, "min-age", defaultMinAge, "refuse if the checkpoint is younger, since the job may still run")
+	c.Flags().DurationVar(&minAge, "min-age", 0, "refuse if the checkpoint is younger, since the job may still run; needed unless --dry-run")
 	return c
 }
 
-// silentFor refuses a job whose last sign of life is younger than minAge.
-func silentFor(minAge time.Duration, sign string, at time.Time) error {
-	if age := max(0, time.Since(at)); age < minAge {
+// silentFor refuses a job whose last sign of life is younger than minAge. The flag has no default, as only the user knows the checkpoint interval.
+func silentFor(c *cobra.Command, minAge time.Duration, sign string, at time.Time) error {
+	age := max(0, time.Since(at))
+	if !c.Flags().Changed("min-age") {
+		return usageError{fmt.Errorf("%s is %v old, and a job that still runs would lose results: give a --min-age above its checkpoint interval, or --min-age 0 if all its processes are dead", sign, age.Round(time.Second))}
+	}
+	if age < minAge {
 		return fmt.Errorf("%s is only %v old, so the job may still run: wait, or give --min-age 0 if all its processes are dead", sign, age.Round(time.Second))
 	}
 	return nil

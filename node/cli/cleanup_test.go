@@ -80,6 +80,8 @@ func TestCleanup(t *testing.T) {
 		want string
 	}{
 		{[]string{"kafka", "transactions"}, 0, "results"},
+		{[]string{"cleanup", dir}, 2, "give a --min-age"},
+		{[]string{"kafka", "transactions", "--abort", "other"}, 2, "give a --min-age"},
 		{[]string{"cleanup", dir, "--min-age", "1h"}, 1, "may still run"},
 		{[]string{"cleanup", filepath.Join(dir, last.ID.String())}, 2, "a single checkpoint"},
 		{[]string{"cleanup", dir, "--dry-run"}, 0, "/99/0: would be aborted"},

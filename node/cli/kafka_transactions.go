@@ -39,7 +39,7 @@ func kafkaTransactionsCommand() *cobra.Command {
 				return fmt.Errorf("run %s has no open transaction: node kafka transactions lists the runs", run)
 			}
 			newest := slices.MaxFunc(open, func(a, b kafka.Transaction) int { return a.Began.Compare(b.Began) })
-			if err := silentFor(minAge, "transaction "+newest.ID, newest.Began); err != nil {
+			if err := silentFor(c, minAge, "transaction "+newest.ID, newest.Began); err != nil {
 				return err
 			}
 			all, err := kafka.Leftovers(c.Context(), cluster, run, nil)
@@ -51,7 +51,7 @@ func kafkaTransactionsCommand() *cobra.Command {
 	}
 	brokers.add(c)
 	c.Flags().StringVar(&run, "abort", "", "abort all transactions of this `RUN`")
-	c.Flags().DurationVar(&minAge, "min-age", defaultMinAge, "refuse --abort if a transaction is younger, since the job may still run")
+	c.Flags().DurationVar(&minAge, "min-age", 0, "needed for --abort: refuse if a transaction is younger, since the job may still run")
 	return c
 }
 
