@@ -159,8 +159,8 @@ check: ## what must be green before a commit: format, vet, house rules, unit tes
 	go test ./sim -run '^TestSeed' -count=1 -seeds=$(SEEDS)
 
 # The API of the users' packages is compared with RELEASE. Lines that LINES_SINCE does not have are at most 140 characters long.
-RELEASE     = 07794da
-LINES_SINCE = d306d2e
+RELEASE     = 6fe5444
+LINES_SINCE = 6fe5444
 
 .PHONY: compat
 compat: ## the API of the users' packages against the last release, and the length of new lines
