@@ -1,26 +1,29 @@
-// Package actors is where Weir runs: the actors of a process, their mailboxes, and the channels between subtasks. What is
-// to be decided is decided below, by plain state machines; an actor tells them what it hears and does what they want.
+// Package actors is Weir's runtime: the actors of a process, their mailboxes, and the channels between subtasks.
+// Decisions are made by pure state machines in lower packages. An actor feeds them events and carries out their
+// effects. docs/ACTORS.md has the supervision tree and the table of messages.
 //
-// Read in this order: messages.go (all that actors say to each other), mailbox.go and outbox.go (how a message is taken,
-// and how records wait for credit), subtask.go (the shell around operators.TaskRunner), slot.go (the unit of restart),
-// taskmanager.go, jobmanager.go and node.go (who supervises whom), worker.go (slots in the process of a program), job.go with job_effects.go, job_checkpoints.go, job_sinks.go and
-// job_sources.go (the master of one job), alignment.go and needs.go (readers that wait for each other),
-// restorecheck.go (before a job starts from a checkpoint); then env.go, jobs.go, events.go, stats.go, insight.go,
-// progress.go and failure.go.
-// docs/ACTORS.md has the tree and the table of messages.
+// Reading order:
 //
-// Who runs it: packages local and node start a Node. A pass of a mailbox is run by the dispatcher, for subtasks by a worker
-// (workers.go), and one at a time, so an actor handles one message at a time. Blocking work (uploads, manifests, commits, discovery of splits) runs by Env.Go, and its
-// result comes back as a message.
+//   - messages.go: all messages between actors.
+//   - mailbox.go and outbox.go: receiving messages, and waiting for credit.
+//   - subtask.go: the actor around operators.TaskRunner. slot.go: the unit of restart.
+//   - taskmanager.go, jobmanager.go and node.go: supervision. worker.go: slots in an uploaded program's process.
+//   - job.go, job_effects.go, job_checkpoints.go, job_sinks.go and job_sources.go: the job master.
+//   - alignment.go and needs.go: readers that wait for each other.
+//   - restorecheck.go: the checks before a job starts from a checkpoint.
+//   - env.go, jobs.go, events.go, stats.go, insight.go, progress.go and failure.go.
 //
-//	I1  Nothing but an actor's own goroutine touches its state. Shared are Mailbox, credit and free lists of channels, Jobs
-//	    and the numbers in Stats.
-//	I2  A mailbox takes system messages first, then control messages, then frames. Frames alone need credit, so control is
-//	    never behind them.
-//	I3  A lane never holds more than laneCapacity frames. A frame without credit, or with a gap in its numbers, fails the
-//	    subtask.
-//	I4  A subtask is never restarted: its slot is, as a whole, after all subtasks in it have ended.
-//	I5  A message of another attempt than the one deployed changes nothing.
-//	I6  What somebody waits for is asked for again until it is answered or stale; a message may arrive any number of times.
+// Packages local and node start a Node. The dispatcher runs the mailboxes, except that a worker (workers.go) runs those
+// of subtasks. An actor handles one message at a time. Blocking work (uploads, manifests, commits, split discovery)
+// runs through Env.Go, and its result comes back as a message. Invariants:
+//
+//	I1  Only an actor's own goroutine touches its state. The shared data is Mailbox, the credit and free lists of
+//	    channels, Jobs, and the counters in Stats.
+//	I2  A mailbox takes system messages first, then control messages, then frames. Only frames need credit, so
+//	    control messages never wait behind them.
+//	I3  A lane holds at most laneCapacity frames. A frame without credit, or out of sequence, fails the subtask.
+//	I4  A subtask is never restarted alone. Its whole slot is, after all subtasks in it have ended.
+//	I5  A message from an attempt other than the deployed one has no effect.
+//	I6  A request is repeated until it is answered or obsolete, so a message may arrive any number of times.
 //	I7  The failure of a job's actor fails nothing else: a new one recovers from Jobs and the checkpoint store.
 package actors

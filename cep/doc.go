@@ -10,7 +10,7 @@
 // Events are matched in the order of their event times, once the watermark has passed them. Process also reports
 // partial matches that time out, and can match in processing time. docs/CEP.md describes the pattern language.
 //
-// Read in this order: pattern.go, conditions.go, skip.go, process.go, operator.go, queue.go. The automaton is in
+// Reading order: pattern.go, conditions.go, skip.go, process.go, operator.go, queue.go. The automaton is in
 // internal/nfa. Patterns are built in the user's program; their conditions run in subtasks, possibly several at once.
 //
 //	I1  A Pattern is immutable: each method returns a new one, so a prefix can be shared.

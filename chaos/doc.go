@@ -1,20 +1,22 @@
-// Package chaos breaks a cluster of real node processes in every way it knows, at moments that follow from a seed, while a
-// job runs that checks itself (examples/ledger), and compares what the job has committed with what it must be.
+// Package chaos injects faults into a cluster of real node processes, at times derived from a seed, while a
+// self-checking job (examples/ledger) runs. It then compares the job's committed output with the expected output.
 //
-// Read in this order: plan.go (which fault when), faults.go (the kinds of faults), strikes.go (what they do), run.go (a run
-// from beginning to end), round.go (one job of it), cluster.go and process.go (nodes), network.go with netns.go and proxy.go
-// (what is between the nodes), verdict.go, report.go. sinks_test.go kills the nodes of such a cluster at chosen moments of a
-// commit to Apache Kafka and to S3. pipeline_test.go keeps tables and topics equal to queries over a database under such faults, and
-// pipeline_cases_test.go has single troubles of those pipelines.
+// Reading order: plan.go (the fault schedule), faults.go (the kinds of faults), strikes.go (their implementation),
+// run.go (a whole run), round.go (one job of a run), cluster.go and process.go (nodes), network.go, netns.go and
+// proxy.go (the network between nodes), verdict.go, report.go.
 //
-// Who runs it: command chaos/cmd. One goroutine strikes, one runs the rounds; each fault that lasts has one of its own, and
-// Run waits for all of them.
+// sinks_test.go kills nodes at chosen points of a commit to Apache Kafka and to S3. pipeline_test.go checks that tables
+// and topics stay equal to queries over a database under such faults, and pipeline_cases_test.go covers individual
+// failure cases of those pipelines.
 //
-//	I1  The plan follows from the seed alone. What a fault hits is drawn from the seed too, but among what is there at its
-//	    moment, and that differs from run to run.
-//	I2  Only processes that were started here are signalled, by their id, and only while they were not waited for: an id
-//	    that might be another's by now is never used. All have ended when Run returns.
-//	I3  A node that is down, paused or cut off from all is claimed by the fault that did it, and is not hit by another one until it is
-//	    back. At most Options.maxClaimed are claimed, so that the job comes forward between the faults.
-//	I4  A run is right only if every round ended and was compared, and no node has crashed.
+// Command chaos/cmd runs the package. One goroutine injects faults and one runs the rounds. Each lasting fault has its
+// own goroutine, and Run waits for all of them. Invariants:
+//
+//	I1  The schedule depends only on the seed. The target of a fault is drawn from the seed too, but among the
+//	    candidates at that moment, which differ between runs.
+//	I2  Only processes that this package started are signalled, by id, and only before they have been waited for,
+//	    so a reused id is never hit. All of them have ended when Run returns.
+//	I3  A node that is down, paused or isolated is claimed by that fault, and no other fault hits it until it is
+//	    back. At most Options.maxClaimed nodes are claimed, so that the job makes progress between faults.
+//	I4  A run passes only if every round ended and was compared, and no node crashed.
 package chaos

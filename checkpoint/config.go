@@ -35,7 +35,7 @@ func ParseRetention(s string) (Retention, error) {
 	case "delete":
 		return DeleteOnCancel, nil
 	}
-	return 0, fmt.Errorf("%q says not what becomes of checkpoints on cancel: use retain or delete", s)
+	return 0, fmt.Errorf("%q is not a checkpoint retention policy: use retain or delete", s)
 }
 
 // Limits of the options, and the coordinator's own.

@@ -51,7 +51,7 @@ func OpenPath(path string) (*Dir, string, error) {
 	if st, err := os.Stat(abs); err != nil {
 		return nil, "", fmt.Errorf("store: %w: give a job's directory, or one of the chk-n directories in it", err)
 	} else if !st.IsDir() {
-		return nil, "", fmt.Errorf("store: %s is no directory: give a job's directory, or one of the chk-n directories in it", abs)
+		return nil, "", fmt.Errorf("store: %s is not a directory: give a job's directory, or one of the chk-n directories in it", abs)
 	}
 	if _, ok := parseCheckpoint(filepath.Base(abs)); ok {
 		return &Dir{root: filepath.Dir(abs)}, "./" + filepath.Base(abs), nil
@@ -95,7 +95,7 @@ func (d *Dir) List(dir string) ([]Info, error) {
 	seen := 0
 	err := filepath.WalkDir(d.path(dir), func(path string, e fs.DirEntry, err error) error {
 		if seen++; d.limit > 0 && seen > d.limit {
-			return fmt.Errorf("there are more than %d files: it is no directory of checkpoints", d.limit)
+			return fmt.Errorf("there are more than %d files: it is not a checkpoint directory", d.limit)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // never there, or deleted while walking

@@ -1,69 +1,88 @@
-// Package checkpoint decides when the checkpoints of a job are taken and when they are complete, and keeps them in a
-// store. It is a pure coordinator, a format for manifests, and a small file system.
+// Package checkpoint decides when a job's checkpoints are taken and when they are complete, and keeps them in a store.
+// It consists of a pure coordinator, a manifest format, and a small file system interface.
 //
-// Read in this order: config.go, plan.go, event.go and effect.go (what goes in and what comes out), coordinator.go (the
-// way of a checkpoint), outcome.go (how it ends), pending.go (the one under way), savepoint.go; then manifest.go, store.go
-// with fsstore.go, dir.go, memory.go and places.go, layout.go (names, loading, verifying), shared.go (files of incremental checkpoints),
-// recovery.go (opening them), unfinished.go (what killed writers leave), restore.go (choosing one to restore) and assign.go (who
-// reads what of it, when the job has changed).
+// # The coordinator
 //
-// A Coordinator is owned by the actor of its job, which alone calls it, never from within an effect. It reads no clock and
-// does no I/O: time and facts are passed to Handle, and what Handle returns is carried out by the actor:
+// A Coordinator belongs to its job's actor. Only that actor calls it, and never from within an effect. It reads no
+// clock and does no I/O: the actor passes the time and events to Handle, and carries out the effects that it returns:
 //
 //	for _, fx := range c.Handle(clock.Now(), ev) {
 //		switch e := fx.(type) {
 //		case checkpoint.SendTrigger: // snapshot the enumerators, then send barriers through the sources
 //		case checkpoint.WriteManifest: // CreateManifest on a helper goroutine; then ManifestWritten or ManifestFailed
-//		case checkpoint.WriteSavepoint: // CreateSavepoint on a helper goroutine; then SavepointWritten or SavepointFailed
+//		case checkpoint.WriteSavepoint: // likewise CreateSavepoint; then SavepointWritten or SavepointFailed
 //		case checkpoint.DiscardSavepoint: // RemoveSavepoint on a helper goroutine; no answer
 //		case checkpoint.NotifyComplete, checkpoint.NotifyAborted: // to every subtask
 //		case checkpoint.Delete: // Remove on a helper goroutine; then FilesDeleted
-//		case checkpoint.ScheduleTick: // one alarm, set anew each time; then Tick
-//		case checkpoint.Answer: // to whoever sent the Trigger
-//		case checkpoint.FailJob: // to the job's state machine: restart, and Suspend … Resume around it
-//		case checkpoint.Settled: // go on with a restart that waited for it
-//		case checkpoint.Report: // log, metrics, web
+//		case checkpoint.ScheduleTick: // reset the single alarm; then Tick
+//		case checkpoint.Answer: // to the sender of the Trigger
+//		case checkpoint.FailJob: // to the job's state machine: restart, between Suspend and Resume
+//		case checkpoint.Settled: // continue a restart that was waiting for it
+//		case checkpoint.Report: // log, metrics, web UI
 //		}
 //	}
 //
-// Effects of one Handle are carried out in order, but for those that block: their answers come back as events. All
-// messages may be lost or repeated: who waits, repeats (Coordinator.Pending lists the subtasks that have not answered),
-// and what comes twice or too late is counted and ignored. The example Coordinator runs the whole way.
+// The effects of one Handle are carried out in order, except that blocking ones run in the background and report back
+// as events. Any message may be lost or duplicated. The waiting side resends (Coordinator.Pending lists the subtasks
+// that have not answered), and duplicate or late messages are counted and ignored. The example for Coordinator shows a
+// complete checkpoint.
 //
-// A restart goes so: Suspend; ask Restore, and if it is not settled wait for Settled; stop the old attempts; deploy from
-// Restore; Resume with the new attempts. A new JobManager makes a new Coordinator under its own term, with NextID and the
-// checkpoints of the store. It should take the checkpoint to restore from the job's replicated metadata, where every
-// NotifyComplete was noted, and only without any from FindRestore's "latest".
+// A restart has these steps:
 //
-// A savepoint is a checkpoint's state files and a manifest in a directory of its own, under a name that the user may change
-// and at a place to which the user may move it. Its files are copied from those that the subtasks wrote for the checkpoint,
-// by the store itself where it can (Copier). Only where it is to lie outside the store do the subtasks write it there themselves: it
-// is the way out when the store is full. It belongs to the
-// user: nothing here deletes it, and no restart goes back to it. Hence a savepoint beside the checkpoints commits nothing
-// (I8): what it would commit could come again after a restart from the checkpoint before. A job that stops with a savepoint
-// has the same state as its last checkpoint too, with which it commits; that one is what a failure while committing goes
-// back to, so that the user may move the savepoint at once. A store that has no room for it is done without (Adopt).
+//  1. Suspend.
+//  2. Call Restore. If the result is not settled, wait for Settled.
+//  3. Stop the old attempts, and deploy from Restore.
+//  4. Resume with the new attempts.
 //
-// State is found by the UID of its operator and by key group, never by vertex: Assign maps a manifest to any job graph.
+// A new JobManager creates a new Coordinator under its own term, with NextID and the checkpoints in the store. It
+// should take the checkpoint to restore from the job's replicated metadata, which records every NotifyComplete. Only if
+// that has none should it use FindRestore's "latest".
 //
-// A completed checkpoint that turns out to be damaged may have been committed. Going on from the one before makes that
-// output again, and only a sink that names output by its content makes nothing of it. So: files are looked at before a
-// checkpoint completes (CreateManifest); a store that fails is tried again and is never damage (IsDamage); going back is
-// said wherever it is done; and it can be forbidden (Expect.NewestOnly, scheduler.FailOnDamage), as in Flink, which never
-// goes back.
+// State is matched by operator UID and key group, never by vertex, so Assign can map a manifest to any job graph.
 //
-// Stores may be called from any goroutine; uploads write state files from goroutines of their subtasks.
+// # Savepoints
 //
-//	I1  At most one checkpoint is pending, and ids strictly ascend, over restores too.
-//	I2  A checkpoint is complete once its manifest was created, by create-if-absent, and not before: then only are sinks
-//	    told, in the order of ids, and older checkpoints deleted.
-//	I3  While a manifest is being written, or may have been, its checkpoint is neither complete nor given up, and the job
-//	    is not restored.
-//	I4  At most Config.Retained completed checkpoints of the present past are kept, among them always the last one. Neither
-//	    those nor the pending one are deleted while the job lives.
-//	I5  In one checkpoint every split is in one place: pending or with one reader.
-//	I6  Of all who write the manifest of one id one wins. Who finds a manifest of a term not below its own there was
-//	    overtaken: it fails, and deletes nothing any more.
-//	I7  What Decode accepts is, byte for byte, what Encode wrote.
-//	I8  Sinks are told of a checkpoint only if a restart of this job would go back to it or to a later one.
+// A savepoint is the state files of a checkpoint plus a manifest, in a directory of its own that the user may rename or
+// move. Its files are copies of those that the subtasks wrote for the checkpoint, made by the store itself if it is a
+// Copier. Only for a target outside the store do the subtasks write it directly, which is the way out when the store is
+// full.
+//
+// A savepoint belongs to the user: this package never deletes it, and no restart falls back to it. A savepoint of a job
+// that keeps running therefore commits nothing (I8), because a restart from the previous checkpoint would produce that
+// output again. A job that stops with a savepoint also writes the same state as its last checkpoint, and commits with
+// that. A failure during the commit restores that checkpoint, so the user may move the savepoint at once. If the store
+// has no room for that checkpoint, the job does without it (Adopt).
+//
+// # Damaged checkpoints
+//
+// A completed checkpoint that turns out to be damaged may already have been committed. Resuming from the previous one
+// produces that output again, which is harmless only for a sink that identifies output by content. Therefore:
+//
+//   - Files are checked before a checkpoint completes (CreateManifest).
+//   - A store error is retried, and never counts as damage (IsDamage).
+//   - Every fallback is reported.
+//   - Fallback can be disabled (Expect.NewestOnly, scheduler.FailOnDamage), which matches Flink.
+//
+// # Reading the source
+//
+// For the coordinator, read config.go, plan.go, event.go and effect.go (inputs and outputs), coordinator.go (the life
+// of a checkpoint), outcome.go (how it ends), pending.go (the checkpoint in progress) and savepoint.go. For storage,
+// read manifest.go, store.go with fsstore.go, dir.go, memory.go and places.go, layout.go (names, loading,
+// verification), shared.go (files of incremental checkpoints), recovery.go (opening them), unfinished.go (leftovers of
+// killed writers), restore.go (choosing a checkpoint) and assign.go (mapping its state to a changed job).
+//
+// Stores are safe for concurrent use; each subtask uploads its state files from its own goroutines. Invariants:
+//
+//	I1  At most one checkpoint is pending, and ids strictly increase, across restores too.
+//	I2  A checkpoint is complete exactly when its manifest has been created, with create-if-absent. Only then are
+//	    sinks notified, in id order, and older checkpoints deleted.
+//	I3  While a manifest is being written, or may have been written, its checkpoint is neither complete nor
+//	    aborted, and the job is not restored.
+//	I4  At most Config.Retained completed checkpoints of the current history are kept, always including the last
+//	    one. Neither they nor the pending one are deleted while the job is alive.
+//	I5  In a checkpoint, every split is in exactly one place: unassigned, or with one reader.
+//	I6  Of all writers of the manifest with one id, one wins. A writer that finds a manifest with a term at least
+//	    as high as its own has been superseded: it fails, and deletes nothing more.
+//	I7  Decode accepts only what Encode wrote, byte for byte.
+//	I8  Sinks are notified of a checkpoint only if a restart of this job would restore it or a later one.
 package checkpoint

@@ -290,7 +290,8 @@ func TestFindRestore(t *testing.T) {
 		{"latest", want, 10, ""}, {"6", want, 6, ""}, {"chk-6", want, 6, ""}, {"words", want, 10, ""}, {"words/", want, 10, ""},
 		{"words/chk-7", want, 7, ""}, {"words/chk-7/", want, 7, ""}, {"old/words", want, 3, ""}, {"old/words/chk-3", want, 3, ""},
 		{".", want, 2, ""}, {"./chk-2", want, 2, ""}, {"latest", Expect{Job: "words", Dir: "old/words"}, 3, ""},
-		{"lines", want, 0, `lines/chk-4: the checkpoint is not of this job: it is of job "lines", and job "words" is to be restored`},
+		{"lines", want, 0, `lines/chk-4: the checkpoint belongs to another job: it was written by job "lines", and job "words" is to be ` +
+			`restored`},
 		{"latest", Expect{Job: "words", Fingerprint: "0"}, 0, "the graph of job \"words\" was f00dcafe12345678 and is 0 now"},
 		{"nowhere", want, 0, `restore "nowhere": no completed checkpoint in directory "nowhere"`},
 		{"9", want, 0, "words/chk-9/manifest.json does not exist"}, {"chk-11", want, 0, "words/chk-11/manifest.json does not exist"},
@@ -324,11 +325,13 @@ func TestFindRestorePassesOverDamage(t *testing.T) {
 	if got := strings.Join(f.Notes(), "\n"); f.Manifest.ID != 6 || got != want {
 		t.Errorf("%v\n%s", f.Manifest.ID, got)
 	}
-	if _, err := FindRestore(s, "latest", Expect{Job: "words", NewestOnly: true}); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "the one before is chk-7: output that it had committed may be there twice") {
+	if _, err := FindRestore(s, "latest", Expect{Job: "words", NewestOnly: true}); !errors.Is(err, ErrDamaged) ||
+		!strings.Contains(err.Error(), "the previous checkpoint is chk-7: if you restore that one, output committed since may be duplicated") {
 		t.Error(err)
 	}
 	// Whoever names a damaged one is told, and decides.
-	if _, err := FindRestore(s, "7", Expect{Job: "words"}); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "the one before is chk-6") {
+	if _, err := FindRestore(s, "7", Expect{Job: "words"}); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(),
+		"the previous checkpoint is chk-6") {
 		t.Error(err)
 	}
 	// A checkpoint in a directory of another number is not what it says.

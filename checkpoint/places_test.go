@@ -144,7 +144,7 @@ func TestListOutsideIsBounded(t *testing.T) {
 		t.Fatal(infos, err)
 	}
 	put(t, d, "c", "x")
-	if _, err := d.List(""); err == nil || !strings.Contains(err.Error(), "no directory of checkpoints") {
+	if _, err := d.List(""); err == nil || !strings.Contains(err.Error(), "not a checkpoint directory") {
 		t.Error(err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 var ErrNoCheckpoint = errors.New("no completed checkpoint")
 
 // ErrOtherJob is wrapped by FindRestore's error when a checkpoint is of another job or of another job graph.
-var ErrOtherJob = errors.New("the checkpoint is not of this job")
+var ErrOtherJob = errors.New("the checkpoint belongs to another job")
 
 // ErrNoState is in the chain of errors about a checkpoint that only its own job can end with.
 var ErrNoState = errors.New("the checkpoint has no state")
@@ -67,7 +67,8 @@ func (f *Found) Notes() []string {
 		notes = append(notes, fmt.Sprintf("output that was committed after %v may be there twice", f.Manifest.ID))
 	}
 	if f.Manifest.ended() {
-		notes = append(notes, fmt.Sprintf("%v was taken when the input had ended, by itself or by a stop with drain: all windows had fired, and event time begins anew", f.Manifest.ID))
+		notes = append(notes, fmt.Sprintf("%v was taken after the input had ended, naturally or by a stop with drain: all windows had "+
+			"fired, and event time starts over", f.Manifest.ID))
 	}
 	return notes
 }
@@ -119,7 +120,8 @@ func FindRestore(s Store, ref string, want Expect) (*Found, error) {
 		}
 		found.Damaged = append(found.Damaged, Damage{ID: id, Reason: err.Error()})
 		if want.NewestOnly {
-			return nil, fmt.Errorf("restore %q: %s: %w: output that it had committed may be there twice if you name that", ref, err, olderThan(s, dir, id))
+			return nil, fmt.Errorf("restore %q: %s: %w: if you restore that one, output committed since "+
+				"may be duplicated", ref, err, olderThan(s, dir, id))
 		}
 	}
 	if id != 0 {
@@ -129,7 +131,7 @@ func FindRestore(s Store, ref string, want Expect) (*Found, error) {
 	for i, d := range found.Damaged {
 		reasons[i] = fmt.Sprintf("%v: %s", d.ID, d.Reason)
 	}
-	return nil, fmt.Errorf("restore %q: %w: every checkpoint is: %s", ref, ErrDamaged, strings.Join(reasons, "; "))
+	return nil, fmt.Errorf("restore %q: %w: all checkpoints are: %s", ref, ErrDamaged, strings.Join(reasons, "; "))
 }
 
 // findAt finds a savepoint by its directory. Without a manifest there the error is ErrNotFound.
@@ -176,12 +178,13 @@ func try(s Store, dir string, id flow.CheckpointID, want Expect) (*Manifest, err
 // check compares the manifest in directory at with what it must be of.
 func (want Expect) check(at string, m *Manifest) error {
 	if m.Job != want.Job {
-		return fmt.Errorf("%s: %w: it is of job %q, and job %q is to be restored: give the directory of that job",
+		return fmt.Errorf("%s: %w: it was written by job %q, and job %q is to be restored: give the directory of that job",
 			at, ErrOtherJob, m.Job, want.Job)
 	}
 	if m.Kind == flow.Commit {
-		return fmt.Errorf("%s: %w: the job had read all its input and had only to commit; its checkpoints were to be deleted then, and this one has no state: "+
-			"start without restoring, or set execution.checkpointing.externalized-checkpoint-retention to RETAIN_ON_CANCELLATION to go on from such a job",
+		return fmt.Errorf("%s: %w: the job had finished and its checkpoints were not to be retained, so this one holds only its final "+
+			"commits: start without restoring, or set execution.checkpointing.externalized-checkpoint-retention to "+
+			"RETAIN_ON_CANCELLATION to be able to resume such a job",
 			at, ErrNoState)
 	}
 	if want.Fingerprint != "" && m.Fingerprint != want.Fingerprint {
@@ -195,9 +198,9 @@ func (want Expect) check(at string, m *Manifest) error {
 func olderThan(s Store, dir string, id flow.CheckpointID) error {
 	ids, err := Latest(s, dir)
 	if k := slices.IndexFunc(ids, func(x flow.CheckpointID) bool { return x < id }); err == nil && k >= 0 {
-		return fmt.Errorf("%w: the one before is %v", ErrDamaged, ids[k])
+		return fmt.Errorf("%w: the previous checkpoint is %v", ErrDamaged, ids[k])
 	}
-	return fmt.Errorf("%w: there is none before it", ErrDamaged)
+	return fmt.Errorf("%w: there is no earlier checkpoint", ErrDamaged)
 }
 
 // parseRef splits a reference into the job's directory and the id; 0 is the newest.

@@ -1,17 +1,17 @@
-// Package cluster holds what the nodes of a cluster know of each other, and what a node keeps on its own disk. The packages
-// below it do the work:
+// Package cluster defines what the nodes of a cluster know about each other, and what a node keeps on its own disk. Its
+// subpackages do the work:
 //
-//	membership   who is there: gossip, its keys, rejoining after a partition
-//	consensus    who leads: raft among the nodes with the jobmanager role, and one replicated log
-//	metadata     what is replicated: jobs, their attempts and completed checkpoints
+//	membership   which nodes are alive: gossip, its keys, and rejoining after a partition
+//	consensus    which node leads: Raft among the jobmanagers, with one replicated log
+//	metadata     what is replicated: jobs, their attempts and their completed checkpoints
 //
-// Read in this order: member.go (what a node says of itself, and how it is written into 512 bytes), datadir.go and
-// datadir_git.go (the data directory), quiet.go (logs that do not repeat themselves). Then the packages, membership first.
+// A node opens its DataDir, starts membership and, if it is a jobmanager, starts consensus. It passes the members that
+// gossip reports to consensus, which derives the Raft servers from them. The subpackages do not import each other.
 //
-// Who runs it: a node opens its DataDir, starts membership, and if it has the jobmanager role consensus. It hands the
-// members that gossip shows to consensus, which decides on servers by them. None of these packages imports another.
+// Reading order: member.go (a node's metadata, and its encoding in 512 bytes), datadir.go and datadir_git.go (the data
+// directory), quiet.go (suppressing repeated log lines). Then the subpackages, starting with membership. Invariants:
 //
-//	I1  A node id belongs to a data directory and outlives restarts; a member name belongs to one process.
-//	I2  Two clusters with different ids never mix: neither by gossip nor by raft.
-//	I3  Nothing that a peer sends makes a node allocate without bound: every length is checked before it is used.
+//	I1  A node id belongs to a data directory and survives restarts. A member name belongs to one process.
+//	I2  Two clusters with different ids never mix, through gossip or through Raft.
+//	I3  A peer cannot make a node allocate unbounded memory: every length is checked before it is used.
 package cluster

@@ -2,16 +2,18 @@ package connectors
 
 import "github.com/weirstream/weir/flow"
 
-// Aligned is a reader whose splits wait for slower ones in event time: Flink's watermark alignment. It registers by ReaderContext.Align.
-// The engine tells it of the readers in other processes. Readers of one process can compare themselves directly, without that delay.
-// The subtask makes all calls, between two Polls.
+// Aligned is implemented by readers whose splits wait for slower splits in event time, as in Flink's watermark
+// alignment. A reader registers with ReaderContext.Align, and the engine then tells it about readers in other
+// processes. Readers in the same process can compare progress directly, without that delay. The subtask makes all
+// calls, between two Polls.
 type Aligned interface {
-	// Slowest is the event time of the slowest split that others are to wait for. It is flow.MinTime while such a split has no time
-	// yet, and flow.MaxTime if there is no such split.
+	// Slowest returns the event time of the slowest split that others should wait for. It is flow.MinTime while such a
+	// split has no time yet, and flow.MaxTime if there is no such split.
 	Slowest() flow.Time
-	// Others gives the least Slowest of the group's readers in other processes. It gives flow.MinTime while any reader of the group
-	// has no time yet.
+	// Others passes in the minimum of Slowest over the group's readers in other processes. It is flow.MinTime while any
+	// reader of the group has no time yet.
 	Others(slowest flow.Time)
-	// Paused reports whether a split waits for slower ones. Such a split does not turn idle, which would make its next records late.
+	// Paused reports whether a split is waiting for slower ones. A paused split is never marked idle, because that
+	// would make its next records late.
 	Paused(split string) bool
 }

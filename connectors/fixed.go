@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Fixed makes the enumerator of a source whose splits are all known beforehand: the first Discover returns them and says
-// that there are no more. A restored one that had returned them returns none.
+// Fixed returns an enumerator for a source whose splits are known in advance. The first Discover returns all of them
+// and reports that it is done. After a restore it does not return them again.
 func Fixed(a Assignment, splits []Split) Enumerator { return &fixed{assignment: a, splits: splits} }
 
 type fixed struct {
@@ -34,7 +34,8 @@ func (f *fixed) Snapshot() ([]byte, error) {
 
 func (f *fixed) Restore(state []byte) error {
 	if len(state) != 1 || state[0] > 1 {
-		return fmt.Errorf("connectors: the state of the split enumerator is % x, want 00 or 01: the checkpoint is of another source", state)
+		return fmt.Errorf("connectors: the state of the split enumerator is % x, want 00 or 01: the checkpoint belongs "+
+			"to another source", state)
 	}
 	f.given = state[0] == 1
 	return nil

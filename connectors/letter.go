@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// DeadLetter is a piece of input that is no record, whole and as it came, so that it can be mended and played back.
+// DeadLetter is a piece of malformed input, complete and unmodified, so that it can be fixed and replayed.
 type DeadLetter struct {
 	// Source is the file, topic or table.
 	Source    string `json:"source"`
@@ -15,20 +15,21 @@ type DeadLetter struct {
 	Offset int64  `json:"offset"`
 	Line   int64  `json:"line,omitempty"`
 	Reason string `json:"reason"`
-	// Time is that of a message, in milliseconds since 1970; 0 for none.
+	// Time is the message's timestamp in milliseconds since 1970, or 0 if it has none.
 	Time    int64          `json:"time,omitempty"`
 	Key     Payload        `json:"key"`
 	Value   Payload        `json:"value"`
 	Headers []LetterHeader `json:"headers,omitempty"`
 }
 
-// LetterHeader is a header of the message that a dead letter was.
+// LetterHeader is a header of a dead letter's original message.
 type LetterHeader struct {
 	Key   string  `json:"key"`
 	Value Payload `json:"value"`
 }
 
-// Payload is any bytes. In JSON it is a text if it is valid UTF-8, {"base64": "…"} if not, and null if it is nil.
+// Payload is arbitrary bytes. In JSON it is a string if it is valid UTF-8, {"base64": "…"} if it is not, and null if it
+// is nil.
 type Payload []byte
 
 type binaryPayload struct {
@@ -60,7 +61,8 @@ func (p *Payload) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// RejectWhole is Reject for a reader that has all of the input in hand: data is cut for r, and a dead letter gets a whole copy.
+// RejectWhole is like Reject, for a reader that has the complete input. r gets a truncated copy of data, and a dead
+// letter gets a full one.
 func (c *ReaderContext) RejectWhole(r Reject, data []byte) error {
 	if c.DeadLetter != nil {
 		c.DeadLetter(DeadLetter{Source: r.Source, Offset: r.Offset, Line: r.Line, Reason: r.Reason, Value: bytes.Clone(data)})

@@ -4,8 +4,9 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// WrappedWriter is embedded by a writer that stands in front of another one. It passes on the optional abilities of the inner
-// writer, which embedding the interface Writer would hide: without Settle, a checkpoint completes before its output is durable.
+// WrappedWriter is meant to be embedded by a writer that wraps another one. It forwards the inner writer's optional
+// interfaces, which embedding a plain Writer would hide. Without Settle, for example, a checkpoint would complete
+// before its output is durable.
 type WrappedWriter[T any] struct{ Writer[T] }
 
 // Settle implements Settler.
@@ -38,8 +39,9 @@ func (w WrappedWriter[T]) Watermark(mark flow.Watermark) {
 	}
 }
 
-// Unwrap returns the source that src stands in front of, or src itself. A source says so with a method Unwrap() Source[T], if it
-// leaves splits and their states as they are. A job knows a source by the inner one, so its checkpoints fit with and without the outer.
+// Unwrap returns the innermost source that src wraps, or src itself. A wrapper that leaves splits and their states
+// unchanged should have a method Unwrap() Source[T]. A job identifies a source by the inner one, so its checkpoints are
+// compatible with and without the wrapper.
 func Unwrap[T any](src Source[T]) Source[T] {
 	for {
 		outer, ok := src.(interface{ Unwrap() Source[T] })

@@ -1,11 +1,9 @@
-// Package examples lists the example jobs, with the parameters that they can be run with.
+// Package examples lists the example jobs and their parameters. Package local and nodes get the jobs from All.
 //
-// Read in this order: wordcount (the smallest job), auction (windows over windows, at speed), commits (late records,
-// sessions, side outputs), connector (a source and a sink of one's own), views (from Kafka to Kafka), then jobs.go and
-// params.go here. Package verify compares outputs.
+// Reading order: wordcount (the smallest job), auction (windows over windows, at high rates), commits (late records,
+// sessions, side outputs), connector (a custom source and sink), views (from Kafka to Kafka), then jobs.go and
+// params.go in this package. Package verify compares outputs. Invariants:
 //
-// Who runs it: package local and nodes take jobs from All. Invariants:
-//
-//	I1  A job with output has a Verify that computes the same without the engine.
-//	I2  Build reads and writes nothing: it only wires.
+//	I1  A job with output has a Verify function that computes the same results without the engine.
+//	I2  Build only defines the graph. It reads and writes nothing.
 package examples

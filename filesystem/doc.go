@@ -1,11 +1,10 @@
-// Package filesystem is the small file system that file sources, file sinks and checkpoint stores stand on: ranged reads, lists,
-// writes that become visible as a whole, create-if-absent, and staged writes that another process can publish after a crash.
-// Disk is this machine's. Others, such as package s3, register a URL scheme.
+// Package filesystem is the small file system interface under file sources, file sinks and checkpoint stores. It offers
+// ranged reads, listings, atomic writes, create-if-absent, and staged writes that another process can publish after a
+// crash. Disk is the local file system. Other implementations, such as package s3, register a URL scheme.
 //
-// Read in this order: fs.go (the contract), scheme.go (the registry), disk.go, staged.go.
+// Reading order: fs.go (the interface), scheme.go (the registry), disk.go, staged.go. I/O runs on the caller's
+// goroutine. Invariants:
 //
-// Nobody runs it: a call does its I/O on the caller's goroutine.
-//
-//	I1  A file is visible under its name whole or not at all.
-//	I2  What a call has reported as done outlives a crash of the machine.
+//	I1  A file is visible under its name completely or not at all.
+//	I2  Whatever a call has reported as done survives a machine crash.
 package filesystem

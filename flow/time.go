@@ -10,13 +10,13 @@ import (
 type Time int64
 
 const (
-	// MinTime is before every event. A channel on which no watermark has come stands at MinTime.
+	// MinTime is before every event. It is the watermark of a channel that has not received one yet.
 	MinTime Time = math.MinInt64
 	// MaxTime is after every event. A watermark of MaxTime says that no more records will come.
 	MaxTime Time = math.MaxInt64
 )
 
-// TimeOf converts a time.Time, cut to whole milliseconds.
+// TimeOf converts a time.Time, truncated to milliseconds.
 func TimeOf(t time.Time) Time { return Time(t.UnixMilli()) }
 
 // Duration converts d to whole milliseconds, the unit of Time.

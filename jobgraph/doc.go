@@ -1,13 +1,13 @@
-// Package jobgraph is the shape of a job: the operators that a user wired, the vertices that they are chained into, the
-// subtasks that a vertex is run as, and the channels between them.
+// Package jobgraph describes the structure of a job: the operators that the user defined, the vertices that they are
+// chained into, the subtasks of each vertex, and the channels between them.
 //
-// Read in this order: graph.go (what the API builds), chaining.go (operators into vertices), channels.go (subtasks, lanes
-// and channels), regions.go, layout.go (what records are made of), fingerprint.go, revision.go, differences.go.
+// A graph is plain data. Every node that runs a job builds the same graph from the same code and arguments.
 //
-// It is data: nobody runs it, and every node that runs a job makes the same graph from the same code and arguments.
+// Reading order: graph.go (what the API builds), chaining.go (operators into vertices), channels.go (subtasks, lanes
+// and channels), regions.go, layout.go (record layouts), fingerprint.go, revision.go, differences.go. Invariants:
 //
 //	I1  Vertices are in topological order: every edge leads from a lower to a higher VertexID.
-//	I2  Lanes and channels are numbered the same way by both ends of a channel.
-//	I3  The fingerprint does not depend on parallelism: state may be restored at another one.
-//	I4  The fingerprint and all that it is made of are the same in every process that has the same code.
+//	I2  Both ends of a channel number lanes and channels the same way.
+//	I3  The fingerprint does not depend on the parallelism, so state can be restored at a different one.
+//	I4  The fingerprint and all its inputs are the same in every process that has the same code.
 package jobgraph

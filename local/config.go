@@ -12,58 +12,62 @@ import (
 	"github.com/weirstream/weir/scheduler"
 )
 
-// Config says how a job is run. The zero value is a sensible choice for a short one: parallelism 1, no checkpoints but the last, and
-// the first failure ends it.
+// Config configures a local run. The zero value suits a short job: parallelism 1, only a final checkpoint, and no
+// restart after a failure. Where a field corresponds to a setting of a node, its comment names the key.
 type Config struct {
-	// Parallelism is the number of subtasks of steps that do not say otherwise; 0 is 1. parallelism.default
+	// Parallelism is the number of subtasks of operators that do not set their own; 0 means 1 (parallelism.default).
 	Parallelism int
-	// TaskManagers share the slots that the job needs; 0 is 1. Several let one fail without the others.
+	// TaskManagers is the number of TaskManagers that share the job's slots; 0 means 1. With several, one can fail
+	// independently of the others.
 	TaskManagers int
-	// CheckpointDir is where checkpoints are kept; "" keeps them in memory, for this run only.
-	// execution.checkpointing.dir
+	// CheckpointDir is the checkpoint directory. If it is empty, checkpoints are kept in memory, for this run only
+	// (execution.checkpointing.dir).
 	CheckpointDir string
-	// CheckpointInterval from one checkpoint to the next; 0 takes only the last one. execution.checkpointing.interval
+	// CheckpointInterval is the time between checkpoints; 0 takes only the final one
+	// (execution.checkpointing.interval).
 	CheckpointInterval time.Duration
-	// Checkpointing overrides all other settings of checkpoints; nil takes defaults.
+	// Checkpointing, if not nil, overrides all other checkpoint settings.
 	Checkpointing *checkpoint.Config
-	// Restart says what happens when something fails. nil restarts for ever with growing delays if there are checkpoints to go on
-	// from; a job without them fails. restart-strategy
+	// Restart is the restart strategy. If it is nil, a job with periodic checkpoints restarts indefinitely with growing
+	// delays, and any other job fails (restart-strategy).
 	Restart *scheduler.RestartConfig
-	// Restore is the checkpoint to start from: "latest" or an id such as "chk-7" in CheckpointDir, or the absolute path of a
-	// checkpoint or savepoint; "" starts afresh.
+	// Restore is the checkpoint to resume from: "latest" or an id such as "chk-7" in CheckpointDir, or the absolute
+	// path of a checkpoint or savepoint. If it is empty, the job starts from scratch.
 	Restore string
-	// AllowNonRestoredState drops state in Restore that the job does not have any more, instead of refusing to start.
-	// execution.state-recovery.ignore-unclaimed-state
+	// AllowNonRestoredState drops state in Restore that the job no longer uses, instead of refusing to start
+	// (execution.state-recovery.ignore-unclaimed-state).
 	AllowNonRestoredState bool
-	// StateDir is a directory for state that memory has no room for, and StateMemory how many bytes of memory state may take before;
-	// 0 is 512 MiB. "" keeps all state in memory. What is written there is deleted at the end. state.backend.type: pebble
+	// StateDir is a directory to which state spills once it exceeds StateMemory bytes; a StateMemory of 0 means 512
+	// MiB. If StateDir is empty, all state stays in memory. The files are deleted when the run ends
+	// (state.backend.type: pebble).
 	StateDir    string
 	StateMemory int64
-	// DisableChaining runs every step as a subtask of its own. pipeline.operator-chaining.enabled
+	// DisableChaining runs every operator in its own subtasks (pipeline.operator-chaining.enabled).
 	DisableChaining bool
-	// Debloat bounds the data in flight to each subtask by time; the zero value allows 200 ms.
-	// taskmanager.network.memory.buffer-debloat.*
+	// Debloat limits the data in flight to each subtask, in time; the zero value allows 200 ms
+	// (taskmanager.network.memory.buffer-debloat.*).
 	Debloat operators.Debloat
-	// Log gets what people should know of; nil drops it.
+	// Log receives the job's log; nil discards it.
 	Log *slog.Logger
-	// Events is told what happens, from any goroutine; nil for nobody.
+	// Events, if not nil, is called with each job event, from any goroutine.
 	Events func(actors.Event)
-	// Tracing chooses records to be traced, and takes their spans; nil traces none.
+	// Tracing selects the records to trace and receives their spans; nil disables tracing.
 	Tracing actors.Tracing
 }
 
 // Limits of Config.
 const (
-	// defaultStateMemory, in bytes, is that of a node, too.
+	// defaultStateMemory, in bytes, matches a node's default.
 	defaultStateMemory = 512 << 20
 
 	maxParallelism  = 1024
 	maxTaskManagers = 64
-	// retainedCheckpoints is how many are kept: one to fall back to when the newest is damaged.
+	// retainedCheckpoints keeps one older checkpoint as a fallback, in case the latest is damaged.
 	retainedCheckpoints = 2
-	// tolerableFailures lets a checkpoint or two fail for a reason that passes.
+	// tolerableFailures allows for transient checkpoint failures.
 	tolerableFailures = 10
-	// Restarts in one process cost little: a short pause, in milliseconds, that grows while failures follow each other.
+	// Restarts in one process are cheap, so the delay, in milliseconds, starts short and grows with consecutive
+	// failures.
 	firstBackoff, maxBackoff, resetBackoff flow.Time = 50, 5_000, 10_000
 )
 

@@ -69,7 +69,7 @@ func TestGoOnBehindTheEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer x.Close()
-	if !strings.Contains(strings.Join(x.Notes(), "\n"), "event time begins anew") {
+	if !strings.Contains(strings.Join(x.Notes(), "\n"), "event time starts over") {
 		t.Errorf("notes %q", x.Notes())
 	}
 	r, err := x.Wait()

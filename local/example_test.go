@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// The job of the README: words of lines, counted by two subtasks.
+// Two subtasks count the words of some lines.
 func ExampleRun() {
 	type Word struct {
 		Text string

@@ -28,7 +28,7 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// Run runs a job to its end. When ctx is done it stops the job with a checkpoint to go on from.
+// Run runs a job until it ends. When ctx is done, it stops the job with a checkpoint from which it can be resumed.
 func Run(ctx context.Context, job *stream.Job, cfg Config) (*Result, error) {
 	x, err := Start(job, cfg)
 	if err != nil {
@@ -54,22 +54,22 @@ type Execution struct {
 	begun  time.Time
 	notes  []string
 	closed bool
-	disk   *disk.Store // for state that memory has no room for; nil for none
+	disk   *disk.Store // for state that spills to disk; nil if all state is in memory
 }
 
-// Result is how a job ended.
+// Result describes how a job ended.
 type Result struct {
 	State    scheduler.State
 	Duration time.Duration
 	Status   actors.Status
 	Subtasks []actors.Reading
-	// Rejected counts the input that was no record, and Late the records that came after the watermark had passed all they belong to:
-	// neither is in the output. RejectReasons has the first reason of each subtask, with file and line.
+	// Rejected counts malformed input, and Late counts records that were dropped because they were late. Neither is in
+	// the output. RejectReasons has each subtask's first reason for a rejection, with file and line.
 	Rejected, Late int64
 	RejectReasons  []string
 }
 
-// Start starts a job. Close must be called in the end.
+// Start starts a job and returns without waiting for it. The caller must call Close.
 func Start(job *stream.Job, cfg Config) (*Execution, error) {
 	if err := cfg.check(); err != nil {
 		return nil, err
@@ -141,7 +141,7 @@ func noBuckets(bucket string) (checkpoint.Store, error) {
 	return nil, fmt.Errorf("%s cannot be read by a job without a cluster: copy the savepoint to a directory", bucket)
 }
 
-// belongs refuses a directory that has checkpoints of other jobs only: it was meant for one of those.
+// belongs refuses a directory that holds only checkpoints of other jobs, which is probably a mistake.
 func belongs(s checkpoint.Store, job string) error {
 	all, err := s.List("")
 	if err != nil {
@@ -160,7 +160,7 @@ func belongs(s checkpoint.Store, job string) error {
 		other = dir
 	}
 	if strings.HasPrefix(other, "chk-") {
-		return errors.New("it is the directory that one job has within it: give the one above")
+		return errors.New("it is the subdirectory of one job: give its parent directory")
 	}
 	if other != "" {
 		return fmt.Errorf("it holds checkpoints of job %s and none of job %s: give each job a directory of its own", other, job)
@@ -206,7 +206,7 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 	return nil
 }
 
-// term is the one that a process alone leads in.
+// term is the leadership term of a single process.
 const term = 1
 
 // newRun names a submission.
@@ -221,45 +221,46 @@ func checkpointInterval(d time.Duration) flow.Time {
 	return 0
 }
 
-// Done is closed when the job has ended.
+// Done returns a channel that is closed when the job has ended.
 func (x *Execution) Done() <-chan struct{} { return x.done }
 
-// Graph is what is running.
+// Graph returns the graph of the running job.
 func (x *Execution) Graph() *jobgraph.JobGraph { return x.graph }
 
-// Notes say what a person should know of the start: damaged checkpoints that were passed over.
+// Notes returns warnings from the job's start, such as damaged checkpoints that were skipped.
 func (x *Execution) Notes() []string { return x.notes }
 
-// Stop asks the job to end with a checkpoint.
+// Stop asks the job to stop with a checkpoint.
 func (x *Execution) Stop() { x.node.Ask(actors.StopJob{Job: x.id}) }
 
-// Cancel asks the job to end at once.
+// Cancel asks the job to stop immediately, without a checkpoint.
 func (x *Execution) Cancel() { x.node.Ask(actors.CancelJob{Job: x.id}) }
 
-// Savepoint writes a savepoint below the directory target of the checkpoint directory, and returns its path there.
+// Savepoint writes a savepoint under target, a subdirectory of the checkpoint directory. It returns the savepoint's
+// path relative to the checkpoint directory.
 func (x *Execution) Savepoint(ctx context.Context, target string) (string, error) {
 	request := newRun()
 	a, err := x.ask(ctx, request, actors.SavepointJob{Job: x.id, Target: target, Request: request})
 	return a.Savepoint, err
 }
 
-// StopWithSavepoint ends the job with a savepoint below the directory target. With drain the sources end first, and windows
-// and timers fire as at the end of the input.
+// StopWithSavepoint stops the job with a savepoint under the directory target. If drain is true, the sources end first,
+// and windows and timers fire as at the end of the input.
 func (x *Execution) StopWithSavepoint(ctx context.Context, target string, drain bool) (string, error) {
 	request := newRun()
 	a, err := x.ask(ctx, request, actors.StopJob{Job: x.id, Drain: drain, Savepoint: target, Request: request})
 	return a.Savepoint, err
 }
 
-// Rescale goes on with another parallelism of all steps that may run so. It returns when that is decided; the job then
-// restores its last checkpoint.
+// Rescale changes the parallelism of all operators that allow it. It returns once the change is decided; the job then
+// restores from its last checkpoint.
 func (x *Execution) Rescale(ctx context.Context, parallelism int) error {
 	request := newRun()
 	_, err := x.ask(ctx, request, actors.RescaleJob{Job: x.id, Parallelism: parallelism, All: true, Request: request})
 	return err
 }
 
-// answerEvery is how often a request is looked after.
+// answerEvery is the interval at which a request is polled for its answer.
 const answerEvery = 5 * time.Millisecond
 
 func (x *Execution) ask(ctx context.Context, id string, request any) (actors.Answer, error) {
@@ -281,13 +282,13 @@ func (x *Execution) ask(ctx context.Context, id string, request any) (actors.Ans
 	}
 }
 
-// Status is how the job stands.
+// Status returns the job's current status.
 func (x *Execution) Status() actors.Status { return x.env.Jobs.Status(x.id) }
 
-// Checkpoints are the newest that have ended, the oldest first.
+// Checkpoints returns the most recently ended checkpoints, oldest first.
 func (x *Execution) Checkpoints() []checkpoint.Stats { return x.env.Jobs.Checkpoints(x.id).Newest }
 
-// Subtasks are the numbers of all subtasks.
+// Subtasks returns the metrics of all subtasks.
 func (x *Execution) Subtasks() []actors.Reading { return x.env.Stats.Read(x.id) }
 
 // Progress is how far the job has read its input. ok is false if a source is unbounded, or cannot tell yet.
@@ -302,7 +303,7 @@ func (x *Execution) Written() map[flow.SubtaskID]int64 {
 	return all
 }
 
-// Actors lists the actors of this execution, for tests that disturb them.
+// Actors lists the actors of this execution, for fault-injection tests.
 func (x *Execution) Actors() []*actor.PID {
 	var pids []*actor.PID
 	for _, shard := range x.env.System.ProcessRegistry.LocalPIDs.LocalPIDs {
@@ -316,15 +317,15 @@ func (x *Execution) Actors() []*actor.PID {
 	return pids
 }
 
-// Inject makes the actor at pid fail, as a panic of its own would.
+// Inject makes the actor at pid fail as if it had panicked.
 func (x *Execution) Inject(pid *actor.PID, reason string) {
 	x.env.System.Root.Send(pid, actors.Inject{Reason: reason})
 }
 
-// Kill stops the actor at pid, as if somebody had ended it.
+// Kill stops the actor at pid from the outside.
 func (x *Execution) Kill(pid *actor.PID) { x.env.System.Root.Stop(pid) }
 
-// Wait waits for the job's end. A job that has failed is an error.
+// Wait waits until the job ends. It returns an error if the job failed.
 func (x *Execution) Wait() (*Result, error) {
 	<-x.done
 	st := x.Status()
@@ -341,7 +342,8 @@ func (x *Execution) Wait() (*Result, error) {
 	return r, nil
 }
 
-// Close ends what is left: actors, goroutines, files. A job that still runs is cancelled without a checkpoint.
+// Close releases the execution's actors, goroutines and files. A job that is still running is cancelled without a
+// checkpoint.
 func (x *Execution) Close() {
 	if !x.closed {
 		x.closed = true
@@ -353,10 +355,11 @@ func (x *Execution) Close() {
 	}
 }
 
-// lastWork is how long Close waits for what actors have begun beside themselves.
+// lastWork is how long Close waits for the actors' background work.
 const lastWork = 5 * time.Second
 
-// finishWork waits until old checkpoints are deleted, among others: whoever looks at their directory behind a run finds it at rest.
+// finishWork waits for background work, such as deleting old checkpoints, so that their directory no longer changes
+// after a run.
 func (x *Execution) finishWork() {
 	done := make(chan struct{})
 	go func() { // ends with the work

@@ -190,7 +190,7 @@ func TestBadStart(t *testing.T) {
 		{"restore without a directory", local.Config{Restore: "latest"}, "needs the directory"},
 		{"nothing to restore", local.Config{Restore: "latest", CheckpointDir: t.TempDir()}, "start without restoring"},
 		{"directory of another job", local.Config{CheckpointDir: other}, "holds checkpoints of job somejob"},
-		{"directory within that", local.Config{CheckpointDir: filepath.Join(other, "somejob")}, "give the one above"},
+		{"directory within that", local.Config{CheckpointDir: filepath.Join(other, "somejob")}, "give its parent directory"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			x, err := local.Start(windowJob(t.TempDir(), 10, 0), c.cfg)

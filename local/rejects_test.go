@@ -40,7 +40,7 @@ func TestRejectsAndLateRecordsAreTold(t *testing.T) {
 	if r.Rejected != 2 || len(r.RejectReasons) != 1 || !strings.Contains(r.RejectReasons[0], "orders.csv, line 2: ") {
 		t.Errorf("%d rejected: %q", r.Rejected, r.RejectReasons)
 	}
-	if !strings.Contains(log.String(), "input is rejected as malformed") || !strings.Contains(log.String(), "line 2") {
+	if !strings.Contains(log.String(), "malformed input was rejected") || !strings.Contains(log.String(), "line 2") {
 		t.Errorf("the log:\n%s", log.String())
 	}
 	if r.Late != 1 || !strings.Contains(log.String(), "records came too late and were dropped") {

@@ -1,8 +1,8 @@
-// Package metrics is what a process says in numbers: families of samples, by the names that Flink's users know.
+// Package metrics represents the metrics of a process as families of samples, with the names that Flink uses.
 //
-// Read family.go first. Who measures makes families of its counters when it is asked; packages metrics/report and
-// metrics/export write them in the formats of other tools. Nothing here is called per record.
+// Components build families from their counters on demand; nothing here is called per record. Packages metrics/report
+// and metrics/export write them in the formats of other tools. Start reading at family.go. Invariants:
 //
-//	I1  A family's samples have the same label names, in the same order, and no two have the same values.
-//	I2  Families and samples come in an order that does not depend on chance.
+//	I1  A family's samples have the same label names, in the same order, and no two have the same label values.
+//	I2  The order of families and samples is deterministic.
 package metrics

@@ -37,7 +37,8 @@ func TestDamageAndSettingsOfJob(t *testing.T) {
 	nodetest.Damage(t, all[0])
 	params["output"] = t.TempDir()
 	again := web.Submission{Program: "numbers", Params: params, FromSavepoint: id}
-	if _, err := n.Submit(n.ctx, again); err == nil || !strings.Contains(err.Error(), "output that it had committed may be there twice if you name that") {
+	if _, err := n.Submit(n.ctx, again); err == nil || !strings.Contains(err.Error(),
+		"if you restore that one, output committed since may be duplicated") {
 		t.Errorf("with on-damage fail: %v", err)
 	}
 	code, out, errOut := node(t, nil, "run", "numbers", "-d", "--json", "--data-dir", n.dir, "--param", "output="+params["output"], "--param", "count="+endless,

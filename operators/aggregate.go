@@ -7,22 +7,22 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Aggregate folds records of T into an accumulator A, in place.
+// Aggregate folds records of type T into an accumulator of type A, in place.
 //
-// An accumulator lives in a table and is moved about there: no function may keep the pointers it is given.
+// Accumulators are stored in a table and may move, so the functions must not keep the pointers that they receive.
 type Aggregate[T, A any] struct {
-	// Create makes an empty accumulator; nil means the zero value.
+	// Create returns an empty accumulator; nil means the zero value.
 	Create func() A
-	// Add takes one record in.
+	// Add adds one record.
 	Add func(acc *A, v *T)
-	// Merge adds other to acc. other is only read, and acc must not share memory with it afterwards that either may
-	// still change. acc has the records that came first. Sliding and session windows need it.
+	// Merge adds other to acc, which holds the earlier records. It must not modify other, and afterwards the two must
+	// not share memory that either may still change. Sliding and session windows need it.
 	Merge func(acc, other *A)
-	// Retract takes away from acc what Merge had added: Merge(a, b) followed by Retract(a, b) gives a back. It is optional, and makes
-	// sliding windows cheaper. Floating-point numbers do not come back: where an accumulator has any, windows are merged anew instead,
-	// and only changes are taken out by Retract (AggregateChanges).
+	// Retract is the inverse of Merge: Merge(a, b) followed by Retract(a, b) restores a. It is optional, and makes
+	// sliding windows cheaper. Floating-point arithmetic is not exactly reversible, so if an accumulator contains
+	// floats, windows are merged from scratch instead, and Retract is used only for changelogs (AggregateChanges).
 	Retract func(acc, other *A)
-	// Codec writes accumulators into snapshots.
+	// Codec encodes accumulators in snapshots.
 	Codec flow.Codec[A]
 }
 

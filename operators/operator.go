@@ -91,7 +91,7 @@ func mistakef(format string, a ...any) error { return connectors.Permanent(fmt.E
 func (c *Context) Fail(err error) { c.Task.Fail(err) }
 
 // endlessTimers is what is dropped of timers over event time.
-const endlessTimers = "timers that were registered again and again behind the end of the input"
+const endlessTimers = "timers that kept being registered after the end of the input"
 
 // unfired counts what was still waiting at the end of the input, and says so.
 func (c *Context) unfired(n int, what string) {

@@ -8,14 +8,14 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Tag names a side output for records of T. Make one with NewTag, once, and use it where records are emitted, where the
-// operator is described (ProcessSpec.Sides) and where the output is taken up.
+// Tag identifies a side output with records of type T. Create it once with NewTag. Use it to emit records, to declare
+// the output (ProcessSpec.Sides), and to read the output.
 type Tag[T any] struct{ id string }
 
-// NewTag returns the tag of a side output. id is unique within the operator and for people.
+// NewTag returns the tag of a side output. id must be unique within the operator, and is shown to users.
 func NewTag[T any](id string) Tag[T] { return Tag[T]{id} }
 
-// SideOutput is a Tag[T] whose T is forgotten.
+// SideOutput is a Tag[T] with its type parameter erased.
 type SideOutput interface {
 	// ID is the tag's name.
 	ID() string
@@ -32,13 +32,13 @@ func (g Tag[T]) Type() reflect.Type { return reflect.TypeFor[T]() }
 
 func (g Tag[T]) open() sidePort { return &side[T]{} }
 
-// Emit emits v on the side output, with the time that c's main output would give it.
+// Emit emits v to the side output, with the timestamp that c's main output would give it.
 func (g Tag[T]) Emit(c Emitter, v T) {
 	e := c.emits()
 	g.EmitAt(c, v, e.time)
 }
 
-// EmitAt is Emit with a time of one's own.
+// EmitAt is like Emit, with the timestamp t.
 func (g Tag[T]) EmitAt(c Emitter, v T, t flow.Time) {
 	e := c.emits()
 	for i := range e.sides {
@@ -53,7 +53,7 @@ func (g Tag[T]) EmitAt(c Emitter, v T, t flow.Time) {
 	e.Fail(mistakef("side output %q of %v was not declared: add its tag to Sides", g.id, g.Type()))
 }
 
-// Emitter is what records can be emitted through: the context of a process function.
+// Emitter is the context of a process function, through which records are emitted.
 type Emitter interface{ emits() *emitter }
 
 type sidePort interface {
@@ -155,10 +155,10 @@ func (e *emission[O]) EmitAt(v O, t flow.Time) {
 // EmitRef is Emit without copying v first. v must not change during the call.
 func (e *emission[O]) EmitRef(v *O) { e.next(v, e.time) }
 
-// ProcessSpec describes a Process operator. Only Process is needed. The functions belong to one subtask: they may share
-// variables with each other, but not with those of another subtask's ProcessSpec.
+// ProcessSpec describes a Process operator. Only Process is required. The functions belong to one subtask: they may
+// share variables with each other, but not with the ProcessSpec of another subtask.
 type ProcessSpec[I, O any] struct {
-	// Open is called before the first record; here state is declared and what is needed is made.
+	// Open is called before the first record. Declare state and create resources here.
 	Open func(o *OpenContext) error
 	// Process is called with every record. v is borrowed.
 	Process func(c *ProcessContext[O], v *I)
@@ -168,7 +168,7 @@ type ProcessSpec[I, O any] struct {
 	Sides []SideOutput
 }
 
-// ProcessContext is what a Process function may see and do. It is valid during the call.
+// ProcessContext is the context passed to a Process function. It is valid only during the call.
 type ProcessContext[O any] struct{ emission[O] }
 
 // plainCore is what operators with process functions without a key have in common.
@@ -204,7 +204,7 @@ func (p *plainCore[O]) ProcessingTime(flow.Time) bool { return true }
 // Finish implements Operator.
 func (p *plainCore[O]) Finish() bool { return true }
 
-// Process gives every record to a function that may emit anything on any output.
+// Process calls a function for every record, which may emit any number of records to any output.
 type Process[I, O any] struct {
 	plainCore[O]
 	spec ProcessSpec[I, O]

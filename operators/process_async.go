@@ -15,44 +15,45 @@ import (
 
 // Defaults of AsyncSpec.
 const (
-	// DefaultAsyncLimit is how many calls of a subtask are under way at a time: with 10 ms each, 10,000 a second.
+	// DefaultAsyncLimit is the default number of concurrent calls per subtask. At 10 ms per call, that is 10,000 per
+	// second.
 	DefaultAsyncLimit = 100
-	// DefaultAsyncTimeout is how long one try may take.
+	// DefaultAsyncTimeout is the default timeout of one attempt.
 	DefaultAsyncTimeout = 10 * time.Second
-	// DefaultAsyncPause is the pause before the second try; it doubles with each try, up to maxAsyncPause.
+	// DefaultAsyncPause is the default delay before the first retry. It doubles with each retry, up to maxAsyncPause.
 	DefaultAsyncPause = 100 * time.Millisecond
 	maxAsyncPause     = 10 * time.Second
 )
 
-// AsyncSpec describes a step that asks something outside of the job about each record.
+// AsyncSpec describes an operator that queries an external service for each record.
 type AsyncSpec[I, O any] struct {
-	// Call asks, and calls emit for each result before it returns, on its own goroutine. It is called by many goroutines at a time, and
-	// again with the same record after a failure of the job. ctx is done when the try has taken too long, or the job ends.
-	// For a traced record it carries the OpenTelemetry span of this operator.
+	// Call sends the request, and calls emit for each result before it returns, on its own goroutine. It runs
+	// concurrently, and is called again with the same record after the job has failed. ctx is done when the attempt
+	// times out or the job ends. For a traced record, ctx carries this operator's OpenTelemetry span.
 	Call func(ctx context.Context, v *I, emit func(O)) error
-	// AnyOrder emits results as they come, and not in the order of the records they are for. They never come behind a watermark that
-	// came after their record.
+	// AnyOrder emits results as they complete, instead of in input order. A result is never emitted after a watermark
+	// that followed its record.
 	AnyOrder bool
-	// Limit is how many calls of a subtask are under way at a time; DefaultAsyncLimit for 0.
+	// Limit is the maximum number of concurrent calls per subtask; 0 means DefaultAsyncLimit.
 	Limit int
-	// Timeout is how long one try may take; DefaultAsyncTimeout for 0.
+	// Timeout is the timeout of one attempt; 0 means DefaultAsyncTimeout.
 	Timeout time.Duration
-	// Retries is how often a call that returned an error is tried again, and Pause the time before the first of these; DefaultAsyncPause
-	// for 0. A call whose error is connectors.Permanent is not tried again.
+	// Retries is how often a failed call is retried, and Pause is the delay before the first retry; a Pause of 0 means
+	// DefaultAsyncPause. An error marked connectors.Permanent is not retried.
 	Retries int
 	Pause   time.Duration
-	// Failed decides what becomes of a record whose tries have all failed. It may emit something in its place; its error fails the job, and
-	// so does every one without it.
+	// Failed handles a record whose attempts have all failed, and may emit a fallback. If it returns an error, or if it
+	// is nil, the job fails.
 	Failed func(v *I, err error, emit func(O)) error
-	// Codec writes the records under way into snapshots.
+	// Codec encodes in-flight records in snapshots.
 	Codec flow.Codec[I]
 }
 
-// Check looks for mistakes.
+// Check validates the spec.
 func (s *AsyncSpec[I, O]) Check() error {
 	switch {
 	case s.Call == nil:
-		return errors.New("the function that asks, Call, is missing")
+		return errors.New("the function Call is missing")
 	case s.Limit < 0 || s.Retries < 0 || s.Timeout < 0 || s.Pause < 0:
 		return fmt.Errorf("Limit %d, Retries %d, Timeout %v and Pause %v must not be negative", s.Limit, s.Retries, s.Timeout, s.Pause)
 	}
@@ -65,8 +66,8 @@ const (
 	asyncWatermark = "async.watermark"
 )
 
-// Async asks about records. It must be the head of a chain: what comes behind it follows its watermarks, which wait for the results
-// of the records before them.
+// Async calls an external service for each record. It must be the head of a chain, because downstream operators follow
+// its watermarks, which wait for the results of earlier records.
 type Async[I, O any] struct {
 	spec     AsyncSpec[I, O]
 	in       Input[I]
@@ -267,7 +268,7 @@ func (a *Async[I, O]) Finish() bool { return true }
 // Blocked implements Blocker.
 func (a *Async[I, O]) Blocked() bool { return a.left >= a.spec.Limit || a.finished && a.left > 0 }
 
-// Snapshot keeps the records whose results were not emitted: they are asked about again.
+// Snapshot saves the records whose results have not been emitted. Their calls are repeated after a restore.
 func (a *Async[I, O]) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 	a.stopped = a.stopped || b.Kind != flow.Periodic
 	var body []byte

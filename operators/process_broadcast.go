@@ -5,16 +5,16 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// BroadcastContext is what a function may see and do for a broadcast record. It alone may write BroadcastState. What it
-// emits is emitted by every subtask. It is valid during the call.
+// BroadcastContext is the context passed with a broadcast record. It is the only context that can write BroadcastState.
+// Whatever it emits is emitted by every subtask. It is valid only during the call.
 type BroadcastContext[O any] struct{ *emission[O] }
 
 func (c *BroadcastContext[O]) writesBroadcast() {}
 
-// BroadcastProcessSpec describes a BroadcastProcess operator. The two Process functions are needed. The functions belong
-// to one subtask, as those of ProcessSpec.
+// BroadcastProcessSpec describes a BroadcastProcess operator. Both Process functions are required. As in ProcessSpec,
+// the functions belong to one subtask.
 type BroadcastProcessSpec[I, B, O any] struct {
-	// Open is called before the first record; here BroadcastState is declared.
+	// Open is called before the first record. Declare BroadcastState here.
 	Open func(o *OpenContext) error
 	// Process is called with every record of input 0. v is borrowed.
 	Process func(c *ProcessContext[O], v *I)
@@ -26,8 +26,8 @@ type BroadcastProcessSpec[I, B, O any] struct {
 	Sides []SideOutput
 }
 
-// BroadcastProcess gives the records of its main input to a function that reads what broadcast records have written. It is a
-// CoProcess whose second function alone may write.
+// BroadcastProcess processes its main input with a function that reads the state that broadcast records have written.
+// It is a CoProcess in which only the second function may write that state.
 type BroadcastProcess[I, B, O any] struct {
 	CoProcess[I, B, O]
 	bc BroadcastContext[O]
@@ -45,19 +45,19 @@ func NewBroadcastProcess[I, B, O any](spec BroadcastProcessSpec[I, B, O]) *Broad
 	return p
 }
 
-// KeyedBroadcastProcessSpec describes a KeyedBroadcastProcess operator. Key, KeyType and the two Process functions are
-// needed. The functions belong to one subtask, as those of KeyedProcessSpec.
+// KeyedBroadcastProcessSpec describes a KeyedBroadcastProcess operator. Key, KeyType and both Process functions are
+// required. As in KeyedProcessSpec, the functions belong to one subtask.
 type KeyedBroadcastProcessSpec[K comparable, I, B, O any] struct {
-	// Key is the key of a record of input 0: what the exchange before this operator has hashed.
+	// Key returns the key of a record of input 0, as hashed by the upstream exchange.
 	Key     func(v *I) K
 	KeyType codec.Key[K]
-	// Open is called before the first record; here state is declared, of either kind.
+	// Open is called before the first record. Declare keyed and broadcast state here.
 	Open func(o *OpenContext) error
 	// Process is called with every record of input 0. v is borrowed.
 	Process func(c *KeyedContext[K, O], v *I)
 	// ProcessBroadcast is called with every record of input 1, on every subtask. v is borrowed.
 	ProcessBroadcast func(c *BroadcastContext[O], v *B)
-	// OnTimer is called when a timer of c.Key() comes due.
+	// OnTimer is called when a timer of c.Key() fires.
 	OnTimer func(c *TimerContext[K, O], t flow.Time)
 	// Close is called once at the end, also after a failure, but not when Open was not called.
 	Close func() error

@@ -7,13 +7,13 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// CoProcessSpec describes a CoProcess operator. ProcessA and ProcessB are needed. The functions belong to one subtask, as
-// those of ProcessSpec.
+// CoProcessSpec describes a CoProcess operator. ProcessA and ProcessB are required. As in ProcessSpec, the functions
+// belong to one subtask.
 type CoProcessSpec[A, B, O any] struct {
 	// Open is called before the first record.
 	Open func(o *OpenContext) error
-	// ProcessA is called with every record of input 0, ProcessB with every record of input 1, one at a time, in the order
-	// in which they come. v is borrowed.
+	// ProcessA is called with every record of input 0, and ProcessB with every record of input 1, one at a time in
+	// arrival order. v is borrowed.
 	ProcessA func(c *ProcessContext[O], v *A)
 	ProcessB func(c *ProcessContext[O], v *B)
 	// Close is called once at the end, also after a failure, but not when Open was not called.
@@ -22,7 +22,7 @@ type CoProcessSpec[A, B, O any] struct {
 	Sides []SideOutput
 }
 
-// CoProcess gives the records of two inputs to functions that may share what they know.
+// CoProcess processes two inputs with two functions, which may share state.
 type CoProcess[A, B, O any] struct {
 	plainCore[O]
 	spec CoProcessSpec[A, B, O]
@@ -55,19 +55,19 @@ func (p *CoProcess[A, B, O]) Open(ctx *Context) error {
 	return p.openPlain(ctx, p.spec.Open, p.spec.Close)
 }
 
-// KeyedCoProcessSpec describes a KeyedCoProcess operator. Keys, KeyType and the two Process functions are needed.
+// KeyedCoProcessSpec describes a KeyedCoProcess operator. Keys, KeyType and the two Process functions are required.
 type KeyedCoProcessSpec[K comparable, A, B, O any] struct {
-	// KeyA and KeyB are the keys of records of inputs 0 and 1: what the exchanges before this operator have hashed.
+	// KeyA and KeyB return the keys of the records of inputs 0 and 1, as hashed by the upstream exchanges.
 	KeyA    func(v *A) K
 	KeyB    func(v *B) K
 	KeyType codec.Key[K]
-	// Open is called before the first record; here state is declared, which both inputs share.
+	// Open is called before the first record. Declare state here; both inputs share it.
 	Open func(o *OpenContext) error
-	// ProcessA is called with every record of input 0, ProcessB with every record of input 1, one at a time, in the order
-	// in which they come. v is borrowed.
+	// ProcessA is called with every record of input 0, and ProcessB with every record of input 1, one at a time in
+	// arrival order. v is borrowed.
 	ProcessA func(c *KeyedContext[K, O], v *A)
 	ProcessB func(c *KeyedContext[K, O], v *B)
-	// OnTimer is called when a timer of c.Key() comes due, whichever input has registered it.
+	// OnTimer is called when a timer of c.Key() fires, whichever input registered it.
 	OnTimer func(c *TimerContext[K, O], t flow.Time)
 	// Close is called once at the end, also after a failure, but not when Open was not called.
 	Close func() error
@@ -75,7 +75,7 @@ type KeyedCoProcessSpec[K comparable, A, B, O any] struct {
 	Sides []SideOutput
 }
 
-// KeyedCoProcess gives the records of two inputs that have the same key to functions that share the key's state and timers.
+// KeyedCoProcess processes two keyed inputs with two functions, which share each key's state and timers.
 type KeyedCoProcess[K comparable, A, B, O any] struct {
 	keyedCore[K, O]
 	spec KeyedCoProcessSpec[K, A, B, O]

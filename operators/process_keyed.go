@@ -9,19 +9,18 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
-// KeyedProcessSpec describes a KeyedProcess operator. Key, KeyType and Process are needed. The functions belong to one
-// subtask: they may share variables with each other, but not with those of another subtask's spec. What belongs to a key
-// is kept in state.
+// KeyedProcessSpec describes a KeyedProcess operator. Key, KeyType and Process are required. The functions belong to
+// one subtask: they may share variables with each other, but not with the spec of another subtask. Per-key data belongs
+// in state.
 type KeyedProcessSpec[K comparable, I, O any] struct {
-	// Key is the key of a record: what the exchange before this operator has hashed.
+	// Key returns the key of a record, as hashed by the upstream exchange.
 	Key     func(v *I) K
 	KeyType codec.Key[K]
-	// Open is called before the first record; here state is declared and what is needed is made.
+	// Open is called before the first record. Declare state and create resources here.
 	Open func(o *OpenContext) error
 	// Process is called with every record. v is borrowed.
 	Process func(c *KeyedContext[K, O], v *I)
-	// OnTimer is called when a timer of c.Key() that was registered for t comes due. Operators without it may not register
-	// timers.
+	// OnTimer is called when c.Key()'s timer for t fires. An operator without OnTimer must not register timers.
 	OnTimer func(c *TimerContext[K, O], t flow.Time)
 	// Close is called once at the end, also after a failure, but not when Open was not called.
 	Close func() error
@@ -29,21 +28,21 @@ type KeyedProcessSpec[K comparable, I, O any] struct {
 	Sides []SideOutput
 }
 
-// KeyedContext is what a keyed process function may see and do for the key of the current record. It is valid during the
-// call.
+// KeyedContext is the context passed to a keyed process function, scoped to the key of the current record. It is valid
+// only during the call.
 type KeyedContext[K comparable, O any] struct {
 	emission[O]
 	keyScope[K]
 }
 
-// TimerContext is what OnTimer may see and do for the timer's key. Emit gives records the timer's time if that is one of
-// event time. It is valid during the call.
+// TimerContext is the context passed to OnTimer, scoped to the timer's key. For an event-time timer, Emit gives records
+// the timer's timestamp. It is valid only during the call.
 type TimerContext[K comparable, O any] struct {
 	*KeyedContext[K, O]
 	domain TimeDomain
 }
 
-// Domain is the kind of timer that has fired.
+// Domain returns the kind of timer that has fired.
 func (c *TimerContext[K, O]) Domain() TimeDomain { return c.domain }
 
 // keyScope is the part of a context that knows a key: state and timers.
@@ -210,8 +209,7 @@ func (k *keyedCore[K, O]) Finish() bool {
 	return true
 }
 
-// KeyedProcess gives every record to a function that keeps state and timers for the record's key, and may emit anything on
-// any output.
+// KeyedProcess calls a function for every record, with access to the state and timers of the record's key.
 type KeyedProcess[K comparable, I, O any] struct {
 	keyedCore[K, O]
 	spec KeyedProcessSpec[K, I, O]

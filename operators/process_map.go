@@ -82,7 +82,7 @@ func NewFilter[T any](keep func(v *T) bool) Operator {
 	})
 }
 
-// Collector takes the records that a FlatMap makes.
+// Collector receives the records that a function emits, as in FlatMap.
 type Collector[O any] struct {
 	next    Next[O]
 	time    flow.Time
@@ -95,17 +95,17 @@ func NewCollector[O any](next func(v *O)) *Collector[O] {
 	return &Collector[O]{next: func(v *O, _ flow.Time) { next(v) }}
 }
 
-// Emit passes v on with the time of the record it was made of.
+// Emit emits v with the timestamp of the input record.
 func (c *Collector[O]) Emit(v O) {
 	c.scratch = v
 	c.next(&c.scratch, c.time)
 }
 
-// EmitRef passes *v on without copying it first. v must not change during the call.
+// EmitRef is like Emit, without copying *v. v must not change during the call.
 func (c *Collector[O]) EmitRef(v *O) { c.next(v, c.time) }
 
-// Fail fails the job with err, and does not return. A panic does so, too; err is reported without a stack, and says by connectors.Permanent
-// that trying again is of no use.
+// Fail fails the job with err, and does not return. Unlike a panic, it reports no stack trace. Wrap err in
+// connectors.Permanent if a retry cannot help.
 func (c *Collector[O]) Fail(err error) { panic(&Failed{err}) }
 
 // NewFlatMap returns an operator that emits what f gives to out: any number of records for each.

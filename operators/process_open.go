@@ -11,16 +11,17 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// OpenContext is what the Open function of a process operator may see: where it runs, and where state is declared, as in
-// state.NewValue[int64](o, "count"). State that is declared has what was restored at once, and is in every snapshot. What
-// is wrong with declarations fails the operator when Open has returned.
+// OpenContext is the context passed to the Open function of a process operator. It describes the subtask, and is used
+// to declare state, as in state.NewValue[int64](o, "count"). Declared state holds its restored content immediately, and
+// is part of every snapshot. An invalid declaration fails the operator after Open returns.
 type OpenContext struct {
 	*Context
 	op *opened
 }
 
-// Metrics are the function's own: make them in Open and keep them. They are shown beside those of the operator, by their names, as
-// flink_taskmanager_job_task_operator_NAME. Counts begin anew with the process, not with an attempt.
+// Metrics returns the group for user-defined metrics. Create them in Open and keep them. They are reported next to the
+// operator's own, as flink_taskmanager_job_task_operator_NAME. Counters restart with the process, not with each
+// attempt.
 func (o *OpenContext) Metrics() *metrics.Group { return &o.Counters.User }
 
 // StateBackend implements state.Registry: keyed state is declared here. Operators that have no key fail to open.
@@ -100,7 +101,7 @@ func (o *opened) declared() error {
 	return nil
 }
 
-// NonRestoredError says that a snapshot has state of an operator which that does not declare any more.
+// NonRestoredError reports that a snapshot has state that its operator no longer declares.
 type NonRestoredError struct {
 	Operator string   // its UID
 	States   []string // their names

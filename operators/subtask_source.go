@@ -176,7 +176,8 @@ func (s *Source[T]) Open(ctx *Context) (err error) {
 			}
 			if ctx.Counters.Rejected.Add(1) == 1 {
 				ctx.Counters.FirstReject.Store(&r)
-				ctx.Log.Warn("input is rejected as malformed: this is the first piece, others are only counted", "operator", ctx.Name, "reject", r.String())
+				ctx.Log.Warn("malformed input was rejected: this is the first occurrence, later ones "+
+					"are only counted", "operator", ctx.Name, "reject", r.String())
 			}
 			rejects(&r, ctx.Clock.Now())
 			return nil

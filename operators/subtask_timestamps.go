@@ -138,7 +138,8 @@ func (a *timestamps) ProcessingTime(now flow.Time) bool {
 		a.ctx.Task.WakeAt(a.warnAt)
 	default:
 		a.warnAt = flow.MaxTime
-		a.ctx.Log.Warn("event time stands still: no record has come to this subtask; give its watermark strategy WithIdleness, or give the strategy to the source",
+		a.ctx.Log.Warn("event time is not advancing: this subtask has received no record; give its watermark strategy WithIdleness, or "+
+			"give the strategy to the source",
 			"operator", a.ctx.Name)
 	}
 	return true

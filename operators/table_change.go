@@ -1,21 +1,21 @@
 package operators
 
-// Op says what a Change does to a result.
+// Op is the kind of a Change.
 type Op uint8
 
-// The ops, in the words of Flink's RowKind.
+// The kinds of changes, named as in Flink's RowKind.
 const (
 	// Insert adds a row.
 	Insert Op = iota
-	// UpdateBefore takes a row away, for the UpdateAfter behind it.
+	// UpdateBefore retracts the old version of a row. An UpdateAfter follows.
 	UpdateBefore
-	// UpdateAfter adds a row in place of the one that the UpdateBefore before it has taken away.
+	// UpdateAfter adds the new version of the row that was just retracted.
 	UpdateAfter
-	// Delete takes a row away.
+	// Delete retracts a row.
 	Delete
 )
 
-// String is the op in the short form of Flink: +I, -U, +U, -D.
+// String returns Flink's short form: +I, -U, +U or -D.
 func (o Op) String() string {
 	if o > Delete {
 		return "?"
@@ -23,10 +23,10 @@ func (o Op) String() string {
 	return [...]string{"+I", "-U", "+U", "-D"}[o]
 }
 
-// Retracts reports whether the op takes a row away.
+// Retracts reports whether the op retracts a row.
 func (o Op) Retracts() bool { return o == UpdateBefore || o == Delete }
 
-// Weight is what the op adds to the number of rows: 1 or -1.
+// Weight returns the op's effect on the number of rows: 1 or -1.
 func (o Op) Weight() int64 {
 	if o.Retracts() {
 		return -1
@@ -34,8 +34,9 @@ func (o Op) Weight() int64 {
 	return 1
 }
 
-// Change is a row that is added to a result, or taken away from it: what operators emit whose results are not final. A
-// result is the multiset of the rows that were added and not taken away. What takes a row away has it as it was added.
+// Change is a row that is added to a result or retracted from it. Operators whose results are not final emit changes.
+// The result is the multiset of rows that were added and not retracted. A retraction carries the row exactly as it was
+// added.
 type Change[T any] struct {
 	Op    Op
 	Value T

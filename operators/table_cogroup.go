@@ -182,7 +182,8 @@ func coAdd[K comparable, L, R, O, T any](g *CoGroup[K, L, R, O], values []T, tim
 
 func (g *CoGroup[K, L, R, O]) tooLate(t flow.Time) {
 	if t == flow.MinTime {
-		g.ctx.Fail(mistakef("%s: a record has no timestamp, and the windows are over event time: assign timestamps and watermarks before this step, or use processing time", g.ctx.Name))
+		g.ctx.Fail(mistakef("%s: a record has no timestamp, and the windows are over event time: assign timestamps and watermarks "+
+			"before this operator, or use processing time", g.ctx.Name))
 	}
 	g.ctx.Counters.LateDropped.Add(1)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
-// DistinctSet is different values, in the order in which they came. It is copied with its memory shared.
+// DistinctSet is a set of values, in insertion order. Copies share its memory.
 type DistinctSet[D comparable] struct {
 	values []D
 	slots  []uint32 // by hash, the number of a value plus one; nil as long as there are few values
@@ -70,7 +70,7 @@ func (s *DistinctSet[D]) grow(hash func(v *D) uint64) {
 	}
 }
 
-// DistinctAggregate keeps the different values of records.
+// DistinctAggregate collects the distinct values of records.
 func DistinctAggregate[T any, D comparable](value func(v *T) D, typ codec.Key[D]) Aggregate[T, DistinctSet[D]] {
 	return Aggregate[T, DistinctSet[D]]{
 		Add: func(s *DistinctSet[D], v *T) { s.add(value(v), &typ) },
@@ -117,11 +117,12 @@ func (c distinctCodec[D]) Read(buf []byte, s *DistinctSet[D]) (_ []byte, err err
 
 func (c distinctCodec[D]) Fingerprint() string { return "distinct(" + c.typ.Codec.Fingerprint() + ")" }
 
-// Distinct is a column whose different values are told apart.
+// Distinct describes a column whose distinct values are tracked.
 type Distinct[T any, D comparable] struct {
-	// Value is the column's value of a record.
+	// Value returns the column's value for a record.
 	Value func(v *T) D
-	// Filters has a bit for each of the filters that v passes. nil is one filter, bit 0, that all pass.
+	// Filters returns one bit for each filter that v passes. nil means a single filter, bit 0, that every record
+	// passes.
 	Filters func(v *T) uint32
 }
 

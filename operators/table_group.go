@@ -68,7 +68,7 @@ func (s *GroupSpec[K, T, A, O]) Check() error {
 	case s.Add == nil || s.Result == nil:
 		return errors.New("group: no function: Add and Result are needed")
 	case s.Retracts != nil && s.Retract == nil:
-		return errors.New("group: records may be taken away, and the aggregate cannot Retract")
+		return errors.New("group: records may be retracted, and the aggregate has no Retract")
 	case s.Codec == nil:
 		return errors.New("group: no codec for the accumulator")
 	}

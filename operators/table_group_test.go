@@ -77,7 +77,7 @@ func TestGroupMistakes(t *testing.T) {
 	for want, spoil := range map[string]func(s *operators.GroupSpec[int64, entry, int64, string]){
 		"no key":         func(s *operators.GroupSpec[int64, entry, int64, string]) { s.Key = nil },
 		"no function":    func(s *operators.GroupSpec[int64, entry, int64, string]) { s.Result = nil },
-		"cannot Retract": func(s *operators.GroupSpec[int64, entry, int64, string]) { s.Retract = nil },
+		"has no Retract": func(s *operators.GroupSpec[int64, entry, int64, string]) { s.Retract = nil },
 		"no codec":       func(s *operators.GroupSpec[int64, entry, int64, string]) { s.Codec = nil },
 	} {
 		s := groupSpec()

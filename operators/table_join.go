@@ -64,7 +64,7 @@ func (s *JoinSpec[K, L, R, O]) Check() error {
 	case s.Emit == nil:
 		return errors.New("join: no Emit function")
 	case s.Left.Retracts != nil && s.Left.Same == nil || s.Right.Retracts != nil && s.Right.Same == nil:
-		return errors.New("join: a side that retracts needs Same, to find what is taken away")
+		return errors.New("join: a side that retracts needs Same, to find the retracted records")
 	case retracts && (s.Left.Unique || s.Right.Unique):
 		return errors.New("join: a side can only be unique when neither side retracts")
 	case s.Interval == nil && s.Until != nil:
@@ -72,14 +72,14 @@ func (s *JoinSpec[K, L, R, O]) Check() error {
 	case s.Interval == nil:
 		return nil
 	case s.Outer || retracts:
-		return errors.New("join: joins over an interval are inner joins of records that are not taken away")
+		return errors.New("join: interval joins must be inner joins of records that are never retracted")
 	}
 	i := s.Interval
 	if max(i.Lower, -i.Lower) > maxWindowSpan || s.Until == nil && max(i.Upper, -i.Upper) > maxWindowSpan {
 		return fmt.Errorf("join: interval from %d to %d ms: its bounds must be within ±%d", i.Lower, i.Upper, maxWindowSpan)
 	}
 	if s.Until == nil && i.Lower > i.Upper {
-		return fmt.Errorf("join: interval from %d to %d ms: nothing is in it: the lower bound must not be above the upper", i.Lower, i.Upper)
+		return fmt.Errorf("join: interval from %d to %d ms is empty: the lower bound must not be above the upper", i.Lower, i.Upper)
 	}
 	return nil
 }
@@ -287,7 +287,8 @@ func (j *Join[K, L, R, O]) tooLateR(v *R, t flow.Time) {
 
 func (j *Join[K, L, R, O]) late(t flow.Time) {
 	if t == flow.MinTime {
-		j.ctx.Fail(mistakef("%s: a record has no timestamp, and the join is over event time: assign timestamps and watermarks before this step", j.ctx.Name))
+		j.ctx.Fail(mistakef("%s: a record has no timestamp, and the join is over event time: assign timestamps and watermarks "+
+			"before this operator", j.ctx.Name))
 	}
 	j.ctx.Counters.LateDropped.Add(1)
 }

@@ -34,32 +34,32 @@ type WindowSpec[K comparable, T, A, O any] struct {
 	Emit func(f *Firing[K], acc *A, out Next[O])
 }
 
-// Timing says when a firing came relative to its window's end.
+// Timing says when a window fired, relative to its end.
 type Timing uint8
 
 const (
-	// Early: time had not passed the window yet.
+	// Early is a firing before the end of the window.
 	Early Timing = iota
-	// OnTime: the one firing at the window's end.
+	// OnTime is the one firing at the end of the window.
 	OnTime
-	// Late: after that, because of a record that came late.
+	// Late is a later firing, caused by a late record.
 	Late
 )
 
 func (t Timing) String() string { return [...]string{"EARLY", "ON_TIME", "LATE"}[t] }
 
-// Pane tells the firings of one window of one key apart.
+// Pane distinguishes the firings of one window of one key.
 type Pane struct {
 	Timing Timing
-	// Index counts the firings from 0. Windows that are computed from slices say 1 for every firing after the first.
+	// Index counts the firings from 0. Windows that are computed from slices report 1 for every firing after the first.
 	Index int
 }
 
-// Firing is what Emit is told about the window that fires.
+// Firing describes one firing of a window.
 type Firing[K comparable] struct {
 	Key    K
 	Window Window
-	// Watermark is where event time stands.
+	// Watermark is the current watermark.
 	Watermark flow.Time
 	Pane      Pane
 }
@@ -243,7 +243,8 @@ func (c *windowCore) dropped(open int) {
 
 // timeless fails the subtask for a record without a time.
 func (c *windowCore) timeless() {
-	c.ctx.Fail(mistakef("%s: a record has no timestamp, and the windows are over event time: assign timestamps and watermarks before this step, or use processing time", c.ctx.Name))
+	c.ctx.Fail(mistakef("%s: a record has no timestamp, and the windows are over event time: assign timestamps and watermarks before "+
+		"this operator, or use processing time", c.ctx.Name))
 }
 
 // emit hands one firing to the user. acc is only lent.

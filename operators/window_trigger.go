@@ -7,11 +7,11 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Action is what a trigger decides about a window of a key.
+// Action is a trigger's decision about one window of one key.
 type Action uint8
 
 const (
-	// Continue leaves the window as it is.
+	// Continue leaves the window unchanged.
 	Continue Action = 0
 	// Fire emits the window's result and keeps its contents.
 	Fire Action = 1
@@ -25,38 +25,38 @@ func (a Action) String() string {
 	return [...]string{"CONTINUE", "FIRE", "PURGE", "FIRE_AND_PURGE"}[a&FireAndPurge]
 }
 
-// TriggerState is what a trigger remembers for one window of one key. It begins as zeros, lies beside the accumulator and
-// is in every snapshot.
+// TriggerState is a trigger's state for one window of one key. It starts zeroed, is stored next to the accumulator, and
+// is part of every snapshot.
 type TriggerState [2]int64
 
-// Trigger says when the windows of a key fire. One value serves all keys, windows and subtasks: what it has to remember
-// goes into TriggerContext.State.
+// Trigger decides when a window fires. One value serves all keys, windows and subtasks, so it must keep any state in
+// TriggerContext.State.
 type Trigger[T any] interface {
-	// OnRecord is called after v, whose time is t, was added to the window.
+	// OnRecord is called after v, with timestamp t, has been added to the window.
 	OnRecord(v *T, t flow.Time, w Window, c *TriggerContext) Action
 	// OnEventTime is called when the watermark has passed a timer at t, and when w is about to be cleaned up.
 	OnEventTime(t flow.Time, w Window, c *TriggerContext) Action
-	// OnProcessingTime is called when processing time has come to a timer at t, and when w is about to be cleaned up.
+	// OnProcessingTime is called when processing time reaches a timer at t, and when w is about to be cleaned up.
 	OnProcessingTime(t flow.Time, w Window, c *TriggerContext) Action
-	// OnMerge is called when sessions have become w. merged are the states they had; c.State is empty. Their timers were
-	// given up by OnClear, so the timers of w are to be registered here.
+	// OnMerge is called after sessions have been merged into w. merged holds their states, and c.State is empty.
+	// OnClear has already deleted their timers, so register the timers of w here.
 	OnMerge(w Window, merged []TriggerState, c *TriggerContext)
-	// OnClear is called when w ends to be: it deletes the timers that may still be registered. A timer of a window that
-	// is no more does nothing when it comes due, but takes up memory until then.
+	// OnClear is called when w is removed, and should delete its remaining timers. A timer of a removed window has no
+	// effect when it fires, but uses memory until then.
 	OnClear(w Window, c *TriggerContext)
-	// Check looks for mistakes in the parameters.
+	// Check validates the trigger's parameters.
 	Check() error
 }
 
-// TriggerContext is what a trigger may see and do for the window of the key it is called for. It is valid during the call.
+// TriggerContext is the context passed to a trigger, scoped to one window of one key. It is valid only during the call.
 type TriggerContext struct {
-	// State is the trigger's own.
+	// State is the trigger's state for this window.
 	State *TriggerState
-	// Watermark is where event time stands.
+	// Watermark is the current watermark.
 	Watermark flow.Time
-	// Now is the processing time.
+	// Now is the current processing time.
 	Now flow.Time
-	// ByEvent is false for windows over processing time, and for Global.
+	// ByEvent is false for processing-time windows and global windows.
 	ByEvent bool
 
 	timers triggerTimers
@@ -68,16 +68,16 @@ type triggerTimers interface {
 	deleteTimer(event bool, t flow.Time)
 }
 
-// RegisterEventTime asks for OnEventTime once the watermark has come to t. The same t is held once.
+// RegisterEventTime requests OnEventTime when the watermark reaches t. Timers for the same t are merged.
 func (c *TriggerContext) RegisterEventTime(t flow.Time) { c.timers.registerTimer(true, t) }
 
-// DeleteEventTime takes back RegisterEventTime.
+// DeleteEventTime cancels a timer set with RegisterEventTime.
 func (c *TriggerContext) DeleteEventTime(t flow.Time) { c.timers.deleteTimer(true, t) }
 
-// RegisterProcessingTime asks for OnProcessingTime once processing time has come to t. The same t is held once.
+// RegisterProcessingTime requests OnProcessingTime when processing time reaches t. Timers for the same t are merged.
 func (c *TriggerContext) RegisterProcessingTime(t flow.Time) { c.timers.registerTimer(false, t) }
 
-// DeleteProcessingTime takes back RegisterProcessingTime.
+// DeleteProcessingTime cancels a timer set with RegisterProcessingTime.
 func (c *TriggerContext) DeleteProcessingTime(t flow.Time) { c.timers.deleteTimer(false, t) }
 
 // EventTimeTrigger fires once the watermark passes the end of the window, and at once for every late record. It is the

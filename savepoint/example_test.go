@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// A new job begins with the balances that an older system has left.
+// A new job starts with the balances from an older system.
 func ExampleFillAccumulators() {
 	type Payment struct {
 		Account string
@@ -45,7 +45,7 @@ func ExampleFillAccumulators() {
 	// Output: [{ada 1005} {eve 7}]
 }
 
-// Only the wanted fields of a struct need to be declared.
+// A struct needs to declare only the fields of interest.
 func ExampleRead() {
 	s, err := savepoint.Open("../local/testdata/released/savepoint")
 	if err != nil {

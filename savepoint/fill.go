@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Kind says how a function has declared a state that has one value for each key.
+// Kind says how a function declared a state that has one value per key.
 type Kind string
 
 // The kinds of stream.NewValueState, NewReducingState and NewAggregatingState. The value of an aggregating state is its accumulator.
@@ -22,13 +22,15 @@ const (
 	Aggregating Kind = "aggregating"
 )
 
-// Fill sets a state of a keyed process function to the given entries. It replaces a state of that name, and adds the operator if the savepoint lacks it.
-// entries may Read the state that it replaces. A time to live begins when the job starts.
+// Fill sets a state of a keyed process function to the given entries. It replaces any state with that name, and adds
+// the operator if the savepoint lacks it. entries may Read the state that it replaces. A time to live starts counting
+// when the job starts.
 //
-// The encoded entries stay in memory until Write. The error says that K or V cannot be stored, or that a key came twice; s is unchanged then.
+// The encoded entries stay in memory until Write. Fill returns an error, and leaves s unchanged, if K or V cannot be
+// encoded or a key occurs twice.
 func Fill[K comparable, V any](s *Savepoint, uid, name string, kind Kind, entries iter.Seq2[K, V]) error {
 	if kind != Value && kind != Reducing && kind != Aggregating {
-		return fmt.Errorf("kind %q is none of Value, Reducing and Aggregating", kind)
+		return fmt.Errorf("kind %q is not Value, Reducing or Aggregating", kind)
 	}
 	c, err := codec.For[V]()
 	if err != nil {
@@ -37,7 +39,7 @@ func Fill[K comparable, V any](s *Savepoint, uid, name string, kind Kind, entrie
 	return fill(s, uid, declared(name, string(kind), c.Fingerprint()), entries, c.Append)
 }
 
-// FillList is Fill for a list state.
+// FillList is like Fill, for a list state.
 func FillList[K comparable, T any](s *Savepoint, uid, name string, entries iter.Seq2[K, []T]) error {
 	c, err := codec.For[T]()
 	if err != nil {
@@ -55,7 +57,7 @@ func FillList[K comparable, T any](s *Savepoint, uid, name string, entries iter.
 	})
 }
 
-// FillMap is Fill for a map state.
+// FillMap is like Fill, for a map state.
 func FillMap[K, K2 comparable, V any](s *Savepoint, uid, name string, entries iter.Seq2[K, map[K2]V]) error {
 	key, keyErr := codec.KeyFor[K2]()
 	value, valueErr := codec.For[V]()
@@ -82,7 +84,7 @@ func FillMap[K, K2 comparable, V any](s *Savepoint, uid, name string, entries it
 	})
 }
 
-// FillAccumulators is Fill for the state of stream.Fold and Keyed.Reduce, which is called "accumulators".
+// FillAccumulators is like Fill, for the state of stream.Fold and Keyed.Reduce, which is named "accumulators".
 func FillAccumulators[K comparable, A any](s *Savepoint, uid string, entries iter.Seq2[K, A]) error {
 	c, err := codec.For[A]()
 	if err != nil {
@@ -95,7 +97,7 @@ func FillAccumulators[K comparable, A any](s *Savepoint, uid string, entries ite
 // errEmpty says that a key has an empty list or map. Such a key is not stored.
 var errEmpty = errors.New("empty")
 
-// target says what the sections of a state look like.
+// target describes the sections of a state.
 type target struct {
 	name   string
 	format func(key string) string
@@ -130,7 +132,7 @@ func fill[K comparable, V any](s *Savepoint, uid string, t target, entries iter.
 	var entry []byte
 	for k, v := range entries {
 		if entry, err = key.Codec.Append(entry[:0], &k); err == nil && seen[string(entry)] {
-			err = errors.New("it came twice: give each key once")
+			err = errors.New("the key occurs twice: give each key once")
 		}
 		if err == nil {
 			seen[string(entry)] = true

@@ -12,27 +12,31 @@ import (
 
 // Entry is one entry of a state.
 type Entry[K, V any] struct {
-	// Key is zero for operator state, and for the records that joins and ranks keep.
+	// Key is zero for operator state, and for the records that joins and rankings store.
 	Key K
 	// Value is zero for timers.
 	Value V
-	// Time is the start of a window, or of a sliding window's slice. It is also the time of a timer or a kept record. Otherwise it is 0.
+	// Time is the start of a window or of a sliding window's slice, or the timestamp of a timer or a stored record.
+	// Otherwise it is 0.
 	Time flow.Time
 }
 
 var errEnough = errors.New("the caller has left the loop")
 
-// Read yields the entries of a state, key group by key group. It holds one key group in memory at a time.
+// Read iterates over the entries of a state. It holds one key group in memory at a time.
 //
-// V is the type of a value or accumulator, []T for a list state, and map[K2]V2 for a map state. K and V may differ from the stored types as those of a
-// job may: a struct needs only the fields that are wanted. Values that had expired when the checkpoint was taken are left out.
+// V is the type of the value or accumulator: []T for a list state, and map[K2]V2 for a map state. K and V may differ
+// from the stored types under the same rules as when a job restores, so a struct needs only the fields of interest.
+// Values that had expired when the checkpoint was taken are skipped.
 //
-// An error is yielded last. It says that there is no such state, that K or V does not fit, or that a file is damaged.
+// An error ends the iteration. It means that the state does not exist, that K or V is incompatible, or that a file is
+// damaged.
 func Read[K, V any](s *Savepoint, uid, name string) iter.Seq2[Entry[K, V], error] {
 	return entriesOf[K, V](s, uid, name, false)
 }
 
-// ReadList is Read for a list state whose lists may be larger than memory. It yields each element with its key, in the order of its list.
+// ReadList is like Read, for a list state whose lists may not fit in memory. It yields each element with its key, in
+// list order.
 func ReadList[K, T any](s *Savepoint, uid, name string) iter.Seq2[Entry[K, T], error] {
 	return func(yield func(Entry[K, T], error) bool) {
 		for piece, err := range entriesOf[K, []T](s, uid, name, true) {

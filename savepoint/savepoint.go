@@ -10,18 +10,18 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Savepoint is a savepoint with the changes that Write will make to it.
+// Savepoint is a savepoint together with pending changes, which Write applies to a copy.
 type Savepoint struct {
 	// Job is the name of the job that may start from it, as given to stream.NewJob.
 	Job string
-	// MaxParallelism is that of the operators that Fill adds. 0 is the default of jobs, 128.
+	// MaxParallelism applies to the operators that Fill adds. 0 means the default of jobs, 128.
 	MaxParallelism int
 
 	from      *inspect.Checkpoint // nil for a new one
 	operators []*operator
 }
 
-// operator is one step of the job.
+// operator is one operator of the job.
 type operator struct {
 	uid    string
 	was    string // its UID in Savepoint.from; "" for one that Fill added
@@ -36,21 +36,21 @@ type namedState struct {
 	filled *filling
 }
 
-// State names one state.
+// State identifies one state.
 type State struct {
-	// Operator is the UID of the step.
+	// Operator is the operator's UID.
 	Operator string
-	// Name is the name as it is stored: what a function has declared as "seen" is "state/seen".
+	// Name is the stored name. A state that a function declared as "seen" is stored as "state/seen".
 	Name string
-	// Format has the types of keys and values.
+	// Format describes the key and value types.
 	Format string
 }
 
-// New begins an empty savepoint for the job of that name.
+// New returns an empty savepoint for the job with the given name.
 func New(job string) *Savepoint { return &Savepoint{Job: job} }
 
-// Open opens the savepoint or checkpoint in a directory of this machine. Of a job's directory it opens the newest checkpoint. Files are read when
-// they are needed, so they must stay until Write has returned.
+// Open opens the savepoint or checkpoint in a local directory. Given a job's checkpoint directory, it opens the latest
+// checkpoint. Files are read lazily, so they must remain until Write has returned.
 func Open(path string) (*Savepoint, error) {
 	from, err := inspect.Open(path)
 	if err != nil {
@@ -79,7 +79,7 @@ func Open(path string) (*Savepoint, error) {
 	return s, nil
 }
 
-// States lists the states as Write would write them.
+// States lists the states, with all pending changes applied.
 func (s *Savepoint) States() (all []State) {
 	for _, o := range s.operators {
 		for _, st := range o.states {
@@ -89,27 +89,29 @@ func (s *Savepoint) States() (all []State) {
 	return all
 }
 
-// DropOperator drops all state of an operator. A source then reads from its beginning. The error says that there is no such operator.
+// DropOperator drops all state of an operator; a source then starts from its beginning. It returns an error if the
+// operator does not exist.
 func (s *Savepoint) DropOperator(uid string) error {
 	o, err := s.operator(uid)
 	s.operators = slices.DeleteFunc(s.operators, func(other *operator) bool { return other == o })
 	return err
 }
 
-// RenameOperator gives the state of an operator to the step whose UID is to. The error says that uid is unknown, or that to is taken.
+// RenameOperator changes an operator's UID to the given one. It returns an error if uid does not exist or the new UID
+// is taken.
 func (s *Savepoint) RenameOperator(uid, to string) error {
 	o, err := s.operator(uid)
 	if err != nil {
 		return err
 	}
 	if _, err := s.operator(to); err == nil {
-		return fmt.Errorf("there is an operator %q already: drop it first", to)
+		return fmt.Errorf("operator %q already exists: drop it first", to)
 	}
 	o.uid = to
 	return nil
 }
 
-// DropState drops one state of an operator. The error says that there is no such state.
+// DropState drops one state of an operator. It returns an error if the state does not exist.
 func (s *Savepoint) DropState(uid, name string) error {
 	o, st, err := s.state(uid, name)
 	if err == nil {
@@ -118,7 +120,8 @@ func (s *Savepoint) DropState(uid, name string) error {
 	return err
 }
 
-// RenameState renames a state that a function has declared. The error says that there is no such state, or that to is taken.
+// RenameState renames a state that a function declared. It returns an error if the state does not exist or the new name
+// is taken.
 func (s *Savepoint) RenameState(uid, name, to string) error {
 	o, st, err := s.state(uid, name)
 	if err != nil {
@@ -126,10 +129,10 @@ func (s *Savepoint) RenameState(uid, name, to string) error {
 	}
 	scope, _, declared := strings.Cut(st.name, "/")
 	if !declared {
-		return fmt.Errorf("state %q is operator %q's own, which finds it by this name only", name, uid)
+		return fmt.Errorf("state %q is built into operator %q, and cannot be renamed", name, uid)
 	}
 	if _, _, err := s.state(o.uid, scope+"/"+to); err == nil {
-		return fmt.Errorf("operator %q has a state %q already: drop it first", uid, to)
+		return fmt.Errorf("operator %q already has a state %q: drop it first", uid, to)
 	}
 	st.name = scope + "/" + to
 	return nil

@@ -127,14 +127,16 @@ func TestMistakes(t *testing.T) {
 	for want, err := range map[string]error{
 		`no operator "c": it has ["a" "b"]`: s.DropOperator("c"),
 		`has no state "z"`:                  s.DropState("a", "z"),
-		`an operator "b" already`:           s.RenameOperator("a", "b"),
-		`a state "y" already`:               s.RenameState("a", "x", "y"),
-		"by this name only":                 s.RenameState("b", "accumulators", "sums"),
-		"key 1: it came twice":              savepoint.FillAccumulators(s, "c", func(yield func(int, int) bool) { _ = yield(1, 1) && yield(1, 2) }),
-		"value was int64 and is string":     otherType,
-		"is not empty":                      s.Write(filepath.Dir(filepath.Dir(failed))),
-		"Fill a state first":                savepoint.New("job").Write(failed),
-		"take a savepoint":                  incremental.Write(failed),
+		`operator "b" already exists`:       s.RenameOperator("a", "b"),
+		`already has a state "y"`:           s.RenameState("a", "x", "y"),
+		"cannot be renamed":                 s.RenameState("b", "accumulators", "sums"),
+		"key 1: the key occurs twice": savepoint.FillAccumulators(s, "c", func(yield func(int, int) bool) {
+			_ = yield(1, 1) && yield(1, 2)
+		}),
+		"value was int64 and is string": otherType,
+		"is not empty":                  s.Write(filepath.Dir(filepath.Dir(failed))),
+		"Fill a state first":            savepoint.New("job").Write(failed),
+		"take a savepoint":              incremental.Write(failed),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

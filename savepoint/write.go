@@ -12,9 +12,10 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// Write writes the savepoint with all changes into dir, which must not exist or be empty. After an error nothing is left there.
+// Write writes the savepoint with all changes to dir, which must be empty or absent. On error it leaves nothing there.
 //
-// An incremental checkpoint becomes a whole savepoint. One of an earlier release cannot be written: the error says to take a savepoint.
+// An incremental checkpoint becomes a self-contained savepoint. An incremental checkpoint of an earlier release cannot
+// be written; the error then advises taking a savepoint.
 func (s *Savepoint) Write(dir string) error {
 	if len(s.operators) == 0 {
 		return errors.New("the savepoint has no operator: Fill a state first")
@@ -61,7 +62,8 @@ func (s *Savepoint) writeTo(store checkpoint.Store) error {
 	return checkpoint.FinishSavepoint(store, "", m) // I2
 }
 
-// manifest has the old vertices with the UIDs of today, and a vertex for each operator that was added. It names no files yet.
+// manifest returns the old vertices with their current UIDs, plus a vertex for each added operator. It names no files
+// yet.
 func (s *Savepoint) manifest() *checkpoint.Manifest {
 	m := checkpoint.Manifest{ID: 1}
 	if s.from != nil {
@@ -145,7 +147,7 @@ func (s *Savepoint) writeFile(store checkpoint.Store, v *checkpoint.VertexState,
 	return w.Commit()
 }
 
-// rename gives an old section the names of today. It returns false for one that was dropped or replaced.
+// rename gives an old section its current names. It returns false if the section was dropped or replaced.
 func (s *Savepoint) rename(sec *state.Section) bool {
 	if sec.Operator == "" {
 		return true // of the file as a whole

@@ -225,7 +225,8 @@ func (p *SlotPool) lacking(of alike) SlotsLacking {
 	if n := len(others); n > maxOthers {
 		others = append(others[:maxOthers], fmt.Sprintf("%d more", n-maxOthers))
 	}
-	l.Others = fmt.Sprintf(" that run %v; not counted, since a job has slots of one build only: %s: start these with the same binary as the others",
+	l.Others = fmt.Sprintf(" that run %v; not counted, because all nodes that run a job need the same build: %s: start these with the "+
+		"same binary as the others",
 		of[0].Build, strings.Join(others, ", "))
 	return l
 }

@@ -1,30 +1,37 @@
-// Package scheduler decides where a job's subtasks run, when they are deployed, restarted and released, and who reads
-// which split. It decides and does nothing: events go in, effects come out, and whoever owns a Job carries them out.
+// Package scheduler decides where a job's subtasks run, when they are deployed, restarted and released, and which
+// reader gets which split. It consists of pure state machines: events go in, effects come out, and the owner of a Job
+// carries them out.
 //
-// Read in this order: plan.go (a JobGraph cut into slots and regions), event.go and effect.go (the protocol), state.go,
-// job.go (one handler per event), ending.go (jobs that are told to stop, TaskManagers that leave), region.go (stop,
-// restore, run), advance.go (what follows from an event), census.go (the sums that make an event cheap), restart.go,
-// slotpool.go (TaskManagers' slots, shared by jobs), splits.go (the splits of one source).
+// The job's actor owns a Job and the Splits of its sources, and the JobManager actor owns the SlotPool. Each makes one
+// call at a time, on its own goroutine. The package uses no clock, file or network, and only random generators that are
+// passed in.
 //
-// Who runs it: the Job actor owns a Job and the Splits of its sources, the JobManager actor owns the SlotPool. Each calls
-// on its own goroutine, one call at a time. Nothing here reads a clock, a file or the network, or a random generator
-// that was not passed in.
+// # Terms
 //
-// Words. A Slot is one slot actor: one job, one region, one slot sharing group, one index. A Share is what is put into one
-// slot of a TaskManager: all Slots of the same group and index, which may belong to several regions. A Place is a slot of
-// a TaskManager. An incarnation is one life of a slot actor; a TaskManager numbers those of all its slot actors from 1 and
-// never gives a number twice.
+//   - A Slot is one slot actor: one job, region, slot sharing group and index.
+//   - A Share is what goes into one slot of a TaskManager: all Slots with the same group and index, possibly from
+//     several regions.
+//   - A Place is a slot of a TaskManager.
+//   - An incarnation is one life of a slot actor. A TaskManager numbers the incarnations of all its slot actors from 1,
+//     and never reuses a number.
 //
-//	I1  At most one attempt of a subtask is live: an attempt is deployed only after every slot of its region has pulled
-//	    with a new incarnation, which says that the old one was stopped and awaited, or its TaskManager was lost.
-//	I2  Attempts only grow over the whole job, so a message of an old attempt is known by its number and ignored.
+// # Reading the source
+//
+// Reading order: plan.go (a JobGraph divided into slots and regions), event.go and effect.go (the protocol), state.go,
+// job.go (one handler per event), ending.go (stopping jobs, and TaskManagers that leave), region.go (stop, restore,
+// run), advance.go (the consequences of an event), census.go (running totals that keep events cheap), restart.go,
+// slotpool.go (TaskManager slots, shared by jobs), splits.go (the splits of one source). Invariants:
+//
+//	I1  At most one attempt of a subtask is live. An attempt is deployed only after every slot of its region has
+//	    either pulled with a new incarnation, which shows that the old one has stopped, or lost its TaskManager.
+//	I2  Attempt numbers only increase across the whole job, so messages of old attempts are recognized and ignored.
 //	I3  All slots of a region are deployed with the same attempt, checkpoint and peers.
-//	I4  A region that restarts alone restarts from the newest completed checkpoint, and only when no checkpoint that was
-//	    begun before its failure can complete any more. Going further back takes all regions: splits may have moved from
-//	    one region to another since.
-//	I5  A region that has not failed is not touched by the failure of another, unless both leave a share whose disk fails.
-//	I6  A job that has ended holds no place: it ends only after every slot was stopped or its TaskManager was lost.
-//	I7  A request to a TaskManager is repeated until its answer has come, and may arrive any number of times.
-//	I8  No split is lost and none is read twice, as seen by state that is restored from a completed checkpoint.
-//	I9  An event costs time and memory for what it touches, not for the size of the job: scale_test.go has the curve.
+//	I4  A region that restarts alone restores the latest completed checkpoint, and only once no checkpoint that
+//	    started before its failure can still complete. Going further back restarts all regions, because splits may
+//	    have moved between regions since then.
+//	I5  The failure of one region does not affect another, unless both must leave a share whose disk is failing.
+//	I6  A job that has ended holds no place: it ends only after every slot has stopped or lost its TaskManager.
+//	I7  A request to a TaskManager is repeated until it is answered, and may arrive any number of times.
+//	I8  From the view of state restored from a completed checkpoint, no split is lost or read twice.
+//	I9  The time and memory for an event depend on what it touches, not on the job's size; see scale_test.go.
 package scheduler

@@ -70,7 +70,8 @@ func (j *Job) hopeless(cause, site string, permanent bool) string {
 	if j.repeated[site] < j.cfg.Restart.SameFailures {
 		return ""
 	}
-	return fmt.Sprintf("%s; the same %d times in a row, and the job has not got any further: mend the function, or set restart-strategy.type to keep trying", cause, j.repeated[site])
+	return fmt.Sprintf("%s; this happened %d times in a row without progress: fix the function, or set "+
+		"restart-strategy.type to keep trying", cause, j.repeated[site])
 }
 
 // onRestoreFailed takes the whole job back to the checkpoint before the damaged one (I4). The restart strategy is not
@@ -89,7 +90,8 @@ func (j *Job) onRestoreFailed(ev RestoreFailed) {
 	case len(j.retained) == 0:
 		j.giveUp(cause + "; there is no older checkpoint: restore the file or start from a savepoint")
 	case j.cfg.OnDamage == FailOnDamage:
-		j.giveUp(fmt.Sprintf("%s; the one before is %v: restore the file, or start the job from %v if output that was committed since may be there twice (execution.checkpointing.on-damage)", cause, j.newest(), j.newest()))
+		j.giveUp(fmt.Sprintf("%s; the previous checkpoint is %v: restore the file, or start the job from %v if you accept that output "+
+			"committed since then may be duplicated (execution.checkpointing.on-damage)", cause, j.newest(), j.newest()))
 	default:
 		j.rewind = true
 		f := failure{slot: s.ID, at: s.share.place.TaskManager, cause: fmt.Sprintf("%s; going back to %v: output that %v had committed may be there twice", cause, j.newest(), ev.Checkpoint)}

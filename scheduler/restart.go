@@ -87,7 +87,7 @@ var restartKeys = map[string]func(c *RestartConfig, v string, duration func(stri
 		case "exponential-delay", "exponentialdelay":
 			c.Type = ExponentialDelay
 		default:
-			return fmt.Errorf("%q is none of none, fixed-delay, failure-rate, exponential-delay", v)
+			return fmt.Errorf("%q is not one of none, fixed-delay, failure-rate, exponential-delay", v)
 		}
 		return nil
 	},
@@ -259,7 +259,8 @@ func (s *exponentialDelay) Failed(now flow.Time) (flow.Time, bool, string) {
 		s.failures = 0
 	}
 	if s.MaxAttempts > 0 && s.failures >= s.MaxAttempts {
-		return 0, false, fmt.Sprintf("failure %d without %d ms of peace, and restart-strategy.exponential-delay.attempts-before-reset-backoff is %d",
+		return 0, false, fmt.Sprintf("failure %d without a failure-free period of %d ms, and "+
+			"restart-strategy.exponential-delay.attempts-before-reset-backoff is %d",
 			s.failures+1, int64(s.ResetThreshold), s.MaxAttempts)
 	}
 	if s.failures == 0 {

@@ -83,7 +83,7 @@ func TestReadRestartConfig(t *testing.T) {
 		t.Fatalf("got %+v, %v, want %+v", got, err, want)
 	}
 	for _, c := range []struct{ key, value, want string }{
-		{"type", "sometimes", `restart-strategy.type: "sometimes" is none of none, fixed-delay`},
+		{"type", "sometimes", `restart-strategy.type: "sometimes" is not one of none, fixed-delay`},
 		{"tpye", "none", "restart-strategy.tpye: no such key; the keys are restart-strategy.exponential-delay"},
 		{"fixed-delay.delay", "soon", "restart-strategy.fixed-delay.delay: not a duration"},
 		{"exponential-delay.jitter-factor", "1.5", "restart-strategy.exponential-delay.jitter-factor must be between 0 and 1"},

@@ -1,4 +1,5 @@
-// Package sql mixes SQL with jobs in Go: streams become tables, results of queries become streams, and functions in Go are called in SQL.
+// Package sql embeds SQL in Go jobs. It turns streams into tables and query results into streams, and lets SQL call Go
+// functions.
 //
 //	type Order struct {
 //		Customer string  `json:"customer"`
@@ -19,12 +20,14 @@
 //		GROUP BY customer, window_start, window_end`)
 //	totals.To(print.Sink[Total](os.Stdout, nil))
 //
-// The job is one graph: records go on from step to step as they are, and checkpoints, savepoints and parallelism are those of any job. As with
-// package stream, mistakes are reported by the job's Build, or when it is run.
+// SQL and Go operators form a single job graph. Records pass between them directly, and checkpoints, savepoints and
+// parallelism work as in any other job. As in package stream, errors are reported by the job's Build method, or when
+// the job runs.
 //
 // # Types
 //
-// Columns are the exported fields of a struct, named by their json tags or else as they are. Other types have one column, f0.
+// The columns of a struct type are its exported fields, named by their json tags or else by the field names. Any other
+// type has a single column, f0.
 //
 //	bool                               BOOLEAN
 //	int8, int16, int32, int64 and int  TINYINT, SMALLINT, INT, BIGINT
@@ -34,12 +37,14 @@
 //	time.Time                          TIMESTAMP_LTZ(6)
 //	stream.Time                        TIMESTAMP_LTZ(3)
 //	time.Duration                      INTERVAL, in milliseconds
-//	a pointer                          the same with NULL
+//	a pointer                          the element's type, nullable
 //	a slice, a map, a struct           ARRAY, MAP, ROW
 //
-// A result is turned into a field's type where Flink does so without a CAST: INT becomes an int64, DECIMAL a float64, TIMESTAMP a time.Time by the session's
-// time zone. Else the query needs a CAST.
+// A result column is converted to its field's type wherever Flink would cast implicitly: INT to int64, DECIMAL to
+// float64, and TIMESTAMP to time.Time in the session's time zone. Other conversions need a CAST in the query.
 //
-// Read environment.go, function.go, and then rows.go for how records become batches of columns and back. It runs in the user's program,
-// before anything else does; the operators of rows.go run in subtasks.
+// # Reading the source
+//
+// Reading order: environment.go, function.go, rows.go (conversion between records and column batches). The package runs
+// in the user's program before the job starts; only the operators in rows.go run in subtasks.
 package sql

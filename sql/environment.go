@@ -17,32 +17,33 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// Environment is the tables, views and settings that the queries of one job share. One goroutine uses it at a time.
+// Environment holds the tables, views and settings that the queries of one job share. It is not safe for concurrent
+// use.
 type Environment struct {
 	job     *stream.Job
 	session *session.Session
 	tables  []*given
 }
 
-// NewEnvironment makes an environment without tables, whose queries become steps of job.
+// NewEnvironment returns an empty environment whose queries become operators of job.
 func NewEnvironment(job *stream.Job) *Environment {
 	return &Environment{job: job, session: session.New(session.Config{
 		Store: catalog.NewMemory(), Into: job,
 		Output: func(session.Settings, bool) (results.Output, error) {
-			return nil, errors.New("nobody would see this result: use sql.Query for a stream of its rows")
+			return nil, errors.New("this result has no consumer: use sql.Query for a stream of its rows")
 		},
 	})}
 }
 
-// Run runs statements, separated by semicolons: CREATE TABLE, CREATE VIEW, SET and the like, and INSERT INTO, which adds its steps to the job. It ends at the
-// first mistake, which the job's Build reports.
+// Run executes statements separated by semicolons: CREATE TABLE, CREATE VIEW, SET and the like, and INSERT INTO, which
+// adds operators to the job. It stops at the first error, which the job's Build reports.
 func (e *Environment) Run(script string) {
 	if err := e.session.Run(context.Background(), script); err != nil {
 		e.fail("sql", err)
 	}
 }
 
-// fail has the job's Build report err. It returns the step that does.
+// fail makes the job's Build report err. It returns the node that reports it.
 func (e *Environment) fail(name string, err error) *jobgraph.Node {
 	g := e.job.Graph()
 	n := &jobgraph.Node{Kind: "sink", Name: name, Check: func() error { return err }, New: func() operators.Operator { return nil }}
@@ -54,15 +55,16 @@ func (e *Environment) fail(name string, err error) *jobgraph.Node {
 	return n
 }
 
-// TableOption says more about a stream that becomes a table.
+// TableOption configures a table that is created from a stream.
 type TableOption func(*given)
 
-// Rowtime names the column with the event time of the records, by which windows, OVER and interval joins go. It is a new column, or one of
-// the type time.Time or stream.Time, which has the event time then, whatever the field holds. The watermarks of the stream are about it.
+// Rowtime names the column that holds the records' event time, which windows, OVER aggregates and interval joins use.
+// It is either a new column or an existing one of type time.Time or stream.Time. In both cases its value is the
+// record's event time, whatever the field holds, and the stream's watermarks apply to it.
 func Rowtime(column string) TableOption { return func(g *given) { g.rowtime = column } }
 
-// Table makes a stream a table that queries can name. Its columns are the fields of T: see the package's comment. The job's Build reports a name that
-// is taken, and fields that are no values of SQL.
+// Table registers a stream as a table that queries can refer to by name. Its columns are the fields of T, as described
+// in the package documentation. The job's Build reports a duplicate name, and fields that have no SQL type.
 func Table[T any](e *Environment, name string, s stream.Stream[T], opts ...TableOption) {
 	add(e, name, &given{
 		feed: func(step *jobgraph.Node) { stream.Feed(e.job, step, 0, s) },
@@ -70,7 +72,8 @@ func Table[T any](e *Environment, name string, s stream.Stream[T], opts ...Table
 	}, reflect.TypeFor[T](), opts)
 }
 
-// TableChanges is Table for a stream of changes, such as that of stream.GroupAggregate or QueryChanges: the table is what the changes amount to.
+// TableChanges is like Table, for a changelog such as that of stream.GroupAggregate or QueryChanges. The table is the
+// result of applying the changes.
 func TableChanges[T any](e *Environment, name string, s stream.Stream[stream.Change[T]], opts ...TableOption) {
 	add(e, name, &given{
 		changelog: plan.Retracts,
@@ -100,16 +103,16 @@ func add(e *Environment, name string, g *given, t reflect.Type, opts []TableOpti
 	}
 }
 
-// Query is the rows of a query as records of T. They have the event time that the query's rows have: that of a Rowtime column or of window_time, or
-// the end of their window. A query whose rows change needs QueryChanges.
+// Query returns the rows of a query as a stream of T. Each record has the event time of its row: that of a Rowtime
+// column, of window_time, or of the end of its window. For a query that updates or deletes rows, use QueryChanges.
 //
-// State is found by the tables and keys that it is about, so that a changed query keeps it. The option stream.UID tells the state of this query
-// from that of others that are about the same.
+// State is matched by source tables and keys, so it survives changes to the query. Use the option stream.UID to
+// separate this query's state from that of other queries on the same tables and keys.
 func Query[T any](e *Environment, query string, opts ...stream.Option) stream.Stream[T] {
 	return run[T, T](e, query, opts, false, nil)
 }
 
-// QueryChanges is Query for results that are not final: rows come with what they do to the result.
+// QueryChanges is like Query, for results that are not final. It returns a changelog.
 func QueryChanges[T any](e *Environment, query string, opts ...stream.Option) stream.Stream[stream.Change[T]] {
 	return run[stream.Change[T], T](e, query, opts, true, func(c *stream.Change[T], op stream.Op) *T {
 		c.Op = op
@@ -117,7 +120,7 @@ func QueryChanges[T any](e *Environment, query string, opts ...stream.Option) st
 	})
 }
 
-// run adds a query to the job, whose rows go into the T in an R.
+// run adds a query to the job. Each row is written to the T inside an R.
 func run[R, T any](e *Environment, query string, opts []stream.Option, changes bool, within func(r *R, op stream.Op) *T) stream.Stream[R] {
 	r, err := records.Of(reflect.TypeFor[T]())
 	if err != nil {

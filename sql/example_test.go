@@ -23,7 +23,7 @@ type order struct {
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// orders are in the order of their times.
+// orders are in timestamp order.
 func orders(job *stream.Job) stream.Stream[order] {
 	watermarks := stream.Monotonous[order]().WithTimestamp(func(o *order) stream.Time { return stream.Time(o.At.UnixMilli()) })
 	return stream.From(job, memory.Source([]order{
@@ -37,7 +37,7 @@ func run(job *stream.Job) {
 	}
 }
 
-// Orders are summed by customer and hour in SQL, and go on as records.
+// SQL sums the orders by customer and hour, and the results continue as a stream of records.
 func ExampleQuery() {
 	type total struct {
 		Customer string
@@ -61,7 +61,7 @@ func ExampleQuery() {
 	// 12:00:00 bob 5.50
 }
 
-// Without a window, sums change with each order. Changes become a table again.
+// Without a window, each order updates a sum. The changelog is then used as a table again.
 func ExampleQueryChanges() {
 	type sum struct {
 		Customer string  `json:"customer"`
@@ -92,7 +92,7 @@ func ExampleQueryChanges() {
 	// best 12
 }
 
-// Tables of connectors and streams stand side by side.
+// Connector tables and streams can be used together.
 func ExampleEnvironment_Run() {
 	job := stream.NewJob("people")
 	env := sql.NewEnvironment(job)

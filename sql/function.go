@@ -19,22 +19,24 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// Function makes f a function of SQL, for all queries of the program. Call it in an init function or at the beginning of main, in every binary
-// that runs the queries: in a node's, for statements that its clients send.
+// Function registers f as a scalar SQL function for all queries of the program. Call it from an init function or at the
+// start of main, in every binary that runs the queries. For statements that clients send to a cluster, that is the
+// nodes' binary.
 //
-// In is the argument, or a struct with a field for each: queries may name them, f(a => 1, b => 2). A NULL where In has no pointer makes the
-// result NULL, and f is not called. f must give the same for the same arguments, and is called by several goroutines at a time. If it cannot go on,
-// it panics, as one of stream.Map does.
+// In is the argument type, or a struct with one field per argument; queries can then name the arguments, as in f(a =>
+// 1, b => 2). If an argument is NULL and its Go type is not a pointer, f is not called and the result is NULL. f must
+// be deterministic and safe for concurrent use. To report an error it panics, like a function of stream.Map.
 //
-// It is an error if SQL or the program has a function of that name, in any case of letters, or if In or Out has a type that is none of SQL's.
+// Function returns an error if a built-in or registered function has the same name, ignoring case, or if In or Out has
+// no SQL type.
 func Function[In, Out any](name string, f func(in In) Out) error {
 	return scalar[In, Out](name, false, func() func(in *In, out *Out) {
 		return func(in *In, out *Out) { *out = f(*in) }
 	})
 }
 
-// TableFunction is Function for one that gives any number of rows for each call: FROM t, LATERAL TABLE(f(t.a)) AS r (x, y). Out are the rows; the
-// times of what it emits mean nothing. Its errors are those of Function.
+// TableFunction is like Function, for a function that emits any number of rows per call: FROM t, LATERAL TABLE(f(t.a))
+// AS r (x, y). Out is the row type. The timestamps of emitted rows are ignored. The errors are those of Function.
 func TableFunction[In, Out any](name string, f func(in In, out *stream.Collector[Out])) error {
 	return scalar[In, []Out](name, true, func() func(in *In, out *[]Out) {
 		var rows []Out
@@ -47,7 +49,7 @@ func TableFunction[In, Out any](name string, f func(in In, out *stream.Collector
 	})
 }
 
-// scalar registers a function that open makes for each goroutine.
+// scalar registers a function, of which open creates one instance per goroutine.
 func scalar[In, Out any](name string, table bool, open func() func(in *In, out *Out)) error {
 	from, err := records.Of(reflect.TypeFor[In]())
 	if err != nil {
@@ -58,7 +60,7 @@ func scalar[In, Out any](name string, table bool, open func() func(in *In, out *
 		return fmt.Errorf("function %s: its result: %w", name, err)
 	}
 	if aggregate.Is(name) {
-		return fmt.Errorf("there is an aggregate %s: take another name", name)
+		return fmt.Errorf("an aggregate function %s already exists: choose another name", name)
 	}
 	return expr.Register(&expr.UserFunction{
 		Name: name, Params: from.Params(), Result: to.Columns[0].Type, Table: table,
@@ -96,11 +98,12 @@ type begun[Acc any] struct {
 	acc Acc
 }
 
-// AggregateFunction makes an aggregate of SQL, for all queries of the program, as Function does. In is the argument, or a struct with a field for each;
-// a row with NULL where In has no pointer does not count. result is called for groups without a row as well.
+// AggregateFunction is like Function, but registers an aggregate function. In is the argument type, or a struct with
+// one field per argument. A row is skipped if an argument is NULL and its Go type is not a pointer. result is also
+// called for empty groups.
 //
-// a needs Add. Retract is for rows that change, and for OVER with a frame that does not begin with the first row. Merge is not used. Errors are those of
-// Function, and an Aggregate without Add.
+// a must have Add. Retract is needed for input that is updated, and for OVER frames that do not start at the first row.
+// Merge is not used. AggregateFunction returns the errors of Function, and an error if Add is missing.
 func AggregateFunction[In, Acc, Out any](name string, a stream.Aggregate[In, Acc], result func(acc *Acc) Out) error {
 	from, err := records.Of(reflect.TypeFor[In]())
 	if err != nil {
@@ -155,7 +158,7 @@ func AggregateFunction[In, Acc, Out any](name string, a stream.Aggregate[In, Acc
 	return aggregate.Register(strings.ToUpper(name), own)
 }
 
-// begunCodec writes accumulators: whether they were created, and then what inner writes.
+// begunCodec encodes an accumulator as a flag that says whether it was created, followed by inner's encoding.
 type begunCodec[Acc any] struct{ inner flow.Codec[Acc] }
 
 // Append implements flow.Codec.
@@ -169,7 +172,7 @@ func (c begunCodec[Acc]) Append(buf []byte, b *begun[Acc]) ([]byte, error) {
 // Read implements flow.Codec.
 func (c begunCodec[Acc]) Read(buf []byte, b *begun[Acc]) ([]byte, error) {
 	if len(buf) == 0 {
-		return nil, errors.New("the accumulator of a function is cut off")
+		return nil, errors.New("the accumulator of a function is truncated")
 	}
 	if b.is = buf[0] != 0; !b.is {
 		return buf[1:], nil

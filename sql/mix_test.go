@@ -189,7 +189,7 @@ func TestMistakes(t *testing.T) {
 		{"missing column", query[missing]("SELECT customer FROM orders"), "the query has no column Total, which is for field Total of sql_test.missing"},
 		{"missing field", query[narrow]("SELECT CAST(1 AS INT) AS amount, customer FROM orders"), "the query has a column customer, and there is no field for it"},
 		{"type", query[narrow]("SELECT amount FROM orders"), "column amount is DOUBLE, and field Amount of sql_test.narrow takes INT: write CAST(… AS INT) AS amount"},
-		{"changes", query[float64]("SELECT SUM(amount) FROM orders"), "a stream of inserts cannot take any back: GroupAggregate"},
+		{"changes", query[float64]("SELECT SUM(amount) FROM orders"), "an insert-only stream cannot retract them: GroupAggregate"},
 		{"syntax", query[float64]("SELEC amount FROM orders"), "line 1, column 1"},
 		{"column", query[float64]("SELECT amout FROM orders"), "did you mean amount?"},
 		{"no query", query[float64]("SET 'a' = 'b'"), "a query is needed here"},
@@ -246,7 +246,7 @@ func TestNull(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	same := func(text string) string { return text }
-	for name, want := range map[string]string{"upper": "SQL has a function UPPER", "sum": "an aggregate sum", "capital": "registered already", "a b": "take letters, digits and _", "": "needs a name"} {
+	for name, want := range map[string]string{"upper": "SQL already has a function UPPER", "sum": "an aggregate function sum", "capital": "already registered", "a b": "use letters, digits and _", "": "needs a name"} {
 		if err := sql.Function(name, same); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v", name, err)
 		}

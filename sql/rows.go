@@ -18,7 +18,7 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// given is a stream as a table.
+// given is a stream that is registered as a table.
 type given struct {
 	record    *records.Record
 	rowtime   string // column of the event time; empty for none
@@ -55,7 +55,7 @@ func (g *given) Write(plan.Write) (*plan.Sink, error) {
 	return nil, errors.New("it is a stream of the job, which is only read: use sql.Query for a stream of the rows")
 }
 
-// gather makes batches of columns of the T in records of R.
+// gather converts records of type R, each of which contains a T, to column batches.
 type gather[R, T any] struct {
 	operators.Stateless
 	in      operators.Input[R]
@@ -77,7 +77,7 @@ func newGather[R, T any](g *given, columns []int, op func(r *R) stream.Op, offse
 	return o
 }
 
-// offsetOf is where part lies in whole.
+// offsetOf returns the offset of part within whole.
 func offsetOf[R, T any](whole *R, part *T) uintptr {
 	return uintptr(unsafe.Pointer(part)) - uintptr(unsafe.Pointer(whole))
 }
@@ -137,7 +137,7 @@ func putTimes(c *column.Column, times []flow.Time) (ok bool) {
 	return true
 }
 
-// scatter makes records of R, which hold a T, of rows.
+// scatter converts rows to records of type R, each of which contains a T.
 type scatter[R, T any] struct {
 	operators.Stateless
 	in     operators.Input[column.Batch]

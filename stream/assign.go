@@ -21,11 +21,12 @@ func isNoWatermarks[T any](w WatermarkStrategy[T]) (is bool) {
 	return is
 }
 
-// passingKinds are the steps that have no timers, unless their input has a key.
+// passingKinds are the kinds of operators that have no timers, unless their input is keyed.
 var passingKinds = []string{"map", "flatmap", "filter", "async", "process"}
 
-// relaysOf returns the UIDs of the sources before a step, if their watermarks can carry that step's event time: the sources make no
-// watermarks themselves, and no other step goes by them. Otherwise it returns nil. See operators.NewRelayedTimestamps.
+// relaysOf returns the UIDs of the sources upstream of an operator, if their watermarks can carry that operator's event
+// time. That requires that the sources generate no watermarks themselves, and that no other operator depends on them.
+// Otherwise it returns nil. See operators.NewRelayedTimestamps.
 func (j *Job) relaysOf(step int) (uids []string) {
 	for _, in := range j.graph.Edges {
 		if in.To != step {

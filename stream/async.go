@@ -7,21 +7,22 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// AsyncSpec describes a step that asks something outside of the job about each record: Call is the function that asks; the other
-// fields say how many calls are under way, in which order their results come, and what becomes of those that fail.
+// AsyncSpec configures Async: the function that queries an external service for each record, how many calls run at
+// once, the order of results, and what happens when a call fails.
 //
-//	Call func(ctx context.Context, v *I, emit func(O)) error // asks, and calls emit for each result; many run at a time
-//	AnyOrder bool                                            // emits results as they come, and not in the order of the records they are for
-//	Limit int                                                // how many calls of a subtask are under way at a time
-//	Timeout time.Duration                                    // how long one try may take
-//	Retries int                                              // how often a failed call is tried again, the first time after Pause
-//	Pause time.Duration
-//	Failed func(v *I, err error, emit func(O)) error         // decides what becomes of a record whose tries have all failed
-//	Codec flow.Codec[I]                                      // writes the records under way into snapshots
+//	Call func(ctx context.Context, v *I, emit func(O)) error // sends the request and emits its results; runs concurrently
+//	AnyOrder bool                                            // emit results as they complete, not in input order
+//	Limit int                                                // maximum concurrent calls per subtask
+//	Timeout time.Duration                                    // timeout of one attempt
+//	Retries int                                              // how often a failed call is retried
+//	Pause time.Duration                                      // delay before the first retry
+//	Failed func(v *I, err error, emit func(O)) error         // handles a record whose attempts have all failed
+//	Codec flow.Codec[I]                                      // encodes in-flight records in checkpoints
 type AsyncSpec[I, O any] = operators.AsyncSpec[I, O]
 
-// Async asks a service about every record, with many requests under way, and goes on with the answers. What is under way is kept in
-// checkpoints, and asked about again after a failure. Results have the time of the record they are for.
+// Async calls an external service for every record, with many requests in flight, and emits the responses. It
+// corresponds to Flink's async I/O. In-flight records are saved in checkpoints, and their calls are repeated after a
+// failure. Each result has the timestamp of its input record.
 func Async[I, O any](s Stream[I], spec AsyncSpec[I, O], opts ...Option) Stream[O] {
 	err := spec.Check()
 	if spec.Codec == nil {

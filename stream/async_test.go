@@ -83,7 +83,7 @@ func TestAsyncMistakes(t *testing.T) {
 	source := stream.From(job, memory.Source([]func(){nil}, nil), stream.NoWatermarks[func()]())
 	stream.Async(source, stream.AsyncSpec[func(), string]{Limit: -1}).To(memory.Collect[string]())
 	_, err := job.Build()
-	for _, want := range []string{"Call, is missing"} {
+	for _, want := range []string{"Call is missing"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}

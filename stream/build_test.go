@@ -61,7 +61,7 @@ func TestMistakes(t *testing.T) {
 		return stream.AggregateWindow(stream.KeyBy(s, userOf).Window(a), counting, fired, stream.Name("here"))
 	}
 	testMistakes(t, []mistake{
-		{"no sink", func(s stream.Stream[sale]) {}, "source: nothing is done with its records"},
+		{"no sink", func(s stream.Stream[sale]) {}, "source: its output is not used"},
 		{"nil map", func(s stream.Stream[sale]) { discard(stream.Map[sale, int](s, nil)) }, "map: the function is nil"},
 		{"nil key", func(s stream.Stream[sale]) { discard(stream.KeyBy[string](s, nil).Reduce(sumOf, stream.Name("here"))) }, "here: KeyBy: the function is nil"},
 		{"pointer in key", func(s stream.Stream[sale]) {
@@ -115,7 +115,8 @@ func TestMistakes(t *testing.T) {
 		{"parallel WindowAll", func(s stream.Stream[sale]) {
 			discard(stream.WindowAll(s, stream.TumblingWindow(time.Second)).Reduce(sumOf, stream.Parallelism(4)))
 		}, "window: WindowAll runs as one subtask, not as 4"},
-		{"late of a map", func(s stream.Stream[sale]) { discard(stream.Late[sale](stream.Map(s, userOf, stream.Name("here")))) }, `here: Late: the step has no side output "late"`},
+		{"late of a map", func(s stream.Stream[sale]) { discard(stream.Late[sale](stream.Map(s, userOf, stream.Name("here")))) },
+			`here: Late: the operator has no side output "late"`},
 		{"late of another type", func(s stream.Stream[sale]) {
 			discard(stream.Late[int](stream.KeyBy(s, userOf).Window(stream.TumblingWindow(time.Second)).Reduce(sumOf, stream.Name("here"))))
 		}, `here: Late: side output "late" has records of type stream_test.sale, not int`},
@@ -151,7 +152,7 @@ func TestMistakes(t *testing.T) {
 		}, `here: SideOutput: side output "notes" has records of type string, not int`},
 		{"unknown side", func(s stream.Stream[sale]) {
 			discard(stream.SideOutput(stream.Process(s, spec, stream.Name("here")), stream.NewTag[int]("x")))
-		}, `here: SideOutput: the step has no side output "x"`},
+		}, `here: SideOutput: the operator has no side output "x"`},
 		{"side of a union", func(s stream.Stream[sale]) { discard(stream.SideOutput(stream.Union(s, s), text)) }, `source, source: SideOutput: a union has no side output "notes"`},
 		{"two jobs", func(s stream.Stream[sale]) {
 			discard(stream.CoProcessKeyed(stream.ConnectKeyed(stream.KeyBy(s, userOf), stream.KeyBy(elsewhere, userOf)), func() stream.KeyedCoProcessSpec[string, sale, sale, int] {
@@ -198,7 +199,7 @@ func TestMistakesOfJobs(t *testing.T) {
 	for want, j := range map[string]*stream.Job{
 		"here: the source is nil":                             noSource,
 		`the name "" must not be empty`:                       unnamed,
-		`the name "a b" must not be empty and must`:           stream.NewJob("a b"),
+		`the name "a b" must not be empty or contain`:         stream.NewJob("a b"),
 		"the job has no steps":                                stream.NewJob("empty"),
 		`job one: here: its inputs belong to different jobs`:  one,
 		`job other: here: its inputs belong to different job`: other, // whichever of the two is built says so

@@ -1,4 +1,5 @@
-// Package stream is how a job is written: typed functions over Stream[T] and Keyed[K, T], wired into a graph.
+// Package stream is the Go API for writing jobs, the counterpart of Flink's DataStream API. A job is a graph of
+// operators, built by applying typed functions to a [Stream] or a [Keyed] stream.
 //
 //	type Word struct {
 //		Text string
@@ -20,55 +21,68 @@
 //		}
 //	}
 //
-// A job is data until package local or a node runs it. Mistakes in the wiring are collected, and Job.Build reports them
-// with the name of the step: nothing panics at run time because of them. A Job must be built: steps behind a zero Stream
-// are in no job, and only noticed where they meet those of one.
+// Defining a job does not run it; package local or a node does that. Errors in the definition never cause a panic. They
+// are collected, and [Job.Build] reports each with the name of its operator. Operators downstream of a zero Stream
+// belong to no job, and are only reported if they are connected to a stream that does.
+//
+// Some identifiers and messages call an operator a step.
 //
 // # Borrowed records
 //
-// User functions get records as *T. Such a pointer is borrowed: it is valid during the call, and the record must not be
-// changed, because others may be looking at it. Copy what is to be kept (v := *p; mind slices and maps inside). Inside a
-// process nothing else is copied or encoded.
+// User functions receive records as *T. The pointer is borrowed: it is valid only during the call, and the record must
+// not be modified, because other operators may see the same one. To keep a record, copy it (v := *p), including any
+// slices and maps inside it. Within a process, Weir does not otherwise copy or encode records.
 //
-// # One function, many subtasks
+// # Concurrency
 //
-// Functions given to Map, Filter and the like are shared by all subtasks of the step, which run at the same time: they
-// must not write to variables that they capture. Functions with state are made per subtask; see Process.
+// A function passed to [Map], [Filter] and the like is shared by all subtasks of its operator, which run concurrently.
+// It must not write to variables that it captures. Functions that need their own variables are created once per
+// subtask; see [Process].
 //
-// # When a function fails
+// # Errors
 //
-// A function that cannot go on calls Fail of its Collector or context with an error; one that has neither (of Map, Filter, Reduce)
-// panics. Both fail the subtask: the job goes back to its last checkpoint and tries again, as its restart strategy says. An error
-// that trying again cannot mend is wrapped in connectors.Permanent, and ends the job. A function that fails seven times at the same
-// record ends it too, unless a restart strategy was asked for. Errors of the network and the operating system, and time-outs, are tried
-// for ever. So are the errors that Open and the calls of Async return, unless they are Permanent: a service that is away looks the same.
-// A bad record that should not stop the job is better counted, or sent to a side output.
+// To report an error, call Fail on the function's [Collector] or context. Functions that have neither, such as those of
+// Map, Filter and Reduce, can panic. Either way the subtask fails, and the job restarts from its last checkpoint
+// according to its restart strategy. How long it retries depends on the error:
 //
-// # Changes
+//   - An error wrapped in connectors.Permanent fails the job at once. Use it when a retry cannot help.
+//   - A function that fails seven times on the same record fails the job, unless a restart strategy was set explicitly.
+//   - Network errors, operating system errors and timeouts are retried forever.
+//   - Errors returned by Open or by a call of [Async] are also retried forever, unless they are Permanent, because they
+//     cannot be told apart from an outage.
 //
-// Some results are never final: a left join's, the first records of a key, an aggregate without a window. Such a step emits
-// Change[T], as Flink's changelog streams: rows that are added, and rows that are taken away again. JoinChanges,
-// LeftJoinChanges and AggregateChanges take them in.
+// If a bad record should not stop the job, count it or send it to a side output.
 //
-// Joins without an interval, ranks, deduplication and such aggregates keep the state of a key for as long as the job lives. No watermark and
-// no time to live ends it. Where there are ever more keys, take windows, IntervalJoin, or ProcessKeyed with
-// state that has a TTL.
+// # Changelogs
+//
+// Some results are never final, such as those of a left join, a Top-N, or an aggregate without a window. These
+// operators emit [Change] values, like Flink's changelog streams: rows are added, and may later be retracted.
+// [JoinChanges], [LeftJoinChanges] and [AggregateChanges] take changelogs as input.
+//
+// Joins without an interval, rankings, deduplication and aggregates without a window keep the state of a key for the
+// lifetime of the job. Neither watermarks nor a time to live remove it. If the number of keys grows without bound, use
+// windows, [IntervalJoin], or [ProcessKeyed] with state that has a [TTL].
 //
 // # State
 //
-// What has to survive a failure is kept in state: keyed state (ValueState, ListState, MapState, ReducingState,
-// AggregatingState) by the functions of ProcessKeyed, CoProcessKeyed and BroadcastProcessKeyed, and state of the subtask
-// (OperatorListState, UnionListState, BroadcastState) by those of Process and CoProcess as well. It is found by the step's
-// UID when the job is restored: set one on each step with state.
+// Data that must survive a failure belongs in state. There are two kinds:
 //
-// Read in this order: job.go, stream.go, options.go, watermarks.go, assign.go, keyed.go, window.go, triggers.go, process.go, broadcast.go,
-// state.go, changes.go, join.go, windowjoin.go, rank.go, group.go.
+//   - Keyed state ([ValueState], [ListState], [MapState], [ReducingState], [AggregatingState]) is available in
+//     [ProcessKeyed], [CoProcessKeyed] and [BroadcastProcessKeyed].
+//   - Operator state ([OperatorListState], [UnionListState], [BroadcastState]) belongs to a subtask, and is also
+//     available in [Process] and [CoProcess].
 //
-// It runs in the user's program, before anything else does.
+// When a job is restored, state is matched to operators by [UID]. Set one on every stateful operator.
 //
-//	I1  An edge leads to a step that was made later: graphs have no cycles.
-//	I2  Without a UID of the user's, a step's UID is made of its kind, of the type of its connector, and of the UIDs and
-//	    outputs that its inputs come from: of the shape of the graph before it. Names, parallelism, options, functions, and steps elsewhere in the graph
-//	    do not change it; a step put in before it does.
-//	I3  A graph can be built again at any parallelism: UIDs, key groups and fingerprint stay as they are.
+// # Reading the source
+//
+// Reading order: job.go, stream.go, options.go, watermarks.go, assign.go, keyed.go, window.go, triggers.go, process.go,
+// broadcast.go, state.go, changes.go, join.go, windowjoin.go, rank.go, group.go. The package runs in the user's
+// program, before the job starts. Invariants:
+//
+//	I1  An edge always leads to an operator that was added later, so graphs have no cycles.
+//	I2  A generated UID depends on the operator's kind, its connector's type, and the UIDs and outputs of its
+//	    inputs: the shape of the graph upstream. Names, parallelism, options, functions and operators elsewhere
+//	    do not change it. Inserting an operator upstream does.
+//	I3  A graph can be rebuilt at any parallelism with the same UIDs, key groups and fingerprint.
 package stream

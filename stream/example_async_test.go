@@ -15,7 +15,7 @@ func ExampleAsync() {
 	job := stream.NewJob("prices")
 	items := stream.From(job, memory.Source([]string{"ink", "tea", "sand", "ink"}, nil), stream.NoWatermarks[string]())
 	priced := stream.Async(items, stream.AsyncSpec[string, string]{
-		// What takes long here is often a request: ctx ends it in time.
+		// The slow call is typically a request. ctx cancels it when it times out.
 		Call: func(ctx context.Context, item *string, emit func(string)) error {
 			price, ok := prices[*item]
 			if !ok {

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// Who has been to the till, and has seen no page in the ten seconds after that.
+// Finds users who reached the checkout and viewed no page in the next ten seconds.
 func ExampleProcessKeyed() {
 	job := stream.NewJob("gone")
 	gone := stream.ProcessKeyed(stream.KeyBy(clicks(job), clicker), func() stream.KeyedProcessSpec[string, click, string] {
@@ -42,7 +42,7 @@ func ExampleProcessKeyed() {
 	// ann has gone by 1970-01-01T00:00:22.000Z
 }
 
-// What is wrong comes aside, with the reason.
+// Invalid records go to a side output, with the reason.
 func ExampleSideOutput() {
 	job := stream.NewJob("checked")
 	wrong := stream.NewTag[string]("wrong")
@@ -70,7 +70,7 @@ func ExampleSideOutput() {
 	// ann has seen no page
 }
 
-// The handles of keyed state, all for the user of the current click.
+// The handles of keyed state, all scoped to the user of the current click.
 func ExampleNewMapState() {
 	job := stream.NewJob("states")
 	facts := stream.ProcessKeyed(stream.KeyBy(clicks(job), clicker), func() stream.KeyedProcessSpec[string, click, string] {
@@ -108,7 +108,7 @@ func ExampleNewMapState() {
 	// ann is on / again, after 4 clicks in 30 s with a pause of 19 s
 }
 
-// State that is gone an hour after it was written. It is never returned then, and its memory is free again some time later.
+// State that expires an hour after it was written. Expired state is never returned, and its memory is freed later.
 func ExampleWithTTL() {
 	job := stream.NewJob("new-users")
 	news := stream.ProcessKeyed(stream.KeyBy(clicks(job), clicker), func() stream.KeyedProcessSpec[string, click, string] {
@@ -160,8 +160,8 @@ func ExampleWithEventTimeTTL() {
 	// bob arrives at /tea
 }
 
-// State of the subtask, whatever the key: a list that is dealt out, and one that every subtask has all of, when the job goes on at
-// another parallelism.
+// Operator state belongs to a subtask, not to a key. When the job is restored at a different parallelism, an operator
+// list is redistributed, while every subtask gets all of a union list.
 func ExampleNewOperatorListState() {
 	job := stream.NewJob("buffered")
 	pairs := stream.Process(clicks(job), func() stream.ProcessSpec[click, string] {
@@ -194,7 +194,7 @@ func ExampleNewOperatorListState() {
 	// ann bob ann 6
 }
 
-// Two streams of different types for one function: it counts both.
+// One operator consumes two streams of different types, and counts both.
 func ExampleConnect() {
 	job := stream.NewJob("both")
 	lines := stream.From(job, memory.Source([]string{"to be", "or not"}, nil), stream.NoWatermarks[string](), stream.Name("lines"))
@@ -216,7 +216,7 @@ func ExampleConnect() {
 	// 8
 }
 
-// Orders and payments by the number of the order: whichever comes first waits in state for the other.
+// Matches orders and payments by order number. Whichever arrives first waits in state for the other.
 func ExampleConnectKeyed() {
 	type payment struct{ Order, Cents int64 }
 	type order struct {
@@ -258,7 +258,7 @@ func ExampleConnectKeyed() {
 	// cup for 900
 }
 
-// Every subtask knows all rules. A click that comes before its rule waits for it, as there is no order between the streams.
+// Every subtask knows all rules. The streams are not ordered, so a click that arrives before its rule waits for it.
 func ExampleConnectBroadcast() {
 	type rule struct{ Page, Name string }
 	job := stream.NewJob("names")
@@ -296,7 +296,7 @@ func ExampleConnectBroadcast() {
 	// bob looks at green tea
 }
 
-// As ConnectBroadcast, with state for the keys of the main stream: how many clicks are too many is known to all.
+// Like ConnectBroadcast, with keyed state for the main stream. The click limit is broadcast to all subtasks.
 func ExampleConnectBroadcastKeyed() {
 	job := stream.NewJob("limits")
 	limits := stream.From(job, memory.Source([]int{2}, nil), stream.NoWatermarks[int](), stream.Name("limits"))
@@ -327,8 +327,8 @@ func ExampleConnectBroadcastKeyed() {
 	// ann has clicked 4 times
 }
 
-// Behind a step with a key, records are where that key belongs: another step by the same key can go on in the same subtask. What
-// does leave the process is written by a codec of one's own.
+// After a keyed operator, records are already partitioned by that key, so another operator with the same key can run in
+// the same subtask. Records that do leave the process are encoded with a custom codec.
 func ExampleReinterpretAsKeyed() {
 	job := stream.NewJob("again")
 	last := stream.KeyBy(clicks(job).WithCodec(codec.Msgpack[click]()), clicker).Reduce(func(last, c *click) { *last = *c })

@@ -30,7 +30,7 @@ func (c *click) at() stream.Time { return stream.Time(c.Second * 1000) }
 func clicker(c *click) string { return c.User }
 func pageOf(c *click) string  { return c.Page }
 
-// clicks are in the order of their times.
+// clicks are in timestamp order.
 func clicks(job *stream.Job) stream.Stream[click] {
 	return stream.From(job, memory.Source([]click{
 		{"ann", "/", 1}, {"bob", "/", 3}, {"ann", "/tea", 5}, {"ann", "/buy", 12}, {"bob", "/tea", 14}, {"ann", "/", 31},
@@ -57,7 +57,7 @@ func textFile(lines ...string) (path string) {
 	return f.Name()
 }
 
-// Words of lines, counted.
+// Counts the words of some lines.
 func ExampleKeyBy() {
 	type word struct {
 		Text string
@@ -98,7 +98,7 @@ func ExampleFold() {
 	// ann: 4
 }
 
-// What a step makes of a record has that record's time.
+// The result of Map keeps the timestamp of its input record.
 func ExampleMap() {
 	job := stream.NewJob("pages")
 	stream.Map(clicks(job), func(c *click) string { return c.User + c.Page }).
@@ -110,7 +110,7 @@ func ExampleMap() {
 	// bob/tea at 1970-01-01T00:00:14.000Z
 }
 
-// For wide records: they are filled in where they go on from.
+// Large results are filled in place instead of being returned.
 func ExampleMapInto() {
 	type visit struct {
 		Who  string
@@ -124,7 +124,7 @@ func ExampleMapInto() {
 	// {Who:ann What:[/buy   ]}
 }
 
-// Streams of the same type go on as one.
+// Streams of the same type are merged into one.
 func ExampleUnion() {
 	job := stream.NewJob("both")
 	old := stream.From(job, memory.Source([]click{{"cid", "/old", 0}}, nil), stream.NoWatermarks[click](), stream.Name("old"))
@@ -137,7 +137,7 @@ func ExampleUnion() {
 	// {User:cid Page:/old Second:0}
 }
 
-// placed prints which subtask of the next step, of two, gets each click.
+// placed prints which of the next operator's two subtasks gets each click.
 func placed(job *stream.Job, clicks stream.Stream[click]) {
 	stream.Process(clicks, func() stream.ProcessSpec[click, string] {
 		var subtask int
@@ -154,7 +154,7 @@ func placed(job *stream.Job, clicks stream.Stream[click]) {
 	run(job)
 }
 
-// A partitioner of one's own.
+// A custom partitioner.
 func ExampleStream_PartitionBy() {
 	job := stream.NewJob("by-length")
 	placed(job, clicks(job).PartitionBy(func(c *click, n int) int { return len(c.Page) % n }))
@@ -167,7 +167,7 @@ func ExampleStream_PartitionBy() {
 	// 1: ann/
 }
 
-// The subtasks get records in turn.
+// Records are distributed round-robin.
 func ExampleStream_Rebalance() {
 	job := stream.NewJob("in-turn")
 	placed(job, clicks(job).Rebalance())
@@ -180,7 +180,7 @@ func ExampleStream_Rebalance() {
 	// 1: ann/
 }
 
-// As Rebalance, but each subtask of the source has subtasks of its own to send to: here the only one has both.
+// Like Rebalance, but each source subtask sends to its own subset of subtasks. Here the only one has both.
 func ExampleStream_Rescale() {
 	job := stream.NewJob("shares")
 	placed(job, clicks(job).Filter(func(c *click) bool { return c.Page == "/tea" }).Rescale())
@@ -207,7 +207,7 @@ func ExampleStream_Global() {
 	// 0: bob/tea
 }
 
-// Chance decides: it spreads a load that comes in waves.
+// Each record goes to a random subtask, which spreads a periodic load.
 func ExampleStream_Shuffle() {
 	job := stream.NewJob("by-chance")
 	stream.Map(clicks(job).Shuffle(), pageOf, stream.Parallelism(2)).To(print.Sink[string](os.Stdout, nil))
@@ -221,8 +221,8 @@ func ExampleStream_Shuffle() {
 	// /
 }
 
-// Records stay in the subtask of the same number. That is so by itself where the parallelism is the same; Forward has Build
-// refuse the job where it is not.
+// Records stay in the subtask with the same index. That is the default if the parallelism is equal; with Forward, Build
+// refuses the job if it is not.
 func ExampleStream_Forward() {
 	job := stream.NewJob("straight")
 	stream.Map(clicks(job).Forward(), pageOf, stream.Parallelism(2)).To(memory.Collect[string]())
@@ -231,7 +231,7 @@ func ExampleStream_Forward() {
 	// job straight: clicks → map: Forward needs equal parallelism, not 1 and 2: use Rebalance or Rescale
 }
 
-// What people see, what state is found by, and where and how a step runs.
+// Options set an operator's display name, the UID of its state, and where and how it runs.
 func ExampleName() {
 	job := stream.NewJob("options")
 	users := stream.KeyBy(clicks(job), clicker).Reduce(func(last, c *click) { *last = *c },
@@ -255,7 +255,7 @@ func ExampleName() {
 	// out in 2 subtasks
 }
 
-// Input that is no record goes aside.
+// Malformed input goes to a separate stream.
 func ExampleRejects() {
 	job := stream.NewJob("numbers")
 	path := textFile("1", `"zwei"`, "3")
@@ -270,7 +270,7 @@ func ExampleRejects() {
 	// line 2: a JSON string does not fit int: "zwei"
 }
 
-// The job stops at the first piece of input that is no record.
+// The job fails on the first malformed input.
 func ExampleFromStrict() {
 	job := stream.NewJob("numbers")
 	path := textFile("1", `"zwei"`, "3")
@@ -282,7 +282,7 @@ func ExampleFromStrict() {
 	// job numbers failed: numbers: numbers.json: line 2, byte 2: a JSON string does not fit int
 }
 
-// Records that carry no time when they leave the source get one later. Windows behind go by the new times.
+// Records that leave the source without a timestamp get one later. Downstream windows use the new timestamps.
 func ExampleStream_AssignTimestamps() {
 	type sale struct{ At, Cents int64 }
 	job := stream.NewJob("sales")
@@ -299,7 +299,7 @@ func ExampleStream_AssignTimestamps() {
 	// {At:61000 Cents:70}
 }
 
-// Mistakes are reported when the job is built, with the name of the step.
+// Errors are reported when the job is built, with the name of the operator.
 func ExampleJob_Build() {
 	job := stream.NewJob("wrong")
 	stream.KeyBy(clicks(job), clicker).Window(stream.TumblingWindow(0)).
@@ -322,7 +322,7 @@ func ExampleJob_Graph() {
 	// sink
 }
 
-// A record that no attempt can take ends the job, and the error says why.
+// A record that no retry can process fails the job, and the error says why.
 func ExampleCollector() {
 	job := stream.NewJob("roots")
 	numbers := stream.From(job, memory.Source([]float64{9, 4, -1}, nil), stream.NoWatermarks[float64]())
@@ -337,7 +337,7 @@ func ExampleCollector() {
 	// Output: true
 }
 
-// A package with operators of its own joins them to streams, as package sql does.
+// A package with its own operators connects them to streams, as package sql does.
 func ExampleFromStep() {
 	job := stream.NewJob("lengths")
 	in := clicks(job)

@@ -40,7 +40,7 @@ func ExampleTumblingWindow() {
 	// ann from 30 to 40: 1
 }
 
-// Windows that begin at the fifth second and not at the epoch.
+// Windows that are offset by five seconds from the epoch.
 func ExampleWindowAssigner_WithOffset() {
 	byUser("offset", stream.TumblingWindow(10*time.Second).WithOffset(5*time.Second))
 	// Unordered output:
@@ -51,7 +51,7 @@ func ExampleWindowAssigner_WithOffset() {
 	// ann from 25 to 35: 1
 }
 
-// A click is in two windows: those that have its time.
+// Each click is in the two windows that contain its timestamp.
 func ExampleSlidingWindow() {
 	byUser("sliding", stream.SlidingWindow(20*time.Second, 10*time.Second))
 	// Unordered output:
@@ -75,7 +75,7 @@ func ExampleSessionWindow() {
 	// ann from 31 to 41: 1
 }
 
-// Who is about to buy is given more time.
+// A user who is about to buy gets a longer session gap.
 func ExampleSessionWindowBy() {
 	byUser("patient-visits", stream.SessionWindowBy(func(c *click) time.Duration {
 		if c.Page == "/buy" {
@@ -89,7 +89,7 @@ func ExampleSessionWindowBy() {
 	// bob from 14 to 24: 1
 }
 
-// A result for every two clicks, and none for the rest: a global window has no end at which it would fire.
+// One result for every two clicks, and none for a remainder, because a global window never ends.
 func ExampleGlobalWindow() {
 	job := stream.NewJob("pairs")
 	pairs := stream.KeyBy(clicks(job), clicker).Window(stream.GlobalWindow()).Trigger(stream.Purging(stream.CountTrigger[click](2)))
@@ -103,7 +103,7 @@ func ExampleGlobalWindow() {
 	// ann: /buy then /
 }
 
-// Windows over all records, whatever their key. Reduce keeps one record for each: here the last.
+// Windows over all records, without a key. Reduce keeps one record per window, here the last.
 func ExampleWindowAll() {
 	job := stream.NewJob("last")
 	stream.WindowAll(clicks(job), stream.TumblingWindow(10*time.Second)).
@@ -115,7 +115,7 @@ func ExampleWindowAll() {
 	// {User:ann Page:/ Second:31}
 }
 
-// Reduce, with a result that knows the window.
+// Like Reduce, with a result that includes the window.
 func ExampleReduceWindow() {
 	job := stream.NewJob("first")
 	windows := stream.Window(stream.KeyBy(clicks(job), clicker), stream.TumblingWindow(time.Minute))
@@ -147,14 +147,15 @@ func ExampleApplyWindow() {
 	// ann: /
 }
 
-// stragglers come out of order: event time is at 12 s when a click of second 8 comes, and at 25 s when one of second 9 does.
+// stragglers are out of order: the click of second 8 arrives at event time 12 s, and that of second 9 at 25 s.
 func stragglers(job *stream.Job) stream.Keyed[string, click] {
 	return stream.KeyBy(stream.From(job, memory.Source([]click{
 		{"ann", "/", 1}, {"ann", "/tea", 12}, {"ann", "/late", 8}, {"ann", "/buy", 25}, {"ann", "/later", 9},
 	}, nil), stream.Monotonous[click]().WithTimestamp((*click).at).EveryRecord()), clicker)
 }
 
-// A window that is over fires again for a record that is less than AllowedLateness late. What is later goes aside.
+// A window that has ended fires again for a record that is less than AllowedLateness late. Later records go to the
+// stream that Late returns.
 func ExampleLate() {
 	job := stream.NewJob("late")
 	windows := stragglers(job).Window(stream.TumblingWindow(10 * time.Second)).AllowedLateness(10 * time.Second)
@@ -170,7 +171,7 @@ func ExampleLate() {
 	// ann from 20 to 30: 1
 }
 
-// An accumulator that is built up record by record, for windows that last long.
+// The accumulator is updated record by record, which suits long windows.
 func ExampleAggregateWindow() {
 	type pages struct{ N, Longest int }
 	job := stream.NewJob("pages")
@@ -182,7 +183,7 @@ func ExampleAggregateWindow() {
 	// {N:6 Longest:4}
 }
 
-// triggered counts the clicks of all in windows of 40 seconds, whenever t says.
+// triggered counts all clicks in windows of 40 seconds, which fire when t decides.
 func triggered(t stream.Trigger[click]) {
 	job := stream.NewJob("triggered")
 	stream.AggregateWindow(stream.WindowAll(clicks(job), stream.TumblingWindow(40*time.Second)).Trigger(t), clickCount,
@@ -191,7 +192,7 @@ func triggered(t stream.Trigger[click]) {
 	run(job)
 }
 
-// What windows over event time do by themselves.
+// The default trigger of event-time windows.
 func ExampleEventTimeTrigger() {
 	triggered(stream.EventTimeTrigger[click]())
 	// Output:
@@ -204,8 +205,8 @@ func ExampleCountTrigger() {
 	// 4 clicks
 }
 
-// Results whenever event time passes ten seconds more, and at the end of the window. It passes them with a click, which counts
-// already.
+// Emits a result every ten seconds of event time, and at the end of the window. The click that advances event time past
+// such a point is already counted.
 func ExampleContinuousEventTimeTrigger() {
 	triggered(stream.ContinuousEventTimeTrigger[click](10 * time.Second))
 	// Output:
@@ -215,7 +216,7 @@ func ExampleContinuousEventTimeTrigger() {
 	// 6 clicks
 }
 
-// Only what is new. A window with nothing new has no result.
+// Each result has only the records since the previous firing. A window without new records emits nothing.
 func ExamplePurging() {
 	triggered(stream.Purging(stream.ContinuousEventTimeTrigger[click](10 * time.Second)))
 	// Output:
@@ -223,7 +224,7 @@ func ExamplePurging() {
 	// 2 clicks
 }
 
-// onBuy is a trigger of one's own: it fires for clicks on /buy, and forgets what was before.
+// onBuy is a custom trigger: it fires on clicks on /buy, and purges the window.
 type onBuy struct{ stream.Trigger[click] }
 
 func (onBuy) OnRecord(c *click, _ stream.Time, _ stream.TimeWindow, _ *stream.TriggerContext) stream.TriggerAction {
@@ -233,15 +234,15 @@ func (onBuy) OnRecord(c *click, _ stream.Time, _ stream.TimeWindow, _ *stream.Tr
 	return stream.Continue
 }
 
-// A trigger that embeds another needs only what it does otherwise.
+// A trigger that embeds another one implements only the methods that differ.
 func ExampleWindowed_Trigger() {
 	triggered(onBuy{stream.CountTrigger[click](1)})
 	// Output:
 	// 4 clicks
 }
 
-// Results by the clock: every ten minutes, and when the clock has come to the window's end. Both are dropped, and counted, if the
-// input ends before that, as it does here.
+// Emits a result every ten minutes of processing time, and at the end of the window. If the input ends earlier, as it
+// does here, the pending results are dropped and counted.
 func ExampleContinuousProcessingTimeTrigger() {
 	job := stream.NewJob("by-the-clock")
 	hours := stream.KeyBy(clicks(job), clicker).Window(stream.TumblingWindow(1000 * time.Hour).ProcessingTime())
@@ -254,7 +255,7 @@ func ExampleContinuousProcessingTimeTrigger() {
 	// Output:
 }
 
-// The different users of each page.
+// Counts the distinct users of each page.
 func ExampleDistinctCount() {
 	job := stream.NewJob("users")
 	pages := stream.KeyBy(clicks(job), pageOf).Window(stream.SlidingWindow(40*time.Second, 20*time.Second))
@@ -272,7 +273,7 @@ func ExampleDistinctCount() {
 	// / until 60: 1
 }
 
-// How far event time has come is said by the records themselves: by a click on the start page.
+// The records themselves signal the progress of event time, here by a click on the start page.
 func ExamplePunctuated() {
 	job := stream.NewJob("marks")
 	marked := stream.Punctuated(func(c *click, t stream.Time) (stream.Time, bool) { return t, c.Page == "/" })
@@ -297,7 +298,7 @@ func ExampleBoundedOutOfOrderness() {
 	// ann/later 22
 }
 
-// slow is a generator that goes by every second click only.
+// slow is a generator that uses only every second click.
 type slow struct{ n, latest stream.Time }
 
 func (s *slow) OnRecord(_ *click, t stream.Time) (stream.Time, bool) {
@@ -319,7 +320,7 @@ func ExampleCustomWatermarks() {
 	// ann/later 25
 }
 
-// watermarks prints where event time stands, in seconds, when each of some clicks comes.
+// watermarks prints the current watermark, in seconds, as each of a few clicks arrives.
 func watermarks(job *stream.Job, w stream.WatermarkStrategy[click]) {
 	c := stream.From(job, memory.Source([]click{
 		{"ann", "/", 1}, {"ann", "/tea", 12}, {"ann", "/late", 8}, {"ann", "/", 25}, {"ann", "/later", 9},

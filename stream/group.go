@@ -10,22 +10,23 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// GroupAggregate keeps an aggregate of each key, and turns it into a row with result. The first record of a key emits an Insert. Each later
-// record that changes the row emits an update. acc is borrowed, and result must be deterministic.
+// GroupAggregate maintains an aggregate per key, and converts it to a row with result. The first record of a key emits
+// an Insert, and each later record that changes the row emits an update. acc is borrowed, and result must be
+// deterministic.
 func GroupAggregate[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], result func(key K, acc *A) O, opts ...Option) Stream[Change[O]] {
 	spec := operators.GroupSpec[K, T, A, O]{Create: agg.Create, Add: agg.Add}
 	return groupThen(k, spec, agg.Codec, result, nil, opts)
 }
 
-// AggregateChanges is GroupAggregate of a changelog. Retracted rows are taken out of the aggregate, so agg must have Retract. When the last
-// row of a key is retracted, its result is deleted.
+// AggregateChanges is like GroupAggregate, for a changelog. Retracted rows are subtracted from the aggregate, so agg
+// must have Retract. When the last row of a key is retracted, its result is deleted.
 //
-// Rows are not kept. So an aggregate of floating-point numbers keeps the rounding of those that were taken away, and a NaN or an infinity,
-// until its key has no row: count them apart, or use whole numbers, where that matters.
+// Input rows are not stored. A floating-point aggregate therefore keeps the rounding errors of retracted rows, and any
+// NaN or infinity, until its key has no rows left. If that matters, count such values separately or use integers.
 func AggregateChanges[K comparable, T, A, O any](k Keyed[K, Change[T]], agg Aggregate[T, A], result func(key K, acc *A) O, opts ...Option) Stream[Change[O]] {
 	var err error
 	if agg.Retract == nil {
-		err = errors.New("Aggregate.Retract is nil: rows may be taken away")
+		err = errors.New("Aggregate.Retract is nil: it is required because rows may be retracted")
 	}
 	create, add, retract := agg.Create, agg.Add, agg.Retract
 	spec := operators.GroupSpec[K, Change[T], A, O]{Create: create, Retracts: takesBack[T]}
@@ -43,7 +44,7 @@ func AggregateChanges[K comparable, T, A, O any](k Keyed[K, Change[T]], agg Aggr
 	return groupThen(k, spec, agg.Codec, result, err, opts)
 }
 
-// groupThen completes the spec of a group aggregation and adds the step.
+// groupThen completes the spec of a group aggregation and adds the operator.
 func groupThen[K comparable, T, A, O any](k Keyed[K, T], spec operators.GroupSpec[K, T, A, O], acc flow.Codec[A], result func(key K, acc *A) O, mistake error, opts []Option) Stream[Change[O]] {
 	var err error
 	if acc != nil {
@@ -61,7 +62,7 @@ func groupThen[K comparable, T, A, O any](k Keyed[K, T], spec operators.GroupSpe
 	}, stateFormat(k.typ, spec.Codec), check(err), opts)
 }
 
-// sameRows compares rows, nil if they cannot be compared: they are emitted then though they have not changed.
+// sameRows returns a comparison of rows, or nil if they are not comparable. Unchanged rows are then emitted too.
 func sameRows[O any]() func(a, b *O) bool {
 	if t := reflect.TypeFor[O](); !t.Comparable() || !plain(t) {
 		return nil
@@ -74,9 +75,9 @@ func sameRows[O any]() func(a, b *O) bool {
 //	Len() int
 type DistinctSet[D comparable] = operators.DistinctSet[D]
 
-// DistinctCount is an aggregate that keeps the different values of records, for windows and wherever else aggregates go. Its
-// number of values is Len of the accumulator. All values of a key are one piece of state: where a key has very many and no
-// window ends, GroupDistinct is the better choice.
+// DistinctCount returns an aggregate that collects the distinct values of records. It can be used in windows and
+// wherever else an Aggregate is accepted; the accumulator's Len is the count. All values of a key are stored as one
+// state entry, so prefer GroupDistinct if a key has very many values and no window bounds them.
 func DistinctCount[T any, D comparable](value func(v *T) D) Aggregate[T, DistinctSet[D]] {
 	key, err := codec.KeyFor[D]()
 	if err != nil || value == nil {
@@ -85,15 +86,16 @@ func DistinctCount[T any, D comparable](value func(v *T) D) Aggregate[T, Distinc
 	return operators.DistinctAggregate(value, key)
 }
 
-// Distinct is a column whose different values GroupDistinct tells apart.
+// Distinct describes a column whose distinct values GroupDistinct tracks.
 //
-//	Value func(v *T) D        // the column's value of a record
-//	Filters func(v *T) uint32 // a bit for each of the filters that v passes
+//	Value func(v *T) D        // returns the column's value
+//	Filters func(v *T) uint32 // returns one bit for each filter that v passes
 type Distinct[T any, D comparable] = operators.Distinct[T, D]
 
-// GroupDistinct is GroupAggregate for counts of different values, COUNT(DISTINCT …) with filters in SQL: add is told for each
-// column whether its value of v is new to the key. fresh[i] is those bits of columns[i].Filters(v) that were set for the value
-// for the first time; without Filters it is 1 for a new value. The values are kept one by one, each once for all filters.
+// GroupDistinct is like GroupAggregate, for distinct counts such as SQL's COUNT(DISTINCT …) with filters. For each
+// column, add is told whether v's value is new for the key: fresh[i] holds the bits of columns[i].Filters(v) that are
+// set for that value for the first time. Without Filters, fresh[i] is 1 for a new value. Each value is stored as its
+// own entry, once for all filters.
 func GroupDistinct[K comparable, T any, D comparable, A, O any](k Keyed[K, T], columns []Distinct[T, D], add func(acc *A, v *T, fresh []uint32), result func(key K, acc *A) O, opts ...Option) Stream[Change[O]] {
 	accs, err := codecOf[operators.Counted[operators.Numbered[A]]]("accumulators")
 	spec := operators.DistinctSpec[K, T, D, A, O]{Key: k.key, KeyType: k.typ, Columns: columns, Add: add, Codec: accs, Same: sameRows[O](), MiniBatch: k.miniBatch}

@@ -15,20 +15,20 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// Job is a graph of steps under construction. It is not safe for concurrent use.
+// Job is a graph of operators under construction. It is not safe for concurrent use.
 type Job struct {
 	graph jobgraph.Graph
 	names map[string]bool
 	kinds map[string]int
-	uids  map[string]int // how many steps have an UID made of the same shape
+	uids  map[string]int // number of operators per generated UID
 	errs  []error
-	sides map[*jobgraph.Node][]operators.SideOutput // outputs 1, 2, … of the steps that have any
-	stray bool                                      // holds steps behind a zero Stream; nobody builds it
+	sides map[*jobgraph.Node][]operators.SideOutput // outputs 1, 2, … of the operators that have any
+	stray bool                                      // holds operators downstream of a zero Stream; never built
 
 	timeless []*jobgraph.Node // the sources with NoWatermarks
 }
 
-// NewJob starts a job. The name tells its checkpoints from those of other jobs.
+// NewJob returns an empty job. The name distinguishes its checkpoints from those of other jobs.
 func NewJob(name string) *Job {
 	return &Job{
 		graph: jobgraph.Graph{Name: name}, names: map[string]bool{}, kinds: map[string]int{}, uids: map[string]int{},
@@ -36,28 +36,30 @@ func NewJob(name string) *Job {
 	}
 }
 
-// strayJob takes the steps behind a stream that belongs to no job.
+// strayJob collects the operators downstream of a stream that belongs to no job.
 func strayJob() *Job {
 	j := NewJob("stray")
 	j.stray = true
 	return j
 }
 
-// Name is the job's name.
+// Name returns the job's name.
 func (j *Job) Name() string { return j.graph.Name }
 
-// Graph is the job's graph, for packages that add steps without types, as package sql/plan does. Nodes need a Name, a UID and a Check, and
-// edges lead to nodes that were added later than where they come from.
+// Graph returns the job's graph, for packages that add untyped operators, such as sql/plan. Each node needs a Name, a
+// UID and a Check, and each edge must lead to a node that was added after its origin.
 func (j *Job) Graph() *jobgraph.Graph { return &j.graph }
 
-// Build checks the job and returns its graph, which can be run at any parallelism. The error lists all mistakes, each with
-// the name of its step.
+// Build validates the job and returns its graph, which can run at any parallelism. The error lists every problem, each
+// with the name of its operator.
 //
-// Steps that follow a zero Stream belong to no job. Build reports them only if they are connected to a stream of this job.
+// Operators downstream of a zero Stream belong to no job. Build reports them only if they are connected to a stream of
+// this job.
 func (j *Job) Build() (*jobgraph.Graph, error) {
 	var errs []error
 	if j.graph.Name == "" || strings.ContainsAny(j.graph.Name, "/\\ \t\n") {
-		errs = append(errs, fmt.Errorf("NewJob: the name %q must not be empty and must have no blanks and slashes: it becomes a directory", j.graph.Name))
+		errs = append(errs, fmt.Errorf("NewJob: the name %q must not be empty or contain spaces or slashes: it is used as "+
+			"a directory name", j.graph.Name))
 	}
 	errs = append(errs, j.errs...)
 	sinks := false
@@ -68,7 +70,7 @@ func (j *Job) Build() (*jobgraph.Graph, error) {
 			used = used || e.From == i
 		}
 		if !used && len(j.errs) == 0 {
-			errs = append(errs, fmt.Errorf("%s: nothing is done with its records: end the stream with To", n.Name))
+			errs = append(errs, fmt.Errorf("%s: its output is not used: end the stream with To", n.Name))
 		}
 		if err := n.Check(); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", n.Name, err))
@@ -87,8 +89,9 @@ func (j *Job) Build() (*jobgraph.Graph, error) {
 	return &g, nil
 }
 
-// BuildFor is Build, and the graph made ready to run: at o's parallelism, for one. A job that is built again at another
-// parallelism takes over its state: UIDs, key groups and fingerprint stay as they are.
+// BuildFor calls Build and prepares the graph for execution with the options o, such as the parallelism. UIDs, key
+// groups and the fingerprint do not depend on the parallelism, so a job that is rebuilt with a different one can
+// restore its state.
 func (j *Job) BuildFor(o jobgraph.Options) (*jobgraph.JobGraph, error) {
 	g, err := j.Build()
 	if err != nil {
@@ -110,7 +113,7 @@ type step struct {
 	kind   string
 	make   func() operators.Operator
 	source *jobgraph.Source
-	// check reports mistakes that are known already, and those that only Build should look for; nil for none.
+	// check reports errors, both those already known and those that only Build should look for. It may be nil.
 	check   func() error
 	format  string
 	cleanUp connectors.CleanUp
@@ -118,13 +121,13 @@ type step struct {
 	inputs  []feed
 }
 
-// feed joins an upstream to one input of a step.
+// feed connects an upstream to one input of an operator.
 type feed struct {
 	input int
 	from  upstream
 }
 
-// upstream is one or more outputs of the same type, and how their records are to be spread.
+// upstream is one or more outputs of the same type, with their partitioning.
 type upstream struct {
 	job      *Job
 	outputs  []output
@@ -145,10 +148,10 @@ const (
 	kindSink   = "sink"
 )
 
-// errZero is what is wrong with a stream that belongs to no job.
+// errZero is the error for a stream that belongs to no job.
 var errZero = errors.New("one of its inputs is the zero Stream: streams begin with From")
 
-// ownerOf is the job that a step with these inputs belongs to: the first that is one.
+// ownerOf returns the job of an operator with these inputs: that of the first input that has a real one.
 func ownerOf(inputs ...feed) *Job {
 	for _, f := range inputs {
 		if f.from.job != nil && !f.from.job.stray {
@@ -198,14 +201,15 @@ func (j *Job) add(s step, opts []Option) *jobgraph.Node {
 	return n
 }
 
-// name gives n a name if it has none, and sees to it that no two steps have one.
+// name generates a name for n if it has none, and ensures that names are unique.
 func (j *Job) name(n *jobgraph.Node) {
 	if j.names == nil { // not by NewJob; Build says so, as it has no name
 		*j = *NewJob("")
 	}
 	if n.Name != "" {
 		if j.names[n.Name] {
-			j.fail(n.Name, errors.New("another step has this name: names tell steps apart in the live view, in logs and in errors, and must differ"))
+			j.fail(n.Name, errors.New("another operator has this name: names identify operators in the live view, in logs and in "+
+				"errors, and must be unique"))
 		}
 		j.names[n.Name] = true
 		return
@@ -220,7 +224,7 @@ func (j *Job) name(n *jobgraph.Node) {
 	j.names[n.Name] = true
 }
 
-// uid makes a UID of what the step is and where its records come from (I2). Steps that are alike in that are numbered.
+// uid derives a UID from the operator's kind and inputs (I2). Operators that agree in both are numbered.
 func (j *Job) uid(s step) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s\n", s.kind)
@@ -240,7 +244,7 @@ func (j *Job) uid(s step) string {
 	return uid
 }
 
-// uidBytes of a hash are enough that no two of jobgraph.MaxNodes steps have the same.
+// uidBytes is enough bytes of a hash to avoid collisions among jobgraph.MaxNodes operators.
 const uidBytes = 6
 
 // join makes the edges of one input of n.
@@ -265,15 +269,16 @@ func (j *Job) join(f feed, n *jobgraph.Node) {
 	}
 }
 
-// elsewhere reports, in both jobs, that their streams were joined: only one of them may be built.
+// elsewhere reports that streams of two jobs were connected. It tells both jobs, since perhaps only one of them is
+// built.
 func (j *Job) elsewhere(step string, other *Job) {
 	err := fmt.Errorf("its inputs belong to different jobs, %q and %q: a stream cannot leave its job", j.graph.Name, other.graph.Name)
 	j.fail(step, err)
 	other.fail(step, err)
 }
 
-// recordOf is what is known of records of T. A registered codec writes them between processes, else the compiled one, and
-// MessagePack those that it refuses.
+// recordOf describes records of type T. Between processes they are encoded by a registered codec, or else by the
+// compiled one, or else by MessagePack.
 func recordOf[T any]() jobgraph.Record {
 	c, err := codec.Default[T]()
 	if err != nil {

@@ -9,23 +9,23 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// Interval bounds the time of a right record minus the time of a left record, for the two to match. Its methods return changed
-// copies.
+// Interval bounds the difference between the timestamps of two matching records, right minus left. Its methods return
+// modified copies.
 type Interval struct {
 	lower, upper         time.Duration
 	openLower, openUpper bool
 }
 
-// Between is the interval from lower to upper, both included; a negative bound lies before the left record.
+// Between returns the interval from lower to upper, inclusive. A negative bound lies before the left record.
 func Between(lower, upper time.Duration) Interval { return Interval{lower: lower, upper: upper} }
 
-// LowerBoundExclusive leaves the lower bound out.
+// LowerBoundExclusive excludes the lower bound.
 func (i Interval) LowerBoundExclusive() Interval {
 	i.openLower = true
 	return i
 }
 
-// UpperBoundExclusive leaves the upper bound out.
+// UpperBoundExclusive excludes the upper bound.
 func (i Interval) UpperBoundExclusive() Interval {
 	i.openUpper = true
 	return i
@@ -43,11 +43,11 @@ func (i Interval) build() (*operators.JoinInterval, error) {
 	return in, firstOf(wholeMillis("lower bound", i.lower), wholeMillis("upper bound", i.upper))
 }
 
-// IntervalJoin calls f with every two records l and r that have the same key and whose event times are close: the time of r minus the time of
-// l lies in within. What f emits has the later of the two times. l and r are borrowed.
+// IntervalJoin calls f for every pair of records l and r with the same key for which r's event time minus l's lies in
+// within. Results have the later of the two timestamps. l and r are borrowed.
 //
-// Records are kept until the watermark says that no other can match them. Those that come later than the watermark are
-// counted and dropped, unless LateLeft and LateRight take them.
+// A record is kept until the watermark shows that it can have no further match. Records that arrive behind the
+// watermark are counted and dropped, unless they are consumed with LateLeft and LateRight.
 func IntervalJoin[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], within Interval, f func(l *L, r *R, out *Collector[O]), opts ...Option) Stream[O] {
 	interval, err := within.build()
 	spec := joinOf[O](l, r, f != nil)
@@ -56,8 +56,8 @@ func IntervalJoin[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], withi
 	return joinThen(l, r, "interval-join", format, spec, func() joinEmit[L, R, O] { return emitPairs(f) }, err, opts)
 }
 
-// IntervalJoinUntil is IntervalJoin with an end that each record of the left brings along: r's time must be from lower after
-// l's to until(l), both included.
+// IntervalJoinUntil is like IntervalJoin, with an upper bound that depends on the left record: r's timestamp must lie
+// between l's timestamp plus lower and until(l), inclusive.
 func IntervalJoinUntil[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], lower time.Duration, until func(l *L) Time, f func(l *L, r *R, out *Collector[O]), opts ...Option) Stream[O] {
 	spec := joinOf[O](l, r, f != nil)
 	spec.Interval, spec.Until = &operators.JoinInterval{Lower: flow.Duration(lower)}, until
@@ -66,13 +66,13 @@ func IntervalJoinUntil[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], 
 	return joinThen(l, r, "interval-join", format, spec, func() joinEmit[L, R, O] { return emitPairs(f) }, err, opts)
 }
 
-// LateLeft is the records of the left that came too late for an interval join or a window join. results must come straight
-// from that, and L is what its left has.
+// LateLeft returns the left records that were too late for an interval join or a window join. results must be the
+// stream that the join returned, and L the type of its left input.
 func LateLeft[L, O any](results Stream[O]) Stream[L] {
 	return sideOf(results, "LateLeft", operators.NewTag[L](lateLeftTag))
 }
 
-// LateRight is LateLeft for the right.
+// LateRight is like LateLeft, for the right input.
 func LateRight[R, O any](results Stream[O]) Stream[R] {
 	return sideOf(results, "LateRight", operators.NewTag[R](lateRightTag))
 }
@@ -83,14 +83,16 @@ const (
 	lateRightTag = "late-right"
 )
 
-// Join calls f with every two records l and r that have the same key, whenever they come. What f emits has the later of
-// the two times. l and r are borrowed. Records are kept for ever, unless they have matched the record of a side that is Unique.
+// Join calls f for every pair of records l and r with the same key, whenever they arrive. Results have the later of the
+// two timestamps. l and r are borrowed. A record stays in state forever, unless it has matched a record of a side that
+// is marked Unique.
 func Join[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l *L, r *R, out *Collector[O]), opts ...Option) Stream[O] {
 	return joinThen(l, r, "join", "inner", joinOf[O](l, r, f != nil), func() joinEmit[L, R, O] { return emitPairs(f) }, nil, opts)
 }
 
-// LeftJoin is a left outer join. For a left record without a match, f is called with a nil r. That row is deleted when the first match comes.
-// f must be deterministic. It is called again for rows that are deleted.
+// LeftJoin is a left outer join. For a left record without a match, f is called with a nil r, and that row is deleted
+// when the first match arrives. f must be deterministic, because it is called again to produce the rows that are
+// deleted.
 func LeftJoin[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l *L, r *R) O, opts ...Option) Stream[Change[O]] {
 	spec := joinOf[Change[O]](l, r, f != nil)
 	spec.Outer = true
@@ -103,12 +105,13 @@ func LeftJoin[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l 
 	}, nil, opts)
 }
 
-// JoinChanges is Join of two changelogs. Retracting a row on either side retracts its joined rows. f must be deterministic.
+// JoinChanges is like Join, for two changelogs. Retracting a row on either side retracts its joined rows. f must be
+// deterministic.
 func JoinChanges[K comparable, L, R, O any](l Keyed[K, Change[L]], r Keyed[K, Change[R]], f func(l *L, r *R) O, opts ...Option) Stream[Change[O]] {
 	return joinChanges(l, r, "join", false, f, opts)
 }
 
-// LeftJoinChanges is LeftJoin of two changelogs.
+// LeftJoinChanges is like LeftJoin, for two changelogs.
 func LeftJoinChanges[K comparable, L, R, O any](l Keyed[K, Change[L]], r Keyed[K, Change[R]], f func(l *L, r *R) O, opts ...Option) Stream[Change[O]] {
 	return joinChanges(l, r, "left-join", true, f, opts)
 }
@@ -142,7 +145,7 @@ func joinChanges[K comparable, L, R, O any](l Keyed[K, Change[L]], r Keyed[K, Ch
 
 func takesBack[T any](c *Change[T]) bool { return c.Op.Retracts() }
 
-// sameRow compares rows by how they are written. It is made for each subtask.
+// sameRow compares rows by their encoding. Each subtask gets its own.
 func sameRow[T any](c flow.Codec[T]) func(a, b *Change[T]) bool {
 	var x, y []byte
 	return func(a, b *Change[T]) bool {
@@ -167,7 +170,7 @@ func emitPairs[L, R, O any](f func(l *L, r *R, out *Collector[O])) joinEmit[L, R
 	}
 }
 
-// joinOf is the spec of a join but for its kind. Emit is set for Check alone; each subtask gets its own.
+// joinOf returns the part of a spec that all joins share. Its Emit is only for Check; each subtask gets its own.
 func joinOf[O any, K comparable, L, R any](l Keyed[K, L], r Keyed[K, R], emits bool) operators.JoinSpec[K, L, R, O] {
 	left, _ := codecOf[L]("records")
 	right, _ := codecOf[R]("records")

@@ -11,17 +11,18 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// Aggregate folds records of T into an accumulator A. Only Add is needed by Fold and by tumbling windows; sliding and
-// session windows need Merge as well. Without a Codec the accumulator is stored by codec.For.
+// Aggregate folds records of type T into an accumulator of type A. Fold and tumbling windows need only Add; sliding and
+// session windows also need Merge. If Codec is nil, the accumulator is encoded with codec.For.
 //
-//	Create func() A             // makes an empty accumulator
-//	Add func(acc *A, v *T)      // takes one record in
+//	Create func() A             // returns an empty accumulator
+//	Add func(acc *A, v *T)      // adds one record
 //	Merge func(acc, other *A)   // adds other to acc
-//	Retract func(acc, other *A) // takes away from acc what Merge had added
-//	Codec flow.Codec[A]         // writes accumulators into snapshots
+//	Retract func(acc, other *A) // subtracts other from acc; the inverse of Merge
+//	Codec flow.Codec[A]         // encodes accumulators in checkpoints
 type Aggregate[T, A any] = operators.Aggregate[T, A]
 
-// Keyed is a stream whose records meet those of the same key in one subtask of the next step.
+// Keyed is a stream that is partitioned by key: all records with the same key go to the same subtask of the next
+// operator.
 type Keyed[K comparable, T any] struct {
 	in  Stream[T] // spread by key
 	key func(v *T) K
@@ -29,30 +30,30 @@ type Keyed[K comparable, T any] struct {
 	err error // reported by the step that uses the key
 	// unique: no two records have the same key (Unique).
 	unique bool
-	// miniBatch: group aggregations make one change of those that come together (MiniBatch).
+	// miniBatch: group aggregations emit one change per key and batch (MiniBatch).
 	miniBatch bool
 }
 
-// Unique promises that no two records of the stream have the same key: people by their number, for one. A join then drops a record of the
-// other side once it has matched. If the promise is broken, the join misses results.
+// Unique declares that no two records of the stream have the same key, as with people keyed by id. A join can then drop
+// a record of the other side once it has matched. If keys do repeat, the join misses results.
 func (k Keyed[K, T]) Unique() Keyed[K, T] {
 	k.unique = true
 	return k
 }
 
-// MiniBatch makes a group aggregation (GroupAggregate, AggregateChanges, GroupDistinct) emit one change of a row for all records of its
-// key that came in one batch, instead of one for each record. The output is far smaller where many records change few rows. Nothing waits for
-// more
-// records to come. Other steps take no notice.
+// MiniBatch makes a group aggregation (GroupAggregate, AggregateChanges, GroupDistinct) emit one change per key and
+// batch, instead of one per record. This shrinks the output greatly when many records update few rows. It adds no
+// latency, because it never waits for more records. Other operators ignore it.
 func (k Keyed[K, T]) MiniBatch() Keyed[K, T] {
 	k.miniBatch = true
 	return k
 }
 
-// KeyBy spreads records by their key. key must be deterministic: the sending subtask calls it, and the receiving subtask calls it again.
+// KeyBy partitions a stream by key. The function key must be deterministic, because both the sending and the receiving
+// subtask call it.
 //
-// Keys are booleans, numbers, strings, and arrays and structs of them; Build reports others. Of floating-point numbers -0 and +0 are
-// one key, +0, and all NaNs are one key.
+// A key is a boolean, a number, a string, or an array or struct of those; Build reports any other type. For
+// floating-point keys, -0 is treated as +0, and all NaNs are the same key.
 func KeyBy[K comparable, T any](s Stream[T], key func(v *T) K) Keyed[K, T] {
 	k := Keyed[K, T]{key: key}
 	if k.typ, k.err = codec.KeyFor[K](); k.err != nil {
@@ -72,22 +73,24 @@ func KeyBy[K comparable, T any](s Stream[T], key func(v *T) K) Keyed[K, T] {
 	return k
 }
 
-// normalKey is key with one form for all keys that are equal. What is made of a key, such as a row that is taken away again, is the same
-// then for all its records.
+// normalKey wraps key so that equal keys have one representation. Anything derived from a key, such as a row that is
+// later retracted, is then identical for all its records.
 func normalKey[K comparable, T any](key func(v *T) K, normalize func(k K) K) func(v *T) K {
 	return func(v *T) K { return normalize(key(v)) }
 }
 
-// ReinterpretAsKeyed is KeyBy for a stream that an earlier KeyBy has partitioned by the same key. Records stay in their subtask, and the next
-// step can be chained to it. key must return the key that the record was partitioned by, and the next step must have the parallelism of the
-// one before. The job checks neither. If one is wrong, a restore does not find the state.
+// ReinterpretAsKeyed is like KeyBy, for a stream that an earlier KeyBy has already partitioned by the same key. Records
+// stay in their subtask, so the next operator can be chained.
+//
+// The function key must return the key that the record was partitioned by, and the next operator must have the same
+// parallelism as the previous one. Neither is checked. If either is wrong, state is not found after a restore.
 func ReinterpretAsKeyed[K comparable, T any](s Stream[T], key func(v *T) K) Keyed[K, T] {
 	k := KeyBy(s, key)
 	k.in = s.Forward()
 	return k
 }
 
-// mistake is what is wrong with the key.
+// mistake returns the error in the key's definition, if any.
 func (k *Keyed[K, T]) mistake() error {
 	if k.err == nil && k.key == nil {
 		return errors.New("the zero Keyed was used: streams are keyed by KeyBy")
@@ -95,8 +98,9 @@ func (k *Keyed[K, T]) mistake() error {
 	return k.err
 }
 
-// Reduce folds all records of a key into one and emits that after every record: f takes v into acc, which holds the
-// records so far. The first record of a key is emitted as it is. f may change the maps and slices of acc, and may keep those of v.
+// Reduce combines all records of a key into one, and emits the running result after every record. f merges v into acc,
+// the result so far. The first record of a key is emitted unchanged. f may modify the maps and slices of acc, and may
+// keep those of v.
 func (k Keyed[K, T]) Reduce(f func(acc, v *T), opts ...Option) Stream[T] {
 	records, err := codecOf[T]("records")
 	return keyedThen[K, T, T](k, "reduce", func() operators.Operator {
@@ -104,7 +108,7 @@ func (k Keyed[K, T]) Reduce(f func(acc, v *T), opts ...Option) Stream[T] {
 	}, stateFormat(k.typ, records), check(firstOf(k.mistake(), missing("the function", f == nil), err)), opts)
 }
 
-// Fold keeps a running aggregate of each key and emits what emit makes of it after every record. acc is borrowed.
+// Fold maintains a running aggregate per key. After every record it calls emit and emits the result. acc is borrowed.
 func Fold[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], emit func(key K, acc *A) O, opts ...Option) Stream[O] {
 	agg, err := storable(agg)
 	return keyedThen[K, T, O](k, "fold", func() operators.Operator {
@@ -119,7 +123,7 @@ func Fold[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], emit fu
 	}, stateFormat(k.typ, agg.Codec), check(firstOf(k.mistake(), missing("Aggregate.Add", agg.Add == nil), missing("the emit function", emit == nil), err)), opts)
 }
 
-// keyedThen adds a step with one keyed input and one main output.
+// keyedThen adds an operator with one keyed input and one main output.
 func keyedThen[K comparable, T, O any](k Keyed[K, T], kind string, make func() operators.Operator, format string, check func() error, opts []Option) Stream[O] {
 	j, n := add(step{kind: kind, make: make, check: check, format: format, inputs: []feed{{0, k.in.up}}}, opts)
 	return streamOf[O](j, n, 0)
@@ -135,7 +139,7 @@ func storable[T, A any](agg Aggregate[T, A]) (Aggregate[T, A], error) {
 	return agg, err
 }
 
-// codecOf is the codec of what a step keeps; nil with the error.
+// codecOf returns the codec for an operator's state, or nil and an error.
 func codecOf[V any](what string) (flow.Codec[V], error) {
 	c, err := codec.For[V]()
 	if err != nil {
@@ -144,7 +148,7 @@ func codecOf[V any](what string) (flow.Codec[V], error) {
 	return c, nil
 }
 
-// stateFormat is what the fingerprint of the graph has of keyed state. Where a codec is missing, Build fails anyway.
+// stateFormat describes keyed state for the graph's fingerprint. If a codec is missing, Build fails anyway.
 func stateFormat[K comparable, A any](key codec.Key[K], value flow.Codec[A]) string {
 	if key.Codec == nil || value == nil {
 		return ""
@@ -152,7 +156,7 @@ func stateFormat[K comparable, A any](key codec.Key[K], value flow.Codec[A]) str
 	return key.Codec.Fingerprint() + " → " + value.Fingerprint()
 }
 
-// check is a step's Check that reports a mistake known already, if there is one.
+// check returns a Check function that reports err, which may be nil.
 func check(err error) func() error { return func() error { return err } }
 
 func missing(what string, isNil bool) error {
@@ -162,8 +166,8 @@ func missing(what string, isNil bool) error {
 	return fmt.Errorf("%s is nil", what)
 }
 
-// hashRoute hashes the key of a record. It is called for every record and by many subtasks at once: so the key can neither
-// lie in memory of the route's, nor be allocated, and has to stay on the stack.
+// hashRoute hashes the key of a record. Many subtasks call it concurrently, for every record, so the key can neither be
+// stored in the route nor allocated: it has to stay on the stack.
 func hashRoute[K comparable, T any](key func(v *T) K, hash func(k *K) uint64) func(v *T) uint64 {
 	if !plain(reflect.TypeFor[K]()) {
 		return func(v *T) uint64 {
@@ -177,7 +181,7 @@ func hashRoute[K comparable, T any](key func(v *T) K, hash func(k *K) uint64) fu
 	}
 }
 
-// hashRoutes hashes the keys of many records, with keys of its own for each subtask.
+// hashRoutes hashes the keys of a batch of records, with a separate key buffer for each subtask.
 func hashRoutes[K comparable, T any](key func(v *T) K, hashAll func(keys []K, hashes []uint64)) func() func(values []T, hashes []uint64) {
 	return func() func(values []T, hashes []uint64) {
 		var keys []K

@@ -33,7 +33,7 @@ func TestMistakesOfGraph(t *testing.T) {
 	testMistakes(t, []mistake{
 		{"name twice", func(s stream.Stream[sale]) {
 			discard(s.Filter(all, stream.Name("here")).Filter(all, stream.Name("here")))
-		}, "here: another step has this name"},
+		}, "here: another operator has this name"},
 		{"UID twice", func(s stream.Stream[sale]) {
 			discard(s.Filter(all, stream.Name("there"), stream.UID("x")).Filter(all, stream.Name("here"), stream.UID("x")))
 		}, `here: UID "x" is taken by there`},

@@ -4,7 +4,7 @@ import (
 	"github.com/weirstream/weir/codec"
 )
 
-// Fingerprints of jobs and UIDs of steps have these names: they stay, whatever the types are called.
+// These names are part of job fingerprints and operator UIDs. They must not change when the types are renamed.
 func init() {
 	codec.FixName[Whole]("github.com/weirstream/weir/stream.Whole")
 	codec.FixName[Ranked[int]]("github.com/weirstream/weir/stream.Ranked")

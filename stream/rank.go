@@ -7,17 +7,17 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// Ranked is a record and its rank, from 1.
+// Ranked is a record with its rank, starting at 1.
 type Ranked[T any] struct {
 	Rank  int64
 	Value T
 }
 
-// TopN keeps the first n records of each key, and emits how they change. less says whether a ranks before b; in a tie, the record that came
-// first wins.
+// TopN maintains the top n records of each key, and emits the changes to that set. less reports whether a ranks before
+// b. In a tie, the record that arrived first wins.
 //
-// It is Flink's ROW_NUMBER() ≤ n without the number in the result: a record that comes in is one Insert, and one Delete of
-// the record that it pushes out; with n = 1 they are an update.
+// It corresponds to Flink's ROW_NUMBER() <= n without the row number in the result. A record that enters the top n
+// causes an Insert, and a Delete of the record that it displaces. With n = 1 the two form an update.
 func TopN[K comparable, T any](k Keyed[K, T], n int, less func(a, b *T) bool, opts ...Option) Stream[Change[T]] {
 	return topN(k, n, less, false, func() topEmit[T, Change[T]] {
 		change := new(Change[T])
@@ -28,8 +28,8 @@ func TopN[K comparable, T any](k Keyed[K, T], n int, less func(a, b *T) bool, op
 	}, opts)
 }
 
-// TopNRanked is TopN with the rank in the result. A record that comes in moves all those behind it by a rank: each is an update
-// of the row with that rank.
+// TopNRanked is like TopN, but includes the rank in the result. A record that enters the top n shifts all lower-ranked
+// records by one, and each shift is emitted as an update of the row with that rank.
 func TopNRanked[K comparable, T any](k Keyed[K, T], n int, less func(a, b *T) bool, opts ...Option) Stream[Change[Ranked[T]]] {
 	return topN(k, n, less, true, func() topEmit[T, Change[Ranked[T]]] {
 		change := new(Change[Ranked[T]])
@@ -56,8 +56,8 @@ func topN[K comparable, T, O any](k Keyed[K, T], n int, less func(a, b *T) bool,
 	}, fmt.Sprintf("top %d ranked %v %s", n, ranked, stateFormat(k.typ, records)), check(err), opts)
 }
 
-// KeepFirst passes on the first record of each key, in the order in which they come, and drops the others. It keeps the keys
-// alone: records do not come twice.
+// KeepFirst emits the first record of each key, by arrival order, and drops the rest. It stores only the keys, not the
+// records.
 func KeepFirst[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[T] {
 	format := ""
 	if k.mistake() == nil {
@@ -68,19 +68,19 @@ func KeepFirst[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[T] {
 	}, format, check(k.mistake()), opts)
 }
 
-// KeepLast keeps the last record of each key, in the order in which they come, and emits how it changes.
+// KeepLast keeps the last record of each key, by arrival order, and emits the changes.
 func KeepLast[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[Change[T]] {
 	return dedup(k, operators.KeepLast, opts)
 }
 
-// KeepLatest keeps the record of each key with the latest event time, of several the one that came last: Flink's
-// deduplication by ORDER BY rowtime DESC.
+// KeepLatest keeps the record of each key with the latest event time. In a tie, the last to arrive wins. It corresponds
+// to Flink's deduplication with ORDER BY rowtime DESC.
 func KeepLatest[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[Change[T]] {
 	return dedup(k, operators.KeepLatest, opts)
 }
 
-// KeepEarliest keeps the record of each key with the earliest event time, of several the one that came first: Flink's
-// deduplication by ORDER BY rowtime ASC.
+// KeepEarliest keeps the record of each key with the earliest event time. In a tie, the first to arrive wins. It
+// corresponds to Flink's deduplication with ORDER BY rowtime ASC.
 func KeepEarliest[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[Change[T]] {
 	return dedup(k, operators.KeepEarliest, opts)
 }

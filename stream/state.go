@@ -8,26 +8,26 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// Handles of keyed state. They are declared in the Open of a keyed process function, and then read and written with its
-// context: count.Get(c) is the value of the current key. What is read is borrowed, as records are.
+// Handles of keyed state. Declare them in the Open of a keyed process function, and access them with the function's
+// context: count.Get(c) returns the value for the current key. Values that are read are borrowed, like records.
 type (
-	// ValueState is one value for each key.
+	// ValueState holds one value per key. s is the context that the function was called with.
 	//
 	//	Clear(s Scoped)
-	//	Get(s Scoped) T                // the zero value where there is none; s is the context that the function was called with
-	//	Lookup(s Scoped) (T, bool)     // false: there is none
+	//	Get(s Scoped) T                // returns the zero value if there is none
+	//	Lookup(s Scoped) (T, bool)     // returns false if there is none
 	//	Set(s Scoped, v T)
-	//	Update(s Scoped, f func(v *T)) // changes the value in its place
+	//	Update(s Scoped, f func(v *T)) // modifies the value in place
 	ValueState[T any] = state.Value[T]
-	// ListState is a list for each key.
+	// ListState holds a list per key.
 	//
 	//	All(s Scoped) iter.Seq[T]
 	//	Append(s Scoped, elems ...T)
 	//	Clear(s Scoped)
 	//	Len(s Scoped) int
-	//	Set(s Scoped, elems []T) // in place of what was there
+	//	Set(s Scoped, elems []T) // replaces the list
 	ListState[T any] = state.List[T]
-	// MapState is a map for each key.
+	// MapState holds a map per key.
 	//
 	//	All(s Scoped) iter.Seq2[K, V]
 	//	Clear(s Scoped)
@@ -36,13 +36,13 @@ type (
 	//	Len(s Scoped) int
 	//	Put(s Scoped, k K, v V)
 	MapState[K comparable, V any] = state.Map[K, V]
-	// ReducingState is a value for each key that takes in others of its type.
+	// ReducingState holds one value per key, into which added values are merged.
 	//
 	//	Add(s Scoped, v T)
 	//	Clear(s Scoped)
 	//	Get(s Scoped) (T, bool)
 	ReducingState[T any] = state.Reducing[T]
-	// AggregatingState is an accumulator for each key, and the result made of it.
+	// AggregatingState holds an accumulator per key. Get returns the result computed from it.
 	//
 	//	Add(s Scoped, v I)
 	//	Clear(s Scoped)
@@ -50,11 +50,11 @@ type (
 	AggregatingState[I, A, O any] = state.Aggregating[I, A, O]
 )
 
-// Handles of operator state: it belongs to a subtask and not to a key, and is declared in the Open of any process function.
-// Sources have no use for it: what they remember is the position of each split, which moves with the split.
+// Handles of operator state, which belongs to a subtask instead of a key. Declare them in the Open of any process
+// function. Sources do not need operator state: they checkpoint a position per split, which moves with the split.
 type (
-	// OperatorListState is a list of the subtask. When the job goes on at another parallelism, the elements of all subtasks
-	// are dealt out evenly.
+	// OperatorListState holds a list per subtask. When the job is restored at a different parallelism, the elements of
+	// all subtasks are redistributed evenly.
 	//
 	//	All() iter.Seq[T]
 	//	Append(elems ...T)
@@ -62,7 +62,8 @@ type (
 	//	Len() int
 	//	Set(elems []T)
 	OperatorListState[T any] = state.OperatorList[T]
-	// UnionListState is a list of the subtask. When the job goes on, every subtask has the elements of all.
+	// UnionListState holds a list per subtask. When the job is restored, every subtask receives the elements of all
+	// subtasks.
 	//
 	//	All() iter.Seq[T]
 	//	Append(elems ...T)
@@ -70,7 +71,7 @@ type (
 	//	Len() int
 	//	Set(elems []T)
 	UnionListState[T any] = state.UnionList[T]
-	// BroadcastState is a map that is the same on all subtasks: see BroadcastProcess. It should stay small.
+	// BroadcastState is a map that is the same on all subtasks; see BroadcastProcess. Keep it small.
 	//
 	//	All() iter.Seq2[K, V]
 	//	Delete(_ BroadcastWriter, k K) bool
@@ -81,31 +82,34 @@ type (
 )
 
 type (
-	// StateOption changes how a state is kept.
+	// StateOption configures a state.
 	StateOption = state.Option
-	// TTL is for how long keyed state lives after it was written, or with UpdateOnRead after it was written or read. What
-	// has expired is never returned. Values expire as a whole; of lists and maps each element by itself.
+	// TTL is the time to live of keyed state, measured from the last write or, with UpdateOnRead, from the last read or
+	// write. Expired data is never returned. A value expires as a whole; the elements of lists and maps expire
+	// individually.
 	//
-	//	Duration time.Duration // how long after its last update a value lives
-	//	UpdateOnRead bool      // reading a value keeps it alive, too
+	//	Duration time.Duration // how long a value lives after its last update
+	//	UpdateOnRead bool      // a read counts as an update
 	TTL = state.TTL
 )
 
-// WithTTL lets keyed state expire by the clock.
+// WithTTL makes keyed state expire in processing time.
 func WithTTL(t TTL) StateOption { return state.WithTTL(t) }
 
-// WithEventTimeTTL lets keyed state expire by event time, so that a replay of old data forgets as the first run did. An update has the timestamp of
-// its record or timer, or the watermark if that is later. A value has expired when the watermark is t.Duration past its latest update; without
-// watermarks nothing expires. A timer of event time sees the state as it is at the timer's time. An element of a list lives at least as long as
-// the one before it.
+// WithEventTimeTTL makes keyed state expire in event time, so that a replay of old data expires state as the original
+// run did.
+//
+// An update is stamped with the timestamp of its record or timer, or with the watermark if that is later. A value
+// expires when the watermark is t.Duration past its last update; without watermarks nothing expires. An event-time
+// timer sees the state as of the timer's timestamp. A list element lives at least as long as the element before it.
 func WithEventTimeTTL(t TTL) StateOption { return state.WithEventTimeTTL(t) }
 
-// WithStateCodec has values of a state (elements of a list, values of a map, accumulators) written by c in snapshots,
-// instead of by the compiled codec of their type.
+// WithStateCodec makes checkpoints encode a state's values (list elements, map values, accumulators) with c instead of
+// the default codec of their type.
 func WithStateCodec[T any](c flow.Codec[T]) StateOption { return state.WithCodec(c) }
 
-// NewValueState declares a ValueState. name is unique within the step, as for all that follow. What is wrong with a declaration fails
-// the step when Open has returned.
+// NewValueState declares a ValueState. As for every kind of state, name must be unique within the operator. An invalid
+// declaration fails the operator after Open returns.
 func NewValueState[T any](o *OpenContext, name string, opts ...StateOption) ValueState[T] {
 	return state.NewValue[T](o, name, opts...)
 }
@@ -120,14 +124,14 @@ func NewMapState[K comparable, V any](o *OpenContext, name string, opts ...State
 	return state.NewMap[K, V](o, name, opts...)
 }
 
-// NewReducingState declares a ReducingState: merge takes v into into.
+// NewReducingState declares a ReducingState. merge combines v into the stored value.
 func NewReducingState[T any](o *OpenContext, name string, merge func(into, v *T), opts ...StateOption) ReducingState[T] {
 	failNil(o, name, "the function that merges", merge == nil)
 	return state.NewReducing(o, name, merge, opts...)
 }
 
-// NewAggregatingState declares an AggregatingState: create makes an accumulator (nil: a zero one), add takes v into it, and result is
-// what Get returns.
+// NewAggregatingState declares an AggregatingState. create returns a new accumulator; if it is nil, the zero value is
+// used. add adds v to the accumulator, and result computes what Get returns.
 func NewAggregatingState[I, A, O any](o *OpenContext, name string, create func() A, add func(acc *A, v *I), result func(acc *A) O, opts ...StateOption) AggregatingState[I, A, O] {
 	failNil(o, name, "the function that adds", add == nil)
 	failNil(o, name, "the function that makes the result", result == nil)
@@ -152,7 +156,7 @@ func NewBroadcastState[K comparable, V any](o *OpenContext, name string, opts ..
 	return operators.NewBroadcastState[K, V](o, name, opts...)
 }
 
-// failNil fails the step now instead of with its first record.
+// failNil fails the operator now, instead of at its first record.
 func failNil(o *OpenContext, name, what string, isNil bool) {
 	if isNil {
 		o.Fail(fmt.Errorf("state %q: %s is nil", name, what))

@@ -12,37 +12,37 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// Stream is records of T on their way from one step to the next.
+// Stream is a stream of records of type T, the output of one or more operators.
 type Stream[T any] struct{ up upstream }
 
-// Collector takes the records that a FlatMap makes.
+// Collector receives the records that a function emits, as in FlatMap.
 //
 //	Context() context.Context // carries the OpenTelemetry span of a traced record
-//	Emit(v O)                 // sends v on, with the time of the record it was made of
-//	EmitRef(v *O)             // Emit without a copy: v must not change during the call
+//	Emit(v O)                 // emits v with the timestamp of the input record
+//	EmitRef(v *O)             // like Emit, without a copy; v must not change during the call
 //	Fail(err error)           // fails the job with err; it does not return
 type Collector[O any] = operators.Collector[O]
 
-// Reject is a piece of input that could not be read as a record.
+// Reject is a piece of malformed input that a source could not parse as a record.
 //
-//	Source string // file, topic
-//	Offset int64  // in bytes (uncompressed) or whatever counts positions there
-//	Line int64    // from 1
+//	Source string // the file or topic
+//	Offset int64  // position in the source; for files, in uncompressed bytes
+//	Line int64    // line number, from 1
 //	Reason string
-//	Data string   // the input, cut to MaxRejectData bytes
+//	Data string   // the input, truncated to MaxRejectData bytes
 type Reject = connectors.Reject
 
 func streamOf[T any](j *Job, n *jobgraph.Node, port int) Stream[T] {
 	return Stream[T]{upstream{job: j, outputs: []output{{n, port}}, record: recordOf[T](), auto: true}}
 }
 
-// From starts a stream with the records of a source. The watermark strategy gives records their event time. Input that is
-// no record is counted and dropped, unless Rejects is used on the stream; FromStrict stops the job instead.
+// From returns a stream with the records of a source. The watermark strategy assigns their event time. Malformed input
+// is counted and dropped, unless it is consumed with Rejects. Use FromStrict to fail the job instead.
 func From[T any](j *Job, src connectors.Source[T], w WatermarkStrategy[T], opts ...Option) Stream[T] {
 	return from(j, src, w, operators.Divert, opts)
 }
 
-// FromStrict is From for input that must be flawless: the job fails at the first piece that is no record.
+// FromStrict is like From, but fails the job on the first malformed input.
 func FromStrict[T any](j *Job, src connectors.Source[T], w WatermarkStrategy[T], opts ...Option) Stream[T] {
 	return from(j, src, w, operators.FailJob, opts)
 }
@@ -68,7 +68,7 @@ func from[T any](j *Job, src connectors.Source[T], w WatermarkStrategy[T], polic
 	return streamOf[T](j, n, 0)
 }
 
-// Rejects is the input of a source that could not be read as records. s must come straight from From.
+// Rejects returns the malformed input of a source. s must be the stream that From returned.
 func Rejects[T any](s Stream[T]) Stream[Reject] {
 	r := Stream[Reject]{upstream{job: s.up.job, outputs: s.up.outputs, record: recordOf[Reject](), auto: true}}
 	switch {
@@ -82,7 +82,7 @@ func Rejects[T any](s Stream[T]) Stream[Reject] {
 	return r
 }
 
-// from names the steps that the records come from, for errors.
+// from names the upstream operators, for errors.
 func (up *upstream) from() string {
 	names := make([]string, len(up.outputs))
 	for i, o := range up.outputs {
@@ -91,36 +91,38 @@ func (up *upstream) from() string {
 	return strings.Join(names, ", ")
 }
 
-// Map makes one record of each. The result has the time of the record it was made of.
+// Map transforms each record into one result, which keeps the record's timestamp.
 func Map[I, O any](s Stream[I], f func(v *I) O, opts ...Option) Stream[O] {
 	return then[I, O](s, "map", func() operators.Operator { return operators.NewMap(f) }, missing("the function", f == nil), opts)
 }
 
-// MapInto is Map for wide results: f fills in *out instead of returning it. *out holds the result before; f must set every
-// field that matters.
+// MapInto is like Map, but f fills in *out instead of returning a value, which is faster for large results. *out still
+// holds the previous result, so f must set every field that matters.
 func MapInto[I, O any](s Stream[I], f func(v *I, out *O), opts ...Option) Stream[O] {
 	return then[I, O](s, "map", func() operators.Operator { return operators.NewMapInto(f) }, missing("the function", f == nil), opts)
 }
 
-// FlatMap makes any number of records of each.
+// FlatMap transforms each record into any number of results.
 func FlatMap[I, O any](s Stream[I], f func(v *I, out *Collector[O]), opts ...Option) Stream[O] {
 	return then[I, O](s, "flatmap", func() operators.Operator { return operators.NewFlatMap(f) }, missing("the function", f == nil), opts)
 }
 
-// Filter keeps the records for which keep is true.
+// Filter keeps the records for which keep returns true.
 func (s Stream[T]) Filter(keep func(v *T) bool, opts ...Option) Stream[T] {
 	return then[T, T](s, "filter", func() operators.Operator { return operators.NewFilter(keep) }, missing("the function", keep == nil), opts)
 }
 
-// Filter is Stream.Filter as a function.
+// Filter is the function form of Stream.Filter.
 func Filter[T any](s Stream[T], keep func(v *T) bool, opts ...Option) Stream[T] {
 	return s.Filter(keep, opts...)
 }
 
-// AssignTimestamps gives records new times and makes watermarks from those, instead of the ones that come in.
+// AssignTimestamps gives records new timestamps and generates watermarks from them. Upstream watermarks are discarded.
 //
-// A subtask whose reader has no file follows the other subtasks, if the source has NoWatermarks and its records go only here, by steps
-// without a key. Otherwise a subtask that gets no records stops event time, unless its input is idle or w has WithIdleness; the log says so after 10 s.
+// A subtask that receives no records holds back event time, unless its input is idle or w has WithIdleness; a warning
+// is logged after 10 s. There is one exception: a subtask whose reader has no file follows the other subtasks'
+// watermarks, if the source has NoWatermarks and its records flow only to this operator, through operators without a
+// key.
 func (s Stream[T]) AssignTimestamps(w WatermarkStrategy[T], opts ...Option) Stream[T] {
 	opts = append([]Option{StartNewChain()}, opts...)
 	j, n := add(step{kind: "timestamps", check: check(checkWatermarks(w)), inputs: []feed{{0, s.up}}}, opts)
@@ -128,13 +130,13 @@ func (s Stream[T]) AssignTimestamps(w WatermarkStrategy[T], opts ...Option) Stre
 	return streamOf[T](j, n, 0)
 }
 
-// then adds a step with one input and one main output.
+// then adds an operator with one input and one main output.
 func then[I, O any](s Stream[I], kind string, make func() operators.Operator, mistake error, opts []Option) Stream[O] {
 	j, n := add(step{kind: kind, make: make, check: check(mistake), inputs: []feed{{0, s.up}}}, opts)
 	return streamOf[O](j, n, 0)
 }
 
-// Union is the records of all the streams, in no order between streams.
+// Union merges streams of the same type. Records of different streams are not ordered.
 func Union[T any](first Stream[T], others ...Stream[T]) Stream[T] {
 	all := []feed{{from: first.up}}
 	for _, o := range others {
@@ -157,8 +159,8 @@ func Union[T any](first Stream[T], others ...Stream[T]) Stream[T] {
 	return Stream[T]{u}
 }
 
-// WithCodec sets the codec for records that go to another process. The default is codec.For, or codec.Msgpack for types that codec.For
-// refuses. Inside a process nothing is written.
+// WithCodec sets the codec for records that are sent to another process. The default is codec.For, or codec.Msgpack for
+// types that codec.For does not support. Records are not encoded within a process.
 func (s Stream[T]) WithCodec(c flow.Codec[T]) Stream[T] {
 	if c == nil {
 		s.up.err = errors.New("WithCodec: the codec is nil")
@@ -173,25 +175,26 @@ func (s Stream[T]) spread(strategy operators.Strategy, route any) Stream[T] {
 	return s
 }
 
-// Rebalance deals records out to all subtasks of the next step in turn.
+// Rebalance distributes records round-robin over all subtasks of the next operator.
 func (s Stream[T]) Rebalance() Stream[T] { return s.spread(operators.Rebalance, nil) }
 
-// Rescale deals records out in turn as well, but each subtask to a share of the next step's subtasks only.
+// Rescale is like Rebalance, but each subtask sends to only a subset of the next operator's subtasks.
 func (s Stream[T]) Rescale() Stream[T] { return s.spread(operators.Rescale, nil) }
 
-// Shuffle gives each record to a subtask of the next step picked at random.
+// Shuffle sends each record to a random subtask of the next operator.
 func (s Stream[T]) Shuffle() Stream[T] { return s.spread(operators.Shuffle, nil) }
 
-// Broadcast gives each record to every subtask of the next step.
+// Broadcast sends each record to every subtask of the next operator.
 func (s Stream[T]) Broadcast() Stream[T] { return s.spread(operators.Broadcast, nil) }
 
-// Forward keeps records in the subtask of the same number. The next step must have the same parallelism.
+// Forward sends each record to the downstream subtask with the same index. The next operator must have the same
+// parallelism.
 func (s Stream[T]) Forward() Stream[T] { return s.spread(operators.Forward, nil) }
 
-// Global gives all records to the first subtask of the next step.
+// Global sends all records to the first subtask of the next operator.
 func (s Stream[T]) Global() Stream[T] { return s.spread(operators.First, nil) }
 
-// PartitionBy gives each record to the subtask whose number, below n, pick returns.
+// PartitionBy sends each record to the subtask whose index pick returns, from 0 to n-1.
 func (s Stream[T]) PartitionBy(pick func(v *T, n int) int) Stream[T] {
 	if pick == nil {
 		s.up.err = errors.New("PartitionBy: the function is nil")
@@ -199,7 +202,7 @@ func (s Stream[T]) PartitionBy(pick func(v *T, n int) int) Stream[T] {
 	return s.spread(operators.Custom, pick)
 }
 
-// To ends the stream in a sink.
+// To writes the stream to a sink.
 func (s Stream[T]) To(sink connectors.Sink[T], opts ...Option) {
 	place := ""
 	if o, ok := sink.(connectors.Owner); ok {
@@ -233,14 +236,14 @@ func (noSource[T]) Reader(connectors.ReaderContext) (connectors.Reader[T], error
 
 // Time is event time or processing time in milliseconds since the Unix epoch.
 //
-//	Add(d Time) Time // stops at the ends of time instead of going round
-//	Std() time.Time  // the same as a time.Time
+//	Add(d Time) Time // saturates instead of overflowing
+//	Std() time.Time  // converts to a time.Time
 type Time = flow.Time
 
-// Feed adds the edges by which the records of s come to an input of n, a step that a package such as sql has added to j.Graph().
+// Feed connects s to an input of n, an operator that a package such as sql has added to j.Graph().
 func Feed[T any](j *Job, n *jobgraph.Node, input int, s Stream[T]) { j.join(feed{input, s.up}, n) }
 
-// FromStep is the records that come out of an output of n, a step that a package such as sql has added to j.Graph().
+// FromStep returns the stream of an output of n, an operator that a package such as sql has added to j.Graph().
 func FromStep[T any](j *Job, n *jobgraph.Node, output int) Stream[T] {
 	return streamOf[T](j, n, output)
 }

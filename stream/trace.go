@@ -8,20 +8,20 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// TraceIf is an option of From: each record for which predicate is true is traced through the job, up to weir.trace.max-per-second in
-// each subtask. Many subtasks call predicate at once.
+// TraceIf is an option of From. It traces each record for which predicate returns true, up to weir.trace.max-per-second
+// per subtask. Subtasks call predicate concurrently.
 func TraceIf[T any](predicate func(v *T) bool) Option {
 	return sourceOption("TraceIf", predicate == nil, func(s *operators.Source[T]) { s.TraceIf(predicate) })
 }
 
-// TraceParent is an option of From for records that bring a W3C trace context. parent returns a record's traceparent, which has the form
-// "00-TRACEID-SPANID-01". The job adds its spans to that trace. A context that is empty, malformed or
-// not sampled is ignored. Limits are as for TraceIf.
+// TraceParent is an option of From for records that carry a W3C trace context. parent returns a record's traceparent,
+// in the form "00-TRACEID-SPANID-01", and the job adds its spans to that trace. A context that is empty, malformed or
+// not sampled is ignored. The limits of TraceIf apply.
 func TraceParent[T any](parent func(v *T) string) Option {
 	return sourceOption("TraceParent", parent == nil, func(s *operators.Source[T]) { s.TraceParent(parent) })
 }
 
-// sourceOption has set called for the operator of each subtask of a source.
+// sourceOption returns an option that calls set on the source operator of each subtask.
 func sourceOption[T any](name string, isNil bool, set func(*operators.Source[T])) Option {
 	return func(n *jobgraph.Node) {
 		build, fits := n.New, false

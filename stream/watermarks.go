@@ -8,22 +8,27 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// WatermarkStrategy says what time records have and how far event time has come. The functions below make the usual ones;
-// WithTimestamp takes the records' times from the records, WithIdleness keeps a split that gives nothing from holding back
-// the others, and EveryRecord emits watermarks record by record.
+// WatermarkStrategy assigns timestamps to records and generates watermarks. Start from Monotonous,
+// BoundedOutOfOrderness, Punctuated, CustomWatermarks or NoWatermarks. Then WithTimestamp extracts timestamps from the
+// records, WithIdleness keeps an idle split from holding back the others, and EveryRecord emits watermarks after each
+// record instead of each batch.
 //
-// Each split of a source has its own watermark, and the source's is the least of them.
+// Each split of a source has its own watermark. The source's watermark is their minimum.
 //
-// A record is late if the watermark has passed its window before it comes. Watermarks go out behind batches, and records of several splits
-// or subtasks come in any order, so that which records are late may differ from run to run, and with the parallelism. Two set-ups are
-// deterministic. With a bound that covers the disorder over all splits, no record is late. With EveryRecord, one split and one source subtask,
-// the same records are late in each run.
+// A record is late if the watermark has passed the end of its window before it arrives. Watermarks are emitted after
+// batches, and records of different splits or subtasks interleave arbitrarily, so the set of late records can vary
+// between runs and with the parallelism. Lateness is deterministic in two cases:
 //
-//	Timestamp func(v *T) Time        // the event time of a record
-//	Delay Time                       // how much later than a later record one may come, in milliseconds
-//	New func() WatermarkGenerator[T] // the generator of one split
-//	Idleness Time                    // for how long a split may give nothing before it stops to hold back the others
-//	PerRecord bool                   // emits a watermark behind every record that moves it on, instead of once a batch
+//   - If the bound covers the disorder across all splits, no record is late.
+//   - With EveryRecord, one split and one source subtask, the same records are late in every run.
+//
+// Its members are:
+//
+//	Timestamp func(v *T) Time        // returns the event time of a record
+//	Delay Time                       // maximum out-of-orderness, in milliseconds
+//	New func() WatermarkGenerator[T] // creates the generator of one split
+//	Idleness Time                    // a split without records for this long no longer holds back the others
+//	PerRecord bool                   // emit a watermark after every record that advances it, not once per batch
 //	EveryRecord() WatermarkStrategy[T]
 //	Periodic() bool
 //	Time(v *T, t Time) Time
@@ -31,16 +36,16 @@ import (
 //	WithTimestamp(f func(v *T) Time) WatermarkStrategy[T]
 type WatermarkStrategy[T any] = timeservice.WatermarkStrategy[T]
 
-// WatermarkGenerator makes the watermarks of one split of a source; see CustomWatermarks.
+// WatermarkGenerator generates the watermarks of one split of a source; see CustomWatermarks.
 //
-//	OnRecord(v *T, t Time) (w Time, ok bool) // sees every record
-//	OnPeriodic() Time                        // asked behind every batch
+//	OnRecord(v *T, t Time) (w Time, ok bool) // called for every record
+//	OnPeriodic() Time                        // called after every batch
 type WatermarkGenerator[T any] = timeservice.WatermarkGenerator[T]
 
-// Monotonous is for times that never go back within a split of the source.
+// Monotonous returns a strategy for timestamps that never decrease within a split.
 func Monotonous[T any]() WatermarkStrategy[T] { return timeservice.Monotonous[T]() }
 
-// BoundedOutOfOrderness is for records that are out of order by at most d.
+// BoundedOutOfOrderness returns a strategy for records that are out of order by at most d.
 func BoundedOutOfOrderness[T any](d time.Duration) WatermarkStrategy[T] {
 	if d < 0 || d%time.Millisecond != 0 {
 		return WatermarkStrategy[T]{Delay: mistakenDelay}
@@ -48,8 +53,8 @@ func BoundedOutOfOrderness[T any](d time.Duration) WatermarkStrategy[T] {
 	return timeservice.BoundedOutOfOrderness[T](d)
 }
 
-// Punctuated is for records that say themselves how far event time has come: mark is called with every record and returns
-// a watermark, or false.
+// Punctuated returns a strategy for streams whose records signal the progress of event time. mark is called for every
+// record, and returns a watermark or false.
 func Punctuated[T any](mark func(v *T, t Time) (Time, bool)) WatermarkStrategy[T] {
 	if mark == nil {
 		return CustomWatermarks[T](nil)
@@ -57,7 +62,8 @@ func Punctuated[T any](mark func(v *T, t Time) (Time, bool)) WatermarkStrategy[T
 	return timeservice.Punctuated(mark)
 }
 
-// CustomWatermarks is for generators of your own. make is called once for each split, and once when the job is wired.
+// CustomWatermarks returns a strategy that uses your own generator. make is called once per split, and once while the
+// job is defined.
 func CustomWatermarks[T any](make func() WatermarkGenerator[T]) WatermarkStrategy[T] {
 	if make == nil {
 		make = func() WatermarkGenerator[T] { return nil }
@@ -65,15 +71,16 @@ func CustomWatermarks[T any](make func() WatermarkGenerator[T]) WatermarkStrateg
 	return timeservice.Custom(make)
 }
 
-// NoWatermarks is for jobs that do not use event time: the only watermark comes at the end of the input.
+// NoWatermarks returns a strategy for jobs that do not use event time. The only watermark is emitted at the end of the
+// input.
 func NoWatermarks[T any]() WatermarkStrategy[T] {
 	return timeservice.Custom(func() WatermarkGenerator[T] { return noWatermarks[T]{} })
 }
 
-// mistakenDelay stands in for a delay that cannot be meant.
+// mistakenDelay marks an invalid delay.
 const mistakenDelay flow.Time = -1
 
-// checkWatermarks looks for mistakes in a strategy.
+// checkWatermarks validates a strategy.
 func checkWatermarks[T any](w WatermarkStrategy[T]) error {
 	switch {
 	case w.New == nil && w.Delay < 0:

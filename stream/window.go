@@ -11,16 +11,16 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// WindowResult is what is known of a window that fires: Key, Window, Watermark, and which of its firings this is (Pane).
+// WindowResult describes one firing of a window.
 //
 //	Key K
 //	Window TimeWindow
-//	Watermark Time // where event time stands
-//	Pane Pane
+//	Watermark Time // the current watermark
+//	Pane Pane      // which of the window's firings this is
 type WindowResult[K comparable] = operators.Firing[K]
 
-// Windowed is a keyed stream cut into windows: what is to be done with the windows comes next. Its methods return changed
-// copies.
+// Windowed is a keyed stream that is divided into windows, ready for a window function such as AggregateWindow. Its
+// methods return modified copies.
 type Windowed[K comparable, T any] struct {
 	keyed    Keyed[K, T]
 	assigner WindowAssigner
@@ -29,26 +29,26 @@ type Windowed[K comparable, T any] struct {
 	all      bool // of WindowAll
 }
 
-// Whole is the key of WindowAll: there is only one.
+// Whole is the key type of WindowAll, which has a single key.
 type Whole uint8
 
-// Window cuts each key's records into windows.
+// Window assigns the records of each key to windows.
 func Window[K comparable, T any](k Keyed[K, T], a WindowAssigner) Windowed[K, T] {
 	return Windowed[K, T]{keyed: k, assigner: a}
 }
 
-// Window is the function Window as a method.
+// Window is the method form of the function Window.
 func (k Keyed[K, T]) Window(a WindowAssigner) Windowed[K, T] { return Window(k, a) }
 
-// WindowAll cuts all records of a stream into windows, whatever their key. One subtask does that, however many there are
-// of the other steps.
+// WindowAll assigns all records of a stream to windows, without a key. The window operator always runs with parallelism
+// 1.
 func WindowAll[T any](s Stream[T], a WindowAssigner) Windowed[Whole, T] {
 	w := Window(KeyBy(s, func(*T) Whole { return 0 }), a)
 	w.all = true
 	return w
 }
 
-// Trigger says when the windows fire, instead of once at their end and for each late record again.
+// Trigger sets when windows fire. By default a window fires once at its end, and again for each late record.
 func (w Windowed[K, T]) Trigger(t Trigger[T]) Windowed[K, T] {
 	w.trigger = t
 	return w
@@ -60,8 +60,8 @@ func (w Windowed[K, T]) AllowedLateness(d time.Duration) Windowed[K, T] {
 	return w
 }
 
-// Reduce folds the records of each window of a key into one: f takes v into acc. f must be associative. The results have
-// the time of their window's last millisecond, as those of all functions below.
+// Reduce combines the records of each key and window into one. f merges v into acc, and must be associative. As with
+// all window functions, a result's timestamp is the last millisecond of its window.
 func (w Windowed[K, T]) Reduce(f func(acc, v *T), opts ...Option) Stream[T] {
 	return reduceWindow(w, f, func() windowEmit[K, operators.Reduced[T], T] {
 		return func(r *WindowResult[K], acc *operators.Reduced[T], out operators.Next[T]) {
@@ -70,33 +70,33 @@ func (w Windowed[K, T]) Reduce(f func(acc, v *T), opts ...Option) Stream[T] {
 	}, nil, opts)
 }
 
-// ReduceWindow is Windowed.Reduce with a result that emit makes of the window and of what its records came to. Both are
-// borrowed.
+// ReduceWindow is like Windowed.Reduce, but emits the value that emit computes from the window and the reduced record.
+// Both arguments of emit are borrowed.
 func ReduceWindow[K comparable, T, O any](w Windowed[K, T], f func(acc, v *T), emit func(win *WindowResult[K], v *T) O, opts ...Option) Stream[O] {
 	return reduceWindow(w, f, func() windowEmit[K, operators.Reduced[T], O] {
 		return emitOne(func(r *WindowResult[K], acc *operators.Reduced[T]) O { return emit(r, &acc.Value) })
 	}, missing("the emit function", emit == nil), opts)
 }
 
-// AggregateWindow folds the records of each window of a key into an accumulator, and emits what emit makes of it when the
-// window fires. win and acc are borrowed.
+// AggregateWindow folds the records of each key and window into an accumulator. When the window fires, it calls emit
+// and emits the result. win and acc are borrowed.
 func AggregateWindow[K comparable, T, A, O any](w Windowed[K, T], agg Aggregate[T, A], emit func(win *WindowResult[K], acc *A) O, opts ...Option) Stream[O] {
 	agg, err := storable(agg)
 	return windowThen(w, agg, func() windowEmit[K, A, O] { return emitOne(emit) },
 		firstOf(missing("Aggregate.Add", agg.Add == nil), missing("the emit function", emit == nil), err), opts)
 }
 
-// ApplyWindow keeps all records of each window of a key, and calls f with them when the window fires. They take up memory
-// until the window is forgotten: where it can be done, AggregateWindow is cheaper by far. records is borrowed. Records are in the order of
-// their arrival, except in sessions that were merged.
+// ApplyWindow buffers all records of each key and window, and calls f with them when the window fires. The records stay
+// in state until the window is cleaned up, so AggregateWindow is much cheaper where it applies. records is borrowed. It
+// is in arrival order, except in merged sessions.
 func ApplyWindow[K comparable, T, O any](w Windowed[K, T], f func(win *WindowResult[K], records []T, out *Collector[O]), opts ...Option) Stream[O] {
 	records, err := codecOf[T]("records")
 	return windowThen(w, operators.BufferAggregate(records), func() windowEmit[K, []T, O] { return emitMany(f) },
 		firstOf(missing("the function", f == nil), err), opts)
 }
 
-// Late is the records that came too late for all their windows; without it they are counted and dropped. results must come
-// straight from one of the functions above, and T is what went into the windows.
+// Late returns the records that were too late for all their windows, which are otherwise counted and dropped. results
+// must be the stream that a window function returned, and T the type of its input.
 func Late[T, O any](results Stream[O]) Stream[T] {
 	return sideOf(results, "Late", operators.NewTag[T](lateTag))
 }
@@ -133,7 +133,7 @@ func reduceWindow[K comparable, T, O any](w Windowed[K, T], f func(acc, v *T), e
 		firstOf(missing("the function", f == nil), mistake, err), opts)
 }
 
-// windowThen adds a window step.
+// windowThen adds a window operator.
 func windowThen[K comparable, T, A, O any](w Windowed[K, T], agg Aggregate[T, A], emit func() windowEmit[K, A, O], mistake error, opts []Option) Stream[O] {
 	assigner, err := w.assigner.build()
 	spec := func() operators.WindowSpec[K, T, A, O] {
@@ -169,7 +169,7 @@ func windowThen[K comparable, T, A, O any](w Windowed[K, T], agg Aggregate[T, A]
 	return streamOf[O](j, n, 0)
 }
 
-// WindowAssigner says which windows a record belongs to. Its methods return changed copies.
+// WindowAssigner determines which windows a record belongs to. Its methods return modified copies.
 type WindowAssigner struct {
 	make       func(offset flow.Time, processingTime bool) operators.Assigner
 	name       string // with all parameters, for the fingerprint
@@ -179,7 +179,7 @@ type WindowAssigner struct {
 	err        error
 }
 
-// TumblingWindow is windows of a size that lie side by side, the first of them at the epoch.
+// TumblingWindow assigns records to consecutive windows of the given size, aligned to the Unix epoch.
 func TumblingWindow(size time.Duration) WindowAssigner {
 	return WindowAssigner{
 		make: func(offset flow.Time, processing bool) operators.Assigner {
@@ -189,8 +189,8 @@ func TumblingWindow(size time.Duration) WindowAssigner {
 	}
 }
 
-// SlidingWindow is windows of a size that begin every slide: with a slide below the size they overlap, with one above it
-// there are gaps between them. A record costs the same whatever the overlap.
+// SlidingWindow assigns records to windows of the given size that start every slide. Windows overlap if slide is less
+// than size, and have gaps if it is greater. The cost per record does not depend on the overlap.
 func SlidingWindow(size, slide time.Duration) WindowAssigner {
 	return WindowAssigner{
 		make: func(offset flow.Time, processing bool) operators.Assigner {
@@ -200,7 +200,7 @@ func SlidingWindow(size, slide time.Duration) WindowAssigner {
 	}
 }
 
-// SessionWindow is windows of records that follow each other by gap or less.
+// SessionWindow groups records into sessions, in which consecutive records are at most gap apart.
 func SessionWindow(gap time.Duration) WindowAssigner {
 	return WindowAssigner{
 		make: func(_ flow.Time, processing bool) operators.Assigner {
@@ -210,8 +210,8 @@ func SessionWindow(gap time.Duration) WindowAssigner {
 	}
 }
 
-// SessionWindowBy is SessionWindow with a gap that each record brings along: at least a millisecond, or the job fails. T is
-// the type of the records of the stream.
+// SessionWindowBy is like SessionWindow, with a gap that is computed from each record. A gap below one millisecond
+// fails the job. T is the stream's record type.
 func SessionWindowBy[T any](gap func(v *T) time.Duration) WindowAssigner {
 	return WindowAssigner{
 		make: func(_ flow.Time, processing bool) operators.Assigner {
@@ -221,7 +221,7 @@ func SessionWindowBy[T any](gap func(v *T) time.Duration) WindowAssigner {
 	}
 }
 
-// GlobalWindow is one window that never ends: it needs a trigger.
+// GlobalWindow assigns all records of a key to one window that never ends. It needs a trigger.
 func GlobalWindow() WindowAssigner {
 	return WindowAssigner{
 		make: func(flow.Time, bool) operators.Assigner { return operators.Global{} },
@@ -229,7 +229,8 @@ func GlobalWindow() WindowAssigner {
 	}
 }
 
-// WithOffset shifts tumbling and sliding windows by d, which may be negative. Days that begin at midnight in UTC+2 need -2h.
+// WithOffset shifts tumbling and sliding windows by d, which may be negative. For example, days that start at midnight
+// in UTC+2 need -2h.
 func (a WindowAssigner) WithOffset(d time.Duration) WindowAssigner {
 	if a.err == nil {
 		a.err = wholeMillis("offset", d)
@@ -241,8 +242,8 @@ func (a WindowAssigner) WithOffset(d time.Duration) WindowAssigner {
 	return a
 }
 
-// ProcessingTime assigns windows by the wall clock instead of the records' times. No record is late then. Global windows go
-// by no time, and stay as they are.
+// ProcessingTime assigns windows by processing time instead of event time, so no record is late. It has no effect on
+// global windows.
 func (a WindowAssigner) ProcessingTime() WindowAssigner {
 	a.processing = true
 	return a
@@ -262,7 +263,7 @@ func (a *WindowAssigner) build() (operators.Assigner, error) {
 	return a.make(a.offset, a.processing), a.err
 }
 
-// wholeMillis refuses durations that would be cut.
+// wholeMillis refuses durations that would be truncated.
 func wholeMillis(what string, d time.Duration) error {
 	if d%time.Millisecond != 0 {
 		return fmt.Errorf("%s of %v: time is counted in whole milliseconds", what, d)

@@ -8,12 +8,13 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// CoGroup calls f at the end of each window of a key with the records that either side has there; one of them may have none.
-// What f emits has the time of the window's last millisecond. All that f is given is borrowed, and the records are in no
-// certain order.
+// CoGroup calls f at the end of each window of a key, with the records of both inputs in that window. One side may be
+// empty. Results have the timestamp of the window's last millisecond. All arguments of f are borrowed, and the order of
+// the records is unspecified.
 //
-// Windows are tumbling, sliding or session windows. A record is kept in each of its windows until that ends. Records that come too
-// late for all their windows are counted and dropped, unless LateLeft and LateRight take them.
+// The windows must be tumbling, sliding or session windows. A record is kept in each of its windows until that window
+// ends. Records that are too late for all their windows are counted and dropped, unless they are consumed with LateLeft
+// and LateRight.
 func CoGroup[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], a WindowAssigner, f func(win *WindowResult[K], left []L, right []R, out *Collector[O]), opts ...Option) Stream[O] {
 	return coGroupThen(l, r, a, "co-group", false, func() coEmit[K, L, R, O] {
 		var next operators.Next[O]
@@ -26,8 +27,8 @@ func CoGroup[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], a WindowAs
 	}, missing("the function", f == nil), opts)
 }
 
-// WindowJoin calls f with every two records l and r that have the same key and are in the same window, at the window's end.
-// All else is as with CoGroup.
+// WindowJoin calls f, at the end of each window, for every pair of records l and r that have the same key and are in
+// that window. Otherwise it behaves like CoGroup.
 func WindowJoin[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], a WindowAssigner, f func(win *WindowResult[K], l *L, r *R, out *Collector[O]), opts ...Option) Stream[O] {
 	return coGroupThen(l, r, a, "window-join", true, func() coEmit[K, L, R, O] {
 		var next operators.Next[O]

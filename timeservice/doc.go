@@ -1,13 +1,14 @@
-// Package timeservice keeps time for the layers that may not read the wall clock: the passed Clock, the timers of keyed
-// operators, the watermark strategies of sources, and the merging of watermarks.
+// Package timeservice provides time to the layers that must not read the wall clock: the injected Clock, the timers of
+// keyed operators, the watermark strategies of sources, and the merging of watermarks.
 //
-// Read in this order: clock.go, timers.go (frozen.go writes them down, disk.go has those that memory has no room for), merger.go, watermark.go.
+// Reading order: clock.go, timers.go (with frozen.go for snapshots, and disk.go for timers that spill to disk),
+// merger.go, watermark.go.
 //
-// Everything here runs on the goroutine of the subtask that owns it, but for Clock, which any goroutine may call, and
-// Frozen, which the goroutine of a checkpoint's upload reads.
+// Everything runs on the goroutine of the owning subtask, with two exceptions: any goroutine may call a Clock, and a
+// checkpoint's upload goroutine reads Frozen. Invariants:
 //
-//	I1  A timer is registered at most once for the same (time, key, namespace).
-//	I2  Timers fire in the order (time, key, namespace), as far as they were registered when the firing got there.
-//	I3  A watermark strategy never goes back, and neither does a merger.
-//	I4  Every timer in memory fires before every timer on the disk.
+//	I1  At most one timer is registered for each (time, key, namespace).
+//	I2  Timers fire in (time, key, namespace) order, provided that they were registered before firing reached them.
+//	I3  The watermarks of a strategy or a merger never decrease.
+//	I4  Every timer in memory fires before every timer on disk.
 package timeservice

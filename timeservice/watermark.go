@@ -7,71 +7,73 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// WatermarkStrategy says what time the records of a source have and how far event time has come. The zero value keeps the
-// records' own times, which never go back, and never calls a split idle. A strategy is shared by all subtasks; it is
-// changed by making another, with the methods below.
+// WatermarkStrategy assigns timestamps to a source's records and generates watermarks. The zero value keeps the
+// records' own timestamps, assumes that they never decrease, and never marks a split idle. All subtasks share a
+// strategy, so its methods return modified copies.
 type WatermarkStrategy[T any] struct {
-	// Timestamp is the event time of a record; nil keeps the time that the source gave it.
+	// Timestamp returns the event time of a record; nil keeps the timestamp that the source gave it.
 	Timestamp func(v *T) flow.Time
-	// Delay is how much later than a later record one may come, in milliseconds: the watermark of a split is its largest
-	// time − Delay − 1. Unused when New is set.
+	// Delay is the maximum out-of-orderness, in milliseconds: a split's watermark is its highest timestamp − Delay − 1.
+	// It is ignored if New is set.
 	Delay flow.Time
-	// New makes the generator of one split; nil means Delay.
+	// New creates the generator of one split; nil uses Delay.
 	New func() WatermarkGenerator[T]
-	// Idleness is for how long a split may give nothing before it stops to hold back the others; 0 is for ever.
+	// Idleness is how long a split may be without records before it no longer holds back the others; 0 means forever.
 	Idleness flow.Time
-	// PerRecord emits a watermark behind every record that moves it on, instead of once a batch.
+	// PerRecord emits a watermark after every record that advances it, instead of once per batch.
 	PerRecord bool
 }
 
-// Periodic reports whether watermarks go out behind batches only, and by the largest time alone.
+// Periodic reports whether watermarks are emitted only after batches, and depend only on the highest timestamp.
 func (s *WatermarkStrategy[T]) Periodic() bool { return s.New == nil && !s.PerRecord }
 
-// WatermarkGenerator makes the watermarks of one split. The source's subtask calls it. What goes back is ignored (I3).
+// WatermarkGenerator generates the watermarks of one split. The source's subtask calls it. A watermark lower than an
+// earlier one is ignored (I3).
 type WatermarkGenerator[T any] interface {
-	// OnRecord sees every record. A watermark that it returns with true goes out right behind the record.
+	// OnRecord is called for every record. If it returns true, the watermark is emitted right after the record.
 	OnRecord(v *T, t flow.Time) (w flow.Time, ok bool)
-	// OnPeriodic is asked behind every batch.
+	// OnPeriodic is called after every batch.
 	OnPeriodic() flow.Time
 }
 
-// Monotonous is for times that never go back within a split.
+// Monotonous returns a strategy for timestamps that never decrease within a split.
 func Monotonous[T any]() WatermarkStrategy[T] { return WatermarkStrategy[T]{} }
 
-// BoundedOutOfOrderness is for records that come at most d later than a record of a later time.
+// BoundedOutOfOrderness returns a strategy for records that are out of order by at most d.
 func BoundedOutOfOrderness[T any](d time.Duration) WatermarkStrategy[T] {
 	return WatermarkStrategy[T]{Delay: max(0, flow.Duration(d))}
 }
 
-// Punctuated is for records that say themselves how far event time has come: mark is called with every record and returns
-// a watermark, or false.
+// Punctuated returns a strategy for streams whose records signal the progress of event time. mark is called for every
+// record, and returns a watermark or false.
 func Punctuated[T any](mark func(v *T, t flow.Time) (flow.Time, bool)) WatermarkStrategy[T] {
 	return Custom(func() WatermarkGenerator[T] { return punctuated[T](mark) })
 }
 
-// Custom is for generators of one's own. make is called once a split.
+// Custom returns a strategy that uses a custom generator. make is called once per split.
 func Custom[T any](make func() WatermarkGenerator[T]) WatermarkStrategy[T] {
 	return WatermarkStrategy[T]{New: make}
 }
 
-// NoWatermarks is for jobs that do not use event time: the only watermark is the last, at the end of the input.
+// NoWatermarks returns a strategy for jobs that do not use event time. The only watermark is emitted at the end of the
+// input.
 func NoWatermarks[T any]() WatermarkStrategy[T] {
 	return Punctuated(func(*T, flow.Time) (flow.Time, bool) { return flow.MinTime, false })
 }
 
-// WithTimestamp takes the records' times from f.
+// WithTimestamp extracts each record's timestamp with f.
 func (s WatermarkStrategy[T]) WithTimestamp(f func(v *T) flow.Time) WatermarkStrategy[T] {
 	s.Timestamp = f
 	return s
 }
 
-// WithIdleness calls a split idle that has given nothing for d.
+// WithIdleness marks a split idle when it has had no records for d.
 func (s WatermarkStrategy[T]) WithIdleness(d time.Duration) WatermarkStrategy[T] {
 	s.Idleness = flow.Duration(d)
 	return s
 }
 
-// EveryRecord emits watermarks record by record.
+// EveryRecord emits watermarks after each record instead of each batch.
 func (s WatermarkStrategy[T]) EveryRecord() WatermarkStrategy[T] {
 	s.PerRecord = true
 	return s
@@ -211,7 +213,7 @@ func (ws *SplitWatermarks) CheckIdle(now flow.Time) (next flow.Time) {
 	return next
 }
 
-// Time is the event time of a record that the source gave time t.
+// Time returns the event time of a record to which the source gave the timestamp t.
 func (s *WatermarkStrategy[T]) Time(v *T, t flow.Time) flow.Time {
 	if s.Timestamp != nil {
 		return s.Timestamp(v)

@@ -1,18 +1,20 @@
-// Package web is the HTTP API of a node: Flink's REST API v1 where Flink has the call, and Weir's own under /weir/v1. It
-// knows the cluster by the interface Cluster only.
+// Package web serves the HTTP API of a node: Flink's REST API v1 where Flink has the call, and Weir's own under
+// /weir/v1. It accesses the cluster only through the Cluster interface. openapi.yaml describes the API, and package
+// web/client calls it.
 //
-// Read in this order: cluster.go (what handlers need of a node), job.go, node.go and actor.go (the plain data), failure.go
-// (errors and their statuses), server.go (limits, authentication, panics), route.go (a route and who answers it), routes.go
-// (all of them), forward.go (to the leader, to a member, to all), trigger.go (work that outlives its request), ids.go
-// (32 hex digits), then the handlers: flink_*.go and weir_*.go. openapi.yaml describes all of it; web/client calls it.
-// What a job suffers from is found by watch.go, with holds.go and waits.go; page.go serves the page for people, whose sources are in ui.
+// Reading order: cluster.go (what handlers need from a node), job.go, node.go and actor.go (data types), failure.go
+// (errors and status codes), server.go (limits, authentication, panics), route.go (a route, and which node answers it),
+// routes.go (all routes), forward.go (forwarding to the leader, one member or all), trigger.go (work that outlives its
+// request), ids.go (32-digit hex ids), then the handlers in flink_*.go and weir_*.go. watch.go, holds.go and waits.go
+// diagnose a job's problems. page.go serves the web UI, whose sources are in ui.
 //
-// Who runs it: the node makes a Server over its Cluster and calls Serve with a listener; net/http runs each request on its
-// own goroutine. Triggered work runs on a goroutine each until Shutdown.
+// The node creates a Server for its Cluster and calls Serve with a listener. Each request runs on its own goroutine,
+// and so does each triggered operation, until Shutdown. Invariants:
 //
-//	I1  Every route is in openapi.yaml and every operation of openapi.yaml is a route.
-//	I2  A request is forwarded at most once: what was forwarded and finds no leader again is answered 503.
-//	I3  An error's body is {"errors": [...]} with words that say what to do; no stack leaves the process.
-//	I4  All that a request makes the process keep has a limit: its body, its time, triggers, streams, answers of members.
-//	I5  Lists in answers have an order that does not depend on chance.
+//	I1  Every route is in openapi.yaml, and every operation in openapi.yaml is a route.
+//	I2  A request is forwarded at most once. A forwarded request that again finds no leader gets a 503.
+//	I3  An error's body is {"errors": [...]}, with a message that says what to do. Stack traces are never sent.
+//	I4  Everything that a request makes the process hold is bounded: its body, its duration, triggers, streams, and
+//	    the responses of members.
+//	I5  Lists in responses have a deterministic order.
 package web

@@ -1,13 +1,13 @@
-// Package control carries control messages between the actors of different processes: small, at most once, and in order as
-// long as a connection lives. What must arrive is sent again by the actors themselves.
+// Package control carries control messages between actors in different processes. Messages are small, delivered at most
+// once, and ordered within one connection. Actors resend whatever must arrive.
 //
-// Read in this order: client.go (what a process sends), server.go (what it takes), wire.go (the bytes).
+// Reading order: client.go (sending), server.go (receiving), wire.go (the wire format).
 //
-// Who runs it: a Client has a goroutine for each peer that it has sent to lately; a Server has one that accepts and one for
-// each connection. They end with Close, or when a peer has not been written to for a while.
+// A Client has one goroutine per recently used peer, which ends when the peer has been idle for a while. A Server has
+// one goroutine that accepts connections, and one per connection. Close stops them all. Invariants:
 //
-//	I1  Send never waits: a message for which there is no room, or no connection, is dropped.
-//	I2  A connection carries messages one way, after both ends have agreed on the cluster and the messages' format.
-//	I3  No memory is set aside by what a peer says: only by what has arrived, and within limits.
-//	I4  Whatever comes that is no message closes that connection, with a line in the log, and nothing else.
+//	I1  Send never blocks: it drops a message if there is no buffer space or no connection.
+//	I2  A connection carries messages in one direction, after both ends have agreed on the cluster and the format.
+//	I3  Memory is allocated only for bytes that have arrived, within limits, never for a length that a peer claims.
+//	I4  Malformed input closes its connection and is logged. It has no other effect.
 package control

@@ -1,5 +1,5 @@
-// Package chart draws bars and lines as SVG: small files that read well on light and dark pages. The same data gives the same
-// bytes.
+// Package chart draws bar and line charts as small SVG files that are legible on light and dark backgrounds. The same
+// data always produces the same bytes.
 //
-// Read axis.go (what numbers go where), then bars.go and lines.go. Everything runs on the caller's goroutine.
+// Reading order: axis.go (scales), bars.go, lines.go. Everything runs on the caller's goroutine.
 package chart

@@ -1,4 +1,5 @@
-// Package flink has the text of Nexmark's queries as Flink SQL, for all engines that run it. The rest of the folder is Java.
+// Package flink holds the Nexmark queries as Flink SQL, for all engines that run SQL. The rest of the directory is
+// Java. Invariant:
 //
-//	I1  The text is Flink's own resource: there is no other.
+//	I1  There is one copy of the SQL text: the resource file that the Flink runner uses.
 package flink

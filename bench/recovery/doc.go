@@ -1,17 +1,17 @@
-// Package recovery measures how fast clusters come back when a process is killed, and how small they are: Weir and Apache Flink
-// in turns, as processes on this machine, each with its defaults.
+// Package recovery measures how fast a cluster recovers when a process is killed, and how much memory it needs. It
+// alternates between Weir and Apache Flink, each running as local processes with default settings.
 //
 //	make bench-recovery
 //
-// All run the same job: events by the clock, counted by key, and every count sent to this process at once, which notes when it
-// came and whether it is right.
+// Both run the same job. It generates events in real time, counts them by key, and sends every count to this process
+// immediately, which records its arrival time and checks its value.
 //
-// Read in this order: engine.go (what an engine is), weir.go and flink.go, protocol.go and results.go (what jobs send), scenes.go
-// (what is done to a cluster), measures.go (what is measured, and the goals), drive.go (whose turn it is), report.go. The job is
-// in the folders count and flink.
+// Reading order: engine.go (the engine interface), weir.go and flink.go, protocol.go and results.go (what jobs send),
+// scenes.go (the failure scenarios), measures.go (measurements and goals), drive.go (the order of runs), report.go. The
+// job is in the directories count and flink.
 //
-// Who runs it: one goroutine drives, and one for each connection reads results. Invariants:
+// One goroutine drives the benchmark, and one per connection reads results. Invariants:
 //
-//	I1  A result that is not right makes the scene fail, and gives no number.
+//	I1  A wrong result fails the scenario, which then yields no measurement.
 //	I2  No process is left when Drive returns.
 package recovery

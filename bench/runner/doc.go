@@ -1,11 +1,11 @@
-// Package runner is what runners of benchmarks share: a runner is a process that answers requests, one JSON line each, with
-// what a run took and what came out of it. bench/versus drives them, in this language and others.
+// Package runner holds the code that benchmark runners share. A runner is a process that answers requests, one JSON
+// line each, with the duration and results of a run. bench/versus drives runners written in Go and other languages.
 //
-// Read in this order: protocol.go (what is said), engine.go (one run), source.go with times.go (the events of a job), sink.go
-// with hash.go and histogram.go (what is kept of its rows).
+// Reading order: protocol.go (requests and responses), engine.go (one run), source.go and times.go (a job's events),
+// sink.go, hash.go and histogram.go (summarizing its rows).
 //
-// Who runs it: jobs run on the engine's goroutines, everything else on the caller's. Invariants:
+// Jobs run on the engine's goroutines, and everything else on the caller's. Invariants:
 //
-//	I1  Events depend on nothing but their number and the request.
-//	I2  Result counts what was committed with a checkpoint: it is right after failures, too.
+//	I1  An event depends only on its number and the request.
+//	I2  Result counts only what a checkpoint has committed, so it is correct after failures too.
 package runner

@@ -1,16 +1,16 @@
-// Package versus runs the same queries on several engines in turn and prints how they compare.
+// Package versus runs the same queries on several engines in turn, and prints a comparison.
 //
 //	go run ./bench/versus/cmd -suite nexmark -quick
 //
-// Every engine is a process that lives as long as the comparison, so that a just-in-time compiler is as warm as it gets, and
-// answers one request at a time. Ratios are of runs of the same round, on the same cores, over the same events, and only when
-// both engines gave the same results.
+// Each engine is a process that answers one request at a time. It lives for the whole comparison, so that a JIT
+// compiler is fully warmed up. A ratio compares runs of the same round, on the same cores and events, and is reported
+// only if both engines produced the same results.
 //
-// Read in this order: engine.go (the processes and what is said to them), suite.go (what is compared, and the goals), drive.go
-// (whose turn it is), stats.go (medians and ratios), report.go (the table, the JSON and the chart).
+// Reading order: engine.go (the processes and their protocol), suite.go (the comparisons and goals), drive.go (the
+// order of runs), stats.go (medians and ratios), report.go (table, JSON and chart).
 //
-// Who runs it: one goroutine, and one for each process's log. Invariants:
+// One goroutine drives the comparison, and one per process reads its log. Invariants:
 //
-//	I1  A run with an error, or with results unlike those of the others, gives no number.
-//	I2  Runs for warming up are not counted, for no engine.
+//	I1  A run that fails, or whose results differ from the others', yields no measurement.
+//	I2  Warm-up runs are not counted for any engine.
 package versus

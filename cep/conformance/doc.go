@@ -2,9 +2,9 @@
 //
 //	go run ./cep/conformance FILE...
 //
-// A file has one JSON object a line; case.go declares the fields, and testdata/cases.jsonl has examples. Each case runs
-// as a keyed event-time job twice: with a watermark after every event, and with the final watermark alone. The command
-// prints each case that is wrong, ends with "N of M right", and exits with status 1 unless all are right.
+// A file has one JSON object per line; case.go declares the fields, and testdata/cases.jsonl has examples. Each case
+// runs as a keyed event-time job twice: with a watermark after every event, and with the final watermark alone. The
+// command prints each case that is wrong, ends with "N of M right", and exits with status 1 unless all are right.
 //
-// Read in this order: main.go, case.go, pattern.go.
+// Reading order: main.go, case.go, pattern.go.
 package main

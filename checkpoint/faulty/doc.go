@@ -1,17 +1,17 @@
-// Package faulty makes a checkpoint store fail on purpose: Store wraps any checkpoint.Store and errs, stalls, loses
-// answers, tears files and runs full as a Plan says. Chaos tests put it between a job and its store.
+// Package faulty injects faults into a checkpoint store, for chaos tests. Store wraps any checkpoint.Store and,
+// following a Plan, returns errors, stalls, loses responses, truncates files and runs out of space.
 //
-// Read in this order: plan.go (what goes wrong and how often; a Plan is one line of text), store.go, file.go (what is
-// written and read through it).
+// The faults deliberately break the guarantees of checkpoint.Store. A job survives all of them with exactly-once
+// results, except Torn: a file that is truncated after it was reported as written invalidates a completed checkpoint.
+// The job then reports this and falls back to the previous checkpoint. Output committed since then is duplicated,
+// unless the sink deduplicates it.
 //
-// Whoever calls a method runs it; nothing else does. What it waits for is an alarm of the clock that New is given.
+// Reading order: plan.go (the faults and their rates; a Plan is one line of text), store.go, file.go (reads and writes
+// through the store). Everything runs on the caller's goroutine, and stalls wait on the clock passed to New.
+// Invariants:
 //
-// What goes wrong breaks promises of checkpoint.Store on purpose. A job stands all of it with every result exactly once,
-// but for Torn: a file that loses its end after it was reported as written makes a completed checkpoint worthless. The job
-// says so and goes back to the one before; what its sinks committed since comes twice unless they take it once.
-//
-//	I1  What happens to an operation follows from the seed, its kind, its name and how often that was asked: not from
-//	    which goroutine came first. Only full and down periods follow from the clock.
-//	I2  No operation waits longer than Plan.MaxStall.
-//	I3  Of several that race to create a name one at most is told that it won: CreateIfAbsent is never done in part.
+//	I1  The fate of an operation depends on the seed, its kind, its name and how often it was tried, not on
+//	    goroutine scheduling. Only the periods in which the store is full or down depend on the clock.
+//	I2  No operation stalls longer than Plan.MaxStall.
+//	I3  If several callers race to create a name, at most one is told that it won: CreateIfAbsent is never partial.
 package faulty

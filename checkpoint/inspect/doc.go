@@ -1,9 +1,11 @@
-// Package inspect reads checkpoints and savepoints without the program that wrote them: what states there are, and their entries as JSON.
+// Package inspect reads checkpoints and savepoints without the program that wrote them. It lists their states, and
+// prints the entries as JSON.
 //
-// Each section of a snapshot names the format in which it was written, with the types of its keys and values. So nothing else is needed but for
-// types with codecs of their own, whose entries are only counted.
+// Each section of a snapshot names its format, including the key and value types, so nothing else is needed to decode
+// it. Entries of types with custom codecs are only counted.
 //
-// Read inspect.go, then entries.go and described.go. Package state/schema knows the formats. Any goroutine may use it.
+// Reading order: inspect.go, entries.go, described.go. The formats are defined in package state/schema. The package is
+// safe for concurrent use. Invariant:
 //
-//	I1  What cannot be read is an error that names the file and the state, never a wrong value.
+//	I1  Unreadable data causes an error that names the file and the state, never a wrong value.
 package inspect

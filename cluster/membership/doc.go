@@ -1,18 +1,18 @@
-// Package membership knows which nodes are there, by gossip.
+// Package membership tracks the live nodes of a cluster by gossip. Gossip is only a hint: a node that is declared dead
+// may be alive behind a partition, and one that is declared alive may be hung.
 //
-// Read in this order: config.go, membership.go (Start, Members, Leave), delegate.go (what gossip asks and tells, under its
-// locks), table.go (pure: what becomes of a member), rejoin.go (partitions), keys.go and message.go (encryption, and its
-// rotation over the cluster), link.go and guard.go (the network), gossiplog.go (its log in ours).
+// Reading order: config.go, membership.go (Start, Members, Leave), delegate.go (memberlist's callbacks), table.go (the
+// pure state machine of a member), rejoin.go (partitions), keys.go and message.go (encryption and key rotation),
+// link.go and guard.go (the network), gossiplog.go (forwarding memberlist's log).
 //
-// Who runs it: memberlist has goroutines of its own and calls the delegate from them, under its locks. Membership adds two:
-// one that works off what the delegate has noted and calls Config.Events, and one that rejoins. Close ends all.
+// memberlist has its own goroutines, and calls the delegate from them while holding its locks. Membership adds two
+// goroutines: one processes what the delegate has recorded and calls Config.Events, and one rejoins lost members. Close
+// stops them all. Invariants:
 //
-// Gossip is a hint: a node that is called dead may live on behind a partition, and one that is called alive may hang.
-//
-//	I1  Nothing is called from under gossip's locks: the delegate notes what it sees and returns.
-//	I2  Events come in order and without gaps: a member that is Joined is Left or Dead before it joins again, and Members
-//	    is what the events add up to. Left may follow Dead, if the word that it leaves came late.
-//	I3  A member of another cluster is never let in, and a node that knows no cluster joins the first that it meets.
-//	I4  A member that was lost and has not said that it leaves is called again, until it comes back or is forgotten.
+//	I1  Nothing is called while memberlist's locks are held: the delegate records what it sees and returns.
+//	I2  Events are ordered and complete. A Joined member is Left or Dead before it joins again, and Members is the
+//	    sum of the events. Left may follow Dead if the leave message arrives late.
+//	I3  A member of another cluster is never admitted. A node without a cluster joins the first one that it meets.
+//	I4  A member that was lost without leaving is contacted again until it returns or is forgotten.
 //	I5  Key material is never logged.
 package membership

@@ -1,2 +1,2 @@
-// Command node is Weir's one binary, with the built-in example jobs. Users build their own over package node.
+// Command node is Weir's binary, with the built-in example jobs. Use package node to build a binary with your own jobs.
 package main

@@ -10,13 +10,13 @@ import (
 // countBatch is how many records a writer counts for itself before it adds them to the sum: one atomic add for so many.
 const countBatch = 1024
 
-// Hole is a sink of any record. Records that are written again after a failure are counted again.
+// Hole is a sink that counts and discards records. Records that are written again after a failure are counted again.
 type Hole[T any] struct{ count atomic.Int64 }
 
-// Sink makes a Hole.
+// Sink returns a new Hole.
 func Sink[T any]() *Hole[T] { return new(Hole[T]) }
 
-// Count is the number of records written so far, exact once the writers are idle or closed.
+// Count returns the number of records written so far. It is exact once the writers are idle or closed.
 func (h *Hole[T]) Count() int64 { return h.count.Load() }
 
 func (h *Hole[T]) Check() error { return nil }

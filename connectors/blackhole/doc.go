@@ -1,10 +1,6 @@
-// Package blackhole is a sink that counts its records and forgets them: for benchmarks.
+// Package blackhole provides a sink that counts and discards its records, for benchmarks.
 //
-// Read: blackhole.go.
+// Each subtask has its own writer. The package starts no goroutines, and all of it is in blackhole.go. Invariant:
 //
-// Who runs it: subtasks, each with a writer of its own. Nothing here starts a goroutine.
-//
-// Invariant:
-//
-//	I1  Count never goes back, and is exact once the writers are flushed.
+//	I1  Count never decreases, and is exact once the writers are flushed.
 package blackhole

@@ -118,7 +118,7 @@ func TestVerifySourceFinds(t *testing.T) {
 		"same id":       `split id "all" is there twice`,
 		"too many":      "emitted 2 records",
 		"shares memory": "is [9], want [0]",
-		"waits":         "waits to be woken",
+		"waits":         "is waiting for Wake",
 		"behind":        "restored after each: true: number 2 of",
 		"rejects":       "rejects: number 0 of 1",
 	} {

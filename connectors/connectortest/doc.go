@@ -1,7 +1,9 @@
-// Package connectortest drives connectors through their contract as the engine would, with restores and crashes at every
-// step, and compares what comes out. A connector is done when it passes VerifySource or VerifySink.
+// Package connectortest tests a connector against the contract of package connectors. It drives the connector as the
+// engine would, with a crash and restore at every step, and checks the results. A new connector should pass
+// [VerifySource] or [VerifySink].
 //
-// Read in this order: source.go, sink.go; then outage.go and link.go, for a server that is slow, fails and comes back.
+// Tests run on one goroutine. Only a [Link] starts goroutines, which end with the test.
 //
-// Who runs it: tests, on one goroutine. A Link has goroutines, which end with the test.
+// Reading order: source.go, sink.go; then outage.go and link.go, which simulate a server that is slow, fails and
+// recovers.
 package connectortest

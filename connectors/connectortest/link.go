@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Link stands between a connector and the server of a test, on the loopback, and passes TCP on. VerifySourceOutages and VerifySinkOutages
-// break it.
+// Link is a TCP proxy on the loopback interface, between a connector and a test's server. VerifySourceOutages and
+// VerifySinkOutages use it to inject faults.
 type Link struct {
 	listener net.Listener
 	server   string
@@ -36,7 +36,7 @@ type fault struct {
 // slowness is how long a slow link holds each answer.
 const slowness = 10 * time.Millisecond
 
-// NewLink makes a link to the server at HOST:PORT.
+// NewLink returns a link to the server at HOST:PORT.
 func NewLink(t testing.TB, server string) *Link {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -57,7 +57,7 @@ func NewLink(t testing.TB, server string) *Link {
 	return l
 }
 
-// Addr is what the connector is to connect to.
+// Addr returns the address that the connector should connect to.
 func (l *Link) Addr() net.Addr { return l.listener.Addr() }
 
 func (l *Link) locked(f func()) {

@@ -45,8 +45,9 @@ func restarting(attempt func(n int) error) (err error) {
 	return err
 }
 
-// VerifySourceOutages reads a bounded source whose server, behind link, is slow, fails and comes back. The source may wait, or fail
-// with an error that is not permanent. It must not take the outage for bad input or for the end: it gives want, and no rejects.
+// VerifySourceOutages reads a bounded source while its server, reached through link, is slow, fails and recovers. The
+// source may wait, or fail with an error that is not permanent. It must not mistake the outage for malformed input or
+// for the end of the input: it must produce want, and no rejects.
 func VerifySourceOutages[T any](t testing.TB, link *Link, src connectors.Source[T], want []T) {
 	t.Helper()
 	link.eachFault(t, func(how string) {
@@ -62,8 +63,9 @@ func VerifySourceOutages[T any](t testing.TB, link *Link, src connectors.Source[
 	})
 }
 
-// VerifySinkOutages writes through a sink whose server, behind link, is slow, fails and comes back. After an error that is not permanent
-// the job goes on from its last checkpoint. In the end each record must be visible exactly once.
+// VerifySinkOutages writes through a sink while its server, reached through link, is slow, fails and recovers. After an
+// error that is not permanent, the simulated job resumes from its last checkpoint. At the end each record must be
+// visible exactly once.
 func VerifySinkOutages[T comparable](t testing.TB, link *Link, c SinkCase[T]) {
 	t.Helper()
 	c.Every, c.Interval = cmp.Or(c.Every, 3), cmp.Or(c.Interval, 1)

@@ -13,21 +13,22 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// SinkCase is a sink to be verified.
+// SinkCase describes a sink to verify.
 type SinkCase[T comparable] struct {
-	// New makes the sink over an empty output, and a function that reads what is visible there, in any order. It is called
-	// for every run of the script.
+	// New returns the sink with an empty output, and a function that reads the visible records, in any order. It is
+	// called for every run of the scenario.
 	New func(t testing.TB) (sink connectors.Sink[T], visible func() []T)
-	// Records are written one after the other; they must differ from each other.
+	// Records are written in order. They must all be different.
 	Records []T
-	// Every is after how many records a checkpoint is taken; 3 for 0.
+	// Every is the number of records between checkpoints; 0 means 3.
 	Every int
-	// Interval is how much time passes with every record; 1 ms for 0.
+	// Interval is the time that passes per record; 0 means 1 ms.
 	Interval flow.Time
-	// All runs every combination of a first and a second crash and of zombies; otherwise they take turns, a quarter each.
+	// All runs every combination of first crash, second crash and zombie writers. By default the combinations take
+	// turns, a quarter each.
 	All bool
-	// AtEnd is called after every run; nil for nothing. zombies says that writers of dead attempts went on for a while, or
-	// that there was another Run before: something may have been left behind.
+	// AtEnd, if not nil, is called after every run. zombies is true if writers of failed attempts kept running for a
+	// while, or if there was an earlier Run; in both cases something may have been left behind.
 	AtEnd func(t testing.TB, how string, zombies bool)
 }
 
@@ -50,10 +51,12 @@ func (c crash) String() string {
 	return [...]string{"never", "after write", "amid prepare", "after prepare", "after snapshot", "after complete", "amid commit", "after commit"}[c]
 }
 
-// VerifySink writes records through a sink with checkpoints between them. It lets the job fail at every step of every
-// checkpoint, once and then again in the next attempt, goes on from the last complete checkpoint at the same, a lower and
-// a higher parallelism, while the writers of the dead attempt go on for a while, and fails t if at the end not every
-// record is visible exactly once, or if at any time one is visible that no complete checkpoint has.
+// VerifySink writes records through a sink, with checkpoints in between. It fails the simulated job at every step of
+// every checkpoint, and again in the next attempt. It resumes from the last completed checkpoint at the same, a lower
+// and a higher parallelism, while the writers of the failed attempt keep running for a while.
+//
+// It fails t unless every record is visible exactly once at the end, or if a record is ever visible that no completed
+// checkpoint covers.
 func VerifySink[T comparable](t testing.TB, c SinkCase[T]) {
 	t.Helper()
 	if c.Every == 0 {

@@ -28,20 +28,20 @@ const (
 // longest is waited for a source that only wants to be woken.
 var longest = time.Minute
 
-// Record is a record and its time.
+// Record is a record with its timestamp.
 type Record[T any] struct {
 	Value T
 	Time  flow.Time
 }
 
-// Result is what a source made.
+// Result is the output of a source.
 type Result[T any] struct {
 	Records []Record[T]
 	Rejects []connectors.Reject
 	Splits  []string // their ids
 }
 
-// Values are the records without their times.
+// Values returns the records without their timestamps.
 func (r Result[T]) Values() []T {
 	v := make([]T, len(r.Records))
 	for i := range r.Records {
@@ -50,7 +50,7 @@ func (r Result[T]) Values() []T {
 	return v
 }
 
-// ReadAll reads a bounded source to its end, one split after the other.
+// ReadAll reads a bounded source to its end, one split at a time.
 func ReadAll[T any](src connectors.Source[T]) (Result[T], error) { return Read(src, math.MaxInt) }
 
 // Read reads at most limit records of each split of a source.
@@ -62,7 +62,7 @@ func Read[T any](src connectors.Source[T], limit int) (Result[T], error) {
 	return (&drive[T]{src: src, limit: limit, batch: 1024}).read(splits)
 }
 
-// Splits has the source find its splits.
+// Splits returns the splits that the source discovers.
 func Splits[T any](src connectors.Source[T]) ([]connectors.Split, error) {
 	if err := src.Check(); err != nil {
 		return nil, err
@@ -175,7 +175,7 @@ func (d *drive[T]) readSplit(r *Result[T], reader connectors.Reader[T], clock *t
 			return nil
 		case status == connectors.Idle && next == flow.MaxTime:
 			if !d.awake(longest) {
-				return fmt.Errorf("Poll waits to be woken, and nobody has done so for %v", longest)
+				return fmt.Errorf("Poll is waiting for Wake, which has not been called for %v", longest)
 			}
 		case status == connectors.Idle && next <= clock.Now():
 			return fmt.Errorf("Poll is idle until %v, and now is %v", next, clock.Now())
@@ -234,9 +234,9 @@ func reopen[T any](reader connectors.Reader[T], open connectors.SplitReader[T], 
 	return fresh, s, nil
 }
 
-// VerifySource reads a bounded source whole, in Polls of different sizes, and restored from its position after every
-// Poll that came further, and fails t if the results differ from each other, or from want if that is not nil. It also checks that the
-// enumerator remembers what it found. It returns what was read.
+// VerifySource reads a bounded source in several ways: all at once, in Polls of different sizes, and with a restore
+// after every Poll that made progress. It fails t if the results differ from each other, or from want if want is not
+// nil. It also checks that the enumerator remembers the splits that it has discovered. It returns what was read.
 func VerifySource[T any](t testing.TB, src connectors.Source[T], want []T) Result[T] {
 	t.Helper()
 	if !src.Bounded() {
@@ -245,7 +245,7 @@ func VerifySource[T any](t testing.TB, src connectors.Source[T], want []T) Resul
 	return VerifySourcePrefix(t, src, want, math.MaxInt)
 }
 
-// VerifySourcePrefix is VerifySource for the first limit records of each split, for sources without end.
+// VerifySourcePrefix is like VerifySource for unbounded sources. It reads the first limit records of each split.
 func VerifySourcePrefix[T any](t testing.TB, src connectors.Source[T], want []T, limit int) Result[T] {
 	t.Helper()
 	splits := verifyEnumerator(t, src)

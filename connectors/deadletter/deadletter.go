@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Letter is a piece of input that is no record, with its place and the reason.
+// Letter is a piece of malformed input, with its location and the reason for rejecting it.
 type Letter = connectors.DeadLetter
 
 // Letters are written at each checkpoint and at the end of each split, and before that within these limits.
@@ -20,8 +20,9 @@ const (
 	maxAge  = flow.Time(10_000) // milliseconds
 )
 
-// To is src with its rejects written to sink, at least once: files.JSONSink[deadletter.Letter](dir), or kafka.LetterSink. They still count
-// as rejects. If the sink fails, the job does. A job's checkpoints fit it with and without To.
+// To wraps src so that its rejected input is written to sink, at least once. Typical sinks are
+// files.JSONSink[deadletter.Letter](dir) and kafka.LetterSink. The input still counts as rejected. If the sink fails,
+// so does the job. Adding or removing To keeps a job's checkpoints compatible.
 func To[T any](src connectors.Source[T], sink connectors.Sink[Letter]) connectors.Source[T] {
 	return &source[T]{src, sink}
 }

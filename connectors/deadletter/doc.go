@@ -1,6 +1,7 @@
-// Package deadletter keeps the input that a source rejects, whole, in any sink: files, a bucket or a topic.
+// Package deadletter writes the complete input that a source rejects to any sink: files, a bucket or a topic.
 //
-// All is in deadletter.go. The source's subtask writes and commits the letters, and waits for that.
+// The source's subtask writes and commits the letters synchronously. All of the package is in deadletter.go. Invariant:
 //
-//	I1  A letter is committed before the checkpoint that is behind its input. So none is lost, and some may come twice after a failure.
+//	I1  A letter is committed before the checkpoint that covers its input. No letter is lost, but some may be
+//	    written twice after a failure.
 package deadletter

@@ -8,10 +8,11 @@ import (
 	"github.com/weirstream/weir/connectors/framing"
 )
 
-// Avro reads the records of Avro's object container files. T is a struct, whose fields take those of the same name in the
-// file's schema, or of the name in their `avro:"name"` tag, or it is map[string]any. What T has no field for is skipped. A
-// field that the file lacks is an error, unless it is a pointer or AvroSchema has a default. A large file is read by many
-// readers side by side. path is as for Lines.
+// Avro returns a source that reads Avro object container files. path is as for Lines. A large file is read in parallel.
+//
+// T is a struct or map[string]any. A struct field is matched to the schema's field of the same name, or of the name in
+// its `avro:"name"` tag. Fields that T lacks are skipped. A field that the file lacks is an error, unless it is a
+// pointer or AvroSchema gives it a default.
 func Avro[T any](path string, opts ...Option) connectors.Source[T] {
 	return newSource(path, func(o *options) (reading[T], error) {
 		return reading[T]{kind: containers, open: func(f framing.File) (container[T], error) {
@@ -24,8 +25,8 @@ func Avro[T any](path string, opts ...Option) connectors.Source[T] {
 	}, opts)
 }
 
-// AvroSchema gives the schema that records are to have, in JSON. Files with another one are read by Avro's rules for
-// evolution: defaults for what is missing, aliases, wider numbers.
+// AvroSchema sets the reader schema, in JSON. Files with a different schema are read by Avro's schema resolution rules:
+// defaults for missing fields, aliases, and numeric promotion.
 func AvroSchema(json string) Option { return func(o *options) { o.schema = json } }
 
 // AvroFields names the fields to read into records of type [avro.Row].
@@ -33,8 +34,8 @@ func AvroFields(names ...string) Option {
 	return func(o *options) { o.avro = append(o.avro, avro.Fields(names...)) }
 }
 
-// AvroSink writes records to Avro's object container files, whose names end in ".avro". Their schema is made of T, a struct,
-// or given by SinkSchema. Otherwise it is as JSONSink.
+// AvroSink returns a sink that writes Avro object container files, with the extension ".avro". The schema is derived
+// from T, a struct, or set with SinkSchema. Otherwise it behaves like JSONSink.
 func AvroSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, "avro", avroEncoder[T], opts)
 }

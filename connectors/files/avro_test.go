@@ -94,7 +94,7 @@ func TestAvroRoundTrip(t *testing.T) {
 		AvroSink[map[string]any](t.TempDir()):                   "give one with Schema",
 		AvroSink[avroSale](t.TempDir(), Compress("gzip")):       `unknown Avro codec "gzip"`,
 		AvroSink[avroSale](t.TempDir(), SinkSchema(`{"type":`)): "the Avro schema",
-		JSONSink[avroSale](t.TempDir(), Compress("brotli")):     "take gzip, zstd",
+		JSONSink[avroSale](t.TempDir(), Compress("brotli")):     "use gzip, zstd",
 	} {
 		if err := sink.Check(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Check: %v, want %q", err, want)

@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/connectors/format"
 )
 
-// BytesSink writes records that are encoded already: each is appended as it is, with its line end if it has one. ext is how the parts'
-// names end. Otherwise it is as JSONSink.
+// BytesSink returns a sink for records that are already encoded. Each is appended unchanged, including any line ending.
+// ext is the extension of the part files. Otherwise it behaves like JSONSink.
 func BytesSink(dir, ext string, opts ...SinkOption) connectors.Sink[[]byte] {
 	return newSink(dir, ext, func(o *sinkOptions) (encoder[[]byte], error) {
 		return compressed(encoder[[]byte]{start: func() (partEncoder[[]byte], error) {
@@ -18,24 +18,25 @@ func BytesSink(dir, ext string, opts ...SinkOption) connectors.Sink[[]byte] {
 	}, opts)
 }
 
-// Encoding is a kind of file for EncodedSink.
+// Encoding describes a file format for EncodedSink.
 type Encoding[T any] struct {
-	// Ext ends the names of parts, and Header begins each part.
+	// Ext is the extension of part files, and Header is written at the start of each.
 	Ext    string
 	Header []byte
-	// Whole says that a part cannot be written on after a checkpoint, since it has a footer.
+	// Whole means that a part cannot be continued after a checkpoint, because it has a footer.
 	Whole bool
-	// Start makes the functions of one open part. encode appends a record to buf, or keeps it. flush appends all that was kept, and
-	// the footer; the next record may begin another part. flush is nil for text, which alone takes Compress.
+	// Start returns the functions for one open part. encode appends a record to buf, or buffers it. flush appends all
+	// buffered records and the footer; the next record may start another part. flush is nil for text formats, the only
+	// ones that support Compress.
 	Start func() (encode format.Encoder[T], flush func(buf []byte) ([]byte, error), err error)
 }
 
-// EncodedSink writes files of one's own kind. Otherwise it is as JSONSink.
+// EncodedSink returns a sink that writes a custom file format. Otherwise it behaves like JSONSink.
 func EncodedSink[T any](dir string, e Encoding[T], opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, e.Ext, func(o *sinkOptions) (encoder[T], error) {
 		_, flush, err := e.Start()
 		if err == nil && flush != nil && o.compression != "" {
-			err = fmt.Errorf("%s files are not compressed as a whole", e.Ext)
+			err = fmt.Errorf("%s files cannot be compressed as a whole", e.Ext)
 		}
 		if err != nil {
 			return encoder[T]{}, err

@@ -60,8 +60,9 @@ func (s *sink[T]) abortUploads(ctx context.Context, w connectors.WriterContext, 
 	}))
 }
 
-// Leftovers lists the open uploads of a sink whose job has no process left. r is what the job's newest checkpoint has of all subtasks
-// of the sink. There are none if r is not of a sink of this package that writes to a bucket.
+// Leftovers lists the open uploads of a sink whose job has no running process. r is the state of all the sink's
+// subtasks in the job's latest checkpoint. The list is empty unless r belongs to a sink of this package that writes to
+// a bucket.
 func Leftovers(r connectors.Recovery) (all []connectors.Leftover, err error) {
 	next, ok := nextPart(r)
 	if !ok || !inBucket(next.dir) {

@@ -81,12 +81,14 @@ func (c *committer) publish(in filesystem.FS, k committable) error {
 		c.done[k.part] = err == nil
 		return err
 	case inBucket(final) && !c.options.ignoreMissing:
-		return connectors.Permanent(fmt.Errorf("the server has neither %s nor its upload of %d bytes: a lifecycle rule has aborted the upload and the "+
-			"output is lost, or the object was moved; to go on without it, set IgnoreMissingParts ('sink.ignore-missing-parts' in SQL)", final, k.size))
+		return connectors.Permanent(fmt.Errorf("the server has neither %s nor its upload of %d bytes: a lifecycle rule has aborted the "+
+			"upload and the output is lost, or the object was moved; to continue without it, set IgnoreMissingParts "+
+			"('sink.ignore-missing-parts' in SQL)", final, k.size))
 	case c.own(k.part):
-		return connectors.Permanent(fmt.Errorf("%s is gone before it was committed; output is lost, restore from the checkpoint before", final))
+		return connectors.Permanent(fmt.Errorf("%s disappeared before it was committed; output is lost, restore from the "+
+			"previous checkpoint", final))
 	}
-	c.ctx.Log.Warn("a part of the checkpoint is not there any more, and is taken for committed and moved away", "part", final)
+	c.ctx.Log.Warn("a part of the checkpoint no longer exists: assuming that it was committed and then moved", "part", final)
 	return nil
 }
 

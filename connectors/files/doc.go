@@ -1,67 +1,75 @@
-// Package files reads and writes files: lines of text, JSON and CSV, as people have them. The sinks' output is exactly once.
-//
-// Read in this order. For sources: source.go (what is read), find.go and enumerator.go (which files, which splits), watch.go
-// and rotated.go (files that grow, are renamed, or are cut), reader.go (a Poll), input.go (a file, and whether it is still
-// the same). How bytes become records is in package framing, and how those become values in package format. For sinks:
-// sink.go, writer.go, restore.go, committer.go, cleanup.go, folders.go, marker.go, part.go (names and states). wire.go has what checkpoints keep,
-// and place.go finds the file system of a path: the disk or a bucket.
-//
-// Who runs it: the job's master calls the enumerator, subtasks call readers and writers, a helper goroutine of the subtask
-// calls the committer. Reads are of at most maxPollBytes per Poll. On a disk, writes go to the page cache but for one fsync per part
-// and checkpoint. For a bucket, the subtask waits for each request. The only goroutines are those with which a writer syncs several parts.
+// Package files provides sources and sinks for files on a disk or in a bucket: text lines, JSON, CSV, Avro, Parquet and
+// Protobuf. The sinks write exactly once. Start with [Lines], [JSON] or [CSV] to read, and with [JSONSink] to write.
 //
 // # Reading
 //
-// A plain file of lines is cut into byte ranges; any other file is one split: CSV, JSON that is not one value a line,
-// compressed files, and those in another encoding than UTF-8. Offsets are in bytes of the text: decompressed, and in UTF-8. A
-// compressed file that is read on after a restore is decompressed from its beginning up to the position. The lines of
-// a split that begins in the middle of a file have no numbers (0). A file is read up to the size that it had when it was
-// found. It may grow while a job reads it, but not change: a split knows how the file began and ended, and the job fails
-// when that is not so any more. A line over the limit is one reject, and reading goes on with the next
-// line; so is a CSV record, but if it has line ends, a quote was forgotten, and reading goes on behind its first line.
+// A plain file of lines is divided into byte ranges, which are read in parallel. Other text files are one split each:
+// CSV, JSON with values that span lines, compressed files, and files in an encoding other than UTF-8. Offsets count
+// bytes of the decompressed text in UTF-8. After a restore, a compressed file is decompressed again from its start up
+// to the saved position. Lines of a split that starts in the middle of a file have no line numbers (they are 0).
 //
-//	I1  A split owns the lines that begin in its range: a line that goes on behind the range is read to its end, and the
-//	    next split, which begins in the middle of it, skips to the next line end. To see whether a line begins at its
-//	    first byte, a split begins one byte before it. Hence every line of a file belongs to one split, wherever the cuts
-//	    are.
-//	    The records, offsets and rejects of a split do not depend on how its reading is divided into Polls and restores.
+// A file is read up to the size that it had when it was discovered. It may grow while a job reads it, but must not
+// change otherwise: a split remembers the file's first and last bytes, and the job fails if they differ.
+//
+// A line that exceeds the length limit is rejected, and reading continues with the next line. The same holds for a CSV
+// record. If an oversized CSV record contains line endings, a closing quote is assumed to be missing, and reading
+// continues after its first line.
 //
 // # Writing
 //
-// A writer writes to a hidden file, a temporary part. Once it is old or large enough it is finished: flushed, fsynced,
-// closed. The next Prepare hands it out as a committable, and the commit gives it its final name. A part that is open at a
-// barrier is flushed and fsynced too, and its length goes into the writer's state. In a bucket the hidden file is a multipart
-// upload, and the state has the bytes of an open part (filesystem.Stager).
+// A writer writes to a hidden temporary file, called a part. When the part is old or large enough, it is finished:
+// flushed, fsynced and closed. The next Prepare returns it as a committable, and the commit gives it its final name. A
+// part that is open at a barrier is also flushed and fsynced, and its length is saved in the writer's state. In a
+// bucket the hidden file is a multipart upload, and the state holds the bytes of an open part (see filesystem.Stager).
 //
-//	I2  Parts of a writer are numbered from 0 in the order in which they are opened, over all folders. At
-//	    a Snapshot, which follows a Prepare, the parts before number n are prepared or open, and those from
-//	    n on do not exist. (run, step, subtask, attempt, n) is the name of a part, temporary and final; no two
-//	    writers share the first four (the job never uses an attempt number twice within a run), so names need no counter
-//	    that survives restores, rescaling or resubmission, and no two parts ever want one final name.
-//	I3  A final name appears by link, which never replaces a file, and only after the part was fsynced. A commit that is
-//	    done again finds the temporary name linked to the same file, or gone, and the final one there with the length
-//	    that was prepared. Both gone is an error if the part is of this attempt; if it is of an earlier one, the commit
-//	    was done before the restore and the part was taken away by its user. In a bucket it is always an error, since
-//	    servers abort old uploads by themselves.
-//	I4  A temporary part is written by the one writer that is in its name, and never again after a restore: the new
-//	    attempt copies the bytes that the checkpoint counts on into a part of its own. So a zombie that goes on writing
-//	    to the old one changes nothing: what it adds is behind those bytes. The copies of several states (after the
-//	    parallelism went down) become parts of their own.
-//	I5  A temporary part is needed for as long as a checkpoint that may be restored has it as open or as committable.
-//	    By the state (subtask s, attempt a, number n) of the checkpoint that was restored: (s, a, <n) are committables,
-//	    which only a commit removes, or open. An open one is copied, and discarded by the commit of the second checkpoint after
-//	    that, which no state refers to any more; should the job fail before, the next attempt carries the discard on
-//	    in its state. (s, a, ≥n) and all of (s, attempts between a and this one) came after the checkpoint, so nothing
-//	    that will be restored knows of them: they are removed as soon as the state was read. The same goes for subtasks
-//	    that the checkpoint had not, for all earlier attempts when no checkpoint was restored at all, and when the
-//	    checkpoint is of another run.
-//	I6  No writer removes what is of another run or step. What a cancelled run leaves on a disk stays, hidden, since
-//	    a savepoint may refer to it; once there is none, ".part-<run>-*" can be removed by hand. In a bucket only
-//	    committables need their uploads, so the others are aborted when the run has ended (connectors.CleanUp).
-//	I7  A marker follows all parts of its folder. A writer finishes the parts of the folders that are due, and prepares a report of
-//	    its time behind them. Its committer publishes the parts, posts a note for each folder and then the report in ".markers", and
-//	    reads the reports of all subtasks. Whoever finds that all have reached a note's time writes the marker.
-//
-// Going back to a checkpoint before the newest completed one cannot take back what the newer ones have made visible: the
+// Restoring a checkpoint older than the latest completed one cannot undo what newer checkpoints have made visible. The
 // records between the two are written again.
+//
+// # Reading the source
+//
+// For sources, read source.go (the constructors), find.go and enumerator.go (files and splits), watch.go and rotated.go
+// (files that grow, are renamed or are truncated), reader.go (Poll), and input.go (an open file, and change detection).
+// Package framing cuts bytes into records, and package format decodes them. For sinks, read sink.go, writer.go,
+// restore.go, committer.go, cleanup.go, folders.go, marker.go and part.go (names and states). wire.go has the
+// checkpoint formats, and place.go finds the file system of a path.
+//
+// The job master calls the enumerator, subtasks call readers and writers, and a helper goroutine of the subtask calls
+// the committer. A Poll reads at most maxPollBytes. On a disk, writes go to the page cache, with one fsync per part and
+// checkpoint. With a bucket, the subtask waits for each request. The package starts goroutines only to sync several
+// parts at once.
+//
+// Invariants:
+//
+//	I1  A split owns the lines that start in its range. A line that extends past the range is read to its end, and
+//	    the next split skips to the next line ending. To see whether a line starts at its first byte, a split starts
+//	    reading one byte earlier. So every line belongs to exactly one split, wherever the file is cut. The records,
+//	    offsets and rejects of a split do not depend on how reading is divided into Polls and restores.
+//	I2  A writer numbers its parts from 0 in the order in which it opens them, across all folders. At a Snapshot,
+//	    which follows a Prepare, the parts before number n are prepared or open, and those from n on do not exist.
+//	    A part's temporary and final names consist of (run, operator, subtask, attempt, n). No two writers share the
+//	    first four, because a run never reuses an attempt number. So names need no counter that survives restores,
+//	    rescaling or resubmission, and two parts never compete for a final name.
+//	I3  A final name is created by link, which never replaces a file, and only after the part was fsynced. A repeated
+//	    commit finds the temporary name linked to the same file or gone, and the final file with the prepared length.
+//	    If both are gone, that is an error for a part of this attempt. For a part of an earlier attempt it means that
+//	    the commit happened before the restore and the user has moved the file. In a bucket it is always an error,
+//	    because servers abort old uploads on their own.
+//	I4  A temporary part is written only by the writer in its name, and never after a restore: the new attempt copies
+//	    the checkpointed bytes into a part of its own. A zombie that keeps appending to the old part is harmless.
+//	    After the parallelism was reduced, each of several states is copied into its own part.
+//	I5  A temporary part is needed as long as a restorable checkpoint has it as open or as a committable. Let the
+//	    restored state be (subtask s, attempt a, number n). Parts (s, a, <n) are either committables, which only a
+//	    commit removes, or open. An open part is copied, and discarded by the commit of the second checkpoint after
+//	    that, when no state refers to it any more; if the job fails earlier, the next attempt carries the discard in
+//	    its state. Parts (s, a, ≥n), and all parts of s from attempts between a and the current one, were created
+//	    after the checkpoint. No restorable state knows them, so they are removed as soon as the state is read. The
+//	    same applies to subtasks that the checkpoint does not have, and to all earlier attempts if no checkpoint was
+//	    restored or the checkpoint belongs to another run.
+//	I6  A writer never removes files of another run or operator. On a disk, the hidden parts of a cancelled run stay,
+//	    because a savepoint may refer to them; once none does, ".part-<run>-*" can be removed manually. In a bucket
+//	    only committables need their uploads, so the others are aborted when the run ends (connectors.CleanUp).
+//	I7  A marker is written after all parts of its folder. A writer finishes the parts of the folders that are due,
+//	    and then prepares a report of its time. Its committer publishes the parts, posts a note for each folder and
+//	    then the report in ".markers", and reads the reports of all subtasks. The committer that finds that all
+//	    subtasks have reached a note's time writes the marker.
 package files

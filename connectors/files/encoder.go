@@ -41,7 +41,7 @@ func linesOf[T any](f format.Format[T]) func(*sinkOptions) (encoder[T], error) {
 					return buf, err
 				}
 				if bytes.IndexByte(buf[start:], '\n') >= 0 {
-					return buf[:start], errors.New("it has a line end in it, and every line is a record")
+					return buf[:start], errors.New("it contains a line end, which would split it into several records")
 				}
 				return append(buf, '\n'), nil
 			}}, err
@@ -52,7 +52,7 @@ func linesOf[T any](f format.Format[T]) func(*sinkOptions) (encoder[T], error) {
 func csvEncoder[T any](o *sinkOptions) (encoder[T], error) {
 	columns, err := format.ColumnsOf[T]()
 	if err == nil && len(columns.Names()) == 0 {
-		err = errors.New("a map has no order of columns; write a struct")
+		err = errors.New("a map has no column order; write a struct")
 	}
 	if err := errors.Join(err, format.CheckComma(o.csv.Comma)); err != nil {
 		return encoder[T]{}, err
@@ -92,7 +92,7 @@ func compressed[T any](e encoder[T], o *sinkOptions) (encoder[T], error) {
 		return out.Bytes(), err
 	}
 	if by == framing.Plain {
-		return e, fmt.Errorf("Compress(%q) is not known for text; take gzip, zstd, lz4 or snappy", o.compression)
+		return e, fmt.Errorf("Compress(%q) is not supported for text; use gzip, zstd, lz4 or snappy", o.compression)
 	}
 	header, err := pack(nil, e.header)
 	if err != nil {

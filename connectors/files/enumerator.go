@@ -88,7 +88,7 @@ func (f found) print(size int64) (uint64, error) {
 	defer in.Close()
 	print, err := printOf(in, size)
 	if err != nil {
-		return 0, fmt.Errorf("files: %s has become shorter while it was looked at: %w", f.name, err)
+		return 0, fmt.Errorf("files: %s was truncated while it was being examined: %w", f.name, err)
 	}
 	return print, nil
 }
@@ -97,7 +97,7 @@ func (f found) print(size int64) (uint64, error) {
 func (e *enumerator) cut(splits []connectors.Split, f found, turn string, from, size int64, print uint64) ([]connectors.Split, error) {
 	add := func(id string, s splitState) error {
 		if len(splits) >= maxSplits {
-			return fmt.Errorf("files: %s has more than %d splits; take a larger SplitSize or fewer files", e.path, maxSplits)
+			return fmt.Errorf("files: %s has more than %d splits; use a larger SplitSize or fewer files", e.path, maxSplits)
 		}
 		s.path, s.size, s.print = f.name, size, print
 		splits = append(splits, connectors.Split{ID: id, State: s.encode(), Watermark: flow.MinTime})
@@ -253,7 +253,8 @@ func (e *enumerator) Restore(state []byte) error {
 		return fmt.Errorf("files: the state of the split enumerator of %s: %w", e.path, err)
 	}
 	if e.done && e.options.watch {
-		return fmt.Errorf("files: the checkpoint was taken without Watch, when the files of %s were not remembered; start without it, or without Watch", e.path)
+		return fmt.Errorf("files: the checkpoint was taken without Watch, so it does not record which files of %s were read; start "+
+			"without the checkpoint, or without Watch", e.path)
 	}
 	return nil
 }

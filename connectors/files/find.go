@@ -109,7 +109,8 @@ func (f *finder) add(name string, info fs.FileInfo) error {
 	case info.Mode()&fs.ModeSymlink != 0 && f.options.recursive && !f.options.watch:
 		return brokenLink(name)
 	case len(f.all) == maxFiles:
-		return fmt.Errorf("%s has more than the %d files that one source may read; narrow the pattern or move what was read away", f.path, maxFiles)
+		return fmt.Errorf("%s has more than the %d files that one source may read; narrow the pattern or move processed "+
+			"files elsewhere", f.path, maxFiles)
 	case info.Mode().IsRegular():
 		f.all = append(f.all, found{name, info})
 	}

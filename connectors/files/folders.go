@@ -8,18 +8,21 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// FolderBy puts each record into the folder that key names, below the sink's directory and below that of FolderByTime. The name may
-// have slashes. A name that is absolute, or has a segment that is empty or begins with a dot, fails the job: Partition makes a safe one
-// of any value. key is called by several subtasks at a time, and T is the sink's.
+// FolderBy writes each record into the folder that key returns, under the sink's directory and under the folder of
+// FolderByTime. The name may contain slashes. A name that is absolute, or has a segment that is empty or starts with a
+// dot, fails the job; use Partition to escape arbitrary values. Subtasks call key concurrently. T must be the sink's
+// record type.
 func FolderBy[T any](key func(v *T) string) SinkOption { return func(o *sinkOptions) { o.key = key } }
 
-// FolderByTime puts each record into a folder for its event time, or for the time of the clock if it has none. The folder is named by
-// the start of the period of that size, in UTC and in a layout of package time: FolderByTime(time.Hour, "dt=2006-01-02/hour=15").
+// FolderByTime writes each record into a folder for its event time, or for the processing time if it has none. The
+// folder is named after the start of the period of the given size, in UTC, formatted with a layout of package time:
+// FolderByTime(time.Hour, "dt=2006-01-02/hour=15").
 func FolderByTime(size time.Duration, layout string) SinkOption {
 	return func(o *sinkOptions) { o.period, o.layout = size, layout }
 }
 
-// Partition is the folder name=value as Hive, Spark and Flink write it: what has a meaning in paths is written as %XX.
+// Partition returns the folder name "name=value" as Hive, Spark and Flink write it. Characters that are special in
+// paths are escaped as %XX.
 func Partition(name, value string) string {
 	var b strings.Builder
 	for i, s := range [...]string{name, value} {

@@ -132,7 +132,7 @@ func (in *input) verify(print uint64) error {
 	if err == nil && now == print {
 		return nil
 	}
-	return &changedError{in.file.Name + " has been replaced by another file, or written anew, since it was found"}
+	return &changedError{in.file.Name + " has been replaced by another file, or rewritten, since it was found"}
 }
 
 // verifyEnd does so at the end of a split, if the file was written to in the meantime.

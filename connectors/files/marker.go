@@ -13,20 +13,23 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Marker says when a folder is complete: when the watermark has passed its end in all subtasks that are not idle, and at the end of input.
+// Marker configures when a folder counts as complete: when the watermark has passed the folder's end in all subtasks
+// that are not idle, or at the end of the input.
 type Marker struct {
-	// Name is that of the empty file that says so; "_SUCCESS" without it.
+	// Name is the name of the empty marker file. The default is "_SUCCESS".
 	Name string
-	// Delay is how long behind the folder's end the marker waits for late records.
+	// Delay is how long after the folder's end to wait for late records.
 	Delay time.Duration
-	// End tells the end of a folder by its name. Without it, that is the end of the period of FolderByTime, or else the end of input.
+	// End returns the end time of a folder, given its name. The default is the end of the FolderByTime period, or else
+	// the end of the input.
 	End func(folder string) (time.Time, error)
-	// ProcessingTime goes by the clock in place of the watermark. A folder that has no end then ends with its first record.
+	// ProcessingTime uses processing time instead of the watermark. A folder without an end time then ends with its
+	// first record.
 	ProcessingTime bool
 }
 
-// MarkComplete writes a marker into each folder once it is complete, and all its parts are visible. Records that come later are
-// still written, in new parts, and the marker is written again.
+// MarkComplete writes a marker file into each folder once it is complete and all its parts are visible. Later records
+// are still written, to new parts, and the marker is then written again.
 func MarkComplete(m Marker) SinkOption {
 	m.Name = cmp.Or(m.Name, successName)
 	return func(o *sinkOptions) { o.marker = &m }

@@ -12,8 +12,8 @@ import (
 
 // Limits and defaults of reading.
 const (
-	// DefaultSplitSize is how many bytes of a plain file one split has: some seconds of reading, so that many readers share
-	// a large file evenly and little is left to wait for at the end.
+	// DefaultSplitSize is the size of a split of a plain file, in bytes. It takes a few seconds to read, so that many
+	// readers share a large file evenly and finish at about the same time.
 	DefaultSplitSize = 64 << 20
 	// DefaultMaxLine is the longest line, in bytes, that is read as a record.
 	DefaultMaxLine = 1 << 20
@@ -27,7 +27,7 @@ const (
 	maxSplits = 4_000_000
 )
 
-// Option changes how a source reads.
+// Option configures a source.
 type Option func(*options)
 
 type options struct {
@@ -50,36 +50,36 @@ type options struct {
 	where       []format.Condition
 }
 
-// Where leaves out the records for which a condition does not hold, as format.Where does. Row groups of Parquet files whose statistics show
-// that they have no such record are not read.
+// Where skips records that do not satisfy all conditions, like format.Where. Row groups of Parquet files are not read
+// at all if their statistics rule out a match.
 func Where(conditions ...format.Condition) Option {
 	return func(o *options) { o.where = append(o.where, conditions...) }
 }
 
-// Recursive reads the directories within a directory, too. Names that begin with '_' are left out, as Hadoop's tools do.
+// Recursive also reads subdirectories. Names that start with '_' are skipped, as in Hadoop's tools.
 func Recursive() Option { return func(o *options) { o.recursive = true } }
 
-// Match reads only those files of a directory or a pattern whose path keep accepts.
+// Match reads only those files of a directory or pattern for whose path keep returns true.
 func Match(keep func(path string) bool) Option { return func(o *options) { o.match = keep } }
 
-// AllowEmpty takes a directory without files for an input without records. Without it that is an error.
+// AllowEmpty treats a directory without files as empty input. By default that is an error.
 func AllowEmpty() Option { return func(o *options) { o.allowEmpty = true } }
 
 // MustExist limits AllowEmpty: a URL without any object under it stays an error for a bounded source, since an object store cannot tell
 // an empty directory from a mistyped one. advice, which must not be empty, ends the error's text.
 func MustExist(advice string) Option { return func(o *options) { o.missing = advice } }
 
-// Monitor is Watch for a place to which whole files are delivered. It is listed at about that interval, in whole seconds, and the last
-// line of a new file is read at once, with or without a line end.
+// Monitor is like Watch, for a location that receives complete files. It is listed at about the given interval, rounded
+// to seconds, and the last line of a new file is read at once, even without a line ending.
 func Monitor(interval time.Duration) Option {
 	return func(o *options) { o.watch, o.monitor = true, max(interval, time.Second) }
 }
 
-// SplitSize sets how many bytes of a plain file one split has; DefaultSplitSize without it.
+// SplitSize sets the size of the splits of a plain file, in bytes. The default is DefaultSplitSize.
 func SplitSize(bytes int64) Option { return func(o *options) { o.splitSize = bytes } }
 
-// MaxLine sets the longest line (for CSV: the longest record) in bytes; DefaultMaxLine without it. A longer one is
-// rejected, and reading goes on behind it.
+// MaxLine sets the maximum length of a line or CSV record, in bytes. The default is DefaultMaxLine. A longer one is
+// rejected, and reading continues after it.
 func MaxLine(bytes int) Option { return func(o *options) { o.maxLine = bytes } }
 
 // NamedMaxLine is MaxLine for programs whose users know the limit by another name, which errors then use.
@@ -87,37 +87,43 @@ func NamedMaxLine(bytes int, name string) Option {
 	return func(o *options) { o.maxLine, o.maxLineName = bytes, name }
 }
 
-// Watch makes the source unbounded: it looks for new files, and for new lines in plain files that grow, for as long as the
-// job runs. A new file is taken when two discoveries in a row found it with the same size and time of change, or when it
-// keeps growing; a last line without a line end is taken when the file has not changed for a minute. A log that is rotated,
-// by renaming it or by cutting it to nothing, is read on from where it was, and the new one from its start. Whoever writes
-// compressed files should do so under a hidden name or one ending in ".inprogress", and rename the finished file.
-// An object in a bucket is read once, as soon as it is seen.
+// Watch makes the source unbounded. For as long as the job runs, it looks for new files, and for lines appended to
+// plain files.
+//
+//   - A new file is read once two consecutive discoveries find the same size and modification time, or if it keeps
+//     growing.
+//   - A last line without a line ending is read once the file has been unchanged for a minute.
+//   - A log that is rotated, by renaming or truncating it, is read on from its position, and the new file from its
+//     start.
+//   - An object in a bucket is read once, as soon as it is seen.
+//
+// Compressed files should be written under a hidden name or one that ends in ".inprogress", and renamed when they are
+// complete.
 func Watch() Option { return func(o *options) { o.watch = true } }
 
-// Comma sets the byte that separates the fields of a CSV file, for example ';' or '\t'. Without it, each file's first lines
-// tell whether it is ',', ';', a tab or '|'.
+// Comma sets the field delimiter of CSV files, for example ';' or '\t'. By default it is detected from the first lines
+// of each file, as one of ',', ';', tab and '|'.
 func Comma(c byte) Option { return func(o *options) { o.comma = c } }
 
-// Charset names the character set of the files, for example "windows-1252", "iso-8859-15" or "shift_jis". Without it they
-// are in UTF-8, or in UTF-16 as their first bytes tell, and lines that are neither are rejected. With "binary" the bytes of a
-// line are taken as they are. A byte-order mark counts more than a name.
+// Charset sets the character encoding of the files, for example "windows-1252", "iso-8859-15" or "shift_jis". By
+// default files are UTF-8, or UTF-16 if their first bytes indicate it, and lines in any other encoding are rejected.
+// "binary" passes the bytes of each line through unchanged. A byte-order mark overrides this option.
 func Charset(name string) Option { return func(o *options) { o.charset = name } }
 
 // Columns names the columns of CSV files that have no header, in order.
 func Columns(names ...string) Option { return func(o *options) { o.columns = names } }
 
-// Decimal says which sign separates the fraction in the numbers of a CSV file: ',' for 12,5 and 1.234,5, or '.' for 12.5 and
-// 1,234.5. Without it, each file's first lines tell, and a number that may still mean two things is rejected.
+// Decimal sets the decimal separator of numbers in CSV files: ',' for 12,5 and 1.234,5, or '.' for 12.5 and 1,234.5. By
+// default it is detected from the first lines of each file, and a number that remains ambiguous is rejected.
 func Decimal(sign byte) Option { return func(o *options) { o.cells.Decimal = sign } }
 
-// TimeLayout adds layouts, in the words of package time, for times in CSV files that have another spelling than those of
-// format.ParseTime, such as "02/01/2006 15:04".
+// TimeLayout adds layouts of package time, such as "02/01/2006 15:04", for times in CSV files that format.ParseTime
+// does not recognize.
 func TimeLayout(layouts ...string) Option {
 	return func(o *options) { o.cells.Layouts = append(o.cells.Layouts, layouts...) }
 }
 
-// Location sets where the times of CSV files are that do not say so themselves; UTC without it.
+// Location sets the time zone of times in CSV files that do not specify one. The default is UTC.
 func Location(loc *time.Location) Option { return func(o *options) { o.cells.Location = loc } }
 
 func (o *options) check(k kind) error {
@@ -128,7 +134,7 @@ func (o *options) check(k kind) error {
 	case o.splitSize < 1:
 		return fmt.Errorf("files: SplitSize(%d) is not positive", o.splitSize)
 	case o.maxLine < 1 || o.maxLine > maxMaxLine:
-		return fmt.Errorf("files: MaxLine(%d) is not from 1 to %d bytes", o.maxLine, maxMaxLine)
+		return fmt.Errorf("files: MaxLine(%d) must be from 1 to %d bytes", o.maxLine, maxMaxLine)
 	case o.comma != 0 && !csv:
 		return fmt.Errorf("files: Comma(%q) is for CSV files only", o.comma)
 	case o.columns != nil && !csv:

@@ -11,17 +11,18 @@ import (
 	"github.com/weirstream/weir/connectors/framing"
 )
 
-// Parquet reads the rows of Parquet files. T is a struct, whose fields take the column of the same name (exactly or else
-// without regard to case), or of the name in their `parquet:"name"` tag. Only those columns are read. Fields are texts, bytes,
-// booleans, numbers, times, structs, lists and maps, within each other too, or pointers, which are nil for null. A column that a file lacks is an
-// error, unless the field is a pointer, a list, a map, or tagged `parquet:"name,optional"`. Row groups are read side by side. path is
-// as for Lines.
+// Parquet returns a source that reads the rows of Parquet files. path is as for Lines. Row groups are read in parallel.
+//
+// T is a struct. Each field is matched to the column named in its `parquet:"name"` tag, or else to the column with the
+// field's name, exactly or else ignoring case. Only those columns are read. Fields may be strings, bytes, booleans,
+// numbers, times, structs, lists and maps, nested to any depth, or pointers, which are nil for null. A column that a
+// file lacks is an error, unless the field is a pointer, a list or a map, or is tagged `parquet:"name,optional"`.
 func Parquet[T any](path string, opts ...Option) connectors.Source[T] {
 	return parquetSource(path, reflect.TypeFor[T](), func(v *T, row unsafe.Pointer) { *v = *(*T)(row) }, opts)
 }
 
-// ParquetOf is Parquet for a struct t that is made while the program runs. A record is a t, and valid until the next one.
-// Where leaves out whole row groups only.
+// ParquetOf is like Parquet, for a struct type t that is built at run time. Each record is a value of type t, and is
+// valid until the next one. Where only skips whole row groups.
 func ParquetOf(path string, t reflect.Type, opts ...Option) connectors.Source[reflect.Value] {
 	return parquetSource(path, t, func(v *reflect.Value, row unsafe.Pointer) { *v = reflect.NewAt(t, row).Elem() }, opts)
 }
@@ -39,9 +40,9 @@ func parquetSource[T any](path string, t reflect.Type, set func(v *T, row unsafe
 	}, opts)
 }
 
-// ParquetSink writes records to Parquet files, whose columns are the fields of T, a struct, by their `parquet:"name"` tags.
-// Such a file cannot be written on, so there is one for each subtask and checkpoint. Compress takes snappy, which is the
-// default, zstd, gzip, lz4 or none. Otherwise it is as JSONSink.
+// ParquetSink returns a sink that writes Parquet files. The columns are the fields of T, a struct, named by their
+// `parquet:"name"` tags. Parquet files cannot be appended to, so there is one per subtask and checkpoint. Compress
+// accepts snappy (the default), zstd, gzip, lz4 and none. Otherwise it behaves like JSONSink.
 func ParquetSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, "parquet", func(o *sinkOptions) (encoder[T], error) {
 		_, err := parquet.NewWriter[T](o.compression)

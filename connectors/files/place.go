@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/filesystem"
 )
 
-// Canonical is a path or URL as sources and sinks name it: file:///a is /a, and an alias such as s3a:// is its scheme.
+// Canonical returns the canonical form of a path or URL: file:///a becomes /a, and a scheme alias such as s3a:// is
+// replaced by the main scheme.
 func Canonical(name string) string {
 	if rest, ok := strings.CutPrefix(name, "file:/"); ok {
 		return "/" + strings.TrimLeft(rest, "/")

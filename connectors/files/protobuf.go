@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/connectors/framing"
 )
 
-// Protobuf reads files of messages that have their lengths before them, as Java's writeDelimitedTo and Go's protodelim write them,
-// compressed or not. f is protobuf.Messages or protobuf.Maps. A file is read by one reader. path is as for Lines.
+// Protobuf returns a source that reads files of length-prefixed messages, as written by Java's writeDelimitedTo and
+// Go's protodelim. The files may be compressed. f is protobuf.Messages or protobuf.Maps. Each file is one split. path
+// is as for Lines.
 func Protobuf[T any](path string, f format.Format[T], opts ...Option) connectors.Source[T] {
 	return newSource(path, func(*options) (reading[T], error) {
 		return reading[T]{kind: containers, open: func(in framing.File) (container[T], error) {
@@ -21,7 +22,8 @@ func Protobuf[T any](path string, f format.Format[T], opts ...Option) connectors
 	}, opts)
 }
 
-// ProtobufSink writes such files, whose names end in ".pb". Otherwise it is as JSONSink.
+// ProtobufSink returns a sink that writes files of length-prefixed messages, with the extension ".pb". Otherwise it
+// behaves like JSONSink.
 func ProtobufSink[T any](dir string, f format.Format[T], opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, "pb", func(o *sinkOptions) (encoder[T], error) {
 		if err := f.Check(); err != nil {

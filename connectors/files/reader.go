@@ -226,7 +226,7 @@ func (r *splitReader[T]) reject(x connectors.Reject, data []byte) error {
 
 // Opened is implemented by the split readers of this package.
 type Opened interface {
-	// File is the file that is read. info is nil if it is gone.
+	// File returns the file that is being read. info is nil if it no longer exists.
 	File() (path string, info fs.FileInfo)
 }
 

@@ -52,7 +52,8 @@ func (w *writer[T]) takeOver(s partState, alike bool) error {
 			w.ctx.Log.Warn("a part of the checkpoint is visible already, and what comes after the checkpoint will be written again", "part", s.part.final())
 			return nil
 		}
-		return fmt.Errorf("files: %s is gone, and with it %d bytes of output that the checkpoint counts on; put it back, or start from another checkpoint", s.part.temp(), s.size)
+		return fmt.Errorf("files: %s is gone, and with it %d bytes of output that the checkpoint depends on; put it back, or start "+
+			"from another checkpoint", s.part.temp(), s.size)
 	}
 	if err != nil {
 		return fmt.Errorf("files: %w", err)
@@ -69,7 +70,8 @@ func (w *writer[T]) takeOver(s partState, alike bool) error {
 	}
 	n, err := io.CopyN(p.file, in, s.size)
 	if err == io.EOF {
-		return fmt.Errorf("files: %s has %d bytes, but the checkpoint counts on %d; it was damaged, start from another checkpoint", s.part.temp(), n, s.size)
+		return fmt.Errorf("files: %s has %d bytes, but the checkpoint expects %d; it was damaged, start from "+
+			"another checkpoint", s.part.temp(), n, s.size)
 	}
 	if err != nil {
 		return w.failed(p.part, err)

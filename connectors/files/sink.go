@@ -17,14 +17,14 @@ import (
 
 // Defaults of writing.
 const (
-	// DefaultRollSize is the size in bytes at which a part is finished: large enough that few files are made, small enough
-	// that what a restore copies (less than one part per subtask) takes a fraction of a second.
+	// DefaultRollSize is the size in bytes at which a part is finished. It is large enough to produce few files, and
+	// small enough that a restore, which copies less than one part per subtask, takes a fraction of a second.
 	DefaultRollSize = 128 << 20
 	// DefaultRollAge is the age at which a part is finished at the next checkpoint.
 	DefaultRollAge = time.Minute
 )
 
-// SinkOption changes how a sink writes.
+// SinkOption configures a sink.
 type SinkOption func(*sinkOptions)
 
 type sinkOptions struct {
@@ -45,56 +45,59 @@ type sinkOptions struct {
 
 func (o *sinkOptions) hasFolders() bool { return o.key != nil || o.period > 0 }
 
-// Overwrite deletes the files of other runs from each folder to which this run commits a part. Without folders, the sink's directory
-// is emptied at the end of input even if no record came. It is for jobs that end.
+// Overwrite deletes the files of other runs from each folder to which this run commits a part. Without folders, the
+// sink's directory is cleared at the end of the input, even if there were no records. Use it only in bounded jobs.
 func Overwrite() SinkOption { return func(o *sinkOptions) { o.overwrite = true } }
 
-// IgnoreMissingParts lets a job go on from a checkpoint whose parts are neither in the bucket nor among its uploads, as when they were
-// moved away after their commit. Without it the job fails: it looks the same when the server has aborted the uploads.
+// IgnoreMissingParts lets a job resume from a checkpoint whose parts are neither objects nor open uploads in the
+// bucket, for example because they were moved after their commit. By default the job fails, because it cannot tell this
+// from uploads that the server has aborted.
 func IgnoreMissingParts() SinkOption { return func(o *sinkOptions) { o.ignoreMissing = true } }
 
-// RollSize sets the bytes at which a part is finished; DefaultRollSize without it.
+// RollSize sets the size in bytes at which a part is finished. The default is DefaultRollSize.
 func RollSize(bytes int64) SinkOption { return func(o *sinkOptions) { o.rollSize = bytes } }
 
-// RollAge sets the age, since its first record, from which a part is finished at the next checkpoint; DefaultRollAge
-// without it.
+// RollAge sets the age, measured from its first record, after which a part is finished at the next checkpoint. The
+// default is DefaultRollAge.
 func RollAge(d time.Duration) SinkOption { return func(o *sinkOptions) { o.rollAge = d } }
 
-// RollOnCheckpoint finishes the part at every checkpoint, so that the results up to a checkpoint can be seen as soon as it
-// is complete, in many more and smaller files.
+// RollOnCheckpoint finishes the open part at every checkpoint, so that results are visible as soon as their checkpoint
+// completes. It produces many more, smaller files.
 func RollOnCheckpoint() SinkOption { return func(o *sinkOptions) { o.rollOnCheckpoint = true } }
 
-// SinkComma sets the byte that separates the fields of CSV files; ',' without it.
+// SinkComma sets the field delimiter of CSV files. The default is ','.
 func SinkComma(c byte) SinkOption { return func(o *sinkOptions) { o.csv.Comma = c } }
 
-// NoFormulas puts a ' before each text in CSV files that begins with '=', '+', '-', '@', a tab or a carriage return, so that
-// a spreadsheet which opens them takes it for a text and runs no formula. Numbers stay as they are.
+// NoFormulas prefixes a ' to each CSV string that starts with '=', '+', '-', '@', a tab or a carriage return, so that
+// spreadsheets do not run it as a formula. Numbers are unchanged.
 func NoFormulas() SinkOption { return func(o *sinkOptions) { o.csv.Harmless = true } }
 
-// Compress compresses the files: text with gzip, zstd, lz4 or snappy, and the blocks of Avro files with deflate, snappy or
-// zstandard.
+// Compress sets the compression: gzip, zstd, lz4 or snappy for text files, and deflate, snappy or zstandard for the
+// blocks of Avro files.
 func Compress(name string) SinkOption { return func(o *sinkOptions) { o.compression = name } }
 
-// SinkSchema gives the schema of Avro files, in JSON; without it, it is made of the record's type.
+// SinkSchema sets the schema of Avro files, in JSON. By default it is derived from the record type.
 func SinkSchema(json string) SinkOption { return func(o *sinkOptions) { o.schema = json } }
 
-// JSONSink writes every record as a line of JSON, by the rules of format.JSON, to parts of the name part-<run>-<step>-<subtask>-<attempt>-<n>.jsonl in dir. A part appears in one go, once the
-// checkpoint is complete that it belongs to, and each record of the job is in exactly one part. Until then its bytes are
-// in a hidden file. All nodes of a cluster must have dir, on a file system that they share.
+// JSONSink returns a sink that writes each record as a line of JSON, following the rules of format.JSON. It writes part
+// files named part-<run>-<step>-<subtask>-<attempt>-<n>.jsonl in dir. A part stays hidden until its checkpoint
+// completes, and then appears atomically. Each record is in exactly one part. On a cluster, dir must be on a file
+// system that all nodes share.
 //
-// dir may be s3://bucket/prefix, reached as s3.Configure says. A part is a multipart upload there, which the commit completes.
-// Checkpoints keep up to 4 MiB of a subtask's open parts, and finish those that are larger.
+// dir may be s3://bucket/prefix, which is accessed as set by s3.Configure. A part is then a multipart upload, which the
+// commit completes. A checkpoint stores up to 4 MiB of a subtask's open parts, and finishes larger ones.
 func JSONSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, "jsonl", linesOf(format.JSON[T]()), opts)
 }
 
-// RecordsSink writes every record as a line in a format, to files whose names end in ext. Otherwise it is as JSONSink.
+// RecordsSink returns a sink that writes each record as a line in the format f, to files with the extension ext.
+// Otherwise it behaves like JSONSink.
 func RecordsSink[T any](dir, ext string, f format.Format[T], opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, ext, linesOf(f), opts)
 }
 
-// CSVSink writes every record as a line of comma-separated values, with the header as the first line of each part. T is a
-// struct with the columns that CSV reads. Otherwise it is as JSONSink.
+// CSVSink returns a sink that writes each record as a line of comma-separated values. Each part starts with a header
+// line. T is a struct whose fields map to columns as in CSV. Otherwise it behaves like JSONSink.
 func CSVSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {
 	return newSink(dir, "csv", csvEncoder[T], opts)
 }
@@ -180,7 +183,7 @@ func (s *sink[T]) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 		return nil, err
 	}
 	if ctx.Run == "" {
-		return nil, errors.New("files: the job has no run id, by which the names of its parts are told from another's")
+		return nil, errors.New("files: the job has no run id, which is needed to make the names of its parts unique")
 	}
 	in, err := systemOf(s.dir)
 	if err != nil {

@@ -278,7 +278,7 @@ func TestRestoreErrors(t *testing.T) {
 		want   string
 	}{
 		{"gone", func(t testing.TB, temp string, _ [][]byte) { must(t, os.Remove(temp)) }, "is gone, and with it 2 bytes"},
-		{"too short", func(t testing.TB, temp string, _ [][]byte) { must(t, os.Truncate(temp, 1)) }, "has 1 bytes, but the checkpoint counts on 2"},
+		{"too short", func(t testing.TB, temp string, _ [][]byte) { must(t, os.Truncate(temp, 1)) }, "has 1 bytes, but the checkpoint expects 2"},
 		{"state", func(t testing.TB, _ string, states [][]byte) { states[0] = states[0][:5] }, "these bytes were not written by this connector"},
 		{"release", func(t testing.TB, _ string, states [][]byte) { states[0][0] = 9 }, "format 9 is not known"},
 	} {
@@ -354,7 +354,7 @@ func TestCommitConflicts(t *testing.T) {
 		t.Errorf("the final file was changed: %v", err)
 	}
 	must(t, os.Remove(final))
-	if err := commit(sink, ctx, committables); err == nil || !strings.Contains(err.Error(), "is gone before it was committed") {
+	if err := commit(sink, ctx, committables); err == nil || !strings.Contains(err.Error(), "disappeared before it was committed") {
 		t.Errorf("both gone in the same attempt: %v", err)
 	}
 	must(t, commit(sink, writerContext(2), committables)) // taken away by the user since

@@ -14,16 +14,20 @@ import (
 	"github.com/weirstream/weir/connectors/framing"
 )
 
-// Lines reads text: every line is a record, empty ones too, without its line end.
+// Lines returns a source that reads text files. Every line is a record, including empty ones, without its line ending.
 //
-// path is a file, a directory (its files; see Recursive) or a pattern as of path/filepath.Match. In
-// directories and patterns, names that begin with '.' or end in ".inprogress" are left out, and of several names for one
-// file, such as links, one is read. All nodes of a cluster must see the same files under path. Each of the three may be in a
-// bucket, as s3://bucket/key, which is reached as s3.Configure says.
+// path is a file, a directory (see also Recursive), or a pattern in the syntax of path/filepath.Match. In directories
+// and patterns, names that start with '.' or end in ".inprogress" are skipped, and a file with several names, such as
+// links, is read once. All nodes of a cluster must see the same files under path. path may also be in a bucket, as
+// s3://bucket/key, which is accessed as set by s3.Configure.
 //
-// What a file is, its content tells, whatever its name: text in UTF-8 or UTF-16, with any line ends; compressed with gzip,
-// zstd, bzip2, xz, lz4 or snappy; an archive (zip, tar), whose files are read one by one. Lines in another encoding are
-// rejected, see Charset.
+// A file's type is detected from its content, not its name. It may be:
+//
+//   - text in UTF-8 or UTF-16, with any line endings;
+//   - compressed with gzip, zstd, bzip2, xz, lz4 or snappy;
+//   - a zip or tar archive, whose files are read one by one.
+//
+// Lines in another encoding are rejected; see Charset.
 func Lines(path string, opts ...Option) connectors.Source[string] {
 	return newSource(path, func(o *options) (reading[string], error) {
 		f := format.Text()
@@ -41,9 +45,10 @@ func anyLine() (format.Decoder[string], error) {
 	}, nil
 }
 
-// JSON reads JSON lines: every line is one value, decoded into T by the rules of format.JSON. A file may also be one array,
-// or have values written over several lines; each element or value is a record then. Rejected are values of the wrong type,
-// numbers that do not fit, bad syntax, invalid UTF-8, and null. Blank lines are skipped. path is as for Lines.
+// JSON returns a source that reads JSON lines. Each line is one value, which is decoded into T following the rules of
+// format.JSON. A file may also be a single array, or have values that span several lines; each element or value is then
+// a record. Blank lines are skipped. The source rejects values of the wrong type, numbers that are out of range, syntax
+// errors, invalid UTF-8, and null. path is as for Lines.
 func JSON[T any](path string, opts ...Option) connectors.Source[T] {
 	return newSource(path, func(o *options) (reading[T], error) {
 		return reading[T]{kind: jsonValues, decoder: format.Where(format.JSON[T](), o.where...).Decoder, arrays: mayBeArray(reflect.TypeFor[T]())}, nil
@@ -63,8 +68,8 @@ func mayBeArray(t reflect.Type) bool {
 
 var jsonUnmarshaler = reflect.TypeFor[interface{ UnmarshalJSON([]byte) error }]()
 
-// Records reads files whose lines are records in a format; if that has a name that ends in "json", also those that JSON reads. path is as
-// for Lines.
+// Records returns a source that reads files with one record per line, in the format f. If the format's name ends in
+// "json", it also accepts the file layouts that JSON does. path is as for Lines.
 func Records[T any](path string, f format.Format[T], opts ...Option) connectors.Source[T] {
 	return newSource(path, func(*options) (reading[T], error) {
 		r := reading[T]{decoder: f.Decoder}
@@ -75,17 +80,19 @@ func Records[T any](path string, f format.Format[T], opts ...Option) connectors.
 	}, opts)
 }
 
-// CSV reads files of comma-separated values (RFC 4180) whose first record names the columns. T is a struct, whose fields
-// take the column of the name in their `csv:"name"` tag, or else of the field's name (exactly or else without regard to
-// case), or it is map[string]string. `csv:"-"` leaves a field out; `csv:"name,optional"` allows the column to be missing
-// and its cells to be empty. Fields are strings, booleans, numbers, times (see format.ParseTime), types with UnmarshalText, or
-// pointers to those, which are nil for an empty cell and for NULL and \N; "" in quotes is an empty text. Columns without a
-// field are ignored.
+// CSV returns a source that reads comma-separated values (RFC 4180) with a header row. path is as for Lines. Each file
+// is one split, because a quoted field may contain line endings.
 //
-// Files may have titles above the header, separators other than ',' (see Comma), decimal commas (see Decimal), or no header
-// (see Columns). Records with too few or too many columns and cells that do not parse are rejected; a file that lacks a
-// column is rejected as a whole. Lines without any value are skipped. A file is one split, since a quoted field may contain
-// line ends. path is as for Lines.
+// T is a struct or map[string]string. A field is matched to the column named in its `csv:"name"` tag, or else to the
+// column with the field's name, exactly or else ignoring case. `csv:"-"` skips a field, and `csv:"name,optional"`
+// allows the column to be missing and its cells to be empty. Columns without a field are ignored.
+//
+// Fields may be strings, booleans, numbers, times (see format.ParseTime), types with UnmarshalText, or pointers to
+// those. A pointer is nil for an empty cell, NULL and \N. A quoted "" is an empty string.
+//
+// Files may have title lines above the header, other delimiters (see Comma), decimal commas (see Decimal), or no header
+// (see Columns). Lines without any value are skipped. A record is rejected if it has too few or too many columns, or a
+// cell that cannot be parsed. A file that lacks a column is rejected as a whole.
 func CSV[T any](path string, opts ...Option) connectors.Source[T] {
 	return newSource(path, func(o *options) (reading[T], error) {
 		columns, err := format.ColumnsOf[T]()
@@ -100,25 +107,27 @@ func CSV[T any](path string, opts ...Option) connectors.Source[T] {
 	}, opts)
 }
 
-// Bind makes the decoder of the records of one CSV file, which has the columns names. It serves one goroutine. cells is valid
-// during the call, their texts for ever. ok is false for what is no record.
+// Bind returns the decoder for one CSV file, whose columns are names. The decoder is used by one goroutine. The slice
+// cells is valid only during the call, but the strings in it may be kept. The decoder returns ok = false for a row that
+// is not a record.
 type Bind[T any] func(names []string, o format.Cells) (decode func(cells []framing.Cell, v *T) (ok bool, err error), err error)
 
-// Table reads CSV files as CSV does, with a decoder of one's own.
+// Table is like CSV, with a custom decoder.
 func Table[T any](path string, bind Bind[T], opts ...Option) connectors.Source[T] {
 	return newSource(path, func(*options) (reading[T], error) { return reading[T]{kind: csvRecords, bind: bind}, nil }, opts)
 }
 
-// Text is how one file of text is read.
+// Text describes how to read one text file.
 type Text[T any] struct {
 	Framer framing.Framer
-	// Start is where the first record begins; zero for the start of the file.
+	// Start is the position of the first record; zero means the start of the file.
 	Start  framing.Position
 	Decode format.Decoder[T]
 }
 
-// Texts reads files for each of which open decides, by its beginning, how it is cut into records and decoded. An error of open
-// rejects the file. A file is one split. path is as for Lines.
+// Texts returns a source for custom text formats. For each file, open examines the beginning and decides how to cut it
+// into records and decode them. If open returns an error, the file is rejected. Each file is one split. path is as for
+// Lines.
 func Texts[T any](path string, open func(head *framing.Layout) (Text[T], error), opts ...Option) connectors.Source[T] {
 	return newSource(path, func(*options) (reading[T], error) { return reading[T]{kind: csvRecords, text: open}, nil }, opts)
 }
@@ -314,4 +323,4 @@ func (r *reading[T]) table(in *input, member string, o *options) (table[T], erro
 	})
 }
 
-var errNoNames = errors.New("its first line looks like data and not like the names of columns: name them with Columns")
+var errNoNames = errors.New("its first line looks like data, not column names: name the columns with Columns")

@@ -278,7 +278,7 @@ func TestSourceMistakes(t *testing.T) {
 		{"empty directory", Lines(empty), "has no files to read"},
 		{"device", Lines(os.DevNull), "neither a file nor a directory"},
 		{"split size", Lines(dir, SplitSize(0)), "SplitSize(0) is not positive"},
-		{"line limit", Lines(dir, MaxLine(0)), "MaxLine(0) is not from 1 to"},
+		{"line limit", Lines(dir, MaxLine(0)), "MaxLine(0) must be from 1 to"},
 		{"comma", Lines(dir, Comma(';')), "is for CSV files only"},
 		{"quote as comma", CSV[order](dir, Comma('"')), "cannot separate fields"},
 		{"csv of no struct", CSV[int](dir), "int is not one"},

@@ -237,7 +237,7 @@ func lastLineEnd(name string, from, size int64) (int64, error) {
 	for end := size; end > from; {
 		b := window[:min(int64(len(window)), end-from)]
 		if n, err := f.ReadAt(b, end-int64(len(b))); n < len(b) {
-			return 0, fmt.Errorf("files: %s has become shorter while it was looked at: %w", name, err)
+			return 0, fmt.Errorf("files: %s was truncated while it was being examined: %w", name, err)
 		}
 		end -= int64(len(b))
 		if i := bytes.LastIndexByte(b, '\n'); i >= 0 {

@@ -70,7 +70,7 @@ func appendBool(b []byte, v bool) []byte {
 	return append(b, 0)
 }
 
-var errNotOurs = errors.New("these bytes were not written by this connector: the checkpoint is damaged or of another step")
+var errNotOurs = errors.New("these bytes were not written by this connector: the checkpoint is damaged or belongs to another operator")
 
 // decoder reads what the append functions wrote. After a fault err is set and everything reads as zero.
 type decoder struct {

@@ -128,7 +128,8 @@ func (w *writer[T]) start(s partState, ext string) (*openPart[T], error) {
 	s.part.dir, s.part.ext = join(w.next.dir, s.name), ext
 	file, err := w.fs.Stage(s.part.final())
 	if errors.Is(err, fs.ErrExist) {
-		return nil, fmt.Errorf("files: %s is there already: two writers have the same run, step, subtask and attempt, or it was copied here; if no job uses it, remove it", s.part.temp())
+		return nil, fmt.Errorf("files: %s already exists: two writers have the same run, operator, subtask and attempt, or it was "+
+			"copied here; if no job uses it, remove it", s.part.temp())
 	}
 	if err != nil {
 		return nil, w.failed(s.part, err)
@@ -290,7 +291,7 @@ func (w *writer[T]) failed(p part, err error) error {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return fmt.Errorf("files: no space is left for %s: free some, or write elsewhere: %w", p.final(), err)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("files: %s may not be written: give the process the right to write in %s: %w", p.final(), p.dir, err)
+		return fmt.Errorf("files: %s may not be written: give the process write permission for %s: %w", p.final(), p.dir, err)
 	}
 	return fmt.Errorf("files: writing %s: %w", p.final(), err)
 }

@@ -1,12 +1,8 @@
-// Package generator makes records from their numbers, and replays those of other sources at a rate: for benchmarks, tests
-// and demonstrations.
+// Package generator provides a source that computes records from their sequence numbers, and a wrapper that limits the
+// rate of any source. Both are meant for benchmarks, tests and demonstrations.
 //
-// Read in this order: generator.go, rate.go, pace.go (any source, slowed down).
+// Reading order: generator.go, rate.go, pace.go (the wrapper). Everything runs on the subtask's goroutine. Invariants:
 //
-// Who runs it: the subtask's goroutine; it starts none of its own.
-//
-// Invariants:
-//
-//	I1  Event n is made by split n mod splits, in ascending order, and depends on nothing but n and the user's function.
-//	I2  A split's position is the number of the next event.
+//	I1  Split n mod splits generates event n, in ascending order. The event depends only on n and the user's function.
+//	I2  A split's position is the number of its next event.
 package generator

@@ -13,7 +13,7 @@ import (
 // maxSplits bounds the splits of one generator: more than any job has source subtasks, few enough to be dealt at once.
 const maxSplits = 1 << 16
 
-// Option changes a generator.
+// Option configures a generator.
 type Option func(*options)
 
 type options struct {
@@ -21,16 +21,18 @@ type options struct {
 	splits int
 }
 
-// Rate limits the generator to that many records a second over all its splits. Without it, it runs as fast as it can.
+// Rate limits the generator to that many records per second, over all splits. By default it runs as fast as it can.
 func Rate(recordsPerSecond float64) Option { return func(o *options) { o.rate = recordsPerSecond } }
 
-// Splits sets how many subtasks can generate side by side; 1 without it. Event n belongs to split n mod splits. A job
-// that goes on from a checkpoint keeps the splits it had.
+// Splits sets the number of splits, which limits how many subtasks can generate in parallel. The default is 1. Event n
+// belongs to split n mod splits. A job that resumes from a checkpoint keeps its original splits.
 func Splits(n int) Option { return func(o *options) { o.splits = n } }
 
-// New makes a source of the events 0 to count-1; count 0 means without end. fill makes event n in *v, which is zero
-// before the call, and returns its time (flow.MinTime for none). fill must depend on n only, since events are made again
-// after a restore, and is called by many goroutines; what *v then refers to must not be changed any more.
+// New returns a source of the events 0 to count-1. With a count of 0 it runs forever.
+//
+// fill writes event n to *v, which is zeroed before the call, and returns its timestamp, or flow.MinTime for none. It
+// must depend only on n, because events are generated again after a restore, and must be safe for concurrent use. The
+// data that *v refers to must not be modified afterwards.
 func New[T any](count int64, fill func(n int64, v *T) flow.Time, opts ...Option) connectors.Source[T] {
 	s := &source[T]{count: count, fill: fill, options: options{splits: 1}}
 	for _, opt := range opts {
@@ -48,13 +50,13 @@ type source[T any] struct {
 func (s *source[T]) Check() error {
 	switch {
 	case s.fill == nil:
-		return errors.New("generator: no function was given that makes the records")
+		return errors.New("generator: the function that generates the records is nil")
 	case s.count < 0:
-		return fmt.Errorf("generator: count %d is negative; 0 means without end", s.count)
+		return fmt.Errorf("generator: count %d is negative; 0 runs forever", s.count)
 	case s.splits < 1 || s.splits > maxSplits:
-		return fmt.Errorf("generator: Splits(%d) is not from 1 to %d", s.splits, maxSplits)
+		return fmt.Errorf("generator: Splits(%d) must be from 1 to %d", s.splits, maxSplits)
 	case s.rate < 0 || math.IsNaN(s.rate) || math.IsInf(s.rate, 0):
-		return fmt.Errorf("generator: Rate(%v) is no number of records a second; leave it out for no limit", s.rate)
+		return fmt.Errorf("generator: Rate(%v) is not a valid number of records per second; omit it for no limit", s.rate)
 	}
 	return nil
 }

@@ -146,11 +146,11 @@ func TestMistakes(t *testing.T) {
 		src  connectors.Source[event]
 		want string
 	}{
-		{New[event](1, nil), "no function was given"},
+		{New[event](1, nil), "the function that generates the records is nil"},
 		{New(-1, fill), "count -1 is negative"},
-		{New(1, fill, Splits(0)), "Splits(0) is not from 1 to 65536"},
-		{New(1, fill, Rate(-1)), "Rate(-1) is no number"},
-		{New(1, fill, Rate(math.NaN())), "Rate(NaN) is no number"},
+		{New(1, fill, Splits(0)), "Splits(0) must be from 1 to 65536"},
+		{New(1, fill, Rate(-1)), "Rate(-1) is not a valid number"},
+		{New(1, fill, Rate(math.NaN())), "Rate(NaN) is not a valid number"},
 	} {
 		if err := c.src.Check(); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("Check: %v, want %q", err, c.want)

@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Pace slows a source down to that many records a second for each of its splits, so that stored records come as if they
-// were live; 0 sets no limit. It changes neither splits nor positions: a job may go on from a checkpoint at another rate.
+// Pace limits a source to that many records per second and split, so that stored records arrive as if they were live. 0
+// means no limit. Splits and positions are unchanged, so a job can resume from a checkpoint at a different rate.
 func Pace[T any](src connectors.Source[T], recordsPerSecond float64) connectors.Source[T] {
 	return paced[T]{src, recordsPerSecond}
 }
@@ -21,7 +21,7 @@ type paced[T any] struct {
 
 func (p paced[T]) Check() error {
 	if p.rate < 0 || math.IsNaN(p.rate) || math.IsInf(p.rate, 0) {
-		return fmt.Errorf("generator: Pace at %v is no number of records a second; 0 is for no limit", p.rate)
+		return fmt.Errorf("generator: Pace at %v is not a valid number of records per second; 0 means no limit", p.rate)
 	}
 	return p.Source.Check()
 }

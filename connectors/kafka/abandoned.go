@@ -15,18 +15,18 @@ import (
 // Transaction is an open transaction of a sink.
 type Transaction struct {
 	ID string
-	// Run is the submission of the job that has begun it: connectors.WriterContext.Run.
+	// Run identifies the job submission that began it; see connectors.WriterContext.Run.
 	Run string
-	// Topics are those whose readers wait for it.
+	// Topics are the topics whose consumers it blocks.
 	Topics []string
-	// Expires is when the brokers abort it.
+	// Began is when it was opened, and Expires is when the brokers will abort it.
 	Began, Expires time.Time
 }
 
 // anyName matches what author.name makes, with any prefix. Its group is the lineage.
 var anyName = regexp.MustCompile(`/([^/]+)/\d+/\d+/\d+$`)
 
-// OpenTransactions lists the open transactions of all sinks of Weir, sorted by id. It needs Kafka 3.0 or newer.
+// OpenTransactions lists the open transactions of all Weir sinks, sorted by id. It needs Kafka 3.0 or newer.
 func OpenTransactions(ctx context.Context, c Cluster) ([]Transaction, error) {
 	brokers := &coordinator{cluster: &c}
 	defer brokers.close()
@@ -69,7 +69,7 @@ func (c *coordinator) describeOpen(ctx context.Context) (all []Transaction, err 
 	return all, nil
 }
 
-// IsTransactional reports whether r is what a checkpoint has of a sink of this package with ExactlyOnce.
+// IsTransactional reports whether r is the checkpointed state of a sink of this package that has ExactlyOnce set.
 func IsTransactional(r connectors.Recovery) bool {
 	if len(r.States) == 0 {
 		return false
@@ -78,8 +78,8 @@ func IsTransactional(r connectors.Recovery) bool {
 	return err == nil
 }
 
-// Leftovers lists the open transactions of a run that has no process left. committables are those of all its Kafka sinks in its newest
-// checkpoint. Their transactions are to be committed, and the others aborted.
+// Leftovers lists the open transactions of a run that has no running process. committables are those of all its Kafka
+// sinks in its latest checkpoint. Their transactions are marked to be committed, and the others to be aborted.
 func Leftovers(ctx context.Context, c Cluster, run string, committables [][]byte) (all []connectors.Leftover, err error) {
 	k := &committer{brokers: &coordinator{cluster: &c}}
 	defer k.brokers.close()

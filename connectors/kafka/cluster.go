@@ -13,21 +13,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// DefaultGiveUp is for how long no broker may answer before a source or sink fails: longer than a broker takes to start
-// again, or a partition to find another leader.
+// DefaultGiveUp is how long all brokers may be unreachable before a source or sink fails. It is longer than a broker
+// restart or a leader election takes.
 const DefaultGiveUp = 2 * time.Minute
 
-// Cluster is how the brokers of a Kafka cluster are reached.
+// Cluster describes how to connect to a Kafka cluster.
 type Cluster struct {
-	// Brokers are addresses, as HOST:PORT, of some brokers; the others are found through them. The port may be missing for 9092.
+	// Brokers are the bootstrap servers, as HOST:PORT. The port defaults to 9092.
 	Brokers []string
-	// ClientID is by what name brokers know the client in their logs and quotas; "weir" without it.
+	// ClientID identifies the client in the brokers' logs and quotas. The default is "weir".
 	ClientID string
-	// TLS is how connections are encrypted; nil for not at all. A client certificate is one of its Certificates.
+	// TLS configures encryption; nil disables it. Put a client certificate into its Certificates.
 	TLS *tls.Config
-	// SASL is how the client says who it is; nil for not at all.
+	// SASL configures authentication; nil disables it.
 	SASL *SASL
-	// GiveUp is for how long no broker may answer before the job fails with what was wrong; DefaultGiveUp for 0.
+	// GiveUp is how long all brokers may be unreachable before the job fails; 0 means DefaultGiveUp.
 	GiveUp time.Duration
 
 	tuning tuning // by ClusterOf

@@ -74,13 +74,14 @@ func (c *committer) commit(ctx context.Context, committables [][]byte) error {
 		if done {
 			continue
 		}
-		lost := fmt.Errorf("kafka: %d messages to topic %s are lost: transaction %s, begun at %v for checkpoint %d, was aborted before it could be "+
-			"committed, as the brokers do after its time-out (TransactionTimeout, here %v): %w. Start from a checkpoint before that one to write them again, "+
-			"or set AcceptLost ('sink.accept-lost' in SQL) to go on without them", p.messages, p.topic, p.id, time.UnixMilli(p.at).UTC().Format(time.RFC3339), p.checkpoint, c.timeout, err)
+		lost := fmt.Errorf("kafka: %d messages to topic %s are lost: transaction %s, begun at %v for checkpoint %d, was aborted before "+
+			"it could be committed, as the brokers do after its timeout (TransactionTimeout, here %v): %w. Start from a checkpoint "+
+			"before that one to write them again, or set AcceptLost ('sink.accept-lost' in SQL) to "+
+			"continue without them", p.messages, p.topic, p.id, time.UnixMilli(p.at).UTC().Format(time.RFC3339), p.checkpoint, c.timeout, err)
 		if !c.acceptLost {
 			return connectors.Permanent(lost)
 		}
-		c.log.Error("going on without messages", "error", lost)
+		c.log.Error("continuing despite lost messages", "error", lost)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Headers that a dead letter has besides its own: where the message was, and why it could not be read.
+// Headers that are added to a dead letter: where the message came from, and why it could not be read.
 const (
 	HeaderTopic     = "weir.topic"
 	HeaderPartition = "weir.partition"
@@ -22,8 +22,8 @@ const (
 	HeaderReason    = "weir.reason"
 )
 
-// LetterSink writes the dead letters of any source to a topic: with key, value, time and headers as they came, and the headers above.
-// It is for deadletter.To.
+// LetterSink returns a sink for deadletter.To that writes the dead letters of any source to a topic. Each keeps its
+// original key, value, timestamp and headers, and gets additional headers with its origin and the reason.
 func LetterSink(c Cluster, topic string) connectors.Sink[connectors.DeadLetter] {
 	return Sink(SinkConfig[connectors.DeadLetter]{Cluster: c, Topic: topic, Encode: func(l *connectors.DeadLetter, _ flow.Time, m *Message) error {
 		setLetter(m, *l)

@@ -6,11 +6,11 @@ import (
 	"github.com/weirstream/weir/connectors/format"
 )
 
-// ErrSkip is what a Decode function returns for a message that holds no record and is not to be among the rejects either, and an
-// Encode function for a record that makes no message.
+// ErrSkip is returned by a Decode function to skip a message without rejecting it, and by an Encode function to skip a
+// record.
 var ErrSkip = errors.New("there is nothing in it")
 
-// Raw is a Decode function that gives the whole message, tombstones too.
+// Raw is a Decode function that returns the whole message, including tombstones.
 func Raw(m *Message, v *Message) error {
 	*v = *m
 	return nil

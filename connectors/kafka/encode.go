@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// RawMessage is an Encode function that writes key, value, headers and time of a message as they are: to the sink's topic, or to the
-// message's own if the sink has none, and to the partition that its key asks for.
+// RawMessage is an Encode function that copies the key, value, headers and timestamp of a message. It writes to the
+// sink's topic, or to the message's own if the sink has none. The partition is chosen by key.
 func RawMessage(v *Message, _ flow.Time, m *Message) error {
 	if m.Topic == "" {
 		m.Topic = v.Topic
@@ -72,7 +72,7 @@ func (e *encoder[T]) message(v *T, t flow.Time) (*kgo.Record, error) {
 	if err := e.encode(v, t, &e.m); errors.Is(err, ErrSkip) {
 		return nil, nil
 	} else if err != nil {
-		return nil, fmt.Errorf("kafka: a record cannot be made a message: %w", err)
+		return nil, fmt.Errorf("kafka: cannot encode a record as a message: %w", err)
 	}
 	if e.m.Topic == "" {
 		return nil, errors.New("kafka: a record has no topic: set Topic in the SinkConfig, or in the message that Encode makes")

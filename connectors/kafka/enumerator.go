@@ -25,7 +25,7 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// DefaultDiscovery is the pause between two looks for topics and partitions that were added.
+// DefaultDiscovery is the interval between checks for new topics and partitions.
 const DefaultDiscovery = 10 * time.Second
 
 // enumerator finds partitions.
@@ -108,7 +108,7 @@ func unreachable(err error, try int) bool {
 // missedLooks is at how many looks in a row a topic must be missing to count as deleted: a broker that has just started may not know it.
 const missedLooks = 10
 
-var errDeleted = errors.New("make it again, or take it out of the source's topics")
+var errDeleted = errors.New("recreate it, or remove it from the source's topics")
 
 func (e *enumerator) look(ctx context.Context, first bool) ([]connectors.Split, error) {
 	counts, err := e.partitions(ctx)
@@ -144,8 +144,8 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-var errFewer = errors.New("a topic with fewer partitions than before was made anew, and the job's offsets mean nothing in it: " +
-	"start the job without its checkpoint, or give the source another UID")
+var errFewer = errors.New("a topic with fewer partitions than before was recreated, so the job's offsets are invalid in it: start the " +
+	"job without its checkpoint, or give the source another UID")
 
 // splits are the partitions that were not known, each from where it is to be read.
 func (e *enumerator) splits(ctx context.Context, counts map[string]int32, first bool) ([]connectors.Split, error) {
@@ -205,8 +205,9 @@ func (e *enumerator) inRange(ctx context.Context, begin map[partition]int64, par
 			continue
 		}
 		if e.scan.reset.kind == unset {
-			return connectors.Permanent(fmt.Errorf("%v is to be read from offset %d on, and ends at %d: the topic was made anew, or the offset is wrong; "+
-				"Reset ('properties.auto.offset.reset' in SQL) says whether to go on with the earliest or the latest that is there", p, begin[p], ends[p]))
+			return connectors.Permanent(fmt.Errorf("%v is to be read from offset %d, but ends at %d: the topic was recreated, or the "+
+				"offset is wrong; set Reset ('properties.auto.offset.reset' in SQL) to continue from the earliest "+
+				"or latest offset", p, begin[p], ends[p]))
 		}
 		beyond = append(beyond, p)
 	}
@@ -256,7 +257,8 @@ func (e *enumerator) partitions(ctx context.Context) (map[string]int32, error) {
 	}
 	e.whole = len(missing) == 0
 	if len(missing) > 0 && e.known == nil && !e.scan.autoCreate {
-		return nil, fmt.Errorf("there is no topic %s: make it, or set AutoCreate ('properties.allow.auto.create.topics' in SQL)", strings.Join(missing, ", "))
+		return nil, fmt.Errorf("there is no topic %s: create it, or set AutoCreate "+
+			"('properties.allow.auto.create.topics' in SQL)", strings.Join(missing, ", "))
 	}
 	return counts, nil
 }

@@ -363,7 +363,7 @@ func (c *contact) OnBrokerRead(_ kgo.BrokerMetadata, _ int16, _ int, _, _ time.D
 	}
 }
 
-var errSilent = errors.New("they are there, and do not say why")
+var errSilent = errors.New("they are reachable, but report no error")
 
 // reason is what was wrong last, if nothing has been right since.
 func (c *contact) reason() error {

@@ -80,12 +80,14 @@ func TestOffsetBehindEnd(t *testing.T) {
 	config := kafka.SourceConfig[int]{
 		Cluster: cluster, Topics: []string{"in"}, Format: format.JSON[int](), From: kafka.Offsets(map[string]map[int32]int64{"in": {0: 7}}, kafka.None()), To: kafka.Latest(),
 	}
-	if _, err := connectortest.ReadAll(kafka.Source(config)); err == nil || !strings.Contains(err.Error(), "in-0 is to be read from offset 7 on, and ends at 2") {
+	if _, err := connectortest.ReadAll(kafka.Source(config)); err == nil || !strings.Contains(err.Error(),
+		"in-0 is to be read from offset 7, but ends at 2") {
 		t.Errorf("without Reset: %v", err)
 	}
 	job := stream.NewJob("read")
 	stream.From(job, kafka.Source(config), stream.NoWatermarks[int]()).To(memory.Collect[int]())
-	if _, err := local.Run(t.Context(), job, local.Config{CheckpointInterval: time.Second}); err == nil || !strings.Contains(err.Error(), "and ends at 2") {
+	if _, err := local.Run(t.Context(), job, local.Config{CheckpointInterval: time.Second}); err == nil || !strings.Contains(err.Error(),
+		"but ends at 2") {
 		t.Errorf("the job ends with %v", err)
 	}
 	for reset, want := range map[string]kafka.Position{"[1 2]": kafka.Earliest(), "[]": kafka.Latest()} {
@@ -95,7 +97,7 @@ func TestOffsetBehindEnd(t *testing.T) {
 		}
 	}
 	config.From = kafka.Committed("nobody", kafka.None())
-	if _, err := connectortest.ReadAll(kafka.Source(config)); err == nil || !strings.Contains(err.Error(), "no position to begin with") {
+	if _, err := connectortest.ReadAll(kafka.Source(config)); err == nil || !strings.Contains(err.Error(), "has no start offset") {
 		t.Errorf("without a committed offset: %v", err)
 	}
 }

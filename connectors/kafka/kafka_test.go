@@ -125,7 +125,7 @@ func TestCheck(t *testing.T) {
 	for want, source := range map[string]kafka.SourceConfig[string]{
 		"no Brokers were given":    {Topics: []string{"a"}, Format: format.Text()},
 		`broker "a/b"`:             {Cluster: kafka.Cluster{Brokers: []string{"a/b"}}, Topics: []string{"a"}, Format: format.Text()},
-		"neither Topics nor":       {Cluster: ok, Format: format.Text()},
+		"set Topics or":            {Cluster: ok, Format: format.Text()},
 		"error parsing regexp":     {Cluster: ok, Pattern: "(", Format: format.Text()},
 		"one of Format":            {Cluster: ok, Topics: []string{"a"}},
 		"name of a consumer group": {Cluster: ok, Topics: []string{"a"}, Format: format.Text(), From: kafka.Committed("", kafka.Latest())},

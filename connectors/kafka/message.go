@@ -8,36 +8,37 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Message is a record of a topic as Kafka has it.
+// Message is a Kafka record.
 type Message struct {
 	Topic     string
 	Partition int32
 	Offset    int64
-	// Time is the message's own time; flow.MinTime for none.
+	// Time is the message's timestamp, or flow.MinTime if it has none.
 	Time flow.Time
 	Kind TimeKind
-	// Key and Value are nil when the message has none. One without a value is a tombstone: it deletes its key.
+	// Key and Value are nil if the message has none. A message without a value is a tombstone, which deletes its key.
 	Key, Value []byte
 	Headers    []Header
-	// LeaderEpoch is that of the partition when the message was written; negative if the broker does not say.
+	// LeaderEpoch is the partition's leader epoch when the message was written, or negative if the broker does not
+	// report it.
 	LeaderEpoch int32
 }
 
-// Header is a name and a value beside a message. A name may be there more than once.
+// Header is a message header. A name may occur more than once.
 type Header struct {
 	Key   string
 	Value []byte
 }
 
-// TimeKind says whose time a message has.
+// TimeKind is the type of a message's timestamp.
 type TimeKind uint8
 
 const (
-	// NoTime is for messages without a time.
+	// NoTime means that the message has no timestamp.
 	NoTime TimeKind = iota
-	// CreateTime was given by who wrote the message.
+	// CreateTime is a timestamp set by the producer.
 	CreateTime
-	// LogAppendTime was given by the broker.
+	// LogAppendTime is a timestamp set by the broker.
 	LogAppendTime
 )
 
@@ -90,5 +91,6 @@ func (m *Message) record() *kgo.Record {
 	return r
 }
 
-// Modulo is a Partition for Encode to set: the message goes to partition n modulo the number that its topic has.
+// Modulo returns a value that Encode can set as Partition. It sends the message to partition n modulo the topic's
+// number of partitions.
 func Modulo(n int32) int32 { return -2 - n&(1<<30-1) }

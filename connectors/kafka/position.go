@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 )
 
-// Position says which message of each partition is meant, when the job begins.
+// Position selects an offset in each partition. It is resolved when the job starts.
 type Position struct {
 	kind    positionKind
 	at      time.Time
@@ -35,24 +35,25 @@ const (
 	fromNone
 )
 
-// Earliest is the oldest message that is there.
+// Earliest is the oldest retained message.
 func Earliest() Position { return Position{kind: fromEarliest} }
 
-// Latest is the first message that comes after the job began.
+// Latest is the first message written after the job started.
 func Latest() Position { return Position{kind: fromLatest} }
 
-// At is the first message of that time or later; where there is none, it is as Latest.
+// At is the first message with a timestamp of t or later. In a partition without one, it is the same as Latest.
 func At(t time.Time) Position { return Position{kind: fromTime, at: t} }
 
-// None is no message: the job fails in partitions that come to it. It is what others fall back to where they must not guess.
+// None fails the job if a partition needs it. Use it as the fallback of Committed or Offsets when a missing offset is
+// an error.
 func None() Position { return Position{kind: fromNone} }
 
-// Committed is the message behind those that the consumer group has committed, and otherwise in partitions where it has not.
+// Committed is the offset that the consumer group has committed. Partitions without one use otherwise.
 func Committed(group string, otherwise Position) Position {
 	return Position{kind: fromGroup, group: group, other: &otherwise}
 }
 
-// Offsets is the message of the offset that is given for its topic and partition, and otherwise in partitions without one.
+// Offsets is an explicit offset per topic and partition. Partitions without one use otherwise.
 func Offsets(offsets map[string]map[int32]int64, otherwise Position) Position {
 	return Position{kind: fromOffsets, offsets: offsets, other: &otherwise}
 }
@@ -122,8 +123,8 @@ func (s Position) resolve(ctx context.Context, admin *kadm.Client, committed boo
 			}
 		}
 	case fromNone:
-		return nil, connectors.Permanent(fmt.Errorf("%v has no position to begin with, neither a given nor a committed one: check the group's name, or say "+
-			"where to begin without an offset: Earliest or Latest in place of None ('properties.auto.offset.reset' in SQL)", parts[0]))
+		return nil, connectors.Permanent(fmt.Errorf("%v has no start offset, neither given nor committed: check the group's name, or "+
+			"choose a fallback: Earliest or Latest instead of None ('properties.auto.offset.reset' in SQL)", parts[0]))
 	default:
 		return found, s.list(ctx, admin, committed, parts, found)
 	}

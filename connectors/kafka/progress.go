@@ -66,7 +66,7 @@ func (f *fetcher) relocate(l *lane, to Position) bool {
 		f.mu.Lock()
 		l.moving = false
 		if err != nil {
-			l.err = fmt.Errorf("where to go on: %w", err)
+			l.err = fmt.Errorf("cannot find the offset to continue from: %w", err)
 		} else {
 			l.err, l.moved = nil, found[l.part]
 		}
@@ -101,8 +101,9 @@ func (r *splitReader[T]) missing(err error) error {
 	}
 	reset := r.reader.config.Reset
 	if reset.kind == unset {
-		return connectors.Permanent(fmt.Errorf("%w: the messages from offset %d on were deleted before they were read, or the topic was made anew; "+
-			"Reset ('properties.auto.offset.reset' in SQL) says whether to go on with the earliest or the latest that is there", err, r.state.next))
+		return connectors.Permanent(fmt.Errorf("%w: the messages from offset %d on were deleted before they were read, or the topic "+
+			"was recreated; set Reset ('properties.auto.offset.reset' in SQL) to continue from the earliest "+
+			"or latest offset", err, r.state.next))
 	}
 	r.reader.fetcher.relocate(r.lane, reset)
 	return nil

@@ -10,13 +10,19 @@ import (
 	"github.com/weirstream/weir/connectors/tlsconfig"
 )
 
-// ClusterOf makes a Cluster of the settings that Kafka's own clients have for it: bootstrap.servers, client.id, security.protocol,
-// sasl.mechanism, sasl.jaas.config (username and password; or clientId, clientSecret, scope and extension_* with
-// sasl.oauthbearer.token.endpoint.url), and ssl.truststore.*, ssl.keystore.* (files in PEM, JKS or PKCS #12, or the text of PEM itself).
-// The longer one of default.api.timeout.ms and delivery.timeout.ms is GiveUp. Those that tune a client are handed on where ours has an equal: client.rack,
-// fetch.*, max.partition.fetch.bytes, metadata.max.age.ms, connections.max.idle.ms, socket.connection.setup.timeout.ms, acks, compression.type,
-// linger.ms, max.request.size. Sources and sinks name those that have none in their log. What is not about clients, such as group.id, is left
-// to the caller. An error names the setting and never a secret.
+// ClusterOf builds a Cluster from the properties of Kafka's Java clients. It understands:
+//
+//   - bootstrap.servers, client.id, security.protocol and sasl.mechanism;
+//   - sasl.jaas.config, with username and password, or with clientId, clientSecret, scope and extension_* together with
+//     sasl.oauthbearer.token.endpoint.url;
+//   - ssl.truststore.* and ssl.keystore.*, as files in PEM, JKS or PKCS #12 format, or as inline PEM;
+//   - default.api.timeout.ms and delivery.timeout.ms, the longer of which becomes GiveUp;
+//   - the tuning properties client.rack, fetch.*, max.partition.fetch.bytes, metadata.max.age.ms,
+//     connections.max.idle.ms, socket.connection.setup.timeout.ms, acks, compression.type, linger.ms and
+//     max.request.size.
+//
+// Sources and sinks log the tuning properties that have no equivalent here. Properties that do not configure the
+// client, such as group.id, are left to the caller. Errors name the property and never include a secret.
 func ClusterOf(properties map[string]string) (Cluster, error) {
 	c := Cluster{ClientID: properties["client.id"]}
 	for _, b := range strings.Split(properties["bootstrap.servers"], ",") {
@@ -29,7 +35,8 @@ func ClusterOf(properties map[string]string) (Cluster, error) {
 	}
 	protocol := strings.ToUpper(properties["security.protocol"])
 	if !slices.Contains([]string{"", "PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}, protocol) {
-		return c, fmt.Errorf("security.protocol %q is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", properties["security.protocol"])
+		return c, fmt.Errorf("security.protocol %q is not one of PLAINTEXT, SSL, "+
+			"SASL_PLAINTEXT, SASL_SSL", properties["security.protocol"])
 	}
 	var err error
 	if c.tuning, err = tuningOf(properties); err != nil {

@@ -11,22 +11,22 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// SASL is how a client says who it is. Without TLS, PLAIN and OAUTHBEARER show their secret to the network.
+// SASL configures authentication. Without TLS, PLAIN and OAUTHBEARER send their secret in clear text.
 type SASL struct {
 	// Mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.
 	Mechanism string
 	User      string
 	Password  string
-	// Token is asked for a token of OAUTHBEARER at every connection.
+	// Token returns the OAUTHBEARER token. It is called for every connection.
 	Token func(ctx context.Context) (string, error)
-	// Extensions go with the token, such as the logicalCluster of Confluent Cloud.
+	// Extensions are sent with the token, for example Confluent Cloud's logicalCluster.
 	Extensions map[string]string
 }
 
-// String leaves the secret out.
+// String describes s without its secret.
 func (s SASL) String() string { return fmt.Sprintf("%s as %s", s.Mechanism, s.User) }
 
-// GoString leaves the secret out.
+// GoString describes s without its secret.
 func (s SASL) GoString() string { return s.String() }
 
 func (s *SASL) mechanism() (sasl.Mechanism, error) {

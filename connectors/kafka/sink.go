@@ -17,42 +17,48 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// SinkConfig says what a sink writes.
+// SinkConfig configures a sink.
 type SinkConfig[T any] struct {
 	Cluster Cluster
-	// Topic gets the messages. Without it Encode names a topic for each.
+	// Topic is the destination. If it is empty, Encode must set a topic for each message.
 	Topic string
-	// Format makes the values of the messages, such as format.JSON. A message's time is that of the record.
+	// Format encodes the message values, for example format.JSON. A message gets the timestamp of its record.
 	Format format.Format[T]
-	// Key makes the keys of messages with a Format; nil for messages without. Messages of one key go to one partition, in order.
+	// Key returns the message key when Format is used; nil writes messages without keys. Messages with the same key go
+	// to the same partition, in order.
 	Key func(v *T) []byte
-	// Encode is used in place of Format and Key, and has the whole message in hand: it makes m of a record and its time, or returns ErrSkip. m has Topic, Partition -1 and the record's time already,
-	// if that is one of the calendar. The partition follows from the key as in Kafka's own clients, unless Encode sets one. What
-	// Encode puts into m must not be changed afterwards. It is called by several subtasks at a time.
+	// Encode replaces Format and Key, and controls the whole message. It fills in m from a record and its timestamp, or
+	// returns ErrSkip. On entry m has Topic, Partition -1, and the record's timestamp if that is a valid date. Unless
+	// Encode sets a partition, it is chosen by key as in Kafka's Java client. Data that Encode puts into m must not be
+	// modified afterwards. Subtasks call Encode concurrently.
 	Encode func(v *T, t flow.Time, m *Message) error
 
-	// ExactlyOnce writes the messages of each subtask and checkpoint in a transaction, which is committed when the checkpoint is complete.
-	// Consumers that read committed messages only see each result once, as late as the next checkpoint. Without it messages can be read at
-	// once, and those since the last checkpoint come again after a failure.
+	// ExactlyOnce writes the messages of each subtask and checkpoint in a transaction, which is committed when the
+	// checkpoint completes. Consumers with read_committed isolation then see each result once, after the next
+	// checkpoint. By default messages are visible at once, and those since the last checkpoint are written again after
+	// a failure.
 	ExactlyOnce bool
-	// TransactionalID begins the names of the transactions; the user must be allowed to write with transactional ids, and to read
-	// consumer groups, that begin so. Without it they begin with "weir/" and the step's UID. One that is given must be used by one
-	// running job alone: whatever an earlier one has left open under it is aborted when the job starts, also if it does not start
-	// from a checkpoint.
+	// TransactionalID is the prefix of the transactional ids. The default is "weir/" followed by the operator's UID.
+	// The Kafka user needs permission to write with transactional ids, and to read consumer groups, that have this
+	// prefix.
+	//
+	// An explicit prefix must be used by only one running job. When a job starts, even without a checkpoint, it aborts
+	// all transactions that an earlier job left open under the prefix.
 	TransactionalID string
-	// TransactionTimeout is after how long the brokers abort a transaction that nobody has committed; DefaultTransactionTimeout for 0. For so
-	// long the job may be away, from a checkpoint on, without losing what it had written; and for so long a job that does not come back keeps
-	// consumers waiting. The brokers' transaction.max.timeout.ms must allow it, and checkpoints must be much more frequent.
+	// TransactionTimeout is the time after which the brokers abort an uncommitted transaction; 0 means
+	// DefaultTransactionTimeout. It is how long the job can be down after a checkpoint without losing output, and how
+	// long a job that never returns blocks consumers. It must not exceed the brokers' transaction.max.timeout.ms, and
+	// must be much longer than the checkpoint interval.
 	TransactionTimeout time.Duration
-	// AcceptLost lets the job go on, with an error in its log, after a transaction that should have been committed was aborted by the
-	// brokers. Without it the job fails then, and says what is missing.
+	// AcceptLost lets the job continue, and log an error, if the brokers have aborted a transaction that should have
+	// been committed. By default the job fails and reports what is missing.
 	AcceptLost bool
 }
 
-// DefaultTransactionTimeout is the longest that brokers allow unless they are told otherwise.
+// DefaultTransactionTimeout is the maximum that brokers allow by default.
 const DefaultTransactionTimeout = 15 * time.Minute
 
-// Sink writes messages: at least once, or exactly once.
+// Sink returns a sink that writes messages at least once, or exactly once if ExactlyOnce is set.
 func Sink[T any](c SinkConfig[T]) connectors.Sink[T] { return &sink[T]{SinkConfig: c} }
 
 type sink[T any] struct{ SinkConfig[T] }
@@ -62,10 +68,10 @@ func (s *sink[T]) Check() error {
 		return err
 	}
 	if strings.ContainsAny(s.Topic, " \t\n/\\") {
-		return errors.New("kafka: Topic " + s.Topic + " is no name of a topic")
+		return errors.New("kafka: Topic " + s.Topic + " is not a valid topic name")
 	}
 	if s.TransactionTimeout < 0 || s.TransactionTimeout > math.MaxInt32*time.Millisecond {
-		return fmt.Errorf("kafka: TransactionTimeout %v is not from 0 to 24 days", s.TransactionTimeout)
+		return fmt.Errorf("kafka: TransactionTimeout %v must be from 0 to 24 days", s.TransactionTimeout)
 	}
 	if !s.ExactlyOnce && (s.TransactionalID != "" || s.TransactionTimeout != 0 || s.AcceptLost) {
 		return errors.New("kafka: TransactionalID, TransactionTimeout and AcceptLost are for ExactlyOnce")

@@ -15,69 +15,74 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// SourceConfig says what a source reads.
+// SourceConfig configures a source.
 type SourceConfig[T any] struct {
 	Cluster Cluster
-	// Topics are read whole: a partition each is a split, with a watermark of its own. Partitions that are added while the job runs are
-	// found, and read from their beginning.
+	// Topics are the topics to read. Each partition is a split with its own watermark. Partitions that are added while
+	// the job runs are discovered, and read from their beginning.
 	Topics []string
-	// Pattern is a regular expression for whole names; topics that match are read too, those that appear later included.
+	// Pattern is a regular expression that must match whole topic names. Matching topics are read too, including those
+	// created later.
 	Pattern string
-	// AutoCreate has the broker make Topics that do not exist, if it is set up to do so.
+	// AutoCreate asks the broker to create missing Topics, if its configuration allows that.
 	AutoCreate bool
 
-	// Format reads the values of the messages, such as format.JSON; tombstones are left out. A record's time is that of its message. A message
-	// that cannot be read is put among the source's rejects.
+	// Format decodes the message values, for example format.JSON. Tombstones are skipped, and a message that cannot be
+	// decoded is rejected. A record gets the timestamp of its message.
 	Format format.Format[T]
-	// Decode is used in place of Format, and has the whole message in hand: it writes what m holds to v, which is zero before, or returns
-	// ErrSkip. Any other error puts the message among the rejects. Decode is called by several subtasks at a time. m lasts for the call;
-	// its slices last, and must never be changed.
+	// Decode replaces Format, and sees the whole message. It decodes m into v, which is zeroed before the call, or
+	// returns ErrSkip. Any other error rejects the message. Subtasks call Decode concurrently. m is valid only during
+	// the call; its slices may be kept, but must never be modified.
 	Decode func(m *Message, v *T) error
-	// DecodeAll is for messages that hold any number of records, and for decoders with a state: it makes the function of one
-	// subtask, which calls emit for each record. It is used in place of Format and Decode.
+	// DecodeAll replaces Format and Decode, for messages that hold any number of records and for stateful decoders. It
+	// returns the decoder of one subtask, which calls emit for each record.
 	DecodeAll func() func(m *Message, emit func(v *T)) error
 
-	// From is where partitions that are there when the job begins are read from; Earliest without it. Those added later are read from
-	// their beginning.
+	// From is the start position in partitions that exist when the job starts. The default is Earliest. Partitions that
+	// are added later are read from their beginning.
 	From Position
-	// To is where reading ends, and with it the input of the job: behind the last message before that position. Without it there is no end.
+	// To makes the source bounded: reading ends after the last message before that position. By default the source is
+	// unbounded.
 	To Position
-	// Reset is where to go on, with a warning in the log, in a partition that does not have the next message, since the brokers have deleted
-	// it: Earliest or Latest. Without it the job fails then. Offsets to begin with that are behind the end of their partition are treated
-	// the same. A topic that was recreated fails the job too, and with either Reset is read from its beginning.
+	// Reset, which is Earliest or Latest, is where to continue if the brokers have deleted the next message of a
+	// partition, or if a start offset is past its end. A warning is logged. By default the job fails. A recreated topic
+	// also fails the job by default; with either value of Reset it is read from its beginning.
 	Reset Position
-	// IgnoreTopicID keeps the job's offsets in a topic that has another ID than before, such as a replica in another cluster.
+	// IgnoreTopicID keeps the job's offsets even if a topic's ID has changed, as with a replica in another cluster.
 	IgnoreTopicID bool
-	// Group is a consumer group to which offsets are committed with every completed checkpoint, for those who watch how far the job has
-	// come. The job reads all partitions, whatever else is in the group, and goes on from its own checkpoints.
+	// Group is a consumer group to which offsets are committed after each completed checkpoint, for monitoring. The job
+	// reads all partitions regardless of the group's other members, and resumes from its own checkpoints.
 	Group string
 	// NoCheckpointCommit stops checkpoints from committing offsets to Group.
 	NoCheckpointCommit bool
-	// AutoCommit is the interval at which offsets are committed to Group if periodic checkpoints do not commit them; 0 for never.
+	// AutoCommit is the interval at which offsets are committed to Group if periodic checkpoints do not commit them; 0
+	// disables it.
 	AutoCommit time.Duration
-	// DeadLetters is a topic that gets the messages that cannot be read, as they came, ready to be played back: with headers that say from
-	// where they are and why. They are among the source's rejects all the same.
+	// DeadLetters is a topic that receives the messages that cannot be decoded, unchanged and ready for replay. Added
+	// headers give their origin and the reason. They still count as rejected.
 	DeadLetters string
-	// MaxDrift is how far a partition may be read ahead of the least far one in event time, so that windows need not keep what the others will
-	// still come to; 0 lets each go as fast as it can. A partition that was read to its end, or gives nothing for 10 s, is not waited for.
-	// It holds over all subtasks and processes. A backlog is read at about ten times MaxDrift a second at most.
+	// MaxDrift enables watermark alignment. It limits how far a partition may be ahead of the slowest one in event
+	// time, across all subtasks and processes, so that windows need less state. 0 reads each partition as fast as
+	// possible. A partition that was read to its end, or has been silent for 10 s, is not waited for. A backlog is read
+	// at no more than about ten times MaxDrift of event time per second.
 	MaxDrift time.Duration
-	// DriftGroup is a name that several sources of the job have which are to stay together; without it a source is by itself.
+	// DriftGroup aligns all sources of the job that have the same group name. By default a source is aligned only with
+	// itself.
 	DriftGroup string
-	// EventTime is the time of a record that counts for MaxDrift; that of its message without it.
+	// EventTime returns the timestamp of a record that MaxDrift uses. The default is the message's timestamp.
 	EventTime func(v *T) flow.Time
-	// DriftByWatermark lets the watermark of a partition count for MaxDrift, as in Flink, and not the times of its records. A partition
-	// may then be ahead by one batch of records more.
+	// DriftByWatermark makes MaxDrift use each partition's watermark, as Flink does, instead of its records'
+	// timestamps. A partition may then be ahead by one more batch.
 	DriftByWatermark bool
-	// Discovery is the pause between two looks for topics and partitions that were added; DefaultDiscovery for 0.
+	// Discovery is the interval between checks for new topics and partitions; 0 means DefaultDiscovery.
 	Discovery time.Duration
 	// NoDiscovery reads only the topics and partitions that exist when the job starts or is restored.
 	NoDiscovery bool
-	// Uncommitted reads the messages of open and aborted transactions too.
+	// Uncommitted also reads the messages of open and aborted transactions.
 	Uncommitted bool
 }
 
-// Source reads topics. Each partition is read by one subtask, in order.
+// Source returns a source that reads topics. Each partition is read by one subtask, in order.
 func Source[T any](c SourceConfig[T]) connectors.Source[T] { return &source[T]{SourceConfig: c} }
 
 type source[T any] struct{ SourceConfig[T] }
@@ -87,7 +92,7 @@ func (s *source[T]) Check() error {
 		return err
 	}
 	if len(s.Topics) == 0 && s.Pattern == "" {
-		return errors.New("kafka: neither Topics nor a Pattern say what to read")
+		return errors.New("kafka: set Topics or a Pattern to read")
 	}
 	if slices.Contains(s.Topics, "") {
 		return errors.New("kafka: a topic's name is empty")

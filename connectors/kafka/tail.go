@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Tail reads topics as a person would who looks on: from their beginning, or only what comes now, until see returns false or ctx is
-// done. Messages of open and aborted transactions are left out.
+// Tail calls see for each message of the topics, until see returns false or ctx is done. It starts at the beginning, or
+// at the end if now is true. Messages of open and aborted transactions are skipped.
 func Tail(ctx context.Context, c Cluster, topics []string, now bool, see func(m *Message) bool) error {
 	if err := c.check(); err != nil {
 		return err

@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/connectors/tlsconfig"
 )
 
-// HTTPClientOf makes a client for a service beside the brokers, such as a schema registry, of the ssl.* settings that ClusterOf reads.
+// HTTPClientOf returns an HTTP client for a related service, such as a schema registry. It uses the same ssl.*
+// properties as ClusterOf.
 func HTTPClientOf(properties map[string]string) (*http.Client, error) {
 	c, err := tlsconfig.FromProperties(properties)
 	return tlsconfig.HTTPClient(c), err

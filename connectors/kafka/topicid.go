@@ -66,10 +66,11 @@ func (r *splitReader[T]) recreated(err error) error {
 	const replica = "if it is a replica with the same offsets, set IgnoreTopicID ('scan.ignore-topic-id' = 'true' in SQL)"
 	switch {
 	case r.state.end != noEnd:
-		return connectors.Permanent(fmt.Errorf("%w, so the job's offsets and its end mean nothing in it: run the job from scratch; %s", err, replica))
+		return connectors.Permanent(fmt.Errorf("%w, so the job's offsets and its end are invalid in it: run the job "+
+			"from scratch; %s", err, replica))
 	case r.reader.config.Reset.kind == unset:
-		return connectors.Permanent(fmt.Errorf("%w, so offset %d means nothing in it: to read the new topic from its beginning, "+
-			"set Reset ('properties.auto.offset.reset' = 'earliest' in SQL); %s", err, r.state.next, replica))
+		return connectors.Permanent(fmt.Errorf("%w, so offset %d is invalid in it: to read the new topic from its beginning, set Reset "+
+			"('properties.auto.offset.reset' = 'earliest' in SQL); %s", err, r.state.next, replica))
 	}
 	if r.reader.fetcher.relocate(r.lane, Earliest()) {
 		r.reader.ctx.Log.Warn("a partition is read from its beginning", "cause", err)

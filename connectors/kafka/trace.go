@@ -9,8 +9,8 @@ import (
 
 const traceParentHeader = "traceparent"
 
-// TraceParent is the W3C trace context in the message's headers, or "". A source of Messages goes on with that trace where the node has a
-// reporter for traces.
+// TraceParent returns the W3C trace context in the message's headers, or "". A source of Messages continues that trace
+// if the node has a trace reporter.
 func (m *Message) TraceParent() string {
 	for _, h := range m.Headers {
 		if h.Key == traceParentHeader {

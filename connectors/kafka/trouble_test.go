@@ -140,7 +140,7 @@ func TestBrokerAway(t *testing.T) {
 	says(t, readUntilError(t, textsOf(cluster, "in", kafka.Position{}), textsOf(hasty, "in", kafka.Position{}), port.goAway), "no broker has answered for 300ms: ", "closed the connection")
 	_, err := connectortest.Splits(textsOf(hasty, "in", kafka.Latest()))
 	says(t, err, "no broker has answered for 300ms: ", "closed the connection")
-	says(t, send(hasty, "in", "b"), "taken no message for 300ms: ", "was not taken")
+	says(t, send(hasty, "in", "b"), "accepted no message for 300ms: ", "was not accepted")
 }
 
 func TestSourceOutages(t *testing.T) {
@@ -171,7 +171,7 @@ func TestTopicTrouble(t *testing.T) {
 		says(t, err, "there is no topic none")
 
 		err = send(cluster, "in", strings.Repeat("x", 2<<20))
-		if says(t, err, "a value of 2097152 bytes was not taken: MESSAGE_TOO_LARGE"); !connectors.IsPermanent(err) {
+		if says(t, err, "a value of 2097152 bytes was not accepted: MESSAGE_TOO_LARGE"); !connectors.IsPermanent(err) {
 			t.Error("a message that is too large would be tried again")
 		}
 		if real, ok := s.(*apache); ok {
@@ -299,7 +299,7 @@ func TestPrepareDoesNotWait(t *testing.T) {
 		}
 		wait = w.(connectors.Settler).Settle()
 	}
-	says(t, wait(), "have taken no message")
+	says(t, wait(), "have accepted no message")
 	_, err = w.Prepare(3, false)
-	says(t, err, "have taken no message")
+	says(t, err, "have accepted no message")
 }

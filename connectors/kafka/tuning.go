@@ -117,7 +117,8 @@ func tuningOf(properties map[string]string) (t tuning, err error) {
 // tell names what is ignored, once for all subtasks.
 func (t *tuning) tell(log *slog.Logger, subtask int) {
 	if len(t.ignored) > 0 && subtask == 0 {
-		log.Warn("these settings of Kafka's own clients have no equal here and are ignored", "settings", strings.Join(t.ignored, ", "))
+		log.Warn("these properties of Kafka's Java clients have no equivalent here "+
+			"and are ignored", "settings", strings.Join(t.ignored, ", "))
 	}
 }
 
@@ -160,7 +161,7 @@ func acks(t *tuning, v string) error {
 	case "0":
 		t.writing = append(t.writing, kgo.RequiredAcks(kgo.NoAck()), kgo.DisableIdempotentWrite())
 	default:
-		return fmt.Errorf("it is all, 1 or 0")
+		return fmt.Errorf("expected all, 1 or 0")
 	}
 	return nil
 }
@@ -171,7 +172,7 @@ func compression(t *tuning, v string) error {
 	}
 	codec, ok := codecs[v]
 	if !ok {
-		return fmt.Errorf("it is one of %s", strings.Join(slices.Sorted(maps.Keys(codecs)), ", "))
+		return fmt.Errorf("expected one of %s", strings.Join(slices.Sorted(maps.Keys(codecs)), ", "))
 	}
 	t.writing = append(t.writing, kgo.ProducerBatchCompression(codec))
 	return nil

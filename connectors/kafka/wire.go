@@ -61,7 +61,7 @@ func appendString(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
-var errNotOurs = errors.New("these bytes were not written by this connector: the checkpoint is damaged or of another step")
+var errNotOurs = errors.New("these bytes were not written by this connector: the checkpoint is damaged or belongs to another operator")
 
 // decoder reads what was appended. After a fault err is set and everything reads as zero.
 type decoder struct {

@@ -106,7 +106,8 @@ func (o *outbox) sent(r *kgo.Record, err error) {
 	if err == nil {
 		return
 	}
-	err = fmt.Errorf("kafka: a message to topic %s with a key of %d and a value of %d bytes was not taken: %w", r.Topic, len(r.Key), len(r.Value), err)
+	err = fmt.Errorf("kafka: a message to topic %s with a key of %d and a value of %d bytes was "+
+		"not accepted: %w", r.Topic, len(r.Key), len(r.Value), err)
 	if errors.Is(err, kerr.MessageTooLarge) {
 		advice, permanent := o.tooLarge(r)
 		if err = fmt.Errorf("%w: %s", err, advice); permanent {
@@ -146,13 +147,13 @@ func (o *outbox) wait(ctx context.Context, done func(ctx context.Context) bool) 
 		case ok:
 			return nil
 		case ctx.Err() != nil:
-			return fmt.Errorf("kafka: messages are still under way: %w", ctx.Err())
+			return fmt.Errorf("kafka: messages are still in flight: %w", ctx.Err())
 		case refused(o.contact.reason()):
 			return fmt.Errorf("kafka: the brokers refuse the client: %w", o.contact.reason())
 		case now != arrived:
 			arrived, since = now, clock.Nanos()
 		case time.Duration(clock.Nanos()-since) > o.giveUp:
-			return fmt.Errorf("kafka: the brokers have taken no message for %v: %w", o.giveUp, o.contact.reason())
+			return fmt.Errorf("kafka: the brokers have accepted no message for %v: %w", o.giveUp, o.contact.reason())
 		}
 	}
 }

@@ -64,7 +64,7 @@ func (e *enumerator) Snapshot() ([]byte, error)         { return json.Marshal(e.
 
 func (e *enumerator) Restore(state []byte) error {
 	if err := json.Unmarshal(state, &e.state); err != nil {
-		return fmt.Errorf("kinesis: the checkpoint is of another source: %w", err)
+		return fmt.Errorf("kinesis: the checkpoint belongs to another source: %w", err)
 	}
 	if e.state.Stream != "" {
 		return e.client.sameStream(e.state.Stream)
@@ -76,7 +76,7 @@ func (c *client) sameStream(name string) error {
 	if name == c.name {
 		return nil
 	}
-	return connectors.Permanent(fmt.Errorf("kinesis: the checkpoint is of stream %s, not %s: start without it", name, c.name))
+	return connectors.Permanent(fmt.Errorf("kinesis: the checkpoint belongs to stream %s, not %s: start without it", name, c.name))
 }
 
 func (e *enumerator) Close() error {

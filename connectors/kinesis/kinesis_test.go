@@ -285,7 +285,7 @@ func testRetention(t *testing.T, url string) {
 	_, err = read("shard", shard(7))
 	wantError(t, err, true, "the shard no longer exists")
 	_, err = read("stream", "other")
-	wantError(t, err, true, "the checkpoint is of stream other")
+	wantError(t, err, true, "the checkpoint belongs to stream other")
 	c.SkipExpired = true
 	if n, err := read("seen", yesterday); n != 1 || err != nil {
 		t.Errorf("with SkipExpired: %d records, %v", n, err)

@@ -14,46 +14,48 @@ import (
 
 // Limits of Kinesis, and defaults of SinkConfig.
 const (
-	// MaxBatch is the most entries that one request can have.
+	// MaxBatch is the maximum number of entries in one request.
 	MaxBatch = 500
 	// DefaultMaxRecordBytes is the limit on data and key together, unless the stream was configured for larger records.
 	DefaultMaxRecordBytes = 1 << 20
-	// DefaultMaxBuffered is how many records a subtask holds.
+	// DefaultMaxBuffered is the default number of records that a subtask buffers.
 	DefaultMaxBuffered = 10_000
-	// DefaultBatchBytes is how many bytes a request holds.
+	// DefaultBatchBytes is the default size limit of a request.
 	DefaultBatchBytes = 5 << 20
 
 	maxKeyLength = 256 // characters
 )
 
-// SinkConfig says what a sink writes.
+// SinkConfig configures a sink.
 type SinkConfig[T any] struct {
 	Stream Stream
-	// Format makes the data of each record.
+	// Format encodes the data of each record.
 	Format format.Format[T]
-	// Key returns the partition key. Without it records are spread evenly over the shards, in no order.
+	// Key returns the partition key. By default records are spread evenly over the shards, without ordering.
 	Key func(v *T) string
-	// Encode replaces Format and Key. It makes the function of one subtask, which fills r. That may not change r.Data afterwards.
+	// Encode replaces Format and Key. It returns the encoder of one subtask, which fills in r and must not modify
+	// r.Data afterwards.
 	Encode func(subtask int) func(v *T, r *Record) error
 
-	// Aggregate packs waiting records of one key into one, in the format of the Kinesis Producer Library. It keeps a frequent key both
-	// in order and fast. Readers must unpack it: Weir, Flink, Firehose and the Kinesis Client Library do.
+	// Aggregate packs buffered records with the same key into one, in the format of the Kinesis Producer Library. This
+	// keeps a hot key ordered without limiting throughput. Consumers must unpack the records; Weir, Flink, Firehose and
+	// the Kinesis Client Library do.
 	Aggregate bool
 	// Unordered lets a request hold several records of one key, as Flink does. A partial failure then changes their order.
 	Unordered bool
 
-	// BatchSize and BatchBytes bound one request; MaxBatch and DefaultBatchBytes for 0.
+	// BatchSize and BatchBytes limit one request; 0 means MaxBatch and DefaultBatchBytes.
 	BatchSize, BatchBytes int
-	// MaxBuffered bounds the records that wait; DefaultMaxBuffered for 0.
+	// MaxBuffered limits the number of buffered records; 0 means DefaultMaxBuffered.
 	MaxBuffered int
-	// MaxRecordBytes is the stream's limit; DefaultMaxRecordBytes for 0. A larger record fails the job.
+	// MaxRecordBytes is the stream's record size limit; 0 means DefaultMaxRecordBytes. A larger record fails the job.
 	MaxRecordBytes int
-	// Linger is how long records wait for others while the subtask is idle.
+	// Linger is how long an idle subtask waits for more records before it sends a batch.
 	Linger time.Duration
 }
 
-// Sink writes a stream at least once: a checkpoint completes only when Kinesis has accepted all records before it. The records that
-// one subtask writes with one key keep their order, also when some are throttled.
+// Sink returns a sink that writes to a stream at least once: a checkpoint completes only after Kinesis has accepted all
+// earlier records. Records with the same key from one subtask keep their order, even if some are throttled.
 func Sink[T any](c SinkConfig[T]) connectors.Sink[T] {
 	c.BatchSize, c.BatchBytes = cmp.Or(c.BatchSize, MaxBatch), cmp.Or(c.BatchBytes, DefaultBatchBytes)
 	c.MaxBuffered, c.MaxRecordBytes = cmp.Or(c.MaxBuffered, DefaultMaxBuffered), cmp.Or(c.MaxRecordBytes, DefaultMaxRecordBytes)

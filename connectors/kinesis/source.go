@@ -26,7 +26,7 @@ func init() {
 const (
 	// DefaultPollInterval stays below the limit of five reads a second for each shard.
 	DefaultPollInterval = 250 * time.Millisecond
-	// MaxRecords is the most that Kinesis returns for one request.
+	// MaxRecords is the maximum number of records that Kinesis returns per request.
 	MaxRecords = 10_000
 )
 
@@ -34,7 +34,8 @@ const (
 type Record struct {
 	Data         []byte
 	PartitionKey string
-	// ExplicitHashKey, a decimal number below 2^128, chooses the shard in place of the key's hash. Kinesis does not return it.
+	// ExplicitHashKey, a decimal number below 2^128, selects the shard instead of the key's hash. Kinesis does not
+	// return it.
 	ExplicitHashKey string
 	ShardID         string
 	SequenceNumber  string
@@ -44,16 +45,16 @@ type Record struct {
 	Arrival flow.Time
 }
 
-// ErrSkip is returned by Decode for a record that is neither data nor an error, and by Encode for a value that is not to be written.
+// ErrSkip is returned by Decode to skip a record without rejecting it, and by Encode to skip a value.
 var ErrSkip = feed.ErrSkip
 
-// Raw is a Decode function that gives the whole record.
+// Raw is a Decode function that returns the whole record.
 func Raw(r, v *Record) error {
 	*v = *r
 	return nil
 }
 
-// Position is a place in a stream. The zero value is TrimHorizon as a start, and no end as an end.
+// Position is a position in a stream. As a start, the zero value means TrimHorizon; as an end, it means unbounded.
 type Position struct {
 	latest    bool
 	at        flow.Time
@@ -64,49 +65,51 @@ type Position struct {
 // TrimHorizon is the oldest record that the stream retains.
 func TrimHorizon() Position { return Position{} }
 
-// Latest is the time at which the job first starts, by the clock of its JobManager. A restart does not move it.
+// Latest is the time at which the job first starts, according to its JobManager's clock. A restart does not change it.
 func Latest() Position { return Position{latest: true} }
 
 // AtTimestamp is the first record that arrived at t or later.
 func AtTimestamp(t time.Time) Position { return Position{at: flow.Time(max(t.UnixMilli(), 1))} }
 
-// AtSequence starts each shard that is named at its sequence number. Their ancestors are not read, and all other shards are read whole.
+// AtSequence starts each of the given shards at its sequence number. Their ancestors are not read, and all other shards
+// are read completely.
 func AtSequence(byShard map[string]string) Position { return Position{sequences: maps.Clone(byShard)} }
 
-// AfterSequence is AtSequence without the records that are named.
+// AfterSequence is like AtSequence, but starts after the given records.
 func AfterSequence(byShard map[string]string) Position {
 	return Position{sequences: maps.Clone(byShard), after: true}
 }
 
-// SourceConfig says what a source reads.
+// SourceConfig configures a source.
 type SourceConfig[T any] struct {
 	Stream Stream
-	// Format reads the data of each record, such as format.JSON. A record that cannot be read goes to the source's rejects.
+	// Format decodes the data of each record, for example format.JSON. A record that cannot be decoded is rejected.
 	Format format.Format[T]
-	// Decode replaces Format. It fills v, which is zero before. Several subtasks call it at a time.
+	// Decode replaces Format. It fills in v, which is zeroed before the call. Subtasks call it concurrently.
 	Decode func(r *Record, v *T) error
-	// DecodeAll replaces Format for records that hold any number of values. It makes the function of one shard.
+	// DecodeAll replaces Format for records that hold any number of values. It returns the decoder of one shard.
 	DecodeAll func() func(r *Record, emit func(v *T)) error
 
 	// From is where a job without a checkpoint starts.
 	From Position
 	// To, which is Latest or AtTimestamp, makes the source bounded: each shard ends before the first record that arrived then or later.
 	To Position
-	// SkipExpired resumes at the oldest record, with a warning, if unread records may have expired. Without it the job fails.
+	// SkipExpired resumes at the oldest record, with a warning, if unread records may have expired. By default the job
+	// fails.
 	SkipExpired bool
 
-	// Discovery is the least pause between two looks for new shards. For 0 there is one look a second.
+	// Discovery is the minimum interval between checks for new shards; 0 means one second.
 	Discovery time.Duration
-	// PollInterval is the pause after a request that reached the end of a shard; DefaultPollInterval for 0.
+	// PollInterval is the pause after a request that reached the end of a shard; 0 means DefaultPollInterval.
 	PollInterval time.Duration
 	// BacklogInterval is the pause after any other request.
 	BacklogInterval time.Duration
-	// MaxRecords bounds the records of one request; MaxRecords for 0.
+	// MaxRecords limits the records per request; 0 means the constant MaxRecords.
 	MaxRecords int
 }
 
-// Source reads a stream exactly once. Each shard has a watermark of its own, and a value's time is the arrival of its record. The
-// records of a partition key stay in order when shards are split or merged.
+// Source returns a source that reads a stream exactly once. Each shard has its own watermark, and a value's timestamp
+// is the arrival time of its record. The records of a partition key stay in order when shards are split or merged.
 func Source[T any](c SourceConfig[T]) connectors.Source[T] { return &source[T]{c} }
 
 type source[T any] struct{ SourceConfig[T] }

@@ -26,12 +26,12 @@ import (
 	"github.com/weirstream/weir/connectors"
 )
 
-// DefaultGiveUp is how long requests are retried unless Stream says otherwise.
+// DefaultGiveUp is the default of Stream.GiveUp.
 const DefaultGiveUp = 2 * time.Minute
 
 const requestTimeout = 30 * time.Second
 
-// Stream says which data stream is meant, and how it is reached.
+// Stream identifies a data stream and describes how to connect to it.
 type Stream struct {
 	// Name is the stream's name or its ARN. A stream of another account needs the ARN.
 	Name string
@@ -40,9 +40,10 @@ type Stream struct {
 	// Endpoint is the URL of a VPC endpoint or of a compatible server. The default is the region's.
 	Endpoint    string
 	Credentials Credentials
-	// TLS replaces the default settings, for example to trust a private authority.
+	// TLS replaces the default settings, for example to trust a private CA.
 	TLS *tls.Config
-	// GiveUp is how long Kinesis may be unreachable, or throttle without any progress, before the job fails; DefaultGiveUp for 0.
+	// GiveUp is how long Kinesis may be unreachable, or throttle without any progress, before the job fails; 0 means
+	// DefaultGiveUp.
 	GiveUp time.Duration
 }
 
@@ -57,10 +58,10 @@ type Credentials struct {
 	Role, SessionName, ExternalID, WebIdentityFile, STSEndpoint string
 }
 
-// String leaves the secrets out.
+// String omits the secrets.
 func (c Credentials) String() string { return "AWS credentials" }
 
-// GoString leaves the secrets out.
+// GoString omits the secrets.
 func (c Credentials) GoString() string { return c.String() }
 
 var validName = regexp.MustCompile(`^[a-zA-Z0-9_.-]{1,128}$`)

@@ -15,9 +15,9 @@ import (
 // rawBatch is how many records a writer holds back before it shows them in Written; Flush shows them at once.
 const rawBatch = 1024
 
-// Collector is a sink that keeps what it is given. It offers two views: Committed, where each record of the job is once,
-// and Written, where records that were written again after a failure are as often as they were written. It lives in one
-// process; a job that runs in several needs another sink.
+// Collector is a sink that keeps its records in memory. It has two views: Committed has each record exactly once, and
+// Written also has the duplicates that were written again after a failure. It works only for jobs that run in a single
+// process.
 type Collector[T any] struct {
 	// mu guards all below: writers, committers and the test that looks on are many goroutines.
 	mu       sync.Mutex
@@ -42,12 +42,12 @@ type chunk[T any] struct {
 	records []Timed[T]
 }
 
-// Collect makes an empty Collector.
+// Collect returns an empty Collector.
 func Collect[T any]() *Collector[T] {
 	return &Collector[T]{prepared: map[chunkID][]Timed[T]{}, changed: make(chan struct{})}
 }
 
-// Committed returns what was committed, by checkpoint, then subtask, then the order of writing.
+// Committed returns the committed records, ordered by checkpoint, then by subtask, then as written.
 func (c *Collector[T]) Committed() []Timed[T] {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,17 +58,17 @@ func (c *Collector[T]) Committed() []Timed[T] {
 	return all
 }
 
-// Values is Committed without the times.
+// Values is like Committed, without the timestamps.
 func (c *Collector[T]) Values() []T { return values(c.Committed()) }
 
-// Sorted is Values in the order of compare, so that it does not depend on the parallelism.
+// Sorted returns Values sorted by compare, so that the result does not depend on the parallelism.
 func (c *Collector[T]) Sorted(compare func(a, b T) int) []T {
 	v := c.Values()
 	slices.SortStableFunc(v, compare)
 	return v
 }
 
-// Written returns all that was written, in the order in which the writers showed it.
+// Written returns all records that were written, in the order in which the writers flushed them.
 func (c *Collector[T]) Written() []Timed[T] {
 	c.mu.Lock()
 	defer c.mu.Unlock()

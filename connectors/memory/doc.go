@@ -1,13 +1,12 @@
-// Package memory has a source that reads from a slice and a sink that collects what a job writes: for tests and small
-// demonstrations within one process.
+// Package memory provides a source that reads a slice and a sink that collects a job's output. Both are meant for tests
+// and small demonstrations in a single process.
 //
-// Read in this order: source.go, collector.go.
+// A [Collector] is safe for concurrent use. Writers take its mutex once per batch, not per record. The package starts
+// no goroutines.
 //
-// Who runs it: subtasks and their committers, many at a time; the Collector is guarded by a mutex, which a writer takes
-// once per batch and not per record. Nothing here starts a goroutine.
+// Reading order: source.go, collector.go. Invariants:
 //
-// Invariants:
-//
-//	I1  What one Prepare returned becomes visible at its Commit as a whole, once, however often it is committed.
-//	I2  What was written but never committed is never visible in Committed.
+//	I1  The records of one Prepare become visible atomically at their Commit, and only once, however often they
+//	    are committed.
+//	I2  Records that were written but never committed never appear in Committed.
 package memory

@@ -36,7 +36,7 @@ func TestSourceMistakes(t *testing.T) {
 		want string
 	}{
 		{Source([]int{1, 2}, []flow.Time{1}), "2 values have 1 times"},
-		{Source([]int{1}, nil, Splits(0)), "Splits(0) is not from 1 to 65536"},
+		{Source([]int{1}, nil, Splits(0)), "Splits(0) must be from 1 to 65536"},
 	} {
 		if err := c.src.Check(); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("Check: %v, want %q", err, c.want)

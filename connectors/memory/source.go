@@ -12,13 +12,13 @@ import (
 // maxSplits bounds the splits of one source, which are all dealt at once.
 const maxSplits = 1 << 16
 
-// Timed is a record and its time.
+// Timed is a record with its timestamp.
 type Timed[T any] struct {
 	Value T
 	Time  flow.Time
 }
 
-// Option changes a source.
+// Option configures a source.
 type Option func(*options)
 
 type options struct {
@@ -26,13 +26,15 @@ type options struct {
 	assignment connectors.Assignment
 }
 
-// Splits sets how many subtasks can read side by side; 1 without it. Record n belongs to split n mod splits.
+// Splits sets the number of splits, which limits how many subtasks can read in parallel. The default is 1. Record n
+// belongs to split n mod splits.
 func Splits(n int) Option { return func(o *options) { o.splits = n } }
 
-// Pull has readers ask for one split after the other, where otherwise all are dealt out at once.
+// Pull makes readers request splits one at a time. By default all splits are assigned at once.
 func Pull() Option { return func(o *options) { o.assignment = connectors.Pull } }
 
-// Source reads values, which must not be changed any more. times has the time of each, or is nil for records without.
+// Source returns a source that reads values, which must not be modified afterwards. times holds the timestamp of each
+// value, or is nil for records without timestamps.
 func Source[T any](values []T, times []flow.Time, opts ...Option) connectors.Source[T] {
 	s := &source[T]{values: values, times: times, options: options{splits: 1, assignment: connectors.Eager}}
 	for _, opt := range opts {
@@ -41,7 +43,7 @@ func Source[T any](values []T, times []flow.Time, opts ...Option) connectors.Sou
 	return s
 }
 
-// TimedSource reads records that carry their times.
+// TimedSource returns a source that reads records with their timestamps.
 func TimedSource[T any](records []Timed[T], opts ...Option) connectors.Source[T] {
 	values, times := make([]T, len(records)), make([]flow.Time, len(records))
 	for i, r := range records {
@@ -58,10 +60,10 @@ type source[T any] struct {
 
 func (s *source[T]) Check() error {
 	if s.times != nil && len(s.times) != len(s.values) {
-		return fmt.Errorf("memory: %d values have %d times; give as many, or none", len(s.values), len(s.times))
+		return fmt.Errorf("memory: %d values have %d times; give one time per value, or none", len(s.values), len(s.times))
 	}
 	if s.splits < 1 || s.splits > maxSplits {
-		return fmt.Errorf("memory: Splits(%d) is not from 1 to %d", s.splits, maxSplits)
+		return fmt.Errorf("memory: Splits(%d) must be from 1 to %d", s.splits, maxSplits)
 	}
 	return nil
 }

@@ -1,11 +1,8 @@
-// Package print is a sink that prints a line per record, at least once: for looking at what a job does.
+// Package print provides a sink that prints one line per record, for inspecting a job's output. Delivery is at least
+// once.
 //
-// Read: print.go.
+// Each subtask has its own writer. The writers share the output under a mutex, which they take once per batch of
+// complete lines. The package starts no goroutines, and all of it is in print.go. Invariant:
 //
-// Who runs it: subtasks, each with a writer of its own; they share the output under a mutex, which is taken once per
-// batch of whole lines. Nothing here starts a goroutine.
-//
-// Invariant:
-//
-//	I1  Lines of several writers never mix.
+//	I1  Output of different writers is never mixed within a line.
 package print

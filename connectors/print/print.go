@@ -14,11 +14,12 @@ import (
 // maxBuffer is how many bytes of lines a writer gathers before it writes them out; Flush writes them at once.
 const maxBuffer = 32 << 10
 
-// Format writes a record behind buf, without an end of line.
+// Format appends a record to buf, without a line ending.
 type Format[T any] func(buf []byte, v *T, t flow.Time) []byte
 
-// Sink prints every record to w, a line each; format nil prints the value as fmt's %+v does. A step with several
-// subtasks puts the subtask's number from 1 before the line, as "2> ". w is used by one goroutine at a time.
+// Sink returns a sink that prints each record to w on its own line. If format is nil, records are printed as with fmt's
+// %+v. With several subtasks, each line is prefixed with the subtask's number, counted from 1, as in "2> ". Writes to w
+// are serialized.
 func Sink[T any](w io.Writer, format Format[T]) connectors.Sink[T] {
 	if format == nil {
 		format = func(buf []byte, v *T, _ flow.Time) []byte { return fmt.Appendf(buf, "%+v", *v) }

@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// DefaultGiveUp is how long a broker may be unavailable unless Broker says otherwise.
+// DefaultGiveUp is the default of Broker.GiveUp.
 const DefaultGiveUp = 2 * time.Minute
 
 const (
@@ -27,7 +27,7 @@ const (
 	maxShortString = 255
 )
 
-// Broker says how RabbitMQ is reached.
+// Broker describes how to connect to RabbitMQ.
 type Broker struct {
 	// URLs are the nodes of one cluster, each as amqp[s]://[USER:PASSWORD@]HOST[:PORT][/VHOST]. They are tried in turn. RabbitMQ's query
 	// parameters apply, such as heartbeat, cacertfile and auth_mechanism.
@@ -36,11 +36,12 @@ type Broker struct {
 	User, Password, VirtualHost string
 	// TLS makes all connections use TLS with these settings.
 	TLS *tls.Config
-	// GiveUp is how long the broker may be unreachable, or refuse messages, before the job fails; DefaultGiveUp for 0.
+	// GiveUp is how long the broker may be unreachable, or refuse messages, before the job fails; 0 means
+	// DefaultGiveUp.
 	GiveUp time.Duration
 }
 
-// String leaves the secrets out.
+// String omits the secrets.
 func (b Broker) String() string {
 	hosts := make([]string, len(b.URLs))
 	for i, u := range b.URLs {
@@ -51,7 +52,7 @@ func (b Broker) String() string {
 	return strings.Join(hosts, ",")
 }
 
-// GoString leaves the secrets out.
+// GoString omits the secrets.
 func (b Broker) GoString() string { return b.String() }
 
 func (b *Broker) giveUp() time.Duration { return cmp.Or(b.GiveUp, DefaultGiveUp) }

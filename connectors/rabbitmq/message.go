@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// Message is a message as AMQP has it.
+// Message is an AMQP message.
 type Message struct {
 	Body                 []byte
 	Exchange, RoutingKey string
@@ -33,21 +33,21 @@ type Message struct {
 	// Headers are sorted by key. A value that is not a string or bytes is formatted as text.
 	Headers []Header
 
-	// Offset is the position in a stream; -1 in a queue. A sink ignores it, and Redelivered.
+	// Offset is the position in a stream, or -1 in a queue. A sink ignores Offset and Redelivered.
 	Offset      int64
 	Redelivered bool
 }
 
-// Header is a name and a value beside a message.
+// Header is a message header.
 type Header struct {
 	Key   string
 	Value []byte
 }
 
-// ErrSkip is returned by Decode for a message that is neither data nor an error, and by Encode for a record that is not to be published.
+// ErrSkip is returned by Decode to skip a message without rejecting it, and by Encode to skip a record.
 var ErrSkip = feed.ErrSkip
 
-// Raw is a Decode function that gives the whole message.
+// Raw is a Decode function that returns the whole message.
 func Raw(m, v *Message) error {
 	*v = *m
 	return nil

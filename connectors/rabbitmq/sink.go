@@ -18,7 +18,7 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// DefaultMaxInFlight is how many messages a subtask may have unconfirmed unless SinkConfig says otherwise.
+// DefaultMaxInFlight is the default limit of unconfirmed messages per subtask.
 const DefaultMaxInFlight = 2048
 
 const (
@@ -28,28 +28,30 @@ const (
 	confirmEvery = 200 * time.Millisecond
 )
 
-// SinkConfig says what a sink publishes, and where to.
+// SinkConfig configures a sink.
 type SinkConfig[T any] struct {
 	Broker Broker
 	// Queue is a queue or stream to publish to through the default exchange.
 	Queue string
-	// Create is the type of the Queue to create if it is missing when the job first starts. Without it the job fails then.
+	// Create, if set, is the type with which Queue is created if it is missing when the job first starts. Otherwise a
+	// missing queue fails the job.
 	Create QueueType
 	// Exchange and RoutingKey replace Queue.
 	Exchange, RoutingKey string
-	// Format makes the body of each message.
+	// Format encodes the body of each message.
 	Format format.Format[T]
-	// Encode changes m, which has the destination, a unique ID, the record's time and, with a Format, the body. It may not change the
-	// slices of m afterwards. Several subtasks call it at a time.
+	// Encode modifies m, which already has the destination, a unique ID, the record's timestamp and, with a Format, the
+	// body. It must not modify the slices of m afterwards. Subtasks call it concurrently.
 	Encode func(v *T, m *Message) error
-	// DropUnroutable lets the broker discard a message that no queue is bound for, with a warning in the log. Without it the job fails.
+	// DropUnroutable lets the broker discard a message that no queue is bound for, with a warning in the log. By
+	// default the job fails.
 	DropUnroutable bool
-	// MaxInFlight bounds the messages that are not confirmed yet; DefaultMaxInFlight for 0.
+	// MaxInFlight limits the number of unconfirmed messages; 0 means DefaultMaxInFlight.
 	MaxInFlight int
 }
 
-// Sink publishes at least once. Messages are persistent, and a checkpoint waits for their publisher confirms. After a lost connection
-// the unconfirmed ones are published again in order, with the same IDs.
+// Sink returns a sink that publishes at least once. Messages are persistent, and a checkpoint waits for their publisher
+// confirms. After a lost connection, unconfirmed messages are published again in order, with the same IDs.
 func Sink[T any](c SinkConfig[T]) connectors.Sink[T] {
 	c.MaxInFlight = cmp.Or(c.MaxInFlight, DefaultMaxInFlight)
 	return &sink[T]{c}
@@ -140,7 +142,7 @@ func (w *writer[T]) Write(v *T, t flow.Time) (err error) {
 	if errors.Is(err, ErrSkip) {
 		return nil
 	} else if err != nil {
-		return connectors.Permanent(fmt.Errorf("rabbitmq: %s: cannot make a message of a record: %w", w.what, err))
+		return connectors.Permanent(fmt.Errorf("rabbitmq: %s: cannot encode a record as a message: %w", w.what, err))
 	}
 	w.pending, w.bytes = append(w.pending, out), w.bytes+len(m.Body)
 	if len(w.pending) >= c.MaxInFlight || w.bytes >= maxInFlightBytes {

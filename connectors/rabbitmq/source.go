@@ -24,10 +24,10 @@ func init() {
 	codec.FixName[Header]("github.com/weirstream/weir/connectors/rabbitmq.Header")
 }
 
-// DefaultPrefetch is how many messages a consumer may have unacknowledged unless SourceConfig says otherwise.
+// DefaultPrefetch is the default limit of unacknowledged messages per consumer.
 const DefaultPrefetch = 10_000
 
-// Position is a place in a stream. The zero value is First.
+// Position is a position in a stream. The zero value is First.
 type Position struct {
 	latest bool
 	offset int64
@@ -57,25 +57,26 @@ const (
 	NoIdentity
 )
 
-// SourceConfig says what a source reads: a Queue or a Stream.
+// SourceConfig configures a source, which reads either a Queue or a Stream.
 type SourceConfig[T any] struct {
 	Broker Broker
-	// Format reads the body of each message, such as format.JSON. A message that cannot be read goes to the source's rejects.
+	// Format decodes the body of each message, for example format.JSON. A message that cannot be decoded is rejected.
 	Format format.Format[T]
-	// Decode replaces Format. It fills v, which is zero before. Several subtasks call it at a time.
+	// Decode replaces Format. It fills in v, which is zeroed before the call. Subtasks call it concurrently.
 	Decode func(m *Message, v *T) error
-	// DecodeAll replaces Format for messages that hold any number of records. It makes the function of one consumer.
+	// DecodeAll replaces Format for messages that hold any number of records. It returns the decoder of one consumer.
 	DecodeAll func() func(m *Message, emit func(v *T)) error
-	// Prefetch bounds the messages that a consumer holds, up to 65,535; DefaultPrefetch for 0. The consumer of a queue asks for a
-	// checkpoint when it has read that many.
+	// Prefetch limits the unacknowledged messages of a consumer, up to 65,535; 0 means DefaultPrefetch. A consumer of a
+	// queue requests a checkpoint when it has read that many.
 	Prefetch int
-	// Create is the type of the queue to create if it is missing when the job first starts. Without it the job fails then.
+	// Create, if set, is the type with which the queue is created if it is missing when the job first starts. Otherwise
+	// a missing queue fails the job.
 	Create QueueType
 
 	// Queue is a classic or quorum queue. Its messages are acknowledged when a checkpoint completes.
 	Queue string
-	// Consumers is the number of consumers, spread over the subtasks; 1 for 0. With more, messages are read at least once and in no
-	// order, since the broker may redeliver a message to another consumer.
+	// Consumers is the number of consumers, spread over the subtasks; 0 means 1. With more than one, messages are read
+	// at least once and without ordering, because the broker may redeliver a message to another consumer.
 	Consumers int
 	// Deduplicate says how redelivered messages are recognised.
 	Deduplicate Identity
@@ -86,11 +87,12 @@ type SourceConfig[T any] struct {
 	From Position
 	// Bounded ends the input after the last message that the stream has when the job first starts.
 	Bounded bool
-	// SkipExpired resumes at the oldest message, with a warning, if retention has deleted unread ones. Without it the job fails.
+	// SkipExpired resumes at the oldest message, with a warning, if retention has deleted unread ones. By default the
+	// job fails.
 	SkipExpired bool
 }
 
-// Source reads a queue or a stream. A record's time is the timestamp of its message.
+// Source returns a source that reads a queue or a stream. A record gets the timestamp of its message.
 func Source[T any](c SourceConfig[T]) connectors.Source[T] {
 	c.Prefetch, c.Consumers = cmp.Or(c.Prefetch, DefaultPrefetch), cmp.Or(c.Consumers, 1)
 	return &source[T]{c}
@@ -143,7 +145,7 @@ func (e *enumerator[T]) Close() error                      { return nil }
 
 func (e *enumerator[T]) Restore(state []byte) error {
 	if err := json.Unmarshal(state, &e.made); err != nil {
-		return fmt.Errorf("rabbitmq: the checkpoint is of another source: %w", err)
+		return fmt.Errorf("rabbitmq: the checkpoint belongs to another source: %w", err)
 	}
 	return nil
 }
@@ -224,10 +226,11 @@ func (r *reader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) 
 	c := &r.source.config
 	var state splitState
 	if err := json.Unmarshal(s.State, &state); err != nil {
-		return nil, fmt.Errorf("rabbitmq: the checkpoint is of another source: %w", err)
+		return nil, fmt.Errorf("rabbitmq: the checkpoint belongs to another source: %w", err)
 	}
 	if state.Queue != c.Queue || state.Stream != c.Stream {
-		return nil, connectors.Permanent(fmt.Errorf("rabbitmq: the checkpoint is of %s, not %s: give the source another UID, or start without it",
+		return nil, connectors.Permanent(fmt.Errorf("rabbitmq: the checkpoint belongs to %s, not %s: give the source another UID, or "+
+			"start without it",
 			cmp.Or(state.Stream, state.Queue), r.source.name()))
 	}
 	decoder, err := feed.NewDecoder(r.source.decoding(), &r.ctx, c.Broker.giveUp())

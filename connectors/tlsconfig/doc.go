@@ -1,5 +1,5 @@
-// Package tlsconfig turns the ssl.* properties of Java clients into a TLS configuration, for all connectors. It reads
-// trust stores and key stores in PEM, JKS and PKCS #12.
+// Package tlsconfig converts the ssl.* properties of Java clients to a TLS configuration, for all connectors. It reads
+// trust stores and key stores in PEM, JKS and PKCS #12 format.
 //
-// All is in tlsconfig.go. Nobody runs it: a call reads files on the caller's goroutine.
+// Files are read on the caller's goroutine. All of the package is in tlsconfig.go.
 package tlsconfig

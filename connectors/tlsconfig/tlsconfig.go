@@ -16,13 +16,13 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// HTTPClient makes a client that connects with c.
+// HTTPClient returns an HTTP client that uses the TLS configuration c.
 func HTTPClient(c *tls.Config) *http.Client {
 	return &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c, IdleConnTimeout: time.Minute}}
 }
 
-// FromProperties makes a client's configuration of ssl.truststore.*, ssl.keystore.*, ssl.key.password and
-// ssl.endpoint.identification.algorithm. Other keys are not looked at. It reads the files that they name.
+// FromProperties builds a client configuration from ssl.truststore.*, ssl.keystore.*, ssl.key.password and
+// ssl.endpoint.identification.algorithm, and reads the files that they name. Other keys are ignored.
 func FromProperties(properties map[string]string) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
 	trusted, err := readStore(properties, "ssl.truststore", "certificates")
@@ -82,10 +82,10 @@ func readStore(properties map[string]string, store, inline string) ([]byte, erro
 		b, err = fromPKCS12(b, password)
 	}
 	if err == nil && len(b) == 0 {
-		err = errors.New("it has no fitting entry")
+		err = errors.New("it has no suitable entry")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is no store in PEM, JKS or PKCS #12, or %s.password is wrong: %w", path, store, err)
+		return nil, fmt.Errorf("%s is not a PEM, JKS or PKCS #12 store, or %s.password is wrong: %w", path, store, err)
 	}
 	return b, nil
 }

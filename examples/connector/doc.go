@@ -1,9 +1,9 @@
-// Package connector shows how to write connectors of one's own: a source and a sink that know nothing but the contract in
-// package connectors.
+// Package connector shows how to write custom connectors: a source and a sink that use only the interfaces of package
+// connectors.
 //
-// Read in this order: command.go (the smallest source), gaps.go (a source of numbers, in splits), ledger.go (a sink to a
-// store with transactions, exactly once), connector_test.go (both driven by hand, with a restore in the middle, and by
-// connectortest).
+// Reading order: command.go (the smallest source), gaps.go (a source of numbers, with splits), ledger.go (an
+// exactly-once sink for a transactional store), connector_test.go (both driven manually with a restore in between, and
+// by connectortest).
 //
-// Who runs it: the engine, as the contract says. Nothing here starts a goroutine.
+// The engine makes all calls, as package connectors describes. The package starts no goroutines.
 package connector

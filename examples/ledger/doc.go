@@ -1,15 +1,15 @@
-// Package ledger is a job that checks itself, for tests that break the cluster it runs on: every record has a number within
-// its key, the job looks that none is missing, doubled or out of order, and all that it writes can be computed by a plain
-// loop and is compared at the end.
+// Package ledger is a self-checking job for fault-injection tests. Every record has a sequence number within its key,
+// and the job checks that none is missing, duplicated or out of order. At the end, its output is compared with that of
+// a sequential loop.
 //
-// Read in this order: events.go (the records), job.go (the job and its parameters), checks.go (what it checks while it
-// runs), plain.go (the same as a loop), verify.go (the comparison).
+// Reading order: events.go (the records), job.go (the job and its parameters), checks.go (the checks at run time),
+// plain.go (the sequential loop), verify.go (the comparison).
 //
-// Who runs it: Build is called before a job starts; Fill by the subtasks of the source; Check after the end. Invariants:
+// Build is called before the job starts, Fill by the source's subtasks, and Check after the job ends. Invariants:
 //
 //	I1  An event is a pure function of the settings and its number, in integer arithmetic.
-//	I2  All events of a key come from one split, in the order of their numbers; so they reach the key's subtask in order,
-//	    whatever the parallelism, and also after a restore or a change of the parallelism.
-//	I3  No entry depends on the parallelism, on the order of records of different keys, or on the clock.
-//	I4  A check that fails while the job runs is an entry of kind Violation, which no plain loop writes.
+//	I2  All events of a key come from one split, in sequence order. They therefore reach the key's subtask in order
+//	    at any parallelism, and also after a restore or rescaling.
+//	I3  No entry depends on the parallelism, on the order of records with different keys, or on the clock.
+//	I4  A check that fails at run time writes an entry of kind Violation, which the sequential loop never does.
 package ledger

@@ -1,8 +1,5 @@
-// Package verify compares what an example has written with what a plain loop over the same input computes.
+// Package verify compares an example's output with what a sequential loop computes from the same input. The examples'
+// Verify functions call it after a job has ended. All of it is in verify.go. Invariant:
 //
-// Read: verify.go.
-//
-// Who runs it: the Verify functions of the examples, after a job has ended. Invariant:
-//
-//	I1  Records are compared as a multiset: a record that was written twice is as wrong as one that is missing.
+//	I1  Records are compared as a multiset: a duplicate is as wrong as a missing record.
 package verify

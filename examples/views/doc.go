@@ -1,4 +1,4 @@
-// Package views counts how often the pages of a shop are viewed: from one topic of Kafka to another.
+// Package views counts the page views of a shop, reading from one Kafka topic and writing to another.
 //
-// Read job.go. Who runs it: Build is called before a job starts.
+// All of it is in job.go. Build is called before the job starts.
 package views

@@ -1,8 +1,6 @@
-// Package wordcount counts words: the smallest job with state.
+// Package wordcount counts words. It is the smallest stateful job.
 //
-// Read: wordcount.go.
+// All of it is in wordcount.go. Build is called before the job starts, and split by the subtasks. Invariant:
 //
-// Who runs it: Build is called before the job starts, split by subtasks. Invariant:
-//
-//	I1  A word is letters and digits, in lower case; everything else separates words.
+//	I1  A word consists of letters and digits, and is converted to lower case. Everything else separates words.
 package wordcount

@@ -1,11 +1,11 @@
-// Package hdfs is Hadoop's distributed file system as a filesystem.FS. Importing it makes hdfs:// URLs work in file sources, file
-// sinks, checkpoints and savepoints. The client is pure Go: it needs neither Java nor Hadoop's libraries.
+// Package hdfs is Hadoop's distributed file system as a filesystem.FS. Importing it makes hdfs:// URLs work in file
+// sources, file sinks, checkpoints and savepoints. The client is pure Go: it needs neither Java nor Hadoop's libraries.
 //
-// Read in this order: config.go (Hadoop's configuration files), login.go (users, Kerberos, tokens), cluster.go (the connection and
-// retries), read.go, write.go, staged.go, register.go.
+// Reading order: config.go (Hadoop's configuration files), login.go (users, Kerberos, tokens), cluster.go (the
+// connection and retries), read.go, write.go, staged.go, register.go.
 //
-// Who runs it: a call does its I/O on the caller's goroutine. The client library has one goroutine per cluster that renews leases,
-// and two per open file.
+// I/O runs on the caller's goroutine. The client library has one goroutine per cluster that renews leases, and two per
+// open file.
 //
 //	I1  A file is written under a hidden name, synced, closed, and then renamed.
 //	I2  A call whose reply was lost is repeated, and recognises its own earlier effect.

@@ -1,7 +1,8 @@
-// Package blocks is memory for rows of any type: an array in blocks that is copied on write while a snapshot reads it. Tables
-// of package state and timers lie in it.
+// Package blocks stores rows of any type in an array of blocks, which are copied on write while a snapshot reads them.
+// The tables of package state, and timers, are built on it.
 //
-// Read cells.go, then array.go. The goroutine of a subtask owns an Array; any one other goroutine may read a Frozen.
+// Reading order: cells.go, array.go. A subtask's goroutine owns an Array; one other goroutine may read a Frozen.
+// Invariant:
 //
-//	I1  What a Frozen shows never changes. Whoever makes one adds 1 to held before, and takes it away when it was read.
+//	I1  The content of a Frozen never changes. Its creator increments held first, and decrements it after reading.
 package blocks

@@ -1,7 +1,6 @@
-// Package crashtest runs the job of a test in child processes that die by kill -9 around a commit, each resuming from the checkpoint
-// of the one before.
+// Package crashtest runs a test's job in a series of child processes. Each is killed with SIGKILL around a commit, and
+// the next resumes from its checkpoint.
 //
-// Read in this order: crash.go.
-//
-// Who runs it: the goroutine of a test. A child is the test binary, which runs the same test again and finds that InChild is true.
+// A child is the test binary, which runs the same test again and finds that InChild is true. The package runs on the
+// test's goroutine, and all of it is in crash.go.
 package crashtest

@@ -1,4 +1,6 @@
-// Package fsync waits for the disk without keeping a core. A goroutine in a system call has its core until Go's monitor looks, which
-// may be 10 ms later: where there is one core, the whole stream stands still for as long. So on Linux the kernel is asked to write,
-// and the goroutine sleeps until it has. Where that is not possible, it is os.File.Sync.
+// Package fsync waits for the disk without occupying a core.
+//
+// A goroutine in a system call keeps its processor until Go's monitor thread notices, which can take 10 ms. With one
+// core, the whole stream stalls for that long. On Linux this package therefore asks the kernel to sync asynchronously,
+// and the goroutine sleeps until that is done. Where that is not possible, it uses os.File.Sync.
 package fsync

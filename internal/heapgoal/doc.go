@@ -1,7 +1,9 @@
-// Package heapgoal has a process collect its garbage less often than Go does by itself, where memory allows. Go starts a collection when
-// the heap has grown by as much as was alive: a node that only passes records on has a few megabytes alive, and would collect all the
-// time while strings come in; and one that may use ten times of what is alive would not use it.
+// Package heapgoal makes garbage collection less frequent than Go's default, as far as memory allows.
 //
-// Who runs a process of a cluster calls Set once. GOMEMLIMIT in the environment says what memory there is. Where state has a memory budget,
-// Hold (limit.go) has garbage collected more often instead.
+// Go starts a collection when the heap has doubled. A node that only forwards records has a live heap of a few
+// megabytes, so it would collect constantly as strings arrive. And a node with ten times as much memory as its live
+// heap would never use it.
+//
+// A cluster process calls Set once. GOMEMLIMIT in the environment gives the available memory. If state has a memory
+// budget, Hold (limit.go) makes collection more frequent instead.
 package heapgoal

@@ -1,8 +1,8 @@
-// Package launch starts processes that end with the one that started them, for programs that drive whole clusters on one machine.
+// Package launch starts child processes that end with their parent, for programs that run whole clusters on one
+// machine.
 //
-// Read process.go; resident.go reads how much memory a process has.
+// Reading order: process.go, resident.go (a process's memory use). One goroutine of the Launcher starts processes, and
+// one per process waits for it to exit. Invariant:
 //
-// Who runs it: a goroutine of the Launcher starts processes, and one for each process waits for its end. Invariants:
-//
-//	I1  No signal goes to a process that this package did not start.
+//	I1  Signals go only to processes that this package started.
 package launch

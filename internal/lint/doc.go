@@ -1,13 +1,13 @@
-// Package lint holds this repository to its house rules: who may import whom, which package owns which dependency, names,
-// visible concurrency, passed clocks, package comments, sizes, formatting. It runs as a test: go test ./internal/lint.
+// Package lint enforces the repository's house rules: import levels, ownership of dependencies, names, documented
+// concurrency, injected clocks, package comments, sizes and formatting. It runs as a test, with go test
+// ./internal/lint, and imports only the standard library.
 //
-// Read in this order: repo.go (the parsed source and a finding), imports.go (the table of levels and owners), clocks.go
-// (concurrency, clocks and random numbers), seam.go (no operator knows of a disk), names.go, examples.go, sizes.go (files, functions,
-// package comments, formatting). The exemptions stand beside their rule, each with its reason.
+// Reading order: repo.go (the parsed source, and findings), imports.go (the table of levels and owners), clocks.go
+// (concurrency, clocks and random numbers), seam.go (operators must not depend on disk state), names.go, examples.go,
+// sizes.go (files, functions, package comments, formatting). Exemptions are listed next to their rule, each with its
+// reason. Invariants:
 //
-// Who runs it: go test. It imports the standard library only.
-//
-//	I1  Every rule has a snippet in lint_test.go that breaks it.
-//	I2  A finding names file and line, the rule, and what to do.
-//	I3  An exemption from a size that is not needed any more is a finding.
+//	I1  Every rule has a snippet in lint_test.go that violates it.
+//	I2  A finding names the file, the line, the rule and the fix.
+//	I3  A size exemption that is no longer needed is a finding.
 package lint

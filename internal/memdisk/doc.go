@@ -1,4 +1,5 @@
-// Package memdisk stands in for a disk below state in tests. It keeps entries in memory, in the order of their keys. All is in memdisk.go.
+// Package memdisk is an in-memory replacement for the disk under keyed state, for tests. It keeps entries in key order.
+// All of it is in memdisk.go. Invariant:
 //
-//	I1  What is lent to a visitor is overwritten after the call, so that a test fails whose subject keeps it.
+//	I1  Bytes lent to a visitor are overwritten after the call, so a test fails if the code under test keeps them.
 package memdisk

@@ -1,2 +1,2 @@
-// Package nearest finds the name that somebody has mistyped, for messages such as "did you mean parallelism?".
+// Package nearest finds the name closest to a misspelled one, for messages such as "did you mean parallelism?".
 package nearest

@@ -1,11 +1,11 @@
 // Package nfa matches patterns against the events of one key, incrementally.
 //
 // A Pattern is compiled into a position automaton: each position is one stage, or one repetition of a stage, that takes
-// an event, and its edges are the ways in which a match can continue. A partial match (a run) is a position, the set
-// of that position's edges that are still open, and a path in a buffer of events that all runs of the key share.
+// an event, and its edges are the ways in which a match can continue. A partial match (a run) is a position, the set of
+// that position's edges that are still open, and a path in a buffer of events that all runs of the key share.
 //
-// Read in this order: pattern.go (the input and its rules), compile.go, state.go (what is stored for a key), step.go
-// (one event), expire.go (the passing of time), skip.go and merge.go (after-match strategies), match.go (the results).
+// Reading order: pattern.go (the input and its rules), compile.go, state.go (what is stored for a key), step.go (one
+// event), expire.go (the passing of time), skip.go and merge.go (after-match strategies), match.go (the results).
 //
 // It runs on the goroutine of its caller, and has no clock and no I/O.
 //

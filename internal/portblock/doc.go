@@ -1,6 +1,7 @@
-// Package portblock reserves ports of the loopback for servers of tests and benchmarks that start later, or are killed and start again.
+// Package portblock reserves loopback ports for test and benchmark servers that start later, or that are killed and
+// restarted.
 //
-// All is in block.go. Any goroutine may call it. Invariants:
+// It is safe for concurrent use, and all of it is in block.go. Invariant:
 //
-//	I1  No two holders have the same block, also in different processes.
+//	I1  No two holders get the same block, even in different processes.
 package portblock

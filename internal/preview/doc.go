@@ -1,6 +1,7 @@
-// Package preview shows values to people, and finds records by what it shows.
+// Package preview formats values for display, and matches records against that text.
 //
-// Read json.go (a value as text of bounded size), then match.go (words and conditions in such a text). Any goroutine may call.
+// Reading order: json.go (a value as text of bounded size), match.go (words and conditions in such text). It is safe
+// for concurrent use. Invariant:
 //
-//	I1  The cost of a text depends on its limit, not on the size of the value.
+//	I1  The cost of formatting depends on the size limit, not on the size of the value.
 package preview

@@ -1,11 +1,10 @@
-// Package secret keeps passwords out of what people are shown.
+// Package secret redacts passwords from output.
 //
-// find.go finds secrets by the names that they stand behind: in parameters, URLs and options of SQL. known.go remembers the secrets of the
-// jobs of this process, and removes them from errors and other free text. log.go does that for a log.
-// bearer.go compares bearer tokens. Any goroutine may call any function.
+// It prevents a secret from accidentally appearing on a screen or in a file. It is not access control: anyone who may
+// start jobs can write one that prints a secret.
 //
-// declared.go has the keys that connectors declare as secret.
-//
-// This guards against a secret on a screen or in a file by accident. It is no access control: who may start jobs can make one that
-// prints a secret.
+// find.go recognizes secrets by their keys, in parameters, URLs and SQL options. declared.go has the keys that
+// connectors declare as secret. known.go remembers the secrets of this process's jobs, and removes them from errors and
+// other free text; log.go does the same for a log. bearer.go compares bearer tokens. All functions are safe for
+// concurrent use.
 package secret

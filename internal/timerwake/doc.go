@@ -1,6 +1,7 @@
-// Package timerwake keeps short timers on time during garbage collection. An idle core then helps the collector. It checks the
-// network every 100 µs, but Go's timers only every 10 ms. So each short timer also sets a timer of the kernel, which wakes the
-// core as network input does. This works on Linux only.
+// Package timerwake keeps short timers punctual during garbage collection. It works only on Linux.
 //
-// A process of a cluster calls Start once. timeservice.Wall says for which timers.
+// During a collection, an idle core helps the collector. It polls the network every 100 µs, but checks Go's timers only
+// every 10 ms. So each short timer also arms a kernel timer, which wakes the core like network input.
+//
+// A cluster process calls Start once. timeservice.Wall decides which timers this applies to.
 package timerwake

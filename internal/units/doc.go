@@ -1,2 +1,2 @@
-// Package units prints numbers for people: durations, sizes, counts and shares, each in the largest unit that fits.
+// Package units formats durations, sizes, counts and percentages for display, each in the largest unit that fits.
 package units

@@ -1,10 +1,10 @@
 // Package report writes metrics in the formats of other tools, and reads the options of reporters.
 //
-// Read in this order: reporter.go (options, and how a reporter is made), filter.go (which metrics each reporter gets),
-// prometheus.go (the text format, with the names of Flink's reporter), lines.go (Graphite, StatsD and InfluxDB), otel.go
-// (the options of OpenTelemetry reporters) and otelenv.go (the OTEL_* variables).
+// Reading order: reporter.go (options, and how a reporter is made), filter.go (which metrics each reporter gets),
+// prometheus.go (the text format, with the names of Flink's reporter), lines.go (Graphite, StatsD and InfluxDB),
+// otel.go (the options of OpenTelemetry reporters) and otelenv.go (the OTEL_* variables).
 //
 // The OTLP exporters are in package export, because they link gRPC. Importing that package registers them here.
 //
-// Who runs it: the node. A Reporter does its work in the call, within the deadline of the call's context.
+// The node calls the reporters. A Reporter works synchronously, within the deadline of the call's context.
 package report

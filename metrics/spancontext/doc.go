@@ -1,4 +1,4 @@
-// Package spancontext gives the span of a traced record to code that uses the OpenTelemetry API. spancontext.go is all of it.
-//
-// Who runs it: a subtask, when a user's function asks for the context of a traced record. It links the API only, not the SDK.
+// Package spancontext exposes the span of a traced record to code that uses the OpenTelemetry API. A subtask calls it
+// when a user function asks for the context of a traced record. It links only the API, not the SDK. All of it is in
+// spancontext.go.
 package spancontext

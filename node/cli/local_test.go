@@ -124,7 +124,7 @@ func TestDamagedCheckpoints(t *testing.T) {
 	nodetest.Damage(t, all[0])
 	newest, before := filepath.Base(all[0]), filepath.Base(all[1])
 	code, _, errOut := node(t, []registry.Job{nodetest.Numbers(nil)}, append(args, "--restore", newest)...)
-	if code != 1 || !strings.Contains(errOut, "the one before is "+before) {
+	if code != 1 || !strings.Contains(errOut, "the previous checkpoint is "+before) {
 		t.Errorf("a damaged checkpoint that was asked for by name: status %d, %s", code, errOut)
 	}
 	other := nodetest.Copy()
@@ -145,7 +145,8 @@ func TestDamagedCheckpoints(t *testing.T) {
 	for _, c := range nodetest.CheckpointsIn(t, filepath.Join(chk, "numbers")) {
 		nodetest.Damage(t, c)
 	}
-	if code, _, errOut = node(t, []registry.Job{nodetest.Numbers(nil)}, append(args, "--restore", "latest")...); code != 1 || !strings.Contains(errOut, "every checkpoint is") {
+	if code, _, errOut = node(t, []registry.Job{nodetest.Numbers(nil)}, append(args, "--restore", "latest")...); code != 1 ||
+		!strings.Contains(errOut, "all checkpoints are") {
 		t.Errorf("all are damaged: status %d, %s", code, errOut)
 	}
 }

@@ -1,8 +1,8 @@
-// Package history keeps what a process measured in the last 24 hours, within a fixed amount of memory: Store has a ring for the
-// last hour in steps of 10 s and one for the day in steps of 2 minutes, for each series.
+// Package history keeps a process's measurements of the last 24 hours in a fixed amount of memory. For each series,
+// Store has one ring buffer for the last hour at a resolution of 10 s, and one for the day at 2 minutes.
 //
-// Who runs it: the node feeds it every 10 s, and reads it when somebody looks. Any goroutine may.
+// The node adds samples every 10 s, and reads them on request. A Store is safe for concurrent use. Invariants:
 //
-//	I1  A series takes 35 KB, and there are MaxSeries at most: those fed last.
-//	I2  Steps are counted from 1970, so that what nodes measured at one time is put together.
+//	I1  A series takes 35 KB. At most MaxSeries are kept, the most recently updated ones.
+//	I2  Intervals are aligned to the Unix epoch, so that the measurements of different nodes can be combined.
 package history

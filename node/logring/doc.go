@@ -1,12 +1,11 @@
-// Package logring keeps the newest lines of a process's log in memory, for node logs: Ring is a slog.Handler in front of
-// another one.
+// Package logring keeps the most recent log lines of a process in memory, for the logs command. Ring provides a
+// slog.Handler that wraps another one.
 //
-// Read in this order: ring.go (Ring: what is kept, and asking for it), handler.go (how a record becomes a line).
+// Reading order: ring.go (storing and querying lines), handler.go (formatting records). A Ring is safe for concurrent
+// use. The logging goroutine formats its line before it takes the lock. Invariants:
 //
-// Any goroutine logs and asks. Lines are made by the goroutine that logs, before the lock is taken.
-//
-//	I1  The kept lines take at most the bytes that New was told, whatever is logged; the oldest are dropped first.
-//	I2  Lines have numbers without gaps, in the order in which they were kept; who asks for those after a number learns how many
-//	    of them are gone.
-//	I3  The handler behind gets the records that it would get without the ring, unchanged.
+//	I1  The stored lines never exceed the size passed to New. The oldest are dropped first.
+//	I2  Lines are numbered consecutively. A caller that asks for the lines after a number learns how many of them
+//	    were dropped.
+//	I3  The wrapped handler gets the same records as it would without the ring.
 package logring

@@ -1,22 +1,29 @@
-// Package tlsfiles makes mutual TLS out of three PEM files, a certificate, its key and the authorities, and reads them again
-// when they change: connections that are made afterwards use the new ones, and those that are there go on.
+// Package tlsfiles sets up mutual TLS from three PEM files: a certificate, its key, and the CA certificates. It reloads
+// them when they change. New connections use the new files, and existing connections continue.
 //
-// Read in this order: files.go (Files, and when they are read again), load.go (one reading, and what can be wrong with it),
-// verify.go (who is let in).
+// # Verification
 //
-// Who is let in: whoever shows a certificate that one of the authorities in the CA file has signed, that is valid now, is
-// for the use in question, and has the cluster's name (weir.tls.name, "weir" when nobody says otherwise) among its DNS
-// names. Both ends check that of each other. Hosts are not checked: the authority vouches for members, wherever they run,
-// so that certificates need not be made anew when an address changes; and a CA that signs for a whole company lets in only
-// those certificates that it has given this name. Other names in a certificate do no harm: one that browsers are to accept
-// has the host's too. There are no lists of revoked certificates: replace the CA file.
+// Both ends verify each other. A peer's certificate is accepted if:
+//
+//   - a CA in the CA file has signed it;
+//   - it is currently valid, and allows the key usage in question;
+//   - its DNS names include the cluster's name (weir.tls.name, "weir" by default).
+//
+// For example:
 //
 //	openssl req -new … -addext subjectAltName=DNS:weir -addext extendedKeyUsage=serverAuth,clientAuth
 //
-// Nobody runs it: files are looked at by the goroutine of a handshake, at most once a second.
+// Host names are not checked, so certificates need not be reissued when an address changes. A company-wide CA admits
+// only those certificates to which it has given the cluster's name. Additional names are harmless; a certificate for
+// browsers also needs the host's name. Revocation lists are not supported: replace the CA file instead.
 //
-//	I1  TLS 1.3 or nothing, and no resumption: every connection is verified against the files of its time.
-//	I2  New files are used all three together, if they are in order together; else the old ones stay, and that is reported
-//	    once.
-//	I3  The key is printed nowhere, nor what stands in its file.
+// # Reading the source
+//
+// Reading order: files.go (Files, and reloading), load.go (loading and validating the files), verify.go (verifying
+// peers). The files are checked during a handshake, on its goroutine, at most once a second. Invariants:
+//
+//	I1  Only TLS 1.3 is used, without session resumption, so every connection is verified against the current files.
+//	I2  The three files are replaced together, and only if they are consistent. Otherwise the old ones stay in use,
+//	    and the problem is reported once.
+//	I3  Neither the key nor any other content of its file is ever printed.
 package tlsfiles

@@ -1,2 +1,2 @@
-// Package version says of what release and revision this binary is, as the go command has noted it.
+// Package version reports the release and revision of this binary, as recorded by the go command.
 package version

@@ -1,15 +1,13 @@
-// Package operatortest runs operators in tests, the way a subtask runs them: through operators.TaskRunner, with gate,
-// chain, partitions and snapshots, on a clock that stands still until it is told to move.
+// Package operatortest runs operators in tests as a subtask would: through operators.TaskRunner, with input gate,
+// chain, partitioners and snapshots, on a manual clock.
 //
-// Read in this order: script.go (what comes in), log.go (what comes out), harness.go (one subtask), source.go (for sources), verify.go,
-// sink.go (what Verify does with sinks).
+// Use Harness to test your own functions step by step: push records, advance watermarks and the clock, inspect the
+// output, take snapshots and restore them. Verify is the test that every operator must pass: it runs one script in many
+// ways that must all produce the same result.
 //
-// Harness is for testing one's own functions step by step: push records, move watermarks and the clock, look at the output,
-// take snapshots and restore. Verify is the test that every operator has to pass: it runs one script in many ways that must
-// not make a difference.
+// Reading order: script.go (the input), log.go (the output), harness.go (one subtask), source.go (for sources),
+// verify.go, sink.go (Verify for sinks). Everything runs on the test's goroutine. Invariants:
 //
-// Everything happens on the test's goroutine.
-//
-//	I1  What was pushed is wiped once it was consumed: an operator that keeps a borrowed record is found out.
-//	I2  A snapshot is written after the operator has gone on: one that was not frozen is found out.
+//	I1  A pushed record is wiped once it is consumed, which exposes an operator that keeps a borrowed record.
+//	I2  A snapshot is written after the operator has continued, which exposes state that was not frozen.
 package operatortest

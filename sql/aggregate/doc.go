@@ -1,9 +1,12 @@
-// Package aggregate has the functions of GROUP BY and windows: COUNT, SUM, MIN and the others. Each has a state of a fixed Go type,
-// its accumulator, to which rows are added, from which they are taken away, and that can be merged with another.
+// Package aggregate implements the aggregate functions of GROUP BY and windows, such as COUNT, SUM and MIN. Each has an
+// accumulator of a fixed Go type, which supports adding rows, retracting them, and merging with another accumulator.
 //
-// Read aggregate.go first, then numbers.go, extreme.go, lists.go, spread.go and distinct.go for the functions.
+// Functions keep all their state in accumulators, and the caller decides where those are stored.
 //
-// Nobody runs it: functions keep nothing but what is in the accumulators, which may lie wherever their user wants. I1: an accumulator's
-// zero value is that of no rows. I2: whoever takes away what was not added gets a wrong result and no panic. I3: codec can store
-// every accumulator.
+// Reading order: aggregate.go, then numbers.go, extreme.go, lists.go, spread.go and distinct.go for the functions.
+// Invariants:
+//
+//	I1  The zero value of an accumulator represents no rows.
+//	I2  Retracting a row that was never added gives a wrong result, but does not panic.
+//	I3  Package codec can encode every accumulator.
 package aggregate

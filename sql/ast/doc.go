@@ -1,5 +1,5 @@
-// Package ast has the syntax tree of Flink SQL: what was written, not what it means. Package parser makes it, the planner
-// reads it. Nodes are plain data; every node knows where it stands in the text.
+// Package ast defines the syntax tree of Flink SQL. It represents what was written, without resolving names or types.
+// Package parser builds it, and the planner reads it. Nodes are plain data, and each has its position in the text.
 //
-// Read pos.go, then expr.go, query.go and statement.go.
+// Reading order: pos.go, expr.go, query.go, statement.go.
 package ast

@@ -1,5 +1,7 @@
-// Package column has batches of rows that lie in memory as columns: what travels between the operators of a query.
+// Package column defines columnar batches of rows, which travel between the operators of a query. A batch is used by
+// one goroutine at a time. Invariants:
 //
-// One goroutine uses a batch at a time. I1: who has been handed a batch may read it until he returns; who keeps values
-// copies them (texts are Go strings, which may be kept). I2: columns may belong to several batches: who changes one makes a new one.
+//	I1  The receiver of a batch may read it until it returns, and must copy values that it keeps. Strings are
+//	    ordinary Go strings, and may be kept.
+//	I2  Batches may share columns, so a column is never modified: a change creates a new one.
 package column

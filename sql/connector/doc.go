@@ -1,17 +1,17 @@
 // Package connector is the registry of SQL connectors, formats, catalogs and dead-letter destinations, and the toolkit
-// for writing them. The built-in ones, in the table folders below connectors, use it as any other module does.
+// for writing them. The built-in ones, in the table directories under connectors, use it like any other module.
 //
-// A package calls Register in an init function, and a binary that imports the package has the connector:
+// A package calls Register in an init function. Any binary that imports the package then has the connector:
 //
 //	CREATE TABLE t (…) WITH ('connector' = 'its-name', …)
 //
-// Options are declared once, with type, default, description and secrecy. Validation, the masking of secrets and
-// Reference follow from the declaration. A connector of a queue calls NewMessages, supplies bytes and metadata, and
-// gets every format and dead letters. Others build on Gather and Scatter.
+// Each option is declared once, with its type, default, description, and whether it is secret. Validation, redaction
+// and Reference are derived from that declaration. A connector for a message queue calls NewMessages and supplies bytes
+// and metadata; it then supports every format, and dead letters. Other connectors build on Gather and Scatter.
 //
-// Read registry.go, option.go and options.go first. Then format.go and onerror.go; gather.go and scatter.go;
-// messages.go with payload.go and metadata.go; shared.go (TLS, retries, batches); catalog.go; reference.go.
+// The planner calls New, and then Scan or Write on the result. It does so on the session's goroutine, and again on
+// every node that runs the job. A constructor should therefore validate its options, but not open connections.
 //
-// The planner calls New, and then Scan or Write of the result, on the session's goroutine and again on every node that
-// runs the job. So a constructor checks its options and opens no connection.
+// Reading order: registry.go, option.go and options.go; format.go and onerror.go; gather.go and scatter.go;
+// messages.go, payload.go and metadata.go; shared.go (TLS, retries, batches); catalog.go; reference.go.
 package connector

@@ -1,17 +1,27 @@
-// Package exec has the operators of queries. A record of theirs is a column.Batch: the engine carries it as any other.
+// Package exec implements the operators of SQL queries. Their record type is column.Batch, which the engine carries
+// like any other record.
 //
-// Read in this order: row.go (rows as bytes, for keys and some state) with builder.go (batches of those), stored.go (rows as joins, Top-N
-// and sessions keep them) with output.go (batches of those), port.go (exchanges split batches by key), distincts.go (the keys of a batch),
-// table.go (keyed state), agenda.go and index.go (timers), scan.go (event time of sources), calc.go. Then the operators, each for itself.
-// normalize.go, upsert.go, last.go, stabilize.go, sink.go and sinkbuffer.go take changes from an upsert source to an upsert sink.
-// sequence.go (a counted B-tree), bag.go, bagorder.go and backlog.go keep operations on a hot key logarithmic; joinprobe.go,
-// rankorder.go and overchange.go use them. windowbuffer.go is the write buffer of windowgroup.go and hop.go.
-// description.go and decode.go print state without its query.
+// Start with the building blocks:
 //
-// A subtask's goroutine makes all calls. Kernels keep scratch memory, so each subtask makes its own when it opens.
+//   - row.go (rows as bytes, for keys and some state) and builder.go (batches of them).
+//   - stored.go (rows as joins, Top-N and sessions store them) and output.go (batches of them).
+//   - port.go (exchanges that split batches by key) and distincts.go (the distinct keys of a batch).
+//   - table.go (keyed state), agenda.go and index.go (timers), scan.go (event time of sources), calc.go.
 //
-//	I1  A batch that an operator emits is read until Emit returns: exchanges and state copy what they keep.
-//	I2  UpdateBefore is taken as Delete, and UpdateAfter as Insert: filters and exchanges part them.
-//	I3  Watermarks come as the engine's; the time of a row is a column.
-//	I4  Indexes over the rows of a key are derived data. They are never encoded, and encoding does not modify a value.
+// The operators can then be read independently:
+//
+//   - normalize.go, upsert.go, last.go, stabilize.go, sink.go and sinkbuffer.go carry changes from an upsert source to
+//     an upsert sink.
+//   - sequence.go (a counted B-tree), bag.go, bagorder.go and backlog.go keep operations on a hot key logarithmic.
+//     joinprobe.go, rankorder.go and overchange.go use them.
+//   - windowbuffer.go is the write buffer of windowgroup.go and hop.go.
+//   - description.go and decode.go print state without its query.
+//
+// A subtask's goroutine makes all calls. Kernels have scratch memory, so each subtask creates its own when it opens.
+// Invariants:
+//
+//	I1  An emitted batch is valid until Emit returns: exchanges and state copy what they keep.
+//	I2  UpdateBefore is treated as Delete, and UpdateAfter as Insert, because filters and exchanges separate them.
+//	I3  Watermarks are the engine's own. The event time of a row is one of its columns.
+//	I4  Indexes over the rows of a key are derived data. They are never encoded, and encoding never modifies a value.
 package exec

@@ -81,17 +81,17 @@ func (b *binder) meaning(e ast.Expr) (Expr, error) {
 		}
 		return field(e, x, e.Name)
 	case *ast.Subquery, *ast.Exists, *ast.Quantified:
-		return nil, wrong(e, "a query cannot stand here", "join its table instead")
+		return nil, wrong(e, "a subquery is not allowed here", "join its table instead")
 	case *ast.Star:
-		return nil, wrong(e, "* cannot stand here", "write it alone behind SELECT, or COUNT(*)")
+		return nil, wrong(e, "* is not allowed here", "write it alone after SELECT, or COUNT(*)")
 	case *ast.AtTimeZone:
-		return nil, wrong(e, "AT TIME ZONE is not known", "use CONVERT_TZ, or SET 'table.local-time-zone'")
+		return nil, wrong(e, "AT TIME ZONE is not supported", "use CONVERT_TZ, or SET 'table.local-time-zone'")
 	case *ast.Symbol:
 		return &Literal{Value: e.Word, T: types.Type{Kind: types.Symbol, NotNull: true}}, nil
 	case *ast.NamedArg:
 		return b.bind(e.Value)
 	}
-	return nil, wrong(e, "this cannot stand in an expression", "")
+	return nil, wrong(e, "this is not allowed in an expression", "")
 }
 
 func (b *binder) all(list []ast.Expr) ([]Expr, error) {
@@ -230,7 +230,7 @@ func (b *binder) arithmetic(e *ast.Binary, l, r Expr) (Expr, error) {
 	hint := ""
 	switch {
 	case lt.IsText() && e.Op == "+" || rt.IsText() && e.Op == "+":
-		hint = "texts are joined by ||; numbers in texts need CAST(… AS INT)"
+		hint = "concatenate strings with ||; for a number in a string use CAST(… AS INT)"
 	case lt.IsText():
 		hint = castHint(l, "INT")
 	case rt.IsText():
@@ -254,7 +254,7 @@ func (b *binder) compare(e ast.Node, op string, l, r Expr) (Expr, error) {
 		}
 	}
 	if ok && op != "=" && op != "<>" && op[0] != 'I' && !t.Comparable() && t.Kind != types.Null {
-		return nil, wrong(e, kindOf(t)+" has no order", "compare by = or <>")
+		return nil, wrong(e, kindOf(t)+" cannot be ordered", "compare with = or <>")
 	}
 	if !ok {
 		hint := castHint(r, kindOf(lt))
@@ -418,7 +418,7 @@ func (b *binder) branches(e *ast.Case, operand Expr) (Expr, error) {
 	}
 	t, ok := types.Common(append(results, last.Type())...)
 	if !ok {
-		return nil, wrong(e, "the results of CASE have no common type: "+list(append(results, last.Type())), "CAST them to one")
+		return nil, wrong(e, "the results of CASE have no common type: "+list(append(results, last.Type())), "CAST them to the same type")
 	}
 	if t.Kind == types.Null {
 		return nil, wrong(e, "all results of CASE are NULL", "write CAST(NULL AS …) for one of them")

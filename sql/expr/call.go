@@ -33,7 +33,8 @@ func init() { // in a function, as they call each other
 func (b *binder) call(e *ast.Call) (Expr, error) {
 	name := strings.ToUpper(e.Name.Last())
 	if e.Over != nil || e.Filter != nil || e.Distinct || e.Star || aggregates[name] {
-		return nil, wrong(e, name+" cannot stand here", "aggregates stand behind SELECT, in HAVING and in ORDER BY; for a condition on one use HAVING")
+		return nil, wrong(e, name+" is not allowed here", "aggregates are allowed in SELECT, HAVING and ORDER BY; to filter on "+
+			"one, use HAVING")
 	}
 	if e.NoParens && functions[name] == nil { // a word such as USER that may be a column's name
 		return b.bind(&ast.Ref{At: e.At, Name: e.Name})
@@ -97,7 +98,7 @@ func commonOf(e ast.Node, name string, args []Expr) ([]Expr, types.Type, error) 
 	}
 	t, ok := types.Common(ts...)
 	if !ok {
-		return nil, t, wrong(e, "the arguments of "+name+" have no common type: "+list(ts), "CAST them to one")
+		return nil, t, wrong(e, "the arguments of "+name+" have no common type: "+list(ts), "CAST them to the same type")
 	}
 	if t.Kind == types.Null {
 		return nil, t, wrong(e, "all arguments of "+name+" are NULL", "write CAST(NULL AS …) for one of them")
@@ -177,7 +178,7 @@ func bindExtreme(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 		return nil, err
 	}
 	if !t.Comparable() {
-		return nil, wrong(e, name+" does not take "+kindOf(t), "its values must have an order")
+		return nil, wrong(e, name+" does not take "+kindOf(t), "its values must be orderable")
 	}
 	sign := 1
 	if name == "LEAST" {
@@ -221,7 +222,7 @@ func bindTypeOf(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 
 func (b *binder) in(e *ast.In) (Expr, error) {
 	if e.Query != nil {
-		return nil, wrong(e, "IN (SELECT …) cannot stand here", "write it as a condition of WHERE, or join the table")
+		return nil, wrong(e, "IN (SELECT …) is not allowed here", "write it as a condition of WHERE, or join the table")
 	}
 	x, err := b.bind(e.X)
 	if err != nil {

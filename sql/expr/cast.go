@@ -110,7 +110,7 @@ type converter func(v types.Value) (types.Value, string)
 func same(v types.Value) (types.Value, string) { return v, "" }
 
 func notA(v string, to types.Type) (types.Value, string) {
-	return nil, "'" + shorten(v) + "' is no " + to.Nullable().String()
+	return nil, "'" + shorten(v) + "' is not a valid " + to.Nullable().String()
 }
 
 // convert is the cast from one type to another. zone is the session's.
@@ -350,7 +350,7 @@ func cutTime(nanos int64, t types.Type) int64 {
 }
 
 func outside(to types.Type) (types.Value, string) {
-	return nil, "a " + to.Nullable().String() + " is from 1677 to 2262; others need TIMESTAMP(6)"
+	return nil, "a " + to.Nullable().String() + " covers the years 1677 to 2262; for others use TIMESTAMP(6)"
 }
 
 func parseTemporal(to types.Type, zone *time.Location) converter {

@@ -1,9 +1,12 @@
-// Package expr gives expressions their meaning: Bind finds names, functions and types, Compile makes loops over columns.
+// Package expr resolves and evaluates SQL expressions. Bind resolves names, functions and types, and Compile produces
+// kernels, which are loops over columns.
 //
-// Read in this order: expr.go (the tree), scope.go, bind.go, compile.go; then arithmetic.go, compare.go, logic.go and cast.go,
-// which have loops of their own, and function.go, by which all other functions are called row by row.
+// Reading order: expr.go (the tree), scope.go, bind.go, compile.go. Then arithmetic.go, compare.go, logic.go and
+// cast.go, which have specialized loops, and function.go, which calls all other functions row by row.
 //
-// A kernel is used by one goroutine. I1: what a kernel returns is its own until its next call, or a column of the batch. I2: it
-// works out the rows that it is given and no others, so a CASE never divides by a zero that its WHEN has ruled out. I3: a row that
-// cannot be worked out panics with a *Failure; who calls kernels defers Recover.
+// A kernel is used by one goroutine. Invariants:
+//
+//	I1  A kernel's result is either its own memory, valid until its next call, or a column of the input batch.
+//	I2  A kernel evaluates only the rows that it is given, so a CASE never divides by a zero that its WHEN excludes.
+//	I3  An evaluation error panics with a *Failure. Callers of kernels defer Recover.
 package expr

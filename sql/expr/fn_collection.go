@@ -24,7 +24,7 @@ func init() {
 	define("ELEMENT(array)", valueFunc(func(r *row) types.Value {
 		list := r.list(0)
 		if len(list) > 1 {
-			r.call.fail("write array[1]", "the array has %d elements, and not one", len(list))
+			r.call.fail("write array[1]", "the array has %d elements, but must have exactly one", len(list))
 		}
 		if len(list) == 0 {
 			return nil
@@ -271,7 +271,7 @@ func (b *binder) mapOf(e *ast.MapExpr) (Expr, error) {
 		return nil, err
 	}
 	if len(args) == 0 || len(args)%2 != 0 {
-		return nil, wrong(e, "a MAP needs keys and values in turns", "write MAP['a', 1, 'b', 2]")
+		return nil, wrong(e, "a MAP needs alternating keys and values", "write MAP['a', 1, 'b', 2]")
 	}
 	var keys, values []Expr
 	for i := 0; i < len(args); i += 2 {
@@ -328,10 +328,10 @@ func (b *binder) index(e *ast.Index) (Expr, error) {
 	switch t.Kind {
 	case types.Array:
 		if !i.Type().IsWhole() && i.Type().Kind != types.Null {
-			return nil, wrong(e.Index, "the place in an array must be a whole number, not "+kindOf(i.Type()), "")
+			return nil, wrong(e.Index, "an array index must be an integer, not "+kindOf(i.Type()), "")
 		}
 		if l, ok := i.(*Literal); ok && l.Value != nil && l.Value.(int64) < 1 {
-			return nil, wrong(e.Index, "arrays begin at 1", "")
+			return nil, wrong(e.Index, "array indexes start at 1", "")
 		}
 		i = cast(i, types.Of(types.Int))
 	case types.Map:
@@ -526,17 +526,17 @@ func bindElt(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}
 	i := args[0]
 	if !i.Type().IsWhole() && i.Type().Kind != types.Null {
-		return nil, wrong(e.Args[0], "ELT needs a whole number first, not "+kindOf(i.Type()), "")
+		return nil, wrong(e.Args[0], "ELT needs an integer first, not "+kindOf(i.Type()), "")
 	}
 	if l, ok := i.(*Literal); ok && l.Value != nil && l.Value.(int64) < 0 {
-		return nil, wrong(e.Args[0], "the place must be 0 or more", "the first value has place 1")
+		return nil, wrong(e.Args[0], "the index must be 0 or more", "the first value has index 1")
 	}
 	values, t, err := commonOf(e, "ELT", args[1:])
 	if err != nil {
 		return nil, err
 	}
 	if !t.IsText() && !t.IsBytes() {
-		return nil, wrong(e, "ELT needs texts, not "+kindOf(t), "")
+		return nil, wrong(e, "ELT needs strings, not "+kindOf(t), "")
 	}
 	t.NotNull = false
 	return &Call{Name: "ELT", Args: append([]Expr{cast(i, types.Of(types.BigInt))}, values...), T: t, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {

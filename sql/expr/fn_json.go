@@ -34,7 +34,7 @@ func init() {
 	define("JSON(text) text", textFunc(func(r *row) string {
 		v, err := jsontext.Parse(r.text(0))
 		if err != nil {
-			r.call.fail("", "'%s' is no JSON", shorten(r.text(0)))
+			r.call.fail("", "'%s' is not valid JSON", shorten(r.text(0)))
 		}
 		return string(jsontext.Append(nil, v))
 	}))
@@ -53,7 +53,7 @@ func (r *row) json(i int) any {
 	t := r.typeOf(i)
 	v, ok := jsontext.Of(t, r.value(i))
 	if !ok {
-		r.call.fail("keys of maps must be texts", "%s has no form in JSON", kindOf(t))
+		r.call.fail("map keys must be strings", "%s cannot be represented in JSON", kindOf(t))
 	}
 	return v
 }
@@ -78,7 +78,7 @@ func unquote(r *row, s string) string {
 		}
 		var part string
 		if json.Unmarshal([]byte(`"`+in[:n]+`"`), &part) != nil {
-			r.call.fail("", "'%s' has an escape that JSON does not know", shorten(s))
+			r.call.fail("", "'%s' has an invalid JSON escape", shorten(s))
 		}
 		out.WriteString(part)
 		in = in[n:]
@@ -103,7 +103,7 @@ func jsonArgs(e *ast.Call, args []Expr) ([]Expr, error) {
 	out := make([]Expr, 2)
 	for i, a := range args {
 		if t := a.Type(); !t.IsText() && t.Kind != types.Null {
-			return nil, wrong(e, name+" needs texts, not "+kindOf(t), castHint(a, "STRING"))
+			return nil, wrong(e, name+" needs strings, not "+kindOf(t), castHint(a, "STRING"))
 		}
 		if out[i] = a; a.Type().Kind == types.Null {
 			out[i] = cast(a, types.Of(types.Varchar))
@@ -223,7 +223,7 @@ func (r *row) instead(how string, i int, msg string) types.Value {
 	case "DEFAULT":
 		return r.value(i)
 	case "ERROR":
-		r.call.fail("leave ERROR ON … out to get NULL instead", "%s", msg)
+		r.call.fail("omit ERROR ON … to get NULL instead", "%s", msg)
 	}
 	return nil
 }
@@ -248,7 +248,7 @@ func ofJSON(c *Call, t types.Type, v any) types.Value {
 		}
 		return out
 	}
-	c.fail("leave RETURNING out, and use TRY_CAST", "%s is no %s", shorten(string(jsontext.Append(nil, v))), kindOf(t))
+	c.fail("omit RETURNING, and use TRY_CAST", "%s is not a valid %s", shorten(string(jsontext.Append(nil, v))), kindOf(t))
 	return nil
 }
 
@@ -354,7 +354,7 @@ func rawArgs(e *ast.Call, args []Expr) []bool {
 func canBeJSON(e *ast.Call, args []Expr) error {
 	for i, a := range args {
 		if k := a.Type().Kind; k == types.Raw || k == types.Symbol {
-			return wrong(e.Args[i], kindOf(a.Type())+" has no form in JSON", "CAST it to STRING")
+			return wrong(e.Args[i], kindOf(a.Type())+" cannot be represented in JSON", "CAST it to STRING")
 		}
 	}
 	return nil
@@ -370,7 +370,7 @@ func bindJSONObject(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}
 	for i := 0; i < len(args); i += 2 {
 		if !args[i].Type().IsText() {
-			return nil, wrong(e.Args[i], "a key must be a text, not "+kindOf(args[i].Type()), castHint(args[i], "STRING"))
+			return nil, wrong(e.Args[i], "a key must be a string, not "+kindOf(args[i].Type()), castHint(args[i], "STRING"))
 		}
 	}
 	absent, raw := clauses(e).OnNull == "ABSENT", rawArgs(e, args)

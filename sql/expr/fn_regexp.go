@@ -96,7 +96,7 @@ func (b *binder) like(e *ast.Like) (Expr, error) {
 		case t.Kind == types.Null:
 			args[i] = cast(a, types.Of(types.Varchar))
 		case !t.IsText():
-			return nil, wrong(list[i], name+" needs texts, not "+kindOf(t), castHint(a, "STRING"))
+			return nil, wrong(list[i], name+" needs strings, not "+kindOf(t), castHint(a, "STRING"))
 		}
 	}
 	if len(args) == 3 {
@@ -261,7 +261,7 @@ func similarMatcher(c *Call, sql, escape string) func(string) bool {
 	out.WriteString(`)$`)
 	p, err := compilePattern(out.String())
 	if err != nil {
-		c.fail("", "'%s' is no pattern: %v", shorten(sql), err)
+		c.fail("", "'%s' is not a valid pattern: %v", shorten(sql), err)
 	}
 	return p.matches
 }

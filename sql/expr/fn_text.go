@@ -125,7 +125,7 @@ func defineParts() {
 			nth = r.int(3)
 		}
 		if nth <= 0 {
-			r.call.fail("", "which occurrence must be 1 or more, but is %d", nth)
+			r.call.fail("", "the occurrence must be 1 or more, but is %d", nth)
 		}
 		return instr(r.text(0), r.text(1), from, nth)
 	}))
@@ -268,7 +268,7 @@ const maxRepeated = 1 << 28
 
 func (r *row) checkLength(n int64) {
 	if n > maxRepeated {
-		r.call.fail("", "the result would have %d bytes, and %d are the most", n, maxRepeated)
+		r.call.fail("", "the result would have %d bytes, and the limit is %d", n, maxRepeated)
 	}
 }
 

@@ -257,7 +257,7 @@ func unitsPerSecond(r *row) int64 {
 		return 1000
 	}
 	if r.int(1) < 0 || r.int(1) > 9 {
-		r.call.fail("write 0 for seconds, 3 for milliseconds, 6 for microseconds or 9 for nanoseconds", "no precision of %d", r.int(1))
+		r.call.fail("write 0 for seconds, 3 for milliseconds, 6 for microseconds or 9 for nanoseconds", "precision %d is not supported", r.int(1))
 	}
 	return int64(types.Pow10(int(r.int(1))).Lo)
 }

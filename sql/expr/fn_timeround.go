@@ -20,7 +20,7 @@ func roundTime(e *ast.Call, name string, x, unit Expr, up bool) (Expr, error) {
 		x = cast(x, t)
 	}
 	if _, ok := unitOfDate(word, 0); !ok && nanosPer[word] == 0 || word == "DOY" || word == "DOW" || word == "ISODOW" || word == "ISOYEAR" {
-		return nil, wrong(e, name+" does not go to "+word, "write one such as DAY")
+		return nil, wrong(e, name+" does not support the unit "+word, "write one such as DAY")
 	}
 	if !t.IsTemporal() {
 		return nil, wrong(e, name+" TO "+word+" does not take "+kindOf(t), castHint(x, "TIMESTAMP"))

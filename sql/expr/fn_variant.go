@@ -11,7 +11,7 @@ func init() {
 		define(name+"(text[, bool])", textFunc(func(r *row) string {
 			v, err := jsontext.Variant(r.text(0), len(r.args) > 1 && r.bool(1))
 			if err != nil && !try {
-				r.call.fail("write TRY_PARSE_JSON to get NULL instead", "'%s' is no JSON: %v", shorten(r.text(0)), err)
+				r.call.fail("write TRY_PARSE_JSON to get NULL instead", "'%s' is not valid JSON: %v", shorten(r.text(0)), err)
 			}
 			r.null = err != nil
 			return v

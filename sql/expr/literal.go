@@ -25,7 +25,7 @@ func literal(l *ast.Literal) (Expr, error) {
 		t.Kind = types.Double
 		f, err := strconv.ParseFloat(l.Text, 64)
 		if err != nil {
-			return nil, wrong(l, l.Text+" is out of range", "DOUBLE ends at 1.8E308")
+			return nil, wrong(l, l.Text+" is out of range", "the maximum of DOUBLE is 1.8E308")
 		}
 		return &Literal{Value: f, T: t}, nil
 	case ast.String:
@@ -90,7 +90,7 @@ func temporalLiteral(l *ast.Literal, t types.Type) (Expr, error) {
 		}
 	}
 	if !ok {
-		return nil, wrong(l, "'"+shorten(l.Text)+"' is no "+t.Kind.String(), "write it as in "+form)
+		return nil, wrong(l, "'"+shorten(l.Text)+"' is not a valid "+t.Kind.String(), "write it as in "+form)
 	}
 	return &Literal{Value: v, T: t}, nil
 }
@@ -113,7 +113,7 @@ func interval(l *ast.IntervalLiteral) (Expr, error) {
 		to = unit
 	}
 	bad := func() (Expr, error) {
-		return nil, wrong(l, "'"+shorten(l.Text)+"' is no interval of "+strings.TrimSuffix(unit+" TO "+to, unit+" TO "+unit),
+		return nil, wrong(l, "'"+shorten(l.Text)+"' is not a valid interval of "+strings.TrimSuffix(unit+" TO "+to, unit+" TO "+unit),
 			"write INTERVAL '1' DAY, or INTERVAL '1 02:03:04' DAY TO SECOND")
 	}
 	t := types.Type{Kind: types.IntervalSeconds, NotNull: true, Interval: unit}

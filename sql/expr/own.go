@@ -41,16 +41,16 @@ func Free(name string) error {
 	isWord := func(i int, r rune) bool { return r == '_' || r >= 'A' && r <= 'Z' || i > 0 && r >= '0' && r <= '9' }
 	for i, r := range upper {
 		if !isWord(i, r) {
-			return fmt.Errorf("a function cannot be called %q: take letters, digits and _", name)
+			return fmt.Errorf("%q is not a valid function name: use letters, digits and _", name)
 		}
 	}
 	switch {
 	case name == "":
 		return fmt.Errorf("a function needs a name")
 	case functions[upper] != nil || forms[upper] != nil || aggregates[upper]:
-		return fmt.Errorf("SQL has a function %s: take another name", upper)
+		return fmt.Errorf("SQL already has a function %s: choose another name", upper)
 	case users[upper] != nil:
-		return fmt.Errorf("function %s is registered already: register it once", name)
+		return fmt.Errorf("function %s is already registered: register it once", name)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (f *UserFunction) named(e *ast.Call) ([]ast.Expr, error) {
 	for _, a := range e.Args {
 		n, ok := a.(*ast.NamedArg)
 		if !ok {
-			return nil, wrong(a, "either all arguments have names, or none has one", "")
+			return nil, wrong(a, "either all arguments must be named, or none", "")
 		}
 		byName[strings.ToLower(n.Name)] = n.Value
 	}

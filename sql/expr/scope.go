@@ -156,7 +156,7 @@ func (s *Scope) unknown(n ast.Name) error {
 			table = true
 		}
 		if strings.EqualFold(c.Column, want) {
-			return wrong(n, "column "+strings.Join(n.Parts, ".")+" not found", "names keep their case: write "+c.Column)
+			return wrong(n, "column "+strings.Join(n.Parts, ".")+" not found", "names are case-sensitive: write "+c.Column)
 		}
 		names = append(names, c.Column)
 	}
@@ -164,10 +164,10 @@ func (s *Scope) unknown(n ast.Name) error {
 		return wrong(n, "column "+strings.Join(n.Parts, ".")+" not found", "did you mean "+near+"?")
 	}
 	if len(n.Parts) > 1 && !table {
-		return wrong(n, "table "+n.Parts[0]+" not found", "use the name or the alias that stands behind FROM")
+		return wrong(n, "table "+n.Parts[0]+" not found", "use the name or alias given in FROM")
 	}
 	if len(names) == 0 {
-		return wrong(n, "column "+want+" not found", "there is no FROM; a text is written 'in quotes'")
+		return wrong(n, "column "+want+" not found", "there is no FROM; a string is written 'in quotes'")
 	}
 	more := ""
 	if len(names) > maxListed {

@@ -1,3 +1,3 @@
-// Package jsontext has JSON as SQL's functions see it: texts that are read up to the end of their first value, numbers as they were
-// written, objects whose keys are written in order, and paths such as lax $.a[0].
+// Package jsontext implements JSON as SQL's functions see it: input is read up to the end of its first value, numbers
+// keep their original spelling, object keys are written in order, and paths look like lax $.a[0].
 package jsontext

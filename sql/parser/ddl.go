@@ -50,9 +50,9 @@ func (p *parser) create() ast.Statement {
 func (p *parser) notKnown() {
 	switch t := p.peek(); {
 	case t.isWord("MATERIALIZED"):
-		p.fail(t, "materialized tables are not known; write CREATE TABLE and INSERT INTO, which keeps the table up to date")
+		p.fail(t, "materialized tables are not supported; use CREATE TABLE and INSERT INTO, which keeps the table up to date")
 	case t.isWord("MODEL"):
-		p.fail(t, "models are not known; call yours from a function in Go")
+		p.fail(t, "models are not supported; call your model from a function written in Go")
 	}
 }
 
@@ -164,12 +164,12 @@ func (p *parser) tableElements(s *ast.CreateTable) {
 		switch t := p.peek(); {
 		case p.isWord("WATERMARK"):
 			if s.Watermark != nil {
-				p.fail(t, "a table has one watermark")
+				p.fail(t, "a table can have only one watermark")
 			}
 			s.Watermark = p.watermark()
 		case p.isWord("CONSTRAINT", "PRIMARY", "UNIQUE"):
 			if s.PrimaryKey != nil {
-				p.fail(t, "a table has one primary key")
+				p.fail(t, "a table can have only one primary key")
 			}
 			s.PrimaryKey = p.tableKey()
 		default:
@@ -201,7 +201,7 @@ func (p *parser) tableKey() *ast.KeyDef {
 		k.Name = p.ident("a key's")
 	}
 	if p.isWord("UNIQUE") {
-		p.fail(p.peek(), "UNIQUE is not known; write PRIMARY KEY (…) NOT ENFORCED")
+		p.fail(p.peek(), "UNIQUE is not supported; write PRIMARY KEY (…) NOT ENFORCED")
 	}
 	p.expect("PRIMARY", "KEY")
 	k.Columns = p.names("a column's")
@@ -259,7 +259,7 @@ func (p *parser) columnClauses(c *ast.ColumnDef, start ast.Pos) {
 		case p.isWord("COMMENT"):
 			c.Comment = p.comment()
 		case p.isWord("DEFAULT"):
-			p.fail(p.peek(), "columns have no default; give the value in the query, as in COALESCE(%s, …)", c.Name)
+			p.fail(p.peek(), "columns cannot have a default; supply the value in the query, as in COALESCE(%s, …)", c.Name)
 		default:
 			return
 		}
@@ -348,7 +348,7 @@ func (p *parser) alter() ast.Statement {
 	case "CATALOG":
 		return p.alterCatalog(start)
 	case "FUNCTION":
-		p.fail(p.peek(), "functions are not altered; drop this one, and create it anew")
+		p.fail(p.peek(), "functions cannot be altered; drop this one and create it again")
 	}
 	p.notKnown()
 	p.unexpected("TABLE, VIEW, DATABASE or CATALOG")
@@ -377,7 +377,7 @@ func (p *parser) alterCatalog(start ast.Pos) ast.Statement {
 
 func (p *parser) alterTable(a *ast.AlterTable) {
 	if t := p.ahead(1); t.isWord("PARTITION", "DISTRIBUTION") && p.isWord("ADD", "DROP", "MODIFY") || p.ahead(1).isWord("IF") && p.ahead(2).isWord("NOT", "EXISTS") {
-		p.fail(t, "partitions and buckets are the table's own matter: they come with the rows that are written")
+		p.fail(t, "partitions and buckets cannot be altered: they are created as rows are written")
 	}
 	switch {
 	case p.accept("RENAME", "TO"):

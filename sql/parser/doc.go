@@ -1,6 +1,8 @@
-// Package parser reads Flink SQL: the text of a script becomes the statements of package ast.
+// Package parser parses a Flink SQL script into the statements of package ast.
 //
-// Read parser.go, lexer.go, then expr.go, query.go and ddl.go. The parser looks no further than it must, and never goes back:
-// its time grows with the length of the text. It keeps Flink's reserved words (words.go), and takes some text that Flink's client
-// refuses: several statements on a line, a last statement without a semicolon.
+// The parser uses minimal lookahead and never backtracks, so its time is linear in the length of the text. It has
+// Flink's reserved words (words.go). It also accepts some input that Flink's client refuses: several statements on one
+// line, and a last statement without a semicolon.
+//
+// Reading order: parser.go, lexer.go, expr.go, query.go, ddl.go.
 package parser

@@ -161,7 +161,7 @@ func (p *parser) is(x ast.Expr) ast.Expr {
 	}
 	what := p.acceptOne("NULL", "TRUE", "FALSE", "UNKNOWN", "JSON")
 	if what == "" {
-		p.unexpected("NULL, TRUE, FALSE, UNKNOWN, JSON or DISTINCT FROM behind IS")
+		p.unexpected("NULL, TRUE, FALSE, UNKNOWN, JSON or DISTINCT FROM after IS")
 	}
 	if what == "JSON" {
 		if kind := p.acceptOne("VALUE", "OBJECT", "ARRAY", "SCALAR"); kind != "" {
@@ -228,7 +228,7 @@ func (p *parser) queryFollows(n int) bool { return p.ahead(n).isWord("SELECT", "
 func (p *parser) parenthesizedQuery() *ast.Query {
 	p.expectSymbol("(", "")
 	q := p.query()
-	p.expectSymbol(")", "behind the query")
+	p.expectSymbol(")", "after the query")
 	return q
 }
 
@@ -237,7 +237,7 @@ func (p *parser) listOrQuery() ([]ast.Expr, *ast.Query) {
 	p.expectSymbol("(", "")
 	first := p.element()
 	if q := p.continued(first); q != nil {
-		p.expectSymbol(")", "behind the query")
+		p.expectSymbol(")", "after the query")
 		return nil, q
 	}
 	list := []ast.Expr{first}
@@ -266,7 +266,7 @@ func (p *parser) postfix(x ast.Expr) ast.Expr {
 		switch {
 		case p.acceptSymbol("["):
 			i := p.expr()
-			p.expectSymbol("]", "behind the index")
+			p.expectSymbol("]", "after the index")
 			x = &ast.Index{At: p.at(x.Pos()), X: x, Index: i}
 		case p.isSymbol(".") && !p.ahead(1).isSymbol("*"):
 			p.next()
@@ -295,7 +295,7 @@ func (p *parser) primary() ast.Expr {
 			return p.escape()
 		}
 		if t.text == "?" {
-			p.fail(t, "parameters (?) have no value here; write the value itself")
+			p.fail(t, "parameters (?) are not supported; write the value itself")
 		}
 	case word:
 		if x := p.wordExpr(t); x != nil {
@@ -304,7 +304,8 @@ func (p *parser) primary() ast.Expr {
 		if !reserved[t.upper] || p.ahead(1).isSymbol("(") && !notCalled[t.upper] {
 			return p.refOrCall()
 		}
-		p.fail(t, "%s is a reserved word, and no value begins with it; as a name it stands in back quotes: `%s`", t.upper, t.text)
+		p.fail(t, "%s is a reserved word and cannot start an expression; to use it as a name, quote it with "+
+			"backticks: `%s`", t.upper, t.text)
 	case eof, hint, hintEnd:
 	}
 	p.unexpected("an expression")

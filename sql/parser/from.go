@@ -35,7 +35,7 @@ func (p *parser) joins(l ast.TableExpr) ast.TableExpr {
 		case p.accept("USING"):
 			j.Using = p.names("a column's")
 		case j.Kind != "CROSS" && !j.Natural && !lateral(j.R):
-			p.unexpected("ON behind the joined table")
+			p.unexpected("ON after the joined table")
 		}
 		j.At = p.at(l.Pos())
 		l = j
@@ -148,7 +148,7 @@ func (p *parser) tableCall(start ast.Pos, isLateral bool) ast.TableExpr {
 	name := p.tableName()
 	f.Call = p.call(name)
 	f.Call.At = p.at(name.Start)
-	p.expectSymbol(")", "behind the function")
+	p.expectSymbol(")", "after the function")
 	f.Alias = p.tableAlias()
 	f.At = p.at(start)
 	return f
@@ -164,7 +164,7 @@ func (p *parser) tableInParentheses(start ast.Pos, isLateral bool) ast.TableExpr
 	if d, ok := inner.(*ast.Derived); ok && d.Alias.Name == "" && !d.Lateral &&
 		p.isWord("UNION", "INTERSECT", "EXCEPT", "MINUS", "ORDER", "LIMIT", "OFFSET", "FETCH") {
 		q := p.queryFrom(d.Pos(), nil, d.Query)
-		p.expectSymbol(")", "behind the query")
+		p.expectSymbol(")", "after the query")
 		return p.derived(start, isLateral, q)
 	}
 	inner = p.joins(inner)
@@ -172,7 +172,7 @@ func (p *parser) tableInParentheses(start ast.Pos, isLateral bool) ast.TableExpr
 		r := p.joined()
 		inner = &ast.Join{At: p.at(inner.Pos()), Kind: "COMMA", L: inner, R: r}
 	}
-	p.expectSymbol(")", "behind the joined tables")
+	p.expectSymbol(")", "after the joined tables")
 	if alias := p.tableAlias(); alias.Name != "" {
 		return p.aliased(start, inner, alias)
 	}
@@ -240,7 +240,7 @@ func (p *parser) matchRecognize(input ast.TableExpr) ast.TableExpr {
 	p.expect("PATTERN")
 	p.expectSymbol("(", "")
 	m.Pattern = p.pattern()
-	p.expectSymbol(")", "behind the pattern")
+	p.expectSymbol(")", "after the pattern")
 	if p.accept("WITHIN") {
 		m.Within = p.expr()
 	}
@@ -340,7 +340,7 @@ func (p *parser) patternFactor() ast.Pattern {
 	f := ast.Pattern{Min: 1, Max: 1}
 	switch {
 	case t.isSymbol("^"), t.isSymbol("$"):
-		p.fail(t, "the anchors ^ and $ are not known in patterns over streams")
+		p.fail(t, "the anchors ^ and $ are not supported in patterns over streams")
 	case p.acceptSymbol("{-"):
 		inner := p.pattern()
 		p.expectSymbol("-}", "")

@@ -60,7 +60,8 @@ func (l *lexer) scan() token {
 	case c == '`':
 		return token{kind: quoted, text: l.quotedText('`', "a name")}
 	case c == '"':
-		l.fail(l.pos, l.pos+1, "names stand in back quotes (`name`), texts in single quotes ('text'); double quotes are neither")
+		l.fail(l.pos, l.pos+1, "double quotes are not supported: quote names with backticks (`name`) and strings with single "+
+			"quotes ('text')")
 	case isDigit(c) || c == '.' && l.pos+1 < len(l.src) && isDigit(l.src[l.pos+1]):
 		return l.scanNumber()
 	case strings.HasPrefix(l.src[l.pos:], "/*+"):
@@ -187,7 +188,7 @@ func (l *lexer) escapedText(start int) string {
 			rest = ""
 		}
 	}
-	l.fail(start, start+2, "a text that begins with E' has no end; close it with '")
+	l.fail(start, start+2, "a string that begins with E' has no end; close it with '")
 	return ""
 }
 
@@ -233,7 +234,8 @@ func (l *lexer) unicodeText(start int, raw string, escape rune) string {
 		}
 		value, ok := hexRune(runes, at, digits)
 		if !ok {
-			l.fail(start, l.pos, "%c stands before four hexadecimal digits, such as %c00e9; write it twice for itself", escape, escape)
+			l.fail(start, l.pos, "%c must be followed by four hexadecimal digits, such as %c00e9; double it to get the "+
+				"character itself", escape, escape)
 		}
 		i = at + digits - 1
 		units = append(units, value)

@@ -265,7 +265,7 @@ func shorten(s string) string {
 func (p *parser) unexpected(want string) {
 	t := p.peek()
 	if t.kind == word && reserved[t.upper] && strings.Contains(want, "name") {
-		p.fail(t, "%s is a reserved word; as a name it stands in back quotes: `%s`", t.upper, t.text)
+		p.fail(t, "%s is a reserved word; to use it as a name, quote it with backticks: `%s`", t.upper, t.text)
 	}
 	p.fail(t, "expected %s, but found %s%s", want, t, p.near(t, want))
 }
@@ -340,7 +340,7 @@ func (p *parser) options() []ast.Option {
 	for {
 		start := p.peek().start
 		key := p.str("an option's key")
-		p.expectSymbol("=", "behind the option's key")
+		p.expectSymbol("=", "after the option's key")
 		value := p.str("the option's value")
 		all = append(all, ast.Option{At: p.at(start), Key: key, Value: value})
 		if !p.acceptSymbol(",") {
@@ -385,7 +385,7 @@ func (p *parser) hintOptions() []ast.Option {
 		for p.acceptSymbol(".") {
 			key += "." + p.next().text
 		}
-		p.expectSymbol("=", "behind the option's key")
+		p.expectSymbol("=", "after the option's key")
 		value := p.str("the option's value")
 		all = append(all, ast.Option{At: p.at(t.start), Key: key, Value: value})
 		if !p.acceptSymbol(",") {

@@ -15,7 +15,7 @@ func TestStatementsBeforeAFaultAreThere(t *testing.T) {
 	if parsed[1].Text != "SELECT 1 FROM t" {
 		t.Errorf("text is %q", parsed[1].Text)
 	}
-	want := "line 2, column 31: VALUE is a reserved word; as a name it stands in back quotes: `value`"
+	want := "line 2, column 31: VALUE is a reserved word; to use it as a name, quote it with backticks: `value`"
 	if err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("error is %v, want %s", err, want)
 	}
@@ -112,14 +112,14 @@ func TestFaults(t *testing.T) {
 		"SELEC 1":                          "line 1, column 1: expected a statement that begins with SELECT",
 		"SELECT a FROM t WHERE":            "expected an expression, but found the end of the text",
 		"SELECT 'a":                        "has no end; close it with '",
-		`SELECT "a"`:                       "names stand in back quotes",
+		`SELECT "a"`:                       "quote names with backticks",
 		"CREATE TABLE t (a TEXT)":          "there is no type TEXT; write STRING",
 		"CREATE TABLE t (a BIGNT)":         "did you mean BIGINT?",
 		"SELECT 1 WHERE TRUE":              "WHERE needs a FROM before it",
-		"SELECT * FROM a JOIN b":           "expected ON behind the joined table",
+		"SELECT * FROM a JOIN b":           "expected ON after the joined table",
 		"INSERT t SELECT 1":                "expected INTO or OVERWRITE, but found 't'",
 		"SELECT a FROM t LIMIT -1":         "expected a number of rows",
-		"CREATE TABLE t (a DECIMAL(50,2))": "DECIMAL has between 1 and 38 digits",
+		"CREATE TABLE t (a DECIMAL(50,2))": "the precision of DECIMAL must be between 1 and 38",
 		"SELECT * FROM t GRUOP BY a":       "expected a semicolon, or the end of the statement, but found 'BY'",
 		"/* SELECT 1":                      "this comment has no end",
 	} {

@@ -35,7 +35,7 @@ func (p *parser) queryFrom(start ast.Pos, with []ast.CTE, first ast.Body) *ast.Q
 				q.Limit = p.rowCount()
 			}
 			if p.isSymbol(",") {
-				p.fail(p.peek(), "the rows to pass over stand in a clause of their own: LIMIT 10 OFFSET 5")
+				p.fail(p.peek(), "the number of rows to skip goes in its own clause: LIMIT 10 OFFSET 5")
 			}
 		case p.accept("OFFSET"):
 			q.Offset = p.rowCount()

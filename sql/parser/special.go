@@ -119,7 +119,7 @@ func (p *parser) cast() ast.Expr {
 	x := p.element()
 	p.expect("AS")
 	to := p.dataType()
-	p.expectSymbol(")", "behind the type")
+	p.expectSymbol(")", "after the type")
 	return &ast.Cast{At: p.at(t.start), X: x, To: to, Try: t.upper != "CAST"}
 }
 
@@ -243,7 +243,7 @@ func (p *parser) escape() (x ast.Expr) {
 	start := p.next().start
 	switch word := p.acceptOne("D", "T", "TS", "FN"); word {
 	case "":
-		p.unexpected("d, t, ts or fn behind '{'")
+		p.unexpected("d, t, ts or fn after '{'")
 	case "FN":
 		x = p.expr()
 		if c, ok := x.(*ast.Call); ok {
@@ -252,7 +252,7 @@ func (p *parser) escape() (x ast.Expr) {
 	default:
 		x = &ast.Literal{Kind: map[string]ast.LiteralKind{"D": ast.Date, "T": ast.Time, "TS": ast.Timestamp}[word], Text: p.str("a time")}
 	}
-	p.expectSymbol("}", "behind the escape")
+	p.expectSymbol("}", "after the escape")
 	if x, ok := x.(interface{ Widen(start, end ast.Pos) }); ok && !p.placeless {
 		x.Widen(start, p.last)
 	}

@@ -139,11 +139,11 @@ func (p *parser) staticPartition() []ast.Option {
 			case *ast.Unary:
 				l, ok := x.X.(*ast.Literal)
 				if !ok {
-					panic(ast.Errorf(x, "the value of a partition is a literal"))
+					panic(ast.Errorf(x, "the value of a partition must be a literal"))
 				}
 				o.Value = strings.TrimPrefix(x.Op, "+") + l.Text
 			default:
-				panic(ast.Errorf(x, "the value of a partition is a literal"))
+				panic(ast.Errorf(x, "the value of a partition must be a literal"))
 			}
 		}
 		o.At = p.at(start)
@@ -161,7 +161,7 @@ func (p *parser) statementSet() ast.Statement {
 	start := p.peek().start
 	if p.accept("EXECUTE") && !p.isWord("STATEMENT") {
 		if p.accept("PLAN") {
-			p.fail(p.peek(), "compiled plans are not run; write the statement itself")
+			p.fail(p.peek(), "compiled plans are not supported; write the statement itself")
 		}
 		return p.statement()
 	}
@@ -183,7 +183,7 @@ func (p *parser) statementSet() ast.Statement {
 		}
 		s.Inserts = append(s.Inserts, p.insert())
 		if !p.isSymbol(";") {
-			p.unexpected("a semicolon behind the INSERT")
+			p.unexpected("a semicolon after the INSERT")
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (p *parser) setting() ast.Statement {
 	if t.upper == "RESET" {
 		return &ast.Reset{At: p.at(t.start), Key: key}
 	}
-	p.expectSymbol("=", "behind the setting's key")
+	p.expectSymbol("=", "after the setting's key")
 	value := p.rawOrText()
 	return &ast.Set{At: p.at(t.start), Key: key, Value: value}
 }

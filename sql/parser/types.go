@@ -110,7 +110,7 @@ func (p *parser) sized(kind types.Kind) types.Type {
 	if p.acceptSymbol("(") {
 		at := p.peek()
 		if t.Length = p.integer("characters or bytes"); t.Length < 1 || t.Length > types.MaxLength {
-			p.fail(at, "the length of a text is between 1 and %d", types.MaxLength)
+			p.fail(at, "the length of a string must be between 1 and %d", types.MaxLength)
 		}
 		p.expectSymbol(")", "")
 	}
@@ -124,12 +124,12 @@ func (p *parser) decimalType() types.Type {
 	}
 	at := p.peek()
 	if t.Precision = p.integer("digits"); t.Precision < 1 || t.Precision > 38 {
-		p.fail(at, "DECIMAL has between 1 and 38 digits")
+		p.fail(at, "the precision of DECIMAL must be between 1 and 38")
 	}
 	if p.acceptSymbol(",") {
 		at = p.peek()
 		if t.Scale = p.integer("decimals"); t.Scale > t.Precision {
-			p.fail(at, "DECIMAL(%d, …) has at most %d decimals", t.Precision, t.Precision)
+			p.fail(at, "the scale of DECIMAL(%d, …) must be at most %d", t.Precision, t.Precision)
 		}
 	}
 	p.expectSymbol(")", "")
@@ -144,7 +144,7 @@ func (p *parser) precision(unless, most int) int {
 	at := p.peek()
 	n := p.integer("decimals of a second")
 	if n > most {
-		p.fail(at, "a time has at most %d decimals of a second", most)
+		p.fail(at, "a time can have at most %d fractional digits", most)
 	}
 	p.expectSymbol(")", "")
 	return n
@@ -161,7 +161,7 @@ func (p *parser) zoned(precision int) int {
 func (p *parser) timestampType() types.Type {
 	t := types.Type{Kind: types.Timestamp, Precision: p.precision(6, 9)}
 	if p.isWords("WITH", "TIME", "ZONE") {
-		p.fail(p.peek(), "TIMESTAMP WITH TIME ZONE is not known; write TIMESTAMP_LTZ(3), an instant shown in the session's zone")
+		p.fail(p.peek(), "TIMESTAMP WITH TIME ZONE is not supported; write TIMESTAMP_LTZ(3), an instant shown in the session's zone")
 	}
 	if p.accept("WITH") {
 		p.expect("LOCAL", "TIME", "ZONE")
@@ -208,7 +208,7 @@ func (p *parser) nestedType(tok token) types.Type {
 		t = types.Type{Kind: types.Row, Fields: p.fields(end)}
 	case "MAP":
 		key := p.dataType()
-		p.expectSymbol(",", "behind the type of the keys")
+		p.expectSymbol(",", "after the key type")
 		value := p.dataType()
 		t = types.Type{Kind: types.Map, Key: &key, Elem: &value}
 	case "RAW":

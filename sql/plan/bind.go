@@ -73,7 +73,8 @@ func (p *planner) scopeOf(s *scope) *expr.Scope {
 		case s.grouped && !f.outer:
 			return nil, at(r, "column %s is neither in GROUP BY nor in an aggregate: add it to GROUP BY, or write MAX(%[1]s), FIRST_VALUE(%[1]s) or the like", name(r, f))
 		case f.outer:
-			return nil, at(r, "column %s is of the query around, which has it neither in its GROUP BY nor in its own tables: join the tables instead", r.Name.Last())
+			return nil, at(r, "column %s belongs to the outer query, but is neither in its GROUP BY nor in its own tables: join "+
+				"the tables instead", r.Name.Last())
 		}
 		if len(f.rest) == 0 {
 			return &expr.Column{Index: f.column, Name: f.field.Name, T: f.field.Type}, nil
@@ -99,13 +100,13 @@ func name(r *ast.Ref, f found) string {
 func (p *planner) misplaced(e ast.Expr) error {
 	switch e := e.(type) {
 	case *ast.Subquery, *ast.Exists, *ast.Quantified:
-		return at(e, "a query cannot stand here: join its table instead")
+		return at(e, "a subquery is not allowed here: join its table instead")
 	case *ast.Call:
 		switch {
 		case e.Over != nil:
-			return at(e, "%s OVER cannot stand here: compute it in a query in FROM", e.Name.Last())
+			return at(e, "%s OVER is not allowed here: compute it in a subquery in FROM", e.Name.Last())
 		case p.isAggregate(e):
-			return at(e, "%s cannot stand here: compute it in a query in FROM", e.Name.Last())
+			return at(e, "%s is not allowed here: compute it in a subquery in FROM", e.Name.Last())
 		}
 	}
 	return nil
@@ -123,7 +124,7 @@ func (p *planner) unknown(r *ast.Ref, s *scope) error {
 		return at(r, "there is no column %s: did you mean %s? There are %s", written, near, s.names())
 	}
 	if len(names) == 0 {
-		return at(r, "there is no column %s here. Texts stand in 'single quotes'", written)
+		return at(r, "there is no column %s here. Strings are written in 'single quotes'", written)
 	}
 	return at(r, "there is no column %s: there are %s", written, s.names())
 }
@@ -361,7 +362,7 @@ func isShare(e ast.Expr) error {
 		}
 	case *ast.Literal:
 		if v, err := strconv.ParseFloat(sign+x.Text, 64); err == nil && (v < 0 || v > 1) {
-			return at(e, "PERCENTILE takes a share from 0 to 1, and not %s%s: write 0.9 for 90 percent", sign, x.Text)
+			return at(e, "PERCENTILE takes a fraction from 0 to 1, not %s%s: write 0.9 for 90 percent", sign, x.Text)
 		}
 	}
 	return nil

@@ -73,7 +73,7 @@ func opCodes(mapping ast.Expr, opsFirst bool) (codes exec.OpCodes, err error) {
 	}
 	m, ok := x.(*expr.Literal)
 	if !ok || m.Value == nil || m.T.Kind != types.Map {
-		return nil, at(mapping, "op_mapping is a constant MAP of texts")
+		return nil, at(mapping, "op_mapping must be a constant MAP of strings")
 	}
 	for _, e := range m.Value.([]types.Entry) {
 		keys, _ := e.Key.(string)
@@ -85,7 +85,7 @@ func opCodes(mapping ast.Expr, opsFirst bool) (codes exec.OpCodes, err error) {
 			}
 			k := slices.IndexFunc(opNames, func(c exec.OpCode) bool { return c.Text == op })
 			if k < 0 {
-				return nil, at(mapping, "'%s' is no op: there are INSERT, UPDATE_BEFORE, UPDATE_AFTER and DELETE", op)
+				return nil, at(mapping, "'%s' is not a change operation: use INSERT, UPDATE_BEFORE, UPDATE_AFTER or DELETE", op)
 			}
 			codes = append(codes, exec.OpCode{Text: code, Op: opNames[k].Op})
 		}

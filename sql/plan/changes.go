@@ -165,7 +165,7 @@ func (c *Changes) String() string {
 			fmt.Fprintf(&b, "%9s%s: %s\n", "", gone, p)
 		}
 		if s.Fate == Anew && len(s.Added)+len(s.Gone) == 0 {
-			fmt.Fprintf(&b, "%9sits keys, its order or its kind are others\n", "")
+			fmt.Fprintf(&b, "%9sits keys, its order or its kind have changed\n", "")
 		}
 	}
 	if b.Len() == 0 {

@@ -168,11 +168,11 @@ func (l *lifting) resolve(r *ast.Ref) found {
 	case !ok:
 		err = l.unknown(r, l.scope)
 	case f.deep:
-		err = at(r, "%s is of a query that stands two levels further out: join the tables instead", r.Name.Last())
+		err = at(r, "%s belongs to a query two levels further out: join the tables instead", r.Name.Last())
 	case f.outer && l.scope.outer.grouped:
 		f.rest = nil
 		if f.column, _, ok = l.scope.outer.knows(r); !ok {
-			err = at(r, "column %s is not in the GROUP BY of the query around: add it there", r.Name.Last())
+			err = at(r, "column %s is not in the GROUP BY of the outer query: add it there", r.Name.Last())
 		}
 	}
 	l.err = cmp.Or(l.err, err)

@@ -38,7 +38,7 @@ func (p *planner) dependent(l rel, t *ast.Join, kind exec.JoinKind) (r rel, ok b
 				continue
 			}
 			if kind == exec.LeftOuter {
-				return r, false, at(c, "LEFT JOIN UNNEST takes ON TRUE alone: put the condition into WHERE")
+				return r, false, at(c, "LEFT JOIN UNNEST supports only ON TRUE: put the condition into WHERE")
 			}
 			if r, err = p.restrict(r, c); err != nil {
 				return r, false, err
@@ -99,7 +99,7 @@ func (p *planner) temporalUsing(l rel, t *ast.TableRef, outer bool, j *ast.Join)
 	for _, name := range j.Using {
 		left, ok, _ := l.scope.inLeaves([]string{name}, ast.Name{At: j.At})
 		if !ok {
-			return rel{}, at(j, "USING (%s): there is no such column on the left, or several", name)
+			return rel{}, at(j, "USING (%s): the column is missing or ambiguous on the left", name)
 		}
 		right := &ast.Ref{At: j.At, Name: ast.Name{At: j.At, Parts: []string{cmp.Or(t.Alias.Name, t.Name.Last()), name}}}
 		on = append(on, &ast.Binary{At: j.At, Op: "=", L: place(j.At, 0, left.column), R: right})
@@ -279,7 +279,7 @@ func (p *planner) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, 
 	}
 	for _, k := range right {
 		if k >= have {
-			return out, false, at(j, "a lookup compares columns of %s as they are: CAST the other side", a.Name)
+			return out, false, at(j, "a lookup cannot convert the columns of %s: CAST the other side", a.Name)
 		}
 	}
 	if len(right) == 0 {

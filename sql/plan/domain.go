@@ -189,7 +189,7 @@ func (p *planner) correlatedJoin(l, r rel, on []ast.Expr, pool *[]ast.Expr, oute
 	case !outer.general(), l.scope.domainAt() < 0 && !named && (right < 0 || kind == exec.Inner):
 		return l, on, nil
 	case kind > exec.LeftOuter:
-		return l, nil, at(t, "%v JOIN cannot depend on columns of the query around: use JOIN or LEFT JOIN", kind)
+		return l, nil, at(t, "%v JOIN cannot depend on columns of the outer query: use JOIN or LEFT JOIN", kind)
 	}
 	l, err := p.joinDomain(l, nil, outer, t)
 	if err != nil {

@@ -67,7 +67,7 @@ func (p *planner) table(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (r rel,
 		}
 		return p.unnest(one, t, false)
 	default:
-		return r, at(t, "this kind of table is not known here")
+		return r, at(t, "this kind of table is not supported here")
 	}
 	if err != nil {
 		return r, err
@@ -228,8 +228,8 @@ func (p *planner) tableFunc(t *ast.TableFunc, pool *[]ast.Expr) (rel, error) {
 	}
 	kind, ok := map[string]exec.WindowKind{"TUMBLE": exec.Tumble, "HOP": exec.Hop, "CUMULATE": exec.Cumulate, "SESSION": exec.Session}[name]
 	if !ok {
-		return rel{}, at(c, "there is no table function %s: TUMBLE, HOP, CUMULATE, SESSION, UNNEST, TO_CHANGELOG and FROM_CHANGELOG are known, "+
-			"and those that sql.TableFunction was given",
+		return rel{}, at(c, "there is no table function %s: the built-in ones are TUMBLE, HOP, CUMULATE, SESSION, UNNEST, TO_CHANGELOG "+
+			"and FROM_CHANGELOG; register others with sql.TableFunction",
 			c.Name.Last())
 	}
 	args, err := windowArgs(c, kind)
@@ -400,7 +400,8 @@ func (p *planner) windowSizes(spec *exec.WindowSpec, sizes []ast.Expr, sc *scope
 		}
 	}
 	if spec.Kind == exec.Cumulate && spec.Size%spec.Step != 0 {
-		return at(sizes[0], "CUMULATE needs a size that is a multiple of the step, and %d ms is none of %d ms", spec.Size, spec.Step)
+		return at(sizes[0], "CUMULATE needs a size that is a multiple of the step, and %d ms is not a "+
+			"multiple of %d ms", spec.Size, spec.Step)
 	}
 	return nil
 }

@@ -27,7 +27,8 @@ func (p *planner) aggregates(exprs []any, sc *scope) (calls []*ast.Call, err err
 					return true
 				}
 				if inside != nil {
-					err = at(c, "%s stands within %s: an aggregate of aggregates needs a query of its own in FROM", c.Name.Last(), inside.Name.Last())
+					err = at(c, "%s is nested in %s: an aggregate of aggregates needs a "+
+						"subquery in FROM", c.Name.Last(), inside.Name.Last())
 					return false
 				}
 				if d := sc.digest(c); !seen[d] {
@@ -49,7 +50,8 @@ func (p *planner) aggregates(exprs []any, sc *scope) (calls []*ast.Call, err err
 func (p *planner) noAggregate(e ast.Expr, clause string) error {
 	calls, _ := p.aggregates([]any{e}, &scope{})
 	if len(calls) > 0 {
-		return at(calls[0], "%s cannot stand in %s, which is about single rows: use HAVING, or a query in FROM", calls[0].Name.Last(), clause)
+		return at(calls[0], "%s is not allowed in %s, which applies to single rows: use HAVING, or a "+
+			"subquery in FROM", calls[0].Name.Last(), clause)
 	}
 	return nil
 }
@@ -193,7 +195,8 @@ func (p *planner) groupings(s *ast.Select, r rel) (*grouping, error) {
 		several = true
 		more := setsOf(item, keys)
 		if len(sets)*len(more) > maxGroupings {
-			return nil, at(s, "GROUP BY stands for more than %d groupings, which is the limit: name those that you need in GROUPING SETS", maxGroupings)
+			return nil, at(s, "GROUP BY expands to more than %d groupings, which is the limit: list those that you need "+
+				"in GROUPING SETS", maxGroupings)
 		}
 		sets = cross(sets, more)
 	}
@@ -203,7 +206,7 @@ func (p *planner) groupings(s *ast.Select, r rel) (*grouping, error) {
 			several = true
 			for _, a := range c.Args {
 				if _, grouped := index[sc.digest(a)]; !grouped {
-					err = at(a, "%s is about expressions of GROUP BY: add this one there", c.Name.Last())
+					err = at(a, "the arguments of %s must be GROUP BY expressions: add this one there", c.Name.Last())
 				}
 			}
 		}

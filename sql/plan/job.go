@@ -227,7 +227,7 @@ func (p *planner) insert(i *ast.Insert) (*Node, error) {
 	spec := exec.SinkSpec{Sink: sink.Sink, Types: n.types(), Names: columnsOf(w.Columns), DropNulls: p.settings.DropNulls}
 	conflict := conflicts[i.OnConflict]
 	if conflict != exec.KeepNewest && len(w.Key) == 0 {
-		return nil, at(i.Table, "ON CONFLICT is about the primary key, and table %s has none: declare PRIMARY KEY (…) NOT ENFORCED", name)
+		return nil, at(i.Table, "ON CONFLICT needs a primary key, and table %s has none: declare PRIMARY KEY (…) NOT ENFORCED", name)
 	}
 	if conflict != exec.KeepNewest && !uniqueBy(n, w.Key) {
 		n = p.lastOf(n, w.Key, conflict)

@@ -244,11 +244,11 @@ func common(l, r *scope) (names []string) {
 func equalColumns(l, r *scope, name string, t *ast.Join) (ast.Expr, error) {
 	a, ok, err := l.inLeaves([]string{name}, ast.Name{At: t.At})
 	if err != nil || !ok {
-		return nil, at(t, "USING (%s): there is no such column on the left, or several", name)
+		return nil, at(t, "USING (%s): the column is missing or ambiguous on the left", name)
 	}
 	b, ok, err := r.inLeaves([]string{name}, ast.Name{At: t.At})
 	if err != nil || !ok {
-		return nil, at(t, "USING (%s): there is no such column on the right, or several", name)
+		return nil, at(t, "USING (%s): the column is missing or ambiguous on the right", name)
 	}
 	return &ast.Binary{At: t.At, Op: "=", L: place(t.At, 0, a.column), R: place(t.At, 1, b.column)}, nil
 }

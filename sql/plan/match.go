@@ -30,14 +30,15 @@ func (p *planner) match(t *ast.MatchRecognize) (rel, error) {
 	m := &matching{in: in, numbers: map[string]int{}, vars: map[string]uint64{}}
 	spec := exec.MatchSpec{}
 	if t.AllRows {
-		return rel{}, at(t, "ALL ROWS PER MATCH is not known: leave it out, which gives one row for each match, and have MEASURES say what of the rows you need")
+		return rel{}, at(t, "ALL ROWS PER MATCH is not supported: omit it to get one row per match, and select what you "+
+			"need with MEASURES")
 	}
 	if spec.Pattern, err = m.pattern(&t.Pattern); err != nil {
 		return rel{}, err
 	}
 	if last := lastOf(&t.Pattern); last.Max != last.Min && !last.Reluctant {
-		return rel{}, at(last, "the pattern ends with a variable that takes as many rows as it can, so its end would never be known: end it with a plain "+
-			"variable, or write %s with ? behind it", last.Var)
+		return rel{}, at(last, "the pattern ends with a greedy variable, so a match would never be complete: end it with a plain "+
+			"variable, or make %s reluctant with ?", last.Var)
 	}
 	for _, s := range t.Subsets {
 		for _, name := range s.Of {
@@ -107,13 +108,13 @@ func (p *planner) match(t *ast.MatchRecognize) (rel, error) {
 func (m *matching) pattern(x *ast.Pattern) (exec.Pattern, error) {
 	out := exec.Pattern{Var: -1, Min: x.Min, Max: x.Max, Reluctant: x.Reluctant}
 	if x.Exclude || len(x.Permute) > 0 {
-		return out, at(x, "{- -} and PERMUTE are not known in patterns: write the variables in their order")
+		return out, at(x, "{- -} and PERMUTE are not supported in patterns: write the variables in order")
 	}
 	if x.Var != "" {
 		n, ok := m.numbers[x.Var]
 		if !ok {
 			if n = len(m.numbers); n >= maxVariables {
-				return out, at(x, "a pattern has %d variables at most", maxVariables)
+				return out, at(x, "a pattern can have at most %d variables", maxVariables)
 			}
 			m.numbers[x.Var], m.vars[x.Var] = n, 1<<n
 		}
@@ -217,7 +218,7 @@ func (p *planner) matchExpr(m *matching, e ast.Expr) (exec.MatchExpr, bound, err
 						offset, err = strconv.Atoi(l.Text)
 					}
 					if !ok || err != nil {
-						err = at(x.Args[1], "%s takes a whole number second", name)
+						err = at(x.Args[1], "the second argument of %s must be an integer", name)
 						return x
 					}
 				}

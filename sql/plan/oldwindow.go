@@ -24,7 +24,7 @@ func (p *planner) oldWindow(s *ast.Select, r rel) (rel, error) {
 	for _, item := range s.GroupBy {
 		if k, ok := oldWindowKind(item.X); ok && item.Kind == ast.Plain {
 			if call != nil {
-				return r, at(item, "GROUP BY has two windows: one is possible")
+				return r, at(item, "GROUP BY has two windows: only one is allowed")
 			}
 			call, kind = item.X.(*ast.Call), k
 		}

@@ -113,7 +113,8 @@ func (p *planner) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 			f.reverse = f.reverse != negative
 		}
 		if f.reverse && !p.settings.Batch {
-			return nil, at(c, "%s needs rows that have not come yet: look back with LAG, or SET 'execution.runtime-mode' = 'batch'", name)
+			return nil, at(c, "%s needs rows that have not arrived yet: look back with LAG, or SET "+
+				"'execution.runtime-mode' = 'batch'", name)
 		}
 		return f, nil
 	}
@@ -129,7 +130,8 @@ func (p *planner) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 		return f, p.span(f, o.Frame)
 	}
 	if !o.Frame.End.CurrentRow && !(o.Frame.End == ast.Bound{}) {
-		return nil, at(o.Frame, "a frame of OVER ends with CURRENT ROW: what follows has not come yet; SET 'execution.runtime-mode' = 'batch'")
+		return nil, at(o.Frame, "on a stream, an OVER frame must end with CURRENT ROW, because later rows have not arrived yet; SET "+
+			"'execution.runtime-mode' = 'batch'")
 	}
 	start := o.Frame.Start
 	switch {
@@ -137,7 +139,7 @@ func (p *planner) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 	case start.CurrentRow:
 		f.preceding = 0
 	case start.Following || start.Offset == nil:
-		return nil, at(o.Frame, "a frame of OVER begins with UNBOUNDED PRECEDING, n PRECEDING or CURRENT ROW")
+		return nil, at(o.Frame, "an OVER frame must start with UNBOUNDED PRECEDING, n PRECEDING or CURRENT ROW")
 	case f.rows:
 		l, ok := start.Offset.(*ast.Literal)
 		n, err := 0, error(nil)
@@ -145,7 +147,7 @@ func (p *planner) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 			n, err = strconv.Atoi(l.Text)
 		}
 		if !ok || err != nil {
-			return nil, at(start.Offset, "ROWS takes a whole number")
+			return nil, at(start.Offset, "ROWS takes an integer")
 		}
 		f.preceding = int64(n)
 	default:
@@ -347,7 +349,7 @@ func (p *planner) numbering(r rel, c *ast.Call, by []exec.Order) (*Node, called,
 			back, err = strconv.Atoi(l.Text)
 		}
 		if !ok || err != nil || back < 0 {
-			return n, a, at(c.Args[1], "the offset of %s is a whole number", name)
+			return n, a, at(c.Args[1], "the offset of %s must be an integer", name)
 		}
 	}
 	n, value, err := p.extend(n, r.scope, c.Args[0])

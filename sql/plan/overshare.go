@@ -100,7 +100,7 @@ func (m maker) ntile(c *ast.Call, i, n ast.Expr) (ast.Expr, error) {
 		}
 	}
 	if buckets < 1 {
-		return nil, at(c, "NTILE takes how many buckets there are: a whole number above 0")
+		return nil, at(c, "NTILE takes the number of buckets: an integer above 0")
 	}
 	size, larger := m.op(n, "/", m.number(buckets)), m.op(n, "%", m.cast(m.number(buckets), types.BigInt))
 	before := m.op(i, "-", m.number(1))
@@ -144,10 +144,10 @@ func (p *planner) offset(f *frame, e ast.Expr) (int64, error) {
 		}
 	}
 	if f.rows {
-		return 0, at(e, "ROWS takes a whole number")
+		return 0, at(e, "ROWS takes an integer")
 	}
 	if _, ok := e.(*ast.Literal); ok {
-		return 0, at(e, "RANGE takes a whole number, or an interval of days or less")
+		return 0, at(e, "RANGE takes an integer, or an interval of days or less")
 	}
 	return p.milliseconds(e)
 }

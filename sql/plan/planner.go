@@ -134,7 +134,7 @@ func (p *planner) query(q *ast.Query, outer *scope, top bool) (*result, error) {
 // attempt is query without regard to earlier failures.
 func (p *planner) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
 	if p.depth >= maxDepth {
-		return nil, at(q, "queries stand more than %d deep within each other: make views of some", maxDepth)
+		return nil, at(q, "queries are nested more than %d deep: turn some into views", maxDepth)
 	}
 	p.depth++
 	saved := p.with
@@ -209,7 +209,7 @@ func (p *planner) bounds(q *ast.Query) (skip, limit int, err error) {
 			*x.to, err = strconv.Atoi(l.Text)
 		}
 		if !ok || l.Kind != ast.Number || err != nil {
-			return 0, 0, at(x.e, "LIMIT and OFFSET take a whole number")
+			return 0, 0, at(x.e, "LIMIT and OFFSET take an integer")
 		}
 	}
 	return skip, limit, nil
@@ -287,8 +287,8 @@ func (p *planner) ordered(q *ast.Query, r *result, by []exec.Order, skip, limit 
 			make: func() operators.Operator { return exec.NewSort(spec) },
 		}, nil
 	}
-	return nil, at(q.OrderBy[0].X, "ORDER BY a column that is no event time needs all rows, and a stream has no end: add LIMIT n, order by the "+
-		"rowtime column, or SET 'execution.runtime-mode' = 'batch'")
+	return nil, at(q.OrderBy[0].X, "ORDER BY a column other than the event time needs all rows, and a stream has no end: add LIMIT n, "+
+		"order by the rowtime column, or SET 'execution.runtime-mode' = 'batch'")
 }
 
 // liftedColumns are those by which rows belong to one row of the query around.

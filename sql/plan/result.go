@@ -55,8 +55,8 @@ func (j *Job) Into(job *stream.Job, q *Query, at ast.Node, r Records) (*jobgraph
 // records has the columns of in as r takes them, and says what the event time of a row is.
 func (p *planner) records(in *Node, q ast.Node, r Records) (*Node, EventTime, error) {
 	if in.changes && !r.Changes {
-		return nil, nil, at(q, "the query changes its rows, and a stream of inserts cannot take any back: %s. Take sql.QueryChanges, or group by windows, "+
-			"whose results are final", in.whyChanges())
+		return nil, nil, at(q, "the query changes its rows, and an insert-only stream cannot retract them: %s. Use sql.QueryChanges, "+
+			"or group by windows, whose results are final", in.whyChanges())
 	}
 	sc := &scope{fields: in.Columns}
 	var columns []bound

@@ -122,14 +122,14 @@ func (p *planner) watermark(t *ast.CreateTable, n *Node, spec *exec.ScanSpec) er
 	case !ok:
 		return at(w, "WATERMARK FOR %s: there is no such column", w.Column.Last())
 	case len(f.rest) > 0:
-		return at(w, "WATERMARK FOR a field of a row: make it a computed column first")
+		return at(w, "WATERMARK FOR cannot use a field of a row: make it a computed column first")
 	}
 	b, err := p.bind(w.As, sc)
 	if err != nil {
 		return err
 	}
 	if !b.field.Type.IsTimestamp() && f.field.Type.IsTimestamp() {
-		return at(w.As, "a watermark is a timestamp, and this is %v: write %s - INTERVAL '5' SECOND", b.field.Type, f.field.Name)
+		return at(w.As, "a watermark must be a timestamp, and this is %v: write %s - INTERVAL '5' SECOND", b.field.Type, f.field.Name)
 	}
 	n.Columns = slices.Clone(n.Columns)
 	n.Columns[f.column].Time = Rowtime

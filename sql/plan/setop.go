@@ -27,7 +27,7 @@ func (p *planner) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		return nil, err
 	}
 	if len(l.lifted)+len(r.lifted) > 0 && (!outer.general() || l.hidden != r.hidden) {
-		return nil, at(s, "%s with VALUES cannot name columns of the query around: write SELECT in place of VALUES", s.Op)
+		return nil, at(s, "%s with VALUES cannot name columns of the outer query: write SELECT instead of VALUES", s.Op)
 	}
 	if l.fields != r.fields {
 		return nil, at(s, "%s needs as many columns on both sides, and there are %d and %d", s.Op, l.fields, r.fields)

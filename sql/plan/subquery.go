@@ -221,7 +221,7 @@ func (p *planner) scalar(r rel, q *ast.Subquery) (rel, error) {
 		return r, err
 	}
 	if sub.fields != 1 {
-		return r, at(q, "a query in place of a value has one column, and this has %d", sub.fields)
+		return r, at(q, "a scalar subquery must have one column, and this has %d", sub.fields)
 	}
 	n := sub.node
 	key := p.liftedColumns(sub)

@@ -74,5 +74,5 @@ func (l *lifetimes) check(tables *scope) error {
 	if slices.Contains(names, l.keys[k]) {
 		return nil // of a table whose state, if there is any, goes by event time
 	}
-	return at(l.hint, "STATE_TTL names %s, which is no table of this SELECT: there are %s", l.keys[k], strings.Join(names, ", "))
+	return at(l.hint, "STATE_TTL names %s, which is not a table of this SELECT: there are %s", l.keys[k], strings.Join(names, ", "))
 }

@@ -1,5 +1,5 @@
-// Package records says how values of Go types are rows of SQL: which columns they have, and how these are written and read without a
-// detour through text.
+// Package records maps Go types to SQL rows. It derives their columns, and converts values in both directions without
+// going through text.
 //
-// Read record.go, then form.go. Of compiles a type once; what it returns is never changed, so all subtasks may share it.
+// Reading order: record.go, form.go. Of compiles a type once. Its result is immutable, so all subtasks may share it.
 package records

@@ -1,4 +1,4 @@
-// Package results shows what a statement returns: as a table, as a changelog, in the way of Flink's tableau, or as lines of JSON.
+// Package results displays the result of a statement as a table, a changelog, Flink's tableau, or JSON lines.
 //
-// Read output.go, folded.go, value.go, table.go and lines.go. An Output is used by one goroutine at a time.
+// Reading order: output.go, folded.go, value.go, table.go, lines.go. An Output is not safe for concurrent use.
 package results

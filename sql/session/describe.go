@@ -72,7 +72,8 @@ func (s *Session) checkTable(path []string, def *ast.CreateTable) error {
 	const most = 3 // watermarks are in milliseconds
 	for _, f := range fields {
 		if f.Name == def.Watermark.Column.Parts[0] && (!f.Type.IsTimestamp() || f.Type.Precision > most) {
-			return ast.Errorf(def.Watermark, "a watermark is for a column of the type TIMESTAMP(3) or TIMESTAMP_LTZ(3), and %s is %s; compute such a column from it",
+			return ast.Errorf(def.Watermark, "a watermark needs a column of type TIMESTAMP(3) or TIMESTAMP_LTZ(3), and %s is %s; "+
+				"compute such a column from it",
 				f.Name, f.Type.Nullable())
 		}
 	}
@@ -95,7 +96,7 @@ func (s *Session) describe(d *ast.Describe) error {
 		}
 		return s.rows([]string{"info name", "info value"}, [][]string{{"is system function", "true"}})
 	}
-	return ast.Errorf(d, "DESCRIBE %s is not known; SHOW JOBS lists all", d.Kind)
+	return ast.Errorf(d, "DESCRIBE %s is not supported; SHOW JOBS lists all", d.Kind)
 }
 
 // columns lists those of a table or view, as DESCRIBE and SHOW COLUMNS do.

@@ -1,5 +1,5 @@
-// Package session runs SQL statements one after another, as Flink's client does: it keeps the settings and the catalog between them,
-// plans queries, and hands jobs to an Engine.
+// Package session runs SQL statements in sequence, like Flink's SQL client. It keeps the settings and the catalog
+// between statements, plans queries, and submits jobs to an Engine.
 //
-// Read session.go, settings.go, query.go, show.go and describe.go. One goroutine uses a Session at a time.
+// Reading order: session.go, settings.go, query.go, show.go, describe.go. A Session is not safe for concurrent use.
 package session

@@ -225,7 +225,7 @@ func (w shownWriter) Close() error                                      { return
 func (s *Session) changes(ctx context.Context, e *ast.Explain, script string) error {
 	engine, ok := s.config.Engine.(Comparer)
 	if !ok {
-		return ast.Errorf(e, "EXPLAIN CHANGES compares with a running job, and there is none here: leave --local off")
+		return ast.Errorf(e, "EXPLAIN CHANGES compares with a running job, and there is none here: omit --local")
 	}
 	var inserts []*ast.Insert
 	switch st := e.Statement.(type) {

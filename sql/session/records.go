@@ -15,11 +15,12 @@ func (s *Session) Records(query, scope string, r plan.Records) (*jobgraph.Node, 
 		return nil, err
 	}
 	if len(parsed) != 1 {
-		return nil, ast.Errorf(nil, "one query is needed here, and there are %d statements: run the others before", len(parsed))
+		return nil, ast.Errorf(nil, "expected one query, but there are %d statements: run the others first", len(parsed))
 	}
 	st, ok := parsed[0].Statement.(*ast.QueryStatement)
 	if !ok {
-		return nil, ast.Locate(query, ast.Errorf(parsed[0].Statement, "a query is needed here: SELECT, VALUES or WITH; run other statements before"))
+		return nil, ast.Locate(query, ast.Errorf(parsed[0].Statement, "a query is needed here: SELECT, VALUES or WITH; run other "+
+			"statements first"))
 	}
 	set, err := s.planning()
 	if err != nil {

@@ -196,7 +196,7 @@ func (s *Session) execute(ctx context.Context, st ast.Statement, script string) 
 		}
 		return err
 	}
-	return ast.Errorf(st, "this statement is not run")
+	return ast.Errorf(st, "this statement is not supported")
 }
 
 // define runs the statements that change the catalog, and what has no meaning here. It returns what was done.
@@ -216,7 +216,7 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 		return "view " + st.Name.Last() + " is changed", s.Catalog.AlterView(st, script)
 	case *ast.AlterDatabase:
 		_, err := s.Catalog.Created("DATABASE", st.Name)
-		return "the properties of databases mean nothing here", err
+		return "database properties have no effect here", err
 	case *ast.AlterCatalog:
 		return "catalog " + st.Name.Last() + " is changed", s.Catalog.AlterCatalog(st)
 	case *ast.Drop:
@@ -227,13 +227,13 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 		}
 		return "using " + strings.Join(st.Name.Parts, "."), s.Catalog.Use(st)
 	case *ast.Module:
-		return "modules are not needed: all functions are there", nil
+		return "modules are not needed: all functions are built in", nil
 	case *ast.Modify:
 		if st.Kind == "ANALYZE" {
 			return "statistics are not needed", nil
 		}
-		return "", ast.Errorf(st, "%s needs a table whose rows can be changed in place, and no connector has such tables; "+
-			"write changes to a table with a primary key by INSERT INTO", st.Kind)
+		return "", ast.Errorf(st, "%s is not supported, because no connector can change rows in place; write changes to a table with a "+
+			"primary key using INSERT INTO", st.Kind)
 	}
 	return "", nil
 }

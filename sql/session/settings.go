@@ -51,7 +51,7 @@ func (s Settings) set(key, value string) error {
 		return err
 	}
 	if key == KeyResultMode && !slices.Contains(results.Modes, strings.ToLower(value)) {
-		return fmt.Errorf("%s is %q, and takes %s", key, value, strings.Join(results.Modes, ", "))
+		return fmt.Errorf("%s is %q, but must be one of %s", key, value, strings.Join(results.Modes, ", "))
 	}
 	s[key] = value
 	return nil
@@ -90,7 +90,7 @@ func (s Settings) plan() (p plan.Settings, err error) {
 	for _, x := range switches {
 		value := strings.ToLower(s[x.key])
 		if value != "" && !slices.Contains(x.values, value) {
-			return p, fmt.Errorf("%s is %q, and takes %s or %s", x.key, s[x.key], x.values[1], x.values[0])
+			return p, fmt.Errorf("%s is %q, but must be %s or %s", x.key, s[x.key], x.values[1], x.values[0])
 		}
 		*x.of(&p) = value == x.values[0]
 	}
@@ -142,7 +142,7 @@ func zone(name string) (*time.Location, error) {
 	}
 	z, err := time.LoadLocation(name)
 	if err != nil || name == "Local" {
-		return nil, fmt.Errorf("%s is %q, which is no time zone; write a name such as Europe/Paris, or GMT+01:00", keyZone, name)
+		return nil, fmt.Errorf("%s is %q, which is not a time zone; write a name such as Europe/Paris, or GMT+01:00", keyZone, name)
 	}
 	return z, nil
 }
@@ -155,7 +155,7 @@ func (s Settings) Parallelism() (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, fmt.Errorf("%s is %q, and takes a number from 1", keyParallelism, text)
+		return 0, fmt.Errorf("%s is %q, but must be an integer of at least 1", keyParallelism, text)
 	}
 	return n, nil
 }

@@ -206,7 +206,8 @@ func (s *Session) showCreate(st *ast.Show) error {
 		return err
 	}
 	if (kind == "VIEW") != (e.View != nil) {
-		return ast.Errorf(st, "%s is no %s; write SHOW CREATE %s", st.Name.Last(), strings.ToLower(kind), map[bool]string{true: "VIEW", false: "TABLE"}[e.View != nil])
+		return ast.Errorf(st, "%s is not a %s; "+
+			"write SHOW CREATE %s", st.Name.Last(), strings.ToLower(kind), map[bool]string{true: "VIEW", false: "TABLE"}[e.View != nil])
 	}
 	return s.text(e.Redacted())
 }

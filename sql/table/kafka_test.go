@@ -54,8 +54,8 @@ func TestKafkaProperties(t *testing.T) {
 		}
 	}
 	for options, want := range map[string]string{
-		`'properties.group.id' = 'new', 'properties.auto.offset.reset' = 'none'`:                             "no position to begin with",
-		`'scan.startup.mode' = 'specific-offsets', 'scan.startup.specific-offsets' = 'partition:0,offset:9'`: "and ends at 2",
+		`'properties.group.id' = 'new', 'properties.auto.offset.reset' = 'none'`:                             "has no start offset",
+		`'scan.startup.mode' = 'specific-offsets', 'scan.startup.specific-offsets' = 'partition:0,offset:9'`: "but ends at 2",
 		`'properties.auto.offset.reset' = 'first'`:                                                           "'properties.auto.offset.reset' is 'first', and takes earliest, latest, none",
 		`'properties.fetch.min.bytes' = 'few'`:                                                               `fetch.min.bytes "few"`,
 		`'scan.watermark.alignment.group' = 'g'`:                                                             "'scan.watermark.alignment.max-drift' is missing",
@@ -200,7 +200,7 @@ func TestKafkaOffsetOptions(t *testing.T) {
 	if err == nil {
 		_, err = connectortest.ReadAll(source)
 	}
-	if !strings.Contains(fmt.Sprint(err), "no position to begin with") {
+	if !strings.Contains(fmt.Sprint(err), "has no start offset") {
 		t.Errorf("from a group without offsets: %v", err)
 	}
 	rowsOf(t, create(`'properties.enable.auto.commit' = 'true'`))

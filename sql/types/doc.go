@@ -1,2 +1,2 @@
-// Package types has the data types of SQL: what a column may hold, and in which form its values lie in memory.
+// Package types defines SQL's data types: the values that a column can hold, and their representation in memory.
 package types

@@ -1,12 +1,12 @@
-// Package client calls the HTTP API of a cluster's nodes, for the command and for programs. Any node will do: it forwards
-// to the leader by itself.
+// Package client is a client for the HTTP API of a cluster, used by the command line and by programs. It can talk to
+// any node, because nodes forward requests to the leader.
 //
-// Read in this order: client.go (addresses, tries, errors), calls.go (one function per call), wait.go (work that takes long),
-// events.go.
+// A Client is safe for concurrent use, and starts no goroutines.
 //
-// Who runs it: whoever calls; a Client may be used by many goroutines. It starts none.
+// Reading order: client.go (addresses, retries, errors), calls.go (one function per call), wait.go (long-running
+// operations), events.go. Invariants:
 //
-//	I1  A call that changes something is sent to a second address only if the first cannot have begun it, or if it has an id
-//	    that makes it safe to repeat.
-//	I2  An error that a server has answered is an *Error with the server's words.
+//	I1  A mutating call is retried at another address only if the first node cannot have started it, or if it has
+//	    an id that makes it idempotent.
+//	I2  An error response from a server is returned as an *Error with the server's message.
 package client

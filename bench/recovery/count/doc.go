@@ -1,4 +1,4 @@
-// Package count is the job that bench/recovery measures, for Weir: CountJob.java is the same for Apache Flink.
+// Package count is the Weir job that bench/recovery measures. CountJob.java is the same job for Apache Flink.
 //
-// Read in this order: job.go, sink.go. The engine runs it.
+// Reading order: job.go, sink.go.
 package count

@@ -1,6 +1,5 @@
-// Package feed holds the code that the connectors of message brokers share: turning messages into records, and pausing between retries.
+// Package feed holds the code that message broker connectors share: decoding messages into records, and pausing between
+// retries.
 //
-// Read in this order: decoder.go, retry.go.
-//
-// Who runs it: a subtask calls its Decoder. A Retry belongs to one goroutine.
+// Reading order: decoder.go, retry.go. A Decoder belongs to one subtask, and a Retry to one goroutine.
 package feed

@@ -1,6 +1,5 @@
-// Package table registers the SQL connector 'kinesis'. It takes the options of both of Flink's Kinesis connectors.
+// Package table registers the SQL connector 'kinesis'. It accepts the options of both of Flink's Kinesis connectors.
 //
-// Read in this order: options.go, table.go.
-//
-// Who runs it: the planner, and for partition keys the subtasks of a sink.
+// Reading order: options.go, table.go. The planner runs this code, except that a sink's subtasks compute the partition
+// keys.
 package table

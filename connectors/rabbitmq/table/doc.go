@@ -1,6 +1,5 @@
 // Package table registers the SQL connector 'rabbitmq'.
 //
-// Read in this order: table.go, metadata.go.
-//
-// Who runs it: the planner, and for metadata the subtasks of sources and sinks.
+// Reading order: table.go, metadata.go. The planner runs this code, except that the subtasks of sources and sinks
+// handle the metadata columns.
 package table

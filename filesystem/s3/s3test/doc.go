@@ -1,5 +1,7 @@
-// Package s3test gives tests a real S3 server on the loopback: testservers/cmd/s3server, whose binary WEIR_S3_SERVER names.
-// `make test-all` builds it. Without it, tests that ask for the server are skipped.
+// Package s3test provides a real S3 server on the loopback interface for tests. The server is testservers/cmd/s3server,
+// and WEIR_S3_SERVER names its binary, which "make test-all" builds. Without it, tests that need the server are
+// skipped.
 //
-// All is in server.go. The first test that asks starts the server, and it ends with the test process.
+// The first test that needs the server starts it, and it ends with the test process. All of the package is in
+// server.go.
 package s3test

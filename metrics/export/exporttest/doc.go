@@ -1,4 +1,3 @@
-// Package exporttest is an OTLP receiver for tests, on the official service definitions. receiver.go is all of it.
-//
-// Who runs it: a test. It listens on the loopback, and ends with the test.
+// Package exporttest is an OTLP receiver for tests, built on the official service definitions. It listens on the
+// loopback interface, and ends with its test. All of it is in receiver.go.
 package exporttest

@@ -1,8 +1,10 @@
-// Package gateway answers the REST protocol of Flink's SQL gateway, versions 1 to 4: that of Flink's SQL client, its JDBC driver, dbt
-// adapters and others.
+// Package gateway serves the REST protocol of Flink's SQL gateway, versions 1 to 4, which Flink's SQL client, its JDBC
+// driver, dbt adapters and other tools use.
 //
-// Read gateway.go (the paths and the sessions), operation.go (a statement that runs), then payload.go (what results look like).
+// Reading order: gateway.go (routes and sessions), operation.go (a running statement), payload.go (the result format).
 //
-// HTTP handlers run on goroutines of their own. Each operation has one more, which ends with its statement; closing the session
-// cancels it. I1: the lock of a session is held while a statement is planned, and not while a query's rows are read.
+// Each HTTP handler runs on its own goroutine. Each operation has another, which ends with its statement and is
+// cancelled when the session closes. Invariant:
+//
+//	I1  A session's lock is held while a statement is planned, but not while a query's rows are read.
 package gateway
