@@ -4,7 +4,7 @@
 //
 // Reading order:
 //
-//   - messages.go: all messages between actors.
+//   - messages.go: all messages between actors. extensions.go: how to add one.
 //   - mailbox.go and outbox.go: receiving messages, and waiting for credit.
 //   - subtask.go: the actor around operators.TaskRunner. slot.go: the unit of restart.
 //   - taskmanager.go, jobmanager.go and node.go: supervision. worker.go: slots in an uploaded program's process.

@@ -43,6 +43,7 @@ type job struct {
 	slotOf      map[flow.SubtaskID]scheduler.SlotID
 	slots       map[scheduler.SlotID]scheduler.Place // where each slot was deployed
 	actors      map[placedSlot]slotActor             // that have pulled
+	understood  map[string][]string                  // extensions, by placedSlot.key
 	attempts    map[flow.SubtaskID]flow.Attempt
 	running     map[scheduler.RegionID]bool // those that do, and no others
 	assigned    map[flow.CheckpointID]*checkpoint.Assignment
@@ -77,6 +78,7 @@ func newJob(env *Env, id flow.JobID, jobManager Ref, term flow.Term, r *recovery
 		attempts: map[flow.SubtaskID]flow.Attempt{}, running: map[scheduler.RegionID]bool{},
 		manifests: map[flow.CheckpointID]manifestAt{}, timers: map[scheduler.Timer]flow.Time{},
 		assigned: map[flow.CheckpointID]*checkpoint.Assignment{}, actors: map[placedSlot]slotActor{},
+		understood: map[string][]string{},
 	}
 }
 

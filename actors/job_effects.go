@@ -100,6 +100,7 @@ func (j *job) deployment(e scheduler.Deploy) deploy {
 	d := deploy{Incarnation: e.Incarnation, Master: j.ref, Code: j.spec.Code, Run: j.spec.Run, Dir: j.dir, CheckpointInterval: j.spec.Checkpointing.Interval, Deployment: e.Deployment}
 	if old := j.slots[e.Slot]; old != e.Place {
 		delete(j.actors, placedSlot{e.Slot, old})
+		delete(j.understood, placedSlot{e.Slot, old}.key())
 		j.slots[e.Slot] = e.Place
 	}
 	d.Peers = j.near(e.Deployment)

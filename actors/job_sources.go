@@ -248,6 +248,10 @@ func (j *job) rewindReaders(e scheduler.RegionRestored) {
 }
 
 func (j *job) requestSplits(m requestSplits) {
+	if m.Request == announceRequest {
+		j.announced(m)
+		return
+	}
 	if m.Request == alignRequest {
 		j.align(m)
 		return

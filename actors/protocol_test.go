@@ -7,6 +7,6 @@ import "testing"
 func TestProtocolIsTheReleasedOne(t *testing.T) {
 	const released = "31d67e6d123cc325"
 	if Protocol != released {
-		t.Errorf("Protocol is %s, and released programs speak %s: keep the types of the messages in wire.go as they are", Protocol, released)
+		t.Errorf("Protocol is %s, and released programs speak %s: keep the messages in wire.go, and see extensions.go", Protocol, released)
 	}
 }

@@ -132,6 +132,7 @@ func (s *slot) pull(self *actor.PID) {
 	if s.pulls++; s.pulls%seekAfter == 0 {
 		s.env.System.Root.Send(s.taskManager, seekMaster{s.job, s.id, s.place})
 	}
+	s.announce()
 	s.env.send(s.master, pullDeployment{scheduler.PullDeployment{Slot: s.id, Place: s.place, Incarnation: s.incarnation, Cause: s.cause}, refOf(self)})
 	s.env.later(self, s.life, askAgain, func() { s.pull(self) })
 }
@@ -164,6 +165,7 @@ const seekEvery = 10 * time.Second
 func (s *slot) seek(self *actor.PID) {
 	s.env.later(self, s.life, seekEvery, func() {
 		s.env.System.Root.Send(s.taskManager, seekMaster{s.job, s.id, s.place})
+		s.announce()
 		s.seek(self)
 	})
 }
@@ -183,6 +185,7 @@ func (s *slot) reportReady(self *actor.PID) {
 	if s.running {
 		return
 	}
+	s.announce()
 	s.env.send(s.master, slotReady{scheduler.SlotReady{Slot: s.id, Attempt: s.deployed.Attempt}})
 	s.env.later(self, s.life, askAgain, func() { s.reportReady(self) })
 }

@@ -84,6 +84,9 @@ func (s *stage) Send(address, id string, message []byte) {
 	if err != nil {
 		s.t.Errorf("message to %s at %s: %v", id, address, err)
 	}
+	if m, ok := msg.(requestSplits); ok && m.Request == announceRequest {
+		return // it asks for no splits; extensions_test.go covers it
+	}
 	s.sent = append(s.sent, letter{Ref{address, id}, msg})
 }
 

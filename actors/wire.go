@@ -5,13 +5,16 @@ import (
 	"fmt"
 	"hash/fnv"
 	"reflect"
+	"slices"
 
 	"github.com/weirstream/weir/codec"
 )
 
-// wire holds the messages that may travel to another process. The place in the list is the message's number on the wire, so
-// the list is part of Protocol.
-var wire = []wireKind{
+// wire lists the messages that may travel to another process. A message's position is its number on the wire.
+var wire = slices.Concat(releasedWire, extensionWire)
+
+// releasedWire lists the messages that all releases understand. It is frozen: see extensions.go for how to add one.
+var releasedWire = []wireKind{
 	wireOf[registerTaskManager](), wireOf[taskManagerStopped](), wireOf[registered](), wireOf[reportSlots](),
 	wireOf[unknownTaskManager](), wireOf[startSlot](), wireOf[releaseSlot](), wireOf[restartSlot](),
 	wireOf[pullDeployment](), wireOf[slotReady](), wireOf[slotFailed](), wireOf[slotStopped](),
@@ -61,10 +64,10 @@ var numbers = func() map[reflect.Type]byte {
 // maxMessage is how long an encoded message may be: a deployment that lists ten thousand slots has about 1 MiB.
 const maxMessage = 8 << 20
 
-// Protocol names the format of all messages. Processes with different ones cannot understand each other.
+// Protocol names the format of releasedWire. Processes with different ones cannot understand each other.
 var Protocol = func() string {
 	h := fnv.New64a()
-	for _, k := range wire {
+	for _, k := range releasedWire {
 		fmt.Fprintf(h, "%v %s\n", k.typ, k.fingerprint)
 	}
 	return fmt.Sprintf("%016x", h.Sum64())
