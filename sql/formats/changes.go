@@ -84,7 +84,8 @@ type changeReader struct {
 type envelope struct {
 	before, after jsonscan.Token
 	op            string
-	tombstone     bool // the payload is null
+	tombstone     bool           // the payload is null
+	schema        jsonscan.Token // of Kafka Connect
 }
 
 func (d *changeReader) decode(data []byte, to *Rows) error {
@@ -95,7 +96,7 @@ func (d *changeReader) decode(data []byte, to *Rows) error {
 	for {
 		e, err := d.envelope(&s, d.Payload != "")
 		if err == nil && !e.tombstone {
-			err = d.change(e, to)
+			err = d.change(d.withLogicalTypes(e), to)
 		}
 		if err != nil {
 			return err
@@ -151,6 +152,8 @@ func (d *changeReader) envelope(s *jsonscan.Scanner, unwrap bool) (envelope, err
 			e.op = string(v.Data)
 		case d.Payload:
 			payload = v
+		case "schema":
+			e.schema = v
 		}
 		return nil
 	})
@@ -162,7 +165,9 @@ func (d *changeReader) envelope(s *jsonscan.Scanner, unwrap bool) (envelope, err
 	}
 	if payload.Kind == jsonscan.Object {
 		inner := scan(payload.Data)
-		return d.envelope(&inner, false)
+		wrapped, err := d.envelope(&inner, false)
+		wrapped.schema = e.schema
+		return wrapped, err
 	}
 	e.tombstone = e.op == "" && string(payload.Data) == "null" && payload.Kind == jsonscan.Null
 	return e, nil

@@ -1,7 +1,7 @@
 // Package formats turns the bytes of messages and lines into columns and back: json, csv, raw, and the changelogs of Debezium and
 // its like, with the results and the options that they have in Flink SQL.
 //
-// Read rows.go (what rows are written to), then format.go, json.go, csv.go and changes.go.
+// Read rows.go (what rows are written to), then format.go, json.go, csv.go, changes.go and debezium.go.
 //
 // A Decoder and an Encoder serve one goroutine each. I1: a decoder keeps none of the bytes that it was given.
 package formats
