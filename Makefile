@@ -120,8 +120,17 @@ test-kinesis: bin/kinesalite
 test-rabbitmq: bin/rabbitmq
 	WEIR_TEST_RABBITMQ=$(CURDIR)/$< go test -count=1 -p 1 ./connectors/rabbitmq/...
 
-bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"
+bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"; without -only also bench-cdc
 	go run ./bench/connectors $(BENCHARGS)
+	$(if $(findstring -only,$(BENCHARGS)),,$(MAKE) bench-cdc)
+
+.PHONY: bench-cdc test-mysql
+bench-cdc: databases ## postgres-cdc against COPY and pg_recvlogical
+	WEIR_TEST_DATABASES=1 go test ./connectors/database/table -run '^$$' -bench Changes -benchtime 3x
+
+test-mysql: ## change data capture against MySQL 8.4 in place of MariaDB; needs micromamba
+	test -x bin/mysql/bin/mysqld || micromamba create -y -q -p $(CURDIR)/bin/mysql -c conda-forge mysql-server=8.4
+	WEIR_TEST_DATABASES=1 WEIR_TEST_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld go test -count=1 ./connectors/database/... -run 'Binlog|EveryType'
 
 bin/flink-sql: testservers/flink-sql/pom.xml
 	mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(CURDIR)/$@

@@ -1,8 +1,11 @@
 package chaos
 
 import (
+	"bufio"
+	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -42,8 +45,9 @@ func TestPipelineCases(t *testing.T) {
 	run := func(server *servertest.Database, name string, test func(p *pipeline)) {
 		t.Run(name, func(t *testing.T) {
 			p := newPipeline(t, s, server, name)
-			test(p)
-			p.cancel()
+			if test(p); !strings.HasSuffix(name, "no_checkpoints") { // that job is not on the cluster
+				p.cancel()
+			}
 		})
 	}
 	var all sync.WaitGroup
@@ -210,6 +214,25 @@ var postgresCases = map[string]func(p *pipeline){
 		p.expect(allOfO, "1,5000000000")
 	},
 	"second_unique_key": secondUniqueKey,
+	"shards":            shards,
+	"no_checkpoints": func(p *pipeline) {
+		p.exec("CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE o (id INT PRIMARY KEY)")
+		ctx, cancel := context.WithTimeout(p.t.Context(), patience)
+		defer cancel()
+		cmd := exec.CommandContext(ctx, p.cluster.options.Node, "sql", "--local", "-e", copyJob("id INT", p.cdc("t"), p.jdbc("o")))
+		stderr, err := cmd.StderrPipe()
+		if err = errors.Join(err, cmd.Start()); err != nil {
+			p.t.Fatal(err)
+		}
+		warned := false
+		for lines := bufio.NewScanner(stderr); !warned && lines.Scan(); {
+			warned = strings.Contains(lines.Text(), "warning: the job takes no checkpoints, so its replication slot never advances")
+		}
+		cancel()
+		if err := cmd.Wait(); !warned {
+			p.t.Error("a local job without checkpoints does not warn about its slot:", err)
+		}
+	},
 	"lookup_of_missing_key": func(p *pipeline) {
 		p.exec("CREATE TABLE t (id INT PRIMARY KEY, k INT); CREATE TABLE d (id INT PRIMARY KEY, v TEXT); " +
 			"CREATE TABLE o (LIKE d INCLUDING ALL); " +
@@ -223,6 +246,25 @@ var postgresCases = map[string]func(p *pipeline){
 		p.exec("INSERT INTO d VALUES (7, 'found'); INSERT INTO t VALUES (2, 7); DELETE FROM t WHERE id = 1")
 		p.expect(allOfO, "2,found")
 	},
+}
+
+// Tables of one pattern have the same keys. Their rows stay apart, whether or not the job declares the table's name.
+func shards(p *pipeline) {
+	p.exec("CREATE TABLE t_1 (id INT PRIMARY KEY, v INT); CREATE TABLE t_2 (id INT PRIMARY KEY, v INT); " +
+		"CREATE TABLE o (shard VARCHAR(9), id INT, v INT, PRIMARY KEY (shard, id)); CREATE TABLE sums (id INT PRIMARY KEY, v INT); " +
+		"CREATE TABLE merged (id INT PRIMARY KEY, v INT); INSERT INTO t_1 VALUES (1, 1), (2, 2); INSERT INTO t_2 VALUES (1, 10)")
+	pattern := func(slot string) string { return strings.Replace(p.cdc(slot), "'"+slot+"'", `'t_\d+'`, 1) }
+	p.submit(declare("named", "shard STRING METADATA FROM 'table_name' VIRTUAL, id INT, v INT", "id", pattern("a")) +
+		declare("t", "id INT, v INT", "id", pattern("b")) + declare("o", "shard STRING, id INT, v INT", "shard, id", p.jdbc("o")) +
+		declare("sums", "id INT, v INT", "id", p.jdbc("sums")) + declare("merged", "id INT, v INT", "id", p.jdbc("merged")) +
+		"EXECUTE STATEMENT SET BEGIN INSERT INTO o SELECT * FROM named; INSERT INTO sums SELECT id, SUM(v) FROM t GROUP BY id; " +
+		"INSERT INTO merged SELECT * FROM t; END")
+	p.expect(allOfO, "t_1,1,1 t_1,2,2 t_2,1,10")
+	p.expect("SELECT * FROM sums", "1,11 2,2")
+	p.exec("DELETE FROM t_2; INSERT INTO t_2 VALUES (2, 20); DELETE FROM t_1 WHERE id = 2")
+	p.expect(allOfO, "t_1,1,1 t_2,2,20")
+	p.expect("SELECT * FROM sums", "1,1 2,20")
+	p.expect("SELECT * FROM merged", "1,1 2,20")
 }
 
 // Rows pass a unique value on, and then exchange two, within one batch of the sink. A real conflict fails the job.
@@ -240,6 +282,7 @@ func secondUniqueKey(p *pipeline) {
 
 var mariadbCases = map[string]func(p *pipeline){
 	"second_unique_key": secondUniqueKey,
+	"shards":            shards,
 	"key_changes_case": func(p *pipeline) {
 		p.exec("CREATE TABLE t (id VARCHAR(9) PRIMARY KEY); CREATE TABLE o LIKE t; INSERT INTO t SELECT CONCAT('K', seq) FROM seq_1_to_40")
 		p.submit("SET 'parallelism.default' = '4';" + copyJob("id STRING", p.cdc("t"), p.jdbc("o")))
@@ -279,7 +322,7 @@ var mariadbCases = map[string]func(p *pipeline){
 		p.exec("ALTER TABLE t ADD note TEXT AFTER id; INSERT INTO t VALUES (2, 'note', 'b'); ALTER TABLE t MODIFY note TEXT AFTER name")
 		p.submit("SET 'execution.savepoint.path' = '" + filepath.Join(dir, savepoints[0].Name()) + "';" +
 			copyJob("id INT, name STRING", p.cdc("t"), p.jdbc("o")))
-		p.fails("binlog_row_metadata = FULL")
+		p.expect(allOfO, "1,a 2,b")
 	},
 	"not_logged": func(p *pipeline) {
 		p.copying("id INT", "DO 0")

@@ -40,7 +40,7 @@ var pipelineQueries = []struct{ name, columns, key, guarantee, query string }{
 // database runs it. kcat reads the topics.
 func TestPipeline(t *testing.T) {
 	servers := []*servertest.Database{
-		servertest.MariaDB(t, "--log-bin=log", "--binlog-format=ROW", "--binlog-row-metadata=FULL", "--server-id=1"), servertest.Postgres(t),
+		servertest.MariaDB(t, "--log-bin=log", "--binlog-format=ROW", "--server-id=1"), servertest.Postgres(t),
 	}
 	s := newSQLScene(t, 3, 2)
 	s.startBroker()
@@ -73,12 +73,14 @@ func (w *workload) run() {
 	w.create()
 	w.submit(w.job())
 	w.burst()
-	w.until("the first rows arrive", func() error {
-		if rows, err := w.rows("SELECT 1 FROM copied LIMIT 1"); len(rows) == 0 {
-			return errors.Join(err, errors.New("there are none"))
-		}
-		return nil
-	})
+	if w.rng.IntN(4) > 0 { // else the first fault meets the start of the job
+		w.until("the first rows arrive", func() error {
+			if rows, err := w.rows("SELECT 1 FROM copied LIMIT 1"); len(rows) == 0 {
+				return errors.Join(err, errors.New("there are none"))
+			}
+			return nil
+		})
+	}
 	faults := []func(){w.killNode, w.killNode, w.killDatabase, func() { w.rescale(1) }, func() { w.rescale(3) }}
 	w.rng.Shuffle(len(faults), func(i, k int) { faults[i], faults[k] = faults[k], faults[i] })
 	for _, fault := range faults {
@@ -102,11 +104,14 @@ func (w *workload) run() {
 func (w *workload) create() {
 	w.exec("CREATE TABLE customers (id INT PRIMARY KEY, name TEXT); " +
 		"CREATE TABLE orders (id INT PRIMARY KEY, customer INT, amount INT, note TEXT)")
-	if !w.mysql { // an update that leaves a large note alone does not log it
+	if w.mysql { // with and without the names of columns in the log
+		w.exec("ALTER TABLE orders MODIFY note MEDIUMTEXT; SET GLOBAL binlog_row_metadata = " + []string{"NO_LOG", "FULL"}[w.rng.IntN(2)])
+	} else { // an update that leaves a large note alone does not log it
 		w.exec("ALTER TABLE orders ALTER note SET STORAGE EXTERNAL")
 	}
+	text := map[bool]string{true: "MEDIUMTEXT", false: "TEXT"}[w.mysql]
 	for _, q := range pipelineQueries {
-		w.exec(fmt.Sprintf("CREATE TABLE %s (%s, PRIMARY KEY (%s))", q.name, strings.ReplaceAll(q.columns, "STRING", "TEXT"), q.key))
+		w.exec(fmt.Sprintf("CREATE TABLE %s (%s, PRIMARY KEY (%s))", q.name, strings.ReplaceAll(q.columns, "STRING", text), q.key))
 	}
 	var statements []string
 	for id := range pipelineCustomers {
@@ -132,7 +137,11 @@ func (w *workload) job() string {
 	return text + "EXECUTE STATEMENT SET BEGIN\n" + inserts + "END;"
 }
 
+// note is a short text, one of 8 KB, or rarely one of 100 KB, which spans pages and log events.
 func (w *workload) note() string {
+	if w.rng.IntN(200) == 0 {
+		return fmt.Sprintf("REPEAT('h%d', 50000)", w.rng.IntN(10))
+	}
 	return fmt.Sprintf("REPEAT('n%d', %d)", w.rng.IntN(10), []int{1, 1, 1, 1, 2, 4000}[w.rng.IntN(6)])
 }
 
@@ -178,8 +187,14 @@ func (w *workload) burst() {
 		w.exec(strings.Join(append(statements, []string{"ROLLBACK", "COMMIT"}[min(1, w.rng.IntN(10))]), "; "))
 	}
 	if w.rng.IntN(3) == 0 {
-		w.extra = !w.extra
-		w.exec("ALTER TABLE orders " + map[bool]string{true: "ADD extra INT", false: "DROP extra"}[w.extra])
+		clause := "DROP extra"
+		if w.extra = !w.extra; w.extra {
+			clause = "ADD extra INT DEFAULT 7"
+		}
+		if w.extra && w.mysql { // the columns after it move
+			clause += []string{"", " FIRST", " AFTER id", " AFTER customer"}[w.rng.IntN(4)]
+		}
+		w.exec("ALTER TABLE orders " + clause)
 	}
 }
 

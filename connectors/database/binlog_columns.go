@@ -2,172 +2,144 @@ package database
 
 import (
 	"cmp"
-	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
+	"net/netip"
 	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+	"github.com/go-mysql-org/go-mysql/replication"
+
 	"github.com/weirstream/weir/connectors/framing"
 )
 
-// layout is the columns of a table of MySQL. The log has values by their places only, without names, signs or character sets.
+// layout lists columns of a MySQL table. By default the log has values only by position, without names, signedness or
+// character sets.
 type layout []mysqlColumn
 
 type mysqlColumn struct {
 	Name     string   `json:"name"`
-	Place    int      `json:"place"`
-	Type     string   `json:"type"`
+	Place    int      `json:"place"` // in a row; -1 for a column that the table lacks
+	Type     string   `json:"type"`  // as in information_schema.columns.data_type
 	Unsigned bool     `json:"unsigned,omitempty"`
 	Charset  string   `json:"charset,omitempty"`
 	Size     int      `json:"size,omitempty"`   // of a BINARY or a BIT
 	Labels   []string `json:"labels,omitempty"` // of an ENUM or a SET
 }
 
-// maxLayouts is how many earlier layouts a position keeps, for rows of the log that are older than the last ALTER TABLE.
-const maxLayouts = 8
-
-var label = regexp.MustCompile(`'((?:[^']|'')*)'`)
-
-// describe reads the table's present layout, which may be newer than the position. Layouts are told apart by their number of columns.
-func (f *binlogFollower) describe(ctx context.Context) error {
-	rows, err := f.query(ctx, "SELECT column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key FROM information_schema.columns "+
-		"WHERE table_schema = ? AND table_name = ? ORDER BY ordinal_position", f.schema, f.table)
-	if err != nil {
-		return err
-	}
-	var now layout
-	var key []string
-	for i, r := range rows {
-		c := mysqlColumn{Name: *r[0], Place: i, Type: *r[1], Unsigned: strings.Contains(*r[2], " unsigned"), Charset: *r[3]}
-		_, _ = fmt.Sscanf(*r[2], "binary(%d)", &c.Size) // other types have no Size
-		_, _ = fmt.Sscanf(*r[2], "bit(%d)", &c.Size)
-		if strings.HasSuffix(*r[2], "COMPRESSED*/") {
-			return fmt.Errorf("column %s is COMPRESSED, and rows with such a column cannot be decoded: store it uncompressed", c.Name)
-		}
-		for _, m := range label.FindAllStringSubmatch(*r[2], -1) {
-			c.Labels = append(c.Labels, strings.NewReplacer("''", "'", `\\`, `\`).Replace(m[1]))
-		}
-		if now = append(now, c); *r[4] == "PRI" {
-			key = append(key, c.Name)
-		}
-	}
-	wanted, err := now.find(f.columns)
-	if err != nil {
-		return err
-	}
-	if declared := wanted[len(f.Columns):]; len(key) != len(declared) || slices.ContainsFunc(declared, func(c mysqlColumn) bool { return !slices.Contains(key, c.Name) }) {
-		return fmt.Errorf("its key is declared as %q, and the database tells its rows apart by %q: declare the table's primary key", f.Key, key)
-	}
-	var older []layout
-	for _, l := range append([]layout{f.at.Layout}, f.at.Older...) {
-		switch was, err := l.find(f.columns); {
-		case err != nil:
-		case len(l) != len(now):
-			older = append(older, l)
-		case !wanted.extends(was):
-			return errAltered
-		}
-	}
-	f.at.Layout, f.at.Older = now, older[:min(len(older), maxLayouts)]
-	return nil
+func (l layout) index(name string) int {
+	return slices.IndexFunc(l, func(c mysqlColumn) bool { return strings.EqualFold(c.Name, name) })
 }
 
-var errAltered = errors.New("columns that are read were moved or changed, and the log does not say which of its rows are older than that: start the job without its state")
+func (l layout) has(name string) bool { return l.index(name) >= 0 }
 
-// extends reports whether l reads the values of old as old does.
-func (l layout) extends(old layout) bool {
-	return slices.EqualFunc(l, old, func(a, b mysqlColumn) bool {
-		return a.Place == b.Place && a.Unsigned == b.Unsigned && a.charset() == b.charset() && (a.Type == "timestamp") == (b.Type == "timestamp") &&
-			len(a.Labels) >= len(b.Labels) && slices.Equal(a.Labels[:len(b.Labels)], b.Labels)
+// pick returns the columns of these names, and fails for one whose values cannot be decoded.
+func (l layout) pick(names []string) (layout, error) {
+	picked := make(layout, len(names))
+	for i, name := range names {
+		at := l.index(name)
+		if at < 0 {
+			picked[i] = mysqlColumn{Name: name, Place: -1}
+			continue
+		}
+		picked[i] = l[at]
+		if c := &picked[i]; c.loggedAs() == nil {
+			return nil, fmt.Errorf("column %s has the type %s, which is not supported: leave the column out", name, c.Type)
+		} else if framing.CheckCharset(c.charset()) != nil {
+			return nil, fmt.Errorf("column %s has the character set %s, which is not supported: convert it to utf8mb4", name, c.Charset)
+		}
+	}
+	return picked, nil
+}
+
+// named returns the wanted columns at the places where names has them. It is nil without names, or if l lacks a type.
+func (l layout) named(names, wanted []string) (found layout) {
+	for place, name := range names {
+		if slices.ContainsFunc(wanted, func(w string) bool { return strings.EqualFold(w, name) }) {
+			at := l.index(name)
+			if at < 0 {
+				return nil
+			}
+			found = append(found, l[at])
+			found[len(found)-1].Place = place
+		}
+	}
+	return found
+}
+
+// fits reports whether there are columns, and a table map has a matching type at the place of each.
+func (l layout) fits(m *replication.TableMapEvent) bool {
+	return len(l) > 0 && !slices.ContainsFunc(l, func(c mysqlColumn) bool {
+		types := c.loggedAs()
+		return c.Place >= len(m.ColumnType) || types != nil && !slices.Contains(types, m.ColumnType[c.Place])
 	})
 }
 
-// loggedColumns finds the wanted columns in rows of the log that have so many.
-func (f *binlogFollower) loggedColumns(count int) (layout, error) {
-	if !f.at.Altered { // the rows have the first layout; newer ones are known if the table was altered during the copy
-		first := f.at.Layout
-		if n := len(f.at.Older); n > 0 {
-			first = f.at.Older[n-1]
-		}
-		f.at.Hidden = max(0, count-len(first))
+var (
+	loggedStrings = []byte{protocol.MYSQL_TYPE_STRING, protocol.MYSQL_TYPE_VARCHAR, protocol.MYSQL_TYPE_VAR_STRING, protocol.MYSQL_TYPE_BLOB}
+	loggedFloats  = []byte{protocol.MYSQL_TYPE_FLOAT, protocol.MYSQL_TYPE_DOUBLE}
+	loggedFixed   = []byte{protocol.MYSQL_TYPE_STRING}
+	loggedTypes   = map[string][]byte{
+		"tinyint": {protocol.MYSQL_TYPE_TINY}, "smallint": {protocol.MYSQL_TYPE_SHORT}, "mediumint": {protocol.MYSQL_TYPE_INT24},
+		"int": {protocol.MYSQL_TYPE_LONG}, "bigint": {protocol.MYSQL_TYPE_LONGLONG}, "decimal": {protocol.MYSQL_TYPE_NEWDECIMAL},
+		"float": loggedFloats, "double": loggedFloats, "bit": {protocol.MYSQL_TYPE_BIT}, "year": {protocol.MYSQL_TYPE_YEAR},
+		"date": {protocol.MYSQL_TYPE_DATE, protocol.MYSQL_TYPE_NEWDATE}, "time": {protocol.MYSQL_TYPE_TIME2, protocol.MYSQL_TYPE_TIME},
+		"datetime":  {protocol.MYSQL_TYPE_DATETIME2, protocol.MYSQL_TYPE_DATETIME},
+		"timestamp": {protocol.MYSQL_TYPE_TIMESTAMP2, protocol.MYSQL_TYPE_TIMESTAMP},
+		"json":      {protocol.MYSQL_TYPE_JSON}, "enum": loggedFixed, "set": loggedFixed,
+		"uuid": loggedFixed, "inet4": loggedFixed, "inet6": loggedFixed,
 	}
-	count -= f.at.Hidden
-	for _, l := range append([]layout{f.at.Layout}, f.at.Older...) {
-		if len(l) == count {
-			return l.find(f.columns)
-		}
+)
+
+// loggedAs lists the type codes under which the log may have the column. It is nil for an unsupported type.
+func (c *mysqlColumn) loggedAs() []byte {
+	if c.isBytes() || c.isText() {
+		return loggedStrings
 	}
-	// The rows are from between two ALTER TABLEs. They can be read if both have added columns behind the wanted ones.
-	if len(f.at.Older) == 0 || count < len(f.at.Older[0]) || count > len(f.at.Layout) {
-		return nil, errAltered
-	}
-	now, err := f.at.Layout.find(f.columns)
-	if was, _ := f.at.Older[0].find(f.columns); !now.extends(was) {
-		return nil, errAltered
-	}
-	return now, err
+	return loggedTypes[c.Type]
 }
 
-// readable matches the types whose values are read.
-var readable = regexp.MustCompile(`^((tiny|small|medium|big)?int|decimal|float|double|bit|year|date|time|datetime|timestamp|enum|set|json|.*(char|text|binary|blob))$`)
-
-// find returns the columns of these names.
-func (l layout) find(names []string) (found layout, _ error) {
-	if len(l) == 0 {
-		return nil, errors.New("there is no such table, or the user may not read it; its name is no pattern")
-	}
-	for _, name := range names {
-		i := slices.IndexFunc(l, func(c mysqlColumn) bool { return strings.EqualFold(c.Name, name) })
-		if i < 0 {
-			return nil, fmt.Errorf("it has no column %s", name)
-		}
-		if !readable.MatchString(l[i].Type) || framing.CheckCharset(l[i].charset()) != nil {
-			return nil, fmt.Errorf("column %s is not read: it is of the type %s %s", name, l[i].Type, l[i].Charset)
-		}
-		found = append(found, l[i])
-	}
-	return found, nil
-}
-
-// charsets are those that others know by another name than MySQL.
+// charsets maps the character sets whose common names differ from those of MySQL.
 var charsets = map[string]string{
 	"utf8mb3": "utf8", "utf8mb4": "utf8", "ascii": "utf8", "ucs2": "utf-16be", "utf16": "utf-16be", "utf16le": "utf-16le",
 	"cp932": "sjis", "ujis": "euc-jp", "euckr": "euc-kr", "koi8r": "koi8-r", "koi8u": "koi8-u",
+	"latin7": "iso-8859-13", "macroman": "macintosh", "tis620": "tis-620",
 }
 
-func (c *mysqlColumn) charset() string {
-	if name, ok := charsets[c.Charset]; ok {
-		return name
-	}
-	return c.Charset
-}
+func (c *mysqlColumn) charset() string { return cmp.Or(charsets[c.Charset], c.Charset) }
 
 func (c *mysqlColumn) isBytes() bool {
 	return strings.HasSuffix(c.Type, "binary") || strings.HasSuffix(c.Type, "blob")
+}
+
+func (c *mysqlColumn) isText() bool {
+	return strings.HasSuffix(c.Type, "char") || strings.HasSuffix(c.Type, "text")
 }
 
 func (l layout) encodings() []Encoding {
 	all := make([]Encoding, len(l))
 	for i := range l {
 		if all[i].Hex = l[i].isBytes(); l[i].Type == "bit" {
-			all[i].Bits = cmp.Or(l[i].Size, 64) // older positions lack the size
+			all[i].Bits = cmp.Or(l[i].Size, 64)
 		}
 	}
 	return all
 }
 
-// selected is the expression that gives the text which the log gives.
+// selected is the expression whose text in a snapshot equals the text of the same value in the log. Bytes are the
+// exception: selectRows encodes them, because HEX returns NULL for a result above max_allowed_packet.
 func (c *mysqlColumn) selected() string {
-	switch name := mysqlSQL.names([]string{c.Name}); {
-	case c.isBytes():
-		return "CONCAT(X'5C', 'x', LOWER(HEX(" + name + ")))"
+	switch name := enclose("`", c.Name); {
+	case c.Place < 0:
+		return "NULL"
 	case c.Type == "bit":
 		return "CAST(" + name + " AS UNSIGNED)"
+	case c.Type == "decimal" && c.Unsigned: // ZEROFILL would pad it
+		return name + " + 0"
 	case c.Type == "timestamp":
 		return "CONCAT(" + name + ", '+00')"
 	default:
@@ -175,79 +147,116 @@ func (c *mysqlColumn) selected() string {
 	}
 }
 
-// argument is what compares with the column as its value of this text does in ORDER BY.
-func (c *mysqlColumn) argument(text string) any {
-	switch whole := strings.HasSuffix(c.Type, "int") || c.Type == "bit"; {
+// argument returns a placeholder and its value, which compare with the column as the value of this text does in ORDER BY.
+func (c *mysqlColumn) argument(text string) (place string, value any) {
+	switch integer := strings.HasSuffix(c.Type, "int") || c.Type == "bit" || c.Type == "year"; {
 	case c.isBytes():
-		b, _ := hex.DecodeString(strings.TrimPrefix(text, `\x`)) // of selected
-		return b
+		value, _ = hex.DecodeString(strings.TrimPrefix(text, `\x`)) // it is our own encoding
 	case c.Type == "enum":
-		return slices.Index(c.Labels, text) + 1
-	case c.Type == "timestamp":
-		return strings.TrimSuffix(text, "+00")
-	case whole && strings.HasPrefix(text, "-"):
-		n, _ := strconv.ParseInt(text, 10, 64)
-		return n
-	case whole:
-		n, _ := strconv.ParseUint(text, 10, 64)
-		return n
-	}
-	return text
-}
-
-// texts are the columns' values in a row of the log.
-func (l layout) texts(row []any) ([]*string, error) {
-	texts := make([]*string, len(l))
-	for i := range l {
-		if v := row[l[i].Place]; v != nil {
-			text, err := l[i].text(v)
-			if err != nil {
-				return nil, fmt.Errorf("column %s: %w", l[i].Name, err)
+		value = slices.Index(c.Labels, text) + 1
+	case c.Type == "set":
+		var members uint64
+		for label := range strings.SplitSeq(text, ",") {
+			if i := slices.Index(c.Labels, label); i >= 0 {
+				members |= 1 << i
 			}
-			texts[i] = &text
 		}
+		value = members
+	case c.Type == "decimal": // a string would be compared as a DOUBLE
+		_, fraction, _ := strings.Cut(text, ".")
+		return fmt.Sprintf("CAST(? AS DECIMAL(65, %d))", len(fraction)), text
+	case c.Type == "float":
+		value, _ = strconv.ParseFloat(text, 32)
+	case c.Type == "timestamp":
+		value = strings.TrimSuffix(text, "+00")
+	case integer && strings.HasPrefix(text, "-"):
+		value, _ = strconv.ParseInt(text, 10, 64)
+	case integer:
+		value, _ = strconv.ParseUint(text, 10, 64)
+	default:
+		value = text
 	}
-	return texts, nil
+	return "?", value
 }
 
-// jsonToken is a string of JSON, or a separator outside of strings.
-var jsonToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[,:]`)
-
-func (c *mysqlColumn) text(v any) (string, error) {
+// text formats a value of the log as the server prints it. meta is the column's metadata in the table map.
+func (c *mysqlColumn) text(v any, meta uint16) (string, error) {
 	switch x := v.(type) {
 	case []byte:
-		return c.text(string(x))
+		return c.stringText(string(x), meta)
 	case string:
-		if c.isBytes() { // the log leaves out the zeros at the end of a BINARY
-			return `\x` + hex.EncodeToString([]byte(x)) + strings.Repeat("00", max(0, c.Size-len(x))), nil
-		}
-		if c.Type == "timestamp" {
-			x += "+00"
-		}
-		if c.Type == "json" { // the server prints a blank behind each separator
-			x = jsonToken.ReplaceAllStringFunc(x, func(token string) string {
-				if len(token) == 1 {
-					return token + " "
-				}
-				return token
-			})
-		}
-		return framing.Decode(x, c.charset())
+		return c.stringText(x, meta)
 	case int8, int16, int32, int64:
-		return c.whole(reflect.ValueOf(v).Int(), reflect.TypeOf(v).Bits()), nil
+		return c.integer(reflect.ValueOf(v).Int(), reflect.TypeOf(v).Bits()), nil
 	case int, uint8, uint16, uint32, uint64, float32, float64:
 		return fmt.Sprint(v), nil
 	}
-	return "", fmt.Errorf("the log has a %T; binlog_row_value_options must be empty", v)
+	return "", fmt.Errorf("the log has only the changed part of a JSON value (%T): set binlog_row_value_options to ''", v)
 }
 
-// whole is the text of what the log has as a signed number of so many bits.
-func (c *mysqlColumn) whole(n int64, bits int) string {
+// jsonToken matches a JSON string, or a separator outside of strings.
+var jsonToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[,:]`)
+
+func (c *mysqlColumn) stringText(s string, meta uint16) (string, error) {
+	padded := func(size int) []byte { return append([]byte(s), make([]byte, max(0, size-len(s)))...) } // the log trims zeros
+	switch c.Type {
+	case "timestamp":
+		return s + "+00", nil
+	case "time": // the library leaves out a fraction of zero
+		if meta > 0 && !strings.Contains(s, ".") {
+			s += "." + strings.Repeat("0", int(meta))
+		}
+		return s, nil
+	case "json": // the server prints a space after each separator
+		return jsonToken.ReplaceAllStringFunc(cmp.Or(s, "null"), func(token string) string {
+			if len(token) == 1 {
+				return token + " "
+			}
+			return token
+		}), nil
+	case "uuid":
+		b := padded(16)
+		return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), nil
+	case "inet4":
+		return netip.AddrFrom4([4]byte(padded(4))).String(), nil
+	case "inet6":
+		return inet6Text([16]byte(padded(16))), nil
+	}
+	if c.isBytes() {
+		return `\x` + hex.EncodeToString(padded(c.Size)), nil
+	}
+	return framing.Decode(s, c.charset())
+}
+
+// inet6Text formats an address as MariaDB does. Unlike RFC 5952, that also abbreviates a single group of zeros.
+func inet6Text(b [16]byte) string {
+	groups := make([]string, 8)
+	start, length := 0, 0
+	for i, run := 0, 0; i < len(groups); i++ {
+		if groups[i], run = fmt.Sprintf("%x", int(b[2*i])<<8|int(b[2*i+1])), run+1; groups[i] != "0" {
+			run = 0
+		} else if run > length {
+			start, length = i+1-run, run
+		}
+	}
 	switch {
-	case c.Labels != nil:
+	case length == 0:
+		return strings.Join(groups, ":")
+	case start == 0 && (length == 6 || length == 5 && groups[5] == "ffff"):
+		groups = append(groups[:6], netip.AddrFrom4([4]byte(b[12:])).String())
+	}
+	return strings.Join(groups[:start], ":") + "::" + strings.Join(groups[start+length:], ":")
+}
+
+// integer formats a value that the log has as a signed integer of so many bits.
+func (c *mysqlColumn) integer(n int64, bits int) string {
+	switch {
+	case c.Type == "enum" && n > 0 && n <= int64(len(c.Labels)):
+		return c.Labels[n-1]
+	case c.Type == "enum", c.Type == "set":
 		var chosen []string
 		for i, l := range c.Labels {
-			if c.Type == "enum" && int64(i+1) == n || c.Type == "set" && n>>i&1 == 1 {
+			if c.Type == "set" && n>>i&1 == 1 {
 				chosen = append(chosen, l)
 			}
 		}

@@ -23,7 +23,7 @@ func TestBinlog(t *testing.T) {
 	}
 	s.exec("INSERT INTO shop.items VALUES " + strings.Join(rows, ", "))
 	config := database.ChangesConfig{Server: s.config, Table: "shop.items", Columns: []string{"id", "n", "note"}, Key: []string{"id"}}
-	newReplica(t, config).until(nil, `tells its rows apart by ["kind" "id"]`)
+	newReplica(t, config).until(nil, `identifies its rows by ["kind" "id"]`)
 	config.Key = []string{"kind", "id"}
 	r, rng := newReplica(t, config), rand.New(rand.NewPCG(1, 2))
 	r.until(func(n int) bool { return n > 0 }, "")
@@ -59,9 +59,11 @@ func TestBinlog(t *testing.T) {
 	s.exec("/* by hand */ TRUNCATE TABLE `shop`.`items`")
 	r.until(nil, "truncated")
 	r.checkpoint()
-	s.exec("ALTER TABLE shop.items MODIFY n INT FIRST")
-	r.until(nil, "moved or changed")
-	r.split.State = []byte(strings.Replace(string(first.State), `"file":"log`, `"file":"purged`, 1))
+	s.exec("ALTER TABLE shop.items MODIFY n INT FIRST; INSERT INTO shop.items (id, n, note) VALUES (1, 7, 'moved')")
+	r.until(func(int) bool { return r.rows["1"] == "1 7/5" }, "")
+	r.split = first
+	r.open.Close()
+	s.purgeLogs()
 	r.restore()
 	r.until(nil, "are gone")
 }

@@ -8,45 +8,62 @@ import (
 	"fmt"
 	"log/slog"
 	"regexp"
-	"slices"
 	"sync/atomic"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 )
 
-// ChangesConfig says which table is followed. PostgreSQL needs wal_level = logical, and the user the right REPLICATION. MySQL and MariaDB
-// need log_bin with binlog_format = ROW, and the user REPLICATION SLAVE and REPLICATION CLIENT; they have no Slot and no Publication.
+// ChangesConfig configures Changes.
+//
+// PostgreSQL needs wal_level = logical and a user with the REPLICATION attribute. MySQL and MariaDB need log_bin,
+// binlog_format = ROW, and a user with the privileges REPLICATION SLAVE and REPLICATION CLIENT.
 type ChangesConfig struct {
 	Server Server
-	// Table may have the name of its schema before it.
+	// Table is the table to capture, optionally qualified by its schema (in MySQL, its database).
 	Table string
-	// Columns are those whose values a Change has.
+	// Tables selects several tables in place of Table. All must have the same Key. A column that only some of them
+	// have is NULL in the others.
+	Tables TablePattern
+	// Columns lists the columns whose values a Change carries.
 	Columns []string
-	// Key are the columns of the table's primary key, or of the index that is its replica identity.
+	// Key lists the columns of the primary key, or in PostgreSQL those of the replica identity index.
 	Key []string
-	// Slot is the replication slot, which is made if it is missing. One source uses it. The server keeps its log from the last completed
-	// checkpoint on, until somebody calls pg_drop_replication_slot.
+	// Slot names the replication slot of PostgreSQL, which is created if it is missing. Each source needs its own.
+	// The server retains its log from the last completed checkpoint on, until the slot is dropped.
 	Slot string
-	// Publication is made for the table if it is missing, which only the table's owner may do; the name of Slot without it.
+	// Publication names the publication of PostgreSQL, and defaults to Slot. It is created if it is missing, which
+	// only the owner of the tables may do.
 	Publication string
-	// SkipSnapshot leaves out the rows that the table has at the start.
+	// SkipSnapshot omits the rows that exist when the job first starts.
 	SkipSnapshot bool
+	// Start is where a job without state begins to read the binary log of MySQL. Setting it implies SkipSnapshot.
+	Start BinlogStart
 }
 
-// Change says that the row of a key has new values, or is gone.
+// BinlogStart is a position in the binary log: either a set of GTIDs, or a file and an offset.
+type BinlogStart struct {
+	// GTIDs lists the transactions to skip, in the server's notation.
+	GTIDs  string
+	File   string
+	Offset uint32
+}
+
+// Change is an insert, an update or a delete of the row with one key.
 type Change struct {
 	Deleted bool
-	// Values are those of the Columns as the server prints them; nil for NULL. Instants are in UTC and end in +00, and bytes are
-	// \x and hex digits. A deleted row may have its key only.
+	// Values holds the Columns as the server prints them, with nil for NULL. Instants are in UTC and end in +00.
+	// Binary values are \x and hex digits. A deleted row may have only its key.
 	Values []*string
-	// Time is that of the commit, in MySQL that of the statement; 0 for the rows that the table had at the start.
+	// Time is the commit time in PostgreSQL, and the statement time in MySQL. It is 0 for rows of a snapshot.
 	Time flow.Time
 	// Encodings has an entry for each value of a MySQL table. It is nil for PostgreSQL.
 	Encodings []Encoding
+	// Schema and Table name the row's table. In MySQL, Schema is the database.
+	Schema, Table string
 }
 
-// Encoding says how the text of a value stands for bytes. It is zero for a text that is the value itself.
+// Encoding says how the text of a value represents bytes. The zero Encoding means that the text is the value.
 type Encoding struct {
 	// Hex marks \x and hex digits.
 	Hex bool
@@ -54,12 +71,15 @@ type Encoding struct {
 	Bits int
 }
 
-// Changes reads the rows of a table, and then its changes, without end and without a lock on the table (change data capture).
+// Changes returns an unbounded source that reads a snapshot of a table and then its changes (change data capture).
+// It does not lock the table.
 //
-// Applied by key and in order, the changes give the table. A row may go back to an older version on the way: what was changed while the
-// table was read comes again behind it, and so does a transaction that a failure has interrupted. A TRUNCATE is a reject.
+// Applying the changes by key and in order reproduces the table. A row may briefly return to an older version,
+// because changes made during a snapshot are replayed after it, and so is a transaction that a failure interrupted.
+// A change that the log reports without its rows, such as TRUNCATE, is passed to ReaderContext.Reject.
 func Changes(c ChangesConfig) connectors.Source[Change] {
 	c.Publication = cmp.Or(c.Publication, c.Slot)
+	c.SkipSnapshot = c.SkipSnapshot || c.Start != BinlogStart{}
 	return &changeSource{c}
 }
 
@@ -69,51 +89,33 @@ var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
 
 func (s *changeSource) Check() error {
 	switch {
-	case s.Table == "" || len(s.Key) == 0:
-		return errors.New("database: Table and Key must say whose changes are read")
+	case (s.Table != "") == s.byPattern() || len(s.Key) == 0:
+		return errors.New("database: Changes needs Key, and either Table or Tables")
 	case !s.Server.isMySQL() && !slotName.MatchString(s.Slot):
-		return fmt.Errorf("database: the name of a slot has 1 to 63 small letters, digits and underscores, and %q has not", s.Slot)
+		return fmt.Errorf("database: invalid slot name %q: use 1 to 63 lower-case letters, digits and underscores", s.Slot)
+	case !s.Server.isMySQL() && s.Start != BinlogStart{}:
+		return errors.New("database: Start is a position in the binary log of MySQL; PostgreSQL starts at its replication slot")
+	case s.Start != BinlogStart{} && s.Start.GTIDs == "" && s.Start.File == "":
+		return errors.New("database: a start position needs a set of GTIDs, or a file with its offset")
 	}
-	return s.Server.check()
+	_, err := s.Tables.compile()
+	return cmp.Or(err, s.Server.check())
 }
+
+func (c *ChangesConfig) byPattern() bool { return c.Tables != TablePattern{} }
+
+// name identifies the selected tables in messages and in the position.
+func (c *ChangesConfig) name() string { return cmp.Or(c.Table, c.Tables.Schema+"."+c.Tables.Table) }
 
 func (s *changeSource) Bounded() bool { return false }
 
-// logPosition is the state of the one split.
-type logPosition struct {
-	// LSN is where the log is read on; 0 before the slot was looked at.
-	LSN uint64 `json:"lsn"`
-	// Copied says that the table's rows were read. Until then After is the key of the last one.
-	Copied bool     `json:"copied"`
-	After  []string `json:"after,omitempty"`
-
-	// Tables are the ids of a table of PostgreSQL and of its partitions, as last seen.
-	Tables []uint64 `json:"tables,omitempty"`
-
-	// For MySQL, LSN is an offset in a File of the log of one server. Older are the layouts before the newest known one.
-	File     string   `json:"file,omitempty"`
-	ServerID uint32   `json:"server,omitempty"`
-	Layout   layout   `json:"layout,omitempty"`
-	Older    []layout `json:"older,omitempty"`
-	// Hidden counts the columns that only the log has, for some indexes. It is learned from rows until the table is Altered.
-	Hidden  int  `json:"hidden,omitempty"`
-	Altered bool `json:"altered,omitempty"`
-	// Described is where the log ended when Layout was read after an ALTER TABLE. Assumed says that rows were decoded by it since.
-	Described binlogPlace `json:"described,omitzero"`
-	Assumed   bool        `json:"assumed,omitempty"`
-}
-
-func (p logPosition) encode() []byte {
-	state, _ := json.Marshal(p) // of texts and numbers
-	return state
-}
-
 func (s *changeSource) Enumerator() (connectors.Enumerator, error) {
-	return connectors.Fixed(connectors.Eager, []connectors.Split{{ID: s.Table, State: logPosition{Copied: s.SkipSnapshot}.encode(), Watermark: flow.MinTime}}), nil
+	first := logPosition{singleTable: singleTable{Copied: s.SkipSnapshot}}
+	return connectors.Fixed(connectors.Eager, []connectors.Split{{ID: s.name(), State: first.encode(), Watermark: flow.MinTime}}), nil
 }
 
 func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Change], error) {
-	ctx.Log = cmp.Or(ctx.Log, slog.New(slog.DiscardHandler))
+	ctx.Log = cmp.Or(ctx.Log, slog.New(slog.DiscardHandler)).With("connector", "cdc") // so marked, local SQL jobs print it
 	r := &changeReader{ChangesConfig: &s.ChangesConfig, ctx: ctx}
 	if ctx.Acknowledge != nil {
 		ctx.Acknowledge(r)
@@ -124,13 +126,13 @@ func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[C
 type changeReader struct {
 	*ChangesConfig
 	ctx connectors.ReaderContext
-	// durable is the LSN of the last completed checkpoint: the server may forget its log up to there.
+	// durable is the LSN of the last completed checkpoint. The server may discard its log up to there.
 	durable atomic.Uint64
 }
 
 // Completed implements connectors.Acknowledged.
 func (r *changeReader) Completed(_ flow.CheckpointID, splits []connectors.Split) {
-	var at logPosition
+	var at struct{ LSN uint64 }
 	if len(splits) > 0 && json.Unmarshal(splits[0].State, &at) == nil {
 		r.durable.Store(at.LSN)
 	}
@@ -139,68 +141,86 @@ func (r *changeReader) Completed(_ flow.CheckpointID, splits []connectors.Split)
 func (r *changeReader) Close() error { return nil }
 
 func (r *changeReader) Open(s connectors.Split) (connectors.SplitReader[Change], error) {
-	split := &changeSplit{changeReader: r, events: make(chan event, pageRows)}
-	if err := json.Unmarshal(s.State, &split.at); err != nil {
-		return nil, fmt.Errorf("database: the state of split %s: %w", s.ID, err)
+	at := &logPosition{}
+	if err := json.Unmarshal(s.State, at); err != nil {
+		return nil, fmt.Errorf("database: cannot decode the state of split %s: %w", s.ID, err)
+	}
+	f, err := newFollower(r, s.ID, at)
+	if err != nil {
+		return nil, err
 	}
 	if !r.Server.isMySQL() && r.ctx.CheckpointInterval == 0 {
 		r.ctx.Log.Warn("the job takes no checkpoints, so its replication slot never advances and the server keeps all of its log: "+
-			"set execution.checkpointing.interval", "slot", r.Slot)
+			"set execution.checkpointing.interval, and drop the slot when it is no longer needed", "slot", r.Slot)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	split.stop = stop
-	f := &follower{changeReader: r, at: split.at, events: split.events, columns: slices.Concat(r.Columns, r.Key)}
-	// Ends with an error, at the latest that of Close.
-	go func() {
-		split.err = f.run(ctx)
-		close(split.events)
-		r.ctx.Wake()
-	}()
-	return split, nil
+	// Ends with an error, at the latest when Close cancels ctx.
+	go func() { f.queue.close(f.run(ctx)) }()
+	return &changeSplit{changeReader: r, queue: f.queue, keyAt: f.keyAt, at: at, stop: stop}, nil
 }
 
-// event is a step of the follower, with the position behind it.
-type event struct {
-	change *Change // nil if only the position has moved
-	gap    string  // if not empty, why rows have changed that the log does not list
-	at     logPosition
-}
-
-const gapTruncated = "the table was truncated, or changed by another statement that is logged without its rows"
-
+// changeSplit passes the events of a follower to the subtask.
 type changeSplit struct {
 	*changeReader
-	at     logPosition
-	events chan event
-	err    error // once events is closed
-	stop   context.CancelFunc
+	queue *changeQueue
+	keyAt []int
+	stop  context.CancelFunc
+
+	batch  []event // taken from the queue
+	next   int     // index in batch
+	change Change
+
+	at     *logPosition
+	copied []*string // the last row of the snapshot in progress, if it is newer than at
 }
 
 func (s *changeSplit) Poll(most int, emit func(*Change, flow.Time)) (connectors.Status, flow.Time, error) {
 	for range most {
-		select {
-		case e, open := <-s.events:
-			if !open {
-				return connectors.Idle, flow.MaxTime, s.err
+		if s.next == len(s.batch) {
+			var err error
+			s.batch, err = s.queue.take(s.batch)
+			if s.next = 0; len(s.batch) == 0 {
+				return connectors.Idle, flow.MaxTime, err
 			}
-			if s.at = e.at; e.gap != "" {
-				return connectors.More, flow.MinTime, s.ctx.Reject(connectors.Reject{Source: s.Table, Offset: int64(e.at.LSN), Reason: e.gap})
+		}
+		e := &s.batch[s.next]
+		if s.next++; e.row != nil {
+			s.change = Change{
+				Deleted: e.deleted, Values: e.row[:len(s.Columns)], Time: e.time,
+				Encodings: e.from.encodings, Schema: e.from.Schema, Table: e.from.Name,
 			}
-			if e.change != nil {
-				emit(e.change, cmp.Or(e.change.Time, flow.MinTime))
+			if emit(&s.change, cmp.Or(e.time, flow.MinTime)); e.snapshot {
+				s.copied = e.row
 			}
-		default:
-			return connectors.Idle, flow.MaxTime, nil
+		}
+		if e.at != nil {
+			s.advance(e.at)
+		}
+		if e.gap != nil {
+			return connectors.More, flow.MinTime, s.ctx.Reject(*e.gap)
 		}
 	}
 	return connectors.More, flow.MinTime, nil
 }
 
-func (s *changeSplit) Position() []byte { return s.at.encode() }
+func (s *changeSplit) advance(to *logPosition) {
+	// Until its first checkpoint, a restart would move a MySQL source without a snapshot to the new end of the log.
+	if s.at.Selection == "" && s.SkipSnapshot && s.Server.isMySQL() && s.ctx.CheckpointInterval > 0 && s.ctx.RequestCheckpoint != nil {
+		s.ctx.RequestCheckpoint()
+	}
+	s.at, s.copied = to, nil
+}
+
+func (s *changeSplit) Position() []byte {
+	at := *s.at
+	if s.copied != nil {
+		at.copiedUpTo(rowKey(s.copied, s.keyAt))
+	}
+	return at.encode()
+}
 
 func (s *changeSplit) Close() error {
 	s.stop()
-	for range s.events { // until the follower has given up its connections
-	}
+	<-s.queue.closed // the follower has released its connections
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -25,6 +26,9 @@ type replica struct {
 	split       connectors.Split // of the checkpoint
 	rows, saved map[string]string
 	last        database.Change
+	history     []string // all rows that have arrived
+	byTable     bool     // the keys of rows start with the name of their table
+	log         lockedBuffer
 }
 
 func newReplica(t *testing.T, c database.ChangesConfig) *replica {
@@ -34,10 +38,19 @@ func newReplica(t *testing.T, c database.ChangesConfig) *replica {
 		t.Fatal(err)
 	}
 	r := &replica{t: t, split: splits[0], saved: map[string]string{}}
-	r.reader, _ = src.Reader(connectors.ReaderContext{Wake: func() {}, Reject: func(x connectors.Reject) error { return errors.New(x.Reason) }})
-	r.restore()
+	r.reconfigure(c)
 	t.Cleanup(func() { r.open.Close() })
 	return r
+}
+
+// reconfigure restores the last checkpoint with another configuration.
+func (r *replica) reconfigure(c database.ChangesConfig) {
+	r.byTable = c.Table == ""
+	r.reader, _ = database.Changes(c).Reader(connectors.ReaderContext{
+		Wake: func() {}, Reject: func(x connectors.Reject) error { return errors.New(x.Reason) },
+		Log: slog.New(slog.NewTextHandler(&r.log, nil)), CheckpointInterval: time.Second,
+	})
+	r.restore()
 }
 
 func (r *replica) restore() {
@@ -56,20 +69,25 @@ func (r *replica) checkpoint() {
 // until reads until done holds, which is told how many changes have come, or until the source fails with these words.
 func (r *replica) until(done func(n int) bool, fails string) {
 	r.t.Helper()
-	for n, end := 0, time.Now().Add(2*time.Minute); done == nil || !done(n); {
+	for n, end := 0, time.Now().Add(*changesPatience); done == nil || !done(n); {
 		status, _, err := r.open.Poll(1, func(c *database.Change, _ flow.Time) {
 			r.last = *c
+			key := orNull(c.Values[0])
+			if r.byTable {
+				key = c.Table + ":" + key
+			}
 			if n++; c.Deleted {
-				delete(r.rows, *c.Values[0])
+				delete(r.rows, key)
 			} else {
-				r.rows[*c.Values[0]] = fmt.Sprint(*c.Values[0], " ", *c.Values[1], "/", len(*c.Values[2]))
+				r.rows[key] = fmt.Sprint(key, " ", orNull(c.Values[1]), "/", len(orNull(c.Values[2])))
+				r.history = append(r.history, r.rows[key])
 			}
 		})
 		switch {
 		case err != nil && fails != "" && strings.Contains(err.Error(), fails):
 			return
 		case err != nil || time.Now().After(end):
-			r.t.Fatalf("after %d changes: %v; expected was %q", n, err, fails)
+			r.t.Fatalf("after %d changes: %v; expected %q; the rows are %.300s", n, err, fails, fmt.Sprint(r.rows))
 		case status == connectors.Idle:
 			<-time.After(5 * time.Millisecond)
 		}
@@ -82,7 +100,7 @@ func TestChanges(t *testing.T) {
 	s.exec(`CREATE TABLE "Items" (id INT PRIMARY KEY, n INT, note TEXT); ALTER TABLE "Items" ALTER note SET STORAGE EXTERNAL`)
 	s.exec(`INSERT INTO "Items" SELECT i, 0, repeat('x', CASE WHEN i % 20 = 0 THEN 9000 ELSE i % 2 END) FROM generate_series(1, 5000) i`)
 	config := database.ChangesConfig{Server: s.config, Table: "public.Items", Columns: []string{"id", "n", "note"}, Key: []string{"n"}, Slot: "items"}
-	newReplica(t, config).until(nil, `tells its rows apart by ["id"]`)
+	newReplica(t, config).until(nil, `identifies its rows by ["id"]`)
 	config.Key = []string{"id"}
 	r, rng := newReplica(t, config), rand.New(rand.NewPCG(1, 2))
 	r.until(func(n int) bool { return n > 0 }, "")
@@ -124,5 +142,5 @@ func TestChanges(t *testing.T) {
 	r.until(nil, "truncated")
 	r.split = first
 	r.restore()
-	r.until(nil, "has given up changes")
+	r.until(nil, "has discarded changes")
 }

@@ -64,9 +64,16 @@ func (f *Finder[V]) query(ctx context.Context, keys [][]any) ([]Decoder[V], erro
 		return nil, err
 	}
 	defer rows.Close()
+	types, err := rows.ColumnTypes()
+	if err != nil {
+		return nil, err
+	}
 	decoders := make([]Decoder[V], len(keys))
 	for i := range decoders {
 		decoders[i] = f.NewDecoder()
+		if typed, ok := decoders[i].(TypedDecoder); ok {
+			typed.SetColumnTypes(types[1:])
+		}
 	}
 	var n int
 	index := []any{&n}

@@ -7,31 +7,32 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/weirstream/weir/flow"
 )
 
 // postgresEpoch is 2000-01-01, from which the log counts its times.
 const postgresEpoch = flow.Time(946_684_800_000)
 
-// decoding is what one connection has learned from the messages of pgoutput, version 1.
+// decoding is the state of one replication connection, which speaks version 1 of the pgoutput protocol.
 type decoding struct {
-	relation  uint64    // the table's id
-	places    []int     // of the follower's columns in a tuple; -1 for those that the log lacks
-	inside    bool      // of a transaction
-	committed flow.Time // its time
-	xid       uint64    // its id, until queries are known to see it; then 0
+	inside    bool      // a transaction is open
+	committed flow.Time // its commit time
+	xid       uint64    // its ID, or 0 once queries are known to see it
 }
 
-// omitted stands for a value that is not in the log: a large one that has not changed, or that of a generated column.
+// omitted stands for a value that is not in the log: an unchanged TOAST value, or that of a generated column.
 var omitted = new(string)
 
-// message reads the fields of a message. Behind its end, short is set and all reads as zero.
+// message reads the fields of a message. Reading past its end sets short and returns zeros.
 type message struct {
 	b     []byte
 	short bool
+	text  string // a copy of the end of the message, which the values of its tuples share
 }
 
-var errShort = errors.New("a message of the log is cut short")
+var errShort = errors.New("a replication message is truncated")
 
 func (m *message) take(n uint64) (b []byte) {
 	if n > uint64(len(m.b)) {
@@ -55,7 +56,7 @@ func (m *message) name() string {
 	return string(name)
 }
 
-// places reads the description of a table, and finds columns in it.
+// places reads a Relation message, and returns the index of each column in its tuples, or -1.
 func (m *message) places(columns []string) []int {
 	m.name()  // schema
 	m.name()  // table
@@ -74,28 +75,40 @@ func (m *message) places(columns []string) []int {
 }
 
 // tuple reads a row, and returns its values at places.
-func (m *message) tuple(places []int) []*string {
-	row := slices.Repeat([]*string{omitted}, len(places))
-	for at, n := 0, int(m.number(2)); at < n && !m.short; at++ {
-		var v *string
-		switch m.number(1) {
-		case 'u':
-			v = omitted
-		case 't':
-			v = new(string(m.take(m.number(4))))
+func (m *message) tuple(places []int, slab *rowSlab) []*string {
+	if m.text == "" {
+		m.text = string(m.b)
+	}
+	row, texts := slab.row(len(places))
+	for i := range row {
+		row[i] = omitted
+	}
+	var onStack [32]string
+	values, kinds := onStack[:0], make([]byte, 0, len(onStack))
+	for n := m.number(2); n > 0 && !m.short; n-- {
+		kind, value := byte(m.number(1)), ""
+		if kind == 't' {
+			size := len(m.take(m.number(4)))
+			end := len(m.text) - len(m.b)
+			value = m.text[end-size : end]
 		}
-		for i, place := range places {
-			if place == at {
-				row[i] = v
-			}
+		values, kinds = append(values, value), append(kinds, kind)
+	}
+	for i, at := range places {
+		switch {
+		case at < 0 || at >= len(kinds) || kinds[at] == 'u':
+		case kinds[at] == 't':
+			texts[i], row[i] = values[at], &texts[i]
+		default:
+			row[i] = nil
 		}
 	}
 	return row
 }
 
 // decode handles one message of the replication stream.
-func (f *follower) decode(ctx context.Context, m *message) error {
-	if m.number(1) == 'k' { // a keepalive says how far the log has nothing for us
+func (f *pgFollower) decode(ctx context.Context, m *message) error {
+	if m.number(1) == 'k' { // a keepalive message says how far the server has read its log
 		return f.reach(ctx, m.number(8))
 	}
 	m.take(24) // two positions, and the time
@@ -105,22 +118,24 @@ func (f *follower) decode(ctx context.Context, m *message) error {
 		f.inside, f.committed = true, postgresEpoch+flow.Time(m.number(8)/1000)
 		f.xid = m.number(4)
 	case 'C':
-		m.take(9) // flags, and where the commit begins
+		m.take(9) // flags, and the start of the commit record
 		f.inside = false
 		return f.reach(ctx, m.number(8))
 	case 'R':
-		if m.number(4) == f.relation {
-			f.places = m.places(f.columns)
+		if t := f.tables[m.number(4)]; t != nil {
+			t.places = m.places(f.columns)
 		}
 	case 'I', 'U', 'D':
-		if m.number(4) == f.relation {
-			return f.decodeRow(ctx, m, kind == 'D')
+		if t := f.tables[m.number(4)]; t != nil {
+			return f.decodeRow(ctx, t, m, kind == 'D')
 		}
 	case 'T':
 		m.take(5) // the number of tables, and options
 		for len(m.b) > 0 {
-			if m.number(4) == f.relation {
-				return f.hand(ctx, event{gap: gapTruncated})
+			if t := f.tables[m.number(4)]; t != nil {
+				if err := f.sendGap(ctx, t.tableName, "the table was truncated"); err != nil {
+					return err
+				}
 			}
 		}
 	}
@@ -130,55 +145,73 @@ func (f *follower) decode(ctx context.Context, m *message) error {
 	return nil
 }
 
-// reach moves the position, which is always between two transactions.
-func (f *follower) reach(ctx context.Context, lsn uint64) error {
+// reach advances the position, unless a transaction is open.
+func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 	if f.inside || lsn <= f.at.LSN {
 		return nil
 	}
 	f.at.LSN = lsn
-	return f.hand(ctx, event{})
+	return f.save(ctx)
 }
 
-// decodeRow handles an insert, an update or a delete. The row before is there as a whole ('O'), as its key ('K'), or not at all.
-func (f *follower) decodeRow(ctx context.Context, m *message, deleted bool) error {
-	var before []*string
-	form, row := m.number(1), m.tuple(f.places)
+// decodeRow handles an insert, an update or a delete. The old row is logged whole ('O'), as its key ('K'), or not at all.
+func (f *pgFollower) decodeRow(ctx context.Context, t *pgTable, m *message, deleted bool) error {
+	var old []*string
+	form, row := m.number(1), m.tuple(t.places, &f.slab)
 	if form != 'N' {
-		if before = row; !deleted {
+		if old = row; !deleted {
 			m.take(1)
-			row = m.tuple(f.places)
+			row = m.tuple(t.places, &f.slab)
 		}
 	}
-	if m.short || f.places == nil {
+	if m.short || t.places == nil {
 		return errShort
 	}
-	for i, old := range before {
-		if row[i] == omitted && old != nil { // an omitted value is never NULL: a partition may log a whole row of which it has only the key
-			row[i] = old
+	for i, v := range old {
+		if row[i] == omitted && v != nil { // an omitted value is never NULL, but a partition may log a key as a "whole" row
+			row[i] = v
 		}
-		if old == omitted {
-			before[i] = nil
+		if v == omitted {
+			old[i] = nil
 		}
 	}
-	key := f.keyOf(row)
-	if key == nil {
-		return fmt.Errorf("a change lacks the key %q: the table's key or its replica identity was altered", f.Key)
+	if !hasKey(row, f.keyAt) {
+		return fmt.Errorf("a change of %s lacks the key %q: its primary key or replica identity was altered; "+
+			"drop the slot, empty the sink, and start the job without its state", t.tableName, f.Key)
 	}
-	if before != nil && (deleted || !slices.Equal(f.keyOf(before), key)) {
-		if err := f.handRow(ctx, before, true); err != nil || deleted {
+	if old != nil && (deleted || !sameKey(old, row, f.keyAt)) {
+		if err := f.sendRow(ctx, &t.rowOrigin, old, true, f.committed); err != nil || deleted {
 			return err
 		}
 	}
-	if slices.Contains(row, omitted) { // the table has this value or a later one; if it has none, a delete follows
-		now, err := f.lookUp(ctx, key)
-		if err != nil || len(now) == 0 {
-			return err
+	if found, err := f.complete(ctx, t, row); err != nil || !found {
+		return err
+	}
+	return f.sendRow(ctx, &t.rowOrigin, row, false, f.committed)
+}
+
+// complete fills in the omitted values of a row from the table, which has these values or newer ones. If the row is not
+// found, a delete follows in the log.
+func (f *pgFollower) complete(ctx context.Context, t *pgTable, row []*string) (found bool, err error) {
+	var current [][]*string
+	for i, v := range row {
+		if v != omitted {
+			continue
 		}
-		for i := range row {
-			if row[i] == omitted {
-				row[i] = now[0][i]
+		if !t.has(f.columns[i]) {
+			row[i] = nil
+			continue
+		}
+		if current == nil {
+			current, err = f.lookUp(ctx, t, rowKey(row, f.keyAt))
+			if pg, ok := errors.AsType[*pgconn.PgError](err); ok && (pg.Code == "42703" || pg.Code == "42P01") {
+				return false, errNewSession // the column or the table is gone
+			}
+			if err != nil || len(current) == 0 {
+				return false, err
 			}
 		}
+		row[i] = current[0][i]
 	}
-	return f.handRow(ctx, row, false)
+	return true, nil
 }

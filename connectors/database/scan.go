@@ -41,6 +41,14 @@ type Selection struct {
 	Partition string
 	// Where has further conditions.
 	Where []string
+	// Floats says that the query selects floating-point numbers. MySQL rounds these to six digits, except in the
+	// result of a prepared statement.
+	Floats bool
+}
+
+// TypedDecoder is a Decoder that is told the types of the selected columns before its first row.
+type TypedDecoder interface {
+	SetColumnTypes([]*sql.ColumnType)
 }
 
 // Decoder turns rows into records. A record may hold several rows.
@@ -135,6 +143,9 @@ func (s *Scan[T]) statement(q Selection, p Position) (text string, args []any) {
 		}
 		where = append(where, "("+q.Key+") > ("+strings.Join(places, ", ")+")")
 	}
+	if q.Floats && args == nil && s.DB.IsMySQL() { // the driver prepares only statements with arguments
+		where, args = append(where, "1 = ?"), []any{1}
+	}
 	if len(where) > 0 {
 		text += " WHERE " + strings.Join(where, " AND ")
 	}
@@ -200,6 +211,9 @@ func (s *Scan[T]) decode(rows *sql.Rows, at Position, send func([]piece[T]) erro
 			var err error
 			if types, err = rows.ColumnTypes(); err != nil {
 				return nil, err
+			}
+			if typed, ok := decoder.(TypedDecoder); ok {
+				typed.SetColumnTypes(types)
 			}
 		}
 		copy(targets, decoder.Targets())

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
@@ -97,6 +98,7 @@ func (r *reader) Open(split connectors.Split) (connectors.SplitReader[column.Bat
 			where, err := r.where(ctx, c, p.Where)
 			return database.Selection{
 				Columns: selected(r.db, s.Columns), Key: r.db.Names(s.Key...), From: r.db.Table(s.Table), Partition: r.db.Names(s.Partition), Where: where,
+				Floats: slices.ContainsFunc(s.Columns, func(c types.Field) bool { return c.Type.Kind == types.Float || c.Type.Kind == types.Double }),
 			}, err
 		},
 		NewDecoder: func() database.Decoder[column.Batch] { return newDecoder(s.Columns, &r.ctx) },
@@ -110,6 +112,7 @@ type decoder struct {
 	ctx            *connectors.ReaderContext // nil in a lookup
 	rows           *formats.Rows
 	cells, targets []any
+	stored         []*sql.ColumnType
 }
 
 func newDecoder(columns []types.Field, ctx *connectors.ReaderContext) *decoder {
@@ -121,10 +124,13 @@ func newDecoder(columns []types.Field, ctx *connectors.ReaderContext) *decoder {
 func (d *decoder) Targets() []any { return d.targets }
 func (d *decoder) Size() int      { return d.ctx.BatchRows(column.BatchRows) }
 
+// SetColumnTypes implements database.TypedDecoder.
+func (d *decoder) SetColumnTypes(stored []*sql.ColumnType) { d.stored = stored }
+
 func (d *decoder) Add() error {
 	d.rows.Begin(0)
 	for i, c := range d.columns {
-		v, err := fromDriver(c.Type, d.cells[i])
+		v, err := fromDriver(c.Type, asPrinted(c.Type, d.stored[i], d.cells[i]))
 		if err != nil {
 			d.rows.Undo(d.rows.Len() - 1)
 			return fmt.Errorf("column %s: %w", c.Name, err)

@@ -187,7 +187,7 @@ func (f *sqlFlags) config(ctx context.Context, c *cobra.Command) (sql.Config, er
 		return cfg, err
 	}
 	if f.local {
-		cfg.Store, cfg.Engine = catalog.NewMemory(), &sqlengine.Local{}
+		cfg.Store, cfg.Engine = catalog.NewMemory(), &sqlengine.Local{Warnings: cfg.Err}
 		return cfg, nil
 	}
 	cl, err := f.connect.client(cfg.Err)

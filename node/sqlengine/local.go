@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -24,6 +25,8 @@ import (
 type Local struct {
 	// Progress is told how far a bounded job is while Wait waits for it, and nil at the end. It may be nil.
 	Progress func(p *actors.Progress)
+	// Warnings receives the warnings of change data capture, one per line. They are dropped if it is nil.
+	Warnings io.Writer
 
 	mu     sync.Mutex // guards what follows
 	number int        // of the newest job
@@ -71,7 +74,7 @@ func backendAndRestarts(cfg *local.Config, j sql.Job) error {
 
 // Start implements sql.Engine.
 func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
-	cfg := local.Config{}
+	cfg := local.Config{Log: connectorWarnings(l.Warnings)}
 	var err error
 	if cfg.Parallelism, err = j.Settings.Parallelism(); err != nil {
 		return nil, err

@@ -171,11 +171,11 @@ func (p *planner) relation(found *Relation, t *ast.TableRef) (*result, error) {
 	if found.View != nil {
 		return p.view(found, t)
 	}
-	n, err := p.scan(found, t)
+	n, err := p.scan(withKeyMetadata(found), t)
 	if err != nil {
 		return nil, err
 	}
-	n = p.share(n, found.Table)
+	n = p.share(p.declaredOnly(n, found.Table), found.Table)
 	return &result{node: n, fields: len(n.Columns)}, nil
 }
 

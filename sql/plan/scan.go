@@ -36,7 +36,8 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 	var metadata []bool
 	for _, c := range needed {
 		columns, read = append(columns, connectorColumn(c)), append(read, Field{Name: c.Name, Type: c.Type})
-		metadata = append(metadata, c.Metadata)
+		inKey := t.Table.PrimaryKey != nil && slices.Contains(t.Table.PrimaryKey.Columns, c.Name) // and so the same in a retraction
+		metadata = append(metadata, c.Metadata && !inKey)
 	}
 	source, err := from.Source(columns)
 	if err == nil {

@@ -2,9 +2,10 @@ package table
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"math"
 	"net"
 	"net/url"
 	"strconv"
@@ -14,7 +15,6 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/connectors/jdbc"
-	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/formats"
@@ -22,11 +22,12 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// changesTable is a table of PostgreSQL or MySQL with its changes, under the options of Flink CDC.
+// changesTable is a postgres-cdc or mysql-cdc table. Its options are those of Flink CDC.
 type changesTable struct {
 	connector.SourceOnly
 	config  database.ChangesConfig
-	names   map[string]string // metadata that all rows share
+	pgName  string   // the database of PostgreSQL; empty for MySQL
+	varying []string // the metadata keys in which the tables of a pattern differ
 	onError connector.OnError
 	zone    *time.Location // in which a TIMESTAMP shows an instant
 }
@@ -35,7 +36,7 @@ func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
 	o := t.Options
 	p := &changesTable{SourceOnly: connector.SourceOnly{Name: "postgres-cdc"}, zone: time.UTC, onError: t.OnError()}
 	db, schema, table := o.Require("database-name"), o.String("schema-name"), o.Require("table-name")
-	p.names = map[string]string{"database_name": db, "schema_name": schema, "table_name": table}
+	p.pgName = db
 	debezium := o.WithPrefix("debezium.")
 	at := serverOf(o, "postgres", db)
 	tls := url.Values{}
@@ -46,10 +47,11 @@ func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
 	}
 	at.RawQuery = tls.Encode()
 	p.config = database.ChangesConfig{
-		Server: database.Server{URL: at.String()}, Table: schema + "." + table, Publication: debezium["publication.name"],
-		Slot:         cmp.Or(o.String("slot.name"), debezium["slot.name"], "weir_"+strings.ToLower(schema+"_"+table)),
+		Server: database.Server{URL: at.String()}, Publication: debezium["publication.name"],
+		Slot:         cmp.Or(o.String("slot.name"), debezium["slot.name"], defaultSlot(schema, table)),
 		SkipSnapshot: o.String("scan.startup.mode") != "initial" || debezium["snapshot.mode"] == "never",
 	}
+	p.selectTables("schema_name", schema, table)
 	return p.keyed(t)
 }
 
@@ -57,8 +59,10 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 	o := t.Options
 	p := &changesTable{SourceOnly: connector.SourceOnly{Name: "mysql-cdc"}, zone: t.Env.Zone, onError: t.OnError()}
 	db, table := o.Require("database-name"), o.Require("table-name")
-	p.names = map[string]string{"database_name": db, "table_name": table}
 	at, driver := serverOf(o, "mysql", db), url.Values{}
+	if isPattern(db) {
+		at.Path = "/"
+	}
 	for key, value := range o.WithPrefix("jdbc.properties.") {
 		driver.Set(key, value)
 	}
@@ -68,9 +72,11 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 	}
 	at.RawQuery = jdbc.MySQLOptions(driver).Encode()
 	p.config = database.ChangesConfig{
-		Server: database.Server{URL: at.String()}, Table: db + "." + table,
+		Server:       database.Server{URL: at.String()},
 		SkipSnapshot: o.String("scan.startup.mode") != "initial" || debezium["snapshot.mode"] == "schema_only",
+		Start:        startOf(o),
 	}
+	p.selectTables("database_name", db, table)
 	if o.Has("server-time-zone") {
 		var err error
 		if p.zone, err = connector.ParseZone(o.String("server-time-zone")); err != nil {
@@ -80,6 +86,53 @@ func newMySQLCDC(t *connector.Table) (plan.Connector, error) {
 	return p.keyed(t)
 }
 
+// isPattern reports whether a name has a special character of regular expressions. '$' is common within plain names.
+func isPattern(name string) bool {
+	return strings.ContainsAny(name, `\.+*?()|[]{}^`) || strings.HasSuffix(name, "$")
+}
+
+// selectTables configures one table, or a pattern. schemaKey is the metadata key of the schema.
+func (p *changesTable) selectTables(schemaKey, schema, table string) {
+	if isPattern(schema) {
+		p.varying = append(p.varying, schemaKey)
+	}
+	if isPattern(table) {
+		p.varying = append(p.varying, "table_name")
+	}
+	if p.varying == nil {
+		p.config.Table = schema + "." + table
+	} else {
+		p.config.Tables = database.TablePattern{Schema: schema, Table: table}
+	}
+}
+
+// KeyMetadata implements plan.MetadataKeyed: rows of different tables may have the same primary key.
+func (p *changesTable) KeyMetadata() []string { return p.varying }
+
+// defaultSlot names a slot after its table, or after a hash of its pattern.
+func defaultSlot(schema, table string) string {
+	if isPattern(schema + table) {
+		return fmt.Sprintf("weir_pattern_%08x", crc32.ChecksumIEEE([]byte(schema+"."+table)))
+	}
+	return "weir_" + strings.ToLower(schema+"_"+table)
+}
+
+// startOf reads the position of the startup mode specific-offset.
+func startOf(o *connector.Options) database.BinlogStart {
+	const prefix = "scan.startup.specific-offset."
+	offset := o.Int(prefix + "pos")
+	start := database.BinlogStart{GTIDs: o.String(prefix + "gtid-set"), File: o.String(prefix + "file"), Offset: uint32(offset)}
+	switch specific := o.String("scan.startup.mode") == "specific-offset"; {
+	case offset > math.MaxUint32:
+		o.Failf("'%spos' is %d, but offsets in the binary log are below 4 GiB", prefix, offset)
+	case specific && start.GTIDs == "" && (start.File == "" || !o.Has(prefix+"pos")):
+		o.Failf("'scan.startup.mode' = 'specific-offset' needs '%sgtid-set', or '%[1]sfile' and '%[1]spos'", prefix)
+	case !specific && start != database.BinlogStart{}:
+		o.Failf("'%s*' needs 'scan.startup.mode' = 'specific-offset'", prefix)
+	}
+	return start
+}
+
 func serverOf(o *connector.Options, scheme, db string) url.URL {
 	return url.URL{
 		Scheme: scheme, Host: net.JoinHostPort(o.Require("hostname"), strconv.FormatInt(o.Int("port"), 10)), Path: "/" + db,
@@ -87,10 +140,10 @@ func serverOf(o *connector.Options, scheme, db string) url.URL {
 	}
 }
 
-// keyed reads what both connectors have in common.
+// keyed completes the table with its primary key.
 func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 	if t.Def.PrimaryKey == nil {
-		return nil, errors.New(p.Name + " needs the table's primary key, by which newer rows replace older ones: declare PRIMARY KEY (…) NOT ENFORCED")
+		return nil, errors.New(p.Name + " needs the table's primary key: declare PRIMARY KEY (…) NOT ENFORCED")
 	}
 	p.config.Key = t.Def.PrimaryKey.Columns
 	return p, nil
@@ -105,12 +158,13 @@ func (p *changesTable) source(columns []plan.Column) (connectors.Source[column.B
 	for _, c := range columns {
 		switch g.Types = append(g.Types, c.Type); {
 		case !p.reads(c.Type):
-			return nil, fmt.Errorf("column %s: %s is not read from databases; take STRING", c.Name, c.Type)
+			return nil, fmt.Errorf("column %s: %s cannot read the type %s; declare the column as STRING", c.Name, p.Name, c.Type)
 		case c.Metadata == "":
 			config.Columns = append(config.Columns, c.Name)
-		case c.Metadata == "op_ts" && c.Type.IsTimestamp(), p.names[c.Metadata] != "" && c.Type.IsText():
+		case c.Metadata == "op_ts" && c.Type.IsTimestamp(), p.isName(c.Metadata) && c.Type.IsText():
 		default:
-			return nil, fmt.Errorf("column %s: the metadata of changes are the texts database_name, schema_name and table_name, and the timestamp op_ts", c.Name)
+			return nil, fmt.Errorf("column %s: the metadata columns are op_ts, a timestamp, and the strings database_name, table_name "+
+				"and, for PostgreSQL, schema_name", c.Name)
 		}
 	}
 	g.Start = func(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[database.Change], func(*database.Change) error, error) {
@@ -119,59 +173,14 @@ func (p *changesTable) source(columns []plan.Column) (connectors.Source[column.B
 	return g.Source()
 }
 
+func (p *changesTable) isName(key string) bool {
+	return key == "database_name" || key == "table_name" || key == "schema_name" && p.pgName != ""
+}
+
 // reads reports whether a column may have a type. Only PostgreSQL has arrays.
 func (p *changesTable) reads(t types.Type) bool {
 	if t.Kind == types.Array {
 		return p.Name == "postgres-cdc" && p.reads(*t.Elem)
 	}
 	return t.Comparable() && !t.IsInterval()
-}
-
-func (p *changesTable) add(rows *formats.Rows, columns []plan.Column, change *database.Change) error {
-	op, next := operators.UpdateAfter, 0
-	if change.Deleted {
-		op = operators.Delete
-	}
-	rows.Begin(op)
-	for i, c := range columns {
-		switch c.Metadata {
-		case "":
-			v, err := p.valueAt(c.Type, change, next)
-			if err != nil {
-				rows.Undo(rows.Len() - 1)
-				return fmt.Errorf("column %s: %w", c.Name, err)
-			}
-			rows.SetValue(i, v)
-			next++
-		case "op_ts":
-			rows.SetInt(i, c.Type.OfStd(change.Time.Std()))
-		default:
-			rows.SetText(i, p.names[c.Metadata])
-		}
-	}
-	return nil
-}
-
-// valueAt reads value i of a change. Strings and bytes of MySQL are read as each other, and a BIT as its bytes.
-func (p *changesTable) valueAt(t types.Type, change *database.Change, i int) (types.Value, error) {
-	text := change.Values[i]
-	if text == nil || change.Encodings == nil || !t.IsBytes() && !t.IsText() {
-		return p.value(t, text)
-	}
-	switch e := change.Encodings[i]; {
-	case e.Hex:
-		return p.value(types.Of(types.Varbinary), text)
-	case e.Bits > 0 && t.IsBytes():
-		n, err := strconv.ParseUint(*text, 10, 64)
-		return string(binary.BigEndian.AppendUint64(nil, n)[8-(e.Bits+7)/8:]), err
-	}
-	return *text, nil
-}
-
-// value reads a value of a database.Change.
-func (p *changesTable) value(t types.Type, text *string) (types.Value, error) {
-	if text == nil {
-		return nil, nil
-	}
-	return jdbc.ParseValue(t, *text, p.zone)
 }

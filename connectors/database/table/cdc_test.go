@@ -43,7 +43,7 @@ func TestChangesBecomeRows(t *testing.T) {
 }
 
 // connect makes the connector of a CREATE TABLE.
-func connect(t *testing.T, create string) (*ast.CreateTable, connector.Connector, error) {
+func connect(t testing.TB, create string) (*ast.CreateTable, connector.Connector, error) {
 	t.Helper()
 	parsed, err := parser.Parse(create)
 	if err != nil {

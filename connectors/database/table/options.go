@@ -31,14 +31,14 @@ var serverOptions = slices.Concat([]connector.Option{
 	{Key: "hostname", Required: true, Description: "The server."},
 	{Key: "username", Required: true, Description: "A user who may replicate."},
 	{Key: "password", Secret: true, Description: "The user's password."},
-	{Key: "database-name", Required: true, Description: "The database."},
-	{Key: "table-name", Required: true, Description: "The table."},
+	{Key: "database-name", Required: true, Description: "The database. For MySQL it may be a regular expression."},
+	{Key: "table-name", Required: true, Description: "The table, or a regular expression that selects several."},
 }, connector.Ignored("scan.incremental.*", "connect.timeout", "connect.max-retries", "connection.pool.size", "scan.snapshot.fetch.size"))
 
 var postgresOptions = slices.Concat([]connector.Option{
 	{Key: "port", Type: connector.Int, Min: 1, Default: "5432", Description: "The server's port."},
-	{Key: "schema-name", Default: "public", Description: "The table's schema."},
-	{Key: "slot.name", Description: "The replication slot. The default is `weir_SCHEMA_TABLE`."},
+	{Key: "schema-name", Default: "public", Description: "The table's schema, or a regular expression."},
+	{Key: "slot.name", Description: "The replication slot. The default is `weir_SCHEMA_TABLE`, or `weir_pattern_` and a hash."},
 	{
 		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "committed-offset"}, Default: "initial",
 		Description: "Only `initial` reads a snapshot first.",
@@ -49,7 +49,13 @@ var postgresOptions = slices.Concat([]connector.Option{
 var mysqlOptions = slices.Concat([]connector.Option{
 	{Key: "port", Type: connector.Int, Min: 1, Default: "3306", Description: "The server's port."},
 	{Key: "server-time-zone", Description: "Time zone in which a TIMESTAMP column shows an instant. The default is the session's."},
-	{Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset"}, Default: "initial", Description: "Only `initial` reads a snapshot first."},
+	{
+		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "specific-offset"}, Default: "initial",
+		Description: "Only `initial` reads a snapshot first.",
+	},
+	{Key: "scan.startup.specific-offset.gtid-set", Description: "For `specific-offset`: the transactions to skip."},
+	{Key: "scan.startup.specific-offset.file", Description: "For `specific-offset` without GTIDs: the file of the binary log."},
+	{Key: "scan.startup.specific-offset.pos", Type: connector.Int, Description: "The offset in that file at which a transaction starts."},
 	{Key: "jdbc.properties.*", Description: "Parameters of a JDBC URL, such as `sslMode`."},
 	{Key: "debezium.*", Description: "`snapshot.mode` and `database.ssl.mode` are used, and others ignored."},
 }, connector.Ignored("server-id", "heartbeat.interval"))

@@ -1,0 +1,271 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+	"github.com/go-sql-driver/mysql"
+)
+
+// binlogTableState is the definition of a table at the position. DDL in the log keeps it up to date.
+type binlogTableState struct {
+	Layout layout `json:"layout,omitempty"`
+	// Charset is the default for new columns.
+	Charset string `json:"charset,omitempty"`
+	// Hidden counts the columns that only the log has, for some kinds of index. If nil, it is learned from the next row.
+	Hidden *int `json:"hidden,omitempty"`
+	// Older has earlier layouts from state in the single-table format, whose Layout may be newer than the position.
+	Older []layout `json:"older,omitempty"`
+	// Described is set if Layout was taken from the catalog, and so includes all DDL up to that place. Assumed says
+	// that rows from before that place were decoded with it.
+	Described binlogPlace `json:"described,omitzero"`
+	Assumed   bool        `json:"assumed,omitempty"`
+	// Shadow marks the working table of an online schema change. Its DDL is tracked, and its rows are ignored.
+	Shadow bool `json:"shadow,omitempty"`
+}
+
+// mysqlTable is a table as the catalog describes it now.
+type mysqlTable struct {
+	rowOrigin
+	all     layout
+	charset string
+	key     []string
+	hidden  int
+	problem error
+
+	columns layout // those of the follower
+	order   []int  // see keyOrder
+}
+
+func (t *mysqlTable) captured() capturedTable {
+	return capturedTable{tableName: t.tableName, binlogTableState: binlogTableState{Layout: t.all, Charset: t.charset}}
+}
+
+// selectRows is each for the follower's columns of a table. where is the rest of the query after that keyword.
+func (f *binlogFollower) selectRows(ctx context.Context, t *mysqlTable, where string, args []any, row func([]*string) bool) error {
+	list := make([]string, len(t.columns))
+	for i := range t.columns {
+		list[i] = t.columns[i].selected()
+	}
+	return f.each(ctx, "SELECT "+strings.Join(list, ", ")+" FROM "+t.quoted("`")+" WHERE "+where, args, func(values []*string) bool {
+		for i, v := range values {
+			if v != nil && t.encodings[i].Hex {
+				*v = `\x` + hex.EncodeToString([]byte(*v))
+			}
+		}
+		return row(values)
+	})
+}
+
+// oldFraction matches a type with fractional seconds in MariaDB's old format, whose length the log does not give.
+var oldFraction = regexp.MustCompile(`\([1-6]\) /\* mariadb-5\.3`)
+
+// describe reads a table's definition from the catalog. It returns nil if there is no such table.
+func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTable, error) {
+	// DDL is logged a moment before the catalog shows it. This query waits for its lock.
+	if _, err := f.query(ctx, "SELECT 1 FROM "+name.quoted("`")+" LIMIT 0"); err != nil {
+		const noDatabase, noTable = 1049, 1146
+		if my, ok := errors.AsType[*mysql.MySQLError](err); ok && (my.Number == noDatabase || my.Number == noTable) {
+			return nil, nil
+		}
+		return nil, err
+	}
+	t := &mysqlTable{rowOrigin: rowOrigin{tableName: name}}
+	var err error
+	ask := func(columns, view, order string, add func(row []*string)) {
+		if err == nil {
+			text := "SELECT " + columns + " FROM information_schema." + view + " WHERE table_schema = ? AND table_name = ?" + order
+			err = f.each(ctx, text, []any{name.Schema, name.Name}, func(row []*string) bool { add(row); return true })
+		}
+	}
+	ask("table_type, SUBSTRING_INDEX(IFNULL(table_collation, ''), '_', 1)", "tables", "", func(row []*string) {
+		if t.charset = *row[1]; *row[0] == "SYSTEM VERSIONED" {
+			t.problem = errors.New("it is WITH SYSTEM VERSIONING, and the log mixes its history with its rows: drop the versioning, or read it with jdbc")
+		}
+	})
+	ask("column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key", "columns", " ORDER BY ordinal_position", t.addColumn)
+	var primary []string
+	ask("index_name, column_name, index_type = 'HASH' AND non_unique = 0 AND seq_in_index = 1", "statistics", " ORDER BY seq_in_index",
+		func(row []*string) {
+			if *row[0] == "PRIMARY" {
+				primary = append(primary, *row[1])
+			} else if row[1] == nil || *row[2] == "1" && f.flavor == protocol.MariaDBFlavor { // an expression, or a long unique key
+				t.hidden++
+			}
+		})
+	if primary != nil { // otherwise a unique index stands in for it
+		t.key = primary
+	}
+	if err != nil || t.all == nil {
+		return nil, err
+	}
+	return t, nil
+}
+
+func (t *mysqlTable) addColumn(row []*string) {
+	name, definition := *row[0], *row[2]
+	c := mysqlColumn{Name: name, Place: len(t.all)}
+	(&tokens{rest: tokenize(definition)}).columnType(&c)
+	c.Type, c.Charset = *row[1], *row[3]
+	if t.all = append(t.all, c); *row[4] == "PRI" {
+		t.key = append(t.key, name)
+	}
+	if strings.HasSuffix(definition, "COMPRESSED*/") {
+		t.problem = fmt.Errorf("column %s is COMPRESSED, and rows with such a column cannot be decoded: store it uncompressed", name)
+	} else if oldFraction.MatchString(definition) {
+		t.problem = fmt.Errorf("column %s has the temporal format of MariaDB 5.3, which cannot be decoded: rebuild it with ALTER TABLE … FORCE", name)
+	}
+}
+
+// inspect is describe for a table that must be fit for capture. Only a table of a pattern may be missing.
+func (f *binlogFollower) inspect(ctx context.Context, name tableName) (*mysqlTable, error) {
+	t, err := f.describe(ctx, name)
+	if err == nil && t == nil && !f.byPattern() {
+		err = f.errNoTable()
+	}
+	if err != nil || t == nil {
+		return nil, err
+	}
+	if t.columns, err = t.all.pick(f.columns); err != nil || t.problem != nil {
+		return nil, fmt.Errorf("cannot capture table %s: %w", name, cmp.Or(t.problem, err))
+	}
+	if t.encodings = t.columns.encodings(); !f.byPattern() {
+		if err := f.checkColumns(t.all.has); err != nil {
+			return nil, err
+		}
+	}
+	t.order, err = f.keyOrder(name, t.key, strings.EqualFold)
+	return t, err
+}
+
+// inspectAll inspects the selected tables, and checks that the log has their changes.
+func (f *binlogFollower) inspectAll(ctx context.Context) (tables []*mysqlTable, err error) {
+	names := []tableName{f.single}
+	if f.byPattern() {
+		names = nil
+		err = f.each(ctx, "SELECT table_schema, table_name FROM information_schema.tables "+
+			"WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2", nil, func(row []*string) bool {
+			if name := (tableName{*row[0], *row[1]}); f.selects(name) {
+				names = append(names, name)
+			}
+			return true
+		})
+	}
+	for i := 0; err == nil && i < len(names); i++ {
+		var t *mysqlTable
+		if t, err = f.inspect(ctx, names[i]); err == nil && t != nil {
+			tables, err = append(tables, t), f.checkLogged(ctx, t.tableName)
+		}
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case tables == nil:
+		return nil, f.errNoTable()
+	}
+	return tables, f.checkColumns(func(name string) bool {
+		return slices.ContainsFunc(tables, func(t *mysqlTable) bool { return t.all.has(name) })
+	})
+}
+
+// checkLogged refuses a table whose database the server does not log, and warns about changes that it never logs.
+func (f *binlogFollower) checkLogged(ctx context.Context, name tableName) error {
+	status, err := f.logStatus(ctx)
+	if err != nil && passing(err) {
+		return err
+	}
+	const doDB, ignoreDB = 2, 3
+	lists := func(column int) bool {
+		return slices.ContainsFunc(strings.Split(*status[column], ","), func(db string) bool { return f.id(tableName{db, name.Name}) == f.id(name) })
+	}
+	// MariaDB shows its status only to users with the privilege BINLOG MONITOR.
+	if err == nil && (*status[doDB] != "" && !lists(doDB) || *status[doDB] == "" && lists(ignoreDB)) {
+		return fmt.Errorf("the server does not log the database %s: change its binlog-do-db or binlog-ignore-db", name.Schema)
+	}
+	if f.warned[f.id(name)] {
+		return nil
+	}
+	cascades, err := f.query(ctx, "SELECT constraint_name FROM information_schema.referential_constraints WHERE constraint_schema = ? "+
+		"AND table_name = ? AND (delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL'))", name.Schema, name.Name)
+	if len(cascades) > 0 {
+		f.ctx.Log.Warn("a foreign key cascades into a captured table, and InnoDB does not log the rows that it changes: "+
+			"change or delete them with statements of their own", "table", name.String(), "constraint", *cascades[0][0])
+	}
+	f.warned[f.id(name)] = err == nil
+	return err
+}
+
+// reconcile brings the tables of a restored position up to date with the configuration.
+func (f *binlogFollower) reconcile(ctx context.Context) error {
+	if f.at.Selection == f.name() && f.byPattern() { // the log reports new tables
+		return nil
+	}
+	tables, err := f.inspectAll(ctx)
+	if err != nil || f.at.Selection == f.name() {
+		return err
+	}
+	for _, id := range f.at.capturedIDs() {
+		if !f.selects(f.at.Captured[id].tableName) {
+			f.at.release(id)
+		}
+	}
+	for _, t := range tables {
+		switch id := f.id(t.tableName); {
+		case f.at.Captured[id] != nil:
+		case f.at.Layout != nil && (f.splitID == f.name() || f.splitID == t.String()): // the table of the single-table format
+			captured := t.captured()
+			if captured.Layout, captured.Older = f.at.Layout, f.at.Older; captured.Older != nil {
+				captured.Hidden = new(f.at.Hidden)
+			}
+			f.at.capture(id, captured.withSizesOf(t.all))
+			f.scheduleFirst(id, t.order)
+		default:
+			if err := f.assume(ctx, t.tableName); err != nil {
+				return err
+			}
+			f.at.schedule(snapshot{Table: id})
+		}
+	}
+	return nil
+}
+
+// withSizesOf adds the widths of BIT columns, which the single-table format lacks.
+func (t capturedTable) withSizesOf(now layout) capturedTable {
+	t.Layout = slices.Clone(t.Layout)
+	for i, c := range t.Layout {
+		if k := now.index(c.Name); c.Type == "bit" && k >= 0 {
+			t.Layout[i].Size = cmp.Or(c.Size, now[k].Size)
+		}
+	}
+	return t
+}
+
+// assume captures a table whose definition at the position is unknown, and takes that of the catalog in its place.
+func (f *binlogFollower) assume(ctx context.Context, name tableName) error {
+	t, err := f.describe(ctx, name)
+	if err != nil {
+		return err
+	} else if t == nil {
+		t = &mysqlTable{rowOrigin: rowOrigin{tableName: name}}
+	}
+	captured := t.captured()
+	captured.Hidden, captured.Shadow = &t.hidden, !f.selects(name)
+	if captured.Described, _, err = f.end(ctx); err == nil {
+		f.redefine(captured)
+	}
+	return err
+}
+
+// redefine records a new definition of a table.
+func (f *binlogFollower) redefine(t capturedTable) {
+	f.at.capture(f.id(t.tableName), t)
+	delete(f.decoders, f.id(t.tableName))
+	clear(f.labels)
+}

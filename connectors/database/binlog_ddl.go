@@ -1,0 +1,261 @@
+package database
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// This file reads as much of CREATE TABLE and ALTER TABLE as decides how rows are laid out in the log. The server has
+// accepted each statement, so clauses that do not concern columns are skipped without being checked.
+
+// typeSynonyms maps the names of types to those of information_schema.
+var typeSynonyms = map[string]string{
+	"bool": "tinyint", "boolean": "tinyint", "int1": "tinyint", "int2": "smallint", "int3": "mediumint", "middleint": "mediumint",
+	"integer": "int", "int4": "int", "int8": "bigint", "serial": "bigint", "dec": "decimal", "numeric": "decimal", "fixed": "decimal",
+	"real": "double", "float4": "float", "float8": "double", "character": "char", "nchar": "char", "nvarchar": "varchar",
+	"varcharacter": "varchar", "long": "mediumtext",
+}
+
+// columnType reads the name of a type, its arguments and its sign into c.
+func (p *tokens) columnType(c *mysqlColumn) {
+	national := p.accept("NATIONAL")
+	name := strings.ToLower(p.next().text)
+	c.Type, c.Unsigned = cmp.Or(typeSynonyms[name], name), name == "serial"
+	if national || name == "nchar" || name == "nvarchar" {
+		c.Charset = "utf8mb3"
+	}
+	switch {
+	case name == "long" && p.accept("VARBINARY"):
+		c.Type = "mediumblob"
+	case c.Type == "char" && (p.accept("VARYING") || p.accept("VARCHAR")):
+		c.Type = "varchar"
+	}
+	p.skip("PRECISION")
+	size := 1
+	if arguments := p.group(); arguments != nil {
+		size, _ = strconv.Atoi(arguments.peek().text)
+		for _, t := range arguments.rest {
+			if t.quote != 0 && (c.Type == "enum" || c.Type == "set") {
+				c.Labels = append(c.Labels, strings.TrimRight(t.text, " "))
+			}
+		}
+	}
+	if c.Type == "binary" || c.Type == "bit" || c.Type == "char" { // a CHAR may turn out to be BINARY
+		c.Size = size
+	}
+	for p.peek().isAny("SIGNED", "UNSIGNED", "ZEROFILL") {
+		c.Unsigned = !p.next().is("SIGNED") || c.Unsigned
+	}
+}
+
+// charsetOption consumes CHARACTER SET or COLLATE, if it comes next, and returns the character set that it names.
+func (p *tokens) charsetOption() string {
+	if !p.accept("CHARACTER", "SET") && !p.accept("CHAR", "SET") && !p.accept("CHARSET") && !p.accept("COLLATE") {
+		return ""
+	}
+	p.skip("=")
+	name, _, _ := strings.Cut(strings.ToLower(p.next().text), "_")
+	if name == "uca1400" || name == "default" { // these belong to no particular character set
+		return ""
+	}
+	return name
+}
+
+// tableCharset consumes table options, and returns the default character set that they name.
+func (p *tokens) tableCharset() (charset string) {
+	for len(p.rest) > 0 {
+		if name := p.charsetOption(); name != "" {
+			charset = name
+		} else if p.group() == nil {
+			p.next()
+		}
+	}
+	return charset
+}
+
+// columnChange adds, drops, renames or redefines one column.
+type columnChange struct {
+	from, to    string       // the old and the new name; one is empty if the column is added or dropped
+	definition  *mysqlColumn // nil if it stays
+	first       bool
+	after       string
+	conditional bool // IF EXISTS, IF NOT EXISTS
+}
+
+// column reads a column definition with its attributes.
+func (p *tokens) column() (change columnChange) {
+	c := &mysqlColumn{Name: p.next().text}
+	change.to, change.definition = c.Name, c
+	p.columnType(c)
+	shorthands := map[string]string{"ASCII": "latin1", "UNICODE": "ucs2", "BYTE": "binary"}
+	for len(p.rest) > 0 {
+		if charset := p.charsetOption(); charset != "" {
+			c.Charset = charset
+		} else if p.accept("REFERENCES") {
+			p.table()
+		} else if p.accept("AFTER") {
+			change.after = p.next().text
+		} else if p.group() == nil {
+			if t := p.next(); t.quote == 0 {
+				change.first, c.Charset = t.is("FIRST"), cmp.Or(shorthands[strings.ToUpper(t.text)], c.Charset)
+			}
+		}
+	}
+	return change
+}
+
+// startsColumn reports whether an element of a table definition is a column, rather than an index or a constraint.
+func (p *tokens) startsColumn() bool {
+	ahead := *p
+	return len(p.rest) > 0 &&
+		!p.peek().isAny("INDEX", "KEY", "PRIMARY", "UNIQUE", "FOREIGN", "FULLTEXT", "SPATIAL", "CONSTRAINT", "CHECK", "PARTITION") &&
+		!ahead.accept("PERIOD", "FOR") && !ahead.accept("SYSTEM", "VERSIONING") && !ahead.accept("VECTOR", "INDEX") && !ahead.accept("VECTOR", "KEY")
+}
+
+// tableChange is what a CREATE TABLE or an ALTER TABLE does.
+type tableChange struct {
+	columns  []columnChange
+	charset  string      // the new default
+	converts bool        // existing columns get that character set too
+	rename   *tableName  // the new name
+	losses   []tableName // tables whose rows change without being logged
+}
+
+// addColumns reads the elements of a table definition.
+func (c *tableChange) addColumns(elements []*tokens, conditional bool) {
+	for _, element := range elements {
+		if element.startsColumn() {
+			change := element.column()
+			change.conditional = conditional
+			c.columns = append(c.columns, change)
+		}
+	}
+}
+
+// alterTable reads the clauses of an ALTER TABLE.
+func (p *tokens) alterTable(table tableName) (c tableChange) {
+	if p.accept("WAIT") {
+		p.next()
+	}
+	p.skip("NOWAIT")
+	for _, clause := range p.list() {
+		c.addClause(clause, table)
+	}
+	return c
+}
+
+func (c *tableChange) addClause(p *tokens, table tableName) {
+	column := func() (is, conditional bool) {
+		is = p.accept("COLUMN") || p.startsColumn()
+		return is, p.conditional()
+	}
+	switch {
+	case p.accept("DROP", "PARTITION"), p.accept("TRUNCATE", "PARTITION"), p.accept("CONVERT", "PARTITION"),
+		p.accept("DISCARD"), p.accept("IMPORT"):
+		c.losses = append(c.losses, table)
+	case p.accept("EXCHANGE", "PARTITION"):
+		p.skipPast("TABLE")
+		c.losses = append(c.losses, table, p.table())
+	case p.accept("CONVERT", "TABLE"):
+		c.losses = append(c.losses, table, p.table())
+	case p.accept("CONVERT", "TO"):
+		c.charset, c.converts = p.tableCharset(), true
+	case p.accept("ADD"):
+		if is, conditional := column(); is {
+			c.addColumns(cmp.Or(p.group(), p).list(), conditional)
+		}
+	case p.accept("DROP"):
+		if is, conditional := column(); is {
+			c.columns = append(c.columns, columnChange{from: p.next().text, conditional: conditional})
+		}
+	case p.peek().isAny("MODIFY", "CHANGE"):
+		renames := p.next().is("CHANGE")
+		_, conditional := column()
+		from := p.peek().text
+		if renames {
+			p.next()
+		}
+		change := p.column()
+		change.from, change.conditional = from, conditional
+		c.columns = append(c.columns, change)
+	case p.accept("RENAME", "COLUMN"):
+		change := columnChange{conditional: p.conditional()}
+		change.from = p.next().text
+		p.skip("TO")
+		change.to = p.next().text
+		c.columns = append(c.columns, change)
+	case p.accept("RENAME", "INDEX"), p.accept("RENAME", "KEY"), p.accept("ALTER"), p.accept("ORDER"):
+	case p.accept("RENAME"):
+		p.skip("TO", "AS")
+		c.rename = new(p.table())
+	default:
+		c.charset = cmp.Or(p.tableCharset(), c.charset)
+	}
+}
+
+// effective drops the changes whose condition does not hold.
+func (c *tableChange) effective(l layout) {
+	c.columns = slices.DeleteFunc(slices.Clone(c.columns), func(change columnChange) bool {
+		dropped := slices.ContainsFunc(c.columns, func(other columnChange) bool { return other.to == "" && strings.EqualFold(other.from, change.to) })
+		return change.conditional && (change.from == "" && l.has(change.to) && !dropped || change.from != "" && !l.has(change.from))
+	})
+}
+
+// apply returns the layout after the change. ok is false if the change does not fit l.
+//
+// As in the server, old names refer to l, while FIRST and AFTER take effect in order and refer to the new names.
+func (c *tableChange) apply(l layout, charset string, mariadb bool) (result layout, ok bool) {
+	result = slices.Clone(l)
+	for _, change := range c.columns {
+		at := l.index(change.from)
+		switch {
+		case change.from == "":
+		case at < 0:
+			return nil, false
+		case change.definition != nil:
+			result[at] = change.definition.resolved(charset, mariadb)
+		default:
+			result[at].Name = change.to
+		}
+	}
+	result = slices.DeleteFunc(result, func(c mysqlColumn) bool { return c.Name == "" })
+	for _, change := range c.columns {
+		if change.from == "" && change.definition != nil {
+			if result.has(change.to) {
+				return nil, false
+			}
+			result = append(result, change.definition.resolved(charset, mariadb))
+		}
+		if at := result.index(change.to); at >= 0 && (change.first || change.after != "") {
+			moved := result[at]
+			result = slices.Delete(result, at, at+1)
+			if at = result.index(change.after); at < 0 && !change.first {
+				return nil, false
+			}
+			result = slices.Insert(result, at+1, moved)
+		}
+	}
+	for i := range result {
+		if result[i].Place = i; c.converts && result[i].Charset != "" {
+			result[i].Charset = ""
+			result[i] = result[i].resolved(charset, mariadb)
+		}
+	}
+	return result, true
+}
+
+// resolved applies the table's default character set, which may turn a string type into a binary one.
+func (c *mysqlColumn) resolved(charset string, mariadb bool) mysqlColumn {
+	r := *c
+	if r.Type == "json" && mariadb {
+		r.Type, r.Charset = "longtext", "utf8mb4"
+	}
+	if r.Charset = cmp.Or(r.Charset, charset); !r.isText() && r.Labels == nil {
+		r.Charset = ""
+	} else if r.Charset == "binary" && r.isText() {
+		r.Type, r.Charset = strings.NewReplacer("char", "binary", "text", "blob").Replace(r.Type), ""
+	}
+	return r
+}

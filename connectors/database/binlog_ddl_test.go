@@ -1,0 +1,50 @@
+package database
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func alterText(clauses string) (string, bool) {
+	before := layout{{Name: "a", Type: "int"}, {Name: "b", Type: "text", Charset: "latin1"}}
+	c := (&tokens{rest: tokenize(clauses)}).alterTable(tableName{"d", "t"})
+	c.effective(before)
+	after, ok := c.apply(before, "gbk", true)
+	var columns []string
+	for place, c := range after {
+		ok = ok && c.Place == place
+		columns = append(columns, strings.Join(strings.Fields(fmt.Sprint(c.Name, " ", c.Type, " ", c.Charset, " ", strings.Join(c.Labels, "|"))), " "))
+	}
+	return strings.Join(columns, ", "), ok
+}
+
+// TestBinlogCases checks the parser against a server. These are spellings that it does not use.
+func TestAlterTableClauses(t *testing.T) {
+	for clauses, want := range map[string]string{
+		"ADD IF NOT EXISTS a TEXT, DROP COLUMN IF EXISTS z":              "a int, b text latin1",
+		"CHANGE a b INT, CHANGE b a TEXT":                                "b int, a text gbk",
+		"ADD c SERIAL AFTER a, ADD `d``,` SET('x\\'', \"y\") AFTER c":    "a int, c bigint, d`, set gbk x'|y, b text latin1",
+		"ADD `index` INT AS (a + 1) /*!80023 INVISIBLE */ FIRST -- last": "index int, a int, b text latin1",
+		"ADD c INT REFERENCES first (x), ALTER a DROP DEFAULT":           "a int, b text latin1, c int",
+		"DROP PRIMARY KEY, ADD CONSTRAINT c CHECK (a IN (1, 2)), FORCE":  "a int, b text latin1",
+		"NOWAIT ADD period TEXT CHARSET binary, RENAME KEY a TO b":       "a int, b text latin1, period blob",
+		"ADD c JSON /*!50100 PARTITION BY HASH (a) */":                   "a int, b text latin1, c longtext utf8mb4",
+		"DROP z":            "",
+		"ADD a INT":         "",
+		"ADD c INT AFTER z": "",
+	} {
+		if got, ok := alterText(clauses); got != want || ok != (want != "") {
+			t.Errorf("%s: got %q, %v; want %q", clauses, got, ok, want)
+		}
+	}
+}
+
+func FuzzAlterTable(f *testing.F) {
+	f.Add("ADD (c ENUM('x\\'', 'y') CHARSET latin1, KEY (c)), CHANGE `a` z /*!1 INT */ AFTER b, RENAME TO d.u # x")
+	f.Fuzz(func(t *testing.T, clauses string) {
+		if got, ok := alterText(clauses); !ok && got != "" {
+			t.Errorf("columns are out of place: %s", got)
+		}
+	})
+}

@@ -1,0 +1,237 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+	"github.com/go-mysql-org/go-mysql/replication"
+)
+
+// This file finds the position in the log of whichever server answers. A set of GTIDs is valid on every server of a
+// replication topology. A file and an offset are valid only on the server that wrote them.
+
+// checkServer verifies that the server logs all changes with whole rows.
+func (f *binlogFollower) checkServer(ctx context.Context) error {
+	rows, err := f.query(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('log_bin', 'binlog_format', 'binlog_row_image', 'version', "+
+		"'server_id', 'lower_case_table_names', 'gtid_mode', 'log_slave_updates', 'log_replica_updates', 'read_only')")
+	if err != nil {
+		return err
+	}
+	v := map[string]string{}
+	for _, row := range rows {
+		v[*row[0]] = *row[1]
+	}
+	if logs := v["log_bin"] + ", " + v["binlog_format"] + ", " + v["binlog_row_image"]; logs != "ON, ROW, FULL" {
+		return fmt.Errorf("the server's log_bin, binlog_format and binlog_row_image are %s: set them to ON, ROW, FULL", logs)
+	}
+	id, _ := strconv.ParseUint(v["server_id"], 10, 32)
+	f.serverID, f.foldsNames = uint32(id), v["lower_case_table_names"] != "0"
+	if f.flavor, f.hasGTIDs = protocol.MySQLFlavor, v["gtid_mode"] == "ON"; strings.Contains(v["version"], "MariaDB") {
+		f.flavor, f.hasGTIDs = protocol.MariaDBFlavor, true
+	}
+	if v["log_slave_updates"] == "ON" || v["log_replica_updates"] == "ON" {
+		return nil
+	}
+	sources, err := f.queryAny(ctx, "SHOW REPLICA STATUS", "SHOW SLAVE STATUS")
+	const unlogged = "the server is a replica that does not log the changes it replicates: start it with log_slave_updates (log_replica_updates)"
+	switch {
+	case err != nil && passing(err):
+		return err
+	case len(sources) > 0 && v["read_only"] != "OFF":
+		return errors.New(unlogged)
+	case len(sources) > 0:
+		f.ctx.Log.Warn(unlogged)
+	case err != nil && v["read_only"] != "OFF": // the user may not ask
+		f.ctx.Log.Warn("the server is read-only, and log_slave_updates is off: if it is a replica, no changes will arrive")
+	}
+	return nil
+}
+
+// logStatus is the one row of SHOW MASTER STATUS: file, offset, included and excluded databases, and GTIDs of MySQL.
+func (f *binlogFollower) logStatus(ctx context.Context) ([]*string, error) {
+	rows, err := f.queryAny(ctx, "SHOW MASTER STATUS", "SHOW BINARY LOG STATUS") // the second from MySQL 8.4 on
+	if err != nil || len(rows) == 0 {
+		return nil, errors.Join(errors.New("cannot find the end of the server's log; the user needs the privilege REPLICATION CLIENT"), err)
+	}
+	return rows[0], nil
+}
+
+// end returns the end of the log. With MariaDB or with GTIDs, queries already see all transactions before it.
+func (f *binlogFollower) end(ctx context.Context) (at binlogPlace, gtids *string, err error) {
+	if f.flavor == protocol.MySQLFlavor {
+		status, err := f.logStatus(ctx)
+		if err != nil {
+			return at, nil, err
+		}
+		if f.hasGTIDs {
+			gtids = status[4]
+		}
+		return binlogPlace{*status[0], toNumber(status[1])}, gtids, nil
+	}
+	rows, err := f.query(ctx, "SHOW STATUS LIKE 'Binlog\\_snapshot\\_%'") // the file, then the position
+	if err != nil || len(rows) != 2 {
+		return at, nil, errors.Join(errors.New("cannot find the end of the server's log"), err)
+	}
+	return binlogPlace{*rows[0][1], toNumber(rows[1][1])}, nil, nil
+}
+
+// begin sets the position of a job without state, and lists its tables.
+func (f *binlogFollower) begin(ctx context.Context) error {
+	var tables []*mysqlTable
+	// The layouts must be those at the position, so they are read both before and after it.
+	for stable := false; !stable; {
+		before, err := f.inspectAll(ctx)
+		if err != nil {
+			return err
+		}
+		end, gtids, err := f.end(ctx)
+		if err != nil {
+			return err
+		}
+		f.at.File, f.at.LSN, f.at.GTIDs, f.at.ServerID = end.File, end.Offset, gtids, f.serverID
+		if tables, err = f.inspectAll(ctx); err != nil {
+			return err
+		}
+		stable = slices.EqualFunc(before, tables, func(a, b *mysqlTable) bool { return fmt.Sprint(a.all) == fmt.Sprint(b.all) })
+	}
+	end := binlogPlace{f.at.File, f.at.LSN}
+	for _, t := range tables {
+		captured := t.captured()
+		if f.Start != (BinlogStart{}) {
+			captured.Described, captured.Hidden = end, &t.hidden
+		}
+		f.at.capture(f.id(t.tableName), captured)
+		f.scheduleFirst(f.id(t.tableName), t.order)
+	}
+	switch {
+	case f.Start.GTIDs != "" && !f.hasGTIDs:
+		return errors.New("the start position is a set of GTIDs, but the server's gtid_mode is not ON")
+	case f.Start.GTIDs != "":
+		f.at.File, f.at.LSN, f.at.GTIDs = "", 0, &f.Start.GTIDs
+	case f.Start.File != "":
+		f.at.File, f.at.LSN, f.at.GTIDs = f.Start.File, uint64(max(f.Start.Offset, binlogFirstEvent)), nil
+	case !f.at.Copied && f.ctx.Attempt > 1:
+		if err := f.recoverDeletes(ctx, end); err != nil {
+			return err
+		}
+	}
+	return f.resume(ctx)
+}
+
+// resume checks that the position is valid on this server, and gives it GTIDs if it has none yet.
+func (f *binlogFollower) resume(ctx context.Context) (err error) {
+	moved := f.at.ServerID != f.serverID
+	switch f.gtids = nil; {
+	case (moved || f.at.File == "") && (f.at.GTIDs == nil || !f.hasGTIDs):
+		return fmt.Errorf("the position is in the log of server %d, and this is server %d; moving between servers needs GTIDs on both "+
+			"(gtid_mode = ON): connect to the first server, or empty the sink and start the job without its state", f.at.ServerID, f.serverID)
+	case !f.hasGTIDs:
+		f.at.GTIDs = nil
+		return nil
+	case f.at.GTIDs == nil:
+		if f.at.GTIDs, err = f.gtidsAt(ctx, binlogPlace{f.at.File, f.at.LSN}); err != nil || f.at.GTIDs == nil {
+			return err
+		}
+	}
+	if f.gtids, err = protocol.ParseGTIDSet(f.flavor, strings.Join(strings.Fields(*f.at.GTIDs), "")); err != nil {
+		return fmt.Errorf("%q is not a set of GTIDs for this server: %w", *f.at.GTIDs, err)
+	}
+	if err := f.checkCaughtUp(ctx); err != nil || !moved {
+		return err
+	}
+	f.ctx.Log.Info("resuming on another server", "server_id", f.serverID, "previous", f.at.ServerID, "gtids", *f.at.GTIDs)
+	f.at.ServerID, f.at.File, f.at.LSN = f.serverID, "", 0
+	for _, id := range f.at.capturedIDs() {
+		t := *f.at.Captured[id]
+		t.Described = binlogPlace{}
+		f.at.capture(id, t)
+	}
+	return nil
+}
+
+// serverBehind is the error for a server that lacks transactions which the job has read. It is retried like a lost
+// connection, since a replica may still catch up.
+type serverBehind struct{ read, executed string }
+
+func (e *serverBehind) Error() string {
+	return fmt.Sprintf("the job has read transactions that this server does not have (the job is at GTID %q, the server at %q): "+
+		"let the replica catch up and resume the job; if they were lost in a failover, empty the sink and start the job without its state",
+		e.read, e.executed)
+}
+
+func (e *serverBehind) Unwrap() error { return io.EOF }
+
+func (f *binlogFollower) checkCaughtUp(ctx context.Context) error {
+	text := "SELECT @@global.gtid_executed"
+	if f.flavor == protocol.MariaDBFlavor {
+		text = "SELECT @@global.gtid_binlog_state" // the last GTID of each domain and server
+	}
+	var executed string
+	if err := f.pool.QueryRowContext(ctx, text).Scan(&executed); err != nil {
+		return err
+	}
+	executed = strings.Join(strings.Fields(executed), "")
+	behind := &serverBehind{f.gtids.String(), executed}
+	read, ok := f.gtids.(*protocol.MariadbGTIDSet)
+	if !ok {
+		all, err := protocol.ParseMysqlGTIDSet(executed)
+		if err == nil && !all.Contain(f.gtids) {
+			return behind
+		}
+		return err
+	}
+	for _, last := range read.Sets {
+		if !slices.ContainsFunc(strings.Split(executed, ","), func(text string) bool {
+			g, err := protocol.ParseMariadbGTID(text)
+			return err == nil && g.ServerID == last.ServerID && g.Contain(last)
+		}) {
+			return behind
+		}
+	}
+	return nil
+}
+
+var errCaughtUp = errors.New("the log was read up to the wanted place")
+
+// gtidsAt returns the GTIDs of the transactions before a place, or nil if they cannot be known.
+func (f *binlogFollower) gtidsAt(ctx context.Context, at binlogPlace) (*string, error) {
+	if f.flavor == protocol.MariaDBFlavor {
+		rows, err := f.query(ctx, "SELECT BINLOG_GTID_POS(?, ?)", at.File, at.Offset)
+		if err != nil {
+			return nil, err
+		}
+		return rows[0][0], nil
+	}
+	var set protocol.GTIDSet // MySQL has no such function, but each file starts with the GTIDs of all earlier ones
+	var txn binlogTransaction
+	err := f.read(ctx, binlogPlace{at.File, binlogFirstEvent}, nil, func(_ context.Context, e *replication.BinlogEvent) (err error) {
+		end := uint64(e.Header.LogPos)
+		if x, ok := e.Event.(*replication.PreviousGTIDsEvent); ok {
+			set, err = protocol.ParseMysqlGTIDSet(x.GTIDSets)
+		}
+		_, compressed := e.Event.(*replication.TransactionPayloadEvent)
+		if ends := txn.observe(e) || compressed; txn.anonymous {
+			set = nil
+			return errCaughtUp
+		} else if ends && set != nil && end <= at.Offset {
+			txn.addTo(set)
+			txn = binlogTransaction{}
+		}
+		if err == nil && set != nil && end >= at.Offset {
+			return errCaughtUp
+		}
+		return err
+	})
+	if !errors.Is(err, errCaughtUp) {
+		return nil, err
+	} else if set == nil {
+		return nil, nil
+	}
+	return new(set.String()), nil
+}

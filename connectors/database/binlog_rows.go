@@ -1,0 +1,232 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-mysql-org/go-mysql/replication"
+
+	"github.com/weirstream/weir/connectors/framing"
+	"github.com/weirstream/weir/flow"
+)
+
+// rowDecoder turns the rows of one table map into the follower's columns.
+type rowDecoder struct {
+	rowOrigin
+	id      string
+	mapID   uint64 // the server assigns a new one whenever the table's definition may have changed
+	columns layout
+}
+
+// rows emits the changes of a rows event.
+func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e *replication.RowsEvent) error {
+	if len(e.Rows) == 0 { // rows of other tables are not decoded, except in compressed transactions
+		return nil
+	}
+	name := nameOf(e.Table)
+	d := f.decoders[f.id(name)]
+	if d == nil && !f.selects(name) {
+		return nil
+	}
+	if slices.ContainsFunc(e.SkippedColumns, func(skipped []int) bool { return len(skipped) > 0 }) {
+		return fmt.Errorf("a logged row of %s lacks columns: every session must write with binlog_row_image = FULL", name)
+	}
+	if d == nil || d.mapID != e.TableID {
+		columns, err := f.columnsOf(ctx, e.Table)
+		if err != nil {
+			return err
+		}
+		d = &rowDecoder{rowOrigin{name, columns.encodings()}, f.id(name), e.TableID, columns}
+		f.decoders[d.id] = d
+	}
+	return f.sendRows(ctx, d, e, flow.Time(h.Timestamp)*1000, false)
+}
+
+func errUnknownLayout(name tableName) error {
+	return fmt.Errorf("cannot tell which columns %s had at this point of the log, because it was altered by a statement that is not in the log "+
+		"or could not be followed: set binlog_row_metadata = FULL, empty the sink, and start the job without its state", name)
+}
+
+// columnsOf finds the follower's columns in the rows of a table map. It uses the names that the map has with
+// binlog_row_metadata = FULL, and otherwise the definition that the position has tracked.
+func (f *binlogFollower) columnsOf(ctx context.Context, m *replication.TableMapEvent) (layout, error) {
+	name, names := nameOf(m), m.ColumnNameString()
+	id := f.id(name)
+	if f.at.Captured[id] == nil { // it was created without being logged
+		f.at.schedule(snapshot{Table: id})
+	}
+	if f.at.Captured[id] == nil || names != nil && !f.at.Captured[id].Layout.named(names, f.columns).fits(m) {
+		if err := f.assume(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	t := *f.at.Captured[id]
+	all := t.Layout.named(names, f.columns)
+	if names == nil {
+		for _, l := range append([]layout{t.Layout}, t.Older...) {
+			if hidden := int(m.ColumnCount) - len(l); hidden >= 0 && (t.Hidden == nil || hidden == *t.Hidden) && len(l) > 0 {
+				all, t.Hidden, t.Assumed = l, &hidden, f.here.before(t.Described)
+				break
+			}
+		}
+		f.at.capture(id, t)
+	}
+	if all == nil || !all.fits(m) {
+		return nil, errUnknownLayout(name)
+	}
+	columns, err := all.pick(f.columns)
+	if err == nil && slices.ContainsFunc(f.keyAt, func(at int) bool { return columns[at].Place < 0 }) {
+		err = fmt.Errorf("its logged rows lack the key %q", f.Key)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot capture table %s: %w", name, err)
+	}
+	return columns, nil
+}
+
+// sendRows emits the changes of an event, or only its deletes. An update has the old and the new version of each row.
+func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time, onlyDeletes bool) error {
+	deletes := e.Type() == replication.EnumRowsEventTypeDelete
+	updates := !deletes && e.Type() != replication.EnumRowsEventTypeInsert
+	var old []*string
+	for i, values := range e.Rows {
+		row, err := f.decodeRow(ctx, d, e.Table, values)
+		if err != nil {
+			return err
+		}
+		if updates && i%2 == 0 {
+			old = row
+			continue
+		}
+		if updates && !sameKey(old, row, f.keyAt) {
+			err = f.sendChange(ctx, d, old, true, at)
+		}
+		if err == nil && (deletes || !onlyDeletes) {
+			err = f.sendChange(ctx, d, row, deletes, at)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *binlogFollower) sendChange(ctx context.Context, d *rowDecoder, row []*string, deleted bool, at flow.Time) error {
+	if f.txn.revocable {
+		f.txn.touch(d.id, rowKey(row, f.keyAt))
+	}
+	return f.sendRow(ctx, &d.rowOrigin, row, deleted, at)
+}
+
+// decodeRow returns the follower's columns of a logged row as text.
+func (f *binlogFollower) decodeRow(ctx context.Context, d *rowDecoder, m *replication.TableMapEvent, values []any) (_ []*string, err error) {
+	row, texts := f.slab.row(len(d.columns))
+	for i := range d.columns {
+		c := &d.columns[i]
+		if c.Place < 0 || values[c.Place] == nil {
+			continue
+		}
+		if texts[i], err = c.text(values[c.Place], m.ColumnMeta[c.Place]); err != nil {
+			return nil, fmt.Errorf("column %s of %s: %w", c.Name, d.tableName, err)
+		}
+		row[i] = &texts[i]
+		if n, ok := values[c.Place].(int64); ok && c.Labels != nil && c.Charset == "utf8mb4" && strings.Contains(texts[i], "?") {
+			if row[i], err = f.exactLabel(ctx, m, *c, n, row[i]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if !hasKey(row, f.keyAt) {
+		return nil, fmt.Errorf("a logged row of %s has NULL in the key %q: it was written before the table had that key", d.tableName, f.Key)
+	}
+	return row, nil
+}
+
+// exactLabel returns the text of the value n of an ENUM or a SET. The catalog has listed, in which each four-byte
+// character shows as '?'.
+func (f *binlogFollower) exactLabel(ctx context.Context, m *replication.TableMapEvent, c mysqlColumn, n int64, listed *string) (*string, error) {
+	if c.Labels = slices.Concat(m.EnumStrValueMap()[c.Place], m.SetStrValueMap()[c.Place]); c.Labels != nil {
+		text, err := framing.Decode(c.integer(n, 64), c.charset())
+		return &text, err
+	}
+	id := fmt.Sprint(nameOf(m), " ", c.Name, " ", n)
+	if f.labels[id] != nil {
+		return f.labels[id], nil
+	}
+	rows, err := f.query(ctx, fmt.Sprintf("SELECT %s FROM %s WHERE %[1]s + 0 = ? LIMIT 1", enclose("`", c.Name), nameOf(m).quoted("`")), n)
+	if err != nil {
+		return nil, err
+	}
+	if len(rows) == 0 {
+		f.ctx.Log.Warn("a '?' in a label may stand for another character: set binlog_row_metadata = FULL", "column", c.Name, "label", *listed)
+		return listed, nil
+	}
+	f.labels[id] = rows[0][0]
+	return rows[0][0], nil
+}
+
+// recoveredBytes is how much of the newest log recoverDeletes reads, rounded up to whole files.
+const recoveredBytes = 256 << 20
+
+// recoverDeletes runs before the snapshot of a job that has restarted without a checkpoint. The lost attempt may have
+// emitted rows that were deleted since, and its position was lost with it. So the deletes of the newest log are
+// emitted again. The snapshot follows, and brings back each key that exists.
+func (f *binlogFollower) recoverDeletes(ctx context.Context, end binlogPlace) error {
+	files, err := f.query(ctx, "SHOW BINARY LOGS")
+	if err != nil {
+		return err
+	}
+	f.here = binlogPlace{end.File, binlogFirstEvent}
+	for i, size := len(files)-1, uint64(0); i >= 0 && size < recoveredBytes; i-- {
+		f.here.File, size = *files[i][0], size+toNumber(files[i][1])
+	}
+	var handle eventHandler
+	handle = func(ctx context.Context, e *replication.BinlogEvent) (err error) {
+		switch x := e.Event.(type) {
+		case *replication.TransactionPayloadEvent:
+			for i := 0; err == nil && i < len(x.Events); i++ {
+				err = handle(ctx, x.Events[i])
+			}
+		case *replication.RowsEvent:
+			err = f.oldDeletes(ctx, x)
+		}
+		if f.track(e); err == nil && !f.here.before(end) {
+			return errCaughtUp
+		}
+		return err
+	}
+	if err := f.read(ctx, f.here, nil, handle); !errors.Is(err, errCaughtUp) {
+		return err
+	}
+	return nil
+}
+
+// oldDeletes emits the keys that an event deletes, if they are where the current definition has them. The other columns
+// are left out, because they may have had other types.
+func (f *binlogFollower) oldDeletes(ctx context.Context, e *replication.RowsEvent) error {
+	t := f.at.Captured[f.id(nameOf(e.Table))]
+	if t == nil || e.Type() == replication.EnumRowsEventTypeInsert {
+		return nil
+	}
+	all := t.Layout
+	if names := e.Table.ColumnNameString(); names != nil {
+		all = all.named(names, f.Key)
+	}
+	columns, _ := all.pick(f.columns) // inspect has checked the types
+	for i := range columns {
+		if !slices.Contains(f.keyAt, i) {
+			columns[i].Place = -1
+		} else if columns[i].Place < 0 || !columns[i:i+1].fits(e.Table) {
+			return nil
+		}
+	}
+	if columns == nil || slices.ContainsFunc(e.Rows, func(row []any) bool {
+		return slices.ContainsFunc(f.keyAt, func(at int) bool { return row[columns[at].Place] == nil })
+	}) {
+		return nil
+	}
+	return f.sendRows(ctx, &rowDecoder{rowOrigin: rowOrigin{t.tableName, columns.encodings()}, columns: columns}, e, 0, true)
+}

@@ -1,0 +1,281 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+)
+
+// statement applies a statement of the log to the captured tables.
+func (f *binlogFollower) statement(ctx context.Context, schema, text string) error {
+	if text == "BEGIN" || text == "COMMIT" || f.decideXA(text) {
+		return nil
+	}
+	p := &tokens{rest: tokenize(text), schema: schema}
+	if p.accept("SET", "STATEMENT") {
+		p.skipPast("FOR")
+	}
+	switch verb := p.next(); {
+	case verb.is("TRUNCATE"):
+		p.skip("TABLE")
+		return f.lose(ctx, p.table(), "the table was truncated")
+	case verb.is("DROP"):
+		return f.drop(ctx, p)
+	case verb.is("CREATE"):
+		return f.create(ctx, p)
+	case verb.is("ALTER"):
+		return f.alter(ctx, p)
+	case verb.is("RENAME") && p.peek().isAny("TABLE", "TABLES"):
+		p.next()
+		p.conditional()
+		var pairs [][2]tableName
+		for _, pair := range p.list() {
+			from := pair.table()
+			pair.skipPast("TO")
+			pairs = append(pairs, [2]tableName{from, pair.table()})
+		}
+		return f.rename(ctx, pairs)
+	case verb.isAny("INSERT", "REPLACE", "UPDATE", "DELETE", "LOAD"): // a session may set its own binlog_format
+		for len(p.rest) > 0 && !p.peek().isAny("(", "SET", "SELECT", "VALUE", "VALUES", "WHERE") {
+			if p.peek().quote == '\'' {
+				p.next()
+			} else if err := f.lose(ctx, p.table(), "the table was changed by a statement that was logged without its rows"); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// lose reports a gap, if the table is captured.
+func (f *binlogFollower) lose(ctx context.Context, name tableName, what string) error {
+	if t := f.at.Captured[f.id(name)]; t == nil || t.Shadow {
+		return nil
+	}
+	return f.sendGap(ctx, name, what)
+}
+
+// forget is lose for a table that no longer exists.
+func (f *binlogFollower) forget(ctx context.Context, name tableName, what string) error {
+	err := f.lose(ctx, name, what)
+	if id := f.id(name); f.at.Captured[id] != nil {
+		f.at.release(id)
+		delete(f.decoders, id)
+	}
+	return err
+}
+
+func (f *binlogFollower) drop(ctx context.Context, p *tokens) (err error) {
+	switch what := p.next(); {
+	case what.isAny("TABLE", "TABLES"):
+		p.conditional()
+		for _, item := range p.list() {
+			err = cmp.Or(err, f.forget(ctx, item.table(), "the table was dropped"))
+		}
+	case what.isAny("DATABASE", "SCHEMA"):
+		p.conditional()
+		err = f.dropDatabase(ctx, p.next().text)
+	case what.is("INDEX") && p.skipPast("ON"):
+		err = f.change(ctx, p.table(), tableChange{})
+	}
+	return err
+}
+
+func (f *binlogFollower) dropDatabase(ctx context.Context, schema string) (err error) {
+	for _, id := range f.at.capturedIDs() {
+		if name := f.at.Captured[id].tableName; f.id(tableName{schema, name.Name}) == id {
+			err = cmp.Or(err, f.forget(ctx, name, "the table's database was dropped"))
+		}
+	}
+	return err
+}
+
+// shadows reports whether a table is the working copy of a captured one.
+func (f *binlogFollower) shadows(name tableName) bool {
+	original, ok := shadowOf(name)
+	return ok && f.at.Captured[f.id(original)] != nil
+}
+
+func (f *binlogFollower) create(ctx context.Context, p *tokens) error {
+	replaces := p.accept("OR", "REPLACE")
+	p.skip("UNIQUE", "FULLTEXT", "SPATIAL")
+	switch what := p.next(); {
+	case what.is("INDEX") && p.skipPast("ON"): // it may add a hidden column
+		return f.change(ctx, p.table(), tableChange{})
+	case what.isAny("DATABASE", "SCHEMA") && replaces:
+		return f.dropDatabase(ctx, p.next().text)
+	case !what.is("TABLE"):
+		return nil
+	}
+	conditional, name := p.conditional(), p.table()
+	if replaces {
+		if err := f.forget(ctx, name, "the table was replaced"); err != nil {
+			return err
+		}
+	}
+	if conditional && f.at.Captured[f.id(name)] != nil || !f.selects(name) && !f.shadows(name) {
+		return nil
+	}
+	t, err := f.created(ctx, name, cmp.Or(p.group(), p), p)
+	switch {
+	case err != nil:
+		return err
+	case t.Layout == nil:
+		err = f.assume(ctx, name)
+	default:
+		f.redefine(t)
+	}
+	if err != nil || !f.selects(name) {
+		return err
+	}
+	return f.checkLogged(ctx, name)
+}
+
+// created returns the definition of a new table. Its Layout is nil if the statement does not tell.
+func (f *binlogFollower) created(ctx context.Context, name tableName, elements, options *tokens) (t capturedTable, _ error) {
+	if elements.accept("LIKE") {
+		if like := f.at.Captured[f.id(elements.table())]; like != nil {
+			t = *like
+		}
+	} else if elements != options {
+		if t.Charset = options.tableCharset(); t.Charset == "" {
+			rows, err := f.query(ctx, "SELECT default_character_set_name FROM information_schema.schemata WHERE schema_name = ?", name.Schema)
+			if err != nil {
+				return t, err
+			} else if len(rows) > 0 {
+				t.Charset = *rows[0][0]
+			}
+		}
+		var c tableChange
+		c.addColumns(elements.list(), false)
+		t.Layout, _ = c.apply(nil, t.Charset, f.flavor == protocol.MariaDBFlavor)
+	}
+	t.tableName, t.Shadow, t.Assumed = name, !f.selects(name), false
+	return t, nil
+}
+
+func (f *binlogFollower) alter(ctx context.Context, p *tokens) error {
+	p.skip("ONLINE")
+	ignores := p.accept("IGNORE")
+	if !p.accept("TABLE") {
+		return nil
+	}
+	p.conditional()
+	name := p.table()
+	unique := slices.ContainsFunc(p.rest, func(t token) bool { return t.isAny("UNIQUE", "PRIMARY") })
+	c := p.alterTable(name)
+	if ignores && unique { // the server deletes the rows that violate the new key
+		c.losses = append(c.losses, name)
+	}
+	for _, lost := range c.losses {
+		if err := f.lose(ctx, lost, "ALTER TABLE has removed or exchanged rows of the table or of a partition"); err != nil {
+			return err
+		}
+	}
+	if err := f.change(ctx, name, c); err != nil || c.rename == nil || f.id(*c.rename) == f.id(name) {
+		return err
+	}
+	return f.rename(ctx, [][2]tableName{{name, *c.rename}})
+}
+
+// change applies the clauses of an ALTER TABLE to a table, if it is captured.
+func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChange) error {
+	old := f.at.Captured[f.id(name)]
+	if old == nil {
+		return nil
+	}
+	t, included := *old, !old.Described.before(f.here)
+	if included && t.Assumed && slices.ContainsFunc(c.columns, func(c columnChange) bool { return c.from != "" || c.first || c.after != "" }) {
+		return errUnknownLayout(name)
+	}
+	if !included {
+		c.effective(t.Layout)
+		var ok bool
+		t.Charset, t.Hidden, t.Older, t.Assumed = cmp.Or(c.charset, t.Charset), nil, nil, false
+		if t.Layout, ok = c.apply(t.Layout, t.Charset, f.flavor == protocol.MariaDBFlavor); ok && old.Layout != nil {
+			f.redefine(t)
+		} else if err := f.assume(ctx, name); err != nil {
+			return err
+		}
+	}
+	if t.Shadow {
+		return nil
+	}
+	f.noteRewrites(name, c)
+	return f.recheck(ctx, name)
+}
+
+// recheck fails if DDL has made a table unfit for capture. If it is gone by now, the log will say so.
+func (f *binlogFollower) recheck(ctx context.Context, name tableName) error {
+	t, err := f.describe(ctx, name)
+	if err == nil && t != nil {
+		_, err = f.inspect(ctx, name)
+	}
+	return err
+}
+
+// noteRewrites handles the captured columns whose values an ALTER TABLE may have changed without logging rows.
+func (f *binlogFollower) noteRewrites(name tableName, c tableChange) {
+	captured := func(column string) bool {
+		return slices.ContainsFunc(f.columns, func(wanted string) bool { return strings.EqualFold(wanted, column) })
+	}
+	for _, change := range c.columns {
+		switch {
+		case !captured(change.from) && !captured(change.to):
+		case !strings.EqualFold(change.from, change.to):
+			f.scheduleAgain(snapshot{Table: f.id(name)}, cmp.Or(change.from, change.to))
+			return
+		default:
+			f.ctx.Log.Warn("a captured column was redefined: if that has rounded or truncated its values, existing rows keep their old values downstream",
+				"table", name.String(), "column", change.to)
+		}
+	}
+}
+
+// rename handles the pairs of one RENAME TABLE. A swap with the working table of an online schema change keeps all
+// rows. Any other table that takes a selected name is read from scratch.
+func (f *binlogFollower) rename(ctx context.Context, pairs [][2]tableName) (err error) {
+	online := map[string]bool{}
+	for _, pair := range pairs {
+		if original, ok := shadowOf(pair[0]); ok && f.id(original) == f.id(pair[1]) && f.at.Captured[f.id(original)] != nil {
+			online[f.id(original)] = true
+		}
+	}
+	for i := 0; err == nil && i < len(pairs); i++ {
+		from, to := pairs[i][0], pairs[i][1]
+		if online[f.id(from)] {
+			continue // the pair that gives its name to the working table replaces it
+		}
+		old, replaced := f.at.Captured[f.id(from)], f.at.Captured[f.id(to)]
+		if err = f.forget(ctx, from, "the table was renamed or replaced"); err != nil || !f.selects(to) {
+			continue
+		}
+		if old != nil {
+			t := *old
+			t.tableName, t.Shadow = to, false
+			f.redefine(t)
+		} else {
+			err = f.assume(ctx, to)
+		}
+		if err == nil && online[f.id(to)] {
+			f.noteRewrites(to, columnDifferences(replaced.Layout, f.at.Captured[f.id(to)].Layout))
+			err = f.recheck(ctx, to)
+		} else {
+			f.at.schedule(snapshot{Table: f.id(to)})
+		}
+	}
+	return err
+}
+
+// columnDifferences lists the columns that only one of two layouts has.
+func columnDifferences(before, after layout) (c tableChange) {
+	for _, column := range slices.Concat(before, after) {
+		if before.has(column.Name) != after.has(column.Name) {
+			c.columns = append(c.columns, columnChange{to: column.Name})
+		}
+	}
+	return c
+}

@@ -1,0 +1,159 @@
+package database
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+	"github.com/go-mysql-org/go-mysql/replication"
+)
+
+// binlogTransaction is what is known about the current transaction of the log.
+type binlogTransaction struct {
+	open      bool // statements do not end it
+	anonymous bool // it has no GTID
+	mysql     *replication.GTIDEvent
+	mariadb   *protocol.MariadbGTID
+
+	// The log has the rows of a prepared XA transaction, and sometimes rows that ROLLBACK TO SAVEPOINT has undone.
+	// Their keys are recorded, so that a rollback can be repaired from the table.
+	revocable  bool
+	touched    touchedRows
+	xid        string
+	rolledBack bool
+}
+
+// touchedRows has keys by table ID. A table whose keys are nil had more than mostTouched.
+type touchedRows map[string][][]string
+
+// mostTouched bounds the keys that are kept, in memory and in checkpoints, for each table of a revocable transaction.
+const mostTouched = 10_000
+
+// mariadbPreparedXA is the flag of a GTID event that starts an XA transaction.
+const mariadbPreparedXA = 64
+
+// observe follows the boundaries of transactions, and reports whether an event ends one.
+func (t *binlogTransaction) observe(e *replication.BinlogEvent) (ends bool) {
+	switch x := e.Event.(type) {
+	case *replication.GTIDEvent:
+		*t = binlogTransaction{mysql: x, anonymous: e.Header.EventType == replication.ANONYMOUS_GTID_EVENT}
+	case *replication.GtidTaggedLogEvent:
+		*t = binlogTransaction{mysql: &x.GTIDEvent}
+	case *replication.MariadbGTIDEvent:
+		*t = binlogTransaction{mariadb: &x.GTID, open: !x.IsStandalone(), revocable: x.Flags&mariadbPreparedXA != 0}
+	case *replication.XIDEvent:
+		return true
+	case *replication.GenericEvent:
+		return e.Header.EventType == replication.XA_PREPARE_LOG_EVENT
+	case *replication.QueryEvent: // the server generates these statements, always in this spelling
+		starts := func(prefix string) bool { return bytes.HasPrefix(x.Query, []byte(prefix)) }
+		switch {
+		case string(x.Query) == "BEGIN":
+			t.open = true
+		case starts("XA START "), starts("SAVEPOINT "):
+			t.open, t.revocable = true, true
+		case starts("XA END "):
+			t.xid = string(x.Query[len("XA END "):])
+		case starts("ROLLBACK TO "):
+			t.rolledBack = true
+		case string(x.Query) == "COMMIT", string(x.Query) == "ROLLBACK":
+			return true
+		}
+		return !t.open
+	}
+	return false
+}
+
+// addTo adds the GTID to a set of the same flavor, and reports whether there is one.
+func (t *binlogTransaction) addTo(set protocol.GTIDSet) bool {
+	switch s := set.(type) {
+	case *protocol.MysqlGTIDSet:
+		if t.mysql != nil {
+			s.AddGTIDWithTag([16]byte(t.mysql.SID), t.mysql.Tag, t.mysql.GNO)
+		}
+	case *protocol.MariadbGTIDSet:
+		if t.mariadb != nil {
+			s.Sets[t.mariadb.DomainID] = t.mariadb.Clone()
+		}
+	}
+	return t.mysql != nil || t.mariadb != nil
+}
+
+// touch records the key of a row that may yet be rolled back.
+func (t *binlogTransaction) touch(table string, key []string) {
+	if t.touched == nil {
+		t.touched = touchedRows{}
+	}
+	if keys, seen := t.touched[table]; len(keys) >= mostTouched || seen && keys == nil {
+		t.touched[table] = nil
+	} else {
+		t.touched[table] = append(keys, key)
+	}
+}
+
+func (f *binlogFollower) rememberPrepared() {
+	if f.txn.touched != nil {
+		all := map[string]touchedRows{f.txn.xid: f.txn.touched}
+		maps.Copy(all, f.at.Prepared)
+		f.at.Prepared = all
+	}
+}
+
+// decideXA handles XA COMMIT and XA ROLLBACK, and reports whether a statement is one of them.
+func (f *binlogFollower) decideXA(statement string) bool {
+	xid, rollback := strings.CutPrefix(statement, "XA ROLLBACK ")
+	xid, commit := strings.CutPrefix(xid, "XA COMMIT ")
+	if touched := f.at.Prepared[xid]; touched != nil {
+		f.txn.touched, f.txn.rolledBack, f.at.Prepared = touched, rollback, maps.Clone(f.at.Prepared)
+		delete(f.at.Prepared, xid)
+	}
+	return rollback || commit
+}
+
+// repair emits the current rows of keys whose changes were rolled back.
+func (f *binlogFollower) repair(ctx context.Context, touched touchedRows) error {
+	for _, id := range slices.Sorted(maps.Keys(touched)) {
+		captured := f.at.Captured[id]
+		if captured == nil {
+			continue
+		}
+		t, err := f.inspect(ctx, captured.tableName)
+		if err == nil && touched[id] == nil {
+			err = f.sendGap(ctx, captured.tableName, "a large transaction was rolled back after its rows had been logged")
+		}
+		for i := 0; err == nil && t != nil && i < len(touched[id]); i++ {
+			err = f.repairRow(ctx, t, touched[id][i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *binlogFollower) repairRow(ctx context.Context, t *mysqlTable, key []string) error {
+	where, args := f.keyCondition(t, "=", key)
+	// The lock waits for the transaction itself, which is logged a moment before it commits.
+	var rows [][]*string
+	err := f.selectRows(ctx, t, where+" LOCK IN SHARE MODE", args, func(row []*string) bool {
+		rows = append(rows, row)
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	if len(rows) > 0 && slices.Equal(rowKey(rows[0], f.keyAt), key) { // the collation may find a key in another case
+		return f.sendRow(ctx, &t.rowOrigin, rows[0], false, 0)
+	}
+	row := make([]*string, len(f.columns))
+	for i, at := range f.keyAt {
+		row[at] = &key[i]
+	}
+	if err := f.sendRow(ctx, &t.rowOrigin, row, true, 0); err != nil || len(rows) == 0 {
+		return err
+	}
+	return f.sendRow(ctx, &t.rowOrigin, rows[0], false, 0)
+}

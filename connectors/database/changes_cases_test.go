@@ -1,0 +1,291 @@
+package database_test
+
+import (
+	"cmp"
+	"database/sql"
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/connectors/database"
+)
+
+var changesPatience = flag.Duration("changes.patience", 2*time.Minute, "how long a test waits for a change to arrive")
+
+type lockedBuffer struct {
+	mu   sync.Mutex // guards text
+	text string
+}
+
+func (b *lockedBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.text += string(p)
+	return len(p), nil
+}
+
+func (b *lockedBuffer) has(words string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return strings.Contains(b.text, words)
+}
+
+func orNull(v *string) string { return *cmp.Or(v, new("NULL")) }
+
+// expect reads until the replica has exactly these rows, each written as "id n/length of note".
+func (r *replica) expect(rows ...string) {
+	r.t.Helper()
+	slices.Sort(rows)
+	r.until(func(int) bool { return slices.Equal(slices.Sorted(maps.Values(r.rows)), rows) }, "")
+}
+
+// warns reads until the source has logged these words.
+func (r *replica) warns(words string) {
+	r.t.Helper()
+	r.until(func(int) bool { return r.log.has(words) }, "")
+}
+
+// purgeLogs deletes all of the binary log. The server keeps a file until it is no longer read or needed for recovery.
+func (s *server) purgeLogs() {
+	s.t.Helper()
+	for end := time.Now().Add(*changesPatience); time.Now().Before(end); <-time.After(50 * time.Millisecond) {
+		s.exec("FLUSH BINARY LOGS")
+		files := s.column("SHOW BINARY LOGS")
+		if s.exec("PURGE BINARY LOGS TO '" + files[len(files)-1] + "'"); len(s.column("SHOW BINARY LOGS")) == 1 {
+			return
+		}
+	}
+	s.t.Fatal("the server keeps its old logs")
+}
+
+// column returns the first column of a query.
+func (s *server) column(query string) (all []string) {
+	s.t.Helper()
+	rows, err := s.db.Query(query)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer rows.Close()
+	for names, _ := rows.Columns(); rows.Next(); {
+		places := slices.Repeat([]any{new(any)}, len(names))
+		all, places[0] = append(all, ""), new(string)
+		if err := rows.Scan(places...); err != nil {
+			s.t.Fatal(err)
+		}
+		all[len(all)-1] = *places[0].(*string)
+	}
+	return all
+}
+
+// changeCase is a test with a database of its own, in which the table t has the row (1, 0, 'a').
+type changeCase struct {
+	*server
+	t       *testing.T
+	name    string
+	changes database.ChangesConfig
+}
+
+// runCases runs cases side by side on one server. They mostly wait, so t.Parallel's limit would only slow them down.
+func runCases(t *testing.T, s *server, cases map[string]func(c *changeCase)) {
+	var all sync.WaitGroup
+	for name, test := range cases {
+		all.Go(func() { t.Run(name, func(t *testing.T) { test(newChangeCase(t, s, name)) }) })
+	}
+	all.Wait()
+}
+
+func newChangeCase(t *testing.T, s *server, name string) *changeCase {
+	own := *s
+	own.t = t
+	own.exec("CREATE DATABASE " + name)
+	own.config.URL = "postgres://weir@" + s.Address + "/" + name
+	driver, dsn, schema := "pgx", own.config.URL, "public"
+	if strings.HasPrefix(s.URL, "mysql") {
+		own.config.URL = s.URL
+		driver, dsn, schema = "mysql", "root@tcp("+s.Address+")/"+name+"?multiStatements=true", name
+	}
+	var err error
+	if own.db, err = sql.Open(driver, dsn); err != nil {
+		t.Fatal(err)
+	}
+	own.db.SetMaxOpenConns(1) // one session
+	t.Cleanup(func() { _ = own.db.Close() })
+	own.exec("CREATE TABLE t (id INT PRIMARY KEY, n INT, note TEXT); INSERT INTO t VALUES (1, 0, 'a')")
+	return &changeCase{&own, t, name, database.ChangesConfig{
+		Server: own.config, Table: schema + ".t", Columns: []string{"id", "n", "note"}, Key: []string{"id"}, Slot: name,
+	}}
+}
+
+// follow starts a replica of t, and takes a checkpoint once it has read the snapshot and a change of the log.
+func (c *changeCase) follow() *replica {
+	c.t.Helper()
+	r := newReplica(c.t, c.changes)
+	r.until(func(n int) bool { return n > 0 }, "")
+	c.exec("UPDATE t SET n = 1")
+	r.until(func(int) bool { return r.last.Time != 0 }, "")
+	r.checkpoint()
+	return r
+}
+
+func (c *changeCase) pattern(table string) {
+	schema, _, _ := strings.Cut(c.changes.Table, ".")
+	c.changes.Table, c.changes.Tables = "", database.TablePattern{Schema: schema, Table: table}
+}
+
+// sharedCases hold for both databases.
+var sharedCases = map[string]func(c *changeCase){
+	"pattern": func(c *changeCase) { // shards share keys, one lacks a column, and a name that only contains a match is no match
+		c.exec("CREATE TABLE t_1 (id INT PRIMARY KEY, note TEXT, n INT); CREATE TABLE t_2 (id INT PRIMARY KEY, note TEXT); " +
+			"CREATE TABLE old_t_1 (x INT); CREATE TABLE t_0 (x INT); INSERT INTO t_1 VALUES (1, 'b', 5); INSERT INTO t_2 VALUES (1, 'cc')")
+		c.pattern(`t|(?!t_0)t_\d+`)
+		r := newReplica(c.t, c.changes)
+		r.expect("t:1 0/1", "t_1:1 5/1", "t_2:1 NULL/2")
+		r.checkpoint()
+		c.exec("DELETE FROM t; UPDATE t_2 SET note = 'ccc'; INSERT INTO old_t_1 VALUES (1); UPDATE old_t_1 SET x = 2")
+		c.exec("CREATE TABLE t_3 (n INT, id INT PRIMARY KEY, note TEXT); INSERT INTO t_3 VALUES (3, 1, '')")
+		r.expect("t_1:1 5/1", "t_2:1 NULL/3", "t_3:1 3/0")
+		r.open.Close()
+		c.exec("CREATE TABLE staged (id INT PRIMARY KEY, n INT, note TEXT); INSERT INTO staged VALUES (4, 4, ''); ALTER TABLE staged RENAME TO t_4")
+		c.exec("ALTER TABLE t_2 ADD n INT DEFAULT 2; UPDATE t_3 SET n = 33")
+		r.restore()
+		r.expect("t_1:1 5/1", "t_2:1 2/3", "t_3:1 33/0", "t_4:4 4/0")
+		c.exec("DROP TABLE t_1")
+		r.until(nil, "dropped")
+	},
+	"pattern_mistakes": func(c *changeCase) {
+		c.exec("CREATE TABLE t_keyless (id INT, n INT, note TEXT)")
+		c.pattern("t.*")
+		newReplica(c.t, c.changes).until(nil, "t_keyless has no primary key")
+		c.exec("UPDATE t_keyless SET n = 1")
+		c.changes.Tables.Table = "tt_*x"
+		newReplica(c.t, c.changes).until(nil, "regular expressions")
+		c.changes.Tables.Table, c.changes.Columns[1] = "t|u", "typo"
+		newReplica(c.t, c.changes).until(nil, "has no column typo")
+	},
+	"widened_to_pattern": func(c *changeCase) {
+		r := c.follow()
+		c.exec("CREATE TABLE u (id INT PRIMARY KEY, n INT, note TEXT); INSERT INTO u VALUES (7, 7, ''); UPDATE t SET n = 2")
+		c.pattern("t|u")
+		r.saved = map[string]string{}
+		r.reconfigure(c.changes)
+		r.expect("t:1 2/1", "u:7 7/0")
+	},
+	"column_replaced": func(c *changeCase) {
+		r := c.follow()
+		r.open.Close()
+		c.exec("UPDATE t SET n = 2")
+		c.exec("ALTER TABLE t DROP n, ADD n INT DEFAULT 9")
+		r.restore()
+		r.expect("1 9/1")
+		c.exec("INSERT INTO t (id, note) VALUES (2, '')")
+		r.expect("1 9/1", "2 9/0")
+	},
+	"column_renamed": func(c *changeCase) {
+		r := c.follow()
+		c.exec("ALTER TABLE t RENAME COLUMN n TO m; UPDATE t SET m = 2")
+		r.until(nil, "has no column n")
+	},
+	"key_in_other_order": func(c *changeCase) { // pages follow the index, and resume within equal first columns
+		c.exec("DROP TABLE t; CREATE TABLE t (id INT, n DECIMAL(30, 0), note TEXT, PRIMARY KEY (n, id))")
+		var rows []string
+		for id := range 700 {
+			rows = append(rows, fmt.Sprintf("(%d, 1000000000000000000000%d, '')", id, id%7))
+		}
+		c.exec("INSERT INTO t VALUES " + strings.Join(rows, ", "))
+		c.changes.Key = []string{"id", "n"}
+		r := newReplica(c.t, c.changes)
+		r.until(func(n int) bool { return n == 150 }, "")
+		r.checkpoint()
+		r.restore()
+		if r.until(func(int) bool { return len(r.rows) == len(rows) }, ""); len(r.history) != len(rows) {
+			c.t.Errorf("%d rows were read, and the table has %d", len(r.history), len(rows))
+		}
+	},
+}
+
+func TestPostgresChangeCases(t *testing.T) {
+	t.Parallel()
+	cases := maps.Clone(sharedCases)
+	maps.Copy(cases, postgresChangeCases)
+	s := postgres(t)
+	runCases(t, s, cases)
+
+	c := newChangeCase(t, s, "slot_invalidated") // this affects all slots
+	r := c.follow()
+	r.open.Close()
+	c.exec("ALTER SYSTEM SET max_slot_wal_keep_size = 0")
+	c.exec("SELECT pg_reload_conf()")
+	for len(c.column("SELECT 1 FROM pg_replication_slots WHERE wal_status = 'lost' AND slot_name = 'slot_invalidated'")) == 0 {
+		c.exec("UPDATE t SET n = n + 1; SELECT pg_switch_wal(); CHECKPOINT")
+	}
+	r.restore()
+	r.until(nil, "max_slot_wal_keep_size")
+}
+
+var postgresChangeCases = map[string]func(c *changeCase){
+	"generated_column": func(c *changeCase) {
+		c.exec("ALTER TABLE t DROP note, ADD note TEXT GENERATED ALWAYS AS (repeat('x', n)) STORED")
+		r := c.follow()
+		c.exec("UPDATE t SET n = 3; INSERT INTO t VALUES (2, 5)")
+		r.expect("1 3/3", "2 5/5")
+	},
+	"values_rewritten": func(c *changeCase) {
+		r := c.follow()
+		c.exec("ALTER TABLE t ALTER n TYPE INT USING n * 100")
+		r.expect("1 100/1")
+	},
+	"partition_attached": func(c *changeCase) { // rows move out of the default partition, as pg_partman moves them
+		c.exec("DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY, n INT, note TEXT) PARTITION BY RANGE (id); " +
+			"CREATE TABLE rest PARTITION OF t DEFAULT; INSERT INTO t VALUES (1, 0, 'a'), (10, 0, 'b')")
+		r := c.follow()
+		r.open.Close()
+		c.exec("CREATE TABLE t1 (note TEXT, n INT, id INT NOT NULL); INSERT INTO t1 VALUES ('b', 5, 10), ('c', 6, 11); " +
+			"DELETE FROM t WHERE id = 10; ALTER TABLE t ATTACH PARTITION t1 FOR VALUES FROM (10) TO (20)")
+		r.restore()
+		r.expect("1 1/1", "10 5/1", "11 6/1")
+		c.exec("UPDATE t SET n = 7 WHERE id = 11")
+		r.expect("1 1/1", "10 5/1", "11 7/1")
+	},
+	"row_filter": func(c *changeCase) {
+		c.exec("CREATE PUBLICATION row_filter FOR TABLE t WHERE (id > 5)")
+		newReplica(c.t, c.changes).until(nil, "row filter")
+	},
+	"unpublished": func(c *changeCase) {
+		r := c.follow()
+		c.exec("ALTER PUBLICATION unpublished DROP TABLE t")
+		r.until(nil, "removed from the publication")
+	},
+	"deferrable_key": func(c *changeCase) { // it is no replica identity, so publishing the table would block updates
+		c.exec("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id) DEFERRABLE")
+		newReplica(c.t, c.changes).until(nil, "replica identity")
+		c.exec("UPDATE t SET n = 1")
+	},
+	"key_added_later": func(c *changeCase) {
+		c.pattern("t.*")
+		r := c.follow()
+		c.exec("CREATE TABLE t2 (id INT, n INT, note TEXT); INSERT INTO t2 VALUES (1, 0, '')")
+		r.warns("cannot be captured yet")
+		c.exec("UPDATE t2 SET n = 2; ALTER TABLE t2 ADD PRIMARY KEY (id)")
+		r.expect("t:1 1/1", "t2:1 2/0")
+	},
+	"single_table_state": func(c *changeCase) {
+		c.exec("INSERT INTO t VALUES (2, 0, 'b'); CREATE PUBLICATION single_table_state FOR TABLE t")
+		lsn := c.column("SELECT lsn - '0/0' FROM pg_create_logical_replication_slot('single_table_state', 'pgoutput')")[0]
+		c.exec("INSERT INTO t VALUES (0, 3, '')")
+		resumeFrom(c, `{"lsn":`+lsn+`,"copied":false,"after":["1"]}`).expect("0 3/0", "2 0/1")
+	},
+}
+
+// resumeFrom starts a replica from state in the format that had one table and no GTIDs.
+func resumeFrom(c *changeCase, state string) *replica {
+	r := &replica{t: c.t, saved: map[string]string{}}
+	r.split.ID, r.split.State = c.changes.Table, []byte(state)
+	r.reconfigure(c.changes)
+	c.t.Cleanup(func() { r.open.Close() })
+	return r
+}

@@ -1,0 +1,83 @@
+package database
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/dlclark/regexp2"
+)
+
+// TablePattern selects tables by two regular expressions in Java's syntax. As in Flink CDC, each must match the whole
+// name, and case is ignored. System schemas, the table weir_commits and the working tables of online schema change
+// tools never match.
+type TablePattern struct {
+	// Schema matches the schema in PostgreSQL, and the database in MySQL.
+	Schema string
+	Table  string
+}
+
+// tableMatcher is a compiled TablePattern. Any goroutine may use it.
+type tableMatcher struct {
+	TablePattern
+	schema, table *regexp2.Regexp
+}
+
+// compile returns nil for the zero pattern.
+func (p TablePattern) compile() (*tableMatcher, error) {
+	if p == (TablePattern{}) {
+		return nil, nil
+	}
+	if p.Schema == "" || p.Table == "" {
+		return nil, errors.New("database: a table pattern needs both Schema and Table")
+	}
+	m := &tableMatcher{TablePattern: p}
+	var err error
+	if m.schema, err = wholeName(p.Schema); err == nil {
+		m.table, err = wholeName(p.Table)
+	}
+	return m, err
+}
+
+func wholeName(pattern string) (*regexp2.Regexp, error) {
+	const options = regexp2.RE2 | regexp2.IgnoreCase
+	if _, err := regexp2.Compile(pattern, options); err != nil {
+		return nil, fmt.Errorf("database: %q is not a valid regular expression: %w", pattern, err)
+	}
+	return regexp2.Compile(`\A(?:`+pattern+`)\z`, options)
+}
+
+var (
+	systemSchema = regexp.MustCompile(`^(mysql|sys|information_schema|performance_schema|pg_.*)$`)
+	// workingTable matches the tables that gh-ost, pt-online-schema-change and Spirit create beside the one they alter.
+	workingTable = regexp.MustCompile(`^_.+_(gho|ghc|ghk|del|new|old|chkpnt)$`)
+)
+
+// matches also accepts a name that equals its pattern, for tables that have special characters in their names.
+func (m *tableMatcher) matches(n tableName) bool {
+	if n.Schema != m.Schema && systemSchema.MatchString(n.Schema) || n.Name == "weir_commits" || workingTable.MatchString(n.Name) {
+		return false
+	}
+	return (n.Name == m.Table || matchesName(m.table, n.Name)) && m.matchesSchema(n.Schema)
+}
+
+func (m *tableMatcher) matchesSchema(name string) bool {
+	return name == m.Schema || matchesName(m.schema, name)
+}
+
+func matchesName(pattern *regexp2.Regexp, name string) bool {
+	found, _ := pattern.MatchString(name) // fails only on a timeout, and there is none
+	return found
+}
+
+// shadowOf returns the table that an online schema change tool will replace with the table n.
+func shadowOf(n tableName) (original tableName, ok bool) {
+	name, found := strings.CutPrefix(n.Name, "_")
+	for _, suffix := range []string{"_gho", "_new"} {
+		if name, ok := strings.CutSuffix(name, suffix); found && ok {
+			return tableName{n.Schema, name}, true
+		}
+	}
+	return n, false
+}

@@ -1,0 +1,119 @@
+package database
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// logPosition is the state of the only split of Changes. It always lies between two transactions.
+//
+// Copies share their maps and slices, so these are replaced and never modified.
+type logPosition struct {
+	// LSN is where reading resumes: a log sequence number of PostgreSQL, or an offset in File. It is 0 at first.
+	LSN      uint64 `json:"lsn"`
+	File     string `json:"file,omitempty"`
+	ServerID uint32 `json:"server,omitempty"`
+	// GTIDs is the set of MySQL transactions that were read. It takes precedence over File, and is nil if unknown.
+	GTIDs *string `json:"gtids,omitempty"`
+
+	// Selection is the name or pattern by which Captured was listed. It is empty until the first listing.
+	Selection string                    `json:"selection,omitempty"`
+	Captured  map[string]*capturedTable `json:"captured,omitempty"`
+	// Snapshots lists the snapshots still to be read. Only the first may be in progress.
+	Snapshots []snapshot `json:"snapshots,omitempty"`
+	// Prepared has the rows that were emitted for each XA transaction of MySQL whose outcome is still open.
+	Prepared map[string]touchedRows `json:"prepared,omitempty"`
+
+	singleTable
+}
+
+// singleTable is the state in the format that had only one table. A new split also starts in this format.
+type singleTable struct {
+	// Copied says that the snapshot is complete or skipped. Until then, After is the key of the last row read.
+	Copied bool     `json:"copied,omitempty"`
+	After  []string `json:"after,omitempty"`
+	// Layout is the newest known layout of a MySQL table, and Older has those before it.
+	Layout layout   `json:"layout,omitempty"`
+	Older  []layout `json:"older,omitempty"`
+	Hidden int      `json:"hidden,omitempty"`
+}
+
+// tableName is a table with its schema, or in MySQL its database.
+type tableName struct {
+	Schema string `json:"schema"`
+	Name   string `json:"name"`
+}
+
+func (n tableName) String() string { return n.Schema + "." + n.Name }
+
+// quoted encloses both parts in the quotation mark q.
+func (n tableName) quoted(q string) string { return enclose(q, n.Schema) + "." + enclose(q, n.Name) }
+
+func enclose(q, name string) string { return q + strings.ReplaceAll(name, q, q+q) + q }
+
+// capturedTable is what the position knows about one table.
+type capturedTable struct {
+	tableName
+	pgTableState
+	binlogTableState
+}
+
+// snapshot is a pending read of the rows of a table.
+type snapshot struct {
+	// Table is a key of logPosition.Captured.
+	Table string `json:"table"`
+	// After is the key of the last row read, in the declared order of its columns.
+	After []string `json:"after,omitempty"`
+	// Partition limits the snapshot to the PostgreSQL partition with this OID.
+	Partition uint64 `json:"partition,omitempty"`
+	// NotBefore delays the snapshot until this LSN, so that older changes do not overwrite its rows.
+	NotBefore uint64 `json:"notBefore,omitempty"`
+}
+
+func (p *logPosition) encode() []byte {
+	state, _ := json.Marshal(p) // strings and numbers cannot fail
+	return state
+}
+
+// capture adds or replaces a table.
+func (p *logPosition) capture(id string, t capturedTable) {
+	all := make(map[string]*capturedTable, len(p.Captured)+1)
+	maps.Copy(all, p.Captured)
+	all[id], p.Captured = &t, all
+}
+
+// release forgets a table and its pending snapshots.
+func (p *logPosition) release(id string) {
+	p.Captured = maps.Clone(p.Captured)
+	delete(p.Captured, id)
+	p.Snapshots = slices.DeleteFunc(slices.Clone(p.Snapshots), func(s snapshot) bool { return s.Table == id })
+}
+
+// capturedIDs lists the keys of Captured in order.
+func (p *logPosition) capturedIDs() []string { return slices.Sorted(maps.Keys(p.Captured)) }
+
+func (p *logPosition) schedule(s snapshot) { p.Snapshots = append(slices.Clip(p.Snapshots), s) }
+
+// snapshotDue reports whether a snapshot must be read before more of the log.
+func (p *logPosition) snapshotDue() bool {
+	return len(p.Snapshots) > 0 && p.Snapshots[0].NotBefore <= p.LSN
+}
+
+// copiedUpTo records the progress of the first snapshot.
+func (p *logPosition) copiedUpTo(key []string) {
+	p.Snapshots = slices.Clone(p.Snapshots)
+	p.Snapshots[0].After = key
+}
+
+// binlogPlace is an offset in a file of the binary log.
+type binlogPlace struct {
+	File   string `json:"file"`
+	Offset uint64 `json:"offset"`
+}
+
+func (p binlogPlace) before(q binlogPlace) bool {
+	return cmp.Or(cmp.Compare(len(p.File), len(q.File)), strings.Compare(p.File, q.File), cmp.Compare(p.Offset, q.Offset)) < 0
+}

@@ -1,0 +1,128 @@
+package table
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/jdbc"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// add appends the row of a change.
+func (p *changesTable) add(rows *formats.Rows, columns []plan.Column, change *database.Change) error {
+	op, next := operators.UpdateAfter, 0
+	if change.Deleted {
+		op = operators.Delete
+	}
+	rows.Begin(op)
+	for i := range columns {
+		switch c := &columns[i]; c.Metadata {
+		case "":
+			var e *database.Encoding
+			if change.Encodings != nil {
+				e = &change.Encodings[next]
+			}
+			text := change.Values[next]
+			if next++; text == nil || (e == nil || *e == database.Encoding{}) && setPlain(rows, i, &c.Type, *text) {
+				continue
+			}
+			v, err := p.value(c.Type, *text, e)
+			if err == nil {
+				rows.SetValue(i, v)
+			} else if !change.Deleted || slices.Contains(p.config.Key, c.Name) { // a delete needs only its key
+				rows.Undo(rows.Len() - 1)
+				return fmt.Errorf("column %s of %s.%s: %w", c.Name, change.Schema, change.Table, err)
+			}
+		case "op_ts":
+			rows.SetInt(i, c.Type.OfStd(change.Time.Std()))
+		case "database_name":
+			rows.SetText(i, cmp.Or(p.pgName, change.Schema))
+		case "schema_name":
+			rows.SetText(i, change.Schema)
+		default:
+			rows.SetText(i, change.Table)
+		}
+	}
+	return nil
+}
+
+// value converts a value with the type mapping that jdbc tables also use. e is nil for PostgreSQL. As in MySQL's JDBC
+// driver, strings and bytes are interchangeable, a BIT is also its bytes, and any integer but 0 is TRUE.
+func (p *changesTable) value(t types.Type, text string, e *database.Encoding) (types.Value, error) {
+	switch {
+	case e == nil:
+	case e.Hex && (t.IsBytes() || t.IsText()):
+		t = types.Of(types.Varbinary)
+	case e.Bits > 0 && t.IsBytes():
+		n, err := strconv.ParseUint(text, 10, 64)
+		return string(binary.BigEndian.AppendUint64(nil, n)[8-(e.Bits+7)/8:]), err
+	case t.IsBytes() || t.IsText():
+		return text, nil
+	case t.Kind == types.Boolean:
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+			return n != 0, nil
+		}
+	}
+	return jdbc.ParseValue(t, text, p.zone)
+}
+
+// setPlain sets the most common values without boxing them, with the results of jdbc.ParseValue. It reports false for
+// all others.
+func setPlain(rows *formats.Rows, i int, t *types.Type, text string) bool {
+	var n int64
+	var err error
+	ok := true
+	switch t.Kind {
+	case types.Char, types.Varchar:
+		rows.SetText(i, text)
+		return true
+	case types.Double:
+		f, ok := types.ParseFloat(text, 64)
+		if ok {
+			rows.SetFloat(i, f)
+		}
+		return ok
+	case types.BigInt:
+		n, err = strconv.ParseInt(text, 10, 64)
+	case types.Int:
+		n, err = strconv.ParseInt(text, 10, 32)
+	case types.Boolean:
+		if ok = text == "t" || text == "f"; text == "t" {
+			n = 1
+		}
+	case types.Decimal:
+		x, parsed, fits := types.ParseDecimal(text, t.Scale, t.Precision)
+		n, ok = int64(x.Lo), parsed && fits && t.Physical() == types.Ints
+	case types.Timestamp, types.TimestampLtz:
+		local, instant := strings.CutSuffix(text, "+00")
+		n, ok = t.ParseTimestamp(local, ' ')
+		ok = ok && instant == (t.Kind == types.TimestampLtz) && isCalendarDay(local)
+	default:
+		return false
+	}
+	if ok = ok && err == nil; ok {
+		rows.SetInt(i, n)
+	}
+	return ok
+}
+
+// isCalendarDay reports whether a timestamp starts with a real date. MySQL can store February 31.
+func isCalendarDay(text string) bool {
+	const width = len("2006-01-02")
+	if len(text) < width || text[7] != '-' {
+		return false
+	}
+	if text[8:width] <= "28" {
+		return true
+	}
+	_, ok := types.ParseDate(text[:width])
+	return ok
+}
