@@ -29,7 +29,8 @@ func newSQLScene(t *testing.T, nodes, slots int) *scene {
 	}
 	t.Cleanup(func() { _ = net.Close() })
 	o := &Options{Node: self, Dir: t.TempDir(), Nodes: nodes, Slots: slots, Settings: []string{
-		"execution.checkpointing.timeout=1min", "heartbeat.timeout=20s",
+		// With the default election timeout, a busy machine changes leaders faster than a job can start.
+		"execution.checkpointing.timeout=1min", "heartbeat.timeout=20s", "weir.raft.election-timeout=1500ms",
 	}}
 	s := &scene{t: t, cluster: newCluster(o, net, t.Errorf, t.Logf)}
 	t.Cleanup(func() {

@@ -17,8 +17,9 @@ import (
 )
 
 var (
-	pipelineSeed  = flag.Uint64("pipeline.seed", 1, "the first seed of TestPipeline; odd ones use PostgreSQL, and even ones MariaDB")
-	pipelineSeeds = flag.Uint64("pipeline.seeds", 2, "how many seeds TestPipeline runs")
+	pipelineSeed   = flag.Uint64("pipeline.seed", 1, "the first seed of TestPipeline; odd ones use PostgreSQL, and even ones MariaDB")
+	pipelineSeeds  = flag.Uint64("pipeline.seeds", 2, "how many seeds TestPipeline runs")
+	pipelineFaults = flag.Int("pipeline.faults", 5, "how many of its five faults each seed of TestPipeline causes")
 )
 
 // pipelineQueries mean the same in Weir, PostgreSQL and MariaDB.
@@ -83,7 +84,7 @@ func (w *workload) run() {
 	}
 	faults := []func(){w.killNode, w.killNode, w.killDatabase, func() { w.rescale(1) }, func() { w.rescale(3) }}
 	w.rng.Shuffle(len(faults), func(i, k int) { faults[i], faults[k] = faults[k], faults[i] })
-	for _, fault := range faults {
+	for _, fault := range faults[:min(len(faults), *pipelineFaults)] {
 		w.burst()
 		fault()
 		w.burst()
