@@ -280,9 +280,11 @@ func nameOf(m *replication.TableMapEvent) tableName {
 
 // track moves here to the end of an event.
 func (f *binlogFollower) track(e *replication.BinlogEvent) {
-	if x, ok := e.Event.(*replication.RotateEvent); ok {
+	switch x := e.Event.(type) {
+	case *replication.RotateEvent:
 		f.here = binlogPlace{string(x.NextLogName), x.Position}
-	} else {
+	case *replication.HeartbeatEvent: // it is not part of the log
+	default:
 		f.here.Offset = max(f.here.Offset, uint64(e.Header.LogPos))
 	}
 }

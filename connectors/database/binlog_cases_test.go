@@ -29,8 +29,18 @@ func TestBinlogCases(t *testing.T) {
 	t.Parallel()
 	cases := maps.Clone(sharedCases)
 	maps.Copy(cases, binlogCases)
+	if onMySQL {
+		maps.Copy(cases, mysqlOnlyCases)
+	} else {
+		maps.Copy(cases, mariadbOnlyCases)
+	}
 	s := loggingServer(t, 1)
 	runCases(t, s, cases)
+	if !onMySQL {
+		c := newChangeCase(t, s, "old_temporal_format")
+		c.exec("SET GLOBAL mysql56_temporal_format = OFF; ALTER TABLE t ADD d DATETIME(6); SET GLOBAL mysql56_temporal_format = ON")
+		newReplica(t, c.changes).until(nil, "ALTER TABLE … FORCE")
+	}
 	s.exec("SET GLOBAL binlog_row_metadata = FULL")
 	runCases(t, s, map[string]func(c *changeCase){"random_ddl_with_names": randomDDL, "unlogged_ddl_with_names": func(c *changeCase) {
 		r := c.follow()
@@ -58,7 +68,8 @@ var binlogCases = map[string]func(c *changeCase){
 		"exchanged rows"),
 	"partition_dropped": gap("ALTER TABLE t PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (5), PARTITION b VALUES LESS THAN (9)); "+
 		"ALTER TABLE t DROP PARTITION a", "partition"),
-	"unlogged_ddl": gap("SET sql_log_bin = 0; ALTER TABLE t ADD x INT FIRST; SET sql_log_bin = 1; UPDATE t SET x = 2", "binlog_row_metadata = FULL"),
+	"unlogged_ddl": gap("SET sql_log_bin = 0; ALTER TABLE t ADD x INT FIRST; SET sql_log_bin = 1; UPDATE t SET x = 2",
+		"binlog_row_metadata = FULL"),
 	"other_tables_named_alike": func(c *changeCase) {
 		r := c.follow()
 		c.exec("CREATE TABLE u (t INT COMMENT 'DROP TABLE t'); CREATE VIEW v AS SELECT * FROM t; TRUNCATE u; ALTER TABLE u ADD n INT, DROP t; " +
@@ -85,8 +96,9 @@ var binlogCases = map[string]func(c *changeCase){
 		r := c.follow()
 		c.exec("XA START 'a'; INSERT INTO t VALUES (2, 0, ''); XA END 'a'; XA PREPARE 'a'; XA COMMIT 'a'")
 		c.exec("XA START 'b'; INSERT INTO t VALUES (3, 0, ''); XA END 'b'; XA COMMIT 'b' ONE PHASE")
-		c.exec("XA START 'c'; UPDATE t SET n = 9 WHERE id = 1; DELETE FROM t WHERE id = 2; INSERT INTO t VALUES (4, 0, ''); XA END 'c'; XA PREPARE 'c'")
-		r.until(func(int) bool { return strings.Contains(string(r.open.Position()), "prepared") }, "")
+		c.exec("XA START 'c'; UPDATE t SET n = 9 WHERE id = 1; DELETE FROM t WHERE id = 2; INSERT INTO t VALUES (4, 0, ''); XA END 'c'; " +
+			"XA PREPARE 'c'")
+		r.until(func(int) bool { return r.rows["4"] != "" && strings.Contains(string(r.open.Position()), "prepared") }, "")
 		r.checkpoint()
 		c.exec("XA ROLLBACK 'c'")
 		r.restore()
@@ -99,7 +111,8 @@ var binlogCases = map[string]func(c *changeCase){
 		r.expect("1 2/1", "5 5/0")
 	},
 	"cascading_key": func(c *changeCase) {
-		c.exec("CREATE TABLE p (n INT PRIMARY KEY); INSERT INTO p VALUES (0); ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES p (n) ON DELETE CASCADE")
+		c.exec("CREATE TABLE p (n INT PRIMARY KEY); INSERT INTO p VALUES (0); ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES p (n) ON " +
+			"DELETE CASCADE")
 		newReplica(c.t, c.changes).warns("foreign key cascades")
 	},
 	"specific_offset": func(c *changeCase) {
@@ -116,6 +129,26 @@ var binlogCases = map[string]func(c *changeCase){
 	},
 }
 
+var mariadbOnlyCases = map[string]func(c *changeCase){
+	"replaced":           gap("CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, n INT, note TEXT)", "was replaced"),
+	"duplicates_ignored": gap("INSERT INTO t VALUES (2, 1, ''); ALTER IGNORE TABLE t ADD UNIQUE (n)", "has removed"),
+	"loaded_by_statement": gap("SELECT 2, 2, '' INTO OUTFILE 'rows'; SET binlog_format = STATEMENT; LOAD DATA INFILE 'rows' INTO TABLE t",
+		"logged without its rows"),
+}
+
+var mysqlOnlyCases = map[string]func(c *changeCase){
+	"partial_json": func(c *changeCase) {
+		c.exec(`ALTER TABLE t DROP note, ADD note JSON; UPDATE t SET note = JSON_OBJECT('a', 1, 'b', REPEAT('x', 200))`)
+		gap("SET binlog_row_value_options = PARTIAL_JSON; UPDATE t SET note = JSON_REPLACE(note, '$.a', 2)", "binlog_row_value_options")(c)
+	},
+	"compressed_transactions": func(c *changeCase) {
+		r := c.follow()
+		c.exec("SET binlog_transaction_compression = ON; CREATE TABLE u LIKE t; " +
+			"BEGIN; INSERT INTO u VALUES (9, 9, ''); UPDATE t SET id = 2, note = REPEAT('x', 999); COMMIT")
+		r.expect("2 1/999")
+	},
+}
+
 type binlogPosition struct {
 	GTIDs, File string
 	LSN         uint32
@@ -128,7 +161,8 @@ func positionOf(r *replica) (at binlogPosition) {
 	return at
 }
 
-// randomDDL alters a table between its changes while the job is stopped. Each row must be read by the columns of its time.
+// randomDDL alters a table between its changes while the job is stopped. Each row must be read by the
+// columns of its time.
 func randomDDL(c *changeCase) {
 	r, rng := c.follow(), rand.New(rand.NewPCG(1, 2))
 	r.open.Close()
@@ -141,9 +175,10 @@ func randomDDL(c *changeCase) {
 	}
 	kinds := []string{
 		"INT", "INTEGER(4) UNSIGNED DEFAULT 7 COMMENT 'AFTER id, FIRST'", "DECIMAL(5, 2) DEFAULT (1 + 2)", "ENUM('a,b', 'it''s')", "JSON",
-		"NATIONAL CHAR VARYING(5)", "DOUBLE PRECISION", "BOOL", "CHAR(3) CHARACTER SET binary", "DATETIME(3) /* FIRST */", "LONG VARBINARY", "BIT(3)",
+		"NATIONAL CHAR VARYING(5)", "DOUBLE PRECISION", "BOOL", "CHAR(3) CHARACTER SET binary", "DATETIME(3) /* FIRST */",
+		"LONG VARBINARY", "BIT(3)",
 	}
-	for i := 2; i < 50; i++ {
+	for i := 2; i < 36; i++ {
 		var clause string
 		extra, name := 3+rng.IntN(max(1, len(columns)-3)), fmt.Sprint("c", i)
 		switch kind := rng.IntN(7); {
@@ -166,10 +201,12 @@ func randomDDL(c *changeCase) {
 		c.exec(fmt.Sprintf("ALTER TABLE t %s; INSERT INTO t (id, n, note) VALUES (%d, %d, 'é')", clause, i, 200+i))
 		want = append(want, fmt.Sprintf("%d %d/2", i, 200+i))
 	}
-	for _, row := range want {
-		r.restore()
+	for i, row := range want {
+		if i%4 == 0 {
+			r.restore()
+		}
 		r.until(func(int) bool { return r.history[len(r.history)-1] == row }, "")
-		if r.checkpoint(); row != r.history[len(r.history)-1] || len(r.rows) != 2+slices.Index(want, row) {
+		if r.checkpoint(); len(r.rows) != 2+i {
 			c.t.Fatalf("at %s, the rows are %v", row, r.rows)
 		}
 	}

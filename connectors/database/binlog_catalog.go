@@ -87,10 +87,12 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 	}
 	ask("table_type, SUBSTRING_INDEX(IFNULL(table_collation, ''), '_', 1)", "tables", "", func(row []*string) {
 		if t.charset = *row[1]; *row[0] == "SYSTEM VERSIONED" {
-			t.problem = errors.New("it is WITH SYSTEM VERSIONING, and the log mixes its history with its rows: drop the versioning, or read it with jdbc")
+			t.problem = errors.New("it is WITH SYSTEM VERSIONING, and the log mixes its history with its rows: drop the versioning, or read " +
+				"it with jdbc")
 		}
 	})
-	ask("column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key", "columns", " ORDER BY ordinal_position", t.addColumn)
+	ask("column_name, data_type, column_type, IFNULL(character_set_name, ''), column_key", "columns", " ORDER BY ordinal_position",
+		t.addColumn)
 	var primary []string
 	ask("index_name, column_name, index_type = 'HASH' AND non_unique = 0 AND seq_in_index = 1", "statistics", " ORDER BY seq_in_index",
 		func(row []*string) {
@@ -120,7 +122,8 @@ func (t *mysqlTable) addColumn(row []*string) {
 	if strings.HasSuffix(definition, "COMPRESSED*/") {
 		t.problem = fmt.Errorf("column %s is COMPRESSED, and rows with such a column cannot be decoded: store it uncompressed", name)
 	} else if oldFraction.MatchString(definition) {
-		t.problem = fmt.Errorf("column %s has the temporal format of MariaDB 5.3, which cannot be decoded: rebuild it with ALTER TABLE … FORCE", name)
+		t.problem = fmt.Errorf("column %s has the temporal format of MariaDB 5.3, which cannot be decoded: "+
+			"rebuild it with ALTER TABLE … FORCE", name)
 	}
 }
 
@@ -183,7 +186,9 @@ func (f *binlogFollower) checkLogged(ctx context.Context, name tableName) error 
 	}
 	const doDB, ignoreDB = 2, 3
 	lists := func(column int) bool {
-		return slices.ContainsFunc(strings.Split(*status[column], ","), func(db string) bool { return f.id(tableName{db, name.Name}) == f.id(name) })
+		return slices.ContainsFunc(strings.Split(*status[column], ","), func(db string) bool {
+			return f.id(tableName{db, name.Name}) == f.id(name)
+		})
 	}
 	// MariaDB shows its status only to users with the privilege BINLOG MONITOR.
 	if err == nil && (*status[doDB] != "" && !lists(doDB) || *status[doDB] == "" && lists(ignoreDB)) {

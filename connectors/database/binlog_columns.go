@@ -147,7 +147,8 @@ func (c *mysqlColumn) selected() string {
 	}
 }
 
-// argument returns a placeholder and its value, which compare with the column as the value of this text does in ORDER BY.
+// argument returns a placeholder and its value, which compare with the column as the value of this text does
+// in ORDER BY.
 func (c *mysqlColumn) argument(text string) (place string, value any) {
 	switch integer := strings.HasSuffix(c.Type, "int") || c.Type == "bit" || c.Type == "year"; {
 	case c.isBytes():

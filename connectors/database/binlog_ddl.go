@@ -111,7 +111,8 @@ func (p *tokens) startsColumn() bool {
 	ahead := *p
 	return len(p.rest) > 0 &&
 		!p.peek().isAny("INDEX", "KEY", "PRIMARY", "UNIQUE", "FOREIGN", "FULLTEXT", "SPATIAL", "CONSTRAINT", "CHECK", "PARTITION") &&
-		!ahead.accept("PERIOD", "FOR") && !ahead.accept("SYSTEM", "VERSIONING") && !ahead.accept("VECTOR", "INDEX") && !ahead.accept("VECTOR", "KEY")
+		!ahead.accept("PERIOD", "FOR") && !ahead.accept("SYSTEM", "VERSIONING") && !ahead.accept("VECTOR", "INDEX") &&
+		!ahead.accept("VECTOR", "KEY")
 }
 
 // tableChange is what a CREATE TABLE or an ALTER TABLE does.
@@ -198,7 +199,9 @@ func (c *tableChange) addClause(p *tokens, table tableName) {
 // effective drops the changes whose condition does not hold.
 func (c *tableChange) effective(l layout) {
 	c.columns = slices.DeleteFunc(slices.Clone(c.columns), func(change columnChange) bool {
-		dropped := slices.ContainsFunc(c.columns, func(other columnChange) bool { return other.to == "" && strings.EqualFold(other.from, change.to) })
+		dropped := slices.ContainsFunc(c.columns, func(other columnChange) bool {
+			return other.to == "" && strings.EqualFold(other.from, change.to)
+		})
 		return change.conditional && (change.from == "" && l.has(change.to) && !dropped || change.from != "" && !l.has(change.from))
 	})
 }

@@ -14,7 +14,8 @@ func alterText(clauses string) (string, bool) {
 	var columns []string
 	for place, c := range after {
 		ok = ok && c.Place == place
-		columns = append(columns, strings.Join(strings.Fields(fmt.Sprint(c.Name, " ", c.Type, " ", c.Charset, " ", strings.Join(c.Labels, "|"))), " "))
+		words := strings.Fields(fmt.Sprintln(c.Name, c.Type, c.Charset, strings.Join(c.Labels, "|")))
+		columns = append(columns, strings.Join(words, " "))
 	}
 	return strings.Join(columns, ", "), ok
 }

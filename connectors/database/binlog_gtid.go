@@ -39,7 +39,8 @@ func (f *binlogFollower) checkServer(ctx context.Context) error {
 		return nil
 	}
 	sources, err := f.queryAny(ctx, "SHOW REPLICA STATUS", "SHOW SLAVE STATUS")
-	const unlogged = "the server is a replica that does not log the changes it replicates: start it with log_slave_updates (log_replica_updates)"
+	const unlogged = "the server is a replica that does not log the changes it replicates: start it with log_slave_updates " +
+		"(log_replica_updates)"
 	switch {
 	case err != nil && passing(err):
 		return err
@@ -170,13 +171,14 @@ func (e *serverBehind) Unwrap() error { return io.EOF }
 func (f *binlogFollower) checkCaughtUp(ctx context.Context) error {
 	text := "SELECT @@global.gtid_executed"
 	if f.flavor == protocol.MariaDBFlavor {
-		text = "SELECT @@global.gtid_binlog_state" // the last GTID of each domain and server
+		// The last logged GTID of each domain and server, and for domains older than the log the last replicated one.
+		text = "SELECT CONCAT(@@global.gtid_binlog_state, ',', @@global.gtid_slave_pos)"
 	}
 	var executed string
 	if err := f.pool.QueryRowContext(ctx, text).Scan(&executed); err != nil {
 		return err
 	}
-	executed = strings.Join(strings.Fields(executed), "")
+	executed = strings.Trim(strings.Join(strings.Fields(executed), ""), ",")
 	behind := &serverBehind{f.gtids.String(), executed}
 	read, ok := f.gtids.(*protocol.MariadbGTIDSet)
 	if !ok {
@@ -203,7 +205,10 @@ var errCaughtUp = errors.New("the log was read up to the wanted place")
 func (f *binlogFollower) gtidsAt(ctx context.Context, at binlogPlace) (*string, error) {
 	if f.flavor == protocol.MariaDBFlavor {
 		rows, err := f.query(ctx, "SELECT BINLOG_GTID_POS(?, ?)", at.File, at.Offset)
-		if err != nil {
+		if err != nil && !passing(err) {
+			f.ctx.Log.Warn("the server does not tell the GTID of the position, so the job cannot move to another server", "error", err)
+			return nil, nil
+		} else if err != nil {
 			return nil, err
 		}
 		return rows[0][0], nil

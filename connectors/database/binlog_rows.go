@@ -46,8 +46,8 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 }
 
 func errUnknownLayout(name tableName) error {
-	return fmt.Errorf("cannot tell which columns %s had at this point of the log, because it was altered by a statement that is not in the log "+
-		"or could not be followed: set binlog_row_metadata = FULL, empty the sink, and start the job without its state", name)
+	return fmt.Errorf("cannot tell which columns %s had at this point of the log, because it was altered by a statement that is not "+
+		"in the log or could not be followed: set binlog_row_metadata = FULL, empty the sink, and start the job without its state", name)
 }
 
 // columnsOf finds the follower's columns in the rows of a table map. It uses the names that the map has with
@@ -72,7 +72,9 @@ func (f *binlogFollower) columnsOf(ctx context.Context, m *replication.TableMapE
 				break
 			}
 		}
-		f.at.capture(id, t)
+		if old := f.at.Captured[id]; old.Hidden == nil || old.Assumed != t.Assumed {
+			f.at.capture(id, t)
+		}
 	}
 	if all == nil || !all.fits(m) {
 		return nil, errUnknownLayout(name)
@@ -122,7 +124,9 @@ func (f *binlogFollower) sendChange(ctx context.Context, d *rowDecoder, row []*s
 }
 
 // decodeRow returns the follower's columns of a logged row as text.
-func (f *binlogFollower) decodeRow(ctx context.Context, d *rowDecoder, m *replication.TableMapEvent, values []any) (_ []*string, err error) {
+func (f *binlogFollower) decodeRow(
+	ctx context.Context, d *rowDecoder, m *replication.TableMapEvent, values []any,
+) (_ []*string, err error) {
 	row, texts := f.slab.row(len(d.columns))
 	for i := range d.columns {
 		c := &d.columns[i]
@@ -147,7 +151,9 @@ func (f *binlogFollower) decodeRow(ctx context.Context, d *rowDecoder, m *replic
 
 // exactLabel returns the text of the value n of an ENUM or a SET. The catalog has listed, in which each four-byte
 // character shows as '?'.
-func (f *binlogFollower) exactLabel(ctx context.Context, m *replication.TableMapEvent, c mysqlColumn, n int64, listed *string) (*string, error) {
+func (f *binlogFollower) exactLabel(
+	ctx context.Context, m *replication.TableMapEvent, c mysqlColumn, n int64, listed *string,
+) (*string, error) {
 	if c.Labels = slices.Concat(m.EnumStrValueMap()[c.Place], m.SetStrValueMap()[c.Place]); c.Labels != nil {
 		text, err := framing.Decode(c.integer(n, 64), c.charset())
 		return &text, err

@@ -229,8 +229,8 @@ func (f *binlogFollower) noteRewrites(name tableName, c tableChange) {
 			f.scheduleAgain(snapshot{Table: f.id(name)}, cmp.Or(change.from, change.to))
 			return
 		default:
-			f.ctx.Log.Warn("a captured column was redefined: if that has rounded or truncated its values, existing rows keep their old values downstream",
-				"table", name.String(), "column", change.to)
+			f.ctx.Log.Warn("a captured column was redefined: if that has rounded or truncated its values, existing rows keep their old "+
+				"values downstream", "table", name.String(), "column", change.to)
 		}
 	}
 }

@@ -150,7 +150,8 @@ var sharedCases = map[string]func(c *changeCase){
 		c.exec("CREATE TABLE t_3 (n INT, id INT PRIMARY KEY, note TEXT); INSERT INTO t_3 VALUES (3, 1, '')")
 		r.expect("t_1:1 5/1", "t_2:1 NULL/3", "t_3:1 3/0")
 		r.open.Close()
-		c.exec("CREATE TABLE staged (id INT PRIMARY KEY, n INT, note TEXT); INSERT INTO staged VALUES (4, 4, ''); ALTER TABLE staged RENAME TO t_4")
+		c.exec("CREATE TABLE staged (id INT PRIMARY KEY, n INT, note TEXT); INSERT INTO staged VALUES (4, 4, ''); ALTER TABLE staged " +
+			"RENAME TO t_4")
 		c.exec("ALTER TABLE t_2 ADD n INT DEFAULT 2; UPDATE t_3 SET n = 33")
 		r.restore()
 		r.expect("t_1:1 5/1", "t_2:1 2/3", "t_3:1 33/0", "t_4:4 4/0")
@@ -212,6 +213,7 @@ func TestPostgresChangeCases(t *testing.T) {
 	t.Parallel()
 	cases := maps.Clone(sharedCases)
 	maps.Copy(cases, postgresChangeCases)
+	database.LowerSlotWarning(t, 1<<20)
 	s := postgres(t)
 	runCases(t, s, cases)
 
@@ -250,6 +252,11 @@ var postgresChangeCases = map[string]func(c *changeCase){
 		r.expect("1 1/1", "10 5/1", "11 6/1")
 		c.exec("UPDATE t SET n = 7 WHERE id = 11")
 		r.expect("1 1/1", "10 5/1", "11 7/1")
+	},
+	"slot_grows": func(c *changeCase) { // other tables are written, and no checkpoint completes
+		r := c.follow()
+		c.exec("CREATE TABLE busy AS SELECT generate_series(1, 30000)")
+		r.warns("keeps the server from deleting its log")
 	},
 	"row_filter": func(c *changeCase) {
 		c.exec("CREATE PUBLICATION row_filter FOR TABLE t WHERE (id > 5)")

@@ -10,8 +10,8 @@
 // position.go, finder.go. Package jdbc builds on these, and so do sink.go, source.go and lookup.go, which map structs to
 // rows with columns.go.
 //
-// Change data capture starts in changes.go, with changes_position.go (the state), changes_pattern.go, changes_queue.go and
-// follower.go (what both databases share). PostgreSQL: pgfollower.go, pgcatalog.go, pgoutput.go. MySQL: binlog.go,
+// Change data capture starts in changes.go, with changes_position.go (the state), changes_pattern.go, changes_queue.go
+// and follower.go (what both databases share). PostgreSQL: pgfollower.go, pgcatalog.go, pgoutput.go. MySQL: binlog.go,
 // binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go, binlog_transaction.go
 // (rollbacks), and for DDL binlog_statements.go, binlog_ddl.go and binlog_tokens.go.
 //

@@ -8,3 +8,10 @@ func AllowShortSilence(t *testing.T) {
 	leastSilence = 0
 	t.Cleanup(func() { leastSilence = before })
 }
+
+// LowerSlotWarning sets the size at which slots are reported, until a test ends. No source of PostgreSQL may be open.
+func LowerSlotWarning(t *testing.T, bytes uint64) {
+	before := slotWarning
+	slotWarning = bytes
+	t.Cleanup(func() { slotWarning = before })
+}

@@ -12,12 +12,12 @@ import (
 
 // The log of PostgreSQL has no DDL. The follower polls the catalog instead, and starts a new session if that changes.
 
-const (
-	// catalogEvery is the number of status updates between two polls of the catalog.
-	catalogEvery = 3
-	// slotWarning is how many bytes of log a slot may retain without a warning. Another follows each time that doubles.
-	slotWarning = 1 << 30
-)
+// catalogEvery is the number of status updates between two polls of the catalog.
+const catalogEvery = 3
+
+// slotWarning is how many bytes of log a slot may retain without a warning. Another follows each time that doubles.
+// Only tests change it.
+var slotWarning uint64 = 1 << 30
 
 // pgTableState is the part of a table's catalog entry that the position keeps, to notice changes across restarts.
 type pgTableState struct {

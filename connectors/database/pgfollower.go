@@ -205,7 +205,8 @@ func (f *pgFollower) awaitWriters(ctx context.Context, t *pgTable) error {
 // the lock on its ID until then.
 func (f *pgFollower) lookUp(ctx context.Context, t *pgTable, key []string) ([][]*string, error) {
 	for f.xid != 0 {
-		held, err := f.query(ctx, "SELECT pg_sleep(0.01) FROM pg_locks WHERE transactionid = $1::xid AND mode = 'ExclusiveLock'", fmt.Sprint(f.xid))
+		held, err := f.query(ctx, "SELECT pg_sleep(0.01) FROM pg_locks WHERE transactionid = $1::xid AND mode = 'ExclusiveLock'",
+			fmt.Sprint(f.xid))
 		if err != nil {
 			return nil, err
 		}

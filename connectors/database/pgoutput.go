@@ -154,7 +154,8 @@ func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 	return f.save(ctx)
 }
 
-// decodeRow handles an insert, an update or a delete. The old row is logged whole ('O'), as its key ('K'), or not at all.
+// decodeRow handles an insert, an update or a delete. The old row is logged whole ('O'), as its key ('K'),
+// or not at all.
 func (f *pgFollower) decodeRow(ctx context.Context, t *pgTable, m *message, deleted bool) error {
 	var old []*string
 	form, row := m.number(1), m.tuple(t.places, &f.slab)

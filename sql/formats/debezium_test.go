@@ -32,8 +32,8 @@ func TestDebeziumLogicalTypes(t *testing.T) {
 		{"BOOLEAN", `"type":"int16"`, `1`, "TRUE"},
 	} {
 		row := `{"v":` + c.value + `,"other":"a\"b"}`
-		line := fmt.Sprintf(`{"schema":{"fields":[{"field":"after","fields":[{"field":"v",%s}]}]},"payload":{"before":%s,"after":%[2]s,"op":"u"}}`,
-			c.schema, row)
+		line := fmt.Sprintf(`{"schema":{"fields":[{"field":"after","fields":[{"field":"v",%s}]}]},`+
+			`"payload":{"before":%s,"after":%[2]s,"op":"u"}}`, c.schema, row)
 		for _, iso := range []bool{false, true} {
 			expect(t, Changes(Debezium, JSONOptions{ISO8601: iso}, true), schemaOf(t, "v "+c.column), []string{line}, "-U "+c.want+"; +U "+c.want)
 		}

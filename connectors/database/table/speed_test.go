@@ -40,7 +40,8 @@ func BenchmarkChanges(b *testing.B) {
 			COMMIT; END LOOP; END $$`, benchRows, benchRowsPerTransaction))
 	end := query("SELECT pg_current_wal_lsn()::text")
 	run("VACUUM ANALYZE orders", "CHECKPOINT")
-	server, bin := strings.Fields(query("SELECT pg_read_file('postmaster.pid')"))[0], query("SELECT setting FROM pg_config WHERE name = 'BINDIR'")
+	server := strings.Fields(query("SELECT pg_read_file('postmaster.pid')"))[0]
+	bin := query("SELECT setting FROM pg_config WHERE name = 'BINDIR'")
 	tool := func(name string, args ...string) func(*testing.B, string) {
 		return func(b *testing.B, slot string) {
 			cmd := exec.Command(filepath.Join(bin, name), append(args, "--dbname", s.URL)...)
@@ -83,7 +84,8 @@ func BenchmarkChanges(b *testing.B) {
 		b.ReportMetric(0, "ns/op")
 	}
 	b.Run("snapshot-against-COPY", func(b *testing.B) {
-		compare(b, "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')", tool("psql", "-X", "-c", "COPY orders TO STDOUT"), weir("initial"))
+		compare(b, "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')", tool("psql", "-X", "-c", "COPY orders TO STDOUT"),
+			weir("initial"))
 	})
 	b.Run("log-against-pg_recvlogical", func(b *testing.B) {
 		compare(b, "SELECT pg_copy_logical_replication_slot('start', '%s')", tool("pg_recvlogical", "--start", "--endpos", end, "--file", "-",

@@ -66,7 +66,8 @@ var postgresTypes = []typeCase{
 		"'2024-03-31 02:30:00.000001'", "'-infinity' => "+rejected),
 	of("TIMESTAMP", "TIMESTAMP(9)", "'2000-01-01 00:00:00.000001' => 2000-01-01 00:00:00.000001000", "'9999-01-01' => "+rejected),
 	of("TIMESTAMP", "STRING", "'2024-01-01 10:00:00.5'"),
-	of("TIMESTAMPTZ", "TIMESTAMP_LTZ(3)", "'1800-01-01 00:00:00+05:45' => 1799-12-31 18:15:00.000", "'9999-12-31 23:59:59.999Z' => 9999-12-31 23:59:59.999"),
+	of("TIMESTAMPTZ", "TIMESTAMP_LTZ(3)", "'1800-01-01 00:00:00+05:45' => 1799-12-31 18:15:00.000",
+		"'9999-12-31 23:59:59.999Z' => 9999-12-31 23:59:59.999"),
 	of("TIMESTAMPTZ", "TIMESTAMP(0)", "'2024-01-01 08:00:00+08' => 2024-01-01 00:00:00"),
 	of("TIMESTAMPTZ", "STRING", "'2024-01-01 08:00:00+08' => 2024-01-01 00:00:00+00"),
 	of("INTERVAL", "STRING", "'-178000000 years'", "'1 mon -2 days +03:00:00.000001'"),
@@ -114,7 +115,8 @@ var mysqlTypes = []typeCase{
 	of("BIT(8)", "INT", "49", "255"),
 	of("BIT(64)", "BYTES", "18446744073709551615 => ffffffffffffffff"),
 	of("YEAR", "INT", "1901", "2155", "0"),
-	of("DATE", "DATE", "'0001-01-01'", "'9999-12-31'", "'1582-10-10'", "'0000-00-00' => NULL", "'2024-00-00' => "+rejected, "'2023-02-31' => "+rejected),
+	of("DATE", "DATE", "'0001-01-01'", "'9999-12-31'", "'1582-10-10'", "'0000-00-00' => NULL", "'2024-00-00' => "+rejected,
+		"'2023-02-31' => "+rejected),
 	of("DATE", "STRING", "'2024-02-29'"),
 	of("TIME(3)", "TIME(3)", "'00:00:00.000'", "'23:59:59.999'", "'-00:00:01' => "+rejected, "'25:00:00' => "+rejected),
 	of("TIME(2)", "STRING", "'-838:59:59.00'", "'838:59:58.99'", "'-00:00:00.01'", "'00:00:00.00'"),
@@ -322,7 +324,8 @@ func FuzzPlainValues(f *testing.F) {
 	}
 	printed := regexp.MustCompile(`^([tf]|NaN|-?\d+(\.\d+)?(e-?\d\d?)?|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d{1,6})?(\+00)?)$`)
 	var ts []types.Type
-	for _, kind := range []types.Kind{types.Int, types.BigInt, types.Boolean, types.Double, types.Decimal, types.Timestamp, types.TimestampLtz} {
+	for _, kind := range []types.Kind{types.Int, types.BigInt, types.Boolean, types.Double, types.Decimal, types.Timestamp,
+		types.TimestampLtz} {
 		ts = append(ts, types.Of(kind))
 	}
 	f.Fuzz(func(t *testing.T, text string) {
