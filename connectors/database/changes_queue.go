@@ -33,7 +33,8 @@ type changeQueue struct {
 	room   chan struct{} // signals that the queue was emptied
 	closed chan struct{}
 
-	mu     sync.Mutex // guards the fields below
+	// mu guards the fields below.
+	mu     sync.Mutex
 	events []event
 	bytes  int
 	err    error

@@ -1,10 +1,16 @@
 package table
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/jdbc"
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/formats"
@@ -43,7 +49,7 @@ func TestChangesBecomeRows(t *testing.T) {
 }
 
 // connect makes the connector of a CREATE TABLE.
-func connect(t testing.TB, create string) (*ast.CreateTable, connector.Connector, error) {
+func connect(t *testing.T, create string) (*ast.CreateTable, connector.Connector, error) {
 	t.Helper()
 	parsed, err := parser.Parse(create)
 	if err != nil {
@@ -52,4 +58,50 @@ func connect(t testing.TB, create string) (*ast.CreateTable, connector.Connector
 	def := parsed[0].Statement.(*ast.CreateTable)
 	c, err := connector.New([]string{"t"}, def, connector.Env{})
 	return def, c, err
+}
+
+// The fast path agrees with the type mapping wherever it takes a value.
+func FuzzPlainValues(f *testing.F) {
+	for _, text := range []string{"-12", "2147483648", "t", "1.005", "1e3", "NaN", "2024-02-29 10:00:00.1239", "2023-02-29 10:00:00+00"} {
+		f.Add(text)
+	}
+	printed := regexp.MustCompile(`^([tf]|NaN|-?\d+(\.\d+)?(e-?\d\d?)?|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d{1,6})?(\+00)?)$`)
+	var ts []types.Type
+	for _, kind := range []types.Kind{types.Int, types.BigInt, types.Boolean, types.Double, types.Decimal, types.Timestamp,
+		types.TimestampLtz} {
+		ts = append(ts, types.Of(kind))
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		rows := formats.NewRows(ts)
+		rows.Begin(operators.Insert)
+		for i := range ts {
+			if !setPlain(rows, i, &ts[i], text) || !printed.MatchString(text) {
+				continue
+			}
+			want, err := jdbc.ParseValue(ts[i], text, time.UTC)
+			if got := rows.Batch.Values(ts, 0)[i]; err != nil || fmt.Sprint(got) != fmt.Sprint(want) {
+				t.Errorf("%q as %s: got %v, want %v, %v", text, ts[i], got, want, err)
+			}
+		}
+	})
+}
+
+func TestPatternsAndStartPositions(t *testing.T) {
+	for options, want := range map[string]string{
+		`'table-name' = 'price$list'`:                                   "[]",
+		`'table-name' = 'orders_\d+'`:                                   "[table_name]",
+		`'table-name' = 'orders_('`:                                     "not a valid regular expression",
+		`'table-name' = 't', 'scan.startup.mode' = 'specific-offset'`:   "needs 'scan.startup.specific-offset.gtid-set'",
+		`'table-name' = 't', 'scan.startup.specific-offset.file' = 'f'`: "needs 'scan.startup.mode'",
+	} {
+		_, c, err := connect(t, `CREATE TABLE t (id INT, PRIMARY KEY (id) NOT ENFORCED) WITH ('connector' = 'mysql-cdc',
+			'hostname' = '127.0.0.1', 'username' = 'u', 'database-name' = 'shop', `+options+")")
+		got := fmt.Sprint(err)
+		if table, ok := c.(*changesTable); ok {
+			got = fmt.Sprint(table.KeyMetadata(), database.Changes(table.config).Check())
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", options, got, want)
+		}
+	}
 }

@@ -1,10 +1,9 @@
-package table
+package table_test
 
 import (
 	"cmp"
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -12,14 +11,15 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/connectortest"
-	"github.com/weirstream/weir/connectors/jdbc"
+	_ "github.com/weirstream/weir/connectors/database/table"
 	_ "github.com/weirstream/weir/connectors/jdbc/table"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/servertest"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/connector"
-	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -235,7 +235,10 @@ type tableReader struct {
 }
 
 func openTable(t testing.TB, create string) *tableReader {
-	def, c, err := connect(t, create)
+	parsed, err := parser.Parse(create)
+	must(t, err)
+	def := parsed[0].Statement.(*ast.CreateTable)
+	c, err := connector.New([]string{"t"}, def, connector.Env{})
 	must(t, err)
 	var columns []plan.Column
 	for _, d := range def.Columns {
@@ -315,30 +318,4 @@ func must(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// The fast path agrees with the type mapping wherever it takes a value.
-func FuzzPlainValues(f *testing.F) {
-	for _, text := range []string{"-12", "2147483648", "t", "1.005", "1e3", "NaN", "2024-02-29 10:00:00.1239", "2023-02-29 10:00:00+00"} {
-		f.Add(text)
-	}
-	printed := regexp.MustCompile(`^([tf]|NaN|-?\d+(\.\d+)?(e-?\d\d?)?|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d{1,6})?(\+00)?)$`)
-	var ts []types.Type
-	for _, kind := range []types.Kind{types.Int, types.BigInt, types.Boolean, types.Double, types.Decimal, types.Timestamp,
-		types.TimestampLtz} {
-		ts = append(ts, types.Of(kind))
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		rows := formats.NewRows(ts)
-		rows.Begin(operators.Insert)
-		for i := range ts {
-			if !setPlain(rows, i, &ts[i], text) || !printed.MatchString(text) {
-				continue
-			}
-			want, err := jdbc.ParseValue(ts[i], text, time.UTC)
-			if got := rows.Batch.Values(ts, 0)[i]; err != nil || fmt.Sprint(got) != fmt.Sprint(want) {
-				t.Errorf("%q as %s: got %v, want %v, %v", text, ts[i], got, want, err)
-			}
-		}
-	})
 }
