@@ -35,8 +35,8 @@ func BenchmarkChanges(b *testing.B) {
 	run("CREATE TABLE orders (id BIGINT PRIMARY KEY, customer INT, amount NUMERIC(12, 2), score FLOAT8, paid BOOL, created TIMESTAMP, "+
 		"status TEXT, note TEXT) WITH (autovacuum_enabled = off)", "CREATE PUBLICATION weir FOR TABLE orders",
 		"SELECT pg_create_logical_replication_slot('start', 'pgoutput')",
-		fmt.Sprintf(`DO $$ BEGIN FOR first IN 1..%d BY %d LOOP INSERT INTO orders SELECT i, i %% 9973, i / 7.0, i / 3.0, i %% 2 = 0,
-			TIMESTAMP '2025-01-01' + i * INTERVAL '1001 ms', 'shipped', repeat(md5(i::text), 3) FROM generate_series(first, first + %[2]d - 1) i;
+		fmt.Sprintf(`DO $$ BEGIN FOR low IN 1..%d BY %d LOOP INSERT INTO orders SELECT i, i %% 9973, i / 7.0, i / 3.0, i %% 2 = 0,
+			TIMESTAMP '2025-01-01' + i * INTERVAL '1001 ms', 'shipped', repeat(md5(i::text), 3) FROM generate_series(low, low + %[2]d - 1) i;
 			COMMIT; END LOOP; END $$`, benchRows, benchRowsPerTransaction))
 	end := query("SELECT pg_current_wal_lsn()::text")
 	run("VACUUM ANALYZE orders", "CHECKPOINT")
