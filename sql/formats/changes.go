@@ -76,8 +76,9 @@ func Changes(c Changelog, o JSONOptions, schemaInclude bool) *Format {
 
 type changeReader struct {
 	Changelog
-	row    *jsonRow
-	schema bool
+	row     *jsonRow
+	schema  bool
+	logical logicalTypes
 }
 
 // envelope is what stands around the rows of a message.
