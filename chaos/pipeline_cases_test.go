@@ -60,8 +60,7 @@ func TestPipelineCases(t *testing.T) {
 	all.Wait()
 	// These disturb all jobs of a server or of the node.
 	run(mariadb, "mariadb_read_only", readOnlyForAMoment)
-	run(postgres, "postgres_kill_in_snapshot", killInSnapshot)
-	run(mariadb, "mariadb_kill_in_snapshot", killInSnapshot)
+	t.Run("kill_in_snapshot", func(t *testing.T) { killInSnapshot(t, s, postgres, mariadb) })
 	run(postgres, "postgres_shutdown", func(p *pipeline) {
 		p.exec("CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO t VALUES (1)")
 		p.submit(noCheckpoint + copyJob("id INT", p.cdc("t"), p.jdbc("o")))
@@ -81,15 +80,41 @@ func TestPipelineCases(t *testing.T) {
 	})
 }
 
-func killInSnapshot(p *pipeline) {
-	p.exec("CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (2)")
-	p.submit(noCheckpoint + copyJob("id INT", p.cdc("t"), p.jdbc("o")))
-	p.expect(allOfO, "1 2")
-	n := p.cluster.regular()[0]
-	p.cluster.end(n, syscall.SIGKILL, 0)
-	p.exec("DELETE FROM t WHERE id < 3; INSERT INTO t VALUES (2), (3)")
-	p.start(n)
-	p.expect(allOfO, "2 3")
+// killInSnapshot kills the node when rows have reached the sinks and no periodic checkpoint is due yet. The tables change
+// before it is back.
+func killInSnapshot(t *testing.T, s *scene, postgres, mariadb *servertest.Database) {
+	const replace = "DELETE FROM t WHERE id < 3; INSERT INTO t (id) VALUES (2), (3)"
+	cases := []struct {
+		server                     *servertest.Database
+		name, meanwhile, rows, why string
+		*pipeline
+	}{
+		{server: postgres, name: "killed", meanwhile: replace, rows: "2 3"},
+		{server: postgres, name: "killed_and_truncated", meanwhile: "TRUNCATE t", why: "truncated"},
+		{server: mariadb, name: "killed_and_key_moved", meanwhile: replace + "; ALTER TABLE t ADD x INT DEFAULT 7 FIRST", rows: "2 3"},
+		{server: mariadb, name: "killed_and_replaced", meanwhile: "CREATE OR REPLACE TABLE t (id INT PRIMARY KEY)", why: "replaced"},
+	}
+	for i := range cases {
+		p := newPipeline(t, s, cases[i].server, cases[i].name)
+		p.exec("CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (2)")
+		p.submit(noCheckpoint + copyJob("id INT", p.cdc("t"), p.jdbc("o")))
+		p.expect(allOfO, "1 2")
+		cases[i].pipeline = p
+	}
+	n := s.cluster.regular()[0]
+	s.cluster.end(n, syscall.SIGKILL, 0)
+	for _, c := range cases {
+		c.exec(c.meanwhile)
+	}
+	cases[0].start(n)
+	for _, c := range cases {
+		if c.why != "" {
+			c.fails(c.why)
+		} else {
+			c.expect(allOfO, c.rows)
+		}
+		c.cancel()
+	}
 }
 
 func readOnlyForAMoment(p *pipeline) {

@@ -117,10 +117,6 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 		f.at.File, f.at.LSN, f.at.GTIDs = "", 0, &f.Start.GTIDs
 	case f.Start.File != "":
 		f.at.File, f.at.LSN, f.at.GTIDs = f.Start.File, uint64(max(f.Start.Offset, binlogFirstEvent)), nil
-	case !f.at.Copied && f.ctx.Attempt > 1:
-		if err := f.recoverDeletes(ctx, end); err != nil {
-			return err
-		}
 	}
 	return f.resume(ctx)
 }

@@ -2,7 +2,6 @@ package database
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,7 +41,7 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 		d = &rowDecoder{rowOrigin{name, columns.encodings()}, f.id(name), e.TableID, columns}
 		f.decoders[d.id] = d
 	}
-	return f.sendRows(ctx, d, e, flow.Time(h.Timestamp)*1000, false)
+	return f.sendRows(ctx, d, e, flow.Time(h.Timestamp)*1000)
 }
 
 func errUnknownLayout(name tableName) error {
@@ -89,8 +88,8 @@ func (f *binlogFollower) columnsOf(ctx context.Context, m *replication.TableMapE
 	return columns, nil
 }
 
-// sendRows emits the changes of an event, or only its deletes. An update has the old and the new version of each row.
-func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time, onlyDeletes bool) error {
+// sendRows emits the changes of an event. An update has the old and the new version of each row.
+func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time) error {
 	deletes := e.Type() == replication.EnumRowsEventTypeDelete
 	updates := !deletes && e.Type() != replication.EnumRowsEventTypeInsert
 	var old []*string
@@ -106,7 +105,7 @@ func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replica
 		if updates && !sameKey(old, row, f.keyAt) {
 			err = f.sendChange(ctx, d, old, true, at)
 		}
-		if err == nil && (deletes || !onlyDeletes) {
+		if err == nil {
 			err = f.sendChange(ctx, d, row, deletes, at)
 		}
 		if err != nil {
@@ -172,67 +171,4 @@ func (f *binlogFollower) exactLabel(
 	}
 	f.labels[id] = rows[0][0]
 	return rows[0][0], nil
-}
-
-// recoveredBytes is how much of the newest log recoverDeletes reads, rounded up to whole files.
-const recoveredBytes = 256 << 20
-
-// recoverDeletes runs before the snapshot of a job that has restarted without a checkpoint. The lost attempt may have
-// emitted rows that were deleted since, and its position was lost with it. So the deletes of the newest log are
-// emitted again. The snapshot follows, and brings back each key that exists.
-func (f *binlogFollower) recoverDeletes(ctx context.Context, end binlogPlace) error {
-	files, err := f.query(ctx, "SHOW BINARY LOGS")
-	if err != nil {
-		return err
-	}
-	f.here = binlogPlace{end.File, binlogFirstEvent}
-	for i, size := len(files)-1, uint64(0); i >= 0 && size < recoveredBytes; i-- {
-		f.here.File, size = *files[i][0], size+toNumber(files[i][1])
-	}
-	var handle eventHandler
-	handle = func(ctx context.Context, e *replication.BinlogEvent) (err error) {
-		switch x := e.Event.(type) {
-		case *replication.TransactionPayloadEvent:
-			for i := 0; err == nil && i < len(x.Events); i++ {
-				err = handle(ctx, x.Events[i])
-			}
-		case *replication.RowsEvent:
-			err = f.oldDeletes(ctx, x)
-		}
-		if f.track(e); err == nil && !f.here.before(end) {
-			return errCaughtUp
-		}
-		return err
-	}
-	if err := f.read(ctx, f.here, nil, handle); !errors.Is(err, errCaughtUp) {
-		return err
-	}
-	return nil
-}
-
-// oldDeletes emits the keys that an event deletes, if they are where the current definition has them. The other columns
-// are left out, because they may have had other types.
-func (f *binlogFollower) oldDeletes(ctx context.Context, e *replication.RowsEvent) error {
-	t := f.at.Captured[f.id(nameOf(e.Table))]
-	if t == nil || e.Type() == replication.EnumRowsEventTypeInsert {
-		return nil
-	}
-	all := t.Layout
-	if names := e.Table.ColumnNameString(); names != nil {
-		all = all.named(names, f.Key)
-	}
-	columns, _ := all.pick(f.columns) // inspect has checked the types
-	for i := range columns {
-		if !slices.Contains(f.keyAt, i) {
-			columns[i].Place = -1
-		} else if columns[i].Place < 0 || !columns[i:i+1].fits(e.Table) {
-			return nil
-		}
-	}
-	if columns == nil || slices.ContainsFunc(e.Rows, func(row []any) bool {
-		return slices.ContainsFunc(f.keyAt, func(at int) bool { return row[columns[at].Place] == nil })
-	}) {
-		return nil
-	}
-	return f.sendRows(ctx, &rowDecoder{rowOrigin: rowOrigin{t.tableName, columns.encodings()}, columns: columns}, e, 0, true)
 }

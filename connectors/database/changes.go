@@ -77,6 +77,9 @@ type Encoding struct {
 // Applying the changes by key and in order reproduces the table. A row may briefly return to an older version,
 // because changes made during a snapshot are replayed after it, and so is a transaction that a failure interrupted.
 // A change that the log reports without its rows, such as TRUNCATE, is passed to ReaderContext.Reject.
+//
+// A job without state requests a checkpoint as soon as it has its position in the log, and emits nothing until that
+// has completed. A restart would otherwise begin at a later position, and miss the deletes of rows already emitted.
 func Changes(c ChangesConfig) connectors.Source[Change] {
 	c.Publication = cmp.Or(c.Publication, c.Slot)
 	c.SkipSnapshot = c.SkipSnapshot || c.Start != BinlogStart{}
@@ -128,13 +131,21 @@ type changeReader struct {
 	ctx connectors.ReaderContext
 	// durable is the LSN of the last completed checkpoint. The server may discard its log up to there.
 	durable atomic.Uint64
+	// unsaved is set from when the first position is known until a completed checkpoint has it.
+	unsaved atomic.Bool
 }
 
 // Completed implements connectors.Acknowledged.
 func (r *changeReader) Completed(_ flow.CheckpointID, splits []connectors.Split) {
-	var at struct{ LSN uint64 }
-	if len(splits) > 0 && json.Unmarshal(splits[0].State, &at) == nil {
-		r.durable.Store(at.LSN)
+	var at struct {
+		LSN       uint64
+		Selection string
+	}
+	if len(splits) == 0 || json.Unmarshal(splits[0].State, &at) != nil {
+		return
+	}
+	if r.durable.Store(at.LSN); at.Selection != "" && r.unsaved.Swap(false) {
+		r.ctx.Wake()
 	}
 }
 
@@ -176,6 +187,9 @@ type changeSplit struct {
 
 func (s *changeSplit) Poll(most int, emit func(*Change, flow.Time)) (connectors.Status, flow.Time, error) {
 	for range most {
+		if s.unsaved.Load() {
+			return connectors.Idle, flow.MaxTime, nil
+		}
 		if s.next == len(s.batch) {
 			var err error
 			s.batch, err = s.queue.take(s.batch)
@@ -204,8 +218,8 @@ func (s *changeSplit) Poll(most int, emit func(*Change, flow.Time)) (connectors.
 }
 
 func (s *changeSplit) advance(to *logPosition) {
-	// Until its first checkpoint, a restart would move a MySQL source without a snapshot to the new end of the log.
-	if s.at.Selection == "" && s.SkipSnapshot && s.Server.isMySQL() && s.ctx.CheckpointInterval > 0 && s.ctx.RequestCheckpoint != nil {
+	if s.at.Selection == "" && s.at.LSN == 0 && s.ctx.Acknowledge != nil && s.ctx.RequestCheckpoint != nil {
+		s.unsaved.Store(true)
 		s.ctx.RequestCheckpoint()
 	}
 	s.at, s.copied = to, nil

@@ -22,4 +22,5 @@
 //	I1  With a Key a statement that runs twice changes nothing the second time.
 //	I2  Exactly once: rows are written in the transaction that enters them into the ledger, and an entry is made once.
 //	I3  A slot is moved only to the position of a completed checkpoint. A slot that is further than the reader fails the job.
+//	I4  No change is emitted before a completed checkpoint has a position in the log.
 package database
