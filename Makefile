@@ -223,8 +223,12 @@ bench-scaling: ## curves of Weir's speed over keys, overlaps, operators, paralle
 bench-recovery: ## kill -9, starts and memory of clusters, Weir's and Apache Flink's in turns: QUICK=1 for 4 minutes, ROUNDS=10 ENGINES=weir,flink SCENES=worker,node,leader
 	go run ./bench/recovery/cmd $(if $(QUICK),-quick) -rounds "$(or $(ROUNDS),0)" -engines "$(ENGINES)" -scenes "$(SCENES)" $(BENCHARGS)
 
-bench-state: ## state on disk against bare Pebble, the heap and its memory budget: BENCHARGS="-keys 2000000 -list 128 -large 500" for a short run
+bench-state: ## the state backends pebble and runs against plain Pebble, the heap and their memory budget
 	CGO_ENABLED=0 go run ./bench/state $(BENCHARGS)
+
+.PHONY: bench-state-short
+bench-state-short: ## the same with smaller state, in about three minutes
+	CGO_ENABLED=0 go run ./bench/state -keys 3000000 -records 2000000 -list 128 -large 300 $(BENCHARGS)
 
 .PHONY: docs
 docs: ## regenerate the reference pages: COMMANDS, CONFIG, FUNCTIONS, METRICS and OPTIONS

@@ -95,6 +95,7 @@ func (s *subtask) upload(b flow.Barrier, info checkpoint.AckInfo, snap *state.Sn
 		return info, err
 	}
 	defer w.Abort()
+	snap.Compress = true
 	if info.Size, info.Sum, err = snap.WriteFile(yielding{io.MultiWriter(w, local)}); err != nil {
 		return info, err
 	}

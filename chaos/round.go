@@ -75,6 +75,9 @@ const diskKeys, diskBytes = 20_000, 32 << 20
 // onDisk says whether the job of a round has its state on disk: two of four do, one of which is a program.
 func (o *Options) onDisk(round int) bool { return o.Disk && round%4 >= 2 }
 
+// diskBackend is the backend of a round with state on disk: pebble in the first four rounds, runs in the next four, and so on.
+func diskBackend(round int) string { return []string{"pebble", "runs"}[round/4%2] }
+
 // jobSettings are those of the job of the round.
 func (r *Run) jobSettings() map[string]string {
 	r.mu.Lock()
@@ -82,7 +85,7 @@ func (r *Run) jobSettings() map[string]string {
 	if !r.options.onDisk(r.number) {
 		return nil
 	}
-	return map[string]string{"state.backend.type": "pebble", "execution.checkpointing.incremental": "true"}
+	return map[string]string{"state.backend.type": diskBackend(r.number), "execution.checkpointing.incremental": "true"}
 }
 
 func params(c ledger.Config) map[string]string {

@@ -42,6 +42,8 @@ type Config struct {
 	// (state.backend.type: pebble).
 	StateDir    string
 	StateMemory int64
+	// StateBackend is the backend that uses StateDir: "pebble", which is the default, or "runs" (state.backend.type).
+	StateBackend string
 	// DisableChaining runs every operator in its own subtasks (pipeline.operator-chaining.enabled).
 	DisableChaining bool
 	// Debloat limits the data in flight to each subtask, in time; the zero value allows 200 ms

@@ -235,7 +235,7 @@ func manifests(t *testing.T, dir string) (all []*checkpoint.Manifest) {
 // tables is how many files state has been written to.
 func tables(t *testing.T, dir string) int {
 	t.Helper()
-	found, err := filepath.Glob(filepath.Join(dir, "*", "*.runs"))
+	found, err := filepath.Glob(filepath.Join(dir, "*", "*.sst"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -187,10 +187,14 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 	}
 	var err error
 	if cfg.StateDir != "" {
+		backend := cmp.Or(cfg.StateBackend, disk.Pebble)
+		if err := disk.CheckBackend(backend); err != nil {
+			return err
+		}
 		if x.disk, err = disk.OpenTemp(cfg.StateDir, cmp.Or(cfg.StateMemory, defaultStateMemory)); err != nil {
 			return err
 		}
-		x.env.Cold = func(string) (*state.Cold, error) { return x.disk.Subtask(), nil }
+		x.env.Cold = func(string) (*state.Cold, error) { return x.disk.SubtaskOn(backend) }
 	}
 	x.env.Jobs.Begin(term)
 	if x.done, err = x.env.Jobs.Add(spec); err != nil {

@@ -171,7 +171,8 @@ func TestWriteReleasedRuns(t *testing.T) {
 		t.Chdir(t.TempDir())
 		every := checkpoint.DefaultConfig()
 		every.Interval, every.Incremental, every.Retained = 3000, c.incremental, 1
-		x, err := local.Start(c.job(t, 13), local.Config{Parallelism: 2, CheckpointDir: "checkpoints", Checkpointing: &every, StateDir: t.TempDir()})
+		x, err := local.Start(c.job(t, 13), local.Config{Parallelism: 2, CheckpointDir: "checkpoints", Checkpointing: &every, StateDir: t.TempDir(),
+			StateBackend: "runs"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -222,7 +223,8 @@ func TestReleasedRuns(t *testing.T) {
 			t.Chdir(t.TempDir())
 			want := finalRows(t, c.job(t, quickly), local.Config{})
 			for i, cfg := range []local.Config{
-				{Parallelism: 2, StateDir: "state"}, {Parallelism: 3, StateDir: "state"}, {Parallelism: 1, StateDir: "state"}, {Parallelism: 2}, {Parallelism: 3},
+				{Parallelism: 2, StateDir: "state", StateBackend: "runs"}, {Parallelism: 3, StateDir: "state"}, {Parallelism: 1, StateDir: "state"},
+				{Parallelism: 3, StateDir: "state", StateBackend: "runs"}, {Parallelism: 2}, {Parallelism: 3},
 			} {
 				if testing.Short() && i >= 2 {
 					break

@@ -97,17 +97,18 @@ func (p *process) sweepCopies(copies *checkpoint.LocalCopies) {
 
 // subtask is actors.Env.Cold.
 func (c *coldState) subtask(backend string) (_ *state.Cold, err error) {
-	if cmp.Or(settings.Backend(backend), c.set.StateBackend) != settings.Pebble {
+	on := cmp.Or(settings.Backend(backend), c.set.StateBackend)
+	if !on.OnDisk() {
 		return nil, nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.store == nil {
 		if c.store, err = disk.OpenTemp(filepath.Join(c.set.DataDir, stateDir), c.memory); err != nil {
-			return nil, fmt.Errorf("state.backend.type pebble: %w", err)
+			return nil, fmt.Errorf("state.backend.type %s: %w", on, err)
 		}
 	}
-	return c.store.Subtask(), nil
+	return c.store.SubtaskOn(string(on))
 }
 
 // holdSlots gives the process the share of the node's budget that so many slots have. The node's own process has those that no program has.

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -12,8 +11,10 @@ import (
 
 	"github.com/weirstream/weir/connectors/blackhole"
 	"github.com/weirstream/weir/connectors/generator"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/settings"
+	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/stream"
 	"github.com/weirstream/weir/web"
 )
@@ -34,6 +35,9 @@ func wideJob(keys int64, rate float64, fail, wrong *atomic.Bool) Job {
 					count.Update(c, func(n *[512]int64) {
 						wrong.CompareAndSwap(false, n[0] != v.N/keys)
 						n[0]++
+						for i := range n[1:] { // so that the state stays large when it is compressed
+							n[1+i] = int64(flow.HashUint64(uint64(v.N)<<9 + uint64(i)))
+						}
 					})
 				},
 			}
@@ -96,21 +100,23 @@ func TestNativeCheckpoints(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	magics := func(dirs string) (all string) {
+	forms := func(dirs string) (all string) {
 		complete, _ := filepath.Glob(filepath.Join(store, dirs, "manifest.json"))
 		for _, manifest := range complete {
 			files, _ := filepath.Glob(filepath.Join(filepath.Dir(manifest), "1-*.state"))
 			for _, name := range files {
 				if f, err := os.Open(name); err == nil { // or it was deleted meanwhile
-					magic, _ := io.ReadAll(io.LimitReader(f, 8))
-					all += string(magic)
+					info, _ := f.Stat()
+					if file, err := state.OpenSnapshot(name, f, info.Size()); err == nil {
+						all += map[bool]string{true: "tables", false: "sections"}[file.HasRuns()]
+					}
 					f.Close()
 				}
 			}
 		}
 		return all
 	}
-	n.await("a checkpoint has runs", func() bool { return strings.Contains(magics("*/chk-*"), "WEIRSNP3") })
+	n.await("a checkpoint has runs", func() bool { return strings.Contains(forms("*/chk-*"), "tables") })
 	fail.Store(true)
 	n.await("the job is restored", func() bool {
 		c, err := n.Checkpoints(n.ctx, id)
@@ -126,8 +132,8 @@ func TestNativeCheckpoints(t *testing.T) {
 	})
 	_, err = n.Savepoint(n.ctx, id, "kept")
 	shared, _ := filepath.Glob(filepath.Join(store, "*", "shared", "*"))
-	if err != nil || magics("kept/*") != "WEIRSNP1" || len(shared) > 0 || wrong.Load() {
-		t.Errorf("savepoint: %q, %v; shared files: %q; a count was wrong: %v", magics("kept/*"), err, shared, wrong.Load())
+	if err != nil || forms("kept/*") != "sections" || len(shared) > 0 || wrong.Load() {
+		t.Errorf("savepoint: %q, %v; shared files: %q; a count was wrong: %v", forms("kept/*"), err, shared, wrong.Load())
 	}
 }
 

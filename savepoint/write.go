@@ -139,6 +139,7 @@ func (s *Savepoint) writeFile(store checkpoint.Store, v *checkpoint.VertexState,
 		return err
 	}
 	defer w.Abort()
+	snap.Compress = true
 	size, sum, err := snap.WriteFile(w)
 	if err != nil {
 		return err

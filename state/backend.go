@@ -307,15 +307,14 @@ func (b *Backend) loadFrom(r *Restore, st declared) error {
 		b.cold.loading = !b.cold.spilled && b.Len() == 0
 		defer func() { b.cold.loading = false }()
 	}
-	l, long := st.(*lists)
-	long = long && l.long != nil
+	long := longOf(st) != nil
 	if long && r.unchanged(b.operator, sectionPrefix+st.name(), format) {
 		ahead := int(min(b.cold.budget.piece(), coldBody)) + 1
 		return r.stream(b.operator, sectionPrefix+st.name(), b.groups, ahead, func(group int, in *sectionReader, changed Hashes) error {
-			return l.loadLarge(in, group-b.groups.From, changed, now)
+			return st.(largeLoader).loadLarge(in, group-b.groups.From, changed, now)
 		})
 	}
-	if long {
+	if l, ok := st.(*lists); ok && long {
 		return l.loadPieces(r, now)
 	}
 	return r.entries(b.operator, sectionPrefix+st.name(), format, b.groups, func(group int, body []byte, changed Hashes) error {
@@ -323,6 +322,11 @@ func (b *Backend) loadFrom(r *Restore, st declared) error {
 		defer func() { b.cutoff = storedCutoff{} }()
 		return b.loadBody(st, group-b.groups.From, body, changed, now)
 	})
+}
+
+// largeLoader is a state that can have fronts. It reads a section without holding all of it in memory.
+type largeLoader interface {
+	loadLarge(in *sectionReader, shard int, changed Hashes, now moment) error
 }
 
 func (b *Backend) sectionFormat(st declared) string { return b.keys.format() + ":" + st.format() }

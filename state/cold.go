@@ -38,6 +38,12 @@ type ReadAheadDisk interface {
 	ReadAhead(n int, key func(i int) []byte)
 }
 
+// EvictionDisk is a Disk that wants to know where evictions end. It can then cut its files so that they do not overlap.
+type EvictionDisk interface {
+	// Evicted says that the writes of one key group are complete.
+	Evicted()
+}
+
 // DiskView is what a Disk had at some moment. Any one goroutine may use it.
 type DiskView interface {
 	// Scan visits the entries with from ≤ key < to in the order of their keys.

@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// What a Backend has of a key is in memory as a whole, or on the disk as a whole, but for the fronts of long lists (longlist.go). An entry
-// there is a part for each state that has something:
+// What a Backend has of a key is in memory as a whole, or on the disk as a whole, but for the fronts of long lists and maps
+// (longlist.go, longmap.go). An entry there is a part for each state that has something:
 //
 //	uvarint  the state, in the order of declarations
 //	4 bytes  length of what follows
@@ -40,8 +40,8 @@ func (b *Backend) nameCold() {
 	name := sectionPrefix + strings.Join(names, "+")
 	b.cold.name(b.operator, name)
 	for _, st := range b.states {
-		if l, ok := st.(*lists); ok && l.long != nil {
-			l.long.chunks.account.name(b.operator, name)
+		if long := longOf(st); long != nil {
+			long.chunks.account.name(b.operator, name)
 		}
 	}
 }
@@ -171,6 +171,8 @@ func (b *Backend) encoder(shard int, anew bool) rowEncoder {
 	for _, st := range b.states {
 		if l, ok := st.(*lists); ok && anew {
 			l.shedShard(shard, now.of(st))
+		} else if m, ok := st.(*maps); ok && anew {
+			m.shedShard(shard)
 		}
 	}
 	return b.entryEncoder(now, shard, shard+1)
@@ -335,9 +337,7 @@ func (b *Backend) newColdSnapshot(now moment, keys *frozenRows, states []frozenS
 	c := &coldSnapshot{fronts: make([]frozenFronts, len(states)), rows: b.keys.rows, keys: keys, states: states, out: make([]bodies, len(states))}
 	for i, st := range states {
 		c.out[i] = bodies{sec: secs[i], buf: []byte{byte(st.flags()), 0, 0, 0, 0}, head: 5, most: coldBody}
-		if l, ok := b.states[i].(*lists); ok {
-			c.fronts[i] = l.freezeFronts(now.of(l))
-		}
+		c.fronts[i] = freezeFronts(b.states[i], now)
 	}
 	c.view = b.cold.view()
 	return c

@@ -4,9 +4,9 @@
 // What is below them is compiled once, not for each type of each job, and sees values and keys as memory: a ValueLayout and a
 // KeyLayout say all that is known of their types.
 //
-// Read in this order: snapshot.go, snapshotfile.go (the file of one subtask), table.go, valuelayout.go, keylayout.go, rawtable.go, batch.go, words.go, shard.go,
+// Read in this order: snapshot.go, snapshotfile.go, compress.go (the file of one subtask), table.go, valuelayout.go, keylayout.go, rawtable.go, batch.go, words.go, shard.go,
 // rowlayout.go, index.go, pool.go, arena.go, hashtable.go (keyed values in memory),
-// cold.go, budget.go, coldtable.go, eviction.go, coldsnapshot.go, coldbackend.go, longlist.go, largesection.go, space.go, timers.go, timerdisk.go (those on disk),
+// cold.go, budget.go, coldtable.go, eviction.go, coldsnapshot.go, coldbackend.go, longlist.go, longmap.go, largesection.go, space.go, timers.go, timerdisk.go (those on disk),
 // shared.go, storedtable.go, sharedrows.go, sharedbackend.go, tablesections.go, layers.go (incremental checkpoints),
 // evolve.go, dryrun.go (types that change), pieces.go (long lists without their codecs), frozen.go with image.go (how they are written);
 // backend.go, directory.go, column.go, value.go, list.go, map.go, reducing.go, aggregating.go, ttl.go (the handles of

@@ -76,6 +76,9 @@ func (c *coldRows) aim() bool {
 func (c *coldRows) evict() {
 	c.squeezed = c.snapshotted || c.Periodic
 	c.writeBack(0, math.MaxInt)
+	if d, ok := c.disk.(EvictionDisk); ok {
+		d.Evicted()
+	}
 	c.rows.drop(c.hand)
 	c.spilled, c.mirrored, c.hand, c.cursor = true, true, (c.hand+1)%c.shards, 0
 	c.measure()

@@ -14,13 +14,16 @@ func (w *SnapshotWriter) extend(more []byte) error {
 	w.Row(0)
 	e := &w.index[len(w.index)-1]
 	e.len, e.sum = e.len+int64(len(more)), crc32.Update(e.sum, castagnoli, more)
-	return w.raw(more)
+	if w.packer == nil || e.isRuns() {
+		return w.raw(more)
+	}
+	return w.pack(more)
 }
 
 // Extents visits where each section lies in the file, in bytes, in the order of the file.
 func (f *SnapshotFile) Extents(visit func(s Section, offset, size int64)) {
 	for _, e := range f.index {
-		visit(e.Section, e.off, e.len)
+		visit(e.Section, e.off, e.stored())
 	}
 }
 
@@ -43,7 +46,7 @@ func (r *Restore) stream(operator, name string, groups flow.KeyGroupRange, ahead
 				if e.Operator != operator || e.Name != name || e.Kind != Keyed || !groups.Contains(e.KeyGroup) {
 					continue
 				}
-				if err := read(e.KeyGroup, &sectionReader{from: f.r, entry: e, ahead: ahead}, changed); err != nil {
+				if err := read(e.KeyGroup, &sectionReader{from: f.open(e), entry: e, ahead: ahead}, changed); err != nil {
 					return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
 				}
 			}
@@ -59,7 +62,7 @@ func (r *Restore) stream(operator, name string, groups flow.KeyGroupRange, ahead
 // sectionReader parses a section without having all of it in memory. Its checksum is known only at the end, so what was parsed counts only if end
 // returns nil.
 type sectionReader struct {
-	from   io.ReaderAt
+	from   io.Reader
 	entry  entry
 	ahead  int    // how many bytes a parser gets at least, where the section has them
 	buf    []byte // read and not parsed
@@ -99,9 +102,7 @@ func (r *sectionReader) fill() {
 		r.memory = make([]byte, 0, had+n)
 	}
 	r.buf = append(r.memory, r.buf...)[:had+n]
-	if _, err := r.from.ReadAt(r.buf[had:], r.entry.off+r.parsed+int64(had)); err != nil && err != io.EOF {
-		r.err = err
-	}
+	r.err = readFull(r.from, r.buf[had:])
 	r.sum = crc32.Update(r.sum, castagnoli, r.buf[had:])
 	if r.err == nil && r.unread() == 0 && r.sum != r.entry.sum {
 		r.err = fmt.Errorf("%w: checksum does not match", ErrDamaged)

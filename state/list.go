@@ -107,7 +107,7 @@ func declareLists(b *Backend, name string, f ValueLayout, elem reflect.Type, val
 		p.Array = blocks.New(row.cells, b.held, row.cloneOf(&p.live))
 	}
 	if b.cold != nil && !life.onRead {
-		l.long = &longLists{chunks: b.cold.NewSpace("", "", nil), fronts: map[string]listFront{}}
+		l.long = b.cold.newLongLists()
 	}
 	b.declare(l, err)
 	return l

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	stdmaps "maps"
 	"math"
 	"unsafe"
 
@@ -19,6 +20,10 @@ type longLists struct {
 	loops  int // loops over lists that are under way: their elements must not move
 	key    []byte
 	buf    []byte
+}
+
+func (c *Cold) newLongLists() *longLists {
+	return &longLists{chunks: c.NewSpace("", "", nil), fronts: map[string]listFront{}}
 }
 
 // listFront is the chunks of one list. The zero listFront has none.
@@ -262,16 +267,24 @@ type frozenFronts struct {
 	flags  flags
 }
 
-func (l *lists) freezeFronts(now flow.Time) frozenFronts {
-	if !l.hasFronts() {
+// trimmedFronts returns the fronts of st without what has expired, or nil if it has none.
+func trimmedFronts(st declared, now moment) *longLists {
+	long := longOf(st)
+	if long == nil || len(long.fronts) == 0 {
+		return nil
+	}
+	if l, ok := st.(*lists); ok {
+		l.trimFronts(now.of(l), math.MaxInt)
+	}
+	return long
+}
+
+func freezeFronts(st declared, now moment) frozenFronts {
+	long := trimmedFronts(st, now)
+	if long == nil {
 		return frozenFronts{}
 	}
-	l.trimFronts(now, math.MaxInt)
-	frozen := frozenFronts{make(map[string]listFront, len(l.long.fronts)), l.long.chunks, l.life.flags()}
-	for key, f := range l.long.fronts {
-		frozen.byKey[key] = f
-	}
-	return frozen
+	return frozenFronts{stdmaps.Clone(long.fronts), long.chunks, st.lifetime().flags()}
 }
 
 // write adds a list to body, or writes a large one chunk by chunk as a section of its own. rest is the payload of what follows the front.
@@ -316,14 +329,22 @@ func (fs *frozenFronts) copy(view DiskView, f listFront, rest []byte, out func([
 
 // loadLarge is Backend.loadBody for a section of lists that is not read at once.
 func (l *lists) loadLarge(in *sectionReader, shard int, changed Hashes, now moment) error {
+	in.reuse = l.value.PointerFree() // a key is copied into its row before more is parsed
+	return l.b.loadLarge(in, shard, changed, now, l.heads, func(f flags, n uint64, r uint32) {
+		l.loadElements(in, f, n, shard, r, now.of(l))
+	})
+}
+
+// loadLarge parses a section of lists or maps, whose heads are given. elements reads the n elements of row r, or skips them if r is none.
+func (b *Backend) loadLarge(in *sectionReader, shard int, changed Hashes, now moment, heads []column,
+	elements func(f flags, n uint64, r uint32)) error {
 	var f flags
 	var keys uint32
-	in.reuse = l.value.PointerFree() // a key is copied into its row before more is parsed
 	in.parse(func(buf []byte) (rest []byte, err error) {
 		f, keys, rest, err = readHead(buf)
 		return rest, err
 	})
-	for b := l.b; keys > 0 && in.err == nil; keys-- {
+	for ; keys > 0 && in.err == nil; keys-- {
 		b.cold.news++
 		b.cold.makeRoom()
 		var hash, n uint64
@@ -334,14 +355,14 @@ func (l *lists) loadLarge(in *sectionReader, shard int, changed Hashes, now mome
 			return rest, err
 		})
 		if in.err != nil || changed.Has(hash) {
-			l.loadElements(in, f, n, shard, none, now.of(l))
+			elements(f, n, none)
 			continue
 		}
 		r := b.rowOfKey(shard, hash, now)
-		if l.heads[shard].has.has(r) {
+		if heads[shard].has.has(r) {
 			return fmt.Errorf("%w: a key: %w", ErrDamaged, errTwice)
 		}
-		l.loadElements(in, f, n, shard, r, now.of(l))
+		elements(f, n, r)
 		b.keys.tidy(shard, r)
 	}
 	return in.end()

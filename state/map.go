@@ -33,6 +33,9 @@ func NewMap[K comparable, V any](r Registry, name string, opts ...Option) Map[K,
 		val: unsafe.Offsetof(e.val), probe: unsafe.Pointer(new(owned[K])), own: unsafe.Offsetof(owned[K]{}.key),
 	}
 	m.rows = newRawTable(ownedKey(key), value.Within(reflect.TypeOf(e), m.val), b.groups, b.max, b.held)
+	if b.cold != nil && !o.life.on() && key.Normalize == nil { // on the disk, keys are equal if their bytes are
+		m.long = b.cold.newLongLists()
+	}
 	b.declare(m, err, keyErr)
 	return Map[K, V]{m}
 }
@@ -49,6 +52,9 @@ func (h Map[K, V]) Get(s Scoped, k K) (V, bool) {
 	h.seek(sc, k)
 	r := h.m.find(sc)
 	if r == none {
+		if v := h.m.getFront(sc); v != nil {
+			return *(*V)(v), true
+		}
 		return *new(V), false
 	}
 	if h.m.life.onRead {
@@ -64,11 +70,19 @@ func (h Map[K, V]) Put(s Scoped, k K, v V) {
 	r := h.m.find(sc)
 	fresh := r == none
 	if fresh {
+		if f, at, ok := h.m.locate(sc); ok {
+			onDisk := v // only this copy escapes to the heap
+			h.m.putFront(sc, f, at, unsafe.Pointer(&onDisk))
+			return
+		}
 		r = h.m.insert(sc.shard, sc.make())
 	}
 	*(*V)(unsafe.Add(h.m.rows.write(sc.shard, r), h.m.val)) = v
 	if h.m.stamps != nil {
 		h.m.stamps[sc.shard].update(r, sc, fresh)
+	}
+	if fresh && h.m.long != nil {
+		h.m.shedIfDue(sc.shard, sc.row)
 	}
 }
 
@@ -78,8 +92,9 @@ func (h Map[K, V]) Delete(s Scoped, k K) bool {
 	h.seek(sc, k)
 	r := h.m.find(sc)
 	if r == none {
-		return false
+		return h.m.deleteFront(sc)
 	}
+	h.m.refill(sc)
 	h.m.unlink(sc, r)
 	return true
 }
@@ -92,7 +107,7 @@ func (h Map[K, V]) Len(s Scoped) int {
 		if head == nil {
 			return 0
 		}
-		return int(head.n)
+		return int(head.n) + h.m.front(sc).n
 	}
 	n := 0
 	for r := head.first; r != none; r = h.m.links(sc.shard, r).next {
@@ -115,6 +130,7 @@ func (h Map[K, V]) All(s Scoped) iter.Seq2[K, V] {
 func (h Map[K, V]) Clear(s Scoped) {
 	sc := h.m.b.scope(s)
 	if head := h.m.head(sc); head != nil {
+		h.m.dropFront(sc)
 		for r, n := head.first, head.n; n > 0; n-- {
 			next := h.m.links(sc.shard, r).next
 			h.m.unlink(sc, r)
@@ -155,6 +171,9 @@ type maps struct {
 	version int            // goes up when entries are removed
 	probe   unsafe.Pointer // the owned key that is being looked for: a variable that is there already
 	own     uintptr        // where in it the map's key is
+	long    *longLists     // nil: every map is in memory or on the disk as a whole
+	// edits counts changes of fronts, and refills the entries that came back from one.
+	edits, refills int
 }
 
 func (m *maps) head(s *Scope) *mapHead { return (*mapHead)(m.heads[s.shard].get(s.find())) }
@@ -244,7 +263,14 @@ func (m *maps) remove(shard int, owner, r uint32) bool {
 }
 
 func (m *maps) all(s *Scope, yield func(k, v unsafe.Pointer) bool) {
-	shard, owner := s.shard, s.find()
+	if m.head(s) != nil && m.long != nil {
+		m.long.loops++
+		defer func() { m.long.loops-- }()
+		if !m.allOfFront(s, yield) {
+			return
+		}
+	}
+	shard, owner, refills := s.shard, s.find(), m.refills
 	head := m.head(s)
 	if head == nil {
 		return
@@ -257,7 +283,7 @@ func (m *maps) all(s *Scope, yield func(k, v unsafe.Pointer) bool) {
 			}
 			k := unsafe.Add(m.rows.key(shard, r, m.probe), m.own)
 			version := m.version
-			if !yield(k, m.valueAt(shard, r)) || m.version != version && !m.owns(shard, owner, e.next) {
+			if !yield(k, m.valueAt(shard, r)) || m.version != version && (m.refills != refills || !m.owns(shard, owner, e.next)) {
 				return
 			}
 		}
@@ -299,6 +325,9 @@ func (m *maps) bytes() int64 {
 	}
 	for i := range m.stamps {
 		n += m.stamps[i].Bytes()
+	}
+	if m.long != nil {
+		n += int64(len(m.long.fronts)) * frontBytes
 	}
 	return n
 }

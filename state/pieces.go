@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
-	"io"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state/schema"
@@ -76,7 +75,7 @@ func (f *SnapshotFile) piecesOf(e entry, read func(body []byte, continued bool) 
 			if err := f.copyBody(e, func([]byte) error { return nil }); err != nil { // no piece of a damaged section is shown
 				return err
 			}
-			return placed(cutLists(&sectionReader{from: f.r, entry: e, ahead: pieceBytes, reuse: true}, layout, read))
+			return placed(cutLists(&sectionReader{from: f.open(e), entry: e, ahead: pieceBytes, reuse: true}, layout, read))
 		}
 	}
 	body, err := f.body(e)
@@ -89,9 +88,10 @@ func (f *SnapshotFile) piecesOf(e entry, read func(body []byte, continued bool) 
 // copyBody hands a section to out in pieces, each valid during the call. It compares the checksum after the last one.
 func (f *SnapshotFile) copyBody(e entry, out func([]byte) error) error {
 	buf, sum := make([]byte, min(e.len, 4*coldBody)), uint32(0)
+	in := f.open(e)
 	for at := int64(0); at < e.len; at += int64(len(buf)) {
 		buf = buf[:min(int64(len(buf)), e.len-at)]
-		if _, err := f.r.ReadAt(buf, e.off+at); err != nil && err != io.EOF {
+		if err := readFull(in, buf); err != nil {
 			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
 		}
 		sum = crc32.Update(sum, castagnoli, buf)
@@ -217,7 +217,7 @@ func (c *sectionCutter) cutState(scan RunScanner, state int) error {
 			}
 			if front, ok := fronts[string(key)]; ok { // the checkpoint has trimmed it
 				list := storedList{flags(c.head[0]), key, front, chunks, payload}
-				if c.long != nil && front.bytes >= pieceBytes {
+				if isList := c.table.Head[2*state+1] == 1; isList && c.long != nil && front.bytes >= pieceBytes {
 					c.sec.KeyGroup = flow.KeyGroup(hash, c.table.MaxGroups)
 					return c.long(c.sec, list)
 				}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -22,6 +23,19 @@ type SharingDisk interface {
 	// Adopt gives a table the stored entries with from ≤ key < to. These keys are without the number of the table, and a nil to is the end.
 	// The table must have nothing but lesser keys that were adopted.
 	Adopt(table int, stored StoredRuns, from, to []byte) error
+}
+
+// PebbleDisk is a SharingDisk whose tables are Pebble's sstables. Those of any other SharingDisk are runs. Adopt is only called with
+// a disk's own kind: tables of the other kind are copied entry by entry.
+type PebbleDisk interface {
+	SharingDisk
+	// WritesSSTables marks the type.
+	WritesSSTables()
+}
+
+func (c *Cold) onPebble() bool {
+	_, ok := c.disk.(PebbleDisk)
+	return ok
 }
 
 // DiskUpload is the disk's part of one checkpoint. The subtask calls Freeze. Then the upload's goroutine calls Add, Write and Release.
@@ -86,6 +100,27 @@ type RunTarget struct {
 	SmallFile int64
 }
 
+// maxSmallFiles is on how many small files a checkpoint builds.
+const maxSmallFiles = 4
+
+// Keep chooses the older files that the checkpoint builds on; what is needed of the others must be written again. So there are few
+// files, at most about three times as large as their contents in use. live is the bytes in use of each file, and share the bytes
+// that the subtask is responsible for. A file may have slack bytes of garbage in any case.
+func (to RunTarget) Keep(live, share map[SharedFile]int64, slack int64) []SharedFile {
+	keep := slices.DeleteFunc(slices.Clone(to.Older), func(f SharedFile) bool {
+		return live[f] == 0 || share[f] > 3*live[f]+max(to.SmallFile, slack)
+	})
+	slices.SortStableFunc(keep, func(x, y SharedFile) int { return cmp.Compare(live[y], live[x]) })
+	if small := slices.IndexFunc(keep, func(f SharedFile) bool { return live[f] < to.SmallFile }); small >= 0 && len(keep)-small > maxSmallFiles {
+		keep = keep[:small]
+	}
+	// Files of like size are merged together, so that a byte is written again a logarithmic number of times.
+	for n, merged := len(keep), int64(0); n > to.MaxFiles || n > to.MaxFiles/2 && live[keep[n-1]] <= 2*merged; n-- {
+		keep, merged = keep[:n-1], merged+live[keep[n-1]]
+	}
+	return keep
+}
+
 // StoredRuns is a table in a checkpoint.
 type StoredRuns struct {
 	Directory []byte
@@ -130,7 +165,7 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 	c.endUpload()
 	c.upload, c.uploading = stepwise(disk.NewUpload()), id
 	c.shared++
-	s.upload, s.older, s.smallFile = c.upload, c.written[since], c.FileCost
+	s.upload, s.older, s.smallFile, s.sstables = c.upload, c.written[since], c.FileCost, c.onPebble()
 	for other := range c.written {
 		if other < since {
 			delete(c.written, other)
@@ -158,7 +193,7 @@ func (c *Cold) Native(s *Snapshot) bool {
 		return false
 	}
 	c.endUpload()
-	s.upload, s.alone = disk.NewUpload(), true
+	s.upload, s.alone, s.sstables = disk.NewUpload(), true, c.onPebble()
 	s.upload.Abandon() // nothing will be installed, so its file and its runs are freed with s
 	return true
 }

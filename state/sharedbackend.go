@@ -32,11 +32,10 @@ func (b *Backend) tableSpec(operator string, states []declared) TableSpec {
 func (b *Backend) share(snap *Snapshot, operator string) {
 	now := b.now()
 	for _, st := range b.states {
-		if l, ok := st.(*lists); ok && l.hasFronts() {
-			l.trimFronts(now.of(l), math.MaxInt)
+		if long := trimmedFronts(st, now); long != nil {
 			spec := b.tableSpec(operator, []declared{st})
-			spec.Form, spec.Head = frontsForm, appendFronts(nil, l.long.fronts)
-			snap.addTable(l.long.chunks.account, spec)
+			spec.Form, spec.Head = frontsForm, appendFronts(nil, long.fronts)
+			snap.addTable(long.chunks.account, spec)
 		}
 	}
 	spec := b.tableSpec(operator, b.states)
@@ -88,8 +87,8 @@ func (b *Backend) arrangeAs(tables []*StoredTable) bool {
 func (b *Backend) adopt(tables []*StoredTable) error {
 	for _, t := range b.restore.tables(b.operator, frontsForm, b.groups) {
 		for _, st := range b.states {
-			if l, ok := st.(*lists); ok && l.long != nil && b.section(b.operator, st) == t.Sections[0] {
-				if err := l.adoptFronts(t); err != nil {
+			if long := longOf(st); long != nil && b.section(b.operator, st) == t.Sections[0] {
+				if err := b.adoptFronts(long, t); err != nil {
 					return err
 				}
 			}
@@ -98,17 +97,17 @@ func (b *Backend) adopt(tables []*StoredTable) error {
 	return b.cold.adoptRows(tables)
 }
 
-func (l *lists) adoptFronts(t *StoredTable) error {
+func (b *Backend) adoptFronts(long *longLists, t *StoredTable) error {
 	fronts, err := parseFronts(t.Head)
 	if err != nil {
 		return err
 	}
 	for key, f := range fronts {
-		if l.b.groups.Contains(flow.KeyGroup(f.hash, l.b.max)) {
-			l.long.fronts[key], l.long.lastID = f, max(l.long.lastID, f.id)
+		if b.groups.Contains(flow.KeyGroup(f.hash, b.max)) {
+			long.fronts[key], long.lastID = f, max(long.lastID, f.id)
 		}
 	}
-	return l.long.chunks.Adopt(t, l.b.groups)
+	return long.chunks.Adopt(t, b.groups)
 }
 
 func appendFronts(b []byte, fronts map[string]listFront) []byte {

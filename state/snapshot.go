@@ -56,6 +56,8 @@ func (s Section) String() string {
 type Snapshot struct {
 	// Watermark is the subtask's. Whoever restores the vertex must know the smallest, and need not open all files for it.
 	Watermark flow.Time
+	// Compress says that WriteFile compresses the sections.
+	Compress bool
 
 	parts   []func(*SnapshotWriter) error
 	private bool
@@ -63,6 +65,7 @@ type Snapshot struct {
 	// For the runs of a disk: see Cold.Share and Cold.Native.
 	upload    DiskUpload // nil: there are none
 	alone     bool       // no later snapshot builds on it
+	sstables  bool       // upload is that of a PebbleDisk
 	tables    []TableSpec
 	older     []SharedFile
 	smallFile int64
@@ -117,7 +120,12 @@ type Yielder interface{ Yield() }
 func (s *Snapshot) WriteFile(out io.Writer) (size int64, sum uint32, err error) {
 	defer s.release()
 	w, magic := &SnapshotWriter{out: out}, snapshotMagic
-	if w.yielder, _ = out.(Yielder); len(s.tables) > 0 {
+	w.yielder, _ = out.(Yielder)
+	switch {
+	case s.Compress || s.sstables && len(s.tables) > 0:
+		magic, w.packer = packedMagic, packers.Get().(*packer)
+		defer w.packer.release()
+	case len(s.tables) > 0:
 		magic = runsMagic
 	}
 	if err := w.raw([]byte(magic)); err != nil {
@@ -154,6 +162,7 @@ const (
 	snapshotMagic  = "WEIRSNP1"
 	runs1Magic     = "WEIRSNP2" // of a file with runs in format 1, which is only read
 	runsMagic      = "WEIRSNP3" // of a file with runs: a release that would misread them refuses it
+	packedMagic    = "WEIRSNP4" // of a file whose sections may be compressed, with runs, sstables or neither
 	footerLen      = 8 + 8 + 4 + 8
 	maxSectionName = 1 << 12 // bytes of UID, name or format; longer ones mean a damaged index
 )
@@ -162,8 +171,9 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 type entry struct {
 	Section
-	off, len int64
+	off, len int64 // len and sum are those of the uncompressed body
 	sum      uint32
+	packed   int64 // bytes in the file if the body is compressed; else 0
 }
 
 // SnapshotWriter writes sections one after the other.
@@ -175,6 +185,7 @@ type SnapshotWriter struct {
 	buf   []byte
 
 	yielder Yielder // nil for none
+	packer  *packer // nil: nothing is compressed
 }
 
 // yieldRows is after how many rows the core is offered to others: about 100 µs.
@@ -192,15 +203,15 @@ const writeBytes = 64 << 10
 
 // Write writes one section.
 func (w *SnapshotWriter) Write(sec Section, body []byte) error {
-	e := entry{sec, w.size, int64(len(body)), 0}
+	if err := w.endSection(); err != nil {
+		return err
+	}
+	w.index = append(w.index, entry{Section: sec, off: w.size})
 	for some := range slices.Chunk(body, writeBytes) {
-		w.Row(0)
-		e.sum = crc32.Update(e.sum, castagnoli, some)
-		if err := w.raw(some); err != nil {
+		if err := w.extend(some); err != nil {
 			return err
 		}
 	}
-	w.index = append(w.index, e)
 	return nil
 }
 
@@ -218,10 +229,15 @@ func (w *SnapshotWriter) raw(b []byte) error {
 }
 
 func (w *SnapshotWriter) finish(magic string) error {
+	if err := w.endSection(); err != nil {
+		return err
+	}
 	b := binary.AppendUvarint(nil, uint64(len(w.index)))
 	for _, e := range w.index {
 		b = fields.AppendInts(appendSection(b, e.Section), e.off, e.len)
-		b = binary.LittleEndian.AppendUint32(b, e.sum)
+		if b = binary.LittleEndian.AppendUint32(b, e.sum); magic == packedMagic {
+			b = fields.AppendInts(b, e.packed)
+		}
 	}
 	off := w.size
 	if err := w.raw(b); err != nil {

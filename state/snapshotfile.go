@@ -52,13 +52,13 @@ func OpenSnapshot(name string, r io.ReaderAt, size int64) (*SnapshotFile, error)
 	if crc32.Checksum(b, castagnoli) != binary.LittleEndian.Uint32(foot[16:]) {
 		return nil, f.damaged("checksum of the index does not match")
 	}
-	if err := f.parse(b, int64(off)); err != nil {
+	if err := f.parse(b, int64(off), magic == packedMagic); err != nil {
 		return nil, err
 	}
 	if err := f.readTables(); err != nil {
 		return nil, err
 	}
-	if magic != f.magic() {
+	if magic != packedMagic && magic != f.magic() {
 		return nil, f.damaged("its footer does not fit its sections")
 	}
 	return f, nil
@@ -66,33 +66,38 @@ func OpenSnapshot(name string, r io.ReaderAt, size int64) (*SnapshotFile, error)
 
 func (f *SnapshotFile) checkMagic(magic string) error {
 	switch {
-	case magic == snapshotMagic || magic == runs1Magic || magic == runsMagic:
+	case magic == snapshotMagic || magic == runs1Magic || magic == runsMagic || magic == packedMagic:
 		return nil
-	case magic > runsMagic && strings.HasPrefix(magic, "WEIRSNP"):
-		return f.damaged("its format is %q and this release reads up to %q: restore it with the release that wrote it, or upgrade", magic, runsMagic)
+	case magic > packedMagic && strings.HasPrefix(magic, "WEIRSNP"):
+		return f.damaged("its format is %q and this release reads up to %q: restore it with the release that wrote it, or upgrade", magic, packedMagic)
 	}
 	return f.damaged("no footer")
 }
 
-// magic is the one that fits the sections of f.
+// magic is the one that fits the sections of f, if none is compressed.
 func (f *SnapshotFile) magic() string {
 	switch {
 	case !f.HasRuns():
 		return snapshotMagic
+	case f.tables[0].sstables:
+		return packedMagic
 	case f.tables[0].format1:
 		return runs1Magic
 	}
 	return runsMagic
 }
 
-func (f *SnapshotFile) parse(b []byte, end int64) error {
+func (f *SnapshotFile) parse(b []byte, end int64, packed bool) error {
 	in := fields.NewReader(b)
 	for i := range in.Count() {
 		if !in.Require(in.More()) {
 			break
 		}
-		e := entry{readSection(in), in.Int(math.MaxInt64), in.Int(math.MaxInt64), in.Uint32()}
-		if e.off > end || e.len > end-e.off {
+		e := entry{readSection(in), in.Int(math.MaxInt64), in.Int(math.MaxInt64), in.Uint32(), 0}
+		if packed {
+			e.packed = in.Int(math.MaxInt64)
+		}
+		if e.off > end || e.stored() > end-e.off || e.len/maxExpansion > e.stored() {
 			return f.damaged("entry %d of the index points outside the file", i)
 		}
 		f.index = append(f.index, e)
@@ -124,7 +129,7 @@ func (f *SnapshotFile) Sections() []Section {
 // Check compares the checksums of all sections but the runs, whose pages have their own.
 func (f *SnapshotFile) Check() error {
 	for _, e := range f.index {
-		if e.Kind == Runs && e.Name == runsSection.Name {
+		if e.isRuns() {
 			continue
 		}
 		if _, err := f.body(e); err != nil {
@@ -141,7 +146,7 @@ func (f *SnapshotFile) Heads(operator, name string, most int64, visit func(size 
 			continue
 		}
 		head := make([]byte, min(most, e.len))
-		if _, err := f.r.ReadAt(head, e.off); err != nil && err != io.EOF {
+		if err := readFull(f.open(e), head); err != nil {
 			return fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
 		}
 		visit(e.len, head)
@@ -177,7 +182,7 @@ func (f *SnapshotFile) Each(operator, name string, want func(Section) bool, read
 // body reads a section and checks its checksum.
 func (f *SnapshotFile) body(e entry) ([]byte, error) {
 	body := make([]byte, e.len)
-	if _, err := f.r.ReadAt(body, e.off); err != nil && err != io.EOF {
+	if err := readFull(f.open(e), body); err != nil {
 		return nil, fmt.Errorf("%s: %v: %w", f.name, e.Section, err)
 	}
 	if crc32.Checksum(body, castagnoli) != e.sum {

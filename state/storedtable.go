@@ -48,6 +48,7 @@ type StoredTable struct {
 	TableSpec
 	directory []byte
 	format1   bool // see StoredRuns
+	sstables  bool // written by a PebbleDisk
 	file      *SnapshotFile
 }
 
@@ -56,6 +57,9 @@ var (
 	runsSection   = Section{Name: "runs", Kind: Runs, Format: "runs2"}
 	tablesSection = Section{Name: "tables", Kind: Runs, Format: "tables2"}
 )
+
+// sstablesFormat is the format of both sections when they come from a PebbleDisk.
+const sstablesFormat = "pebble1"
 
 // CopiesFormat is that of Task sections with copies of records, which a restore needs only if it adopts runs.
 const CopiesFormat = "copies1"
@@ -82,7 +86,11 @@ func (s *Snapshot) writeTables(w *SnapshotWriter) error {
 		s.older = nil
 		return nil
 	}
-	if err := w.Write(runsSection, nil); err != nil {
+	runs, tables := runsSection, tablesSection
+	if s.sstables {
+		runs.Format, tables.Format = sstablesFormat, sstablesFormat
+	}
+	if err := w.Write(runs, nil); err != nil {
 		return err
 	}
 	directories, older, err := s.upload.Write(RunTarget{Write: w.extend, Offset: w.size, Older: s.older, MaxFiles: maxOlder, SmallFile: s.smallFile})
@@ -97,14 +105,14 @@ func (s *Snapshot) writeTables(w *SnapshotWriter) error {
 		}
 		b = fields.AppendBytes(fields.AppendBytes(fields.AppendBytes(b, t.Layout), t.Head), directories[i])
 	}
-	return w.Write(tablesSection, b)
+	return w.Write(tables, b)
 }
 
 func (f *SnapshotFile) readTables() error {
 	return f.Each("", tablesSection.Name, func(s Section) bool { return s.Kind == Runs }, func(s Section, body []byte) error {
 		in := fields.NewReader(body)
 		for in.More() {
-			t := &StoredTable{file: f, format1: s.Format == "tables1"}
+			t := &StoredTable{file: f, format1: s.Format == "tables1", sstables: s.Format == sstablesFormat}
 			t.Form, t.MaxGroups = TableForm(in.Int(int64(timersForm))), int(in.Int(flow.MaxKeyGroups))
 			t.Groups.To = int(in.Int(int64(t.MaxGroups)))
 			t.Groups.From = int(in.Int(int64(t.Groups.To - 1)))
@@ -211,11 +219,40 @@ func (a *account) adopt(t *StoredTable, from, to []byte) error {
 	for i, f := range files {
 		files[i].Shared = a.cold.sharedAs(path.Base(f.Name), f.Size)
 	}
-	if err := a.cold.disk.(SharingDisk).Adopt(a.number, StoredRuns{t.directory, files, t.format1}, from, to); err != nil {
+	var err error
+	if t.sstables == a.cold.onPebble() {
+		err = a.cold.disk.(SharingDisk).Adopt(a.number, StoredRuns{t.directory, files, t.format1}, from, to)
+	} else {
+		err = a.copyEntries(t, from, to)
+	}
+	if err != nil {
 		return fmt.Errorf("state %q of operator %q: %w", t.Sections[0].Name, t.Sections[0].Operator, &DiskError{err})
 	}
 	a.cold.adopted++
 	return nil
+}
+
+// copyEntries adopts a table that the other backend wrote. Both have the same entries, so nothing is decoded.
+func (a *account) copyEntries(t *StoredTable, from, to []byte) error {
+	scan, err := t.open()
+	if err != nil {
+		return err
+	}
+	whole := slices.Clone(a.prefix)
+	return scan(from, to, func(key, value []byte) error {
+		whole = append(whole[:len(a.prefix)], key...)
+		return a.cold.disk.Put(whole, value)
+	})
+}
+
+// SSTables lists the tables in f that the backend pebble wrote.
+func (f *SnapshotFile) SSTables() (all []StoredRuns) {
+	for _, t := range f.tables {
+		if t.sstables {
+			all = append(all, StoredRuns{Directory: t.directory, Files: f.runFiles})
+		}
+	}
+	return all
 }
 
 // Adopted is how many stored tables were adopted at the restore.

@@ -23,6 +23,13 @@ var openRuns = func(StoredRuns) (RunScanner, error) {
 // RegisterRunReader is called by package state/disk when it is loaded. That package knows the format of runs, and it stands above this one.
 func RegisterRunReader(open func(StoredRuns) (RunScanner, error)) { openRuns = open }
 
+var openSSTables = func(StoredRuns) (RunScanner, error) {
+	return nil, errors.New("the state was written by the backend pebble, which this program does not link: import package state/disk/pebbledb")
+}
+
+// RegisterSSTableReader is RegisterRunReader for package state/disk/pebbledb.
+func RegisterSSTableReader(open func(StoredRuns) (RunScanner, error)) { openSSTables = open }
+
 // hashBytes at the front of a stored key are its hash.
 const hashBytes = keyAt - hashAt
 
@@ -78,6 +85,9 @@ func (t *TableSpec) sectionOf(operator, name string) int {
 }
 
 func (t *StoredTable) open() (RunScanner, error) {
+	if t.sstables {
+		return openSSTables(StoredRuns{Directory: t.directory, Files: t.file.runFiles})
+	}
 	return openRuns(StoredRuns{t.directory, t.file.runFiles, t.format1})
 }
 

@@ -6023,7 +6023,7 @@ components:
           items:
             $ref: '#/components/schemas/StepWaits'
         keyed-states:
-          description: 'Its states that have been used, with state.backend.type pebble. pending-bytes wait to be written; disk-reads are the lookups that found their key on disk.'
+          description: 'Its states that have been used, with state.backend.type pebble or runs. pending-bytes wait to be written; disk-reads are the lookups that found their key on disk.'
           type: array
           items:
             type: object

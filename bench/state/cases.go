@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/bench/runner"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
+	_ "github.com/weirstream/weir/state/disk/pebbledb" // registers the backend
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -23,18 +25,19 @@ type result struct {
 }
 
 var cases = []struct {
-	name string
-	run  func(s sizes) result
+	name       string
+	perBackend bool
+	run        func(s sizes) result
 }{
-	{"pebble-uniform", func(s sizes) result { return onPebble(s, uniform(s)) }},
-	{"uniform", func(s sizes) result { return onDisk(s, s.budget(), uniform(s)) }},
-	{"pebble-zipf", func(s sizes) result { return onPebble(s, zipf(s)) }},
-	{"zipf", func(s sizes) result { return onDisk(s, s.budget(), zipf(s)) }},
-	{"heap", func(s sizes) result { return count(newTable[[1]int64](nil, allGroups), s, uniform(s)) }},
-	{"fits", func(s sizes) result { return onDisk(s, 16*s.budget(), uniform(s)) }},
-	{"checkpoints", smallCheckpoints},
-	{"large", largeCheckpoints},
-	{"list", longList},
+	{"plain-uniform", false, func(s sizes) result { return onPlainPebble(s, uniform(s)) }},
+	{"uniform", true, func(s sizes) result { return onDisk(s, s.budget(), uniform(s)) }},
+	{"plain-zipf", false, func(s sizes) result { return onPlainPebble(s, zipf(s)) }},
+	{"zipf", true, func(s sizes) result { return onDisk(s, s.budget(), zipf(s)) }},
+	{"heap", false, func(s sizes) result { return count(newTable[[1]int64](nil, allGroups), s, uniform(s)) }},
+	{"fits", true, func(s sizes) result { return onDisk(s, 16*s.budget(), uniform(s)) }},
+	{"checkpoints", true, smallCheckpoints},
+	{"large", true, largeCheckpoints},
+	{"list", true, longList},
 }
 
 func measure(run func(s sizes) result, s sizes) result {
@@ -52,13 +55,13 @@ func cpuOf(work func()) time.Duration {
 }
 
 // stopwatch times the turns of a subtask.
-type stopwatch struct{ total, longest time.Duration }
+type stopwatch struct{ longest time.Duration }
 
 func (w *stopwatch) time(turn func()) {
 	start := time.Now()
 	cpu := cpuOf(turn)
 	// The clock also counts other processes, and processor time also counts other threads: the lesser is nearer to the pause.
-	w.total, w.longest = w.total+cpu, max(w.longest, min(cpu, time.Since(start)))
+	w.longest = max(w.longest, min(cpu, time.Since(start)))
 }
 
 func uniform(s sizes) func() int64 {
@@ -84,9 +87,20 @@ func feed(n int, next func() int64, take func(keys []int64)) {
 	}
 }
 
+// fill creates the keys a few key groups at a time, which is the quickest way onto a disk.
 func fill(c counters, s sizes) {
-	k := int64(-1)
-	feed(s.keys, func() int64 { k++; return k }, c.create)
+	const together = 8 // key groups
+	k, pass := int64(-1), 0
+	feed(s.keys, func() int64 {
+		for {
+			if k++; k == int64(s.keys) {
+				k, pass = 0, pass+1
+			}
+			if flow.KeyGroup(intKey.Hash(&k), groups)/together == pass {
+				return k
+			}
+		}
+	}, c.create)
 }
 
 func expect(got int64, want int) {
@@ -100,12 +114,15 @@ func count(c counters, s sizes, next func() int64) result {
 	fill(c, s)
 	feed(s.records/2, next, c.add)
 	var turns stopwatch
-	feed(s.records, next, func(keys []int64) { turns.time(func() { c.add(keys) }) })
+	total := cpuOf(func() { // of all threads, so flushes, compactions and the collector count
+		feed(s.records, next, func(keys []int64) { turns.time(func() { c.add(keys) }) })
+	})
+	total -= cpuOf(func() { feed(s.records, next, func([]int64) {}) })
 	expect(c.sum(), s.keys+s.records/2+s.records)
-	return result{Micros: turns.total.Seconds() * 1e6 / float64(s.records), PauseMillis: turns.longest.Seconds() * 1e3}
+	return result{Micros: total.Seconds() * 1e6 / float64(s.records), PauseMillis: turns.longest.Seconds() * 1e3}
 }
 
-func onPebble(s sizes, next func() int64) result {
+func onPlainPebble(s sizes, next func() int64) result {
 	db := openBare(s)
 	defer db.Close()
 	s.records /= 20
@@ -117,10 +134,12 @@ func openStore(s sizes, budget int64) *disk.Store {
 	return must(disk.Open(filepath.Join(s.dir, "state"), budget))
 }
 
+func (s sizes) subtask(store *disk.Store) *state.Cold { return must(store.SubtaskOn(s.backend)) }
+
 func onDisk(s sizes, budget int64, next func() int64) result {
 	store := openStore(s, budget)
 	defer store.Close()
-	return count(newTable[[1]int64](store.Subtask(), allGroups), s, next)
+	return count(newTable[[1]int64](s.subtask(store), allGroups), s, next)
 }
 
 // save writes a snapshot into a file.
@@ -160,19 +179,19 @@ func openFunction(cold *state.Cold, from *state.Restore) *function {
 func longList(s sizes) (r result) {
 	store := openStore(s, s.budget())
 	defer store.Close()
-	cold, n := store.Subtask(), s.listMiB<<20/128
+	cold, n := s.subtask(store), s.listMiB<<20/128
 	f := openFunction(cold, nil)
 	r.Micros = cpuOf(func() {
 		for i := range int64(n) {
 			f.list.Append(f.record(), [16]int64{i})
 		}
 	}).Seconds() * 1e6 / float64(n)
-	snap := &state.Snapshot{}
+	snap := &state.Snapshot{Compress: true}
 	f.Snapshot(snap, "op")
 	file, size := save(s, snap)
 	defer file.Close()
 	check(cold.Close())
-	f = openFunction(store.Subtask(), &state.Restore{Files: []*state.SnapshotFile{must(state.OpenSnapshot("list", file, size))}})
+	f = openFunction(s.subtask(store), &state.Restore{Files: []*state.SnapshotFile{must(state.OpenSnapshot("list", file, size))}})
 	read := 0
 	for e := range f.list.All(f.record()) {
 		expect(e[0], read)

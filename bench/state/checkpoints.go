@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/state/disk"
 )
 
 // rounds is how many incremental checkpoints are taken: enough for runs and files to be merged.
@@ -18,6 +17,8 @@ const rounds = 20
 type checkpointResult struct {
 	// Bytes of the first checkpoint, and the mean and the most of the later ones.
 	Whole, Changed, MostChanged float64
+	// Stored is the bytes of all files that the last checkpoint consists of.
+	Stored float64
 	// Mean seconds to change 1 % of the keys, while a checkpoint is written and without any.
 	RoundSeconds, PlainSeconds float64
 	// Seconds from opening the checkpoint to the end of the first batch, and to open a third of the key groups.
@@ -45,7 +46,7 @@ func (t *subtask[V]) file() string { return checkpoint.SharedStateFile(t.id, flo
 // checkpoint takes the next checkpoint, which another goroutine writes while n records come. It returns the bytes written.
 func (t *subtask[V]) checkpoint(n int, next func() int64) float64 {
 	t.id++
-	snap, written := &state.Snapshot{}, make(chan []state.SharedFile, 1)
+	snap, written := &state.Snapshot{Compress: true}, make(chan []state.SharedFile, 1)
 	t.turns.time(func() {
 		t.cold.Share(snap, t.id, t.id-1)
 		t.Rows.Snapshot(snap, state.Section{Operator: "op", Name: "sums"})
@@ -82,9 +83,9 @@ func (t *subtask[V]) write(snap *state.Snapshot) []state.SharedFile {
 }
 
 // restore forgets all, and opens some key groups of the last checkpoint. It returns when it began to.
-func (t *subtask[V]) restore(on *disk.Store, own flow.KeyGroupRange) time.Time {
+func (t *subtask[V]) restore(on *state.Cold, own flow.KeyGroupRange) time.Time {
 	check(t.cold.Close())
-	t.table = newTable[V](on.Subtask(), own)
+	t.table = newTable[V](on, own)
 	start := time.Now()
 	f := must(checkpoint.Recovery{Store: t.store, Groups: own}.Open(t.file()))
 	defer f.Close()
@@ -96,7 +97,7 @@ func (t *subtask[V]) restore(on *disk.Store, own flow.KeyGroupRange) time.Time {
 func checkpoints[V counter](s sizes, budget int64) (r result) {
 	store := openStore(s, budget)
 	defer store.Close()
-	t := &subtask[V]{table: newTable[V](store.Subtask(), allGroups), store: must(checkpoint.NewDir(filepath.Join(s.dir, "checkpoints")))}
+	t := &subtask[V]{table: newTable[V](s.subtask(store), allGroups), store: must(checkpoint.NewDir(filepath.Join(s.dir, "checkpoints")))}
 	t.checkpoint(0, nil) // as a job takes them from its start
 	fill(t, s)
 	next, some := uniform(s), s.keys/100
@@ -113,11 +114,14 @@ func checkpoints[V counter](s sizes, budget int64) (r result) {
 		r.Changed, r.MostChanged = r.Changed+size/rounds, max(r.MostChanged, size)
 	}
 	r.RoundSeconds, r.PauseMillis = time.Since(start).Seconds()/rounds, t.turns.longest.Seconds()*1e3
+	for _, f := range t.lineage {
+		r.Stored += float64(f.Size)
+	}
 	plain() // the restore undoes it
-	start = t.restore(store, allGroups)
+	start = t.restore(s.subtask(store), allGroups)
 	feed(batch, next, t.add)
 	r.RestoreSeconds = time.Since(start).Seconds()
 	expect(t.sum(), s.keys+(rounds/2+rounds)*some+batch)
-	r.RescaleSeconds = time.Since(t.restore(store, flow.Range(1, 3, groups))).Seconds()
+	r.RescaleSeconds = time.Since(t.restore(s.subtask(store), flow.Range(1, 3, groups))).Seconds()
 	return r
 }

@@ -1,5 +1,5 @@
-// Command state measures keyed state on disk: against Get and Set on a bare Pebble database, against state on the heap, and against
-// its memory budget. `make bench-state` runs it.
+// Command state measures the backends pebble and runs: against Get and Set on a plain Pebble database, against the heap, and
+// against their memory budget. `make bench-state` runs it.
 //
 // Read main.go (flags and the table), then cases.go (what is measured) and counters.go (the stores that are compared).
 //

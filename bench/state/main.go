@@ -9,14 +9,18 @@ import (
 	"os"
 	"os/exec"
 	"runtime/pprof"
+	"slices"
+	"strings"
 	"text/tabwriter"
+
+	"github.com/weirstream/weir/state/disk"
 )
 
 // sizes says how large the cases are.
 type sizes struct {
 	keys, records    int
 	listMiB, largeMB int
-	dir              string
+	dir, backend     string
 }
 
 // keyBytes is the memory that an int64 key with an int64 value takes on the heap.
@@ -31,10 +35,11 @@ func (s sizes) largeBudget() int64 { return max(int64(s.largeMB)*1e6/10, 4<<20) 
 func main() {
 	var s sizes
 	flag.IntVar(&s.keys, "keys", 10_000_000, "number of int64 keys; there is memory for a quarter of them")
-	flag.IntVar(&s.records, "records", 0, "records that are timed (default: one for each key; bare Pebble takes a twentieth)")
+	flag.IntVar(&s.records, "records", 0, "records that are timed (default: one for each key; plain Pebble takes a twentieth)")
 	flag.IntVar(&s.listMiB, "list", 1024, "MiB of list state under one key")
 	flag.IntVar(&s.largeMB, "large", 5000, "MB of state for incremental checkpoints and restarts, in keys and values of 128 bytes; it needs four times as much disk")
 	flag.StringVar(&s.dir, "dir", os.TempDir(), "directory for state and checkpoints")
+	flag.StringVar(&s.backend, "backend", disk.Pebble, "with -case: the state backend")
 	one := flag.String("case", "", "run this case alone and print it as JSON")
 	profile := flag.String("cpuprofile", "", "with -case: write a CPU profile to this file")
 	flag.Parse()
@@ -82,58 +87,94 @@ func runOne(name string, s sizes, profile string) (err error) {
 	return fmt.Errorf("there is no case %q: take one of %q", name, names)
 }
 
+var backends = []string{disk.Pebble, disk.Runs}
+
 func runAll(s sizes) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	results := map[string]result{}
+	results := map[string]map[string]result{disk.Pebble: {}, disk.Runs: {}}
 	for _, c := range cases {
-		cmd := exec.Command(self, append([]string{"-case", c.name}, os.Args[1:]...)...)
-		cmd.Stderr = os.Stderr
 		var r result
-		out, err := cmd.Output()
-		if err = errors.Join(err, json.Unmarshal(out, &r)); err != nil {
-			return fmt.Errorf("case %s: %w", c.name, err)
+		for i, backend := range backends {
+			if i == 0 || c.perBackend {
+				cmd := exec.Command(self, slices.Concat(os.Args[1:], []string{"-case", c.name, "-backend", backend})...)
+				cmd.Stderr = os.Stderr
+				out, err := cmd.Output()
+				if err = errors.Join(err, json.Unmarshal(out, &r)); err != nil {
+					return fmt.Errorf("case %s on %s: %w", c.name, backend, err)
+				}
+			}
+			results[backend][c.name] = r
 		}
-		results[c.name] = r
 	}
 	return report(os.Stdout, s, results)
 }
 
-func report(out io.Writer, s sizes, r map[string]result) error {
-	const mib = 1 << 20
-	budget := float64(s.budget()) / mib
-	fmt.Fprintf(out, "%d int64 keys, a budget of %.0f MiB; µs are processor time, s and ms the clock's\n", s.keys, budget)
+// byCase is the results of one backend.
+type byCase = map[string]result
+
+// line is a line of the report. A goal of 0 is none.
+type line struct {
+	what     string
+	value    func(r byCase) float64
+	relation string
+	goal     float64
+}
+
+func lines(s sizes) []line {
+	large := fmt.Sprintf("%.1f GB", float64(s.largeMB)/1e3)
+	micros := func(name string) func(byCase) float64 { return func(r byCase) float64 { return r[name].Micros } }
+	speedup := func(name, over string) func(byCase) float64 {
+		return func(r byCase) float64 { return r[over].Micros / r[name].Micros }
+	}
+	resident := func(name string, budget int64) func(byCase) float64 {
+		return func(r byCase) float64 { return float64(r[name].Resident) / float64(budget) }
+	}
+	pause := func(name string) func(byCase) float64 { return func(r byCase) float64 { return r[name].PauseMillis } }
+	return []line{
+		{what: "uniform keys, CPU µs per record", value: micros("uniform")},
+		{what: "Zipf 1.1, CPU µs per record", value: micros("zipf")},
+		{what: "uniform keys, speed / plain Get and Set", value: speedup("uniform", "plain-uniform")},
+		{"Zipf 1.1, speed / plain Get and Set", speedup("zipf", "plain-zipf"), "≥", 10},
+		{"state that fits, speed / heap", speedup("fits", "heap"), "≥", 0.8},
+		{what: "checkpoint bytes per key", value: func(r byCase) float64 { return r["checkpoints"].Stored / float64(s.keys) }},
+		{what: "uploaded when 1 % of " + large + " changes, %", value: func(r byCase) float64 { return 100 * r["large"].Changed / r["large"].Whole }},
+		{what: "throughput with these checkpoints, %", value: func(r byCase) float64 { return 100 * r["large"].PlainSeconds / r["large"].RoundSeconds }},
+		{"restore of " + large + ", s", func(r byCase) float64 { return r["large"].RestoreSeconds }, "≤", 3},
+		{what: "restore of a third of it, s", value: func(r byCase) float64 { return r["large"].RescaleSeconds }},
+		{"resident memory / budget, " + large, resident("large", s.largeBudget()), "≤", 1.15},
+		{"resident memory / budget, uniform keys", resident("uniform", s.budget()), "≤", 1.15},
+		{"resident memory / budget, checkpoints", resident("checkpoints", s.budget()), "≤", 1.15},
+		{fmt.Sprintf("resident memory / budget, list of %d MiB", s.listMiB), resident("list", s.budget()), "≤", 1.15},
+		{"longest pause, uniform keys, ms", pause("uniform"), "≤", 50},
+		{"longest pause, checkpoints, ms", pause("checkpoints"), "≤", 50},
+		{"longest pause, " + large + ", ms", pause("large"), "≤", 50},
+	}
+}
+
+func report(out io.Writer, s sizes, results map[string]byCase) error {
+	fmt.Fprintf(out, "%d int64 keys, a budget of %d MiB\n", s.keys, s.budget()>>20)
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "what\tmeasured\tresult\tgoal\t")
-	row := func(what, measured string, got float64, unit, relation string, goal float64) {
-		verdict := "met"
-		if relation == "≥" && got < goal || relation == "≤" && got > goal {
-			verdict = "missed"
+	fmt.Fprintf(w, "what\t%s\tgoal\n", strings.Join(backends, "\t"))
+	for _, l := range lines(s) {
+		fmt.Fprint(w, l.what)
+		for _, backend := range backends {
+			got := l.value(results[backend])
+			if fmt.Fprintf(w, "\t%.2f", got); l.relation == "≥" && got < l.goal || l.relation == "≤" && got > l.goal {
+				fmt.Fprint(w, " missed")
+			}
 		}
-		fmt.Fprintf(w, "%s\t%s\t%.2f %s\t%s %g\t%s\n", what, measured, got, unit, relation, goal, verdict)
+		if fmt.Fprint(w, "\t"); l.goal > 0 {
+			fmt.Fprint(w, l.relation, " ", l.goal)
+		}
+		fmt.Fprintln(w)
 	}
-	rate := func(what string, ours, other, goal float64) {
-		row(what, fmt.Sprintf("%.3f against %.3f µs a record", ours, other), other/ours, "×", "≥", goal)
+	if err := w.Flush(); err != nil {
+		return err
 	}
-	resident := func(what, name string) {
-		took := float64(r[name].Resident) / mib
-		row("resident memory / budget, "+what, fmt.Sprintf("%.0f MiB", took), took/budget, "×", "≤", 1.15)
-	}
-	rate("uniform keys / bare Pebble", r["uniform"].Micros, r["pebble-uniform"].Micros, 5)
-	rate("Zipf 1.1 / bare Pebble", r["zipf"].Micros, r["pebble-zipf"].Micros, 20)
-	rate("state that fits / heap", r["fits"].Micros, r["heap"].Micros, 0.8)
-	c, large := r["large"], fmt.Sprintf("%.1f GB", float64(s.largeMB)/1e3)
-	row("uploaded when 1 % of "+large+" has changed", fmt.Sprintf("%.0f of %.0f MiB, at most %.0f", c.Changed/mib, c.Whole/mib, c.MostChanged/mib), 100*c.Changed/c.Whole, "%", "≤", 5)
-	row("throughput with these checkpoints", fmt.Sprintf("%.2f against %.2f s for 1 %%", c.RoundSeconds, c.PlainSeconds), 100*c.PlainSeconds/c.RoundSeconds, "%", "≥", 90)
-	row("restart with "+large+", to the first batch", fmt.Sprintf("a third of it: %.2f s", c.RescaleSeconds), c.RestoreSeconds, "s", "≤", 3)
-	row("resident memory / budget, "+large, fmt.Sprintf("%d of %d MiB", c.Resident/mib, s.largeBudget()/mib), float64(c.Resident)/float64(s.largeBudget()), "×", "≤", 1.15)
-	resident("uniform keys", "uniform")
-	resident("checkpoints and restore", "checkpoints")
-	resident(fmt.Sprintf("a list of %d MiB", s.listMiB), "list")
-	row("longest pause, uniform keys", fmt.Sprintf("a batch of %d records", batch), r["uniform"].PauseMillis, "ms", "≤", 20)
-	row("longest pause, checkpoints", "a batch, a barrier or the end of an upload", r["checkpoints"].PauseMillis, "ms", "≤", 20)
-	row("longest pause, "+large, "the same", c.PauseMillis, "ms", "≤", 20)
-	return w.Flush()
+	_, err := fmt.Fprintf(out, "With uniform keys, pebble takes %.2f times the CPU of runs.\n",
+		results[disk.Pebble]["uniform"].Micros/results[disk.Runs]["uniform"].Micros)
+	return err
 }

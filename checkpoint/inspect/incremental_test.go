@@ -103,12 +103,11 @@ func incrementalLines() (rows, last []string) {
 	return rows, last
 }
 
-func writeIncrementally(t *testing.T, dir string) {
+func writeIncrementally(t *testing.T, dir string, cold *state.Cold) {
 	store, err := checkpoint.NewDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cold := disk.InMemory(state.NewBudget(0))
 	cold.FileCost = -1 << 20
 	k := newKeeper(t, cold, nil)
 	for key := int32(-5); key < 20; key++ {
@@ -130,7 +129,7 @@ func writeIncrementally(t *testing.T, dir string) {
 			}
 		}
 		cold.MakeRoom()
-		s := &state.Snapshot{}
+		s := &state.Snapshot{Compress: true}
 		cold.Share(s, id, last)
 		k.b.Snapshot(s, "process")
 		k.rows.Rows.Snapshot(s, state.Section{Operator: "fold", Name: "rows"})
@@ -164,11 +163,12 @@ func writeIncrementally(t *testing.T, dir string) {
 // TestIncremental reads an incremental checkpoint, of which only the newest file is whole in itself: as a person does, and as a job with either backend.
 func TestIncremental(t *testing.T) {
 	if *writeIncremental != "" {
-		writeIncrementally(t, *writeIncremental)
+		writeIncrementally(t, *writeIncremental, onPebble(t))
 	}
-	fresh := t.TempDir()
-	writeIncrementally(t, fresh)
-	for _, dir := range []string{filepath.Join("testdata", "incremental"), filepath.Join("testdata", "runs"), filepath.Join("testdata", "runs2"), fresh} {
+	runs, sstables := t.TempDir(), t.TempDir()
+	writeIncrementally(t, runs, disk.InMemory(state.NewBudget(0)))
+	writeIncrementally(t, sstables, onPebble(t))
+	for _, dir := range []string{"testdata/incremental", "testdata/runs", "testdata/runs2", "testdata/pebble1", runs, sstables} {
 		rows, last := incrementalLines()
 		c, err := Open(dir)
 		if err != nil {
@@ -203,9 +203,25 @@ func TestIncremental(t *testing.T) {
 	}
 }
 
+// onPebble returns a disk of the backend pebble, for tables that have no memory.
+func onPebble(t *testing.T) *state.Cold {
+	store, err := disk.OpenTemp(t.TempDir(), disk.MinBudget)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { store.Close() })
+	store.Budget().SetLimit(0)
+	cold, err := store.SubtaskOn(disk.Pebble)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { cold.Close() })
+	return cold
+}
+
 func restoreIncremental(t *testing.T, c *Checkpoint, keys int) {
 	err := c.Files(&c.Vertices[0], func(_ int, f *state.SnapshotFile) error {
-		for _, cold := range []*state.Cold{nil, disk.InMemory(state.NewBudget(0))} {
+		for _, cold := range []*state.Cold{nil, disk.InMemory(state.NewBudget(0)), onPebble(t)} {
 			k := newKeeper(t, cold, &state.Restore{Files: []*state.SnapshotFile{f}})
 			if v := k.last.Get(k.at(6)); v != "at 61" || k.rows.Rows.Count() != keys || k.last.Get(k.at(5)) != "" {
 				t.Errorf("restored: %q for 6, %d rows", v, k.rows.Rows.Count())
@@ -256,7 +272,7 @@ func TestCheckpointBehindFormat1(t *testing.T) {
 			t.Errorf("key %d has %q", key, v)
 		}
 	}
-	newer := bytes.ReplaceAll(next.Bytes(), []byte("WEIRSNP3"), []byte("WEIRSNP4"))
+	newer := bytes.ReplaceAll(next.Bytes(), []byte("WEIRSNP3"), []byte("WEIRSNP5"))
 	if _, err := state.OpenSnapshot("newer", bytes.NewReader(newer), int64(len(newer))); err == nil || !strings.Contains(err.Error(), "upgrade") {
 		t.Errorf("a file of a newer release: %v", err)
 	}

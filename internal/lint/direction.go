@@ -33,11 +33,11 @@ var toolkit = []string{
 // applications are the folders that use the engine, and may import any plugin.
 var applications = []string{"bench", "chaos", "cmd", "examples", "web/e2e", "internal/servertest"}
 
-// isPlugin reports whether dir is a connector, a SQL format, a file system or an exporter. So is any new folder
-// below connectors and filesystem.
+// isPlugin reports whether dir is a connector, a SQL format, a file system, an exporter or the backend pebble. So is any new
+// folder below connectors and filesystem.
 func isPlugin(dir string) bool {
 	below := strings.HasPrefix(dir, "connectors/") || strings.HasPrefix(dir, "filesystem/") ||
-		dir == "checkpoint/s3" || dir == "metrics/export"
+		dir == "checkpoint/s3" || dir == "metrics/export" || dir == "state/disk/pebbledb"
 	return below && !slices.Contains(toolkit, dir)
 }
 

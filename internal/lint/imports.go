@@ -27,6 +27,8 @@ var levels = map[string]int{
 	"state/schema":        2,
 	"savepoint":           12,
 	"state/disk":          4,
+	"state/disk/pebbledb": 5,
+	"internal/writebuf":   1,
 	"state/keyed":         4,
 	"connectors/framing":  2,
 	"connectors/format":   3,
@@ -138,6 +140,7 @@ var never = map[string][]string{
 // means all below.
 var owners = map[string][]string{
 	"github.com/vmihailenco/msgpack":    {"codec"},
+	"github.com/golang/snappy":          {"state"},
 	"github.com/klauspost/compress":     {"connectors/framing"},
 	"github.com/pierrec/lz4":            {"connectors/framing"},
 	"github.com/ulikunitz/xz":           {"connectors/framing"},

@@ -70,7 +70,7 @@ const (
 const oneSignal = 250 * time.Millisecond
 
 // backends are the values of --state-backend.
-var backends = []string{"heap", "pebble"}
+var backends = []string{"heap", disk.Pebble, disk.Runs}
 
 func runCommand(jobs []registry.Job) *cobra.Command {
 	var f runFlags
@@ -128,7 +128,7 @@ func runCommand(jobs []registry.Job) *cobra.Command {
 	fl.StringVar(&f.dir, "checkpoint-dir", "", "with --local: checkpoint directory; by default checkpoints are kept in memory")
 	fl.DurationVar(&f.interval, "checkpoint-interval", time.Second, "with --local: time between checkpoints; 0 takes only the final one")
 	fl.StringVar(&f.backend, "state-backend", backends[0], "with --local: the state backend: "+strings.Join(backends, ", "))
-	fl.IntVar(&f.stateMemory, "state-memory", 512, "with --local and --state-backend pebble: memory for state, in MiB; the "+
+	fl.IntVar(&f.stateMemory, "state-memory", 512, "with --local and --state-backend pebble or runs: memory for state, in MiB; the "+
 		"rest spills to disk")
 	fl.StringVar(&f.restore, "restore", "", "with --local: checkpoint to resume from: latest, an id such as chk-7, or the path of a "+
 		"checkpoint or savepoint")
@@ -216,8 +216,8 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 	if err := f.localSettings(&cfg); err != nil {
 		return err
 	}
-	if f.backend == "pebble" {
-		cfg.StateDir, cfg.StateMemory = os.TempDir(), int64(f.stateMemory)<<20
+	if settings.Backend(f.backend).OnDisk() {
+		cfg.StateBackend, cfg.StateDir, cfg.StateMemory = f.backend, os.TempDir(), int64(f.stateMemory)<<20
 	}
 	if f.verbose {
 		cfg.Log = slog.New(secret.Handler(slog.NewTextHandler(errOut, nil)))

@@ -220,7 +220,7 @@ func (t *translation) memory() {
 			tm.written += " and " + jm.written
 		}
 		t.supply(memoryKey, formatSize(tmBytes+jmBytes), tm)
-		if backend := strings.ToLower(t.value(backendKey)); t.value(managedSize) == "" && (backend == "pebble" || backend == "rocksdb") {
+		if backend := strings.ToLower(t.value(backendKey)); t.value(managedSize) == "" && (Backend(backend).OnDisk() || backend == "rocksdb") {
 			t.supply(managedFraction, flinkManagedFraction, tm)
 		}
 	case jmBytes > 0 && t.roles.Has(cluster.TaskManager): // it would be far too little for the slots

@@ -305,7 +305,7 @@ func checkpointRows() []row {
 				choice[scheduler.DamagePolicy]{scheduler.FailOnDamage, []string{"fail"}})},
 		{name: "execution.checkpointing.num-retained", doc: "Number of completed checkpoints to retain.",
 			field: whole(1, checkpoint.MaxRetained, func(s *Settings) *int { return &s.Checkpointing.Retained })},
-		{name: "execution.checkpointing.incremental", doc: "With state.backend.type pebble: checkpoints write only changes, and share " +
+		{name: "execution.checkpointing.incremental", doc: "With state.backend.type pebble or runs: checkpoints write only changes, and share " +
 			"files in the job's shared/ directory, so a single checkpoint cannot be moved. Savepoints, and the checkpoint that a job " +
 			"stops with, are always self-contained.",
 			field: boolean(func(s *Settings) *bool { return &s.Checkpointing.Incremental })},
@@ -322,8 +322,9 @@ func checkpointRows() []row {
 		{name: "execution.checkpointing.savepoint-dir", doc: "Default directory for savepoints.",
 			field: place(func(s *Settings) *string { return &s.SavepointDir }), derived: "none"},
 		{name: "state.backend.type", doc: "State backend, which holds the state of running jobs. A job can override it.",
-			field: oneOf(func(s *Settings) *Backend { return &s.StateBackend }, choice[Backend]{Heap, []string{"heap", "hashmap"}}, choice[Backend]{Pebble, []string{"pebble", "rocksdb"}})},
-		{name: "taskmanager.memory.managed.size", doc: "With state.backend.type pebble: memory budget for state. The rest spills to " +
+			field: oneOf(func(s *Settings) *Backend { return &s.StateBackend }, choice[Backend]{Heap, []string{"heap", "hashmap"}},
+				choice[Backend]{Pebble, []string{"pebble", "rocksdb", "forst"}}, choice[Backend]{Runs, []string{"runs"}})},
+		{name: "taskmanager.memory.managed.size", doc: "With state.backend.type pebble or runs: memory budget for state. The rest spills to " +
 			"disk, under weir.node.data-dir.",
 			field: size(disk.MinBudget, maxManaged, func(s *Settings) *int64 { return &s.ManagedMemory })},
 		{name: "taskmanager.memory.managed.fraction", doc: "The memory budget for state as a fraction of the machine's or container's " +

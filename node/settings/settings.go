@@ -138,7 +138,11 @@ type Backend string
 const (
 	Heap   Backend = "heap"
 	Pebble Backend = "pebble"
+	Runs   Backend = "runs"
 )
+
+// OnDisk reports whether b moves state to disk when it does not fit in memory.
+func (b Backend) OnDisk() bool { return b == Pebble || b == Runs }
 
 // Endpoint is one port of a node.
 type Endpoint struct {

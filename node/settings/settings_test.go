@@ -146,7 +146,7 @@ func TestWrongValues(t *testing.T) {
 		"micro":          {d("execution.checkpointing.interval=1500us"), []string{"execution.checkpointing.interval", "from 10 ms"}},
 		"too short":      {d("execution.checkpointing.interval=5 ms"), []string{"or 0 to disable periodic checkpoints"}},
 		"no boolean":     {d("pipeline.operator-chaining.enabled=yes"), []string{"true or false"}},
-		"no choice":      {d("state.backend.type=forst"), []string{"one of heap, pebble"}},
+		"no choice":      {d("state.backend.type=leveldb"), []string{"one of heap, pebble"}},
 		"no roles":       {d("weir.node.roles=worker"), []string{"jobmanager, or taskmanager, or both as jobmanager,taskmanager"}},
 		"no list":        {d("weir.join=10.0.0.1:1,,x"), []string{"weir.join", "HOST:PORT[,HOST:PORT…]"}},
 		"no host":        {d("weir.host=10.0.0.1:80"), []string{"weir.host", "without a port"}},

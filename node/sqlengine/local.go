@@ -63,8 +63,8 @@ func backendAndRestarts(cfg *local.Config, j sql.Job) error {
 	if err != nil {
 		return err
 	}
-	if set.StateBackend == settings.Pebble {
-		cfg.StateDir = os.TempDir()
+	if set.StateBackend.OnDisk() {
+		cfg.StateBackend, cfg.StateDir = string(set.StateBackend), os.TempDir()
 	}
 	if restarts {
 		cfg.Restart = &set.Restart

@@ -79,17 +79,17 @@ func (a *area) Get(key []byte, found func(value []byte) error) (_ bool, err erro
 		return false, a.failed
 	}
 	l := a.lookups.take(a.tree(tableOf(key)), key[tableBytes:])
-	v := l.partition.buffer.get(l.key)
+	v := l.partition.buffer.Get(l.key)
 	for runs := l.partition.runs; v == nil && err == nil && l.run < len(runs); {
 		if v, err = a.cursor.get(runs[l.run], l.page, l.key); v == nil {
 			l.run++
 			l.aim()
 		}
 	}
-	if err != nil || v == nil || v.deleted() {
+	if err != nil || v == nil || v.Deleted() {
 		return false, err
 	}
-	return true, found(v.value())
+	return true, found(v.Value())
 }
 
 // Put implements state.Disk.
@@ -110,10 +110,10 @@ func (a *area) write(table int, key []byte, kind byte, value []byte) error {
 	if !p.dirty {
 		p.dirty, a.dirty = true, append(a.dirty, p)
 	}
-	grown := p.buffer.add(key, kind, value)
+	grown := p.buffer.Add(key, kind, value)
 	a.buffered, a.written = a.buffered+grown, a.written+len(key)+len(value)
 	p.tree.buffered += grown
-	switch n := len(p.buffer.data); {
+	switch n := p.buffer.Size(); {
 	case n >= 2*z.partition:
 		a.flush(p)
 	case n >= z.ripe:
@@ -127,7 +127,7 @@ func (a *area) write(table int, key []byte, kind byte, value []byte) error {
 
 // flushTo writes the oldest buffers until the others take limit bytes at most.
 func (a *area) flushTo(limit int) {
-	for len(a.dirty) > 0 && a.failed == nil && (a.buffered > limit || a.dirty[0].buffer.empty()) {
+	for len(a.dirty) > 0 && a.failed == nil && (a.buffered > limit || a.dirty[0].buffer.Empty()) {
 		p := a.dirty[0]
 		p.dirty, a.dirty = false, a.dirty[1:]
 		a.flush(p)
@@ -138,7 +138,7 @@ func (a *area) flushTo(limit int) {
 func (a *area) flushed(t *tree, key []byte) int {
 	for {
 		i := t.search(key)
-		if a.failed != nil || t.partitions[i].buffer.empty() {
+		if a.failed != nil || t.partitions[i].buffer.Empty() {
 			return i
 		}
 		a.flush(t.partitions[i])

@@ -21,7 +21,7 @@ func (a *area) Work() error {
 	for done := 0; len(a.todo) > 0 && done < a.store.sizes.partition && a.failed == nil; {
 		p := a.todo[0]
 		p.scheduled, a.todo = false, a.todo[1:]
-		if n := len(p.buffer.data); n >= a.store.sizes.ripe {
+		if n := p.buffer.Size(); n >= a.store.sizes.ripe {
 			a.flush(p)
 			done += n
 		} else {
@@ -102,20 +102,20 @@ func (a *area) grown(p *partition) {
 
 // flushOnly is flush without merging. It reports whether p has one more run.
 func (a *area) flushOnly(p *partition) bool {
-	if p.buffer.empty() || a.failed != nil {
+	if p.buffer.Empty() || a.failed != nil {
 		return false
 	}
 	oldest := len(p.runs) == 0
 	w := newRunWriter(a.store.layout(oldest))
 	defer w.release()
-	w.order = p.buffer.sorted(w.order, func(key []byte, v version) {
-		if !oldest || !v.deleted() {
+	w.order = p.buffer.Sorted(w.order, func(key []byte, v version) {
+		if !oldest || !v.Deleted() {
 			w.add(key, v)
 		}
 	})
-	a.buffered -= cap(p.buffer.data)
-	p.tree.buffered -= cap(p.buffer.data)
-	p.buffer.release()
+	a.buffered -= p.buffer.Cap()
+	p.tree.buffered -= p.buffer.Cap()
+	p.buffer.Release()
 	fresh := a.finishRun(w, p.tree, nil)
 	if len(fresh) == 0 {
 		return false
@@ -215,7 +215,7 @@ func (a *area) mergeAll(p *partition, dropped func(key []byte) bool) {
 	total := entriesOf(p.runs)
 	begun := 0 // m.read when the current run began
 	err := m.versions(p.runs, nil, nil, func(key []byte, v version) error {
-		if v.deleted() || dropped(key) {
+		if v.Deleted() || dropped(key) {
 			return nil
 		}
 		// A small rest stays with the run before it.

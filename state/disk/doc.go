@@ -1,4 +1,5 @@
-// Package disk keeps the part of keyed state that memory has no room for, in sorted runs of Pebble's table blocks with Bloom filters.
+// Package disk has the directory and the memory budget of the keyed state that does not fit in memory, and the backend "runs", which
+// keeps that state in sorted runs of Pebble's table blocks with Bloom filters. The backend "pebble" is in package pebbledb.
 //
 //	Store      the directory and the memory budget of a process
 //	area       the files of one subtask; it implements state.Disk
@@ -13,7 +14,7 @@
 // An incremental checkpoint takes the runs that no earlier one has, as they are. A restore adopts them: it links their files or fetches them, and reads
 // their indexes and no entries.
 //
-// Read store.go, area.go, tree.go, buffer.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go, view.go, readahead.go, temp.go, deletion.go; for checkpoints stored.go, upload.go,
+// Read store.go, engine.go, area.go, tree.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go, view.go, readahead.go, temp.go, deletion.go; for checkpoints stored.go, upload.go,
 // sharing.go, adopt.go, transfer.go, format1.go.
 //
 //	I1  What a view shows does not change, and a view that is open when its subtask ends is closed by it.

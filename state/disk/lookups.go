@@ -115,7 +115,7 @@ func (b *lookups) nearFilters(some []lookup) {
 	}
 	for i := range some {
 		if p := some[i].partition; len(p.runs) > 0 {
-			near += p.runs[0].least + uint64(p.buffer.n)
+			near += p.runs[0].least + uint64(p.buffer.Len())
 		}
 	}
 	for i := range some {

@@ -21,10 +21,10 @@ func (m *merger) release() { mergers.Put(m) }
 // scan visits the values with from ≤ key < to.
 func (m *merger) scan(runs []*run, from, to []byte, visit func(key, value []byte) error) error {
 	return m.versions(runs, from, to, func(key []byte, v version) error {
-		if v.deleted() {
+		if v.Deleted() {
 			return nil
 		}
-		return visit(key, v.value())
+		return visit(key, v.Value())
 	})
 }
 

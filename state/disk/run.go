@@ -127,7 +127,7 @@ func (w *runWriter) add(key []byte, v version) {
 	if w.filter {
 		w.hashes = append(w.hashes, flow.HashBytes(key))
 	}
-	if r.entries++; v.deleted() {
+	if r.entries++; v.Deleted() {
 		r.tombstones++
 	}
 	r.last = append(r.last[:0], key...)

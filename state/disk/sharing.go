@@ -1,7 +1,6 @@
 package disk
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/state"
@@ -35,7 +34,7 @@ func (u *upload) Write(to state.RunTarget) (directories [][]byte, older []state.
 			err = u.flushBuffers(t)
 		}
 	}
-	if u.rows.release(); err != nil {
+	if u.rows.Release(); err != nil {
 		return nil, nil, err
 	}
 	w := &runUploader{upload: u, to: to, older: u.filesToKeep(to)}
@@ -130,11 +129,7 @@ func (w *runUploader) directories() (all [][]byte) {
 	return all
 }
 
-// maxSmallFiles is on how many small files a checkpoint builds.
-const maxSmallFiles = 4
-
-// filesToKeep chooses the older files that the checkpoint builds on. The runs in the others are written again. So the files are at most about three times as
-// large as their runs, and there are few of them.
+// filesToKeep chooses the older files that the checkpoint builds on. The runs in the others are written again.
 func (u *upload) filesToKeep(to state.RunTarget) []state.SharedFile {
 	live, share := map[state.SharedFile]int64{}, map[state.SharedFile]int64{}
 	for r := range u.runs {
@@ -143,16 +138,5 @@ func (u *upload) filesToKeep(to state.RunTarget) []state.SharedFile {
 			share[p.in.SharedFile] = p.in.share
 		}
 	}
-	keep := slices.DeleteFunc(slices.Clone(to.Older), func(f state.SharedFile) bool {
-		return live[f] == 0 || share[f] > 3*live[f]+max(to.SmallFile, int64(u.area.store.sizes.partition))
-	})
-	slices.SortStableFunc(keep, func(x, y state.SharedFile) int { return cmp.Compare(live[y], live[x]) })
-	if small := slices.IndexFunc(keep, func(f state.SharedFile) bool { return live[f] < to.SmallFile }); small >= 0 && len(keep)-small > maxSmallFiles {
-		keep = keep[:small]
-	}
-	// Files of like size are merged together, so that a byte is written again a logarithmic number of times.
-	for n, merged := len(keep), int64(0); n > to.MaxFiles || n > to.MaxFiles/2 && live[keep[n-1]] <= 2*merged; n-- {
-		keep, merged = keep[:n-1], merged+live[keep[n-1]]
-	}
-	return keep
+	return to.Keep(live, share, int64(u.area.store.sizes.partition))
 }

@@ -38,6 +38,9 @@ type Store struct {
 	sizes   sizes
 	clock   timeservice.Clock // times reads; no result depends on it
 
+	pebble     Engine // nil until a subtask needs it
+	openPebble sync.Once
+
 	suspects sync.Map // paths of linked files that had a wrong checksum or could not be read
 	lastFile atomic.Int64
 	writers  atomic.Int64 // areas that have written anything
@@ -91,12 +94,15 @@ func (s *Store) SetMemory(memory int64) {
 // Budget is the memory of the tables.
 func (s *Store) Budget() *state.Budget { return s.budget }
 
-// Subtask makes an empty place for the tables of one subtask.
+// Subtask makes an empty place for the tables of one subtask, with the backend runs.
 func (s *Store) Subtask() *state.Cold { return state.NewCold(newArea(s), s.budget) }
 
 // Close deletes the store. All subtasks must have closed theirs.
 func (s *Store) Close() (err error) {
 	s.release()
+	if s.pebble != nil {
+		s.pebble.Close()
+	}
 	if s.lock != nil {
 		err = s.lock.Close()
 	}

@@ -4,7 +4,18 @@ import (
 	"bytes"
 	"math/bits"
 	"sort"
+
+	"github.com/weirstream/weir/internal/writebuf"
 )
+
+type (
+	buffer  = writebuf.Buffer
+	version = writebuf.Version
+)
+
+const kindTombstone, kindValue = writebuf.Tombstone, writebuf.Value
+
+func abbreviate(key []byte) uint64 { return writebuf.Abbreviate(key) }
 
 // tree is the entries of one table.
 type tree struct {

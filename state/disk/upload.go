@@ -54,9 +54,8 @@ func (u *upload) Freeze(table int) error {
 	t := u.area.tree(table)
 	f := &frozenTree{spans: make([]span, len(t.partitions))}
 	for i, p := range t.partitions {
-		if f.spans[i] = p.span; !p.buffer.empty() {
-			p.buffer.frozen = true
-			f.buffers = append(f.buffers, buffer{data: p.buffer.data, n: p.buffer.n})
+		if f.spans[i] = p.span; !p.buffer.Empty() {
+			f.buffers = append(f.buffers, p.buffer.Freeze())
 		}
 	}
 	u.tables, u.byNumber[table] = append(u.tables, f), f
@@ -66,7 +65,7 @@ func (u *upload) Freeze(table int) error {
 
 // Add implements state.DiskUpload.
 func (u *upload) Add(key, value []byte, deleted bool) error {
-	if tableOf(key) != u.table || len(u.rows.data) >= u.area.store.sizes.partition {
+	if tableOf(key) != u.table || u.rows.Size() >= u.area.store.sizes.partition {
 		if err := u.flushRows(); err != nil {
 			return err
 		}
@@ -76,12 +75,12 @@ func (u *upload) Add(key, value []byte, deleted bool) error {
 	if deleted {
 		kind = kindTombstone
 	}
-	u.rows.add(key[tableBytes:], kind, value)
+	u.rows.Add(key[tableBytes:], kind, value)
 	return nil
 }
 
 func (u *upload) flushRows() error {
-	if u.rows.empty() {
+	if u.rows.Empty() {
 		return nil
 	}
 	t := u.byNumber[u.table]
@@ -92,7 +91,7 @@ func (u *upload) flushRows() error {
 	for _, r := range runs {
 		u.fresh = append(u.fresh, freshRun{r, u.table})
 	}
-	u.rows = buffer{data: u.rows.data[:0]}
+	u.rows.Reset()
 	return err
 }
 
@@ -129,7 +128,7 @@ func (u *upload) flush(t *frozenTree, b *buffer) (runs []*run, err error) {
 			t.spans[at].runs = append([]*run{r}, t.spans[at].runs...)
 		}
 	}
-	w.order = b.sorted(w.order, func(key []byte, v version) {
+	w.order = b.Sorted(w.order, func(key []byte, v version) {
 		if w.run.entries > 0 && !before(key, end) {
 			finish()
 		}
@@ -233,7 +232,7 @@ func (a *area) ingest(table int, r *run, current state.CurrentKeys) {
 			if ok, _ := current(table, key, key); !ok {
 				return nil
 			}
-			return a.write(table, key, v[0], v.value())
+			return a.write(table, key, v[0], v.Value())
 		})
 		a.failed = cmp.Or(a.failed, err)
 		return

@@ -1,4 +1,4 @@
-package disk
+package writebuf
 
 import (
 	"bytes"
@@ -12,26 +12,51 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-// version is what was written for a key: a kind, and then the value.
-type version []byte
+// Version is what was written for a key: a kind, and then the value.
+type Version []byte
 
+// The kinds of a Version. Checkpoints contain these numbers.
 const (
-	kindTombstone = iota
-	kindValue
+	Tombstone = iota
+	Value
 )
 
-func (v version) deleted() bool { return v[0] == kindTombstone }
-func (v version) value() []byte { return v[1:len(v):len(v)] }
+// Deleted reports whether v is a tombstone.
+func (v Version) Deleted() bool { return v[0] == Tombstone }
 
-// buffer is the writes to a partition that are in no run yet.
-type buffer struct {
+// Value returns v without its kind.
+func (v Version) Value() []byte { return v[1:len(v):len(v)] }
+
+// Buffer holds writes that are in no file yet. The zero Buffer is empty.
+type Buffer struct {
 	// data is entries in the order of their writes: the lengths of key and version as uvarints, the key, the version.
 	data []byte
 	n    int
 	// slots is a hash table of offsets in data, plus 1. Only look-ups fill it: many buffers are flushed before there is one.
 	slots   []uint32
-	frozen  bool // an upload may read data, which therefore is not used again
+	frozen  bool // another goroutine may read data, which therefore is not reused
 	indexed int  // bytes of data that are in slots
+}
+
+// Len is the number of writes.
+func (b *Buffer) Len() int { return b.n }
+
+// Size is the bytes of all writes.
+func (b *Buffer) Size() int { return len(b.data) }
+
+// Cap is the bytes allocated for writes.
+func (b *Buffer) Cap() int { return cap(b.data) }
+
+// Freeze returns the writes so far, for another goroutine. b may still be written to.
+func (b *Buffer) Freeze() Buffer {
+	b.frozen = true
+	return Buffer{data: b.data, n: b.n}
+}
+
+// Reset empties b and keeps its memory. It must not have been frozen.
+func (b *Buffer) Reset() {
+	clear(b.slots)
+	b.data, b.n, b.indexed = b.data[:0], 0, 0
 }
 
 // spare has the memory of earlier buffers, by the binary logarithm of its size. Without it, each byte that is written would make two of garbage.
@@ -48,23 +73,24 @@ func allocate(size int) []byte {
 	return make([]byte, 0, 1<<class)
 }
 
-// release empties b, and gives its memory to later buffers.
-func (b *buffer) release() {
+// Release empties b, and gives its memory to later buffers.
+func (b *Buffer) Release() {
 	if class, data := bits.Len(uint(cap(b.data)-1)), b.data; class < len(spare) && !b.frozen {
 		spare[class].Put(&data)
 	}
-	*b = buffer{}
+	*b = Buffer{}
 }
 
-func (b *buffer) empty() bool { return b.n == 0 }
+// Empty reports whether b has no writes.
+func (b *Buffer) Empty() bool { return b.n == 0 }
 
-// add returns by how many bytes the buffer's memory has grown.
-func (b *buffer) add(key []byte, kind byte, value []byte) (grown int) {
+// Add appends a write, and returns by how many bytes the buffer's memory has grown.
+func (b *Buffer) Add(key []byte, kind byte, value []byte) (grown int) {
 	had := cap(b.data)
 	if need := len(b.data) + len(key) + len(value) + 2*binary.MaxVarintLen32 + 1; need > had {
 		old := *b
 		b.data, b.frozen = append(allocate(need), old.data...), false
-		old.release()
+		old.Release()
 	}
 	d := binary.AppendUvarint(binary.AppendUvarint(b.data, uint64(len(key))), uint64(len(value)+1))
 	b.data = append(append(append(d, key...), kind), value...)
@@ -72,7 +98,7 @@ func (b *buffer) add(key []byte, kind byte, value []byte) (grown int) {
 	return cap(b.data) - had
 }
 
-func (b *buffer) entry(at int) (key []byte, v version, next int) {
+func (b *Buffer) entry(at int) (key []byte, v Version, next int) {
 	keyLen, n := binary.Uvarint(b.data[at:])
 	versionLen, m := binary.Uvarint(b.data[at+n:])
 	at += n + m
@@ -81,9 +107,9 @@ func (b *buffer) entry(at int) (key []byte, v version, next int) {
 	return b.data[at:mid], b.data[mid:next], next
 }
 
-// get is the newest version of key, or nil.
-func (b *buffer) get(key []byte) version {
-	if b.empty() {
+// Get is the newest version of key, or nil.
+func (b *Buffer) Get(key []byte) Version {
+	if b.Empty() {
 		return nil
 	}
 	if 4*b.n > 3*len(b.slots) {
@@ -99,7 +125,7 @@ func (b *buffer) get(key []byte) version {
 }
 
 // find is the slot of key and its version, or a free slot and nil.
-func (b *buffer) find(key []byte) (*uint32, version) {
+func (b *Buffer) find(key []byte) (*uint32, Version) {
 	for i := flow.HashBytes(key); ; i++ {
 		slot := &b.slots[i&uint64(len(b.slots)-1)]
 		if *slot == 0 {
@@ -111,8 +137,8 @@ func (b *buffer) find(key []byte) (*uint32, version) {
 	}
 }
 
-// abbreviate is the first 8 bytes of a key, as a number that sorts as they do.
-func abbreviate(key []byte) uint64 {
+// Abbreviate is the first 8 bytes of a key, as a number that sorts as they do.
+func Abbreviate(key []byte) uint64 {
 	if len(key) >= 8 {
 		return binary.BigEndian.Uint64(key)
 	}
@@ -121,15 +147,15 @@ func abbreviate(key []byte) uint64 {
 	return binary.BigEndian.Uint64(padded[:])
 }
 
-// sorted visits the newest version of each key, in the order of the keys. It returns order, which is memory for it to work in.
+// Sorted visits the newest version of each key, in the order of the keys. It returns order, which is memory for it to work in.
 //
 // It sorts numbers, which is several times as fast as sorting keys: 32 bits in which the keys differ, above the offset of the entry.
-func (b *buffer) sorted(order []uint64, visit func(key []byte, v version)) []uint64 {
+func (b *Buffer) Sorted(order []uint64, visit func(key []byte, v Version)) []uint64 {
 	order = order[:0]
 	least, most := uint64(math.MaxUint64), uint64(0)
 	for at := 0; at < len(b.data); {
 		key, _, next := b.entry(at)
-		x := abbreviate(key)
+		x := Abbreviate(key)
 		order, least, most, at = append(order, x), min(least, x), max(most, x), next
 	}
 	shift, at := bits.LeadingZeros64(most-least), 0

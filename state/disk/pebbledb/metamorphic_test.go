@@ -1,4 +1,4 @@
-package disk_test
+package pebbledb_test
 
 import (
 	"bytes"
@@ -6,16 +6,18 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
+	"github.com/weirstream/weir/state/disk/pebbledb"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -24,7 +26,10 @@ var (
 	first = flag.Int("seed", 0, "the first of them")
 )
 
-const lifetime = 50 // ms
+const (
+	lifetime = 50 // ms
+	groups   = 16
+)
 
 // model is what a key has, in plain Go.
 type model struct {
@@ -169,7 +174,7 @@ func (w *world) of(k string) *task {
 
 func (w *world) freeze() (all []*state.Snapshot) {
 	for _, t := range w.tasks {
-		s := &state.Snapshot{}
+		s := &state.Snapshot{Compress: w.game.rng.IntN(2) == 0}
 		if w.incremental {
 			t.cold.Share(s, w.game.checkpoint, w.last)
 		} else if w.native {
@@ -243,7 +248,9 @@ func (t *task) show() string {
 	sum, summed := t.sum.Get(t)
 	fmt.Fprint(&s, v, has, sum, summed, slices.Collect(t.list.All(t)), t.list.Len(t), t.table.Len(t))
 	for k, v := range t.table.All(t) {
-		fmt.Fprint(&s, " ", k, "=", v)
+		if got, ok := t.table.Get(t, k); ok && got == v {
+			fmt.Fprint(&s, " ", k, "=", v)
+		}
 	}
 	if row := t.rows.Get(flow.HashString(t.key), &t.key); row != nil {
 		fmt.Fprint(&s, " row ", *row)
@@ -348,6 +355,29 @@ var operations = []operation{
 	{"delete", func(m *model, k string, _ int64, _ flow.Time) {
 		m.entries = slices.DeleteFunc(m.entries, func(e stamped) bool { return e.k == k })
 	}, func(t *task, k string, _ int64) { t.table.Delete(t, k) }},
+	{"filter map", func(m *model, _ string, v int64, _ flow.Time) {
+		m.entries = slices.DeleteFunc(m.entries, func(e stamped) bool { return e.v%3 == v%3 })
+	}, func(t *task, _ string, v int64) {
+		for k, value := range t.table.All(t) {
+			if value%3 == v%3 {
+				t.table.Delete(t, k)
+			}
+		}
+	}},
+	{"fill map", func(m *model, _ string, v int64, now flow.Time) {
+		for n := range v % 12 {
+			k := fmt.Sprint("e", n)
+			if i := slices.IndexFunc(m.entries, func(e stamped) bool { return e.k == k }); i >= 0 {
+				m.entries[i].v, m.entries[i].at = v+n, now
+			} else {
+				m.entries = append(m.entries, stamped{k, v + n, now})
+			}
+		}
+	}, func(t *task, _ string, v int64) {
+		for n := range v % 12 {
+			t.table.Put(t, fmt.Sprint("e", n), v+n)
+		}
+	}},
 	{"clear map", func(m *model, _ string, _ int64, _ flow.Time) { m.entries = nil }, func(t *task, _ string, _ int64) { t.table.Clear(t) }},
 	{"add", func(m *model, _ string, v int64, now flow.Time) {
 		if m.sum != nil {
@@ -505,19 +535,25 @@ func (g *game) rescale(keys int) {
 	}
 }
 
-func playGame(t *testing.T, store *disk.Store, seed uint64, count *tally) {
+func playGame(t *testing.T, engine disk.Engine, seed uint64, count *tally) {
 	rng := rand.New(rand.NewPCG(seed, 7))
 	g := &game{t: t, rng: rng, clock: timeservice.NewManual(1000), ttl: seed%3 > 0, event: seed%3 == 2, tally: count, keys: map[string]*model{}}
 	memory := []int64{0, 6_000, 12_000, 20_000, 100_000, 50_000, 1 << 24}[seed%7]
-	cold := func() *state.Cold { return store.SubtaskWith(state.NewBudget(memory)) }
-	sharing := func() *state.Cold {
-		c := cold()
-		c.FileCost = []int64{0, 0, 300, c.FileCost}[rng.IntN(4)] // with 0 no table is too small for runs, and no file to be built on
-		return c
-	}
-	g.worlds = []*world{{game: g, name: "heap"}, {game: g, name: "disk", cold: cold}, {game: g, name: "incremental", cold: sharing, incremental: true}}
-	if seed%2 == 1 {
-		g.worlds = append(g.worlds, &world{game: g, name: "native", cold: sharing, native: true})
+	g.worlds = []*world{{game: g, name: "heap"}}
+	onPebble := func(b *state.Budget) *state.Cold { return state.NewCold(engine.NewDisk(), b) }
+	for i, open := range []func(*state.Budget) *state.Cold{onPebble, disk.InMemory} {
+		backend := []string{disk.Pebble, disk.Runs}[i]
+		cold := func() *state.Cold {
+			c := open(state.NewBudget(memory))
+			c.FileCost = []int64{0, 0, 300, c.FileCost}[rng.IntN(4)] // with 0 no table is too small for runs, and no file to be built on
+			return c
+		}
+		g.worlds = append(g.worlds, &world{game: g, name: backend + ", incremental", cold: cold, incremental: true})
+		if (int(seed)+i)%2 == 1 {
+			g.worlds = append(g.worlds, &world{game: g, name: backend + ", native", cold: cold, native: true})
+		} else {
+			g.worlds = append(g.worlds, &world{game: g, name: backend, cold: cold})
+		}
 	}
 	for _, w := range g.worlds {
 		w.uploads = map[string][]byte{}
@@ -525,7 +561,11 @@ func playGame(t *testing.T, store *disk.Store, seed uint64, count *tally) {
 		defer w.close()
 	}
 	keys := 5 + rng.IntN(200)
-	for range 24 {
+	rounds := 24
+	if testing.Short() {
+		rounds = 6
+	}
+	for range rounds {
 		for range rng.IntN(60) {
 			g.step(keys)
 		}
@@ -533,18 +573,13 @@ func playGame(t *testing.T, store *disk.Store, seed uint64, count *tally) {
 	}
 }
 
-// TestMetamorphic plays random operations, timers, expiry, snapshots, crashes and rescales over state in memory, on a disk, and in plain Go. All must
-// agree at every step. More seeds: go test ./state/disk -run Metamorphic -v -seeds 1000
+// TestMetamorphic plays random operations, timers, expiry, snapshots, crashes and rescales on all backends and in plain Go. All must
+// agree at every step. More seeds: go test ./state/disk/pebbledb -run Metamorphic -v -seeds 1000
 func TestMetamorphic(t *testing.T) {
-	store, err := disk.Open(filepath.Join(t.TempDir(), "state"), disk.MinBudget)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-	store.Shrink()
+	engine := pebbledb.Tiny(t, vfs.NewMem(), "state")
 	var n tally
 	for seed := range *seeds {
-		t.Run(fmt.Sprint("seed=", *first+seed), func(t *testing.T) { playGame(t, store, uint64(*first+seed), &n) })
+		t.Run(fmt.Sprint("seed=", *first+seed), func(t *testing.T) { playGame(t, engine, uint64(*first+seed), &n) })
 	}
 	t.Logf("%d seeds, %d operations, %d timers fired, %d checkpoints (%d aborted, %d incremental files), %d crashes (%d rescaled, %d tables adopted), %d reads from disk",
 		*seeds, n.operations, n.fired, n.snapshots, n.aborted, n.partial, n.crashes, n.rescales, n.adopted, n.diskReads)

@@ -1,0 +1,5 @@
+//go:build !weir_lean
+
+package local
+
+import _ "github.com/weirstream/weir/state/disk/pebbledb" // registers the state backend pebble, and the reader of its checkpoints

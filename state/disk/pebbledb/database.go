@@ -1,0 +1,249 @@
+package pebbledb
+
+import (
+	"bytes"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+
+	"github.com/weirstream/weir/state"
+)
+
+// database is the entries of one subtask. It implements state.Disk.
+type database struct {
+	*files
+	options       *pebble.Options
+	writerOptions sstable.WriterOptions
+	readerOptions sstable.ReaderOptions
+	db            *pebble.DB // nil until something is flushed: state that fits in memory needs none
+
+	// The subtask's goroutine owns these.
+	tables   []*table // by number
+	owners   map[prefix]*table
+	layouts  []layout // of all tables, for views; nil after a change
+	dirty    []*table // that may have a buffer
+	flushes  []*task  // that were not reaped, the oldest first
+	last     *task
+	buffered int  // bytes in the tables' current buffers
+	flushing int  // bytes in the buffers of flushes
+	midGroup bool // the last flush came in the middle of an eviction
+	found    lookups
+	key      []byte
+	calls    int      // of Work
+	measured [2]int64 // the versions at the last two measurements
+	entries  int64    // in sstables
+	adopted  map[state.SharedFile]*storedFile
+	ended    bool
+
+	// Tasks own these.
+	throttled  int64 // the version at which L0 was last checked
+	memtables  int64 // bytes that the engine was told of
+	unflushed  bool  // the memtable may have entries
+	rangeDrops int
+	listing    map[prefix][]listed // nil after a write
+
+	version         atomic.Int64 // counts changes of the set of sstables
+	memtableFlushes atomic.Int64
+
+	// viewsMu guards views.
+	viewsMu sync.Mutex
+	views   map[*view]bool
+}
+
+var (
+	_ state.PebbleDisk    = (*database)(nil)
+	_ state.EvictionDisk  = (*database)(nil)
+	_ state.ReadAheadDisk = (*database)(nil)
+)
+
+func newDatabase(e *engine) *database {
+	d := &database{
+		files: newFiles(e), owners: map[prefix]*table{}, adopted: map[state.SharedFile]*storedFile{},
+		views: map[*view]bool{},
+	}
+	d.options = newOptions(d.files, e.sizes)
+	d.options.EventListener = d.listener()
+	defaults := d.options.Clone()
+	defaults.EnsureDefaults()
+	format := defaults.FormatMajorVersion.MaxTableFormat()
+	d.writerOptions, d.readerOptions = defaults.MakeWriterOptions(0, format), defaults.MakeReaderOptions()
+	return d
+}
+
+// WritesSSTables implements state.PebbleDisk.
+func (d *database) WritesSSTables() {}
+
+// open opens the Pebble database unless it is open, and returns the first error.
+func (d *database) open() error {
+	if d.db != nil || d.failure() != nil {
+		return d.failure()
+	}
+	db, err := d.engine.open(d)
+	d.db = db
+	return d.fail(err)
+}
+
+// Get implements state.Disk.
+func (d *database) Get(key []byte, found func(value []byte) error) (bool, error) {
+	if err := d.failure(); err != nil {
+		return false, err
+	}
+	t, key := d.table(numberOf(key)), key[numberBytes:]
+	v := t.buffered(key)
+	if v == nil {
+		v = d.found.get(t, key)
+	}
+	switch {
+	case v != nil && !v.Deleted():
+		return true, found(v.Value())
+	case v != nil || !t.inUse:
+		return false, nil
+	}
+	if err := d.await(t.barrier); err != nil {
+		return false, err
+	}
+	d.key = t.layout.prefixFor(key).with(d.key[:0], key)
+	value, closer, err := d.db.Get(d.key)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return false, nil
+	} else if err != nil {
+		return false, d.fail(err)
+	}
+	defer closer.Close()
+	return true, found(value[:len(value):len(value)])
+}
+
+// Scan implements state.Disk.
+func (d *database) Scan(from, to []byte, visit func(key, value []byte) error) error {
+	number, keys := rangeOf(from, to)
+	t := d.table(number)
+	d.flush(t)
+	if err := d.await(t.last); err != nil || !t.inUse {
+		return err
+	}
+	d.reap()
+	it, err := d.db.NewIter(nil)
+	if err != nil {
+		return d.fail(err)
+	}
+	defer it.Close() // scan has returned its error
+	stopped, err := scan(it, t.layout, keys.intersect(keyRange{from: t.floor}), from[:numberBytes], visit)
+	if stopped != nil {
+		return stopped
+	}
+	return d.fail(err)
+}
+
+// scan visits some keys of a table, each with head in place of its prefix. stopped is the error of visit, and err that of Pebble.
+func scan(it *pebble.Iterator, l layout, keys keyRange, head []byte, visit func(key, value []byte) error) (stopped, err error) {
+	key := bytes.Clone(head)
+	for p, some := range l.split(keys) {
+		it.SetBounds(some.under(p))
+		for ok := it.First(); ok; ok = it.Next() {
+			value, err := it.ValueAndErr()
+			if err != nil {
+				return nil, err
+			}
+			key = append(key[:len(head)], it.Key()[prefixBytes:]...)
+			if err := visit(key, value[:len(value):len(value)]); err != nil {
+				return err, nil
+			}
+		}
+		if err := it.Error(); err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+// Work implements state.Disk. The work itself is done in the background, so this only keeps the books.
+func (d *database) Work() error {
+	const accountEvery = 8 // calls
+	if d.db != nil {
+		d.reap()
+		if d.calls++; d.calls%accountEvery == 1 {
+			d.engine.account()
+		}
+	}
+	return d.failure()
+}
+
+// Usage implements state.Disk.
+func (d *database) Usage(number int) (stored, pending int64) {
+	if number >= len(d.tables) {
+		return 0, 0
+	}
+	d.measure()
+	t := d.tables[number]
+	if t.buffer != nil {
+		pending = int64(t.buffer.Size())
+	}
+	if !t.inUse {
+		return 0, pending
+	}
+	for _, b := range t.flushing {
+		pending += int64(b.Size())
+	}
+	if t.flushes == d.memtableFlushes.Load() {
+		pending += t.inMemtable
+	}
+	return t.stored, pending
+}
+
+// measure sums up the sstables of each table, if they have changed. Pebble reports a change just before it
+// publishes it, so each version is measured twice.
+func (d *database) measure() {
+	version := d.version.Load()
+	if version == d.measured[0] || d.failure() != nil {
+		return
+	}
+	levels, err := d.db.SSTables()
+	if d.fail(err) != nil {
+		return
+	}
+	for _, t := range d.tables {
+		t.stored = 0
+	}
+	var all int64
+	for _, level := range levels {
+		for i := range level {
+			all += int64(level[i].TableStats.NumEntries)
+			if t := d.owners[prefixOf(level[i].Smallest.UserKey)]; t != nil {
+				t.stored += int64(level[i].Size)
+			}
+		}
+	}
+	d.engine.entries.Add(all - d.entries)
+	d.measured, d.entries = [2]int64{d.measured[1], version}, all
+}
+
+// Close implements state.Disk. It does not wait for the disk: the database is closed and deleted in the background.
+func (d *database) Close() error {
+	if d.ended {
+		return nil
+	}
+	_ = d.fail(errEnded) // running tasks and compactions stop at their next write
+	close(d.closed)
+	e := d.engine
+	e.entries.Add(-d.entries)
+	d.ended, d.tables, d.owners, d.dirty, d.flushes, d.found = true, nil, nil, nil, nil, lookups{}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.closing[d] = d.after(func() {
+		d.closeViews()
+		if d.db != nil {
+			_ = d.db.Close() // nothing in it counts any more
+		}
+		d.setMemtables(0)
+		d.removeAll()
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if delete(e.closing, d); d.db != nil {
+			e.leave()
+		}
+	})
+	return nil
+}

@@ -1,0 +1,99 @@
+package pebbledb
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/weirstream/weir/internal/writebuf"
+)
+
+const (
+	// minBatch is from how many keys on a batch is worth an iterator.
+	minBatch = 4
+	// maxFound is about the most bytes of values that are read ahead. Get reads the others.
+	maxFound = 1 << 20
+)
+
+// lookups holds what the database had for the keys of the latest batch. It is valid while all later writes to the table are still
+// in buffers, which Get searches first.
+type lookups struct {
+	table  *table // nil: there is nothing
+	asked  writebuf.Buffer
+	values writebuf.Buffer // an absent key has a tombstone
+	order  []uint64
+}
+
+func (l *lookups) get(t *table, key []byte) writebuf.Version {
+	if l.table != t {
+		return nil
+	}
+	return l.values.Get(key)
+}
+
+func (l *lookups) forget(t *table) {
+	if l.table == t {
+		l.table = nil
+	}
+}
+
+// ReadAhead implements state.ReadAheadDisk. It looks the keys up in their order with one iterator, which keeps its files and index
+// blocks from one key to the next.
+func (d *database) ReadAhead(n int, key func(i int) []byte) {
+	if n < minBatch || d.db == nil {
+		return
+	}
+	d.reap()
+	l := &d.found
+	if l.values.Cap() > 2*maxFound {
+		l.values = writebuf.Buffer{}
+	}
+	l.table = nil
+	l.asked.Reset()
+	l.values.Reset()
+	var t *table
+	for i := range n {
+		k := key(i)
+		if k == nil {
+			continue
+		}
+		if t == nil {
+			t = d.table(numberOf(k))
+		}
+		if t == d.table(numberOf(k)) && t.buffered(k[numberBytes:]) == nil {
+			l.asked.Add(k[numberBytes:], writebuf.Value, nil)
+		}
+	}
+	if l.asked.Len() < minBatch || !t.inUse || d.await(t.barrier) != nil {
+		return
+	}
+	if d.fail(d.lookUp(t.layout)) == nil { // otherwise Get returns the error
+		l.table = t
+	}
+}
+
+func (d *database) lookUp(parts layout) error {
+	d.measure()
+	it, err := d.db.NewIter(&pebble.IterOptions{UseL6Filters: d.engine.filtersFit()})
+	if err != nil {
+		return err
+	}
+	l := &d.found
+	l.order = l.asked.Sorted(l.order, func(key []byte, _ writebuf.Version) {
+		if err != nil || l.values.Size() > maxFound {
+			return
+		}
+		d.key = parts.prefixFor(key).with(d.key[:0], key)
+		if !it.SeekPrefixGE(d.key) || !bytes.Equal(it.Key(), d.key) {
+			err = it.Error()
+			l.values.Add(key, writebuf.Tombstone, nil)
+			return
+		}
+		var value []byte
+		if value, err = it.ValueAndErr(); len(value) <= maxFound {
+			l.values.Add(key, writebuf.Value, value)
+		}
+	})
+	return errors.Join(err, it.Close())
+}

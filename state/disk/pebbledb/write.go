@@ -1,0 +1,242 @@
+package pebbledb
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
+	"github.com/cockroachdb/pebble/v2/sstable"
+
+	"github.com/weirstream/weir/internal/writebuf"
+)
+
+// Put implements state.Disk.
+func (d *database) Put(key, value []byte) error {
+	return d.write(d.table(numberOf(key)), key[numberBytes:], writebuf.Value, value)
+}
+
+// Delete implements state.Disk.
+func (d *database) Delete(key []byte) error {
+	return d.write(d.table(numberOf(key)), key[numberBytes:], writebuf.Tombstone, nil)
+}
+
+func (d *database) write(t *table, key []byte, kind byte, value []byte) error {
+	if err := d.failure(); err != nil {
+		return err
+	}
+	if t.buffer == nil {
+		if t.buffer = (&buffer{least: math.MaxUint64}); !t.dirty {
+			t.dirty, d.dirty = true, append(d.dirty, t)
+		}
+	}
+	if t.floor != nil && bytes.Compare(key, t.floor) < 0 {
+		t.floor = bytes.Clone(key)
+	}
+	b, short := t.buffer, writebuf.Abbreviate(key)
+	before := b.Size()
+	b.Add(key, kind, value)
+	b.least, b.most = min(b.least, short), max(b.most, short)
+	if d.buffered += b.Size() - before; d.buffered < d.engine.sizes.minBuffers/2 {
+		return nil
+	}
+	// One half of the memory fills while the other is flushed.
+	if half := d.engine.bufferLimit() / 2; d.buffered >= half {
+		d.rotate(half)
+		d.midGroup = true
+	}
+	return d.failure()
+}
+
+// Evicted implements state.EvictionDisk. sstables that end with a key group do not overlap their neighbors, so they share a sublevel.
+func (d *database) Evicted() {
+	if half := d.engine.bufferLimit() / 2; d.buffered >= half/2 || d.midGroup && d.buffered >= d.engine.sizes.ingest {
+		d.rotate(half)
+		d.midGroup = false
+	}
+}
+
+// rotate flushes the buffers, as soon as fewer than limit bytes are still being flushed.
+func (d *database) rotate(limit int) {
+	for d.reap(); d.flushing >= limit && d.await(d.flushes[0]) == nil; {
+		d.reap()
+	}
+	d.flushAll()
+}
+
+func (d *database) flushAll() {
+	for _, t := range d.dirty {
+		t.dirty = false
+		d.flush(t)
+	}
+	d.dirty = d.dirty[:0]
+}
+
+// flush queues a task that writes the buffer of t to the database, if it has one.
+func (d *database) flush(t *table) {
+	b := t.buffer
+	if b == nil || d.open() != nil {
+		return
+	}
+	l, write := d.layoutOf(t), d.ingest
+	if b.Size() < d.engine.sizes.ingest {
+		if flushes := d.memtableFlushes.Load(); t.flushes != flushes {
+			t.flushes, t.inMemtable = flushes, 0
+		}
+		write, t.inMemtable = d.commit, t.inMemtable+int64(b.Size())
+	}
+	t.last = d.change(func() error { return write(l, &b.Buffer) })
+	t.last.table, t.last.buffer = t, b
+	t.buffer, t.flushing, t.inUse = nil, append(t.flushing, b), true
+	d.flushes, d.buffered, d.flushing = append(d.flushes, t.last), d.buffered-b.Size(), d.flushing+b.Size()
+}
+
+// change queues a task that writes to the database.
+func (d *database) change(write func() error) *task {
+	return d.queue(func() error {
+		d.throttle()
+		d.listing = nil
+		return write()
+	})
+}
+
+// changeUnbuffered is change for a write to t that no buffer shows. It is newer than all that t has buffered.
+func (d *database) changeUnbuffered(t *table, write func() error) {
+	d.flush(t)
+	t.last = d.change(write)
+	t.barrier, t.flushing = t.last, nil
+	d.found.forget(t)
+}
+
+// commit writes b to the memtable.
+func (d *database) commit(l layout, b *writebuf.Buffer) (err error) {
+	batch := d.db.NewBatch()
+	var whole []byte
+	b.Sorted(nil, func(key []byte, v writebuf.Version) {
+		switch whole = l.prefixFor(key).with(whole[:0], key); {
+		case err != nil:
+		case v.Deleted():
+			err = batch.Delete(whole, nil)
+		default:
+			err = batch.Set(whole, v.Value(), nil)
+		}
+	})
+	if d.unflushed = true; err == nil {
+		err = batch.Commit(pebble.NoSync)
+	}
+	return errors.Join(err, batch.Close())
+}
+
+// ingest adds b to the database as sstables, which skips the memtable and its flush.
+func (d *database) ingest(l layout, b *writebuf.Buffer) error {
+	written, err := d.writeTables(l, b)
+	for _, w := range written {
+		if err == nil {
+			err = d.ingestFile(w.file)
+		}
+		d.unref(w.file)
+	}
+	return err
+}
+
+func (d *database) ingestFile(t *tableFile) error {
+	name := fmt.Sprintf("ingest-%d.sst", d.engine.lastFile.Add(1))
+	d.name(name, t)
+	return d.db.Ingest(context.Background(), []string{name})
+}
+
+// slice is the entries that an sstable has in a range of one table's keys.
+type slice struct {
+	file   *tableFile
+	prefix prefix
+	keys   keyRange
+}
+
+// writeTables writes b as one sstable for each part of the layout that it has keys of. The caller must unref them, even after an error.
+func (d *database) writeTables(l layout, b *writebuf.Buffer) (written []slice, err error) {
+	var w *sstable.Writer
+	var whole, last []byte
+	var part int // of w
+	finish := func() {
+		if w != nil {
+			written[len(written)-1].keys.to = append(bytes.Clone(last), 0)
+			if closed := w.Close(); err == nil {
+				err = closed
+			}
+		}
+		w = nil
+	}
+	b.Sorted(nil, func(key []byte, v writebuf.Version) {
+		if i := l.partOf(key); i != part {
+			finish()
+			part = i
+		}
+		p := l[part].prefix
+		if w == nil && err == nil {
+			var file *tableWriter
+			if file, err = d.createTable(); err == nil {
+				w = sstable.NewWriter(objstorageprovider.NewFileWritable(file), d.writerOptions)
+				written = append(written, slice{file.table, p, keyRange{from: bytes.Clone(key)}})
+			}
+		}
+		switch whole, last = p.with(whole[:0], key), key; {
+		case err != nil:
+		case v.Deleted():
+			err = w.Delete(whole)
+		default:
+			err = w.Set(whole, v.Value())
+		}
+	})
+	finish()
+	return written, d.fail(err)
+}
+
+// dropsPerFlush bounds the range deletions in the memtable. Each new one makes the next read sort all of them again.
+const dropsPerFlush = 128
+
+// Drop implements state.Disk. It writes range deletions, and compactions free the space.
+func (d *database) Drop(from, to []byte) error {
+	number, asked := rangeOf(from, to)
+	t := d.table(number)
+	fromStart := bytes.Compare(asked.from, t.floor) <= 0
+	all := fromStart && asked.to == nil
+	if all && t.buffer != nil {
+		d.buffered -= t.buffer.Size()
+		t.buffer.Release()
+		t.buffer = nil
+	}
+	d.flush(t)
+	keys := keyRange{bytes.Clone(asked.from), bytes.Clone(asked.to)}.intersect(keyRange{from: t.floor})
+	if !t.inUse || keys.empty() {
+		return d.failure()
+	}
+	l := t.layout
+	d.changeUnbuffered(t, func() error {
+		for p, some := range l.split(keys) {
+			lower, upper := some.under(p)
+			if err := d.db.DeleteRange(lower, upper, pebble.NoSync); err != nil {
+				return err
+			}
+		}
+		if d.unflushed, d.rangeDrops = true, d.rangeDrops+1; d.rangeDrops < dropsPerFlush {
+			return nil
+		}
+		return d.flushMemtable()
+	})
+	if t.inUse = !all; fromStart {
+		t.floor = keys.to
+	}
+	return d.failure()
+}
+
+// flushMemtable is called by tasks.
+func (d *database) flushMemtable() error {
+	if !d.unflushed {
+		return nil
+	}
+	d.unflushed, d.rangeDrops, d.listing = false, 0, nil
+	return d.db.Flush()
+}
