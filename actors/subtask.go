@@ -305,6 +305,10 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 	if s.cold != nil {
 		spec.Context.Cold = s.cold
 		s.cold.Wrote(s.deploy.Checkpoint, s.lineage)
+		if s.cold.LeavesRuns(restore) {
+			spec.Context.Log.Warn("converting state from the backend runs, which earlier releases called pebble, to a Pebble database; " +
+				"Pebble takes more CPU when most look-ups miss the cache: set state.backend.type to runs to keep the previous engine")
+		}
 	}
 	return spec
 }

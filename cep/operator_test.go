@@ -193,7 +193,7 @@ func TestParallelWithFailures(t *testing.T) {
 	}
 	for name, cfg := range map[string]local.Config{
 		"heap": {Parallelism: 4, CheckpointInterval: 10 * time.Millisecond},
-		"disk": {Parallelism: 4, CheckpointInterval: 10 * time.Millisecond, StateDir: t.TempDir(), StateMemory: 16 << 20},
+		"disk": {Parallelism: 4, CheckpointInterval: 10 * time.Millisecond, StateDir: t.TempDir(), StateMemory: 16 << 20, StateBackend: "pebble"},
 	} {
 		if got := run(cfg, 2); !slices.Equal(got, want) {
 			t.Errorf("%s: %d results differ from the %d of a plain run", name, len(got), len(want))

@@ -38,11 +38,10 @@ type Config struct {
 	// (execution.state-recovery.ignore-unclaimed-state).
 	AllowNonRestoredState bool
 	// StateDir is a directory to which state spills once it exceeds StateMemory bytes; a StateMemory of 0 means 512
-	// MiB. If StateDir is empty, all state stays in memory. The files are deleted when the run ends
-	// (state.backend.type: pebble).
+	// MiB. If StateDir is empty, all state stays in memory. The files are deleted when the run ends.
 	StateDir    string
 	StateMemory int64
-	// StateBackend is the backend that uses StateDir: "pebble", which is the default, or "runs" (state.backend.type).
+	// StateBackend is the backend that uses StateDir: "runs", which is the default, or "pebble" (state.backend.type).
 	StateBackend string
 	// DisableChaining runs every operator in its own subtasks (pipeline.operator-chaining.enabled).
 	DisableChaining bool

@@ -96,6 +96,7 @@ func TestStateLargerThanMemory(t *testing.T) {
 func outgrowMemory(t *testing.T, count func(stream.Keyed[int64, visit]) stream.Stream[visit]) {
 	dir, chk, state := t.TempDir(), t.TempDir(), t.TempDir()
 	cfg := local.Config{Parallelism: 2, CheckpointDir: chk, CheckpointInterval: 200 * time.Millisecond, StateDir: state, StateMemory: disk.MinBudget}
+	cfg.StateBackend = disk.Pebble
 	x, err := local.Start(visitsJob(dir, visitors*visits/10, count), cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -155,6 +156,7 @@ func checkpointIncrementally(t *testing.T, count func(stream.Keyed[int64, visit]
 	every := checkpoint.DefaultConfig()
 	every.Interval, every.Incremental, every.Tolerable = 100, true, 10
 	cfg := local.Config{Parallelism: 2, CheckpointDir: chk, Checkpointing: &every, StateDir: t.TempDir(), StateMemory: disk.MinBudget}
+	cfg.StateBackend = disk.Pebble
 	const all = members + regulars*again
 	x, err := local.Start(countingJob(dir, members/3, all, memberOf, 1+again, count), cfg)
 	if err != nil {

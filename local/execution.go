@@ -187,7 +187,7 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 	}
 	var err error
 	if cfg.StateDir != "" {
-		backend := cmp.Or(cfg.StateBackend, disk.Pebble)
+		backend := cmp.Or(cfg.StateBackend, disk.Runs)
 		if err := disk.CheckBackend(backend); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -171,8 +172,7 @@ func TestWriteReleasedRuns(t *testing.T) {
 		t.Chdir(t.TempDir())
 		every := checkpoint.DefaultConfig()
 		every.Interval, every.Incremental, every.Retained = 3000, c.incremental, 1
-		x, err := local.Start(c.job(t, 13), local.Config{Parallelism: 2, CheckpointDir: "checkpoints", Checkpointing: &every, StateDir: t.TempDir(),
-			StateBackend: "runs"})
+		x, err := local.Start(c.job(t, 13), local.Config{Parallelism: 2, CheckpointDir: "checkpoints", Checkpointing: &every, StateDir: t.TempDir()})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -223,8 +223,9 @@ func TestReleasedRuns(t *testing.T) {
 			t.Chdir(t.TempDir())
 			want := finalRows(t, c.job(t, quickly), local.Config{})
 			for i, cfg := range []local.Config{
-				{Parallelism: 2, StateDir: "state", StateBackend: "runs"}, {Parallelism: 3, StateDir: "state"}, {Parallelism: 1, StateDir: "state"},
-				{Parallelism: 3, StateDir: "state", StateBackend: "runs"}, {Parallelism: 2}, {Parallelism: 3},
+				{Parallelism: 2, StateDir: "state"}, {Parallelism: 3, StateDir: "state", StateBackend: "pebble"},
+				{Parallelism: 1, StateDir: "state", StateBackend: "pebble"}, {Parallelism: 3, StateDir: "state"},
+				{Parallelism: 1, StateDir: "state"}, {Parallelism: 2}, {Parallelism: 3},
 			} {
 				if testing.Short() && i >= 2 {
 					break
@@ -234,7 +235,17 @@ func TestReleasedRuns(t *testing.T) {
 					t.Fatal(err)
 				}
 				cfg.CheckpointDir, cfg.Restore = "checkpoints", "latest"
+				logged, err := os.Create("log")
+				if err != nil {
+					t.Fatal(err)
+				}
+				cfg.Log = slog.New(slog.NewTextHandler(logged, nil))
 				got := finalRows(t, c.job(t, quickly), cfg)
+				log, err := os.ReadFile("log")
+				warned := strings.Contains(string(log), "set state.backend.type to runs")
+				if err := errors.Join(err, logged.Close()); err != nil || warned != (c.incremental && cfg.StateBackend == "pebble") {
+					t.Errorf("backend %q: warned of the conversion: %v, %v", cfg.StateBackend, warned, err)
+				}
 				for row, n := range want {
 					if got[row] -= n; got[row] == 0 {
 						delete(got, row)

@@ -302,6 +302,7 @@ func (h *host) work(ctx context.Context, l *launched, w actors.WorkerProcess, st
 		return err
 	}
 	defer releasePorts()
+	in.Set.StateBackend = backendIn(proc.Hello, in.Set.StateBackend)
 	l.mu.Lock()
 	l.process = proc
 	l.mu.Unlock()
@@ -379,7 +380,17 @@ func (m *masterProgram) end() {
 
 // ask calls the program, which is started if it does not run.
 func (h *host) ask(ctx context.Context, m *masterProgram, job flow.JobID, digest, op string, in, out any) error {
+	proc, err := h.masterProcessOf(ctx, m, job, digest)
+	if err != nil {
+		return err
+	}
+	return proc.Call(ctx, op, in, out)
+}
+
+// masterProcessOf returns the process of m, and starts it if necessary.
+func (h *host) masterProcessOf(ctx context.Context, m *masterProgram, job flow.JobID, digest string) (*programs.Process, error) {
 	m.calls.Lock()
+	defer m.calls.Unlock()
 	if m.process != nil {
 		select {
 		case <-m.process.Gone():
@@ -392,13 +403,10 @@ func (h *host) ask(ctx context.Context, m *masterProgram, job flow.JobID, digest
 		var err error
 		if m.process, m.done, err = h.start(ctx, digest, job); err != nil {
 			m.process = nil
-			m.calls.Unlock()
-			return err
+			return nil, err
 		}
 	}
-	proc := m.process
-	m.calls.Unlock()
-	return proc.Call(ctx, op, in, out)
+	return m.process, nil
 }
 
 // closeAll ends all processes. Workers have ended with their actors.

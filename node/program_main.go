@@ -66,7 +66,7 @@ const (
 func serveProgram(jobs []Job) int {
 	heapgoal.Set()
 	p := &program{jobs: jobs, enumerators: map[string]*openEnumerator{}}
-	err := programs.Serve(programs.Hello{Protocol: actors.Protocol, Jobs: jobsOf(jobs)}, map[string]programs.Handler{
+	err := programs.Serve(programs.Hello{Protocol: actors.Protocol, Jobs: jobsOf(jobs), HasRuns: true}, map[string]programs.Handler{
 		callWiring: handler(p.wiring), callDiscover: handler(p.discover), callClose: handler(p.close), callCleanUp: handler(p.cleanUp), callWork: handler(p.work),
 		callActors: handler(p.actors), callActor: handler(p.actor), callKill: handler(p.kill), programs.CallVerify: handler(p.verify),
 		callMetrics: handler(p.metrics), callRecent: handler(p.recent), callTraces: handler(p.traces), callProfile: handler(p.profile),

@@ -172,7 +172,7 @@ func (p *process) newJob(s *submission, id flow.JobID, run string) (metadata.Job
 		return j, none, err
 	}
 	j.Fingerprint = graph.Fingerprint
-	if j.Options, err = p.optionsOf(s, graph.Places()); err != nil {
+	if j.Options, err = p.optionsOf(id, s, graph.Places()); err != nil {
 		return j, none, err
 	}
 	for _, v := range graph.Vertices {
@@ -195,14 +195,18 @@ func (p *process) newJob(s *submission, id flow.JobID, run string) (metadata.Job
 }
 
 // optionsOf are the options of a job's record.
-func (p *process) optionsOf(s *submission, places []string) ([]byte, error) {
+func (p *process) optionsOf(id flow.JobID, s *submission, places []string) ([]byte, error) {
 	set, err := p.set.ForJob(s.settings)
+	if err != nil {
+		return nil, err
+	}
+	backend, err := p.jobBackend(id, s.program, set.JobBackend())
 	if err != nil {
 		return nil, err
 	}
 	return json.Marshal(jobOptions{
 		Checkpointing: set.Checkpointing, Restart: set.Restart, NoChaining: !p.set.Chaining, AllowNonRestored: s.allowNonRestored,
 		SlotTimeout: flow.Duration(p.set.SlotRequestTimeout), CancelTimeout: flow.Duration(p.set.CancelTimeout), OnDamage: set.OnDamage, Settings: s.settings,
-		Places: places, Backend: set.JobBackend(),
+		Places: places, Backend: backend,
 	})
 }

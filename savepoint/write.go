@@ -139,7 +139,7 @@ func (s *Savepoint) writeFile(store checkpoint.Store, v *checkpoint.VertexState,
 		return err
 	}
 	defer w.Abort()
-	snap.Compress = true
+	// The file is not compressed, so that programs built with earlier releases can restore it too.
 	size, sum, err := snap.WriteFile(w)
 	if err != nil {
 		return err

@@ -38,6 +38,11 @@ func (c *Cold) onPebble() bool {
 	return ok
 }
 
+// LeavesRuns reports whether r, which may be nil, moves tables of the backend runs into a Pebble database.
+func (c *Cold) LeavesRuns(r *Restore) bool {
+	return r != nil && c.onPebble() && slices.ContainsFunc(r.Files, func(f *SnapshotFile) bool { return f.HasRuns() && !f.tables[0].sstables })
+}
+
 // DiskUpload is the disk's part of one checkpoint. The subtask calls Freeze. Then the upload's goroutine calls Add, Write and Release.
 // The subtask ends with Install after that, or with Abandon at any time.
 type DiskUpload interface {

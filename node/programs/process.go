@@ -32,6 +32,8 @@ type Hello struct {
 	// Protocol names the formats of what worker processes and nodes send each other.
 	Protocol string `json:"protocol"`
 	Jobs     []Job  `json:"jobs"`
+	// HasRuns is false for programs of the releases in which the state backend runs was called pebble.
+	HasRuns bool `json:"has-runs,omitempty"`
 }
 
 // Options say how a process is started.
