@@ -40,7 +40,8 @@ func TestLastCheckpoint(t *testing.T) {
 	const keys = 10_000
 	size := func(dir string) int64 {
 		job := stream.NewJob("counts")
-		in := stream.From(job, generator.New(keys, func(n int64, v *int64) stream.Time { *v = n; return 0 }), stream.NoWatermarks[int64]())
+		scattered := func(n int64, v *int64) stream.Time { *v = n * 0x5851f42d4c957f2d; return 0 } // so that it does not compress
+		in := stream.From(job, generator.New(keys, scattered), stream.NoWatermarks[int64]())
 		stream.KeyBy(in, func(v *int64) int64 { return *v }).Reduce(func(acc, v *int64) { *acc += *v }).To(blackhole.Sink[int64]())
 		r, err := local.Run(context.Background(), job, local.Config{CheckpointDir: dir})
 		if err != nil {
