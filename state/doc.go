@@ -4,14 +4,15 @@
 // What is below them is compiled once, not for each type of each job, and sees values and keys as memory: a ValueLayout and a
 // KeyLayout say all that is known of their types.
 //
-// Read in this order: snapshot.go, snapshotfile.go, compress.go (the file of one subtask), table.go, valuelayout.go, keylayout.go, rawtable.go, batch.go, words.go, shard.go,
-// rowlayout.go, index.go, pool.go, arena.go, hashtable.go (keyed values in memory),
-// cold.go, budget.go, coldtable.go, eviction.go, coldsnapshot.go, coldbackend.go, longlist.go, longmap.go, largesection.go, space.go, timers.go, timerdisk.go (those on disk),
-// shared.go, storedtable.go, sharedrows.go, sharedbackend.go, tablesections.go, layers.go (incremental checkpoints),
-// evolve.go, dryrun.go (types that change), pieces.go (long lists without their codecs), frozen.go with image.go (how they are written);
-// backend.go, directory.go, column.go, value.go, list.go, map.go, reducing.go, aggregating.go, ttl.go (the handles of
-// user functions); operatorstates.go, operatorlist.go, broadcast.go (state without keys). keys.go is for operators that
-// work without types themselves.
+// Read in this order: snapshot.go, snapshotfile.go, compress.go (the file of one subtask), table.go, valuelayout.go,
+// keylayout.go, rawtable.go, batch.go, words.go, shard.go, rowlayout.go, index.go, pool.go, arena.go, hashtable.go
+// (keyed values in memory), cold.go, budget.go, coldtable.go, eviction.go, coldsnapshot.go, coldbackend.go,
+// longlist.go, longmap.go, largesection.go, space.go, timers.go, timerdisk.go (those on disk), shared.go,
+// storedtable.go, sharedrows.go, sharedbackend.go, tablesections.go, layers.go (incremental checkpoints), evolve.go,
+// dryrun.go (types that change), pieces.go (long lists without their codecs), frozen.go with image.go (how they are
+// written); backend.go, directory.go, column.go, value.go, list.go, map.go, reducing.go, aggregating.go, ttl.go (the
+// handles of user functions); operatorstates.go, operatorlist.go, broadcast.go (state without keys). keys.go is for
+// operators that work without types themselves.
 //
 // Everything here runs on the goroutine of the subtask that owns it, but for what Snapshot.Add was given, which runs on
 // an upload's goroutine and reads only what was frozen. The one thing both touch is the count of holders of a table.

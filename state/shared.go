@@ -116,7 +116,8 @@ func (to RunTarget) Keep(live, share map[SharedFile]int64, slack int64) []Shared
 		return live[f] == 0 || share[f] > 3*live[f]+max(to.SmallFile, slack)
 	})
 	slices.SortStableFunc(keep, func(x, y SharedFile) int { return cmp.Compare(live[y], live[x]) })
-	if small := slices.IndexFunc(keep, func(f SharedFile) bool { return live[f] < to.SmallFile }); small >= 0 && len(keep)-small > maxSmallFiles {
+	small := slices.IndexFunc(keep, func(f SharedFile) bool { return live[f] < to.SmallFile })
+	if small >= 0 && len(keep)-small > maxSmallFiles {
 		keep = keep[:small]
 	}
 	// Files of like size are merged together, so that a byte is written again a logarithmic number of times.

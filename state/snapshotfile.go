@@ -69,7 +69,8 @@ func (f *SnapshotFile) checkMagic(magic string) error {
 	case magic == snapshotMagic || magic == runs1Magic || magic == runsMagic || magic == packedMagic:
 		return nil
 	case magic > packedMagic && strings.HasPrefix(magic, "WEIRSNP"):
-		return f.damaged("its format is %q and this release reads up to %q: restore it with the release that wrote it, or upgrade", magic, packedMagic)
+		return f.damaged("its format is %q and this release reads up to %q: restore it with the release that wrote it, or upgrade",
+			magic, packedMagic)
 	}
 	return f.damaged("no footer")
 }

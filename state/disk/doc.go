@@ -14,8 +14,9 @@
 // An incremental checkpoint takes the runs that no earlier one has, as they are. A restore adopts them: it links their files or fetches them, and reads
 // their indexes and no entries.
 //
-// Read store.go, engine.go, area.go, tree.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go, view.go, readahead.go, temp.go, deletion.go; for checkpoints stored.go, upload.go,
-// sharing.go, adopt.go, transfer.go, format1.go.
+// Read store.go, engine.go, area.go, tree.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go,
+// view.go, readahead.go, temp.go, deletion.go; for checkpoints stored.go, upload.go, sharing.go, adopt.go, transfer.go,
+// format1.go.
 //
 //	I1  What a view shows does not change, and a view that is open when its subtask ends is closed by it.
 //	I2  A run, and a partition's list of runs, never change: they are replaced.

@@ -100,7 +100,8 @@ func TestAgainstMap(t *testing.T) {
 			expect(t, d.Scan, m, start, end)
 		case op < 198:
 			at := rng.IntN(keys)
-			bounds := [][2][]byte{{start, end}, {start, keyOf(table, at)}, {keyOf(table, at), end}, {keyOf(table, at), keyOf(table, at+50)}}[rng.IntN(4)]
+			middle := keyOf(table, at)
+			bounds := [][2][]byte{{start, end}, {start, middle}, {middle, end}, {middle, keyOf(table, at+50)}}[rng.IntN(4)]
 			maps.DeleteFunc(m, func(k, _ string) bool { return k >= string(bounds[0]) && k < string(bounds[1]) })
 			must(t, d.Drop(bounds[0], bounds[1]))
 		case view == nil:
