@@ -84,6 +84,28 @@ var binlogCases = map[string]func(c *changeCase){
 		r.restore()
 		r.expect("1 2/1", "2 3/0")
 	},
+	"values_rounded": func(c *changeCase) { // by ALTER TABLE, and by an online schema change
+		c.exec("ALTER TABLE t MODIFY n DECIMAL(9, 2)")
+		r := c.follow()
+		c.exec("UPDATE t SET n = 1.26; ALTER TABLE t MODIFY n DECIMAL(9, 1)")
+		r.expect("1 1.3/1")
+		c.exec("CREATE TABLE _t_gho LIKE t; ALTER TABLE _t_gho MODIFY n INT; INSERT INTO _t_gho SELECT * FROM t; " +
+			"RENAME TABLE t TO _t_del, _t_gho TO t")
+		r.expect("1 1/1")
+	},
+	"widened_without_a_snapshot": func(c *changeCase) {
+		r := c.follow()
+		c.exec("ALTER TABLE t MODIFY n BIGINT, MODIFY note VARCHAR(99); INSERT INTO t VALUES (2, 2, '')")
+		if r.expect("1 1/1", "2 2/0"); r.log.has("read again") {
+			c.t.Error("the table was read again")
+		}
+	},
+	"expression_replaced": func(c *changeCase) {
+		c.exec("ALTER TABLE t DROP note, ADD note VARCHAR(9) AS (REPEAT('x', n)) STORED")
+		r := c.follow()
+		c.exec("ALTER TABLE t MODIFY note VARCHAR(9) AS (REPEAT('x', n + 2)) STORED")
+		r.expect("1 1/3")
+	},
 	"hidden_columns": func(c *changeCase) {
 		r, index := c.follow(), "CREATE UNIQUE INDEX i ON t (note)"
 		if onMySQL {

@@ -29,6 +29,26 @@ type mysqlColumn struct {
 	Charset  string   `json:"charset,omitempty"`
 	Size     int      `json:"size,omitempty"`   // of a BINARY or a BIT
 	Labels   []string `json:"labels,omitempty"` // of an ENUM or a SET
+	Scale    int      `json:"scale,omitempty"`  // the digits after the point, of a number or of seconds
+}
+
+// keepsValuesOf reports whether redefining a column from old to c leaves the text of its values as it is, provided that
+// the server refuses values that do not fit, as it does in strict mode.
+func (c *mysqlColumn) keepsValuesOf(old *mysqlColumn) bool {
+	integer := func(c *mysqlColumn) bool { return strings.HasSuffix(c.Type, "int") }
+	switch {
+	case c.Type == "char", c.Type == "binary": // these trim or pad
+		return old.Type == c.Type && (c.Type == "char" || c.Size == old.Size)
+	case c.isText() || c.Labels != nil:
+		return old.isText() || old.Labels != nil
+	case c.isBytes():
+		return old.isBytes()
+	case integer(c):
+		return integer(old)
+	case c.Type == "float", c.Type == "double": // a scale of 0 means no rounding
+		return old.Type == c.Type && c.Scale == old.Scale
+	}
+	return old.Type == c.Type && c.Scale >= old.Scale
 }
 
 func (l layout) index(name string) int {

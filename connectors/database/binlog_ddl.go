@@ -36,6 +36,11 @@ func (p *tokens) columnType(c *mysqlColumn) {
 	size := 1
 	if arguments := p.group(); arguments != nil {
 		size, _ = strconv.Atoi(arguments.peek().text)
+		if c.Type == "datetime" || c.Type == "timestamp" || c.Type == "time" {
+			c.Scale = size
+		} else if len(arguments.rest) == len("p,s") && arguments.rest[2].quote == 0 {
+			c.Scale, _ = strconv.Atoi(arguments.rest[2].text)
+		}
 		for _, t := range arguments.rest {
 			if t.quote != 0 && (c.Type == "enum" || c.Type == "set") {
 				c.Labels = append(c.Labels, strings.TrimRight(t.text, " "))
@@ -82,6 +87,7 @@ type columnChange struct {
 	first       bool
 	after       string
 	conditional bool // IF EXISTS, IF NOT EXISTS
+	generated   bool // the definition has an expression
 }
 
 // column reads a column definition with its attributes.
@@ -100,6 +106,7 @@ func (p *tokens) column() (change columnChange) {
 		} else if p.group() == nil {
 			if t := p.next(); t.quote == 0 {
 				change.first, c.Charset = t.is("FIRST"), cmp.Or(shorthands[strings.ToUpper(t.text)], c.Charset)
+				change.generated = change.generated || t.is("AS")
 			}
 		}
 	}

@@ -204,7 +204,7 @@ func (f *binlogFollower) change(ctx context.Context, name tableName, c tableChan
 	if t.Shadow {
 		return nil
 	}
-	f.noteRewrites(name, c)
+	f.noteRewrites(name, c, old.Layout)
 	return f.recheck(ctx, name)
 }
 
@@ -218,19 +218,20 @@ func (f *binlogFollower) recheck(ctx context.Context, name tableName) error {
 }
 
 // noteRewrites handles the captured columns whose values an ALTER TABLE may have changed without logging rows.
-func (f *binlogFollower) noteRewrites(name tableName, c tableChange) {
+func (f *binlogFollower) noteRewrites(name tableName, c tableChange, before layout) {
+	after := f.at.Captured[f.id(name)].Layout
 	captured := func(column string) bool {
 		return slices.ContainsFunc(f.columns, func(wanted string) bool { return strings.EqualFold(wanted, column) })
 	}
 	for _, change := range c.columns {
 		switch {
 		case !captured(change.from) && !captured(change.to):
-		case !strings.EqualFold(change.from, change.to):
+		case !strings.EqualFold(change.from, change.to), change.generated, converts(before, after, change.to):
 			f.scheduleAgain(snapshot{Table: f.id(name)}, cmp.Or(change.from, change.to))
 			return
 		default:
-			f.ctx.Log.Warn("a captured column was redefined: if that has rounded or truncated its values, existing rows keep their old "+
-				"values downstream", "table", name.String(), "column", change.to)
+			f.ctx.Log.Warn("a captured column was redefined: if that has truncated its values outside of strict mode, existing rows keep "+
+				"their old values downstream", "table", name.String(), "column", change.to)
 		}
 	}
 }
@@ -261,7 +262,7 @@ func (f *binlogFollower) rename(ctx context.Context, pairs [][2]tableName) (err 
 			err = f.assume(ctx, to)
 		}
 		if err == nil && online[f.id(to)] {
-			f.noteRewrites(to, columnDifferences(replaced.Layout, f.at.Captured[f.id(to)].Layout))
+			f.noteRewrites(to, columnDifferences(replaced.Layout, f.at.Captured[f.id(to)].Layout), replaced.Layout)
 			err = f.recheck(ctx, to)
 		} else {
 			f.at.schedule(snapshot{Table: f.id(to)})
@@ -270,10 +271,16 @@ func (f *binlogFollower) rename(ctx context.Context, pairs [][2]tableName) (err 
 	return err
 }
 
-// columnDifferences lists the columns that only one of two layouts has.
+// converts reports whether both layouts have a column, and its values may differ between them.
+func converts(before, after layout, column string) bool {
+	old, now := before.index(column), after.index(column)
+	return old >= 0 && now >= 0 && !after[now].keepsValuesOf(&before[old])
+}
+
+// columnDifferences lists the columns that only one of two layouts has, or whose values may differ between them.
 func columnDifferences(before, after layout) (c tableChange) {
 	for _, column := range slices.Concat(before, after) {
-		if before.has(column.Name) != after.has(column.Name) {
+		if before.has(column.Name) != after.has(column.Name) || converts(before, after, column.Name) {
 			c.columns = append(c.columns, columnChange{to: column.Name})
 		}
 	}

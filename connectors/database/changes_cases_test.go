@@ -227,7 +227,19 @@ func TestPostgresChangeCases(t *testing.T) {
 	}
 	r.restore()
 	r.until(nil, "max_slot_wal_keep_size")
+
+	c.exec("ALTER SYSTEM RESET max_slot_wal_keep_size")
+	c.exec("SELECT pg_reload_conf()")
+	c = newChangeCase(t, s, "synchronous_standby") // this blocks all commits
+	r = c.follow()
+	c.exec("ALTER SYSTEM SET synchronous_standby_names = '*'")
+	c.exec("SELECT pg_reload_conf()")
+	r.warns("synchronous standby")
 }
+
+// partitioned replaces t with a table that has the same row in its partition t1.
+const partitioned = "DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY, n INT, note TEXT) PARTITION BY RANGE (id); " +
+	"CREATE TABLE t1 PARTITION OF t FOR VALUES FROM (0) TO (10); INSERT INTO t VALUES (1, 0, 'a')"
 
 var postgresChangeCases = map[string]func(c *changeCase){
 	"generated_column": func(c *changeCase) {
@@ -252,6 +264,46 @@ var postgresChangeCases = map[string]func(c *changeCase){
 		r.expect("1 1/1", "10 5/1", "11 6/1")
 		c.exec("UPDATE t SET n = 7 WHERE id = 11")
 		r.expect("1 1/1", "10 5/1", "11 7/1")
+	},
+	"partition_truncated": func(c *changeCase) {
+		c.exec(partitioned)
+		r := c.follow()
+		c.exec("CREATE TABLE t2 PARTITION OF t DEFAULT; INSERT INTO t VALUES (20, 2, ''); UPDATE t SET id = 21 WHERE id = 1")
+		r.expect("20 2/0", "21 1/1")
+		c.exec("INSERT INTO t VALUES (2, 2, ''); TRUNCATE t1")
+		r.until(nil, "truncated")
+	},
+	"published_via_root": func(c *changeCase) { // the log then has no TRUNCATE of a partition
+		c.exec(partitioned + "; CREATE PUBLICATION published_via_root FOR TABLE t WITH (publish_via_partition_root)")
+		r := c.follow()
+		c.exec("TRUNCATE t1")
+		r.warns("does not report TRUNCATE")
+	},
+	"all_tables_published": func(c *changeCase) { // as Debezium does it; the table has no partition yet
+		c.exec("DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY, n INT, note TEXT) PARTITION BY RANGE (id); " +
+			"CREATE TABLE u (id INT PRIMARY KEY); CREATE PUBLICATION all_tables_published FOR ALL TABLES")
+		r := newReplica(c.t, c.changes)
+		r.until(func(int) bool { return strings.Contains(string(r.open.Position()), "captured") }, "")
+		c.exec("INSERT INTO u VALUES (5); TRUNCATE u; CREATE TABLE t1 PARTITION OF t DEFAULT; INSERT INTO t VALUES (1, 1, '')")
+		r.expect("1 1/0")
+	},
+	"partition_unlogged": func(c *changeCase) {
+		c.exec(partitioned)
+		r := c.follow()
+		c.exec("ALTER TABLE t1 SET UNLOGGED")
+		r.until(nil, "SET LOGGED")
+	},
+	"partition_without_identity": func(c *changeCase) { // partitions do not inherit REPLICA IDENTITY USING INDEX
+		c.exec(partitioned + "; ALTER TABLE t DROP CONSTRAINT t_pkey; CREATE UNIQUE INDEX i ON t (id); " +
+			"ALTER TABLE t REPLICA IDENTITY USING INDEX i")
+		newReplica(c.t, c.changes).until(nil, "the partition t1 has no replica identity")
+		c.exec("UPDATE t SET n = 1")
+	},
+	"row_security": func(c *changeCase) { // the snapshot would lack rows whose changes the log has
+		c.exec("CREATE USER tenant REPLICATION; GRANT SELECT ON t TO tenant; ALTER TABLE t ENABLE ROW LEVEL SECURITY; " +
+			"CREATE PUBLICATION row_security FOR TABLE t")
+		c.changes.Server.URL = strings.Replace(c.changes.Server.URL, "weir@", "tenant@", 1)
+		newReplica(c.t, c.changes).until(nil, "row-level security")
 	},
 	"slot_grows": func(c *changeCase) { // other tables are written, and no checkpoint completes
 		r := c.follow()

@@ -44,10 +44,15 @@ type pgTable struct {
 	published bool
 	filtered  bool   // the publication has a row filter for it
 	child     string // a table that inherits from it
-	unsafe    string // why publishing it would make the application's updates fail
+	unlogged  string // it, or a partition of it, whose changes are not in the log
+	unsafe    string // why publishing it would make the application's updates fail, and the cure
 
-	order  []int // see keyOrder
-	places []int // index of each of the follower's columns in a tuple of the log, or -1; nil until the log says
+	partitioned bool
+	leaves      []uint64 // the partitions that hold rows
+	// hidesTruncate says that the publication leaves out TRUNCATE of the table, or of single partitions.
+	hidesTruncate bool
+
+	order []int // see keyOrder
 }
 
 func (t *pgTable) has(column string) bool { return t.Attributes[column].Number != 0 }
@@ -62,7 +67,7 @@ type pgCatalog struct {
 func (c *pgCatalog) fingerprint() string {
 	var b strings.Builder
 	for _, t := range c.tables {
-		fmt.Fprintln(&b, t.tableName, t.pgTableState, t.key, t.readable, t.published, t.filtered, t.child, t.unsafe)
+		fmt.Fprintln(&b, t.tableName, t.pgTableState, t.key, t.readable, t.published, t.filtered, t.child, t.unlogged, t.unsafe)
 	}
 	return fmt.Sprint(b.String(), c.complete)
 }
@@ -75,7 +80,10 @@ const (
 		UNION ALL SELECT root, inhrelid FROM pg_inherits JOIN tree ON inhparent = id)
 		SELECT root, id, id::regclass::text, relfilenode, root <> id AND NOT relispartition, relkind = 'r' AND relreplident = 'n',
 			relreplident = 'f' AND current_setting('server_version_num')::int >= 180000
-			AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = id AND attgenerated <> '' AND NOT attisdropped)
+			AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = id AND attgenerated <> '' AND NOT attisdropped),
+			relkind = 'f' OR relkind = 'r' AND relpersistence = 'u', relkind = 'p',
+			root <> id AND relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = id
+				AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END)
 		FROM tree JOIN pg_class c ON c.oid = id ORDER BY 2`
 	pgKeyQuery = `SELECT c.oid, attname FROM pg_class c JOIN pg_index i ON indrelid = c.oid,
 		unnest((indkey::int2[])[0:indnkeyatts - 1]) WITH ORDINALITY k (number, place), pg_attribute
@@ -85,6 +93,12 @@ const (
 		WHERE attrelid = ANY ($1::oid[]) AND attnum > 0 AND NOT attisdropped`
 	pgPublishedQuery = `SELECT c.oid, to_jsonb(p) ->> 'rowfilter' IS NOT NULL FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 		JOIN pg_publication_tables p ON (schemaname, tablename) = (nspname, relname) WHERE c.oid = ANY ($1::oid[]) AND pubname = $2`
+	// pgPublicationQuery also lists those of the tables that are published under the names of their partitions, however
+	// many these are.
+	pgPublicationQuery = `SELECT o, pubinsert AND pubupdate AND pubdelete, pubtruncate FROM pg_publication p
+		LEFT JOIN unnest($1::oid[]) o ON to_jsonb(p) ->> 'pubviaroot' = 'false'
+			AND (puballtables OR EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = o))
+		WHERE pubname = $2`
 )
 
 func isTrue(v *string) bool { return v != nil && *v == "t" }
@@ -143,27 +157,61 @@ func (f *pgFollower) readCatalog(ctx context.Context) (c pgCatalog, err error) {
 		}
 	})
 	describe(pgKeyQuery, func(t *pgTable, row []*string) { t.key = append(t.key, *row[1]) })
-	describe(pgPublishedQuery, func(t *pgTable, row []*string) { t.published, t.filtered = true, isTrue(row[1]) }, f.Publication)
 	if err != nil {
 		return c, err
 	}
-	rows, err := f.query(ctx, "SELECT pubinsert AND pubupdate AND pubdelete FROM pg_publication WHERE pubname = $1", f.Publication)
-	c.hasPublication, c.complete = len(rows) > 0, len(rows) > 0 && isTrue(rows[0][0])
-	return c, err
+	return c, f.readPublication(ctx, &c)
+}
+
+// readPublication finds out how the tables of c are published. The log names either a partitioned table
+// (publish_via_partition_root) or its partitions.
+func (f *pgFollower) readPublication(ctx context.Context, c *pgCatalog) error {
+	var roots, all []uint64
+	for _, t := range c.tables {
+		roots, all = append(roots, t.OID), append(append(all, t.OID), t.leaves...)
+	}
+	listed, filtered, byPartition, truncates := map[uint64]bool{}, map[uint64]bool{}, map[uint64]bool{}, false
+	err := f.each(ctx, pgPublishedQuery, []string{oidArray(all), f.Publication}, func(row []*string) bool {
+		listed[toNumber(row[0])], filtered[toNumber(row[0])] = true, isTrue(row[1])
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	err = f.each(ctx, pgPublicationQuery, []string{oidArray(roots), f.Publication}, func(row []*string) bool {
+		if c.hasPublication, c.complete, truncates = true, isTrue(row[1]), isTrue(row[2]); row[0] != nil {
+			byPartition[toNumber(row[0])] = true
+		}
+		return true
+	})
+	for _, t := range c.tables {
+		allLeaves := len(t.leaves) > 0 && !slices.ContainsFunc(t.leaves, func(oid uint64) bool { return !listed[oid] })
+		t.published = listed[t.OID] || allLeaves || t.partitioned && byPartition[t.OID]
+		t.filtered = filtered[t.OID] || slices.ContainsFunc(t.leaves, func(oid uint64) bool { return filtered[oid] })
+		t.hidesTruncate = c.hasPublication && !truncates || t.partitioned && listed[t.OID]
+	}
+	return err
 }
 
 // addMember takes a row of pgTreeQuery.
 func (t *pgTable) addMember(row []*string) {
-	if oid := toNumber(row[1]); oid != t.OID {
-		t.Partitions = append(t.Partitions, oid)
+	if oid := toNumber(row[1]); oid == t.OID {
+		t.partitioned = isTrue(row[8])
+	} else if t.Partitions = append(t.Partitions, oid); !isTrue(row[8]) {
+		t.leaves = append(t.leaves, oid)
 	}
+	const refuses = ", and would refuse updates once it is published: "
 	switch t.Files += toNumber(row[3]); {
 	case isTrue(row[4]):
 		t.child = *row[2]
+	case isTrue(row[7]):
+		t.unlogged = *row[2]
 	case isTrue(row[5]):
-		t.unsafe = *row[2] + " has REPLICA IDENTITY NOTHING"
+		t.unsafe = *row[2] + " has REPLICA IDENTITY NOTHING" + refuses + "set its replica identity to DEFAULT"
 	case isTrue(row[6]):
-		t.unsafe = *row[2] + " has REPLICA IDENTITY FULL and a generated column"
+		t.unsafe = *row[2] + " has REPLICA IDENTITY FULL and a generated column" + refuses + "set its replica identity to DEFAULT"
+	case isTrue(row[9]):
+		t.unsafe = "the partition " + *row[2] + " has no replica identity" + refuses + "add a primary key to " + t.String()
 	}
 }
 
@@ -197,8 +245,12 @@ func (f *pgFollower) prepare(ctx context.Context) error {
 		return err
 	}
 	f.catalog, f.tables = c.fingerprint(), map[uint64]*pgTable{}
+	f.partitioned = slices.ContainsFunc(tables, func(t *pgTable) bool { return t.partitioned })
 	for _, t := range tables {
 		f.tables[t.OID] = t
+		for _, oid := range t.Partitions {
+			f.tables[oid] = t
+		}
 	}
 	if f.at.LSN == 0 && !f.at.Copied {
 		if err := f.skipTruncated(ctx); err != nil {
@@ -263,8 +315,11 @@ func (f *pgFollower) checkTable(t *pgTable) (err error) {
 	case t.child != "":
 		return fmt.Errorf("the table %s inherits from %s, and its changes are logged separately: make it a partition, "+
 			"or detach it with NO INHERIT", t.child, t.tableName)
+	case t.unlogged != "":
+		return fmt.Errorf("%s is an unlogged or a foreign table, so the log lacks its changes: use ALTER TABLE … SET LOGGED, "+
+			"or read %s with jdbc", t.unlogged, t.tableName)
 	case t.unsafe != "" && !t.published:
-		return fmt.Errorf("%s, and would refuse updates once it is published: set its replica identity to DEFAULT", t.unsafe)
+		return errors.New(t.unsafe)
 	case t.filtered:
 		return fmt.Errorf("the publication %s has a row filter for %s, so the log would lack changes: remove the filter, "+
 			"and use WHERE in the query", f.Publication, t.tableName)
@@ -280,8 +335,8 @@ func (f *pgFollower) createPublication(ctx context.Context, c *pgCatalog, tables
 	for _, t := range tables {
 		names, t.published = append(names, t.quoted(`"`)), true
 	}
-	_, err := f.query(ctx, fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH (publish_via_partition_root)",
-		enclose(`"`, f.Publication), strings.Join(names, ", ")))
+	// With publish_via_partition_root, the log would leave out the TRUNCATE of a partition.
+	_, err := f.query(ctx, "CREATE PUBLICATION "+enclose(`"`, f.Publication)+" FOR TABLE "+strings.Join(names, ", "))
 	c.hasPublication, c.complete = true, true
 	return err
 }
@@ -295,8 +350,8 @@ func (f *pgFollower) publish(ctx context.Context, t *pgTable) (err error) {
 		err = fmt.Errorf("%s was removed from the publication %s, so changes may be missing: drop the slot and the publication, "+
 			"empty the sink, and start the job without its state", t.tableName, f.Publication)
 	case !f.byPattern() || f.Publication != f.Slot:
-		err = fmt.Errorf("the publication %s does not have the changes of %s: add the table to it (a partitioned one with "+
-			"publish_via_partition_root), or give each source a slot and a publication of its own", f.Publication, t.tableName)
+		err = fmt.Errorf("the publication %s does not have the changes of %s: add the table to it, "+
+			"or give each source a slot and a publication of its own", f.Publication, t.tableName)
 	default:
 		_, err = f.query(ctx, "ALTER PUBLICATION "+enclose(`"`, f.Publication)+" ADD TABLE "+t.quoted(`"`))
 		t.published = err == nil
@@ -316,7 +371,7 @@ func (f *pgFollower) reconcile(ctx context.Context, tables []*pgTable) error {
 	now := toNumber(rows[0][0])
 	for _, id := range f.at.capturedIDs() {
 		old := f.at.Captured[id]
-		if t := f.tables[old.OID]; t != nil && t.tableName == old.tableName {
+		if t := f.tables[old.OID]; t != nil && t.OID == old.OID && t.tableName == old.tableName {
 			continue
 		}
 		if f.at.release(id); f.byPattern() && f.matcher.matches(old.tableName) {
@@ -356,6 +411,11 @@ func (f *pgFollower) compare(ctx context.Context, old *capturedTable, t *pgTable
 			break
 		}
 	}
+	if t.hidesTruncate && t.Files != old.Files && slices.Equal(t.Partitions, old.Partitions) {
+		f.ctx.Log.Warn("a table or one of its partitions was rewritten or truncated, and the publication does not report TRUNCATE: "+
+			"truncated rows stay downstream; let the publication publish truncate, and turn publish_via_partition_root off",
+			"table", t.String(), "publication", f.Publication)
+	}
 	for _, oid := range old.Partitions {
 		if _, present := slices.BinarySearch(t.Partitions, oid); !present {
 			return f.sendGap(ctx, t.tableName, "a partition of the table was dropped or detached")
@@ -364,15 +424,21 @@ func (f *pgFollower) compare(ctx context.Context, old *capturedTable, t *pgTable
 	return nil
 }
 
-// checkSlot warns about a slot that retains much of the server's log.
+// checkSlot warns about a slot that retains much of the server's log, or that commits wait for.
 //
 // Its query also fails once the server begins to shut down, which ends the session. Otherwise the server would wait
 // for the next checkpoint to confirm the end of its log.
 func (f *pgFollower) checkSlot(ctx context.Context) error {
-	rows, err := f.query(ctx, "SELECT GREATEST(0, "+currentLSN+" - restart_lsn) FROM pg_replication_slots WHERE slot_name = $1", f.Slot)
+	rows, err := f.query(ctx, "SELECT GREATEST(0, "+currentLSN+" - restart_lsn), EXISTS (SELECT FROM pg_stat_replication "+
+		"WHERE pid = active_pid AND sync_priority > 0) FROM pg_replication_slots WHERE slot_name = $1", f.Slot)
 	if err != nil || len(rows) == 0 {
 		return err
 	}
+	if isTrue(rows[0][1]) && !f.synchronous {
+		f.ctx.Log.Warn("the server counts this job as a synchronous standby, so commits may wait for the job's checkpoints: "+
+			"list the standbys by name in synchronous_standby_names", "slot", f.Slot)
+	}
+	f.synchronous = isTrue(rows[0][1])
 	switch held := toNumber(rows[0][0]); {
 	case held < slotWarning:
 		f.warnedAt = 0

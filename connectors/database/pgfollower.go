@@ -26,11 +26,14 @@ type pgFollower struct {
 	slab   rowSlab
 	buffer []byte
 
-	tables   map[uint64]*pgTable // the captured tables, by OID
+	tables   map[uint64]*pgTable // the captured tables, by their OIDs and those of their partitions
 	catalog  string              // the fingerprint of the catalog when the session began
 	statuses int                 // how many status updates were sent
 	checkDue bool                // the catalog is to be compared at the end of the current transaction
 	warnedAt uint64              // how many bytes of log the slot retained at the last warning
+
+	partitioned bool // one of the tables is
+	synchronous bool // the server counts the replication connection as a synchronous standby
 }
 
 func (f *pgFollower) connect(ctx context.Context, replication bool) (*pgconn.PgConn, error) {
@@ -42,6 +45,8 @@ func (f *pgFollower) connect(ctx context.Context, replication bool) (*pgconn.PgC
 	maps.Copy(c.RuntimeParams, map[string]string{
 		"DateStyle": "ISO", "TimeZone": "UTC", "bytea_output": "hex", "extra_float_digits": "3", "client_encoding": "UTF8",
 	})
+	// The log has all rows, whatever the policies say. This makes a query fail that would see only some of them.
+	c.RuntimeParams["row_security"] = "off"
 	if replication {
 		c.RuntimeParams["replication"] = "database"
 	}
@@ -54,7 +59,7 @@ func (f *pgFollower) session(ctx context.Context) (err error) {
 		return err
 	}
 	defer f.db.Close(ctx)
-	f.log, f.decoding, f.keepAlive = nil, decoding{}, nil
+	f.log, f.decoding, f.keepAlive = nil, decoding{relations: map[uint64]pgRelation{}}, nil
 	for err = f.prepare(ctx); err == nil && f.at.snapshotDue(); {
 		err = f.snapshot(ctx, f.at.Snapshots[0])
 	}
@@ -201,18 +206,43 @@ func (f *pgFollower) awaitWriters(ctx context.Context, t *pgTable) error {
 	return err
 }
 
-// lookUp reads the current row of a key. A transaction appears in the log a moment before queries see it, and holds
-// the lock on its ID until then.
-func (f *pgFollower) lookUp(ctx context.Context, t *pgTable, key []string) ([][]*string, error) {
+// awaitVisible waits until queries see the current transaction. It appears in the log a moment earlier, and holds the
+// lock on its ID until then.
+func (f *pgFollower) awaitVisible(ctx context.Context) error {
 	for f.xid != 0 {
 		held, err := f.query(ctx, "SELECT pg_sleep(0.01) FROM pg_locks WHERE transactionid = $1::xid AND mode = 'ExclusiveLock'",
 			fmt.Sprint(f.xid))
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if len(held) == 0 {
 			f.xid = 0
 		}
+	}
+	return nil
+}
+
+// tableOf returns the captured table that a relation of the log is, or is a partition of. It is nil if there is none.
+func (f *pgFollower) tableOf(ctx context.Context, oid uint64) (*pgTable, error) {
+	if t := f.tables[oid]; t != nil || !f.partitioned {
+		return t, nil
+	}
+	if err := f.awaitVisible(ctx); err != nil { // it may be a partition that is newer than the session
+		return nil, err
+	}
+	rows, err := f.query(ctx, "SELECT relid::oid FROM pg_partition_ancestors($1::oid::regclass)", fmt.Sprint(oid))
+	for _, row := range rows {
+		if t := f.tables[toNumber(row[0])]; t != nil {
+			return t, err
+		}
+	}
+	return nil, err
+}
+
+// lookUp reads the current row of a key.
+func (f *pgFollower) lookUp(ctx context.Context, t *pgTable, key []string) ([][]*string, error) {
+	if err := f.awaitVisible(ctx); err != nil {
+		return nil, err
 	}
 	columns, params := f.keyLists(t)
 	return f.query(ctx, fmt.Sprintf("%s(%s) = (%s)", f.selectFrom(t), columns, params), key...)

@@ -20,6 +20,13 @@ type decoding struct {
 	inside    bool      // a transaction is open
 	committed flow.Time // its commit time
 	xid       uint64    // its ID, or 0 once queries are known to see it
+	relations map[uint64]pgRelation
+}
+
+// pgRelation is a table or a partition that the log has described.
+type pgRelation struct {
+	table  *pgTable // nil unless it is captured
+	places []int    // index of each of the follower's columns in a tuple, or -1
 }
 
 // omitted stands for a value that is not in the log: an unchanged TOAST value, or that of a generated column.
@@ -122,18 +129,28 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 		f.inside = false
 		return f.reach(ctx, m.number(8))
 	case 'R':
-		if t := f.tables[m.number(4)]; t != nil {
-			t.places = m.places(f.columns)
+		oid := m.number(4)
+		t, err := f.tableOf(ctx, oid)
+		if err != nil {
+			return err
 		}
+		f.relations[oid] = pgRelation{t, m.places(f.columns)}
 	case 'I', 'U', 'D':
-		if t := f.tables[m.number(4)]; t != nil {
-			return f.decodeRow(ctx, t, m, kind == 'D')
+		if r, described := f.relations[m.number(4)]; !described {
+			return errShort
+		} else if r.table != nil {
+			return f.decodeRow(ctx, r, m, kind == 'D')
 		}
 	case 'T':
 		m.take(5) // the number of tables, and options
-		for len(m.b) > 0 {
-			if t := f.tables[m.number(4)]; t != nil {
-				if err := f.sendGap(ctx, t.tableName, "the table was truncated"); err != nil {
+		for reported := map[*pgTable]bool{nil: true}; len(m.b) > 0; {
+			if t := f.relations[m.number(4)].table; !reported[t] {
+				reported[t] = true
+				what := "the table was truncated"
+				if t.partitioned {
+					what += ", as a whole or in a partition"
+				}
+				if err := f.sendGap(ctx, t.tableName, what); err != nil {
 					return err
 				}
 			}
@@ -156,16 +173,17 @@ func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 
 // decodeRow handles an insert, an update or a delete. The old row is logged whole ('O'), as its key ('K'),
 // or not at all.
-func (f *pgFollower) decodeRow(ctx context.Context, t *pgTable, m *message, deleted bool) error {
+func (f *pgFollower) decodeRow(ctx context.Context, r pgRelation, m *message, deleted bool) error {
 	var old []*string
-	form, row := m.number(1), m.tuple(t.places, &f.slab)
+	t := r.table
+	form, row := m.number(1), m.tuple(r.places, &f.slab)
 	if form != 'N' {
 		if old = row; !deleted {
 			m.take(1)
-			row = m.tuple(t.places, &f.slab)
+			row = m.tuple(r.places, &f.slab)
 		}
 	}
-	if m.short || t.places == nil {
+	if m.short {
 		return errShort
 	}
 	for i, v := range old {
