@@ -126,12 +126,6 @@ var binlogCases = map[string]func(c *changeCase){
 		r.restore()
 		r.expect("1 1/1", "2 0/0", "3 0/0")
 	},
-	"savepoint_rollback": func(c *changeCase) { // after a write to MyISAM, the server logs the rows that it rolls back
-		r := c.follow()
-		c.exec("CREATE TABLE audit (n INT) ENGINE = MyISAM; BEGIN; UPDATE t SET n = 2; SAVEPOINT s; INSERT INTO audit VALUES (1); " +
-			"UPDATE t SET n = 3; INSERT INTO t VALUES (2, 0, ''); ROLLBACK TO s; COMMIT; INSERT INTO t VALUES (5, 5, '')")
-		r.expect("1 2/1", "5 5/0")
-	},
 	"cascading_key": func(c *changeCase) {
 		c.exec("CREATE TABLE p (n INT PRIMARY KEY); INSERT INTO p VALUES (0); ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES p (n) ON " +
 			"DELETE CASCADE")
@@ -156,6 +150,12 @@ var mariadbOnlyCases = map[string]func(c *changeCase){
 	"duplicates_ignored": gap("INSERT INTO t VALUES (2, 1, ''); ALTER IGNORE TABLE t ADD UNIQUE (n)", "has removed"),
 	"loaded_by_statement": gap("SELECT 2, 2, '' INTO OUTFILE 'rows'; SET binlog_format = STATEMENT; LOAD DATA INFILE 'rows' INTO TABLE t",
 		"logged without its rows"),
+	"savepoint_rollback": func(c *changeCase) { // after a write to MyISAM, the server logs the rows that it rolls back
+		r := c.follow()
+		c.exec("CREATE TABLE audit (n INT) ENGINE = MyISAM; BEGIN; UPDATE t SET n = 2; SAVEPOINT s; INSERT INTO audit VALUES (1); " +
+			"UPDATE t SET n = 3; INSERT INTO t VALUES (2, 0, ''); ROLLBACK TO s; COMMIT; INSERT INTO t VALUES (5, 5, '')")
+		r.expect("1 2/1", "5 5/0")
+	},
 }
 
 var mysqlOnlyCases = map[string]func(c *changeCase){

@@ -207,6 +207,40 @@ var float64Pow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9
 // ParseDecimal reads a number such as -12.50 or 1.2e3 at the given scale, half away from zero. ok is false for what is none;
 // fits is false for one of more digits.
 func ParseDecimal(s string, scale, digits int) (x Int128, ok, fits bool) {
+	if n, short := parseShortDecimal(s, scale); short && Of128(n).Fits(digits) {
+		return Of128(n), true, true
+	}
+	return parseAnyDecimal(s, scale, digits)
+}
+
+// parseShortDecimal parses, without allocating, a number that has no exponent, needs no rounding, and has at most
+// SmallDecimal digits at the scale.
+func parseShortDecimal(s string, scale int) (n int64, ok bool) {
+	s, negative := strings.CutPrefix(s, "-")
+	count, fraction := 0, -1 // fraction counts the digits after the point
+	for _, c := range []byte(s) {
+		switch {
+		case c >= '0' && c <= '9':
+			if n, count = 10*n+int64(c-'0'), count+1; fraction >= 0 {
+				fraction++
+			}
+		case c == '.' && fraction < 0:
+			fraction = 0
+		default:
+			return 0, false
+		}
+	}
+	zeros := scale - max(fraction, 0)
+	if count == 0 || zeros < 0 || count+zeros > SmallDecimal {
+		return 0, false
+	}
+	if n *= int64(pow10[zeros].Lo); negative {
+		n = -n
+	}
+	return n, true
+}
+
+func parseAnyDecimal(s string, scale, digits int) (x Int128, ok, fits bool) {
 	mantissa, exp := s, 0
 	if i := strings.IndexAny(s, "eE"); i >= 0 {
 		mantissa = s[:i]

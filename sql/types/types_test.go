@@ -70,6 +70,21 @@ func TestParseDecimal(t *testing.T) {
 }
 
 // TestDatesAgainstTime holds the calendar against package time.
+func TestShortDecimalsEqualOthers(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 20_000 {
+		text := make([]byte, r.IntN(22))
+		for i := range text {
+			text[i] = "00112233445566778899999.-"[r.IntN(25)]
+		}
+		scale, digits := r.IntN(20), 1+r.IntN(MaxDigits)
+		x, ok, fits := ParseDecimal(string(text), scale, digits)
+		if y, ok2, fits2 := parseAnyDecimal(string(text), scale, digits); x != y || ok != ok2 || fits != fits2 {
+			t.Fatalf("%q as DECIMAL(%d, %d): got %v, %v, %v; want %v, %v, %v", text, digits, scale, x, ok, fits, y, ok2, fits2)
+		}
+	}
+}
+
 func TestDatesAgainstTime(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	micros := Type{Kind: Timestamp, Precision: 6}

@@ -1,6 +1,7 @@
 package table_test
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,13 +16,15 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
-const benchRows, benchRowsPerTransaction = 300_000, 10
+var benchSize = flag.Int("changes.rows", 500_000, "the rows of BenchmarkChanges, a multiple of 10")
+
+const benchRowsPerTransaction = 10
 
 // BenchmarkChanges compares postgres-cdc, up to typed rows of SQL, with PostgreSQL's own tools, which discard their
-// input. speed-ratio is the CPU time of the tool and its server process, divided by that of Weir and its server
-// process. make bench-connectors runs it.
+// input. speed-ratio is the elapsed time of the tool divided by that of Weir. cpu-ratio is the same for the CPU time of
+// client and server together, which also holds on a busy machine. make bench-cdc runs it.
 func BenchmarkChanges(b *testing.B) {
-	s := servertest.Postgres(b)
+	s, benchRows := servertest.Postgres(b), *benchSize
 	query := func(text string) (result string) {
 		must(b, s.DB.QueryRow(text).Scan(&result))
 		return result
@@ -63,15 +66,16 @@ func BenchmarkChanges(b *testing.B) {
 	}
 	slots := 0
 	compare := func(b *testing.B, slot string, ways ...func(*testing.B, string)) {
-		var client, backend [2]time.Duration
+		var elapsed, client, backend [2]time.Duration
 		for b.Loop() {
 			for i, way := range ways {
 				slots++
 				name := fmt.Sprint("slot", slots)
 				run(fmt.Sprintf(slot, name))
 				others := serverTime(server)
-				own := cpuTime(b)
+				own, start := cpuTime(b), time.Now()
 				way(b, name)
+				elapsed[i] += time.Since(start)
 				client[i] += cpuTime(b) - own
 				backend[i] += serverTime(server) - others
 			}
@@ -80,7 +84,9 @@ func BenchmarkChanges(b *testing.B) {
 			b.ReportMetric(float64(client[i])/float64(b.N*benchRows), name+"-ns/row")
 			b.ReportMetric(float64(backend[i])/float64(b.N*benchRows), name+"-server-ns/row")
 		}
-		b.ReportMetric(float64(client[0]+backend[0])/float64(client[1]+backend[1]), "speed-ratio")
+		b.ReportMetric(float64(client[0]+backend[0])/float64(client[1]+backend[1]), "cpu-ratio")
+		b.ReportMetric(float64(elapsed[0])/float64(elapsed[1]), "speed-ratio")
+		b.ReportMetric(float64(b.N*benchRows)/elapsed[1].Seconds(), "weir-rows/s")
 		b.ReportMetric(0, "ns/op")
 	}
 	b.Run("snapshot-against-COPY", func(b *testing.B) {
