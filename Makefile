@@ -130,7 +130,7 @@ bench-cdc: databases ## postgres-cdc against COPY and pg_recvlogical
 
 test-mysql: ## change data capture against MySQL 8.4 in place of MariaDB; needs micromamba
 	test -x bin/mysql/bin/mysqld || micromamba create -y -q -p $(CURDIR)/bin/mysql -c conda-forge mysql-server=8.4
-	WEIR_TEST_DATABASES=1 WEIR_TEST_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld go test -count=1 ./connectors/database/... -run 'Binlog|EveryType'
+	WEIR_TEST_DATABASES=1 WEIR_TEST_MYSQLD=$(CURDIR)/bin/mysql/bin/mysqld go test -count=1 ./connectors/database/... -run 'Binlog|EveryType|RepeatedHour|Upserts'
 
 bin/flink-sql: testservers/flink-sql/pom.xml
 	mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(CURDIR)/$@

@@ -23,6 +23,8 @@ const maxStatementBytes = 1 << 20
 
 // table is where rows go.
 type table struct {
+	clockChanges map[int64]bool // by the start of a day: see nearClockChange
+
 	syntax  syntax
 	name    string
 	columns []string
@@ -93,12 +95,6 @@ func (b *batch) inOrder() (runs [][]row) {
 
 // write writes runs of deletes, and runs of other rows.
 func (t *table) write(ctx context.Context, tx *sql.Conn, runs [][]row) error {
-	if t.indexes == nil && len(t.keys) > 0 {
-		var err error
-		if t.indexes, err = t.syntax.uniqueIndexes(ctx, tx, t); err != nil {
-			return err
-		}
-	}
 	for _, rows := range runs {
 		for len(rows) > 0 {
 			statement, width := t.upsert, len(t.columns)
@@ -119,8 +115,14 @@ func (t *table) write(ctx context.Context, tx *sql.Conn, runs [][]row) error {
 // commit writes the rows in a transaction of their own. begin, if not nil, runs first in it, and says whether they are to be written.
 //
 // Rows that exchange the values of a second unique key need the versions in between, which compacted leaves out. So after such a conflict
-// all versions are written.
+// all versions are written. The same holds for rows that refer to each other.
 func (b *batch) commit(ctx context.Context, db *sql.DB, begin func(tx *sql.Conn) (bool, error)) error {
+	if t := b.table; t.indexes == nil && len(t.keys) > 0 {
+		var err error
+		if t.indexes, err = t.syntax.uniqueIndexes(ctx, db, t); err != nil {
+			return err
+		}
+	}
 	try := func(runs func() [][]row) error {
 		return inTransaction(ctx, db, func(tx *sql.Conn) error {
 			if begin != nil {
@@ -128,11 +130,11 @@ func (b *batch) commit(ctx context.Context, db *sql.DB, begin func(tx *sql.Conn)
 					return err
 				}
 			}
-			return b.table.write(ctx, tx, runs())
+			return b.table.writeInstants(ctx, tx, runs())
 		})
 	}
 	err := try(b.compacted)
-	if len(b.table.keys) == 0 || !violatesUnique(err) {
+	if len(b.table.keys) == 0 || !violatesUnique(err) && !needsOrder(err) {
 		return err
 	}
 	if err = try(b.inOrder); violatesUnique(err) {

@@ -47,6 +47,8 @@ func TestUpserts(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 		testOneBatch(t, s)
+		testReferences(t, s)
+		testKeyChangesCase(t, s)
 	})
 }
 

@@ -23,7 +23,9 @@ type dialect interface {
 	// foldsNames reports whether unquoted names become lower case while quoted ones are case-sensitive.
 	foldsNames() bool
 	// uniqueIndexes returns what an upsert into t must know about its indexes.
-	uniqueIndexes(ctx context.Context, c *sql.Conn, t *table) (*indexes, error)
+	uniqueIndexes(ctx context.Context, db *sql.DB, t *table) (*indexes, error)
+	// exact returns an expression for a quoted column that compares case-sensitively.
+	exact(column string) string
 	// onConflict returns the clause that turns an INSERT into t into an upsert.
 	onConflict(t *table) string
 	// insertIfAbsent returns an INSERT that skips existing keys. into is the text after INSERT INTO.

@@ -34,8 +34,14 @@ func (mysqlDialect) holder(int) string { return "?" }
 func (mysqlDialect) argument(_ int, v any) (place string, arg any) {
 	if t, ok := v.(Instant); ok {
 		return "CONVERT_TZ(?, '+00:00', @@session.time_zone)", t.UTC()
+	} else if r, ok := v.(rezoned); ok {
+		return r.expression, r.value
 	}
 	return "?", v
+}
+
+func (mysqlDialect) exact(column string) string {
+	return "CONVERT(" + column + " USING utf8mb4) COLLATE utf8mb4_bin"
 }
 
 func (mysqlDialect) uncached(args []any) []any                  { return args }

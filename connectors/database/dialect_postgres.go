@@ -58,14 +58,34 @@ func (postgresDialect) stabilize(ctx context.Context, c *sql.Conn) error {
 
 func (postgresDialect) foldsNames() bool { return true }
 
-// uniqueIndexes needs no query: ON CONFLICT names the index.
-func (postgresDialect) uniqueIndexes(context.Context, *sql.Conn, *table) (*indexes, error) {
-	return &indexes{}, nil
+// uniqueIndexes only finds the columns that ignore case: ON CONFLICT names the index. Compatible servers may refuse the
+// query.
+func (postgresDialect) uniqueIndexes(ctx context.Context, db *sql.DB, t *table) (*indexes, error) {
+	const text = `SELECT EXISTS (SELECT FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_collation c ON c.oid = attcollation
+		WHERE attrelid = to_regclass($1) AND attname = $2 AND (NOT collisdeterministic OR 'citext' IN (typname, typbasetype::regtype::text)))`
+	found := &indexes{}
+	for _, name := range t.keyNames() {
+		var folds bool
+		err := db.QueryRowContext(ctx, text, t.syntax.quote(t.name), t.syntax.spelling.names().column(name)).Scan(&folds)
+		if err != nil && (passing(err) || ctx.Err() != nil) {
+			return nil, err
+		} else if folds {
+			found.folded = append(found.folded, strings.ToLower(name))
+		}
+	}
+	return found, nil
 }
 
+func (postgresDialect) exact(column string) string { return column + `::text COLLATE "C"` }
+
 func (postgresDialect) onConflict(t *table) string {
-	key := t.syntax.names(t.keyNames())
-	if sets := t.assignments("%s = EXCLUDED.%[1]s"); len(sets) > 0 {
+	key, sets := t.syntax.names(t.keyNames()), t.assignments("%s = EXCLUDED.%[1]s")
+	for _, name := range t.keyNames() {
+		if t.folds(name) { // the row takes the new spelling of its key
+			sets = append(sets, fmt.Sprintf("%s = EXCLUDED.%[1]s", t.syntax.names([]string{name})))
+		}
+	}
+	if len(sets) > 0 {
 		return fmt.Sprintf("ON CONFLICT (%s) DO UPDATE SET %s", key, strings.Join(sets, ", "))
 	}
 	return fmt.Sprintf("ON CONFLICT (%s) DO NOTHING", key)

@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// indexes is what a writer must know of the unique indexes of a MySQL table. It is empty unless the writer's key is one of them.
+// indexes is what a writer must know of the unique indexes of a table. It is empty unless the writer's key is one of them.
 type indexes struct {
 	// others says that there are more unique indexes. ON DUPLICATE KEY UPDATE would update the row that any of them finds.
 	others bool
@@ -26,13 +26,13 @@ const uniqueIndexesQuery = `SELECT index_name, LOWER(column_name), IFNULL((SELEC
 	FROM information_schema.statistics s
 	WHERE table_schema = IFNULL(?, DATABASE()) AND table_name = ? AND non_unique = 0 AND column_name IS NOT NULL`
 
-func (mysqlDialect) uniqueIndexes(ctx context.Context, tx *sql.Conn, t *table) (*indexes, error) {
+func (mysqlDialect) uniqueIndexes(ctx context.Context, db *sql.DB, t *table) (*indexes, error) {
 	var schema any
 	name := t.name
 	if before, after, ok := strings.Cut(name, "."); ok {
 		schema, name = before, after
 	}
-	rows, err := tx.QueryContext(ctx, uniqueIndexesQuery, schema, name, schema, name)
+	rows, err := db.QueryContext(ctx, uniqueIndexesQuery, schema, name, schema, name)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (t *table) exactKey() string {
 	for _, name := range t.keyNames() {
 		c := t.syntax.names([]string{name})
 		if t.folds(name) {
-			c = "CONVERT(" + c + " USING utf8mb4) COLLATE utf8mb4_bin"
+			c = t.syntax.exact(c)
 		}
 		exact = append(exact, c)
 	}
@@ -104,6 +104,15 @@ func (t *table) keyAssignments() (sets []string) {
 
 // Error numbers of MySQL. errOtherRow is "Subquery returns more than 1 row", which is how an expression can fail on purpose.
 const errDuplicateEntry, errOtherRow = 1062, 1242
+
+// needsOrder reports whether a foreign key or an exclusion constraint was violated, which the original order may avoid.
+func needsOrder(err error) bool {
+	const referenced, unreferenced = 1451, 1452
+	var pg *pgconn.PgError
+	var my *mysql.MySQLError
+	return errors.As(err, &pg) && (pg.Code == "23503" || pg.Code == "23001" || pg.Code == "23P01") ||
+		errors.As(err, &my) && (my.Number == referenced || my.Number == unreferenced)
+}
 
 func violatesUnique(err error) bool {
 	var pg *pgconn.PgError

@@ -24,7 +24,9 @@ func selected(db *database.DB, columns []types.Field) string {
 		switch {
 		case !db.IsMySQL():
 		case c.Type.Kind == types.TimestampLtz:
-			name = "CAST(CONVERT_TZ(" + name + ", @@session.time_zone, '+00:00') AS CHAR)"
+			// Only UNIX_TIMESTAMP tells apart the two hours that share their local times when clocks go back.
+			name = fmt.Sprintf("IF(UNIX_TIMESTAMP(%s) > 0, CAST(TIMESTAMP '1970-01-01 00:00:00' + INTERVAL UNIX_TIMESTAMP(%[1]s) SECOND AS CHAR), "+
+				"CAST(CONVERT_TZ(%[1]s, @@session.time_zone, '+00:00') AS CHAR))", name)
 		case c.Type.Kind == types.Timestamp:
 			name = "CAST(CAST(" + name + " AS DATETIME(6)) AS CHAR)"
 		case c.Type.Kind == types.Date:
