@@ -159,6 +159,9 @@ func (j *job) start() {
 		j.env.later(j.self, j.life, storeAgain, j.start)
 		return
 	}
+	for _, w := range j.graph.Warnings() {
+		j.env.Log.Warn(w, "job", j.id)
+	}
 	if err := j.begin(record, retained); err != nil {
 		j.giveUp(err)
 	}

@@ -274,6 +274,8 @@ type WriterContext struct {
 	Span func() flow.Trace
 	// Describe is what DescribeWriter calls. It is nil outside of a job.
 	Describe func(info WriterInfo)
+	// Reject counts a record that the destination has refused and that the writer drops on purpose. It may be nil.
+	Reject func(Reject)
 }
 
 // Writer writes records. The subtask makes all calls, one at a time.

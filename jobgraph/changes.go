@@ -44,3 +44,11 @@ func (g *Graph) Notes() []string {
 
 // Notes are those of the graph that j was made of.
 func (j *JobGraph) Notes() []string { return j.graph.Notes() }
+
+// Warnings are those of the graph that j was made of.
+func (j *JobGraph) Warnings() []string {
+	if j.graph == nil {
+		return nil
+	}
+	return j.graph.Warnings
+}

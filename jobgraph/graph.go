@@ -24,6 +24,8 @@ type Graph struct {
 	Name  string
 	Nodes []*Node
 	Edges []*Edge
+	// Warnings are written to the job's log when it starts. They are not part of the fingerprint.
+	Warnings []string
 }
 
 // Node is one operator of a job.

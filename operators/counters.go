@@ -11,7 +11,7 @@ import (
 type Counters struct {
 	// LateDropped counts the records that came after the watermark had passed all they belong to.
 	LateDropped atomic.Int64
-	// Rejected counts the input that could not be read as a record.
+	// Rejected counts the input that could not be read as a record, and the records that a sink dropped as refused.
 	Rejected atomic.Int64
 	// FirstReject is the first of them; nil for none.
 	FirstReject atomic.Pointer[connectors.Reject]

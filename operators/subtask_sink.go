@@ -137,6 +137,11 @@ func (s *Sink) Open(ctx *Context) error {
 	wc := connectors.WriterContext{
 		Job: ctx.Job, UID: ctx.UID, Name: ctx.Name, Subtask: ctx.Subtask, Parallelism: ctx.Parallelism,
 		Attempt: ctx.Attempt, Run: ctx.Run, Fresh: ctx.Restore == nil, CheckpointInterval: ctx.CheckpointInterval, Clock: ctx.Clock, Log: ctx.Log,
+		Reject: func(r connectors.Reject) {
+			if ctx.Counters.Rejected.Add(1) == 1 {
+				ctx.Counters.FirstReject.Store(&r)
+			}
+		},
 	}
 	wc.Describe = func(info connectors.WriterInfo) { s.info = info }
 	if ctx.Tracer != nil {

@@ -21,7 +21,7 @@ const maxStatementRows = 1000
 // maxStatementBytes bounds the strings of a statement with several rows. It is below every default of MySQL's max_allowed_packet.
 const maxStatementBytes = 1 << 20
 
-// table is where rows go.
+// table is the destination of a batch.
 type table struct {
 	clockChanges map[int64]bool // by the start of a day: see nearClockChange
 
@@ -32,14 +32,14 @@ type table struct {
 	indexes *indexes // nil before the first write
 }
 
-// row is one to be written, or the key of one to be deleted.
+// row is an upsert, or a delete of its key.
 type row struct {
 	values []any
 	delete bool
 	key    string
 }
 
-// batch gathers rows, in their order.
+// batch buffers rows in order.
 type batch struct {
 	table *table
 	rows  []row
@@ -104,7 +104,7 @@ func (t *table) write(ctx context.Context, tx *sql.Conn, runs [][]row) error {
 			n := statementRows(rows, width)
 			text, args := statement(rows[:n])
 			if _, err := tx.ExecContext(ctx, text, t.syntax.uncached(args)...); err != nil {
-				return err
+				return t.withCure(err)
 			}
 			rows = rows[n:]
 		}
@@ -155,7 +155,7 @@ func keyText(v any) string {
 	return fmt.Sprintf("%T %[1]v", v)
 }
 
-// statementRows is how many of the rows go into one statement, if each has so many arguments; at least one.
+// statementRows returns how many of the rows fit into one statement, at least one. Each has width arguments.
 func statementRows(rows []row, width int) int {
 	most, size := min(len(rows), maxArguments/max(width, 1), maxStatementRows), 0
 	for n, r := range rows[:most] {

@@ -13,7 +13,8 @@ type column struct {
 	index []int
 }
 
-// columnsOf finds the columns of a struct: a field has the name of its tag db, or its own in lower case. One with the tag "-" is none.
+// columnsOf returns the columns of a struct, named by their db tag or by their name in lower case. The tag "-" skips a
+// field.
 func columnsOf(t reflect.Type) ([]column, error) {
 	if t.Kind() != reflect.Struct {
 		return nil, fmt.Errorf("database: records are of %v, not a struct whose fields are the columns", t)

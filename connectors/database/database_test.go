@@ -190,7 +190,7 @@ func TestMistakes(t *testing.T) {
 		"no Table":                {Server: server},
 		`key column "nr"`:         {Server: server, Table: "a", Key: []string{"nr"}},
 		"Deletes needs a Key":     {Server: server, Table: "a", Deletes: func(*stock) bool { return false }},
-		`"oracle" is no kind of`:  {Server: database.Server{URL: "oracle://a/b"}, Table: "a"},
+		`URL scheme "oracle"`:     {Server: database.Server{URL: "oracle://a/b"}, Table: "a"},
 		"the server's URL is not": {Table: "a"},
 	} {
 		if err := database.Sink(c).Check(); err == nil || !strings.Contains(err.Error(), want) {

@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"database/sql"
+	"regexp"
 	"strings"
 )
 
@@ -30,6 +31,8 @@ type dialect interface {
 	onConflict(t *table) string
 	// insertIfAbsent returns an INSERT that skips existing keys. into is the text after INSERT INTO.
 	insertIfAbsent(into string) string
+	// catalogQueries returns the queries for databases, tables and columns.
+	catalogQueries() catalogQueries
 }
 
 // syntax writes the names in statements for one dialect.
@@ -44,17 +47,34 @@ var (
 	mysqlSQL    = syntax{dialect: mysqlDialect{}}
 )
 
-// quote quotes a name whose parts are separated by dots.
+// quote quotes a name whose parts are separated by dots. Parts that are quoted already stay as they are, as does a subquery.
 func (d syntax) quote(name string) string {
 	if known := d.spelling.names().table; known != "" && name == d.spelling.table {
 		return known
 	}
-	parts := strings.Split(name, ".")
-	for i, p := range parts {
-		parts[i] = d.identifier(p)
+	if isSubquery(name) {
+		return name
 	}
-	return strings.Join(parts, ".")
+	var parts []string
+	for mark := d.identifier("")[:1]; ; {
+		part, _, _ := strings.Cut(name, ".")
+		if quoted := quotedPart.FindStringSubmatch(name); quoted != nil && strings.HasPrefix(name, mark) {
+			part = quoted[1]
+			parts = append(parts, part)
+		} else {
+			parts = append(parts, d.identifier(part))
+		}
+		if len(part) == len(name) {
+			return strings.Join(parts, ".")
+		}
+		name = name[len(part)+1:]
+	}
 }
+
+var (
+	quotedPart = regexp.MustCompile(`^("(?:[^"]|"")+"|` + "`(?:[^`]|``)+`" + `)(?:\.|$)`)
+	isSubquery = regexp.MustCompile(`(?i)^\s*\(\s*(SELECT|WITH)\s`).MatchString
+)
 
 func (d syntax) quoteAll(names []string) string {
 	quoted := make([]string, len(names))

@@ -6,7 +6,8 @@
 //	stock.Find(ctx, "hat")                                                                           // within stream.Async
 //
 // Read in this order: server.go (connections, retries), dialect.go with dialect_postgres.go and dialect_mysql.go, rows.go,
-// spelling.go. Writing: writer.go, batch.go (the statements), indexes.go, zones.go, exactly.go (the ledger). Reading: scan.go,
+// spelling.go, describe.go. Writing: writer.go, batch.go (the statements), indexes.go, zones.go, exactly.go (the ledger).
+// Reading: scan.go,
 // position.go, finder.go. Package jdbc builds on these, and so do sink.go, source.go and lookup.go, which map structs to
 // rows with columns.go.
 //

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// ledger is the table that has an entry for everything that was committed.
+	// ledger is the table that has an entry for each committed transaction.
 	ledger = "weir_commits"
-	// keepEntries is for how long: a checkpoint that is older is not restored beside newer results any more.
+	// keepEntries is how long entries are kept. Restoring an older checkpoint may write its last rows again.
 	keepEntries = 30 * 24 * time.Hour
 	// sweepEvery is how often older entries are deleted. That is not done at the start: an old savepoint needs its entries then.
 	sweepEvery = time.Hour

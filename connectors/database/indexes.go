@@ -119,3 +119,16 @@ func violatesUnique(err error) bool {
 	var my *mysql.MySQLError
 	return errors.As(err, &pg) && pg.Code == "23505" || errors.As(err, &my) && (my.Number == errDuplicateEntry || my.Number == errOtherRow)
 }
+
+// withCure adds what to do to errors of PostgreSQL that do not say so.
+func (t *table) withCure(err error) error {
+	var pg *pgconn.PgError
+	switch {
+	case !errors.As(err, &pg):
+	case pg.Code == "42P10":
+		return fmt.Errorf("%w; create a unique index on the key %q, or declare the table's own primary key", err, t.keyNames())
+	case pg.Code == "22021" && strings.Contains(pg.Message, "0x00"):
+		return fmt.Errorf("%w; PostgreSQL cannot store a zero byte in a string: remove it, in SQL with REPLACE(s, CHR(0), '')", err)
+	}
+	return err
+}

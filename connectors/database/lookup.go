@@ -13,29 +13,30 @@ import (
 
 // Defaults of LookupConfig.
 const (
-	// DefaultCache is how many keys are remembered.
+	// DefaultCache is the number of cached keys.
 	DefaultCache = 10_000
-	// DefaultFresh is for how long.
+	// DefaultFresh is how long a key is cached.
 	DefaultFresh = time.Minute
-	// together is how long a key waits for others, to be asked for with them, and maxTogether how many go at once.
+	// together is how long a key waits for others to share a request, and maxTogether the most keys in one.
 	together    = time.Millisecond
 	maxTogether = 500
 )
 
-// LookupConfig says what rows are looked up.
+// LookupConfig configures NewLookup.
 type LookupConfig struct {
 	Server Server
 	Table  string
 	// Key is the column by which rows are found. It needs an index.
 	Key string
-	// Cache is how many keys are remembered, those without rows too; DefaultCache for 0, none for less.
+	// Cache is the number of cached keys, including those without rows; DefaultCache for 0. A negative value disables
+	// the cache.
 	Cache int
-	// Fresh is for how long they are; DefaultFresh for 0.
+	// Fresh is how long a key is cached; DefaultFresh for 0.
 	Fresh time.Duration
 }
 
-// Lookup finds rows of V by a key. Any number of goroutines may use it at a time, as the calls of stream.Async do: what they miss at about
-// the same time is asked for in one query.
+// Lookup finds rows by key. It is safe for concurrent use, as by the calls of stream.Async: keys that miss the cache
+// at about the same time are queried together.
 type Lookup[K comparable, V any] struct {
 	finder Finder[[]V]
 	clock  timeservice.Clock
@@ -43,10 +44,10 @@ type Lookup[K comparable, V any] struct {
 	// mu guards what is below.
 	mu    sync.Mutex
 	cache Cache[K, []V]
-	next  *question[K, V] // that is still being gathered; nil for none
+	next  *question[K, V] // that still accepts keys; nil for none
 }
 
-// question is one query for many keys.
+// question is a group of keys that are queried together.
 type question[K comparable, V any] struct {
 	keys    []K
 	asked   map[K]bool
@@ -56,7 +57,7 @@ type question[K comparable, V any] struct {
 	settled chan struct{}
 }
 
-// NewLookup makes a Lookup. It connects when it is first used, and must be closed.
+// NewLookup returns a Lookup that connects on first use. The caller must close it.
 func NewLookup[K comparable, V any](c LookupConfig) (*Lookup[K, V], error) {
 	columns, err := columnsOf(reflect.TypeFor[V]())
 	if err != nil {
@@ -82,7 +83,7 @@ func NewLookup[K comparable, V any](c LookupConfig) (*Lookup[K, V], error) {
 	return l, nil
 }
 
-// Find returns the rows that have key, none if there are none. They must not be changed.
+// Find returns the rows with the key. The caller must not modify them.
 func (l *Lookup[K, V]) Find(ctx context.Context, key K) ([]V, error) {
 	now := l.clock.Now()
 	l.mu.Lock()
@@ -113,7 +114,7 @@ func (l *Lookup[K, V]) Find(ctx context.Context, key K) ([]V, error) {
 	}
 }
 
-// ask gathers keys for a moment, asks for them and remembers the answers.
+// ask waits briefly for more keys, queries them and caches the results.
 func (l *Lookup[K, V]) ask(q *question[K, V]) {
 	defer close(q.settled)
 	over := make(chan struct{})
@@ -146,5 +147,5 @@ func (l *Lookup[K, V]) ask(q *question[K, V]) {
 	}
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (l *Lookup[K, V]) Close() error { return l.finder.DB.Close() }

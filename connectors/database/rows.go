@@ -6,14 +6,15 @@ import (
 	"errors"
 )
 
-// DB is a connection for those whose columns are known only when the program runs, such as tables of SQL. Any number of goroutines may use it.
+// DB is a connection pool for tables whose columns are known only at run time, as in SQL. It is safe for concurrent
+// use.
 type DB struct {
 	*sql.DB
 	server Server
 	syntax syntax
 }
 
-// Open connects when the DB is first used.
+// Open returns a DB that connects on first use.
 func (s Server) Open() (*DB, error) {
 	db, d, err := s.open()
 	if err != nil {
@@ -22,8 +23,8 @@ func (s Server) Open() (*DB, error) {
 	return &DB{db, s, d}, nil
 }
 
-// Steady is a connection on which a table that is read without ORDER BY gives its rows in the same order each time, as long as nobody writes to it. Close
-// it in the end. Otherwise PostgreSQL begins in the middle of a large table, where somebody has read it just before.
+// Steady returns a connection on which a query without ORDER BY returns an unchanged table in the same order each
+// time. The caller must close it.
 func (d *DB) Steady(ctx context.Context) (*sql.Conn, error) {
 	c, err := d.Conn(ctx)
 	if err != nil {
@@ -35,23 +36,23 @@ func (d *DB) Steady(ctx context.Context) (*sql.Conn, error) {
 	return c, nil
 }
 
-// Check looks for mistakes in the URL.
+// Check validates the URL without connecting.
 func (s Server) Check() error { return s.check() }
 
-// Table quotes the name of a table, which may have that of its schema before it.
+// Table quotes a table's name, which may be qualified by its schema.
 func (d *DB) Table(name string) string { return d.syntax.quote(name) }
 
-// Names quotes the names of columns, for a list of them.
+// Names quotes column names and joins them with commas.
 func (d *DB) Names(columns ...string) string { return d.syntax.names(columns) }
 
-// Place is where argument n stands in a statement, from 1.
+// Place returns the placeholder of argument n, counted from 1.
 func (d *DB) Place(n int) string { return d.syntax.holder(n) }
 
 // IsMySQL reports whether the server is MySQL or MariaDB.
 func (d *DB) IsMySQL() bool { return d.server.isMySQL() }
 
-// Again does work until it succeeds, for as long as its errors may pass by themselves and Server.GiveUp allows it. Other errors are
-// permanent. what is what is done, for the message.
+// Again retries work while its errors are temporary, for up to Server.GiveUp. Other errors are permanent. what
+// describes the work in the error.
 func (d *DB) Again(ctx context.Context, what string, work func(ctx context.Context) error) error {
 	return d.server.again(ctx, what, func(ctx context.Context) error {
 		if err := d.InTime(ctx, 0, func(ctx context.Context) error { return d.syntax.spelling.learn(ctx, d.DB) }); err != nil {
@@ -61,30 +62,30 @@ func (d *DB) Again(ctx context.Context, what string, work func(ctx context.Conte
 	})
 }
 
-// InTime ends the context of work on so many rows when the server has been silent for longer than Server.GiveUp.
+// InTime cancels work if the server does not answer within Server.GiveUp, plus an allowance for each of the rows.
 func (d *DB) InTime(ctx context.Context, rows int, work func(ctx context.Context) error) error {
 	return d.server.inTime(ctx, rows, work)
 }
 
-// Batch gathers rows for a table, and writes them in one transaction.
+// Batch buffers rows for a table and writes them in one transaction.
 type Batch struct {
 	db    *DB
 	batch batch
 }
 
-// NewBatch makes a Batch. keys are the columns of a unique key, as indexes: a row replaces the one with its key, and without them rows are only
-// added.
+// NewBatch returns an empty Batch. keys has the indexes of the columns of a unique key: a row replaces the one with
+// the same key. Without keys, rows are appended.
 func (d *DB) NewBatch(name string, columns []string, keys []int) *Batch {
 	return &Batch{db: d, batch: batch{table: &table{syntax: d.syntax, name: name, columns: columns, keys: keys}}}
 }
 
-// Add adds a row, or the key of one that is to be deleted. Of several with one key the last counts. values are kept.
+// Add buffers a row, or a delete of its key. The last change of a key wins. The Batch keeps values.
 func (b *Batch) Add(values []any, deletes bool) { b.batch.add(row{values: values, delete: deletes}) }
 
-// Len is how many rows there are.
+// Len returns the number of buffered rows.
 func (b *Batch) Len() int { return len(b.batch.rows) }
 
-// Write writes the rows in one transaction, which is tried again as Again does it. Then it forgets them; after an error they are still there.
+// Write writes the rows in one transaction, with the retries of Again. It empties the Batch unless it fails.
 func (b *Batch) Write(ctx context.Context) error {
 	if b.Len() == 0 {
 		return nil

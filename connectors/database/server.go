@@ -21,18 +21,18 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// DefaultGiveUp is for how long a server that does not answer is tried again: longer than one takes to start again.
+// DefaultGiveUp is how long an unreachable server is retried. It is longer than a typical restart.
 const DefaultGiveUp = time.Minute
 
-// Server is where the tables are.
+// Server identifies a database and how to connect to it.
 type Server struct {
-	// URL is postgres://USER:PASSWORD@HOST:PORT/DATABASE or mysql://USER:PASSWORD@HOST:PORT/DATABASE, with options of the driver behind a '?'.
+	// URL is postgres://USER:PASSWORD@HOST:PORT/DATABASE, or the same with mysql://. Driver options follow a '?'.
 	URL string
-	// GiveUp is for how long a server that does not answer is tried again before the job fails; DefaultGiveUp for 0.
+	// GiveUp is how long an unreachable server is retried before the job fails; DefaultGiveUp for 0.
 	GiveUp time.Duration
 }
 
-// String leaves the password out.
+// String omits the password.
 func (s Server) String() string {
 	u, err := url.Parse(s.URL)
 	if err != nil {
@@ -41,7 +41,7 @@ func (s Server) String() string {
 	return u.Scheme + "://" + u.Host + u.Path
 }
 
-// GoString leaves the password out.
+// GoString omits the password.
 func (s Server) GoString() string { return s.String() }
 
 // Instant is an argument that is a point in time, whatever the time zone of the session is. MySQL takes a time.Time as a local time.
@@ -58,7 +58,7 @@ func (s *Server) open() (*sql.DB, syntax, error) {
 	}
 	d, ok := map[string]syntax{"postgres": postgresSQL, "postgresql": postgresSQL, "mysql": mysqlSQL, "mariadb": mysqlSQL}[u.Scheme]
 	if !ok {
-		return nil, d, fmt.Errorf("database: %q is no kind of server; there are postgres and mysql", u.Scheme)
+		return nil, d, fmt.Errorf("database: unsupported URL scheme %q; use postgres or mysql", u.Scheme)
 	}
 	db, err := d.open(s)
 	return db, d, err
@@ -88,7 +88,8 @@ func (s *Server) check() error {
 	return db.Close()
 }
 
-// passing reports whether an error may go by itself: the server is away, busy, or has ended a transaction in favour of another.
+// passing reports whether an error is temporary: the server is unreachable or busy, or it aborted the transaction in a
+// conflict.
 func passing(err error) bool {
 	var pg *pgconn.PgError
 	var my *mysql.MySQLError
@@ -111,7 +112,7 @@ func readOnly(err error) bool {
 	return errors.As(err, &pg) && pg.Code == "25006" || errors.As(err, &my) && slices.Contains([]uint16{1290, 1792, 1836}, my.Number)
 }
 
-// alreadyThere reports whether a table could not be made since another session has just done so.
+// alreadyThere reports whether CREATE TABLE failed because another session has just created the table.
 func alreadyThere(err error) bool {
 	var pg *pgconn.PgError
 	return errors.As(err, &pg) && (pg.Code == "23505" || pg.Code == "42P07" || pg.Code == "42710")
@@ -124,7 +125,7 @@ var (
 	silencePerRow = 10 * time.Millisecond
 )
 
-// inTime gives work on so many rows up if the server stays silent.
+// inTime cancels work if the server does not answer in time. The limit grows with the number of rows.
 func (s *Server) inTime(ctx context.Context, rows int, work func(context.Context) error) error {
 	limit := max(cmp.Or(s.GiveUp, DefaultGiveUp), leastSilence) + time.Duration(rows)*silencePerRow
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -136,7 +137,7 @@ func (s *Server) inTime(ctx context.Context, rows int, work func(context.Context
 	return err
 }
 
-// again does work until it succeeds, for as long as its errors are passing ones. Others fail the job for good.
+// again retries work while its errors are temporary. It marks other errors as permanent.
 func (s *Server) again(ctx context.Context, what string, work func(ctx context.Context) error) error {
 	giveUp := s.GiveUp
 	if giveUp == 0 {
@@ -153,7 +154,7 @@ func (s *Server) again(ctx context.Context, what string, work func(ctx context.C
 		case !passing(err):
 			return connectors.Permanent(fmt.Errorf("database: %s: %w", what, err))
 		case time.Duration(clock.Nanos()-since) > giveUp:
-			return fmt.Errorf("database: %s, for %v: %w", what, giveUp, err)
+			return fmt.Errorf("database: %s: gave up after %v: %w", what, giveUp, err)
 		}
 		over := make(chan struct{})
 		alarm := clock.AfterFunc(wait, func() { close(over) })

@@ -11,27 +11,28 @@ import (
 	"github.com/weirstream/weir/connectors"
 )
 
-// DefaultBatch is how many rows are written at once.
+// DefaultBatch is the default number of rows in one transaction.
 const DefaultBatch = 1000
 
-// SinkConfig says what a sink writes. A record is a struct, and its fields are the columns: by their tag db, or their name in lower case.
+// SinkConfig configures Sink. T is a struct whose fields are the columns, named by their db tag or by their name in
+// lower case.
 type SinkConfig[T any] struct {
 	Server Server
 	Table  string
-	// Key has the columns of the table's primary key, or of another unique one. A row replaces the one with its key, so that rows that are
-	// written again after a failure change nothing. Without Key rows are only added.
+	// Key names the columns of the primary key or of another unique key. A row replaces the one with the same key, so
+	// writing it again after a failure changes nothing. Without a Key, rows are appended.
 	Key []string
-	// Deletes says which records delete the row with their key; nil for none.
+	// Deletes reports whether a record deletes the row with its key. It may be nil.
 	Deletes func(v *T) bool
-	// Batch is how many rows are written at once; DefaultBatch for 0.
+	// Batch is the most rows in one transaction; DefaultBatch for 0.
 	Batch int
-	// ExactlyOnce writes the rows of a checkpoint when it is complete, in one transaction with an entry in the table weir_commits of the same
-	// database, which the sink makes. Rows without a Key come once then, and nobody sees a row that a failure takes back. The rows between two
-	// checkpoints are kept in memory and in the checkpoint.
+	// ExactlyOnce writes the rows of a checkpoint once it is complete. The same transaction records the commit in the
+	// table weir_commits, which the sink creates. Rows are then written once even without a Key, and readers see no
+	// rows of a failed attempt. Uncommitted rows are held in memory and in the checkpoint.
 	ExactlyOnce bool
 }
 
-// Sink writes rows.
+// Sink returns a sink that writes each record as a row.
 func Sink[T any](c SinkConfig[T]) connectors.Sink[T] { return &sink[T]{c} }
 
 type sink[T any] struct{ SinkConfig[T] }
@@ -51,7 +52,7 @@ func (s *sink[T]) rows() (*RowSink[T], error) {
 	case err != nil:
 		return nil, err
 	case s.Table == "":
-		return nil, errors.New("database: no Table was given to write to")
+		return nil, errors.New("database: no Table is set")
 	case s.Batch < 0:
 		return nil, fmt.Errorf("database: Batch %d is negative", s.Batch)
 	case s.Deletes != nil && len(s.Key) == 0:

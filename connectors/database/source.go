@@ -16,20 +16,21 @@ import (
 // maxSplits bounds the ranges of a source.
 const maxSplits = 1 << 12
 
-// SourceConfig says what a source reads. A record is a struct, and its fields are the columns: by their tag db, or their name in lower
-// case. A column that may be NULL needs a pointer, or a type such as sql.NullString. A row that does not fit is a reject.
+// SourceConfig configures Source. T is a struct whose fields are the columns, named by their db tag or by their name
+// in lower case. A nullable column needs a pointer or a type such as sql.NullString. A row that does not fit T is
+// rejected.
 type SourceConfig[T any] struct {
 	Server Server
-	// Table is read, or what Query selects.
+	// Set either Table or Query.
 	Table, Query string
-	// Range is a column of whole numbers that tells every row from all others, such as the primary key. Reading goes along it, so rows that are
-	// added or changed meanwhile are read if they lie ahead.
+	// Range names a unique integer column, such as the primary key. Rows are read in its order, so concurrent changes
+	// are seen in the part that has not been read yet.
 	Range string
-	// Splits is into how many ranges of equal width the rows are cut, to be read side by side; 1 for 0.
+	// Splits is the number of equally wide ranges that can be read in parallel; 1 for 0.
 	Splits int
 }
 
-// Source reads rows, once, in ranges.
+// Source returns a bounded source that reads each row once.
 func Source[T any](c SourceConfig[T]) connectors.Source[T] { return &source[T]{c} }
 
 type source[T any] struct{ SourceConfig[T] }
@@ -40,18 +41,18 @@ func (s *source[T]) Check() error {
 	case err != nil:
 		return err
 	case (s.Table == "") == (s.Query == ""):
-		return errors.New("database: one of Table and Query must say what to read")
+		return errors.New("database: set either Table or Query")
 	case s.Range == "":
-		return errors.New("database: Range must name a column of whole numbers that tells the rows apart")
+		return errors.New("database: Range must name a unique integer column")
 	case s.Splits < 0 || s.Splits > maxSplits:
-		return fmt.Errorf("database: Splits %d is not from 0 to %d", s.Splits, maxSplits)
+		return fmt.Errorf("database: Splits %d must be from 0 to %d", s.Splits, maxSplits)
 	}
 	return s.Server.check()
 }
 
 func (s *source[T]) Bounded() bool { return true }
 
-// from is what stands behind FROM.
+// from returns the text after FROM.
 func (s *source[T]) from(d syntax) string {
 	if s.Query != "" {
 		return "(" + s.Query + ") AS q"
@@ -69,7 +70,7 @@ func (s *source[T]) Enumerator() (connectors.Enumerator, error) {
 		query: fmt.Sprintf("SELECT MIN(%s), MAX(%[1]s), COUNT(*) - COUNT(%[1]s) FROM %s", column, s.from(d))}, nil
 }
 
-// enumerator cuts the rows into ranges.
+// enumerator divides the rows into ranges.
 type enumerator struct {
 	server *Server
 	db     *sql.DB
@@ -86,14 +87,14 @@ func (e *enumerator) Discover(ctx context.Context) ([]connectors.Split, bool, er
 	}
 	var low, high sql.NullInt64
 	var without int64
-	err := e.server.again(ctx, "look for ranges", func(ctx context.Context) error {
+	err := e.server.again(ctx, "find the bounds of the Range column", func(ctx context.Context) error {
 		return e.db.QueryRowContext(ctx, e.query).Scan(&low, &high, &without)
 	})
 	switch {
 	case err != nil:
 		return nil, false, err
 	case without > 0:
-		return nil, false, connectors.Permanent(fmt.Errorf("database: %d rows have NULL in the Range column, by which rows are told apart", without))
+		return nil, false, connectors.Permanent(fmt.Errorf("database: %d rows have NULL in the Range column, which must be a key", without))
 	}
 	e.found = true
 	if !low.Valid {
@@ -124,7 +125,7 @@ func (e *enumerator) Restore(state []byte) error {
 
 func (e *enumerator) Close() error { return e.db.Close() }
 
-// span is the rows of a split that are left: those from next to last.
+// span is the state of a split: the keys from next to last remain to be read.
 type span struct {
 	next, last int64
 	done       bool
@@ -148,7 +149,7 @@ func decodeSpan(b []byte) (span, error) {
 			}
 		}
 	}
-	return span{}, errors.New("database: the state of a split was not written by this connector: the checkpoint is damaged or of another step")
+	return span{}, errors.New("database: cannot read the state of a split: the checkpoint is damaged or belongs to another operator")
 }
 
 func (s *source[T]) Reader(ctx connectors.ReaderContext) (connectors.Reader[T], error) {

@@ -34,22 +34,37 @@ func (s *spelling) learn(ctx context.Context, db *sql.DB) error {
 		return nil
 	}
 	names := &catalogNames{columns: map[string]bool{}}
-	rows, err := db.QueryContext(ctx, "SELECT attrelid::regclass::text, attname FROM pg_attribute WHERE attrelid = COALESCE(to_regclass($1), to_regclass($2))",
-		postgresSQL.quote(s.table), s.table)
-	if err == nil {
-		defer rows.Close()
-		for err == nil && rows.Next() {
-			var column string
-			err = rows.Scan(&names.table, &column)
-			names.columns[column] = true
-		}
-		err = cmp.Or(err, rows.Err())
-	}
+	err := names.read(ctx, db, s.table)
 	if err != nil && (passing(err) || ctx.Err() != nil) {
 		return err
 	}
 	s.known.Store(names)
 	return nil
+}
+
+func (n *catalogNames) read(ctx context.Context, db *sql.DB, table string) error {
+	query := "SELECT attrelid::regclass::text, attname FROM pg_attribute WHERE attrelid = COALESCE(to_regclass($1), to_regclass($2))"
+	args := []any{postgresSQL.quote(table), table}
+	if isSubquery(table) {
+		query, args = "SELECT * FROM "+table+" LIMIT 0", nil
+	}
+	rows, err := db.QueryContext(ctx, query, args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	var columns []string
+	if isSubquery(table) {
+		columns, err = rows.Columns()
+	}
+	for err == nil && rows.Next() {
+		columns = append(columns, "")
+		err = rows.Scan(&n.table, &columns[len(columns)-1])
+	}
+	for _, c := range columns {
+		n.columns[c] = true
+	}
+	return cmp.Or(err, rows.Err())
 }
 
 func (s *spelling) names() catalogNames {

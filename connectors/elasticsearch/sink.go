@@ -140,8 +140,11 @@ type writer[T any] struct {
 	skipped  int64
 }
 
-// skip logs the 1st, 2nd, 4th, 8th … refused document.
+// skip counts a refused document, and logs the 1st, 2nd, 4th, 8th and so on.
 func (w *writer[T]) skip(why error) error {
+	if w.ctx.Reject != nil {
+		w.ctx.Reject(connectors.Reject{Reason: why.Error()})
+	}
 	if w.skipped++; w.skipped&(w.skipped-1) == 0 && w.ctx.Log != nil {
 		w.ctx.Log.Warn("refused documents are left out", "count", w.skipped, "last", why)
 	}

@@ -103,6 +103,9 @@ func arrayText(t types.Type, list []types.Value) string {
 		default:
 			texts[i] = fmt.Sprint(x)
 		}
+		if t.Elem.Kind == types.Date || t.Elem.IsTimestamp() {
+			texts[i] = withEra(texts[i])
+		}
 		if t.Elem.Kind != types.Array {
 			texts[i] = `"` + arrayEscapes.Replace(texts[i]) + `"`
 		}

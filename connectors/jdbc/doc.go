@@ -1,8 +1,8 @@
 // Package jdbc reads and writes tables of PostgreSQL, MySQL and MariaDB for the SQL connector 'jdbc'. It maps batches of
 // SQL values to rows; package database does the reading, writing and retrying.
 //
-// Read config.go (URLs), then value.go and array.go (the type mapping, which change data capture shares), source.go with
-// where.go, sink.go and lookup.go.
+// Read config.go and url.go, then value.go and array.go (the type mapping, which change data capture shares), source.go with
+// where.go, sink.go, lookup.go and catalog.go.
 //
 // Subtasks call the readers, writers and lookups. A reader has a goroutine that waits for the database and ends with
 // Close. Writers and lookups block their subtask.

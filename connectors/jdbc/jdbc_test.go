@@ -264,8 +264,8 @@ func TestBrokenConnection(t *testing.T) {
 
 func TestMistakes(t *testing.T) {
 	for url, want := range map[string]string{
-		"postgresql://h/d":      "the url is not written as jdbc:",
-		"jdbc:oracle://h/d":     "databases of jdbc:oracle are not known",
+		"postgresql://h/d":      "the URL must have the form jdbc:",
+		"jdbc:oracle://h/d":     "jdbc:oracle is not supported",
 		"jdbc:postgresql://h/d": "the table's name is missing",
 	} {
 		c := jdbc.Config{URL: url}

@@ -16,7 +16,7 @@ type Lookup struct {
 	Config
 	Columns []types.Field
 	Keys    []int // in Columns
-	// CacheRows and CacheFor bound what is remembered of earlier answers; 0 rows for nothing.
+	// CacheRows is the number of cached keys, and CacheFor how long each is cached. 0 rows disable the cache.
 	CacheRows int
 	CacheFor  time.Duration
 	// CacheIdle expires a key that was not used for that long; 0 for no limit. With it, a CacheFor of 0 is no limit either.
@@ -26,7 +26,7 @@ type Lookup struct {
 	Now          func() time.Time
 }
 
-// Conn is a Lookup that is connected. One goroutine uses it at a time.
+// Conn is an open Lookup. It is not safe for concurrent use.
 type Conn struct {
 	lookup *Lookup
 	finder database.Finder[column.Batch]
@@ -81,7 +81,7 @@ func (c *Conn) Find(keys *column.Batch, found func(i int, rows *column.Batch)) e
 		}
 		var ok bool
 		if answers[name], ok = c.cache.Get(name, now); !ok {
-			missing, asked = append(missing, name), append(asked, arguments(c.keys, keys.Values(c.keys, int(i))))
+			missing, asked = append(missing, name), append(asked, c.lookup.arguments(c.keys, keys.Values(c.keys, int(i))))
 		}
 	}
 	batches, err := c.finder.Find(context.Background(), asked)

@@ -12,13 +12,14 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Write says how a table is written.
+// Write configures Sink.
 type Write struct {
 	Config
 	Columns []types.Field
-	// Key are the columns of the primary key, as indexes in Columns; rows of a key replace each other. Without it rows are only added.
+	// Key has the indexes in Columns of the primary key. A row replaces the one with the same key. Without a Key, rows
+	// are appended.
 	Key []int
-	// MaxRows and Interval bound what waits to be written; 0 for no bound but a checkpoint.
+	// MaxRows and Interval limit how many rows are buffered and for how long; 0 sets no limit of that kind.
 	MaxRows  int
 	Interval time.Duration
 	// ExactlyOnce writes the rows of a checkpoint when that is complete, as database.SinkConfig.ExactlyOnce does. With a Key the sink must
@@ -48,7 +49,7 @@ func Sink(w Write) connectors.Sink[column.Batch] {
 			if op == operators.UpdateBefore {
 				continue // the row that replaces it follows
 			}
-			if err := add(arguments(ts, b.Values(ts, int(i))), op == operators.Delete); err != nil {
+			if err := add(w.arguments(ts, b.Values(ts, int(i))), op == operators.Delete); err != nil {
 				return err
 			}
 		}

@@ -16,23 +16,23 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Scan says how a table is read.
+// Scan configures Source.
 type Scan struct {
 	Config
 	Columns []types.Field
-	// Key orders the rows, so that reading can go on behind the last one after a failure. Without a key of whole numbers, texts or
-	// UUIDs, rows are counted instead: nobody may add or delete rows then while the table is read.
+	// Key orders the rows, so that the scan can resume after the last one. Without a key of integers, strings or UUIDs
+	// it skips a number of rows instead, which is correct only if no rows are added or deleted during the scan.
 	Key []string
-	// Partition is a numeric column by which Parts of the table are read side by side; empty for one part. Lower and Upper bound the
-	// column's values in the parts.
+	// Partition names an integer column that divides the rows from Lower to Upper into Parts splits; empty for a
+	// single split.
 	Partition    string
 	Parts        int
 	Lower, Upper int64
-	// Where lets the database leave out rows. Rows that fail a condition may still come.
+	// Where has filters to push down. The source may still return rows that fail them.
 	Where []Condition
 }
 
-// Source reads all rows of a table, once.
+// Source returns a bounded source that reads each row once.
 func Source(s Scan) connectors.Source[column.Batch] { return &source{s} }
 
 type source struct{ Scan }

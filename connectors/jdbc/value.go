@@ -37,7 +37,7 @@ func selected(db *database.DB, columns []types.Field) string {
 	return strings.Join(all, ", ")
 }
 
-// fromDriver makes a value of what a driver has read.
+// fromDriver converts a driver's value to the type t.
 func fromDriver(t types.Type, v any) (types.Value, error) {
 	switch x := v.(type) {
 	case nil:
@@ -129,15 +129,28 @@ func beforeEra(t types.Type, text string) (types.Value, error) {
 }
 
 // arguments converts a row for a driver.
-func arguments(ts []types.Type, values []types.Value) []any {
+func (c *Config) arguments(ts []types.Type, values []types.Value) []any {
 	row := make([]any, len(ts))
 	for i, v := range values {
 		row[i] = toDriver(ts[i], v)
+		if text, ok := row[i].(string); ok && ts[i].Kind == types.Date && c.isPostgres() {
+			row[i] = withEra(text)
+		}
 	}
 	return row
 }
 
-// toDriver makes what drivers take for a value.
+// withEra rewrites a date or timestamp whose year is 0 or negative as PostgreSQL spells it. It is the inverse of beforeEra.
+func withEra(text string) string {
+	if !strings.HasPrefix(text, "-") && !strings.HasPrefix(text, "0000") {
+		return text
+	}
+	digits, rest, _ := strings.Cut(strings.TrimPrefix(text, "-"), "-")
+	year, _ := strconv.Atoi(digits) // text was printed from a date
+	return fmt.Sprintf("%04d-%s BC", year+1, rest)
+}
+
+// toDriver converts a value of the type t for a driver.
 func toDriver(t types.Type, v types.Value) any {
 	switch x := v.(type) {
 	case nil, bool, float64:

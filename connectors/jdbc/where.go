@@ -31,8 +31,9 @@ var columnTypes = map[string][]string{
 // plainText matches texts that need no escape and are in every character set.
 var plainText = regexp.MustCompile(`^[\w .,:/@+-]*$`)
 
-// Compare compares a column with a value. op is =, <>, <, <=, > or >=. ok is false if a database may judge it otherwise. The order of
-// texts depends on the collation, so they are only compared by =.
+// Compare returns the Condition for a comparison of a column with a value. op is =, <>, <, <=, > or >=. ok is false if
+// a database might evaluate it differently. Strings are compared only with =, because their order depends on the
+// collation.
 func Compare(of types.Field, op string, value types.Value) (c Condition, ok bool) {
 	if !slices.Contains([]string{"=", "<>", "<", "<=", ">", ">="}, op) {
 		return c, false
@@ -50,7 +51,8 @@ func Compare(of types.Field, op string, value types.Value) (c Condition, ok bool
 	return c, false
 }
 
-// adopt sets the conditions of a part. Its position counts the rows that have passed them, so a part that was begun keeps its own.
+// adopt sets a split's conditions. A split that has started keeps its own, because its position counts the rows that
+// passed them.
 func (p *part) adopt(now []Condition) error {
 	if p.Read == 0 {
 		p.Where = now
@@ -58,13 +60,13 @@ func (p *part) adopt(now []Condition) error {
 	for _, c := range p.Where {
 		if !slices.Contains(now, c) {
 			return connectors.Permanent(fmt.Errorf("the table was partly read under the condition %s %s, which the query does not have any more: "+
-				"let the old query read it to its end first, or start without its state", c.Column, c.Test))
+				"let the old query finish the scan first, or start without its state", c.Column, c.Test))
 		}
 	}
 	return nil
 }
 
-// where is those conditions in SQL whose columns have a fitting type in the database.
+// where returns the SQL of the conditions whose columns have a matching type in the database.
 func (r *reader) where(ctx context.Context, db *sql.Conn, conditions []Condition) (clauses []string, err error) {
 	if len(conditions) == 0 {
 		return nil, nil

@@ -114,6 +114,19 @@ func tuningOf(properties map[string]string) (t tuning, err error) {
 	return t, nil
 }
 
+// IgnoredProperties returns the sorted names of the Java client's properties that have no effect in ClusterOf or in SQL.
+func IgnoredProperties(properties map[string]string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(properties)), func(name string) bool {
+		switch {
+		case strings.HasSuffix(name, "serializer"):
+			return strings.Contains(properties[name], ".ByteArray") // formats work on bytes
+		case name == "enable.idempotence":
+			return strings.EqualFold(properties[name], "true")
+		}
+		return tunings[name] != nil || slices.Contains(elsewhere, name)
+	})
+}
+
 // tell names what is ignored, once for all subtasks.
 func (t *tuning) tell(log *slog.Logger, subtask int) {
 	if len(t.ignored) > 0 && subtask == 0 {

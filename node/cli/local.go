@@ -232,6 +232,11 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 		return err
 	}
 	defer x.Close()
+	for _, w := range append(slices.Clip(graph.Graph().Warnings), ignoredVariables()) {
+		if w != "" {
+			fmt.Fprintln(errOut, "note:", w)
+		}
+	}
 	for _, n := range x.Notes() {
 		v.note("restore: " + n)
 	}
@@ -254,6 +259,15 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 		fmt.Fprintln(out, verdict)
 	}
 	return nil
+}
+
+// ignoredVariables warns of the node settings in the environment, which --local does not read; "" if there are none.
+func ignoredVariables() string {
+	names := settings.Variables(os.Environ())
+	if len(names) == 0 {
+		return ""
+	}
+	return "ignored variables (they configure nodes, and --local starts none): " + strings.Join(names, ", ")
 }
 
 // localSettings has -D count with --local too.

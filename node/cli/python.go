@@ -241,7 +241,6 @@ func pythonEngineCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cfg.Unused = func(text string) { fmt.Fprintln(c.ErrOrStderr(), "note:", text) }
 			in, out := os.NewFile(uintptr(requests), "requests"), os.NewFile(uintptr(replies), "replies")
 			return pyhost.Serve(context.Background(), in, out, pyhost.Config{Session: cfg, Local: f.local})
 		},

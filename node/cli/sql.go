@@ -112,7 +112,6 @@ func (f *sqlFlags) run(c *cobra.Command) error {
 	}
 	rows := showProgress(&cfg)
 	cfg.Output = func(s sql.Settings, bounded bool) (results.Output, error) { return f.outputOf(rows, s, bounded) }
-	cfg.Unused = func(text string) { fmt.Fprintln(c.ErrOrStderr(), "note:", text) }
 	for _, path := range f.ignored {
 		cfg.Unused(path + " is for Flink's client, and not needed here")
 	}
@@ -186,7 +185,12 @@ func (f *sqlFlags) config(ctx context.Context, c *cobra.Command) (sql.Config, er
 	if err != nil {
 		return cfg, err
 	}
+	cfg.Unused = func(text string) { fmt.Fprintln(c.ErrOrStderr(), "note:", text) }
+	cfg.Dropped = cfg.Unused
 	if f.local {
+		if text := ignoredVariables(); text != "" {
+			cfg.Unused(text)
+		}
 		cfg.Store, cfg.Engine = catalog.NewMemory(), &sqlengine.Local{Warnings: cfg.Err}
 		return cfg, nil
 	}

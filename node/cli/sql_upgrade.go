@@ -171,8 +171,9 @@ func (f *sqlFlags) onlyJob(s *session, tables *catalog.Draft, texts []string) (s
 	if err != nil {
 		return sql.Job{}, err
 	}
+	note := func(text string) { fmt.Fprintln(s.errOut, "note:", text) }
 	plain := sql.New(sql.Config{
-		Store: tables, Engine: found, Detach: true, Redefine: true, Settings: settings, Out: io.Discard, Err: io.Discard,
+		Store: tables, Engine: found, Detach: true, Redefine: true, Settings: settings, Out: io.Discard, Err: io.Discard, Unused: note,
 		Output: func(sql.Settings, bool) (results.Output, error) {
 			return results.New("json", io.Discard, results.Options{})
 		},
@@ -185,6 +186,9 @@ func (f *sqlFlags) onlyJob(s *session, tables *catalog.Draft, texts []string) (s
 	if len(found.jobs) != 1 {
 		return sql.Job{}, fmt.Errorf("an upgrade needs exactly one job, but the statements define %d: use one INSERT or one "+
 			"EXECUTE STATEMENT SET", len(found.jobs))
+	}
+	for _, w := range sqlengine.IgnoredSettings(found.jobs[0], false) {
+		note(w)
 	}
 	return found.jobs[0], nil
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/node/registry"
@@ -39,10 +38,7 @@ func (c *Cluster) Start(ctx context.Context, j sql.Job) (sql.Execution, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, unused := jobSettings(j.Settings); len(unused) > 0 && j.Unused != nil {
-		j.Unused("without effect here: " + strings.Join(unused, ", ") + ". Checkpoints are exactly-once, and their directories are " +
-			"set on the nodes")
-	}
+	warnOfSettings(j, false)
 	id, err := c.Client.Submit(ctx, s)
 	if err != nil {
 		return nil, err
@@ -56,7 +52,9 @@ func SubmissionOf(j sql.Job) (web.Submission, error) {
 	if err != nil {
 		return web.Submission{}, err
 	}
-	s := web.Submission{Program: registry.SQL, Params: map[string]string{"script": j.Script, "name": cmp.Or(j.Settings["pipeline.name"], j.Name)}, Parallelism: parallelism}
+	script := sql.WithWarnings(j.Script, IgnoredSettings(j, false))
+	params := map[string]string{"script": script, "name": cmp.Or(j.Settings["pipeline.name"], j.Name)}
+	s := web.Submission{Program: registry.SQL, Params: params, Parallelism: parallelism}
 	s.Settings, _ = jobSettings(j.Settings)
 	s.FromSavepoint, s.AllowNonRestored = savepointOf(j.Settings)
 	return s, nil

@@ -5,24 +5,62 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/node/settings"
 	sql "github.com/weirstream/weir/sql/session"
 )
 
 // intervalKey is the one checkpoint setting that a local job takes.
 const intervalKey = "execution.checkpointing.interval"
 
-// Ignored returns the sorted keys of the settings that have no effect on an INSERT, in this process or on a cluster.
-func Ignored(s sql.Settings, local bool) (keys []string) {
+// debloatPrefix begins settings of nodes that a local job takes, because it has no node.
+const debloatPrefix = "taskmanager.network.memory.buffer-debloat."
+
+// IgnoredSettings returns warnings about the settings that have no effect on a job, in this process or on a cluster.
+func IgnoredSettings(j sql.Job, local bool) (warnings []string) {
+	s, groups := withNewerKeys(j.Settings), map[string][]string{}
 	own, _ := jobSettings(s)
-	for _, key := range slices.Sorted(maps.Keys(withNewerKeys(s))) {
-		_, taken := own[key]
-		if local {
-			taken = key == backendKey || key == intervalKey || taken && strings.HasPrefix(key, "restart-strategy.") && s[intervalKey] != ""
-		}
+	known := settings.Keys()
+	for _, key := range slices.Sorted(maps.Keys(s)) {
+		_, ofJob := own[key]
+		ofNode := slices.ContainsFunc(known, func(k settings.Key) bool { return k.Name == key })
 		path, unclaimed := savepointOf(sql.Settings{key: "true"})
-		if !taken && !sql.Reads(key) && path == "" && !unclaimed {
-			keys = append(keys, key)
+		restores, restarts := path != "" || unclaimed, strings.HasPrefix(key, "restart-strategy.")
+		reason := ""
+		switch {
+		case s.Honours(key), key == backendKey, local && ofNode && strings.HasPrefix(key, debloatPrefix):
+		case j.Query && (ofJob || restores):
+			reason = "a SELECT runs without checkpoints"
+		case restores, ofJob && !local, key == intervalKey:
+		case ofJob && restarts && (s[intervalKey] == "" || own[restartKey] == ""):
+			reason = "a local job restarts only with " + restartKey + " and " + intervalKey
+		case ofJob && restarts:
+		case ofNode && local:
+			reason = "they need a cluster, and this job runs locally"
+		case ofNode:
+			reason = "they belong in the configuration of the nodes"
+		case strings.HasPrefix(key, "table.exec.mini-batch."):
+			reason = "rows are never held back to fill a batch"
+		case sql.SettingLike(key) != "":
+			reason = "did you mean " + sql.SettingLike(key) + "?"
+		default:
+			reason = settings.WhyIgnored(key)
+		}
+		if reason != "" {
+			groups[reason] = append(groups[reason], key)
 		}
 	}
-	return keys
+	for _, reason := range slices.Sorted(maps.Keys(groups)) {
+		warnings = append(warnings, sql.IgnoredText("settings", reason, groups[reason]))
+	}
+	return warnings
+}
+
+// warnOfSettings passes IgnoredSettings to the job's session.
+func warnOfSettings(j sql.Job, local bool) {
+	if j.Unused == nil {
+		return
+	}
+	for _, w := range IgnoredSettings(j, local) {
+		j.Unused(w)
+	}
 }

@@ -1,6 +1,7 @@
 package sqlengine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
@@ -43,9 +45,12 @@ type localJob struct {
 	begun  time.Time
 	query  bool
 	engine *Local
+	// dropped reports the rejected rows, once.
+	dropped func()
 }
 
-// backendAndRestarts applies the settings of these two. Only a job with checkpoints takes a restart strategy: another would begin anew, and
+// backendAndRestarts applies these settings, and those of buffer debloating.
+// Only a job with checkpoints takes a restart strategy: another would begin anew, and
 // give its rows twice.
 func backendAndRestarts(cfg *local.Config, j sql.Job) error {
 	own, _ := jobSettings(j.Settings)
@@ -56,6 +61,11 @@ func backendAndRestarts(cfg *local.Config, j sql.Job) error {
 			define = append(define, key+"="+own[key])
 		}
 	}
+	for _, k := range settings.Keys() {
+		if value, given := j.Settings[k.Name]; given && strings.HasPrefix(k.Name, debloatPrefix) {
+			define = append(define, k.Name+"="+value)
+		}
+	}
 	if define == nil {
 		return nil
 	}
@@ -63,6 +73,7 @@ func backendAndRestarts(cfg *local.Config, j sql.Job) error {
 	if err != nil {
 		return err
 	}
+	cfg.Debloat = set.Debloat.Config()
 	if set.StateBackend.OnDisk() {
 		cfg.StateBackend, cfg.StateDir = string(set.StateBackend), os.TempDir()
 	}
@@ -98,13 +109,31 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 			return nil, err
 		}
 	}
+	warnOfSettings(j, true)
 	x, err := local.Start(j.Graph, cfg)
 	if err != nil {
 		return nil, err
 	}
 	job := &localJob{Execution: x, begun: time.Now(), query: j.Query, engine: l}
+	job.dropped = sync.OnceFunc(func() { job.reportDropped(j.Dropped) })
 	l.add(job, j.Name)
 	return job, nil
+}
+
+// reportDropped says how many rows sources and sinks have dropped, as 'scan.on-error' and 'failure-handler' allow.
+func (j *localJob) reportDropped(to func(text string)) {
+	var n int64
+	var first string
+	for _, s := range j.Subtasks() {
+		n, first = n+s.Rejected, cmp.Or(first, s.RejectReason)
+	}
+	switch {
+	case to == nil:
+	case n == 1:
+		to(fmt.Sprintf("job %s dropped 1 row: %s", j.name, secret.Scrub(first)))
+	case n > 1:
+		to(fmt.Sprintf("job %s dropped %d rows; the first: %s", j.name, n, secret.Scrub(first)))
+	}
 }
 
 // add remembers a job under a name of its own, and forgets the oldest of those that have ended.
@@ -143,6 +172,7 @@ func (j *localJob) ID() string { return j.name }
 
 func (j *localJob) Wait(ctx context.Context) error {
 	defer j.Close()
+	defer j.dropped()
 	defer j.engine.watchProgress(ctx, func(context.Context) (actors.Progress, bool) { return j.Progress() })()
 	select {
 	case <-j.Done():

@@ -16,7 +16,7 @@ func init() {
 		Type: inMemory, Description: "Tables are defined by CREATE TABLE, and kept by the cluster or the local session.",
 		Options: []connector.Option{
 			{Key: "default-database", Default: firstDatabase, Description: "The database that the catalog begins with."},
-			{Key: "*", Ignored: true},
+			{Key: "*", Ignored: true, Description: "this catalog has nothing to configure"},
 		},
 		New: func(string, *connector.Options) (connector.Catalog, error) { return nil, nil },
 	})

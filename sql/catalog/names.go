@@ -36,7 +36,11 @@ func (s *Session) qualified(q *ast.Query, script string) string {
 type walker struct {
 	tables []ast.Name
 	own    map[string]bool
+	hints
 }
+
+// hints are those after SELECT, and those after the name of a table.
+type hints struct{ onSelect, onTable []ast.Hint }
 
 func (w *walker) walk(v reflect.Value) {
 	switch v.Kind() {
@@ -53,9 +57,11 @@ func (w *walker) walk(v reflect.Value) {
 		case ast.Name:
 			return
 		case ast.TableRef:
-			w.tables = append(w.tables, n.Name)
+			w.tables, w.onTable = append(w.tables, n.Name), append(w.onTable, n.Hints...)
+		case ast.Select:
+			w.onSelect = append(w.onSelect, n.Hints...)
 		case ast.Insert:
-			w.tables = append(w.tables, n.Table)
+			w.tables, w.onTable = append(w.tables, n.Table), append(w.onTable, n.Hints...)
 		case ast.TableArg:
 			if len(n.Table.Parts) > 0 {
 				w.tables = append(w.tables, n.Table)
@@ -112,7 +118,19 @@ func (s *Session) Replay(nodes ...ast.Node) ([]string, error) {
 	return append(r.statements, "USE "+quotePath([]string{s.catalog, s.database})), nil
 }
 
+// Hints returns the hints in statements and in the views that they read: those after SELECT, and those after a table's name.
+func (s *Session) Hints(nodes ...ast.Node) (onSelect, onTable []ast.Hint, _ error) {
+	r := replay{session: s, seen: map[string]bool{}}
+	for _, n := range nodes {
+		if err := r.add(n); err != nil {
+			return nil, nil, err
+		}
+	}
+	return r.onSelect, r.onTable, nil
+}
+
 type replay struct {
+	hints
 	session    *Session
 	seen       map[string]bool
 	statements []string
@@ -121,6 +139,7 @@ type replay struct {
 func (r *replay) add(n ast.Node) error {
 	w := walker{own: map[string]bool{}}
 	w.walk(reflect.ValueOf(n))
+	r.onSelect, r.onTable = append(r.onSelect, w.onSelect...), append(r.onTable, w.onTable...)
 	for _, name := range w.tables {
 		if len(name.Parts) == 1 && w.own[name.Parts[0]] {
 			continue

@@ -140,6 +140,9 @@ func (s *Session) Relation(name ast.Name, hints []ast.Hint) (*plan.Relation, err
 		return nil, s.missing(name, path)
 	}
 	if e.View != nil {
+		if slices.ContainsFunc(hints, func(h ast.Hint) bool { return h.Name == "OPTIONS" }) {
+			return nil, ast.Errorf(name, "%s is a view, and the hint OPTIONS applies only to tables: write it in the view's query", name.Last())
+		}
 		return &plan.Relation{Path: path, View: e.View.Query, Columns: e.View.Columns}, nil
 	}
 	def := *e.Table

@@ -12,6 +12,6 @@
 // The planner calls New, and then Scan or Write on the result. It does so on the session's goroutine, and again on
 // every node that runs the job. A constructor should therefore validate its options, but not open connections.
 //
-// Reading order: registry.go, option.go and options.go; format.go and onerror.go; gather.go and scatter.go;
+// Reading order: registry.go, option.go, options.go and ignored.go; format.go and onerror.go; gather.go and scatter.go;
 // messages.go, payload.go and metadata.go; shared.go (TLS, retries, batches); catalog.go; reference.go.
 package connector

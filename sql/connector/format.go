@@ -37,6 +37,9 @@ func RegisterFormat(s FormatSpec) {
 	formatSpecs.Add(s.Name, s)
 }
 
+// FormatNames returns the names of all formats, sorted.
+func FormatNames() []string { return formatSpecs.Names() }
+
 // FindFormat returns the declaration of a format.
 func FindFormat(name string) (FormatSpec, error) {
 	s, found, err := formatSpecs.Get(name)

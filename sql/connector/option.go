@@ -50,19 +50,10 @@ type Option struct {
 	Secret bool
 	// Conditional refuses the option unless the constructor reads it: for one that only applies with certain others.
 	Conditional bool
-	// Ignored accepts any value, which has no effect. The reference lists such options.
+	// Ignored accepts any value, which has no effect. Description says why: see IgnoredBecause.
 	Ignored bool
 	// Description is a sentence or two of Markdown for the reference.
 	Description string
-}
-
-// Ignored declares options that Flink has and that tune something which does not exist here.
-func Ignored(keys ...string) []Option {
-	all := make([]Option, len(keys))
-	for i, key := range keys {
-		all[i] = Option{Key: key, Ignored: true}
-	}
-	return all
 }
 
 // mustDeclare checks a declaration at registration, and declares its secrets.

@@ -16,7 +16,8 @@ import (
 // Options reads the WITH options of a table by their declarations. A value that is absent or invalid reads as the
 // declared default. Mistakes are collected, and New returns them together, so a constructor needs no error handling.
 //
-// Only declared keys may be read. After the constructor has returned, any goroutine may read.
+// Only declared keys may be read. A given option that the constructor does not read is reported to the user as ignored.
+// After the constructor has returned, any goroutine may read again.
 type Options struct {
 	*optionSet
 	prefix string // of a format's options, such as "value.json."
@@ -28,12 +29,14 @@ type optionSet struct {
 	values   map[string]string
 	declared []Option
 	read     map[string]bool
+	prefixes []string          // that WithPrefix was called with
+	ignored  map[string]string // the reasons given to Ignore
 	errs     []error
 	finished bool
 }
 
 func newOptions(owner string, values map[string]string) *Options {
-	return &Options{optionSet: &optionSet{owner: owner, values: values, read: map[string]bool{}}}
+	return &Options{optionSet: &optionSet{owner: owner, values: values, read: map[string]bool{}, ignored: map[string]string{}}}
 }
 
 // Scope returns a view of the options whose keys begin with prefix. Its methods take keys without it.
@@ -186,11 +189,20 @@ func (o *Options) Either(key string, others ...string) string {
 			chosen = k
 		}
 	}
+	for _, k := range others {
+		if k != chosen {
+			o.Ignore(k, "'"+o.Key(chosen)+"' takes precedence")
+		}
+	}
 	return chosen
 }
 
-// WithPrefix returns the given options whose keys begin with prefix, without it.
+// WithPrefix returns the given options whose keys begin with prefix, without it. They all count as read: pass
+// those without an effect to Ignore.
 func (o *Options) WithPrefix(prefix string) map[string]string {
+	if !o.finished {
+		o.prefixes = append(o.prefixes, o.Key(prefix))
+	}
 	out := map[string]string{}
 	for key, text := range o.values {
 		if rest, ok := strings.CutPrefix(key, o.Key(prefix)); ok {

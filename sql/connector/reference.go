@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -67,11 +68,16 @@ func (p *page) row(cells ...string) {
 }
 
 func (p *page) options(prefix string, all []Option) {
-	var ignored []string
+	var reasons []string
+	ignored := map[string][]string{}
 	head := "\n| option | type | default | description |\n|---|---|---|---|\n"
 	for _, d := range all {
 		if d.Ignored {
-			ignored = append(ignored, prefix+d.Key)
+			reason := cmp.Or(d.Description, NoEquivalent)
+			if ignored[reason] == nil {
+				reasons = append(reasons, reason)
+			}
+			ignored[reason] = append(ignored[reason], prefix+d.Key)
 			continue
 		}
 		kind, fallback := d.Type.String(), code(d.Default)
@@ -88,8 +94,11 @@ func (p *page) options(prefix string, all []Option) {
 		head = ""
 		p.row(code(prefix+d.Key), kind, fallback, d.Description)
 	}
-	if len(ignored) > 0 {
-		p.printf("\nAccepted and ignored: %s.\n", codes(ignored))
+	if len(reasons) > 0 {
+		p.printf("\n| ignored with a warning | reason |\n|---|---|\n")
+	}
+	for _, reason := range reasons {
+		p.row(codes(ignored[reason]), reason)
 	}
 }
 

@@ -51,6 +51,9 @@ type Env struct {
 	Out, Err io.Writer
 	// Zone is the session's; nil is UTC.
 	Zone *time.Location
+	// Ignored is called with the options of a table that have no effect, once for each reason. The caller of New
+	// may leave it nil; a constructor may always call it.
+	Ignored func(keys []string, reason string)
 }
 
 // Table is a table whose connector is being made.
@@ -78,9 +81,20 @@ func Register(s Spec) {
 // Names returns the names of all connectors, sorted.
 func Names() []string { return specs.Names() }
 
+// Find returns the declaration of a connector.
+func Find(name string) (Spec, error) {
+	spec, found, err := specs.Get(name)
+	if !found {
+		err = fmt.Errorf("there is no connector '%s'; %s", name, available(Names()))
+	}
+	return spec, err
+}
+
 // tableOptions belong to every table.
-var tableOptions = append([]Option{{Key: "connector", Required: true, Description: "The name of the connector."}},
-	Ignored("scan.watermark.idle-timeout", "scan.watermark.emit.strategy")...) // the planner's scan makes watermarks
+var tableOptions = append([]Option{
+	{Key: "connector", Required: true, Description: "The name of the connector."},
+	{Key: "scan.watermark.idle-timeout", Description: "After how long without rows a split no longer holds the watermark back."},
+}, IgnoredBecause("a watermark is emitted after each batch of rows", "scan.watermark.emit.strategy")...)
 
 // New makes the connector that the options of a table name.
 func New(path []string, def *ast.CreateTable, env Env) (Connector, error) {
@@ -89,18 +103,21 @@ func New(path []string, def *ast.CreateTable, env Env) (Connector, error) {
 	if !ok {
 		return nil, fmt.Errorf("it has no option 'connector'; write WITH ('connector' = '…'): %s", available(Names()))
 	}
-	spec, found, err := specs.Get(name)
-	if !found {
-		err = fmt.Errorf("there is no connector '%s'; %s", name, available(Names()))
-	}
+	spec, err := Find(name)
 	if err != nil {
 		return nil, err
 	}
 	env.Out, env.Err, env.Zone = cmp.Or[io.Writer](env.Out, os.Stdout), cmp.Or[io.Writer](env.Err, os.Stderr), cmp.Or(env.Zone, time.UTC)
+	if env.Ignored == nil {
+		env.Ignored = func([]string, string) {}
+	}
 	o := newOptions(fmt.Sprintf("the connector '%s'", name), values)
 	o.Declare(tableOptions...)
 	o.Declare(spec.Options...)
+	o.use("connector")
+	o.use("scan.watermark.idle-timeout") // the planner reads it
 	c, err := spec.New(&Table{Path: path, Def: def, Env: env, Connector: name, Options: o})
+	o.report(env.Ignored)
 	if err = cmp.Or(o.finish(), err); err != nil {
 		return nil, err
 	}

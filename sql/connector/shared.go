@@ -27,9 +27,11 @@ var TLSOptions = []Option{
 	{Key: "ssl.keystore.certificate.chain", Description: "The client's certificates, as PEM text."},
 	{Key: "ssl.keystore.key", Secret: true, Description: "The client's key, as PEM text."},
 	{Key: "ssl.endpoint.identification.algorithm", Description: "An empty value accepts a trusted certificate of any host name."},
-	{Key: "ssl.truststore.type", Ignored: true}, // the file's content tells
-	{Key: "ssl.keystore.type", Ignored: true},
+	{Key: "ssl.truststore.type", Ignored: true, Description: detectedType},
+	{Key: "ssl.keystore.type", Ignored: true, Description: detectedType},
 }
+
+const detectedType = "the type is detected from the file"
 
 // TLS reads TLSOptions and the files that they name. It returns nil if the table gives none of them.
 func (o *Options) TLS() *tls.Config {

@@ -28,6 +28,7 @@ type LookupSpec struct {
 	Outer     bool
 	Condition func(*Runtime) Filter
 	Open      func() (LookupConn, error)
+	Retry     LookupRetry
 	// Remember are the columns that tell rows of the input apart, if what was found for a row is to be kept until the row goes. It is
 	// taken back as it was then, though the table has changed. nil keeps no state.
 	Remember []int
@@ -64,6 +65,13 @@ func (o *lookup) Ports() ([]operators.InputPort, []operators.OutputPort) {
 func (o *lookup) Open(ctx *operators.Context) (err error) {
 	if o.conn, err = o.spec.Open(); err != nil {
 		return err
+	}
+	if o.spec.Retry.Attempts > 0 {
+		c := retryingConn{LookupConn: o.conn, retry: o.spec.Retry, found: column.Forms(o.spec.Found)}
+		for _, k := range o.spec.Keys {
+			c.keys = append(c.keys, o.out.Form[k])
+		}
+		o.conn = c
 	}
 	both := slices.Concat(o.spec.Types, o.spec.Found)
 	o.ctx, o.all, o.emit, o.pairs = ctx, upTo(len(both)), NewBuilder(both, o.out.emitter()), NewBuilder(both, o.check)

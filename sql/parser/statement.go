@@ -271,7 +271,7 @@ func (p *parser) use() ast.Statement {
 // shown are the things that SHOW lists, longest first.
 var shown = []string{"CREATE TABLE", "CREATE VIEW", "CREATE CATALOG", "CREATE DATABASE", "CREATE FUNCTION", "CURRENT CATALOG",
 	"CURRENT DATABASE", "USER FUNCTIONS", "FULL MODULES", "MATERIALIZED TABLES", "TABLES", "VIEWS", "DATABASES", "CATALOGS",
-	"FUNCTIONS", "PROCEDURES", "MODULES", "JARS", "JOBS", "COLUMNS", "PARTITIONS", "MODELS"}
+	"FUNCTIONS", "PROCEDURES", "MODULES", "JARS", "JOBS", "COLUMNS", "PARTITIONS", "MODELS", "WARNINGS"}
 
 func (p *parser) show() ast.Statement {
 	s := &ast.Show{}

@@ -291,6 +291,9 @@ func (p *planner) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, 
 	}
 	both := p.sides(l, r)
 	spec := exec.LookupSpec{Types: l.node.types(), Keys: left, Found: r.node.types(), Outer: outer, Open: func() (exec.LookupConn, error) { return find.Open() }}
+	if spec.Retry, err = p.lookupRetry(a.Name, t.Name.Last(), strings.Join(found.Path, "."), strings.Join(t.Name.Parts, ".")); err != nil {
+		return out, false, err
+	}
 	var conditions []bound
 	for _, c := range rest {
 		b, err := p.condition(c, both)

@@ -16,12 +16,17 @@ type lifetimes struct {
 	keys []string
 	ttls []flow.Time
 	used []bool
+	// lookups are the LOOKUP hints with retries that no join has taken yet.
+	lookups []ast.Hint
 }
 
 // lifetimes reads the hints of a SELECT.
 func (p *planner) lifetimes(s *ast.Select) (*lifetimes, error) {
 	l := &lifetimes{}
 	for _, h := range s.Hints {
+		if asksForRetries(h) {
+			l.lookups = append(l.lookups, h)
+		}
 		if h.Name != "STATE_TTL" {
 			continue
 		}
@@ -63,6 +68,9 @@ func (p *planner) ttl(r rel) flow.Time {
 
 // check refuses names that have had no effect.
 func (l *lifetimes) check(tables *scope) error {
+	if len(l.lookups) > 0 {
+		return at(l.lookups[0], "the 'table' of the hint LOOKUP must name a table that this SELECT looks up with FOR SYSTEM_TIME AS OF")
+	}
 	k := slices.Index(l.used, false)
 	if k < 0 {
 		return nil

@@ -34,7 +34,7 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	}
 	shown := &shown{}
 	j.To(planned, "result", shown)
-	job, err := s.build(j, "query")
+	job, err := s.build(j, "query", q)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,6 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	if err := shown.out.Begin(shown.fields, planned.Changes); err != nil {
 		return err
 	}
-	job.Query = true
 	x, err := s.config.Engine.Start(ctx, job)
 	if err == nil {
 		s.config.Started(x.ID(), true)
@@ -56,7 +55,7 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 }
 
 // build makes the job of planned queries.
-func (s *Session) build(j *plan.Job, name string) (Job, error) {
+func (s *Session) build(j *plan.Job, name string, statements ...ast.Node) (Job, error) {
 	if n := s.Settings[keyName]; n != "" {
 		name = n
 	}
@@ -65,11 +64,34 @@ func (s *Session) build(j *plan.Job, name string) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	job := Job{Name: name, Graph: graph, Settings: s.Settings, Bounded: true, Unused: s.config.Unused}
+	job := Job{Name: name, Graph: graph, Settings: s.Settings, Bounded: true, Unused: s.warn, Dropped: s.config.Dropped}
+	_, job.Query = statements[0].(*ast.Query)
 	for _, n := range graph.Graph().Nodes {
 		job.Bounded = job.Bounded && (n.Source == nil || n.Source.Bounded)
 	}
-	return job, nil
+	return job, s.review(&job, statements)
+}
+
+// review refuses settings and hints that would give wrong results, and warns of options and hints that have no effect.
+func (s *Session) review(j *Job, statements []ast.Node) error {
+	if err := errors.Join(s.Settings.refuse(j), s.checkHints(statements)); err != nil {
+		return err
+	}
+	graph := j.Graph.Graph()
+	for _, text := range s.ignored {
+		if s.warn(text); !slices.Contains(graph.Warnings, text) {
+			graph.Warnings = append(graph.Warnings, text)
+		}
+	}
+	return nil
+}
+
+func nodesOf(inserts []*ast.Insert) []ast.Node {
+	nodes := make([]ast.Node, len(inserts))
+	for i, n := range inserts {
+		nodes[i] = n
+	}
+	return nodes
 }
 
 // maxName is the most characters of a job's name: it becomes a directory.
@@ -123,7 +145,7 @@ func (s *Session) inserts(script string, inserts []*ast.Insert) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	job, err := s.build(j, "insert-into_"+strings.Join(tables, ","))
+	job, err := s.build(j, "insert-into_"+strings.Join(tables, ","), nodesOf(inserts)...)
 	if err == nil {
 		job.Script, err = s.replay(script, inserts)
 	}
@@ -134,10 +156,11 @@ func (s *Session) inserts(script string, inserts []*ast.Insert) (Job, error) {
 func (s *Session) insert(ctx context.Context, script string, inserts ...*ast.Insert) error {
 	if s.config.Into != nil {
 		j, _, err := s.inserted(inserts)
-		if err == nil {
-			j.AddTo(s.config.Into)
+		if err != nil {
+			return err
 		}
-		return err
+		j.AddTo(s.config.Into)
+		return s.review(&Job{Graph: s.config.Into}, nodesOf(inserts))
 	}
 	job, err := s.inserts(script, inserts)
 	if err != nil {
@@ -289,11 +312,7 @@ func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) er
 
 // replay are statements that plan the same job in another process.
 func (s *Session) replay(script string, inserts []*ast.Insert) (string, error) {
-	nodes := make([]ast.Node, len(inserts))
-	for i, n := range inserts {
-		nodes[i] = n
-	}
-	all, err := s.Catalog.Replay(nodes...)
+	all, err := s.Catalog.Replay(nodesOf(inserts)...)
 	if err != nil {
 		return "", err
 	}
@@ -328,6 +347,8 @@ func Replay(name, script string, names map[string]string) (*stream.Job, error) {
 	if c.job.Graph == nil {
 		return nil, errors.New("the script has no INSERT")
 	}
+	graph := c.job.Graph.Graph()
+	graph.Warnings = append(graph.Warnings, warningsOf(script)...)
 	return c.job.Graph, nil
 }
 

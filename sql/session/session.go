@@ -54,6 +54,8 @@ type Job struct {
 	Bounded bool
 	// Unused is told of settings that have no effect; it may be nil.
 	Unused func(text string)
+	// Dropped is told how many rows a job in this process has dropped, when it ends. Any goroutine may call it; it may be nil.
+	Dropped func(text string)
 }
 
 // Execution is a job that runs.
@@ -71,9 +73,11 @@ type Config struct {
 	Output func(s Settings, bounded bool) (results.Output, error)
 	// Notes is told what statements without a result have done; nil for nobody.
 	Notes func(text string)
-	// Unused is told of what a script has and Weir does not need, such as jars and drivers, and of definitions
-	// that differ from the stored ones; nil for Notes.
+	// Unused gets warnings, each once: of options, settings, hints and jars that have no effect, and of definitions that differ
+	// from the stored ones; nil for Notes.
 	Unused func(text string)
+	// Dropped is Job.Dropped.
+	Dropped func(text string)
 	// Connect makes the connectors of tables in place of those that their options name; nil for these.
 	Connect func(path []string, def *ast.CreateTable) (plan.Connector, error)
 	// Started is told of each job when it has begun. A query's session is free for the next statement from then on, on another goroutine.
@@ -100,6 +104,8 @@ type Session struct {
 	initial  Settings
 	jars     []string
 	running  []Execution
+	warnings []string // for SHOW WARNINGS
+	ignored  []string // the warnings of the job that is being planned
 }
 
 // New makes a session.
@@ -116,7 +122,7 @@ func New(c Config) *Session {
 	s := &Session{config: c, Settings: Settings{}, initial: maps.Clone(c.Settings)}
 	maps.Copy(s.Settings, c.Settings)
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
-	s.Catalog.Check, s.Catalog.Redefine, s.Catalog.Warn = s.checkTable, c.Redefine, c.Unused
+	s.Catalog.Check, s.Catalog.Redefine, s.Catalog.Warn = s.checkTable, c.Redefine, s.warn
 	return s
 }
 
@@ -136,7 +142,8 @@ func (s *Session) connect(path []string, def *ast.CreateTable) (plan.Connector, 
 	if err != nil {
 		return nil, err
 	}
-	return table.New(path, def, table.Env{Out: s.config.Out, Err: s.config.Err, Zone: set.Zone})
+	ignored := func(keys []string, reason string) { s.ignore("options of table "+path[len(path)-1], reason, keys...) }
+	return table.New(path, def, table.Env{Out: s.config.Out, Err: s.config.Err, Zone: set.Zone, Ignored: ignored})
 }
 
 // ErrQuit is what QUIT and EXIT return.
@@ -155,6 +162,7 @@ func (s *Session) Run(ctx context.Context, script string) error {
 
 // Execute runs one statement of a script.
 func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) error {
+	s.ignored = nil
 	err := s.execute(ctx, p.Statement, script)
 	return ast.Locate(script, err)
 }
@@ -180,7 +188,7 @@ func (s *Session) execute(ctx context.Context, st ast.Statement, script string) 
 	case *ast.CreateTable:
 		return s.createTable(ctx, st, script)
 	case *ast.Jar:
-		s.config.Unused(s.jar(st))
+		s.warn(s.jar(st))
 		return nil
 	case *ast.StopJob:
 		return s.stopJob(ctx, st)
@@ -216,6 +224,9 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 		return "view " + st.Name.Last() + " is changed", s.Catalog.AlterView(st, script)
 	case *ast.AlterDatabase:
 		_, err := s.Catalog.Created("DATABASE", st.Name)
+		if err == nil {
+			s.warn("the properties of databases have no effect")
+		}
 		return "database properties have no effect here", err
 	case *ast.AlterCatalog:
 		return "catalog " + st.Name.Last() + " is changed", s.Catalog.AlterCatalog(st)
@@ -298,9 +309,6 @@ func (s *Session) createTable(ctx context.Context, t *ast.CreateTable, script st
 		return err
 	}
 	s.config.Notes(madeNote(made, "table "+t.Name.Last()))
-	if slices.ContainsFunc(t.Options, func(o ast.Option) bool { return o.Key == "driver" }) {
-		s.config.Unused("the 'driver' of table " + t.Name.Last() + " is not needed: drivers are part of Weir")
-	}
 	if t.As == nil || !made {
 		return nil
 	}

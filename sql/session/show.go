@@ -120,7 +120,7 @@ func (s *Session) show(ctx context.Context, st *ast.Show) error {
 // listedAs are the names of the columns of lists.
 var listedAs = map[string]string{
 	"TABLES": "table name", "VIEWS": "view name", "DATABASES": "database name", "CATALOGS": "catalog name", "FUNCTIONS": "function name",
-	"USER FUNCTIONS": "function name", "MODULES": "module name", "JARS": "jars", "PROCEDURES": "procedure name",
+	"USER FUNCTIONS": "function name", "MODULES": "module name", "JARS": "jars", "WARNINGS": "warning", "PROCEDURES": "procedure name",
 	"PARTITIONS": "partition name", "MODELS": "model name", "MATERIALIZED TABLES": "materialized table name",
 }
 
@@ -145,6 +145,8 @@ func (s *Session) listed(st *ast.Show) ([]string, error) {
 		return s.Catalog.Catalogs()
 	case "MODULES":
 		return []string{"core"}, nil
+	case "WARNINGS":
+		return s.warnings, nil
 	case "JARS":
 		return s.jars, nil
 	case "USER FUNCTIONS":

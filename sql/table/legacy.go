@@ -24,6 +24,14 @@ var legacyKeys = map[string]string{
 	"format.json-schema": "", "format.line-delimiter": "", "update-mode": "", "connector.properties.zookeeper.connect": "",
 }
 
+// obsolete returns the sorted keys that modernized drops, apart from those that select the connector or describe the columns.
+func obsolete(old map[string]string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(old)), func(key string) bool {
+		renamed, known := legacyKeys[key]
+		return !known || renamed != "" || slices.Contains([]string{"connector.version", "update-mode", "format.derive-schema"}, key)
+	})
+}
+
 // legacyProperty is one half of a setting for Kafka's client in its oldest form.
 var legacyProperty = regexp.MustCompile(`^(connector\.properties\.\d+\.)(key|value)$`)
 

@@ -1,6 +1,9 @@
 package table
 
 import (
+	"errors"
+	"slices"
+
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/plan"
@@ -21,6 +24,12 @@ func New(path []string, def *ast.CreateTable, env Env) (plan.Connector, error) {
 	old := values["connector.type"]
 	if old == "" {
 		return connector.New(path, def, env)
+	}
+	if d := values["format.line-delimiter"]; !slices.Contains([]string{"", "\n", `\n`, "\r\n", `\r\n`}, d) {
+		return nil, errors.New("'format.line-delimiter' is not supported: rows end with a line break")
+	}
+	if keys := obsolete(values); len(keys) > 0 && env.Ignored != nil {
+		env.Ignored(keys, "they are obsolete since Flink 1.11")
 	}
 	modern := *def
 	modern.Options = nil

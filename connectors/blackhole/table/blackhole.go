@@ -9,7 +9,8 @@ import (
 
 func init() {
 	connector.Register(connector.Spec{
-		Name: "blackhole", Description: "Discards every change.", Options: connector.Ignored("property-version"),
+		Name: "blackhole", Description: "Discards every change.",
+		Options: connector.IgnoredBecause("the connector has nothing to configure", "property-version"),
 		New: func(t *connector.Table) (plan.Connector, error) {
 			return hole{connector.SinkOnly{Name: t.Connector}}, nil
 		},

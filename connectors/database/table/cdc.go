@@ -142,6 +142,7 @@ func serverOf(o *connector.Options, scheme, db string) url.URL {
 
 // keyed completes the table with its primary key.
 func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
+	checkPassthrough(t)
 	if t.Def.PrimaryKey == nil {
 		return nil, errors.New(p.Name + " needs the table's primary key: declare PRIMARY KEY (…) NOT ENFORCED")
 	}

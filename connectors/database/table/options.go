@@ -33,7 +33,8 @@ var serverOptions = slices.Concat([]connector.Option{
 	{Key: "password", Secret: true, Description: "The user's password."},
 	{Key: "database-name", Required: true, Description: "The database. For MySQL it may be a regular expression."},
 	{Key: "table-name", Required: true, Description: "The table, or a regular expression that selects several."},
-}, connector.Ignored("scan.incremental.*", "connect.timeout", "connect.max-retries", "connection.pool.size", "scan.snapshot.fetch.size"))
+}, connector.IgnoredBecause("Weir has its own way to read the snapshot and to reconnect",
+	"scan.incremental.*", "connect.timeout", "connect.max-retries", "connection.pool.size", "scan.snapshot.fetch.size"))
 
 var postgresOptions = slices.Concat([]connector.Option{
 	{Key: "port", Type: connector.Int, Min: 1, Default: "5432", Description: "The server's port."},
@@ -43,8 +44,10 @@ var postgresOptions = slices.Concat([]connector.Option{
 		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "committed-offset"}, Default: "initial",
 		Description: "Only `initial` reads a snapshot first.",
 	},
-	{Key: "debezium.*", Description: "`publication.name`, `slot.name`, `snapshot.mode` and `database.ssl*` are used, and others ignored."},
-}, connector.Ignored("decoding.plugin.name", "changelog-mode", "heartbeat.interval.ms"))
+	{Key: "debezium.*", Description: "`publication.name`, `slot.name`, `snapshot.mode` and `database.ssl*` are used. " +
+		"Filters are refused, the rest is ignored."},
+}, connector.IgnoredBecause("changes are read with pgoutput, as upserts, and the slot advances with checkpoints",
+	"decoding.plugin.name", "changelog-mode", "heartbeat.interval.ms"))
 
 var mysqlOptions = slices.Concat([]connector.Option{
 	{Key: "port", Type: connector.Int, Min: 1, Default: "3306", Description: "The server's port."},
@@ -57,5 +60,5 @@ var mysqlOptions = slices.Concat([]connector.Option{
 	{Key: "scan.startup.specific-offset.file", Description: "For `specific-offset` without GTIDs: the file of the binary log."},
 	{Key: "scan.startup.specific-offset.pos", Type: connector.Int, Description: "The offset in that file at which a transaction starts."},
 	{Key: "jdbc.properties.*", Description: "Parameters of a JDBC URL, such as `sslMode`."},
-	{Key: "debezium.*", Description: "`snapshot.mode` and `database.ssl.mode` are used, and others ignored."},
-}, connector.Ignored("server-id", "heartbeat.interval"))
+	{Key: "debezium.*", Description: "`snapshot.mode` and `database.ssl.mode` are used. Filters are refused, the rest is ignored."},
+}, connector.IgnoredBecause("Weir chooses its server ID and heartbeat itself", "server-id", "heartbeat.interval"))

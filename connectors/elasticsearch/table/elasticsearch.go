@@ -48,9 +48,12 @@ func init() {
 				Description: "`ignore` skips a document that the server refuses. An overloaded server is always retried.",
 			},
 			connector.Parallelism,
-		}, bulks.Options(), connector.RetryOptions, connector.TLSOptions, connector.Ignored(
-			"sink.bulk-flush.backoff.*", "sink.flush-on-checkpoint", "sink.delivery-guarantee", "connection.request-timeout",
-			"connection.timeout", "connection.max-retry-timeout", "socket.timeout", "ssl.*")),
+		}, bulks.Options(), connector.RetryOptions, connector.TLSOptions,
+			connector.IgnoredBecause("the options `retry.*` set the backoff", "sink.bulk-flush.backoff.*", "connection.max-retry-timeout"),
+			connector.IgnoredBecause("every checkpoint flushes, so delivery is at least once",
+				"sink.flush-on-checkpoint", "sink.delivery-guarantee"),
+			connector.IgnoredBecause("requests have a fixed timeout", "connection.request-timeout", "connection.timeout", "socket.timeout"),
+			connector.IgnoredBecause("TLS uses Go's defaults", "ssl.*")),
 	})
 }
 

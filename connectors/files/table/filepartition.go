@@ -67,7 +67,8 @@ func (f *filesystem) marker(o *connector.Options) (m files.Marker, wanted bool) 
 	const p = commit
 	for _, kind := range o.List(p+"policy.kind", ",") {
 		switch kind {
-		case "metastore": // there is none to tell
+		case "metastore":
+			o.Ignore(p+"policy.kind", "`metastore` does nothing, because partitions are not registered in Hive")
 		case "success-file":
 			wanted = true
 		case "custom":

@@ -87,5 +87,11 @@ var formatOptions = []connector.Option{
 		Description: "If false, Parquet timestamps are converted between UTC and the session's time zone. Flink's default is false."},
 }
 
-var ignoredOptions = connector.Ignored("source.report-statistics", "sink.rolling-policy.check-interval", "compaction.file-size",
-	"compaction.parallelism", "sink.shuffle-by-partition.enable", commit+"policy.class", commit+"policy.class.parameters", extractor+"class")
+var ignoredOptions = slices.Concat(
+	connector.IgnoredBecause("the planner needs no statistics", "source.report-statistics"),
+	connector.IgnoredBecause("the age of files is checked at each checkpoint", "sink.rolling-policy.check-interval"),
+	connector.IgnoredBecause("files are not merged", "compaction.file-size", "compaction.parallelism"),
+	connector.IgnoredBecause("each subtask writes its own files in every partition", "sink.shuffle-by-partition.enable"),
+	connector.IgnoredBecause("they apply to the kind `custom`, which is refused", commit+"policy.class", commit+"policy.class.parameters",
+		extractor+"class"),
+)

@@ -91,7 +91,7 @@ var jsonOptions = []connector.Option{
 	{Key: "map-null-key.literal", Default: "null", Description: "The key that mode `LITERAL` writes."},
 	flag("encode.ignore-null-fields", "Omit fields that are NULL."),
 	flag("encode.decimal-as-plain-number", "Write decimals with all digits of their scale, and without an exponent."),
-	{Key: "decode.json-parser.enabled", Ignored: true},
+	{Key: "decode.json-parser.enabled", Ignored: true, Description: connector.ForJVM},
 }
 
 var timeUnits = map[string]time.Duration{

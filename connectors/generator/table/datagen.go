@@ -40,7 +40,7 @@ func init() {
 			{Key: "fields.*.length", Type: connector.Int, Min: 1, Description: "Length of a string (by default 100) or a collection (3)."},
 			{Key: "fields.*.var-len", Type: connector.Bool, Default: "false", Description: "Strings have a random length up to `length`."},
 			{Key: "fields.*.max-past", Type: connector.Duration, Description: "Maximum age of a random timestamp."},
-		}, connector.Ignored("scan.parallelism")),
+		}, connector.IgnoredBecause("a source has the parallelism of its job", "scan.parallelism")),
 	})
 }
 

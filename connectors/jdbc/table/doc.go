@@ -1,5 +1,5 @@
-// Package table registers the SQL connector jdbc.
+// Package table registers the SQL connector and the catalog type jdbc.
 //
-// Read options.go and jdbc.go.
+// Read options.go, jdbc.go and catalog.go.
 // The planner runs it through package connector. docs/OPTIONS.md lists the options.
 package table

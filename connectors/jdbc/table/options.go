@@ -47,6 +47,9 @@ var lookupOptions = []connector.Option{
 	{Key: "lookup.cache.ttl", Type: connector.Duration, Default: "1 min", Description: "How long a row is cached, as before Flink 1.16."},
 }
 
-// A server that is away is retried for a minute, whatever the options about retries say.
-var ignoredOptions = connector.Ignored("driver", "connection.max-retry-timeout", "scan.fetch-size", "scan.auto-commit", "compatible-mode",
-	"sink.max-retries", "lookup.max-retries")
+var ignoredOptions = slices.Concat(
+	connector.IgnoredBecause("the drivers are built in", "driver", "compatible-mode"),
+	connector.IgnoredBecause("rows are streamed from the server", "scan.fetch-size", "scan.auto-commit"),
+	connector.IgnoredBecause("temporary errors are retried for one minute, and others are not retried",
+		"connection.max-retry-timeout", "sink.max-retries", "lookup.max-retries"),
+)

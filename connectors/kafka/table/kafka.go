@@ -81,6 +81,7 @@ func (k *kafkaTable) connection(t *connector.Table) {
 	if k.cluster, err = kafka.ClusterOf(properties); err != nil {
 		o.Failf("'properties.*': %v", err)
 	}
+	checkProperties(o, "properties.")
 	if _, ok := properties["auto.offset.reset"]; ok {
 		k.reset = map[string]kafka.Position{"earliest": kafka.Earliest(), "latest": kafka.Latest()}[o.String("properties.auto.offset.reset")]
 	}

@@ -3,6 +3,7 @@ package table
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/deadletter"
@@ -14,8 +15,9 @@ import (
 func init() {
 	connector.Register(connector.Spec{
 		Name: "kafka", Description: "Reads and writes Kafka topics, at least once or exactly once.", Metadata: connector.Describe(metadata),
-		Options: slices.Concat(tableOptions, connector.Ignored("sink.buffer-flush.max-rows", "sink.buffer-flush.interval")),
-		New:     func(t *connector.Table) (plan.Connector, error) { return newKafka(t, false) },
+		Options: slices.Concat(tableOptions,
+			connector.IgnoredBecause("only upsert-kafka buffers changes", "sink.buffer-flush.max-rows", "sink.buffer-flush.interval")),
+		New: func(t *connector.Table) (plan.Connector, error) { return newKafka(t, false) },
 	})
 	connector.Register(connector.Spec{
 		Name: "upsert-kafka", Metadata: connector.Describe(metadata),
@@ -42,7 +44,9 @@ var tableOptions = slices.Concat([]connector.Option{
 	{Key: "topic-pattern", Type: connector.Pattern, Description: "Read all topics that match."},
 	{Key: "format", Conditional: true, Description: "The [format](#formats) of values."},
 }, connector.KeyOptions, clientOptions, scanOptions, connector.OnErrorOptions, sinkOptions,
-	connector.Ignored("scan.parallelism", "sink.transaction-naming-strategy", "scan.watermark.alignment.update-interval"))
+	connector.IgnoredBecause("a source has the parallelism of its job", "scan.parallelism"),
+	connector.IgnoredBecause("transactional IDs follow one fixed scheme", "sink.transaction-naming-strategy"),
+	connector.IgnoredBecause("watermarks are aligned at a fixed interval", "scan.watermark.alignment.update-interval"))
 
 var clientOptions = []connector.Option{
 	{Key: "properties.bootstrap.servers", Required: true, Description: "The brokers, separated by commas."},
@@ -104,9 +108,24 @@ func letterSink(t *connector.Table) connectors.Sink[deadletter.Letter] {
 			o.Failf("'scan.dead-letter.topic' is a topic that the table reads: dead letters would be read again forever")
 		}
 	}
+	checkProperties(o, prefix)
 	cluster, err := kafka.ClusterOf(o.WithPrefix(prefix))
 	if err != nil {
 		o.Failf("'%s*': %v", prefix, err)
 	}
 	return kafka.LetterSink(cluster, topic)
+}
+
+// checkProperties refuses the client properties that would send messages elsewhere, and warns of those without an effect.
+func checkProperties(o *connector.Options, prefix string) {
+	properties := o.WithPrefix(prefix)
+	for _, name := range kafka.IgnoredProperties(properties) {
+		switch value := strings.TrimSpace(properties[name]); {
+		case name == "partitioner.class" && !strings.HasSuffix(value, ".DefaultPartitioner"),
+			name == "partitioner.ignore.keys" && strings.EqualFold(value, "true"):
+			o.Failf("'%s%s' is not supported: choose partitions with 'sink.partitioner' or the message key", prefix, name)
+		default:
+			o.Ignore(prefix+name, "Weir's Kafka client has no such setting")
+		}
+	}
 }

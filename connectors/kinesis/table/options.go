@@ -103,7 +103,8 @@ var options = slices.Concat([]connector.Option{
 		Description: "The stream's limit on a record. A larger one fails the job.",
 	},
 	{Key: "sink.fail-on-error", Type: connector.Bool, Description: "Fails the job at the first failed request, without a retry."},
-}, batching.Options(), connector.MessageOptions, connector.TLSOptions, connector.Ignored(
+}, batching.Options(), connector.MessageOptions, connector.TLSOptions, connector.IgnoredBecause(
+	"Weir's client schedules and retries its requests itself",
 	"sink.requests.max-inflight", "sink.http-client.*", "scan.shard-assigner", "scan.shard.adaptivereads", "scan.stream.describe.*",
 	"scan.list.shards.*", "scan.shard.getiterator.*", "scan.shard.getrecords.maxretries", "scan.shard.getrecords.backoff.*",
 ))

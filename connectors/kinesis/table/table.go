@@ -34,6 +34,9 @@ func init() {
 }
 
 func newTable(t *connector.Table) (connector.Connector, error) {
+	if len(t.Def.PartitionedBy) > 0 {
+		t.Options.Has("sink.partitioner-field-delimiter") // it is used when the table is written
+	}
 	stream := streamOf(t.Options)
 	source := kinesis.Source(sourceOf(t, stream))
 	sink := kinesis.Sink(sinkOf(t, stream))

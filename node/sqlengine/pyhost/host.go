@@ -27,13 +27,12 @@ type host struct {
 	environments []*environment
 	results      map[int]*result
 	lastResult   int
-	noted        map[string]bool // the ignored settings that were reported
 }
 
 // Serve answers requests until in ends. It then stops the jobs of this process; those on a cluster keep running.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, cfg Config) error {
 	ctx, cancel := context.WithCancel(ctx)
-	h := &host{Config: cfg, ctx: ctx, results: map[int]*result{}, noted: map[string]bool{}}
+	h := &host{Config: cfg, ctx: ctx, results: map[int]*result{}}
 	defer func() {
 		cancel()
 		for _, r := range h.results {

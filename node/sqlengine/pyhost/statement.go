@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/parser"
@@ -45,23 +44,11 @@ func newEnvironment(h *host) *environment {
 
 // Start implements session.Engine.
 func (e *environment) Start(ctx context.Context, j session.Job) (session.Execution, error) {
-	e.host.noteIgnored(j.Settings)
-	j.Unused = nil
 	x, err := e.Engine.Start(ctx, j)
 	if err == nil && !j.Query {
 		e.current.kind, e.current.insert = kindInsert, x
 	}
 	return x, err
-}
-
-func (h *host) noteIgnored(s session.Settings) {
-	keys := slices.DeleteFunc(sqlengine.Ignored(s, h.Local), func(key string) bool { return h.noted[key] })
-	for _, key := range keys {
-		h.noted[key] = true
-	}
-	if len(keys) > 0 && h.Session.Unused != nil {
-		h.Session.Unused("these settings have no effect in Weir: " + strings.Join(keys, ", "))
-	}
 }
 
 func (e *environment) serve(req *request) (reply, error) {

@@ -194,3 +194,19 @@ func TestQueryWithoutRowsYet(t *testing.T) {
 		t.Errorf("the session has kept a setting of one statement: %s", got)
 	}
 }
+
+// A statement's warnings come with its result, and Flink's clients get them with SHOW WARNINGS.
+func TestWarnings(t *testing.T) {
+	c := start(t)
+	operation := c.execute("SELECT /*+ BROADCAST(t) */ a FROM (VALUES (1)) AS t (a)")
+	p := c.call("GET", operation+"/result/0", "", 200)
+	for p["resultType"] == "NOT_READY" {
+		p = c.call("GET", operation+"/result/0", "", 200)
+	}
+	if !strings.Contains(fmt.Sprint(p["warnings"]), "BROADCAST") {
+		t.Errorf("the first page: %v", p)
+	}
+	if got := c.rows(c.execute("SHOW WARNINGS"), "JSON", 10); len(got) != 1 || !strings.Contains(got[0], "BROADCAST") {
+		t.Errorf("SHOW WARNINGS: %q", got)
+	}
+}

@@ -26,21 +26,22 @@ type operation struct {
 	planned chan struct{} // closed when the session is free for the next statement
 	release func()        // makes it so; only the first call counts
 
-	mu      sync.Mutex // guards all below
-	fields  []types.Field
-	forms   []types.Physical
-	query   bool
-	single  bool // the text is one statement
-	display results.Options
-	content bool // the statement has a result of its own
-	jobID   string
-	waiting []column.Batch
-	rows    int // in waiting
-	room    chan struct{}
-	next    int64 // the token of the next page
-	last    *page // the one before, which may be asked for again
-	err     error
-	ended   bool
+	mu       sync.Mutex // guards all below
+	fields   []types.Field
+	forms    []types.Physical
+	query    bool
+	single   bool // the text is one statement
+	display  results.Options
+	content  bool // the statement has a result of its own
+	jobID    string
+	warnings []string
+	waiting  []column.Batch
+	rows     int // in waiting
+	room     chan struct{}
+	next     int64 // the token of the next page
+	last     *page // the one before, which may be asked for again
+	err      error
+	ended    bool
 }
 
 const (
@@ -61,6 +62,15 @@ func (g *Gateway) newSession(c *client) *session.Session {
 	}
 	cfg.Detach = true
 	cfg.Notes = nil
+	cfg.Unused = func(text string) {
+		if log := g.config.Session.Unused; log != nil {
+			log(text)
+		}
+		o := c.onto
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.warnings = append(o.warnings, text)
+	}
 	cfg.Output = func(s session.Settings, _ bool) (results.Output, error) {
 		o := c.onto
 		o.mu.Lock()
@@ -244,6 +254,9 @@ func (o *operation) page(token int64, plain bool) (*page, error) {
 		return nil, &refused{http.StatusBadRequest, fmt.Errorf("the next token is %d, not %d", o.next, token)}
 	}
 	p := &page{ResultType: "PAYLOAD", IsQueryResult: o.query, ResultKind: "SUCCESS_WITH_CONTENT"}
+	if o.next == 0 {
+		p.Warnings = o.warnings
+	}
 	if o.jobID != "" {
 		p.JobID = &o.jobID
 	}

@@ -18,6 +18,8 @@ type page struct {
 	ResultKind    string   `json:"resultKind,omitempty"`
 	Results       *payload `json:"results,omitempty"`
 	NextResultURI *string  `json:"nextResultUri,omitempty"`
+	// Warnings is an extension of Flink's protocol, whose clients skip it. Only the first page has it.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 type payload struct {

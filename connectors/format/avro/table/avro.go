@@ -14,7 +14,7 @@ import (
 func init() {
 	connector.RegisterFormat(connector.FormatSpec{
 		Name: "avro", Description: "Avro records whose schema follows from the columns. Files are Avro container files.", New: newAvro,
-		Options: append(connector.Ignored("codec"),
+		Options: append(connector.IgnoredBecause("it applies only to files", "codec"),
 			connector.Option{Key: "timestamp_mapping.legacy", Type: connector.Bool, Default: "true",
 				Description: "If false, files declare a `TIMESTAMP` as `local-timestamp-*`. The bytes of a message are the same."},
 			connector.Option{Key: "encoding", Default: "binary", Description: "Only `binary` is supported."}),
@@ -52,7 +52,9 @@ var registryOptions = slices.Concat([]connector.Option{
 	{Key: "basic-auth.user-info", Secret: true, Description: "`user:password`."},
 	{Key: "bearer-auth.token", Secret: true, Description: "A bearer token."},
 	{Key: "properties.*", Description: "The same settings under the names of Confluent's client."},
-}, connector.TLSOptions, connector.Ignored("basic-auth.credentials-source", "bearer-auth.credentials-source", "ssl.*"))
+}, connector.TLSOptions, connector.IgnoredBecause("TLS uses Go's defaults", "ssl.*"),
+	connector.IgnoredBecause("the credentials that the table gives are used",
+		"basic-auth.credentials-source", "bearer-auth.credentials-source"))
 
 // registryOf reads the options of the connection to the registry.
 func registryOf(o *connector.Options) avro.Registry {

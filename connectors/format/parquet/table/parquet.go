@@ -9,7 +9,8 @@ import (
 
 func init() {
 	connector.RegisterFormat(connector.FormatSpec{
-		Name: "parquet", Description: "Parquet files, for the connector `filesystem` only.", Options: connector.Ignored("*"),
+		Name: "parquet", Description: "Parquet files, for the connector `filesystem` only.",
+		Options: connector.IgnoredBecause("Weir has its own Parquet reader and writer, without Hadoop's settings", "*"),
 		New: func(*connector.Table, *connector.Options) (*formats.Format, error) {
 			return &formats.Format{Name: "parquet", Decoder: func(formats.Schema) (formats.Decoder, error) {
 				return nil, errors.New("the format 'parquet' is only for files")

@@ -23,7 +23,7 @@ func init() {
 			{Key: "message-class-name", Description: "Flink's name for `message-name`."},
 			{Key: "ignore-parse-errors", Type: connector.Bool, Default: "false", Description: "Skip a message that cannot be parsed."},
 			{Key: "read-default-values", Type: connector.Bool, Default: "false", Description: "An absent field is its zero value instead of NULL."},
-			{Key: "write-null-string-literal", Ignored: true},
+			{Key: "write-null-string-literal", Description: "Only the empty string is supported."},
 		},
 	})
 }
@@ -34,11 +34,15 @@ func newProtobuf(_ *connector.Table, o *connector.Options) (*formats.Format, err
 	if set == "" {
 		o.Failf("the option '%s' is missing: the file that protoc --include_imports --descriptor_set_out=FILE writes", o.Key("descriptor-set"))
 	}
+	if o.String("write-null-string-literal") != "" {
+		o.Failf("'%s' is not supported: replace NULL strings in the query", o.Key("write-null-string-literal"))
+	}
+	ignore, defaults := o.Bool("ignore-parse-errors"), o.Bool("read-default-values")
 	message, err := protobuf.LoadType(files.Canonical(set), name)
 	if err != nil {
 		return nil, err
 	}
-	return protobufOf(message, o.Bool("ignore-parse-errors"), o.Bool("read-default-values")), nil
+	return protobufOf(message, ignore, defaults), nil
 }
 
 // protobufOf is the format of a message whose fields have the names of the columns.

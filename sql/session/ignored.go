@@ -1,0 +1,159 @@
+package session
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/sql/ast"
+)
+
+// fixed is a setting of Flink for which Weir has one behaviour.
+type fixed struct {
+	// values ask for that behaviour.
+	values []string
+	// cure is set if another value would change the results, and is therefore refused. Otherwise that is ignored.
+	cure string
+	// matters reports whether the setting would affect a job; nil for always.
+	matters func(j *Job) bool
+}
+
+func writes(j *Job) bool { return !j.Query }
+
+func hasWindows(j *Job) bool {
+	return slices.ContainsFunc(j.Graph.Graph().Nodes, func(n *jobgraph.Node) bool { return strings.Contains(n.Name, "WindowAggregate") })
+}
+
+const oneResult = "a window emits one result, when it closes. Use CUMULATE for early results, or GROUP BY without a window for late rows"
+
+var fixedSettings = map[string]fixed{
+	"table.exec.emit.early-fire.enabled": {[]string{"false"}, oneResult, hasWindows},
+	"table.exec.emit.late-fire.enabled":  {[]string{"false"}, oneResult, hasWindows},
+	"table.exec.sink.type-length-enforcer": {
+		[]string{"ignore"}, "strings are written at their own length. CAST the column to VARCHAR(n) or CHAR(n) to trim or pad it", writes,
+	},
+	"table.exec.sink.nested-constraint-enforcer": {
+		[]string{"ignore"}, "only top-level columns are checked. Filter nested values in the query", writes,
+	},
+	"table.column-expansion-strategy": {[]string{""}, "SELECT * includes virtual metadata columns. List the columns instead", nil},
+	"table.exec.sort.default-limit":   {[]string{"-1"}, "ORDER BY has no implicit limit. Write LIMIT in the query", nil},
+	"table.sql-dialect":               {[]string{"default"}, "Weir has only Flink's default dialect", nil},
+
+	"table.dynamic-table-options.enabled": {values: []string{"true"}},
+	"table.exec.sink.upsert-materialize":  {values: []string{"auto"}},
+	"execution.checkpointing.mode":        {values: []string{"exactly_once"}},
+}
+
+func (f fixed) allows(value string) bool {
+	return slices.Contains(f.values, strings.ToLower(strings.TrimSpace(value)))
+}
+
+// refuse returns an error if a setting would change the results of a job in a way that Weir does not implement.
+func (s Settings) refuse(j *Job) error {
+	for _, key := range slices.Sorted(maps.Keys(s)) {
+		if f := fixedSettings[key]; f.cure != "" && !f.allows(s[key]) && (f.matters == nil || f.matters(j)) {
+			return fmt.Errorf("the setting '%s' = '%s' is not supported: %s. RESET '%[1]s' removes the setting", key, s[key], f.cure)
+		}
+	}
+	return nil
+}
+
+// Honours reports whether the session does what one of its settings asks for. An Engine may honour others.
+func (s Settings) Honours(key string) bool {
+	return Reads(key) || slices.Contains(clientKeys, key) || fixedSettings[key].allows(s[key])
+}
+
+// clientKeys are the settings that the session applies outside of jobs.
+var clientKeys = []string{keySync, KeyResultMode, KeyWidth, keyBlank}
+
+// SettingLike returns the session's setting of which key may be a misspelling; "" for none.
+func SettingLike(key string) string {
+	const mostEdits = 2
+	return nearest.Of(key, slices.Concat(plannedKeys(), clientKeys, []string{keyName, keyParallelism}), mostEdits)
+}
+
+// IgnoredText is the warning about options, settings or hints that have no effect. It never has values, which may be secrets.
+func IgnoredText(what, reason string, names []string) string {
+	return fmt.Sprintf("ignored %s (%s): %s", what, reason, strings.Join(names, ", "))
+}
+
+// maxWarnings is how many warnings a session remembers.
+const maxWarnings = 1000
+
+// warn reports something that has no effect, once in a session.
+func (s *Session) warn(text string) {
+	if slices.Contains(s.warnings, text) {
+		return
+	}
+	s.warnings = append(s.warnings[max(0, len(s.warnings)+1-maxWarnings):], text)
+	s.config.Unused(text)
+}
+
+// ignore adds a warning to the job that is being planned.
+func (s *Session) ignore(what, reason string, names ...string) {
+	if text := IgnoredText(what, reason, names); !slices.Contains(s.ignored, text) {
+		s.ignored = append(s.ignored, text)
+	}
+}
+
+// lookupOptions are the options of the hint LOOKUP that the planner reads.
+var lookupOptions = []string{"table", "retry-predicate", "retry-strategy", "fixed-delay", "max-attempts"}
+
+// joinHints choose among Flink's join operators.
+var joinHints = []string{"BROADCAST", "SHUFFLE_HASH", "SHUFFLE_MERGE", "NEST_LOOP", "MULTI_JOIN"}
+
+// checkHints warns of the hints that have no effect in statements and in the views that they read.
+func (s *Session) checkHints(statements []ast.Node) error {
+	onSelect, onTable, err := s.Catalog.Hints(statements...)
+	for _, h := range onTable {
+		if h.Name != "OPTIONS" {
+			s.ignore("hint", "only OPTIONS applies after a table's name", h.Name)
+		}
+	}
+	for _, h := range onSelect {
+		switch {
+		case h.Name == "STATE_TTL":
+		case h.Name == "OPTIONS":
+			return errors.New("the hint OPTIONS has no effect after SELECT: write it after the table's name")
+		case h.Name == "LOOKUP":
+			for _, o := range h.Options {
+				if !slices.Contains(lookupOptions, o.Key) {
+					s.ignore("option of the hint LOOKUP", "lookups are batched and keep the order of rows", o.Key)
+				}
+			}
+		case slices.Contains(joinHints, h.Name):
+			s.ignore("hint", "Weir chooses the join algorithm itself", h.Name)
+		default:
+			s.ignore("hint", "Weir has no such hint", h.Name)
+		}
+	}
+	return err
+}
+
+// warningPrefix begins a comment after the last statement of a script. Such comments carry warnings to the job's log.
+const warningPrefix = "-- warning: "
+
+// WithWarnings appends warnings to the Script of a Job. Replay puts them into the job's graph.
+func WithWarnings(script string, warnings []string) string {
+	for _, w := range warnings {
+		script += warningPrefix + strings.Join(strings.Fields(w), " ") + "\n"
+	}
+	return script
+}
+
+// warningsOf returns what WithWarnings has appended.
+func warningsOf(script string) (warnings []string) {
+	for _, line := range slices.Backward(strings.Split(strings.TrimSuffix(script, "\n"), "\n")) {
+		w, ok := strings.CutPrefix(line, warningPrefix)
+		if !ok {
+			break
+		}
+		warnings = append(warnings, w)
+	}
+	slices.Reverse(warnings)
+	return warnings
+}
