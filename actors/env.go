@@ -57,6 +57,8 @@ type Env struct {
 	Journal Journal
 	// Stats is where the subtasks of this process publish what they measure.
 	Stats *Stats
+	// Heap accounts the memory of the subtasks of this process to their jobs.
+	Heap Heap
 	// Programs starts the worker processes of jobs that are not in this binary; nil where there are none.
 	Programs Programs
 	// Worker is set in such a process.

@@ -242,8 +242,10 @@ func (s *subtask) open(c actor.Context) {
 		s.Fail(err)
 	}
 	spec := s.spec(restore)
+	account := s.accountHeap(restore)
 	runner, err := operators.NewTaskRunner(spec, s)
 	if err != nil {
+		s.checkHeap()
 		if lost := new(operators.NonRestoredError); errors.Is(err, state.ErrOtherType) || errors.As(err, &lost) {
 			err = connectors.Permanent(err) // of the job, not of this attempt
 		}
@@ -254,6 +256,7 @@ func (s *subtask) open(c actor.Context) {
 	}
 	s.closeFiles()
 	s.runner = runner
+	account.restored(runner)
 	s.publishWiring()
 	s.env.note(s.self.Id, fmt.Sprintf("attempt %d is restored, from %s", int64(s.deploy.Attempt), s.origin()))
 	s.flushedAt = s.env.Clock.Nanos()
@@ -318,6 +321,7 @@ func (s *subtask) close() {
 	s.interrupt()
 	s.closed = true
 	s.freezeDetails()
+	s.closeHeap()
 	s.stats.mailbox.Store(nil)
 	s.stats.ended.Store(int64(s.env.Clock.Now()))
 	s.closeFiles()

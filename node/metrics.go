@@ -111,6 +111,8 @@ func addTask(set *metrics.Set, tm []metrics.Label, t *actors.Task, now flow.Time
 		for _, name := range []string{"numRecordsIn", "numRecordsInPerSecond", "numRecordsOut", "numRecordsOutPerSecond"} {
 			set.Define(operatorScope, name, "Records received by the first operator of a chain, or emitted by the last.")
 		}
+		own(set, operatorScope, "heap_bytes", "Estimated bytes that the operator holds in memory, measured at least every 10 s. "+
+			"Not measured in uploaded programs.").Add(float64(t.Steps[i].HeapBytes.Load()), of)
 		if i == 0 {
 			add("numRecordsIn", "Records received by the first operator of a chain.", float64(t.In+t.Read))
 			add("numRecordsInPerSecond", "Records per second, averaged over the last minute.", t.PerSecond.RecordsIn+t.PerSecond.Read)

@@ -46,6 +46,8 @@ func runNode(set *settings.Settings, jobs []Job, w io.Writer) error {
 		heapgoal.SetLimit(set.Memory)
 	}
 	heapgoal.Set()
+	hard, _ := hardMemoryLimit()
+	heapgoal.Cap(hard)
 	timerwake.Start()
 	begun := time.Now()
 	p, err := startProcess(set, jobs, log, ring)

@@ -9,3 +9,6 @@ func processTime() time.Duration { return 0 }
 
 // machineMemory is not known here.
 func machineMemory() (total, free int64) { return 0, 0 }
+
+// dataLimit is not known here.
+func dataLimit() int64 { return 0 }

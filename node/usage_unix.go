@@ -50,3 +50,12 @@ func machineMemory() (total, free int64) {
 	}
 	return total, free
 }
+
+// dataLimit is the limit of ulimit -d in bytes; 0 for none.
+func dataLimit() int64 {
+	var r unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_DATA, &r) != nil || r.Cur >= 1<<62 {
+		return 0
+	}
+	return int64(r.Cur)
+}

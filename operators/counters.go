@@ -20,6 +20,8 @@ type Counters struct {
 	// Unfired counts what waited for processing time when the input ended, and was dropped: timers, and what keys had in
 	// windows (in slices, where windows overlap).
 	Unfired atomic.Int64
+	// HeapBytes is about how much memory the operator held when TaskRunner.MeasureHeap was last called.
+	HeapBytes atomic.Int64
 	// User are those of the user's function.
 	User metrics.Group
 }

@@ -124,6 +124,7 @@ type debloater struct {
 	disabled  bool
 	threshold float64
 	meter     rateMeter
+	width     widthMeter
 
 	running bool  // the subtask has had input since mark
 	mark    int64 // start of the time that is not in the meter yet
@@ -186,7 +187,9 @@ func (d *debloater) consumed(f *flow.Frame, rows int) {
 	if d == nil {
 		return
 	}
-	d.rows, d.newest = d.rows+rows, f.Lane
+	if d.rows, d.newest = d.rows+rows, f.Lane; !d.disabled {
+		d.width.frame(f, rows)
+	}
 	if l := &d.lanes[f.Lane]; l.told != d.limit {
 		l.origin, _ = f.Origin.(Limiter)
 		d.tell(l)
@@ -210,11 +213,12 @@ func (d *debloater) measure(now int64) {
 	}
 	d.meter.add(rows, now-d.mark)
 	d.mark = now
-	budget := d.meter.budget()
-	if len(d.lanes) == 0 || math.Abs(budget-d.budget) <= d.budget*d.threshold && d.floor == d.meter.floor {
+	d.width.turn()
+	budget, floor := d.allowed()
+	if len(d.lanes) == 0 || math.Abs(budget-d.budget) <= d.budget*d.threshold && d.floor == floor {
 		return
 	}
-	d.budget, d.floor = budget, d.meter.floor
+	d.budget, d.floor = budget, floor
 	limit := limitFor(budget, d.floor, len(d.lanes))
 	if limit == d.limit {
 		return
@@ -244,7 +248,14 @@ func (d *debloater) pollRows() int {
 	if d == nil || d.disabled {
 		return math.MaxInt
 	}
-	return max(d.meter.floor, int(d.meter.budget()/pollsPerTarget))
+	budget, floor := d.allowed()
+	return max(floor, int(budget/pollsPerTarget))
+}
+
+// allowed is the meter's budget and floor, or less where so many rows would have too many bytes.
+func (d *debloater) allowed() (budget float64, floor int) {
+	fit := d.width.rows(len(d.lanes))
+	return min(d.meter.budget(), fit), max(1, min(d.meter.floor, int(fit/pollsPerTarget)))
 }
 
 // Measure ends a turn, for buffer debloating. now is a reading of Clock.Nanos.

@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -128,5 +129,30 @@ func TestDisabledDebloatLiftsTheInitialLimit(t *testing.T) {
 	s := newFedSubtask(Debloat{Disabled: true}, 1)
 	if s.feed(0, 10, 0, time.Second); s.origins[0] != (toldOrigin{channelLimit{0, MaxChannelFrames}, 1}) {
 		t.Errorf("the producer was told %+v", s.origins[0])
+	}
+}
+
+func TestWideRowsAreLimitedInBytes(t *testing.T) {
+	s := newFedSubtask(Debloat{}, 1)
+	feed := func(width int) (inFlight int) {
+		for range 3 * widthTurns {
+			rows := min(BatchRecords, cmp.Or(s.origins[0].limit.rows, BatchRecords))
+			batch := &flow.Records[[]int64]{Values: make([][]int64, rows)}
+			for i := range batch.Values {
+				batch.Values[i] = make([]int64, width/8)
+			}
+			s.start()
+			s.clock.now += 1000
+			s.consumed(&flow.Frame{Origin: &s.origins[0], Element: batch}, rows)
+			s.measure(s.clock.now)
+			inFlight = rows * width * s.origins[0].limit.frames
+		}
+		return inFlight
+	}
+	if bytes := feed(16 << 10); bytes > subtaskBytes*3/2 || bytes < subtaskBytes/2 {
+		t.Errorf("%d bytes may be in flight, want about %d", bytes, subtaskBytes)
+	}
+	if feed(64); s.origins[0].limit != (channelLimit{0, MaxChannelFrames}) {
+		t.Errorf("narrow rows are limited to %v", s.origins[0].limit)
 	}
 }

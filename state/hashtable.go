@@ -300,6 +300,9 @@ func (t *hashTable) fullSegment() unsafe.Pointer {
 	return t.row.Make(1 << segmentBits)
 }
 
+// HeapBytes implements heapsize.Sizer.
+func (t *hashTable) HeapBytes() int64 { return t.bytes() }
+
 func (t *hashTable) bytes() int64 {
 	b := int64(len(t.dir))*int64(unsafe.Sizeof(hashHome{})) + int64(len(t.spare)<<segmentBits)*int64(t.row.Size)
 	for i := range t.segs {

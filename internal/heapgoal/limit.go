@@ -16,6 +16,7 @@ var (
 	active  atomic.Bool // Set has taken charge of the collector
 	held    atomic.Pointer[budget]
 	ceiling atomic.Int64 // what Limit returns while active
+	capped  atomic.Int64 // see Cap
 )
 
 // Limit is the most bytes that the process may take, by GOMEMLIMIT or SetLimit; math.MaxInt64 for no limit. Go's own limit may be lower: see Hold.
@@ -30,6 +31,13 @@ func Limit() int64 {
 func SetLimit(bytes int64) {
 	ceiling.Store(bytes)
 	debug.SetMemoryLimit(bytes)
+	adjust()
+}
+
+// Cap keeps Go's memory limit at or below bytes, without changing what Limit returns; 0 for no cap. Otherwise garbage
+// would exhaust the machine when half of its memory is alive. Cap has no effect in a process that has not called Set.
+func Cap(bytes int64) {
+	capped.Store(bytes)
 	adjust()
 }
 
@@ -62,6 +70,9 @@ func adjust() {
 	metrics.Read(m)
 	at := func(i int) int64 { return int64(m[i].Value.Uint64()) }
 	limit := ceiling.Load()
+	if c := capped.Load(); c > 0 {
+		limit = min(limit, c)
+	}
 	if b := held.Load(); b != nil {
 		overhead := at(2) - at(3) - at(4) - at(5) // stacks, the runtime's own tables, gaps between objects
 		// What was allocated or freed during a collection looks alive once. It must not raise the limit, which would make more of it.

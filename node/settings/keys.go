@@ -74,6 +74,7 @@ var rows = sync.OnceValue(func() []row {
 		{"Security", securityRows()},
 		{"Liveness", livenessRows()},
 		{"Slots and scheduling", slotRows()},
+		{"Memory guard", memoryGuardRows()},
 		{"Data in flight", debloatRows()},
 		{"Restarts", restartRows()},
 		{"Checkpoints and state", checkpointRows()},
@@ -135,7 +136,7 @@ func nodeRows() []row {
 			field: whole(0, maxExpect, func(s *Settings) *int { return &s.BootstrapExpect }), derived: "1; 0 when weir.join is given"},
 		{name: "weir.leave.timeout", doc: "How long a node that is shutting down waits for its jobs to move to other nodes.",
 			field: duration(0, longest, func(s *Settings) *time.Duration { return &s.LeaveTimeout })},
-		{name: memoryKey, doc: "Soft memory limit of the node, like GOMEMLIMIT, which takes precedence if set. Worker processes get a " +
+		{name: memoryKey, doc: "Memory limit of the node, like GOMEMLIMIT, which takes precedence if set. Worker processes get a " +
 			"share per slot, and taskmanager.memory.managed.fraction is relative to it.",
 			field: size(0, maxManaged, func(s *Settings) *int64 { return &s.Memory }), derived: "0: no limit"},
 		{name: "weir.log.level", doc: "Minimum level of log messages.", field: oneOf(func(s *Settings) *slog.Level { return &s.LogLevel },

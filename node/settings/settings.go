@@ -33,7 +33,8 @@ type Settings struct {
 	// LogMemory is the size of the buffer of recent log lines, in bytes.
 	LogMemory int64
 	// Memory, in bytes, is the soft limit of the process; 0 for none.
-	Memory int64
+	Memory      int64
+	MemoryGuard MemoryGuard
 
 	// Gossip, Control, Raft, Data and HTTP are where the node listens and is reached.
 	Gossip, Control, Raft, Data, HTTP Endpoint
@@ -220,6 +221,7 @@ func defaults() *Settings {
 		SlotRequestTimeout: time.Duration(scheduler.DefaultSlotTimeout) * time.Millisecond,
 		Restart:            scheduler.DefaultRestartConfig(),
 		Debloat:            defaultDebloat(),
+		MemoryGuard:        defaultMemoryGuard(),
 		StateBackend:       Heap,
 		ManagedMemory:      defaultManaged,
 		Checkpointing:      checkpoint.DefaultConfig(),

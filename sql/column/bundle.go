@@ -14,3 +14,17 @@ func (b *Batch) Cut(from, to int) any {
 	part.Rows = b.Selected()[from:to:to]
 	return &part
 }
+
+// TextBytesPerRow estimates the bytes of text in one row, from a few rows.
+func (b *Batch) TextBytesPerRow() int {
+	const samples = 4
+	rows, bytes := b.Selected(), 0
+	for k := range b.Columns {
+		if texts := b.Columns[k].Texts; len(texts) >= b.N && len(rows) > 0 {
+			for i := range samples {
+				bytes += len(texts[rows[(2*i+1)*len(rows)/(2*samples)]])
+			}
+		}
+	}
+	return bytes / samples
+}

@@ -94,7 +94,11 @@ type gatheredSplit[T any] struct {
 	id     string
 	finish func(b *column.Batch)
 	offset func() int64 // nil for none
+	width  int          // bytes of text in a row of the previous batch
 }
+
+// batchBytes is about the most text in a batch.
+const batchBytes = 8 << 20
 
 // Poll emits what one Poll of the records gives as one batch, so that the position is that after it.
 func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (connectors.Status, flow.Time, error) {
@@ -102,7 +106,7 @@ func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (con
 	var failed error
 	r.reset()
 	r.offsets = r.offsets[:0]
-	status, next, err := s.SplitReader.Poll(r.ctx.BatchRows(column.BatchRows), func(v *T, _ flow.Time) {
+	status, next, err := s.SplitReader.Poll(min(r.ctx.BatchRows(column.BatchRows), max(1, batchBytes/max(1, s.width))), func(v *T, _ flow.Time) {
 		if r.of.TraceParent != nil {
 			r.note(r.of.TraceParent(v), r.rows.Len())
 		}
@@ -119,6 +123,7 @@ func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (con
 		return status, next, err
 	}
 	b := r.rows.Take()
+	s.width = b.TextBytesPerRow()
 	if s.finish != nil {
 		s.finish(&b)
 	}

@@ -62,6 +62,7 @@ func (c *calc) Open(ctx *operators.Context) error {
 		c.computing = b
 		out := c.apply(b)
 		if c.computing = nil; out != nil {
+			ctx.NoteRowBytes(out.TextBytesPerRow())
 			next(out, t)
 		}
 	}

@@ -1,0 +1,171 @@
+package actors
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/state"
+)
+
+// Heap accounts the memory that the subtasks of a process hold to their jobs, and fails a job that holds too much. The
+// zero value is ready, and any goroutine may use it.
+type Heap struct {
+	mu       sync.Mutex // guards the maps
+	subtasks map[*subtask]*heapAccount
+	refused  map[flow.JobID]error
+}
+
+type heapAccount struct {
+	send      func(f func()) // runs f on the subtask's goroutine
+	asked     atomic.Bool    // a measurement is in the mailbox
+	onDisk    bool
+	restoring atomic.Int64 // bytes read by a restore that is under way
+}
+
+// JobHeap is the memory that the subtasks of one job hold in this process, as last measured.
+type JobHeap struct {
+	Job   flow.JobID
+	Name  string
+	Bytes int64
+	// Operator is the name of the operator with the most, and OperatorBytes the sum over its subtasks.
+	Operator      string
+	OperatorBytes int64
+	// OnDisk reports whether the job has a disk-backed state backend.
+	OnDisk bool
+	// Restoring is how many bytes of a checkpoint were read by subtasks that are still loading it, and cannot measure.
+	// Restorer is the name of the vertex that has read the most.
+	Restoring int64
+	Restorer  string
+}
+
+// Measure asks every subtask for a new estimate. It does not wait for them.
+func (h *Heap) Measure() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for s, a := range h.subtasks {
+		if !a.asked.Swap(true) {
+			a.send(func() {
+				a.asked.Store(false)
+				s.runner.MeasureHeap()
+			})
+		}
+	}
+}
+
+// Jobs lists the jobs with subtasks in this process, in the order of their ids.
+func (h *Heap) Jobs() []JobHeap {
+	type step struct {
+		job flow.JobID
+		uid string
+	}
+	jobs, steps, mostRead := map[flow.JobID]JobHeap{}, map[step]int64{}, map[flow.JobID]int64{}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for s, a := range h.subtasks {
+		j, v := jobs[s.jobID], s.graph.Vertices[s.id.Vertex]
+		j.Job, j.Name, j.OnDisk = s.jobID, cmp.Or(s.deploy.Code.Name, s.deploy.Code.Job), j.OnDisk || a.onDisk
+		read := a.restoring.Load()
+		if j.Restoring += read; read > mostRead[j.Job] {
+			mostRead[j.Job], j.Restorer = read, v.Name
+		}
+		for i, c := range s.stats.steps {
+			bytes, id := c.HeapBytes.Load(), step{j.Job, v.Steps[i].UID}
+			j.Bytes += bytes
+			if steps[id] += bytes; steps[id] > j.OperatorBytes {
+				j.Operator, j.OperatorBytes = v.Steps[i].Name, steps[id]
+			}
+		}
+		jobs[j.Job] = j
+	}
+	return slices.SortedFunc(maps.Values(jobs), func(a, b JobHeap) int { return cmp.Compare(a.Job, b.Job) })
+}
+
+// Fail fails a job permanently: its subtasks in this process now, and any that are deployed here until Forgive.
+func (h *Heap) Fail(job flow.JobID, cause error) {
+	err := connectors.Permanent(cause)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.refused == nil {
+		h.refused = map[flow.JobID]error{}
+	}
+	h.refused[job] = err
+	for s, a := range h.subtasks {
+		if s.jobID == job {
+			a.send(func() { s.Fail(err) })
+		}
+	}
+}
+
+// Forgive lets a job run in this process again.
+func (h *Heap) Forgive(job flow.JobID) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.refused, job)
+}
+
+func (h *Heap) refusal(job flow.JobID) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.refused[job]
+}
+
+// accountHeap adds a subtask that is about to restore to the accounts of its process.
+func (s *subtask) accountHeap(restore *state.Restore) *heapAccount {
+	h := &s.env.Heap
+	a := &heapAccount{onDisk: s.cold != nil, send: func(f func()) {
+		s.env.System.Root.Send(s.self, async{s.life.unless(func() {
+			if s.runner != nil {
+				f()
+			}
+		})})
+	}}
+	h.mu.Lock()
+	if h.subtasks == nil {
+		h.subtasks = map[*subtask]*heapAccount{}
+	}
+	h.subtasks[s] = a
+	h.mu.Unlock()
+	s.checkHeap()
+	if s.cold == nil {
+		restore.BeforeRead(func(bytes int) error {
+			a.restoring.Add(int64(bytes))
+			return h.refusal(s.jobID)
+		})
+	}
+	return a
+}
+
+// restored replaces the bytes that a restore has read by a measurement.
+func (a *heapAccount) restored(r *operators.TaskRunner) {
+	const worthMeasuring = 1 << 20 // bytes; the next regular measurement is soon enough for less
+	if a.restoring.Load() > worthMeasuring {
+		r.MeasureHeap()
+	}
+	a.restoring.Store(0)
+}
+
+// checkHeap fails the subtask if its job is refused.
+func (s *subtask) checkHeap() {
+	if err := s.env.Heap.refusal(s.jobID); err != nil {
+		s.Fail(err)
+	}
+}
+
+// closeHeap removes the subtask from the accounts.
+func (s *subtask) closeHeap() {
+	h := &s.env.Heap
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.subtasks[s] != nil {
+		delete(h.subtasks, s)
+		for _, c := range s.stats.steps {
+			c.HeapBytes.Store(0)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+package memguard
+
+import (
+	"bytes"
+	"log/slog"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/flow"
+)
+
+const mib = 1 << 20
+
+// fakeNode has a limit of 1000 MiB.
+type fakeNode struct {
+	live, afterCollection int64
+	jobs                  []actors.JobHeap
+	failed                map[flow.JobID]error
+	log                   bytes.Buffer
+	file                  string
+}
+
+func (n *fakeNode) Measure()                         {}
+func (n *fakeNode) Jobs() []actors.JobHeap           { return n.jobs }
+func (n *fakeNode) Fail(job flow.JobID, cause error) { n.failed[job] = cause }
+func (n *fakeNode) Forgive(job flow.JobID)           { delete(n.failed, job) }
+
+func (n *fakeNode) start(t *testing.T) *Guard {
+	if n.failed = map[flow.JobID]error{}; n.file == "" {
+		n.file = filepath.Join(t.TempDir(), "suspect")
+	}
+	return New(Config{
+		Limit: 1000 * mib, LimitFrom: "GOMEMLIMIT", Warn: 0.7, Fail: 0.9, File: n.file, Accounts: n,
+		Log: slog.New(slog.NewTextHandler(&n.log, nil)), Live: func() int64 { return n.live },
+		Collect: func() {
+			if n.afterCollection > 0 {
+				n.live = n.afterCollection
+			}
+		},
+	})
+}
+
+func (n *fakeNode) expectFailed(t *testing.T, want ...flow.JobID) {
+	t.Helper()
+	if got := slices.Sorted(maps.Keys(n.failed)); !slices.Equal(got, want) {
+		t.Fatalf("failed jobs: %v, want %v\n%s", got, want, &n.log)
+	}
+}
+
+func job(id flow.JobID, size int64) actors.JobHeap {
+	return actors.JobHeap{Job: id, Name: string(id), Bytes: size * mib, Operator: "Join", OperatorBytes: size * mib}
+}
+
+func steps(g *Guard, n int) {
+	for range n {
+		g.Step()
+	}
+}
+
+func TestWarnsOnceAndThenFailsOnlyTheLargestJob(t *testing.T) {
+	n := &fakeNode{live: 750 * mib, jobs: []actors.JobHeap{job("a", 200), job("b", 500)}}
+	g := n.start(t)
+	steps(g, 100)
+	if n.expectFailed(t); strings.Count(n.log.String(), "memory is running short") != 1 {
+		t.Fatalf("want one warning:\n%s", &n.log)
+	}
+	n.live = 950 * mib
+	steps(g, 10*settleSteps) // b does not stop
+	n.expectFailed(t, "b")
+	if text := n.failed["b"].Error(); !strings.Contains(text, `operator "Join"`) || !strings.Contains(text, "state.backend.type") {
+		t.Errorf("the failure names no operator or cure: %s", text)
+	}
+	n.jobs, n.afterCollection = n.jobs[:1], 250*mib
+	steps(g, 10)
+	n.expectFailed(t)
+}
+
+func TestGarbageAndUnexplainedMemoryFailNobody(t *testing.T) {
+	for _, n := range []*fakeNode{
+		{live: 990 * mib, afterCollection: 600 * mib, jobs: []actors.JobHeap{job("a", 500)}},
+		{live: 990 * mib, jobs: []actors.JobHeap{job("a", 20)}},
+	} {
+		steps(n.start(t), 100)
+		n.expectFailed(t)
+	}
+}
+
+func TestARestoreThatDoesNotFitIsBlamed(t *testing.T) {
+	n := &fakeNode{live: 950 * mib, jobs: []actors.JobHeap{job("a", 300), {Job: "b", Restoring: 80 * mib, Restorer: "Deduplicate"}}}
+	n.start(t).Step()
+	if n.expectFailed(t, "b"); !strings.Contains(n.failed["b"].Error(), "Deduplicate") {
+		t.Errorf("the failure names no operator: %v", n.failed["b"])
+	}
+}
+
+func TestANodeThatKeepsDyingRefusesTheJob(t *testing.T) {
+	n := &fakeNode{live: 750 * mib, jobs: []actors.JobHeap{job("a", 100), job("b", 600)}}
+	for range maxDeaths {
+		n.start(t).Step() // and is killed
+		n.expectFailed(t)
+	}
+	n.live, n.jobs = 0, nil
+	steps(n.start(t), 10*settleSteps) // the job is deployed much later
+	n.expectFailed(t, "b")
+
+	n.live, n.jobs = 750*mib, []actors.JobHeap{job("b", 600)}
+	for range 2 * maxDeaths { // ends on purpose do not count
+		g := n.start(t)
+		g.Step()
+		g.Close()
+		n.expectFailed(t)
+	}
+}

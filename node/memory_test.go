@@ -1,0 +1,79 @@
+package node
+
+import (
+	"encoding/json"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+const growingTables = `
+CREATE TEMPORARY TABLE source (id BIGINT, s STRING, p AS PROCTIME(), ts AS TO_TIMESTAMP_LTZ(0, 3), WATERMARK FOR ts AS ts - INTERVAL '1' SECOND)
+  WITH ('connector' = 'datagen', 'rows-per-second' = '100000000', 'fields.s.length' = '20');
+CREATE TEMPORARY VIEW g AS SELECT id, REPEAT(s, 400) AS s, p, ts FROM source;
+CREATE TEMPORARY TABLE b (s STRING) WITH ('connector' = 'blackhole');
+`
+
+// growingQueries keep every row, each in another operator. The key is a part of the operator's name.
+var growingQueries = [][2]string{
+	{"Distinct", `SELECT DISTINCT s FROM g`},
+	{"Group", `SELECT MAX(s) FROM g GROUP BY id`},
+	{"Group", `SELECT CAST(COUNT(DISTINCT s) AS STRING) FROM g`},
+	{"Join", `SELECT l.s || r.s FROM g l JOIN g r ON l.id = r.id + 1`},
+	{"Rank", `SELECT s FROM (SELECT s, ROW_NUMBER() OVER (PARTITION BY id ORDER BY s) AS n FROM g) WHERE n <= 3`},
+	{"Deduplicate", `SELECT s FROM (SELECT s, ROW_NUMBER() OVER (PARTITION BY id ORDER BY p DESC) AS n FROM g) WHERE n = 1`},
+	{"Window", `SELECT MAX(s) FROM TABLE(TUMBLE(TABLE g, DESCRIPTOR(ts), INTERVAL '1' DAY)) GROUP BY window_start, window_end, id`},
+	{"Window", `SELECT LISTAGG(s) FROM TABLE(HOP(TABLE g, DESCRIPTOR(ts), INTERVAL '1' HOUR, INTERVAL '1' DAY))
+		GROUP BY window_start, window_end, id % 1000`},
+	{"Window", `SELECT MAX(s) FROM g GROUP BY id, SESSION(ts, INTERVAL '1' HOUR)`},
+	{"Over", `SELECT MAX(s) OVER (PARTITION BY id % 10 ORDER BY ts) FROM g`},
+	{"Sort", `SELECT s FROM g ORDER BY ts`},
+	{"Match", `SELECT x FROM g MATCH_RECOGNIZE (PARTITION BY id ORDER BY p MEASURES A.s AS x PATTERN (A B) DEFINE B AS B.s > A.s)`},
+}
+
+var heldMiB = regexp.MustCompile(`operator \\?"(.*?)\\?" holds about ([0-9.]+) ([MG])iB`)
+
+// Each query fails by itself and names its operator. The node and its other job go on undisturbed.
+func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills the memory of a node process a dozen times")
+	}
+	const limit = 160 // MiB
+	n := startNodeProcess(t, []string{"GOMEMLIMIT=" + strconv.Itoa(limit) + "MiB"}, "taskmanager.numberOfTaskSlots=2")
+	command := func(args ...string) string {
+		t.Helper()
+		code, out, errOut := node(t, nil, append(args, "--output", "json", "--data-dir", n.dir)...)
+		if code != 0 {
+			t.Fatalf("%v: status %d: %s%s", args, code, out, errOut)
+		}
+		return out
+	}
+	submit := func(query string) string {
+		var started map[string]string
+		if out := command("sql", "-e", growingTables+"INSERT INTO b "+query); json.Unmarshal([]byte(out), &started) != nil {
+			t.Fatalf("no job id: %s", out)
+		}
+		return started["job id"]
+	}
+	small := submit(`SELECT MAX(s) FROM source /*+ OPTIONS('rows-per-second' = '10') */ GROUP BY id % 10`)
+	for _, q := range growingQueries {
+		id, status := submit(q[1]), ""
+		poll(t, "the job fails: "+q[1], func() bool {
+			status = command("status", id)
+			return strings.Contains(status, `"FAILED"`)
+		})
+		m := heldMiB.FindStringSubmatch(status)
+		if m == nil {
+			t.Fatalf("%s: the failure names no operator: %s", q[1], status)
+		}
+		if held, _ := strconv.ParseFloat(m[2], 64); m[3] == "M" && held < limit/5 || !strings.Contains(m[1], q[0]) {
+			t.Errorf("%s: %s, of a heap of %d MiB", q[1], m[0], limit)
+		}
+		t.Log(m[0])
+	}
+	log := n.log.String()
+	if status := command("status", small); !strings.Contains(status, `"RUNNING"`) || strings.Contains(log, `has failed" job=`+small) {
+		t.Errorf("the other job was disturbed: %s", status)
+	}
+}

@@ -1,0 +1,63 @@
+package operators
+
+import (
+	"math"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/heapsize"
+)
+
+const (
+	// subtaskBytes is the most bytes in flight to a subtask, unless it has so many lanes that laneBytes each is more.
+	subtaskBytes, laneBytes = 32 << 20, 4 << 20
+	// One frame in widthEvery is measured, by widthSamples of its rows. A width is remembered for widthTurns to twice as many.
+	widthEvery, widthSamples, widthTurns = 32, 8, 4 * widthEvery
+)
+
+// widthMeter keeps the largest recent size of a row, so that debloating can bound data in bytes as well as in time.
+type widthMeter struct {
+	now, before   int64 // bytes, in this period and the previous one
+	frames, turns int
+	meter         *heapsize.Meter
+}
+
+// frame samples a frame with so many rows. The first frames, which are small, are all measured.
+func (w *widthMeter) frame(f *flow.Frame, rows int) {
+	if rows == 0 {
+		return
+	}
+	if w.frames++; w.frames > widthSamples && w.frames%widthEvery != 0 {
+		return
+	}
+	if w.meter == nil {
+		rules := heapRules
+		rules.Samples, rules.Used = widthSamples, true
+		w.meter = heapsize.NewMeter(rules)
+	}
+	w.now = max(w.now, w.meter.Of(f.Element)/int64(rows))
+	w.meter.Reset()
+}
+
+// turn ends a turn with input.
+func (w *widthMeter) turn() {
+	if w.turns++; w.turns%widthTurns == 0 {
+		w.before, w.now = w.now, 0
+	}
+}
+
+// rows is how many rows fit into the bytes of a subtask with so many lanes.
+func (w *widthMeter) rows(lanes int) float64 {
+	width := max(w.now, w.before)
+	if width == 0 {
+		return math.MaxInt32
+	}
+	return float64(max(subtaskBytes, laneBytes*int64(lanes))) / float64(width)
+}
+
+// NoteRowBytes tells the subtask about how large the rows are that the operator makes of one input row each. If they are
+// wide, later input arrives in smaller batches. It costs a comparison, and has no effect without buffer debloating.
+func (c *Context) NoteRowBytes(bytes int) {
+	if d := c.debloat; d != nil {
+		d.width.now = max(d.width.now, int64(bytes))
+	}
+}
