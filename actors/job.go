@@ -122,6 +122,8 @@ func (j *job) Receive(c actor.Context) {
 		j.post(checkpoint.Trigger{Kind: flow.Periodic, Requester: m.Request, Target: m.Target})
 	case RescaleJob:
 		j.rescaleRequested(m)
+	case retuneJob:
+		j.retune()
 	case CancelJob:
 		j.post(scheduler.CancelRequested{})
 	case Inject:

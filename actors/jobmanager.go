@@ -156,6 +156,8 @@ func (m *jobManager) Receive(c actor.Context) {
 	case RescaleJob:
 		msg.room = m.pool.Room(msg.Job)
 		m.ask(c, msg.Job, msg.Request, msg)
+	case retuneJob:
+		m.toJob(c, msg.Job, msg)
 	case CancelJob:
 		m.toJob(c, msg.Job, msg)
 	case requestSlots:

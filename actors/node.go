@@ -131,7 +131,7 @@ func (n *node) Receive(c actor.Context) {
 		n.stopping = true
 	case lead:
 		n.lead(c, m.term)
-	case submitJob, StopJob, SavepointJob, RescaleJob, CancelJob, memberJoined, memberLost:
+	case submitJob, StopJob, SavepointJob, RescaleJob, CancelJob, retuneJob, memberJoined, memberLost:
 		if n.jobManager != nil {
 			c.Send(n.jobManager, m)
 		}

@@ -129,7 +129,7 @@ func (a *api) TaskManagers(context.Context) ([]web.TaskManager, error) {
 // Settings implements web.Node.
 func (a *api) Settings(context.Context) ([]web.Setting, error) {
 	var all []web.Setting
-	for _, v := range a.p.set.Values() {
+	for _, v := range a.p.settings().Values() {
 		all = append(all, web.Setting{Key: v.Key, Value: fmt.Sprint(v.Value)})
 	}
 	return all, nil

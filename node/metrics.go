@@ -34,7 +34,7 @@ func (a *api) Metrics(ctx context.Context, accept http.Header) (body []byte, con
 	if err != nil {
 		return nil, "", err
 	}
-	for _, r := range a.p.set.Reporters {
+	for _, r := range a.p.settings().Reporters {
 		if r.Kind == report.Scraped {
 			filter, _ := r.Options.Filter() // the settings have checked it
 			return report.Prometheus(filter.Apply(all), accept, strings.EqualFold(r.Options["filterLabelValueCharacters"], "false"))

@@ -91,7 +91,9 @@ type process struct {
 	lost       lostNodes
 	history    history.Store
 	traces     *traces
-	outages    []*outage
+	reporters  reporters
+	live       liveSettings
+	optionsMu  sync.Mutex    // is held from reading the options of a job until the changed ones are recorded
 	fenced     chan struct{} // this process must end
 	fence      sync.Once
 	stop       context.CancelFunc
@@ -123,7 +125,7 @@ func startProcessBy(clock timeservice.Clock, set *settings.Settings, jobs []Job,
 	defer func() { err = withKey(err) }()
 	for _, step := range []func() error{
 		p.openDir, p.openSecret, p.openTLS, p.openStore, p.openPlaces, p.openHost, p.openControl, p.openState, p.openMemoryGuard,
-		p.openData, p.openActors, p.openHTTP, p.openRaft, p.openGossip, p.serveHTTP, p.announce, p.openSQL,
+		p.openData, p.openActors, p.openHTTP, p.openRaft, p.openGossip, p.serveHTTP, p.openLiveSettings, p.announce, p.openSQL,
 	} {
 		if err := step(); err != nil {
 			return p, err

@@ -34,6 +34,8 @@ func (j journal) Complete(term flow.Term, job flow.JobID, m *checkpoint.Manifest
 
 // Rescale implements actors.Journal.
 func (j journal) Rescale(term flow.Term, job flow.JobID, parallelism int, all bool) error {
+	j.p.optionsMu.Lock()
+	defer j.p.optionsMu.Unlock()
 	r, ok := j.p.records.Job(job)
 	if !ok {
 		return metadata.ErrNoJob

@@ -209,7 +209,9 @@ func logLine(log *slog.Logger, text string) {
 	for _, k := range slices.Sorted(maps.Keys(record)) {
 		attrs = append(attrs, k, record[k])
 	}
-	log.Log(context.Background(), level, message, attrs...)
+	r := slog.NewRecord(time.Now(), level, message, 0) // without a caller, so that it is not filtered again
+	r.Add(attrs...)
+	_ = log.Handler().Handle(context.Background(), r) // as a Logger does
 }
 
 // launched is a worker process: actors.Process.
@@ -323,7 +325,7 @@ func (h *host) work(ctx context.Context, l *launched, w actors.WorkerProcess, st
 // worker returns the settings of a worker process: those of this node with the certificates in use, and ports of its
 // own, which are reserved until release is called.
 func (h *host) worker(w actors.WorkerProcess) (in workerSettings, release func(), err error) {
-	set := *h.p.set
+	set := *h.p.settings()
 	set.TLS = h.p.certificates
 	if set.Control, set.Data, release, err = h.workerEndpoints(); err != nil {
 		return in, nil, err

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/internal/timerwake"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/cli"
+	"github.com/weirstream/weir/node/logging"
 	"github.com/weirstream/weir/node/logring"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/node/registry"
@@ -60,6 +61,7 @@ const (
 	callRecent       = "recent"
 	callTraces       = "traces"
 	callProfile      = "profile"
+	callSettings     = "settings"
 )
 
 // serveProgram is what Main does in a process that a node has started.
@@ -70,6 +72,7 @@ func serveProgram(jobs []Job) int {
 		callWiring: handler(p.wiring), callDiscover: handler(p.discover), callClose: handler(p.close), callCleanUp: handler(p.cleanUp), callWork: handler(p.work),
 		callActors: handler(p.actors), callActor: handler(p.actor), callKill: handler(p.kill), programs.CallVerify: handler(p.verify),
 		callMetrics: handler(p.metrics), callRecent: handler(p.recent), callTraces: handler(p.traces), callProfile: handler(p.profile),
+		callSettings:     handler(p.adopt),
 		callCheckRestore: handler(p.checkRestore),
 		callCompareState: handler(p.compareState),
 	})
@@ -203,7 +206,8 @@ func (p *program) work(_ context.Context, in workerSettings) (actors.Ref, error)
 	}
 	timerwake.Start()
 	ring := logring.New(0)
-	log := slog.New(secret.Handler(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: in.Set.LogLevel})))
+	lines := slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})
+	log := logging.New(secret.Handler(lines), in.Set.LogLevel, in.Set.LogLevels)
 	w, err := startWorker(in, p.jobs, log, ring)
 	if err != nil {
 		return actors.Ref{}, err

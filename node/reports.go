@@ -7,8 +7,11 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -48,90 +51,147 @@ func (o *outage) note(err error, n int64) {
 	o.away = err != nil
 }
 
+// reporters are those that a process runs.
+type reporters struct {
+	mu      sync.Mutex // guards running
+	running []*reporter
+}
+
+// reporter sends metrics or traces to one place, until stop is called or the process ends.
+type reporter struct {
+	settings.Reporter
+	said  *outage // nil for one that is scraped
+	stop  context.CancelFunc
+	ended chan struct{}
+}
+
 // openReporters starts to send metrics and traces to where the settings say.
-func (p *process) openReporters() error {
-	var scraped []settings.Reporter
-	for _, r := range p.set.Reporters {
-		if p.worker != nil && !r.Traces {
-			continue // a node reports the metrics of its worker processes
+func (p *process) openReporters() error { return p.reopenReporters(p.set) }
+
+// reopenReporters stops the reporters that set does not have, and starts those that do not run. Calls must not overlap.
+func (p *process) reopenReporters(set *settings.Settings) error {
+	var kept []*reporter
+	for _, old := range p.reporters.list() {
+		if slices.ContainsFunc(set.Reporters, old.is) {
+			kept = append(kept, old)
+		} else {
+			old.stop()
+			<-old.ended // its port may be needed again
 		}
-		if r.Kind == report.Scraped {
-			scraped = append(scraped, r)
+	}
+	var errs []error
+	for _, r := range set.Reporters {
+		// A node reports the metrics of its worker processes.
+		if p.worker != nil && !r.Traces || slices.ContainsFunc(kept, func(old *reporter) bool { return old.is(r) }) {
 			continue
 		}
+		started, err := p.startReporter(r)
+		if errs = append(errs, err); started != nil {
+			kept = append(kept, started)
+		}
+	}
+	p.reporters.mu.Lock()
+	defer p.reporters.mu.Unlock()
+	p.reporters.running = kept
+	return errors.Join(errs...)
+}
+
+func (r *reporter) is(other settings.Reporter) bool { return reflect.DeepEqual(r.Reporter, other) }
+
+func (all *reporters) list() []*reporter {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.running
+}
+
+// startReporter returns nil for a reporter that this process goes without.
+func (p *process) startReporter(r settings.Reporter) (*reporter, error) {
+	started := &reporter{Reporter: r, ended: make(chan struct{})}
+	var run func(ctx context.Context)
+	if r.Kind == report.Scraped {
+		run = p.openScrapePort(r)
+	} else {
 		said := &outage{log: p.log.With("reporter", r.Name), reporter: r.Name, what: "metrics"}
-		if r.Traces {
+		if started.said = said; r.Traces {
 			said.what = "traces"
 		}
+		var err error
 		// A node must start in any environment, and a program without the exporters must run on any node.
-		if err := p.openReporter(r, said); err != nil && r.FromEnv() || p.worker != nil && errors.Is(err, report.ErrNotLinked) {
+		if run, err = p.openReporter(r, said); err != nil && r.FromEnv() || p.worker != nil && errors.Is(err, report.ErrNotLinked) {
 			said.log.Warn("this process sends no "+said.what, "error", err)
-			continue
+			return nil, nil
 		} else if err != nil {
-			return fmt.Errorf("%s.reporter.%s: %w", said.what, r.Name, err)
+			return nil, fmt.Errorf("%s.reporter.%s: %w", said.what, r.Name, err)
 		}
 		if r.FromEnv() {
 			said.log.Info("the OTEL_* variables send "+said.what+" to a collector", "endpoint", secret.Hide("", r.Options["exporter.endpoint"]))
 		}
-		p.outages = append(p.outages, said)
 	}
-	for _, r := range scraped { // last, because a scrape reads p.outages
-		p.openScrapePort(r)
+	if run == nil {
+		return nil, nil
 	}
-	return nil
+	var ctx context.Context
+	ctx, started.stop = context.WithCancel(p.ctx)
+	p.ended.Go(func() {
+		defer close(started.ended)
+		run(ctx)
+	})
+	return started, nil
 }
 
-// closeReporter bounds what a reporter may still do when the process ends: send its last spans, and close.
+// closeReporter bounds what a reporter may still do when it is stopped: send its last spans, and close.
 const closeReporter = 2 * time.Second
 
-func (p *process) openReporter(r settings.Reporter, said *outage) error {
+// openReporter returns the function that sends until its context ends.
+func (p *process) openReporter(r settings.Reporter, said *outage) (run func(ctx context.Context), _ error) {
 	if r.Kind != report.OTel {
 		password, err := passwordOf(r)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		to, err := report.New(r.Options, password)
-		if err == nil {
-			p.ended.Go(func() { p.report(r, to, said) }) // ends when the process is closed
-		}
-		return err
+		return func(ctx context.Context) { p.report(ctx, r, to, said) }, err
 	}
 	to, err := report.NewCollector(r.Options, r.Signal())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	p.closing(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), closeReporter)
-		defer cancel()
-		_ = to.Close(ctx) // it has nothing left to send
-	})
+	var queue *spanQueue
 	if r.Traces {
-		queue := p.traces.newQueue(said)
-		p.ended.Go(func() { p.traces.export(p.ctx, queue, to, r.Timeout) }) // likewise
-	} else {
-		p.ended.Go(func() { p.report(r, to, said) }) // likewise
+		queue = p.traces.newQueue(said)
 	}
-	return nil
+	return func(ctx context.Context) {
+		if r.Traces {
+			p.traces.export(ctx, queue, to, r.Timeout)
+		} else {
+			p.report(ctx, r, to, said)
+		}
+		closing, cancel := context.WithTimeout(context.Background(), closeReporter)
+		defer cancel()
+		_ = to.Close(closing) // it has nothing left to send
+	}, nil
 }
 
-// openScrapePort serves the metrics at the first free port of a Prometheus reporter. Without a free one the node goes on, as Flink's do.
-func (p *process) openScrapePort(r settings.Reporter) {
+// openScrapePort opens the first free port of a Prometheus reporter, and returns the function that serves it. Without
+// a free port it returns nil, and the node goes on, as Flink's do.
+func (p *process) openScrapePort(r settings.Reporter) (serve func(ctx context.Context)) {
 	host, _, _ := net.SplitHostPort(p.set.HTTP.Bind)
 	ports, err := r.Options.Ports()
 	for _, port := range ports {
 		var l net.Listener
 		if l, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err == nil {
 			p.log.Info("metrics for Prometheus", "reporter", r.Name, "address", l.Addr().String())
-			p.ended.Go(func() { // ends when the HTTP server is shut down
-				if err := p.http.ServeMetrics(l); err != nil {
+			return func(ctx context.Context) {
+				defer context.AfterFunc(ctx, func() { _ = l.Close() })()
+				if err := p.http.ServeMetrics(l); err != nil && ctx.Err() == nil {
 					p.log.Warn("the port for Prometheus has failed", "reporter", r.Name, "error", err)
 				}
-			})
-			return
+			}
 		}
 	}
 	p.log.Warn("no port for Prometheus: set a range such as 9249-9259, or scrape /metrics "+
 		"at the HTTP port", "reporter", r.Name, "error", err)
+	return nil
 }
 
 func passwordOf(r settings.Reporter) (string, error) {
@@ -144,17 +204,17 @@ func passwordOf(r settings.Reporter) (string, error) {
 }
 
 // report sends all metrics every now and then.
-func (p *process) report(r settings.Reporter, to report.Reporter, said *outage) {
+func (p *process) report(running context.Context, r settings.Reporter, to report.Reporter, said *outage) {
 	filter, _ := r.Options.Filter() // the settings have checked it
 	tick := time.NewTicker(r.Every)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
-		case <-p.ctx.Done():
+		case <-running.Done():
 			return
 		}
-		ctx, cancel := context.WithTimeout(p.ctx, r.Timeout)
+		ctx, cancel := context.WithTimeout(running, r.Timeout)
 		all, err := (&api{p}).gather(ctx)
 		all = filter.Apply(all)
 		samples := int64(0)
@@ -165,7 +225,7 @@ func (p *process) report(r settings.Reporter, to report.Reporter, said *outage) 
 			err = to.Report(ctx, all, time.Now())
 		}
 		cancel()
-		if p.ctx.Err() == nil {
+		if running.Err() == nil {
 			said.note(err, samples)
 		}
 	}
@@ -173,7 +233,11 @@ func (p *process) report(r settings.Reporter, to report.Reporter, said *outage) 
 
 // addOutages tells what could not be sent.
 func (p *process) addOutages(set *metrics.Set, node []metrics.Label) {
-	for _, o := range p.outages {
+	for _, r := range p.reporters.list() {
+		o := r.said
+		if o == nil {
+			continue
+		}
 		labels := append(node[:len(node):len(node)], metrics.Label{Name: "reporter", Value: o.reporter})
 		own(set, "", "dropped_"+o.what, "Samples or spans that could not be sent to a reporter.").Add(float64(o.lost.Load()), labels)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/timerwake"
+	"github.com/weirstream/weir/node/logging"
 	"github.com/weirstream/weir/node/logring"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/node/version"
@@ -21,13 +22,13 @@ import (
 
 // logger makes the log of a node: to w, and the newest lines in memory.
 func logger(set *settings.Settings, w io.Writer) (*slog.Logger, *logring.Ring) {
-	o := &slog.HandlerOptions{Level: set.LogLevel}
+	o := &slog.HandlerOptions{Level: slog.LevelDebug}
 	var h slog.Handler = slog.NewTextHandler(w, o)
 	if set.LogFormat == settings.LogJSON {
 		h = slog.NewJSONHandler(w, o)
 	}
 	ring := logring.New(int(set.LogMemory))
-	return slog.New(secret.Handler(ring.Handler(h, set.LogLevel))), ring
+	return logging.New(secret.Handler(ring.Handler(h, slog.LevelDebug)), set.LogLevel, set.LogLevels), ring
 }
 
 // errFenced ends a process that could not be trusted any more. A supervisor of processes starts it again.
@@ -38,6 +39,18 @@ func runNode(set *settings.Settings, jobs []Job, w io.Writer) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	if f := set.LogFile; f.Path != "" {
+		file, err := logging.OpenFile(f.Path, f.MaxBytes, f.Keep)
+		if err != nil {
+			return fmt.Errorf("weir.log.file: %w", err)
+		}
+		defer func() { _ = file.Close() }() // there is nowhere left to report an error
+		fmt.Fprintln(w, "the log is in", f.Path)
+		w = file
+	}
 	log, ring := logger(set, w)
 	for _, warning := range set.Warnings() {
 		log.Warn(warning)
@@ -57,10 +70,15 @@ func runNode(set *settings.Settings, jobs []Job, w io.Writer) error {
 	defer p.close()
 	p.log.Info("node started", "version", version.Of(version.Info()), "gossip", p.gossip.Self().Gossip, "control", p.env.System.Address(),
 		"http", p.url(p.httpAt), "roles", set.Roles.String(), "slots", set.Slots, "took", time.Since(begun).Round(time.Millisecond).String())
-	select {
-	case <-signals:
-	case <-p.fenced:
-		return errFenced
+	for running := true; running; {
+		select {
+		case <-hangups:
+			p.reload()
+		case <-signals:
+			running = false
+		case <-p.fenced:
+			return errFenced
+		}
 	}
 	p.log.Info("leaving: jobs move to other nodes; a second signal exits immediately", "timeout", set.LeaveTimeout.String())
 	p.leave(again(signals, time.Now()))

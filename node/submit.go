@@ -63,6 +63,7 @@ func (p *process) submit(s submission) (flow.JobID, error) {
 	if j, ok := p.records.Job(id); ok {
 		return id, p.submittedAgain(j, run)
 	}
+	p.followRecorded() // a new leader may not have looked yet
 	j, spec, err := p.newJob(&s, id, run)
 	if err != nil {
 		return "", err
@@ -196,7 +197,7 @@ func (p *process) newJob(s *submission, id flow.JobID, run string) (metadata.Job
 
 // optionsOf are the options of a job's record.
 func (p *process) optionsOf(id flow.JobID, s *submission, places []string) ([]byte, error) {
-	set, err := p.set.ForJob(s.settings)
+	set, err := p.settings().ForJob(s.settings)
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ const (
 
 // traces follows single records: actors.Tracing. It keeps the newest spans, and queues all for the collectors that are set.
 type traces struct {
-	sampling operators.Sampling
+	sampling atomic.Pointer[operators.Sampling]
 
 	searching atomic.Bool // searches is not empty
 	mu        sync.Mutex  // guards all below
@@ -56,18 +56,24 @@ type spanQueue struct {
 }
 
 func newTraces(set *settings.Settings) *traces {
-	return &traces{sampling: operators.Sampling{
+	t := new(traces)
+	t.configure(set)
+	return t
+}
+
+func (t *traces) configure(set *settings.Settings) {
+	t.sampling.Store(&operators.Sampling{
 		Every: int64(set.TraceEvery), PerSecond: set.TracesPerSecond,
 		Exported: slices.ContainsFunc(set.Reporters, func(r settings.Reporter) bool { return r.Traces }),
-	}}
+	})
 }
 
 // Wall implements actors.Tracing.
 func (t *traces) Wall() int64 { return time.Now().UnixNano() }
 
-// Sampling implements actors.Tracing. Without a search it is one atomic load. Searches in one job take turns.
+// Sampling implements actors.Tracing. Without a search it is two atomic loads. Searches in one job take turns.
 func (t *traces) Sampling(job flow.JobID) operators.Sampling {
-	s := t.sampling
+	s := *t.sampling.Load()
 	if !t.searching.Load() {
 		return s
 	}
@@ -176,8 +182,15 @@ func (t *traces) newQueue(said *outage) *spanQueue {
 	return q
 }
 
+func (t *traces) dropQueue(q *spanQueue) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.queues = slices.DeleteFunc(t.queues, func(other *spanQueue) bool { return other == q })
+}
+
 // export sends what is queued until ctx ends, and then once more. A collector that is away costs its spans, and one line in the log.
 func (t *traces) export(ctx context.Context, q *spanQueue, to report.Collector, timeout time.Duration) {
+	defer t.dropQueue(q)
 	sending, abort := context.WithCancel(context.WithoutCancel(ctx))
 	defer abort()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(closeReporter, abort) })()

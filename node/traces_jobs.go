@@ -33,7 +33,7 @@ func (p *process) jobTrace(job flow.JobID, name string, from, to flow.Time) flow
 // traceEvent sends the trace of what an event ends.
 func (p *process) traceEvent(e actors.Event) {
 	switch {
-	case !p.traces.sampling.Exported:
+	case !p.traces.sampling.Load().Exported:
 	case e.Kind == actors.CheckpointEnded:
 		p.traceCheckpoint(e.Job)
 	case e.Kind == actors.JobChanged && e.State == scheduler.Failed, e.Kind == actors.RegionRunning:

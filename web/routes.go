@@ -144,6 +144,8 @@ func weirRoutes() []route {
 		{method: get, path: root + "/members/{member}/logs", answer: getMemberLogs},
 		{method: get, path: root + "/keys", answer: getKeys},
 		{method: post, path: root + "/keys", answer: postKeys},
+		{method: get, path: root + "/overrides", leader: true, answer: getOverrides},
+		{method: post, path: root + "/overrides", leader: true, answer: postOverrides},
 		{method: get, path: root + "/catalog", leader: true, answer: getCatalog},
 		{method: post, path: root + "/catalog", leader: true, answer: postCatalog},
 		{method: get, path: root + "/checkpoints", leader: true, answer: getKept},

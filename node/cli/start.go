@@ -63,7 +63,7 @@ func startCommand(jobs []registry.Job, start Start) *cobra.Command {
 		Use: "start", Short: "Start a node, as a new cluster or as a member of an existing one", Args: noArgs,
 		Long: "Start a node. On its own it is a complete cluster; with --join it joins an existing one.\n" +
 			"SIGTERM or Ctrl-C shuts it down gracefully: running checkpoints finish and jobs move to other nodes. A second\n" +
-			"signal ends it immediately.",
+			"signal ends it immediately. SIGHUP reloads the settings that can change without a restart.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			set, err := f.read(c)
 			if err != nil {
@@ -92,7 +92,7 @@ func configCommand() *cobra.Command {
 	f.add(c)
 	c.Flags().BoolVar(&all, "all", false, "include settings that have their default value")
 	c.Flags().BoolVar(&asJSON, "json", false, "as JSON")
-	c.AddCommand(migrateCommand())
+	c.AddCommand(append(liveConfigCommands(), migrateCommand())...)
 	return c
 }
 

@@ -30,6 +30,8 @@ type Key struct {
 	Default string
 	// Doc is a short description.
 	Doc string
+	// Live says that the setting can change without a restart.
+	Live bool
 }
 
 // row is what keys are made of.
@@ -70,6 +72,7 @@ var rows = sync.OnceValue(func() []row {
 		rows []row
 	}{
 		{"Node", nodeRows()},
+		{"Log", logRows()},
 		{"Addresses", addressRows()},
 		{"Security", securityRows()},
 		{"Liveness", livenessRows()},
@@ -105,7 +108,7 @@ func Keys() []Key {
 	var all []Key
 	for _, r := range rows() {
 		k := Key{Name: r.name, Env: envName(r.name), Group: r.group, Kind: r.field.kind, Allowed: r.field.allowed, Default: r.derived, Doc: r.doc}
-		if k.Default == "" {
+		if k.Live = Live(r.name); k.Default == "" {
 			k.Default = r.field.show(plain)
 		}
 		all = append(all, k)

@@ -113,6 +113,9 @@ func Markdown() string {
 		if r := rowOf(k.Name); r.derived == "" {
 			byDefault = "`" + k.Default + "`"
 		}
+		if k.Live {
+			k.Doc += " **Live.**"
+		}
 		fmt.Fprintf(&b, "| `%s`<br>`%s` | %s | %s <br>*%s* |\n", k.Name, k.Env, cell(byDefault), cell(k.Doc), cell(k.Allowed))
 	}
 	return b.String()

@@ -28,6 +28,9 @@ type Settings struct {
 	LeaveTimeout time.Duration
 	LogLevel     slog.Level
 	LogFormat    LogFormat
+	// LogLevels are those of the components that do not have LogLevel.
+	LogLevels map[string]slog.Level
+	LogFile   LogFile
 	// SQLPort is the loopback port of the SQL gateway; 0 disables it.
 	SQLPort int
 	// LogMemory is the size of the buffer of recent log lines, in bytes.
@@ -107,6 +110,9 @@ type Settings struct {
 	ignored   []Ignored
 	inline    []inlineSecret
 	passwords map[string]string
+
+	origin Sources
+	given  []given // all values, of which the last of each key counts
 
 	listen  listening
 	restart map[string]string // what was given of restart-strategy.*, by key
@@ -211,7 +217,8 @@ func defaults() *Settings {
 		Roles:   cluster.JobManager | cluster.TaskManager,
 		DataDir: defaultDataDir, LeaveTimeout: time.Duration(scheduler.DefaultLeaveTimeout) * time.Millisecond,
 		LogLevel: slog.LevelInfo, LogFormat: LogText, LogMemory: defaultLogMemory, TracesPerSecond: defaultTracesPerSecond,
-		Submit: true, StrictSecrets: true,
+		LogFile: defaultLogFile(),
+		Submit:  true, StrictSecrets: true,
 		TLS: TLS{Name: defaultTLSName}, HandshakeTimeout: defaultHandshakeTimeout,
 		HeartbeatInterval: time.Second, HeartbeatTimeout: 20 * time.Second,
 		RejoinInterval:  membership.DefaultRejoinEvery,

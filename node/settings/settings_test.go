@@ -526,6 +526,7 @@ const configIntro = `# Settings of a node
 Settings come from the defaults, a YAML file (~--config FILE~ or ~WEIR_CONFIG~), environment variables and flags (~-D KEY=VALUE~). A later
 source overrides an earlier one. ~weir config~ prints the effective settings and their sources, and ~--all~ adds the defaults.
 
+- Settings marked **Live**, and all reporters, can [change without a restart](CLUSTER.md#changing-settings-without-a-restart).
 - In YAML, keys may be flat or nested. [Flink's configuration files](FLINK-CONFIG.md) work too.
 - Durations are written as ~10 s~, ~500 ms~, ~1 min~ or ~1h30m~. A bare number is milliseconds.
 - Sizes are written as ~64 mb~, and a kb is 1,024 bytes.

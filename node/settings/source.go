@@ -42,6 +42,8 @@ const (
 	FromFlag
 	// FromJob is for one job (ForJob).
 	FromJob
+	// FromCluster is a value of config set. It takes precedence over all but FromJob.
+	FromCluster
 )
 
 func (k SourceKind) String() string {
@@ -58,6 +60,8 @@ func (k SourceKind) String() string {
 		return "flag"
 	case FromJob:
 		return "job"
+	case FromCluster:
+		return "cluster"
 	}
 	return fmt.Sprintf("SourceKind(%d)", uint8(k))
 }
@@ -141,6 +145,7 @@ func Read(src Sources) (*Settings, error) {
 
 // read sets what was given, of which the last counts. errs are the mistakes so far.
 func (s *Settings) read(src *Sources, all []given, errs []error) (*Settings, error) {
+	s.origin, s.given = *src, all
 	for i, g := range all {
 		r := rowOf(g.key)
 		if r == nil {
