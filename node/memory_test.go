@@ -10,7 +10,7 @@ import (
 
 const growingTables = `
 CREATE TEMPORARY TABLE source (id BIGINT, s STRING, p AS PROCTIME(), ts AS TO_TIMESTAMP_LTZ(0, 3), WATERMARK FOR ts AS ts - INTERVAL '1' SECOND)
-  WITH ('connector' = 'datagen', 'rows-per-second' = '100000000', 'fields.s.length' = '20');
+  WITH ('connector' = 'datagen', 'rows-per-second' = '20000', 'number-of-rows' = '150000', 'fields.s.length' = '20');
 CREATE TEMPORARY VIEW g AS SELECT id, REPEAT(s, 400) AS s, p, ts FROM source;
 CREATE TEMPORARY TABLE b (s STRING) WITH ('connector' = 'blackhole');
 `
@@ -34,6 +34,12 @@ var growingQueries = [][2]string{
 
 var heldMiB = regexp.MustCompile(`operator \\?"(.*?)\\?" holds about ([0-9.]+) ([MG])iB`)
 
+func stateIn(info string) string {
+	var job struct{ State string }
+	_ = json.Unmarshal([]byte(info), &job) // no state is a wrong state
+	return job.State
+}
+
 // Each query fails by itself and names its operator. The node and its other job go on undisturbed.
 func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
 	if testing.Short() {
@@ -43,7 +49,7 @@ func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
 	n := startNodeProcess(t, []string{"GOMEMLIMIT=" + strconv.Itoa(limit) + "MiB"}, "taskmanager.numberOfTaskSlots=2")
 	command := func(args ...string) string {
 		t.Helper()
-		code, out, errOut := node(t, nil, append(args, "--output", "json", "--data-dir", n.dir)...)
+		code, out, errOut := node(t, nil, append(args, "--data-dir", n.dir)...)
 		if code != 0 {
 			t.Fatalf("%v: status %d: %s%s", args, code, out, errOut)
 		}
@@ -51,7 +57,7 @@ func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
 	}
 	submit := func(query string) string {
 		var started map[string]string
-		if out := command("sql", "-e", growingTables+"INSERT INTO b "+query); json.Unmarshal([]byte(out), &started) != nil {
+		if out := command("sql", "--output", "json", "-e", growingTables+"INSERT INTO b "+query); json.Unmarshal([]byte(out), &started) != nil {
 			t.Fatalf("no job id: %s", out)
 		}
 		return started["job id"]
@@ -60,12 +66,13 @@ func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
 	for _, q := range growingQueries {
 		id, status := submit(q[1]), ""
 		poll(t, "the job fails: "+q[1], func() bool {
-			status = command("status", id)
-			return strings.Contains(status, `"FAILED"`)
+			status = command("info", "--json", id)
+			return stateIn(status) == "FAILED" || stateIn(status) == "FINISHED"
 		})
 		m := heldMiB.FindStringSubmatch(status)
 		if m == nil {
-			t.Fatalf("%s: the failure names no operator: %s", q[1], status)
+			t.Errorf("%s: no failure that names an operator: %.300s", q[1], status)
+			continue
 		}
 		if held, _ := strconv.ParseFloat(m[2], 64); m[3] == "M" && held < limit/5 || !strings.Contains(m[1], q[0]) {
 			t.Errorf("%s: %s, of a heap of %d MiB", q[1], m[0], limit)
@@ -73,7 +80,7 @@ func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
 		t.Log(m[0])
 	}
 	log := n.log.String()
-	if status := command("status", small); !strings.Contains(status, `"RUNNING"`) || strings.Contains(log, `has failed" job=`+small) {
+	if status := command("info", "--json", small); stateIn(status) != "RUNNING" || strings.Contains(log, `has failed" job=`+small) {
 		t.Errorf("the other job was disturbed: %s", status)
 	}
 }

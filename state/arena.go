@@ -43,6 +43,9 @@ type arena struct {
 	dead   int64
 }
 
+// HeapBytes implements heapsize.Sizer.
+func (a *arena) HeapBytes() int64 { return a.bytes }
+
 func (a *arena) add(b []byte) ref {
 	if len(b) > maxKeyLen {
 		panic(errKeyTooLong)

@@ -23,6 +23,9 @@ const (
 // Sizer is a type whose memory reflection cannot see. HeapBytes replaces the walk of its fields.
 type Sizer interface{ HeapBytes() int64 }
 
+// Typed is a value given to Of in which all unsafe.Pointer fields with the tag heap:"typed" point to one type.
+type Typed interface{ HeapType() reflect.Type }
+
 // Rules say which types a Meter looks into.
 type Rules struct {
 	// Own reports whether all fields of a package's types belong to the value. Of other types, only exported fields
@@ -43,6 +46,7 @@ type Meter struct {
 	seen   map[object]struct{}
 	shapes map[reflect.Type]*shape
 	visits int
+	typed  reflect.Type // of the current value; nil for none
 }
 
 // object identifies memory. A struct and its first field have the same address, but not the same type.
@@ -74,7 +78,10 @@ func (m *Meter) Reset() { clear(m.seen) }
 
 // Of estimates the bytes that v keeps alive. It is 0 unless v's type, or the type that it points to, is an own type.
 func (m *Meter) Of(v any) int64 {
-	m.visits = 0
+	m.visits, m.typed = 0, nil
+	if t, ok := v.(Typed); ok && t.HeapType() != nil {
+		m.typed = reflect.PointerTo(t.HeapType())
+	}
 	return m.refers(reflect.TypeFor[any](), unsafe.Pointer(&v), place{samples: cmp.Or(m.rules.Samples, rootSamples), engine: true})
 }
 
@@ -102,7 +109,7 @@ func (m *Meter) shapeOf(t reflect.Type) *shape {
 			if f := t.Field(i); f.Type.PkgPath() == "sync" { // such as a lock
 				s.fields = nil
 				return s
-			} else if m.shapeOf(f.Type).refers {
+			} else if m.shapeOf(f.Type).refers || f.Tag.Get("heap") == "typed" {
 				s.fields = append(s.fields, f)
 			}
 		}
@@ -169,7 +176,11 @@ func (m *Meter) fields(t reflect.Type, s *shape, p unsafe.Pointer, at place) (by
 		if t.Name() != "" {
 			in.engine, in.private = s.own, at.private || !s.own && !f.IsExported()
 		}
-		bytes += m.refers(f.Type, unsafe.Add(p, f.Offset), in)
+		of := f.Type
+		if of.Kind() == reflect.UnsafePointer && m.typed != nil {
+			of = m.typed
+		}
+		bytes += m.refers(of, unsafe.Add(p, f.Offset), in)
 	}
 	return bytes
 }

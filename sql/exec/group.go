@@ -32,7 +32,9 @@ type GroupSpec struct {
 }
 
 // grouped is what is kept of a group: a groupHead, and the accumulators behind it.
-type grouped struct{ memo unsafe.Pointer }
+type grouped struct {
+	memo unsafe.Pointer `heap:"typed"`
+}
 
 func (v *grouped) head() *groupHead { return (*groupHead)(v.memo) }
 

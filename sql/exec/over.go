@@ -60,7 +60,7 @@ type partition struct {
 	waiting   backlog[rankedRow]
 	retracted *retractions // from waiting.recent; nil for none
 	frame     []rankedRow
-	accs      unsafe.Pointer
+	accs      unsafe.Pointer `heap:"typed"`
 	stacks    twoStacks
 	results   []string // of frame, for ByChange; empty for a row that was not emitted
 	history   *history // replaces frame and results once a decoded partition has changed

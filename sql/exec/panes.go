@@ -28,7 +28,7 @@ type PaneSpec struct {
 // pane is the accumulators of the rows from start to before end, by the clocks of the zone.
 type pane struct {
 	start, end int64
-	memo       unsafe.Pointer
+	memo       unsafe.Pointer `heap:"typed"`
 }
 
 // keyPanes is what is kept of a key.
