@@ -9,7 +9,8 @@ import (
 )
 
 const growingTables = `
-CREATE TEMPORARY TABLE source (id BIGINT, s STRING, p AS PROCTIME(), ts AS TO_TIMESTAMP_LTZ(0, 3), WATERMARK FOR ts AS ts - INTERVAL '1' SECOND)
+CREATE TEMPORARY TABLE source (id BIGINT, s STRING, p AS PROCTIME(), ts AS TO_TIMESTAMP_LTZ(0, 3),
+  WATERMARK FOR ts AS ts - INTERVAL '1' SECOND)
   WITH ('connector' = 'datagen', 'rows-per-second' = '20000', 'number-of-rows' = '150000', 'fields.s.length' = '20');
 CREATE TEMPORARY VIEW g AS SELECT id, REPEAT(s, 400) AS s, p, ts FROM source;
 CREATE TEMPORARY TABLE b (s STRING) WITH ('connector' = 'blackhole');

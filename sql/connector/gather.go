@@ -106,7 +106,8 @@ func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (con
 	var failed error
 	r.reset()
 	r.offsets = r.offsets[:0]
-	status, next, err := s.SplitReader.Poll(min(r.ctx.BatchRows(column.BatchRows), max(1, batchBytes/max(1, s.width))), func(v *T, _ flow.Time) {
+	rows := min(r.ctx.BatchRows(column.BatchRows), max(1, batchBytes/max(1, s.width)))
+	status, next, err := s.SplitReader.Poll(rows, func(v *T, _ flow.Time) {
 		if r.of.TraceParent != nil {
 			r.note(r.of.TraceParent(v), r.rows.Len())
 		}
