@@ -94,12 +94,13 @@ func (g *Graph) Job(o Options) (*JobGraph, error) {
 
 // Rescale is the same job at another parallelism: of the steps that do not set their own, or with all of all but those that
 // must run as they are. Its fingerprint, UIDs and key groups are those of j, so that it takes over j's state.
+// It undoes RescaleOperators.
 func (j *JobGraph) Rescale(parallelism int, all bool) (*JobGraph, error) {
 	if parallelism < 1 {
 		return nil, fmt.Errorf("job %s: parallelism %d: it must be at least 1", j.Name, parallelism)
 	}
 	o := j.options
-	o.Parallelism, o.Override = parallelism, all
+	o.Parallelism, o.Override, o.Scaling = parallelism, all, Scaling{}
 	k, err := j.graph.Job(o)
 	if err != nil {
 		return nil, fmt.Errorf("job %s cannot be rescaled to a parallelism of %d: %w", j.Name, parallelism, err)

@@ -26,6 +26,8 @@ type Graph struct {
 	Edges []*Edge
 	// Warnings are written to the job's log when it starts. They are not part of the fingerprint.
 	Warnings []string
+
+	uniform bool // it stands for a program that does not know Options.Scaling
 }
 
 // Node is one operator of a job.
@@ -73,6 +75,8 @@ type Edge struct {
 	// Strategy is how records are spread. Auto is Forward where the parallelism is equal, and elsewhere Rebalance, or Pinned for changes.
 	Strategy operators.Strategy
 	Auto     bool
+	// Tied says that an Auto edge must stay Forward when single operators are rescaled.
+	Tied bool
 	// Route is operators.PartitionSpec's.
 	Route any
 	// Record is what travels on the edge.
@@ -100,6 +104,8 @@ type Options struct {
 	Override bool
 	// NoChaining runs every operator as a subtask of its own.
 	NoChaining bool
+	// Scaling is the parallelism of single operators.
+	Scaling Scaling
 }
 
 // AddNode appends n and numbers it.
@@ -174,6 +180,14 @@ func (e *Edge) checkForward(from, to *Node) error {
 	return fmt.Errorf("%s → %s: Forward needs equal parallelism, not %d and %d: use Rebalance or Rescale", from.Name, to.Name, from.Parallelism, to.Parallelism)
 }
 
+// parallelism is that of n without Options.Scaling.
+func (n *Node) parallelism(o Options) int {
+	if n.Parallelism == 0 || o.Override && !n.Fixed {
+		return max(1, o.Parallelism)
+	}
+	return n.Parallelism
+}
+
 // resolve fills in defaults and reports every mistake that the parallelism makes visible.
 func (g *Graph) resolve(o Options) ([]Node, []Edge, error) {
 	if o.Parallelism < 0 {
@@ -187,8 +201,8 @@ func (g *Graph) resolve(o Options) ([]Node, []Edge, error) {
 	for i, n := range g.Nodes {
 		nodes[i] = *n
 		m := &nodes[i]
-		if m.Parallelism == 0 || o.Override && !m.Fixed {
-			m.Parallelism = max(1, o.Parallelism)
+		if m.Parallelism = n.parallelism(o); !m.Fixed {
+			m.Parallelism = orDefault(o.Scaling.Operators[m.UID], m.Parallelism)
 		}
 		m.MaxParallelism = orDefault(m.MaxParallelism, flow.DefaultMaxParallelism)
 		if m.Group == "" {
@@ -204,7 +218,7 @@ func (g *Graph) resolve(o Options) ([]Node, []Edge, error) {
 		edges[i] = *e
 		d := &edges[i]
 		from, to := &nodes[d.From], &nodes[d.To]
-		same := from.Parallelism == to.Parallelism
+		same := from.Parallelism == to.Parallelism && !o.Scaling.apart(from, to)
 		switch {
 		case d.Auto && same:
 			d.Strategy = operators.Forward

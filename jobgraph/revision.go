@@ -49,6 +49,7 @@ func (g *Graph) without(r Revision) *Graph {
 
 // fingerprint is that of the graph before its revisions.
 func (g *Graph) fingerprint(o Options) (string, error) {
+	o.Scaling = Scaling{} // it covers only the nodes that run
 	nodes, edges, err := g.without(Added).resolve(o)
 	return describe(g.Name, nodes, edges).Fingerprint(), err
 }

@@ -13,6 +13,8 @@ type Wiring struct {
 	Name  string       `json:"name"`
 	Nodes []WiringNode `json:"nodes"`
 	Edges []WiringEdge `json:"edges"`
+	// Scaling says that the program understands Options.Scaling, and reports which edges are tied.
+	Scaling bool `json:"scaling,omitempty"`
 }
 
 // WiringNode is a Node.
@@ -47,6 +49,8 @@ type WiringEdge struct {
 	Input    int                `json:"input,omitempty"`
 	Strategy operators.Strategy `json:"strategy"`
 	Auto     bool               `json:"auto,omitempty"`
+	Tied     bool               `json:"tied,omitempty"`
+	Changes  bool               `json:"changes,omitempty"`
 	Layout   Layout             `json:"layout,omitempty"`
 	Format   string             `json:"format,omitempty"`
 	Revision Revision           `json:"revision,omitempty"`
@@ -54,7 +58,7 @@ type WiringEdge struct {
 
 // Wiring takes the code off g. It asks each source for an enumerator, and closes it again.
 func (g *Graph) Wiring() (*Wiring, error) {
-	w := &Wiring{Name: g.Name}
+	w := &Wiring{Name: g.Name, Scaling: true}
 	for _, n := range g.Nodes {
 		wn := WiringNode{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,
@@ -76,7 +80,7 @@ func (g *Graph) Wiring() (*Wiring, error) {
 	for _, e := range g.Edges {
 		w.Edges = append(w.Edges, WiringEdge{
 			From: e.From, Output: e.Output, To: e.To, Input: e.Input, Strategy: e.Strategy, Auto: e.Auto, Layout: e.Record.Layout, Format: e.Record.Format,
-			Revision: e.Revision,
+			Revision: e.Revision, Tied: e.Tied, Changes: e.Record.Changes,
 		})
 	}
 	return w, nil
@@ -84,7 +88,7 @@ func (g *Graph) Wiring() (*Wiring, error) {
 
 // Graph is the graph of w. enumerator makes that of the source with this UID. Operators cannot be made: New is nil, and so is CleanUp.
 func (w *Wiring) Graph(enumerator func(uid string, a connectors.Assignment) (connectors.Enumerator, error)) (*Graph, error) {
-	g := &Graph{Name: w.Name}
+	g := &Graph{Name: w.Name, uniform: !w.Scaling}
 	for _, n := range w.Nodes {
 		node := &Node{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,
@@ -101,8 +105,8 @@ func (w *Wiring) Graph(enumerator func(uid string, a connectors.Assignment) (con
 			return nil, fmt.Errorf("job %s: edge %d leads from step %d to step %d of %d: its wiring is damaged", w.Name, i, e.From, e.To, len(w.Nodes))
 		}
 		g.AddEdge(&Edge{
-			From: e.From, Output: e.Output, To: e.To, Input: e.Input, Strategy: e.Strategy, Auto: e.Auto, Record: Record{Layout: e.Layout, Format: e.Format},
-			Revision: e.Revision,
+			From: e.From, Output: e.Output, To: e.To, Input: e.Input, Strategy: e.Strategy, Auto: e.Auto, Tied: e.Tied,
+			Record: Record{Layout: e.Layout, Format: e.Format, Changes: e.Changes}, Revision: e.Revision,
 		})
 	}
 	return g, nil

@@ -103,6 +103,7 @@ func (b *builder) edge(n *Node, input, from, to int) *jobgraph.Edge {
 	case n.single:
 	case len(n.keys) == 1 && slices.ContainsFunc(n.Inputs[0].hashed, func(by []int) bool { return slices.Equal(by, n.keys[0]) }):
 		e.Auto, e.Strategy = false, operators.Forward // each row is in the subtask of its key already
+		b.tie(from)
 	case n.keys != nil:
 		keys = n.keys[input]
 	case n.Kind == "Records": // whose order stays as it is
@@ -117,7 +118,18 @@ func (b *builder) edge(n *Node, input, from, to int) *jobgraph.Edge {
 		}
 		e.Auto, e.Strategy, e.Route = false, operators.Hash, &exec.Route{Form: form, Columns: keys, Types: ts}
 	}
+	e.Tied = e.Auto && !n.single && n.Inputs[input].changes && !b.graph.Nodes[from].Fixed
 	return e
+}
+
+// tie keeps the rows that reach a node in the subtasks to which the last hash exchange has sent them.
+func (b *builder) tie(node int) {
+	for _, e := range b.graph.Edges {
+		if e.To == node && e.Auto && !b.graph.Nodes[node].Fixed {
+			e.Tied = true
+			b.tie(e.From)
+		}
+	}
 }
 
 // kindSink is the kind by which package stream knows sinks.
