@@ -9,6 +9,7 @@
 //   - subtask.go: the actor around operators.TaskRunner. slot.go: the unit of restart.
 //   - taskmanager.go, jobmanager.go and node.go: supervision. worker.go: slots in an uploaded program's process.
 //   - job.go, job_effects.go, job_checkpoints.go, job_sinks.go and job_sources.go: the job master.
+//   - job_rescale.go, jobmanager_rescale.go and standby.go: rescaling, with state that is loaded ahead.
 //   - alignment.go and needs.go: readers that wait for each other.
 //   - restorecheck.go: the checks before a job starts from a checkpoint.
 //   - env.go, jobs.go, events.go, stats.go, insight.go, progress.go and failure.go.

@@ -79,6 +79,8 @@ type Env struct {
 	Tracing Tracing
 	// Usage says what this process takes of its machine; nil where nobody wants to know.
 	Usage func() Usage
+	// Headroom is how many more bytes of state this process can keep on its heap; nil for no limit.
+	Headroom func() int64
 	// Followed is told, by the TaskManager's actor, which JobManager it follows from now on; nil for nobody.
 	Followed func(jobManager Ref, term flow.Term)
 	// Fence ends this process, and says why: something in it does not stop. nil where there is nothing but to say it.
@@ -87,6 +89,8 @@ type Env struct {
 	incarnations atomic.Int64
 	// trails remember what happened to the actors of this process.
 	trails trails
+	// standbys are the subtasks that were restored ahead of a rescale.
+	standbys standbys
 }
 
 // incarnation numbers a new slot actor: above all before it in this process, and in the worker processes that it follows. Masters take

@@ -21,10 +21,12 @@ const (
 	CheckpointEnded
 	// CheckpointDamaged: a checkpoint could not be read.
 	CheckpointDamaged
+	// JobRescaled: a rescale has taken effect or was called off, or the autoscaler has made a decision.
+	JobRescaled
 )
 
 func (k EventKind) String() string {
-	names := [...]string{"job", "region-failed", "region-running", "checkpoint", "checkpoint-damaged"}
+	names := [...]string{"job", "region-failed", "region-running", "checkpoint", "checkpoint-damaged", "rescale"}
 	if int(k) < len(names) {
 		return names[k]
 	}

@@ -28,10 +28,12 @@ import (
 type extension string
 
 // extensions are those that this binary understands.
-var extensions = []extension{}
+var extensions = []extension{standbyExtension}
 
 // extensionWire lists the messages of all extensions. Their numbers follow those of releasedWire, so only append.
-var extensionWire = []wireKind{}
+var extensionWire = []wireKind{
+	wireOf[prepareSlot](), wireOf[slotPrepared](), wireOf[dropStandbys](),
+}
 
 const (
 	// announceRequest marks a requestSplits as an announcement. Its UID has announcePrefix, the slot's key and the

@@ -47,7 +47,7 @@ type job struct {
 	attempts    map[flow.SubtaskID]flow.Attempt
 	running     map[scheduler.RegionID]bool // those that do, and no others
 	assigned    map[flow.CheckpointID]*checkpoint.Assignment
-	rescaling   *RescaleJob  // waits for its checkpoint
+	rescaling   *rescale     // nil for none
 	positions   uint64       // readSoFar of the last completed checkpoint
 	lastFailure slotFailed   // that was the slot's own
 	settleFor   flow.Attempt // RegionFailed.Next that waits for the coordinator
@@ -58,12 +58,20 @@ type job struct {
 	tick        flow.Time
 	timers      map[scheduler.Timer]flow.Time
 
+	vacating  map[scheduler.TaskManagerID]bool // those that have said that they leave
+	succeeded bool                             // another master has the job
+
 	saving, unsaved bool     // the journal is being written; it lacks the newest
 	saved           []func() // wait for the next write
 }
 
 // recovery is what a job's new master is told of what the old one left behind.
-type recovery struct{ held []scheduler.HeldSlot }
+type recovery struct {
+	held []scheduler.HeldSlot
+	// handedOver says that the old master has stopped all slots, and placed has the places that it has left.
+	handedOver bool
+	placed     []scheduler.Grant
+}
 
 // manifestAt is a completed checkpoint and the directory in the store that it lies in.
 type manifestAt struct {
@@ -74,7 +82,8 @@ type manifestAt struct {
 func newJob(env *Env, id flow.JobID, jobManager Ref, term flow.Term, r *recovery) *job {
 	return &job{
 		env: env, time: timeservice.NewSteady(env.Clock), id: id, jobManager: jobManager, term: term, recovered: r, life: newLifetime(),
-		sources: map[string]*sourceMaster{}, slots: map[scheduler.SlotID]scheduler.Place{},
+		vacating: map[scheduler.TaskManagerID]bool{},
+		sources:  map[string]*sourceMaster{}, slots: map[scheduler.SlotID]scheduler.Place{},
 		attempts: map[flow.SubtaskID]flow.Attempt{}, running: map[scheduler.RegionID]bool{},
 		manifests: map[flow.CheckpointID]manifestAt{}, timers: map[scheduler.Timer]flow.Time{},
 		assigned: map[flow.CheckpointID]*checkpoint.Assignment{}, actors: map[placedSlot]slotActor{},
@@ -84,6 +93,10 @@ func newJob(env *Env, id flow.JobID, jobManager Ref, term flow.Term, r *recovery
 
 // Receive implements actor.Actor.
 func (j *job) Receive(c actor.Context) {
+	if j.succeeded {
+		j.passOn(c.Message())
+		return
+	}
 	switch m := c.Message().(type) {
 	case *actor.Started:
 		j.self, j.ref = c.Self(), refOf(c.Self())
@@ -94,7 +107,7 @@ func (j *job) Receive(c actor.Context) {
 	case async:
 		m.done()
 	case slotEvent:
-		j.post(m.Event)
+		j.slotEvent(m.Event)
 	case pullDeployment:
 		j.pulled(m)
 	case workerFailed:
@@ -117,13 +130,17 @@ func (j *job) Receive(c actor.Context) {
 	case requestSplits:
 		j.requestSplits(m)
 	case StopJob:
-		j.post(scheduler.StopRequested{Drain: m.Drain, Savepoint: m.Savepoint, Requester: m.Request})
+		j.stopRequested(m)
 	case SavepointJob:
 		j.post(checkpoint.Trigger{Kind: flow.Periodic, Requester: m.Request, Target: m.Target})
 	case RescaleJob:
 		j.rescaleRequested(m)
 	case retuneJob:
 		j.retune()
+	case slotsReserved:
+		j.slotsReserved(m)
+	case slotPrepared:
+		j.slotPrepared(m)
 	case CancelJob:
 		j.post(scheduler.CancelRequested{})
 	case Inject:
@@ -179,7 +196,9 @@ func (j *job) begin(record jobRecord, retained []flow.CheckpointID) (err error) 
 	if j.coord, err = checkpoint.New(j.spec.Checkpointing, checkpoint.Job{Name: j.graph.Name, Run: j.spec.Run, Term: j.term}); err != nil {
 		return err
 	}
-	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) { r.started, r.journaled = true, j.env.Journal != nil })
+	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
+		r.started, r.journaled, r.status.Rescale, r.status.FirstAttempt = true, j.env.Journal != nil, "", r.status.Attempt+1
+	})
 	if j.recovered == nil {
 		j.cleanUpPredecessor()
 		j.post(scheduler.Submitted{Retained: retained})
@@ -192,7 +211,10 @@ func (j *job) begin(record jobRecord, retained []flow.CheckpointID) (err error) 
 			last = flow.Periodic // the job was restored from it: it was another run's last
 		}
 	}
-	j.post(scheduler.Recovered{Retained: retained, Last: last, AttemptFloor: max(record.status.Attempt, j.term.Floor()), Held: j.recovered.held})
+	j.post(scheduler.Recovered{
+		Retained: retained, Last: last, AttemptFloor: max(record.status.Attempt, j.term.Floor()),
+		Held: j.recovered.held, Placed: j.recovered.placed,
+	})
 	if record.status.State == scheduler.Cancelling {
 		j.post(scheduler.CancelRequested{}) // the master before was told so
 	}
@@ -216,6 +238,9 @@ func (j *job) ownCheckpoints(record jobRecord) ([]flow.CheckpointID, error) {
 	for i := len(ids) - 1; i >= 0; i-- {
 		if _, known := j.manifests[ids[i]]; known {
 			continue
+		}
+		if j.recovered != nil && j.recovered.handedOver && !record.counts(ids[i]) {
+			continue // the previous master may still be deleting it
 		}
 		m, err := checkpoint.Load(j.env.Store, j.dir, ids[i])
 		switch {
@@ -266,7 +291,7 @@ func (j *job) post(ev any) {
 		return
 	}
 	j.handling = true
-	for len(j.queue) > 0 {
+	for len(j.queue) > 0 && !j.succeeded {
 		ev := j.queue[0]
 		j.queue = j.queue[1:]
 		j.handle(ev)
@@ -282,6 +307,11 @@ func (j *job) handle(ev any) {
 			j.do(fx)
 		}
 		j.publish(func(s *Status) { s.Attempt = max(s.Attempt, j.machine.Attempt()) })
+		j.watchRescale(ev)
+	case resumeCheckpoints:
+		j.resumeCheckpoints()
+	case scheduler.Yielded:
+		j.handOver()
 	case suspend:
 		if j.coord.State() == checkpoint.Running {
 			j.handle(checkpoint.Suspend{Reason: ev.cause})

@@ -103,8 +103,8 @@ func (j *job) doCheckpoint(fx checkpoint.Effect) {
 	case checkpoint.Report:
 		j.report(e.Stats)
 	case checkpoint.Answer:
-		if r := j.rescaling; r != nil && r.Request == e.Requester {
-			j.rescale(*r) // a checkpoint that failed only means that there is more to do again
+		if r := j.rescaling; r != nil && r.request == e.Requester {
+			j.checkpointed(r, e)
 			return
 		}
 		j.env.Jobs.answer(j.id, Answer{Request: e.Requester, Checkpoint: e.ID, Savepoint: e.Savepoint, Err: e.Err})

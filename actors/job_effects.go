@@ -45,7 +45,9 @@ func (j *job) do(fx scheduler.Effect) {
 	case scheduler.RegionRunning:
 		j.regionRunning(e)
 	case scheduler.TriggerCheckpoint:
-		j.post(checkpoint.Trigger{Kind: e.Kind, Target: e.Savepoint, Requester: e.Requester})
+		j.requestCheckpoint(checkpoint.Trigger{Kind: e.Kind, Target: e.Savepoint, Requester: e.Requester})
+	case scheduler.Yielded:
+		j.post(e) // after the suspend
 	case scheduler.EndInput:
 		send(j.slotAt(e.Place, e.Slot), endInput{e.Attempt})
 	case scheduler.StopRefused:

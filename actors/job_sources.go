@@ -63,6 +63,7 @@ func (j *job) rewind(id flow.CheckpointID) {
 			continue
 		}
 		j.sources[s.uid] = s
+		s.noteAssignment()
 		s.countInput()
 	}
 }

@@ -154,10 +154,13 @@ func (m *jobManager) Receive(c actor.Context) {
 	case SavepointJob:
 		m.ask(c, msg.Job, msg.Request, msg)
 	case RescaleJob:
-		msg.room = m.pool.Room(msg.Job)
-		m.ask(c, msg.Job, msg.Request, msg)
+		m.rescale(c, msg)
 	case retuneJob:
 		m.toJob(c, msg.Job, msg)
+	case reserveSlots:
+		m.reserve(c, msg)
+	case handOver:
+		m.handOver(c, msg)
 	case CancelJob:
 		m.toJob(c, msg.Job, msg)
 	case requestSlots:
@@ -172,6 +175,8 @@ func (m *jobManager) Receive(c actor.Context) {
 			delete(m.jobs, msg.Job)
 			m.pool.OfAnyBuild(msg.Job, false)
 			c.Stop(pid)
+			m.env.Jobs.failRescales(msg.Job, "the job has ended")
+			m.replies(c, m.pool.Keep(msg.Job, nil)) // slots that were reserved too late
 		}
 	case Inject:
 		m.env.inject(m.self.ID, msg, nil)
@@ -229,6 +234,9 @@ func (m *jobManager) recover(c actor.Context, jobs []flow.JobID) {
 		return
 	}
 	m.recovering = append(m.recovering, jobs...)
+	for _, id := range jobs {
+		m.env.Jobs.failRescales(id, "the job's master has failed and is being recovered: ask again when the job runs")
+	}
 	for _, tm := range m.env.Members() {
 		m.awaited[tm] = true
 		m.env.send(tm, reportSlots{m.term, m.self})
@@ -387,6 +395,7 @@ func (m *jobManager) publish() {
 		all = append(all, m.status(id))
 	}
 	m.env.Jobs.setTaskManagers(all)
+	m.publishSlots()
 }
 
 func (m *jobManager) status(id scheduler.TaskManagerID) TaskManagerStatus {

@@ -65,6 +65,8 @@ type JobSpec struct {
 	// SlotTimeout is how long the job waits for slots, CancelTimeout how long a slot may take to stop; see scheduler.Config.
 	SlotTimeout, CancelTimeout flow.Time
 	OnDamage                   scheduler.DamagePolicy
+	// Preload is the size of a vertex's state, in bytes, from which a rescale loads it while the job still runs; 0 is DefaultPreload.
+	Preload int64
 	// Rand gives numbers in [0,1) for the jitter of restarts.
 	Rand func() float64
 }
@@ -73,6 +75,10 @@ type JobSpec struct {
 type Status struct {
 	State  scheduler.State
 	Reason string
+	// Rescale is the stage of a rescale that is under way, one of RescaleStages; "" for none.
+	Rescale string
+	// FirstAttempt is above all attempts of the job's previous masters, which may have had other vertices.
+	FirstAttempt flow.Attempt
 	// Attempt is the highest given out.
 	Attempt flow.Attempt
 	// Restarts counts the failures of regions that were answered by a restart.
@@ -89,6 +95,8 @@ type Jobs struct {
 	term flow.Term  // of the JobManager whose jobs these are
 	jobs map[flow.JobID]*jobRecord
 	tms  []TaskManagerStatus
+
+	slots map[flow.JobID]JobSlots
 }
 
 // TaskManagerStatus is what the JobManager knows of a TaskManager.
@@ -149,6 +157,8 @@ type jobRecord struct {
 	journaled   bool                // completed lists all checkpoints that count
 	completed   []flow.CheckpointID // as the leader before recorded them
 	elsewhere   string              // directory of the newest of them, where that is a savepoint
+	eager       map[string]bool     // sources with connectors.Eager, by UID; never changed in place
+	rescales    []string            // the newest requests to rescale
 	answers     []Answer            // the newest requests
 	checkpoints Checkpoints
 	backlogs    map[string]backlog // of bounded sources, by UID; never changed in place
@@ -301,7 +311,7 @@ func (j *Jobs) Begin(term flow.Term) {
 	defer j.mu.Unlock()
 	j.term = term
 	clear(j.jobs)
-	j.tms = nil
+	j.tms, j.slots = nil, nil
 }
 
 // Status is what is known of a job.

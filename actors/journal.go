@@ -16,7 +16,7 @@ type Journal interface {
 	// know of its successor cannot make one count.
 	Complete(term flow.Term, job flow.JobID, m *checkpoint.Manifest, at string) error
 	// Rescale records the parallelism that the next master of a job begins with.
-	Rescale(term flow.Term, job flow.JobID, parallelism int, all bool) error
+	Rescale(term flow.Term, job flow.JobID, code Code) error
 	// Save records how a job stands, and where its newest savepoints are, those that are recorded already among them.
 	Save(term flow.Term, job flow.JobID, s Status, savepoints []checkpoint.Stats) error
 }

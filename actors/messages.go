@@ -271,8 +271,13 @@ type (
 		Job         flow.JobID
 		Parallelism int
 		All         bool
-		Request     string
-		room        int // slots that the job has or could have; the JobManager fills it in
+		// Operators and KeepVertices are the arguments of JobGraph.RescaleOperators. With Operators, Parallelism may be 0.
+		Operators    map[string]int
+		KeepVertices bool
+		Request      string
+		// The JobManager fills these in: the slots that the job has or could have, and scheduler.SlotPool.Mixed.
+		room  int
+		mixed bool
 	}
 	// CancelJob asks to end a job at once.
 	CancelJob struct{ Job flow.JobID }

@@ -3,6 +3,7 @@ package actors
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -96,17 +97,25 @@ func (n *Node) Ask(request any) { n.env.System.Root.Send(n.root, request) }
 // Leave makes the TaskManagers hand back their slots: running checkpoints finish, and jobs move. The channel is closed when
 // no slot is left.
 func (n *Node) Leave() <-chan struct{} {
-	var waiting sync.WaitGroup
-	for _, tm := range n.TaskManagers() {
-		waiting.Add(1)
-		n.env.send(tm, leave{sync.OnceFunc(waiting.Done)})
-	}
 	left := make(chan struct{})
-	n.env.Go(func() { // ends when the last has left, or with the process
-		waiting.Wait()
-		close(left)
-	})
+	n.LeaveThen(func() { close(left) })
 	return left
+}
+
+// LeaveThen is Leave with a function that is called once, on any goroutine. It must not block.
+func (n *Node) LeaveThen(left func()) {
+	tms := n.TaskManagers()
+	if len(tms) == 0 {
+		left()
+	}
+	var gone atomic.Int64
+	for _, tm := range tms {
+		n.env.send(tm, leave{sync.OnceFunc(func() {
+			if gone.Add(1) == int64(len(tms)) {
+				left()
+			}
+		})})
+	}
 }
 
 // MemberJoined tells the JobManager of TaskManagers of another process, so that they need not wait to be asked.

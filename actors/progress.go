@@ -137,3 +137,17 @@ func (b *backlog) progress(left amount, sized bool, now flow.Time) (p Progress, 
 	}
 	return p, true
 }
+
+func (s *sourceMaster) noteAssignment() {
+	s.job.env.Jobs.updateIn(s.job.term, s.job.id, func(r *jobRecord) {
+		all := map[string]bool{s.uid: s.eager}
+		maps.Copy(all, r.eager)
+		r.eager = all
+	})
+}
+
+// AssignsAllSplits reports whether the readers of a source hold all of its splits at once, as they do with partitions.
+func (j *Jobs) AssignsAllSplits(id flow.JobID, uid string) bool {
+	r, _ := j.get(id)
+	return r.eager[uid]
+}

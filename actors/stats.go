@@ -39,6 +39,7 @@ type statsKey struct {
 // included.
 type SubtaskStats struct {
 	id        flow.SubtaskID
+	uids      []string // of its operators
 	steps     []*operators.Counters
 	in, out   atomic.Int64
 	bytesIn   atomic.Int64 // from and to other processes
@@ -138,13 +139,18 @@ func (s *Stats) subtask(job flow.JobID, id flow.SubtaskID, v *jobgraph.Vertex) *
 	defer s.mu.Unlock()
 	k := statsKey{job, id}
 	st := s.subtasks[k]
-	if st == nil || len(st.steps) != len(v.Steps) { // a rescale may chain the operators differently
+	if st == nil || !slices.Equal(st.uids, v.UIDs()) { // a rescale may chain the operators differently
 		s.tidy(job)
-		st = &SubtaskStats{id: id}
-		for range v.Steps {
-			st.steps = append(st.steps, &operators.Counters{})
-		}
+		st = newSubtaskStats(id, v)
 		s.subtasks[k] = st
+	}
+	return st
+}
+
+func newSubtaskStats(id flow.SubtaskID, v *jobgraph.Vertex) *SubtaskStats {
+	st := &SubtaskStats{id: id, uids: v.UIDs()}
+	for range v.Steps {
+		st.steps = append(st.steps, &operators.Counters{})
 	}
 	return st
 }

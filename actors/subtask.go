@@ -71,6 +71,9 @@ type subtask struct {
 	sizes          []state.Reading // of the states without a disk, in the last snapshot
 	largeSnapshots int             // whole ones in a row, of state with a disk
 
+	standby   *standby // nil unless it was restored ahead and is not active yet
+	preloaded bool     // it was a standby
+
 	started   bool // the region runs
 	closed    bool // nothing is delivered any more: Next must not ask for turns
 	pollAt    flow.Time
@@ -97,6 +100,7 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 		life: newLifetime(), pollAt: flow.MinTime, alarmAt: flow.MaxTime,
 		stats: env.Stats.subtask(in.job, id, graph.Vertices[id.Vertex]),
 	}
+	s = s.orStandby()
 	meter := newMeter(env.Clock)
 	meter.label = pprof.WithLabels(context.Background(), pprof.Labels(JobLabel, string(in.job), VertexLabel, strconv.Itoa(int(id.Vertex))))
 	s.mailbox = newMailbox(len(graph.Lanes(id)), s, s.interrupt, meter)
@@ -235,7 +239,10 @@ func (s *subtask) Next(pendingOnly bool) any {
 // open builds the chain and restores its state. It is the one place where a subtask waits for I/O in its own turn: it has
 // nothing else to do before.
 func (s *subtask) open(c actor.Context) {
-	s.self = c.Self()
+	if s.self = c.Self(); s.standby != nil {
+		s.activate(c)
+		return
+	}
 	s.copies, s.completed = s.env.Copies.Of(s.jobID, s.id), s.deploy.Checkpoint
 	restore, err := s.openRestore()
 	if err != nil {
@@ -243,6 +250,7 @@ func (s *subtask) open(c actor.Context) {
 	}
 	spec := s.spec(restore)
 	account := s.accountHeap(restore)
+	s.connect(spec.Ships)
 	runner, err := operators.NewTaskRunner(spec, s)
 	if err != nil {
 		s.checkHeap()
@@ -254,25 +262,26 @@ func (s *subtask) open(c actor.Context) {
 	for _, e := range restore.Evolved() {
 		spec.Context.Log.Info("state is converted to its new type", "operator", e.Operator, "state", e.Name, "changes", e.Changes)
 	}
+	account.restored(runner)
+	s.opened(c, runner)
+}
+
+// opened reports that the subtask is ready.
+func (s *subtask) opened(c actor.Context, runner *operators.TaskRunner) {
 	s.closeFiles()
 	s.runner = runner
-	account.restored(runner)
 	s.publishWiring()
 	s.env.note(s.self.Id, fmt.Sprintf("attempt %d is restored, from %s", int64(s.deploy.Attempt), s.origin()))
 	s.flushedAt = s.env.Clock.Nanos()
 	c.Send(s.slot, subtaskReady{s.id})
 }
 
-func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
-	v := s.graph.Vertices[s.id.Vertex]
-	spec := operators.TaskSpec{Steps: s.graph.StepsOf(s.id), Counters: s.stats.steps, Debloat: &s.env.Debloat}
-	for _, l := range s.graph.Lanes(s.id) {
-		spec.Lanes = append(spec.Lanes, l.Input)
-	}
+// connect gives the output edges their channels.
+func (s *subtask) connect(ships []operators.Shipper) {
 	slots := s.deploy.slotOf()
-	edges := v.Out
+	edges := s.graph.Vertices[s.id.Vertex].Out
 	for o, channels := range s.graph.Channels(s.id) {
-		e := &edge{}
+		e := ships[o].(*edge)
 		for _, ch := range channels {
 			to := slots[ch.To].child(subtaskName(ch.To, s.deploy.Attempt))
 			c := s.outbox.connect(to.pid(), ch.Lane)
@@ -285,7 +294,18 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 			}
 			e.channels = append(e.channels, c)
 		}
-		spec.Ships = append(spec.Ships, e)
+	}
+}
+
+// spec describes the runner. Its output edges have no channels until connect.
+func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
+	v := s.graph.Vertices[s.id.Vertex]
+	spec := operators.TaskSpec{Steps: s.graph.StepsOf(s.id), Counters: s.stats.steps, Debloat: &s.env.Debloat}
+	for _, l := range s.graph.Lanes(s.id) {
+		spec.Lanes = append(spec.Lanes, l.Input)
+	}
+	for range v.Out {
+		spec.Ships = append(spec.Ships, &edge{})
 	}
 	spec.Context = operators.Context{
 		Job: s.jobID, Attempt: s.deploy.Attempt, Vertex: v.Name, Subtask: s.id.Index, Parallelism: v.Parallelism,
@@ -324,6 +344,7 @@ func (s *subtask) close() {
 	s.closeHeap()
 	s.stats.mailbox.Store(nil)
 	s.stats.ended.Store(int64(s.env.Clock.Now()))
+	s.closeStandby()
 	s.closeFiles()
 	s.copies.Release()
 	s.hangUp()
@@ -439,6 +460,10 @@ func (s *subtask) locate(f *Failure) {
 
 // WakeAt implements operators.Runtime.
 func (s *subtask) WakeAt(t flow.Time) {
+	if b := s.standby; b != nil {
+		b.wakeAt = min(b.wakeAt, t)
+		return
+	}
 	if t >= s.alarmAt {
 		return
 	}
@@ -457,6 +482,10 @@ func (s *subtask) EmitWatermark(flow.Watermark) { panic("subtask: watermark past
 
 // Go implements operators.Runtime. The goroutine ends by itself or when stop is closed.
 func (s *subtask) Go(work func(stop <-chan struct{}), done func()) {
+	if b := s.standby; b != nil {
+		b.work = append(b.work, func() { s.Go(work, done) })
+		return
+	}
 	s.env.async(s.self, s.life, func() { work(s.life.over) }, done)
 }
 

@@ -76,6 +76,9 @@ func (s *subtask) origin() string {
 	if s.cold != nil && s.cold.Adopted() > 0 {
 		origin += ", whose runs were adopted"
 	}
+	if s.preloaded {
+		origin += ", loaded ahead"
+	}
 	return origin
 }
 

@@ -116,6 +116,7 @@ func (t *taskManager) Receive(c actor.Context) {
 		t.heartbeat(c.Self())
 	case *actor.Stopping, *actor.Restarting:
 		t.life.end()
+		t.dropOwnStandbys()
 		t.await()
 	case *actor.Stopped:
 		t.ended()
@@ -187,6 +188,10 @@ func (t *taskManager) Receive(c actor.Context) {
 			}
 			t.restartSlot(c, m)
 		}
+	case prepareSlot:
+		t.prepareSlot(c, m)
+	case dropStandbys:
+		t.dropStandbys(c, m)
 	case seekMaster:
 		t.tell(m)
 	case Inject:
@@ -200,6 +205,7 @@ func (t *taskManager) heartbeat(self *actor.PID) {
 	if silent := time.Duration(t.env.Clock.Nanos() - t.heardAt); silent > t.env.lease() && len(t.held)+len(t.workers) > 0 {
 		panic(&Failure{Cause: fmt.Errorf("%s has not heard of the JobManager for %v and stops its slots", t.id, silent.Round(time.Second))})
 	}
+	t.expireStandbys()
 	t.register(self)
 	t.env.later(self, t.life, t.env.heartbeat(), func() { t.heartbeat(self) })
 }

@@ -3,6 +3,7 @@ package actors
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -55,6 +56,10 @@ type programWorker struct {
 	at      Ref  // the process' TaskManager; zero until it is there
 	heard   bool // it follows this actor
 	failed  int  // starts in a row that came to nothing
+
+	preparing *prepareSlot                     // the newest request of a rescale that is under way; nil for none
+	prepares  map[scheduler.SlotID]prepareSlot // wait for the process
+	loads     bool                             // the process was asked for standbys
 }
 
 // workerSlots are the slots of a worker process, over all incarnations of its actor.
@@ -84,8 +89,16 @@ func (w *programWorker) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *actor.Started:
 		w.self, w.parent, w.life = c.Self(), c.Parent(), newLifetime()
+		w.prepares = map[scheduler.SlotID]prepareSlot{}
 		w.forget()
 		w.launch()
+		if len(w.slots) == 0 { // it may be a restart, after which nobody asks for the process
+			w.env.later(w.self, w.life, standbyLease, func() {
+				if w.preparing == nil {
+					w.endPreparing()
+				}
+			})
+		}
 	case *actor.Stopping, *actor.Restarting:
 		w.life.end()
 		w.process.Kill()
@@ -97,7 +110,19 @@ func (w *programWorker) Receive(c actor.Context) {
 	case reportSlots:
 		w.term = m.Term
 		w.introduce()
+	case prepareSlot:
+		w.prepareSlot(m)
+	case dropStandbys:
+		if w.loads {
+			w.pass(m)
+		}
+		if w.preparing != nil && w.preparing.Request == m.Request {
+			w.endPreparing()
+		}
 	case startSlot:
+		if w.preparing != nil && w.preparing.Deploy.Master != m.Master { // the next master has taken over
+			w.preparing = nil
+		}
 		if s := w.slots[m.Slot]; s == nil || s.start.Place != m.Place {
 			w.slots[m.Slot] = &workerSlot{start: m}
 		} else {
@@ -183,6 +208,10 @@ func (w *programWorker) started(at Ref) {
 	for _, id := range w.sorted() {
 		w.start(w.slots[id])
 	}
+	for _, id := range slices.Sorted(maps.Keys(w.prepares)) {
+		w.prepareSlot(w.prepares[id])
+	}
+	clear(w.prepares)
 }
 
 // start tells the process of a slot, which it may know already. The slot may be older than this leader.
@@ -208,6 +237,10 @@ func (w *programWorker) ended(err error) {
 	cause := fmt.Sprintf("the worker process of job %s: %v", w.job, err)
 	w.env.Log.Warn("a worker process has ended", "job", string(w.job), "error", err)
 	w.env.noteEnd(w.self.Id, 0, cause)
+	if p := w.preparing; p != nil {
+		w.env.send(p.Deploy.Master, slotPrepared{Request: p.Request, Slot: p.Slot, Err: cause})
+	}
+	w.endPreparing()
 	w.forget()
 	var master Ref
 	for _, s := range w.slots {
@@ -255,7 +288,7 @@ func (w *programWorker) release(m releaseSlot) {
 func (w *programWorker) stopped(s *workerSlot, m slotStopped) {
 	delete(w.slots, m.Slot)
 	w.env.System.Root.Send(w.parent, workerStopped{w.job, s.start.Master, m})
-	if len(w.slots) == 0 {
+	if len(w.slots) == 0 && w.preparing == nil {
 		w.env.System.Root.Send(w.parent, workerIdle{w.job})
 	}
 }
@@ -335,23 +368,30 @@ type heldWorker struct {
 
 // toWorker hands a slot to the worker of its job, which is made if there is none.
 func (t *taskManager) toWorker(c actor.Context, m startSlot) {
-	w := t.workers[m.Job]
-	switch {
-	case t.env.Programs == nil:
+	if t.env.Programs == nil {
 		t.env.send(m.Master, workerFailed{m.Job, fmt.Sprintf("%s runs no programs", t.id)})
 		return
-	case w != nil && w.ending:
+	}
+	w := t.worker(c, m.Job, m.Program)
+	if w.ending {
 		return // the job asks again
-	case w == nil:
-		w = &heldWorker{program: m.Program, slots: &workerSlots{slots: map[scheduler.SlotID]*workerSlot{}}}
-		t.workers[m.Job] = w
-		t.spawnWorker(c, m.Job, w)
-		c.Send(w.pid, reportSlots{Term: t.term})
 	}
 	if !slices.ContainsFunc(w.held, func(h heldSlot) bool { return h.Slot == m.Slot }) {
 		w.held = append(w.held, heldSlot{m.Job, scheduler.HeldSlot{Slot: m.Slot, Place: m.Place}})
 	}
 	c.Send(w.pid, m)
+}
+
+// worker is that of a job, which is made if there is none.
+func (t *taskManager) worker(c actor.Context, job flow.JobID, program string) *heldWorker {
+	w := t.workers[job]
+	if w == nil {
+		w = &heldWorker{program: program, slots: &workerSlots{slots: map[scheduler.SlotID]*workerSlot{}}}
+		t.workers[job] = w
+		t.spawnWorker(c, job, w)
+		c.Send(w.pid, reportSlots{Term: t.term})
+	}
+	return w
 }
 
 func (t *taskManager) spawnWorker(c actor.Context, job flow.JobID, w *heldWorker) {

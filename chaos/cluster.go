@@ -130,7 +130,7 @@ func (c *Cluster) command(n *Node, data, store string) []string {
 		"execution.checkpointing.tolerable-failed-checkpoints=1000",
 		"heartbeat.interval=500ms", "heartbeat.timeout=" + lease.String(),
 		"task.cancellation.timeout=" + cancelLimit.String(), "weir.leave.timeout=" + leaveLimit.String(),
-		"slot.request.timeout=10min", "cluster.evenly-spread-out-slots=true",
+		"slot.request.timeout=10min", "cluster.evenly-spread-out-slots=true", "weir.rescale.preload-threshold=1b",
 		"restart-strategy.type=exponential-delay", "restart-strategy.exponential-delay.initial-backoff=100ms",
 		"restart-strategy.exponential-delay.max-backoff=1s", "restart-strategy.exponential-delay.reset-backoff-threshold=5s",
 	}

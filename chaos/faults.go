@@ -69,7 +69,7 @@ func Kinds() []*Kind {
 		{"store-full", "a node starts again with a checkpoint store that is full now and then", 1, needStore, storeFault("full")},
 		{"leave", "a node is told to end by SIGTERM, and comes back", 2, needNothing, leave},
 		{"join", "a further node joins, and leaves after a while", 1, needNothing, join},
-		{"rescale", "the job gets another parallelism", 2, needNothing, rescale},
+		{"rescale", "the job, or some of its operators, get another parallelism", 2, needNothing, rescale},
 		{"savepoint", "a savepoint is made", 1, needNothing, savepoint},
 		{"savepoint-restore", "the job is stopped with a savepoint and started from it at another parallelism", 2, needNothing, savepointRestore},
 	}

@@ -378,8 +378,17 @@ func (s *strike) withJob(ctx context.Context, f func(ctx context.Context, cl *cl
 func (s *strike) parallelism() int { return 1 + s.rng.IntN(s.run.options.maxParallelism()) }
 
 func rescale(ctx context.Context, s *strike) error {
-	p := s.parallelism()
+	p, operators := s.parallelism(), map[string]int{}
+	for _, uid := range []string{"events", "checks", "windows", "sessions", "output"} {
+		if s.rng.IntN(5) == 0 { // a third of the rescales name none
+			operators[uid] = s.parallelism()
+		}
+	}
 	return s.withJob(ctx, func(ctx context.Context, cl *client.Client, id string) error {
+		if len(operators) > 0 {
+			s.said("%s to %v", id, operators)
+			return cl.RescaleOperators(ctx, id, 0, operators)
+		}
 		s.said("%s to parallelism %d", id, p)
 		return cl.Rescale(ctx, id, p)
 	})

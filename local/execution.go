@@ -179,10 +179,7 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 		Go:  x.work.Go, // ends with the work: see the callers
 		Log: log, Store: store, Tracing: cfg.Tracing, Events: cfg.Events, Stats: actors.NewStats(), Jobs: actors.NewJobs(), Debloat: cfg.Debloat,
 		Graph: func(c actors.Code) (*jobgraph.JobGraph, error) {
-			if c.Parallelism == 0 {
-				return x.graph, nil
-			}
-			return x.graph.Rescale(c.Parallelism, c.Override)
+			return c.Rescaled(x.graph)
 		},
 	}
 	var err error

@@ -388,28 +388,6 @@ func (a *api) Savepoint(ctx context.Context, id, directory string) (string, erro
 	return answer.Savepoint, err
 }
 
-// Rescale implements web.Commands.
-func (a *api) Rescale(ctx context.Context, id string, parallelism int) (err error) {
-	j, err := a.live(id)
-	if err != nil {
-		return err
-	}
-	end := a.p.noteRescale(j.ID, parallelism)
-	defer func() { end(err) }()
-	request := cluster.NewIncarnation()
-	before := a.p.env.Jobs.Status(j.ID).Attempt
-	if _, err = a.ask(ctx, j.ID, request, actors.RescaleJob{Job: j.ID, Parallelism: parallelism, All: true, Request: request}); err != nil {
-		return err
-	}
-	return a.poll(ctx, func() (bool, error) {
-		s := a.p.env.Jobs.Status(j.ID)
-		if s.State == scheduler.Failed || s.State == scheduler.Cancelled {
-			return true, web.Conflictf("job %s was to go on with parallelism %d, and is %v: %s", j.ID, parallelism, s.State, s.Reason)
-		}
-		return s.State == scheduler.Running && s.Attempt > before || s.State.Terminal(), nil
-	})
-}
-
 // askEvery is how often a request is looked after.
 const askEvery = 10 * time.Millisecond
 

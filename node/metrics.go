@@ -69,6 +69,7 @@ func (a *api) gather(ctx context.Context) ([]*metrics.Family, error) {
 	own(&set, "", "leading", "1 on the leader, otherwise 0.").Add(metrics.Bool(a.Leading() == nil), node)
 	a.p.addOutages(&set, node)
 	if a.Leading() == nil {
+		a.addSlots(ctx, &set, node)
 		if err := a.addJobs(ctx, &set, node); err != nil {
 			return nil, err
 		}

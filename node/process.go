@@ -87,6 +87,7 @@ type process struct {
 	following  atomic.Pointer[actors.Ref]
 	leading    atomic.Int64 // the term that this node's JobManager leads in; 0 for none
 	events     *jobEvents   // of the jobs of this leader
+	scaler     *scaler
 	usage      usageMeter
 	lost       lostNodes
 	history    history.Store
@@ -116,7 +117,7 @@ func startProcessBy(clock timeservice.Clock, set *settings.Settings, jobs []Job,
 		ctx: ctx, stop: cancel, fenced: make(chan struct{}), events: newJobEvents(),
 	}
 	p.started = p.clock.Now()
-	p.traces = newTraces(p.set)
+	p.traces, p.scaler = newTraces(p.set), newScaler(clock)
 	defer func() {
 		if err != nil {
 			p.close()
@@ -323,6 +324,7 @@ func (p *process) openControl() error {
 	if p.host != nil {
 		p.env.Build, p.env.Programs, p.env.Dir, p.env.Admit = build(), p.host, workingDir(), p.admit
 	}
+	p.env.Headroom = headroom
 	p.env.Join(network{p}, at)
 	p.control = control.NewServer(ln, o, p.env.Deliver)
 	p.closing(func() { p.control.Close() })
@@ -348,6 +350,8 @@ func (p *process) happened(e actors.Event) {
 			hint = "do all nodes reach the same execution.checkpointing.dir?"
 		}
 		p.log.Warn("a checkpoint has failed: "+hint, "job", string(e.Job), "error", e.Text)
+	case actors.JobRescaled:
+		p.log.Info(e.Text, "job", string(e.Job))
 	case actors.CheckpointDamaged:
 		p.log.Warn("a checkpoint is damaged", "job", string(e.Job), "error", e.Text)
 	}

@@ -33,7 +33,18 @@ func (j journal) Complete(term flow.Term, job flow.JobID, m *checkpoint.Manifest
 }
 
 // Rescale implements actors.Journal.
-func (j journal) Rescale(term flow.Term, job flow.JobID, parallelism int, all bool) error {
+func (j journal) Rescale(term flow.Term, job flow.JobID, code actors.Code) error {
+	next, err := code.Options()
+	if err != nil {
+		return err
+	}
+	return j.change(term, job, func(r *metadata.Job, o *jobOptions) {
+		r.Parallelism, o.Override, o.Scaling = next.Parallelism, next.Override, next.Scaling
+	})
+}
+
+// change records a job's parallelism and options as edit leaves them.
+func (j journal) change(term flow.Term, job flow.JobID, edit func(*metadata.Job, *jobOptions)) error {
 	j.p.optionsMu.Lock()
 	defer j.p.optionsMu.Unlock()
 	r, ok := j.p.records.Job(job)
@@ -44,12 +55,12 @@ func (j journal) Rescale(term flow.Term, job flow.JobID, parallelism int, all bo
 	if err := json.Unmarshal(r.Options, &o); err != nil {
 		return err
 	}
-	o.Override = o.Override || all
+	edit(&r, &o)
 	b, err := json.Marshal(o)
 	if err != nil {
 		return err
 	}
-	return j.do(term, &metadata.Rescale{ID: job, Parallelism: parallelism, Options: b})
+	return j.do(term, &metadata.Rescale{ID: job, Parallelism: r.Parallelism, Options: b})
 }
 
 // Save implements actors.Journal.

@@ -20,6 +20,9 @@ const proposeTimeout = 5 * time.Second
 // follow hands members to raft, leadership to the actors, and what raft has found to gossip and disk, until the process ends.
 func (p *process) follow() {
 	defer p.ended.Done()
+	if p.raft != nil {
+		p.ended.Go(p.scale)
+	}
 	for {
 		var changed <-chan struct{}
 		if p.raft != nil {

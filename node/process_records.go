@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/web"
 )
 
 // jobOptions are the part of a job's record that only the leader looks into.
@@ -30,6 +31,9 @@ type jobOptions struct {
 	Settings         map[string]string // that were given for this job alone: the above has what became of them
 	Places           []string          `json:",omitempty"` // that no other job should write to
 	Backend          settings.Backend  `json:",omitempty"` // if the job has its own
+
+	Scaling      jobgraph.Scaling      `json:",omitzero"`  // the parallelism of single operators
+	Requirements map[string]web.Bounds `json:",omitempty"` // Flink's resource requirements, by UID
 }
 
 // recordOf makes what the actors need of a replicated record.
@@ -72,6 +76,7 @@ func (p *process) specOf(j metadata.Job) (actors.JobSpec, error) {
 		code.Params = append(code.Params, actors.Param{Name: k, Value: v})
 	}
 	code.Program = j.Program
+	code = code.With(jobgraph.Options{Parallelism: j.Parallelism, Override: o.Override, Scaling: o.Scaling})
 	graph, err := p.graphFor(j.ID, code, j.Wiring)
 	if err != nil {
 		return actors.JobSpec{}, err
@@ -79,10 +84,14 @@ func (p *process) specOf(j metadata.Job) (actors.JobSpec, error) {
 	if graph.Fingerprint != j.Fingerprint {
 		return actors.JobSpec{}, fmt.Errorf("job %s was submitted with graph %s, and this binary makes %s of it: the job has changed; stop it with a savepoint and start it from there", j.ID, j.Fingerprint, graph.Fingerprint)
 	}
+	scaling := p.scalingOf(j)
+	if scaling.Reactive {
+		o.SlotTimeout = scheduler.WaitForever
+	}
 	return actors.JobSpec{
 		ID: j.ID, Code: code, Graph: graph, Dir: jobDir(j.ID), Run: j.Run, Checkpointing: o.Checkpointing, Restart: o.Restart,
 		AllowNonRestored: o.AllowNonRestored, SlotTimeout: o.SlotTimeout, CancelTimeout: o.CancelTimeout, OnDamage: o.OnDamage,
-		Backend: string(o.Backend), Rand: rand.Float64,
+		Backend: string(o.Backend), Rand: rand.Float64, Preload: scaling.Preload,
 	}, nil
 }
 
@@ -100,7 +109,11 @@ func (p *process) graph(c actors.Code) (*jobgraph.JobGraph, error) {
 
 // jobOf chains a graph as c says.
 func jobOf(g *jobgraph.Graph, c actors.Code) (*jobgraph.JobGraph, error) {
-	return g.Job(jobgraph.Options{Parallelism: c.Parallelism, Override: c.Override, NoChaining: c.NoChaining})
+	o, err := c.Options()
+	if err != nil {
+		return nil, err
+	}
+	return g.Job(o)
 }
 
 // buildGraph makes the graph of one of these jobs.
@@ -110,7 +123,7 @@ func buildGraph(jobs []Job, c actors.Code) (*jobgraph.Graph, error) {
 		return nil, err
 	}
 	var given []string
-	for _, a := range c.Params {
+	for _, a := range c.Arguments() {
 		given = append(given, a.Name+"="+a.Value)
 	}
 	params, err := job.Values(given)

@@ -31,7 +31,7 @@ const (
 
 // serveTestProgram is what this test's binary does when it was handed to a node.
 func serveTestProgram() int {
-	jobs := []Job{nodetest.Numbers(nil), crossedJob()}
+	jobs := []Job{nodetest.Numbers(nil), crossedJob(), talliedJob()}
 	f, err := os.Open(ownExecutable)
 	if err != nil {
 		return serveProgram(jobs)

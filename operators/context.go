@@ -57,6 +57,7 @@ type Context struct {
 	owner *Context     // of store: a copy of the Context gets a store of its own
 
 	debloat *debloater // the subtask's; nil for none
+	standby *standby   // nil unless the subtask was opened as a standby
 }
 
 // State is where the operator opens its keyed containers. They are restored, kept within the memory budget and added to each snapshot.

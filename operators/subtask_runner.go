@@ -68,6 +68,8 @@ type TaskSpec struct {
 	Counters []*Counters
 	// Debloat configures buffer debloating; nil for a host that calls neither Measure nor Starved.
 	Debloat *Debloat
+	// Standby restores the state, but leaves the source and the sinks closed. Only Activate or Close may be called next.
+	Standby bool
 }
 
 // TaskRunner is one subtask without its actor: gate, chain, and the order in which things happen. Everything that a
@@ -108,6 +110,7 @@ type TaskRunner struct {
 	bundles []bool             // by input: its records are Bundles
 	keys    keySampler
 	debloat *debloater
+	standby *standby
 }
 
 // NewTaskRunner makes and opens a subtask's operators.
@@ -133,6 +136,10 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	}
 	t.watermark = flow.Watermark{Time: from}
 	t.gate = NewGate(len(spec.Lanes), from)
+	if spec.Standby {
+		t.standby = &standby{}
+		spec.Context.standby = t.standby
+	}
 	i := len(spec.Steps)
 	err = chain.Open(func(s Step) *Context {
 		i--

@@ -103,6 +103,7 @@ func NewSink[T any](sink connectors.Sink[T]) *Sink {
 		}
 		return w, nil
 	}
+	in.Record = func(v *T, t flow.Time) { in.Record(v, t) } // what the operators of a standby bind to, before start replaces it
 	s.in, s.start, s.commits = in, start, sink.Committer
 	return s
 }
@@ -134,6 +135,10 @@ func (s *Sink) Ports() ([]InputPort, []OutputPort) { return []InputPort{s.in}, n
 
 func (s *Sink) Open(ctx *Context) error {
 	s.ctx, s.retryAt, s.flushAt = ctx, flow.MaxTime, flow.MaxTime
+	return ctx.connect(func() error { return s.open(ctx) })
+}
+
+func (s *Sink) open(ctx *Context) error {
 	wc := connectors.WriterContext{
 		Job: ctx.Job, UID: ctx.UID, Name: ctx.Name, Subtask: ctx.Subtask, Parallelism: ctx.Parallelism,
 		Attempt: ctx.Attempt, Run: ctx.Run, Fresh: ctx.Restore == nil, CheckpointInterval: ctx.CheckpointInterval, Clock: ctx.Clock, Log: ctx.Log,

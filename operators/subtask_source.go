@@ -137,7 +137,7 @@ func (s *Source[T]) Ports() ([]InputPort, []OutputPort) {
 	return nil, []OutputPort{&s.out, &s.rejects}
 }
 
-func (s *Source[T]) Open(ctx *Context) (err error) {
+func (s *Source[T]) Open(ctx *Context) error {
 	s.ctx, s.progress = ctx, map[string]func() connectors.Progress{}
 	s.watermark = timeservice.NewSplitWatermarks(s.strategy, ctx.RestoredWatermark, ctx.Clock.Now())
 	s.marks = map[string]*timeservice.SplitWatermark{}
@@ -167,6 +167,10 @@ func (s *Source[T]) Open(ctx *Context) (err error) {
 	}
 	s.direct, s.probed, s.infos = s.emit, s.emitProbed, map[string]connectors.SplitInfo{}
 	s.rowLimit.Store(int64(ctx.debloat.pollRows()))
+	return ctx.connect(func() error { return s.openReader(ctx, rejects) })
+}
+
+func (s *Source[T]) openReader(ctx *Context, rejects Next[connectors.Reject]) (err error) {
 	s.reader, err = s.src.Reader(connectors.ReaderContext{
 		Job: ctx.Job, UID: ctx.UID, Name: ctx.Name, Subtask: ctx.Subtask, Parallelism: ctx.Parallelism, Clock: ctx.Clock, Log: ctx.Log, Wake: ctx.Wake,
 		Attempt: ctx.Attempt,

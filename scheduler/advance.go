@@ -16,6 +16,10 @@ import (
 //  5. Slots that nobody needs are given back. What was asked for before may have changed by that, so it is asked again.
 //  6. A job that has nothing left ends; timers and the report to the outside show the result of all of it.
 func (j *Job) advance() {
+	if j.yielding {
+		j.advanceYielding()
+		return
+	}
 	if j.state.live() {
 		j.tryRewind()
 		j.tryDelayed()

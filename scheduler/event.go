@@ -32,6 +32,8 @@ type Recovered struct {
 	// lose their lease stop their slots. A region waits for it unless all its slots are held and run an attempt, which
 	// shows that no older one is live elsewhere.
 	Fence flow.Time
+	// Placed are places without slot actors, which a predecessor has yielded or reserved.
+	Placed []Grant
 }
 
 // HeldSlot is a slot actor that outlived its master. Attempt is what it runs, 0 for nothing.

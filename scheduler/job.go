@@ -94,6 +94,7 @@ type Job struct {
 	// leaving are the TaskManagers that want to go; moveBy is when their regions move at the latest, 0 for no hurry.
 	leaving   map[TaskManagerID]bool
 	moveBy    flow.Time
+	yielding  bool // all slots are being stopped for a successor
 	census    census
 	requested []Want
 	lacking   *SlotsLacking // nil until it is told
@@ -196,7 +197,12 @@ func (j *Job) Attempt() flow.Attempt { return j.attempt }
 // Handle takes one event at the processing time now and returns what is to be done, in order.
 func (j *Job) Handle(now flow.Time, ev Event) []Effect {
 	j.now, j.out = now, nil
+	if j.yielding && !j.heedsWhileYielding(ev) {
+		return j.out
+	}
 	switch ev := ev.(type) {
+	case Yield:
+		j.onYield(ev)
 	case Submitted:
 		j.onSubmitted(ev)
 	case Recovered:
@@ -273,6 +279,7 @@ func (j *Job) onRecovered(ev Recovered) {
 		j.setFailures(r, 1) // it has run before: this is a restart
 		j.delay(r, j.now.Add(ev.Fence))
 	}
+	j.place(ev.Placed)
 	ran := map[RegionID]int{}
 	held := slices.Clone(ev.Held)
 	// Of two actors of one slot the one that runs an attempt is kept: the other can be let go without waiting (I1).
@@ -541,6 +548,7 @@ func (j *Job) onCancelRequested() {
 		return
 	}
 	j.become(Cancelling)
+	j.yielding = false
 	j.refuseStop("the job was cancelled")
 	j.releaseAll()
 }

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -100,9 +99,7 @@ func (f *faults) strike() {
 		w.trace.note("depose", "the leader")
 		c.elect()
 	case 4:
-		n := 1 + w.rand.IntN(c.parallelism)
-		w.trace.note("scale", "to %d", n)
-		c.raft.leader.node.Ask(actors.RescaleJob{Job: jobID, Parallelism: n, All: true, Request: fmt.Sprint("rescale-", w.steps)})
+		c.rescales.ask(c.parallelism)
 	default:
 		if pids := f.actors(p); len(pids) > 0 {
 			f.disturb(p, pids[w.rand.IntN(len(pids))])

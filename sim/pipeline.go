@@ -66,6 +66,7 @@ type pipeline struct {
 	forgets      bool // whether nothing is left of its checkpoints when it has finished
 	program      bool // whether the nodes run it in processes of its own
 	debloat      operators.Debloat
+	seed         uint64 // 0 for a run without planned rescales
 }
 
 // windows reports whether the job has windows too: with splits read one after another their records would be late.

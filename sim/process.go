@@ -51,16 +51,19 @@ func (c *cluster) emptyProcess(address, name string) *process {
 	p.env = &actors.Env{
 		System: actor.NewActorSystem(quiet), Dispatcher: p, Clock: p, Go: p.Go,
 		Log: slog.New(logs{trace: c.world.trace}).With("at", p.name), Store: c.store, Stats: actors.NewStats(), Jobs: actors.NewJobs(), Placement: c.placement,
-		Events: func(e actors.Event) { c.world.trace.note("event", "%s: %v", p.name, e) },
-		Graph: func(code actors.Code) (*jobgraph.JobGraph, error) {
-			if code.Parallelism == 0 {
-				return c.graph, nil
+		Events: func(e actors.Event) {
+			c.world.trace.note("event", "%s: %v", p.name, e)
+			if c.rescales != nil {
+				c.rescales.event(e)
 			}
-			return c.graph.Rescale(code.Parallelism, code.Override)
 		},
+		Graph:    func(code actors.Code) (*jobgraph.JobGraph, error) { return code.Rescaled(c.graph) },
 		Debloat:  c.debloat,
 		Members:  func() []actors.Ref { return c.members(p) },
 		Exchange: &exchange{net: c.net, at: p}, Journal: &journal{raft: &c.raft, net: c.net, at: p},
+	}
+	if c.rescales != nil {
+		c.rescales.envs = append(c.rescales.envs, p.env)
 	}
 	p.env.Join(&mail{net: c.net, from: p}, p.address)
 	p.env.System.EventStream.Subscribe(func(m any) {

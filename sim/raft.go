@@ -51,14 +51,13 @@ func (j *journal) Complete(term flow.Term, _ flow.JobID, m *checkpoint.Manifest,
 }
 
 // Rescale implements actors.Journal.
-func (j *journal) Rescale(term flow.Term, _ flow.JobID, parallelism int, all bool) error {
+func (j *journal) Rescale(term flow.Term, _ flow.JobID, code actors.Code) error {
 	if err := j.check(term); err != nil {
 		return err
 	}
-	g, err := j.raft.record.Spec.Graph.Rescale(parallelism, all)
+	g, err := code.Rescaled(j.raft.record.Spec.Graph)
 	if err == nil {
-		j.raft.record.Spec.Graph = g
-		j.raft.record.Spec.Code.Parallelism, j.raft.record.Spec.Code.Override = parallelism, all
+		j.raft.record.Spec.Graph, j.raft.record.Spec.Code = g, code
 	}
 	return err
 }

@@ -32,7 +32,8 @@ type Result struct {
 	Virtual time.Duration
 	Status  actors.Status
 	// Faults are the actors that were made to fail or stopped.
-	Faults int
+	Faults   int
+	Rescales Rescales
 }
 
 func (r Result) String() string {
@@ -48,13 +49,14 @@ func Run(seed uint64, out io.Writer) (Result, error) {
 	if p.program {
 		p.forgets = seed%8 == 1
 	}
-	p.debloat = debloatOf(seed)
+	p.debloat, p.seed = debloatOf(seed), seed
 	w.trace.note("shape", "%v", p.shape)
 	r := Result{Seed: seed}
 	c, err := newCluster(w, p)
 	if err == nil {
 		err = c.run()
 		r.Faults, r.Status = c.struck-c.faults.left, c.raft.record.Status
+		r.Rescales = c.rescales.result()
 	}
 	if err == nil {
 		err = w.trace.bug
@@ -100,6 +102,7 @@ type cluster struct {
 	placement   scheduler.Placement
 	debloat     operators.Debloat
 	faults      *faults
+	rescales    *rescales
 	struck      int // faults that were planned
 }
 
@@ -116,7 +119,7 @@ func newClusterFor(w *World, p *pipeline, job *stream.Job) (*cluster, error) {
 		return nil, err
 	}
 	c := &cluster{world: w, net: newNetwork(w), graph: jg, store: checkpoint.NewMemory(w.store), tms: p.tms, parallelism: p.parallelism}
-	c.debloat = p.debloat
+	c.debloat, c.rescales = p.debloat, newRescales(c, p.seed)
 	cfg := checkpoint.DefaultConfig()
 	if p.forgets { // then the last checkpoint has only what is to be committed
 		cfg.OnCancel = checkpoint.DeleteOnCancel
@@ -128,11 +131,14 @@ func newClusterFor(w *World, p *pipeline, job *stream.Job) (*cluster, error) {
 	c.raft.record = actors.JobRecord{Spec: actors.JobSpec{
 		ID: jobID, Graph: jg, Run: "run", Checkpointing: cfg, Restart: restart, Rand: w.rand.Float64,
 	}}
+	if p.seed%7 != 0 { // the state is tiny
+		c.raft.record.Spec.Preload = 1
+	}
 	if c.program = p.program; c.program {
 		c.raft.record.Spec.Code.Program = "program"
 	}
 	tms := p.tms * p.hosts
-	c.slots = (len(scheduler.NewPlan(jg).Shares())+tms-1)/tms + w.rand.IntN(2)
+	c.slots = (roomFor(jg, c.rescales.busy())+tms-1)/tms + w.rand.IntN(2)
 	c.processes = make([]*process, p.hosts)
 	for host := range c.processes {
 		if err := c.boot(host); err != nil {
@@ -172,7 +178,8 @@ func (c *cluster) run() error {
 		if err := c.faults.step(); err != nil {
 			return err
 		}
-		if w.disturbed {
+		planned := c.rescales.left
+		if c.rescales.step(); w.disturbed || c.rescales.left != planned {
 			calm = w.nanos
 		}
 		if w.steps >= maxSteps || time.Duration(w.nanos-calm) > maxCalm {
@@ -206,7 +213,7 @@ func (c *cluster) cleared() error {
 
 // left are the slot actors that there are.
 func (c *cluster) left() []string {
-	var left []string
+	left := c.standbys()
 	for _, p := range c.processes {
 		if p.dead {
 			continue

@@ -33,6 +33,7 @@ func TestSeeds(t *testing.T) {
 		return
 	}
 	var restarts, checkpoints, faults int
+	rescales := Rescales{Struck: map[string]int{}}
 	all := append([]uint64(nil), found...)
 	for n := *first; n < *first+*seeds; n++ {
 		all = append(all, n)
@@ -43,8 +44,10 @@ func TestSeeds(t *testing.T) {
 			t.Errorf("%v\n%v", err, r)
 		}
 		restarts, checkpoints, faults = restarts+r.Status.Restarts, checkpoints+int(r.Status.Completed), faults+r.Faults
+		rescales.add(r.Rescales)
 	}
 	t.Logf("%d seeds: %d faults, %d restarts, %d checkpoints", *seeds, faults, restarts, checkpoints)
+	rescales.check(t, *seeds)
 	if *seeds >= 10 && (restarts == 0 || checkpoints == 0 || faults == 0) {
 		t.Errorf("nothing was disturbed: %d faults, %d restarts, %d checkpoints", faults, restarts, checkpoints)
 	}

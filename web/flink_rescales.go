@@ -180,7 +180,7 @@ func flinkRescaleDetails(r *request, all []*flinkRescale) (reply, error) {
 	return reply{}, NotFoundf("there is no rescale %.64q: the leader remembers its last %d of a job", r.PathValue("rescaleuuid"), MaxRescales)
 }
 
-// flinkRescalesConfig has 0 for Flink's delays: a job is rescaled at once, and only when somebody asks.
+// flinkRescalesConfig has 0 for Flink's delays: a job is rescaled as soon as somebody asks.
 func flinkRescalesConfig(*request, []*flinkRescale) (reply, error) {
 	return ok(map[string]int{
 		"rescaleHistoryMax": MaxRescales, "submissionResourceStabilizationTimeoutInMillis": 0, "executingCooldownTimeoutInMillis": 0,

@@ -1,7 +1,7 @@
 package web
 
 import (
-	"context"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,12 +13,7 @@ import (
 type flinkRequirements map[string]flinkRequirement
 
 type flinkRequirement struct {
-	Parallelism flinkBounds `json:"parallelism"`
-}
-
-type flinkBounds struct {
-	Lower int `json:"lowerBound"`
-	Upper int `json:"upperBound"`
+	Parallelism Bounds `json:"parallelism"`
 }
 
 func getFlinkRequirements(r *request) (reply, error) {
@@ -26,14 +21,21 @@ func getFlinkRequirements(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	var set map[string]Bounds
+	if s, ok := r.cluster().(Scaler); ok {
+		if set, err = s.Requirements(r.Context(), j.ID); err != nil {
+			return reply{}, err
+		}
+	}
 	out := flinkRequirements{}
 	for i := range j.Vertices {
-		out[j.Vertices[i].FlinkID] = flinkRequirement{flinkBounds{1, j.Vertices[i].Parallelism}}
+		v := &j.Vertices[i]
+		out[v.FlinkID] = flinkRequirement{cmp.Or(set[v.ID], Bounds{1, v.Parallelism})}
 	}
 	return ok(out)
 }
 
-// putFlinkRequirements gives a job the greatest parallelism that all vertices allow: here they have one together.
+// putFlinkRequirements sets the bounds of each vertex. As in Flink, -1 is 1 as a lower bound and the maximum as an upper one.
 func putFlinkRequirements(r *request) (reply, error) {
 	var wanted flinkRequirements
 	if err := r.decode(&wanted, false); err != nil {
@@ -46,7 +48,7 @@ func putFlinkRequirements(r *request) (reply, error) {
 	if j.State.Terminal() {
 		return reply{}, Conflictf("job %s is %s", j.ID, j.State)
 	}
-	least, most := 1, MaxParallelism
+	bounds := map[string]Bounds{}
 	for i := range j.Vertices {
 		v := &j.Vertices[i]
 		b, given := wanted[v.FlinkID]
@@ -54,24 +56,27 @@ func putFlinkRequirements(r *request) (reply, error) {
 			return reply{}, Invalidf("vertex %s (%s) is missing: the bounds of all are needed", v.FlinkID, v.Name)
 		}
 		p := b.Parallelism
+		if p.Lower == -1 {
+			p.Lower = 1
+		}
+		if p.Upper == -1 {
+			p.Upper = v.MaxParallelism
+		}
 		if p.Lower < 1 || p.Upper < p.Lower || v.MaxParallelism > 0 && p.Upper > v.MaxParallelism {
 			return reply{}, Invalidf("vertex %s (%s): bounds from %d to %d, of a parallelism of up to %d", v.FlinkID, v.Name, p.Lower, p.Upper, v.MaxParallelism)
 		}
-		least, most = max(least, p.Lower), min(most, p.Upper)
+		bounds[v.ID] = p
 		delete(wanted, v.FlinkID)
 	}
 	for _, id := range slices.Sorted(maps.Keys(wanted)) {
 		return reply{}, Invalidf("job %s has no vertex %.64q", j.ID, id)
 	}
-	if least > most {
-		return reply{}, Invalidf("one vertex wants a parallelism of %d at least and another %d at most: all vertices of a job have the same here, so give bounds that meet", least, most)
+	s, err := r.scaler()
+	if err == nil {
+		err = s.Require(r.Context(), j.ID, bounds)
 	}
-	if most != j.Parallelism {
-		if _, err := r.server.start("", j.ID, rescaleTrigger, func(ctx context.Context) (string, error) {
-			return "", r.server.cfg.Cluster.Rescale(ctx, j.ID, most)
-		}); err != nil {
-			return reply{}, err
-		}
+	if err != nil {
+		return reply{}, err
 	}
 	return ok(empty{})
 }

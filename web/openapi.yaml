@@ -738,7 +738,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     patch:
-      summary: 'Begin to give a job another parallelism.'
+      summary: 'Begin to give a job, or some of its operators, another parallelism.'
       parameters:
         - name: parallelism
           in: query
@@ -1232,6 +1232,32 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/Triggered'
+        default:
+          $ref: '#/components/responses/Error'
+  /weir/v1/jobs/{jobid}/autoscaler:
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+    get:
+      summary: 'How a job adapts its parallelism, with the decisions of the autoscaler.'
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Scaling'
+        default:
+          $ref: '#/components/responses/Error'
+  /weir/v1/slots:
+    get:
+      summary: 'How many slots there are, and how many the jobs lack.'
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Slots'
         default:
           $ref: '#/components/responses/Error'
   /weir/v1/jobs/{jobid}/triggers/{triggerid}:
@@ -2091,7 +2117,7 @@ paths:
         default:
           $ref: '#/components/responses/Error'
     put:
-      summary: 'Gives the job the greatest parallelism within the bounds of all its vertices.'
+      summary: 'Sets the bounds of each vertex. Each gets the highest parallelism within them for which there are slots.'
       requestBody:
         content:
           application/json:
@@ -5639,17 +5665,142 @@ components:
         status:
           type: integer
           format: int64
-    RescaleRequest:
-      description: 'Is the body of POST /weir/v1/jobs/{jobid}/rescale.'
+    Scaling:
+      description: 'How a job adapts its parallelism.'
       type: object
       additionalProperties: false
-      required: [parallelism]
+      required: [mode, status, decisions]
+      properties:
+        mode:
+          type: string
+          enum: ['off', advice, autoscaler, reactive, requirements]
+        status:
+          description: 'What it is doing, for people.'
+          type: string
+        latest:
+          $ref: '#/components/schemas/ScalingDecision'
+        decisions:
+          description: 'Those of this leader, the newest first.'
+          type: array
+          items:
+            $ref: '#/components/schemas/ScalingDecision'
+    ScalingDecision:
+      description: 'One evaluation of a job by the autoscaler.'
+      type: object
+      additionalProperties: false
+      required: [time, action, vertices, slots]
+      properties:
+        time:
+          description: '(milliseconds since the epoch)'
+          type: integer
+          format: int64
+        action:
+          type: string
+          enum: [rescale, advise, hold]
+        vertices:
+          type: array
+          items:
+            $ref: '#/components/schemas/VertexDecision'
+        slots:
+          description: 'How many the job would have if the cluster had enough.'
+          type: integer
+          format: int64
+        error:
+          description: 'Why the rescale has failed.'
+          type: string
+    VertexDecision:
+      description: 'The part of a decision about one vertex. Rates are records per second.'
+      type: object
+      additionalProperties: false
+      required: [name, from, to, rate, demand, capacity, utilization, backlog]
+      properties:
+        name:
+          type: string
+        from:
+          type: integer
+          format: int64
+        to:
+          type: integer
+          format: int64
+        rate:
+          description: 'What it has processed.'
+          type: number
+        demand:
+          description: 'What it should process, including its share of the backlog.'
+          type: number
+        capacity:
+          description: 'Its true processing rate; 0 if it was too idle to tell.'
+          type: number
+        utilization:
+          description: 'The share of time for which the demand would keep its busiest subtask busy.'
+          type: number
+        backlog:
+          description: 'Records that wait for a source; -1 if that is not known.'
+          type: integer
+          format: int64
+        limit:
+          type: string
+          enum: [hot-key, sink, ineffective, partitions, bounds, fixed, bottleneck, slots]
+        reason:
+          type: string
+    Slots:
+      description: 'The supply of slots, and the demand for them.'
+      type: object
+      additionalProperties: false
+      required: [total, free, required, missing, jobs]
+      properties:
+        total:
+          type: integer
+          format: int64
+        free:
+          type: integer
+          format: int64
+        required:
+          description: 'Slots that the jobs have, wait for, or want for their load.'
+          type: integer
+          format: int64
+        missing:
+          description: 'By how many that exceeds the total.'
+          type: integer
+          format: int64
+        jobs:
+          description: 'Those that want more slots than they have.'
+          type: array
+          items:
+            $ref: '#/components/schemas/JobSlots'
+    JobSlots:
+      description: 'The slots of one job.'
+      type: object
+      additionalProperties: false
+      required: [job, held, required]
+      properties:
+        job:
+          type: string
+        held:
+          type: integer
+          format: int64
+        required:
+          type: integer
+          format: int64
+    RescaleRequest:
+      description: 'Is the body of POST /weir/v1/jobs/{jobid}/rescale. It has parallelism, operators, or both.'
+      type: object
+      additionalProperties: false
       properties:
         parallelism:
+          description: 'Of all operators that operators does not name.'
           type: integer
           minimum: 1
           maximum: 32768
           format: int64
+        operators:
+          description: 'The parallelism by the name or UID of an operator, or the name or number of a vertex.'
+          type: object
+          additionalProperties:
+            type: integer
+            minimum: 1
+            maximum: 32768
+            format: int64
         trigger-id:
           description: 'Trigger, 32 hex digits of the client''s own, makes the request safe to repeat.'
           type: string

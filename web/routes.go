@@ -135,6 +135,8 @@ func weirRoutes() []route {
 		{method: get, path: job, leader: true, answer: getJob},
 		{method: post, path: job + "/cancel", leader: true, answer: postCancel},
 		{method: post, path: job + "/rescale", leader: true, answer: postRescale},
+		{method: get, path: job + "/autoscaler", leader: true, answer: getScaling},
+		{method: get, path: root + "/slots", leader: true, answer: getSlots},
 		{method: get, path: job + "/triggers/{triggerid}", leader: true, answer: getTrigger},
 		{method: get, path: job + "/checkpoints", leader: true, answer: getCheckpoints},
 		{method: get, path: job + "/state", leader: true, answer: getStateView},

@@ -36,7 +36,10 @@ type Warner interface {
 
 // RescaleRequest is the body of POST /weir/v1/jobs/{jobid}/rescale.
 type RescaleRequest struct {
-	Parallelism int `json:"parallelism"`
+	// Parallelism is that of all operators that Operators does not name; with Operators, 0 leaves those as they are.
+	Parallelism int `json:"parallelism,omitempty"`
+	// Operators maps names of operators or vertices to their parallelism.
+	Operators map[string]int `json:"operators,omitempty"`
 	// Trigger, 32 hex digits of the client's own, makes the request safe to repeat.
 	Trigger string `json:"trigger-id,omitempty"`
 }
@@ -133,7 +136,11 @@ func postRescale(r *request) (reply, error) {
 	if err := r.decode(&b, true); err != nil {
 		return reply{}, err
 	}
-	id, err := r.beginRescale(b.Trigger, b.Parallelism)
+	begin := func() (string, error) { return r.beginRescale(b.Trigger, b.Parallelism) }
+	if len(b.Operators) > 0 {
+		begin = func() (string, error) { return r.beginOperatorRescale(&b) }
+	}
+	id, err := begin()
 	if err != nil {
 		return reply{}, err
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,7 +28,8 @@ const (
 func clusterCommands() []*cobra.Command {
 	return []*cobra.Command{
 		listCommand(), infoCommand(), logsCommand(), cancelCommand(), stopCommand(), savepointCommand(), checkpointsCommand(),
-		rescaleCommand(), stateCommand(), whyCommand(), traceCommand(), membersCommand(), keysCommand(), actorsCommand(),
+		rescaleCommand(), autoscalerCommand(), stateCommand(), whyCommand(), traceCommand(),
+		membersCommand(), keysCommand(), actorsCommand(),
 	}
 }
 
@@ -312,34 +312,6 @@ func savepointCommand() *cobra.Command {
 			return err
 		}
 		return s.print(done{j.ID, "savepoint", at}, func() string { return at + "\n" })
-	})
-}
-
-func rescaleCommand() *cobra.Command {
-	var parallelism int
-	c := &cobra.Command{
-		Use: "rescale JOB --parallelism N", Short: "Change the parallelism " +
-			"of a running job", Args: takes(1, 1), ValidArgsFunction: completeJobs(liveJob),
-		Long: "Change the parallelism of a running job. The job takes a checkpoint and restarts from it. The command waits\n" +
-			"until the job is running again.",
-	}
-	c.Flags().IntVar(&parallelism, "parallelism", 0, "number of subtasks per operator")
-	return clusterCommand(c, groupJobs, func(s *session, args []string) error {
-		if parallelism < 1 {
-			return usageError{errors.New("--parallelism N is required, and must be at least 1")}
-		}
-		j, err := s.job(args[0], liveJob)
-		if err != nil {
-			return err
-		}
-		begun := time.Now()
-		if err := s.Rescale(s.ctx, j.ID, parallelism); err != nil {
-			return err
-		}
-		took := time.Since(begun)
-		return s.print(done{Job: j.ID, Done: "rescaled"}, func() string {
-			return fmt.Sprintf("job %s runs with parallelism %d, after %s\n", j.ID, parallelism, units.Span(took))
-		})
 	})
 }
 

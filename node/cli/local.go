@@ -284,6 +284,9 @@ func (f *runFlags) localSettings(cfg *local.Config) error {
 		return usageError{err}
 	}
 	for key := range sub.Settings {
+		if settings.IsScalingKey(key) {
+			return usageError{fmt.Errorf("-D %s: rescaling and autoscaling need a cluster: leave out --local", key)}
+		}
 		if key == "state.backend.type" {
 			f.backend = string(set.StateBackend)
 			continue

@@ -193,6 +193,7 @@ func (s *Settings) check() []error {
 			}
 		}
 	}
+	errs = append(errs, s.checkScaling()...)
 	return append(errs, s.located(s.Checkpointing.Validate())...)
 }
 

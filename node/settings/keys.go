@@ -79,6 +79,7 @@ var rows = sync.OnceValue(func() []row {
 		{"Slots and scheduling", slotRows()},
 		{"Memory guard", memoryGuardRows()},
 		{"Data in flight", debloatRows()},
+		{"Rescaling and autoscaling", scalingRows()},
 		{"Restarts", restartRows()},
 		{"Checkpoints and state", checkpointRows()},
 		{"Object storage", s3Rows()},

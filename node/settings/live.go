@@ -15,7 +15,9 @@ const (
 
 // liveKeys can change while a node runs. A key that ends in a dot stands for all that begin with it.
 var (
-	liveOfJobs  = []string{intervalKey, "execution.checkpointing.timeout", "execution.checkpointing.min-pause", restartPrefix}
+	liveOfJobs = []string{
+		intervalKey, "execution.checkpointing.timeout", "execution.checkpointing.min-pause", restartPrefix, autoscalerPrefix, scaleSinksKey,
+	}
 	liveOfNodes = []string{"weir.log.level", "weir.log.levels", "weir.trace.every", "weir.trace.max-per-second"}
 	liveReports = []string{"metrics.reporters", "traces.reporters", "metrics.reporter.", "traces.reporter."}
 )
@@ -98,6 +100,8 @@ func (s *Settings) TakeForJob(from *Settings, keys ...string) {
 			s.Checkpointing.MinPause = from.Checkpointing.MinPause
 		case strings.HasPrefix(key, restartPrefix):
 			s.Restart = from.Restart
+		case strings.HasPrefix(key, autoscalerPrefix) || key == scaleSinksKey:
+			s.Scaling.Autoscaler = from.Scaling.Autoscaler
 		}
 	}
 }

@@ -28,7 +28,7 @@ func OfJob(key string) bool {
 	case backendKey:
 		return true
 	}
-	return strings.HasPrefix(key, "restart-strategy.") || strings.HasPrefix(key, "execution.checkpointing.")
+	return IsScalingKey(key) || strings.HasPrefix(key, "restart-strategy.") || strings.HasPrefix(key, "execution.checkpointing.")
 }
 
 // ForJob returns a copy of s with one job's overrides applied: its state backend, restart strategy and checkpointing
@@ -47,7 +47,7 @@ func (s *Settings) ForJob(own map[string]string) (*Settings, error) {
 			errs = append(errs, unknown(g))
 		case !OfJob(key):
 			errs = append(errs, fmt.Errorf("%s is a setting of nodes: a job can only override restart-strategy.*, state.backend.type "+
-				"and execution.checkpointing.*, except the directories", key))
+				"and execution.checkpointing.*, except the directories, and the settings of rescaling and autoscaling", key))
 		default:
 			c.sources[key] = g.source
 			if err := c.assign(r, g); err != nil {
@@ -57,6 +57,7 @@ func (s *Settings) ForJob(own map[string]string) (*Settings, error) {
 	}
 	if len(errs) == 0 {
 		errs = append(c.readRestart(), c.located(c.Checkpointing.Validate())...)
+		errs = append(errs, c.checkScaling()...)
 	}
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)

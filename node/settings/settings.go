@@ -78,6 +78,7 @@ type Settings struct {
 	Restart            scheduler.RestartConfig
 
 	Debloat BufferDebloat
+	Scaling Scaling
 
 	StateBackend Backend
 	// ManagedMemory is in bytes.
@@ -229,6 +230,7 @@ func defaults() *Settings {
 		Restart:            scheduler.DefaultRestartConfig(),
 		Debloat:            defaultDebloat(),
 		MemoryGuard:        defaultMemoryGuard(),
+		Scaling:            defaultScaling(),
 		StateBackend:       Heap,
 		ManagedMemory:      defaultManaged,
 		Checkpointing:      checkpoint.DefaultConfig(),

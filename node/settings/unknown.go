@@ -23,6 +23,8 @@ var instead = []struct{ key, hint string }{
 	{"state.backend.local-recovery", "use execution.state-recovery.from-local"},
 	{"state.backend.rocksdb.", "state on disk needs no tuning other than taskmanager.memory.managed.size: remove the key"},
 	{"restart-strategy", "use restart-strategy.type"},
+	{"job.autoscaler.target.utilization", "use job.autoscaler.utilization.target"},
+	{"job.autoscaler.scale-up.grace-period", "use job.autoscaler.scale-down.interval"},
 	{"s3.access-key", secretHint},
 	{"s3.secret-key", secretHint},
 	{"s3.session-token", secretHint},

@@ -22,7 +22,8 @@ var flinkBackends = map[string]string{"hashmap": "heap", "filesystem": "heap", "
 // newerKeys are the keys of Flink 2 for those of Flink 1.
 var newerKeys = map[string]string{
 	"state.backend": backendKey, "restart-strategy": restartKey,
-	"state.backend.incremental": "execution.checkpointing.incremental", "state.checkpoints.num-retained": "execution.checkpointing.num-retained",
+	"job.autoscaler.target.utilization": "job.autoscaler.utilization.target",
+	"state.backend.incremental":         "execution.checkpointing.incremental", "state.checkpoints.num-retained": "execution.checkpointing.num-retained",
 }
 
 // withNewerKeys is a copy of s with the keys of Flink 2. An older key stays if the newer one is set too, or if it names the class of a backend.

@@ -154,10 +154,7 @@ func stoppedWith(k web.Checkpoints) string {
 
 // Rescale gives a job another parallelism and waits until it runs with it.
 func (c *Client) Rescale(ctx context.Context, id string, parallelism int) error {
-	trigger := NewKey()
-	body := web.RescaleRequest{Parallelism: parallelism, Trigger: trigger}
-	_, err := c.trigger(ctx, call{method: "POST", path: jobPath(id) + "/rescale", body: body}, id, trigger)
-	return err
+	return c.RescaleOperators(ctx, id, parallelism, nil)
 }
 
 // trigger begins work and waits for its end.

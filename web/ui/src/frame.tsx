@@ -107,6 +107,6 @@ function Find({ watch, close }: { watch?: Watch; close: () => void }) {
 }
 
 export const jobPages: [string, string][] = [
-  ['', 'Graph'], ['why', 'Why is there no result?'], ['checkpoints', 'Checkpoints'], ['failures', 'Failures'], ['trace', 'Trace'],
-  ['actors', 'Actors'], ['logs', 'Logs'], ['profile', 'Profile'], ['settings', 'Settings'],
+  ['', 'Graph'], ['why', 'Why is there no result?'], ['checkpoints', 'Checkpoints'], ['scaling', 'Scaling'], ['failures', 'Failures'],
+  ['trace', 'Trace'], ['actors', 'Actors'], ['logs', 'Logs'], ['profile', 'Profile'], ['settings', 'Settings'],
 ]

@@ -11,6 +11,7 @@ import { Logs } from './logs'
 import { Answer, Cells, Empty, Icon, Load, Mark, ProgressBar, Question, Rate } from './parts'
 import { Profile } from './profile'
 import { choose, jobPage, route } from './route'
+import { type RescaleRequest, RescaleQuestion, Scaling } from './scaling'
 import { Trace } from './trace'
 import { Why } from './why'
 
@@ -24,6 +25,7 @@ export function JobPage({ id, page }: { id: string; page: string }) {
       {page === '' && <GraphPage d={d} />}
       {page === 'why' && <Why d={d} />}
       {page === 'checkpoints' && <Checkpoints d={d} />}
+      {page === 'scaling' && <Scaling job={j} now={d.now} />}
       {page === 'failures' && <Failures d={d} />}
       {page === 'trace' && <Trace job={j} />}
       {page === 'logs' && <Logs job={j} />}
@@ -61,7 +63,6 @@ const enc = encodeURIComponent
 function Acts({ j }: { j: Job }) {
   const [asked, ask] = useState<'' | 'rescale' | 'stop'>('')
   const [said, say] = useState<{ text: string; kind: Kind } | null>(null)
-  const [n, setN] = useState(j.parallelism)
   const run = async (what: string, work: () => Promise<string>) => {
     ask('')
     say({ text: what + ' …', kind: 'none' })
@@ -71,14 +72,11 @@ function Acts({ j }: { j: Job }) {
   const savepoint = () => run('Taking a savepoint', async () => `The savepoint is ${(await triggered(`jobs/${enc(j.id)}/savepoints`, {})).location}`)
   const stop = () => run('Stopping', async () => `Stopped. Its savepoint is ${(await triggered(`jobs/${enc(j.id)}/stop`, {})).location}`)
   const cancel = () => run('Cancelling', async () => { await post(`weir/v1/jobs/${enc(j.id)}/cancel`); return 'The job is being cancelled.' })
-  const rescale = () => run('Rescaling', async () => { await triggered(`weir/v1/jobs/${enc(j.id)}/rescale`, { parallelism: n }); return `The job now runs with parallelism ${n}.` })
+  const rescale = (body: RescaleRequest, done: string) => run('Rescaling', async () => { await triggered(`weir/v1/jobs/${enc(j.id)}/rescale`, body); return done })
   return <>
     {!j.ended && <div class="acts"><button type="button" class="btn" onClick={savepoint}>Savepoint</button>
       <button type="button" class="btn" onClick={() => ask('rescale')}>Rescale…</button><button type="button" class="btn" onClick={() => ask('stop')}>Stop…</button></div>}
-    {asked === 'rescale' && <Question title={`Rescale ${j.name}?`} close={() => ask('')}>
-      <p>The job takes a checkpoint and resumes from it with the new parallelism.</p>
-      <form class="acts" onSubmit={(e) => { e.preventDefault(); rescale() }}><input type="number" required min={1} max={j['max-parallelism'] || undefined} value={n} aria-label="Parallelism" onInput={(e) => setN(e.currentTarget.valueAsNumber)} />
-        <button class="btn main">Rescale</button><button type="button" class="btn" onClick={() => ask('')}>Close</button></form></Question>}
+    {asked === 'rescale' && <RescaleQuestion j={j} close={() => ask('')} rescale={rescale} />}
     {asked === 'stop' && <Question title={`Stop ${j.name}?`} close={() => ask('')}>
       <p>The job takes a savepoint first, from which you can restore it.</p>
       <span class="acts"><button type="button" class="btn main" onClick={stop}>Stop with a savepoint</button>
