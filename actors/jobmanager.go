@@ -302,7 +302,8 @@ func (m *jobManager) register(c actor.Context, r registerTaskManager) {
 		tm = &member{actor: r.Actor, slots: r.TaskManager.Slots, dir: r.TaskManager.Dir, platform: r.TaskManager.Build.Platform}
 		m.members[id], m.living[r.Actor] = tm, id
 		if b := r.TaskManager.Build; !b.Same(m.env.Build) {
-			m.env.Log.Warn("a TaskManager runs another build than this node, which leads: a job has slots of one build only. Start all nodes with the same binary",
+			m.env.Log.Warn("a TaskManager runs a different build than the leader: all nodes that run a job need the same build. Start all "+
+				"nodes with the same binary",
 				"taskmanager", string(id), "build", b.String(), "own", m.env.Build.String())
 		}
 	}

@@ -363,7 +363,8 @@ func (s *subtask) close() {
 	s.publish()
 	for i, c := range s.stats.steps {
 		if n := c.LateDropped.Load(); n > 0 {
-			s.env.Log.Warn("records came too late and were dropped", "job", s.jobID, "subtask", s.id.String(), "operator", s.graph.Vertices[s.id.Vertex].Steps[i].Name, "number", n)
+			s.env.Log.Warn("late records were dropped", "job", s.jobID, "subtask", s.id.String(), "operator",
+				s.graph.Vertices[s.id.Vertex].Steps[i].Name, "number", n)
 		}
 	}
 }

@@ -203,7 +203,7 @@ func (t *taskManager) Receive(c actor.Context) {
 // TaskManager fences itself: whatever its slots did could no longer count.
 func (t *taskManager) heartbeat(self *actor.PID) {
 	if silent := time.Duration(t.env.Clock.Nanos() - t.heardAt); silent > t.env.lease() && len(t.held)+len(t.workers) > 0 {
-		panic(&Failure{Cause: fmt.Errorf("%s has not heard of the JobManager for %v and stops its slots", t.id, silent.Round(time.Second))})
+		panic(&Failure{Cause: fmt.Errorf("%s has not heard from the JobManager for %v and stops its slots", t.id, silent.Round(time.Second))})
 	}
 	t.expireStandbys()
 	t.register(self)

@@ -311,7 +311,7 @@ func (w *programWorker) registered(r registerTaskManager) {
 		s := w.slots[id]
 		incarnation, held := there[id]
 		if s.held && !held && !s.releasing { // its TaskManager was restarted
-			w.env.Log.Warn("a worker process has lost a slot and is started anew", "job", string(w.job), "slot", int(id))
+			w.env.Log.Warn("a worker process has lost a slot and is restarted", "job", string(w.job), "slot", int(id))
 			w.process.Kill()
 			return
 		}

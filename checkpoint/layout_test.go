@@ -321,7 +321,8 @@ func TestFindRestorePassesOverDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "chk-8: words/chk-8/manifest.json: damaged: it does not end with its checksum: restore from another checkpoint; trying chk-7\n" +
-		"chk-7: words/chk-7/1-0-2.state: damaged: 509999 bytes, and 510000 were written; using chk-6\noutput that was committed after chk-6 may be there twice"
+		"chk-7: words/chk-7/1-0-2.state: damaged: 509999 bytes, and 510000 were written; using chk-6\noutput that was committed after " +
+		"chk-6 may be duplicated"
 	if got := strings.Join(f.Notes(), "\n"); f.Manifest.ID != 6 || got != want {
 		t.Errorf("%v\n%s", f.Manifest.ID, got)
 	}

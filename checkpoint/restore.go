@@ -64,7 +64,7 @@ func (f *Found) Notes() []string {
 		}
 	}
 	if len(notes) > 0 {
-		notes = append(notes, fmt.Sprintf("output that was committed after %v may be there twice", f.Manifest.ID))
+		notes = append(notes, fmt.Sprintf("output that was committed after %v may be duplicated", f.Manifest.ID))
 	}
 	if f.Manifest.ended() {
 		notes = append(notes, fmt.Sprintf("%v was taken after the input had ended, naturally or by a stop with drain: all windows had "+

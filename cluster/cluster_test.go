@@ -69,8 +69,8 @@ func TestDataDir(t *testing.T) {
 func TestDataDirsThatCannotBeOpened(t *testing.T) {
 	for _, c := range []struct{ file, holds, want string }{
 		{versionFile, "weir 99 7.0\n", "release 7.0"},
-		{versionFile, "something else\n", "no data directory of a node"},
-		{versionFile, "", "no data directory of a node"},
+		{versionFile, "something else\n", "not a node's data directory"},
+		{versionFile, "", "not a node's data directory"},
 		{nodeFile, "../../etc\n", "NODE_ID is damaged"},
 		{clusterFile, strings.Repeat("x", 70000), "it is damaged"},
 	} {
@@ -99,7 +99,7 @@ func TestDataDirsThatCannotBeOpened(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "file")
 	os.WriteFile(file, nil, 0o600)
-	if _, err := OpenDataDir(file, "0.1"); err == nil || !strings.Contains(err.Error(), "cannot be made") {
+	if _, err := OpenDataDir(file, "0.1"); err == nil || !strings.Contains(err.Error(), "cannot be created") {
 		t.Errorf("a file for a directory: %v", err)
 	}
 }

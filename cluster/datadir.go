@@ -48,7 +48,7 @@ type DataDir struct {
 // messages only.
 func OpenDataDir(path, release string) (d *DataDir, err error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return nil, fmt.Errorf("data directory %s cannot be made: %w; give a path that this user may write to", path, err)
+		return nil, fmt.Errorf("data directory %s cannot be created: %w; give a path that this user may write to", path, err)
 	}
 	lock, err := lockDataDir(filepath.Join(path, lockFile))
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
@@ -98,7 +98,7 @@ func (d *DataDir) checkVersion(release string) error {
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s holds %.60q: this is no data directory of a node; give another path", versionFile, b)
+		return fmt.Errorf("%s holds %.60q: this is not a node's data directory; give another path", versionFile, b)
 	case format > dataFormat:
 		by := "a newer release"
 		if len(words) > 2 {

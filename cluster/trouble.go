@@ -37,9 +37,9 @@ func (e *ListenError) Error() string {
 	case is(syscall.EADDRINUSE):
 		return what + PortTaken + ": another node, or another program, listens there; stop that one, or choose another port"
 	case is(syscall.EADDRNOTAVAIL):
-		return what + host + " is no address of this machine: give one that it has"
+		return what + host + " is not an address of this machine: use one of its own"
 	case is(fs.ErrPermission), is(syscall.EACCES):
-		return what + "this user may not: ports below 1024 need rights; choose a higher one"
+		return what + "permission denied: ports below 1024 need privileges; choose a higher one"
 	}
 	return what + e.Err.Error()
 }

@@ -35,8 +35,9 @@ func (g *Graph) Notes() []string {
 		}
 		switch e.Strategy {
 		case operators.Rebalance, operators.Rescale, operators.Shuffle, operators.Custom:
-			notes = append(notes, fmt.Sprintf("%s → %s: %v lets changes of a row overtake each other: what comes behind may see a row taken away before it is added; "+
-				"leave the spreading to the job, or key the stream", g.Nodes[e.From].Name, g.Nodes[e.To].Name, e.Strategy))
+			notes = append(notes, fmt.Sprintf("%s → %s: %v lets changes of a row overtake each other: a downstream operator may see a row "+
+				"retracted before it is added; use the default partitioning, or key the stream",
+				g.Nodes[e.From].Name, g.Nodes[e.To].Name, e.Strategy))
 		}
 	}
 	return notes

@@ -32,7 +32,7 @@ func (d *Description) check(name string) error {
 	}
 	for _, e := range d.Edges {
 		if e == nil || min(e.From, e.To) < 0 || max(e.From, e.To) >= len(d.Nodes) {
-			return fmt.Errorf("the description of %s's graph is damaged: an edge leads to a step that it does not have", name)
+			return fmt.Errorf("the description of %s's graph is damaged: an edge leads to an operator that it does not have", name)
 		}
 	}
 	return nil
@@ -89,7 +89,7 @@ func (d *differ) match(key func(n *NodeDescription) string) {
 func (d *differ) nodes() {
 	for i, k := range d.ofA {
 		n := &d.a.Nodes[i]
-		where := "step " + n.Name
+		where := "operator " + n.Name
 		if k < 0 {
 			d.add("%s (%s, UID %s): only on %s", where, n.Kind, n.UID, d.aName)
 			continue
@@ -105,7 +105,7 @@ func (d *differ) nodes() {
 	}
 	for k, i := range d.ofB {
 		if n := &d.b.Nodes[k]; i < 0 {
-			d.add("step %s (%s, UID %s): only on %s", n.Name, n.Kind, n.UID, d.bName)
+			d.add("operator %s (%s, UID %s): only on %s", n.Name, n.Kind, n.UID, d.bName)
 		}
 	}
 	d.order()
@@ -119,7 +119,7 @@ func (d *differ) order() {
 			continue
 		}
 		if k < last {
-			d.add("step %s: it is wired before %s on %s and behind it on %s", d.b.Nodes[k].Name, d.b.Nodes[last].Name, d.bName, d.aName)
+			d.add("operator %s: it is wired before %s on %s and after it on %s", d.b.Nodes[k].Name, d.b.Nodes[last].Name, d.bName, d.aName)
 			return
 		}
 		last = k

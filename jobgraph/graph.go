@@ -131,16 +131,16 @@ func (g *Graph) Bounded() bool {
 // Check reports all mistakes that can be seen whatever the parallelism, each with the name of its step.
 func (g *Graph) Check() error {
 	if len(g.Nodes) == 0 {
-		return errors.New("the job has no steps: begin with stream.From")
+		return errors.New("the job has no operators: begin with stream.From")
 	}
 	if len(g.Nodes) > MaxNodes {
-		return fmt.Errorf("the job has %d steps, the limit is %d", len(g.Nodes), MaxNodes)
+		return fmt.Errorf("the job has %d operators, the limit is %d", len(g.Nodes), MaxNodes)
 	}
 	var errs []error
 	uids := map[string]string{}
 	for _, n := range g.Nodes {
 		if other, taken := uids[n.UID]; taken {
-			errs = append(errs, fmt.Errorf("%s: UID %q is taken by %s: UIDs tell whose state is whose and must differ", n.Name, n.UID, other))
+			errs = append(errs, fmt.Errorf("%s: UID %q is taken by %s: UIDs identify state and must be unique", n.Name, n.UID, other))
 		}
 		uids[n.UID] = n.Name
 		errs = append(errs, n.checkParallelism(n.Parallelism))

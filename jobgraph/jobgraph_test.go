@@ -311,9 +311,9 @@ func TestMistakes(t *testing.T) {
 		"a → b: Forward needs equal parallelism, not 2 and 3":   func(g *jobgraph.Graph) { g.Nodes[1].Parallelism = 3 },
 		`b: UID "a" is taken by a`:                              func(g *jobgraph.Graph) { g.Nodes[1].UID = "a" },
 		"b: parallelism 200 is above its maximum of 128":        func(g *jobgraph.Graph) { g.Nodes[1].Parallelism = 200 },
-		"the job has no steps":                                  func(g *jobgraph.Graph) { *g = jobgraph.Graph{} },
+		"the job has no operators":                              func(g *jobgraph.Graph) { *g = jobgraph.Graph{} },
 		fmt.Sprintf("above the limit of %d", flow.MaxKeyGroups): func(g *jobgraph.Graph) { g.Nodes[0].MaxParallelism = flow.MaxKeyGroups + 1 },
-		fmt.Sprintf("the job has %d steps, the limit", 2+jobgraph.MaxNodes): func(g *jobgraph.Graph) {
+		fmt.Sprintf("the job has %d operators, the limit", 2+jobgraph.MaxNodes): func(g *jobgraph.Graph) {
 			for i := range jobgraph.MaxNodes {
 				node(g, fmt.Sprint("more", i), 1)
 			}

@@ -104,12 +104,13 @@ func TestDifferences(t *testing.T) {
 	}{
 		{"nothing", described(t, reflect.TypeFor[old](), 2, nil), true, nil},
 		{"parallelism", described(t, reflect.TypeFor[old](), 4, nil), true, []string{
-			"step orders: parallelism 2 vs 4", "step totals: parallelism 2 vs 4"}},
+			"operator orders: parallelism 2 vs 4", "operator totals: parallelism 2 vs 4"}},
 		{"name and state", described(t, reflect.TypeFor[old](), 2, func(a, b *jobgraph.Node) { a.Name, b.Format = "sales", "sum" }), false, []string{
-			"step orders: name orders vs sales", "step totals: state none vs sum"}},
-		{"another UID", described(t, reflect.TypeFor[old](), 2, func(_, b *jobgraph.Node) { b.UID = "x" }), false, []string{"step totals: UID totals vs x"}},
+			"operator orders: name orders vs sales", "operator totals: state none vs sum"}},
+		{"another UID", described(t, reflect.TypeFor[old](), 2, func(_, b *jobgraph.Node) { b.UID = "x" }), false,
+			[]string{"operator totals: UID totals vs x"}},
 		{"another step", described(t, reflect.TypeFor[old](), 2, func(_, b *jobgraph.Node) { b.UID, b.Name = "x", "x" }), false, []string{
-			"step totals (filter, UID totals): only on node-a", "step x (filter, UID x): only on node-b"}},
+			"operator totals (filter, UID totals): only on node-a", "operator x (filter, UID x): only on node-b"}},
 		{"records", described(t, reflect.TypeFor[fresh](), 2, nil), false, []string{
 			"edge orders → totals: record type differs: jobgraph_test.old vs jobgraph_test.fresh",
 			"edge orders → totals: record type differs: field ID int64 vs string",
@@ -120,7 +121,7 @@ func TestDifferences(t *testing.T) {
 			"edge orders → totals: record type differs: field More none vs int"}},
 		{"none", nil, false, []string{"node-b gave no description of its graph"}},
 		{"damaged", &jobgraph.Description{Edges: []*jobgraph.EdgeDescription{{From: 7}}}, false, []string{
-			"the description of node-b's graph is damaged: an edge leads to a step that it does not have"}},
+			"the description of node-b's graph is damaged: an edge leads to an operator that it does not have"}},
 	} {
 		got := jobgraph.Differences("node-a", base, "node-b", c.other)
 		if !slices.Equal(got, c.want) {

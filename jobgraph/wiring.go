@@ -102,7 +102,8 @@ func (w *Wiring) Graph(enumerator func(uid string, a connectors.Assignment) (con
 	}
 	for i, e := range w.Edges {
 		if min(e.From, e.To) < 0 || max(e.From, e.To) >= len(w.Nodes) || e.From >= e.To {
-			return nil, fmt.Errorf("job %s: edge %d leads from step %d to step %d of %d: its wiring is damaged", w.Name, i, e.From, e.To, len(w.Nodes))
+			return nil, fmt.Errorf("job %s: edge %d leads from operator %d to operator %d of %d: its wiring is damaged", w.Name, i, e.From, e.To,
+				len(w.Nodes))
 		}
 		g.AddEdge(&Edge{
 			From: e.From, Output: e.Output, To: e.To, Input: e.Input, Strategy: e.Strategy, Auto: e.Auto, Tied: e.Tied,

@@ -163,7 +163,7 @@ func belongs(s checkpoint.Store, job string) error {
 		return errors.New("it is the subdirectory of one job: give its parent directory")
 	}
 	if other != "" {
-		return fmt.Errorf("it holds checkpoints of job %s and none of job %s: give each job a directory of its own", other, job)
+		return fmt.Errorf("it holds checkpoints of job %s and none of job %s: give each job its own directory", other, job)
 	}
 	return nil
 }

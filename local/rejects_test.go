@@ -43,7 +43,7 @@ func TestRejectsAndLateRecordsAreTold(t *testing.T) {
 	if !strings.Contains(log.String(), "malformed input was rejected") || !strings.Contains(log.String(), "line 2") {
 		t.Errorf("the log:\n%s", log.String())
 	}
-	if r.Late != 1 || !strings.Contains(log.String(), "records came too late and were dropped") {
+	if r.Late != 1 || !strings.Contains(log.String(), "late records were dropped") {
 		t.Errorf("%d late; the log:\n%s", r.Late, log.String())
 	}
 }

@@ -38,7 +38,7 @@ func (a *api) Kept(ctx context.Context) ([]web.Kept, error) {
 // DeleteKept implements web.KeptCheckpoints.
 func (a *api) DeleteKept(_ context.Context, job string) error {
 	if err := checkpoint.CheckName(job); err != nil || strings.Contains(job, "/") {
-		return web.Invalidf("%.80q is no id of a job: node checkpoints lists them", job)
+		return web.Invalidf("%.80q is not a job id: node checkpoints lists them", job)
 	}
 	for _, j := range a.p.records.Jobs() {
 		switch {
@@ -52,7 +52,7 @@ func (a *api) DeleteKept(_ context.Context, job string) error {
 	if ids, err := checkpoint.Latest(a.p.store, job); err != nil {
 		return err
 	} else if len(ids) == 0 {
-		return web.NotFoundf("the store has no checkpoints of job %s: node checkpoints lists what there is", job)
+		return web.NotFoundf("the store has no checkpoints of job %s: node checkpoints lists the jobs that have some", job)
 	}
 	a.p.log.Info("the checkpoints of a job are removed", "job", job)
 	return checkpoint.RemoveKept(a.p.store, job)
@@ -67,7 +67,7 @@ func (a *api) RemoveSavepoint(_ context.Context, path string) error {
 	m, err := checkpoint.LoadAt(a.p.store, place)
 	switch {
 	case errors.Is(err, checkpoint.ErrNotFound):
-		return web.NotFoundf("%s is no savepoint: %v", path, err)
+		return web.NotFoundf("%s is not a savepoint: %v", path, err)
 	case err != nil: // the store does not answer, or the savepoint is damaged
 		return err
 	case !m.Savepoint:

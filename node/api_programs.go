@@ -22,7 +22,8 @@ func (a *api) maySubmit() error {
 	if a.p.set.Submit {
 		return nil
 	}
-	return &web.Forbidden{Text: "this cluster takes no programs: " + submitKey + " is false; run a job of the nodes' own binary, which node jobs lists"}
+	return &web.Forbidden{Text: "this cluster does not accept programs: " + submitKey + " is false; run a job of the nodes' own " +
+		"binary, which node jobs lists"}
 }
 
 // programError gives what package programs says the status that it has for clients.
@@ -136,7 +137,7 @@ func (a *api) Complete(ctx context.Context, digest string, c web.Completion) (we
 	if err := a.p.host.library.Add(e); err != nil {
 		return web.Executable{}, programError(err)
 	}
-	a.p.log.Info("a program was handed to the cluster", "name", e.Name, "digest", digest, "bytes", e.Size, "weir", e.Weir)
+	a.p.log.Info("a program was uploaded", "name", e.Name, "digest", digest, "bytes", e.Size, "weir", e.Weir)
 	return executableOf(e), nil
 }
 
@@ -176,7 +177,7 @@ func (h *host) look(ctx context.Context, digest, name string, other bool) (progr
 			return e, web.Invalidf("%v", err)
 		}
 		if gone := h.library.Delete(digest); gone != nil {
-			h.p.log.Warn("a file that is no program is still in the store", "digest", digest, "error", gone)
+			h.p.log.Warn("an invalid program could not be removed from the store", "digest", digest, "error", gone)
 		}
 		return e, web.Invalidf("%v", err)
 	}
@@ -197,7 +198,8 @@ func (h *host) look(ctx context.Context, digest, name string, other bool) (progr
 		return e, nil
 	}
 	if e.Platform != ownPlatform {
-		return refuse(fmt.Errorf("%s was built for %s, and this node is %s: build it with GOOS=%s GOARCH=%s; files for other nodes go behind --also", name, e.Platform, ownPlatform,
+		return refuse(fmt.Errorf("%s was built for %s, and this node is %s: build it with GOOS=%s GOARCH=%s; pass builds for other nodes "+
+			"with --also", name, e.Platform, ownPlatform,
 			strings.Split(ownPlatform, "/")[0], strings.Split(ownPlatform, "/")[1]))
 	}
 	if e.Jobs, err = h.prepare(ctx, digest); err != nil {
@@ -261,7 +263,7 @@ func (a *api) programJob(digest, name string) (Job, error) {
 		}
 	}
 	if name == "" {
-		return Job{}, web.Invalidf("%s has %d jobs: say which: %s", e.Name, len(jobs), strings.Join(names, ", "))
+		return Job{}, web.Invalidf("%s has %d jobs: name one of: %s", e.Name, len(jobs), strings.Join(names, ", "))
 	}
 	return Job{}, web.Invalidf("%s has no job %q%s; it has %s", e.Name, name, nearest.Hint(name, names, ""), strings.Join(names, ", "))
 }

@@ -38,7 +38,8 @@ func TestPortTaken(t *testing.T) {
 			what+" cannot listen on 127.0.0.1:"+port+": the port is taken: another node, or another program, listens there",
 			"stop that one, or choose another port", "change "+key)
 	}
-	refusedToStart(t, []string{"weir.node.data-dir=" + dir, "weir.bind-host=192.0.2.7"}, "192.0.2.7 is no address of this machine: give one that it has")
+	refusedToStart(t, []string{"weir.node.data-dir=" + dir, "weir.bind-host=192.0.2.7"},
+		"192.0.2.7 is not an address of this machine: use one of its own")
 	udp, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -60,14 +61,15 @@ func TestDataDirs(t *testing.T) {
 	nodetest.Put(t, filepath.Join(dir, "VERSION"), "weir 99 v7.1.0\n")
 	refusedToStart(t, mine, "data directory "+dir, "its format is 99, this release reads up to 1", "written by a newer release (release v7.1.0)", "start that release, or give another path")
 	nodetest.Put(t, filepath.Join(dir, "VERSION"), "<html>")
-	refusedToStart(t, mine, `VERSION holds "<html>": this is no data directory of a node; give another path`)
+	refusedToStart(t, mine, `VERSION holds "<html>": this is not a node's data directory; give another path`)
 	if err := os.Remove(filepath.Join(dir, "VERSION")); err != nil {
 		t.Fatal(err)
 	}
 	nodetest.Put(t, filepath.Join(dir, "CLUSTER_ID"), "theirs\n")
 	refusedToStart(t, append(mine, "weir.cluster.id=ours"), "belongs to cluster theirs, and weir.cluster.id is ours")
 	file := nodetest.Put(t, filepath.Join(dir, "file"), "")
-	refusedToStart(t, []string{"weir.node.data-dir=" + file}, "data directory "+file+" cannot be made", "give a path that this user may write to")
+	refusedToStart(t, []string{"weir.node.data-dir=" + file}, "data directory "+file+" cannot be created",
+		"give a path that this user may write to")
 }
 
 // TestUnreachableStore: an S3 server that is not there is said at the start, with its address and the setting.

@@ -26,7 +26,7 @@ func TestOneBuild(t *testing.T) {
 		return startNode(t, []Job{crossedJob()}, shared, join, "weir.node.roles=taskmanager")
 	})
 	a.leads(2)
-	a.says("a TaskManager runs another build", b.p.name, "shop 0123456789ab")
+	a.says("a TaskManager runs a different build", b.p.name, "shop 0123456789ab")
 	id := a.submit("crossed", 2, map[string]string{"output": t.TempDir(), "count": endless})
 	a.await("the job waits, and says why", func() bool {
 		j, err := a.Job(a.ctx, id)

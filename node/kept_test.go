@@ -42,7 +42,8 @@ func TestKeptCheckpoints(t *testing.T) {
 			t.Errorf("from %s: %v", k.Location, err)
 		}
 	}
-	for job, want := range map[string]string{runs: "runs and needs its checkpoints", "none": "has no checkpoints of job none", "../up": "is no id of a job"} {
+	for job, want := range map[string]string{runs: "runs and needs its checkpoints", "none": "has no checkpoints of job none",
+		"../up": "is not a job id"} {
 		if err := n.DeleteKept(n.ctx, job); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("removing those of %s: %v, want %q", job, err, want)
 		}
@@ -68,7 +69,8 @@ func TestRemoveSavepoint(t *testing.T) {
 		if code != 0 || out != "removed "+at+"\n" {
 			t.Errorf("status %d: %s%s", code, out, errOut)
 		}
-		if code, _, errOut := node(t, nil, "savepoint", "--dispose", at, "--data-dir", n.dir); code == 0 || !strings.Contains(errOut, "is no savepoint") {
+		if code, _, errOut := node(t, nil, "savepoint", "--dispose", at, "--data-dir", n.dir); code == 0 || !strings.Contains(errOut,
+			"is not a savepoint") {
 			t.Errorf("removed twice: status %d: %s", code, errOut)
 		}
 	}
@@ -83,7 +85,8 @@ func TestRemoveSavepoint(t *testing.T) {
 		}
 		return at != ""
 	})
-	if err := n.RemoveSavepoint(n.ctx, at); err == nil || !strings.Contains(err.Error(), "is a checkpoint") && !strings.Contains(err.Error(), "is no savepoint") {
+	if err := n.RemoveSavepoint(n.ctx, at); err == nil || !strings.Contains(err.Error(), "is a checkpoint") &&
+		!strings.Contains(err.Error(), "is not a savepoint") {
 		t.Errorf("a checkpoint of a running job: %v", err)
 	}
 	if err := n.RemoveSavepoint(n.ctx, "../../up"); err == nil {

@@ -31,7 +31,7 @@ func TestLeaderLeaves(t *testing.T) {
 		t.Logf("left after %v", took)
 	}
 	text := a.log.String()
-	if led, slots := strings.Index(text, "leadership is handed over"), strings.Index(text, "all slots are released"); led < 0 || slots < led {
+	if led, slots := strings.Index(text, "leadership was transferred"), strings.Index(text, "all slots are released"); led < 0 || slots < led {
 		t.Errorf("leadership should go first, and then the slots: %s", text)
 	}
 	leader := b

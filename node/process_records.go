@@ -82,7 +82,8 @@ func (p *process) specOf(j metadata.Job) (actors.JobSpec, error) {
 		return actors.JobSpec{}, err
 	}
 	if graph.Fingerprint != j.Fingerprint {
-		return actors.JobSpec{}, fmt.Errorf("job %s was submitted with graph %s, and this binary makes %s of it: the job has changed; stop it with a savepoint and start it from there", j.ID, j.Fingerprint, graph.Fingerprint)
+		return actors.JobSpec{}, fmt.Errorf("job %s was submitted with graph %s, but this binary builds graph %s: the job has changed; "+
+			"stop it with a savepoint and start it from there", j.ID, j.Fingerprint, graph.Fingerprint)
 	}
 	scaling := p.scalingOf(j)
 	if scaling.Reactive {

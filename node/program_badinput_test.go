@@ -137,7 +137,7 @@ func TestProgramChangedOnItsWay(t *testing.T) {
 func TestProgramsSwitchedOff(t *testing.T) {
 	a := startNode(t, []Job{crossedJob()}, "web.submit.enable=false").leads(1)
 	code, _, errOut := node(t, nil, "run", os.Args[0], "crossed", "--data-dir", a.dir)
-	if code != 1 || !strings.Contains(errOut, "this cluster takes no programs: web.submit.enable is false") {
+	if code != 1 || !strings.Contains(errOut, "this cluster does not accept programs: web.submit.enable is false") {
 		t.Errorf("status %d: %s", code, errOut)
 	}
 	a.lives(1)

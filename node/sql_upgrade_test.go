@@ -55,7 +55,8 @@ func TestUpgradeSQL(t *testing.T) {
 	}
 	next := file("next.sql", "SET 'pipeline.name' = 'digits';\n"+countsSQL(out, "COUNT(*), SUM(id) * 0 + 7", "id > -1"))
 	code, text, errOut = sql("--check", next, "--against", name)
-	for _, want := range []string{"kept     groups of made by (made.id % 10)", "begins empty: SUM(made.id BIGINT)", "kept     how far made was read"} {
+	for _, want := range []string{"kept     groups of made by (made.id % 10)", "starts empty: SUM(made.id BIGINT)",
+		"kept     how far made was read"} {
 		if code != 0 || !strings.Contains(text, want) {
 			t.Fatalf("status %d, no %q in\n%s%s", code, want, text, errOut)
 		}

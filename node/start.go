@@ -148,8 +148,8 @@ func (p *process) resign(most time.Duration) {
 	ctx, cancel := context.WithTimeout(p.ctx, most)
 	defer cancel()
 	if err := p.raft.Resign(ctx); err != nil {
-		p.log.Warn("cannot hand over leadership", "error", err)
+		p.log.Warn("cannot transfer leadership", "error", err)
 		return
 	}
-	p.log.Info("leadership is handed over")
+	p.log.Info("leadership was transferred")
 }

@@ -35,7 +35,8 @@ func TestVersionsThatDiffer(t *testing.T) {
 	code, _, errOut := node(t, nil, "run", "crossed", "--param", "output="+t.TempDir(), "--data-dir", b.dir) // b sends it on to a
 	for _, want := range []string{
 		"job crossed is not the same on all nodes: run one version of the binary on all of them",
-		a.p.name + " (version ", ", which leads, makes graph ", b.p.name + " (version ", "step again (filter, UID again): only on " + b.p.name,
+		a.p.name + " (version ", ", which leads, makes graph ", b.p.name + " (version ",
+		"operator again (filter, UID again): only on " + b.p.name,
 	} {
 		if code != 1 || !strings.Contains(errOut, want) {
 			t.Fatalf("status %d\n%s\nwant %s", code, errOut, want)

@@ -163,7 +163,7 @@ func (t *Tracer) conclude(s *visit) {
 	case s.kept:
 		s.Children++
 	case s.Note == "":
-		s.Note = "the step emitted nothing for it"
+		s.Note = "the operator emitted nothing for it"
 	}
 }
 

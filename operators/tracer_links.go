@@ -151,7 +151,7 @@ func (r *resumer) Resume(from []flow.Trace, what, note string, emit func()) {
 			s.Links = append(s.Links, other)
 		}
 		m := t.newSpan(t.chain.steps[r.step].Name+", merged", other, r.waitedFor)
-		m.End, m.Into, m.Note = m.Start, s.context(0), "it is part of a result that goes on in trace "+s.Trace.String()
+		m.End, m.Into, m.Note = m.Start, s.context(0), "it is part of a result that continues in trace "+s.Trace.String()
 		t.Report(m)
 	}
 	emit()

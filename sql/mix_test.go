@@ -185,7 +185,7 @@ func TestMistakes(t *testing.T) {
 		{"field type", func(job *stream.Job, env *sql.Environment) stream.Stream[string] {
 			sql.Table(env, "t", stream.From(job, memory.Source([]unfit{{}}, nil), stream.NoWatermarks[unfit]()))
 			return sql.Query[string](env, "VALUES 'x'")
-		}, "table t: sql_test.unfit: field C: a chan int is no value of SQL"},
+		}, "table t: sql_test.unfit: field C: a chan int has no SQL type"},
 		{"missing column", query[missing]("SELECT customer FROM orders"), "the query has no column Total, which is for field Total of sql_test.missing"},
 		{"missing field", query[narrow]("SELECT CAST(1 AS INT) AS amount, customer FROM orders"), "the query has a column customer, and there is no field for it"},
 		{"type", query[narrow]("SELECT amount FROM orders"), "column amount is DOUBLE, and field Amount of sql_test.narrow takes INT: write CAST(… AS INT) AS amount"},
@@ -205,14 +205,14 @@ func TestMistakes(t *testing.T) {
 		{"twice", func(job *stream.Job, env *sql.Environment) stream.Stream[string] {
 			sql.Table(env, "orders", orders(job))
 			return sql.Query[string](env, "SELECT customer FROM orders")
-		}, "orders is there already"},
+		}, "orders already exists"},
 		{"function's arguments", query[string]("SELECT capital(1) FROM orders"), "capital does not take (INT): it is capital(STRING)"},
 		{"named argument", query[float64]("SELECT discount(amount => 1, percnt => 2) FROM orders"), "needs a value for Percent"},
 		{"aggregate's arguments", query[string]("SELECT longest(amount) FROM orders GROUP BY customer"), "it is longest(STRING)"},
 		{"no retraction", func(_ *stream.Job, env *sql.Environment) stream.Stream[string] {
 			changes := sql.QueryChanges[string](env, "SELECT longest(c) FROM (SELECT customer AS c, COUNT(*) FROM orders GROUP BY customer)")
 			return stream.Map(changes, func(c *stream.Change[string]) string { return c.Value })
-		}, "LONGEST cannot take rows out again"},
+		}, "LONGEST cannot retract rows"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			job := stream.NewJob("mistakes")

@@ -200,7 +200,7 @@ func TestMistakesOfJobs(t *testing.T) {
 		"here: the source is nil":                             noSource,
 		`the name "" must not be empty`:                       unnamed,
 		`the name "a b" must not be empty or contain`:         stream.NewJob("a b"),
-		"the job has no steps":                                stream.NewJob("empty"),
+		"the job has no operators":                            stream.NewJob("empty"),
 		`job one: here: its inputs belong to different jobs`:  one,
 		`job other: here: its inputs belong to different job`: other, // whichever of the two is built says so
 	} {

@@ -72,7 +72,8 @@ func getFlinkSubtaskCheckpoints(r *request) (reply, error) {
 	}
 	i := slices.IndexFunc(c.Vertices, func(x CheckpointVertex) bool { return x.ID == v.ID })
 	if i < 0 {
-		return reply{}, NotFoundf("of checkpoint %d it is not remembered how vertex %s did: that is known of the newest ones, by the leader that made them", c.ID, v.Name)
+		return reply{}, NotFoundf("checkpoint %d has no statistics for vertex %s: only the leader that took a checkpoint keeps them, for "+
+			"the latest ones", c.ID, v.Name)
 	}
 	part := &c.Vertices[i]
 	whole := flinkCheckpointOf(c, r.server.cfg.Clock.Now())

@@ -248,7 +248,7 @@ func patchFlinkJob(r *request) (reply, error) {
 	switch mode := r.URL.Query().Get("mode"); mode {
 	case "", "cancel":
 	case "stop":
-		return reply{}, Invalidf("mode=stop is no more: POST /jobs/%s/stop stops with a savepoint", r.PathValue("jobid"))
+		return reply{}, Invalidf("mode=stop is no longer supported: POST /jobs/%s/stop stops with a savepoint", r.PathValue("jobid"))
 	default:
 		return reply{}, Invalidf("mode=%.64q: it must be cancel", mode)
 	}

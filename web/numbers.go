@@ -163,7 +163,8 @@ var clusterNumbers = []Number[*Overview]{
 // processNumbers are those of any process.
 var processNumbers = []Number[*TaskManager]{
 	{Name: "Status.JVM.Memory.Heap.Used", Help: "Bytes of objects on the heap.", Int: func(t *TaskManager) int64 { return t.HeapUsed }},
-	{Name: "Status.JVM.Memory.Heap.Committed", Help: "Bytes of memory that the process has of the machine.", Int: func(t *TaskManager) int64 { return t.MemoryUsed }},
+	{Name: "Status.JVM.Memory.Heap.Committed", Help: "Bytes of memory that the process has obtained from the operating system.",
+		Int: func(t *TaskManager) int64 { return t.MemoryUsed }},
 	{Name: "Status.JVM.Memory.Heap.Max", Help: "Bytes that the process may take.", Int: func(t *TaskManager) int64 { return t.MemoryTotal }},
 	{Name: "Status.JVM.CPU.Load", Help: "Share of the cores that was busy in the recent time.", Float: func(t *TaskManager) float64 { return t.Load / float64(max(1, t.Cores)) }},
 	{Name: "Status.JVM.GarbageCollector.All.Count", Help: "Garbage collections.", Int: func(t *TaskManager) int64 { return t.Collections }},

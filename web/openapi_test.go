@@ -317,7 +317,7 @@ func calls() []call {
 		{"GET /weir/v1/actors/{pid}", []string{slotPID}, "", "", 200, `"from":"source (1/1)"`},
 		{"GET /weir/v1/actors/{pid}", []string{"a:7000/none"}, "", "", 404, "lives here"},
 		{"GET /weir/v1/actors/{pid}", []string{"b:7000/none"}, "", "", 404, "no live member"},
-		{"GET /weir/v1/actors/{pid}", []string{"none"}, "", "", 400, "is no PID"},
+		{"GET /weir/v1/actors/{pid}", []string{"none"}, "", "", 400, "is not a PID"},
 		{"POST /weir/v1/actors/{pid}/kill", []string{slotPID}, "", `{"mode":"hang","for":"5s"}`, 202, "{}"},
 		{"POST /weir/v1/actors/{pid}/kill", []string{slotPID}, "", `{"mode":"hang"}`, 400, "a time such as 5s"},
 		{"POST /weir/v1/actors/{pid}/kill", []string{slotPID}, "", `{"mode":"hang","for":"5h"}`, 400, "at most 10m0s"},

@@ -200,7 +200,7 @@ func (s *Server) open(w http.ResponseWriter, hr *http.Request) (r *request, rele
 		case s.large <- struct{}{}:
 			release = func() { <-s.large }
 		default:
-			return nil, release, Unavailablef("%d requests with a body above %d bytes are under way: ask again", maxLarge, smallBody)
+			return nil, release, Unavailablef("%d requests with a body above %d bytes are in progress: ask again", maxLarge, smallBody)
 		}
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, hr.Body, maxBody))
@@ -293,7 +293,7 @@ func (r *request) decode(v any, strict bool) error {
 		return Invalidf("the body is not the JSON that is expected here: %v (GET /weir/v1/openapi.yaml describes it)", err)
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return Invalidf("the body has more behind its JSON value")
+		return Invalidf("the body has more data after its JSON value")
 	}
 	return nil
 }

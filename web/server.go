@@ -88,7 +88,7 @@ func New(cfg Config) (*Server, error) {
 	case cfg.Cluster == nil, cfg.Clock == nil, cfg.Log == nil:
 		return nil, errors.New("web: Cluster, Clock and Log must be given")
 	case strings.ContainsAny(cfg.Token, " \t\r\n"):
-		return nil, errors.New("web: the token has blanks or line ends in it: it could never be sent")
+		return nil, errors.New("web: the token contains spaces or line breaks: it could never be sent")
 	case cfg.MaxConnections < 0:
 		return nil, fmt.Errorf("web: MaxConnections is %d: it must not be negative", cfg.MaxConnections)
 	case cfg.MaxConnections == 0:
@@ -224,7 +224,7 @@ func (s *Server) mayEnter(r *http.Request, pattern string) bool {
 func (s *Server) noRoute(w http.ResponseWriter, r *http.Request, h http.Handler) {
 	said := &statusWriter{header: http.Header{}}
 	h.ServeHTTP(said, r)
-	text := fmt.Sprintf("%s %.256s is no call of this API: GET /weir/v1/openapi.yaml lists all", r.Method, r.URL.Path)
+	text := fmt.Sprintf("%s %.256s is not a route of this API: GET /weir/v1/openapi.yaml lists all", r.Method, r.URL.Path)
 	if said.status == http.StatusMethodNotAllowed {
 		allow := said.header.Get("Allow")
 		w.Header().Set("Allow", allow)

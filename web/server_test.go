@@ -46,8 +46,8 @@ func TestUnknown(t *testing.T) {
 		status       int
 		want         string
 	}{
-		{"GET", "/nothing", 404, "is no call of this API"},
-		{"GET", "/weir/v2/jobs", 404, "is no call of this API"},
+		{"GET", "/nothing", 404, "is not a route of this API"},
+		{"GET", "/weir/v2/jobs", 404, "is not a route of this API"},
 		{"DELETE", "/jobs/x", 405, "takes GET, HEAD, PATCH, not DELETE"},
 		{"POST", "/weir/v1/members", 405, "takes GET, HEAD, not POST"},
 	} {

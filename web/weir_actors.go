@@ -94,7 +94,7 @@ func (r *request) ownerOf(err error) error {
 	}
 	address, _, found := strings.Cut(r.pid(), "/")
 	if !found || address == "" {
-		return Invalidf("%.256q is no PID: it is address/name, as GET /weir/v1/actors lists them", r.pid())
+		return Invalidf("%.256q is not a PID: it is address/name, as GET /weir/v1/actors lists them", r.pid())
 	}
 	members, listErr := r.cluster().Members(r.Context())
 	if listErr != nil {

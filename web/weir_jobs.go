@@ -113,7 +113,7 @@ func postJob(r *request) (reply, error) {
 	case len(s.FromSavepoint) > maxDirectory:
 		return reply{}, Invalidf("from-savepoint has %d bytes, the limit is %d", len(s.FromSavepoint), maxDirectory)
 	case s.AllowNonRestored && s.FromSavepoint == "":
-		return reply{}, Invalidf("allow-non-restored-state without from-savepoint: there is no state to leave out")
+		return reply{}, Invalidf("allow-non-restored-state without from-savepoint: there is no state to drop")
 	}
 	if s.Executable == "" {
 		if err := r.sameEverywhere(s); err != nil {

@@ -189,11 +189,11 @@ func find(all []State, operator, name string) (*State, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(names) == 0:
-		return nil, fmt.Errorf("no operator's name begins with %q: without a name all that have state are listed", operator)
+		return nil, fmt.Errorf("no operator's name begins with %q: omit the name to list all stateful operators", operator)
 	case len(found) == 0:
 		return nil, fmt.Errorf("there is no state %q of operator %q: there are %s", name, operator, strings.Join(names, ", "))
 	}
-	return nil, fmt.Errorf("there are %s: say more of the name", strings.Join(names, ", "))
+	return nil, fmt.Errorf("there are %s: give a longer prefix", strings.Join(names, ", "))
 }
 
 // auxiliary reports whether s is timers, or what the engine keeps about the other states of an operator.

@@ -73,7 +73,7 @@ func TestMistakes(t *testing.T) {
 	for want, args := range map[string][2]string{
 		"no operator's name begins":     {"nobody", "x"},
 		"there are fold-":               {"fold", "x"},
-		"say more of the name":          {"group", "groups"},
+		"give a longer prefix":          {"group", "groups"},
 		"has no entries that could be ": {"sink-53d", "sink.writers"},
 	} {
 		if err := c.Dump(&bytes.Buffer{}, args[0], args[1], nil); err == nil || !strings.Contains(err.Error(), want) {

@@ -99,7 +99,7 @@ func (j *Job) check() error {
 	case len(j.Options) > maxOptions:
 		return fmt.Errorf("job %s: options of %d bytes, the limit is %d", j.ID, len(j.Options), maxOptions)
 	case len(j.Wiring) > maxWiring, len(j.Program) > maxName:
-		return fmt.Errorf("job %s: a graph of %d bytes, the limit is %d: write it with fewer steps", j.ID, len(j.Wiring), maxWiring)
+		return fmt.Errorf("job %s: a graph of %d bytes, the limit is %d: use fewer operators", j.ID, len(j.Wiring), maxWiring)
 	case len(j.Restore) > maxPath:
 		return fmt.Errorf("job %s: a path of %d bytes, the limit is %d", j.ID, len(j.Restore), maxPath)
 	case len(j.Checkpoints) > MaxCheckpoints, len(j.Savepoints) > MaxSavepoints:

@@ -102,13 +102,13 @@ func (s *sink[T]) Check() error {
 	case len(s.Cluster.Hosts) == 0:
 		return errors.New("elasticsearch: no Hosts were given: at least one URL, such as http://127.0.0.1:9200")
 	case s.Index == "" && s.Action == nil:
-		return errors.New("elasticsearch: neither Index nor Action says where documents go")
+		return errors.New("elasticsearch: set Index or Action")
 	case b.MaxActions < 0 || b.MaxBytes < 0 || b.Interval < 0 || s.Cluster.GiveUp < 0:
 		return errors.New("elasticsearch: GiveUp and the numbers of Batching must not be negative")
 	}
 	for i, host := range s.Cluster.Hosts {
 		if u, err := url.Parse(host); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return fmt.Errorf("elasticsearch: host %d is not written as http://HOST:9200", i+1) // it may have a password
+			return fmt.Errorf("elasticsearch: host %d must have the form http://HOST:9200", i+1) // it may have a password
 		}
 	}
 	return s.Format.Check()

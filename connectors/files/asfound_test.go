@@ -152,7 +152,7 @@ func TestCSVThatMayMeanTwoThings(t *testing.T) {
 	const header = "id,name,amount,paid,at,note\n"
 	for _, c := range []struct{ name, content, reason string }{
 		{"a code page", header + "1,J\xf6rg,2.5,true,2024-03-05,\n", `Charset("windows-1252")`},
-		{"thousands or a fraction", header + "1,Ann,\"1,234\",true,2024-03-05,\n", "say which with Decimal"},
+		{"thousands or a fraction", header + "1,Ann,\"1,234\",true,2024-03-05,\n", "set Decimal to choose"},
 		{"day or month first", header + "1,Ann,2.5,true,03/05/2024,\n", "or set TimeLayout"},
 		{"rounded by a spreadsheet", header + "1.23457E+12,Ann,2.5,true,2024-03-05,\n", "a spreadsheet has rounded it"},
 		{"NULL in a number", header + "1,Ann,NULL,true,2024-03-05,\n", "make the field a pointer"},

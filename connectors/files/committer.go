@@ -29,7 +29,7 @@ func (c *committer) Commit(ctx context.Context, committables [][]byte) error {
 		}
 		k, err := decodeCommittable(b)
 		if err != nil {
-			return connectors.Permanent(fmt.Errorf("files: a committable of step %s: %w", c.ctx.Name, err))
+			return connectors.Permanent(fmt.Errorf("files: a committable of operator %s: %w", c.ctx.Name, err))
 		}
 		if err := c.commit(k); err != nil {
 			return fmt.Errorf("files: commit: %w", err)

@@ -105,7 +105,7 @@ func TestCSVForgottenQuote(t *testing.T) {
 func TestCSVHeaders(t *testing.T) {
 	for _, c := range []struct{ name, content, reason string }{
 		{"missing column", "name,cuont\na,1\n", `the header, so that the file is not read: there is no column "count", only ["name" "cuont"]`},
-		{"twice", "name,count,name\na,1,b\n", `column "name" is there twice`},
+		{"twice", "name,count,name\na,1,b\n", `column "name" appears twice`},
 		{"two for one field", "NAME,Name,count\na,b,1\n", ""},
 		{"too long", strings.Repeat("x,", 60) + "name,count\na,1\n", "longer than 100 bytes"},
 		{"open quote", "\"name,count\na,1\n", "a quoted field that is never closed"},

@@ -48,7 +48,7 @@ func TestParquetOfOthers(t *testing.T) {
 		Parquet[struct{ Name, City string }]("testdata/sales-old.parquet").Check():   `no column "City", only ["id"`,
 		Parquet[struct{ Name []string }]("testdata/sales-old.parquet").Check():       "column name is STRING in the file",
 		Parquet[struct{ Tags map[string]int }]("testdata/sales-old.parquet").Check(): "cannot be read as a Go field of type map[string]int",
-		Parquet[parquetSale]("testdata/sales-null.avro").Check():                     "no whole Parquet file",
+		Parquet[parquetSale]("testdata/sales-null.avro").Check():                     "not a complete Parquet file",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Check: %v, want %q", err, want)

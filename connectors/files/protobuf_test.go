@@ -98,7 +98,7 @@ func TestDamagedProtobuf(t *testing.T) {
 		want    string
 	}{
 		"cut":  {whole[:second+10], 1, "cut short"},
-		"text": {[]byte("\xff\xff\xff\xff\x0fhello"), 0, "no file of messages"},
+		"text": {[]byte("\xff\xff\xff\xff\x0fhello"), 0, "is not length-delimited"},
 		"bad":  {bad, 99, "cannot parse the message as shop.Order"},
 	} {
 		path := filepath.Join(t.TempDir(), name)

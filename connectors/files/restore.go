@@ -49,7 +49,8 @@ func (w *writer[T]) takeOver(s partState, alike bool) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		if info, err := from.Stat(s.part.final()); err == nil && info.Size() >= s.size {
 			// The checkpoint is not the newest: a later one has made these bytes visible already.
-			w.ctx.Log.Warn("a part of the checkpoint is visible already, and what comes after the checkpoint will be written again", "part", s.part.final())
+			w.ctx.Log.Warn("a part of the checkpoint is visible already, and output after the checkpoint will be written again", "part",
+				s.part.final())
 			return nil
 		}
 		return fmt.Errorf("files: %s is gone, and with it %d bytes of output that the checkpoint depends on; put it back, or start "+

@@ -280,7 +280,7 @@ func TestRestoreErrors(t *testing.T) {
 		{"gone", func(t testing.TB, temp string, _ [][]byte) { must(t, os.Remove(temp)) }, "is gone, and with it 2 bytes"},
 		{"too short", func(t testing.TB, temp string, _ [][]byte) { must(t, os.Truncate(temp, 1)) }, "has 1 bytes, but the checkpoint expects 2"},
 		{"state", func(t testing.TB, _ string, states [][]byte) { states[0] = states[0][:5] }, "these bytes were not written by this connector"},
-		{"release", func(t testing.TB, _ string, states [][]byte) { states[0][0] = 9 }, "format 9 is not known"},
+		{"release", func(t testing.TB, _ string, states [][]byte) { states[0][0] = 9 }, "unknown format 9"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -90,7 +90,7 @@ func (d *decoder) versionTo(newest byte) byte {
 	v := d.byte()
 	if d.err == nil && (v < 1 || v > newest) {
 		d.fail()
-		d.err = fmt.Errorf("format %d is not known, only 1 to %d: it was written by a newer release", v, newest)
+		d.err = fmt.Errorf("unknown format %d (supported: 1 to %d): it was written by a newer release", v, newest)
 	}
 	return v
 }

@@ -210,8 +210,8 @@ func appendText(buf []byte, f reflect.Value) ([]byte, error) {
 // Errors of cells that people can do something about.
 var (
 	errMaybeNull = errors.New("make the field a pointer, or tag it optional")
-	errTwoWays   = errors.New("it may be a decimal fraction, or thousands: say which with Decimal")
-	errRounded   = errors.New("a spreadsheet has rounded it: format the column as text or as whole numbers, and save it again")
+	errTwoWays   = errors.New("it may be a decimal fraction, or thousands: set Decimal to choose")
+	errRounded   = errors.New("a spreadsheet has rounded it: format the column as text or as integers, and save it again")
 )
 
 func cellError(cell framing.Cell, t reflect.Type, err error) error {

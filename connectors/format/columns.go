@@ -138,7 +138,7 @@ func (c *Columns[T]) bind(names []string) ([]*column, error) {
 			at = slices.IndexFunc(names, is)
 		}
 		if at >= 0 && slices.ContainsFunc(names[at+1:], is) {
-			return nil, fmt.Errorf("column %q is there twice, and a field can take one only", names[at])
+			return nil, fmt.Errorf("column %q appears twice, and a field can take only one", names[at])
 		}
 		switch {
 		case at >= 0 && bound[at] != nil:
@@ -236,7 +236,8 @@ func checkNames(names []string) error {
 	sorted := slices.Sorted(slices.Values(names))
 	for i := range len(sorted) - 1 {
 		if sorted[i] == sorted[i+1] && sorted[i] != "" {
-			return fmt.Errorf("column %q is there twice, and a map can have it once: read the file into a struct, or name its columns with Columns", sorted[i])
+			return fmt.Errorf("column %q appears twice, which a map cannot hold: read the file into a struct, or name its columns with Columns",
+				sorted[i])
 		}
 	}
 	return nil

@@ -162,7 +162,7 @@ func (s Position) list(ctx context.Context, admin *kadm.Client, committed bool, 
 			return fmt.Errorf("the offsets of %v: %w", p, o.Err)
 		}
 		if !ok || o.Offset < 0 {
-			return fmt.Errorf("the offsets of %v: the brokers do not say", p)
+			return fmt.Errorf("the offsets of %v: the brokers returned none", p)
 		}
 		found[p] = o.Offset
 	}

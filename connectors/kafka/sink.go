@@ -80,7 +80,7 @@ func (s *sink[T]) Check() error {
 		return fmt.Errorf("kafka: TransactionalID has %d bytes, more than %d", len(s.TransactionalID), maxPrefix)
 	}
 	if (s.Format == nil) == (s.Encode == nil) {
-		return errors.New("kafka: one of Format and Encode must say how records become messages; format.JSON is a Format")
+		return errors.New("kafka: set exactly one of Format and Encode, for example Format: format.JSON")
 	}
 	if s.Format == nil {
 		return nil

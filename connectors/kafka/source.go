@@ -122,7 +122,7 @@ func (s *source[T]) Check() error {
 		}
 	}
 	if ways != 1 {
-		return errors.New("kafka: one of Format, Decode and DecodeAll must say how messages become records; format.JSON is a Format")
+		return errors.New("kafka: set exactly one of Format, Decode and DecodeAll, for example Format: format.JSON")
 	}
 	if s.Format == nil {
 		return nil

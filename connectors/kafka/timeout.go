@@ -25,10 +25,11 @@ func (c *coordinator) checkTimeout(ctx context.Context, timeout, interval time.D
 	numbers := fmt.Sprintf("TransactionTimeout is %v, the checkpoint interval %v, and the brokers' %s %s", timeout, interval, maxTimeout, span(most))
 	switch {
 	case most > 0 && timeout > most && most > interval:
-		return connectors.Permanent(fmt.Errorf("kafka: transactions cannot be begun: %s: set TransactionTimeout (properties.transaction.timeout.ms in SQL) to "+
+		return connectors.Permanent(fmt.Errorf("kafka: cannot begin transactions: %s: set TransactionTimeout "+
+			"(properties.transaction.timeout.ms in SQL) to "+
 			"at most %v, or raise the brokers' setting", numbers, most))
 	case most > 0 && timeout > most:
-		return connectors.Permanent(fmt.Errorf("kafka: transactions cannot be begun: %s: raise the brokers' setting, or make checkpoints much more "+
+		return connectors.Permanent(fmt.Errorf("kafka: cannot begin transactions: %s: raise the brokers' setting, or make checkpoints much more "+
 			"frequent (execution.checkpointing.interval) and set TransactionTimeout to at most %v", numbers, most))
 	case interval >= timeout:
 		return connectors.Permanent(fmt.Errorf("kafka: transactions would be aborted before their checkpoint is complete, and their messages lost: %s: make "+

@@ -173,7 +173,7 @@ func (w *transactional[T]) start(t *transaction) (err error) {
 }
 
 func (w *transactional[T]) explain(err error) error {
-	err = fmt.Errorf("kafka: a transaction cannot be begun: %w", err)
+	err = fmt.Errorf("kafka: cannot begin a transaction: %w", err)
 	switch {
 	case errors.Is(err, kerr.InvalidTransactionTimeout):
 		if w.brokers.connect(w.stopped) == nil {

@@ -82,7 +82,7 @@ func (d *decoder) version() {
 		return
 	}
 	if d.b[0] != formatVersion {
-		d.err = fmt.Errorf("format %d is not known, only %d: it was written by another release", d.b[0], formatVersion)
+		d.err = fmt.Errorf("unknown format %d (supported: %d): it was written by another release", d.b[0], formatVersion)
 		d.b = nil
 		return
 	}

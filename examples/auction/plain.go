@@ -67,7 +67,7 @@ func Verify(c Config) (verdict string, err error) {
 		return "", err
 	}
 	if c.Events == 0 {
-		return "", fmt.Errorf("auction: events: 0 is without end, and there is nothing to compare with")
+		return "", fmt.Errorf("auction: events=0 runs forever, so the output cannot be verified")
 	}
 	want, bids := Plain(c)
 	if err := verify.Same(c.Output, want); err != nil {

@@ -96,15 +96,16 @@ func TestGaps(t *testing.T) {
 		gaps Gaps
 		want string
 	}{
-		{Gaps{From: 5, To: 1, Gap: 2, Splits: 1}, "from 5 to 1 is no range"},
+		{Gaps{From: 5, To: 1, Gap: 2, Splits: 1}, "from 5 to 1 is not a range"},
 		{Gaps{To: 1, Gap: 1, Splits: 1}, "Gap 1 leaves nothing out"},
-		{Gaps{To: 1, Gap: 2}, "Splits 0 is not from 1 to 4096"},
+		{Gaps{To: 1, Gap: 2}, "Splits 0 must be from 1 to 4096"},
 	} {
 		if err := c.gaps.Check(); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("Check: %v, want %q", err, c.want)
 		}
 	}
-	if _, err := (gapsReader{2}).Open(connectors.Split{ID: "x", State: []byte{1}}); err == nil || !strings.Contains(err.Error(), "is no range of numbers") {
+	if _, err := (gapsReader{2}).Open(connectors.Split{ID: "x", State: []byte{1}}); err == nil || !strings.Contains(err.Error(),
+		"is not a range of numbers") {
 		t.Errorf("Open of a damaged state: %v", err)
 	}
 }

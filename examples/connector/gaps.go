@@ -26,11 +26,11 @@ var _ connectors.Source[int64] = Gaps{}
 func (g Gaps) Check() error {
 	switch {
 	case g.From < 0 || g.To < g.From:
-		return fmt.Errorf("gaps: from %d to %d is no range of numbers from 0", g.From, g.To)
+		return fmt.Errorf("gaps: from %d to %d is not a range of non-negative numbers", g.From, g.To)
 	case g.Gap < 2:
 		return fmt.Errorf("gaps: Gap %d leaves nothing out or everything; take 2 or more", g.Gap)
 	case g.Splits < 1 || g.Splits > maxRanges:
-		return fmt.Errorf("gaps: Splits %d is not from 1 to %d", g.Splits, maxRanges)
+		return fmt.Errorf("gaps: Splits %d must be from 1 to %d", g.Splits, maxRanges)
 	}
 	return nil
 }
@@ -127,5 +127,5 @@ func decodeSpan(b []byte) (span, error) {
 			return span{next, end}, nil
 		}
 	}
-	return span{}, fmt.Errorf("% x is no range of numbers: the checkpoint is damaged or of another source", b)
+	return span{}, fmt.Errorf("% x is not a range of numbers: the checkpoint is damaged or belongs to another source", b)
 }

@@ -62,7 +62,7 @@ type Entry struct {
 type Config struct {
 	Seed   uint64 // of the events
 	Count  int64  // how many events are made
-	Rate   int64  // events a second by the clock on the wall; 0 for as fast as possible
+	Rate   int64  // events per second of wall-clock time; 0 for as fast as possible
 	Keys   int64
 	Output string // directory of the entries
 	// Ballast is how many bytes of state each event leaves behind; it changes no entry.
@@ -72,13 +72,13 @@ type Config struct {
 func (c Config) check() error {
 	switch {
 	case c.Count < 1 || c.Count > maxCount:
-		return fmt.Errorf("ledger: count %d is not from 1 to %d", c.Count, int64(maxCount))
+		return fmt.Errorf("ledger: count %d must be from 1 to %d", c.Count, int64(maxCount))
 	case c.Rate < 0:
 		return fmt.Errorf("ledger: rate %d is below 0", c.Rate)
 	case c.Keys < 1 || c.Keys > maxKeys:
-		return fmt.Errorf("ledger: keys %d is not from 1 to %d", c.Keys, maxKeys)
+		return fmt.Errorf("ledger: keys %d must be from 1 to %d", c.Keys, maxKeys)
 	case c.Ballast < 0 || c.Ballast > maxBallast:
-		return fmt.Errorf("ledger: ballast %d is not from 0 to %d", c.Ballast, maxBallast)
+		return fmt.Errorf("ledger: ballast %d must be from 0 to %d", c.Ballast, maxBallast)
 	case c.Output == "":
 		return errors.New("ledger: output: the directory of the entries is missing")
 	}
@@ -149,9 +149,9 @@ func Job() node.Job {
 		Name: "ledger",
 		Doc:  "checks itself: numbers of records by key, timers and windows are what they must be, however often parts of it fail",
 		Params: []node.Param{
-			{Name: "seed", Default: "1", Doc: "of the events: the same seed gives the same events"},
+			{Name: "seed", Default: "1", Doc: "random seed: the same seed gives the same events"},
 			{Name: "count", Default: "200000", Doc: "how many events to make"},
-			{Name: "rate", Default: "20000", Doc: "events a second by the clock on the wall; 0 for as fast as possible"},
+			{Name: "rate", Default: "20000", Doc: "events per second of wall-clock time; 0 for as fast as possible"},
 			{Name: "keys", Default: "100", Doc: "how many keys the events have"},
 			{Name: "output", Default: "output/ledger", Doc: "directory of the entries, JSON lines"},
 			{Name: "ballast", Default: "0", Doc: "bytes of state that each event leaves behind, to outgrow memory"},

@@ -232,7 +232,7 @@ func TestParameters(t *testing.T) {
 		{"cuont", "1", `there is no parameter "cuont"`},
 		{"count", "0", `parameter count: "0" is not an integer of at least 1`},
 		{"keys", "many", `parameter keys: "many"`},
-		{"keys", "99999999", "keys 99999999 is not from 1"},
+		{"keys", "99999999", "keys 99999999 must be from 1"},
 		{"output", "", "the directory of the entries is missing"},
 	} {
 		p := map[string]string{c.name: c.value}

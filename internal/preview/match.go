@@ -45,7 +45,8 @@ func ParseCondition(text string) (Condition, error) {
 	for text != "" {
 		m := comparisonText.FindStringSubmatch(text)
 		if m == nil {
-			return nil, fmt.Errorf("%.80q is no comparison: write FIELD = VALUE, with one of = != < <= > >= ~ (contains); quote a value that has blanks, and join comparisons by \"and\"", text)
+			return nil, fmt.Errorf("%.80q is not a comparison: write FIELD = VALUE, with one of = != < <= > >= ~ (contains); quote a value "+
+				"that has spaces, and join comparisons by \"and\"", text)
 		}
 		all = append(all, comparison{strings.FieldsFunc(m[1], func(r rune) bool { return r == '.' }), m[2], m[3] + m[4] + m[5]})
 		text = m[6]

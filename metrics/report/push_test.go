@@ -116,9 +116,9 @@ func TestOptions(t *testing.T) {
 		want string
 	}{
 		{Options{}, "factory.class is missing"},
-		{Options{"factory.class": "org.apache.flink.metrics.jmx.JMXReporterFactory"}, "is not known here"},
+		{Options{"factory.class": "org.apache.flink.metrics.jmx.JMXReporterFactory"}, "is not supported"},
 		{Options{"factory.class": "graphite", "host": "h"}, "port is missing"},
-		{Options{"factory.class": "statsd", "host": "h", "port": "1", "prt": "2"}, "prt is no option of statsd: it has host, port"},
+		{Options{"factory.class": "statsd", "host": "h", "port": "1", "prt": "2"}, "prt is not an option of statsd: it has host, port"},
 		{Options{"factory.class": "otel", "exporter.endpoint": "ftp://x"}, "must be a URL"},
 		{Options{"factory.class": "otel", "exporter.endpoint": "x:1", "exporter.protocol": "udp"}, "must be gRPC or HTTP"},
 		{Options{"factory.class": "otel", "exporter.endpoint": "x:1", "exporter.compression": "zip"}, "must be gzip or none"},

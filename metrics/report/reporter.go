@@ -69,7 +69,8 @@ func (o Options) Check() (Kind, error) {
 		if class == "" {
 			return "", errors.New("factory.class is missing: graphite, influxdb, statsd or otel, or Flink's class for one of them")
 		}
-		return "", fmt.Errorf("factory.class %.200q is not known here: there are graphite, influxdb, statsd and otel, and Flink's classes for them; Prometheus asks GET /metrics", class)
+		return "", fmt.Errorf("factory.class %.200q is not supported: use graphite, influxdb, statsd, otel or Flink's class for one of "+
+			"them; Prometheus scrapes /metrics", class)
 	}
 	var names []string
 	for k := range keys[kind] {
@@ -84,7 +85,7 @@ func (o Options) Check() (Kind, error) {
 			continue
 		}
 		if _, known := keys[kind][k]; !known && !slices.Contains(common, k) {
-			return kind, fmt.Errorf("%s is no option of %s: it has %s", k, kind, strings.Join(append(names, common...), ", "))
+			return kind, fmt.Errorf("%s is not an option of %s: it has %s", k, kind, strings.Join(append(names, common...), ", "))
 		}
 	}
 	_, err := o.Filter()

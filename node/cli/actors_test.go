@@ -125,7 +125,7 @@ func TestActorTable(t *testing.T) {
 // TestCutLines: a drawing that is higher than the terminal ends with how much more there is.
 func TestCutLines(t *testing.T) {
 	const four = "1\n2\n3\n4\n"
-	for n, want := range map[int]string{-1: four, 4: four, 3: "1\n2\n… and 2 more lines: the terminal is too low\n"} {
+	for n, want := range map[int]string{-1: four, 4: four, 3: "1\n2\n… and 2 more lines: the terminal is too small\n"} {
 		if got := cutLines(four, n); got != want {
 			t.Errorf("%d lines: %q", n, got)
 		}

@@ -141,7 +141,8 @@ func TestFollow(t *testing.T) {
 		code int
 		want string
 	}{
-		{"FINISHED", 0, "recovered in 40 ms|lines|copies|700|copies: 2 pieces of input rejected|FINISHED after 2.5 s; checkpoints: 6 completed, 1 failed; restarts: 2"},
+		{"FINISHED", 0, "recovered in 40 ms|lines|copies|700|copies: 2 malformed records rejected|FINISHED after 2.5 s; checkpoints: 6 " +
+			"completed, 1 failed; restarts: 2"},
 		{"FAILED", 1, "job copy-9 is FAILED: restarts are used up: disk full"},
 		{"CANCELLED", 1, "job copy-9 is CANCELLED"},
 	} {

@@ -294,7 +294,7 @@ func (f *connectFlags) explained(err error) error {
 	switch status := client.StatusOf(err); {
 	case status == http.StatusNotFound:
 		return notFound{err}
-	case status == http.StatusBadRequest && f.ca == "" && strings.Contains(err.Error(), "is no node of Weir"):
+	case status == http.StatusBadRequest && f.ca == "" && strings.Contains(err.Error(), "is not a Weir node"):
 		return unreachable{fmt.Errorf("%w; if the nodes use TLS, pass --ca FILE, or --secret-file FILE if they have "+
 			"a cluster secret", err)}
 	case status == http.StatusBadRequest:

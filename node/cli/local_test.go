@@ -45,8 +45,8 @@ func TestMalformedInput(t *testing.T) {
 		out     string
 		errOut  string
 	}{
-		{"", 0, "lines: 1 pieces of input rejected as malformed\n", ""},
-		{"reject", 0, "lines: 1 pieces of input rejected as malformed\n", ""},
+		{"", 0, "lines: 1 malformed records rejected\n", ""},
+		{"reject", 0, "lines: 1 malformed records rejected\n", ""},
 		{"fail", 1, "FAILED after", in + ": " + words},
 	} {
 		args := []string{"run", "copy", "--local", "--param", "input=" + in, "--param", "output=" + t.TempDir()}

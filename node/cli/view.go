@@ -178,7 +178,7 @@ func cutLines(drawing string, n int) string {
 	if n < 2 || len(lines) <= n {
 		return drawing
 	}
-	return strings.Join(lines[:n-1], "") + fmt.Sprintf("… and %d more lines: the terminal is too low\n", len(lines)-n+1)
+	return strings.Join(lines[:n-1], "") + fmt.Sprintf("… and %d more lines: the terminal is too small\n", len(lines)-n+1)
 }
 
 // liveTable has a row for each vertex.
@@ -253,7 +253,7 @@ func (v *view) total(vertices []*jobgraph.Vertex, readings []actors.Reading, st 
 				fmt.Fprintf(v.out, "%s: %d records too late for it\n", vertices[i].Steps[step].Name, n)
 			}
 			if n := w.rejectedBy[step]; n > 0 {
-				fmt.Fprintf(v.out, "%s: %d pieces of input rejected as malformed\n", vertices[i].Steps[step].Name, n)
+				fmt.Fprintf(v.out, "%s: %d malformed records rejected\n", vertices[i].Steps[step].Name, n)
 			}
 		}
 		for _, reason := range w.reasons[:min(maxReasons, len(w.reasons))] {

@@ -17,7 +17,7 @@ func sqlJob() Job {
 	return Job{
 		Name: SQL, Doc: "the INSERT statements of a script",
 		Params: []Param{{Name: "script", Doc: "tables and statements"}, {Name: "name", Default: SQL, Doc: "the job's name"},
-			{Name: Steps, Doc: "UIDs of steps that take over the state of others, as JSON: --upgrade writes them"}},
+			{Name: Steps, Doc: "UIDs of operators that take over the state of others, as JSON: --upgrade writes them"}},
 		Build: buildSQL,
 	}
 }

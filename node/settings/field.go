@@ -34,7 +34,7 @@ type field struct {
 
 func text(f func(*Settings) *string) field {
 	return field{
-		kind: "text", allowed: "a text",
+		kind: "string", allowed: "a string",
 		set:  func(s *Settings, v string) bool { *f(s) = v; return true },
 		show: func(s *Settings) string { return *f(s) },
 	}
@@ -171,7 +171,7 @@ func port(f func(*Settings) *portAndAddress) field {
 }
 
 func whole(least, most int, f func(*Settings) *int) field {
-	return number("whole number", least, most, f)
+	return number("integer", least, most, f)
 }
 
 func number(kind string, least, most int, f func(*Settings) *int) field {

@@ -98,7 +98,7 @@ func TestFlinkFilesThatAreRefused(t *testing.T) {
 		"state.backend: com.example.OwnBackendFactory":     "one of heap, pebble",
 		"state.checkpoints.dir: ftp://a/b":                 "execution.checkpointing.dir",
 		"taskmanager.memory.process.size: 1728":            "a size such as 1728m",
-		"metrics.reporter.g.factory.class: graphit":        "is not known here",
+		"metrics.reporter.g.factory.class: graphit":        "is not supported",
 		"security.ssl.enabled: true":                       "as security.ssl.enabled): set weir.tls.cert.file",
 		"security.ssl.rest.enabled: true":                  "set weir.tls.cert.file",
 		"security.ssl.internal.cert.fingerprint: 00:11":    "cannot honour",

@@ -23,7 +23,7 @@ func restartRow(name, kind, allowed, byDefault, doc string) row {
 			case "duration":
 				_, err := ParseDuration(v)
 				ok = err == nil
-			case "whole number":
+			case "integer":
 				n, err := strconv.Atoi(v)
 				ok = err == nil && n >= 0
 			case "number":
@@ -63,11 +63,11 @@ func restartRows() []row {
 			"long without a failure, the delay is reset to the initial backoff."),
 		restartRow("exponential-delay.jitter-factor", "number", "a number from 0 to 1", "0.1", "Fraction of the delay that is randomly "+
 			"added or subtracted."),
-		restartRow("exponential-delay.attempts-before-reset-backoff", "whole number", attempts, "0", "Maximum number of restarts until "+
+		restartRow("exponential-delay.attempts-before-reset-backoff", "integer", attempts, "0", "Maximum number of restarts until "+
 			"the backoff is reset; 0 means unlimited."),
-		restartRow("fixed-delay.attempts", "whole number", attempts, "1", "Maximum number of restarts."),
+		restartRow("fixed-delay.attempts", "integer", attempts, "1", "Maximum number of restarts."),
 		restartRow("fixed-delay.delay", "duration", delay, "1 s", "Delay before each restart."),
-		restartRow("failure-rate.max-failures-per-interval", "whole number", "an integer from 1 to 10000", "1", "Maximum number of "+
+		restartRow("failure-rate.max-failures-per-interval", "integer", "an integer from 1 to 10000", "1", "Maximum number of "+
 			"restarts within the interval."),
 		restartRow("failure-rate.failure-rate-interval", "duration", "a duration such as 1 min, above 0", "1 min", "Interval over "+
 			"which failures are counted."),

@@ -283,7 +283,7 @@ type Fields struct{ Values map[string][]string }
 
 func bindJSONObject(c Call) (*Function, error) {
 	if !c.Args[0].IsText() {
-		return nil, c.wrongType("a key that is a text")
+		return nil, c.wrongType("a string key")
 	}
 	t, absent := c.Args[1], c.OnNull == "ABSENT"
 	return parts[Fields]{result: jsonType, nulls: true, add: func(a *Fields, args []*column.Column, r int, n int64) {

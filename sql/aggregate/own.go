@@ -33,11 +33,11 @@ var owns = map[string]*own{}
 func Register[A any](name string, o Own[A]) error {
 	upper := strings.ToUpper(name)
 	if Is(upper) {
-		return fmt.Errorf("there is an aggregate %s: take another name", upper)
+		return fmt.Errorf("aggregate %s already exists: choose another name", upper)
 	}
 	owns[upper] = &own{o.Params, func(c Call) (*Function, error) {
 		if c.Retract && o.Retract == nil {
-			return nil, fmt.Errorf("%s cannot take rows out again, and rows go here: give its Aggregate a Retract", name)
+			return nil, fmt.Errorf("%s cannot retract rows, but its input has retractions: give its Aggregate a Retract", name)
 		}
 		return parts[A]{
 			result: o.Result, nulls: true, codec: o.Codec, put: o.Put,

@@ -52,7 +52,7 @@ func (s *Session) AlterCatalog(a *ast.AlterCatalog) error {
 	case err != nil:
 		return err
 	case a.Name.Parts[0] == DefaultCatalog:
-		return ast.Errorf(a.Name, "the default catalog stays as it is")
+		return ast.Errorf(a.Name, "the default catalog cannot be altered")
 	}
 	stored, err := parser.Stored(old)
 	c, ok := stored.(*ast.CreateCatalog)
@@ -66,7 +66,7 @@ func (s *Session) AlterCatalog(a *ast.AlterCatalog) error {
 		}
 	}
 	if options["type"] != optionOf(c.Options, "type") {
-		return ast.Errorf(a, "the type of a catalog stays: drop this one, and create another")
+		return ast.Errorf(a, "the type of a catalog cannot be changed: drop this one, and create another")
 	}
 	var sorted []ast.Option
 	for _, key := range slices.Sorted(maps.Keys(options)) {
@@ -141,7 +141,7 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 		return s.checkPlace(d.Name, path)
 	}
 	if path[0] == DefaultCatalog && path[1] == DefaultDatabase {
-		return ast.Errorf(d.Name, "the default database stays")
+		return ast.Errorf(d.Name, "the default database cannot be dropped")
 	}
 	if err := s.checkWritable(path[0]); err != nil {
 		return err
@@ -192,7 +192,7 @@ func (s *Session) dropCatalog(d *ast.Drop) error {
 		}
 		return ast.Errorf(d.Name, "there is no catalog %s; there are %s", name, strings.Join(catalogs, ", "))
 	case name == DefaultCatalog:
-		return ast.Errorf(d.Name, "the default catalog stays")
+		return ast.Errorf(d.Name, "the default catalog cannot be dropped")
 	case name == s.catalog:
 		return ast.Errorf(d.Name, "%s is in use; write USE CATALOG %s first", name, DefaultCatalog)
 	}

@@ -113,7 +113,7 @@ func alreadyThere(n ast.Node, path []string, mayBeThere bool) error {
 	if mayBeThere {
 		return nil
 	}
-	return ast.Errorf(n, "%s is there already; write CREATE … IF NOT EXISTS, or DROP it first", strings.Join(path, "."))
+	return ast.Errorf(n, "%s already exists; write CREATE … IF NOT EXISTS, or DROP it first", strings.Join(path, "."))
 }
 
 // takeColumns gives the table of CREATE TABLE AS the columns of its query. Columns that it names itself only change their order, or
@@ -174,11 +174,11 @@ func checkTable(t *ast.CreateTable) error {
 	}
 	for _, p := range t.PartitionedBy {
 		if !seen[p] {
-			return ast.Errorf(t, "PARTITIONED BY names %s, which is no column%s", p, maybe(p, t.Columns))
+			return ast.Errorf(t, "PARTITIONED BY names %s, which is not a column%s", p, maybe(p, t.Columns))
 		}
 	}
 	if w := t.Watermark; w != nil && !seen[w.Column.Parts[0]] {
-		return ast.Errorf(w, "the watermark is for %s, which is no column%s", w.Column.Parts[0], maybe(w.Column.Parts[0], t.Columns))
+		return ast.Errorf(w, "the watermark is for %s, which is not a column%s", w.Column.Parts[0], maybe(w.Column.Parts[0], t.Columns))
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func checkKey(t *ast.CreateTable) error {
 		at := slices.IndexFunc(t.Columns, func(c ast.ColumnDef) bool { return c.Name == name })
 		switch {
 		case at < 0:
-			return ast.Errorf(k, "the primary key names %s, which is no column%s", name, maybe(name, t.Columns))
+			return ast.Errorf(k, "the primary key names %s, which is not a column%s", name, maybe(name, t.Columns))
 		case t.Columns[at].As != nil || t.Columns[at].Metadata && t.Columns[at].Virtual:
 			return ast.Errorf(k, "%s cannot be in the primary key: it is computed, not stored", name)
 		case slices.Contains(k.Columns[:i], name):

@@ -47,9 +47,9 @@ func NewCatalog(name string, options []ast.Option) (Catalog, error) {
 	kind := values["type"]
 	spec, found, err := catalogSpecs.Get(kind)
 	if all := catalogSpecs.Names(); !found && len(all) == 1 {
-		err = fmt.Errorf("catalogs of type %s are not known: there is only %s, whose tables are defined by CREATE TABLE", kind, all[0])
+		err = fmt.Errorf("catalogs of type %s are not supported: there is only %s, whose tables are defined by CREATE TABLE", kind, all[0])
 	} else if !found {
-		err = fmt.Errorf("catalogs of type %s are not known: there are %s", kind, strings.Join(all, ", "))
+		err = fmt.Errorf("catalogs of type %s are not supported: there are %s", kind, strings.Join(all, ", "))
 	}
 	if err != nil {
 		return nil, err

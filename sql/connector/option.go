@@ -119,7 +119,7 @@ func (d Option) parse(text string) (any, error) {
 	case Int:
 		n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 		if err != nil || n < d.Min {
-			return nil, fmt.Errorf(", and takes a whole number from %d", d.Min)
+			return nil, fmt.Errorf(", and takes an integer from %d", d.Min)
 		}
 		return n, nil
 	case Float:
@@ -178,7 +178,7 @@ func parseSize(text string) (int64, error) {
 	unit := strings.TrimSpace(s[len(digits):])
 	shift, ok := sizeShifts[unit]
 	if !ok {
-		return 0, fmt.Errorf("%q is no unit of size; write KB, MB or GB", unit)
+		return 0, fmt.Errorf("%q is not a unit of size; write KB, MB or GB", unit)
 	}
 	if n > math.MaxInt64>>shift {
 		return 0, errors.New("the size does not fit 63 bits")

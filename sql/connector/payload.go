@@ -59,7 +59,7 @@ func NewPayload[M any](t *Table, metadata []Metadata[M], upserts bool) (_ *Paylo
 		if at := IndexOf(p.fields, name); at >= 0 {
 			p.keyFields = append(p.keyFields, at)
 		} else {
-			o.Failf("'key.fields' names %s, which is no column", name)
+			o.Failf("'key.fields' names %s, which is not a column", name)
 		}
 	}
 	if !upserts && p.key != nil && len(p.keyFields) == 0 {

@@ -54,7 +54,7 @@ func NewFromChangelog(ts []types.Type, op int, codes OpCodes) operators.Operator
 			if at < 0 {
 				t := types.Of(types.Varchar)
 				panic(&operators.Failed{Err: connectors.Permanent(fmt.Errorf("FROM_CHANGELOG: a row has the op code %.100s: name it in op_mapping, "+
-					"or filter such rows out in front", types.Text(t, given.Value(t, int(i)), nil)))})
+					"or filter such rows out first", types.Text(t, given.Value(t, int(i)), nil)))})
 			}
 			to.Ops[i] = codes[at].Op
 		}

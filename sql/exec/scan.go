@@ -186,7 +186,8 @@ func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (conn
 	return status, next, nil
 }
 
-var errRowtimeNull = errors.New("the rowtime column has a null, and event time needs a value in each row: filter such rows out in front, or compute the column with COALESCE")
+var errRowtimeNull = errors.New("the rowtime column has a null, and event time needs a value in each row: filter such rows out " +
+	"first, or compute the column with COALESCE")
 
 // lacksRowtime reports whether a row that needs an event time has none.
 func (r *scanReader) lacksRowtime(b *column.Batch, rows []int32) bool {

@@ -50,7 +50,8 @@ func (o *single) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
 }
 
-var errSeveralRows = connectors.Permanent(errors.New("a query in place of a value has returned several rows: have it return one, with an aggregate such as MAX or with LIMIT 1"))
+var errSeveralRows = connectors.Permanent(errors.New("a scalar subquery returned several rows: make it return one, with an " +
+	"aggregate such as MAX or with LIMIT 1"))
 
 // Open implements operators.Operator.
 func (o *single) Open(ctx *operators.Context) (err error) {

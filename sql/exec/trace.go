@@ -322,7 +322,7 @@ func (o *sorter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	o.out.hold(t, 0, v, o.all, 0, "for its turn in the order")
 	t.ShowState(func(show showFunc) {
 		show("waiting", shownRanked(o.rows.all(), o.spec.Types))
-		show("taken back", len(o.gone)) // these leave the list later, all at once
+		show("retracted", len(o.gone)) // these leave the list later, all at once
 	})
 }
 

@@ -41,7 +41,8 @@ func OfTime(t types.Type, at time.Time) (types.Value, error) {
 		return nil, fmt.Errorf("%s is out of the range of %s", at.Format(time.DateTime), t.Nullable())
 	}
 	if !t.Holds(floorDays(at)) {
-		return nil, fmt.Errorf("%s is no %s, which has the years 1678 to 2261; take a precision of 6 at most", at.Format(time.DateTime), t.Nullable())
+		return nil, fmt.Errorf("%s is outside the range of %s (the years 1678 to 2261); use a precision of at most 6",
+			at.Format(time.DateTime), t.Nullable())
 	}
 	return t.OfStd(at), nil
 }

@@ -62,7 +62,7 @@ func (d *decoder) object(depth int) (any, error) {
 			return nil, err
 		}
 		if d.unique && len(object) == size {
-			return nil, fmt.Errorf("the key %.100q is there twice", key)
+			return nil, fmt.Errorf("the key %.100q appears twice", key)
 		}
 		if more, err = d.More('}'); err != nil {
 			return nil, err

@@ -29,7 +29,7 @@ type step struct {
 }
 
 // ErrPath is a text that is no path.
-var ErrPath = errors.New("this is no path: write it as in '$.name[0]', with lax or strict before it")
+var ErrPath = errors.New("invalid JSON path: write it as in '$.name[0]', with lax or strict before it")
 
 // errNothing is what a strict path does not find.
 var errNothing = errors.New("the path finds nothing")

@@ -20,7 +20,7 @@ func Parse(s string) (any, error) {
 	d := newDecoder(s)
 	v, err := d.value(0)
 	if err != nil || !ends(v, d.text[d.Pos:]) {
-		return nil, errors.New("the text is no JSON")
+		return nil, errors.New("the string is not valid JSON")
 	}
 	return v, nil
 }

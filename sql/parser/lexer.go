@@ -56,7 +56,7 @@ func (l *lexer) scan() token {
 	c := l.src[l.pos]
 	switch {
 	case c == '\'':
-		return token{kind: text, text: l.quotedText('\'', "a text")}
+		return token{kind: text, text: l.quotedText('\'', "a string")}
 	case c == '`':
 		return token{kind: quoted, text: l.quotedText('`', "a name")}
 	case c == '"':
@@ -149,20 +149,20 @@ func (l *lexer) prefixedText() (token, bool) {
 	switch prefix := strings.ToUpper(rest[:n]); {
 	case prefix == "X":
 		l.pos += n
-		hex := l.quotedText('\'', "a text")
+		hex := l.quotedText('\'', "a string")
 		if len(hex)%2 != 0 || strings.Trim(hex, "0123456789abcdefABCDEF") != "" {
 			l.fail(start, l.pos, "X'…' takes pairs of hexadecimal digits, such as X'0a1f'")
 		}
 		return token{kind: bytes, text: hex}, true
 	case prefix == "N" || prefix[0] == '_' && isWord(prefix):
 		l.pos += n
-		return token{kind: text, text: l.quotedText('\'', "a text")}, true
+		return token{kind: text, text: l.quotedText('\'', "a string")}, true
 	case prefix == "E":
 		l.pos += n
 		return token{kind: text, text: l.escapedText(start)}, true
 	case prefix == "U&":
 		l.pos += n
-		raw := l.quotedText('\'', "a text")
+		raw := l.quotedText('\'', "a string")
 		return token{kind: text, text: l.unicodeText(start, raw, l.escape())}, true
 	}
 	return token{}, false
@@ -204,7 +204,7 @@ func (l *lexer) escape() rune {
 	l.skipSpace()
 	start := l.pos
 	if l.pos < len(l.src) && l.src[l.pos] == '\'' {
-		if c := l.quotedText('\'', "a text"); utf8.RuneCountInString(c) == 1 {
+		if c := l.quotedText('\'', "a string"); utf8.RuneCountInString(c) == 1 {
 			r, _ := utf8.DecodeRuneInString(c)
 			return r
 		}

@@ -201,7 +201,7 @@ func (p *parser) nestedType(tok token) types.Type {
 	if tok.upper == "ROW" && p.acceptSymbol("<>") {
 		return types.Type{Kind: types.Row}
 	}
-	p.expectSymbol(open, "behind "+tok.upper)
+	p.expectSymbol(open, "after "+tok.upper)
 	var t types.Type
 	switch tok.upper {
 	case "ROW":

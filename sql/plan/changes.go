@@ -14,7 +14,7 @@ type Fate string
 // The fates.
 const (
 	Kept    Fate = "kept"
-	Anew    Fate = "anew" // there is such a step, but it cannot read the state
+	Anew    Fate = "reset" // the operator still exists, but cannot read its old state
 	New     Fate = "new"
 	Dropped Fate = "dropped"
 )
@@ -154,9 +154,9 @@ func (c *Changes) String() string {
 	var b strings.Builder
 	for _, s := range c.Steps {
 		fmt.Fprintf(&b, "%-9s%s\n", s.Fate, plainly(s.What))
-		added, gone := "begins empty", "is dropped"
+		added, gone := "starts empty", "is dropped"
 		if s.Fate == Anew {
-			added, gone = "its rows have it now", "its rows had it"
+			added, gone = "added to its rows", "removed from its rows"
 		}
 		for _, p := range s.Added {
 			fmt.Fprintf(&b, "%9s%s: %s\n", "", added, p)

@@ -23,7 +23,7 @@ type rel struct {
 // selects plans one SELECT, with the ORDER BY behind it, which may name what SELECT does not return.
 func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*result, []exec.Order, error) {
 	if s.From == nil && s.Where != nil {
-		return nil, nil, at(s.Where, "WHERE needs a FROM in front of it")
+		return nil, nil, at(s.Where, "WHERE needs a FROM clause")
 	}
 	pool := p.withImpliedKeys(conjuncts(s.Where))
 	done := p.asks(s, order, &pool)

@@ -94,7 +94,8 @@ func byKind(t reflect.Type, depth int) (form, error) {
 	case reflect.Struct:
 		return row(t, depth)
 	default:
-		return form{}, fmt.Errorf("a %v is no value of SQL: there are bool, numbers, string, []byte, time.Time, time.Duration, stream.Time, and pointers, slices, "+
+		return form{}, fmt.Errorf("a %v has no SQL type: use bool, numbers, string, []byte, time.Time, time.Duration, stream.Time, and "+
+			"pointers, slices, "+
 			"maps and structs of these; leave the field out by the tag json:\"-\"", t)
 	}
 }
@@ -200,7 +201,7 @@ func pointer(t reflect.Type, depth int) (form, error) {
 		return form{}, err
 	}
 	if inner.t.NotNull = false; inner.clear != nil {
-		return form{}, fmt.Errorf("a %v has two kinds of null: take away a *", t)
+		return form{}, fmt.Errorf("a %v has two kinds of null: remove one *", t)
 	}
 	fresh := func(p unsafe.Pointer) unsafe.Pointer {
 		v := reflect.New(t.Elem()).UnsafePointer()
@@ -236,7 +237,7 @@ func (f *form) within(p unsafe.Pointer, v types.Value) error {
 	case v != nil:
 		return f.set(p, v)
 	case f.clear == nil:
-		return fmt.Errorf("there is a NULL within a value, and %v has no place for that: make it a pointer", f.of)
+		return fmt.Errorf("there is a NULL within a value, and %v cannot hold it: make it a pointer", f.of)
 	}
 	f.clear(p)
 	return nil

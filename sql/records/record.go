@@ -112,7 +112,8 @@ func (r *Record) Get(k int, c *column.Column, i int, v unsafe.Pointer) error {
 		return p.form.get(unsafe.Add(v, p.offset), c, i)
 	}
 	if p.form.clear == nil {
-		return fmt.Errorf("column %s is NULL in a row, and %s has no place for that: make it a pointer, or write COALESCE(%[1]s, …)", r.Columns[k].Name, r.Describe(k))
+		return fmt.Errorf("column %s is NULL in a row, and %s cannot hold it: make it a pointer, or write COALESCE(%[1]s, …)",
+			r.Columns[k].Name, r.Describe(k))
 	}
 	p.form.clear(unsafe.Add(v, p.offset))
 	return nil
@@ -127,7 +128,8 @@ func (r *Record) EventTime(name string) (k int, err error) {
 		return len(r.Columns) - 1, nil
 	}
 	if !r.Columns[k].Type.IsTimestamp() {
-		return 0, fmt.Errorf("%s is %v, and event time is a time.Time or a stream.Time: name a column that is not there yet", r.Describe(k), r.parts[k].form.of)
+		return 0, fmt.Errorf("%s is %v, and event time is a time.Time or a stream.Time: name a column that does not exist yet", r.Describe(k),
+			r.parts[k].form.of)
 	}
 	r.Columns[k].Type = t
 	return k, nil

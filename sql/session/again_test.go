@@ -52,9 +52,9 @@ func TestScriptRunsAgain(t *testing.T) {
 		"another view":       {places + "CREATE VIEW v AS SELECT MIN(n) AS m FROM g;" + query, []string{`{"m":1}`, "note: the catalog has a"}},
 		"if not exists":      {places + upTo("CREATE TABLE IF NOT EXISTS", "5") + query, []string{`{"m":3}`, "note: g exists with a different"}},
 		"the same, if not":   {places + upTo("CREATE TABLE IF NOT EXISTS", "3") + query, []string{`{"m":3}`}},
-		"twice in a session": {places + upTo("CREATE TABLE", "3") + upTo("CREATE TABLE", "5"), []string{"error: ", "c.d.g is there already"}},
-		"another catalog":    {"CREATE CATALOG c WITH ('type' = 'generic_in_memory', 'a' = 'b');", []string{"error: ", "c is there already"}},
-		"a database twice":   {places + "CREATE DATABASE c.d;", []string{"error: ", "c.d is there already"}},
+		"twice in a session": {places + upTo("CREATE TABLE", "3") + upTo("CREATE TABLE", "5"), []string{"error: ", "c.d.g already exists"}},
+		"another catalog":    {"CREATE CATALOG c WITH ('type' = 'generic_in_memory', 'a' = 'b');", []string{"error: ", "c already exists"}},
+		"a database twice":   {places + "CREATE DATABASE c.d;", []string{"error: ", "c.d already exists"}},
 		"altered and dropped": {
 			places + upTo("CREATE TABLE", "5") + "ALTER TABLE g SET ('fields.n.end' = '7');" + query + "DROP TABLE g;" + query,
 			[]string{`{"m":7}`, `{"m":3}`, "note: this session's definition of g is dropped"},

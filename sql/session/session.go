@@ -213,9 +213,9 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 	case *ast.CreateView:
 		return s.createView(st, script)
 	case *ast.CreateDatabase:
-		return "database " + st.Name.Last() + " is there", s.Catalog.CreateDatabase(st)
+		return "database " + st.Name.Last() + " is created", s.Catalog.CreateDatabase(st)
 	case *ast.CreateCatalog:
-		return "catalog " + st.Name + " is there", s.Catalog.CreateCatalog(st)
+		return "catalog " + st.Name + " is created", s.Catalog.CreateCatalog(st)
 	case *ast.CreateFunction:
 		return s.createFunction(st)
 	case *ast.AlterTable:
@@ -231,7 +231,7 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 	case *ast.AlterCatalog:
 		return "catalog " + st.Name.Last() + " is changed", s.Catalog.AlterCatalog(st)
 	case *ast.Drop:
-		return strings.ToLower(st.Kind) + " " + st.Name.Last() + " is gone", s.Catalog.Drop(st)
+		return strings.ToLower(st.Kind) + " " + st.Name.Last() + " is dropped", s.Catalog.Drop(st)
 	case *ast.Use:
 		if len(st.Modules) > 0 {
 			return "there is one module, core", nil
@@ -287,7 +287,7 @@ func madeNote(made bool, what string) string {
 	if made {
 		return what + " is created"
 	}
-	return what + " was there already"
+	return what + " already exists"
 }
 
 func (s *Session) createTable(ctx context.Context, t *ast.CreateTable, script string) error {

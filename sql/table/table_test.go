@@ -191,9 +191,9 @@ func TestOptionsThatAreWrong(t *testing.T) {
 		"'connector' = 'filesystem', 'path' = '/x', 'format' = 'csv', 'csv.field-delimiter' = 'ab'":         "takes one ASCII character",
 		"'connector' = 'filesystem', 'path' = '/x', 'format' = 'xml'":                                       "there is no format 'xml'",
 		"'connector' = 'datagen', 'fields.a.kind' = 'sequence', 'fields.a.start' = '1'":                     "the option 'fields.a.end' is missing",
-		"'connector' = 'datagen', 'rows-per-second' = '-1'":                                                 "takes a whole number from 1",
+		"'connector' = 'datagen', 'rows-per-second' = '-1'":                                                 "takes an integer from 1",
 		"'connector' = 'datagen', 'fields.b.min' = '1'":                                                     "has no option 'fields.b.min'",
-		"'connector' = 'filesystem', 'path' = '/x', 'format' = 'json', 'source.monitor-interval' = '10 oz'": `"oz" is no unit of time`,
+		"'connector' = 'filesystem', 'path' = '/x', 'format' = 'json', 'source.monitor-interval' = '10 oz'": `"oz" is not a unit of time`,
 	} {
 		create := "CREATE TABLE t (a INT)"
 		if options != "" {

@@ -43,5 +43,5 @@ func ParseDuration(text string) (time.Duration, error) {
 			return time.Duration(n) * u.unit, nil
 		}
 	}
-	return 0, fmt.Errorf("%q is no unit of time; write ms, s, min, h or d", unit)
+	return 0, fmt.Errorf("%q is not a unit of time; write ms, s, min, h or d", unit)
 }

@@ -312,6 +312,6 @@ func serverError(resp *http.Response, address string) *Error {
 		e.Errors = said.Errors
 		return e
 	}
-	e.Errors = []string{fmt.Sprintf("%s answers %s and is no node of Weir, or something stands before it", address, resp.Status)}
+	e.Errors = []string{fmt.Sprintf("%s answers %s and is not a Weir node, or is behind a proxy", address, resp.Status)}
 	return e
 }

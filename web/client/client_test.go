@@ -172,7 +172,7 @@ func TestErrors(t *testing.T) {
 	if !errors.As(err, &e) || err.Error() != "job x is not known; look again" || client.StatusOf(err) != 404 || e.Address != n.URL {
 		t.Errorf("got %v", err)
 	}
-	if _, err := c.Members(t.Context()); client.StatusOf(err) != 502 || !strings.Contains(err.Error(), "is no node of Weir") {
+	if _, err := c.Members(t.Context()); client.StatusOf(err) != 502 || !strings.Contains(err.Error(), "is not a Weir node") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := c.Keys(t.Context()); err == nil || !strings.Contains(err.Error(), "not what this release expects") {

@@ -110,7 +110,7 @@ func (c *Client) Stop(ctx context.Context, id string, s web.Stop) (string, error
 }
 
 // errLostSight says that the leader has ended that ran an operation.
-var errLostSight = errors.New("the leader has changed while the operation ran, and what became of it is not known: look at the job")
+var errLostSight = errors.New("the leader has changed while the operation ran, and its outcome is unknown: check the job")
 
 // stopped waits until a job that was told to stop has done so, and returns its savepoint; or until it runs as before.
 func (c *Client) stopped(ctx context.Context, id string) (savepoint string, stopped bool, err error) {
@@ -135,7 +135,7 @@ func (c *Client) stopped(ctx context.Context, id string) (savepoint string, stop
 	if at := stoppedWith(k); err == nil && at != "" {
 		return at, true, nil
 	}
-	return "", false, errors.Join(err, fmt.Errorf("job %s is %s, and the place of its savepoint is not known", id, j.State))
+	return "", false, errors.Join(err, fmt.Errorf("job %s is %s, and the location of its savepoint is unknown", id, j.State))
 }
 
 // stoppedWith is where a job that was told to stop can be gone on from: the savepoint, or the checkpoint that it was made of, which is kept
@@ -175,14 +175,14 @@ func (c *Client) trigger(ctx context.Context, k call, job, id string) (string, e
 		case err == nil:
 			began = time.Now()
 		case ctx.Err() != nil:
-			return "", fmt.Errorf("gave up waiting for the operation %s, which goes on: %w", id, ctx.Err())
+			return "", fmt.Errorf("gave up waiting for the operation %s, which is still running: %w", id, ctx.Err())
 		case StatusOf(err) == http.StatusNotFound:
 			return "", fmt.Errorf("%w: %w", errLostSight, err)
 		case StatusOf(err) != 0 && StatusOf(err) < 500, time.Since(began) > patience:
 			return "", err
 		}
 		if err := sleep(ctx, pause); err != nil {
-			return "", fmt.Errorf("gave up waiting for the operation %s, which goes on: %w", id, err)
+			return "", fmt.Errorf("gave up waiting for the operation %s, which is still running: %w", id, err)
 		}
 		pause = min(2*pause, lastPoll)
 	}

@@ -44,7 +44,7 @@ func Open(at io.ReaderAt, size int64, t reflect.Type) (_ *File, err error) {
 	}
 	file, err := parquet.OpenFile(at, size, parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true), parquet.ReadBufferSize(readSize))
 	if err != nil {
-		return nil, fmt.Errorf("this is no whole Parquet file: %w", err)
+		return nil, fmt.Errorf("not a complete Parquet file: %w", err)
 	}
 	repairChunkSizes(file.Metadata(), size)
 	f := &File{file: file, at: at, starts: []int64{0}, group: -1, to: file.NumRows()}

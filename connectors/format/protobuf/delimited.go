@@ -93,7 +93,7 @@ func (r *Reader[T]) next() error {
 		return err
 	}
 	if n > MaxMessage {
-		return fmt.Errorf("a message of %d bytes is announced, more than %d: this is no file of messages with their lengths, or it is damaged", n, MaxMessage)
+		return fmt.Errorf("a message of %d bytes is announced, more than %d: the file is not length-delimited, or it is damaged", n, MaxMessage)
 	}
 	r.data = r.data[:0]
 	for len(r.data) < int(n) { // piece by piece, so that a wrong length takes no memory

@@ -46,7 +46,7 @@ func Start(c Config) (*Broker, error) {
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
-		return nil, fmt.Errorf("kafka: the broker's port %q is no port", port)
+		return nil, fmt.Errorf("kafka: the broker's port %q is invalid", port)
 	}
 	if c.Partitions < 0 {
 		return nil, fmt.Errorf("kafka: %d partitions are too few", c.Partitions)

@@ -367,7 +367,7 @@ func (g *Gateway) result(r *request) (any, error) {
 	}
 	token, err := strconv.ParseInt(r.PathValue("token"), 10, 64)
 	if err != nil {
-		return nil, &refused{http.StatusBadRequest, fmt.Errorf("the token %q is no number", r.PathValue("token"))}
+		return nil, &refused{http.StatusBadRequest, fmt.Errorf("the token %q is not a number", r.PathValue("token"))}
 	}
 	format := strings.ToUpper(r.URL.Query().Get("rowFormat"))
 	if format == "" {
