@@ -121,6 +121,9 @@ test('a query, and a job of SQL', async () => {
     })
   }
   await see(/^SELECT \* FROM clicks c WHERE c.page \/ 2 > CHAR_LENGTH$/i, '.cm-line')
+  await page.keyboard.press('Control+a')
+  await page.keyboard.type('(') // a bracket encloses the selection
+  await see(/^\(SELECT .* CHAR_LENGTH\)$/i, '.cm-line')
   await open(`jobs/${id}?vertex=1`)
   await see(/It reads [23]\.\d k\/s/, '.answer') // rows, not batches
   await shoot('sql-job')

@@ -46,6 +46,21 @@ const theme = EditorView.theme({
   '.cm-completionDetail': { fontStyle: 'normal', opacity: '.75' },
 })
 
+// When typed text replaces a selection, Chromium's own editing preserves the old text's look in a style attribute, which the page's
+// security policy forbids. So the editor makes that change itself, after offering it to input handlers such as closeBrackets.
+const replaceSelection = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    const selection = (view.root as Partial<Document>).getSelection?.() // only Chromium has this on a shadow root
+    const range = selection?.rangeCount ? selection.getRangeAt(0) : undefined
+    if (inputType !== 'insertText' || data === null || !range || range.collapsed) return false
+    const [from, to] = [view.posAtDOM(range.startContainer, range.startOffset), view.posAtDOM(range.endContainer, range.endOffset)]
+    view.dispatch({ selection: { anchor: from, head: to } }) // the editor may not have seen the newest selection yet
+    const insert = () => view.state.update(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true })
+    if (!view.state.facet(EditorView.inputHandler).some((handle) => handle(view, from, to, data, insert))) view.dispatch(insert())
+    return true
+  },
+})
+
 /** The words that the cluster knows. */
 export interface Vocabulary {
   /** The CREATE statements of the catalog. */
@@ -123,6 +138,7 @@ export function mount(host: HTMLElement, script: string, hooks: Hooks): Mounted 
     doc: script, root, parent: root,
     extensions: [
       lineNumbers(), lintGutter(), history(), bracketMatching(), closeBrackets(), dialect.extension, syntaxHighlighting(highlighting), theme,
+      replaceSelection,
       autocompletion({ icons: false, override: [tables, names, keywordCompletionSource(dialect, true)] }),
       linter(async ({ state: { doc } }) => diagnostics(doc, await hooks.check(doc.toString()))),
       // Tab leaves the editor unless a completion is open, so the page stays usable with the keyboard.
