@@ -3,13 +3,13 @@ info:
   title: Weir
   version: v1
   description: >-
-    The HTTP API of a node. What is at / and at /v1 is Flink's REST API v1; what Flink does not have is under /weir/v1.
-    Any node answers, and forwards to the leader where it must; the header Weir-Forwarded keeps it to one hop.
-    Flink's ids are 32 hex digits and Weir's are names: an id that is 32 lower-case hex digits is its own, any other has the
-    first 16 bytes of SHA-256("weir/job/" + id), or weir/vertex/, in hex. Both forms are taken wherever an id is.
-    Savepoints, stops and rescalings run on after their request was answered with a request-id. Their results are kept for
-    5 minutes by the leader that ran them. Errors have no serialized Java object: their class is weir. and a HTTP status, their
-    stack-trace the words.
+    The HTTP API of a node. The routes under / and /v1 are Flink's REST API v1, and Weir's own are under /weir/v1.
+    Any node responds, and forwards to the leader where necessary. The header Weir-Forwarded limits that to one hop.
+    Flink's ids are 32 hex digits, and Weir's are names. An id of 32 lower-case hex digits is used unchanged. Any other maps to the
+    first 16 bytes of SHA-256("weir/job/" + id), or of "weir/vertex/" + id, in hex. Both forms are accepted everywhere.
+    Savepoints, stops and rescales are asynchronous: the response has a request-id. The leader that ran them keeps their results for
+    5 minutes. Errors have no serialized Java object: their class is "weir." followed by the HTTP status, and their stack-trace is
+    the message.
     Requests have at most 1 MiB of body, 32 KiB of headers, 16 KiB of query, and 30 seconds.
 security:
   - {}
@@ -20,7 +20,7 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'What Flink''s web pages ask first.'
+      summary: 'The configuration that Flink''s dashboard requests first.'
       responses:
         '200':
           description: Done.
@@ -35,7 +35,7 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'Slots and jobs, counted.'
+      summary: 'The numbers of slots and jobs.'
       responses:
         '200':
           description: Done.
@@ -67,11 +67,11 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'Numbers of the leader.'
+      summary: 'Metrics of the leader.'
       parameters:
         - name: get
           in: query
-          description: 'Names of metrics, separated by commas. Without it the names of all are listed.'
+          description: 'Metric names, separated by commas. If omitted, all names are listed.'
           schema: {type: string}
       responses:
         '200':
@@ -134,7 +134,7 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'All taskmanagers that live.'
+      summary: 'All live taskmanagers.'
       responses:
         '200':
           description: Done.
@@ -168,11 +168,11 @@ paths:
     parameters:
       - $ref: '#/components/parameters/taskmanagerid'
     get:
-      summary: 'Numbers of one taskmanager.'
+      summary: 'Metrics of one taskmanager.'
       parameters:
         - name: get
           in: query
-          description: 'Names of metrics, separated by commas. Without it the names of all are listed.'
+          description: 'Metric names, separated by commas. If omitted, all names are listed.'
           schema: {type: string}
       responses:
         '200':
@@ -240,7 +240,7 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'The executables that were uploaded: what Flink has jars for.'
+      summary: 'The uploaded executables, which take the place of Flink''s jars.'
       responses:
         '200':
           description: Done.
@@ -255,7 +255,7 @@ paths:
       - url: /
       - url: /v1
     post:
-      summary: 'Upload an executable of Weir as the file of a form. It stays until it is deleted.'
+      summary: 'Upload a Weir executable as multipart form data. It stays until it is deleted.'
       requestBody:
         content:
           multipart/form-data:
@@ -296,7 +296,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jarid'
     get:
-      summary: 'The graph of a job of an executable. The query takes what the body of POST has.'
+      summary: 'The graph of a job of an executable. The query parameters are the fields of the POST body.'
       responses:
         '200':
           description: Done.
@@ -400,7 +400,7 @@ paths:
           schema: {type: string}
       responses:
         '202':
-          description: Begun.
+          description: 'Started.'
           content:
             application/json:
               schema:
@@ -431,7 +431,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'How a job has ended, once it has.'
+      summary: 'The result of a job that has ended.'
       responses:
         '200':
           description: Done.
@@ -448,7 +448,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'Always empty: jobs count by metrics.'
+      summary: 'Always empty: Weir has metrics instead of accumulators.'
       responses:
         '200':
           description: Done.
@@ -503,7 +503,7 @@ paths:
       parameters:
         - name: maxExceptions
           in: query
-          description: 'How many; 20 without it, at most 1000.'
+          description: 'The maximum number: 20 by default, at most 1000.'
           schema: {type: integer}
       responses:
         '200':
@@ -521,11 +521,11 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'Numbers of a job.'
+      summary: 'Metrics of a job.'
       parameters:
         - name: get
           in: query
-          description: 'Names of metrics, separated by commas. Without it the names of all are listed.'
+          description: 'Metric names, separated by commas. If omitted, all names are listed.'
           schema: {type: string}
       responses:
         '200':
@@ -556,7 +556,7 @@ paths:
         default:
           $ref: '#/components/responses/Error'
     post:
-      summary: 'Begin a checkpoint.'
+      summary: 'Trigger a checkpoint.'
       requestBody:
         content:
           application/json:
@@ -564,7 +564,7 @@ paths:
               $ref: '#/components/schemas/CheckpointBody'
       responses:
         '202':
-          description: Begun.
+          description: 'Started.'
           content:
             application/json:
               schema:
@@ -579,7 +579,7 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/triggerid'
     get:
-      summary: 'How a checkpoint that was asked for goes on.'
+      summary: 'The status of a triggered checkpoint.'
       responses:
         '200':
           description: Done.
@@ -596,7 +596,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'How a job makes checkpoints.'
+      summary: 'The checkpoint settings of a job.'
       responses:
         '200':
           description: Done.
@@ -631,7 +631,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     post:
-      summary: 'Begin a savepoint.'
+      summary: 'Trigger a savepoint.'
       requestBody:
         content:
           application/json:
@@ -639,7 +639,7 @@ paths:
               $ref: '#/components/schemas/SavepointBody'
       responses:
         '202':
-          description: Begun.
+          description: 'Started.'
           content:
             application/json:
               schema:
@@ -654,7 +654,7 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/triggerid'
     get:
-      summary: 'How a savepoint or a stop goes on.'
+      summary: 'The status of a savepoint or a stop.'
       responses:
         '200':
           description: Done.
@@ -669,7 +669,7 @@ paths:
       - url: /
       - url: /v1
     post:
-      summary: 'Begin to remove a savepoint.'
+      summary: 'Trigger the disposal of a savepoint.'
       requestBody:
         required: true
         content:
@@ -678,14 +678,14 @@ paths:
               type: object
               properties:
                 savepoint-path:
-                  description: 'As the savepoint was answered: in the checkpoint store, or an absolute path, or s3://bucket/path.'
+                  description: 'The location that was returned for the savepoint: a name in the checkpoint store, an absolute path, or s3://bucket/path.'
                   type: string
                 triggerId:
-                  description: 'An id of the caller''s own, 32 lower-case hex digits: the same request again begins nothing.'
+                  description: 'An idempotency key of 32 lower-case hex digits. Repeating the request starts nothing new.'
                   type: string
       responses:
         '202':
-          description: Begun.
+          description: 'Started.'
           content:
             application/json:
               schema:
@@ -699,7 +699,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/triggerid'
     get:
-      summary: 'How the removal of a savepoint goes on.'
+      summary: 'The status of a savepoint disposal.'
       responses:
         '200':
           description: Done.
@@ -716,7 +716,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     post:
-      summary: 'Begin to stop a job with a savepoint.'
+      summary: 'Trigger a stop with a savepoint.'
       requestBody:
         content:
           application/json:
@@ -724,7 +724,7 @@ paths:
               $ref: '#/components/schemas/StopBody'
       responses:
         '202':
-          description: Begun.
+          description: 'Started.'
           content:
             application/json:
               schema:
@@ -738,7 +738,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     patch:
-      summary: 'Begin to give a job, or some of its operators, another parallelism.'
+      summary: 'Trigger a rescale of a job, or of some of its operators.'
       parameters:
         - name: parallelism
           in: query
@@ -755,7 +755,7 @@ paths:
         default:
           $ref: '#/components/responses/Error'
     post:
-      summary: 'As PATCH, for clients that have none.'
+      summary: 'The same as PATCH, for clients that cannot send it.'
       parameters:
         - name: parallelism
           in: query
@@ -779,7 +779,7 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/triggerid'
     get:
-      summary: 'How a rescaling goes on.'
+      summary: 'The status of a rescale.'
       responses:
         '200':
           description: Done.
@@ -835,11 +835,11 @@ paths:
       - $ref: '#/components/parameters/vertexid'
       - $ref: '#/components/parameters/subtaskindex'
     get:
-      summary: 'Numbers of one subtask.'
+      summary: 'Metrics of one subtask.'
       parameters:
         - name: get
           in: query
-          description: 'Names of metrics, separated by commas. Without it the names of all are listed.'
+          description: 'Metric names, separated by commas. If omitted, all names are listed.'
           schema: {type: string}
       responses:
         '200':
@@ -878,7 +878,7 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/vertexid'
     get:
-      summary: 'A vertex by the taskmanagers that run it.'
+      summary: 'A vertex, grouped by the taskmanagers that run it.'
       responses:
         '200':
           description: Done.
@@ -896,7 +896,7 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/vertexid'
     get:
-      summary: 'The watermarks of a vertex'' subtasks.'
+      summary: 'The watermarks of a vertex''s subtasks.'
       responses:
         '200':
           description: Done.
@@ -934,11 +934,11 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/vertexid'
     get:
-      summary: 'Numbers of a vertex'' subtasks, each named index.metric.'
+      summary: 'Metrics of a vertex''s subtasks, each named index.metric.'
       parameters:
         - name: get
           in: query
-          description: 'Names of metrics, separated by commas. Without it the names of all are listed.'
+          description: 'Metric names, separated by commas. If omitted, all names are listed.'
           schema: {type: string}
       responses:
         '200':
@@ -975,7 +975,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/health:
     get:
-      summary: 'This process: 200 as long as it answers.'
+      summary: 'Liveness: 200 as long as this process responds.'
       security: []
       responses:
         '200':
@@ -988,7 +988,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/ready:
     get:
-      summary: 'This process: 503 until it can do its work.'
+      summary: 'Readiness: 503 until this process can do its work.'
       security: []
       responses:
         '200':
@@ -1001,7 +1001,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/overview:
     get:
-      summary: 'Slots and jobs, counted.'
+      summary: 'The numbers of slots and jobs.'
       responses:
         '200':
           description: Done.
@@ -1013,7 +1013,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/executables:
     get:
-      summary: 'The programs that were handed to the cluster, the newest first.'
+      summary: 'The uploaded programs, the newest first.'
       responses:
         '200':
           description: Done.
@@ -1027,7 +1027,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/digest'
     get:
-      summary: 'A program by the SHA-256 of its file, or which pieces of it are there.'
+      summary: 'A program by the SHA-256 of its file, or the pieces that have been uploaded so far.'
       responses:
         '200':
           description: Done.
@@ -1038,7 +1038,7 @@ paths:
         default:
           $ref: '#/components/responses/Error'
     post:
-      summary: 'Says that all pieces of a program are there. It is checked, and can be run then.'
+      summary: 'Completes an upload. The program is checked, and can then be run.'
       requestBody:
         content:
           application/json:
@@ -1116,7 +1116,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/program'
     get:
-      summary: 'What the binary of the process that answers makes of a job. Nodes ask each other when a job is submitted.'
+      summary: 'The graph that this node''s binary builds for a job. Nodes compare their graphs when a job is submitted.'
       parameters:
         - name: param
           in: query
@@ -1124,7 +1124,7 @@ paths:
           schema: {type: string}
         - name: parallelism
           in: query
-          description: '0 is the job''s own.'
+          description: '0 selects the job''s own parallelism.'
           schema: {type: integer}
       responses:
         '200':
@@ -1149,7 +1149,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/taskmanagers:
     get:
-      summary: 'All taskmanagers that live.'
+      summary: 'All live taskmanagers.'
       responses:
         '200':
           description: Done.
@@ -1191,7 +1191,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'One job with all that there is.'
+      summary: 'One job with all its details.'
       responses:
         '200':
           description: Done.
@@ -1208,7 +1208,7 @@ paths:
       summary: 'Cancel a job.'
       responses:
         '202':
-          description: Begun.
+          description: 'Started.'
           content:
             application/json:
               schema:
@@ -1219,7 +1219,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     post:
-      summary: 'Begin to give a job another parallelism.'
+      summary: 'Trigger a rescale.'
       requestBody:
         content:
           application/json:
@@ -1227,7 +1227,7 @@ paths:
               $ref: '#/components/schemas/RescaleRequest'
       responses:
         '202':
-          description: Begun.
+          description: 'Started.'
           content:
             application/json:
               schema:
@@ -1265,7 +1265,7 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/triggerid'
     get:
-      summary: 'How a savepoint, a stop or a rescaling goes on.'
+      summary: 'The status of a savepoint, a stop or a rescale.'
       responses:
         '200':
           description: Done.
@@ -1297,19 +1297,19 @@ paths:
       parameters:
         - name: operator
           in: query
-          description: 'A UID or its beginning. Without it the states are listed.'
+          description: 'A UID or a prefix of one. If omitted, the states are listed.'
           schema: {type: string}
         - name: state
           in: query
-          description: 'May be left out if the operator has only one.'
+          description: 'Optional if the operator has only one state.'
           schema: {type: string}
         - name: key
           in: query
-          description: 'A text or an integer as it is, any other key as JSON.'
+          description: 'A string or an integer as plain text, any other key as JSON.'
           schema: {type: string}
         - name: limit
           in: query
-          description: 'The most entries, 1 to 1,000,000; 1,000 by default. An answer has at most 32 MiB of them.'
+          description: 'The maximum number of entries, 1 to 1,000,000; 1,000 by default. A response has at most 32 MiB of them.'
           schema: {type: integer}
       responses:
         '200':
@@ -1324,15 +1324,15 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'Recent lines about a job, of all members.'
+      summary: 'Recent log lines about a job, from all members.'
       parameters:
         - name: limit
           in: query
-          description: 'How many lines, the newest; from 1 to 10000.'
+          description: 'The number of recent lines, from 1 to 10000.'
           schema: {type: integer}
         - name: local
           in: query
-          description: 'Of the process that answers only.'
+          description: 'Only from the process that responds.'
           schema: {type: boolean}
       responses:
         '200':
@@ -1351,7 +1351,7 @@ paths:
       parameters:
         - name: after
           in: query
-          description: 'The number of the last event the client has; the header Last-Event-ID says the same.'
+          description: 'The number of the last event that the client has received. The header Last-Event-ID is equivalent.'
           schema: {type: integer}
       responses:
         '200':
@@ -1363,7 +1363,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/members:
     get:
-      summary: 'All processes that the one that answers knows of.'
+      summary: 'All members that this node knows.'
       responses:
         '200':
           description: Done.
@@ -1377,11 +1377,11 @@ paths:
     parameters:
       - $ref: '#/components/parameters/member'
     get:
-      summary: 'Recent lines of a process.'
+      summary: 'Recent log lines of a process.'
       parameters:
         - name: limit
           in: query
-          description: 'How many lines, the newest; from 1 to 10000.'
+          description: 'The number of recent lines, from 1 to 10000.'
           schema: {type: integer}
       responses:
         '200':
@@ -1433,7 +1433,7 @@ paths:
         default:
           $ref: '#/components/responses/Error'
     post:
-      summary: 'Define, change or drop one of them, if it is as the client knows it.'
+      summary: 'Define, change or drop a catalog object, provided that it has not changed since the client read it.'
       requestBody:
         content:
           application/json:
@@ -1450,7 +1450,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/checkpoints:
     get:
-      summary: 'The completed checkpoints that the store has, job by job, those of jobs that have ended among them.'
+      summary: 'The completed checkpoints in the store by job, including jobs that have ended.'
       responses:
         '200':
           description: Done.
@@ -1481,7 +1481,7 @@ paths:
         - name: path
           in: query
           required: true
-          description: 'As the savepoint was answered: in the checkpoint store, or an absolute path, or s3://bucket/path.'
+          description: 'The location that was returned for the savepoint: a name in the checkpoint store, an absolute path, or s3://bucket/path.'
           schema: {type: string}
       responses:
         '200':
@@ -1498,15 +1498,15 @@ paths:
       parameters:
         - name: local
           in: query
-          description: 'Of the process that answers only.'
+          description: 'Only from the process that responds.'
           schema: {type: boolean}
         - name: job
           in: query
-          description: 'Of one job only.'
+          description: 'Only actors of this job.'
           schema: {type: string}
         - name: kind
           in: query
-          description: 'Of one kind only.'
+          description: 'Only actors of this kind.'
           schema: {type: string}
       responses:
         '200':
@@ -1535,7 +1535,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/pid'
     post:
-      summary: 'Break an actor on purpose.'
+      summary: 'Inject a fault into an actor.'
       requestBody:
         content:
           application/json:
@@ -1543,7 +1543,7 @@ paths:
               $ref: '#/components/schemas/KillRequest'
       responses:
         '202':
-          description: Begun.
+          description: 'Started.'
           content:
             application/json:
               schema:
@@ -1552,7 +1552,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/watch:
     get:
-      summary: 'The cluster at one moment: jobs, nodes, and what is wrong, in words.'
+      summary: 'A summary of the cluster: jobs, nodes and current problems.'
       responses:
         '200':
           description: Done.
@@ -1564,19 +1564,19 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/history:
     get:
-      summary: 'What jobs and nodes did in the last 24 hours.'
+      summary: 'The metric history of jobs and nodes, for up to 24 hours.'
       parameters:
         - name: span
           in: query
-          description: 'Of how long, in seconds: from 60 to 86400. 3600 if not said otherwise.'
+          description: 'The time span in seconds, from 60 to 86400; 3600 by default.'
           schema: {type: integer}
         - name: points
           in: query
-          description: 'In at most so many points, from 2 to 720.'
+          description: 'The maximum number of points, from 2 to 720.'
           schema: {type: integer}
         - name: to
           in: query
-          description: 'Up to when, in milliseconds since 1970; now if not said otherwise.'
+          description: 'The end of the span, in milliseconds since 1970; now by default.'
           schema: {type: integer}
         - name: local
           in: query
@@ -1593,7 +1593,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/logs:
     get:
-      summary: 'Recent lines of all members.'
+      summary: 'Recent log lines of all members.'
       parameters:
         - name: job
           in: query
@@ -1621,7 +1621,7 @@ paths:
           schema: {type: integer}
         - name: limit
           in: query
-          description: 'How many lines, the newest; from 1 to 10000.'
+          description: 'The number of recent lines, from 1 to 10000.'
           schema: {type: integer}
         - name: local
           in: query
@@ -1640,7 +1640,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'A job with what holds it back, and what its steps wait for.'
+      summary: 'A job''s diagnosis: its bottleneck, and what its operators wait for.'
       responses:
         '200':
           description: Done.
@@ -1654,19 +1654,19 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'What the vertices of a job did in the last 24 hours.'
+      summary: 'The metric history of a job''s vertices, for up to 24 hours.'
       parameters:
         - name: span
           in: query
-          description: 'Of how long, in seconds: from 60 to 86400. 3600 if not said otherwise.'
+          description: 'The time span in seconds, from 60 to 86400; 3600 by default.'
           schema: {type: integer}
         - name: points
           in: query
-          description: 'In at most so many points, from 2 to 720.'
+          description: 'The maximum number of points, from 2 to 720.'
           schema: {type: integer}
         - name: to
           in: query
-          description: 'Up to when, in milliseconds since 1970; now if not said otherwise.'
+          description: 'The end of the span, in milliseconds since 1970; now by default.'
           schema: {type: integer}
         - name: local
           in: query
@@ -1685,7 +1685,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'What is remembered of what happened to a job.'
+      summary: 'The recorded events of a job.'
       responses:
         '200':
           description: Done.
@@ -1699,11 +1699,11 @@ paths:
     parameters:
       - $ref: '#/components/parameters/member'
     get:
-      summary: 'Where the time of a members processor goes, measured now.'
+      summary: 'Takes a CPU profile of a member.'
       parameters:
         - name: seconds
           in: query
-          description: 'For how long it is measured, from 1 to 25.'
+          description: 'The duration in seconds, from 1 to 25.'
           schema: {type: integer}
         - name: job
           in: query
@@ -1724,7 +1724,7 @@ paths:
           $ref: '#/components/responses/Error'
   /weir/v1/sql:
     post:
-      summary: 'Runs a script of SQL in a session of its own. A query runs on this node until the client goes away; an INSERT becomes a job.'
+      summary: 'Runs a SQL script in a new session. A query runs on this node until the client disconnects; an INSERT becomes a job.'
       requestBody:
         content:
           application/json:
@@ -1747,7 +1747,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/jobid'
     get:
-      summary: 'Steps of the records of a job that were followed.'
+      summary: 'The spans of a job''s traced records.'
       parameters:
         - name: trace
           in: query
@@ -1755,11 +1755,11 @@ paths:
           schema: {type: string}
         - name: request
           in: query
-          description: '32 hex digits of your choice: has the next record traced that meets key and where. Ask again until found is set.'
+          description: '32 hex digits of your choice. Traces the next record that matches key and where. Poll until found is set.'
           schema: {type: string}
         - name: key
           in: query
-          description: 'The key by which the record is spread first.'
+          description: 'The record''s key at the first keyed operator.'
           schema: {type: string}
         - name: where
           in: query
@@ -1827,7 +1827,7 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'Always empty: profiles are of Weirs own page.'
+      summary: 'Always empty: Weir''s own web UI takes profiles.'
       responses:
         '200':
           description: Done.
@@ -1842,7 +1842,7 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'Each job as an application of its own.'
+      summary: 'Each job as a separate application.'
       responses:
         '200':
           description: Done.
@@ -1908,15 +1908,15 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'Numbers of all taskmanagers, summed up.'
+      summary: 'Aggregated metrics of all taskmanagers.'
       parameters:
         - name: get
           in: query
-          description: 'Names of metrics, separated by commas. Without it the names of all are listed.'
+          description: 'Metric names, separated by commas. If omitted, all names are listed.'
           schema: {type: string}
         - name: agg
           in: query
-          description: 'What is told of each: min, max, avg, sum or skew, separated by commas; all if not said otherwise.'
+          description: 'The aggregates: min, max, avg, sum or skew, separated by commas; all by default.'
           schema: {type: string}
         - name: taskmanagers
           in: query
@@ -1940,7 +1940,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/taskmanagerid'
     get:
-      summary: 'The goroutines of a taskmanagers process.'
+      summary: 'The goroutines of a taskmanager''s process.'
       responses:
         '200':
           description: Done.
@@ -1957,7 +1957,7 @@ paths:
     parameters:
       - $ref: '#/components/parameters/taskmanagerid'
     get:
-      summary: 'The log of a taskmanagers process.'
+      summary: 'The log of a taskmanager''s process.'
       responses:
         '200':
           description: Done.
@@ -1988,15 +1988,15 @@ paths:
       - url: /
       - url: /v1
     get:
-      summary: 'Numbers of all jobs, summed up.'
+      summary: 'Aggregated metrics of all jobs.'
       parameters:
         - name: get
           in: query
-          description: 'Names of metrics, separated by commas. Without it the names of all are listed.'
+          description: 'Metric names, separated by commas. If omitted, all names are listed.'
           schema: {type: string}
         - name: agg
           in: query
-          description: 'What is told of each: min, max, avg, sum or skew, separated by commas; all if not said otherwise.'
+          description: 'The aggregates: min, max, avg, sum or skew, separated by commas; all by default.'
           schema: {type: string}
         - name: jobs
           in: query
@@ -2141,7 +2141,7 @@ paths:
       - $ref: '#/components/parameters/checkpointid'
       - $ref: '#/components/parameters/vertexid'
     get:
-      summary: 'How the subtasks of a vertex did in a checkpoint.'
+      summary: 'The checkpoint statistics of a vertex''s subtasks.'
       responses:
         '200':
           description: Done.
@@ -2159,15 +2159,15 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/vertexid'
     get:
-      summary: 'Numbers of the subtasks of a vertex, summed up.'
+      summary: 'Aggregated metrics of a vertex''s subtasks.'
       parameters:
         - name: get
           in: query
-          description: 'Names of metrics, separated by commas. Without it the names of all are listed.'
+          description: 'Metric names, separated by commas. If omitted, all names are listed.'
           schema: {type: string}
         - name: agg
           in: query
-          description: 'What is told of each: min, max, avg, sum or skew, separated by commas; all if not said otherwise.'
+          description: 'The aggregates: min, max, avg, sum or skew, separated by commas; all by default.'
           schema: {type: string}
         - name: subtasks
           in: query
@@ -2228,7 +2228,7 @@ paths:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/vertexid'
     get:
-      summary: 'Where the time of the processors goes in a vertex, measured for a second.'
+      summary: 'A CPU profile of a vertex, taken for one second.'
       responses:
         '200':
           description: Done.
@@ -2270,7 +2270,7 @@ components:
       name: file
       in: path
       required: true
-      description: 'A log file. There is node.log only.'
+      description: 'A log file. The only one is node.log.'
       schema: {type: string}
     jarid:
       name: jarid
@@ -2282,13 +2282,13 @@ components:
       name: job
       in: path
       required: true
-      description: 'The id of a job, which need not be known any more.'
+      description: 'The id of a job, which the cluster may have forgotten.'
       schema: {type: string}
     jobid:
       name: jobid
       in: path
       required: true
-      description: 'A job: its id, or the 32 hex digits made of it.'
+      description: 'A job: its id, or the 32 hex digits derived from it.'
       schema: {type: string}
     member:
       name: member
@@ -2336,17 +2336,17 @@ components:
       name: triggerid
       in: path
       required: true
-      description: 'What request-id said when the work was begun.'
+      description: 'The request-id that was returned when the operation was triggered.'
       schema: {type: string}
     vertexid:
       name: vertexid
       in: path
       required: true
-      description: 'A vertex of the job: its id, or the 32 hex digits made of it.'
+      description: 'A vertex of the job: its id, or the 32 hex digits derived from it.'
       schema: {type: string}
   schemas:
     FlinkAggregate:
-      description: 'Sums up a metric over many. Without ?get= the names alone are listed.'
+      description: 'An aggregated metric. Without ?get= only the names are listed.'
       type: object
       additionalProperties: false
       required: [id]
@@ -2643,7 +2643,7 @@ components:
       additionalProperties:
         $ref: '#/components/schemas/FlinkRequirement'
     Actor:
-      description: 'Is one actor of a process. Numbers that a kind does not have are 0.'
+      description: 'One actor of a process. Figures that do not apply to its kind are 0.'
       type: object
       additionalProperties: false
       required: [pid, kind, name, state, attempt, member, mailbox, lanes, held-lanes, credit, outputs, busy, backpressured, last-time, restarts]
@@ -2658,7 +2658,7 @@ components:
           description: 'Jobmanager, job, taskmanager, slot, subtask, enumerator and so on.'
           type: string
         name:
-          description: 'For people: the job''s, the vertex'' with its index.'
+          description: 'A display name: that of the job, or of the vertex with the subtask''s index.'
           type: string
         state:
           type: string
@@ -2678,11 +2678,11 @@ components:
           type: integer
           format: int64
         held-lanes:
-          description: 'By a barrier'
+          description: 'Lanes that are blocked by a barrier.'
           type: integer
           format: int64
         credit:
-          description: 'The least over its outputs, in frames; 0 closes the gate. Outputs is how many there are.'
+          description: 'The minimum credit of its outputs, in frames; at 0 it takes no input. outputs is their number.'
           type: integer
           format: int64
         outputs:
@@ -2698,7 +2698,7 @@ components:
           minimum: 0
           maximum: 1
         last:
-          description: 'Names the kind of the last message, LastTime says when it was taken.'
+          description: 'The kind of the last message.'
           type: string
         last-time:
           description: '(milliseconds since the epoch)'
@@ -2708,7 +2708,7 @@ components:
           type: integer
           format: int64
     ActorDetail:
-      description: 'Is an Actor with what there is behind it.'
+      description: 'An actor with its details.'
       type: object
       additionalProperties: false
       required: [pid, kind, name, state, attempt, member, mailbox, lanes, held-lanes, credit, outputs, busy, backpressured, last-time, restarts, inputs, channels, events, history, notes]
@@ -2723,7 +2723,7 @@ components:
           description: 'Jobmanager, job, taskmanager, slot, subtask, enumerator and so on.'
           type: string
         name:
-          description: 'For people: the job''s, the vertex'' with its index.'
+          description: 'A display name: that of the job, or of the vertex with the subtask''s index.'
           type: string
         state:
           type: string
@@ -2743,11 +2743,11 @@ components:
           type: integer
           format: int64
         held-lanes:
-          description: 'By a barrier'
+          description: 'Lanes that are blocked by a barrier.'
           type: integer
           format: int64
         credit:
-          description: 'The least over its outputs, in frames; 0 closes the gate. Outputs is how many there are.'
+          description: 'The minimum credit of its outputs, in frames; at 0 it takes no input. outputs is their number.'
           type: integer
           format: int64
         outputs:
@@ -2763,7 +2763,7 @@ components:
           minimum: 0
           maximum: 1
         last:
-          description: 'Names the kind of the last message, LastTime says when it was taken.'
+          description: 'The kind of the last message.'
           type: string
         last-time:
           description: '(milliseconds since the epoch)'
@@ -2793,12 +2793,12 @@ components:
           items:
             $ref: '#/components/schemas/ActorRestart'
         notes:
-          description: 'What else it says of itself'
+          description: 'Further details that it reports.'
           type: array
           items:
             type: string
     ActorEvent:
-      description: 'Is something that happened to an actor.'
+      description: 'Something that happened to an actor.'
       type: object
       additionalProperties: false
       required: [time, text]
@@ -2810,7 +2810,7 @@ components:
         text:
           type: string
     ActorList:
-      description: 'Is the answer to GET /weir/v1/actors: the trees of the processes one behind the other, this one''s first, then those of the others by member.'
+      description: 'The response to GET /weir/v1/actors: the tree of this process, then those of the other members.'
       type: object
       additionalProperties: false
       required: [actors]
@@ -2820,12 +2820,12 @@ components:
           items:
             $ref: '#/components/schemas/Actor'
         errors:
-          description: 'Are those of members that did not answer, by name: their actors are not in the list.'
+          description: 'Errors of members that did not respond, by name. Their actors are not listed.'
           type: object
           additionalProperties:
             type: string
     ActorRestart:
-      description: 'Is a restart with its cause.'
+      description: 'A restart with its cause.'
       type: object
       additionalProperties: false
       required: [time, attempt, cause]
@@ -2835,13 +2835,13 @@ components:
           type: integer
           format: int64
         attempt:
-          description: 'That ended'
+          description: 'The attempt that ended.'
           type: integer
           format: int64
         cause:
           type: string
     Checkpoint:
-      description: 'Is one checkpoint or savepoint.'
+      description: 'One checkpoint or savepoint.'
       type: object
       additionalProperties: false
       required: [id, status, savepoint, stops, triggered, completed, size, subtasks, acknowledged]
@@ -2870,7 +2870,7 @@ components:
           type: integer
           format: int64
         shared:
-          description: 'How many bytes more an incremental one has in files of earlier ones.'
+          description: 'The additional bytes that an incremental checkpoint shares with earlier ones.'
           type: integer
           format: int64
         subtasks:
@@ -2918,7 +2918,7 @@ components:
           type: integer
           format: int64
     CheckpointPart:
-      description: 'Is the part of one subtask in a checkpoint. Times are milliseconds.'
+      description: 'The part of one subtask in a checkpoint. Times are milliseconds.'
       type: object
       additionalProperties: false
       required: [index, size, acked, barrier, aligned, wrote]
@@ -2930,27 +2930,27 @@ components:
           type: integer
           format: int64
         acked:
-          description: 'Is after how long it acknowledged, Barrier after how long its state was taken.'
+          description: 'The time until it acknowledged. barrier is the time until its state was snapshotted.'
           type: integer
           format: int64
         barrier:
           type: integer
           format: int64
         aligned:
-          description: 'Is for how long it waited for the barrier on other inputs, Wrote how long its state took to the store.'
+          description: 'The time that it waited for the barrier on other inputs. wrote is the time to write its state to the store.'
           type: integer
           format: int64
         wrote:
           type: integer
           format: int64
     CheckpointSettings:
-      description: 'Is how a job makes checkpoints.'
+      description: 'The checkpoint settings of a job.'
       type: object
       additionalProperties: false
       required: [interval, timeout, min-pause, tolerable-failures, retained, delete-on-cancel, unaligned, storage, backend]
       properties:
         interval:
-          description: '0: only when asked for'
+          description: '0 disables periodic checkpoints.'
           type: integer
           format: int64
         timeout:
@@ -2977,7 +2977,7 @@ components:
           description: 'Of keyed state'
           type: string
     CheckpointVertex:
-      description: 'Is the part of one vertex in a checkpoint.'
+      description: 'The part of one vertex in a checkpoint.'
       type: object
       additionalProperties: false
       required: [id, size, subtasks, acknowledged, last-acknowledged]
@@ -2997,12 +2997,12 @@ components:
           type: integer
           format: int64
         parts:
-          description: 'Are those of subtasks that have acknowledged, by index; of many the last ones, of old checkpoints none.'
+          description: 'The subtasks that have acknowledged, by index. Large vertices list only the last ones, and old checkpoints none.'
           type: array
           items:
             $ref: '#/components/schemas/CheckpointPart'
     Checkpoints:
-      description: 'Is all there is to say of a job''s.'
+      description: 'The checkpoint statistics of a job.'
       type: object
       additionalProperties: false
       required: [settings, counts, history]
@@ -3012,7 +3012,7 @@ components:
         counts:
           $ref: '#/components/schemas/CheckpointCounts'
         completed:
-          description: 'The latest of their kind; nil for none.'
+          description: 'The latest of its kind, if any.'
           allOf:
             - $ref: '#/components/schemas/Checkpoint'
         failed:
@@ -3022,12 +3022,12 @@ components:
         restored:
           $ref: '#/components/schemas/Restoration'
         history:
-          description: 'The newest first, bounded by the Cluster.'
+          description: 'The most recent ones, newest first.'
           type: array
           items:
             $ref: '#/components/schemas/Checkpoint'
     ClusterNode:
-      description: 'Is a member with what it takes of its machine.'
+      description: 'A member with its resource usage.'
       type: object
       additionalProperties: false
       required: [name, roles, leader, http, slots, free, started]
@@ -3052,7 +3052,7 @@ components:
         usage:
           $ref: '#/components/schemas/NodeUsage'
     Diagnosis:
-      description: 'Is a job with what there is to say about it.'
+      description: 'A job with its diagnosis.'
       type: object
       additionalProperties: false
       required: [now, job, answer, waits]
@@ -3081,7 +3081,7 @@ components:
           items:
             $ref: '#/components/schemas/Wait'
     Edge:
-      description: 'Is an exchange between two vertices.'
+      description: 'An exchange between two vertices.'
       type: object
       additionalProperties: false
       required: [from, to, ship]
@@ -3091,18 +3091,18 @@ components:
         to:
           type: string
         ship:
-          description: 'How records are spread: FORWARD, HASH, REBALANCE, BROADCAST and so on.'
+          description: 'The partitioning: FORWARD, HASH, REBALANCE, BROADCAST and so on.'
           type: string
     Completion:
-      description: 'Is the body of POST /weir/v1/executables/{digest}.'
+      description: 'The body of POST /weir/v1/executables/{digest}.'
       type: object
       additionalProperties: false
       properties:
         name:
-          description: 'Of the file, for people.'
+          description: 'The file name, for display.'
           type: string
         keep:
-          description: 'It stays until it is deleted; else it goes with the last job that needs it.'
+          description: 'If true it stays until it is deleted. Otherwise it is removed with the last job that needs it.'
           type: boolean
         other:
           description: 'It is the same program as another file, for another platform. It is not asked for its jobs.'
@@ -3112,11 +3112,11 @@ components:
           type: array
           items: {type: string}
     Empty:
-      description: 'Is {}.'
+      description: 'An empty object.'
       type: object
       additionalProperties: false
     Event:
-      description: 'Is something that happened to a job.'
+      description: 'Something that happened to a job.'
       type: object
       additionalProperties: false
       required: [number, time, kind, text]
@@ -3130,12 +3130,12 @@ components:
           type: integer
           format: int64
         kind:
-          description: 'Job, region-failed, region-running, checkpoint, checkpoint-damaged, rescale and so on: lower case, no blanks.'
+          description: 'job, region-failed, region-running, checkpoint, checkpoint-damaged, rescale and so on: lower case, without spaces.'
           type: string
         text:
           type: string
     EventList:
-      description: 'Is the answer to GET /weir/v1/jobs/{jobid}/history/events.'
+      description: 'The response to GET /weir/v1/jobs/{jobid}/history/events.'
       type: object
       additionalProperties: false
       required: [events]
@@ -3146,7 +3146,7 @@ components:
           items:
             $ref: '#/components/schemas/Event'
     Failure:
-      description: 'Is why a region was restarted, or why the job has failed.'
+      description: 'Why a region was restarted, or why the job has failed.'
       type: object
       additionalProperties: false
       required: [time, cause, region, attempt]
@@ -3156,7 +3156,7 @@ components:
           type: integer
           format: int64
         cause:
-          description: 'The first line, Stack the rest; both as the process said them.'
+          description: 'The first line of the error. stack has the rest.'
           type: string
         stack:
           type: string
@@ -3174,7 +3174,7 @@ components:
         host:
           type: string
     Failures:
-      description: 'Is Flink''s form of an error.'
+      description: 'Flink''s form of an error.'
       type: object
       additionalProperties: false
       required: [errors]
@@ -3184,13 +3184,13 @@ components:
           items:
             type: string
     Finding:
-      description: 'Is something that people should know, as a sentence: Subject, then Text.'
+      description: 'A finding, as a sentence: subject, then text.'
       type: object
       additionalProperties: false
       required: [kind, subject, text]
       properties:
         kind:
-          description: 'Says what the page draws it as: limit (works at its limit), held (blocked by what is behind it), time (event time stands still), fail, or none.'
+          description: 'How the web UI shows it: limit (busy), held (backpressured), time (stalled watermark), fail, or none.'
           type: string
         job:
           type: string
@@ -3201,17 +3201,17 @@ components:
         text:
           type: string
         more:
-          description: 'Sentences of their own'
+          description: 'Further sentences.'
           type: string
         since:
-          description: 'Is when it began, 0 where that is not known.'
+          description: 'When it began; 0 if unknown.'
           type: integer
           format: int64
         page:
-          description: 'Of the job that tells more: why, checkpoints, failures, or "" for its graph.'
+          description: 'The view of the job with the details: why, checkpoints, failures, or "" for its graph.'
           type: string
     FlinkAccumulators:
-      description: 'Are always empty: Weir''s jobs count by metrics.'
+      description: 'Always empty: Weir has metrics instead of accumulators.'
       type: object
       additionalProperties: false
       required: [job-accumulators, user-task-accumulators, serialized-user-task-accumulators]
@@ -3251,7 +3251,7 @@ components:
           items:
             $ref: '#/components/schemas/FlinkSubtaskBackpressure'
     FlinkCause:
-      description: 'Is an error as Flink''s clients read it. They want the Java object, too: without it they wait until they give up.'
+      description: 'An error in the form that Flink''s clients read. They need the serialized Java object, or they wait until their timeout.'
       type: object
       additionalProperties: false
       required: [class, stack-trace, serialized-throwable]
@@ -3263,7 +3263,7 @@ components:
         serialized-throwable:
           type: string
     FlinkCheckpoint:
-      description: 'Has the fields of all three classes; className says which are there.'
+      description: 'The fields of all three classes; className says which are there.'
       type: object
       additionalProperties: false
       required: [className, id, status, is_savepoint, savepointFormat, trigger_timestamp, latest_ack_timestamp, checkpointed_size, state_size, end_to_end_duration, alignment_buffered, processed_data, persisted_data, num_subtasks, num_acknowledged_subtasks, checkpoint_type, tasks]
@@ -3684,7 +3684,7 @@ components:
           items:
             $ref: '#/components/schemas/FlinkJarEntry'
     FlinkJarEntry:
-      description: 'Is a job of the executable.'
+      description: 'A job of the executable.'
       type: object
       additionalProperties: false
       required: [name, description]
@@ -3919,7 +3919,7 @@ components:
           items:
             $ref: '#/components/schemas/FlinkCollector'
     FlinkMemoryShape:
-      description: 'Is how a JVM''s memory is cut. Go''s is not: all is task heap.'
+      description: 'Flink''s memory model. Weir reports all memory as task heap.'
       type: object
       additionalProperties: false
       required: [frameworkHeap, taskHeap, frameworkOffHeap, taskOffHeap, networkMemory, managedMemory, jvmMetaspace, jvmOverhead, totalFlinkMemory, totalProcessMemory]
@@ -3955,7 +3955,7 @@ components:
           type: integer
           format: int64
     FlinkMetric:
-      description: 'Is one number by Flink''s name. Without ?get= the names alone are listed.'
+      description: 'One metric, by Flink''s name. Without ?get= only the names are listed.'
       type: object
       additionalProperties: false
       required: [id]
@@ -4072,11 +4072,11 @@ components:
           type: string
           pattern: '^[0-9a-f]{32}$'
     FlinkRunBody:
-      description: 'Says which job of an executable is meant, and how it is run. Arguments are its parameters: --name value, --name=value or name=value.'
+      description: 'Selects a job of an executable, and how it is run. The arguments are its parameters: --name value, --name=value or name=value.'
       type: object
       properties:
         entryClass:
-          description: 'The name of the job. Without it it is the only one.'
+          description: 'The name of the job. Optional if the executable has only one.'
           type: string
         programArgs:
           type: string
@@ -4091,7 +4091,7 @@ components:
         savepointPath:
           type: string
         flinkConfiguration:
-          description: 'Settings of the job alone.'
+          description: 'Settings for this job only.'
           type: object
           additionalProperties:
             type: string
@@ -4101,12 +4101,12 @@ components:
       required: [filename, status]
       properties:
         filename:
-          description: 'The id of the executable, behind a slash.'
+          description: 'The id of the executable, after a slash.'
           type: string
         status:
           type: string
     FlinkProgress:
-      description: 'Says how what was begun goes on. Operation is there once it is COMPLETED, be it well or not.'
+      description: 'The status of a triggered operation. operation is present once it is COMPLETED, whether it succeeded or failed.'
       type: object
       additionalProperties: false
       required: [status]
@@ -4124,7 +4124,7 @@ components:
           type: string
           enum: [IN_PROGRESS, COMPLETED]
     FlinkResource:
-      description: 'Is in cores and megabytes. A slot is a share of its process: it has no memory of its own.'
+      description: 'Resources in cores and megabytes. A slot shares the memory of its process.'
       type: object
       additionalProperties: false
       required: [cpuCores, taskHeapMemory, taskOffHeapMemory, managedMemory, networkMemory, extendedResources]
@@ -4165,7 +4165,7 @@ components:
           nullable: true
           type: string
     FlinkResult:
-      description: 'Says how a job has ended, once it has.'
+      description: 'The result of a job that has ended.'
       type: object
       additionalProperties: false
       required: [status]
@@ -4390,7 +4390,7 @@ components:
             type: integer
             format: int64
     FlinkSubtaskTimes:
-      description: 'Is when the subtasks of a vertex started.'
+      description: 'When the subtasks of a vertex started.'
       type: object
       additionalProperties: false
       required: [id, name, now, subtasks]
@@ -4462,7 +4462,7 @@ components:
           type: integer
           format: int64
     FlinkTaskCheckpointDetail:
-      description: 'Is the part of a vertex in a checkpoint, with its subtasks.'
+      description: 'The part of a vertex in a checkpoint, with its subtasks.'
       type: object
       additionalProperties: false
       required: [id, status, latest_ack_timestamp, checkpointed_size, state_size, end_to_end_duration, alignment_buffered, processed_data, persisted_data, num_subtasks, num_acknowledged_subtasks, summary, subtasks]
@@ -4577,7 +4577,7 @@ components:
           type: integer
           format: int64
         timeSinceLastHeartbeat:
-          description: 'When it was, in spite of the name (milliseconds since the epoch)'
+          description: 'A point in time, despite the name (milliseconds since the epoch)'
           type: integer
           format: int64
         slotsNumber:
@@ -4613,7 +4613,7 @@ components:
           type: integer
           format: int64
         timeSinceLastHeartbeat:
-          description: 'When it was, in spite of the name (milliseconds since the epoch)'
+          description: 'A point in time, despite the name (milliseconds since the epoch)'
           type: integer
           format: int64
         slotsNumber:
@@ -4669,7 +4669,7 @@ components:
           items:
             $ref: '#/components/schemas/FlinkThread'
     FlinkTriggered:
-      description: 'Is the answer to what was begun.'
+      description: 'The response to a triggered operation.'
       type: object
       additionalProperties: false
       required: [request-id]
@@ -4678,7 +4678,7 @@ components:
           type: string
           pattern: '^[0-9a-f]{32}$'
     FlinkVertex:
-      description: 'Is a vertex in a job''s details.'
+      description: 'A vertex in a job''s details.'
       type: object
       additionalProperties: false
       required: [id, slotSharingGroupId, name, maxParallelism, parallelism, status, start-time, end-time, duration, tasks, metrics]
@@ -4716,7 +4716,7 @@ components:
         metrics:
           $ref: '#/components/schemas/FlinkIO'
     FlinkVertexAccumulators:
-      description: 'Are always empty.'
+      description: 'Always empty.'
       type: object
       additionalProperties: false
       required: [id, user-accumulators]
@@ -4728,7 +4728,7 @@ components:
           items:
             type: string
     FlinkVertexDetail:
-      description: 'Is a vertex with its subtasks.'
+      description: 'A vertex with its subtasks.'
       type: object
       additionalProperties: false
       required: [id, name, parallelism, maxParallelism, now, subtasks]
@@ -4780,7 +4780,7 @@ components:
         taskmanager-id:
           type: string
     FlinkVertexTaskManagers:
-      description: 'Is a vertex by the processes that run it.'
+      description: 'A vertex, grouped by the processes that run it.'
       type: object
       additionalProperties: false
       required: [id, name, now, taskmanagers]
@@ -4799,7 +4799,7 @@ components:
           items:
             $ref: '#/components/schemas/FlinkVertexTaskManager'
     Frame:
-      description: 'Is a function with those that it called; Value is the time in it and below, in milliseconds.'
+      description: 'A function with those that it called; Value is the time in it and below, in milliseconds.'
       type: object
       additionalProperties: false
       required: [name, value]
@@ -4814,7 +4814,7 @@ components:
           items:
             $ref: '#/components/schemas/Frame'
     Glance:
-      description: 'Is a job in one line.'
+      description: 'A job in one line.'
       type: object
       additionalProperties: false
       required: [id, name, state, started, ended, parallelism, reads, behind, restarts]
@@ -4824,7 +4824,7 @@ components:
         latency:
           $ref: '#/components/schemas/Latency'
         pending:
-          description: 'Records that wait at its sources, as far as they tell.'
+          description: 'Records that are pending at those of its sources that report a backlog.'
           type: integer
           format: int64
         id:
@@ -4845,10 +4845,10 @@ components:
           type: integer
           format: int64
         reads:
-          description: 'Is how many records its sources give a second.'
+          description: 'Records that its sources read per second.'
           type: number
         behind:
-          description: 'Is event time behind the clock, in milliseconds; -1 where that says nothing.'
+          description: 'The lag of the watermark, in milliseconds; -1 if it does not apply.'
           type: integer
           format: int64
         holds:
@@ -4863,7 +4863,7 @@ components:
           type: integer
           format: int64
     Health:
-      description: 'Is the answer to GET /weir/v1/health and /weir/v1/ready.'
+      description: 'The response to GET /weir/v1/health and /weir/v1/ready.'
       type: object
       additionalProperties: false
       required: [status, member, cluster, version, roles, ready, started, control, leader, leading]
@@ -4899,7 +4899,7 @@ components:
         leading:
           type: boolean
     History:
-      description: 'Has series of one length: the last point is of the time To, each Step milliseconds behind the one before.'
+      description: 'Series of equal length. The points are step milliseconds apart, and the last is at the time to.'
       type: object
       additionalProperties: false
       required: [to, step, series]
@@ -4915,7 +4915,7 @@ components:
           items:
             $ref: '#/components/schemas/Series'
     Holder:
-      description: 'Is the input that event time waits for.'
+      description: 'The input that holds back the watermark.'
       type: object
       additionalProperties: false
       required: [vertex, name, subtask, why, release]
@@ -4934,14 +4934,14 @@ components:
         split:
           type: string
         since:
-          description: 'Is when it last gave something, 0 for never.'
+          description: 'When it last emitted something; 0 for never.'
           type: integer
           format: int64
         why:
-          description: 'Goes behind the name of the split: "has sent nothing for 29 min".'
+          description: 'The text that follows the name of the split, such as "has sent nothing for 29 min".'
           type: string
         release:
-          description: 'Says what would let event time go on: the first line is a title, lines that begin with a tab are code.'
+          description: 'Ways to advance the watermark. The first line of each is a title, and lines that begin with a tab are code.'
           type: array
           items:
             type: string
@@ -4983,11 +4983,11 @@ components:
           description: 'Nothing is downstream of it.'
           type: boolean
         received:
-          description: 'When it last took a record.'
+          description: 'When it last received a record.'
           type: integer
           format: int64
         emitted:
-          description: 'When it last gave a record.'
+          description: 'When it last emitted a record.'
           type: integer
           format: int64
         share:
@@ -5010,7 +5010,7 @@ components:
           type: integer
           format: int64
     Job:
-      description: 'Is one job, running or ended.'
+      description: 'One job, running or ended.'
       type: object
       additionalProperties: false
       required: [id, name, flink-id, state, started, ended, changed, parallelism, max-parallelism, attempt, restarts, tasks, config]
@@ -5066,7 +5066,7 @@ components:
           allOf:
             - $ref: '#/components/schemas/TaskCounts'
         entered:
-          description: 'Says when the job first came into a state, by its name.'
+          description: 'When the job first entered each state.'
           type: object
           additionalProperties:
             type: integer
@@ -5083,12 +5083,12 @@ components:
           items:
             $ref: '#/components/schemas/Edge'
         failures:
-          description: 'The newest first, bounded by the Cluster'
+          description: 'The most recent ones, newest first.'
           type: array
           items:
             $ref: '#/components/schemas/Failure'
     JobConfig:
-      description: 'Is how a job was submitted and what it does about failures.'
+      description: 'How a job was submitted and what it does about failures.'
       type: object
       additionalProperties: false
       required: [restart-strategy]
@@ -5099,15 +5099,15 @@ components:
           description: 'The job''s name in its program. Job.Name may be another one.'
           type: string
         executable:
-          description: 'The digest of the program that has the job. Without it that is the binary of the nodes.'
+          description: 'The digest of the program that contains the job. Absent for a job in the nodes'' binary.'
           type: string
         params:
-          description: 'Are those the job was submitted with.'
+          description: 'The parameters that the job was submitted with.'
           type: object
           additionalProperties:
             type: string
         settings:
-          description: 'Are those of this job alone.'
+          description: 'Settings for this job only.'
           type: object
           additionalProperties:
             type: string
@@ -5115,7 +5115,7 @@ components:
           description: 'Where it was restored from at its submission.'
           type: string
     JobList:
-      description: 'Is the answer to GET /weir/v1/jobs.'
+      description: 'The response to GET /weir/v1/jobs.'
       type: object
       additionalProperties: false
       required: [jobs]
@@ -5125,27 +5125,27 @@ components:
           items:
             $ref: '#/components/schemas/Job'
     JobState:
-      description: 'Is the state of a job in the words of package scheduler: CREATED, WAITING_FOR_SLOTS, DEPLOYING, RUNNING, RESTARTING, DRAINING, STOPPING, COMMITTING, CANCELLING, FAILING, FINISHED, STOPPED, CANCELLED, FAILED.'
+      description: 'The state of a job in the words of package scheduler: CREATED, WAITING_FOR_SLOTS, DEPLOYING, RUNNING, RESTARTING, DRAINING, STOPPING, COMMITTING, CANCELLING, FAILING, FINISHED, STOPPED, CANCELLED, FAILED.'
       type: string
       enum: [CREATED, WAITING_FOR_SLOTS, DEPLOYING, RUNNING, RESTARTING, DRAINING, STOPPING, COMMITTING, CANCELLING, FAILING, FINISHED, STOPPED, CANCELLED, FAILED]
     Key:
-      description: 'Is a gossip key, known by its digest.'
+      description: 'A gossip key, known by its digest.'
       type: object
       additionalProperties: false
       required: [digest, members, primary]
       properties:
         digest:
-          description: 'The begin of the key''s SHA-256 in hex: enough to tell keys apart, useless to decrypt.'
+          description: 'A prefix of the key''s SHA-256 in hex, which identifies the key without revealing it.'
           type: string
         members:
-          description: 'Have the key installed, Primary of them send with it.'
+          description: 'The members that have the key installed. primary counts those that encrypt with it.'
           type: integer
           format: int64
         primary:
           type: integer
           format: int64
     ObjectChange:
-      description: 'Replaces a definition that is still the old one. Empty texts stand for none.'
+      description: 'Replaces a definition if it still equals old. An empty string means no definition.'
       type: object
       additionalProperties: false
       required: [key, old, text]
@@ -5157,7 +5157,7 @@ components:
         text:
           type: string
     Kept:
-      description: 'Are the completed checkpoints of one job.'
+      description: 'The completed checkpoints of one job.'
       type: object
       additionalProperties: false
       required: [job, name, number, size, newest, location]
@@ -5182,7 +5182,7 @@ components:
         location:
           type: string
     StateView:
-      description: 'Has the states of a job, or entries of one. more says that a limit has cut the entries short.'
+      description: 'The states of a job, or the entries of one. more is true if a limit has truncated the entries.'
       type: object
       additionalProperties: false
       required: [checkpoint, completed, location]
@@ -5209,7 +5209,7 @@ components:
               entries: {type: integer}
               bytes: {type: integer}
     KeptList:
-      description: 'Has the checkpoints in the store.'
+      description: 'The checkpoints in the store.'
       type: object
       additionalProperties: false
       required: [checkpoints]
@@ -5219,7 +5219,7 @@ components:
           items:
             $ref: '#/components/schemas/Kept'
     ObjectList:
-      description: 'Has the definitions of the SQL catalog, by their keys.'
+      description: 'The definitions of the SQL catalog, by their keys.'
       type: object
       additionalProperties: false
       required: [objects]
@@ -5229,7 +5229,7 @@ components:
           additionalProperties:
             type: string
     KeyChange:
-      description: 'Is one step of a rotation.'
+      description: 'One step of a rotation.'
       type: object
       additionalProperties: false
       required: [operation, key]
@@ -5240,11 +5240,11 @@ components:
           description: 'The key in base64 (16, 24 or 32 bytes), or for use and remove its digest.'
           type: string
     KeyOperation:
-      description: 'Is what is done with a gossip key.'
+      description: 'An operation on a gossip key.'
       type: string
       enum: [install, use, remove]
     Keyring:
-      description: 'Is what is known of the gossip keys.'
+      description: 'The status of the gossip keys.'
       type: object
       additionalProperties: false
       required: [encrypted, keys, members]
@@ -5261,16 +5261,16 @@ components:
           type: integer
           format: int64
         errors:
-          description: 'Are those of members that did not do as told, by name.'
+          description: 'Errors of members on which the operation failed, by name.'
           type: object
           additionalProperties:
             type: string
     KillMode:
-      description: 'Is how an actor is broken.'
+      description: 'The fault to inject.'
       type: string
       enum: [panic, stop, hang]
     KillRequest:
-      description: 'Is the body of POST /weir/v1/actors/{pid}/kill.'
+      description: 'The body of POST /weir/v1/actors/{pid}/kill.'
       type: object
       additionalProperties: false
       required: [mode]
@@ -5283,30 +5283,30 @@ components:
           description: 'How long it hangs, such as "5s".'
           type: string
     Lag:
-      description: 'Is how much of a split was read, and how much waits. It is there where the connector measures it.'
+      description: 'The progress and the backlog of a split, if the connector measures them.'
       type: object
       additionalProperties: false
       required: [pending, records, bytes, per-second]
       properties:
         pending:
-          description: 'Records wait at the source; -1 while that is not known.'
+          description: 'Records that are pending at the source; -1 if unknown.'
           type: integer
           format: int64
         records:
-          description: 'Were read since the subtask has the split.'
+          description: 'Read since the split was assigned to the subtask.'
           type: integer
           format: int64
         bytes:
           type: integer
           format: int64
         per-second:
-          description: 'Is how many records a second were read in the recent time.'
+          description: 'Records read per second, recently.'
           type: number
         unreachable:
           description: 'Says that the server of the split does not answer.'
           type: boolean
     Lane:
-      description: 'Is one input of a subtask''s mailbox.'
+      description: 'One input of a subtask''s mailbox.'
       type: object
       additionalProperties: false
       required: [number, from, remote, frames, limit, held, ended, watermark]
@@ -5320,7 +5320,7 @@ components:
         remote:
           type: boolean
         frames:
-          description: 'That wait'
+          description: 'Queued frames.'
           type: integer
           format: int64
         limit:
@@ -5335,7 +5335,7 @@ components:
           type: integer
           format: int64
     LogLine:
-      description: 'Is one line of a log.'
+      description: 'One line of a log.'
       type: object
       additionalProperties: false
       required: [time, level, member, text]
@@ -5354,7 +5354,7 @@ components:
         text:
           type: string
     LogList:
-      description: 'Is the answer to calls for logs.'
+      description: 'The response to calls for logs.'
       type: object
       additionalProperties: false
       required: [lines]
@@ -5364,12 +5364,12 @@ components:
           items:
             $ref: '#/components/schemas/LogLine'
         errors:
-          description: 'Are those of members that did not answer, by name.'
+          description: 'Errors of members that did not respond, by name.'
           type: object
           additionalProperties:
             type: string
     Member:
-      description: 'Is a process as gossip shows it.'
+      description: 'A process as gossip shows it.'
       type: object
       additionalProperties: false
       required: [name, node-id, roles, state, leader, self, slots, gossip, control, data, http, raft, version, jobs, started]
@@ -5413,7 +5413,7 @@ components:
           type: integer
           format: int64
     MemberList:
-      description: 'Is the answer to GET /weir/v1/members.'
+      description: 'The response to GET /weir/v1/members.'
       type: object
       additionalProperties: false
       required: [members]
@@ -5423,7 +5423,7 @@ components:
           items:
             $ref: '#/components/schemas/Member'
     NodeUsage:
-      description: 'Is what a process takes of its machine, in bytes and cores.'
+      description: 'The resource usage of a process, in bytes and cores.'
       type: object
       additionalProperties: false
       required: [cores, load, memory, memory-limit, heap]
@@ -5443,7 +5443,7 @@ components:
           type: integer
           format: int64
     Output:
-      description: 'Is one channel to another subtask.'
+      description: 'One channel to another subtask.'
       type: object
       additionalProperties: false
       required: [number, to, remote, credit, waiting, sent]
@@ -5459,7 +5459,7 @@ components:
           type: integer
           format: int64
         waiting:
-          description: 'Frames have no credit yet.'
+          description: 'Frames that wait for credit.'
           type: integer
           format: int64
         sent:
@@ -5467,7 +5467,7 @@ components:
           type: integer
           format: int64
     Overview:
-      description: 'Counts what the cluster has.'
+      description: 'The numbers of nodes, slots and jobs.'
       type: object
       additionalProperties: false
       required: [taskmanagers, slots-total, slots-free, jobs-running, jobs-finished, jobs-cancelled, jobs-failed]
@@ -5495,7 +5495,7 @@ components:
           type: integer
           format: int64
     Param:
-      description: 'Is an argument of a Program.'
+      description: 'An argument of a Program.'
       type: object
       additionalProperties: false
       required: [name, default, doc]
@@ -5507,7 +5507,7 @@ components:
         doc:
           type: string
     Profile:
-      description: 'Is where the processor''s time went.'
+      description: 'A CPU profile.'
       type: object
       additionalProperties: false
       required: [seconds, total, root]
@@ -5516,12 +5516,12 @@ components:
           type: integer
           format: int64
         total:
-          description: 'Is what was used, in milliseconds of one processor.'
+          description: 'The CPU time, in milliseconds.'
           type: number
         root:
           $ref: '#/components/schemas/Frame'
     Program:
-      description: 'Is a job that is built into the binary.'
+      description: 'A job that is built into the binary.'
       type: object
       additionalProperties: false
       required: [name, doc]
@@ -5536,7 +5536,7 @@ components:
           items:
             $ref: '#/components/schemas/Param'
     Graph:
-      description: 'Is what one process makes of a job.'
+      description: 'The graph that one process builds for a job.'
       type: object
       additionalProperties: false
       required: [member, version, parallelism, fingerprint, description]
@@ -5577,7 +5577,7 @@ components:
                 type: object
                 additionalProperties: {}
     Executable:
-      description: 'Is a program that was handed to the cluster, complete or not.'
+      description: 'A program whose upload is complete or in progress.'
       type: object
       additionalProperties: false
       required: [digest, complete, piece-size]
@@ -5589,7 +5589,7 @@ components:
           description: 'It can be run.'
           type: boolean
         pieces:
-          description: 'Of one that is not complete: those that are there.'
+          description: 'The pieces that an incomplete upload has so far.'
           type: array
           items:
             type: integer
@@ -5625,7 +5625,7 @@ components:
           items:
             $ref: '#/components/schemas/Program'
     ExecutableList:
-      description: 'Is the answer to GET /weir/v1/executables.'
+      description: 'The response to GET /weir/v1/executables.'
       type: object
       additionalProperties: false
       required: [executables]
@@ -5635,7 +5635,7 @@ components:
           items:
             $ref: '#/components/schemas/Executable'
     ProgramList:
-      description: 'Is the answer to GET /weir/v1/programs.'
+      description: 'The response to GET /weir/v1/programs.'
       type: object
       additionalProperties: false
       required: [programs]
@@ -5645,7 +5645,7 @@ components:
           items:
             $ref: '#/components/schemas/Program'
     Progress:
-      description: 'Is the answer to GET /weir/v1/jobs/{jobid}/triggers/{triggerid}.'
+      description: 'The response to GET /weir/v1/jobs/{jobid}/triggers/{triggerid}.'
       type: object
       additionalProperties: false
       required: [kind, done]
@@ -5783,7 +5783,7 @@ components:
           type: integer
           format: int64
     RescaleRequest:
-      description: 'Is the body of POST /weir/v1/jobs/{jobid}/rescale. It has parallelism, operators, or both.'
+      description: 'The body of POST /weir/v1/jobs/{jobid}/rescale. It has parallelism, operators, or both.'
       type: object
       additionalProperties: false
       properties:
@@ -5802,11 +5802,11 @@ components:
             maximum: 32768
             format: int64
         trigger-id:
-          description: 'Trigger, 32 hex digits of the client''s own, makes the request safe to repeat.'
+          description: 'trigger is an idempotency key of 32 hex digits, which makes the request safe to repeat.'
           type: string
           pattern: '^[0-9a-f]{32}$'
     Restoration:
-      description: 'Is what the job was last restored from.'
+      description: 'What the job was last restored from.'
       type: object
       additionalProperties: false
       required: [id, time, savepoint]
@@ -5846,16 +5846,16 @@ components:
         formatType:
           type: string
     Series:
-      description: 'Is what was measured in one place over time: -1 where nothing is known.'
+      description: 'The time series of one job, node or vertex; -1 marks unknown values.'
       type: object
       additionalProperties: false
       required: [id, in, out, busy, blocked, behind]
       properties:
         id:
-          description: 'Is a job''s, node/NAME, or in the history of one job the vertex''.'
+          description: 'The id of a job, node/NAME, or the id of a vertex in the history of one job.'
           type: string
         in:
-          description: 'And Out are records a second. Of a job both are what its sources give, of a node In is its memory in bytes.'
+          description: 'in and out are records per second. For a job, both are the rate of its sources. For a node, in is its memory in bytes.'
           type: array
           items:
             type: number
@@ -5864,7 +5864,7 @@ components:
           items:
             type: number
         busy:
-          description: 'And Blocked are shares of the time.'
+          description: 'The busy share of the time. blocked is the backpressured share.'
           type: array
           items:
             type: number
@@ -5873,12 +5873,12 @@ components:
           items:
             type: number
         behind:
-          description: 'Is event time behind the clock, in milliseconds.'
+          description: 'The lag of the watermark, in milliseconds.'
           type: array
           items:
             type: number
     Setting:
-      description: 'Is one configured value.'
+      description: 'One configured value.'
       type: object
       additionalProperties: false
       required: [key, value]
@@ -5891,7 +5891,7 @@ components:
           description: 'Where the value came from: default, file, environment, flag.'
           type: string
     SettingList:
-      description: 'Is the answer to GET /weir/v1/settings.'
+      description: 'The response to GET /weir/v1/settings.'
       type: object
       additionalProperties: false
       required: [settings]
@@ -5901,7 +5901,7 @@ components:
           items:
             $ref: '#/components/schemas/Setting'
     Span:
-      description: 'Is one step of a record''s way. Times are microseconds since 1970, since milliseconds say nothing of a step.'
+      description: 'One span of a record''s trace. Times are microseconds since 1970.'
       type: object
       additionalProperties: false
       required: [trace, id, name, start, end, waited, job, vertex, subtask, member]
@@ -5921,7 +5921,7 @@ components:
           type: integer
           format: int64
         waited:
-          description: 'Is for how long the record was on its way to this step, in microseconds.'
+          description: 'The time that the record took to reach this operator, in microseconds.'
           type: integer
           format: int64
         waited-for: {type: string, description: 'Where or why it waited.'}
@@ -5930,7 +5930,7 @@ components:
         into-span: {type: string, description: 'The span of the result in that trace.'}
         key: {type: string, description: 'The key of the record, as JSON.'}
         state:
-          description: 'The state of the key before and after the step, as JSON; empty for none.'
+          description: 'The state of the key before and after the operator, as JSON; empty for none.'
           type: array
           items:
             type: object
@@ -5938,12 +5938,12 @@ components:
             required: [name, before, after]
             properties: {name: {type: string}, before: {type: string}, after: {type: string}}
         links:
-          description: 'Are the traces that were merged into this record.'
+          description: 'The traces that were merged into this record.'
           type: array
           items:
             type: string
         in:
-          description: 'Is the record as it came, Out what became of it.'
+          description: 'The input record. out is the output.'
           type: string
         out:
           type: string
@@ -5959,13 +5959,13 @@ components:
         member:
           type: string
     SpanList:
-      description: 'Is the answer to GET /weir/v1/jobs/{jobid}/traces.'
+      description: 'The response to GET /weir/v1/jobs/{jobid}/traces.'
       type: object
       additionalProperties: false
       required: [spans]
       properties:
         found:
-          description: 'Is the trace of the record that was asked for with request, "" while there is none.'
+          description: 'The trace that was requested with request; "" until a record has matched.'
           type: string
         complete: {type: boolean, description: 'The record is visible in a sink, or was dropped.'}
         spans:
@@ -5974,7 +5974,7 @@ components:
           items:
             $ref: '#/components/schemas/Span'
     Split:
-      description: 'Is how a split stands that a source reads.'
+      description: 'The status of a split that a source reads.'
       type: object
       additionalProperties: false
       required: [id, watermark, moved, idle]
@@ -5985,16 +5985,16 @@ components:
           type: integer
           format: int64
         moved:
-          description: 'Is when it last gave a record, 0 for never.'
+          description: 'When it last emitted a record; 0 for never.'
           type: integer
           format: int64
         idle:
-          description: 'Splits hold nothing back.'
+          description: 'An idle split does not hold back the watermark.'
           type: boolean
         lag:
           $ref: '#/components/schemas/Lag'
     StepWaits:
-      description: 'Is what a step of a subtask keeps until event time has come to it.'
+      description: 'What an operator of a subtask buffers until the watermark passes it.'
       type: object
       additionalProperties: false
       required: [step, kind, next, count]
@@ -6005,7 +6005,7 @@ components:
           description: 'Window, session, timers, co-group'
           type: string
         next:
-          description: 'Is when the first of it is due, flow.MaxTime for nothing; Count is how much of it there is.'
+          description: 'When the first item is due; flow.MaxTime if there is none. count is the number of items.'
           type: integer
           format: int64
         count:
@@ -6030,17 +6030,17 @@ components:
       additionalProperties: false
       properties:
         program:
-          description: 'The name of a job: in the binary of the nodes, or in the executable. Without it it is the executable''s only job.'
+          description: 'The name of a job in the nodes'' binary or in the executable. Optional if the executable has only one.'
           type: string
         executable:
-          description: 'The digest of a program that was handed to the cluster.'
+          description: 'The digest of an uploaded program.'
           type: string
         params:
           type: object
           additionalProperties:
             type: string
         parallelism:
-          description: '0 is the job''s own.'
+          description: '0 selects the job''s own parallelism.'
           type: integer
           minimum: 0
           maximum: 32768
@@ -6051,19 +6051,19 @@ components:
           description: 'Starts although state of the savepoint has no operator in the job.'
           type: boolean
         settings:
-          description: 'Hold for this job in the place of the nodes'': state.backend.type, restart-strategy.* and execution.checkpointing.*, as in a file of settings.'
+          description: 'Settings that override the nodes'' for this job: state.backend.type, restart-strategy.* and execution.checkpointing.*.'
           type: object
           additionalProperties:
             type: string
         detached:
-          description: 'Says that no client waits for the end of the job. It is for the log: a job goes on without its client anyway.'
+          description: 'True if no client waits for the job to end. It is only logged: a job always outlives its client.'
           type: boolean
         key:
-          description: 'Of the client''s own: makes the submission safe to repeat. With the same key it is the same job, as long as the cluster remembers that; without one each is a job of its own.'
+          description: 'An idempotency key. A repeated submission with the same key returns the same job, as long as the cluster remembers it. Without a key, each submission starts a job.'
           type: string
           pattern: '^[0-9a-f]{32}$'
     Submitted:
-      description: 'Is the answer to POST /weir/v1/jobs.'
+      description: 'The response to POST /weir/v1/jobs.'
       type: object
       additionalProperties: false
       required: [id, flink-id]
@@ -6074,12 +6074,12 @@ components:
           type: string
           pattern: '^[0-9a-f]{32}$'
         warnings:
-          description: 'Are for whoever has submitted the job, which runs all the same.'
+          description: 'Messages for the submitter. The job runs regardless.'
           type: array
           items:
             type: string
     Subtask:
-      description: 'Is one parallel instance, over all its attempts.'
+      description: 'One parallel instance, over all its attempts.'
       type: object
       additionalProperties: false
       required: [index, state, attempt, taskmanager, host, started, ended, records-in, records-out, bytes-in, bytes-out, per-second, recent, inbox-frames, inbox-limit, busy, backpressured, busy-time, backpressured-time, watermark, late-dropped, rejected, idle]
@@ -6099,7 +6099,7 @@ components:
           type: integer
           format: int64
         taskmanager:
-          description: 'Is the id of where it runs, Host its address; "" while it has no slot.'
+          description: 'The id of its taskmanager, whose address is host; "" while it has no slot.'
           type: string
         host:
           type: string
@@ -6129,26 +6129,26 @@ components:
         recent:
           $ref: '#/components/schemas/Rates'
         inbox-frames:
-          description: 'Frames wait, of InboxLimit that can.'
+          description: 'The number of queued frames.'
           type: integer
           format: int64
         inbox-limit:
           type: integer
           format: int64
         busy:
-          description: 'And Backpressured are shares of the recent time, 0 to 1; the rest is idle.'
+          description: 'busy and backpressured are recent shares of the time, 0 to 1; the rest is idle.'
           type: number
         backpressured:
           type: number
         busy-time:
-          description: 'And BackpressuredTime are totals in milliseconds.'
+          description: 'The total busy time in milliseconds.'
           type: integer
           format: int64
         backpressured-time:
           type: integer
           format: int64
         watermark:
-          description: 'Is flow.MinTime while none has come, flow.MaxTime at the end of input.'
+          description: 'flow.MinTime before the first watermark, and flow.MaxTime at the end of input.'
           type: integer
           format: int64
         late-dropped:
@@ -6158,10 +6158,10 @@ components:
           type: integer
           format: int64
         idle:
-          description: 'Idle: its event time holds nobody back.'
+          description: 'An idle subtask does not hold back the watermark.'
           type: boolean
         splits:
-          description: 'That it reads, the least far in event time first, and how many there are beside these.'
+          description: 'The splits that it reads, the lowest watermark first. The list may be truncated.'
           type: array
           items:
             $ref: '#/components/schemas/Split'
@@ -6169,7 +6169,7 @@ components:
           type: integer
           format: int64
         waits:
-          description: 'Are its steps that go by event time.'
+          description: 'Its operators that use event time.'
           type: array
           items:
             $ref: '#/components/schemas/StepWaits'
@@ -6200,7 +6200,7 @@ components:
           description: 'Where the first rejected input is, and why.'
           type: string
     Rates:
-      description: 'Means of the last minute, a second.'
+      description: 'Rates per second, averaged over the last minute.'
       type: object
       additionalProperties: false
       required: [records-in, records-out, bytes-in, bytes-out]
@@ -6211,7 +6211,7 @@ components:
         bytes-in: {type: number}
         bytes-out: {type: number}
     SubtaskState:
-      description: 'Is Flink''s: CREATED, SCHEDULED, DEPLOYING, INITIALIZING, RUNNING, FINISHED, CANCELING, CANCELED, FAILED.'
+      description: 'Flink''s: CREATED, SCHEDULED, DEPLOYING, INITIALIZING, RUNNING, FINISHED, CANCELING, CANCELED, FAILED.'
       type: string
       enum: [CREATED, SCHEDULED, DEPLOYING, RUNNING, FINISHED, CANCELING, CANCELED, FAILED, RECONCILING, INITIALIZING]
     TaskCounts:
@@ -6224,14 +6224,14 @@ components:
           type: integer
           format: int64
         scheduled:
-          description: 'Wait for a slot'
+          description: 'Subtasks that wait for a slot.'
           type: integer
           format: int64
         deploying:
           type: integer
           format: int64
         initializing:
-          description: 'Restore their state'
+          description: 'Subtasks that restore their state.'
           type: integer
           format: int64
         running:
@@ -6250,7 +6250,7 @@ components:
           type: integer
           format: int64
     TaskManager:
-      description: 'Is one that lives.'
+      description: 'A live taskmanager.'
       type: object
       additionalProperties: false
       required: [id, address, data, http, slots, free, last-heartbeat, cores, load, memory-total, memory-free, memory-used, heap-used, collections, collection-ms, allocated]
@@ -6268,7 +6268,7 @@ components:
           description: 'URL'
           type: string
         directory:
-          description: 'Where its process was started: what relative paths are below.'
+          description: 'Its working directory, against which relative paths are resolved.'
           type: string
         slots:
           type: integer
@@ -6277,11 +6277,11 @@ components:
           type: integer
           format: int64
         last-heartbeat:
-          description: 'Is when it was last heard of.'
+          description: 'The time of its last heartbeat.'
           type: integer
           format: int64
         cores:
-          description: 'And memory of the machine; MemoryUsed is what the process has of it.'
+          description: 'The cores of the machine.'
           type: integer
           format: int64
         load:
@@ -6300,20 +6300,20 @@ components:
           type: integer
           format: int64
         collections:
-          description: 'Of garbage'
+          description: 'Garbage collections.'
           type: integer
           format: int64
         collection-ms:
-          description: 'Stopped by them'
+          description: 'The pause time of garbage collections.'
           type: integer
           format: int64
         allocated:
-          description: 'Are the jobs in its used slots, one entry a slot.'
+          description: 'The jobs in its used slots, one entry a slot.'
           type: array
           items:
             type: string
     TaskManagerList:
-      description: 'Is the answer to GET /weir/v1/taskmanagers.'
+      description: 'The response to GET /weir/v1/taskmanagers.'
       type: object
       additionalProperties: false
       required: [taskmanagers]
@@ -6323,7 +6323,7 @@ components:
           items:
             $ref: '#/components/schemas/TaskManager'
     Triggered:
-      description: 'Is the answer to work that was begun.'
+      description: 'The response to a triggered operation.'
       type: object
       additionalProperties: false
       required: [request-id]
@@ -6332,7 +6332,7 @@ components:
           type: string
           pattern: '^[0-9a-f]{32}$'
     Vertex:
-      description: 'Is a chain of operators that runs as Parallelism subtasks.'
+      description: 'A chain of operators that runs as Parallelism subtasks.'
       type: object
       additionalProperties: false
       required: [id, flink-id, name, slot-sharing-group, parallelism, max-parallelism, subtasks]
@@ -6365,7 +6365,7 @@ components:
           items:
             $ref: '#/components/schemas/Subtask'
     Wait:
-      description: 'Is a step that goes by event time, over all its subtasks.'
+      description: 'An operator that uses event time, over all its subtasks.'
       type: object
       additionalProperties: false
       required: [vertex, step, kind, event-time, behind]
@@ -6377,14 +6377,14 @@ components:
         kind:
           type: string
         next:
-          description: 'Is when the first of what it keeps is due; nil for nothing. Waiting is how much there is.'
+          description: 'When its first buffered item is due; absent if there is none. waiting is the number of items.'
           type: integer
           format: int64
         waiting:
           type: integer
           format: int64
         event-time:
-          description: 'Is where the slowest subtask stands, Behind how far that is behind the clock; -1 where that says nothing.'
+          description: 'The watermark of the slowest subtask. behind is its lag, or -1 if that does not apply.'
           type: integer
           format: int64
         behind:
@@ -6393,7 +6393,7 @@ components:
         holder:
           $ref: '#/components/schemas/Holder'
     Watch:
-      description: 'Is the cluster at one moment: what the overview shows.'
+      description: 'A summary of the cluster, as the overview shows it.'
       type: object
       additionalProperties: false
       required: [now, version, answer, wrong, jobs, nodes]
