@@ -91,7 +91,7 @@ func TestTimerRenewedForItsOwnTime(t *testing.T) {
 // TestFailsForGood: what comes again at every attempt fails the job with its reason, though nobody has limited its restarts.
 func TestFailsForGood(t *testing.T) {
 	for name, f := range map[string]func(v *int64) int64{
-		"the same 7 times in a row": func(v *int64) int64 {
+		"this happened 7 times in a row": func(v *int64) int64 {
 			if *v == 20 {
 				panic("cannot take 20")
 			}

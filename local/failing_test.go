@@ -72,10 +72,10 @@ func TestRepeatedFailures(t *testing.T) {
 		name, want string // no want: the job finishes
 		build      func(*stream.Job)
 	}{
-		{"Fail", "bad record; the same 7 times", atTwo(func(int64) error { return errors.New("bad record") }, nil)},
-		{"panics whose texts differ", "the same 7 times", atTwo(func(try int64) error { panic(try) }, nil)},
-		{"final commit", "no commit; the same 7 times", func(job *stream.Job) { from(job, three).To(brokenSink{memory.Collect[int64]()}) }},
-		{"enumerator", "no splits; the same 7 times", func(job *stream.Job) { from(job, brokenSource{three}).To(blackhole.Sink[int64]()) }},
+		{"Fail", "bad record; this happened 7 times", atTwo(func(int64) error { return errors.New("bad record") }, nil)},
+		{"panics whose texts differ", "this happened 7 times", atTwo(func(try int64) error { panic(try) }, nil)},
+		{"final commit", "no commit; this happened 7 times", func(job *stream.Job) { from(job, three).To(brokenSink{memory.Collect[int64]()}) }},
+		{"enumerator", "no splits; this happened 7 times", func(job *stream.Job) { from(job, brokenSource{three}).To(blackhole.Sink[int64]()) }},
 		{"window without timestamps", "a record has no timestamp", func(job *stream.Job) {
 			stream.WindowAll(from(job, three), stream.TumblingWindow(time.Second)).Reduce(func(_, _ *int64) {}).To(blackhole.Sink[int64]())
 		}},

@@ -125,8 +125,8 @@ func TestRecreatedTopic(t *testing.T) {
 		}
 
 		sendAll(t, cluster, "in", "3 4 5")
-		refuses(config, position, "offset 3 means nothing")
-		refuses(config, neverRead, "offset 3 means nothing")
+		refuses(config, position, "offset 3 is invalid")
+		refuses(config, neverRead, "offset 3 is invalid")
 		refuses(reset, withEnd, "run the job from scratch")
 		for _, reset.Reset = range []kafka.Position{kafka.Earliest(), kafka.Latest()} {
 			got, after, err := resume(t, reset, position, "4")

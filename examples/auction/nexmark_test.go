@@ -199,7 +199,7 @@ func TestVerify(t *testing.T) {
 		t.Errorf("with another seed: %s, %v", verdict, err)
 	}
 	c.Events = 0
-	if _, err := Verify(c); err == nil || !strings.Contains(err.Error(), "without end") {
+	if _, err := Verify(c); err == nil || !strings.Contains(err.Error(), "events=0 runs forever") {
 		t.Errorf("without end: %v", err)
 	}
 }

@@ -126,7 +126,7 @@ func (p *planner) unknown(r *ast.Ref, s *scope) error {
 	if len(names) == 0 {
 		return at(r, "there is no column %s here. Strings are written in 'single quotes'", written)
 	}
-	return at(r, "there is no column %s: there are %s", written, s.names())
+	return at(r, "there is no column %s: the columns are %s", written, s.names())
 }
 
 // bind gives an expression its meaning.

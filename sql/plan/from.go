@@ -375,7 +375,7 @@ func (p *planner) windowTime(in rel, d *ast.Descriptor, name string) (int, error
 	case err != nil:
 		return 0, err
 	case !ok:
-		return 0, at(d, "there is no column %s: there are %s", d.Columns[0].Last(), in.scope.names())
+		return 0, at(d, "there is no column %s: the columns are %s", d.Columns[0].Last(), in.scope.names())
 	case p.ordersTime(f.field):
 	case in.node.step != nil:
 		return 0, at(d, "%s needs a time attribute, and %s is a plain %v: give the table the option sql.Rowtime(%[2]q)", name, f.field.Name, f.field.Type)
