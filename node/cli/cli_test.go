@@ -285,3 +285,18 @@ func TestLasted(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// A SQL job shows its script instead of its internal parameters, and a sink's output is what it has written.
+func TestInfoOfSQLJob(t *testing.T) {
+	j := web.Job{ID: "sql-1", State: "RUNNING", Vertices: []web.Vertex{
+		{ID: "sink", Name: "sink", Parallelism: 2, Subtasks: []web.Subtask{{Written: 700}, {Index: 1, Written: 77}}},
+	}}
+	j.Config.Program, j.Config.Params = "sql", map[string]string{"script": "USE d;\nINSERT INTO t VALUES (1);\n", "steps": ""}
+	text := jobText(j, time.Now(), 200)
+	if !strings.Contains(text, "  script:\n    USE d;\n    INSERT INTO t VALUES (1);\n") || strings.Contains(text, "steps") {
+		t.Errorf("the script:\n%s", text)
+	}
+	if !strings.Contains(text, " 777 ") {
+		t.Errorf("the written records:\n%s", text)
+	}
+}

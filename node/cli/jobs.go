@@ -127,7 +127,9 @@ func jobText(j web.Job, now time.Time, width int) string {
 		fmt.Fprintf(&b, "  reason: %s\n", j.Reason)
 	}
 	fmt.Fprintf(&b, "  parallelism %d of at most %d, attempt %v, restarts %d, graph %s\n", j.Parallelism, j.MaxParallelism, flow.Attempt(j.Attempt), j.Restarts, j.Fingerprint)
-	if len(j.Config.Params) > 0 {
+	if j.Config.Program == registry.SQL {
+		fmt.Fprintf(&b, "  script:\n    %s\n", strings.ReplaceAll(strings.TrimSpace(j.Config.Params["script"]), "\n", "\n    "))
+	} else if len(j.Config.Params) > 0 {
 		var given []string
 		for _, k := range slices.Sorted(maps.Keys(j.Config.Params)) {
 			given = append(given, k+"="+j.Config.Params[k])
@@ -171,12 +173,15 @@ func vertexTable(j web.Job, width int) string {
 	t := newTable("Vertex", "×", "States", "In", "Out", "Busy", "Backpress.", "Watermark", "Lag", "Late", "Rejected")
 	for i, v := range j.Vertices {
 		var busy, blocked float64
+		var written int64 // a vertex that ends in a sink has no other output
 		for _, x := range v.Subtasks {
+			written += x.Written
 			busy, blocked = busy+x.Busy/float64(len(v.Subtasks)), blocked+x.Backpressured/float64(len(v.Subtasks))
 		}
 		r := rows[i]
-		t.AppendRow(table.Row{v.Name, v.Parallelism, subtaskStates(v.Subtasks), units.Count(r.in), units.Count(r.out), units.Percent(busy), units.Percent(blocked),
-			watermark(r.watermark), lag(r.watermark, front), units.Count(r.late), units.Count(r.rejected)})
+		t.AppendRow(table.Row{v.Name, v.Parallelism, subtaskStates(v.Subtasks), units.Count(r.in), units.Count(cmp.Or(r.out, written)),
+			units.Percent(busy), units.Percent(blocked), watermark(r.watermark), lag(r.watermark, front),
+			units.Count(r.late), units.Count(r.rejected)})
 	}
 	alignRight(t, 4, 11)
 	return t.fit(width, "Watermark", "Backpress.", "Rejected", "Late", "States")
