@@ -34,7 +34,7 @@ func TestAvroOfOthers(t *testing.T) {
 		}
 		want = append(want, s)
 	}
-	for _, codec := range []string{"null", "deflate", "snappy", "zstandard"} {
+	for _, codec := range firstIfShort("null", "deflate", "snappy", "zstandard") {
 		path := filepath.Join("testdata", "sales-"+codec+".avro")
 		for _, size := range []int64{DefaultSplitSize, 100, 1000} {
 			if got := connectortest.VerifySource(t, Avro[avroSale](path, SplitSize(size)), want); len(got.Rejects) > 0 {
@@ -83,7 +83,7 @@ func TestAvroRoundTrip(t *testing.T) {
 	for i := range int64(200) {
 		rows = append(rows, avroSale{ID: i, Name: strings.Repeat("ü", int(500+i)), Note: &note, At: time.UnixMilli(i).UTC()})
 	}
-	for _, codec := range []string{"", "deflate", "snappy", "zstandard"} {
+	for _, codec := range firstIfShort("", "deflate", "snappy", "zstandard") {
 		dir := t.TempDir()
 		writeAll(t, AvroSink[avroSale](dir, Compress(codec)), rows)
 		if got := connectortest.VerifySource(t, Avro[avroSale](dir, SplitSize(20_000)), rows); codec == "" && len(got.Splits) < 2 {

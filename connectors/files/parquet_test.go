@@ -62,7 +62,7 @@ func TestParquetRoundTrip(t *testing.T) {
 	for i := range int64(300) {
 		rows = append(rows, parquetSale{ID: i, Name: "ü", Note: &note, Tags: []string{"x"}, At: time.UnixMilli(i).UTC()})
 	}
-	for _, codec := range []string{"", "zstd", "gzip", "none"} {
+	for _, codec := range firstIfShort("", "zstd", "gzip", "none") {
 		dir := t.TempDir()
 		writeAll(t, ParquetSink[parquetSale](dir, Compress(codec)), rows)
 		if got := connectortest.VerifySource(t, Parquet[parquetSale](dir), rows); len(got.Rejects) > 0 {

@@ -63,7 +63,7 @@ func TestProtobufOfOthers(t *testing.T) {
 
 // A file has its messages once, whatever fails while it is written. Any format can stand in for messages.
 func TestProtobufSink(t *testing.T) {
-	for _, options := range [][]SinkOption{nil, {Compress("gzip")}} {
+	for _, options := range firstIfShort(nil, []SinkOption{Compress("gzip")}) {
 		connectortest.VerifySink(t, connectortest.SinkCase[string]{Records: []string{"a", "b\n", "", "c", "d", "e"}, New: func(t testing.TB) (connectors.Sink[string], func() []string) {
 			dir := t.TempDir()
 			return ProtobufSink(dir, format.Text(), options...), func() (all []string) {

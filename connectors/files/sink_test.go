@@ -119,6 +119,9 @@ func TestSinksExactlyOnce(t *testing.T) {
 		{"parquet", parquet, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if testing.Short() && c.name != "json, by size" {
+				t.Skip("the short run crashes only one kind of sink")
+			}
 			var dir string
 			connectortest.VerifySink(t, connectortest.SinkCase[order2]{
 				Records: records, All: testing.Verbose() && !testing.Short(),
@@ -508,4 +511,12 @@ func TestCheckpointOfFormat1(t *testing.T) {
 	committables, _ := prepare(t, w, true)
 	must(t, commit(sink, ctx, append(committables, []byte("\x01\x01\x01.\x01o\x05jsonl\x00\x01\x00\x02"))))
 	connectortest.VerifySource(t, JSON[int]("."), []int{1, 2, 3})
+}
+
+// firstIfShort returns the variants of a slow test: all of them, or with -short only the first.
+func firstIfShort[T any](all ...T) []T {
+	if testing.Short() {
+		return all[:1]
+	}
+	return all
 }

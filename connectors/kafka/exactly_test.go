@@ -72,7 +72,12 @@ func committed(t testing.TB, c kafka.Cluster, topic string) (values []string) {
 	return values
 }
 
-func TestExactlyOnce(t *testing.T) { each(t, 1, testExactlyOnce) }
+func TestExactlyOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("creates a topic for each of many crashes")
+	}
+	each(t, 1, testExactlyOnce)
+}
 
 func testExactlyOnce(t *testing.T, s server) {
 	cluster := s.cluster()
