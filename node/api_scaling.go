@@ -85,7 +85,7 @@ func (a *api) rescale(ctx context.Context, m actors.RescaleJob) (err error) {
 		s := a.p.env.Jobs.Status(m.Job)
 		switch {
 		case s.State == scheduler.Failed || s.State == scheduler.Cancelled:
-			return true, web.Conflictf("job %s was to go on with parallelism %d, and is %v: %s", m.Job, most, s.State, s.Reason)
+			return true, web.Conflictf("job %s did not resume with parallelism %d: it is %v: %s", m.Job, most, s.State, s.Reason)
 		case a.p.leading.Load() == 0:
 			return true, web.Unavailablef("this node does not lead any more; the next leader runs job %s with its new parallelism", m.Job)
 		}
