@@ -4,7 +4,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"time"
 
@@ -51,7 +51,8 @@ func liveHeap() int64 {
 func (p *process) openMemoryGuard() error {
 	limit, from := memoryLimit()
 	guard := memguard.New(memguard.Config{
-		Limit: limit, LimitFrom: from, Warn: p.set.MemoryGuard.Warn, Fail: p.set.MemoryGuard.Fail, Live: liveHeap, Collect: runtime.GC,
+		Limit: limit, LimitFrom: from, Warn: p.set.MemoryGuard.Warn, Fail: p.set.MemoryGuard.Fail,
+		Live: liveHeap, Collect: debug.FreeOSMemory,
 		File: filepath.Join(p.dir.Path(), suspectFile), Accounts: &p.env.Heap, Log: p.log,
 	})
 	p.ended.Go(func() {
