@@ -1,7 +1,8 @@
 # `make` alone lists what there is. Every target works in a fresh clone with Go 1.26 and nothing else.
 
 # A program that is built here needs no C library; the go command stamps it with its revision (node version).
-BUILD = CGO_ENABLED=0 go build -trimpath -buildvcs=auto -ldflags "-s -w"
+# grpcnotrace leaves out gRPC's debug pages. Their templates would keep the linker from dropping unused methods: a fifth of the binary.
+BUILD = CGO_ENABLED=0 go build -tags grpcnotrace -trimpath -buildvcs=auto -ldflags "-s -w"
 
 ARGS     ?= auction
 SEED     ?=

@@ -155,7 +155,7 @@ func (r *release) compile(platform, work string) (binary, error) {
 	b.os, b.arch, _ = strings.Cut(platform, "/")
 	b.path = filepath.Join(work, "weir-"+b.os+"-"+b.arch)
 	fmt.Println("compiling for", platform)
-	c := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", b.path, "./cmd/weir")
+	c := exec.Command("go", "build", "-tags", "grpcnotrace", "-trimpath", "-ldflags", "-s -w", "-o", b.path, "./cmd/weir")
 	c.Dir, c.Stdout, c.Stderr = r.root, os.Stdout, os.Stderr
 	c.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+b.os, "GOARCH="+b.arch)
 	if err := c.Run(); err != nil {

@@ -1,7 +1,9 @@
 package table
 
 import (
+	"maps"
 	"math/big"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,7 +19,7 @@ func generate(t *testing.T, expression string, seed uint64) string {
 }
 
 func TestLibraryDataAreRepeatable(t *testing.T) {
-	for name := range fromLibrary {
+	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(fromLibrary)), maps.Keys(computed)) {
 		if !datafakerNames()[name] || fakers[name] != nil {
 			t.Errorf("%s is not Datafaker's, or is defined twice", name)
 		}
@@ -40,6 +42,19 @@ func TestIBANHasValidCheckDigits(t *testing.T) {
 		v := generate(t, "Finance.iban", seed)
 		n, ok := new(big.Int).SetString(v[4:]+"1314"+v[2:4], 10)
 		if !ok || len(v) != 22 || v[:2] != "DE" || n.Mod(n, big.NewInt(97)).Int64() != 1 {
+			t.Fatal(v)
+		}
+	}
+}
+
+func TestCardNumberPassesLuhn(t *testing.T) {
+	doubled := [10]int{0, 2, 4, 6, 8, 1, 3, 5, 7, 9}
+	for seed := range uint64(100) {
+		v, sum := generate(t, "Business.creditCardNumber", seed), 0
+		for i := 0; i+1 < len(v); i += 2 {
+			sum += doubled[v[i]-'0'] + int(v[i+1]-'0')
+		}
+		if len(v) != 16 || sum%10 != 0 {
 			t.Fatal(v)
 		}
 	}
