@@ -57,7 +57,7 @@ type (
 const (
 	// standbyLease is how long standbys are kept after the last prepareSlot: many repetitions, or a slow deployment.
 	standbyLease = 10 * time.Second
-	// heapPerEncodedByte is a cautious estimate of the memory that state takes while it is restored, for each byte in a checkpoint.
+	// heapPerEncodedByte is an estimate of the memory that state takes while it is restored, for each byte in a checkpoint.
 	heapPerEncodedByte = 4
 )
 
@@ -246,6 +246,13 @@ func (s *subtask) restoreStandby(p *preparation, heapBytes int64) error {
 		if err := s.env.claim(p, heapBytes); err != nil {
 			return err
 		}
+		// The claim is a guess, and too low for state that compresses well. The memory guard must not be what ends the loading.
+		restore.BeforeRead(func(int) error {
+			if s.env.Headroom != nil && s.env.Headroom() < 0 {
+				return fmt.Errorf("%w on %s", errNoMemory, p.Place.TaskManager)
+			}
+			return nil
+		})
 	}
 	spec.Standby, s.standby.ships = true, spec.Ships
 	s.standby.runner, err = operators.NewTaskRunner(spec, s)

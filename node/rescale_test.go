@@ -192,6 +192,20 @@ func TestRescaleOperators(t *testing.T) {
 	n.checkTallies(id, out)
 }
 
+// State may take far more memory than its checkpoint suggests. Loading ahead then stops, and the rescale goes on without it.
+func TestLoadingAheadStopsWhenMemoryRunsOut(t *testing.T) {
+	n, out := startNode(t, []Job{talliedJob()}, "taskmanager.numberOfTaskSlots=2", preloadAll).leads(2), t.TempDir()
+	var asked atomic.Int64
+	n.p.env.Headroom = func() int64 { return (3 - 2*asked.Add(1)) << 30 } // enough for the first claim only
+	id := n.submit("tallied", 1, map[string]string{"output": out})
+	n.moves(id)
+	n.command(0, "runs with parallelism 2", "rescale", id, "--parallelism", "2")
+	if n.says("too little memory for a second copy"); n.preloaded() > 0 {
+		t.Errorf("%d subtasks were loaded ahead", n.preloaded())
+	}
+	n.checkTallies(id, out)
+}
+
 func (n *testNode) movedTo(dir string) *testNode {
 	n.dir = dir
 	return n

@@ -80,7 +80,8 @@ func headroom() int64 {
 	if total == 0 {
 		free = math.MaxInt64
 	}
-	return min(free, int64(preloadShare*float64(heapgoal.Limit()))-heapgoal.Live())
+	limit, _ := memoryLimit()
+	return min(free, int64(preloadShare*float64(cmp.Or(limit, math.MaxInt64)))-heapgoal.Live())
 }
 
 // scale ends with the process.
