@@ -224,6 +224,14 @@ func (f *fakeCluster) ChangeKey(_ context.Context, c KeyChange) (Keyring, error)
 	return Keyring{Encrypted: true, Keys: []Key{{"0123456789abcdef", 3, 2}}, Members: 3, Errors: map[string]string{"c": "no answer"}}, f.fails
 }
 
+func (f *fakeCluster) Overrides(_ context.Context, job string) (SettingValues, error) {
+	return SettingValues{Job: job, Values: map[string]string{"weir.log.level": "debug"}}, nil
+}
+
+func (f *fakeCluster) Override(_ context.Context, c SettingValues) (SettingValues, error) {
+	return c, nil
+}
+
 func (f *fakeCluster) Objects(context.Context) (map[string]string, error) {
 	return map[string]string{"t": "CREATE TABLE t (a INT)"}, f.fails
 }

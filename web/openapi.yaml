@@ -1420,6 +1420,40 @@ paths:
                 $ref: '#/components/schemas/Keyring'
         default:
           $ref: '#/components/responses/Error'
+  /weir/v1/overrides:
+    get:
+      summary: 'The settings that were changed without a restart, for the whole cluster or for one job.'
+      parameters:
+        - name: job
+          in: query
+          description: 'The id of a job. If omitted, the values of the whole cluster are returned.'
+          schema:
+            type: string
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SettingValues'
+        default:
+          $ref: '#/components/responses/Error'
+    post:
+      summary: 'Change settings without a restart. The response has all overrides after the change.'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/SettingValues'
+      responses:
+        '200':
+          description: Done.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SettingValues'
+        default:
+          $ref: '#/components/responses/Error'
   /weir/v1/catalog:
     get:
       summary: 'The tables, views and databases of SQL. Secrets are asterisks, unless a SQL client asks: it sends the header `Weir-Secrets: include`.'
@@ -5466,6 +5500,25 @@ components:
           description: 'Frames'
           type: integer
           format: int64
+    SettingValues:
+      description: 'Settings that change without a restart.'
+      type: object
+      additionalProperties: false
+      required: [values]
+      properties:
+        job:
+          description: 'Absent for the whole cluster.'
+          type: string
+        values:
+          description: 'By key. In a request, an empty value removes the override, and other keys are unchanged.'
+          type: object
+          additionalProperties:
+            type: string
+        notes:
+          description: 'In a response: what the change did not reach, or what to watch for.'
+          type: array
+          items:
+            type: string
     Overview:
       description: 'The numbers of nodes, slots and jobs.'
       type: object
