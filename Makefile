@@ -41,8 +41,9 @@ run-local: build ## the same job in one process, where a subtask panics halfway
 	rm -rf out/auction
 	bin/node run auction --local --parallelism 2 --fail-after 10s --verify
 
-test: ## unit tests of $(PKG), the short ones
-	go test -short $(PKG)
+# Linking the test binaries takes as long as running them, so those of bench, chaos and cmd are left to check and test-all.
+test: ## the short tests of the product, or of PKG=
+	go test -short $(if $(filter ./...,$(PKG)),$$(go list ./... | grep -Ev '/weir/(bench|chaos|cmd)(/|$$)'),$(PKG))
 
 bin/s3server: testservers/go.mod testservers/go.sum $(wildcard testservers/cmd/s3server/*.go)
 	cd testservers && $(BUILD) -o ../bin/s3server ./cmd/s3server

@@ -92,6 +92,9 @@ func TestBackendOfJob(t *testing.T) {
 
 // Checkpoints of large state have runs though they are not incremental, and each is complete in itself. Savepoints stay in the format for all backends.
 func TestNativeCheckpoints(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits until the state has outgrown its memory")
+	}
 	var fail, wrong atomic.Bool
 	store := t.TempDir()
 	n := startNode(t, []Job{wideJob(10_000, 10_000, &fail, &wrong)}, "execution.checkpointing.interval=1s", "execution.checkpointing.dir="+store,

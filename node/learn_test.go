@@ -10,6 +10,9 @@ import (
 
 // TestRunOutlivesItsNode: a command that knows one node goes on with the others when that one is killed under it.
 func TestRunOutlivesItsNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("kills a process under a job of several seconds")
+	}
 	shared := sharedStore(t)
 	lead := startNode(t, []Job{nodetest.Numbers(nil)}, shared).leads(1)
 	door := startNodeProcess(t, nil, shared, "weir.join="+lead.gossip(), "weir.node.roles=taskmanager", "taskmanager.numberOfTaskSlots=1")

@@ -66,6 +66,9 @@ func serveTestProgram() int {
 
 // TestBadPrograms: files that cannot run are refused with words that say why, and leave nothing in the store.
 func TestBadPrograms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("uploads many copies of this binary")
+	}
 	a := startNode(t, nil, "restart-strategy.type=none").leads(1)
 	own, err := os.ReadFile(os.Args[0])
 	if err != nil {

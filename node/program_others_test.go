@@ -46,6 +46,9 @@ func TestCompleteAgain(t *testing.T) {
 
 // A completion whose client has gone leaves the pieces for its repetition. An executable without its pieces is never called complete.
 func TestCompletionBrokenOff(t *testing.T) {
+	if testing.Short() {
+		t.Skip("uploads this binary")
+	}
 	a := startNode(t, nil).leads(1)
 	c, err := client.New(client.Config{Addresses: []string{a.p.url(a.p.httpAt)}})
 	if err != nil {

@@ -22,6 +22,9 @@ INSERT INTO counts SELECT MOD(id, 10), ` + aggregates + ` FROM made WHERE ` + co
 
 // A changed text goes on with the state of the old one; one that does not work gives way to it.
 func TestUpgradeSQL(t *testing.T) {
+	if testing.Short() {
+		t.Skip("upgrades a job several times")
+	}
 	a := startNode(t, nil).leads(1)
 	out := t.TempDir()
 	file := func(name, text string) string { return nodetest.Put(t, filepath.Join(t.TempDir(), name), text) }

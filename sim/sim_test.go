@@ -32,6 +32,9 @@ func TestSeeds(t *testing.T) {
 		}
 		return
 	}
+	if testing.Short() {
+		*seeds = min(*seeds, 10)
+	}
 	var restarts, checkpoints, faults int
 	rescales := Rescales{Struck: map[string]int{}}
 	all := append([]uint64(nil), found...)

@@ -30,6 +30,9 @@ const nobody = 65534
 // postgres starts a server of its own for the test.
 func postgres(t *testing.T) (jdbc.Config, *sql.DB) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("starts PostgreSQL")
+	}
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
 	if len(found) == 0 {
 		t.Skip("there is no PostgreSQL on this machine")

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	valueSeeds = flag.Int("value-seeds", 0, "how many random jobs TestValues compares with plain models; 0 is 20")
+	valueSeeds = flag.Int("value-seeds", 0, "how many random jobs TestValues compares with plain models; 0 is 20, or 5 with -short")
 	valueSeed  = flag.Int64("value-seed", 0, "the one seed that TestValues runs")
 )
 
@@ -65,7 +65,11 @@ func TestValues(t *testing.T) {
 		oddJob(t, *valueSeed)
 		return
 	}
-	for seed := range cmp.Or(*valueSeeds, 20) {
+	seeds := 20
+	if testing.Short() {
+		seeds = 5
+	}
+	for seed := range cmp.Or(*valueSeeds, seeds) {
 		if oddJob(t, int64(seed+1)); t.Failed() {
 			t.Fatalf("run it alone with -value-seed=%d", seed+1)
 		}

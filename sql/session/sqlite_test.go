@@ -322,6 +322,9 @@ func compareWithSQLite(t *testing.T, next func(q *querier) string) {
 	t.Helper()
 	const queries = 25
 	for seed := range *seeds {
+		if testing.Short() && seed > 0 {
+			break
+		}
 		q := &querier{Rand: rand.New(rand.NewPCG(seed, 2))}
 		db, err := sql.Open("sqlite", ":memory:")
 		if err != nil {

@@ -22,6 +22,10 @@ func TestSuite(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	parallelisms := []int{1, 3}
+	if testing.Short() {
+		parallelisms = []int{3}
+	}
 	datadriven.Walk(t, "../suite/queries", func(t *testing.T, path string) {
 		var got textRows
 		s := session.New(session.Config{
@@ -35,7 +39,7 @@ func TestSuite(t *testing.T) {
 				if len(d.CmdArgs) > 0 && !d.HasArg(mode) {
 					continue
 				}
-				for _, parallelism := range []int{1, 3} {
+				for _, parallelism := range parallelisms {
 					set := "SET 'execution.runtime-mode' = '" + mode + "'; SET 'parallelism.default' = '" + strconv.Itoa(parallelism) + "';\n"
 					if err := s.Run(t.Context(), set+d.Input); err != nil {
 						t.Errorf("%s: %s at parallelism %d: %v", d.Pos, mode, parallelism, err)
