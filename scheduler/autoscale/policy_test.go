@@ -311,6 +311,14 @@ func TestSharedBottleneck(t *testing.T) {
 	p.want(t, p.rescales == 1 && p.says(1, ByIneffective, "changed its capacity by only"), "one attempt, and then the reason to hold")
 }
 
+// A scale-up is still judged after the load has eased for a while.
+func TestSharedBottleneckNearTheBoundary(t *testing.T) {
+	p := usual()
+	p.stages[1].shared, p.cfg.CatchUp = 1600, 0
+	p.run(21*time.Minute, steady(1700)).run(3*time.Hour, steady(1400)).run(3*time.Hour, steady(1700))
+	p.want(t, p.rescales == 1 && p.says(1, ByIneffective, "only"), "no second attempt")
+}
+
 func TestAdviceOnly(t *testing.T) {
 	p := usual()
 	p.cfg.Apply, p.cfg.CatchUp, p.room = false, 0, 4

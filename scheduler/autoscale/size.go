@@ -110,7 +110,7 @@ func (e *evaluation) grow() bool {
 		u := &e.plans[i]
 		if u.to = u.from; e.overloaded(u) {
 			overloaded = true
-		} else if u.grewFrom < u.from {
+		} else if e.loads[u.busiest].utilization() <= e.cfg.Target { // the last scale-up has done what it should
 			u.grewFrom = 0
 		}
 	}
