@@ -157,8 +157,8 @@ bench-watch: ## what metrics, traces and an open page cost a job, and the memory
 	CGO_ENABLED=0 go build -trimpath -o bin/e2e-node ./web/e2e
 	cd web/e2e && npm ci --omit=optional && node speed.js
 
-test-watch: bin/jaeger bin/flink-dashboard ## the page and Flink's dashboard in chromium; Prometheus, InfluxDB, Graphite, StatsD and Jaeger as receivers. Needs Node.js and Maven: ONLY=page
-	@which chromium prometheus influxd carbon-cache >/dev/null || { apt-get update -q && apt-get install -y --no-install-recommends chromium prometheus influxdb graphite-carbon; }
+test-watch: $(if $(filter page,$(ONLY)),,bin/jaeger bin/flink-dashboard) ## the page and Flink's dashboard in chromium; Prometheus, InfluxDB, Graphite, StatsD and Jaeger as receivers. Needs Node.js and Maven: ONLY=page
+	@which chromium $(if $(filter page,$(ONLY)),,prometheus influxd carbon-cache) >/dev/null || { apt-get update -q && apt-get install -y --no-install-recommends chromium prometheus influxdb graphite-carbon; }
 	$(BUILD) -o bin/e2e-node ./web/e2e
 	cd web/e2e && npm ci --omit=optional && node --test --test-concurrency=1 --test-reporter=spec $(or $(ONLY),*).test.js
 
