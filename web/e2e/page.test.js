@@ -78,6 +78,7 @@ test('why is there no result', async () => {
   await page.keyboard.press('Enter')
   await see(/per shop waits because payments .* has sent nothing/, '.answer')
   await see('Mark silent splits as idle')
+  await see(`weir stop ${jobs.stalled} --drain`)
   await shoot('why')
   assert.match(await cluster.cli('why', jobs.stalled), /held back by split .* has sent nothing/)
 })

@@ -14,7 +14,7 @@ export function Why({ d }: { d: Diagnosis }) {
     {(d.job.vertices ?? []).map((v) => <Lanes v={v} now={d.now} holder={h} />)}
     {h && <section><div class="h"><h2>What to do</h2></div><ol class="ways">{h.release.map((text) => {
       const [title, ...rest] = text.split('\n')
-      const code = rest.filter((l) => l.startsWith('\t')).map((l) => l.slice(1)).join('\n')
+      const code = rest.filter((l) => l.startsWith('\t')).map((l) => l.slice(1).replace(/^node /, 'weir ')).join('\n')
       return <li><h3>{title}</h3><p>{rest.filter((l) => !l.startsWith('\t')).join(' ')}</p>{code && <pre>{code}</pre>}</li>
     })}</ol></section>}
     <section>
