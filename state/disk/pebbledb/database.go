@@ -31,6 +31,7 @@ type database struct {
 	flushing int  // bytes in the buffers of flushes
 	midGroup bool // the last flush came in the middle of an eviction
 	found    lookups
+	direct   directReads
 	key      []byte
 	calls    int      // of Work
 	measured [2]int64 // the versions at the last two measurements
@@ -105,6 +106,12 @@ func (d *database) Get(key []byte, found func(value []byte) error) (bool, error)
 	if err := d.await(t.barrier); err != nil {
 		return false, err
 	}
+	switch value, o, err := d.findDirectly(t, key); {
+	case err != nil || o == absent || o == deleted:
+		return false, err
+	case o == present:
+		return true, found(value[:len(value):len(value)])
+	}
 	d.key = t.layout.prefixFor(key).with(d.key[:0], key)
 	value, closer, err := d.db.Get(d.key)
 	if errors.Is(err, pebble.ErrNotFound) {
@@ -164,7 +171,11 @@ func (d *database) Work() error {
 	const accountEvery = 8 // calls
 	if d.db != nil {
 		d.reap()
+		d.direct.loaded = 0
 		if d.calls++; d.calls%accountEvery == 1 {
+			if len(d.direct.indexes) > 0 {
+				d.measure()
+			}
 			d.engine.account()
 		}
 	}
@@ -193,8 +204,8 @@ func (d *database) Usage(number int) (stored, pending int64) {
 	return t.stored, pending
 }
 
-// measure sums up the sstables of each table, if they have changed. Pebble reports a change just before it
-// publishes it, so each version is measured twice.
+// measure sums up the sstables of each table if they have changed, and lets go of those that were compacted. Pebble reports a change
+// just before it publishes it, so each version is measured twice.
 func (d *database) measure() {
 	version := d.version.Load()
 	if version == d.measured[0] || d.failure() != nil {
@@ -218,6 +229,9 @@ func (d *database) measure() {
 	}
 	d.engine.entries.Add(all - d.entries)
 	d.measured, d.entries = [2]int64{d.measured[1], version}, all
+	if len(d.direct.indexes) > 0 {
+		_ = d.fail(d.relist()) // the next call of the subtask returns it
+	}
 }
 
 // Close implements state.Disk. It does not wait for the disk: the database is closed and deleted in the background.
@@ -229,6 +243,7 @@ func (d *database) Close() error {
 	close(d.closed)
 	e := d.engine
 	e.entries.Add(-d.entries)
+	d.dropIndexes()
 	d.ended, d.tables, d.owners, d.dirty, d.flushes, d.found = true, nil, nil, nil, nil, lookups{}
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -24,13 +24,13 @@ func init() {
 
 // How the memory for state is divided.
 const (
-	// cacheShare is which part the block cache and the memtables take together.
+	// cacheShare is which part the block cache, the memtables and the indexes for direct look-ups take together.
 	cacheShare = 4
 	// memtableShare and bufferShare are which part the mutable memtables and the write buffers of all subtasks take.
 	memtableShare, bufferShare = 64, 24
 	// filterBits for each key make a Bloom filter wrong about one absent key in fifty.
 	filterBits = 8
-	// maxOpenTables bounds the open files of a process.
+	// maxOpenTables bounds the files that Pebble keeps open in a process, and again those for direct look-ups.
 	maxOpenTables = 4096
 )
 
@@ -43,11 +43,12 @@ type sizes struct {
 	rows                     int   // of the changed rows of a checkpoint in one sstable
 	minBuffers, maxBuffers   int   // of the write buffers of one subtask
 	minMemtable, maxMemtable int64
+	lookupsPerFlush          int           // so many look-ups in a table are worth a flush of the memtable, which lets them read directly
 	stall                    time.Duration // a disk that writes nothing for this long has failed
 }
 
 var defaultSizes = sizes{
-	block: 1 << 10, file: 2 << 20, baseLevel: 64 << 20, ingest: 32 << 10, rows: 1 << 20,
+	block: 1 << 10, file: 2 << 20, baseLevel: 64 << 20, ingest: 32 << 10, rows: 1 << 20, lookupsPerFlush: 1024,
 	minBuffers: 128 << 10, maxBuffers: 16 << 20, minMemtable: 64 << 10, maxMemtable: 8 << 20, stall: time.Minute,
 }
 
@@ -60,6 +61,8 @@ type engine struct {
 	databases atomic.Int64 // that are open
 	memtables atomic.Int64 // bytes in all of them
 	entries   atomic.Int64 // in their sstables
+	indexes   atomic.Int64 // bytes of the indexes and filters for direct look-ups
+	indexed   atomic.Int64 // sstables that have one
 	suspects  sync.Map     // paths of linked checkpoint files that were damaged or unreadable
 
 	// mu guards what follows.
@@ -125,16 +128,20 @@ func (e *engine) account() {
 	if e.cache == nil {
 		return
 	}
-	if want := min(e.Memory()/cacheShare, e.cache.MaxSize()); want != e.capacity {
+	indexes := e.indexes.Load()
+	if want := min(e.Memory()/cacheShare-min(indexes, e.indexLimit()), e.cache.MaxSize()); want != e.capacity {
 		e.restore()
 		e.capacity, e.restore = want, e.cache.Reserve(int(e.cache.MaxSize()-want))
 	}
 	const overheadShare = 5 // the cache does not count its entries, nor that allocations are rounded up
 	blocks := e.cache.Size()
-	used := blocks + blocks/overheadShare + e.memtables.Load()
+	used := blocks + blocks/overheadShare + e.memtables.Load() + indexes
 	e.Budget.Reserve(used - e.reserved)
 	e.reserved = used
 }
+
+// indexLimit is how many bytes the indexes for direct look-ups may take from the block cache.
+func (e *engine) indexLimit() int64 { return e.Memory() / cacheShare * 3 / 4 }
 
 // bufferLimit is how many bytes the write buffers of one subtask may hold, including those that are being flushed.
 func (e *engine) bufferLimit() int {

@@ -13,7 +13,7 @@ import (
 
 // tinySizes are so small that a few hundred entries need many blocks, files and levels.
 var tinySizes = sizes{
-	block: 128, file: 2 << 10, baseLevel: 4 << 10, ingest: 512, rows: 1 << 10,
+	block: 128, file: 2 << 10, baseLevel: 4 << 10, ingest: 512, rows: 1 << 10, lookupsPerFlush: 4,
 	minBuffers: 2 << 10, maxBuffers: 2 << 10, minMemtable: 16 << 10, maxMemtable: 16 << 10, stall: time.Minute,
 }
 

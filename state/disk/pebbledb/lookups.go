@@ -39,12 +39,17 @@ func (l *lookups) forget(t *table) {
 }
 
 // ReadAhead implements state.ReadAheadDisk. It looks the keys up in their order with one iterator, which keeps its files and index
-// blocks from one key to the next.
+// blocks from one key to the next. That gains nothing while nearly all look-ups read their block directly.
 func (d *database) ReadAhead(n int, key func(i int) []byte) {
 	if n < minBatch || d.db == nil {
 		return
 	}
 	d.reap()
+	const rarely = 8 // one look-up in so many
+	direct := d.direct.answered > rarely*d.direct.passed
+	if d.direct.answered, d.direct.passed = 0, 0; direct {
+		return
+	}
 	l := &d.found
 	if l.values.Cap() > 2*maxFound {
 		l.values = writebuf.Buffer{}
@@ -68,12 +73,12 @@ func (d *database) ReadAhead(n int, key func(i int) []byte) {
 	if l.asked.Len() < minBatch || !t.inUse || d.await(t.barrier) != nil {
 		return
 	}
-	if d.fail(d.lookUp(t.layout)) == nil { // otherwise Get returns the error
+	if d.fail(d.lookUp(t)) == nil { // otherwise Get returns the error
 		l.table = t
 	}
 }
 
-func (d *database) lookUp(parts layout) error {
+func (d *database) lookUp(t *table) error {
 	d.measure()
 	it, err := d.db.NewIter(&pebble.IterOptions{UseL6Filters: d.engine.filtersFit()})
 	if err != nil {
@@ -84,16 +89,25 @@ func (d *database) lookUp(parts layout) error {
 		if err != nil || l.values.Size() > maxFound {
 			return
 		}
-		d.key = parts.prefixFor(key).with(d.key[:0], key)
-		if !it.SeekPrefixGE(d.key) || !bytes.Equal(it.Key(), d.key) {
-			err = it.Error()
-			l.values.Add(key, writebuf.Tombstone, nil)
-			return
-		}
 		var value []byte
-		if value, err = it.ValueAndErr(); len(value) <= maxFound {
+		var o outcome
+		if value, o, err = d.findDirectly(t, key); err == nil && o == unknown {
+			d.key = t.layout.prefixFor(key).with(d.key[:0], key)
+			value, o, err = seek(it, d.key)
+		}
+		if o != present {
+			l.values.Add(key, writebuf.Tombstone, nil)
+		} else if len(value) <= maxFound {
 			l.values.Add(key, writebuf.Value, value)
 		}
 	})
 	return errors.Join(err, it.Close())
+}
+
+func seek(it *pebble.Iterator, key []byte) ([]byte, outcome, error) {
+	if !it.SeekPrefixGE(key) || !bytes.Equal(it.Key(), key) {
+		return nil, absent, it.Error()
+	}
+	value, err := it.ValueAndErr()
+	return value, present, err
 }

@@ -46,7 +46,7 @@ func (d *database) Adopt(number int, stored state.StoredRuns, from, to []byte) e
 		}
 	}
 	d.setLayout(t, t.extendedBy(dir.layout, keys))
-	t.inUse, t.floor = true, nil
+	t.inUse, t.floor, d.direct.listing = true, nil, nil
 	t.last = d.queue(func() error {
 		d.listing = nil
 		return ingestRestored(d.db, d.files, fetched)

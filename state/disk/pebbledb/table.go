@@ -109,6 +109,7 @@ type table struct {
 	// floor is a key before which the database has no entries. Timers are dropped from the start again and again, and each range
 	// deletion should cover only what is new.
 	floor []byte
+	files tableFiles
 
 	// For Usage.
 	stored     int64

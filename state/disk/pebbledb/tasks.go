@@ -86,6 +86,7 @@ func (d *database) reap() {
 		d.flushes[0], d.flushes = nil, d.flushes[1:]
 		f.table.flushing = slices.DeleteFunc(f.table.flushing, func(b *buffer) bool { return b == f.buffer })
 		d.found.forget(f.table)
+		d.direct.listing = nil
 		d.flushing -= f.buffer.Size()
 		f.buffer.Release()
 	}

@@ -114,8 +114,9 @@ var errTwoTables = errors.New("internal error: an sstable has keys of two tables
 
 // listed is an sstable of the database, with the keys that it has under one prefix.
 type listed struct {
-	number uint64
-	keys   keyRange
+	number    uint64
+	keys      keyRange
+	lastLevel bool
 }
 
 // pin finds the sstables of a table, and keeps them.
@@ -156,18 +157,23 @@ func (u *upload) pinListed(f *frozenTable, live keyRange) bool {
 	return true
 }
 
-// list fills d.listing with the sstables of each prefix, the oldest first.
-func (d *database) list() error {
-	if d.listing != nil {
-		return nil
+// list fills d.listing, unless it is current.
+func (d *database) list() (err error) {
+	if d.listing == nil {
+		d.listing, err = d.listTables()
 	}
+	return err
+}
+
+// listTables returns the sstables of each prefix, the oldest first.
+func (d *database) listTables() (map[prefix][]listed, error) {
 	levels, err := d.db.SSTables()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	d.listing = map[prefix][]listed{}
+	listing := map[prefix][]listed{}
 	slices.SortStableFunc(levels[0], func(a, b pebble.SSTableInfo) int { return cmp.Compare(a.LargestSeqNum, b.LargestSeqNum) })
-	for _, level := range slices.Backward(levels) {
+	for depth, level := range slices.Backward(levels) {
 		for i := range level {
 			t := &level[i]
 			p, end := prefixOf(t.Smallest.UserKey), t.Largest.UserKey
@@ -177,13 +183,13 @@ func (d *database) list() error {
 			keys := keyRange{t.Smallest.UserKey[prefixBytes:], end[prefixBytes:]}
 			if prefixOf(end) != p {
 				if keys.to = nil; !bytes.Equal(end, p.end()) {
-					return errTwoTables
+					return nil, errTwoTables
 				}
 			}
-			d.listing[p] = append(d.listing[p], listed{uint64(t.BackingSSTNum), keys})
+			listing[p] = append(listing[p], listed{uint64(t.BackingSSTNum), keys, depth == len(levels)-1})
 		}
 	}
-	return nil
+	return listing, nil
 }
 
 // Add implements state.DiskUpload.

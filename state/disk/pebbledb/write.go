@@ -87,6 +87,7 @@ func (d *database) flush(t *table) {
 			t.flushes, t.inMemtable = flushes, 0
 		}
 		write, t.inMemtable = d.commit, t.inMemtable+int64(b.Size())
+		t.files.wroteMemtable()
 	}
 	t.last = d.change(func() error { return write(l, &b.Buffer) })
 	t.last.table, t.last.buffer = t, b
@@ -214,6 +215,7 @@ func (d *database) Drop(from, to []byte) error {
 		return d.failure()
 	}
 	l := t.layout
+	t.files.wroteMemtable()
 	d.changeUnbuffered(t, func() error {
 		for p, some := range l.split(keys) {
 			lower, upper := some.under(p)

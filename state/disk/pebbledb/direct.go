@@ -1,0 +1,371 @@
+package pebbledb
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/objstorage"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/sstable/block"
+	"github.com/cockroachdb/pebble/v2/sstable/rowblk"
+
+	"github.com/weirstream/weir/internal/writebuf"
+)
+
+// A look-up that reaches the database has missed the write-back cache, so its block is rarely needed again. Through an iterator, most
+// of its time goes into allocating that block and into the block cache, where it evicts indexes and filters. So look-ups read the
+// sstables directly where they can: with the index and the filter of each file in memory, and one buffer for all blocks.
+//
+// Pebble's iterators answer the rest: tables that have entries in the memtable, keys within a file that has range deletions, and
+// files whose index the memory has no room for.
+
+// outcome is what a direct look-up has found out.
+type outcome uint8
+
+const (
+	unknown outcome = iota // ask Pebble
+	absent
+	deleted
+	present
+)
+
+// loadBytes bounds the sstables whose indexes are loaded between two calls of Work, and so the pause after a restore.
+const loadBytes = 32 << 20
+
+// directReads is the state of the direct look-ups of a database. The subtask's goroutine owns it.
+type directReads struct {
+	listing map[prefix][]listed // nil if it may lack a write that no buffer has
+	epoch   int                 // counts listings
+	indexes map[uint64]*fileIndex
+	loaded  int64 // bytes of sstables since the last Work
+
+	answered, passed int // look-ups since the last ReadAhead
+
+	raw, plain []byte
+	iter       rowblk.Iter
+}
+
+// tableFiles is the sstables of a table, the newest first.
+type tableFiles struct {
+	epoch  int
+	bounds [][2]uint64 // the abbreviated range of each of all
+	all    []candidate
+
+	inMemtable bool  // the memtable may have entries of the table
+	waiting    int   // look-ups since it last got some
+	flush      *task // that empties the memtable
+	barrier    *task // the last one that a listing has followed
+}
+
+type candidate struct {
+	listed
+	prefix prefix
+	index  *fileIndex // nil until it is needed
+}
+
+// fileIndex is what a look-up needs of one sstable.
+type fileIndex struct {
+	reader  *tableReader // nil if the file cannot be read directly
+	filter  []byte       // nil for none
+	last    []uint64     // an abbreviated upper bound of the keys of each data block
+	offsets []uint32     // of the data blocks, and of their end
+}
+
+func (x *fileIndex) bytes() int64 { return int64(cap(x.filter) + 8*cap(x.last) + 4*cap(x.offsets)) }
+
+// wroteMemtable is called when a write of the table to the memtable is queued.
+func (f *tableFiles) wroteMemtable() { f.inMemtable, f.waiting = true, 0 }
+
+// findDirectly looks key up in the sstables of t, whose barrier must have finished. The value is valid until the next call.
+func (d *database) findDirectly(t *table, key []byte) (value []byte, o outcome, err error) {
+	if d.settled(t) {
+		value, o, err = d.search(t, key)
+	}
+	if o == unknown {
+		d.direct.passed++
+	} else {
+		d.direct.answered++
+	}
+	return value, o, d.fail(err)
+}
+
+// settled reports whether the sstables have all that the database has of t. It flushes the memtable when that pays.
+func (d *database) settled(t *table) bool {
+	f := &t.files
+	if f.inMemtable {
+		if f.waiting++; f.waiting < d.engine.sizes.lookupsPerFlush {
+			return false
+		}
+		f.inMemtable, f.flush = false, d.queue(d.flushMemtable)
+	}
+	if f.flush != nil && (!f.flush.finished() || d.failure() != nil) {
+		return false
+	}
+	if f.flush != nil || f.barrier != t.barrier {
+		f.flush, f.barrier, d.direct.listing = nil, t.barrier, nil
+	}
+	return true
+}
+
+func (d *database) search(t *table, key []byte) ([]byte, outcome, error) {
+	if d.direct.listing == nil {
+		if err := d.relist(); err != nil {
+			return nil, unknown, err
+		}
+	}
+	f, short := &t.files, writebuf.Abbreviate(key)
+	if f.epoch != d.direct.epoch {
+		f.collect(t.layout, &d.direct)
+	}
+	for i, b := range f.bounds {
+		if short-b[0] > b[1]-b[0] {
+			continue
+		}
+		c := &f.all[i]
+		if bytes.Compare(key, c.keys.from) < 0 || c.keys.to != nil && bytes.Compare(key, c.keys.to) >= 0 {
+			continue
+		}
+		if c.index == nil {
+			var err error
+			if c.index, err = d.indexOf(c); c.index == nil {
+				return nil, unknown, err
+			}
+		}
+		d.key = c.prefix.with(d.key[:0], key)
+		if value, o, err := d.searchFile(c.index, d.key, short); o != absent {
+			return value, o, err
+		}
+	}
+	return nil, absent, nil
+}
+
+func (f *tableFiles) collect(l layout, from *directReads) {
+	f.epoch, f.bounds, f.all = from.epoch, f.bounds[:0], f.all[:0]
+	for p, keys := range l.split(keyRange{}) {
+		for _, s := range slices.Backward(from.listing[p]) {
+			if s.keys = s.keys.intersect(keys); s.keys.empty() {
+				continue
+			}
+			most := uint64(math.MaxUint64)
+			if s.keys.to != nil {
+				most = writebuf.Abbreviate(s.keys.to)
+			}
+			f.bounds, f.all = append(f.bounds, [2]uint64{writebuf.Abbreviate(s.keys.from), most}), append(f.all, candidate{listed: s, prefix: p})
+		}
+	}
+}
+
+// relist takes a new listing, and frees the indexes of the sstables that are gone.
+func (d *database) relist() (err error) {
+	r := &d.direct
+	if r.listing, err = d.listTables(); err != nil {
+		return err
+	}
+	r.epoch++
+	kept := make(map[uint64]*fileIndex, len(r.indexes))
+	for _, all := range r.listing {
+		for _, s := range all {
+			if x := r.indexes[s.number]; x != nil {
+				kept[s.number] = x
+				delete(r.indexes, s.number)
+			}
+		}
+	}
+	d.dropIndexes()
+	r.indexes = kept
+	return nil
+}
+
+// dropIndexes frees all indexes. A task closes and deletes their files, because that may wait for the disk.
+func (d *database) dropIndexes() {
+	gone := d.direct.indexes
+	if d.direct.indexes = nil; len(gone) == 0 {
+		return
+	}
+	for _, x := range gone {
+		d.engine.indexes.Add(-x.bytes())
+		d.engine.indexed.Add(-1)
+	}
+	d.after(func() {
+		for _, x := range gone {
+			if x.reader != nil {
+				_ = x.reader.Close() // it was only read
+				d.unref(x.reader.table)
+			}
+		}
+	})
+}
+
+// indexOf returns the index of an sstable, or nil if it cannot be loaded now.
+func (d *database) indexOf(c *candidate) (*fileIndex, error) {
+	r, e := &d.direct, d.engine
+	if x := r.indexes[c.number]; x != nil {
+		return x, nil
+	}
+	if r.loaded >= loadBytes || e.indexes.Load() >= e.indexLimit() || e.indexed.Load() >= maxOpenTables {
+		return nil, nil
+	}
+	t := d.pin(c.number)
+	if t == nil { // a compaction has replaced it
+		r.listing = nil
+		return nil, nil
+	}
+	r.loaded += t.size
+	reader, err := d.read(t)
+	if err != nil {
+		d.unref(t)
+		return nil, err
+	}
+	// The last level has most keys, and its filters only help with absent ones.
+	x, err := d.loadIndex(reader, c.prefix, !c.lastLevel || e.indexes.Load() < e.indexLimit()/2)
+	if pebble.IsCorruptionError(err) {
+		err = d.damaged(t, fmt.Errorf("%w: %s", errChecksum, err.Error()))
+	}
+	if err != nil || x.reader == nil {
+		_ = reader.Close() // it was only read
+		d.unref(t)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.indexes[c.number] = x
+	e.indexes.Add(x.bytes())
+	e.indexed.Add(1)
+	return x, nil
+}
+
+// loadIndex reads the index of an sstable whose keys have a prefix.
+func (d *database) loadIndex(from *tableReader, p prefix, withFilter bool) (*fileIndex, error) {
+	reader, err := sstable.NewReader(context.Background(), borrowed{from}, d.readerOptions)
+	if err != nil {
+		return nil, err
+	}
+	defer reader.Close()
+	l, err := reader.Layout()
+	if err != nil {
+		return nil, err
+	}
+	if l.Format != sstable.TableFormatPebblev4 || l.RangeDel.Length > 0 || len(l.ValueBlock) > 0 || from.table.size > math.MaxUint32 {
+		return new(fileIndex), nil
+	}
+	x := &fileIndex{reader: from, last: make([]uint64, 0, len(l.Data)), offsets: make([]uint32, 1, len(l.Data)+1)}
+	for i, h := range l.Data {
+		if h.Offset != uint64(x.offsets[i]) {
+			return new(fileIndex), nil
+		}
+		x.offsets = append(x.offsets, uint32(h.Offset+h.Length+block.TrailerLen))
+	}
+	for _, h := range l.Index {
+		it, err := d.openBlock(from, h, false)
+		if err != nil {
+			return nil, err
+		}
+		for kv := it.First(); kv != nil; kv = it.Next() {
+			last := uint64(math.MaxUint64) // the bound of the last block may lie beyond the prefix
+			if bound := kv.K.UserKey; len(bound) >= prefixBytes && prefixOf(bound) == p {
+				last = writebuf.Abbreviate(bound[prefixBytes:])
+			}
+			x.last = append(x.last, last)
+		}
+	}
+	if len(x.last) != len(l.Data) {
+		return new(fileIndex), nil
+	}
+	if withFilter && len(l.Filter) == 1 {
+		filter, err := d.readBlock(from, l.Filter[0].Handle)
+		if err != nil {
+			return nil, err
+		}
+		x.filter = bytes.Clone(filter)
+	}
+	return x, nil
+}
+
+// searchFile looks for a key, with its prefix, in one sstable. short is its abbreviation without the prefix.
+func (d *database) searchFile(x *fileIndex, key []byte, short uint64) ([]byte, outcome, error) {
+	if x.reader == nil {
+		return nil, unknown, nil
+	}
+	if x.filter != nil && !bloom.FilterPolicy(filterBits).MayContain(pebble.TableFilter, x.filter, key) {
+		return nil, absent, nil
+	}
+	i, _ := slices.BinarySearch(x.last, short)
+	if i+2 < len(x.last) && x.last[i+2] == short { // many keys begin alike, as the entries of a large map do
+		return nil, unknown, nil
+	}
+	for more := true; more && i < len(x.last); i++ {
+		h := block.Handle{Offset: uint64(x.offsets[i]), Length: uint64(x.offsets[i+1]-x.offsets[i]) - block.TrailerLen}
+		it, err := d.openBlock(x.reader, h, true)
+		if err != nil {
+			return nil, unknown, err
+		}
+		kv := it.SeekGE(key, 0)
+		if more = kv == nil && x.last[i] == short; kv == nil || !bytes.Equal(kv.K.UserKey, key) {
+			continue
+		}
+		switch kv.Kind() {
+		case pebble.InternalKeyKindSet, pebble.InternalKeyKindSetWithDelete:
+			return kv.InPlaceValue(), present, nil
+		case pebble.InternalKeyKindDelete, pebble.InternalKeyKindDeleteSized:
+			return nil, deleted, nil
+		}
+		return nil, unknown, nil
+	}
+	return nil, absent, nil
+}
+
+// openBlock returns an iterator over a data block or an index block. It is valid until the next block is read.
+func (d *database) openBlock(from *tableReader, h block.Handle, data bool) (*rowblk.Iter, error) {
+	content, err := d.readBlock(from, h)
+	if err != nil {
+		return nil, err
+	}
+	it, c := &d.direct.iter, pebble.DefaultComparer
+	it.SetHasValuePrefix(data)
+	return it, it.Init(c.Compare, c.ComparePointSuffixes, c.Split, content, block.NoTransforms)
+}
+
+// readBlock reads, checks and decompresses a block. The result is valid until the next call.
+func (d *database) readBlock(from *tableReader, h block.Handle) ([]byte, error) {
+	r := &d.direct
+	r.raw = resized(r.raw, int(h.Length+block.TrailerLen))
+	if err := from.ReadAt(context.Background(), r.raw, int64(h.Offset)); err != nil {
+		return nil, err
+	}
+	content, err := r.raw[:h.Length], block.ValidateChecksum(block.ChecksumTypeCRC32c, r.raw, h)
+	if kind := block.CompressionIndicator(r.raw[h.Length]); err == nil && kind != block.NoCompressionIndicator {
+		var n int
+		if n, err = block.DecompressedLen(kind, content); err == nil {
+			r.plain = resized(r.plain, n)
+			content, err = r.plain, block.DecompressInto(kind, content, r.plain)
+		}
+	}
+	if err != nil {
+		return nil, d.damaged(from.table, fmt.Errorf("%w: %s", errChecksum, err.Error()))
+	}
+	return content, nil
+}
+
+// resized returns a buffer of n bytes. It reuses buf, unless that has grown for a huge value.
+func resized(buf []byte, n int) []byte {
+	if cap(buf) > max(n, maxFound) {
+		buf = nil
+	}
+	return slices.Grow(buf[:0], n)[:n]
+}
+
+// borrowed shows a tableReader to package sstable, and leaves it open. It implements objstorage.Readable.
+type borrowed struct{ *tableReader }
+
+func (borrowed) Close() error  { return nil }
+func (b borrowed) Size() int64 { return b.table.size }
+
+func (b borrowed) NewReadHandle(objstorage.ReadBeforeSize) objstorage.ReadHandle {
+	h := objstorage.MakeNoopReadHandle(b)
+	return &h
+}
