@@ -210,9 +210,10 @@ const (
 	bytesPerLookup = 64
 )
 
-func (a *account) isHuge(size int) bool {
-	return int64(size) >= max(minHuge, a.cold.budget.limit.Load()/hugeShare)
-}
+// HugeValue is the size in bytes from which a value is huge.
+func (c *Cold) HugeValue() int { return int(max(minHuge, c.budget.limit.Load()/hugeShare)) }
+
+func (a *account) isHuge(size int) bool { return size >= a.cold.HugeValue() }
 
 // stay is up to which look-up a value of size bytes stays in memory that was read just now; 0 unless it is huge.
 func (a *account) stay(size int) int64 {

@@ -86,6 +86,14 @@ func (s *RawTable) Cool(c *Cold) {
 	c.tables = append(c.tables, s.cold)
 }
 
+// Trim is Cold.MakeRoom for this table alone: pointers to the rows of other tables stay valid.
+func (s *RawTable) Trim() {
+	if s.cold != nil {
+		s.cold.makeRoom()
+		mustDisk(s.cold.disk.Work())
+	}
+}
+
 // Name says what Cold.Readings calls the table. Restore does so, too.
 func (s *RawTable) Name(operator, name string) {
 	if s.cold != nil {

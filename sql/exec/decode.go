@@ -28,7 +28,8 @@ func DecodeState(description []byte, format string, key *string, section []byte,
 		return err
 	}
 	_, name, _ := strings.Cut(format, ",")
-	value := p.valueOf(strings.Split(name, ":"))
+	parts := strings.Split(name, ":")
+	value, paged := p.valueOf(parts), parts[0] == pagesFormat || parts[0] == pageIndexFormat
 	if value == nil {
 		return fmt.Errorf("the format %s is not known to this version", format)
 	}
@@ -37,6 +38,11 @@ func DecodeState(description []byte, format string, key *string, section []byte,
 		size, w := binary.Uvarint(d.buf)
 		packed := string(d.buf[w:][:size])
 		d.buf = d.buf[w+len(packed):]
+		hash := flow.HashString(packed)
+		if paged {
+			hash = pageHash(&packed)
+			packed, p.suffix = splitPageKey(packed)
+		}
 		entry := object{"key": p.key.packed(packed), "value": value(&d)}
 		if d.bad {
 			return state.ErrDamaged
@@ -44,7 +50,7 @@ func DecodeState(description []byte, format string, key *string, section []byte,
 		if key != nil && !p.key.matches(packed, *key) {
 			continue
 		}
-		if err := visit(flow.HashString(packed), jsontext.Append(nil, entry)); err != nil {
+		if err := visit(hash, jsontext.Append(nil, entry)); err != nil {
 			return err
 		}
 	}
@@ -121,6 +127,8 @@ type statePrinter struct {
 	key  *rowPrinter
 	rows [2]*rowPrinter
 	aggs aggregator
+
+	suffix uint64 // of the key of the current entry, if that belongs to the pages of a join
 }
 
 func newStatePrinter(description []byte) (p *statePrinter, err error) {
@@ -164,6 +172,16 @@ func printed[V any](c coding[V], show func(v *V) object) func(d *decoder) object
 	}
 }
 
+// joinOf returns a join of a kind that has the layouts of the described rows.
+func (p *statePrinter) joinOf(kind string) *join {
+	j := &join{spec: JoinSpec{Left: Side{Types: p.rows[0].types}, Right: Side{Types: p.rows[1].types}}}
+	for j.spec.Kind.String() != kind {
+		j.spec.Kind++
+	}
+	j.laySides()
+	return j
+}
+
 // valueOf is what reads the values of a coding, by the parts of its name; nil for an unknown one.
 func (p *statePrinter) valueOf(name []string) func(d *decoder) object {
 	rows, right := p.rows[0], p.rows[1]
@@ -181,14 +199,15 @@ func (p *statePrinter) valueOf(name []string) func(d *decoder) object {
 			return p.withResults(object{"waiting": rows.ranked(v.pending()), "frame": rows.ranked(v.frame)}, v.accs)
 		})
 	case "join2":
-		j := &join{spec: JoinSpec{Left: Side{Types: rows.types}, Right: Side{Types: right.types}}}
-		for j.spec.Kind.String() != name[1] {
-			j.spec.Kind++
-		}
-		j.laySides()
+		j := p.joinOf(name[1])
 		return printed(j.coding(), func(v *joined) object {
 			return object{"left": rows.stored(j.side[0].rows, v.sides[0].list), "right": right.stored(j.side[1].rows, v.sides[1].list)}
 		})
+	case pagesFormat:
+		j := p.joinOf(name[2])
+		return func(d *decoder) object { return p.printedPage(j, int(p.suffix&1), d) }
+	case pageIndexFormat:
+		return printed(pageIndexCoding, func(n *int64) object { return object{"page": countJSON(*n)} })
 	case "rank2":
 		r := &rank{rows: newLayout(rows.form, 0)}
 		return printed(r.coding(), func(v *ranked) object { return object{"rows": rows.stored(r.rows, v.rows.list)} })

@@ -13,7 +13,7 @@
 //   - normalize.go, upsert.go, last.go, stabilize.go, sink.go and sinkbuffer.go carry changes from an upsert source to
 //     an upsert sink.
 //   - sequence.go (a counted B-tree), bag.go, bagorder.go and backlog.go keep operations on a hot key logarithmic.
-//     joinprobe.go, rankorder.go and overchange.go use them.
+//     joinprobe.go, rankorder.go and overchange.go use them. joinpages.go lets a side of a join key outgrow memory.
 //   - windowbuffer.go is the write buffer of windowgroup.go and hop.go.
 //   - description.go and decode.go print state without its query.
 //

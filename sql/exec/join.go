@@ -2,6 +2,7 @@ package exec
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -68,13 +69,16 @@ type JoinSpec struct {
 	AnyOf []Comparison
 }
 
-// joined is what is kept of a key: the rows of both sides, in the order in which they came.
+// joined is what is kept of a key: the rows of both sides, in the order in which they came. A large side may have its
+// older rows in pages: see joinpages.go.
 type joined struct {
 	sides [2]rowBag
 	due   flow.Time // when the key is on the agenda, in a join with an interval: when its first row can match no more
 }
 
-func (v *joined) empty() bool { return v.sides[0].list.n == 0 && v.sides[1].list.n == 0 }
+func (v *joined) empty() bool {
+	return v.sides[0].list.n == 0 && v.sides[1].list.n == 0 && v.pagedSides() == 0
+}
 
 // The words that a join keeps with a row.
 const (
@@ -95,6 +99,10 @@ type join struct {
 	pairs *rowOutput // candidates for the condition, where matches are counted; else nil
 	dues  *agenda
 	wm    flow.Time
+
+	pages     joinPages
+	spillAt   func() int // the bytes at which a side moves to pages; nil if it never does
+	pagedKeys []string   // that a restore has met
 
 	// Of the current rows.
 	found     distincts
@@ -149,7 +157,9 @@ func (j *join) Open(ctx *operators.Context) (err error) {
 		j.in[s].Record = func(b *column.Batch, _ flow.Time) { j.batch(s, b) }
 	}
 	j.openOutputs()
-	j.table, err = openTable(ctx, "join", j.coding())
+	if j.table, err = openTable(ctx, "join", j.coding()); err == nil && !j.defers() && j.spec.Kind < Semi {
+		err = j.openPages()
+	}
 	if err != nil {
 		return err
 	}
@@ -157,6 +167,8 @@ func (j *join) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	j.restoredPages(j.pagedKeys)
+	j.pagedKeys = nil
 	left.ttl.arm()
 	right.ttl.arm()
 	j.wake()
@@ -223,23 +235,34 @@ func (j *join) openOutputs() {
 
 // restored has what is kept of a key go when its time comes.
 func (j *join) restored(key string, v *joined) {
-	if j.defers() {
+	switch paged := v.pagedSides() != 0; {
+	case j.defers() && paged:
+		j.ctx.Fail(errPagedState)
+	case j.defers():
 		j.dues.add(v.due, key)
 		return
+	case paged:
+		j.pagedKeys = append(j.pagedKeys, strings.Clone(key))
 	}
 	for s := range v.sides {
-		side, last := &j.side[s], flow.MinTime
-		for _, k := range v.sides[s].positions(&j.positions) {
-			at := flow.Time(*side.rows.row(&v.sides[s].list, int(k)).word(timeWord))
-			if at == 0 { // it had no time to live before
-				at = side.ttl.now()
-			}
-			if at != last {
-				side.ttl.touch(key, at)
-				last = at
-			}
+		j.touchRows(s, key, &v.sides[s], flow.MinTime)
+	}
+}
+
+// touchRows schedules the expiry of restored rows. last is the latest time that was scheduled for them, and is returned updated.
+func (j *join) touchRows(s int, key string, rows *rowBag, last flow.Time) flow.Time {
+	side := &j.side[s]
+	for _, k := range rows.positions(&j.positions) {
+		at := flow.Time(*side.rows.row(&rows.list, int(k)).word(timeWord))
+		if at == 0 { // it had no time to live before
+			at = side.ttl.now()
+		}
+		if at != last {
+			side.ttl.touch(key, at)
+			last = at
 		}
 	}
+	return last
 }
 
 func (j *join) wake() {
@@ -277,6 +300,9 @@ func (j *join) batch(s int, b *column.Batch) {
 				j.keep(s, k, values[k], row, op)
 			case nullKeys && j.lost(side, row):
 				j.alone(s, row, op)
+			case values[k].paged(1 - s):
+				j.matchPaged(s, j.found.keys[k], values[k], row, op)
+				j.keep(s, k, values[k], row, op)
 			case j.byKeyAlone():
 				j.matchKey(s, values[k], row, op)
 				j.keep(s, k, values[k], row, op)
@@ -291,6 +317,9 @@ func (j *join) batch(s int, b *column.Batch) {
 				}
 			}
 		}
+	}
+	if j.spillAt != nil {
+		j.spill(s, values)
 	}
 	j.table.sweep((*joined).empty)
 	j.emit.flush()
@@ -332,7 +361,7 @@ func (j *join) lost(side *joinSide, row storedRow) bool {
 func (j *join) check(s, i int, values []*joined) int {
 	side := &j.side[s]
 	for j.passed = j.passed[:0]; i < side.input.len() && len(j.passed) < maxPairs; i++ {
-		if row, v := side.rows.row(&side.input, i), values[j.found.place[i]]; !j.lost(side, row) && !j.stopsAtFirst(s, v) {
+		if row, v := side.rows.row(&side.input, i), values[j.found.place[i]]; !j.lost(side, row) && !j.stopsAtFirst(s, v) && !v.paged(1-s) {
 			j.candidates(s, row, v, j.partners(s, row, v))
 		}
 	}
@@ -379,7 +408,14 @@ func (j *join) pair(to *rowOutput, s int, row, partner storedRow, op operators.O
 // match emits the changes that adding or retracting a row causes. partners are its candidates, and passed begins with what
 // the condition says of them.
 func (j *join) match(s int, v *joined, row storedRow, op operators.Op, partners []int32, passed []bool) {
-	other, others, n := &j.side[1-s], &v.sides[1-s].list, int64(0)
+	if n := j.matchSome(s, v, row, op, partners, passed); j.side[s].counts {
+		j.counted(s, row, op, n)
+	}
+}
+
+// matchSome is the part of match that concerns the partners. It returns how many of them match.
+func (j *join) matchSome(s int, v *joined, row storedRow, op operators.Op, partners []int32, passed []bool) (n int64) {
+	other, others := &j.side[1-s], &v.sides[1-s].list
 	other.rows.visits += len(partners)
 	for k, at := range partners {
 		if j.pairs != nil && !passed[k] {
@@ -404,9 +440,7 @@ func (j *join) match(s int, v *joined, row storedRow, op operators.Op, partners 
 			}
 		}
 	}
-	if j.side[s].counts {
-		j.counted(s, row, op, n)
-	}
+	return n
 }
 
 // counted notes that a row has n matches, and emits it if it belongs to the result by itself.
@@ -433,6 +467,9 @@ func (j *join) keep(s int, k int32, v *joined, row storedRow, op operators.Op) {
 	side, kept, t := &j.side[s], &v.sides[s].list, flow.Time(*row.word(timeWord))
 	j.found.counts[k]-- // those that are still to come
 	switch {
+	case op == operators.Delete && v.paged(s):
+		j.retractPaged(s, j.found.keys[k], v, row)
+		return
 	case op == operators.Delete:
 		side.rows.retract(&v.sides[s], row)
 		return
@@ -515,6 +552,9 @@ func (j *join) ProcessingTime(now flow.Time) bool {
 	for s := range j.side {
 		j.side[s].ttl.each(now, func(key string, at flow.Time) {
 			v, _ := j.table.at(key)
+			if v.paged(s) {
+				j.expirePaged(s, key, v, at)
+			}
 			j.side[s].rows.expire(&v.sides[s], at, func(storedRow) {})
 			if v.empty() {
 				j.table.drop(key)

@@ -73,6 +73,9 @@ func (s *Store) Trim() {
 	}
 }
 
+// HugeValue is the size in bytes from which an operator should split a value into several entries. The Store must be Budgeted.
+func (s *Store) HugeValue() int { return s.cfg.Cold.HugeValue() }
+
 // NeedsTrim reports whether an operator that has visited so many keys in one call should return, or call Trim.
 func (s *Store) NeedsTrim(visited int) bool { return s.cfg.Cold != nil && visited >= 2*BatchKeys }
 
