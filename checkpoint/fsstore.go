@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ type FSStore struct {
 	root    string // put before every name; "" where fs is rooted at the store
 	url     string
 	private bool // fs is the store's own connection
+	prunes  bool // Delete removes the directory with its last blob
+	limit   int  // of the files and directories that List looks at; 0 is maxListed
 }
 
 var (
@@ -69,7 +72,7 @@ func (s *FSStore) path(name string) string {
 	if s.root == "" {
 		return name
 	}
-	return s.root + "/" + name
+	return strings.TrimSuffix(s.root, "/") + "/" + name
 }
 
 // Check tests that the file system can hold checkpoints, which needs conditional writes. Its error says what to do.
@@ -195,17 +198,25 @@ func (s *FSStore) List(dir string) ([]Info, error) {
 		return nil, err
 	}
 	var infos []Info
-	err := s.fs.Walk(s.path(dir), everyDir, func(name string, info fs.FileInfo) error {
-		if CheckName(name) == nil {
-			infos = append(infos, Info{Name: path.Join(dir, name), Size: info.Size()})
+	seen, limit := 1, cmp.Or(s.limit, maxListed) // dir itself counts
+	enter := func(name string) bool {
+		seen++
+		return seen <= limit && !strings.HasPrefix(path.Base(name), ".")
+	}
+	err := s.fs.Walk(s.path(dir), enter, func(name string, info fs.FileInfo) error {
+		if seen++; seen > limit {
+			return fs.SkipAll
 		}
-		if len(infos) > maxListed {
-			return fmt.Errorf("store: list %q in %s: it has more than %d files: give the checkpoints a prefix of their own", dir, s.url, maxListed)
+		if CheckName(name) == nil && info.Mode().IsRegular() {
+			infos = append(infos, Info{Name: path.Join(dir, name), Size: info.Size()})
 		}
 		return nil
 	})
+	if seen > limit {
+		err = fmt.Errorf("there are more than %d files: it is not a checkpoint directory; give the checkpoints one of their own", limit)
+	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("store: list %q in %s: %w", dir, s.url, err)
 	}
 	slices.SortFunc(infos, func(a, b Info) int { return strings.Compare(a.Name, b.Name) })
 	return infos, nil
@@ -216,7 +227,13 @@ func (s *FSStore) Delete(name string) error {
 	if err := CheckName(name); err != nil {
 		return err
 	}
-	return s.fs.Delete(s.path(name))
+	if err := s.fs.Delete(s.path(name)); err != nil {
+		return fmt.Errorf("store: delete %s: %w", name, err)
+	}
+	if dir := path.Dir(name); s.prunes && dir != "." {
+		_ = s.fs.Delete(s.path(dir)) // fails unless that was its last file
+	}
+	return nil
 }
 
 // DeleteAll implements Store.
@@ -225,7 +242,10 @@ func (s *FSStore) DeleteAll(dir string) error {
 		return err
 	}
 	if d, ok := s.fs.(filesystem.TreeDeleter); ok {
-		return d.DeleteAll(s.path(dir))
+		if err := d.DeleteAll(s.path(dir)); err != nil {
+			return fmt.Errorf("store: delete %s: %w", dir, err)
+		}
+		return nil
 	}
 	doomed := map[string]bool{}
 	err := s.fs.Walk(s.path(dir), everyDir, func(name string, _ fs.FileInfo) error {

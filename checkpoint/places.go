@@ -100,7 +100,7 @@ func (p *Places) split(name string) (Store, string, error) {
 	if !filepath.IsAbs(name) || path.Clean(name) != name || name == "/" {
 		return nil, "", fmt.Errorf("store: name %q: give an absolute path, or a URL", name)
 	}
-	return &Dir{root: filepath.Dir(name)}, filepath.Base(name), nil
+	return dirAt(filepath.Dir(name)), filepath.Base(name), nil
 }
 
 func (p *Places) bucket(url string) (Store, error) {
@@ -167,7 +167,8 @@ func (p *Places) List(dir string) ([]Info, error) {
 	}
 	prefix := strings.TrimSuffix(dir, in)
 	if _, file := s.(*Dir); file {
-		s, in, prefix = &Dir{root: dir, limit: maxOutside}, "", dir+"/"
+		d := dirAt(dir)
+		s, in, prefix, d.limit = d, "", dir+"/", maxOutside
 	} else if in == "" {
 		prefix = dir + "/"
 	}

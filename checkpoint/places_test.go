@@ -136,7 +136,8 @@ func TestPlacesThatCannotBeUsed(t *testing.T) {
 }
 
 func TestListOutsideIsBounded(t *testing.T) {
-	d := &Dir{root: t.TempDir(), limit: 3}
+	d := dirAt(t.TempDir())
+	d.limit = 3
 	for _, name := range []string{"a", "b"} {
 		put(t, d, name, "x")
 	}

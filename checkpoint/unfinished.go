@@ -1,15 +1,9 @@
 package checkpoint
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"path"
-	"path/filepath"
 	"strings"
 
-	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -55,30 +49,4 @@ func abortUploadsUpTo(s Store, dir string, term flow.Term, last flow.CheckpointI
 		}
 		return ok && id <= last && strings.HasSuffix(name, stateSuffix) && termOf(name) <= term
 	})
-}
-
-// AbortUploadsIf deletes the temporary files under dir that over reports true of, and returns how many there were. over gets the names, within dir, that
-// they were to have.
-func (d *Dir) AbortUploadsIf(dir string, over func(name string) bool) (n int, err error) {
-	if err := checkDir(dir); err != nil {
-		return 0, err
-	}
-	root := d.path(dir)
-	err = fs.WalkDir(os.DirFS(root), ".", func(name string, _ fs.DirEntry, err error) error {
-		if target, temporary := filesystem.TempTarget(path.Base(name)); err == nil && temporary && over(path.Join(path.Dir(name), target)) {
-			n++
-			file := filepath.Join(root, filepath.FromSlash(name))
-			if err = os.Remove(file); path.Dir(name) != "." {
-				_ = os.Remove(filepath.Dir(file)) // if it was the last one there
-			}
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil // never there, or finished meanwhile
-		}
-		return err
-	})
-	if err != nil {
-		return n, fmt.Errorf("store: delete the unfinished files in %q: %w", dir, err)
-	}
-	return n, nil
 }
