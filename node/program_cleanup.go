@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/filesystem"
-	"github.com/weirstream/weir/filesystem/s3/s3config"
+	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -18,7 +18,7 @@ type cleanUpCall struct {
 	Code    actors.Code
 	Writer  connectors.WriterContext // without Clock and Log
 	Remains connectors.Remains
-	S3      s3config.Options
+	settings.Storage
 }
 
 // cleanUp is the CleanUp of the sinks of a program, for the job's master.
@@ -27,12 +27,12 @@ func (h *host) cleanUp(code actors.Code) connectors.CleanUp {
 		m, release := h.use(w.Job)
 		defer release()
 		w.Clock, w.Log = nil, nil
-		return h.ask(ctx, m, w.Job, code.Program, callCleanUp, cleanUpCall{code, w, r, h.p.set.S3}, nil)
+		return h.ask(ctx, m, w.Job, code.Program, callCleanUp, cleanUpCall{code, w, r, h.p.set.Storage()}, nil)
 	}
 }
 
 func (p *program) cleanUp(ctx context.Context, in cleanUpCall) (none struct{}, err error) {
-	filesystem.Configure(filesystem.Settings{"s3": in.S3})
+	filesystem.Configure(in.FileSystems())
 	g, err := p.build(in.Code)
 	if err != nil {
 		return none, err

@@ -457,7 +457,7 @@ func (e *farEnumerator) Discover(ctx context.Context) ([]connectors.Split, bool,
 		e.program, e.release = e.h.use(e.job)
 	}
 	var out discovered
-	in := discovery{Session: e.session, Code: e.code, UID: e.uid, State: e.state, Begun: e.begun, S3: e.h.p.set.S3}
+	in := discovery{Session: e.session, Code: e.code, UID: e.uid, State: e.state, Begun: e.begun, Storage: e.h.p.set.Storage()}
 	if err := e.h.ask(ctx, e.program, e.job, e.code.Program, callDiscover, in, &out); err != nil {
 		return nil, false, err
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/filesystem"
-	"github.com/weirstream/weir/filesystem/s3/s3config"
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/timerwake"
@@ -118,12 +117,12 @@ func (p *program) wiring(_ context.Context, c actors.Code) (*jobgraph.Wiring, er
 
 // discovery asks for splits. State is what Snapshot returned last; it is for a process that has not seen the enumerator before.
 type discovery struct {
-	Session string
-	Code    actors.Code
-	UID     string
-	State   []byte
-	Begun   bool
-	S3      s3config.Options // the node's, for sources that list a bucket
+	Session          string
+	Code             actors.Code
+	UID              string
+	State            []byte
+	Begun            bool
+	settings.Storage // the node's, for sources that list a bucket
 }
 
 type discovered struct {
@@ -133,7 +132,7 @@ type discovered struct {
 }
 
 func (p *program) discover(ctx context.Context, in discovery) (out discovered, err error) {
-	filesystem.Configure(filesystem.Settings{"s3": in.S3})
+	filesystem.Configure(in.FileSystems())
 	e, err := p.enumerator(in)
 	if err != nil {
 		return out, err

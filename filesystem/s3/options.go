@@ -20,10 +20,10 @@ import (
 const (
 	DefaultRegion         = s3config.DefaultRegion
 	DefaultPartSize       = s3config.DefaultPartSize
-	minPartSize           = 5 << 20   // bytes; S3 refuses smaller parts
-	maxPartSize           = 512 << 20 // bytes, held in memory
+	minPartSize           = s3config.MinPartSize
+	maxPartSize           = s3config.MaxPartSize
 	DefaultReadAhead      = s3config.DefaultReadAhead
-	maxReadAhead          = 64 << 20 // bytes, held in memory by each open file
+	maxReadAhead          = s3config.MaxReadAhead
 	DefaultRequestTimeout = s3config.DefaultRequestTimeout
 	DefaultRetryTimeout   = s3config.DefaultRetryTimeout
 )

@@ -10,7 +10,7 @@ import (
 var levels = map[string]int{
 	// Registries, and what their plugins share. See home for the table folders of connectors.
 	"internal/plugins":       0,
-	"filesystem/s3/s3config": 0,
+	"filesystem/s3/s3config": 2,
 	"connectors/tlsconfig":   3,
 	"sql/connector":          10,
 

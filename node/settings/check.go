@@ -178,9 +178,8 @@ func (s *Settings) check() []error {
 			"heartbeat fails jobs",
 			formatDuration(s.HeartbeatTimeout), s.source("heartbeat.timeout"), formatDuration(s.HeartbeatInterval), s.source("heartbeat.interval"))
 	}
-	if s.S3.RetryTimeout < s.S3.RequestTimeout {
-		wrong("s3.request-timeout is %s (%s) and s3.retry-timeout %s (%s): the retry timeout must be at least the request timeout",
-			formatDuration(s.S3.RequestTimeout), s.source("s3.request-timeout"), formatDuration(s.S3.RetryTimeout), s.source("s3.retry-timeout"))
+	for _, problem := range s.shortDurations() {
+		wrong("%s", problem)
 	}
 	if h, _, err := net.SplitHostPort(s.Gossip.Advertise); err == nil && isLoopback(h) {
 		for _, j := range s.Join {
@@ -289,10 +288,10 @@ func (s *Settings) Warnings() (all []string) {
 
 // readable finds secrets that other users of the machine can read.
 func (s *Settings) readable() (all []string) {
-	for _, f := range []struct{ key, path string }{
+	for _, f := range append(s.declaredSecretFiles(), []secretFile{
 		{"weir.http.token.file", s.HTTPTokenFile}, {"weir.gossip.keys.file", s.GossipKeysFile}, {"weir.tls.key.file", s.TLS.KeyFile},
-		{"s3.credentials.file", s.S3.CredentialsFile}, {"weir.secret.file", s.SecretFile},
-	} {
+		{"weir.secret.file", s.SecretFile},
+	}...) {
 		if f.path == "" {
 			continue
 		}

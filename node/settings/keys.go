@@ -56,12 +56,6 @@ const minMemory = 64 << 20
 // maxLogMemory, in bytes.
 const maxLogMemory = 1 << 30
 
-// Bounds of package s3 that it does not export.
-const (
-	minPart, maxPart           = 5 << 20, 512 << 20 // bytes
-	minReadAhead, maxReadAhead = 1, 64 << 20        // bytes
-)
-
 // maxExpect is how many jobmanagers can found a cluster: raft has at most nine.
 const maxExpect = 9
 
@@ -82,7 +76,7 @@ var rows = sync.OnceValue(func() []row {
 		{"Rescaling and autoscaling", scalingRows()},
 		{"Restarts", restartRows()},
 		{"Checkpoints and state", checkpointRows()},
-		{"Object storage", s3Rows()},
+		{"Object storage", fileSystemRows()},
 	}
 	var all []row
 	for _, g := range groups {
@@ -338,34 +332,5 @@ func checkpointRows() []row {
 		{name: "execution.state-recovery.from-local", doc: "Keeps a local copy of each subtask's checkpoint under weir.node.data-dir. " +
 			"A subtask that is restored on the same node reads the copy instead of the checkpoint store.",
 			field: boolean(func(s *Settings) *bool { return &s.LocalRecovery })},
-	}
-}
-
-func s3Rows() []row {
-	return []row{
-		{name: "s3.endpoint", doc: "URL of the S3-compatible server.", quiet: true,
-			field: serverURL(func(s *Settings) *string { return &s.S3.Endpoint }), derived: "AWS_ENDPOINT_URL_S3, else Amazon's for the region"},
-		{name: "s3.endpoint.region", doc: "Region of the S3 endpoint.",
-			field: text(func(s *Settings) *string { return &s.S3.Region }), derived: "AWS_REGION or ~/.aws/config, else us-east-1"},
-		{name: "s3.path.style.access", doc: "Puts the bucket in the request path instead of the host name. Most servers other than " +
-			"Amazon's need this.",
-			field: boolean(func(s *Settings) *bool { return &s.S3.PathStyle })},
-		{name: "s3.credentials.file", doc: "Credentials file in the format of ~/.aws/credentials. It is reloaded when it changes.",
-			field: path(func(s *Settings) *string { return &s.S3.CredentialsFile }), derived: "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, else AWS_SHARED_CREDENTIALS_FILE, else ~/.aws/credentials"},
-		{name: "s3.credentials.profile", doc: "Profile to use from the credentials file.",
-			field: text(func(s *Settings) *string { return &s.S3.Profile }), derived: "AWS_PROFILE, else default"},
-		{name: "s3.credentials.machine-role", doc: "Gets credentials from the machine's instance metadata service if no others " +
-			"are configured.",
-			field: boolean(func(s *Settings) *bool { return &s.S3.MachineRole })},
-		{name: "s3.tls.ca-file", doc: "PEM certificates of CAs to trust in addition to the system's.",
-			field: path(func(s *Settings) *string { return &s.S3.CAFile }), derived: "none"},
-		{name: "s3.part-size", doc: "Part size of multipart uploads. Larger files are uploaded in parts.",
-			field: intSize(minPart, maxPart, func(s *Settings) *int { return &s.S3.PartSize })},
-		{name: "s3.read-ahead", doc: "Minimum number of bytes that a read fetches.",
-			field: intSize(minReadAhead, maxReadAhead, func(s *Settings) *int { return &s.S3.ReadAhead })},
-		{name: "s3.request-timeout", doc: "Timeout of one request, including its response.",
-			field: duration(shortest, longest, func(s *Settings) *time.Duration { return &s.S3.RequestTimeout })},
-		{name: "s3.retry-timeout", doc: "Timeout of a request, including all retries.",
-			field: duration(shortest, longest, func(s *Settings) *time.Duration { return &s.S3.RetryTimeout })},
 	}
 }

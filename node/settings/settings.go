@@ -234,12 +234,9 @@ func defaults() *Settings {
 		StateBackend:       Heap,
 		ManagedMemory:      defaultManaged,
 		Checkpointing:      checkpoint.DefaultConfig(),
-		S3: s3config.Options{
-			PartSize: s3config.DefaultPartSize, ReadAhead: s3config.DefaultReadAhead,
-			RequestTimeout: s3config.DefaultRequestTimeout, RetryTimeout: s3config.DefaultRetryTimeout,
-		},
-		restart: map[string]string{},
-		sources: map[string]Source{}, reporterKeys: map[string]string{},
+		S3:                 s3config.Defaults(),
+		restart:            map[string]string{},
+		sources:            map[string]Source{}, reporterKeys: map[string]string{},
 	}
 	c := &s.Checkpointing
 	c.Interval, c.Retained, c.Tolerable = defaultCheckpointInterval, defaultRetained, defaultTolerable
