@@ -47,7 +47,7 @@ func (c *coordinator) describeOpen(ctx context.Context) (all []Transaction, err 
 	if ids = slices.DeleteFunc(ids, func(id string) bool { return !anyName.MatchString(id) }); len(ids) == 0 {
 		return nil, nil
 	}
-	described, err := c.admin.DescribeTransactions(ctx, ids...)
+	described, err := c.admin().DescribeTransactions(ctx, ids...)
 	if err != nil {
 		return nil, fmt.Errorf("kafka: the open transactions: %w", err)
 	}

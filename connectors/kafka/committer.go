@@ -142,7 +142,7 @@ func (c *committer) checkSaved(ctx context.Context, committables [][]byte) error
 		if err != nil {
 			return err
 		}
-		all, err := c.brokers.admin.DescribeTransactions(ctx, p.id)
+		all, err := c.brokers.admin().DescribeTransactions(ctx, p.id)
 		if err != nil {
 			return fmt.Errorf("kafka: transaction %s: %w", p.id, err)
 		}

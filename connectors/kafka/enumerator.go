@@ -32,7 +32,6 @@ const DefaultDiscovery = 10 * time.Second
 type enumerator struct {
 	scan    scan
 	client  *kgo.Client
-	admin   *kadm.Client
 	known   map[string]int32 // topics, and how many partitions of each were found; nil before the first look
 	whole   bool             // all topics that were asked for by name are there
 	missed  int              // looks in a row at which one of them was gone
@@ -162,7 +161,7 @@ func (e *enumerator) splits(ctx context.Context, counts map[string]int32, first 
 	if first {
 		from = e.scan.from
 	}
-	begin, err := from.resolve(ctx, e.admin, e.scan.committed, parts)
+	begin, err := from.resolve(ctx, kadm.NewClient(e.client), e.scan.committed, parts)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +172,7 @@ func (e *enumerator) splits(ctx context.Context, counts map[string]int32, first 
 	}
 	var end map[partition]int64
 	if e.scan.to.kind != unset {
-		if end, err = e.scan.to.resolve(ctx, e.admin, e.scan.committed, parts); err != nil {
+		if end, err = e.scan.to.resolve(ctx, kadm.NewClient(e.client), e.scan.committed, parts); err != nil {
 			return nil, err
 		}
 	}
@@ -196,7 +195,7 @@ func (e *enumerator) splits(ctx context.Context, counts map[string]int32, first 
 // finds the latter, but would not look for a message behind the end of a bounded input.
 func (e *enumerator) inRange(ctx context.Context, begin map[partition]int64, parts []partition) error {
 	ends := map[partition]int64{}
-	if err := Latest().list(ctx, e.admin, false, parts, ends); err != nil {
+	if err := Latest().list(ctx, kadm.NewClient(e.client), false, parts, ends); err != nil {
 		return err
 	}
 	var beyond []partition
@@ -211,7 +210,7 @@ func (e *enumerator) inRange(ctx context.Context, begin map[partition]int64, par
 		}
 		beyond = append(beyond, p)
 	}
-	instead, err := e.scan.reset.resolve(ctx, e.admin, e.scan.committed, beyond)
+	instead, err := e.scan.reset.resolve(ctx, kadm.NewClient(e.client), e.scan.committed, beyond)
 	maps.Copy(begin, instead)
 	return err
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/connectors"
@@ -158,7 +157,7 @@ func (s *source[T]) Enumerator() (connectors.Enumerator, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &enumerator{contact: contact, client: client, admin: kadm.NewClient(client), scan: scan{
+	return &enumerator{contact: contact, client: client, scan: scan{
 		topics: s.Topics, pattern: pattern, autoCreate: s.AutoCreate, committed: !s.Uncommitted, from: s.From, to: s.To, reset: s.Reset, every: every, giveUp: s.Cluster.giveUp(),
 		fixed: s.NoDiscovery,
 	}}, nil

@@ -49,7 +49,7 @@ func span(d time.Duration) string {
 
 // maxTimeout asks all brokers for the longest time-out that they allow, and returns the shortest answer.
 func (c *coordinator) maxTimeout(ctx context.Context) (time.Duration, error) {
-	brokers, err := c.admin.ListBrokers(ctx)
+	brokers, err := c.admin().ListBrokers(ctx)
 	if err != nil {
 		return 0, err
 	}

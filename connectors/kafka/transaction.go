@@ -61,10 +61,12 @@ type coordinator struct {
 	// mu guards what is below until it is set.
 	mu     sync.Mutex
 	client *kgo.Client
-	admin  *kadm.Client
 	// second is whether producers are fenced after every transaction: the cluster's transaction.version is 2 or more.
 	second bool
 }
+
+// admin is no field, because the linker would then keep all methods of kadm.Client in the binary.
+func (c *coordinator) admin() *kadm.Client { return kadm.NewClient(c.client) }
 
 // connect must have succeeded before any other method is called.
 func (c *coordinator) connect(ctx context.Context) error {
@@ -88,7 +90,7 @@ func (c *coordinator) connect(ctx context.Context) error {
 		c.second = c.second || f.Name == "transaction.version" && f.MaxVersionLevel >= 2
 	}
 	if c.second {
-		c.client, c.admin = client, kadm.NewClient(client)
+		c.client = client
 		return nil
 	}
 	client.Close()
@@ -98,7 +100,7 @@ func (c *coordinator) connect(ctx context.Context) error {
 	if client, err = c.cluster.client(c.log, kgo.MaxVersions(versions)); err != nil {
 		return err
 	}
-	c.client, c.admin = client, kadm.NewClient(client)
+	c.client = client
 	return nil
 }
 
@@ -150,7 +152,7 @@ func (c *coordinator) mark(ctx context.Context, p prepared) error {
 
 // marked reports whether a transaction was committed, by what mark left.
 func (c *coordinator) marked(ctx context.Context, p prepared) (bool, error) {
-	offsets, err := c.admin.FetchOffsetsForTopics(ctx, p.id, p.topic)
+	offsets, err := c.admin().FetchOffsetsForTopics(ctx, p.id, p.topic)
 	if errors.Is(err, kerr.GroupIDNotFound) {
 		return false, nil
 	}
@@ -210,7 +212,7 @@ func over(err error) bool {
 
 // usedAgain reports whether the transaction that is open under the id of p is a later one: then p has ended.
 func (c *coordinator) usedAgain(ctx context.Context, p prepared) (bool, error) {
-	all, err := c.admin.DescribeTransactions(ctx, p.id)
+	all, err := c.admin().DescribeTransactions(ctx, p.id)
 	if err != nil {
 		return false, fmt.Errorf("kafka: transaction %s: %w", p.id, err)
 	}
@@ -226,7 +228,7 @@ func (c *coordinator) usedAgain(ctx context.Context, p prepared) (bool, error) {
 
 // writesTo reports whether the open transaction of an id has messages in a topic.
 func (c *coordinator) writesTo(ctx context.Context, id, topic string) (bool, error) {
-	all, err := c.admin.DescribeTransactions(ctx, id)
+	all, err := c.admin().DescribeTransactions(ctx, id)
 	if err != nil {
 		return false, fmt.Errorf("kafka: transaction %s: %w", id, err)
 	}
@@ -248,7 +250,7 @@ func (c *coordinator) abort(ctx context.Context, id string) error {
 
 // open lists the transactions of a prefix that are under way.
 func (c *coordinator) open(ctx context.Context, prefix string) ([]string, error) {
-	listed, err := c.admin.ListTransactions(ctx, nil, []string{"Ongoing"})
+	listed, err := c.admin().ListTransactions(ctx, nil, []string{"Ongoing"})
 	if err != nil {
 		return nil, err
 	}

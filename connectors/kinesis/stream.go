@@ -95,9 +95,18 @@ func (s *Stream) check() error {
 	return nil
 }
 
+// operation is a method of the SDK's client.
+type operation[In, Out any] func(context.Context, *In, ...func(*api.Options)) (*Out, error)
+
 // client is a connection to one stream. It does not retry: its callers do.
 type client struct {
-	*api.Client
+	// With the SDK's client as a field, the linker would keep all its operations in the binary.
+	ListShards            operation[api.ListShardsInput, api.ListShardsOutput]
+	GetShardIterator      operation[api.GetShardIteratorInput, api.GetShardIteratorOutput]
+	GetRecords            operation[api.GetRecordsInput, api.GetRecordsOutput]
+	DescribeStreamSummary operation[api.DescribeStreamSummaryInput, api.DescribeStreamSummaryOutput]
+	PutRecords            operation[api.PutRecordsInput, api.PutRecordsOutput]
+
 	name      string
 	arn       *string
 	giveUp    time.Duration
@@ -118,12 +127,14 @@ func (s *Stream) connect() (*client, error) {
 	if err != nil {
 		return nil, connectors.Permanent(fmt.Errorf("kinesis: %w", err))
 	}
-	c.Client = api.NewFromConfig(conf, func(o *api.Options) {
+	sdk := api.NewFromConfig(conf, func(o *api.Options) {
 		o.HTTPClient, o.Retryer, o.Logger = &http.Client{Transport: c.transport, Timeout: requestTimeout}, aws.NopRetryer{}, nil
 		if s.Endpoint != "" {
 			o.BaseEndpoint = &s.Endpoint
 		}
 	})
+	c.ListShards, c.GetShardIterator, c.GetRecords = sdk.ListShards, sdk.GetShardIterator, sdk.GetRecords
+	c.DescribeStreamSummary, c.PutRecords = sdk.DescribeStreamSummary, sdk.PutRecords
 	return c, nil
 }
 
