@@ -232,6 +232,11 @@ bench-state: ## the state backends pebble and runs against plain Pebble, the hea
 bench-state-short: ## the same with smaller state, in about three minutes
 	CGO_ENABLED=0 go run ./bench/state -keys 3000000 -records 2000000 -list 128 -large 300 $(BENCHARGS)
 
+.PHONY: bench-state-flink
+bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 17
+	python3 -m venv bin/pyflink && bin/pyflink/bin/pip install -q apache-flink==2.3.0
+	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)
+
 .PHONY: docs
 docs: ## regenerate the reference pages: COMMANDS, CONFIG, FUNCTIONS, METRICS and OPTIONS
 	go test ./internal/lint ./node/cli ./node/settings ./sql/table -run '^Test(Commands|Functions|Metrics)?Reference$$|ConfigDoc' -rewrite

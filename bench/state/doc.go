@@ -1,5 +1,5 @@
 // Command state measures the backends pebble and runs: against Get and Set on a plain Pebble database, against the heap, and
-// against their memory budget. `make bench-state` runs it.
+// against their memory budget. `make bench-state` runs it. flink.py compares both with Flink, on a SQL job.
 //
 // Read main.go (flags and the table), then cases.go (what is measured) and counters.go (the stores that are compared).
 //

@@ -1,0 +1,131 @@
+"""Runs one GROUP BY whose state is many times its memory on Weir's disk backends and on Flink with RocksDB, one after the other.
+
+It prints the rows per CPU-second of each engine's process, and the full size of its last checkpoint. It needs Linux, and a Python
+that has PyFlink. Starting the processes is not counted, nor is a small first job that loads Flink's classes.
+"""
+
+import argparse
+import json
+import os
+import socket
+import subprocess
+import tempfile
+import time
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+
+JOB_SETTINGS = {"parallelism.default": "1", "execution.checkpointing.interval": "10 s", "execution.checkpointing.incremental": "true"}
+
+
+def statements(rows, keys):
+    return [
+        f"""CREATE TEMPORARY TABLE events (k BIGINT, v BIGINT) WITH (
+              'connector' = 'datagen', 'rows-per-second' = '1000000000', 'number-of-rows' = '{rows}',
+              'fields.k.min' = '1', 'fields.k.max' = '{keys}', 'fields.v.min' = '1', 'fields.v.max' = '1000000')""",
+        "CREATE TEMPORARY TABLE totals (k BIGINT, n BIGINT, total BIGINT, largest BIGINT) WITH ('connector' = 'blackhole')",
+        "INSERT INTO totals SELECT k, COUNT(*), SUM(v), MAX(v) FROM events GROUP BY k",
+    ]
+
+
+def cpu_seconds(pid):
+    with open(f"/proc/{pid}/stat") as f:
+        fields = f.read().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def free_port():
+    with socket.socket() as s:
+        s.bind(("127.0.0.1", 0))
+        return s.getsockname()[1]
+
+
+def get(port, route):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{port}{route}", timeout=10) as answer:
+        return json.load(answer)
+
+
+def measure(pid, port, run):
+    """Calls run, and returns the CPU seconds of a process meanwhile and the bytes of the last checkpoint that was seen."""
+    before, size = cpu_seconds(pid), 0
+    with ThreadPoolExecutor(1) as pool:
+        job = pool.submit(run)
+        while not job.done():
+            time.sleep(1)
+            try:
+                size = get(port, f"/jobs/{get(port, '/jobs')['jobs'][0]['id']}/checkpoints")["latest"]["completed"]["state_size"]
+            except (OSError, LookupError, TypeError):
+                pass  # there is no job or no checkpoint now
+        job.result()
+    return cpu_seconds(pid) - before, size
+
+
+def weir(args, backend, folder):
+    port = free_port()
+    settings = {
+        "rest.port": port, "weir.gossip.port": 0, "weir.control.port": 0, "weir.raft.port": 0, "taskmanager.data.port": 0,
+        "taskmanager.memory.managed.size": args.memory, "execution.checkpointing.dir": folder + "/checkpoints",
+    }
+    start = [args.weir, "start", "--data-dir", folder + "/data", "--slots", "1"] + [f"-D{k}={v}" for k, v in settings.items()]
+    script = [f"SET '{k}' = '{v}'" for k, v in {**JOB_SETTINGS, "state.backend.type": backend, "table.dml-sync": "true"}.items()]
+    submit = [args.weir, "sql", "--node", f"127.0.0.1:{port}", "-e", ";\n".join(script + statements(args.rows, args.keys))]
+    node = subprocess.Popen(start, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        while True:
+            if node.poll() is not None:
+                raise SystemExit("the node did not start: " + " ".join(start))
+            try:
+                if get(port, "/overview")["slots-total"] > 0:
+                    break
+            except OSError:
+                pass
+            time.sleep(0.2)
+        return measure(node.pid, port, lambda: subprocess.run(submit, check=True, stdout=subprocess.DEVNULL))
+    finally:
+        node.kill()
+        node.wait()
+
+
+def flink(args, folder):
+    from pyflink.common import Configuration
+    from pyflink.java_gateway import get_gateway
+    from pyflink.table import EnvironmentSettings, TableEnvironment
+
+    def job(rows, port):
+        config = Configuration()
+        for key, value in {
+            **JOB_SETTINGS, "state.backend.type": "rocksdb", "taskmanager.memory.managed.size": args.memory,
+            "state.backend.rocksdb.use-bloom-filter": "true", "state.backend.rocksdb.memory.partitioned-index-filters": "true",
+            "execution.checkpointing.dir": "file://" + folder, "io.tmp.dirs": folder, "rest.port": str(port),
+            "rest.bind-address": "127.0.0.1", "jobmanager.bind-host": "127.0.0.1", "taskmanager.bind-host": "127.0.0.1",
+        }.items():
+            config.set_string(key, value)
+        env = TableEnvironment.create(EnvironmentSettings.new_instance().in_streaming_mode().with_configuration(config).build())
+        return [env.execute_sql(s) for s in statements(rows, args.keys)][-1]
+
+    job(1000, free_port()).wait()
+    pid, port = get_gateway().jvm.java.io.File("/proc/self").getCanonicalFile().getName(), free_port()
+    return measure(pid, port, job(args.rows, port).wait)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--weir", default="bin/node", help="the binary")
+    parser.add_argument("--rows", type=int, default=20_000_000)
+    parser.add_argument("--keys", type=int, default=10_000_000)
+    parser.add_argument("--memory", default="128mb", help="taskmanager.memory.managed.size")
+    parser.add_argument("--engines", default="pebble,runs,flink")
+    args = parser.parse_args()
+    results = {}
+    for engine in args.engines.split(","):
+        with tempfile.TemporaryDirectory(prefix="bench-state-") as folder:
+            seconds, size = results[engine] = flink(args, folder) if engine == "flink" else weir(args, engine, folder)
+        print(f"{engine:7} {args.rows / seconds:9,.0f} rows per CPU-second, last checkpoint {size / 1e6:7.1f} MB", flush=True)
+    flink_seconds, flink_size = results.pop("flink", (0, 0))
+    for engine, (seconds, size) in results.items():
+        if flink_seconds:
+            sizes = f", checkpoint {size / flink_size:.2f} times Flink's (goal: at most 1.5)" if size and flink_size else ""
+            print(f"{engine}: {flink_seconds / seconds:.2f} times Flink's speed (goal: at least 2){sizes}")
+
+
+if __name__ == "__main__":
+    main()
