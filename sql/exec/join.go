@@ -101,8 +101,8 @@ type join struct {
 	wm    flow.Time
 
 	pages     joinPages
-	spillAt   func() int // the bytes at which a side moves to pages; nil if it never does
-	pagedKeys []string   // that a restore has met
+	splits    bool     // large sides move to pages
+	pagedKeys []string // that a restore has met
 
 	// Of the current rows.
 	found     distincts
@@ -318,8 +318,8 @@ func (j *join) batch(s int, b *column.Batch) {
 			}
 		}
 	}
-	if j.spillAt != nil {
-		j.spill(s, values)
+	if j.splits {
+		j.split(s, values)
 	}
 	j.table.sweep((*joined).empty)
 	j.emit.flush()

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"fmt"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/codec"
@@ -26,12 +28,12 @@ import (
 var (
 	// pageRows and pageBytes bound a page, which is decoded as a whole for each retraction.
 	pageRows, pageBytes = 128, 32 << 10
-	// spillBytes is the size at which a side begins to move to pages.
-	spillBytes = (*keyed.Store).HugeValue
+	// splitBytes is the size at which a side begins to move to pages.
+	splitBytes = (*keyed.Store).HugeValue
 )
 
-// spilledRows bounds the rows of one key that move to pages after one batch, and so the pause. It exceeds the rows of a batch.
-const spilledRows = 4 * column.BatchRows
+// movedRows bounds the rows of one key that move to pages after one batch, and so the pause. It exceeds the rows of a batch.
+const movedRows = 4 * column.BatchRows
 
 // A join that does not defer has no use for joined.due. It keeps there which sides have pages, as bits above flow.MinTime.
 const bothPaged = 3
@@ -153,6 +155,7 @@ type joinPages struct {
 	pages *state.Table[string, page]
 	index *state.Table[string, int64]
 	key   []byte
+	fail  func(error)
 }
 
 // openPages opens the tables also on the heap, which may restore the pages of another backend.
@@ -162,9 +165,7 @@ func (j *join) openPages() (err error) {
 		j.pages.index, err = keyed.OpenTable(store, "join.index", pageKey, pageIndexCoding)
 	}
 	// The other joins would have to read all pages for each row, where they now use an index in memory.
-	if j.spec.Band == nil && j.spec.AnyOf == nil && store.Budgeted() {
-		j.spillAt = func() int { return spillBytes(store) }
-	}
+	j.splits, j.pages.fail = j.spec.Band == nil && j.spec.AnyOf == nil, j.ctx.Fail
 	return err
 }
 
@@ -204,11 +205,12 @@ func (p pagedSide) read(n int64) (rows rowList, next int64) {
 	p.trim()
 	v := p.get(n)
 	if v == nil {
-		panic(&state.DiskError{Err: errors.Join(state.ErrDamaged, errors.New("a page of a join is missing"))})
+		p.fail(fmt.Errorf("%w: page %d of a join key is missing", state.ErrDamaged, n))
+		return rows, 0
 	}
 	d := decoder{buf: []byte(v.rows)}
 	if rows = p.rows.read(&d); d.bad {
-		panic(&state.DiskError{Err: errors.Join(state.ErrDamaged, errors.New("a page of a join does not parse"))})
+		p.fail(fmt.Errorf("%w: page %d of a join key does not parse", state.ErrDamaged, n))
 	}
 	return rows, v.next
 }
@@ -369,10 +371,13 @@ func (l *layout) bytes(r storedRow) int {
 	return n
 }
 
-// spill moves the oldest rows of side s to pages, for those keys of the current batch that have too many.
-func (j *join) spill(s int, values []*joined) {
+// split moves the oldest rows of side s to pages, for those keys of the current batch that have too many.
+func (j *join) split(s int, values []*joined) {
 	const sampled = 8 // rows; fewer are never worth a page
-	side, limit := &j.side[s], j.spillAt()
+	side, limit := &j.side[s], splitBytes(j.ctx.State())
+	if limit == math.MaxInt {
+		return
+	}
 	for k, v := range values {
 		bag := &v.sides[s]
 		if bag.len() < min(sampled, pageRows) {
@@ -384,17 +389,17 @@ func (j *join) spill(s int, values []*joined) {
 		}
 		size = size * bag.len() / sampled
 		if size >= limit || v.paged(s) && (size >= pageBytes || bag.len() >= pageRows) {
-			j.spillKey(j.found.keys[k], s, v)
+			j.splitKey(j.found.keys[k], s, v)
 		}
 	}
 }
 
-// spillKey writes full pages only.
-func (j *join) spillKey(key string, s int, v *joined) {
+// splitKey writes full pages only.
+func (j *join) splitKey(key string, s int, v *joined) {
 	side, pages := &j.side[s], j.pagesOf(key, s)
 	all, moved, size := *side.rows.plain(&v.sides[s]), 0, 0
 	some := func(from, to int) *rowList { return &rowList{first: side.rows.row(&all, from), n: int32(to - from)} }
-	for i := 0; i < all.len() && moved < spilledRows; i++ {
+	for i := 0; i < all.len() && moved < movedRows; i++ {
 		if size += side.rows.bytes(side.rows.row(&all, i)); size >= pageBytes || i+1-moved == pageRows {
 			pages.add(some(moved, i+1), !side.AppendOnly)
 			v.setPaged(s, true)

@@ -16,9 +16,14 @@ import (
 
 // tinyPages makes a side of four rows move to pages of three, until the test ends.
 func tinyPages(t *testing.T) {
-	rows, spill := pageRows, spillBytes
-	pageRows, spillBytes = 3, func(*keyed.Store) int { return 200 }
-	t.Cleanup(func() { pageRows, spillBytes = rows, spill })
+	rows, split := pageRows, splitBytes
+	pageRows, splitBytes = 3, func(s *keyed.Store) int {
+		if !s.Budgeted() {
+			return split(s)
+		}
+		return 200
+	}
+	t.Cleanup(func() { pageRows, splitBytes = rows, split })
 }
 
 // pagedJoin opens joins, and remembers the latest one.

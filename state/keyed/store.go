@@ -2,6 +2,7 @@ package keyed
 
 import (
 	"fmt"
+	"math"
 	"weak"
 
 	"github.com/weirstream/weir/codec"
@@ -73,8 +74,13 @@ func (s *Store) Trim() {
 	}
 }
 
-// HugeValue is the size in bytes from which an operator should split a value into several entries. The Store must be Budgeted.
-func (s *Store) HugeValue() int { return s.cfg.Cold.HugeValue() }
+// HugeValue is the size in bytes from which an operator should split a value into several entries, or math.MaxInt.
+func (s *Store) HugeValue() int {
+	if s.cfg.Cold == nil {
+		return math.MaxInt
+	}
+	return s.cfg.Cold.HugeValue()
+}
 
 // NeedsTrim reports whether an operator that has visited so many keys in one call should return, or call Trim.
 func (s *Store) NeedsTrim(visited int) bool { return s.cfg.Cold != nil && visited >= 2*BatchKeys }
