@@ -22,6 +22,7 @@ var levels = map[string]int{
 	"metrics/spancontext": 1,
 	"filesystem":          1,
 	"filesystem/hdfs":     3,
+	"filesystem/s3":       3,
 	"timeservice":         2,
 	"state":               3,
 	"state/schema":        2,
