@@ -85,20 +85,21 @@ func TestPipelineCases(t *testing.T) {
 func killInSnapshot(t *testing.T, s *scene, postgres, mariadb *servertest.Database) {
 	const replace = "DELETE FROM t WHERE id < 3; INSERT INTO t (id) VALUES (2), (3)"
 	cases := []struct {
-		server                     *servertest.Database
-		name, meanwhile, rows, why string
+		server                            *servertest.Database
+		name, where, meanwhile, rows, why string
 		*pipeline
 	}{
 		{server: postgres, name: "killed", meanwhile: replace, rows: "2 3"},
+		{server: postgres, name: "killed_and_updated", where: " WHERE v IS NULL", meanwhile: "UPDATE t SET v = 1 WHERE id = 1", rows: "2"},
 		{server: postgres, name: "killed_and_truncated", meanwhile: "TRUNCATE t", why: "truncated"},
 		{server: mariadb, name: "killed_and_key_moved", meanwhile: replace + "; ALTER TABLE t ADD x INT DEFAULT 7 FIRST", rows: "2 3"},
-		{server: mariadb, name: "killed_and_replaced", meanwhile: "CREATE OR REPLACE TABLE t (id INT PRIMARY KEY)", why: "replaced"},
+		{server: mariadb, name: "killed_and_replaced", meanwhile: "CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, v INT)", why: "replaced"},
 	}
 	for i := range cases {
 		p := newPipeline(t, s, cases[i].server, cases[i].name)
-		p.exec("CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (2)")
-		p.submit(noCheckpoint + copyJob("id INT", p.cdc("t"), p.jdbc("o")))
-		p.expect(allOfO, "1 2")
+		p.exec("CREATE TABLE t (id INT PRIMARY KEY, v INT); CREATE TABLE o (id INT PRIMARY KEY, v INT); INSERT INTO t (id) VALUES (1), (2)")
+		p.submit(noCheckpoint + copyJob("id INT, v INT", p.cdc("t"), p.jdbc("o")) + cases[i].where)
+		p.expect("SELECT id FROM o", "1 2")
 		cases[i].pipeline = p
 	}
 	n := s.cluster.regular()[0]
@@ -111,7 +112,7 @@ func killInSnapshot(t *testing.T, s *scene, postgres, mariadb *servertest.Databa
 		if c.why != "" {
 			c.fails(c.why)
 		} else {
-			c.expect(allOfO, c.rows)
+			c.expect("SELECT id FROM o", c.rows)
 		}
 		c.cancel()
 	}
@@ -135,6 +136,7 @@ var postgresCases = map[string]func(p *pipeline){
 		p.exec("DELETE FROM t WHERE id = 1; INSERT INTO t VALUES (3, 'c')")
 		p.expect(allOfO, "2,b 3,c")
 	},
+	"latest_offset_filtered": latestOffsetFiltered,
 	"upgrade": func(p *pipeline) { // from a job with state to one without, and then to other columns: neither loses state
 		p.exec("CREATE TABLE t (id INT PRIMARY KEY, v TEXT, w TEXT); CREATE TABLE o (LIKE t INCLUDING ALL); INSERT INTO t VALUES (1), (2), (3)")
 		p.submit(copyJob("id INT, v STRING", p.cdc("t"), p.jdbc("o")) + " WHERE v IS NULL")
@@ -273,6 +275,20 @@ var postgresCases = map[string]func(p *pipeline){
 	},
 }
 
+// An update takes a row that the job has never seen out of the result.
+func latestOffsetFiltered(p *pipeline) {
+	p.exec("CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, 1), (2, 1), (3, 1); " +
+		"CREATE TABLE o (id INT PRIMARY KEY, v INT); INSERT INTO o SELECT * FROM t")
+	p.submit(copyJob("id INT, v INT", p.cdc("t")+", 'scan.startup.mode' = 'latest-offset'", p.jdbc("o")) + " WHERE v > 0")
+	p.until("the job follows the log", func() error {
+		p.exec("UPDATE t SET v = v + 1 WHERE id = 3")
+		got, err := p.rows("SELECT id FROM o WHERE v > 1")
+		return errors.Join(err, differences(got, []string{"3"}))
+	})
+	p.exec("UPDATE t SET v = 0 WHERE id = 1")
+	p.expect("SELECT id FROM o", "2 3")
+}
+
 // Tables of one pattern have the same keys. Their rows stay apart, whether or not the job declares the table's name.
 func shards(p *pipeline) {
 	p.exec("CREATE TABLE t_1 (id INT PRIMARY KEY, v INT); CREATE TABLE t_2 (id INT PRIMARY KEY, v INT); " +
@@ -306,8 +322,9 @@ func secondUniqueKey(p *pipeline) {
 }
 
 var mariadbCases = map[string]func(p *pipeline){
-	"second_unique_key": secondUniqueKey,
-	"shards":            shards,
+	"second_unique_key":      secondUniqueKey,
+	"shards":                 shards,
+	"latest_offset_filtered": latestOffsetFiltered,
 	"key_changes_case": func(p *pipeline) {
 		p.exec("CREATE TABLE t (id VARCHAR(9) PRIMARY KEY); CREATE TABLE o LIKE t; INSERT INTO t SELECT CONCAT('K', seq) FROM seq_1_to_40")
 		p.submit("SET 'parallelism.default' = '4';" + copyJob("id STRING", p.cdc("t"), p.jdbc("o")))

@@ -24,10 +24,11 @@ var (
 
 // pipelineQueries mean the same in Weir, PostgreSQL and MariaDB.
 //
-// The copy and the join are written at least once. An aggregate or a rank can have a key in the lost attempt that the next attempt never
+// The copies and the join are written at least once. An aggregate or a rank can have a key in the lost attempt that the next attempt never
 // has, so they are written exactly once.
 var pipelineQueries = []struct{ name, columns, key, guarantee, query string }{
 	{"copied", "id BIGINT, customer INT, amount INT, note STRING", "id", "at-least-once", "SELECT id, customer, amount, note FROM orders"},
+	{"filtered", "id INT, amount INT", "id", "at-least-once", "SELECT id, amount FROM orders WHERE amount < 50"},
 	{"joined", "id INT, amount INT, name STRING", "id", "at-least-once",
 		"SELECT o.id, o.amount, c.name FROM orders o JOIN customers c ON o.customer = c.id"},
 	{"summed", "name VARCHAR(20), n BIGINT, total BIGINT", "name", "exactly-once",

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // writeRows writes one batch whose first column is the key. A row that has only its key is a delete.
@@ -30,6 +31,14 @@ func testReferences(t *testing.T, s *server) {
 	s.exec("INSERT INTO staff VALUES (1, NULL), (2, 1)")
 	writeRows(t, s, "staff", []string{"id", "boss"}, []any{3, nil}, []any{2, 3}, []any{1})
 	if got := s.list("SELECT id, COALESCE(boss, 0) FROM staff ORDER BY id"); !slices.Equal(got, []string{"2 3", "3 0"}) {
+		t.Error(got)
+	}
+}
+
+func testTimeAsText(t *testing.T, s *server) {
+	s.exec("CREATE TABLE notes (id INT PRIMARY KEY, note TEXT)")
+	writeRows(t, s, "notes", []string{"id", "note"}, []any{1, time.Date(2024, 1, 2, 3, 0, 0, 0, time.UTC)})
+	if got := s.list("SELECT id, note FROM notes"); len(got) != 1 || strings.TrimSuffix(got[0], "+00") != "1 2024-01-02 03:00:00" {
 		t.Error(got)
 	}
 }

@@ -90,8 +90,13 @@ func (f *binlogFollower) columnsOf(ctx context.Context, m *replication.TableMapE
 
 // sendRows emits the changes of an event. An update has the old and the new version of each row.
 func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time) error {
-	deletes := e.Type() == replication.EnumRowsEventTypeDelete
-	updates := !deletes && e.Type() != replication.EnumRowsEventTypeInsert
+	kind := rowUpdated
+	if e.Type() == replication.EnumRowsEventTypeDelete {
+		kind = rowDeleted
+	} else if e.Type() == replication.EnumRowsEventTypeInsert {
+		kind = rowInserted
+	}
+	updates := kind == rowUpdated
 	var old []*string
 	for i, values := range e.Rows {
 		row, err := f.decodeRow(ctx, d, e.Table, values)
@@ -103,10 +108,10 @@ func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replica
 			continue
 		}
 		if updates && !sameKey(old, row, f.keyAt) {
-			err = f.sendChange(ctx, d, old, true, at)
+			err = f.sendChange(ctx, d, old, rowDeleted, at)
 		}
 		if err == nil {
-			err = f.sendChange(ctx, d, row, deletes, at)
+			err = f.sendChange(ctx, d, row, kind, at)
 		}
 		if err != nil {
 			return err
@@ -115,11 +120,11 @@ func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replica
 	return nil
 }
 
-func (f *binlogFollower) sendChange(ctx context.Context, d *rowDecoder, row []*string, deleted bool, at flow.Time) error {
+func (f *binlogFollower) sendChange(ctx context.Context, d *rowDecoder, row []*string, kind rowKind, at flow.Time) error {
 	if f.txn.revocable {
 		f.txn.touch(d.id, rowKey(row, f.keyAt))
 	}
-	return f.sendRow(ctx, &d.rowOrigin, row, deleted, at)
+	return f.sendRow(ctx, &d.rowOrigin, row, kind, at)
 }
 
 // decodeRow returns the follower's columns of a logged row as text.

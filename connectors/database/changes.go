@@ -52,6 +52,9 @@ type BinlogStart struct {
 // Change is an insert, an update or a delete of the row with one key.
 type Change struct {
 	Deleted bool
+	// Replaces marks a row of which an earlier version may be downstream: an update, or a row of a snapshot that a
+	// restart has interrupted.
+	Replaces bool
 	// Values holds the Columns as the server prints them, with nil for NULL. Instants are in UTC and end in +00.
 	// Binary values are \x and hex digits. A deleted row may have only its key.
 	Values []*string
@@ -167,7 +170,7 @@ func (r *changeReader) Open(s connectors.Split) (connectors.SplitReader[Change],
 	ctx, stop := context.WithCancel(context.Background())
 	// Ends with an error, at the latest when Close cancels ctx.
 	go func() { f.queue.close(f.run(ctx)) }()
-	return &changeSplit{changeReader: r, queue: f.queue, keyAt: f.keyAt, at: at, stop: stop}, nil
+	return &changeSplit{changeReader: r, queue: f.queue, keyAt: f.keyAt, at: at, restored: at.LSN != 0 || at.Selection != "", stop: stop}, nil
 }
 
 // changeSplit passes the events of a follower to the subtask.
@@ -181,8 +184,9 @@ type changeSplit struct {
 	next   int     // index in batch
 	change Change
 
-	at     *logPosition
-	copied []*string // the last row of the snapshot in progress, if it is newer than at
+	restored bool // an earlier attempt may have emitted rows beyond the position
+	at       *logPosition
+	copied   []*string // the last row of the snapshot in progress, if it is newer than at
 }
 
 func (s *changeSplit) Poll(most int, emit func(*Change, flow.Time)) (connectors.Status, flow.Time, error) {
@@ -200,10 +204,11 @@ func (s *changeSplit) Poll(most int, emit func(*Change, flow.Time)) (connectors.
 		e := &s.batch[s.next]
 		if s.next++; e.row != nil {
 			s.change = Change{
-				Deleted: e.deleted, Values: e.row[:len(s.Columns)], Time: e.time,
+				Deleted: e.kind == rowDeleted, Replaces: e.kind == rowUpdated || e.kind == rowCopied && s.restored,
+				Values: e.row[:len(s.Columns)], Time: e.time,
 				Encodings: e.from.encodings, Schema: e.from.Schema, Table: e.from.Name,
 			}
-			if emit(&s.change, cmp.Or(e.time, flow.MinTime)); e.snapshot {
+			if emit(&s.change, cmp.Or(e.time, flow.MinTime)); e.kind == rowCopied {
 				s.copied = e.row
 			}
 		}

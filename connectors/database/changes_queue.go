@@ -12,14 +12,23 @@ const queueEvents, queueBytes = 8192, 16 << 20
 
 // event is a row, a gap or a new position. A row or a gap may also carry the position that follows it.
 type event struct {
-	row      []*string // the follower's columns
-	from     *rowOrigin
-	time     flow.Time
-	deleted  bool
-	snapshot bool
-	gap      *connectors.Reject // rows have changed that the log does not list
-	at       *logPosition
+	row  []*string // the follower's columns
+	from *rowOrigin
+	time flow.Time
+	kind rowKind
+	gap  *connectors.Reject // rows have changed that the log does not list
+	at   *logPosition
 }
+
+// rowKind says what has happened to a row.
+type rowKind uint8
+
+const (
+	rowInserted rowKind = iota
+	rowUpdated
+	rowDeleted
+	rowCopied // by a snapshot
+)
 
 // rowOrigin is what the rows of one table have in common.
 type rowOrigin struct {

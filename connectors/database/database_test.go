@@ -48,6 +48,7 @@ func TestUpserts(t *testing.T) {
 		}
 		testOneBatch(t, s)
 		testReferences(t, s)
+		testTimeAsText(t, s)
 		testKeyChangesCase(t, s)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx"
@@ -28,11 +29,15 @@ func (postgresDialect) identifier(name string) string {
 
 func (postgresDialect) holder(n int) string { return "$" + strconv.Itoa(n) }
 
-// argument passes numbers as text, which fits a column of any type. The driver would refuse a number for a text column.
+// argument passes numbers and times as text, which fits a column of any type. The driver would refuse a number for a text column.
 func (d postgresDialect) argument(n int, v any) (place string, arg any) {
 	switch x := v.(type) {
 	case Instant:
-		v = x.Time
+		return d.argument(n, x.Time)
+	case time.Time: // for a text column the driver would use Go's own format
+		if x.Year() >= 1 && x.Year() <= 9999 {
+			v = strings.TrimSuffix(strings.TrimSuffix(x.Format("2006-01-02 15:04:05.999999-07:00:00"), ":00"), ":00")
+		}
 	case int64:
 		v = strconv.FormatInt(x, 10)
 	case float64:

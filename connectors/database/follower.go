@@ -96,8 +96,8 @@ func (f *follower) save(ctx context.Context) error {
 	return f.send(ctx, event{at: f.saved})
 }
 
-func (f *follower) sendRow(ctx context.Context, from *rowOrigin, row []*string, deleted bool, at flow.Time) error {
-	return f.send(ctx, event{row: row, from: from, deleted: deleted, time: at})
+func (f *follower) sendRow(ctx context.Context, from *rowOrigin, row []*string, kind rowKind, at flow.Time) error {
+	return f.send(ctx, event{row: row, from: from, kind: kind, time: at})
 }
 
 // sendGap reports that rows of a table have changed without being listed in the log.
@@ -215,7 +215,7 @@ func (f *follower) copyTable(ctx context.Context, from *rowOrigin, read func(*sn
 			return err
 		}
 		for _, row := range p.rows {
-			if err := f.send(ctx, event{row: row, from: from, snapshot: true}); err != nil {
+			if err := f.send(ctx, event{row: row, from: from, kind: rowCopied}); err != nil {
 				return err
 			}
 		}

@@ -139,7 +139,7 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 		if r, described := f.relations[m.number(4)]; !described {
 			return errShort
 		} else if r.table != nil {
-			return f.decodeRow(ctx, r, m, kind == 'D')
+			return f.decodeRow(ctx, r, m, kind)
 		}
 	case 'T':
 		m.take(5) // the number of tables, and options
@@ -173,9 +173,12 @@ func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 
 // decodeRow handles an insert, an update or a delete. The old row is logged whole ('O'), as its key ('K'),
 // or not at all.
-func (f *pgFollower) decodeRow(ctx context.Context, r pgRelation, m *message, deleted bool) error {
+func (f *pgFollower) decodeRow(ctx context.Context, r pgRelation, m *message, letter uint64) error {
 	var old []*string
-	t := r.table
+	t, deleted, kind := r.table, letter == 'D', rowInserted
+	if letter == 'U' {
+		kind = rowUpdated
+	}
 	form, row := m.number(1), m.tuple(r.places, &f.slab)
 	if form != 'N' {
 		if old = row; !deleted {
@@ -199,14 +202,14 @@ func (f *pgFollower) decodeRow(ctx context.Context, r pgRelation, m *message, de
 			"drop the slot, empty the sink, and start the job without its state", t.tableName, f.Key)
 	}
 	if old != nil && (deleted || !sameKey(old, row, f.keyAt)) {
-		if err := f.sendRow(ctx, &t.rowOrigin, old, true, f.committed); err != nil || deleted {
+		if err := f.sendRow(ctx, &t.rowOrigin, old, rowDeleted, f.committed); err != nil || deleted {
 			return err
 		}
 	}
 	if found, err := f.complete(ctx, t, row); err != nil || !found {
 		return err
 	}
-	return f.sendRow(ctx, &t.rowOrigin, row, false, f.committed)
+	return f.sendRow(ctx, &t.rowOrigin, row, kind, f.committed)
 }
 
 // complete fills in the omitted values of a row from the table, which has these values or newer ones. If the row is not

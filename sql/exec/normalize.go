@@ -16,6 +16,8 @@ type NormalizeSpec struct {
 	TTL   flow.Time
 	// Upserts says that the input has no UpdateBefore.
 	Upserts bool
+	// MarksInserts says that the first row of a key is an Insert.
+	MarksInserts bool
 	// Filtered says that a reader of UpsertsOutput drops rows by columns outside the key.
 	Filtered bool
 	// Outputs says which outputs are read. If none is set, ChangelogOutput is.
@@ -31,6 +33,7 @@ const (
 	// ChangelogOutput has inserts, and retractions of the rows as they were inserted.
 	ChangelogOutput = iota
 	// UpsertsOutput is for UpsertCalcSpec. It is the changelog with UpdateBefore for every retraction, and Delete for a delete by key.
+	// UpdateAfter is only for a row whose earlier version the state may have missed or lost; all others are Insert.
 	UpsertsOutput
 	// DeletesOutput has only the deletes by key.
 	DeletesOutput
@@ -113,12 +116,17 @@ func (o *normalize) batch(b *column.Batch, _ flow.Time) {
 		}
 		o.buf = o.out.Form.Append(o.buf[:0], b, o.all, int(i))
 		switch row := string(o.buf); {
+		case fresh && op == operators.UpdateAfter && (o.spec.MarksInserts || o.spec.TTL > 0):
+			v.row = row
+			o.put(ChangelogOutput, operators.Insert, row)
+			o.put(UpsertsOutput, operators.UpdateAfter, row)
 		case fresh:
 			v.row = row
 			o.change(operators.Insert, row)
 		case v.row != row:
 			o.change(operators.UpdateBefore, v.row)
-			o.change(operators.UpdateAfter, row)
+			o.put(ChangelogOutput, operators.UpdateAfter, row)
+			o.put(UpsertsOutput, operators.Insert, row)
 			v.row = row
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // UpsertCalcSpec describes the filters and projections between an upsert source and a sink with the same key.
 //
 // A Delete of the input may carry only its key, so Steps, which could drop it or fail on its nulls, do not see it. Key computes the
-// sink's key for it, and its other columns are null.
+// sink's key for it, and its other columns are null. An UpdateAfter becomes such a Delete if Steps drop it.
 type UpsertCalcSpec struct {
 	Steps []*CalcSpec
 	// Types are those of the sink.
@@ -52,14 +52,24 @@ func (o *upsertCalc) Open(ctx *operators.Context) error {
 
 func (o *upsertCalc) batch(b *column.Batch, _ flow.Time) {
 	o.whole, o.keys = o.whole[:0], o.keys[:0]
+	byKey := func(op operators.Op) bool {
+		return op == operators.Delete || op == operators.UpdateBefore && o.upserts.RetractByKey
+	}
 	for _, i := range rowsOf(b) {
-		if op := b.Op(int(i)); op == operators.Delete || op == operators.UpdateBefore && o.upserts.RetractByKey {
-			o.keys = append(o.keys, i)
-		} else {
+		if !byKey(b.Op(int(i))) {
 			o.whole = append(o.whole, i)
 		}
 	}
 	whole, wholeRows := applyTo(b, o.whole, o.steps...)
+	passed := wholeRows
+	for _, i := range rowsOf(b) {
+		op := b.Op(int(i))
+		if len(passed) > 0 && passed[0] == i {
+			passed = passed[1:]
+		} else if byKey(op) || op == operators.UpdateAfter {
+			o.keys = append(o.keys, i)
+		}
+	}
 	keys, keyRows := applyTo(b, o.keys, o.key)
 	if len(keyRows) == 0 {
 		if len(wholeRows) > 0 {
@@ -68,6 +78,7 @@ func (o *upsertCalc) batch(b *column.Batch, _ flow.Time) {
 		return
 	}
 	for _, i := range rowsOf(b) {
+		op := b.Op(int(i))
 		switch {
 		case len(wholeRows) > 0 && wholeRows[0] == i:
 			wholeRows = wholeRows[1:]
@@ -75,10 +86,13 @@ func (o *upsertCalc) batch(b *column.Batch, _ flow.Time) {
 		case len(keyRows) > 0 && keyRows[0] == i:
 			keyRows = keyRows[1:]
 			o.emit.keyOnly(o.upserts.KeyColumns, keys, int(i))
+			if op == operators.UpdateAfter {
+				op = operators.Delete
+			}
 		default:
 			continue
 		}
-		o.emit.end(b.Op(int(i)))
+		o.emit.end(op)
 	}
 	o.emit.Flush()
 }

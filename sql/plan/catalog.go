@@ -63,6 +63,9 @@ type Scan struct {
 	Generated bool
 	// NullRowtimes says that a row may have null as its event time. It fails the job only if it reaches an operator that needs the time.
 	NullRowtimes bool
+	// MarksInserts says that a source of Upserts emits Insert for a new key. An UpdateAfter then has an earlier version, which
+	// a sink may have even if the job has not seen it.
+	MarksInserts bool
 	// Step is set in place of Source by a table whose rows come from other steps of the same job. Its columns are physical.
 	Step func(columns []Column) (*Step, error)
 	// Lookup makes a way to find rows by the values of keys, which are indexes in columns; nil where the table has none.

@@ -75,6 +75,7 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 			return nil, err
 		}
 		n.normalize.Upserts = from.Changelog == Upserts
+		n.normalize.MarksInserts = from.MarksInserts || from.Changelog != Upserts
 	}
 	p.scans[id] = p.materialized(n)
 	return p.scans[id], nil

@@ -154,24 +154,33 @@ func normalizeReaders(sinks []*Node) map[*Node][]*Node {
 //
 // If only filters and projections are in between, one operator replaces them and computes the sink's key from the source's. Otherwise
 // the keys take a path of their own to the SinkMaterializer, which deletes a key only if it has no row for it. So it does not matter
-// whether a key overtakes the rows, or the rows overtake it.
+// whether a key overtakes the rows, or the rows overtake it. A plan that has no SinkMaterializer with state gets one as a feed.
 func (u *upsertSink) deliverDeletes(sink *Node, volatile map[*Node][]bool, stateless map[*Node]bool) {
 	reader := sink
 	if sink.Inputs[0].last != nil {
 		reader = sink.Inputs[0]
 	}
-	in := reader.Inputs[0]
+	in, last := reader.Inputs[0], reader
+	if reader.last == nil || reader.retired {
+		last = nil
+	}
 	for _, o := range keyOrigins(in, u.key) {
 		key := o.keySpec(u.planner)
 		n := &Node{Kind: "Calc", Inputs: []*Node{o.source}, changes: true}
+		// A restored job starts such a feed empty. That is harmless only if each delete of the source ends its key in the sink.
+		if last == nil && !o.direct && !o.merged && o.injective() {
+			last = u.planner.lastOf(in, u.key, exec.KeepNewest)
+			last.how += sink.identity()
+			last.last.Upserts, last.last.Volatile, reader.feeds[0] = true, volatile[in], last
+		}
 		switch {
-		case reader.last != nil && !reader.retired:
+		case last != nil && (last == reader || !o.merged && o.injective()):
 			n.Text, n.output = "deleted keys of "+o.source.Inputs[0].Text, exec.DeletesOutput
 			for _, c := range u.key {
 				n.Columns = append(n.Columns, in.Columns[c])
 			}
 			n.make = func() operators.Operator { return exec.NewCalc(key) }
-			reader.deletes, reader.last.Deletes = append(reader.deletes, n), true
+			last.deletes, last.last.Deletes = append(last.deletes, n), true
 		case o.direct && o.injective():
 			spec := exec.UpsertCalcSpec{Types: in.types(), Key: key, KeyColumns: u.key}
 			for _, step := range slices.Backward(o.steps) {

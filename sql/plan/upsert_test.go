@@ -25,11 +25,13 @@ import (
 // changing is a table whose rows have ops. Each row is a batch of its own.
 type changing struct {
 	table
-	ops []operators.Op
+	ops          []operators.Op
+	marksInserts bool
 }
 
 func (c changing) Scan() (*plan.Scan, error) {
-	return &plan.Scan{Changelog: c.kind, NullRowtimes: true, Source: func(columns []plan.Column) (connectors.Source[column.Batch], error) {
+	scan := &plan.Scan{Changelog: c.kind, NullRowtimes: true, MarksInserts: c.marksInserts}
+	scan.Source = func(columns []plan.Column) (connectors.Source[column.Batch], error) {
 		var batches []column.Batch
 		for i, op := range c.ops {
 			var ts []types.Type
@@ -43,7 +45,8 @@ func (c changing) Scan() (*plan.Scan, error) {
 			batches = append(batches, b.Batch)
 		}
 		return memory.Source(batches, nil), nil
-	}}, nil
+	}
+	return scan, nil
 }
 
 // define adds a table, whose first column may be marked as its primary key.
@@ -67,7 +70,7 @@ func (c tables) source(t testing.TB, kind plan.Changelog, ddl, rows string) {
 	r := c.define(t, ddl, strings.Join(values, "\n"))
 	tab := r.Connector.(table)
 	tab.kind = kind
-	r.Connector = changing{tab, ops}
+	r.Connector = changing{tab, ops, slices.Contains(ops, operators.Insert)}
 }
 
 // keyed is an upsert sink whose key is its first column. It collects upserts as their values, and deletes as "KEY gone".
@@ -180,6 +183,9 @@ func TestDeletesOfUnknownRows(t *testing.T) {
 		{"SELECT id, v FROM a WHERE v IN (SELECT id FROM b)", "2 20, 3 30", false},
 		{"SELECT id, v FROM a UNION ALL SELECT id, w FROM b", "2 20, 20 7, 3 30, 30 8", false},
 		{"SELECT id, v FROM a ORDER BY v DESC LIMIT 2", "2 20, 3 30", false},
+		{"SELECT id, MAX(v) FROM a GROUP BY id", "2 20, 3 30", false},
+		{"SELECT a.id, SUM(w) FROM a JOIN b ON a.v >= b.id GROUP BY a.id", "2 7, 3 15", false},
+		{"SELECT id, v FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id ORDER BY v DESC) AS n FROM a) WHERE n = 1", "2 20, 3 30", false},
 		{"SELECT v, id FROM a", "1 old, 2 old, 20 2, 30 3", false}, // the key of the source says nothing about that of the sink
 	} {
 		for _, parallelism := range []int{1, 3} {
@@ -200,6 +206,18 @@ func TestDeletesOfUnknownRows(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// The sink has rows 1, 2, 5 and 9, which the job has never seen. Updates take rows 1 and 5 out of the result. Rows that the job
+// knows to be outside of the result cause no deletes.
+func TestUpdatesOfUnknownRows(t *testing.T) {
+	c := tables{}
+	c.source(t, plan.Upserts, "a (id INT "+primary+", v INT)", "> 1 0, > 2 20, + 3 0, > 3 1, > 1 2, + 4 40, > 4 0, > 9 0, x 2 -, > 5 0")
+	sink := c.sink(t, "o (id BIGINT "+primary+", v INT NOT NULL)", plan.Sink{KeyDeletes: true})
+	runJob(t, c.job(t, "INSERT INTO o SELECT * FROM a WHERE v > 10 AND id < 9"), 1)
+	if got, want := strings.Join(written(sink), ", "), "1 gone, 2 20, 4 40, 4 gone, 2 gone, 5 gone"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

@@ -86,6 +86,8 @@ type keyOrigin struct {
 	// direct says that nothing but steps, which are filters and projections from the sink down, is between the two.
 	direct bool
 	steps  []*Node
+	// merged says that a union is in between, so the sink's key may also come from elsewhere.
+	merged bool
 }
 
 // maxTraced bounds the nodes that keyOrigins visits. Views that are used repeatedly could make the paths exponentially many.
@@ -127,7 +129,7 @@ func (t *keyTracer) trace(n *Node, o keyOrigin) {
 		o.rewrite(func(x expr.Expr) expr.Expr { return expr.Over(x, n.expressions) })
 		t.trace(n.Inputs[0], o)
 	default:
-		o.direct = o.direct && n.Kind == "Names"
+		o.direct, o.merged = o.direct && n.Kind == "Names", o.merged || n.Kind == "Union"
 		for i, in := range n.Inputs {
 			if below := o; below.restrict(func(c int) int { return n.inputColumn(i, c) }) {
 				t.trace(in, below)

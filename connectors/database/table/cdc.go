@@ -151,7 +151,7 @@ func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 }
 
 func (p *changesTable) Scan() (*plan.Scan, error) {
-	return &plan.Scan{Changelog: plan.Upserts, Source: p.onError.Guard(p.source)}, nil
+	return &plan.Scan{Changelog: plan.Upserts, MarksInserts: true, Source: p.onError.Guard(p.source)}, nil
 }
 
 func (p *changesTable) source(columns []plan.Column) (connectors.Source[column.Batch], error) {

@@ -18,9 +18,11 @@ import (
 
 // add appends the row of a change.
 func (p *changesTable) add(rows *formats.Rows, columns []plan.Column, change *database.Change) error {
-	op, next := operators.UpdateAfter, 0
+	op, next := operators.Insert, 0
 	if change.Deleted {
 		op = operators.Delete
+	} else if change.Replaces {
+		op = operators.UpdateAfter
 	}
 	rows.Begin(op)
 	for i := range columns {
