@@ -191,7 +191,7 @@ func TestExtremeClientSettings(t *testing.T) {
 	}
 }
 
-// The program makes the calls with which Flink's source finds its partitions and offsets.
+// The program creates topics, and makes the calls with which Flink's source finds its partitions and offsets.
 func TestJavaAdminClient(t *testing.T) {
 	jars := os.Getenv("WEIR_TEST_KAFKA_JARS")
 	if jars == "" {

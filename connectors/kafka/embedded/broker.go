@@ -82,9 +82,11 @@ func Start(c Config) (*Broker, error) {
 
 // versions are the requests that the broker offers. DescribeTopicPartitions is not among them: kfake answers it with null
 // lists, on which Java's admin client fails. Without it, that client describes topics by Metadata requests.
+// For the same reason CreateTopics ends at the last version whose response has no settings.
 func versions() *kversion.Versions {
 	v := kversion.Stable()
 	v.SetMaxKeyVersion(kmsg.DescribeTopicPartitions.Int16(), -1)
+	v.SetMaxKeyVersion(kmsg.CreateTopics.Int16(), 4)
 	return v
 }
 
