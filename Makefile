@@ -225,6 +225,11 @@ bench-scaling: ## curves of Weir's speed over keys, overlaps, operators, paralle
 bench-recovery: ## kill -9, starts and memory of clusters, Weir's and Apache Flink's in turns: QUICK=1 for 4 minutes, ROUNDS=10 ENGINES=weir,flink SCENES=worker,node,leader
 	go run ./bench/recovery/cmd $(if $(QUICK),-quick) -rounds "$(or $(ROUNDS),0)" -engines "$(ENGINES)" -scenes "$(SCENES)" $(BENCHARGS)
 
+.PHONY: bench-load
+bench-load: build ## checkpoints under backpressure, beside Flink. Needs Java 17; PYFLINK is a Python with apache-flink
+	test -n "$(PYFLINK)" || { python3 -m venv bin/pyflink && bin/pyflink/bin/pip install -q apache-flink==2.3.0; }
+	go run ./bench/load/checkpoints -python $(or $(PYFLINK),bin/pyflink/bin/python) $(BENCHARGS)
+
 bench-state: ## the state backends pebble and runs against plain Pebble, the heap and their memory budget
 	CGO_ENABLED=0 go run ./bench/state $(BENCHARGS)
 

@@ -10,6 +10,7 @@
 //   - taskmanager.go, jobmanager.go and node.go: supervision. worker.go: slots in an uploaded program's process.
 //   - job.go, job_effects.go, job_checkpoints.go, job_sinks.go and job_sources.go: the job master.
 //   - job_rescale.go, jobmanager_rescale.go and standby.go: rescaling, with state that is loaded ahead.
+//   - job_unaligned.go and subtask_unaligned.go: unaligned checkpoints.
 //   - alignment.go and needs.go: readers that wait for each other.
 //   - restorecheck.go: the checks before a job starts from a checkpoint.
 //   - env.go, jobs.go, events.go, stats.go, insight.go, progress.go and failure.go.
@@ -22,7 +23,8 @@
 //	    channels, Jobs, and the counters in Stats.
 //	I2  A mailbox takes system messages first, then control messages, then frames. Only frames need credit, so
 //	    control messages never wait behind them.
-//	I3  A lane holds at most laneCapacity frames. A frame without credit, or out of sequence, fails the subtask.
+//	I3  A lane holds at most laneCapacity frames, plus the overdrafts of unaligned checkpoints. Any other frame without
+//	    credit, or one out of sequence, fails the subtask.
 //	I4  A subtask is never restarted alone. Its whole slot is, after all subtasks in it have ended.
 //	I5  A message from an attempt other than the deployed one has no effect.
 //	I6  A request is repeated until it is answered or obsolete, so a message may arrive any number of times.

@@ -41,6 +41,9 @@ type Link interface {
 	// Send encodes an element and sends it, without waiting. What happens to the connection, ChannelEvents tell; an error
 	// means that this element cannot be sent to anybody.
 	Send(seq uint64, e flow.Element) error
+	// Overdraw is Send for an element that may have no credit, once the channel has had some. It uses up future credit, and
+	// its frame is delivered with Overdraft set.
+	Overdraw(seq uint64, e flow.Element) error
 	io.Closer
 }
 
@@ -115,7 +118,7 @@ type remoteChannel struct {
 func (s *subtask) dial() {
 	for _, remote := range s.remote {
 		link, err := s.env.Exchange.Open(remote.node, remote.id, remote.edge, ChannelEvents{
-			Credit: remote.channel.grant, Limit: remote.channel.Limit, Broken: func(err error) { s.broken(remote.id, err) },
+			Credit: remote.channel.remoteGrant, Limit: remote.channel.Limit, Broken: func(err error) { s.broken(remote.id, err) },
 		})
 		if err != nil {
 			s.Fail(fmt.Errorf("channel %v: %w", remote.id, err))

@@ -28,11 +28,12 @@ import (
 type extension string
 
 // extensions are those that this binary understands.
-var extensions = []extension{standbyExtension}
+var extensions = []extension{standbyExtension, unalignedCheckpoints}
 
 // extensionWire lists the messages of all extensions. Their numbers follow those of releasedWire, so only append.
 var extensionWire = []wireKind{
 	wireOf[prepareSlot](), wireOf[slotPrepared](), wireOf[dropStandbys](),
+	wireOf[overtake](), wireOf[acknowledgeUnaligned](),
 }
 
 const (

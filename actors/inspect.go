@@ -123,7 +123,7 @@ func (m *Mailbox) answer(l *look) {
 		if lane.held {
 			l.HeldLanes++
 		}
-		l.lanes = append(l.lanes, LaneView{Frames: lane.n, Limit: len(lane.ring), Held: lane.held, Ended: lane.ended, Watermark: lane.watermark})
+		l.lanes = append(l.lanes, LaneView{Frames: lane.n, Limit: laneCapacity, Held: lane.held, Ended: lane.ended, Watermark: lane.watermark})
 	}
 	if s, ok := m.hooks.(*subtask); ok {
 		l.wiring, l.phase = s.wiring.Load(), operators.Phase(s.stats.phase.Load())
@@ -242,6 +242,7 @@ var kinds, kindNames = func() (map[reflect.Type]uint32, []string) {
 		reflect.TypeFor[jobEnded](), reflect.TypeFor[memberJoined](), reflect.TypeFor[memberLost](), reflect.TypeFor[submitJob](),
 		reflect.TypeFor[StopJob](), reflect.TypeFor[SavepointJob](), reflect.TypeFor[RescaleJob](), reflect.TypeFor[CancelJob](),
 		reflect.TypeFor[lead](), reflect.TypeFor[leave](), reflect.TypeFor[continueRecovery](), reflect.TypeFor[channelBroken](),
+		reflect.TypeFor[takeSnapshot](),
 	}
 	for _, k := range wire {
 		types = append(types, k.typ)

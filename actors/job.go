@@ -55,6 +55,7 @@ type job struct {
 	manifests   map[flow.CheckpointID]manifestAt
 	restored    flow.CheckpointID   // the coordinator starts from it
 	savepoint   *checkpoint.Promote // the newest one, unless a region was restored after it
+	unaligned   unalignedState
 	tick        flow.Time
 	timers      map[scheduler.Timer]flow.Time
 
@@ -121,6 +122,8 @@ func (j *job) Receive(c actor.Context) {
 		j.slotFailed(m)
 	case acknowledge:
 		j.post(m.Ack)
+	case acknowledgeUnaligned:
+		j.post(m.UnalignedAck)
 	case decline:
 		j.post(m.Decline)
 	case subtaskDrained:

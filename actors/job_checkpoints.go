@@ -134,7 +134,9 @@ func (j *job) sendTrigger(e checkpoint.SendTrigger) {
 	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
 		r.checkpoints.Pending = &checkpoint.Stats{ID: e.ID, Kind: e.Kind, Started: j.env.Clock.Now(), Subtasks: len(j.graph.Subtasks())}
 	})
-	j.trigger(flow.Barrier{Checkpoint: e.ID, Kind: e.Kind, Elsewhere: e.Elsewhere, Since: e.Since})
+	b := flow.Barrier{Checkpoint: e.ID, Kind: e.Kind, Elsewhere: e.Elsewhere, Since: e.Since}
+	j.planOvertaking(b)
+	j.trigger(b)
 }
 
 // noteRestored remembers what the job goes on from.
@@ -150,12 +152,17 @@ func (j *job) noteRestored(id flow.CheckpointID) {
 	})
 }
 
+// barrierToSend is the coordinator's barrier as subtasks get it.
+func (j *job) barrierToSend(b flow.Barrier) flow.Barrier {
+	if b.Since == 0 && j.coord.ForRecovery(b.Checkpoint) { // subtasks of older releases write there as they always did
+		b.Elsewhere = checkpoint.Directory(j.dir, b.Checkpoint)
+	}
+	return b
+}
+
 // trigger sends a barrier to all slots with sources, and again while the checkpoint waits: sources ignore repetitions.
 func (j *job) trigger(b flow.Barrier) {
-	sent := b
-	if b.Since == 0 && j.coord.ForRecovery(b.Checkpoint) { // subtasks of older releases write there as they always did
-		sent.Elsewhere = checkpoint.Directory(j.dir, b.Checkpoint)
-	}
+	sent := j.barrierToSend(b)
 	j.toSlots(func(a flow.Attempt) any { return triggerCheckpoint{a, sent} })
 	j.env.later(j.self, j.life, triggerAgain, func() {
 		if p, _, ok := j.coord.Pending(); ok && p == b {
@@ -226,6 +233,7 @@ func (j *job) completed(e checkpoint.NotifyComplete) {
 		return
 	}
 	m := j.manifests[e.ID]
+	j.noteInFlight(m)
 	positions := readSoFar(m.Manifest)
 	done := scheduler.CheckpointCompleted{ID: e.ID, Kind: e.Kind, Stalled: positions == j.positions}
 	j.positions = positions

@@ -26,8 +26,11 @@ func (j *job) do(fx scheduler.Effect) {
 	case scheduler.ReleaseSlot:
 		send(taskManagerAt(e.Place), releaseSlot{Term: j.term, Job: j.id, Master: j.ref, Slot: e.Slot, Place: e.Place})
 	case scheduler.Deploy:
-		send(j.slotAt(e.Place, e.Slot), j.deployment(e))
+		if j.mayDeploy(e) {
+			send(j.slotAt(e.Place, e.Slot), j.deployment(e))
+		}
 	case scheduler.Start:
+		j.prepareOvertaking(e)
 		send(j.slotAt(e.Place, e.Slot), start{e.Attempt})
 	case scheduler.CloseSlot:
 		send(j.slotAt(e.Place, e.Slot), closeSlot{e.Attempt, e.Checkpoint})
@@ -41,6 +44,8 @@ func (j *job) do(fx scheduler.Effect) {
 		}
 		j.restored, j.savepoint = e.Checkpoint, nil
 		j.noteRestored(e.Checkpoint)
+		j.forgetDrained()
+		j.noteInFlight(j.manifests[e.Checkpoint])
 		j.rewindReaders(e)
 	case scheduler.RegionRunning:
 		j.regionRunning(e)

@@ -43,6 +43,12 @@ type Mailbox struct {
 	withheld  atomic.Int32  // places of each lane that buffer debloating leaves empty: look.go
 	last      atomic.Uint32 // kind of the newest message: inspect.go
 
+	// For unaligned checkpoints: the newest one that overtake has named, what Ahead returns, and a function that is called on
+	// the poster's goroutine when a snapshot may have become due.
+	overtaking atomic.Int64
+	ahead      []*flow.Frame
+	nudge      func()
+
 	hooks      Hooks // nil for actors without lanes and polling
 	onStop     func()
 	invoker    actor.MessageInvoker
@@ -51,12 +57,13 @@ type Mailbox struct {
 	meter      *Meter
 }
 
-// lane is a bounded ring of frames.
+// lane is a ring of frames. Only overdrafts make it grow beyond laneCapacity.
 type lane struct {
 	ring    []*flow.Frame
 	head, n int
 	held    bool
-	seq     uint64 // of the newest frame
+	seq     uint64            // of the newest frame
+	barrier flow.CheckpointID // of the newest barrier
 	// For those who look: the newest watermark that has arrived, and whether the input has ended.
 	watermark flow.Time
 	ended     bool
@@ -139,6 +146,10 @@ func (m *Mailbox) PostUserMessage(msg any) {
 		m.mu.Unlock()
 		return
 	} else {
+		if o, ok := msg.(overtake); ok && m.nudge != nil {
+			m.overtaking.Store(max(m.overtaking.Load(), int64(o.Barrier.Checkpoint)))
+			m.nudge()
+		}
 		m.control.push(msg)
 	}
 	m.mu.Unlock()
@@ -154,7 +165,7 @@ func (m *Mailbox) push(f *flow.Frame) (fault string) {
 	}
 	l := &m.lanes[f.Lane]
 	switch {
-	case l.n == len(l.ring):
+	case l.n >= laneCapacity && !f.Overdraft:
 		return fmt.Sprintf("lane %d: frame %d was sent without credit", f.Lane, f.Seq)
 	case f.Seq != l.seq+1:
 		return fmt.Sprintf("lane %d: frame %d came after frame %d", f.Lane, f.Seq, l.seq)
@@ -165,6 +176,13 @@ func (m *Mailbox) push(f *flow.Frame) (fault string) {
 		l.watermark = e.Time
 	case flow.EndOfInput:
 		l.ended = true
+	case flow.Barrier:
+		if l.barrier = e.Checkpoint; m.nudge != nil {
+			m.nudge()
+		}
+	}
+	if l.n == len(l.ring) {
+		l.grow()
 	}
 	l.ring[(l.head+l.n)%len(l.ring)] = f
 	l.n++
@@ -318,15 +336,21 @@ func (m *Mailbox) popFrame() *flow.Frame {
 			m.next = 0
 		}
 		if l.n > 0 && !l.held {
-			f := l.ring[l.head]
-			l.ring[l.head] = nil
-			l.head = (l.head + 1) % len(l.ring)
-			l.n--
-			m.frames--
-			return f
+			return m.take(l)
 		}
 	}
 	panic("mailbox: frames are counted that are in no lane")
+}
+
+// take removes the first frame of a lane. m.mu is held.
+func (m *Mailbox) take(l *lane) *flow.Frame {
+	f := l.ring[l.head]
+	l.ring[l.head] = nil
+	l.head = (l.head + 1) % len(l.ring)
+	if l.n--; !l.held {
+		m.frames--
+	}
+	return f
 }
 
 // Meter measures what share of the time a mailbox is busy, and how long it had frames that it could not take because the

@@ -59,14 +59,20 @@ func (j *job) serveNeed(m requestSplits) {
 		return
 	}
 	if m.Request == checkpointRequest {
-		if j.coord != nil && j.coord.Ready(j.time.Now()) {
-			j.post(checkpoint.Trigger{Kind: flow.Periodic})
-		}
+		j.requestCheckpoint()
 		return
 	}
 	// A restored enumerator may have to find the awaited split again, so nothing is known before its first look.
-	s, id := j.sources[j.graph.Vertices[m.Subtask.Vertex].Steps[0].UID], strings.TrimPrefix(m.UID, needPrefix)
-	if s != nil && (s.looked || s.splits.Done()) && !s.splits.Unfinished(id) {
+	uid := j.graph.Vertices[m.Subtask.Vertex].Steps[0].UID
+	s, id := j.sources[uid], strings.TrimPrefix(m.UID, needPrefix)
+	if s != nil && (s.looked || s.splits.Done()) && !s.splits.Unfinished(id) && j.splitDrained(awaitedSplit{uid, id}) {
 		s.assign(assignSplits{Attempt: m.Attempt, Subtask: m.Subtask, Request: awaitRequest, Splits: []connectors.Split{{ID: id}}})
+	}
+}
+
+// requestCheckpoint starts a checkpoint, if one can start now.
+func (j *job) requestCheckpoint() {
+	if j.coord != nil && j.coord.Ready(j.time.Now()) {
+		j.post(checkpoint.Trigger{Kind: flow.Periodic})
 	}
 }

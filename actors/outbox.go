@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -24,11 +25,21 @@ type Outbox struct {
 	// over ends the wait of a producer for room; nil: it must not wait. room says that credit has come back.
 	over <-chan struct{}
 	room chan struct{}
+
+	// unaligned is the newest unaligned checkpoint. Its barriers, and what precedes them, are sent without credit.
+	unaligned flow.CheckpointID
+	// urgent says that its snapshot waits for this subtask's current work, which may therefore use maxOverdraft.
+	urgent bool
+	attend func() // updates the two above; nil for nothing
 }
 
 // maxQueued is how many elements of a channel may wait for credit before its producer does: all that a record is expanded to need not
 // be in memory at once. What a subtask usually makes of a batch is less.
 const maxQueued = 64
+
+// maxOverdraft is how many more elements may wait, or be in flight without credit, while the outbox is urgent. Batches have their
+// full size then, so this is half a million records for each channel. An operator that emits more at once delays the checkpoint.
+const maxOverdraft = 512
 
 // channel is one output channel: where it leads, what it may send, and the batches it gets back.
 type channel struct {
@@ -40,11 +51,13 @@ type channel struct {
 	// The consumer's limits: the most rows of a frame (0 for no limit), and how much of laneCapacity is withheld from credit.
 	rows, withheld atomic.Int32
 
-	queue  []flow.Element // waits for credit; bounded by what one turn can produce
-	free   chan *flow.Frame
-	spare  []*flow.Frame // frames whose batch is in use again; the producer's own
-	remote bool          // leads to another process, over link once that is open
-	link   Link
+	queue   []flow.Element // waits for credit; bounded by what one turn can produce
+	free    chan *flow.Frame
+	spare   []*flow.Frame // frames whose batch is in use again; the producer's own
+	remote  bool          // leads to another process, over link once that is open
+	link    Link
+	opened  atomic.Bool       // link has had its first credit
+	barrier flow.CheckpointID // of the newest barrier that was queued; 0 once it is known to be sent
 	// What is shown of the two above: the subtask stores them when it publishes its numbers.
 	shownSent    atomic.Int64
 	shownWaiting atomic.Int32
@@ -54,13 +67,18 @@ type channel struct {
 func newOutbox(wake func(), send func(to *actor.PID, f *flow.Frame)) *Outbox {
 	o := &Outbox{send: send, room: make(chan struct{}, 1)}
 	o.wake = func() {
-		select {
-		case o.room <- struct{}{}:
-		default:
-		}
+		o.nudge()
 		wake()
 	}
 	return o
+}
+
+// nudge makes a producer that waits for room look again. Any goroutine may call it.
+func (o *Outbox) nudge() {
+	select {
+	case o.room <- struct{}{}:
+	default:
+	}
 }
 
 // connect adds a channel that leads to a lane of the subtask at to, and returns its number.
@@ -91,17 +109,52 @@ func (o *Outbox) Drain() bool {
 
 func (o *Outbox) drain() {
 	for _, c := range o.channels {
-		n := 0
-		for n < len(c.queue) && c.credit.Load() > 0 {
-			c.transmit(c.queue[n])
-			c.queue[n] = nil
-			n++
-		}
-		if n > 0 {
-			o.waiting -= n
-			c.queue = append(c.queue[:0], c.queue[n:]...)
+		if len(c.queue) > 0 {
+			c.drain()
 		}
 	}
+}
+
+func (c *channel) drain() {
+	n, overdraft := 0, c.overtaken()
+	for n < len(c.queue) && (n < overdraft || c.credit.Load() > 0) {
+		c.transmit(c.queue[n], n < overdraft)
+		c.queue[n] = nil
+		n++
+	}
+	if n > 0 {
+		c.outbox.waiting -= n
+		c.queue = append(c.queue[:0], c.queue[n:]...)
+	}
+}
+
+// overtaken is how many queued elements are to be sent without credit: those up to the barrier of an unaligned checkpoint.
+func (c *channel) overtaken() int {
+	if c.barrier == 0 || c.barrier > c.outbox.unaligned || c.remote && !c.opened.Load() {
+		return 0
+	}
+	c.barrier = 0
+	for i, e := range slices.Backward(c.queue) {
+		if _, ok := e.(flow.Barrier); ok {
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// overfull reports whether the producer must wait before it ships more to c. Earlier overdrafts count, so that they cannot add up.
+// A consumer's Limit alone takes the credit no lower than -laneCapacity.
+func (c *channel) overfull() bool {
+	n := len(c.queue) + max(0, -int(c.credit.Load())-laneCapacity)
+	return n >= maxQueued+maxOverdraft || n >= maxQueued && !c.outbox.urgent
+}
+
+// backpressured reports whether an operator should pause a long firing.
+func (o *Outbox) backpressured() bool {
+	if o.urgent {
+		return slices.ContainsFunc(o.channels, (*channel).overfull)
+	}
+	return o.waiting > 0 || o.Full()
 }
 
 // errStopped ends a function that emits while its subtask is being stopped.
@@ -110,7 +163,10 @@ var errStopped = errors.New("stopped while it waited for its outputs")
 // await waits until c has room in its queue. All channels are served meanwhile: consumers may be waiting for one another's.
 func (o *Outbox) await(c *channel) {
 	for o.over != nil {
-		if o.drain(); len(c.queue) < maxQueued {
+		if o.attend != nil {
+			o.attend()
+		}
+		if o.drain(); !c.overfull() {
 			return
 		}
 		select {
@@ -141,7 +197,8 @@ func (e *edge) Empty(i int) flow.Batch {
 
 // FrameRows implements operators.Limits.
 func (e *edge) FrameRows(i int) int {
-	if rows := e.channels[i].rows.Load(); rows > 0 {
+	c := e.channels[i]
+	if rows := c.rows.Load(); rows > 0 && !c.outbox.urgent {
 		return int(rows)
 	}
 	return math.MaxInt
@@ -159,22 +216,25 @@ func (e *edge) Ship(i int, el flow.Element) {
 	if len(c.queue) > 0 || c.credit.Load() <= 0 {
 		c.queue = append(c.queue, el)
 		c.outbox.waiting++
-		if len(c.queue) >= maxQueued {
+		if b, ok := el.(flow.Barrier); ok { // it never waits: there is only one for each checkpoint
+			c.barrier = b.Checkpoint
+			c.drain()
+		} else if c.overfull() {
 			c.outbox.await(c)
 		}
 		return
 	}
-	c.transmit(el)
+	c.transmit(el, false)
 }
 
-func (c *channel) transmit(e flow.Element) {
+func (c *channel) transmit(e flow.Element, overdraft bool) {
 	c.seq++
 	if c.remote {
-		c.transmitRemote(e)
+		c.transmitRemote(e, overdraft)
 		return
 	}
 	f := c.frame()
-	f.Lane, f.Seq, f.Element, f.Origin = c.lane, c.seq, e, c
+	f.Lane, f.Seq, f.Element, f.Origin, f.Overdraft = c.lane, c.seq, e, c, overdraft
 	if c.credit.Add(-1) == 0 {
 		c.outbox.blocked.Add(1)
 	}
@@ -183,11 +243,17 @@ func (c *channel) transmit(e flow.Element) {
 
 // transmitRemote sends an element to another process. A batch is encoded on the spot, so its memory is free at once; its
 // credit comes back when the consumer is done with it.
-func (c *channel) transmitRemote(e flow.Element) {
+func (c *channel) transmitRemote(e flow.Element, overdraft bool) {
 	if c.credit.Add(-1) == 0 {
 		c.outbox.blocked.Add(1)
 	}
-	if err := c.link.Send(c.seq, e); err != nil {
+	var err error
+	if overdraft {
+		err = c.link.Overdraw(c.seq, e)
+	} else {
+		err = c.link.Send(c.seq, e)
+	}
+	if err != nil {
 		// The codec has refused a record, or the batch is too large. That counts as a failure of a function.
 		panic(&Failure{Cause: &operators.Failed{Err: fmt.Errorf("element %d cannot be sent to %s: %w", c.seq, c.to.Id, err)}})
 	}
@@ -213,6 +279,12 @@ func (c *channel) grant(n int) {
 	case before > 0 && now <= 0:
 		c.outbox.blocked.Add(1)
 	}
+}
+
+// remoteGrant is grant for the credit that comes over link.
+func (c *channel) remoteGrant(n int) {
+	c.opened.Store(true)
+	c.grant(n)
 }
 
 // Limit implements operators.Limiter. Only the goroutine that grants the channel's credit calls it. The producer may send one more

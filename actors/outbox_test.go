@@ -126,6 +126,8 @@ type remoteLink struct {
 // unsendable is an element that no format has room for.
 var unsendable = flow.Watermark{Time: 13}
 
+func (l remoteLink) Overdraw(seq uint64, e flow.Element) error { return l.Send(seq, e) }
+
 func (l remoteLink) Send(seq uint64, e flow.Element) error {
 	if e == flow.Element(unsendable) {
 		return errors.New("no room")

@@ -64,6 +64,10 @@ func (s *slot) Receive(c actor.Context) {
 		if s.is(m.Attempt) && s.running {
 			s.toSources(c, m)
 		}
+	case overtake:
+		if s.is(m.Attempt) && (s.running || m.Barrier.Checkpoint == 0) {
+			s.forward(c, m)
+		}
 	case endInput:
 		if s.is(m.Attempt) && s.running {
 			s.toSources(c, m)

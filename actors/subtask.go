@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"runtime/pprof"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -90,6 +91,11 @@ type subtask struct {
 	answered   int64 // newest answer taken
 	alignment  readerAlignment
 	reporting  bool // the needs of its reader
+
+	// awaitsStart says that restored in-flight data must be processed first, once the region runs. Until then, frames stay in
+	// their lanes, and alarms and results of helper goroutines in deferred.
+	awaitsStart bool
+	deferred    []any
 }
 
 // spawnSubtask starts a subtask as a child of a slot.
@@ -107,6 +113,7 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 	s.stats.mailbox.Store(s.mailbox)
 	s.stats.attach(d.Attempt, meter, env.Clock.Now(), runsAt{in.place, env.nodeName(c.Self().Id) + "/" + subtaskName(id, d.Attempt), cmp.Or(d.Code.Name, d.Code.Job), graph.Vertices[id.Vertex]})
 	s.outbox = newOutbox(s.mailbox.Wake, func(to *actor.PID, f *flow.Frame) { env.System.Root.Send(to, f) })
+	s.outbox.attend, s.mailbox.nudge = s.attend, s.outbox.nudge
 	if env.Workers != nil {
 		s.outbox.over = s.life.over
 	}
@@ -141,9 +148,19 @@ func (s *subtask) Receive(c actor.Context) {
 		s.runner.Idle()
 		s.publish()
 		return
+	case takeSnapshot:
+		s.runner.Overtake(s.outbox.unaligned, s.mailbox)
 	case async:
+		if s.awaitsStart {
+			s.deferred = append(s.deferred, m)
+			return
+		}
 		m.done()
 	case alarm:
+		if s.awaitsStart {
+			s.deferred = append(s.deferred, m)
+			return
+		}
 		s.onAlarm(m.at)
 	case *actor.Started:
 		s.open(c)
@@ -166,6 +183,9 @@ func (s *subtask) control(msg any) (handled bool) {
 	case start:
 		s.started = true
 		s.dial()
+		if !s.deploy.Last {
+			s.begin()
+		}
 		s.relayWatermark()
 		s.startAlignment()
 		if s.deploy.Last {
@@ -175,6 +195,8 @@ func (s *subtask) control(msg any) (handled bool) {
 		s.runner.EndInput()
 	case triggerCheckpoint:
 		s.runner.Trigger(m.Barrier)
+	case overtake:
+		s.overtake(m)
 	case checkpointCompleted:
 		s.completed = max(s.completed, m.ID)
 		s.runner.CheckpointCompleted(m.ID)
@@ -212,12 +234,25 @@ func (s *subtask) after() {
 }
 
 // Open implements Hooks.
-func (s *subtask) Open() bool { return s.runner == nil || s.outbox.Drain() && !s.runner.Blocked() }
+func (s *subtask) Open() bool {
+	if s.runner == nil {
+		return true
+	}
+	s.attend()
+	drained := s.outbox.Drain()
+	if s.outbox.urgent {
+		return !s.runner.SnapshotStalled(s.outbox.unaligned, s.mailbox)
+	}
+	return drained && !s.runner.Blocked() && !s.awaitsStart
+}
 
 // Next implements Hooks.
 func (s *subtask) Next(pendingOnly bool) any {
 	if s.runner == nil || s.closed {
 		return nil
+	}
+	if s.outbox.urgent {
+		return takeSnapshot{}
 	}
 	if s.runner.Pending() {
 		return resume{}
@@ -269,7 +304,7 @@ func (s *subtask) open(c actor.Context) {
 // opened reports that the subtask is ready.
 func (s *subtask) opened(c actor.Context, runner *operators.TaskRunner) {
 	s.closeFiles()
-	s.runner = runner
+	s.runner, s.awaitsStart = runner, runner.AwaitsStart()
 	s.publishWiring()
 	s.env.note(s.self.Id, fmt.Sprintf("attempt %d is restored, from %s", int64(s.deploy.Attempt), s.origin()))
 	s.flushedAt = s.env.Clock.Nanos()
@@ -302,7 +337,7 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 	v := s.graph.Vertices[s.id.Vertex]
 	spec := operators.TaskSpec{Steps: s.graph.StepsOf(s.id), Counters: s.stats.steps, Debloat: &s.env.Debloat}
 	for _, l := range s.graph.Lanes(s.id) {
-		spec.Lanes = append(spec.Lanes, l.Input)
+		spec.Lanes, spec.LaneEdges = append(spec.Lanes, l.Input), append(spec.LaneEdges, slices.Index(v.In, l.Edge))
 	}
 	for range v.Out {
 		spec.Ships = append(spec.Ships, &edge{})
@@ -491,7 +526,7 @@ func (s *subtask) Go(work func(stop <-chan struct{}), done func()) {
 }
 
 // Full implements operators.Runtime.
-func (s *subtask) Full() bool { return s.outbox.waiting > 0 || s.outbox.Full() }
+func (s *subtask) Full() bool { return s.outbox.backpressured() }
 
 // Hold implements operators.Host.
 func (s *subtask) Hold(lane int) {

@@ -26,13 +26,23 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 	if positions != nil {
 		ack.Info.Readers = []checkpoint.ReaderAck{readerAck(s.graph.Vertices[s.id.Vertex].Steps[0].UID, positions)}
 	}
+	unaligned, inFlight := b.Checkpoint == s.outbox.unaligned, s.runner.InFlightBytes()
+	s.outbox.urgent = false
 	var err error
-	completed := s.completed
+	completed, reported := s.completed, false
+	report := func() {
+		ack.Info.Wrote = flow.Time((s.env.Clock.Nanos() - frozen) / int64(time.Millisecond))
+		s.env.send(s.job, acknowledgement(ack, unaligned, inFlight))
+		reported = true
+	}
 	s.Go(func(<-chan struct{}) {
 		local := s.copies.Begin(b.Checkpoint, completed)
 		ack.Info, err = s.upload(b, ack.Info, snap, local)
 		if err := local.End(err == nil, ack.Info.Sum); err != nil {
 			s.env.Log.Warn("a checkpoint has no local copy; a recovery will read the store", "job", s.jobID, "subtask", s.id.String(), "error", err)
+		}
+		if err == nil && unaligned && !snap.Shared() { // it need not wait for the slow record that the subtask may be busy with
+			report()
 		}
 	}, func() {
 		if local := new(state.DiskError); errors.As(err, &local) {
@@ -47,8 +57,9 @@ func (s *subtask) Acknowledge(b flow.Barrier, snap *state.Snapshot, positions *o
 		}
 		s.sizes = snap.Sizes(s.cold != nil)
 		s.suggestIncremental(b, ack.Info.Size)
-		ack.Info.Wrote = flow.Time((s.env.Clock.Nanos() - frozen) / int64(time.Millisecond))
-		s.env.send(s.job, acknowledge{ack})
+		if !reported {
+			report()
+		}
 	})
 }
 

@@ -14,5 +14,5 @@ func TestUnsendableCounts(t *testing.T) {
 		}
 	}()
 	c := &channel{link: remoteLink{}, to: actor.NewPID("elsewhere", "consumer")}
-	c.transmitRemote(unsendable)
+	c.transmitRemote(unsendable, false)
 }

@@ -40,6 +40,32 @@ type Report struct {
 
 	jobs map[string]int64 // restarts by job
 	last web.Job
+	// inFlight has the completed checkpoints with in-flight data that were seen, and whether each was seen to be restored.
+	inFlight map[checkpointOf]bool
+}
+
+type checkpointOf struct {
+	job string
+	id  int64
+}
+
+// seeCheckpoints notes a job's checkpoints with in-flight data.
+func (r *Report) seeCheckpoints(job string, c web.Checkpoints) {
+	defer r.lock()()
+	if r.inFlight == nil {
+		r.inFlight = map[checkpointOf]bool{}
+	}
+	for _, k := range c.History {
+		if at := (checkpointOf{job, k.ID}); k.Status == web.Completed && k.InFlight > 0 && !r.inFlight[at] {
+			r.inFlight[at] = false
+		}
+	}
+	if c.Restored != nil {
+		at := checkpointOf{job, c.Restored.ID}
+		if _, known := r.inFlight[at]; known {
+			r.inFlight[at] = true
+		}
+	}
 }
 
 func newReport(o *Options) *Report {
@@ -179,6 +205,10 @@ func (r *Report) Write(w io.Writer) error {
 	fmt.Fprintf(&b, "rounds: %d, records: %d, results: %d\n", r.Rounds, r.Records, r.Entries)
 	if r.options.Disk {
 		fmt.Fprintf(&b, "keys read from disk between two restarts: up to %d\n", r.DiskReads)
+	}
+	if r.options.Unaligned {
+		restored := slices.DeleteFunc(slices.Collect(maps.Values(r.inFlight)), func(restored bool) bool { return !restored })
+		fmt.Fprintf(&b, "checkpoints seen with in-flight data: %d, of which restored: %d\n", len(r.inFlight), len(restored))
 	}
 	fmt.Fprintf(&b, "losses: %d, duplicates: %d, wrong: %d\n", r.Missing, r.Duplicated, r.Wrong)
 	for _, p := range r.Problems {

@@ -66,8 +66,17 @@ func (r *Run) ledgerOf(round int) ledger.Config {
 	if o.onDisk(round) {
 		c.Keys, c.Ballast = max(c.Keys, diskKeys), min(diskBytes/c.Count+1, 4<<10)
 	}
+	if o.unaligned(round) {
+		c.Stall = stallMillis
+	}
 	return c
 }
+
+// stallMillis is how long a slow sink takes for an entry: far too long for the default rate.
+const stallMillis = 20
+
+// unaligned says whether the job of a round has a slow sink and unaligned checkpoints: two of three do.
+func (o *Options) unaligned(round int) bool { return o.Unaligned && round%3 != 0 }
 
 // A job with state on disk has so many keys that a checkpoint finds few of them changed, and in the end so many bytes of state: 8 times a node's budget.
 const diskKeys, diskBytes = 20_000, 32 << 20
@@ -82,16 +91,24 @@ func diskBackend(round int) string { return []string{"pebble", "runs"}[round/4%2
 func (r *Run) jobSettings() map[string]string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.options.onDisk(r.number) {
-		return nil
+	s := map[string]string{}
+	if r.options.onDisk(r.number) {
+		s["state.backend.type"], s["execution.checkpointing.incremental"] = diskBackend(r.number), "true"
 	}
-	return map[string]string{"state.backend.type": diskBackend(r.number), "execution.checkpointing.incremental": "true"}
+	if r.options.unaligned(r.number) {
+		s["execution.checkpointing.unaligned.enabled"] = "true"
+		if r.number%3 == 2 { // these start aligned, and switch
+			s["execution.checkpointing.aligned-checkpoint-timeout"] = "50 ms"
+		}
+	}
+	return s
 }
 
 func params(c ledger.Config) map[string]string {
 	return map[string]string{
 		"seed": strconv.FormatUint(c.Seed, 10), "count": strconv.FormatInt(c.Count, 10), "rate": strconv.FormatInt(c.Rate, 10),
 		"keys": strconv.FormatInt(c.Keys, 10), "output": c.Output, "ballast": strconv.FormatInt(c.Ballast, 10),
+		"stall": strconv.FormatInt(c.Stall, 10),
 	}
 }
 
@@ -231,6 +248,9 @@ func (r *Run) rounds(ctx context.Context) {
 		if r.options.onDisk(round) {
 			how += ", with state on disk"
 		}
+		if r.options.unaligned(round) {
+			how += ", with a slow sink and unaligned checkpoints"
+		}
 		r.print("round %d: %s, %d records%s", round, id, r.config().Count, how)
 		if !r.follow(ctx, round) {
 			return
@@ -250,7 +270,11 @@ func (r *Run) follow(ctx context.Context, round int) bool {
 		var j web.Job
 		err := r.cluster.ask(try, func(cl *client.Client) error {
 			var err error
-			j, err = cl.Job(ctx, id)
+			if j, err = cl.Job(ctx, id); err == nil && r.options.unaligned(round) {
+				if c, err := cl.Checkpoints(ctx, id); err == nil { // only for the report
+					r.report.seeCheckpoints(id, c)
+				}
+			}
 			return err
 		})
 		now := time.Now()

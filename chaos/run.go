@@ -17,22 +17,23 @@ import (
 
 // Options are what can be set on a run.
 type Options struct {
-	Node     string // the node binary
-	Dir      string // of logs, data, checkpoints and output; it must be empty
-	Nodes    int
-	Slots    int // of each node
-	Faults   int
-	Duration time.Duration // over which the faults are spread
-	Seed     uint64
-	Kinds    []string // of faults, by their names or how they begin; none are all
-	Network  string   // auto, netns, proxy or plain
-	Rate     int64    // records a second
-	Keys     int64
-	Round    time.Duration // how long one job would take if nothing failed
-	Settings []string      // more settings of all nodes, key=value
-	Programs bool          // every other job is handed to the cluster as a program
-	Disk     bool          // half of the jobs have more state than memory, and incremental checkpoints
-	Out      io.Writer     // progress and report
+	Node      string // the node binary
+	Dir       string // of logs, data, checkpoints and output; it must be empty
+	Nodes     int
+	Slots     int // of each node
+	Faults    int
+	Duration  time.Duration // over which the faults are spread
+	Seed      uint64
+	Kinds     []string // of faults, by their names or how they begin; none are all
+	Network   string   // auto, netns, proxy or plain
+	Rate      int64    // records a second
+	Keys      int64
+	Round     time.Duration // how long one job would take if nothing failed
+	Settings  []string      // more settings of all nodes, key=value
+	Programs  bool          // every other job is handed to the cluster as a program
+	Disk      bool          // half of the jobs have more state than memory, and incremental checkpoints
+	Unaligned bool          // two thirds of the jobs have a slow sink and unaligned checkpoints
+	Out       io.Writer     // progress and report
 }
 
 // Bounds of Options, against mistakes of units.

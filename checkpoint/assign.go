@@ -94,11 +94,12 @@ func Assign(m *Manifest, at string, g *jobgraph.JobGraph, held map[string]Held, 
 	for i := range m.Vertices {
 		old := &m.Vertices[i]
 		takers := map[flow.VertexID]bool{}
-		for _, uid := range old.UIDs {
+		for k, uid := range old.UIDs {
 			h, known := held[uid]
 			if !known {
 				h = Held{true, true}
 			}
+			h.Other = h.Other || k == 0 && old.inFlight() > 0
 			v, stays := now[uid]
 			switch {
 			case !stays && (h.Keyed || h.Other || m.Source(uid) != nil):

@@ -83,6 +83,15 @@ type Config struct {
 	OnCancel Retention
 	// Incremental has checkpoints of state on disk write only what has changed. execution.checkpointing.incremental
 	Incremental bool
+	// Unaligned lets barriers overtake in-flight records, which the checkpoint then stores. Savepoints stay aligned.
+	// execution.checkpointing.unaligned.enabled
+	Unaligned bool `json:",omitempty"`
+	// AlignedTimeout is how long a checkpoint stays aligned before it becomes unaligned; 0 is not at all.
+	// execution.checkpointing.aligned-checkpoint-timeout
+	AlignedTimeout flow.Time `json:",omitempty"`
+	// ForceUnaligned extends Unaligned to edges with a custom partitioner, and to records that are stored in MessagePack.
+	// execution.checkpointing.unaligned.forced
+	ForceUnaligned bool `json:",omitempty"`
 }
 
 // DefaultConfig has Flink's defaults, but that it keeps checkpoints on cancel: no periodic checkpoints, ten minutes, no
@@ -103,6 +112,9 @@ func (c Config) Validate() error {
 	}
 	if c.Timeout < MinInterval || c.Timeout > MaxPeriod {
 		bad("timeout", "%d ms is not within %d ms to a year", c.Timeout, MinInterval)
+	}
+	if c.AlignedTimeout < 0 || c.AlignedTimeout > MaxPeriod {
+		bad("aligned-checkpoint-timeout", "%d ms is not within 0 to a year", c.AlignedTimeout)
 	}
 	if c.Tolerable < 0 || c.Tolerable > MaxTolerable {
 		bad("tolerable-failed-checkpoints", "%d is not within 0 to %d", c.Tolerable, MaxTolerable)

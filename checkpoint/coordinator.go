@@ -104,7 +104,9 @@ func (c *Coordinator) Handle(now flow.Time, ev Event) []Effect {
 	case Trigger:
 		c.onTrigger(e)
 	case Ack:
-		c.onAck(e)
+		c.onAck(e, overtaken{})
+	case UnalignedAck:
+		c.onAck(e.Ack, overtaken{true, e.InFlight})
 	case Decline:
 		c.onDecline(e)
 	case EnumeratorsSaved:
@@ -404,12 +406,15 @@ func (c *Coordinator) onResume(e Resume) {
 	c.endIf(e.Ended)
 }
 
-func (c *Coordinator) onAck(e Ack) {
+func (c *Coordinator) onAck(e Ack, o overtaken) {
 	p := c.current(e.ID)
 	if p == nil {
 		return
 	}
 	v, err := p.ack(e, c.now)
+	if v == ackTaken && o.unaligned {
+		p.overtaken[e.Subtask] = o
+	}
 	switch {
 	case err != nil:
 		c.fail(err.Error())

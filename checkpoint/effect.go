@@ -101,6 +101,9 @@ type Stats struct {
 	// Shared is how many bytes more it has in files of earlier checkpoints.
 	Shared    int64
 	Completed bool
+	// Unaligned says that barriers were allowed to overtake records. InFlight is the size of these, before compression.
+	Unaligned bool
+	InFlight  int64
 	// Savepoint is the directory of the savepoint; "" for a mere checkpoint.
 	Savepoint string
 	// Reason why it was aborted.
@@ -116,6 +119,7 @@ type VertexStats struct {
 	ID              flow.VertexID
 	Acked, Subtasks int
 	Bytes           int64
+	InFlight        int64
 	LastAck         flow.Time // of those that have acknowledged; 0 for none
 	// Parts are those that have acknowledged, by index; of many only the last ones.
 	Parts []SubtaskStats
@@ -129,6 +133,9 @@ type SubtaskStats struct {
 	Acked flow.Time
 	// Aligned is for how long lanes were held until the barrier had come on all, Wrote how long the upload took, in milliseconds.
 	Aligned, Wrote flow.Time
+	// Unaligned and InFlight are as in Stats.
+	Unaligned bool
+	InFlight  int64
 }
 
 // MaxParts bounds VertexStats.Parts: what a screen shows of a vertex.
@@ -148,6 +155,9 @@ func (s Stats) String() string {
 	shared := ""
 	if s.Shared > 0 {
 		shared = fmt.Sprintf(" and %d of earlier checkpoints", s.Shared)
+	}
+	if s.Unaligned {
+		shared += fmt.Sprintf(", unaligned with %d bytes in flight", s.InFlight)
 	}
 	return fmt.Sprintf("%v %v %s after %d ms: %d of %d subtasks, %d bytes%s, failures in a row %d",
 		s.ID, s.Kind, how, s.Ended-s.Started, s.Acked, s.Subtasks, s.Bytes, shared, s.Failures)

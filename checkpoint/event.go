@@ -48,6 +48,13 @@ type Ack struct {
 	Info    AckInfo
 }
 
+// UnalignedAck is the Ack of a subtask that knew the checkpoint to be unaligned.
+type UnalignedAck struct {
+	Ack
+	// InFlight is the size of the in-flight data in its file, before compression.
+	InFlight int64
+}
+
 // AckInfo is a subtask's part of a checkpoint.
 type AckInfo struct {
 	// File is the name within the checkpoint's directory (StateFile), or that of a shared file (SharedStateFile); empty for a subtask that has nothing to keep.

@@ -19,7 +19,8 @@ import (
 
 // FormatVersion is the newest version of manifests; all up to it are read. Each is written in the oldest that can say it:
 // 1 is a checkpoint's, 2 a savepoint's, 3 that of a checkpoint with shared files, 4 that of one in which several subtasks build on the same file.
-const FormatVersion = 4
+// 5 is that of an unaligned checkpoint with in-flight data.
+const FormatVersion = 5
 
 // MaxManifest, in bytes, bounds a manifest: some hundred thousand splits. It is held in memory as a whole.
 const MaxManifest = 64 << 20
@@ -71,6 +72,9 @@ type SubtaskState struct {
 	Private bool `json:"private,omitempty"`
 	// Older are the files that File builds on. Other subtasks may build on them, too.
 	Older []OlderFile `json:"older,omitempty"`
+	// InFlight is the size, before compression, of the records in File that an unaligned checkpoint has overtaken. They are
+	// bound for the first operator.
+	InFlight int64 `json:"inFlight,omitempty"`
 }
 
 // OlderFile is a file that an earlier checkpoint has written.
@@ -169,6 +173,8 @@ type manifestFile struct {
 
 func (m *Manifest) format() int {
 	switch {
+	case m.InFlight() > 0:
+		return 5
 	case m.shares() && m.sharesAcrossSubtasks():
 		return 4
 	case m.shares():
@@ -348,6 +354,9 @@ func (m *Manifest) Validate() error {
 		}
 		subtasks += v.Parallelism
 	}
+	if (m.Savepoint || m.Kind != flow.Periodic) && m.InFlight() > 0 {
+		return fmt.Errorf("manifest of %v: in-flight data in a savepoint or in a job's last checkpoint", m.ID)
+	}
 	if m.Savepoint && m.shares() {
 		return fmt.Errorf("manifest of %v: a savepoint with shared files", m.ID)
 	}
@@ -389,6 +398,9 @@ func (v *VertexState) validate(files map[string]bool) error {
 		}
 		if err := checkStateFile(s.File, s.Size); err != nil {
 			return fmt.Errorf("subtask %d: %w", i, err)
+		}
+		if s.InFlight < 0 || s.InFlight > 0 && s.File == "" {
+			return fmt.Errorf("subtask %d: %d bytes of in-flight data in file %q", i, s.InFlight, s.File)
 		}
 		for k, f := range s.files() {
 			if own, named := files[f.File]; named && (own || k == 0 || slices.Contains(s.Older[:k-1], f)) {
@@ -470,6 +482,21 @@ func (m *Manifest) Bytes() (n int64) {
 		n += f.Size
 	}
 	return n
+}
+
+// InFlight is the size of the in-flight data, which only unaligned checkpoints have.
+func (m *Manifest) InFlight() (bytes int64) {
+	for i := range m.Vertices {
+		bytes += m.Vertices[i].inFlight()
+	}
+	return bytes
+}
+
+func (v *VertexState) inFlight() (bytes int64) {
+	for _, s := range v.Subtasks {
+		bytes += s.InFlight
+	}
+	return bytes
 }
 
 // ended reports whether event time had come to its end in all of the job.

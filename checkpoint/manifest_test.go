@@ -161,9 +161,10 @@ func TestManifestIsStrict(t *testing.T) {
 
 func TestManifestOfANewerRelease(t *testing.T) {
 	b := body(encode(t, sample()))
-	b = bytes.Replace(b, []byte(`"format": 1`), []byte(`"format": 5, "colours": [1]`), 1)
+	b = bytes.Replace(b, []byte(`"format": 1`), []byte(`"format": 6, "colours": [1]`), 1)
 	_, err := Decode("words/chk-7/manifest.json", seal(b))
-	want := "words/chk-7/manifest.json: written by a newer release: its format is 5 and this release reads up to 4: restore it with the release that wrote it, or upgrade"
+	want := "words/chk-7/manifest.json: written by a newer release: its format is 6 and this release reads up to 5: " +
+		"restore it with the release that wrote it, or upgrade"
 	if !errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) || err.Error() != want {
 		t.Error(err)
 	}
@@ -323,6 +324,28 @@ func BenchmarkManifestDecode(b *testing.B) {
 	for b.Loop() {
 		if _, err := Decode("m", data); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+// Only in-flight data raises the format, so that earlier releases refuse exactly the checkpoints that they would misread.
+func TestManifestWithInFlightData(t *testing.T) {
+	m := sample()
+	m.Vertices[1].Subtasks[1].InFlight = 3
+	data := encode(t, m)
+	read, err := Decode("manifest.json", data)
+	if err != nil || read.InFlight() != 3 || !bytes.Contains(data, []byte(`"format": 5`)) {
+		t.Errorf("%v:\n%s", err, data)
+	}
+	for what, change := range map[string]func(*Manifest){
+		"a savepoint":              func(m *Manifest) { m.Savepoint = true },
+		"a last checkpoint":        func(m *Manifest) { m.Kind = flow.Stop },
+		"a subtask without a file": func(m *Manifest) { m.Vertices[0].Subtasks[0].InFlight = 6 },
+	} {
+		m := sample()
+		m.Vertices[1].Subtasks[1].InFlight = 3
+		if change(m); m.Validate() == nil {
+			t.Errorf("in-flight data is accepted in %s", what)
 		}
 	}
 }

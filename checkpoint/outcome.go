@@ -339,5 +339,6 @@ func (c *Coordinator) report(p *pending, completed bool, reason string) {
 	c.do(Report{Stats{
 		ID: p.id, Kind: p.kind, Started: p.started, Ended: c.now, Acked: p.plan.subtasks() - p.missing, Subtasks: p.plan.subtasks(),
 		Bytes: p.bytes, Shared: p.shared, Completed: completed, Reason: reason, Failures: failures, Savepoint: p.dir, Vertices: p.vertices(),
+		Unaligned: len(p.overtaken) > 0, InFlight: p.inFlight(),
 	}})
 }

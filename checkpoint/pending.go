@@ -44,6 +44,12 @@ type request struct {
 // savepoint reports whether it is for a savepoint beside the checkpoints.
 func (r request) savepoint() bool { return r.target != "" && r.kind < flow.Stop }
 
+// overtaken is what an UnalignedAck adds to an Ack.
+type overtaken struct {
+	unaligned bool
+	inFlight  int64
+}
+
 // pending is the one checkpoint under way.
 type pending struct {
 	id       flow.CheckpointID
@@ -63,6 +69,7 @@ type pending struct {
 
 	acks        [][]*AckInfo // by index of vertex and of subtask; nil: not yet
 	ackedAt     [][]flow.Time
+	overtaken   map[flow.SubtaskID]overtaken
 	missing     int
 	bytes       int64
 	shared      int64             // bytes of older files
@@ -74,6 +81,7 @@ type pending struct {
 
 func newPending(id flow.CheckpointID, kind flow.BarrierKind, now flow.Time, plan *Plan, requests []request) *pending {
 	p := &pending{id: id, kind: kind, started: now, plan: plan, requests: requests, saved: len(plan.Sources) == 0}
+	p.overtaken = map[flow.SubtaskID]overtaken{}
 	for _, r := range requests {
 		if r.target != "" {
 			p.target = r.target
@@ -205,6 +213,7 @@ func (p *pending) manifest(job Job, now flow.Time) (*Manifest, error) {
 		}
 		for k, a := range p.acks[i] {
 			vs.Subtasks[k] = SubtaskState{Index: k, Attempt: v.Attempts[k], File: a.File, Size: a.Size, Sum: Sum(a.Sum), Records: a.Records, Private: a.Private, Older: a.Older}
+			vs.Subtasks[k].InFlight = p.overtaken[flow.SubtaskID{Vertex: v.ID, Index: k}].inFlight
 			vs.Watermark = min(vs.Watermark, a.Watermark)
 		}
 		m.Vertices = append(m.Vertices, vs)
@@ -257,7 +266,11 @@ func (p *pending) vertices() []VertexStats {
 			v.Acked++
 			v.Bytes += a.Size
 			v.LastAck = max(v.LastAck, at)
-			v.Parts = append(v.Parts, SubtaskStats{Index: k, Bytes: a.Size, Acked: at, Aligned: a.Aligned, Wrote: a.Wrote})
+			o := p.overtaken[flow.SubtaskID{Vertex: v.ID, Index: k}]
+			v.InFlight += o.inFlight
+			v.Parts = append(v.Parts, SubtaskStats{
+				Index: k, Bytes: a.Size, Acked: at, Aligned: a.Aligned, Wrote: a.Wrote, Unaligned: o.unaligned, InFlight: o.inFlight,
+			})
 		}
 		if len(v.Parts) > MaxParts {
 			slices.SortStableFunc(v.Parts, func(a, b SubtaskStats) int { return cmp.Compare(b.Acked, a.Acked) })
@@ -267,4 +280,12 @@ func (p *pending) vertices() []VertexStats {
 		all[i] = v
 	}
 	return all
+}
+
+// inFlight is the size of the in-flight data that was acknowledged.
+func (p *pending) inFlight() (bytes int64) {
+	for _, o := range p.overtaken {
+		bytes += o.inFlight
+	}
+	return bytes
 }

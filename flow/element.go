@@ -147,6 +147,8 @@ type Frame struct {
 	Element Element
 	// Origin takes the frame back (I2).
 	Origin Origin
+	// Overdraft marks a frame that may be sent without credit: the barrier of an unaligned checkpoint, or one before it.
+	Overdraft bool
 }
 
 // Origin is the producing end of a channel, as the consumer sees it.

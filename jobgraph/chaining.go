@@ -135,6 +135,7 @@ func (c *chainer) chain() *JobGraph {
 			e := c.edges[k]
 			key, _ := e.Route.(operators.KeyTexter)
 			s.Views = append(s.Views, operators.InputView{Input: e.Input, Text: c.nodes[e.From].Text, Key: key})
+			s.Edges = append(s.Edges, c.inEdge(e))
 		}
 		if len(c.in[i]) == 1 && c.chained(c.edges[c.in[i][0]]) {
 			e := c.edges[c.in[i][0]]

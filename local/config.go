@@ -26,6 +26,9 @@ type Config struct {
 	// CheckpointInterval is the time between checkpoints; 0 takes only the final one
 	// (execution.checkpointing.interval).
 	CheckpointInterval time.Duration
+	// UnalignedCheckpoints lets barriers overtake in-flight records, so that backpressure does not delay checkpoints
+	// (execution.checkpointing.unaligned.enabled). Checkpointing has the related settings.
+	UnalignedCheckpoints bool
 	// Checkpointing, if not nil, overrides all other checkpoint settings.
 	Checkpointing *checkpoint.Config
 	// Restart is the restart strategy. If it is nil, a job with periodic checkpoints restarts indefinitely with growing
@@ -94,6 +97,7 @@ func (c *Config) checkpointing() checkpoint.Config {
 	}
 	cfg := checkpoint.DefaultConfig()
 	cfg.Interval = checkpointInterval(c.CheckpointInterval)
+	cfg.Unaligned = c.UnalignedCheckpoints
 	cfg.Retained, cfg.Tolerable = retainedCheckpoints, tolerableFailures
 	if c.CheckpointDir == "" {
 		cfg.OnCancel = checkpoint.DeleteOnCancel // nobody could go on from them

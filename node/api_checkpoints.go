@@ -63,6 +63,7 @@ func (a *api) checkpointSettings(o jobOptions) web.CheckpointSettings {
 	return web.CheckpointSettings{
 		Interval: int64(c.Interval), Timeout: int64(c.Timeout), MinPause: int64(c.MinPause), Tolerable: c.Tolerable, Retained: c.Retained,
 		DeleteOnCancel: c.OnCancel == checkpoint.DeleteOnCancel, Storage: a.p.set.CheckpointDir, Backend: fmt.Sprint(cmp.Or(o.Backend, a.p.set.StateBackend)),
+		Unaligned: c.Unaligned, AlignedTimeout: int64(c.AlignedTimeout),
 	}
 }
 
@@ -118,7 +119,7 @@ func checkpointHistory(j metadata.Job, known actors.Checkpoints) []web.Checkpoin
 func checkpointOf(j metadata.Job, s checkpoint.Stats, status string, known actors.Checkpoints) web.Checkpoint {
 	c := web.Checkpoint{
 		ID: int64(s.ID), Status: status, Savepoint: s.Savepoint != "", Stops: s.Kind >= flow.Stop, Triggered: s.Started,
-		Size: s.Bytes, Shared: s.Shared, Subtasks: s.Subtasks, Acked: s.Acked,
+		Size: s.Bytes, Shared: s.Shared, Subtasks: s.Subtasks, Acked: s.Acked, Unaligned: s.Unaligned, InFlight: s.InFlight,
 	}
 	c.Vertices = checkpointVertices(&s)
 	switch status {
@@ -137,11 +138,14 @@ func checkpointOf(j metadata.Job, s checkpoint.Stats, status string, known actor
 func checkpointVertices(s *checkpoint.Stats) []web.CheckpointVertex {
 	var all []web.CheckpointVertex
 	for _, v := range s.Vertices {
-		w := web.CheckpointVertex{ID: vertexID(v.ID), Size: v.Bytes, Subtasks: v.Subtasks, Acked: v.Acked, LastAck: v.LastAck}
+		w := web.CheckpointVertex{
+			ID: vertexID(v.ID), Size: v.Bytes, Subtasks: v.Subtasks, Acked: v.Acked, LastAck: v.LastAck, InFlight: v.InFlight,
+		}
 		for _, p := range v.Parts {
 			acked := max(0, int64(p.Acked-s.Started))
 			w.Parts = append(w.Parts, web.CheckpointPart{
 				Index: p.Index, Size: p.Bytes, Acked: acked, Barrier: max(0, acked-int64(p.Wrote)), Aligned: int64(p.Aligned), Wrote: int64(p.Wrote),
+				Unaligned: p.Unaligned, InFlight: p.InFlight,
 			})
 		}
 		all = append(all, w)

@@ -54,7 +54,9 @@ type Context struct {
 
 	step  int          // the operator's place in its chain
 	store *keyed.Store // made by State
-	owner *Context     // of store: a copy of the Context gets a store of its own
+	// replays says that the subtask has restored in-flight records, which may be as old as RestoredWatermark.
+	replays bool
+	owner   *Context // of store: a copy of the Context gets a store of its own
 
 	debloat *debloater // the subtask's; nil for none
 	standby *standby   // nil unless the subtask was opened as a standby

@@ -20,6 +20,8 @@ type Step struct {
 	Text func(v any) string
 	// Views say the same of what comes in.
 	Views []InputView
+	// Edges are all edges into the step, for the in-flight data of unaligned checkpoints.
+	Edges []InEdge
 }
 
 // Link joins output Output of step From to input Input of the step that has it.

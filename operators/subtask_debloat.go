@@ -258,8 +258,11 @@ func (d *debloater) allowed() (budget float64, floor int) {
 	return min(d.meter.budget(), fit), max(1, min(d.meter.floor, int(fit/pollsPerTarget)))
 }
 
-// Measure ends a turn, for buffer debloating. now is a reading of Clock.Nanos.
-func (t *TaskRunner) Measure(now int64) { t.debloat.measure(now) }
+// Measure ends a turn, for buffer debloating and unaligned checkpoints. now is a reading of Clock.Nanos.
+func (t *TaskRunner) Measure(now int64) {
+	t.debloat.measure(now)
+	t.unaligned.pieces.endTurn(now)
+}
 
 // Starved tells buffer debloating that the subtask could take input and has none.
 func (t *TaskRunner) Starved() { t.debloat.stop() }

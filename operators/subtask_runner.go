@@ -4,9 +4,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/timeservice"
 )
 
 // Host is what surrounds a TaskRunner: the actor, or a test. The runner makes all calls from within the calls that it gets.
@@ -60,6 +62,8 @@ type TaskSpec struct {
 	Steps []Step
 	// Lanes has for each input lane the head's input it feeds. Empty for sources.
 	Lanes []int
+	// LaneEdges has for each input lane its index in the head's Edges. Only unaligned checkpoints need it.
+	LaneEdges []int
 	// Ships has a Shipper for each output edge.
 	Ships []Shipper
 	// Context is copied for each operator; the runner fills in UID, Name, Counters and RestoredWatermark.
@@ -89,7 +93,10 @@ type TaskRunner struct {
 	// What is under way. Nothing new is taken while there is any.
 	frame      *flow.Frame // being consumed
 	pos, mark  int         // how far in the frame's batch
+	row        int         // how far in the Bundle at pos
+	begun      bool        // the frame's batch has been counted
 	rows       int         // in the frame's batch
+	replay     []segment   // restored in-flight data, which precedes all frames; pos and row apply to its first segment
 	advancing  bool        // watermark is being offered to the head
 	alarmed    bool        // processing time has come to alarm
 	alarm      flow.Time
@@ -111,6 +118,12 @@ type TaskRunner struct {
 	keys    keySampler
 	debloat *debloater
 	standby *standby
+
+	laneEdges     []int
+	unaligned     overtaker
+	restoredInput restoredInput
+	clock         timeservice.Clock
+	log           *slog.Logger
 }
 
 // NewTaskRunner makes and opens a subtask's operators.
@@ -120,6 +133,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 		return nil, err
 	}
 	t := &TaskRunner{chain: chain, host: host, lanes: spec.Lanes, ports: chain.Inputs(), uid: spec.Steps[0].UID, restored: spec.Context.RestoredCheckpoint, state: subtaskStateOf(&spec.Context)}
+	t.laneEdges, t.clock, t.log = spec.LaneEdges, spec.Context.Clock, spec.Context.Log
 	t.source, _ = chain.Head().(SourceHead)
 	t.debloat = newDebloater(spec.Debloat, spec.Context.Clock, len(spec.Lanes))
 	if t.tracer = spec.Context.Tracer; t.tracer != nil {
@@ -134,6 +148,9 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	if err != nil {
 		return nil, err
 	}
+	if t.restoredInput, err = restoreInFlight(&spec, from); err != nil {
+		return nil, err
+	}
 	t.watermark = flow.Watermark{Time: from}
 	t.gate = NewGate(len(spec.Lanes), from)
 	if spec.Standby {
@@ -144,8 +161,8 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	err = chain.Open(func(s Step) *Context {
 		i--
 		ctx := spec.Context
-		ctx.UID, ctx.Name, ctx.Task, ctx.RestoredWatermark = s.UID, s.Name, t.operatorTask(), from
-		ctx.Counters, ctx.step, ctx.debloat = spec.Counters[i], i, t.debloat
+		ctx.UID, ctx.Name, ctx.Task, ctx.RestoredWatermark = s.UID, s.Name, t.operatorTask(), t.restoredInput.since[i]
+		ctx.Counters, ctx.step, ctx.debloat, ctx.replays = spec.Counters[i], i, t.debloat, t.AwaitsStart()
 		return &ctx
 	})
 	if err != nil {
@@ -223,6 +240,7 @@ const (
 	workWatermark      // the head of the chain fires what event time has completed
 	workAlarm          // the chain fires what processing time has completed
 	workFrame          // the rest of a frame is to be consumed
+	workReplay         // restored in-flight data is to be consumed
 	workFinish         // the operators finish, as the input has ended
 	workBarrier        // a source sends a barrier
 )
@@ -236,6 +254,8 @@ func (t *TaskRunner) next() work {
 		return workAlarm
 	case t.frame != nil:
 		return workFrame
+	case len(t.replay) > 0:
+		return workReplay
 	case t.phase == Finishing:
 		return workFinish
 	case t.triggered:
@@ -255,7 +275,7 @@ func (t *TaskRunner) Blocked() bool {
 
 // Frame takes one frame from a lane. Nothing may be pending.
 func (t *TaskRunner) Frame(f *flow.Frame) {
-	t.frame, t.pos, t.mark, t.rows = f, 0, 0, 0
+	t.frame, t.pos, t.mark, t.rows, t.begun = f, 0, 0, 0, false
 	t.debloat.start()
 	t.Resume()
 }
@@ -284,6 +304,8 @@ func (t *TaskRunner) step() bool {
 		return true
 	case workFrame:
 		return t.consume()
+	case workReplay:
+		return t.replayNext()
 	case workFinish:
 		return t.finish()
 	case workBarrier:
@@ -299,7 +321,8 @@ func (t *TaskRunner) consume() bool {
 	f := t.frame
 	switch e := f.Element.(type) {
 	case flow.Batch:
-		if t.pos == 0 && t.mark == 0 {
+		if !t.begun {
+			t.begun = true
 			t.gate.Active(f.Lane)
 			t.count(t.lanes[f.Lane], e)
 		}
@@ -311,7 +334,11 @@ func (t *TaskRunner) consume() bool {
 		if len(t.traced) > 0 && t.pos == 0 && to > 0 {
 			t.follow(f.Lane, e)
 		}
-		if to > t.pos {
+		if t.unaligned.pieces != nil {
+			if !t.consumePieces(t.laneEdge(f.Lane), e, to) {
+				return false
+			}
+		} else if to > t.pos {
 			t.ports[t.lanes[f.Lane]].Consume(e, t.pos, to)
 			t.pos = to
 		}
@@ -339,6 +366,9 @@ func (t *TaskRunner) consume() bool {
 	t.frame = nil
 	t.debloat.consumed(f, t.rows)
 	f.Origin.Recycle(f)
+	if t.unaligned.parked != nil {
+		t.unpark()
+	}
 	return true
 }
 
@@ -371,10 +401,13 @@ func (t *TaskRunner) follow(lane int, b flow.Batch) {
 }
 
 func (t *TaskRunner) laneWatermark(lane int, w flow.Watermark) {
-	merged, changed := t.gate.Advance(lane, w)
-	if !changed {
-		return
+	if merged, changed := t.gate.Advance(lane, w); changed {
+		t.inputWatermark(merged)
 	}
+}
+
+// inputWatermark takes a new watermark of all lanes together.
+func (t *TaskRunner) inputWatermark(merged flow.Watermark) {
 	if t.chain.Owned() && merged.Time != flow.MaxTime { // the head makes its own
 		if h, ok := t.chain.Head().(WatermarkHearer); ok {
 			h.HearWatermark(merged)
@@ -439,13 +472,16 @@ func (t *TaskRunner) barrier(lane int, b flow.Barrier) {
 
 // snapshot passes the barrier on and takes the state as of now: the synchronous part of a checkpoint.
 func (t *TaskRunner) snapshot(b flow.Barrier) {
+	t.unaligned.passing = b.Checkpoint
 	t.chain.Broadcast(b)
+	t.unaligned.passing, t.unaligned.passed = 0, max(t.unaligned.passed, b.Checkpoint)
 	s := t.state.newSnapshot(t.host, b, t.watermark.Time)
 	s.AddBytes(state.Section{Operator: t.uid, Name: taskWatermark, Kind: state.Task, Format: taskWatermarkFormat},
 		binary.LittleEndian.AppendUint64(nil, uint64(t.watermark.Time)))
 	if err := t.chain.Snapshot(s, b); err != nil {
 		t.host.Fail(fmt.Errorf("checkpoint %d: %w", b.Checkpoint, err))
 	}
+	t.addInFlight(s)
 	var positions *Positions
 	if t.source != nil {
 		p := t.source.Positions(b.Checkpoint)

@@ -13,7 +13,7 @@ import (
 // Names of the sections of a sliceWindow.
 //
 // Every section of slices begins with how far the time had come that its subtask's windows go by: what had fired,
-// and must not fire again. Subtasks come to the same watermark at a barrier, but not to the same processing time: for
+// and must not fire again. Subtasks come to the same watermark at an aligned barrier, but not to the same processing time: for
 // slices over that, sectionPassed says so for subtasks without slices too.
 const (
 	sectionSlices = "window.slices"
@@ -37,6 +37,9 @@ func (p *sliceWindow) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	}
 	if !p.event {
 		s.AddBytes(p.ctx.Section(sectionPassed, state.Task, passedFormat), binary.LittleEndian.AppendUint64(nil, uint64(p.firedUpTo)))
+	} else if p.maxFiredByGroup > p.now() { // restored key groups are still ahead, which the headers of the slices cannot say
+		ahead := passed{past: p.firedByGroup, ahead: p.maxFiredByGroup}
+		ahead.writePassed(s, p.ctx, p.now())
 	}
 	return nil
 }
@@ -65,8 +68,27 @@ func (p *sliceWindow) restore() error {
 			return p.restoreSlice(header, groups, &least)
 		},
 	})
-	if p.event && least != flow.MaxTime {
+	if err != nil || !p.event {
+		return err
+	}
+	if least != flow.MaxTime && !p.ctx.replays { // in-flight records may be those of a subtask that was behind and had no slices
 		p.watermark = max(p.watermark, least)
+	}
+	return p.restoreAhead()
+}
+
+// restoreAhead reads which key groups were ahead of their subtask's event time.
+func (p *sliceWindow) restoreAhead() error {
+	var ahead passed
+	least, err := ahead.readPassed(p.ctx)
+	for i := range p.firedByGroup {
+		at := least
+		if ahead.past != nil {
+			at = ahead.past[i]
+		}
+		if at > p.watermark {
+			p.firedByGroup[i], p.maxFiredByGroup = max(p.firedByGroup[i], at), max(p.maxFiredByGroup, at)
+		}
 	}
 	return err
 }

@@ -20,6 +20,10 @@ func (s *Savepoint) Write(dir string) error {
 	if len(s.operators) == 0 {
 		return errors.New("the savepoint has no operator: Fill a state first")
 	}
+	if s.from != nil && s.from.Manifest.InFlight() > 0 {
+		return errors.New("an unaligned checkpoint has in-flight records, which a savepoint cannot keep: " +
+			"take a savepoint of the job and open that")
+	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err

@@ -10,7 +10,7 @@
 //
 // Reading order: world.go (the run queue, clock and dispatcher), pipeline.go (the job and the sequential loop),
 // program.go (jobs that run in their own processes), faults.go, rescales.go (rescales and drains, with a fault aimed at
-// each stage), run.go (a run from seed to verdict), trace.go. fleet.go uses
+// each stage), unaligned.go, run.go (a run from seed to verdict), trace.go. fleet.go uses
 // the same cluster to measure the cost of the control plane, with up to a thousand nodes, one of which is killed.
 //
 // The package starts no goroutines. Proto.Actor starts one per run, which sleeps and then resets the throttle of a

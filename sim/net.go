@@ -211,6 +211,16 @@ func (l *link) Send(seq uint64, e flow.Element) error {
 	return nil
 }
 
+// Overdraw implements actors.Link.
+func (l *link) Overdraw(seq uint64, e flow.Element) error {
+	if l.to == nil {
+		return errors.New("an overdraft before the channel is open")
+	}
+	l.queue = append(l.queue, &flow.Frame{Lane: l.id.Lane, Seq: seq, Element: clone(e), Overdraft: true})
+	l.move()
+	return nil
+}
+
 // Close implements io.Closer.
 func (l *link) Close() error {
 	l.fail(errors.New("the producer has closed it"), l.from)

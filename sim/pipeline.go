@@ -67,6 +67,7 @@ type pipeline struct {
 	program      bool // whether the nodes run it in processes of its own
 	debloat      operators.Debloat
 	seed         uint64 // 0 for a run without planned rescales
+	unaligned    unaligned
 }
 
 // windows reports whether the job has windows too: with splits read one after another their records would be late.
@@ -82,6 +83,9 @@ func (p *pipeline) build() *stream.Job {
 	src := drip[number]{memory.TimedSource(p.records, opts...)}
 	numbers := stream.From(j, src, stream.Monotonous[number](), stream.Name("numbers"))
 	kept := numbers.Filter(keep, stream.Name("keep"))
+	if p.unaligned.rebalance {
+		kept = kept.Rebalance()
+	}
 	var chain []stream.Option
 	if p.newChain {
 		chain = append(chain, stream.StartNewChain())

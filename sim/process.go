@@ -53,6 +53,7 @@ func (c *cluster) emptyProcess(address, name string) *process {
 		Log: slog.New(logs{trace: c.world.trace}).With("at", p.name), Store: c.store, Stats: actors.NewStats(), Jobs: actors.NewJobs(), Placement: c.placement,
 		Events: func(e actors.Event) {
 			c.world.trace.note("event", "%s: %v", p.name, e)
+			c.replays.see(e)
 			if c.rescales != nil {
 				c.rescales.event(e)
 			}

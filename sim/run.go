@@ -34,6 +34,8 @@ type Result struct {
 	// Faults are the actors that were made to fail or stopped.
 	Faults   int
 	Rescales Rescales
+	// Replays counts the restores of regions from checkpoints with in-flight data.
+	Replays int
 }
 
 func (r Result) String() string {
@@ -49,7 +51,7 @@ func Run(seed uint64, out io.Writer) (Result, error) {
 	if p.program {
 		p.forgets = seed%8 == 1
 	}
-	p.debloat, p.seed = debloatOf(seed), seed
+	p.debloat, p.unaligned, p.seed = debloatOf(seed), unalignedOf(seed), seed
 	w.trace.note("shape", "%v", p.shape)
 	r := Result{Seed: seed}
 	c, err := newCluster(w, p)
@@ -57,6 +59,7 @@ func Run(seed uint64, out io.Writer) (Result, error) {
 		err = c.run()
 		r.Faults, r.Status = c.struck-c.faults.left, c.raft.record.Status
 		r.Rescales = c.rescales.result()
+		r.Replays = c.replays.count
 	}
 	if err == nil {
 		err = w.trace.bug
@@ -101,6 +104,7 @@ type cluster struct {
 	slots       int // of a TaskManager
 	placement   scheduler.Placement
 	debloat     operators.Debloat
+	replays     replays
 	faults      *faults
 	rescales    *rescales
 	struck      int // faults that were planned
@@ -126,6 +130,7 @@ func newClusterFor(w *World, p *pipeline, job *stream.Job) (*cluster, error) {
 	}
 	cfg.Interval, cfg.Timeout = 20+flow.Time(w.rand.IntN(200)), 3000
 	cfg.Retained, cfg.Tolerable = 1+w.rand.IntN(3), checkpoint.MaxTolerable
+	cfg.Unaligned, cfg.AlignedTimeout = p.unaligned.enabled, p.unaligned.timeout
 	restart := scheduler.DefaultRestartConfig()
 	restart.InitialBackoff, restart.MaxBackoff = 50, 2000
 	c.raft.record = actors.JobRecord{Spec: actors.JobSpec{

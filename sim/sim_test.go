@@ -35,7 +35,7 @@ func TestSeeds(t *testing.T) {
 	if testing.Short() {
 		*seeds = min(*seeds, 10)
 	}
-	var restarts, checkpoints, faults int
+	var restarts, checkpoints, faults, replays int
 	rescales := Rescales{Struck: map[string]int{}}
 	all := append([]uint64(nil), found...)
 	for n := *first; n < *first+*seeds; n++ {
@@ -48,8 +48,12 @@ func TestSeeds(t *testing.T) {
 		}
 		restarts, checkpoints, faults = restarts+r.Status.Restarts, checkpoints+int(r.Status.Completed), faults+r.Faults
 		rescales.add(r.Rescales)
+		replays += r.Replays
 	}
-	t.Logf("%d seeds: %d faults, %d restarts, %d checkpoints", *seeds, faults, restarts, checkpoints)
+	t.Logf("%d seeds: %d faults, %d restarts, %d checkpoints, %d restores of in-flight data", *seeds, faults, restarts, checkpoints, replays)
+	if *seeds >= 40 && replays == 0 {
+		t.Error("no unaligned checkpoint with in-flight data was restored")
+	}
 	rescales.check(t, *seeds)
 	if *seeds >= 10 && (restarts == 0 || checkpoints == 0 || faults == 0) {
 		t.Errorf("nothing was disturbed: %d faults, %d restarts, %d checkpoints", faults, restarts, checkpoints)

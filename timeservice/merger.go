@@ -1,6 +1,10 @@
 package timeservice
 
-import "github.com/weirstream/weir/flow"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+)
 
 // Merger makes one watermark of several inputs': the least of those that are not idle. It never goes back.
 //
@@ -57,6 +61,13 @@ func NewMerger(n int, from flow.Time) *Merger {
 	}
 	m.told = m.Current()
 	return m
+}
+
+// Clone returns an independent copy.
+func (m *Merger) Clone() *Merger {
+	c := *m
+	c.inputs, c.free, c.tree = slices.Clone(m.inputs), slices.Clone(m.free), slices.Clone(m.tree)
+	return &c
 }
 
 // newMerger makes a merger for splits, without any yet.

@@ -122,9 +122,11 @@ func flinkCheckpointOf(c *Checkpoint, now flow.Time) *flinkCheckpoint {
 	out := &flinkCheckpoint{
 		Class: "in_progress", ID: c.ID, Status: c.Status, Savepoint: c.Savepoint, Triggered: c.Triggered, LastAck: flinkTime(c.Completed),
 		Checkpointed: c.Size, Size: c.Size + c.Shared, Duration: flinkDuration(c.Triggered, cmp.Or(c.Completed, c.FailedAt), now),
-		Subtasks: c.Subtasks, Acked: c.Acked, Type: "CHECKPOINT", Tasks: map[string]flinkTaskCheckpoint{},
+		Subtasks: c.Subtasks, Acked: c.Acked, Type: "CHECKPOINT", Tasks: map[string]flinkTaskCheckpoint{}, Persisted: c.InFlight,
 	}
 	switch {
+	case c.Unaligned:
+		out.Type = "UNALIGNED_CHECKPOINT"
 	case c.Savepoint && c.Stops:
 		out.Type = "SYNC_SAVEPOINT"
 	case c.Savepoint:
@@ -147,7 +149,7 @@ func flinkCheckpointOf(c *Checkpoint, now flow.Time) *flinkCheckpoint {
 		}
 		out.Tasks[FlinkVertexID(v.ID)] = flinkTaskCheckpoint{
 			ID: c.ID, Status: status, LastAck: flinkTime(v.LastAck), Checkpointed: v.Size, Size: v.Size,
-			Duration: flinkDuration(c.Triggered, v.LastAck, now), Subtasks: v.Subtasks, Acked: v.Acked,
+			Duration: flinkDuration(c.Triggered, v.LastAck, now), Subtasks: v.Subtasks, Acked: v.Acked, Persisted: v.InFlight,
 		}
 	}
 	return out
@@ -169,17 +171,18 @@ func getFlinkCheckpoints(r *request) (reply, error) {
 	if k := c.Restored; k != nil {
 		out.Latest.Restored = &flinkRestored{k.ID, k.Time, k.Savepoint, orNull(k.Location)}
 	}
-	var sizes, durations, none []int64
+	var sizes, durations, persisted, none []int64
 	for i := range c.History {
 		k := &c.History[i]
 		out.History = append(out.History, *flinkCheckpointOf(k, now))
 		if k.Status == Completed {
 			sizes, durations, none = append(sizes, k.Size), append(durations, int64(k.Completed-k.Triggered)), append(none, 0)
+			persisted = append(persisted, k.InFlight)
 		}
 	}
 	size := spreadOf(sizes)
 	zero := spreadOf(none)
-	out.Summary = flinkCheckpointSummary{size, size, spreadOf(durations), zero, zero, zero}
+	out.Summary = flinkCheckpointSummary{size, size, spreadOf(durations), zero, zero, spreadOf(persisted)}
 	return ok(out)
 }
 
@@ -264,6 +267,6 @@ func getFlinkCheckpointConfig(r *request) (reply, error) {
 	return ok(flinkCheckpointConfig{
 		Mode: "exactly_once", Interval: interval, Timeout: k.Timeout, MinPause: k.MinPause, MaxConcurrent: 1,
 		Externalization: flinkExternalization{true, k.DeleteOnCancel}, Backend: k.Backend, Storage: k.Storage, Unaligned: k.Unaligned,
-		Tolerable: k.Tolerable, AfterFinish: true,
+		Tolerable: k.Tolerable, AlignedTimeout: k.AlignedTimeout, AfterFinish: true,
 	})
 }

@@ -78,17 +78,20 @@ func getFlinkSubtaskCheckpoints(r *request) (reply, error) {
 	part := &c.Vertices[i]
 	whole := flinkCheckpointOf(c, r.server.cfg.Clock.Now())
 	out := flinkTaskCheckpointDetail{flinkTaskCheckpoint: whole.Tasks[v.FlinkID], Subtasks: []flinkSubtaskCheckpoint{}}
-	var sizes, acked, async, aligned, delay, none []int64
+	var sizes, acked, async, aligned, delay, persisted, none []int64
 	for _, p := range part.Parts {
 		out.Subtasks = append(out.Subtasks, flinkSubtaskCheckpoint{
 			Index: p.Index, Status: "completed", Acked: c.Triggered + flow.Time(p.Acked), Duration: p.Acked, Checkpointed: p.Size, Size: p.Size,
-			Parts: flinkCheckpointTime{0, p.Wrote}, Alignment: flinkAlignment{Duration: p.Aligned}, StartDelay: max(0, p.Barrier-p.Aligned),
+			Parts: flinkCheckpointTime{0, p.Wrote}, Alignment: flinkAlignment{Duration: p.Aligned, Persisted: p.InFlight},
+			StartDelay: max(0, p.Barrier-p.Aligned), Unaligned: p.Unaligned,
 		})
+		persisted = append(persisted, p.InFlight)
 		sizes, acked, async = append(sizes, p.Size), append(acked, p.Acked), append(async, p.Wrote)
 		aligned, delay, none = append(aligned, p.Aligned), append(delay, max(0, p.Barrier-p.Aligned)), append(none, 0)
 	}
 	size, zero := spreadOf(sizes), spreadOf(none)
-	out.Summary = flinkTaskCheckpointSummary{size, size, spreadOf(acked), flinkSpreadParts{zero, spreadOf(async)}, flinkSpreadAlign{zero, zero, zero, spreadOf(aligned)}, spreadOf(delay)}
+	alignment := flinkSpreadAlign{zero, zero, spreadOf(persisted), spreadOf(aligned)}
+	out.Summary = flinkTaskCheckpointSummary{size, size, spreadOf(acked), flinkSpreadParts{zero, spreadOf(async)}, alignment, spreadOf(delay)}
 	return ok(out)
 }
 

@@ -223,6 +223,8 @@ type CheckpointSettings struct {
 	Unaligned      bool   `json:"unaligned"`
 	Storage        string `json:"storage"` // where the store is
 	Backend        string `json:"backend"` // of keyed state
+	// AlignedTimeout is how long a checkpoint stays aligned if Unaligned is set.
+	AlignedTimeout int64 `json:"aligned-timeout,omitempty"`
 }
 
 // CheckpointCounts counts a job's checkpoints over all its attempts.
@@ -255,6 +257,9 @@ type Checkpoint struct {
 	Shared   int64 `json:"shared,omitempty"`
 	Subtasks int   `json:"subtasks"`
 	Acked    int   `json:"acknowledged"`
+	// Unaligned says that barriers could overtake records. InFlight is their size in bytes, before compression.
+	Unaligned bool  `json:"unaligned,omitempty"`
+	InFlight  int64 `json:"in-flight,omitempty"`
 	// Location of a completed one.
 	Location  string `json:"location,omitempty"`
 	Discarded bool   `json:"discarded,omitempty"`
@@ -272,6 +277,7 @@ type CheckpointVertex struct {
 	Subtasks int       `json:"subtasks"`
 	Acked    int       `json:"acknowledged"`
 	LastAck  flow.Time `json:"last-acknowledged"`
+	InFlight int64     `json:"in-flight,omitempty"`
 	// Parts are those of subtasks that have acknowledged, by index; of many the last ones, of old checkpoints none.
 	Parts []CheckpointPart `json:"parts,omitempty"`
 }
@@ -286,6 +292,9 @@ type CheckpointPart struct {
 	// Aligned is for how long it waited for the barrier on other inputs, Wrote how long its state took to the store.
 	Aligned int64 `json:"aligned"`
 	Wrote   int64 `json:"wrote"`
+	// Unaligned and InFlight are as in Checkpoint.
+	Unaligned bool  `json:"unaligned,omitempty"`
+	InFlight  int64 `json:"in-flight,omitempty"`
 }
 
 // Restoration is what the job was last restored from.

@@ -2913,6 +2913,13 @@ components:
         acknowledged:
           type: integer
           format: int64
+        unaligned:
+          description: 'True if barriers could overtake records.'
+          type: boolean
+        in-flight:
+          description: 'Bytes of overtaken records, before compression.'
+          type: integer
+          format: int64
         location:
           description: 'Of a completed one.'
           type: string
@@ -2977,6 +2984,13 @@ components:
         wrote:
           type: integer
           format: int64
+        unaligned:
+          description: 'True if barriers could overtake records.'
+          type: boolean
+        in-flight:
+          description: 'Bytes of overtaken records, before compression.'
+          type: integer
+          format: int64
     CheckpointSettings:
       description: 'The checkpoint settings of a job.'
       type: object
@@ -3010,6 +3024,10 @@ components:
         backend:
           description: 'Of keyed state'
           type: string
+        aligned-timeout:
+          description: 'How long a checkpoint stays aligned if unaligned is set.'
+          type: integer
+          format: int64
     CheckpointVertex:
       description: 'The part of one vertex in a checkpoint.'
       type: object
@@ -3028,6 +3046,10 @@ components:
           type: integer
           format: int64
         last-acknowledged:
+          type: integer
+          format: int64
+        in-flight:
+          description: 'Bytes of overtaken records, before compression.'
           type: integer
           format: int64
         parts:
@@ -3349,7 +3371,7 @@ components:
           format: int64
         checkpoint_type:
           type: string
-          enum: [CHECKPOINT, SAVEPOINT, SYNC_SAVEPOINT]
+          enum: [CHECKPOINT, UNALIGNED_CHECKPOINT, SAVEPOINT, SYNC_SAVEPOINT]
         tasks:
           type: object
           additionalProperties:

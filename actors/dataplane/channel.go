@@ -42,11 +42,17 @@ type Channel struct {
 // Send sends an element as the frame numbered seq, beginning with 1. It encodes e here and now, keeps nothing of it, and
 // does not wait. What is sent on a dead channel is dropped: Fail tells. An error means that e cannot be sent, and that the
 // attempt must end. Only the producer's goroutine calls it, and only with credit.
-func (c *Channel) Send(seq uint64, e flow.Element) error {
+func (c *Channel) Send(seq uint64, e flow.Element) error { return c.send(seq, e, 0) }
+
+// Overdraw is Send for an element that may have no credit. It uses up future credit, at most maxCredit. The channel must
+// have been granted credit before.
+func (c *Channel) Overdraw(seq uint64, e flow.Element) error { return c.send(seq, e, overdraft) }
+
+func (c *Channel) send(seq uint64, e flow.Element, flags elementKind) error {
 	if c.closed.Load() {
 		return nil
 	}
-	if c.balance.Add(-1) < 0 {
+	if c.balance.Add(-1) < flags.leastCredit() {
 		return fmt.Errorf("%v: frame %d was sent without credit", c.at, seq)
 	}
 	b := c.link.out.take()
@@ -62,7 +68,7 @@ func (c *Channel) Send(seq uint64, e flow.Element) error {
 	if limit := c.link.opt.Limits.MaxFrame; n > limit {
 		return fmt.Errorf("%v: a batch has %d bytes and the limit of a frame is %d: make the records smaller, or send what is large by reference", c.at, n, limit)
 	}
-	header{kind: data, element: kind, length: n, channel: c.id, number: seq}.put(out)
+	header{kind: data, element: kind | flags, length: n, channel: c.id, number: seq}.put(out)
 	c.sent.Add(int64(len(out)))
 	c.link.out.send(b)
 	return nil

@@ -8,7 +8,7 @@
 //	OPEN     opens a channel: its number, job, attempt, consumer subtask, lane, and its batch codec's fingerprint
 //	CREDIT   to the producer: how many more frames it may send; the first one confirms that the channel is open
 //	LIMIT    to the producer: the maximum rows per frame and frames in flight, for buffer debloating
-//	DATA     one element of a channel, with its sequence number
+//	DATA     one element of a channel, with its sequence number; an unaligned checkpoint may overdraw the credit
 //	CLOSE    both ways: ends a channel; with a reason, the channel has failed
 //	PING     both ways: a keep-alive
 //
@@ -28,6 +28,6 @@
 //	I2  Any connection error fails all its channels at both ends, once each. No channel is reopened.
 //	I3  Memory is allocated only for bytes that have arrived, within Limits, never for a length that a peer claims.
 //	I4  Callbacks to consumers and producers never block the reader: they post a message and return.
-//	I5  A channel queues at most as many frames as its consumer has granted, which is at most maxCredit.
+//	I5  A channel queues at most as many frames as its consumer has granted, plus overdrafts; each at most maxCredit.
 //	I6  A recycled frame's memory returns to its own channel and no other.
 package dataplane

@@ -20,6 +20,17 @@ const (
 	trace                 // its id, the span and the time
 )
 
+// overdraft is added to the kind of an element that may be sent without credit.
+const overdraft elementKind = 0x80
+
+// leastCredit is how low an element of this kind may take the credit of its channel.
+func (k elementKind) leastCredit() int32 {
+	if k&overdraft != 0 {
+		return -maxCredit
+	}
+	return 0
+}
+
 // signalBytes is the length of the payload of watermarks, barrierBytes the least of barriers.
 const signalBytes, barrierBytes = 9, 17
 

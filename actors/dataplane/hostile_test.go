@@ -178,7 +178,7 @@ func TestHelloIsRefused(t *testing.T) {
 	if err != nil || h.kind != refuse {
 		t.Fatalf("%v, %v", h, err)
 	}
-	mustContain(t, "refusal", string(text), "speaks version 99", "version 4", "run the same release")
+	mustContain(t, "refusal", string(text), "speaks version 99", "version 5", "run the same release")
 }
 
 // fakeServer answers one connection as say tells it.

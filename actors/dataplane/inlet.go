@@ -57,7 +57,7 @@ func (i *inlet) take(h header, payload []byte) error {
 	case waits:
 		return fmt.Errorf("%v: a frame came before the channel was open", i.open)
 	}
-	if i.allowed.Add(-1) < 0 {
+	if i.allowed.Add(-1) < h.element.leastCredit() {
 		return fmt.Errorf("%v: frame %d was sent without credit", i.open, h.number)
 	}
 	if h.number != i.seq+1 {
@@ -68,6 +68,8 @@ func (i *inlet) take(h header, payload []byte) error {
 	if i.failed.Load() {
 		return nil
 	}
+	overdrawn := h.element&overdraft != 0
+	h.element &^= overdraft
 	f, err := i.frame(h, payload)
 	if errors.Is(err, codec.ErrRecord) {
 		// Other jobs share the connection, so it stays. Only the consumer is told, so that its failure is the job's first cause.
@@ -78,6 +80,7 @@ func (i *inlet) take(h header, payload []byte) error {
 	if err != nil {
 		return fmt.Errorf("%v: frame %d: %w", i.open, h.number, err)
 	}
+	f.Overdraft = overdrawn
 	i.end.to.Deliver(f)
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // protocol is the version of everything in this file. Ends with different ones refuse each other.
-const protocol = 4
+const protocol = 5
 
 // Limits of messages, in bytes.
 const (

@@ -67,6 +67,8 @@ type Config struct {
 	Output string // directory of the entries
 	// Ballast is how many bytes of state each event leaves behind; it changes no entry.
 	Ballast int64
+	// Stall is how many milliseconds the sink takes for an entry, half of the time; it changes no entry.
+	Stall int64
 }
 
 func (c Config) check() error {
@@ -79,6 +81,8 @@ func (c Config) check() error {
 		return fmt.Errorf("ledger: keys %d must be from 1 to %d", c.Keys, maxKeys)
 	case c.Ballast < 0 || c.Ballast > maxBallast:
 		return fmt.Errorf("ledger: ballast %d must be from 0 to %d", c.Ballast, maxBallast)
+	case c.Stall < 0 || c.Stall > maxStall:
+		return fmt.Errorf("ledger: stall %d must be from 0 to %d", c.Stall, maxStall)
 	case c.Output == "":
 		return errors.New("ledger: output: the directory of the entries is missing")
 	}
@@ -118,7 +122,7 @@ func build(c Config, fill func(n int64, v *Event) stream.Time) *stream.Job {
 	sessions := stream.AggregateWindow(byKey(checked).Window(stream.SessionWindow(millis(c.gap()))),
 		stream.Aggregate[Event, tally]{Add: (*tally).add, Merge: (*tally).merge}, sessionEntry,
 		stream.Name("sessions"), stream.UID("sessions"))
-	stream.Union(stream.SideOutput(checked, entries), windows, sessions).
+	stalling(stream.Union(stream.SideOutput(checked, entries), windows, sessions), c.Stall).
 		To(files.JSONSink[Entry](c.Output, files.RollAge(rollAge)), stream.Name("output"), stream.UID("output"))
 	return job
 }
@@ -155,6 +159,7 @@ func Job() node.Job {
 			{Name: "keys", Default: "100", Doc: "how many keys the events have"},
 			{Name: "output", Default: "output/ledger", Doc: "directory of the entries, JSON lines"},
 			{Name: "ballast", Default: "0", Doc: "bytes of state that each event leaves behind, to outgrow memory"},
+			{Name: "stall", Default: "0", Doc: "milliseconds that the sink takes for an entry, half of the time, to cause backpressure"},
 		},
 		Build: func(p map[string]string) (*stream.Job, error) {
 			c, err := parse(p)
@@ -201,6 +206,7 @@ func parse(p map[string]string) (Config, error) {
 		return n
 	}
 	c := Config{Seed: uint64(integer("seed", 0)), Count: integer("count", 1), Rate: integer("rate", 0), Keys: integer("keys", 1), Output: values["output"], Ballast: integer("ballast", 0)}
+	c.Stall = integer("stall", 0)
 	if len(errs) == 0 {
 		return c, c.check()
 	}

@@ -26,6 +26,8 @@ var renamed = []struct{ from, to string }{
 	{"savepoints.state.backend.fs.dir", "execution.checkpointing.savepoint-dir"},
 	{"state.checkpoints.num-retained", "execution.checkpointing.num-retained"},
 	{"state.backend.incremental", "execution.checkpointing.incremental"},
+	{"execution.checkpointing.unaligned", "execution.checkpointing.unaligned.enabled"},
+	{"execution.checkpointing.alignment-timeout", "execution.checkpointing.aligned-checkpoint-timeout"},
 	{"execution.checkpointing.local-backup.enabled", "execution.state-recovery.from-local"},
 	{"state.backend.local-recovery", "execution.state-recovery.from-local"},
 	{"restart-strategy", restartType},

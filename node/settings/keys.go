@@ -308,6 +308,15 @@ func checkpointRows() []row {
 			"files in the job's shared/ directory, so a single checkpoint cannot be moved. Savepoints, and the checkpoint that a job " +
 			"stops with, are always self-contained.",
 			field: boolean(func(s *Settings) *bool { return &s.Checkpointing.Incremental })},
+		{name: "execution.checkpointing.unaligned.enabled", doc: "Lets barriers overtake in-flight records, which are stored in the " +
+			"checkpoint, so that backpressure does not delay it. Savepoints stay aligned.",
+			field: boolean(func(s *Settings) *bool { return &s.Checkpointing.Unaligned })},
+		{name: "execution.checkpointing.aligned-checkpoint-timeout", doc: "With unaligned checkpoints: how long each checkpoint stays " +
+			"aligned before it becomes unaligned.",
+			field: period(0, checkpoint.MaxPeriod, "", c(func(c *checkpoint.Config) *flow.Time { return &c.AlignedTimeout }))},
+		{name: "execution.checkpointing.unaligned.forced", doc: "With unaligned checkpoints: also overtake records after a custom " +
+			"partitioner, which must then be deterministic, and records that are encoded as MessagePack, which drops unexported fields.",
+			field: boolean(func(s *Settings) *bool { return &s.Checkpointing.ForceUnaligned })},
 		{name: "execution.checkpointing.externalized-checkpoint-retention", doc: "Whether to keep the checkpoints of a cancelled or " +
 			"finished job. If they are deleted, a finishing job skips writing its state a last time. Flink always deletes the " +
 			"checkpoints of finished jobs; Weir keeps them by default, so that a job can resume when its input has grown. node " +

@@ -19,6 +19,7 @@ var instead = []struct{ key, hint string }{
 	{"state.checkpoints.dir", "use execution.checkpointing.dir"},
 	{"state.savepoints.dir", "use execution.checkpointing.savepoint-dir"},
 	{"state.checkpoints.num-retained", "use execution.checkpointing.num-retained"},
+	{"execution.checkpointing.alignment-timeout", "use execution.checkpointing.aligned-checkpoint-timeout"},
 	{"state.backend.incremental", "use execution.checkpointing.incremental"},
 	{"state.backend.local-recovery", "use execution.state-recovery.from-local"},
 	{"state.backend.rocksdb.", "state on disk needs no tuning other than taskmanager.memory.managed.size: remove the key"},

@@ -24,6 +24,9 @@ var newerKeys = map[string]string{
 	"state.backend": backendKey, "restart-strategy": restartKey,
 	"job.autoscaler.target.utilization": "job.autoscaler.utilization.target",
 	"state.backend.incremental":         "execution.checkpointing.incremental", "state.checkpoints.num-retained": "execution.checkpointing.num-retained",
+
+	"execution.checkpointing.unaligned":         "execution.checkpointing.unaligned.enabled",
+	"execution.checkpointing.alignment-timeout": "execution.checkpointing.aligned-checkpoint-timeout",
 }
 
 // withNewerKeys is a copy of s with the keys of Flink 2. An older key stays if the newer one is set too, or if it names the class of a backend.

@@ -1,5 +1,7 @@
 package column
 
+import "github.com/weirstream/weir/operators"
+
 // RowCount implements operators.Bundle.
 func (b *Batch) RowCount() int {
 	if b.Rows != nil {
@@ -27,4 +29,12 @@ func (b *Batch) TextBytesPerRow() int {
 		}
 	}
 	return bytes / samples
+}
+
+// NextCut implements operators.CutLimiter: the two rows of an update stay together.
+func (b *Batch) NextCut(row int) int {
+	if rows := b.Selected(); row > 0 && row < len(rows) && b.Op(int(rows[row-1])) == operators.UpdateBefore {
+		return row + 1
+	}
+	return row
 }

@@ -24,6 +24,20 @@ func (r *Route) hash(buf []byte, b *column.Batch, i int) (uint64, []byte) {
 	return flow.HashBytes(buf), buf
 }
 
+// Select implements operators.BundleRoute.
+func (r *Route) Select(v any, keep func(hash uint64) bool) any {
+	b := v.(*column.Batch)
+	part, key := *b, []byte(nil)
+	part.Rows = make([]int32, 0, b.RowCount())
+	for _, row := range b.Selected() {
+		var h uint64
+		if h, key = r.hash(key, b, int(row)); keep(h) {
+			part.Rows = append(part.Rows, row)
+		}
+	}
+	return &part
+}
+
 // Out is an output for batches. An exchange behind it copies the rows that count, and spreads them one by one.
 type Out struct {
 	operators.Output[column.Batch]

@@ -60,5 +60,11 @@ class CheckpointConfig(Partial):
     def enable_unaligned_checkpoints(self, enabled: bool = True) -> CheckpointConfig:
         return self._set("unaligned.enabled", enabled)
 
+    def disable_unaligned_checkpoints(self) -> CheckpointConfig:
+        return self.enable_unaligned_checkpoints(False)
+
+    def set_force_unaligned_checkpoints(self, enabled: bool = True) -> CheckpointConfig:
+        return self._set("unaligned.forced", enabled)
+
     def set_checkpoint_storage_dir(self, checkpoint_path: str) -> CheckpointConfig:
         return self._set("dir", checkpoint_path)

@@ -13,6 +13,7 @@ execution.checkpointing.interval: 3 min
 execution.checkpointing.tolerable-failed-checkpoints: 1073741824
 execution.checkpointing.num-retained: 3
 execution.checkpointing.incremental: true
+execution.checkpointing.unaligned.enabled: true
 execution.checkpointing.dir: s3://flink/checkpoints
 execution.checkpointing.savepoint-dir: /var/savepoints
 state.backend.type: pebble
@@ -53,7 +54,6 @@ metrics.reporter.prom.port: 9250-9260
 #   taskmanager.memory.task.off-heap.size
 
 # Left out (Weir has no equivalent):
-#   execution.checkpointing.unaligned
 #   metrics.scope.jm
 #   query.server.port
 
