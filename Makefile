@@ -226,9 +226,14 @@ bench-recovery: ## kill -9, starts and memory of clusters, Weir's and Apache Fli
 	go run ./bench/recovery/cmd $(if $(QUICK),-quick) -rounds "$(or $(ROUNDS),0)" -engines "$(ENGINES)" -scenes "$(SCENES)" $(BENCHARGS)
 
 .PHONY: bench-load
-bench-load: build ## checkpoints under backpressure, beside Flink. Needs Java 17; PYFLINK is a Python with apache-flink
+bench-load: build ## checkpoints under backpressure, rescaling and autoscaling, beside Flink: ONLY=checkpoints or rescale. Needs Java 17 and Maven
+ifneq ($(ONLY),rescale)
 	test -n "$(PYFLINK)" || { python3 -m venv bin/pyflink && bin/pyflink/bin/pip install -q apache-flink==2.3.0; }
-	go run ./bench/load/checkpoints -python $(or $(PYFLINK),bin/pyflink/bin/python) $(BENCHARGS)
+	go run ./bench/load/checkpoints -python $(or $(PYFLINK),bin/pyflink/bin/python) $(if $(ONLY),$(BENCHARGS))
+endif
+ifneq ($(ONLY),checkpoints)
+	go run ./bench/load/rescale $(if $(ONLY),$(BENCHARGS))
+endif
 
 bench-state: ## the state backends pebble and runs against plain Pebble, the heap and their memory budget
 	CGO_ENABLED=0 go run ./bench/state $(BENCHARGS)

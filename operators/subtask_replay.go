@@ -139,8 +139,8 @@ func (s Strategy) Reroutable() bool {
 func (s *Step) edgeFor(old *InEdge, rescaled bool) (int, error) {
 	found := -1
 	for i, e := range s.Edges {
-		fits := e.Input == old.Input && e.Format == old.Format && (e.Strategy == old.Strategy || e.Strategy.automatic() && old.Strategy.automatic())
-		if fits && (found < 0 || e.From == old.From) {
+		alike := e.Strategy == old.Strategy || e.Strategy.automatic() && old.Strategy.automatic()
+		if alike && e.Input == old.Input && e.Format == old.Format && (found < 0 || e.From == old.From) {
 			found = i
 		}
 	}

@@ -1,6 +1,6 @@
 // Command checkpoints measures how long checkpoints take under backpressure, on Weir and on Apache Flink in one run.
 //
-//	make bench-load
+//	make bench-load ONLY=checkpoints
 //
 // Both engines run job.sql, whose last operator is far slower than its source, and write their checkpoints to the same
 // disk. Durations come from Flink's REST API, which both have. Flink runs through PyFlink, in one JVM.
