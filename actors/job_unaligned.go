@@ -112,6 +112,6 @@ func (j *job) splitDrained(s awaitedSplit) bool {
 		u.drained[s] = false
 		u.undrained++
 	}
-	j.requestCheckpoint()
+	j.checkpointIfReady()
 	return false
 }

@@ -59,7 +59,7 @@ func (j *job) serveNeed(m requestSplits) {
 		return
 	}
 	if m.Request == checkpointRequest {
-		j.requestCheckpoint()
+		j.checkpointIfReady()
 		return
 	}
 	// A restored enumerator may have to find the awaited split again, so nothing is known before its first look.
@@ -70,8 +70,8 @@ func (j *job) serveNeed(m requestSplits) {
 	}
 }
 
-// requestCheckpoint starts a checkpoint, if one can start now.
-func (j *job) requestCheckpoint() {
+// checkpointIfReady starts a checkpoint, if one can start now.
+func (j *job) checkpointIfReady() {
 	if j.coord != nil && j.coord.Ready(j.time.Now()) {
 		j.post(checkpoint.Trigger{Kind: flow.Periodic})
 	}
