@@ -38,20 +38,15 @@ func TestOnlyUnalignedBarriersAreSentWithoutCredit(t *testing.T) {
 		t.Fatalf("the barrier has arrived: %v, after %d frames; %d wait", ok, len(ahead), o.waiting)
 	}
 	m.DropBarriers(7)
-	for seq := range uint64(batches) {
-		if o.Drain() {
-			t.Fatalf("the producer may go on with %d frames in the lane", m.lanes[0].n)
-		}
+	for seq := uint64(1); !o.Drain(); seq++ {
 		f := m.popFrame()
-		if f.Seq != seq+1 {
-			t.Fatalf("frame %d, want %d", f.Seq, seq+1)
+		if f.Seq != seq {
+			t.Fatalf("frame %d, want %d", f.Seq, seq)
 		}
-		if f.Origin.Recycle(f); m.lanes[0].n == laneCapacity-2 {
-			break
-		}
+		f.Origin.Recycle(f)
 	}
-	if !o.Drain() {
-		t.Error("the overdraft is repaid, and the producer is still blocked")
+	if n := m.lanes[0].n; n != laneCapacity-1 {
+		t.Errorf("the producer may go on with %d frames in the lane, want that once the overdraft is repaid", n)
 	}
 }
 
