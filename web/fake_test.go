@@ -314,7 +314,7 @@ func newFake(name string) *fakeCluster {
 	}
 	stopped := Job{ID: "wordcount-1", Name: "wordcount", State: "STOPPED", Started: start, Ended: start + 5000, Changed: start + 5000, Parallelism: 1, MaxParallelism: 128}
 	done := Checkpoint{ID: 7, Status: Completed, Triggered: start + 100, Completed: start + 150, Size: 1000, Subtasks: 3, Acked: 3, Location: "file:///c/7",
-		Vertices: []CheckpointVertex{{"1", 900, 2, 2, start + 149, nil}}}
+		Vertices: []CheckpointVertex{{ID: "1", Size: 900, Subtasks: 2, Acked: 2, LastAck: start + 149}}}
 	failed := Checkpoint{ID: 8, Status: Failed, Triggered: start + 200, FailedAt: start + 300, Subtasks: 3, Acked: 1, Cause: "the store is full"}
 	saved := Checkpoint{ID: 9, Status: Completed, Savepoint: true, Triggered: start + 400, Completed: start + 600, Size: 3000, Subtasks: 3, Acked: 3, Location: "file:///s/9"}
 	stop := Checkpoint{ID: 5, Status: Completed, Savepoint: true, Stops: true, Triggered: start, Completed: start + 1, Location: "file:///s/5"}
