@@ -243,7 +243,10 @@ func (s *subtask) Open() bool {
 	if s.outbox.urgent {
 		return !s.runner.SnapshotStalled(s.outbox.unaligned, s.mailbox)
 	}
-	return drained && !s.runner.Blocked() && !s.awaitsStart
+	// Without debloating the first frames are full. They wait for the start, by which the subtask knows whether to cut them
+	// into pieces for unaligned checkpoints.
+	early := s.awaitsStart || !s.started && s.env.Debloat.Disabled
+	return drained && !s.runner.Blocked() && !early
 }
 
 // Next implements Hooks.
