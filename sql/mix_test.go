@@ -246,7 +246,10 @@ func TestNull(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	same := func(text string) string { return text }
-	for name, want := range map[string]string{"upper": "SQL already has a function UPPER", "sum": "an aggregate function sum", "capital": "already registered", "a b": "use letters, digits and _", "": "needs a name"} {
+	for name, want := range map[string]string{
+		"upper": "SQL already has a function UPPER", "sum": "an aggregate function sum", "capital": "already registered",
+		"a b": "use letters, digits and _", "": "needs a name",
+	} {
 		if err := sql.Function(name, same); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v", name, err)
 		}
