@@ -372,3 +372,10 @@ func exitCode(err error) int {
 	}
 	return ExitFailed
 }
+
+// programExit is the failure of a Python program, whose exit status becomes ours.
+type programExit struct{ status int }
+
+func (e programExit) Error() string {
+	return fmt.Sprintf("the Python program exited with status %d", e.status)
+}

@@ -15,6 +15,11 @@ var decodeSQLState inspect.Decoder
 
 func sqlJobName(name string) string { return name }
 
+// Python programs need SQL.
+func pythonCommands() []*cobra.Command { return nil }
+
+func pythonArguments(args []string) []string { return args }
+
 // sqlCommand says how to get the real one.
 func sqlCommand() *cobra.Command {
 	return &cobra.Command{

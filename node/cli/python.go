@@ -1,3 +1,5 @@
+//go:build !weir_lean || weir_sql
+
 package cli
 
 import (
@@ -86,6 +88,10 @@ type pythonFlags struct {
 
 // workerFlags are the options of Flink that configure Python workers and the JVM, neither of which a job has here.
 var workerFlags = []string{"pyExecutable", "pyRequirements", "pyArchives", "jarfile"}
+
+func pythonCommands() []*cobra.Command {
+	return []*cobra.Command{runPythonCommand(), pythonEngineCommand()}
+}
 
 func runPythonCommand() *cobra.Command {
 	var f pythonFlags
@@ -194,13 +200,6 @@ func (f *pythonFlags) environment(c *cobra.Command, dir string) ([]string, error
 	}
 	encoded, err := json.Marshal(engine)
 	return append(os.Environ(), "PYTHONPATH="+strings.Join(paths, string(os.PathListSeparator)), pythonEngineEnv+"="+string(encoded)), err
-}
-
-// programExit is the failure of a Python program, whose exit status becomes ours.
-type programExit struct{ status int }
-
-func (e programExit) Error() string {
-	return fmt.Sprintf("the Python program exited with status %d", e.status)
 }
 
 // runPython runs the program to its end. A terminal sends Ctrl-C to the program too, so only SIGTERM is forwarded.
