@@ -392,7 +392,7 @@ func (j *job) handOver() {
 	j.env.send(j.jobManager, handOver{j.id, j.self, r.placed, r.stops})
 }
 
-// passOn is what a master does with its messages once it has handed the job over.
+// passOn forwards requests to the JobManager once this master has handed the job over.
 func (j *job) passOn(msg any) {
 	switch msg.(type) {
 	case StopJob, SavepointJob, RescaleJob, CancelJob, retuneJob:

@@ -11,7 +11,7 @@ import (
 // This file is the master's side of unaligned checkpoints. Every checkpoint starts aligned, with an ordinary barrier. The
 // master switches it by telling all subtasks, so no clocks of different machines are compared.
 
-// unalignedState is what a master keeps for unaligned checkpoints.
+// unalignedState is a master's state for unaligned checkpoints.
 type unalignedState struct {
 	// inFlight says that the newest completed or restored checkpoint has in-flight data.
 	inFlight bool

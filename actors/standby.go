@@ -79,7 +79,7 @@ type preparation struct {
 	answer  slotPrepared
 }
 
-// standby is what a subtask has in addition until it is activated.
+// standby holds a subtask's runner and deferred work until it is activated.
 type standby struct {
 	runner *operators.TaskRunner
 	ships  []operators.Shipper

@@ -44,7 +44,7 @@ type request struct {
 // savepoint reports whether it is for a savepoint beside the checkpoints.
 func (r request) savepoint() bool { return r.target != "" && r.kind < flow.Stop }
 
-// overtaken is what an UnalignedAck adds to an Ack.
+// overtaken holds the fields that an UnalignedAck adds to an Ack.
 type overtaken struct {
 	unaligned bool
 	inFlight  int64

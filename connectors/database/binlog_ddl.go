@@ -122,7 +122,7 @@ func (p *tokens) startsColumn() bool {
 		!ahead.accept("VECTOR", "KEY")
 }
 
-// tableChange is what a CREATE TABLE or an ALTER TABLE does.
+// tableChange describes the effect of a CREATE TABLE or an ALTER TABLE.
 type tableChange struct {
 	columns  []columnChange
 	charset  string      // the new default

@@ -11,7 +11,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 )
 
-// binlogTransaction is what is known about the current transaction of the log.
+// binlogTransaction tracks the current transaction of the log.
 type binlogTransaction struct {
 	open      bool // statements do not end it
 	anonymous bool // it has no GTID

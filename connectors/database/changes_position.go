@@ -54,7 +54,7 @@ func (n tableName) quoted(q string) string { return enclose(q, n.Schema) + "." +
 
 func enclose(q, name string) string { return q + strings.ReplaceAll(name, q, q+q) + q }
 
-// capturedTable is what the position knows about one table.
+// capturedTable is one table's entry in the position.
 type capturedTable struct {
 	tableName
 	pgTableState

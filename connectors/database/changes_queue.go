@@ -30,7 +30,7 @@ const (
 	rowCopied // by a snapshot
 )
 
-// rowOrigin is what the rows of one table have in common.
+// rowOrigin holds the metadata that the rows of one table share.
 type rowOrigin struct {
 	tableName
 	encodings []Encoding

@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// indexes is what a writer must know of the unique indexes of a table. It is empty unless the writer's key is one of them.
+// indexes describes a table's unique indexes for a writer. It is empty unless the writer's key is one of them.
 type indexes struct {
 	// others says that there are more unique indexes. ON DUPLICATE KEY UPDATE would update the row that any of them finds.
 	others bool

@@ -55,7 +55,7 @@ type object struct {
 	of reflect.Type
 }
 
-// shape is what a Meter knows of a type.
+// shape caches how a Meter walks a type.
 type shape struct {
 	refers, own, sizer bool
 	fields             []reflect.StructField // those that refer to memory
