@@ -247,6 +247,17 @@ bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BE
 	python3 -m venv bin/pyflink && bin/pyflink/bin/pip install -q apache-flink==2.3.0
 	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)
 
+bin/flink-batch: bench/batch/pom.xml
+	mvn -q -B -f $< dependency:copy-dependencies -DexcludeTransitive -DoutputDirectory=$(CURDIR)/$@
+	touch $@
+
+.PHONY: bench-batch
+bench-batch: build $(if $(FLINK),bin/flink-batch bin/kafka) ## TPC-H, TPC-DS and a window over JSON against DuckDB: BENCHARGS="--suite tpch --scale 0.1". FLINK=1 adds Flink and Kafka (Maven, Java 17)
+	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt
+	test -z "$(FLINK)" -o -n "$(PYFLINK)" || { python3 -m venv bin/pyflink && bin/pyflink/bin/pip install -q apache-flink==2.3.0; }
+	bin/duckdb/bin/python bench/batch/run.py $(if $(FLINK),$(BATCH_FLINK)) $(BENCHARGS)
+BATCH_FLINK = --flink $(or $(PYFLINK),bin/pyflink/bin/python) --suite tpch,tpcds,tpch-csv,json,kafka
+
 .PHONY: docs
 docs: ## regenerate the reference pages: COMMANDS, CONFIG, FUNCTIONS, METRICS and OPTIONS
 	go test ./internal/lint ./node/cli ./node/settings ./sql/table -run '^Test(Commands|Functions|Metrics)?Reference$$|ConfigDoc' -rewrite

@@ -34,6 +34,7 @@ type sqlFlags struct {
 	settings   []string
 	verbose    bool
 	noFormulas bool
+	cpuProfile string
 	connect    connectFlags
 
 	check            []string
@@ -61,7 +62,9 @@ func sqlCommand() *cobra.Command {
 			}
 			return noArgs(c, args)
 		},
-		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			return profiled(f.cpuProfile, func() error { return f.run(c) })
+		},
 	}
 	f.add(c)
 	c.AddCommand(sqlGatewayCommand(&f), sqlTestCommand())
@@ -84,6 +87,8 @@ func (f *sqlFlags) add(c *cobra.Command) {
 		fl.StringArrayVarP(&f.ignored, name, short, nil, "an option of Flink's SQL client that has no effect")
 		_ = fl.MarkHidden(name) // it was made above
 	}
+	fl.StringVar(&f.cpuProfile, "cpuprofile", "", "write a CPU profile of this process to a file, for go tool pprof")
+	_ = fl.MarkHidden("cpuprofile") // for bench/batch
 	f.addUpgrade(c)
 	f.connect.add(c)
 }
