@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/scheduler"
@@ -33,6 +34,8 @@ type Env struct {
 	// Cold makes a place on disk for the state of one subtask that memory has no room for; nil keeps all state in memory.
 	// backend is JobSpec.Backend. For the heap it returns nil.
 	Cold func(backend string) (*state.Cold, error)
+	// Scratch is the memory budget and spill directory of batch operators; nil has no limit.
+	Scratch *scratch.Pool
 	// Copies keeps on this machine what subtasks upload, for their recovery; nil keeps nothing.
 	Copies *checkpoint.LocalCopies
 	// Exchange carries elements to and from other processes; nil where there are none.

@@ -196,7 +196,7 @@ func (j *job) begin(record jobRecord, retained []flow.CheckpointID) (err error) 
 	if j.machine, err = scheduler.NewJob(j.id, scheduler.NewPlan(j.graph), cfg); err != nil {
 		return err
 	}
-	if j.coord, err = checkpoint.New(j.spec.Checkpointing, checkpoint.Job{Name: j.graph.Name, Run: j.spec.Run, Term: j.term}); err != nil {
+	if j.coord, err = checkpoint.New(j.checkpointing(), checkpoint.Job{Name: j.graph.Name, Run: j.spec.Run, Term: j.term}); err != nil {
 		return err
 	}
 	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
@@ -321,6 +321,9 @@ func (j *job) handle(ev any) {
 		}
 		j.settle()
 	case checkpoint.Event:
+		if j.refusesTrigger(ev) {
+			return
+		}
 		if j.coord.State() == checkpoint.Created {
 			request, _ := ev.(checkpoint.Trigger)
 			awaited := request.Requester != "" && request.Kind == flow.Periodic // a savepoint or a rescale needs its answer

@@ -104,7 +104,8 @@ func (j *job) slotAt(p scheduler.Place, id scheduler.SlotID) Ref {
 }
 
 func (j *job) deployment(e scheduler.Deploy) deploy {
-	d := deploy{Incarnation: e.Incarnation, Master: j.ref, Code: j.spec.Code, Run: j.spec.Run, Dir: j.dir, CheckpointInterval: j.spec.Checkpointing.Interval, Deployment: e.Deployment}
+	d := deploy{Incarnation: e.Incarnation, Master: j.ref, Code: j.spec.Code, Run: j.spec.Run, Dir: j.dir, Deployment: e.Deployment}
+	d.CheckpointInterval = j.checkpointing().Interval
 	if old := j.slots[e.Slot]; old != e.Place {
 		delete(j.actors, placedSlot{e.Slot, old})
 		delete(j.understood, placedSlot{e.Slot, old}.key())

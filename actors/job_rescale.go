@@ -84,6 +84,8 @@ func (j *job) rescaled(m RescaleJob) (graph *jobgraph.JobGraph, err error) {
 	switch {
 	case j.machine == nil || j.machine.State().Terminal():
 		return nil, errors.New("the job does not run")
+	case j.graph.Batch:
+		return nil, errors.New("a batch job cannot be rescaled: cancel it, and submit it with another parallelism")
 	case j.rescaling != nil:
 		return nil, errors.New("the job is being rescaled already")
 	case !j.machine.CanYield():
@@ -474,6 +476,9 @@ func (j *job) watchRescale(ev scheduler.Event) {
 }
 
 func (j *job) stopRequested(m StopJob) {
+	if j.stopBatch(m) {
+		return
+	}
 	if j.abandonEarly("the job is being stopped"); j.rescaling != nil {
 		j.rescaling.stops = append(j.rescaling.stops, m)
 		return

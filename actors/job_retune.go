@@ -27,7 +27,7 @@ func (j *job) retune() {
 	if err := j.machine.SetRestart(j.spec.Restart); err != nil {
 		j.env.Log.Warn("the job keeps its restart strategy", "job", j.id, "error", err)
 	}
-	if j.coord.Retune(j.spec.Checkpointing); j.coord.State() != checkpoint.Closed {
+	if j.coord.Retune(j.checkpointing()); j.coord.State() != checkpoint.Closed {
 		j.post(checkpoint.Tick{})
 	}
 }

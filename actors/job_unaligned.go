@@ -27,14 +27,14 @@ type awaitedSplit struct{ source, id string }
 
 // prepareOvertaking tells a slot that is about to start that checkpoints may be unaligned.
 func (j *job) prepareOvertaking(e scheduler.Start) {
-	if c := &j.spec.Checkpointing; c.Unaligned && j.slotSupports(e.Slot, e.Place, unalignedCheckpoints) {
+	if c := j.checkpointing(); c.Unaligned && j.slotSupports(e.Slot, e.Place, unalignedCheckpoints) {
 		j.env.send(j.slotAt(e.Place, e.Slot), overtake{Attempt: e.Attempt, Forced: c.ForceUnaligned})
 	}
 }
 
 // planOvertaking makes a checkpoint that is being triggered unaligned, now or after the aligned checkpoint timeout.
 func (j *job) planOvertaking(b flow.Barrier) {
-	c := &j.spec.Checkpointing
+	c := j.checkpointing()
 	switch {
 	case !c.Unaligned || !j.coord.ForRecovery(b.Checkpoint) || j.unaligned.undrained > 0:
 	case c.AlignedTimeout == 0:

@@ -342,6 +342,7 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 	for _, l := range s.graph.Lanes(s.id) {
 		spec.Lanes, spec.LaneEdges = append(spec.Lanes, l.Input), append(spec.LaneEdges, slices.Index(v.In, l.Edge))
 	}
+	spec.Deferred = s.graph.Deferred(v.ID)
 	for range v.Out {
 		spec.Ships = append(spec.Ships, &edge{})
 	}
@@ -353,6 +354,8 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 		Log:                   s.env.Log.With("job", s.jobID, "subtask", s.id.String(), "attempt", int64(s.deploy.Attempt)),
 		Wake:                  func() { s.env.System.Root.Send(s.self, wake{}) },
 		Tracer:                s.tracer(),
+		Scratch:               s.env.Scratch,
+		Stopped:               s.life.over,
 	}
 	if s.env.Workers != nil {
 		spec.Context.Wait = func(done <-chan struct{}) { <-done }

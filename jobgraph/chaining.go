@@ -16,6 +16,8 @@ type JobGraph struct {
 	Edges       []*JobEdge
 	Fingerprint string
 	Bounded     bool
+	// Batch is Graph.Batch.
+	Batch bool
 
 	graph   *Graph
 	options Options
@@ -46,6 +48,8 @@ type Vertex struct {
 	Source *Source
 	// In and Out are indexes into JobGraph.Edges, in a fixed order.
 	In, Out []int
+	// Collects is that of the head.
+	Collects []int
 }
 
 // UIDs are those of the vertex' operators.
@@ -79,6 +83,7 @@ func (g *Graph) Job(o Options) (*JobGraph, error) {
 	if err != nil {
 		return nil, err
 	}
+	skipExchanges(nodes, edges)
 	c := chainer{nodes: nodes, edges: edges, in: make([][]int, len(nodes)), out: make([][]int, len(nodes))}
 	for i, e := range edges {
 		c.in[e.To] = append(c.in[e.To], i)
@@ -86,6 +91,7 @@ func (g *Graph) Job(o Options) (*JobGraph, error) {
 	}
 	j := c.chain()
 	j.Name, j.Bounded, j.graph, j.options = g.Name, g.Bounded(), g, o
+	j.Batch = g.Batch()
 	if j.Fingerprint, err = g.fingerprint(o); err != nil {
 		return nil, err
 	}
@@ -146,7 +152,7 @@ func (c *chainer) chain() *JobGraph {
 			continue
 		}
 		v := &Vertex{ID: flow.VertexID(len(j.Vertices)), Parallelism: n.Parallelism, MaxParallelism: n.MaxParallelism, Group: n.Group, Source: n.Source}
-		v.Steps = []operators.Step{s}
+		v.Steps, v.Collects = []operators.Step{s}, n.Collects
 		c.vertex[i] = v.ID
 		j.Vertices = append(j.Vertices, v)
 	}

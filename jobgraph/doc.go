@@ -5,7 +5,7 @@
 //
 // Reading order: graph.go (what the API builds), chaining.go (operators into vertices), channels.go (subtasks, lanes
 // and channels), regions.go, scaling.go (the parallelism of single operators), layout.go (record layouts),
-// fingerprint.go, revision.go, differences.go. Invariants:
+// fingerprint.go, revision.go, differences.go, batch.go. Invariants:
 //
 //	I1  Vertices are in topological order: every edge leads from a lower to a higher VertexID.
 //	I2  Both ends of a channel number lanes and channels the same way.

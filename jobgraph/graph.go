@@ -60,6 +60,9 @@ type Node struct {
 	Check func() error
 	// Revision says whether the node runs, and whether it counts in the fingerprint.
 	Revision Revision
+	// Collects lists the inputs that a batch operator reads to their end before it emits anything. Its data is in no checkpoint,
+	// which makes the job a batch job.
+	Collects []int
 }
 
 // Source is what the job's master needs to know of a source.
@@ -136,7 +139,7 @@ func (g *Graph) Check() error {
 	if len(g.Nodes) > MaxNodes {
 		return fmt.Errorf("the job has %d operators, the limit is %d", len(g.Nodes), MaxNodes)
 	}
-	var errs []error
+	errs := []error{g.checkBatch()}
 	uids := map[string]string{}
 	for _, n := range g.Nodes {
 		if other, taken := uids[n.UID]; taken {

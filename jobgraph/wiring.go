@@ -33,6 +33,7 @@ type WiringNode struct {
 	CleansUp       bool          `json:"cleansUp,omitempty"`
 	Source         *WiringSource `json:"source,omitempty"`
 	Revision       Revision      `json:"revision,omitempty"`
+	Collects       []int         `json:"collects,omitempty"`
 }
 
 // WiringSource is a Source, and how its enumerator deals out splits.
@@ -63,7 +64,7 @@ func (g *Graph) Wiring() (*Wiring, error) {
 		wn := WiringNode{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,
 			Group: n.Group, NoChainBefore: n.NoChainBefore, NoChainAfter: n.NoChainAfter, Format: n.Format, Place: n.Place, CleansUp: n.CleanUp != nil,
-			Revision: n.Revision,
+			Revision: n.Revision, Collects: n.Collects,
 		}
 		if n.Source != nil {
 			e, err := n.Source.Enumerator()
@@ -93,7 +94,7 @@ func (w *Wiring) Graph(enumerator func(uid string, a connectors.Assignment) (con
 		node := &Node{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,
 			Group: n.Group, NoChainBefore: n.NoChainBefore, NoChainAfter: n.NoChainAfter, Format: n.Format, Place: n.Place,
-			Revision: n.Revision,
+			Revision: n.Revision, Collects: n.Collects,
 		}
 		if s := n.Source; s != nil {
 			node.Source = &Source{Bounded: s.Bounded, Enumerator: func() (connectors.Enumerator, error) { return enumerator(n.UID, s.Assignment) }}

@@ -44,6 +44,9 @@ type Config struct {
 	// MiB. If StateDir is empty, all state stays in memory. The files are deleted when the run ends.
 	StateDir    string
 	StateMemory int64
+	// SpillDir is the directory to which batch operators spill once they exceed StateMemory bytes. The default is StateDir, or
+	// else the system's temporary directory.
+	SpillDir string
 	// StateBackend is the backend that uses StateDir: "runs", which is the default, or "pebble" (state.backend.type).
 	StateBackend string
 	// DisableChaining runs every operator in its own subtasks (pipeline.operator-chaining.enabled).

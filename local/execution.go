@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/state"
@@ -182,6 +183,7 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 			return c.Rescaled(x.graph)
 		},
 	}
+	x.env.Scratch = scratch.NewPool(cmp.Or(cfg.SpillDir, cfg.StateDir), cmp.Or(cfg.StateMemory, defaultStateMemory))
 	var err error
 	if cfg.StateDir != "" {
 		backend := cmp.Or(cfg.StateBackend, disk.Runs)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/heapgoal"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/state"
@@ -27,7 +28,8 @@ const (
 // coldState is the disk for the state of a process. It is opened when the first job needs it.
 type coldState struct {
 	set     *settings.Settings
-	managed int64 // bytes for the whole node
+	managed int64         // bytes for the whole node
+	scratch *scratch.Pool // of batch operators
 
 	mu     sync.Mutex // guards what follows
 	memory int64      // bytes for this process
@@ -63,6 +65,8 @@ func (p *process) openState() error {
 		}
 	}
 	p.cold = &coldState{set: p.set, managed: managed, memory: managed}
+	p.cold.scratch = scratch.NewPool(filepath.Join(p.set.DataDir, stateDir), managed)
+	p.env.Scratch = p.cold.scratch
 	if p.env.Cold = p.cold.subtask; p.worker == nil {
 		p.env.Lent = func(slots int) { p.cold.holdSlots(p.set.Slots - slots) }
 	}
@@ -117,6 +121,7 @@ func (c *coldState) holdSlots(slots int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.memory = max(c.managed*int64(max(slots, 1))/int64(max(c.set.Slots, 1)), disk.MinBudget)
+	c.scratch.SetBudget(c.memory)
 	if c.store != nil {
 		c.store.SetMemory(c.memory)
 		c.setAside(heapgoal.Live())

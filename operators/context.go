@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/keyed"
 	"github.com/weirstream/weir/timeservice"
@@ -33,6 +34,10 @@ type Context struct {
 	RestoredWatermark flow.Time
 	// Cold is where tables put what memory has no room for; nil keeps all in memory. Operators use State instead.
 	Cold *state.Cold
+	// Scratch is the memory budget and spill directory of batch operators; nil has no limit. Operators use OpenScratch instead.
+	Scratch *scratch.Pool
+	// Stopped is closed when the subtask is told to stop; nil where long calls cannot be interrupted.
+	Stopped <-chan struct{}
 	// AllowNonRestoredState drops restored state that the operator no longer declares. Without it, such state is an error.
 	AllowNonRestoredState bool
 	Counters              *Counters

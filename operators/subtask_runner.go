@@ -64,6 +64,8 @@ type TaskSpec struct {
 	Lanes []int
 	// LaneEdges has for each input lane its index in the head's Edges. Only unaligned checkpoints need it.
 	LaneEdges []int
+	// Deferred are the inputs that are not read until another has ended. The head must be an InputEnder.
+	Deferred []int
 	// Ships has a Shipper for each output edge.
 	Ships []Shipper
 	// Context is copied for each operator; the runner fills in UID, Name, Counters and RestoredWatermark.
@@ -88,6 +90,7 @@ type TaskRunner struct {
 	uid    string
 
 	phase     Phase
+	deferring bool // lanes are held for TaskSpec.Deferred
 	watermark flow.Watermark
 
 	// What is under way. Nothing new is taken while there is any.
@@ -169,6 +172,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 		return nil, errors.Join(err, chain.Close())
 	}
 	t.phase = Running
+	t.deferInputs(spec.Deferred)
 	return t, nil
 }
 
@@ -359,6 +363,8 @@ func (t *TaskRunner) consume() bool {
 	case flow.EndOfInput:
 		if t.gate.End(f.Lane) {
 			t.end()
+		} else {
+			t.laneEnded(f.Lane)
 		}
 	default:
 		panic(fmt.Sprintf("task: element of type %T", e))
@@ -497,9 +503,10 @@ func (t *TaskRunner) snapshot(b flow.Barrier) {
 	t.pause()
 }
 
-// Trigger starts a checkpoint at a source's subtask: its barrier follows what is under way.
+// Trigger starts a checkpoint at a source's subtask, or at one that has drained its shuffle files. The barrier follows what is
+// under way.
 func (t *TaskRunner) Trigger(b flow.Barrier) {
-	if t.source == nil {
+	if t.source == nil && t.phase < Drained {
 		panic(fmt.Sprintf("task: %v triggered at a subtask that has inputs", b))
 	}
 	if b.Checkpoint <= t.sent {

@@ -30,6 +30,7 @@ var levels = map[string]int{
 	"state/disk":          4,
 	"state/disk/pebbledb": 5,
 	"internal/writebuf":   1,
+	"internal/scratch":    1,
 	"state/keyed":         4,
 	"connectors/framing":  2,
 	"connectors/format":   3,

@@ -27,7 +27,7 @@ func IgnoredSettings(j sql.Job, local bool) (warnings []string) {
 		restores, restarts := path != "" || unclaimed, strings.HasPrefix(key, "restart-strategy.")
 		reason := ""
 		switch {
-		case s.Honours(key), key == backendKey, local && ofNode && strings.HasPrefix(key, debloatPrefix):
+		case s.Honours(key), key == backendKey, local && ofNode && (strings.HasPrefix(key, debloatPrefix) || key == memoryKey):
 		case j.Query && (ofJob || restores):
 			reason = "a SELECT runs without checkpoints"
 		case restores, ofJob && !local, key == intervalKey:

@@ -49,7 +49,10 @@ type localJob struct {
 	dropped func()
 }
 
-// backendAndRestarts applies these settings, and those of buffer debloating.
+// memoryKey is the memory budget, which a local job takes from its session.
+const memoryKey = "taskmanager.memory.managed.size"
+
+// backendAndRestarts applies these settings, the memory budget, and those of buffer debloating.
 // Only a job with checkpoints takes a restart strategy: another would begin anew, and
 // give its rows twice.
 func backendAndRestarts(cfg *local.Config, j sql.Job) error {
@@ -62,7 +65,7 @@ func backendAndRestarts(cfg *local.Config, j sql.Job) error {
 		}
 	}
 	for _, k := range settings.Keys() {
-		if value, given := j.Settings[k.Name]; given && strings.HasPrefix(k.Name, debloatPrefix) {
+		if value, given := j.Settings[k.Name]; given && (strings.HasPrefix(k.Name, debloatPrefix) || k.Name == memoryKey) {
 			define = append(define, k.Name+"="+value)
 		}
 	}
@@ -73,7 +76,7 @@ func backendAndRestarts(cfg *local.Config, j sql.Job) error {
 	if err != nil {
 		return err
 	}
-	cfg.Debloat = set.Debloat.Config()
+	cfg.Debloat, cfg.StateMemory = set.Debloat.Config(), set.ManagedMemory
 	if set.StateBackend.OnDisk() {
 		cfg.StateBackend, cfg.StateDir = string(set.StateBackend), os.TempDir()
 	}

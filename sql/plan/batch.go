@@ -1,8 +1,10 @@
 package plan
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec"
 )
@@ -17,6 +19,8 @@ const (
 	BatchV1 = 1
 	// BatchV2 emits no retractions, reorders joins to avoid cross products, and finds join keys within OR.
 	BatchV2 = 2
+	// BatchV3 joins, aggregates and sorts with batch operators, which spill to disk and take no checkpoints.
+	BatchV3 = 3
 )
 
 // rewrites reports whether the query may be rewritten in ways that change its state.
@@ -49,4 +53,70 @@ func (p *planner) materialized(in *Node) *Node {
 	}
 	n.keyed(upTo(len(in.Columns)))
 	return n
+}
+
+// batchPlan is the part of a Node that concerns batch operators.
+type batchPlan struct {
+	// collects is jobgraph.Node.Collects; nil for other operators.
+	collects []int
+	// hashJoin is the spec of a hash join. The node reads it when it makes its operator. See buildOn.
+	hashJoin *exec.HashJoinSpec
+}
+
+// takesBatchOperator reports whether n may run as a batch operator: its inputs end, and have no retractions.
+func (p *planner) takesBatchOperator(n *Node) bool {
+	older := p.settings.BatchVersion == BatchV1 || p.settings.BatchVersion == BatchV2
+	return p.blocks() && !older && !slices.ContainsFunc(n.Inputs, func(in *Node) bool { return in.changes || !in.bounded() })
+}
+
+// runAsBatch replaces the operator of n. The node gets a UID of its own, since a batch operator restores no state.
+func (n *Node) runAsBatch(make func() operators.Operator) {
+	n.make, n.collects = make, []int{0}
+	n.how += ", batch"
+}
+
+// asHashJoin makes a join a hash join that builds on its right input, if it can be one.
+func (p *planner) asHashJoin(n *Node, join *exec.JoinSpec) {
+	if !p.takesBatchOperator(n) || !join.Hashable() {
+		return
+	}
+	spec := &exec.HashJoinSpec{JoinSpec: *join}
+	n.runAsBatch(func() operators.Operator { return exec.NewHashJoin(*spec) })
+	n.hashJoin = spec
+	n.buildOn(false, false)
+}
+
+// buildOn chooses the build side of a hash join, and broadcasts it if that is asked for and possible. It must be called before
+// nodes are added on top of n, because these may rely on how its rows are partitioned.
+func (n *Node) buildOn(left, broadcast bool) {
+	spec := n.hashJoin
+	spec.BuildLeft = left
+	spec.Broadcast, n.collects = broadcast && spec.CanBroadcast(), []int{spec.BuildInput()}
+	if spec.Broadcast {
+		n.keys, n.single, n.hashed = nil, false, nil
+	}
+}
+
+// asHashGroup makes an aggregation a hash aggregation, if it can be one.
+func (p *planner) asHashGroup(n *Node, spec exec.GroupSpec) *Node {
+	if spec.AtEnd && p.takesBatchOperator(n) {
+		n.runAsBatch(func() operators.Operator { return exec.NewHashGroup(spec) })
+	}
+	return n
+}
+
+// asBatchSort makes a sort an external one, if it can be.
+func (p *planner) asBatchSort(n *Node, spec exec.SortSpec) *Node {
+	if p.takesBatchOperator(n) {
+		n.runAsBatch(func() operators.Operator { return exec.NewBatchSort(spec) })
+	}
+	return n
+}
+
+// batchEdge broadcasts the build side of a hash join that asks for it.
+func (n *Node) batchEdge(e *jobgraph.Edge) *jobgraph.Edge {
+	if spec := n.hashJoin; spec != nil && spec.Broadcast && e.Input == spec.BuildInput() {
+		e.Auto, e.Tied, e.Strategy = false, false, operators.Broadcast
+	}
+	return e
 }

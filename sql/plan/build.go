@@ -63,14 +63,14 @@ func (b *builder) add(n *Node) []int {
 	step := b.graph.AddNode(&jobgraph.Node{
 		Kind: kindOf(n), Name: b.unique(b.names, nameOf(n), " "), UID: uid,
 		New: n.operator(), Source: n.source, Check: func() error { return nil }, Format: b.format(n), Place: n.place, Text: rowsText(n),
-		NoChainBefore: n.Kind == kindDelay, CleanUp: n.cleanUp, Revision: b.revision(n),
+		NoChainBefore: n.Kind == kindDelay, CleanUp: n.cleanUp, Revision: b.revision(n), Collects: n.collects,
 	})
 	if n.single {
 		step.Parallelism, step.Fixed = 1, true
 	}
 	for i, from := range ins {
 		for _, f := range from {
-			e := b.edge(n, i, f, step.ID)
+			e := n.batchEdge(b.edge(n, i, f, step.ID))
 			if n.feeds[i] != nil {
 				e.Revision = jobgraph.Removed
 			} else if step.Revision != jobgraph.Stateless {

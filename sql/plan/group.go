@@ -407,5 +407,5 @@ func (p *planner) aggregated(in *Node, keys []int, calls []called, global bool, 
 	n.unique, n.lives = [][]int{upTo(len(keys))}, []flow.Time{spec.TTL}
 	n.same += fmt.Sprint(spec.Due, spec.Clock, spec.AtEnd, spec.Empty, spec.TTL)
 	n.make = func() operators.Operator { return exec.NewGroup(spec) }
-	return n
+	return p.asHashGroup(n, spec)
 }

@@ -343,6 +343,7 @@ func (p *planner) joined(l, r rel, kind exec.JoinKind, on []ast.Expr, t ast.Node
 	node.make = func() operators.Operator { return exec.NewJoin(spec) }
 	node.Columns = joinedColumns(l.node, r.node, kind, timed || kind >= exec.Semi)
 	node.inherit(&spec)
+	p.asHashJoin(node, &spec)
 	if kind >= exec.Semi {
 		return rel{node, l.scope}, nil
 	}

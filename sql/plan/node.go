@@ -71,6 +71,7 @@ type Node struct {
 	pushed      []string       // what a source has taken over, for EXPLAIN
 
 	upsertPlan
+	batchPlan
 }
 
 // Field is a column of a step.

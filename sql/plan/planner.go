@@ -19,7 +19,7 @@ import (
 type Settings struct {
 	// Batch is execution.runtime-mode = batch: results are final, and come at the end of the input.
 	Batch bool
-	// BatchVersion is table.optimizer.batch-plan-version: BatchV1 or BatchV2. 0 is the newest.
+	// BatchVersion is table.optimizer.batch-plan-version: BatchV1 to BatchV3. 0 is the newest.
 	BatchVersion int
 	// Zone is table.local-time-zone; nil is UTC.
 	Zone *time.Location
@@ -268,10 +268,10 @@ func (p *planner) ordered(q *ast.Query, r *result, by []exec.Order, skip, limit 
 	switch {
 	case p.settings.Batch && len(r.lifted) == 0:
 		spec := exec.SortSpec{Types: in.types(), By: by, Rowtime: -1, Skip: skip, Limit: limit, AppendOnly: !in.changes}
-		return &Node{
+		return p.asBatchSort(&Node{
 			Kind: "Sort", Inputs: []*Node{in}, Columns: in.Columns, single: true, meaning: "order of " + strings.Join(in.tables(), ", "), how: fmt.Sprint(by),
 			make: func() operators.Operator { return exec.NewSort(spec) },
-		}, nil
+		}, spec), nil
 	case limit >= 0 || skip > 0:
 		end := math.MaxInt
 		if limit >= 0 {

@@ -343,7 +343,7 @@ func (p *planner) distinct(in *Node, ttl flow.Time) *Node {
 	n.keyed(upTo(len(in.Columns)))
 	n.unique = [][]int{upTo(len(in.Columns))}
 	n.make = func() operators.Operator { return exec.NewSetOp(spec) }
-	return n
+	return p.asHashGroup(n, exec.GroupSpec{Types: spec.Types, Keys: upTo(len(spec.Types)), AtEnd: true})
 }
 
 // extend has an expression as a column: that of n if it is one, else a new one behind the others.

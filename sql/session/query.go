@@ -322,7 +322,7 @@ func (s *Session) replay(script string, inserts []*ast.Insert) (string, error) {
 		}
 	}
 	if strings.EqualFold(s.Settings[keyMode], "batch") && s.Settings[keyBatchVersion] == "" {
-		all = append(all, fmt.Sprintf("SET '%s' = '%d'", keyBatchVersion, plan.BatchV2))
+		all = append(all, fmt.Sprintf("SET '%s' = '%s'", keyBatchVersion, s.Settings.batchVersion()))
 	}
 	text := strings.Join(all, ";\n") + ";\n"
 	if len(inserts) == 1 {

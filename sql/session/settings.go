@@ -85,6 +85,17 @@ func plannedKeys() []string {
 	return keys
 }
 
+// batchVersion is the version of the batch planner. By default it is the newest that can restore the job's savepoint, if any.
+func (s Settings) batchVersion() string {
+	switch {
+	case s[keyBatchVersion] != "":
+		return s[keyBatchVersion]
+	case s["execution.state-recovery.path"] != "" || s["execution.savepoint.path"] != "":
+		return strconv.Itoa(plan.BatchV2)
+	}
+	return strconv.Itoa(plan.BatchV3)
+}
+
 // plan are the settings that change what a query means.
 func (s Settings) plan() (p plan.Settings, err error) {
 	for _, x := range switches {
@@ -106,10 +117,8 @@ func (s Settings) plan() (p plan.Settings, err error) {
 		}
 		p.DeleteDelay = &d
 	}
-	if version := s[keyBatchVersion]; version != "" {
-		if p.BatchVersion, _ = strconv.Atoi(version); p.BatchVersion != plan.BatchV1 && p.BatchVersion != plan.BatchV2 {
-			return p, fmt.Errorf("%s is %q, and takes %d or %d", keyBatchVersion, version, plan.BatchV1, plan.BatchV2)
-		}
+	if p.BatchVersion, _ = strconv.Atoi(s.batchVersion()); p.BatchVersion < plan.BatchV1 || p.BatchVersion > plan.BatchV3 {
+		return p, fmt.Errorf("%s is %q, and takes %d to %d", keyBatchVersion, s.batchVersion(), plan.BatchV1, plan.BatchV3)
 	}
 	if p.Zone, err = zone(s[keyZone]); err != nil {
 		return p, err
