@@ -22,6 +22,9 @@ type UpsertCalcSpec struct {
 	KeyColumns []int
 	// RetractByKey treats UpdateBefore like Delete. A non-deterministic filter could drop the retraction of a row that it once passed.
 	RetractByKey bool
+	// Tested is set if the input is a changelog of whole rows, and lists the columns outside the key that Steps filter on. Only a Delete in
+	// which all of them are null, zero or empty then goes by key: Debezium writes these for values that the database has not logged.
+	Tested []int
 }
 
 type upsertCalc struct {
@@ -52,11 +55,15 @@ func (o *upsertCalc) Open(ctx *operators.Context) error {
 
 func (o *upsertCalc) batch(b *column.Batch, _ flow.Time) {
 	o.whole, o.keys = o.whole[:0], o.keys[:0]
-	byKey := func(op operators.Op) bool {
+	byKey := func(i int) bool {
+		op := b.Op(i)
+		if o.upserts.Tested != nil {
+			return op == operators.Delete && blank(b, o.upserts.Tested, i)
+		}
 		return op == operators.Delete || op == operators.UpdateBefore && o.upserts.RetractByKey
 	}
 	for _, i := range rowsOf(b) {
-		if !byKey(b.Op(int(i))) {
+		if !byKey(int(i)) {
 			o.whole = append(o.whole, i)
 		}
 	}
@@ -66,7 +73,7 @@ func (o *upsertCalc) batch(b *column.Batch, _ flow.Time) {
 		op := b.Op(int(i))
 		if len(passed) > 0 && passed[0] == i {
 			passed = passed[1:]
-		} else if byKey(op) || op == operators.UpdateAfter {
+		} else if byKey(int(i)) || op == operators.UpdateAfter && o.upserts.Tested == nil {
 			o.keys = append(o.keys, i)
 		}
 	}
@@ -95,6 +102,14 @@ func (o *upsertCalc) batch(b *column.Batch, _ flow.Time) {
 		o.emit.end(op)
 	}
 	o.emit.Flush()
+}
+
+// blank reports whether row i is null, zero or empty in all these columns.
+func blank(b *column.Batch, columns []int, i int) bool {
+	return !slices.ContainsFunc(columns, func(at int) bool {
+		c := &b.Columns[at]
+		return !c.Null(i) && (i < len(c.Ints) && c.Ints[i] != 0 || i < len(c.Floats) && c.Floats[i] != 0 || i < len(c.Texts) && c.Texts[i] != "")
+	})
 }
 
 // applyTo runs steps over some rows of b. It returns the result and the rows that passed, which keep their positions.

@@ -167,6 +167,14 @@ func (u *upsertSink) deliverDeletes(sink *Node, volatile map[*Node][]bool, state
 	for _, o := range keyOrigins(in, u.key) {
 		key := o.keySpec(u.planner)
 		n := &Node{Kind: "Calc", Inputs: []*Node{o.source}, changes: true}
+		if o.source.normalize == nil {
+			if last == nil && o.direct && o.injective() {
+				spec := o.upsertCalc(in, key, u.key)
+				n.Text, n.Columns = "upserts for "+sink.Text, in.Columns
+				n.make, reader.feeds[0] = func() operators.Operator { return exec.NewUpsertCalc(spec) }, n
+			}
+			continue
+		}
 		// A restored job starts such a feed empty. That is harmless only if each delete of the source ends its key in the sink.
 		if last == nil && !o.direct && !o.merged && o.injective() {
 			last = u.planner.lastOf(in, u.key, exec.KeepNewest)
@@ -182,9 +190,8 @@ func (u *upsertSink) deliverDeletes(sink *Node, volatile map[*Node][]bool, state
 			n.make = func() operators.Operator { return exec.NewCalc(key) }
 			last.deletes, last.last.Deletes = append(last.deletes, n), true
 		case o.direct && o.injective():
-			spec := exec.UpsertCalcSpec{Types: in.types(), Key: key, KeyColumns: u.key}
-			for _, step := range slices.Backward(o.steps) {
-				spec.Steps = append(spec.Steps, step.calc)
+			spec := o.upsertCalc(in, key, u.key)
+			for _, step := range o.steps {
 				spec.RetractByKey = spec.RetractByKey || step.drops && isVolatile(expr.And(step.expressions...), volatile[step.Inputs[0]])
 			}
 			n.Text, n.Columns, n.output = "upserts for "+sink.Text, in.Columns, exec.UpsertsOutput
@@ -193,6 +200,15 @@ func (u *upsertSink) deliverDeletes(sink *Node, volatile map[*Node][]bool, state
 			o.source.normalize.Filtered = o.source.normalize.Filtered || o.filtered && !u.wholeDeletes
 		}
 	}
+}
+
+// upsertCalc describes the operator that replaces the steps of a direct path, which end with top.
+func (o *keyOrigin) upsertCalc(top *Node, key exec.CalcSpec, keyColumns []int) exec.UpsertCalcSpec {
+	spec := exec.UpsertCalcSpec{Types: top.types(), Key: key, KeyColumns: keyColumns, Tested: o.tested}
+	for _, step := range slices.Backward(o.steps) {
+		spec.Steps = append(spec.Steps, step.calc)
+	}
+	return spec
 }
 
 // operator is n.make, for the builder.

@@ -221,6 +221,19 @@ func TestUpdatesOfUnknownRows(t *testing.T) {
 	}
 }
 
+// Debezium's deletes have only the key unless the database logs whole rows: the other values are null, or zero in a NOT NULL column.
+// Deletes of whole rows that the filter dropped stay dropped.
+func TestKeyOnlyDeletesOfAChangelogPassFilters(t *testing.T) {
+	c := tables{}
+	c.source(t, plan.Retracts, "a (id INT "+primary+", v INT)",
+		"+ 1 20, + 2 30, + 3 5, + 4 40, + 9 90, x 1 -, x 2 0, x 3 5, < 4 40, > 4 4, x 9 -, + 5 50, x 5 50")
+	sink := c.sink(t, "o (id BIGINT "+primary+", v INT NOT NULL)", plan.Sink{KeyDeletes: true})
+	runJob(t, c.job(t, "INSERT INTO o SELECT id, 600 / v FROM a WHERE v > 10 AND id < 9"), 1)
+	if got, want := strings.Join(written(sink), ", "), "1 30, 2 20, 4 15, 1 gone, 2 gone, 4 gone, 5 12, 5 gone"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 // A delete by key must reach neither an aggregate that shares the source, nor a sink that needs whole rows.
 func TestDeletesByKeyStayOnTheirPath(t *testing.T) {
 	c := tables{}

@@ -78,7 +78,9 @@ func lossless(from, to types.Type) bool {
 
 // keyOrigin says how the key of a sink is computed from the primary key of an upsert source.
 type keyOrigin struct {
-	source *Node // the ChangelogNormalize
+	source *Node // the ChangelogNormalize, or the scan of a changelog that has a primary key and is not normalized
+	// tested are the columns of such a scan, outside its key and its metadata, that the conditions read.
+	tested []int
 	// key and conditions read only the source's key. A row that fails a condition does not reach the sink.
 	key, conditions []expr.Expr
 	// filtered says that rows must also pass other conditions.
@@ -118,6 +120,14 @@ func (t *keyTracer) trace(n *Node, o keyOrigin) {
 		key := n.normalize.Key
 		o.source = n
 		if o.restrict(func(c int) int { return indexIf(slices.Contains(key, c), c) }) && containsAll(o.reads(), key) {
+			t.found = append(t.found, o)
+		}
+	case n.source != nil && n.changes && n.unique != nil:
+		known := func(c int) bool { return slices.Contains(n.unique[0], c) || n.unstable[c] }
+		for _, x := range o.conditions {
+			o.tested = append(o.tested, slices.DeleteFunc(expr.Columns(x), known)...)
+		}
+		if o.source = n; o.tested != nil && o.restrict(func(c int) int { return indexIf(known(c), c) }) {
 			t.found = append(t.found, o)
 		}
 	case n.drops:
@@ -212,7 +222,7 @@ func (o *keyOrigin) injective() bool {
 	for _, x := range o.key {
 		kept = append(kept, losslessColumn(x))
 	}
-	return containsAll(kept, o.source.normalize.Key)
+	return containsAll(kept, o.source.unique[0])
 }
 
 // keySpec computes the sink's key from rows of the source that may have nothing but their key.
