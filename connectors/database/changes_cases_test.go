@@ -276,8 +276,12 @@ var postgresChangeCases = map[string]func(c *changeCase){
 	"published_via_root": func(c *changeCase) { // the log then has no TRUNCATE of a partition
 		c.exec(partitioned + "; CREATE PUBLICATION published_via_root FOR TABLE t WITH (publish_via_partition_root)")
 		r := c.follow()
-		c.exec("TRUNCATE t1")
+		c.exec("VACUUM FULL t1")
 		r.warns("does not report TRUNCATE")
+		c.exec("INSERT INTO t VALUES (2, 2, '')")
+		r.expect("1 1/1", "2 2/0")
+		c.exec("TRUNCATE t1")
+		r.until(nil, "a partition of the table was truncated")
 	},
 	"all_tables_published": func(c *changeCase) { // as Debezium does it; the table has no partition yet
 		c.exec("DROP TABLE t; CREATE TABLE t (id INT PRIMARY KEY, n INT, note TEXT) PARTITION BY RANGE (id); " +

@@ -51,6 +51,8 @@ type pgTable struct {
 	leaves      []uint64 // the partitions that hold rows
 	// hidesTruncate says that the publication leaves out TRUNCATE of the table, or of single partitions.
 	hidesTruncate bool
+	// emptied says that the table or a partition has a new file without statistics, which TRUNCATE leaves and VACUUM FULL does not.
+	emptied bool
 
 	order []int // see keyOrder
 }
@@ -83,7 +85,8 @@ const (
 			AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = id AND attgenerated <> '' AND NOT attisdropped),
 			relkind = 'f' OR relkind = 'r' AND relpersistence = 'u', relkind = 'p',
 			root <> id AND relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = id
-				AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END)
+				AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END),
+			relkind = 'r' AND relfilenode <> id AND (reltuples < 0 OR relpages = 0 AND current_setting('server_version_num')::int < 140000)
 		FROM tree JOIN pg_class c ON c.oid = id ORDER BY 2`
 	pgKeyQuery = `SELECT c.oid, attname FROM pg_class c JOIN pg_index i ON indrelid = c.oid,
 		unnest((indkey::int2[])[0:indnkeyatts - 1]) WITH ORDINALITY k (number, place), pg_attribute
@@ -200,6 +203,7 @@ func (t *pgTable) addMember(row []*string) {
 	} else if t.Partitions = append(t.Partitions, oid); !isTrue(row[8]) {
 		t.leaves = append(t.leaves, oid)
 	}
+	t.emptied = t.emptied || isTrue(row[10])
 	const refuses = ", and would refuse updates once it is published: "
 	switch t.Files += toNumber(row[3]); {
 	case isTrue(row[4]):
@@ -412,6 +416,9 @@ func (f *pgFollower) compare(ctx context.Context, old *capturedTable, t *pgTable
 		}
 	}
 	if t.hidesTruncate && t.Files != old.Files && slices.Equal(t.Partitions, old.Partitions) {
+		if t.emptied && t.partitioned {
+			return f.sendGap(ctx, t.tableName, "a partition of the table was truncated")
+		}
 		f.ctx.Log.Warn("a table or one of its partitions was rewritten or truncated, and the publication does not report TRUNCATE: "+
 			"truncated rows stay downstream; let the publication publish truncate, and turn publish_via_partition_root off",
 			"table", t.String(), "publication", f.Publication)
