@@ -171,7 +171,7 @@ var owners = map[string][]string{
 	"go.yaml.in/yaml":                   {"node", "web"},
 	"github.com/google/pprof":           {"node"},
 	"go.opentelemetry.io/proto":         forTests,
-	"go.opentelemetry.io/otel":          {"metrics/export", "metrics/spancontext", "tests"},
+	"go.opentelemetry.io/otel":          {"metrics/export", "metrics/spancontext", "web/e2e", "tests"},
 	"google.golang.org/grpc":            {"metrics/export"},
 	"google.golang.org/genproto":        forTests,
 	"google.golang.org/protobuf":        {"metrics/export", "connectors/format/protobuf", "connectors/kinesis"},

@@ -6,6 +6,8 @@ import (
 	"os"
 	"time"
 
+	"go.opentelemetry.io/otel"
+
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/blackhole"
 	"github.com/weirstream/weir/connectors/files"
@@ -75,6 +77,8 @@ func turnover(job *stream.Job, dir string) {
 				return nil
 			},
 			Process: func(c *stream.ProcessContext[payment], p *payment) {
+				_, span := otel.Tracer("fees").Start(c.Context(), "look up the fee")
+				defer span.End()
 				fees.Mark(1)
 				amounts.Observe(float64(p.Cents))
 				c.Emit(payment{p.Shop, p.Cents - 10})

@@ -132,6 +132,14 @@ test('Jaeger has the trace that a record brought, and the links of a window', as
   await until('a trace names another', async () => (await jaeger('?service=weir&operation=per shop, merged')).some((t) => t.spans.some((s) => s.references.some((r) => r.traceID !== t.traceID))))
 })
 
+test("Jaeger has a function's own span inside the trace of its record", async () => {
+  await until('the span has the operator as its parent', async () => (await jaeger('?service=weir&operation=look up the fee')).some(({ spans }) => {
+    const own = spans.find((s) => s.operationName === 'look up the fee')
+    const parent = spans.find((s) => own.references.some((r) => r.refType === 'CHILD_OF' && r.spanID === s.spanID))
+    return parent?.operationName === 'less the fee' && spans.some((s) => s.operationName === 'payments')
+  }))
+})
+
 test('Jaeger has checkpoints, rescales and restarts', async () => {
   await cluster.cli('rescale', job, '--parallelism', '2')
   const { vertices } = await until('subtasks run', async () => { const j = await cluster.api('/weir/v1/jobs/' + job); return j.tasks.running === 6 && j })
