@@ -54,7 +54,7 @@ func pauses(ctx context.Context, keys, rate int64, withFlink bool, tenfold []str
 		if err != nil {
 			return err
 		}
-		if flink, err = row("Flink 2.3, RocksDB, incremental", keys, func(s schedule) (*engine, error) {
+		if flink, err = row("Flink 2.3, RocksDB with Bloom filters", keys, func(s schedule) (*engine, error) {
 			return startEngine(func(port int, dir string) []string {
 				return append(command, strconv.Itoa(port), dir, fmt.Sprint(s.start.UnixMilli()), fmt.Sprint(s.keys), fmt.Sprint(s.rate))
 			})

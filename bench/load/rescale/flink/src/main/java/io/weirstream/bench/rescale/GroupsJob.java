@@ -41,6 +41,8 @@ public final class GroupsJob {
                 Map.entry("jobmanager.scheduler", "adaptive"),
                 Map.entry("jobmanager.adaptive-scheduler.executing.cooldown-after-rescaling", "0s"),
                 Map.entry("state.backend.type", "rocksdb"),
+                // Every key is new. Without Bloom filters RocksDB does not keep up with the source.
+                Map.entry("state.backend.rocksdb.use-bloom-filter", "true"),
                 Map.entry("execution.checkpointing.incremental", "true"),
                 Map.entry("execution.checkpointing.interval", "10s"),
                 Map.entry("execution.checkpointing.dir", "file://" + args[1] + "/checkpoints")));
