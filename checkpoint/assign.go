@@ -78,7 +78,7 @@ func keep(v *jobgraph.Vertex, from []*VertexState, at string) *keptFiles {
 }
 
 // ErrIncompatible is wrapped by Assign's errors: the job cannot go on from this checkpoint as it is.
-var ErrIncompatible = errors.New("the checkpoint does not fit the job")
+var ErrIncompatible = errors.New("the checkpoint does not match the job")
 
 // Assign gives the state of checkpoint m, which lies in directory at of the store, to the vertices of g. g may have another
 // parallelism, other chains, and more or fewer operators than the job that took the checkpoint. It refuses a number of

@@ -29,10 +29,10 @@ func NewDir(root string) (*Dir, error) {
 		return nil, fmt.Errorf("store: %s: %w", root, err)
 	}
 	if err := filesystem.MakeDirs(abs); err != nil {
-		return nil, fmt.Errorf("store: %w: give a directory that can be written", err)
+		return nil, fmt.Errorf("store: %w: use a writable directory", err)
 	}
 	if probe, err := os.CreateTemp(abs, tempPattern); err != nil {
-		return nil, fmt.Errorf("store: %w: give a directory that can be written", err)
+		return nil, fmt.Errorf("store: %w: use a writable directory", err)
 	} else if err := errors.Join(probe.Close(), os.Remove(probe.Name())); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}

@@ -88,7 +88,8 @@ func (s *FSStore) Check() error {
 	if errors.Is(again, fs.ErrExist) {
 		again = nil
 	} else if again == nil {
-		again = fmt.Errorf("store: %s creates a file that exists, so two leaders could complete one checkpoint: use another file system", s.url)
+		again = fmt.Errorf("store: %s overwrites a file that it was asked only to create, so two leaders could complete one checkpoint: "+
+			"use another file system", s.url)
 	}
 	return errors.Join(again, s.fs.Delete(probe))
 }
@@ -213,7 +214,7 @@ func (s *FSStore) List(dir string) ([]Info, error) {
 		return nil
 	})
 	if seen > limit {
-		err = fmt.Errorf("there are more than %d files: it is not a checkpoint directory; give the checkpoints one of their own", limit)
+		err = fmt.Errorf("there are more than %d files: it is not a checkpoint directory; use a separate directory for checkpoints", limit)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("store: list %q in %s: %w", dir, s.url, err)

@@ -88,7 +88,7 @@ func TestSchemesThatAreRefused(t *testing.T) {
 		"nofs://a/b":                     "there is no file system nofs://; give a path that all nodes have, or mount://host/path",
 		"twin://a/b":                     "2 file systems are named 'twin'",
 		"mount://host/a/../b":            "its prefix",
-		"mount://careless" + t.TempDir(): "creates a file that exists",
+		"mount://careless" + t.TempDir(): "overwrites a file",
 	} {
 		s, err := OpenURL(url, nil)
 		if err == nil {

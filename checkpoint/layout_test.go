@@ -204,8 +204,8 @@ func TestCreateManifestWhenAnswersAreLost(t *testing.T) {
 // What the store has torn without a word must not become a checkpoint: output would be committed that cannot be restored.
 func TestCreateManifestLooksAtTheFiles(t *testing.T) {
 	for says, spoil := range map[string]func(*Memory){
-		"509999 bytes, and 510000 were written": func(m *Memory) { m.Put("words/chk-7/1-0-2.state", make([]byte, 509_999)) },
-		"the file is missing":                   func(m *Memory) { m.Delete("words/chk-7/1-0-2.state") },
+		"it has 509999 bytes, but 510000 were written": func(m *Memory) { m.Put("words/chk-7/1-0-2.state", make([]byte, 509_999)) },
+		"the file is missing":                          func(m *Memory) { m.Delete("words/chk-7/1-0-2.state") },
 	} {
 		s := NewMemory(nil)
 		m := save(t, s, "words", 7)
@@ -240,8 +240,9 @@ func TestVerifyNoticesDamage(t *testing.T) {
 	}{
 		"nothing":     {func(*Memory) {}, ""},
 		"flipped bit": {func(m *Memory) { spoil(t, m, "words/chk-7/1-1-3.state", flip) }, "words/chk-7/1-1-3.state: damaged: its checksum is"},
-		"short":       {func(m *Memory) { spoil(t, m, "words/chk-7/1-0-2.state", cut) }, "words/chk-7/1-0-2.state: damaged: 509999 bytes, and 510000 were written"},
-		"missing":     {func(m *Memory) { m.Delete("words/chk-7/1-0-2.state") }, "words/chk-7/1-0-2.state: damaged: the file is missing"},
+		"short": {func(m *Memory) { spoil(t, m, "words/chk-7/1-0-2.state", cut) }, "words/chk-7/1-0-2.state: damaged: " +
+			"it has 509999 bytes, but 510000 were written"},
+		"missing": {func(m *Memory) { m.Delete("words/chk-7/1-0-2.state") }, "words/chk-7/1-0-2.state: damaged: the file is missing"},
 	} {
 		s := NewMemory(nil)
 		m := save(t, s, "words", 7)
@@ -321,7 +322,7 @@ func TestFindRestorePassesOverDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "chk-8: words/chk-8/manifest.json: damaged: it does not end with its checksum: restore from another checkpoint; trying chk-7\n" +
-		"chk-7: words/chk-7/1-0-2.state: damaged: 509999 bytes, and 510000 were written; using chk-6\noutput that was committed after " +
+		"chk-7: words/chk-7/1-0-2.state: damaged: it has 509999 bytes, but 510000 were written; using chk-6\noutput that was committed after " +
 		"chk-6 may be duplicated"
 	if got := strings.Join(f.Notes(), "\n"); f.Manifest.ID != 6 || got != want {
 		t.Errorf("%v\n%s", f.Manifest.ID, got)

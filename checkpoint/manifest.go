@@ -206,7 +206,7 @@ func (m *Manifest) Encode() ([]byte, error) {
 	body := bytes.TrimSuffix(b.Bytes(), []byte(trailer(0)))
 	data := append(body, trailer(Sum(crc32.Checksum(body, castagnoli)))...)
 	if len(data) > MaxManifest {
-		return nil, fmt.Errorf("manifest of %v: %d bytes are more than %d: the sources have too many splits", m.ID, len(data), MaxManifest)
+		return nil, fmt.Errorf("manifest of %v: %d bytes exceed the limit of %d: the sources have too many splits", m.ID, len(data), MaxManifest)
 	}
 	return data, nil
 }
@@ -218,17 +218,17 @@ func Decode(name string, data []byte) (*Manifest, error) {
 		return fmt.Errorf("%s: %w: %s: restore from another checkpoint", name, ErrDamaged, fmt.Sprintf(format, a...))
 	}
 	if len(data) > MaxManifest {
-		return nil, damaged("%d bytes are more than a manifest may have (%d)", len(data), MaxManifest)
+		return nil, damaged("a manifest of %d bytes exceeds the limit of %d", len(data), MaxManifest)
 	}
 	cut := len(data) - len(trailer(0))
 	if cut < 0 {
-		return nil, damaged("%d bytes are too few for a manifest", len(data))
+		return nil, damaged("a manifest of %d bytes is too short", len(data))
 	}
 	if want := trailer(Sum(crc32.Checksum(data[:cut], castagnoli))); string(data[cut:]) != want {
 		return nil, damaged("it does not end with its checksum")
 	}
 	if !plausible(data) {
-		return nil, damaged("it is not written as a manifest is")
+		return nil, damaged("it is not a valid manifest")
 	}
 	var version struct {
 		Format int `json:"format"`
@@ -254,7 +254,7 @@ func Decode(name string, data []byte) (*Manifest, error) {
 	case err != nil:
 		return nil, damaged("%v", err)
 	case !bytes.Equal(again, data): // I7: no other spelling, no field twice, nothing behind it
-		return nil, damaged("it is not written as a manifest of format %d is", m.format())
+		return nil, damaged("it is not a valid manifest of format %d", m.format())
 	}
 	return m, nil
 }
@@ -309,7 +309,7 @@ func parseKind(s string) (flow.BarrierKind, error) {
 			return k, nil
 		}
 	}
-	return 0, fmt.Errorf("kind %q is none of periodic, stop, final, commit", s)
+	return 0, fmt.Errorf("kind %q is not periodic, stop, final or commit", s)
 }
 
 // parseTime reads what flow.Time.String prints.
@@ -325,7 +325,7 @@ func parseTime(s string) (flow.Time, error) {
 	}
 	t, err := time.Parse("2006-01-02T15:04:05.000Z", s)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no time", s)
+		return 0, fmt.Errorf("%q is not a time", s)
 	}
 	return flow.TimeOf(t), nil
 }
@@ -347,7 +347,7 @@ func (m *Manifest) Validate() error {
 	for i := range m.Vertices {
 		v := &m.Vertices[i]
 		if i > 0 && v.ID <= m.Vertices[i-1].ID || v.ID < 0 {
-			return fmt.Errorf("vertex %d stands at place %d: they ascend", v.ID, i)
+			return fmt.Errorf("vertex %d at position %d is out of order", v.ID, i)
 		}
 		if err := v.validate(files); err != nil {
 			return fmt.Errorf("vertex %d %q: %w", v.ID, v.Name, err)
@@ -394,7 +394,7 @@ func (v *VertexState) validate(files map[string]bool) error {
 	}
 	for i, s := range v.Subtasks {
 		if s.Index != i || s.Attempt < 1 || s.Records < 0 {
-			return fmt.Errorf("subtask %d stands at place %d, attempt %d, %d records", s.Index, i, s.Attempt, s.Records)
+			return fmt.Errorf("subtask %d is at position %d, attempt %d, %d records", s.Index, i, s.Attempt, s.Records)
 		}
 		if err := checkStateFile(s.File, s.Size); err != nil {
 			return fmt.Errorf("subtask %d: %w", i, err)
@@ -404,7 +404,7 @@ func (v *VertexState) validate(files map[string]bool) error {
 		}
 		for k, f := range s.files() {
 			if own, named := files[f.File]; named && (own || k == 0 || slices.Contains(s.Older[:k-1], f)) {
-				return fmt.Errorf("subtask %d: file %q belongs to another one too", i, f.File)
+				return fmt.Errorf("subtask %d: file %q also belongs to another subtask", i, f.File)
 			}
 			files[f.File] = k == 0
 			if err := checkStateFile(f.File, f.Size); err != nil || k > 0 && !IsShared(f.File) {

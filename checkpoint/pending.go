@@ -123,7 +123,7 @@ func (p *pending) ack(e Ack, now flow.Time) (verdict, error) {
 	}
 	for _, r := range e.Info.Readers {
 		if !slices.Contains(p.plan.Sources, r.UID) {
-			return ackBad, fmt.Errorf("subtask %v acknowledged splits of %q, which is no source of this job", e.Subtask, r.UID)
+			return ackBad, fmt.Errorf("subtask %v acknowledged splits of %q, which is not a source of this job", e.Subtask, r.UID)
 		}
 	}
 	for _, r := range e.Info.Readers {

@@ -70,7 +70,7 @@ func (p *Plan) Validate() error {
 	}
 	for i, u := range p.Sources {
 		if !uids[u] || slices.Contains(p.Sources[:i], u) {
-			return fmt.Errorf("plan: source %q is no operator of any vertex, or is listed twice", u)
+			return fmt.Errorf("plan: source %q is not an operator of any vertex, or is listed twice", u)
 		}
 	}
 	return nil

@@ -140,7 +140,7 @@ func (l *lazyFile) Close() error {
 
 func checkSize(name string, size, written int64) error {
 	if size != written {
-		return fmt.Errorf("%s: %w: %d bytes, and %d were written", name, ErrDamaged, size, written)
+		return fmt.Errorf("%s: %w: it has %d bytes, but %d were written", name, ErrDamaged, size, written)
 	}
 	return nil
 }

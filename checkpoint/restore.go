@@ -131,7 +131,7 @@ func FindRestore(s Store, ref string, want Expect) (*Found, error) {
 	for i, d := range found.Damaged {
 		reasons[i] = fmt.Sprintf("%v: %s", d.ID, d.Reason)
 	}
-	return nil, fmt.Errorf("restore %q: %w: all checkpoints are: %s", ref, ErrDamaged, strings.Join(reasons, "; "))
+	return nil, fmt.Errorf("restore %q: %w: checkpoints tried: %s", ref, ErrDamaged, strings.Join(reasons, "; "))
 }
 
 // findAt finds a savepoint by its directory. Without a manifest there the error is ErrNotFound.

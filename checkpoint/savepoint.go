@@ -271,7 +271,7 @@ func readFile(s Store, name string, t OlderFile, buf []byte, take func([]byte) e
 	}
 	defer f.Close()
 	if f.Size() != t.Size {
-		return fmt.Errorf("%s: %w: %d bytes, and %d were written", name, ErrDamaged, f.Size(), t.Size)
+		return fmt.Errorf("%s: %w: it has %d bytes, but %d were written", name, ErrDamaged, f.Size(), t.Size)
 	}
 	var sum uint32
 	for off := int64(0); off < t.Size; {
@@ -290,7 +290,7 @@ func readFile(s Store, name string, t OlderFile, buf []byte, take func([]byte) e
 		off += int64(n)
 	}
 	if Sum(sum) != t.Sum {
-		return fmt.Errorf("%s: %w: its checksum is %v, and %v was written", name, ErrDamaged, Sum(sum), t.Sum)
+		return fmt.Errorf("%s: %w: its checksum is %v, but %v was written", name, ErrDamaged, Sum(sum), t.Sum)
 	}
 	return nil
 }

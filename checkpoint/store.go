@@ -8,7 +8,7 @@ import (
 )
 
 // ErrExists is wrapped by CreateIfAbsent's error when the name is taken.
-var ErrExists = errors.New("exists already")
+var ErrExists = errors.New("already exists")
 
 // ErrNotFound is wrapped by the errors of names that do not exist.
 var ErrNotFound = errors.New("does not exist")
@@ -101,7 +101,7 @@ func ReadAll(s Store, name string, limit int64) ([]byte, error) {
 	}
 	defer f.Close()
 	if f.Size() > limit {
-		return nil, fmt.Errorf("%s: %w: %d bytes are more than %d", name, ErrDamaged, f.Size(), limit)
+		return nil, fmt.Errorf("%s: %w: %d bytes exceed the limit of %d", name, ErrDamaged, f.Size(), limit)
 	}
 	data := make([]byte, f.Size())
 	if n, err := f.ReadAt(data, 0); n < len(data) {

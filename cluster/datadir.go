@@ -48,11 +48,11 @@ type DataDir struct {
 // messages only.
 func OpenDataDir(path, release string) (d *DataDir, err error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return nil, fmt.Errorf("data directory %s cannot be created: %w; give a path that this user may write to", path, err)
+		return nil, fmt.Errorf("data directory %s cannot be created: %w; use a path that this user can write to", path, err)
 	}
 	lock, err := lockDataDir(filepath.Join(path, lockFile))
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		return nil, fmt.Errorf("data directory %s is not writable: %w; give a path that this user may write to", path, err)
+		return nil, fmt.Errorf("data directory %s is not writable: %w; use a path that this user can write to", path, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("data directory %s: %w", path, err)

@@ -13,7 +13,7 @@ import (
 func lockDataDir(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return nil, fmt.Errorf("it is %w, or one that has crashed: stop it, or remove %s", ErrInUse, path)
+		return nil, fmt.Errorf("it is %w, or was left locked by a crash: stop the process, or remove %s", ErrInUse, path)
 	}
 	return f, err
 }

@@ -22,7 +22,8 @@ func lockDataDir(path string) (*os.File, error) {
 		owner, _ := io.ReadAll(io.LimitReader(f, 32))
 		f.Close()
 		if errors.Is(err, syscall.EWOULDBLOCK) {
-			return nil, fmt.Errorf("it is %w (process %s): stop that one, or give this one another path", ErrInUse, cmp.Or(string(bytes.TrimSpace(owner)), "unknown"))
+			return nil, fmt.Errorf("it is %w (process %s): stop that process, or use another data directory", ErrInUse,
+				cmp.Or(string(bytes.TrimSpace(owner)), "unknown"))
 		}
 		return nil, fmt.Errorf("it cannot be locked: %w; put it on a file system with locks", err)
 	}

@@ -84,7 +84,8 @@ func (m *Meta) Append(buf []byte) ([]byte, error) {
 		out = appendString(out, s)
 	}
 	if n := len(out) - len(buf); n > MaxMeta {
-		return buf, fmt.Errorf("what this node says of itself takes %d bytes, the limit is %d: advertise shorter addresses (control %q, data %q, http %q, raft %q)",
+		return buf, fmt.Errorf("this node's gossip metadata has %d bytes, and the limit is %d: advertise shorter addresses (control %q, "+
+			"data %q, http %q, raft %q)",
 			n, MaxMeta, m.Control, m.Data, m.HTTP, m.Raft)
 	}
 	return out, nil
@@ -94,7 +95,7 @@ func (m *Meta) Append(buf []byte) ([]byte, error) {
 func ReadMeta(b []byte) (Meta, error) {
 	var m Meta
 	if len(b) == 0 {
-		return m, errors.New("a member that says nothing of itself: it is not a node of Weir")
+		return m, errors.New("a member has no gossip metadata: it is not a Weir node")
 	}
 	if len(b) > MaxMeta {
 		return m, fmt.Errorf("a member's description of %d bytes, the limit is %d", len(b), MaxMeta)

@@ -69,13 +69,13 @@ func HandshakeError(err error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &opened), strings.Contains(text, "first record does not look like a TLS handshake"):
-		return fmt.Errorf("the other end does not speak TLS, and this node does: give all nodes of a cluster the same TLS settings (%w)", err)
+		return fmt.Errorf("the other end does not use TLS, but this node does: give all nodes of a cluster the same TLS settings (%w)", err)
 	case strings.Contains(text, "remote error: tls: certificate required"):
-		return fmt.Errorf("the other end asks for a certificate, and this node shows none: give it one (%w)", err)
+		return fmt.Errorf("the other end requires a certificate, and this node has none: configure one (%w)", err)
 	case strings.Contains(text, "remote error: tls:"):
 		return fmt.Errorf("the other end refuses this node's certificate; its log says why (%w)", err)
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		return fmt.Errorf("the other end has closed the connection instead of an answer; its log says why. Does it speak TLS? (%w)", err)
+		return fmt.Errorf("the other end closed the connection without an answer; its log says why. Does it use TLS? (%w)", err)
 	}
 	return err
 }

@@ -62,12 +62,12 @@ func TestHandshakeError(t *testing.T) {
 	server := tls.Server(a, &tls.Config{Certificates: []tls.Certificate{{}}})
 	err := HandshakeError(server.Handshake())
 	a.Close()
-	if err == nil || !strings.Contains(err.Error(), "does not speak TLS, and this node does") {
+	if err == nil || !strings.Contains(err.Error(), "does not use TLS, but this node does") {
 		t.Error(err)
 	}
 	for text, words := range map[string]string{
 		"remote error: tls: bad certificate":      "refuses this node's certificate; its log says why",
-		"remote error: tls: certificate required": "asks for a certificate",
+		"remote error: tls: certificate required": "requires a certificate",
 	} {
 		if err := HandshakeError(errors.New(text)); !strings.Contains(err.Error(), words) || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s: %v", text, err)
@@ -76,7 +76,7 @@ func TestHandshakeError(t *testing.T) {
 	if err := HandshakeError(fmt.Errorf("hello: %w", io.ErrUnexpectedEOF)); err.Error() != "hello: unexpected EOF" {
 		t.Error(err)
 	}
-	if err := HandshakeError(io.EOF); !strings.Contains(err.Error(), "Does it speak TLS?") || !errors.Is(err, io.EOF) {
+	if err := HandshakeError(io.EOF); !strings.Contains(err.Error(), "Does it use TLS?") || !errors.Is(err, io.EOF) {
 		t.Error(err)
 	}
 	if !LooksLikeTLS([]byte("\x16\x03\x01\x05\xb7")) || LooksLikeTLS([]byte("W")) || LooksLikeTLS([]byte("weirctl1")) {

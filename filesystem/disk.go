@@ -192,7 +192,7 @@ func (Disk) Link(from, to string) error {
 func MakeDirs(dir string) error {
 	st, err := os.Stat(dir)
 	if err == nil && !st.IsDir() {
-		return fmt.Errorf("%s is no directory", dir)
+		return fmt.Errorf("%s is not a directory", dir)
 	}
 	parent := filepath.Dir(filepath.Clean(dir))
 	if !errors.Is(err, fs.ErrNotExist) || parent == dir {

@@ -75,7 +75,7 @@ func (d Disk) Publish(name string, size int64, _ []byte) error {
 		return err
 	}
 	if before.Size() != size {
-		return fmt.Errorf("%s has %d bytes, and %d were prepared; it was changed by somebody else", temp, before.Size(), size)
+		return fmt.Errorf("%s has %d bytes, but %d were prepared: another program changed it", temp, before.Size(), size)
 	}
 	switch err := os.Link(temp, name); {
 	case errors.Is(err, fs.ErrExist):
@@ -87,7 +87,7 @@ func (d Disk) Publish(name string, size int64, _ []byte) error {
 			if _, err := os.Lstat(temp); errors.Is(err, fs.ErrNotExist) {
 				return Published(d, name, size)
 			}
-			return fmt.Errorf("%s is there already and is another file; move it away and the commit goes on", name)
+			return fmt.Errorf("%s already exists and is a different file: move it away, and the commit will resume", name)
 		}
 	case errors.Is(err, fs.ErrNotExist): // another process was faster
 		return Published(d, name, size)
@@ -100,10 +100,10 @@ func (d Disk) Publish(name string, size int64, _ []byte) error {
 // renameNew is for file systems without hard links. Between the look and the rename, only a publisher of the same file could make final.
 func renameNew(temp, final string, linkErr error) error {
 	if _, err := os.Lstat(final); !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s cannot get its final name: %w", temp, linkErr)
+		return fmt.Errorf("cannot rename %s to its final name: %w", temp, linkErr)
 	}
 	if err := os.Rename(temp, final); err != nil {
-		return fmt.Errorf("%s cannot get its final name: %w", temp, errors.Join(linkErr, err))
+		return fmt.Errorf("cannot rename %s to its final name: %w", temp, errors.Join(linkErr, err))
 	}
 	return SyncDir(filepath.Dir(final))
 }
@@ -112,7 +112,8 @@ func renameNew(temp, final string, linkErr error) error {
 func Published(in FS, name string, size int64) error {
 	info, err := in.Stat(name)
 	if err == nil && info.Size() != size {
-		return fmt.Errorf("%s has %d bytes, and the part that was committed had %d; it was changed by somebody else: move it away and the commit goes on", name, info.Size(), size)
+		return fmt.Errorf("%s has %d bytes, but the committed file had %d: another program changed it; move it away, "+
+			"and the commit will resume", name, info.Size(), size)
 	}
 	return err
 }

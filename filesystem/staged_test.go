@@ -19,7 +19,7 @@ func TestPublishWithoutHardLinks(t *testing.T) {
 		t.Error("the staged file is left")
 	}
 	os.WriteFile(temp, []byte("second"), 0o666)
-	if err := renameNew(temp, final, syscall.ENOTSUP); err == nil || !strings.Contains(err.Error(), "cannot get its final name") {
+	if err := renameNew(temp, final, syscall.ENOTSUP); err == nil || !strings.Contains(err.Error(), "to its final name") {
 		t.Errorf("over another file: %v", err)
 	}
 	if b, _ := os.ReadFile(final); string(b) != "first" {

@@ -32,7 +32,7 @@ func TestUnwritableCheckpointDir(t *testing.T) {
 		t.Skip("needs /proc")
 	}
 	code, _, errOut := node(t, []Job{nodetest.Numbers(nil)}, "run", "numbers", "--local", "--checkpoint-dir", dir, "--param", "output="+t.TempDir())
-	if code == 0 || !strings.Contains(errOut, "give a directory that can be written") {
+	if code == 0 || !strings.Contains(errOut, "use a writable directory") {
 		t.Errorf("status %d: %s", code, errOut)
 	}
 }

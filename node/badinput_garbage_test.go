@@ -74,7 +74,7 @@ func TestGarbage(t *testing.T) {
 		{"control", control, clientHello, false, []string{"a control connection is closed", "the other end speaks TLS, and this node does not"}},
 		{"control", control, "weirctl1\x03red\xff\xff\xff\x7f", false, []string{"a control connection is closed", "its hello is damaged: a text of"}},
 		{"control", control, "weirctl1\x03red", true, []string{"a control connection is closed", "its hello is damaged: unexpected EOF"}},
-		{"raft", raft, get, false, []string{"raft refuses a connection", "this is not a jobmanager of Weir"}},
+		{"raft", raft, get, false, []string{"raft refuses a connection", "this is not a Weir JobManager"}},
 		{"raft", raft, clientHello, false, []string{"raft refuses a connection", "the other end speaks TLS, and this node does not"}},
 		{"raft", raft, "weir-raft\x01\x40abc", true, []string{"raft refuses a connection", "its hello is cut short"}},
 		{"data", data, get, false, []string{"data connection failed", "it looks like HTTP: is this the address of another port?"}},
@@ -147,7 +147,7 @@ func TestSlowClients(t *testing.T) {
 	n.says("closed a connection that sent no HTTP request", "bytes=")
 	n.says("a control connection is closed", "no hello came within 2s")
 	n.says("data connection failed", "no HELLO came within 2s")
-	n.says("raft refuses a connection", "no hello came within 2s")
+	n.says("raft refuses a connection", "no handshake within 2s")
 	n.lives(1)
 }
 

@@ -69,7 +69,7 @@ func TestWrongGossipKey(t *testing.T) {
 	n := startNode(t, jobs, right, shared).leads(1)
 	join := "weir.join=" + n.gossip()
 	for _, stranger := range []*testNode{startNode(t, jobs, join, "weir.gossip.keys.file="+keysFile(t, 2)), startNode(t, jobs, join)} {
-		stranger.says("a node cannot be joined", "its gossip key is not ours: give all nodes of a cluster the same keys")
+		stranger.says("a node cannot be joined", "its gossip key differs: give all nodes of a cluster the same keys")
 		stranger.alone()
 	}
 	n.says("gossip: refused: it is not encrypted with a key of this node; give all nodes of a cluster the same keys", "no installed keys could decrypt", "peer=127.0.0.1")
@@ -85,8 +85,8 @@ func TestForeignCluster(t *testing.T) {
 	a := startNode(t, jobs, "weir.cluster.id=red").leads(1)
 	// One that makes its own cluster at the moment when it meets another.
 	b := startNode(t, jobs, "weir.cluster.id=blue", "weir.bootstrap-expect=1", "weir.join="+a.gossip()).leads(1)
-	b.says("a node cannot be joined", "it belongs to another cluster", "red", "blue", "they do not mix, correct the addresses to join by")
-	a.says("belongs to another cluster, blue; this node belongs to red: they do not mix")
+	b.says("a node cannot be joined", "it belongs to another cluster", "red", "blue", "correct the join addresses")
+	a.says("belongs to another cluster, blue; this node belongs to red: correct the join")
 	c := startNode(t, jobs, "weir.bootstrap-expect=1", "weir.join="+a.gossip()).leads(1)
 	c.says("a node cannot be joined", "it belongs to another cluster")
 

@@ -53,7 +53,8 @@ func TestPortTaken(t *testing.T) {
 // TestDataDirs: one that another process has open, one of a newer release, one that is none, and one of another cluster.
 func TestDataDirs(t *testing.T) {
 	n := startNode(t, []Job{crossedJob()}).leads(1)
-	refusedToStart(t, []string{"weir.node.data-dir=" + n.dir}, "data directory "+n.dir+": it is in use by another process", "stop that one, or give this one another path")
+	refusedToStart(t, []string{"weir.node.data-dir=" + n.dir}, "data directory "+n.dir+": it is in use by another process",
+		"stop that process, or use another data directory")
 	n.lives(1)
 
 	dir := t.TempDir()
@@ -69,7 +70,7 @@ func TestDataDirs(t *testing.T) {
 	refusedToStart(t, append(mine, "weir.cluster.id=ours"), "belongs to cluster theirs, and weir.cluster.id is ours")
 	file := nodetest.Put(t, filepath.Join(dir, "file"), "")
 	refusedToStart(t, []string{"weir.node.data-dir=" + file}, "data directory "+file+" cannot be created",
-		"give a path that this user may write to")
+		"use a path that this user can write to")
 }
 
 // TestUnreachableStore: an S3 server that is not there is said at the start, with its address and the setting.

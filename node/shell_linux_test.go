@@ -173,7 +173,7 @@ func TestReadOnlyDataDir(t *testing.T) {
 		}
 		text := string(out)
 		if cmd.ProcessState.ExitCode() != 1 || strings.Count(text, "\n") != 1 || !strings.Contains(text, "data directory "+dir) ||
-			!strings.Contains(text, "permission denied; give a path that this user may write to") {
+			!strings.Contains(text, "permission denied; use a path that this user can write to") {
 			t.Errorf("%v:\n%s", err, text)
 		}
 	}

@@ -146,14 +146,15 @@ func TestTLSCluster(t *testing.T) {
 		for name, define := range map[string][]string{"plain": nil, "foreign": theirs.files("stranger", theirs)} {
 			s := startNode(t, jobs, append(append(define, common...), join, shortHandshake)...)
 			words := map[string][]string{
-				"plain":   {"a process cannot be reached", "peer=" + s.p.env.System.Address(), "Does it speak TLS?"},
+				"plain":   {"a process cannot be reached", "peer=" + s.p.env.System.Address(), "Does it use TLS?"},
 				"foreign": {"a process cannot be reached", "peer=" + s.p.env.System.Address(), `the server's certificate, of "stranger": no authority in ` + ours.path("ca.pem") + ` has signed it; it says that "their authority" has`},
 			}
 			a.says(words[name]...)
 			// What the stranger calls itself it is refused too.
 			s.p.post.Send(a.p.env.System.Address(), "nobody", nil)
 			words = map[string][]string{
-				"plain":   {"a control connection is closed", "the other end does not speak TLS, and this node does: give all nodes of a cluster the same TLS settings"},
+				"plain": {"a control connection is closed", "the other end does not use TLS, but this node does: " +
+					"give all nodes of a cluster the same TLS settings"},
 				"foreign": {"a control connection is closed", "the other end refuses this node's certificate; its log says why"},
 			}
 			a.says(words[name]...)

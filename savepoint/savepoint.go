@@ -57,7 +57,7 @@ func Open(path string) (*Savepoint, error) {
 		return nil, err
 	}
 	if from.Kind == flow.Commit {
-		return nil, fmt.Errorf("%s: %w: its job had finished, and kept nothing", path, checkpoint.ErrNoState)
+		return nil, fmt.Errorf("%s: %w: its job had finished without retaining state", path, checkpoint.ErrNoState)
 	}
 	states, err := from.Names()
 	if err != nil {

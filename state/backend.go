@@ -249,7 +249,7 @@ func (b *Backend) declare(st declared, errs ...error) {
 	}
 }
 
-var errTwiceDeclared = errors.New("it was declared twice: give each state of an operator a name of its own")
+var errTwiceDeclared = errors.New("it was declared twice: give each state of an operator a unique name")
 
 // sectionPrefix keeps the names that users choose apart from those of the operators' own sections.
 const sectionPrefix = "state/"
@@ -334,7 +334,7 @@ func (b *Backend) sectionFormat(st declared) string { return b.keys.format() + "
 // readHead reads what is in front of the n entries of a section.
 func readHead(body []byte) (f flags, n uint32, rest []byte, err error) {
 	if len(body) == 0 || flags(body[0])&^allFlags != 0 {
-		return 0, 0, nil, fmt.Errorf("%w: unknown flags in front", ErrDamaged)
+		return 0, 0, nil, fmt.Errorf("%w: unknown leading flags", ErrDamaged)
 	}
 	n, rest, err = readCount(body[1:])
 	return flags(body[0]), n, rest, err
@@ -371,7 +371,7 @@ func (b *Backend) loadBody(st declared, shard int, body []byte, changed Hashes, 
 		}
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%w: %d bytes behind the last of %d entries", ErrDamaged, len(rest), n)
+		return fmt.Errorf("%w: %d extra bytes after the last of %d entries", ErrDamaged, len(rest), n)
 	}
 	return nil
 }

@@ -164,7 +164,7 @@ func (m *broadcast[K, V]) load(bodies [][]byte, _, _ int) error {
 		m.put(k, v)
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%w: %d bytes behind the last of %d entries", ErrDamaged, len(rest), n)
+		return fmt.Errorf("%w: %d extra bytes after the last of %d entries", ErrDamaged, len(rest), n)
 	}
 	return nil
 }

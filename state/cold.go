@@ -159,7 +159,7 @@ type account struct {
 	reading     Reading
 }
 
-var errTooManyTables = errors.New("a subtask has more than 65,534 tables, of which each open slice of a window is one: let windows slide in larger steps")
+var errTooManyTables = errors.New("a subtask has more than 65,534 tables, of which each open slice of a window is one: use a larger slide")
 
 func (c *Cold) newAccount() *account {
 	n := len(c.accounts)

@@ -106,7 +106,7 @@ func (b *Backend) warm(shard int, hash uint64, k unsafe.Pointer, now moment) uin
 		st := b.states[i]
 		rest, _, err := st.load(shard, r, st.lifetime().flags(), payload, now.of(st))
 		if err == nil && len(rest) > 0 {
-			err = fmt.Errorf("%w: %d bytes behind its value", ErrDamaged, len(rest))
+			err = fmt.Errorf("%w: %d extra bytes after its value", ErrDamaged, len(rest))
 		}
 		if err != nil {
 			return fmt.Errorf("state %q of operator %q: %w", st.name(), b.operator, CodecError(err))

@@ -157,7 +157,7 @@ func (s *RawTable) readCold(value []byte, v unsafe.Pointer) error {
 	}
 	rest, err := s.value.codec.read(value, v)
 	if err == nil && len(rest) > 0 {
-		err = fmt.Errorf("%w: %d bytes behind a value", ErrDamaged, len(rest))
+		err = fmt.Errorf("%w: %d extra bytes after a value", ErrDamaged, len(rest))
 	}
 	return err
 }

@@ -37,7 +37,7 @@ type Frozen struct {
 	sorted bool
 }
 
-var errReleased = errors.New("what was frozen has been written or released before: a snapshot can be written once")
+var errReleased = errors.New("the frozen state was already written or released: a snapshot can be written once")
 
 // Groups lists the key groups that have entries, ascending.
 func (f *Frozen) Groups() []int {
@@ -307,7 +307,7 @@ func (f *frozenRows) touch(rows []uint32) {
 // readCount reads the number of entries in front of a body.
 func readCount(body []byte) (n uint32, rest []byte, err error) {
 	if len(body) < 4 {
-		return 0, nil, fmt.Errorf("%w: %d bytes are too few for a count of entries", ErrDamaged, len(body))
+		return 0, nil, fmt.Errorf("%w: %d bytes are too short for a count of entries", ErrDamaged, len(body))
 	}
 	return binary.LittleEndian.Uint32(body), body[4:], nil
 }

@@ -247,7 +247,7 @@ func TestLoadRefusesDamage(t *testing.T) {
 	if err := twice.Rows.Load(body); err != nil {
 		t.Fatal(err)
 	}
-	if err := twice.Rows.Load(body); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "before") {
+	if err := twice.Rows.Load(body); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "duplicate key") {
 		t.Fatalf("loaded twice: %v", err)
 	}
 	elsewhere := NewKeyedTable(key, value, flow.KeyGroupRange{From: 0, To: 1}, 1<<10)

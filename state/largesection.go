@@ -114,7 +114,7 @@ func (r *sectionReader) end() error {
 	case r.err != nil:
 		return r.err
 	case r.parsed != r.entry.len:
-		return fmt.Errorf("%w: %d bytes behind the last entry", ErrDamaged, r.entry.len-r.parsed)
+		return fmt.Errorf("%w: %d extra bytes after the last entry", ErrDamaged, r.entry.len-r.parsed)
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (f *SnapshotFile) layers(operator, name string, want func(group int) bool, 
 			return err
 		}
 		if len(older) == 0 {
-			return f.damaged("it says of state %q only what has changed, and names no older file", name)
+			return f.damaged("it has only the changes of state %q, and refers to no older file", name)
 		}
 		newer, err := f.changed(operator, name, want)
 		if err != nil {
@@ -100,7 +100,7 @@ func (f *SnapshotFile) changed(operator, name string, want func(group int) bool)
 			all = append(all, hash)
 		}
 		if len(body) > 0 {
-			return fmt.Errorf("%w: %d bytes behind the last changed key", ErrDamaged, len(body))
+			return fmt.Errorf("%w: %d extra bytes after the last changed key", ErrDamaged, len(body))
 		}
 		return nil
 	})

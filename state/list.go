@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-var errTwice = errors.New("it is there twice")
+var errTwice = errors.New("it is a duplicate")
 
 // List is a list of T per key. Elements are kept one by one in rows, each knowing the next: appending costs the same
 // whatever the length. With state on disk a list may be larger than memory, unless its time to live has UpdateOnRead.

@@ -93,7 +93,7 @@ func (e *elements[T]) load(bodies [][]byte, part, parts int) error {
 			all = append(all, v)
 		}
 		if len(rest) > 0 {
-			return fmt.Errorf("%w: %d bytes behind the last of %d elements", ErrDamaged, len(rest), n)
+			return fmt.Errorf("%w: %d extra bytes after the last of %d elements", ErrDamaged, len(rest), n)
 		}
 	}
 	if e.split == Split {

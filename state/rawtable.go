@@ -377,7 +377,7 @@ func (s *RawTable) load(shard int, body []byte, changed Hashes) error {
 		case !here:
 			return fmt.Errorf("%w: entry %d of %d has a key of key group %d", ErrDamaged, i, n, s.groups.From+g)
 		default:
-			return fmt.Errorf("%w: entry %d of %d has a key that was there before", ErrDamaged, i, n)
+			return fmt.Errorf("%w: entry %d of %d has a duplicate key", ErrDamaged, i, n)
 		}
 		if rest, err = s.value.codec.read(rest, v); err != nil {
 			s.Delete(hash, k)
@@ -385,7 +385,7 @@ func (s *RawTable) load(shard int, body []byte, changed Hashes) error {
 		}
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%w: %d bytes behind the last of %d entries", ErrDamaged, len(rest), n)
+		return fmt.Errorf("%w: %d extra bytes after the last of %d entries", ErrDamaged, len(rest), n)
 	}
 	return nil
 }

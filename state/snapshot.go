@@ -86,7 +86,7 @@ func (s *Snapshot) Empty() bool { return len(s.parts)+len(s.tables) == 0 }
 func (s *Snapshot) Private() bool { return s.private }
 
 // errDiscarded is what parts hear that are not written.
-var errDiscarded = errors.New("the snapshot is given up")
+var errDiscarded = errors.New("the snapshot was aborted")
 
 type discarded struct{}
 

@@ -31,7 +31,7 @@ type SnapshotFile struct {
 func OpenSnapshot(name string, r io.ReaderAt, size int64) (*SnapshotFile, error) {
 	f := &SnapshotFile{name: name, r: r, runFiles: []RunFile{{Name: name, Size: size, Reader: r}}}
 	if size < int64(len(snapshotMagic)+footerLen) {
-		return nil, f.damaged("%d bytes are too few for a snapshot", size)
+		return nil, f.damaged("%d bytes are too short for a snapshot", size)
 	}
 	foot := make([]byte, footerLen)
 	if _, err := r.ReadAt(foot, size-footerLen); err != nil && err != io.EOF {
@@ -59,7 +59,7 @@ func OpenSnapshot(name string, r io.ReaderAt, size int64) (*SnapshotFile, error)
 		return nil, err
 	}
 	if magic != packedMagic && magic != f.magic() {
-		return nil, f.damaged("its footer does not fit its sections")
+		return nil, f.damaged("its footer does not match its sections")
 	}
 	return f, nil
 }
@@ -196,7 +196,7 @@ func (f *SnapshotFile) body(e entry) ([]byte, error) {
 // them is left out. A file with sections of kind Changed is refused.
 func (f *SnapshotFile) CopyTo(w *SnapshotWriter, keep func(*Section) bool) error {
 	if len(f.older) > 0 && !f.HasRuns() {
-		return fmt.Errorf("%s is of an incremental checkpoint, and has only what has changed: take a savepoint", f.name)
+		return fmt.Errorf("%s belongs to an incremental checkpoint, and has only changes: take a savepoint", f.name)
 	}
 	for _, e := range f.index {
 		if e.Kind == Runs || e.Kind == Older || e.onlyBesideRuns() || !keep(&e.Section) {

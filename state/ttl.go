@@ -104,7 +104,7 @@ func (f flags) readStamp(buf []byte, now flow.Time) (flow.Time, []byte, error) {
 		return now, buf, nil
 	}
 	if len(buf) < 8 {
-		return 0, buf, fmt.Errorf("%w: %d bytes are too few for a time", ErrDamaged, len(buf))
+		return 0, buf, fmt.Errorf("%w: %d bytes are too short for a time", ErrDamaged, len(buf))
 	}
 	return flow.Time(binary.LittleEndian.Uint64(buf)), buf[8:], nil
 }

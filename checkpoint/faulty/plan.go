@@ -135,7 +135,7 @@ func set(to any, text string) (err error) {
 	case *Period:
 		span, every, ok := strings.Cut(text, "/")
 		if !ok {
-			return errors.New("write how long in how much, as in 3s/1m")
+			return errors.New("write a duration and a period, as in 3s/1m")
 		}
 		if v.For, err = time.ParseDuration(span); err == nil {
 			v.Every, err = time.ParseDuration(every)

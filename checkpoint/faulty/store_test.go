@@ -278,7 +278,8 @@ func TestPlanText(t *testing.T) {
 	}
 	for bad, says := range map[string]string{
 		"": "there are seed", "sed=1": "there are seed", "seed=x": "seed=x", "errors=1.5": "between 0 and 1", "errors=NaN": "between 0 and 1",
-		"errors=0.6,lost=0.6": "at most 1", "stalls=0.1": "max-stall", "stalls=0.1,max-stall=1h": "at most 10m", "full=3s": "how long in how much",
+		"errors=0.6,lost=0.6": "at most 1", "stalls=0.1": "max-stall", "stalls=0.1,max-stall=1h": "at most 10m",
+		"full=3s":    "a duration and a period",
 		"full=2m/1m": "cannot be", "down=0s/1m": "cannot be",
 	} {
 		if _, err := Parse(bad); err == nil || !strings.Contains(err.Error(), says) {

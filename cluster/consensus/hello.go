@@ -44,16 +44,16 @@ func appendShort(b []byte, s string) []byte {
 func readHello(r io.Reader) (h hello, err error) {
 	var head [len(helloMagic) + 1]byte
 	if _, err = io.ReadFull(r, head[:]); err != nil {
-		return h, fmt.Errorf("no hello: %w", err)
+		return h, fmt.Errorf("no handshake: %w", err)
 	}
 	if cluster.LooksLikeTLS(head[:]) {
 		return h, errors.New(cluster.NoTLSHere)
 	}
 	if !bytes.Equal(head[:len(helloMagic)], []byte(helloMagic)) {
-		return h, fmt.Errorf("it begins with %q: this is not a jobmanager of Weir", head[:len(helloMagic)])
+		return h, fmt.Errorf("it begins with %q: this is not a Weir JobManager", head[:len(helloMagic)])
 	}
 	if v := head[len(helloMagic)]; v != helloVersion {
-		return h, fmt.Errorf("it speaks version %d, this release %d", v, helloVersion)
+		return h, fmt.Errorf("its protocol version is %d, and this release uses %d", v, helloVersion)
 	}
 	if h.clusterID, err = readShort(r); err == nil {
 		h.nodeID, err = readShort(r)
@@ -80,7 +80,7 @@ func greet(c net.Conn, h hello) error {
 	}
 	var answer [1]byte
 	if _, err := io.ReadFull(c, answer[:]); err != nil {
-		return fmt.Errorf("no answer to the hello: %w", err)
+		return fmt.Errorf("no answer to the handshake: %w", err)
 	}
 	switch answer[0] {
 	case welcome:
@@ -92,7 +92,7 @@ func greet(c net.Conn, h hello) error {
 		}
 		return fmt.Errorf("%w: %s", errRefused, why)
 	}
-	return fmt.Errorf("answer %d to the hello: this is not a jobmanager of Weir", answer[0])
+	return fmt.Errorf("answer %d to the handshake: this is not a Weir JobManager", answer[0])
 }
 
 // receive is the called side (I5). It returns who called.

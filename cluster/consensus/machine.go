@@ -29,7 +29,7 @@ func (m *machine) Apply(l *raft.Log) any {
 	result := m.sm.Apply(l.Index, l.Data)
 	if err, ok := result.(error); ok && errors.Is(err, cluster.ErrNewer) {
 		m.stuck = true
-		m.broken(fmt.Errorf("entry %d of the replicated log cannot be carried out: %w; start the newer release on this node", l.Index, err))
+		m.broken(fmt.Errorf("entry %d of the replicated log cannot be applied: %w; start the newer release on this node", l.Index, err))
 	}
 	return result
 }

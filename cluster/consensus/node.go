@@ -30,7 +30,7 @@ var (
 	ErrClosed = errors.New("consensus is closed on this node")
 	// ErrUncertain is wrapped by errors of a Propose whose command may or may not have been carried out: leadership was
 	// lost meanwhile, or the context ended.
-	ErrUncertain = errors.New("it is not known whether the command was carried out")
+	ErrUncertain = errors.New("it is not known whether the command was applied")
 )
 
 // NotLeaderError says that another node must be asked.
@@ -290,7 +290,7 @@ func (n *Node) Resign(ctx context.Context) error {
 		return n.transfer(ctx)
 	})
 	if err != nil {
-		return fmt.Errorf("leadership could not be handed over: %w", err)
+		return fmt.Errorf("cannot transfer leadership: %w", err)
 	}
 	return n.dispensable(ctx)
 }
@@ -336,11 +336,11 @@ func (n *Node) dispensable(ctx context.Context) error {
 		}
 		if n.raft.State() == raft.Leader { // it had only lost its lease, and was elected again
 			if err := n.await(ctx, func() error { return n.transfer(ctx) }); err != nil {
-				return fmt.Errorf("leadership could not be handed over: %w", err)
+				return fmt.Errorf("cannot transfer leadership: %w", err)
 			}
 		}
 		if !n.pause(ctx) {
-			return errors.New("leadership was handed over, and the others may have no majority without this node's vote")
+			return errors.New("leadership was transferred, and the others may have no majority without this node's vote")
 		}
 	}
 }

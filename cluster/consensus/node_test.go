@@ -470,7 +470,7 @@ func TestConnectionsOfStrangersAreClosed(t *testing.T) {
 	a := start(t, config(t, "a", 1))
 	a.await(t, "leadership", anyLeader)
 	for _, c := range []struct{ say, log string }{
-		{"GET / HTTP/1.1\r\nHost: weir\r\n\r\n", "not a jobmanager of Weir"},
+		{"GET / HTTP/1.1\r\nHost: weir\r\n\r\n", "not a Weir JobManager"},
 		{helloMagic + "\x09", "speaks version 9"},
 	} {
 		conn, err := net.Dial("tcp", a.RaftAddress())

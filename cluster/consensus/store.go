@@ -41,10 +41,11 @@ var (
 func openStore(path string) (*store, error) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockWait, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType})
 	if errors.Is(err, bolterrors.ErrTimeout) {
-		return nil, fmt.Errorf("raft log %s is %w: stop that one, or give this node another data directory", path, cluster.ErrInUse)
+		return nil, fmt.Errorf("raft log %s is %w: stop that process, or give this node another data directory", path, cluster.ErrInUse)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("raft log %s cannot be opened: %w; if it is damaged, remove the raft directory of this node: it gets all from the other jobmanagers, if there are any", path, err)
+		return nil, fmt.Errorf("raft log %s cannot be opened: %w; if it is damaged, remove the raft directory of this node: "+
+			"it recovers the log from the other JobManagers, if there are any", path, err)
 	}
 	s := &store{db: db, path: path}
 	fresh := false

@@ -68,7 +68,7 @@ func (s *stream) track(c net.Conn) (net.Conn, error) {
 	case s.open == nil:
 		return nil, net.ErrClosed
 	case len(s.open) >= maxOpen:
-		return nil, fmt.Errorf("%d connections are open, the limit", maxOpen)
+		return nil, fmt.Errorf("the limit of %d open connections is reached", maxOpen)
 	}
 	s.open[t] = true
 	return t, nil
@@ -90,7 +90,7 @@ func listen(cfg *Config, log *slog.Logger) (*stream, error) {
 		addr := l.Addr().(*net.TCPAddr)
 		if addr.IP.IsUnspecified() {
 			_ = l.Close()
-			return nil, fmt.Errorf("raft listens on all addresses (%s): say which one others are to use", cfg.Bind)
+			return nil, fmt.Errorf("raft listens on all addresses (%s): set the address to advertise", cfg.Bind)
 		}
 		s.advertise = addr.String()
 	}
@@ -151,7 +151,7 @@ func (s *stream) welcome(raw net.Conn) {
 	ctx, cancel := context.WithTimeout(s.ctx, s.cfg.HelloTimeout)
 	c, err := s.shake(ctx, raw)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = fmt.Errorf("no hello came within %v", s.cfg.HelloTimeout)
+		err = fmt.Errorf("no handshake within %v", s.cfg.HelloTimeout)
 	}
 	cancel()
 	<-s.greeting

@@ -80,7 +80,7 @@ func (c *Config) validate() error {
 		return fmt.Errorf("membership: node %w", err)
 	}
 	if len(c.Seeds) > maxSeeds {
-		return fmt.Errorf("membership: %d nodes to join by, the limit is %d: a few are enough", len(c.Seeds), maxSeeds)
+		return fmt.Errorf("membership: %d join addresses exceed the limit of %d: a few are enough", len(c.Seeds), maxSeeds)
 	}
 	for _, s := range c.Seeds {
 		if _, _, err := net.SplitHostPort(s); err != nil {

@@ -50,10 +50,11 @@ func (d delegate) admit(n *memberlist.Node, in bool) error {
 	defer d.m.mu.Unlock()
 	own := cmp.Or(d.m.self.ClusterID, d.m.meeting)
 	if own != "" && meta.ClusterID != "" && own != meta.ClusterID {
-		return fmt.Errorf("member %s belongs to %w, %s; this node belongs to %s: they do not mix, correct the addresses to join by", n.Name, errForeign, meta.ClusterID, own)
+		return fmt.Errorf("member %s belongs to %w, %s; this node belongs to %s: correct the join addresses", n.Name, errForeign,
+			meta.ClusterID, own)
 	}
 	if len(d.m.table.live) >= maxMembers {
-		return fmt.Errorf("member %s is one too many: the limit is %d", n.Name, maxMembers)
+		return fmt.Errorf("member %s exceeds the limit of %d members", n.Name, maxMembers)
 	}
 	if in {
 		d.m.meeting = cmp.Or(own, meta.ClusterID)
@@ -75,7 +76,7 @@ func (d delegate) NotifyMerge(ns []*memberlist.Node) error {
 		switch {
 		case err != nil || meta.ClusterID == "":
 		case foreign != "" && foreign != meta.ClusterID:
-			return fmt.Errorf("members of two clusters, %s and %s: they do not mix", foreign, meta.ClusterID)
+			return fmt.Errorf("members of two clusters, %s and %s, cannot be merged", foreign, meta.ClusterID)
 		default:
 			foreign = meta.ClusterID
 		}

@@ -78,7 +78,7 @@ func (g *guard) Read(b []byte) (int, error) {
 // next reads one byte ahead.
 func (g *guard) next() (byte, error) {
 	if len(g.ahead) >= maxHeader {
-		return 0, errors.New("a gossip stream whose header has no end")
+		return 0, errors.New("a gossip stream with an unterminated header")
 	}
 	var b [1]byte
 	if _, err := io.ReadFull(g.Conn, b[:]); err != nil {
@@ -108,7 +108,7 @@ func (g *guard) check() error {
 	case kind == typePing, kind == typeAck, kind == typeError:
 		return nil
 	case kind == typeCompressed:
-		return errors.New("a compressed gossip stream: nodes of Weir send none")
+		return errors.New("a compressed gossip stream: Weir nodes do not compress gossip")
 	}
 	return fmt.Errorf("a stream that begins with byte %#x: this is not gossip", kind)
 }

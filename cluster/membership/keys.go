@@ -64,7 +64,7 @@ const maxAnswering = 8
 
 func checkKey(k []byte) error {
 	if n := len(k); n != 16 && n != 24 && n != 32 {
-		return fmt.Errorf("it has %d bytes: give 16, 24 or 32, best from a random source", n)
+		return fmt.Errorf("it has %d bytes: use 16, 24 or 32 random bytes", n)
 	}
 	return nil
 }
@@ -136,7 +136,7 @@ func (m *Membership) ChangeKey(change KeyChange, key []byte) error {
 	}
 	m.log.Info("changed the gossip keys", "change", change, "key", digest)
 	if err := m.cfg.KeysChanged(cloneKeys(m.ring.GetKeys())); err != nil {
-		return fmt.Errorf("the change of gossip key %s holds until this node restarts: %w", digest, err)
+		return fmt.Errorf("the change of gossip key %s lasts only until this node restarts: %w", digest, err)
 	}
 	return nil
 }

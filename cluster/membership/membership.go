@@ -135,7 +135,7 @@ func (m *Membership) configure() (*memberlist.Config, error) {
 	}
 	ip, p, err := m.net.FinalAdvertiseAddr(mc.AdvertiseAddr, mc.AdvertisePort)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("gossip on %s: %w: say which address others are to use", c.Bind, err), m.net.Shutdown())
+		return nil, errors.Join(fmt.Errorf("gossip on %s: %w: set the address to advertise", c.Bind, err), m.net.Shutdown())
 	}
 	m.self = cluster.Member{Name: c.Name, Gossip: net.JoinHostPort(ip.String(), strconv.Itoa(p)), Meta: c.Meta}
 	return mc, nil

@@ -360,7 +360,7 @@ func TestWrongKeys(t *testing.T) {
 		if err := b.Join(a.Self().Gossip); !errors.Is(err, ErrWrongKey) {
 			t.Errorf("%s: join with the wrong key: %v", cfg.Name, err)
 		}
-		b.logs.wait(t, "its gossip key is not ours")
+		b.logs.wait(t, "its gossip key differs")
 		b.Close()
 	}
 	a.logs.wait(t, "gossip: refused: it is not encrypted with a key of this node")

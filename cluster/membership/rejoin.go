@@ -22,7 +22,7 @@ var (
 	// ErrForeignCluster is wrapped by errors of joining when the other side belongs to another cluster.
 	ErrForeignCluster = errors.New("it belongs to another cluster")
 	// ErrWrongKey is wrapped by errors of joining when the two sides have no gossip key in common.
-	ErrWrongKey = errors.New("its gossip key is not ours")
+	ErrWrongKey = errors.New("its gossip key differs from this node's")
 )
 
 // rejoin calls seeds and lost members until they are members (I4): a partition heals by no other way.

@@ -140,7 +140,7 @@ func wireOf[T any, P interface {
 			v := new(T)
 			rest, err := c.Read(b, v)
 			if err == nil && len(rest) > 0 {
-				err = fmt.Errorf("%d bytes behind its end", len(rest))
+				err = fmt.Errorf("%d extra bytes after its end", len(rest))
 			}
 			return P(v), err
 		},
@@ -155,7 +155,7 @@ func Encode(term flow.Term, c Command) ([]byte, error) {
 	return wires[c.kind()].write(binary.AppendUvarint([]byte{commandFormat, c.kind()}, uint64(term)), c)
 }
 
-var errNoCommand = errors.New("this is no command")
+var errNoCommand = errors.New("not a command")
 
 // Decode reads what Encode has written.
 func Decode(b []byte) (flow.Term, Command, error) {

@@ -14,11 +14,11 @@ var (
 	// ErrFenced is wrapped by refusals of commands of an older term.
 	ErrFenced = errors.New("a newer leader has taken over")
 	// ErrExists is wrapped when a job's id is taken by another one.
-	ErrExists = errors.New("it exists already")
+	ErrExists = errors.New("it already exists")
 	// ErrNoJob is wrapped when there is no such job.
 	ErrNoJob = errors.New("there is no such job")
 	// ErrChanged is wrapped when an object of the catalog is not what the command expects.
-	ErrChanged = errors.New("somebody else has changed it")
+	ErrChanged = errors.New("it was changed concurrently")
 	// ErrEnded is wrapped when a job has ended and what was asked for came too late.
 	ErrEnded = errors.New("the job has ended")
 )
@@ -96,7 +96,7 @@ func (c *PutSetting) apply(s *state) error {
 	case found:
 		s.Settings[i].Value = c.Value
 	case len(s.Settings) >= MaxSettings:
-		return fmt.Errorf("setting %s: there are %d already, the limit", c.Key, MaxSettings)
+		return fmt.Errorf("setting %s: the limit of %d settings is reached", c.Key, MaxSettings)
 	default:
 		s.Settings = slices.Insert(s.Settings, i, Setting{c.Key, c.Value})
 	}
@@ -121,7 +121,7 @@ func (c *PutObject) apply(s *state) error {
 	case found:
 		s.Objects[i].Value = c.Text
 	case len(s.Objects) >= MaxObjects:
-		return fmt.Errorf("object %.80q: there are %d tables, views and databases already, the limit", c.Key, MaxObjects)
+		return fmt.Errorf("object %.80q: the limit of %d tables, views and databases is reached", c.Key, MaxObjects)
 	default:
 		s.Objects = slices.Insert(s.Objects, i, Setting{c.Key, c.Text})
 	}
@@ -148,7 +148,7 @@ func (c *AddJob) apply(s *state) error {
 		}
 	}
 	if running >= MaxRunning {
-		return fmt.Errorf("job %s: there are %d running jobs, the limit; cancel one first", c.Job.ID, MaxRunning)
+		return fmt.Errorf("job %s: the limit of %d running jobs is reached: cancel one first", c.Job.ID, MaxRunning)
 	}
 	j := c.Job.clone()
 	j.Reason = cut(j.Reason, maxReason)
@@ -218,7 +218,8 @@ func (c *Rescale) apply(s *state) error {
 	case j.Ended != 0:
 		return fmt.Errorf("job %s: %w", c.ID, ErrEnded)
 	case c.Parallelism < 1 || len(c.Options) > maxOptions:
-		return fmt.Errorf("job %s: parallelism %d with options of %d bytes; there are 1 and more, and at most %d", c.ID, c.Parallelism, len(c.Options), maxOptions)
+		return fmt.Errorf("job %s: parallelism %d with options of %d bytes: the parallelism must be positive, "+
+			"and the options at most %d bytes", c.ID, c.Parallelism, len(c.Options), maxOptions)
 	}
 	j.Parallelism, j.Options = c.Parallelism, c.Options
 	return nil
@@ -260,7 +261,7 @@ func (j *Job) newest() flow.CheckpointID {
 func (c *AddSavepoint) apply(s *state) error {
 	p := c.Savepoint
 	if p.Path == "" || len(p.Path) > maxPath {
-		return fmt.Errorf("job %.80s: a savepoint with a path of %d bytes: it must have one, and the limit is %d", c.ID, len(p.Path), maxPath)
+		return fmt.Errorf("job %.80s: a savepoint with a path of %d bytes: the path must have 1 to %d bytes", c.ID, len(p.Path), maxPath)
 	}
 	j := s.job(c.ID)
 	if j != nil && slices.ContainsFunc(j.Savepoints, func(x Checkpoint) bool { return x.Path == p.Path }) {

@@ -69,7 +69,7 @@ func (s *Store) Restore(b []byte) error {
 	var st state
 	rest, err := snapshots.Read(b[1:], &st)
 	if err == nil && len(rest) > 0 {
-		err = fmt.Errorf("%d bytes behind its end", len(rest))
+		err = fmt.Errorf("%d extra bytes after its end", len(rest))
 	}
 	if err == nil {
 		err = st.check()

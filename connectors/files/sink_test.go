@@ -337,7 +337,7 @@ func TestCommitConflicts(t *testing.T) {
 	temp, final := k.part.temp(), k.part.final()
 
 	must(t, os.WriteFile(final, []byte("9\n"), 0o666))
-	if err := commit(sink, ctx, committables); err == nil || !strings.Contains(err.Error(), "is there already and is another file") {
+	if err := commit(sink, ctx, committables); err == nil || !strings.Contains(err.Error(), "already exists and is a different file") {
 		t.Errorf("another file has the final name: %v", err)
 	}
 	if b, _ := os.ReadFile(final); string(b) != "9\n" {
@@ -353,7 +353,7 @@ func TestCommitConflicts(t *testing.T) {
 	must(t, commit(sink, ctx, committables))
 
 	must(t, os.WriteFile(final, []byte("1\n1\n"), 0o666))
-	if err := commit(sink, ctx, committables); err == nil || !strings.Contains(err.Error(), "has 4 bytes, and the part that was committed had 2") {
+	if err := commit(sink, ctx, committables); err == nil || !strings.Contains(err.Error(), "has 4 bytes, but the committed file had 2") {
 		t.Errorf("the final file was changed: %v", err)
 	}
 	must(t, os.Remove(final))
@@ -363,7 +363,7 @@ func TestCommitConflicts(t *testing.T) {
 	must(t, commit(sink, writerContext(2), committables)) // taken away by the user since
 
 	must(t, os.WriteFile(temp, []byte("1\n1\n"), 0o666))
-	if err := commit(sink, ctx, committables); err == nil || !strings.Contains(err.Error(), "has 4 bytes, and 2 were prepared") {
+	if err := commit(sink, ctx, committables); err == nil || !strings.Contains(err.Error(), "has 4 bytes, but 2 were prepared") {
 		t.Errorf("the temporary part was changed: %v", err)
 	}
 	if err := commit(sink, ctx, [][]byte{[]byte("nonsense")}); err == nil {

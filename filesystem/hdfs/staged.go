@@ -72,7 +72,7 @@ func (c *Cluster) Publish(url string, size int64, _ []byte) error {
 	from := stagedURL(url)
 	info, err := c.Stat(from)
 	if err == nil && info.Size() != size {
-		return fmt.Errorf("%s has %d bytes, and %d were prepared; it was changed by somebody else", from, info.Size(), size)
+		return fmt.Errorf("%s has %d bytes, but %d were prepared: another program changed it", from, info.Size(), size)
 	}
 	if err == nil {
 		err = c.rename(from, url, absent)

@@ -152,7 +152,7 @@ func TestOptions(t *testing.T) {
 		"bucket":     {func(o *Options) { o.URL = "s3://My_Bucket" }, `"My_Bucket" cannot be a bucket`},
 		"endpoint":   {func(o *Options) { o.Endpoint = "minio:9000" }, "such as https://minio:9000"},
 		"user":       {func(o *Options) { o.Endpoint = "http://u:hidden@minio" }, "without user"},
-		"half a key": {func(o *Options) { o.SecretKey = "" }, "give both or none"},
+		"half a key": {func(o *Options) { o.SecretKey = "" }, "must be set together"},
 		"part size":  {func(o *Options) { o.PartSize = 1000 }, "s3.part-size is 1000 bytes: 5242880 to"},
 		"read ahead": {func(o *Options) { o.ReadAhead = 1 << 30 }, "s3.read-ahead"},
 		"times":      {func(o *Options) { o.RequestTimeout, o.RetryTimeout = time.Minute, time.Second }, "s3.retry-timeout"},

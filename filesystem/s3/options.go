@@ -79,7 +79,7 @@ func withDefaults(o Options) (Options, error) {
 		}
 	}
 	if (o.AccessKey == "") != (o.SecretKey == "") {
-		return o, errors.New("s3: s3.access-key and s3.secret-key belong together: give both or none")
+		return o, errors.New("s3: s3.access-key and s3.secret-key must be set together")
 	}
 	for _, n := range []struct {
 		key                  string

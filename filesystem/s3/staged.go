@@ -82,7 +82,7 @@ func (s *Bucket) Discard(name string) error {
 func (s *Bucket) Publish(name string, size int64, encoded []byte) error {
 	var r receipt
 	if err := json.Unmarshal(encoded, &r); err != nil {
-		return fmt.Errorf("store: commit %s: what the checkpoint has of its upload is damaged: %w", name, err)
+		return fmt.Errorf("store: commit %s: the checkpoint's record of its upload is damaged: %w", name, err)
 	}
 	w := writer{s: s, name: name, upload: r.Upload, size: size}
 	for i := range r.ETags {

@@ -52,7 +52,7 @@ func inspectCommand() *cobra.Command {
 				return e.Encode(all)
 			}
 			width, _ := terminalSize(c.OutOrStdout())
-			_, err = fmt.Fprintf(c.OutOrStdout(), "job %s, %v\n%s", found.Job, found.ID, stateTable(all).fit(width, "Types", "Step"))
+			_, err = fmt.Fprintf(c.OutOrStdout(), "job %s, %v\n%s", found.Job, found.ID, stateTable(all).fit(width, "Types", "Vertex"))
 			return err
 		},
 	}
@@ -87,7 +87,7 @@ func openCheckpoint(c *cobra.Command, f *settingFlags, path string) (*inspect.Ch
 }
 
 func stateTable(all []inspect.State) *grid {
-	t := newTable("Step", "Operator", "State", "Entries", "Size", "Types")
+	t := newTable("Vertex", "Operator", "State", "Entries", "Size", "Types")
 	for _, s := range all {
 		entries, about := "", ""
 		if s.Estimated {

@@ -146,7 +146,7 @@ func TestDamagedCheckpoints(t *testing.T) {
 		nodetest.Damage(t, c)
 	}
 	if code, _, errOut = node(t, []registry.Job{nodetest.Numbers(nil)}, append(args, "--restore", "latest")...); code != 1 ||
-		!strings.Contains(errOut, "all checkpoints are") {
+		!strings.Contains(errOut, "checkpoints tried") {
 		t.Errorf("all are damaged: status %d, %s", code, errOut)
 	}
 }

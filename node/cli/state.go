@@ -68,7 +68,7 @@ func stateViewText(view web.StateView, width int) string {
 		all = append(all, inspect.State{Step: s.Step, Operator: s.Operator, Name: s.Name, Format: s.Format, Entries: s.Entries, Bytes: s.Bytes, Estimated: s.Estimated})
 	}
 	if len(all) > 0 {
-		return stateTable(all).fit(width, "Types", "Step")
+		return stateTable(all).fit(width, "Types", "Vertex")
 	}
 	var b strings.Builder
 	for _, e := range view.Entries {

@@ -12,7 +12,7 @@ import (
 // A snapshot has records without their keys, so a restore files them by the key function that the job has now. If that function has changed,
 // a record may belong to another subtask, or lie in adopted runs under its old key. No look-up would find it, so the job fails instead.
 
-var errOtherKey = fmt.Errorf("%w: the key function gives a stored record another key than the one that it was stored under\n"+
+var errOtherKey = fmt.Errorf("%w: the key function gives a stored record a different key from the one it was stored under\n"+
 	"go back to the old function, or give the step another UID and drop its state with --allow-non-restored-state", state.ErrOtherType)
 
 // noteRestored is told the hash of the key of each record that a restore decodes.

@@ -69,7 +69,7 @@ func (p *Panes[K, W]) timerState(name string, timers *timeservice.Timers[K, W]) 
 // call of write. It releases s.
 func writePanes[K comparable, W Span](s *frozenPanes[K, W], groups int, c paneCodec[K, W], head, buf []byte, write func(g int, body []byte) error) (err error) {
 	if s.held == nil {
-		return errors.New("the panes have been written before: a snapshot can be written once")
+		return errors.New("the panes were already written: a snapshot can be written once")
 	}
 	defer func() {
 		s.held.Add(-1)
@@ -134,7 +134,7 @@ func (p *Panes[K, W]) restore() error {
 
 func (p *Panes[K, W]) restoreWatermark(header []byte) error {
 	if len(header) < 8 {
-		return fmt.Errorf("%w: %d bytes are too few for panes", state.ErrDamaged, len(header))
+		return fmt.Errorf("%w: %d bytes are too short for panes", state.ErrDamaged, len(header))
 	}
 	if at := flow.Time(binary.LittleEndian.Uint64(header)); at != flow.MaxTime { // after the end of all input, event time begins anew
 		*p.spec.Watermark = max(*p.spec.Watermark, at)

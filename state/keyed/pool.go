@@ -193,7 +193,7 @@ func (f *frozenPool[T]) at(r uint32) *Record[T] {
 	return (*Record[T])(f.blocks.At(r))
 }
 
-var errRecordsWritten = errors.New("kept records have been written before: a snapshot can be written once")
+var errRecordsWritten = errors.New("the buffered records were already written: a snapshot can be written once")
 
 // write writes one section for each of max key groups that has records, named like sec, and releases f. Each has head and then whole
 // chains, one after the other.
@@ -277,7 +277,7 @@ func (f *frozenPool[T]) fetch(firsts []uint32) {
 // recordFormat names what frozenPool.write writes.
 func recordFormat[T any](c flow.Codec[T]) string { return "records1(" + c.Fingerprint() + ")" }
 
-var errRecordsTime = errors.New("kept records: a time does not parse")
+var errRecordsTime = errors.New("buffered records: cannot parse a timestamp")
 
 // readRecords gives back what frozenPool.write has written, in the same order within each key.
 func readRecords[T any](s *Store, from *state.Restore, name string, c flow.Codec[T], put func(v *T, t flow.Time)) error {
@@ -292,7 +292,7 @@ func decodeRecords[T any](s *Store, body []byte, c flow.Codec[T], put func(v *T,
 		}
 		var v T
 		if body, err = c.Read(body[n:], &v); err != nil {
-			return fmt.Errorf("a kept record of time %v: %w", flow.Time(t), err)
+			return fmt.Errorf("a buffered record with timestamp %v: %w", flow.Time(t), err)
 		}
 		put(&v, flow.Time(t))
 		s.countRestored()

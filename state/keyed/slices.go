@@ -69,7 +69,7 @@ func (c *Slices) Open(s *Store, spec SlicesSpec) error {
 
 func (c *Slices) restored(body []byte, groups flow.KeyGroupRange) (*state.RawTable, error) {
 	if len(body) < c.spec.HeaderBytes {
-		return nil, fmt.Errorf("%w: %d bytes are too few for a slice", state.ErrDamaged, len(body))
+		return nil, fmt.Errorf("%w: %d bytes are too short for a slice", state.ErrDamaged, len(body))
 	}
 	return c.spec.Restored(body[:c.spec.HeaderBytes], groups)
 }

@@ -59,7 +59,7 @@ func (l *Layout) KeyFilter(key string) (*KeyFilter, error) {
 		f.json, err = json.Marshal(json.RawMessage(key)) // without spaces
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%.80q is no key of type %s: write it as the entries show it", key, t.name)
+		return nil, fmt.Errorf("cannot parse %.80q as a key of type %s: write it as it appears in the entries", key, t.name)
 	}
 	return &f, nil
 }

@@ -155,7 +155,7 @@ func (l *Layout) Each(section []byte, visit func(Entry) error) error {
 		}
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%w: %d bytes behind the last entry", codec.ErrDamaged, len(rest))
+		return fmt.Errorf("%w: %d extra bytes after the last entry", codec.ErrDamaged, len(rest))
 	}
 	return nil
 }

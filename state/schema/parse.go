@@ -7,7 +7,7 @@ import (
 )
 
 // ErrOpaque says that a format has a codec in it that only its program knows.
-var ErrOpaque = errors.New("its types have codecs of their own, which only the program has")
+var ErrOpaque = errors.New("its types have custom codecs, which only the program knows")
 
 // maxDepth bounds how deep types lie in each other. Names come from files, and a damaged one must not overflow the stack.
 const maxDepth = 200

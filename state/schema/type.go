@@ -73,7 +73,7 @@ const paneHasValue = 2
 // maxEmpty bounds the elements of a list whose elements have no bytes. A larger number means damage.
 const maxEmpty = 1 << 16
 
-var errCutOff = fmt.Errorf("%w: a value is cut off", codec.ErrDamaged)
+var errCutOff = fmt.Errorf("%w: a value is truncated", codec.ErrDamaged)
 
 func structOf(fields ...field) *Type { return &Type{kind: structKind, fields: fields} }
 
@@ -114,7 +114,7 @@ func (t *Type) cut(buf []byte) (value, rest []byte, err error) {
 func (t *Type) check(buf []byte) error {
 	_, rest, err := t.cut(buf)
 	if err == nil && len(rest) > 0 {
-		return fmt.Errorf("%w: %d bytes behind a value", codec.ErrDamaged, len(rest))
+		return fmt.Errorf("%w: %d extra bytes after a value", codec.ErrDamaged, len(rest))
 	}
 	return err
 }
