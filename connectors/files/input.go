@@ -21,6 +21,8 @@ type input struct {
 	// failed is the first error of the file system. Decoders and decompressors report it as damaged input, or as its end. It must
 	// fail the job, whatever they say: the bytes may be there at the next attempt.
 	failed error
+	// verified is the print that the file was found to have; 0 for none.
+	verified uint64
 	// reached is where the last read ended. A decompressor may read on a goroutine of its own.
 	reached atomic.Int64
 }
@@ -130,6 +132,7 @@ func (in *input) verify(print uint64) error {
 		return fmt.Errorf("files: %w", err)
 	}
 	if err == nil && now == print {
+		in.verified = print
 		return nil
 	}
 	return &changedError{in.file.Name + " has been replaced by another file, or rewritten, since it was found"}

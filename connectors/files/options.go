@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/format/avro"
+	"github.com/weirstream/weir/connectors/format/parquet"
 	"github.com/weirstream/weir/connectors/framing"
 )
 
@@ -48,6 +49,7 @@ type options struct {
 	missing     string // the advice of MustExist
 	match       func(path string) bool
 	where       []format.Condition
+	rowGroups   func(file *parquet.File, group int) bool
 }
 
 // Where skips records that do not satisfy all conditions, like format.Where. Row groups of Parquet files are not read

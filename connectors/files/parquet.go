@@ -30,14 +30,51 @@ func ParquetOf(path string, t reflect.Type, opts ...Option) connectors.Source[re
 func parquetSource[T any](path string, t reflect.Type, set func(v *T, row unsafe.Pointer), opts []Option) connectors.Source[T] {
 	return newSource(path, func(o *options) (reading[T], error) {
 		tests, err := format.Bind(t, o.where)
+		var last lastParquet
 		return reading[T]{kind: containers, open: func(f framing.File) (container[T], error) {
-			p, err := parquet.Open(f.At, f.Size, t)
+			p, err := last.open(f, t)
 			if err != nil {
 				return nil, err
 			}
-			return parquetFile[T]{p, t, tests, set}, nil
+			return parquetFile[T]{p, t, tests, o.rowGroups, set}, nil
 		}}, err
 	}, opts)
+}
+
+// lastParquet keeps the footer of the file that a reader opened last. Each row group is a split, and the footer describes all of them.
+type lastParquet struct {
+	file  *parquet.File
+	name  string
+	print uint64
+}
+
+func (l *lastParquet) open(f framing.File, t reflect.Type) (_ *parquet.File, err error) {
+	in, ok := f.At.(*input)
+	if !ok || in.verified == 0 {
+		return parquet.Open(f.At, f.Size, t)
+	}
+	if l.file != nil && l.name == f.Name && l.print == in.verified {
+		return l.file.Again(f.At)
+	}
+	l.name, l.print = f.Name, in.verified
+	l.file, err = parquet.Open(f.At, f.Size, t)
+	return l.file, err
+}
+
+// RowGroups reads only those row groups of Parquet files for which keep returns true. Several goroutines may call keep at once.
+func RowGroups(keep func(file *parquet.File, group int) bool) Option {
+	return func(o *options) { o.rowGroups = keep }
+}
+
+// ParquetFile returns the file that a split reader of Parquet or ParquetOf is reading; nil if it cannot be read. The reader's position
+// is that of the file, so rows that the caller reads from it count as emitted.
+func ParquetFile[T any](split connectors.SplitReader[T]) *parquet.File {
+	if c, ok := split.(*containerReader[T]); ok && c.refused == nil {
+		if p, ok := c.records.(parquetFile[T]); ok {
+			return p.File
+		}
+	}
+	return nil
 }
 
 // ParquetSink returns a sink that writes Parquet files. The columns are the fields of T, a struct, named by their
@@ -61,6 +98,7 @@ type parquetFile[T any] struct {
 	*parquet.File
 	row   reflect.Type
 	tests format.Tests
+	keep  func(file *parquet.File, group int) bool // nil for all
 	set   func(v *T, row unsafe.Pointer)
 }
 
@@ -68,7 +106,7 @@ func (p parquetFile[T]) parts() []span {
 	parts := []span{}
 	starts := p.Starts()
 	for i := range len(starts) - 1 {
-		if starts[i] < starts[i+1] && !p.Excludes(i, p.tests) {
+		if starts[i] < starts[i+1] && !p.Excludes(i, p.tests) && (p.keep == nil || p.keep(p.File, i)) {
 			parts = append(parts, span{starts[i], starts[i+1]})
 		}
 	}

@@ -24,11 +24,17 @@ type Gather[T any] struct {
 	Start func(ctx connectors.ReaderContext, rows *formats.Rows) (src connectors.Source[T], add func(v *T) error, err error)
 	// Open is optional. It makes a function, or nil, that changes each batch of a split before it is emitted.
 	Open func(split connectors.SplitReader[T]) (finish func(b *column.Batch), err error)
+	// Batches is optional. It returns a faster way to read a split, or nil.
+	Batches func(split connectors.SplitReader[T]) BatchReader
 	// TraceParent is optional. It returns the W3C trace context that a record brings, or "".
 	TraceParent func(v *T) string
 	// Letter is optional. It copies a rejected record into a dead letter. The default is the record as JSON.
 	Letter func(v *T) connectors.DeadLetter
 }
+
+// BatchReader reads at most limit rows of a split as columns, and advances the split's position past them. first is the offset of the
+// first row; those of the others follow it. If the batch has no rows, the split is polled for records instead.
+type BatchReader func(limit int) (b column.Batch, first int64)
 
 // Source makes the source of batches. Its error is that of Start, so mistakes in a table are found before the job runs.
 func (g Gather[T]) Source() (connectors.Source[column.Batch], error) {
@@ -67,6 +73,15 @@ type gatheredReader[T any] struct {
 	rowParents
 	opened  connectors.SplitInfo // of the split that is being opened
 	offsets []int64              // of rows, if their split tells
+	// The last batch of a BatchReader has count rows from the offset first. offsets is filled only on demand.
+	first, count int64
+}
+
+func (r *gatheredReader[T]) rowOffsets() []int64 {
+	for int64(len(r.offsets)) < r.count {
+		r.offsets = append(r.offsets, r.first+int64(len(r.offsets)))
+	}
+	return r.offsets
 }
 
 func (r *gatheredReader[T]) Open(s connectors.Split) (connectors.SplitReader[column.Batch], error) {
@@ -77,7 +92,7 @@ func (r *gatheredReader[T]) Open(s connectors.Split) (connectors.SplitReader[col
 	}
 	split := &gatheredSplit[T]{SplitReader: inner, of: r, id: s.ID, offset: r.opened.Offset}
 	if split.offset != nil {
-		r.opened.RowOffsets = func() []int64 { return r.offsets }
+		r.opened.RowOffsets = r.rowOffsets
 	}
 	r.ctx.DescribeSplit(s.ID, r.opened)
 	if r.of.Open != nil {
@@ -85,16 +100,20 @@ func (r *gatheredReader[T]) Open(s connectors.Split) (connectors.SplitReader[col
 			return nil, errors.Join(err, inner.Close())
 		}
 	}
+	if r.of.Batches != nil {
+		split.batches = r.of.Batches(inner)
+	}
 	return split, nil
 }
 
 type gatheredSplit[T any] struct {
 	connectors.SplitReader[T]
-	of     *gatheredReader[T]
-	id     string
-	finish func(b *column.Batch)
-	offset func() int64 // nil for none
-	width  int          // bytes of text in a row of the previous batch
+	of      *gatheredReader[T]
+	id      string
+	finish  func(b *column.Batch)
+	offset  func() int64 // nil for none
+	batches BatchReader  // nil for none
+	width   int          // bytes of text in a row of the previous batch
 }
 
 // batchBytes is about the most text in a batch.
@@ -105,8 +124,15 @@ func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (con
 	r := s.of
 	var failed error
 	r.reset()
-	r.offsets = r.offsets[:0]
+	r.offsets, r.count = r.offsets[:0], 0
 	rows := min(r.ctx.BatchRows(column.BatchRows), max(1, batchBytes/max(1, s.width)))
+	if s.batches != nil {
+		if b, first := s.batches(rows); b.N > 0 {
+			r.first, r.count = first, int64(b.N)
+			s.emit(&b, emit)
+			return connectors.More, flow.MinTime, nil
+		}
+	}
 	status, next, err := s.SplitReader.Poll(rows, func(v *T, _ flow.Time) {
 		if r.of.TraceParent != nil {
 			r.note(r.of.TraceParent(v), r.rows.Len())
@@ -124,12 +150,16 @@ func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (con
 		return status, next, err
 	}
 	b := r.rows.Take()
+	s.emit(&b, emit)
+	return status, next, nil
+}
+
+func (s *gatheredSplit[T]) emit(b *column.Batch, to func(*column.Batch, flow.Time)) {
 	s.width = b.TextBytesPerRow()
 	if s.finish != nil {
-		s.finish(&b)
+		s.finish(b)
 	}
-	emit(&b, flow.MinTime)
-	return status, next, nil
+	to(b, flow.MinTime)
 }
 
 // reject reports a record that is not a row. A server that is away, such as a schema registry, is not the record's

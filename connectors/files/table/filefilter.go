@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/connectors/format/parquet"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/plan"
@@ -30,6 +31,22 @@ func (f *filesystem) filtered(columns []plan.Column, filter plan.Filter) (_ conn
 		if at := slices.Index(stored, c.Column); at >= 0 && f.format.Name == "parquet" {
 			less.read, by = append(less.read, files.Where(format.Condition{Field: parquetName(at), Op: c.Op, Value: c.Value})), append(by, c.Column)
 		}
+	}
+	if f.format.Name == "parquet" {
+		tests := slices.DeleteFunc(filter.RangeTests(), func(t plan.RangeTest) bool {
+			return !slices.Contains(stored, t.Column) || f.parquetZone != nil && columns[t.Column].Type.IsTimestamp()
+		})
+		for _, t := range tests {
+			if !slices.Contains(by, t.Column) {
+				by = append(by, t.Column)
+			}
+		}
+		less.read = append(less.read, files.RowGroups(func(file *parquet.File, group int) bool {
+			return !slices.ContainsFunc(tests, func(t plan.RangeTest) bool {
+				low, high, known := file.Bounds(group, slices.Index(stored, t.Column), columns[t.Column].Type)
+				return known && !t.MayHold(low, high)
+			})
+		}))
 	}
 	filter, prunes := filter.On(partitions)
 	used := func(name string) bool {

@@ -93,7 +93,10 @@ func unscaled(v parquet.Value) (x types.Int128, fits bool) {
 	case parquet.Int64:
 		return types.Of128(v.Int64()), true
 	}
-	b := v.ByteArray()
+	return unscaledOfBytes(v.ByteArray())
+}
+
+func unscaledOfBytes(b []byte) (x types.Int128, fits bool) {
 	switch {
 	case len(b) == 0:
 		return x, true

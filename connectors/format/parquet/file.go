@@ -34,6 +34,8 @@ type File struct {
 	row   int64          // of rows[next]
 	to    int64
 	bad   [batchRows]error // by row
+
+	vectors *VectorReader // nil for none
 }
 
 // Open opens a file that has size bytes. Only the columns that the struct t has fields for are read.
@@ -47,6 +49,16 @@ func Open(at io.ReaderAt, size int64, t reflect.Type) (_ *File, err error) {
 		return nil, fmt.Errorf("not a complete Parquet file: %w", err)
 	}
 	repairChunkSizes(file.Metadata(), size)
+	return newFile(file, at, t)
+}
+
+// Again opens the same file once more, without parsing its footer, which may be large. f may be closed.
+func (f *File) Again(at io.ReaderAt) (_ *File, err error) {
+	defer survive(&err)
+	return newFile(f.file, at, f.rows.Type().Elem())
+}
+
+func newFile(file *parquet.File, at io.ReaderAt, t reflect.Type) (_ *File, err error) {
 	f := &File{file: file, at: at, starts: []int64{0}, group: -1, to: file.NumRows()}
 	for _, g := range file.RowGroups() {
 		if g.NumRows() < 0 {
@@ -77,7 +89,9 @@ func (f *File) Starts() []int64 { return f.starts }
 // SeekTo restricts reading to the rows from row up to, but not including, to.
 func (f *File) SeekTo(row, to int64) error {
 	f.row, f.to, f.count, f.next = row, to, 0, 0
-	f.group = -1
+	if f.group = -1; f.vectors != nil {
+		f.vectors.group, f.vectors.resume = -1, 0
+	}
 	return nil
 }
 
@@ -108,18 +122,15 @@ func survive(err *error) {
 // read reads the next batch, which is of one row group.
 func (f *File) read() (err error) {
 	defer survive(&err)
-	if f.row >= min(f.to, f.starts[len(f.starts)-1]) {
+	if f.atEnd() {
 		return io.EOF
 	}
-	group, found := slices.BinarySearch(f.starts, f.row)
-	if !found {
-		group--
-	}
-	for f.starts[group+1] == f.row { // it is empty
-		group++
+	group := f.groupOfRow()
+	if f.vectors != nil {
+		f.vectors.group = -1 // it shares some of the columns
 	}
 	if group != f.group {
-		g := rowGroup{f.at, f.file.RowGroups()[group].ColumnChunks(), &f.file.Metadata().RowGroups[group]}
+		g := f.rowGroup(group)
 		for _, c := range f.columns {
 			if err := c.open(g, f.row-f.starts[group]); err != nil {
 				return fmt.Errorf("column %s: %w", c.path(), damaged(err))
@@ -128,14 +139,40 @@ func (f *File) read() (err error) {
 		f.group = group
 	}
 	n := min(batchRows, f.to-f.row, f.starts[group+1]-f.row)
+	if err := f.fill(f.columns, f.bad[:n]); err != nil {
+		return err
+	}
+	f.count, f.next = int(n), 0
+	return nil
+}
+
+func (f *File) atEnd() bool { return f.row >= min(f.to, f.starts[len(f.starts)-1]) }
+
+// groupOfRow returns the row group of the next row, which must exist.
+func (f *File) groupOfRow() int {
+	group, found := slices.BinarySearch(f.starts, f.row)
+	if !found {
+		group--
+	}
+	for f.starts[group+1] == f.row { // it is empty
+		group++
+	}
+	return group
+}
+
+func (f *File) rowGroup(i int) rowGroup {
+	return rowGroup{f.at, f.file.RowGroups()[i].ColumnChunks(), &f.file.Metadata().RowGroups[i]}
+}
+
+// fill reads columns into the first structs of f.rows, one for each element of bad.
+func (f *File) fill(columns []field, bad []error) error {
 	f.rows.Clear()
-	clear(f.bad[:])
-	for _, c := range f.columns {
-		if err := c.fill(f.base, f.size, f.bad[:n]); err != nil {
+	clear(bad)
+	for _, c := range columns {
+		if err := c.fill(f.base, f.size, bad); err != nil {
 			return fmt.Errorf("column %s: %w", c.path(), err)
 		}
 	}
-	f.count, f.next = int(n), 0
 	return nil
 }
 
@@ -154,6 +191,9 @@ func damaged(err error) error {
 // Close releases the buffers of the file.
 func (f *File) Close() error {
 	var err error
+	if f.vectors != nil {
+		err = f.vectors.close()
+	}
 	for _, c := range f.columns {
 		err = errors.Join(err, c.close())
 	}

@@ -56,7 +56,7 @@ func openPages(g rowGroup, leaf *parquet.Column) (*pages, error) {
 			return nil, fmt.Errorf("a page has %d MiB, and the limit is %d MiB; %w", h.UncompressedPageSize>>20, maxPage>>20, errLimit)
 		}
 	}
-	p.Pages = g.chunks[leaf.Index()].Pages()
+	p.Pages = g.chunks[leaf.Index()].(*parquet.FileColumnChunk).PagesFrom(g.at)
 	return p, nil
 }
 

@@ -3,11 +3,15 @@ package parquet
 import (
 	"encoding/binary"
 	"reflect"
+	"regexp"
+	"slices"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding"
 	parquetformat "github.com/parquet-go/parquet-go/format"
 
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // Excludes reports whether the statistics of a row group show that none of its rows passes the tests. Only columns of signed integers
@@ -51,4 +55,55 @@ func (c *column) bound(b []byte, like reflect.Value) any {
 		return string(b)
 	}
 	return nil
+}
+
+// Bounds returns the least and the greatest value of field i in a row group, converted to the SQL type t as Vectors does. ok is false
+// unless they are integers, dates, timestamps or decimals from a writer whose order is known to be right. Nulls do not count.
+func (f *File) Bounds(group, i int, t types.Type) (low, high types.Value, ok bool) {
+	c, single := f.fieldAt(i).(*column)
+	chunks := f.file.Metadata().RowGroups[group].Columns
+	if !single || c.list != nil || c.leaf.Index() >= len(chunks) {
+		return nil, nil, false
+	}
+	from := c.leaf.Type()
+	values, ok := boundsOf(from, &chunks[c.leaf.Index()].MetaData.Statistics, f.file.Metadata().CreatedBy)
+	convert, both := converterOf(from, t), newVector(t.Physical(), 2)
+	if !ok || convert == nil || !convert(&both, 0, values, 0, 2) {
+		return nil, nil, false
+	}
+	switch {
+	case both.Texts != nil:
+		low, high = types.UnpackDecimal(both.Texts[0]), types.UnpackDecimal(both.Texts[1])
+	case t.Kind == types.Decimal:
+		low, high = types.Of128(both.Ints[0]), types.Of128(both.Ints[1])
+	default:
+		low, high = both.Ints[0], both.Ints[1]
+	}
+	return low, high, true
+}
+
+// oldArrow matches the releases of Arrow before 4.0, which compared each byte of a decimal as a signed number.
+var oldArrow = regexp.MustCompile(`^parquet-cpp(-arrow version [0-3]\.| version|$)`)
+
+// boundsOf decodes a minimum and a maximum as a page of two values. It refuses them if they are reversed, which happens when a writer
+// compares signed values as unsigned ones.
+func boundsOf(t parquet.Type, s *parquetformat.Statistics, writer string) (values encoding.Values, ok bool) {
+	low, high := s.MinValue, s.MaxValue
+	if integer, sized := logical(t).(*parquetformat.IntType); sized && !integer.IsSigned || len(low) != len(high) {
+		return values, false
+	}
+	_, decimal := logical(t).(*parquetformat.DecimalType)
+	switch kind := t.Kind(); {
+	case kind == parquet.Int32 && len(low) == 4:
+		both := []int32{int32(binary.LittleEndian.Uint32(low)), int32(binary.LittleEndian.Uint32(high))}
+		return encoding.Int32Values(both), both[0] <= both[1]
+	case kind == parquet.Int64 && len(low) == 8:
+		both := []int64{int64(binary.LittleEndian.Uint64(low)), int64(binary.LittleEndian.Uint64(high))}
+		return encoding.Int64Values(both), both[0] <= both[1]
+	case kind == parquet.FixedLenByteArray && decimal && len(low) == t.Length() && len(low) > 0 && !oldArrow.MatchString(writer):
+		x, _ := unscaledOfBytes(low)
+		y, _ := unscaledOfBytes(high)
+		return encoding.FixedLenByteArrayValues(slices.Concat(low, high), len(low)), x.Cmp(y) <= 0
+	}
+	return values, false
 }

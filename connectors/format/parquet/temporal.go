@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 )
 
@@ -51,8 +52,9 @@ func instantOf(from parquet.Type) func(v parquet.Value) time.Time {
 	return nil
 }
 
-func int96Time(v parquet.Value) time.Time {
-	x := v.Int96()
+func int96Time(v parquet.Value) time.Time { return instantOfInt96(v.Int96()) }
+
+func instantOfInt96(x deprecated.Int96) time.Time {
 	days, nanos := int64(int32(x[2]))-julianEpoch, int64(x[1])<<32|int64(x[0])
 	if days < math.MinInt64/(secondsPerDay*1_000_000) { // Spark's microseconds overflow near their maximum; this undoes it
 		return time.UnixMicro(days*secondsPerDay*1_000_000 + nanos/1000).UTC()
