@@ -57,12 +57,12 @@ func TestNothingIsIgnoredSilently(t *testing.T) {
 		"SET 'taskmanager.network.memory.buffer-debloat.target' = '1 s';" + insert:  "",
 		"SET 'taskmanager.network.memory.buffer-debloat.target' = 'soon';" + insert: "error: ",
 
-		"SET 'table.exec.state.tll' = '1 d';" + insert:                  "(did you mean table.exec.state.ttl?): table.exec.state.tll\n",
-		"SET 'table.optimizer.join-reorder-enabled' = 'true';" + insert: "(Weir has no equivalent): table.optimizer.join-reorder-enabled\n",
-		"SET 'env.java.opts.all' = '-Xmx1g';" + insert:                  "no JVM",
-		"SET 'execution.checkpointing.timeout' = '1 min';" + insert:     "this job runs locally): execution.checkpointing.timeout\n",
-		"SET 'restart-strategy' = 'none';" + insert:                     "restarts only with",
-		"SET 'execution.checkpointing.interval' = '1 s'; VALUES (1)":    "(a SELECT runs without checkpoints)",
+		"SET 'table.exec.state.tll' = '1 d';" + insert:                "(did you mean table.exec.state.ttl?): table.exec.state.tll\n",
+		"SET 'table.optimizer.multi-join.enabled' = 'true';" + insert: "(Weir has no equivalent): table.optimizer.multi-join.enabled\n",
+		"SET 'env.java.opts.all' = '-Xmx1g';" + insert:                "no JVM",
+		"SET 'execution.checkpointing.timeout' = '1 min';" + insert:   "this job runs locally): execution.checkpointing.timeout\n",
+		"SET 'restart-strategy' = 'none';" + insert:                   "restarts only with",
+		"SET 'execution.checkpointing.interval' = '1 s'; VALUES (1)":  "(a SELECT runs without checkpoints)",
 
 		"SET 'table.exec.emit.early-fire.enabled' = 'true';" + window:       "is not supported: a window emits one result",
 		"SET 'table.exec.emit.early-fire.enabled' = 'true';" + insert:       "ignored settings",

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -11,9 +12,32 @@ import (
 // With changelog it says which steps take rows away again.
 func (n *Node) Explain(changelog bool) string { return n.explain(changelog, true) }
 
+// explain is Node.Explain, with the estimated rows of each operator if the job is optimized.
+func (j *Job) explain(n *Node, changelog bool) string {
+	e := explainer{changelog: changelog, lives: true}
+	if estimates := newEstimator(j); j.Optimized() {
+		e.note = func(n *Node) string { return fmt.Sprintf(" estimatedRows=[%s]", rounded(estimates.estimate(n).rows)) }
+	}
+	return e.tree(n)
+}
+
+// rounded writes an estimate with two significant digits.
+func rounded(rows float64) string {
+	const plainBelow = 1e15
+	if rows, _ = strconv.ParseFloat(strconv.FormatFloat(rows, 'g', 2, 64), 64); rows < plainBelow {
+		return strconv.FormatFloat(rows, 'f', 0, 64)
+	}
+	return fmt.Sprint(rows)
+}
+
 // explain leaves out, without lives, for how long state is kept and what sources have taken over: steps are told apart by the rest.
 func (n *Node) explain(changelog, lives bool) string {
-	e := explainer{changelog: changelog, lives: lives, readers: map[*Node]int{}, numbers: map[*Node]int{}}
+	e := explainer{changelog: changelog, lives: lives}
+	return e.tree(n)
+}
+
+func (e *explainer) tree(n *Node) string {
+	e.readers, e.numbers = map[*Node]int{}, map[*Node]int{}
 	e.count(n)
 	e.write(n, 0)
 	return e.String()
@@ -25,6 +49,7 @@ type explainer struct {
 	lives     bool
 	readers   map[*Node]int
 	numbers   map[*Node]int
+	note      func(n *Node) string // follows each operator; may be nil
 }
 
 // real leaves out steps that only name columns.
@@ -85,6 +110,9 @@ func (e *explainer) write(n *Node, depth int) {
 	if e.readers[n] > 1 {
 		e.numbers[n] = len(e.numbers) + 1
 		fmt.Fprintf(e, " step=[%d]", e.numbers[n])
+	}
+	if e.note != nil {
+		e.WriteString(e.note(n))
 	}
 	e.WriteByte('\n')
 	for _, in := range n.Inputs {

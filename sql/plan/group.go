@@ -331,7 +331,7 @@ func (p *planner) expand(r rel, g *grouping, exprs []any) (*Node, []ast.Expr) {
 		}
 		spec.Sets = append(spec.Sets, x)
 	}
-	n := &Node{Kind: "Expand", Text: fmt.Sprintf("%d groupings", len(g.sets)), Inputs: []*Node{in}, changes: in.changes, Columns: slices.Clone(in.Columns)}
+	n := newExpand(in, spec, slices.Clone(in.Columns))
 	for i, c := range g.columns {
 		f := in.Columns[c]
 		everywhere := !slices.ContainsFunc(g.sets, func(set []int) bool { return !slices.Contains(set, i) })
@@ -360,8 +360,14 @@ func (p *planner) expand(r rel, g *grouping, exprs []any) (*Node, []ast.Expr) {
 		g.columns = append(g.columns, len(n.Columns))
 		n.Columns = append(n.Columns, Field{Name: "$id", Type: types.Type{Kind: types.BigInt, NotNull: true}})
 	}
-	n.make = func() operators.Operator { return exec.NewExpand(spec) }
 	return n, ids
+}
+
+func newExpand(in *Node, spec exec.ExpandSpec, columns []Field) *Node {
+	return &Node{
+		Kind: "Expand", Text: fmt.Sprintf("%d groupings", len(spec.Sets)), Inputs: []*Node{in}, changes: in.changes, Columns: columns,
+		make: func() operators.Operator { return exec.NewExpand(spec) }, logical: logical{expand: &spec},
+	}
 }
 
 // groupNode begins a step that has the keys, then the aggregates.
@@ -403,6 +409,7 @@ func (p *planner) aggregated(in *Node, keys []int, calls []called, global bool, 
 		}
 	case p.settings.Batch:
 		n.changes, spec.AtEnd, spec.Empty = false, true, global
+		n.group = &groupOp{keys, global}
 	}
 	n.unique, n.lives = [][]int{upTo(len(keys))}, []flow.Time{spec.TTL}
 	n.same += fmt.Sprint(spec.Due, spec.Clock, spec.AtEnd, spec.Empty, spec.TTL)

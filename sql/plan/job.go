@@ -22,6 +22,8 @@ type Job struct {
 	planner  *planner
 	inserts  []*ast.Insert
 	sinks    []*Node // of the inserts, then of the queries that were sent somewhere
+	// statistics has an entry for each table that the optimizer has asked about; nil if there are none.
+	statistics map[string]*Statistics
 
 	// Names are other UIDs for steps that have some: those whose state they take over. See Changes.
 	Names map[string]string
@@ -31,7 +33,7 @@ type Job struct {
 
 // NewJob starts a job whose queries read and write the tables of a catalog.
 func NewJob(c Catalog, s Settings) *Job {
-	j := &Job{catalog: c, settings: s}
+	j := &Job{catalog: c, settings: s, statistics: map[string]*Statistics{}}
 	j.again(needs{})
 	return j
 }
@@ -49,6 +51,7 @@ type Query struct {
 	// Changes says that the result has more ops than inserts.
 	Changes bool
 	node    *Node
+	job     *Job
 }
 
 // Query plans a query, whose rows go nowhere yet.
@@ -68,7 +71,7 @@ func (j *Job) Query(q *ast.Query) (*Query, error) {
 		return nil, err
 	}
 	n := j.planner.whole(r)
-	return &Query{n.Columns, n.changes, n}, nil
+	return &Query{n.Columns, n.changes, n, j}, nil
 }
 
 // own is a result without the columns that were for ORDER BY only.
@@ -151,15 +154,16 @@ func (p *planner) inserts(all []*ast.Insert) (sinks []*Node, err error) {
 // Explain is the plan of all queries: see Node.Explain.
 func (j *Job) Explain(changelog bool) string {
 	var all []string
-	for _, s := range pushDown(merged(j.sinks)) {
-		all = append(all, s.Explain(changelog))
+	for _, s := range j.physical(j.sinks) {
+		all = append(all, j.explain(s, changelog))
 	}
 	return strings.Join(all, "\n")
 }
 
 // Explain is the query's plan: see Node.Explain.
 func (q *Query) Explain(changelog bool) string {
-	return pushDown(merged([]*Node{q.node}))[0].Explain(changelog)
+	sink := &Node{Kind: "Output", Inputs: []*Node{q.node}, Columns: q.Columns, changes: q.Changes}
+	return q.job.explain(q.job.physical([]*Node{sink})[0].Inputs[0], changelog)
 }
 
 // Build makes a job that runs as any other.
@@ -174,7 +178,7 @@ func (j *Job) Build(name string) (*stream.Job, error) {
 
 // AddTo adds the steps of all queries to a job that has others, too.
 func (j *Job) AddTo(job *stream.Job) {
-	b := newBuilder(job.Graph(), pushDown(merged(j.sinks)))
+	b := newBuilder(job.Graph(), j.physical(j.sinks))
 	b.renamed, b.scope = j.Names, j.Scope
 	for _, s := range j.sinks {
 		b.add(s)

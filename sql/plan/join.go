@@ -282,9 +282,8 @@ func (p *planner) joined(l, r rel, kind exec.JoinKind, on []ast.Expr, t ast.Node
 		}
 		rest = append(rest, c)
 	}
-	spec := exec.JoinSpec{Kind: kind}
-	leftTTL, rightTTL := p.ttl(l), p.ttl(r)
-	var leftKeys, rightKeys []int
+	op := joinOp{kind: kind, hint: p.hintFor(l, r)}
+	ttls := []flow.Time{p.ttl(l), p.ttl(r)}
 	for _, e := range equals {
 		a, b, err := p.alike(e, &lefts, &rights, t)
 		if err != nil {
@@ -293,62 +292,89 @@ func (p *planner) joined(l, r rel, kind exec.JoinKind, on []ast.Expr, t ast.Node
 		var i, k int
 		l.node, i = p.with1(l.node, a)
 		r.node, k = p.with1(r.node, b)
-		leftKeys, rightKeys = append(leftKeys, i), append(rightKeys, k)
-		spec.NullSafe = append(spec.NullSafe, e.nullSafe)
+		op.keys[0], op.keys[1], op.nullSafe = append(op.keys[0], i), append(op.keys[1], k), append(op.nullSafe, e.nullSafe)
 	}
 	n := len(l.node.Columns)
 	right := r.scope.moved(n)
 	both := &scope{leaves: append(slices.Clone(l.scope.leaves), right.leaves...), fields: append(slices.Clone(l.node.Columns), r.node.Columns...), offset: n}
-	var text []string
-	var conditions []bound
 	for _, c := range rest {
 		b, err := p.condition(c, both)
 		if err != nil {
 			return rel{}, err
 		}
-		conditions, text = append(conditions, b), append(text, b.text)
+		op.conditions = append(op.conditions, b.x)
 	}
-	if len(conditions) > 0 {
-		spec.Condition, spec.Band, spec.AnyOf = allOf(conditions), p.band(rest, both, n), anyOf(rest, both, n, false)
-		if spec.AnyOf == nil && kind >= exec.Semi && !r.node.changes { // a range has many rows, but one match is enough here
-			spec.AnyOf = anyOf(rest, both, n, true)
-		}
+	op.band = p.band(rest, both, n)
+	spec := p.joinSpec(l.node, r.node, &op)
+	if !p.windowJoin(&spec, l.node, r.node, op.keys[0], op.keys[1]) && kind < exec.Semi {
+		p.interval(&spec, l.node, r.node, on, both, n)
 	}
-	spec.Left, spec.Right = exec.Side{Types: l.node.types(), Keys: leftKeys}, exec.Side{Types: r.node.types(), Keys: rightKeys}
-	spec.Right.AppendOnly = !r.node.changes
-	node := &Node{
-		Kind: "Join", Inputs: []*Node{l.node, r.node}, changes: kind != exec.Inner && kind != exec.Semi || l.node.changes || r.node.changes,
-		meaning: fmt.Sprintf("%s with %s by %s = %s", strings.Join(l.node.tables(), ", "), strings.Join(r.node.tables(), ", "),
-			keyNames(l.node, leftKeys), keyNames(r.node, rightKeys)),
-		how:  kind.String(),
-		Text: fmt.Sprintf("%v, keys=[%s = %s]", kind, columnNames(l.node, leftKeys), columnNames(r.node, rightKeys)),
-	}
-	if len(text) > 0 {
-		node.Text += ", where=[" + strings.Join(text, " AND ") + "]"
-	}
-	node.keyed(leftKeys, rightKeys)
-	timed := p.windowJoin(&spec, l.node, r.node, leftKeys, rightKeys) || kind < exec.Semi && p.interval(&spec, l.node, r.node, on, both, n)
-	if timed {
-		node.Kind, node.changes = "IntervalJoin", l.node.changes || r.node.changes
-		if spec.Windows {
-			node.Kind = "WindowJoin"
-		}
-	} else {
-		spec.Left.TTL, spec.Right.TTL = leftTTL, rightTTL
-		node.lives = []flow.Time{leftTTL, rightTTL}
-		if spec.AtEnd = node.changes && p.blocks(); spec.AtEnd {
-			node.atEnd()
-		}
-	}
-	node.make = func() operators.Operator { return exec.NewJoin(spec) }
-	node.Columns = joinedColumns(l.node, r.node, kind, timed || kind >= exec.Semi)
-	node.inherit(&spec)
-	p.asHashJoin(node, &spec)
+	node := p.joinNode(l.node, r.node, &op, spec, ttls)
 	if kind >= exec.Semi {
 		return rel{node, l.scope}, nil
 	}
 	p.retype(both, node)
 	return rel{p.delayed(node, &spec), &scope{leaves: both.leaves}}, nil
+}
+
+// newJoin creates a join of a batch job.
+func (p *planner) newJoin(l, r *Node, op joinOp) *Node {
+	return p.joinNode(l, r, &op, p.joinSpec(l, r, &op), make([]flow.Time, 2))
+}
+
+// joinSpec describes the operator of a join that does not go by time.
+func (p *planner) joinSpec(l, r *Node, op *joinOp) exec.JoinSpec {
+	spec := exec.JoinSpec{
+		Kind: op.kind, NullSafe: op.nullSafe, Band: op.band,
+		Left:  exec.Side{Types: l.types(), Keys: op.keys[0]},
+		Right: exec.Side{Types: r.types(), Keys: op.keys[1], AppendOnly: !r.changes},
+	}
+	if len(op.conditions) > 0 {
+		fields, n := slices.Concat(l.Columns, r.Columns), len(l.Columns)
+		spec.Condition, spec.AnyOf = allOf(p.boundOver(fields, op.conditions...)), anyOf(op.conditions, fields, n, false)
+		if spec.AnyOf == nil && op.kind >= exec.Semi && !r.changes { // a range has many rows, but one match is enough here
+			spec.AnyOf = anyOf(op.conditions, fields, n, true)
+		}
+	}
+	return spec
+}
+
+// joinNode creates a join. ttls are those of its two sides, unless it goes by time.
+func (p *planner) joinNode(l, r *Node, op *joinOp, spec exec.JoinSpec, ttls []flow.Time) *Node {
+	kind := op.kind
+	node := &Node{
+		Kind: "Join", Inputs: []*Node{l, r}, changes: kind != exec.Inner && kind != exec.Semi || l.changes || r.changes,
+		meaning: fmt.Sprintf("%s with %s by %s = %s", strings.Join(l.tables(), ", "), strings.Join(r.tables(), ", "),
+			keyNames(l, op.keys[0]), keyNames(r, op.keys[1])),
+		how:  kind.String(),
+		Text: fmt.Sprintf("%v, keys=[%s = %s]", kind, columnNames(l, op.keys[0]), columnNames(r, op.keys[1])),
+	}
+	var text []string
+	for _, b := range p.boundOver(nil, op.conditions...) {
+		text = append(text, b.text)
+	}
+	if len(text) > 0 {
+		node.Text += ", where=[" + strings.Join(text, " AND ") + "]"
+	}
+	node.keyed(op.keys[0], op.keys[1])
+	if spec.Interval {
+		node.Kind, node.changes = "IntervalJoin", l.changes || r.changes
+		if spec.Windows {
+			node.Kind = "WindowJoin"
+		}
+	} else {
+		spec.Left.TTL, spec.Right.TTL, node.lives, node.join = ttls[0], ttls[1], ttls, op
+		if spec.AtEnd = node.changes && p.blocks(); spec.AtEnd {
+			node.atEnd()
+		}
+	}
+	node.make = func() operators.Operator { return exec.NewJoin(spec) }
+	node.Columns = joinedColumns(l, r, kind, spec.Interval || kind >= exec.Semi)
+	node.inherit(&spec)
+	if p.asHashJoin(node, &spec); node.hashJoin != nil {
+		node.buildOn(op.buildLeft, op.broadcast)
+	}
+	return node
 }
 
 // inherit notes what still holds of the rows of a join's inputs.

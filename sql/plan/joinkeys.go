@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -13,7 +14,7 @@ import (
 // withImpliedKeys adds to some conjuncts the equalities that all branches of an OR among them have in common. These become
 // join keys. That changes the state of the join, so it is only done in batch mode.
 func (p *planner) withImpliedKeys(conditions []ast.Expr) []ast.Expr {
-	if !p.rewrites() {
+	if !p.rewrites() || p.disabled(CommonFactors) {
 		return conditions
 	}
 	for _, c := range conditions {
@@ -75,7 +76,7 @@ const maxComparisons = 4
 // anyOf finds comparisons of columns of which at least one holds wherever the conditions of a join do; nil if there are none.
 // The join can index its rows by them, which leaves its state as it is. The left side has the first n columns of both. Without
 // ranges only equalities count.
-func anyOf(conditions []ast.Expr, both *scope, n int, ranges bool) []exec.Comparison {
+func anyOf(conditions []expr.Expr, both []Field, n int, ranges bool) []exec.Comparison {
 next:
 	for _, c := range conditions {
 		pairs, nulls, ok := alternatives(c, both, n, ranges)
@@ -95,44 +96,39 @@ next:
 }
 
 // alternatives returns comparisons and columns such that, where e is true, a comparison holds or a column is NULL.
-func alternatives(e ast.Expr, both *scope, n int, ranges bool) (pairs []exec.Comparison, nulls []int, ok bool) {
-	column := func(e ast.Expr) (found, bool) {
-		ref, ok := e.(*ast.Ref)
-		if !ok {
-			return found{}, false
-		}
-		f, ok, err := both.lookup(ref.Name)
-		return f, ok && err == nil && len(f.rest) == 0 && !f.field.clock && f.field.Time != Proctime
+func alternatives(e expr.Expr, both []Field, n int, ranges bool) (pairs []exec.Comparison, nulls []int, ok bool) {
+	column := func(x expr.Expr) (int, bool) {
+		k := columnOf(x)
+		return k, k >= 0 && !both[k].clock && both[k].Time != Proctime
 	}
-	if is, ok := e.(*ast.Is); ok && !is.Not && is.What == "NULL" {
-		f, ok := column(is.X)
-		return nil, []int{f.column}, ok
-	}
-	b, isBinary := e.(*ast.Binary)
+	c, isCall := e.(*expr.Call)
 	switch {
-	case !isBinary:
-	case b.Op == "AND":
-		if pairs, nulls, ok = alternatives(b.L, both, n, ranges); ok && len(pairs) > 0 {
+	case !isCall:
+	case c.Name == "IS NULL":
+		k, ok := column(c.Args[0])
+		return nil, []int{k}, ok
+	case c.Name == "AND":
+		if pairs, nulls, ok = alternatives(c.Args[0], both, n, ranges); ok && len(pairs) > 0 {
 			return pairs, nulls, true
 		}
-		return alternatives(b.R, both, n, ranges)
-	case b.Op == "OR":
-		if pairs, nulls, ok = alternatives(b.L, both, n, ranges); !ok {
+		return alternatives(c.Args[1], both, n, ranges)
+	case c.Name == "OR":
+		if pairs, nulls, ok = alternatives(c.Args[0], both, n, ranges); !ok {
 			break
 		}
-		more, moreNulls, ok := alternatives(b.R, both, n, ranges)
+		more, moreNulls, ok := alternatives(c.Args[1], both, n, ranges)
 		more = slices.DeleteFunc(more, func(e exec.Comparison) bool { return slices.Contains(pairs, e) })
 		return append(pairs, more...), append(nulls, moreNulls...), ok
-	case b.Op == "=" || ranges && b.Op != "<>" && mirrored[b.Op] != "":
-		l, isColumn := column(b.L)
-		r, also := column(b.R)
-		op := b.Op
-		if l.column >= n {
+	case c.Name == "=" || ranges && c.Name != "<>" && mirrored[c.Name] != "":
+		l, isColumn := column(c.Args[0])
+		r, also := column(c.Args[1])
+		op := c.Name
+		if l >= n {
 			l, r, op = r, l, mirrored[op]
 		}
-		if isColumn && also && l.column < n && r.column >= n && equalAsStored(l.field.Type, r.field.Type) &&
-			(op == "=" || l.field.Type.Physical() == types.Ints) {
-			return []exec.Comparison{{Columns: [2]int{l.column, r.column - n}, Op: op}}, nil, true
+		if isColumn && also && l < n && r >= n && equalAsStored(both[l].Type, both[r].Type) &&
+			(op == "=" || both[l].Type.Physical() == types.Ints) {
+			return []exec.Comparison{{Columns: [2]int{l, r - n}, Op: op}}, nil, true
 		}
 	}
 	return nil, nil, false

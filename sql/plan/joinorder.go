@@ -56,7 +56,7 @@ func (j *innerJoins) flatten(t ast.TableExpr) {
 // joinTree plans a join, and the inner joins below it in an order without needless cross products.
 func (p *planner) joinTree(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 	var j innerJoins
-	if p.rewrites() && !outer.general() {
+	if p.rewrites() && !p.disabled(JoinReordering) && !outer.general() {
 		j.flatten(t)
 	}
 	if len(j.operands) < 3 || p.operands[j.operands[0]].node != nil { // or this is a part of the tree that is being joined

@@ -70,6 +70,9 @@ type Node struct {
 	supply      func(d demand) // has the step make no more than is used; nil where it cannot
 	pushed      []string       // what a source has taken over, for EXPLAIN
 
+	optimized bool // of a sink: the rules have run
+
+	logical
 	upsertPlan
 	batchPlan
 }

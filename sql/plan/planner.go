@@ -21,6 +21,14 @@ type Settings struct {
 	Batch bool
 	// BatchVersion is table.optimizer.batch-plan-version: BatchV1 to BatchV3. 0 is the newest.
 	BatchVersion int
+	// Disabled is table.optimizer.disabled-rules.
+	Disabled []Rule
+	// Statistics is table.optimizer.statistics: those of tables, by their names, in place of what their connectors report.
+	Statistics map[string]Statistics
+	// NoSourceStatistics is table.optimizer.source.report-statistics-enabled = false: connectors are not asked.
+	NoSourceStatistics bool
+	// BroadcastThreshold is table.optimizer.join.broadcast-threshold, in bytes. 0 is the default, and a negative one means never.
+	BroadcastThreshold int64
 	// Zone is table.local-time-zone; nil is UTC.
 	Zone *time.Location
 	// TTL is table.exec.state.ttl; 0 keeps state for ever.
@@ -81,6 +89,8 @@ type planner struct {
 	revised map[*ast.Query]bool
 	// operands are the tables of the inner joins that are being reordered, planned ahead. See joinorder.go.
 	operands map[ast.TableExpr]rel
+	// unusedHints are the join hints that name no input of a join.
+	unusedHints []string
 }
 
 // named is the queries of WITH that can be seen, the innermost first.
@@ -270,7 +280,7 @@ func (p *planner) ordered(q *ast.Query, r *result, by []exec.Order, skip, limit 
 		spec := exec.SortSpec{Types: in.types(), By: by, Rowtime: -1, Skip: skip, Limit: limit, AppendOnly: !in.changes}
 		return p.asBatchSort(&Node{
 			Kind: "Sort", Inputs: []*Node{in}, Columns: in.Columns, single: true, meaning: "order of " + strings.Join(in.tables(), ", "), how: fmt.Sprint(by),
-			make: func() operators.Operator { return exec.NewSort(spec) },
+			make: func() operators.Operator { return exec.NewSort(spec) }, logical: logical{sort: &spec},
 		}, spec), nil
 	case limit >= 0 || skip > 0:
 		end := math.MaxInt

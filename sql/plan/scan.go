@@ -16,7 +16,7 @@ import (
 // scan plans the reading of a table: its columns, computed ones too, and its watermark.
 func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 	name := strings.Join(t.Path, ".")
-	shown, needed := p.needs.columns(t.Table)
+	shown, _ := p.needs.columns(t.Table)
 	id := name + digest(ref.Hints, func(*ast.Ref) string { return "" }) + fmt.Sprint(names(shown))
 	if n := p.scans[id]; n != nil {
 		return n, nil
@@ -31,6 +31,26 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 	if from.Step != nil {
 		return p.fed(t, ref, from, id, shown)
 	}
+	n, err := p.newScan(tableOp{t, ref, from}, &p.needs)
+	if err != nil {
+		return nil, err
+	}
+	if from.Changelog == Upserts || n.changes && p.settings.Duplicates && n.unique != nil {
+		if n, err = p.normalize(n, ref); err != nil {
+			return nil, err
+		}
+		n.normalize.Upserts = from.Changelog == Upserts
+		n.normalize.MarksInserts = from.MarksInserts || from.Changelog != Upserts
+	}
+	p.scans[id] = p.materialized(n)
+	return p.scans[id], nil
+}
+
+// newScan creates a source of the columns that are needed of a table.
+func (p *planner) newScan(op tableOp, needs *needs) (*Node, error) {
+	t, ref, from := op.relation, op.ref, op.scan
+	name := strings.Join(t.Path, ".")
+	shown, needed := needs.columns(t.Table)
 	var columns []Column
 	var read []Field
 	var metadata []bool
@@ -67,18 +87,9 @@ func (p *planner) scan(t *Relation, ref *ast.TableRef) (*Node, error) {
 		return nil, err
 	}
 	n.make = func() operators.Operator { return exec.NewScan(spec) }
-	scan := n
-	n.supply = func(d demand) { p.supplyScan(scan, from, columns, spec, d) }
-	n.unique = primaryKey(t.Table, n)
-	if n.changes = from.Changelog != Appends; from.Changelog == Upserts || n.changes && p.settings.Duplicates && n.unique != nil {
-		if n, err = p.normalize(n, ref); err != nil {
-			return nil, err
-		}
-		n.normalize.Upserts = from.Changelog == Upserts
-		n.normalize.MarksInserts = from.MarksInserts || from.Changelog != Upserts
-	}
-	p.scans[id] = p.materialized(n)
-	return p.scans[id], nil
+	n.supply = func(d demand) { p.supplyScan(n, from, columns, spec, d) }
+	n.unique, n.changes, n.table = primaryKey(t.Table, n), from.Changelog != Appends, &op
+	return n, nil
 }
 
 // fed plans the reading of a table whose rows come from other steps of the job.

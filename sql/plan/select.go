@@ -103,6 +103,7 @@ func (p *planner) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*
 	if len(lifted) > 0 && !outer.general() && r.scope.grouped && !slices.ContainsFunc(s.GroupBy, hasKeys) && s.Having == nil {
 		p.singleGroup(out, s, items[0].X, r.scope)
 	}
+	p.noteUnusedHints()
 	return out, by, p.alive.check(tables)
 }
 

@@ -170,7 +170,7 @@ func (p *planner) rows(fields []Field, n int, b *column.Batch) *Node {
 	if b == nil {
 		b = &column.Batch{N: n}
 	}
-	node := &Node{Kind: "Values", Columns: fields, Text: fmt.Sprintf("%d rows", n)}
+	node := &Node{Kind: "Values", Columns: fields, Text: fmt.Sprintf("%d rows", n), logical: logical{values: n}}
 	source := exec.Values(node.types(), b)
 	node.source = &jobgraph.Source{Bounded: true, Enumerator: source.Enumerator}
 	spec := exec.ScanSpec{Source: source, Calc: exec.CalcSpec{Types: node.types()}}

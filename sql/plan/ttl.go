@@ -18,11 +18,13 @@ type lifetimes struct {
 	used []bool
 	// lookups are the LOOKUP hints with retries that no join has taken yet.
 	lookups []ast.Hint
+	// joins are the arguments of the join hints.
+	joins []hintedTable
 }
 
 // lifetimes reads the hints of a SELECT.
 func (p *planner) lifetimes(s *ast.Select) (*lifetimes, error) {
-	l := &lifetimes{}
+	l := &lifetimes{joins: hintedTables(s.Hints)}
 	for _, h := range s.Hints {
 		if asksForRetries(h) {
 			l.lookups = append(l.lookups, h)

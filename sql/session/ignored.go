@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/plan"
 )
 
 // fixed is a setting of Flink for which Weir has one behaviour.
@@ -64,6 +65,9 @@ func (s Settings) refuse(j *Job) error {
 
 // Honours reports whether the session does what one of its settings asks for. An Engine may honour others.
 func (s Settings) Honours(key string) bool {
+	if slices.Contains(optimizerKeys, key) {
+		return strings.EqualFold(s[keyMode], "batch")
+	}
 	return Reads(key) || slices.Contains(clientKeys, key) || fixedSettings[key].allows(s[key])
 }
 
@@ -104,10 +108,13 @@ func (s *Session) ignore(what, reason string, names ...string) {
 var lookupOptions = []string{"table", "retry-predicate", "retry-strategy", "fixed-delay", "max-attempts"}
 
 // joinHints choose among Flink's join operators.
-var joinHints = []string{"BROADCAST", "SHUFFLE_HASH", "SHUFFLE_MERGE", "NEST_LOOP", "MULTI_JOIN"}
+var joinHints = []string{"BROADCAST", "SHUFFLE_HASH", "SHUFFLE_MERGE", "NEST_LOOP"}
 
 // checkHints warns of the hints that have no effect in statements and in the views that they read.
-func (s *Session) checkHints(statements []ast.Node) error {
+func (s *Session) checkHints(planned *plan.Job, statements []ast.Node) error {
+	if unused := planned.UnusedHints(); len(unused) > 0 {
+		s.ignore("hint", "it names no table or view that its SELECT joins", unused...)
+	}
 	onSelect, onTable, err := s.Catalog.Hints(statements...)
 	for _, h := range onTable {
 		if h.Name != "OPTIONS" {
@@ -125,8 +132,12 @@ func (s *Session) checkHints(statements []ast.Node) error {
 					s.ignore("option of the hint LOOKUP", "lookups are batched and keep the order of rows", o.Key)
 				}
 			}
-		case slices.Contains(joinHints, h.Name):
+		case h.Name == "MULTI_JOIN":
 			s.ignore("hint", "Weir chooses the join algorithm itself", h.Name)
+		case slices.Contains(joinHints, h.Name):
+			if !planned.Optimized() {
+				s.ignore("hint", "join hints apply only to optimized batch jobs", h.Name)
+			}
 		default:
 			s.ignore("hint", "Weir has no such hint", h.Name)
 		}

@@ -69,12 +69,12 @@ func (s *Session) build(j *plan.Job, name string, statements ...ast.Node) (Job, 
 	for _, n := range graph.Graph().Nodes {
 		job.Bounded = job.Bounded && (n.Source == nil || n.Source.Bounded)
 	}
-	return job, s.review(&job, statements)
+	return job, s.review(&job, j, statements)
 }
 
 // review refuses settings and hints that would give wrong results, and warns of options and hints that have no effect.
-func (s *Session) review(j *Job, statements []ast.Node) error {
-	if err := errors.Join(s.Settings.refuse(j), s.checkHints(statements)); err != nil {
+func (s *Session) review(j *Job, planned *plan.Job, statements []ast.Node) error {
+	if err := errors.Join(s.Settings.refuse(j), s.checkHints(planned, statements)); err != nil {
 		return err
 	}
 	graph := j.Graph.Graph()
@@ -147,7 +147,7 @@ func (s *Session) inserts(script string, inserts []*ast.Insert) (Job, error) {
 	}
 	job, err := s.build(j, "insert-into_"+strings.Join(tables, ","), nodesOf(inserts)...)
 	if err == nil {
-		job.Script, err = s.replay(script, inserts)
+		job.Script, err = s.replay(j, script, inserts)
 	}
 	return job, err
 }
@@ -160,7 +160,7 @@ func (s *Session) insert(ctx context.Context, script string, inserts ...*ast.Ins
 			return err
 		}
 		j.AddTo(s.config.Into)
-		return s.review(&Job{Graph: s.config.Into}, nodesOf(inserts))
+		return s.review(&Job{Graph: s.config.Into}, j, nodesOf(inserts))
 	}
 	job, err := s.inserts(script, inserts)
 	if err != nil {
@@ -311,7 +311,7 @@ func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) er
 }
 
 // replay are statements that plan the same job in another process.
-func (s *Session) replay(script string, inserts []*ast.Insert) (string, error) {
+func (s *Session) replay(j *plan.Job, script string, inserts []*ast.Insert) (string, error) {
 	all, err := s.Catalog.Replay(nodesOf(inserts)...)
 	if err != nil {
 		return "", err
@@ -324,6 +324,7 @@ func (s *Session) replay(script string, inserts []*ast.Insert) (string, error) {
 	if strings.EqualFold(s.Settings[keyMode], "batch") && s.Settings[keyBatchVersion] == "" {
 		all = append(all, fmt.Sprintf("SET '%s' = '%s'", keyBatchVersion, s.Settings.batchVersion()))
 	}
+	all = append(all, pinnedStatistics(j)...)
 	text := strings.Join(all, ";\n") + ";\n"
 	if len(inserts) == 1 {
 		return text + insertText(script, inserts[0]) + ";\n", nil

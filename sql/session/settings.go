@@ -79,6 +79,7 @@ const (
 // plannedKeys are the keys of all settings that plan reads.
 func plannedKeys() []string {
 	keys := []string{keyZone, keyTTL, keyIdle, keyDeleteDelay, keyBatchVersion}
+	keys = append(keys, optimizerKeys...)
 	for _, s := range switches {
 		keys = append(keys, s.key)
 	}
@@ -119,6 +120,12 @@ func (s Settings) plan() (p plan.Settings, err error) {
 	}
 	if p.BatchVersion, _ = strconv.Atoi(s.batchVersion()); p.BatchVersion < plan.BatchV1 || p.BatchVersion > plan.BatchV3 {
 		return p, fmt.Errorf("%s is %q, and takes %d to %d", keyBatchVersion, s.batchVersion(), plan.BatchV1, plan.BatchV3)
+	}
+	if err := s.optimizer(&p); err != nil {
+		return p, err
+	}
+	if err := s.optimizer(&p); err != nil {
+		return p, err
 	}
 	if p.Zone, err = zone(s[keyZone]); err != nil {
 		return p, err

@@ -21,6 +21,7 @@ type jdbcTable struct {
 	parallelism int
 	filters     bool // conditions go to the database
 	onError     connector.OnError
+	fields      []types.Field
 }
 
 func newJDBC(t *connector.Table) (plan.Connector, error) {
@@ -54,7 +55,7 @@ func newJDBC(t *connector.Table) (plan.Connector, error) {
 			d.lookup.CacheFor = 0
 		}
 	}
-	d.onError = t.OnError()
+	d.onError, d.fields = t.OnError(), t.Physical()
 	if names := d.config.IgnoredParameters(); len(names) > 0 {
 		t.Env.Ignored(names, "they are parameters in 'url' for the JDBC driver, which Weir does not use")
 	}
