@@ -40,6 +40,8 @@ func IgnoredSettings(j sql.Job, local bool) (warnings []string) {
 			reason = "they belong in the configuration of the nodes"
 		case strings.HasPrefix(key, "table.exec.mini-batch."):
 			reason = "rows are never held back to fill a batch"
+		case sql.Reads(key):
+			reason = "the optimizer plans only batch jobs"
 		case sql.SettingLike(key) != "":
 			reason = "did you mean " + sql.SettingLike(key) + "?"
 		default:

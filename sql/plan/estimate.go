@@ -115,6 +115,8 @@ func (s estimator) derive(n *Node) estimate {
 		return joinEstimate(n.join, &in, s.estimate(n.Inputs[1]))
 	case n.group != nil:
 		return groupEstimate(&in, n.group.keys, len(n.calls))
+	case n.Kind == "LocalGroupAggregate":
+		return groupEstimate(&in, n.partial, len(n.calls))
 	case n.Kind == "Distinct":
 		return groupEstimate(&in, upTo(len(n.Columns)), 0)
 	case n.Kind == "Union":

@@ -373,6 +373,10 @@ func (p *planner) joinNode(l, r *Node, op *joinOp, spec exec.JoinSpec, ttls []fl
 	node.inherit(&spec)
 	if p.asHashJoin(node, &spec); node.hashJoin != nil {
 		node.buildOn(op.buildLeft, op.broadcast)
+		node.pushed = []string{"build=[" + [2]string{"left", "right"}[node.hashJoin.BuildInput()] + "]"}
+		if node.hashJoin.Broadcast {
+			node.pushed = append(node.pushed, "broadcast=[true]")
+		}
 	}
 	return node
 }

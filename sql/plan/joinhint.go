@@ -25,6 +25,7 @@ var joinStrategies = map[string]joinStrategy{
 type joinHint struct {
 	strategy joinStrategy
 	build    int // the side that the hint names
+	text     string
 }
 
 // hintedTable is one argument of a join hint.
@@ -32,6 +33,8 @@ type hintedTable struct {
 	hint, table string
 	used        bool
 }
+
+func (h hintedTable) String() string { return h.hint + "(" + h.table + ")" }
 
 func hintedTables(hints []ast.Hint) (all []hintedTable) {
 	for _, h := range hints {
@@ -56,7 +59,7 @@ func (p *planner) hintFor(sides ...rel) (found joinHint) {
 				continue
 			}
 			if h.used = true; found.strategy == byEstimates {
-				found = joinHint{joinStrategies[h.hint], side}
+				found = joinHint{joinStrategies[h.hint], side, h.String()}
 			}
 		}
 	}
@@ -66,14 +69,23 @@ func (p *planner) hintFor(sides ...rel) (found joinHint) {
 // noteUnusedHints records the join hints of the current SELECT that no join has taken.
 func (p *planner) noteUnusedHints() {
 	for _, h := range p.alive.joins {
-		if text := h.hint + "(" + h.table + ")"; !h.used && p.optimizes() && !slices.Contains(p.unusedHints, text) {
-			p.unusedHints = append(p.unusedHints, text)
+		if !h.used && p.optimizes() {
+			p.ignoreHint(h.String(), "it names no table or view that its SELECT joins")
 		}
+	}
+}
+
+// IgnoredHint is a join hint that has no effect.
+type IgnoredHint struct{ Hint, Reason string }
+
+func (p *planner) ignoreHint(hint, reason string) {
+	if h := (IgnoredHint{hint, reason}); !slices.Contains(p.ignoredHints, h) {
+		p.ignoredHints = append(p.ignoredHints, h)
 	}
 }
 
 // Optimized reports whether the optimizer plans the job. Join hints have no effect otherwise.
 func (j *Job) Optimized() bool { return j.planner.optimizes() }
 
-// UnusedHints returns the join hints of an optimized job that name no input of a join.
-func (j *Job) UnusedHints() []string { return j.planner.unusedHints }
+// IgnoredHints returns the join hints that an optimized job does not follow. Call it after the job is built.
+func (j *Job) IgnoredHints() []IgnoredHint { return j.planner.ignoredHints }

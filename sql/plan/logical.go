@@ -17,6 +17,8 @@ type logical struct {
 	group  *groupOp
 	sort   *exec.SortSpec
 	expand *exec.ExpandSpec
+	// partial are the keys of the first phase of an aggregation.
+	partial []int
 	// values is the number of rows of VALUES.
 	values int
 }

@@ -40,9 +40,9 @@ var passes = []pass{
 	{SemiJoinReduction, (*optimizer).reduceAggregates},
 	{JoinReordering, (*optimizer).reorderJoins},
 	{ColumnPruning, (*optimizer).pruneColumns},
-	{BuildSideSelection, nil},
-	{TwoPhaseAggregation, nil},
-	{LimitIntoSort, nil},
+	{BuildSideSelection, (*optimizer).chooseBuildSides},
+	{TwoPhaseAggregation, (*optimizer).splitAggregates},
+	{LimitIntoSort, (*optimizer).pushLimits},
 }
 
 // Rules returns all rules, in the order in which they run.
@@ -93,11 +93,12 @@ func (j *Job) physical(sinks []*Node) []*Node {
 	if j.planner.optimizes() && slices.ContainsFunc(sinks, func(s *Node) bool { return !s.optimized }) {
 		o := &optimizer{planner: j.planner, sinks: sinks}
 		for _, p := range passes {
-			if p.apply != nil && !o.disabled(p.rule) {
+			if p.apply != nil && (!o.disabled(p.rule) || p.rule == BuildSideSelection) { // which also applies hints
 				o.begin(j)
 				p.apply(o)
 			}
 		}
+		o.checkHints()
 		for _, s := range sinks {
 			s.optimized = true
 		}

@@ -89,8 +89,8 @@ type planner struct {
 	revised map[*ast.Query]bool
 	// operands are the tables of the inner joins that are being reordered, planned ahead. See joinorder.go.
 	operands map[ast.TableExpr]rel
-	// unusedHints are the join hints that name no input of a join.
-	unusedHints []string
+	// ignoredHints are the join hints that have no effect.
+	ignoredHints []IgnoredHint
 }
 
 // named is the queries of WITH that can be seen, the innermost first.

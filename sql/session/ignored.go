@@ -112,8 +112,8 @@ var joinHints = []string{"BROADCAST", "SHUFFLE_HASH", "SHUFFLE_MERGE", "NEST_LOO
 
 // checkHints warns of the hints that have no effect in statements and in the views that they read.
 func (s *Session) checkHints(planned *plan.Job, statements []ast.Node) error {
-	if unused := planned.UnusedHints(); len(unused) > 0 {
-		s.ignore("hint", "it names no table or view that its SELECT joins", unused...)
+	for _, h := range planned.IgnoredHints() {
+		s.ignore("hint", h.Reason, h.Hint)
 	}
 	onSelect, onTable, err := s.Catalog.Hints(statements...)
 	for _, h := range onTable {
