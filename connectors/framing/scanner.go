@@ -115,6 +115,32 @@ func (s *Scanner) GoTo(p Position) {
 
 // Next returns the next token.
 func (s *Scanner) Next() Token {
+	if i, lines := s.plainEnd(); i >= 0 {
+		t := Token{Data: s.buf[s.r : s.r+withoutCR(s.buf[s.r:], i)], Off: s.at.Pos, Line: s.at.Line}
+		s.advance(i+1, lines)
+		return t
+	}
+	return s.next()
+}
+
+// plainEnd is the fast path of Lines and Ends. It returns the line end after the next record and the number of its lines, or -1.
+func (s *Scanner) plainEnd() (i, lines int) {
+	if s.at.Pos == 0 || s.at.Pos >= s.End || s.at.Skip || s.drop > 0 || s.tried > 0 || s.r == s.w {
+		return -1, 0
+	}
+	window := s.buf[s.r:min(s.w, s.r+s.limit)]
+	switch find := s.frame.(type) {
+	case Lines:
+		return bytes.IndexByte(window, '\n'), 1
+	case Ends:
+		if i = find(window); i >= 0 && i < len(window) {
+			return i, bytes.Count(window[:i+1], newline)
+		}
+	}
+	return -1, 0
+}
+
+func (s *Scanner) next() Token {
 	for {
 		if s.at.Pos >= s.End || s.at.Skip && s.at.Pos+1 >= s.End {
 			return Token{Kind: End}

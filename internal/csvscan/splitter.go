@@ -186,3 +186,40 @@ func (s *Splitter) RecordEnd(b []byte) int {
 		}
 	}
 }
+
+// PlainEnds finds the ends of the first fields of a record without quotes, one for each element of ends. It returns false if the record
+// does not have exactly count fields.
+func (s *Splitter) PlainEnds(ends []int, record []byte, count int) bool {
+	if bytes.Count(record, []byte{s.Delimiter}) != count-1 {
+		return false
+	}
+	n := 0
+	for block := 0; block < len(record); block += 64 {
+		for found := matches(record[block:min(block+64, len(record))], s.Delimiter); found != 0; found &= found - 1 {
+			if n == len(ends) {
+				return true
+			}
+			ends[n] = block + bits.TrailingZeros64(found)
+			n++
+		}
+	}
+	if n < len(ends) {
+		ends[n] = len(record)
+	}
+	return true
+}
+
+// matches has a bit for each of at most 64 bytes that equals c. No branch depends on the bytes.
+func matches(b []byte, c byte) (found uint64) {
+	const ones, lows = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f
+	i := 0
+	for ; i+8 <= len(b); i += 8 {
+		w := binary.LittleEndian.Uint64(b[i:]) ^ uint64(c)*ones
+		zeros := ^(w&lows + lows | w | lows)
+		found |= zeros * 0x0002040810204081 >> 56 << (i & 63) // gathers the high bits
+	}
+	for ; i < len(b); i++ {
+		found |= (uint64(b[i]^c) - 1) >> 63 << (i & 63)
+	}
+	return found
+}

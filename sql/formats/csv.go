@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/csvscan"
@@ -32,6 +33,8 @@ type CSVOptions struct {
 	Times *TimePatterns
 	// KeepEmptyRows makes NamedCSV read a line of empty cells as a row. Without it such a line is taken for a spreadsheet's padding.
 	KeepEmptyRows bool
+
+	general bool // use no fast path; for tests
 }
 
 // CSVDefaults returns Flink's default options.
@@ -57,7 +60,9 @@ func CSV(o CSVOptions) *Format {
 					at = s.Wanted[i]
 				}
 				r.to[at] = i
+				r.from = append(r.from, at)
 			}
+			r.prepare(s.columns())
 			return r.decode, nil
 		},
 		Encoder: func(s Schema) (Encoder, error) { return newCSVWriter(o, s) },
@@ -77,6 +82,63 @@ type csvRow struct {
 	fields   []types.Field
 	to       []int // the columns of the fields; -1 for those that nobody reads
 	scratch  []byte
+
+	from  []int         // the cells of the columns
+	quick []quickParser // by column; nil if there is no fast path
+	ends  []int         // of the cells of a line without quotes, up to the last one that is read
+}
+
+// prepare sets up the fast paths for the columns that are read.
+func (r *csvRow) prepare(columns []types.Field) {
+	if r.options.general {
+		return
+	}
+	r.quick = make([]quickParser, len(columns))
+	for i, f := range columns {
+		if r.options.Times == nil || !f.Type.IsTemporal() {
+			r.quick[i] = newQuickParser(f.Type, false)
+		}
+	}
+	r.ends = make([]int, slices.Max(append([]int{-1}, r.from...))+1)
+}
+
+// splitPlain fills r.ends, and reports whether a line has count cells and no quotes.
+func (r *csvRow) splitPlain(line []byte, count int) bool {
+	return r.quick != nil && r.splitter.IsPlain(line) && r.splitter.PlainEnds(r.ends, line, count)
+}
+
+// span returns the start and the end of a cell after splitPlain.
+func (r *csvRow) span(cell int) (start, end int) {
+	if cell > 0 {
+		start = r.ends[cell-1] + 1
+	}
+	return start, r.ends[cell]
+}
+
+// setQuickly sets a column of the last row to line[start:end], if that is a plain value and not NULL.
+func (r *csvRow) setQuickly(to *Rows, column int, line []byte, start, end int) bool {
+	if null := r.options.NullLiteral; r.quick == nil || start == end || null != nil && str(line[start:end]) == *null {
+		return false
+	}
+	if q := &r.quick[column]; q.kind != quickText {
+		return q.cell(to, column, line, start, end)
+	}
+	to.SetText(column, to.copy(line[start:end]))
+	return true
+}
+
+// plainRow reads a line without quotes. It returns false if the line needs the general path, as one with an error does.
+func (r *csvRow) plainRow(line []byte, to *Rows) bool {
+	if !r.splitPlain(line, len(r.fields)) {
+		return false
+	}
+	for column, cell := range r.from {
+		start, end := r.span(cell)
+		if !r.setQuickly(to, column, line, start, end) && r.set(to, column, cell, line[start:end]) != nil && !r.options.IgnoreParseErrors {
+			return false
+		}
+	}
+	return true
 }
 
 var errTooMany = errors.New("the line has more fields than the table has columns")
@@ -90,6 +152,9 @@ func (r *csvRow) decode(data []byte, to *Rows) error {
 	}
 	start := to.Len()
 	to.Begin(insert)
+	if r.plainRow(data, to) {
+		return nil
+	}
 	err := r.row(data, to)
 	if err == nil {
 		return nil
@@ -117,7 +182,7 @@ func (r *csvRow) row(data []byte, to *Rows) error {
 		case csvscan.Trailing:
 			return fmt.Errorf("%q follows a closing quote, where %q or the end of the line should be", trim(data[f.End+1:])[0], o.Delimiter)
 		}
-		if column := r.to[i]; column >= 0 {
+		if column := r.to[i]; column >= 0 && (f.Escaped || o.TrimSpaces || !r.setQuickly(to, column, data, f.Start, f.End)) {
 			if err := r.set(to, column, i, r.text(data, &f)); err != nil && !o.IgnoreParseErrors {
 				return err
 			}

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
+	"unsafe"
 
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/framing"
+	"github.com/weirstream/weir/internal/csvscan"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -53,6 +56,14 @@ func NamedCSV(o CSVOptions, s Schema, d framing.Dialect, spelling format.Cells) 
 		}
 		r.from = append(r.from, at)
 	}
+	r.splitter = csvscan.Splitter{Delimiter: d.Comma, Quote: '"', SkipSpaces: d.Spaces}
+	r.prepare(r.fields)
+	for i, q := range r.quick {
+		temporal, fractional := q.kind == quickDate || q.kind == quickTimestamp, q.kind == quickDecimal || q.kind == quickDouble
+		if q.utc || temporal && len(spelling.Layouts) > 0 || fractional && spelling.Decimal == ',' {
+			r.quick[i] = quickParser{}
+		}
+	}
 	return r.decodeNamed, r.checkTitles(present)
 }
 
@@ -60,7 +71,6 @@ type namedRow struct {
 	csvRow
 	dialect  framing.Dialect
 	spelling format.Cells
-	from     []int // the cells of the fields
 	cells    []framing.Cell
 	// headerIsNoRow says that a column cannot hold its own name. Only then is a copy of the header skipped, as cat leaves it.
 	headerIsNoRow bool
@@ -69,7 +79,7 @@ type namedRow struct {
 // checkTitles returns an error if a line above the header is a valid row of the fields.
 func (r *namedRow) checkTitles(fields []types.Field) error {
 	strict := *r
-	strict.options.IgnoreParseErrors, strict.fields, strict.from = false, fields, nil
+	strict.options.IgnoreParseErrors, strict.fields, strict.from, strict.quick = false, fields, nil, nil
 	var ts []types.Type
 	for _, f := range fields {
 		ts, strict.from = append(ts, f.Type), append(strict.from, ColumnNamed(r.dialect.Names, f.Name))
@@ -88,6 +98,11 @@ func (r *namedRow) decodeNamed(data []byte, to *Rows) error {
 	case o.AllowComments && len(data) > 0 && data[0] == '#', r.headerIsNoRow && bytes.Equal(data, r.dialect.Header):
 		return nil
 	}
+	// Such a line has a cell that is filled, and none that is \N.
+	if len(data) > 0 && data[0] > ' ' && data[0] < utf8.RuneSelf && data[0] != r.dialect.Comma && bytes.IndexByte(data, '\\') < 0 &&
+		r.splitPlain(data, len(r.dialect.Names)) {
+		return r.plainNamedRow(data, to)
+	}
 	r.cells = r.dialect.Cells(r.cells[:0], data)
 	if !o.KeepEmptyRows && !slices.ContainsFunc(r.cells, func(c framing.Cell) bool { return filled(c) || c.Quoted && !r.dialect.QuoteAll }) {
 		return nil
@@ -103,7 +118,27 @@ func (r *namedRow) decodeNamed(data []byte, to *Rows) error {
 		if at >= len(r.cells) {
 			continue
 		}
+		text := r.cells[at].Text
+		if !r.fields[i].Type.IsText() && r.setQuickly(to, i, unsafe.Slice(unsafe.StringData(text), len(text)), 0, len(text)) {
+			continue
+		}
 		if err := r.setCell(to, i, r.cells[at]); err != nil && !o.IgnoreParseErrors {
+			to.Undo(to.Len() - 1)
+			return err
+		}
+	}
+	return nil
+}
+
+// plainNamedRow reads a line after splitPlain.
+func (r *namedRow) plainNamedRow(line []byte, to *Rows) error {
+	to.Begin(insert)
+	for i, at := range r.from {
+		start, end := r.span(at)
+		if r.setQuickly(to, i, line, start, end) {
+			continue
+		}
+		if err := r.setCell(to, i, framing.Cell{Text: string(line[start:end])}); err != nil && !r.options.IgnoreParseErrors {
 			to.Undo(to.Len() - 1)
 			return err
 		}

@@ -30,6 +30,7 @@ type JSONOptions struct {
 	PlainDecimals              bool // encode.decimal-as-plain-number: with the zeros at their end
 
 	flink bool // write Flink's bytes: 1E+2 for 100, and its escapes
+	general bool // use no fast path; for tests
 }
 
 // JSON is the format with one object for each row.
@@ -66,13 +67,8 @@ type jsonRow struct {
 	columns []types.Field
 	index   map[string]int
 	last    []expected
+	quick []quickParser // by column
 	scratch []byte
-}
-
-// expected is a key, and the column that it belongs to; -1 for none.
-type expected struct {
-	key    []byte // as it was written, from its quote to its colon
-	column int
 }
 
 // mostExpected bounds the keys that are remembered: objects with ever other keys are looked up.
@@ -82,6 +78,7 @@ func newJSONRow(o JSONOptions, s Schema) *jsonRow {
 	r := &jsonRow{options: o, format: "json", columns: s.columns(), index: map[string]int{}}
 	for i, f := range r.columns {
 		r.index[f.Name] = i
+		r.quick = append(r.quick, newQuickParser(f.Type, o.ISO8601))
 	}
 	return r
 }
@@ -98,7 +95,7 @@ func (r *jsonRow) decode(data []byte, to *Rows) (err error) {
 		} else {
 			err = r.object(&s, to, insert)
 		}
-		if err == nil {
+		if more = s.Pos < len(s.Data); more && err == nil {
 			more, err = another(&s)
 		}
 	}
@@ -113,13 +110,19 @@ func (r *jsonRow) object(s *jsonscan.Scanner, to *Rows, op operators.Op) error {
 	to.Begin(op)
 	start := s.Pos
 	var v jsonscan.Token
-	for at, more := 0, s.Enter('}'); more; at++ {
-		column, err := r.nextColumn(s, at)
-		if err == nil {
+	for at := 0; ; at++ {
+		if !r.options.general {
+			at = r.quickMembers(s, to, at)
+		}
+		column, more, err := r.nextColumn(s, at)
+		if more {
 			err = s.Value(&v)
 		}
 		if err != nil {
 			return located(s, err)
+		}
+		if !more {
+			break
 		}
 		if column >= 0 {
 			if err := r.set(to, column, v); err != nil && !r.options.IgnoreParseErrors {
@@ -127,9 +130,6 @@ func (r *jsonRow) object(s *jsonscan.Scanner, to *Rows, op operators.Op) error {
 			} else if err != nil {
 				to.SetNull(column)
 			}
-		}
-		if more, err = s.More('}'); err != nil {
-			return located(s, err)
 		}
 	}
 	if r.options.FailOnMissingField && lastHasNull(to, len(r.columns)) {
@@ -156,15 +156,24 @@ func lastHasNull(to *Rows, n int) bool {
 	return false
 }
 
-// nextColumn consumes the key of member number at, and returns its column, or -1.
-func (r *jsonRow) nextColumn(s *jsonscan.Scanner, at int) (int, error) {
-	if s.Peek(); at < len(r.last) && s.Accept(str(r.last[at].key)) {
-		return r.last[at].column, nil
+// nextColumn consumes the text before the value of member number at, and returns its column, or -1. If the object ends instead, it
+// consumes the end, and more is false.
+func (r *jsonRow) nextColumn(s *jsonscan.Scanner, at int) (column int, more bool, err error) {
+	if at < len(r.last) && s.Accept(str(r.last[at].prefix)) {
+		return r.last[at].column, true, nil
 	}
 	start := s.Pos
+	if at == 0 {
+		more = s.Enter('}')
+	} else {
+		more, err = s.More('}')
+	}
+	if !more {
+		return -1, false, err
+	}
 	key, escaped, err := s.Key()
 	if err != nil {
-		return -1, err
+		return -1, false, err
 	}
 	column, ok := r.index[string(r.plain(jsonscan.Token{Data: key, Escaped: escaped}))]
 	if !ok {
@@ -174,9 +183,10 @@ func (r *jsonRow) nextColumn(s *jsonscan.Scanner, at int) (int, error) {
 		if at == len(r.last) {
 			r.last = append(r.last, expected{})
 		}
-		r.last[at] = expected{append(r.last[at].key[:0], s.Data[start:s.Pos]...), column}
+		s.Peek()
+		r.last[at].set(s.Data[start:s.Pos], column)
 	}
-	return column, nil
+	return column, true, nil
 }
 
 func (r *jsonRow) missing(data []byte) error {

@@ -1,6 +1,8 @@
 package formats
 
 import (
+	"math"
+	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/operators"
@@ -11,11 +13,13 @@ import (
 // Rows builds a columnar batch row by row. Each row starts with Begin, and columns that are not set are NULL.
 type Rows struct {
 	Types []types.Type
+	// Batch may have values after its last row until Take.
 	Batch column.Batch
 
 	forms []types.Physical
 	texts []byte // the piece of memory that texts are copied to
-	size  int    // rows of the last batch: the next is likely to have as many
+	size  int    // rows of recent batches: the next is likely to have as many
+	room int // rows that the columns have; those after Batch.N are zero and NULL
 }
 
 // NewRows makes an empty Rows.
@@ -31,23 +35,8 @@ func (r *Rows) Len() int { return r.Batch.N }
 // Begin adds a row of nulls.
 func (r *Rows) Begin(op operators.Op) {
 	n := r.Batch.N
-	for i := range r.Batch.Columns {
-		c := &r.Batch.Columns[i]
-		switch r.forms[i] {
-		case types.Ints:
-			c.Ints = append(r.room(c.Ints, n), 0)
-		case types.Floats:
-			if c.Floats == nil {
-				c.Floats = make([]float64, 0, r.size)
-			}
-			c.Floats = append(c.Floats, 0)
-		case types.Texts:
-			if c.Texts == nil {
-				c.Texts = make([]string, 0, r.size)
-			}
-			c.Texts = append(c.Texts, "")
-		}
-		c.SetNull(n)
+	if n == r.room {
+		r.grow()
 	}
 	r.Batch.N++
 	if op != operators.Insert || r.Batch.Ops != nil {
@@ -58,11 +47,16 @@ func (r *Rows) Begin(op operators.Op) {
 	}
 }
 
-func (r *Rows) room(s []int64, n int) []int64 {
-	if n == 0 && s == nil {
-		return make([]int64, 0, r.size)
+func (r *Rows) grow() {
+	r.room = max(1, 2*r.room, r.size)
+	for i := range r.Batch.Columns {
+		c := &r.Batch.Columns[i]
+		c.Grow(r.forms[i], r.room)
+		words := (r.room + 63) / 64
+		for c.Nulls = slices.Grow(c.Nulls, words-len(c.Nulls)); len(c.Nulls) < words; {
+			c.Nulls = append(c.Nulls, 1<<64-1)
+		}
 	}
-	return s
 }
 
 // Undo removes the rows from index n on.
@@ -71,14 +65,14 @@ func (r *Rows) Undo(n int) {
 		c := &r.Batch.Columns[i]
 		switch r.forms[i] {
 		case types.Ints:
-			c.Ints = c.Ints[:n]
+			clear(c.Ints[n:r.Batch.N])
 		case types.Floats:
-			c.Floats = c.Floats[:n]
+			clear(c.Floats[n:r.Batch.N])
 		case types.Texts:
-			c.Texts = c.Texts[:n]
+			clear(c.Texts[n:r.Batch.N])
 		}
 		for row := n; row < r.Batch.N; row++ {
-			clearNull(c, row)
+			c.SetNull(row)
 		}
 	}
 	if r.Batch.Ops != nil {
@@ -88,9 +82,7 @@ func (r *Rows) Undo(n int) {
 }
 
 func clearNull(c *column.Column, row int) {
-	if row>>6 < len(c.Nulls) {
-		c.Nulls[row>>6] &^= 1 << (row & 63)
-	}
+	c.Nulls[row>>6] &^= 1 << (row & 63)
 }
 
 // Take returns the batch, and starts a new one.
@@ -98,11 +90,15 @@ func (r *Rows) Take() column.Batch {
 	b := r.Batch
 	for i := range b.Columns {
 		c := &b.Columns[i]
+		c.Ints, c.Floats, c.Texts = c.Ints[:min(b.N, len(c.Ints))], c.Floats[:min(b.N, len(c.Floats))], c.Texts[:min(b.N, len(c.Texts))]
+		if c.Nulls = c.Nulls[:(b.N+63)/64]; b.N > 0 {
+			c.Nulls[len(c.Nulls)-1] &= math.MaxUint64 >> (-b.N & 63)
+		}
 		if !anyNull(c.Nulls) {
 			c.Nulls = nil
 		}
 	}
-	r.size = b.N
+	r.size, r.room = max(b.N, r.size*3/4), 0
 	r.Batch = column.Batch{Columns: make([]column.Column, len(r.Types))}
 	return b
 }

@@ -1,0 +1,253 @@
+package formats
+
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+
+	"github.com/weirstream/weir/sql/types"
+)
+
+// This file has the fast paths of JSON and CSV. They accept only the plain spelling of a valid value, and give the result of the general
+// parsers for it. All other text is left to those, which also report the errors.
+
+type quickKind uint8
+
+const (
+	quickNone quickKind = iota
+	quickText
+	quickInt
+	quickDecimal
+	quickDouble
+	quickDate
+	quickTimestamp
+	quickBoolean
+)
+
+// quickParser parses the values of one column.
+type quickParser struct {
+	kind      quickKind
+	wide      bool // a DECIMAL is packed
+	utc       bool // a timestamp ends with Z
+	separator byte // of date and time
+	scale     int  // digits after the point: of a DECIMAL, or of the unit of a timestamp
+	precision int  // of a timestamp
+	// low and high bound an integer, an unscaled DECIMAL, or the day of a timestamp.
+	low, high int64
+	packer    types.DecimalPacker
+}
+
+// quickDigits is the most digits that cannot overflow an int64.
+const quickDigits = 18
+
+var powersOfTen = func() (p [quickDigits + 1]int64) {
+	for i := range p {
+		p[i] = int64(types.Pow10(i).Lo)
+	}
+	return p
+}()
+
+func newQuickParser(t types.Type, iso bool) quickParser {
+	switch t.Kind {
+	case types.Char, types.Varchar:
+		return quickParser{kind: quickText}
+	case types.TinyInt:
+		return quickParser{kind: quickInt, low: math.MinInt8, high: math.MaxInt8}
+	case types.SmallInt:
+		return quickParser{kind: quickInt, low: math.MinInt16, high: math.MaxInt16}
+	case types.Int:
+		return quickParser{kind: quickInt, low: math.MinInt32, high: math.MaxInt32}
+	case types.BigInt:
+		return quickParser{kind: quickInt, low: math.MinInt64, high: math.MaxInt64}
+	case types.Decimal:
+		high := powersOfTen[min(t.Precision, quickDigits)] - 1
+		return quickParser{kind: quickDecimal, wide: t.Physical() == types.Texts, scale: t.Scale, low: -high, high: high}
+	case types.Double:
+		return quickParser{kind: quickDouble}
+	case types.Boolean:
+		return quickParser{kind: quickBoolean}
+	case types.Date:
+		return quickParser{kind: quickDate}
+	case types.Timestamp, types.TimestampLtz:
+		q := quickParser{kind: quickTimestamp, utc: t.Kind == types.TimestampLtz, separator: ' ', scale: 6, precision: t.Precision}
+		if q.low, q.high = math.MinInt64, math.MaxInt64; t.Nanos() {
+			q.scale, q.low, q.high = 9, types.Days(1678, 1, 1), types.Days(2261, 12, 31)
+		}
+		if iso {
+			q.separator = 'T'
+		}
+		return q
+	}
+	return quickParser{}
+}
+
+// parse reads the value that starts at b[i] into a column of the last row, and returns its end, or -1. It does not read strings. The
+// caller checks what follows the value, and must set the column again if that is not a delimiter.
+func (q *quickParser) parse(to *Rows, column int, b []byte, i int) (end int) {
+	var v int64
+	switch q.kind {
+	case quickInt, quickDecimal, quickDouble:
+		negative := i < len(b) && b[i] == '-'
+		if negative {
+			i++
+		}
+		if v, end = digitsAt(b, i, 0); end == i {
+			return -1
+		}
+		count, fraction := end-i, 0
+		if q.kind != quickInt && end+1 < len(b) && b[end] == '.' && b[end+1]-'0' <= 9 {
+			point := end
+			v, end = digitsAt(b, point+1, v)
+			fraction = end - point - 1
+		}
+		if q.kind == quickDouble {
+			return setDouble(to, column, v, count, fraction, negative, end)
+		}
+		if fraction > q.scale || count+q.scale > quickDigits {
+			return -1
+		}
+		if v *= powersOfTen[q.scale-fraction]; negative {
+			v = -v
+		}
+		if v < q.low || v > q.high {
+			return -1
+		}
+		if q.wide {
+			to.SetText(column, q.packer.Pack(types.Of128(v)))
+			return end
+		}
+	case quickDate:
+		v, end = dateAt(b, i)
+	case quickTimestamp:
+		v, end = q.timestampAt(b, i)
+	case quickBoolean:
+		switch {
+		case i+4 <= len(b) && string(b[i:i+4]) == "true":
+			v, end = 1, i+4
+		case i+5 <= len(b) && string(b[i:i+5]) == "false":
+			end = i + 5
+		default:
+			return -1
+		}
+	default:
+		return -1
+	}
+	if end >= 0 {
+		to.SetInt(column, v)
+	}
+	return end
+}
+
+// setDouble stores digits / 10^fraction. Both are exact as a float64, so their quotient is rounded once.
+func setDouble(to *Rows, column int, digits int64, count, fraction int, negative bool, end int) int {
+	if count+fraction > quickDigits || digits >= 1<<53 {
+		return -1
+	}
+	f := float64(digits) / float64(powersOfTen[fraction])
+	if negative {
+		f = -f
+	}
+	to.SetFloat(column, f)
+	return end
+}
+
+// cell reads line[start:end], a cell of CSV, into a column of the last row. If it returns false, the column is NULL.
+func (q *quickParser) cell(to *Rows, column int, line []byte, start, end int) bool {
+	if q.parse(to, column, line, start) == end {
+		return true
+	}
+	to.SetNull(column)
+	return false
+}
+
+const (
+	ones  = 0x0101010101010101
+	highs = 0x8080808080808080
+)
+
+// notDigits has the high bit set in the first byte of w that is not a digit, and in none before it.
+func notDigits(w uint64) uint64 {
+	w ^= '0' * ones
+	return (w + 0x76*ones | w) & highs
+}
+
+// digitsAt appends the digits that start at b[i] to those of v, eight at a time, and returns where they end. It wraps on overflow.
+func digitsAt(b []byte, i int, v int64) (int64, int) {
+	for ; i+8 <= len(b); i += 8 {
+		w := binary.LittleEndian.Uint64(b[i:])
+		n := bits.TrailingZeros64(notDigits(w)) / 8
+		w = (w & (0x0f * ones)) << (64 - 8*uint(n))
+		w = (w * (10<<8 + 1) >> 8) & 0x00ff00ff00ff00ff
+		w = (w * (100<<16 + 1) >> 16) & 0x0000ffff0000ffff
+		if v = v*powersOfTen[n] + int64(w*(10000<<32+1)>>32); n < 8 {
+			return v, i + n
+		}
+	}
+	for ; i < len(b) && b[i]-'0' <= 9; i++ {
+		v = v*10 + int64(b[i]-'0')
+	}
+	return v, i
+}
+
+// pairs checks that w has digits, except for the bytes of signs that are not zero. In the result, byte i is the number that the digits
+// i and i+1 make.
+func pairs(w, signs, signMask uint64) (uint64, bool) {
+	ok := w&signMask == signs && notDigits(w&^signMask|'0'*ones&signMask) == 0
+	w &= 0x0f * ones &^ signMask
+	return w*10 + w>>8, ok
+}
+
+// daysBefore has the days of a common year before each month, and after December.
+var daysBefore = [...]uint32{0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365}
+
+// dateAt reads 2024-03-05, and returns its day since 1970 and its end, or -1.
+func dateAt(b []byte, i int) (days int64, end int) {
+	if i+10 > len(b) {
+		return 0, -1
+	}
+	b = b[i : i+10]
+	w, ok := pairs(binary.LittleEndian.Uint64(b), '-'<<32|'-'<<56, 0xff<<32|0xff<<56)
+	year, month := uint32(w&0xff*100+w>>16&0xff), uint32(w>>40&0xff)
+	if !ok || b[8]-'0' > 9 || b[9]-'0' > 9 || year == 0 || month-1 > 11 {
+		return 0, -1
+	}
+	day := uint32(b[8]-'0')*10 + uint32(b[9]-'0')
+	if day-1 >= daysBefore[month]-daysBefore[month-1] && day-1 >= uint32(types.DaysIn(int(year), int(month))) {
+		return 0, -1
+	}
+	leaps := year - (month-3)>>31 // the last year whose February has passed
+	const epoch = 719162          // days from the year 1 to 1970
+	return int64((year-1)*365+leaps/4-leaps/100+leaps/400+daysBefore[month-1]+day-1) - epoch, i + 10
+}
+
+// timestampAt reads 2024-03-05 09:15:00.123, and returns its end, or -1.
+func (q *quickParser) timestampAt(b []byte, i int) (v int64, end int) {
+	days, i := dateAt(b, i)
+	if i < 0 || i+9 > len(b) || b[i] != q.separator || days < q.low || days > q.high {
+		return 0, -1
+	}
+	w, ok := pairs(binary.LittleEndian.Uint64(b[i+1:]), ':'<<16|':'<<40, 0xff<<16|0xff<<40)
+	hour, minute, second := int64(w&0xff), int64(w>>24&0xff), int64(w>>48&0xff)
+	if !ok || hour > 23 || minute > 59 || second > 59 {
+		return 0, -1
+	}
+	v, end = (((days*24+hour)*60+minute)*60+second)*powersOfTen[q.scale], i+9
+	if end < len(b) && b[end] == '.' {
+		fraction, next := digitsAt(b, end+1, 0)
+		n := next - end - 1
+		if n < 1 || n > 9 {
+			return 0, -1
+		}
+		if n > q.precision {
+			fraction, n = fraction/powersOfTen[n-q.precision], q.precision
+		}
+		v, end = v+fraction*powersOfTen[q.scale-n], next
+	}
+	if !q.utc {
+		return v, end
+	}
+	if end < len(b) && b[end] == 'Z' {
+		return v, end + 1
+	}
+	return 0, -1
+}

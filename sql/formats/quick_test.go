@@ -1,0 +1,166 @@
+package formats
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/connectors/framing"
+	"github.com/weirstream/weir/sql/types"
+)
+
+var quickTypes = []string{
+	"TINYINT", "INT", "BIGINT", "DECIMAL(3, 1)", "DECIMAL(18, 2)", "DECIMAL(38, 3)", "DECIMAL(38, 20)", "DOUBLE", "FLOAT", "BOOLEAN", "STRING",
+	"DATE", "TIMESTAMP(0)", "TIMESTAMP(3)", "TIMESTAMP(9)", "TIMESTAMP_LTZ(6)",
+}
+
+var quickValues = []string{
+	"", " ", "0", "-0", "-0.0", "007", "-01", "+1", "-", "127", "128", "-128", "-129", "2147483648", "12345678", "123456789012345678",
+	"9223372036854775807", "9223372036854775808", "-9223372036854775808", "18446744073709551617", "9007199254740993", "0.1", "1.", ".5",
+	"99.95", "99.9", "100.0", "1.25", "1e2", "1.5E-1", "1.2.3", "0.30000000000000004", "1 ", "1x", "true", "false", "TRUE", "trueX", "null",
+	"NULL", `\N`, "nullx", "abc", "größe", `a\"b`, `a""b`, strings.Repeat("long ", 9), strings.Repeat("long ", 9) + `\\`, "[1]", `{"a":1}`,
+	"2024-02-29", "2023-02-29", "1900-02-29", "2000-03-01", "0000-01-01", "0001-01-01", "9999-12-31", "2024-13-01", "2024-00-10",
+	"2024-04-31", "2024-01-00", "2024-1-2", "1969-12-31 23:59:59.9999", "2024-03-05 24:00:00", "2024-03-05 09:15:60",
+	"2024-03-05T09:15:00", "2024-03-05 09:15:00Z", "2024-03-05T09:15:00.123456789Z", "2024-03-05 09:15:00.1234567891",
+	"2024-03-05 09:15:00.", "2024-03-05 09:15:00+02", "1677-09-21 00:00:00", "2262-04-12 00:00:00.5", "1700000000",
+}
+
+// decoderPair decodes with the fast paths and without them.
+type decoderPair struct {
+	name           string
+	quick, general Decoder
+	ts             []types.Type
+	lines          []string // with @ for the value
+}
+
+// pairsOf returns decoders of a table whose column v has a type, with options that the bits of flags choose.
+func pairsOf(t testing.TB, typeName string, flags uint16) (all []decoderPair) {
+	on := func(bit int) bool { return flags>>bit&1 != 0 }
+	s := schemaOf(t, "k INT, v "+typeName+", unread STRING, last BIGINT")
+	s.Wanted = []int{3, 1}
+	add := func(name string, lines []string, decoder func(general bool) (Decoder, error)) {
+		quick, err := decoder(false)
+		general, _ := decoder(true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, decoderPair{name, quick, general, []types.Type{s.Fields[3].Type, s.Fields[1].Type}, lines})
+	}
+	add("json", []string{
+		`{"k":1,"v":@,"unread":"x","last":2}`, `{"k":1,"v":"@","unread":"x","last":2}`, `{"k":@,"v":null,"unread":"@","last":2}`,
+		`{"v": @}`, `{"v": "@"}`, `{"v": @`, `{"v": "@`, `{"v":1,"a rather long key":1,"v":@} {"v":"@"}`,
+	}, func(general bool) (Decoder, error) {
+		return JSON(JSONOptions{IgnoreParseErrors: on(0), ISO8601: on(1), FailOnMissingField: on(2), general: general}).Decoder(s)
+	})
+	o := CSVDefaults()
+	o.IgnoreParseErrors, o.EmptyStringAsNull, o.TrimSpaces = on(0), on(1), on(2) && on(3)
+	if o.Delimiter = ",|;\t.-: "[flags>>4&7]; on(7) {
+		o.NullLiteral = new("0")
+	}
+	lines := []string{`1,@,x,2`, `1,"@","x",2`, `@,@,@,@`, `1,@`, `1,@,x,2,`, `1,@,` + strings.Repeat("x", 70) + `,2`, `,@,,`}
+	for i := range lines {
+		lines[i] = strings.ReplaceAll(lines[i], ",", string(o.Delimiter))
+	}
+	add("csv", lines, func(general bool) (Decoder, error) {
+		o.general = general
+		return CSV(o).Decoder(s)
+	})
+	add("named csv", lines, func(general bool) (Decoder, error) {
+		o.general = general
+		d := framing.Dialect{CSV: framing.CSV{Comma: o.Delimiter}, Names: strings.Fields("k v unread last")}
+		return NamedCSV(o, s, d, format.Cells{Decimal: ".,"[flags>>8&1]})
+	})
+	return all
+}
+
+func (p decoderPair) check(t *testing.T, line string) {
+	t.Helper()
+	decode := func(d Decoder) (result []any) {
+		rows := NewRows(p.ts)
+		for range 2 { // JSON has learnt the keys by the second time
+			if err := d([]byte(line), rows); err != nil {
+				result = append(result, err.Error())
+			}
+		}
+		b := rows.Take()
+		for i := range b.N {
+			result = append(result, fmt.Sprint(b.Values(p.ts, i)))
+		}
+		return result
+	}
+	if got, want := decode(p.quick), decode(p.general); !reflect.DeepEqual(got, want) {
+		t.Fatalf("%s, %s as %s: %q, not %q", p.name, line, p.ts[1], got, want)
+	}
+}
+
+func checkQuick(t *testing.T, typeName string, flags uint16, values ...string) {
+	for _, p := range pairsOf(t, typeName, flags) {
+		for _, line := range p.lines {
+			for _, v := range values {
+				p.check(t, strings.ReplaceAll(line, "@", v))
+			}
+		}
+	}
+}
+
+// The fast paths give the rows and the errors of the general parsers.
+func TestQuickEqualsGeneral(t *testing.T) {
+	random, rounds := rand.New(rand.NewPCG(1, 2)), 4
+	if testing.Short() {
+		rounds = 0
+	}
+	for _, typeName := range quickTypes {
+		checkQuick(t, typeName, 0, quickValues...)
+		for range rounds {
+			checkQuick(t, typeName, uint16(random.Uint32()), quickValues...)
+		}
+	}
+}
+
+func FuzzQuickEqualsGeneral(f *testing.F) {
+	for i, v := range quickValues {
+		f.Add(v, uint8(i), uint16(i*37))
+	}
+	f.Fuzz(func(t *testing.T, v string, typeIndex uint8, flags uint16) {
+		checkQuick(t, quickTypes[int(typeIndex)%len(quickTypes)], flags, v)
+	})
+}
+
+func TestDateAt(t *testing.T) {
+	for day := types.Days(1, 1, 1); day <= types.Days(9999, 12, 31); day += 13 {
+		if got, end := dateAt([]byte(types.DateText(day)), 0); got != day || end != 10 {
+			t.Fatalf("%s is day %d, not %d", types.DateText(day), got, day)
+		}
+	}
+}
+
+// Plain values must take the fast paths, which allocate for each batch and not for each row.
+func TestPlainRowsDoNotAllocate(t *testing.T) {
+	s := schemaOf(t, "a BIGINT, b DECIMAL(15, 2), c DATE, d TIMESTAMP(3), e STRING, f DOUBLE")
+	const csv = "123456,-1234.56,1996-03-13,2024-03-05 09:15:00.123,abc,0.5"
+	positional, _ := CSV(CSVDefaults()).Decoder(s)
+	named, _ := NamedCSV(CSVDefaults(), s, framing.Dialect{CSV: framing.CSV{Comma: ','}, Names: Names(s.Fields)}, format.Cells{})
+	json, _ := JSON(JSONOptions{}).Decoder(s)
+	lines := []string{csv, csv, `{"a":123456,"b":-1234.56,"c":"1996-03-13","d":"2024-03-05 09:15:00.123","e":"abc","f":0.5}`}
+	var ts []types.Type
+	for _, f := range s.Fields {
+		ts = append(ts, f.Type)
+	}
+	for i, decode := range []Decoder{positional, named, json} {
+		rows, line := NewRows(ts), []byte(lines[i])
+		allocations := testing.AllocsPerRun(2, func() {
+			for range 1000 {
+				if err := decode(line, rows); err != nil {
+					t.Fatal(err)
+				}
+			}
+			rows.Take()
+		})
+		if allocations > 100 {
+			t.Errorf("decoder %d: %v allocations for 1,000 rows", i, allocations)
+		}
+	}
+}
