@@ -117,6 +117,35 @@ func addDecimal(t types.Type) func(a *DecimalSum, args []*column.Column, r int, 
 	}
 }
 
+// withDecimalLoop gives f, a sum or an average of decimals, a fast path for inserts.
+func withDecimalLoop(t types.Type, f *Function) *Function {
+	general, small := f.Add, t.Physical() == types.Ints
+	f.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
+		if ops != nil {
+			general(accs, at, args, rows, ops)
+			return
+		}
+		in := *args[0]
+		for i, r := range rows {
+			if in.Nulls != nil && in.Null(int(r)) {
+				continue
+			}
+			a := (*DecimalSum)(unsafe.Add(accs[i], at))
+			var s types.Int128
+			if small {
+				s = a.sum().Add(types.Of128(in.Ints[r]))
+			} else {
+				s = a.sum().Add(types.UnpackDecimal(in.Texts[r]))
+			}
+			a.Hi, a.Lo, a.N = s.Hi, s.Lo, a.N+1
+			if s.Hi+1<<62 < 0 && !s.Fits(types.MaxDigits) { // 2^126 has 38 digits
+				a.Lost = true
+			}
+		}
+	}
+	return f
+}
+
 // bindSum has the type of its argument, so that the sum of INT wraps round; only DECIMAL gets all 38 digits. $SUM0 is 0 for no rows.
 func bindSum(c Call) (*Function, error) {
 	t, zero := c.Args[0].Nullable(), c.Name == "$SUM0"
@@ -142,12 +171,13 @@ func bindSum(c Call) (*Function, error) {
 		}}.make(), nil
 	case t.Kind == types.Decimal:
 		result.Precision = types.MaxDigits
-		return parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge, value: func(a *DecimalSum) types.Value {
+		f := parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge, value: func(a *DecimalSum) types.Value {
 			if a.N == 0 && !zero || a.Lost {
 				return nil
 			}
 			return a.sum()
-		}}.make(), nil
+		}}.make()
+		return withDecimalLoop(t, f), nil
 	}
 	return nil, c.wrongType("a number")
 }
@@ -197,9 +227,12 @@ func bindAvg(c Call) (*Function, error) {
 	case t.Kind == types.Decimal:
 		result := types.Type{Kind: types.Decimal, Precision: types.MaxDigits, Scale: max(6, t.Scale)}
 		up := types.Pow10(result.Scale - t.Scale).Big()
-		return parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge, value: func(a *DecimalSum) types.Value {
+		f := parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge, value: func(a *DecimalSum) types.Value {
 			if a.N == 0 || a.Lost {
 				return nil
+			}
+			if sum, small := a.sum().Int64(); small {
+				return types.Product(sum, up.Int64()).DivRound(a.N)
 			}
 			v := a.sum().Big()
 			x, ok := types.OfBig(types.DivHalfUp(v.Mul(v, up), big.NewInt(a.N)), types.MaxDigits)
@@ -207,7 +240,8 @@ func bindAvg(c Call) (*Function, error) {
 				return nil
 			}
 			return x
-		}}.make(), nil
+		}}.make()
+		return withDecimalLoop(t, f), nil
 	}
 	return nil, c.wrongType("a number")
 }

@@ -185,14 +185,7 @@ func decimals(c *Call, args []Kernel, _ *Env) Kernel {
 		c.Args[0].Type().Physical() == types.Ints && c.Args[1].Type().Physical() == types.Ints:
 		return products(args)
 	}
-	return rowByRow(c, args, decimalFunc(func(r *row) types.Int128 {
-		x, y := r.decimal(0), r.decimal(1)
-		v, ok := decimal(c, x, y, a.Scale, b.Scale)
-		if !ok {
-			r.setNull()
-		}
-		return v
-	}), true)
+	return wideDecimals(c, args)
 }
 
 // products are those of numbers of 64 bits, which always have room.
@@ -244,14 +237,6 @@ func decimal(c *Call, x, y types.Int128, sx, sy int) (types.Int128, bool) {
 			return a.Add(b).Rescale(s, scale, digits)
 		}
 	}
-	if c.Name == "*" && scale == sx+sy {
-		if a, ok := x.Int64(); ok {
-			if b, ok := y.Int64(); ok {
-				v := types.Product(a, b)
-				return v, v.Fits(digits)
-			}
-		}
-	}
 	a, b := x.Big(), y.Big()
 	at := sx + sy // the scale of the result so far
 	switch c.Name {
@@ -280,7 +265,12 @@ func decimal(c *Call, x, y types.Int128, sx, sy int) (types.Int128, bool) {
 	return types.OfBig(a, digits)
 }
 
-func pow10(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
+func pow10(n int) *big.Int {
+	if n >= 0 && n <= types.MaxDigits {
+		return types.Pow10(n).Big()
+	}
+	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil)
+}
 
 // negative is -x.
 func negative(x Expr) *Call {

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
-	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -290,37 +289,5 @@ func inConstants(x Expr, items []Expr) Expr {
 		}
 		args = append(args, item)
 	}
-	return &Call{Name: "IN", Args: args, T: types.Type{Kind: types.Boolean, NotNull: x.Type().NotNull},
-		compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
-			var in any
-			if t.Physical() == types.Texts {
-				set := map[string]bool{}
-				for _, item := range c.Args[1:] {
-					set[types.Pack(t, item.(*Literal).Value)] = true
-				}
-				in = boolFunc(func(r *row) bool { return set[r.text(0)] })
-			} else {
-				in = inInts(t, c.Args[1:])
-			}
-			return rowByRow(c, kernels[:1], in, true)
-		}}
-}
-
-// fewItems is up to how many whole numbers are looked at one by one.
-const fewItems = 8
-
-func inInts(t types.Type, items []Expr) boolFunc {
-	var all column.Column
-	for i, item := range items {
-		all.Append(t, i, item.(*Literal).Value)
-	}
-	if len(items) <= fewItems {
-		list := all.Ints
-		return func(r *row) bool { return slices.Contains(list, r.int(0)) }
-	}
-	set := map[int64]bool{}
-	for _, v := range all.Ints {
-		set[v] = true
-	}
-	return func(r *row) bool { return set[r.int(0)] }
+	return &Call{Name: "IN", Args: args, T: types.Type{Kind: types.Boolean, NotNull: x.Type().NotNull}, compile: compileIn}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -114,6 +115,14 @@ func (b *binder) like(e *ast.Like) (Expr, error) {
 func compileLike(c *Call, kernels []Kernel, _ *Env) Kernel {
 	var last, lastEscape string
 	var match func(string) bool
+	if pattern, ok := constantText(c.Args[1]); ok && len(c.Args) == 2 && c.Name == "LIKE" { // without ESCAPE, no pattern is invalid
+		match = likeMatcher(c, pattern, "")
+		return intsTo(kernels[0], func(to []int64, x *column.Column, rows []int32) {
+			for _, r := range rows {
+				to[r] = bit(match(x.Texts[r]))
+			}
+		})
+	}
 	return rowByRow(c, kernels, boolFunc(func(r *row) bool {
 		escape := ""
 		if len(r.args) == 3 {

@@ -30,12 +30,18 @@ func init() {
 	defineUnix()
 	define("EXTRACT(word, any) bigint", prepared(func(c *Call, env *Env) any {
 		t := c.Args[1].Type()
+		if unit, ok := constantText(c.Args[0]); ok && t.Kind == types.Date && isUnitOfDate(unit) {
+			return partOfDate(unit, 1)
+		}
 		return intFunc(func(r *row) int64 { return unitOf(r, r.text(0), t, r.int(1), env.zone()) })
 	}))
 	for name, unit := range map[string]string{"YEAR": "YEAR", "QUARTER": "QUARTER", "MONTH": "MONTH", "WEEK": "WEEK", "DAYOFYEAR": "DOY",
 		"DAYOFMONTH": "DAY", "DAYOFWEEK": "DOW", "HOUR": "HOUR", "MINUTE": "MINUTE", "SECOND": "SECOND"} {
 		define(name+"(time) bigint", prepared(func(c *Call, env *Env) any {
 			t := c.Args[0].Type()
+			if t.Kind == types.Date && isUnitOfDate(unit) {
+				return partOfDate(unit, 0)
+			}
 			return intFunc(func(r *row) int64 { return unitOf(r, unit, t, r.int(0), env.zone()) })
 		}))
 	}
@@ -78,6 +84,19 @@ func init() {
 			return standardPattern.Format(m.std())
 		})
 	}))
+}
+
+func isUnitOfDate(unit string) bool {
+	_, ok := unitOfDate(unit, 0)
+	return ok
+}
+
+// partOfDate extracts a unit from the DATE in an argument.
+func partOfDate(unit string, arg int) intFunc {
+	return func(r *row) int64 {
+		v, _ := unitOfDate(unit, r.int(arg))
+		return v
+	}
 }
 
 func orNull(r *row) func(v int64, ok bool) int64 {

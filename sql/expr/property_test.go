@@ -74,13 +74,16 @@ func TestDecimalsAgainstBig(t *testing.T) {
 		typ := types.Type{Kind: types.Decimal, Precision: p, Scale: r.IntN(p + 1)}
 		v := new(big.Int).SetUint64(r.Uint64())
 		v.Mul(v, new(big.Int).SetUint64(r.Uint64())).Mod(v, pow10(1+r.IntN(p)))
+		if r.IntN(2) == 0 { // few digits, as most values have, and many ties
+			v.Mod(v, pow10(1+r.IntN(6)))
+		}
 		x, _ := types.OfBig(v, p)
 		if r.IntN(2) == 0 {
 			x = x.Neg()
 		}
 		return typ, x
 	}
-	for range 4_000 {
+	for range 8_000 {
 		ta, x := decimalOf()
 		tb, y := decimalOf()
 		batch, a, b := two(ta, tb, x, y)

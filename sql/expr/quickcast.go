@@ -36,6 +36,9 @@ func quickCast(from, to types.Type, x Kernel) Kernel {
 	case from.Kind == types.Decimal && to.Kind == types.Decimal && from.Scale == to.Scale && from.Precision <= to.Precision && from.Physical() == to.Physical():
 		return x
 	case (from.Kind == types.Decimal || from.IsWhole()) && to.Kind == types.Decimal:
+		if up := to.Scale - from.AsDecimal().Scale; up >= 0 && from.Physical() == types.Ints && to.Physical() == types.Ints {
+			return scaledUp(x, up, to.Precision)
+		}
 		return rescaled(from, to, x)
 	case from.Kind == types.Float && to.Kind == types.Double:
 		return x

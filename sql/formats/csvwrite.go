@@ -15,7 +15,8 @@ type csvWriter struct {
 	columns []types.Field
 	null    string
 	// safe is the least character that never asks for quotes.
-	safe byte
+	safe    byte
+	scratch []byte
 }
 
 // longCell is from how many bytes on a text is put in quotes without being looked through, as Flink does.
@@ -39,19 +40,37 @@ func (w *csvWriter) encode(buf []byte, b *column.Batch, row int) ([]byte, error)
 		if i > 0 {
 			buf = append(buf, w.options.Delimiter)
 		}
-		t := w.columns[i].Type
-		v := b.Columns[i].Value(t, row)
-		text := w.text(t, v)
-		if v == nil || t.IsNumber() || t.Kind == types.Boolean {
-			buf = append(buf, text...)
-			continue
-		}
-		if w.options.NoFormulas && formula.In(text) {
-			text = "'" + text
-		}
-		buf = w.quoted(buf, text)
+		buf = w.cell(buf, &w.columns[i].Type, &b.Columns[i], row)
 	}
 	return buf, nil
+}
+
+func (w *csvWriter) cell(buf []byte, t *types.Type, c *column.Column, row int) []byte {
+	if t.Kind == types.Null || c.Null(row) {
+		return append(buf, w.null...)
+	}
+	o, done := &w.options, false
+	if !o.general && (t.Kind != types.Decimal || o.Scientific == nil || !*o.Scientific) {
+		if buf, done = appendNumber(buf, t, c, row, o.Scientific != nil); done {
+			return buf
+		}
+		w.scratch, done = appendMoment(w.scratch[:0], t, c, row, false)
+	}
+	var text string
+	switch {
+	case done:
+		text = str(w.scratch)
+	case t.Kind == types.Varchar || t.Kind == types.Char:
+		text = c.Texts[row]
+	default:
+		if text = w.text(*t, c.Value(*t, row)); t.IsNumber() || t.Kind == types.Boolean {
+			return append(buf, text...)
+		}
+	}
+	if o.NoFormulas && formula.In(text) {
+		text = "'" + text
+	}
+	return w.quoted(buf, text)
 }
 
 // text is a value as it stands in a cell.
@@ -111,7 +130,9 @@ func (w *csvWriter) quoted(buf []byte, s string) []byte {
 	if plain {
 		return append(buf, s...)
 	}
-	buf = append(buf, o.Quote)
+	if buf = append(buf, o.Quote); o.Escape == 0 && strings.IndexByte(s, o.Quote) < 0 {
+		return append(append(buf, s...), o.Quote)
+	}
 	for i := range len(s) {
 		if s[i] == o.Quote || s[i] == o.Escape && o.Escape != 0 {
 			buf = append(buf, s[i])

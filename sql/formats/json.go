@@ -29,7 +29,7 @@ type JSONOptions struct {
 	IgnoreNullFields           bool // encode.ignore-null-fields
 	PlainDecimals              bool // encode.decimal-as-plain-number: with the zeros at their end
 
-	flink bool // write Flink's bytes: 1E+2 for 100, and its escapes
+	flink   bool // write Flink's bytes: 1E+2 for 100, and its escapes
 	general bool // use no fast path; for tests
 }
 
@@ -67,7 +67,7 @@ type jsonRow struct {
 	columns []types.Field
 	index   map[string]int
 	last    []expected
-	quick []quickParser // by column
+	quick   []quickParser // by column
 	scratch []byte
 }
 

@@ -34,7 +34,7 @@ func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) ([]byte, error
 	start := len(buf)
 	buf = append(buf, '{')
 	for i := range w.columns {
-		c, t := &b.Columns[i], w.columns[i].Type
+		c, t := &b.Columns[i], &w.columns[i].Type
 		null := c.Null(row)
 		if null && w.options.IgnoreNullFields {
 			continue
@@ -46,18 +46,33 @@ func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) ([]byte, error
 		switch {
 		case null:
 			buf = append(buf, "null"...)
-		case t.IsWhole():
-			buf = strconv.AppendInt(buf, c.Ints[row], 10)
-		case t.IsText():
+		case t.Kind == types.Varchar || t.Kind == types.Char:
 			buf = w.text(buf, c.Texts[row])
 		default:
+			var done bool
+			if buf, done = w.appendQuickly(buf, t, c, row); done {
+				continue
+			}
 			var err error
-			if buf, err = w.append(buf, t, c.Value(t, row)); err != nil {
+			if buf, err = w.append(buf, *t, c.Value(*t, row)); err != nil {
 				return buf[:start], fmt.Errorf("column %s: %w", w.columns[i].Name, err)
 			}
 		}
 	}
 	return append(buf, '}'), nil
+}
+
+func (w *jsonWriter) appendQuickly(b []byte, t *types.Type, c *column.Column, row int) ([]byte, bool) {
+	if w.options.general || w.options.flink && t.Kind == types.Decimal {
+		return b, false
+	}
+	if out, done := appendNumber(b, t, c, row, w.options.PlainDecimals); done {
+		return out, true
+	}
+	if out, done := appendMoment(append(b, '"'), t, c, row, w.options.ISO8601); done {
+		return append(out, '"'), true
+	}
+	return b, false
 }
 
 // append writes a boxed value.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/framing"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -161,6 +162,54 @@ func TestPlainRowsDoNotAllocate(t *testing.T) {
 		})
 		if allocations > 100 {
 			t.Errorf("decoder %d: %v allocations for 1,000 rows", i, allocations)
+		}
+	}
+}
+
+// The writers' fast paths give the bytes of their general paths.
+func TestQuickWritersEqualGeneral(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	for _, typeName := range append(quickTypes, "DECIMAL(18, 18)", "DECIMAL(9, 0)", "TIME(3)") {
+		s := schemaOf(t, "v "+typeName)
+		rows := column.Builder{Types: []types.Type{s.Fields[0].Type}}
+		for _, text := range quickValues {
+			if v, ok := ParseText(rows.Types[0], text); ok {
+				rows.Row(insert, v)
+			}
+		}
+		for of := rows.Types[0]; rows.N < 300 && of.Physical() == types.Ints; {
+			switch v := int64(random.Uint64()) >> random.IntN(64); {
+			case of.Kind == types.Decimal:
+				rows.Row(insert, types.Of128(v%powersOfTen[of.Precision]))
+			case of.IsTimestamp():
+				rows.Row(insert, v/4)
+			default:
+				rows.Row(insert, v%4_000_000)
+			}
+		}
+		for _, formatOf := range []func(general bool) *Format{
+			func(general bool) *Format { return JSON(JSONOptions{general: general}) },
+			func(general bool) *Format {
+				return JSON(JSONOptions{general: general, ISO8601: true, PlainDecimals: true})
+			},
+			func(general bool) *Format {
+				return CSV(CSVOptions{general: general, Delimiter: ',', Quote: '"', NoFormulas: true})
+			},
+			func(general bool) *Format {
+				return CSV(CSVOptions{general: general, Delimiter: '|', Scientific: new(false)})
+			},
+			func(general bool) *Format {
+				return CSV(CSVOptions{general: general, Delimiter: '|', Scientific: new(true)})
+			},
+		} {
+			quick, _ := formatOf(false).Encoder(s)
+			general, _ := formatOf(true).Encoder(s)
+			for i := range rows.N {
+				got, _ := quick(nil, &rows.Batch, i)
+				if want, err := general(nil, &rows.Batch, i); err != nil || string(got) != string(want) {
+					t.Fatalf("%s: %s, not %s (%v)", typeName, got, want, err)
+				}
+			}
 		}
 	}
 }

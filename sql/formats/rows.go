@@ -19,7 +19,7 @@ type Rows struct {
 	forms []types.Physical
 	texts []byte // the piece of memory that texts are copied to
 	size  int    // rows of recent batches: the next is likely to have as many
-	room int // rows that the columns have; those after Batch.N are zero and NULL
+	room  int    // rows that the columns have; those after Batch.N are zero and NULL
 }
 
 // NewRows makes an empty Rows.

@@ -74,6 +74,24 @@ func (x Int128) Add(y Int128) Int128 {
 // Sub is x - y.
 func (x Int128) Sub(y Int128) Int128 { return x.Add(y.Neg()) }
 
+// DivRound is x / d, rounded half away from zero. d is not 0.
+func (x Int128) DivRound(d int64) Int128 {
+	a, divisor := x.Abs(), uint64(max(d, -d))
+	hi, rest := uint64(0), uint64(a.Hi)
+	if rest >= divisor {
+		hi, rest = rest/divisor, rest%divisor
+	}
+	lo, rest := bits.Div64(rest, a.Lo, divisor)
+	q := Int128{int64(hi), lo}
+	if rest >= divisor-rest {
+		q = q.Add(Of128(1))
+	}
+	if x.Hi < 0 != (d < 0) {
+		return q.Neg()
+	}
+	return q
+}
+
 // Big is x as a big.Int.
 func (x Int128) Big() *big.Int {
 	a := x.Abs()
@@ -114,6 +132,13 @@ func Pow10(n int) Int128 { return pow10[n] }
 
 // Fits says whether x has no more than the given digits.
 func (x Int128) Fits(digits int) bool {
+	if _, small := x.Int64(); small && digits > SmallDecimal {
+		return true
+	}
+	return x.fits(digits)
+}
+
+func (x Int128) fits(digits int) bool {
 	return digits >= MaxDigits+1 || x.Abs().Cmp(pow10[max(digits, 0)]) < 0
 }
 
@@ -142,9 +167,8 @@ func (x Int128) Rescale(from, to, digits int) (Int128, bool) {
 			return out, out.Fits(digits)
 		}
 	}
-	if v, ok := x.Int64(); ok && to < from && from-to <= SmallDecimal {
-		unit := int64(pow10[from-to].Lo)
-		out := Of128(v/unit + v%unit*2/unit) // half away from zero
+	if to < from && from-to <= SmallDecimal {
+		out := x.DivRound(int64(pow10[from-to].Lo))
 		return out, out.Fits(digits)
 	}
 	v := x.Big()

@@ -43,7 +43,7 @@ func PackDecimal(x Int128) string {
 const (
 	decimalBytes = 16
 	// decimalsTogether is how many decimals of a DecimalPacker lie in one piece of memory. Who keeps one keeps them all.
-	decimalsTogether = 16
+	decimalsTogether = 64
 )
 
 func putDecimal(b []byte, x Int128) {
@@ -52,17 +52,20 @@ func putDecimal(b []byte, x Int128) {
 }
 
 // DecimalPacker is PackDecimal for many.
-type DecimalPacker struct{ free []byte }
+type DecimalPacker struct {
+	piece *[decimalsTogether][decimalBytes]byte
+	left  uint // places in piece
+}
 
 // Pack is PackDecimal.
 func (p *DecimalPacker) Pack(x Int128) string {
-	if len(p.free) == 0 {
-		p.free = make([]byte, decimalBytes*decimalsTogether)
+	if p.left == 0 {
+		p.piece, p.left = new([decimalsTogether][decimalBytes]byte), decimalsTogether
 	}
-	b := p.free[:decimalBytes]
-	p.free = p.free[decimalBytes:]
-	putDecimal(b, x)
-	return unsafe.String(unsafe.SliceData(b), decimalBytes)
+	p.left--
+	b := &p.piece[p.left%decimalsTogether]
+	putDecimal(b[:], x)
+	return unsafe.String(&b[0], decimalBytes)
 }
 
 // UnpackDecimal reads PackDecimal's form.

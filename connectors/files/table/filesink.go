@@ -119,17 +119,22 @@ func (f *filesystem) encoding(fields []types.Field) (files.Encoding[fileRow], er
 
 func parquetEncoding(fields []types.Field, codec string, zone *time.Location) files.Encoding[fileRow] {
 	ts := connector.TypesOf(fields)
+	shifts := zone != nil && zone != time.UTC && slices.ContainsFunc(ts, mayHaveTimestamps)
 	return files.Encoding[fileRow]{Ext: "parquet", Whole: true, Start: func() (rowEncoder, flusher, error) {
 		w, err := parquet.NewRowWriter(fields, codec)
 		return func(buf []byte, r *fileRow) ([]byte, error) {
-			row := r.stored.Values(ts, r.i)
-			if zone != nil {
-				shiftTimestamps(types.Type{Kind: types.Row, Fields: fields}, row, types.Type.Instant, zone)
+			if !shifts {
+				return w.AppendFrom(buf, r.i, func(c int) *parquet.Vector { return (*parquet.Vector)(&r.stored.Columns[c]) },
+					func(c int) types.Value { return r.stored.Columns[c].Value(ts[c], r.i) })
 			}
+			row := r.stored.Values(ts, r.i)
+			shiftTimestamps(types.Type{Kind: types.Row, Fields: fields}, row, types.Type.Instant, zone)
 			return w.Append(buf, row)
 		}, w.End, err
 	}}
 }
+
+func mayHaveTimestamps(t types.Type) bool { return t.IsTimestamp() || t.Elem != nil || t.Fields != nil }
 
 func avroEncoding(fields []types.Field, codec string, schemaOf func([]types.Field) (string, error)) (e files.Encoding[fileRow], err error) {
 	schema, err := schemaOf(fields)

@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -136,6 +137,37 @@ var usualFields = []types.Field{
 	{Name: "d15_2", Type: decimal(15, 2)}, {Name: "d38_10", Type: decimal(38, 10)}, {Name: "date", Type: types.Of(types.Date)},
 	{Name: "f64", Type: types.Of(types.Double)}, {Name: "bool", Type: types.Of(types.Boolean)}, {Name: "text", Type: types.Of(types.Varchar)},
 	{Name: "list", Type: types.Type{Kind: types.Array, Elem: new(types.Of(types.Int))}},
+}
+
+// The files have what has broken other readers: nulls in dictionary pages (parquet-dotnet 57), pages of only nulls (parquet-java 1419,
+// Iceberg 17017), and a dictionary that is given up within a batch (Velox 2829). Reading also resumes after nulls (SPARK-36123).
+func TestBatchesHaveTheWrittenValues(t *testing.T) {
+	var written [][3]*int64 // an integer, an unscaled decimal and the length of a string
+	if text, err := os.ReadFile("testdata/encodings.json"); err != nil || json.Unmarshal(text, &written) != nil || len(written) != 150 {
+		t.Fatalf("%d rows: %v", len(written), err)
+	}
+	s := sourceOf(usualFields[1], usualFields[3], usualFields[8])
+	for name, data := range fixtures(t) {
+		for row := 0; row < len(written) && !strings.Contains(name, "duckdb"); row += 11 {
+			file, err := parquet.Open(bytes.NewReader(data), int64(len(data)), parquetRow(s.wanted, ""))
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = file.SeekTo(int64(row), 150)
+			b, first := s.parquetBatches(file)(1024)
+			if b.N == 0 || first != int64(row+1) || file.Row() != int64(row+b.N) {
+				t.Fatalf("%s: %d rows from %d, not from %d", name, b.N, first, row+1)
+			}
+			for i := range b.N {
+				for c, got := range []int64{b.Columns[0].Ints[i], b.Columns[1].Ints[i], int64(len(b.Columns[2].Texts[i]))} {
+					if want := written[row+i][c]; b.Columns[c].Null(i) != (want == nil) || want != nil && got != *want {
+						t.Fatalf("%s from row %d: column %d of row %d is %d", name, row, c, row+i, got)
+					}
+				}
+			}
+			_ = file.Close()
+		}
+	}
 }
 
 // The fallback to records would hide a decoder that refuses valid pages.

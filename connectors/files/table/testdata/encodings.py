@@ -1,5 +1,6 @@
 """Writes the files encodings-*.parquet with pyarrow 16: the same rows in each encoding, with small pages and two row groups."""
 
+import json
 import random
 from decimal import Decimal, getcontext
 
@@ -13,7 +14,7 @@ random.seed(1)
 
 def column(kind, draw):
     """Has random nulls, then only nulls, then none."""
-    return pa.array([None if i < 50 and random.random() < 0.3 or 50 <= i < 80 else draw() for i in range(ROWS)], kind)
+    return pa.array([None if i < 50 and random.random() < 0.3 or 50 <= i < 85 else draw() for i in range(ROWS)], kind)
 
 
 def integers(kind, low, high):
@@ -61,6 +62,10 @@ for name, options in {
 }.items():
     common = {"row_group_size": 100, "data_page_size": 1, "write_batch_size": 27, "store_schema": False, "compression": "snappy"}
     pq.write_table(table, f"encodings-{name}.parquet", **common, **options)
+
+with open("encodings.json", "w") as out:
+    rows = [[row["i64"], row["d15_2"] and row["d15_2"].scaleb(2), row["text"] and len(row["text"].encode())] for row in table.to_pylist()]
+    json.dump([[v if v is None else int(v or 0) for v in row] for row in rows], out, separators=(",", ":"))
 
 # DuckDB stores decimals as INT32 and INT64, which this version of pyarrow cannot:
 #   COPY (SELECT d2_1, d9_2, d15_2, d18_0, d38_10 FROM 'encodings-plain.parquet') TO 'encodings-duckdb.parquet'
