@@ -64,7 +64,8 @@ for name, options in {
     pq.write_table(table, f"encodings-{name}.parquet", **common, **options)
 
 with open("encodings.json", "w") as out:
-    rows = [[row["i64"], row["d15_2"] and row["d15_2"].scaleb(2), row["text"] and len(row["text"].encode())] for row in table.to_pylist()]
+    rows = table.select(["i64", "d15_2", "text"]).to_pylist()
+    rows = [[row["i64"], row["d15_2"] and row["d15_2"].scaleb(2), row["text"] and len(row["text"].encode())] for row in rows]
     json.dump([[v if v is None else int(v or 0) for v in row] for row in rows], out, separators=(",", ":"))
 
 # DuckDB stores decimals as INT32 and INT64, which this version of pyarrow cannot:
