@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"runtime"
 	"slices"
 	"time"
 
@@ -41,7 +42,7 @@ type QueuedInput interface {
 // A subtask with unaligned checkpoints cuts its input into pieces, because it can take a snapshot only between two.
 const (
 	// pieceTime is how long a piece should take.
-	pieceTime = 10 * time.Millisecond
+	pieceTime = 2 * time.Millisecond
 	// pieceWindow is the time over which the rate is averaged for that.
 	pieceWindow = 100 * time.Millisecond
 )
@@ -81,10 +82,16 @@ func (p *pieceMeter) left() int {
 	return p.limit - p.rows
 }
 
+// endTurn also yields the core after a long turn. When subtasks keep all cores busy, each message and each write of a
+// checkpoint would otherwise wait 10 ms or more for Go to preempt one of them.
 func (p *pieceMeter) endTurn(now int64) {
-	if p != nil && p.rows > 0 {
-		p.meter.add(p.rows, now-p.began)
-		p.rows = 0
+	if p == nil || p.rows == 0 {
+		return
+	}
+	took := now - p.began
+	p.meter.add(p.rows, took)
+	if p.rows = 0; took >= int64(pieceTime/2) {
+		runtime.Gosched()
 	}
 }
 
