@@ -160,7 +160,18 @@ bench-watch: ## what metrics, traces and an open page cost a job, and the memory
 test-watch: $(if $(filter page,$(ONLY)),,bin/jaeger bin/flink-dashboard) ## the page and Flink's dashboard in chromium; Prometheus, InfluxDB, Graphite, StatsD and Jaeger as receivers. Needs Node.js and Maven: ONLY=page
 	@which chromium $(if $(filter page,$(ONLY)),,prometheus influxd carbon-cache) >/dev/null || { apt-get update -q && apt-get install -y --no-install-recommends chromium prometheus influxdb graphite-carbon; }
 	$(BUILD) -o bin/e2e-node ./web/e2e
-	cd web/e2e && npm ci --omit=optional && node --test --test-concurrency=1 --test-reporter=spec $(or $(ONLY),*).test.js
+	cd web/e2e && npm ci --omit=optional && node --test --test-concurrency=1 --test-reporter=spec $(addsuffix .test.js,$(or $(ONLY),flink page receivers))
+
+bin/ranger: testservers/ranger/pom.xml
+	mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(CURDIR)/$@
+	touch $@
+
+.PHONY: test-security
+test-security: bin/ranger ## logins with MIT Kerberos and an OpenID Connect provider, and policies against Ranger's library. Needs Node.js, Maven and Java 17
+	@which chromium krb5kdc kadmin.local kinit curl >/dev/null || { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium curl krb5-kdc krb5-admin-server krb5-user; }
+	WEIR_TEST_RANGER_JARS=$(CURDIR)/bin/ranger go test -count=1 ./security/...
+	$(BUILD) -o bin/e2e-node ./web/e2e
+	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec security.test.js
 
 check: ## what must be green before a commit: format, vet, house rules, unit tests, SEEDS=200 of the simulator
 	@bad=$$(gofmt -l .); test -z "$$bad" || { echo "not formatted, run gofmt -w on:"; echo "$$bad"; exit 1; }

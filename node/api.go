@@ -165,6 +165,7 @@ func (a *api) job(j metadata.Job) web.Job {
 	w := web.Job{
 		ID: string(j.ID), Name: registry.ShownName(j), State: web.JobState(j.State), Reason: j.Reason, Started: j.Submitted, Ended: j.Ended,
 		Parallelism: j.Parallelism, MaxParallelism: j.MaxParallelism, Attempt: int64(j.Attempt), Restarts: j.Restarts, Fingerprint: j.Fingerprint,
+		Owner: ownerOf(j),
 	}
 	if s := a.p.env.Jobs.Status(j.ID); j.Ended == 0 && s.Attempt > 0 {
 		w.State, w.Reason, w.Attempt, w.Restarts = web.JobState(s.State.String()), s.Reason, int64(s.Attempt), int64(s.Restarts)
@@ -274,7 +275,7 @@ func (a *api) Graph(_ context.Context, s web.Submission) (web.Graph, error) {
 }
 
 // Submit implements web.Commands.
-func (a *api) Submit(_ context.Context, s web.Submission) (string, error) {
+func (a *api) Submit(ctx context.Context, s web.Submission) (string, error) {
 	if s.Executable != "" {
 		a.p.host.removing.RLock()
 		defer a.p.host.removing.RUnlock()
@@ -283,7 +284,10 @@ func (a *api) Submit(_ context.Context, s web.Submission) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	id, err := a.p.submit(submission{key: s.Key, job: job, program: s.Executable, params: params, parallelism: s.Parallelism, restore: s.FromSavepoint, allowNonRestored: s.AllowNonRestored, settings: s.Settings})
+	id, err := a.p.submit(submission{
+		key: s.Key, job: job, program: s.Executable, params: params, parallelism: s.Parallelism, restore: s.FromSavepoint,
+		allowNonRestored: s.AllowNonRestored, settings: s.Settings, owner: submitter(ctx),
+	})
 	switch {
 	case errors.Is(err, errNotLeading):
 		return "", &web.NotLeader{Leader: a.leader()}

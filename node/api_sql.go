@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/node/cli"
+	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
@@ -54,6 +55,9 @@ func (a *api) RunSQL(ctx context.Context, script string, send func(web.SQLMessag
 		return err
 	}
 	defer own.Close()
+	if u, ok := security.UserOf(ctx); ok {
+		own = own.With(security.UserHeader, u.Encode())
+	}
 	cfg, explaining := cli.SQLSession(ctx, own), false
 	cfg.Detach = true
 	cfg.Notes = func(text string) { send(web.SQLMessage{Note: text}) }

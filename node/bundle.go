@@ -2,4 +2,8 @@
 
 package node
 
-import _ "github.com/weirstream/weir/metrics/export" // registers the OTLP exporters
+import (
+	_ "github.com/weirstream/weir/metrics/export"    // registers the OTLP exporters
+	_ "github.com/weirstream/weir/security/kerberos" // registers SPNEGO
+	_ "github.com/weirstream/weir/security/oidc"     // registers OpenID Connect
+)

@@ -38,6 +38,7 @@ import (
 	"github.com/weirstream/weir/node/tlsfiles"
 	"github.com/weirstream/weir/node/version"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/timeservice"
 	"github.com/weirstream/weir/web"
 )
@@ -80,8 +81,9 @@ type process struct {
 	cold     *coldState
 	dataPort net.Listener // opened before its time, in such a process
 	http     *web.Server
-	httpPort net.Listener // from openHTTP to serveHTTP
-	httpAt   string       // as others reach it
+	httpPort net.Listener    // from openHTTP to serveHTTP
+	guard    *security.Guard // nil without weir.access.file
+	httpAt   string          // as others reach it
 
 	changed    chan struct{} // gossip or raft have changed
 	following  atomic.Pointer[actors.Ref]
@@ -456,6 +458,9 @@ func (p *process) openHTTP() error {
 	cfg.Hosts, cfg.PeersKnown = p.ownHosts(at), p.tls != nil && p.set.TLS.REST || p.set.GossipKeysFile != "" || p.secret != nil
 	if p.tls != nil && p.set.TLS.REST {
 		cfg.TLS, cfg.PeerTLS = p.tls.HTTPServer(p.set.TLS.RESTMutual), p.tls.Client()
+	}
+	if err := p.openGuard(&cfg); err != nil {
+		return errors.Join(err, ln.Close())
 	}
 	if p.http, err = web.New(cfg); err != nil {
 		return errors.Join(err, ln.Close())

@@ -31,6 +31,7 @@ type jobOptions struct {
 	Settings         map[string]string // that were given for this job alone: the above has what became of them
 	Places           []string          `json:",omitempty"` // that no other job should write to
 	Backend          settings.Backend  `json:",omitempty"` // if the job has its own
+	Owner            string            `json:",omitempty"` // the user who submitted it
 
 	Scaling      jobgraph.Scaling      `json:",omitzero"`  // the parallelism of single operators
 	Requirements map[string]web.Bounds `json:",omitempty"` // Flink's resource requirements, by UID

@@ -9,10 +9,12 @@ import (
 
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/sqlengine"
+	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/sql/session"
 )
 
 // openSQL has the node answer the SQL gateway protocol, if it is to. Sessions are clients of the node's own API.
-// The gateway asks for the same token as HTTP.
+// The gateway asks for the same credentials as HTTP.
 func (p *process) openSQL() error {
 	if p.set.SQLPort == 0 {
 		return nil
@@ -35,10 +37,17 @@ func (p *process) openSQL() error {
 		return fmt.Errorf("sql-gateway.endpoint.rest.port: %w", err)
 	}
 	p.log.Info("SQL gateway", "address", "http://"+l.Addr().String())
+	serve := func() error { return sqlengine.ServeWithTokens(p.ctx, l, cli.SQLSession(p.ctx, own), tokens) }
+	if p.guard != nil {
+		sessionOf := func(u security.User) session.Config {
+			return cli.SQLSession(p.ctx, own.With(security.UserHeader, u.Encode()))
+		}
+		serve = func() error { return sqlengine.ServeUsers(p.ctx, l, p.guard, sessionOf) }
+	}
 	p.ended.Add(1)
 	go func() { // ends when the process is closed
 		defer p.ended.Done()
-		if err := sqlengine.ServeWithTokens(p.ctx, l, cli.SQLSession(p.ctx, own), tokens); err != nil {
+		if err := serve(); err != nil {
 			p.log.Error("the SQL gateway has failed", "error", err)
 		}
 	}()

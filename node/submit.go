@@ -31,6 +31,7 @@ type submission struct {
 	restore          string // a path or "", or "latest"
 	allowNonRestored bool
 	settings         map[string]string // of this job alone, by key
+	owner            string
 }
 
 // tailBytes of a digest end a job's id, and again its run: people type ids, and two jobs of a name rarely have the same.
@@ -61,6 +62,9 @@ func (p *process) submit(s submission) (flow.JobID, error) {
 	s.key = cmp.Or(s.key, cluster.NewID())
 	id, run := s.names()
 	if j, ok := p.records.Job(id); ok {
+		if owner := ownerOf(j); owner != s.owner && owner != "" && s.owner != "" {
+			return "", fmt.Errorf("another user has submitted job %s with this key: use another key: %w", id, metadata.ErrExists)
+		}
 		return id, p.submittedAgain(j, run)
 	}
 	p.followRecorded() // a new leader may not have looked yet
@@ -208,6 +212,6 @@ func (p *process) optionsOf(id flow.JobID, s *submission, places []string) ([]by
 	return json.Marshal(jobOptions{
 		Checkpointing: set.Checkpointing, Restart: set.Restart, NoChaining: !p.set.Chaining, AllowNonRestored: s.allowNonRestored,
 		SlotTimeout: flow.Duration(p.set.SlotRequestTimeout), CancelTimeout: flow.Duration(p.set.CancelTimeout), OnDamage: set.OnDamage, Settings: s.settings,
-		Places: places, Backend: backend,
+		Places: places, Backend: backend, Owner: s.owner,
 	})
 }

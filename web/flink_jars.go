@@ -229,6 +229,7 @@ func postFlinkRun(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	r.event().Job = id
 	return ok(flinkRun{FlinkJobID(id)})
 }
 

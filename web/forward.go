@@ -77,6 +77,7 @@ func (s *Server) forward(w http.ResponseWriter, r *request, to, who string) {
 			pr.Out.Header.Del("Origin") // was checked here, against the address the browser knows
 			pr.Out.Header.Del("Sec-Fetch-Site")
 			s.peers.authorize(pr.Out)
+			passUser(pr.Out)
 		},
 		FlushInterval: -1,
 		ErrorLog:      s.http.ErrorLog,

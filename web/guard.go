@@ -75,7 +75,8 @@ func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, text
 }
 
 // note has a request in the log that may have changed something: who sent it, and what came of it. Its parameters may be secret.
-func (s *Server) note(r *http.Request, status int) {
+func (s *Server) note(r *http.Request, sent *sentWriter) {
+	status := sent.status
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 		return
@@ -86,6 +87,8 @@ func (s *Server) note(r *http.Request, status int) {
 	}
 	by := "anybody"
 	switch {
+	case sent.event != nil:
+		by = sent.event.User
 	case r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
 		by = "certificate " + r.TLS.PeerCertificates[0].Subject.String()
 	case s.cfg.Token != "":

@@ -20,6 +20,8 @@ type Job struct {
 	// FlinkID is ID in 32 hex digits, as Flink's tools want it. The API fills it in.
 	FlinkID string   `json:"flink-id"`
 	State   JobState `json:"state"`
+	// Owner is the user who submitted the job; "" on a cluster without users.
+	Owner string `json:"owner,omitempty"`
 	// Reason says why the job waits, restarts or has failed; "" otherwise.
 	Reason      string    `json:"reason,omitempty"`
 	Started     flow.Time `json:"started"`

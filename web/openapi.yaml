@@ -5075,6 +5075,9 @@ components:
           $ref: '#/components/schemas/InputProgress'
         latency:
           $ref: '#/components/schemas/Latency'
+        owner:
+          type: string
+          description: 'The user who submitted the job, on a cluster with an access file.'
         id:
           type: string
         name:

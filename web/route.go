@@ -90,11 +90,19 @@ const (
 // serve runs t for one HTTP request.
 func (s *Server) serve(t *route, w http.ResponseWriter, hr *http.Request) {
 	if t.upload != nil {
+		if err := (&request{Request: hr, server: s, route: t}).authorize(); err != nil {
+			s.fail(w, hr, err)
+			return
+		}
 		s.upload(t, w, hr)
 		return
 	}
 	r, release, err := s.open(w, hr)
 	defer release()
+	if err == nil {
+		r.route = t
+		err = r.authorize()
+	}
 	if err != nil {
 		s.fail(w, hr, err)
 		return
@@ -107,7 +115,6 @@ func (s *Server) serve(t *route, w http.ResponseWriter, hr *http.Request) {
 		}
 		defer done()
 	}
-	r.route = t
 	s.answer(w, r)
 }
 

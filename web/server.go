@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -28,6 +29,8 @@ type Config struct {
 	Token string
 	// OtherTokens are accepted besides Token, while it is being rotated.
 	OtherTokens []string
+	// Guard, if not nil, admits users besides the holders of Token, and limits what they may do. It needs Token and PeersKnown.
+	Guard *security.Guard
 	// Hosts are the names that requests may ask for, besides addresses and localhost; AnyHost for all.
 	Hosts []string
 	// PeersKnown says that members have shown that they belong, by TLS or by the key of gossip: so they may be sent the token.
@@ -89,6 +92,8 @@ func New(cfg Config) (*Server, error) {
 		return nil, errors.New("web: Cluster, Clock and Log must be given")
 	case strings.ContainsAny(cfg.Token, " \t\r\n"):
 		return nil, errors.New("web: the token contains spaces or line breaks: it could never be sent")
+	case cfg.Guard != nil && (cfg.Token == "" || !cfg.PeersKnown):
+		return nil, errors.New("web: a Guard needs Token and PeersKnown")
 	case cfg.MaxConnections < 0:
 		return nil, fmt.Errorf("web: MaxConnections is %d: it must not be negative", cfg.MaxConnections)
 	case cfg.MaxConnections == 0:
@@ -165,7 +170,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	sent := &sentWriter{ResponseWriter: w}
-	defer func() { s.note(r, sent.status) }()
+	defer func() {
+		s.note(r, sent)
+		s.audit(sent, r)
+	}()
 	defer s.recovered(sent, r)
 	s.enter(sent, r)
 }
@@ -186,7 +194,7 @@ func (s *Server) recovered(sent *sentWriter, r *http.Request) {
 	s.send(sent, reply{status: http.StatusInternalServerError, body: failures{[]string{"internal error: the node's log says more"}}})
 }
 
-func (s *Server) enter(w http.ResponseWriter, r *http.Request) {
+func (s *Server) enter(w *sentWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
 	handler, pattern := s.mux.Handler(r)
@@ -194,11 +202,18 @@ func (s *Server) enter(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, http.StatusMisdirectedRequest, fmt.Sprintf("this node is not known as %.256q: ask it by its address, or add the name to weir.http.hosts", r.Host))
 		return
 	}
-	if s.page(w, r) {
+	if s.page(w, r) || s.cfg.Guard != nil && s.cfg.Guard.ServeLogin(w, r) {
 		return
 	}
+	if s.cfg.Guard != nil && !openPatterns[pattern] {
+		if r = s.authenticate(w, r); r == nil {
+			return
+		}
+	}
 	switch {
-	case !s.mayEnter(r, pattern):
+	case s.cfg.Guard == nil && r.Header.Get(security.UserHeader) != "":
+		s.refuse(w, r, http.StatusForbidden, "node "+s.cfg.Cluster.Self().Member+" cannot check a user's rights: give all nodes weir.access.file")
+	case s.cfg.Guard == nil && !s.mayEnter(r, pattern):
 		h.Set("WWW-Authenticate", `Bearer realm="weir"`)
 		s.refuse(w, r, http.StatusUnauthorized, "a valid bearer token is needed: send Authorization: Bearer TOKEN")
 	case pattern == "":
@@ -250,6 +265,7 @@ type sentWriter struct {
 	status int // 0: nothing was answered
 	// streams have writeTime for each write instead of one for the answer.
 	stream bool
+	event  *security.Event // nil without a Guard
 }
 
 func (w *sentWriter) WriteHeader(status int) {
@@ -258,7 +274,7 @@ func (w *sentWriter) WriteHeader(status int) {
 }
 
 func (w *sentWriter) Write(b []byte) (int, error) {
-	w.begun = true
+	w.begun, w.status = true, cmp.Or(w.status, http.StatusOK)
 	if w.stream {
 		_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(writeTime))
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/security"
 )
 
 // Catalog keeps the tables, views and databases of SQL in the cluster's replicated record, as the texts of their definitions. Leader
@@ -46,6 +47,11 @@ func getCatalog(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	action := security.View
+	if r.connectsToTables() {
+		action = security.Use
+	}
+	all = r.permitted(all, action)
 	shown := map[string]string{}
 	for key, text := range all {
 		shown[key] = secret.Hide("", text)
@@ -64,6 +70,7 @@ func getCatalog(r *request) (reply, error) {
 		r.server.noise.say("passwords of tables went to what seems an old SQL client: upgrade it, and set weir.http.strict-secrets to true",
 			"from", r.RemoteAddr)
 	}
+	r.event().Permission = security.Permission{Action: security.Use, Kind: security.Table, Name: "*"}
 	return ok(ObjectList{all})
 }
 

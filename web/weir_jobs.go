@@ -124,6 +124,7 @@ func postJob(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	r.event().Job = id
 	done := Submitted{ID: id, FlinkID: FlinkJobID(id)}
 	if w, ok := r.cluster().(Warner); ok {
 		done.Warnings = w.Warnings(id)

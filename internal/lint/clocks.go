@@ -8,7 +8,9 @@ import (
 )
 
 // concurrent are the packages below actors that may start goroutines and hold locks, each with a comment above.
-var concurrent = []string{"connectors", "cluster", "checkpoint", "filesystem", "actors/dataplane", "internal/timerwake", "metrics", "state/disk"}
+var concurrent = []string{
+	"connectors", "cluster", "checkpoint", "filesystem", "actors/dataplane", "internal/timerwake", "metrics", "state/disk", "security",
+}
 
 // locks are the types of package sync that count as concurrency.
 var locks = []string{"Mutex", "RWMutex", "WaitGroup", "Cond"}

@@ -71,7 +71,7 @@ func command(jobs []registry.Job, start Start) *cobra.Command {
 	}
 	root.SetFlagErrorFunc(flagError)
 	root.AddGroup(&cobra.Group{ID: groupJobs, Title: "Job commands:"}, &cobra.Group{ID: groupCluster, Title: "Cluster commands:"})
-	root.AddCommand(secretCommand())
+	root.AddCommand(secretCommand(), tokenCommand())
 	root.AddCommand(pythonCommands()...)
 	root.AddCommand(clusterCommands()...)
 	root.AddCommand(runCommand(jobs), startCommand(jobs, start), configCommand(), tryCommand(jobs), jobsCommand(jobs), versionCommand(), inspectCommand(), sqlCommand())

@@ -58,6 +58,7 @@ type connectFlags struct {
 	ca, cert, key string
 	tlsName       string
 	tokenFile     string
+	kerberos      string
 	secretFile    string
 	secret        *clustersecret.Secret // once it has been read
 	json          bool
@@ -67,6 +68,7 @@ type connectFlags struct {
 // connectNames are the flags of connectFlags.
 var connectNames = map[string]bool{
 	"node": true, "data-dir": true, "secret-file": true, "ca": true, "cert": true, "key": true, "tls-name": true, "token-file": true, "json": true,
+	"kerberos": true,
 }
 
 func (f *connectFlags) add(c *cobra.Command) {
@@ -83,6 +85,8 @@ func (f *connectFlags) add(c *cobra.Command) {
 	fl.StringVar(&f.key, key, "", "PEM file of the client certificate's private key")
 	fl.StringVar(&f.tlsName, "tls-name", defaultTLSName, "DNS name that the nodes' certificates must have (weir.tls.name)")
 	fl.StringVar(&f.tokenFile, "token-file", "", "file that holds the bearer token")
+	fl.StringVar(&f.kerberos, "kerberos", "", "authenticate with the ticket from kinit, to this service principal")
+	fl.Lookup("kerberos").NoOptDefVal = hostPrincipal
 	fl.BoolVar(&f.json, "json", false, "print JSON")
 	for name := range connectNames {
 		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
@@ -109,6 +113,9 @@ func (f *connectFlags) client(errOut io.Writer) (*client.Client, error) {
 		return nil, usageError{err}
 	}
 	if err := f.useSecret(&cfg); err != nil {
+		return nil, err
+	}
+	if err := f.useKerberos(&cfg); err != nil {
 		return nil, err
 	}
 	c, err := client.New(cfg)

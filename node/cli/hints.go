@@ -110,7 +110,7 @@ func flagWords(c *cobra.Command, want func(f *pflag.Flag) bool) (words []string)
 			values = many.GetSlice()
 		}
 		for _, v := range values {
-			if f.Value.Type() == "bool" {
+			if f.NoOptDefVal != "" { // its value cannot be a word of its own
 				words = append(words, fmt.Sprintf("--%s=%s", f.Name, v))
 				continue
 			}

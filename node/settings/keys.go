@@ -230,6 +230,11 @@ func securityRows() []row {
 			"Every HTTP request except health checks must send it; commands take it with --token-file.",
 			field: path(func(s *Settings) *string { return &s.HTTPTokenFile }), derived: "derived from weir.secret.file; without that, " +
 				"HTTP requires no token"},
+		{name: "weir.access.file", doc: "YAML file with the cluster's users, their roles and how they authenticate. It must be the " +
+			"same on all nodes, and is reread when it changes. Needs weir.secret.file.",
+			field: path(func(s *Settings) *string { return &s.AccessFile }), derived: "no users: the cluster's token has every right"},
+		{name: "weir.audit.file", doc: "File of the audit log, which a node with weir.access.file writes as JSON lines.",
+			field: path(func(s *Settings) *string { return &s.AuditFile }), derived: "audit.log in weir.node.data-dir"},
 		{name: "weir.http.strict-secrets", doc: "Sends the passwords of SQL tables only to clients that request them with the " +
 			"Weir-Secrets header. Early Weir SQL clients do not, and then cannot log in to such tables. Must be the same on " +
 			"all jobmanagers.",

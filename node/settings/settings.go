@@ -58,6 +58,8 @@ type Settings struct {
 	HTTPHosts []string
 	// Submit lets programs be uploaded.
 	Submit bool
+	// AccessFile has the users and their rights, and AuditFile gets what they do.
+	AccessFile, AuditFile string
 	// StrictSecrets gives the passwords of the catalog only to clients that ask for them.
 	StrictSecrets bool
 	// HandshakeTimeout is for control, data, raft and HTTP; gossip has a limit of its own.

@@ -33,9 +33,17 @@ func Serve(ctx context.Context, l net.Listener, cfg sql.Config) error {
 
 // ServeWithTokens is Serve for clients that send one of these bearer tokens. Without tokens it serves every client.
 func ServeWithTokens(ctx context.Context, l net.Listener, cfg sql.Config, tokens []string) error {
-	g := gateway.New(gateway.Config{Session: cfg, Now: time.Now, JobID: web.FlinkJobID, Version: version.Release(), Tokens: tokens})
+	g := newGateway(cfg, tokens)
 	defer g.Close()
-	s := &http.Server{Handler: g, ReadHeaderTimeout: headerTimeout}
+	return serveHTTP(ctx, l, g)
+}
+
+func newGateway(cfg sql.Config, tokens []string) *gateway.Gateway {
+	return gateway.New(gateway.Config{Session: cfg, Now: time.Now, JobID: web.FlinkJobID, Version: version.Release(), Tokens: tokens})
+}
+
+func serveHTTP(ctx context.Context, l net.Listener, h http.Handler) error {
+	s := &http.Server{Handler: h, ReadHeaderTimeout: headerTimeout}
 	go func() { // ends with ctx
 		<-ctx.Done()
 		_ = s.Close() // the clients know of their sessions' end by it

@@ -24,6 +24,8 @@ type Config struct {
 	Addresses []string
 	// Token, if not "", is sent as bearer token.
 	Token string
+	// Signer, if not nil, adds other credentials to each request.
+	Signer *Signer
 	// TLS, if not nil, makes host:port addresses https.
 	TLS *tls.Config
 	// Learn has the Client ask the cluster once for the addresses of its other nodes, before calls that take long or must not be made
@@ -33,6 +35,12 @@ type Config struct {
 	Timeout time.Duration
 	// Warn, if not nil, is told what the cluster says of a job that it starts all the same.
 	Warn func(text string)
+}
+
+// Signer adds credentials to requests.
+type Signer struct {
+	// Sign is called before each attempt, from any goroutine.
+	Sign func(*http.Request) error
 }
 
 const (
@@ -52,6 +60,7 @@ type Client struct {
 	learns    bool
 	learned   sync.Once
 	token     string
+	signer    *Signer
 	timeout   time.Duration
 	http      *http.Client
 	warn      func(string)
@@ -81,7 +90,7 @@ func New(cfg Config) (*Client, error) {
 	if len(cfg.Addresses) == 0 {
 		return nil, errors.New("no address of a node was given")
 	}
-	c := &Client{token: cfg.Token, timeout: cfg.Timeout, learns: cfg.Learn, warn: cfg.Warn}
+	c := &Client{token: cfg.Token, signer: cfg.Signer, timeout: cfg.Timeout, learns: cfg.Learn, warn: cfg.Warn}
 	if c.timeout <= 0 {
 		c.timeout = DefaultTimeout
 	}
@@ -117,6 +126,22 @@ func parse(address string, secure bool) (string, error) {
 		return "", fmt.Errorf("address %q: it must be host:port, or a URL such as http://10.0.0.1:8081", address)
 	}
 	return strings.TrimSuffix(u.String(), "/"), nil
+}
+
+// With returns a client that also sends a header with each request. It shares the connections of c, and needs no Close.
+func (c *Client) With(header, value string) *Client {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	sign := func(r *http.Request) error {
+		if r.Header.Set(header, value); c.signer != nil {
+			return c.signer.Sign(r)
+		}
+		return nil
+	}
+	return &Client{
+		addresses: slices.Clone(c.addresses), learns: c.learns, token: c.token, signer: &Signer{sign}, timeout: c.timeout, http: c.http,
+		warn: c.warn,
+	}
 }
 
 // Close gives idle connections up.
@@ -262,6 +287,9 @@ func (c *Client) try(ctx context.Context, k call, address string, body []byte, e
 		target += "?" + k.query.Encode()
 	}
 	req, err := http.NewRequestWithContext(ctx, k.method, target, bytes.NewReader(body))
+	if err == nil && c.signer != nil {
+		err = c.signer.Sign(req)
+	}
 	if err != nil {
 		cancel()
 		return nil, false, err

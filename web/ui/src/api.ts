@@ -84,6 +84,8 @@ export interface Actor {
 // The token stays in this tab: it goes into a header, never into an address.
 const tokenKey = 'weir-token'
 export const tokenNeeded = signal(false)
+/** Where the browser can log in, if the cluster has an identity provider. */
+export const loginAt = signal('')
 export const paused = signal(false)
 /** When the node was last heard of, and what went wrong since. */
 export const heard = signal(0)
@@ -109,7 +111,10 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   if (token) headers.set('Authorization', 'Bearer ' + token)
   if (init.body && !(init.body instanceof FormData)) headers.set('Content-Type', 'application/json')
   const r = await fetch(path, { ...init, headers })
-  if (r.status === 401) tokenNeeded.value = true
+  if (r.status === 401) {
+    loginAt.value = r.headers.get('Weir-Login') ?? ''
+    tokenNeeded.value = true
+  }
   if (!r.ok) {
     let said = r.statusText
     try { said = (await r.json()).errors.join('; ') } catch { /* no JSON: the status has to do */ }

@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Watch, hasToken, heard, paused, retry, setToken, silent, tokenNeeded } from './api'
+import { type Watch, hasToken, heard, loginAt, paused, retry, setToken, silent, tokenNeeded } from './api'
 import { when } from './format'
 import { Icon, Mark } from './parts'
 import { jobPage, route, to } from './route'
@@ -68,8 +68,9 @@ function Token() {
   useEffect(() => field.current?.focus(), [])
   return <main id="main" tabIndex={-1}>
     <form class="empty" onSubmit={(e) => { e.preventDefault(); setToken(field.current?.value ?? '') }}>
+      {loginAt.value && <span class="acts"><a class="btn main" href={loginAt.value}>Log in with your identity provider</a></span>}
       <label for="token"><b>This cluster requires a token.</b></label>
-      <span class="q">It is in the file that <code>weir.http.token.file</code> names. It stays in this tab.</span>
+      <span class="q">Use your own, or the one that <code>weir secret token</code> prints. It stays in this tab.</span>
       {hasToken() && <span role="alert"><Mark kind="fail" /> The node rejected this token.</span>}
       <span class="acts"><input id="token" ref={field} type="password" autocomplete="off" /><button class="btn main">Continue</button></span>
     </form>

@@ -1,0 +1,107 @@
+package kerberos
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+
+	"github.com/jcmturner/gokrb5/v8/client"
+	"github.com/jcmturner/gokrb5/v8/config"
+	"github.com/jcmturner/gokrb5/v8/credentials"
+	"github.com/jcmturner/gokrb5/v8/keytab"
+	"github.com/jcmturner/gokrb5/v8/service"
+	"github.com/jcmturner/gokrb5/v8/spnego"
+	"github.com/jcmturner/gokrb5/v8/types"
+
+	"github.com/weirstream/weir/security"
+)
+
+func init() {
+	security.Providers.Kerberos = newVerifier
+	security.Providers.KerberosClient = newSigner
+}
+
+var errMalformed = errors.New("the Negotiate header has no valid Kerberos ticket: run kinit; NTLM is not supported")
+
+// malformed turns a panic into err. The library indexes into its input without checking all lengths.
+func malformed(into *error, err error) {
+	if recover() != nil {
+		*into = err
+	}
+}
+
+func newVerifier(c security.KerberosConfig) (_ security.TicketVerifier, err error) {
+	notKeytab := fmt.Errorf("%s is not a keytab", c.Keytab)
+	defer malformed(&err, notKeytab)
+	text, err := os.ReadFile(c.Keytab)
+	if err != nil {
+		return nil, err
+	}
+	keys := keytab.New()
+	if keys.Unmarshal(text) != nil || len(keys.Entries) == 0 { // the library's error quotes the keys
+		return nil, notKeytab
+	}
+	return func(token []byte, remote string) (security.User, error) { return verify(keys, c.Realm, token, remote) }, nil
+}
+
+func verify(keys *keytab.Keytab, realm string, token []byte, remote string) (_ security.User, err error) {
+	defer malformed(&err, errMalformed)
+	var outer spnego.SPNEGOToken
+	if outer.Unmarshal(token) == nil { // some clients send the inner token alone
+		token = outer.NegTokenInit.MechTokenBytes
+	}
+	var inner spnego.KRB5Token
+	if inner.Unmarshal(token) != nil || !inner.IsAPReq() {
+		return security.User{}, errMalformed
+	}
+	if name := inner.APReq.Ticket.SName.NameString; len(name) != 2 || name[0] != "HTTP" { // a keytab may have other services too
+		return security.User{}, errors.New("the Kerberos ticket is not for a service HTTP/HOST")
+	}
+	settings := service.NewSettings(keys, service.DecodePAC(false))
+	if address, err := types.GetHostAddress(remote); err == nil {
+		service.ClientAddress(address)(settings)
+	}
+	if ok, _, err := service.VerifyAPREQ(&inner.APReq, settings); !ok {
+		return security.User{}, fmt.Errorf("the Kerberos ticket is not accepted: %.300v", err)
+	}
+	// The name comes from the ticket, which the KDC has sealed. The client writes the authenticator's realm itself.
+	ticket := &inner.APReq.Ticket.DecryptedEncPart
+	name := ticket.CName.PrincipalNameString()
+	if ticket.CRealm != realm || strings.Contains(name, "@") {
+		name += "@" + ticket.CRealm
+	}
+	return security.User{Name: name, Method: security.ByKerberos}, nil
+}
+
+// newSigner uses the ticket cache that kinit has filled. An empty principal is HTTP/ and the host of each request.
+func newSigner(principal string) (_ security.TicketSigner, err error) {
+	path := cmp.Or(strings.TrimPrefix(os.Getenv("KRB5CCNAME"), "FILE:"), fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid()))
+	defer malformed(&err, fmt.Errorf("%s is not a Kerberos ticket cache", path))
+	cache, err := credentials.LoadCCache(path)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the Kerberos ticket cache: %w; set KRB5CCNAME to a file, and run kinit", err)
+	}
+	settings, err := config.Load(cmp.Or(os.Getenv("KRB5_CONFIG"), "/etc/krb5.conf"))
+	if err != nil && !errors.As(err, new(config.UnsupportedDirective)) {
+		return nil, fmt.Errorf("cannot read the Kerberos configuration: %w", err)
+	}
+	c, err := client.NewFromCCache(cache, settings, client.DisablePAFXFAST(true))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w; run kinit", path, err)
+	}
+	// mu serializes signing: two authenticators of one microsecond would look like a replay.
+	var mu sync.Mutex
+	return func(r *http.Request) error {
+		mu.Lock()
+		defer mu.Unlock()
+		name := cmp.Or(principal, "HTTP/"+r.URL.Hostname())
+		if err := spnego.SetSPNEGOHeader(c, r, name); err != nil {
+			return fmt.Errorf("cannot get a Kerberos ticket for %s: %w", name, err)
+		}
+		return nil
+	}, nil
+}

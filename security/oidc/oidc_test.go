@@ -1,0 +1,73 @@
+package oidc
+
+import (
+	"crypto"
+	"crypto/rand"
+	"crypto/rsa"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/coreos/go-oidc/v3/oidc/oidctest"
+
+	"github.com/weirstream/weir/security"
+)
+
+// TestBearerTokens uses the library's fake provider, which signs any claims. make test-security has a real one.
+func TestBearerTokens(t *testing.T) {
+	key, _ := rsa.GenerateKey(rand.Reader, 2048)
+	foreign, _ := rsa.GenerateKey(rand.Reader, 2048)
+	fake := &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: crypto.PublicKey(key.Public()), KeyID: "k", Algorithm: oidc.RS256}}}
+	server := httptest.NewServer(fake)
+	defer server.Close()
+	fake.SetIssuer(server.URL)
+	now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	config := security.OIDCConfig{Issuer: server.URL, ClientID: "ui", Audience: "api", UserClaim: "email", GroupsClaim: "realm.roles"}
+	p, err := newProvider(config, func() time.Time { return now })
+	if err != nil {
+		t.Fatal(err)
+	}
+	type claims = map[string]any
+	sign := func(by *rsa.PrivateKey, changes claims) string {
+		all := claims{"iss": server.URL, "aud": "api", "exp": now.Unix() + 60, "email": "ci@example.org", "realm": claims{"roles": []any{"a", 1}}}
+		maps.Copy(all, changes)
+		maps.DeleteFunc(all, func(_ string, v any) bool { return v == nil })
+		text, _ := json.Marshal(all)
+		return oidctest.SignIDToken(by, "k", oidc.RS256, string(text))
+	}
+	valid := sign(key, nil)
+	unsigned := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." + strings.Split(valid, ".")[1] + "."
+	const accepted = "{ci@example.org [a] oidc} <nil>"
+	check := func(token, want string) {
+		t.Helper()
+		if got := fmt.Sprint(p.Verify(t.Context(), token)); !strings.Contains(got, want) || strings.Contains(got, token) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	check(valid, accepted)
+	check(sign(key, claims{"aud": []string{"other", "ui"}}), accepted)
+	check(sign(key, claims{"exp": now.Unix() - 30, "iat": now.Unix() + 30, "nbf": now.Unix() + 30}), accepted)
+	check(sign(key, claims{"exp": now.Unix() - 61}), "expired")
+	check(sign(key, claims{"exp": nil}), "no expiry")
+	check(sign(key, claims{"nbf": now.Unix() + 120}), "clock")
+	check(sign(key, claims{"aud": "other"}), "audience")
+	check(sign(key, claims{"aud": nil}), "audience")
+	check(sign(key, claims{"iss": "https://other.example"}), "not a valid one")
+	check(sign(key, claims{"email": nil}), `no claim "email"`)
+	check(sign(key, claims{"email_verified": "false"}), "not verified")
+	check(sign(foreign, nil), "not a valid one")
+	check(unsigned, "not a valid one")
+	check("a.b.c", "not a valid one")
+
+	server.Close()
+	check(valid, accepted) // the keys are cached
+	check(sign(foreign, nil), "not a valid one")
+	p, _ = newProvider(config, func() time.Time { return now })
+	check(valid, "is not available")
+}

@@ -1,0 +1,212 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+
+	"github.com/weirstream/weir/security"
+)
+
+// This file applies Config.Guard. Every route passes authorize, at the node that the client has asked and again at any node to which
+// the request is forwarded. The first of them writes to the audit log. The leader also does when it starts a job, or
+// sends the passwords of tables.
+
+// needs has the permission of each route that does not simply view the cluster or the job in its path. A route that changes something and
+// is missing here needs Administer.
+var needs = map[string]security.Permission{
+	"PATCH /jobs/{jobid}":                     {Action: security.Control, Kind: security.Job},
+	"POST /applications/{jobid}/cancel":       {Action: security.Control, Kind: security.Job},
+	"POST /jobs/{jobid}/checkpoints":          {Action: security.Control, Kind: security.Job},
+	"POST /jobs/{jobid}/savepoints":           {Action: security.Control, Kind: security.Job},
+	"POST /jobs/{jobid}/stop":                 {Action: security.Control, Kind: security.Job},
+	"POST /jobs/{jobid}/rescaling":            {Action: security.Control, Kind: security.Job},
+	"PATCH /jobs/{jobid}/rescaling":           {Action: security.Control, Kind: security.Job},
+	"PUT /jobs/{jobid}/resource-requirements": {Action: security.Control, Kind: security.Job},
+	"POST /weir/v1/jobs/{jobid}/cancel":       {Action: security.Control, Kind: security.Job},
+	"POST /weir/v1/jobs/{jobid}/rescale":      {Action: security.Control, Kind: security.Job},
+	"GET /weir/v1/jobs/{jobid}/state":         {Action: security.State, Kind: security.Job},
+	"GET /weir/v1/jobs/{jobid}/traces":        {Action: security.Trace, Kind: security.Job},
+
+	"POST /weir/v1/jobs":                    {Action: security.Submit, Kind: security.Program},
+	"POST /weir/v1/graph":                   {Action: security.Submit, Kind: security.Program},
+	"GET /weir/v1/programs/{program}/graph": {Action: security.Submit, Kind: security.Program},
+	"POST /weir/v1/sql":                     {Action: security.Submit, Kind: security.Program, Name: "sql"},
+	"GET /jars/{jarid}/plan":                {Action: security.Submit, Kind: security.Program},
+	"POST /jars/{jarid}/plan":               {Action: security.Submit, Kind: security.Program},
+	"POST /jars/{jarid}/run":                {Action: security.Submit, Kind: security.Program},
+
+	"POST /jars/upload":                                {Action: security.Upload, Kind: security.Program},
+	"POST /weir/v1/executables/{digest}":               {Action: security.Upload, Kind: security.Program},
+	"PUT /weir/v1/executables/{digest}/pieces/{piece}": {Action: security.Upload, Kind: security.Program},
+	"DELETE /weir/v1/executables/{digest}":             {Action: security.Delete, Kind: security.Program},
+	"DELETE /jars/{jarid}":                             {Action: security.Delete, Kind: security.Program},
+
+	"POST /weir/v1/catalog": {Action: security.Alter, Kind: security.Table},
+
+	"GET /weir/v1/keys": {Action: security.Administer, Kind: security.Cluster},
+}
+
+// permission is what a request needs. The name of a job is still as the client wrote it.
+func (r *request) permission() security.Permission {
+	key, job := r.route.method+" "+r.route.path, r.PathValue("jobid")
+	p, listed := needs[key]
+	switch {
+	case key == "POST /weir/v1/overrides":
+		var change SettingValues
+		if _ = json.Unmarshal(r.body, &change); change.Job != "" { // the handler refuses a malformed body
+			return security.Permission{Action: security.Control, Kind: security.Job, Name: change.Job}
+		}
+		fallthrough
+	case !listed && r.route.method != get:
+		return security.Permission{Action: security.Administer, Kind: security.Cluster}
+	case !listed && job == "":
+		return security.Permission{Action: security.View, Kind: security.Cluster}
+	case !listed:
+		return security.Permission{Action: security.View, Kind: security.Job, Name: job}
+	case p.Kind == security.Job:
+		p.Name = job
+	case p.Kind == security.Table:
+		var change ObjectChange
+		_ = json.Unmarshal(r.body, &change)
+		_, p.Name = objectName(change.Key)
+	case key == "POST /weir/v1/jobs" || key == "POST /weir/v1/graph":
+		var s Submission
+		_ = json.Unmarshal(r.body, &s)
+		p.Name = cmp.Or(s.Executable, s.Program)
+	case p.Kind == security.Program:
+		jar, _, _ := strings.Cut(r.PathValue("jarid"), "_")
+		p.Name = cmp.Or(p.Name, r.PathValue("program"), r.PathValue("digest"), jar)
+	}
+	return p
+}
+
+// objectName splits a key of the catalog into the kind of object and its name with dots.
+func objectName(key string) (kind, name string) {
+	kind, path, _ := strings.Cut(key, "\x00")
+	return kind, strings.ReplaceAll(path, "\x00", ".")
+}
+
+// authenticate returns r with its user, or answers it and returns nil.
+func (s *Server) authenticate(w *sentWriter, r *http.Request) *http.Request {
+	u, err := s.cfg.Guard.Authenticate(r)
+	if err != nil {
+		if !errors.Is(err, security.ErrNoCredentials) { // browsers and Kerberos clients first ask without any
+			w.event = new(security.EventOf(r, u))
+			w.event.Reason = err.Error()
+		}
+		s.cfg.Guard.Challenge(w.Header())
+		s.refuse(w, r, http.StatusUnauthorized, err.Error())
+		return nil
+	}
+	w.event = new(security.EventOf(r, u))
+	return r.WithContext(context.WithValue(security.WithUser(r.Context(), u), eventKey{}, w.event))
+}
+
+type eventKey struct{}
+
+// event is the audit event of r. It is never nil.
+func (r *request) event() *security.Event {
+	if e, ok := r.Context().Value(eventKey{}).(*security.Event); ok {
+		return e
+	}
+	return new(security.Event)
+}
+
+// audit records a request that was refused, or that did more than view.
+func (s *Server) audit(w *sentWriter, r *http.Request) {
+	e := w.event
+	if e == nil {
+		return
+	}
+	onlyKnownHere := e.Job != "" || e.Action == security.Use
+	if r.Header.Get(forwardedHeader) != "" && s.cfg.Guard.FromCluster(r) && !onlyKnownHere {
+		return
+	}
+	if e.Status = w.status; e.Reason != "" || e.Action != "" && e.Action != security.View {
+		s.cfg.Guard.Record(*e)
+	}
+}
+
+// authorize returns nil if the user may make the request.
+func (r *request) authorize() error {
+	if r.server.cfg.Guard == nil || r.route.open {
+		return nil
+	}
+	u, _ := security.UserOf(r.Context())
+	p, e := r.permission(), r.event()
+	e.Permission = p
+	ref := p.Name
+	job := sync.OnceValues(func() (Job, error) { return r.lookUpJob(ref) })
+	if p.Kind == security.Job && u.Method != security.ByCluster && r.server.cfg.Guard.DependsOnNames() {
+		// A policy for an id must also hold for the other names of that job.
+		if j, err := job(); err == nil {
+			p.Name, e.Name = j.ID, j.ID
+		} else if status(err) != http.StatusNotFound {
+			return err
+		}
+	}
+	err := r.server.cfg.Guard.Authorize(u, p, func() (string, error) {
+		j, err := job()
+		return j.Owner, err
+	})
+	if errors.As(err, new(*security.Denied)) {
+		e.Reason = err.Error()
+		return &Forbidden{err.Error()}
+	}
+	return err
+}
+
+// lookUpJob finds a job here, or asks the leader for it.
+func (r *request) lookUpJob(ref string) (j Job, err error) {
+	ctx, cancel := context.WithTimeout(r.Context(), requestTime)
+	defer cancel()
+	err = r.server.leading(r)
+	if to, ok := errors.AsType[*NotLeader](err); ok && to.Leader != "" {
+		err = r.server.ask(ctx, Member{HTTP: to.Leader}, "/weir/v1/jobs/"+url.PathEscape(ref), &j)
+		if refused, ok := errors.AsType[*refusal](err); ok && refused.status == http.StatusNotFound {
+			return j, &NotFound{refused.text}
+		} else if err != nil {
+			return j, Unavailablef("cannot ask the leader who owns the job: %v; ask again", err)
+		}
+		return j, nil
+	}
+	if err == nil {
+		ref, err = jobID(ctx, r.cluster(), ref)
+	}
+	if err != nil {
+		return j, err
+	}
+	return r.cluster().Job(ctx, ref)
+}
+
+// permitted returns the objects of the catalog on which the user may do an action. Databases have no secrets, and are always there.
+func (r *request) permitted(all map[string]string, action security.Action) map[string]string {
+	u, ok := security.UserOf(r.Context())
+	if !ok {
+		return all
+	}
+	some := map[string]string{}
+	for key, text := range all {
+		kind, name := objectName(key)
+		p := security.Permission{Action: action, Kind: security.Table, Name: name}
+		if kind == "database" || r.server.cfg.Guard.Authorize(u, p, nil) == nil {
+			some[key] = text
+		}
+	}
+	return some
+}
+
+// passUser makes a request to another node act for the user of its context. The client's own credentials stay here.
+func passUser(out *http.Request) {
+	out.Header.Del(security.UserHeader)
+	out.Header.Del("Cookie")
+	if u, ok := security.UserOf(out.Context()); ok {
+		out.Header.Set(security.UserHeader, u.Encode())
+	}
+}
