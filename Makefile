@@ -113,8 +113,21 @@ bin/kinesalite: testservers/kinesalite/package.json
 bin/rabbitmq:
 	micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge rabbitmq-server=4.2.5 pika
 
+# Each of these connectors has the targets test-NAME and bench-NAME.
+STORES     = mongodb
+STOREBENCH = -run '^$$' -bench Speed -benchtime 3x $(if $(ROWS),-rows $(ROWS))
+
+bin/mongodb:
+	micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge mongodb=8.3 pymongo
+
+.PHONY: test-mongodb bench-mongodb
+test-mongodb: bin/mongodb
+	WEIR_TEST_MONGODB=$(CURDIR)/$< go test -count=1 ./connectors/mongodb/...
+bench-mongodb: bin/mongodb
+	WEIR_TEST_MONGODB=$(CURDIR)/$< go test ./connectors/mongodb $(STOREBENCH)
+
 .PHONY: test-connectors test-hdfs test-kinesis test-rabbitmq
-test-connectors: $(addprefix test-,$(or $(ONLY),kinesis rabbitmq hdfs)) ## connectors against their servers: ONLY=hdfs (needs Maven, Java 17), kinesis (Node.js) or rabbitmq (micromamba)
+test-connectors: $(addprefix test-,$(or $(ONLY),kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs (needs Maven, Java 17), kinesis (Node.js), rabbitmq or mongodb (micromamba)
 test-hdfs: bin/hadoop
 	WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< go test -count=1 ./filesystem/hdfs/...
 test-kinesis: bin/kinesalite
@@ -122,9 +135,12 @@ test-kinesis: bin/kinesalite
 test-rabbitmq: bin/rabbitmq
 	WEIR_TEST_RABBITMQ=$(CURDIR)/$< go test -count=1 -p 1 ./connectors/rabbitmq/...
 
-bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"; without -only also bench-cdc
+bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"; without -only also bench-cdc and bench-stores
 	go run ./bench/connectors $(BENCHARGS)
-	$(if $(findstring -only,$(BENCHARGS)),,$(MAKE) bench-cdc)
+	$(if $(findstring -only,$(BENCHARGS)),,$(MAKE) bench-cdc bench-stores)
+
+.PHONY: bench-stores
+bench-stores: $(addprefix bench-,$(or $(ONLY),$(STORES))) ## jobs against bare loops over the clients of NoSQL stores: ONLY=mongodb ROWS=100000
 
 .PHONY: bench-cdc test-mysql
 bench-cdc: databases ## postgres-cdc against COPY and pg_recvlogical

@@ -214,6 +214,11 @@ func listMetadata[M any](all []Metadata[M]) string {
 	return "there are " + strings.Join(parts, ", ")
 }
 
+// ReadMetadata returns the function that reads a metadata column, for a connector that does not use a Payload.
+func ReadMetadata[M any](all []Metadata[M], c Column, zone *time.Location) (func(*M) types.Value, error) {
+	return metadataReader(all, c, zone)
+}
+
 func metadataReader[M any](all []Metadata[M], c Column, zone *time.Location) (func(*M) types.Value, error) {
 	for _, m := range all {
 		if m.Key != c.Metadata {

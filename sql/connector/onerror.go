@@ -119,3 +119,6 @@ func (g *guarded) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	}
 	return g.Source.Reader(ctx)
 }
+
+// KeepsLetters reports whether the table has a destination for dead letters. Its source should then read whole records.
+func (e OnError) KeepsLetters() bool { return e.letters != nil }

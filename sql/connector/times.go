@@ -1,8 +1,12 @@
 package connector
 
 import (
+	"fmt"
+	"math"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/sql/types"
 )
 
 // ParseZone reads a time zone by its name, or as GMT+08:00.
@@ -20,4 +24,18 @@ func SameClock(at time.Time, zone *time.Location) time.Time {
 		return at
 	}
 	return time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), at.Nanosecond(), zone)
+}
+
+// TimestampOfMillis converts milliseconds since 1970 to a value of the timestamp type t, and fails if t cannot hold
+// it. A TIMESTAMP gets the local time in zone.
+func TimestampOfMillis(t *types.Type, ms int64, zone *time.Location) (int64, error) {
+	const day = 24 * 60 * 60 * 1000
+	if limit := math.MaxInt64/(t.PerSecond()/1000) - 2*day; ms > limit || ms < -limit {
+		return 0, fmt.Errorf("the time %s is out of range for %s", time.UnixMilli(ms).UTC().Format(time.RFC3339), t)
+	}
+	v := t.Cut(t.OfMillis(ms))
+	if t.Kind == types.Timestamp {
+		v = t.Local(v, zone)
+	}
+	return v, nil
 }

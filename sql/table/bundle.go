@@ -16,6 +16,7 @@ import (
 	_ "github.com/weirstream/weir/connectors/jdbc/table"
 	_ "github.com/weirstream/weir/connectors/kafka/table"
 	_ "github.com/weirstream/weir/connectors/kinesis/table"
+	_ "github.com/weirstream/weir/connectors/mongodb/table"
 	_ "github.com/weirstream/weir/connectors/print/table"
 	_ "github.com/weirstream/weir/connectors/rabbitmq/table"
 	_ "github.com/weirstream/weir/filesystem/hdfs"

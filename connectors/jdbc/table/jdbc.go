@@ -44,17 +44,8 @@ func newJDBC(t *connector.Table) (plan.Connector, error) {
 	d.write.Interval = o.Duration("sink.buffer-flush.interval")
 	d.parallelism = int(o.Int("sink.parallelism"))
 	d.write.ExactlyOnce = o.String("sink.delivery-guarantee") == "exactly-once"
-	d.lookup.RetryMissing = !o.Bool(o.Either("lookup.partial-cache.cache-missing-key", "lookup.cache.caching-missing-key"))
-	if o.String("lookup.cache") != "PARTIAL" { // the options of Flink before 1.16
-		d.lookup.CacheRows, d.lookup.CacheFor = int(o.Int("lookup.cache.max-rows")), o.Duration("lookup.cache.ttl")
-	} else {
-		d.lookup.CacheRows = int(o.Int("lookup.partial-cache.max-rows"))
-		d.lookup.CacheFor = o.Duration("lookup.partial-cache.expire-after-write")
-		if d.lookup.CacheIdle = o.Duration("lookup.partial-cache.expire-after-access"); d.lookup.CacheIdle > 0 &&
-			!o.Has("lookup.partial-cache.expire-after-write") {
-			d.lookup.CacheFor = 0
-		}
-	}
+	cache := o.LookupCache()
+	d.lookup = jdbc.Lookup{CacheRows: cache.Keys, CacheFor: cache.AfterWrite, CacheIdle: cache.AfterAccess, RetryMissing: cache.RetryMissing}
 	d.onError, d.fields = t.OnError(), t.Physical()
 	if names := d.config.IgnoredParameters(); len(names) > 0 {
 		t.Env.Ignored(names, "they are parameters in 'url' for the JDBC driver, which Weir does not use")

@@ -13,7 +13,7 @@ func init() {
 	connector.Register(connector.Spec{
 		Name: "jdbc", New: newJDBC,
 		Description: "Reads, looks up and writes a table of PostgreSQL, MySQL or MariaDB. With a primary key, writes are upserts.",
-		Options:     slices.Concat(tableOptions, connector.OnErrorOptions, lookupOptions, ignoredOptions),
+		Options:     slices.Concat(tableOptions, connector.OnErrorOptions, connector.LookupOptions, ignoredOptions),
 	})
 }
 
@@ -34,17 +34,6 @@ var tableOptions = []connector.Option{
 		Description: "`exactly-once` writes the rows of each checkpoint in one transaction, once that is complete.",
 	},
 	connector.Parallelism,
-}
-
-var lookupOptions = []connector.Option{
-	{Key: "lookup.cache", Choices: []string{"NONE", "PARTIAL"}, Default: "NONE", Description: "Whether lookup joins cache rows."},
-	{Key: "lookup.partial-cache.max-rows", Type: connector.Int, Min: 1, Default: "10000", Description: "Size of the cache."},
-	{Key: "lookup.partial-cache.expire-after-write", Type: connector.Duration, Default: "1 min", Description: "How long a row is cached."},
-	{Key: "lookup.partial-cache.expire-after-access", Type: connector.Duration, Description: "How long an unused row is cached."},
-	{Key: "lookup.partial-cache.cache-missing-key", Type: connector.Bool, Default: "true", Description: "Whether a key without rows is cached."},
-	{Key: "lookup.cache.caching-missing-key", Type: connector.Bool, Default: "true", Description: "The same, as before Flink 1.16."},
-	{Key: "lookup.cache.max-rows", Type: connector.Int, Min: -1, Description: "Size of the cache, as before Flink 1.16."},
-	{Key: "lookup.cache.ttl", Type: connector.Duration, Default: "1 min", Description: "How long a row is cached, as before Flink 1.16."},
 }
 
 var ignoredOptions = slices.Concat(

@@ -1,0 +1,16 @@
+// Package mongodb reads and writes MongoDB: [Source] scans a collection in parallel, [Changes] reads a snapshot and
+// then the change stream, [Lookup] finds documents by key, and [Sink] upserts and deletes. Records are converted with
+// the driver's bson package, so struct fields take its tags.
+//
+// Reading order: server.go (connections and errors), scan.go (reading a range of the _id index), source.go, changes.go,
+// follower.go (the snapshot and the change stream), sink.go, lookup.go.
+//
+// The job master calls the enumerators, and subtasks call readers and writers. Each split and each writer has one
+// goroutine, which its Close stops. Invariants:
+//
+//	I1  Ranges of _id are index bounds, never comparisons, which would match only values of one BSON type.
+//	I2  The change stream starts at a cluster time that every read of the snapshot includes, so applying all changes by
+//	    key reproduces the collection.
+//	I3  Sending a batch again has no further effect: the sink assigns an _id before the first attempt.
+//	I4  A checkpoint completes only after the server has acknowledged all writes before it.
+package mongodb

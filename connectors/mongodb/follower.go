@@ -1,0 +1,282 @@
+package mongodb
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+	"go.mongodb.org/mongo-driver/v2/mongo/readconcern"
+	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/internal/feed"
+	"github.com/weirstream/weir/flow"
+)
+
+// awaitTime is how long the server waits for a change before it replies without one.
+const awaitTime = time.Second
+
+// event is one step of the split. Without a document it only moves the position: to its token, or if that is nil too,
+// past a collection of the snapshot.
+type event struct {
+	op                   Op
+	database, collection string
+	doc, token           bson.Raw
+	time                 flow.Time
+}
+
+// follower reads the snapshot and the change stream on the goroutine of its pages.
+type follower struct {
+	client   *client
+	selected *selection
+	at       changesState // after the last page that was sent
+	pages    *feed.Pages[event]
+	log      *slog.Logger
+
+	fetchSize                             int
+	snapshotOnly, postImages, ignoreDrops bool
+
+	database, collection string // of the previous change, to save allocations
+	wanted               bool
+}
+
+func (f *follower) fetch(ctx context.Context) error {
+	for len(f.at.Snapshot) > 0 {
+		if err := f.snapshot(ctx); err != nil {
+			return f.client.failure("snapshot of "+f.at.Snapshot[0], err)
+		}
+		f.at.Snapshot, f.at.Range = f.at.Snapshot[1:], idRange{}
+	}
+	for !f.snapshotOnly {
+		err := f.follow(ctx)
+		switch {
+		case hasCode(err, codeHistoryLost, codeChangeStreamFatal):
+			err = connectors.Permanent(fmt.Errorf("the oplog no longer has the job's position, so changes are lost: enlarge the oplog, "+
+				"and start the job without its checkpoint: %w", err))
+		case f.postImages && hasCode(err, codeNoImage):
+			err = connectors.Permanent(fmt.Errorf("an update has no post-image: enable changeStreamPreAndPostImages for the collection, "+
+				"and keep the images long enough: %w", err))
+		}
+		if err != nil {
+			return f.client.failure("changes of "+f.at.Selection, err)
+		}
+	}
+	return nil
+}
+
+// snapshot reads the rest of one collection, in a session whose reads include everything up to the start (I2).
+func (f *follower) snapshot(ctx context.Context) error {
+	session, err := f.client.StartSession(options.Session().SetCausalConsistency(true))
+	if err != nil {
+		return err
+	}
+	defer closing(func(ctx context.Context) error { session.EndSession(ctx); return nil })
+	if err := session.AdvanceOperationTime(new(f.at.Start)); err != nil {
+		return err
+	}
+	database, name, _ := strings.Cut(f.at.Snapshot[0], ".")
+	c := f.client.Database(database).Collection(name, options.Collection().SetReadConcern(readconcern.Majority()))
+	left, err := c.EstimatedDocumentCount(ctx)
+	if err != nil {
+		return err
+	}
+	known := f.at.Range.From == nil
+	err = query{fetchSize: f.fetchSize}.scan(mongo.NewSessionContext(ctx, session), c, &f.at.Range, func(docs []bson.Raw) error {
+		page := make([]event, len(docs))
+		for i, doc := range docs {
+			page[i] = event{op: Snapshot, database: database, collection: name, doc: doc}
+		}
+		if left = max(0, left-int64(len(docs))); !known {
+			return f.pages.Send(page, -1)
+		}
+		return f.pages.Send(page, left)
+	})
+	if err != nil {
+		return err
+	}
+	return f.pages.Send(make([]event, 1), -1)
+}
+
+// pipeline filters by collection on the server. It also drops the description of an update, with which the event of a
+// large document would exceed the size limit of BSON.
+func (f *follower) pipeline() bson.A {
+	stages := bson.A{bson.M{"$project": bson.M{"updateDescription": 0}}}
+	if f.selected.single() {
+		return stages
+	}
+	matches := func(input any, pattern fmt.Stringer) bson.M {
+		return bson.M{"$regexMatch": bson.M{"input": input, "regex": bson.M{"$literal": pattern.String()}}}
+	}
+	whole := bson.M{"$concat": bson.A{"$ns.db", ".", "$ns.coll"}}
+	return append(stages, bson.M{"$match": bson.M{"$expr": bson.M{"$or": bson.A{
+		bson.M{"$in": bson.A{"$operationType", bson.A{"rename", "invalidate"}}},
+		bson.M{"$and": bson.A{
+			matches("$ns.db", f.selected.databases),
+			bson.M{"$or": bson.A{matches("$ns.coll", f.selected.collections), matches(whole, f.selected.collections)}},
+		}},
+	}}}})
+}
+
+func (f *follower) watch(ctx context.Context) (*mongo.ChangeStream, error) {
+	o := options.ChangeStream().SetBatchSize(int32(f.fetchSize)).SetMaxAwaitTime(awaitTime).SetFullDocument(options.UpdateLookup)
+	if f.postImages {
+		o.SetFullDocument(options.Required)
+	}
+	if f.at.Token != nil {
+		o.SetStartAfter(bson.Raw(f.at.Token))
+	} else {
+		o.SetStartAtOperationTime(&bson.Timestamp{T: f.at.Start.T, I: f.at.Start.I + 1})
+	}
+	switch s := f.selected; {
+	case s.single():
+		return f.client.Database(s.database).Collection(s.collection).Watch(ctx, f.pipeline(), o)
+	case s.database != "":
+		return f.client.Database(s.database).Watch(ctx, f.pipeline(), o)
+	}
+	return f.client.Watch(ctx, f.pipeline(), o)
+}
+
+// follow reads one cursor. It returns nil if the server has closed that, as it does after a drop.
+func (f *follower) follow(ctx context.Context) error {
+	stream, err := f.watch(ctx)
+	if err != nil {
+		return err
+	}
+	defer closing(stream.Close)
+	var copies arena
+	for {
+		var page []event
+		for more := true; more && stream.TryNext(ctx); more = stream.RemainingBatchLength() > 0 {
+			if page == nil {
+				page = make([]event, 0, stream.RemainingBatchLength()+2)
+			}
+			var e event
+			if e, err = f.parse(copies.copy(stream.Current)); err != nil {
+				break
+			}
+			page = append(page, e)
+		}
+		if err = cmp.Or(err, stream.Err()); err == nil {
+			// The reply's own token advances while the collections are idle, and so stays within the oplog.
+			if token := stream.ResumeToken(); len(page) > 0 && token != nil {
+				page[len(page)-1].token = bytes.Clone(token)
+			} else if token != nil && !bytes.Equal(token, f.at.Token) {
+				page = []event{{token: bytes.Clone(token)}}
+			}
+		}
+		if len(page) > 0 || err == nil {
+			if err := f.send(page); err != nil {
+				return err
+			}
+		}
+		if err != nil || stream.ID() == 0 {
+			return err
+		}
+	}
+}
+
+func (f *follower) send(page []event) error {
+	pending := int64(0)
+	if len(page) >= f.fetchSize {
+		pending = -1 // the server does not say how far behind a stream is
+	}
+	if len(page) > 0 {
+		f.at.Token = page[len(page)-1].token
+	}
+	return f.pages.Send(page, pending)
+}
+
+func (f *follower) parse(raw bson.Raw) (e event, err error) {
+	var kind []byte
+	var key, namespace, to bson.Raw
+	for rest := []byte(raw[4:]); len(rest) > 1; {
+		element, after, ok := bsoncore.ReadElement(rest)
+		if rest = after; !ok {
+			return e, connectors.Permanent(errors.New("a change is not valid BSON"))
+		}
+		v := element.Value()
+		doc, _ := v.DocumentOK()
+		switch string(element.KeyBytes()) {
+		case "_id":
+			e.token = bson.Raw(doc)
+		case "operationType":
+			kind = stringBytes(v)
+		case "fullDocument":
+			e.doc = bson.Raw(doc)
+		case "documentKey":
+			key = bson.Raw(doc)
+		case "ns":
+			namespace = bson.Raw(doc)
+		case "to":
+			to = bson.Raw(doc)
+		case "wallTime":
+			ms, _ := v.DateTimeOK()
+			e.time = flow.Time(ms)
+		case "clusterTime":
+			seconds, _, _ := v.TimestampOK()
+			e.time = cmp.Or(e.time, flow.Time(seconds)*1000)
+		}
+	}
+	wanted := f.note(namespace)
+	e.database, e.collection = f.database, f.collection
+	switch string(kind) {
+	case "insert":
+		e.op = Inserted
+	case "update", "replace": // without a document if it was deleted since, which a later event reports
+		e.op = Updated
+	case "delete":
+		e.op, e.doc = Deleted, key
+	case "drop", "rename":
+		if wanted || f.note(to) {
+			err = f.dropped(string(kind))
+		}
+		fallthrough
+	default:
+		wanted = false
+	}
+	if !wanted || len(e.doc) == 0 {
+		e.doc = nil
+	}
+	return e, err
+}
+
+// stringBytes returns the content of a BSON string without copying it.
+func stringBytes(v bsoncore.Value) []byte {
+	if v.Type != bsoncore.TypeString || len(v.Data) < 5 {
+		return nil
+	}
+	return v.Data[4 : len(v.Data)-1]
+}
+
+// note remembers the names in a namespace, and reports whether they are selected.
+func (f *follower) note(namespace bson.Raw) bool {
+	if len(namespace) == 0 {
+		return false
+	}
+	d := bsoncore.Document(namespace)
+	if db, name := stringBytes(d.Lookup("db")), stringBytes(d.Lookup("coll")); string(db) != f.database || string(name) != f.collection {
+		f.database, f.collection = string(db), string(name)
+		f.wanted = f.selected.has(f.database, f.collection)
+	}
+	return f.wanted
+}
+
+func (f *follower) dropped(how string) error {
+	name := f.database + "." + f.collection
+	if !f.ignoreDrops {
+		return connectors.Permanent(fmt.Errorf("%s of collection %s: the server reports no changes for its documents; start the job "+
+			"without its checkpoint, or to keep the rows set IgnoreDrops ('scan.ignore-drops' in SQL)", how, name))
+	}
+	if f.log != nil {
+		f.log.Warn("a collection was dropped or renamed, and its rows are kept", "collection", name)
+	}
+	return nil
+}
