@@ -154,6 +154,9 @@ func (j *job) Receive(c actor.Context) {
 // storeAgain is after how long a checkpoint store that cannot be read is tried again.
 const storeAgain = time.Second
 
+// completingAgain is how often a new master looks whether the last checkpoint of the previous one has completed or failed.
+const completingAgain = 50 * time.Millisecond
+
 // start looks for the job's checkpoints, and then makes the state machines. A store that cannot be read now may be later.
 func (j *job) start() {
 	record, ok := j.env.Jobs.get(j.id)
@@ -162,6 +165,10 @@ func (j *job) start() {
 	}
 	if !ok {
 		j.giveUp(fmt.Errorf("no job %s", j.id))
+		return
+	}
+	if record.completing > 0 { // restoring an older checkpoint discards output that this one needs
+		j.env.later(j.self, j.life, completingAgain, j.start)
 		return
 	}
 	j.spec, j.graph = record.spec, record.spec.Graph
@@ -254,6 +261,12 @@ func (j *job) ownCheckpoints(record jobRecord) ([]flow.CheckpointID, error) {
 		case m.Run == j.spec.Run && record.counts(m.ID):
 			j.manifests[m.ID] = manifestAt{checkpoint.Directory(j.dir, m.ID), m}
 			own = append(own, m.ID)
+		case m.Run == j.spec.Run && m.Term == j.term:
+			// The previous master got an error from the journal, which may have recorded it all the same. The next leader must
+			// not restore it once this master has gone back to an older one.
+			if err := checkpoint.Remove(j.env.Store, j.dir, m.ID, j.term); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return append(own, last...), nil

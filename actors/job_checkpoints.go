@@ -196,7 +196,18 @@ func (j *job) slotPlan() *scheduler.Plan {
 func (j *job) writeManifest(m *checkpoint.Manifest, savepoint string) {
 	var refused, err error
 	at := checkpoint.Directory(j.dir, m.ID)
+	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) { r.completing++ })
 	j.env.async(j.self, j.life, func() {
+		complete := false
+		// The outcome is recorded here, because the master may die before it hears of it. Its successor waits for it.
+		defer j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
+			if r.completing--; complete {
+				r.completed = append(slices.Clip(r.completed), m.ID)
+			}
+			if complete && refused != nil {
+				r.elsewhere = at
+			}
+		})
 		if savepoint == "" {
 			err = checkpoint.CreateManifest(j.env.Store, j.dir, m)
 		} else if refused, err = checkpoint.Adopt(j.env.Store, savepoint, j.dir, m); refused != nil {
@@ -208,6 +219,7 @@ func (j *job) writeManifest(m *checkpoint.Manifest, savepoint string) {
 		if err == nil && j.env.Journal != nil {
 			err = j.env.Journal.Complete(j.term, j.id, m, at)
 		}
+		complete = err == nil
 	}, func() {
 		if err != nil {
 			j.post(checkpoint.ManifestFailed{ID: m.ID, Err: err})
@@ -217,12 +229,6 @@ func (j *job) writeManifest(m *checkpoint.Manifest, savepoint string) {
 			j.env.Log.Warn("the job ends with its savepoint alone: the checkpoint store did not take a copy", "job", j.id, "savepoint", savepoint, "error", refused)
 		}
 		j.manifests[m.ID] = manifestAt{at, m}
-		j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
-			r.completed = append(r.completed, m.ID)
-			if refused != nil {
-				r.elsewhere = at
-			}
-		})
 		j.post(checkpoint.ManifestWritten{ID: m.ID, Elsewhere: refused != nil})
 	})
 }

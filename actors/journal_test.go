@@ -165,6 +165,35 @@ func TestNothingIsToldBeforeComplete(t *testing.T) {
 	}
 }
 
+// A master dies while the journal records a checkpoint. If the next one restored an older checkpoint, it would discard output that
+// the recorded one needs, and a later leader would restore that one. So it either restores the recorded one, or deletes it first.
+func TestMasterDiesWhileACheckpointIsRecorded(t *testing.T) {
+	for _, outcome := range []error{nil, errors.New("it is not known whether the command was applied")} {
+		w := newWorks(t)
+		var pending flow.CheckpointID
+		w.ledger.complete = func(id flow.CheckpointID) error {
+			w.ledger.complete, pending = func(flow.CheckpointID) error { return nil }, id
+			attempt := w.env.Jobs.Status(testJob).Attempt
+			w.env.System.Root.Send(Ref{here, w.alive(w.node.name + "/" + jobManagerName + "/job/")[0]}.pid(), Inject{Reason: "x"})
+			if w.away(); w.env.Jobs.Status(testJob).Attempt != attempt {
+				t.Errorf("a new attempt began before the journal had answered for %v", id)
+			}
+			w.opened = nil
+			return outcome
+		}
+		w.begin()
+		w.advance(time.Minute, func() bool { return pending != 0 && w.env.Jobs.Status(testJob).Attempt > flow.Term(1).Floor()+1 })
+		restored := slices.ContainsFunc(w.opened, func(name string) bool {
+			return strings.HasPrefix(name, checkpoint.Directory(w.dir, pending)+"/") && strings.HasSuffix(name, ".state")
+		})
+		if stored := slices.Contains(w.stored(), pending); stored != (outcome == nil) || restored != stored {
+			t.Errorf("journal's answer %v: %v is stored: %t, restored: %t", outcome, pending, stored, restored)
+		}
+		w.finish()
+		w.close()
+	}
+}
+
 // TestCheckpointNotRecorded: what the journal refuses was never complete, whatever the store has.
 func TestCheckpointNotRecorded(t *testing.T) {
 	w := newWorks(t)
