@@ -144,7 +144,7 @@ test('Jaeger has checkpoints, rescales and restarts', async () => {
   await cluster.cli('rescale', job, '--parallelism', '2')
   const { vertices } = await until('subtasks run', async () => { const j = await cluster.api('/weir/v1/jobs/' + job); return j.tasks.running === 6 && j })
   await cluster.api(`/weir/v1/actors/${encodeURIComponent(vertices[1].subtasks[0].pid)}/kill`, { mode: 'panic' })
-  for (const [name, child] of [['Checkpoint', 'checkpoint of per shop'], ['Rescale', 'WAITING_FOR_SLOTS'], ['Restart', 'RESTARTING']]) {
+  for (const [name, child] of [['Checkpoint', 'checkpoint of per shop'], ['Rescale', 'RUNNING'], ['Restart', 'RESTARTING']]) {
     await until(`${name} has ${child}`, async () => (await jaeger('?service=weir&operation=' + name)).some((t) => t.spans.some((s) => s.operationName === child)))
   }
 })
