@@ -183,9 +183,10 @@ bin/ranger: testservers/ranger/pom.xml
 	touch $@
 
 .PHONY: test-security
-test-security: bin/ranger ## logins with MIT Kerberos and an OpenID Connect provider, and policies against Ranger's library. Needs Node.js, Maven and Java 17
+test-security: bin/ranger bin/kafka ## logins with MIT Kerberos and an OpenID Connect provider, and policies against Ranger's library. Needs Node.js, Maven and Java 17
 	@which chromium krb5kdc kadmin.local kinit curl >/dev/null || { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium curl krb5-kdc krb5-admin-server krb5-user; }
 	WEIR_TEST_RANGER_JARS=$(CURDIR)/bin/ranger go test -count=1 ./security/...
+	WEIR_TEST_KERBEROS=1 WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 ./connectors/kafka -run TestKerberos
 	$(BUILD) -o bin/e2e-node ./web/e2e
 	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec security.test.js
 

@@ -127,6 +127,7 @@ func startProcessBy(clock timeservice.Clock, set *settings.Settings, jobs []Job,
 	}()
 	defer func() { err = withKey(err) }()
 	for _, step := range []func() error{
+		p.exportKerberos,
 		p.openDir, p.openSecret, p.openTLS, p.openStore, p.openPlaces, p.openHost, p.openControl, p.openState, p.openMemoryGuard,
 		p.openData, p.openActors, p.openHTTP, p.openRaft, p.openGossip, p.serveHTTP, p.openLiveSettings, p.announce, p.openSQL,
 	} {

@@ -377,7 +377,8 @@ func (c *contact) reason() error {
 
 // refused reports whether a broker has turned the client's login down.
 func refused(err error) bool {
-	return errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerr.UnsupportedSaslMechanism) || errors.Is(err, kerr.IllegalSaslState)
+	return errors.Is(err, errKerberos) || errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerr.UnsupportedSaslMechanism) ||
+		errors.Is(err, kerr.IllegalSaslState)
 }
 
 // lost is an error when no broker has answered for so long.

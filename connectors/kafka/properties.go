@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -15,6 +16,7 @@ import (
 //   - bootstrap.servers, client.id, security.protocol and sasl.mechanism;
 //   - sasl.jaas.config, with username and password, or with clientId, clientSecret, scope and extension_* together with
 //     sasl.oauthbearer.token.endpoint.url;
+//   - for Kerberos, sasl.kerberos.service.name, and keyTab and principal in sasl.jaas.config;
 //   - ssl.truststore.* and ssl.keystore.*, as files in PEM, JKS or PKCS #12 format, or as inline PEM;
 //   - default.api.timeout.ms and delivery.timeout.ms, the longer of which becomes GiveUp;
 //   - the tuning properties client.rack, fetch.*, max.partition.fetch.bytes, metadata.max.age.ms,
@@ -72,6 +74,12 @@ func saslOf(properties map[string]string) (s *SASL, err error) {
 		s.Extensions = extensions
 		s.Token, err = tokensOf(properties, jaas)
 		return s, err
+	}
+	if s.Mechanism == "GSSAPI" {
+		if s.Password != "" {
+			return nil, errors.New("sasl.jaas.config has a password, which the default mechanism GSSAPI does not use: set sasl.mechanism")
+		}
+		s.User, s.Keytab, s.Service = jaas["principal"], jaas["keyTab"], cmp.Or(properties["sasl.kerberos.service.name"], jaas["serviceName"])
 	}
 	if _, err := s.mechanism(); err != nil {
 		return nil, fmt.Errorf("sasl.mechanism and sasl.jaas.config: %w", err)

@@ -9,11 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/weirstream/weir/internal/krblogin"
 )
 
 // SASL configures authentication. Without TLS, PLAIN and OAUTHBEARER send their secret in clear text.
 type SASL struct {
-	// Mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.
+	// Mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI.
 	Mechanism string
 	User      string
 	Password  string
@@ -21,6 +23,11 @@ type SASL struct {
 	Token func(ctx context.Context) (string, error)
 	// Extensions are sent with the token, for example Confluent Cloud's logicalCluster.
 	Extensions map[string]string
+	// Keytab is the file with which GSSAPI logs in to Kerberos, as the principal User. The default is the node's
+	// security.kerberos.login.keytab, then KRB5_CLIENT_KTNAME, and then the ticket cache of kinit.
+	Keytab string
+	// Service is the first part of the brokers' principals. The default is kafka.
+	Service string
 }
 
 // String describes s without its secret.
@@ -30,6 +37,9 @@ func (s SASL) String() string { return fmt.Sprintf("%s as %s", s.Mechanism, s.Us
 func (s SASL) GoString() string { return s.String() }
 
 func (s *SASL) mechanism() (sasl.Mechanism, error) {
+	if s.Mechanism == "GSSAPI" {
+		return gssapi{krblogin.Login{Keytab: s.Keytab, Principal: s.User}, s.Service}, nil
+	}
 	if s.Mechanism == "OAUTHBEARER" {
 		if s.Token == nil {
 			return nil, errors.New("kafka: SASL with OAUTHBEARER needs a Token")
@@ -50,5 +60,6 @@ func (s *SASL) mechanism() (sasl.Mechanism, error) {
 	case "SCRAM-SHA-512":
 		return scram.Auth{User: s.User, Pass: s.Password}.AsSha512Mechanism(), nil
 	}
-	return nil, fmt.Errorf("kafka: unknown SASL mechanism %q; use one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER", s.Mechanism)
+	return nil, fmt.Errorf("kafka: unknown SASL mechanism %q; use one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, "+
+		"OAUTHBEARER and GSSAPI", s.Mechanism)
 }

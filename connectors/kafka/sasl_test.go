@@ -50,7 +50,7 @@ func TestSASL(t *testing.T) {
 func TestClusterOf(t *testing.T) {
 	for _, c := range []struct{ key, value, want string }{
 		{"security.protocol", "TLS", `security.protocol "TLS" is not one of`},
-		{"sasl.mechanism", "", `unknown SASL mechanism "GSSAPI"`},
+		{"sasl.mechanism", "", "set sasl.mechanism"},
 		{"ssl.truststore.location", "a.jks", "ssl.truststore.location: open a.jks"},
 		{"ssl.truststore.location", "testdata/trust.jks", "ssl.truststore.password is wrong"},
 		{"ssl.keystore.location", "testdata/key.p12", "ssl.keystore.password is wrong"},

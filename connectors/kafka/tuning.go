@@ -92,6 +92,7 @@ var elsewhere = []string{
 	"ssl.truststore.certificates", "ssl.keystore.location", "ssl.keystore.type", "ssl.keystore.certificate.chain", "ssl.keystore.key",
 	"ssl.truststore.password", "ssl.keystore.password", "ssl.key.password", "ssl.endpoint.identification.algorithm", tokenEndpoint,
 	"sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.scope",
+	"sasl.kerberos.service.name",
 	"group.id", "auto.offset.reset", "isolation.level", "transaction.timeout.ms", "partition.discovery.interval.ms", "allow.auto.create.topics",
 	"commit.offsets.on.checkpoint", "auto.commit.interval.ms",
 	"enable.auto.commit", "enable.idempotence", "key.deserializer", "value.deserializer", "key.serializer", "value.serializer",

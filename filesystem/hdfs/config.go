@@ -28,7 +28,8 @@ type Options struct {
 	Properties map[string]string
 	// User is the user under simple authentication. The default is HADOOP_USER_NAME, or the user of the process.
 	User string
-	// Keytab is for a cluster with Kerberos. The default is KRB5_CLIENT_KTNAME, or else the ticket cache of kinit.
+	// Keytab is for a cluster with Kerberos. The default is the node's security.kerberos.login.keytab, then
+	// KRB5_CLIENT_KTNAME, and then the ticket cache of kinit.
 	Keytab string
 	// Principal selects an entry of the keytab. The default is the first one.
 	Principal string

@@ -126,6 +126,7 @@ var levels = map[string]int{
 	"internal/fields":     0,
 	"internal/blocks":     0,
 	"internal/formula":    0,
+	"internal/krblogin":   0,
 	"internal/fsync":      0,
 	"internal/timerwake":  0,
 
@@ -186,7 +187,7 @@ var owners = map[string][]string{
 	"github.com/aws/aws-sdk-go-v2":      {"filesystem/s3", "connectors/kinesis"},
 	"github.com/aws/smithy-go":          {"filesystem/s3", "connectors/kinesis"},
 	"github.com/colinmarc/hdfs":         {"filesystem/hdfs"},
-	"github.com/jcmturner/gokrb5":       {"filesystem/hdfs", "security/kerberos"},
+	"github.com/jcmturner/gokrb5":       {"internal/krblogin", "security/kerberos", "connectors/kafka"},
 	"github.com/coreos/go-oidc":         {"security/oidc"},
 	"github.com/rabbitmq/amqp091-go":    {"connectors/rabbitmq"},
 	"go.mongodb.org/mongo-driver":       {"connectors/mongodb"},

@@ -6,11 +6,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
 // Kafka starts a broker of Apache Kafka, whose new topics have so many partitions. The address withTokens wants OAUTHBEARER.
-func Kafka(t testing.TB, partitions int) (s *Server, withTokens string) {
+// Lines in more override the broker's settings.
+func Kafka(t testing.TB, partitions int, more ...string) (s *Server, withTokens string) {
 	t.Helper()
 	s, jars, port := newServer(t, "WEIR_TEST_KAFKA_JARS", "test-all")
 	withTokens = Address(port + 2)
@@ -33,7 +35,7 @@ transaction.state.log.num.partitions=3
 transaction.abort.timed.out.transaction.cleanup.interval.ms=500
 group.initial.rebalance.delay.ms=0
 log.retention.ms=-1
-`, port, port+1, filepath.Join(s.dir, "data"), partitions, withTokens)
+`, port, port+1, filepath.Join(s.dir, "data"), partitions, withTokens) + strings.Join(more, "\n")
 	file, classes := filepath.Join(s.dir, "server.properties"), filepath.Join(jars, "*")
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)

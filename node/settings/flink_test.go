@@ -102,7 +102,7 @@ func TestFlinkFilesThatAreRefused(t *testing.T) {
 		"security.ssl.enabled: true":                       "as security.ssl.enabled): set weir.tls.cert.file",
 		"security.ssl.rest.enabled: true":                  "set weir.tls.cert.file",
 		"security.ssl.internal.cert.fingerprint: 00:11":    "cannot honour",
-		"security.kerberos.login.keytab: /etc/flink.kt":    "cannot honour",
+		"security.keytab: /etc/flink.kt":                   "cannot honour",
 		"security.basic.auth.enabled: true":                "cannot honour",
 		"fs.s3a.server-side-encryption-algorithm: SSE-KMS": "cannot honour",
 	} {

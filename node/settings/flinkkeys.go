@@ -129,8 +129,8 @@ func reasonOf(key string) string {
 func unenforced(key, value string) string {
 	switch {
 	case strings.EqualFold(value, "false"):
-	case hasPrefix(key, "security.kerberos.login.", "security.keytab", "security.principal") && !strings.HasSuffix(key, "use-ticket-cache"):
-		return "only HDFS uses Kerberos, with the keytab in KRB5_CLIENT_KTNAME; set that variable, and remove the key"
+	case hasPrefix(key, "security.keytab", "security.principal"):
+		return "use security.kerberos.login.keytab and security.kerberos.login.principal"
 	case strings.HasPrefix(key, "security.ssl.") && strings.HasSuffix(key, ".fingerprint"):
 		return "certificates cannot be pinned; use weir.secret.file, or a dedicated CA in weir.tls.ca.file, and remove the key"
 	case strings.HasPrefix(key, "s3.") && (strings.Contains(key, "encryption") || hasPrefix(key, "s3.sse.", "s3.kms")):

@@ -235,6 +235,12 @@ func securityRows() []row {
 			field: path(func(s *Settings) *string { return &s.AccessFile }), derived: "no users: the cluster's token has every right"},
 		{name: "weir.audit.file", doc: "File of the audit log, which a node with weir.access.file writes as JSON lines.",
 			field: path(func(s *Settings) *string { return &s.AuditFile }), derived: "audit.log in weir.node.data-dir"},
+		{name: "security.kerberos.login.keytab", doc: "Keytab with which the node and its jobs log in to Kafka and HDFS. Tickets are renewed.",
+			field: path(func(s *Settings) *string { return &s.Keytab }), derived: "KRB5_CLIENT_KTNAME, or else the ticket cache of kinit"},
+		{name: "security.kerberos.login.principal", doc: "Principal in that keytab.",
+			field: text(func(s *Settings) *string { return &s.Principal }), derived: "its first entry"},
+		{name: "security.kerberos.krb5-conf.path", doc: "Kerberos configuration file.",
+			field: path(func(s *Settings) *string { return &s.KerberosConfig }), derived: "KRB5_CONFIG, or else /etc/krb5.conf"},
 		{name: "weir.http.strict-secrets", doc: "Sends the passwords of SQL tables only to clients that request them with the " +
 			"Weir-Secrets header. Early Weir SQL clients do not, and then cannot log in to such tables. Must be the same on " +
 			"all jobmanagers.",

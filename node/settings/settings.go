@@ -60,6 +60,8 @@ type Settings struct {
 	Submit bool
 	// AccessFile has the users and their rights, and AuditFile gets what they do.
 	AccessFile, AuditFile string
+	// Keytab, Principal and KerberosConfig are the login of jobs to Kafka and HDFS.
+	Keytab, Principal, KerberosConfig string
 	// StrictSecrets gives the passwords of the catalog only to clients that ask for them.
 	StrictSecrets bool
 	// HandshakeTimeout is for control, data, raft and HTTP; gossip has a limit of its own.

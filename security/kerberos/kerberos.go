@@ -5,18 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 
-	"github.com/jcmturner/gokrb5/v8/client"
-	"github.com/jcmturner/gokrb5/v8/config"
-	"github.com/jcmturner/gokrb5/v8/credentials"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/jcmturner/gokrb5/v8/service"
 	"github.com/jcmturner/gokrb5/v8/spnego"
 	"github.com/jcmturner/gokrb5/v8/types"
 
+	"github.com/weirstream/weir/internal/krblogin"
 	"github.com/weirstream/weir/security"
 )
 
@@ -27,29 +24,20 @@ func init() {
 
 var errMalformed = errors.New("the Negotiate header has no valid Kerberos ticket: run kinit; NTLM is not supported")
 
-// malformed turns a panic into err. The library indexes into its input without checking all lengths.
-func malformed(into *error, err error) {
-	if recover() != nil {
-		*into = err
-	}
-}
-
-func newVerifier(c security.KerberosConfig) (_ security.TicketVerifier, err error) {
-	notKeytab := fmt.Errorf("%s is not a keytab", c.Keytab)
-	defer malformed(&err, notKeytab)
-	text, err := os.ReadFile(c.Keytab)
+func newVerifier(c security.KerberosConfig) (security.TicketVerifier, error) {
+	keys, err := krblogin.ReadKeytab(c.Keytab)
 	if err != nil {
 		return nil, err
-	}
-	keys := keytab.New()
-	if keys.Unmarshal(text) != nil || len(keys.Entries) == 0 { // the library's error quotes the keys
-		return nil, notKeytab
 	}
 	return func(token []byte, remote string) (security.User, error) { return verify(keys, c.Realm, token, remote) }, nil
 }
 
 func verify(keys *keytab.Keytab, realm string, token []byte, remote string) (_ security.User, err error) {
-	defer malformed(&err, errMalformed)
+	defer func() {
+		if recover() != nil { // the library does not check all lengths
+			err = errMalformed
+		}
+	}()
 	var outer spnego.SPNEGOToken
 	if outer.Unmarshal(token) == nil { // some clients send the inner token alone
 		token = outer.NegTokenInit.MechTokenBytes
@@ -78,20 +66,10 @@ func verify(keys *keytab.Keytab, realm string, token []byte, remote string) (_ s
 }
 
 // newSigner uses the ticket cache that kinit has filled. An empty principal is HTTP/ and the host of each request.
-func newSigner(principal string) (_ security.TicketSigner, err error) {
-	path := cmp.Or(strings.TrimPrefix(os.Getenv("KRB5CCNAME"), "FILE:"), fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid()))
-	defer malformed(&err, fmt.Errorf("%s is not a Kerberos ticket cache", path))
-	cache, err := credentials.LoadCCache(path)
+func newSigner(principal string) (security.TicketSigner, error) {
+	c, err := krblogin.Login{}.Client()
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the Kerberos ticket cache: %w; set KRB5CCNAME to a file, and run kinit", err)
-	}
-	settings, err := config.Load(cmp.Or(os.Getenv("KRB5_CONFIG"), "/etc/krb5.conf"))
-	if err != nil && !errors.As(err, new(config.UnsupportedDirective)) {
-		return nil, fmt.Errorf("cannot read the Kerberos configuration: %w", err)
-	}
-	c, err := client.NewFromCCache(cache, settings, client.DisablePAFXFAST(true))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w; run kinit", path, err)
+		return nil, err
 	}
 	// mu serializes signing: two authenticators of one microsecond would look like a replay.
 	var mu sync.Mutex

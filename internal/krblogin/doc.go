@@ -1,0 +1,2 @@
+// Package krblogin logs in to Kerberos for the clients of Kafka, HDFS and Weir's own API.
+package krblogin
