@@ -91,7 +91,7 @@ func (s *subtask) serve(slot *actor.PID) {
 		}
 		remote = append(remote, edge)
 	}
-	if !any {
+	if !any || s.graph.Staged {
 		return
 	}
 	end, err := s.env.Exchange.Serve(s.jobID, s.deploy.Attempt, s.id, remote, laneCapacity, func(f *flow.Frame) {

@@ -56,6 +56,7 @@ type job struct {
 	restored    flow.CheckpointID   // the coordinator starts from it
 	savepoint   *checkpoint.Promote // the newest one, unless a region was restored after it
 	unaligned   unalignedState
+	stages      stageFiles
 	tick        flow.Time
 	timers      map[scheduler.Timer]flow.Time
 
@@ -183,6 +184,9 @@ func (j *job) start() {
 		j.manifests[f.Manifest.ID] = manifestAt{f.At, f.Manifest}
 	}
 	retained, err := j.ownCheckpoints(record)
+	if err == nil {
+		err = j.findStages()
+	}
 	if err != nil {
 		j.status(record.status.State, fmt.Sprintf("waiting for the checkpoint store: %v", err))
 		j.env.later(j.self, j.life, storeAgain, j.start)
@@ -223,7 +227,7 @@ func (j *job) begin(record jobRecord, retained []flow.CheckpointID) (err error) 
 	}
 	j.post(scheduler.Recovered{
 		Retained: retained, Last: last, AttemptFloor: max(record.status.Attempt, j.term.Floor()),
-		Held: j.recovered.held, Placed: j.recovered.placed,
+		Held: j.recovered.held, Placed: j.recovered.placed, Sealed: j.stages.sealed,
 	})
 	if record.status.State == scheduler.Cancelling {
 		j.post(scheduler.CancelRequested{}) // the master before was told so

@@ -32,10 +32,10 @@ func (j *job) refusesTrigger(ev checkpoint.Event) bool {
 }
 
 // stopBatch handles a request to stop a batch job, and reports whether it has. A stop that expects no answer, as after
-// Ctrl-C, cancels the job. Draining needs no checkpoint but the final one.
+// Ctrl-C, cancels the job. Draining needs only the final checkpoint, but it needs all sources to be running.
 func (j *job) stopBatch(m StopJob) bool {
 	switch {
-	case j.machine == nil || !j.graph.Batch || m.Drain || j.machine.State() >= scheduler.Draining:
+	case j.machine == nil || !j.graph.Batch || m.Drain && !j.graph.Staged || j.machine.State() >= scheduler.Draining:
 		return false
 	case m.Request == "":
 		j.post(scheduler.CancelRequested{})

@@ -124,7 +124,7 @@ func (j *job) dated(m *checkpoint.Manifest) *checkpoint.Manifest {
 func (j *job) sendTrigger(e checkpoint.SendTrigger) {
 	if len(j.sources) > 0 {
 		saved := checkpoint.EnumeratorsSaved{ID: e.ID}
-		for _, v := range j.graph.Vertices {
+		for _, v := range j.checkpointedVertices() {
 			if v.Source != nil {
 				saved.Sources = append(saved.Sources, j.sources[v.Steps[0].UID].save())
 			}
@@ -132,7 +132,7 @@ func (j *job) sendTrigger(e checkpoint.SendTrigger) {
 		j.post(saved)
 	}
 	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
-		r.checkpoints.Pending = &checkpoint.Stats{ID: e.ID, Kind: e.Kind, Started: j.env.Clock.Now(), Subtasks: len(j.graph.Subtasks())}
+		r.checkpoints.Pending = &checkpoint.Stats{ID: e.ID, Kind: e.Kind, Started: j.env.Clock.Now(), Subtasks: j.checkpointedSubtasks()}
 	})
 	b := flow.Barrier{Checkpoint: e.ID, Kind: e.Kind, Elsewhere: e.Elsewhere, Since: e.Since}
 	j.planOvertaking(b)

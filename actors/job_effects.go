@@ -51,6 +51,8 @@ func (j *job) do(fx scheduler.Effect) {
 		j.regionRunning(e)
 	case scheduler.TriggerCheckpoint:
 		j.requestCheckpoint(checkpoint.Trigger{Kind: e.Kind, Target: e.Savepoint, Requester: e.Requester})
+	case scheduler.SealStage:
+		j.sealStage(e)
 	case scheduler.Yielded:
 		j.post(e) // after the suspend
 	case scheduler.EndInput:
@@ -63,7 +65,7 @@ func (j *job) do(fx scheduler.Effect) {
 		j.setTimer(e)
 	case scheduler.JobStatus:
 		if e.State.Terminal() {
-			j.conclude(e)
+			j.removeShuffles(func() { j.conclude(e) })
 			return
 		}
 		j.status(e.State, e.Reason)
@@ -134,7 +136,9 @@ func (j *job) deployment(e scheduler.Deploy) deploy {
 // near are those slots of the region that a slot has channels from or to. A large region has many slots; if each were told of
 // all, a deployment would grow with the square of their number.
 func (j *job) near(d scheduler.Deployment) []scheduler.Peer {
-	j.slotPlan()
+	if j.slotPlan(); j.graph.Staged {
+		return nil
+	}
 	seen := map[scheduler.SlotID]bool{}
 	for _, s := range d.Subtasks {
 		for _, l := range j.graph.Lanes(s) {
@@ -218,14 +222,16 @@ func (j *job) settle() {
 }
 
 func (j *job) regionRunning(e scheduler.RegionRunning) {
-	j.running[e.Region] = true
 	j.tell(Event{Kind: RegionRunning, Region: int(e.Region), Text: e.String()})
-	j.allRunning()
+	if j.takesCheckpoints(e.Region) {
+		j.running[e.Region] = true
+		j.allRunning()
+	}
 }
 
 // allRunning starts checkpointing, or goes on with it, when all regions run.
 func (j *job) allRunning() {
-	if len(j.running) < j.slotPlan().Regions {
+	if len(j.running) < j.checkpointedRegions() {
 		return
 	}
 	switch j.coord.State() {
@@ -240,7 +246,7 @@ func (j *job) allRunning() {
 // plan is what the coordinator is told of the running job.
 func (j *job) plan() checkpoint.Plan {
 	p := checkpoint.Plan{Fingerprint: j.graph.Fingerprint}
-	for _, v := range j.graph.Vertices {
+	for _, v := range j.checkpointedVertices() {
 		pv := checkpoint.PlanVertex{ID: v.ID, Name: v.Name, UIDs: v.UIDs(), MaxParallelism: v.MaxParallelism}
 		for i := range v.Parallelism {
 			pv.Attempts = append(pv.Attempts, j.attempts[flow.SubtaskID{Vertex: v.ID, Index: i}])

@@ -200,9 +200,10 @@ func (s *slot) forward(c actor.Context, m any) {
 	}
 }
 
+// toSources sends to the subtasks that have no channels for barriers to arrive on.
 func (s *slot) toSources(c actor.Context, m any) {
 	for _, id := range s.deployed.Subtasks {
-		if s.graph.Vertices[id.Vertex].Source != nil {
+		if s.graph.Vertices[id.Vertex].Source != nil || s.graph.Staged {
 			c.Send(s.subtasks[id], m)
 		}
 	}

@@ -185,6 +185,7 @@ func (s *subtask) control(msg any) (handled bool) {
 		s.dial()
 		if !s.deploy.Last {
 			s.begin()
+			s.readShuffles()
 		}
 		s.relayWatermark()
 		s.startAlignment()
@@ -194,7 +195,9 @@ func (s *subtask) control(msg any) (handled bool) {
 	case endInput:
 		s.runner.EndInput()
 	case triggerCheckpoint:
-		s.runner.Trigger(m.Barrier)
+		if !s.graph.Staged || s.runner.Phase() >= operators.Drained {
+			s.runner.Trigger(m.Barrier)
+		}
 	case overtake:
 		s.overtake(m)
 	case checkpointCompleted:
@@ -316,6 +319,10 @@ func (s *subtask) opened(c actor.Context, runner *operators.TaskRunner) {
 
 // connect gives the output edges their channels.
 func (s *subtask) connect(ships []operators.Shipper) {
+	if s.graph.Staged {
+		s.writeShuffles(ships)
+		return
+	}
 	slots := s.deploy.slotOf()
 	edges := s.graph.Vertices[s.id.Vertex].Out
 	for o, channels := range s.graph.Channels(s.id) {

@@ -10,15 +10,18 @@ import (
 
 // Batch reports whether the job takes no checkpoint before the end of its input, and so repeats its work after a failure.
 func (g *Graph) Batch() bool {
-	return slices.ContainsFunc(g.Nodes, func(n *Node) bool { return len(n.Collects) > 0 })
+	return g.Staged || slices.ContainsFunc(g.Nodes, func(n *Node) bool { return len(n.Collects) > 0 })
 }
 
 // checkBatch refuses a batch job that never ends.
 func (g *Graph) checkBatch() error {
 	batch := slices.IndexFunc(g.Nodes, func(n *Node) bool { return len(n.Collects) > 0 })
 	endless := slices.IndexFunc(g.Nodes, func(n *Node) bool { return n.Source != nil && !n.Source.Bounded })
-	if batch < 0 || endless < 0 {
+	switch {
+	case endless < 0 || !g.Batch():
 		return nil
+	case batch < 0:
+		return fmt.Errorf("blocking shuffles need bounded sources, and %s is not: bound it, or use pipelined shuffles", g.Nodes[endless].Name)
 	}
 	return fmt.Errorf("%s is a batch operator, so all sources of the job must be bounded, and %s is not: bound it, or move it to "+
 		"another job", g.Nodes[batch].Name, g.Nodes[endless].Name)
@@ -38,7 +41,7 @@ func skipExchanges(nodes []Node, edges []Edge) {
 // of a hash join. That backpressures the producers, so it is safe only if they feed nothing else: they might feed the build side.
 func (j *JobGraph) Deferred(id flow.VertexID) (inputs []int) {
 	v := j.Vertices[id]
-	if len(v.Collects) == 0 {
+	if len(v.Collects) == 0 || j.Staged {
 		return nil
 	}
 	for _, k := range v.In {
@@ -71,4 +74,13 @@ func (j *JobGraph) feedsOnly(id flow.VertexID, input int) bool {
 		}
 	}
 	return true
+}
+
+// kindSink is the Kind of the nodes that write a job's results.
+const kindSink = "sink"
+
+// ChannelOf returns the number that the producer of a lane gives its channel to subtask s.
+func (j *JobGraph) ChannelOf(l Lane, s flow.SubtaskID) int {
+	first, _ := j.consumers(j.Edges[l.Edge], l.From.Index)
+	return s.Index - first
 }

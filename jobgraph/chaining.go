@@ -16,8 +16,8 @@ type JobGraph struct {
 	Edges       []*JobEdge
 	Fingerprint string
 	Bounded     bool
-	// Batch is Graph.Batch.
-	Batch bool
+	// Batch and Staged are those of the Graph.
+	Batch, Staged bool
 
 	graph   *Graph
 	options Options
@@ -50,6 +50,8 @@ type Vertex struct {
 	In, Out []int
 	// Collects is that of the head.
 	Collects []int
+	// Commits says that the chain has a sink.
+	Commits bool
 }
 
 // UIDs are those of the vertex' operators.
@@ -91,7 +93,7 @@ func (g *Graph) Job(o Options) (*JobGraph, error) {
 	}
 	j := c.chain()
 	j.Name, j.Bounded, j.graph, j.options = g.Name, g.Bounded(), g, o
-	j.Batch = g.Batch()
+	j.Batch, j.Staged = g.Batch(), g.Staged
 	if j.Fingerprint, err = g.fingerprint(o); err != nil {
 		return nil, err
 	}
@@ -148,11 +150,11 @@ func (c *chainer) chain() *JobGraph {
 			v := j.Vertices[c.vertex[e.From]]
 			s.Inputs = []operators.Link{{From: c.step[e.From], Output: e.Output, Input: e.Input}}
 			c.vertex[i], c.step[i] = v.ID, len(v.Steps)
-			v.Steps = append(v.Steps, s)
+			v.Steps, v.Commits = append(v.Steps, s), v.Commits || n.Kind == kindSink
 			continue
 		}
 		v := &Vertex{ID: flow.VertexID(len(j.Vertices)), Parallelism: n.Parallelism, MaxParallelism: n.MaxParallelism, Group: n.Group, Source: n.Source}
-		v.Steps, v.Collects = []operators.Step{s}, n.Collects
+		v.Steps, v.Collects, v.Commits = []operators.Step{s}, n.Collects, n.Kind == kindSink
 		c.vertex[i] = v.ID
 		j.Vertices = append(j.Vertices, v)
 	}

@@ -26,6 +26,9 @@ type Graph struct {
 	Edges []*Edge
 	// Warnings are written to the job's log when it starts. They are not part of the fingerprint.
 	Warnings []string
+	// Staged makes all exchanges blocking shuffles through files, so that the job runs one vertex after the other, in any number of
+	// slots. It is then a batch job.
+	Staged bool
 
 	uniform bool // it stands for a program that does not know Options.Scaling
 }

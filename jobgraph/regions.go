@@ -18,6 +18,9 @@ func (j *JobGraph) Regions() (of map[flow.SubtaskID]int, count int) {
 		return s
 	}
 	for _, e := range j.Edges {
+		if j.Staged { // files join nothing
+			break
+		}
 		join := func(from, to int) {
 			parent[find(flow.SubtaskID{Vertex: e.From, Index: from})] = find(flow.SubtaskID{Vertex: e.To, Index: to})
 		}

@@ -15,6 +15,7 @@ type Wiring struct {
 	Edges []WiringEdge `json:"edges"`
 	// Scaling says that the program understands Options.Scaling, and reports which edges are tied.
 	Scaling bool `json:"scaling,omitempty"`
+	Staged  bool `json:"staged,omitempty"`
 }
 
 // WiringNode is a Node.
@@ -59,7 +60,7 @@ type WiringEdge struct {
 
 // Wiring takes the code off g. It asks each source for an enumerator, and closes it again.
 func (g *Graph) Wiring() (*Wiring, error) {
-	w := &Wiring{Name: g.Name, Scaling: true}
+	w := &Wiring{Name: g.Name, Scaling: true, Staged: g.Staged}
 	for _, n := range g.Nodes {
 		wn := WiringNode{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,
@@ -89,7 +90,7 @@ func (g *Graph) Wiring() (*Wiring, error) {
 
 // Graph is the graph of w. enumerator makes that of the source with this UID. Operators cannot be made: New is nil, and so is CleanUp.
 func (w *Wiring) Graph(enumerator func(uid string, a connectors.Assignment) (connectors.Enumerator, error)) (*Graph, error) {
-	g := &Graph{Name: w.Name, uniform: !w.Scaling}
+	g := &Graph{Name: w.Name, Staged: w.Staged, uniform: !w.Scaling}
 	for _, n := range w.Nodes {
 		node := &Node{
 			Kind: n.Kind, Name: n.Name, UID: n.UID, Parallelism: n.Parallelism, Fixed: n.Fixed, MaxParallelism: n.MaxParallelism,

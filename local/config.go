@@ -20,6 +20,9 @@ type Config struct {
 	// TaskManagers is the number of TaskManagers that share the job's slots; 0 means 1. With several, one can fail
 	// independently of the others.
 	TaskManagers int
+	// Slots is the number of slots of each TaskManager; 0 means enough for all subtasks at once. Only a job with blocking
+	// shuffles runs in fewer (taskmanager.numberOfTaskSlots).
+	Slots int
 	// CheckpointDir is the checkpoint directory. If it is empty, checkpoints are kept in memory, for this run only
 	// (execution.checkpointing.dir).
 	CheckpointDir string

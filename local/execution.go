@@ -201,6 +201,10 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 	}
 	tms := max(1, cfg.TaskManagers)
 	slots := (len(scheduler.NewPlan(x.graph).Shares()) + tms - 1) / tms
+	if cfg.Slots < 0 || cfg.Slots > 0 && cfg.Slots < slots && !x.graph.Staged {
+		return fmt.Errorf("%d slots are too few: the job needs %d on each TaskManager, unless it uses blocking shuffles", cfg.Slots, slots)
+	}
+	slots = cmp.Or(cfg.Slots, slots)
 	if x.node, err = actors.StartNode(x.env, "local", tms, slots); err != nil {
 		return err
 	}

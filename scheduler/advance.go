@@ -48,6 +48,9 @@ func (j *Job) tryRewind() {
 		return
 	}
 	for _, r := range j.regions {
+		if r.state == regionClosed && j.staging != nil {
+			continue
+		}
 		if r.state != regionRestoring || r.settled != r.attempt || j.rewindLater && j.now < r.notBefore {
 			return
 		}
@@ -74,6 +77,10 @@ func (j *Job) needs(sh *share) bool {
 
 // allocate asks for the places that are missing, when they are others than last time.
 func (j *Job) allocate() {
+	if j.staging != nil {
+		j.allocateStages()
+		return
+	}
 	wants := j.requested
 	if j.census.recheckSlots {
 		wants = nil
@@ -115,8 +122,10 @@ func (j *Job) derive() {
 	}
 	to := Running
 	switch {
-	case len(j.requested) > 0:
+	case j.starved():
 		to = WaitingForSlots
+	case j.staging != nil:
+		to = j.stagedState()
 	case j.census.broken > 0:
 		to = Restarting
 	case j.census.regions[regionRunning] < len(j.regions):
@@ -135,7 +144,7 @@ func (j *Job) askLast() {
 	if j.asked || j.now < j.askAt || j.state != Draining && j.state != Stopping {
 		return
 	}
-	if j.census.regions[regionRunning] < len(j.regions) {
+	if j.census.regions[regionRunning]+j.census.regions[regionClosed] < len(j.regions) {
 		return
 	}
 	j.asked = true
@@ -151,7 +160,7 @@ func (j *Job) freePlaces() {
 	var free []Place
 	j.lookAtShares(func(sh *share) {
 		leaves := j.leaving[sh.place.TaskManager] || sh.vacate
-		if sh.place == (Place{}) || j.needs(sh) && !leaves || sh.busy > 0 {
+		if j.staging != nil || sh.place == (Place{}) || j.needs(sh) && !leaves || sh.busy > 0 {
 			return
 		}
 		if free = append(free, sh.place); leaves {
@@ -222,7 +231,7 @@ func (j *Job) unanswered() bool {
 // report tells of a change of state or reason.
 func (j *Job) report() {
 	st := JobStatus{State: j.state, Reason: j.reason}
-	if j.state.live() && len(j.requested) > 0 {
+	if j.state.live() && j.starved() {
 		st.Reason = j.waiting()
 	}
 	if st != j.reported {

@@ -21,7 +21,7 @@
 // job.go (one handler per event), ending.go (stopping jobs, and TaskManagers that leave), region.go (stop, restore,
 // run), advance.go (the consequences of an event), census.go (running totals that keep events cheap), restart.go,
 // handover.go (making way for another plan), slotpool.go (TaskManager slots, shared by jobs), splits.go (the splits of
-// one source). Invariants:
+// one source), stages.go (jobs with blocking shuffles). Invariants:
 //
 //	I1  At most one attempt of a subtask is live. An attempt is deployed only after every slot of its region has
 //	    either pulled with a new incarnation, which shows that the old one has stopped, or lost its TaskManager.

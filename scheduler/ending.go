@@ -106,7 +106,7 @@ func (j *Job) move() {
 // onSlotsElsewhere gives all places back, to begin anew where there is room for the whole job. It lacks some now, so that what
 // is lost is the work of regions that went on without them, since the last checkpoint.
 func (j *Job) onSlotsElsewhere() {
-	if !j.state.live() || len(j.requested) == 0 || j.state == Committing {
+	if !j.state.live() || len(j.requested) == 0 || j.state == Committing || j.staging != nil {
 		return
 	}
 	for _, sh := range j.shares {

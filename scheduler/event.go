@@ -34,6 +34,8 @@ type Recovered struct {
 	Fence flow.Time
 	// Placed are places without slot actors, which a predecessor has yielded or reserved.
 	Placed []Grant
+	// Sealed are the stages of a staged job for which SealStage was carried out.
+	Sealed []flow.VertexID
 }
 
 // HeldSlot is a slot actor that outlived its master. Attempt is what it runs, 0 for nothing.

@@ -94,7 +94,8 @@ type Job struct {
 	// leaving are the TaskManagers that want to go; moveBy is when their regions move at the latest, 0 for no hurry.
 	leaving   map[TaskManagerID]bool
 	moveBy    flow.Time
-	yielding  bool // all slots are being stopped for a successor
+	yielding  bool     // all slots are being stopped for a successor
+	staging   *staging // nil unless the job is staged
 	census    census
 	requested []Want
 	lacking   *SlotsLacking // nil until it is told
@@ -185,6 +186,9 @@ func NewJob(id flow.JobID, p *Plan, cfg Config) (*Job, error) {
 		j.census.subtasks += len(ps.Subtasks)
 	}
 	j.census.slots[slotAbsent], j.census.regions[regionIdle] = len(j.slots), len(j.regions)
+	if p.Stages != nil {
+		j.newStaging(p)
+	}
 	return j, nil
 }
 
@@ -227,6 +231,8 @@ func (j *Job) Handle(now flow.Time, ev Event) []Effect {
 		j.onSlotStopped(ev)
 	case SubtaskDrained:
 		j.onSubtaskDrained(ev)
+	case StageSealed:
+		j.onStageSealed(ev)
 	case SubtaskClosed:
 		j.onSubtaskClosed(ev)
 	case CheckpointCompleted:
@@ -292,6 +298,9 @@ func (j *Job) onRecovered(ev Recovered) {
 		}
 	}
 	j.freeUnheld(ev.Held)
+	if j.staging != nil {
+		j.recoverStages(ev.Sealed)
+	}
 	for _, sh := range j.shares {
 		j.startSlots(sh)
 	}
@@ -344,6 +353,10 @@ func (j *Job) hold(h HeldSlot) *slot {
 func (j *Job) onSlotsGranted(ev SlotsGranted) {
 	var surplus []Place
 	for _, g := range ev.Grants {
+		if j.staging != nil {
+			j.staging.places = append(j.staging.places, g.Place)
+			continue
+		}
 		sh := j.shareOf[g.Share]
 		if sh == nil || sh.place != (Place{}) || !j.needs(sh) || j.leaving[g.Place.TaskManager] {
 			surplus = append(surplus, g.Place)
@@ -378,6 +391,9 @@ func (j *Job) onTaskManagerLost(ev TaskManagerLost) {
 	var first *slot
 	seen := map[*region]bool{}
 	delete(j.leaving, ev.TaskManager)
+	if g := j.staging; g != nil {
+		g.places = slices.DeleteFunc(g.places, func(p Place) bool { return p.TaskManager == ev.TaskManager })
+	}
 	for _, sh := range j.shares {
 		if sh.place.TaskManager != ev.TaskManager {
 			continue
@@ -461,7 +477,9 @@ func (j *Job) onSlotStopped(ev SlotStopped) {
 func (j *Job) onSubtaskDrained(ev SubtaskDrained) {
 	if r := j.running(ev.Subtask, ev.Attempt); r != nil && !r.drained[ev.Subtask] {
 		r.drained[ev.Subtask] = true
-		j.census.drained++
+		if j.census.drained++; j.staging != nil {
+			j.stageDrained(r)
+		}
 	}
 }
 
@@ -539,7 +557,9 @@ func (j *Job) onMasterFailed(ev MasterFailed) {
 	if j.rewindLater { // the enumerator belongs to attempts that have failed already
 		return
 	}
-	j.rewind, j.rewindLater = true, true
+	if j.rewind, j.rewindLater = true, true; j.staging != nil {
+		j.reopenStages()
+	}
 	j.failAll(ev.Cause)
 }
 

@@ -35,12 +35,21 @@ type Slot struct {
 type Plan struct {
 	Regions int
 	Slots   []Slot // by region, group and index; Slots[i].ID == i
+	// Stages has one entry for each vertex of a staged job, and is nil for others.
+	Stages []Stage
 }
 
 // NewPlan cuts g into regions, shares and slots.
 func NewPlan(g *jobgraph.JobGraph) *Plan {
 	of, regions := g.Regions()
 	p := &Plan{Regions: regions}
+	for i := 0; g.Staged && i < len(g.Vertices); i++ {
+		s := Stage{Commits: g.Vertices[i].Commits}
+		for _, k := range g.Vertices[i].In {
+			s.Inputs = append(s.Inputs, g.Edges[k].From)
+		}
+		p.Stages = append(p.Stages, s)
+	}
 	type key struct {
 		region RegionID
 		share  Share

@@ -137,7 +137,7 @@ func (j *Job) tryStart(r *region) {
 		j.endInput(s)
 	}
 	j.do(RegionRunning{r.id, r.attempt})
-	if n := j.census.regions; n[regionIdle]+n[regionRestoring]+n[regionDeploying] == 0 {
+	if n := j.census.regions; n[regionIdle]+n[regionRestoring]+n[regionDeploying] == 0 || j.staging != nil {
 		j.reason = ""
 	}
 }

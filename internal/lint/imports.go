@@ -71,6 +71,7 @@ var levels = map[string]int{
 	"cep/conformance":     13,
 	"python":              0,
 	"internal/nfa":        1,
+	"actors/shuffle":      8,
 	"actors/dataplane":    8,
 	"actors":              actorLevel,
 	"web":                 10,

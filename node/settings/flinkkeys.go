@@ -80,7 +80,7 @@ var reasons = []struct {
 	reason   string
 	prefixes []string
 }{
-	{forSQL, []string{"table.", "sql-client.", "execution.runtime-mode"}},
+	{forSQL, []string{"table.", "sql-client.", "execution.runtime-mode", "execution.batch-shuffle-mode"}},
 	{forJobs, []string{
 		"pipeline.name", "pipeline.max-parallelism", "pipeline.global-job-parameters", "pipeline.jobvertex-", "pipeline.auto-watermark",
 		"execution.savepoint", "execution.state-recovery.", "python.",

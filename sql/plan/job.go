@@ -180,6 +180,7 @@ func (j *Job) Build(name string) (*stream.Job, error) {
 func (j *Job) AddTo(job *stream.Job) {
 	b := newBuilder(job.Graph(), j.physical(j.sinks))
 	b.renamed, b.scope = j.Names, j.Scope
+	b.graph.Staged = b.graph.Staged || j.settings.Batch && j.settings.Blocking
 	for _, s := range j.sinks {
 		b.add(s)
 	}

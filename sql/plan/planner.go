@@ -29,6 +29,8 @@ type Settings struct {
 	NoSourceStatistics bool
 	// BroadcastThreshold is table.optimizer.join.broadcast-threshold, in bytes. 0 is the default, and a negative one means never.
 	BroadcastThreshold int64
+	// Blocking is execution.batch-shuffle-mode = ALL_EXCHANGES_BLOCKING: a batch job runs stage by stage.
+	Blocking bool
 	// Zone is table.local-time-zone; nil is UTC.
 	Zone *time.Location
 	// TTL is table.exec.state.ttl; 0 keeps state for ever.
