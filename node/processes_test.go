@@ -36,6 +36,9 @@ func TestMain(m *testing.M) {
 	if p := os.Getenv(asPlatform); p != "" {
 		ownPlatform = p
 	}
+	if os.Getenv(withStagedJob) != "" {
+		os.Exit(cli.Execute([]Job{stagedJob}, runNode, os.Args[1:], os.Stdout, os.Stderr))
+	}
 	if os.Getenv(asNode) != "" {
 		os.Exit(cli.Execute([]Job{nodetest.Numbers(nil)}, runNode, os.Args[1:], os.Stdout, os.Stderr))
 	}

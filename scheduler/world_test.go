@@ -83,6 +83,8 @@ type simJob struct {
 	kind      flow.BarrierKind
 	writing   bool
 	unsettled flow.Attempt
+	// of a staged job: the seals that are being written, and those in the store
+	sealing, sealed []flow.VertexID
 }
 
 func newWorld(t *rapid.T, r *rand.Rand) *world {
@@ -95,6 +97,11 @@ func newWorld(t *rapid.T, r *rand.Rand) *world {
 	}
 	for i := range 1 + r.IntN(2) {
 		sj := &simJob{id: flow.JobID(fmt.Sprint("job", i)), plan: NewPlan(graphOf(shapes[r.IntN(len(shapes))]...)), next: 1, deployed: map[flow.SubtaskID]flow.Attempt{}}
+		if r.IntN(3) == 0 {
+			g := graphOf("vertex 3", "vertex 1", "vertex 2", "vertex 2", "edge 0 2 hash", "edge 1 2 hash", "edge 2 3 forward")
+			g.Staged, g.Vertices[1].Commits, g.Vertices[3].Commits = true, r.IntN(2) == 0, true
+			sj.plan = NewPlan(g)
+		}
 		sj.cfg = Config{Restart: RestartConfig{Type: FixedDelay, Attempts: 1 << 20, Delay: 50}, SlotTimeout: 1 << 40, TolerableCheckpointFailures: 1}
 		w.jobs = append(w.jobs, sj)
 		w.boot(sj)
@@ -110,6 +117,7 @@ func (w *world) boot(sj *simJob) {
 	}
 	sj.job, sj.alarms = job, [timers]flow.Time{}
 	sj.life++
+	sj.sealing = nil
 	sj.running, sj.restoring = map[RegionID]bool{}, map[RegionID]bool{}
 	sj.pending, sj.writing, sj.unsettled = false, false, 0
 }
@@ -147,7 +155,11 @@ func (w *world) step() {
 
 // order is what seldom comes from outside.
 func (w *world) order(sj *simJob) {
-	switch w.rand.IntN(40) {
+	op := w.rand.IntN(40)
+	if sj.plan.Stages != nil && (op < 2 || op == 9) {
+		return // the job's actor refuses to stop a staged job
+	}
+	switch op {
 	case 0, 1:
 		w.handle(sj, StopRequested{})
 	case 2:
@@ -206,6 +218,9 @@ func (w *world) handle(sj *simJob, ev Event) {
 				w.Fatalf("%v, but the newest checkpoint is %v, one is being written: %v (I4)", fx, sj.newest(), sj.writing)
 			}
 			sj.restoring[fx.Region] = false
+			w.checkStage(sj, fx.Subtasks[0].Vertex)
+		case SealStage:
+			sj.sealing = append(sj.sealing, fx.Vertex)
 		case RegionRunning:
 			sj.running[fx.Region] = true
 		case Rewound:
@@ -213,7 +228,7 @@ func (w *world) handle(sj *simJob, ev Event) {
 		case EndInput:
 			w.send(letter{job: sj, to: fx.Place, fx: fx})
 		case TriggerCheckpoint:
-			if fx.Kind == flow.Periodic && sj.pending {
+			if fx.Kind == flow.Periodic && (sj.pending || sj.plan.Stages != nil) {
 				continue // one is under way
 			}
 			sj.pending, sj.writing, sj.kind = true, false, fx.Kind
@@ -228,6 +243,17 @@ func (w *world) handle(sj *simJob, ev Event) {
 		next := sj.unsettled
 		sj.unsettled = 0
 		w.handle(sj, CheckpointsSettled{next})
+	}
+}
+
+// checkStage checks that a stage may be deployed: its inputs are sealed, and it is not, unless it has a sink.
+func (w *world) checkStage(sj *simJob, v flow.VertexID) {
+	if sj.plan.Stages == nil {
+		return
+	}
+	unsealed := func(v flow.VertexID) bool { return !slices.Contains(sj.sealed, v) }
+	if s := sj.plan.Stages[v]; slices.ContainsFunc(s.Inputs, unsealed) || !s.Commits && !unsealed(v) {
+		w.Fatalf("stage %d is deployed while %v are sealed", v, sj.sealed)
 	}
 }
 
@@ -462,7 +488,12 @@ func (w *world) tick(d flow.Time) {
 
 // coordinate begins, writes, completes or fails a checkpoint, one thing at a time.
 func (w *world) coordinate(sj *simJob, fault bool) {
-	all := true
+	if len(sj.sealing) > 0 {
+		v := sj.sealing[0]
+		sj.sealing, sj.sealed = sj.sealing[1:], append(sj.sealed, v)
+		w.handle(sj, StageSealed{v})
+	}
+	all := sj.plan.Stages == nil
 	for r := range sj.plan.Regions {
 		all = all && sj.running[RegionID(r)]
 	}
@@ -491,6 +522,11 @@ func (w *world) acked(sj *simJob) bool {
 	for _, a := range w.actors() {
 		if a.job == sj && a.dies == 0 && (a.state == "running" || a.state == "drained") {
 			running++
+		}
+	}
+	for _, s := range sj.plan.Slots {
+		if sj.plan.Stages != nil && !sj.plan.Stages[s.Subtasks[0].Vertex].Commits {
+			running++ // it takes no part
 		}
 	}
 	return running >= len(sj.plan.Slots)
@@ -532,7 +568,7 @@ func (w *world) recover(sj *simJob) {
 	for r := range sj.plan.Regions {
 		sj.restoring[RegionID(r)] = true
 	}
-	w.handle(sj, Recovered{sj.retained, sj.last, floor, held, fence, nil})
+	w.handle(sj, Recovered{sj.retained, sj.last, floor, held, fence, nil, sj.sealed})
 }
 
 // heal ends all faults and drives every job to its end.

@@ -32,6 +32,8 @@ type Keyed[K comparable, T any] struct {
 	unique bool
 	// miniBatch: group aggregations emit one change per key and batch (MiniBatch).
 	miniBatch bool
+	// combiner merges records before the shuffle of a batch operator (WithCombiner); nil for none.
+	combiner func(acc, v *T)
 }
 
 // Unique declares that no two records of the stream have the same key, as with people keyed by id. A join can then drop

@@ -106,7 +106,7 @@ func (g *hashGroup) begin(depth int) {
 
 func (g *hashGroup) batch(b *column.Batch) {
 	g.aggs.use(b)
-	inBatches(b, func(rows []int32) {
+	rowChunks(b, func(rows []int32) {
 		if g.overflow == nil && len(g.spec.Keys) > 0 && !g.makeRoom(len(rows)) {
 			g.overflow = g.space.newPartitions(g.form, g.spec.Keys, g.depth)
 		}

@@ -10,7 +10,7 @@ import (
 
 // probe emits the matching pairs, sets hits for the rows of b that have a match, and marks those of the table.
 func (j *hashJoin) probe(t *joinTable, b *column.Batch, hits []bool) {
-	inBatches(b, func(rows []int32) {
+	rowChunks(b, func(rows []int32) {
 		for _, x := range t.indexes {
 			found, links := x.lookup(b, rows, j.found, j.links)
 			if j.spec.Kind >= Semi && t.side == 1 {

@@ -256,8 +256,8 @@ func rowRanges(n int, visit func(rows []int32)) {
 	}
 }
 
-// inBatches calls visit with the rows of b, at most column.BatchRows at a time.
-func inBatches(b *column.Batch, visit func(rows []int32)) {
+// rowChunks calls visit with the rows of b, at most column.BatchRows at a time.
+func rowChunks(b *column.Batch, visit func(rows []int32)) {
 	for rows := range slices.Chunk(rowsOf(b), column.BatchRows) {
 		visit(rows)
 	}

@@ -1,0 +1,138 @@
+package batch
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scratch"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/state"
+)
+
+// operator collects its inputs, and calls finish at their end.
+type operator[O any] struct {
+	operators.Stateless
+	in  []operators.InputPort
+	out operators.Output[O]
+	// open fills in the inputs, and returns finish.
+	open   func() (finish func())
+	finish func() // nil after it was called
+	ctx    *operators.Context
+	space  *scratch.Space
+	emit   func(v *O)
+}
+
+// Ports implements operators.Operator.
+func (o *operator[O]) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return o.in, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *operator[O]) Open(ctx *operators.Context) error {
+	next := o.out.Next()
+	o.ctx, o.space, o.emit = ctx, ctx.OpenScratch(), func(v *O) { next(v, flow.MinTime) }
+	o.finish = o.open()
+	return nil
+}
+
+// inputOf adds an input, and returns the function with which open says what to do with its records.
+func inputOf[T, O any](o *operator[O]) (set func(add func(v *T))) {
+	in := new(operators.Input[T])
+	o.in = append(o.in, in)
+	return func(add func(v *T)) {
+		in.Record = func(v *T, _ flow.Time) {
+			if o.finish == nil {
+				o.ctx.Fail(errors.New("a record has arrived after the final watermark"))
+			}
+			add(v)
+		}
+	}
+}
+
+// Watermark implements operators.Operator.
+func (o *operator[O]) Watermark(w flow.Watermark) bool {
+	if finish := o.finish; w.Time == flow.MaxTime && finish != nil {
+		o.finish = nil
+		finish()
+		_ = o.space.Close() // nothing is read from the file any more
+	}
+	return true
+}
+
+// Snapshot implements operators.Operator.
+func (o *operator[O]) Snapshot(_ *state.Snapshot, b flow.Barrier) error {
+	return operators.BatchSnapshot(b)
+}
+
+// Close implements operators.Operator.
+func (o *operator[O]) Close() error { return o.space.Close() }
+
+// encode appends v to buf. A codec that refuses a value counts as a function that fails.
+func encode[T any](c flow.Codec[T], buf []byte, v *T) []byte {
+	buf, err := c.Append(buf, v)
+	if err != nil {
+		panic(&operators.Failed{Err: fmt.Errorf("a %T cannot be encoded: %w", *v, err)})
+	}
+	return buf
+}
+
+// decode sets *v to the first value of buf, and returns the rest. The value shares no memory with an earlier one.
+func decode[T any](c flow.Codec[T], buf []byte, v *T) []byte {
+	var zero T
+	*v = zero
+	rest, err := c.Read(buf, v)
+	if err != nil {
+		panic(&operators.Failed{Err: fmt.Errorf("a %T cannot be decoded: %w", zero, err)})
+	}
+	return rest
+}
+
+// spool is a list of encoded records that can be read repeatedly. Each record follows a zero byte, since it may have no bytes.
+type spool[T any] struct {
+	codec flow.Codec[T]
+	space *scratch.Space
+	log   *scratch.Log // the full blocks; nil for none
+	block []byte
+}
+
+// next returns the buffer to which the next record is to be appended. Assign the result to s.block.
+func (s *spool[T]) next() []byte {
+	if len(s.block) >= scratch.BlockBytes {
+		if s.log == nil {
+			s.log = s.space.NewLog()
+		}
+		s.log.Append(s.block)
+		s.block = s.block[:0]
+	}
+	return append(s.block, 0)
+}
+
+func (s *spool[T]) clear() {
+	if s.log != nil {
+		s.log.Free()
+	}
+	s.log, s.block = nil, s.block[:0]
+}
+
+// all is an iter.Seq of the records.
+func (s *spool[T]) all(yield func(v *T) bool) {
+	if s.space.Check(); len(s.block) == 0 {
+		return
+	}
+	v := new(T)
+	visit := func(block []byte) bool {
+		for len(block) > 0 {
+			if block = decode(s.codec, block[1:], v); !yield(v) {
+				return false
+			}
+		}
+		return true
+	}
+	for i := 0; s.log != nil && i < s.log.Len(); i++ {
+		if !visit(s.log.Read(i, nil)) {
+			return
+		}
+	}
+	visit(s.block)
+}
