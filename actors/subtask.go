@@ -349,7 +349,9 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 	for _, l := range s.graph.Lanes(s.id) {
 		spec.Lanes, spec.LaneEdges = append(spec.Lanes, l.Input), append(spec.LaneEdges, slices.Index(v.In, l.Edge))
 	}
-	spec.Deferred = s.graph.Deferred(v.ID)
+	if spec.Deferred = s.graph.Deferred(v.ID); s.graph.Batch { // no barrier waits for its data, so only wide rows limit batches
+		spec.Debloat = &operators.Debloat{Disabled: s.env.Debloat.Disabled, Target: time.Hour}
+	}
 	for range v.Out {
 		spec.Ships = append(spec.Ships, &edge{})
 	}

@@ -74,9 +74,11 @@ func TestStagedJobSurvivesKills(t *testing.T) {
 	}
 	leader := func() (at int) {
 		poll(t, "there is a leader", func() bool {
-			var members struct{ Leader string }
-			ask(&members, "members")
-			at = slices.IndexFunc(nodes, func(n *nodeProcess) bool { return n.at.Name == members.Leader })
+			var list web.MemberList
+			ask(&list, "members")
+			at = slices.IndexFunc(nodes, func(n *nodeProcess) bool {
+				return slices.ContainsFunc(list.Members, func(m web.Member) bool { return m.Leader && m.Name == n.at.Name })
+			})
 			return at >= 0
 		})
 		return at

@@ -98,8 +98,8 @@ func BatchReduce[K comparable, T any](k Keyed[K, T], f func(acc, v *T), opts ...
 	}, missing("the function", f == nil), opts)
 }
 
-// Distinct emits one record of each key. It is a batch operator.
-func Distinct[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[T] {
+// BatchDistinct emits one record of each key. It is a batch operator.
+func BatchDistinct[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[T] {
 	k.combiner = func(_, _ *T) {}
 	return groupReduce("distinct", k, func(_ K, values iter.Seq[*T], out *Collector[T]) {
 		for v := range values {

@@ -65,7 +65,7 @@
 //
 // # Batch operators
 //
-// [SortPartition], [MapPartition], [GroupReduce], [BatchReduce], [Distinct], [BatchJoin] and
+// [SortPartition], [MapPartition], [GroupReduce], [BatchReduce], [BatchDistinct], [BatchJoin] and
 // [BatchCoGroup] replace Flink's DataSet API. They emit at the end of their input, and spill to disk what exceeds the
 // memory budget. Their results have no timestamps.
 //

@@ -78,9 +78,9 @@ func ExampleBatchReduce() {
 }
 
 // The pages that were seen.
-func ExampleDistinct() {
+func ExampleBatchDistinct() {
 	job := stream.NewJob("pages")
-	stream.Map(stream.Distinct(stream.KeyBy(clicks(job), pageOf)), pageOf).To(print.Sink[string](os.Stdout, nil))
+	stream.Map(stream.BatchDistinct(stream.KeyBy(clicks(job), pageOf)), pageOf).To(print.Sink[string](os.Stdout, nil))
 	run(job)
 	// Unordered output:
 	// /
@@ -92,7 +92,7 @@ func ExampleDistinct() {
 func ExampleBatchJoin() {
 	job := stream.NewJob("unmatched")
 	bought := stream.KeyBy(orders(job), func(o *order) string { return "/" + o.Item })
-	seen := stream.KeyBy(stream.Distinct(stream.KeyBy(clicks(job), pageOf)), pageOf)
+	seen := stream.KeyBy(stream.BatchDistinct(stream.KeyBy(clicks(job), pageOf)), pageOf)
 	stream.BatchJoin(bought, seen, stream.FullOuter, func(o *order, c *click, out *stream.Collector[string]) {
 		switch {
 		case c == nil:
@@ -133,7 +133,7 @@ func ExampleBatchCoGroup() {
 func ExampleJob_UseBlockingShuffles() {
 	job := stream.NewJob("users")
 	job.UseBlockingShuffles()
-	users := stream.Distinct(stream.KeyBy(clicks(job), clicker))
+	users := stream.BatchDistinct(stream.KeyBy(clicks(job), clicker))
 	stream.Map(users, clicker, stream.Parallelism(1)).To(print.Sink[string](os.Stdout, nil), stream.Parallelism(1))
 	if _, err := local.Run(context.Background(), job, local.Config{Parallelism: 8, Slots: 1}); err != nil {
 		fmt.Println(err)

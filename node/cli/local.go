@@ -128,7 +128,7 @@ func runCommand(jobs []registry.Job) *cobra.Command {
 	fl.StringVar(&f.dir, "checkpoint-dir", "", "with --local: checkpoint directory; by default checkpoints are kept in memory")
 	fl.DurationVar(&f.interval, "checkpoint-interval", time.Second, "with --local: time between checkpoints; 0 takes only the final one")
 	fl.StringVar(&f.backend, "state-backend", backends[0], "with --local: the state backend: "+strings.Join(backends, ", "))
-	fl.IntVar(&f.stateMemory, "state-memory", 512, "with --local and --state-backend pebble or runs: memory for state, in MiB; the "+
+	fl.IntVar(&f.stateMemory, "state-memory", 512, "with --local: memory for batch operators and for disk-backed state, in MiB; the "+
 		"rest spills to disk")
 	fl.StringVar(&f.restore, "restore", "", "with --local: checkpoint to resume from: latest, an id such as chk-7, or the path of a "+
 		"checkpoint or savepoint")
@@ -217,8 +217,9 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 		return err
 	}
 	if settings.Backend(f.backend).OnDisk() {
-		cfg.StateBackend, cfg.StateDir, cfg.StateMemory = f.backend, os.TempDir(), int64(f.stateMemory)<<20
+		cfg.StateBackend, cfg.StateDir = f.backend, os.TempDir()
 	}
+	cfg.StateMemory = int64(f.stateMemory) << 20
 	if f.verbose {
 		cfg.Log = slog.New(secret.Handler(slog.NewTextHandler(errOut, nil)))
 	}

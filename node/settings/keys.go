@@ -343,7 +343,7 @@ func checkpointRows() []row {
 		{name: "state.backend.type", doc: "State backend, which holds the state of running jobs. A job can override it.",
 			field: oneOf(func(s *Settings) *Backend { return &s.StateBackend }, choice[Backend]{Heap, []string{"heap", "hashmap"}},
 				choice[Backend]{Pebble, []string{"pebble", "rocksdb", "forst"}}, choice[Backend]{Runs, []string{"runs"}})},
-		{name: "taskmanager.memory.managed.size", doc: "With state.backend.type pebble or runs: memory budget for state. The rest spills to " +
+		{name: "taskmanager.memory.managed.size", doc: "Memory budget for batch operators, and for pebble or runs state. The rest spills to " +
 			"disk, under weir.node.data-dir.",
 			field: size(disk.MinBudget, maxManaged, func(s *Settings) *int64 { return &s.ManagedMemory })},
 		{name: "taskmanager.memory.managed.fraction", doc: "The memory budget for state as a fraction of the machine's or container's " +

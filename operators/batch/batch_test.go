@@ -66,7 +66,7 @@ func TestBatchOperatorsSpill(t *testing.T) {
 		stream.SortPartition(items, func(a, b *batchItem) int { return cmp.Compare(b.IDs[0], a.IDs[0]) }, stream.Parallelism(1)).
 			To(sorted, stream.Parallelism(1))
 		stream.BatchReduce(stream.KeyBy(items, batchKey), func(acc, v *batchItem) { acc.IDs = append(acc.IDs, v.IDs...) }).To(reduced)
-		others := stream.KeyBy(stream.Distinct(stream.KeyBy(batchItems(job, n, n/2), batchKey)), batchKey)
+		others := stream.KeyBy(stream.BatchDistinct(stream.KeyBy(batchItems(job, n, n/2), batchKey)), batchKey)
 		stream.BatchJoin(others, stream.KeyBy(items, batchKey), stream.FullOuter, func(l, r *batchItem, out *stream.Collector[string]) {
 			out.Emit(fmt.Sprint(l != nil, r != nil))
 		}).To(joined)
@@ -181,7 +181,7 @@ func TestBatchJobNeedsBoundedSources(t *testing.T) {
 	job := stream.NewJob("endless")
 	endless := generator.New(0, func(int64, *batchItem) stream.Time { return 0 })
 	numbers := stream.From(job, endless, stream.NoWatermarks[batchItem](), stream.Name("numbers"))
-	stream.Distinct(stream.KeyBy(numbers, batchKey)).To(memory.Collect[batchItem]())
+	stream.BatchDistinct(stream.KeyBy(numbers, batchKey)).To(memory.Collect[batchItem]())
 	if _, err := job.Build(); err == nil || !strings.Contains(err.Error(), "must be bounded, and numbers is not") {
 		t.Errorf("got %v", err)
 	}

@@ -19,6 +19,8 @@ type HashJoinSpec struct {
 	BuildLeft bool
 	// Broadcast says that every subtask gets all rows of the build side, and any rows of the other. It needs CanBroadcast.
 	Broadcast bool
+	// Filters get the keys of the build side. They need NeedsMatch of the probe side.
+	Filters []*RuntimeFilter
 }
 
 // BuildInput returns the build side: 0 for the left, 1 for the right.
@@ -31,6 +33,9 @@ func (s *HashJoinSpec) BuildInput() int {
 
 // CanBroadcast reports whether the build side can be broadcast: the join never emits one of its rows without a partner.
 func (s *HashJoinSpec) CanBroadcast() bool { return !s.Kind.keeps(s.BuildInput()) }
+
+// NeedsMatch reports whether a row of an input that has no match leaves no trace in the result.
+func (s *HashJoinSpec) NeedsMatch(input int) bool { return !s.Kind.keeps(input) || s.Kind == Semi }
 
 // keeps reports whether rows of side s are emitted alone, depending on whether they have a match.
 func (k JoinKind) keeps(s int) bool {
@@ -52,18 +57,20 @@ const maxBuildRows = 1 << 30
 // one part of its build side at a time.
 type hashJoin struct {
 	operators.Stateless
-	spec  HashJoinSpec
-	in    [2]operators.Input[column.Batch]
-	out   Out
-	forms [2]Form
-	keys  [2][]int
-	finds []*indexKeys
-	space workspace
-	logs  [2]*rowLog
-	done  bool
-	table *joinTable // while the probe side streams
-	emit  func(b *column.Batch)
-	test  Filter // nil for no condition
+	spec      HashJoinSpec
+	in        [2]operators.Input[column.Batch]
+	out       Out
+	forms     [2]Form
+	keys      [2][]int
+	finds     []*indexKeys
+	space     workspace
+	logs      [2]*rowLog
+	done      bool
+	rounds    []*filterRound // of spec.Filters
+	published bool
+	table     *joinTable // while the probe side streams
+	emit      func(b *column.Batch)
+	test      Filter // nil for no condition
 
 	// Scratch memory of hashprobe.go.
 	found, links []int32
@@ -106,6 +113,13 @@ func (j *hashJoin) Open(ctx *operators.Context) error {
 	j.space.Space, j.emit, j.finds = ctx.OpenScratch(), j.out.emitter(), j.indexKeys()
 	if j.spec.Condition != nil {
 		j.test = j.spec.Condition(newRuntime(ctx.Clock))
+	}
+	for _, f := range j.spec.Filters {
+		parts := ctx.Parallelism
+		if j.spec.Broadcast {
+			parts = 1
+		}
+		j.rounds = append(j.rounds, f.open(ctx, parts))
 	}
 	width := len(j.forms[0]) + len(j.forms[1])
 	j.pairs.Columns, j.padded.Columns = make([]column.Column, width), make([]column.Column, width)
@@ -163,12 +177,22 @@ func (j *hashJoin) EndInput(s int) {
 		return
 	}
 	build := j.logs[s]
-	if build.seal(); !j.reserve(build.total) {
+	build.seal()
+	if j.publish(); !j.reserve(build.total) {
 		return
 	}
 	j.table = j.load(s, build, 0, len(build.blocks), build.total)
 	build.log.Free()
 	j.logs[1-s].drain(j.stream)
+}
+
+// publish passes the keys of the sealed build side to the runtime filters, once.
+func (j *hashJoin) publish() {
+	s := j.spec.BuildInput()
+	for i := 0; !j.published && i < len(j.rounds); i++ {
+		j.rounds[i].publish(j.logs[s], j.keys[s][j.spec.Filters[i].Key])
+	}
+	j.published = true
 }
 
 // stream joins rows of the probe side with the whole build side.
@@ -293,6 +317,7 @@ func (j *hashJoin) Watermark(w flow.Watermark) bool {
 	} else {
 		j.logs[0].seal()
 		j.logs[1].seal()
+		j.publish()
 		j.joinLogs(j.logs, 0, 0)
 	}
 	j.table, j.logs = nil, [2]*rowLog{}
@@ -306,4 +331,9 @@ func (j *hashJoin) Snapshot(_ *state.Snapshot, b flow.Barrier) error {
 }
 
 // Close implements operators.Operator.
-func (j *hashJoin) Close() error { return j.space.Close() }
+func (j *hashJoin) Close() error {
+	for i, r := range j.rounds { // the spec outlives the job
+		j.spec.Filters[i].round.CompareAndSwap(r, nil)
+	}
+	return j.space.Close()
+}

@@ -221,7 +221,7 @@ func TestHashJoinSpills(t *testing.T) {
 				if want := joinedByLoops(kind, nullSafe, passes, left, right); digestOf(got) != digestOf(want) {
 					t.Errorf("%s, %v, round %d: %d rows, want %d", shape.name, kind, round, len(got), len(want))
 				}
-				if spilled := pool.Spilled() > 0; round != 2 && spilled != (round < 2) {
+				if spilled := pool.Spilled() > 0; round == 0 && !spilled || round == 3 && spilled {
 					t.Errorf("%s, %v, round %d: spilled %d bytes", shape.name, kind, round, pool.Spilled())
 				}
 			}
@@ -297,7 +297,8 @@ func hashGroupOf(t *testing.T, keys ...int) (GroupSpec, []types.Type) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		spec.Aggregates, result = append(spec.Aggregates, Aggregate{Func: f, Args: []int{2}, Filter: -1, Type: f.Result}), append(result, f.Result)
+		spec.Aggregates = append(spec.Aggregates, Aggregate{Func: f, Args: []int{2}, Filter: -1, Type: f.Result})
+		result = append(result, f.Result)
 	}
 	return spec, result
 }

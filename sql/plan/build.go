@@ -22,6 +22,7 @@ type builder struct {
 	renamed map[string]string
 	scope   string
 	runs    map[*Node]bool
+	filters runtimeFilters
 }
 
 func newBuilder(g *jobgraph.Graph, sinks []*Node) *builder {
@@ -40,7 +41,7 @@ func (b *builder) add(n *Node) []int {
 	}
 	ins := make([][]int, len(n.Inputs))
 	for i, in := range n.Inputs {
-		ins[i] = b.add(in)
+		ins[i] = b.filtered(inputOf{n, i}, b.add(in))
 	}
 	for _, added := range append(n.running(), n.deletes...) {
 		b.add(added)

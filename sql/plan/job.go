@@ -181,6 +181,9 @@ func (j *Job) AddTo(job *stream.Job) {
 	b := newBuilder(job.Graph(), j.physical(j.sinks))
 	b.renamed, b.scope = j.Names, j.Scope
 	b.graph.Staged = b.graph.Staged || j.settings.Batch && j.settings.Blocking
+	if !b.graph.Staged && !j.settings.NoRuntimeFilters {
+		b.filters = planRuntimeFilters(j.sinks)
+	}
 	for _, s := range j.sinks {
 		b.add(s)
 	}

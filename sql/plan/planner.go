@@ -31,6 +31,8 @@ type Settings struct {
 	BroadcastThreshold int64
 	// Blocking is execution.batch-shuffle-mode = ALL_EXCHANGES_BLOCKING: a batch job runs stage by stage.
 	Blocking bool
+	// NoRuntimeFilters is table.optimizer.runtime-filter.enabled = false.
+	NoRuntimeFilters bool
 	// Zone is table.local-time-zone; nil is UTC.
 	Zone *time.Location
 	// TTL is table.exec.state.ttl; 0 keeps state for ever.

@@ -67,6 +67,7 @@ var switches = []struct {
 	{"table.exec.mini-batch.enabled", []string{"true", "false"}, func(p *plan.Settings) *bool { return &p.MiniBatch }},
 	{"table.exec.source.cdc-events-duplicate", []string{"true", "false"}, func(p *plan.Settings) *bool { return &p.Duplicates }},
 	{"table.exec.sink.not-null-enforcer", []string{"drop", "error"}, func(p *plan.Settings) *bool { return &p.DropNulls }},
+	{"table.optimizer.runtime-filter.enabled", []string{"false", "true"}, func(p *plan.Settings) *bool { return &p.NoRuntimeFilters }},
 	{keyShuffleMode, []string{"all_exchanges_blocking", "all_exchanges_pipelined"}, func(p *plan.Settings) *bool { return &p.Blocking }},
 	{"table.exec.legacy-cast-behaviour", []string{"enabled", "disabled"}, func(p *plan.Settings) *bool { return &p.LegacyCasts }},
 	{"table.optimizer.non-deterministic-update.strategy", []string{"try_resolve", "ignore"}, func(p *plan.Settings) *bool { return &p.RememberLookups }},
