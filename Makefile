@@ -114,7 +114,7 @@ bin/rabbitmq:
 	micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge rabbitmq-server=4.2.5 pika
 
 # Each of these connectors has the targets test-NAME and bench-NAME.
-STORES     = mongodb
+STORES     = mongodb redis
 STOREBENCH = -run '^$$' -bench Speed -benchtime 3x $(if $(ROWS),-rows $(ROWS))
 
 bin/mongodb:
@@ -126,8 +126,17 @@ test-mongodb: bin/mongodb
 bench-mongodb: bin/mongodb
 	WEIR_TEST_MONGODB=$(CURDIR)/$< go test ./connectors/mongodb $(STOREBENCH)
 
+bin/redis:
+	micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge redis-server=8.8 redis-py
+
+.PHONY: test-redis bench-redis
+test-redis: bin/redis
+	WEIR_TEST_REDIS=$(CURDIR)/$< go test -count=1 ./connectors/redis/...
+bench-redis: bin/redis
+	WEIR_TEST_REDIS=$(CURDIR)/$< go test ./connectors/redis $(STOREBENCH)
+
 .PHONY: test-connectors test-hdfs test-kinesis test-rabbitmq
-test-connectors: $(addprefix test-,$(or $(ONLY),kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs (needs Maven, Java 17), kinesis (Node.js), rabbitmq or mongodb (micromamba)
+test-connectors: $(addprefix test-,$(or $(ONLY),kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs (needs Maven, Java 17), kinesis (Node.js), rabbitmq, mongodb or redis (micromamba)
 test-hdfs: bin/hadoop
 	WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< go test -count=1 ./filesystem/hdfs/...
 test-kinesis: bin/kinesalite

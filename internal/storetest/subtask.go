@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/connectors"
-	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/crashtest"
 	"github.com/weirstream/weir/timeservice"
@@ -27,8 +26,10 @@ type Subtask[T any] struct {
 func Open[T any](t testing.TB, source connectors.Source[T], position []byte) *Subtask[T] {
 	t.Helper()
 	if position == nil {
-		splits, err := connectortest.Splits(source)
+		e, err := source.Enumerator()
 		Must(t, err)
+		splits, _, err := e.Discover(t.Context())
+		Must(t, cmp.Or(err, e.Close()))
 		position = splits[0].State
 	}
 	s := &Subtask[T]{t: t}

@@ -19,5 +19,6 @@ import (
 	_ "github.com/weirstream/weir/connectors/mongodb/table"
 	_ "github.com/weirstream/weir/connectors/print/table"
 	_ "github.com/weirstream/weir/connectors/rabbitmq/table"
+	_ "github.com/weirstream/weir/connectors/redis/table"
 	_ "github.com/weirstream/weir/filesystem/hdfs"
 )

@@ -19,6 +19,7 @@ var usable = map[string]map[string]string{
 	"filesystem":   {"path": "/nowhere", "format": "csv"},
 	"kinesis":      {"stream": "s", "aws.region": "eu-west-1", "format": "json"},
 	"rabbitmq":     {"queue": "q", "format": "json"},
+	"redis":        {"format": "json"},
 }
 
 // samples returns values for an option: all its choices, or one of its type.
