@@ -113,6 +113,15 @@ bin/kinesalite: testservers/kinesalite/package.json
 bin/rabbitmq:
 	micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge rabbitmq-server=4.2.5 pika
 
+bin/iceberg: testservers/iceberg/pom.xml testservers/iceberg/Server.java
+	mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(CURDIR)/$@
+	python3 -m venv $@/python && $@/python/bin/pip install -q duckdb==1.5.5 duckdb-extension-avro==1.5.5 duckdb-extension-iceberg==1.5.5
+	javac -proc:none -nowarn -cp '$@/*' -d $@ testservers/iceberg/Server.java && touch $@
+
+.PHONY: test-iceberg
+test-iceberg: bin/iceberg
+	WEIR_TEST_ICEBERG=$(CURDIR)/$< go test -count=1 ./connectors/iceberg/...
+
 # Each of these connectors has the targets test-NAME and bench-NAME.
 STORES     = mongodb redis
 STOREBENCH = -run '^$$' -bench Speed -benchtime 3x $(if $(ROWS),-rows $(ROWS))
@@ -136,7 +145,7 @@ bench-redis: bin/redis
 	WEIR_TEST_REDIS=$(CURDIR)/$< go test ./connectors/redis $(STOREBENCH)
 
 .PHONY: test-connectors test-hdfs test-kinesis test-rabbitmq
-test-connectors: $(addprefix test-,$(or $(ONLY),kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs (needs Maven, Java 17), kinesis (Node.js), rabbitmq, mongodb or redis (micromamba)
+test-connectors: $(addprefix test-,$(or $(ONLY),iceberg kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs or iceberg (need Maven, Java 17), kinesis (Node.js), rabbitmq, mongodb or redis (micromamba)
 test-hdfs: bin/hadoop
 	WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< go test -count=1 ./filesystem/hdfs/...
 test-kinesis: bin/kinesalite

@@ -79,7 +79,11 @@ func measureParquet(dir string) {
 		check(errors.Join(w.Close(), f.Sync(), f.Close()))
 		return 0
 	}}, writing(files.ParquetSink[event](dir+"/parquet"), all))
-	compare("Parquet read", len(all), way{"parquet-go", func() (sum int64) {
+	compare("Parquet read", len(all), bareParquet(name), reading(files.Parquet[event](name)))
+}
+
+func bareParquet(name string) way {
+	return way{"parquet-go", func() (sum int64) {
 		f := must(os.Open(name))
 		defer f.Close()
 		r, rows := parquet.NewGenericReader[event](f), make([]event, batch)
@@ -89,7 +93,7 @@ func measureParquet(dir string) {
 			}
 		}
 		return sum
-	}}, reading(files.Parquet[event](name)))
+	}}
 }
 
 func measureAvro(dir string) {
@@ -129,11 +133,20 @@ func writing(sink connectors.Sink[event], all []event) way {
 
 func reading(src connectors.Source[event]) way {
 	return way{"Weir", func() (sum int64) {
-		r := must(src.Reader(connectors.ReaderContext{}))
+		awake := make(chan struct{}, 1)
+		r := must(src.Reader(connectors.ReaderContext{Wake: func() {
+			select {
+			case awake <- struct{}{}:
+			default:
+			}
+		}}))
 		for _, split := range must(connectortest.Splits(src)) {
 			open := must(r.Open(split))
 			for status, err := connectors.More, error(nil); status != connectors.SplitDone; check(err) {
 				status, _, err = open.Poll(batch, func(e *event, _ flow.Time) { sum += e.digest() })
+				if status == connectors.Idle && err == nil {
+					<-awake
+				}
 			}
 			check(open.Close())
 		}

@@ -20,7 +20,7 @@ import (
 var (
 	records = flag.Int("records", 500_000, "records of a format in one round; Kafka gets eight times as many")
 	rounds  = flag.Int("rounds", 3, "rounds, of which the best counts")
-	only    = flag.String("only", "", "json, parquet, avro or kafka")
+	only    = flag.String("only", "", "json, parquet, avro, kafka or iceberg")
 	brokers = flag.String("brokers", "", "HOST:PORT of a broker in which topics may be made; without it the embedded one")
 	serve   = flag.Bool("serve", false, "be the embedded broker, until stdin is closed")
 	profile = flag.String("cpuprofile", "", "file for a profile of the CPU")
@@ -40,6 +40,7 @@ func main() {
 	dir := must(os.MkdirTemp("", "weir-connectors"))
 	defer os.RemoveAll(dir)
 	suites := map[string]func(dir string){"json": measureJSON, "parquet": measureParquet, "avro": measureAvro, "kafka": measureKafka}
+	suites["iceberg"] = measureIceberg
 	for _, name := range slices.Sorted(maps.Keys(suites)) {
 		if *only == "" || *only == name {
 			suites[name](dir)

@@ -24,6 +24,9 @@ func (s *Session) AlterTable(a *ast.AlterTable, script string) error {
 		}
 		return s.missing(a.Name, path)
 	}
+	if c := s.editableOf(e); c != nil {
+		return s.alterExternal(c, a, path)
+	}
 	if a.RenameTo != nil {
 		return s.rename(e, *a.RenameTo)
 	}
@@ -294,7 +297,7 @@ func (s *Session) dropTable(d *ast.Drop) error {
 		}
 		return ast.Errorf(d.Name, "%s is a %s; write DROP %s", d.Name.Last(), strings.ToLower(kind), kind)
 	}
-	return s.remove(e)
+	return s.drop(d.Name, e)
 }
 
 func kindOf(e *Entry) string {

@@ -93,6 +93,9 @@ func (s *Session) CreateDatabase(d *ast.CreateDatabase) error {
 	if err != nil {
 		return err
 	}
+	if c := s.editable(path[0]); c != nil {
+		return s.createExternalDatabase(c, d, path, slices.Contains(databases, path[1]))
+	}
 	text := optionsText("CREATE DATABASE "+quotePath(path), d.Comment, d.Options)
 	if slices.Contains(databases, path[1]) {
 		return s.placeAgain(d, ofDatabase, path, text, d.IfNotExists)
@@ -143,7 +146,8 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 	if path[0] == DefaultCatalog && path[1] == DefaultDatabase {
 		return ast.Errorf(d.Name, "the default database cannot be dropped")
 	}
-	if err := s.checkWritable(path[0]); err != nil {
+	external := s.editable(path[0])
+	if err := s.checkWritable(path[0]); err != nil && external == nil {
 		return err
 	}
 	tables, err := s.Names(path[0], path[1], "")
@@ -159,7 +163,12 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 		if err != nil {
 			return err
 		}
-		if err := s.remove(e); err != nil {
+		if err := s.drop(d.Name, e); err != nil {
+			return err
+		}
+	}
+	if external != nil {
+		if err := s.edit(d.Name, path[0], true, func() error { return external.DropDatabase(path[1]) }); err != nil {
 			return err
 		}
 	}

@@ -33,6 +33,9 @@ func (s *Session) CreateTable(t *ast.CreateTable, script string, fields []types.
 		return false, err
 	}
 	def.IfNotExists, def.OrReplace, def.Like, def.As = false, false, nil, nil
+	if c := s.editable(path[0]); c != nil && !t.Temporary {
+		return s.createExternal(c, t, &def, path)
+	}
 	if s.Check != nil {
 		if err := s.Check(path, &def); err != nil {
 			return false, err

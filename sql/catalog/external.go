@@ -117,6 +117,9 @@ func (g guardedStore) Put(key, old, text string) error {
 
 func (s *Session) checkWritable(catalog string) error {
 	m, err := s.external(catalog)
+	if _, editable := m.catalog.(connector.EditableCatalog); editable {
+		return fmt.Errorf("the catalog %s holds only tables; write CREATE TEMPORARY VIEW, or use %s", catalog, DefaultCatalog)
+	}
 	if m.catalog != nil {
 		return fmt.Errorf("the catalog %s is read-only: its databases and tables are defined in the system that it stands for", catalog)
 	}

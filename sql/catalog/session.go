@@ -30,6 +30,9 @@ type Session struct {
 	Check func(path []string, def *ast.CreateTable) error
 	// Redefine has CREATE take the place of a table or view that is there.
 	Redefine bool
+	// Repeated says that the same statements run in several processes, as those of a program do. In an external catalog they may then
+	// create what exists, and may not drop anything.
+	Repeated bool
 	// Warn is told when a definition differs from the stored one; nil for nobody.
 	Warn func(text string)
 

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 )
 
-// Catalog is a catalog whose tables are defined in another system. SQL can read and write these tables, but cannot
-// create, alter or drop them. A job keeps the definitions that it was submitted with, so nodes do not ask the catalog.
+// Catalog is a catalog whose tables are defined in another system. SQL can read and write these tables. To create
+// or drop them it needs an EditableCatalog. A job keeps the definitions that it was submitted with, so nodes do not ask the catalog.
 //
 // One goroutine uses a Catalog at a time. Nobody closes it, so it should hold no connection between calls.
 type Catalog interface {
@@ -62,4 +62,19 @@ func NewCatalog(name string, options []ast.Option) (Catalog, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+// EditableCatalog is a Catalog in which SQL can also create and drop databases and tables. The session has checked that the objects
+// exist, or do not, but another client may have been faster.
+type EditableCatalog interface {
+	Catalog
+	CreateDatabase(name string, d *ast.CreateDatabase) error
+	// DropDatabase drops an empty database.
+	DropDatabase(name string) error
+	// CreateTable gets a definition whose LIKE and AS are resolved.
+	CreateTable(database, name string, t *ast.CreateTable) error
+	DropTable(database, name string) error
+	RenameTable(database, name, toDatabase, toName string) error
+	// SetOptions is ALTER TABLE with SET or RESET.
+	SetOptions(database, name string, set []ast.Option, reset []string) error
 }

@@ -123,6 +123,7 @@ func New(c Config) *Session {
 	maps.Copy(s.Settings, c.Settings)
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
 	s.Catalog.Check, s.Catalog.Redefine, s.Catalog.Warn = s.checkTable, c.Redefine, s.warn
+	s.Catalog.Repeated = c.Into != nil
 	return s
 }
 

@@ -13,6 +13,7 @@ import (
 	_ "github.com/weirstream/weir/connectors/format/protobuf/table"
 	_ "github.com/weirstream/weir/connectors/format/table"
 	_ "github.com/weirstream/weir/connectors/generator/table"
+	_ "github.com/weirstream/weir/connectors/iceberg/table"
 	_ "github.com/weirstream/weir/connectors/jdbc/table"
 	_ "github.com/weirstream/weir/connectors/kafka/table"
 	_ "github.com/weirstream/weir/connectors/kinesis/table"

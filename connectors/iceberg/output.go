@@ -1,0 +1,218 @@
+package iceberg
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/format/parquet"
+	"github.com/weirstream/weir/filesystem"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// layout describes one kind of file.
+type layout struct {
+	content int
+	fields  []parquet.IDField
+	forms   []types.Physical
+	metrics []metricsMode
+}
+
+func newLayout(content int, fields []field, metrics func(column string) metricsMode) *layout {
+	l := &layout{content: content, forms: column.Forms(sqlTypes(fields))}
+	for i := range fields {
+		l.fields, l.metrics = append(l.fields, fields[i].parquet()), append(l.metrics, metrics(fields[i].Name))
+	}
+	return l
+}
+
+// output writes one kind of file for one partition.
+type output struct {
+	writer    *writer
+	partition *partition
+	layout    *layout
+
+	rows  int64        // since the last committable
+	batch column.Batch // rows that wait
+	bytes int          // estimated, of batch
+	file  *openFile
+	done  []dataFile
+}
+
+// openFile is a file that is being written.
+type openFile struct {
+	dataFile
+	to      filesystem.Writer
+	parquet *parquet.IDWriter
+	stats   []statistics
+}
+
+func (f *openFile) Write(p []byte) (int, error) {
+	f.Size += int64(len(p))
+	return f.to.Write(p)
+}
+
+// add takes some rows of b, each of about width bytes.
+func (o *output) add(b *column.Batch, rows []int32, width int) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	w := o.writer
+	o.batch.Gather(o.layout.forms, b, rows)
+	o.rows, o.bytes, w.waiting = o.rows+int64(len(rows)), o.bytes+len(rows)*width, w.waiting+len(rows)*width
+	if o.file != nil && o.batch.N >= column.BatchRows || o.batch.N >= openAtRows && w.open < maxOpenFiles {
+		return o.flush()
+	}
+	return nil
+}
+
+func (o *output) create() error {
+	w, l := o.writer, o.layout
+	t, err := w.tables.get(context.Background())
+	if err == nil {
+		err = sameTable(t, w.table.UUID)
+	}
+	if err != nil {
+		return err
+	}
+	f := &openFile{dataFile: dataFile{Content: l.content, Format: parquetFormat, Partition: o.partition.values}}
+	dir, suffix := strings.TrimSuffix(cmp.Or(w.settings.dataPath, t.Location+"/data"), "/"), []string{"", "-positions", "-deletes"}[l.content]
+	f.Path = fmt.Sprintf("%s/%s%05d-%s%s.parquet", dir, o.partition.folder, w.ctx.Subtask, newUUID(), suffix)
+	if f.to, err = t.files.create(f.Path); err != nil {
+		return err
+	}
+	o.file, f.stats = f, make([]statistics, len(l.fields))
+	w.open++
+	f.parquet, err = parquet.NewIDWriter(f, l.fields, w.settings.codec, w.settings.groupSize)
+	return err
+}
+
+// flush writes the rows that wait.
+func (o *output) flush() error {
+	if o.batch.N == 0 {
+		return nil
+	}
+	if o.file == nil {
+		if err := o.create(); err != nil {
+			return err
+		}
+	}
+	f, b := o.file, &o.batch
+	vectors := make([]parquet.Vector, len(b.Columns))
+	for i := range b.Columns {
+		vectors[i] = parquet.Vector(b.Columns[i])
+		if err := f.stats[i].add(&o.layout.fields[i], &b.Columns[i], b.N); err != nil {
+			return err
+		}
+	}
+	if err := f.parquet.Write(vectors, b.N); errors.Is(err, parquet.ErrValue) {
+		return connectors.Permanent(err)
+	} else if err != nil {
+		return err
+	}
+	f.Rows += int64(b.N)
+	for i, c := range b.Columns {
+		b.Columns[i] = column.Column{Ints: c.Ints[:0], Floats: c.Floats[:0], Texts: c.Texts[:0]}
+	}
+	b.N, o.bytes, o.writer.waiting = 0, 0, o.writer.waiting-o.bytes
+	if f.parquet.Size() >= o.writer.settings.fileSize {
+		return o.finish()
+	}
+	return nil
+}
+
+// finish writes the rows that wait, and completes the file.
+func (o *output) finish() (err error) {
+	if err := o.flush(); err != nil || o.file == nil {
+		return err
+	}
+	f := o.file
+	if f.Offsets, f.ColumnSizes, err = f.parquet.Close(); err != nil {
+		return err
+	}
+	if err := f.to.Commit(); err != nil {
+		return err
+	}
+	f.Values, f.Nulls, f.NaNs, f.Lower, f.Upper = map[int]int64{}, map[int]int64{}, map[int]int64{}, map[int][]byte{}, map[int][]byte{}
+	for i, field := range o.layout.fields {
+		if f.Content == equalityDeletes {
+			f.EqualityIDs = append(f.EqualityIDs, int64(field.ID))
+		}
+		if field.Children == nil && o.layout.metrics[i].counts {
+			f.stats[i].report(&f.dataFile, field, o.layout.metrics[i].length)
+		}
+	}
+	o.done, o.file, o.batch = append(o.done, f.dataFile), nil, column.Batch{}
+	o.writer.open--
+	return nil
+}
+
+func (o *output) abort() {
+	if o.file != nil {
+		o.file.to.Abort()
+	}
+}
+
+// statistics are those of a top-level column of a file.
+type statistics struct {
+	nulls, nans int64
+	// bounds has the least and the greatest value, in the column's physical form, once there is one.
+	bounds column.Column
+}
+
+func extend[T cmp.Ordered](s *statistics, bounds []T, c *column.Column, values []T) []T {
+	for i, v := range values {
+		switch {
+		case c.Nulls != nil && c.Null(i):
+			s.nulls++
+		case v != values[i]: // NaN
+			s.nans++
+		case bounds == nil:
+			bounds = []T{v, v}
+		default:
+			bounds[0], bounds[1] = min(bounds[0], v), max(bounds[1], v)
+		}
+	}
+	return bounds
+}
+
+func (s *statistics) add(f *parquet.IDField, c *column.Column, n int) error {
+	switch form := f.Type.Physical(); {
+	case f.Children != nil:
+	case form == types.Ints:
+		s.bounds.Ints = extend(s, s.bounds.Ints, c, c.Ints[:n])
+	case form == types.Floats:
+		s.bounds.Floats = extend(s, s.bounds.Floats, c, c.Floats[:n])
+	default:
+		s.bounds.Texts = extend(s, s.bounds.Texts, c, c.Texts[:n])
+		for i := 0; f.Type.IsText() && i < n; i++ {
+			if !utf8.ValidString(c.Texts[i]) && !c.Null(i) { // other engines refuse the whole file
+				return permanentf("column %s: %.60q is not valid UTF-8; use a binary column for it", f.Name, c.Texts[i])
+			}
+		}
+	}
+	return nil
+}
+
+func (s *statistics) report(to *dataFile, f parquet.IDField, length int) {
+	t := f.Type
+	if to.Values[f.ID], to.Nulls[f.ID] = to.Rows, s.nulls; t.IsFloating() {
+		to.NaNs[f.ID] = s.nans
+	}
+	if length == 0 || s.nulls+s.nans == to.Rows || f.UUID { // Java compares UUIDs as signed numbers, and others as bytes
+		return
+	}
+	low, high, bounded := s.bounds.Value(t, 0), s.bounds.Value(t, 1), true
+	if t.Kind == types.Varchar || t.Kind == types.Varbinary {
+		low = prefix(t, low.(string), length)
+		high, bounded = upperPrefix(t, high.(string), length)
+	}
+	if to.Lower[f.ID] = encodeValue(t, low); bounded {
+		to.Upper[f.ID] = encodeValue(t, high)
+	}
+}

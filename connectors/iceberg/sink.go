@@ -1,0 +1,159 @@
+package iceberg
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// UpsertProperty is the table property that makes a row replace the one with the same key.
+const UpsertProperty = "write.upsert.enabled"
+
+// SinkConfig configures a sink.
+type SinkConfig struct {
+	Table Table
+	// Create creates the table if it is absent when a job starts without a checkpoint. It gets the sink's columns, Key, Partitioning
+	// and Properties.
+	Create bool
+	// Key names the columns that identify a row in an upsert. The default is the table's identifier columns.
+	Key []string
+	// Partitioning is as in Definition. An existing table keeps its own.
+	Partitioning []string
+	// Upsert makes each row replace the one with the same key, and allows deletes. So does the table's UpsertProperty. The rows of a key
+	// must reach one subtask, and the key must include the columns that the table is partitioned by.
+	Upsert bool
+	// Branch is the branch to commit to; "" is main. A new one starts from main.
+	Branch string
+	// Properties override the table's for this job.
+	Properties map[string]string
+	// Summary is added to the summary of each snapshot.
+	Summary map[string]string
+	// SkipLostCommits drops a restored commit whose files no longer exist, with a warning. By default the job fails.
+	SkipLostCommits bool
+}
+
+// writeSettings are the properties that a sink honours.
+type writeSettings struct {
+	upsert              bool
+	codec               string
+	fileSize, groupSize int64
+	dataPath            string
+	merge               bool
+	mergeCount          int
+	manifestSize        int64
+	metrics             func(column string) metricsMode
+}
+
+// metricsMode says which statistics of a column go into manifests.
+type metricsMode struct {
+	counts bool
+	length int // of the bounds of strings; 0 for no bounds
+}
+
+const defaultBoundLength, wholeBounds = 16, types.MaxLength
+
+func parseMetricsMode(text string) (m metricsMode, ok bool) {
+	switch text = strings.ToLower(text); text {
+	case "none", "counts":
+		return metricsMode{counts: text == "counts"}, true
+	case "full":
+		return metricsMode{true, wholeBounds}, true
+	}
+	m.counts = true
+	return m, scans(text, "truncate(%d)", &m.length) && m.length > 0
+}
+
+func writeSettingsOf(table, job map[string]string) (writeSettings, error) {
+	const metrics = "write.metadata.metrics."
+	s := &settings{table: table, job: job}
+	w := writeSettings{
+		upsert: s.flag(UpsertProperty, false), codec: strings.ToLower(s.text("write.parquet.compression-codec", "zstd")),
+		fileSize: s.number("write.target-file-size-bytes", 512<<20, 1), groupSize: s.number("write.parquet.row-group-size-bytes", 32<<20, 1),
+		dataPath: s.text("write.data.path", ""), merge: s.flag("commit.manifest-merge.enabled", true),
+		mergeCount:   int(s.number("commit.manifest.min-count-to-merge", 100, 0)),
+		manifestSize: s.number("commit.manifest.target-size-bytes", 8<<20, 1),
+		metrics: func(column string) metricsMode {
+			m, _ := parseMetricsMode(s.text(metrics+"column."+column, s.text(metrics+"default", "truncate("+strconv.Itoa(defaultBoundLength)+")")))
+			return m
+		},
+	}
+	for _, key := range slices.Sorted(maps.Keys(merged(table, job))) {
+		if _, ok := parseMetricsMode(s.text(key, "")); !ok && (key == metrics+"default" || strings.HasPrefix(key, metrics+"column.")) {
+			return w, permanentf("the property '%s' is '%s', and takes none, counts, truncate(n) or full", key, s.text(key, ""))
+		}
+	}
+	switch format := s.text("write.format.default", parquetFormat); {
+	case !strings.EqualFold(format, parquetFormat):
+		return w, permanentf("'write.format.default' is '%s', and only Parquet is supported; set it to 'parquet' for the job", format)
+	case !slices.Contains([]string{"zstd", "snappy", "gzip", "lz4", "lz4_raw", "uncompressed"}, w.codec):
+		return w, permanentf("'write.parquet.compression-codec' is '%s', and takes zstd, snappy, gzip, lz4 or uncompressed", w.codec)
+	case s.text("encryption.key-id", "") != "":
+		return w, permanentf("encrypted tables are not supported")
+	}
+	return w, s.err
+}
+
+func checkProperties(properties map[string]string) error {
+	_, err := writeSettingsOf(nil, properties)
+	return err
+}
+
+// RowSink returns a sink for batches with the given columns, which are matched to the table's by name. See Sink for its guarantees.
+func RowSink(c SinkConfig, columns []types.Field) connectors.Sink[column.Batch] {
+	return &rowSink{destination{SinkConfig: c, columns: columns}}
+}
+
+// destination is what the sinks of rows and of Go values share.
+type destination struct {
+	SinkConfig
+	columns []types.Field
+	typed   bool // the columns are those of a Go type
+}
+
+func (d *destination) definition() Definition {
+	def := Definition{Columns: d.columns, Key: d.Key, Partitioning: d.Partitioning, Properties: merged(d.Properties)}
+	if d.Upsert && d.typed {
+		def.Properties[UpsertProperty] = "true"
+	}
+	return def
+}
+
+func (d *destination) Check() error {
+	err := checkProperties(d.Properties)
+	if d.Create && err == nil {
+		_, err = d.definition().draft()
+	}
+	for _, key := range []string{"operation", commitIDKey} {
+		if _, reserved := d.Summary[key]; reserved {
+			err = errors.New("the summary of a snapshot cannot be given the key " + key)
+		}
+	}
+	return cmp.Or(d.Table.check(), d.Table.failure(err))
+}
+
+func (d *destination) Committer(ctx connectors.WriterContext) (connectors.Committer, error) {
+	return &committer{destination: d, ctx: ctx, catalog: d.Table.Catalog.connect(), writer: writerID(ctx)}, nil
+}
+
+// writerID is unique among the writers of all jobs, and is the same for a writer and its committer.
+func writerID(ctx connectors.WriterContext) string {
+	return fmt.Sprintf("%s/%s/%s/%d/%d", ctx.Job, ctx.Run, ctx.UID, ctx.Subtask, ctx.Attempt)
+}
+
+type rowSink struct{ destination }
+
+func (s *rowSink) Writer(ctx connectors.WriterContext, _ [][]byte) (connectors.Writer[column.Batch], error) {
+	w, err := s.newWriter(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return w, nil
+}

@@ -1,0 +1,199 @@
+package table
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/iceberg"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/sql/types"
+)
+
+func init() {
+	connector.RegisterCatalog(connector.CatalogSpec{
+		Type: "iceberg", New: newCatalog,
+		Description: "The tables of an Apache Iceberg REST or Hadoop catalog. See [Iceberg](connectors/iceberg.md).",
+		Options: append([]option{{Key: "default-database", Default: "default", Description: "The database that `USE CATALOG` selects."}},
+			catalogOptions...),
+	})
+}
+
+type catalog struct {
+	iceberg.Catalog
+	name, first string
+	// options are those that each of its tables gets.
+	options map[string]string
+}
+
+var _ connector.EditableCatalog = (*catalog)(nil)
+
+func newCatalog(name string, o *connector.Options) (connector.Catalog, error) {
+	c := &catalog{Catalog: catalogOf(o), name: name, first: o.String("default-database"), options: o.WithPrefix("")}
+	delete(c.options, "type")
+	delete(c.options, "default-database")
+	if o.Failed() {
+		return c, nil // connector.NewCatalog reports the mistakes
+	}
+	return c, c.Check()
+}
+
+func (c *catalog) table(database, name string) iceberg.Table {
+	return iceberg.Table{Catalog: c.Catalog, Database: database, Name: name}
+}
+
+// Databases includes the default database, which its first table creates.
+func (c *catalog) Databases() ([]string, error) {
+	names, err := c.Catalog.Databases(context.Background())
+	return append(names, c.first), err
+}
+
+func (c *catalog) Tables(database string) ([]string, error) {
+	return c.Catalog.Tables(context.Background(), database)
+}
+
+func quoteName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+func quoteText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
+
+func quoteNames(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = quoteName(name)
+	}
+	return strings.Join(quoted, ", ")
+}
+
+func (c *catalog) Table(database, name string) (string, error) {
+	d, err := c.table(database, name).Describe(context.Background())
+	if errors.Is(err, iceberg.ErrNotExist) && strings.Contains(name, "$") {
+		return "", errors.New("Iceberg's metadata tables are not supported")
+	} else if errors.Is(err, iceberg.ErrNotExist) {
+		return "", nil
+	} else if err != nil {
+		return "", err
+	}
+	var parts []string
+	for _, f := range d.Columns {
+		part := quoteName(f.Name) + " " + f.Type.Full()
+		if f.Comment != "" {
+			part += " COMMENT " + quoteText(f.Comment)
+		}
+		parts = append(parts, part)
+	}
+	if len(d.Key) > 0 {
+		parts = append(parts, "PRIMARY KEY ("+quoteNames(d.Key)+") NOT ENFORCED")
+	}
+	text := "(" + strings.Join(parts, ", ") + ")"
+	if comment := d.Properties["comment"]; comment != "" {
+		text += " COMMENT " + quoteText(comment)
+	}
+	options := map[string]string{"connector": "iceberg", "catalog-name": c.name, "catalog-database": database, "catalog-table": name}
+	maps.Copy(options, c.options)
+	if slices.ContainsFunc(d.Partitioning, func(term string) bool { return connector.IndexOf(d.Columns, term) < 0 }) {
+		options["partitioning"] = strings.Join(d.Partitioning, ", ")
+	} else if len(d.Partitioning) > 0 {
+		text += " PARTITIONED BY (" + quoteNames(d.Partitioning) + ")"
+	}
+	for key, value := range d.Properties {
+		if key == "format-version" || strings.HasPrefix(key, "write.") || strings.HasPrefix(key, "commit.") {
+			options[key] = value
+		}
+	}
+	parts = nil
+	for _, key := range slices.Sorted(maps.Keys(options)) {
+		parts = append(parts, quoteText(key)+" = "+quoteText(options[key]))
+	}
+	return text + " WITH (" + strings.Join(parts, ", ") + ")", nil
+}
+
+func propertiesOf(options []ast.Option, comment string) map[string]string {
+	properties := map[string]string{}
+	for _, o := range options {
+		properties[o.Key] = o.Value
+	}
+	if comment != "" {
+		properties["comment"] = comment
+	}
+	return properties
+}
+
+func (c *catalog) CreateDatabase(name string, d *ast.CreateDatabase) error {
+	return c.Catalog.CreateDatabase(context.Background(), name, propertiesOf(d.Options, d.Comment))
+}
+
+func (c *catalog) DropDatabase(name string) error {
+	if err := c.Catalog.DropDatabase(context.Background(), name); name != c.first || !errors.Is(err, iceberg.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+func (c *catalog) CreateTable(database, name string, t *ast.CreateTable) error {
+	d := iceberg.Definition{Properties: propertiesOf(t.Options, t.Comment)}
+	if kind, named := d.Properties["connector"]; named {
+		if kind != "iceberg" || d.Properties["catalog-name"] != c.name { // LIKE copies the options of this catalog's tables
+			return fmt.Errorf("its tables take no 'connector'; write CREATE TEMPORARY TABLE for a table of the connector '%s'", kind)
+		}
+		for _, key := range append(slices.Collect(maps.Keys(c.options)), "connector", "catalog-name", "catalog-database", "catalog-table") {
+			delete(d.Properties, key)
+		}
+	}
+	for _, col := range t.Columns {
+		if col.As != nil || col.Metadata || t.Watermark != nil {
+			return fmt.Errorf("an Iceberg table has no watermark, and no computed or metadata columns; create it without them, and add them "+
+				"with CREATE TEMPORARY TABLE … (…) LIKE %s", name)
+		}
+		d.Columns = append(d.Columns, types.Field{Name: col.Name, Type: col.Type, Comment: col.Comment})
+	}
+	if t.Distribution != nil {
+		return errors.New("DISTRIBUTED BY is not supported; write WITH ('partitioning' = 'bucket(n, column)')")
+	}
+	if t.PrimaryKey != nil {
+		d.Key = t.PrimaryKey.Columns
+	}
+	d.Partitioning = slices.Concat(t.PartitionedBy, terms(d.Properties["partitioning"]))
+	delete(d.Properties, "partitioning")
+	for _, alias := range writeAliases { // as properties they would have no effect
+		if value, ok := d.Properties[alias[0]]; ok {
+			d.Properties[alias[1]] = value
+			delete(d.Properties, alias[0])
+		}
+	}
+	if err := checkStorable(d.Properties); err != nil {
+		return err
+	}
+	return c.table(database, name).Create(context.Background(), d)
+}
+
+// checkStorable refuses the options of a job as table properties, where they would have no effect.
+func checkStorable(properties map[string]string) error {
+	for _, o := range slices.Concat(readOptions, writeOptions, catalogOptions) {
+		if _, given := properties[o.Key]; given && o.Key != "format-version" && o.Key != "location" {
+			return fmt.Errorf("'%s' is not a table property; give it to a query with /*+ OPTIONS('%[1]s' = '…') */", o.Key)
+		}
+	}
+	return nil
+}
+
+func (c *catalog) DropTable(database, name string) error {
+	return c.table(database, name).Drop(context.Background())
+}
+
+func (c *catalog) RenameTable(database, name, toDatabase, toName string) error {
+	return c.table(database, name).Rename(context.Background(), toDatabase, toName)
+}
+
+func (c *catalog) SetOptions(database, name string, set []ast.Option, reset []string) error {
+	properties := propertiesOf(set, "")
+	if _, given := properties["partitioning"]; given {
+		return errors.New("changing the partitioning is not supported")
+	}
+	if err := checkStorable(properties); err != nil {
+		return err
+	}
+	return c.table(database, name).SetProperties(context.Background(), properties, reset...)
+}

@@ -1,0 +1,170 @@
+package table
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors/iceberg"
+	"github.com/weirstream/weir/sql/connector"
+)
+
+type option = connector.Option
+
+// clientProperties are passed on as they are.
+var clientProperties = []option{
+	{Key: "token", Secret: true, Description: "Bearer token for a REST catalog."},
+	{Key: "credential", Secret: true, Description: "`client-id:secret`, which is exchanged for tokens by OAuth2."},
+	{Key: "oauth2-server-uri", Description: "The token endpoint. The default is the catalog's own."},
+	{Key: "scope", Description: "The OAuth2 scope. The default is `catalog`."},
+	{Key: "prefix", Description: "The prefix in the paths of a REST catalog, unless the server sets one."},
+	{Key: "s3.endpoint", Description: "URL of the S3 server. Without it and without a key, the node's `s3.*` settings apply."},
+	{Key: "s3.access-key-id", Description: "The access key."},
+	{Key: "s3.secret-access-key", Secret: true, Description: "Its secret."},
+	{Key: "s3.session-token", Secret: true, Description: "The token of a temporary key."},
+	{Key: "s3.path-style-access", Type: connector.Bool, Description: "Puts the bucket in the request path instead of the host name."},
+	{Key: "client.region", Description: "The region of that endpoint or key."},
+	{Key: "s3.region", Description: "The same."},
+}
+
+// catalogOptions are shared by the catalog and the connector.
+var catalogOptions = slices.Concat([]option{
+	{Key: "catalog-type", Description: "`rest` or `hadoop`."},
+	{Key: "catalog-impl", Description: "In place of `catalog-type`: the Java class `RESTCatalog` or `HadoopCatalog`, with its package."},
+	{Key: "uri", Description: "URL of a REST catalog."},
+	{Key: "warehouse", Description: "Path or URL of a Hadoop catalog, or the warehouse to ask a REST catalog for."},
+	{Key: "base-namespace", Description: "The namespace that has the databases. Dots separate its levels."},
+	{Key: "header.*", Description: "An HTTP header for the REST catalog."},
+	{Key: "rest.auth.type", Choices: []string{"none", "oauth2"}, Description: "It follows from `token` and `credential`."},
+	{Key: "retry.timeout", Type: connector.Duration, Default: "1 min", Description: "How long a job retries before it fails and restarts."},
+	{Key: "property-version", Choices: []string{"1"}, Description: "The version of these options."},
+}, clientProperties, connector.TLSOptions,
+	connector.IgnoredBecause(connector.ForJVM, "io-impl", "clients", "hadoop-conf-dir", "hive-conf-dir", "http-client.*"),
+	connector.IgnoredBecause("tables are loaded for each statement", "cache-enabled", "cache.expiration-interval-ms"))
+
+var implementations = map[string]string{"org.apache.iceberg.rest.RESTCatalog": "rest", "org.apache.iceberg.hadoop.HadoopCatalog": "hadoop"}
+
+func catalogOf(o *connector.Options) iceberg.Catalog {
+	c := iceberg.Catalog{
+		Warehouse: o.String("warehouse"), Namespace: o.List("base-namespace", "."), Properties: map[string]string{}, TLS: o.TLS(),
+		RetryTimeout: o.Duration("retry.timeout"),
+	}
+	class, hasURI := o.String("catalog-impl"), o.Has("uri")
+	switch kind := cmp.Or(implementations[class], class, strings.ToLower(o.String("catalog-type"))); {
+	case class != "" && o.Has("catalog-type"):
+		o.Failf("'catalog-type' and 'catalog-impl' exclude each other: set one of them")
+	case kind == "rest":
+		c.URI = o.Require("uri")
+	case kind == "hadoop":
+		if o.Require("warehouse"); hasURI {
+			o.Ignore("uri", "a Hadoop catalog has no server")
+		}
+	case kind == "":
+		o.Failf("the option 'catalog-type' is missing, and takes 'rest' or 'hadoop'; Flink's default, 'hive', is not supported")
+	default:
+		o.Failf("Iceberg catalogs of the kind '%s' are not supported: set 'catalog-type' to 'rest' or 'hadoop'. Many catalog servers also "+
+			"speak the REST protocol", kind)
+	}
+	o.String("rest.auth.type") // the declaration has checked it
+	for _, d := range clientProperties {
+		if o.Has(d.Key) {
+			c.Properties[d.Key] = o.Peek(d.Key)
+		}
+	}
+	for name, value := range o.WithPrefix("header.") {
+		c.Properties["header."+name] = value
+	}
+	return c
+}
+
+const (
+	scanThenFollow = "TABLE_SCAN_THEN_INCREMENTAL"
+	fromLatest     = "INCREMENTAL_FROM_LATEST_SNAPSHOT"
+	afterLatest    = "INCREMENTAL_FROM_LATEST_SNAPSHOT_EXCLUSIVE"
+	fromEarliest   = "INCREMENTAL_FROM_EARLIEST_SNAPSHOT"
+	fromID         = "INCREMENTAL_FROM_SNAPSHOT_ID"
+	fromTimestamp  = "INCREMENTAL_FROM_SNAPSHOT_TIMESTAMP"
+)
+
+var readOptions = []option{
+	{Key: "snapshot-id", Type: connector.Int, Min: 1, Description: "Reads this snapshot."},
+	{Key: "as-of-timestamp", Type: connector.Int, Description: "Reads the snapshot that was the newest then, in milliseconds since 1970."},
+	{Key: "tag", Description: "Reads the snapshot of this tag."},
+	{Key: "branch", Description: "The branch to read or write. The default is `main`."},
+	{Key: "streaming", Type: connector.Bool, Default: "false", Description: "Keeps reading new appends."},
+	{Key: "monitor-interval", Type: connector.Duration, Default: "60 s", Description: "Time between checks for new snapshots."},
+	{Key: "starting-strategy", Choices: []string{scanThenFollow, fromLatest, afterLatest, fromEarliest, fromID, fromTimestamp},
+		Description: "Where an incremental read starts. The default is the whole table, unless another option gives a start."},
+	{Key: "start-snapshot-id", Type: connector.Int, Min: 1,
+		Description: "Reads the appends after this snapshot. `" + fromID + "` includes it."},
+	{Key: "start-snapshot-timestamp", Type: connector.Int, Description: "Reads the appends since then, in milliseconds since 1970."},
+	{Key: "start-tag", Description: "Reads the appends after the snapshot of this tag."},
+	{Key: "end-snapshot-id", Type: connector.Int, Min: 1, Description: "The last snapshot whose appends are read."},
+	{Key: "end-tag", Description: "The same, by its tag."},
+	{Key: "max-planning-snapshot-count", Type: connector.Int, Min: 1, Description: "The most snapshots that one check takes on."},
+	{Key: "streaming-skip-overwrite-snapshots", Type: connector.Bool, Default: "false",
+		Description: "An incremental read ignores snapshots that replace rows, as Flink does, instead of failing."},
+	{Key: "streaming-skip-delete-snapshots", Type: connector.Bool, Default: "false", Description: "The same for snapshots that delete rows."},
+	{Key: "split-size", Type: connector.Size, Default: "128 MB", Description: "Larger files are read in several splits."},
+}
+
+// writeAliases are the options of a job that override a property of the table.
+var writeAliases = [][2]string{
+	{"upsert-enabled", iceberg.UpsertProperty}, {"write-format", "write.format.default"},
+	{"target-file-size-bytes", "write.target-file-size-bytes"}, {"compression-codec", "write.parquet.compression-codec"},
+}
+
+var writeOptions = []option{
+	{Key: "partitioning", Description: "Partitions a new table by transforms, as in `region, day(ts), bucket(16, id)`."},
+	{Key: "format-version", Type: connector.Int, Min: 1, Description: "The format version of a new table: 1 or 2 (the default)."},
+	{Key: "location", Description: "The directory of a new table in a REST catalog."},
+	{Key: "write.*", Description: "A [table property](connectors/iceberg.md#table-properties). It overrides the table's own."},
+	{Key: "commit.*", Description: "The same."},
+	{Key: "upsert-enabled", Type: connector.Bool, Description: "Overrides `write.upsert.enabled`."},
+	{Key: "write-format", Description: "Overrides `write.format.default`."},
+	{Key: "target-file-size-bytes", Type: connector.Int, Min: 1, Description: "Overrides `write.target-file-size-bytes`."},
+	{Key: "compression-codec", Description: "Overrides `write.parquet.compression-codec`."},
+	{Key: "snapshot-property.*", Description: "An entry for the summary of each snapshot."},
+	{Key: "write-parallelism", Type: connector.Int, Min: 1, Default: "1",
+		Description: "Parallelism of the sink. Each subtask commits its own snapshot for each checkpoint."},
+	{Key: "sink.parallelism", Type: connector.Int, Min: 1, Description: "The same."},
+	{Key: "sink.skip-lost-commits", Type: connector.Bool, Default: "false",
+		Description: "Drops a restored commit whose files no longer exist, instead of failing."},
+}
+
+// honoured are the prefixes of the table properties that the sink reads.
+var honoured = []string{
+	iceberg.UpsertProperty, "write.format.default", "write.target-file-size-bytes", "write.parquet.compression-codec",
+	"write.parquet.row-group-size-bytes", "write.data.path", "write.metadata.", "commit.manifest",
+}
+
+var tableOptions = slices.Concat([]option{
+	{Key: "catalog-name", Description: "A name for the catalog. It has no further meaning."},
+	{Key: "catalog-database", Description: "The database in the catalog. The default is that of the SQL table."},
+	{Key: "catalog-table", Description: "The table in the catalog. The default is the SQL table's name."},
+}, catalogOptions, readOptions, writeOptions,
+	connector.IgnoredBecause("it is a table property for other engines", "read.*", "history.*", "engine.hive.enabled"),
+	connector.IgnoredBecause("rows are not shuffled by partition before they are written", "distribution-mode"),
+	connector.IgnoredBecause("each codec has one level", "compression-level"),
+	connector.IgnoredBecause("small files are not combined into splits", "split-lookback", "split-file-open-cost"),
+	connector.IgnoredBecause("statistics are used only to skip files", "include-column-stats"),
+	connector.IgnoredBecause("'retry.timeout' bounds the retries", "max-allowed-planning-failures"))
+
+// terms splits a list at the commas that are not in parentheses.
+func terms(list string) (all []string) {
+	depth, from := 0, 0
+	for i, c := range list + "," {
+		switch {
+		case c == '(':
+			depth++
+		case c == ')':
+			depth--
+		case c == ',' && (depth == 0 || i == len(list)):
+			if term := strings.TrimSpace(list[from:i]); term != "" {
+				all = append(all, term)
+			}
+			from = i + 1
+		}
+	}
+	return all
+}

@@ -1,0 +1,367 @@
+package iceberg
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// These bound the memory of a writer, however many partitions and rows a checkpoint has.
+const (
+	// maxOpenFiles is how many files are written at once. Each holds a row group in memory.
+	maxOpenFiles = 8
+	// openAtRows is how many rows of a partition wait before it gets an open file.
+	openAtRows = 4 * column.BatchRows
+	// maxWaiting bounds the bytes of rows that wait. Beyond it, the largest partitions are written to files of their own.
+	maxWaiting = 64 << 20
+	// maxKeys bounds the rows of an upsert in one snapshot. Their keys and positions are in memory.
+	maxKeys = 2 << 20
+)
+
+// committable is what becomes one snapshot. Checkpoints keep it as JSON.
+type committable struct {
+	ID         string            `json:"id"`
+	Writer     string            `json:"writer"`
+	Checkpoint flow.CheckpointID `json:"checkpoint"`
+	Number     int               `json:"number"` // among those of its writer
+	Table      string            `json:"table"`  // its UUID
+	Spec       int               `json:"spec"`
+	// Since is the table's last update before the files were written, in milliseconds. The snapshot cannot be older.
+	Since int64      `json:"since"`
+	Files []dataFile `json:"files"`
+}
+
+// partition has the rows of one partition since the last committable.
+type partition struct {
+	values     [][]byte
+	folder     string
+	data, keys output
+	// latest has the number of each key's row in data, or -1 after a delete. These keys have an equality delete already.
+	latest   map[string]int64
+	replaced []int64 // rows in data
+
+	newRows, newKeys []int32 // of the batch that is being written
+	touched          bool
+}
+
+type writer struct {
+	*destination
+	ctx        connectors.WriterContext
+	tables     tableCache
+	table      *table // as of the start; only its storage is refreshed
+	settings   writeSettings
+	conversion *conversion
+	spec       []transform
+	sources    []accessor // of the spec's fields
+	key        []accessor // nil unless it upserts
+	keyColumns []int
+	// The layouts of the three kinds of files.
+	data, keys, positions *layout
+
+	partitions map[string]*partition
+	order      []*partition
+	touched    []*partition
+	values     []types.Value
+	buffer     []byte
+	open       int // files
+	waiting    int // bytes
+	upserts    int // rows since the last committable
+	sealed     []committable
+	number     int
+}
+
+func (d *destination) newWriter(ctx connectors.WriterContext) (*writer, error) {
+	w := &writer{destination: d, ctx: ctx, partitions: map[string]*partition{}}
+	w.tables = tableCache{name: d.Table, catalog: d.Table.Catalog.connect()}
+	t, err := w.tables.get(context.Background())
+	if errors.Is(err, ErrNotExist) && d.Create && ctx.Fresh {
+		if err = d.Table.create(context.Background(), w.tables.catalog, d.definition()); err == nil || errors.Is(err, ErrExist) {
+			t, err = w.tables.get(context.Background())
+		}
+	}
+	if err == nil {
+		if err = w.bind(t); err != nil {
+			err = connectors.Permanent(err)
+		}
+	}
+	if err != nil {
+		w.tables.catalog.close()
+		return nil, d.Table.failure(err)
+	}
+	ctx.DescribeWriter(connectors.WriterInfo{Destination: "Iceberg table " + d.Table.String()})
+	return w, nil
+}
+
+func writable(t *table) error {
+	if t.Version > writeVersion {
+		return permanentf("tables of format version %d can only be read", t.Version)
+	}
+	return nil
+}
+
+func (w *writer) bind(t *table) (err error) {
+	w.table = t
+	if w.settings, err = writeSettingsOf(t.Properties, w.Properties); cmp.Or(writable(t), err) != nil {
+		return cmp.Or(writable(t), err)
+	}
+	current := t.schema(t.CurrentSchema)
+	fields, err := project(current.Fields, w.columns, true)
+	if err != nil {
+		return err
+	}
+	if w.conversion, err = conversionOf(fields, w.columns, true, w.typed); err != nil {
+		return err
+	}
+	if w.spec, err = t.transforms(t.DefaultSpec); err != nil {
+		return err
+	}
+	for _, f := range w.spec {
+		if !f.known {
+			return fmt.Errorf("the partition transform %s of %s is not supported", f.Transform, f.Name)
+		}
+		w.sources, w.values = append(w.sources, accessorOf(fields, f.Source)), append(w.values, nil)
+	}
+	w.data = newLayout(dataContent, fields, w.settings.metrics)
+	if w.Upsert || w.settings.upsert {
+		return w.bindKey(current, fields)
+	}
+	return nil
+}
+
+func (w *writer) bindKey(s *schema, fields []field) error {
+	ids := s.Identifier
+	if len(w.Key) > 0 {
+		ids = nil
+		for _, name := range w.Key {
+			i := indexByName(fields, name)
+			if i < 0 {
+				return fmt.Errorf("the key names %s, which is not written", name)
+			}
+			ids = append(ids, fields[i].ID)
+		}
+	}
+	switch {
+	case w.table.Version == 1:
+		return errors.New("an upsert needs format version 2, and the table has version 1")
+	case len(ids) == 0:
+		return errors.New("an upsert needs a primary key, and the table has none")
+	}
+	var key []field
+	for _, id := range ids {
+		path := pathTo(fields, id)
+		if len(path) != 1 || !fields[path[0]].sql().Comparable() || fields[path[0]].sql().IsFloating() {
+			return errors.New("the key of an upsert must consist of top-level columns that are neither nested nor floating-point numbers")
+		}
+		key, w.key, w.keyColumns = append(key, fields[path[0]]), append(w.key, accessorOf(fields, id)), append(w.keyColumns, path[0])
+	}
+	for _, f := range w.spec {
+		if f.name != void && !slices.Contains(ids, f.Source) {
+			return fmt.Errorf("the table is partitioned by %s, so the key of an upsert must include that column: a row could otherwise move to "+
+				"another partition and stay in the old one", f.Name)
+		}
+	}
+	w.keys = newLayout(equalityDeletes, key, w.settings.metrics)
+	w.positions = newLayout(positionDeletes, positionFields, func(string) metricsMode { return metricsMode{true, wholeBounds} })
+	return nil
+}
+
+func (w *writer) partitionOf(b *column.Batch, row int) *partition {
+	w.buffer = w.buffer[:0]
+	for i := range w.spec {
+		w.values[i] = w.spec[i].apply(w.sources[i].value(b, row))
+		w.buffer = appendKey(w.buffer, w.values[i])
+	}
+	p := w.partitions[string(w.buffer)]
+	if p == nil {
+		p = &partition{}
+		for i, v := range w.values {
+			if p.values, p.folder = append(p.values, nil), p.folder+w.spec[i].folder(v)+"/"; v != nil {
+				p.values[i] = encodeValue(w.spec[i].to, v)
+			}
+		}
+		p.data, p.keys = output{writer: w, partition: p, layout: w.data}, output{writer: w, partition: p, layout: w.keys}
+		if w.key != nil {
+			p.latest = map[string]int64{}
+		}
+		w.partitions[string(w.buffer)], w.order = p, append(w.order, p)
+	}
+	if !p.touched {
+		p.touched, w.touched = true, append(w.touched, p)
+	}
+	return p
+}
+
+func (w *writer) Write(in *column.Batch, _ flow.Time) error { return w.Table.failure(w.write(in)) }
+
+func (w *writer) write(in *column.Batch) error {
+	b, err := w.conversion.apply(in)
+	if err != nil {
+		return connectors.Permanent(err)
+	}
+	var p *partition
+	for _, row := range b.Selected() {
+		if p == nil || len(w.spec) > 0 {
+			p = w.partitionOf(&b, int(row))
+		}
+		switch op := b.Op(int(row)); {
+		case w.key == nil && op.Retracts():
+			return permanentf("a row is deleted, and the sink only appends; enable upserts")
+		case w.key == nil:
+			p.newRows = append(p.newRows, row)
+		case op != operators.UpdateBefore: // the row that replaces it follows
+			w.upsert(p, &b, row, op.Retracts())
+		}
+	}
+	b.Ops, b.Times = nil, nil
+	keys := column.Batch{N: b.N}
+	for _, c := range w.keyColumns {
+		keys.Columns = append(keys.Columns, b.Columns[c])
+	}
+	width, keyWidth := rowBytes(&b), rowBytes(&keys)
+	for _, p := range w.touched {
+		if err := cmp.Or(p.data.add(&b, p.newRows, width), p.keys.add(&keys, p.newKeys, keyWidth)); err != nil {
+			return err
+		}
+		p.newRows, p.newKeys, p.touched = p.newRows[:0], p.newKeys[:0], false
+	}
+	if w.touched = w.touched[:0]; w.upserts >= maxKeys {
+		return w.seal()
+	}
+	return w.spill()
+}
+
+// rowBytes estimates the memory of a row.
+func rowBytes(b *column.Batch) int {
+	const cell = 16
+	if b.RowCount() == 0 {
+		return 0
+	}
+	return cell*len(b.Columns) + b.TextBytesPerRow()
+}
+
+// upsert applies I2.
+func (w *writer) upsert(p *partition, b *column.Batch, row int32, deletes bool) {
+	w.buffer = rowKey(w.buffer[:0], w.key, b, int(row))
+	if old, seen := p.latest[string(w.buffer)]; !seen {
+		p.newKeys = append(p.newKeys, row)
+	} else if old >= 0 {
+		p.replaced = append(p.replaced, old)
+	}
+	at := int64(-1)
+	if !deletes {
+		at, p.newRows = p.data.rows+int64(len(p.newRows)), append(p.newRows, row)
+	}
+	p.latest[string(w.buffer)] = at
+	w.upserts++
+}
+
+// spill writes out the largest partitions if too many rows wait.
+func (w *writer) spill() error {
+	if w.waiting <= maxWaiting {
+		return nil
+	}
+	var all []*output
+	for _, p := range w.order {
+		all = append(all, &p.data, &p.keys)
+	}
+	slices.SortStableFunc(all, func(a, b *output) int { return b.bytes - a.bytes })
+	for i := 0; w.waiting > maxWaiting/2; i++ {
+		if err := all[i].finish(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// seal completes all files, and makes a committable of them.
+func (w *writer) seal() error {
+	c := committable{ID: newUUID(), Writer: writerID(w.ctx), Number: w.number, Table: w.table.UUID, Spec: w.table.DefaultSpec}
+	for _, p := range w.order {
+		if err := cmp.Or(p.data.finish(), p.keys.finish()); err != nil {
+			return err
+		}
+		positions, err := w.writePositions(p)
+		if err != nil {
+			return err
+		}
+		c.Files = append(append(append(c.Files, p.data.done...), p.keys.done...), positions...)
+	}
+	if c.Since = w.tables.table.LastUpdated; len(c.Files) > 0 {
+		w.sealed, w.number = append(w.sealed, c), w.number+1
+	}
+	w.partitions, w.order, w.upserts = map[string]*partition{}, nil, 0
+	return nil
+}
+
+// writePositions writes the position deletes of a partition, sorted by file and row as the specification asks.
+func (w *writer) writePositions(p *partition) ([]dataFile, error) {
+	if len(p.replaced) == 0 {
+		return nil, nil
+	}
+	slices.Sort(p.replaced)
+	type run struct {
+		path  string
+		first int64
+		rows  []int64
+	}
+	var runs []run
+	first, rest := int64(0), p.replaced
+	for _, f := range p.data.done {
+		n, _ := slices.BinarySearch(rest, first+f.Rows)
+		runs, first, rest = append(runs, run{f.Path, first, rest[:n]}), first+f.Rows, rest[n:]
+	}
+	slices.SortFunc(runs, func(a, b run) int { return strings.Compare(a.path, b.path) })
+	o := output{writer: w, partition: p, layout: w.positions}
+	o.batch = column.Batch{Columns: make([]column.Column, len(positionFields)), N: len(p.replaced)}
+	paths, rows := &o.batch.Columns[0], &o.batch.Columns[1]
+	for _, r := range runs {
+		for _, row := range r.rows {
+			paths.Texts, rows.Ints = append(paths.Texts, r.path), append(rows.Ints, row-r.first)
+		}
+	}
+	defer o.abort()
+	err := o.finish()
+	return o.done, err
+}
+
+func (w *writer) Flush() error                { return nil }
+func (w *writer) Snapshot() ([][]byte, error) { return nil, nil }
+
+func (w *writer) Prepare(id flow.CheckpointID, _ bool) (out [][]byte, err error) {
+	if err := w.seal(); err != nil {
+		return nil, w.Table.failure(err)
+	}
+	for _, c := range w.sealed {
+		c.Checkpoint = id
+		out = append(out, mustJSON(c))
+	}
+	w.sealed = nil
+	return out, nil
+}
+
+// Close deletes the files that no checkpoint has.
+func (w *writer) Close() error {
+	var files []dataFile
+	for _, c := range w.sealed {
+		files = append(files, c.Files...)
+	}
+	for _, p := range w.order {
+		p.data.abort()
+		p.keys.abort()
+		files = append(append(files, p.data.done...), p.keys.done...)
+	}
+	for _, f := range files {
+		w.tables.table.files.discard(f.Path)
+	}
+	w.tables.catalog.close()
+	return nil
+}

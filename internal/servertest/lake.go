@@ -1,0 +1,64 @@
+package servertest
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Iceberg is Iceberg's REST catalog, in a JVM that also reads and writes tables with Iceberg's library.
+type Iceberg struct {
+	*Server
+	python string
+}
+
+// IcebergREST starts the server of testservers/iceberg.
+func IcebergREST(t testing.TB) *Iceberg {
+	t.Helper()
+	s, jars, port := newServer(t, "WEIR_TEST_ICEBERG", "test-connectors ONLY=iceberg")
+	s.args, s.ready = java("-XX:+UseSerialGC", "-cp", jars+":"+jars+"/*", "Server", s.dir, fmt.Sprint(port)), listens(s.Address)
+	s.Start()
+	return &Iceberg{s, filepath.Join(jars, "python", "bin", "python3")}
+}
+
+// Do runs a command of Server.java, and returns the lines of its output.
+func (s *Iceberg) Do(t testing.TB, lines ...string) []string {
+	t.Helper()
+	request, _ := http.NewRequest(http.MethodPost, "http://"+s.Address+"/do", strings.NewReader(strings.Join(lines, "\n")))
+	request.Close = true // the server may be restarted
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = response.Body.Close() }()
+	out, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		t.Fatalf("%.300q: %v %.3000s", lines, err, out)
+	}
+	return strings.FieldsFunc(string(out), func(c rune) bool { return c == '\n' })
+}
+
+const duckDBQuery = `
+import duckdb, glob, importlib.util, sys
+db = duckdb.connect(config={"autoinstall_known_extensions": False})
+db.execute("SET enable_progress_bar = false")
+for name in ("avro", "iceberg"):
+    folder = importlib.util.find_spec("duckdb_extension_" + name).submodule_search_locations[0]
+    db.load_extension(glob.glob(folder + "/**/*.duckdb_extension", recursive=True)[0])
+for row in db.execute(sys.argv[1]).fetchall():
+    print("|".join("null" if v is None else str(v) for v in row))
+`
+
+// DuckDB runs a query in DuckDB, which has the function iceberg_scan. It returns rows as Server.java does.
+func (s *Iceberg) DuckDB(t testing.TB, query string) []string {
+	t.Helper()
+	out, err := exec.Command(s.python, "-c", duckDBQuery, query).CombinedOutput()
+	if err != nil {
+		t.Fatalf("DuckDB: %v: %s", err, out)
+	}
+	return strings.FieldsFunc(string(out), func(c rune) bool { return c == '\n' })
+}
