@@ -118,6 +118,20 @@ bin/iceberg: testservers/iceberg/pom.xml testservers/iceberg/Server.java
 	python3 -m venv $@/python && $@/python/bin/pip install -q duckdb==1.5.5 duckdb-extension-avro==1.5.5 duckdb-extension-iceberg==1.5.5
 	javac -proc:none -nowarn -cp '$@/*' -d $@ testservers/iceberg/Server.java && touch $@
 
+bin/azurite: testservers/azurite/package.json
+	mkdir -p $@ && cp $< $@ && cd $@ && npm install --ignore-scripts --no-audit --no-fund && touch .
+
+bin/gcs:
+	GOBIN=$(CURDIR)/$@ go install github.com/fsouza/fake-gcs-server@v1.54.0
+
+.PHONY: test-azure test-gcs bench-clouds
+test-azure: bin/azurite
+	WEIR_TEST_AZURITE=$(CURDIR)/$< go test -count=1 ./filesystem/azure ./filesystem/internal/...
+test-gcs: bin/gcs
+	WEIR_TEST_FAKE_GCS=$(CURDIR)/$< go test -count=1 ./filesystem/gcs ./filesystem/internal/...
+bench-clouds: bin/azurite bin/gcs ## gs:// and abfss:// against bare clients, on their emulators. Needs Node.js
+	WEIR_TEST_AZURITE=$(CURDIR)/bin/azurite WEIR_TEST_FAKE_GCS=$(CURDIR)/bin/gcs go test ./filesystem/internal/objects -run '^$$' -bench . -benchtime 5x
+
 .PHONY: test-iceberg
 test-iceberg: bin/iceberg
 	WEIR_TEST_ICEBERG=$(CURDIR)/$< go test -count=1 ./connectors/iceberg/...
@@ -145,7 +159,7 @@ bench-redis: bin/redis
 	WEIR_TEST_REDIS=$(CURDIR)/$< go test ./connectors/redis $(STOREBENCH)
 
 .PHONY: test-connectors test-hdfs test-kinesis test-rabbitmq
-test-connectors: $(addprefix test-,$(or $(ONLY),iceberg kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs or iceberg (need Maven, Java 17), kinesis (Node.js), rabbitmq, mongodb or redis (micromamba)
+test-connectors: $(addprefix test-,$(or $(ONLY),azure gcs iceberg kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs or iceberg (need Maven, Java 17), gcs, azure or kinesis (Node.js), rabbitmq, mongodb or redis (micromamba)
 test-hdfs: bin/hadoop
 	WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< go test -count=1 ./filesystem/hdfs/...
 test-kinesis: bin/kinesalite
@@ -155,7 +169,7 @@ test-rabbitmq: bin/rabbitmq
 
 bench-connectors: ## formats and Kafka against their libraries alone: BENCHARGS="-only kafka -brokers HOST:PORT"; without -only also bench-cdc and bench-stores
 	go run ./bench/connectors $(BENCHARGS)
-	$(if $(findstring -only,$(BENCHARGS)),,$(MAKE) bench-cdc bench-stores)
+	$(if $(findstring -only,$(BENCHARGS)),,$(MAKE) bench-cdc bench-stores bench-clouds)
 
 .PHONY: bench-stores
 bench-stores: $(addprefix bench-,$(or $(ONLY),$(STORES))) ## jobs against bare loops over the clients of NoSQL stores: ONLY=mongodb ROWS=100000

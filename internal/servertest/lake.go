@@ -62,3 +62,31 @@ func (s *Iceberg) DuckDB(t testing.TB, query string) []string {
 	}
 	return strings.FieldsFunc(string(out), func(c rune) bool { return c == '\n' })
 }
+
+// FakeGCS starts fake-gcs-server. It keeps its objects in memory, and checks no credentials.
+func FakeGCS(t testing.TB) *Server {
+	t.Helper()
+	s, dir, port := newServer(t, "WEIR_TEST_FAKE_GCS", "test-connectors ONLY=gcs")
+	s.ready, s.args = listens(s.Address), []string{
+		filepath.Join(dir, "fake-gcs-server"), "-scheme", "http", "-host", "127.0.0.1", "-port", fmt.Sprint(port), "-backend", "memory",
+		"-external-url", "http://" + s.Address, "-log-level", "error",
+	}
+	s.Start()
+	return s
+}
+
+// The account of Azurite, and its key.
+const AzuriteAccount, AzuriteKey = "weirtest", "bm90IGEgc2VjcmV0"
+
+// Azurite starts the Blob service of Azurite. It keeps its blobs in memory.
+func Azurite(t testing.TB) *Server {
+	t.Helper()
+	s, dir, port := newServer(t, "WEIR_TEST_AZURITE", "test-connectors ONLY=azure")
+	s.ready, s.args = listens(s.Address), []string{
+		"env", "AZURITE_ACCOUNTS=" + AzuriteAccount + ":" + AzuriteKey, "node", filepath.Join(dir, "node_modules", ".bin", "azurite-blob"),
+		"--blobHost", "127.0.0.1", "--blobPort", fmt.Sprint(port), "--inMemoryPersistence", "--silent", "--disableTelemetry",
+		"--skipApiVersionCheck",
+	}
+	s.Start()
+	return s
+}

@@ -21,5 +21,7 @@ import (
 	_ "github.com/weirstream/weir/connectors/print/table"
 	_ "github.com/weirstream/weir/connectors/rabbitmq/table"
 	_ "github.com/weirstream/weir/connectors/redis/table"
+	_ "github.com/weirstream/weir/filesystem/azure"
+	_ "github.com/weirstream/weir/filesystem/gcs"
 	_ "github.com/weirstream/weir/filesystem/hdfs"
 )
