@@ -34,6 +34,8 @@ def portable(query: str, integers: list[str]) -> str:
 
 def flink_dialect(query: str) -> str:
     """Quotes names as Flink does."""
+    query = re.sub(r"(?<=AS )value\b|\bvalue(?= DESC)", '"value"', query)  # a reserved word
+    query = re.sub(r"GROUP BY\s+supplier_no", "GROUP BY l_suppkey", query)  # GROUP BY cannot name an alias
     return re.sub(r'"([^"]+)"', r"`\1`", query)
 
 
