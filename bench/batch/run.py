@@ -24,6 +24,7 @@ TPC_SUITES = {
 SUITES = [*TPC_SUITES, "json", "kafka"]
 BATCH = {"execution.runtime-mode": "batch", "parallelism.default": "1"}
 EMPTY_JOB = "SELECT 1"
+FLINK_EMPTY_JOBS = 10  # the first ones keep the JIT compiler busy
 MIN_CPU = 0.001  # seconds; keeps a ratio finite
 
 
@@ -111,7 +112,7 @@ class Benchmark:
     def start_costs(self, tables: list[str]) -> tuple[float, float]:
         """Returns the CPU seconds of an empty job on Weir and on Flink. DuckDB has no such cost, so they are subtracted."""
         weir = min(self.weir.run(BATCH, [*tables, EMPTY_JOB]).cpu for _ in range(3))
-        return weir, min(self.flink.run(BATCH, [EMPTY_JOB]).cpu for _ in range(3)) if self.flink else 0
+        return weir, min(self.flink.run(BATCH, [EMPTY_JOB]).cpu for _ in range(FLINK_EMPTY_JOBS)) if self.flink else 0
 
     def run_tpc(self, suite: str) -> bool:
         generator, scale, form, chosen = TPC_SUITES[suite]
