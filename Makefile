@@ -137,7 +137,7 @@ test-iceberg: bin/iceberg
 	WEIR_TEST_ICEBERG=$(CURDIR)/$< go test -count=1 ./connectors/iceberg/...
 
 # Each of these connectors has the targets test-NAME and bench-NAME.
-STORES     = mongodb redis
+STORES     = mongodb redis cassandra
 STOREBENCH = -run '^$$' -bench Speed -benchtime 3x $(if $(ROWS),-rows $(ROWS))
 
 bin/mongodb:
@@ -158,8 +158,18 @@ test-redis: bin/redis
 bench-redis: bin/redis
 	WEIR_TEST_REDIS=$(CURDIR)/$< go test ./connectors/redis $(STOREBENCH)
 
+bin/cassandra: testservers/cassandra/pom.xml
+	mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(CURDIR)/$@
+	python3 -m venv $@/python && $@/python/bin/pip install -q cassandra-driver && touch $@
+
+.PHONY: test-cassandra bench-cassandra
+test-cassandra: bin/cassandra
+	WEIR_TEST_CASSANDRA=$(CURDIR)/$< go test -count=1 -timeout 20m ./connectors/cassandra/...
+bench-cassandra: bin/cassandra
+	WEIR_TEST_CASSANDRA=$(CURDIR)/$< go test ./connectors/cassandra $(STOREBENCH)
+
 .PHONY: test-connectors test-hdfs test-kinesis test-rabbitmq
-test-connectors: $(addprefix test-,$(or $(ONLY),azure gcs iceberg kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs or iceberg (need Maven, Java 17), gcs, azure or kinesis (Node.js), rabbitmq, mongodb or redis (micromamba)
+test-connectors: $(addprefix test-,$(or $(ONLY),azure gcs iceberg kinesis rabbitmq hdfs $(STORES))) ## connectors against their servers: ONLY=hdfs, iceberg or cassandra (need Maven, Java 17), gcs, azure or kinesis (Node.js), rabbitmq, mongodb or redis (micromamba)
 test-hdfs: bin/hadoop
 	WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< go test -count=1 ./filesystem/hdfs/...
 test-kinesis: bin/kinesalite

@@ -141,6 +141,8 @@ var levels = map[string]int{
 	"internal/jsonscan":    0,
 	"internal/csvscan":     0,
 
+	"connectors/cassandra": 6,
+
 	"internal/lint": 16,
 }
 
@@ -212,6 +214,8 @@ var owners = map[string][]string{
 	"github.com/google/go-cmp":          forTests,
 	"go.uber.org/goleak":                forTests,
 	"pgregory.net/rapid":                forTests,
+
+	"github.com/apache/cassandra-gocql-driver": {"connectors/cassandra"},
 }
 
 // forTests are dependencies of tests: any _test.go, and packages whose name ends in "test".
