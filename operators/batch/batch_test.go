@@ -23,8 +23,9 @@ import (
 )
 
 type batchItem struct {
-	Key int
-	IDs []int
+	Key  int
+	IDs  []int
+	Name string // the key as text; decoded strings refer to their buffers
 }
 
 func batchKey(v *batchItem) int { return v.Key }
@@ -33,7 +34,7 @@ func batchKey(v *batchItem) int { return v.Key }
 func batchItems(job *stream.Job, n, shift int) stream.Stream[batchItem] {
 	items := make([]batchItem, n)
 	for i := range items {
-		items[i] = batchItem{i % 2 * (i + shift), []int{i}}
+		items[i] = batchItem{i % 2 * (i + shift), []int{i}, fmt.Sprint(i % 2 * (i + shift))}
 	}
 	return stream.From(job, memory.Source(items, nil, memory.Splits(5), memory.Pull()), stream.NoWatermarks[batchItem]())
 }
@@ -75,6 +76,9 @@ func TestBatchOperatorsSpill(t *testing.T) {
 		}
 		if got := sorted.Values(); len(got) != n || !slices.IsSortedFunc(got, func(a, b batchItem) int { return b.IDs[0] - a.IDs[0] }) {
 			t.Errorf("blocking=%v: %d items are not in order", blocking, len(got))
+		}
+		if slices.ContainsFunc(append(sorted.Values(), reduced.Values()...), func(v batchItem) bool { return v.Name != fmt.Sprint(v.Key) }) {
+			t.Errorf("blocking=%v: a string was overwritten", blocking)
 		}
 		groups, ids := reduced.Values(), map[int]int{}
 		for _, g := range groups {

@@ -3,6 +3,7 @@ package batch
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/scratch"
@@ -77,7 +78,7 @@ func encode[T any](c flow.Codec[T], buf []byte, v *T) []byte {
 	return buf
 }
 
-// decode sets *v to the first value of buf, and returns the rest. The value shares no memory with an earlier one.
+// decode sets *v to the first value of buf, and returns the rest. The value may refer to buf, which must not change afterwards.
 func decode[T any](c flow.Codec[T], buf []byte, v *T) []byte {
 	var zero T
 	*v = zero
@@ -134,5 +135,5 @@ func (s *spool[T]) all(yield func(v *T) bool) {
 			return
 		}
 	}
-	visit(s.block)
+	visit(slices.Clone(s.block)) // the block is written to again
 }

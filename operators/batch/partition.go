@@ -2,6 +2,7 @@ package batch
 
 import (
 	"iter"
+	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
@@ -41,7 +42,7 @@ func NewSortPartition[T any](c flow.Codec[T], compare func(a, b *T) int) operato
 		var buf []byte
 		input(func(v *T) {
 			buf = order.Append(buf[:0], v) // which gives both a deep copy and its size
-			own, _ := order.Read(buf)
+			own, _ := order.Read(slices.Clone(buf))
 			sorter.Add(own, len(buf)+int(unsafe.Sizeof(*v)))
 		})
 		return func() {
