@@ -8,8 +8,10 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/security"
@@ -22,7 +24,9 @@ func TestUsers(t *testing.T) {
 		t.Skip("it waits for the access file to be reread")
 	}
 	dir, secret, jobs := t.TempDir(), newSecret(t), []Job{crossedJob()}
-	access := nodetest.Put(t, filepath.Join(dir, "access.yaml"), "roles: {viewer: {users: ['*']}, operator: {groups: [deploy]}}\n")
+	people, strangers := newAuthority(t, "people"), newAuthority(t, "strangers")
+	access := nodetest.Put(t, filepath.Join(dir, "access.yaml"),
+		"roles: {viewer: {users: ['*']}, operator: {groups: [deploy]}}\ncertificates: {ca: '"+people.path("ca.pem")+"'}\n")
 	refusedToStart(t, []string{"weir.node.data-dir=" + filepath.Join(dir, "data"), "weir.access.file=" + access}, "needs weir.secret.file")
 	tokens := map[string]string{}
 	for name, group := range map[string]string{"billing": "deploy", "reports": "deploy", "monitor": "other"} {
@@ -63,6 +67,13 @@ func TestUsers(t *testing.T) {
 	expect(as("reports", "cancel", "crossed"), "the job belongs to billing")
 	expect(as("billing", "config", "set", "weir.trace.every=7"), "that needs the role admin")
 	expect(as("billing", "cancel", "crossed"), "exit 0")
+
+	for by, want := range map[*authority]string{people: "user auditor may not submit", strangers: "certificate is not accepted"} {
+		by.signFor("auditor", time.Hour)
+		flags := []string{"--data-dir", b.dir, "--ca", ca, "--cert", by.path("auditor.pem"), "--key", by.path("auditor.key")}
+		_, _, errOut := node(t, jobs, slices.Concat(run, flags)...)
+		expect(errOut, want)
+	}
 
 	const create = "CREATE TABLE sink (n INT) WITH ('connector' = 'blackhole')"
 	expect(as("monitor", "sql", "-e", create), "may not alter table default_catalog.default_database.sink")

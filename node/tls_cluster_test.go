@@ -61,9 +61,14 @@ var serials atomic.Int64
 // sign writes name.pem and name.key, for members and commands, valid for so long; it returns the serial number.
 func (a *authority) sign(name string, validFor time.Duration) int64 {
 	a.t.Helper()
+	return a.signFor(name, validFor, "weir")
+}
+
+func (a *authority) signFor(name string, validFor time.Duration, hosts ...string) int64 {
+	a.t.Helper()
 	serial := 100 + serials.Add(1)
 	c := &x509.Certificate{
-		SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: name}, DNSNames: []string{"weir"},
+		SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: name}, DNSNames: hosts,
 		NotBefore: time.Now().Add(-48 * time.Hour), NotAfter: time.Now().Add(validFor), KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}

@@ -51,6 +51,9 @@ func (o *Options) load() (*material, error) {
 	for _, c := range chain {
 		m.cert.Certificate = append(m.cert.Certificate, c.Raw)
 	}
+	if o.ClientOnly && len(m.leaf.DNSNames) == 0 { // a user's: the node checks it against the authority in its access file
+		return m, nil
+	}
 	uses := []use{asClient, asServer}
 	if o.ClientOnly {
 		uses = uses[:1]
