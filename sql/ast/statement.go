@@ -168,7 +168,7 @@ type (
 	}
 
 	// Explain is EXPLAIN [PLAN FOR | details] statement. Details are upper case: "ESTIMATED_COST", "CHANGELOG_MODE",
-	// "JSON_EXECUTION_PLAN", "PLAN_ADVICE", "CHANGES" [AGAINST 'job'].
+	// "JSON_EXECUTION_PLAN", "PLAN_ADVICE", "ANALYZE", "CHANGES" [AGAINST 'job'].
 	Explain struct {
 		At
 		Details   []string

@@ -330,7 +330,7 @@ func (p *parser) explain() ast.Statement {
 	start := p.next().start
 	if !p.accept("PLAN", "FOR") {
 		for {
-			d := p.acceptOne("ESTIMATED_COST", "CHANGELOG_MODE", "JSON_EXECUTION_PLAN", "PLAN_ADVICE", "CHANGES")
+			d := p.acceptOne("ESTIMATED_COST", "CHANGELOG_MODE", "JSON_EXECUTION_PLAN", "PLAN_ADVICE", "CHANGES", "ANALYZE")
 			if d == "" {
 				break
 			}

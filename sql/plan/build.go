@@ -23,6 +23,7 @@ type builder struct {
 	scope   string
 	runs    map[*Node]bool
 	filters runtimeFilters
+	meters  map[*Node]*meter // nil unless the job is analyzed
 }
 
 func newBuilder(g *jobgraph.Graph, sinks []*Node) *builder {
@@ -63,7 +64,7 @@ func (b *builder) add(n *Node) []int {
 	}
 	step := b.graph.AddNode(&jobgraph.Node{
 		Kind: kindOf(n), Name: b.unique(b.names, nameOf(n), " "), UID: uid,
-		New: n.operator(), Source: n.source, Check: func() error { return nil }, Format: b.format(n), Place: n.place, Text: rowsText(n),
+		New: b.measured(n), Source: n.source, Check: func() error { return nil }, Format: b.format(n), Place: n.place, Text: rowsText(n),
 		NoChainBefore: n.Kind == kindDelay, CleanUp: n.cleanUp, Revision: b.revision(n), Collects: n.collects,
 	})
 	if n.single {

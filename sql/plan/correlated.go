@@ -19,7 +19,8 @@ import (
 func (p *planner) correlated(q *ast.Query, r rel, anyPairs bool) (*result, error) {
 	outer := *r.scope
 	outer.rows, outer.anyPairs = r.node, anyPairs && p.rowByRow(q)
-	if !p.needDomain[q] && !p.disabled(Decorrelation) {
+	// For an aggregate of no rows, only lifting gives Flink's result.
+	if lifts := !p.disabled(Decorrelation) || !p.rowByRow(q); lifts && !p.needDomain[q] {
 		sub, err := p.query(q, &outer, false)
 		if p.needDomain[q] = err != nil; err == nil || p.givenUp != nil {
 			return sub, err

@@ -237,6 +237,12 @@ func selectivity(x expr.Expr, columns []spread) float64 {
 	return rangeShare
 }
 
+// joinSelectivity is selectivity for a condition of a join. It has a floor, because what the condition implies for each side has
+// been counted there already.
+func joinSelectivity(x expr.Expr, columns []spread) float64 {
+	return max(equalShare, selectivity(x, slices.Clone(columns)))
+}
+
 // compared applies narrow to the values of x, and returns the share that it leaves.
 func compared(x expr.Expr, columns []spread, narrow func(v *spread) float64) float64 {
 	v := spreadOf(x, columns, maxRows)
@@ -329,7 +335,10 @@ func joinEstimate(op *joinOp, l, r *estimate) estimate {
 			}
 		}
 	}
-	others := selectivity(expr.And(op.conditions...), slices.Clone(columns))
+	others := 1.0
+	for _, c := range op.conditions {
+		others *= joinSelectivity(c, columns)
+	}
 	return estimate{joinRows(op.kind, l.rows, r.rows, keys, others), columns}
 }
 

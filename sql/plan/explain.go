@@ -12,11 +12,15 @@ import (
 // With changelog it says which steps take rows away again.
 func (n *Node) Explain(changelog bool) string { return n.explain(changelog, true) }
 
-// explain is Node.Explain, with the estimated rows of each operator if the job is optimized.
+// explain is Node.Explain, with the estimated rows of each operator if the job is optimized, and its meter if it has one.
 func (j *Job) explain(n *Node, changelog bool) string {
 	e := explainer{changelog: changelog, lives: true}
-	if estimates := newEstimator(j); j.Optimized() {
-		e.note = func(n *Node) string { return fmt.Sprintf(" estimatedRows=[%s]", rounded(estimates.estimate(n).rows)) }
+	estimates := newEstimator(j)
+	e.note = func(n *Node) (note string) {
+		if j.Optimized() {
+			note = fmt.Sprintf(" estimatedRows=[%s]", rounded(estimates.estimate(n).rows))
+		}
+		return note + j.meters[n].String()
 	}
 	return e.tree(n)
 }

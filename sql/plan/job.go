@@ -24,6 +24,7 @@ type Job struct {
 	sinks    []*Node // of the inserts, then of the queries that were sent somewhere
 	// statistics has an entry for each table that the optimizer has asked about; nil if there are none.
 	statistics map[string]*Statistics
+	meters     map[*Node]*meter // see Analyze
 
 	// Names are other UIDs for steps that have some: those whose state they take over. See Changes.
 	Names map[string]string
@@ -179,7 +180,7 @@ func (j *Job) Build(name string) (*stream.Job, error) {
 // AddTo adds the steps of all queries to a job that has others, too.
 func (j *Job) AddTo(job *stream.Job) {
 	b := newBuilder(job.Graph(), j.physical(j.sinks))
-	b.renamed, b.scope = j.Names, j.Scope
+	b.renamed, b.scope, b.meters = j.Names, j.Scope, j.meters
 	b.graph.Staged = b.graph.Staged || j.settings.Batch && j.settings.Blocking
 	if !b.graph.Staged && !j.settings.NoRuntimeFilters {
 		b.filters = planRuntimeFilters(j.sinks)

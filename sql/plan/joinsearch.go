@@ -103,7 +103,7 @@ func (s *joinSearch) connected(l, r relationSet) bool {
 }
 
 func (s *joinSearch) estimated(e edge) searchEdge {
-	out := searchEdge{edge: e, selectivity: selectivity(e.condition, slices.Clone(s.spreads))}
+	out := searchEdge{edge: e, selectivity: joinSelectivity(e.condition, s.spreads)}
 	if l, r, _, ok := equality(e.condition); ok && s.relationsOf(l) != 0 && s.relationsOf(r) != 0 {
 		for side, x := range []expr.Expr{l, r} {
 			out.sides[side] = s.relationsOf(x)

@@ -63,7 +63,8 @@ func ParseRules(list string) (rules []Rule, _ error) {
 		case slices.Contains(Rules(), Rule(name)):
 			rules = append(rules, Rule(name))
 		default:
-			return nil, fmt.Errorf("there is no rule %q; the rules are %s", name, strings.Trim(fmt.Sprint(Rules()), "[]"))
+			return nil, fmt.Errorf("there is no rule %q; the rules are %s", name,
+				strings.NewReplacer(" ", ", ", "[", "", "]", "").Replace(fmt.Sprint(Rules())))
 		}
 	}
 	return rules, nil

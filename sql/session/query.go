@@ -283,6 +283,9 @@ func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) er
 	for _, d := range e.Details {
 		changelog = changelog || d == "CHANGELOG_MODE"
 	}
+	if slices.Contains(e.Details, "ANALYZE") {
+		return s.analyze(ctx, e, j, changelog)
+	}
 	text := ""
 	switch st := e.Statement.(type) {
 	case *ast.QueryStatement:

@@ -35,7 +35,11 @@ func (e engine) Start(_ context.Context, j session.Job) (session.Execution, erro
 	if err != nil {
 		return nil, err
 	}
-	x, err := local.Start(j.Graph, local.Config{Parallelism: parallelism})
+	config := local.Config{Parallelism: parallelism}
+	if j.Settings[keyTinyBudget] != "" {
+		config.StateMemory, config.SpillDir = 1, e.t.TempDir()
+	}
+	x, err := local.Start(j.Graph, config)
 	return execution{x}, err
 }
 

@@ -367,6 +367,9 @@ func compareWithSQLite(t *testing.T, next func(q *querier) string) {
 					if plan := strings.Join(got.Lines(false), "\n"); err != nil || !strings.Contains(plan, "[I]") || strings.Contains(plan, "[I,") {
 						t.Errorf("seed %d: an operator of a batch job retracts rows: %v\n%s\n%s", seed, err, text, plan)
 					}
+					if !testing.Short() {
+						compareVariants(t, s, &got, text, want, variants(q.aliases))
+					}
 				}
 			}
 		}

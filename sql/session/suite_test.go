@@ -17,7 +17,11 @@ import (
 )
 
 // TestSuite runs the queries of sql/suite, whose answers are Flink's, in both runtime modes and at two parallelisms.
-func TestSuite(t *testing.T) {
+func TestSuite(t *testing.T) { runSuite(t, "../suite/queries") }
+
+func TestReportedOptimizerBugs(t *testing.T) { runSuite(t, "../suite/optimizer") }
+
+func runSuite(t *testing.T, dir string) {
 	tables, err := os.ReadFile("../suite/tables.sql")
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +30,7 @@ func TestSuite(t *testing.T) {
 	if testing.Short() {
 		parallelisms = []int{3}
 	}
-	datadriven.Walk(t, "../suite/queries", func(t *testing.T, path string) {
+	datadriven.Walk(t, dir, func(t *testing.T, path string) {
 		var got textRows
 		s := session.New(session.Config{
 			Store: catalog.NewMemory(), Engine: engine{t}, Output: func(session.Settings, bool) (results.Output, error) { return &got, nil },
