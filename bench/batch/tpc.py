@@ -27,6 +27,7 @@ def connect(suite: str) -> duckdb.DuckDBPyConnection:
 def portable(query: str, integers: list[str]) -> str:
     """Returns a query that means the same to DuckDB and Flink, whose average of integers is an integer."""
     query = re.sub(rf"\bavg\((agg1|{'|'.join(integers)})\)", r"avg(CAST(\1 AS DOUBLE))", query, flags=re.I)
+    query = query.replace("stddev_samp(inv_quantity_on_hand)", "stddev_samp(CAST(inv_quantity_on_hand AS DOUBLE))")
     query = query.replace("in_cat) CATALOG", "in_cat) catalog")  # names are case-sensitive
     query = query.replace("d1.d_date + 5", "d1.d_date + INTERVAL '5' DAY")
     return query.strip().rstrip(";")
