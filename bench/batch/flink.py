@@ -6,15 +6,17 @@ The arguments are the URLs of more jars. It needs Linux, and a Python that has P
 import json
 import os
 import sys
+from urllib.parse import unquote, urlparse
 
 os.environ.setdefault("JVM_ARGS", "-Xms4g -Xmx4g")
+# On the JVM's own class path. With pipeline.jars each job would load and compile their classes again.
+os.environ.update(HADOOP_CLASSPATH=os.pathsep.join(unquote(urlparse(url).path) for url in sys.argv[1:]))
 
 from pyflink.common import Configuration
 from pyflink.java_gateway import get_gateway
 from pyflink.table import EnvironmentSettings, TableEnvironment
 
 SETTINGS = {
-    "pipeline.jars": ";".join(sys.argv[1:]),
     "pipeline.object-reuse": "true",
     "rest.bind-address": "127.0.0.1",
     "taskmanager.memory.managed.size": "1gb",

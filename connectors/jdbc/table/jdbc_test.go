@@ -92,6 +92,8 @@ func (u user) expect(query, want string) {
 const upserts = `SELECT k, COUNT(*) FROM (VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'), ('b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'),
 	('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11')) AS v (k) GROUP BY k HAVING COUNT(*) < 2`
 
+const explainCounted = "SET 'execution.runtime-mode' = 'batch'; EXPLAIN SELECT n FROM counted WHERE kind = 3"
+
 // The cases from "uuid" on are troubles that users have reported of Flink's and Kafka Connect's JDBC connectors.
 func TestPostgres(t *testing.T) {
 	d := servertest.Postgres(t)
@@ -122,6 +124,10 @@ func TestPostgres(t *testing.T) {
 	u.expect("SELECT SUM(other) FROM items", "3")
 	u.check("CREATE CATALOG c WITH ('type' = 'jdbc', 'base-url' = 'URL', 'default-database' = 'postgres', "+
 		"'username' = 'nobody', 'password' = '"+password+"'); USE CATALOG c", `role "nobody" does not exist`)
+
+	// The optimizer takes the server's statistics. A view has none.
+	u.exec("CREATE TABLE counted AS SELECT n, n % 5 AS kind FROM generate_series(1, 500) AS n; ANALYZE counted")
+	u.check(use+explainCounted+"; EXPLAIN SELECT * FROM cheap", "estimatedRows=[500]", "estimatedRows=[100]", "estimatedRows=[1000000]")
 
 	// uuid, jsonb and enum columns are strings, also as keys of upserts and deletes.
 	u.exec("CREATE TABLE keyed (k UUID PRIMARY KEY, n BIGINT); INSERT INTO keyed VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 9)")
@@ -198,6 +204,11 @@ func TestMySQL(t *testing.T) {
 			'2024-01-01 00:00:00.123456', '2024-01-01 00:00:00.123', '1000-01-01', '😀')`)
 	u.check(use + "INSERT INTO ~copy~ SELECT * FROM ~every~")
 	u.expect("SELECT COUNT(*) FROM (SELECT * FROM shop.copy INTERSECT SELECT * FROM shop.every) q", "1")
+
+	// The optimizer takes the server's statistics.
+	u.exec("CREATE TABLE shop.counted (n INT, kind INT, KEY (kind)) ENGINE = MyISAM SELECT seq AS n, seq % 5 AS kind FROM shop.seq_1_to_500")
+	u.exec("ANALYZE TABLE shop.counted")
+	u.check(use+explainCounted, "estimatedRows=[500]", "estimatedRows=[100]")
 
 	// Parameters of the URL that change results are applied.
 	const variables = `CREATE TABLE v (m STRING, z STRING) WITH ('connector' = 'jdbc', LOGIN,
