@@ -154,7 +154,7 @@ func TestTLSAtOneEndOnly(t *testing.T) {
 	cert.Store(&c)
 	p := newPlane(t, func(from, to *Options) { secure(from, a, &cert) })
 	_, pr := p.open(t, reduceOne, 0)
-	mustContain(t, "error", await(t, "failure", pr.failed).Error(), "TLS: the other end has closed")
+	mustContain(t, "error", await(t, "failure", pr.failed).Error(), "TLS: the other end closed")
 	p.awaitLog(t, "plain server", "it looks like TLS: is TLS on at one end only?")
 
 	q := newPlane(t, func(from, to *Options) { secure(to, a, &cert) })
