@@ -80,7 +80,7 @@ func (t *transform) sourceRange(low, high types.Value) (_, _ types.Value) {
 		first--
 	}
 	from, to := t.startOf(first), t.startOf(last+1)
-	if from == nil || to == nil {
+	if from == nil || to == nil || to.(int64) <= from.(int64) { // at the ends of a 64-bit timestamp, a bound wraps around
 		return nil, nil
 	}
 	return from, to.(int64) - 1
