@@ -69,7 +69,7 @@ func TestWrongGossipKey(t *testing.T) {
 	n := startNode(t, jobs, right, shared).leads(1)
 	join := "weir.join=" + n.gossip()
 	for _, stranger := range []*testNode{startNode(t, jobs, join, "weir.gossip.keys.file="+keysFile(t, 2)), startNode(t, jobs, join)} {
-		stranger.says("a node cannot be joined", "its gossip key differs: give all nodes of a cluster the same keys")
+		stranger.says("a node cannot be joined", "its gossip key differs from this node's: give all nodes of a cluster the same keys")
 		stranger.alone()
 	}
 	n.says("gossip: refused: it is not encrypted with a key of this node; give all nodes of a cluster the same keys", "no installed keys could decrypt", "peer=127.0.0.1")

@@ -42,7 +42,7 @@ func TestLiveState(t *testing.T) {
 		{"fir accumulators --key 7", 0, 1, `{"key":7,"value":{"N":7}}`},
 		{"first --key 11", 0, 0, "no entries"},
 		{"first --limit 3", 0, 3, "raise --limit"},
-		{"first --key seven", 2, 0, `"seven" is no key of type int64`},
+		{"first --key seven", 2, 0, `cannot parse "seven" as a key of type int64`},
 		{"first sums", 3, 0, "there are first accumulators"},
 		{"--key 7", 2, 0, "needs an operator"},
 	} {
