@@ -126,10 +126,6 @@ func (p *planner) equals(l, r expr.Expr, nullSafe bool) expr.Expr {
 	return p.applied(&ast.Binary{Op: op, L: operand(0), R: operand(1)}, l, r)
 }
 
-func (p *planner) isNullOf(x expr.Expr) expr.Expr {
-	return p.applied(&ast.Is{X: operand(0), What: "NULL"}, x)
-}
-
 func allConjuncts(conditions []expr.Expr) (all []expr.Expr) {
 	for _, c := range conditions {
 		all = append(all, expr.Conjuncts(c)...)
