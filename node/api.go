@@ -297,6 +297,8 @@ func (a *api) Submit(ctx context.Context, s web.Submission) (string, error) {
 		return "", programError(err)
 	case errors.Is(err, metadata.ErrExists):
 		return "", web.Conflictf("%v", err)
+	case errors.Is(err, context.Canceled), err != nil && a.p.ctx.Err() != nil: // not a fault of the job
+		return "", web.Unavailablef("this node is shutting down (%v): submit the job again", err)
 	case err != nil:
 		return "", web.Invalidf("%v", err)
 	}
