@@ -92,9 +92,8 @@ func (d *database) reap() {
 	}
 }
 
-// From slowSublevels in L0 on, each write is delayed, and from maxSublevels on it waits for compactions. A look-up asks a filter in
-// each sublevel. The delays spread the wait for one long compaction over many short pauses.
-const slowSublevels, maxSublevels = 12, 32
+// maxSublevels is how deep L0 may get before writes wait for compactions. A look-up asks a filter in each sublevel.
+const maxSublevels = 16
 
 // throttle is called by tasks before they write. It waits while compactions are behind.
 func (d *database) throttle() {
@@ -103,14 +102,11 @@ func (d *database) throttle() {
 		d.throttled = d.version.Load()
 		m := d.db.Metrics()
 		d.setMemtables(int64(m.MemTable.Size + m.MemTable.ZombieSize))
-		excess := min(int(m.Levels[0].Sublevels), maxSublevels) - slowSublevels
-		if excess <= 0 || m.Compact.NumInProgress == 0 {
-			return
+		if wait = m.Levels[0].Sublevels >= maxSublevels && m.Compact.NumInProgress > 0; wait {
+			over := make(chan struct{})
+			d.engine.Clock.AfterFunc(poll, func() { close(over) })
+			<-over
 		}
-		over := make(chan struct{})
-		d.engine.Clock.AfterFunc(poll*time.Duration(excess)/(maxSublevels-slowSublevels), func() { close(over) })
-		<-over
-		wait = m.Levels[0].Sublevels >= maxSublevels
 	}
 }
 
