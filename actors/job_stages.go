@@ -15,7 +15,7 @@ import (
 // This file keeps the shuffle files of a staged job. The seals of its stages are in the checkpoint store, where the next leader
 // finds them.
 
-// stageFiles is what the master knows of the shuffle files.
+// stageFiles is the master's record of the shuffle files.
 type stageFiles struct {
 	sealed  []flow.VertexID
 	writing int // seals

@@ -160,7 +160,7 @@ func (c *commit) committed(t *table, parent *snapshot) (bool, error) {
 	return false, nil
 }
 
-// maxClockSkew is by how many milliseconds Iceberg lets a snapshot be older than the one before it.
+// maxClockSkew is how many milliseconds Iceberg lets a snapshot predate the previous snapshot.
 const maxClockSkew = 60_000
 
 func (c *commit) hasFiles(t *table, s *snapshot) (found bool, err error) {

@@ -39,7 +39,7 @@ func (c *tableCache) get(ctx context.Context) (*table, error) {
 	return c.table, nil
 }
 
-// reader is what the readers of rows and of Go values share.
+// reader is the common part of the readers of rows and of Go values.
 type reader struct {
 	*scan
 	ctx connectors.ReaderContext
@@ -103,7 +103,7 @@ func (r *reader) prepare(ctx context.Context, s *splitState) (t *table, spec []t
 	return t, spec, []*deleteSet{r.global, r.local}, err
 }
 
-// chunk is what a split's goroutine hands over.
+// chunk is one message from a split's goroutine to the reader.
 type chunk struct {
 	column.Batch
 	first int64 // position of the batch in its file

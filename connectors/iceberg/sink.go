@@ -111,7 +111,7 @@ func RowSink(c SinkConfig, columns []types.Field) connectors.Sink[column.Batch] 
 	return &rowSink{destination{SinkConfig: c, columns: columns}}
 }
 
-// destination is what the sinks of rows and of Go values share.
+// destination is the common part of the sinks of rows and of Go values.
 type destination struct {
 	SinkConfig
 	columns []types.Field

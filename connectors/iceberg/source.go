@@ -112,7 +112,7 @@ func RowSource(c SourceConfig, columns []types.Field, filters ...Filter) connect
 	return &rowSource{scan{SourceConfig: c, columns: columns, filters: filters}}
 }
 
-// scan is what the sources of rows and of Go values share.
+// scan is the common part of the sources of rows and of Go values.
 type scan struct {
 	SourceConfig
 	columns []types.Field

@@ -33,7 +33,7 @@ func boundOf(doc bson.Raw) []byte {
 
 func (r *idRange) pass(doc bson.Raw) { r.From, r.After = boundOf(doc), true }
 
-// query is what a scan asks of each document.
+// query describes the documents that a scan requests.
 type query struct {
 	filter    any
 	fields    []string

@@ -21,7 +21,7 @@ import (
 // MaxDocument is the size of the largest document that MongoDB stores, in bytes.
 const MaxDocument = 16 << 20
 
-// Action is what a Write does with the document of its _id.
+// Action is the operation that a Write applies to the document with its _id.
 type Action uint8
 
 // The actions. A document without an _id is inserted with a new one.

@@ -17,7 +17,7 @@ import (
 // MaxValue is the size of the largest write, in bytes: the default of Redis's proto-max-bulk-len.
 const MaxValue = 512 << 20
 
-// Action is what a Write does with its key.
+// Action is the operation that a Write applies to its key.
 type Action uint8
 
 // The actions.

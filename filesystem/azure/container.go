@@ -29,7 +29,7 @@ type store struct {
 	retryTimeout time.Duration
 }
 
-// refusal converts an error of the SDK, whose text has the request. conflict is what a failed condition means.
+// refusal converts an error of the SDK, whose text has the request. A failed condition becomes conflict.
 func refusal(err, conflict error) error {
 	var answer *azcore.ResponseError
 	var final interface{ NonRetriable() }

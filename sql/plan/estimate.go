@@ -24,7 +24,7 @@ const (
 	maxRows = 1e30
 )
 
-// estimate is what is expected of the output of a node.
+// estimate describes the expected output of a node.
 type estimate struct {
 	rows    float64
 	columns []spread

@@ -21,7 +21,7 @@ var joinStrategies = map[string]joinStrategy{
 	"BROADCAST": broadcasting, "NEST_LOOP": broadcasting, "SHUFFLE_HASH": shuffling, "SHUFFLE_MERGE": shuffling,
 }
 
-// joinHint is what a hint asks of one join. A join with a hint is not reordered.
+// joinHint is the hint for one join. A join with a hint is not reordered.
 type joinHint struct {
 	strategy joinStrategy
 	build    int // the side that the hint names
