@@ -240,8 +240,8 @@ check: ## what must be green before a commit: format, vet, house rules, unit tes
 	go test ./sim -run '^TestSeed' -count=1 -seeds=$(SEEDS)
 
 # The API of the users' packages is compared with RELEASE. Lines that LINES_SINCE does not have are at most 140 characters long.
-RELEASE     = 878c6d1
-LINES_SINCE = 878c6d1
+RELEASE     = 107fbed
+LINES_SINCE = 107fbed
 
 .PHONY: compat
 compat: ## the API of the users' packages against the last release, and the length of new lines
