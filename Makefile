@@ -42,8 +42,11 @@ run-local: build ## the same job in one process, where a subtask panics halfway
 	bin/node run auction --local --parallelism 2 --fail-after 10s --verify
 
 # Linking the test binaries takes as long as running them, so those of bench, chaos and cmd are left to check and test-all.
+# The slowest packages start first, and one more runs than there are cores, because they wait much of their time.
+SLOWEST = ./node ./local ./connectors/files ./connectors/kafka
 test: ## the short tests of the product, or of PKG=
-	go test -short $(if $(filter ./...,$(PKG)),$$(go list ./... | grep -Ev '/weir/(bench|chaos|cmd)(/|$$)'),$(PKG))
+	go test -short -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) \
+		$(if $(filter ./...,$(PKG)),$(SLOWEST) $$(go list ./... | grep -Ev '/weir/(bench|chaos|cmd)(/|$$)'),$(PKG))
 
 bin/s3server: testservers/go.mod testservers/go.sum $(wildcard testservers/cmd/s3server/*.go)
 	cd testservers && $(BUILD) -o ../bin/s3server ./cmd/s3server

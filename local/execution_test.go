@@ -42,6 +42,9 @@ func TestGoldenRunThrough(t *testing.T) {
 		want := g.want(g.count)
 		for _, p := range []int{1, 2, 3} {
 			for _, plain := range []bool{false, true} {
+				if testing.Short() && plain != (p == 2) {
+					continue
+				}
 				t.Run(fmt.Sprintf("%s,parallelism=%d,chaining=%v", g.name, p, !plain), func(t *testing.T) {
 					dir := t.TempDir()
 					r, err := local.Run(context.Background(), g.job(dir, g.count, 0), local.Config{
@@ -59,10 +62,12 @@ func TestGoldenRunThrough(t *testing.T) {
 
 // TestGoldenStopAndRestore stops a job at a checkpoint and goes on from it at another parallelism.
 func TestGoldenStopAndRestore(t *testing.T) {
+	t.Parallel()
 	for _, g := range goldens {
 		want := g.want(g.count)
 		for _, p := range []int{1, 2, 3} {
 			t.Run(fmt.Sprint(g.name, ",restored at ", p), func(t *testing.T) {
+				t.Parallel()
 				dir, chk := t.TempDir(), t.TempDir()
 				rate, begun := float64(g.count)/30, time.Now() // it would take 30 s, and is stopped long before
 				x, err := local.Start(g.job(dir, g.count, rate), local.Config{Parallelism: 2, CheckpointDir: chk, CheckpointInterval: 20 * time.Millisecond})

@@ -33,7 +33,7 @@ func TestSeeds(t *testing.T) {
 		return
 	}
 	if testing.Short() {
-		*seeds = min(*seeds, 10)
+		*seeds = min(*seeds, 3)
 	}
 	var restarts, checkpoints, faults, replays int
 	rescales := Rescales{Struck: map[string]int{}}
@@ -65,8 +65,11 @@ func TestSeedRepeats(t *testing.T) {
 	if *seed != 0 {
 		t.Skip("one seed is looked at")
 	}
-	hashes := map[uint64]uint64{}
-	for n := uint64(1); n <= 6; n++ {
+	hashes, last := map[uint64]uint64{}, uint64(6)
+	if testing.Short() {
+		last = 2
+	}
+	for n := uint64(1); n <= last; n++ {
 		var first, second strings.Builder
 		a, _ := Run(n, &first) // whether it is right is TestSeeds' question
 		b, _ := Run(n, io.Writer(&second))

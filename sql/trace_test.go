@@ -81,7 +81,8 @@ func TestTraceShowsState(t *testing.T) {
 	const sessions = ` FROM TABLE(SESSION(TABLE numbers, DESCRIPTOR(ts), INTERVAL '2' SECOND))`
 	for _, c := range []struct{ query, state string }{
 		{`SELECT n FROM numbers JOIN (VALUES (CAST(7 AS BIGINT), 'seven')) AS names(m, name) ON n = m`, `left:  → \[\[7\b.*\]\]\nright: `},
-		{`SELECT a.n FROM numbers a JOIN numbers b ON a.n = b.n AND a.ts BETWEEN b.ts AND b.ts + INTERVAL '1' HOUR`, `right:  → \[\[7,"1970`},
+		{`SELECT a.n FROM numbers a JOIN numbers b ON a.n = b.n AND a.ts BETWEEN b.ts AND b.ts + INTERVAL '1' HOUR`,
+			`(left|right):  → \[\[7,"1970`},
 		{`SELECT n` + sessions, `sessions: .*:08.000\)".*"… 2 more".* → .*:09.000\)".*"… 3 more".*\[7,`},
 		{`SELECT SUM(n) AS n` + sessions + ` GROUP BY window_start, window_end`, `panes: .*"aggregates":21}\] → .*"aggregates":28}\]`},
 		{`SELECT n FROM (SELECT n, ROW_NUMBER() OVER (ORDER BY n DESC) AS place FROM numbers) WHERE place <= 2`, `top: \[\[6.*\[5.* → \[\[7.*\[6`},

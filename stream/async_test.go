@@ -22,13 +22,16 @@ func TestAsyncSideBySide(t *testing.T) {
 		numbers[i] = i
 	}
 	var under, most atomic.Int64
-	meet := make(chan struct{})
+	meet := make([]chan struct{}, n/2) // neighbors meet, so that a batch of odd size leaves only its last call waiting
+	for i := range meet {
+		meet[i] = make(chan struct{})
+	}
 	job := stream.NewJob("async")
 	source := stream.From(job, memory.Source(numbers, nil), stream.NoWatermarks[int]())
 	answers := stream.Async(source, stream.AsyncSpec[int, int]{Limit: limit, Call: func(ctx context.Context, v *int, emit func(int)) error {
 		most.Store(max(most.Load(), under.Add(1)))
 		defer under.Add(-1)
-		pair := meet
+		pair := meet[*v/2]
 		if *v%2 == 0 {
 			select {
 			case pair <- struct{}{}:

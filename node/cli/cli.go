@@ -94,7 +94,7 @@ func jobsCommand(jobs []registry.Job) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			t := newTable("Job", "Parameter", "Default", "")
 			for _, j := range jobs {
-				t.AppendRow(table.Row{j.Name, "", "", j.Doc})
+				t.AppendRow(table.Row{j.Name, "", "", hinted(j.Doc)})
 				for _, p := range j.Params {
 					t.AppendRow(table.Row{"", p.Name, secret.Hide(p.Name, p.Default), p.Doc})
 				}

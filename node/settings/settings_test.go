@@ -532,7 +532,7 @@ source overrides an earlier one. ~weir config~ prints the effective settings and
 - Sizes are written as ~64 mb~, and a kb is 1,024 bytes.
 - The settings below take secrets as paths of files. Passwords of SQL tables are [options](OPTIONS.md), and are stored in the catalog.
 - ~weir run -D KEY=VALUE~ sets ~state.backend.type~, ~restart-strategy.*~ and ~execution.checkpointing.*~, except for the directories,
-  for a single job.
+  and the settings of [rescaling and autoscaling](#rescaling-and-autoscaling) for a single job.
 `
 
 // commandInHelp matches the commands that descriptions name. The manual calls the program weir.
