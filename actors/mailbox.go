@@ -43,6 +43,9 @@ type Mailbox struct {
 	withheld  atomic.Int32  // places of each lane that buffer debloating leaves empty: look.go
 	last      atomic.Uint32 // kind of the newest message: inspect.go
 
+	// The actor has been given Stop, and has taken it without a panic. Only deliver uses these.
+	stopping, stopped bool
+
 	// For unaligned checkpoints: the newest one that overtake has named, what Ahead returns, and a function that is called on
 	// the poster's goroutine when a snapshot may have become due.
 	overtaking atomic.Int64
@@ -268,6 +271,19 @@ func (m *Mailbox) deliver(in *any) (more bool) {
 			m.suspend(true)
 		case *actor.ResumeMailbox:
 			m.suspend(false)
+		case *actor.Stop:
+			first := !m.stopping // later ones are ignored
+			m.stopping = true
+			m.last.Store(kindSystem)
+			m.invoker.InvokeSystemMessage(msg)
+			m.stopped = m.stopped || first
+		case *actor.Restart:
+			// Proto.Actor would revive a stopped actor, beside the successor that its parent has spawned under the same name.
+			if !m.stopped {
+				m.stopping = false
+				m.last.Store(kindSystem)
+				m.invoker.InvokeSystemMessage(msg)
+			}
 		default:
 			if system {
 				m.last.Store(kindSystem)

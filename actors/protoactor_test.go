@@ -510,6 +510,23 @@ func TestFailedChildCanBeStopped(t *testing.T) {
 	d.stage.stopAll(top)
 }
 
+// The mailbox sees to this: a restart that is decided while the failed actor is being stopped does not revive it.
+func TestStopOutweighsRestart(t *testing.T) {
+	d := newDiary(t)
+	var a *actor.PID
+	top := d.root(probe{name: "top", on: on(&actor.Started{}, func(c actor.Context) {
+		a = d.child(c, probe{name: "a", on: fails}, nil)
+	}), decide: func(sup actor.Supervisor, child *actor.PID, _, _ any) {
+		sup.StopChildren(child)
+		sup.RestartChildren(child)
+	}})
+	d.stage.run()
+	d.took()
+	d.send(a, note("fail"))
+	d.expect("a gets fail", "top: a has failed: it broke", "a stopping", "a stopped", "top hears that a has ended")
+	d.stage.stopAll(top)
+}
+
 // Node.TaskManagers and the simulator rely on it: the registry knows every actor by its full name from its spawning to its
 // end, a message to nobody is a dead letter with its PID, and GetLocal says so without one.
 func TestRegistryKnowsWhoLives(t *testing.T) {
