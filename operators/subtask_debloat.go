@@ -258,6 +258,13 @@ func (d *debloater) allowed() (budget float64, floor int) {
 	return min(d.meter.budget(), fit), max(1, min(d.meter.floor, int(fit/pollsPerTarget)))
 }
 
+// RampingUp reports whether buffer debloating has seen too few rows to allow full batches. Small batches then say nothing about the
+// rate of the stream.
+func (c *Context) RampingUp() bool {
+	d := c.debloat
+	return d != nil && !d.disabled && d.meter.rows < fullFrameRows && d.meter.nanos < d.meter.target
+}
+
 // Measure ends a turn, for buffer debloating and unaligned checkpoints. now is a reading of Clock.Nanos.
 func (t *TaskRunner) Measure(now int64) {
 	t.debloat.measure(now)

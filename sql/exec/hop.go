@@ -50,7 +50,7 @@ func (o *hop) overlap() flow.Time { return flow.Time(o.window.Size - o.window.St
 
 func (o *hop) batch(b *column.Batch, _ flow.Time) {
 	times := b.Columns[o.window.Rowtime].Ints
-	older, newer := o.buffer.split(times, rowsOf(b), o.fired.Add(-o.overlap()))
+	older, newer := o.buffer.split(o.ctx, times, rowsOf(b), o.fired.Add(-o.overlap()))
 	if len(older) > 0 {
 		o.take(b, older)
 	}
@@ -148,5 +148,6 @@ func (o *hop) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 // Trace implements operators.Traceable. A trace shows keyed state, so all groups go there, and the traced row follows them.
 func (o *hop) Trace(t *operators.Tracer, input int, v any, at flow.Time) {
 	o.store()
+	o.buffer.traced = true
 	o.panes.Trace(t, input, v, at)
 }

@@ -309,6 +309,8 @@ func (j *join) batch(s int, b *column.Batch) {
 			case j.stopsAtFirst(s, values[k]):
 				j.matchFirst(s, values[k], row, op)
 				j.keep(s, k, values[k], row, op)
+			case values[k].sides[1-s].list.n == 0 && !side.counts: // no partner, and nothing to emit without one
+				j.keep(s, k, values[k], row, op)
 			default:
 				partners := j.partners(s, row, values[k])
 				j.match(s, values[k], row, op, partners, passed)

@@ -105,6 +105,7 @@ type windowBuffer struct {
 	stored  flow.Time                 // keyed state has no window that is due later
 	windows []*bufferedWindow         // in the order of time, all behind stored
 	free    *bufferedWindow
+	traced  bool // the next batch is a traced row
 
 	// Of the current batch.
 	older, newer []int32 // rows
@@ -122,11 +123,12 @@ func newWindowBuffer(aggs *aggregator, dues *agenda, dueAt func(end int64) flow.
 }
 
 // split divides rows into those for keyed state and those for the buffer. Windows that are due up to late are not for the buffer.
-func (b *windowBuffer) split(ends []int64, rows []int32, late flow.Time) (older, newer []int32) {
+func (b *windowBuffer) split(ctx *operators.Context, ends []int64, rows []int32, late flow.Time) (older, newer []int32) {
 	if b.dues.Len() == 0 {
 		b.stored = flow.MinTime
 	}
-	few := len(b.windows) == 0 && len(rows) < minBufferedRows
+	few := len(b.windows) == 0 && len(rows) < minBufferedRows && (b.traced || !ctx.RampingUp())
+	b.traced = false
 	b.older, b.newer = b.older[:0], b.newer[:0]
 	for len(rows) > 0 {
 		n := runOf(ends, rows)

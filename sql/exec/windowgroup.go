@@ -30,7 +30,7 @@ func (o *windowGroup) Open(ctx *operators.Context) error {
 
 func (o *windowGroup) batch(b *column.Batch, _ flow.Time) {
 	ends := b.Columns[o.spec.Due].Ints
-	older, newer := o.buffer.split(ends, rowsOf(b), o.wm)
+	older, newer := o.buffer.split(o.ctx, ends, rowsOf(b), o.wm)
 	if o.take(b, older); len(newer) == 0 {
 		return
 	}
@@ -83,5 +83,6 @@ func (o *windowGroup) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 // Trace implements operators.Traceable. A trace shows keyed state, so all groups go there, and the traced row follows them.
 func (o *windowGroup) Trace(t *operators.Tracer, input int, v any, at flow.Time) {
 	o.store()
+	o.buffer.traced = true
 	o.group.Trace(t, input, v, at)
 }
