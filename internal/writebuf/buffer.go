@@ -60,12 +60,12 @@ func (b *Buffer) Reset() {
 }
 
 // spare has the memory of earlier buffers, by the binary logarithm of its size. Without it, each byte that is written would make two of garbage.
-var spare [21]sync.Pool
+var spare [25]sync.Pool
 
 func allocate(size int) []byte {
 	class := bits.Len(uint(size - 1))
 	if class >= len(spare) {
-		return make([]byte, 0, size)
+		return make([]byte, 0, size+size/4) // without room to spare, each write would copy the buffer
 	}
 	if b, ok := spare[class].Get().(*[]byte); ok {
 		return (*b)[:0]
