@@ -30,7 +30,7 @@ func (*planOnly) ID() string                 { return "j" }
 func (*planOnly) Wait(context.Context) error { return nil }
 
 // A running job is recovered by its fingerprint, and a savepoint is restored by UIDs and state layouts. The files in
-// sql/suite/released record all three as release 878c6d1 planned them, for streaming mode and for the released batch planners.
+// sql/suite/released record all three for streaming mode and for each released batch planner, as they were released.
 // A difference means that users lose state: change the planner, not the files. Use -rewrite only to fill in a new query.
 func TestReleasedPlans(t *testing.T) {
 	tables, err := os.ReadFile("../suite/tables.sql")
@@ -54,7 +54,7 @@ func TestReleasedPlans(t *testing.T) {
 			}
 			var out strings.Builder
 			for _, m := range []struct{ name, mode, version string }{
-				{"streaming", "streaming", "2"}, {"batch 1", "batch", "1"}, {"batch 2", "batch", "2"},
+				{"streaming", "streaming", "2"}, {"batch 1", "batch", "1"}, {"batch 2", "batch", "2"}, {"batch 3", "batch", "3"},
 			} {
 				set := fmt.Sprintf("SET 'execution.runtime-mode' = '%s'; SET 'table.optimizer.batch-plan-version' = '%s';", m.mode, m.version)
 				if m.mode == "streaming" {
