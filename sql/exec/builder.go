@@ -53,6 +53,11 @@ func (b *Builder) part(first int, f Form, row string) {
 	f.appendTo(row, b.batch.Columns[first:first+len(f)], b.batch.N)
 }
 
+// integer appends a value to column k.
+func (b *Builder) integer(k int, v int64) {
+	b.batch.Columns[k].Ints = append(b.batch.Columns[k].Ints, v)
+}
+
 // nulls appends nulls to n columns from first on.
 func (b *Builder) nulls(first, n int) {
 	for i := first; i < first+n; i++ {

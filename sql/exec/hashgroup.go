@@ -51,7 +51,9 @@ type hashGroup struct {
 
 // NewHashGroup returns a batch operator that emits the keys and aggregates of each group at the end of its input. Of the spec
 // it uses Types, Keys, Aggregates and Empty.
-func NewHashGroup(spec GroupSpec) operators.Operator {
+func NewHashGroup(spec GroupSpec) operators.Operator { return newHashGroup(spec) }
+
+func newHashGroup(spec GroupSpec) *hashGroup {
 	g := &hashGroup{spec: spec, form: FormOf(spec.Types...)}
 	g.out.Form = slices.Concat(pick(g.form, spec.Keys), FormOf(resultTypes(spec.Aggregates)...))
 	return g
@@ -72,7 +74,7 @@ func (g *hashGroup) Open(ctx *operators.Context) error {
 			g.rowBytes += collectedBytes
 		}
 	}
-	g.result.Columns = make([]column.Column, len(g.out.Form))
+	g.result.Columns = make([]column.Column, len(g.spec.Keys)+len(g.spec.Aggregates))
 	g.begin(0)
 	g.in.Record = func(b *column.Batch, _ flow.Time) {
 		if g.done {

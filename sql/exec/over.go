@@ -320,7 +320,7 @@ func (o *over) advance(v *partition, rows []rankedRow, give func(row, result str
 // resultOf packs the values of the aggregates.
 func (o *over) resultOf(v *partition) string {
 	if o.floats != nil {
-		o.floats.refresh(v, o.rows)
+		o.floats.refreshPacked(v, o.rows)
 	}
 	o.accs[0] = v.accs
 	o.aggs.results(o.accs[:], o.value.Columns)

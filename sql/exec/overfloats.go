@@ -1,7 +1,6 @@
 package exec
 
 import (
-	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
@@ -49,9 +48,24 @@ func newFloatFrames(spec *OverSpec, all *aggregator) *floatFrames {
 	return f
 }
 
-// refresh replaces the inexact accumulators of v by those of the rows in v.frame.
-func (f *floatFrames) refresh(v *partition, rows Form) {
-	s, words := &v.stacks, f.aggs.words
+// refreshPacked is refresh for the rows in v.frame.
+func (f *floatFrames) refreshPacked(v *partition, rows Form) {
+	f.refresh(&v.stacks, v.accs, len(v.frame), func(k int) (*column.Batch, int) {
+		reset(&f.row)
+		rows.appendTo(v.frame[k].row, f.row.Columns, 0)
+		f.row.N = 1
+		return &f.row, 0
+	})
+}
+
+// refresh replaces the inexact accumulators in accs by those of a frame of n rows. row returns where each of them is.
+func (f *floatFrames) refresh(s *twoStacks, accs unsafe.Pointer, n int, row func(k int) (*column.Batch, int)) {
+	words := f.aggs.words
+	add := func(to []uint64, k int) {
+		b, i := row(k)
+		f.aggs.use(b)
+		f.aggs.single(unsafe.Pointer(&to[0]), b, i, false)
+	}
 	if s.back == nil {
 		s.back = make([]uint64, words)
 	}
@@ -61,13 +75,13 @@ func (f *floatFrames) refresh(v *partition, rows Form) {
 		s.front, s.backRows = s.front[:0], 0
 		clear(s.back)
 		clear(f.merged)
-		for _, r := range slices.Backward(v.frame) {
-			f.add(f.merged, rows, r.row)
+		for k := n - 1; k >= 0; k-- {
+			add(f.merged, k)
 			s.front = append(s.front, f.merged...)
 		}
 	}
-	for _, r := range v.frame[len(s.front)/words+s.backRows:] {
-		f.add(s.back, rows, r.row)
+	for k := len(s.front)/words + s.backRows; k < n; k++ {
+		add(s.back, k)
 		s.backRows++
 	}
 	if s.left = 0; len(s.front) == 0 {
@@ -78,15 +92,7 @@ func (f *floatFrames) refresh(v *partition, rows Form) {
 	}
 	for i, spec := range f.aggs.specs {
 		size := spec.Func.Type.Size()
-		copy(unsafe.Slice((*byte)(unsafe.Add(v.accs, f.places[i])), size),
+		copy(unsafe.Slice((*byte)(unsafe.Add(accs, f.places[i])), size),
 			unsafe.Slice((*byte)(unsafe.Add(unsafe.Pointer(&f.merged[0]), f.aggs.at[i])), size))
 	}
-}
-
-func (f *floatFrames) add(accs []uint64, rows Form, row string) {
-	reset(&f.row)
-	rows.appendTo(row, f.row.Columns, 0)
-	f.row.N = 1
-	f.aggs.use(&f.row)
-	f.aggs.single(unsafe.Pointer(&accs[0]), &f.row, 0, false)
 }

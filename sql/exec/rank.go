@@ -1,8 +1,6 @@
 package exec
 
 import (
-	"slices"
-
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
@@ -89,16 +87,8 @@ func (r *rank) coding() coding[ranked] {
 // NewRank returns an operator as spec says.
 func NewRank(spec RankSpec) operators.Operator {
 	r := &rank{spec: spec}
-	r.out.Form = FormOf(r.result()...)
+	r.out.Form = FormOf(spec.result()...)
 	return r
-}
-
-func (r *rank) result() []types.Type {
-	ts := slices.Clone(r.spec.Types)
-	if r.spec.Number {
-		ts = append(ts, types.Type{Kind: types.BigInt, NotNull: true})
-	}
-	return ts
 }
 
 // Ports implements operators.Operator.

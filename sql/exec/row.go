@@ -199,7 +199,10 @@ func rowsOf(b *column.Batch) []int32 {
 }
 
 // integer is column k of a packed row, which is not null.
-func (f Form) integer(row string, k int) int64 {
+func (f Form) integer(row string, k int) int64 { return int64(load(row[f.offset(row, k):])) }
+
+// offset is where column k of a packed row begins, or where the row ends if k is its number of columns.
+func (f Form) offset(row string, k int) int {
 	at := (len(f) + 7) / 8
 	for i, p := range f[:k] {
 		switch {
@@ -211,5 +214,5 @@ func (f Form) integer(row string, k int) int64 {
 			at += 8
 		}
 	}
-	return int64(load(row[at:]))
+	return at
 }

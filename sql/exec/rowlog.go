@@ -117,33 +117,39 @@ func recast[To, From any](s []From) []To {
 // scan visits the blocks from ≤ i < to of a sealed log. A batch is valid during the call, and its strings may be kept.
 func (l *rowLog) scan(from, to int, visit func(b *column.Batch)) {
 	var buf []byte
-	b := column.Batch{Columns: make([]column.Column, len(l.form))}
+	var b column.Batch
 	for i := from; i < to; i++ {
-		w := recast[int64](l.log.Read(i, &buf))
-		n := int(w[0])
-		b.N, w = n, w[1:]
-		for k, p := range l.form {
-			c, nulls := &b.Columns[k], 1+int(w[0])
-			c.Nulls = recast[uint64](w[1:nulls])
-			values := w[nulls : nulls+n : nulls+n]
-			switch w = w[nulls+n:]; p {
-			case types.Ints:
-				c.Ints = values
-			case types.Floats:
-				c.Floats = recast[float64](values)
-			default:
-				size := int64(0)
-				for _, length := range values {
-					size += length
-				}
-				text := string(recast[byte](w)[:size])
-				c.Texts, w = sized(c.Texts, n), w[(size+7)/8:]
-				for r, length := range values {
-					c.Texts[r], text = text[:length], text[length:]
-				}
+		l.read(i, &b, &buf)
+		visit(&b)
+	}
+}
+
+// read sets b to block i of a sealed log. Except for its strings, b is valid until buf is used again.
+func (l *rowLog) read(i int, b *column.Batch, buf *[]byte) {
+	b.Columns = sized(b.Columns, len(l.form))
+	w := recast[int64](l.log.Read(i, buf))
+	n := int(w[0])
+	b.N, w = n, w[1:]
+	for k, p := range l.form {
+		c, nulls := &b.Columns[k], 1+int(w[0])
+		c.Nulls = recast[uint64](w[1:nulls])
+		values := w[nulls : nulls+n : nulls+n]
+		switch w = w[nulls+n:]; p {
+		case types.Ints:
+			c.Ints = values
+		case types.Floats:
+			c.Floats = recast[float64](values)
+		default:
+			size := int64(0)
+			for _, length := range values {
+				size += length
+			}
+			text := string(recast[byte](w)[:size])
+			c.Texts, w = sized(c.Texts, n), w[(size+7)/8:]
+			for r, length := range values {
+				c.Texts[r], text = text[:length], text[length:]
 			}
 		}
-		visit(&b)
 	}
 }
 

@@ -75,12 +75,17 @@ func (o *single) Open(ctx *operators.Context) (err error) {
 
 // several reports whether these are several rows of a key that is asked for.
 func (o *single) several(rows []string) bool {
-	if len(rows) < 2 || o.asked == nil {
-		return len(rows) > 1
+	return len(rows) > 1 && isAsked(o.asked, o.out.Form, rows[0])
+}
+
+// isAsked reports whether a packed row passes SingleSpec.Asked.
+func isAsked(asked Filter, form Form, row string) bool {
+	if asked == nil {
+		return true
 	}
-	b := column.Batch{N: 1, Columns: make([]column.Column, len(o.out.Form))}
-	o.out.Form.appendTo(rows[0], b.Columns, 0)
-	return len(o.asked(&b, []int32{0})) > 0
+	b := column.Batch{N: 1, Columns: make([]column.Column, len(form))}
+	form.appendTo(row, b.Columns, 0)
+	return len(asked(&b, []int32{0})) > 0
 }
 
 func (o *single) batch(b *column.Batch, _ flow.Time) {

@@ -21,6 +21,8 @@ const (
 	BatchV2 = 2
 	// BatchV3 joins, aggregates and sorts with batch operators, which spill to disk and take no checkpoints.
 	BatchV3 = 3
+	// BatchV4 also has batch operators for OVER, Top-N, set operations, scalar subqueries and tumbling windows.
+	BatchV4 = 4
 )
 
 // rewrites reports whether the query may be rewritten in ways that change its state.
@@ -52,6 +54,9 @@ func (p *planner) materialized(in *Node) *Node {
 		make:    func() operators.Operator { return exec.NewSetOp(spec) },
 	}
 	n.keyed(upTo(len(in.Columns)))
+	if p.spillsAll() && in.bounded() {
+		n.runAsBatch(func() operators.Operator { return exec.NewBatchSetOp(spec) })
+	}
 	return n
 }
 
@@ -69,9 +74,27 @@ func (p *planner) takesBatchOperator(n *Node) bool {
 	return p.blocks() && !older && !slices.ContainsFunc(n.Inputs, func(in *Node) bool { return in.changes || !in.bounded() })
 }
 
+// spillsAll reports whether the plan may use the batch operators of BatchV4.
+func (p *planner) spillsAll() bool {
+	return p.blocks() && (p.settings.BatchVersion == 0 || p.settings.BatchVersion >= BatchV4)
+}
+
+// preferBatch runs n as a batch operator of BatchV4, if it can be one.
+func (p *planner) preferBatch(n *Node, make func() operators.Operator) {
+	if p.spillsAll() && p.takesBatchOperator(n) {
+		n.runAsBatch(make)
+	}
+}
+
+// hasWatermarks reports whether a node of a batch plan may get watermarks before the end. Only streams of a Go program have
+// them. An operator that emits by watermarks must then go on doing so, or its rows would be late downstream.
+func (n *Node) hasWatermarks() bool {
+	return slices.ContainsFunc(inputsFirst(n), func(n *Node) bool { return n.step != nil })
+}
+
 // runAsBatch replaces the operator of n. The node gets a UID of its own, since a batch operator restores no state.
 func (n *Node) runAsBatch(make func() operators.Operator) {
-	n.make, n.collects = make, []int{0}
+	n.make, n.collects = make, upTo(len(n.Inputs))
 	n.how += ", batch"
 }
 
@@ -99,8 +122,12 @@ func (n *Node) buildOn(left, broadcast bool) {
 
 // asHashGroup makes an aggregation a hash aggregation, if it can be one.
 func (p *planner) asHashGroup(n *Node, spec exec.GroupSpec) *Node {
-	if spec.AtEnd && p.takesBatchOperator(n) {
-		n.runAsBatch(func() operators.Operator { return exec.NewHashGroup(spec) })
+	make := func() operators.Operator { return exec.NewHashGroup(spec) }
+	switch {
+	case spec.AtEnd && p.takesBatchOperator(n):
+		n.runAsBatch(make)
+	case p.spillsAll() && n.Kind == "WindowAggregate" && !spec.Clock && !n.hasWatermarks():
+		p.preferBatch(n, make)
 	}
 	return n
 }

@@ -11,17 +11,18 @@ type Rule string
 
 // The rules. No rule changes the result of a query.
 const (
-	Decorrelation       Rule = "decorrelation"
-	ConstantFolding     Rule = "constant-folding"
-	CommonFactors       Rule = "common-factors"
-	PredicatePushdown   Rule = "predicate-pushdown"
-	NullAwareAntiJoin   Rule = "null-aware-anti-join"
-	SemiJoinReduction   Rule = "semi-join-reduction"
-	JoinReordering      Rule = "join-reordering"
-	ColumnPruning       Rule = "column-pruning"
-	BuildSideSelection  Rule = "build-side-selection"
-	TwoPhaseAggregation Rule = "two-phase-aggregation"
-	LimitIntoSort       Rule = "limit-into-sort"
+	Decorrelation              Rule = "decorrelation"
+	ConstantFolding            Rule = "constant-folding"
+	CommonFactors              Rule = "common-factors"
+	PredicatePushdown          Rule = "predicate-pushdown"
+	NullAwareAntiJoin          Rule = "null-aware-anti-join"
+	SemiJoinReduction          Rule = "semi-join-reduction"
+	JoinReordering             Rule = "join-reordering"
+	ColumnPruning              Rule = "column-pruning"
+	BuildSideSelection         Rule = "build-side-selection"
+	DistinctAggregateExpansion Rule = "distinct-aggregate-expansion"
+	TwoPhaseAggregation        Rule = "two-phase-aggregation"
+	LimitIntoSort              Rule = "limit-into-sort"
 )
 
 // pass is a rule, and the function that applies it to a whole plan.
@@ -30,7 +31,7 @@ type pass struct {
 	apply func(o *optimizer)
 }
 
-// passes are in the order in which they run. The last three choose physical operators.
+// passes are in the order in which they run. The last four choose physical operators.
 var passes = []pass{
 	{Decorrelation, nil}, // applied while binding: see correlated.go
 	{ConstantFolding, (*optimizer).foldConstants},
@@ -41,6 +42,7 @@ var passes = []pass{
 	{JoinReordering, (*optimizer).reorderJoins},
 	{ColumnPruning, (*optimizer).pruneColumns},
 	{BuildSideSelection, (*optimizer).chooseBuildSides},
+	{DistinctAggregateExpansion, (*optimizer).expandDistinct},
 	{TwoPhaseAggregation, (*optimizer).splitAggregates},
 	{LimitIntoSort, (*optimizer).pushLimits},
 }

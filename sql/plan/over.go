@@ -267,6 +267,7 @@ func (p *planner) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	n.keyed(partition)
 	n.hashed = [][]int{partition}
 	n.make = func() operators.Operator { return exec.NewOver(spec) }
+	p.preferBatch(n, func() operators.Operator { return exec.NewBatchOver(spec) })
 	if spec.Time == exec.ByChange {
 		n.supply = func(d demand) {
 			pruned := spec

@@ -19,7 +19,7 @@ import (
 type Settings struct {
 	// Batch is execution.runtime-mode = batch: results are final, and come at the end of the input.
 	Batch bool
-	// BatchVersion is table.optimizer.batch-plan-version: BatchV1 to BatchV3. 0 is the newest.
+	// BatchVersion is table.optimizer.batch-plan-version: BatchV1 to BatchV4. 0 is the newest.
 	BatchVersion int
 	// Disabled is table.optimizer.disabled-rules.
 	Disabled []Rule
@@ -357,6 +357,9 @@ func (p *planner) rank(in *Node, partition []int, by []exec.Order, offset, end i
 	n.keyed(partition)
 	n.hashed = [][]int{partition}
 	n.make = func() operators.Operator { return exec.NewRank(spec) }
+	if spec.AtEnd || p.spillsAll() && n.limit == 0 && !n.hasWatermarks() {
+		p.preferBatch(n, func() operators.Operator { return exec.NewBatchRank(spec) })
+	}
 	return n
 }
 

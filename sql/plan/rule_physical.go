@@ -74,10 +74,7 @@ func (o *optimizer) splitAggregates() {
 		}
 		partials, finals := slices.Clone(n.calls), slices.Clone(n.calls)
 		for i, c := range n.calls {
-			p, f := &partials[i], &finals[i]
-			p.spec.Func, f.spec.Func = c.spec.Func.Partial(), c.spec.Func.Final()
-			p.spec.Type, p.field.Type = p.spec.Func.Result, p.spec.Func.Result
-			f.spec.Args, f.spec.Filter = []int{len(keys) + i}, -1
+			partials[i], finals[i] = c.phases(len(keys) + i)
 		}
 		local, aggregates := groupNode("LocalGroupAggregate", in, keys, partials)
 		spec := exec.GroupSpec{Types: in.types(), Keys: keys, Aggregates: aggregates}
@@ -85,6 +82,15 @@ func (o *optimizer) splitAggregates() {
 		local.runAsBatch(func() operators.Operator { return exec.NewHashGroup(spec) })
 		return o.aggregated(local, upTo(len(keys)), finals, n.group.global, 0)
 	})
+}
+
+// phases splits a mergeable aggregate in two. The second phase reads the accumulators of the first from a column.
+func (c called) phases(column int) (partial, final called) {
+	partial, final = c, c
+	partial.spec.Func, final.spec.Func = c.spec.Func.Partial(), c.spec.Func.Final()
+	partial.spec.Type, partial.field.Type = partial.spec.Func.Result, partial.spec.Func.Result
+	final.spec.Args, final.spec.Filter = []int{column}, -1
+	return partial, final
 }
 
 // pushLimits is the rule LimitIntoSort: each subtask keeps only the rows that may be within the limit, before one subtask sorts

@@ -89,6 +89,7 @@ func (p *planner) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	}
 	n.keyed(upTo(len(to)), upTo(len(to)))
 	n.make = func() operators.Operator { return exec.NewSetOp(spec) }
+	p.preferBatch(n, func() operators.Operator { return exec.NewBatchSetOp(spec) })
 	return &result{node: n, fields: l.fields, lifted: l.lifted, hidden: l.hidden}, nil
 }
 

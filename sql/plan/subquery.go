@@ -227,7 +227,7 @@ func (p *planner) scalar(r rel, q *ast.Subquery) (rel, error) {
 	key := p.liftedColumns(sub)
 	spec := &exec.SingleSpec{Types: n.types(), Key: key, Changes: n.changes, Batch: p.settings.Batch}
 	if !uniqueBy(n, key) {
-		n = one(n, spec)
+		n = p.one(n, spec)
 	}
 	single := n
 	if sub.ofNoRows != nil {
@@ -261,7 +261,7 @@ func uniqueBy(n *Node, key []int) bool {
 }
 
 // one fails the job if there are two rows of a key.
-func one(in *Node, spec *exec.SingleSpec) *Node {
+func (p *planner) one(in *Node, spec *exec.SingleSpec) *Node {
 	key := spec.Key
 	n := &Node{
 		Kind: "SingleValue", Inputs: []*Node{in}, Columns: in.Columns, changes: in.changes, unique: [][]int{key},
@@ -269,6 +269,9 @@ func one(in *Node, spec *exec.SingleSpec) *Node {
 	}
 	n.keyed(key)
 	n.make = func() operators.Operator { return exec.NewSingle(*spec) }
+	if len(key) > 0 && p.spillsAll() && !n.hasWatermarks() { // without a key it keeps one row
+		p.preferBatch(n, func() operators.Operator { return exec.NewBatchSingle(*spec) })
+	}
 	return n
 }
 

@@ -97,7 +97,7 @@ func (s Settings) batchVersion() string {
 	case s["execution.state-recovery.path"] != "" || s["execution.savepoint.path"] != "":
 		return strconv.Itoa(plan.BatchV2)
 	}
-	return strconv.Itoa(plan.BatchV3)
+	return strconv.Itoa(plan.BatchV4)
 }
 
 // plan are the settings that change what a query means.
@@ -121,8 +121,8 @@ func (s Settings) plan() (p plan.Settings, err error) {
 		}
 		p.DeleteDelay = &d
 	}
-	if p.BatchVersion, _ = strconv.Atoi(s.batchVersion()); p.BatchVersion < plan.BatchV1 || p.BatchVersion > plan.BatchV3 {
-		return p, fmt.Errorf("%s is %q, and takes %d to %d", keyBatchVersion, s.batchVersion(), plan.BatchV1, plan.BatchV3)
+	if p.BatchVersion, _ = strconv.Atoi(s.batchVersion()); p.BatchVersion < plan.BatchV1 || p.BatchVersion > plan.BatchV4 {
+		return p, fmt.Errorf("%s is %q, and takes %d to %d", keyBatchVersion, s.batchVersion(), plan.BatchV1, plan.BatchV4)
 	}
 	if err := s.optimizer(&p); err != nil {
 		return p, err
