@@ -1,0 +1,88 @@
+package scheduler
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+)
+
+func (j *Job) onSubtaskDrained(ev SubtaskDrained) {
+	if r := j.running(ev.Subtask, ev.Attempt); r != nil && !r.drained[ev.Subtask] {
+		r.drained[ev.Subtask] = true
+		if j.census.drained++; j.staging != nil {
+			j.stageDrained(r)
+		}
+	}
+}
+
+func (j *Job) onSubtaskClosed(ev SubtaskClosed) {
+	if r := j.running(ev.Subtask, ev.Attempt); r != nil && j.state == Committing {
+		r.closed[ev.Subtask] = true
+		j.touch(r)
+	}
+}
+
+func (j *Job) onCheckpointCompleted(ev CheckpointCompleted) {
+	if !j.state.live() {
+		return
+	}
+	j.retained, j.failedCheckpoints = slices.Clone(ev.Retained), 0
+	if !ev.Stalled {
+		j.repeated = nil
+	}
+	if ev.Kind != flow.Periodic && j.state != Committing {
+		j.become(Committing)
+		j.finalKind, j.asked = ev.Kind, false
+		for _, s := range j.slots {
+			j.closeSlot(s)
+		}
+	}
+	j.move()
+}
+
+func (j *Job) onCheckpointFailed(ev CheckpointFailed) {
+	if !j.state.live() || j.state == Committing {
+		return
+	}
+	if ev.Kind != flow.Periodic {
+		if !j.asked {
+			return // given up since
+		}
+		j.asked, j.askAt = false, j.now.Add(CheckpointRetry)
+	}
+	j.move()
+	j.failedCheckpoints++
+	if j.failedCheckpoints <= j.cfg.TolerableCheckpointFailures {
+		return
+	}
+	cause := fmt.Sprintf("%v (%v) failed: %s; %d failed in a row, and execution.checkpointing.tolerable-failed-checkpoints is %d",
+		ev.ID, ev.Kind, ev.Cause, j.failedCheckpoints, j.cfg.TolerableCheckpointFailures)
+	j.failedCheckpoints = 0
+	if j.state == Stopping {
+		// The sources have ended at the barrier: going on takes a restart, and whoever asked may ask again.
+		j.become(Restarting)
+		cause = "not stopped: " + cause
+	}
+	if ev.Kind != flow.Periodic {
+		j.ending, j.drain = StopRequested{}, false
+	}
+	j.failAll(cause)
+}
+
+func (j *Job) onCheckpointsSettled(ev CheckpointsSettled) {
+	for _, r := range j.regions {
+		if r.attempt <= ev.Attempt && r.settled != r.attempt {
+			r.settled = r.attempt
+			j.touch(r)
+		}
+	}
+}
+
+// newest is the checkpoint to restore; 0 for none.
+func (j *Job) newest() flow.CheckpointID {
+	if len(j.retained) == 0 {
+		return 0
+	}
+	return j.retained[len(j.retained)-1]
+}
