@@ -111,7 +111,7 @@ func (r *batchRank) add(b *column.Batch, rows []int32) {
 	case t.n+column.BatchRows <= maxGroups && r.space.Reserve(more):
 		r.reserved += more
 	default:
-		r.spill()
+		r.moveToSorter()
 	}
 }
 
@@ -145,8 +145,8 @@ func (r *batchRank) drain(visit func(keys *column.Batch, group int, rows []candi
 	r.used = 0
 }
 
-// spill moves all candidates to the sorter.
-func (r *batchRank) spill() {
+// moveToSorter empties the table into the sorter.
+func (r *batchRank) moveToSorter() {
 	if r.sorter == nil {
 		r.sorter = new(scratch.NewRecordSorter(r.space.Space, -1))
 	}
@@ -179,7 +179,7 @@ func (r *batchRank) emitFirst() {
 			}
 		})
 	} else {
-		r.spill()
+		r.moveToSorter()
 		sorted := r.sorter.Sorted()
 		r.sorter = nil
 		eachPartitioned(sorted, r.table.form, func(place int, rec scratch.Record) { give(place, rec.Value()) })

@@ -75,8 +75,8 @@ func (r batchRun) run(t *testing.T, op operators.Operator, inputs ...[]boxed) (r
 			b.Rows = column.All(b.N)[1:]
 			ins[s].(*operators.Input[column.Batch]).Record(&b.Batch, 0)
 		}
-		if n < len(inputs)-1 {
-			op.(operators.InputEnder).EndInput(s)
+		if ender, ok := op.(operators.InputEnder); ok && n < len(inputs)-1 {
+			ender.EndInput(s)
 		}
 	}
 	op.Watermark(flow.Watermark{Time: flow.MaxTime})
@@ -370,6 +370,41 @@ func TestBatchSortSpills(t *testing.T) {
 	}
 }
 
+// OVER, Top-N and set operations stay within the budget when one key has half of all rows, and give the results that they give
+// with enough memory. Ties go by the order of arrival.
+func TestSortingOperatorsKeepTheirBudget(t *testing.T) {
+	const budget, n = 2 << 20, 30_000
+	rows := boxedRows(n, func(i int) int64 { return int64(i % 2 * i) })
+	group, _ := hashGroupOf(t)
+	numbered := slices.Concat(boxedTypes, boxedTypes[:1])
+	over := OverSpec{Types: boxedTypes, Partition: []int{1}, Aggregates: group.Aggregates[:1]}
+	rank := RankSpec{Types: boxedTypes, Partition: []int{1}, By: []Order{{Column: 0}}, End: 2, Number: true, NewestFirst: true}
+	set := SetSpec{Kind: ExceptAll, Types: boxedTypes}
+	for _, c := range []struct {
+		op     func() operators.Operator
+		inputs [][]boxed
+		result []types.Type
+		rows   int
+		has    boxed
+	}{
+		{func() operators.Operator { return NewBatchOver(over) }, [][]boxed{rows}, numbered, n,
+			boxed{int64(0), "k0", int64(0), int64(n / 2 * (n/2 - 1))}},
+		{func() operators.Operator { return NewBatchRank(rank) }, [][]boxed{rows}, numbered, n/2 + 2,
+			boxed{int64(0), "k0", int64(n - 4), int64(2)}},
+		{func() operators.Operator { return NewBatchSetOp(set) }, [][]boxed{slices.Concat(rows, rows[:9]), rows}, boxedTypes, 9, rows[8]},
+	} {
+		pool := scratch.NewPool(t.TempDir(), budget)
+		got := batchRun{pool: pool, result: c.result}.must(t, c.op(), c.inputs...)
+		if len(got) != c.rows || pool.Peak() > budget*5/8 || pool.Spilled() == 0 {
+			t.Errorf("%T: %d rows, want %d, with %d bytes of memory and %d spilled", c.op(), len(got), c.rows, pool.Peak(), pool.Spilled())
+		}
+		want := batchRun{pool: scratch.NewPool(t.TempDir(), 1<<30), result: c.result}.must(t, c.op(), c.inputs...)
+		if digestOf(got) != digestOf(want) || !slices.ContainsFunc(got, func(row boxed) bool { return slices.Equal(row, c.has) }) {
+			t.Errorf("%T: the result lacks %v, or depends on the budget", c.op(), c.has)
+		}
+	}
+}
+
 // smallFile is a file on a disk with little room.
 type smallFile struct {
 	*os.File
@@ -400,6 +435,12 @@ func TestBatchOperatorsFailCleanly(t *testing.T) {
 		{func() operators.Operator { return NewHashJoin(hashJoinOf(Inner, 0)) }, [][]boxed{rows, rows}},
 		{func() operators.Operator { return NewHashGroup(group) }, [][]boxed{rows}},
 		{func() operators.Operator { return NewBatchSort(SortSpec{Types: boxedTypes, Limit: -1}) }, [][]boxed{rows}},
+		{func() operators.Operator { return NewBatchOver(OverSpec{Types: boxedTypes}) }, [][]boxed{rows}},
+		{func() operators.Operator {
+			return NewBatchRank(RankSpec{Types: boxedTypes, Partition: []int{0}, End: 1})
+		}, [][]boxed{rows}},
+		{func() operators.Operator { return NewBatchSetOp(SetSpec{Kind: Except, Types: boxedTypes}) }, [][]boxed{rows, rows}},
+		{func() operators.Operator { return NewBatchSingle(SingleSpec{Types: boxedTypes, Key: []int{0}}) }, [][]boxed{rows}},
 	} {
 		open, dir := 0, t.TempDir()
 		run := batchRun{stopped: make(chan struct{}), pool: scratch.NewPoolOn("/data/state", 0, func() (scratch.File, error) {
