@@ -14,8 +14,31 @@ const scalingParam = "=operator-parallelism"
 
 func isScaling(p Param) bool { return p.Name == scalingParam }
 
+// modesParam is the entry of Code.Params that holds the execution modes of a Go job, for the same reason.
+const modesParam = "=runtime-mode"
+
+func isModes(p Param) bool { return p.Name == modesParam }
+
 // Arguments are the job's own parameters.
-func (c Code) Arguments() []Param { return slices.DeleteFunc(slices.Clone(c.Params), isScaling) }
+func (c Code) Arguments() []Param {
+	return slices.DeleteFunc(slices.Clone(c.Params), func(p Param) bool { return isScaling(p) || isModes(p) })
+}
+
+// Modes returns what was given to WithModes.
+func (c Code) Modes() string {
+	if i := slices.IndexFunc(c.Params, isModes); i >= 0 {
+		return c.Params[i].Value
+	}
+	return ""
+}
+
+// WithModes is c with execution modes, which the process that builds the job applies; "" for the defaults.
+func (c Code) WithModes(modes string) Code {
+	if c.Params = slices.DeleteFunc(slices.Clone(c.Params), isModes); modes != "" {
+		c.Params = append(c.Params, Param{modesParam, modes})
+	}
+	return c
+}
 
 // Options say how the job's graph is chained.
 func (c Code) Options() (jobgraph.Options, error) {
@@ -30,7 +53,7 @@ func (c Code) Options() (jobgraph.Options, error) {
 
 // With is c with the parallelism of o.
 func (c Code) With(o jobgraph.Options) Code {
-	c.Parallelism, c.Override, c.Params = max(1, o.Parallelism), o.Override, c.Arguments()
+	c.Parallelism, c.Override, c.Params = max(1, o.Parallelism), o.Override, slices.DeleteFunc(slices.Clone(c.Params), isScaling)
 	if !o.Scaling.IsZero() {
 		text, _ := json.Marshal(o.Scaling) // strings and integers cannot fail
 		c.Params = append(c.Params, Param{scalingParam, string(text)})

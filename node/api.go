@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/node/version"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/web"
@@ -259,6 +260,7 @@ func (a *api) Graph(_ context.Context, s web.Submission) (web.Graph, error) {
 	for k, v := range params {
 		code.Params = append(code.Params, actors.Param{Name: k, Value: v})
 	}
+	code = code.WithModes(settings.Modes(s.Settings))
 	g, err := a.p.planOf(code)
 	if err != nil {
 		return web.Graph{}, web.Invalidf("%v", err)

@@ -77,7 +77,7 @@ func (p *process) specOf(j metadata.Job) (actors.JobSpec, error) {
 		code.Params = append(code.Params, actors.Param{Name: k, Value: v})
 	}
 	code.Program = j.Program
-	code = code.With(jobgraph.Options{Parallelism: j.Parallelism, Override: o.Override, Scaling: o.Scaling})
+	code = code.WithModes(settings.Modes(o.Settings)).With(jobgraph.Options{Parallelism: j.Parallelism, Override: o.Override, Scaling: o.Scaling})
 	graph, err := p.graphFor(j.ID, code, j.Wiring)
 	if err != nil {
 		return actors.JobSpec{}, err
@@ -136,6 +136,7 @@ func buildGraph(jobs []Job, c actors.Code) (*jobgraph.Graph, error) {
 	if err != nil {
 		return nil, fmt.Errorf("job %s: %w", c.Job, err)
 	}
+	settings.ApplyModes(made, c.Modes())
 	return made.Build()
 }
 

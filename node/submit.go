@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/scheduler"
 )
 
@@ -165,6 +166,7 @@ func (p *process) newJob(s *submission, id flow.JobID, run string) (metadata.Job
 	for k, v := range s.params {
 		code.Params = append(code.Params, actors.Param{Name: k, Value: v})
 	}
+	code = code.WithModes(settings.Modes(s.settings))
 	if code.Program = s.program; s.program != "" {
 		j.Program = s.program
 		j.Wiring, err = p.askWiring(id, code)

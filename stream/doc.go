@@ -72,6 +72,8 @@
 // A job with one of them is a batch job: all its sources must be bounded, and it takes no checkpoint before its end. A
 // failure repeats it from the start, or with [Job.UseBlockingShuffles] only the subtasks that have failed.
 //
+// [Job.UseBatchMode], or the setting execution.runtime-mode, runs a job that was written for streams in the same way.
+//
 // # State
 //
 // Data that must survive a failure belongs in state. There are two kinds:
@@ -86,8 +88,8 @@
 // # Reading the source
 //
 // Reading order: job.go, stream.go, options.go, watermarks.go, assign.go, keyed.go, window.go, triggers.go, process.go,
-// broadcast.go, state.go, changes.go, join.go, windowjoin.go, rank.go, group.go, batch.go. The package runs in the
-// user's program, before the job starts. Invariants:
+// broadcast.go, state.go, changes.go, join.go, windowjoin.go, rank.go, group.go, batch.go, batchmode.go. The package
+// runs in the user's program, before the job starts. Invariants:
 //
 //	I1  An edge always leads to an operator that was added later, so graphs have no cycles.
 //	I2  A generated UID depends on the operator's kind, its connector's type, and the UIDs and outputs of its

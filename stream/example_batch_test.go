@@ -142,3 +142,15 @@ func ExampleJob_UseBlockingShuffles() {
 	// ann
 	// bob
 }
+
+// In batch mode Reduce emits only the final result of each key.
+func ExampleJob_UseBatchMode() {
+	job := stream.NewJob("total")
+	job.UseBatchMode()
+	all := stream.KeyBy(orders(job), func(*order) bool { return true })
+	total := all.Reduce(func(sum, o *order) { sum.Cents += o.Cents })
+	stream.Map(total, func(o *order) int64 { return o.Cents }).To(print.Sink[int64](os.Stdout, nil))
+	run(job)
+	// Output:
+	// 4100
+}

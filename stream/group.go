@@ -15,7 +15,8 @@ import (
 // deterministic.
 func GroupAggregate[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], result func(key K, acc *A) O, opts ...Option) Stream[Change[O]] {
 	spec := operators.GroupSpec[K, T, A, O]{Create: agg.Create, Add: agg.Add}
-	return groupThen(k, spec, agg.Codec, result, nil, opts)
+	inserted := func(key K, acc *A) Change[O] { return Change[O]{Op: Insert, Value: result(key, acc)} }
+	return finally(groupThen(k, spec, agg.Codec, result, nil, opts), k, finalFold(agg, inserted))
 }
 
 // AggregateChanges is like GroupAggregate, for a changelog. Retracted rows are subtracted from the aggregate, so agg

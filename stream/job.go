@@ -26,13 +26,16 @@ type Job struct {
 	stray bool                                      // holds operators downstream of a zero Stream; never built
 
 	timeless []*jobgraph.Node // the sources with NoWatermarks
+
+	batchMode  bool
+	batchForms map[*jobgraph.Node]batchForm // of the operators that batch mode replaces
 }
 
 // NewJob returns an empty job. The name distinguishes its checkpoints from those of other jobs.
 func NewJob(name string) *Job {
 	return &Job{
 		graph: jobgraph.Graph{Name: name}, names: map[string]bool{}, kinds: map[string]int{}, uids: map[string]int{},
-		sides: map[*jobgraph.Node][]operators.SideOutput{},
+		sides: map[*jobgraph.Node][]operators.SideOutput{}, batchForms: map[*jobgraph.Node]batchForm{},
 	}
 }
 
@@ -82,10 +85,16 @@ func (j *Job) Build() (*jobgraph.Graph, error) {
 	if !sinks && len(errs) == 0 {
 		errs = append(errs, errors.New("the job has no sink: end a stream with To"))
 	}
+	g := j.graph
+	if j.batchMode && len(errs) == 0 {
+		var err error
+		if g.Nodes, err = j.inBatchMode(); err != nil {
+			errs = append(errs, err)
+		}
+	}
 	if len(errs) > 0 {
 		return nil, fmt.Errorf("job %s: %w", j.graph.Name, errors.Join(errs...))
 	}
-	g := j.graph
 	return &g, nil
 }
 

@@ -87,7 +87,8 @@ const (
 // two timestamps. l and r are borrowed. A record stays in state forever, unless it has matched a record of a side that
 // is marked Unique.
 func Join[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l *L, r *R, out *Collector[O]), opts ...Option) Stream[O] {
-	return joinThen(l, r, "join", "inner", joinOf[O](l, r, f != nil), func() joinEmit[L, R, O] { return emitPairs(f) }, nil, opts)
+	emit := func() joinEmit[L, R, O] { return emitPairs(f) }
+	return finalJoin(joinThen(l, r, "join", "inner", joinOf[O](l, r, f != nil), emit, nil, opts), l, r, false, emit)
 }
 
 // LeftJoin is a left outer join. For a left record without a match, f is called with a nil r, and that row is deleted
@@ -96,13 +97,14 @@ func Join[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l *L, 
 func LeftJoin[K comparable, L, R, O any](l Keyed[K, L], r Keyed[K, R], f func(l *L, r *R) O, opts ...Option) Stream[Change[O]] {
 	spec := joinOf[Change[O]](l, r, f != nil)
 	spec.Outer = true
-	return joinThen(l, r, "left-join", "left", spec, func() joinEmit[L, R, Change[O]] {
+	emit := func() joinEmit[L, R, Change[O]] {
 		row := new(Change[O])
 		return func(op Op, a *L, b *R, t flow.Time, out operators.Next[Change[O]]) {
 			row.Op, row.Value = op, f(a, b)
 			out(row, t)
 		}
-	}, nil, opts)
+	}
+	return finalJoin(joinThen(l, r, "left-join", "left", spec, emit, nil, opts), l, r, true, emit)
 }
 
 // JoinChanges is like Join, for two changelogs. Retracting a row on either side retracts its joined rows. f must be

@@ -105,15 +105,16 @@ func (k *Keyed[K, T]) mistake() error {
 // keep those of v.
 func (k Keyed[K, T]) Reduce(f func(acc, v *T), opts ...Option) Stream[T] {
 	records, err := codecOf[T]("records")
-	return keyedThen[K, T, T](k, "reduce", func() operators.Operator {
+	s := keyedThen[K, T, T](k, "reduce", func() operators.Operator {
 		return operators.NewReduce(operators.ReduceSpec[K, T]{Key: k.key, KeyType: k.typ, Reduce: f, Codec: records})
 	}, stateFormat(k.typ, records), check(firstOf(k.mistake(), missing("the function", f == nil), err)), opts)
+	return finally(s, k, finalReduce[K](f))
 }
 
 // Fold maintains a running aggregate per key. After every record it calls emit and emits the result. acc is borrowed.
 func Fold[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], emit func(key K, acc *A) O, opts ...Option) Stream[O] {
 	agg, err := storable(agg)
-	return keyedThen[K, T, O](k, "fold", func() operators.Operator {
+	s := keyedThen[K, T, O](k, "fold", func() operators.Operator {
 		result := new(O)
 		return operators.NewFold(operators.FoldSpec[K, T, A, O]{
 			Key: k.key, KeyType: k.typ, Aggregate: agg,
@@ -123,6 +124,7 @@ func Fold[K comparable, T, A, O any](k Keyed[K, T], agg Aggregate[T, A], emit fu
 			},
 		})
 	}, stateFormat(k.typ, agg.Codec), check(firstOf(k.mistake(), missing("Aggregate.Add", agg.Add == nil), missing("the emit function", emit == nil), err)), opts)
+	return finally(s, k, finalFold(agg, emit))
 }
 
 // keyedThen adds an operator with one keyed input and one main output.

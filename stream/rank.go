@@ -49,11 +49,12 @@ func topN[K comparable, T, O any](k Keyed[K, T], n int, less func(a, b *T) bool,
 	if err = firstOf(k.mistake(), missing("the function less", less == nil), err); err == nil {
 		err = spec.Check()
 	}
-	return keyedThen[K, T, O](k, "top-n", func() operators.Operator {
+	top := keyedThen[K, T, O](k, "top-n", func() operators.Operator {
 		s := spec
 		s.Emit = emit()
 		return operators.NewTopN(s)
 	}, fmt.Sprintf("top %d ranked %v %s", n, ranked, stateFormat(k.typ, records)), check(err), opts)
+	return finally(top, k, finalTop[K](n, less, emit))
 }
 
 // KeepFirst emits the first record of each key, by arrival order, and drops the rest. It stores only the keys, not the
@@ -63,9 +64,10 @@ func KeepFirst[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[T] {
 	if k.mistake() == nil {
 		format = "first " + k.typ.Codec.Fingerprint()
 	}
-	return keyedThen[K, T, T](k, "keep-first", func() operators.Operator {
+	s := keyedThen[K, T, T](k, "keep-first", func() operators.Operator {
 		return operators.NewKeepFirst(operators.KeepFirstSpec[K, T]{Key: k.key, KeyType: k.typ})
 	}, format, check(k.mistake()), opts)
+	return finally(s, k, finalFirst[K, T])
 }
 
 // KeepLast keeps the last record of each key, by arrival order, and emits the changes.
@@ -87,7 +89,8 @@ func KeepEarliest[K comparable, T any](k Keyed[K, T], opts ...Option) Stream[Cha
 
 func dedup[K comparable, T any](k Keyed[K, T], keep operators.Keep, opts []Option) Stream[Change[T]] {
 	records, err := codecOf[T]("records")
-	return keyedThen[K, T, Change[T]](k, "keep-last", func() operators.Operator {
+	s := keyedThen[K, T, Change[T]](k, "keep-last", func() operators.Operator {
 		return operators.NewDedup(operators.DedupSpec[K, T]{Key: k.key, KeyType: k.typ, Keep: keep, Codec: records})
 	}, fmt.Sprintf("keep %d %s", keep, stateFormat(k.typ, records)), check(firstOf(k.mistake(), err)), opts)
+	return finally(s, k, finalKept[K, T](keep))
 }

@@ -62,6 +62,7 @@ func from[T any](j *Job, src connectors.Source[T], w WatermarkStrategy[T], polic
 		check:  func() error { return firstOf(mistake, src.Check()) },
 		format: codec.TypeName(reflect.TypeOf(connectors.Unwrap(src))),
 	}, opts)
+	j.batchForms[n] = batchForm{make: func() operators.Operator { return operators.NewSource(src, withoutWatermarks(w), policy) }}
 	if isNoWatermarks(w) {
 		j.timeless = append(j.timeless, n)
 	}
@@ -127,6 +128,7 @@ func (s Stream[T]) AssignTimestamps(w WatermarkStrategy[T], opts ...Option) Stre
 	opts = append([]Option{StartNewChain()}, opts...)
 	j, n := add(step{kind: "timestamps", check: check(checkWatermarks(w)), inputs: []feed{{0, s.up}}}, opts)
 	n.New = func() operators.Operator { return operators.NewRelayedTimestamps(w, j.relaysOf(n.ID)) }
+	j.batchForms[n] = batchForm{make: func() operators.Operator { return operators.NewAssignTimestamps(withoutWatermarks(w)) }}
 	return streamOf[T](j, n, 0)
 }
 

@@ -166,7 +166,11 @@ func windowThen[K comparable, T, A, O any](w Windowed[K, T], agg Aggregate[T, A]
 		j.fail(n.Name, fmt.Errorf("WindowAll runs as one subtask, not as %d: key the stream to share the work", n.Parallelism))
 	}
 	j.sides[n] = []operators.SideOutput{operators.NewTag[T](lateTag)}
-	return streamOf[O](j, n, 0)
+	results := streamOf[O](j, n, 0)
+	if !w.assigner.processing {
+		inTimeOrder[T](&results.up)
+	}
+	return results
 }
 
 // WindowAssigner determines which windows a record belongs to. Its methods return modified copies.

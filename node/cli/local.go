@@ -28,6 +28,7 @@ import (
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/state/disk"
+	"github.com/weirstream/weir/stream"
 )
 
 // runFlags are the flags of node run.
@@ -213,7 +214,7 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 		Parallelism: f.parallelism, TaskManagers: f.taskManagers, CheckpointDir: dir, CheckpointInterval: f.interval,
 		Restore: restore, Events: v.event,
 	}
-	if err := f.localSettings(&cfg); err != nil {
+	if err := f.localSettings(&cfg, graph); err != nil {
 		return err
 	}
 	if settings.Backend(f.backend).OnDisk() {
@@ -272,7 +273,7 @@ func ignoredVariables() string {
 }
 
 // localSettings has -D count with --local too.
-func (f *runFlags) localSettings(cfg *local.Config) error {
+func (f *runFlags) localSettings(cfg *local.Config, job *stream.Job) error {
 	sub, _, err := f.submission(nil, "", false)
 	if err != nil || len(sub.Settings) == 0 {
 		return err
@@ -284,7 +285,11 @@ func (f *runFlags) localSettings(cfg *local.Config) error {
 	if err != nil {
 		return usageError{err}
 	}
+	settings.ApplyModes(job, settings.Modes(sub.Settings))
 	for key := range sub.Settings {
+		if settings.IsModeKey(key) {
+			continue
+		}
 		if settings.IsScalingKey(key) {
 			return usageError{fmt.Errorf("-D %s: rescaling and autoscaling need a cluster: leave out --local", key)}
 		}

@@ -68,7 +68,7 @@ func (f *runFlags) addCluster(c *cobra.Command) {
 	fl.BoolVar(&f.allowNonRestored, "allow-non-restored-state", false, "on a cluster: drop state that the job no longer uses; with "+
 		"--replace, also fields removed from its types")
 	fl.StringArrayVarP(&f.define, "define", "D", nil, "a per-job setting, as KEY=VALUE; may be repeated: state.backend.type, "+
-		"restart-strategy.*, execution.checkpointing.*, job.autoscaler.* and scheduler-mode")
+		"execution.runtime-mode, restart-strategy.*, execution.checkpointing.*, job.autoscaler.* and scheduler-mode")
 	for _, name := range []string{"detached", "from-savepoint", "replace", "replace-timeout", "allow-non-restored-state", "also"} {
 		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
 	}

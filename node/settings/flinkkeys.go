@@ -80,8 +80,9 @@ var reasons = []struct {
 	reason   string
 	prefixes []string
 }{
-	{forSQL, []string{"table.", "sql-client.", "execution.runtime-mode", "execution.batch-shuffle-mode"}},
+	{forSQL, []string{"table.", "sql-client."}},
 	{forJobs, []string{
+		runtimeModeKey, shuffleModeKey,
 		"pipeline.name", "pipeline.max-parallelism", "pipeline.global-job-parameters", "pipeline.jobvertex-", "pipeline.auto-watermark",
 		"execution.savepoint", "execution.state-recovery.", "python.",
 	}},

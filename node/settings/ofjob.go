@@ -32,7 +32,7 @@ func OfJob(key string) bool {
 }
 
 // ForJob returns a copy of s with one job's overrides applied: its state backend, restart strategy and checkpointing
-// settings.
+// settings. It checks the keys of IsModeKey, which Modes reads.
 func (s *Settings) ForJob(own map[string]string) (*Settings, error) {
 	if len(own) == 0 {
 		return s, nil
@@ -43,17 +43,24 @@ func (s *Settings) ForJob(own map[string]string) (*Settings, error) {
 	for _, key := range slices.Sorted(maps.Keys(own)) {
 		g := given{key, own[key], ofJob}
 		switch r := rowOf(key); {
+		case IsModeKey(key):
+			if err := checkMode(key, own[key]); err != nil {
+				errs = append(errs, err)
+			}
 		case r == nil:
 			errs = append(errs, unknown(g))
 		case !OfJob(key):
 			errs = append(errs, fmt.Errorf("%s is a setting of nodes: a job can only override restart-strategy.*, state.backend.type "+
-				"and execution.checkpointing.*, except the directories, and the settings of rescaling and autoscaling", key))
+				"and execution.checkpointing.*, except the directories, the runtime mode, and the settings of rescaling and autoscaling", key))
 		default:
 			c.sources[key] = g.source
 			if err := c.assign(r, g); err != nil {
 				errs = append(errs, err)
 			}
 		}
+	}
+	if err := checkModes(own); err != nil {
+		errs = append(errs, err)
 	}
 	if len(errs) == 0 {
 		errs = append(c.readRestart(), c.located(c.Checkpointing.Validate())...)

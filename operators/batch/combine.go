@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 )
 
@@ -34,7 +35,7 @@ func NewCombine[K comparable, T any](side Side[K, T], combine func(acc, v *T)) o
 			o.space.Release(reserved)
 			accs, used, reserved = accs[:0], 0, 0
 		}
-		input(func(v *T) {
+		input(func(v *T, _ flow.Time) {
 			key := side.Key(v)
 			at, known := places[key]
 			if *record = *v; own != nil {

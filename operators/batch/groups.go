@@ -1,8 +1,8 @@
 package batch
 
 import (
+	"encoding/binary"
 	"iter"
-	"unsafe"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/scratch"
@@ -15,6 +15,8 @@ type Side[K comparable, T any] struct {
 	// KeyCodec encodes equal keys as equal bytes.
 	KeyCodec flow.Codec[K]
 	Codec    flow.Codec[T]
+
+	timed bool // the records keep their timestamps
 }
 
 // groups sorts the records of an input by their encoded keys, and then delivers one group at a time.
@@ -31,13 +33,17 @@ type groups[K comparable, T any] struct {
 }
 
 func newGroups[K comparable, T any](side Side[K, T], space *scratch.Space) *groups[K, T] {
-	return &groups[K, T]{Side: side, sorter: scratch.NewRecordSorter(space, -1), group: spool[T]{codec: side.Codec, space: space}}
+	group := spool[T]{codec: side.Codec, space: space, timed: side.timed}
+	return &groups[K, T]{Side: side, sorter: scratch.NewRecordSorter(space, -1), group: group}
 }
 
-func (g *groups[K, T]) add(v *T) {
+func (g *groups[K, T]) add(v *T, t flow.Time) {
 	g.key = g.Key(v)
 	g.buf = encode(g.KeyCodec, g.buf[:0], &g.key)
 	keyLen := len(g.buf)
+	if g.timed {
+		g.buf = binary.BigEndian.AppendUint64(g.buf, uint64(t))
+	}
 	g.buf = encode(g.Codec, g.buf, v)
 	g.sorter.Add(g.buf, keyLen)
 }
@@ -58,22 +64,30 @@ func (g *groups[K, T]) take(key string) iter.Seq[*T] {
 
 func (g *groups[K, T]) decodeKey(key string) K {
 	g.group.space.Check()
-	decode(g.KeyCodec, unsafe.Slice(unsafe.StringData(key), len(key)), &g.key)
+	decode(g.KeyCodec, bytesOf(key), &g.key)
 	return g.key
 }
 
 // NewGroupReduce returns an operator that calls f once for each key, with its records.
 func NewGroupReduce[K comparable, T, O any](side Side[K, T], f func(K, iter.Seq[*T], *operators.Collector[O])) operators.Operator {
+	return newGrouping(side, func(o *operator[O], _ *groups[K, T]) func(K, iter.Seq[*T]) {
+		out := operators.NewCollector(o.emit)
+		return func(key K, values iter.Seq[*T]) { f(key, values, out) }
+	})
+}
+
+// newGrouping returns an operator that passes each group to the function that begin returns.
+func newGrouping[K comparable, T, O any](side Side[K, T], begin func(*operator[O], *groups[K, T]) func(K, iter.Seq[*T])) *operator[O] {
 	o := new(operator[O])
 	input := inputOf[T](o)
 	o.open = func() func() {
 		g := newGroups(side, o.space)
 		input(g.add)
 		return func() {
-			out := operators.NewCollector(o.emit)
+			f := begin(o, g)
 			for g.begin(); g.more; {
 				key := g.head.Key()
-				f(g.decodeKey(key), g.take(key), out)
+				f(g.decodeKey(key), g.take(key))
 			}
 			*g = groups[K, T]{}
 		}
@@ -84,6 +98,15 @@ func NewGroupReduce[K comparable, T, O any](side Side[K, T], f func(K, iter.Seq[
 // NewCoGroup returns an operator with two inputs that calls f once for each key of either, with the records of both.
 func NewCoGroup[K comparable, L, R, O any](left Side[K, L], right Side[K, R],
 	f func(K, iter.Seq[*L], iter.Seq[*R], *operators.Collector[O])) operators.Operator {
+	return newCoGrouping(left, right, func(o *operator[O], _ *groups[K, L], _ *groups[K, R]) func(K, iter.Seq[*L], iter.Seq[*R]) {
+		out := operators.NewCollector(o.emit)
+		return func(key K, left iter.Seq[*L], right iter.Seq[*R]) { f(key, left, right, out) }
+	})
+}
+
+// newCoGrouping is newGrouping for two inputs.
+func newCoGrouping[K comparable, L, R, O any](left Side[K, L], right Side[K, R],
+	begin func(*operator[O], *groups[K, L], *groups[K, R]) func(K, iter.Seq[*L], iter.Seq[*R])) *operator[O] {
 	o := new(operator[O])
 	first := inputOf[L](o)
 	second := inputOf[R](o)
@@ -92,14 +115,14 @@ func NewCoGroup[K comparable, L, R, O any](left Side[K, L], right Side[K, R],
 		first(l.add)
 		second(r.add)
 		return func() {
-			out := operators.NewCollector(o.emit)
+			f := begin(o, l, r)
 			l.begin()
 			for r.begin(); l.more || r.more; {
 				key := l.head.Key()
 				if !l.more || r.more && r.head.Key() < key {
 					key = r.head.Key()
 				}
-				f(l.decodeKey(key), l.take(key), r.take(key), out)
+				f(l.decodeKey(key), l.take(key), r.take(key))
 			}
 			*l, *r = groups[K, L]{}, groups[K, R]{}
 		}

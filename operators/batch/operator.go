@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,8 +22,11 @@ type operator[O any] struct {
 	finish func() // nil after it was called
 	ctx    *operators.Context
 	space  *scratch.Space
-	emit   func(v *O)
+	next   operators.Next[O]
+	emit   func(v *O) // without a timestamp
 }
+
+var errAfterEnd = errors.New("a record has arrived after the final watermark")
 
 // Ports implements operators.Operator.
 func (o *operator[O]) Ports() ([]operators.InputPort, []operators.OutputPort) {
@@ -31,22 +35,22 @@ func (o *operator[O]) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *operator[O]) Open(ctx *operators.Context) error {
-	next := o.out.Next()
-	o.ctx, o.space, o.emit = ctx, ctx.OpenScratch(), func(v *O) { next(v, flow.MinTime) }
+	o.next = o.out.Next()
+	o.ctx, o.space, o.emit = ctx, ctx.OpenScratch(), func(v *O) { o.next(v, flow.MinTime) }
 	o.finish = o.open()
 	return nil
 }
 
 // inputOf adds an input, and returns the function with which open says what to do with its records.
-func inputOf[T, O any](o *operator[O]) (set func(add func(v *T))) {
+func inputOf[T, O any](o *operator[O]) (set func(add operators.Next[T])) {
 	in := new(operators.Input[T])
 	o.in = append(o.in, in)
-	return func(add func(v *T)) {
-		in.Record = func(v *T, _ flow.Time) {
+	return func(add operators.Next[T]) {
+		in.Record = func(v *T, t flow.Time) {
 			if o.finish == nil {
-				o.ctx.Fail(errors.New("a record has arrived after the final watermark"))
+				o.ctx.Fail(errAfterEnd)
 			}
-			add(v)
+			add(v, t)
 		}
 	}
 }
@@ -95,6 +99,9 @@ type spool[T any] struct {
 	space *scratch.Space
 	log   *scratch.Log // the full blocks; nil for none
 	block []byte
+	// timed says that each record begins with its timestamp. time is that of the last record that was read.
+	timed bool
+	time  flow.Time
 }
 
 // next returns the buffer to which the next record is to be appended. Assign the result to s.block.
@@ -124,7 +131,10 @@ func (s *spool[T]) all(yield func(v *T) bool) {
 	v := new(T)
 	visit := func(block []byte) bool {
 		for len(block) > 0 {
-			if block = decode(s.codec, block[1:], v); !yield(v) {
+			if block = block[1:]; s.timed {
+				s.time, block = flow.Time(binary.BigEndian.Uint64(block)), block[timeBytes:]
+			}
+			if block = decode(s.codec, block, v); !yield(v) {
 				return false
 			}
 		}

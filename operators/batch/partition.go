@@ -16,7 +16,7 @@ func NewMapPartition[T, O any](c flow.Codec[T], f func(values iter.Seq[*T], out 
 	input := inputOf[T](o)
 	o.open = func() func() {
 		values := &spool[T]{codec: c, space: o.space}
-		input(func(v *T) { values.block = encode(c, values.next(), v) })
+		input(func(v *T, _ flow.Time) { values.block = encode(c, values.next(), v) })
 		return func() {
 			f(values.all, operators.NewCollector(o.emit))
 			values.clear()
@@ -40,7 +40,7 @@ func NewSortPartition[T any](c flow.Codec[T], compare func(a, b *T) int) operato
 	o.open = func() func() {
 		sorter := scratch.NewSorter(o.space, order, -1)
 		var buf []byte
-		input(func(v *T) {
+		input(func(v *T, _ flow.Time) {
 			buf = order.Append(buf[:0], v) // which gives both a deep copy and its size
 			own, _ := order.Read(slices.Clone(buf))
 			sorter.Add(own, len(buf)+int(unsafe.Sizeof(*v)))
