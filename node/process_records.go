@@ -77,7 +77,8 @@ func (p *process) specOf(j metadata.Job) (actors.JobSpec, error) {
 		code.Params = append(code.Params, actors.Param{Name: k, Value: v})
 	}
 	code.Program = j.Program
-	code = code.WithModes(settings.Modes(o.Settings)).With(jobgraph.Options{Parallelism: j.Parallelism, Override: o.Override, Scaling: o.Scaling})
+	code = code.WithModes(settings.Modes(o.Settings))
+	code = code.With(jobgraph.Options{Parallelism: j.Parallelism, Override: o.Override, Scaling: o.Scaling})
 	graph, err := p.graphFor(j.ID, code, j.Wiring)
 	if err != nil {
 		return actors.JobSpec{}, err

@@ -65,7 +65,8 @@ func (s spilling) check(t *testing.T, query, reference string) {
 			for at < min(len(got), len(want))-1 && got[at] == want[at] {
 				at++
 			}
-			t.Errorf("tiny budget %q: %d rows, want %d: %s\n got %s\nwant %s", tiny, len(got), len(want), query, got[at:min(at+1, len(got))], want[at])
+			t.Errorf("tiny budget %q: %d rows, want %d: %s\n got %s\nwant %s",
+				tiny, len(got), len(want), query, got[at:min(at+1, len(got))], want[at])
 		}
 	}
 }
@@ -157,7 +158,8 @@ func TestRandomFramesSpill(t *testing.T) {
 		queries = 3
 	}
 	edges := []string{
-		"UNBOUNDED PRECEDING", "1100 PRECEDING", "3 PRECEDING", "1 PRECEDING", "CURRENT ROW", "2 FOLLOWING", "30 FOLLOWING", "UNBOUNDED FOLLOWING",
+		"UNBOUNDED PRECEDING", "1100 PRECEDING", "3 PRECEDING", "1 PRECEDING", "CURRENT ROW",
+		"2 FOLLOWING", "30 FOLLOWING", "UNBOUNDED FOLLOWING",
 	}
 	for range queries {
 		from := q.IntN(len(edges) - 1)
