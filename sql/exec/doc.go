@@ -15,9 +15,9 @@
 //   - sequence.go (a counted B-tree), bag.go, bagorder.go and backlog.go keep operations on a hot key logarithmic.
 //     joinprobe.go, rankorder.go and overchange.go use them. joinpages.go lets a side of a join key outgrow memory.
 //   - windowbuffer.go is the write buffer of windowgroup.go and hop.go.
-//   - hashjoin.go (with hashindex.go and hashprobe.go), hashgroup.go, batchsetop.go, batchsort.go, batchrank.go,
-//     batchsingle.go and batchover.go (with batchframe.go) are the batch operators. They keep no state: their rows are in
-//     rowlog.go or in a sorter, which spill to disk. runtimefilter.go passes a join's keys upstream.
+//   - hashjoin.go (with hashindex.go, hashrange.go and hashprobe.go), hashgroup.go, batchsetop.go, batchsort.go,
+//     batchrank.go, batchsingle.go and batchover.go (with batchframe.go) are the batch operators. They keep no state: their
+//     rows are in rowlog.go or in a sorter, which spill to disk. runtimefilter.go passes a join's keys upstream.
 //   - description.go and decode.go print state without its query.
 //
 // A subtask's goroutine makes all calls. Kernels have scratch memory, so each subtask creates its own when it opens.

@@ -23,6 +23,8 @@ type indexKeys struct {
 	nullSafe []bool
 	// onlyNull has for each side a column that must be null, or -1.
 	onlyNull [2]int
+	// ranged narrows the candidates within a key; nil for all of them.
+	ranged *keyRange
 }
 
 // usable returns those rows of side s that can have candidates. It may use the memory of *buf.
@@ -39,6 +41,9 @@ func (k *indexKeys) usable(s int, b *column.Batch, rows []int32, buf *[]int32) [
 	}
 	if k.onlyNull[s] >= 0 {
 		keep(&b.Columns[k.onlyNull[s]], true)
+	}
+	if k.ranged != nil {
+		keep(&b.Columns[k.ranged.columns[s]], false)
 	}
 	for i, at := range k.columns[s] {
 		if c := &b.Columns[at]; c.Nulls != nil && !k.nullSafe[i] {
@@ -65,6 +70,11 @@ type hashIndex struct {
 	slots []uint64
 	shift uint
 
+	// An index with a range has its rows sorted instead: see hashrange.go. Keys must still be compared.
+	sorted []rangeEntry
+	values []int64 // of the build side's column
+	highs  []int64 // for each row of the last lookup, the end of its range
+
 	hashes []uint64
 	rows   []int32
 }
@@ -80,6 +90,10 @@ func newHashIndex(keys *indexKeys, s int, b *column.Batch) *hashIndex {
 	all := make([]int32, 0, b.N)
 	rowRanges(b.N, func(rows []int32) { all = append(all, keys.usable(s, b, rows, &x.rows)...) })
 	slices.Reverse(all) // rows are put at the front of their chains
+	if keys.ranged != nil {
+		x.fillSorted(b, all)
+		return x
+	}
 	if len(keys.form) != 1 || keys.form[0] != types.Ints || keys.nullSafe[0] || !x.fillDense(b.Columns[keys.columns[s][0]].Ints, all) {
 		x.fillSlots(b, all)
 	}
@@ -145,6 +159,9 @@ func (x *hashIndex) lookup(b *column.Batch, rows, found, links []int32) (_, _ []
 	probe, n := 1-x.side, 0
 	rows = x.usable(probe, b, rows, &x.rows)
 	found, links = found[:len(rows)], links[:len(rows)]
+	if x.ranged != nil {
+		return x.lookupSorted(b, rows, found, links)
+	}
 	if x.dense == nil {
 		x.hashes = hashKeys(x.hashes, x.form, b, x.columns[probe], rows)
 		for i, h := range x.hashes {
@@ -178,6 +195,8 @@ func (x *hashIndex) skip(link int32, marked []bool) int32 {
 	for to != 0 && marked[to-1] {
 		to = x.next[to-1]
 	}
-	x.next[link-1] = to
+	for link != to { // a range may begin at any of them
+		link, x.next[link-1] = x.next[link-1], to
+	}
 	return to
 }

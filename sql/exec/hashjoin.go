@@ -11,7 +11,7 @@ import (
 )
 
 // HashJoinSpec describes a join of two bounded inputs without retractions. Of the JoinSpec it uses Kind, the Types and Keys of
-// both sides, NullSafe, Condition and AnyOf. Without keys it tests all pairs.
+// both sides, NullSafe, Condition, Band and AnyOf. Without keys, Band or AnyOf it tests all pairs.
 type HashJoinSpec struct {
 	JoinSpec
 	// BuildLeft builds the hash table on the left input, and not on the right. Any kind of join can build on either side. If
@@ -42,9 +42,8 @@ func (k JoinKind) keeps(s int) bool {
 	return k == FullOuter || s == 0 && (k == LeftOuter || k >= Semi) || s == 1 && k == RightOuter
 }
 
-// Hashable reports whether a hash join can use all that the spec knows about the candidates of a row. Otherwise NewJoin, with
-// its sorted indexes, avoids a quadratic cost that NewHashJoin would have.
-func (s *JoinSpec) Hashable() bool {
+// ByEquality reports whether a join needs no index by a range, and no check for pairs that several indexes find.
+func (s *JoinSpec) ByEquality() bool {
 	ranged := slices.ContainsFunc(s.AnyOf, func(c Comparison) bool { return c.Op != "=" })
 	return !s.Interval && !s.Windows && s.Band == nil && (s.AnyOf == nil || s.Kind >= Semi && !ranged)
 }
@@ -137,26 +136,34 @@ func (j *hashJoin) Open(ctx *operators.Context) error {
 	return nil
 }
 
-// indexKeys lists the indexes that together find all candidates of a row. There are several only in a semi or anti join, where
-// it does no harm to find a candidate twice. NOT IN has three: equal values, nulls on the left, and nulls on the right.
+// indexKeys lists the indexes that together find all candidates of a row. An OR has one for each branch. NOT IN has
+// three: equal values, nulls on the left, and nulls on the right.
 func (j *hashJoin) indexKeys() (all []*indexKeys) {
 	plain := indexKeys{columns: j.keys, form: pick(j.forms[0], j.keys[0]), nullSafe: make([]bool, len(j.keys[0])), onlyNull: [2]int{-1, -1}}
 	copy(plain.nullSafe, j.spec.NullSafe)
-	if j.spec.AnyOf == nil || !j.spec.Hashable() {
+	if band := j.spec.Band; band != nil {
+		units := [2]int64{MillisUnit(j.spec.Left.Types[band.Columns[0]]), MillisUnit(j.spec.Right.Types[band.Columns[1]])}
+		plain.ranged = &keyRange{band.Columns, func(s int, value int64) (int64, int64) { return band.bounds(s, value, units) }}
+	}
+	if j.spec.AnyOf == nil || plain.ranged != nil {
 		return []*indexKeys{&plain}
 	}
 	for _, c := range j.spec.AnyOf {
-		equal := plain
-		equal.nullSafe = append(slices.Clone(plain.nullSafe), false)
 		for s, at := range c.Columns {
-			equal.columns[s] = append(slices.Clone(j.keys[s]), at)
 			if nulls := plain; c.OrNull {
 				nulls.onlyNull[s] = at
 				all = append(all, &nulls)
 			}
 		}
-		equal.form = pick(j.forms[0], equal.columns[0])
-		all = append(all, &equal)
+		branch := plain
+		if all = append(all, &branch); c.Op != "=" {
+			branch.ranged = &keyRange{c.Columns, c.bounds}
+			continue
+		}
+		for s, at := range c.Columns {
+			branch.columns[s] = append(slices.Clone(j.keys[s]), at)
+		}
+		branch.form, branch.nullSafe = pick(j.forms[0], branch.columns[0]), append(slices.Clone(plain.nullSafe), false)
 	}
 	return all
 }

@@ -33,6 +33,9 @@ func (j *hashJoin) allPairs(t *joinTable, x *hashIndex, b *column.Batch, found, 
 					break
 				}
 			}
+			if x.beyond(link, found[i]) {
+				break
+			}
 			probes[n], builds[n] = found[i], link-1
 			if n++; n == len(probes) {
 				j.match(t, x, b, n, hits)
@@ -56,10 +59,10 @@ func (j *hashJoin) untilFirst(t *joinTable, x *hashIndex, b *column.Batch, found
 		each, n, left := min(round, len(probes)/len(found)), 0, 0
 		for i, r := range found {
 			link := links[i]
-			if link == 0 || hits[r] {
+			if link == 0 || hits[r] || x.beyond(link, r) {
 				continue
 			}
-			for k := 0; k < each && link != 0; k, link = k+1, x.next[link-1] {
+			for k := 0; k < each && link != 0 && !x.beyond(link, r); k, link = k+1, x.next[link-1] {
 				probes[n], builds[n] = r, link-1
 				n++
 			}
@@ -78,10 +81,12 @@ func (j *hashJoin) match(t *joinTable, x *hashIndex, b *column.Batch, n int, hit
 	if x.dense == nil {
 		n = j.dropUnequal(x, sides, n)
 	}
-	if n == 0 {
+	if j.spec.Kind < Semi && x != t.indexes[0] {
+		n = j.dropRepeated(x, sides, n)
+	}
+	if j.space.Check(); n == 0 {
 		return
 	}
-	j.space.Check()
 	passed := identity[:n]
 	if j.pairs.N, j.pairs.Rows = n, nil; j.test != nil || j.spec.Kind < Semi {
 		columns := j.pairs.Columns

@@ -96,9 +96,14 @@ func (j *join) probe(s int, row storedRow, v *joined, limit int) []int32 {
 
 // bandOf returns the bounds of the other side's time for a row of side s, in the unit of its column.
 func (j *join) bandOf(s int, row storedRow) (from, to int64) {
-	side, band := &j.side[s], j.spec.Band
-	ms := flow.Time(FloorDiv(side.rows.integer(row, band.Columns[s]), MillisUnit(side.Types[band.Columns[s]])))
-	low, high, unit := band.Low, band.High, MillisUnit(j.side[1-s].Types[band.Columns[1-s]])
+	band := j.spec.Band
+	units := [2]int64{MillisUnit(j.side[0].Types[band.Columns[0]]), MillisUnit(j.side[1].Types[band.Columns[1]])}
+	return band.bounds(s, j.side[s].rows.integer(row, band.Columns[s]), units)
+}
+
+// bounds returns the bounds of the other side's time for a time of side s. units are those of the two columns in a millisecond.
+func (b *Band) bounds(s int, value int64, units [2]int64) (from, to int64) {
+	ms, low, high, unit := flow.Time(FloorDiv(value, units[s])), b.Low, b.High, units[1-s]
 	if s == 0 {
 		low, high = -high, -low
 	}

@@ -286,6 +286,36 @@ func TestSemiJoinWithHotKeysIsLinear(t *testing.T) {
 	}
 }
 
+// A join on a range or on an OR tests few pairs although all rows have one key, and emits each pair once.
+func TestRangeJoinsAreLinear(t *testing.T) {
+	const n = 6000
+	rows := boxedRows(n, func(int) int64 { return 1 })
+	for i, row := range rows {
+		row[2] = int64(i * 7 % n)
+	}
+	for _, c := range []struct {
+		kind   JoinKind
+		anyOf  []Comparison
+		passes func(l, r int64) bool
+		want   int
+	}{
+		{Semi, []Comparison{{Columns: [2]int{2, 2}, Op: "<"}}, func(l, r int64) bool { return l < r }, n - 1},
+		{Anti, []Comparison{{Columns: [2]int{2, 2}, Op: ">"}}, func(l, r int64) bool { return l > r }, 1},
+		{FullOuter, []Comparison{{Columns: [2]int{2, 2}, Op: "="}, {Columns: [2]int{2, 0}, Op: "="}},
+			func(l, r int64) bool { return l == r || l == 1 }, 2*n - 1},
+	} {
+		for round := range 2 * len(budgets) {
+			tested, spec := 0, hashJoinOf(c.kind, 1)
+			spec.BuildLeft, spec.AnyOf = round%2 == 0, c.anyOf
+			spec.Condition = pairFilter(&tested, func(b *column.Batch, i int32) bool { return c.passes(b.Columns[2].Ints[i], b.Columns[5].Ints[i]) })
+			run := batchRun{pool: scratch.NewPool(t.TempDir(), budgets[round/2]), first: spec.BuildInput(), result: joinResult(c.kind)}
+			if got := run.must(t, NewHashJoin(spec), rows, rows); len(got) != c.want || tested > 50*n {
+				t.Errorf("%v, round %d: %d rows, want %d; %d pairs were tested", c.kind, round, len(got), c.want, tested)
+			}
+		}
+	}
+}
+
 func hashGroupOf(t *testing.T, keys ...int) (GroupSpec, []types.Type) {
 	spec, result := GroupSpec{Types: boxedTypes, Keys: keys}, []types.Type{}
 	for _, k := range keys {

@@ -21,7 +21,8 @@ const (
 	BatchV2 = 2
 	// BatchV3 joins, aggregates and sorts with batch operators, which spill to disk and take no checkpoints.
 	BatchV3 = 3
-	// BatchV4 also has batch operators for OVER, Top-N, set operations, scalar subqueries and tumbling windows.
+	// BatchV4 also has batch operators for OVER, Top-N, set operations, scalar subqueries, windows, and joins on a range
+	// or an OR.
 	BatchV4 = 4
 )
 
@@ -100,7 +101,7 @@ func (n *Node) runAsBatch(make func() operators.Operator) {
 
 // asHashJoin makes a join a hash join that builds on its right input, if it can be one.
 func (p *planner) asHashJoin(n *Node, join *exec.JoinSpec) {
-	if !p.takesBatchOperator(n) || !join.Hashable() {
+	if !p.takesBatchOperator(n) || join.Interval || !p.spillsAll() && !join.ByEquality() {
 		return
 	}
 	spec := &exec.HashJoinSpec{JoinSpec: *join}

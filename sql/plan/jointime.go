@@ -18,6 +18,9 @@ func (p *planner) windowJoin(spec *exec.JoinSpec, l, r *Node, leftKeys, rightKey
 	if !a.complete() || !b.complete() || a.clock || b.clock || l.changes || r.changes {
 		return false
 	}
+	if p.spillsAll() && !l.hasWatermarks() && !r.hasWatermarks() { // a hash join does the same, and spills
+		return false
+	}
 	paired := func(x, y int) bool {
 		for i, k := range leftKeys {
 			if l.copies(k, x) && r.copies(rightKeys[i], y) {

@@ -135,6 +135,17 @@ func TestReportedBatchBugs(t *testing.T) {
 		{"Top-N with an offset", fmt.Sprintf(top, "PARTITION BY k ORDER BY s, id DESC", "n BETWEEN 2 AND 5"), ""},
 		{"INTERSECT and EXCEPT", "SELECT k, v FROM t INTERSECT SELECT v, k FROM t EXCEPT SELECT k, v FROM t WHERE s = 's1'",
 			"SELECT * FROM (SELECT k, v FROM t INTERSECT SELECT v, k FROM t) EXCEPT SELECT k, v FROM t WHERE s = 's1'"},
+		{"an outer join on an OR", "SELECT a.id AS x, b.id AS y FROM t AS a FULL JOIN (SELECT * FROM t WHERE k > 0) AS b " +
+			"ON a.id = b.k OR a.id = b.id OR a.v = b.id", ""},
+		{"a join on a key and an OR with nulls", "SELECT a.id AS x, b.id AS y FROM t AS a JOIN t AS b " +
+			"ON a.s = b.s AND (a.v = b.v OR a.v IS NULL OR b.v IS NULL OR a.id = b.id)", ""},
+		{
+			"a join on a range of time",
+			"WITH w AS (SELECT id, k, TO_TIMESTAMP_LTZ(id * 1000, 3) AS ts FROM t) SELECT a.id AS x, b.id AS y FROM w AS a LEFT JOIN w AS b " +
+				"ON a.k = b.k AND b.ts BETWEEN a.ts + INTERVAL '1' SECOND AND a.ts + INTERVAL '6' SECOND",
+			"SELECT a.id AS x, b.id AS y FROM t AS a LEFT JOIN t AS b ON a.k = b.k AND b.id BETWEEN a.id + 1 AND a.id + 6",
+		},
+		{"EXISTS on a range", "SELECT id FROM t AS a WHERE EXISTS (SELECT 1 FROM t AS b WHERE b.k = a.k AND b.v > a.v AND b.s <> a.s)", ""},
 		{"a correlated scalar subquery", "SELECT id, (SELECT b.s FROM t AS b WHERE b.id = a.v) AS other FROM t AS a", ""},
 		{"a distinct aggregate beside others", "SELECT k, COUNT(DISTINCT v) AS a, SUM(DISTINCT v) AS b, MAX(s) AS c FROM t GROUP BY k", ""},
 		{"a distinct key", "SELECT k, COUNT(DISTINCT k) FILTER (WHERE v > 0) AS a, COUNT(*) FILTER (WHERE v < 9) AS b FROM t GROUP BY k", ""},
