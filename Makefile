@@ -227,8 +227,15 @@ bin/ranger: testservers/ranger/pom.xml
 	mvn -q -B -f $< dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=$(CURDIR)/$@
 	touch $@
 
-.PHONY: test-security
-test-security: bin/ranger bin/kafka ## logins with MIT Kerberos and an OpenID Connect provider, and policies against Ranger's library. Needs Node.js, Maven and Java 17
+bin/vault:
+	micromamba create -q -y -p $(CURDIR)/$@ -c conda-forge vault=2.0
+
+.PHONY: test-security test-vault
+test-vault: bin/vault ## references to secrets and encryption at rest against HashiCorp Vault. Needs micromamba
+	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./internal/secretref ./security/encryption
+	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./node -run 'Reference|Vault|PlantedValue'
+
+test-security: test-vault bin/ranger bin/kafka ## test-vault, logins with MIT Kerberos and an OpenID Connect provider, and policies against Ranger's library. Needs Node.js, Maven and Java 17
 	@which chromium krb5kdc kadmin.local kinit curl >/dev/null || { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium curl krb5-kdc krb5-admin-server krb5-user; }
 	WEIR_TEST_RANGER_JARS=$(CURDIR)/bin/ranger go test -count=1 ./security/...
 	WEIR_TEST_KERBEROS=1 WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 ./connectors/kafka -run TestKerberos

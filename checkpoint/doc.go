@@ -59,7 +59,7 @@
 // produces that output again, which is harmless only for a sink that identifies output by content. Therefore:
 //
 //   - Files are checked before a checkpoint completes (CreateManifest).
-//   - A store error is retried, and never counts as damage (IsDamage).
+//   - A store error or a missing key is retried, and never counts as damage (IsDamage).
 //   - Every fallback is reported.
 //   - Fallback can be disabled (Expect.NewestOnly, scheduler.FailOnDamage), which matches Flink.
 //
@@ -69,7 +69,7 @@
 // of a checkpoint), outcome.go (how it ends), pending.go (the checkpoint in progress) and savepoint.go. For storage,
 // read manifest.go, store.go with fsstore.go, dir.go, memory.go and places.go, layout.go (names, loading,
 // verification), shared.go (files of incremental checkpoints), recovery.go (opening them), unfinished.go (leftovers of
-// killed writers), restore.go (choosing a checkpoint) and assign.go (mapping its state to a changed job).
+// killed writers), restore.go (choosing a checkpoint), assign.go (mapping its state to a changed job) and encrypted.go.
 //
 // Stores are safe for concurrent use; each subtask uploads its state files from its own goroutines. Invariants:
 //

@@ -138,7 +138,7 @@ func checkSizes(s Store, at string, m *Manifest) error {
 		if !there {
 			return fmt.Errorf("%s: %w: the file is missing", name, ErrDamaged)
 		}
-		if err := checkSize(name, size, f.Size); err != nil {
+		if err := checkSize(name, size, listedSize(s, f.Size)); err != nil {
 			return err
 		}
 	}
@@ -169,7 +169,7 @@ func createManifest(s Store, at string, m *Manifest) error {
 	switch {
 	case err == nil:
 		conflict.Term = other.Term
-	case errors.Is(err, ErrNewer):
+	case errors.Is(err, ErrNewer), bytes.HasPrefix(there, []byte(EncryptedMagic)):
 		conflict.Term = math.MaxInt64
 	}
 	return conflict
@@ -343,6 +343,9 @@ func LoadAt(s Store, at string) (*Manifest, error) {
 	data, err := ReadAll(s, name, MaxManifest)
 	if err != nil {
 		return nil, err
+	}
+	if bytes.HasPrefix(data, []byte(EncryptedMagic)) {
+		return nil, keyNotSet(name)
 	}
 	return Decode(name, data)
 }

@@ -19,7 +19,8 @@ import (
 // is read only if it has the checksum that the checkpoint names: one that is missing, torn or stale costs a download and nothing else. Any goroutine may use
 // it, and several processes may share the directory.
 type LocalCopies struct {
-	dir string
+	dir    string
+	cipher Cipher // nil without encryption
 
 	// mu guards held.
 	mu   sync.Mutex
@@ -35,6 +36,43 @@ const (
 
 // NewLocalCopies keeps copies in dir, which belongs to it and is made when it is needed.
 func NewLocalCopies(dir string) *LocalCopies { return &LocalCopies{dir: dir, held: map[string]int{}} }
+
+// Encrypt makes l encrypt its copies, and ignore those that are not encrypted. Call it before any other method.
+func (l *LocalCopies) Encrypt(c Cipher) { l.cipher = c }
+
+// DeleteUnencrypted deletes the copies that are not encrypted. No process may be writing one.
+func (l *LocalCopies) DeleteUnencrypted() error {
+	return filepath.WalkDir(l.dir, func(path string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			if encrypted, _ := IsEncrypted(dirAt(filepath.Dir(path)), e.Name()); !encrypted {
+				err = os.Remove(path)
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+}
+
+// read opens the plaintext of a copy, or returns nil.
+func (l *LocalCopies) read(path string) File {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	info, err := f.Stat()
+	if err == nil && l.cipher == nil {
+		return blobFile{f, path, info.Size()}
+	}
+	if err == nil {
+		if plain, err := l.cipher.Decrypt(f, info.Size()); err == nil {
+			return decryptedFile{plain, f, path}
+		}
+	}
+	_ = f.Close() // it was only read
+	return nil
+}
 
 // Sweep deletes the copies of subtasks that no process has run for keepCopies, and marks those that this one runs.
 func (l *LocalCopies) Sweep(now time.Time) error {
@@ -93,31 +131,50 @@ func (c *SubtaskCopies) open(id flow.CheckpointID, sum uint32) File {
 	if c == nil {
 		return nil
 	}
-	f, err := os.Open(filepath.Join(c.dir, copyName(id, sum)))
-	if err != nil {
-		return nil
-	}
-	info, err := f.Stat()
-	if err != nil || !intact(f, info.Size(), sum) {
+	f := c.all.read(filepath.Join(c.dir, copyName(id, sum)))
+	if f != nil && !intact(f, sum) {
 		_ = f.Close() // it was only read
 		return nil
 	}
-	return blobFile{f, f.Name(), info.Size()}
+	return f
+}
+
+// openEncrypted returns an encrypted copy with the given size, or nil. It stands in for path, since ciphertext cannot be linked.
+func (c *SubtaskCopies) openEncrypted(id flow.CheckpointID, sum uint32, size int64) File {
+	if c == nil || c.all.cipher == nil {
+		return nil
+	}
+	f := c.all.read(filepath.Join(c.dir, copyName(id, sum)))
+	if f != nil && f.Size() != size {
+		_ = f.Close() // it was only read
+		return nil
+	}
+	return f
+}
+
+// copyFirst reads from the store what a local copy fails to give, so that a bad copy is not taken for a damaged checkpoint.
+type copyFirst struct{ local, stored io.ReaderAt }
+
+func (r copyFirst) ReadAt(into []byte, offset int64) (int, error) {
+	if n, _ := r.local.ReadAt(into, offset); n == len(into) {
+		return n, nil
+	}
+	return r.stored.ReadAt(into, offset)
 }
 
 // intact reports whether a copy is as it was written. Runs are not read for that: each page is checked when it is used.
-func intact(f *os.File, size int64, sum uint32) bool {
-	if snapshot, err := state.OpenSnapshot(f.Name(), f, size); err == nil && snapshot.HasRuns() {
+func intact(f File, sum uint32) bool {
+	if snapshot, err := state.OpenSnapshot("a local copy", f, f.Size()); err == nil && snapshot.HasRuns() {
 		return snapshot.Check() == nil
 	}
 	h := crc32.New(castagnoli)
-	_, err := io.Copy(h, f)
+	_, err := io.Copy(h, io.NewSectionReader(f, 0, f.Size()))
 	return err == nil && h.Sum32() == sum
 }
 
 // path is where the copy lies of a file that checkpoint id has written, or "".
 func (c *SubtaskCopies) path(id flow.CheckpointID, sum uint32, size int64) string {
-	if c == nil {
+	if c == nil || c.all.cipher != nil {
 		return ""
 	}
 	path := filepath.Join(c.dir, copyName(id, sum))
@@ -131,6 +188,7 @@ func (c *SubtaskCopies) path(id flow.CheckpointID, sum uint32, size int64) strin
 type Copy struct {
 	id   flow.CheckpointID
 	file *os.File
+	to   io.WriteCloser // file, or a writer that encrypts into it
 	err  error
 }
 
@@ -144,6 +202,9 @@ func (c *SubtaskCopies) Begin(id, completed flow.CheckpointID) *Copy {
 	if w.err = errors.Join(os.MkdirAll(c.dir, 0o700), c.prune(id, completed)); w.err == nil {
 		w.file, w.err = os.CreateTemp(c.dir, fmt.Sprintf("%d-unfinished-", int64(id)))
 	}
+	if w.to = w.file; w.err == nil && c.all.cipher != nil {
+		w.to, w.err = c.all.cipher.Encrypt(w.file)
+	}
 	return w
 }
 
@@ -153,7 +214,7 @@ func (c *SubtaskCopies) prune(id, completed flow.CheckpointID) error {
 	for _, e := range entries {
 		if of := writer(e.Name()); of == completed || of >= id-1 {
 			needed[e.Name()] = true
-			for _, o := range olderOf(filepath.Join(c.dir, e.Name())) {
+			for _, o := range c.olderOf(filepath.Join(c.dir, e.Name())) {
 				needed[copyName(writer(o.Name), o.Sum)] = true
 			}
 		}
@@ -167,14 +228,13 @@ func (c *SubtaskCopies) prune(id, completed flow.CheckpointID) error {
 }
 
 // olderOf is the files that a copy builds on; none if it cannot be read.
-func olderOf(path string) []state.SharedFile {
-	f, err := os.Open(path)
-	if err != nil {
+func (c *SubtaskCopies) olderOf(path string) []state.SharedFile {
+	f := c.all.read(path)
+	if f == nil {
 		return nil
 	}
 	defer f.Close()
-	size, _ := f.Seek(0, io.SeekEnd)
-	snapshot, err := state.OpenSnapshot(path, f, size)
+	snapshot, err := state.OpenSnapshot(path, f, f.Size())
 	if err != nil {
 		return nil
 	}
@@ -185,7 +245,7 @@ func olderOf(path string) []state.SharedFile {
 // Write implements io.Writer.
 func (w *Copy) Write(b []byte) (int, error) {
 	if w.file != nil && w.err == nil {
-		_, w.err = w.file.Write(b)
+		_, w.err = w.to.Write(b)
 	}
 	return len(b), nil
 }
@@ -194,6 +254,9 @@ func (w *Copy) Write(b []byte) (int, error) {
 func (w *Copy) End(uploaded bool, sum uint32) error {
 	if w.file == nil {
 		return w.err
+	}
+	if w.err == nil && w.to != w.file {
+		w.err = w.to.Close()
 	}
 	name := w.file.Name()
 	if err := errors.Join(w.err, w.file.Close()); err != nil || !uploaded {

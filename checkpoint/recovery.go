@@ -17,6 +17,8 @@ type StateFiles struct {
 	// Local is how many of the files are local copies.
 	Local int
 	files []File
+	// unencrypted is set for a file that predates the store's encryption.
+	unencrypted bool
 }
 
 // OpenState opens the state file of that name in the store, and the older ones that it builds on.
@@ -69,11 +71,19 @@ func (r Recovery) Open(name string) (*StateFiles, error) {
 // followRuns says where the runs of the state file lie. Files with a local copy are opened in the store only if that copy is of no use.
 func (a *StateFiles) followRuns(r Recovery, name string, older []state.SharedFile) error {
 	files := []state.RunFile{{Name: name, Size: a.Size()}}
+	encrypted := []File{nil} // the encrypted local copy of each file
 	if a.Local > 0 {
 		files[0].Path = r.Copies.path(r.Checkpoint, uint32(r.Sum), a.Size())
+		encrypted[0] = r.Copies.openEncrypted(r.Checkpoint, uint32(r.Sum), a.Size())
 	}
 	for _, o := range older {
+		encrypted = append(encrypted, r.Copies.openEncrypted(writer(o.Name), o.Sum, o.Size))
 		files = append(files, state.RunFile{Name: beside(name, o.Name), Size: o.Size, Path: r.Copies.path(writer(o.Name), o.Sum, o.Size)})
+	}
+	for _, f := range encrypted {
+		if f != nil {
+			a.files = append(a.files, f)
+		}
 	}
 	for i := range files {
 		f := &files[i]
@@ -84,7 +94,9 @@ func (a *StateFiles) followRuns(r Recovery, name string, older []state.SharedFil
 		if err := stored.open(); err != nil {
 			return fmt.Errorf("%s builds on it: %w", name, err)
 		}
-		f.Path = pathOf(stored.file)
+		if f.Path = pathOf(stored.file); encrypted[i] != nil {
+			f.Reader = copyFirst{encrypted[i], stored}
+		}
 	}
 	a.FollowRuns(files)
 	return nil
@@ -156,12 +168,13 @@ func (a *StateFiles) open(r Recovery, name string, local File) (*state.SnapshotF
 		return nil, err
 	}
 	ahead := &prefetcher{File: f}
-	a.files = append(a.files, ahead)
+	a.files, a.unencrypted = append(a.files, ahead), a.unencrypted || predatesEncryption(r.Store, f)
 	snapshot, err := state.OpenSnapshot(name, ahead, f.Size())
-	if err == nil {
-		ahead.plan(snapshot, r.Groups)
+	if err != nil {
+		return nil, unlessEncrypted(r.Store, name, err)
 	}
-	return snapshot, err
+	ahead.plan(snapshot, r.Groups)
+	return snapshot, nil
 }
 
 // Size is that of the newest file, in bytes.

@@ -84,7 +84,7 @@ func FindRestore(s Store, ref string, want Expect) (*Found, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, ok := s.(*Places); !ok && Outside(dir) {
+	if _, ok := withoutEncryption(s).(*Places); !ok && Outside(dir) {
 		return nil, fmt.Errorf("restore %q: it is neither latest, nor an id, nor a path in the store: %w", ref, CheckName(dir))
 	}
 	if id == 0 && ref != "latest" {

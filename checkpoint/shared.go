@@ -27,7 +27,7 @@ func SharedStateFile(id flow.CheckpointID, s flow.SubtaskID, a flow.Attempt) str
 // Lineage is what the state file name consists of, the newest file first, if it is one of the shared files of the job in directory dir. sum is its checksum.
 func Lineage(dir, name string, sum Sum, f *StateFiles) ([]state.SharedFile, error) {
 	file, ok := strings.CutPrefix(name, join(dir, sharedPrefix))
-	if !ok {
+	if !ok || f.unencrypted {
 		return nil, nil
 	}
 	older, err := f.Older()
@@ -38,6 +38,11 @@ func Lineage(dir, name string, sum Sum, f *StateFiles) ([]state.SharedFile, erro
 func LineageOfAll(s Store, dir string, id flow.CheckpointID, name string) (files []state.SharedFile, err error) {
 	if !strings.HasPrefix(name, join(dir, sharedPrefix)) {
 		return nil, nil
+	}
+	if _, encrypts := s.(*Encrypted); encrypts { // see predatesEncryption
+		if encrypted, err := IsEncrypted(s, name); !encrypted {
+			return nil, err
+		}
 	}
 	m, err := Load(s, dir, id)
 	if err != nil {
@@ -143,7 +148,7 @@ func sweepShared(s Store, dir string, term flow.Term, last flow.CheckpointID) er
 		return err
 	}
 	named, err := sharedByName(s, dir)
-	if IsDamage(err) || errors.Is(err, ErrNewer) {
+	if IsDamage(err) || errors.Is(err, ErrNewer) || errors.Is(err, ErrNoKey) {
 		return nil // it is not known which are needed: all are kept
 	}
 	if err != nil {

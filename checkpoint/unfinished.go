@@ -18,6 +18,7 @@ type (
 )
 
 func homeOf(s Store) Store {
+	s = withoutEncryption(s)
 	if p, ok := s.(*Places); ok {
 		return p.home
 	}

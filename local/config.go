@@ -52,6 +52,11 @@ type Config struct {
 	SpillDir string
 	// StateBackend is the backend that uses StateDir: "runs", which is the default, or "pebble" (state.backend.type).
 	StateBackend string
+	// EncryptionKeyFile encrypts the checkpoints in CheckpointDir, decrypts Restore, and implies EncryptTemporaryFiles. The command
+	// "secret new" writes such a file (weir.encryption.key.file).
+	EncryptionKeyFile string
+	// EncryptTemporaryFiles encrypts the files in StateDir and SpillDir, with keys that exist only in memory.
+	EncryptTemporaryFiles bool
 	// DisableChaining runs every operator in its own subtasks (pipeline.operator-chaining.enabled).
 	DisableChaining bool
 	// Debloat limits the data in flight to each subtask, in time; the zero value allows 200 ms

@@ -21,8 +21,10 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/scratch"
+	"github.com/weirstream/weir/internal/vault"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/security/encryption"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
 	"github.com/weirstream/weir/stream"
@@ -111,11 +113,17 @@ func (x *Execution) open(cfg Config, spec *actors.JobSpec) (checkpoint.Store, er
 		}
 		store, ref = dir, strings.TrimPrefix(ref, dir.Root()+string(os.PathSeparator))
 	}
-	if ref == "" {
-		return store, nil
-	}
 	if checkpoint.Outside(ref) {
 		store, where = checkpoint.NewPlaces(store, cfg.CheckpointDir, noBuckets), ""
+	}
+	if keys := encryption.New(encryption.Config{KeyFile: cfg.EncryptionKeyFile}, vault.Config{}); keys != nil {
+		if err := keys.Check(); err != nil {
+			return nil, err
+		}
+		store = keys.Wrap(store)
+	}
+	if ref == "" {
+		return store, nil
 	}
 	found, err := checkpoint.FindRestore(store, ref, checkpoint.Expect{Job: x.graph.Name})
 	if err == nil {
@@ -184,6 +192,10 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 		},
 	}
 	x.env.Scratch = scratch.NewPool(cmp.Or(cfg.SpillDir, cfg.StateDir), cmp.Or(cfg.StateMemory, defaultStateMemory))
+	encrypt := cfg.EncryptTemporaryFiles || cfg.EncryptionKeyFile != ""
+	if encrypt {
+		x.env.Scratch.Encrypt()
+	}
 	var err error
 	if cfg.StateDir != "" {
 		backend := cmp.Or(cfg.StateBackend, disk.Runs)
@@ -192,6 +204,9 @@ func (x *Execution) start(cfg Config, store checkpoint.Store, spec actors.JobSpe
 		}
 		if x.disk, err = disk.OpenTemp(cfg.StateDir, cmp.Or(cfg.StateMemory, defaultStateMemory)); err != nil {
 			return err
+		}
+		if encrypt {
+			x.disk.Encrypt()
 		}
 		x.env.Cold = func(string) (*state.Cold, error) { return x.disk.SubtaskOn(backend) }
 	}

@@ -52,15 +52,12 @@ func (p *process) mark() {
 
 // admit looks for the mark of a member: actors.Env.Admit.
 func (p *process) admit(member string) error {
-	f, err := p.store.Open(path.Join(membersDir, member))
+	err := p.admitKeys(path.Join(membersDir, member))
 	if errors.Is(err, checkpoint.ErrNotFound) {
 		return fmt.Errorf("its execution.checkpointing.dir is not the store that this cluster uses, %s on %s: set it to a location "+
 			"shared by all nodes", p.set.CheckpointDir, p.name)
 	}
-	if err != nil {
-		return err
-	}
-	return f.Close()
+	return err
 }
 
 // sweepMarks removes the marks of members that are gone.

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/vault"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/node/version"
@@ -223,7 +224,7 @@ func programOf(j Job) web.Program {
 }
 
 // given are the parameters of a submission, with the defaults of those that were not given.
-func (a *api) given(s web.Submission) (Job, map[string]string, error) {
+func (a *api) given(ctx context.Context, s web.Submission) (Job, map[string]string, error) {
 	var job Job
 	var err error
 	if s.Executable != "" {
@@ -247,12 +248,12 @@ func (a *api) given(s web.Submission) (Job, map[string]string, error) {
 	if err != nil {
 		return job, nil, web.Invalidf("%v", err)
 	}
-	return job, params, nil
+	return job, params, a.p.authorizeSecrets(ctx, job.Name, params)
 }
 
 // Graph implements web.Jobs.
-func (a *api) Graph(_ context.Context, s web.Submission) (web.Graph, error) {
-	job, params, err := a.given(s)
+func (a *api) Graph(ctx context.Context, s web.Submission) (web.Graph, error) {
+	job, params, err := a.given(ctx, s)
 	if err != nil {
 		return web.Graph{}, err
 	}
@@ -282,7 +283,7 @@ func (a *api) Submit(ctx context.Context, s web.Submission) (string, error) {
 		a.p.host.removing.RLock()
 		defer a.p.host.removing.RUnlock()
 	}
-	job, params, err := a.given(s)
+	job, params, err := a.given(ctx, s)
 	if err != nil {
 		return "", err
 	}
@@ -295,6 +296,8 @@ func (a *api) Submit(ctx context.Context, s web.Submission) (string, error) {
 		return "", &web.NotLeader{Leader: a.leader()}
 	case errors.Is(err, errUncertain):
 		return "", web.Unavailablef("%v: submit it again with the same key", err)
+	case errors.Is(err, vault.ErrUnavailable):
+		return "", web.Unavailablef("%v: submit the job again", err)
 	case errors.Is(err, errFetch):
 		return "", programError(err)
 	case errors.Is(err, metadata.ErrExists):

@@ -14,7 +14,11 @@ import (
 func (a *api) Objects(context.Context) (map[string]string, error) {
 	all := map[string]string{}
 	for _, o := range a.p.records.Objects() {
-		all[o.Key] = o.Value
+		text, err := a.p.unsealObject(o.Key, o.Value)
+		if err != nil {
+			return nil, err
+		}
+		all[o.Key] = text
 	}
 	return all, nil
 }
@@ -27,7 +31,10 @@ func (a *api) PutObject(ctx context.Context, c web.ObjectChange) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	err := metadata.Do(ctx, a.p.adds, term, &metadata.PutObject{Key: c.Key, Old: c.Old, Text: c.Text})
+	change, err := a.p.sealedChange(c.Key, c.Old, c.Text)
+	if err == nil {
+		err = metadata.Do(ctx, a.p.adds, term, change)
+	}
 	switch {
 	case err == nil:
 		return nil

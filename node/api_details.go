@@ -24,7 +24,7 @@ import (
 // graph this binary does not make any more has no vertices.
 func (a *api) details(j metadata.Job, w *web.Job) {
 	a.states(j, w)
-	w.Config = jobConfig(j)
+	w.Config = a.jobConfig(j)
 	graph, err := a.graphOf(j)
 	if err != nil {
 		a.p.log.Debug("a job is shown without its graph", "job", j.ID, "error", err)
@@ -63,9 +63,10 @@ func (a *api) states(j metadata.Job, w *web.Job) {
 	}
 }
 
-func jobConfig(j metadata.Job) web.JobConfig {
+func (a *api) jobConfig(j metadata.Job) web.JobConfig {
 	c := web.JobConfig{Program: j.Name, FromSavepoint: j.Restore, Executable: j.Program, Params: map[string]string{}}
-	for _, arg := range j.Args {
+	args, _ := a.p.argsOf(j) // the key of a job that has ended may be gone
+	for _, arg := range args {
 		k, v, _ := strings.Cut(arg, "=")
 		c.Params[k] = secret.HideBy(maskOf(j.ID), k, v)
 	}

@@ -43,8 +43,15 @@ func (a *api) unmasked(job Job, name, value string) (string, error) {
 		return value, nil
 	}
 	for _, j := range a.p.records.Jobs() {
-		for _, arg := range j.Args {
-			if own, ok := strings.CutPrefix(arg, name+"="); ok && maskOf(j.ID) == mask && secret.HideBy(mask, name, own) == value {
+		if maskOf(j.ID) != mask {
+			continue
+		}
+		args, err := a.p.argsOf(j)
+		if err != nil {
+			return "", web.Invalidf("%v", err)
+		}
+		for _, arg := range args {
+			if own, ok := strings.CutPrefix(arg, name+"="); ok && secret.HideBy(mask, name, own) == value {
 				return own, nil
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/node/cli"
+	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
@@ -35,6 +36,20 @@ func (p *process) ownClient() (*client.Client, error) {
 	return client.New(cfg)
 }
 
+// sqlSession configures a session that runs in this process, with the rights of the user of ctx.
+func (p *process) sqlSession(ctx context.Context, own *client.Client) session.Config {
+	u, known := security.UserOf(ctx)
+	if known {
+		own = own.With(security.UserHeader, u.Encode())
+	}
+	cfg := cli.SQLSession(ctx, own)
+	cfg.Engine.(*sqlengine.Cluster).EncryptTemporaryFiles = p.keys != nil
+	if known {
+		cfg.AllowSecret = func(name string) error { return p.authorizeSecret(u, name, "SQL session") }
+	}
+	return cfg
+}
+
 // CheckSQL implements web.SQLChecker.
 func (a *api) CheckSQL(script string) error {
 	_, err := parser.Parse(script)
@@ -55,10 +70,7 @@ func (a *api) RunSQL(ctx context.Context, script string, send func(web.SQLMessag
 		return err
 	}
 	defer own.Close()
-	if u, ok := security.UserOf(ctx); ok {
-		own = own.With(security.UserHeader, u.Encode())
-	}
-	cfg, explaining := cli.SQLSession(ctx, own), false
+	cfg, explaining := a.p.sqlSession(ctx, own), false
 	cfg.Detach = true
 	cfg.Notes = func(text string) { send(web.SQLMessage{Note: text}) }
 	cfg.Started = func(id string, query bool) {

@@ -66,7 +66,9 @@ func (p *process) openState() error {
 	}
 	p.cold = &coldState{set: p.set, managed: managed, memory: managed}
 	p.cold.scratch = scratch.NewPool(filepath.Join(p.set.DataDir, stateDir), managed)
-	p.env.Scratch = p.cold.scratch
+	if p.env.Scratch = p.cold.scratch; p.set.Encryption.Enabled() {
+		p.cold.scratch.Encrypt()
+	}
 	if p.env.Cold = p.cold.subtask; p.worker == nil {
 		p.env.Lent = func(slots int) { p.cold.holdSlots(p.set.Slots - slots) }
 	}
@@ -76,6 +78,14 @@ func (p *process) openState() error {
 		}
 	})
 	copies := checkpoint.NewLocalCopies(filepath.Join(p.set.DataDir, copiesDir))
+	if p.keys != nil {
+		copies.Encrypt(p.keys)
+	}
+	if p.keys != nil && p.worker == nil {
+		if err := copies.DeleteUnencrypted(); err != nil {
+			return fmt.Errorf("cannot delete the unencrypted local copies of checkpoints: %w", err)
+		}
+	}
 	if p.set.LocalRecovery {
 		p.env.Copies = copies
 	}
@@ -110,6 +120,9 @@ func (c *coldState) subtask(backend string) (_ *state.Cold, err error) {
 	if c.store == nil {
 		if c.store, err = disk.OpenTemp(filepath.Join(c.set.DataDir, stateDir), c.memory); err != nil {
 			return nil, fmt.Errorf("state.backend.type %s: %w", on, err)
+		}
+		if c.set.Encryption.Enabled() {
+			c.store.Encrypt()
 		}
 	}
 	return c.store.SubtaskOn(string(on))

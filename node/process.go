@@ -39,6 +39,7 @@ import (
 	"github.com/weirstream/weir/node/version"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/security/encryption"
 	"github.com/weirstream/weir/timeservice"
 	"github.com/weirstream/weir/web"
 )
@@ -71,7 +72,8 @@ type process struct {
 	records  *metadata.Store   // nil there too
 	adds     metadata.Proposer // raft, for new jobs
 	store    checkpoint.Store
-	places   *checkpoint.Places // is store, once it is open
+	places   *checkpoint.Places // is store without its encryption, once it is open
+	keys     *encryption.Keys   // nil without encryption at rest
 	env      *actors.Env
 	node     *actors.Node
 	host     *host                 // runs programs; nil in their processes
@@ -127,9 +129,10 @@ func startProcessBy(clock timeservice.Clock, set *settings.Settings, jobs []Job,
 	}()
 	defer func() { err = withKey(err) }()
 	for _, step := range []func() error{
-		p.exportKerberos,
-		p.openDir, p.openSecret, p.openTLS, p.openStore, p.openPlaces, p.openHost, p.openControl, p.openState, p.openMemoryGuard,
-		p.openData, p.openActors, p.openHTTP, p.openRaft, p.openGossip, p.serveHTTP, p.openLiveSettings, p.announce, p.openSQL,
+		p.exportKerberos, p.useVault,
+		p.openDir, p.openSecret, p.openTLS, p.openStore, p.openPlaces, p.openKeys, p.openHost, p.openControl, p.openState, p.openMemoryGuard,
+		p.openData, p.openActors, p.openHTTP, p.confineFiles, p.openRaft, p.openGossip, p.serveHTTP,
+		p.openLiveSettings, p.announce, p.openSQL,
 	} {
 		if err := step(); err != nil {
 			return p, err

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/vault"
 	"github.com/weirstream/weir/scheduler"
 )
 
@@ -132,16 +133,25 @@ func (p *process) lead(term flow.Term) error {
 	p.log.Info("this node leads", "term", int64(term))
 	p.leading.Store(int64(term))
 	p.node.Lead(term)
+	if p.keys != nil {
+		p.ended.Go(func() { p.resealCatalog(term) })
+	}
 	return nil
 }
 
-// passing reports whether it may be otherwise soon: a store that cannot be read now. What the store has, or has not, stays.
+// passing reports whether it may be otherwise soon: a store or a Vault server that cannot be read now, or a missing key.
+// What the store has, or has not, stays.
 func passing(err error) bool {
+	if errors.Is(err, vault.ErrUnavailable) || errors.Is(err, checkpoint.ErrNoKey) {
+		return true
+	}
 	var store *storeError
 	if !errors.As(err, &store) {
 		return false
 	}
-	for _, lasting := range []error{checkpoint.ErrNoCheckpoint, checkpoint.ErrIncompatible, checkpoint.ErrDamaged, checkpoint.ErrOtherJob} {
+	for _, lasting := range []error{
+		checkpoint.ErrNoCheckpoint, checkpoint.ErrIncompatible, checkpoint.ErrDamaged, checkpoint.ErrOtherJob, checkpoint.ErrUnencrypted,
+	} {
 		if errors.Is(err, lasting) {
 			return false
 		}

@@ -71,7 +71,11 @@ func (p *process) specOf(j metadata.Job) (actors.JobSpec, error) {
 		return actors.JobSpec{}, fmt.Errorf("job %s: options: %w", j.ID, err)
 	}
 	code := actors.Code{Job: j.Name, Name: registry.ShownName(j), Parallelism: j.Parallelism, Override: o.Override, NoChaining: o.NoChaining, Fingerprint: j.Fingerprint}
-	for _, a := range j.Args {
+	args, err := p.argsOf(j)
+	if err != nil {
+		return actors.JobSpec{}, err
+	}
+	for _, a := range args {
 		k, v, _ := strings.Cut(a, "=")
 		secret.Learn(k, v)
 		code.Params = append(code.Params, actors.Param{Name: k, Value: v})

@@ -104,7 +104,7 @@ const programsDir = "programs"
 const idleProgram = time.Second
 
 func newHost(p *process) *host {
-	l := programs.Library{Store: p.store}
+	l := programs.Library{Store: p.places} // executables are not encrypted
 	return &host{
 		p: p, library: l, copies: programs.NewCopies(l, filepath.Join(p.dir.Path(), programsDir)),
 		masters: map[flow.JobID]*masterProgram{}, workers: map[string]*launched{}, ready: map[string]*readyProgram{},
@@ -169,7 +169,9 @@ func (h *host) begin(ctx context.Context, digest string) (_ *readyProgram, err e
 	}
 	log := &atomic.Pointer[slog.Logger]{}
 	log.Store(h.p.log)
-	proc, err := programs.Start(ctx, programs.Options{Path: path, Line: func(text string) { logLine(log.Load(), text) }})
+	proc, err := programs.Start(ctx, programs.Options{
+		Path: path, Env: h.p.set.Vault.Environ(), Line: func(text string) { logLine(log.Load(), text) },
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -177,6 +179,10 @@ func (h *host) begin(ctx context.Context, digest string) (_ *readyProgram, err e
 		proc.Kill()
 		return nil, fmt.Errorf("the program was built with Weir %s, which uses a different protocol than this node (%s): build it with "+
 			"the release that the nodes run", releaseOf(path), version.Release())
+	}
+	if h.p.keys != nil && !proc.Hello.Encrypts {
+		proc.Kill()
+		return nil, errCannotEncrypt
 	}
 	return &readyProgram{proc, done, log}, nil
 }

@@ -67,7 +67,8 @@ const (
 func serveProgram(jobs []Job) int {
 	heapgoal.Set()
 	p := &program{jobs: jobs, enumerators: map[string]*openEnumerator{}}
-	err := programs.Serve(programs.Hello{Protocol: actors.Protocol, Jobs: jobsOf(jobs), HasRuns: true}, map[string]programs.Handler{
+	hello := programs.Hello{Protocol: actors.Protocol, Jobs: jobsOf(jobs), HasRuns: true, Encrypts: true}
+	err := programs.Serve(hello, map[string]programs.Handler{
 		callWiring: handler(p.wiring), callDiscover: handler(p.discover), callClose: handler(p.close), callCleanUp: handler(p.cleanUp), callWork: handler(p.work),
 		callActors: handler(p.actors), callActor: handler(p.actor), callKill: handler(p.kill), programs.CallVerify: handler(p.verify),
 		callMetrics: handler(p.metrics), callRecent: handler(p.recent), callTraces: handler(p.traces), callProfile: handler(p.profile),
@@ -239,7 +240,9 @@ func startWorker(in workerSettings, jobs []Job, log *slog.Logger, ring *logring.
 		return nil, err
 	}
 	p.dataPort, p.name = ln, in.Name+workerData+at
-	for _, step := range []func() error{p.openTLS, p.openStore, p.openPlaces, p.openControl, p.openState, p.openData, p.openActors, p.openReporters} {
+	for _, step := range []func() error{
+		p.useVault, p.openTLS, p.openStore, p.openPlaces, p.openKeys, p.openControl, p.openState, p.openData, p.openActors, p.openReporters,
+	} {
 		if err := step(); err != nil {
 			p.close()
 			return nil, err

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/secretref"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/metrics/report"
 	"github.com/weirstream/weir/node/settings"
@@ -198,6 +199,9 @@ func passwordOf(r settings.Reporter) (string, error) {
 	name := r.Options["password.file"]
 	if name == "" {
 		return r.Password, nil
+	}
+	if secret.IsReference(name) {
+		return secretref.ResolveSetting(name)
 	}
 	b, err := os.ReadFile(name)
 	return strings.TrimSpace(string(b)), err

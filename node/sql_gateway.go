@@ -7,7 +7,6 @@ import (
 	"net"
 	"strconv"
 
-	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/session"
@@ -37,11 +36,9 @@ func (p *process) openSQL() error {
 		return fmt.Errorf("sql-gateway.endpoint.rest.port: %w", err)
 	}
 	p.log.Info("SQL gateway", "address", "http://"+l.Addr().String())
-	serve := func() error { return sqlengine.ServeWithTokens(p.ctx, l, cli.SQLSession(p.ctx, own), tokens) }
+	serve := func() error { return sqlengine.ServeWithTokens(p.ctx, l, p.sqlSession(p.ctx, own), tokens) }
 	if p.guard != nil {
-		sessionOf := func(u security.User) session.Config {
-			return cli.SQLSession(p.ctx, own.With(security.UserHeader, u.Encode()))
-		}
+		sessionOf := func(u security.User) session.Config { return p.sqlSession(security.WithUser(p.ctx, u), own) }
 		serve = func() error { return sqlengine.ServeUsers(p.ctx, l, p.guard, sessionOf) }
 	}
 	p.ended.Add(1)

@@ -160,7 +160,11 @@ func (p *process) newJob(s *submission, id flow.JobID, run string) (metadata.Job
 	}
 	var err error
 	for _, k := range slices.Sorted(maps.Keys(s.params)) {
-		j.Args = append(j.Args, k+"="+s.params[k])
+		arg, err := p.sealedArg(j.Name, k, s.params[k])
+		if err != nil {
+			return j, none, err
+		}
+		j.Args = append(j.Args, arg)
 	}
 	code := actors.Code{Job: j.Name, Name: registry.ShownName(j), Parallelism: j.Parallelism, NoChaining: !p.set.Chaining}
 	for k, v := range s.params {

@@ -48,6 +48,10 @@ func (g *Guard) Authorize(u User, p Permission, owner func() (string, error)) er
 	switch {
 	case admin:
 		return nil
+	case p.Kind == Secret && rules.grantsSecret(u, p.Name):
+		return nil
+	case p.Kind == Secret:
+		return deny("no rule under secrets in the access file allows it")
 	case p.Action == View && (operator || rules.Roles.Viewer.has(u)):
 		return nil
 	case p.Action == View:

@@ -24,6 +24,7 @@ type Config struct {
 	OIDC         *OIDCConfig        `yaml:"oidc"`
 	Kerberos     *KerberosConfig    `yaml:"kerberos"`
 	Ranger       *RangerConfig      `yaml:"ranger"`
+	Secrets      []SecretRule       `yaml:"secrets"`
 }
 
 // Roles lists the members of the built-in roles.
@@ -106,7 +107,7 @@ func ParseConfig(text []byte, dir string) (*Config, error) {
 	if err := d.Decode(new(any)); !errors.Is(err, io.EOF) {
 		return nil, errors.New("it has more than one YAML document")
 	}
-	if err := errors.Join(c.checkTokens(), c.checkProviders()); err != nil {
+	if err := errors.Join(c.checkTokens(), c.checkProviders(), c.checkSecrets()); err != nil {
 		return nil, err
 	}
 	for _, path := range c.paths() {

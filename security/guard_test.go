@@ -159,6 +159,9 @@ func TestInvalidFiles(t *testing.T) {
 		"oidc: {issuer: 'https://id.example'}":              "client-id",
 		"kerberos: {keytab: a}":                             "realm",
 		"ranger: {url: 'http://r.example', service: a}":     "https",
+		"secrets: [{users: [ann]}]":                         "no names",
+		"secrets: [{names: ['file:/run/*/db']}]":            "only at its end",
+		"secrets: [{names: [weir_ABC]}]":                    "must be env:NAME",
 		"ranger: {}":                                        "either url or file",
 	} {
 		_, err := ParseConfig([]byte(text), "")

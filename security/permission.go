@@ -83,11 +83,13 @@ func UserOf(ctx context.Context) (User, bool) {
 type Kind string
 
 // The kinds. A job is named by its id, an uploaded program by its digest, and a table as catalog.database.table.
+// A secret is named by its reference without the braces.
 const (
 	Cluster Kind = "cluster"
 	Job     Kind = "job"
 	Program Kind = "program"
 	Table   Kind = "table"
+	Secret  Kind = "secret"
 )
 
 // Action is something that is done to an object. It is also the name of an access type in Ranger.
@@ -107,7 +109,8 @@ const (
 	// State reads a job's state, and Trace its traced records.
 	State Action = "state"
 	Trace Action = "trace"
-	// Use gets the definition of a table with its passwords, to read or write it. Alter creates, changes or drops a table.
+	// Use gets the definition of a table with its passwords, to read or write it; or it refers to a secret.
+	// Alter creates, changes or drops a table.
 	Use   Action = "use"
 	Alter Action = "alter"
 	// Administer changes the cluster: its keys, settings, actors and stored snapshots.

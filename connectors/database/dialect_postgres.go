@@ -10,12 +10,23 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx"
+
+	"github.com/weirstream/weir/internal/confine"
 )
 
 // postgresDialect is the dialect of PostgreSQL.
 type postgresDialect struct{}
 
+// checkPostgresFiles covers the options of a URL from which the driver reads files.
+func checkPostgresFiles(s *Server) error {
+	address := strings.ReplaceAll(s.URL+"&", "sslrootcert=system&", "&") // that names the machine's authorities
+	return confine.CheckParameters(address, "sslrootcert", "sslcert", "sslkey", "passfile", "servicefile")
+}
+
 func (postgresDialect) open(s *Server) (*sql.DB, error) {
+	if err := checkPostgresFiles(s); err != nil {
+		return nil, fmt.Errorf("database: %w", err)
+	}
 	db, err := sql.Open("pgx", s.URL)
 	if err != nil {
 		return nil, fmt.Errorf("database: invalid options in the URL of %v", s) // the driver's error would show the password

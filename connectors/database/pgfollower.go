@@ -37,6 +37,9 @@ type pgFollower struct {
 }
 
 func (f *pgFollower) connect(ctx context.Context, replication bool) (*pgconn.PgConn, error) {
+	if err := checkPostgresFiles(&f.Server); err != nil {
+		return nil, err
+	}
 	c, err := pgconn.ParseConfig(f.Server.URL)
 	if err != nil {
 		return nil, fmt.Errorf("cannot parse the connection options of %v", f.Server) // the driver's error shows the password

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/filesystem"
+	"github.com/weirstream/weir/internal/confine"
 	"github.com/weirstream/weir/internal/nearest"
 )
 
@@ -27,6 +28,7 @@ type finder struct {
 	fs      filesystem.FS
 	path    string
 	options *options
+	rules   confine.Checker
 	all     []found
 }
 
@@ -41,7 +43,7 @@ func find(ctx context.Context, at string, o *options) ([]found, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &finder{ctx: ctx, fs: in, path: at, options: o}
+	f := &finder{ctx: ctx, fs: in, path: at, options: o, rules: confine.NewChecker()}
 	if err := f.search(); err != nil {
 		return nil, fmt.Errorf("files: %w", err)
 	}
@@ -112,6 +114,9 @@ func (f *finder) add(name string, info fs.FileInfo) error {
 		return fmt.Errorf("%s has more than the %d files that one source may read; narrow the pattern or move processed "+
 			"files elsewhere", f.path, maxFiles)
 	case info.Mode().IsRegular():
+		if err := checkAllowed(f.rules, name); err != nil {
+			return err
+		}
 		f.all = append(f.all, found{name, info})
 	}
 	return f.ctx.Err()
@@ -176,6 +181,9 @@ func suggestion(path string) string {
 	dir, name := filepath.Split(filepath.Clean(path))
 	if dir == "" {
 		dir = "."
+	}
+	if confine.Check(dir) != nil {
+		return ""
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {

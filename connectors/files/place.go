@@ -6,7 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/filesystem"
+	"github.com/weirstream/weir/internal/confine"
 )
 
 // Canonical returns the canonical form of a path or URL: file:///a becomes /a, and a scheme alias such as s3a:// is
@@ -24,11 +26,25 @@ func inBucket(name string) bool { return filesystem.IsURL(name) }
 
 // systemOf is the file system that has name.
 func systemOf(name string) (filesystem.FS, error) {
+	if err := checkAllowed(confine.NewChecker(), name); err != nil {
+		return nil, fmt.Errorf("files: %w", err)
+	}
 	in, err := filesystem.For(name)
 	if err != nil {
 		return nil, fmt.Errorf("files: %w", err)
 	}
 	return in, nil
+}
+
+// checkAllowed refuses a local path that the node does not let jobs use.
+func checkAllowed(rules confine.Checker, name string) error {
+	if inBucket(name) {
+		return nil
+	}
+	if err := rules.Check(name); err != nil {
+		return connectors.Permanent(err)
+	}
+	return nil
 }
 
 // join is filepath.Join for URLs too.

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/confine"
 )
 
 // Limits of one writer.
@@ -126,6 +127,9 @@ func (w *writer[T]) start(s partState, ext string) (*openPart[T], error) {
 	}
 	s.part = w.next
 	s.part.dir, s.part.ext = join(w.next.dir, s.name), ext
+	if err := checkAllowed(confine.NewChecker(), s.part.dir); err != nil { // a bucket's directory may be a link
+		return nil, fmt.Errorf("files: %w", err)
+	}
 	file, err := w.fs.Stage(s.part.final())
 	if errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("files: %s already exists: two writers have the same run, operator, subtask and attempt, or it was "+

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/filesystem/s3/s3config"
+	"github.com/weirstream/weir/internal/confine"
 )
 
 // storage reaches files by the locations in Iceberg's metadata.
@@ -39,8 +40,18 @@ var buckets = struct {
 	open map[s3config.Options]filesystem.FS
 }{open: map[s3config.Options]filesystem.FS{}}
 
-// resolve returns the file system of a location, and the name that it has there.
+// resolve returns the file system of a location, and the name that it has there. Table metadata may name any location, so each is checked.
 func (s storage) resolve(location string) (filesystem.FS, string, error) {
+	in, name, err := s.systemOf(location)
+	if _, disk := in.(filesystem.Disk); disk {
+		if err := confine.Check(name); err != nil {
+			return nil, "", connectors.Permanent(err)
+		}
+	}
+	return in, name, err
+}
+
+func (s storage) systemOf(location string) (filesystem.FS, string, error) {
 	if path, local := strings.CutPrefix(location, "file:"); local {
 		return filesystem.Disk{}, "/" + strings.TrimLeft(path, "/"), nil
 	}

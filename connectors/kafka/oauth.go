@@ -9,13 +9,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
+	"github.com/weirstream/weir/internal/confine"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -37,9 +37,9 @@ func tokensOf(properties, jaas map[string]string) (func(context.Context) (string
 	switch {
 	case err == nil && at.Scheme == "file":
 		return func(context.Context) (string, error) { // read each time: somebody else renews it
-			token, err := os.ReadFile(at.Path)
+			token, err := confine.ReadFile(at.Path)
 			return strings.TrimSpace(string(token)), err
-		}, nil
+		}, confine.Check(at.Path)
 	case err != nil || at.Scheme != "http" && at.Scheme != "https":
 		return nil, errors.New("OAUTHBEARER needs " + tokenEndpoint + ": the https URL of an identity provider, or the file: URL of a token")
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/connectors/tlsconfig"
+	"github.com/weirstream/weir/internal/confine"
+	"github.com/weirstream/weir/internal/krblogin"
 )
 
 // ClusterOf builds a Cluster from the properties of Kafka's Java clients. It understands:
@@ -80,6 +82,11 @@ func saslOf(properties map[string]string) (s *SASL, err error) {
 			return nil, errors.New("sasl.jaas.config has a password, which the default mechanism GSSAPI does not use: set sasl.mechanism")
 		}
 		s.User, s.Keytab, s.Service = jaas["principal"], jaas["keyTab"], cmp.Or(properties["sasl.kerberos.service.name"], jaas["serviceName"])
+		if s.Keytab != (krblogin.Login{}).OrDefault().Keytab { // every job may log in with the node's own
+			if err := confine.Check(s.Keytab); err != nil {
+				return nil, fmt.Errorf("keyTab in sasl.jaas.config: %w", err)
+			}
+		}
 	}
 	if _, err := s.mechanism(); err != nil {
 		return nil, fmt.Errorf("sasl.mechanism and sasl.jaas.config: %w", err)

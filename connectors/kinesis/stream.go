@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"regexp"
 	"strings"
 	"time"
@@ -24,6 +25,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/confine"
 )
 
 // DefaultGiveUp is the default of Stream.GiveUp.
@@ -91,8 +93,10 @@ func (s *Stream) check() error {
 		return errors.New("kinesis: a session name, external ID, web identity file or STS endpoint needs the ARN of a role")
 	case s.GiveUp < 0:
 		return errors.New("kinesis: GiveUp is negative")
+	case c.WebIdentityFile != os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE"): // every job may use the node's own
+		return confine.Check(c.WebIdentityFile, c.ProfileFile)
 	}
-	return nil
+	return confine.Check(s.Credentials.ProfileFile)
 }
 
 // operation is a method of the SDK's client.

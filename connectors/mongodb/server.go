@@ -20,6 +20,7 @@ import (
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/confine"
 )
 
 // Fingerprints of jobs and UIDs of operators contain these names, so they stay when the types are renamed.
@@ -79,7 +80,16 @@ func (s *Server) uri() string {
 	return scheme + "://" + user + "@" + rest[strings.LastIndexByte(address, '@')+1:]
 }
 
+// checkFiles covers the options of a URI from which the driver reads files.
+func (s *Server) checkFiles() error {
+	return confine.CheckParameters(s.URI, "tlsCAFile", "sslCertificateAuthorityFile", "tlsCertificateKeyFile", "sslClientCertificateKeyFile",
+		"tlsCertificateFile", "tlsPrivateKeyFile")
+}
+
 func (s *Server) check() error {
+	if err := s.checkFiles(); err != nil {
+		return fmt.Errorf("mongodb: %w", err)
+	}
 	switch {
 	case s.GiveUp < 0:
 		return errors.New("mongodb: GiveUp must not be negative")
@@ -104,6 +114,9 @@ type client struct {
 }
 
 func (s *Server) connect() (*client, error) {
+	if err := s.checkFiles(); err != nil {
+		return nil, connectors.Permanent(fmt.Errorf("mongodb: %w", err))
+	}
 	o := options.Client().SetAppName("weir").SetServerSelectionTimeout(min(selectionTimeout, max(s.giveUp(), time.Second))).ApplyURI(s.uri())
 	if s.TLS != nil {
 		o.SetTLSConfig(s.TLS)

@@ -13,6 +13,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/internal/confine"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -62,8 +63,12 @@ func (b *Broker) check() error {
 		return errors.New("rabbitmq: no broker was given: a URL such as amqp://127.0.0.1:5672")
 	}
 	for i, u := range b.URLs {
-		if _, err := amqp.ParseURI(u); err != nil { // the error quotes the password
+		uri, err := amqp.ParseURI(u)
+		if err != nil { // the error quotes the password
 			return fmt.Errorf("rabbitmq: URL %d is not amqp[s]://[USER:PASSWORD@]HOST[:PORT][/VHOST], with special characters percent-encoded", i+1)
+		}
+		if err := confine.Check(uri.CertFile, uri.KeyFile, uri.CACertFile); err != nil {
+			return fmt.Errorf("rabbitmq: URL %d: %w", i+1, err)
 		}
 	}
 	if b.GiveUp < 0 {

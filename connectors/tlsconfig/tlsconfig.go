@@ -9,11 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/weirstream/weir/internal/confine"
 )
 
 // HTTPClient returns an HTTP client that uses the TLS configuration c.
@@ -71,7 +72,7 @@ func readStore(properties map[string]string, store, inline string) ([]byte, erro
 	if path == "" {
 		return []byte(properties[store+"."+inline]), nil
 	}
-	b, err := os.ReadFile(path)
+	b, err := confine.ReadFile(path)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s.location: %w", store, err)

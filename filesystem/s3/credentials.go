@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/secretref"
 )
 
 // maxCredentialsFile, in bytes, is far more than such a file has.
@@ -72,6 +75,9 @@ type fileProvider struct {
 func (p *fileProvider) Retrieve(context.Context) (aws.Credentials, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if secret.IsReference(p.path) {
+		return p.fromReference()
+	}
 	f, err := os.Open(p.path)
 	if err != nil {
 		return aws.Credentials{}, p.wrong(err.Error())
@@ -90,12 +96,32 @@ func (p *fileProvider) Retrieve(context.Context) (aws.Credentials, error) {
 	if err != nil {
 		return aws.Credentials{}, p.wrong(err.Error())
 	}
-	c := parseCredentials(string(data), p.profile)
+	c, err := p.parse(string(data))
+	if err == nil {
+		p.have, p.when, p.size = c, st.ModTime(), st.Size()
+	}
+	return c, err
+}
+
+// fromReference resolves the reference once, since Retrieve is called for each request.
+func (p *fileProvider) fromReference() (_ aws.Credentials, err error) {
+	if p.have.HasKeys() {
+		return p.have, nil
+	}
+	text, err := secretref.ResolveSetting(p.path)
+	if err != nil {
+		return aws.Credentials{}, p.wrong(err.Error())
+	}
+	p.have, err = p.parse(text)
+	return p.have, err
+}
+
+func (p *fileProvider) parse(text string) (aws.Credentials, error) {
+	c := parseCredentials(text, p.profile)
 	if c.AccessKeyID == "" || c.SecretAccessKey == "" {
 		return aws.Credentials{}, p.wrong(fmt.Sprintf("section [%s] must have aws_access_key_id and aws_secret_access_key", p.profile))
 	}
 	c.Source = p.path
-	p.have, p.when, p.size = c, st.ModTime(), st.Size()
 	return c, nil
 }
 

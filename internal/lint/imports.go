@@ -31,6 +31,7 @@ var levels = map[string]int{
 	"security/ranger":     0,
 	"security/oidc":       4,
 	"security/kerberos":   4,
+	"security/encryption": 10,
 	"state":               3,
 	"state/schema":        2,
 	"savepoint":           12,
@@ -85,7 +86,7 @@ var levels = map[string]int{
 	"sim":                 11,
 	"node/settings":       11,
 	"node/tlsfiles":       11,
-	"node/clustersecret":  10,
+	"node/clustersecret":  9,
 	"node/logring":        11,
 	"node/programs":       11,
 	"node/history":        11,
@@ -127,6 +128,10 @@ var levels = map[string]int{
 	"internal/keycache":   0,
 	"internal/preview":    0,
 	"internal/secret":     0,
+	"internal/secretref":  1,
+	"internal/vault":      0,
+	"internal/confine":    0,
+	"internal/cryptfile":  0,
 	"internal/units":      0,
 	"internal/memdisk":    0,
 	"internal/fields":     0,
@@ -142,6 +147,8 @@ var levels = map[string]int{
 	"internal/csvscan":     0,
 
 	"connectors/cassandra": 6,
+
+	"internal/vault/vaulttest": 9,
 
 	"internal/lint": 16,
 }
@@ -196,6 +203,7 @@ var owners = map[string][]string{
 	"github.com/aws/smithy-go":          {"filesystem/s3", "connectors/kinesis"},
 	"github.com/colinmarc/hdfs":         {"filesystem/hdfs"},
 	"github.com/jcmturner/gokrb5":       {"internal/krblogin", "security/kerberos", "connectors/kafka"},
+	"github.com/tink-crypto/tink-go":    {"security/encryption"},
 	"github.com/coreos/go-oidc":         {"security/oidc"},
 	"github.com/rabbitmq/amqp091-go":    {"connectors/rabbitmq"},
 	"go.mongodb.org/mongo-driver":       {"connectors/mongodb"},

@@ -122,10 +122,15 @@ func Hide(name, value string) string { return HideBy(Mask, name, value) }
 
 // HideBy is Hide with another mask.
 func HideBy(mask, name, value string) string {
-	if value != "" && IsName(name) {
+	if value != "" && IsName(name) && !IsReference(value) {
 		return mask
 	}
-	return Replace(value, func(string) string { return mask })
+	return Replace(value, func(s string) string {
+		if IsReference(s) {
+			return s
+		}
+		return mask
+	})
 }
 
 // HideAll is a copy of named values with Mask for their secrets.

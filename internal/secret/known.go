@@ -56,7 +56,7 @@ func Learn(name, value string) {
 
 // isPlaceholder reports whether a value only stands for a secret, as in a hint or behind a mask.
 func isPlaceholder(s string) bool {
-	return strings.HasPrefix(s, Mask) || strings.Trim(s, ".…*") == "" || slices.Contains(words, strings.ToLower(s))
+	return IsReference(s) || strings.HasPrefix(s, Mask) || strings.Trim(s, ".…*") == "" || slices.Contains(words, strings.ToLower(s))
 }
 
 func remember(s string) {

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
@@ -265,6 +267,17 @@ func TestCompletion(t *testing.T) {
 	completionTimeout = usual
 	if code, out, _ := node(t, nil, "__complete", "info", "--node", "127.0.0.1:1", ""); code != 0 || strings.TrimSpace(out) != ":4" {
 		t.Errorf("without a cluster: status %d, %s", code, out)
+	}
+}
+
+func TestCompletionKeepsCredentials(t *testing.T) {
+	c := &cobra.Command{}
+	new(connectFlags).add(c)
+	if err := c.ParseFlags([]string{"--kerberos=HTTP/weir", "--secret-file", "cluster.secret"}); err != nil {
+		t.Fatal(err)
+	}
+	if f := connectFlagsOf(c); f.kerberos != "HTTP/weir" || f.secretFile != "cluster.secret" {
+		t.Errorf("%+v", f)
 	}
 }
 

@@ -202,6 +202,8 @@ func connectFlagsOf(c *cobra.Command) *connectFlags {
 	f.key, _ = fl.GetString("key")
 	f.tlsName, _ = fl.GetString("tls-name")
 	f.tokenFile, _ = fl.GetString("token-file")
+	f.secretFile, _ = fl.GetString("secret-file")
+	f.kerberos, _ = fl.GetString("kerberos")
 	return &f
 }
 

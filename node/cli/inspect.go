@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/checkpoint/inspect"
 	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/internal/units"
+	"github.com/weirstream/weir/security/encryption"
 )
 
 // inspectCommand looks into a checkpoint without a cluster.
@@ -24,7 +25,7 @@ func inspectCommand() *cobra.Command {
 		Long: "List the operators and states in a checkpoint or savepoint, or print the entries of one state as JSON lines.\n" +
 			"PATH is a local directory or s3://bucket/directory. It names a savepoint, a checkpoint, or a job's checkpoint\n" +
 			"directory, in which case the latest checkpoint is used. S3 access uses the same settings and credentials as a\n" +
-			"node: see s3.endpoint in node config --all.\n" +
+			"node: see s3.endpoint in node config --all. An encrypted checkpoint needs the node's weir.encryption.* settings.\n" +
 			stateNames,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) < 1 || len(args) > 3 || len(args) == 1 && key() != nil {
@@ -72,18 +73,28 @@ func (f *settingFlags) addForBuckets(c *cobra.Command) {
 // openCheckpoint finds a checkpoint in a directory of this machine, or in a bucket.
 func openCheckpoint(c *cobra.Command, f *settingFlags, path string) (*inspect.Checkpoint, error) {
 	if !filesystem.IsURL(path) {
-		return inspect.Open(path)
+		if found, err := inspect.Open(path); !errors.Is(err, checkpoint.ErrNoKey) {
+			return found, err
+		}
 	}
 	set, err := f.read(c)
 	if err != nil {
 		return nil, err
+	}
+	keys := encryption.New(set.Encryption, set.Vault)
+	if !filesystem.IsURL(path) {
+		dir, ref, err := checkpoint.OpenPath(path)
+		if err != nil {
+			return nil, err
+		}
+		return inspect.OpenIn(keys.Wrap(dir), strings.TrimLeft(ref, "./"), path)
 	}
 	root, at := filesystem.SplitURL(filesystem.Canonical(path))
 	store, err := checkpoint.OpenURL(root, set.FileSystems())
 	if err != nil {
 		return nil, err
 	}
-	return inspect.OpenIn(store, strings.TrimRight(at, "/"), path)
+	return inspect.OpenIn(keys.Wrap(store), strings.TrimRight(at, "/"), path)
 }
 
 func stateTable(all []inspect.State) *grid {

@@ -234,7 +234,7 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 		return err
 	}
 	defer x.Close()
-	for _, w := range append(slices.Clip(graph.Graph().Warnings), ignoredVariables()) {
+	for _, w := range append(slices.Clip(graph.Graph().Warnings), ignoredVariables(keyFileEnv)) {
 		if w != "" {
 			fmt.Fprintln(errOut, "note:", w)
 		}
@@ -263,17 +263,26 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 	return nil
 }
 
-// ignoredVariables warns of the node settings in the environment, which --local does not read; "" if there are none.
-func ignoredVariables() string {
-	names := settings.Variables(os.Environ())
+// keyFileEnv is the variable of weir.encryption.key.file.
+const keyFileEnv = "WEIR_ENCRYPTION_KEY_FILE"
+
+// ignoredVariables warns of the node settings in the environment that are not among those read; "" if there are none.
+func ignoredVariables(read ...string) string {
+	names := slices.DeleteFunc(settings.Variables(os.Environ()), func(name string) bool { return slices.Contains(read, name) })
 	if len(names) == 0 {
 		return ""
 	}
 	return "ignored variables (they configure nodes, and --local starts none): " + strings.Join(names, ", ")
 }
 
-// localSettings has -D count with --local too.
+// localSettings applies -D, and the variable of weir.encryption.key.file, to a run with --local.
 func (f *runFlags) localSettings(cfg *local.Config, job *stream.Job) error {
+	for _, name := range []string{"WEIR_ENCRYPTION_VAULT_KEY", "WEIR_ENCRYPTION_STRICT"} {
+		if os.Getenv(name) != "" {
+			return usageError{fmt.Errorf("%s needs a cluster: with --local, only %s applies", name, keyFileEnv)}
+		}
+	}
+	cfg.EncryptionKeyFile = os.Getenv(keyFileEnv)
 	sub, _, err := f.submission(nil, "", false)
 	if err != nil || len(sub.Settings) == 0 {
 		return err

@@ -90,6 +90,9 @@ type planned struct {
 	jobs []sql.Job
 }
 
+// RunsInsertsElsewhere implements sql.Remote.
+func (*planned) RunsInsertsElsewhere() bool { return true }
+
 func (p *planned) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 	if !j.Query {
 		p.jobs = append(p.jobs, j)

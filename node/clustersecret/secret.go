@@ -11,6 +11,9 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/secretref"
 )
 
 const (
@@ -56,7 +59,7 @@ func Create(path string) (*Secret, error) {
 	return Parse(text)
 }
 
-// Read reads a secret file.
+// Read reads a secret file, or resolves a reference such as ${env:NAME} to its content.
 func Read(path string) (*Secret, error) {
 	if strings.HasPrefix(path, prefix) {
 		return nil, errors.New("this is the secret itself: give the name of the file that contains it")
@@ -79,6 +82,9 @@ func Read(path string) (*Secret, error) {
 }
 
 func readFile(path string) (string, error) {
+	if secret.IsReference(path) {
+		return secretref.ResolveSetting(path)
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return "", err
@@ -143,6 +149,14 @@ func (s *Secret) GossipKeys() (keys [][]byte) {
 		keys = append(keys, one.derive("gossip key", size))
 	}
 	return keys
+}
+
+// EncryptionKeys returns the AES-256 keys for data at rest, each with a fingerprint of 8 bytes. The first encrypts, and all decrypt.
+func (s *Secret) EncryptionKeys() (fingerprints, keys [][]byte) {
+	for _, one := range s.all {
+		fingerprints, keys = append(fingerprints, one.derive("fingerprint", 2*fingerprintSize)), append(keys, one.derive("data key", size))
+	}
+	return fingerprints, keys
 }
 
 // Tokens returns the bearer tokens for HTTP. The first is sent, and all are accepted.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -34,11 +35,15 @@ type Hello struct {
 	Jobs     []Job  `json:"jobs"`
 	// HasRuns is false for programs of the releases in which the state backend runs was called pebble.
 	HasRuns bool `json:"has-runs,omitempty"`
+	// Encrypts is false for programs of the releases that would ignore the settings weir.encryption.*.
+	Encrypts bool `json:"encrypts,omitempty"`
 }
 
 // Options say how a process is started.
 type Options struct {
 	Path string
+	// Env is added to the environment of the node.
+	Env []string
 	// Line is given what the program prints, line by line, from other goroutines.
 	Line func(text string)
 }
@@ -79,7 +84,7 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 		return nil, errors.Join(err, fromNode.Close(), to.Close())
 	}
 	p := &Process{cmd: exec.Command(o.Path), to: to, gone: make(chan struct{}), calls: map[int64]chan message{}}
-	p.cmd.Env = append(os.Environ(), Env+"="+release)
+	p.cmd.Env = slices.Concat(os.Environ(), o.Env, []string{Env + "=" + release})
 	p.cmd.ExtraFiles = []*os.File{fromNode, toNode}
 	p.cmd.WaitDelay = tailTime
 	lines := &lineWriter{line: func(text string) {

@@ -167,6 +167,9 @@ func isLoopback(host string) bool {
 func (s *Settings) check() []error {
 	errs := append(s.checkTLS(), s.checkPorts()...)
 	wrong := func(format string, a ...any) { errs = append(errs, fmt.Errorf(format, a...)) }
+	if s.Encryption.Strict && !s.Encryption.Enabled() {
+		wrong("weir.encryption.strict needs weir.encryption.key.file or weir.encryption.vault.key")
+	}
 	if !s.Roles.Has(cluster.JobManager) && len(s.Join) == 0 {
 		wrong("weir.node.roles is taskmanager (%s): such a node must join a cluster; set weir.join", s.source("weir.node.roles"))
 	}
@@ -290,7 +293,7 @@ func (s *Settings) Warnings() (all []string) {
 func (s *Settings) readable() (all []string) {
 	for _, f := range append(s.declaredSecretFiles(), []secretFile{
 		{"weir.http.token.file", s.HTTPTokenFile}, {"weir.gossip.keys.file", s.GossipKeysFile}, {"weir.tls.key.file", s.TLS.KeyFile},
-		{"weir.secret.file", s.SecretFile},
+		{"weir.secret.file", s.SecretFile}, {"weir.vault.token.file", s.Vault.TokenFile}, {"weir.encryption.key.file", s.Encryption.KeyFile},
 	}...) {
 		if f.path == "" {
 			continue

@@ -11,7 +11,8 @@
 //
 // Start with settings.go (the struct and its defaults) and keys.go (the keys and their descriptions). Then: field.go
 // and amount.go (parsing and printing values), source.go (the sources, and Read), file.go (the YAML file), check.go
-// (rules that involve several keys), unknown.go (errors for unknown keys), print.go (output). Flink's files are handled
+// (rules that involve several keys), unknown.go (errors for unknown keys), print.go (output), secrets.go
+// (references to secrets, Vault and encryption). Flink's files are handled
 // in flinkfile.go (their two formats), flinkkeys.go (Flink's keys), flink.go and flinknetwork.go (the translation), and
 // migrate.go (printing the equivalent file).
 //

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/metrics/report"
 )
 
@@ -276,6 +277,9 @@ func (t *translation) objectStorage() {
 // secret takes a value that is never shown. A Weir file would name a file for it in the key instead.
 func (t *translation) secret(key, instead string) string {
 	v := t.take(key)
+	if secret.HasReference(v.value) {
+		t.errs = append(t.errs, fmt.Errorf("%s cannot refer to a secret: use %s", v.written, instead))
+	}
 	if v.value != "" {
 		t.s.inline = append(t.s.inline, inlineSecret{v.written, instead})
 	}

@@ -78,6 +78,16 @@ func TestSecretsOfAFlinkFileAreUsedAndNeverShown(t *testing.T) {
 	}
 }
 
+func TestKerberosContextsAreReportedAsNotNeeded(t *testing.T) {
+	s := read(t, Sources{Config: flinkFile(t, "config.yaml", "security.kerberos.login.keytab: /etc/flink.keytab\n"+
+		"security.kerberos.login.contexts: Client,KafkaClient\n")})
+	warnings := strings.Join(s.Warnings(), "\n")
+	if s.Keytab != "/etc/flink.keytab" || !strings.Contains(warnings, "security.kerberos.login.contexts") ||
+		!strings.Contains(warnings, forKerberos) {
+		t.Errorf("the keytab is %q, and the warnings are:\n%s", s.Keytab, warnings)
+	}
+}
+
 func TestFlinkFilesThatAreRefused(t *testing.T) {
 	for line, want := range map[string]string{
 		"taskmanager.numberOfTaskSlot: 4":                  "did you mean taskmanager.numberOfTaskSlots?",

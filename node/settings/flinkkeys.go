@@ -67,6 +67,7 @@ const (
 	forClusters  = "options of YARN, Kubernetes or Mesos deployments, which a node does not read"
 	forKeystores = "Java's keystores are not read: TLS uses weir.secret.file or weir.tls.*, and version 1.3"
 	forHadoop    = "set HADOOP_CONF_DIR instead"
+	forKerberos  = "not needed, because Kafka with GSSAPI and HDFS always use the node's Kerberos login"
 	noEquivalent = "Weir has no equivalent"
 	noReporter   = "Weir has no such reporter: see docs/WATCH.md"
 	overridden   = "another key takes precedence"
@@ -88,6 +89,7 @@ var reasons = []struct {
 	}},
 	{forClusters, []string{"yarn.", "kubernetes.", "mesos.", "containerized.", "execution.target", "$internal.", "slotmanager."}},
 	{forHadoop, []string{"env.hadoop.conf.dir", "fs.hdfs."}},
+	{forKerberos, []string{"security.kerberos.login.contexts"}},
 	{forKeystores, []string{"security.ssl."}},
 	{notNeeded, []string{
 		"env.java.", "classloader.", "plugin.", "akka.", "pekko.", "blob.", "high-availability", "recovery.", "zookeeper.",

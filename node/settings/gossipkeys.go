@@ -18,7 +18,7 @@ func (s *Settings) GossipKeys() ([][]byte, error) {
 	if s.GossipKeysFile == "" {
 		return nil, nil
 	}
-	data, err := readAll(s.GossipKeysFile, maxKeysFile)
+	data, err := readSecret(s.GossipKeysFile, maxKeysFile)
 	if err != nil {
 		return nil, fmt.Errorf("weir.gossip.keys.file %s (%s): %w", s.GossipKeysFile, s.source("weir.gossip.keys.file"), err)
 	}

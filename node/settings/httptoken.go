@@ -17,7 +17,7 @@ func (s *Settings) HTTPToken() (string, error) {
 	if s.HTTPTokenFile == "" {
 		return "", nil
 	}
-	data, err := readAll(s.HTTPTokenFile, maxTokenFile)
+	data, err := readSecret(s.HTTPTokenFile, maxTokenFile)
 	if err != nil {
 		return "", fmt.Errorf("weir.http.token.file %s (%s): %w", s.HTTPTokenFile, s.source("weir.http.token.file"), err)
 	}

@@ -69,6 +69,7 @@ var rows = sync.OnceValue(func() []row {
 		{"Log", logRows()},
 		{"Addresses", addressRows()},
 		{"Security", securityRows()},
+		{"Secrets, files and encryption at rest", secretRows()},
 		{"Liveness", livenessRows()},
 		{"Slots and scheduling", slotRows()},
 		{"Memory guard", memoryGuardRows()},

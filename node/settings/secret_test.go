@@ -55,3 +55,17 @@ func TestWorkerPorts(t *testing.T) {
 		t.Errorf("no warning about a narrow range: %v", err)
 	}
 }
+
+func TestSecretSettingsThatAreRefused(t *testing.T) {
+	for define, want := range map[string]string{
+		"weir.encryption.strict=true":    "needs weir.encryption.key.file",
+		"weir.encryption.vault.key=weir": "MOUNT/NAME",
+		"weir.tls.key.file=${env:KEY}":   "cannot refer to a secret",
+		"weir.secret.file=${env:KEY":     "malformed reference",
+		"weir.files.allowed=/data,out":   "absolute paths",
+	} {
+		if _, err := Read(Sources{Define: strings.Fields(define)}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", define, err)
+		}
+	}
+}

@@ -9,7 +9,9 @@ import (
 	"github.com/weirstream/weir/cluster/consensus"
 	"github.com/weirstream/weir/cluster/membership"
 	"github.com/weirstream/weir/filesystem/s3/s3config"
+	"github.com/weirstream/weir/internal/vault"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/security/encryption"
 )
 
 // Settings is the configuration of a node. Read creates and validates it, and it is not modified afterwards. The table
@@ -60,6 +62,12 @@ type Settings struct {
 	Submit bool
 	// AccessFile has the users and their rights, and AuditFile gets what they do.
 	AccessFile, AuditFile string
+	// AllowedDirs, unless it is empty, has the only local directories that jobs in the node's process may use.
+	AllowedDirs []string
+	// Vault is the server for references to secrets, and for Encryption.
+	Vault vault.Config
+	// Encryption names the keys for data at rest.
+	Encryption encryption.Config
 	// Keytab, Principal and KerberosConfig are the login of jobs to Kafka and HDFS.
 	Keytab, Principal, KerberosConfig string
 	// StrictSecrets gives the passwords of the catalog only to clients that ask for them.

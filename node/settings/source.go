@@ -147,6 +147,10 @@ func Read(src Sources) (*Settings, error) {
 func (s *Settings) read(src *Sources, all []given, errs []error) (*Settings, error) {
 	s.origin, s.given = *src, all
 	for i, g := range all {
+		if err := checkReference(g); err != nil {
+			errs = append(errs, err)
+			continue
+		}
 		r := rowOf(g.key)
 		if r == nil {
 			taken, err := s.takeReporter(g)

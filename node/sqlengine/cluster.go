@@ -24,6 +24,9 @@ type Cluster struct {
 	Compare func(ctx context.Context, against string, next sql.Job) (string, error)
 }
 
+// RunsInsertsElsewhere implements sql.Remote.
+func (*Cluster) RunsInsertsElsewhere() bool { return true }
+
 // Changes implements sql.Comparer.
 func (c *Cluster) Changes(ctx context.Context, against string, next sql.Job) (string, error) {
 	return c.Compare(ctx, against, next)

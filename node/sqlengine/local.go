@@ -29,6 +29,8 @@ type Local struct {
 	Progress func(p *actors.Progress)
 	// Warnings receives the warnings of change data capture, one per line. They are dropped if it is nil.
 	Warnings io.Writer
+	// EncryptTemporaryFiles is local.Config.EncryptTemporaryFiles for all jobs.
+	EncryptTemporaryFiles bool
 
 	mu     sync.Mutex // guards what follows
 	number int        // of the newest job
@@ -88,7 +90,7 @@ func backendAndRestarts(cfg *local.Config, j sql.Job) error {
 
 // Start implements sql.Engine.
 func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
-	cfg := local.Config{Log: connectorWarnings(l.Warnings)}
+	cfg := local.Config{Log: connectorWarnings(l.Warnings), EncryptTemporaryFiles: l.EncryptTemporaryFiles}
 	var err error
 	if cfg.Parallelism, err = j.Settings.Parallelism(); err != nil {
 		return nil, err

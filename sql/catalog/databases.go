@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
-	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/parser"
 )
 
@@ -21,7 +20,7 @@ func (s *Session) CreateCatalog(c *ast.CreateCatalog) error {
 	if optionOf(c.Options, "type") == "" {
 		return ast.Errorf(c, "the catalog has no type; write WITH ('type' = '%s')", inMemory)
 	}
-	external, err := connector.NewCatalog(c.Name, c.Options)
+	external, err := s.open(c.Name, c.Options)
 	if err != nil {
 		return ast.Errorf(c, "%s", err)
 	}
@@ -33,7 +32,7 @@ func (s *Session) CreateCatalog(c *ast.CreateCatalog) error {
 	if slices.Contains(catalogs, c.Name) {
 		return s.placeAgain(c, ofCatalog, []string{c.Name}, text, c.IfNotExists)
 	}
-	if err := s.put(keyOf(ofCatalog, c.Name), "", text); err != nil || external != nil {
+	if err := s.put(keyOf(ofCatalog, c.Name), "", text); err != nil || external.catalog != nil {
 		return err
 	}
 	database := firstDatabase
@@ -72,12 +71,12 @@ func (s *Session) AlterCatalog(a *ast.AlterCatalog) error {
 	for _, key := range slices.Sorted(maps.Keys(options)) {
 		sorted = append(sorted, ast.Option{Key: key, Value: options[key]})
 	}
-	external, err := connector.NewCatalog(c.Name, sorted)
+	external, err := s.open(c.Name, sorted)
 	if err != nil {
 		return ast.Errorf(a, "%s", err)
 	}
 	text := optionsText("CREATE CATALOG "+Quote(c.Name), *cmp.Or(a.Comment, &c.Comment), sorted)
-	if err := s.store.Put(keyOf(ofCatalog, c.Name), old, text); err != nil || external != nil {
+	if err := s.store.Put(keyOf(ofCatalog, c.Name), old, text); err != nil || external.catalog != nil {
 		return err
 	}
 	return s.CreateDatabase(&ast.CreateDatabase{Name: ast.Name{Parts: []string{c.Name, cmp.Or(options["default-database"], firstDatabase)}}, IfNotExists: true})

@@ -39,7 +39,7 @@ func (s *Session) createExternal(c connector.EditableCatalog, t, def *ast.Create
 	if err := s.checkPlace(t.Name, path); err != nil {
 		return false, err
 	}
-	exists := func() bool { e, _ := externalEntry(c, path); return e != nil }
+	exists := func() bool { e, _ := externalEntry(mounted{catalog: c}, path); return e != nil }
 	if !exists() {
 		err = s.edit(t.Name, path[0], false, func() error { return c.CreateTable(path[1], path[2], def) })
 		if err == nil || !exists() {

@@ -27,6 +27,7 @@ type mounted struct {
 	text    string
 	catalog connector.Catalog // nil for one whose tables are in the Store
 	first   string            // its option default-database
+	secrets []expansion
 }
 
 // mount opens a catalog of the Store, whose entries are all.
@@ -43,10 +44,11 @@ func (s *Session) mount(all map[string]string, name string) (mounted, error) {
 	if !ok {
 		return mounted{}, errors.Join(fmt.Errorf("the entry of the catalog %s cannot be read", name), err)
 	}
-	m := mounted{text: text, first: optionOf(c.Options, "default-database")}
-	if m.catalog, err = connector.NewCatalog(name, c.Options); err != nil {
+	m, err := s.open(name, c.Options)
+	if err != nil {
 		return mounted{}, fmt.Errorf("catalog %s: %w", name, err)
 	}
+	m.text, m.first = text, optionOf(c.Options, "default-database")
 	s.mounts[name] = m
 	return m, nil
 }
@@ -77,11 +79,11 @@ func optionOf(options []ast.Option, key string) (value string) {
 }
 
 // externalEntry asks a catalog for a table; nil for none.
-func externalEntry(c connector.Catalog, path []string) (*Entry, error) {
-	definition, err := c.Table(path[1], path[2])
+func externalEntry(m mounted, path []string) (*Entry, error) {
+	definition, err := m.catalog.Table(path[1], path[2])
 	var e *Entry
 	if err == nil && definition != "" {
-		e, err = readEntry(path, "CREATE TABLE "+quotePath(path)+" "+definition)
+		e, err = readEntry(path, "CREATE TABLE "+quotePath(path)+" "+m.withReferences(definition))
 	}
 	if err == nil && e != nil {
 		err = checkTable(e.Table)

@@ -35,6 +35,8 @@ type Session struct {
 	Repeated bool
 	// Warn is told when a definition differs from the stored one; nil for nobody.
 	Warn func(text string)
+	// Resolve returns the value of a reference to a secret in the options of a catalog. If it is nil, any secret may be used.
+	Resolve func(reference string) (string, error)
 
 	store     Store
 	connect   Connect
@@ -95,7 +97,7 @@ func (s *Session) Entry(path []string) (*Entry, error) {
 	if m, err := s.mount(all, path[0]); err != nil {
 		return nil, err
 	} else if m.catalog != nil {
-		return externalEntry(m.catalog, path)
+		return externalEntry(m, path)
 	}
 	return s.permanent(all, key, path)
 }

@@ -65,7 +65,9 @@ func (s *Session) build(j *plan.Job, name string, statements ...ast.Node) (Job, 
 		return Job{}, err
 	}
 	job := Job{Name: name, Graph: graph, Settings: s.Settings, Bounded: true, Unused: s.warn, Dropped: s.config.Dropped}
-	_, job.Query = statements[0].(*ast.Query)
+	if _, job.Query = statements[0].(*ast.Query); job.Query && s.unresolved != nil {
+		return Job{}, fmt.Errorf("a query runs in the client's process, which %w", s.unresolved)
+	}
 	for _, n := range graph.Graph().Nodes {
 		job.Bounded = job.Bounded && (n.Source == nil || n.Source.Bounded)
 	}
@@ -344,9 +346,9 @@ func (s *Session) replay(j *plan.Job, script string, inserts []*ast.Insert) (str
 func Replay(name, script string, names map[string]string) (*stream.Job, error) {
 	var c capture
 	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1)}
-	s := New(Config{Store: catalog.NewMemory(), Engine: &c, Settings: settings, Names: names})
+	s := New(Config{Store: catalog.NewMemory(), Engine: &c, Settings: settings, Names: names, AllowSecret: writtenIn(script)})
 	if err := s.Run(context.Background(), script); err != nil {
-		return nil, err
+		return nil, s.withOutage(err)
 	}
 	if c.job.Graph == nil {
 		return nil, errors.New("the script has no INSERT")

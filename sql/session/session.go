@@ -92,6 +92,8 @@ type Config struct {
 	Redefine bool
 	// Names are other UIDs for steps with state: see plan.Changes.
 	Names map[string]string
+	// AllowSecret is asked before a reference to a secret is resolved, with a name such as env:NAME. nil allows all.
+	AllowSecret func(name string) error
 	// Settings to begin with.
 	Settings Settings
 }
@@ -106,6 +108,8 @@ type Session struct {
 	running  []Execution
 	warnings []string // for SHOW WARNINGS
 	ignored  []string // the warnings of the job that is being planned
+
+	unresolved error // about the first secret that the current statement could not resolve
 }
 
 // New makes a session.
@@ -124,6 +128,7 @@ func New(c Config) *Session {
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
 	s.Catalog.Check, s.Catalog.Redefine, s.Catalog.Warn = s.checkTable, c.Redefine, s.warn
 	s.Catalog.Repeated = c.Into != nil
+	s.Catalog.Resolve = func(reference string) (string, error) { return s.resolve(reference, false) }
 	return s
 }
 
@@ -144,7 +149,7 @@ func (s *Session) connect(path []string, def *ast.CreateTable) (plan.Connector, 
 		return nil, err
 	}
 	ignored := func(keys []string, reason string) { s.ignore("options of table "+path[len(path)-1], reason, keys...) }
-	return table.New(path, def, table.Env{Out: s.config.Out, Err: s.config.Err, Zone: set.Zone, Ignored: ignored})
+	return s.newTable(path, def, table.Env{Out: s.config.Out, Err: s.config.Err, Zone: set.Zone, Ignored: ignored})
 }
 
 // ErrQuit is what QUIT and EXIT return.
@@ -163,7 +168,7 @@ func (s *Session) Run(ctx context.Context, script string) error {
 
 // Execute runs one statement of a script.
 func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) error {
-	s.ignored = nil
+	s.ignored, s.unresolved = nil, nil
 	err := s.execute(ctx, p.Statement, script)
 	return ast.Locate(script, err)
 }

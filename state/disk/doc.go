@@ -15,7 +15,7 @@
 // their indexes and no entries.
 //
 // Read store.go, engine.go, area.go, tree.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go,
-// view.go, readahead.go, temp.go, deletion.go; for checkpoints stored.go, upload.go, sharing.go, adopt.go, transfer.go,
+// view.go, readahead.go, temp.go, deletion.go, encrypted.go; for checkpoints stored.go, upload.go, sharing.go, adopt.go, transfer.go,
 // format1.go.
 //
 //	I1  What a view shows does not change, and a view that is open when its subtask ends is closed by it.

@@ -3,7 +3,6 @@ package protobuf
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -13,6 +12,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/weirstream/weir/internal/confine"
 )
 
 // Type is a message type that is loaded at run time.
@@ -23,7 +24,7 @@ type Type struct {
 // LoadType finds a message type in a descriptor set, by its full name, such as shop.Order, or by the name of its Java class. The commands
 // protoc --include_imports --descriptor_set_out=FILE and buf build -o FILE write such a file.
 func LoadType(path, message string) (*Type, error) {
-	b, err := os.ReadFile(path)
+	b, err := confine.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("protobuf: the descriptor set: %w", err)
 	}

@@ -42,6 +42,12 @@ func newEnvironment(h *host) *environment {
 	return e
 }
 
+// RunsInsertsElsewhere implements session.Remote.
+func (e *environment) RunsInsertsElsewhere() bool {
+	remote, ok := e.Engine.(session.Remote)
+	return ok && remote.RunsInsertsElsewhere()
+}
+
 // Start implements session.Engine.
 func (e *environment) Start(ctx context.Context, j session.Job) (session.Execution, error) {
 	x, err := e.Engine.Start(ctx, j)
