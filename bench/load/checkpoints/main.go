@@ -70,7 +70,7 @@ func run(ctx context.Context, o *options) (err error) {
 	launcher := launch.New()
 	defer launcher.Close()
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 3, ' ', 0)
-	rows, verdicts := "checkpoints under backpressure\tcompleted\tmedian\tlongest\tin flight\n", ""
+	rows, verdicts := "checkpoints under backpressure\tcompleted\tmedian\tlongest\tmedian as reported\tin flight\n", ""
 	for i, pair := range pairs {
 		var medians []time.Duration
 		for k, s := range pair {
@@ -83,7 +83,8 @@ func run(ctx context.Context, o *options) (err error) {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}
 			medians = append(medians, m.median())
-			rows += fmt.Sprintf("%s\t%d\t%v\t%v\t%d KB\n", s.name, len(m.durations), m.median(), m.longest(), m.inFlight>>10)
+			rows += fmt.Sprintf("%s\t%d\t%v\t%v\t%v\t%d KB\n",
+				s.name, len(m.durations), m.median(), m.longest(), m.reported[len(m.reported)/2], m.inFlight>>10)
 		}
 		if len(medians) == 2 {
 			goal := "met"

@@ -22,6 +22,7 @@ const pollEvery = 500 * time.Millisecond
 type engine struct {
 	process *launch.Process
 	port    int
+	acked   map[int64]time.Duration // results of untilLastAck, by checkpoint
 }
 
 func (e *engine) get(ctx context.Context, path string, answer any) error {
@@ -71,8 +72,10 @@ func (e *engine) stop() {
 
 // measured are the completed checkpoints of one case.
 type measured struct {
-	durations []time.Duration // ascending
-	inFlight  int64           // the most bytes of in-flight data in one
+	// Both are ascending. durations end with the last acknowledgement, as Flink defines it. reported is what the engine shows: in Weir
+	// that includes the time to make the checkpoint durable.
+	durations, reported []time.Duration
+	inFlight            int64 // the most bytes of in-flight data in one
 }
 
 func (m *measured) median() time.Duration  { return m.durations[len(m.durations)/2] }
@@ -96,12 +99,41 @@ func (e *engine) checkpoints(ctx context.Context) (m measured, ok bool) {
 		return m, false
 	}
 	for _, c := range stats.History {
-		if c.Status == "COMPLETED" && c.ID > 1 {
-			m.durations, m.inFlight = append(m.durations, time.Duration(c.Millis)*time.Millisecond), max(m.inFlight, c.InFlight)
+		if c.Status != "COMPLETED" || c.ID == 1 {
+			continue
 		}
+		took, err := e.untilLastAck(ctx, all.Jobs[0].ID, c.ID)
+		if err != nil {
+			return m, false
+		}
+		m.durations, m.reported = append(m.durations, took), append(m.reported, time.Duration(c.Millis)*time.Millisecond)
+		m.inFlight = max(m.inFlight, c.InFlight)
 	}
 	slices.Sort(m.durations)
+	slices.Sort(m.reported)
 	return m, true
+}
+
+// untilLastAck is the time from the trigger of a completed checkpoint to the acknowledgement of its slowest vertex.
+func (e *engine) untilLastAck(ctx context.Context, job string, id int64) (time.Duration, error) {
+	if took, ok := e.acked[id]; ok {
+		return took, nil
+	}
+	var details struct {
+		Tasks map[string]struct {
+			Millis int64 `json:"end_to_end_duration"`
+		}
+	}
+	if err := e.get(ctx, fmt.Sprintf("/jobs/%s/checkpoints/details/%d", job, id), &details); err != nil {
+		return 0, err
+	}
+	if len(details.Tasks) == 0 {
+		return 0, fmt.Errorf("checkpoint %d lists no vertices", id)
+	}
+	for _, t := range details.Tasks {
+		e.acked[id] = max(e.acked[id], time.Duration(t.Millis)*time.Millisecond)
+	}
+	return e.acked[id], nil
 }
 
 // measure runs one case until it has enough checkpoints or its time is up.
@@ -114,7 +146,7 @@ func measure(ctx context.Context, l *launch.Launcher, o *options, s setup, scrip
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return m, err
 	}
-	e := &engine{port: ports.First}
+	e := &engine{port: ports.First, acked: map[int64]time.Duration{}}
 	if e.process, err = l.Start(s.name, s.command(o, script, dir, e.port), filepath.Join(dir, "log")); err != nil {
 		return m, err
 	}
