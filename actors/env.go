@@ -25,7 +25,9 @@ type Env struct {
 	Dispatcher actor.Dispatcher
 	// Workers run the subtasks; nil leaves them to the Dispatcher.
 	Workers *Workers
-	Clock   timeservice.Clock
+	// Overtaking is called by subtasks whose checkpoints may be unaligned, again and again; nil for nobody.
+	Overtaking func()
+	Clock      timeservice.Clock
 	// Go runs work on another goroutine. Whoever starts it is told how to end it; see each use.
 	Go  func(work func())
 	Log *slog.Logger

@@ -28,6 +28,9 @@ type takeSnapshot struct{}
 
 func (s *subtask) overtake(m overtake) {
 	s.runner.EnableUnaligned(m.Forced)
+	if s.env.Overtaking != nil {
+		s.env.Overtaking()
+	}
 	if m.Barrier.Checkpoint != 0 && s.runner.Source() != nil {
 		s.runner.Trigger(m.Barrier)
 	}

@@ -30,6 +30,7 @@ import (
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cores"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/clustersecret"
 	"github.com/weirstream/weir/node/history"
@@ -326,6 +327,9 @@ func (p *process) openControl() error {
 		Heartbeat: p.set.HeartbeatInterval, Lease: p.set.HeartbeatTimeout, CancelTimeout: p.set.CancelTimeout,
 		Followed: func(jm actors.Ref, _ flow.Term) { p.following.Store(&jm) },
 		Fence:    p.mustEnd, Usage: p.usageOf, Tracing: p.traces,
+	}
+	if p.worker == nil { // a program keeps to the cores of its slots
+		p.env.Overtaking = cores.AddSpare
 	}
 	if p.host != nil {
 		p.env.Build, p.env.Programs, p.env.Dir, p.env.Admit = build(), p.host, workingDir(), p.admit

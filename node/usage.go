@@ -2,11 +2,11 @@ package node
 
 import (
 	"math"
-	"runtime"
 	runtimemetrics "runtime/metrics"
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/cores"
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/timeservice"
@@ -67,7 +67,7 @@ func readUsage() usage {
 	}
 	u := usage{
 		heap: number(0), committed: number(1) - number(2), goroutines: number(3), collections: number(4), collecting: number(5), threads: number(6),
-		cpu: processTime().Seconds(), cores: runtime.GOMAXPROCS(0),
+		cpu: processTime().Seconds(), cores: cores.Count(),
 	}
 	u.machine, u.free = machineMemory()
 	u.limit = float64(u.machine)

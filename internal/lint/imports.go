@@ -122,6 +122,7 @@ var levels = map[string]int{
 	"internal/servertest": 17,
 	"internal/crashtest":  17,
 	"internal/storetest":  18,
+	"internal/cores":      0,
 	"internal/heapgoal":   0,
 	"internal/heapsize":   1,
 	"internal/nearest":    0,

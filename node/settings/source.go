@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
+
+	"github.com/weirstream/weir/internal/cores"
 )
 
 // envPrefix is what environment variables of Weir begin with; configEnv is the one that names the YAML file.
@@ -174,7 +175,7 @@ func (s *Settings) read(src *Sources, all []given, errs []error) (*Settings, err
 	if len(errs) == 0 { // what is derived from a mistake is one too, and would only confuse
 		processors := src.Processors
 		if processors == 0 {
-			processors = runtime.GOMAXPROCS(0)
+			processors = cores.Count()
 		}
 		errs = append(append(s.derive(processors), s.check()...), s.deriveReporters(envOf(src.Env))...)
 	}
