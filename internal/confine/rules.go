@@ -141,7 +141,7 @@ func (c Checker) Check(path string) error {
 	}
 	upward := slices.Contains(strings.Split(filepath.ToSlash(path), "/"), "..")
 	if upward && len(c.allowed) > 0 { // the outcome would tell which directories exist elsewhere
-		return fmt.Errorf("%s: %w: with weir.files.allowed, write the path without any ..", path, ErrDenied)
+		return fmt.Errorf("%s: %w: with weir.files.allowed, a path must not have .. in it", path, ErrDenied)
 	}
 	if upward { // after a link, the system and filepath.Clean disagree on where .. leads, and callers use both
 		if err := c.check(filepath.Clean(path), path); err != nil {
