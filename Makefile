@@ -70,11 +70,12 @@ own-connector = $(1) sql --local --output csv -f ownnode/thermometers.sql > bin/
 
 .PHONY: test-lean
 test-lean: ## binaries built with -tags weir_lean: the word count is at most 30 MB, and SQL has only the connectors that are imported
-	$(BUILD) -tags weir_lean -o bin/first-lean ./examples/first && wc -c bin/first-lean && test $$(wc -c < bin/first-lean) -le 30000000
+	$(BUILD) -tags weir_lean -o bin/first-lean ./examples/first
 	out=$$(mktemp -d) && bin/first-lean run words --local --param input=examples/first/main.go --param output=$$out && grep -q '"package"' $$out/part-*
 	cd ownnode && $(BUILD) -tags weir_lean,weir_sql -o ../bin/ownnode-lean .
 	$(call own-connector,bin/ownnode-lean)
 	bin/ownnode-lean sql --local -e "CREATE TABLE t (n INT) WITH ('connector' = 'kafka'); SELECT * FROM t" 2>&1 | grep 'there are thermometers$$'
+	wc -c bin/first-lean && test $$(wc -c < bin/first-lean) -le 30000000
 
 .PHONY: test-python test-pyflink
 test-python: build ## the Python package, installed from its wheel: ruff, mypy and pytest. Needs Python 3.9 or newer
