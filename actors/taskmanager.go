@@ -3,7 +3,6 @@ package actors
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/order"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/timeservice"
 )
@@ -228,7 +228,7 @@ func (t *taskManager) register(self *actor.PID) {
 	for k, h := range t.held {
 		held = append(held, heldSlot{k.job, scheduler.HeldSlot{Slot: k.slot, Place: h.place, Incarnation: h.incarnation.Load()}})
 	}
-	slices.SortFunc(held, func(a, b heldSlot) int { return cmp.Or(cmp.Compare(a.Job, b.Job), cmp.Compare(a.Slot, b.Slot)) })
+	order.Sort(held, func(a, b heldSlot) int { return cmp.Or(cmp.Compare(a.Job, b.Job), cmp.Compare(a.Slot, b.Slot)) })
 	t.tell(registerTaskManager{
 		TaskManager: scheduler.TaskManager{ID: t.id, Address: self.Address, Slots: t.slots, Build: t.env.Build, Dir: t.env.Dir},
 		Actor:       refOf(self), Term: t.term, Held: held, Readings: append(readings, t.env.Stats.report(t.jobManager.Address != self.Address)...),

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/order"
 )
 
 // State is what a coordinator is doing.
@@ -379,7 +380,7 @@ func (c *Coordinator) onStart(e Start) {
 		}
 	}
 	slices.Sort(c.abandoned)
-	slices.SortFunc(c.retained, func(a, b Completed) int { return int(a.ID - b.ID) })
+	order.Sort(c.retained, func(a, b Completed) int { return int(a.ID - b.ID) })
 	c.trimTo(c.cfg.Retained, "subsumed")
 	c.planNext()
 	c.endIf(e.Ended)

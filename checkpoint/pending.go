@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/order"
 )
 
 // phase is how far a pending checkpoint has come.
@@ -273,9 +274,9 @@ func (p *pending) vertices() []VertexStats {
 			})
 		}
 		if len(v.Parts) > MaxParts {
-			slices.SortStableFunc(v.Parts, func(a, b SubtaskStats) int { return cmp.Compare(b.Acked, a.Acked) })
+			order.Stable(v.Parts, func(a, b SubtaskStats) int { return cmp.Compare(b.Acked, a.Acked) })
 			v.Parts = slices.Clone(v.Parts[:MaxParts])
-			slices.SortFunc(v.Parts, func(a, b SubtaskStats) int { return cmp.Compare(a.Index, b.Index) })
+			order.Sort(v.Parts, func(a, b SubtaskStats) int { return cmp.Compare(a.Index, b.Index) })
 		}
 		all[i] = v
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/order"
 )
 
 // This file has the end of a Job whose work goes on under another plan or in other places: it stops all slots and keeps
@@ -157,6 +158,6 @@ func (p *SlotPool) Waiting() (all []Demand) {
 	for _, r := range p.requests {
 		all = append(all, Demand{r.job, len(r.wants)})
 	}
-	slices.SortFunc(all, func(a, b Demand) int { return cmp.Compare(a.Job, b.Job) })
+	order.Sort(all, func(a, b Demand) int { return cmp.Compare(a.Job, b.Job) })
 	return all
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/order"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/units"
 )
@@ -362,6 +363,6 @@ func (r *request) nodes() ([]ClusterNode, error) {
 		}
 		all = append(all, n)
 	}
-	slices.SortFunc(all, func(a, b ClusterNode) int { return cmp.Compare(a.Name, b.Name) })
+	order.Sort(all, func(a, b ClusterNode) int { return cmp.Compare(a.Name, b.Name) })
 	return all, nil
 }

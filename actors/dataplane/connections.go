@@ -2,7 +2,8 @@ package dataplane
 
 import (
 	"cmp"
-	"slices"
+
+	"github.com/weirstream/weir/internal/order"
 )
 
 // Connection is what is known of one connection, for people and metrics.
@@ -46,7 +47,7 @@ func (s *Server) Connections() []Connection {
 }
 
 func sorted(all []Connection) []Connection {
-	slices.SortFunc(all, func(a, b Connection) int {
+	order.Sort(all, func(a, b Connection) int {
 		return cmp.Or(cmp.Compare(a.Member, b.Member), cmp.Compare(a.Address, b.Address))
 	})
 	return all

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/weirstream/weir/internal/order"
 )
 
 // peer is a live jobmanager as gossip shows it.
@@ -26,7 +28,7 @@ func founders(self string, expect int, peers []peer) []raft.Server {
 			return nil
 		}
 	}
-	sorted := slices.SortedFunc(slices.Values(peers), func(a, b peer) int { return cmp.Compare(a.id, b.id) })
+	sorted := order.Sorted(slices.Values(peers), func(a, b peer) int { return cmp.Compare(a.id, b.id) })
 	if sorted[0].id != self {
 		return nil
 	}
@@ -131,7 +133,7 @@ func (c *census) over(now int64, id raft.ServerID, lives bool) string {
 
 func (c *census) joining(clusterID string, members map[raft.ServerID]bool, peers []peer) (seats []seat) {
 	room := maxServers - len(members)
-	for _, p := range slices.SortedFunc(slices.Values(peers), func(a, b peer) int { return cmp.Compare(a.id, b.id) }) {
+	for _, p := range order.Sorted(slices.Values(peers), func(a, b peer) int { return cmp.Compare(a.id, b.id) }) {
 		id := raft.ServerID(p.id)
 		same := p.clusterID == clusterID && clusterID != ""
 		if members[id] || room <= 0 || p.bootstrapped && !same || p.clusterID != "" && !same {
@@ -195,5 +197,5 @@ func (c *census) spare(seats []seat) int {
 func (c *census) forget(id string) { c.gone[raft.ServerID(id)] = true }
 
 func sortedServers(servers []raft.Server) []raft.Server {
-	return slices.SortedFunc(slices.Values(servers), func(a, b raft.Server) int { return cmp.Compare(a.ID, b.ID) })
+	return order.Sorted(slices.Values(servers), func(a, b raft.Server) int { return cmp.Compare(a.ID, b.ID) })
 }

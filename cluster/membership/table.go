@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/order"
 )
 
 // table is what has become of the members, by their names. It decides and does nothing.
@@ -127,6 +128,6 @@ func (t *table) members(self cluster.Member) []cluster.Member {
 	for _, m := range t.live {
 		out = append(out, m)
 	}
-	slices.SortFunc(out, func(a, b cluster.Member) int { return cmp.Compare(a.Name, b.Name) })
+	order.Sort(out, func(a, b cluster.Member) int { return cmp.Compare(a.Name, b.Name) })
 	return out
 }

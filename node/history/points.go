@@ -3,7 +3,8 @@ package history
 import (
 	"cmp"
 	"math"
-	"slices"
+
+	"github.com/weirstream/weir/internal/order"
 )
 
 func (p *Points) append(in, out, busy, blocked, behind float32) {
@@ -27,5 +28,5 @@ func short(v float32) float64 {
 }
 
 func sortPoints(all []Points) {
-	slices.SortFunc(all, func(a, b Points) int { return cmp.Compare(a.Name, b.Name) })
+	order.Sort(all, func(a, b Points) int { return cmp.Compare(a.Name, b.Name) })
 }

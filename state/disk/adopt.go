@@ -132,15 +132,10 @@ func (a *area) link(path string) *segment {
 		return a.segments[i]
 	}
 	name := st.nextName()
-	if st.fs.Link(path, name) != nil {
-		return nil
-	}
-	file, err := st.fs.Open(name)
+	file, err := st.fs.Link(path, name)
 	if err != nil {
-		_ = st.fs.Remove(name) // or it goes with the store's directory
 		return nil
 	}
-	skipAccessTimes(file)
 	return &segment{store: st, name: name, reader: file, file: file, linked: path, sealed: true}
 }
 

@@ -131,7 +131,7 @@ func (a *area) flushOnly(p *partition) bool {
 
 // finishRun writes what w has, if anything, and appends the run to runs.
 func (a *area) finishRun(w *runWriter, t *tree, runs []*run) []*run {
-	if a.failed = cmp.Or(a.failed, w.failed); a.failed != nil || w.run.entries == 0 {
+	if a.failed != nil || w.run.entries == 0 {
 		return runs
 	}
 	r, data := w.finish()

@@ -1,5 +1,5 @@
 // Package disk has the directory and the memory budget of the keyed state that does not fit in memory, and the backend "runs", which
-// keeps that state in sorted runs of Pebble's table blocks with Bloom filters. The backend "pebble" is in package pebbledb.
+// keeps that state in sorted runs with Bloom filters. The backend "pebble" is in package pebbledb.
 //
 //	Store      the directory and the memory budget of a process
 //	area       the files of one subtask; it implements state.Disk
@@ -14,7 +14,7 @@
 // An incremental checkpoint takes the runs that no earlier one has, as they are. A restore adopts them: it links their files or fetches them, and reads
 // their indexes and no entries.
 //
-// Read store.go, engine.go, area.go, tree.go, run.go, filter.go, lookups.go, merger.go, compaction.go, segment.go,
+// Read store.go, engine.go, area.go, tree.go, run.go, block.go, filter.go, lookups.go, merger.go, compaction.go, segment.go, fs.go,
 // view.go, readahead.go, temp.go, deletion.go, encrypted.go; for checkpoints stored.go, upload.go, sharing.go, adopt.go, transfer.go,
 // format1.go.
 //

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/timeservice"
 )
@@ -18,7 +16,6 @@ const (
 
 // Resources is what a Store shares with an Engine.
 type Resources struct {
-	FS vfs.FS
 	// Dir exists, and is deleted with the Store.
 	Dir string
 	// Memory returns the bytes for all state of the process. They may change.
@@ -26,6 +23,8 @@ type Resources struct {
 	// Budget is where the engine reserves the memory that it takes.
 	Budget *state.Budget
 	Clock  timeservice.Clock
+	// Encrypted asks the engine to encrypt its files.
+	Encrypted bool
 }
 
 // Engine is a backend that lives in another package, so that a binary can do without it.
@@ -63,6 +62,6 @@ func (s *Store) SubtaskOn(backend string) (*state.Cold, error) {
 	if backend == Runs {
 		return s.Subtask(), nil
 	}
-	s.openPebble.Do(func() { s.pebble = newPebble(Resources{s.fs, s.dir, s.memory.Load, s.budget, s.clock}) })
+	s.openPebble.Do(func() { s.pebble = newPebble(Resources{s.dir, s.memory.Load, s.budget, s.clock, s.encrypted}) })
 	return state.NewCold(s.pebble.NewDisk(), s.budget), nil
 }

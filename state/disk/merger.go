@@ -49,7 +49,7 @@ func (m *merger) versions(runs []*run, from, to []byte, visit func(key []byte, v
 		if !before(least.key, to) {
 			return nil
 		}
-		if err := visit(least.key, least.block.Value()); err != nil {
+		if err := visit(least.key, least.block.value); err != nil {
 			return err
 		}
 		if err := least.next(); err != nil {

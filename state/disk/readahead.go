@@ -40,7 +40,7 @@ func (a *area) ReadAhead(n int, key func(i int) []byte) {
 	for i := range rest {
 		if r := rest[i].skipRuns(); r != nil {
 			page := r.pages[rest[i].page:]
-			_ = r.segment.file.Prefetch(r.offset+int64(page[0].offset), int64(page[1].offset-page[0].offset)) // it is a hint
+			r.segment.file.Prefetch(r.offset+int64(page[0].offset), int64(page[1].offset-page[0].offset))
 		}
 	}
 }
@@ -63,6 +63,6 @@ func (a *area) request(runs []*run) {
 		return
 	}
 	for _, r := range runs {
-		_ = r.segment.file.Prefetch(r.offset, int64(r.size())) // it is a hint
+		r.segment.file.Prefetch(r.offset, int64(r.size()))
 	}
 }

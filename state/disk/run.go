@@ -10,8 +10,6 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"github.com/cockroachdb/pebble/v2/sstable/rowblk"
-
 	"github.com/weirstream/weir/flow"
 )
 
@@ -28,7 +26,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// run is entries in the order of their keys. In its file it is pages, each a block of Pebble's tables and the block's CRC-32C.
+// run is entries in the order of their keys. In its file it is pages, each a block (block.go) and its CRC-32C.
 type run struct {
 	// These come first, so that a look-up finds them in two lines of the cache.
 	least, most uint64 // first and last, abbreviated
@@ -90,15 +88,12 @@ type runWriter struct {
 	layout
 	run    run
 	data   []byte
-	block  rowblk.Writer
+	block  blockWriter
 	hashes []uint64 // of the keys, for the filter
 	order  []uint64 // for buffer.sorted
-	failed error
 }
 
-var runWriters = sync.Pool{New: func() any {
-	return &runWriter{block: rowblk.Writer{RestartInterval: restartInterval}}
-}}
+var runWriters = sync.Pool{New: func() any { return new(runWriter) }}
 
 func newRunWriter(l layout) *runWriter {
 	w := runWriters.Get().(*runWriter)
@@ -107,7 +102,7 @@ func newRunWriter(l layout) *runWriter {
 }
 
 func (w *runWriter) release() {
-	if w.run.entries == 0 && w.failed == nil && cap(w.data) <= maxKept {
+	if w.run.entries == 0 && cap(w.data) <= maxKept {
 		runWriters.Put(w)
 	}
 }
@@ -118,12 +113,10 @@ func (w *runWriter) add(key []byte, v version) {
 	if len(v) >= w.page { // a look-up of a neighbour shall not read it
 		w.endPage()
 	}
-	if w.block.EntryCount() == 0 {
+	if w.block.entries == 0 {
 		w.beginPage(key)
 	}
-	if err := w.block.AddRaw(key, v); err != nil {
-		w.failed = err
-	}
+	w.block.add(key, v)
 	if w.filter {
 		w.hashes = append(w.hashes, flow.HashBytes(key))
 	}
@@ -131,7 +124,7 @@ func (w *runWriter) add(key []byte, v version) {
 		r.tombstones++
 	}
 	r.last = append(r.last[:0], key...)
-	if size := w.block.EstimatedSize(); size >= w.page && (w.block.EntryCount() >= pageEntries || size >= min(3*w.page, widePage)) {
+	if size := w.block.size(); size >= w.page && (w.block.entries >= pageEntries || size >= min(3*w.page, widePage)) {
 		w.endPage()
 	}
 }
@@ -151,8 +144,8 @@ func (w *runWriter) beginPage(key []byte) {
 }
 
 func (w *runWriter) endPage() {
-	if w.block.EntryCount() > 0 {
-		block := w.block.Finish()
+	if w.block.entries > 0 {
+		block := w.block.finish()
 		w.data = binary.LittleEndian.AppendUint32(append(w.data, block...), crc32.Checksum(block, castagnoli))
 	}
 }
@@ -177,16 +170,16 @@ type cursor struct {
 	page     int
 	from, to int // the pages in buf
 	buf      []byte
-	block    rowblk.RawIter
+	block    blockReader
 	key      []byte // of the current entry; nil at the end
 }
 
 // get is the version of key in a page of r, or nil. It is valid until the next call.
 func (c *cursor) get(r *run, page int, key []byte) (version, error) {
-	if err := c.open(r, page); err != nil || !c.block.SeekGE(key) || !bytes.Equal(c.block.Key().UserKey, key) {
+	if err := c.open(r, page); err != nil || !c.block.seek(key) || !bytes.Equal(c.block.key, key) {
 		return nil, err
 	}
-	return c.block.Value(), nil
+	return c.block.value, nil
 }
 
 func (c *cursor) open(r *run, page int) error {
@@ -202,10 +195,10 @@ func (c *cursor) seek(r *run, key []byte) error {
 	if err := c.open(r, r.pageOf(key)); err != nil {
 		return err
 	}
-	return c.settle(c.block.SeekGE(key))
+	return c.settle(c.block.seek(key))
 }
 
-func (c *cursor) next() error { return c.settle(c.block.Next()) }
+func (c *cursor) next() error { return c.settle(c.block.next()) }
 
 // settle goes on to the next page unless the block stands on an entry.
 func (c *cursor) settle(valid bool) error {
@@ -217,9 +210,9 @@ func (c *cursor) settle(valid bool) error {
 		if err := c.load(); err != nil {
 			return err
 		}
-		c.block.First()
+		c.block.next()
 	}
-	c.key = c.block.Key().UserKey
+	c.key = slices.Clip(c.block.key)
 	return nil
 }
 
@@ -240,11 +233,10 @@ func (c *cursor) load() error {
 		}
 	}
 	page := c.buf[start-pages[c.from].offset:][:pages[c.page+1].offset-start]
-	block, ok := unsealed(page)
-	if !ok {
+	if block, ok := unsealed(page); !ok || !c.block.open(block) {
 		return r.segment.damaged("page", r.offset+int64(start))
 	}
-	return c.block.Init(bytes.Compare, block)
+	return nil
 }
 
 // unsealed is bytes without the CRC-32C at their end, and whether that matches.

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/state"
 )
@@ -24,7 +23,7 @@ type segment struct {
 	store      *Store // nil for the file of a checkpoint that is read where it lies
 	name       string
 	reader     io.ReaderAt
-	file       vfs.File
+	file       file
 	linked     string       // the path of a checkpoint's file that this is a hard link to, or ""
 	sealed     bool         // nothing is appended any more
 	size, live int64        // bytes in all, and of runs that the area still has
@@ -32,17 +31,16 @@ type segment struct {
 }
 
 func (s *Store) nextName() string {
-	return s.fs.PathJoin(s.dir, fmt.Sprintf("%06d.runs", s.lastFile.Add(1)))
+	return filepath.Join(s.dir, fmt.Sprintf("%06d.runs", s.lastFile.Add(1)))
 }
 
 // newSegment makes an empty file, which nobody refers to yet.
 func (s *Store) newSegment() (*segment, error) {
 	name := s.nextName()
-	file, err := s.fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
+	file, err := s.fs.Create(name)
 	if err != nil {
 		return nil, err
 	}
-	skipAccessTimes(file)
 	return &segment{store: s, name: name, reader: file, file: file}, nil
 }
 

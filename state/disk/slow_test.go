@@ -19,8 +19,9 @@ import (
 	"github.com/weirstream/weir/stream"
 )
 
-// slowDown has wait called before each read and write of runs, in the stores that are opened during the test.
+// slowDown has wait called before each read and write of either backend, in the stores that are opened during the test.
 func slowDown(t *testing.T, wait func()) {
+	disk.HookAll(t, func(bool) error { wait(); return nil })
 	fast := vfs.Default
 	t.Cleanup(func() { vfs.Default = fast })
 	vfs.Default = errorfs.Wrap(fast, errorfs.InjectorFunc(func(op errorfs.Op) error {

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/timeservice"
@@ -29,7 +27,7 @@ const MinBudget = 4 << 20
 
 // Store is the state on disk of one process. Any goroutine may use it.
 type Store struct {
-	fs      vfs.FS
+	fs      fileSystem
 	dir     string
 	lock    io.Closer // of a temporary directory; else nil
 	memory  atomic.Int64
@@ -37,6 +35,8 @@ type Store struct {
 	release func() // ends the hold on Go's memory limit
 	sizes   sizes
 	clock   timeservice.Clock // times reads; no result depends on it
+
+	encrypted bool
 
 	pebble     Engine // nil until a subtask needs it
 	openPebble sync.Once
@@ -62,20 +62,20 @@ var tinySizes = sizes{page: 64, ripe: 128, partition: 512, segment: 2048}
 
 // InMemory makes the disk of one subtask for a test. Its files are tiny and lie in memory.
 func InMemory(b *state.Budget) *state.Cold {
-	s := &Store{fs: vfs.NewMem(), budget: state.NewBudget(0), sizes: tinySizes, clock: timeservice.Wall{}}
+	s := &Store{fs: memoryFS{}, budget: state.NewBudget(0), sizes: tinySizes, clock: timeservice.Wall{}}
 	s.SetMemory(MinBudget)
 	return state.NewCold(newArea(s), b)
 }
 
 // Open makes an empty store in dir, which is deleted first and belongs to the store. memory is what the store and the tables above it may
 // take together, in bytes. In a node, Go's memory limit holds that.
-func Open(dir string, memory int64) (*Store, error) { return openOn(vfs.Default, dir, memory) }
+func Open(dir string, memory int64) (*Store, error) { return openOn(system, dir, memory) }
 
-func openOn(fs vfs.FS, dir string, memory int64) (*Store, error) {
+func openOn(fs fileSystem, dir string, memory int64) (*Store, error) {
 	if memory < MinBudget {
 		return nil, fmt.Errorf("state on disk: %d bytes of memory: give it %d at least", memory, MinBudget)
 	}
-	if err := errors.Join(fs.RemoveAll(dir), fs.MkdirAll(dir, 0o700)); err != nil {
+	if err := errors.Join(fs.RemoveAll(dir), fs.MkdirAll(dir)); err != nil {
 		return nil, &state.DiskError{Err: err}
 	}
 	s := &Store{fs: fs, dir: dir, budget: state.NewBudget(0), sizes: defaultSizes, clock: timeservice.Wall{}}

@@ -119,7 +119,7 @@ func (u *upload) flush(t *frozenTree, b *buffer) (runs []*run, err error) {
 	var end []byte // of that span
 	finish := func() {
 		r, data := w.finish()
-		if err = cmp.Or(err, w.failed); err == nil {
+		if err == nil {
 			err = u.place(r, data)
 		}
 		if runs = append(runs, r); st.beginsPartition(r, t.spans[at].runs) {

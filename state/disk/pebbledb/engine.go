@@ -12,13 +12,14 @@ import (
 	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
 	"github.com/cockroachdb/pebble/v2/objstorage/remote"
 	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
 )
 
 func init() {
-	disk.RegisterPebble(func(r disk.Resources) disk.Engine { return newEngine(r, defaultSizes) })
+	disk.RegisterPebble(func(r disk.Resources) disk.Engine { return newEngine(r, vfs.Default, defaultSizes) })
 	state.RegisterSSTableReader(openStored)
 }
 
@@ -55,6 +56,7 @@ var defaultSizes = sizes{
 // engine is what the databases of a process share. It implements disk.Engine.
 type engine struct {
 	disk.Resources
+	FS    vfs.FS
 	sizes sizes
 
 	lastFile  atomic.Int64
@@ -75,8 +77,11 @@ type engine struct {
 	closing  map[*database]*task
 }
 
-func newEngine(r disk.Resources, z sizes) *engine {
-	return &engine{Resources: r, sizes: z, closing: map[*database]*task{}}
+func newEngine(r disk.Resources, fs vfs.FS, z sizes) *engine {
+	if r.Encrypted {
+		fs = &encryptedFS{FS: fs}
+	}
+	return &engine{Resources: r, FS: fs, sizes: z, closing: map[*database]*task{}}
 }
 
 // NewDisk implements disk.Engine.

@@ -26,7 +26,7 @@ func tiny(t testing.TB, fs vfs.FS, dir string) *engine {
 		t.Fatal(err)
 	}
 	memory := func() int64 { return disk.MinBudget }
-	e := newEngine(disk.Resources{FS: fs, Dir: dir, Memory: memory, Budget: state.NewBudget(0), Clock: timeservice.Wall{}}, tinySizes)
+	e := newEngine(disk.Resources{Dir: dir, Memory: memory, Budget: state.NewBudget(0), Clock: timeservice.Wall{}}, fs, tinySizes)
 	t.Cleanup(func() {
 		e.Close()
 		if left, _ := fs.List(dir); !t.Failed() && (len(left) > 0 || e.Budget.Used() != 0 || e.databases.Load() != 0) {
