@@ -49,7 +49,7 @@ type Config struct {
 type DamagePolicy uint8
 
 const (
-	// FallBack goes on from the checkpoint before and says so, and says that output may be there twice.
+	// FallBack resumes from the previous checkpoint, and warns that output may be duplicated.
 	FallBack DamagePolicy = iota
 	// FailOnDamage ends the job: people decide. Nothing is there twice.
 	FailOnDamage

@@ -6,8 +6,8 @@ import (
 	"sort"
 )
 
-// A block has the layout of Pebble's row blocks. Each entry is three uvarints (the bytes that its key shares with the one before, the
-// other bytes of the key, the bytes of the value), then those bytes. Every restartInterval entries a key is written whole. The offsets
+// A block has the layout of Pebble's row blocks. Each entry is three uvarints (the length of the prefix shared with the previous key,
+// of the rest of the key, and of the value), then those bytes. Every restartInterval entries a key is written whole. The offsets
 // of these restarts and their count follow the entries, as little-endian uint32.
 
 // blockWriter builds blocks, one after the other.

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// fileSystem is what a Store needs of one. It is not Pebble's, whose dependencies would add 2 MB to binaries that have no Pebble.
+// fileSystem has the file operations of a Store. Pebble's vfs is avoided, because its dependencies add 2 MB to lean binaries.
 type fileSystem interface {
 	// Create makes a new file, for reading and writing.
 	Create(name string) (file, error)

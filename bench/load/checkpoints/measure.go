@@ -72,8 +72,8 @@ func (e *engine) stop() {
 
 // measured are the completed checkpoints of one case.
 type measured struct {
-	// Both are ascending. durations end with the last acknowledgement, as Flink defines it. reported is what the engine shows: in Weir
-	// that includes the time to make the checkpoint durable.
+	// Both are ascending. durations end with the last acknowledgement, as Flink defines it. reported has the engine's own figures: in Weir
+	// they include the time to make the checkpoint durable.
 	durations, reported []time.Duration
 	inFlight            int64 // the most bytes of in-flight data in one
 }
