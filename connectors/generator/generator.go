@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -19,10 +20,15 @@ type Option func(*options)
 type options struct {
 	rate   float64
 	splits int
+	period time.Duration
 }
 
 // Rate limits the generator to that many records per second, over all splits. By default it runs as fast as it can.
 func Rate(recordsPerSecond float64) Option { return func(o *options) { o.rate = recordsPerSecond } }
+
+// Period makes a generator with a Rate wait at least d once it has emitted all records that are due. Downstream operators
+// then get batches instead of single records, which takes far less CPU at low rates.
+func Period(d time.Duration) Option { return func(o *options) { o.period = max(d, 0) } }
 
 // Splits sets the number of splits, which limits how many subtasks can generate in parallel. The default is 1. Event n
 // belongs to split n mod splits. A job that resumes from a checkpoint keeps its original splits.
@@ -112,7 +118,7 @@ func (r *reader[T]) Open(s connectors.Split) (connectors.SplitReader[T], error) 
 		sr.count = math.MaxInt64
 	}
 	if r.source.rate > 0 {
-		sr.limit = newLimiter(r.ctx.Clock, r.source.rate/float64(p.step))
+		sr.limit = newLimiter(r.ctx.Clock, r.source.rate/float64(p.step), r.source.period)
 	}
 	r.ctx.DescribeSplit(s.ID, connectors.SplitInfo{Remaining: func() int64 { return sr.remaining(sr.count) }})
 	return sr, nil

@@ -118,6 +118,23 @@ func TestRate(t *testing.T) {
 	}
 }
 
+func TestPeriodKeepsTheRate(t *testing.T) {
+	for _, rate := range []float64{7, 12, 19, 60, 10_000} {
+		clock := timeservice.NewManual(0)
+		sr := open(t, New(0, fill, Rate(rate), Period(100*time.Millisecond)), clock, position{0, 1})
+		got, waits := 0, 0
+		for clock.Now() < 20_000 {
+			if status, next, _ := sr.Poll(1024, func(*event, flow.Time) { got++ }); status == connectors.Idle {
+				clock.Set(next)
+				waits++
+			}
+		}
+		if float64(got) < rate*19.8-1 || float64(got) > rate*20 || waits > 200 {
+			t.Errorf("rate %v: %d events and %d waits in 20 s", rate, got, waits)
+		}
+	}
+}
+
 func TestNoBurstAfterAPause(t *testing.T) {
 	for _, rate := range []float64{1, 1000} {
 		clock := timeservice.NewManual(0)

@@ -45,7 +45,7 @@ func (r pacedReader[T]) Open(s connectors.Split) (connectors.SplitReader[T], err
 	if err != nil {
 		return nil, err
 	}
-	p := &pacedSplit[T]{SplitReader: open, limit: newLimiter(r.ctx.Clock, r.rate)}
+	p := &pacedSplit[T]{SplitReader: open, limit: newLimiter(r.ctx.Clock, r.rate, 0)}
 	p.count = func(v *T, t flow.Time) {
 		p.n++
 		p.emit(v, t)

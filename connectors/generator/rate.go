@@ -12,14 +12,15 @@ const maxBurst = 100 * time.Millisecond
 
 // limiter says how many records are due. It reads the clock once or twice per Poll.
 type limiter struct {
-	clock timeservice.Clock
-	rate  float64 // records per second
-	base  int64   // clock.Nanos from which sent counts
-	sent  int64
+	clock  timeservice.Clock
+	rate   float64 // records per second
+	base   int64   // clock.Nanos from which sent counts
+	sent   int64
+	period time.Duration // the shortest wait
 }
 
-func newLimiter(clock timeservice.Clock, rate float64) *limiter {
-	return &limiter{clock: clock, rate: rate, base: clock.Nanos()}
+func newLimiter(clock timeservice.Clock, rate float64, period time.Duration) *limiter {
+	return &limiter{clock: clock, rate: rate, period: period, base: clock.Nanos()}
 }
 
 // take returns how many records, at most most, may go out now, and counts them as sent. For none, next is when the next
@@ -29,14 +30,14 @@ func (l *limiter) take(most int) (n int, next flow.Time) {
 	allowed := float64(now-l.base) * l.rate / float64(time.Second)
 	due := int64(allowed) - l.sent
 	// A single record that is late is no burst, however low the rate.
-	if burst := max(1, int64(l.rate*maxBurst.Seconds())); due > burst {
+	if burst := max(1, int64(l.rate*(maxBurst+l.period).Seconds())); due > burst {
 		l.base, l.sent = now-int64(float64(burst)/l.rate*float64(time.Second)), 0
 		due = burst
 	}
 	if due <= 0 {
 		wait := (float64(l.sent+1) - allowed) / l.rate * float64(time.Second) // nanoseconds
 		ms := flow.Time(wait/float64(time.Millisecond)) + 1
-		return 0, l.clock.Now().Add(ms)
+		return 0, l.clock.Now().Add(max(ms, flow.Duration(l.period)))
 	}
 	n = int(min(due, int64(most)))
 	l.sent += int64(n)

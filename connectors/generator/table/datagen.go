@@ -96,6 +96,9 @@ func (r *random) between(least, most int64) int64 {
 // fastRate is the rate, in rows per second, from which several subtasks generate the rows.
 const fastRate = 1_000_000
 
+// batchPeriod is how often the rows that are due are generated. It equals Flink's default buffer timeout.
+const batchPeriod = 100 * time.Millisecond
+
 func (g *generated) Scan() (*plan.Scan, error) {
 	return &plan.Scan{Generated: true, Source: func(columns []plan.Column) (connectors.Source[column.Batch], error) {
 		ts := make([]types.Type, len(columns))
@@ -106,7 +109,7 @@ func (g *generated) Scan() (*plan.Scan, error) {
 			}
 			ts[i], from[i] = c.Type, connector.IndexOf(g.fields, c.Name)
 		}
-		opts := []generator.Option{generator.Rate(g.rate)}
+		opts := []generator.Option{generator.Rate(g.rate), generator.Period(batchPeriod)}
 		if g.rate >= fastRate || g.rate == 0 {
 			opts = append(opts, generator.Splits(8))
 		}
