@@ -252,6 +252,9 @@ func (s *subtask) control(msg any) (handled bool) {
 func (s *subtask) checkpointCompleted(id flow.CheckpointID) {
 	s.completed = max(s.completed, id)
 	s.given.completed(id)
+	if s.cold != nil {
+		s.cold.Completed(id)
+	}
 	s.runner.CheckpointCompleted(id)
 }
 
@@ -417,6 +420,7 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 	}
 	if s.cold != nil {
 		spec.Context.Cold = s.cold
+		s.cold.ReadFrom(checkpoint.Remote(s.env.Store, s.life.over))
 		s.cold.Wrote(s.deploy.Checkpoint, s.lineage)
 		if s.cold.LeavesRuns(restore) {
 			spec.Context.Log.Warn("converting state from the backend runs, which earlier releases called pebble, to a Pebble database; " +

@@ -102,7 +102,8 @@ func (s *subtask) upload(b flow.Barrier, ack checkpoint.Ack, snap *state.Snapsho
 	if snap.Shared() {
 		info.File = checkpoint.SharedStateFile(b.Checkpoint, s.id, ack.Attempt)
 	}
-	w, err := s.env.Store.Create(checkpoint.Locate(cmp.Or(b.Elsewhere, checkpoint.Directory(s.deploy.Dir, b.Checkpoint)), info.File))
+	snap.Name = checkpoint.Locate(cmp.Or(b.Elsewhere, checkpoint.Directory(s.deploy.Dir, b.Checkpoint)), info.File)
+	w, err := s.env.Store.Create(snap.Name)
 	if err != nil {
 		snap.Discard()
 		return info, err

@@ -85,17 +85,29 @@ func (a *StateFiles) followRuns(r Recovery, name string, older []state.SharedFil
 			a.files = append(a.files, f)
 		}
 	}
+	stored := make([]*lazyFile, len(files))
+	for i := range files {
+		stored[i] = &lazyFile{store: r.Store, name: files[i].Name, size: files[i].Size}
+		files[i].Reader, a.files = stored[i], append(a.files, stored[i])
+	}
+	// It counts the goroutines that open a file each. A bucket takes a round trip for that.
+	var opening sync.WaitGroup
+	for i := range files {
+		if files[i].Path == "" {
+			opening.Go(func() { _ = stored[i].open() }) // the next call returns the error
+		}
+	}
+	opening.Wait()
 	for i := range files {
 		f := &files[i]
-		stored := &lazyFile{store: r.Store, name: f.Name, size: f.Size}
-		if f.Reader, a.files = stored, append(a.files, stored); f.Path != "" {
+		if f.Path != "" {
 			continue
 		}
-		if err := stored.open(); err != nil {
+		if err := stored[i].open(); err != nil {
 			return fmt.Errorf("%s builds on it: %w", name, err)
 		}
-		if f.Path = pathOf(stored.file); encrypted[i] != nil {
-			f.Reader = copyFirst{encrypted[i], stored}
+		if f.Path = pathOf(stored[i].file); encrypted[i] != nil {
+			f.Reader, f.Copied = copyFirst{encrypted[i], stored[i]}, true
 		}
 	}
 	a.FollowRuns(files)

@@ -33,6 +33,12 @@ type File interface {
 	Stat() (fs.FileInfo, error)
 }
 
+// Buffered is a File that fetches more than is asked for, as those of object stores do.
+type Buffered interface {
+	// DisableReadAhead makes each later read one request for exactly its bytes, which waits for no other read.
+	DisableReadAhead()
+}
+
 // Versioned is the fs.FileInfo of a file that never changes in place. Version differs for another file of the same name.
 type Versioned interface{ Version() string }
 

@@ -31,6 +31,9 @@ bench-state: ## the state backends pebble and runs against plain Pebble, the hea
 bench-state-short: ## the benchmark state with less state, in about three minutes
 	CGO_ENABLED=0 go run ./bench/state -keys 3000000 -records 2000000 -list 128 -large 300 $(BENCHARGS)
 
+bench-remote-state: build bin/s3server ## recovery of 5 GB from an S3 server on an empty node, with a large and a small disk: BENCHARGS="-state 500"
+	go run ./bench/remote $(BENCHARGS)
+
 bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 17
 	$(INSTALL_PYFLINK)
 	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)

@@ -137,8 +137,10 @@ func (s subtaskState) newSnapshot(host Host, b flow.Barrier, watermark flow.Time
 	case s.cold == nil:
 	case b.Since != 0:
 		s.cold.Share(snap, b.Checkpoint, b.Since)
+		s.cold.Replaces(snap)
 	case ok && h.Native(b):
 		s.cold.Native(snap)
+		s.cold.Replaces(snap)
 	}
 	return snap
 }

@@ -46,7 +46,8 @@
 //
 // A restore adopts runs without decoding them, clipped to the subtask's key groups. It copies entries if the backend or
 // the state's type has changed. RunTarget.Keep limits the older files: one that is about two thirds garbage is given
-// up, and small ones are merged. Their live runs are uploaded again.
+// up, and small ones are merged. Their live runs are uploaded again. A RemoteDisk reads adopted runs in the store until it
+// has downloaded them, or for good if the local disk is too small.
 //
 // # Compaction
 //
@@ -66,7 +67,7 @@
 //	                 index.go, pool.go, arena.go, hashtable.go, keys.go
 //	disk tier        cold.go, budget.go, coldtable.go, eviction.go, coldsnapshot.go, coldbackend.go, longlist.go,
 //	                 longmap.go, largesection.go, space.go, timers.go, timerdisk.go
-//	incremental      shared.go, storedtable.go, sharedrows.go, sharedbackend.go, tablesections.go, layers.go
+//	incremental      shared.go, storedtable.go, sharedrows.go, sharedbackend.go, tablesections.go, layers.go, remote.go
 //	changed types    evolve.go, dryrun.go, pieces.go
 //	handles          backend.go, directory.go, column.go, value.go, list.go, map.go, reducing.go, aggregating.go, ttl.go
 //	without keys     operatorstates.go, operatorlist.go, broadcast.go

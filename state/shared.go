@@ -96,6 +96,8 @@ type CurrentKeys func(table int, first, last []byte) (some, all bool)
 
 // RunTarget is the file that runs are written to.
 type RunTarget struct {
+	// Name is that of the file in the store, beside the older ones. It is "" if later checkpoints cannot build on the file.
+	Name string
 	// Write appends to the file, which has Offset bytes before the first call.
 	Write  func([]byte) error
 	Offset int64
@@ -138,11 +140,13 @@ type StoredRuns struct {
 
 // RunFile is a file of a checkpoint that has runs.
 type RunFile struct {
-	Name   string // for errors
+	Name   string // in the store
 	Size   int64
 	Reader io.ReaderAt
 	// Path is where this machine has the file or a copy of it, or "".
 	Path string
+	// Copied says that Reader reads a local copy that cannot be linked.
+	Copied bool
 	// Shared is what the next checkpoints call the file; zero if they may not build on it.
 	Shared SharedFile
 }
@@ -169,6 +173,7 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 		return false
 	}
 	c.endUpload()
+	c.completed(since, true)
 	c.upload, c.uploading = stepwise(disk.NewUpload()), id
 	c.shared++
 	s.upload, s.older, s.smallFile, s.sstables = c.upload, c.written[since], c.FileCost, c.onPebble()

@@ -58,6 +58,8 @@ type Snapshot struct {
 	Watermark flow.Time
 	// Compress says that WriteFile compresses the sections.
 	Compress bool
+	// Name is what the file will be called in the store. Without it, a disk keeps the runs that it writes there locally.
+	Name string
 
 	parts   []func(*SnapshotWriter) error
 	private bool
@@ -69,6 +71,7 @@ type Snapshot struct {
 	tables    []TableSpec
 	older     []SharedFile
 	smallFile int64
+	detach    func(kept []string) error // see Cold.Replaces
 }
 
 // Add registers one asynchronous piece of work. It is called on the subtask's goroutine.
@@ -140,6 +143,9 @@ func (s *Snapshot) WriteFile(out io.Writer) (size int64, sum uint32, err error) 
 		}
 	}
 	if err := s.writeTables(w); err != nil {
+		return 0, 0, err
+	}
+	if err := s.detachDisk(); err != nil {
 		return 0, 0, err
 	}
 	if err := s.writeOlder(w); err != nil {

@@ -93,7 +93,9 @@ func (s *Snapshot) writeTables(w *SnapshotWriter) error {
 	if err := w.Write(runs, nil); err != nil {
 		return err
 	}
-	directories, older, err := s.upload.Write(RunTarget{Write: w.extend, Offset: w.size, Older: s.older, MaxFiles: maxOlder, SmallFile: s.smallFile})
+	directories, older, err := s.upload.Write(RunTarget{
+		Name: s.sharedName(), Write: w.extend, Offset: w.size, Older: s.older, MaxFiles: maxOlder, SmallFile: s.smallFile,
+	})
 	if s.older = older; err != nil {
 		return err
 	}

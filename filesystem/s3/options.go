@@ -33,7 +33,7 @@ const (
 	dialTimeout     = 5 * time.Second
 	tlsTimeout      = 10 * time.Second
 	idleTimeout     = 90 * time.Second
-	idleConnections = 64 // kept for reuse: about as many subtasks as one node has
+	idleConnections = 256 // kept for reuse: the look-ups of remote state come in bursts
 )
 
 // maxPrefix, in bytes: S3 allows keys of 1024, and names need the rest.

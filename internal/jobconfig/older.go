@@ -43,6 +43,9 @@ func Normalize(settings map[string]string) map[string]string {
 			}
 		}
 	}
+	if IsForSt(out[StateBackend]) && out[Incremental] == "" {
+		out[Incremental] = "true"
+	}
 	if b, known := BackendOf(out[StateBackend]); known && !slices.Contains(b.Names, strings.ToLower(out[StateBackend])) {
 		out[StateBackend] = b.Names[0]
 	}
@@ -62,6 +65,13 @@ var Backends = []Backend{
 	{[]string{"heap", "hashmap"}, []string{"filesystem", "jobmanager", "memory"}, []string{"org.apache.flink.runtime.state."}},
 	{[]string{"pebble", "rocksdb", "forst"}, nil, []string{"rocksdbstatebackend", "forststatebackend"}},
 	{[]string{"runs"}, nil, nil},
+}
+
+// IsForSt reports whether name is one of Flink's names for ForSt. That is pebble, with incremental checkpoints by default: only
+// these let its state outgrow the disk.
+func IsForSt(name string) bool {
+	name = strings.ToLower(strings.TrimSpace(name))
+	return name == "forst" || strings.Contains(name, "forststatebackend")
 }
 
 // BackendOf finds a backend by any of Weir's or Flink's names, in any case.

@@ -10,6 +10,8 @@ const (
 	CheckpointDir      = "execution.checkpointing.dir"
 	SavepointDir       = "execution.checkpointing.savepoint-dir"
 	ManagedMemory      = "taskmanager.memory.managed.size"
+	Incremental        = "execution.checkpointing.incremental"
+	DiskLimit          = "state.backend.forst.cache.size-based-limit"
 	SchedulerMode      = "scheduler-mode"
 	RuntimeMode        = "execution.runtime-mode"
 	ShuffleMode        = "execution.batch-shuffle-mode"
@@ -205,11 +207,11 @@ var CheckpointGroup = []Setting{
 		Doc:   "Number of completed checkpoints to retain.",
 	},
 	{
-		Key: "execution.checkpointing.incremental", Type: Boolean, Default: "false", Scope: Node | Job,
+		Key: Incremental, Type: Boolean, Default: "false", Scope: Node | Job,
 		Older: []string{"state.backend.incremental"},
 		Doc: "With state.backend.type pebble or runs: checkpoints write only changes, and share files in the job's shared/ " +
 			"directory, so a single checkpoint cannot be moved. Savepoints, and the checkpoint that a job stops with, are always " +
-			"self-contained.",
+			"self-contained. The backend name forst turns it on.",
 	},
 	{
 		Key: "execution.checkpointing.unaligned.enabled", Type: Boolean, Default: "false", Scope: Node | Job,
@@ -254,6 +256,11 @@ var CheckpointGroup = []Setting{
 		Key: "taskmanager.memory.managed.fraction", Type: Fraction, Default: "0", Scope: Node,
 		Doc: "The memory budget for state as a fraction of the machine's or container's memory. Ignored if it is 0 or " +
 			"taskmanager.memory.managed.size is set.",
+	},
+	{
+		Key: DiskLimit, Type: Size, Default: "0 bytes", Scope: Node,
+		Doc: "The most bytes of pebble's state on a node's disk. The rest is read from incremental checkpoints, where they are stored. " +
+			"With 0, the limit is the disk's free space, less a reserve.",
 	},
 	{
 		Key: "execution.state-recovery.from-local", Type: Boolean, Default: "false", Scope: Node,

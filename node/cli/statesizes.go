@@ -27,12 +27,16 @@ func keyedStateTable(j web.Job, width int) string {
 	if len(sums) == 0 {
 		return ""
 	}
-	t := newTable("Operator", "State", "Memory", "Disk", "To write", "Hit rate")
+	header := []any{"Operator", "State", "Memory", "Disk", "To write", "Hit rate"}
+	if slices.ContainsFunc(sums, func(r state.Reading) bool { return r.Remote > 0 }) {
+		header = append(header, "Remote")
+	}
+	t := newTable(header...)
 	for _, r := range sums {
 		t.AppendRow(table.Row{r.Operator, r.State, units.Size(r.Memory), units.Size(r.Disk), units.Size(r.Pending),
-			units.Percent(1 - float64(r.DiskReads)/float64(max(r.Lookups, r.DiskReads, 1)))})
+			units.Percent(1 - float64(r.DiskReads)/float64(max(r.Lookups, r.DiskReads, 1))), units.Size(r.Remote)}[:len(header)])
 	}
-	alignRight(t, 3, 6)
+	alignRight(t, 3, len(header))
 	return t.fit(width, "To write")
 }
 

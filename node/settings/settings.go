@@ -107,6 +107,8 @@ type Settings struct {
 	ManagedMemory int64
 	// ManagedFraction is a fraction of the machine's or container's memory. Unless it is 0, it replaces ManagedMemory.
 	ManagedFraction float64
+	// DiskLimit bounds the bytes of the backend pebble in the data directory. 0 is no limit.
+	DiskLimit int64
 	// LocalRecovery keeps copies of checkpoints in the data directory.
 	LocalRecovery bool
 	Checkpointing checkpoint.Config
@@ -226,6 +228,8 @@ const (
 	// defaultManaged and maxManaged are bytes. Flink's default share of a TaskManager of usual size is about as much.
 	defaultManaged = 512 << 20
 	maxManaged     = 1 << 42
+	// maxDiskLimit is in bytes, and more than a node has.
+	maxDiskLimit = 1 << 48
 	// maxManagedFraction leaves some memory for batches, functions and the system.
 	maxManagedFraction = 0.9
 	// defaultLogMemory, in bytes, is some 20,000 lines.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/cores"
+	"github.com/weirstream/weir/internal/jobconfig"
 )
 
 // envPrefix is what environment variables of Weir begin with; configEnv is the one that names the YAML file.
@@ -197,6 +198,10 @@ func (s *Settings) assign(r *row, g given) error {
 	case len(v) > maxValue:
 		return fmt.Errorf("%s has a value of %d bytes (%s), the limit is %d", r.name, len(v), g.source, maxValue)
 	case r.field.set(s, v):
+		if g.key == backendKey && jobconfig.IsForSt(v) && !s.isGiven(jobconfig.Incremental) {
+			s.Checkpointing.Incremental = true
+			s.from(jobconfig.Incremental, backendKey)
+		}
 		return nil
 	}
 	hint := ""

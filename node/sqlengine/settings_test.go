@@ -19,7 +19,7 @@ func TestFlinkSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	job, err := node.ForJob(own)
-	if err != nil || job.Checkpointing.Interval != 3000 || job.StateBackend != settings.Pebble {
+	if err != nil || job.Checkpointing.Interval != 3000 || job.StateBackend != settings.Pebble || !job.Checkpointing.Incremental {
 		t.Errorf("%v: %v", own, err)
 	}
 	if want := []string{"execution.checkpointing.dir", "execution.checkpointing.mode"}; !slices.Equal(unused, want) {

@@ -20,6 +20,8 @@ type Resources struct {
 	Dir string
 	// Memory returns the bytes for all state of the process. They may change.
 	Memory func() int64
+	// DiskLimit returns the bytes that the engine should have in Dir at most, or 0 for no limit. They may change. nil is no limit.
+	DiskLimit func() int64
 	// Budget is where the engine reserves the memory that it takes.
 	Budget *state.Budget
 	Clock  timeservice.Clock
@@ -62,6 +64,8 @@ func (s *Store) SubtaskOn(backend string) (*state.Cold, error) {
 	if backend == Runs {
 		return s.Subtask(), nil
 	}
-	s.openPebble.Do(func() { s.pebble = newPebble(Resources{s.dir, s.memory.Load, s.budget, s.clock, s.encrypted}) })
+	s.openPebble.Do(func() {
+		s.pebble = newPebble(Resources{s.dir, s.memory.Load, s.diskLimit.Load, s.budget, s.clock, s.encrypted})
+	})
 	return state.NewCold(s.pebble.NewDisk(), s.budget), nil
 }

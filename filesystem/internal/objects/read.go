@@ -63,6 +63,7 @@ type file struct {
 	mu     sync.Mutex
 	window []byte
 	start  int64 // of window in the object
+	exact  bool  // there is no window
 }
 
 // Open implements filesystem.FS.
@@ -82,6 +83,13 @@ func (f *FS) Open(name string) (filesystem.File, error) {
 
 func (f *file) Stat() (fs.FileInfo, error) { return f.object, nil }
 func (f *file) Close() error               { return nil }
+
+// DisableReadAhead implements filesystem.Buffered.
+func (f *file) DisableReadAhead() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.exact, f.window = true, nil
+}
 
 func (f *file) ReadAt(p []byte, offset int64) (n int, err error) {
 	if offset < 0 {
@@ -119,7 +127,7 @@ func (f *file) throughWindow(p []byte, offset int64) (int, error) {
 	if at := offset - f.start; at >= 0 && at < int64(len(f.window)) {
 		return copy(p, f.window[at:]), nil
 	}
-	if len(p) >= f.reader.MaxWindow {
+	if f.exact || len(p) >= f.reader.MaxWindow {
 		return 0, nil
 	}
 	size := max(f.reader.MinWindow, len(p))

@@ -118,7 +118,7 @@ func transient(err error) bool {
 
 // NewHTTPClient returns a client that follows no redirect, and does not decompress objects.
 func NewHTTPClient() *http.Client {
-	const connectTimeout, idleTimeout, idleConnections = 10 * time.Second, 90 * time.Second, 64
+	const connectTimeout, idleTimeout, idleConnections = 10 * time.Second, 90 * time.Second, 256
 	return &http.Client{
 		Transport: &http.Transport{
 			Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, DisableCompression: true,

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -20,42 +19,47 @@ const (
 	Bucket = "weir"
 )
 
-// lifeline is the server's stdin: the server ends when that is closed, at the latest with this process.
-var lifeline io.Closer
+// stopShared keeps the stdin of the tests' server from being collected, which would close it.
+var stopShared func()
 
 // startTries is how often the server is started: another process may take the port that it has chosen.
 const startTries = 3
 
 var server = sync.OnceValues(func() (endpoint string, err error) {
 	for range startTries {
-		if endpoint, err = start(); err == nil {
+		if endpoint, stopShared, err = Start(os.Getenv("WEIR_S3_SERVER")); err == nil {
 			break
 		}
 	}
 	return endpoint, err
 })
 
-func start() (string, error) {
-	cmd := exec.Command(os.Getenv("WEIR_S3_SERVER"), "-bucket", Bucket)
+// Start starts a server of the caller's own. It ends when stop is called, and at the latest with this process, which has its stdin.
+func Start(binary string) (endpoint string, stop func(), err error) {
+	cmd := exec.Command(binary, "-bucket", Bucket)
 	var complaints bytes.Buffer
 	cmd.Stderr = &complaints
 	out, err := cmd.StdoutPipe()
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	if lifeline, err = cmd.StdinPipe(); err != nil {
-		return "", err
+	lifeline, err := cmd.StdinPipe()
+	if err != nil {
+		return "", nil, err
 	}
 	if err := cmd.Start(); err != nil {
-		return "", err
+		return "", nil, err
 	}
 	line, err := bufio.NewReader(out).ReadString('\n') // a server that does not come up ends by itself
 	if err != nil {
 		lifeline.Close()
 		err = cmd.Wait()
-		return "", fmt.Errorf("the server ended with %v: %s", err, &complaints)
+		return "", nil, fmt.Errorf("the server ended with %v: %s", err, &complaints)
 	}
-	return strings.TrimSpace(line), nil
+	return strings.TrimSpace(line), func() {
+		lifeline.Close()
+		_ = cmd.Wait() // it has deleted its objects, or cannot
+	}, nil
 }
 
 // Endpoint is the URL of the server.

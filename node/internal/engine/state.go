@@ -38,6 +38,7 @@ type ColdState struct {
 
 	mu     sync.Mutex // guards what follows
 	memory int64      // bytes for this process
+	disk   int64      // the same on the disk; 0 is no limit
 	store  *disk.Store
 	aside  int64 // bytes of the store's budget that are set aside for what it does not count
 }
@@ -67,8 +68,9 @@ func openColdState(scope *proc.Scope, env *actors.Env, keys *encryption.Keys) (*
 		return nil, err
 	}
 	c := &ColdState{
-		set: set, managed: managed, memory: managed, scratch: scratch.NewPool(filepath.Join(set.DataDir, StateDir), managed),
-		copies: checkpoint.NewLocalCopies(filepath.Join(set.DataDir, CopiesDir)),
+		set: set, managed: managed, memory: managed, disk: set.DiskLimit,
+		scratch: scratch.NewPool(filepath.Join(set.DataDir, StateDir), managed),
+		copies:  checkpoint.NewLocalCopies(filepath.Join(set.DataDir, CopiesDir)),
 	}
 	if keys != nil {
 		c.scratch.Encrypt()
@@ -123,7 +125,7 @@ func (c *ColdState) subtask(backend string) (_ *state.Cold, err error) {
 		if c.store, err = disk.OpenTemp(filepath.Join(c.set.DataDir, StateDir), c.memory); err != nil {
 			return nil, fmt.Errorf("state.backend.type %s: %w", on, err)
 		}
-		if c.set.Encryption.Enabled() {
+		if c.store.SetDiskLimit(c.disk); c.set.Encryption.Enabled() {
 			c.store.Encrypt()
 		}
 	}
@@ -137,7 +139,11 @@ func (c *ColdState) HoldSlots(slots int) {
 	defer c.mu.Unlock()
 	c.memory = max(c.managed*int64(max(slots, 1))/int64(max(c.set.Slots, 1)), disk.MinBudget)
 	c.scratch.SetBudget(c.memory)
+	if limit := c.set.DiskLimit; limit > 0 {
+		c.disk = max(limit/int64(max(c.set.Slots, 1))*int64(max(slots, 1)), 1)
+	}
 	if c.store != nil {
+		c.store.SetDiskLimit(c.disk)
 		c.store.SetMemory(c.memory)
 		c.setAside(heapgoal.Live())
 	}

@@ -38,6 +38,7 @@ type database struct {
 	measured [2]int64 // the versions at the last two measurements
 	entries  int64    // in sstables
 	restored packing.Restored
+	eager    int64 // bytes that the restore has downloaded for small tables
 	ended    bool
 
 	// Tasks own these.
@@ -47,7 +48,6 @@ type database struct {
 	rangeDrops int
 	listing    map[prefix][]listed // nil after a write
 
-	version         atomic.Int64 // counts changes of the set of sstables
 	memtableFlushes atomic.Int64
 
 	// viewsMu guards views.
@@ -57,6 +57,7 @@ type database struct {
 
 var (
 	_ state.PebbleDisk    = (*database)(nil)
+	_ state.RemoteDisk    = (*database)(nil)
 	_ state.EvictionDisk  = (*database)(nil)
 	_ state.ReadAheadDisk = (*database)(nil)
 )
@@ -205,11 +206,19 @@ func (d *database) Usage(number int) (stored, pending int64) {
 	return t.stored, pending
 }
 
+// RemoteBytes implements state.RemoteDisk.
+func (d *database) RemoteBytes(number int) int64 {
+	if d.measure(); number >= len(d.tables) || !d.tables[number].inUse {
+		return 0
+	}
+	return d.tables[number].remote
+}
+
 // measure sums up the sstables of each table if they have changed, and lets go of those that were compacted. Pebble reports a change
 // just before it publishes it, so each version is measured twice.
 func (d *database) measure() {
 	version := d.version.Load()
-	if version == d.measured[0] || d.failure() != nil {
+	if version == d.measured[0] || d.db == nil || d.failure() != nil {
 		return
 	}
 	levels, err := d.db.SSTables()
@@ -217,14 +226,16 @@ func (d *database) measure() {
 		return
 	}
 	for _, t := range d.tables {
-		t.stored = 0
+		t.stored, t.remote = 0, 0
 	}
 	var all int64
 	for _, level := range levels {
 		for i := range level {
 			all += int64(level[i].TableStats.NumEntries)
 			if t := d.owners[prefixOf(level[i].Smallest.UserKey)]; t != nil {
-				t.stored += int64(level[i].Size)
+				if t.stored += int64(level[i].Size); d.isRemote(uint64(level[i].BackingSSTNum)) {
+					t.remote += int64(level[i].Size)
+				}
 			}
 		}
 	}

@@ -177,7 +177,7 @@ func trySave(d *database, name string, tables []int, before ...saved) (s saved, 
 			return s, err
 		}
 	}
-	to := state.RunTarget{MaxFiles: 32, Write: func(b []byte) error { s.data = append(s.data, b...); return nil }}
+	to := state.RunTarget{Name: name, MaxFiles: 32, Write: func(b []byte) error { s.data = append(s.data, b...); return nil }}
 	known := map[state.SharedFile]state.RunFile{}
 	for _, b := range before {
 		for _, f := range b.files {

@@ -32,6 +32,7 @@ const (
 	absent
 	deleted
 	present
+	postponed // its block is remote, and was added to directReads.wanted
 )
 
 // loadBytes bounds the sstables whose indexes are loaded between two calls of Work, and so the pause after a restore.
@@ -45,6 +46,8 @@ type directReads struct {
 	loaded  int64 // bytes of sstables since the last Work
 
 	answered, passed int // look-ups since the last ReadAhead
+
+	wanted []wantedBlock // nil unless remote blocks are postponed
 
 	raw, plain []byte
 	iter       rowblk.Iter
@@ -215,6 +218,10 @@ func (d *database) indexOf(c *candidate) (*fileIndex, error) {
 		r.listing = nil
 		return nil, nil
 	}
+	if t.remote.Load() { // Pebble reads only the part of the index that it needs
+		d.unref(t)
+		return nil, nil
+	}
 	r.loaded += t.size
 	reader, err := d.read(t)
 	if err != nil {
@@ -300,6 +307,9 @@ func (d *database) searchFile(x *fileIndex, key []byte, short uint64) ([]byte, o
 	}
 	for more := true; more && i < len(x.last); i++ {
 		h := block.Handle{Offset: uint64(x.offsets[i]), Length: uint64(x.offsets[i+1]-x.offsets[i]) - block.TrailerLen}
+		if d.postpone(wantedBlock{x.reader.table, int64(h.Offset), int64(h.Length + block.TrailerLen)}) {
+			return nil, postponed, nil
+		}
 		it, err := d.openBlock(x.reader, h, true)
 		if err != nil {
 			return nil, unknown, err

@@ -8,12 +8,18 @@
 // the memtable. A checkpoint uploads the sstables that no earlier checkpoint has. A restore ingests them as external files, clipped to
 // the subtask's key groups, and reads no entries.
 //
-// Read engine.go (memory and options), database.go (state.Disk), table.go, tasks.go, write.go, lookups.go, direct.go, view.go
-// and files.go; for checkpoints directory.go, upload.go, restore.go and stored.go.
+// The local disk is a cache of the checkpoint store. A restore leaves large tables there and downloads them in the background, and
+// sstables that a completed checkpoint has are evicted when the disk reaches its limit. Such remote sstables are read block by block.
+//
+// Read engine.go (memory and options), database.go (state.Disk), table.go, tasks.go, write.go, lookups.go, direct.go, view.go,
+// files.go and tablefile.go; for checkpoints directory.go, upload.go, restore.go and stored.go; for remote sstables remote.go,
+// extents.go, remotelookups.go, download.go and limit.go.
 //
 //	I1  Tasks run one at a time, in the order in which the subtask queued them. Only tasks write to the database.
 //	I2  A write is in a buffer that Get searches, or in the database, or behind the task that the table waits for.
 //	I3  The subtask never waits without a bound for a write: a failure or a stalled disk ends the wait.
 //	I4  After the first error, every call returns that error.
 //	I5  Pebble snapshots are never used, so an sstable has one version of a key, and can be ingested with a new sequence number.
+//	I6  When a checkpoint that replaces earlier ones has been written, each sstable has a source in it, or is local and has no source.
+//	    So a remote sstable is in the last completed checkpoint, whether or not the pending one completes.
 package pebbledb

@@ -46,12 +46,17 @@ type sizes struct {
 	minBuffers, maxBuffers   int   // of the write buffers of one subtask
 	minMemtable, maxMemtable int64
 	lookupsPerFlush          int           // so many look-ups in a table are worth a flush of the memtable, which lets them read directly
-	stall                    time.Duration // a disk that writes nothing for this long has failed
+	stall                    time.Duration // a disk that writes nothing for this long has failed, and so has a store that gives nothing
+	retry                    time.Duration // between requests to a store that fails
+	request                  int           // of one read from the store in a download or a scan
+	eagerShare               int64         // which part of the memory for state a subtask downloads in its restore, for the tables that are that small
+	downloadDelay            time.Duration // from a restore to the download of the rest
 }
 
 var defaultSizes = sizes{
 	block: 1 << 10, file: 2 << 20, baseLevel: 64 << 20, ingest: 32 << 10, rows: 1 << 20, lookupsPerFlush: 1024,
 	minBuffers: 128 << 10, maxBuffers: 16 << 20, minMemtable: 64 << 10, maxMemtable: 8 << 20, stall: time.Minute,
+	request: 2 << 20, eagerShare: 32, retry: time.Second, downloadDelay: time.Second,
 }
 
 // engine is what the databases of a process share. It implements disk.Engine.
@@ -66,7 +71,9 @@ type engine struct {
 	entries   atomic.Int64 // in their sstables
 	indexes   atomic.Int64 // bytes of the indexes and filters for direct look-ups
 	indexed   atomic.Int64 // sstables that have one
-	suspects  sync.Map     // paths of linked checkpoint files that were damaged or unreadable
+	suspects  sync.Map     // paths of linked checkpoint files that were damaged or unreadable, and sources that were damaged
+	limiter   limiter
+	extents   extentCache
 
 	// mu guards what follows.
 	mu       sync.Mutex
@@ -82,7 +89,10 @@ func newEngine(r disk.Resources, fs vfs.FS, z sizes) *engine {
 	if r.Encrypted {
 		fs = cryptfs.Wrap(fs)
 	}
-	return &engine{Resources: r, FS: fs, sizes: z, closing: map[*database]*task{}}
+	e := &engine{Resources: r, FS: fs, sizes: z, closing: map[*database]*task{}}
+	e.limiter.databases, e.limiter.downloads = map[*files]bool{}, make(chan struct{}, parallelDownloads)
+	e.measureDisk()
+	return e
 }
 
 // NewDisk implements disk.Engine.
@@ -141,7 +151,7 @@ func (e *engine) account() {
 	}
 	const overheadShare = 5 // the cache does not count its entries, nor that allocations are rounded up
 	blocks := e.cache.Size()
-	used := blocks + blocks/overheadShare + e.memtables.Load() + indexes
+	used := blocks + blocks/overheadShare + e.memtables.Load() + indexes + e.extents.entries.Load()*extentMemory
 	e.Budget.Reserve(used - e.reserved)
 	e.reserved = used
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"os"
 	"path"
@@ -15,46 +14,42 @@ import (
 	"github.com/cockroachdb/pebble/v2/objstorage/remote"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/weirstream/weir/state/disk/internal/packing"
+	"github.com/weirstream/weir/state"
 )
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
 var errEnded = errors.New("the subtask has ended")
-
-// tableFile is one sstable. Only refs and stored change after it is written.
-type tableFile struct {
-	path         string      // on the real file system
-	origin       string      // the checkpoint file that path is a hard link to, or ""
-	reader       io.ReaderAt // in place of path, for an sstable that is read from the checkpoint store
-	offset, size int64
-	sum          uint32 // CRC-32C
-	refs         int    // names and pins; files.mu guards it
-	stored       packing.Ref
-}
 
 // files is the file system of one database, and its state of health. sstables are on the real file system. All other files are in
 // memory: Pebble ends the process if it cannot write its manifest, and a full disk must only fail the subtask.
 type files struct {
 	vfs.FS // in memory
 	engine *engine
+	store  state.Remote // zero if all sstables must be local
 
-	progress atomic.Int64  // counts completed writes and deletions
+	version      atomic.Int64 // counts changes of the set of sstables, and of where they are
+	remoteTables atomic.Int64
+	barriers     atomic.Int64 // of the checkpoints that replace earlier ones
+
+	progress atomic.Int64  // counts completed writes and deletions, and reads from the store
 	failed   chan struct{} // closed when err is set
 	closed   chan struct{}
 	err      atomic.Pointer[error]
 
-	// mu guards the maps.
+	// mu guards what follows.
 	mu       sync.Mutex
 	byName   map[string]*tableFile
 	all      map[*tableFile]bool
 	restored map[uint64]string // the names of ingested external files, by Pebble's file number
+	opened   map[string]*sourceFile
+
+	queued      []*tableFile // for a download in the background
+	downloaders int
 }
 
 func newFiles(e *engine) *files {
 	return &files{
 		FS: vfs.NewMem(), engine: e, failed: make(chan struct{}), closed: make(chan struct{}),
-		byName: map[string]*tableFile{}, all: map[*tableFile]bool{}, restored: map[uint64]string{},
+		byName: map[string]*tableFile{}, all: map[*tableFile]bool{}, restored: map[uint64]string{}, opened: map[string]*sourceFile{},
 	}
 }
 
@@ -63,14 +58,22 @@ func (f *files) fail(err error) error {
 	if err == nil {
 		return f.failure()
 	}
-	first := err
-	if dir := f.engine.Dir; err != errEnded && !strings.Contains(err.Error(), dir) { // Pebble does not know where its files are
+	first, onDisk := err, err != errEnded && !errors.As(err, new(*storeError))
+	if dir := f.engine.Dir; onDisk && !strings.Contains(err.Error(), dir) { // Pebble does not know where its files are
 		first = fmt.Errorf("%s: %w", dir, err)
 	}
 	if f.err.CompareAndSwap(nil, &first) {
 		close(f.failed)
 	}
 	return f.failure()
+}
+
+// failIf is fail that returns nil for nil.
+func (f *files) failIf(err error) error {
+	if err == nil {
+		return nil
+	}
+	return f.fail(err)
 }
 
 func (f *files) failure() error {
@@ -82,16 +85,15 @@ func (f *files) failure() error {
 
 // damaged fails the database because of a checksum in t.
 func (f *files) damaged(t *tableFile, detail error) error {
+	if t.remote.Load() {
+		return f.damagedInStore(t, detail)
+	}
 	name := t.path
 	if t.origin != "" {
 		name = t.origin
 		f.engine.suspects.Store(t.origin, true)
 	}
 	return f.fail(fmt.Errorf("table file %s is damaged: check the disk: %w", name, detail))
-}
-
-func (f *files) nextPath() string {
-	return f.engine.FS.PathJoin(f.engine.Dir, fmt.Sprintf("%06d.sst", f.engine.lastFile.Add(1)))
 }
 
 // name gives t one more name.
@@ -112,15 +114,31 @@ func (f *files) find(name string) *tableFile {
 func (f *files) pin(number uint64) *tableFile {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	name, ok := f.restored[number]
-	if !ok {
-		name = fmt.Sprintf("%06d.sst", number)
-	}
-	t := f.byName[name]
+	t := f.byNumber(number)
 	if t != nil {
 		t.refs++
 	}
 	return t
+}
+
+// isRemote reports whether the sstable with one of Pebble's file numbers has no local copy.
+func (f *files) isRemote(number uint64) bool {
+	if f.remoteTables.Load() == 0 {
+		return false
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	t := f.byNumber(number)
+	return t != nil && t.remote.Load()
+}
+
+// byNumber is called with mu held.
+func (f *files) byNumber(number uint64) *tableFile {
+	name, ok := f.restored[number]
+	if !ok {
+		name = fmt.Sprintf("%06d.sst", number)
+	}
+	return f.byName[name]
 }
 
 func (f *files) ref(t *tableFile) {
@@ -130,7 +148,7 @@ func (f *files) ref(t *tableFile) {
 	t.refs++
 }
 
-// unref deletes t with its last reference. A file that cannot be deleted goes with the store's directory.
+// unref deletes t with its last reference.
 func (f *files) unref(t *tableFile) {
 	f.mu.Lock()
 	t.refs--
@@ -139,9 +157,8 @@ func (f *files) unref(t *tableFile) {
 		delete(f.all, t)
 	}
 	f.mu.Unlock()
-	if last && t.reader == nil {
-		_ = f.engine.FS.Remove(t.path)
-		f.progress.Add(1)
+	if last {
+		f.discard(t)
 	}
 }
 
@@ -152,9 +169,10 @@ func (f *files) removeAll() {
 	f.all = map[*tableFile]bool{}
 	f.mu.Unlock()
 	for t := range all {
-		_ = f.engine.FS.Remove(t.path) // or it goes with the store's directory
-		f.progress.Add(1)
+		f.discard(t)
 	}
+	f.closeSources(func(string) bool { return true })
+	f.engine.limiter.remove(f)
 }
 
 // attached notes the file number that Pebble has given to an external file.
@@ -202,7 +220,8 @@ func (f *files) createTable() (*tableWriter, error) {
 	if err := f.failure(); err != nil {
 		return nil, err
 	}
-	t := &tableFile{path: f.nextPath()}
+	f.engine.trim()
+	t := f.newTable()
 	file, err := f.engine.FS.Create(t.path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return nil, f.writeFailed(err)
@@ -217,16 +236,21 @@ func (f *files) writeFailed(err error) error {
 
 // Open implements vfs.FS.
 func (f *files) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
-	if t := f.find(name); t != nil {
-		return f.engine.FS.Open(t.path, opts...)
+	t := f.find(name)
+	if t == nil {
+		return f.FS.Open(name, opts...)
 	}
-	return f.FS.Open(name, opts...)
+	r, err := f.read(t)
+	if err != nil {
+		return nil, err
+	}
+	return tableHandle{tableReader: r}, nil
 }
 
 // Stat implements vfs.FS.
 func (f *files) Stat(name string) (vfs.FileInfo, error) {
 	if t := f.find(name); t != nil {
-		return f.engine.FS.Stat(t.path)
+		return tableInfo{size: t.size}, nil
 	}
 	return f.FS.Stat(name)
 }
@@ -252,93 +276,6 @@ func (f *files) Remove(name string) error {
 	}
 	f.unref(t)
 	return nil
-}
-
-// tableWriter writes an sstable. It computes the checksum, and skips syncs.
-type tableWriter struct {
-	vfs.File
-	files *files
-	table *tableFile
-}
-
-// Write implements vfs.File.
-func (w *tableWriter) Write(b []byte) (int, error) {
-	if err := w.files.failure(); err != nil {
-		return 0, err
-	}
-	sum := crc32.Update(w.table.sum, castagnoli, b) // first, because a vfs.File may overwrite b
-	n, err := w.File.Write(b)
-	if err != nil {
-		return n, w.files.writeFailed(err)
-	}
-	w.table.size, w.table.sum = w.table.size+int64(n), sum
-	w.files.progress.Add(1)
-	return n, nil
-}
-
-// Sync implements vfs.File.
-func (w *tableWriter) Sync() error { return nil }
-
-// SyncData implements vfs.File.
-func (w *tableWriter) SyncData() error { return nil }
-
-// SyncTo implements vfs.File.
-func (w *tableWriter) SyncTo(int64) (fullSync bool, err error) { return true, nil }
-
-// tableReader reads an sstable, which may be a part of a larger file. It implements remote.ObjectReader.
-type tableReader struct {
-	files *files
-	table *tableFile
-	from  io.ReaderAt
-	close func() error
-}
-
-func (f *files) read(t *tableFile) (*tableReader, error) {
-	if t.reader != nil {
-		return &tableReader{f, t, t.reader, func() error { return nil }}, nil
-	}
-	file, err := f.engine.FS.Open(t.path)
-	if err != nil {
-		return nil, f.fail(err)
-	}
-	return &tableReader{f, t, file, file.Close}, nil
-}
-
-// ReadAt implements remote.ObjectReader.
-func (r *tableReader) ReadAt(_ context.Context, into []byte, offset int64) error {
-	t := r.table
-	if offset < 0 || offset > t.size-int64(len(into)) {
-		return r.files.damaged(t, fmt.Errorf("%w: it refers to %d bytes at byte %d", errChecksum, len(into), offset))
-	}
-	n, err := r.from.ReadAt(into, t.offset+offset)
-	if n == len(into) {
-		return nil
-	}
-	if t.origin != "" {
-		r.files.engine.suspects.Store(t.origin, true)
-	}
-	return r.files.fail(fmt.Errorf("read %d bytes at byte %d of %s: %w", len(into), t.offset+offset, t.path, err))
-}
-
-// Close implements remote.ObjectReader.
-func (r *tableReader) Close() error { return r.close() }
-
-var errChecksum = errors.New("the checksum does not match")
-
-// copyTo passes the sstable to write in pieces of the size of buf. It reports whether they have the right checksum.
-func (r *tableReader) copyTo(buf []byte, write func([]byte) error) (intact bool, err error) {
-	sum := uint32(0)
-	for at := int64(0); at < r.table.size; at += int64(len(buf)) {
-		buf = buf[:min(int64(len(buf)), r.table.size-at)]
-		if err := r.ReadAt(context.Background(), buf, at); err != nil {
-			return false, err
-		}
-		sum = crc32.Update(sum, castagnoli, buf)
-		if err := write(buf); err != nil {
-			return false, err
-		}
-	}
-	return sum == r.table.sum, nil
 }
 
 // objects shows Pebble the sstables of a checkpoint as external files. It implements remote.Storage.

@@ -32,6 +32,16 @@ func (l *lookups) get(t *table, key []byte) writebuf.Version {
 	return l.values.Get(key)
 }
 
+// add keeps the result of a look-up, if there is one and there is room.
+func (l *lookups) add(key, value []byte, o outcome) {
+	switch {
+	case o == absent || o == deleted:
+		l.values.Add(key, writebuf.Tombstone, nil)
+	case o == present && len(value) <= maxFound && l.values.Size() <= maxFound:
+		l.values.Add(key, writebuf.Value, value)
+	}
+}
+
 func (l *lookups) forget(t *table) {
 	if l.table == t {
 		l.table = nil
@@ -46,8 +56,8 @@ func (d *database) ReadAhead(n int, key func(i int) []byte) {
 	}
 	d.reap()
 	const rarely = 8 // one look-up in so many
-	direct := d.direct.answered > rarely*d.direct.passed
-	if d.direct.answered, d.direct.passed = 0, 0; direct {
+	direct, remote := d.direct.answered > rarely*d.direct.passed, d.remoteTables.Load() > 0
+	if d.direct.answered, d.direct.passed = 0, 0; direct && !remote {
 		return
 	}
 	l := &d.found
@@ -73,7 +83,11 @@ func (d *database) ReadAhead(n int, key func(i int) []byte) {
 	if l.asked.Len() < minBatch || !t.inUse || d.await(t.barrier) != nil {
 		return
 	}
-	if d.fail(d.lookUp(t)) == nil { // otherwise Get returns the error
+	lookUp := d.lookUp
+	if remote {
+		lookUp = d.lookUpTogether
+	}
+	if d.fail(lookUp(t)) == nil { // otherwise Get returns the error
 		l.table = t
 	}
 }
@@ -95,11 +109,7 @@ func (d *database) lookUp(t *table) error {
 			d.key = t.layout.prefixFor(key).with(d.key[:0], key)
 			value, o, err = seek(it, d.key)
 		}
-		if o != present {
-			l.values.Add(key, writebuf.Tombstone, nil)
-		} else if len(value) <= maxFound {
-			l.values.Add(key, writebuf.Value, value)
-		}
+		l.add(key, value, o)
 	})
 	return errors.Join(err, it.Close())
 }

@@ -41,7 +41,7 @@ type model struct {
 }
 
 // tally counts what games have done.
-type tally struct{ operations, fired, snapshots, partial, aborted, crashes, rescales, adopted, diskReads int }
+type tally struct{ operations, fired, snapshots, partial, aborted, crashes, rescales, adopted, diskReads, remoteBytes int }
 
 type stamped struct {
 	k  string
@@ -60,7 +60,8 @@ type game struct {
 	keys   map[string]*model
 	worlds []*world
 
-	checkpoint flow.CheckpointID // the newest
+	checkpoint flow.CheckpointID   // the newest
+	store      *pebbledb.FakeStore // has the files of all worlds, each in a directory of its name
 }
 
 // world is the subtasks of one operator.
@@ -73,7 +74,6 @@ type world struct {
 	// Snapshots keep only what has changed, if incremental: since the one that was the last to be complete.
 	incremental bool
 	last        flow.CheckpointID
-	uploads     map[string][]byte // all files that were written
 }
 
 type task struct {
@@ -118,6 +118,7 @@ func (w *world) open(n int, all *state.Restore, kept bool) {
 		t := &task{b: state.NewBackend(key, own, groups, clock), rows: state.NewKeyedTable(key, codec.MustFor[int64](), own, groups)}
 		if w.cold != nil {
 			t.cold = w.cold()
+			t.cold.ReadFrom(w.game.store.Remote(nil))
 			t.cold.Wrote(w.last, w.lineage(all))
 			t.b.Cool(t.cold)
 			t.rows.Rows.Cool(t.cold)
@@ -154,6 +155,7 @@ func (w *world) close() {
 		if t.cold != nil {
 			for _, r := range t.cold.Readings() {
 				w.game.diskReads += int(r.DiskReads)
+				w.game.remoteBytes += int(r.Remote)
 			}
 			w.game.adopted += t.cold.Adopted()
 			w.must(t.cold.Close())
@@ -180,6 +182,9 @@ func (w *world) freeze() (all []*state.Snapshot) {
 		} else if w.native {
 			t.cold.Native(s)
 		}
+		if t.cold != nil {
+			t.cold.Replaces(s)
+		}
 		t.b.Snapshot(s, "op")
 		t.rows.Rows.Snapshot(s, state.Section{Operator: "op", Name: "rows"})
 		t.saved.Snapshot(s)
@@ -192,10 +197,11 @@ func (w *world) read(all []*state.Snapshot) *state.Restore {
 	r := &state.Restore{}
 	for i, s := range all {
 		var out bytes.Buffer
+		name := fmt.Sprint(w.game.checkpoint, "-", i)
+		s.Name = w.name + "/" + name
 		_, _, err := s.WriteFile(&out)
 		w.must(err)
-		name := fmt.Sprint(w.game.checkpoint, "-", i)
-		w.uploads[name] = out.Bytes()
+		w.game.store.Put(s.Name, out.Bytes())
 		if w.incremental && w.game.rng.IntN(8) > 0 { // or the next barrier comes before the subtask hears of it
 			w.tasks[i].cold.Wrote(w.game.checkpoint, append([]state.SharedFile{{Name: name, Size: int64(out.Len())}}, s.Older()...))
 			w.game.partial += min(len(s.Older()), 1)
@@ -222,21 +228,22 @@ func (w *world) lineage(from *state.Restore) (files []state.SharedFile) {
 		name := fmt.Sprint(w.last, "-", i)
 		older, err := f.Older()
 		w.must(err)
-		for _, f := range append(older, state.SharedFile{Name: name, Size: int64(len(w.uploads[name]))}) {
+		for _, f := range append(older, state.SharedFile{Name: name, Size: int64(len(w.game.store.Get(w.name + "/" + name)))}) {
 			if !slices.Contains(files, f) {
 				files = append(files, f)
 			}
 		}
 	}
-	maps.DeleteFunc(w.uploads, func(name string, _ []byte) bool {
-		return !slices.ContainsFunc(files, func(f state.SharedFile) bool { return f.Name == name })
+	w.game.store.Delete(func(name string) bool {
+		name, own := strings.CutPrefix(name, w.name+"/")
+		return own && !slices.ContainsFunc(files, func(f state.SharedFile) bool { return f.Name == name })
 	})
 	return files
 }
 
 func (w *world) uploaded(name string) *state.SnapshotFile {
-	b := w.uploads[name]
-	f, err := state.OpenSnapshot(name, bytes.NewReader(b), int64(len(b)))
+	b := w.game.store.Get(w.name + "/" + name)
+	f, err := state.OpenSnapshot(w.name+"/"+name, bytes.NewReader(b), int64(len(b)))
 	w.must(err)
 	return f
 }
@@ -501,11 +508,17 @@ func (g *game) rescale(keys int) {
 	}
 	if g.rng.IntN(4) == 0 {
 		g.aborted++
+		g.store.Delete(func(name string) bool { return strings.Contains(name, fmt.Sprint("/", g.checkpoint, "-")) })
 		return
 	}
 	for i, w := range g.worlds {
 		w.last = g.checkpoint
 		w.lineage(written[i])
+		for _, t := range w.tasks {
+			if t.cold != nil && g.rng.IntN(4) > 0 { // or the message is lost
+				t.cold.Completed(g.checkpoint)
+			}
+		}
 	}
 	if g.rng.IntN(2) == 0 {
 		return
@@ -524,6 +537,12 @@ func (g *game) rescale(keys int) {
 			w.last = 0
 		}
 		w.open(n, written[(i+other)%len(written)], kept && w.incremental)
+		if g.rng.IntN(4) == 0 { // a second crash, before the downloads have ended
+			w.open(n, written[(i+other)%len(written)], kept && w.incremental)
+		}
+	}
+	if g.rng.IntN(2) == 0 { // reading all keys would bring them into memory
+		return
 	}
 	for _, k := range slices.Sorted(maps.Keys(g.keys)) {
 		want := g.model(k).show()
@@ -538,6 +557,7 @@ func (g *game) rescale(keys int) {
 func playGame(t *testing.T, engine disk.Engine, seed uint64, count *tally) {
 	rng := rand.New(rand.NewPCG(seed, 7))
 	g := &game{t: t, rng: rng, clock: timeservice.NewManual(1000), ttl: seed%3 > 0, event: seed%3 == 2, tally: count, keys: map[string]*model{}}
+	g.store = &pebbledb.FakeStore{FailEvery: int64(seed % 4 / 3 * 7)}
 	memory := []int64{0, 6_000, 12_000, 20_000, 100_000, 50_000, 1 << 24}[seed%7]
 	g.worlds = []*world{{game: g, name: "heap"}}
 	onPebble := func(b *state.Budget) *state.Cold { return state.NewCold(engine.NewDisk(), b) }
@@ -556,7 +576,6 @@ func playGame(t *testing.T, engine disk.Engine, seed uint64, count *tally) {
 		}
 	}
 	for _, w := range g.worlds {
-		w.uploads = map[string][]byte{}
 		w.open(2, nil, false)
 		defer w.close()
 	}
@@ -574,16 +593,18 @@ func playGame(t *testing.T, engine disk.Engine, seed uint64, count *tally) {
 }
 
 // TestMetamorphic plays random operations, timers, expiry, snapshots, crashes and rescales on all backends and in plain Go. All must
-// agree at every step. More seeds: go test ./state/disk/pebbledb -run Metamorphic -v -seeds 1000
+// agree at every step. Pebble restores lazily, and with odd seeds its disk is too small. For one seed in four the store often fails.
+// More seeds: go test ./state/disk/pebbledb -run Metamorphic -v -seeds 1000
 func TestMetamorphic(t *testing.T) {
-	engine := pebbledb.Tiny(t, vfs.NewMem(), "state")
+	engines := []disk.Engine{pebbledb.Tiny(t, vfs.NewMem(), "state"), pebbledb.TinyWithin(t, vfs.NewMem(), "state", 8<<10)}
 	var n tally
 	for seed := range *seeds {
-		t.Run(fmt.Sprint("seed=", *first+seed), func(t *testing.T) { playGame(t, engine, uint64(*first+seed), &n) })
+		t.Run(fmt.Sprint("seed=", *first+seed), func(t *testing.T) { playGame(t, engines[(*first+seed)%2], uint64(*first+seed), &n) })
 	}
 	t.Logf("%d seeds, %d operations, %d timers fired, %d checkpoints (%d aborted, %d incremental files), %d crashes (%d rescaled, %d tables adopted), %d reads from disk",
 		*seeds, n.operations, n.fired, n.snapshots, n.aborted, n.partial, n.crashes, n.rescales, n.adopted, n.diskReads)
-	if min(n.fired, n.partial, n.aborted, n.rescales, n.adopted, n.diskReads) == 0 && *seeds > 3 {
+	t.Logf("%d bytes were remote at a crash", n.remoteBytes)
+	if min(n.remoteBytes, n.fired, n.partial, n.aborted, n.rescales, n.adopted, n.diskReads) == 0 && *seeds > 3 {
 		t.Error("something was never tried")
 	}
 }

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"iter"
 	"path"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -16,8 +19,8 @@ import (
 	"github.com/weirstream/weir/state/disk/internal/packing"
 )
 
-// Adopt implements state.SharingDisk. It links or downloads the sstables that overlap the range, and ingests them with the range as
-// their bounds. Entries outside stay in the files, invisible, until a compaction drops them.
+// Adopt implements state.SharingDisk. It ingests the sstables that overlap the range, with the range as their bounds. Entries outside
+// stay in the files, invisible, until a compaction drops them. It reads only what is small, unless the store cannot be read later.
 func (d *database) Adopt(number int, stored state.StoredRuns, from, to []byte) error {
 	dir, err := parseDirectory(stored)
 	if err = cmp.Or(d.failure(), err); err != nil {
@@ -79,55 +82,114 @@ const restoredName = "restored-"
 
 func isRestored(name string) bool { return strings.HasPrefix(path.Base(name), restoredName) }
 
-// ingestRestored ingests slices, the oldest first, and takes over their references. Each ingestion is newer than those before it, and
-// takes as many slices as do not overlap: about one level of the database that wrote them.
-func ingestRestored(db *pebble.DB, f *files, all []slice) error {
-	var level []pebble.ExternalFile
-	for i, s := range all {
-		name := fmt.Sprint(restoredName, f.engine.lastFile.Add(1))
-		f.name(name, s.file)
-		f.unref(s.file)
-		lower, upper := s.keys.under(s.prefix)
-		level = append(level, pebble.ExternalFile{
-			Locator: restoredFiles, ObjName: name, Size: uint64(s.file.size), StartKey: lower, EndKey: upper, HasPointKey: true,
-		})
-		if i+1 < len(all) && bytes.Compare(upper, all[i+1].prefix.with(nil, all[i+1].keys.from)) <= 0 {
-			continue
+// bounds is the range of s as the database has it.
+func (s slice) bounds() (lower, upper []byte) { return s.keys.under(s.prefix) }
+
+// levelsOf cuts slices, the oldest first, into ranges of indexes in which they ascend without overlap. Each is about one level of the
+// database that wrote them.
+func levelsOf(all []slice) iter.Seq[[2]int] {
+	return func(yield func([2]int) bool) {
+		for from, i := 0, 0; i < len(all); i++ {
+			if i+1 < len(all) {
+				_, upper := all[i].bounds()
+				if next, _ := all[i+1].bounds(); bytes.Compare(upper, next) <= 0 {
+					continue
+				}
+			}
+			if !yield([2]int{from, i + 1}) {
+				return
+			}
+			from = i + 1
 		}
-		if _, err := db.IngestExternalFiles(context.Background(), level); err != nil {
+	}
+}
+
+// ingestRestored ingests slices, the oldest first, and takes over their references. Each ingestion is newer than those before it.
+func ingestRestored(db *pebble.DB, f *files, all []slice) error {
+	for level := range levelsOf(all) {
+		var external []pebble.ExternalFile
+		for _, s := range all[level[0]:level[1]] {
+			name := fmt.Sprint(restoredName, f.engine.lastFile.Add(1))
+			f.name(name, s.file)
+			f.unref(s.file)
+			lower, upper := s.bounds()
+			external = append(external, pebble.ExternalFile{
+				Locator: restoredFiles, ObjName: name, Size: uint64(s.file.size), StartKey: lower, EndKey: upper, HasPointKey: true,
+			})
+		}
+		if _, err := db.IngestExternalFiles(context.Background(), external); err != nil {
 			return err
 		}
-		level = nil
 	}
 	return nil
 }
 
-// parallelFetches is how many sstables are downloaded at once, and fetchBytes how much of each.
-const parallelFetches, fetchBytes = 4, 1 << 20
-
-// fetchAll brings the sstables of wanted to the local disk. Each has one reference.
+// fetchAll makes the sstables of wanted readable: by a link, by a download, or where they lie. Each has one reference.
 func (d *database) fetchAll(from []state.RunFile, wanted []storedSlice) (fetched []slice, err error) {
-	fetched = make([]slice, len(wanted))
-	results, running := make(chan error), 0
-	for i := 0; i < len(wanted) && err == nil; i++ {
-		s := wanted[i]
-		if fetched[i] = (slice{d.link(from[s.file].Path, s), s.prefix, s.keys}); fetched[i].file != nil {
+	var size int64 // of those that cannot be linked
+	for _, s := range wanted {
+		t := d.link(from[s.file].Path, s)
+		if t == nil {
+			t, size = d.remoteTable(from[s.file], s), size+s.size
+		}
+		fetched = append(fetched, slice{t, s.prefix, s.keys})
+	}
+	small := d.eager+size <= d.engine.Memory()/d.engine.sizes.eagerShare
+	if small {
+		d.eager += size
+	}
+	var now []int
+	var later []*tableFile
+	probed := probedBy(fetched, d.engine.Memory()/probedShare)
+	for i, s := range fetched {
+		if !s.file.remote.Load() {
 			continue
 		}
-		// It ends with its sstable, and is waited for below.
-		go func() {
-			var err error
-			fetched[i].file, err = d.download(from[s.file], s)
-			results <- err
-		}()
-		if running++; running == parallelFetches {
-			err, running = <-results, running-1
+		_, suspect := d.engine.suspects.Load(d.sourceOf(s.file))
+		if small || suspect || probed[i] || d.store.Open == nil || from[wanted[i].file].Copied {
+			now = append(now, i)
+		} else {
+			later = append(later, s.file)
 		}
 	}
-	for range running {
-		err = cmp.Or(err, <-results)
+	if len(later) > 0 {
+		d.downloadLater(later)
 	}
-	return fetched, err
+	return fetched, together(len(now), parallelDownloads, func(i int) error {
+		s := wanted[now[i]]
+		return d.fail(d.downloadNow(fetched[now[i]].file, from[s.file], s.offset))
+	})
+}
+
+// probedShare bounds the bytes that probedBy selects for a table, as a part of the memory for state.
+const probedShare = 4
+
+// probedBy selects the slices that Pebble will read while it ingests all, up to so many bytes. To find the level of a slice that lies
+// strictly within an older one, it looks for a key in that one. It does so for one slice after the other, which takes too long with
+// a request for each. These are recent sstables, so look-ups need them soon anyway.
+func probedBy(all []slice, limit int64) map[int]bool {
+	probed, starts := map[int]bool{}, []int{}
+	for level := range levelsOf(all) {
+		starts = append(starts, level[0])
+		for _, s := range all[level[0]:level[1]] {
+			lower, upper := s.bounds()
+			for n := len(starts) - 2; n >= 0; n-- {
+				i := starts[n] + sort.Search(starts[n+1]-starts[n], func(i int) bool {
+					_, end := all[starts[n]+i].bounds()
+					return bytes.Compare(end, lower) > 0
+				})
+				start, end := all[i].bounds()
+				if i == starts[n+1] || bytes.Compare(start, upper) >= 0 {
+					continue
+				}
+				if bytes.Compare(start, lower) < 0 && bytes.Compare(upper, end) < 0 && !probed[i] && all[i].file.size <= limit {
+					probed[i], limit = true, limit-all[i].file.size
+				}
+				break
+			}
+		}
+	}
+	return probed
 }
 
 // link makes a hard link to the checkpoint file at origin, which keeps the sstable when the checkpoint is deleted. It returns nil if
@@ -136,7 +198,8 @@ func (d *database) link(origin string, s storedSlice) *tableFile {
 	if _, suspect := d.engine.suspects.Load(origin); suspect || origin == "" {
 		return nil
 	}
-	t := &tableFile{path: d.nextPath(), origin: origin, offset: s.offset, size: s.size, sum: s.sum}
+	t := d.newTable()
+	t.origin, t.offset, t.size, t.sum = origin, s.offset, s.size, s.sum
 	if d.engine.FS.Link(origin, t.path) != nil {
 		return nil
 	}
@@ -144,21 +207,32 @@ func (d *database) link(origin string, s storedSlice) *tableFile {
 	return t
 }
 
-// download copies an sstable from the checkpoint store, and checks it.
-func (d *database) download(from state.RunFile, s storedSlice) (*tableFile, error) {
-	w, err := d.createTable()
-	if err != nil {
-		return nil, err
+// remoteTable returns the sstable of s without a local copy.
+func (d *database) remoteTable(from state.RunFile, s storedSlice) *tableFile {
+	t := d.newTable()
+	if t.size, t.sum = s.size, s.sum; d.store.Open != nil {
+		t.sources, t.confirmed = []source{{from.Name, from.Shared.Name, s.offset}}, true
 	}
-	r, _ := d.read(s.inStore(from)) // it opens nothing
-	intact, err := r.copyTo(make([]byte, min(s.size, fetchBytes)), func(b []byte) error {
-		_, err := w.Write(b)
-		return err
+	d.setRemote(t)
+	d.ref(t)
+	return t
+}
+
+// downloadNow copies an sstable that begins at an offset of a file of the restore, and checks it. It does not try again: the
+// restore does.
+func (d *database) downloadNow(t *tableFile, from state.RunFile, start int64) error {
+	t.moving.Lock()
+	defer t.moving.Unlock()
+	err := d.download(t, func(_ *tableFile, buf []byte, offset int64) error {
+		if n, err := from.Reader.ReadAt(buf, start+offset); n < len(buf) {
+			return fmt.Errorf("read %d bytes at byte %d of %s: %w", len(buf), start+offset, from.Name, err)
+		}
+		return nil
 	})
-	if err = cmp.Or(err, w.Close()); err == nil && !intact {
-		err = fmt.Errorf("%s: %w: the checksum of the sstable at byte %d does not match", from.Name, state.ErrDamaged, s.offset)
+	if errors.Is(err, errChecksum) {
+		return fmt.Errorf("%s: %w: the checksum of the sstable at byte %d does not match", from.Name, state.ErrDamaged, start)
 	}
-	return w.table, err
+	return err
 }
 
 // inStore is the sstable of s, read where the checkpoint store has it.

@@ -115,6 +115,7 @@ type table struct {
 
 	// For Usage.
 	stored     int64
+	remote     int64 // of stored
 	inMemtable int64 // bytes that were sent to the memtable since flush number flushes
 	flushes    int64
 }

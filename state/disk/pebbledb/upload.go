@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"path"
 	"slices"
 	"sync"
 
@@ -191,10 +192,16 @@ func (u *upload) Seal() (refs []*packing.Ref, err error) {
 	if err := u.database.await(u.frozen); err != nil {
 		return nil, uploadError(err)
 	}
+	frozen := map[*tableFile]bool{}
 	for _, f := range u.tables {
 		for _, s := range f.slices {
-			refs = append(refs, &s.file.stored)
+			refs, frozen[s.file] = append(refs, &s.file.stored), true
 		}
+	}
+	// A compaction may still read a remote sstable that has no live entries. Keeping its file is cheaper than downloading it.
+	for _, t := range u.database.hold(func(t *tableFile) bool { return t.remote.Load() && !frozen[t] }) {
+		refs = append(refs, &t.stored)
+		u.database.unref(t)
 	}
 	return refs, nil
 }
@@ -209,10 +216,14 @@ func (u *upload) Pack(w *packing.Writer) (directories [][]byte, err error) {
 		dir := directory{layout: f.layout}
 		for _, s := range slices.Concat(f.slices, f.rows) {
 			at, isNew := w.Place(&s.file.stored)
+			name := w.NameOf(at.File)
 			if isNew {
-				if err := u.copy(s.file, buf, func(b []byte) error { return w.Append(&at.Data, b) }); err != nil {
+				if err := u.copy(s.file, name != "", buf, func(b []byte) error { return w.Append(&at.Data, b) }); err != nil {
 					return nil, err
 				}
+			}
+			if name != "" {
+				u.database.addSource(s.file, source{name, path.Base(name), at.Data.Offset})
 			}
 			dir.slices = append(dir.slices, storedSlice{at.File, at.Data.Offset, s.file.size, s.file.sum, s.prefix, s.keys})
 		}
@@ -222,9 +233,19 @@ func (u *upload) Pack(w *packing.Writer) (directories [][]byte, err error) {
 	return directories, nil
 }
 
-// copy uploads t. It fails if the local disk has changed it, so that damage does not get into a checkpoint.
-func (u *upload) copy(t *tableFile, buf []byte, write func([]byte) error) error {
+// copy uploads t. It fails if the local disk has changed it, so that damage does not get into a checkpoint. shared says that the new
+// copy can be a source: a remote sstable may then stay remote.
+func (u *upload) copy(t *tableFile, shared bool, buf []byte, write func([]byte) error) error {
 	d := u.database
+	switch {
+	case !t.remote.Load():
+	case shared && !d.engine.hasRoomFor(t.size):
+		buf = make([]byte, d.engine.sizes.request)
+	default:
+		if err := d.bringLocal(t); err != nil {
+			return uploadOnly(err)
+		}
+	}
 	r, err := d.read(t)
 	if err != nil {
 		return uploadError(err)

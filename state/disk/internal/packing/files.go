@@ -1,7 +1,9 @@
 package packing
 
 import (
+	"path"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/weirstream/weir/state"
@@ -93,6 +95,14 @@ func (w *Writer) Place(r *Ref) (e *Extent, isNew bool) {
 	}
 	w.added[r] = &location{in: w.own}
 	return &w.added[r].Extent, true
+}
+
+// NameOf is the name in the store of the File of an Extent. It is "" if later checkpoints cannot build on this one.
+func (w *Writer) NameOf(file int) string {
+	if file == 0 || w.to.Name == "" {
+		return w.to.Name
+	}
+	return strings.TrimSuffix(w.to.Name, path.Base(w.to.Name)) + w.older[file-1].Name
 }
 
 // Append writes b to the file, and extends part by it. Nothing else may be written between the calls for one part.

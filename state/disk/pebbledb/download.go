@@ -1,0 +1,129 @@
+package pebbledb
+
+import (
+	"cmp"
+	"errors"
+	"hash/crc32"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// parallelDownloads is how many sstables a restore or a checkpoint downloads at once, and how many a process does in the background.
+const parallelDownloads = 8
+
+// fetcher fills buf with the bytes that an sstable has from offset on.
+type fetcher func(t *tableFile, buf []byte, offset int64) error
+
+// download gives t a local copy, unless it has one. The caller holds t.moving. A wrong checksum is an errChecksum.
+func (f *files) download(t *tableFile, from fetcher) error {
+	if err := f.failure(); err != nil || !t.remote.Load() {
+		return err
+	}
+	e := f.engine
+	e.limiter.local.Add(t.size)
+	err := f.copyDown(t, from)
+	if err == nil {
+		err = f.setLocal(t)
+	}
+	if err != nil {
+		_ = e.FS.Remove(t.path) // or it goes with the store's directory
+		e.limiter.local.Add(-t.size)
+		return err
+	}
+	e.extents.forget(e, t, false)
+	return nil
+}
+
+func (f *files) copyDown(t *tableFile, from fetcher) (err error) {
+	file, err := f.engine.FS.Create(t.path, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return f.writeFailed(err)
+	}
+	defer func() {
+		if closed := file.Close(); closed != nil {
+			err = cmp.Or(err, f.writeFailed(closed))
+		}
+	}()
+	buf, sum := make([]byte, min(t.size, int64(f.engine.sizes.request))), uint32(0)
+	for at := int64(0); at < t.size; at += int64(len(buf)) {
+		buf = buf[:min(int64(len(buf)), t.size-at)]
+		if err := cmp.Or(f.failure(), from(t, buf, at)); err != nil {
+			return err
+		}
+		sum = crc32.Update(sum, castagnoli, buf)
+		if _, err := file.Write(buf); err != nil {
+			return f.writeFailed(err)
+		}
+		f.progress.Add(1)
+	}
+	if sum != t.sum {
+		return errChecksum
+	}
+	return nil
+}
+
+// downloadChecked is download from the sources of t. Damage fails the database.
+func (f *files) downloadChecked(t *tableFile) error {
+	err := f.download(t, f.fetch)
+	if errors.Is(err, errChecksum) {
+		return f.damagedInStore(t, err)
+	}
+	return err
+}
+
+// bringLocal is downloadChecked for a caller that does not hold t.moving.
+func (f *files) bringLocal(t *tableFile) error {
+	t.moving.Lock()
+	defer t.moving.Unlock()
+	return f.downloadChecked(t)
+}
+
+// downloadLater has the remote sstables of a restore downloaded in the background, the last of them first, as far as the disk has room.
+// That begins after a moment, so that the first look-ups have the network to themselves.
+func (f *files) downloadLater(tables []*tableFile) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.queued = append(f.queued, tables...)
+	f.engine.Clock.AfterFunc(f.engine.sizes.downloadDelay, func() {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		for ; f.downloaders < min(parallelDownloads, len(f.queued)); f.downloaders++ {
+			// It ends with the queue, or when the database has failed or is closed.
+			go f.downloadQueued()
+		}
+	})
+}
+
+func (f *files) downloadQueued() {
+	slots := f.engine.limiter.downloads
+	for t := f.nextQueued(); t != nil; t = f.nextQueued() {
+		select {
+		case slots <- struct{}{}:
+			// A store that is away only delays the download. Other errors have failed the database.
+			if f.engine.hasRoomFor(t.size) && errors.As(f.bringLocal(t), new(*storeError)) {
+				f.mu.Lock()
+				f.queued = append(f.queued, t)
+				f.mu.Unlock()
+			}
+			<-slots
+		case <-f.failed:
+		}
+		f.unref(t)
+	}
+}
+
+// nextQueued returns an sstable with one more reference, or nil if its caller is to end.
+func (f *files) nextQueued() *tableFile {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for len(f.queued) > 0 && f.failure() == nil {
+		last := len(f.queued) - 1
+		t := f.queued[last]
+		if f.queued[last], f.queued = nil, f.queued[:last]; f.all[t] {
+			t.refs++
+			return t
+		}
+	}
+	f.downloaders--
+	return nil
+}

@@ -1,0 +1,309 @@
+package pebbledb
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/disk/internal/cryptfs"
+	"github.com/weirstream/weir/timeservice"
+)
+
+// lazy returns an engine that downloads nothing in the background.
+func lazy(t *testing.T, fs vfs.FS, dir string) *engine {
+	e := tiny(t, fs, dir)
+	e.sizes.downloadDelay, e.sizes.request = time.Hour, 128<<10
+	return e
+}
+
+// stored returns a store with the checkpoint of a table of so many keys.
+func stored(t *testing.T, keys int) (*FakeStore, saved, plain) {
+	store, m := new(FakeStore), plain{}
+	d := open(t, tiny(t, vfs.NewMem(), "before"))
+	fill(t, d, m, 0, 0, keys, "secret")
+	settle(t, d)
+	s := save(t, d, "1", []int{0})
+	store.Put("1", s.data)
+	s.files[0].Reader = &fakeFile{store, "1"}
+	return store, s, m
+}
+
+func restore(t *testing.T, e *engine, store state.Remote, s saved) *database {
+	t.Helper()
+	d := open(t, e)
+	d.options.DisableTableStats = true // they read the end of each sstable
+	d.ReadFrom(store)
+	must(t, d.Adopt(0, s.table(0), nil, nil))
+	return d
+}
+
+// complete takes a checkpoint that builds on the one before, if there is one, and deletes all files that it does not name.
+func complete(t *testing.T, d *database, store *FakeStore, name string, before ...saved) saved {
+	t.Helper()
+	detach := d.NewDetach()
+	s := save(t, d, name, []int{0}, before...)
+	var names []string
+	var shared []state.SharedFile
+	for _, f := range s.files {
+		names, shared = append(names, f.Name), append(shared, f.Shared)
+	}
+	must(t, detach(names))
+	store.Put(name, s.data)
+	store.Delete(func(name string) bool { return !slices.Contains(names, name) })
+	d.Completed(shared, false)
+	must(t, d.await(d.last))
+	return s
+}
+
+func expectKey(t *testing.T, d *database, m plain, n int) {
+	t.Helper()
+	if got, err := get(d, keyOf(0, n)); err != nil || got != m[string(keyOf(0, n))] {
+		t.Fatalf("key %d is %q, want %q: %v", n, got, m[string(keyOf(0, n))], err)
+	}
+}
+
+func TestRestoreReadsOnDemand(t *testing.T) {
+	store, s, m := stored(t, 5000)
+	d := restore(t, lazy(t, vfs.NewMem(), "state"), store.Remote(nil), s)
+	if n := store.reads.Load(); n > 0 {
+		t.Errorf("the restore has made %d requests", n)
+	}
+	expectKey(t, d, m, 1234)
+	reads := store.reads.Load()
+	if n := store.bytes.Load(); n == 0 || n > int64(len(s.data))/10 || d.RemoteBytes(0) < int64(len(s.data))*9/10 {
+		t.Errorf("of %d bytes, one look-up has read %d, and %d are remote", len(s.data), n, d.RemoteBytes(0))
+	}
+	defer d.engine.cache.Reserve(1 << 30)() // it evicts all blocks from memory
+	if expectKey(t, d, m, 1234); store.reads.Load() != reads {
+		t.Error("the same look-up has gone to the store again")
+	}
+	expect(t, d.Scan, m, first, firstEnd)
+	if next := complete(t, d, store, "2", s); len(next.data) > 0 {
+		t.Errorf("nothing has changed, and %d bytes were uploaded", len(next.data))
+	}
+}
+
+func TestRestoreDownloadsInTheBackground(t *testing.T) {
+	store, s, m := stored(t, 5000)
+	store.FailEvery = 5
+	e := tiny(t, vfs.NewMem(), "state")
+	d := restore(t, e, store.Remote(nil), s)
+	for n := 0; d.remoteTables.Load() > 0 || e.extents.bytes.Load() > 0; n++ {
+		expectKey(t, d, m, n*37%5000)
+		if <-time.After(time.Millisecond); n > 60_000 {
+			t.Fatalf("%d sstables are still remote, and the cache has %d bytes", d.remoteTables.Load(), e.extents.bytes.Load())
+		}
+	}
+	store.Delete(func(string) bool { return true })
+	expect(t, d.Scan, m, first, firstEnd)
+}
+
+// A checkpoint that does not build on the restored one lets the store delete that, although sstables are still remote.
+func TestRestoredCheckpointIsDeleted(t *testing.T) {
+	for name, replace := range map[string]func(t *testing.T, d *database, store *FakeStore){
+		"by one without sstables": func(t *testing.T, d *database, store *FakeStore) {
+			must(t, d.NewDetach()(nil))
+			store.Delete(func(string) bool { return true })
+		},
+		"by a full one": func(t *testing.T, d *database, store *FakeStore) { complete(t, d, store, "2") },
+		"by a full one, with a small disk": func(t *testing.T, d *database, store *FakeStore) {
+			d.engine.DiskLimit = func() int64 { return 16 << 10 }
+			if complete(t, d, store, "2"); d.engine.used() > 16<<10 {
+				t.Errorf("%d bytes are on the disk", d.engine.used())
+			}
+		},
+		"after an aborted one": func(t *testing.T, d *database, store *FakeStore) {
+			d.engine.DiskLimit = func() int64 { return 16 << 10 }
+			save(t, d, "aborted", []int{0})
+			complete(t, d, store, "3")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store, s, m := stored(t, 3000)
+			d := restore(t, lazy(t, vfs.NewMem(), "state"), store.Remote(nil), s)
+			replace(t, d, store)
+			expect(t, d.Scan, m, first, firstEnd)
+		})
+	}
+}
+
+func bytesIn(t *testing.T, fs vfs.FS, dir string) (sum int64) {
+	names, err := fs.List(dir)
+	must(t, err)
+	for _, name := range names {
+		if info, err := fs.Stat(fs.PathJoin(dir, name)); err == nil {
+			sum += info.Size()
+		}
+	}
+	return sum
+}
+
+func TestStateOfFiveTimesTheLimit(t *testing.T) {
+	const limit, rounds, each = 64 << 10, 60, 250
+	mem, store, m, rng := vfs.NewMem(), new(FakeStore), plain{}, rand.New(rand.NewPCG(1, 2))
+	e := lazy(t, mem, "state")
+	e.DiskLimit = func() int64 { return limit }
+	d := open(t, e)
+	d.ReadFrom(store.Remote(nil))
+	var last []saved
+	within := 0
+	for round := range rounds {
+		fill(t, d, m, 0, round*each, (round+1)*each, "a")
+		at := rng.IntN(round*each + 1)
+		fill(t, d, m, 0, at, at+30, fmt.Sprint(round))
+		batch := make([]int, 40)
+		for i := range batch {
+			batch[i] = rng.IntN((round + 2) * each)
+		}
+		d.ReadAhead(len(batch), func(i int) []byte { return keyOf(0, batch[i]) })
+		for _, n := range batch {
+			expectKey(t, d, m, n)
+		}
+		must(t, d.Work())
+		if last = []saved{complete(t, d, store, fmt.Sprint(round), last...)}; bytesIn(t, mem, "state") <= limit {
+			within++ // a compaction may have written more since the barrier
+		}
+	}
+	if size, _ := d.Usage(0); size < 5*limit || within < rounds*3/4 {
+		t.Errorf("the state has %d bytes, and the disk was within its limit after %d checkpoints of %d", size, within, rounds)
+	}
+	expect(t, d.Scan, m, first, firstEnd)
+}
+
+func TestMissesOfABatchAreFetchedTogether(t *testing.T) {
+	const keys = 100
+	for _, indexed := range []bool{false, true} {
+		store, s, m := stored(t, 20_000)
+		var waiting, roundTrips atomic.Int64
+		e := lazy(t, vfs.NewMem(), "state")
+		d := restore(t, e, store.Remote(nil), s)
+		if indexed { // look-ups have loaded the indexes before the sstables were evicted
+			for _, f := range d.hold(func(*tableFile) bool { return true }) {
+				must(t, d.bringLocal(f))
+				defer d.unref(f)
+			}
+			for n := 0; n < 20_000; n += 20 {
+				expectKey(t, d, m, n)
+			}
+			for _, f := range d.hold(func(*tableFile) bool { return true }) {
+				d.evict(f)
+				d.unref(f)
+			}
+		}
+		store.before = func() error {
+			if waiting.Add(1) == 1 {
+				roundTrips.Add(1)
+			}
+			<-time.After(30 * time.Millisecond)
+			waiting.Add(-1)
+			return nil
+		}
+		before := store.reads.Load()
+		d.ReadAhead(keys, func(i int) []byte { return keyOf(0, i*199) })
+		ahead := store.reads.Load() - before
+		for i := range keys {
+			expectKey(t, d, m, i*199)
+		}
+		if all := store.reads.Load() - before; all != ahead || ahead < 10 || roundTrips.Load() > ahead/3 || indexed && ahead > keys {
+			t.Errorf("indexed %v: %d requests, of which %d were ahead, in %d round trips", indexed, all, ahead, roundTrips.Load())
+		}
+	}
+}
+
+func TestStoreIsAway(t *testing.T) {
+	hang := make(chan struct{})
+	defer close(hang)
+	for want, fault := range map[string]func() error{
+		"it does not answer":  func() error { <-hang; return nil },
+		"file does not exist": func() error { return fs.ErrNotExist },
+	} {
+		store, s, _ := stored(t, 1000)
+		store.before = fault
+		e := lazy(t, vfs.NewMem(), "state")
+		d := restore(t, e, store.Remote(nil), s)
+		e.sizes.retry = e.sizes.stall // one try
+		e.Clock = hurried{e.Clock}
+		_, err := get(d, keyOf(0, 1))
+		if err == nil || !strings.HasPrefix(err.Error(), "1 could not be read from the checkpoint store") || !strings.Contains(err.Error(), want) ||
+			errors.Is(err, fs.ErrNotExist) || errors.Is(err, state.ErrDamaged) {
+			t.Errorf("%s: %v", want, err)
+		}
+	}
+}
+
+func TestStoreComesBack(t *testing.T) {
+	store, s, m := stored(t, 1000)
+	store.before = func() error {
+		if store.reads.Load() < 20 {
+			return fs.ErrNotExist
+		}
+		return nil
+	}
+	expectKey(t, restore(t, lazy(t, vfs.NewMem(), "state"), store.Remote(nil), s), m, 1)
+}
+
+func TestStopEndsTheWaitForTheStore(t *testing.T) {
+	store, s, _ := stored(t, 1000)
+	hang, stop := make(chan struct{}), make(chan struct{})
+	defer close(hang)
+	store.before = func() error { close(stop); <-hang; return nil }
+	if _, err := get(restore(t, lazy(t, vfs.NewMem(), "state"), store.Remote(stop), s), keyOf(0, 1)); !errors.Is(err, errEnded) {
+		t.Error(err)
+	}
+}
+
+// Damage that a lazy read finds fails the subtask. The next restore reports it, so that the job can fall back.
+func TestDamagedInTheStore(t *testing.T) {
+	store, s, _ := stored(t, 1000)
+	s.data[20] ^= 4
+	e := lazy(t, vfs.NewMem(), "state")
+	_, err := entriesOf(restore(t, e, store.Remote(nil), s).Scan, first, firstEnd)
+	if err == nil || !strings.Contains(err.Error(), "at byte 0 of 1 is damaged in the checkpoint store") {
+		t.Error(err)
+	}
+	d := open(t, e)
+	d.ReadFrom(store.Remote(nil))
+	if err := d.Adopt(0, s.table(0), nil, nil); !errors.Is(err, state.ErrDamaged) {
+		t.Errorf("the next restore: %v", err)
+	}
+}
+
+func TestCacheIsEncrypted(t *testing.T) {
+	for _, encrypted := range []bool{false, true} {
+		store, s, m := stored(t, 3000)
+		dir, on := t.TempDir(), vfs.Default
+		if encrypted {
+			on = cryptfs.Wrap(on)
+		}
+		d := restore(t, lazy(t, on, dir), store.Remote(nil), s)
+		expect(t, d.Scan, m, first, firstEnd)
+		defer d.engine.cache.Reserve(1 << 30)()
+		expect(t, d.Scan, m, first, firstEnd)
+		names, _ := filepath.Glob(filepath.Join(dir, "*.cache"))
+		if len(names) != 1 {
+			t.Fatalf("the cache has the files %q", names)
+		}
+		if data, err := os.ReadFile(names[0]); err != nil || len(data) < len(s.data)/2 || bytes.Contains(data, []byte("secret")) == encrypted {
+			t.Errorf("encrypted %v: %d bytes: %v", encrypted, len(data), err)
+		}
+	}
+}
+
+// hurried makes each alarm ring after 100 ms at most.
+type hurried struct{ timeservice.Clock }
+
+func (c hurried) AfterFunc(d time.Duration, f func()) timeservice.Alarm {
+	return c.Clock.AfterFunc(min(d, 100*time.Millisecond), f)
+}

@@ -1,0 +1,103 @@
+package pebbledb
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/weirstream/weir/internal/writebuf"
+)
+
+const (
+	// parallelLookups is how many requests to the store one batch has in flight.
+	parallelLookups = 128
+	// maxRounds is how many remote blocks are fetched ahead for one key. It needs more than one after a false positive of a filter.
+	maxRounds = 3
+	// maxCopied is the most bytes of a value that a parallel look-up keeps. Get finds the block of a larger one in the caches.
+	maxCopied = 16 << 10
+)
+
+// wantedBlock is a block of a remote sstable that a direct look-up has skipped.
+type wantedBlock struct {
+	table        *tableFile
+	offset, size int64
+}
+
+// lookUpTogether is lookUp for a database with remote sstables. It fetches all that the batch misses at once, so the batch waits for
+// the store a few times, and not once for each key.
+func (d *database) lookUpTogether(t *table) error {
+	d.measure()
+	l := &d.found
+	var pending [][]byte
+	l.order = l.asked.Sorted(l.order, func(key []byte, _ writebuf.Version) { pending = append(pending, key) })
+	for round := 0; round < maxRounds && len(pending) > 0; round++ {
+		waiting, passed, blocks, err := d.sortOut(t, pending)
+		if err != nil {
+			return err
+		}
+		options := pebble.IterOptions{UseL6Filters: d.engine.filtersFit()}
+		values, outcomes := make([][]byte, len(passed)), make([]outcome, len(passed))
+		err = together(len(passed)+len(blocks), parallelLookups, func(i int) (err error) {
+			if i >= len(passed) {
+				b := blocks[i-len(passed)]
+				return d.readRemote(b.table, make([]byte, b.size), b.offset)
+			}
+			values[i], outcomes[i], err = d.seekAlone(options, t.layout.prefixFor(passed[i]).with(nil, passed[i]))
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		for i, key := range passed {
+			l.add(key, values[i], outcomes[i])
+		}
+		pending = waiting
+	}
+	return nil
+}
+
+// sortOut answers the keys that need no request. Of the others, it returns those that wait for blocks, and those that are left to Pebble.
+func (d *database) sortOut(t *table, keys [][]byte) (waiting, passed [][]byte, blocks []wantedBlock, err error) {
+	r := &d.direct
+	r.wanted = []wantedBlock{}
+	defer func() { r.wanted = nil }()
+	for _, key := range keys {
+		switch value, o, err := d.findDirectly(t, key); {
+		case err != nil:
+			return nil, nil, nil, err
+		case o == unknown:
+			passed = append(passed, key)
+		case o == postponed:
+			waiting = append(waiting, key)
+		default:
+			d.found.add(key, value, o)
+		}
+	}
+	return waiting, passed, r.wanted, nil
+}
+
+// postpone reports whether a direct look-up must leave a block to lookUpTogether.
+func (d *database) postpone(b wantedBlock) bool {
+	r := &d.direct
+	if r.wanted == nil || !b.table.remote.Load() || d.engine.extents.has(b.table, b.offset, b.size) {
+		return false
+	}
+	if n := len(r.wanted); n == 0 || r.wanted[n-1] != b { // the keys ascend
+		r.wanted = append(r.wanted, b)
+	}
+	return true
+}
+
+// seekAlone looks a key up with an iterator of its own. Any goroutine may call it.
+func (d *database) seekAlone(options pebble.IterOptions, key []byte) ([]byte, outcome, error) {
+	it, err := d.db.NewIter(&options)
+	if err != nil {
+		return nil, unknown, err
+	}
+	value, o, err := seek(it, key)
+	if len(value) > maxCopied {
+		value, o = nil, unknown
+	}
+	return bytes.Clone(value), o, errors.Join(err, it.Close())
+}
