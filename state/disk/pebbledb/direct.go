@@ -2,17 +2,12 @@ package pebbledb
 
 import (
 	"bytes"
-	"context"
-	"fmt"
 	"math"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
-	"github.com/cockroachdb/pebble/v2/objstorage"
-	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/sstable/block"
-	"github.com/cockroachdb/pebble/v2/sstable/rowblk"
 
 	"github.com/weirstream/weir/internal/writebuf"
 )
@@ -49,8 +44,7 @@ type directReads struct {
 
 	wanted []wantedBlock // nil unless remote blocks are postponed
 
-	raw, plain []byte
-	iter       rowblk.Iter
+	blockReader
 }
 
 // tableFiles is the sstables of a table, the newest first.
@@ -115,16 +109,24 @@ func (d *database) settled(t *table) bool {
 	return true
 }
 
-func (d *database) search(t *table, key []byte) ([]byte, outcome, error) {
+// refresh brings the files of a settled table up to date.
+func (d *database) refresh(t *table) error {
 	if d.direct.listing == nil {
 		if err := d.relist(); err != nil {
-			return nil, unknown, err
+			return err
 		}
 	}
-	f, short := &t.files, writebuf.Abbreviate(key)
-	if f.epoch != d.direct.epoch {
-		f.collect(t.layout, &d.direct)
+	if t.files.epoch != d.direct.epoch {
+		t.files.collect(t.layout, &d.direct)
 	}
+	return nil
+}
+
+func (d *database) search(t *table, key []byte) ([]byte, outcome, error) {
+	if err := d.refresh(t); err != nil {
+		return nil, unknown, err
+	}
+	f, short := &t.files, writebuf.Abbreviate(key)
 	for i, b := range f.bounds {
 		if short-b[0] > b[1]-b[0] {
 			continue
@@ -204,95 +206,6 @@ func (d *database) dropIndexes() {
 	})
 }
 
-// indexOf returns the index of an sstable, or nil if it cannot be loaded now.
-func (d *database) indexOf(c *candidate) (*fileIndex, error) {
-	r, e := &d.direct, d.engine
-	if x := r.indexes[c.number]; x != nil {
-		return x, nil
-	}
-	if r.loaded >= loadBytes || e.indexes.Load() >= e.indexLimit() || e.indexed.Load() >= maxOpenTables {
-		return nil, nil
-	}
-	t := d.pin(c.number)
-	if t == nil { // a compaction has replaced it
-		r.listing = nil
-		return nil, nil
-	}
-	if t.remote.Load() { // Pebble reads only the part of the index that it needs
-		d.unref(t)
-		return nil, nil
-	}
-	r.loaded += t.size
-	reader, err := d.read(t)
-	if err != nil {
-		d.unref(t)
-		return nil, err
-	}
-	// The last level has most keys, and its filters only help with absent ones.
-	x, err := d.loadIndex(reader, c.prefix, !c.lastLevel || e.indexes.Load() < e.indexLimit()/2)
-	if pebble.IsCorruptionError(err) {
-		err = d.damaged(t, fmt.Errorf("%w: %s", errChecksum, err.Error()))
-	}
-	if err != nil || x.reader == nil {
-		_ = reader.Close() // it was only read
-		d.unref(t)
-	}
-	if err != nil {
-		return nil, err
-	}
-	r.indexes[c.number] = x
-	e.indexes.Add(x.bytes())
-	e.indexed.Add(1)
-	return x, nil
-}
-
-// loadIndex reads the index of an sstable whose keys have a prefix.
-func (d *database) loadIndex(from *tableReader, p prefix, withFilter bool) (*fileIndex, error) {
-	reader, err := sstable.NewReader(context.Background(), borrowed{from}, d.readerOptions)
-	if err != nil {
-		return nil, err
-	}
-	defer reader.Close()
-	l, err := reader.Layout()
-	if err != nil {
-		return nil, err
-	}
-	if l.Format != sstable.TableFormatPebblev4 || l.RangeDel.Length > 0 || len(l.ValueBlock) > 0 || from.table.size > math.MaxUint32 {
-		return new(fileIndex), nil
-	}
-	x := &fileIndex{reader: from, last: make([]uint64, 0, len(l.Data)), offsets: make([]uint32, 1, len(l.Data)+1)}
-	for i, h := range l.Data {
-		if h.Offset != uint64(x.offsets[i]) {
-			return new(fileIndex), nil
-		}
-		x.offsets = append(x.offsets, uint32(h.Offset+h.Length+block.TrailerLen))
-	}
-	for _, h := range l.Index {
-		it, err := d.openBlock(from, h, false)
-		if err != nil {
-			return nil, err
-		}
-		for kv := it.First(); kv != nil; kv = it.Next() {
-			last := uint64(math.MaxUint64) // the bound of the last block may lie beyond the prefix
-			if bound := kv.K.UserKey; len(bound) >= prefixBytes && prefixOf(bound) == p {
-				last = writebuf.Abbreviate(bound[prefixBytes:])
-			}
-			x.last = append(x.last, last)
-		}
-	}
-	if len(x.last) != len(l.Data) {
-		return new(fileIndex), nil
-	}
-	if withFilter && len(l.Filter) == 1 {
-		filter, err := d.readBlock(from, l.Filter[0].Handle)
-		if err != nil {
-			return nil, err
-		}
-		x.filter = bytes.Clone(filter)
-	}
-	return x, nil
-}
-
 // searchFile looks for a key, with its prefix, in one sstable. short is its abbreviation without the prefix.
 func (d *database) searchFile(x *fileIndex, key []byte, short uint64) ([]byte, outcome, error) {
 	if x.reader == nil {
@@ -310,7 +223,7 @@ func (d *database) searchFile(x *fileIndex, key []byte, short uint64) ([]byte, o
 		if d.postpone(wantedBlock{x.reader.table, int64(h.Offset), int64(h.Length + block.TrailerLen)}) {
 			return nil, postponed, nil
 		}
-		it, err := d.openBlock(x.reader, h, true)
+		it, err := d.direct.openBlock(x.reader, h, true)
 		if err != nil {
 			return nil, unknown, err
 		}
@@ -327,55 +240,4 @@ func (d *database) searchFile(x *fileIndex, key []byte, short uint64) ([]byte, o
 		return nil, unknown, nil
 	}
 	return nil, absent, nil
-}
-
-// openBlock returns an iterator over a data block or an index block. It is valid until the next block is read.
-func (d *database) openBlock(from *tableReader, h block.Handle, data bool) (*rowblk.Iter, error) {
-	content, err := d.readBlock(from, h)
-	if err != nil {
-		return nil, err
-	}
-	it, c := &d.direct.iter, pebble.DefaultComparer
-	it.SetHasValuePrefix(data)
-	return it, it.Init(c.Compare, c.ComparePointSuffixes, c.Split, content, block.NoTransforms)
-}
-
-// readBlock reads, checks and decompresses a block. The result is valid until the next call.
-func (d *database) readBlock(from *tableReader, h block.Handle) ([]byte, error) {
-	r := &d.direct
-	r.raw = resized(r.raw, int(h.Length+block.TrailerLen))
-	if err := from.ReadAt(context.Background(), r.raw, int64(h.Offset)); err != nil {
-		return nil, err
-	}
-	content, err := r.raw[:h.Length], block.ValidateChecksum(block.ChecksumTypeCRC32c, r.raw, h)
-	if kind := block.CompressionIndicator(r.raw[h.Length]); err == nil && kind != block.NoCompressionIndicator {
-		var n int
-		if n, err = block.DecompressedLen(kind, content); err == nil {
-			r.plain = resized(r.plain, n)
-			content, err = r.plain, block.DecompressInto(kind, content, r.plain)
-		}
-	}
-	if err != nil {
-		return nil, d.damaged(from.table, fmt.Errorf("%w: %s", errChecksum, err.Error()))
-	}
-	return content, nil
-}
-
-// resized returns a buffer of n bytes. It reuses buf, unless that has grown for a huge value.
-func resized(buf []byte, n int) []byte {
-	if cap(buf) > max(n, maxFound) {
-		buf = nil
-	}
-	return slices.Grow(buf[:0], n)[:n]
-}
-
-// borrowed shows a tableReader to package sstable, and leaves it open. It implements objstorage.Readable.
-type borrowed struct{ *tableReader }
-
-func (borrowed) Close() error  { return nil }
-func (b borrowed) Size() int64 { return b.table.size }
-
-func (b borrowed) NewReadHandle(objstorage.ReadBeforeSize) objstorage.ReadHandle {
-	h := objstorage.MakeNoopReadHandle(b)
-	return &h
 }

@@ -11,9 +11,9 @@
 // The local disk is a cache of the checkpoint store. A restore leaves large tables there and downloads them in the background, and
 // sstables that a completed checkpoint has are evicted when the disk reaches its limit. Such remote sstables are read block by block.
 //
-// Read engine.go (memory and options), database.go (state.Disk), table.go, tasks.go, write.go, lookups.go, direct.go, view.go,
-// files.go and tablefile.go; for checkpoints directory.go, upload.go, restore.go and stored.go; for remote sstables remote.go,
-// extents.go, remotelookups.go, download.go and limit.go.
+// Read engine.go (memory and options), database.go (state.Disk), table.go, tasks.go, write.go, lookups.go, direct.go, index.go,
+// view.go, files.go and tablefile.go; for checkpoints directory.go, upload.go, restore.go and stored.go; for remote sstables
+// remote.go, extents.go, remotelookups.go, download.go and limit.go.
 //
 //	I1  Tasks run one at a time, in the order in which the subtask queued them. Only tasks write to the database.
 //	I2  A write is in a buffer that Get searches, or in the database, or behind the task that the table waits for.

@@ -193,7 +193,8 @@ func newOptions(fs *files, z sizes) *pebble.Options {
 	}
 	o.CompactionConcurrencyRange = func() (lower, upper int) { return 1, 2 }
 	o.Local.ReadaheadConfig = objstorageprovider.NewReadaheadConfig()
-	o.Local.ReadaheadConfig.Set(objstorageprovider.SysReadahead, objstorageprovider.NoReadahead) // sorted look-ups only look like a scan
+	// A compaction opens each sstable again, and files.Open gives it a buffer. Sorted look-ups only look like a scan.
+	o.Local.ReadaheadConfig.Set(objstorageprovider.FadviseSequential, objstorageprovider.NoReadahead)
 	x := &o.Experimental
 	x.RemoteStorage = remote.MakeSimpleFactory(map[remote.Locator]remote.Storage{restoredFiles: objects{fs}})
 	x.DisableIngestAsFlushable = func() bool { return true }                   // it needs the write-ahead log

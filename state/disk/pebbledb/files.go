@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/disk/internal/packing"
 )
 
 var errEnded = errors.New("the subtask has ended")
@@ -243,6 +245,9 @@ func (f *files) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 	r, err := f.read(t)
 	if err != nil {
 		return nil, err
+	}
+	if slices.Contains(opts, vfs.SequentialReadsOption) {
+		return tableHandle{tableReader: r, ahead: new(packing.Piece)}, nil
 	}
 	return tableHandle{tableReader: r}, nil
 }

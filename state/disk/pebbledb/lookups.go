@@ -32,12 +32,12 @@ func (l *lookups) get(t *table, key []byte) writebuf.Version {
 	return l.values.Get(key)
 }
 
-// add keeps the result of a look-up, if there is one and there is room.
-func (l *lookups) add(key, value []byte, o outcome) {
+// add keeps the result of a look-up, if there is one and fewer than room bytes are kept.
+func (l *lookups) add(key, value []byte, o outcome, room int) {
 	switch {
 	case o == absent || o == deleted:
 		l.values.Add(key, writebuf.Tombstone, nil)
-	case o == present && len(value) <= maxFound && l.values.Size() <= maxFound:
+	case o == present && len(value) <= maxFound && l.values.Size() <= room:
 		l.values.Add(key, writebuf.Value, value)
 	}
 }
@@ -109,7 +109,7 @@ func (d *database) lookUp(t *table) error {
 			d.key = t.layout.prefixFor(key).with(d.key[:0], key)
 			value, o, err = seek(it, d.key)
 		}
-		l.add(key, value, o)
+		l.add(key, value, o, maxFound)
 	})
 	return errors.Join(err, it.Close())
 }

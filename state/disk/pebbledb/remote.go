@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/disk/internal/packing"
 )
 
 // An sstable that a checkpoint has needs no local copy. Without one it is remote: its blocks are read from the checkpoint store, and
@@ -303,6 +304,24 @@ func (f *files) readRemote(t *tableFile, into []byte, offset int64) error {
 	if err := cache.add(f.engine, t, buf, offset); err != nil {
 		return f.writeFailed(err)
 	}
+	return nil
+}
+
+// readTail reads a part of the end of a remote sstable, where its index and its filter are. It extends tail toward the front as needed,
+// in few requests. The extent cache is bypassed, since the caller keeps what it has read.
+func (f *files) readTail(t *tableFile, tail *packing.Piece, into []byte, offset int64) error {
+	const tailShare, leastTail = 24, 8 << 10 // enough for most sstables
+	if offset < tail.Offset {
+		size := max(t.size/tailShare, leastTail, 2*int64(len(tail.Data)), t.size-offset)
+		data := make([]byte, min(size, t.size))
+		missing := len(data) - len(tail.Data)
+		if err := f.fetch(t, data[:missing], t.size-int64(len(data))); err != nil {
+			return f.fail(err)
+		}
+		copy(data[missing:], tail.Data)
+		*tail = packing.Piece{Offset: t.size - int64(len(data)), Data: data}
+	}
+	copy(into, tail.Data[offset-tail.Offset:])
 	return nil
 }
 

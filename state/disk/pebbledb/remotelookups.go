@@ -3,6 +3,7 @@ package pebbledb
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -12,10 +13,12 @@ import (
 const (
 	// parallelLookups is how many requests to the store one batch has in flight.
 	parallelLookups = 128
+	// parallelIndexes is the same for indexes, which take up to a megabyte each.
+	parallelIndexes = 48
 	// maxRounds is how many remote blocks are fetched ahead for one key. It needs more than one after a false positive of a filter.
 	maxRounds = 3
-	// maxCopied is the most bytes of a value that a parallel look-up keeps. Get finds the block of a larger one in the caches.
-	maxCopied = 16 << 10
+	// maxFoundRemote replaces maxFound, since a value that is dropped may cost a request of its own. The batch loads them all anyway.
+	maxFoundRemote = 64 << 20
 )
 
 // wantedBlock is a block of a remote sstable that a direct look-up has skipped.
@@ -31,6 +34,9 @@ func (d *database) lookUpTogether(t *table) error {
 	l := &d.found
 	var pending [][]byte
 	l.order = l.asked.Sorted(l.order, func(key []byte, _ writebuf.Version) { pending = append(pending, key) })
+	if err := d.loadRemoteIndexes(t, pending); err != nil {
+		return err
+	}
 	for round := 0; round < maxRounds && len(pending) > 0; round++ {
 		waiting, passed, blocks, err := d.sortOut(t, pending)
 		if err != nil {
@@ -50,11 +56,51 @@ func (d *database) lookUpTogether(t *table) error {
 			return err
 		}
 		for i, key := range passed {
-			l.add(key, values[i], outcomes[i])
+			l.add(key, values[i], outcomes[i], maxFoundRemote)
 		}
 		pending = waiting
 	}
 	return nil
+}
+
+// loadRemoteIndexes loads the indexes of the remote sstables that may have some of keys, which ascend, as far as the memory has room.
+// A look-up then takes one request, for the block that has its key.
+func (d *database) loadRemoteIndexes(t *table, keys [][]byte) error {
+	t.files.waiting = d.engine.sizes.lookupsPerFlush // a flush of the memtable is far cheaper than remote look-ups through Pebble
+	if d.settled(t); d.await(t.files.flush) != nil || !d.settled(t) {
+		return d.failure()
+	}
+	if err := d.refresh(t); err != nil || !d.engine.hasRoomForIndex() {
+		return err
+	}
+	var missing []*candidate
+	seen := map[uint64]bool{} // after a rescale, one sstable may be several candidates
+	for i := range t.files.all {
+		c := &t.files.all[i]
+		if c.index != nil || d.direct.indexes[c.number] != nil || seen[c.number] {
+			continue
+		}
+		at, _ := slices.BinarySearchFunc(keys, c.keys.from, bytes.Compare)
+		if at < len(keys) && (c.keys.to == nil || bytes.Compare(keys[at], c.keys.to) < 0) && d.isRemote(c.number) {
+			missing, seen[c.number] = append(missing, c), true
+		}
+	}
+	loaded := make([]*fileIndex, len(missing))
+	err := together(len(missing), parallelIndexes, func(i int) (err error) {
+		if !d.engine.hasRoomForIndex() {
+			return nil
+		}
+		if file := d.pin(missing[i].number); file != nil {
+			loaded[i], err = d.newIndex(new(blockReader), file, missing[i])
+		}
+		return err
+	})
+	for i, x := range loaded {
+		if x != nil {
+			d.direct.indexes[missing[i].number] = x
+		}
+	}
+	return err
 }
 
 // sortOut answers the keys that need no request. Of the others, it returns those that wait for blocks, and those that are left to Pebble.
@@ -71,7 +117,7 @@ func (d *database) sortOut(t *table, keys [][]byte) (waiting, passed [][]byte, b
 		case o == postponed:
 			waiting = append(waiting, key)
 		default:
-			d.found.add(key, value, o)
+			d.found.add(key, value, o, maxFoundRemote)
 		}
 	}
 	return waiting, passed, r.wanted, nil
@@ -96,7 +142,7 @@ func (d *database) seekAlone(options pebble.IterOptions, key []byte) ([]byte, ou
 		return nil, unknown, err
 	}
 	value, o, err := seek(it, key)
-	if len(value) > maxCopied {
+	if len(value) > maxFound {
 		value, o = nil, unknown
 	}
 	return bytes.Clone(value), o, errors.Join(err, it.Close())

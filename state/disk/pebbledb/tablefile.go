@@ -107,10 +107,33 @@ type tableWriter struct {
 	vfs.File
 	files *files
 	table *tableFile
+	buf   []byte // Pebble writes 4 KiB at a time
 }
 
 // Write implements vfs.File.
 func (w *tableWriter) Write(b []byte) (int, error) {
+	if len(w.buf)+len(b) > bufferBytes {
+		if err := w.flush(); err != nil {
+			return 0, err
+		}
+	}
+	if len(b) >= bufferBytes {
+		return w.write(b)
+	}
+	w.buf = append(w.buf, b...)
+	return len(b), nil
+}
+
+// Close implements vfs.File.
+func (w *tableWriter) Close() error { return errors.Join(w.flush(), w.File.Close()) }
+
+func (w *tableWriter) flush() error {
+	_, err := w.write(w.buf)
+	w.buf = w.buf[:0]
+	return err
+}
+
+func (w *tableWriter) write(b []byte) (int, error) {
 	t := w.table
 	t.moving.Lock() // against discard, which needs the size
 	defer t.moving.Unlock()
@@ -141,6 +164,7 @@ func (w *tableWriter) SyncTo(int64) (fullSync bool, err error) { return true, ni
 type tableReader struct {
 	files *files
 	table *tableFile
+	tail  *packing.Piece // nil unless one goroutine is reading the index: see readTail
 }
 
 func (f *files) read(t *tableFile) (_ *tableReader, err error) {
@@ -153,7 +177,7 @@ func (f *files) read(t *tableFile) (_ *tableReader, err error) {
 		}
 	}
 	t.readers++
-	return &tableReader{f, t}, nil
+	return &tableReader{files: f, table: t}, nil
 }
 
 // Close implements remote.ObjectReader.
@@ -176,6 +200,8 @@ func (r *tableReader) ReadAt(_ context.Context, into []byte, offset int64) error
 	t.reads.Add(1)
 	n, local, err := t.readLocal(into, offset)
 	switch {
+	case !local && r.tail != nil:
+		return r.files.readTail(t, r.tail, into, offset)
 	case !local:
 		return r.files.readRemote(t, into, offset)
 	case n == len(into):
@@ -223,27 +249,34 @@ func (r *tableReader) copyTo(buf []byte, write func([]byte) error) (intact bool,
 type tableHandle struct {
 	vfs.File // nil
 	*tableReader
+	ahead *packing.Piece // nil unless one compaction reads the sstable from its start to its end
 }
+
+// bufferBytes is how much of a local sstable is written at once, and read at once by a compaction.
+const bufferBytes = 64 << 10
 
 // ReadAt implements vfs.File.
 func (h tableHandle) ReadAt(into []byte, offset int64) (int, error) {
+	if part := (packing.Range{Offset: offset, Size: int64(len(into))}); h.ahead != nil && part.Size < bufferBytes {
+		if !h.ahead.Has(part) {
+			size := int64(bufferBytes)
+			if h.table.remote.Load() {
+				size = int64(h.files.engine.sizes.request)
+			}
+			part.Size = max(part.Size, min(size, h.table.size-offset))
+			if err := h.ahead.Fetch(tableHandle{tableReader: h.tableReader}, part); err != nil {
+				return 0, err
+			}
+		}
+		return h.ahead.ReadAt(into, offset)
+	}
 	if err := h.tableReader.ReadAt(context.Background(), into, offset); err != nil {
 		return 0, err
 	}
 	return len(into), nil
 }
 
-// Prefetch implements vfs.File. It does nothing for a remote sstable, whose scans readRemote detects.
-func (h tableHandle) Prefetch(offset, length int64) error {
-	t := h.table
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	if t.handle == nil {
-		return nil
-	}
-	return t.handle.Prefetch(t.offset+offset, length)
-}
-
+func (h tableHandle) Prefetch(_, _ int64) error   { return nil }
 func (h tableHandle) Close() error                { return h.tableReader.Close() }
 func (h tableHandle) Fd() uintptr                 { return vfs.InvalidFd }
 func (h tableHandle) Stat() (vfs.FileInfo, error) { return tableInfo{size: h.table.size}, nil }
