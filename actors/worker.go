@@ -395,7 +395,6 @@ func (t *taskManager) worker(c actor.Context, job flow.JobID, program string) *h
 		w = &heldWorker{program: program, slots: &workerSlots{slots: map[scheduler.SlotID]*workerSlot{}}}
 		t.workers[job] = w
 		t.spawnWorker(c, job, w)
-		c.Send(w.pid, reportSlots{Term: t.term})
 	}
 	return w
 }
@@ -409,6 +408,7 @@ func (t *taskManager) spawnWorker(c actor.Context, job flow.JobID, w *heldWorker
 		panic(&Failure{Cause: fmt.Errorf("spawn of the worker of job %s: %w", job, err)})
 	}
 	w.pid = pid
+	c.Send(pid, reportSlots{Term: t.term}) // a predecessor may have ended before it heard of this term
 }
 
 // ofWorker takes what a worker tells.
