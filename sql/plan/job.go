@@ -191,3 +191,6 @@ type Growth = physical.Growth
 
 // Growth lists such operators, in the order of the data flow. Call it after the job is built.
 func (j *Job) Growth() []Growth { return j.running().Growth() }
+
+// InsertNeverWrites says why an INSERT in batch mode will never write a row, or returns nil. Call it after the job is built.
+func (j *Job) InsertNeverWrites() error { return j.running().InsertNeverWrites() }

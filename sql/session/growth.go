@@ -11,6 +11,9 @@ import (
 // checkGrowth warns of state that grows without a bound: of each operator that ignores a time to live, and in one note
 // of all others. That note is only for jobs that write to tables, because a query ends with its session.
 func (s *Session) checkGrowth(j *Job, planned *plan.Job) {
+	if err := planned.InsertNeverWrites(); err != nil {
+		s.ignored = append(s.ignored, "the job will never write a row: "+err.Error())
+	}
 	var unbounded []string
 	for _, g := range planned.Growth() {
 		if g.IgnoresTTL {

@@ -29,6 +29,7 @@ CREATE TABLE o (k INT, v INT) WITH ('connector' = 'blackhole');`
 		"INSERT INTO o SELECT /*+ STATE_TTL('g' = '1h') */ k, v FROM g":             {"ignored hint", "STATE_TTL(g)"},
 		"INSERT INTO o SELECT /*+ STATE_TTL('a' = '1h') */ a.k, b.v FROM g a JOIN g b ON a.k = b.v AND " +
 			"a.pt BETWEEN b.pt AND b.pt + INTERVAL '1' HOUR": {"ignored hint (a window or an interval bounds that state)"},
+		"SET 'execution.runtime-mode' = 'batch'; INSERT INTO o " + sums: {"the job will never write a row", "g is unbounded"},
 
 		ttl + "INSERT INTO o " + sums:                        nil,
 		"INSERT INTO o SELECT k, SUM(v) FROM few GROUP BY k": nil,

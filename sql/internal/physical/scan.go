@@ -102,9 +102,14 @@ func (s failingSource) Reader(connectors.ReaderContext) (connectors.Reader[colum
 
 // CheckEnds refuses a query in batch mode that would never show a row, because an operator waits for the end of an
 // unbounded table. An INSERT is not refused: released jobs of that kind must still be planned.
-func (p *Plan) CheckEnds() error {
+func (p *Plan) CheckEnds() error { return p.endlessWait(false) }
+
+// InsertNeverWrites is CheckEnds for the INSERTs, whose users are only told.
+func (p *Plan) InsertNeverWrites() error { return p.endlessWait(true) }
+
+func (p *Plan) endlessWait(inserts bool) error {
 	for _, sink := range p.sinks {
-		if op := logical.OpOf[logical.SinkOp](sink); op == nil || op.Table || !p.planner.Settings.Batch {
+		if op := logical.OpOf[logical.SinkOp](sink); op == nil || op.Table != inserts || !p.planner.Settings.Batch {
 			continue
 		}
 		for _, n := range logical.InputsFirst(sink) {
