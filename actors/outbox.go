@@ -210,6 +210,20 @@ func (e *edge) Backlogged(i int) bool {
 	return c.rows.Load() > 0 && 2*c.credit.Load() <= laneCapacity-c.withheld.Load()
 }
 
+// WantedRows implements operators.BatchLimits. A consumer allows fewer frames than it could only after its batches have stopped shrinking.
+func (e *edge) WantedRows() (rows int) {
+	waits := false
+	for _, c := range e.channels {
+		if n := c.rows.Load(); n > 1 && c.withheld.Load() > 0 {
+			rows, waits = rows+int(n), waits || c.credit.Load() <= 0
+		}
+	}
+	if !waits {
+		return 0
+	}
+	return rows
+}
+
 // Ship implements operators.Shipper.
 func (e *edge) Ship(i int, el flow.Element) {
 	c := e.channels[i]

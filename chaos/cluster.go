@@ -141,7 +141,8 @@ func (c *Cluster) command(n *Node, data, store string) []string {
 	}
 	values = append(values, c.net.Settings(n.Index)...)
 	if o.Disk {
-		values = append(values, "taskmanager.memory.managed.size=4mb", "execution.state-recovery.from-local=true")
+		values = append(values, "taskmanager.memory.managed.size=4mb", "execution.state-recovery.from-local=true",
+			"state.backend.forst.cache.size-based-limit=2mb") // so most of Pebble's state is read from the store
 	}
 	values = slices.Concat(values, c.security, o.Settings)
 	if store != "" {

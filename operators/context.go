@@ -124,6 +124,14 @@ func (s subtaskState) trim() {
 	}
 }
 
+// remoteWait is for how many nanoseconds look-ups have waited for the checkpoint store so far.
+func (s subtaskState) remoteWait() int64 {
+	if s.cold == nil {
+		return 0
+	}
+	return s.cold.RemoteWait()
+}
+
 // nativeHost is a Host that tells checkpoints from savepoints.
 type nativeHost interface {
 	// Native reports whether the snapshot for b may be in the backend's own format.

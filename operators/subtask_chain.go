@@ -147,6 +147,17 @@ func (c *Chain) Flush() {
 	}
 }
 
+func (c *Chain) batchLimits() (all []BatchLimits) {
+	for _, t := range c.tails {
+		if p, ok := t.(*exchange); ok {
+			if l, ok := p.limits.(BatchLimits); ok {
+				all = append(all, l)
+			}
+		}
+	}
+	return all
+}
+
 func (c *Chain) flushUnlessBacklogged() {
 	for _, t := range c.tails {
 		if p, ok := t.(*exchange); ok {

@@ -65,6 +65,13 @@ type Limits interface {
 	Backlogged(channel int) bool
 }
 
+// BatchLimits are Limits that can tell when consumers pay for each batch, as with lookups or remote state. A Bundle keeps its size from
+// one subtask to the next, so the producer must then take large batches too, although it mostly waits.
+type BatchLimits interface {
+	// WantedRows is the rows of a batch that gives each such consumer a full frame; 0 unless one of them holds the producer back.
+	WantedRows() int
+}
+
 // noLimits are the Limits of a Shipper that has none.
 type noLimits struct{}
 
@@ -87,6 +94,26 @@ type rateMeter struct {
 	floor   int
 	single  int64 // nanoseconds that a batch of one row takes
 	singles int
+
+	// Remote state also pays per batch, but only for keys that memory lacks, which the tests of floor cannot tell from noise.
+	state  subtaskState
+	waited int64   // the state's total wait at the last call of add
+	remote float64 // the part of nanos that was spent waiting for it
+}
+
+const (
+	// remoteRows is a batch whose look-ups of remote state take about as long as one.
+	remoteRows = 256
+	// floorGrowth is by what factor a batch that pays may exceed the rows that were seen lately.
+	floorGrowth = 16
+)
+
+// least is the smallest batch that pays. While remote state takes much of the time, that is as many rows as the rest of the work allows.
+func (m *rateMeter) least() int {
+	if m.remote <= m.nanos/4 {
+		return m.floor
+	}
+	return max(m.floor, int(min(remoteRows, m.rows*m.target/max(m.nanos-m.remote, m.target/floorGrowth))))
 }
 
 // add records that a batch of n rows took d nanoseconds.
@@ -97,8 +124,10 @@ func (m *rateMeter) add(n int, d int64) {
 		keep = math.Exp(-age)
 	}
 	m.rows, m.nanos = m.rows*keep+float64(n), m.nanos*keep+float64(d)
+	waited := m.state.remoteWait()
+	m.remote, m.waited = m.remote*keep+float64(min(waited-m.waited, d)), waited
 	if m.rows > m.maxRows {
-		m.rows, m.nanos = m.maxRows, m.nanos*m.maxRows/m.rows
+		m.rows, m.nanos, m.remote = m.maxRows, m.nanos*m.maxRows/m.rows, m.remote*m.maxRows/m.rows
 	}
 	switch {
 	case n == 1:
@@ -125,6 +154,9 @@ type debloater struct {
 	threshold float64
 	meter     rateMeter
 	width     widthMeter
+	outputs   []BatchLimits
+	wanted    int // the rows that they have wanted last, within the meter's window
+	wantedAt  int64
 
 	running bool  // the subtask has had input since mark
 	mark    int64 // start of the time that is not in the meter yet
@@ -214,6 +246,7 @@ func (d *debloater) measure(now int64) {
 	d.meter.add(rows, now-d.mark)
 	d.mark = now
 	d.width.turn()
+	d.askOutputs(now)
 	budget, floor := d.allowed()
 	if len(d.lanes) == 0 || math.Abs(budget-d.budget) <= d.budget*d.threshold && d.floor == floor {
 		return
@@ -229,6 +262,17 @@ func (d *debloater) measure(now int64) {
 		if l.origin != nil && (i == d.newest || limit.rows > 0 && (l.told.rows == 0 || l.told.rows > 2*limit.rows)) {
 			d.tell(l)
 		}
+	}
+}
+
+// askOutputs is called at the end of a turn, because a subtask takes input only while no output holds it back.
+func (d *debloater) askOutputs(now int64) {
+	rows := 0
+	for _, out := range d.outputs {
+		rows = max(rows, out.WantedRows())
+	}
+	if rows > 0 || float64(now-d.wantedAt) > d.meter.window {
+		d.wanted, d.wantedAt = rows, now
 	}
 }
 
@@ -255,7 +299,8 @@ func (d *debloater) pollRows() int {
 // allowed is the meter's budget and floor, or less where so many rows would have too many bytes.
 func (d *debloater) allowed() (budget float64, floor int) {
 	fit := d.width.rows(len(d.lanes))
-	return min(d.meter.budget(), fit), max(1, min(d.meter.floor, int(fit/pollsPerTarget)))
+	floor = max(d.meter.least(), min(d.wanted, floorGrowth*int(d.meter.rows), fullFrameRows))
+	return min(d.meter.budget(), fit), max(1, min(floor, int(fit/pollsPerTarget)))
 }
 
 // RampingUp reports whether buffer debloating has seen too few rows to allow full batches. Small batches then say nothing about the

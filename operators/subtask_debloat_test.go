@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -154,5 +155,37 @@ func TestWideRowsAreLimitedInBytes(t *testing.T) {
 	}
 	if feed(64); s.origins[0].limit != (channelLimit{0, MaxChannelFrames}) {
 		t.Errorf("narrow rows are limited to %v", s.origins[0].limit)
+	}
+}
+
+// fakeRemote is a disk that only tells how long it has waited for the store.
+type fakeRemote struct {
+	state.RemoteDisk
+	waited int64
+}
+
+func (r *fakeRemote) RemoteWait() int64 { return r.waited }
+
+// Each batch waits 30 ms for the store, except that a single row is often in memory. Small batches would only wait more often, unless
+// the operator is slow for other reasons too.
+func TestDebloatKeepsBatchesOfRemoteState(t *testing.T) {
+	for perRow, want := range map[time.Duration][2]int{10 * time.Microsecond: {remoteRows, fullFrameRows}, 20 * time.Millisecond: {1, 10}} {
+		clock, disk := timeservice.NewManual(0), new(fakeRemote)
+		d := newDebloater(&Debloat{}, clock, 1)
+		d.meter.state.cold = state.NewCold(disk, nil)
+		d.start()
+		now := clock.Nanos()
+		for turn := range 200 {
+			rows, wait := d.limit.rows, int64(30*time.Millisecond)*int64(1+d.limit.rows/128)
+			if rows == 1 && turn%2 == 0 {
+				wait = 0
+			}
+			disk.waited, now = disk.waited+wait, now+wait+int64(rows)*int64(perRow)
+			d.processed(rows)
+			d.measure(now)
+		}
+		if rows := d.limit.rows; rows < want[0] || rows > want[1] {
+			t.Errorf("at %v a row, frames have %d rows, want %d to %d", perRow, rows, want[0], want[1])
+		}
 	}
 }

@@ -77,7 +77,7 @@ type pieceMeter struct {
 // left is how many more rows this turn may take.
 func (p *pieceMeter) left() int {
 	if p.rows == 0 {
-		p.began, p.limit = p.clock.Nanos(), max(p.meter.floor, int(p.meter.budget()))
+		p.began, p.limit = p.clock.Nanos(), max(p.meter.least(), int(p.meter.budget()))
 	}
 	return p.limit - p.rows
 }
@@ -101,7 +101,7 @@ func (t *TaskRunner) EnableUnaligned(forced bool) {
 	if t.unaligned.forced = forced; t.unaligned.pieces != nil {
 		return
 	}
-	meter := rateMeter{target: float64(pieceTime), window: float64(pieceWindow), maxRows: rememberedRows, floor: 1}
+	meter := rateMeter{target: float64(pieceTime), window: float64(pieceWindow), maxRows: rememberedRows, floor: 1, state: t.state}
 	t.unaligned.pieces = &pieceMeter{clock: t.clock, meter: meter}
 	if t.source != nil && t.debloat != nil { // a source's pieces are its polls, which only debloating limits
 		t.debloat.disabled = false

@@ -142,7 +142,9 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	t.laneEdges, t.clock, t.log = spec.LaneEdges, spec.Context.Clock, spec.Context.Log
 	t.source, _ = chain.Head().(SourceHead)
 	t.loop = newFeedbackLoop(&spec, chain.Head())
-	t.debloat = newDebloater(spec.Debloat, spec.Context.Clock, len(spec.Lanes))
+	if t.debloat = newDebloater(spec.Debloat, spec.Context.Clock, len(spec.Lanes)); t.debloat != nil {
+		t.debloat.meter.state, t.debloat.outputs = t.state, chain.batchLimits()
+	}
 	if t.tracer = spec.Context.Tracer; t.tracer != nil {
 		t.traced = map[int]flow.Trace{}
 		t.tracer.attach(chain, spec.Counters)

@@ -38,6 +38,8 @@ type RemoteDisk interface {
 	NewDetach() func(kept []string) error
 	// RemoteBytes is how many of the stored bytes of a table have no local copy.
 	RemoteBytes(table int) int64
+	// RemoteWait is Cold.RemoteWait.
+	RemoteWait() int64
 }
 
 // ReadFrom lets the disk read the checkpoint store for as long as the subtask runs, if it is a RemoteDisk. Call it before any
@@ -62,6 +64,14 @@ func (c *Cold) completed(id flow.CheckpointID, newest bool) {
 	if d, ok := c.disk.(RemoteDisk); ok && len(c.written[id]) > 0 {
 		d.Completed(c.written[id], newest)
 	}
+}
+
+// RemoteWait is for how many nanoseconds look-ups have waited for the checkpoint store so far.
+func (c *Cold) RemoteWait() int64 {
+	if d, ok := c.disk.(RemoteDisk); ok {
+		return d.RemoteWait()
+	}
+	return 0
 }
 
 func (c *Cold) remoteBytes(table int) int64 {

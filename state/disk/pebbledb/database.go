@@ -38,6 +38,7 @@ type database struct {
 	measured [2]int64 // the versions at the last two measurements
 	entries  int64    // in sstables
 	restored packing.Restored
+	waited   int64 // see RemoteWait
 	eager    int64 // bytes that the restore has downloaded for small tables
 	ended    bool
 
@@ -107,6 +108,9 @@ func (d *database) Get(key []byte, found func(value []byte) error) (bool, error)
 	}
 	if err := d.await(t.barrier); err != nil {
 		return false, err
+	}
+	if d.remoteTables.Load() > 0 {
+		defer d.startWait().end()
 	}
 	switch value, o, err := d.findDirectly(t, key); {
 	case err != nil || o == absent || o == deleted:

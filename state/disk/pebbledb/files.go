@@ -30,6 +30,7 @@ type files struct {
 
 	version      atomic.Int64 // counts changes of the set of sstables, and of where they are
 	remoteTables atomic.Int64
+	requests     atomic.Int64 // to the store
 	barriers     atomic.Int64 // of the checkpoints that replace earlier ones
 
 	progress atomic.Int64  // counts completed writes and deletions, and reads from the store

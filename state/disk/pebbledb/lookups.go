@@ -51,12 +51,16 @@ func (l *lookups) forget(t *table) {
 // ReadAhead implements state.ReadAheadDisk. It looks the keys up in their order with one iterator, which keeps its files and index
 // blocks from one key to the next. That gains nothing while nearly all look-ups read their block directly.
 func (d *database) ReadAhead(n int, key func(i int) []byte) {
-	if n < minBatch || d.db == nil {
+	least, remote := minBatch, d.remoteTables.Load() > 0
+	if remote {
+		least = 2
+	}
+	if n < least || d.db == nil {
 		return
 	}
 	d.reap()
 	const rarely = 8 // one look-up in so many
-	direct, remote := d.direct.answered > rarely*d.direct.passed, d.remoteTables.Load() > 0
+	direct := d.direct.answered > rarely*d.direct.passed
 	if d.direct.answered, d.direct.passed = 0, 0; direct && !remote {
 		return
 	}
@@ -80,7 +84,7 @@ func (d *database) ReadAhead(n int, key func(i int) []byte) {
 			l.asked.Add(k[numberBytes:], writebuf.Value, nil)
 		}
 	}
-	if l.asked.Len() < minBatch || !t.inUse || d.await(t.barrier) != nil {
+	if l.asked.Len() < least || !t.inUse || d.await(t.barrier) != nil {
 		return
 	}
 	lookUp := d.lookUp

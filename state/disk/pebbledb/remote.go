@@ -145,6 +145,7 @@ func (f *files) fetch(t *tableFile, buf []byte, offset int64) error {
 		}
 		if !running {
 			running = true
+			f.requests.Add(1)
 			// It ends with its request. Nobody waits for it, so that a store that hangs does not keep the subtask from ending.
 			go func() { done <- f.readSources(t, buf, offset) }()
 		}

@@ -27,9 +27,27 @@ type wantedBlock struct {
 	offset, size int64
 }
 
+// RemoteWait implements state.RemoteDisk.
+func (d *database) RemoteWait() int64 { return d.waited }
+
+// wait times look-ups that may go to the store. They count as a wait if any request was made meanwhile.
+type wait struct {
+	database        *database
+	began, requests int64
+}
+
+func (d *database) startWait() wait { return wait{d, d.engine.Clock.Nanos(), d.requests.Load()} }
+
+func (w wait) end() {
+	if d := w.database; d.requests.Load() != w.requests {
+		d.waited += d.engine.Clock.Nanos() - w.began
+	}
+}
+
 // lookUpTogether is lookUp for a database with remote sstables. It fetches all that the batch misses at once, so the batch waits for
 // the store a few times, and not once for each key.
 func (d *database) lookUpTogether(t *table) error {
+	defer d.startWait().end()
 	d.measure()
 	l := &d.found
 	var pending [][]byte
