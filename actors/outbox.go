@@ -210,18 +210,20 @@ func (e *edge) Backlogged(i int) bool {
 	return c.rows.Load() > 0 && 2*c.credit.Load() <= laneCapacity-c.withheld.Load()
 }
 
-// WantedRows implements operators.BatchLimits. A consumer allows fewer frames than it could only after its batches have stopped shrinking.
-func (e *edge) WantedRows() (rows int) {
+// WantedRows implements operators.BatchLimits. A consumer allows only the fewest frames, and yet more than a few rows in each, when it has
+// found that smaller batches would not be faster.
+func (e *edge) WantedRows() (all, most int) {
+	const few = 4 // rows, with which a consumer only tests that
 	waits := false
 	for _, c := range e.channels {
-		if n := c.rows.Load(); n > 1 && c.withheld.Load() > 0 {
-			rows, waits = rows+int(n), waits || c.credit.Load() <= 0
+		if n := int(c.rows.Load()); n > few && c.withheld.Load() == laneCapacity-operators.MinChannelFrames {
+			all, most, waits = all+n, max(most, n), waits || c.credit.Load() <= 0
 		}
 	}
 	if !waits {
-		return 0
+		return 0, 0
 	}
-	return rows
+	return all, most
 }
 
 // Ship implements operators.Shipper.

@@ -190,3 +190,20 @@ func (s *outboxScript) state() string {
 	}
 	return b.String()
 }
+
+// Only a consumer that pays for each batch, and holds its producer back, asks for larger batches. Ordinary backpressure must not.
+func TestWantedRows(t *testing.T) {
+	for _, c := range []struct{ rows, frames, inFlight, want int }{
+		{256, 2, 2, 256}, {256, 2, 1, 0}, {2, 2, 2, 0}, {5, 7, 7, 0}, {0, 8, 8, 0},
+	} {
+		e := edge{[]*channel{{}, {}}}
+		for _, ch := range e.channels {
+			ch.rows.Store(int32(c.rows))
+			ch.withheld.Store(int32(laneCapacity - c.frames))
+			ch.credit.Store(int32(c.frames - c.inFlight))
+		}
+		if all, most := e.WantedRows(); all != 2*c.want || most != c.want {
+			t.Errorf("%+v: %d and %d rows", c, all, most)
+		}
+	}
+}

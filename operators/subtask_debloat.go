@@ -68,8 +68,9 @@ type Limits interface {
 // BatchLimits are Limits that can tell when consumers pay for each batch, as with lookups or remote state. A Bundle keeps its size from
 // one subtask to the next, so the producer must then take large batches too, although it mostly waits.
 type BatchLimits interface {
-	// WantedRows is the rows of a batch that gives each such consumer a full frame; 0 unless one of them holds the producer back.
-	WantedRows() int
+	// WantedRows is the rows of a full frame for all such consumers together, and the most for one. Both are 0 unless one of them
+	// holds the producer back.
+	WantedRows() (all, most int)
 }
 
 // noLimits are the Limits of a Shipper that has none.
@@ -269,7 +270,11 @@ func (d *debloater) measure(now int64) {
 func (d *debloater) askOutputs(now int64) {
 	rows := 0
 	for _, out := range d.outputs {
-		rows = max(rows, out.WantedRows())
+		all, most := out.WantedRows()
+		if len(d.lanes) > 0 { // the floor holds for each lane, so the rows in flight would multiply at each exchange
+			all = most
+		}
+		rows = max(rows, all)
 	}
 	if rows > 0 || float64(now-d.wantedAt) > d.meter.window {
 		d.wanted, d.wantedAt = rows, now

@@ -30,9 +30,8 @@ type RemoteDisk interface {
 	SharingDisk
 	// ReadFrom is called before any table is used. Without it, the disk keeps all runs locally.
 	ReadFrom(Remote)
-	// Completed says that a checkpoint that consists of these files is complete. newest adds that no later one will complete,
-	// of those that were begun so far.
-	Completed(files []SharedFile, newest bool)
+	// Completed says that a checkpoint that consists of these files is complete.
+	Completed(files []SharedFile)
 	// NewDetach is called at the barrier of a checkpoint that replaces the earlier ones. The upload's goroutine calls the result
 	// last, with the names of the shared files of that checkpoint. When it returns nil, the disk needs no other file of the store.
 	NewDetach() func(kept []string) error
@@ -58,11 +57,9 @@ func (c *Cold) Replaces(s *Snapshot) {
 }
 
 // Completed says that checkpoint id is complete. It is a hint: the barrier of the next incremental checkpoint says the same.
-func (c *Cold) Completed(id flow.CheckpointID) { c.completed(id, false) }
-
-func (c *Cold) completed(id flow.CheckpointID, newest bool) {
+func (c *Cold) Completed(id flow.CheckpointID) {
 	if d, ok := c.disk.(RemoteDisk); ok && len(c.written[id]) > 0 {
-		d.Completed(c.written[id], newest)
+		d.Completed(c.written[id])
 	}
 }
 

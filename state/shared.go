@@ -173,7 +173,7 @@ func (c *Cold) Share(s *Snapshot, id, since flow.CheckpointID) bool {
 		return false
 	}
 	c.endUpload()
-	c.completed(since, true)
+	c.Completed(since)
 	c.upload, c.uploading = stepwise(disk.NewUpload()), id
 	c.shared++
 	s.upload, s.older, s.smallFile, s.sstables = c.upload, c.written[since], c.FileCost, c.onPebble()

@@ -84,6 +84,11 @@ func (t *tableFile) covers(offset, size int64) bool {
 // segmentBytes is the size at which a segment is full.
 func (e *engine) segmentBytes() int64 { return min(e.limit()/extentShare/segmentsPerCache, maxSegment) }
 
+// caches reports whether a read of so many bytes is kept. Larger ones are mostly those of compactions and scans.
+func (e *engine) caches(size int64) bool {
+	return size < int64(e.sizes.request/2) && size <= e.segmentBytes()
+}
+
 // add keeps data, which t has at offset. It may overwrite data.
 func (c *extentCache) add(e *engine, t *tableFile, data []byte, offset int64) error {
 	grown, err := c.append(e, t, data, offset)

@@ -39,7 +39,7 @@ func (f *files) addSource(t *tableFile, s source) {
 }
 
 // Completed implements state.RemoteDisk. It forgets the sources that are or will be deleted, and lets more sstables be evicted.
-func (d *database) Completed(files []state.SharedFile, newest bool) {
+func (d *database) Completed(files []state.SharedFile) {
 	if d.store.Open == nil || d.db == nil {
 		return
 	}
@@ -49,13 +49,9 @@ func (d *database) Completed(files []state.SharedFile, newest bool) {
 	}
 	d.mu.Lock()
 	for t := range d.all {
-		switch i := slices.IndexFunc(t.sources, func(s source) bool { return has[s.shared] }); {
-		case i >= 0 && newest:
-			t.sources, t.confirmed = t.sources[i:i+1], true
-		case i >= 0:
+		// Later sources stay: even a checkpoint that seemed to fail may turn out complete under a new leader.
+		if i := slices.IndexFunc(t.sources, func(s source) bool { return has[s.shared] }); i >= 0 {
 			t.sources, t.confirmed = t.sources[i:], true
-		case newest && !t.confirmed:
-			t.sources = nil
 		}
 		for _, s := range t.sources {
 			used[s.file] = true
@@ -193,7 +189,8 @@ func (f *files) sourceOf(t *tableFile) source {
 func (f *files) damagedInStore(t *tableFile, detail error) error {
 	s := f.sourceOf(t)
 	f.engine.suspects.Store(s, true)
-	return f.fail(fmt.Errorf("the table file at byte %d of %s is damaged in the checkpoint store, or in its cache in %s: %s",
+	return f.fail(fmt.Errorf("the table file at byte %d of %s is damaged in the checkpoint store, or in its cache in %s: %s; "+
+		"if the job keeps failing, cancel it and restore it from its checkpoint directory, which checks all files",
 		s.offset, s.file, f.engine.Dir, detail.Error()))
 }
 
@@ -290,7 +287,7 @@ func (f *files) readRemote(t *tableFile, into []byte, offset int64) error {
 		return f.failIf(err)
 	}
 	size := int64(len(into))
-	keep := size < int64(f.engine.sizes.request/2) // larger reads are those of compactions and scans
+	keep := f.engine.caches(size)
 	if keep {
 		// A read that continues an extent is taken for a scan.
 		size = max(size, min(2*before, int64(f.engine.sizes.request), f.engine.segmentBytes(), t.size-offset))

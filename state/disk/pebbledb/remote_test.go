@@ -62,7 +62,7 @@ func complete(t *testing.T, d *database, store *FakeStore, name string, before .
 	must(t, detach(names))
 	store.Put(name, s.data)
 	store.Delete(func(name string) bool { return !slices.Contains(names, name) })
-	d.Completed(shared, false)
+	d.Completed(shared)
 	must(t, d.await(d.last))
 	return s
 }
@@ -123,6 +123,12 @@ func TestRestoredCheckpointIsDeleted(t *testing.T) {
 			if complete(t, d, store, "2"); d.engine.used() > 16<<10 {
 				t.Errorf("%d bytes are on the disk", d.engine.used())
 			}
+		},
+		"by one that seemed to have failed": func(t *testing.T, d *database, store *FakeStore) {
+			d.engine.DiskLimit = func() int64 { return 16 << 10 }
+			store.Put("2", save(t, d, "2", []int{0}).data)
+			d.Completed([]state.SharedFile{{Name: "1"}}) // the next barrier builds on it
+			store.Delete(func(name string) bool { return name == "1" })
 		},
 		"after an aborted one": func(t *testing.T, d *database, store *FakeStore) {
 			d.engine.DiskLimit = func() int64 { return 16 << 10 }

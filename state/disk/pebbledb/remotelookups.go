@@ -141,10 +141,10 @@ func (d *database) sortOut(t *table, keys [][]byte) (waiting, passed [][]byte, b
 	return waiting, passed, r.wanted, nil
 }
 
-// postpone reports whether a direct look-up must leave a block to lookUpTogether.
+// postpone reports whether a direct look-up must leave a block to lookUpTogether, which passes it on through the extent cache.
 func (d *database) postpone(b wantedBlock) bool {
-	r := &d.direct
-	if r.wanted == nil || !b.table.remote.Load() || d.engine.extents.has(b.table, b.offset, b.size) {
+	r, e := &d.direct, d.engine
+	if r.wanted == nil || !b.table.remote.Load() || !e.caches(b.size) || e.extents.has(b.table, b.offset, b.size) {
 		return false
 	}
 	if n := len(r.wanted); n == 0 || r.wanted[n-1] != b { // the keys ascend

@@ -36,8 +36,9 @@ type tableFile struct {
 	extents []extent
 	deleted bool
 
-	// moving is held while the local copy is made or deleted.
-	moving sync.Mutex
+	// moving is held while the local copy is made or deleted. It guards discarded.
+	moving    sync.Mutex
+	discarded bool
 	// mu guards what follows. Readers hold it while they use handle.
 	mu      sync.RWMutex
 	remote  atomic.Bool // there is no local copy
@@ -91,6 +92,10 @@ func (f *files) discard(t *tableFile) {
 	}
 	t.moving.Lock()
 	defer t.moving.Unlock()
+	if t.discarded { // an upload has taken a reference while the database was being closed
+		return
+	}
+	t.discarded = true
 	e := f.engine
 	if f.progress.Add(1); t.remote.Load() {
 		f.remoteTables.Add(-1)
