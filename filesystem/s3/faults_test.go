@@ -56,6 +56,22 @@ func TestFaultsAreTriedAgain(t *testing.T) {
 	}
 }
 
+// While versitygw joins the parts for a request that has timed out, it answers the next one with success.
+func TestCommitWaitsForTheObject(t *testing.T) {
+	t.Parallel()
+	harms := []harm{reset, acceptEarly, acceptEarly}
+	p := through(t, s3test.Endpoint(t), func(r *http.Request) (h harm) {
+		if r.Method == http.MethodPost && r.URL.Query().Has("uploadId") && len(harms) > 0 {
+			h, harms = harms[0], harms[1:]
+		}
+		return h
+	})
+	s, data := open(t, p.URL, func(*Options) {}), noise(minPartSize+100)
+	if err := errors.Join(write(s, "large", data), same(s, "large", data)); err != nil || !strings.Contains(p.log(), "early") {
+		t.Errorf("%v (%s)", err, p.log())
+	}
+}
+
 // A large blob comes through whatever request of its upload fails.
 func TestFaultsInAnUploadAreTriedAgain(t *testing.T) {
 	t.Parallel()

@@ -26,10 +26,11 @@ const (
 	resetAfter       // passes it on and resets the connection: the answer is lost
 	cutRequest       // passes on half of the body and resets the connection to the server
 	cutResponse      // passes on half of the answer's body
+	acceptEarly      // does not pass it on, and answers that an upload is complete
 )
 
 func (h harm) String() string {
-	return [...]string{"none", "500", "503", "stall", "stall after", "reset", "reset after", "cut request", "cut response"}[h]
+	return [...]string{"none", "500", "503", "stall", "stall after", "reset", "reset after", "cut request", "cut response", "early"}[h]
 }
 
 // proxy stands between a Bucket and its server. The host name that was signed is passed on as it is.
@@ -100,6 +101,9 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		w.WriteHeader(status)
 		io.WriteString(w, "<Error><Code>"+code+"</Code><Message>injected</Message></Error>")
+	case acceptEarly:
+		io.Copy(io.Discard, r.Body)
+		io.WriteString(w, "<CompleteMultipartUploadResult></CompleteMultipartUploadResult>")
 	case stall:
 		p.hang(r)
 	case stallAfter:

@@ -3,6 +3,7 @@ package s3
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -151,15 +152,23 @@ func (w *writer) Commit() error {
 	return nil
 }
 
-// complete makes the parts one object. A try that finds no upload any more may come after one that did it.
+// joinedPerTimeout is for how many bytes of an upload its completion gets one more request timeout. Some servers copy all parts then.
+const joinedPerTimeout = 256 << 20
+
+var errNotJoined = errors.New("the server has accepted the upload, and does not show the object yet")
+
+// complete makes the parts one object. A later try may meet the work of an earlier one: it then finds no upload any more, or is told
+// of success while that work still goes on. So only the object counts.
 func (w *writer) complete() error {
-	return w.s.do(w.s.call("commit", w.name), func(ctx context.Context, again bool) error {
+	retry, times := w.s.retry(w.s.options.RetryTimeout), time.Duration(1+w.size/joinedPerTimeout)
+	retry.RequestTimeout, retry.Timeout = times*retry.RequestTimeout, times*retry.Timeout
+	return retry.Do(w.s.call("commit", w.name), func(ctx context.Context, again bool) error {
 		_, err := w.s.client.CompleteMultipartUpload(ctx, &awss3.CompleteMultipartUploadInput{
 			Bucket: &w.s.bucket, Key: w.s.key(w.name), UploadId: &w.upload,
 			MultipartUpload: &types.CompletedMultipartUpload{Parts: w.parts},
 		})
 		status, _ := answer(err)
-		if status != http.StatusNotFound || !again {
+		if err != nil && status != http.StatusNotFound || !again {
 			return err
 		}
 		o, headErr := source{w.s}.Stat(ctx, *w.s.key(w.name))
@@ -168,6 +177,8 @@ func (w *writer) complete() error {
 			return headErr
 		case headErr == nil && o.Token == w.token && o.Bytes == w.size:
 			return nil
+		case err == nil && (headErr != nil || w.token != "" && o.Token != w.token):
+			return errNotJoined
 		}
 		return err
 	})
