@@ -32,7 +32,7 @@ func jobSettings(config map[string]string) (own map[string]string, ignored []str
 		case key == unalignedKey && strings.EqualFold(value, "false"):
 		case key == "execution.checkpointing.mode" && strings.EqualFold(value, "exactly_once"):
 		case key == jobconfig.StateBackend && known:
-			own[key] = backend.Names[0]
+			own[key] = backend.NameFor(value)
 		case key != unalignedKey && key != jobconfig.StateBackend && jobconfig.Lookup(key).In(jobconfig.Node|jobconfig.Job):
 			own[key] = value
 		case slices.ContainsFunc(clusterPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) }):

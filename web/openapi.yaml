@@ -6558,6 +6558,10 @@ components:
           description: That wait to be written to disk
           format: int64
           type: integer
+        remote-bytes:
+          description: Bytes that only the checkpoint store has
+          format: int64
+          type: integer
         state:
           type: string
       required:
@@ -6566,6 +6570,7 @@ components:
         - memory-bytes
         - disk-bytes
         - pending-bytes
+        - remote-bytes
         - lookups
         - disk-reads
       type: object

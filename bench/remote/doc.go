@@ -3,7 +3,7 @@
 //
 //	make bench NAME=remote-state
 //
-// The job gives each key a kilobyte that does not compress, and then updates the keys in a scattered order, round after round. Its
+// The job gives each key 4 KiB that do not compress, and then updates the keys in a scattered order, round after round. Its
 // worker is killed once a checkpoint has all keys. Read main.go, job.go (the query and its check), measure.go and proxy.go.
 //
 //	I1  Each sampled result has the count and the value that its row must find, and no sample is missing.

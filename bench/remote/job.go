@@ -14,7 +14,7 @@ import (
 
 const (
 	// valueBytes is the size of a key's value: so many digests in hexadecimal.
-	digests    = 8
+	digests    = 32
 	valueBytes = digests * 2 * sha512.Size
 	// stride is a prime, so that each round visits every key once.
 	stride = 1_000_003
@@ -26,7 +26,7 @@ const (
 func script(keys int64) string {
 	var parts []string
 	for i := range digests {
-		parts = append(parts, fmt.Sprintf("SHA512(CONCAT('%d', CAST(n AS STRING)))", i))
+		parts = append(parts, fmt.Sprintf("SHA512(CONCAT('%d:', CAST(n AS STRING)))", i))
 	}
 	return fmt.Sprintf(`CREATE TABLE numbers (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '900000',
 	'fields.n.kind' = 'sequence', 'fields.n.start' = '0', 'fields.n.end' = '100000000000');
@@ -41,7 +41,7 @@ WHERE seen > 1 AND MOD(latest, %[4]d) = 0`, keys, strings.Join(parts, ", "), str
 func digestOf(n int64) string {
 	h := md5.New()
 	for i := range digests {
-		fmt.Fprintf(h, "%x", sha512.Sum512(fmt.Appendf(nil, "%d%d", i, n)))
+		fmt.Fprintf(h, "%x", sha512.Sum512(fmt.Appendf(nil, "%d:%d", i, n)))
 	}
 	return fmt.Sprintf("%x", h.Sum(nil))
 }

@@ -20,6 +20,8 @@ import (
 const (
 	// pollEvery is how often the job is asked, and resolution how often a worker's output is read.
 	pollEvery, resolution = 500 * time.Millisecond, 10 * time.Millisecond
+	// checkpointEvery is the interval of checkpoints after a recovery. The load has none: compactions would rewrite all between two.
+	checkpointEvery = 10 * time.Second
 	// before is for how long the throughput is sampled before a kill.
 	before = 10 * time.Second
 )
@@ -63,7 +65,8 @@ type worker struct {
 func (b *bench) node(name, endpoint string, port int, settings ...string) (*launch.Process, error) {
 	args := harness.NodeArgs(b.binary, filepath.Join(b.Dir, name), port, append(settings,
 		"execution.checkpointing.dir=s3://"+s3test.Bucket+"/checkpoints", "s3.endpoint="+endpoint, "s3.path.style.access=true",
-		"execution.checkpointing.interval=10s", "state.backend.type=forst", fmt.Sprintf("taskmanager.memory.managed.size=%dmb", b.memory),
+		"execution.checkpointing.interval=0", "execution.checkpointing.timeout=30min", "state.backend.type=forst",
+		fmt.Sprintf("taskmanager.memory.managed.size=%dmb", b.memory),
 	)...)
 	return b.Start(name, launch.Command{Args: args, Env: []string{"AWS_ACCESS_KEY_ID=" + s3test.Key, "AWS_SECRET_ACCESS_KEY=" + s3test.Secret}})
 }
@@ -170,8 +173,17 @@ func (b *bench) recoverIn(ctx context.Context, s scene) (o outcome, err error) {
 		return o, errors.Join(err, fmt.Errorf("the results resume with row %d, and had ended with row %d", b.active.first, old.last))
 	}
 	o.seconds, o.rows, o.remote = append(o.seconds, 0.1, o.firstResult.Seconds()), append(o.rows, 0, 0), -1
+	checkpoints := make(chan error, 1)
+	go func() { // ends with the scene
+		checkpoints <- harness.Poll(ctx, checkpointEvery, "a checkpoint", func() (bool, error) {
+			if time.Since(killed) >= b.after {
+				return true, nil
+			}
+			return false, b.api.Checkpoint(ctx, b.job)
+		})
+	}()
 	err = o.sample(ctx, b.active, killed, b.after, func() error { return b.look(ctx, &o, killed) })
-	return o, errors.Join(err, os.RemoveAll(old.dir))
+	return o, errors.Join(err, <-checkpoints, os.RemoveAll(old.dir))
 }
 
 // look notes where the state is.

@@ -43,11 +43,8 @@ func Normalize(settings map[string]string) map[string]string {
 			}
 		}
 	}
-	if IsForSt(out[StateBackend]) && out[Incremental] == "" {
-		out[Incremental] = "true"
-	}
 	if b, known := BackendOf(out[StateBackend]); known && !slices.Contains(b.Names, strings.ToLower(out[StateBackend])) {
-		out[StateBackend] = b.Names[0]
+		out[StateBackend] = b.NameFor(out[StateBackend])
 	}
 	return out
 }
@@ -63,15 +60,19 @@ type Backend struct {
 // Backends are all state backends, the default first.
 var Backends = []Backend{
 	{[]string{"heap", "hashmap"}, []string{"filesystem", "jobmanager", "memory"}, []string{"org.apache.flink.runtime.state."}},
-	{[]string{"pebble", "rocksdb", "forst"}, nil, []string{"rocksdbstatebackend", "forststatebackend"}},
+	{[]string{"pebble", "rocksdb", ForSt}, nil, []string{"rocksdbstatebackend", "forststatebackend"}},
 	{[]string{"runs"}, nil, nil},
 }
 
-// IsForSt reports whether name is one of Flink's names for ForSt. That is pebble, with incremental checkpoints by default: only
-// these let its state outgrow the disk.
-func IsForSt(name string) bool {
-	name = strings.ToLower(strings.TrimSpace(name))
-	return name == "forst" || strings.Contains(name, "forststatebackend")
+// ForSt is the name of pebble that also turns on incremental checkpoints by default. Only these let its state outgrow the disk.
+const ForSt = "forst"
+
+// NameFor is the one of b.Names that means the same as a name that BackendOf has found b by.
+func (b Backend) NameFor(given string) string {
+	if given = strings.ToLower(given); given == ForSt || strings.Contains(given, "forststatebackend") {
+		return ForSt
+	}
+	return b.Names[0]
 }
 
 // BackendOf finds a backend by any of Weir's or Flink's names, in any case.

@@ -162,12 +162,8 @@ const flinkHeartbeat, flinkHeartbeatTimeout = 10 * time.Second, "50 s"
 // adjustValues converts values that Flink allows for a key that Weir has too.
 func (t *translation) adjustValues() {
 	if v := t.find(backendKey); v != nil {
-		written := *v
 		if b, known := jobconfig.BackendOf(v.value); known {
-			v.value = b.Names[0]
-		}
-		if jobconfig.IsForSt(written.value) {
-			t.supply(jobconfig.Incremental, "true", written)
+			v.value = b.NameFor(v.value)
 		}
 	}
 	if v := t.find("weir.log.level"); v != nil {

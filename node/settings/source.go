@@ -198,9 +198,8 @@ func (s *Settings) assign(r *row, g given) error {
 	case len(v) > maxValue:
 		return fmt.Errorf("%s has a value of %d bytes (%s), the limit is %d", r.name, len(v), g.source, maxValue)
 	case r.field.set(s, v):
-		if g.key == backendKey && jobconfig.IsForSt(v) && !s.isGiven(jobconfig.Incremental) {
-			s.Checkpointing.Incremental = true
-			s.from(jobconfig.Incremental, backendKey)
+		if g.key == backendKey && strings.EqualFold(v, jobconfig.ForSt) && !s.isGiven(jobconfig.Incremental) {
+			s.Checkpointing.Incremental, s.sources[jobconfig.Incremental] = true, g.source // as if given, so that it is printed too
 		}
 		return nil
 	}

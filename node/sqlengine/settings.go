@@ -23,7 +23,7 @@ func jobSettings(s sql.Settings) (own map[string]string, unused []string) {
 	for _, key := range slices.Sorted(maps.Keys(s)) {
 		switch backend, known := jobconfig.BackendOf(s[key]); {
 		case key == backendKey && known:
-			own[key] = backend.Names[0]
+			own[key] = backend.NameFor(s[key])
 		case jobconfig.Lookup(key).In(jobconfig.Node | jobconfig.Job):
 			own[key] = s[key]
 		case strings.HasPrefix(key, "execution.checkpointing.") || strings.HasPrefix(key, "restart-strategy") || strings.HasPrefix(key, "state."):

@@ -6,6 +6,7 @@ rest.bind-address: 127.0.0.1
 weir.control.port: 6123
 taskmanager.numberOfTaskSlots: 2
 parallelism.default: 2
+execution.checkpointing.incremental: true
 execution.checkpointing.dir: /var/checkpoints
 state.backend.type: pebble
 taskmanager.memory.managed.fraction: 0.4
