@@ -20,6 +20,8 @@ type history struct {
 	own []manifestAt
 	// unrecorded says that the record lacks the newest of them.
 	unrecorded bool
+	// savepoint is the directory of the one that the job was stopping with, or "".
+	savepoint string
 	// damage is what is wrong with the manifests that were skipped.
 	damage []string
 	// nextID is above all checkpoints in the store, complete or not.
@@ -96,8 +98,10 @@ func (s *historySearch) run() (h history, _ error) {
 		return h, lostCheckpoint{s.damaged(damaged, h)}
 	case recorded > max(h.newest(), damaged):
 		return h, missingCheckpoint{s.missing(h)}
+	case len(h.own) > 0 && h.own[len(h.own)-1].Kind >= flow.Stop:
+		h.savepoint, err = checkpoint.NotedSavepoint(s.store, s.dir, h.newest())
 	}
-	return h, nil
+	return h, err
 }
 
 func (s *historySearch) load(id flow.CheckpointID) (m manifestAt, err error) {

@@ -235,8 +235,15 @@ func (j *job) writeManifest(m *checkpoint.Manifest, savepoint string) {
 		j.env.System.Root.Send(j.self, async{j.life.unless(func() { j.manifestWritten(manifestAt{at, m}, refused, err) })})
 	}
 	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) { r.completing++ })
+	stopsWith := ""
+	if sp := j.savepoint; sp != nil && sp.Manifest.ID == m.ID && j.env.Journal != nil {
+		stopsWith = sp.Dir
+	}
 	j.env.Go(func() {
 		err := guarded(func() (err error) {
+			if stopsWith != "" {
+				_ = checkpoint.NoteSavepoint(j.env.Store, j.dir, m.ID, stopsWith) // a store that is full must not prevent the stop
+			}
 			if savepoint == "" {
 				return checkpoint.CreateManifest(j.env.Store, j.dir, m)
 			}

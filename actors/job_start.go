@@ -151,6 +151,15 @@ func (j *job) takeHistory(record jobRecord, found history) {
 	if record.inherited { // metadata from a backup repeats terms, and the names of files must not repeat
 		j.storeTerm = max(j.term, used+1)
 	}
+	known := func(s checkpoint.Stats) bool { return s.Savepoint == found.savepoint }
+	if found.savepoint != "" && !slices.ContainsFunc(j.env.Jobs.savepoints(j.id), known) { // the next write of the journal records it
+		m := found.own[len(found.own)-1]
+		j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
+			r.checkpoints.ended(checkpoint.Stats{
+				ID: m.ID, Kind: m.Kind, Started: m.Started, Ended: m.Completed, Bytes: m.Bytes(), Completed: true, Savepoint: found.savepoint,
+			})
+		})
+	}
 	if found.unrecorded {
 		j.env.Log.Warn("the checkpoint store is ahead of the cluster's metadata: the job resumes from the store's newest checkpoint",
 			"job", j.id, "checkpoint", found.newest().String(), "dir", j.dir)

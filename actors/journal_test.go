@@ -327,3 +327,25 @@ func TestSavepointIsRecorded(t *testing.T) {
 		t.Errorf("%s with savepoints %q, want %s", last, w.ledger.saved, answer.Savepoint)
 	}
 }
+
+// The master dies between the manifest of the last checkpoint and the record of its savepoint. The next one records it.
+func TestSavepointOfAStopOutlivesTheMaster(t *testing.T) {
+	w := newWorks(t)
+	defer w.close()
+	w.ledger.complete = func(id flow.CheckpointID) error {
+		if m, err := checkpoint.Load(w.env.Store, w.dir, id); err == nil && m.Kind == flow.Stop {
+			w.env.System.Root.Send(Ref{here, w.alive(w.node.name + "/" + jobManagerName + "/job/")[0]}.pid(), Inject{Reason: "x"})
+			w.away()
+		}
+		return nil
+	}
+	w.begin()
+	w.node.Ask(StopJob{Job: testJob, Savepoint: "sp", Request: "r"})
+	w.advance(time.Minute, func() bool { return slices.Contains(w.ledger.lines, "save "+scheduler.Stopped.String()) })
+	if len(w.ledger.saved) != 1 {
+		t.Fatalf("the job is %v, with the savepoints %q", w.env.Jobs.Status(testJob).State, w.ledger.saved)
+	}
+	if _, err := checkpoint.LoadAt(w.env.Store, w.ledger.saved[0]); err != nil {
+		t.Error(err)
+	}
+}

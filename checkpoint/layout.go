@@ -16,6 +16,7 @@ import (
 //
 //	<job>/chk-<n>/<vertex>-<subtask>-<attempt>.state
 //	<job>/chk-<n>/manifest.json
+//	<job>/chk-<n>/savepoint-location: see NoteSavepoint
 //	<job>/shared/…: see shared.go
 //
 // The attempt keeps a subtask that was given up, and does not know it yet, from writing over its successor's file.

@@ -187,6 +187,25 @@ func FinishSavepoint(s Store, at string, m *Manifest) error {
 	return err
 }
 
+// savepointNote is the file in a job's last checkpoint that names the savepoint with the same state.
+const savepointNote = "savepoint-location"
+
+// NoteSavepoint is called before the manifest of checkpoint id is written, if the job stops with that and with a savepoint. A leader
+// that finds only the manifest can then still tell where the savepoint is.
+func NoteSavepoint(s Store, dir string, id flow.CheckpointID, savepoint string) error {
+	return s.CreateIfAbsent(FileName(dir, id, savepointNote), []byte(savepoint))
+}
+
+// NotedSavepoint returns what NoteSavepoint was given, or "".
+func NotedSavepoint(s Store, dir string, id flow.CheckpointID) (string, error) {
+	const longest = 64 << 10 // bytes
+	savepoint, err := ReadAll(s, FileName(dir, id, savepointNote), longest)
+	if IsDamage(err) {
+		return "", nil
+	}
+	return string(savepoint), err
+}
+
 // Adopt carries out WriteManifest for a checkpoint whose state files lie in the savepoint at: it copies them into the directory dir of
 // the job. If the store does not take them, for the reason refused, the savepoint has to serve as the checkpoint. An error is as
 // CreateManifest's.
