@@ -75,7 +75,8 @@ func run(ctx context.Context, r *harness.Report, o options) (err error) {
 	}
 	size := harness.Bytes.Of(float64(b.keys * valueBytes))
 	lines := chart.Lines{Title: fmt.Sprintf("Recovery of %s of state on an empty node", size), X: "seconds since the kill", Y: "rows a second"}
-	add := r.Table("remote-state", "kill to first result", "remote at that time", "kill to all downloaded", "most on the disk", "rows a second")
+	add := r.Table("remote-state", "kill to first result", "remote at that time", "kill to all downloaded",
+		"most on the disk", "rows a second")
 	for _, s := range o.scenes {
 		fmt.Fprintln(os.Stderr, s.name)
 		got, err := b.recoverIn(ctx, s)

@@ -68,7 +68,8 @@ func (b *bench) node(name, endpoint string, port int, settings ...string) (*laun
 		"execution.checkpointing.interval=0", "execution.checkpointing.timeout=30min", "state.backend.type=forst",
 		fmt.Sprintf("taskmanager.memory.managed.size=%dmb", b.memory),
 	)...)
-	return b.Start(name, launch.Command{Args: args, Env: []string{"AWS_ACCESS_KEY_ID=" + s3test.Key, "AWS_SECRET_ACCESS_KEY=" + s3test.Secret}})
+	account := []string{"AWS_ACCESS_KEY_ID=" + s3test.Key, "AWS_SECRET_ACCESS_KEY=" + s3test.Secret}
+	return b.Start(name, launch.Command{Args: args, Env: account})
 }
 
 // addWorker starts a worker with an empty disk, and waits until it has joined.

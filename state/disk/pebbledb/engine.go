@@ -49,7 +49,7 @@ type sizes struct {
 	stall                    time.Duration // a disk that writes nothing for this long has failed, and so has a store that gives nothing
 	retry                    time.Duration // between requests to a store that fails
 	request                  int           // of one read from the store in a download or a scan
-	eagerShare               int64         // which part of the memory for state a subtask downloads in its restore, for the tables that are that small
+	eagerShare               int64         // a restore downloads small tables at once, up to this part of the memory for state
 	downloadDelay            time.Duration // from a restore to the download of the rest
 }
 

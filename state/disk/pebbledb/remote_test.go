@@ -242,8 +242,8 @@ func TestStoreIsAway(t *testing.T) {
 		e.sizes.retry = e.sizes.stall // one try
 		e.Clock = hurried{e.Clock}
 		_, err := get(d, keyOf(0, 1))
-		if err == nil || !strings.HasPrefix(err.Error(), "1 could not be read from the checkpoint store") || !strings.Contains(err.Error(), want) ||
-			errors.Is(err, fs.ErrNotExist) || errors.Is(err, state.ErrDamaged) {
+		if err == nil || !strings.HasPrefix(err.Error(), "1 could not be read from the checkpoint store") ||
+			!strings.Contains(err.Error(), want) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, state.ErrDamaged) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
