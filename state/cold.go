@@ -120,13 +120,11 @@ func (c *Cold) Close() error {
 	return c.disk.Close()
 }
 
-// Reading is the figures of one state of a subtask.
+// Reading is the figures of one state of a subtask. It is a part of the released protocol between nodes, so its fields are fixed.
 type Reading struct {
 	Operator, State string // the operator's UID, and the name of the state
 	// Memory, Disk and Pending are bytes: in memory as the budget counts them, in local files, and waiting to be written to files.
 	Memory, Disk, Pending int64
-	// Remote is the bytes in files that only the checkpoint store has.
-	Remote int64
 	// Lookups is how often a key was asked for. DiskReads is how often it was found on the disk and not in memory.
 	Lookups, DiskReads int64
 }
@@ -134,22 +132,27 @@ type Reading struct {
 // Add adds the figures of o to r.
 func (r *Reading) Add(o Reading) {
 	r.Memory, r.Disk, r.Pending = r.Memory+o.Memory, r.Disk+o.Disk, r.Pending+o.Pending
-	r.Remote, r.Lookups, r.DiskReads = r.Remote+o.Remote, r.Lookups+o.Lookups, r.DiskReads+o.DiskReads
+	r.Lookups, r.DiskReads = r.Lookups+o.Lookups, r.DiskReads+o.DiskReads
 }
 
-// Readings lists the states that have been used, in the order in which they were made.
+// Readings lists the states that have been used, in the order in which they were made. WithRemote interprets them.
 func (c *Cold) Readings() (all []Reading) {
+	add := func(r Reading) {
+		if i := slices.IndexFunc(all, func(o Reading) bool { return o.Operator == r.Operator && o.State == r.State }); i >= 0 {
+			all[i].Add(r)
+		} else {
+			all = append(all, r)
+		}
+	}
 	for number, a := range c.accounts {
 		r := a.reading
 		if r.Disk, r.Pending = c.disk.Usage(number); r.Memory+r.Disk+r.Pending+r.Lookups == 0 || r.State == "" {
 			continue
 		}
-		r.Remote = min(c.remoteBytes(number), r.Disk)
-		r.Disk -= r.Remote
-		if i := slices.IndexFunc(all, func(o Reading) bool { return o.Operator == r.Operator && o.State == r.State }); i >= 0 {
-			all[i].Add(r)
-		} else {
-			all = append(all, r)
+		remote := min(c.remoteBytes(number), r.Disk)
+		r.Disk -= remote
+		if add(r); remote > 0 {
+			add(Reading{Operator: r.Operator, State: r.State + remoteSuffix, Disk: remote})
 		}
 	}
 	return all

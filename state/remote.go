@@ -2,7 +2,10 @@ package state
 
 import (
 	"io"
+	"iter"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 )
@@ -76,6 +79,31 @@ func (c *Cold) remoteBytes(table int) int64 {
 		return d.RemoteBytes(table)
 	}
 	return 0
+}
+
+// remoteSuffix ends the State of a Reading whose Disk is the remote bytes of the state with the rest of that name. An older
+// release shows it as one more state.
+const remoteSuffix = " (remote)"
+
+// WithRemote yields the reading of each state, and its bytes that only the checkpoint store has.
+func WithRemote(all []Reading) iter.Seq2[Reading, int64] {
+	return func(yield func(Reading, int64) bool) {
+		find := func(operator, state string) int {
+			return slices.IndexFunc(all, func(o Reading) bool { return o.Operator == operator && o.State == state })
+		}
+		for _, r := range all {
+			if name, is := strings.CutSuffix(r.State, remoteSuffix); is && find(r.Operator, name) >= 0 {
+				continue
+			}
+			var remote int64
+			if i := find(r.Operator, r.State+remoteSuffix); i >= 0 {
+				remote = all[i].Disk
+			}
+			if !yield(r, remote) {
+				return
+			}
+		}
+	}
 }
 
 // sharedName is the name of s in the store if later checkpoints may build on it, and otherwise "".

@@ -6,21 +6,23 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 
 	"github.com/weirstream/weir/internal/units"
-	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/web"
 )
 
 // keyedStateTable has a row for each state, over all subtasks; "" if there is none.
 func keyedStateTable(j web.Job, width int) string {
-	var sums []state.Reading
+	var sums []web.KeyedState
 	for _, v := range j.Vertices {
 		for _, s := range v.Subtasks {
 			for _, k := range s.KeyedStates {
-				if i := slices.IndexFunc(sums, func(r state.Reading) bool { return r.Operator == k.Operator && r.State == k.State }); i >= 0 {
-					sums[i].Add(state.Reading(k))
-				} else {
-					sums = append(sums, state.Reading(k))
+				i := slices.IndexFunc(sums, func(r web.KeyedState) bool { return r.Operator == k.Operator && r.State == k.State })
+				if i < 0 {
+					sums = append(sums, k)
+					continue
 				}
+				r := &sums[i]
+				r.Memory, r.Disk, r.Pending, r.Remote = r.Memory+k.Memory, r.Disk+k.Disk, r.Pending+k.Pending, r.Remote+k.Remote
+				r.Lookups, r.DiskReads = r.Lookups+k.Lookups, r.DiskReads+k.DiskReads
 			}
 		}
 	}
@@ -28,7 +30,7 @@ func keyedStateTable(j web.Job, width int) string {
 		return ""
 	}
 	header := []any{"Operator", "State", "Memory", "Disk", "To write", "Hit rate"}
-	if slices.ContainsFunc(sums, func(r state.Reading) bool { return r.Remote > 0 }) {
+	if slices.ContainsFunc(sums, func(r web.KeyedState) bool { return r.Remote > 0 }) {
 		header = append(header, "Remote")
 	}
 	t := newTable(header...)

@@ -114,7 +114,7 @@ func addSplits(set *metrics.Set, t *actors.Task, of []metrics.Label) {
 
 // addStates tells the figures of the states of one operator.
 func addStates(set *metrics.Set, states []state.Reading, operator string, of []metrics.Label) {
-	for _, r := range states {
+	for r, remote := range state.WithRemote(states) {
 		if r.Operator != operator {
 			continue
 		}
@@ -123,7 +123,7 @@ func addStates(set *metrics.Set, states []state.Reading, operator string, of []m
 		add("state_memory_bytes", "Bytes of a state that are in memory. Without a disk, its encoded size in the last checkpoint.", r.Memory)
 		add("state_disk_bytes", "Bytes of a state that are on disk.", r.Disk)
 		add("state_pending_bytes", "Bytes of a state that are waiting to be written to disk.", r.Pending)
-		add("state_remote_bytes", "Bytes of a state that are only in the checkpoint store, and are read from there.", r.Remote)
+		add("state_remote_bytes", "Bytes of a state that are only in the checkpoint store, and are read from there.", remote)
 		add("state_lookups", "Key lookups in a state.", r.Lookups)
 		add("state_disk_reads", "Key lookups that were served from disk instead of memory.", r.DiskReads)
 	}

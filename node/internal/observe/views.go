@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/scheduler"
+	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/web"
 )
 
@@ -54,8 +55,11 @@ func SubtaskOf(index int, r actors.Reading, read bool) web.Subtask {
 	s.Busy, s.Backpressured = r.Busy, r.Backpressured
 	s.BusyTime, s.BackpressuredTime = r.BusyNanos/1e6, r.BackpressuredNanos/1e6
 	s.Watermark, s.LateDropped, s.Rejected = r.Watermark, r.LateDropped, r.Rejected
-	for _, x := range r.States {
-		s.KeyedStates = append(s.KeyedStates, web.KeyedState(x))
+	for x, remote := range state.WithRemote(r.States) {
+		s.KeyedStates = append(s.KeyedStates, web.KeyedState{
+			Operator: x.Operator, State: x.State, Memory: x.Memory, Disk: x.Disk, Pending: x.Pending, Remote: remote,
+			Lookups: x.Lookups, DiskReads: x.DiskReads,
+		})
 	}
 	for _, k := range r.HotKeys {
 		k.Key = secret.ScrubKnown(k.Key)

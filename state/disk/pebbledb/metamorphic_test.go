@@ -153,9 +153,9 @@ func (w *world) open(n int, all *state.Restore, kept bool) {
 func (w *world) close() {
 	for _, t := range w.tasks {
 		if t.cold != nil {
-			for _, r := range t.cold.Readings() {
+			for r, remote := range state.WithRemote(t.cold.Readings()) {
 				w.game.diskReads += int(r.DiskReads)
-				w.game.remoteBytes += int(r.Remote)
+				w.game.remoteBytes += int(remote)
 			}
 			w.game.adopted += t.cold.Adopted()
 			w.must(t.cold.Close())
