@@ -171,9 +171,12 @@ func (w *writer) complete() error {
 		if err != nil && status != http.StatusNotFound || !again {
 			return err
 		}
-		o, headErr := source{w.s}.Stat(ctx, *w.s.key(w.name))
+		o, headErr := w.s.reader().Object(w.s.call("commit", w.name))
 		switch {
-		case headErr != nil && !missing(headErr):
+		case headErr != nil && !errors.Is(headErr, fs.ErrNotExist):
+			if err == nil { // the account may lack the right to read
+				return nil
+			}
 			return headErr
 		case headErr == nil && o.Token == w.token && o.Bytes == w.size:
 			return nil
