@@ -157,7 +157,7 @@ type KeyedState struct {
 	Memory   int64  `json:"memory-bytes"`
 	Disk     int64  `json:"disk-bytes"`
 	Pending  int64  `json:"pending-bytes"` // that wait to be written to disk
-	Remote   int64  `json:"remote-bytes"` // bytes that only the checkpoint store has
+	Remote   int64  `json:"remote-bytes"`  // bytes that only the checkpoint store has
 	Lookups  int64  `json:"lookups"`
 	// DiskReads are the look-ups that found their key on disk and not in memory.
 	DiskReads int64 `json:"disk-reads"`
