@@ -58,7 +58,7 @@ type Snapshot struct {
 	Watermark flow.Time
 	// Compress says that WriteFile compresses the sections.
 	Compress bool
-	// Name is what the file will be called in the store. Without it, a disk keeps the runs that it writes there locally.
+	// Name is the file's name in the store. If it is empty, the disk keeps local copies of the runs in the file.
 	Name string
 
 	parts   []func(*SnapshotWriter) error

@@ -33,7 +33,7 @@ type scene struct {
 	delay     time.Duration
 }
 
-// outcome is what a scene has measured.
+// outcome holds the measurements of a scene.
 type outcome struct {
 	firstResult time.Duration
 	remote      float64       // the share of the state that had no local copy after the first result

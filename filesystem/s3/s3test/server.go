@@ -19,19 +19,22 @@ const (
 	Bucket = "weir"
 )
 
-// stopShared keeps the stdin of the tests' server from being collected, which would close it.
-var stopShared func()
+// shared is the server of a process' tests.
+type shared struct {
+	endpoint string
+	stop     func() // keeps the server's stdin from being collected, which would close it
+}
 
 // startTries is how often the server is started: another process may take the port that it has chosen.
 const startTries = 3
 
-var server = sync.OnceValues(func() (endpoint string, err error) {
+var server = sync.OnceValues(func() (s shared, err error) {
 	for range startTries {
-		if endpoint, stopShared, err = Start(os.Getenv("WEIR_S3_SERVER")); err == nil {
+		if s.endpoint, s.stop, err = Start(os.Getenv("WEIR_S3_SERVER")); err == nil {
 			break
 		}
 	}
-	return endpoint, err
+	return s, err
 })
 
 // Start starts a server of the caller's own. It ends when stop is called, and at the latest with this process, which has its stdin.
@@ -68,11 +71,11 @@ func Endpoint(t testing.TB) string {
 	if os.Getenv("WEIR_S3_SERVER") == "" {
 		t.Skip("needs a real S3 server: run make test-all, or name its binary in WEIR_S3_SERVER")
 	}
-	endpoint, err := server()
+	s, err := server()
 	if err != nil {
 		t.Fatalf("WEIR_S3_SERVER: %v", err)
 	}
-	return endpoint
+	return s.endpoint
 }
 
 var dirs atomic.Int64

@@ -22,7 +22,7 @@ const (
 	maxSlack = 64 << 20
 )
 
-// limiter is what an engine knows about the use of its disk.
+// limiter tracks the disk usage of an engine.
 type limiter struct {
 	local     atomic.Int64  // bytes of sstables, except links
 	available atomic.Int64  // bytes that the file system could give to the engine at the last look

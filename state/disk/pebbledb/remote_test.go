@@ -49,7 +49,7 @@ func restore(t *testing.T, e *engine, store state.Remote, s saved) *database {
 	return d
 }
 
-// complete takes a checkpoint that builds on the one before, if there is one, and deletes all files that it does not name.
+// complete takes a checkpoint that builds on the previous one, if any, and deletes all files that it does not name.
 func complete(t *testing.T, d *database, store *FakeStore, name string, before ...saved) saved {
 	t.Helper()
 	detach := d.NewDetach()
