@@ -23,4 +23,5 @@
 //	I6  A server answers only requests for its own id. A node with a new disk at an old address cannot vote or
 //	    acknowledge entries in the name of its predecessor.
 //	I7  A server that has bootstrapped alone does not add, as its first, a server that already has a log (twin.go).
+//	I8  A server stops instead of replacing entries that it has applied (overwrite.go).
 package consensus
