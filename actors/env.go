@@ -53,6 +53,9 @@ type Env struct {
 	Dir string
 	// Admit says whether a node of that name may have slots of jobs: nil, or why not. It may block. nil admits all.
 	Admit func(node string) error
+	// Lost is told of a job that holds slots although the JobManager of term has not loaded it. It may block, and is called
+	// again after an error. nil for nobody.
+	Lost func(term flow.Term, job flow.JobID) error
 	// Build is what this process runs: a job has slots of one build only.
 	Build scheduler.Build
 	// Placement says how slots are chosen.

@@ -26,6 +26,7 @@ type jobManager struct {
 	awaited    map[Ref]bool
 	life       *lifetime
 	admissions map[scheduler.TaskManagerID]*admission
+	reporting  map[flow.JobID]bool // to Env.Lost
 	// activeAt is the time of its last message. It has noticed so many pauses, and confirmed its term after so many.
 	activeAt          int64
 	pauses, confirmed int
@@ -107,7 +108,7 @@ func jobManagerProps(env *Env, term flow.Term) *actor.Props {
 		pool.Prefer(env.Build)
 		return &jobManager{
 			env: env, term: term, pool: pool, members: map[scheduler.TaskManagerID]*member{},
-			living: map[Ref]scheduler.TaskManagerID{}, activeAt: env.Clock.Nanos(),
+			living: map[Ref]scheduler.TaskManagerID{}, activeAt: env.Clock.Nanos(), reporting: map[flow.JobID]bool{},
 			jobs: map[flow.JobID]*actor.PID{}, awaited: map[Ref]bool{}, life: newLifetime(), admissions: map[scheduler.TaskManagerID]*admission{},
 		}
 	})
@@ -292,6 +293,9 @@ func (m *jobManager) register(c actor.Context, r registerTaskManager) {
 	}
 	id := r.TaskManager.ID
 	tm := m.members[id]
+	if tm == nil {
+		m.reportLost(c, r.Held)
+	}
 	if tm == nil && len(r.Held) > 0 && len(m.recovering) == 0 {
 		m.env.send(r.Actor, unknownTaskManager{m.term, id}) // its slots are not counted on: it came too late, or was given up
 		return

@@ -35,6 +35,7 @@ type Metadata struct {
 	keys      *encryption.Keys // nil without encryption at rest
 	term      atomic.Int64
 	optionsMu sync.Mutex // is held from reading the options of a job until the changed ones are recorded
+	lostMu    sync.Mutex // is held while the record of a lost job is written, or replaced
 }
 
 // NewMetadata returns the records that seat replicates.

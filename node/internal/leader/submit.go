@@ -98,7 +98,7 @@ func (d *Dispatcher) Submit(s Submission) (flow.JobID, error) {
 	}
 	s.Key = cmp.Or(s.Key, cluster.NewID())
 	id, run := s.names()
-	if j, ok := d.meta.Records.Job(id); ok {
+	if j, ok := d.meta.Records.Job(id); ok && !isLost(j) {
 		if owner := OptionsOf(j).Owner; owner != s.Owner && owner != "" && s.Owner != "" {
 			return "", fmt.Errorf("another user has submitted job %s with this key: use another key: %w", id, metadata.ErrExists)
 		}
@@ -176,6 +176,13 @@ func (d *Dispatcher) record(term flow.Term, j metadata.Job) error {
 	ctx, cancel := context.WithTimeout(d.Ctx, proposeTimeout)
 	defer cancel()
 	err := metadata.Do(ctx, d.meta.Adds, term, &metadata.AddJob{Job: j})
+	if errors.Is(err, metadata.ErrExists) {
+		d.meta.lostMu.Lock()
+		defer d.meta.lostMu.Unlock()
+		if err = d.meta.forgetLost(term, j.ID); err == nil {
+			err = metadata.Do(ctx, d.meta.Adds, term, &metadata.AddJob{Job: j})
+		}
+	}
 	var other *consensus.NotLeaderError
 	switch {
 	case errors.As(err, &other), errors.Is(err, metadata.ErrFenced), errors.Is(err, consensus.ErrClosed):

@@ -79,7 +79,7 @@ func (s *Sweeper) Service() actors.Service {
 func (s *Sweeper) noteJobs(seen *Sightings) {
 	jobs := s.meta.Records.Jobs()
 	for _, j := range jobs {
-		if j.Ended != 0 {
+		if j.Ended != 0 && !isLost(j) {
 			seen.ended[j.ID] = true
 		}
 	}
@@ -180,7 +180,7 @@ func (s *Sweeper) release(digest string, wanted bool, ended map[flow.JobID]bool)
 			return c == own && !wanted
 		}
 		j, known := s.meta.Records.Job(flow.JobID(id))
-		return known && !neededBy(j.Ended, len(j.Savepoints)) || !known && ended[flow.JobID(id)]
+		return known && !isLost(j) && !neededBy(j.Ended, len(j.Savepoints)) || !known && ended[flow.JobID(id)]
 	}
 	claims, err := s.host.Library.Claims(digest)
 	if err == nil && slices.ContainsFunc(claims, over) {

@@ -175,6 +175,7 @@ func (s *Server) openEngine(jobs []registry.Job) (err error) {
 	s.Metadata = leader.NewMetadata(s.Scope, records, s.newSeat(records), s.Peers, s.Storage.Keys)
 	s.Sweeper = leader.NewSweeper(s.Metadata, s.Host, s.Storage.Store)
 	env.Programs, env.Fetch, env.Journal = s.Host, s.Host.Library.Copy, leader.NewJournal(s.Metadata, s.Sweeper, nodeID)
+	env.Lost = s.Metadata.RecordLost
 	return s.Engine.Start()
 }
 
