@@ -16,6 +16,7 @@ type argumentKeys struct {
 	types   []types.Type
 	columns []int
 	batch   column.Batch
+	oneText bool
 }
 
 func newArgumentKeys(ts []types.Type, args []*column.Column) argumentKeys {
@@ -23,6 +24,7 @@ func newArgumentKeys(ts []types.Type, args []*column.Column) argumentKeys {
 	for i := range ts {
 		k.columns[i] = i
 	}
+	k.oneText = len(ts) == 1 && ts[0].Physical() == types.Texts
 	k.use(args)
 	return k
 }
@@ -37,6 +39,16 @@ func (k *argumentKeys) append(buf []byte, row int) []byte {
 	return k.batch.AppendKey(buf, k.types, k.columns, row)
 }
 
+// repeats reports whether the only argument of a row is the very text of another row, as it is after a sliding window.
+func (k *argumentKeys) repeats(other, row int32) bool {
+	c := &k.batch.Columns[0]
+	if !k.oneText || c.Nulls != nil && (c.Null(int(other)) || c.Null(int(row))) {
+		return false
+	}
+	a, b := c.Texts[other], c.Texts[row]
+	return unsafe.StringData(a) == unsafe.StringData(b) && len(a) == len(b)
+}
+
 // distinctKeys is distinct for arguments of any types that are never retracted.
 func distinctKeys(c Call, f *Function) *Function {
 	both := reflect.StructOf([]reflect.StructField{{Name: "Seen", Type: reflect.TypeFor[keySet]()}, {Name: "Of", Type: f.Type}})
@@ -45,18 +57,23 @@ func distinctKeys(c Call, f *Function) *Function {
 	d.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
 		keys := newArgumentKeys(c.Args, args)
 		pass, to := make([]int32, 0, len(rows)), make([]unsafe.Pointer, 0, len(rows))
-		var ends [probeRows + 1]int
+		var packed [probeRows][]byte
 		var hashes [probeRows]uint32
 		buf := make([]byte, 0, 32*probeRows)
 		for some := range slices.Chunk(rows, probeRows) {
 			buf = buf[:0]
 			for i, r := range some {
+				if i > 0 && keys.repeats(some[i-1], r) {
+					packed[i], hashes[i] = packed[i-1], hashes[i-1]
+					continue
+				}
+				from := len(buf)
 				buf = keys.append(buf, int(r))
-				ends[i+1], hashes[i] = len(buf), hashKey(buf[ends[i]:])
+				packed[i], hashes[i] = buf[from:], hashKey(buf[from:])
 			}
 			prefetch(accs, at, hashes[:len(some)])
 			for i, r := range some {
-				if (*keySet)(unsafe.Add(accs[i], at)).add(buf[ends[i]:ends[i+1]], hashes[i]) {
+				if (*keySet)(unsafe.Add(accs[i], at)).add(packed[i], hashes[i]) {
 					pass, to = append(pass, r), append(to, accs[i])
 				}
 			}

@@ -118,6 +118,28 @@ func (s *WindowSpec) each(ms int64, f func(start, end int64)) {
 	}
 }
 
+// stepWindows are the windows of the local times from from up to until, as values of their columns.
+type stepWindows struct {
+	from, until         int64
+	starts, ends, times []int64
+}
+
+// at returns the windows of a time. All times of a step have the same ones if the size is a multiple of the step.
+func (w *stepWindows) at(s *WindowSpec, ms int64) *stepWindows {
+	if w.from <= ms && ms < w.until {
+		return w
+	}
+	w.starts, w.ends, w.times = w.starts[:0], w.ends[:0], w.times[:0]
+	s.each(ms, func(start, end int64) {
+		w.starts, w.ends, w.times = append(w.starts, start*1000), append(w.ends, end*1000), append(w.times, int64(s.last(end))*1000)
+	})
+	if s.Kind != Tumble && s.Size%s.Step == 0 {
+		w.from = s.floor(ms, s.Step)
+		w.until = w.from + s.Step
+	}
+	return w
+}
+
 // window is the operator of windows that do not depend on other rows.
 type window struct {
 	operators.Stateless
@@ -125,6 +147,7 @@ type window struct {
 	in   operators.Input[column.Batch]
 	out  Out
 	unit int64 // of Rowtime
+	step stepWindows
 
 	// Of the current batch.
 	starts, ends, times []int64
@@ -235,10 +258,11 @@ func (o *window) repeat(b *column.Batch, rows []int32, rowtime *column.Column, m
 		if o.unit != 0 {
 			ms = millis(rowtime.Ints[rows[0]], o.unit)
 		}
-		o.spec.each(o.spec.local(ms), func(start, end int64) {
-			o.starts, o.ends = append(o.starts, start*1000), append(o.ends, end*1000)
-			o.times, o.rows = append(o.times, int64(o.spec.last(end))*1000), append(o.rows, rows[0])
-		})
+		w := o.step.at(&o.spec, o.spec.local(ms))
+		o.starts, o.ends, o.times = append(o.starts, w.starts...), append(o.ends, w.ends...), append(o.times, w.times...)
+		for range w.starts {
+			o.rows = append(o.rows, rows[0])
+		}
 	}
 	copyRows(&o.copies, b, o.out.Form, o.rows)
 	return rows

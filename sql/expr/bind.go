@@ -493,7 +493,7 @@ func field(e ast.Node, x Expr, name string) (Expr, error) {
 			ft := f.Type
 			ft.NotNull = ft.NotNull && t.NotNull
 			return &Call{Name: "FIELD", Args: []Expr{x}, T: ft, Detail: "." + name, compile: func(c *Call, args []Kernel, _ *Env) Kernel {
-				return rowByRow(c, args, fieldReader(t, i), true)
+				return fieldKernel(c, args, t, i)
 			}}, nil
 		}
 		names = append(names, f.Name)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -73,4 +74,25 @@ func TestFieldReaderEqualsUnpack(t *testing.T) {
 			t.Errorf("field %d is %v, want %v", i, got, values[i])
 		}
 	}
+}
+
+func TestFieldOfRepeatedRows(t *testing.T) {
+	text := types.Of(types.Varchar)
+	of := types.Type{Kind: types.Row, Fields: []types.Field{{Name: "name", Type: text}}}
+	memory := []byte(types.Pack(of, []types.Value{"a"}))
+	shared, null := unsafe.String(&memory[0], len(memory)), types.Pack(of, []types.Value{nil})
+	in := &column.Column{Texts: []string{shared, shared, null, null, shared}}
+	kernel := fieldKernel(&Call{T: text}, []Kernel{func(*column.Batch, []int32) *column.Column { return in }}, of, 0)
+	check := func(want ...types.Value) {
+		t.Helper()
+		out := kernel(&column.Batch{N: len(want)}, column.All(len(want)))
+		for i := range want {
+			if got := out.Value(text, i); got != want[i] {
+				t.Errorf("row %d is %v, want %v", i, got, want[i])
+			}
+		}
+	}
+	check("a", "a", nil, nil, "a")
+	copy(memory, types.Pack(of, []types.Value{"b"})) // a source reuses its buffer for the next batch
+	check("b", "b")
 }
