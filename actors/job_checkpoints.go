@@ -242,7 +242,10 @@ func (j *job) writeManifest(m *checkpoint.Manifest, savepoint string) {
 	j.env.Go(func() {
 		err := guarded(func() (err error) {
 			if stopsWith != "" {
-				_ = checkpoint.NoteSavepoint(j.env.Store, j.dir, m.ID, stopsWith) // a store that is full must not prevent the stop
+				// A store that is full must not prevent the stop.
+				if err := checkpoint.NoteSavepoint(j.env.Store, j.dir, m.ID, stopsWith); err != nil {
+					j.env.Log.Warn("a new leader would not list this savepoint", "job", j.id, "savepoint", stopsWith, "error", err)
+				}
 			}
 			if savepoint == "" {
 				return checkpoint.CreateManifest(j.env.Store, j.dir, m)
