@@ -204,6 +204,17 @@ func ExampleNew() {
 	// Output: [0 1 4 9 16] <nil>
 }
 
+func ExamplePeriod() {
+	// At most 100 batches a second, instead of one for each record.
+	src := New(5, func(n int64, v *int64) flow.Time {
+		*v = n
+		return flow.MinTime
+	}, Rate(1000), Period(10*time.Millisecond))
+	r, err := connectortest.ReadAll(src)
+	fmt.Println(r.Values(), err)
+	// Output: [0 1 2 3 4] <nil>
+}
+
 type wide struct {
 	A, B, C, D, E, F, G, H, I int64
 	J                         int32
