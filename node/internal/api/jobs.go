@@ -107,7 +107,7 @@ func (a *jobs) Warnings(id string) []string {
 	if !ok {
 		return nil
 	}
-	warnings := a.dispatcher.SharedPlaces(j)
+	warnings := a.dispatcher.Warnings(j)
 	if spec, ok := a.env.Jobs.Spec(j.ID); ok && spec.Graph != nil {
 		warnings = append(warnings, spec.Graph.Notes()...)
 	}

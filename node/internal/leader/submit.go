@@ -115,27 +115,10 @@ func (d *Dispatcher) Submit(s Submission) (flow.JobID, error) {
 	if err := d.record(term, j); err != nil {
 		return "", err
 	}
-	for _, w := range append(d.SharedPlaces(j), spec.Graph.Notes()...) {
+	for _, w := range append(d.Warnings(j), spec.Graph.Notes()...) {
 		d.Log.Warn(w)
 	}
 	return id, d.begin(spec)
-}
-
-// SharedPlaces says which places a job writes to that another one writes to as well.
-func (d *Dispatcher) SharedPlaces(j metadata.Job) (warnings []string) {
-	own := OptionsOf(j).Places
-	for _, other := range d.meta.Records.Jobs() {
-		if other.ID == j.ID || other.Ended != 0 {
-			continue
-		}
-		for _, place := range OptionsOf(other).Places {
-			if slices.Contains(own, place) {
-				warnings = append(warnings, fmt.Sprintf("jobs %s and %s both write to %s, where their results will be mixed: cancel "+
-					"one, or give it another output", other.ID, j.ID, place))
-			}
-		}
-	}
-	return warnings
 }
 
 // submittedAgain answers a submission whose job is recorded. The leader that recorded it may not know that it did: then

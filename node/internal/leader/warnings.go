@@ -1,0 +1,39 @@
+package leader
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/internal/jobconfig"
+	"github.com/weirstream/weir/node/settings"
+)
+
+// Warnings are what the submitter of a job should know about how it fits this cluster.
+func (d *Dispatcher) Warnings(j metadata.Job) []string {
+	warnings, o := d.sharedPlaces(j), OptionsOf(j)
+	backend := cmp.Or(o.Backend, d.Set.StateBackend)
+	if d.Set.DiskLimit > 0 && backend.OnDisk() && (backend != settings.Pebble || !o.Checkpointing.Incremental) {
+		warnings = append(warnings, fmt.Sprintf("%s does not limit the state of job %s, because it needs pebble with incremental "+
+			"checkpoints: set state.backend.type to forst, and execution.checkpointing.incremental to true", jobconfig.DiskLimit, j.ID))
+	}
+	return warnings
+}
+
+// sharedPlaces says which places a job writes to that another one writes to as well.
+func (d *Dispatcher) sharedPlaces(j metadata.Job) (warnings []string) {
+	own := OptionsOf(j).Places
+	for _, other := range d.meta.Records.Jobs() {
+		if other.ID == j.ID || other.Ended != 0 {
+			continue
+		}
+		for _, place := range OptionsOf(other).Places {
+			if slices.Contains(own, place) {
+				warnings = append(warnings, fmt.Sprintf("jobs %s and %s both write to %s, where their results will be mixed: cancel "+
+					"one, or give it another output", other.ID, j.ID, place))
+			}
+		}
+	}
+	return warnings
+}
