@@ -135,7 +135,7 @@ func Start(cfg Config) (*Node, error) {
 			return fail(fmt.Errorf("raft directory %s: %w", cfg.Dir, err))
 		}
 	}
-	n.disk = &watchedLog{LogStore: guardedLog{entries, n}, clock: cfg.Clock}
+	n.disk = &watchedLog{LogStore: guardedLog{entries, snaps, n}, clock: cfg.Clock}
 	fsm := &machine{sm: cfg.Machine, broken: n.breakOff}
 	if n.raft, err = raft.NewRaft(n.raftConfig(quiet), fsm, n.disk, n.store, snaps, n.trans); err != nil {
 		return fail(fmt.Errorf("raft directory %s cannot be read: %w", cfg.Dir, err))

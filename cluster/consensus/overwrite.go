@@ -17,7 +17,8 @@ var ErrOverwritten = errors.New("the cluster has lost committed changes of its m
 // guardedLog stops the server instead of replacing entries that it has applied.
 type guardedLog struct {
 	raft.LogStore
-	n *Node
+	snaps raft.SnapshotStore
+	n     *Node
 }
 
 // DeleteRange implements raft.LogStore. Compaction keeps the newest entries, so a range that includes them is a conflict.
@@ -32,10 +33,23 @@ func (g guardedLog) DeleteRange(from, to uint64) error {
 	if !g.n.started.Load() {
 		return errors.New("the server is still starting") // the leader tries again
 	}
-	if applied := g.n.raft.AppliedIndex(); from <= applied {
+	snaps, err := g.snaps.List()
+	if err != nil {
+		return err
+	}
+	// Uncommitted entries survive the installation of a later snapshot, so only those after the snapshot are known to be applied.
+	first := from
+	if len(snaps) > 0 {
+		first = max(from, snaps[0].Index+1)
+	}
+	if applied := g.n.raft.AppliedIndex(); first <= applied {
+		cure := "start this node again"
+		if from < first { // its snapshot has lost entries too
+			cure += " with an empty data directory"
+		}
 		err := fmt.Errorf("%w: the leader lacks entries %d to %d, which this node has applied. Another jobmanager was probably started "+
-			"with an older copy of its data directory. Check that no recent job or table is missing. Then start this node again, and with "+
-			"an empty data directory if this error repeats", ErrOverwritten, from, applied)
+			"with an older copy of its data directory. Check that no recent job or table is missing. Then %s",
+			ErrOverwritten, from, applied, cure)
 		g.n.breakOff(err)
 		return err
 	}
