@@ -44,7 +44,7 @@ func TestAJobThatTheMetadataHasLostIsListedAsFailed(t *testing.T) {
 			n = n.movedTo(older).restart(append(manager, "weir.join="+worker.gossip())...)
 			n.await("it is listed as failed", func() bool {
 				j, err := n.Job(n.ctx, id)
-				return err == nil && j.State == "FAILED" && strings.Contains(j.Reason, "--from-savepoint "+id)
+				return err == nil && j.State == "FAILED" && j.Lost && strings.Contains(j.Reason, "--from-savepoint "+id)
 			})
 			n.command(0, "FAILED", "list")
 			n.command(0, "has no record of it", "info", id)

@@ -23,7 +23,9 @@ type Job struct {
 	// Owner is the user who submitted the job; "" on a cluster without users.
 	Owner string `json:"owner,omitempty"`
 	// Reason says why the job waits, restarts or has failed; "" otherwise.
-	Reason      string    `json:"reason,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	// Lost marks a job that has failed only because the metadata lost its record. It can be resumed from its checkpoints.
+	Lost        bool      `json:"lost,omitempty"`
 	Started     flow.Time `json:"started" schema:"time"`
 	Ended       flow.Time `json:"ended" schema:"time"`
 	Changed     flow.Time `json:"changed" schema:"time"` // the last change of State

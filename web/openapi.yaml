@@ -6324,6 +6324,9 @@ components:
           type: string
         latency:
           $ref: '#/components/schemas/Latency'
+        lost:
+          description: lost marks a job that has failed only because the metadata lost its record. It can be resumed from its checkpoints.
+          type: boolean
         max-parallelism:
           description: The number of key groups.
           format: int64

@@ -44,7 +44,7 @@ func (p *Pass) observe(ctx context.Context, run *api.Run) (*view, error) {
 		return nil, err
 	}
 	v := &view{Run: run, cluster: c}
-	if v.job, err = c.Job(ctx, run.ID); client.StatusOf(err) == http.StatusNotFound {
+	if v.job, err = c.Job(ctx, run.ID); client.StatusOf(err) == http.StatusNotFound || v.job.Lost {
 		if run.State != "" {
 			p.ended(run, api.Lost, "it has ended, and its cluster has forgotten it")
 		}

@@ -345,3 +345,14 @@ func TestCaughtUpByWatermarkOrLoad(t *testing.T) {
 		}
 	}
 }
+
+func TestAJobThatTheMetadataHasLostIsResumed(t *testing.T) {
+	w := stableWorld(t, `upgradeMode: savepoint`)
+	lost := w.last()
+	lost.State, lost.Lost = "FAILED", true
+	w.pass()
+	w.await("Stable")
+	if next := w.last(); next == lost || next.State != "RUNNING" || next.from == "" {
+		t.Errorf("the last job is %s, and has begun from %q", next.State, next.from)
+	}
+}

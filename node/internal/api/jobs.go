@@ -66,6 +66,7 @@ func (a *jobs) Jobs(context.Context) ([]web.Job, error) {
 func (a *jobs) job(j metadata.Job) web.Job {
 	w := web.Job{
 		ID: string(j.ID), Name: registry.ShownName(j), State: web.JobState(j.State), Reason: j.Reason, Started: j.Submitted, Ended: j.Ended,
+		Lost:        leader.IsLost(j),
 		Parallelism: j.Parallelism, MaxParallelism: j.MaxParallelism, Attempt: int64(j.Attempt), Restarts: j.Restarts, Fingerprint: j.Fingerprint,
 		Owner: leader.OptionsOf(j).Owner,
 	}

@@ -27,7 +27,7 @@ func (a *stored) LatestCheckpoint(ctx context.Context, job string) (place string
 	case known && j.Restore != "":
 		place, err = a.storage.RestorePlace(j.Restore)
 		return place, web.JobState(j.State), err
-	case known:
+	case known && !leader.IsLost(j):
 		return "", web.JobState(j.State), nil
 	}
 	dir := leader.JobDir(flow.JobID(job))

@@ -146,6 +146,9 @@ func (l *Loader) recordOf(j metadata.Job) (actors.JobRecord, error) {
 
 // SpecOf builds the graph of a recorded job.
 func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) {
+	if IsLost(j) {
+		return actors.JobSpec{}, whyLost(j.ID)
+	}
 	var o JobOptions
 	if err := json.Unmarshal(j.Options, &o); err != nil {
 		return actors.JobSpec{}, fmt.Errorf("job %s: options: %w", j.ID, err)

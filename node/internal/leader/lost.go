@@ -15,13 +15,14 @@ import (
 // lostRun is the run in the record of a lost job. No submission has it.
 const lostRun = "lost"
 
-func isLost(j metadata.Job) bool { return j.Run == lostRun }
+// IsLost reports whether a record only stands in for a job whose own record is lost.
+func IsLost(j metadata.Job) bool { return j.Run == lostRun }
 
 // RecordLost is actors.Env.Lost. It does nothing for a job that has a record.
 func (m *Metadata) RecordLost(term flow.Term, id flow.JobID) error {
 	m.lostMu.Lock()
 	defer m.lostMu.Unlock()
-	if j, known := m.Records.Job(id); known && (!isLost(j) || j.Ended != 0) {
+	if j, known := m.Records.Job(id); known && (!IsLost(j) || j.Ended != 0) {
 		return nil
 	}
 	j := metadata.Job{
@@ -46,7 +47,7 @@ func whyLost(id flow.JobID) error {
 
 // forgetLost frees the id of a lost job for a submission with the same key. The caller holds lostMu.
 func (m *Metadata) forgetLost(term flow.Term, id flow.JobID) error {
-	if j, known := m.Records.Job(id); !known || !isLost(j) {
+	if j, known := m.Records.Job(id); !known || !IsLost(j) {
 		return nil
 	}
 	if err := m.recordState(term, id, scheduler.Failed, ""); err != nil && !errors.Is(err, metadata.ErrEnded) {

@@ -98,7 +98,7 @@ func (d *Dispatcher) Submit(s Submission) (flow.JobID, error) {
 	}
 	s.Key = cmp.Or(s.Key, cluster.NewID())
 	id, run := s.names()
-	if j, ok := d.meta.Records.Job(id); ok && !isLost(j) {
+	if j, ok := d.meta.Records.Job(id); ok && !IsLost(j) {
 		if owner := OptionsOf(j).Owner; owner != s.Owner && owner != "" && s.Owner != "" {
 			return "", fmt.Errorf("another user has submitted job %s with this key: use another key: %w", id, metadata.ErrExists)
 		}

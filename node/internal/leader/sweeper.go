@@ -79,7 +79,7 @@ func (s *Sweeper) Service() actors.Service {
 func (s *Sweeper) noteJobs(seen *Sightings) {
 	jobs := s.meta.Records.Jobs()
 	for _, j := range jobs {
-		if j.Ended != 0 && !isLost(j) {
+		if j.Ended != 0 && !IsLost(j) {
 			seen.ended[j.ID] = true
 		}
 	}
@@ -180,7 +180,7 @@ func (s *Sweeper) release(digest string, wanted bool, ended map[flow.JobID]bool)
 			return c == own && !wanted
 		}
 		j, known := s.meta.Records.Job(flow.JobID(id))
-		return known && !isLost(j) && !neededBy(j.Ended, len(j.Savepoints)) || !known && ended[flow.JobID(id)]
+		return known && !IsLost(j) && !neededBy(j.Ended, len(j.Savepoints)) || !known && ended[flow.JobID(id)]
 	}
 	claims, err := s.host.Library.Claims(digest)
 	if err == nil && slices.ContainsFunc(claims, over) {
@@ -219,7 +219,7 @@ func (s *Sweeper) CheckForeignClaims(digest string) error {
 	claims, err := s.host.Library.Claims(digest)
 	for _, c := range claims {
 		id, ofJob := c.Job()
-		if _, known := s.meta.Records.Job(flow.JobID(id)); ofJob && !known {
+		if j, known := s.meta.Records.Job(flow.JobID(id)); ofJob && (!known || IsLost(j)) {
 			return web.Conflictf("job %s has claimed this program, and may run on another cluster with the same checkpoint store: "+
 				"if it does not, delete %s from the store first", id, c.File(digest))
 		}
