@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -26,6 +29,7 @@ func inspectCommand() *cobra.Command {
 			"PATH is a local directory or s3://bucket/directory. It names a savepoint, a checkpoint, or a job's checkpoint\n" +
 			"directory, in which case the latest checkpoint is used. S3 access uses the same settings and credentials as a\n" +
 			"node: see s3.endpoint in node config --all. An encrypted checkpoint needs the node's weir.encryption.* settings.\n" +
+			"A relative PATH that does not exist here is looked up in execution.checkpointing.dir.\n" +
 			stateNames,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) < 1 || len(args) > 3 || len(args) == 1 && key() != nil {
@@ -70,8 +74,32 @@ func (f *settingFlags) addForBuckets(c *cobra.Command) {
 	completeSettings(c, func(key string) bool { return strings.HasPrefix(key, "s3.") })
 }
 
+// inStore resolves a relative path that does not exist here against the checkpoint store, as stop and savepoint print them.
+func inStore(c *cobra.Command, f *settingFlags, path string) (string, error) {
+	if filesystem.IsURL(path) || filepath.IsAbs(path) {
+		return path, nil
+	}
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return path, nil
+	}
+	set, err := f.read(c)
+	if err != nil {
+		return "", err
+	}
+	resolved := strings.TrimSuffix(set.CheckpointDir, "/") + "/" + path
+	if _, err := os.Stat(resolved); err != nil && !filesystem.IsURL(resolved) {
+		return "", fmt.Errorf("%s: no such file or directory: give a job's directory, or one of the chk-n directories in it. For a "+
+			"path in a cluster's store, add -D execution.checkpointing.dir=DIR", path)
+	}
+	return resolved, nil
+}
+
 // openCheckpoint finds a checkpoint in a directory of this machine, or in a bucket.
 func openCheckpoint(c *cobra.Command, f *settingFlags, path string) (*inspect.Checkpoint, error) {
+	path, err := inStore(c, f, path)
+	if err != nil {
+		return nil, err
+	}
 	if !filesystem.IsURL(path) {
 		if found, err := inspect.Open(path); !errors.Is(err, checkpoint.ErrNoKey) {
 			return found, err

@@ -31,6 +31,8 @@ func TestInspect(t *testing.T) {
 		{[]string{path, "fold", "--key", "3"}, 0, `{"key":3,"value":111}`},
 		{[]string{path, "--key", "3"}, 2, "its operator and name"},
 		{[]string{"s3://"}, 1, "bucket"},
+		{[]string{"released/savepoint", "-D", "execution.checkpointing.dir=../../local/testdata"}, 0, "job released, "},
+		{[]string{"released/savepoint"}, 1, "no such file|-D execution.checkpointing.dir=DIR"},
 		{[]string{t.TempDir()}, 1, "give the directory of a savepoint"},
 	} {
 		var out bytes.Buffer

@@ -229,7 +229,8 @@ func stopCommand() *cobra.Command {
 	var stop web.Stop
 	c := &cobra.Command{
 		Use: "stop JOB", Short: "Stop a job with a savepoint", Args: takes(1, 1), ValidArgsFunction: completeJobs(liveJob),
-		Long: "Stop a job with a savepoint and wait until it has stopped. Resume it with node run JOB --from-savepoint.",
+		Long: "Stop a job with a savepoint and wait until it has stopped. Resume it with node run JOB --from-savepoint,\n" +
+			"or a SQL job with node sql -f FILE -D execution.savepoint.path=PATH.",
 	}
 	c.Flags().BoolVar(&stop.Drain, "drain", false, "end the input first, so that all windows fire; for jobs that will not be resumed")
 	c.Flags().StringVar(&stop.Directory, "savepoint-dir", "", "target directory: a name in the checkpoint store, an absolute path "+
