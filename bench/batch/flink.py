@@ -44,7 +44,7 @@ def run(settings: dict[str, str], statements: list[str]) -> dict[str, object]:
         env.execute_sql(statement)
     before, rows = cpu_seconds(), []
     result = env.execute_sql(statements[-1])
-    if statements[-1].startswith("INSERT"):
+    if statements[-1].startswith(("INSERT", "EXECUTE")):
         result.wait()
     else:
         with result.collect() as results:

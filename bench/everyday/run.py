@@ -6,6 +6,7 @@ The exit status is 1 if an engine fails, or two of them disagree. bench/README.m
 import argparse
 import contextlib
 import json
+import re
 import statistics
 import string
 import sys
@@ -25,6 +26,9 @@ from engines import Flink, Weir
 from tpc import run_duckdb
 
 QUERIES = sorted(path.stem for path in (HERE / "queries").glob("*.sql"))
+CORE = ["attribution", "clean", "copy", "dedup", "features", "funnel", "visitors", "wide"]
+# A group's geometric mean is reported, in the row of this name, if all of its queries have run.
+GROUPS = {"core": ("geometric mean", CORE), "more": ("geometric mean of the others", [q for q in QUERIES if q not in CORE])}
 SETTINGS = {"parallelism.default": "1"}
 FLINK_SETTINGS = SETTINGS | {"table.exec.sink.require-on-conflict": "false", "table.optimizer.join-reorder-enabled": "false"}
 CLICKS = (
@@ -41,7 +45,7 @@ def arguments() -> argparse.Namespace:
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("--flink", metavar="PYTHON", required=True, help="a Python that has PyFlink")
     p.add_argument("--inputs", default="files,Kafka", help="where the tables are read from (default: %(default)s)")
-    p.add_argument("--queries", default=",".join(QUERIES), help="default: %(default)s")
+    p.add_argument("--queries", default=",".join(GROUPS), help="names of queries, or of groups (default: %(default)s)")
     p.add_argument("--clicks", type=int, default=500_000, help="rows of the largest table (default: %(default)s)")
     p.add_argument("--weir", default="bin/node", help="the binary (default: %(default)s)")
     p.add_argument("--data", type=Path, default=Path("out/everyday"), help="keeps the generated data (default: %(default)s)")
@@ -51,10 +55,16 @@ def arguments() -> argparse.Namespace:
     p.add_argument("--busy", action="store_true", help="note in the report that the machine also runs other work")
     p.add_argument("--record", action="store_true", help="merge the figures into the results file")
     args = p.parse_args()
+    args.queries = ",".join(q for name in args.queries.split(",") for q in (GROUPS[name][1] if name in GROUPS else [name]))
     for given, known in (args.inputs, ["files", "Kafka"]), (args.queries, QUERIES):
         if unknown := set(given.split(",")) - set(known):
             p.error(f"unknown name {unknown.pop()}; there are {', '.join(known)}")
     return args
+
+
+def statements_of(script: str) -> list[str]:
+    """Splits a script. A statement set stays whole, as its statements are indented."""
+    return [s for s in re.split(r";\n(?! |END;)", script) if s.strip()]
 
 
 def read_rows(folder: Path, changelog: bool) -> Rows:
@@ -88,7 +98,7 @@ class Benchmark:
         print(f"CPU seconds, without an empty job's {self.weir_start:.2f} s (Flink: {self.flink_start:.2f} s)")
 
     def run_script(self, engine: str, script: str, options: dict[str, str], profile: Path | None = None) -> float:
-        statements = [s for s in string.Template(script).safe_substitute(options).split(";\n") if s.strip()]
+        statements = statements_of(string.Template(script).safe_substitute(options))
         if engine == "Weir":
             result, start = self.weir.run(SETTINGS, statements, profile), self.weir_start
         else:
@@ -138,9 +148,11 @@ class Benchmark:
                 for table, form in shop.FORMATS.items():
                     self.run_script("Weir", ";\n".join(window.load(self.data / f"{table}.json", broker, table)), {})
                     tables[table] = window.kafka_options(broker, table, form)
-            ratios = [self.run_query(query, source, tables) for query in self.args.queries.split(",")]
-        if len(ratios) == len(QUERIES):
-            self.report.add("geometric mean", f"Flink / Weir, from {source}", statistics.geometric_mean(ratios), "times", least=MEAN)
+            ratios = {query: self.run_query(query, source, tables) for query in self.args.queries.split(",")}
+        for row, queries in GROUPS.values():
+            if all(query in ratios for query in queries):
+                mean = statistics.geometric_mean(ratios[query] for query in queries)
+                self.report.add(row, f"Flink / Weir, from {source}", mean, "times", least=MEAN)
 
 
 def main() -> int:
