@@ -22,7 +22,7 @@ var owners = map[string][]string{
 	"github.com/spf13/cobra":            {"node/cli", "cmd"},
 	"github.com/spf13/pflag":            {"node/cli", "cmd"},
 	"github.com/jedib0t/go-pretty":      {"node/cli", "cmd"},
-	"golang.org/x/sys":                  {"node", "internal/timerwake"},
+	"golang.org/x/sys":                  {"node", "internal/timerwake", "internal/bytescan"},
 	"gopkg.in/natefinch/lumberjack.v2":  {"node/logging"},
 	"golang.org/x/term":                 {"node/cli"},
 	"github.com/hashicorp/memberlist":   {"cluster"},

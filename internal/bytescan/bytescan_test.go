@@ -1,0 +1,111 @@
+package bytescan
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+// randomText joins pieces, most of which are the first.
+func randomText(random *rand.Rand, pieces ...string) []byte {
+	var b []byte
+	for n, rarity := random.IntN(200), 1+random.IntN(40); len(b) < n; {
+		if random.IntN(rarity) == 0 {
+			b = append(b, pieces[random.IntN(len(pieces))]...)
+		} else {
+			b = append(b, pieces[0]...)
+		}
+	}
+	return b
+}
+
+// checkIndex compares both kernels with a scan of single bytes.
+func checkIndex(t *testing.T, x *JSON, text []byte) {
+	ok := x.Load(text)
+	if words := slices.Clone(x.words); indexPortable(x.text[:(len(text)/block+1)*block], words) != ok || !slices.Equal(words, x.words) {
+		t.Fatalf("%q: the kernels differ", text)
+	}
+	inside, escaped := false, false
+	for i, c := range text {
+		if c == '\\' && !inside {
+			if ok {
+				t.Fatalf("%q: the backslash at %d was accepted", text, i)
+			}
+			return
+		}
+		quote := c == '"' && !escaped
+		inside, escaped = inside != quote, c == '\\' && !escaped
+		bracket := !inside && strings.IndexByte("[]{}", c) >= 0
+		if (x.Quote(i) == i) != quote || (x.Stop(i) == i) != (quote || c == '\\') || (x.brackets.next(i) == i) != bracket {
+			t.Fatalf("%q: wrong at %d", text, i)
+		}
+	}
+	if end := len(text); !ok || x.Byte(x.Quote(end)) != 0 || x.Byte(x.Stop(end)) != 0 {
+		t.Fatalf("%q: refused, or something follows the end", text)
+	}
+}
+
+func checkPlain(t *testing.T, s string) {
+	want := 0
+	for want < len(s) && s[want] >= ' ' && s[want] != '"' && s[want] != '\\' {
+		want++
+	}
+	wantASCII := !slices.ContainsFunc([]byte(s[:want]), func(c byte) bool { return c >= utf8.RuneSelf })
+	if b, n, ascii := AppendPlain([]byte("x"), s); string(b) != "x"+s[:want] || n != want || ascii != wantASCII {
+		t.Fatalf("%q: got %q, %d, %v", s, b, n, ascii)
+	}
+	b := make([]byte, len(s)+1)
+	if n, ascii := copyPlainPortable(&b[0], s); string(b[:n]) != s[:want] || ascii != wantASCII {
+		t.Fatalf("%q: the portable kernel gives %q, %v", s, b[:n], ascii)
+	}
+}
+
+func checkUTF8(t *testing.T, b []byte) {
+	if got := ValidUTF8(b); got != utf8.Valid(b) {
+		t.Fatalf("%q: got %v", b, got)
+	}
+}
+
+func TestRandomTexts(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var x JSON
+	for range 10_000 {
+		checkIndex(t, &x, randomText(random, "a", `"`, `"\\"`, `"\""`, "{", "}", "[", "]", "\xfb", ";", "\x02"))
+		checkIndex(t, &x, append([]byte{'"'}, randomText(random, `\\`, `\"`, "a", "{", `","`, `\`)...))
+		checkPlain(t, string(randomText(random, "a", `"`, `\`, "\x1f", "\x00", " ", "\x7f", "é", "\xa2", "\xdc")))
+		b := randomText(random, "a", "é", "在", "😀", "\ud7ff", "\U0010ffff", "\u0800")
+		if checkUTF8(t, b); len(b) > 0 {
+			b[random.IntN(len(b))] = byte(random.Uint32())
+			checkUTF8(t, b)
+		}
+	}
+}
+
+func TestUTF8AtTheEdgesOfChunks(t *testing.T) {
+	edges := []byte{0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xdf, 0xe0, 0xe1, 0xed, 0xef, 0xf0, 0xf1, 0xf4, 0xf5, 0xff}
+	for _, at := range []int{0, 14, 29, 30, 31, 62, 66} {
+		b := []byte(strings.Repeat("a", 70))
+		for i := range 20 * 20 * 20 * 3 {
+			b[at], b[at+1], b[at+2], b[at+3] = edges[i%20], edges[i/20%20], edges[i/400%20], "a\x80\xc2"[i/8000]
+			checkUTF8(t, b)
+		}
+	}
+}
+
+func TestPlainAtEveryPlaceOfAPage(t *testing.T) {
+	s := strings.Repeat("a text that has é, and 40 more bytes before its only quote: \"", 140)
+	for i := range len(s) - 40 {
+		checkPlain(t, s[i:i+i%40])
+	}
+}
+
+func FuzzKernels(f *testing.F) {
+	f.Add([]byte(`{"a":"b\\\"","c":[{"größe":"` + strings.Repeat(`\`, 70) + `"}]}`))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		checkIndex(t, &JSON{}, b)
+		checkPlain(t, string(b))
+		checkUTF8(t, b)
+	})
+}

@@ -1,0 +1,9 @@
+// Package bytescan classifies bytes with vector instructions, for the readers and writers of text formats.
+//
+// Read json.go, then text.go. The kernels are in kernels_amd64.s, for processors with AVX2, and in portable.go for all others.
+//
+// A JSON serves one goroutine.
+//
+//	I1  A vector kernel gives the result of its portable twin.
+//	I2  No kernel writes outside the capacity of a slice, or reads from a page that has none of its input.
+package bytescan

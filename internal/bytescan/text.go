@@ -1,0 +1,29 @@
+package bytescan
+
+import (
+	"slices"
+	"unicode/utf8"
+)
+
+// vectorUTF8 is the least length for the vector kernel: one register, and the three bytes before it.
+const vectorUTF8 = 32 + 3
+
+// ValidUTF8 is utf8.Valid.
+func ValidUTF8(b []byte) bool {
+	n := len(b)
+	if n < vectorUTF8 {
+		return utf8.Valid(b)
+	}
+	return validUTF8(b) && b[n-1] < 0xc0 && b[n-2] < 0xe0 && b[n-3] < 0xf0
+}
+
+// AppendPlain appends s up to its first byte that JSON escapes: a quote, a backslash or a control character. It returns how many bytes
+// those are, and whether all of them are ASCII. It may overwrite len(s)+Slack bytes of b's capacity.
+func AppendPlain(b []byte, s string) (_ []byte, n int, ascii bool) {
+	start := len(b)
+	if cap(b)-start < len(s)+Slack {
+		b = slices.Grow(b, len(s)+Slack)
+	}
+	n, ascii = copyPlain(&b[:start+1][start], s)
+	return b[:start+n], n, ascii
+}
