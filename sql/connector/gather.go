@@ -66,16 +66,20 @@ func (g *gathered[T]) Reader(ctx connectors.ReaderContext) (connectors.Reader[co
 
 type gatheredReader[T any] struct {
 	connectors.Reader[T]
-	of   *Gather[T]
-	ctx  connectors.ReaderContext
-	add  func(v *T) error
-	rows *formats.Rows // empty between two Polls
+	of    *Gather[T]
+	ctx   connectors.ReaderContext
+	add   func(v *T) error
+	rows  *formats.Rows // empty between two Polls
+	lends bool          // see LendBatches
 	rowParents
 	opened  connectors.SplitInfo // of the split that is being opened
 	offsets []int64              // of rows, if their split tells
 	// The last batch of a BatchReader has count rows from the offset first. offsets is filled only on demand.
 	first, count int64
 }
+
+// LendBatches lets the reader reuse the columns of a batch after emit has returned, which the contract of Poll forbids otherwise.
+func (r *gatheredReader[T]) LendBatches() { r.lends = true }
 
 func (r *gatheredReader[T]) rowOffsets() []int64 {
 	for int64(len(r.offsets)) < r.count {
@@ -149,7 +153,11 @@ func (s *gatheredSplit[T]) Poll(_ int, emit func(*column.Batch, flow.Time)) (con
 	if err = cmp.Or(failed, err); err != nil || r.rows.Len() == 0 {
 		return status, next, err
 	}
-	b := r.rows.Take()
+	take := r.rows.Take
+	if r.lends {
+		take = r.rows.Lend
+	}
+	b := take()
 	s.emit(&b, emit)
 	return status, next, nil
 }

@@ -114,6 +114,9 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 		return nil, err
 	}
 	s.traces, _ = r.(TraceReader)
+	if lender, ok := r.(interface{ LendBatches() }); ok { // no operator keeps a batch (I1)
+		lender.LendBatches()
+	}
 	run := newRuntime(ctx.Clock)
 	run.Operator = s.operator
 	m := &scanReader{Reader: r, clock: ctx.Clock, calc: s.spec.Calc.open(run), limit: s.spec.Limit, rowtime: s.spec.Rowtime, unit: MillisUnit(s.spec.TimeType)}

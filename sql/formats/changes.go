@@ -54,10 +54,11 @@ func Changes(c Changelog, o JSONOptions, schemaInclude bool) *Format {
 		Decoder: func(s Schema) (Decoder, error) {
 			d := &changeReader{Changelog: c, row: newJSONRow(o, s), schema: schemaInclude}
 			d.row.format = c.Name
+			d.shape = newShape(c.parts())
 			return func(data []byte, to *Rows) error {
 				start := to.Len()
 				err := d.decode(data, to)
-				if err == nil {
+				if d.row.text.release(); err == nil {
 					return nil
 				}
 				to.Undo(start)
@@ -77,6 +78,7 @@ func Changes(c Changelog, o JSONOptions, schemaInclude bool) *Format {
 type changeReader struct {
 	Changelog
 	row     *jsonRow
+	shape   *shape // of envelopes
 	schema  bool
 	logical logicalTypes
 }
@@ -139,28 +141,72 @@ func has(all []string, s string) bool {
 	return false
 }
 
+// The members of an envelope that are read.
+const (
+	beforePart = iota
+	afterPart
+	opPart
+	payloadPart
+	schemaPart
+	partCount
+)
+
+func (c *Changelog) parts() map[string]int {
+	return map[string]int{c.Before: beforePart, c.After: afterPart, c.Op: opPart, c.Payload: payloadPart, "schema": schemaPart}
+}
+
+// quickParts is the fast path of finding the parts of the envelope that comes next.
+func (d *changeReader) quickParts(s *jsonscan.Scanner, parts *[partCount]jsonscan.Token) bool {
+	x := &d.row.text
+	at := x.locate(s.Data)
+	if at < 0 || s.Peek() != '{' {
+		return false
+	}
+	for m, i := &d.shape.start, at+s.Pos; ; {
+		if m = d.shape.follow(m, &x.JSON, i); m == nil || i+m.size-at > len(s.Data) {
+			return false
+		}
+		from := i + m.size
+		if m.field == closing {
+			s.Pos = from - at
+			return true
+		}
+		if i = x.skip(from); i < 0 || i-at > len(s.Data) {
+			return false
+		}
+		if m.field == unread {
+			continue
+		}
+		switch v := &parts[m.field]; x.Byte(from) {
+		case '{':
+			*v = jsonscan.Token{Kind: jsonscan.Object, Data: s.Data[from-at : i-at]}
+		case '[':
+			*v = jsonscan.Token{Kind: jsonscan.Array, Data: s.Data[from-at : i-at]}
+		default:
+			if one := scan(s.Data[from-at : i-at]); one.Value(v) != nil {
+				return false
+			}
+		}
+	}
+}
+
 // envelope reads a message. With unwrap it may be in a payload, but that cannot have another one.
 func (d *changeReader) envelope(s *jsonscan.Scanner, unwrap bool) (envelope, error) {
-	var e envelope
-	var payload jsonscan.Token
-	err := s.Members(func(key []byte, v jsonscan.Token) error {
-		switch string(key) {
-		case d.Before:
-			e.before = v
-		case d.After:
-			e.after = v
-		case d.Op:
-			e.op = string(v.Data)
-		case d.Payload:
-			payload = v
-		case "schema":
-			e.schema = v
+	var parts [partCount]jsonscan.Token
+	if d.row.options.general || !d.quickParts(s, &parts) {
+		clear(parts[:])
+		err := s.Members(func(key []byte, v jsonscan.Token) error {
+			if part, ok := d.shape.fields[string(key)]; ok {
+				parts[part] = v
+			}
+			return nil
+		})
+		if err != nil {
+			return envelope{}, err
 		}
-		return nil
-	})
-	if err != nil {
-		return e, err
 	}
+	e := envelope{before: parts[beforePart], after: parts[afterPart], op: str(parts[opPart].Data), schema: parts[schemaPart]}
+	payload := parts[payloadPart]
 	if !unwrap || !d.schema && e.op != "" {
 		return e, nil
 	}
@@ -255,30 +301,28 @@ func (c *Changelog) encode(w *jsonWriter, buf []byte, b *column.Batch, i int) ([
 		kind = c.Deletes[0]
 	}
 	start := len(buf)
-	row, err := w.encode(nil, b, i)
-	if err != nil {
-		return buf, err
-	}
-	field := func(key string, value []byte) {
-		if len(buf) > start+1 {
-			buf = append(buf, ',')
-		}
-		buf = append(append(appendJSONText(buf, key), ':'), value...)
-	}
-	buf = append(buf, '{')
+	key := func(name string) { buf = append(quickJSONText(append(buf, ','), name), ':') }
+	before, after := "", ""
 	switch {
 	case c.Before == "old":
-		if c.Lists {
-			row = append(append([]byte{'['}, row...), ']')
+		if key(c.After); c.Lists {
+			before, after = "[", "]"
 		}
-		field(c.After, row)
 	case gone:
-		field(c.Before, row)
-		field(c.After, []byte("null"))
+		key(c.Before)
 	default:
-		field(c.Before, []byte("null"))
-		field(c.After, row)
+		key(c.Before)
+		buf = append(buf, "null"...)
+		key(c.After)
 	}
-	field(c.Op, appendJSONText(nil, kind))
-	return append(buf, '}'), nil
+	buf, err := w.encode(append(buf, before...), b, i)
+	if err != nil {
+		return buf[:start], err
+	}
+	if buf = append(buf, after...); gone && c.Before != "old" {
+		key(c.After)
+		buf = append(buf, "null"...)
+	}
+	key(c.Op)
+	return enclose(quickJSONText(buf, kind), start, '{', '}'), nil
 }

@@ -3,5 +3,8 @@
 //
 // Read rows.go (what rows are written to), then format.go, json.go, csv.go, changes.go and debezium.go.
 //
+// Common values take fast paths, which give the results of the general ones and leave all errors to them: quick.go and quickwrite.go
+// for scalars, jsonquick.go, jsonshape.go and jsonnested.go for reading JSON, and jsonwritequick.go for writing it.
+//
 // A Decoder and an Encoder serve one goroutine each. I1: a decoder keeps none of the bytes that it was given.
 package formats

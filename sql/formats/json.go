@@ -42,7 +42,7 @@ func JSON(o JSONOptions) *Format {
 			return func(data []byte, to *Rows) error {
 				start := to.Len()
 				err := r.decode(data, to)
-				if err != nil {
+				if r.text.release(); err != nil {
 					to.Undo(start)
 				}
 				if err != nil && o.IgnoreParseErrors {
@@ -60,29 +60,28 @@ func JSON(o JSONOptions) *Format {
 	}
 }
 
-// jsonRow reads objects into columns. It expects the keys in the order of the last object: then it looks none up.
+// jsonRow reads objects into columns.
 type jsonRow struct {
 	options JSONOptions
 	format  string // its name, for errors
 	columns []types.Field
 	index   map[string]int
-	last    []expected
-	quick   []quickParser  // by column
-	nested  []nestedParser // by column
 	scratch []byte
-	packed  []byte // the last ROW or ARRAY
-}
 
-// mostExpected bounds the keys that are remembered: objects with ever other keys are looked up.
-const mostExpected = 1024
+	// These serve the fast path.
+	text    indexed
+	shape   *shape
+	parsers []valueParser // by column
+	packed  []byte        // the last ROW, ARRAY or MAP
+}
 
 func newJSONRow(o JSONOptions, s Schema) *jsonRow {
 	r := &jsonRow{options: o, format: "json", columns: s.columns(), index: map[string]int{}}
 	for i, f := range r.columns {
 		r.index[f.Name] = i
-		r.quick = append(r.quick, newQuickParser(f.Type, o.ISO8601))
-		r.nested = append(r.nested, newNestedParser(&r.columns[i].Type))
+		r.parsers = append(r.parsers, newValueParser(&r.columns[i].Type, o.ISO8601))
 	}
+	r.shape = newShape(r.index)
 	return r
 }
 
@@ -112,31 +111,40 @@ func (r *jsonRow) object(s *jsonscan.Scanner, to *Rows, op operators.Op) error {
 	}
 	to.Begin(op)
 	start := s.Pos
-	var v jsonscan.Token
-	for at := 0; ; at++ {
-		if !r.options.general {
-			at = r.quickMembers(s, to, at)
+	if r.options.general || !r.quickObject(s, to) {
+		to.Undo(to.Len() - 1)
+		to.Begin(op)
+		if err := r.members(s, to); err != nil {
+			return err
 		}
-		column, more, err := r.nextColumn(s, at)
-		if more {
+	}
+	if r.options.FailOnMissingField && lastHasNull(to, len(r.columns)) {
+		return r.missing(s.Data[start:])
+	}
+	return nil
+}
+
+// members is the general path: it reads the object that comes next into the last row.
+func (r *jsonRow) members(s *jsonscan.Scanner, to *Rows) error {
+	var v jsonscan.Token
+	for more := s.Enter('}'); more; {
+		key, escaped, err := s.Key()
+		if err == nil {
 			err = s.Value(&v)
 		}
 		if err != nil {
 			return located(s, err)
 		}
-		if !more {
-			break
-		}
-		if column >= 0 {
+		if column, ok := r.index[string(r.plain(jsonscan.Token{Data: key, Escaped: escaped}))]; ok {
 			if err := r.set(to, column, v); err != nil && !r.options.IgnoreParseErrors {
 				return err
 			} else if err != nil {
 				to.SetNull(column)
 			}
 		}
-	}
-	if r.options.FailOnMissingField && lastHasNull(to, len(r.columns)) {
-		return r.missing(s.Data[start:])
+		if more, err = s.More('}'); err != nil {
+			return located(s, err)
+		}
 	}
 	return nil
 }
@@ -157,39 +165,6 @@ func lastHasNull(to *Rows, n int) bool {
 		}
 	}
 	return false
-}
-
-// nextColumn consumes the text before the value of member number at, and returns its column, or -1. If the object ends instead, it
-// consumes the end, and more is false.
-func (r *jsonRow) nextColumn(s *jsonscan.Scanner, at int) (column int, more bool, err error) {
-	if at < len(r.last) && s.Accept(str(r.last[at].prefix)) {
-		return r.last[at].column, true, nil
-	}
-	start := s.Pos
-	if at == 0 {
-		more = s.Enter('}')
-	} else {
-		more, err = s.More('}')
-	}
-	if !more {
-		return -1, false, err
-	}
-	key, escaped, err := s.Key()
-	if err != nil {
-		return -1, false, err
-	}
-	column, ok := r.index[string(r.plain(jsonscan.Token{Data: key, Escaped: escaped}))]
-	if !ok {
-		column = -1
-	}
-	if at < mostExpected {
-		if at == len(r.last) {
-			r.last = append(r.last, expected{})
-		}
-		s.Peek()
-		r.last[at].set(s.Data[start:s.Pos], column)
-	}
-	return column, true, nil
 }
 
 func (r *jsonRow) missing(data []byte) error {

@@ -3,186 +3,214 @@ package formats
 import (
 	"encoding/binary"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/jsonscan"
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file has the fast paths of JSON for ROW and ARRAY, which convert between text and the packed form without boxed values.
+// This file has the fast path of JSON for ROW, ARRAY and MAP, which makes their packed form without boxed values. Positions and errors
+// are as in jsonquick.go.
 
-// nestedParser parses the values of one type into the packed form. It leaves every error to the general parser.
-type nestedParser struct {
-	t     *types.Type
-	parts []nestedParser // the fields of a ROW, or the element of an ARRAY
-	key   string         // of a field: `"name":`, or "" if the name needs escapes
+// valueParser parses the values of one type.
+type valueParser struct {
+	quickParser
+	t       *types.Type
+	opening byte          // the bracket of a value for composite; 0 for other types
+	parts   []valueParser // the fields of a ROW, the element of an ARRAY, or the value of a MAP
+	shape   *shape        // of a ROW
 	// from and to delimit the value of a field in the output, while its row is parsed. Both are 0 for an absent field.
 	from, to int
 }
 
-func newNestedParser(t *types.Type) nestedParser {
-	p := nestedParser{t: t}
-	if t.Kind == types.Array {
-		p.parts = []nestedParser{newNestedParser(t.Elem)}
-	}
-	for i := range t.Fields {
-		f := newNestedParser(&t.Fields[i].Type)
-		if name := t.Fields[i].Name; !strings.ContainsAny(name, `"\`) {
-			f.key = `"` + name + `":`
+func newValueParser(t *types.Type, iso bool) valueParser {
+	p := valueParser{quickParser: newQuickParser(*t, iso), t: t}
+	switch {
+	case t.Kind == types.Array:
+		p.opening, p.parts = '[', []valueParser{newValueParser(t.Elem, iso)}
+	case t.Kind == types.Map && t.Key.IsText():
+		p.opening, p.parts = '{', []valueParser{newValueParser(t.Elem, iso)}
+	case t.Kind == types.Row:
+		fields := map[string]int{}
+		for i := range t.Fields {
+			if _, repeated := fields[t.Fields[i].Name]; !repeated {
+				fields[t.Fields[i].Name] = i
+			}
+			p.parts = append(p.parts, newValueParser(&t.Fields[i].Type, iso))
 		}
-		p.parts = append(p.parts, f)
+		p.opening, p.shape = '{', newShape(fields)
 	}
 	return p
 }
 
-// opens reports whether a value that begins with c is for composite.
-func (p *nestedParser) opens(c byte) bool {
-	return c == '{' && p.t.Kind == types.Row || c == '[' && p.t.Kind == types.Array
+// composite appends the value whose opening bracket is at i.
+func (p *valueParser) composite(r *jsonRow, out []byte, i int) ([]byte, int) {
+	switch p.t.Kind {
+	case types.Row:
+		return p.row(r, out, i)
+	case types.Array:
+		return p.array(r, out, i)
+	}
+	return p.entries(r, out, i)
 }
 
-// composite appends the ROW or ARRAY at the position of s.
-func (p *nestedParser) composite(r *jsonRow, out []byte, s *jsonscan.Scanner) ([]byte, bool) {
-	if p.t.Kind == types.Row {
-		return p.row(r, out, s)
+// blanks passes over white space.
+func (x *indexed) blanks(i int) int {
+	for c := x.Byte(i); c <= ' ' && (c == ' ' || c == '\n' || c == '\t' || c == '\r'); c = x.Byte(i) {
+		i++
 	}
-	start, n := len(out), uint64(0)
-	out = append(out, 0) // the count, which mostly has one byte
-	for more := s.Enter(']'); more; n++ {
-		var ok bool
-		var err error
-		if out, ok = p.parts[0].element(r, out, s); !ok {
-			return out, false
-		}
-		if more, err = s.More(']'); err != nil {
-			return out, false
-		}
-	}
-	var count [binary.MaxVarintLen64]byte
-	return slices.Replace(out, start, start+1, binary.AppendUvarint(count[:0], n)...), true
+	return i
 }
 
-func (p *nestedParser) row(r *jsonRow, out []byte, s *jsonscan.Scanner) ([]byte, bool) {
-	for i := range p.parts {
-		p.parts[i].from, p.parts[i].to = 0, 0
+// setUvarint replaces the byte at i, which is room enough for most counts and lengths.
+func setUvarint(b []byte, i, n int) []byte {
+	if n < 0x80 {
+		b[i] = byte(n)
+		return b
 	}
-	start, next, inOrder := len(out), 0, true
-	for more := s.Enter('}'); more; {
-		i, ok := p.member(s, next)
-		if ok && i < 0 {
-			ok = s.Skip() == nil
-		} else if ok {
-			f := &p.parts[i]
+	var room [binary.MaxVarintLen64]byte
+	return slices.Replace(b, i, i+1, binary.AppendUvarint(room[:0], uint64(n))...)
+}
+
+func (p *valueParser) array(r *jsonRow, out []byte, i int) ([]byte, int) {
+	x, start := &r.text, len(out)
+	out = append(out, 0)
+	if i = x.blanks(i + 1); x.Byte(i) == ']' {
+		return out, i + 1
+	}
+	for n := 1; ; n++ {
+		if out, i = p.parts[0].element(r, out, i); i < 0 {
+			return out, -1
+		}
+		if i = x.blanks(i); x.Byte(i) == ']' {
+			return setUvarint(out, start, n), i + 1
+		}
+		if x.Byte(i) != ',' {
+			return out, -1
+		}
+		i = x.blanks(i + 1)
+	}
+}
+
+// entries reads a MAP. It leaves one with a repeated key, or with too many keys to search for that, to the general path.
+func (p *valueParser) entries(r *jsonRow, out []byte, i int) ([]byte, int) {
+	x, start := &r.text, len(out)
+	out = append(out, 0)
+	if i = x.blanks(i + 1); x.Byte(i) == '}' {
+		return out, i + 1
+	}
+	var keys [searchedEntries]struct{ from, to int } // in out
+	for n := 0; n < len(keys) && x.Byte(i) == '"'; n++ {
+		from := len(out)
+		if out, i = x.textElement(out, i+1); i < 0 {
+			break
+		}
+		for _, key := range keys[:n] {
+			if string(out[key.from:key.to]) == string(out[from:]) {
+				return out, -1
+			}
+		}
+		keys[n].from, keys[n].to = from, len(out)
+		if i = x.blanks(i); x.Byte(i) != ':' {
+			break
+		}
+		if out, i = p.parts[0].element(r, out, x.blanks(i+1)); i < 0 {
+			break
+		}
+		if i = x.blanks(i); x.Byte(i) == '}' {
+			return setUvarint(out, start, n+1), i + 1
+		}
+		if x.Byte(i) != ',' {
+			break
+		}
+		i = x.blanks(i + 1)
+	}
+	return out, -1
+}
+
+func (p *valueParser) row(r *jsonRow, out []byte, i int) ([]byte, int) {
+	for k := range p.parts {
+		p.parts[k].from, p.parts[k].to = 0, 0
+	}
+	x, start, next, inOrder := &r.text, len(out), 0, true
+	for m := &p.shape.start; m.field != closing; {
+		if m = p.shape.follow(m, &x.JSON, i); m == nil {
+			return out, -1
+		}
+		if i += m.size; m.field == unread {
+			i = x.skip(i)
+		} else if m.field >= 0 {
+			f := &p.parts[m.field]
 			f.from = len(out)
-			out, ok = f.element(r, out, s)
-			f.to, inOrder, next = len(out), inOrder && i == next, i+1
+			out, i = f.element(r, out, i)
+			f.to, inOrder, next = len(out), inOrder && m.field == next, m.field+1
 		}
-		var err error
-		if more, err = s.More('}'); !ok || err != nil {
-			return out, false
+		if i < 0 {
+			return out, -1
 		}
 	}
 	if inOrder && next == len(p.parts) {
-		return out, true
+		return out, i
 	}
 	end := len(out)
-	for i := range p.parts {
-		if f := &p.parts[i]; f.to == 0 {
-			out = types.AppendElement(out, f.t, nil)
+	for k := range p.parts {
+		if f := &p.parts[k]; f.to == 0 {
+			out = append(out, 0)
 		} else {
 			out = append(out, out[f.from:f.to]...)
 		}
 	}
-	return slices.Delete(out, start, end), true
+	return slices.Delete(out, start, end), i
 }
 
-// member consumes a key, and returns the number of its field, or -1. It tries the field next first.
-func (p *nestedParser) member(s *jsonscan.Scanner, next int) (field int, ok bool) {
-	if s.Peek(); next < len(p.parts) && p.parts[next].key != "" && s.Accept(p.parts[next].key) {
-		return next, true
+// textElement appends the string whose first character is at i as a field or an element.
+func (x *indexed) textElement(out []byte, i int) ([]byte, int) {
+	end := x.Stop(i)
+	if x.Byte(end) == '"' {
+		return x.Append(binary.AppendUvarint(append(out, 1), uint64(end-i)), i, end), end + 1
 	}
-	key, escaped, err := s.Key()
-	if err != nil || escaped {
-		return 0, false
+	if end = x.Quote(end); x.Byte(end) != '"' {
+		return out, -1
 	}
-	for i := range p.t.Fields {
-		if p.t.Fields[i].Name == string(key) {
-			return i, true
+	start := len(out) + 2
+	out = x.unescape(append(out, 1, 0), i, end)
+	return setUvarint(out, start-1, len(out)-start), end + 1
+}
+
+// element appends the value at i as a field or an element.
+func (p *valueParser) element(r *jsonRow, out []byte, i int) ([]byte, int) {
+	x := &r.text
+	switch c := x.Byte(i); {
+	case c == '"' && p.kind == quickText:
+		return x.textElement(out, i+1)
+	case x.isNull(i):
+		return append(out, 0), i + len("null")
+	case p.opening == 0:
+		if v, end := x.scalar(&p.quickParser, i); end >= 0 {
+			return p.appendScalar(out, v), end
 		}
-	}
-	return -1, true
-}
-
-// element appends the next value as a field or an element.
-func (p *nestedParser) element(r *jsonRow, out []byte, s *jsonscan.Scanner) ([]byte, bool) {
-	if p.opens(s.Peek()) {
-		return p.composite(r, append(out, 1), s)
+	case p.opening == c:
+		return p.composite(r, append(out, 1), i)
 	}
 	var v jsonscan.Token
-	if s.Value(&v) != nil {
-		return out, false
+	if i = x.token(i, &v); i < 0 {
+		return out, -1
 	}
-	switch k := p.t.Kind; {
-	case v.Kind == jsonscan.String && (k == types.Varchar || k == types.Char):
-		return types.AppendTextElement(out, r.plain(v)), true
-	case v.Kind == jsonscan.Bool && k == types.Boolean:
-		return types.AppendElement(out, p.t, v.Data[0] == 't'), true
-	case v.Kind == jsonscan.Number && p.t.IsWhole():
-		n, ok := wholeOf(v, k)
-		return types.AppendIntElement(out, n), ok
-	}
-	x, err := r.value(*p.t, v, "")
+	boxed, err := r.value(*p.t, v, "")
 	if err != nil {
-		return out, false
+		return out, -1
 	}
-	return types.AppendElement(out, p.t, x), true
+	return types.AppendElement(out, p.t, boxed), i
 }
 
-// setNested reads the ROW or ARRAY at b[i] into a column of the last row, and returns its end, or -1. It changes the position of s.
-func (r *jsonRow) setNested(s *jsonscan.Scanner, to *Rows, column, i int) int {
-	var ok bool
-	s.Pos = i
-	if r.packed, ok = r.nested[column].composite(r, r.packed[:0], s); !ok {
-		return -1
+// appendScalar appends a result of parse as a field or an element.
+func (p *valueParser) appendScalar(out []byte, v int64) []byte {
+	switch p.kind {
+	case quickBoolean:
+		return append(out, 1, byte(v))
+	case quickDouble:
+		return binary.BigEndian.AppendUint64(append(out, 1), uint64(v))
+	case quickDecimal:
+		return append(append(out, 1), p.packer.Pack(types.Of128(v))...)
 	}
-	to.SetBytes(column, r.packed)
-	return s.Pos
-}
-
-// appendPacked writes the value that u reads next, which is not NULL.
-func (w *jsonWriter) appendPacked(b []byte, t *types.Type, u *types.Unpacker) (_ []byte, err error) {
-	switch t.Kind {
-	case types.Char, types.Varchar:
-		return w.text(b, u.Text(t)), nil
-	case types.Array:
-		b = append(b, '[')
-		for i := range u.Count() {
-			if i > 0 {
-				b = append(b, ',')
-			}
-			if u.Null() {
-				b = append(b, "null"...)
-			} else if b, err = w.appendPacked(b, t.Elem, u); err != nil {
-				return b, err
-			}
-		}
-		return append(b, ']'), nil
-	case types.Row:
-		b = append(b, '{')
-		for i := range t.Fields {
-			null := u.Null()
-			if null && w.options.IgnoreNullFields {
-				continue
-			}
-			if b[len(b)-1] != '{' {
-				b = append(b, ',')
-			}
-			if b = append(w.text(b, t.Fields[i].Name), ':'); null {
-				b = append(b, "null"...)
-			} else if b, err = w.appendPacked(b, &t.Fields[i].Type, u); err != nil {
-				return b, err
-			}
-		}
-		return append(b, '}'), nil
-	}
-	return w.append(b, *t, u.Value(t))
+	return types.AppendIntElement(out, v)
 }

@@ -1,123 +1,202 @@
 package formats
 
 import (
-	"bytes"
 	"encoding/binary"
 	"math/bits"
+	"unsafe"
 
+	"github.com/weirstream/weir/internal/bytescan"
 	"github.com/weirstream/weir/internal/jsonscan"
 )
 
-// expected is a member of the previous object.
-type expected struct {
-	// prefix is the text between the previous value, or the start of the object, and this one: `, "name": `.
-	prefix []byte
-	// head is the first 16 bytes of prefix, and mask has the bits of those that exist.
-	head, mask [2]uint64
-	column     int // -1 for none
+// This file has the fast path of reading JSON objects. It works on an index of the message, and on positions in that. A function returns
+// the position after what it has read, or -1 for any error: the general path then reads the object again, and reports the error.
+
+// indexed is the message that is being read.
+type indexed struct {
+	bytescan.JSON
+	source []byte // of which JSON has a copy; nil between messages
+	usable bool
 }
 
-func (e *expected) set(prefix []byte, column int) {
-	e.prefix, e.column = append(e.prefix[:0], prefix...), column
-	var head [16]byte
-	n := copy(head[:], prefix)
-	e.head = [2]uint64{binary.LittleEndian.Uint64(head[:]), binary.LittleEndian.Uint64(head[8:])}
-	e.mask = [2]uint64{1<<(8*n) - 1, 1<<(8*max(n-8, 0)) - 1}
-}
-
-func (e *expected) startsAt(b []byte) bool {
-	if len(b) < 16 || len(e.prefix) > 16 {
-		return bytes.HasPrefix(b, e.prefix)
+// locate returns the position of the start of part in the index, or -1. It indexes part unless that is within the current source.
+func (x *indexed) locate(part []byte) int {
+	at := uintptr(unsafe.Pointer(unsafe.SliceData(part))) - uintptr(unsafe.Pointer(unsafe.SliceData(x.source)))
+	if at >= uintptr(len(x.source)) || int(at)+len(part) > len(x.source) {
+		at, x.source, x.usable = 0, part, x.Load(part)
 	}
-	return (binary.LittleEndian.Uint64(b)^e.head[0])&e.mask[0]|(binary.LittleEndian.Uint64(b[8:])^e.head[1])&e.mask[1] == 0
+	if !x.usable {
+		return -1
+	}
+	return int(at)
 }
 
-// quickMembers consumes members from number at on, while they have the keys of the previous object and plain values. It returns the
-// number of the first one that it leaves to the general path.
-func (r *jsonRow) quickMembers(s *jsonscan.Scanner, to *Rows, at int) int {
-	b, pos := s.Data, s.Pos
-	for ; at < len(r.last); at++ {
-		e := &r.last[at]
-		i := pos + len(e.prefix)
-		if i >= len(b) || !e.startsAt(b[pos:]) {
-			break
-		}
-		end, kind := -1, quickNone
-		if e.column >= 0 {
-			kind = r.quick[e.column].kind
-		}
-		switch c := b[i]; {
-		case c == '"' && (e.column < 0 || kind == quickText):
-			if end = plainStringEnd(b, i+1); end >= 0 && e.column >= 0 {
-				to.SetText(e.column, to.copy(b[i+1:end-1]))
-			} else if end < 0 && e.column < 0 {
-				end = skipPlain(s, i)
-			}
-		case c == '"':
-			if end = r.quick[e.column].parse(to, e.column, b, i+1); end < 0 || end == len(b) || b[end] != '"' {
-				end = -1
-			} else {
-				end++
-			}
-		case c == 'n':
-			if bytes.HasPrefix(b[i:], []byte("null")) {
-				if end = i + len("null"); e.column >= 0 {
-					to.SetNull(e.column)
-				}
-			}
-		case c == '-' && i+2 < len(b) && b[i+1] == '0' && b[i+2]-'0' <= 9, c == '0' && i+1 < len(b) && b[i+1]-'0' <= 9:
-			// JSON has no leading zeros.
-		case e.column < 0:
-			end = skipPlain(s, i)
-		case kind == quickNone && r.nested[e.column].opens(c):
-			end = r.setNested(s, to, e.column, i)
-		case kind != quickDate && kind != quickTimestamp:
-			if end = r.quick[e.column].parse(to, e.column, b, i); end >= 0 && continuesNumber(b, end) {
-				end = -1
-			}
-		}
-		if end < 0 {
-			break
-		}
-		pos = end
-	}
-	s.Pos = pos
-	return at
-}
+// release must end each message, because the next one may have the same address.
+func (x *indexed) release() { x.source = nil }
 
-func continuesNumber(b []byte, i int) bool { return i < len(b) && (b[i] == '.' || b[i]|0x20 == 'e') }
-
-// skipPlain returns the end of the value at i, or -1 if it is invalid. It changes the position of s.
-func skipPlain(s *jsonscan.Scanner, i int) int {
-	if b := s.Data; i+8 <= len(b) {
-		if n := bits.TrailingZeros64(notDigits(binary.LittleEndian.Uint64(b[i:]))) / 8; n > 0 && n < 8 && b[i+n] == ',' {
-			return i + n
-		}
-	}
-	if s.Pos = i; s.Skip() != nil {
+// token reads any value with the general scanner.
+func (x *indexed) token(i int, v *jsonscan.Token) int {
+	s := scan(x.Text())
+	if s.Pos = i; s.Value(v) != nil {
 		return -1
 	}
 	return s.Pos
 }
 
-// shortString is the length, in bytes, from which vector instructions beat the scan by words.
-const shortString = 32
+// The first four bytes of JSON's words, in little-endian order.
+const nullWord, trueWord, falseWord = 0x6c6c756e, 0x65757274, 0x736c6166
 
-// plainStringEnd returns the position after the quote that closes a string whose text starts at i, or -1 if the string has escapes.
-func plainStringEnd(b []byte, i int) int {
-	for last := min(len(b), i+shortString) - 8; i <= last; i += 8 {
-		w := binary.LittleEndian.Uint64(b[i:])
-		// Subtracting borrows from the high bit of a byte that is zero. False positives only follow true ones.
-		if found := ((w ^ '"'*ones - ones) | (w ^ '\\'*ones - ones)) &^ w & highs; found != 0 {
-			if i += bits.TrailingZeros64(found) / 8; b[i] != '"' {
-				return -1
-			}
-			return i + 1
+func (x *indexed) isNull(i int) bool { return binary.LittleEndian.Uint32(x.Bytes(i)[:]) == nullWord }
+
+// skip passes over a value. It checks as much of the syntax as the general scanner does.
+func (x *indexed) skip(i int) int {
+	b := x.Bytes(i)
+	switch c := b[0]; {
+	case c == '"':
+		if end := x.Quote(i + 1); x.Byte(end) == '"' {
+			return end + 1
+		}
+		return -1
+	case c|0x20 == '{':
+		return x.NestedEnd(i)
+	case c-'0' <= 9:
+		n := digitCount(b)
+		if c == '0' && n > 1 {
+			break
+		}
+		if i += n; x.Byte(i) == '.' {
+			fraction := 1 + digitCount(x.Bytes(i+1))
+			i, n = i+fraction, n+fraction
+		}
+		if c = x.Byte(i); c == ',' || c == '}' {
+			return i
+		}
+		i -= n
+	default:
+		switch w := binary.LittleEndian.Uint32(b[:]); {
+		case w == nullWord, w == trueWord:
+			return i + len("null")
+		case w == falseWord && b[4] == 'e':
+			return i + len("false")
 		}
 	}
-	n := bytes.IndexByte(b[i:], '"')
-	if n < 0 || bytes.IndexByte(b[i:i+n], '\\') >= 0 {
-		return -1
+	var v jsonscan.Token
+	return x.token(i, &v)
+}
+
+// digitCount returns with how many digits b begins, up to 16.
+func digitCount(b *[32]byte) int {
+	if w := notDigits(binary.LittleEndian.Uint64(b[:])); w != 0 {
+		return bits.TrailingZeros64(w) / 8
 	}
-	return i + n + 1
+	return 8 + bits.TrailingZeros64(notDigits(binary.LittleEndian.Uint64(b[8:])))/8
+}
+
+// scalar reads the plain spelling of a value that is no string. For -1 the value may still be valid.
+func (x *indexed) scalar(q *quickParser, i int) (v int64, end int) {
+	b := x.Bytes(i)
+	switch c := b[0]; {
+	case c == '"':
+		if v, end = q.parse(x.Text(), i+1); end >= 0 && x.Byte(end) == '"' {
+			return v, end + 1
+		}
+	case q.kind == quickDate, q.kind == quickTimestamp:
+	case c == '0' && b[1]-'0' <= 9, c == '-' && b[1] == '0' && b[2]-'0' <= 9: // JSON has no leading zeros
+	default:
+		if v, end = q.parse(x.Text(), i); end >= 0 && x.Byte(end) != '.' && x.Byte(end)|0x20 != 'e' {
+			return v, end
+		}
+	}
+	return 0, -1
+}
+
+// unescape appends the string between two positions.
+func (x *indexed) unescape(b []byte, from, to int) []byte {
+	if b, from = x.AppendUnescaped(b, from, to); from < to {
+		b = jsonscan.Unescape(b, x.Text()[from:to])
+	}
+	return b
+}
+
+// quickObject reads the object at the position of s into the last row. If it returns false, the row may have some of its values.
+func (r *jsonRow) quickObject(s *jsonscan.Scanner, to *Rows) bool {
+	at := r.text.locate(s.Data)
+	if at < 0 {
+		return false
+	}
+	end := r.quickMembers(to, at+s.Pos)
+	if end < 0 || end-at > len(s.Data) {
+		return false
+	}
+	s.Pos = end - at
+	return true
+}
+
+func (r *jsonRow) quickMembers(to *Rows, i int) int {
+	x := &r.text
+	for m := &r.shape.start; i >= 0; {
+		if next := m.next[0]; next.begins(x.Bytes(i)) && next.size <= headBytes { // follow, which is too large to be inlined
+			m = next
+		} else if m = r.shape.search(m, &x.JSON, i); m == nil {
+			return -1
+		}
+		switch i += m.size; {
+		case m.field == closing:
+			return i
+		case m.field == unread:
+			i = x.skip(i)
+		case r.parsers[m.field].kind == quickText && x.Byte(i) == '"':
+			i = r.quickText(to, m.field, i+1)
+		default:
+			i = r.quickValue(to, m.field, i)
+		}
+	}
+	return -1
+}
+
+// quickText reads the string whose first character is at i.
+func (r *jsonRow) quickText(to *Rows, column, i int) int {
+	x := &r.text
+	end := x.Stop(i)
+	switch plain := x.Byte(end) == '"'; {
+	case plain && end-i <= longestShared:
+		to.SetText(column, to.keep(x.Append(to.space(end-i), i, end)))
+	case plain:
+		to.SetText(column, string(x.Text()[i:end]))
+	default:
+		if end = x.Quote(end); x.Byte(end) != '"' {
+			return -1
+		}
+		r.scratch = x.unescape(r.scratch[:0], i, end)
+		to.SetBytes(column, r.scratch)
+	}
+	return end + 1
+}
+
+func (r *jsonRow) quickValue(to *Rows, column, i int) int {
+	x, p := &r.text, &r.parsers[column]
+	switch {
+	case x.isNull(i):
+		to.SetNull(column)
+		return i + len("null")
+	case p.opening == 0:
+		if v, end := x.scalar(&p.quickParser, i); end >= 0 {
+			p.store(to, column, v)
+			return end
+		}
+	case p.opening == x.Byte(i):
+		var end int
+		if r.packed, end = p.composite(r, r.packed[:0], i); end >= 0 {
+			to.SetBytes(column, r.packed)
+			return end
+		}
+	}
+	var v jsonscan.Token
+	if i = x.token(i, &v); i >= 0 && r.set(to, column, v) != nil {
+		if !r.options.IgnoreParseErrors {
+			return -1
+		}
+		to.SetNull(column)
+	}
+	return i
 }

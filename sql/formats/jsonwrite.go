@@ -2,7 +2,6 @@ package formats
 
 import (
 	"encoding/base64"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -10,7 +9,6 @@ import (
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
-	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/jsontext"
@@ -21,66 +19,35 @@ import (
 type jsonWriter struct {
 	options JSONOptions
 	columns []types.Field
-	names   []string // as they are written, with quotes and a colon
+	values  []valueWriter // by column
+	cell    column.Column // one field or element
 }
 
 func newJSONWriter(o JSONOptions, s Schema) *jsonWriter {
-	w := &jsonWriter{options: o, columns: s.columns()}
-	for _, f := range w.columns {
-		w.names = append(w.names, string(w.text(nil, f.Name))+":")
+	w := &jsonWriter{options: o, columns: s.columns(), cell: column.Column{Ints: []int64{0}, Floats: []float64{0}}}
+	for i, f := range w.columns {
+		w.values = append(w.values, w.newValueWriter(f.Name, &w.columns[i].Type))
 	}
 	return w
 }
 
-func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) ([]byte, error) {
+func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) (_ []byte, err error) {
 	start := len(buf)
-	buf = append(buf, '{')
-	for i := range w.columns {
-		c, t := &b.Columns[i], &w.columns[i].Type
-		null := c.Null(row)
-		if null && w.options.IgnoreNullFields {
-			continue
-		}
-		if buf[len(buf)-1] != '{' {
-			buf = append(buf, ',')
-		}
-		buf = append(buf, w.names[i]...)
-		switch {
-		case null:
-			buf = append(buf, "null"...)
-		case t.Kind == types.Varchar || t.Kind == types.Char:
-			buf = w.text(buf, c.Texts[row])
+	for i := range w.values {
+		switch c, v := &b.Columns[i], &w.values[i]; {
+		case c.Null(row):
+			if !w.options.IgnoreNullFields {
+				buf = append(append(buf, v.label...), "null"...)
+			}
+		case v.text:
+			buf = quickJSONText(append(buf, v.label...), c.Texts[row])
 		default:
-			var done bool
-			if buf, done = w.appendQuickly(buf, t, c, row); done {
-				continue
-			}
-			var err error
-			if (t.Kind == types.Row || t.Kind == types.Array) && !w.options.general {
-				u := types.NewUnpacker(c.Texts[row])
-				buf, err = w.appendPacked(buf, t, &u)
-			} else {
-				buf, err = w.append(buf, *t, c.Value(*t, row))
-			}
-			if err != nil {
+			if buf, err = w.appendCell(append(buf, v.label...), v, c, row); err != nil {
 				return buf[:start], fmt.Errorf("column %s: %w", w.columns[i].Name, err)
 			}
 		}
 	}
-	return append(buf, '}'), nil
-}
-
-func (w *jsonWriter) appendQuickly(b []byte, t *types.Type, c *column.Column, row int) ([]byte, bool) {
-	if w.options.general || w.options.flink && t.Kind == types.Decimal {
-		return b, false
-	}
-	if out, done := appendNumber(b, t, c, row, w.options.PlainDecimals); done {
-		return out, true
-	}
-	if out, done := appendMoment(append(b, '"'), t, c, row, w.options.ISO8601); done {
-		return append(out, '"'), true
-	}
-	return b, false
+	return enclose(buf, start, '{', '}'), nil
 }
 
 // append writes a boxed value.
@@ -245,8 +212,12 @@ func (w *jsonWriter) appendMap(b []byte, t types.Type, entries []types.Entry) (_
 
 // text appends a string in quotes.
 func (w *jsonWriter) text(b []byte, s string) []byte {
-	if !w.options.flink || !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > 0xffff }) {
+	switch {
+	case w.options.flink && strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > 0xffff }):
+	case w.options.general:
 		return appendJSONText(b, s)
+	default:
+		return quickJSONText(b, s)
 	}
 	for _, r := range string(jsontext.AppendString(nil, s)) {
 		if high, low := utf16.EncodeRune(r); high != utf8.RuneError {
@@ -260,22 +231,26 @@ func (w *jsonWriter) text(b []byte, s string) []byte {
 
 const hexDigits = "0123456789abcdef"
 
-// plainPrefix returns how many leading bytes of s need no escape and no check of their encoding. It looks at whole words only.
-func plainPrefix(s string) (n int) {
-	for b := unsafe.Slice(unsafe.StringData(s), len(s)); n+8 <= len(b); n += 8 {
-		w := binary.LittleEndian.Uint64(b[n:])
-		if (w|(w^'"'*ones-ones)|(w^'\\'*ones-ones)|(w-' '*ones))&highs != 0 {
-			break
-		}
+// appendEscape writes a quote, a backslash or a control character.
+func appendEscape(b []byte, c byte) []byte {
+	switch c {
+	case '"', '\\':
+		return append(b, '\\', c)
+	case '\n':
+		return append(b, '\\', 'n')
+	case '\r':
+		return append(b, '\\', 'r')
+	case '\t':
+		return append(b, '\\', 't')
 	}
-	return n
+	return append(b, '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&15])
 }
 
 // appendJSONText writes a text in quotes. Bytes that are no UTF-8 become U+FFFD.
 func appendJSONText(b []byte, s string) []byte {
 	b = append(b, '"')
 	start := 0
-	for i := plainPrefix(s); i < len(s); {
+	for i := 0; i < len(s); {
 		c := s[i]
 		if c >= utf8.RuneSelf {
 			r, n := utf8.DecodeRuneInString(s[i:])
@@ -290,19 +265,7 @@ func appendJSONText(b []byte, s string) []byte {
 			i++
 			continue
 		}
-		b = append(b, s[start:i]...)
-		switch c {
-		case '"', '\\':
-			b = append(b, '\\', c)
-		case '\n':
-			b = append(b, '\\', 'n')
-		case '\r':
-			b = append(b, '\\', 'r')
-		case '\t':
-			b = append(b, '\\', 't')
-		default:
-			b = append(b, '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&15])
-		}
+		b = appendEscape(append(b, s[start:i]...), c)
 		i++
 		start = i
 	}

@@ -35,6 +35,9 @@ type quickParser struct {
 	// low and high bound an integer, an unscaled DECIMAL, or the day of a timestamp.
 	low, high int64
 	packer    types.DecimalPacker
+	// date is that of the last timestamp, which the next one is likely to have too, and days its value.
+	date [10]byte
+	days int64
 }
 
 // quickDigits is the most digits that cannot overflow an int64.
@@ -73,7 +76,7 @@ func newQuickParser(t types.Type, iso bool) quickParser {
 		if q.low, q.high = math.MinInt64, math.MaxInt64; t.Nanos() {
 			q.scale, q.low, q.high = 9, types.Days(1678, 1, 1), types.Days(2261, 12, 31)
 		}
-		if iso {
+		if q.date = [10]byte([]byte("1970-01-01")); iso {
 			q.separator = 'T'
 		}
 		return q
@@ -81,10 +84,9 @@ func newQuickParser(t types.Type, iso bool) quickParser {
 	return quickParser{}
 }
 
-// parse reads the value that starts at b[i] into a column of the last row, and returns its end, or -1. It does not read strings. The
-// caller checks what follows the value, and must set the column again if that is not a delimiter.
-func (q *quickParser) parse(to *Rows, column int, b []byte, i int) (end int) {
-	var v int64
+// parse reads the value that starts at b[i], and returns it and its end, or -1. A DOUBLE is returned as its bits. It does not read
+// strings. The caller checks what follows the value.
+func (q *quickParser) parse(b []byte, i int) (v int64, end int) {
 	switch q.kind {
 	case quickInt, quickDecimal, quickDouble:
 		negative := i < len(b) && b[i] == '-'
@@ -92,7 +94,7 @@ func (q *quickParser) parse(to *Rows, column int, b []byte, i int) (end int) {
 			i++
 		}
 		if v, end = digitsAt(b, i, 0); end == i {
-			return -1
+			return 0, -1
 		}
 		count, fraction := end-i, 0
 		if q.kind != quickInt && end+1 < len(b) && b[end] == '.' && b[end+1]-'0' <= 9 {
@@ -101,20 +103,16 @@ func (q *quickParser) parse(to *Rows, column int, b []byte, i int) (end int) {
 			fraction = end - point - 1
 		}
 		if q.kind == quickDouble {
-			return setDouble(to, column, v, count, fraction, negative, end)
+			return doubleBits(v, count, fraction, negative, end)
 		}
 		if fraction > q.scale || count+q.scale > quickDigits {
-			return -1
+			return 0, -1
 		}
 		if v *= powersOfTen[q.scale-fraction]; negative {
 			v = -v
 		}
 		if v < q.low || v > q.high {
-			return -1
-		}
-		if q.wide {
-			to.SetText(column, q.packer.Pack(types.Of128(v)))
-			return end
+			return 0, -1
 		}
 	case quickDate:
 		v, end = dateAt(b, i)
@@ -127,37 +125,47 @@ func (q *quickParser) parse(to *Rows, column int, b []byte, i int) (end int) {
 		case i+5 <= len(b) && string(b[i:i+5]) == "false":
 			end = i + 5
 		default:
-			return -1
+			return 0, -1
 		}
 	default:
-		return -1
+		return 0, -1
 	}
-	if end >= 0 {
-		to.SetInt(column, v)
-	}
-	return end
+	return v, end
 }
 
-// setDouble stores digits / 10^fraction. Both are exact as a float64, so their quotient is rounded once.
-func setDouble(to *Rows, column int, digits int64, count, fraction int, negative bool, end int) int {
+// doubleBits returns digits / 10^fraction. Both are exact as a float64, so their quotient is rounded once.
+func doubleBits(digits int64, count, fraction int, negative bool, end int) (int64, int) {
 	if count+fraction > quickDigits || digits >= 1<<53 {
-		return -1
+		return 0, -1
 	}
 	f := float64(digits) / float64(powersOfTen[fraction])
 	if negative {
 		f = -f
 	}
-	to.SetFloat(column, f)
-	return end
+	return int64(math.Float64bits(f)), end
+}
+
+// store sets a column of the last row to a result of parse.
+func (q *quickParser) store(to *Rows, column int, v int64) {
+	switch {
+	case q.kind == quickDouble:
+		to.SetFloat(column, math.Float64frombits(uint64(v)))
+	case q.wide:
+		to.SetText(column, q.packer.Pack(types.Of128(v)))
+	default:
+		to.SetInt(column, v)
+	}
 }
 
 // cell reads line[start:end], a cell of CSV, into a column of the last row. If it returns false, the column is NULL.
 func (q *quickParser) cell(to *Rows, column int, line []byte, start, end int) bool {
-	if q.parse(to, column, line, start) == end {
-		return true
+	v, parsed := q.parse(line, start)
+	if parsed != end {
+		to.SetNull(column)
+		return false
 	}
-	to.SetNull(column)
-	return false
+	q.store(to, column, v)
+	return true
 }
 
 const (
@@ -222,8 +230,18 @@ func dateAt(b []byte, i int) (days int64, end int) {
 
 // timestampAt reads 2024-03-05 09:15:00.123, and returns its end, or -1.
 func (q *quickParser) timestampAt(b []byte, i int) (v int64, end int) {
-	days, i := dateAt(b, i)
-	if i < 0 || i+9 > len(b) || b[i] != q.separator || days < q.low || days > q.high {
+	if i+len("2024-03-05 09:15:00") > len(b) {
+		return 0, -1
+	}
+	if date := (*[10]byte)(b[i:]); *date != q.date {
+		days, end := dateAt(b, i)
+		if end < 0 || days < q.low || days > q.high {
+			return 0, -1
+		}
+		q.date, q.days = *date, days
+	}
+	days := q.days
+	if i += len(q.date); b[i] != q.separator {
 		return 0, -1
 	}
 	w, ok := pairs(binary.LittleEndian.Uint64(b[i+1:]), ':'<<16|':'<<40, 0xff<<16|0xff<<40)

@@ -1,8 +1,9 @@
 package formats
 
 import (
+	"encoding/binary"
 	"math"
-	"slices"
+	"math/bits"
 	"strconv"
 
 	"github.com/weirstream/weir/sql/column"
@@ -41,28 +42,50 @@ func appendDecimal(b []byte, v int64, scale int, zeros bool) []byte {
 	if v < 0 {
 		b, v = append(b, '-'), -v
 	}
-	return appendFraction(strconv.AppendInt(b, v/powersOfTen[scale], 10), v%powersOfTen[scale], scale, zeros)
+	var digits [24]byte
+	binary.LittleEndian.PutUint64(digits[16:], eightDigits(uint64(v)%1e8))
+	high, middle := uint64('0'*ones), uint64('0'*ones)
+	if v >= 1e8 {
+		high, middle = eightDigits(uint64(v)/1e16), eightDigits(uint64(v)/1e8%1e8)
+	}
+	binary.LittleEndian.PutUint64(digits[:], high)
+	binary.LittleEndian.PutUint64(digits[8:], middle)
+	point := len(digits) - scale
+	b = append(b, digits[min(len(digits)-countDigits(v), point-1):point]...)
+	return appendFraction(b, digits[point:], zeros)
 }
 
-// appendFraction writes a point and so many digits. Without zeros it drops those at the end, and a point that no digit follows.
-func appendFraction(b []byte, v int64, digits int, zeros bool) []byte {
-	for !zeros && digits > 0 && v%10 == 0 {
-		v, digits = v/10, digits-1
+// countDigits returns how many digits v has, which is not negative. Zero has none.
+func countDigits(v int64) int {
+	n := bits.Len64(uint64(v)) * 1233 >> 12 // log10(2)
+	if v >= powersOfTen[n] {
+		n++
 	}
-	if digits == 0 {
+	return n
+}
+
+// appendFraction writes a point and digits. Without zeros it drops those at the end, and a point that no digit follows.
+func appendFraction(b, digits []byte, zeros bool) []byte {
+	for !zeros && len(digits) > 0 && digits[len(digits)-1] == '0' {
+		digits = digits[:len(digits)-1]
+	}
+	if len(digits) == 0 {
 		return b
 	}
-	return appendDigits(append(b, '.'), v, digits)
+	return append(append(b, '.'), digits...)
 }
 
-// appendDigits writes v, which is not negative, with leading zeros.
-func appendDigits(b []byte, v int64, width int) []byte {
-	start := len(b)
-	b = slices.Grow(b, width)[:start+width]
-	for i, rest := len(b)-1, uint64(v); i >= start; i, rest = i-1, rest/10 {
-		b[i] = byte('0' + rest%10)
-	}
-	return b
+// eightDigits returns the digits of v, which is below 1e8, as little-endian text.
+func eightDigits(v uint64) uint64 {
+	fours := v/1e4 | v%1e4<<32
+	hundreds := fours * 10486 >> 20 & (0x7f<<32 | 0x7f)
+	return twoDigits(hundreds|(fours-100*hundreds)<<16, 0x000f000f000f000f) | '0'*ones
+}
+
+// twoDigits splits the numbers below 100 in w into their tens and, in the next byte, their units. mask has 0x0f at each number.
+func twoDigits(w, mask uint64) uint64 {
+	tens := w * 103 >> 10 & mask
+	return tens | (w-10*tens)<<8
 }
 
 // appendMoment writes a date or a timestamp of the years 1 to 9999, as timeText does.
@@ -81,17 +104,20 @@ func appendMoment(b []byte, t *types.Type, c *column.Column, row int, iso bool) 
 		return b, false
 	}
 	year, month, day := types.Civil(days)
-	b = append(appendDigits(b, int64(year), 4), '-', byte('0'+month/10), byte('0'+month%10), '-', byte('0'+day/10), byte('0'+day%10))
+	date := twoDigits(uint64(year)/100|uint64(year)%100<<16|uint64(month)<<40, 0x0f|0x0f<<16|0x0f<<40)
+	b = append(binary.LittleEndian.AppendUint64(b, date|0x2d30302d30303030), byte('0'+day/10), byte('0'+day%10)) // 0000-00-
 	if t.Kind == types.Date {
 		return b, true
 	}
-	separator, s := byte(' '), uint32(nanos/1e9)
+	separator, s, fraction := byte(' '), uint64(nanos)/1e9, uint64(nanos)%1e9
 	if iso {
 		separator = 'T'
 	}
-	b = append(b, separator, byte('0'+s/36000), byte('0'+s/3600%10), ':', byte('0'+s/600%6), byte('0'+s/60%10), ':',
-		byte('0'+s/10%6), byte('0'+s%10))
-	if b = appendFraction(b, nanos%1e9/powersOfTen[9-t.Precision], t.Precision, false); t.Kind == types.TimestampLtz {
+	clock := twoDigits(s/3600|s/60%60<<24|s%60<<48, 0x0f|0x0f<<24|0x0f<<48)
+	b = binary.LittleEndian.AppendUint64(append(b, separator), clock|0x30303a30303a3030) // 00:00:00
+	digits := [9]byte{8: byte('0' + fraction%10)}
+	binary.LittleEndian.PutUint64(digits[:], eightDigits(fraction/10))
+	if b = appendFraction(b, digits[:t.Precision], false); t.Kind == types.TimestampLtz {
 		b = append(b, 'Z')
 	}
 	return b, true

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/weirstream/weir/internal/bytescan"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -87,6 +88,26 @@ func clearNull(c *column.Column, row int) {
 
 // Take returns the batch, and starts a new one.
 func (r *Rows) Take() column.Batch {
+	b := r.finish()
+	r.Batch = column.Batch{Columns: make([]column.Column, len(r.Types))}
+	return b
+}
+
+// Lend is Take for a batch that is valid until the next row begins, which reuses the memory of its columns.
+func (r *Rows) Lend() column.Batch {
+	own := r.Batch.Columns
+	r.Batch.Columns = slices.Clone(own)
+	b := r.finish()
+	for i := range own {
+		c := &own[i]
+		c.Ints, c.Floats, c.Texts, c.Nulls = c.Ints[:0], c.Floats[:0], c.Texts[:0], c.Nulls[:0]
+	}
+	r.Batch = column.Batch{Columns: own}
+	return b
+}
+
+// finish cuts the columns to the rows that they have.
+func (r *Rows) finish() column.Batch {
 	b := r.Batch
 	for i := range b.Columns {
 		c := &b.Columns[i]
@@ -99,7 +120,6 @@ func (r *Rows) Take() column.Batch {
 		}
 	}
 	r.size, r.room = max(b.N, r.size*3/4), 0
-	r.Batch = column.Batch{Columns: make([]column.Column, len(r.Types))}
 	return b
 }
 
@@ -150,23 +170,36 @@ func (r *Rows) SetValue(i int, v types.Value) {
 	c.Set(r.Types[i], r.Batch.N-1, v)
 }
 
-// pieceSize is how much memory short texts share. A text that is kept keeps its piece alive, so pieces are small.
-const pieceSize = 1024
+const (
+	// pieceSize is how much memory short texts share. A text that is kept keeps its piece alive, so pieces are small.
+	pieceSize = 1024
+	// longestShared is the longest text that is put into a piece.
+	longestShared = pieceSize / 4
+)
 
 // copy makes a text of b.
 func (r *Rows) copy(b []byte) string {
+	if len(b) > longestShared {
+		return string(b)
+	}
+	return r.keep(append(r.space(len(b)), b...))
+}
+
+// space returns an empty slice with room for a text of n bytes, at most longestShared, and for the slack of a copy.
+func (r *Rows) space(n int) []byte {
+	if cap(r.texts)-len(r.texts) < n+bytescan.Slack {
+		r.texts = make([]byte, 0, pieceSize)
+	}
+	return r.texts[len(r.texts):]
+}
+
+// keep makes a text of what was appended to the last result of space. Those bytes are never written again.
+func (r *Rows) keep(b []byte) string {
 	if len(b) == 0 {
 		return ""
 	}
-	if len(b) > pieceSize/4 {
-		return string(b)
-	}
-	if cap(r.texts)-len(r.texts) < len(b) {
-		r.texts = make([]byte, 0, pieceSize)
-	}
-	start := len(r.texts)
-	r.texts = append(r.texts, b...)
-	return unsafe.String(&r.texts[start], len(b)) // the bytes before len(r.texts) are never written again
+	r.texts = r.texts[:len(r.texts)+len(b)]
+	return unsafe.String(&b[0], len(b))
 }
 
 // SetFrom copies a value from a row of another column of the same type to column i of the last row.

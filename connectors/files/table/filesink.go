@@ -23,7 +23,7 @@ import (
 // fileRow is a row on its way to a file. One writer uses one for all its rows.
 type fileRow struct {
 	batch  *column.Batch
-	stored column.Batch // its columns that the files have
+	stored *column.Batch // its columns that the files have
 	i      int
 
 	// partition and folder are those of the last row: the next one is likely to have them too.
@@ -64,10 +64,11 @@ func (f *filesystem) Write(w plan.Write) (*plan.Sink, error) {
 	}
 	sink := connector.Scatter(files.EncodedSink(f.path, encoding, opts...), func(connectors.WriterContext) (func(*column.Batch, int, *fileRow) error, error) {
 		partition, own := make([]types.Value, len(f.partitions)), make([]column.Column, len(stored))
+		var narrow column.Batch
 		return func(b *column.Batch, i int, r *fileRow) error {
-			r.batch, r.stored, r.i, r.partition = b, *b, i, partition
-			if len(partition) > 0 {
-				connector.Narrow(&r.stored, stored, own)
+			if r.batch, r.stored, r.i = b, b, i; len(partition) > 0 {
+				narrow, r.stored, r.partition = *b, &narrow, partition
+				connector.Narrow(&narrow, stored, own)
 			}
 			return nil
 		}, nil
@@ -107,7 +108,7 @@ func (f *filesystem) encoding(fields []types.Field) (files.Encoding[fileRow], er
 	e.Start = func() (rowEncoder, flusher, error) {
 		encode, err := f.format.Encoder(formats.Schema{Fields: fields})
 		return func(buf []byte, r *fileRow) ([]byte, error) {
-			out, err := encode(buf, &r.stored, r.i)
+			out, err := encode(buf, r.stored, r.i)
 			if err != nil {
 				return buf, err
 			}
@@ -150,7 +151,7 @@ func avroEncoding(fields []types.Field, codec string, schemaOf func([]types.Fiel
 		w, err := avro.NewContainerWriter[avro.Row](codec, opts...)
 		var row avro.Row
 		return func(buf []byte, r *fileRow) ([]byte, error) {
-			if err := formats.FillAvroRow(&row, fields, &r.stored, r.i); err != nil {
+			if err := formats.FillAvroRow(&row, fields, r.stored, r.i); err != nil {
 				return buf, err
 			}
 			return w.Append(buf, &row)

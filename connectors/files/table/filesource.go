@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/format/avro"
 	"github.com/weirstream/weir/connectors/framing"
+	"github.com/weirstream/weir/internal/bytescan"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/formats"
@@ -111,7 +111,7 @@ var errCharset = errors.New("the line is not UTF-8: if the file is in a code pag
 
 func textDecoder(decode formats.Decoder, rows *formats.Rows) format.Decoder[struct{}] {
 	return func(data []byte, _ *struct{}) (bool, error) {
-		if !utf8.Valid(data) {
+		if !bytescan.ValidUTF8(data) {
 			return false, errCharset
 		}
 		return true, decode(data, rows)
