@@ -185,7 +185,19 @@ func (r *csvRow) decode(data []byte, to *Rows) error {
 	if r.options.IgnoreParseErrors {
 		return nil
 	}
+	if r.options.InFile && (errors.Is(err, errTooMany) || r.namesColumn(data)) {
+		return fmt.Errorf("%w; if the file has a header, 'csv.header' = 'true' finds the columns by their names", err)
+	}
 	return err
+}
+
+// namesColumn reports whether a cell of a line is the name of a column, as in a header.
+func (r *csvRow) namesColumn(line []byte) bool {
+	cells := strings.Split(string(line), string(r.options.Delimiter))
+	for i := range cells {
+		cells[i] = strings.Trim(cells[i], `" `)
+	}
+	return slices.ContainsFunc(r.fields, func(f types.Field) bool { return ColumnNamed(cells, f.Name) >= 0 })
 }
 
 func (r *csvRow) row(data []byte, to *Rows) error {

@@ -35,6 +35,17 @@ func TestCSVReadingOptions(t *testing.T) {
 	}
 }
 
+func TestErrorsOfFilesNameTheHeaderOption(t *testing.T) {
+	o := CSVDefaults()
+	o.InFile = true
+	for line, want := range map[string]bool{"1,2,3": true, `"ID",other`: true, "x,2": false} {
+		_, err := read(t, CSV(o), schemaOf(t, "id INT, n INT"), line)
+		if err == nil || strings.Contains(err.Error(), "'csv.header'") != want {
+			t.Errorf("%s: %v", line, err)
+		}
+	}
+}
+
 func BenchmarkCSV(b *testing.B) {
 	line := []byte(`1047,2011,73.44,Apple,"https://www.nexmark.com/abc/item.htm?query=1","2025-01-01 00:00:01.123",NmZIYJwhjMYKPQKOhIZZ`)
 	s := schemaOf(b, "auction BIGINT, bidder BIGINT, price DOUBLE, channel STRING, url STRING, `dateTime` TIMESTAMP(3), extra STRING")
