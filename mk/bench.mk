@@ -49,6 +49,10 @@ bench-everyday: build bin/flink-batch bin/kafka ## everyday SQL over JSON, besid
 	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt
 	bin/duckdb/bin/python bench/everyday/run.py --flink $(FLINK_PYTHON) $(BENCHARGS)
 
+bench-scale-out: build ## the CPU time of the everyday queries on two and four nodes, against one subtask: BENCHARGS="--queries wide"
+	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt
+	bin/duckdb/bin/python bench/everyday/scaleout.py $(BENCHARGS)
+
 bench-libraries: bench-cep bench-graph bench-ml ## the benchmarks cep, graph and ml
 
 bench-cep: ## package cep against flink-cep, and by the length of a match: BENCHARGS="-events 1000000". Needs a JDK 17

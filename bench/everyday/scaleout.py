@@ -1,0 +1,147 @@
+"""Runs the everyday queries on clusters of several sizes. Compares the results, and prints CPU time as a ratio to that of one subtask.
+
+The exit status is 1 if a job fails, or if two clusters disagree. bench/README.md describes the method.
+"""
+
+import argparse
+import contextlib
+import json
+import socket
+import string
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).resolve().parent
+sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness")]
+
+import harness
+import shop
+import window
+from run import CORE, QUERIES, Rows, difference, read_rows
+
+# Nodes, parallelism, and the goal: at most so many times the CPU time of the first.
+LAYOUTS = [(1, 1, 0), (2, 2, 1.3), (4, 32, 2)]
+PORTS = ["rest", "weir.gossip", "weir.control", "weir.raft", "taskmanager.data"]
+TIMEOUT = 600
+
+
+def arguments() -> argparse.Namespace:
+    p = argparse.ArgumentParser(description=__doc__)
+    p.add_argument("--queries", default=",".join(CORE), help="default: %(default)s")
+    p.add_argument("--clicks", type=int, default=500_000, help="rows of the largest table (default: %(default)s)")
+    p.add_argument("--weir", default="bin/node", help="the binary (default: %(default)s)")
+    p.add_argument("--data", type=Path, default=Path("out/everyday"), help="keeps the generated data (default: %(default)s)")
+    p.add_argument("--busy", action="store_true", help="note in the report that the machine also runs other work")
+    p.add_argument("--record", action="store_true", help="merge the figures into the results file")
+    args = p.parse_args()
+    if unknown := set(args.queries.split(",")) - set(QUERIES):
+        p.error(f"unknown query {unknown.pop()}; there are {', '.join(QUERIES)}")
+    return args
+
+
+def free_ports(count: int) -> list[int]:
+    with contextlib.ExitStack() as stack:
+        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+
+
+class Cluster:
+    """Nodes on this machine, with as many slots in all as the parallelism. The first one leads."""
+
+    def __init__(self, weir: str, parallelism: int) -> None:
+        self.weir, self.parallelism, self.address = weir, parallelism, ""
+        self.nodes: list[subprocess.Popen[bytes]] = []
+
+    def get(self, path: str) -> Any:
+        with urllib.request.urlopen(f"http://{self.address}{path}", timeout=30) as answer:
+            return json.load(answer)
+
+    def await_slots(self, slots: int) -> None:
+        deadline = time.monotonic() + 60
+        while time.monotonic() < deadline and all(node.poll() is None for node in self.nodes):
+            with contextlib.suppress(OSError):
+                if self.get("/overview")["slots-available"] == slots:
+                    return
+            time.sleep(0.1)
+        raise SystemExit(f"the cluster has not got {slots} free slots")
+
+    def cpu(self) -> float:
+        return float(sum(harness.cpu_seconds(node.pid) for node in self.nodes))
+
+    def run(self, script: str) -> float:
+        """Runs a script's one job, and returns the CPU seconds of all nodes."""
+        self.await_slots(self.parallelism)
+        earlier, before = {job["jid"] for job in self.get("/jobs/overview")["jobs"]}, self.cpu()
+        script = f"SET 'parallelism.default' = '{self.parallelism}'; SET 'restart-strategy.type' = 'none';\n{script}"
+        subprocess.run([self.weir, "sql", "--node", self.address, "-e", script], check=True, stdout=subprocess.DEVNULL)
+        deadline, state = time.monotonic() + TIMEOUT, ""
+        while state != "FINISHED":
+            time.sleep(0.2)
+            state = next(job["state"] for job in self.get("/jobs/overview")["jobs"] if job["jid"] not in earlier)
+            if state == "FAILED" or time.monotonic() > deadline:
+                raise SystemExit(f"the job on {len(self.nodes)} nodes is {state}")
+        return self.cpu() - before
+
+
+@contextlib.contextmanager
+def started(weir: str, nodes: int, parallelism: int) -> Iterator[Cluster]:
+    cluster, ports, slots = Cluster(weir, parallelism), free_ports(nodes * len(PORTS)), parallelism // nodes
+    cluster.address = f"127.0.0.1:{ports[0]}"
+    with tempfile.TemporaryDirectory() as folder:
+        try:
+            for i in range(nodes):
+                command = [weir, "start", "--data-dir", f"{folder}/{i}", "--slots", str(slots)]
+                command += ["-D", f"execution.checkpointing.dir={folder}/checkpoints"]
+                command += [word for k, name in enumerate(PORTS) for word in ("-D", f"{name}.port={ports[i * len(PORTS) + k]}")]
+                command += ["--join", f"127.0.0.1:{ports[1]}", "--roles", "taskmanager"] if i else []
+                cluster.nodes.append(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+                cluster.await_slots(slots * (i + 1))
+            yield cluster
+        finally:
+            for node in cluster.nodes:
+                node.kill()
+                node.wait()
+
+
+def script_of(query: str, data: Path, sink: Path, changelog: str) -> str:
+    options = {table: window.file_options(data / f"{table}.json", form) for table, form in shop.FORMATS.items()}
+    text = (HERE / "tables.sql").read_text() + (HERE / "queries" / f"{query}.sql").read_text()
+    return string.Template(text).safe_substitute(options, sink=window.file_options(sink), changelog=changelog)
+
+
+def measure(cluster: Cluster, query: str, data: Path) -> tuple[float, Rows]:
+    """Runs a query twice: the first run gives its rows, and the second one is timed."""
+    with tempfile.TemporaryDirectory() as folder:
+        first, second = Path(folder, "first"), Path(folder, "second")
+        script = script_of(query, data, first, window.file_options(first, "debezium-json"))
+        cluster.run(script)
+        rows = read_rows(first, "${changelog}" in (HERE / "queries" / f"{query}.sql").read_text())
+        return cluster.run(script_of(query, data, second, "'connector' = 'blackhole'")), rows
+
+
+def main() -> int:
+    args = arguments()
+    data, weir, right = shop.generate(args.data.resolve(), args.clicks), str(Path(args.weir).resolve()), True
+    report = harness.Report("scale-out", f"{args.clicks:,} clicks.", *["The machine also ran other work."] * args.busy)
+    for query in args.queries.split(","):
+        single: tuple[float, Rows] | None = None
+        for nodes, parallelism, goal in LAYOUTS:
+            with started(weir, nodes, parallelism) as cluster:
+                cpu, rows = measure(cluster, query, data)
+            layout, wrong = f"{nodes} nodes, parallelism {parallelism}", ""
+            if single:
+                wrong = difference(rows, single[1], "one subtask")
+                report.add(query, layout, cpu / single[0], "times", most=goal)
+            single, right = single or (cpu, rows), right and not wrong
+            print(f"{query:12} {layout:24} {rows.total():7} rows  {cpu:6.2f} s{wrong}", flush=True)
+    report.publish(args.record and right)
+    return 0 if right else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
