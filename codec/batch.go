@@ -57,6 +57,10 @@ func BatchFor[T any]() (BatchCodec, error) {
 // BatchOf is BatchFor with a codec of the caller's choice.
 func BatchOf[T any](record flow.Codec[T]) BatchCodec { return batchesOf(record) }
 
+// Copier is implemented by a flow.Codec whose values never share memory with the bytes that they are read from. Its batches are decoded
+// in one pass. The records of other codecs are read twice, the second time from a copy.
+type Copier interface{ ReadsCopies() }
+
 func batchesOf[T any](record flow.Codec[T]) *batches {
 	c := &batches{
 		typ:         reflect.TypeFor[T](),
@@ -72,6 +76,7 @@ func batchesOf[T any](record flow.Codec[T]) *batches {
 		c.root, c.isolated = own.root, pointerFree(c.typ)
 	} else {
 		c.foreign = true
+		_, c.isolated = record.(Copier)
 		c.root = &plan{
 			size:   c.typ.Size(),
 			append: func(buf []byte, p unsafe.Pointer) ([]byte, error) { return record.Append(buf, (*T)(p)) },
@@ -88,7 +93,7 @@ type batches struct {
 	grow        func(b flow.Batch, n int) // makes room for n values more
 	root        *plan
 	foreign     bool // root calls a codec of somebody else's making, which may break its promise not to panic
-	isolated    bool // values have no pointers: what is read cannot share memory with the input
+	isolated    bool // what is read does not share memory with the input
 	fingerprint string
 }
 

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"math/bits"
+	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/codec"
@@ -61,7 +63,7 @@ func (Codec) Append(buf []byte, b *Batch) ([]byte, error) {
 		}
 	}
 	if b.Times != nil {
-		buf = appendInts(buf, len(rows), func(i int) int64 { return int64(b.Times[rows[i]]) })
+		buf = appendInts(buf, b.Times, rows)
 	}
 	return buf, nil
 }
@@ -71,7 +73,7 @@ func (c *Column) append(buf []byte, rows []int32) []byte {
 	buf = append(buf, 0)
 	if len(c.Ints) > 0 {
 		buf[at] |= hasInts
-		buf = appendInts(buf, len(rows), func(i int) int64 { return c.Ints[rows[i]] })
+		buf = appendInts(buf, c.Ints, rows)
 	}
 	if len(c.Floats) > 0 {
 		buf[at] |= hasFloats
@@ -81,10 +83,7 @@ func (c *Column) append(buf []byte, rows []int32) []byte {
 	}
 	if len(c.Texts) > 0 {
 		buf[at] |= hasTexts
-		buf = appendInts(buf, len(rows), func(i int) int64 { return int64(len(c.Texts[rows[i]])) })
-		for _, r := range rows {
-			buf = append(buf, c.Texts[r]...)
-		}
+		buf = appendTexts(buf, c.Texts, rows)
 	}
 	if c.Nulls != nil {
 		buf[at] |= hasNulls
@@ -108,27 +107,48 @@ func appendText(buf []byte, s string) []byte {
 	return append(binary.AppendUvarint(buf, uint64(len(s))), s...)
 }
 
-func appendInts(buf []byte, n int, at func(i int) int64) []byte {
-	if n == 0 {
+func appendInts[T ~int64](buf []byte, values []T, rows []int32) []byte {
+	if len(rows) == 0 {
 		return buf
 	}
-	low, high := at(0), at(0)
-	for i := 1; i < n; i++ {
-		v := at(i)
-		low, high = min(low, v), max(high, v)
+	low, high := values[rows[0]], values[rows[0]]
+	for _, r := range rows {
+		low, high = min(low, values[r]), max(high, values[r])
 	}
-	buf = binary.AppendVarint(buf, low)
-	width := 0
-	for span := uint64(high) - uint64(low); span > 0; span >>= 8 {
-		width++
+	buf, width := appendRange(buf, int64(low), int64(high), len(rows))
+	at, room := len(buf), buf[:cap(buf)]
+	for _, r := range rows {
+		binary.LittleEndian.PutUint64(room[at:], uint64(values[r]-low))
+		at += width
 	}
-	buf = append(buf, byte(width))
-	for i := range n {
-		v := uint64(at(i)) - uint64(low)
-		for range width {
-			buf = append(buf, byte(v))
-			v >>= 8
-		}
+	return room[:at]
+}
+
+// appendRange writes what precedes n whole numbers, and returns their width. It leaves room to write each as a whole word, of which
+// the next one overwrites the unused part.
+func appendRange(buf []byte, low, high int64, n int) (_ []byte, width int) {
+	width = (bits.Len64(uint64(high-low)) + 7) / 8
+	return slices.Grow(append(binary.AppendVarint(buf, low), byte(width)), n*width+8), width
+}
+
+func appendTexts(buf []byte, texts []string, rows []int32) []byte {
+	if len(rows) == 0 {
+		return buf
+	}
+	low, high, bytes := math.MaxInt, 0, 0
+	for _, r := range rows {
+		n := len(texts[r])
+		low, high, bytes = min(low, n), max(high, n), bytes+n
+	}
+	buf, width := appendRange(buf, int64(low), int64(high), len(rows))
+	at, room := len(buf), buf[:cap(buf)]
+	for _, r := range rows {
+		binary.LittleEndian.PutUint64(room[at:], uint64(len(texts[r])-low))
+		at += width
+	}
+	buf = slices.Grow(room[:at], bytes)
+	for _, r := range rows {
+		buf = append(buf, texts[r]...)
 	}
 	return buf
 }
@@ -144,26 +164,39 @@ const (
 
 // Read implements flow.Codec.
 func (Codec) Read(buf []byte, b *Batch) ([]byte, error) {
+	*b = Batch{}
+	return ChannelCodec{}.Read(buf, b)
+}
+
+// ChannelCodec is Codec for the batches of an exchange, which their consumers only borrow: Read overwrites the columns that the batch has.
+type ChannelCodec struct{ Codec }
+
+// ReadsCopies implements codec.Copier.
+func (ChannelCodec) ReadsCopies() {}
+
+// Read implements flow.Codec.
+func (ChannelCodec) Read(buf []byte, b *Batch) ([]byte, error) {
 	r := wire{buf: buf}
 	n, columns := r.uvarint(), r.uvarint()
 	flags := r.take(1)
 	if r.bad || n > maxWireRows || columns > uint64(len(r.buf)) || n*columns > maxWireCells {
 		return nil, errDamaged
 	}
-	*b = Batch{N: int(n), Columns: make([]Column, columns)}
+	oldOps := b.Ops
+	*b = Batch{N: int(n), Columns: reused(b.Columns, int(columns))}
 	for i := range b.Columns {
 		r.column(&b.Columns[i], int(n))
 	}
 	if flags[0]&hasOps != 0 {
 		if ops := r.take(int(n)); !r.bad {
-			b.Ops = make([]operators.Op, n)
+			b.Ops = reused(oldOps, int(n))
 			for i, op := range ops {
 				b.Ops[i] = operators.Op(op & 3)
 			}
 		}
 	}
 	if flags[0]&hasTimes != 0 {
-		if times := r.ints(int(n)); !r.bad {
+		if times := r.ints(nil, int(n)); !r.bad {
 			b.Times = unsafe.Slice((*flow.Time)(unsafe.SliceData(times)), len(times))
 		}
 	}
@@ -198,58 +231,86 @@ func (r *wire) take(n int) []byte {
 	return b
 }
 
-func (r *wire) ints(n int) []int64 {
+// packedInts are whole numbers as they are stored.
+type packedInts struct {
+	low, mask uint64
+	width     int
+	data      []byte // may go on behind the numbers
+}
+
+func (p *packedInts) at(i int) int64 {
+	if b := p.data[i*p.width:]; len(b) >= 8 {
+		return int64(p.low + binary.LittleEndian.Uint64(b)&p.mask)
+	}
+	return p.nearEnd(i)
+}
+
+func (p *packedInts) nearEnd(i int) int64 {
+	var word [8]byte
+	copy(word[:], p.data[i*p.width:])
+	return int64(p.low + binary.LittleEndian.Uint64(word[:])&p.mask)
+}
+
+// packed takes n whole numbers, of which there is at least one.
+func (r *wire) packed(n int) packedInts {
+	low, size := binary.Varint(r.buf)
+	if size <= 0 || size >= len(r.buf) || r.buf[size] > 8 {
+		r.bad = true
+		return packedInts{}
+	}
+	width := int(r.buf[size])
+	r.buf = r.buf[size+1:]
+	p := packedInts{low: uint64(low), mask: 1<<(8*width) - 1, width: width, data: r.buf}
+	r.take(n * width)
+	return p
+}
+
+func (r *wire) ints(old []int64, n int) []int64 {
 	if n == 0 || r.bad {
 		return nil
 	}
-	low, size := binary.Varint(r.buf)
-	if size <= 0 {
-		r.bad = true
-		return nil
-	}
-	r.buf = r.buf[size:]
-	width := int(r.take(1)[0])
-	if width > 8 {
-		r.bad = true
-	}
-	b := r.take(n * width)
+	p := r.packed(n)
 	if r.bad {
 		return nil
 	}
-	out := make([]int64, n)
+	out := reused(old, n)
 	for i := range out {
-		v := uint64(0)
-		for j, x := range b[i*width : (i+1)*width] {
-			v |= uint64(x) << (8 * j)
-		}
-		out[i] = int64(uint64(low) + v)
+		out[i] = p.at(i)
 	}
 	return out
 }
 
+// reused returns n values, in the memory of old if that is large enough.
+func reused[T any](old []T, n int) []T {
+	if old == nil || cap(old) < n {
+		return slices.Grow([]T{}, n)[:n]
+	}
+	return old[:n]
+}
+
 func (r *wire) column(c *Column, n int) {
-	flags := r.take(1)[0]
-	if r.bad {
+	flags, old := r.take(1)[0], *c
+	if *c = (Column{}); r.bad {
 		return
 	}
 	if flags&hasInts != 0 {
-		c.Ints = r.ints(n)
+		c.Ints = r.ints(old.Ints, n)
 	}
 	if flags&hasFloats != 0 {
 		if b := r.take(8 * n); !r.bad {
-			c.Floats = make([]float64, n)
+			c.Floats = reused(old.Floats, n)
 			for i := range c.Floats {
 				c.Floats[i] = math.Float64frombits(binary.LittleEndian.Uint64(b[8*i:]))
 			}
 		}
 	}
 	if flags&hasTexts != 0 {
-		c.Texts = r.texts(n)
+		c.Texts = r.texts(old.Texts, n)
 	}
 	if flags&hasNulls != 0 {
 		words := (n + 63) / 64
 		if b := r.take(8 * words); !r.bad {
-			c.Nulls = make([]uint64, words)
+			c.Nulls = reused(old.Nulls, words)
 			for i := range c.Nulls {
 				c.Nulls[i] = binary.LittleEndian.Uint64(b[8*i:])
 			}
@@ -260,27 +321,35 @@ func (r *wire) column(c *Column, n int) {
 // textPiece is how many bytes of texts share memory: a text that is kept keeps its piece alive.
 const textPiece = 1 << 10
 
-func (r *wire) texts(n int) []string {
-	lengths := r.ints(n)
+func (r *wire) texts(old []string, n int) []string {
+	if n == 0 || r.bad {
+		return []string{}
+	}
+	lengths := r.packed(n)
 	if r.bad {
 		return nil
 	}
-	out := make([]string, n)
+	out := reused(old, n)
 	for from := 0; from < n; {
 		to, size := from, 0
-		for ; to < n && (to == from || size+int(lengths[to]) <= textPiece); to++ {
-			if lengths[to] < 0 || lengths[to] > int64(len(r.buf)) {
+		for ; to < n; to++ {
+			length := lengths.at(to)
+			if length < 0 || length > int64(len(r.buf)) {
 				r.bad = true
 				return nil
 			}
-			size += int(lengths[to])
+			if to > from && size+int(length) > textPiece {
+				break
+			}
+			size += int(length)
 		}
 		piece := string(r.take(size))
 		if r.bad {
 			return nil
 		}
 		for i := from; i < to; i++ {
-			out[i], piece = piece[:lengths[i]], piece[lengths[i]:]
+			length := lengths.at(i)
+			out[i], piece = piece[:length], piece[length:]
 		}
 		from = to
 	}

@@ -230,7 +230,7 @@ func (b *builder) unique(taken map[string]int, name, by string) string {
 
 // recordOf is what travels on an edge: a batch of these types.
 func recordOf(ts []types.Type) jobgraph.Record {
-	c := column.Codec{}
+	c := column.ChannelCodec{}
 	names := make(jobgraph.Layout, len(ts))
 	for i, t := range ts {
 		names[i].Name = t.String()
