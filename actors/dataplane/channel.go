@@ -56,9 +56,6 @@ func (c *Channel) send(seq uint64, e flow.Element, flags elementKind) error {
 		return fmt.Errorf("%v: frame %d was sent without credit", c.at, seq)
 	}
 	b := c.link.out.take()
-	if _, ok := e.(flow.Batch); ok && cap(b.b) == 0 {
-		b.b = make([]byte, 0, bufferBytes)
-	}
 	out, kind, err := appendElement(append(b.b[:0], blank[:]...), c.codec, e)
 	if err != nil {
 		return fmt.Errorf("%v: %w", c.at, err)

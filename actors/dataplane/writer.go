@@ -12,10 +12,8 @@ const (
 	spareBuffers = 32
 	// keptBytes is the largest buffer that is kept.
 	keptBytes = 256 << 10
-	// bufferBytes is what a buffer begins with: most batches fit.
-	bufferBytes = 64 << 10
-	// smallBytes bounds a buffer that collects messages without batches.
-	smallBytes = 4 << 10
+	// smallBytes is what a buffer begins with. A message up to that size is copied behind the previous one, if there is room.
+	smallBytes = 16 << 10
 	// vectorBuffers is how many buffers are written with one call; the system takes no more than 1,024.
 	vectorBuffers = 256
 )
@@ -24,10 +22,7 @@ const (
 var blank [headerBytes]byte
 
 // buffer is one message that waits to be written, or several small ones.
-type buffer struct {
-	b     []byte
-	small bool
-}
+type buffer struct{ b []byte }
 
 // writer queues messages, and writes what has gathered with one call. What is queued is bounded by credit (I5).
 type writer struct {
@@ -46,18 +41,47 @@ func newWriter() *writer { return &writer{ready: make(chan struct{}, 1)} }
 func (w *writer) take() *buffer {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	return w.empty()
+}
+
+func (w *writer) empty() *buffer {
 	if n := len(w.spare); n > 0 {
 		b := w.spare[n-1]
 		w.spare = w.spare[:n-1]
 		return b
 	}
-	return &buffer{}
+	return &buffer{make([]byte, 0, smallBytes)}
+}
+
+// keep takes a buffer back.
+func (w *writer) keep(b *buffer) {
+	if !w.closed && len(w.spare) < spareBuffers && cap(b.b) <= keptBytes {
+		b.b = b.b[:0]
+		w.spare = append(w.spare, b)
+	}
+}
+
+// tail is the last queued buffer, if a message of n bytes is to be copied there; else nil.
+func (w *writer) tail(n int) *buffer {
+	if len(w.queue) == 0 || n > smallBytes {
+		return nil
+	}
+	if b := w.queue[len(w.queue)-1]; n <= cap(b.b)-len(b.b) {
+		return b
+	}
+	return nil
 }
 
 // send queues one message.
 func (w *writer) send(b *buffer) {
 	w.mu.Lock()
-	first := w.push(b)
+	first := false
+	if last := w.tail(len(b.b)); last != nil {
+		last.b = append(last.b, b.b...)
+		w.keep(b)
+	} else {
+		first = w.push(b)
+	}
 	w.mu.Unlock()
 	if first {
 		w.wake()
@@ -85,11 +109,9 @@ func (w *writer) control(h header, payload []byte) {
 	h.length = len(payload)
 	w.mu.Lock()
 	first := false
-	var b *buffer
-	if n := len(w.queue); n > 0 && w.queue[n-1].small && len(w.queue[n-1].b)+headerBytes+len(payload) <= smallBytes {
-		b = w.queue[n-1]
-	} else {
-		b = &buffer{small: true}
+	b := w.tail(headerBytes + len(payload))
+	if b == nil {
+		b = w.empty()
 		first = w.push(b)
 	}
 	at := len(b.b)
@@ -156,10 +178,7 @@ func (w *writer) swap(written []*buffer) []*buffer {
 	defer w.mu.Unlock()
 	for i, b := range written {
 		written[i] = nil
-		if !b.small && !w.closed && len(w.spare) < spareBuffers && cap(b.b) <= keptBytes {
-			b.b = b.b[:0]
-			w.spare = append(w.spare, b)
-		}
+		w.keep(b)
 	}
 	full := w.queue
 	w.queue = written[:0]
