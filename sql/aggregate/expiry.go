@@ -163,7 +163,7 @@ func (e bestsExpirer[T]) Stamp(acc unsafe.Pointer, s *Stamps, args []*column.Col
 	if args[0].Null(row) {
 		return
 	}
-	a, v := (*Bests[T])(acc), e.value(args[0], row)
+	a, v := (*Bests[T])(acc).heap(), e.value(args[0], row)
 	if a.Counts[v] < 0 && s.Forgotten > 0 { // the retraction of an expired value would cancel the next row with that value
 		a.add(v, 1, e.before)
 		s.Forgotten--
@@ -176,7 +176,7 @@ func (e bestsExpirer[T]) Stamp(acc unsafe.Pointer, s *Stamps, args []*column.Col
 }
 
 func (e bestsExpirer[T]) Expire(acc unsafe.Pointer, s *Stamps, until, now flow.Time) {
-	a, stamps := (*Bests[T])(acc), e.stamps(s)
+	a, stamps := (*Bests[T])(acc).heap(), e.stamps(s)
 	best, some := a.best(e.before)
 	for _, v := range a.Heap {
 		if a.Counts[v] != 0 && (!some || v != best) && expired(stamps, v, until, now) {

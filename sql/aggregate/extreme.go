@@ -16,14 +16,6 @@ type Best[T int64 | string] struct {
 	Some  bool
 }
 
-// Bests is the accumulator of MIN and MAX where rows may go, too: how often each value is there, and the values as a heap. Values that
-// are gone stay in both until they are on top, or until they are half of all.
-type Bests[T int64 | string] struct {
-	Counts map[T]int64
-	Heap   []T
-	Gone   int64
-}
-
 // bindExtreme is MIN or MAX. Doubles are compared as whole numbers of the same order.
 func bindExtreme(c Call) (*Function, error) {
 	t := c.Args[0].Nullable()
@@ -97,7 +89,10 @@ func extreme[T int64 | string](c Call, t types.Type, most bool, get func(c *colu
 			}
 		}}.make()
 	}
-	return parts[Bests[T]]{result: t, merge: func(a, other *Bests[T]) {
+	return parts[Bests[T]]{result: t, codec: newBestsCodec(before), merge: func(a, other *Bests[T]) {
+		for _, c := range other.few {
+			a.add(c.value, c.n, before)
+		}
 		for v, n := range other.Counts {
 			a.add(v, n, before)
 		}
@@ -110,83 +105,4 @@ func extreme[T int64 | string](c Call, t types.Type, most bool, get func(c *colu
 			out.SetNull(i)
 		}
 	}}.make()
-}
-
-// add changes how often v is there by n, and keeps the best on top.
-func (a *Bests[T]) add(v T, n int64, before func(a, b T) bool) {
-	was, known := a.Counts[v]
-	now := was + n
-	if !known {
-		if a.Counts == nil {
-			a.Counts = map[T]int64{}
-		}
-		a.Heap = append(a.Heap, v)
-		for i := len(a.Heap) - 1; i > 0 && before(a.Heap[i], a.Heap[(i-1)/2]); i = (i - 1) / 2 {
-			a.Heap[i], a.Heap[(i-1)/2] = a.Heap[(i-1)/2], a.Heap[i]
-		}
-	}
-	a.Counts[v] = now
-	if (!known || was != 0) && now == 0 {
-		a.Gone++
-	} else if known && was == 0 && now != 0 {
-		a.Gone--
-	}
-	for len(a.Heap) > 0 && a.Counts[a.Heap[0]] == 0 {
-		delete(a.Counts, a.Heap[0])
-		a.Gone--
-		last := len(a.Heap) - 1
-		a.Heap[0] = a.Heap[last]
-		a.Heap = a.Heap[:last]
-		a.sink(0, before)
-	}
-	if a.Gone > 16 && a.Gone > int64(len(a.Heap))/2 {
-		a.compact(before)
-	}
-}
-
-// best is the best value that is there. One that has been taken away before it came is not.
-func (a *Bests[T]) best(before func(a, b T) bool) (best T, ok bool) {
-	if len(a.Heap) == 0 || a.Counts[a.Heap[0]] > 0 {
-		if len(a.Heap) > 0 {
-			best, ok = a.Heap[0], true
-		}
-		return best, ok
-	}
-	for _, v := range a.Heap {
-		if a.Counts[v] > 0 && (!ok || before(v, best)) {
-			best, ok = v, true
-		}
-	}
-	return best, ok
-}
-
-func (a *Bests[T]) sink(i int, before func(a, b T) bool) {
-	for {
-		child := 2*i + 1
-		if child+1 < len(a.Heap) && before(a.Heap[child+1], a.Heap[child]) {
-			child++
-		}
-		if child >= len(a.Heap) || !before(a.Heap[child], a.Heap[i]) {
-			return
-		}
-		a.Heap[i], a.Heap[child] = a.Heap[child], a.Heap[i]
-		i = child
-	}
-}
-
-// compact leaves out the values that are gone.
-func (a *Bests[T]) compact(before func(a, b T) bool) {
-	live := a.Heap[:0]
-	for _, v := range a.Heap {
-		if a.Counts[v] != 0 {
-			live = append(live, v)
-		} else {
-			delete(a.Counts, v)
-		}
-	}
-	clear(a.Heap[len(live):])
-	a.Heap, a.Gone = live, 0
-	for i := len(live)/2 - 1; i >= 0; i-- {
-		a.sink(i, before)
-	}
 }

@@ -3,6 +3,7 @@ package exec
 import (
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -10,19 +11,22 @@ import (
 )
 
 // agenda has the keys that are to be looked at when a time has come, those of one time in the order in which they were added. A key may be
-// there twice. A block of keys shares one timer. It is an index of a table: see index.go.
+// there twice. New keys wait in a buffer, and get timers when that is full or a checkpoint keeps them. A block of keys shares one timer.
+// It is an index of a table: see index.go.
 type agenda struct {
-	timers *timeservice.Timers[string, struct{}] // whose keys are blocks
-	open   []keyBlock                            // that have no timer yet
-	places map[flow.Time]int                     // in open
-	bytes  int                                   // in open
-	blocks uint64                                // how many there have been
-	n      int                                   // of keys
-	byKey  bool                                  // the keys of timers are those of the table, and there are no blocks
+	buffer   dueBuffer
+	capacity int                                   // of the buffer, in bytes
+	timers   *timeservice.Timers[string, struct{}] // whose keys are blocks
+	blocks   uint64                                // how many there have been
+	n        int                                   // of the keys in blocks
+	byKey    bool                                  // the keys of timers are those of the table, and there are no blocks
+	// stepwise has take return the keys of one time only. It is for visitors that add a key again for a time that may have come.
+	stepwise bool
 
 	inherited []inheritedBlocks
 
 	// What take has found.
+	times  []flow.Time
 	keys   []string
 	hashes []uint64
 }
@@ -36,23 +40,32 @@ type inheritedBlocks struct {
 	n         int // about how many keys count
 }
 
-// keyBlock is keys of one time. Its bytes are its number, by which timers of one time are in order, then each key behind its length.
-type keyBlock struct {
-	time  flow.Time
-	bytes []byte
-}
-
 const (
-	// blockHead is the bytes of a block's number.
+	// blockHead is the bytes of a block's number, by which timers of one time are in order. Each key follows behind its length.
 	blockHead = 8
-	// openBytes is how many bytes of keys are collected before they get their timers: a few hundred keys.
-	openBytes = 4 << 10
 	// blockBytes is the size from which a block is full. A block is the key of a timer, and an index in memory may hold some of these keys.
 	blockBytes = 512
+	// The capacity of the buffer, which does not count in a memory budget. Moving it to timers pauses the subtask for some milliseconds.
+	heapDueBytes, budgetedDueBytes = 2 << 20, 128 << 10
+	// takenKeys is how many keys take collects, so that a table looks them up side by side.
+	takenKeys = 128
 )
 
 func newAgenda(ctx *operators.Context) *agenda {
-	return &agenda{timers: newBlockTimers(ctx), places: map[flow.Time]int{}}
+	return &agenda{timers: newBlockTimers(ctx), capacity: dueCapacity(ctx)}
+}
+
+// newKeyAgenda makes an agenda that has a timer for each key and time. Keys of one time are in their own order.
+func newKeyAgenda(ctx *operators.Context) *agenda {
+	timers := operators.NewKeyTimers(ctx, "timers", textKey)
+	return &agenda{timers: timers, capacity: dueCapacity(ctx), byKey: true, buffer: dueBuffer{byKey: true}}
+}
+
+func dueCapacity(ctx *operators.Context) int {
+	if ctx.State().Budgeted() {
+		return budgetedDueBytes
+	}
+	return heapDueBytes
 }
 
 // newBlockTimers makes timers whose keys are blocks. A block has keys of many key groups, so all timers count as one group.
@@ -64,67 +77,111 @@ func newBlockTimers(ctx *operators.Context) *timeservice.Timers[string, struct{}
 
 // add notes a copy of a key for a time.
 func (a *agenda) add(t flow.Time, key string) {
-	b := a.block(t)
-	b.bytes = append(binary.AppendUvarint(b.bytes, uint64(len(key))), key...)
-	a.n++
-	if a.bytes += 1 + len(key); a.bytes >= openBytes {
+	if a.buffer.add(t, key); a.buffer.bytes() >= a.capacity {
 		a.seal()
 	}
 }
 
-// block is the open block of a time.
-func (a *agenda) block(t flow.Time) *keyBlock {
-	n := len(a.open)
-	if n > 0 && a.open[n-1].time == t && len(a.open[n-1].bytes) < blockBytes {
-		return &a.open[n-1]
-	}
-	if at, ok := a.places[t]; ok && len(a.open[at].bytes) < blockBytes {
-		return &a.open[at]
-	}
-	a.blocks++
-	a.places[t], a.open = n, slices.Grow(a.open, 1)[:n+1]
-	a.open[n] = keyBlock{t, binary.BigEndian.AppendUint64(a.open[n].bytes[:0], a.blocks)}
-	return &a.open[n]
-}
-
-// seal gives the open blocks their timers.
+// seal gives the keys of the buffer their timers.
 func (a *agenda) seal() {
-	for _, b := range a.open {
-		a.timers.Register(b.time, flow.HashBytes(b.bytes), string(b.bytes), struct{}{})
-		delete(a.places, b.time)
+	var block []byte
+	var due flow.Time // of block
+	for t, key, ok := a.buffer.pop(flow.MaxTime); ok; t, key, ok = a.buffer.pop(flow.MaxTime) {
+		if a.byKey {
+			a.register(t, key)
+			continue
+		}
+		if len(block) > 0 && (t != due || len(block) >= blockBytes) {
+			a.register(due, view(block))
+			block = block[:0]
+		}
+		if len(block) == 0 {
+			a.blocks++
+			block, due = binary.BigEndian.AppendUint64(block, a.blocks), t
+		}
+		block = append(binary.AppendUvarint(block, uint64(len(key))), key...)
+		a.n++
 	}
-	a.open, a.bytes = a.open[:0], 0
+	if len(block) > 0 {
+		a.register(due, view(block))
+	}
 }
 
-// take takes out a block of the earliest time, if that has come by now.
-func (a *agenda) take(now flow.Time) (t flow.Time, ok bool) {
-	for a.keys, a.hashes = a.keys[:0], a.hashes[:0]; len(a.keys) == 0; {
+func (a *agenda) register(t flow.Time, key string) {
+	a.timers.Register(t, flow.HashString(key), strings.Clone(key), struct{}{})
+}
+
+// take takes out some of the earliest keys whose time has come by now, and reports whether there were any. A key that is kept must be
+// copied, or it keeps the memory of others alive.
+func (a *agenda) take(now flow.Time) bool {
+	clear(a.keys)
+	a.times, a.keys, a.hashes = a.times[:0], a.keys[:0], a.hashes[:0]
+	for len(a.keys) < takenKeys {
 		timers, old := a.earliest()
-		timer, ok := timers.PopDue(now)
-		if !ok {
-			return 0, false
+		next, some := timers.Next()
+		until := now
+		if a.stepwise && len(a.keys) > 0 {
+			until = a.times[0]
 		}
-		for rest := timer.Key[blockHead:]; rest != ""; {
-			size, w := uvarint(rest)
-			key := rest[w : w+size]
-			if hash := flow.HashString(key); old == nil || old.groups.Contains(flow.KeyGroup(hash, old.maxGroups)) {
-				a.keys, a.hashes = append(a.keys, key), append(a.hashes, hash)
-			}
-			rest = rest[w+size:]
+		if some && next <= min(until, a.buffer.next()) { // timers are older than the buffer
+			a.takeTimer(timers, old, next)
+			continue
 		}
-		if t = timer.Time; old == nil {
-			a.n -= len(a.keys)
-		} else if old.n -= len(a.keys); timers.Len() == 0 {
-			timers.Clear() // frees their memory
-			a.inherited = slices.DeleteFunc(a.inherited, func(b inheritedBlocks) bool { return b.timers == timers })
+		if some && next <= until {
+			until = next - 1
+		}
+		if !a.takeBuffered(until) {
+			break
 		}
 	}
-	return t, true
+	return len(a.keys) > 0
+}
+
+// takeBuffered takes keys of the buffer, and reports whether there were any.
+func (a *agenda) takeBuffered(until flow.Time) bool {
+	had := len(a.keys)
+	for len(a.keys) < takenKeys {
+		t, key, ok := a.buffer.pop(until)
+		if !ok {
+			break
+		}
+		if a.taken(t, key, flow.HashString(key)); a.stepwise {
+			until = t
+		}
+	}
+	return len(a.keys) > had
+}
+
+// takeTimer takes the keys of the first of some timers, which has the time t.
+func (a *agenda) takeTimer(timers *timeservice.Timers[string, struct{}], old *inheritedBlocks, t flow.Time) {
+	timer, _ := timers.PopDue(t)
+	if a.byKey {
+		a.taken(t, timer.Key, flow.HashString(timer.Key))
+		return
+	}
+	had := len(a.keys)
+	for rest := timer.Key[blockHead:]; rest != ""; {
+		size, w := uvarint(rest)
+		key := rest[w : w+size]
+		if hash := flow.HashString(key); old == nil || old.groups.Contains(flow.KeyGroup(hash, old.maxGroups)) {
+			a.taken(t, key, hash)
+		}
+		rest = rest[w+size:]
+	}
+	if old == nil {
+		a.n -= len(a.keys) - had
+	} else if old.n -= len(a.keys) - had; timers.Len() == 0 {
+		timers.Clear() // frees their memory
+		a.inherited = slices.DeleteFunc(a.inherited, func(b inheritedBlocks) bool { return b.timers == timers })
+	}
+}
+
+func (a *agenda) taken(t flow.Time, key string, hash uint64) {
+	a.times, a.keys, a.hashes = append(a.times, t), append(a.keys, key), append(a.hashes, hash)
 }
 
 // earliest is the timers that have the next block. old is nil unless they are inherited; those come first among equal times.
 func (a *agenda) earliest() (timers *timeservice.Timers[string, struct{}], old *inheritedBlocks) {
-	a.seal()
 	timers = a.timers
 	for i, b := range a.inherited {
 		least, _ := timers.Next()
@@ -138,12 +195,16 @@ func (a *agenda) earliest() (timers *timeservice.Timers[string, struct{}], old *
 // Next is the earliest time, if there is a key. After a rescale it may be that of another subtask's key.
 func (a *agenda) Next() (flow.Time, bool) {
 	timers, _ := a.earliest()
-	return timers.Next()
+	t, ok := timers.Next()
+	return min(t, a.buffer.next()), ok || a.buffer.n > 0
 }
 
 // Len is the number of keys. After a rescale it is an estimate.
 func (a *agenda) Len() int {
-	n := a.n
+	n := a.n + a.buffer.n
+	if a.byKey {
+		n += a.timers.Len()
+	}
 	for _, b := range a.inherited {
 		n += max(b.n, 1)
 	}
@@ -157,22 +218,16 @@ func (a *agenda) wake(ctx *operators.Context) {
 	}
 }
 
-// eachDue is for operators with a timer for each row. It visits each key once that has timers up to now, so visit must deal with all rows
-// of the key that are due. It returns false when it pauses.
-func eachDue(ctx *operators.Context, timers *timeservice.Timers[string, struct{}], now flow.Time, visit func(key string)) (done bool) {
-	const lookEvery, remembered = 64, 1 << 16 // keys
-	seen := map[string]bool{}
-	for t, ok := timers.PopDue(now); ok; t, ok = timers.PopDue(now) {
-		if seen[t.Key] {
-			continue
-		}
-		if len(seen) == remembered {
-			clear(seen)
-		}
-		seen[t.Key] = true
-		if visit(t.Key); len(seen)%lookEvery == 0 && pauses(ctx, len(seen)) {
-			return false
-		}
+// alarm keeps a key on an agenda once, however often it asks for a visit. It is not stored: without it, a key is visited once too often.
+type alarm struct {
+	at  flow.Time
+	set bool
+}
+
+// ask has a key visited at t at the latest. now is the time of the current visit. The visitor must ask again each time.
+func (x *alarm) ask(a *agenda, t, now flow.Time, key string) {
+	if !x.set || x.at <= now || t < x.at {
+		*x = alarm{t, true}
+		a.add(t, key)
 	}
-	return true
 }

@@ -95,9 +95,9 @@ func (e *expiry) each(now flow.Time, f func(key string, at flow.Time)) {
 		return
 	}
 	last := e.until(now)
-	for at, ok := e.keys.take(last); ok; at, ok = e.keys.take(last) {
-		for _, key := range e.keys.keys {
-			f(key, at)
+	for e.keys.take(last) {
+		for k, key := range e.keys.keys {
+			f(key, e.keys.times[k])
 		}
 		e.ctx.State().Trim()
 	}

@@ -19,11 +19,6 @@ const (
 	indexesFormat = "indexes2"
 )
 
-// timerIndex is an index that has a timer for each key.
-func timerIndex(timers *timeservice.Timers[string, struct{}]) *agenda {
-	return &agenda{timers: timers, byKey: true}
-}
-
 // when is a, or nil if the operator does not use it.
 func (a *agenda) when(used bool) *agenda {
 	if !used {
@@ -101,11 +96,10 @@ func (x *indexSet) write(s *state.Snapshot) []byte {
 	own := x.ctx.Groups
 	body := appendGroups(appendText(nil, x.layout), own)
 	for i, a := range x.all {
-		if a.byKey {
+		if a.seal(); a.byKey {
 			x.keyTimers(i).Snapshot(s)
 			continue
 		}
-		a.seal()
 		parts := append([]inheritedBlocks{{timers: a.timers, groups: own, width: own.Len(), n: a.n}}, a.inherited...)
 		body = appendInt(appendInt(body, int64(a.blocks)), int64(len(parts)))
 		for k, p := range parts {

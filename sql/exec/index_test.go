@@ -32,12 +32,11 @@ func (o *alarms) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.index = newAgenda(ctx)
-	add := o.index.add
-	if o.byKey {
-		o.index = timerIndex(operators.NewKeyTimers(ctx, "timers", textKey))
-		add = func(t flow.Time, key string) { o.index.timers.Register(t, flow.HashString(key), key, struct{}{}) }
+	if o.index = newAgenda(ctx); o.byKey {
+		o.index = newKeyAgenda(ctx)
 	}
+	o.index.capacity = 4 << 10 // so that keys are both in the buffer and in timers
+	add := o.index.add
 	o.in.Record = func(c *change, t flow.Time) {
 		v, _ := o.table.at(c.Row)
 		*v = int64(t)
@@ -47,16 +46,14 @@ func (o *alarms) Open(ctx *operators.Context) (err error) {
 }
 
 func (o *alarms) Watermark(w flow.Watermark) bool {
-	for at, ok := o.index.Next(); ok && at <= w.Time; at, ok = o.index.Next() {
-		if o.byKey {
-			timer, _ := o.index.timers.PopDue(at)
-			o.index.keys = []string{timer.Key}
-		} else {
-			o.index.take(at)
-		}
-		for _, key := range o.index.keys {
+	for last := flow.MinTime; o.index.take(w.Time); {
+		for k, key := range o.index.keys {
+			if at := o.index.times[k]; at < last || at > w.Time {
+				panic(fmt.Sprint("the time ", at, " follows ", last))
+			}
+			last = o.index.times[k]
 			o.table.drop(key)
-			o.out.Emit(new(put(key)), at)
+			o.out.Emit(new(put(key)), last)
 		}
 	}
 	return true

@@ -3,6 +3,7 @@ package exec
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -13,7 +14,6 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // MatchSpec describes MATCH_RECOGNIZE. Its result has the columns of the partition, then the measures.
@@ -51,19 +51,21 @@ type Pattern = nfa.RowPattern
 
 // pending is the state of one partition. Only its rows are stored: the automaton rebuilds its runs from them.
 type pending struct {
-	waiting []rankedRow // for the watermark
-	open    nfa.Rows[rankedRow]
+	waiting []matchRow // for the watermark
+	open    nfa.Rows[matchRow]
 	seen    flow.Time // when the last row arrived, with WITHIN in processing time
+	round   uint64    // of its last visit: see match.round
+	within  alarm     // for the deadline
 }
 
 func (v *pending) empty() bool { return len(v.waiting)+len(v.open.Rows) == 0 }
 
 var pendingCoding = coding[pending]{
 	append: func(buf []byte, v *pending) []byte {
-		return appendRanked(appendRanked(appendSeen(buf, v.seen), v.waiting), v.open.Rows)
+		return appendMatchRows(appendMatchRows(appendSeen(buf, v.seen), v.waiting), v.open.Rows)
 	},
 	read: func(d *decoder, v *pending) {
-		*v = pending{seen: d.seen(), waiting: readRanked(d), open: nfa.Rows[rankedRow]{Rows: readRanked(d)}}
+		*v = pending{seen: d.seen(), waiting: readMatchRows(d), open: nfa.Rows[matchRow]{Rows: readMatchRows(d)}}
 	},
 }
 
@@ -78,7 +80,7 @@ type match struct {
 	order orderKey
 	table *table[pending]
 	emit  *Builder
-	dues  *timeservice.Timers[string, struct{}]
+	dues  *agenda
 	unit  int64
 	wm    flow.Time
 	exprs *matchExprs
@@ -86,9 +88,16 @@ type match struct {
 	// backpressure that column lags the clock, and rows that are within the pattern's time of each other would not meet.
 	idle expiry
 
-	matcher   *nfa.RowMatcher[rankedRow]
+	matcher   *nfa.RowMatcher[matchRow]
 	partition string // the key that the matcher is working on
 	ending    bool   // the input has ended, and every partition has its last timer
+	// round counts the calls of Watermark. A partition is on the agenda for each row, and one visit deals with all that are due.
+	round uint64
+
+	// Of the current batch.
+	found  distincts
+	intime []int32
+	packed []byte
 }
 
 // NewMatch returns an operator as spec says.
@@ -122,9 +131,8 @@ func (m *match) Open(ctx *operators.Context) (err error) {
 	m.order = newOrderKey(m.spec.By, m.spec.Types)
 	m.unit = MillisUnit(m.spec.Types[m.spec.By[0].Column])
 	m.exprs = newMatchExprs(&m.spec, m.rows, newRuntime(ctx.Clock))
-	rules := nfa.RowRules[rankedRow]{
-		Pattern: m.spec.Pattern, Window: flow.Time(m.spec.Within), Match: m.matched,
-		Time: func(r *rankedRow) flow.Time { return flow.Time(m.timeOf(r.row)) },
+	rules := nfa.RowRules[matchRow]{
+		Pattern: m.spec.Pattern, Window: flow.Time(m.spec.Within), Match: m.matched, Time: m.timeOf,
 	}
 	rules.Conditions, rules.Remember = m.exprs.conditions()
 	m.matcher = nfa.NewRowMatcher(rules)
@@ -135,7 +143,7 @@ func (m *match) Open(ctx *operators.Context) (err error) {
 	if m.table, err = openTable(ctx, "rows", c); err != nil {
 		return err
 	}
-	m.dues = operators.NewKeyTimers(ctx, "timers", textKey)
+	m.dues, m.table.prefetch = newKeyAgenda(ctx), prefetchPending
 	var timeout flow.Time
 	if m.spec.Clock {
 		timeout = flow.Time(m.spec.Within)
@@ -143,11 +151,13 @@ func (m *match) Open(ctx *operators.Context) (err error) {
 	m.idle.open(ctx, timeout)
 	err = m.table.openIndexes(ctx, m.spec.Within, func(key string, v *pending) {
 		m.idle.restored(key, v.seen)
-		m.timeOut(key, v)
-		for _, r := range v.waiting {
-			m.register(key, r.row)
+		if t, ok := m.deadline(v); ok {
+			m.dues.add(t, key)
 		}
-	}, timerIndex(m.dues), m.idle.keys)
+		for _, r := range v.waiting {
+			m.dues.add(m.timeOf(&r), key)
+		}
+	}, m.dues, m.idle.keys)
 	if err != nil {
 		return err
 	}
@@ -156,58 +166,87 @@ func (m *match) Open(ctx *operators.Context) (err error) {
 	return nil
 }
 
-func (m *match) timeOf(row string) int64 {
-	return FloorDiv(m.rows.integer(row, m.spec.By[0].Column), m.unit)
-}
-
-func (m *match) register(key, row string) {
-	m.dues.Register(flow.Time(m.timeOf(row)), flow.HashString(key), key, struct{}{})
-}
-
-// timeOut has a partition looked at when WITHIN is over for the match that it has begun, so that a key without more rows is forgotten.
-func (m *match) timeOut(key string, v *pending) {
-	if m.spec.Within > 0 && !m.spec.Clock && len(v.open.Rows) > 0 {
-		m.dues.Register(flow.Time(m.timeOf(v.open.Rows[0].row)+m.spec.Within), flow.HashString(key), key, struct{}{})
+func (m *match) timeOf(r *matchRow) flow.Time {
+	if !r.timed {
+		r.time, r.timed = flow.Time(FloorDiv(m.rows.integer(r.row, m.spec.By[0].Column), m.unit)), true
 	}
+	return r.time
+}
+
+// deadline is when WITHIN is over for the match that a partition has begun. It is visited then, so that a key without more rows is forgotten.
+func (m *match) deadline(v *pending) (t flow.Time, ok bool) {
+	if m.spec.Within <= 0 || m.spec.Clock || len(v.open.Rows) == 0 {
+		return 0, false
+	}
+	first := v.open.Rows[0] // a copy: a restore only reads
+	return m.timeOf(&first).Add(flow.Time(m.spec.Within)), true
+}
+
+// notLate are the rows that have a time which the watermark has not passed.
+func (m *match) notLate(b *column.Batch) []int32 {
+	times := &b.Columns[m.spec.By[0].Column]
+	m.intime = m.intime[:0]
+	for _, i := range rowsOf(b) {
+		switch {
+		case times.Null(int(i)):
+		case !m.spec.Clock && flow.Time(FloorDiv(times.Ints[i], m.unit)) <= m.wm:
+			m.ctx.Counters.LateDropped.Add(1)
+		default:
+			m.intime = append(m.intime, i)
+		}
+	}
+	return m.intime
 }
 
 func (m *match) batch(b *column.Batch, _ flow.Time) {
-	var buf []byte
-	now := m.idle.now()
-	for _, i := range rowsOf(b) {
-		if b.Columns[m.spec.By[0].Column].Null(int(i)) {
-			continue
-		}
-		buf = m.rows.Append(buf[:0], b, m.all, int(i))
-		r := rankedRow{row: string(buf)}
-		if !m.spec.Clock && flow.Time(m.timeOf(r.row)) <= m.wm {
-			m.ctx.Counters.LateDropped.Add(1)
-			continue
-		}
-		buf = m.order.append(buf[:0], b, int(i))
-		r.order = string(buf)
-		buf = m.key.Append(buf[:0], b, m.spec.Partition, int(i))
-		key := string(buf)
-		v, _ := m.table.at(key)
-		switch {
-		case m.spec.Clock:
-			v.open.Rows = append(v.open.Rows, r)
-			m.find(key, v, flow.MinTime)
-		case b.Op(int(i)).Retracts():
-			if at := slices.Index(v.waiting, r); at >= 0 {
-				v.waiting = slices.Delete(v.waiting, at, at+1)
-			}
-		default:
-			v.waiting = append(v.waiting, r)
-			m.register(key, r.row)
-		}
-		if v.empty() {
-			m.table.drop(key)
-		} else {
-			m.idle.renew(key, &v.seen, now)
+	rows := m.notLate(b)
+	if len(rows) == 0 {
+		return
+	}
+	m.found.of(m.key, b, m.spec.Partition, rows)
+	values, now := m.table.all(m.found.keys, m.found.hashes), m.idle.now()
+	for i, k := range m.found.place {
+		m.accept(m.found.keys[k], values[k], b, int(rows[i]))
+	}
+	for k, v := range values {
+		if !v.empty() {
+			m.idle.renew(m.found.keys[k], &v.seen, now)
 		}
 	}
+	m.table.sweep((*pending).empty)
 	m.emit.Flush()
+}
+
+// accept gives row i of b to its partition.
+func (m *match) accept(key string, v *pending, b *column.Batch, i int) {
+	order := m.order.append(m.packed[:0], b, i)
+	m.packed = m.rows.Append(order, b, m.all, i)
+	switch r := (matchRow{rankedRow: splitRanked(m.packed, len(order))}); {
+	case m.spec.Clock:
+		v.open.Rows = append(v.open.Rows, r)
+		m.find(key, v, flow.MinTime)
+	case b.Op(i).Retracts():
+		if at := slices.IndexFunc(v.waiting, func(w matchRow) bool { return w.rankedRow == r.rankedRow }); at >= 0 {
+			v.waiting = slices.Delete(v.waiting, at, at+1)
+		}
+	default:
+		m.dues.add(m.timeOf(&r), key)
+		v.waiting = append(v.waiting, r)
+	}
+}
+
+// prefetchPending reads what a visit of each partition needs first.
+func prefetchPending(values []*pending) {
+	var sum flow.Time
+	for _, v := range values {
+		if n := len(v.open.Rows); n > 0 {
+			sum += v.open.Rows[0].time + v.open.Rows[n/2].time + v.open.Rows[n-1].time
+		}
+		if len(v.waiting) > 0 {
+			sum += v.waiting[0].time
+		}
+	}
+	runtime.KeepAlive(sum)
 }
 
 // Watermark implements operators.Operator.
@@ -218,21 +257,26 @@ func (m *match) Watermark(w flow.Watermark) bool {
 		m.ending = true
 		m.table.each(func(key string, v *pending) {
 			if len(v.waiting) == 0 {
-				m.dues.Register(flow.MaxTime, flow.HashString(key), key, struct{}{})
+				m.dues.add(flow.MaxTime, key)
 			}
 		})
 	}
-	done := eachDue(m.ctx, m.dues, w.Time, func(key string) {
-		v, _ := m.table.at(key)
-		slices.SortStableFunc(v.waiting, func(a, b rankedRow) int { return strings.Compare(a.order, b.order) })
+	m.round++
+	done := m.table.due(m.ctx, m.dues, w.Time, (*pending).empty, func(_ flow.Time, key string, v *pending) {
+		if v.round == m.round {
+			return
+		}
+		v.round = m.round
+		slices.SortStableFunc(v.waiting, func(a, b matchRow) int { return strings.Compare(a.order, b.order) })
 		ready := 0
-		for ready < len(v.waiting) && m.timeOf(v.waiting[ready].row) <= int64(w.Time) {
+		for ready < len(v.waiting) && m.timeOf(&v.waiting[ready]) <= w.Time {
 			ready++
 		}
 		v.open.Rows = append(v.open.Rows, v.waiting[:ready]...)
 		v.waiting = slices.Delete(v.waiting, 0, ready)
-		if m.find(key, v, m.wm); v.empty() {
-			m.table.drop(key)
+		m.find(key, v, m.wm)
+		if t, ok := m.deadline(v); ok {
+			v.within.ask(m.dues, t, w.Time, key)
 		}
 	})
 	m.emit.Flush()
@@ -249,12 +293,11 @@ func (m *match) find(key string, v *pending, now flow.Time) {
 		m.ctx.Fail(connectors.Permanent(fmt.Errorf("MATCH_RECOGNIZE: %w: define the variables so that a row fits fewer of them, "+
 			"or limit the match with WITHIN", err)))
 	}
-	m.timeOut(key, v)
 }
 
 // matched emits a match, and returns the number of rows to skip. variables has the variable of each row.
-func (m *match) matched(rows []rankedRow, variables []int32) (skip int) {
-	m.emit.part(0, m.key, m.partition)
+func (m *match) matched(rows []matchRow, variables []int32) (skip int) {
+	m.emit.part(0, m.key, strings.Clone(m.partition))
 	for k := range m.spec.Measures {
 		m.emit.value(len(m.key)+k, m.exprs.measure(k, rows, variables), 0)
 	}

@@ -111,19 +111,19 @@ func bindMatchExpr(e *MatchExpr) *boundExpr {
 }
 
 // conditions returns the definitions of the variables and the function that updates memories, as in nfa.RowRules.
-func (x *matchExprs) conditions() (conditions []nfa.RowCondition[rankedRow], remember func(string, int, *rankedRow) string) {
-	conditions = make([]nfa.RowCondition[rankedRow], len(x.defines))
+func (x *matchExprs) conditions() (conditions []nfa.RowCondition[matchRow], remember func(string, int, *matchRow) string) {
+	conditions = make([]nfa.RowCondition[matchRow], len(x.defines))
 	for variable, e := range x.defines {
 		switch {
 		case e == nil:
 		case slices.ContainsFunc(e.reads, func(r boundRead) bool { return r.register >= 0 }):
-			conditions[variable].Iterative = func(r *rankedRow, memory string) bool {
+			conditions[variable].Iterative = func(r *matchRow, memory string) bool {
 				x.split(memory)
 				return x.test(variable, r)
 			}
 			remember = x.remember
 		default:
-			conditions[variable].Simple = func(r *rankedRow) bool { return x.test(variable, r) }
+			conditions[variable].Simple = func(r *matchRow) bool { return x.testOnce(variable, r) }
 		}
 	}
 	return conditions, remember
@@ -160,7 +160,7 @@ func (x *matchExprs) split(memory string) {
 }
 
 // remember returns a memory after a row has been mapped to a variable.
-func (x *matchExprs) remember(memory string, variable int, row *rankedRow) string {
+func (x *matchExprs) remember(memory string, variable int, row *matchRow) string {
 	x.load(row.row)
 	x.split(memory)
 	x.buf = x.buf[:0]
@@ -202,8 +202,21 @@ func (x *matchExprs) accumulated(r *boundRead, part string, add bool) (accs unsa
 	return accs
 }
 
+// testOnce is test for a condition without registers. Each attempt reads the rows again, so a row keeps the result.
+func (x *matchExprs) testOnce(variable int, row *matchRow) bool {
+	bit := uint16(1) << variable // 0 for a variable that is not remembered
+	if row.tested&bit != 0 {
+		return row.fits&bit != 0
+	}
+	fits := x.test(variable, row)
+	if row.tested |= bit; fits {
+		row.fits |= bit
+	}
+	return fits
+}
+
 // test reports whether a row may be mapped to a variable. If the condition has registers, the memory has been split.
-func (x *matchExprs) test(variable int, row *rankedRow) bool {
+func (x *matchExprs) test(variable int, row *matchRow) bool {
 	e := x.defines[variable]
 	x.load(row.row)
 	reset(&e.batch)
@@ -236,7 +249,7 @@ func (x *matchExprs) test(variable int, row *rankedRow) bool {
 }
 
 // measure computes a measure of a match. variables has the variable of each row.
-func (x *matchExprs) measure(k int, rows []rankedRow, variables []int32) *column.Column {
+func (x *matchExprs) measure(k int, rows []matchRow, variables []int32) *column.Column {
 	e := x.measures[k]
 	reset(&e.batch)
 	for i := range e.reads {

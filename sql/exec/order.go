@@ -91,6 +91,12 @@ func appendOrdered(buf []byte, s string) []byte {
 // rankedRow is a packed row with its orderKey.
 type rankedRow struct{ order, row string }
 
+// splitRanked copies an orderKey of so many bytes and the row behind it, in one allocation.
+func splitRanked(both []byte, orderBytes int) rankedRow {
+	s := string(both)
+	return rankedRow{s[:orderBytes], s[orderBytes:]}
+}
+
 func appendRanked(buf []byte, rows []rankedRow) []byte {
 	buf = appendInt(buf, int64(len(rows)))
 	for _, r := range rows {

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"runtime"
 	"slices"
 	"unsafe"
 
@@ -9,7 +10,6 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // OverSpec describes aggregates over the rows around each row. The result has the columns of the input, then the aggregates.
@@ -66,6 +66,12 @@ type partition struct {
 	history   *history // replaces frame and results once a decoded partition has changed
 	last      string   // the order of the last row that has its result, of a frame that does not begin with the partition
 	seen      flow.Time
+	round     uint64 // of its last visit: see over.round
+	end       alarm  // for leaveRange
+}
+
+func (v *partition) empty() bool {
+	return v.accs == nil && v.history == nil && v.waiting.len()+len(v.frame) == 0
 }
 
 // pending returns the rows that have no result yet, read-only.
@@ -100,13 +106,20 @@ type over struct {
 	floats *floatFrames // nil if all aggregates can be retracted exactly
 	table  *table[partition]
 	emit   *Builder
-	dues   *timeservice.Timers[string, struct{}]
+	dues   *agenda
 	ttl    expiry
 	unit   int64
 	wm     flow.Time
 	one    column.Batch // the current row
 	gone   column.Batch // the row that leaves the frame
 	value  column.Batch
+
+	// round counts the calls of Watermark. A partition is on the agenda for each row, and one visit deals with all that are due.
+	round uint64
+
+	// Of the current batch.
+	found  distincts
+	intime []int32
 
 	// For resultOf.
 	allValues []int
@@ -155,7 +168,7 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
+	o.dues, o.table.prefetch = newKeyAgenda(ctx), prefetchPartitions
 	o.ttl.open(ctx, o.spec.lifetime())
 	var layout any // indexes of older releases lack the timers of leaveRange
 	if o.spec.EndsWithRange() {
@@ -165,13 +178,13 @@ func (o *over) Open(ctx *operators.Context) (err error) {
 		o.ttl.restored(key, v.seen)
 		if o.spec.Time == ByWatermark {
 			for _, r := range v.pending() {
-				o.register(key, r.row)
+				o.dues.add(o.timeOf(r.row), key)
 			}
 			if o.spec.EndsWithRange() {
-				o.dues.Register(o.rangeEnd(v), flow.HashString(key), key, struct{}{})
+				o.dues.add(o.rangeEnd(v), key)
 			}
 		}
-	}, o.ttl.keys, timerIndex(o.dues).when(o.spec.Time == ByWatermark))
+	}, o.ttl.keys, o.dues.when(o.spec.Time == ByWatermark))
 	if err != nil {
 		return err
 	}
@@ -220,62 +233,85 @@ func (o *over) timeOf(row string) flow.Time {
 	return flow.Time(FloorDiv(o.rows.integer(row, o.spec.By[0].Column), o.unit))
 }
 
-func (o *over) register(key, row string) {
-	o.dues.Register(o.timeOf(row), flow.HashString(key), key, struct{}{})
+// notLate are the rows that have a time, and that the watermark has not passed if the frame begins with the partition.
+func (o *over) notLate(b *column.Batch, rows []int32) []int32 {
+	times := &b.Columns[o.spec.By[0].Column]
+	o.intime = o.intime[:0]
+	for _, i := range rows {
+		if !times.Null(int(i)) && (o.spec.Preceding >= 0 || flow.Time(FloorDiv(times.Ints[i], o.unit)) > o.wm) {
+			o.intime = append(o.intime, i)
+		}
+	}
+	o.ctx.Counters.LateDropped.Add(int64(len(rows) - len(o.intime)))
+	return o.intime
 }
 
 func (o *over) batch(b *column.Batch, _ flow.Time) {
-	var buf []byte
-	var touched []string
-	before, now := map[string]bool{}, o.ttl.now()
-	for _, i := range rowsOf(b) {
-		buf = o.rows.Append(buf[:0], b, o.all, int(i))
-		r := rankedRow{row: string(buf)}
-		if o.spec.Time == ByWatermark {
-			if c := &b.Columns[o.spec.By[0].Column]; c.Null(int(i)) || o.spec.Preceding < 0 && o.timeOf(r.row) <= o.wm {
-				o.ctx.Counters.LateDropped.Add(1)
-				continue
-			}
-		}
-		buf = o.key.Append(buf[:0], b, o.spec.Partition, int(i))
-		key := string(buf)
-		buf = o.order.append(buf[:0], b, int(i))
-		r.order = string(buf)
-		v, _ := o.table.at(key)
-		o.ttl.renew(key, &v.seen, now)
-		if o.spec.Time == ByWatermark && o.spec.Preceding >= 0 && v.last != "" && r.order <= v.last {
-			o.ctx.Counters.LateDropped.Add(1)
-			continue
-		}
-		goes := b.Ops != nil && b.Ops[i].Retracts()
-		switch {
-		case o.spec.Time == ByArrival && !goes:
-			o.next(v, []rankedRow{r})
-		case goes && o.spec.Time != ByChange:
-			v.retract(r.row)
-		case o.spec.Time == ByChange:
-			if !before[key] {
-				before[key], touched = true, append(touched, key)
-			}
-			if goes {
-				r.order = "-" + r.order // taken away when the batch is in
-			} else {
-				r.order = "+" + r.order
-			}
-			v.waiting.add(r)
-		default:
-			if v.waiting.add(r); o.spec.Time == ByWatermark {
-				o.register(key, r.row)
+	rows := rowsOf(b)
+	if o.spec.Time == ByWatermark {
+		rows = o.notLate(b, rows)
+	}
+	if len(rows) == 0 {
+		return
+	}
+	o.found.of(o.key, b, o.spec.Partition, rows)
+	values, now := o.table.all(o.found.keys, o.found.hashes), o.ttl.now()
+	for k, v := range values {
+		o.ttl.renew(o.found.keys[k], &v.seen, now)
+	}
+	for i, k := range o.found.place {
+		o.accept(o.found.keys[k], values[k], b, int(rows[i]))
+	}
+	if o.spec.Time == ByChange {
+		for _, v := range values {
+			if o.change(v); v.history.rows.len() == 0 {
+				*v = partition{}
 			}
 		}
 	}
-	for _, key := range touched {
-		v, _ := o.table.at(key)
-		if o.change(v); v.history.rows.len() == 0 {
-			o.table.drop(key)
-		}
-	}
+	o.table.sweep((*partition).empty)
 	o.emit.Flush()
+}
+
+// accept gives row i of b to its partition.
+func (o *over) accept(key string, v *partition, b *column.Batch, i int) {
+	goes, buf := b.Op(i).Retracts(), o.packed[:0]
+	switch {
+	case o.spec.Time != ByChange:
+	case goes:
+		buf = append(buf, '-') // taken away when the batch is in
+	default:
+		buf = append(buf, '+')
+	}
+	buf = o.order.append(buf, b, i)
+	o.packed = o.rows.Append(buf, b, o.all, i)
+	r := splitRanked(o.packed, len(buf))
+	switch {
+	case o.spec.Time == ByWatermark && o.spec.Preceding >= 0 && v.last != "" && r.order <= v.last:
+		o.ctx.Counters.LateDropped.Add(1)
+	case o.spec.Time == ByArrival && !goes:
+		o.advance(v, []rankedRow{r}, o.insert)
+	case goes && o.spec.Time != ByChange:
+		v.retract(r.row)
+	default:
+		if v.waiting.add(r); o.spec.Time == ByWatermark {
+			o.dues.add(o.timeOf(r.row), key)
+		}
+	}
+}
+
+// prefetchPartitions reads what a visit of each partition needs first.
+func prefetchPartitions(values []*partition) {
+	var sum byte
+	for _, v := range values {
+		if v.accs != nil {
+			sum += *(*byte)(v.accs)
+		}
+		if n := len(v.frame); n > 0 {
+			sum += v.frame[0].row[0] + byte(len(v.frame[n-1].row))
+		}
+	}
+	runtime.KeepAlive(sum)
 }
 
 // load has the current row be that of to.
@@ -286,15 +322,9 @@ func (o *over) load(to *column.Batch, row string) {
 	o.aggs.use(to)
 }
 
-// next gives rows their results, which have equal places in the order.
-func (o *over) next(v *partition, rows []rankedRow) {
-	o.advance(v, rows, func(row, result string) {
-		o.emit.part(0, o.rows, row)
-		o.emit.part(len(o.rows), o.vals, result)
-		o.emit.end(operators.Insert)
-	})
-}
+func (o *over) insert(row, result string) { o.give(operators.Insert, row, result) }
 
+// advance gives rows their results, which have equal places in the order.
 func (o *over) advance(v *partition, rows []rankedRow, give func(row, result string)) {
 	if v.accs == nil {
 		v.accs = o.aggs.make()
@@ -388,34 +418,37 @@ func (o *over) inOrder(v *partition, rows []rankedRow, give func(row, result str
 func (o *over) Watermark(w flow.Watermark) bool {
 	o.wm = max(o.wm, w.Time)
 	if o.spec.Time == AtTheEnd && w.Time == flow.MaxTime && o.dues.Len() == 0 { // else it goes on after a pause
-		o.table.each(func(key string, _ *partition) { o.dueNow(key) })
+		o.table.each(func(key string, _ *partition) { o.dues.add(o.wm, key) })
 	}
+	o.round++
 	now := o.ttl.now()
-	done := eachDue(o.ctx, o.dues, w.Time, func(key string) {
-		v, _ := o.table.at(key)
-		o.ttl.renew(key, &v.seen, now)
-		v.settle()
-		ready := v.waiting.take(byOrder, func(r rankedRow) bool { return o.spec.Time != ByWatermark || o.timeOf(r.row) <= w.Time })
-		if o.spec.Reverse {
-			slices.Reverse(ready)
-		}
-		o.inOrder(v, ready, func(row, result string) { o.give(operators.Insert, row, result) })
-		if len(ready) > 0 && o.spec.Preceding >= 0 {
-			v.last = ready[len(ready)-1].order
-		}
-		if o.spec.Time == AtTheEnd {
-			o.table.drop(key)
-		} else if o.spec.EndsWithRange() {
-			o.leaveRange(key, v, w.Time)
+	done := o.table.due(o.ctx, o.dues, w.Time, (*partition).empty, func(_ flow.Time, key string, v *partition) {
+		if v.round != o.round {
+			v.round = o.round
+			o.ttl.renew(key, &v.seen, now)
+			o.visit(key, v, w.Time)
 		}
 	})
 	o.emit.Flush()
 	return done
 }
 
-// dueNow has a partition worked out at once.
-func (o *over) dueNow(key string) {
-	o.dues.Register(o.wm, flow.HashString(key), key, struct{}{})
+// visit gives the rows of a partition that are due their results.
+func (o *over) visit(key string, v *partition, watermark flow.Time) {
+	v.settle()
+	ready := v.waiting.take(byOrder, func(r rankedRow) bool { return o.spec.Time != ByWatermark || o.timeOf(r.row) <= watermark })
+	if o.spec.Reverse {
+		slices.Reverse(ready)
+	}
+	o.inOrder(v, ready, o.insert)
+	if len(ready) > 0 && o.spec.Preceding >= 0 {
+		v.last = ready[len(ready)-1].order
+	}
+	if o.spec.Time == AtTheEnd {
+		*v = partition{}
+	} else if o.spec.EndsWithRange() {
+		o.leaveRange(key, v, watermark)
+	}
 }
 
 // ProcessingTime implements operators.Operator.

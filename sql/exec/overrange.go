@@ -42,14 +42,14 @@ func (o *over) rangeEnd(v *partition) flow.Time {
 	return flow.Time(FloorDiv(int64(last), int64(step)) * int64(step)).Add(step - 1).Add(lifetime)
 }
 
-// leaveRange drops a partition if the watermark has passed its range, and otherwise has it visited at that time.
+// leaveRange empties a partition if the watermark has passed its range, and otherwise has it visited at that time.
 func (o *over) leaveRange(key string, v *partition, watermark flow.Time) {
 	switch end := o.rangeEnd(v); {
 	case v.waiting.len() > 0: // their timers lead here again
 	case end <= watermark:
-		o.table.drop(key)
+		*v = partition{}
 	default:
-		o.dues.Register(end, flow.HashString(key), key, struct{}{})
+		v.end.ask(o.dues, end, watermark, key)
 	}
 }
 

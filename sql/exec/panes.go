@@ -83,7 +83,7 @@ func (o *panes) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // Open implements operators.Operator.
 func (o *panes) Open(ctx *operators.Context) (err error) {
 	o.ctx, o.fired, o.dues, o.aggs = ctx, ctx.RestoredWatermark, newAgenda(ctx), openAggregator(ctx, o.spec.Aggregates)
-	if o.byClock() {
+	if o.dues.stepwise = true; o.byClock() {
 		o.fired = flow.MinTime
 	}
 	o.finals = newFinals(o.key, &o.aggs, &o.out)

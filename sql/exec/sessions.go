@@ -79,6 +79,7 @@ func (o *sessions) Open(ctx *operators.Context) (err error) {
 	if o.table, err = openTable(ctx, "sessions", o.coding()); err != nil {
 		return err
 	}
+	o.dues.stepwise = true
 	err = o.table.openIndexes(ctx, nil, func(key string, v *openSessions) { o.dues.add(v.due, key) }, o.dues)
 	if err != nil {
 		return err

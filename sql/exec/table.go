@@ -23,6 +23,8 @@ var textKey = func() codec.Key[string] {
 type table[V any] struct {
 	*state.Table[string, V]
 	name string
+	// prefetch, if it is set, reads the memory that some values point to before due visits them, so that the cache misses overlap.
+	prefetch func(values []*V)
 
 	// Of the last call of all.
 	keys   []string
@@ -68,10 +70,14 @@ func (t *table[V]) sweep(empty func(v *V) bool) {
 // It returns false when it pauses.
 func (t *table[V]) due(ctx *operators.Context, a *agenda, now flow.Time, empty func(v *V) bool, visit func(at flow.Time, key string, v *V)) (done bool) {
 	visited := 0
-	for at, ok := a.take(now); ok; at, ok = a.take(now) {
-		for k, v := range t.all(a.keys, a.hashes) {
+	for a.take(now) {
+		values := t.all(a.keys, a.hashes)
+		if t.prefetch != nil {
+			t.prefetch(values)
+		}
+		for k, v := range values {
 			if !empty(v) {
-				visit(at, a.keys[k], v)
+				visit(a.times[k], a.keys[k], v)
 			}
 		}
 		visited += len(a.keys)

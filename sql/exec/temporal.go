@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/state"
-	"github.com/weirstream/weir/timeservice"
 )
 
 // TemporalSpec describes a join of rows with the version of a table that was valid at their time: input 0 has the rows,
@@ -30,7 +29,10 @@ type versions struct {
 	waiting backlog[version]
 	known   []version
 	seen    flow.Time
+	round   uint64 // of its last visit: see temporal.round
 }
+
+func (v *versions) empty() bool { return v.waiting.len()+len(v.known) == 0 }
 
 type version struct {
 	time flow.Time
@@ -76,7 +78,9 @@ type temporal struct {
 	pair  *Builder
 	pass  bool
 	ttl   expiry
-	dues  *timeservice.Timers[string, struct{}]
+	dues  *agenda
+	// round counts the calls of Watermark. A key is on the agenda for each row, and one visit deals with all that are due.
+	round uint64
 }
 
 // NewTemporal returns an operator as spec says. Its result has the columns of the left, then those of the right.
@@ -110,10 +114,10 @@ func (o *temporal) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.dues = operators.NewKeyTimers(ctx, "timers", textKey)
+	o.dues = newKeyAgenda(ctx)
 	o.ttl.open(ctx, o.spec.Right.TTL)
 	const layout = "deletes" // indexes of older releases have no timers for the deletes that these kept
-	if err = o.table.openIndexes(ctx, layout, o.restored, timerIndex(o.dues), o.ttl.keys); err != nil {
+	if err = o.table.openIndexes(ctx, layout, o.restored, o.dues, o.ttl.keys); err != nil {
 		return err
 	}
 	o.ttl.arm()
@@ -125,11 +129,11 @@ func (o *temporal) Open(ctx *operators.Context) (err error) {
 func (o *temporal) restored(key string, v *versions) {
 	o.ttl.restored(key, v.seen)
 	for _, r := range v.waiting.all() {
-		o.due(key, r.time)
+		o.dues.add(r.time, key)
 	}
 	for i, r := range v.known {
 		if i > 0 || r.gone {
-			o.due(key, r.time)
+			o.dues.add(r.time, key)
 		}
 	}
 }
@@ -146,18 +150,14 @@ func (o *temporal) coding() coding[versions] {
 	}
 }
 
-func (o *temporal) due(key string, t flow.Time) {
-	o.dues.Register(t, flow.HashString(key), key, struct{}{})
-}
-
 func (o *temporal) left(b *column.Batch, _ flow.Time) {
-	var buf []byte
+	var buf, packed []byte
 	now := o.ttl.now()
 	for _, i := range rowsOf(b) {
 		buf = o.keys[0].Append(buf[:0], b, o.spec.Left.Keys, int(i))
-		key := string(buf)
-		buf = o.rows[0].Append(buf[:0], b, o.all[0], int(i))
-		row := version{row: string(buf), gone: b.Op(int(i)).Retracts()}
+		key := view(buf)
+		packed = o.rows[0].Append(packed[:0], b, o.all[0], int(i))
+		row := version{row: string(packed), gone: b.Op(int(i)).Retracts()}
 		if o.spec.Now {
 			var v versions
 			if at := o.table.find(key); at != nil && !o.keys[0].anyNull(key) {
@@ -173,7 +173,7 @@ func (o *temporal) left(b *column.Batch, _ flow.Time) {
 		v, _ := o.table.at(key)
 		o.ttl.renew(key, &v.seen, now)
 		v.waiting.add(row)
-		o.due(key, row.time)
+		o.dues.add(row.time, key)
 	}
 	o.emit.Flush()
 }
@@ -212,7 +212,7 @@ func (o *temporal) right(b *column.Batch, _ flow.Time) {
 		} else {
 			v.known = slices.Insert(v.known, at, r)
 		}
-		o.due(key, r.time) // old versions go then
+		o.dues.add(r.time, key) // old versions go then
 	}
 }
 
@@ -250,8 +250,12 @@ func (o *temporal) join(row version, known []version) {
 // Watermark implements operators.Operator: what has waited for it is joined.
 func (o *temporal) Watermark(w flow.Watermark) bool {
 	now := o.ttl.now()
-	done := eachDue(o.ctx, o.dues, w.Time, func(key string) {
-		v, _ := o.table.at(key)
+	o.round++
+	done := o.table.due(o.ctx, o.dues, w.Time, (*versions).empty, func(_ flow.Time, key string, v *versions) {
+		if v.round == o.round {
+			return
+		}
+		v.round = o.round
 		known := v.known
 		if o.keys[0].anyNull(key) {
 			known = nil
@@ -272,9 +276,7 @@ func (o *temporal) Watermark(w flow.Watermark) bool {
 		} else {
 			v.known = slices.Delete(v.known, 0, old)
 		}
-		if v.waiting.len()+len(v.known) == 0 {
-			o.table.drop(key)
-		} else {
+		if !v.empty() {
 			o.ttl.renew(key, &v.seen, now)
 		}
 	})

@@ -366,7 +366,7 @@ func (o *normalize) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 func (m *match) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	m.out.hold(t, 0, v, m.spec.Partition, 0, "for the next match of its partition")
 	showKey(t, m.table, v, m.spec.Types, m.spec.Partition, func(kept *pending, show showFunc) {
-		show("waiting", shownRanked(kept.waiting, m.spec.Types))
-		show("matching", shownRanked(kept.open.Rows, m.spec.Types))
+		show("waiting", shownRanked(rankedOf(kept.waiting), m.spec.Types))
+		show("matching", shownRanked(rankedOf(kept.open.Rows), m.spec.Types))
 	})
 }
