@@ -27,6 +27,7 @@ var caches = map[string]string{
 	"operators/window_slices.go": "the running aggregate of sliding windows",
 	"sql/exec/windowjoin.go":     "rows that are held as columns until their window ends",
 	"sql/exec/rank.go":           "memory that the rows of many keys share",
+	"sql/exec/agenda.go":         "the write buffer of timers, which is smaller beside a memory budget",
 }
 
 // checkSeam reports an operator that knows of a disk.
