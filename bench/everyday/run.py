@@ -45,7 +45,7 @@ def arguments() -> argparse.Namespace:
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("--flink", metavar="PYTHON", required=True, help="a Python that has PyFlink")
     p.add_argument("--inputs", default="files,Kafka", help="where the tables are read from (default: %(default)s)")
-    p.add_argument("--queries", default=",".join(GROUPS), help="names of queries, or of groups (default: %(default)s)")
+    p.add_argument("--queries", default="core", help="names of queries, or of groups (default: %(default)s)")
     p.add_argument("--clicks", type=int, default=500_000, help="rows of the largest table (default: %(default)s)")
     p.add_argument("--weir", default="bin/node", help="the binary (default: %(default)s)")
     p.add_argument("--data", type=Path, default=Path("out/everyday"), help="keeps the generated data (default: %(default)s)")
