@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// plainInts writes whole numbers byte by byte, as the format is defined.
+// plainInts writes integers byte by byte, as the format is defined.
 func plainInts(values []int64) []byte {
 	low, width := slices.Min(values), 0
 	for span := uint64(slices.Max(values) - low); span > 0; span >>= 8 {

@@ -18,8 +18,8 @@ import (
 //	rows, columns      as uvarints
 //	flags              1: ops, 2: times
 //	each column        1: Ints, 2: Floats, 4: Texts, 8: Nulls; then these in that order
-//	whole numbers      the lowest as a varint, the width of the rest in bytes, and what each is above the lowest
-//	texts              the lengths, as whole numbers; then the bytes
+//	integers      the lowest as a varint, the width of the rest in bytes, and what each is above the lowest
+//	texts              the lengths, as integers; then the bytes
 type Codec struct{}
 
 func init() {
@@ -124,7 +124,7 @@ func appendInts[T ~int64](buf []byte, values []T, rows []int32) []byte {
 	return room[:at]
 }
 
-// appendRange writes what precedes n whole numbers, and returns their width. It leaves room to write each as a whole word, of which
+// appendRange writes what precedes n integers, and returns their width. It leaves room to write each as a whole word, of which
 // the next one overwrites the unused part.
 func appendRange(buf []byte, low, high int64, n int) (_ []byte, width int) {
 	width = (bits.Len64(uint64(high-low)) + 7) / 8
@@ -231,7 +231,7 @@ func (r *wire) take(n int) []byte {
 	return b
 }
 
-// packedInts are whole numbers as they are stored.
+// packedInts are integers as they are stored.
 type packedInts struct {
 	low, mask uint64
 	width     int
@@ -251,7 +251,7 @@ func (p *packedInts) nearEnd(i int) int64 {
 	return int64(p.low + binary.LittleEndian.Uint64(word[:])&p.mask)
 }
 
-// packed takes n whole numbers, of which there is at least one.
+// packed takes n integers, of which there is at least one.
 func (r *wire) packed(n int) packedInts {
 	low, size := binary.Varint(r.buf)
 	if size <= 0 || size >= len(r.buf) || r.buf[size] > 8 {

@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/node/settings"
 )
 
-// Warnings are what the submitter of a job should know about how it suits this cluster.
+// Warnings returns warnings about running a job on this cluster, for its submitter.
 func (d *Dispatcher) Warnings(j metadata.Job) []string {
 	warnings, o := d.sharedPlaces(j), OptionsOf(j)
 	backend := cmp.Or(o.Backend, d.Set.StateBackend)
