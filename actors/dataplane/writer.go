@@ -12,7 +12,7 @@ const (
 	spareBuffers = 32
 	// keptBytes is the largest buffer that is kept.
 	keptBytes = 256 << 10
-	// smallBytes is what a buffer begins with. A message up to that size is copied behind the previous one, if there is room.
+	// smallBytes is the initial size of a buffer. A message up to that size is appended to the previous buffer, if it has capacity.
 	smallBytes = 16 << 10
 	// vectorBuffers is how many buffers are written with one call; the system takes no more than 1,024.
 	vectorBuffers = 256

@@ -160,7 +160,7 @@ chunk:
 	ADDQ  $32, AX
 	CMPQ  AX, CX
 	JLT   chunk
-	MOVQ  CX, AX  // the last chunk overlaps the one before it
+	MOVQ  CX, AX  // the last chunk overlaps the previous one
 
 last:
 	PLAIN
@@ -216,7 +216,7 @@ GLOBL secondHigh<>(SB), RODATA|NOPTR, $16
 TEXT ·validAVX2(SB), NOSPLIT, $0-25
 	MOVQ    b_base+0(FP), SI
 	MOVQ    b_len+8(FP), CX
-	LEAQ    -32(SI)(CX*1), CX // the last chunk, which overlaps the one before it
+	LEAQ    -32(SI)(CX*1), CX // the last chunk, which overlaps the previous one
 	VMOVDQU (CX), Y0
 	MOVQ    SI, AX
 
