@@ -173,7 +173,8 @@ func (m *match) timeOf(r *matchRow) flow.Time {
 	return r.time
 }
 
-// deadline is when WITHIN is over for the match that a partition has begun. It is visited then, so that a key without more rows is forgotten.
+// deadline is when WITHIN is over for the match that a partition has begun.
+// The partition is visited then, so that a key without more rows is forgotten.
 func (m *match) deadline(v *pending) (t flow.Time, ok bool) {
 	if m.spec.Within <= 0 || m.spec.Clock || len(v.open.Rows) == 0 {
 		return 0, false
