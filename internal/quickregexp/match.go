@@ -46,9 +46,7 @@ func (m *matcher) search(at int) bool {
 			}
 			at += skipped
 		} else {
-			for at < len(s) && !first[s[at]] {
-				at++
-			}
+			at = first.index(s, at)
 		}
 		if m.groups[0] = at; m.match(m.start, at) {
 			return true
@@ -70,9 +68,25 @@ func (m *matcher) search(at int) bool {
 	}
 }
 
+// index returns the first position from at on whose byte is in the set, or len(s).
+func (s *byteSet) index(text string, at int) int {
+	for ; uint(at) < uint(len(text)); at++ {
+		if s[text[at]] {
+			break
+		}
+	}
+	return at
+}
+
 // longest returns the end and the length of the run of up to most characters of a class that begins at at.
 func (m *matcher) longest(c *class, at, most int) (end, count int) {
 	s := m.text
+	if most == unlimited {
+		for end = at; end < len(s) && c.ascii[s[end]]; {
+			end++
+		}
+		count, at = end-at, end
+	}
 	for end = at; count != most && end < len(s); count++ {
 		if c.ascii[s[end]] {
 			end++

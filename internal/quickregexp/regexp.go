@@ -57,6 +57,16 @@ func (re *Regexp) Find(s string) []int {
 	return re.std.FindStringSubmatchIndex(s)
 }
 
+// Matches is MatchString of package regexp.
+func (re *Regexp) Matches(s string) bool {
+	if re.begin(s) {
+		if found := re.matcher.search(0); found || !re.matcher.gaveUp() {
+			return found
+		}
+	}
+	return re.std.MatchString(s)
+}
+
 // FindAll is FindAllStringSubmatchIndex of package regexp.
 func (re *Regexp) FindAll(s string, most int) [][]int {
 	if !re.begin(s) {

@@ -19,8 +19,12 @@ func compare(t *testing.T, pattern string, texts ...string) bool {
 		if got, want := re.Find(text), re.std.FindStringSubmatchIndex(text); !slices.Equal(got, want) {
 			t.Fatalf("%q in %.200q: %v, want %v", pattern, text, got, want)
 		}
+		if got := re.Matches(text); got != re.std.MatchString(text) {
+			t.Fatalf("%q matches %.200q: %v", pattern, text, got)
+		}
 		for _, most := range []int{-1, 2} {
-			if got, want := re.FindAll(text, most), re.std.FindAllStringSubmatchIndex(text, most); !slices.EqualFunc(got, want, slices.Equal) {
+			got, want := re.FindAll(text, most), re.std.FindAllStringSubmatchIndex(text, most)
+			if !slices.EqualFunc(got, want, slices.Equal) {
 				t.Fatalf("up to %d of %q in %.200q: %v, want %v", most, pattern, text, got, want)
 			}
 		}

@@ -3,8 +3,6 @@ package expr
 import (
 	"net/url"
 	"reflect"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"unsafe"
@@ -12,25 +10,6 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
-
-func FuzzPrefilterEqualsRegexp(f *testing.F) {
-	for _, pattern := range []string{`(Chrome|Edg)/([0-9]+)`, `(?i)k(x)?`, `[0-9]+$`, `\bb|a`, `a*`, `(a|b)*c`, `ä|\x{fffd}`, `a|\Qb`} {
-		for _, text := range []string{"", "C E Chrome/x Edg/12 3", "\u212a K", "CCCCCCCCCChrome/1", "abababababab abc", "\xc3 ä\xff", "cb"} {
-			f.Add(pattern, text)
-		}
-	}
-	f.Fuzz(func(t *testing.T, pattern, text string) {
-		re, err := regexp.Compile(pattern)
-		if err != nil {
-			return
-		}
-		if filter := newPrefilter(re); filter != nil {
-			if got, want := filter.first(re, text), re.FindStringSubmatchIndex(text); !slices.Equal(got, want) {
-				t.Errorf("%q in %q: %v, want %v", pattern, text, got, want)
-			}
-		}
-	})
-}
 
 func FuzzPlainURLAndLower(f *testing.F) {
 	for _, s := range []string{

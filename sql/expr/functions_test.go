@@ -49,7 +49,8 @@ func clicks() (*Scope, *column.Batch) {
 		add("ts", ts, at)
 		add("d", types.Of(types.Date), 20_000+r.Int64N(1000))
 		add("tags", arrayOf(text), []types.Value{pick("new", "sale"), pick("gift", "sale", "größe"), id[:4]})
-		add("labels", types.Type{Kind: types.Map, Key: &text, Elem: &text}, []types.Entry{{Key: "id", Value: id}, {Key: "kind", Value: kind}})
+		labels := []types.Entry{{Key: "id", Value: id}, {Key: "kind", Value: kind}}
+		add("labels", types.Type{Kind: types.Map, Key: &text, Elem: &text}, labels)
 		b.Row(0, values...)
 	}
 	batch := b.Take()
@@ -102,7 +103,8 @@ func TestRowsOfABatchAreIndependent(t *testing.T) {
 		all := Compile(e, nil)(batch, batch.Selected())
 		for r := 0; r < batch.N; r += 73 {
 			alone := Compile(e, nil)(batch, []int32{int32(r)})
-			if got, want := types.Text(e.Type(), all.Value(e.Type(), r), nil), types.Text(e.Type(), alone.Value(e.Type(), r), nil); got != want {
+			got, want := types.Text(e.Type(), all.Value(e.Type(), r), nil), types.Text(e.Type(), alone.Value(e.Type(), r), nil)
+			if got != want {
 				t.Fatalf("%s, row %d: %s in a batch, but %s alone", text, r, got, want)
 			}
 		}

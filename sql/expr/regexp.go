@@ -9,23 +9,19 @@ import (
 	"unicode/utf8"
 
 	"github.com/dlclark/regexp2"
+
+	"github.com/weirstream/weir/internal/quickregexp"
 )
 
-// pattern is a regular expression as Java reads it. Most are Go's own, whose time grows with the text and no faster. Those that look
-// around or back need the other library, which tries all ways.
+// pattern is a regular expression as Java reads it, for one goroutine. Most are in Go's syntax, and take time linear in the text.
+// Those that look around or back need the other library, which tries all ways. A match is valid until the next search.
 type pattern struct {
-	quick *regexp.Regexp
+	quick *quickregexp.Regexp
 	full  *regexp2.Regexp
 	n     int // groups
-	// filter is for a quick pattern; nil for none.
-	filter *prefilter
-	uses   int
 	// empty is the match of an empty text, for a quick pattern that has such a match at every place; else nil.
 	empty []int
 }
-
-// usesBeforeFilter keeps a pattern that changes with every row from paying for a prefilter.
-const usesBeforeFilter = 32
 
 // maxMatch is how long a pattern that looks around may take for one text.
 const maxMatch = 5 * time.Second
@@ -48,11 +44,11 @@ var (
 
 func compilePattern(s string) (*pattern, error) {
 	s = classes.Replace(s)
-	quick, err := regexp.Compile(s)
+	quick, err := quickregexp.Compile(s)
 	if err == nil && !intersected.MatchString(s) {
-		p := &pattern{quick: quick, n: quick.NumSubexp()}
+		p := &pattern{quick: quick, n: quick.Groups()}
 		if !anchored.MatchString(s) {
-			p.empty = quick.FindStringSubmatchIndex("")
+			p.empty = slices.Clone(quick.Find(""))
 		}
 		return p, nil
 	}
@@ -71,10 +67,10 @@ func compilePattern(s string) (*pattern, error) {
 // has no part in it.
 func (p *pattern) find(s string, most int) [][]int {
 	if p.empty != nil && most < 0 {
-		return p.withEmpty(p.quick.FindAllStringSubmatchIndex(s, most))
+		return p.withEmpty(p.quick.FindAll(s, most))
 	}
 	if p.quick != nil {
-		return p.quick.FindAllStringSubmatchIndex(s, most)
+		return p.quick.FindAll(s, most)
 	}
 	at := func(i int) int { return i } // of a character, its byte
 	if utf8.RuneCountInString(s) != len(s) {
@@ -103,14 +99,8 @@ func (p *pattern) find(s string, most int) [][]int {
 
 // first is the first match of find, or nil.
 func (p *pattern) first(s string) []int {
-	if p.uses++; p.uses == usesBeforeFilter && p.quick != nil {
-		p.filter = newPrefilter(p.quick)
-	}
-	switch {
-	case p.filter != nil:
-		return p.filter.first(p.quick, s)
-	case p.quick != nil:
-		return p.quick.FindStringSubmatchIndex(s)
+	if p.quick != nil {
+		return p.quick.Find(s)
 	}
 	if all := p.find(s, 1); all != nil {
 		return all[0]
@@ -136,8 +126,8 @@ func (p *pattern) withEmpty(found [][]int) (all [][]int) {
 }
 
 func (p *pattern) matches(s string) bool {
-	if p.quick != nil && p.filter == nil && p.uses >= usesBeforeFilter {
-		return p.quick.MatchString(s)
+	if p.quick != nil {
+		return p.quick.Matches(s)
 	}
 	return p.first(s) != nil
 }
