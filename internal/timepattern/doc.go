@@ -1,7 +1,8 @@
 // Package timepattern formats and parses times by Java's patterns, such as yyyy-MM-dd HH:mm:ss.SSS. SQL functions and the options of
 // connectors share it. Names and weeks are those of the locale en-US, and the calendar is the proleptic Gregorian one.
 //
-// Read pattern.go, then format.go and parse.go. testdata/Cases.java generates the results of Java that the tests compare with.
+// Read pattern.go, then format.go and parse.go. fixed.go has their short cut for the usual patterns.
+// testdata/Cases.java generates the results of Java that the tests compare with.
 //
 // A Pattern is immutable, so goroutines may share it.
 //

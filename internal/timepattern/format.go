@@ -7,6 +7,11 @@ import (
 
 // Format returns the text of t, in t's location.
 func (p *Pattern) Format(t time.Time) string {
+	if p.layout != nil {
+		if text, ok := p.layout.format(t); ok {
+			return text
+		}
+	}
 	var room [64]byte
 	b := room[:0]
 	for i := range p.fields {

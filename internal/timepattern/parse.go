@@ -59,6 +59,11 @@ type parser struct {
 
 // Parse reads a time. local, which may be nil, resolves abbreviations such as CST that several zones use.
 func (p *Pattern) Parse(text string, local *time.Location) (_ Parsed, ok bool) {
+	if p.layout != nil {
+		if at, ok := p.layout.parse(text, p.dialect); ok {
+			return Parsed{Clock: at}, true
+		}
+	}
 	s := parser{dialect: p.dialect, rest: text, local: local}
 	s.values[year], s.values[era], s.values[month], s.values[day] = 1970, 1, 1, 1
 	if !s.fields(p.fields) || s.rest != "" && p.dialect != SimpleDateFormat {

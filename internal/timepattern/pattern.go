@@ -26,6 +26,7 @@ type Pattern struct {
 	fields  []field
 	dialect Dialect
 	unit    time.Duration
+	layout  *layout // nil unless all numbers are at fixed places
 }
 
 // field is a run of one letter, a literal, or the start of an optional section.
@@ -95,6 +96,7 @@ func Compile(pattern string, d Dialect) (*Pattern, error) {
 		closeSection()
 	}
 	p.linkNumbers()
+	p.layout = newLayout(p.fields)
 	return p, nil
 }
 
