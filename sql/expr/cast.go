@@ -94,13 +94,23 @@ func compileCast(c *Call, args []Kernel, env *Env) Kernel {
 	}
 	f := convert(from, to, env.zone())
 	try := c.Name == "TRY_CAST"
-	return rowByRow(c, args, valueFunc(func(r *row) types.Value {
+	general := func(r *row) types.Value {
 		v, msg := f(r.value(0))
 		if msg != "" && !try {
 			c.fail("write TRY_CAST to get NULL instead", "%s", msg)
 		}
 		return v
-	}), true)
+	}
+	invalid := func(r *row) {
+		if !try {
+			general(r) // fails with the message
+		}
+		r.setNull()
+	}
+	if unboxed := unboxedCast(from, to, invalid); unboxed != nil {
+		return rowByRow(c, args, unboxed, true)
+	}
+	return rowByRow(c, args, valueFunc(general), true)
 }
 
 // converter makes a value, which is not null, one of another type. The text is what is wrong with the value; empty for nothing. A
@@ -280,8 +290,7 @@ func toDecimal(from, to types.Type) converter {
 		}
 	case from.IsFloating():
 		return func(v types.Value) (types.Value, string) { // a FLOAT shows what it has beyond its own digits
-			x, ok, fits := types.ParseDecimal(types.FloatText(v.(float64), 64), to.Scale, to.Precision)
-			return null(x, ok && fits)
+			return null(doubleToDecimal(v.(float64), to.Scale, to.Precision))
 		}
 	case from.Kind == types.Decimal:
 		return func(v types.Value) (types.Value, string) {
@@ -291,6 +300,15 @@ func toDecimal(from, to types.Type) converter {
 	return func(v types.Value) (types.Value, string) {
 		return null(types.Of128(v.(int64)).Rescale(0, to.Scale, to.Precision))
 	}
+}
+
+// doubleToDecimal rounds f as it is written. It reports false if the result has no room.
+func doubleToDecimal(f float64, scale, precision int) (types.Int128, bool) {
+	if math.IsNaN(f) || math.IsInf(f, 0) {
+		return types.Int128{}, false
+	}
+	digits, written := shortestDigits(f)
+	return types.Of128(digits).Rescale(written, scale, precision)
 }
 
 func toTemporal(from, to types.Type, zone *time.Location) converter {

@@ -2,7 +2,8 @@
 // kernels, which are loops over columns.
 //
 // Reading order: expr.go (the tree), scope.go, bind.go, compile.go. Then arithmetic.go, compare.go, logic.go and
-// cast.go, which have specialized loops, and function.go, which calls all other functions row by row.
+// cast.go, which have specialized loops, and function.go, which calls all other functions row by row. packed.go has the
+// helpers of those for collections.
 //
 // A kernel is used by one goroutine. Invariants:
 //

@@ -14,7 +14,7 @@ import (
 func FuzzPlainURLAndLower(f *testing.F) {
 	for _, s := range []string{
 		"https://Shop.example/c/1?a=%zz&b=2?", "http://a?x", "http://a/%zz?x=1", "http://a:x/", "http://u@a/", "http://a/b#%z", "http://",
-		"http:///a b", "http://a/\x7f", "@AZ[`az{ ABCDEFGHÄ",
+		"http:///a b", "http://a//-_.~$&+,/:;=@", "http://a/\x7f", "@AZ[`az{ ABCDEFGHÄ",
 	} {
 		f.Add(s)
 	}
@@ -22,9 +22,10 @@ func FuzzPlainURLAndLower(f *testing.F) {
 		if got := lower(s); got != strings.ToLower(s) {
 			t.Errorf("%q in lower case is %q", s, got)
 		}
-		if host, query, ok := splitPlainURL(s); ok {
-			if u, err := url.Parse(s); err != nil || u.Hostname() != host || u.RawQuery != query {
-				t.Errorf("%q has host %q and query %q, but url.Parse gives %#v, %v", s, host, query, u, err)
+		if host, path, query, ok := splitPlainURL(s); ok {
+			u, err := url.Parse(s)
+			if err != nil || u.Hostname() != host || u.RawQuery != query || inPaths.all(path) && u.EscapedPath() != path {
+				t.Errorf("%q has host %q, path %q and query %q, but url.Parse gives %#v, %v", s, host, path, query, u, err)
 			}
 		}
 	})

@@ -10,13 +10,8 @@ import (
 
 func init() {
 	count := intFunc(func(r *row) int64 {
-		switch v := r.value(0).(type) {
-		case []types.Value:
-			return int64(len(v))
-		case []types.Entry:
-			return int64(len(v))
-		}
-		return 0
+		u := types.NewUnpacker(r.text(0))
+		return int64(u.Count())
 	})
 	define("CARDINALITY(array) int", count)
 	define("CARDINALITY(map) int", count)
@@ -31,56 +26,38 @@ func init() {
 		}
 		return list[0]
 	}), returns(func(args []Expr) types.Type { return *args[0].Type().Elem }))
-	define("ARRAY_DISTINCT(array) first", valueFunc(func(r *row) types.Value { return distinctOf(r, r.list(0)) }))
-	define("ARRAY_REVERSE(array) first", valueFunc(func(r *row) types.Value {
-		list := r.list(0)
+	define("ARRAY_DISTINCT(array) first", textFunc(func(r *row) string { return r.packArray(distinctElements(r.elements(0))) }))
+	define("ARRAY_REVERSE(array) first", textFunc(func(r *row) string {
+		list := r.elements(0)
 		slices.Reverse(list)
-		return list
+		return r.packArray(list)
 	}))
-	define("ARRAY_SLICE(array, int[, int]) first", valueFunc(slice))
+	define("ARRAY_SLICE(array, int[, int]) first", textFunc(func(r *row) string { return r.packArray(slice(r)) }))
 	define("ARRAY_SORT(sortable[, bool, bool]) first", valueFunc(sorted))
 	define("ARRAY_MAX(sortable)", valueFunc(func(r *row) types.Value { return extreme(r, 1) }), returns(elementType))
 	define("ARRAY_MIN(sortable)", valueFunc(func(r *row) types.Value { return extreme(r, -1) }), returns(elementType))
-	define("ARRAY_JOIN(texts, text[, text]) text", textFunc(func(r *row) string {
-		var parts []string
-		for _, v := range r.list(0) {
-			if v != nil {
-				parts = append(parts, v.(string))
-			} else if len(r.args) == 3 {
-				parts = append(parts, r.text(2))
-			}
-		}
-		return strings.Join(parts, r.text(1))
-	}))
-	entry := func(pick func(e types.Entry) types.Value) valueFunc {
-		return func(r *row) types.Value {
-			out := []types.Value{}
-			for _, e := range r.entries(0) {
-				out = append(out, pick(e))
-			}
-			return out
-		}
-	}
-	define("MAP_KEYS(map)", entry(func(e types.Entry) types.Value { return e.Key }),
+	define("ARRAY_JOIN(texts, text[, text]) text", textFunc(joinArray))
+	define("MAP_KEYS(map)", textFunc(func(r *row) string { return halfOfMap(r, 0) }),
 		returns(func(a []Expr) types.Type { return withNull(arrayOf(*a[0].Type().Key), allNotNull(a)) }))
-	define("MAP_VALUES(map)", entry(func(e types.Entry) types.Value { return e.Value }),
+	define("MAP_VALUES(map)", textFunc(func(r *row) string { return halfOfMap(r, 1) }),
 		returns(func(a []Expr) types.Type { return withNull(arrayOf(*a[0].Type().Elem), allNotNull(a)) }))
-	define("MAP_ENTRIES(map)", entry(func(e types.Entry) types.Value { return []types.Value{e.Key, e.Value} }),
+	define("MAP_ENTRIES(map)", textFunc(entriesOfMap),
 		returns(func(a []Expr) types.Type {
 			t := a[0].Type()
 			return withNull(arrayOf(types.Type{Kind: types.Row, Fields: []types.Field{{Name: "key", Type: *t.Key}, {Name: "value", Type: *t.Elem}}}), allNotNull(a))
 		}))
 	define("MAP_FROM_ARRAYS(array, array)", prepared(func(c *Call, _ *Env) any {
-		return valueFunc(func(r *row) types.Value {
-			keys, values := r.list(0), r.list(1)
+		var keys, pairs []string
+		return textFunc(func(r *row) string {
+			keys, pairs = r.appendElements(keys[:0], 0), pairs[:0]
+			values := r.elements(1)
 			if len(keys) != len(values) {
 				c.fail("", "there are %d keys and %d values", len(keys), len(values))
 			}
-			var out []types.Entry
 			for i, k := range keys {
-				out = put(*c.T.Key, out, types.Entry{Key: k, Value: values[i]})
+				pairs = append(pairs, k, values[i])
 			}
-			return out
+			return r.packMap(c.T.Key, pairs)
 		})
 	}), returns(func(a []Expr) types.Type {
 		return types.Type{Kind: types.Map, Key: a[0].Type().Elem, Elem: a[1].Type().Elem, NotNull: allNotNull(a)}
@@ -91,48 +68,49 @@ func init() {
 	}))
 }
 
-func (r *row) list(i int) []types.Value    { return r.value(i).([]types.Value) }
-func (r *row) entries(i int) []types.Entry { return r.value(i).([]types.Entry) }
+func (r *row) list(i int) []types.Value { return r.value(i).([]types.Value) }
 
-// put adds an entry to a map, or writes over the one with its key.
-func put(key types.Type, m []types.Entry, e types.Entry) []types.Entry {
-	if i := types.Find(key, m, e.Key); i >= 0 {
-		m[i].Value = e.Value
-		return m
+func joinArray(r *row) string {
+	b, u, elem, separator := r.buffer(), types.NewUnpacker(r.text(0)), r.typeOf(0).Elem, ""
+	for range u.Count() {
+		switch {
+		case !u.Null():
+			b = append(append(b, separator...), u.Text(elem)...)
+		case len(r.args) == 3:
+			b = append(append(b, separator...), r.text(2)...)
+		default:
+			continue
+		}
+		separator = r.text(1)
 	}
-	return append(m, e)
+	return r.finish(b)
+}
+
+// halfOfMap is the array of the keys, for 0, or of the values, for 1.
+func halfOfMap(r *row, half int) string {
+	pairs := r.elements(0)
+	b := r.counted(len(pairs) / 2)
+	for i := half; i < len(pairs); i += 2 {
+		b = append(b, pairs[i]...)
+	}
+	return r.finish(b)
+}
+
+func entriesOfMap(r *row) string {
+	pairs := r.elements(0)
+	b := r.counted(len(pairs) / 2)
+	for pair := range slices.Chunk(pairs, 2) {
+		b = append(append(append(b, present), pair[0]...), pair[1]...)
+	}
+	return r.finish(b)
 }
 
 // elementType is that of an array's elements, and nullable: the array may be empty.
 func elementType(args []Expr) types.Type { return args[0].Type().Elem.Nullable() }
 
-// known are values that have been seen, by their packed form.
-type known map[string]bool
-
-func formOf(t types.Type, v types.Value) string {
-	if v == nil {
-		return "null"
-	}
-	return " " + types.Pack(t, v)
-}
-
-func (k known) has(t types.Type, v types.Value) bool { return k[formOf(t, v)] }
-
-func (k known) add(t types.Type, v types.Value) (isNew bool) {
-	form := formOf(t, v)
-	isNew = !k[form]
-	k[form] = true
-	return isNew
-}
-
-func distinctOf(r *row, list []types.Value) []types.Value {
-	seen, t := known{}, *r.typeOf(0).Elem
-	return slices.DeleteFunc(list, func(v types.Value) bool { return !seen.add(t, v) })
-}
-
 // slice counts from 1, and from the end below 0. Both ends are in it.
-func slice(r *row) types.Value {
-	list := r.list(0)
+func slice(r *row) []string {
+	list := r.elements(0)
 	n := int64(len(list))
 	from, to := r.int(1), n
 	if len(r.args) == 3 {
@@ -152,7 +130,7 @@ func slice(r *row) types.Value {
 		to = 1
 	}
 	if to < from {
-		return []types.Value{}
+		return nil
 	}
 	return list[from-1 : to]
 }
@@ -196,7 +174,8 @@ func extreme(r *row, sign int) types.Value {
 // strToMap splits by patterns, as in Flink: a|b is either of the two.
 func strToMap(*Call, *Env) any {
 	var pairs, keys patterns
-	return valueFunc(func(r *row) types.Value {
+	var entries []textEntry
+	return textFunc(func(r *row) string {
 		between, inside := ",", "="
 		if len(r.args) == 3 {
 			between, inside = r.text(1), r.text(2)
@@ -205,38 +184,37 @@ func strToMap(*Call, *Env) any {
 		if p == nil || k == nil {
 			r.call.fail("", "'%s' and '%s' must be patterns", shorten(between), shorten(inside))
 		}
-		out := []types.Entry{}
-		text := types.Of(types.Varchar)
 		if r.text(0) == "" {
-			return out
+			return r.packArray(nil)
 		}
-		parts := splitBy(p, r.text(0), -1)
+		r.parts, entries = p.split(r.parts[:0], r.text(0), -1), entries[:0]
+		parts := r.parts
 		for len(parts) > 1 && parts[len(parts)-1] == "" {
 			parts = parts[:len(parts)-1]
 		}
 		for _, part := range parts {
-			e := types.Entry{Key: part}
-			if kv := splitBy(k, part, 1); len(kv) == 2 {
-				e = types.Entry{Key: kv[0], Value: kv[1]}
+			var room [2]string
+			e := textEntry{key: part}
+			if kv := k.split(room[:0], part, 1); len(kv) == 2 {
+				e = textEntry{kv[0], kv[1], true}
 			}
-			out = put(text, out, e)
+			if i := slices.IndexFunc(entries, func(old textEntry) bool { return old.key == e.key }); i >= 0 {
+				entries[i] = e
+			} else {
+				entries = append(entries, e)
+			}
 		}
-		return out
+		b := r.counted(len(entries))
+		for _, e := range entries {
+			b = appendNullableText(appendText(b, e.key), e.value, e.hasValue)
+		}
+		return r.finish(b)
 	})
 }
 
-// splitBy cuts s at up to most matches, or at all of them when most is below 0.
-func splitBy(p *pattern, s string, most int) []string {
-	var out []string
-	from := 0
-	for _, m := range p.find(s, most) {
-		if m[1] == 0 {
-			continue // nothing before the first character
-		}
-		out = append(out, s[from:m[0]])
-		from = m[1]
-	}
-	return append(out, s[from:])
+type textEntry struct {
+	key, value string
+	hasValue   bool
 }
 
 func (b *binder) array(e *ast.ArrayExpr) (Expr, error) {
@@ -254,14 +232,17 @@ func (b *binder) array(e *ast.ArrayExpr) (Expr, error) {
 	return &Call{Name: "ARRAY", Args: args, T: withNull(arrayOf(t), true), compile: listKernel}, nil
 }
 
-// listKernel makes a list of the arguments.
+// listKernel makes an ARRAY or a ROW of the arguments.
 func listKernel(c *Call, kernels []Kernel, _ *Env) Kernel {
-	return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
-		out := make([]types.Value, len(r.args))
-		for i := range out {
-			out[i] = r.value(i)
+	return rowByRow(c, kernels, textFunc(func(r *row) string {
+		b := r.buffer()
+		if c.T.Kind == types.Array {
+			b = r.counted(len(r.args))
 		}
-		return out
+		for i := range r.args {
+			b = r.appendArgument(b, i)
+		}
+		return r.finish(b)
 	}), false)
 }
 
@@ -288,12 +269,17 @@ func (b *binder) mapOf(e *ast.MapExpr) (Expr, error) {
 	t := types.Type{Kind: types.Map, Key: &kt, Elem: &vt, NotNull: true}
 	return &Call{Name: "MAP", Args: append(keys, values...), T: t, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
 		n := len(keys)
-		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
-			var out []types.Entry
+		return rowByRow(c, kernels, textFunc(func(r *row) string {
+			b := r.buffer()
 			for i := range n {
-				out = put(kt, out, types.Entry{Key: r.value(i), Value: r.value(n + i)})
+				b = r.appendArgument(r.appendArgument(b, i), n+i)
 			}
-			return out
+			u := types.NewUnpacker(r.finish(b))
+			r.parts = r.parts[:0]
+			for range n {
+				r.parts = append(r.parts, u.Element(&kt), u.Element(&vt))
+			}
+			return r.packMap(&kt, r.parts)
 		}), false)
 	}}, nil
 }
@@ -357,20 +343,33 @@ func (b *binder) index(e *ast.Index) (Expr, error) {
 	result := *t.Elem
 	result.NotNull = result.NotNull && t.NotNull && t.Kind == types.Map
 	return &Call{Name: "ITEM", Args: []Expr{x, i}, T: result, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
-		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
-			switch v := r.value(0).(type) {
-			case []types.Value:
-				if i := r.int(1); i >= 1 && i <= int64(len(v)) {
-					return v[i-1]
-				}
-			case []types.Entry:
-				if i := types.Find(*t.Key, v, r.value(1)); i >= 0 {
-					return v[i].Value
-				}
-			}
-			return nil
-		}), true)
+		if t.Kind == types.Map {
+			return rowByRow(c, kernels, elementReader(t.Elem, func(r *row) string { return valueOfKey(r, &t) }), true)
+		}
+		return rowByRow(c, kernels, elementReader(t.Elem, func(r *row) string { return elementAt(r, t.Elem) }), true)
 	}}, nil
+}
+
+func elementAt(r *row, elem *types.Type) string {
+	u, i := types.NewUnpacker(r.text(0)), r.int(1)
+	if i < 1 || i > int64(u.Count()) {
+		return nullElement
+	}
+	for range i - 1 {
+		u.Skip(elem)
+	}
+	return u.Rest()
+}
+
+func valueOfKey(r *row, t *types.Type) string {
+	u, key := types.NewUnpacker(r.text(0)), r.element(1)
+	for range u.Count() {
+		if equalElements(t.Key, u.Element(t.Key), key) {
+			return u.Rest()
+		}
+		u.Skip(t.Elem)
+	}
+	return nullElement
 }
 
 // bindElement are functions of an array and an element.
@@ -396,38 +395,50 @@ func bindElement(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	wide := withNull(arrayOf(elem), t.NotNull)
 	args = []Expr{cast(list, wide), cast(x, elem)}
 	d := &Call{Name: name, Args: args, T: withNull(wide, notNull)}
-	strict := false
-	var f func(list []types.Value, x types.Value) types.Value
-	same := func(v types.Value, x types.Value) bool { return types.Equal(elem, v, x) }
-	find := func(list []types.Value, x types.Value) int {
-		return slices.IndexFunc(list, func(v types.Value) bool { return same(v, x) })
-	}
 	switch name {
-	case "ARRAY_APPEND":
-		f = func(list []types.Value, x types.Value) types.Value { return append(list, x) }
-	case "ARRAY_PREPEND":
-		f = func(list []types.Value, x types.Value) types.Value { return append([]types.Value{x}, list...) }
 	case "ARRAY_REMOVE":
 		d.T.NotNull = t.NotNull
-		f = func(list []types.Value, x types.Value) types.Value {
-			return slices.DeleteFunc(list, func(v types.Value) bool { return same(v, x) })
-		}
 	case "ARRAY_CONTAINS":
 		d.T = types.Type{Kind: types.Boolean, NotNull: t.NotNull}
-		f = func(list []types.Value, x types.Value) types.Value { return find(list, x) >= 0 }
 	case "ARRAY_POSITION":
-		d.T, strict = types.Type{Kind: types.Int, NotNull: notNull}, true
-		f = func(list []types.Value, x types.Value) types.Value { return int64(find(list, x) + 1) }
+		d.T = types.Type{Kind: types.Int, NotNull: notNull}
 	}
 	d.compile = func(c *Call, kernels []Kernel, _ *Env) Kernel {
-		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
-			if r.isNull(0) {
-				return nil
-			}
-			return f(r.list(0), r.value(1))
-		}), strict)
+		return rowByRow(c, kernels, withElement(name, &elem), name == "ARRAY_POSITION")
 	}
 	return d, nil
+}
+
+// withElement is a function of bindElement. Its result is NULL if the array is.
+func withElement(name string, elem *types.Type) any {
+	if name == "ARRAY_CONTAINS" || name == "ARRAY_POSITION" {
+		return intFunc(func(r *row) int64 {
+			if r.null = r.isNull(0); r.null {
+				return 0
+			}
+			x := r.element(1)
+			i := slices.IndexFunc(r.elements(0), func(e string) bool { return equalElements(elem, e, x) })
+			if name == "ARRAY_CONTAINS" {
+				return bit(i >= 0)
+			}
+			return int64(i + 1)
+		})
+	}
+	return textFunc(func(r *row) string {
+		if r.null = r.isNull(0); r.null {
+			return ""
+		}
+		if name == "ARRAY_REMOVE" {
+			x := r.element(1)
+			return r.packArray(slices.DeleteFunc(r.elements(0), func(e string) bool { return equalElements(elem, e, x) }))
+		}
+		u := types.NewUnpacker(r.text(0))
+		b := r.counted(u.Count() + 1)
+		if name == "ARRAY_APPEND" {
+			return r.finish(r.appendArgument(append(b, u.Rest()...), 1))
+		}
+		return r.finish(append(r.appendArgument(b, 1), u.Rest()...))
+	})
 }
 
 // bindArrays are functions of several arrays, or maps, of one type.
@@ -454,44 +465,29 @@ func bindArrays(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}
 	t.NotNull = allNotNull(args)
 	return &Call{Name: name, Args: args, T: t, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
-		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
-			if name == "MAP_UNION" {
-				var out []types.Entry
-				for i := range args {
-					for _, x := range r.entries(i) {
-						out = put(*t.Key, out, x)
-					}
-				}
-				return out
-			}
-			return combine(r, name, *t.Elem)
-		}), true)
+		return rowByRow(c, kernels, combine(name, t.Key), true)
 	}}, nil
 }
 
-func combine(r *row, name string, t types.Type) types.Value {
-	out, seen := []types.Value{}, known{}
+// combine is a function of bindArrays. NULL is an element like any other.
+func combine(name string, key *types.Type) textFunc {
 	switch name {
-	case "ARRAY_CONCAT", "ARRAY_UNION":
-		for i := range r.args {
-			for _, v := range r.list(i) {
-				if name == "ARRAY_CONCAT" || seen.add(t, v) {
-					out = append(out, v)
-				}
-			}
-		}
-		return out
+	case "MAP_UNION":
+		return func(r *row) string { return r.packMap(key, r.allElements()) }
+	case "ARRAY_CONCAT":
+		return func(r *row) string { return r.packArray(r.allElements()) }
+	case "ARRAY_UNION":
+		return func(r *row) string { return r.packArray(distinctElements(r.allElements())) }
 	}
-	second, intersect := known{}, name == "ARRAY_INTERSECT"
-	for _, v := range r.list(1) {
-		second.add(t, v)
+	var second []string
+	return func(r *row) string {
+		second = r.appendElements(second[:0], 1)
+		slices.Sort(second)
+		return r.packArray(distinctElements(slices.DeleteFunc(r.elements(0), func(e string) bool {
+			_, found := slices.BinarySearch(second, e)
+			return found == (name == "ARRAY_EXCEPT")
+		})))
 	}
-	for _, v := range r.list(0) { // NULL is an element like any other
-		if second.has(t, v) == intersect && seen.add(t, v) {
-			out = append(out, v)
-		}
-	}
-	return out
 }
 
 // bindElt is the argument at a place; all but the place are of one type.

@@ -162,6 +162,11 @@ func round(c *Call, half bool) any {
 			if math.IsNaN(x) || math.IsInf(x, 0) {
 				return x
 			}
+			if bits == 64 {
+				if rounded, ok := roundDouble(x, digits(r), half); ok {
+					return rounded
+				}
+			}
 			v, ok := new(big.Rat).SetString(strconv.FormatFloat(x, 'g', -1, bits))
 			if !ok {
 				return x
@@ -179,6 +184,11 @@ func round(c *Call, half bool) any {
 				v, _ := r.decimal(0).Rescale(in.Scale, t.Scale, types.MaxDigits)
 				return v
 			}
+			if q, ok := cutSmall(r.decimal(0), in.Scale-d, half); ok && t.Scale-d <= types.SmallDecimal {
+				x := types.Product(q, smallPow10(max(t.Scale-d, 0)))
+				r.null = !x.Fits(t.Precision)
+				return x
+			}
 			v := cutDigits(r.decimal(0).Big(), in.Scale-d, half)
 			v.Mul(v, pow10(max(t.Scale-d, 0)))
 			x, ok := types.OfBig(v, t.Precision)
@@ -195,6 +205,9 @@ func round(c *Call, half bool) any {
 		}
 		if d < -19 {
 			return 0
+		}
+		if q, ok := cutSmall(types.Of128(r.int(0)), -d, half); ok {
+			return wrap(t.Kind, q*smallPow10(-d))
 		}
 		v := cutDigits(big.NewInt(r.int(0)), -d, half)
 		return wrap(t.Kind, lowBits(v.Mul(v, pow10(-d))))
@@ -264,6 +277,10 @@ func bindRound(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 		by := types.Pow10(t.Scale).Big()
 		return &Call{Name: name, Args: args, T: to, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
 			return rowByRow(c, kernels, decimalFunc(func(r *row) types.Int128 {
+				if v, ok := r.decimal(0).Int64(); ok && t.Scale <= types.SmallDecimal {
+					unit := smallPow10(t.Scale)
+					return types.Of128(floorDiv(v, unit) + bit(up && v%unit != 0))
+				}
 				q, rest := new(big.Int).QuoRem(r.decimal(0).Big(), by, new(big.Int))
 				if up && rest.Sign() > 0 {
 					q.Add(q, big.NewInt(1))

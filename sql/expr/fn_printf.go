@@ -11,30 +11,35 @@ import (
 )
 
 func init() {
-	define("PRINTF(text, any…) text?", textFunc(printf), seesNulls)
-	define("PRINTF(text) text?", textFunc(printf), seesNulls)
+	define("PRINTF(text, any…) text?", prepared(printf), seesNulls)
+	define("PRINTF(text) text?", prepared(printf), seesNulls)
 }
 
 // verb is %[argument$][flags][width][.precision]conversion of Java's Formatter.
 var verb = regexp.MustCompile(`%(\d+\$)?([-#+ 0,(]*)(\d+)?(\.\d+)?([a-zA-Z%])`)
 
 // printf is NULL for a pattern that Java refuses, and for arguments that do not fit it.
-func printf(r *row) string {
-	out, ok := "", !r.isNull(0)
-	if ok {
-		out, ok = r.printed(r.text(0))
-	}
-	if !ok {
-		r.setNull()
-		return ""
-	}
-	return out
+func printf(*Call, *Env) any {
+	var pattern string
+	var verbs [][]int
+	return textFunc(func(r *row) string {
+		if r.null = r.isNull(0); r.null {
+			return ""
+		}
+		if pattern != r.text(0) {
+			pattern = strings.Clone(r.text(0))
+			verbs = verb.FindAllStringSubmatchIndex(pattern, -1)
+		}
+		out, ok := r.printed(pattern, verbs)
+		r.null = !ok
+		return out
+	})
 }
 
-func (r *row) printed(pattern string) (string, bool) {
+func (r *row) printed(pattern string, verbs [][]int) (string, bool) {
 	var out strings.Builder
 	next, from := 0, 0
-	for _, m := range verb.FindAllStringSubmatchIndex(pattern, -1) {
+	for _, m := range verbs {
 		between := pattern[from:m[0]]
 		out.WriteString(between)
 		group := func(i int) string {

@@ -33,37 +33,33 @@ func init() {
 		}
 		return extract(r, p, 0)
 	}))
-	define("REGEXP_EXTRACT_ALL(text, text[, int]) texts?", withPattern[types.Value, valueFunc](func(r *row, p *pattern) types.Value {
+	define("REGEXP_EXTRACT_ALL(text, text[, int]) texts?", withPattern[string, textFunc](func(r *row, p *pattern) string {
 		i := int64(1)
 		if len(r.args) == 3 {
 			i = r.int(2)
 		}
 		if i < 0 || i > int64(p.n) {
-			return nil
+			r.setNull()
+			return ""
 		}
-		out := []types.Value{}
-		for _, m := range p.find(r.text(0), -1) {
-			if s, ok := group(r.text(0), m, int(i)); ok {
-				out = append(out, s)
-			} else {
-				out = append(out, nil)
-			}
+		all := p.find(r.text(0), -1)
+		b := r.counted(len(all))
+		for _, m := range all {
+			s, ok := group(r.text(0), m, int(i))
+			b = appendNullableText(b, s, ok)
 		}
-		return out
+		return r.finish(b)
 	}))
 	define("REGEXP_REPLACE(text, text, text) text", withPattern[string, textFunc](func(r *row, p *pattern) string {
-		s, from := r.text(0), 0
-		var out strings.Builder
-		for _, m := range p.find(s, -1) {
-			out.WriteString(s[from:m[0]])
-			out.WriteString(r.text(2))
-			from = m[1]
-		}
-		if from == 0 && out.Len() == 0 {
+		s, b, from := r.text(0), r.buffer(), 0
+		all := p.find(s, -1)
+		if len(all) == 0 {
 			return s
 		}
-		out.WriteString(s[from:])
-		return out.String()
+		for _, m := range all {
+			b, from = append(append(b, s[from:m[0]]...), r.text(2)...), m[1]
+		}
+		return r.finish(append(b, s[from:]...))
 	}))
 }
 

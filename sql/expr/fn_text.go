@@ -8,13 +8,13 @@ import (
 	"crypto/sha512"
 	"encoding/base64"
 	"encoding/hex"
-	"fmt"
 	"math"
 	"net/url"
-	"strconv"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+	"unsafe"
 
 	"github.com/weirstream/weir/sql/types"
 )
@@ -147,24 +147,22 @@ func defineParts() {
 		}
 		return part(r, r.text(0), string(rune(r.int(1))), r.int(2))
 	}))
-	define("SPLIT(text, text) texts", valueFunc(func(r *row) types.Value {
-		if r.text(0) == "" {
-			return []types.Value{}
+	define("SPLIT(text, text) texts", textFunc(func(r *row) string {
+		if r.parts = r.parts[:0]; r.text(0) != "" {
+			for part := range strings.SplitSeq(r.text(0), r.text(1)) {
+				r.parts = append(r.parts, part)
+			}
 		}
-		return texts(strings.Split(r.text(0), r.text(1)))
+		b := r.counted(len(r.parts))
+		for _, part := range r.parts {
+			b = appendText(b, part)
+		}
+		return r.finish(b)
 	}))
 	for name, has := range map[string]func(a, b string) bool{"STARTSWITH": strings.HasPrefix, "ENDSWITH": strings.HasSuffix} {
 		define(name+"(text, text) bool", boolFunc(func(r *row) bool { return has(r.text(0), r.text(1)) }))
 		define(name+"(bytes, bytes) bool", boolFunc(func(r *row) bool { return has(r.text(0), r.text(1)) }))
 	}
-}
-
-func texts(parts []string) []types.Value {
-	out := make([]types.Value, len(parts))
-	for i, p := range parts {
-		out[i] = p
-	}
-	return out
 }
 
 // substring counts from 1; below 0 it counts from the end.
@@ -274,15 +272,11 @@ func (r *row) checkLength(n int64) {
 
 func defineJoins() {
 	join := func(r *row) string {
-		n := 0
-		for i := range r.args {
-			n += len(r.text(i))
-		}
-		out := make([]byte, 0, n)
+		out := r.buffer()
 		for i := range r.args {
 			out = append(out, r.text(i)...)
 		}
-		return string(out)
+		return r.finish(out)
 	}
 	define("CONCAT(text, text…) text", textFunc(join))
 	define("CONCAT(text) text", textFunc(join))
@@ -305,13 +299,13 @@ func defineJoins() {
 			r.setNull()
 			return ""
 		}
-		var parts []string
+		out, separator := r.buffer(), ""
 		for i := 1; i < len(r.args); i++ {
 			if !r.isNull(i) {
-				parts = append(parts, r.text(i))
+				out, separator = append(append(out, separator...), r.text(i)...), r.text(0)
 			}
 		}
-		return strings.Join(parts, r.text(0))
+		return r.finish(out)
 	}), seesNulls, returns(func(args []Expr) types.Type { return withNull(types.Of(types.Varchar), allNotNull(args)) }))
 	define("REPEAT(text, int) text", textFunc(func(r *row) string {
 		n := max(r.int(1), 0)
@@ -319,7 +313,7 @@ func defineJoins() {
 		return strings.Repeat(r.text(0), int(n))
 	}))
 	define("REPLACE(text, text, text) text", textFunc(func(r *row) string { return strings.ReplaceAll(r.text(0), r.text(1), r.text(2)) }))
-	define("TRANSLATE(text, text, text) text", textFunc(translate), seesNulls)
+	define("TRANSLATE(text, text, text) text", prepared(translate), seesNulls)
 	alias("TRANSLATE3", "TRANSLATE")
 	define("LPAD(text, int, text) text", textFunc(func(r *row) string { return pad(r, true) }))
 	define("RPAD(text, int, text) text", textFunc(func(r *row) string { return pad(r, false) }))
@@ -346,67 +340,102 @@ func pad(r *row, left bool) string {
 }
 
 // translate replaces characters one by one; those without a counterpart go.
-func translate(r *row) string {
-	if r.isNull(0) {
-		r.setNull()
-		return ""
-	}
-	if r.isNull(1) {
-		return r.text(0)
-	}
-	to := []rune{}
-	if !r.isNull(2) {
-		to = []rune(r.text(2))
-	}
-	by := map[rune]rune{}
-	for i, c := range []rune(r.text(1)) {
-		if _, has := by[c]; has {
-			continue
+func translate(*Call, *Env) any {
+	var from, to string
+	var replace func(rune) rune
+	return textFunc(func(r *row) string {
+		if r.null = r.isNull(0); r.null {
+			return ""
 		}
-		if by[c] = -1; i < len(to) {
-			by[c] = to[i]
+		if r.isNull(1) {
+			return r.text(0)
 		}
-	}
-	return strings.Map(func(c rune) rune {
-		if t, has := by[c]; has {
-			return t
+		with := ""
+		if !r.isNull(2) {
+			with = r.text(2)
 		}
-		return c
-	}, r.text(0))
+		if replace == nil || from != r.text(1) || to != with {
+			from, to = strings.Clone(r.text(1)), strings.Clone(with)
+			replace = translation([]rune(from), []rune(to))
+		}
+		return strings.Map(replace, r.text(0))
+	})
 }
 
-func defineHashes() {
-	hashes := map[string]struct {
-		length int
-		sum    func(s string) []byte
-	}{
-		"MD5":    {32, func(s string) []byte { x := md5.Sum([]byte(s)); return x[:] }},
-		"SHA1":   {40, func(s string) []byte { x := sha1.Sum([]byte(s)); return x[:] }},
-		"SHA224": {56, func(s string) []byte { x := sha256.Sum224([]byte(s)); return x[:] }},
-		"SHA256": {64, func(s string) []byte { x := sha256.Sum256([]byte(s)); return x[:] }},
-		"SHA384": {96, func(s string) []byte { x := sha512.Sum384([]byte(s)); return x[:] }},
-		"SHA512": {128, func(s string) []byte { x := sha512.Sum512([]byte(s)); return x[:] }},
+func translation(from, to []rune) func(rune) rune {
+	var ascii [utf8.RuneSelf]rune
+	for c := range ascii {
+		ascii[c] = rune(c)
 	}
+	others := map[rune]rune{}
+	for i, c := range slices.Backward(from) { // the first counterpart of a character counts
+		with := rune(-1)
+		if i < len(to) {
+			with = to[i]
+		}
+		if c < utf8.RuneSelf {
+			ascii[c] = with
+		} else {
+			others[c] = with
+		}
+	}
+	return func(c rune) rune {
+		if c < utf8.RuneSelf {
+			return ascii[c]
+		}
+		if with, has := others[c]; has {
+			return with
+		}
+		return c
+	}
+}
+
+type hashFunction struct {
+	length int
+	digits func(r *row, data []byte) string
+}
+
+func (h hashFunction) of(r *row) string {
+	s := r.text(0)
+	return h.digits(r, unsafe.Slice(unsafe.StringData(s), len(s))) // a hash does not write to its data
+}
+
+func (r *row) hex(sum []byte) string { return r.finish(hex.AppendEncode(r.buffer(), sum)) }
+
+func defineHashes() {
+	hashes := map[string]hashFunction{
+		"MD5":    {32, func(r *row, b []byte) string { x := md5.Sum(b); return r.hex(x[:]) }},
+		"SHA1":   {40, func(r *row, b []byte) string { x := sha1.Sum(b); return r.hex(x[:]) }},
+		"SHA224": {56, func(r *row, b []byte) string { x := sha256.Sum224(b); return r.hex(x[:]) }},
+		"SHA256": {64, func(r *row, b []byte) string { x := sha256.Sum256(b); return r.hex(x[:]) }},
+		"SHA384": {96, func(r *row, b []byte) string { x := sha512.Sum384(b); return r.hex(x[:]) }},
+		"SHA512": {128, func(r *row, b []byte) string { x := sha512.Sum512(b); return r.hex(x[:]) }},
+	}
+	sha2 := map[int64]hashFunction{224: hashes["SHA224"], 256: hashes["SHA256"], 384: hashes["SHA384"], 512: hashes["SHA512"]}
 	for name, h := range hashes {
-		define(name+"(string)", textFunc(func(r *row) string { return hex.EncodeToString(h.sum(r.text(0))) }),
+		define(name+"(string)", textFunc(h.of),
 			returns(func(args []Expr) types.Type {
 				return types.Type{Kind: types.Char, Length: h.length, NotNull: allNotNull(args)}
 			}))
 	}
 	define("SHA2(string, int)", textFunc(func(r *row) string {
-		h, ok := hashes["SHA"+strconv.FormatInt(r.int(1), 10)]
-		if !ok || r.int(1) < 224 {
+		h, ok := sha2[r.int(1)]
+		if !ok {
 			r.call.fail("", "there is no SHA2 of %d bits: write 224, 256, 384 or 512", r.int(1))
 		}
-		return hex.EncodeToString(h.sum(r.text(0)))
+		return h.of(r)
 	}), returns(func(args []Expr) types.Type {
 		return types.Type{Kind: types.Varchar, Length: 128, NotNull: allNotNull(args)}
 	}))
-	define("UUID()", textFunc(func(*row) string {
+	define("UUID()", textFunc(func(r *row) string {
 		var b [16]byte
 		_, _ = rand.Read(b[:]) // never fails
 		b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-		return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+		out := hex.AppendEncode(r.buffer(), b[:4])
+		for _, part := range [...][]byte{b[4:6], b[6:8], b[8:10], b[10:]} {
+			out = hex.AppendEncode(append(out, '-'), part)
+		}
+		return r.finish(out)
 	}), isVolatile, returns(func([]Expr) types.Type { return types.Type{Kind: types.Char, Length: 36, NotNull: true} }))
 }
 
@@ -468,9 +497,7 @@ func defineCodes() {
 		}
 		return s
 	}))
-	define("URL_ENCODE(text) text?", textFunc(func(r *row) string {
-		return strings.NewReplacer("~", "%7E", "%2A", "*").Replace(url.QueryEscape(r.text(0)))
-	}))
+	define("URL_ENCODE(text) text?", textFunc(encodeURL))
 	define("URL_DECODE(text) text?", textFunc(func(r *row) string {
 		s, err := url.QueryUnescape(r.text(0))
 		if err != nil {

@@ -7,10 +7,18 @@ import (
 
 func parseURL(r *row) string {
 	null := func() string { r.setNull(); return "" }
-	if host, query, ok := splitPlainURL(r.text(0)); ok && len(r.args) == 3 && r.text(1) == "QUERY" {
-		return parameter(r, query)
-	} else if ok && len(r.args) == 2 && r.text(1) == "HOST" {
-		return host
+	if host, path, query, ok := splitPlainURL(r.text(0)); ok {
+		switch part := r.text(1); {
+		case len(r.args) == 3 && part == "QUERY":
+			return parameter(r, query)
+		case len(r.args) == 3:
+		case part == "HOST":
+			return host
+		case part == "PATH" && inPaths.all(path):
+			return path
+		case part == "QUERY" && query != "":
+			return query
+		}
 	}
 	u, err := url.Parse(r.text(0))
 	if err != nil || u.Scheme == "" {
@@ -69,20 +77,57 @@ func parameter(r *row, query string) string {
 }
 
 // splitPlainURL is url.Parse for the usual web address: without user, port or fragment, and with escapes in its query only.
-func splitPlainURL(s string) (host, query string, ok bool) {
+func splitPlainURL(s string) (host, path, query string, ok bool) {
 	rest, ok := strings.CutPrefix(s, "https://")
 	if !ok {
 		rest, ok = strings.CutPrefix(s, "http://")
 	}
 	if !ok || within(rest, 0, 0x1f) || strings.IndexByte(rest, '#') >= 0 || strings.IndexByte(rest, 0x7f) >= 0 {
-		return "", "", false
+		return "", "", "", false
 	}
-	rest, query, _ = strings.Cut(rest, "?")
-	host, path, _ := strings.Cut(rest, "/")
-	for i := range len(host) {
-		if c := host[i]; (c|0x20)-'a' > 'z'-'a' && c-'0' > 9 && c != '.' && c != '-' {
-			return "", "", false
+	host, query, _ = strings.Cut(rest, "?")
+	if i := strings.IndexByte(host, '/'); i >= 0 {
+		host, path = host[:i], host[i:]
+	}
+	return host, path, query, inHosts.all(host) && strings.IndexByte(path, '%') < 0
+}
+
+// alphabet is a set of bytes.
+type alphabet [256]bool
+
+// The characters that need no escape.
+var inHosts, inPaths, inForms = lettersDigitsAnd(".-"), lettersDigitsAnd("-_.~$&+,/:;=@"), lettersDigitsAnd("-_.*")
+
+func lettersDigitsAnd(others string) *alphabet {
+	var a alphabet
+	for _, c := range "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789" + others {
+		a[c] = true
+	}
+	return &a
+}
+
+func (a *alphabet) all(s string) bool {
+	for i := range len(s) {
+		if !a[s[i]] {
+			return false
 		}
 	}
-	return host, query, strings.IndexByte(path, '%') < 0
+	return true
+}
+
+// encodeURL is Java's URLEncoder.
+func encodeURL(r *row) string {
+	const digits = "0123456789ABCDEF"
+	b, s := r.buffer(), r.text(0)
+	for i := range len(s) {
+		switch c := s[i]; {
+		case inForms[c]:
+			b = append(b, c)
+		case c == ' ':
+			b = append(b, '+')
+		default:
+			b = append(b, '%', digits[c>>4], digits[c&15])
+		}
+	}
+	return r.finish(b)
 }

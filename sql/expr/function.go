@@ -12,6 +12,10 @@ type row struct {
 	at   int32
 	// null is set by a function whose result is null.
 	null bool
+	// bytes and parts are memory that a function may use for one row.
+	bytes []byte
+	parts []string
+	last  string // result of element
 }
 
 func (r *row) int(i int) int64         { return r.args[i].Ints[r.at] }
@@ -30,6 +34,20 @@ func (r *row) decimal(i int) types.Int128 {
 
 // setNull says that the result is null; the value that the function returns with it does not count.
 func (r *row) setNull() { r.null = true }
+
+// buffer returns an empty slice in which to build a result for finish.
+func (r *row) buffer() []byte { return r.bytes[:0] }
+
+// maxBuffer is the most bytes that a kernel keeps for the next row.
+const maxBuffer = 64 << 10
+
+// finish returns a copy of b. Each result has memory of its own, because state may keep it for long.
+func (r *row) finish(b []byte) string {
+	if cap(b) <= maxBuffer {
+		r.bytes = b
+	}
+	return string(b)
+}
 
 // The ways to write a function, by what it returns. decimalFunc's result has the scale of the call's type.
 type (

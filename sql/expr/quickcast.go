@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/sql/column"
@@ -42,6 +43,59 @@ func quickCast(from, to types.Type, x Kernel) Kernel {
 		return rescaled(from, to, x)
 	case from.Kind == types.Float && to.Kind == types.Double:
 		return x
+	}
+	return nil
+}
+
+// unboxedCast is the function for a frequent cast that works row by row; nil for the others. It calls invalid for a text that
+// convert refuses.
+func unboxedCast(from, to types.Type, invalid func(*row)) any {
+	unlimited := to.Kind == types.Varchar && to.Length == types.MaxLength
+	switch {
+	case from.IsText() && to.IsWhole():
+		return intFunc(func(r *row) int64 {
+			n, ok := types.ParseWhole(r.text(0))
+			if !ok || wrap(to.Kind, n) != n {
+				invalid(r)
+			}
+			return n
+		})
+	case from.IsText() && to.Kind == types.Double:
+		return floatFunc(func(r *row) float64 {
+			x, ok := types.ParseFloat(r.text(0), 64)
+			if !ok {
+				invalid(r)
+			}
+			return x
+		})
+	case from.IsText() && to.Kind == types.Timestamp:
+		return intFunc(func(r *row) int64 {
+			at, ok := to.ParseTimestamp(r.text(0), ' ')
+			if !ok {
+				invalid(r)
+			}
+			return at
+		})
+	case from.IsWhole() && unlimited:
+		return textFunc(func(r *row) string { return strconv.FormatInt(r.int(0), 10) })
+	case from.Kind == types.Timestamp && unlimited:
+		return textFunc(func(r *row) string { return from.TimestampText(r.int(0), ' ') })
+	case from.Kind == types.Date && unlimited:
+		return textFunc(func(r *row) string { return types.DateText(r.int(0)) })
+	case from.Kind == types.Timestamp && to.Kind == types.Date:
+		return intFunc(func(r *row) int64 { days, _ := from.Split(r.int(0)); return days })
+	case from.IsFloating() && to.IsWhole():
+		return intFunc(func(r *row) int64 { return floatToWhole(to.Kind, r.float(0)) })
+	case from.Kind == types.Decimal && to.IsWhole():
+		return intFunc(func(r *row) int64 { return wrap(to.Kind, decimalToWhole(r.decimal(0), from.Scale)) })
+	case from.Kind == types.Decimal && to.Kind == types.Double:
+		return floatFunc(func(r *row) float64 { return r.decimal(0).Float(from.Scale) })
+	case from.IsFloating() && to.Kind == types.Decimal:
+		return decimalFunc(func(r *row) types.Int128 {
+			x, ok := doubleToDecimal(r.float(0), to.Scale, to.Precision)
+			r.null = !ok
+			return x
+		})
 	}
 	return nil
 }

@@ -83,7 +83,7 @@ func (p *pattern) find(s string, most int) [][]int {
 	}
 	var all [][]int
 	m, err := p.full.FindStringMatch(s)
-	for ; err == nil && m != nil && len(all) != most; m, err = p.full.FindNextMatch(m) {
+	for ; err == nil && m != nil; m, err = p.full.FindNextMatch(m) {
 		var groups []int
 		for _, g := range m.Groups() {
 			if len(g.Captures) == 0 {
@@ -92,9 +92,22 @@ func (p *pattern) find(s string, most int) [][]int {
 				groups = append(groups, at(g.Index), at(g.Index+g.Length))
 			}
 		}
-		all = append(all, groups)
+		if all = append(all, groups); len(all) == most {
+			break
+		}
 	}
 	return all
+}
+
+// split appends the parts of s between up to most matches, or between all of them when most is below 0.
+func (p *pattern) split(parts []string, s string, most int) []string {
+	from := 0
+	for _, m := range p.find(s, most) {
+		if m[1] > 0 { // nothing is before the first character
+			parts, from = append(parts, s[from:m[0]]), m[1]
+		}
+	}
+	return append(parts, s[from:])
 }
 
 // first is the first match of find, or nil.

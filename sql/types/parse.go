@@ -9,6 +9,9 @@ import (
 // ParseWhole is the whole number that a text holds, as CAST reads it: blanks around it do not count, and digits behind a point are
 // cut off.
 func ParseWhole(s string) (int64, bool) {
+	if v, rest, ok := digits(s, 9); ok && rest == "" {
+		return int64(v), true
+	}
 	s = Trim(s)
 	whole, fraction, point := strings.Cut(s, ".")
 	if point {

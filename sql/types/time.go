@@ -75,7 +75,7 @@ func floorDiv(a, b int64) int64 {
 func floorMod(a, b int64) int64 { return a - floorDiv(a, b)*b }
 
 // DateText is 2025-01-31 for days since 1970.
-func DateText(days int64) string { return string(appendDate(nil, days)) }
+func DateText(days int64) string { return string(appendDate(make([]byte, 0, 16), days)) }
 
 func appendDate(b []byte, days int64) []byte {
 	y, m, d := Civil(days)
@@ -125,7 +125,11 @@ func Days(year, month, day int) int64 {
 func DaysIn(year, month int) int { return int(Days(year, month+1, 1) - Days(year, month, 1)) }
 
 func appendPadded(b []byte, v int64, width int) []byte {
-	s := strconv.FormatInt(v, 10)
+	if width == 2 && uint64(v) < 100 {
+		return append(b, '0'+byte(v/10), '0'+byte(v%10))
+	}
+	var room [20]byte
+	s := strconv.AppendInt(room[:0], v, 10)
 	for i := len(s); i < width; i++ {
 		b = append(b, '0')
 	}

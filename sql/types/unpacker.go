@@ -50,6 +50,16 @@ func (u *Unpacker) Text(t *Type) string {
 	return from[:len(from)-len(u.r.s)]
 }
 
+// Element reads a field or an element, including its Null, and returns its bytes.
+func (u *Unpacker) Element(t *Type) string {
+	from := u.r.s
+	u.Skip(t)
+	return from[:len(from)-len(u.r.s)]
+}
+
+// Rest returns what has not been read.
+func (u *Unpacker) Rest() string { return u.r.s }
+
 // Skip reads a field or an element, including its Null, and drops it.
 func (u *Unpacker) Skip(t *Type) {
 	if !u.Null() {

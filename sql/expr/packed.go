@@ -1,0 +1,175 @@
+package expr
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/sql/types"
+)
+
+// Functions of collections move elements in their packed form, which begins with the flag for NULL, so that they box no value.
+// A map is a list of keys and values in turns.
+
+const (
+	nullElement = "\x00"
+	present     = 1 // begins all other elements
+)
+
+// elements returns the elements of argument i, an ARRAY or a MAP. They are valid until the next call.
+func (r *row) elements(i int) []string {
+	r.parts = r.appendElements(r.parts[:0], i)
+	return r.parts
+}
+
+// allElements is elements for all arguments, one after the other.
+func (r *row) allElements() []string {
+	r.parts = r.parts[:0]
+	for i := range r.args {
+		r.parts = r.appendElements(r.parts, i)
+	}
+	return r.parts
+}
+
+func (r *row) appendElements(list []string, i int) []string {
+	t, u := r.typeOf(i), types.NewUnpacker(r.text(i))
+	for range u.Count() {
+		if t.Kind == types.Map {
+			list = append(list, u.Element(t.Key))
+		}
+		list = append(list, u.Element(t.Elem))
+	}
+	return list
+}
+
+// appendArgument appends argument i as an element.
+func (r *row) appendArgument(b []byte, i int) []byte {
+	switch t := r.typeOf(i); {
+	case t.Kind == types.Null || r.isNull(i):
+		return append(b, nullElement...)
+	case t.IsText() || t.IsBytes():
+		return appendText(b, r.text(i))
+	case t.IsWhole() || t.IsTemporal():
+		return types.AppendIntElement(b, r.int(i))
+	case t.Kind == types.Array || t.Kind == types.Map || t.Kind == types.Row:
+		return append(append(b, present), r.text(i)...)
+	default:
+		return types.AppendElement(b, &t, r.value(i))
+	}
+}
+
+// element returns argument i as an element. Equal arguments in consecutive rows, such as constants, share the memory.
+func (r *row) element(i int) string {
+	if r.bytes = r.appendArgument(r.buffer(), i); r.last != string(r.bytes) {
+		r.last = string(r.bytes)
+	}
+	return r.last
+}
+
+func appendText(b []byte, s string) []byte {
+	return append(binary.AppendUvarint(append(b, present), uint64(len(s))), s...)
+}
+
+func appendNullableText(b []byte, s string, ok bool) []byte {
+	if !ok {
+		return append(b, nullElement...)
+	}
+	return appendText(b, s)
+}
+
+// counted begins a result that has n elements or entries.
+func (r *row) counted(n int) []byte { return binary.AppendUvarint(r.buffer(), uint64(n)) }
+
+func (r *row) packArray(elements []string) string { return r.pack(len(elements), elements) }
+
+func (r *row) pack(n int, elements []string) string {
+	b := r.counted(n)
+	for _, e := range elements {
+		b = append(b, e...)
+	}
+	return r.finish(b)
+}
+
+// packMap writes over pairs. A repeated key keeps its first place and gets its last value.
+func (r *row) packMap(key *types.Type, pairs []string) string {
+	kept := pairs[:0]
+	for pair := range slices.Chunk(pairs, 2) {
+		i := 0
+		for i < len(kept) && !equalElements(key, kept[i], pair[0]) {
+			i += 2
+		}
+		if i == len(kept) {
+			kept = append(kept, pair...)
+		} else {
+			kept[i+1] = pair[1]
+		}
+	}
+	return r.pack(len(kept)/2, kept)
+}
+
+// equalElements is types.Equal. Only -0.0 and the order of a map give equal values different bytes.
+func equalElements(t *types.Type, a, b string) bool {
+	switch t.Kind {
+	case types.Float, types.Double, types.Array, types.Map, types.Multiset, types.Row:
+		return a == b || types.Equal(*t, boxed(t, a), boxed(t, b))
+	}
+	return a == b
+}
+
+func boxed(t *types.Type, element string) types.Value {
+	if u := types.NewUnpacker(element); !u.Null() {
+		return u.Value(t)
+	}
+	return nil
+}
+
+// fewElements is up to where a search is quicker than a hash table.
+const fewElements = 16
+
+// distinctElements keeps the first of the elements that have the same bytes. It writes over its argument.
+func distinctElements(elements []string) []string {
+	kept := elements[:0]
+	var seen map[string]bool
+	if len(elements) > fewElements {
+		seen = make(map[string]bool, len(elements))
+	}
+	for _, e := range elements {
+		if seen[e] || seen == nil && slices.Contains(kept, e) {
+			continue
+		}
+		if kept = append(kept, e); seen != nil {
+			seen[e] = true
+		}
+	}
+	return kept
+}
+
+// elementReader is the function whose result is an element of type t. find returns bytes that begin with it.
+func elementReader(t *types.Type, find func(r *row) string) any {
+	open := func(r *row) (u types.Unpacker, ok bool) {
+		u = types.NewUnpacker(find(r))
+		r.null = u.Null()
+		return u, !r.null
+	}
+	switch t.Physical() {
+	case types.Ints:
+		return intFunc(func(r *row) int64 {
+			if u, ok := open(r); ok {
+				return u.Int(t)
+			}
+			return 0
+		})
+	case types.Floats:
+		return floatFunc(func(r *row) float64 {
+			if u, ok := open(r); ok {
+				return u.Float()
+			}
+			return 0
+		})
+	}
+	return textFunc(func(r *row) string {
+		if u, ok := open(r); ok {
+			return u.Text(t)
+		}
+		return ""
+	})
+}
