@@ -2,6 +2,8 @@ package expr
 
 import (
 	"encoding/json"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -15,7 +17,7 @@ func init() {
 			if r.isNull(0) {
 				return false
 			}
-			v, err := jsontext.Parse(r.text(0))
+			v, err := jsontext.Outline(r.text(0))
 			return err == nil && fits(v)
 		}), seesNulls)
 	}
@@ -29,7 +31,7 @@ func init() {
 	define("JSON_QUOTE(text) text", map1(jsontext.Quote))
 	define("JSON_UNQUOTE(text) text", textFunc(func(r *row) string { return unquote(r, r.text(0)) }))
 	define("JSON_STRING(any) text", prepared(func(c *Call, _ *Env) any {
-		return textFunc(func(r *row) string { return string(jsontext.Append(nil, r.jsonOrNested(0, nested(c.Args[0])))) })
+		return textFunc(func(r *row) string { return r.finish(r.appendJSON(r.buffer(), 0, nested(c.Args[0]))) })
 	}))
 	define("JSON(text) text?", textFunc(func(r *row) string {
 		if strings.Trim(r.text(0), " \t\r\n") == "" {
@@ -64,7 +66,10 @@ func (r *row) json(i int) any {
 
 // unquote is what a JSON text between quotes says; what is no JSON stays as it is.
 func unquote(r *row, s string) string {
-	if _, err := jsontext.Parse(s); err != nil || len(s) < 2 || s[0] != '"' || s[len(s)-1] != '"' {
+	if len(s) < 2 || s[0] != '"' || s[len(s)-1] != '"' {
+		return s
+	}
+	if _, err := jsontext.Parse(s); err != nil {
 		return s
 	}
 	var out strings.Builder
@@ -192,6 +197,13 @@ func bindJSONValue(b *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}
 	detail := " RETURNING " + t.String() + " " + cl.OnEmpty + " " + cl.OnError
 	return &Call{Name: "JSON_VALUE", Args: args, T: t, Detail: detail, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
+		if path := constantPath(c.Args[1]); path != nil && t.IsText() && givesNull(cl.OnEmpty) && givesNull(cl.OnError) {
+			return rowByRow(c, kernels[:1], textFunc(func(r *row) string {
+				s, ok := path.TextIn(r.text(0))
+				r.null = !ok
+				return fit(t, s, " ")
+			}), true)
+		}
 		var paths jsonPaths
 		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
 			if r.isNull(0) || r.isNull(1) {
@@ -214,6 +226,18 @@ func bindJSONValue(b *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}}, nil
 }
 
+// constantPath is nil unless e is a constant and valid path.
+func constantPath(e Expr) *jsontext.Path {
+	if text, ok := constantText(e); ok {
+		if path, err := jsontext.ParsePath(text); err == nil {
+			return path
+		}
+	}
+	return nil
+}
+
+func givesNull(how string) bool { return how != "DEFAULT" && how != "ERROR" }
+
 // instead is NULL, the DEFAULT in argument i, or an error.
 func (r *row) instead(how string, i int, msg string) types.Value {
 	switch how {
@@ -228,12 +252,7 @@ func (r *row) instead(how string, i int, msg string) types.Value {
 // ofJSON is a scalar as a value of the type t. A number in quotes is no number, as in Flink.
 func ofJSON(c *Call, t types.Type, v any) types.Value {
 	if t.IsText() {
-		s, isText := v.(string)
-		if n, isNumber := v.(json.Number); isNumber {
-			s = jsontext.Number(string(n))
-		} else if !isText {
-			s = string(jsontext.Append(nil, v))
-		}
+		s, _ := jsontext.ScalarText(v)
 		return fit(t, s, " ")
 	}
 	if t.Kind == types.Boolean {
@@ -328,11 +347,19 @@ func nested(e Expr) bool {
 	return ok && (c.Name == "JSON_OBJECT" || c.Name == "JSON_ARRAY" || c.Name == "JSON")
 }
 
-func (r *row) jsonOrNested(i int, raw bool) any {
-	if raw && !r.isNull(i) {
-		return jsontext.Raw(r.text(i))
+// appendJSON appends argument i. raw says that it is JSON already.
+func (r *row) appendJSON(b []byte, i int, raw bool) []byte {
+	switch t := r.typeOf(i); {
+	case r.isNull(i):
+		return append(b, "null"...)
+	case raw:
+		return append(b, r.text(i)...)
+	case t.IsText():
+		return jsontext.AppendString(b, r.text(i))
+	case t.IsWhole():
+		return strconv.AppendInt(b, r.int(i), 10)
 	}
-	return r.json(i)
+	return jsontext.Append(b, r.json(i))
 }
 
 // rawArgs says for each argument whether it is JSON already. It looks at what was written, as constants are worked out by now.
@@ -374,19 +401,36 @@ func bindJSONObject(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}
 	absent, raw := clauses(e).OnNull == "ABSENT", rawArgs(e, args)
 	return &Call{Name: "JSON_OBJECT", Args: args, T: jsonResult(), Detail: clauses(e).OnNull, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
+		var keys []int // their arguments
 		return rowByRow(c, kernels, textFunc(func(r *row) string {
-			object := map[string]any{}
+			keys = keys[:0]
 			for i := 0; i < len(args); i += 2 {
 				if r.isNull(i) {
 					c.fail("", "a key is NULL")
 				}
 				if !absent || !r.isNull(i+1) {
-					object[r.text(i)] = r.jsonOrNested(i+1, raw[i+1])
+					keys = append(keys, i)
 				}
 			}
-			return string(jsontext.Append(nil, object))
+			slices.SortStableFunc(keys, func(a, b int) int { return strings.Compare(r.text(a), r.text(b)) })
+			b := append(r.buffer(), '{')
+			for n, i := range keys {
+				if n+1 < len(keys) && r.text(keys[n+1]) == r.text(i) {
+					continue // of a repeated key the last one counts
+				}
+				b = r.appendJSON(append(jsontext.AppendString(separated(b), r.text(i)), ':'), i+1, raw[i+1])
+			}
+			return r.finish(append(b, '}'))
 		}), false)
 	}}, nil
+}
+
+// separated appends a comma, unless b has only the opening bracket.
+func separated(b []byte) []byte {
+	if len(b) > 1 {
+		return append(b, ',')
+	}
+	return b
 }
 
 func jsonResult() types.Type {
@@ -400,13 +444,13 @@ func bindJSONArray(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	null, raw := clauses(e).OnNull == "NULL", rawArgs(e, args)
 	return &Call{Name: "JSON_ARRAY", Args: args, T: jsonResult(), Detail: clauses(e).OnNull, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
 		return rowByRow(c, kernels, textFunc(func(r *row) string {
-			list := []any{}
+			b := append(r.buffer(), '[')
 			for i := range args {
 				if null || !r.isNull(i) {
-					list = append(list, r.jsonOrNested(i, raw[i]))
+					b = r.appendJSON(separated(b), i, raw[i])
 				}
 			}
-			return string(jsontext.Append(nil, list))
+			return r.finish(append(b, ']'))
 		}), false)
 	}}, nil
 }

@@ -165,6 +165,11 @@ func logarithm10(x float64) float64 {
 }
 
 func power(x, y float64) float64 {
+	if y == 2 { // the product is the nearest double; the general way decides a tie
+		if p := product2(x, x); p.hi > 1e-200 && p.hi < 1e200 && p.hi+1.001*p.lo == p.hi {
+			return p.hi
+		}
+	}
 	about := math.Pow(x, y)
 	if x == 1 || math.IsNaN(about) || math.IsInf(about, 0) || math.Abs(about) < 1e-300 || x == 0 || y == 0 {
 		if (x == 1 || x == -1) && (math.IsNaN(y) || math.IsInf(y, 0)) {

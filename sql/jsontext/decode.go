@@ -37,17 +37,25 @@ func (d *decoder) value(depth int) (any, error) {
 		return d.array(depth)
 	}
 	var t jsonscan.Token
-	switch err := d.Value(&t); {
-	case err != nil || t.Kind == jsonscan.Null:
+	if err := d.Value(&t); err != nil {
 		return nil, err
-	case t.Kind == jsonscan.Bool:
-		return t.Data[0] == 't', nil
-	case t.Kind == jsonscan.String:
-		return jsonscan.Text(t.Data, t.Escaped), nil
-	case d.variant:
+	}
+	if d.variant && t.Kind == jsonscan.Number {
 		return variantNumber(string(t.Data)), nil
 	}
-	return json.Number(t.Data), nil
+	return scalar(&t), nil
+}
+
+func scalar(t *jsonscan.Token) any {
+	switch t.Kind {
+	case jsonscan.Bool:
+		return t.Data[0] == 't'
+	case jsonscan.String:
+		return jsonscan.Text(t.Data, t.Escaped)
+	case jsonscan.Number:
+		return json.Number(t.Data)
+	}
+	return nil
 }
 
 func (d *decoder) object(depth int) (any, error) {

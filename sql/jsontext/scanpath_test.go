@@ -23,6 +23,10 @@ func FuzzScanEqualsTree(f *testing.F) {
 			return
 		}
 		got, gotErr := p.FindIn(text)
+		gotText, gotOK := p.TextIn(text)
+		if want, ok := ScalarText(got); gotText != want || gotOK != ok {
+			t.Errorf("%s in %.99s is the text %q, %v; want %q, %v", path, text, gotText, gotOK, want, ok)
+		}
 		if want, err := p.findInTree(text); !reflect.DeepEqual(got, want) || fmt.Sprint(gotErr) != fmt.Sprint(err) {
 			t.Errorf("%s in %.99s: %v, %v; want %v, %v", path, text, got, gotErr, want, err)
 		}

@@ -25,6 +25,31 @@ func Parse(s string) (any, error) {
 	return v, nil
 }
 
+// Outline is Parse, but it returns an empty object or array in place of any other, and builds no tree.
+func Outline(s string) (any, error) {
+	d := newDecoder(s)
+	switch c := d.Peek(); {
+	case c == '{' && d.Skip() == nil:
+		return map[string]any(nil), nil
+	case c == '[' && d.Skip() == nil:
+		return []any(nil), nil
+	}
+	return Parse(s)
+}
+
+// ScalarText returns the text of a string, a number or a boolean from Parse.
+func ScalarText(v any) (string, bool) {
+	switch v := v.(type) {
+	case string:
+		return v, true
+	case json.Number:
+		return Number(string(v)), true
+	case bool:
+		return strconv.FormatBool(v), true
+	}
+	return "", false
+}
+
 // ends says whether a value may end before rest.
 func ends(v any, rest string) bool {
 	if rest == "" {
@@ -116,8 +141,8 @@ func AppendString(b []byte, s string) []byte {
 
 // Quote is s in quotes, with all but ASCII as \u and slashes behind a backslash.
 func Quote(s string) string {
-	var b []byte
-	for _, r := range string(AppendString(nil, s)) {
+	b := make([]byte, 0, len(s)+16)
+	for _, r := range string(AppendString(make([]byte, 0, len(s)+16), s)) {
 		switch {
 		case r == '/':
 			b = append(b, `\/`...)
