@@ -141,7 +141,40 @@ func newMatcher(std *regexp.Regexp) *matcher {
 	for m.head.op == opSave {
 		m.head = m.head.next
 	}
+	m.second = secondBytes(start, map[*node]bool{})
 	return m
+}
+
+// secondBytes returns the bytes that may follow the first one of a match from n on, if that is ASCII. A node that is in seen has
+// already been counted.
+func secondBytes(n *node, seen map[*node]bool) *byteSet {
+	if seen[n] {
+		return &byteSet{}
+	}
+	seen[n] = true
+	switch n.op {
+	case opMatch:
+		return allBytes
+	case opBranch:
+		return secondBytes(n.next, seen).union(secondBytes(n.other, seen))
+	case opLiteral:
+		if len(n.text) == 1 {
+			return n.next.first
+		}
+		var set byteSet
+		set.add(rune(n.text[1]), rune(n.text[1]))
+		return &set
+	case opRun, opLazyRun:
+		set := n.next.first
+		if n.most != 1 {
+			set = set.union(&n.class.first)
+		}
+		if n.least == 0 {
+			set = set.union(secondBytes(n.next, seen))
+		}
+		return set
+	}
+	return secondBytes(n.next, seen)
 }
 
 // compile returns the node that matches re and then continues at next.

@@ -9,7 +9,8 @@ import (
 // matcher searches one string at a time.
 type matcher struct {
 	start  *node
-	head   *node // the first node that is not an opSave
+	head   *node    // the first node that is not an opSave
+	second *byteSet // of a match
 	text   string
 	groups []int
 	steps  int // that are left for this text
@@ -38,7 +39,7 @@ func (m *matcher) search(at int) bool {
 		m.groups[0] = 0
 		return at == 0 && m.match(m.start, 0)
 	}
-	for first := head.first; ; {
+	for {
 		if head.op == opLiteral {
 			skipped := strings.Index(s[at:], head.text)
 			if skipped < 0 {
@@ -46,7 +47,7 @@ func (m *matcher) search(at int) bool {
 			}
 			at += skipped
 		} else {
-			at = first.index(s, at)
+			at = m.candidate(at)
 		}
 		if m.groups[0] = at; m.match(m.start, at) {
 			return true
@@ -68,10 +69,11 @@ func (m *matcher) search(at int) bool {
 	}
 }
 
-// index returns the first position from at on whose byte is in the set, or len(s).
-func (s *byteSet) index(text string, at int) int {
-	for ; uint(at) < uint(len(text)); at++ {
-		if s[text[at]] {
+// candidate returns the first position from at on whose two bytes may begin a match, or the end of the text.
+func (m *matcher) candidate(at int) int {
+	s, first, second := m.text, m.head.first, m.second
+	for ; uint(at) < uint(len(s)); at++ {
+		if c := s[at]; first[c] && (at+1 == len(s) || second[s[at+1]] || c >= utf8.RuneSelf) {
 			break
 		}
 	}
