@@ -47,6 +47,18 @@ type Link interface {
 	io.Closer
 }
 
+// BacklogLink is a Link that can tell the consumer that its producer works off a backlog. That only saves CPU time.
+type BacklogLink interface {
+	// SetBehind applies to the elements that follow.
+	SetBehind(behind bool)
+}
+
+// BacklogOrigin is the Origin of the frames of a BacklogLink.
+type BacklogOrigin interface {
+	// Behind is the newest value that the producer has set.
+	Behind() bool
+}
+
 // Metered is what a Link, and the end that Serve returns, may be beside.
 type Metered interface {
 	// Bytes is how much has gone through so far. Any goroutine may ask, after Close too.

@@ -19,9 +19,12 @@ type Outbox struct {
 	channels []*channel
 	// blocked is how many channels have no credit. While it is above 0 the subtask takes no frames.
 	blocked atomic.Int32
-	waiting int // elements queued in all channels
-	wake    func()
-	send    func(to *actor.PID, f *flow.Frame)
+	waiting int   // elements queued in all channels
+	shipped int64 // elements so far
+	// behind says that the subtask works off a backlog: see pacing.go.
+	behind atomic.Bool
+	wake   func()
+	send   func(to *actor.PID, f *flow.Frame)
 	// over ends the wait of a producer for room; nil: it must not wait. room says that credit has come back.
 	over <-chan struct{}
 	room chan struct{}
@@ -51,13 +54,14 @@ type channel struct {
 	// The consumer's limits: the most rows of a frame (0 for no limit), and how much of laneCapacity is withheld from credit.
 	rows, withheld atomic.Int32
 
-	queue   []flow.Element // waits for credit; bounded by what one turn can produce
-	free    chan *flow.Frame
-	spare   []*flow.Frame // frames whose batch is in use again; the producer's own
-	remote  bool          // leads to another process, over link once that is open
-	link    Link
-	opened  atomic.Bool       // link has had its first credit
-	barrier flow.CheckpointID // of the newest barrier that was queued; 0 once it is known to be sent
+	queue      []flow.Element // waits for credit; bounded by what one turn can produce
+	free       chan *flow.Frame
+	spare      []*flow.Frame // frames whose batch is in use again; the producer's own
+	remote     bool          // leads to another process, over link once that is open
+	link       Link
+	opened     atomic.Bool       // link has had its first credit
+	toldBehind bool              // what link was told last
+	barrier    flow.CheckpointID // of the newest barrier that was queued; 0 once it is known to be sent
 	// What is shown of the two above: the subtask stores them when it publishes its numbers.
 	shownSent    atomic.Int64
 	shownWaiting atomic.Int32
@@ -178,7 +182,10 @@ func (o *Outbox) await(c *channel) {
 }
 
 // edge is the channels of one output edge of a subtask: operators.Shipper.
-type edge struct{ channels []*channel }
+type edge struct {
+	channels  []*channel
+	debloated bool
+}
 
 // Empty implements operators.Shipper.
 func (e *edge) Empty(i int) flow.Batch {
@@ -200,6 +207,18 @@ func (e *edge) FrameRows(i int) int {
 	c := e.channels[i]
 	if rows := c.rows.Load(); rows > 0 && !c.outbox.urgent {
 		return int(rows)
+	}
+	return math.MaxInt
+}
+
+// Debloated implements operators.Allowances.
+func (e *edge) Debloated() bool { return e.debloated }
+
+// AllowedRows implements operators.Allowances. The consumer has rounded the rows of a frame up.
+func (e *edge) AllowedRows(i int) int {
+	c := e.channels[i]
+	if rows := c.rows.Load(); rows > 0 {
+		return int(rows-1) * int(laneCapacity-c.withheld.Load())
 	}
 	return math.MaxInt
 }
@@ -229,7 +248,7 @@ func (e *edge) WantedRows() (all, most int) {
 // Ship implements operators.Shipper.
 func (e *edge) Ship(i int, el flow.Element) {
 	c := e.channels[i]
-	if len(c.queue) > 0 || c.credit.Load() <= 0 {
+	if c.outbox.shipped++; len(c.queue) > 0 || c.credit.Load() <= 0 {
 		c.queue = append(c.queue, el)
 		c.outbox.waiting++
 		if b, ok := el.(flow.Barrier); ok { // it never waits: there is only one for each checkpoint
@@ -262,6 +281,12 @@ func (c *channel) transmit(e flow.Element, overdraft bool) {
 func (c *channel) transmitRemote(e flow.Element, overdraft bool) {
 	if c.credit.Add(-1) == 0 {
 		c.outbox.blocked.Add(1)
+	}
+	if behind := c.outbox.behind.Load(); behind != c.toldBehind {
+		c.toldBehind = behind
+		if l, ok := c.link.(BacklogLink); ok {
+			l.SetBehind(behind)
+		}
 	}
 	var err error
 	if overdraft {
@@ -320,6 +345,9 @@ func (c *channel) frame() *flow.Frame {
 	c.spare = c.spare[:last]
 	return f
 }
+
+// Behind implements BacklogOrigin.
+func (c *channel) Behind() bool { return c.outbox.behind.Load() }
 
 // Recycle implements flow.Origin.
 func (c *channel) Recycle(f *flow.Frame) {

@@ -196,7 +196,7 @@ func TestWantedRows(t *testing.T) {
 	for _, c := range []struct{ rows, frames, inFlight, want int }{
 		{256, 2, 2, 256}, {256, 2, 1, 0}, {2, 2, 2, 0}, {5, 7, 7, 0}, {0, 8, 8, 0},
 	} {
-		e := edge{[]*channel{{}, {}}}
+		e := edge{channels: []*channel{{}, {}}}
 		for _, ch := range e.channels {
 			ch.rows.Store(int32(c.rows))
 			ch.withheld.Store(int32(laneCapacity - c.frames))

@@ -26,7 +26,7 @@ import (
 const (
 	// pollRecords is how many records a source emits between two looks at control messages.
 	pollRecords = 1024
-	// flushNanos is how long an open batch may wait while the subtask is busy, in nanoseconds.
+	// flushNanos is how long an open batch may wait while the subtask is busy, in nanoseconds, unless flushes are paced.
 	flushNanos = int64(2 * time.Millisecond)
 	// askAgain is after how long an unanswered request to the job is repeated.
 	askAgain = 500 * time.Millisecond
@@ -85,6 +85,7 @@ type subtask struct {
 	alarmAt   flow.Time
 	dirty     bool // something was done since the last flush
 	flushedAt int64
+	pacing    pacing
 	// detailedAt is when details were published last; detailing: they will be without being asked.
 	detailedAt int64
 	detailing  bool
@@ -157,6 +158,7 @@ func (s *subtask) Receive(c actor.Context) {
 	}
 	switch m := c.Message().(type) {
 	case *flow.Frame:
+		s.pacing.received(m)
 		s.runner.Frame(m)
 	case resume:
 		s.runner.Resume()
@@ -165,8 +167,7 @@ func (s *subtask) Receive(c actor.Context) {
 	case poll:
 		s.poll()
 	case idle:
-		s.runner.Idle()
-		s.publish()
+		s.idle()
 		return
 	case takeSnapshot:
 		s.runner.Overtake(s.outbox.unaligned, s.mailbox)
@@ -262,9 +263,12 @@ func (s *subtask) after() {
 	s.dirty = true
 	now := s.env.Clock.Nanos()
 	s.runner.Measure(now)
+	if behind := s.pacing.endTurn(now); behind != s.outbox.behind.Load() {
+		s.outbox.behind.Store(behind)
+	}
 	if now-s.flushedAt > flushNanos {
 		s.flushedAt = now
-		s.runner.Flush()
+		s.paced(s.runner.Flush)
 		s.publish()
 	}
 }
@@ -341,7 +345,7 @@ func bytesOf(links []Metered) (n int64) {
 
 func (s *subtask) poll() {
 	next := s.runner.Poll(pollRecords)
-	s.pollAt = next
+	s.pollAt, s.pacing.polling = next, next == flow.MinTime
 	src := s.runner.Source()
 	s.reportNeeds()
 	if (src.Wants() || s.more) && !s.asked && s.runner.Phase() == operators.Running {

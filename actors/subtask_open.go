@@ -93,7 +93,7 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 		spec.Debloat = &operators.Debloat{Disabled: s.env.Debloat.Disabled, Target: time.Hour}
 	}
 	for _, k := range v.Out {
-		e := &edge{}
+		e := &edge{debloated: !s.env.Debloat.Disabled}
 		if spec.Ships = append(spec.Ships, e); s.graph.Edges[k].Feedback {
 			spec.Feedback = feedbackEdge{e}
 		}

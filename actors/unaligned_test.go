@@ -15,7 +15,7 @@ import (
 func pipe() (*Outbox, *edge, *Mailbox) {
 	m := newMailbox(1, nil, nil, nil)
 	o := newOutbox(func() {}, func(_ *actor.PID, f *flow.Frame) { m.PostUserMessage(f) })
-	return o, &edge{[]*channel{o.connect(actor.NewPID(here, "consumer"), 0)}}, m
+	return o, &edge{channels: []*channel{o.connect(actor.NewPID(here, "consumer"), 0)}}, m
 }
 
 func TestOnlyUnalignedBarriersAreSentWithoutCredit(t *testing.T) {

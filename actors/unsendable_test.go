@@ -13,6 +13,6 @@ func TestUnsendableCounts(t *testing.T) {
 			t.Errorf("the failure %v does not count", f)
 		}
 	}()
-	c := &channel{link: remoteLink{}, to: actor.NewPID("elsewhere", "consumer")}
+	c := &channel{outbox: &Outbox{}, link: remoteLink{}, to: actor.NewPID("elsewhere", "consumer")}
 	c.transmitRemote(unsendable, false)
 }

@@ -22,6 +22,7 @@ type Workers struct {
 	all     []*worker
 	clock   timeservice.Clock
 	resting atomic.Int32 // workers without a goroutine
+	flushes flushBudget
 }
 
 type worker struct {
@@ -59,6 +60,7 @@ func NewWorkers(clock timeservice.Clock) *Workers {
 		ws.all = append(ws.all, w)
 	}
 	ws.resting.Store(int32(len(ws.all)))
+	ws.flushes.cores = len(ws.all)
 	return ws
 }
 

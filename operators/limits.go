@@ -11,6 +11,8 @@ const (
 	minBatchRecords = 16
 	// batchBundles is how many Bundles a batch has room for. Each has many rows, outside the batch.
 	batchBundles = 64
+	// joinedBundles replaces it on an edge with many channels whose Bundles are joined. The room would mostly stay empty there.
+	joinedBundles = 16
 )
 
 // Limits of a turn. A firing of a million keys is cut into turns, so that the subtask looks at its mailbox in between.

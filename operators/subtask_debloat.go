@@ -43,6 +43,10 @@ const (
 	fullFrameRows = 2 * BatchRecords
 	// rememberedRows, per lane, caps the history of the average, so that a fast past does not outweigh a slow present.
 	rememberedRows = 4 * MaxChannelFrames * fullFrameRows
+	// fewLanes is up to how many lanes a subtask divides its budget evenly, and prefers more frames to larger ones. With more lanes the
+	// frames would be so small that they cost more than their rows. Only the lanes that have carried rows then count, and each has
+	// crowdedFrames in flight: the other lanes keep the subtask busy while credit is under way.
+	fewLanes, crowdedFrames = 4, 4
 	// pollsPerTarget is how many polls of a source fit into the target. A barrier waits for one.
 	pollsPerTarget = 4
 	// probeEvery is how many single-row batches pass between two tests of whether larger ones cost the same.
@@ -155,6 +159,7 @@ type debloater struct {
 	threshold float64
 	meter     rateMeter
 	width     widthMeter
+	headroom  *headroom
 	outputs   []BatchLimits
 	wanted    int // the rows that they have wanted last, within the meter's window
 	wantedAt  int64
@@ -163,16 +168,18 @@ type debloater struct {
 	mark    int64 // start of the time that is not in the meter yet
 	rows    int   // processed since mark
 
-	lanes  []limitedLane
-	newest int // lane of the last frame
-	limit  channelLimit
-	budget float64 // from which limit was computed
-	floor  int     // likewise
+	lanes         []limitedLane
+	used          int // how many of them have carried rows
+	newest        int // lane of the last frame
+	limit         channelLimit
+	budget        float64 // from which limit was computed
+	floor, shares int     // likewise
 }
 
 type limitedLane struct {
 	origin Limiter // nil until a frame has come
 	told   channelLimit
+	used   bool
 }
 
 func newDebloater(c *Debloat, clock timeservice.Clock, lanes int) *debloater {
@@ -198,6 +205,14 @@ func newDebloater(c *Debloat, clock timeservice.Clock, lanes int) *debloater {
 func (d *debloater) start() {
 	if d != nil && !d.running && !d.disabled {
 		d.running, d.mark = true, d.clock.Nanos()
+		d.headroom.forgetWaits()
+	}
+}
+
+// resume begins a turn that processes input.
+func (d *debloater) resume() {
+	if d != nil && d.headroom != nil && d.headroom.stalled != 0 {
+		d.headroom.endStall(d.clock.Nanos())
 	}
 }
 
@@ -223,15 +238,28 @@ func (d *debloater) consumed(f *flow.Frame, rows int) {
 	if d.rows, d.newest = d.rows+rows, f.Lane; !d.disabled {
 		d.width.frame(f, rows)
 	}
-	if l := &d.lanes[f.Lane]; l.told != d.limit {
+	l := &d.lanes[f.Lane]
+	if rows > 0 && !l.used {
+		l.used = true
+		d.used++
+	}
+	if l.told != d.limitOf(l) {
 		l.origin, _ = f.Origin.(Limiter)
 		d.tell(l)
 	}
 }
 
+// limitOf is the limit of a lane. One that has no share of the budget keeps the limit with which it began.
+func (d *debloater) limitOf(l *limitedLane) channelLimit {
+	if l.used || d.disabled || len(d.lanes) <= fewLanes {
+		return d.limit
+	}
+	return channelLimit{1, MinChannelFrames}
+}
+
 func (d *debloater) tell(l *limitedLane) {
-	if l.told = d.limit; l.origin != nil {
-		l.origin.Limit(d.limit.rows, d.limit.frames)
+	if l.told = d.limitOf(l); l.origin != nil {
+		l.origin.Limit(l.told.rows, l.told.frames)
 	}
 }
 
@@ -245,15 +273,17 @@ func (d *debloater) measure(now int64) {
 		return
 	}
 	d.meter.add(rows, now-d.mark)
+	d.headroom.add(rows, now-d.mark, now, &d.meter)
 	d.mark = now
 	d.width.turn()
 	d.askOutputs(now)
 	budget, floor := d.allowed()
-	if len(d.lanes) == 0 || math.Abs(budget-d.budget) <= d.budget*d.threshold && d.floor == floor {
+	shares := max(d.used, min(len(d.lanes), fewLanes))
+	if len(d.lanes) == 0 || math.Abs(budget-d.budget) <= d.budget*d.threshold && d.floor == floor && d.shares == shares {
 		return
 	}
-	d.budget, d.floor = budget, floor
-	limit := limitFor(budget, d.floor, len(d.lanes))
+	d.budget, d.floor, d.shares = budget, floor, shares
+	limit := limitFor(budget, d.floor, shares)
 	if limit == d.limit {
 		return
 	}
@@ -287,7 +317,11 @@ func limitFor(budget float64, floor, lanes int) channelLimit {
 	if share >= MaxChannelFrames*fullFrameRows {
 		return channelLimit{0, MaxChannelFrames}
 	}
-	rows := max(floor, int(math.Ceil(share/MaxChannelFrames)))
+	most := float64(MaxChannelFrames)
+	if lanes > fewLanes {
+		most = crowdedFrames
+	}
+	rows := max(floor, int(math.Ceil(share/most)))
 	frames := math.Round(max(share, minSubtaskRows/float64(lanes)) / float64(rows))
 	return channelLimit{rows, min(MaxChannelFrames, max(MinChannelFrames, int(frames)))}
 }
@@ -305,7 +339,7 @@ func (d *debloater) pollRows() int {
 func (d *debloater) allowed() (budget float64, floor int) {
 	fit := d.width.rows(len(d.lanes))
 	floor = max(d.meter.least(), min(d.wanted, floorGrowth*int(d.meter.rows), fullFrameRows))
-	return min(d.meter.budget(), fit), max(1, min(floor, int(fit/pollsPerTarget)))
+	return min(max(d.meter.budget(), d.headroom.rowsInFlight()), fit), max(1, min(floor, int(fit/pollsPerTarget)))
 }
 
 // RampingUp reports whether buffer debloating has seen too few rows to allow full batches. Small batches then say nothing about the
@@ -317,7 +351,9 @@ func (c *Context) RampingUp() bool {
 
 // Measure ends a turn, for buffer debloating and unaligned checkpoints. now is a reading of Clock.Nanos.
 func (t *TaskRunner) Measure(now int64) {
-	t.debloat.measure(now)
+	if t.debloat.measure(now); t.debloat != nil && t.debloat.headroom != nil {
+		t.debloat.headroom.noteStall(now, t.host.Full())
+	}
 	t.unaligned.pieces.endTurn(now)
 }
 

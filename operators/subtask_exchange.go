@@ -16,6 +16,11 @@ func (o *Output[T]) Partition(spec PartitionSpec, ship Shipper) (Partition, erro
 	}
 	if p.bundles = isBundle(o.Type()); p.bundles {
 		p.max = min(p.max, batchBundles)
+		if a, ok := p.limits.(Allowances); ok && a.Debloated() {
+			if p.joins = true; spec.Channels > fewLanes {
+				p.max = min(p.max, joinedBundles)
+			}
+		}
 	}
 	r := &router[T]{exchange: p}
 	if r.next, r.scatter, err = route[T](p, spec); err != nil {
@@ -62,6 +67,7 @@ type exchange struct {
 	max      int     // records of a batch
 	records  int64
 	bundles  bool // rows are counted, when they are shipped
+	joins    bool // see Extend
 	newBatch func(room int) flow.Batch
 	siblings []*exchange
 	follow   *following // nil for most of the time
@@ -76,6 +82,8 @@ type channel struct {
 	times  []flow.Time
 	n      int
 	rows   int        // in the open batch, if its records are Bundles
+	sent   int64      // rows, lately: see headroom
+	sealed int        // so many Bundles of the open batch take no more rows
 	told   flow.Time  // the watermark it was told, in an open batch or a shipped one
 	spare  flow.Batch // to be opened next
 }
@@ -283,6 +291,28 @@ func addBundle[T any](p *exchange, c int, v *T, t flow.Time) {
 	}
 }
 
+// Extend lets the producer of Bundles append rows to the last one of a channel, so that Bundles do not shrink at each exchange. It
+// calls grow with that Bundle, unless there is none, its time is not t, a watermark or a trace has come since, or the channel's limit
+// forbids it. It reports whether grow has appended them. to must be the Partition of an Output[T].
+//
+// Without buffer debloating it never does. Only the number of Bundles then bounds the data in flight, on this edge and on all that
+// follow, so larger Bundles would delay each barrier that cannot overtake them.
+func Extend[T any](to Partition, c, rows int, t flow.Time, grow func(last *T) bool) bool {
+	p := to.(*exchange)
+	ch := &p.channels[c]
+	if !p.joins || ch.n <= ch.sealed || ch.times[ch.n-1] != t || ch.told != p.wm || p.follow != nil {
+		return false
+	}
+	limit := p.limits.FrameRows(c)
+	if ch.rows+rows > limit || !grow((*T)(unsafe.Add(ch.values, uintptr(ch.n-1)*p.size))) {
+		return false
+	}
+	if ch.rows += rows; ch.rows >= limit {
+		p.close(c)
+	}
+	return true
+}
+
 // only makes the function that is add for a single channel.
 func only[T any](p *exchange) Next[T] {
 	ch := &p.channels[0]
@@ -320,6 +350,7 @@ func (p *exchange) open(c int) {
 	}
 	m := b.Memory()
 	ch.open, ch.values, ch.times, ch.n, ch.rows = b, m.Values.First, m.Times[:min(p.max, p.limits.FrameRows(c))], 0, 0
+	ch.sealed = 0
 }
 
 // tell puts the watermark into the open batch, unless the channel was told.
@@ -348,11 +379,11 @@ func (p *exchange) send(c int) {
 	b := ch.open
 	m := b.Memory()
 	m.Values.Len, m.Times = ch.n, ch.times[:ch.n]
+	rows := int64(ch.n)
 	if p.bundles {
-		p.records += int64(rowCount(b))
-	} else {
-		p.records += int64(ch.n)
+		rows = int64(rowCount(b))
 	}
+	p.records, ch.sent = p.records+rows, ch.sent+rows
 	ch.open, ch.values, ch.times, ch.n = nil, nil, nil, 0
 	p.ship.Ship(c, b)
 }
@@ -440,6 +471,7 @@ func (p *exchange) Follow(t *Tracer) {
 		if ch := &p.channels[c]; ch.told == notTold {
 			ch.told = p.follow.told[c]
 		}
+		p.channels[c].sealed = p.channels[c].n // a traced record stays a Bundle of its own
 	}
 	p.follow = nil
 }

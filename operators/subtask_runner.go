@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/state"
@@ -144,6 +145,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	t.loop = newFeedbackLoop(&spec, chain.Head())
 	if t.debloat = newDebloater(spec.Debloat, spec.Context.Clock, len(spec.Lanes)); t.debloat != nil {
 		t.debloat.meter.state, t.debloat.outputs = t.state, chain.batchLimits()
+		t.debloat.headroom = newHeadroom(len(spec.Lanes), chain.tails)
 	}
 	if t.tracer = spec.Context.Tracer; t.tracer != nil {
 		t.traced = map[int]flow.Trace{}
@@ -292,6 +294,7 @@ func (t *TaskRunner) Frame(f *flow.Frame) {
 
 // Resume goes on with what is under way, for one turn or until the outputs are full.
 func (t *TaskRunner) Resume() {
+	t.debloat.resume()
 	for range stepsPerTurn {
 		more := t.step()
 		t.state.trim()
@@ -498,8 +501,14 @@ func (t *TaskRunner) Flush() { t.chain.flushUnlessBacklogged() }
 // Idle is for a subtask that has run out of input: it ships all open batches, and writers let go of what they hold as well.
 func (t *TaskRunner) Idle() {
 	t.chain.Flush()
+	t.Rest()
+}
+
+// Rest is Idle for a subtask that keeps its open batches for now. It reports whether there are any, or a watermark to be sent.
+func (t *TaskRunner) Rest() (open bool) {
 	t.chain.FlushWriters()
 	t.pause()
+	return slices.ContainsFunc(t.chain.tails, Partition.Open)
 }
 
 // pause keeps the time just spent out of the measured rate, because it does not grow with the input. A wait for the outputs that

@@ -71,6 +71,17 @@ func (c *Channel) send(seq uint64, e flow.Element, flags elementKind) error {
 	return nil
 }
 
+// SetBehind tells the consumer whether the producer works off a backlog. It needs no credit, but the channel must have had some.
+func (c *Channel) SetBehind(behind bool) {
+	h := header{kind: ping, channel: c.id}
+	if behind {
+		h.number = 1
+	}
+	if !c.closed.Load() {
+		c.link.out.control(h, nil)
+	}
+}
+
 // Credit is how many frames may be sent now. Any goroutine may ask.
 func (c *Channel) Credit() int { return int(max(0, c.balance.Load())) }
 

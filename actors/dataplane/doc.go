@@ -10,7 +10,7 @@
 //	LIMIT    to the producer: the maximum rows per frame and frames in flight, for buffer debloating
 //	DATA     one element of a channel, with its sequence number; an unaligned checkpoint may overdraw the credit
 //	CLOSE    both ways: ends a channel; with a reason, the channel has failed
-//	PING     both ways: a keep-alive
+//	PING     both ways: a keep-alive; with a channel, it tells the consumer whether the producer works off a backlog
 //
 // A channel may be opened before its consumer exists. The OPEN then waits in the consumer's process, for up to
 // Limits.OpenTimeout, until that attempt's subtask registers. Nothing can be sent meanwhile, because there is no

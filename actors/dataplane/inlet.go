@@ -36,6 +36,7 @@ type inlet struct {
 	window  atomic.Int32 // frames that the producer keeps in flight at most
 	seq     uint64       // of the newest frame; the reader's
 	failed  atomic.Bool  // a batch could not be decoded, and later frames are dropped
+	behind  atomic.Bool
 }
 
 // start opens the channel. The router's lock is held.
@@ -119,6 +120,9 @@ func (i *inlet) Recycle(f *flow.Frame) {
 	}
 	i.repay(i.owed.Add(1))
 }
+
+// Behind is the newest value that has arrived from Channel.SetBehind.
+func (i *inlet) Behind() bool { return i.behind.Load() }
 
 // Limit passes the consumer's limits on to a LimitedProducer.
 func (i *inlet) Limit(rows, frames int) {

@@ -43,3 +43,21 @@ func TestLimitsReachTheProducer(t *testing.T) {
 	origin.Limit(0, 0)
 	mustContain(t, "failure", await(t, "failure", pr.failed).Error(), "a limit of 0 frames")
 }
+
+func TestBacklogReachesTheConsumer(t *testing.T) {
+	p := newPlane(t, nil)
+	_, c := p.register(t, reduceOne, lanesOf(t, 1, 8))
+	pr := newProducer()
+	ch, err := p.pool.Open(p.peer, Open{reduceOne, 0}, codecOf[event](t), pr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	await(t, "credit", pr.grants)
+	for i, behind := range []bool{false, true, false} {
+		ch.SetBehind(behind)
+		send(t, ch, uint64(i+1), events(1, 0))
+		if got := await(t, "frame", c.frames).Origin.(*inlet).Behind(); got != behind {
+			t.Errorf("at frame %d the producer is behind: %v", i+1, got)
+		}
+	}
+}

@@ -208,7 +208,7 @@ func (c *incoming) hello(raw net.Conn, r *frameReader) error {
 func (c *incoming) handle(h header, payload []byte) error {
 	switch h.kind {
 	case ping:
-		return nil
+		return c.onPing(h)
 	case data:
 		i, err := c.find(h.channel)
 		if err != nil || i == nil {
@@ -227,6 +227,18 @@ func (c *incoming) handle(h header, payload []byte) error {
 		return nil
 	}
 	return fmt.Errorf("%w: a %v from a producer's end", errGarbage, h.kind)
+}
+
+// onPing takes a keep-alive, or what Channel.SetBehind has sent. Ends that do not know the latter take it for the former.
+func (c *incoming) onPing(h header) error {
+	if h.channel == 0 {
+		return nil
+	}
+	i, err := c.find(h.channel)
+	if i != nil {
+		i.behind.Store(h.number == 1)
+	}
+	return err
 }
 
 // find returns a channel, nil if it is closed, and an error if there never was one.

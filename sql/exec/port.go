@@ -3,6 +3,7 @@ package exec
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -68,7 +69,7 @@ func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (o
 		if !ok {
 			return nil, fmt.Errorf("HASH: batches are routed by a %T", spec.Route)
 		}
-		s.route, s.parts = route, make([][]int32, spec.Channels)
+		s.route, s.parts, s.texts = route, make([][]int32, spec.Channels), make([]int, spec.Channels)
 		s.channel = make([]uint16, spec.MaxParallelism)
 		for g := range s.channel {
 			s.channel[g] = uint16(flow.SubtaskOf(g, spec.Channels, spec.MaxParallelism))
@@ -98,6 +99,7 @@ type splitter struct {
 	route          *Route // nil if a batch stays whole
 	channel        []uint16
 	parts          [][]int32 // the rows of each channel
+	texts          []int     // the bytes of text in the last batch of each channel
 	target         int
 	key            []byte
 	copy           column.Batch
@@ -161,9 +163,77 @@ func (s *splitter) send(b *column.Batch, rows []int32, t flow.Time) {
 		if n < len(rows) && b.Ops != nil && b.Ops[rows[n-1]] == operators.UpdateBefore {
 			n++
 		}
-		s.sendCopy(b, rows[:n], t)
+		if s.route == nil || !s.extend(b, rows[:n], t) {
+			s.sendCopy(b, rows[:n], t)
+		}
 		rows = rows[n:]
 	}
+}
+
+// extendedBytes is from how many bytes of text on a batch takes no more rows. That keeps frames of wide rows within their limit.
+const extendedBytes = 64 << 10
+
+// extend appends rows to the last batch of the target channel, if it can. Else each exchange would divide the size of batches by the
+// parallelism.
+func (s *splitter) extend(b *column.Batch, rows []int32, t flow.Time) bool {
+	return s.texts[s.target] < extendedBytes && operators.Extend(s.exchange, s.target, len(rows), t, func(last *column.Batch) bool {
+		if last.N+len(rows) > column.BatchRows || len(last.Columns) != len(b.Columns) {
+			return false
+		}
+		s.texts[s.target] += appendRows(last, b, s.form, rows)
+		return true
+	})
+}
+
+// appendRows appends rows of b to out, and returns their bytes of text.
+func appendRows(out, b *column.Batch, form Form, rows []int32) (bytes int) {
+	for k := range b.Columns {
+		to, from := &out.Columns[k], &b.Columns[k]
+		switch form[k] {
+		case types.Ints:
+			to.Ints = appendPicked(to.Ints, from.Ints, rows)
+		case types.Floats:
+			to.Floats = appendPicked(to.Floats, from.Floats, rows)
+		default:
+			to.Texts = appendPicked(to.Texts, from.Texts, rows)
+			bytes += textBytes(to.Texts[out.N:])
+		}
+		if from.Nulls == nil {
+			continue
+		}
+		for i, r := range rows {
+			if from.Null(int(r)) {
+				to.SetNull(out.N + i)
+			}
+		}
+	}
+	if b.Ops != nil && out.Ops == nil {
+		out.Ops = make([]operators.Op, out.N, out.N+len(rows)) // of inserts
+	}
+	if b.Ops != nil {
+		out.Ops = appendPicked(out.Ops, b.Ops, rows)
+	} else if out.Ops != nil {
+		out.Ops = append(out.Ops, make([]operators.Op, len(rows))...)
+	}
+	out.N += len(rows)
+	return bytes
+}
+
+func appendPicked[T any](to, from []T, rows []int32) []T {
+	n := len(to)
+	to = slices.Grow(to, len(rows))[:n+len(rows)]
+	added := to[n:][:len(rows)]
+	for i, r := range rows {
+		added[i] = from[r]
+	}
+	return to
+}
+
+func textBytes(texts []string) (n int) {
+	for _, s := range texts {
+		n += len(s)
+	}
+	return n
 }
 
 // sendCopy hands a copy of some rows to the exchange.
@@ -174,6 +244,12 @@ func (s *splitter) sendCopy(b *column.Batch, rows []int32, t flow.Time) {
 	last := len(s.free) - 1
 	s.copy, s.free = s.free[last], s.free[:last]
 	copyRows(&s.copy, b, s.form, rows)
+	if s.route != nil {
+		s.texts[s.target] = 0
+		for k := range s.copy.Columns {
+			s.texts[s.target] += textBytes(s.copy.Columns[k].Texts)
+		}
+	}
 	s.next(&s.copy, t)
 }
 

@@ -1,7 +1,10 @@
 package exec
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/flow"
@@ -54,4 +57,110 @@ func TestExchangeKeepsToTheRowLimit(t *testing.T) {
 			}
 		})
 	}
+}
+
+// rowsAndMarks notes what each channel gets, and hands its frames back for reuse.
+type rowsAndMarks struct {
+	limitedChannel
+	got     [3][]string
+	free    [3]flow.Batch
+	marks   [3]flow.Time
+	batches int
+	bloated bool
+}
+
+func (r *rowsAndMarks) Debloated() bool   { return !r.bloated }
+func (*rowsAndMarks) AllowedRows(int) int { return 0 }
+
+var exchangedTypes = []types.Type{{Kind: types.BigInt}, {Kind: types.Double}, {Kind: types.Varchar}}
+
+func exchangedRow(b *column.Batch, i int) string {
+	return fmt.Sprint(b.Op(i), b.Values(exchangedTypes, i))
+}
+
+func (r *rowsAndMarks) Empty(c int) (b flow.Batch) {
+	if b, r.free[c] = r.free[c], nil; b != nil {
+		b.Reset()
+	}
+	return b
+}
+
+func (r *rowsAndMarks) Ship(c int, e flow.Element) {
+	if w, ok := e.(flow.Watermark); ok {
+		r.marks[c] = w.Time
+		return
+	}
+	frame, ok := e.(*flow.Records[column.Batch])
+	if !ok {
+		return
+	}
+	for at := range frame.Len() + 1 {
+		for _, m := range frame.Watermarks() {
+			if m.At == at {
+				r.marks[c] = m.Time
+			}
+		}
+		if at == frame.Len() {
+			break
+		}
+		for i := range frame.Values[at].N {
+			r.got[c] = append(r.got[c], fmt.Sprint(r.marks[c], frame.Times[at], exchangedRow(&frame.Values[at], i)))
+		}
+	}
+	r.batches, r.free[c] = r.batches+frame.Len(), frame
+}
+
+func TestExchangeJoinsBatchesBetweenWatermarks(t *testing.T) {
+	if sent, got := exchangeSmallBatches(t, &rowsAndMarks{}); got > sent/4 {
+		t.Errorf("%d batches have become %d", sent, got)
+	}
+}
+
+func TestExchangeJoinsNoBatchesWithoutDebloating(t *testing.T) {
+	if sent, got := exchangeSmallBatches(t, &rowsAndMarks{bloated: true}); got < sent {
+		t.Errorf("%d batches have become %d", sent, got)
+	}
+}
+
+// exchangeSmallBatches checks that each row keeps its channel, its place, its time and its watermark. It counts the batches.
+func exchangeSmallBatches(t *testing.T, to *rowsAndMarks) (sent, got int) {
+	t.Helper()
+	to.rows = 100
+	random, form := rand.New(rand.NewPCG(1, 2)), FormOf(exchangedTypes...)
+	out, route := &Out{Form: form}, &Route{Form: form[:1], Columns: []int{0}}
+	p, err := out.Partition(operators.PartitionSpec{Strategy: operators.Hash, Channels: 3, MaxParallelism: 3, Route: route, Limits: to}, to)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const batches = 2000
+	var want [3][]string
+	var watermark, at flow.Time
+	for range batches {
+		b, changes := column.Builder{Types: exchangedTypes}, random.IntN(2)
+		for i := range 1 + random.IntN(8) {
+			values := []types.Value{random.Int64N(50), random.Float64(), fmt.Sprint(random.Int())}
+			if k := random.IntN(30); k < len(values) {
+				values[k] = nil
+			}
+			b.Row(operators.Op(changes*random.IntN(4)), values...)
+			hash, _ := route.hash(nil, &b.Batch, i)
+			c := flow.KeyGroup(hash, 3)
+			want[c] = append(want[c], fmt.Sprint(watermark, at, exchangedRow(&b.Batch, i)))
+		}
+		out.Next()(&b.Batch, at)
+		switch random.IntN(40) {
+		case 0:
+			at++
+		case 1:
+			watermark++
+			p.Watermark(flow.Watermark{Time: watermark})
+		}
+	}
+	p.Flush()
+	for c := range want {
+		if !slices.Equal(to.got[c], want[c]) {
+			t.Errorf("channel %d has got other rows", c)
+		}
+	}
+	return batches, to.batches
 }
