@@ -34,13 +34,11 @@ MIN_CPU = 0.001  # seconds; keeps a ratio finite
 
 
 def arguments() -> argparse.Namespace:
-    p = argparse.ArgumentParser(description=__doc__)
+    p = harness.parser(__doc__, "out/batch")
     p.add_argument("--suite", default="tpch,tpcds,tpch-csv,json", help=f"some of {','.join(SUITES)} (default: %(default)s)")
     p.add_argument("--scale", help="the scale factor (default: 1 for tpch, else 0.1)")
     p.add_argument("--queries", help="query numbers, as in 1,6,10-15")
     p.add_argument("--rows", type=int, default=2_000_000, help="lines of JSON (default: %(default)s)")
-    p.add_argument("--weir", default="bin/node", help="the binary (default: %(default)s)")
-    p.add_argument("--data", type=Path, default=Path("out/batch"), help="keeps the generated data (default: %(default)s)")
     p.add_argument("--memory", help="Weir's memory budget, as in 128mb")
     p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of Weir's; may be repeated")
     p.add_argument("--timeout", type=float, default=120, help="wall-clock seconds for a query on Weir (default: %(default)s)")
@@ -51,7 +49,6 @@ def arguments() -> argparse.Namespace:
     p.add_argument("--flink-jars", type=Path, default=Path("bin/flink-batch"), help="the jars of pom.xml (default: %(default)s)")
     p.add_argument("--warm-once", action="store_true", help="warm Flink up with the first query of a suite only, not with each")
     p.add_argument("--kafka-jars", type=Path, default=Path("bin/kafka"), help="the jars of a broker (default: %(default)s)")
-    p.add_argument("--record", action="store_true", help="merge the figures into the results file")
     args = p.parse_args()
     if unknown := set(args.suite.split(",")) - set(SUITES):
         p.error(f"unknown suite {unknown.pop()}; there are {', '.join(SUITES)}")

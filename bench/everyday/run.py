@@ -41,24 +41,32 @@ EACH, MEAN, DUCKDB = 4, 8, {"copy": 1.3, "clean": 1.3}
 Rows = Counter[str]
 
 
+def query_names(text: str) -> list[str]:
+    names = [q for name in text.split(",") for q in (GROUPS[name][1] if name in GROUPS else [name])]
+    if unknown := set(names) - set(QUERIES):
+        raise argparse.ArgumentTypeError(f"unknown name {unknown.pop()}; there are {', '.join(QUERIES)}")
+    return names
+
+
+def parser(description: str | None) -> argparse.ArgumentParser:
+    """Returns a parser with the options of every benchmark of these queries."""
+    p: argparse.ArgumentParser = harness.parser(description, "out/everyday")
+    p.add_argument("--queries", type=query_names, default="core", help="names of queries, or of groups (default: %(default)s)")
+    p.add_argument("--clicks", type=int, default=500_000, help="rows of the largest table (default: %(default)s)")
+    p.add_argument("--busy", action="store_true", help="note in the report that the machine also runs other work")
+    return p
+
+
 def arguments() -> argparse.Namespace:
-    p = argparse.ArgumentParser(description=__doc__)
+    p = parser(__doc__)
     p.add_argument("--flink", metavar="PYTHON", required=True, help="a Python that has PyFlink")
     p.add_argument("--inputs", default="files,Kafka", help="where the tables are read from (default: %(default)s)")
-    p.add_argument("--queries", default="core", help="names of queries, or of groups (default: %(default)s)")
-    p.add_argument("--clicks", type=int, default=500_000, help="rows of the largest table (default: %(default)s)")
-    p.add_argument("--weir", default="bin/node", help="the binary (default: %(default)s)")
-    p.add_argument("--data", type=Path, default=Path("out/everyday"), help="keeps the generated data (default: %(default)s)")
     p.add_argument("--profile", type=Path, metavar="DIR", help="write Weir's CPU profile of each query to DIR/QUERY-INPUT.prof")
     p.add_argument("--flink-jars", type=Path, default=Path("bin/flink-batch"), help="Flink's Kafka connector (default: %(default)s)")
     p.add_argument("--kafka-jars", type=Path, default=Path("bin/kafka"), help="the jars of a broker (default: %(default)s)")
-    p.add_argument("--busy", action="store_true", help="note in the report that the machine also runs other work")
-    p.add_argument("--record", action="store_true", help="merge the figures into the results file")
     args = p.parse_args()
-    args.queries = ",".join(q for name in args.queries.split(",") for q in (GROUPS[name][1] if name in GROUPS else [name]))
-    for given, known in (args.inputs, ["files", "Kafka"]), (args.queries, QUERIES):
-        if unknown := set(given.split(",")) - set(known):
-            p.error(f"unknown name {unknown.pop()}; there are {', '.join(known)}")
+    if unknown := set(args.inputs.split(",")) - {"files", "Kafka"}:
+        p.error(f"unknown name {unknown.pop()}; there are files, Kafka")
     return args
 
 
@@ -148,7 +156,7 @@ class Benchmark:
                 for table, form in shop.FORMATS.items():
                     self.run_script("Weir", ";\n".join(window.load(self.data / f"{table}.json", broker, table)), {})
                     tables[table] = window.kafka_options(broker, table, form)
-            ratios = {query: self.run_query(query, source, tables) for query in self.args.queries.split(",")}
+            ratios = {query: self.run_query(query, source, tables) for query in self.args.queries}
         for row, queries in GROUPS.values():
             if all(query in ratios for query in queries):
                 mean = statistics.geometric_mean(ratios[query] for query in queries)

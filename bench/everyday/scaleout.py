@@ -3,7 +3,6 @@
 The exit status is 1 if a job fails, or if two clusters disagree. bench/README.md describes the method.
 """
 
-import argparse
 import contextlib
 import json
 import socket
@@ -23,26 +22,12 @@ sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness
 import harness
 import shop
 import window
-from run import CORE, QUERIES, Rows, difference, read_rows
+from run import Rows, difference, parser, read_rows
 
 # Nodes, parallelism, and the goal: at most so many times the CPU time of the first.
 LAYOUTS = [(1, 1, 0), (2, 2, 1.3), (4, 32, 2)]
 PORTS = ["rest", "weir.gossip", "weir.control", "weir.raft", "taskmanager.data"]
 TIMEOUT = 600
-
-
-def arguments() -> argparse.Namespace:
-    p = argparse.ArgumentParser(description=__doc__)
-    p.add_argument("--queries", default=",".join(CORE), help="default: %(default)s")
-    p.add_argument("--clicks", type=int, default=500_000, help="rows of the largest table (default: %(default)s)")
-    p.add_argument("--weir", default="bin/node", help="the binary (default: %(default)s)")
-    p.add_argument("--data", type=Path, default=Path("out/everyday"), help="keeps the generated data (default: %(default)s)")
-    p.add_argument("--busy", action="store_true", help="note in the report that the machine also runs other work")
-    p.add_argument("--record", action="store_true", help="merge the figures into the results file")
-    args = p.parse_args()
-    if unknown := set(args.queries.split(",")) - set(QUERIES):
-        p.error(f"unknown query {unknown.pop()}; there are {', '.join(QUERIES)}")
-    return args
 
 
 def free_ports(count: int) -> list[int]:
@@ -125,10 +110,10 @@ def measure(cluster: Cluster, query: str, data: Path) -> tuple[float, Rows]:
 
 
 def main() -> int:
-    args = arguments()
+    args = parser(__doc__).parse_args()
     data, weir, right = shop.generate(args.data.resolve(), args.clicks), str(Path(args.weir).resolve()), True
     report = harness.Report("scale-out", f"{args.clicks:,} clicks.", *["The machine also ran other work."] * args.busy)
-    for query in args.queries.split(","):
+    for query in args.queries:
         single: tuple[float, Rows] | None = None
         for nodes, parallelism, goal in LAYOUTS:
             with started(weir, nodes, parallelism) as cluster:

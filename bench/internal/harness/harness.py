@@ -1,5 +1,6 @@
 """The harness for benchmarks in Python. It passes their figures to bench/publish, which prints and records them."""
 
+import argparse
 import json
 import os
 import subprocess
@@ -7,6 +8,15 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
+
+
+def parser(description: str | None, data: str) -> argparse.ArgumentParser:
+    """Returns a parser with the options of every benchmark that runs Weir on generated data. data is the default folder of that data."""
+    p = argparse.ArgumentParser(description=description)
+    p.add_argument("--weir", default="bin/node", help="the binary (default: %(default)s)")
+    p.add_argument("--data", type=Path, default=Path(data), help="keeps the generated data (default: %(default)s)")
+    p.add_argument("--record", action="store_true", help="merge the figures into the results file")
+    return p
 
 
 def cpu_seconds(pid: int | str) -> float:
