@@ -60,11 +60,10 @@ func succeed(s *session, running string, next sql.Job) (*sqlSuccessor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("job %s: cannot get the job graph from its current SQL: %w", u.old.ID, err)
 	}
-	after, err := s.Graph(s.ctx, u.next)
-	if err != nil {
+	graph := func(sub web.Submission) (web.Graph, error) { return s.Graph(s.ctx, sub) }
+	if u.changes, err = sqlengine.CompareWith(before.Description, &u.next, graph); err != nil {
 		return nil, err
 	}
-	u.changes = plan.Compare(before.Description, after.Description)
 	if len(u.changes.Names) > 0 {
 		names, err := json.Marshal(u.changes.Names)
 		if err != nil {

@@ -5,9 +5,14 @@ package registry
 import (
 	"errors"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/stream"
 )
 
 func replay(string, string, map[string]string) (*stream.Job, error) {
 	return nil, errors.New("this binary has no SQL: build it with -tags weir_lean,weir_sql, or without tags")
 }
+
+func olderScript(string) (string, bool) { return "", false }
+
+func needsOlder(_, _ *stream.Job, _ *checkpoint.Manifest) bool { return false }

@@ -4,5 +4,9 @@ package registry
 
 import "github.com/weirstream/weir/sql/session"
 
-// replay plans the job of a script.
-var replay = session.Replay
+// What plans the job of a script.
+var (
+	replay      = session.Replay
+	olderScript = session.OlderScript
+	needsOlder  = session.NeedsOlder
+)

@@ -13,12 +13,14 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/internal/localconfig"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
 	sql "github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/stream"
 )
 
 // Local runs the jobs of SQL statements in this process.
@@ -105,6 +107,7 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 		return nil, err
 	}
 	if cfg.Restore != "" {
+		j.Graph = planFor(j, cfg.Restore)
 		j.Graph.Graph().Name = registry.SQL // a cluster makes the savepoints of all SQL jobs under this name
 	}
 	warnOfSettings(j, true)
@@ -116,6 +119,19 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 	job.note, job.dropped = j.Dropped, sync.OnceFunc(job.reportDropped)
 	l.add(job, j.Name)
 	return job, nil
+}
+
+// planFor returns the plan of a job that a savepoint needs. One that cannot be read is left to the restore to report.
+func planFor(j sql.Job, savepoint string) *stream.Job {
+	if j.Older == nil {
+		return j.Graph
+	}
+	store := checkpoint.NewPlaces(checkpoint.NewMemory(nil), "", func(string) (checkpoint.Store, error) { return nil, errors.ErrUnsupported })
+	found, err := checkpoint.FindRestore(store, savepoint, checkpoint.Expect{Job: registry.SQL})
+	if err == nil && sql.NeedsOlder(j.Graph, j.Older, found.Manifest) {
+		return j.Older
+	}
+	return j.Graph
 }
 
 // add remembers a job under a name of its own, and forgets the oldest of those that have ended.

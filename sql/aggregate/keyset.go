@@ -70,23 +70,30 @@ func (s *keySet) has(key []byte) bool { return s.n > 0 && *s.slot(key, hashKey(k
 
 // add copies a key into the set, and reports whether it is new.
 func (s *keySet) add(key []byte, hash uint32) bool {
+	_, fresh := s.insert(key, hash)
+	return fresh
+}
+
+// insert is add that also returns the position of the key.
+func (s *keySet) insert(key []byte, hash uint32) (at int, fresh bool) {
 	if s.n >= len(s.slots)/4*3 {
 		s.grow()
 	}
 	slot := s.slot(key, hash)
 	if *slot != 0 {
-		return false
+		return int(uint32(*slot)) - 1, false
 	}
 	if uint64(len(s.keys)) > maxKeyBytes {
 		fail("the distinct values of one group exceed 4 GiB: group by a hash bucket of the value first, and add up the results")
 	}
-	if need := len(key) + binary.MaxVarintLen32; cap(s.keys)-len(s.keys) < need {
+	if need := len(key) + binary.MaxVarintLen32 + runIndexBytes; cap(s.keys)-len(s.keys) < need {
 		s.keys = slices.Grow(s.keys, max(need, len(s.keys))) // append alone grows large slices by a quarter
 	}
-	*slot = uint64(hash)<<32 | uint64(len(s.keys)+1)
+	at = len(s.keys)
+	*slot = uint64(hash)<<32 | uint64(at+1)
 	s.keys = append(binary.AppendUvarint(s.keys, uint64(len(key))), key...)
 	s.n++
-	return true
+	return at, true
 }
 
 func (s *keySet) grow() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
@@ -15,11 +16,13 @@ import (
 
 // PaneSpec describes aggregates over windows that are made of panes: the steps of HOP and CUMULATE, sessions, or the windows of TUMBLE.
 // A row is added to one pane, however many windows have it. Rows are only inserted. The result has the keys, window_start, window_end,
-// window_time, and the aggregates.
+// window_time, the counts, and the aggregates.
 type PaneSpec struct {
 	Types      []types.Type
 	Keys       []int
 	Aggregates []Aggregate
+	// Counts are calls of COUNT(DISTINCT), over HOP or CUMULATE in event time. They have no accumulators in the panes.
+	Counts []Aggregate
 	// Window has a Size that is a multiple of its Step. Its Rowtime is a TIMESTAMP(3) with a time of the row's pane by the clocks of the
 	// zone; -1 is for processing time. Its Types and Partition are not used.
 	Window WindowSpec
@@ -35,6 +38,8 @@ type pane struct {
 type keyPanes struct {
 	all  []pane // in the order of time
 	next int64  // the end of a window at which the key is on the agenda; none of its windows ends before
+	// counts has one for each of PaneSpec.Counts, or is nil.
+	counts []aggregate.Coverage
 }
 
 func (v *keyPanes) empty() bool { return len(v.all) == 0 }
@@ -47,6 +52,7 @@ type panes struct {
 	ctx    *operators.Context
 	key    Form
 	aggs   aggregator
+	counts paneCounts
 	table  *table[keyPanes]
 	dues   *agenda
 	fired  flow.Time // windows have ended up to this time
@@ -60,6 +66,8 @@ type panes struct {
 	rows  []int32 // that are not added yet
 	accs  []unsafe.Pointer
 	memos []unsafe.Pointer // of each key
+
+	numbers []int64 // of the window that is being emitted
 }
 
 // NewPanes returns an operator as spec says.
@@ -67,9 +75,10 @@ func NewPanes(spec PaneSpec) operators.Operator {
 	if spec.Window.Kind == Tumble {
 		spec.Window.Step = spec.Window.Size
 	}
-	o := &panes{spec: spec, window: &spec.Window, key: pick(FormOf(spec.Types...), spec.Keys)}
-	o.out.Form = slices.Concat(o.key, FormOf(spec.Window.Columns()...), FormOf(resultTypes(spec.Aggregates)...))
-	if o.window.buffers() {
+	o := &panes{spec: spec, window: &spec.Window, key: pick(FormOf(spec.Types...), spec.Keys), counts: newPaneCounts(&spec)}
+	counts := slices.Repeat(Form{types.Ints}, len(spec.Counts))
+	o.out.Form = slices.Concat(o.key, FormOf(spec.Window.Columns()...), counts, FormOf(resultTypes(spec.Aggregates)...))
+	if o.window.buffers() && len(spec.Counts) == 0 {
 		return &hop{panes: o}
 	}
 	return o
@@ -104,7 +113,7 @@ func (o *panes) coding() coding[keyPanes] {
 	return coding[keyPanes]{
 		name: "panes1:" + o.key.fingerprint(),
 		append: func(buf []byte, v *keyPanes) []byte {
-			buf = appendInt(appendInt(buf, v.next), int64(len(v.all)))
+			buf = appendInt(o.counts.append(appendInt(buf, v.next), v), int64(len(v.all)))
 			for _, p := range v.all {
 				buf = o.aggs.appendParts(appendInt(appendInt(buf, p.start), p.end), p.memo)
 			}
@@ -112,6 +121,7 @@ func (o *panes) coding() coding[keyPanes] {
 		},
 		read: func(d *decoder, v *keyPanes) {
 			*v = keyPanes{next: d.int()}
+			o.counts.read(d, v)
 			for range d.count() {
 				v.all = append(v.all, pane{d.int(), d.int(), o.aggs.readParts(d)})
 			}
@@ -150,6 +160,7 @@ func (o *panes) take(b *column.Batch, rows []int32) {
 	} else {
 		o.addEach(values, rows, times, ms)
 	}
+	o.count(values, rows, times)
 	o.table.sweep((*keyPanes).empty)
 	o.wake()
 }
@@ -316,7 +327,8 @@ func (o *panes) closeWindow(key string, v *keyPanes, t flow.Time) {
 	if o.divert != nil {
 		o.divert(key, memo)
 	} else {
-		o.finals.add(key, memo, o.startOf(end)*1000, end*1000, int64(t)*1000)
+		o.numbers = o.counts.close(append(o.numbers[:0], o.startOf(end)*1000, end*1000, int64(t)*1000), v, end)
+		o.finals.add(key, memo, o.numbers...)
 	}
 	if o.window.Kind == Cumulate { // the next window begins with all of this one
 		v.drop(n - 1)

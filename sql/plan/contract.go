@@ -98,6 +98,15 @@ const (
 	NewestBatch = contract.NewestBatch
 )
 
+// Versions of the streaming planner. A job keeps the version with which it was submitted, because its state depends on it.
+const (
+	StreamingV1 = contract.StreamingV1
+	StreamingV2 = contract.StreamingV2
+
+	// NewestStreaming is the version of new jobs.
+	NewestStreaming = contract.NewestStreaming
+)
+
 // Names of rules. No rule changes the result of a query.
 const (
 	Decorrelation              = contract.Decorrelation

@@ -178,6 +178,9 @@ func (j *Job) explain(p *physical.Plan, n *logical.Node, changelog bool) string 
 // Optimized reports whether the optimizer plans the job. Join hints have no effect otherwise.
 func (j *Job) Optimized() bool { return j.binder.Planner().Mode.Optimized }
 
+// StreamingVersion is the oldest Settings.StreamingVersion that gives the plan of the job.
+func (j *Job) StreamingVersion() int { return max(StreamingV1, j.binder.Planner().UsedVersion) }
+
 // IgnoredHints returns the hints that the job does not follow. Call it after the job is built.
 func (j *Job) IgnoredHints() []IgnoredHint { return j.binder.Planner().IgnoredHints }
 

@@ -161,6 +161,9 @@ func (s *Session) inserts(script string, inserts []*ast.Insert) (Job, error) {
 	if err == nil {
 		err = s.addFunctions(&job)
 	}
+	if err == nil {
+		err = s.pinVersion(&job, j, func() (Job, error) { return s.inserts(script, inserts) })
+	}
 	return job, err
 }
 
@@ -351,11 +354,11 @@ func (s *Session) replay(j *plan.Job, script string, inserts []*ast.Insert) (str
 	return text + "END;\n", nil
 }
 
-// Replay plans the job of a Script. names are other UIDs for some of its steps: see plan.Changes. A batch script that names
+// Replay plans the job of a Script. names are other UIDs for some of its steps: see plan.Changes. A script that names
 // no version of the planner was stored when there was only one.
 func Replay(name, script string, names map[string]string) (*stream.Job, error) {
 	var c capture
-	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1)}
+	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1), keyStreamingVersion: strconv.Itoa(plan.StreamingV1)}
 	s := New(Config{Store: catalog.NewMemory(), Engine: &c, Settings: settings, Names: names, AllowSecret: writtenIn(script)})
 	s.refreshes = true
 	if err := s.Run(context.Background(), script); err != nil {

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -45,6 +46,8 @@ type Job struct {
 	Query bool
 	// Graph is the planned job.
 	Graph *stream.Job
+	// Older is Graph as earlier releases plan it, if that differs and the job starts from a savepoint: see NeedsOlder.
+	Older *stream.Job
 	// Script are statements that plan the same job in another process; empty for a Query.
 	Script string
 	// Settings are those of the session.
@@ -148,6 +151,7 @@ func (s *Session) planning() (plan.Settings, error) {
 	set, err := s.Settings.plan()
 	set.Catalog, set.Database = s.Catalog.Current()
 	set.Functions = s.function
+	set.StreamingVersion = cmp.Or(set.StreamingVersion, s.defaultStreamingVersion())
 	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }
 	return set, err
 }

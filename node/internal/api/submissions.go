@@ -93,6 +93,10 @@ func (a *submissions) Graph(ctx context.Context, s web.Submission) (web.Graph, e
 	if err != nil {
 		return web.Graph{}, err
 	}
+	if older := a.loader.OlderParams(code, s.FromSavepoint); older != nil {
+		s.Params = older
+		return a.Graph(ctx, s)
+	}
 	g, err := a.host.PlanOf(code)
 	if err != nil {
 		return web.Graph{}, web.Invalidf("%v", err)

@@ -85,7 +85,18 @@ func (l *Loader) newJob(s *Submission, id flow.JobID, run string) (metadata.Job,
 		return j, none, err
 	}
 	if s.Restore != "" {
-		if err := l.restoreFrom(&spec, s.Restore); err != nil {
+		found, err := l.find(&spec, s.Restore)
+		if err != nil {
+			return j, none, err
+		}
+		older := *s
+		if older.Params, err = olderParams(code, found.Manifest); err != nil {
+			return j, none, err
+		}
+		if older.Params != nil {
+			return l.newJob(&older, id, run)
+		}
+		if err := l.assign(&spec, found); err != nil {
 			return j, none, err
 		}
 		if err := s.MayRestore(spec.Restore.Manifest); err != nil {
@@ -188,15 +199,55 @@ func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) {
 
 // restoreFrom finds the checkpoint or savepoint that a job begins with, and checks that the job can take it.
 func (l *Loader) restoreFrom(spec *actors.JobSpec, ref string) error {
-	ref, err := l.storage.RestorePlace(ref)
+	found, err := l.find(spec, ref)
 	if err != nil {
 		return err
+	}
+	return l.assign(spec, found)
+}
+
+func (l *Loader) find(spec *actors.JobSpec, ref string) (*checkpoint.Found, error) {
+	ref, err := l.storage.RestorePlace(ref)
+	if err != nil {
+		return nil, err
 	}
 	found, err := checkpoint.FindRestore(l.storage.Store, ref,
 		checkpoint.Expect{Job: spec.Graph.Name, Dir: spec.Dir, NewestOnly: spec.OnDamage == scheduler.FailOnDamage})
 	if err != nil {
-		return &storeError{err}
+		return nil, &storeError{err}
 	}
+	return found, nil
+}
+
+// olderParams returns other parameters for code if a checkpoint needs the plan of an earlier release, and else nil.
+func olderParams(code actors.Code, m *checkpoint.Manifest) (map[string]string, error) {
+	if code.Job != registry.SQL || code.Program != "" {
+		return nil, nil
+	}
+	params := map[string]string{}
+	for _, p := range code.Params {
+		params[p.Name] = p.Value
+	}
+	return registry.OlderSQL(params, m)
+}
+
+// OlderParams returns other parameters for code if the checkpoint at ref needs the plan of an earlier release, and else nil.
+// Faults are left to the submission to report.
+func (l *Loader) OlderParams(code actors.Code, ref string) map[string]string {
+	place, err := l.storage.RestorePlace(ref)
+	if err != nil || ref == "" {
+		return nil
+	}
+	m, err := checkpoint.LoadAt(l.storage.Store, place)
+	if err != nil {
+		return nil
+	}
+	params, _ := olderParams(code, m)
+	return params
+}
+
+// assign checks that a job can take the state of a checkpoint, and notes which subtask gets what.
+func (l *Loader) assign(spec *actors.JobSpec, found *checkpoint.Found) error {
 	assigned, err := found.Assign(l.storage.Store, spec.Graph, spec.AllowNonRestored)
 	if err != nil {
 		return &storeError{err}

@@ -21,7 +21,6 @@ import (
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/sqlengine"
-	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
@@ -86,17 +85,11 @@ func (a *Cluster) Prepare(ctx context.Context, p web.Preparation) (out web.Prepa
 
 // takeOver gives the operators of a SQL job the UIDs of their predecessors.
 func (a *Cluster) takeOver(ctx context.Context, s *web.Submission, p web.Preparation) error {
-	fresh := *s
-	fresh.FromSavepoint = ""
-	g, err := a.Graph(ctx, fresh)
-	if err != nil {
+	changes, err := sqlengine.CompareWith(p.Previous, s, func(sub web.Submission) (web.Graph, error) { return a.Graph(ctx, sub) })
+	if err != nil || len(changes.Names) == 0 {
 		return err
 	}
-	names := plan.Compare(p.Previous, g.Description).Names
-	if len(names) == 0 {
-		return nil
-	}
-	text, err := json.Marshal(names)
+	text, err := json.Marshal(changes.Names)
 	s.Params[registry.Steps] = string(text)
 	return err
 }

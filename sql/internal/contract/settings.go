@@ -11,6 +11,8 @@ type Settings struct {
 	Batch bool
 	// BatchVersion is table.optimizer.batch-plan-version: BatchV1 to NewestBatch. 0 is the newest.
 	BatchVersion int
+	// StreamingVersion is table.optimizer.streaming-plan-version: StreamingV1 to NewestStreaming. 0 is StreamingV1.
+	StreamingVersion int
 	// Disabled is table.optimizer.disabled-rules.
 	Disabled []Rule
 	// Statistics is table.optimizer.statistics: those of tables, by their names, in place of what their connectors report.
@@ -65,6 +67,17 @@ const (
 
 	// NewestBatch is the version of new jobs.
 	NewestBatch = BatchV4
+)
+
+// Versions of the streaming planner. A job keeps the version with which it was submitted, because its state depends on it.
+const (
+	// StreamingV1 has a set for each window of a COUNT(DISTINCT) over HOP or CUMULATE.
+	StreamingV1 = 1
+	// StreamingV2 has one set for all those windows of a key.
+	StreamingV2 = 2
+
+	// NewestStreaming is the version of new jobs.
+	NewestStreaming = StreamingV2
 )
 
 // Rule is the name of an optimizer rule, as in the setting table.optimizer.disabled-rules.

@@ -16,6 +16,8 @@ type Planner struct {
 	Mode     Mode
 	// IgnoredHints are the hints that have no effect.
 	IgnoredHints []contract.IgnoredHint
+	// UsedVersion is the newest streaming plan version that has introduced one of the nodes made so far; 0 for none.
+	UsedVersion int
 }
 
 // Mode is how the runtime mode and the batch plan version affect binding. Package rules derives it from the settings.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -55,6 +56,12 @@ func (c *Call) byPanes(w *WindowOp) bool {
 	return !c.Signature.Distinct && slices.Contains([]string{"COUNT", "SUM", "AVG", "MIN", "MAX"}, c.Signature.Name)
 }
 
+// byCoverage says whether a call is one of exec.PaneSpec.Counts.
+func (p *Planner) byCoverage(c *Call, w *WindowOp) bool {
+	return !p.Settings.Batch && p.Settings.StreamingVersion >= contract.StreamingV2 && c.Signature.IsDistinctCount() &&
+		(w.Kind == exec.Hop || w.Kind == exec.Cumulate) && w.Rowtime >= 0
+}
+
 // windowBelow finds the window function whose windows a node has, if nothing in between looks at them.
 func windowBelow(in *Node) *Node {
 	for at := in; ; at = at.Inputs[0] {
@@ -90,7 +97,7 @@ func wholeSessions(in, function *Node, keys []int) bool {
 }
 
 // paneFunction is the window function below a GROUP BY that can go by panes, and the keys that are not of the window; nil for none.
-func paneFunction(in *Node, keys []int, calls []Call) (function *Node, others []int) {
+func (p *Planner) paneFunction(in *Node, keys []int, calls []Call) (function *Node, others []int) {
 	w := in.Windows
 	if !w.complete() || !slices.Contains(keys, w.Start) || !slices.Contains(keys, w.End) {
 		return nil, nil
@@ -110,7 +117,9 @@ func paneFunction(in *Node, keys []int, calls []Call) (function *Node, others []
 		spec.Kind == exec.Hop && spec.Size%spec.Step != 0,
 		spec.Kind == exec.Session && !wholeSessions(in, function, others),
 		slices.ContainsFunc(others, ofWindow),
-		slices.ContainsFunc(calls, func(c Call) bool { return !c.byPanes(spec) || slices.ContainsFunc(c.Spec.Args, ofWindow) }):
+		slices.ContainsFunc(calls, func(c Call) bool {
+			return !c.byPanes(spec) && !p.byCoverage(&c, spec) || slices.ContainsFunc(c.Spec.Args, ofWindow)
+		}):
 		return nil, nil
 	}
 	return function, others
@@ -118,7 +127,7 @@ func paneFunction(in *Node, keys []int, calls []Call) (function *Node, others []
 
 // AggregatePanes is Aggregate by way of panes. ok is false if that is not possible.
 func (p *Planner) AggregatePanes(in *Node, keys []int, calls []Call) (n *Node, ok bool) {
-	function, others := paneFunction(in, keys, calls)
+	function, others := p.paneFunction(in, keys, calls)
 	if function == nil || p.offloadsGroups(calls) {
 		return nil, false
 	}
@@ -131,12 +140,25 @@ func (p *Planner) AggregatePanes(in *Node, keys []int, calls []Call) (n *Node, o
 		window.Rowtime = read[k]
 	}
 	spec := &PaneOp{Types: rows.Types(), Keys: read[:k], Window: window}
-	n, spec.Aggregates = groupNode("PaneWindowAggregate", rows, spec.Keys, calls)
+	var counts, rest []int // of calls; the counts come first in the result
+	for i := range calls {
+		if p.byCoverage(&calls[i], OpOf[WindowOp](function)) {
+			counts, p.UsedVersion = append(counts, i), contract.StreamingV2
+		} else {
+			rest = append(rest, i)
+		}
+	}
+	order, ordered := append(counts, rest...), make([]Call, len(calls))
+	columns := MovedSets(append(others, w.Start, w.End, w.Time), [][]int{keys})[0]
+	for i := range calls {
+		ordered[i], columns = calls[order[i]], append(columns, k+3+slices.Index(order, i))
+	}
+	n, aggregates := groupNode("PaneWindowAggregate", rows, spec.Keys, ordered)
+	spec.Counts, spec.Aggregates = aggregates[:len(counts)], aggregates[len(counts):]
 	n.Columns = slices.Insert(n.Columns, k, function.Columns[function.Windows.Start:]...)
 	n.Windows, n.Unique = &Windows{k, k + 1, k + 2, w.Zone, w.Clock}, [][]int{UpTo(k + 2)}
 	n.Op = spec
 	n.How = fmt.Sprint(window.Kind, window.Size, window.Step, window.Offset, w.Clock)
 	n.Text, n.Same = "window=["+function.Text+"], "+n.Text, n.Same+fmt.Sprint(window)
-	columns := MovedSets(append(others, w.Start, w.End, w.Time), [][]int{keys})[0]
-	return p.Pick(n, append(columns, UpTo(len(n.Columns))[k+3:]...)), true
+	return p.Pick(n, columns), true
 }

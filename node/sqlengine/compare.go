@@ -1,0 +1,35 @@
+package sqlengine
+
+import (
+	"maps"
+
+	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/sql/plan"
+	sql "github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/web"
+)
+
+// CompareWith says what becomes of the state of a job when the SQL job next takes its place. If an older plan of next keeps
+// more of that state, next is changed to have that plan. graph asks a cluster for the graph of a submission.
+func CompareWith(before *jobgraph.Description, next *web.Submission, graph func(web.Submission) (web.Graph, error)) (*plan.Changes, error) {
+	fresh := *next
+	fresh.FromSavepoint = ""
+	after, err := graph(fresh)
+	if err != nil {
+		return nil, err
+	}
+	changes := plan.Compare(before, after.Description)
+	script, ok := sql.OlderScript(next.Params["script"])
+	if !ok || len(changes.Lost()) == 0 {
+		return changes, nil
+	}
+	fresh.Params = maps.Clone(next.Params)
+	fresh.Params["script"] = script
+	if after, err = graph(fresh); err != nil {
+		return nil, err
+	}
+	if older := plan.Compare(before, after.Description); len(older.Lost()) < len(changes.Lost()) {
+		next.Params, changes = fresh.Params, older
+	}
+	return changes, nil
+}

@@ -1,0 +1,76 @@
+package session
+
+import (
+	"fmt"
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/jobconfig"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/stream"
+)
+
+// The state of a streaming job depends on the version of its plan. A new job gets the newest version, and its stored script names that
+// only if an older one would give another plan. A script that names none has version 1, as those of earlier releases do.
+
+const keyStreamingVersion = "table.optimizer.streaming-plan-version"
+
+// defaultVersionLine begins a script whose version the user has not chosen, so that a savepoint may need the older one.
+var defaultVersionLine = fmt.Sprintf("SET '%s' = '%d'; -- by default\n", keyStreamingVersion, plan.NewestStreaming)
+
+// streamingVersion is the version that the settings name; 0 for none.
+func (s Settings) streamingVersion() (int, error) {
+	text := s[keyStreamingVersion]
+	version, _ := strconv.Atoi(text)
+	if text != "" && (version < plan.StreamingV1 || version > plan.NewestStreaming) {
+		return 0, fmt.Errorf("%s is %q, and takes %d to %d", keyStreamingVersion, text, plan.StreamingV1, plan.NewestStreaming)
+	}
+	return version, nil
+}
+
+// defaultStreamingVersion is for settings that name none. Steps that are added to a Go program keep version 1, because the
+// program's graph is built before its savepoint is known.
+func (s *Session) defaultStreamingVersion() int {
+	if s.config.Into != nil {
+		return plan.StreamingV1
+	}
+	return plan.NewestStreaming
+}
+
+// pinVersion names the default version in the script of a job, if its plan depends on that.
+// With a savepoint it also sets Job.Older, to the result of older.
+func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) error {
+	if s.Settings[keyStreamingVersion] != "" || j.StreamingVersion() == plan.StreamingV1 {
+		return nil
+	}
+	if job.Script = defaultVersionLine + job.Script; jobconfig.Value(s.Settings, jobconfig.RestorePath) == "" {
+		return nil
+	}
+	set := maps.Clone(s.Settings)
+	set[keyStreamingVersion] = strconv.Itoa(plan.StreamingV1)
+	return s.withSettings(set, func() error {
+		before, err := older()
+		job.Older = before.Graph
+		return err
+	})
+}
+
+// OlderScript returns a Job's Script as earlier releases plan it. ok is false if that is the same plan, or the user has chosen a version.
+func OlderScript(script string) (older string, ok bool) {
+	return strings.CutPrefix(script, defaultVersionLine)
+}
+
+// NeedsOlder reports whether older restores more operators than newest does from a savepoint.
+func NeedsOlder(newest, older *stream.Job, m *checkpoint.Manifest) bool {
+	restored := func(j *stream.Job) (n int) {
+		for _, node := range j.Graph().Nodes {
+			if node.Format != "" && m.Operator(node.UID) != nil {
+				n++
+			}
+		}
+		return n
+	}
+	return restored(older) > restored(newest)
+}
