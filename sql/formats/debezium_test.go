@@ -39,3 +39,24 @@ func TestDebeziumLogicalTypes(t *testing.T) {
 		}
 	}
 }
+
+// The index of a message outlives those of its rewritten rows, or a message of many envelopes would take quadratic time.
+func TestMessageIsIndexedOnce(t *testing.T) {
+	var x indexed
+	message := []byte(`{"a":1} {"a":2}`)
+	x.locate(message)
+	for range 2 {
+		for _, row := range []string{`{"before":1}`, `{"after":1}`} {
+			if at := x.locate([]byte(row)); at != 0 || string(x.Text()) != row {
+				t.Fatalf("%s is at %d of %s", row, at, x.Text())
+			}
+		}
+		if at := x.locate(message[8:]); at != 8 || string(x.Text()) != string(message) {
+			t.Fatalf("the second envelope is at %d of %s", at, x.Text())
+		}
+	}
+	line := `{"schema":{"fields":[{"field":"after","fields":[{"field":"d","name":"io.debezium.time.Date"}]}]},` +
+		`"payload":{"before":null,"after":{"d":%d},"op":"c"}}`
+	expect(t, Changes(Debezium, JSONOptions{}, true), schemaOf(t, "d DATE"), []string{fmt.Sprintf(line+line, 0, 1), fmt.Sprintf(line, 2)},
+		"+I 1970-01-01; +I 1970-01-02; +I 1970-01-03")
+}

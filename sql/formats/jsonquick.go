@@ -14,25 +14,53 @@ import (
 
 // indexed is the message that is being read.
 type indexed struct {
+	indexedText
+	// aside is the other of two texts: the message, and a row that was rewritten from it. A message may have many such rows,
+	// and must not be indexed again after each.
+	aside  indexedText
+	inside bool // the current text is such a row
+}
+
+type indexedText struct {
 	bytescan.JSON
 	source []byte // of which JSON has a copy; nil between messages
 	usable bool
 }
 
-// locate returns the position of the start of part in the index, or -1. It indexes part unless that is within the current source.
-func (x *indexed) locate(part []byte) int {
-	at := uintptr(unsafe.Pointer(unsafe.SliceData(part))) - uintptr(unsafe.Pointer(unsafe.SliceData(x.source)))
-	if at >= uintptr(len(x.source)) || int(at)+len(part) > len(x.source) {
-		at, x.source, x.usable = 0, part, x.Load(part)
-	}
-	if !x.usable {
+// find returns the position of part in the source, or -1.
+func (t *indexedText) find(part []byte) int {
+	at := uintptr(unsafe.Pointer(unsafe.SliceData(part))) - uintptr(unsafe.Pointer(unsafe.SliceData(t.source)))
+	if at >= uintptr(len(t.source)) || int(at)+len(part) > len(t.source) {
 		return -1
 	}
 	return int(at)
 }
 
+func (x *indexed) swap() { x.indexedText, x.aside, x.inside = x.aside, x.indexedText, !x.inside }
+
+// locate returns the position of the start of part in the index, or -1. It indexes part unless that is within a current source.
+func (x *indexed) locate(part []byte) int {
+	at := x.find(part)
+	if at < 0 && x.source != nil && (!x.inside || x.aside.find(part) >= 0) {
+		x.swap()
+		at = x.find(part)
+	}
+	if at < 0 {
+		at, x.source, x.usable = 0, part, x.Load(part)
+	}
+	if !x.usable {
+		return -1
+	}
+	return at
+}
+
 // release must end each message, because the next one may have the same address.
-func (x *indexed) release() { x.source = nil }
+func (x *indexed) release() {
+	if x.inside {
+		x.swap()
+	}
+	x.source, x.aside.source = nil, nil
+}
 
 // token reads any value with the general scanner.
 func (x *indexed) token(i int, v *jsonscan.Token) int {
