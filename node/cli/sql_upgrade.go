@@ -95,6 +95,9 @@ type planned struct {
 // RunsInsertsElsewhere implements sql.Remote.
 func (*planned) RunsInsertsElsewhere() bool { return true }
 
+// ChoosesPlan implements sql.PlanChooser.
+func (*planned) ChoosesPlan() bool { return true }
+
 func (p *planned) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 	if !j.Query {
 		p.jobs = append(p.jobs, j)

@@ -31,6 +31,9 @@ type Cluster struct {
 // RunsInsertsElsewhere implements sql.Remote.
 func (*Cluster) RunsInsertsElsewhere() bool { return true }
 
+// ChoosesPlan implements sql.PlanChooser.
+func (*Cluster) ChoosesPlan() bool { return true }
+
 // Changes implements sql.Comparer.
 func (c *Cluster) Changes(ctx context.Context, against string, next sql.Job) (string, error) {
 	return c.Compare(ctx, against, next)

@@ -121,6 +121,9 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 	return job, nil
 }
 
+// ChoosesPlan implements sql.PlanChooser.
+func (*Local) ChoosesPlan() bool { return true }
+
 // planFor returns the plan of a job that a savepoint needs. One that cannot be read is left to the restore to report.
 func planFor(j sql.Job, savepoint string) *stream.Job {
 	if j.Older == nil {

@@ -30,13 +30,18 @@ func (s Settings) streamingVersion() (int, error) {
 	return version, nil
 }
 
-// defaultStreamingVersion is for settings that name none. Steps that are added to a Go program keep version 1, because the
-// program's graph is built before its savepoint is known.
+// PlanChooser is an Engine that runs the older plan of a job if its savepoint needs that: see Job.Older and OlderScript.
+// Only the jobs of such an engine get the newest version by default, because another would refuse the state of earlier releases.
+type PlanChooser interface {
+	ChoosesPlan() bool
+}
+
+// defaultStreamingVersion is for settings that name none.
 func (s *Session) defaultStreamingVersion() int {
-	if s.config.Into != nil {
-		return plan.StreamingV1
+	if engine, ok := s.config.Engine.(PlanChooser); ok && engine.ChoosesPlan() && s.config.Into == nil {
+		return plan.NewestStreaming
 	}
-	return plan.NewestStreaming
+	return plan.StreamingV1
 }
 
 // pinVersion names the default version in the script of a job, if its plan depends on that.

@@ -42,6 +42,12 @@ func newEnvironment(h *host) *environment {
 	return e
 }
 
+// ChoosesPlan implements session.PlanChooser.
+func (e *environment) ChoosesPlan() bool {
+	engine, ok := e.Engine.(session.PlanChooser)
+	return ok && engine.ChoosesPlan()
+}
+
 // RunsInsertsElsewhere implements session.Remote.
 func (e *environment) RunsInsertsElsewhere() bool {
 	remote, ok := e.Engine.(session.Remote)
