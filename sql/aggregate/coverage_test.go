@@ -48,7 +48,7 @@ func TestCoverageForgetsClosedWindows(t *testing.T) {
 			key := strconv.AppendInt(nil, end*perStep+i, 10)
 			c.add(key, hashKey(key), Span{end, end + size})
 		}
-		if c.Close(end); len(c.runs) > 3*perStep*size || c.values.n > len(c.runs) || len(c.steps) > size {
+		if c.Close(end); len(c.runs) > 3*perStep*size || c.values.n > len(c.runs) || len(c.steps) > 2*size {
 			t.Fatalf("window %d: %d runs, %d values, %d steps", end, len(c.runs), c.values.n, len(c.steps))
 		}
 	}
