@@ -5,7 +5,6 @@ package registry
 import (
 	"errors"
 
-	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/stream"
 )
 
@@ -15,4 +14,4 @@ func replay(string, string, map[string]string) (*stream.Job, error) {
 
 func olderScript(string) (string, bool) { return "", false }
 
-func needsOlder(_, _ *stream.Job, _ *checkpoint.Manifest) bool { return false }
+func needsOlder(_, _ *stream.Job, _ func(string) bool) bool { return false }

@@ -19,7 +19,7 @@ func OlderSQL(params map[string]string, m *checkpoint.Manifest) (map[string]stri
 		return nil, err
 	}
 	older, err := buildSQL(before)
-	if err != nil || !needsOlder(newest, older, m) {
+	if err != nil || !needsOlder(newest, older, func(uid string) bool { return m.Operator(uid) != nil }) {
 		return nil, err
 	}
 	return before, nil

@@ -10,7 +10,7 @@ import (
 )
 
 // CompareWith says what becomes of the state of a job when the SQL job next takes its place. If an older plan of next keeps
-// more of that state, next is changed to have that plan. graph asks a cluster for the graph of a submission.
+// the state of more operators, next is changed to have that plan. graph asks a cluster for the graph of a submission.
 func CompareWith(before *jobgraph.Description, next *web.Submission, graph func(web.Submission) (web.Graph, error)) (*plan.Changes, error) {
 	fresh := *next
 	fresh.FromSavepoint = ""
@@ -20,7 +20,7 @@ func CompareWith(before *jobgraph.Description, next *web.Submission, graph func(
 	}
 	changes := plan.Compare(before, after.Description)
 	script, ok := sql.OlderScript(next.Params["script"])
-	if !ok || len(changes.Lost()) == 0 {
+	if !ok || lostOperators(changes) == 0 {
 		return changes, nil
 	}
 	fresh.Params = maps.Clone(next.Params)
@@ -28,8 +28,18 @@ func CompareWith(before *jobgraph.Description, next *web.Submission, graph func(
 	if after, err = graph(fresh); err != nil {
 		return nil, err
 	}
-	if older := plan.Compare(before, after.Description); len(older.Lost()) < len(changes.Lost()) {
+	if older := plan.Compare(before, after.Description); lostOperators(older) < lostOperators(changes) {
 		next.Params, changes = fresh.Params, older
 	}
 	return changes, nil
+}
+
+// lostOperators counts those that lose all of their state. Single aggregates do not count: they are lost with either plan.
+func lostOperators(c *plan.Changes) (n int) {
+	for _, s := range c.Steps {
+		if s.Fate == plan.Dropped || s.Fate == plan.Anew {
+			n++
+		}
+	}
+	return n
 }

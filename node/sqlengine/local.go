@@ -131,7 +131,7 @@ func planFor(j sql.Job, savepoint string) *stream.Job {
 	}
 	store := checkpoint.NewPlaces(checkpoint.NewMemory(nil), "", func(string) (checkpoint.Store, error) { return nil, errors.ErrUnsupported })
 	found, err := checkpoint.FindRestore(store, savepoint, checkpoint.Expect{Job: registry.SQL})
-	if err == nil && sql.NeedsOlder(j.Graph, j.Older, found.Manifest) {
+	if err == nil && sql.NeedsOlder(j.Graph, j.Older, func(uid string) bool { return found.Manifest.Operator(uid) != nil }) {
 		return j.Older
 	}
 	return j.Graph

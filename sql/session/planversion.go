@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/stream"
@@ -68,10 +67,11 @@ func OlderScript(script string) (older string, ok bool) {
 }
 
 // NeedsOlder reports whether older restores more operators than newest does from a savepoint.
-func NeedsOlder(newest, older *stream.Job, m *checkpoint.Manifest) bool {
+// saved reports whether the savepoint has an operator.
+func NeedsOlder(newest, older *stream.Job, saved func(uid string) bool) bool {
 	restored := func(j *stream.Job) (n int) {
 		for _, node := range j.Graph().Nodes {
-			if node.Format != "" && m.Operator(node.UID) != nil {
+			if node.Format != "" && saved(node.UID) {
 				n++
 			}
 		}

@@ -234,15 +234,18 @@ func olderParams(code actors.Code, m *checkpoint.Manifest) (map[string]string, e
 // OlderParams returns other parameters for code if the checkpoint at ref needs the plan of an earlier release, and else nil.
 // Faults are left to the submission to report.
 func (l *Loader) OlderParams(code actors.Code, ref string) map[string]string {
-	place, err := l.storage.RestorePlace(ref)
-	if err != nil || ref == "" {
+	if ref == "" || code.Job != registry.SQL {
 		return nil
 	}
-	m, err := checkpoint.LoadAt(l.storage.Store, place)
+	place, err := l.storage.RestorePlace(ref)
 	if err != nil {
 		return nil
 	}
-	params, _ := olderParams(code, m)
+	found, err := checkpoint.FindRestore(l.storage.Store, place, checkpoint.Expect{Job: registry.SQL})
+	if err != nil {
+		return nil
+	}
+	params, _ := olderParams(code, found.Manifest)
 	return params
 }
 
