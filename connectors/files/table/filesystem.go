@@ -39,6 +39,9 @@ type filesystem struct {
 	parallelism int
 }
 
+// unsplit is a size of splits that no file reaches.
+const unsplit = 1 << 60
+
 // maxRecordLimit bounds 'source.max-record-size', in bytes: each open split may buffer that much.
 const maxRecordLimit = 1 << 30
 
@@ -56,6 +59,9 @@ func newFilesystem(t *connector.Table) (plan.Connector, error) {
 	}
 	if spec, _ := connector.FindFormat(o.String("format")); spec.MessagesOnly {
 		return nil, fmt.Errorf("the format '%s' is for messages; files take avro, csv, json, parquet, protobuf, raw and the changelogs in json", spec.Name)
+	}
+	if f.format.Changes { // two readers of one file would reorder the changes of a row
+		f.read = append(f.read, files.SplitSize(unsplit))
 	}
 	switch f.format.Name {
 	case "csv":
