@@ -19,6 +19,8 @@ const (
 	watermarkInterval flow.Time = 200
 	// batchesPerPoll keeps the turns of a source short.
 	batchesPerPoll = 4
+	// minCoalescedRows is the size from which a batch holds watermarks back. Smaller ones have little to gain.
+	minCoalescedRows = 64
 )
 
 // ScanSpec describes a source: what becomes of a table's batches before they are the table's rows.
@@ -37,6 +39,9 @@ type ScanSpec struct {
 	KeyDeletes bool
 	// Delay is taken from what Watermark makes, in milliseconds.
 	Delay flow.Time
+	// Coalesce lets a watermark wait for the end of the poll, or for the first row that it makes late. The same rows are late, and
+	// batches stay whole. It must not be set if the job reads the watermark's value, or runs timers of the user's.
+	Coalesce bool
 	// Idleness is after how long without a row a split holds no watermark back; 0 is for never.
 	Idleness time.Duration
 	// Limit is after how many rows of a subtask its splits end; 0 is for never.
@@ -121,7 +126,7 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	run.Operator = s.operator
 	m := &scanReader{Reader: r, clock: ctx.Clock, calc: s.spec.Calc.open(run), limit: s.spec.Limit, rowtime: s.spec.Rowtime, unit: MillisUnit(s.spec.TimeType)}
 	if s.spec.Watermark != nil {
-		m.watermark, m.delay = s.spec.Watermark(run), s.spec.Delay
+		m.watermark, m.delay, m.coalesce = s.spec.Watermark(run), s.spec.Delay, s.spec.Coalesce
 	}
 	if m.keyDeletes = s.spec.KeyDeletes; s.spec.Timed != nil {
 		m.timed = s.spec.Timed(run)
@@ -137,6 +142,7 @@ type scanReader struct {
 	watermark   Kernel
 	timed       Filter // nil for all rows
 	keyDeletes  bool
+	coalesce    bool
 	delay       flow.Time
 	rowtime     int
 	unit        int64
@@ -167,8 +173,9 @@ type scanSplit struct {
 	connectors.SplitReader[column.Batch]
 	r    *scanReader
 	seen flow.Time // largest watermark of a row
-	sent flow.Time // that went out last
-	at   flow.Time // when, by the clock
+	sent flow.Time // the watermark that decides which of the next rows are late
+	held bool      // sent has not been emitted yet; never between polls
+	at   flow.Time // when a watermark was last emitted, in processing time
 }
 
 // Poll implements connectors.SplitReader.
@@ -182,6 +189,9 @@ func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (conn
 	})
 	if err = errors.Join(err, r.err); err != nil || r.watermark == nil {
 		return status, next, err
+	}
+	if s.held {
+		s.emitMarked(nil, emit)
 	}
 	now := r.clock.Now()
 	switch due := s.at.Add(watermarkInterval); {
@@ -219,7 +229,7 @@ func (r *scanReader) lacksRowtime(b *column.Batch, rows []int32) bool {
 // NoRows is a Filter that passes nothing.
 func NoRows(*column.Batch, []int32) []int32 { return nil }
 
-// take computes a batch, and emits it in pieces with a watermark behind each.
+// take computes a batch, and emits it.
 func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time)) {
 	r := s.r
 	r.scanned += int64(b.RowCount())
@@ -238,20 +248,40 @@ func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time
 		r.err = connectors.Permanent(errRowtimeNull)
 		return
 	}
-	marks := r.watermark(out, rows)
-	r.piece = *out
+	s.emitTimed(out, rows, emit)
+}
+
+// emitTimed emits rows in pieces, with the watermarks between them.
+func (s *scanSplit) emitTimed(b *column.Batch, rows []int32, emit func(b *column.Batch, t flow.Time)) {
+	r := s.r
+	marks, times := r.watermark(b, rows), &b.Columns[r.rowtime]
+	holds := r.coalesce && times.Nulls == nil && len(rows) >= minCoalescedRows
+	if r.piece = *b; s.held && !holds {
+		s.emitMarked(nil, emit)
+	}
 	from, highest := 0, int64(math.MinInt64)
-	for k := above(marks.Ints, rows, 0, highest); k < len(rows); k = above(marks.Ints, rows, k+1, highest) {
+	for k := 0; ; k++ {
+		onTime := int64(math.MinInt64)
+		if s.held { // a row one millisecond after a watermark still touches the session that this closes
+			onTime = scaled(s.sent.Add(2), r.unit)
+		}
+		if k = nextNotable(marks.Ints, times.Ints, rows, k, highest, onTime); k == len(rows) {
+			break
+		}
 		i := rows[k]
-		if marks.Null(int(i)) {
+		if times.Ints[i] < onTime {
+			s.emitMarked(rows[from:k], emit)
+			from = k
+		}
+		if marks.Ints[i] <= highest || marks.Null(int(i)) {
 			continue
 		}
 		highest = marks.Ints[i]
-		s.seen = max(s.seen, flow.Time(millis(highest, r.unit))-r.delay)
-		if s.seen-s.sent > watermarkInterval {
-			s.sent, s.at = s.seen, r.clock.Now()
-			r.piece.Rows = rows[from : k+1]
-			emit(&r.piece, s.seen)
+		if s.seen = max(s.seen, flow.Time(millis(highest, r.unit))-r.delay); s.seen-s.sent <= watermarkInterval {
+			continue
+		}
+		if s.sent, s.held = s.seen, true; !holds {
+			s.emitMarked(rows[from:k+1], emit)
 			from = k + 1
 		}
 	}
@@ -261,9 +291,19 @@ func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time
 	}
 }
 
-// above is the first place in rows, from k on, whose value is above a limit; len(rows) for none.
-func above(values []int64, rows []int32, k int, limit int64) int {
-	for k < len(rows) && values[rows[k]] <= limit {
+// emitMarked emits some rows of the current batch, which may be none, and then the held watermark.
+func (s *scanSplit) emitMarked(rows []int32, emit func(b *column.Batch, t flow.Time)) {
+	r := s.r
+	if s.held, s.at, r.piece.Rows = false, r.clock.Now(), rows; len(rows) == 0 {
+		emit(&column.Batch{Columns: r.piece.Columns}, s.sent)
+		return
+	}
+	emit(&r.piece, s.sent)
+}
+
+// nextNotable is the first place in rows, from k on, whose mark is above highest or whose time is before onTime; len(rows) for none.
+func nextNotable(marks, times []int64, rows []int32, k int, highest, onTime int64) int {
+	for k < len(rows) && marks[rows[k]] <= highest && times[rows[k]] >= onTime {
 		k++
 	}
 	return k

@@ -20,7 +20,7 @@ func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *exec.ScanSpec, notes []st
 	spec.Calc = *p.calcSpec(n)
 	limited := p.limitScan(&spec, from, columns, d)
 	if op.WatermarkExpr != nil {
-		spec.Watermark = p.kernel(op.WatermarkExpr)
+		spec.Watermark, spec.Coalesce = p.kernel(op.WatermarkExpr), !d.reach.observed
 		switch {
 		case from.NullRowtimes && !d.watermarks:
 			spec.Timed = func(*exec.Runtime) exec.Filter { return exec.NoRows }
@@ -57,16 +57,40 @@ type reach struct {
 	capped bool
 	// held says that some reader leads to a node that in batch mode emits only at the end of its input.
 	held bool
+	// observed says that some reader leads to a node whose result depends on each watermark, not only on which rows are late.
+	observed bool
 }
 
 // below is the reach of the inputs of n. how is Plan.how of n.
 func (r reach) below(n *logical.Node, how string) reach {
 	holds := n.Sort() != nil || strings.HasSuffix(n.Kind, "Aggregate") || strings.HasSuffix(how, ", at the end")
-	return reach{capped: r.capped || n.Limit > 0, held: r.held || holds}
+	return reach{capped: r.capped || n.Limit > 0, held: r.held || holds, observed: r.observed || observesWatermarks(n)}
 }
 
 func (r reach) or(other reach) reach {
-	return reach{capped: r.capped && other.capped, held: r.held || other.held}
+	return reach{capped: r.capped && other.capped, held: r.held || other.held, observed: r.observed || other.observed}
+}
+
+// observesWatermarks reports whether a node calls CURRENT_WATERMARK, or passes watermarks to the user's code.
+func observesWatermarks(n *logical.Node) bool {
+	all := n.Expressions
+	switch op := n.Op.(type) {
+	case *logical.ProcessOp, *logical.RecordsOp:
+		return true
+	case *logical.JoinOp:
+		all = op.Conditions
+	case *logical.TemporalJoinOp:
+		all = op.Conditions
+	case *logical.LookupJoinOp:
+		all = op.Conditions
+	case *logical.MatchOp:
+		all = slices.Concat(op.Conditions, op.Values)
+	}
+	var d demand
+	for _, x := range all {
+		d.use(x)
+	}
+	return d.watermarks
 }
 
 var errHeldForever = errors.New("in batch mode the query gives its result at the end of its input, and a queue has no end. Reading it " +
