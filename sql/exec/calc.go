@@ -121,6 +121,9 @@ func (s *CalcSpec) open(run *Runtime) func(b *column.Batch) *column.Batch {
 
 // compile is open without regard to Sparing.
 func (s *CalcSpec) compile(run *Runtime) func(b *column.Batch) *column.Batch {
+	shared := &expr.Shared{}
+	run.Shared = shared
+	defer func() { run.Shared = nil }()
 	filters := make([]Filter, len(s.Filters))
 	for i, f := range s.Filters {
 		filters[i] = f(run)
@@ -131,6 +134,7 @@ func (s *CalcSpec) compile(run *Runtime) func(b *column.Batch) *column.Batch {
 	}
 	out := &column.Batch{Columns: make([]column.Column, len(kernels))}
 	return func(b *column.Batch) *column.Batch {
+		shared.NextBatch()
 		rows := rowsOf(b)
 		for _, f := range filters {
 			if len(rows) == 0 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -14,6 +15,8 @@ type Runtime struct {
 	wm    flow.Time
 	// Operator is nil where functions that run in a worker cannot be called.
 	Operator *operators.Context
+	// Shared is set while the expressions of a CalcSpec are compiled.
+	Shared *expr.Shared
 }
 
 // Now is the processing time.
@@ -24,4 +27,6 @@ func (r *Runtime) Watermark() flow.Time { return r.wm }
 
 func newRuntime(clock timeservice.Clock) *Runtime { return &Runtime{clock: clock, wm: flow.MinTime} }
 
-func runtimeOf(ctx *operators.Context) *Runtime { return &Runtime{ctx.Clock, flow.MinTime, ctx} }
+func runtimeOf(ctx *operators.Context) *Runtime {
+	return &Runtime{clock: ctx.Clock, wm: flow.MinTime, Operator: ctx}
+}

@@ -34,7 +34,10 @@ func Compile(e Expr, env *Env) Kernel {
 		for i, a := range e.Args {
 			args[i] = Compile(a, env)
 		}
-		return e.compile(e, args, env)
+		if isCostlyPerText(e) {
+			return env.share(e, oncePerText(e, args, env))
+		}
+		return env.share(e, e.compile(e, args, env))
 	}
 	panic("sql/expr: unknown expression")
 }

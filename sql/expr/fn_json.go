@@ -121,16 +121,29 @@ func jsonArgs(e *ast.Call, args []Expr) ([]Expr, error) {
 	return out, nil
 }
 
-// jsonPaths keeps the last path, and what was found of the last text.
+// jsonPaths finds the path of a call. It keeps the last one.
 type jsonPaths struct {
 	text string
 	last *jsontext.Path
 	err  error
 	some bool
+	scan func(r *row) jsontext.Found // of a constant path
+}
+
+func newJSONPaths(c *Call, env *Env) *jsonPaths {
+	paths := &jsonPaths{last: constantPath(c.Args[1])}
+	if paths.last != nil {
+		paths.scan = env.finder(c.Args[0], paths.last)
+	}
+	return paths
 }
 
 // find is what the path in argument 1 finds in argument 0. A lax path finds nothing in a text that is no JSON.
 func (c *jsonPaths) find(r *row) (v any, lax bool, err error) {
+	if c.scan != nil {
+		v, err = c.last.Value(r.text(0), c.scan(r))
+		return v, c.last.Lax, err
+	}
 	if !c.some || c.text != r.text(1) {
 		c.text, c.some = r.text(1), true
 		c.last, c.err = jsontext.ParsePath(c.text)
@@ -138,7 +151,7 @@ func (c *jsonPaths) find(r *row) (v any, lax bool, err error) {
 	if c.err != nil {
 		return nil, false, c.err
 	}
-	v, err = c.last.FindIn(r.text(0))
+	v, err = c.last.Value(r.text(0), c.last.Scan(r.text(0)))
 	return v, c.last.Lax, err
 }
 
@@ -149,8 +162,8 @@ func bindJSONExists(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 	}
 	onError := clauses(e).OnError
 	return &Call{Name: "JSON_EXISTS", Args: args, T: types.Type{Kind: types.Boolean}, Detail: onError,
-		compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
-			var paths jsonPaths
+		compile: func(c *Call, kernels []Kernel, env *Env) Kernel {
+			paths := newJSONPaths(c, env)
 			return rowByRow(c, kernels, boolFunc(func(r *row) bool {
 				v, _, err := paths.find(r)
 				if err == nil {
@@ -196,15 +209,15 @@ func bindJSONValue(b *binder, e *ast.Call, args []Expr) (Expr, error) {
 		args = append(args, cast(x, t))
 	}
 	detail := " RETURNING " + t.String() + " " + cl.OnEmpty + " " + cl.OnError
-	return &Call{Name: "JSON_VALUE", Args: args, T: t, Detail: detail, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
-		if path := constantPath(c.Args[1]); path != nil && t.IsText() && givesNull(cl.OnEmpty) && givesNull(cl.OnError) {
+	return &Call{Name: "JSON_VALUE", Args: args, T: t, Detail: detail, compile: func(c *Call, kernels []Kernel, env *Env) Kernel {
+		paths := newJSONPaths(c, env)
+		if paths.scan != nil && t.IsText() && givesNull(cl.OnEmpty) && givesNull(cl.OnError) {
 			return rowByRow(c, kernels[:1], textFunc(func(r *row) string {
-				s, ok := path.TextIn(r.text(0))
+				s, ok := paths.last.Text(r.text(0), paths.scan(r))
 				r.null = !ok
 				return fit(t, s, " ")
 			}), true)
 		}
-		var paths jsonPaths
 		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
 			if r.isNull(0) || r.isNull(1) {
 				return nil
@@ -300,8 +313,8 @@ func bindJSONQuery(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 		return r.instead(how, 0, msg)
 	}
 	detail := " RETURNING " + t.String() + " " + cl.Wrapper + " " + cl.OnEmpty + " " + cl.OnError
-	return &Call{Name: "JSON_QUERY", Args: args, T: t, Detail: detail, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
-		var paths jsonPaths
+	return &Call{Name: "JSON_QUERY", Args: args, T: t, Detail: detail, compile: func(c *Call, kernels []Kernel, env *Env) Kernel {
+		paths := newJSONPaths(c, env)
 		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
 			v, lax, err := paths.find(r)
 			if err != nil {

@@ -235,6 +235,9 @@ func part(r *row, s, by string, i int64) string {
 		r.setNull()
 		return ""
 	}
+	if len(by) == 1 {
+		s, i = skipSeparators(s, by[0], i)
+	}
 	for ; ; i-- {
 		head, rest, more := cutAt(s, by)
 		if i == 0 {

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"strings"
 	"unicode/utf8"
 	"unsafe"
@@ -96,3 +97,16 @@ func firstRunes(s string, n int) string {
 
 // cutRunes is s without its first n characters.
 func cutRunes(s string, n int) string { return s[len(firstRunes(s, n)):] }
+
+// skipSeparators cuts s after its first n separators, or earlier if that is near its end. It returns how many are left to skip.
+func skipSeparators(s string, separator byte, n int64) (string, int64) {
+	for ; n > 0 && len(s) >= 8; s = s[8:] {
+		w := load64(s) ^ uint64(separator)*ones
+		for found := ^(w&^highs + 0x7f*ones | w) & highs; found != 0; found &= found - 1 {
+			if n--; n == 0 {
+				return s[bits.TrailingZeros64(found)/8+1:], 0
+			}
+		}
+	}
+	return s, n
+}

@@ -51,6 +51,8 @@ type Env struct {
 	// Remote finds a function that runs in a worker, and returns nil for other names. Operator is the one that calls such functions.
 	Remote   func(name string) (BindRemote, error)
 	Operator *operators.Context
+	// Shared is set if the kernels that are compiled with it are called for the same batches.
+	Shared *Shared
 
 	cells map[*Call]**column.Column // what LET has worked out
 }

@@ -14,9 +14,10 @@ type Path struct {
 	// Lax paths find nothing where strict ones, the default, fail.
 	Lax    bool
 	steps  []step
-	many   bool // may find several values, and gives a list
-	length bool // the path ends with .length()
-	scans  bool // it is definite
+	many   bool    // may find several values, and gives a list
+	length bool    // the path ends with .length()
+	scans  bool    // it is definite
+	alone  PathSet // has only this path
 }
 
 // step goes from a value to some of its parts.
@@ -64,6 +65,7 @@ func ParsePath(s string) (*Path, error) {
 		p.many = p.many || st.all || st.deep || st.slice != nil || st.where != nil || len(st.names)+len(st.at) > 1
 	}
 	p.scans = p.definite()
+	p.alone.Add(p)
 	return p, nil
 }
 

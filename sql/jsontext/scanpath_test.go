@@ -22,8 +22,19 @@ func FuzzScanEqualsTree(f *testing.F) {
 		if err != nil || !p.scans {
 			return
 		}
-		got, gotErr := p.FindIn(text)
-		gotText, gotOK := p.TextIn(text)
+		got, gotErr := p.Value(text, p.Scan(text))
+		gotText, gotOK := p.Text(text, p.Scan(text))
+		var set PathSet
+		var alone []Found
+		for _, path := range []string{"$.a.b", path, "$.a", "$..a", "$[0]", "$.a.b[1]", path} {
+			other, _ := ParsePath(path)
+			set.Add(other)
+			alone = append(alone, other.Scan(text))
+		}
+		together := make([]Found, set.Len())
+		if set.Scan(text, together); !reflect.DeepEqual(together, alone) {
+			t.Errorf("%s in %.99s: together %v, alone %v", path, text, together, alone)
+		}
 		if want, ok := ScalarText(got); gotText != want || gotOK != ok {
 			t.Errorf("%s in %.99s is the text %q, %v; want %q, %v", path, text, gotText, gotOK, want, ok)
 		}
