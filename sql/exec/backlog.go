@@ -2,13 +2,15 @@ package exec
 
 import (
 	"slices"
+	"sort"
 	"strings"
 )
 
 // backlog is rows that wait for a watermark, to leave in a sort order; equal ones in the order of their arrival. A watermark
 // costs what has arrived since the previous one and what leaves, however many rows keep waiting.
 type backlog[T any] struct {
-	recent []T          // unsorted
+	recent []T
+	sorted int          // so many at the start of recent are
 	older  *sequence[T] // sorted; nil while few rows have outlasted a watermark
 }
 
@@ -33,21 +35,36 @@ func (b *backlog[T]) all() []T {
 	return append(all, b.recent...)
 }
 
+// sort sorts recent. Rows of a partition that is read ahead of the others outlast many watermarks, and are not compared again.
+func (b *backlog[T]) sort(compare func(a, b T) int) {
+	rows := b.recent
+	if len(rows) > 2*b.sorted {
+		slices.SortStableFunc(rows, compare)
+		return
+	}
+	for i := b.sorted; i < len(rows); i++ {
+		row := rows[i]
+		at := sort.Search(i, func(k int) bool { return compare(rows[k], row) > 0 })
+		copy(rows[at+1:i+1], rows[at:])
+		rows[at] = row
+	}
+}
+
 // take removes the rows that are due, and returns them sorted. These must be a prefix of the order.
 func (b *backlog[T]) take(compare func(a, b T) int, due func(row T) bool) []T {
-	slices.SortStableFunc(b.recent, compare)
+	b.sort(compare)
 	n := 0
 	for n < len(b.recent) && due(b.recent[n]) {
 		n++
 	}
 	ready, rest := b.recent[:n], b.recent[n:]
 	if b.older == nil && len(rest) <= scannedRows {
-		if n > 0 {
+		if b.sorted = len(rest); n > 0 {
 			b.recent = append([]T(nil), rest...)
 		}
 		return ready
 	}
-	if b.recent = nil; b.older == nil {
+	if b.recent, b.sorted = nil, 0; b.older == nil {
 		b.older = &sequence[T]{}
 	}
 	merged := make([]T, 0, len(ready))
@@ -70,6 +87,14 @@ func (b *backlog[T]) take(compare func(a, b T) int, due func(row T) bool) []T {
 		b.older = nil
 	}
 	return append(merged, ready...)
+}
+
+// reuse gives the result of take back, so that a key with a row now and then allocates nothing.
+func (b *backlog[T]) reuse(taken []T) {
+	if b.recent == nil && cap(taken) <= 2 {
+		clear(taken[:cap(taken)])
+		b.recent = taken[:0]
+	}
 }
 
 func byOrder(a, b rankedRow) int { return strings.Compare(a.order, b.order) }

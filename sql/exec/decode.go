@@ -229,7 +229,7 @@ func (p *statePrinter) valueOf(name []string) func(d *decoder) object {
 		return printed((&setop{}).coding(), func(v *setCounts) object { return object{"left": countJSON(v.n[0]), "right": countJSON(v.n[1])} })
 	case "match1":
 		return printed(pendingCoding, func(v *pending) object {
-			return object{"waiting": rows.ranked(rankedOf(v.waiting)), "rows": rows.ranked(rankedOf(v.open.Rows))}
+			return object{"waiting": rows.ranked(rankedOf(v.waiting.all())), "rows": rows.ranked(rankedOf(v.open.Rows))}
 		})
 	case "sort2":
 		return printed(sortingCoding, func(v *sorting) object { return object{"rows": rows.ranked(v.rows)} })

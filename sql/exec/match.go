@@ -51,21 +51,21 @@ type Pattern = nfa.RowPattern
 
 // pending is the state of one partition. Only its rows are stored: the automaton rebuilds its runs from them.
 type pending struct {
-	waiting []matchRow // for the watermark
+	waiting backlog[matchRow] // for the watermark
 	open    nfa.Rows[matchRow]
 	seen    flow.Time // when the last row arrived, with WITHIN in processing time
 	round   uint64    // of its last visit: see match.round
 	within  alarm     // for the deadline
 }
 
-func (v *pending) empty() bool { return len(v.waiting)+len(v.open.Rows) == 0 }
+func (v *pending) empty() bool { return v.waiting.len()+len(v.open.Rows) == 0 }
 
 var pendingCoding = coding[pending]{
 	append: func(buf []byte, v *pending) []byte {
-		return appendMatchRows(appendMatchRows(appendSeen(buf, v.seen), v.waiting), v.open.Rows)
+		return appendMatchRows(appendMatchRows(appendSeen(buf, v.seen), v.waiting.all()), v.open.Rows)
 	},
 	read: func(d *decoder, v *pending) {
-		*v = pending{seen: d.seen(), waiting: readMatchRows(d), open: nfa.Rows[matchRow]{Rows: readMatchRows(d)}}
+		*v = pending{seen: d.seen(), waiting: backlog[matchRow]{recent: readMatchRows(d)}, open: nfa.Rows[matchRow]{Rows: readMatchRows(d)}}
 	},
 }
 
@@ -154,7 +154,7 @@ func (m *match) Open(ctx *operators.Context) (err error) {
 		if t, ok := m.deadline(v); ok {
 			m.dues.add(t, key)
 		}
-		for _, r := range v.waiting {
+		for _, r := range v.waiting.all() {
 			m.dues.add(m.timeOf(&r), key)
 		}
 	}, m.dues, m.idle.keys)
@@ -227,12 +227,13 @@ func (m *match) accept(key string, v *pending, b *column.Batch, i int) {
 		v.open.Rows = append(v.open.Rows, r)
 		m.find(key, v, flow.MinTime)
 	case b.Op(i).Retracts():
-		if at := slices.IndexFunc(v.waiting, func(w matchRow) bool { return w.rankedRow == r.rankedRow }); at >= 0 {
-			v.waiting = slices.Delete(v.waiting, at, at+1)
+		all := v.waiting.all()
+		if at := slices.IndexFunc(all, func(w matchRow) bool { return w.rankedRow == r.rankedRow }); at >= 0 {
+			v.waiting = backlog[matchRow]{recent: slices.Delete(all, at, at+1)}
 		}
 	default:
 		m.dues.add(m.timeOf(&r), key)
-		v.waiting = append(v.waiting, r)
+		v.waiting.add(r)
 	}
 }
 
@@ -243,8 +244,8 @@ func prefetchPending(values []*pending) {
 		if n := len(v.open.Rows); n > 0 {
 			sum += v.open.Rows[0].time + v.open.Rows[n/2].time + v.open.Rows[n-1].time
 		}
-		if len(v.waiting) > 0 {
-			sum += v.waiting[0].time
+		if len(v.waiting.recent) > 0 {
+			sum += v.waiting.recent[0].time
 		}
 	}
 	runtime.KeepAlive(sum)
@@ -257,7 +258,7 @@ func (m *match) Watermark(w flow.Watermark) bool {
 		// No row can extend an open match any more, so the matches that waited behind one are decided.
 		m.ending = true
 		m.table.each(func(key string, v *pending) {
-			if len(v.waiting) == 0 {
+			if v.waiting.len() == 0 {
 				m.dues.add(flow.MaxTime, key)
 			}
 		})
@@ -268,13 +269,9 @@ func (m *match) Watermark(w flow.Watermark) bool {
 			return
 		}
 		v.round = m.round
-		slices.SortStableFunc(v.waiting, func(a, b matchRow) int { return strings.Compare(a.order, b.order) })
-		ready := 0
-		for ready < len(v.waiting) && m.timeOf(&v.waiting[ready]) <= w.Time {
-			ready++
-		}
-		v.open.Rows = append(v.open.Rows, v.waiting[:ready]...)
-		v.waiting = slices.Delete(v.waiting, 0, ready)
+		ready := v.waiting.take(byMatchOrder, func(r matchRow) bool { return m.timeOf(&r) <= w.Time })
+		v.open.Rows = append(v.open.Rows, ready...)
+		v.waiting.reuse(ready)
 		m.find(key, v, m.wm)
 		if t, ok := m.deadline(v); ok {
 			v.within.ask(m.dues, t, w.Time, key)

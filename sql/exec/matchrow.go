@@ -1,6 +1,10 @@
 package exec
 
-import "github.com/weirstream/weir/flow"
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/flow"
+)
 
 // matchRow is a row of MATCH_RECOGNIZE, with what has been computed of it. Only the rankedRow is stored.
 type matchRow struct {
@@ -9,6 +13,13 @@ type matchRow struct {
 	timed bool
 	// A bit for each of the first variables: its condition was tested, and it holds.
 	tested, fits uint16
+}
+
+func byMatchOrder(a, b matchRow) int {
+	if a.timed && b.timed && a.time != b.time { // the order begins with the ascending time, which needs no further memory access
+		return cmp.Compare(a.time, b.time)
+	}
+	return byOrder(a.rankedRow, b.rankedRow)
 }
 
 // appendMatchRows writes what appendRanked does.

@@ -89,7 +89,9 @@ func (v *partition) retract(row string) {
 
 // settle applies the retractions.
 func (v *partition) settle() {
-	v.waiting.recent, v.retracted = v.retracted.applied(v.waiting.recent), nil
+	if v.retracted != nil {
+		v.waiting.recent, v.waiting.sorted, v.retracted = v.retracted.applied(v.waiting.recent), 0, nil
+	}
 }
 
 type over struct {

@@ -81,6 +81,10 @@ type temporal struct {
 	dues  *agenda
 	// round counts the calls of Watermark. A key is on the agenda for each row, and one visit deals with all that are due.
 	round uint64
+
+	// Of the current batch.
+	found  distincts
+	packed []byte
 }
 
 // NewTemporal returns an operator as spec says. Its result has the columns of the left, then those of the right.
@@ -151,29 +155,43 @@ func (o *temporal) coding() coding[versions] {
 }
 
 func (o *temporal) left(b *column.Batch, _ flow.Time) {
-	var buf, packed []byte
+	if o.spec.Now {
+		o.joinNow(b)
+		return
+	}
+	rows, now := rowsOf(b), o.ttl.now()
+	o.found.of(o.keys[0], b, o.spec.Left.Keys, rows)
+	values := o.table.all(o.found.keys, o.found.hashes)
+	for i, k := range o.found.place {
+		row, key, v := o.probeRow(b, rows[i]), o.found.keys[k], values[k]
+		row.time = o.timeOf(0, row.row)
+		o.ttl.renew(key, &v.seen, now)
+		v.waiting.add(row)
+		o.dues.add(row.time, key)
+	}
+	o.table.sweep((*versions).empty)
+}
+
+func (o *temporal) probeRow(b *column.Batch, i int32) version {
+	o.packed = o.rows[0].Append(o.packed[:0], b, o.all[0], int(i))
+	return version{row: string(o.packed), gone: b.Op(int(i)).Retracts()}
+}
+
+// joinNow joins rows with the current versions, in processing time.
+func (o *temporal) joinNow(b *column.Batch) {
+	var buf []byte
 	now := o.ttl.now()
 	for _, i := range rowsOf(b) {
 		buf = o.keys[0].Append(buf[:0], b, o.spec.Left.Keys, int(i))
 		key := view(buf)
-		packed = o.rows[0].Append(packed[:0], b, o.all[0], int(i))
-		row := version{row: string(packed), gone: b.Op(int(i)).Retracts()}
-		if o.spec.Now {
-			var v versions
-			if at := o.table.find(key); at != nil && !o.keys[0].anyNull(key) {
-				if v = *at; at.seen != now {
-					at, _ = o.table.at(key)
-					o.ttl.renew(key, &at.seen, now)
-				}
+		var v versions
+		if at := o.table.find(key); at != nil && !o.keys[0].anyNull(key) {
+			if v = *at; at.seen != now {
+				at, _ = o.table.at(key)
+				o.ttl.renew(key, &at.seen, now)
 			}
-			o.join(row, v.known)
-			continue
 		}
-		row.time = o.timeOf(0, row.row)
-		v, _ := o.table.at(key)
-		o.ttl.renew(key, &v.seen, now)
-		v.waiting.add(row)
-		o.dues.add(row.time, key)
+		o.join(o.probeRow(b, i), v.known)
 	}
 	o.emit.Flush()
 }

@@ -73,7 +73,7 @@ func isWindowBound(t types.Type) bool { return t.IsTimestamp() && t.NotNull && t
 // KeyText implements operators.KeyTexter. The bounds of a window are left out, so that a key stays the same from window to window.
 func (r *Route) KeyText(v any) string {
 	b := v.(*column.Batch)
-	if r.Types == nil || b.RowCount() == 0 {
+	if r.Types == nil || r.Columns == nil || b.RowCount() == 0 {
 		return ""
 	}
 	var values []string
@@ -366,7 +366,7 @@ func (o *normalize) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 func (m *match) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	m.out.hold(t, 0, v, m.spec.Partition, 0, "for the next match of its partition")
 	showKey(t, m.table, v, m.spec.Types, m.spec.Partition, func(kept *pending, show showFunc) {
-		show("waiting", shownRanked(rankedOf(kept.waiting), m.spec.Types))
+		show("waiting", shownRanked(rankedOf(kept.waiting.all()), m.spec.Types))
 		show("matching", shownRanked(rankedOf(kept.open.Rows), m.spec.Types))
 	})
 }
