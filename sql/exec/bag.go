@@ -33,7 +33,7 @@ type bagIndex struct {
 	orders []*rowOrder
 
 	// ranks is the order of a Top-N: its sort order, then the position.
-	ranks *sequence[int32]
+	ranks *sequence[rankEntry]
 
 	// Semi and anti joins without a condition change the match counts of all rows at once. pending is still to be
 	// added to each row's matchesWord, and no row has fewer than fewest matches.
@@ -70,8 +70,8 @@ func (b *rowBag) positions(scratch *[]int32) []int32 {
 	}
 	all := (*scratch)[:0]
 	if b.index != nil && b.index.ranks != nil {
-		for at := range b.index.ranks.from(0) {
-			all = append(all, *at)
+		for e := range b.index.ranks.from(0) {
+			all = append(all, e.at)
 		}
 	} else {
 		for at := range int32(n) {

@@ -17,6 +17,21 @@ type Order struct {
 	NullsLast bool
 }
 
+// nullByte is a null in an orderKey. Other values begin with 1.
+func (o Order) nullByte() byte {
+	if o.NullsLast {
+		return 2
+	}
+	return 0
+}
+
+// direct inverts the bytes of a value if the order descends.
+func (o Order) direct(value []byte) {
+	for i := 0; o.Desc && i < len(value); i++ {
+		value[i] = ^value[i]
+	}
+}
+
 // orderKey packs the columns of an ORDER BY so that bytes compare as rows do.
 type orderKey struct {
 	by    []Order
@@ -38,11 +53,7 @@ func (k *orderKey) append(buf []byte, b *column.Batch, i int) []byte {
 	for n, o := range k.by {
 		c := &b.Columns[o.Column]
 		if c.Nulls != nil && c.Null(i) {
-			if o.NullsLast {
-				buf = append(buf, 2)
-			} else {
-				buf = append(buf, 0)
-			}
+			buf = append(buf, o.nullByte())
 			continue
 		}
 		buf = append(buf, 1)
@@ -55,11 +66,7 @@ func (k *orderKey) append(buf []byte, b *column.Batch, i int) []byte {
 		default:
 			buf = appendOrdered(buf, c.Texts[i])
 		}
-		if o.Desc {
-			for j := from; j < len(buf); j++ {
-				buf[j] = ^buf[j]
-			}
-		}
+		o.direct(buf[from:])
 	}
 	return buf
 }
@@ -137,4 +144,32 @@ func (l *layout) compare(by []Order, a, b storedRow) int {
 		}
 	}
 	return 0
+}
+
+// abbreviatedKey is the start of an orderKey, as big-endian words. Where two differ, they compare as their rows do.
+type abbreviatedKey [3]uint64
+
+func (l *layout) abbreviate(by []Order, r storedRow) (key abbreviatedKey) {
+	const size = 8 * len(key)
+	var room [4 * size]byte
+	buf := room[:0]
+	for ; len(by) > 0 && len(buf) < size; by = by[1:] {
+		o, at, from := by[0], l.at[by[0].Column], len(buf)+1
+		switch {
+		case l.null(r, o.Column):
+			buf = append(buf, o.nullByte())
+		case l.form[o.Column] == types.Ints:
+			buf = binary.BigEndian.AppendUint64(append(buf, 1), uint64(*r.word(at))^signBit)
+		case l.form[o.Column] == types.Floats:
+			buf = binary.BigEndian.AppendUint64(append(buf, 1), orderedFloat(math.Float64frombits(uint64(*r.word(at)))))
+		default:
+			text := *r.text(at)
+			buf = appendOrdered(append(buf, 1), text[:min(len(text), size)])
+		}
+		o.direct(buf[from:])
+	}
+	for i := range key {
+		key[i] = binary.BigEndian.Uint64(room[8*i:])
+	}
+	return key
 }
