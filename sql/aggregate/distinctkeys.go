@@ -55,8 +55,12 @@ func distinctKeys(c Call, f *Function) *Function {
 	inner := both.Field(1).Offset
 	d := behind[keySet](f, both, keySetCodec{})
 	d.Add = func(accs []unsafe.Pointer, at uintptr, args []*column.Column, rows []int32, ops []operators.Op) {
+		if len(rows) == 0 {
+			return
+		}
 		keys := newArgumentKeys(c.Args, args)
-		pass, to := make([]int32, 0, len(rows)), make([]unsafe.Pointer, 0, len(rows))
+		var pass []int32
+		var to []unsafe.Pointer
 		var packed [probeRows][]byte
 		var hashes [probeRows]uint32
 		buf := make([]byte, 0, 32*probeRows)
@@ -74,6 +78,9 @@ func distinctKeys(c Call, f *Function) *Function {
 			prefetch(accs, at, hashes[:len(some)])
 			for i, r := range some {
 				if (*keySet)(unsafe.Add(accs[i], at)).add(packed[i], hashes[i]) {
+					if pass == nil {
+						pass, to = make([]int32, 0, len(accs)), make([]unsafe.Pointer, 0, len(accs))
+					}
 					pass, to = append(pass, r), append(to, accs[i])
 				}
 			}

@@ -171,12 +171,14 @@ func bindSum(c Call) (*Function, error) {
 		}}.make(), nil
 	case t.Kind == types.Decimal:
 		result.Precision = types.MaxDigits
-		f := parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge, value: func(a *DecimalSum) types.Value {
+		put := func(a *DecimalSum, out *column.Column, i int) {
 			if a.N == 0 && !zero || a.Lost {
-				return nil
+				out.Set(result, i, nil)
+			} else {
+				out.Texts[i] = types.PackDecimal(a.sum())
 			}
-			return a.sum()
-		}}.make()
+		}
+		f := parts[DecimalSum]{result: result, add: addDecimal(t), merge: (*DecimalSum).merge, put: put}.make()
 		return withDecimalLoop(t, f), nil
 	}
 	return nil, c.wrongType("a number")

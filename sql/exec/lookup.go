@@ -50,6 +50,8 @@ type lookup struct {
 	passed []string // those of pairs that are emitted, packed
 	all    []int
 	buf    []byte
+	input  *column.Batch
+	joined []int32 // the row of input for each row that joinAll has added to emit
 	// given has for each row what was emitted for it, and then an empty text. A row that is there twice has that twice.
 	given *table[rivals]
 	ttl   expiry
@@ -78,8 +80,9 @@ func (o *lookup) Open(ctx *operators.Context) (err error) {
 		}
 		o.conn = c
 	}
-	both := slices.Concat(o.spec.Types, o.spec.Found)
-	o.ctx, o.all, o.emit, o.pairs = ctx, upTo(len(both)), NewBuilder(both, o.out.emitter()), NewBuilder(both, o.check)
+	both, next := slices.Concat(o.spec.Types, o.spec.Found), o.out.emitter()
+	o.ctx, o.all, o.pairs = ctx, upTo(len(both)), NewBuilder(both, o.check)
+	o.emit = NewBuilder(both, func(b *column.Batch) { next(o.complete(b)) })
 	if o.spec.Condition != nil {
 		o.test = o.spec.Condition(runtimeOf(ctx))
 	}
@@ -97,10 +100,38 @@ func (o *lookup) batch(b *column.Batch, _ flow.Time) {
 	for k, c := range o.spec.Keys {
 		gather(&keys.Columns[k], &b.Columns[c], o.out.Form[c], rows)
 	}
-	if err := o.conn.Find(&keys, func(i int, found *column.Batch) { o.join(b, int(rows[i]), found) }); err != nil {
+	join := o.join
+	if o.input = b; o.test == nil && o.given == nil {
+		join = o.joinAll
+	}
+	if err := o.conn.Find(&keys, func(i int, found *column.Batch) { join(b, int(rows[i]), found) }); err != nil {
 		o.ctx.Fail(fmt.Errorf("%s: %w", o.ctx.Name, err))
 	}
 	o.emit.Flush()
+}
+
+// joinAll is join without a condition or state. It leaves the columns of the input to complete.
+func (o *lookup) joinAll(b *column.Batch, i int, found *column.Batch) {
+	n := len(o.spec.Types)
+	for _, f := range rowsOf(found) {
+		o.joined = append(o.joined, int32(i))
+		o.emit.row(n, found, int(f))
+		o.emit.end(b.Op(i))
+	}
+	if o.spec.Outer && found.RowCount() == 0 {
+		o.joined = append(o.joined, int32(i))
+		o.emit.nulls(n, len(o.spec.Found))
+		o.emit.end(b.Op(i))
+	}
+}
+
+// complete adds the columns of the input to the rows of joinAll.
+func (o *lookup) complete(out *column.Batch) *column.Batch {
+	for k := 0; k < len(o.spec.Types) && len(o.joined) > 0; k++ {
+		gather(&out.Columns[k], &o.input.Columns[k], o.out.Form[k], o.joined)
+	}
+	o.joined = o.joined[:0]
+	return out
 }
 
 // join emits row i of b with the rows that were found for it.

@@ -105,9 +105,12 @@ func NewRequiredLag(t types.Type, back int) func() Accumulator {
 
 func (a *lag) Add(args []*column.Column, i int) {
 	pack := func(c *column.Column) string {
-		return string(a.form.Append(nil, &column.Batch{Columns: []column.Column{*c}}, []int{0}, i))
+		return string(a.form.Append(make([]byte, 0, 64), &column.Batch{Columns: []column.Column{*c}}, []int{0}, i))
 	}
-	if len(a.values) > a.back {
+	const shiftedValues = 16 // up to which shifting is cheaper than allocating
+	if full := len(a.values) > a.back; full && a.back <= shiftedValues {
+		a.values = a.values[:copy(a.values, a.values[1:])]
+	} else if full {
 		a.values = a.values[1:]
 	}
 	a.values = append(a.values, pack(args[0]))

@@ -48,6 +48,10 @@ func (o *unnest) Open(*operators.Context) error {
 		o.in.Record = func(b *column.Batch, _ flow.Time) { o.flat(b, emit) }
 		return nil
 	}
+	if of := o.spec.Of; of.Kind == types.Array && of.Elem.Kind != types.Row {
+		o.in.Record = func(b *column.Batch, _ flow.Time) { o.scalars(b, emit) }
+		return nil
+	}
 	o.in.Record = func(b *column.Batch, _ flow.Time) {
 		for _, i := range rowsOf(b) {
 			elements := o.elements(b.Columns[o.spec.Column].Value(o.spec.Of, int(i)))
@@ -76,10 +80,8 @@ func (o *unnest) flat(b *column.Batch, emit *Builder) {
 		if !arrays.Null(i) {
 			count = r.Open(arrays.Texts[i])
 		}
-		if count == 0 && o.spec.Outer {
-			emit.row(0, b, i)
-			emit.nulls(n, len(o.spec.Added))
-			emit.end(b.Op(i))
+		if count == 0 {
+			o.empty(b, i, emit)
 		}
 		for range count {
 			emit.row(0, b, i)
@@ -88,6 +90,48 @@ func (o *unnest) flat(b *column.Batch, emit *Builder) {
 		}
 	}
 	emit.Flush()
+}
+
+// scalars unnests arrays whose elements make one column, without boxing them.
+func (o *unnest) scalars(b *column.Batch, emit *Builder) {
+	n, arrays, t := len(o.spec.Types), &b.Columns[o.spec.Column], o.spec.Of.Elem
+	for _, row := range rowsOf(b) {
+		i, count := int(row), 0
+		u := types.NewUnpacker(arrays.Texts[i])
+		if !arrays.Null(i) {
+			count = u.Count()
+		}
+		if count == 0 {
+			o.empty(b, i, emit)
+		}
+		for place := range count {
+			emit.row(0, b, i)
+			switch c := &emit.batch.Columns[n]; {
+			case u.Null():
+				emit.nulls(n, 1)
+			case emit.form[n] == types.Ints:
+				c.Ints = append(c.Ints, u.Int(t))
+			case emit.form[n] == types.Floats:
+				c.Floats = append(c.Floats, u.Float())
+			default:
+				c.Texts = append(c.Texts, u.Text(t))
+			}
+			if o.spec.Ordinality {
+				emit.integer(n+1, int64(place+1))
+			}
+			emit.end(b.Op(i))
+		}
+	}
+	emit.Flush()
+}
+
+// empty emits a row without elements, if the join is an outer one.
+func (o *unnest) empty(b *column.Batch, i int, emit *Builder) {
+	if o.spec.Outer {
+		emit.row(0, b, i)
+		emit.nulls(len(o.spec.Types), len(o.spec.Added))
+		emit.end(b.Op(i))
+	}
 }
 
 // elements are the added columns of each row.
