@@ -40,6 +40,34 @@ type InEdge struct {
 	Overtaking Overtaking
 }
 
+// ExtendedRoute is implemented by the Route of an edge that also carries records which InEdge.Format does not describe. Stored data
+// with such a record has a format of its own, so a job that would misread it refuses it.
+type ExtendedRoute interface {
+	// IsExtended reports whether v points to such a record.
+	IsExtended(v any) bool
+	// ExtendedFormat is then appended to the format.
+	ExtendedFormat() string
+}
+
+// storedFormat is the format of the segments of e, which has this index.
+func (e *InEdge) storedFormat(index int, segments []segment) string {
+	route, ok := e.Route.(ExtendedRoute)
+	for _, s := range segments {
+		for i := 0; ok && s.edge == index && i < s.batch.Len(); i++ {
+			if route.IsExtended(recordAt(s.batch, i)) {
+				return e.Format + route.ExtendedFormat()
+			}
+		}
+	}
+	return e.Format
+}
+
+// reads reports whether e can take stored records of a format.
+func (e *InEdge) reads(format string) bool {
+	route, ok := e.Route.(ExtendedRoute)
+	return format == e.Format || ok && format == e.Format+route.ExtendedFormat()
+}
+
 // compact copies a batch of Bundles through the codec. Operators after an exchange may rely on Bundles that have no
 // unselected rows.
 func (e *InEdge) compact(b flow.Batch) (flow.Batch, error) {
@@ -173,8 +201,8 @@ func (t *TaskRunner) encodeInFlight(segments []segment, final flow.Time) ([]byte
 	ctx, edges := t.chain.ctxs[0], t.chain.steps[0].Edges
 	b := appendTime(fields.AppendInts(nil, ctx.Subtask, ctx.Parallelism, ctx.MaxParallelism), final)
 	b = fields.AppendInts(b, len(edges))
-	for _, e := range edges {
-		b = fields.AppendBytes(fields.AppendInts(fields.AppendBytes(b, e.From), e.Input, int(e.Strategy)), e.Format)
+	for i, e := range edges {
+		b = fields.AppendBytes(fields.AppendInts(fields.AppendBytes(b, e.From), e.Input, int(e.Strategy)), e.storedFormat(i, segments))
 	}
 	b = fields.AppendInts(b, len(segments))
 	var batch []byte

@@ -146,7 +146,7 @@ func (s *Step) edgeFor(old *InEdge, rescaled bool) (int, error) {
 	found := -1
 	for i, e := range s.Edges {
 		alike := e.Strategy == old.Strategy || e.Strategy.automatic() && old.Strategy.automatic()
-		if alike && e.Input == old.Input && e.Format == old.Format && (found < 0 || e.From == old.From) {
+		if alike && e.Input == old.Input && e.reads(old.Format) && (found < 0 || e.From == old.From) {
 			found = i
 		}
 	}

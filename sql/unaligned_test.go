@@ -2,7 +2,9 @@ package sql_test
 
 import (
 	"context"
+	"fmt"
 	"maps"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,11 +24,18 @@ func overtakenJob(query string, out *memory.Collector[stream.Change[overtakenRow
 	type event struct{ N, K int64 }
 	job := stream.NewJob("overtaken")
 	env := sql.NewEnvironment(job)
-	src := generator.New(8000, func(n int64, v *event) flow.Time {
+	density := int64(1)
+	if strings.Contains(query, "K % 2") { // the rows of hotWindows are combined, so it takes more to fill the channels
+		density = 100
+	}
+	src := generator.New(8000*density, func(n int64, v *event) flow.Time {
 		*v = event{n, n * 31 % 211}
-		return flow.Time(n * 10)
+		return flow.Time(n * 10 / density)
 	})
 	marks := stream.Punctuated(func(v *event, t stream.Time) (stream.Time, bool) { return t - 1, v.N%50 == 0 })
+	if density > 1 { // punctuation would give batches of one row
+		marks = stream.Monotonous[event]()
+	}
 	sql.Table(env, "events", stream.From(job, src, marks), sql.Rowtime("ts"))
 	sql.QueryChanges[overtakenRow](env, query).To(out)
 	return job
@@ -49,6 +58,24 @@ func finalTable(t *testing.T, changes []stream.Change[overtakenRow]) map[overtak
 	return rows
 }
 
+// runToCheckpoint cancels a job after its first checkpoint, which must have in-flight data.
+func runToCheckpoint(t *testing.T, job *stream.Job, cfg local.Config) {
+	t.Helper()
+	x, err := local.Start(job, cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for x.Status().Completed == 0 && !x.Status().State.Terminal() {
+		time.Sleep(10 * time.Millisecond)
+	}
+	x.Cancel()
+	result, err := x.Wait()
+	x.Close()
+	if err != nil || result.Status.Restarts > 0 || result.Status.Last.InFlight == 0 {
+		t.Fatalf("at parallelism %d: %v, %+v", cfg.Parallelism, err, result.Status)
+	}
+}
+
 // Each query is interrupted in the middle of its column batches, and restored at another parallelism. Times are virtual.
 func TestUnalignedCheckpointsOfQueries(t *testing.T) {
 	for name, query := range map[string]string{
@@ -58,7 +85,8 @@ func TestUnalignedCheckpointsOfQueries(t *testing.T) {
 		"outer join": `SELECT l.N AS A, slowly(COALESCE(r.N, -1)) AS B FROM events l LEFT JOIN events r ON l.N = r.N * 2`,
 		"hop": `SELECT K AS A, slowly(SUM(N)) AS B
 			FROM TABLE(HOP(TABLE events, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '6' SECOND)) GROUP BY K, window_start, window_end`,
-		"over": `SELECT N AS A, slowly(SUM(N) OVER (PARTITION BY K ORDER BY ts ROWS BETWEEN 2 PRECEDING AND CURRENT ROW)) AS B FROM events`,
+		"partial rows": fmt.Sprintf(hotWindows, "SUM"),
+		"over":         `SELECT N AS A, slowly(SUM(N) OVER (PARTITION BY K ORDER BY ts ROWS BETWEEN 2 PRECEDING AND CURRENT ROW)) AS B FROM events`,
 		"interval join": `SELECT l.N AS A, slowly(COALESCE(r.N, -1)) AS B
 			FROM events l LEFT JOIN events r ON l.K = r.K AND r.ts BETWEEN l.ts + INTERVAL '1' SECOND AND l.ts + INTERVAL '3' SECOND`,
 	} {
@@ -76,19 +104,8 @@ func TestUnalignedCheckpointsOfQueries(t *testing.T) {
 				out := memory.Collect[stream.Change[overtakenRow]]()
 				for _, cfg.Parallelism = range []int{2, 2, 3, 1} {
 					slowWork.Store(&slow)
-					x, err := local.Start(overtakenJob(query, out), cfg)
-					if err != nil {
-						t.Fatal(err)
-					}
-					for x.Status().Completed == 0 && !x.Status().State.Terminal() {
-						time.Sleep(10 * time.Millisecond)
-					}
-					x.Cancel()
-					result, err := x.Wait()
-					x.Close()
-					if cfg.Restore = "latest"; err != nil || result.Status.Restarts > 0 || result.Status.Last.InFlight == 0 {
-						t.Fatalf("at parallelism %d: %v, %+v", cfg.Parallelism, err, result.Status)
-					}
+					runToCheckpoint(t, overtakenJob(query, out), cfg)
+					cfg.Restore = "latest"
 				}
 				slowWork.Store(&fast)
 				plain := memory.Collect[stream.Change[overtakenRow]]()
@@ -105,4 +122,26 @@ func TestUnalignedCheckpointsOfQueries(t *testing.T) {
 			})
 		})
 	}
+}
+
+// hotWindows has so few keys that the exchange carries partial aggregates.
+const hotWindows = `SELECT K %% 2 AS A, slowly(slowly(slowly(slowly(slowly(slowly(slowly(slowly(%s(N) + COUNT(*))))))))) AS B
+	FROM TABLE(HOP(TABLE events, DESCRIPTOR(ts), INTERVAL '1' SECOND, INTERVAL '2' SECOND)) GROUP BY K %% 2, window_start, window_end`
+
+func TestPartialAggregatesInFlightAreNotMisread(t *testing.T) {
+	cfg := local.Config{
+		CheckpointDir: t.TempDir(), CheckpointInterval: 200 * time.Millisecond, UnalignedCheckpoints: true, Parallelism: 2,
+		Debloat: operators.Debloat{Disabled: true},
+	}
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Minute)
+		slowWork.Store(new(func() { time.Sleep(5 * time.Millisecond) }))
+		out := memory.Collect[stream.Change[overtakenRow]]()
+		runToCheckpoint(t, overtakenJob(fmt.Sprintf(hotWindows, "MAX"), out), cfg)
+		cfg.Restore = "latest"
+		_, err := local.Run(context.Background(), overtakenJob(fmt.Sprintf(hotWindows, "MIN"), out), cfg)
+		if err == nil || !strings.Contains(err.Error(), "in-flight records") {
+			t.Errorf("a job with other aggregates: %v", err)
+		}
+	})
 }

@@ -297,7 +297,7 @@ var sessionGroup = []Setting{
 	},
 	{Key: "table.optimizer.join-reorder-enabled", Type: Boolean, Default: "true", Scope: Planner | Optimizer, Values: onOff},
 	{Key: "table.optimizer.join.broadcast-threshold", Type: Integer, Scope: Planner | Optimizer},
-	{Key: "table.optimizer.agg-phase-strategy", Type: Choice, Default: "auto", Scope: Planner | Optimizer},
+	{Key: "table.optimizer.agg-phase-strategy", Type: Choice, Default: "auto", Scope: Planner},
 	{
 		Key: RuntimeMode, Type: Choice, Default: "streaming", Scope: Job | Planner, Values: []string{"streaming", "batch"},
 		ClientKeys: []string{"execution.type"},

@@ -61,6 +61,8 @@ type aggregator struct {
 	written []int
 	ahead   foreseen
 	values  valueExpiry
+	// partialWidth is the number of columns of partial rows (combiner.go); 0 if there are none.
+	partialWidth int
 
 	accs []unsafe.Pointer // of the current rows
 	rows []int32
@@ -135,6 +137,10 @@ func (a *aggregator) use(b *column.Batch) {
 
 // add takes rows of b in, or out where ops say so: rows[k] by the accumulators accs[k]. use was called with b.
 func (a *aggregator) add(accs []unsafe.Pointer, b *column.Batch, rows []int32, ops []operators.Op) {
+	if a.isPartial(b) {
+		a.addPartials(accs, b, rows)
+		return
+	}
 	to, some, filter := accs, rows, -1
 	for _, i := range a.order {
 		s := &a.specs[i]

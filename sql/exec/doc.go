@@ -15,6 +15,7 @@
 //   - sequence.go (a counted B-tree), bag.go, bagorder.go and backlog.go keep operations on a hot key logarithmic.
 //     joinprobe.go, rankorder.go and overchange.go use them. joinpages.go lets a side of a join key outgrow memory.
 //   - match.go is MATCH_RECOGNIZE, on the automaton of internal/nfa. matchexpr.go evaluates its DEFINE and MEASURES.
+//   - combiner.go aggregates frequent keys in the exchange before group.go and panes.go.
 //   - windowbuffer.go is the write buffer of windowgroup.go and hop.go.
 //   - hashjoin.go (with hashindex.go, hashrange.go and hashprobe.go), hashgroup.go, batchsetop.go, batchsort.go,
 //     batchrank.go, batchsingle.go and batchover.go (with batchframe.go) are the batch operators. They keep no state: their

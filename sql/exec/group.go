@@ -29,6 +29,8 @@ type GroupSpec struct {
 	// MiniBatch makes one change of all that the rows of a batch make of a group.
 	MiniBatch bool
 	TTL       flow.Time
+	// Partials says that the input may have the partial rows of a Combining.
+	Partials bool
 }
 
 // grouped is what is kept of a group: a groupHead, and the accumulators behind it.
@@ -115,6 +117,9 @@ func (g *group) Open(ctx *operators.Context) error {
 	if g.aggs = openAggregator(ctx, g.spec.Aggregates); g.spec.TTL > 0 {
 		g.aggs.expireValues()
 	}
+	if g.spec.Partials {
+		g.aggs.acceptPartials(g.spec.Types)
+	}
 	g.latest.Columns, g.values.Columns = make([]column.Column, len(g.aggs.forms)), make([]column.Column, len(g.aggs.forms))
 	g.batchOut.Columns = make([]column.Column, len(g.out.Form))
 	g.emit, g.dues = g.out.emitter(), newAgenda(ctx)
@@ -178,16 +183,18 @@ func (g *group) wake() {
 func (g *group) notLate(b *column.Batch, rows []int32) []int32 {
 	g.intime = sized(g.intime, len(rows))
 	ends, intime, n := b.Columns[g.spec.Due].Ints, g.intime, 0
-	last, late := int64(0), false
+	last, late, dropped := int64(0), false, int64(0)
 	for k, r := range rows {
 		if end := ends[r]; k == 0 || end != last {
 			last, late = end, g.dueAt(end) <= g.wm
 		}
 		if intime[n] = r; !late {
 			n++
+		} else {
+			dropped += g.aggs.weight(b, r)
 		}
 	}
-	g.ctx.Counters.LateDropped.Add(int64(len(rows) - n))
+	g.ctx.Counters.LateDropped.Add(dropped)
 	return intime[:n]
 }
 
@@ -297,6 +304,11 @@ func (g *group) add(b *column.Batch, rows, keys []int32) {
 		}
 		accs[n], taken[n] = v.memo, r
 		n++
+	}
+	if g.aggs.isPartial(b) {
+		for i, r := range rows {
+			groups[keys[i]].head().n += g.aggs.weight(b, r) - 1
+		}
 	}
 	g.aggs.add(accs[:n], b, taken[:n], b.Ops)
 }

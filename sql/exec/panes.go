@@ -26,6 +26,8 @@ type PaneSpec struct {
 	// Window has a Size that is a multiple of its Step. Its Rowtime is a TIMESTAMP(3) with a time of the row's pane by the clocks of the
 	// zone; -1 is for processing time. Its Types and Partition are not used.
 	Window WindowSpec
+	// Partials says that the input may have the partial rows of a Combining.
+	Partials bool
 }
 
 // pane is the accumulators of the rows from start to before end, by the clocks of the zone.
@@ -94,6 +96,9 @@ func (o *panes) Open(ctx *operators.Context) (err error) {
 	o.ctx, o.fired, o.dues, o.aggs = ctx, ctx.RestoredWatermark, newAgenda(ctx), openAggregator(ctx, o.spec.Aggregates)
 	if o.dues.stepwise = true; o.byClock() {
 		o.fired = flow.MinTime
+	}
+	if o.spec.Partials {
+		o.aggs.acceptPartials(o.spec.Types)
 	}
 	o.finals = newFinals(o.key, &o.aggs, &o.out)
 	o.table, err = openGroups(ctx, &o.aggs, o.coding())
@@ -198,7 +203,7 @@ func (o *panes) addEach(values []*keyPanes, rows []int32, times []int64, ms int6
 		if p := o.paneOf(int(k), values[k], ms); p != nil {
 			o.rows, o.accs = append(o.rows, rows[i]), append(o.accs, p.memo)
 		} else {
-			o.ctx.Counters.LateDropped.Add(1)
+			o.ctx.Counters.LateDropped.Add(o.aggs.weight(o.input, rows[i]))
 		}
 	}
 	o.addRows()

@@ -17,6 +17,8 @@ type Route struct {
 	Columns []int
 	// Types are those of all columns of the rows. They are needed to show keys to people.
 	Types []types.Type
+	// Combining is set if the exchange aggregates frequent keys. One that leads to a single subtask has a Route only for that.
+	Combining *Combining
 }
 
 // hash is that of the packed key, by which state is found as well.
@@ -64,6 +66,9 @@ func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (o
 	if spec.Strategy != operators.Broadcast { // whose batches are in several channels at once
 		ship = s
 	}
+	if route, ok := spec.Route.(*Route); ok && route.Combining != nil && (spec.Channels > 1 || spec.Strategy != operators.Hash) {
+		s.combiner, s.form = newCombiner(route.Combining, o.Form), slices.Concat(o.Form, partialForm)
+	}
 	if spec.Strategy == operators.Hash && spec.Channels > 1 {
 		route, ok := spec.Route.(*Route)
 		if !ok {
@@ -96,7 +101,8 @@ type splitter struct {
 	out            operators.Output[column.Batch]
 	next           operators.Next[column.Batch]
 	form           Form
-	route          *Route // nil if a batch stays whole
+	route          *Route    // nil if a batch stays whole
+	combiner       *combiner // nil for none
 	channel        []uint16
 	parts          [][]int32 // the rows of each channel
 	texts          []int     // the bytes of text in the last batch of each channel
@@ -110,11 +116,13 @@ func (s *splitter) record(b *column.Batch, t flow.Time) {
 	if len(rows) == 0 {
 		return
 	}
-	if s.route == nil {
-		s.send(b, rows, t)
-	} else {
-		s.split(b, rows, t)
+	if s.combiner != nil {
+		var partials *column.Batch
+		if partials, rows = s.combiner.combine(b, rows); partials != nil {
+			s.split(partials, rowsOf(partials), t)
+		}
 	}
+	s.split(b, rows, t)
 	if s.waiting += b.N; s.waiting >= s.limit {
 		s.waiting = 0
 		s.exchange.Flush()
@@ -123,6 +131,10 @@ func (s *splitter) record(b *column.Batch, t flow.Time) {
 
 // split sends each row to the channel of its key.
 func (s *splitter) split(b *column.Batch, rows []int32, t flow.Time) {
+	if s.route == nil {
+		s.send(b, rows, t)
+		return
+	}
 	for c := range s.parts {
 		s.parts[c] = s.parts[c][:0]
 	}

@@ -28,7 +28,9 @@ func (s Settings) optimizer(p *plan.Settings) (err error) {
 		p.Disabled = append(p.Disabled, plan.JoinReordering)
 	}
 	switch strings.ToUpper(s[keyAggPhases]) {
-	case "", "AUTO", "TWO_PHASE":
+	case "", "AUTO":
+	case "TWO_PHASE":
+		p.TwoPhase = true
 	case "ONE_PHASE":
 		p.Disabled = append(p.Disabled, plan.TwoPhaseAggregation)
 	default:

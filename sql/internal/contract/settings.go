@@ -15,6 +15,9 @@ type Settings struct {
 	StreamingVersion int
 	// Disabled is table.optimizer.disabled-rules.
 	Disabled []Rule
+	// TwoPhase is table.optimizer.agg-phase-strategy = TWO_PHASE: streaming jobs also pre-aggregate floating-point sums, whose rounding
+	// then depends on the batches.
+	TwoPhase bool
 	// Statistics is table.optimizer.statistics: those of tables, by their names, in place of what their connectors report.
 	Statistics map[string]Statistics
 	// NoSourceStatistics is table.optimizer.source.report-statistics-enabled = false: connectors are not asked.

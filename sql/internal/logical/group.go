@@ -35,6 +35,14 @@ func (c *Call) NeverRetracts() {
 	}
 }
 
+var orderless = strings.Fields("COUNT SUM AVG MIN MAX STDDEV STDDEV_POP STDDEV_SAMP VARIANCE VAR_POP VAR_SAMP")
+
+// IgnoresOrder reports whether the function is known not to depend on the order of rows.
+func (c Call) IgnoresOrder() bool { return slices.Contains(orderless, c.Signature.Name) }
+
+// Mergeable reports whether the call can run in two phases: it ignores the order of rows, and its accumulator is small.
+func (c Call) Mergeable() bool { return c.IgnoresOrder() && !c.Signature.Distinct }
+
 // Phases splits a mergeable aggregate in two. The second phase reads the accumulators of the first from a column.
 func (c Call) Phases(column int) (partial, final Call) {
 	partial, final = c, c

@@ -157,8 +157,12 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 	ts := n.Inputs[input].Types()
 	e := &jobgraph.Edge{From: from, Output: b.of(n).output, To: to, Input: input, Auto: true, Record: recordOf(ts)}
 	var keys []int
+	combining := b.combining(n)
 	switch {
 	case n.Single:
+		if combining != nil {
+			e.Route = &exec.Route{Types: ts, Combining: combining}
+		}
 	case len(n.Keys) == 1 && slices.ContainsFunc(n.Inputs[0].Hashed, func(by []int) bool { return slices.Equal(by, n.Keys[0]) }):
 		e.Auto, e.Strategy = false, operators.Forward // each row is in the subtask of its key already
 		b.tie(from)
@@ -174,7 +178,7 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 		for i, k := range keys {
 			form[i] = ts[k].Physical()
 		}
-		e.Auto, e.Strategy, e.Route = false, operators.Hash, &exec.Route{Form: form, Columns: keys, Types: ts}
+		e.Auto, e.Strategy, e.Route = false, operators.Hash, &exec.Route{Form: form, Columns: keys, Types: ts, Combining: combining}
 	}
 	e.Tied = e.Auto && !n.Single && n.Inputs[input].Changes && !b.graph.Nodes[from].Fixed
 	return e

@@ -58,7 +58,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(exec.NewLookup, spec)
 	case *logical.GroupOp:
 		spec := op.GroupSpec
-		spec.ToEpoch = toEpoch(op.Zone)
+		spec.ToEpoch, spec.Partials = toEpoch(op.Zone), p.combining(n) != nil
 		if n.Async != nil {
 			return func() operators.Operator { return exec.NewRemoteGroup(spec, n.Async.Columns) }
 		}
@@ -66,7 +66,9 @@ func (p *Plan) factory(n *logical.Node) factory {
 	case *logical.LocalGroupOp:
 		return creating(exec.NewHashGroup, exec.GroupSpec(*op))
 	case *logical.PaneOp:
-		return creating(exec.NewPanes, exec.PaneSpec(*op))
+		spec := exec.PaneSpec(*op)
+		spec.Partials = p.combining(n) != nil
+		return creating(exec.NewPanes, spec)
 	case *logical.WindowOp:
 		return creating(exec.NewWindow, exec.WindowSpec(*op))
 	case *logical.ExpandOp:
@@ -132,7 +134,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 func (p *Plan) env(r *exec.Runtime) *expr.Env {
 	e := p.planner.Env()
 	if r != nil {
-		e.Now, e.Watermark, e.Operator = r.Now, r.Watermark, r.Operator
+		e.Now, e.Watermark, e.Operator, e.Shared = r.Now, r.Watermark, r.Operator, r.Shared
 	}
 	return e
 }

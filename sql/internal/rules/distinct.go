@@ -19,7 +19,7 @@ func (o *optimizer) expandDistinct() {
 		shared := n.Calls[at].Spec
 		if slices.ContainsFunc(n.Calls, func(c logical.Call) bool {
 			other := !slices.Equal(c.Spec.Args, shared.Args) || c.Spec.Filter != shared.Filter
-			return c.Signature.Distinct && other || !slices.Contains(mergeable, c.Signature.Name)
+			return c.Signature.Distinct && other || !c.IgnoresOrder()
 		}) {
 			return n
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
@@ -57,16 +56,11 @@ func (o *optimizer) checkHints() {
 	}
 }
 
-// mergeable are the aggregates whose accumulators are small, and do not depend on the order of rows.
-var mergeable = strings.Fields("COUNT SUM AVG MIN MAX STDDEV STDDEV_POP STDDEV_SAMP VARIANCE VAR_POP VAR_SAMP")
-
 // splitAggregates is the rule TwoPhaseAggregation: where groups are large, each subtask aggregates its own rows first, and only
 // the accumulators are exchanged. That also spreads the work on a hot key, and on an aggregate without keys.
 func (o *optimizer) splitAggregates() {
 	o.bottomUp(func(n *logical.Node) *logical.Node {
-		splits := !slices.ContainsFunc(n.Calls, func(c logical.Call) bool {
-			return c.Signature.Distinct || !slices.Contains(mergeable, c.Signature.Name)
-		})
+		splits := !slices.ContainsFunc(n.Calls, func(c logical.Call) bool { return !c.Mergeable() })
 		if n.Group() == nil || !o.operators.Batch(n) || !splits {
 			return n
 		}
