@@ -16,6 +16,7 @@ var models = map[string]model{
 	"q0": plainQ0, "q1": plainQ1, "q2": plainQ2, "q3": plainQ3, "q4": plainQ4, "q5": plainQ5, "q7": plainQ7, "q8": plainQ8,
 	"q9": plainQ9, "q11": plainQ11, "q12": plainQ12, "q15": plainQ15, "q16": plainQ16, "q17": plainQ17, "q18": plainQ18,
 	"q19": plainQ19, "q20": plainQ20,
+	"q10": plainQ10, "q13": plainQ13, "q14": plainQ14, "q21": plainQ21, "q22": plainQ22, "q23": plainQ23,
 }
 
 // each calls f with each event.

@@ -3,6 +3,7 @@ package nexmark
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -39,7 +40,10 @@ func Engines() []runner.Engine {
 	for _, q := range queries {
 		names = append(names, q.name)
 	}
-	return []runner.Engine{{Name: "weir", Queries: names, Do: runJob}, {Name: "loop", Queries: names, Do: runLoop}, {Name: "sql", Queries: names, Do: runSQL}}
+	all := slices.Concat(names, sqlOnly)
+	return []runner.Engine{
+		{Name: "weir", Queries: names, Do: runJob}, {Name: "loop", Queries: all, Do: runLoop}, {Name: "sql", Queries: all, Do: runSQL},
+	}
 }
 
 // generatorQuery makes the events and drops them.

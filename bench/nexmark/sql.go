@@ -26,6 +26,8 @@ var scores = map[string]string{
 	"q8": "0n 1s 2t", "q9": "0n 1s 2s 3n 4n 5t 6t 7n 8n 9s 10n 12n 13t", "q11": "0n 1n 2t 3t", "q12": "0n 1w",
 	"q15": "0s 1n 2n 3n 4n 5n 6n 7n 8n 9n 10n 11n 12n", "q16": "0s 1s 2s 3n 4n 5n 6n 7n 8n 9n 10n 11n 12n 13n 14n",
 	"q17": "0n 1s 2n 3n 4n 5n 6n 7n 8n 9n", "q18": "0n 1n 5t", "q19": "0n 2n 7n", "q20": "0n 1n 2n 3s 4s 5t 6s 7s 8s 9n 10n 11t 12t 13n 14n 15s",
+	"q10": "0n 1n 2n 3t 4s 5s 6s", "q13": "0n 1n 2n 3t 4s", "q14": "0n 1n 2d 3s 4t 5s 6n",
+	"q21": "0n 1n 2n 3s 4s", "q22": "0n 1n 2n 3s 4s 5s 6s", "q23": "0n 1n 3s 6s 12s 16t",
 }
 
 // eventColumn is a column of the table of events: what an event of a kind has there; others have null.
@@ -106,6 +108,9 @@ func (t *sqlTables) Relation(name ast.Name, _ []ast.Hint) (*plan.Relation, error
 		q, err := parser.Query(view)
 		r.View = q
 		return r, err
+	}
+	if name.Last() == "side_input" {
+		return sideRelation(r)
 	}
 	if name.Last() != "events" {
 		return nil, fmt.Errorf("there is no table %s", name.Last())
@@ -343,6 +348,9 @@ func runSQL(r *runner.Request, a *runner.Answer) error {
 
 // sqlJob plans a query.
 func sqlJob(query string, src *runner.Source[Event], to *outcome) (*stream.Job, error) {
+	if err := registerCountChar(); err != nil {
+		return nil, err
+	}
 	text, err := flink.Text(query)
 	if err != nil {
 		return nil, err

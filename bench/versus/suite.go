@@ -119,7 +119,7 @@ func Nexmark() *Suite {
 			{Of: "weir-sql", Than: "weir", Queries: sameState, Each: 0.67},
 		},
 	}
-	for _, name := range []string{"q0", "q1", "q2", "q3", "q4", "q5", "q7", "q8", "q9", "q11", "q12", "q15", "q16", "q17", "q18", "q19", "q20"} {
+	for name := range strings.FieldsSeq("q0 q1 q2 q3 q4 q5 q7 q8 q9 q10 q11 q12 q13 q14 q15 q16 q17 q18 q19 q20 q21 q22 q23") {
 		q := Query{Name: name, Stateless: only("q0", "q1", "q2")(&Query{Name: name}), Latency: only("q0", "q18")(&Query{Name: name})}
 		s.Queries = append(s.Queries, q)
 	}

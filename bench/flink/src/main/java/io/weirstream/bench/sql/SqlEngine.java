@@ -61,6 +61,8 @@ public final class SqlEngine implements Engine {
         SqlQuery query = SqlQuery.named(r.query());
         StreamTableEnvironment tables = StreamTableEnvironment.create(env);
         tables.executeSql(EventTable.create(feed));
+        tables.executeSql(SideTable.CREATE);
+        tables.createTemporarySystemFunction("count_char", CountChar.class);
         for (String view : VIEWS) {
             tables.createTemporaryView(view, tables.sqlQuery(SqlQuery.text(view)));
         }

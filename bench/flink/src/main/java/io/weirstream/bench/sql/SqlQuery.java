@@ -33,14 +33,20 @@ record SqlQuery(String name, Scorer<RowData> scorer) {
             of("q7", "0n 1n 2n 3t 4s", 5, BEHIND),
             of("q8", "0n 1s 2t", 3, BEHIND),
             of("q9", "0n 1s 2s 3n 4n 5t 6t 7n 8n 9s 10n 12n 13t", 13, 0),
+            of("q10", "0n 1n 2n 3t 4s 5s 6s", 3, 0),
             of("q11", "0n 1n 2t 3t", 3, BEHIND),
             new SqlQuery("q12", new ColumnScorer.Weighted("0n", 1)),
+            of("q13", "0n 1n 2n 3t 4s", 3, 0),
+            of("q14", "0n 1n 2d 3s 4t 5s 6n", 4, 0),
             of("q15", "0s" + TWELVE_COUNTS, 13, 0),
             of("q16", "0s 1s 2s 3n 4n 5n 6n 7n 8n 9n 10n 11n 12n 13n 14n", 15, 0),
             of("q17", "0n 1s 2n 3n 4n 5n 6n 7n 8n 9n", 10, 0),
             of("q18", "0n 1n 5t", 5, 0),
             new SqlQuery("q19", new ColumnScorer.Newest("0n 2n 7n", 5)),
-            of("q20", "0n 1n 2n 3s 4s 5t 6s 7s 8s 9n 10n 11t 12t 13n 14n 15s", 16, 0));
+            of("q20", "0n 1n 2n 3s 4s 5t 6s 7s 8s 9n 10n 11t 12t 13n 14n 15s", 16, 0),
+            of("q21", "0n 1n 2n 3s 4s", 5, 0),
+            of("q22", "0n 1n 2n 3s 4s 5s 6s", 7, 0),
+            of("q23", "0n 1n 3s 6s 12s 16t", -1, 0));
 
     private static final Map<String, SqlQuery> BY_NAME =
             ALL.stream().collect(Collectors.toMap(SqlQuery::name, Function.identity()));
