@@ -53,6 +53,10 @@ bench-scale-out: build ## the CPU time of the everyday queries on two and four n
 	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt
 	bin/duckdb/bin/python bench/everyday/scaleout.py $(BENCHARGS)
 
+bench-growth: build ## the memory of the everyday queries at ten times the input, and their throughput on two cores
+	python3 -m venv bin/duckdb && bin/duckdb/bin/pip install -q -r bench/batch/requirements.txt
+	bin/duckdb/bin/python bench/everyday/growth.py $(BENCHARGS)
+
 bench-libraries: bench-cep bench-graph bench-ml ## the benchmarks cep, graph and ml
 
 bench-cep: ## package cep against flink-cep, and by the length of a match: BENCHARGS="-events 1000000". Needs a JDK 17

@@ -5,14 +5,11 @@ The exit status is 1 if an engine fails, or two of them disagree. bench/README.m
 
 import argparse
 import contextlib
-import json
 import re
 import statistics
 import string
 import sys
 import tempfile
-from collections import Counter
-from decimal import Decimal
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -23,12 +20,14 @@ import harness
 import shop
 import window
 from engines import Flink, Weir
+from rows import Rows, difference, read_rows
 from tpc import run_duckdb
 
 QUERIES = sorted(path.stem for path in (HERE / "queries").glob("*.sql"))
 CORE = ["attribution", "clean", "copy", "dedup", "features", "funnel", "visitors", "wide"]
+MORE = [q for q in QUERIES if q not in [*CORE, "scan"]]
 # A group's geometric mean is reported, in the row of this name, if all of its queries have run.
-GROUPS = {"core": ("geometric mean", CORE), "more": ("geometric mean of the others", [q for q in QUERIES if q not in CORE])}
+GROUPS = {"core": ("geometric mean", CORE), "more": ("geometric mean of the others", MORE)}
 SETTINGS = {"parallelism.default": "1"}
 FLINK_SETTINGS = SETTINGS | {"table.exec.sink.require-on-conflict": "false", "table.optimizer.join-reorder-enabled": "false"}
 CLICKS = (
@@ -36,9 +35,14 @@ CLICKS = (
     "device: 'STRUCT(agent VARCHAR, country VARCHAR, mobile BOOLEAN)', price: 'DECIMAL(10, 2)', extra: 'VARCHAR'}"
 )
 # The goals: Flink / Weir at least, for each query and in the geometric mean, and Weir / DuckDB at most.
-EACH, MEAN, DUCKDB = 4, 8, {"copy": 1.3, "clean": 1.3}
-
-Rows = Counter[str]
+EACH, MEAN, DUCKDB = 4, 8, {"copy": 1.3, "clean": 1.3, "scan": 1.3}
+# Each setup's column, and its goals for a query and for the mean. "disk" reads files, and keeps state in Pebble and RocksDB.
+SETUPS = {
+    "files": ("Flink / Weir, from files", EACH, MEAN),
+    "Kafka": ("Flink / Weir, from Kafka", EACH, MEAN),
+    "disk": ("RocksDB / pebble", 0, 5),
+}
+DISK = {"Weir": "pebble", "Flink": "rocksdb"}
 
 
 def query_names(text: str) -> list[str]:
@@ -60,13 +64,13 @@ def parser(description: str | None) -> argparse.ArgumentParser:
 def arguments() -> argparse.Namespace:
     p = parser(__doc__)
     p.add_argument("--flink", metavar="PYTHON", required=True, help="a Python that has PyFlink")
-    p.add_argument("--inputs", default="files,Kafka", help="where the tables are read from (default: %(default)s)")
+    p.add_argument("--inputs", default=",".join(SETUPS), help="the setups; disk is files with state on disk (default: %(default)s)")
     p.add_argument("--profile", type=Path, metavar="DIR", help="write Weir's CPU profile of each query to DIR/QUERY-INPUT.prof")
     p.add_argument("--flink-jars", type=Path, default=Path("bin/flink-batch"), help="Flink's Kafka connector (default: %(default)s)")
     p.add_argument("--kafka-jars", type=Path, default=Path("bin/kafka"), help="the jars of a broker (default: %(default)s)")
     args = p.parse_args()
-    if unknown := set(args.inputs.split(",")) - {"files", "Kafka"}:
-        p.error(f"unknown name {unknown.pop()}; there are files, Kafka")
+    if unknown := set(args.inputs.split(",")) - set(SETUPS):
+        p.error(f"unknown name {unknown.pop()}; there are {', '.join(SETUPS)}")
     return args
 
 
@@ -75,42 +79,23 @@ def statements_of(script: str) -> list[str]:
     return [s for s in re.split(r";\n(?! |END;)", script) if s.strip()]
 
 
-def read_rows(folder: Path, changelog: bool) -> Rows:
-    """Returns the rows in a folder of JSON lines, whatever their order and the spelling of their numbers. A changelog is applied."""
-    rows: Rows = Counter()
-    decoder = json.JSONDecoder(parse_float=lambda s: Decimal(s).normalize(), parse_int=lambda s: Decimal(s).normalize())
-    for path in folder.rglob("part-*"):
-        with path.open(encoding="utf-8") as lines:
-            for row in map(decoder.decode, lines):
-                for part, sign in [(row["before"], -1), (row["after"], 1)] if changelog else [(row, 1)]:
-                    if part:
-                        rows[repr(part)] += sign
-    return Counter({row: n for row, n in rows.items() if n})
-
-
-def difference(weir: Rows, other: Rows, name: str) -> str:
-    if weir == other and weir:
-        return ""
-    only = [next(iter(rows), "none") for rows in (weir - other, other - weir)]
-    return f" WRONG: Weir has {weir.total()} rows and {name} {other.total()}; only Weir has {only[0]}, and only {name} {only[1]}"
-
-
 class Benchmark:
     def __init__(self, args: argparse.Namespace, flink: Flink) -> None:
         self.args, self.flink, self.weir = args, flink, Weir(args.weir, [], 600)
         self.data = shop.generate(args.data.resolve(), args.clicks)
         self.report = harness.Report("everyday", f"{args.clicks:,} clicks.", *["The machine also ran other work."] * args.busy)
-        self.right = True
+        self.right, self.on_disk = True, False
         self.weir_start = min(self.weir.run({}, ["SELECT 1"]).cpu for _ in range(3))
         self.flink_start = min(flink.run({}, ["SELECT 1"]).cpu for _ in range(10))  # the first ones keep the JIT compiler busy
         print(f"CPU seconds, without an empty job's {self.weir_start:.2f} s (Flink: {self.flink_start:.2f} s)")
 
     def run_script(self, engine: str, script: str, options: dict[str, str], profile: Path | None = None) -> float:
         statements = statements_of(string.Template(script).safe_substitute(options))
+        backend = {"state.backend.type": DISK[engine]} if self.on_disk else {}
         if engine == "Weir":
-            result, start = self.weir.run(SETTINGS, statements, profile), self.weir_start
+            result, start = self.weir.run(SETTINGS | backend, statements, profile), self.weir_start
         else:
-            result, start = self.flink.run(FLINK_SETTINGS, statements), self.flink_start
+            result, start = self.flink.run(FLINK_SETTINGS | backend, statements), self.flink_start
         if result.error:
             raise SystemExit(f"{engine} has failed: {result.error}")
         return max(float(result.cpu - start), 0.001)
@@ -139,7 +124,7 @@ class Benchmark:
             difference(rows, expected, "Flink"),
             f"{query:12} {source:6} {rows.total():7} rows  Weir {weir:6.2f}  Flink {flink:6.2f}",
         )
-        self.report.add(query, f"Flink / Weir, from {source}", flink / weir, "times", least=EACH)
+        self.report.add(query, SETUPS[source][0], flink / weir, "times", least=SETUPS[source][1])
         if source == "files" and (batch := HERE / "duckdb" / f"{query}.sql").exists():
             duck, expected = self.measure_duckdb(batch)
             wrong, line = wrong + difference(rows, expected, "DuckDB"), line + f"  DuckDB {duck:6.2f}"
@@ -149,6 +134,7 @@ class Benchmark:
         return flink / weir
 
     def run(self, source: str) -> None:
+        self.on_disk = source == "disk"
         with contextlib.ExitStack() as stack:
             tables = {table: window.file_options(self.data / f"{table}.json", form) for table, form in shop.FORMATS.items()}
             if source == "Kafka":
@@ -160,7 +146,7 @@ class Benchmark:
         for row, queries in GROUPS.values():
             if all(query in ratios for query in queries):
                 mean = statistics.geometric_mean(ratios[query] for query in queries)
-                self.report.add(row, f"Flink / Weir, from {source}", mean, "times", least=MEAN)
+                self.report.add(row, SETUPS[source][0], mean, "times", least=SETUPS[source][2])
 
 
 def main() -> int:

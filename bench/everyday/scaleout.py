@@ -22,7 +22,9 @@ sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness
 import harness
 import shop
 import window
-from run import Rows, difference, parser, read_rows
+from engines import Flink
+from rows import Rows, difference, read_rows
+from run import FLINK_SETTINGS, parser, statements_of
 
 # Nodes, parallelism, and the goal: at most so many times the CPU time of the first.
 LAYOUTS = [(1, 1, 0), (2, 2, 1.3), (4, 32, 2)]
@@ -61,15 +63,14 @@ class Cluster:
     def run(self, script: str) -> float:
         """Runs a script's one job, and returns the CPU seconds of all nodes."""
         self.await_slots(self.parallelism)
-        earlier, before = {job["jid"] for job in self.get("/jobs/overview")["jobs"]}, self.cpu()
+        earlier, before = self.get("/overview")["jobs-finished"], self.cpu()
         script = f"SET 'parallelism.default' = '{self.parallelism}'; SET 'restart-strategy.type' = 'none';\n{script}"
         subprocess.run([self.weir, "sql", "--node", self.address, "-e", script], check=True, stdout=subprocess.DEVNULL)
-        deadline, state = time.monotonic() + TIMEOUT, ""
-        while state != "FINISHED":
+        deadline = time.monotonic() + TIMEOUT
+        while (now := self.get("/overview"))["jobs-finished"] == earlier:  # the cheapest route: its CPU time counts too
+            if now["jobs-failed"] or time.monotonic() > deadline:
+                raise SystemExit(f"the job on {len(self.nodes)} nodes has failed, or has not ended after {TIMEOUT} s")
             time.sleep(0.2)
-            state = next(job["state"] for job in self.get("/jobs/overview")["jobs"] if job["jid"] not in earlier)
-            if state == "FAILED" or time.monotonic() > deadline:
-                raise SystemExit(f"the job on {len(self.nodes)} nodes is {state}")
         return self.cpu() - before
 
 
@@ -109,8 +110,29 @@ def measure(cluster: Cluster, query: str, data: Path) -> tuple[float, Rows]:
         return cluster.run(script_of(query, data, second, "'connector' = 'blackhole'")), rows
 
 
+def measure_flink(flink: Flink, query: str, data: Path) -> float:
+    """Returns the CPU seconds of the second run on the largest layout. Flink's task managers share one JVM."""
+    nodes, parallelism, _ = LAYOUTS[-1]
+    settings = FLINK_SETTINGS | {
+        "minicluster.number-of-taskmanagers": str(nodes),
+        "taskmanager.numberOfTaskSlots": str(parallelism // nodes),
+        "taskmanager.bind-host": "127.0.0.1",
+        "taskmanager.host": "127.0.0.1",
+        "parallelism.default": str(parallelism),
+        "table.exec.resource.default-parallelism": str(parallelism),
+    }
+    for _ in range(2):
+        with tempfile.TemporaryDirectory() as folder:
+            result = flink.run(settings, statements_of(script_of(query, data, Path(folder), "'connector' = 'blackhole'")))
+        if result.error:
+            raise SystemExit(f"Flink has failed: {result.error}")
+    return float(result.cpu)
+
+
 def main() -> int:
-    args = parser(__doc__).parse_args()
+    p = parser(__doc__)
+    p.add_argument("--flink", metavar="PYTHON", help="a Python that has PyFlink, to run the largest layout on Flink too")
+    args, largest = p.parse_args(), dict[str, float]()
     data, weir, right = shop.generate(args.data.resolve(), args.clicks), str(Path(args.weir).resolve()), True
     report = harness.Report("scale-out", f"{args.clicks:,} clicks.", *["The machine also ran other work."] * args.busy)
     for query in args.queries:
@@ -124,6 +146,13 @@ def main() -> int:
                 report.add(query, layout, cpu / single[0], "times", most=goal)
             single, right = single or (cpu, rows), right and not wrong
             print(f"{query:12} {layout:24} {rows.total():7} rows  {cpu:6.2f} s{wrong}", flush=True)
+        largest[query] = cpu
+    if args.flink:
+        with contextlib.closing(Flink(args.flink, data)) as flink:  # which needs no further jars
+            for query, weir_cpu in largest.items():
+                cpu = measure_flink(flink, query, data)
+                report.add(query, "Flink / Weir on 4 nodes", cpu / weir_cpu, "times", least=1)
+                print(f"{query:12} Flink {cpu:6.2f} s", flush=True)
     report.publish(args.record and right)
     return 0 if right else 1
 

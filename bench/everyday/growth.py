@@ -1,0 +1,71 @@
+"""Runs the everyday queries on ten times the input, and on two cores. Prints ratios of peak memory and of throughput.
+
+bench/README.md describes the method.
+"""
+
+import os
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness")]
+
+import harness
+import shop
+from engines import Weir
+from run import parser, statements_of
+from scaleout import script_of
+
+DAYS, TWO_CORES = 10, 1.7
+
+
+def repeat_daily(data: Path) -> Path:
+    """Returns a folder in which the clicks and orders recur on several days, with the same keys. So the live state stays the same."""
+    folder = data.with_name(f"{data.name}-days")
+    if not folder.exists():
+        new = folder.with_suffix(".new")
+        new.mkdir(exist_ok=True)
+        for table in ("clicks", "orders"):
+            text = (data / f"{table}.json").read_bytes()
+            with (new / f"{table}.json").open("wb") as file:
+                for day in range(DAYS):
+                    file.write(text.replace(b'"ts":"2026-03-01', b'"ts":"2026-03-%02d' % (day + 1)))
+        new.rename(folder)
+    return folder
+
+
+def run(weir: Weir, query: str, data: Path, cores: int) -> tuple[float, int]:
+    """Returns the wall-clock seconds and the peak memory of a run with one subtask for each core."""
+    allowed = os.sched_getaffinity(0)
+    os.environ["GOMAXPROCS"] = str(cores)
+    os.sched_setaffinity(0, sorted(allowed)[:cores])
+    with tempfile.TemporaryDirectory() as folder:
+        script = script_of(query, data, Path(folder), "'connector' = 'blackhole'")
+        began, result = time.monotonic(), weir.run({"parallelism.default": str(cores)}, statements_of(script))
+        took = time.monotonic() - began
+    os.sched_setaffinity(0, allowed)
+    if result.error:
+        raise SystemExit(f"{query} has failed: {result.error}")
+    return took, result.memory
+
+
+def main() -> None:
+    args = parser(__doc__).parse_args()
+    data, weir = shop.generate(args.data.resolve(), args.clicks), Weir(args.weir, [], 600)
+    report = harness.Report("growth", f"{args.clicks:,} clicks a day.", *["The machine also ran other work."] * args.busy)
+    days = repeat_daily(data)
+    for query in args.queries:
+        if "clicks" not in (HERE / "queries" / f"{query}.sql").read_text():
+            print(f"{query:12} skipped: a change log cannot be repeated")
+            continue
+        (_, small), (one, large), (two, _) = run(weir, query, data, 1), run(weir, query, days, 1), run(weir, query, days, 2)
+        report.add(query, "peak memory, ten days / one", large / small, "times")
+        report.add(query, "throughput, two cores / one", one / two, "times", least=TWO_CORES)
+        print(f"{query:12} {small} MB, then {large} MB; {one:.2f} s, then {two:.2f} s", flush=True)
+    report.publish(args.record)
+
+
+if __name__ == "__main__":
+    main()
