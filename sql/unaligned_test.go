@@ -59,14 +59,14 @@ func finalTable(t *testing.T, changes []stream.Change[overtakenRow]) map[overtak
 }
 
 // runToCheckpoint cancels a job after its first checkpoint, which must have in-flight data.
-func runToCheckpoint(t *testing.T, job *stream.Job, cfg local.Config) {
+func runToCheckpoint(t *testing.T, job *stream.Job, cfg local.Config, wait func()) {
 	t.Helper()
 	x, err := local.Start(job, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for x.Status().Completed == 0 && !x.Status().State.Terminal() {
-		time.Sleep(10 * time.Millisecond)
+		wait()
 	}
 	x.Cancel()
 	result, err := x.Wait()
@@ -104,7 +104,7 @@ func TestUnalignedCheckpointsOfQueries(t *testing.T) {
 				out := memory.Collect[stream.Change[overtakenRow]]()
 				for _, cfg.Parallelism = range []int{2, 2, 3, 1} {
 					slowWork.Store(&slow)
-					runToCheckpoint(t, overtakenJob(query, out), cfg)
+					runToCheckpoint(t, overtakenJob(query, out), cfg, slow)
 					cfg.Restore = "latest"
 				}
 				slowWork.Store(&fast)
@@ -135,9 +135,10 @@ func TestPartialAggregatesInFlightAreNotMisread(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute)
-		slowWork.Store(new(func() { time.Sleep(5 * time.Millisecond) }))
+		slow := func() { time.Sleep(5 * time.Millisecond) }
+		slowWork.Store(&slow)
 		out := memory.Collect[stream.Change[overtakenRow]]()
-		runToCheckpoint(t, overtakenJob(fmt.Sprintf(hotWindows, "MAX"), out), cfg)
+		runToCheckpoint(t, overtakenJob(fmt.Sprintf(hotWindows, "MAX"), out), cfg, slow)
 		cfg.Restore = "latest"
 		_, err := local.Run(context.Background(), overtakenJob(fmt.Sprintf(hotWindows, "MIN"), out), cfg)
 		if err == nil || !strings.Contains(err.Error(), "in-flight records") {
