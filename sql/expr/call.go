@@ -187,6 +187,17 @@ func bindExtreme(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 		sign = -1
 	}
 	return &Call{Name: name, Args: args, T: t, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
+		if t.Physical() == types.Ints {
+			return rowByRow(c, kernels, intFunc(func(r *row) int64 {
+				best := r.int(0)
+				for i := 1; i < len(args); i++ {
+					if v := r.int(i); v > best == (sign > 0) {
+						best = v
+					}
+				}
+				return best
+			}), true)
+		}
 		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
 			best := r.value(0)
 			for i := 1; i < len(args); i++ {

@@ -17,8 +17,12 @@ func hashCode(r *row) (h int32) {
 	ofLong := func(v int64) int32 { return int32(v ^ v>>32) }
 	switch t := r.typeOf(0); {
 	case t.IsText():
-		for _, unit := range utf16.Encode([]rune(r.text(0))) {
-			h = 31*h + int32(unit)
+		for _, c := range r.text(0) {
+			if c > math.MaxUint16 {
+				high, low := utf16.EncodeRune(c)
+				h, c = 31*h+high, low
+			}
+			h = 31*h + c
 		}
 		return max(h, -h)
 	case t.Kind == types.Boolean && r.bool(0):

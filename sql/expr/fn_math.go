@@ -36,7 +36,7 @@ func init() {
 	define("ROUND(number[, int])", prepared(func(c *Call, _ *Env) any { return round(c, true) }), returns(roundType))
 	define("TRUNCATE(number[, int])", prepared(func(c *Call, _ *Env) any { return round(c, false) }), returns(roundType))
 	define("BIN(bigint) text", textFunc(func(r *row) string { return strconv.FormatUint(uint64(r.int(0)), 2) }))
-	define("HEX(bigint) text", textFunc(func(r *row) string { return strings.ToUpper(strconv.FormatUint(uint64(r.int(0)), 16)) }))
+	define("HEX(bigint) text", textFunc(func(r *row) string { return upper(strconv.FormatUint(uint64(r.int(0)), 16)) }))
 	define("RAND() double!", prepared(func(_ *Call, env *Env) any {
 		source := env.random()
 		return floatFunc(func(*row) float64 { return source.Float64() })

@@ -449,7 +449,7 @@ func defineCodes() {
 	define("CURRENT_CATALOG() text!", prepared(func(_ *Call, env *Env) any {
 		return textFunc(func(*row) string { return env.Catalog })
 	}), isVolatile)
-	define("HEX(string) text", textFunc(func(r *row) string { return strings.ToUpper(hex.EncodeToString([]byte(r.text(0)))) }))
+	define("HEX(string) text", textFunc(func(r *row) string { return upper(hex.EncodeToString([]byte(r.text(0)))) }))
 	define("UNHEX(text) bytes?", textFunc(func(r *row) string {
 		s := r.text(0)
 		b, err := []byte{}, error(nil)

@@ -40,6 +40,9 @@ func init() {
 			if t.Kind == types.Date && isUnitOfDate(unit) {
 				return partOfDate(unit, 0)
 			}
+			if t.Kind == types.Timestamp && !isUnitOfDate(unit) {
+				return partOfClock(unit, t)
+			}
 			return intFunc(func(r *row) int64 { return unitOf(r, unit, t, r.int(0), env.zone()) })
 		}))
 	}
@@ -320,6 +323,15 @@ func formatTime(c *Call, env *Env) any {
 	})
 }
 
+// partOfClock is HOUR, MINUTE or SECOND of a TIMESTAMP.
+func partOfClock(unit string, t types.Type) intFunc {
+	size, count := nanosPer[unit]/int64(time.Second)*t.PerSecond(), int64(60)
+	if unit == "HOUR" {
+		count = 24
+	}
+	return func(r *row) int64 { return floorMod(r.int(0), size*count) / size }
+}
+
 // unitOf is EXTRACT(unit FROM v).
 func unitOf(r *row, unit string, t types.Type, v int64, zone *time.Location) int64 {
 	var days, nanos int64
@@ -473,16 +485,17 @@ func bindTimestampDiff(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 		t.Kind = types.BigInt
 	}
 	return &Call{Name: "TIMESTAMPDIFF", Args: []Expr{from, to}, T: t, Detail: " " + unit, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
+		months, size, per := isMonths(unit), perUnit[unit], nanosPer[unit]
 		return rowByRow(c, kernels, intFunc(func(r *row) int64 {
 			x, y := momentOf(a, r.int(0), time.UTC), momentOf(b, r.int(1), time.UTC)
-			if isMonths(unit) {
-				return monthsBetween(x, y) / perUnit[unit]
+			if months {
+				return monthsBetween(x, y) / size
 			}
-			if per := nanosPer[unit]; per > 0 && per < 1_000_000 {
+			if per > 0 && per < 1_000_000 {
 				return (y.days-x.days)*(nanosPerDay/per) + (y.nanos-x.nanos)/per
 			}
 			ms := (y.days-x.days)*millisPerDay + y.nanos/1_000_000 - x.nanos/1_000_000
-			return wrap(t.Kind, ms/max(perUnit[unit], 1))
+			return wrap(t.Kind, ms/max(size, 1))
 		}), true)
 	}}, nil
 }

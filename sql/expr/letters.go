@@ -41,17 +41,25 @@ func lower(s string) string {
 	if !within(s, 'A', 'Z') {
 		return s
 	}
+	if out, ok := swapCase(s, 'A', 'Z'); ok {
+		return out
+	}
+	return strings.ToLower(s)
+}
+
+// swapCase gives the letters from first to last the other case. It fails if s is not ASCII.
+func swapCase(s string, first, last uint64) (string, bool) {
 	out := make([]byte, len(s)+8)
 	copy(out, s)
 	for b := out; len(b) > 8; b = b[8:] {
 		w := binary.LittleEndian.Uint64(b)
 		if w&highs != 0 {
-			return strings.ToLower(s)
+			return "", false
 		}
-		capitals := (w + (0x80-'A')*ones) &^ (w + (0x7f-'Z')*ones) & highs
-		binary.LittleEndian.PutUint64(b, w|capitals>>2)
+		letters := (w + (0x80-first)*ones) &^ (w + (0x7f-last)*ones) & highs
+		binary.LittleEndian.PutUint64(b, w^letters>>2)
 	}
-	return unsafe.String(&out[0], len(s))
+	return unsafe.String(&out[0], len(s)), true
 }
 
 // longer are the letters of Latin script whose capitals are two.
@@ -61,13 +69,10 @@ func upper(s string) string {
 	if !within(s, 'a', 'z') {
 		return s
 	}
-	s = strings.ToUpper(s)
-	for i := range len(s) {
-		if s[i] >= utf8.RuneSelf {
-			return longer.Replace(s)
-		}
+	if out, ok := swapCase(s, 'a', 'z'); ok {
+		return out
 	}
-	return s
+	return longer.Replace(strings.ToUpper(s))
 }
 
 // runes is how many characters s has.

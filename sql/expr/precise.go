@@ -10,6 +10,8 @@ type double2 struct{ hi, lo float64 }
 
 func (a double2) value() float64 { return a.hi + a.lo }
 
+func (a double2) minus() double2 { return double2{-a.hi, -a.lo} }
+
 func sum2(a, b float64) double2 {
 	s := a + b
 	t := s - a
@@ -17,7 +19,7 @@ func sum2(a, b float64) double2 {
 }
 
 func product2(a, b float64) double2 {
-	p := a * b
+	p := float64(a * b) // the conversion keeps the compiler from fusing the product into a later sum
 	return double2{p, math.FMA(a, b, -p)}
 }
 
@@ -60,12 +62,7 @@ func sinCos(x float64) (sin, cos double2, ok bool) {
 	if !(math.Abs(x) < maxReduced) {
 		return sin, cos, false
 	}
-	k := math.Round(x / halfPi[0])
-	r := double2{x, 0}
-	for _, part := range halfPi {
-		p := product2(-k, part)
-		r = r.add(p)
-	}
+	r, quadrant := reduceAngle(x)
 	sq := r.mul(r)
 	s, c := double2{}, double2{}
 	for n := len(invFact) - 1; n >= 2; n -= 2 { // by Horner's rule; odd n for the sine, even ones for the cosine
@@ -81,19 +78,33 @@ func sinCos(x float64) (sin, cos double2, ok bool) {
 		c = c.mul(sq).add(double2{sign * invFact[n-1].hi, sign * invFact[n-1].lo})
 	}
 	s, c = s.mul(sq).add(double2{1, 0}).mul(r), c.mul(sq).add(double2{1, 0})
-	minus := func(a double2) double2 { return double2{-a.hi, -a.lo} }
-	switch int64(k) & 3 {
-	case 1:
-		return c, minus(s), true
-	case 2:
-		return minus(s), minus(c), true
-	case 3:
-		return minus(c), s, true
+	sin, cos = inQuadrant(s, c, quadrant)
+	return sin, cos, true
+}
+
+// reduceAngle subtracts the nearest multiple of π/2.
+func reduceAngle(x float64) (r double2, quadrant int64) {
+	k := math.Round(x / halfPi[0])
+	r = double2{x, 0}
+	for _, part := range halfPi {
+		r = r.add(product2(-k, part))
 	}
-	return s, c, true
+	return r, int64(k) & 3
+}
+
+// inQuadrant returns the sine and cosine of an angle, given those of its reduced angle.
+func inQuadrant(s, c double2, quadrant int64) (sin, cos double2) {
+	for range quadrant {
+		s, c = c, s.minus()
+	}
+	return s, c
 }
 
 func sine(x float64) float64 {
+	s, _ := estimateSinCos(x)
+	if v, ok := s.rounded(estimateError); ok {
+		return v
+	}
 	if s, _, ok := sinCos(x); ok && x != 0 {
 		return s.value()
 	}
@@ -101,6 +112,10 @@ func sine(x float64) float64 {
 }
 
 func cosine(x float64) float64 {
+	_, c := estimateSinCos(x)
+	if v, ok := c.rounded(estimateError); ok {
+		return v
+	}
 	if _, c, ok := sinCos(x); ok {
 		return c.value()
 	}
@@ -108,6 +123,10 @@ func cosine(x float64) float64 {
 }
 
 func tangent(x float64) float64 {
+	s, c := estimateSinCos(x)
+	if v, ok := s.div(c).rounded(estimateError); ok {
+		return v
+	}
 	if s, c, ok := sinCos(x); ok && x != 0 {
 		return s.div(c).value()
 	}
@@ -131,6 +150,9 @@ func exp2(x double2) (e double2, k int) {
 }
 
 func exponential(x float64) float64 {
+	if v, ok := estimateExp(double2{x, 0}).rounded(estimateError); ok {
+		return v
+	}
 	if !(math.Abs(x) < 700) {
 		return math.Exp(x)
 	}
@@ -151,6 +173,9 @@ func logarithm2(x float64) double2 {
 }
 
 func logarithm(x float64) float64 {
+	if v, ok := estimateLog(x).rounded(estimateError); ok {
+		return v
+	}
 	if !(x > 0) || math.IsInf(x, 1) {
 		return math.Log(x)
 	}
@@ -158,6 +183,9 @@ func logarithm(x float64) float64 {
 }
 
 func logarithm10(x float64) float64 {
+	if v, ok := estimateLog(x).div(ln10).rounded(estimateError); ok {
+		return v
+	}
 	if !(x > 0) || math.IsInf(x, 1) {
 		return math.Log10(x)
 	}
@@ -169,6 +197,10 @@ func power(x, y float64) float64 {
 		if p := product2(x, x); p.hi > 1e-200 && p.hi < 1e200 && p.hi+1.001*p.lo == p.hi {
 			return p.hi
 		}
+	}
+	exponent := estimateLog(x).mul(double2{y, 0})
+	if v, ok := estimateExp(exponent).rounded(estimateError * (1 + math.Abs(exponent.hi))); ok {
+		return v
 	}
 	about := math.Pow(x, y)
 	if x == 1 || math.IsNaN(about) || math.IsInf(about, 0) || math.Abs(about) < 1e-300 || x == 0 || y == 0 {
