@@ -34,7 +34,7 @@ const toolkitPlace = "the toolkit of connectors"
 var toolkit = []string{
 	"connectors", "connectors/blackhole", "connectors/connectortest", "connectors/deadletter", "connectors/files", "connectors/format",
 	"connectors/format/avro", "connectors/format/parquet", "connectors/format/protobuf", "connectors/framing", "connectors/generator",
-	"connectors/kit", "connectors/memory", "connectors/print", "connectors/tlsconfig",
+	"connectors/kit", "connectors/memory", "connectors/print", "connectors/tlsconfig", "connectors/internal/schemaregistry",
 	"sql/types", // of the columns of Parquet files
 }
 

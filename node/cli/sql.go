@@ -68,7 +68,7 @@ func sqlCommand() *cobra.Command {
 		},
 	}
 	f.add(c)
-	c.AddCommand(sqlGatewayCommand(&f), sqlTestCommand())
+	c.AddCommand(sqlGatewayCommand(&f), sqlTestCommand(), sqlInferCommand())
 	return c
 }
 

@@ -241,6 +241,12 @@ type ColumnDef struct {
 	After string
 }
 
+// Rowtime is the name of the system column that has the time of a row's message.
+const Rowtime = "$rowtime"
+
+// IsRowtime reports whether c is that system column, which SELECT * and NATURAL JOIN omit.
+func (c ColumnDef) IsRowtime() bool { return c.Name == Rowtime && c.Metadata && c.Virtual }
+
 // WatermarkDef is WATERMARK FOR column AS expression.
 type WatermarkDef struct {
 	At

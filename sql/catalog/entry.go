@@ -144,6 +144,13 @@ func tableText(path []string, t *ast.CreateTable, texts map[string]string) strin
 	return b.String()
 }
 
+// Definition returns what follows the name in CREATE TABLE, for a table without computed columns. watermark is the
+// expression of t.Watermark.
+func Definition(t *ast.CreateTable, watermark string) string {
+	text := tableText(nil, t, map[string]string{"": watermark})
+	return text[strings.IndexByte(text, '('):]
+}
+
 func columnText(c ast.ColumnDef, texts map[string]string) string {
 	text := Quote(c.Name) + " "
 	if c.As != nil {

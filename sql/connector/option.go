@@ -131,7 +131,7 @@ func (d Option) parse(text string) (any, error) {
 	case Duration:
 		return explained(types.ParseDuration(text))
 	case Size:
-		return explained(parseSize(text))
+		return explained(ParseSize(text))
 	case Char:
 		if unquoted, err := strconv.Unquote(`"` + strings.ReplaceAll(text, `"`, `\"`) + `"`); err == nil {
 			text = unquoted
@@ -167,8 +167,8 @@ var sizeShifts = map[string]int{
 	"g": 30, "gb": 30, "gibibytes": 30, "t": 40, "tb": 40, "tebibytes": 40,
 }
 
-// parseSize reads a number of bytes: 128MB, 1 gb, 4096.
-func parseSize(text string) (int64, error) {
+// ParseSize reads a number of bytes: 128MB, 1 gb, 4096.
+func ParseSize(text string) (int64, error) {
 	s := strings.ToLower(strings.TrimSpace(text))
 	digits := strings.TrimRight(s, "abcdefghijklmnopqrstuvwxyz ")
 	n, err := strconv.ParseInt(digits, 10, 64)

@@ -56,7 +56,11 @@ func (s *Session) typed(path []string, def *ast.CreateTable) ([]plan.Field, erro
 	if err != nil {
 		return nil, err
 	}
-	q, err := plan.NewJob(stub{path: path, def: def}, set).Query(all(ast.Name{Parts: path}))
+	query := all(ast.Name{Parts: path})
+	if body := query.Body.(*ast.Select); slices.ContainsFunc(def.Columns, ast.ColumnDef.IsRowtime) {
+		body.Items = append(body.Items, ast.SelectItem{X: &ast.Ref{Name: ast.Name{Parts: []string{ast.Rowtime}}}})
+	}
+	q, err := plan.NewJob(stub{path: path, def: def}, set).Query(query)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/format/avro"
-	"github.com/weirstream/weir/connectors/format/avro/internal/testserver"
+	"github.com/weirstream/weir/internal/testing/servertest"
 )
 
 // confluent reads a message with Confluent's own client, and answers with one of a newer schema.
@@ -27,7 +27,7 @@ sys.stdout.buffer.write(AvroSerializer(client, newer)({"by": "python", "N": n + 
 `
 
 func TestRealRegistry(t *testing.T) {
-	server, url := testserver.Registry(t)
+	server, url := servertest.Registry(t)
 	r := avro.Registry{URL: []string{url}}
 	avro.CheckRegistry(t, r)
 

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/linkedin/goavro/v2"
+
+	"github.com/weirstream/weir/connectors/format"
 )
 
 // Row is a record type for programs that learn their fields at run time, as SQL does. It holds the fields that [Fields] names. The
@@ -326,4 +328,11 @@ func (f *field) rowDefault() (_ any, ok bool) {
 		v, _, err = decode(datum)
 	}
 	return v, err == nil
+}
+
+// RowDecoder returns a decoder of messages that were written with the schema writer. It takes the options [Fields] and
+// [Schema], whose defaults and aliases apply.
+func RowDecoder(writer string, opts ...Option) (format.Decoder[Row], error) {
+	decode, err := decoderOf[Row](new(optionsOf(opts)), writer)
+	return func(data []byte, r *Row) (bool, error) { return whole(decode(data, r)) }, err
 }

@@ -45,6 +45,7 @@ type node struct {
 	unit    Unit   // of a date, time or timestamp
 	connect Unit   // what Debezium's "connect.name" says, where there is no logical type
 	scale   int
+	digits  int // the precision of a decimal
 
 	size     int      // of a fixed
 	symbols  []string // of an enum
@@ -257,7 +258,7 @@ func (n *node) annotate(m map[string]any) {
 	case unit != 0:
 		fits = n.kind == longKind
 	case logical == "decimal":
-		n.scale = intOf(m["scale"], 0)
+		n.scale, n.digits = intOf(m["scale"], 0), intOf(m["precision"], 0)
 		fits = (n.kind == bytesKind || n.kind == fixedKind) && n.scale >= -maxScale && n.scale <= maxScale
 	case logical == "big-decimal":
 		fits = n.kind == bytesKind

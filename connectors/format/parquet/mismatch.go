@@ -29,29 +29,40 @@ type outOfRange string
 
 func (e outOfRange) Error() string { return string(e) + " is out of range" }
 
-// describe returns the SQL type that can hold a column. item says that its repetition was accounted for.
+// spelling says how a type is written.
+type spelling struct {
+	name func(string) string
+	leaf func(parquet.Type) string
+}
+
+// describe returns the type of a column for an error.
 func describe(c *parquet.Column, item bool) string {
+	return spelling{func(name string) string { return name }, describeLeaf}.describe(c, item)
+}
+
+// describe returns the SQL type that can hold a column. item says that its repetition was accounted for.
+func (s spelling) describe(c *parquet.Column, item bool) string {
 	children := c.Columns()
 	switch {
 	case c.Repeated() && !item:
-		return "ARRAY<" + describe(c, true) + ">"
+		return "ARRAY<" + s.describe(c, true) + ">"
 	case c.Leaf():
-		return describeLeaf(c.Type())
+		return s.leaf(c.Type())
 	case len(children) == 1 && children[0].Repeated():
 		inner := children[0].Columns()
 		switch logical(c.Type()).(type) {
 		case *format.MapType:
 			if len(inner) == 2 {
-				return "MAP<" + describe(inner[0], false) + ", " + describe(inner[1], false) + ">"
+				return "MAP<" + s.describe(inner[0], false) + ", " + s.describe(inner[1], false) + ">"
 			}
 		case *format.ListType:
 			element := elementOf(c, children[0])
-			return "ARRAY<" + describe(element, element == children[0]) + ">"
+			return "ARRAY<" + s.describe(element, element == children[0]) + ">"
 		}
 	}
 	fields := make([]string, len(children))
 	for i, child := range children {
-		fields[i] = child.Name() + " " + describe(child, false)
+		fields[i] = s.name(child.Name()) + " " + s.describe(child, false)
 	}
 	return "ROW<" + strings.Join(fields, ", ") + ">"
 }

@@ -1,13 +1,13 @@
 package protobuf
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/weirstream/weir/connectors/format"
+	"github.com/weirstream/weir/connectors/internal/schemaregistry"
 )
 
 // unframe skips the header that Confluent's Protobuf serializers write, if there is one. That is no guess: a plain message cannot start
@@ -19,7 +19,7 @@ func unframe(data []byte, want protoreflect.MessageDescriptor) ([]byte, error) {
 		return data, nil
 	}
 	var room [2][8]int64
-	path, payload, ok := cutIndexes(room[0][:0], data)
+	path, payload, ok := schemaregistry.CutIndexes(room[0][:0], data)
 	if !ok {
 		return nil, fmt.Errorf("the message has the header of a Confluent schema registry (schema %d), but not that of a Protobuf message; "+
 			"for Avro use the format 'avro-confluent'", id)
@@ -29,28 +29,6 @@ func unframe(data []byte, want protoreflect.MessageDescriptor) ([]byte, error) {
 			"of its .proto file, but %s is at position %v", id, slices.Clone(path), want.FullName(), slices.Clone(own))
 	}
 	return payload, nil
-}
-
-// maxIndexes bounds how deep a message type is nested in its file.
-const maxIndexes = 100
-
-// cutIndexes appends to path the indexes at the start of data. A count of zero stands for the first message of the file.
-func cutIndexes(path []int64, data []byte) (_ []int64, rest []byte, ok bool) {
-	count, width := binary.Varint(data)
-	if width <= 0 || count < 0 || count > maxIndexes {
-		return nil, nil, false
-	}
-	if data = data[width:]; count == 0 {
-		return append(path, 0), data, true
-	}
-	for range count {
-		index, width := binary.Varint(data)
-		if width <= 0 || index < 0 {
-			return nil, nil, false
-		}
-		path, data = append(path, index), data[width:]
-	}
-	return path, data, true
 }
 
 // indexesOf appends to path the index of each message type that encloses d, and then that of d.

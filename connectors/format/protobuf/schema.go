@@ -21,6 +21,9 @@ type Type struct {
 	of protoreflect.MessageDescriptor
 }
 
+// TypeOf returns the type of a descriptor.
+func TypeOf(d protoreflect.MessageDescriptor) *Type { return &Type{d} }
+
 // LoadType finds a message type in a descriptor set, by its full name, such as shop.Order, or by the name of its Java class. The commands
 // protoc --include_imports --descriptor_set_out=FILE and buf build -o FILE write such a file.
 func LoadType(path, message string) (*Type, error) {

@@ -1,5 +1,5 @@
-// Package table registers the SQL formats json, csv and raw, and the change events in JSON.
+// Package table registers the SQL formats json, json-registry, csv and raw, and the change events in JSON.
 //
-// Read format.go.
+// Read format.go, then registry.go and jsonschema.go.
 // The planner runs it through package connector. docs/reference/options.md lists the options.
 package table

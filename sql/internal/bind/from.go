@@ -157,11 +157,19 @@ func (p *pass) named(t *ast.TableRef) (rel, error) {
 	if len(a.Columns) == 0 {
 		a.Columns = found.Columns
 	}
+	system := found.Table != nil && slices.ContainsFunc(found.Table.Columns, ast.ColumnDef.IsRowtime)
+	place := slices.IndexFunc(q.columns(), func(f logical.Field) bool { return f.Name == ast.Rowtime })
+	if system && place >= 0 && len(a.Columns) == q.fields-1 { // the alias names the columns of *
+		a.Columns = slices.Insert(slices.Clone(a.Columns), place, ast.Rowtime)
+	}
 	r, err := p.under(q, a, t)
-	if err == nil && t.Alias.Name == "" {
+	if err != nil {
+		return r, err
+	}
+	if r.scope.leaves[0].system = system; t.Alias.Name == "" {
 		r.scope.leaves[0].path = found.Path
 	}
-	return r, err
+	return r, nil
 }
 
 // relation plans a view or a table of the catalog.

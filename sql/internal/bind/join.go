@@ -229,7 +229,7 @@ func (p *pass) apart(l, r rel, t *ast.Join) error {
 func common(l, r *scope) (names []string) {
 	for _, a := range l.leaves {
 		for _, c := range a.columns {
-			if _, ok, _ := r.inLeaves([]string{c.Name}, ast.Name{}); ok {
+			if _, ok, _ := r.inLeaves([]string{c.Name}, ast.Name{}); ok && !a.hides(c) {
 				names = append(names, c.Name)
 			}
 		}

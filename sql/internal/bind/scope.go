@@ -29,7 +29,12 @@ type leaf struct {
 	domain bool
 	// element says that the alias also names the only column, as in UNNEST(tags) AS tag.
 	element bool
+	// system says that a column named ast.Rowtime is the table's system column.
+	system bool
 }
+
+// hides reports whether * and NATURAL JOIN omit a column.
+func (l *leaf) hides(c logical.Field) bool { return l.system && c.Name == ast.Rowtime }
 
 // wideTable is from how many columns on a table has places.
 const wideTable = 64
@@ -316,7 +321,7 @@ func (s *scope) all() []int {
 	var all []int
 	for _, l := range s.leaves {
 		for k, c := range l.columns {
-			if !slices.Contains(l.merged, c.Name) {
+			if !slices.Contains(l.merged, c.Name) && !l.hides(c) {
 				all = append(all, l.first+k)
 			}
 		}

@@ -183,7 +183,7 @@ func (p *pass) items(items []ast.SelectItem, sc *scope) ([]ast.SelectItem, error
 			}
 			found = true
 			for k, c := range l.columns {
-				if star.Table == nil && slices.Contains(l.merged, c.Name) {
+				if star.Table == nil && slices.Contains(l.merged, c.Name) || l.hides(c) {
 					continue
 				}
 				if l.element && (p.depth == 1 && p.mine == nil || p.complete) { // elsewhere the name is part of the names of state, and nobody has asked for it

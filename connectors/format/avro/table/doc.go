@@ -1,5 +1,5 @@
-// Package table registers the SQL formats avro, avro-confluent and debezium-avro-confluent.
+// Package table registers the SQL formats avro, avro-registry, avro-confluent and debezium-avro-confluent.
 //
-// Read avro.go.
+// Read avro.go, then registry.go.
 // The planner runs it through package connector. docs/reference/options.md lists the options.
 package table

@@ -1,8 +1,10 @@
 package table
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -132,6 +134,9 @@ func fitting(t types.Type, v any) any {
 		}
 		return x.Name
 	case uint64:
+		if t.Kind == types.Decimal {
+			return json.Number(strconv.FormatUint(x, 10))
+		}
 		return int64(x) // as Java's long, which is what Flink has
 	case time.Time:
 		if t.Kind == types.Row {
