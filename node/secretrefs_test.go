@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/weirstream/weir/internal/vault/vaulttest"
@@ -243,4 +244,22 @@ func TestAllowedDirectories(t *testing.T) {
 		t.Errorf("files were created outside: %v", left)
 	}
 	refusedToStart(t, []string{"weir.node.data-dir=" + t.TempDir(), "weir.files.allowed=" + allowed + "/none"}, "no such file")
+}
+
+func TestAllowedHosts(t *testing.T) {
+	var requests atomic.Int32
+	count := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { requests.Add(1) })
+	allowed, other := httptest.NewServer(count), httptest.NewServer(count)
+	defer allowed.Close()
+	defer other.Close()
+	n := startNode(t, nil, "weir.sql.http.allowed-hosts="+allowed.Listener.Addr().String()).leads(1)
+	lookup := func(url string) string {
+		return n.queryAs(n.ctx, "CREATE TEMPORARY TABLE h (k STRING) WITH ('connector' = 'http', 'format' = 'json', 'url' = '"+url+"');"+
+			"SELECT UPPER(o.k) FROM (SELECT 'asked' k, PROCTIME() p) o LEFT JOIN h FOR SYSTEM_TIME AS OF o.p ON o.k = h.k")
+	}
+	expectText(t, lookup(allowed.URL), "ASKED")
+	expectText(t, lookup(other.URL), "weir.sql.http.allowed-hosts")
+	if requests.Load() != 1 {
+		t.Errorf("%d requests, want one", requests.Load())
+	}
 }

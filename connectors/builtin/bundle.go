@@ -12,6 +12,7 @@ import (
 	_ "github.com/weirstream/weir/connectors/format/protobuf/table"
 	_ "github.com/weirstream/weir/connectors/format/table"
 	_ "github.com/weirstream/weir/connectors/generator/table"
+	_ "github.com/weirstream/weir/connectors/http/table"
 	_ "github.com/weirstream/weir/connectors/iceberg/table"
 	_ "github.com/weirstream/weir/connectors/jdbc/table"
 	_ "github.com/weirstream/weir/connectors/kafka/table"

@@ -4,5 +4,5 @@
 // links, hard links and case-insensitive file systems do not matter. A path is checked before it is opened: the rules do not hold against
 // a local user who changes links at the same time. A process without rules allows everything. All functions are safe for concurrent use.
 //
-// Read rules.go, then walk.go and protect.go.
+// Read rules.go, then walk.go and protect.go. hosts.go limits the hosts of HTTP requests.
 package confine

@@ -28,6 +28,8 @@ type Rules struct {
 	// Protected are paths and canonical URLs that may not be deleted or replaced: see Protection. Rules without Private restrict
 	// nothing else.
 	Protected []string
+	// Hosts, unless it is empty, has the only hosts that HTTP tables and models may call. It needs no Private.
+	Hosts []string
 }
 
 // installed is copy-on-write. It has several rules if a process runs several nodes, and all of them apply.

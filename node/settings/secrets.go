@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/confine"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/secretref"
 	"github.com/weirstream/weir/internal/vault"
@@ -72,15 +73,19 @@ func (s *Settings) RefersTo(name string) bool {
 }
 
 func directories(f func(*Settings) *[]string) field {
+	return checkedList("list of paths", "absolute paths of directories, separated by commas", filepath.IsAbs, f)
+}
+
+func checkedList(kind, allowed string, valid func(string) bool, f func(*Settings) *[]string) field {
 	return field{
-		kind: "list of paths", allowed: "absolute paths of directories, separated by commas",
+		kind: kind, allowed: allowed,
 		set: func(s *Settings, v string) bool {
 			all := strings.Split(v, ",")
 			for i := range all {
 				all[i] = strings.TrimSpace(all[i])
 			}
 			*f(s) = all
-			return !slices.ContainsFunc(all, func(dir string) bool { return !filepath.IsAbs(dir) })
+			return !slices.ContainsFunc(all, func(entry string) bool { return !valid(entry) })
 		},
 		show: func(s *Settings) string { return strings.Join(*f(s), ",") },
 	}
@@ -91,6 +96,10 @@ func secretRows() []row {
 		{name: "weir.files.allowed", doc: "The only local directories that SQL tables and built-in jobs may read and write on this node. " +
 			"It does not confine uploaded programs.",
 			field: directories(func(s *Settings) *[]string { return &s.AllowedDirs }), derived: "all"},
+		{name: "weir.sql.http.allowed-hosts", doc: "The only hosts that HTTP tables and remote models may call from this node. " +
+			"It does not confine other connectors or uploaded programs.",
+			field: checkedList("list of hosts", "HOST, HOST:PORT or *.DOMAIN, separated by commas; or none", confine.IsHostPattern,
+				func(s *Settings) *[]string { return &s.AllowedHosts }), derived: "all"},
 		{name: "weir.vault.address", doc: "URL of the Vault server, for references to secrets and for weir.encryption.vault.key.",
 			field: serverURL(func(s *Settings) *string { return &s.Vault.Address }), derived: "VAULT_ADDR", quiet: true},
 		{name: "weir.vault.token.file", doc: "File with the token for Vault. It is read for each request, so Vault Agent can renew it.",

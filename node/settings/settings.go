@@ -67,6 +67,8 @@ type Settings struct {
 	AccessFile, AuditFile string
 	// AllowedDirs, unless it is empty, has the only local directories that jobs in the node's process may use.
 	AllowedDirs []string
+	// AllowedHosts, unless it is empty, has the only hosts that HTTP tables and models in the node's process may call.
+	AllowedHosts []string
 	// Vault is the server for references to secrets, and for Encryption.
 	Vault vault.Config
 	// Encryption names the keys for data at rest.

@@ -373,7 +373,8 @@ func TestRestartStrategies(t *testing.T) {
 func TestEveryKeyReadsWhatItPrints(t *testing.T) {
 	values := map[string]string{"list of names": "a,b.example", "list of host:port": "h:1,i:2", "host:port": "h:1", "host": "10.0.0.7", "id": "c-1", "path": "/x", "path or URL": "s3://b/p",
 		"URL": "https://minio:9000", "string": "x", "port": "1234", "integer": "7", "number": "1", "duration": "35 min", "size": "7 mb",
-		"port range": "6200-6299", "list": "actors=debug", "list of paths": "/a,/b", "transit key": "transit/weir"}
+		"port range": "6200-6299", "list": "actors=debug", "list of hosts": "a.test:443,*.b.test",
+		"list of paths": "/a,/b", "transit key": "transit/weir"}
 	envs := map[string]string{}
 	for _, r := range rows() {
 		v, ok := values[r.field.kind]

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -121,7 +122,7 @@ func (s *Session) CreateModel(def *ast.CreateModel) (made bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if err := s.checkPlace(def.Name, path); err != nil {
+	if err := cmp.Or(s.checkPlace(def.Name, path), s.checkModel(def.Name, Model{path, def})); err != nil {
 		return false, err
 	}
 	all, err := s.store.Load()
@@ -157,6 +158,16 @@ func (s *Session) CreateModel(def *ast.CreateModel) (made bool, err error) {
 	return true, nil
 }
 
+func (s *Session) checkModel(n ast.Name, m Model) error {
+	if s.CheckModel == nil {
+		return nil
+	}
+	if err := s.CheckModel(m.Path, m.CreateModel); err != nil {
+		return ast.Errorf(n, "model %s: %s", n.Last(), err)
+	}
+	return nil
+}
+
 func isTemporaryModel(text string) bool { return strings.HasPrefix(text, "CREATE TEMPORARY ") }
 
 // putModel replaces a definition of the session or of the Store. An empty text removes it.
@@ -189,6 +200,9 @@ func (s *Session) AlterModel(a *ast.AlterModel) error {
 		m.Options = slices.DeleteFunc(merge(m.Options, a.Set), func(o ast.Option) bool { return slices.Contains(a.Reset, o.Key) })
 		if len(m.Options) == 0 {
 			return ast.Errorf(a, "a model needs at least one option")
+		}
+		if err := s.checkModel(a.Name, m); err != nil {
+			return err
 		}
 		return s.putModel(path, own, old, m.Text())
 	}

@@ -39,6 +39,8 @@ type Session struct {
 	Resolve func(reference string) (string, error)
 	// Provide makes what the definition of a model stands for. If it is nil, no model can be called.
 	Provide func(path []string, def *ast.CreateModel) (*plan.Model, error)
+	// CheckModel refuses a new or changed model that could not be called. It may be nil.
+	CheckModel func(path []string, def *ast.CreateModel) error
 
 	store     Store
 	connect   Connect

@@ -10,7 +10,7 @@ import (
 )
 
 // Reference returns a Markdown page, without a title, of everything that this binary has registered: connectors,
-// formats, dead-letter destinations, catalogs and file systems, with their options.
+// formats, dead-letter destinations, catalogs, providers of models and file systems, with their options.
 func Reference() string {
 	var p page
 	p.printf("## Connectors\n\nEvery table takes these options.\n")
@@ -45,6 +45,11 @@ func Reference() string {
 	p.printf("\n## Catalogs\n")
 	for _, s := range catalogSpecs.All() {
 		p.section(s.Type, s.Description)
+		p.options("", s.Options)
+	}
+	p.printf("\n## Model providers\n")
+	for _, s := range providerSpecs.All() {
+		p.section(s.Name, s.Description)
 		p.options("", s.Options)
 	}
 	p.printf("\n## File systems\n\n| URL | also | description |\n|---|---|---|\n")

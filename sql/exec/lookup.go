@@ -44,6 +44,7 @@ type lookup struct {
 	out    Out
 	ctx    *operators.Context
 	conn   LookupConn
+	skips  skipper // nil if conn is none
 	emit   *Builder
 	test   Filter   // nil for no condition
 	pairs  *Builder // the current row with what was found for it
@@ -73,6 +74,7 @@ func (o *lookup) Open(ctx *operators.Context) (err error) {
 	if o.conn, err = o.spec.Open(); err != nil {
 		return err
 	}
+	o.skips, _ = o.conn.(skipper)
 	if o.spec.Retry.Attempts > 0 {
 		c := retryingConn{LookupConn: o.conn, retry: o.spec.Retry, found: column.Forms(o.spec.Found)}
 		for _, k := range o.spec.Keys {
@@ -96,18 +98,36 @@ func (o *lookup) Open(ctx *operators.Context) (err error) {
 func (o *lookup) batch(b *column.Batch, _ flow.Time) {
 	rows := rowsOf(b)
 	o.now = o.ttl.now()
-	keys := column.Batch{Columns: make([]column.Column, len(o.spec.Keys)), N: len(rows)}
-	for k, c := range o.spec.Keys {
-		gather(&keys.Columns[k], &b.Columns[c], o.out.Form[c], rows)
-	}
 	join := o.join
 	if o.input = b; o.test == nil && o.given == nil {
 		join = o.joinAll
 	}
-	if err := o.conn.Find(&keys, func(i int, found *column.Batch) { join(b, int(rows[i]), found) }); err != nil {
+	o.report(o.conn.Find(o.keysOf(b), func(i int, found *column.Batch) { join(b, int(rows[i]), found) }))
+	o.emit.Flush()
+}
+
+func (o *lookup) keysOf(b *column.Batch) *column.Batch {
+	rows := rowsOf(b)
+	keys := &column.Batch{Columns: make([]column.Column, len(o.spec.Keys)), N: len(rows)}
+	for k, c := range o.spec.Keys {
+		gather(&keys.Columns[k], &b.Columns[c], o.out.Form[c], rows)
+	}
+	return keys
+}
+
+// report fails the job with the error of Find. It counts what was skipped, and logs the 1st, 2nd, 4th and so on.
+func (o *lookup) report(err error) {
+	if err != nil {
 		o.ctx.Fail(fmt.Errorf("%s: %w", o.ctx.Name, err))
 	}
-	o.emit.Flush()
+	if o.skips == nil {
+		return
+	}
+	for _, why := range o.skips.Skipped() {
+		if n := o.ctx.Counters.Rejected.Add(1); n&(n-1) == 0 {
+			o.ctx.Log.Warn("responses are skipped", "operator", o.ctx.Name, "count", n, "last", why)
+		}
+	}
 }
 
 // joinAll is join without a condition or state. It leaves the columns of the input to complete.

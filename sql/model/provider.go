@@ -12,6 +12,16 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// Provides reports whether a definition names this provider.
+func Provides(def *ast.CreateModel) (named bool) {
+	for _, o := range def.Options {
+		if o.Key == "provider" {
+			named = o.Value == "weir"
+		}
+	}
+	return named
+}
+
 // Provide checks the definition of a model, and returns what the planner needs to call it.
 func Provide(path []string, def *ast.CreateModel) (*plan.Model, error) {
 	file, err := fileOf(def.Options)
@@ -43,23 +53,16 @@ func Provide(path []string, def *ast.CreateModel) (*plan.Model, error) {
 }
 
 func fileOf(options []ast.Option) (file string, err error) {
-	provider := ""
 	for _, o := range options {
 		switch o.Key {
 		case "provider":
-			provider = o.Value
 		case "path":
 			file = o.Value
 		default:
 			err = fmt.Errorf("the provider 'weir' has no option '%s'; it takes only 'path'", o.Key)
 		}
 	}
-	switch {
-	case provider == "":
-		return "", errors.New("it has no option 'provider'; write WITH ('provider' = 'weir', 'path' = '…')")
-	case provider != "weir":
-		return "", fmt.Errorf("there is no provider '%s'; 'weir' reads a model that the Go package ml has saved", provider)
-	case file == "" && err == nil:
+	if file == "" && err == nil {
 		err = errors.New("it has no option 'path', which names the model's file")
 	}
 	return file, err

@@ -36,6 +36,8 @@ type (
 	Step = contract.Step
 	// Lookup finds rows in an external table, for lookup joins.
 	Lookup = contract.Lookup
+	// RemoteLookup is a Lookup that runs beside the subtask.
+	RemoteLookup = contract.RemoteLookup
 	// LookupConn is one subtask's connection for a Lookup.
 	LookupConn = contract.LookupConn
 	// Filter says which rows of a table a job uses. A source may skip the others.

@@ -4,8 +4,34 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/sql/model"
+	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
+
+// provide makes what the definition of a model stands for.
+func (s *Session) provide(path []string, def *ast.CreateModel) (m *plan.Model, err error) {
+	if model.Provides(def) {
+		return model.Provide(path, def)
+	}
+	ignored := func(keys []string, reason string) { s.ignore("options of model "+path[len(path)-1], reason, keys...) }
+	err = s.withSecrets(def.Options, func(options []ast.Option) error {
+		resolved := *def
+		resolved.Options = options
+		m, err = connector.NewModel(path, &resolved, ignored)
+		return err
+	})
+	return m, err
+}
+
+// checkModel checks a model of the provider weir only when a query uses it, as earlier releases did.
+func (s *Session) checkModel(path []string, def *ast.CreateModel) (err error) {
+	if !model.Provides(def) {
+		_, err = s.provide(path, def)
+	}
+	return err
+}
 
 // describeModel lists the columns of a model, as Flink does.
 func (s *Session) describeModel(name ast.Name) error {

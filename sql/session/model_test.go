@@ -138,7 +138,7 @@ func TestMLPredictMistakes(t *testing.T) {
 		columns + "(a INT, a INT)" + options:                                     "two columns a",
 		options:                                                                  "it has no columns",
 		options + " AS SELECT 1":                                                 "SQL cannot train a model",
-		columns + "(p INT) WITH ('provider' = 'openai', 'api-key' = 'k')":        "there is no provider 'openai'",
+		columns + "(p INT) WITH ('provider' = 'triton', 'api-key' = 'k')":        "there is no provider 'triton'",
 		columns + "(p INT) WITH ('provider' = 'weir', 'file' = 'x')":             "has no option 'file'",
 		columns + "(p INT) WITH ('provider' = 'weir', 'path' = '$/none')":        "no such file",
 		columns + "(p INT) WITH ('provider' = 'weir', 'path' = '$/houses.json')": "invalid model",

@@ -36,29 +36,38 @@ func (s *Session) resolve(reference string, deferrable bool) (string, error) {
 }
 
 // newTable makes a connector from a copy of def in which the references are resolved. Only the connector sees that copy.
-func (s *Session) newTable(path []string, def *ast.CreateTable, env table.Env) (plan.Connector, error) {
-	if !slices.ContainsFunc(def.Options, func(o ast.Option) bool { return secret.HasReference(o.Value) }) {
-		return table.New(path, def, env)
+func (s *Session) newTable(path []string, def *ast.CreateTable, env table.Env) (c plan.Connector, err error) {
+	err = s.withSecrets(def.Options, func(options []ast.Option) error {
+		resolved := *def
+		resolved.Options = options
+		c, err = table.New(path, &resolved, env)
+		return err
+	})
+	return c, err
+}
+
+// withSecrets calls use with options whose references are resolved, and keeps their values out of its error.
+func (s *Session) withSecrets(options []ast.Option, use func(resolved []ast.Option) error) error {
+	if !slices.ContainsFunc(options, func(o ast.Option) bool { return secret.HasReference(o.Value) }) {
+		return use(options)
 	}
 	engine, remote := s.config.Engine.(Remote)
 	remote = remote && engine.RunsInsertsElsewhere()
-	resolved := *def
-	resolved.Options = slices.Clone(def.Options)
-	for i, o := range def.Options {
+	resolved := slices.Clone(options)
+	for i, o := range options {
 		value, err := secretref.Expand(o.Key, o.Value, func(reference string) (string, error) { return s.resolve(reference, remote) })
 		if err != nil {
-			return nil, err
+			return err
 		}
-		resolved.Options[i].Value = value
+		resolved[i].Value = value
 	}
-	c, err := table.New(path, &resolved, env)
-	switch {
+	switch err := use(resolved); {
 	case err != nil && s.unresolved != nil:
-		return nil, fmt.Errorf("%s; it was checked with a placeholder, because this client %w", secret.ScrubKnown(err.Error()), s.unresolved)
+		return fmt.Errorf("%s; it was checked with a placeholder, because this client %w", secret.ScrubKnown(err.Error()), s.unresolved)
 	case err != nil:
-		return nil, errors.New(secret.ScrubKnown(err.Error()))
+		return errors.New(secret.ScrubKnown(err.Error()))
 	}
-	return c, nil
+	return nil
 }
 
 // writtenIn allows only the secrets whose references appear literally in script. A node authorizes those when it accepts a job, and

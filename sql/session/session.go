@@ -12,7 +12,6 @@ import (
 	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
-	"github.com/weirstream/weir/sql/model"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/results"
@@ -141,7 +140,7 @@ func New(c Config) *Session {
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
 	s.Catalog.Check, s.Catalog.Redefine, s.Catalog.Warn = s.checkTable, c.Redefine, s.warn
 	s.Catalog.Repeated = c.Into != nil
-	s.Catalog.Provide = model.Provide
+	s.Catalog.Provide, s.Catalog.CheckModel = s.provide, s.checkModel
 	s.Catalog.Resolve = func(reference string) (string, error) { return s.resolve(reference, false) }
 	return s
 }

@@ -41,6 +41,7 @@ var exempt = map[string]string{
 	"sql/exec.batchSingle":   batchOnly,
 	"sql/exec.batchSort":     batchOnly,
 	"sql/exec.remoteCalc":    "its queue has a capacity",
+	"sql/exec.remoteLookup":  "its queue has a capacity",
 	"sql/exec.hashGroup":     batchOnly,
 	"sql/exec.hashJoin":      batchOnly,
 }

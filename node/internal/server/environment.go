@@ -64,10 +64,10 @@ func workingDir() string {
 	return dir
 }
 
-// confineFiles limits the files that jobs and queries in this process may use. It must run before the first of them.
-// Even where they may use all files, they may not delete the node's own.
+// confineFiles limits the files and hosts that jobs and queries in this process may use. It must run before the first
+// of them. Even where they may use all files, they may not delete the node's own.
 func (s *Server) confineFiles() error {
-	s.ClosingLast(confine.Install(&confine.Rules{Protected: s.Set.PrivatePaths()}))
+	s.ClosingLast(confine.Install(&confine.Rules{Protected: s.Set.PrivatePaths(), Hosts: s.Set.AllowedHosts}))
 	if s.API.Access.Guard == nil && len(s.Set.AllowedDirs) == 0 {
 		return nil
 	}

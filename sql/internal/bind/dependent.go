@@ -333,6 +333,8 @@ func (p *pass) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *
 		n.KeyBy(spec.Remember)
 		spec.TTL = flow.Duration(p.Settings.TTL)
 		n.TTLs = []flow.Time{spec.TTL}
+	} else if _, remote := find.(contract.RemoteLookup); remote {
+		n.Queue()
 	}
 	p.retype(both, n)
 	return rel{p.Where(n, after...), &scope{leaves: both.leaves}}, true, nil

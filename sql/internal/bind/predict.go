@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,7 +28,8 @@ func (p *pass) predict(t *ast.TableFunc) (rel, error) {
 	if table == nil || named == nil || columns == nil || len(table.PartitionBy)+len(table.OrderBy) > 0 {
 		return rel{}, at(t.Call, predictUsage)
 	}
-	if err := checkPredictConfig(args[3]); err != nil {
+	config, err := predictConfig(args[3])
+	if err != nil {
 		return rel{}, err
 	}
 	models, ok := p.catalog.(contract.Models)
@@ -55,8 +58,37 @@ func (p *pass) predict(t *ast.TableFunc) (rel, error) {
 	}
 	n := &logical.Node{Kind: "MLPredictTableFunction", Text: name, Inputs: []*logical.Node{in}, Columns: logical.UniqueNames(fields),
 		Windows: in.Windows}
-	n.Op = &logical.PredictOp{Model: m, Args: places}
+	if m.Remote == nil {
+		n.Op, err = &logical.PredictOp{Model: m, Args: places}, checkLocalConfig(config)
+	} else {
+		n, err = p.remotePredict(n, m, places, config)
+	}
+	if err != nil {
+		return rel{}, at(t.Call, "%s", err)
+	}
 	return p.under(&result{node: n, fields: len(n.Columns)}, t.Alias, t)
+}
+
+// remotePredict makes n a lookup of the model's outputs by its inputs, and returns a node with the columns that n had.
+func (p *pass) remotePredict(n *logical.Node, m *contract.Model, places []int, config map[string]string) (*logical.Node, error) {
+	remote, err := m.Remote(config)
+	if err != nil {
+		return nil, err
+	}
+	in, fields, op := n.Inputs[0], n.Columns, &logical.LookupJoinOp{Table: remote}
+	kept := len(fields) - len(m.Outputs)
+	op.Types, op.Keys, op.Found = in.Types(), places, logical.TypesOf(fields[kept:])
+	n.Op, n.Columns = op, slices.Concat(fields[:kept], in.Columns[kept:], fields[kept:])
+	if n.Queue(); kept == len(in.Columns) {
+		return n, nil
+	}
+	var shown []logical.Bound
+	for i, f := range n.Columns {
+		if i < kept || i >= len(in.Columns) { // between them are the converted inputs
+			shown = append(shown, logical.Plain(i, f))
+		}
+	}
+	return p.Project(n, shown, fields), nil
 }
 
 // modelInputs returns a node that also has the described columns in the types that the model takes, and their places.
@@ -89,26 +121,38 @@ func (p *pass) modelInputs(r rel, m *contract.Model, d *ast.Descriptor) (in *log
 	return p.Append(r.node, converted...), places, nil
 }
 
-// checkPredictConfig accepts the entries of CONFIG that ask for what a model in the job's own process does.
-func checkPredictConfig(config ast.Expr) error {
+// predictConfig returns the entries of CONFIG, which may be nil. Results are always ordered, which satisfies either
+// output-mode, so that entry is left out.
+func predictConfig(config ast.Expr) (map[string]string, error) {
 	if config == nil {
-		return nil
+		return nil, nil
 	}
 	x, err := expr.Bind(config, &expr.Scope{})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	m, ok := x.(*expr.Literal)
 	if !ok || m.Value == nil || m.T.Kind != types.Map || !m.T.Key.IsText() || !m.T.Elem.IsText() {
-		return at(config, "CONFIG must be a constant MAP of strings")
+		return nil, at(config, "CONFIG must be a constant MAP of strings")
 	}
+	entries := map[string]string{}
 	for _, e := range m.Value.([]types.Entry) {
 		key, _ := e.Key.(string)
 		value, _ := e.Value.(string)
-		entry := strings.TrimSpace(key) + "=" + strings.ToLower(strings.TrimSpace(value))
-		if !slices.Contains([]string{"async=false", "output-mode=ordered", "output-mode=allow_unordered"}, entry) {
-			return at(config, "CONFIG '%s' = '%s' is not supported: a model runs within the job, synchronously and in the order of the rows; "+
-				"remove it", key, value)
+		key, value = strings.TrimSpace(key), strings.ToLower(strings.TrimSpace(value))
+		if key != "output-mode" || value != "ordered" && value != "allow_unordered" {
+			entries[key] = value
+		}
+	}
+	return entries, nil
+}
+
+// checkLocalConfig accepts the entries that ask for what a model in the job's own process does.
+func checkLocalConfig(config map[string]string) error {
+	for _, key := range slices.Sorted(maps.Keys(config)) {
+		if key != "async" || config[key] != "false" {
+			return fmt.Errorf("CONFIG '%s' = '%s' is not supported: this model runs within the job, synchronously and in the order of the "+
+				"rows; remove it", key, config[key])
 		}
 	}
 	return nil

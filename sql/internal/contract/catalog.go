@@ -102,6 +102,14 @@ type Lookup interface {
 	Open() (LookupConn, error)
 }
 
+// RemoteLookup is a Lookup whose requests are slow. Find runs beside the subtask, so checkpoints need not wait for it.
+// Close may then be called during Find, and must make it return.
+type RemoteLookup interface {
+	Lookup
+	// Capacity is the most keys for one call of Find.
+	Capacity() int
+}
+
 // LookupConn finds rows.
 type LookupConn interface {
 	// Find calls found with a batch of the rows that match for each row i of keys, in order; with an empty one for none.

@@ -51,4 +51,7 @@ type Model struct {
 	// Make makes the operator. args are the columns of its input that hold the model's inputs. result are the types of what it emits:
 	// the first columns of its input, and then the outputs.
 	Make func(args []int, result []types.Type) operators.Operator
+	// Remote replaces Make for a model on a server. Its keys are the inputs, and its rows the outputs. config is the
+	// argument CONFIG of ML_PREDICT.
+	Remote func(config map[string]string) (RemoteLookup, error)
 }

@@ -29,8 +29,13 @@ func (n *Node) Offload(steps ...*Node) {
 	if calls == nil {
 		return
 	}
-	n.Async = &Async{Input: n.Inputs[0].Types(), Columns: n.queuedColumns(), Keys: n.keepOrder()}
+	n.Queue()
 	n.Async.Vectorized = slices.ContainsFunc(calls, func(r *expr.Remote) bool { return r.Vectorized })
+}
+
+// Queue makes n asynchronous.
+func (n *Node) Queue() {
+	n.Async = &Async{Input: n.Inputs[0].Types(), Columns: n.queuedColumns(), Keys: n.keepOrder()}
 	n.Hashed = nil
 }
 

@@ -53,9 +53,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		spec.Condition = p.allOf(op.Conditions)
 		return creating(exec.NewTemporal, spec)
 	case *logical.LookupJoinOp:
-		spec := op.LookupSpec
-		spec.Condition, spec.Open = p.allOf(op.Conditions), func() (exec.LookupConn, error) { return op.Table.Open() }
-		return creating(exec.NewLookup, spec)
+		return p.lookupJoin(n, op)
 	case *logical.GroupOp:
 		spec := op.GroupSpec
 		spec.ToEpoch, spec.Partials = toEpoch(op.Zone), p.combining(n) != nil
@@ -254,4 +252,15 @@ func toEpoch(zone *time.Location) func(ms int64) int64 {
 		return nil
 	}
 	return func(ms int64) int64 { return exec.EpochOf(ms, zone) }
+}
+
+func (p *Plan) lookupJoin(n *logical.Node, op *logical.LookupJoinOp) factory {
+	spec := op.LookupSpec
+	spec.Condition, spec.Open = p.allOf(op.Conditions), func() (exec.LookupConn, error) { return op.Table.Open() }
+	if n.Async == nil {
+		return creating(exec.NewLookup, spec)
+	}
+	return creating(exec.NewRemoteLookup, exec.RemoteLookupSpec{
+		LookupSpec: spec, Capacity: op.Table.(contract.RemoteLookup).Capacity(), Columns: n.Async.Columns, Partition: n.Async.Keys,
+	})
 }
