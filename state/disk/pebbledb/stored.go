@@ -25,31 +25,43 @@ func openStored(s state.StoredRuns) (state.RunScanner, error) {
 	return (&storedTable{dir, s.Files, new(readCache)}).scan, err
 }
 
-// scan implements state.RunScanner. It ingests the sstables that it needs into a database in memory, which merges them. Pebble reads
-// them in place, and only on this goroutine.
-func (t *storedTable) scan(from, to []byte, visit func(key, value []byte) error) error {
-	keys, fs := keyRange{from, to}, newFiles(new(engine))
+// open ingests the sstables with some of keys into a database in memory, which merges them; nil if there are none.
+// Pebble reads them in place, and only on the caller's goroutine.
+func (t *storedTable) open(fs *files, keys keyRange, cacheBytes int64) (*pebble.DB, error) {
 	var wanted []slice
 	for _, s := range t.within(keys) {
 		file := s.inStore(t.files[s.file])
-		file.reader = cachedFile{t.reads, file.reader, s.file, s.offset + s.size}
+		if t.reads != nil {
+			file.reader = cachedFile{t.reads, file.reader, s.file, s.offset + s.size}
+		}
 		fs.ref(file)
 		wanted = append(wanted, slice{file, s.prefix, s.keys})
 	}
 	if len(wanted) == 0 {
-		return nil
+		return nil, nil
 	}
 	o := newOptions(fs, defaultSizes)
 	o.DisableAutomaticCompactions, o.DisableTableStats, o.EventListener = true, true, fs.listener()
-	o.CacheSize, o.MemTableSize, o.Experimental.FileCacheShards = 256<<10, 16<<10, 1
+	o.CacheSize, o.MemTableSize, o.Experimental.FileCacheShards = cacheBytes, 16<<10, 1
 	db, err := pebble.Open(databaseDir, o)
 	if err != nil {
+		return nil, err
+	}
+	if err := ingestRestored(db, fs, wanted); err != nil {
+		defer db.Close() // it has written nothing
+		return nil, t.explain(fs.fail(err))
+	}
+	return db, nil
+}
+
+// scan implements state.RunScanner.
+func (t *storedTable) scan(from, to []byte, visit func(key, value []byte) error) error {
+	keys, fs := keyRange{from, to}, newFiles(new(engine))
+	db, err := t.open(fs, keys, 256<<10)
+	if db == nil {
 		return err
 	}
 	defer db.Close() // it has written nothing
-	if err := ingestRestored(db, fs, wanted); err != nil {
-		return t.explain(fs.fail(err))
-	}
 	it, err := db.NewIter(nil)
 	if err != nil {
 		return err
