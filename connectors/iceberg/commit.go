@@ -53,11 +53,11 @@ func (c *committer) Commit(ctx context.Context, encoded [][]byte) error {
 	return c.maintain(ctx, request.Table, request.Tasks)
 }
 
-// commitAll commits the committables that have files, and returns the others as one.
+// commitAll commits the committables that change rows, and returns the others as one.
 func (c *committer) commitAll(ctx context.Context, encoded [][]byte) (request committable, err error) {
 	all := make([]committable, len(encoded))
 	for i, data := range encoded {
-		if err := json.Unmarshal(data, &all[i]); err != nil || all[i].ID == "" || len(all[i].Files) == 0 && all[i].Tasks == (tasks{}) {
+		if err := json.Unmarshal(data, &all[i]); err != nil || all[i].ID == "" || !all[i].changesRows() && all[i].Tasks == (tasks{}) {
 			return request, permanentf("iceberg: the checkpoint belongs to another sink")
 		}
 	}
@@ -65,7 +65,7 @@ func (c *committer) commitAll(ctx context.Context, encoded [][]byte) (request co
 		return cmp.Or(cmp.Compare(a.Checkpoint, b.Checkpoint), cmp.Compare(a.Number, b.Number))
 	})
 	for i := range all {
-		if due, sum := all[i].Tasks, request.Tasks; len(all[i].Files) == 0 {
+		if due, sum := all[i].Tasks, request.Tasks; !all[i].changesRows() {
 			request.Table, request.Tasks = all[i].Table, tasks{sum.Rewrite || due.Rewrite, sum.Expire || due.Expire, sum.Last || due.Last}
 			continue
 		}

@@ -148,9 +148,13 @@ func (c *commit) committed(t *table, history []*snapshot) (bool, error) {
 		c.ctx.Log.Warn("making a commit that may have been made before", "checkpoint", c.committable.Checkpoint)
 		return false, nil
 	}
+	sign := "lost its earlier rows"
+	if files := c.committable.Files; len(files) > 0 {
+		sign = "the rows of " + files[0].Path
+	}
 	return false, permanentf("cannot tell whether checkpoint %d was committed, because the snapshots of that time have expired. "+
-		"Check whether the table has the rows of %s. Then set 'sink.uncertain-commits' to 'skip' if it has, or else to 'repeat' "+
-		"(in Go, UncertainCommits)", c.committable.Checkpoint, c.committable.Files[0].Path)
+		"Check whether the table has %s. Then set 'sink.uncertain-commits' to 'skip' if it has, or else to 'repeat' "+
+		"(in Go, UncertainCommits)", c.committable.Checkpoint, sign)
 }
 
 // checkFilesExist fails if a file of the committable is gone, or reports that the sink is configured to skip it then.

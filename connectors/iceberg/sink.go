@@ -30,6 +30,9 @@ type SinkConfig struct {
 	// Upsert makes each row replace the one with the same key, and allows deletes. So does the table's UpsertProperty. The rows of a key
 	// must reach one subtask.
 	Upsert bool
+	// ReplaceAll makes the first commit of a job delete all rows that the table had, unless the job starts from a
+	// checkpoint or a savepoint. The sink must have one subtask.
+	ReplaceAll bool
 	// Branch is the branch to commit to; "" is main. A new one starts from main.
 	Branch string
 	// Properties override the table's for this job.

@@ -39,7 +39,7 @@ func (c *commit) snapshot(ctx context.Context, t *table, parent *snapshot) (s *s
 		return nil, nil, err
 	}
 	s = t.newSnapshot(c.snapshotID, parent)
-	s.Summary = c.summary(parent)
+	s.Summary = c.summary(parent, nil)
 	var old []manifest
 	if parent != nil {
 		if old, err = t.manifests(parent.ManifestList); err != nil {
@@ -57,7 +57,11 @@ func (c *commit) snapshot(ctx context.Context, t *table, parent *snapshot) (s *s
 	if err := t.completeCounts(old); err != nil {
 		return nil, nil, err
 	}
-	if settings.merge {
+	if c.committable.Replace {
+		if old, written, err = c.removeAll(t, s, parent, old); err != nil {
+			return nil, written, err
+		}
+	} else if settings.merge {
 		if old, written, err = t.mergeManifests(old, s.ID, settings); err != nil {
 			return nil, written, err
 		}
@@ -236,13 +240,13 @@ func (c *committer) summaryOf(parent *snapshot, added, removed []dataFile) map[s
 	return merged(c.Summary, s)
 }
 
-func (c *commit) summary(parent *snapshot) map[string]string {
-	s := c.summaryOf(parent, c.committable.Files, nil)
+func (c *commit) summary(parent *snapshot, removed []dataFile) map[string]string {
+	s := c.summaryOf(parent, c.committable.Files, removed)
 	s[commitIDKey], s["weir.checkpoint-id"] = c.committable.ID, fmt.Sprint(c.committable.Checkpoint)
 	switch counts := fileCounts(c.committable.Files); {
-	case counts["data-files"] == 0:
+	case counts["data-files"] == 0 && len(c.committable.Files)+len(removed) > 0:
 		s["operation"] = "delete"
-	case counts["delete-files"] > 0:
+	case counts["delete-files"] > 0 || removed != nil:
 		s["operation"] = "overwrite"
 	default:
 		s["operation"] = "append"

@@ -102,6 +102,11 @@ func testSQL(t *testing.T, lake string) {
 	expect(t, lake, "n", "visits WHERE page IS NULL", "7")
 	expect(t, lake, "n", "visits WHERE page IN ('c', 'd') OR page IS NULL", "5", "7")
 	expect(t, lake, "n", "visits WHERE seen > TIMESTAMP '2026-01-02 10:00:00'", "5")
+	const replace = "INSERT INTO totals /*+ OPTIONS('sink.replace-all' = 'true') */ SELECT page, n FROM visits WHERE n = "
+	must(t, execute(lake+replace+"5"))
+	expect(t, lake, "page; n", "totals", "c|5")
+	must(t, execute(lake+replace+"0"))
+	expect(t, lake, "n", "totals")
 	for statement, want := range map[string]string{
 		"CREATE TABLE few (n INT)":                                      "already exists",
 		"CREATE DATABASE shop":                                          "already exists",

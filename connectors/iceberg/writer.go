@@ -46,9 +46,13 @@ type committable struct {
 	Files    []dataFile `json:"files"`
 	// Global means that its equality deletes apply to all partitions.
 	Global bool `json:"global,omitempty"`
+	// Replace deletes all other files. Files may then be empty.
+	Replace bool `json:"replace,omitempty"`
 	// Tasks is set in place of Files.
 	Tasks tasks `json:"tasks,omitzero"`
 }
+
+func (c *committable) changesRows() bool { return len(c.Files) > 0 || c.Replace }
 
 // writerState lets a job that restarts by itself notice that its table was replaced. A job that is submitted again may mean the new one.
 type writerState struct {
@@ -117,6 +121,9 @@ type writer struct {
 }
 
 func (d *destination) newWriter(ctx connectors.WriterContext, states [][]byte) (*writer, error) {
+	if d.ReplaceAll && ctx.Parallelism > 1 {
+		return nil, d.Table.failure(permanentf("a sink that replaces all rows must have one subtask, and this has %d", ctx.Parallelism))
+	}
 	w := &writer{destination: d, ctx: ctx, partitions: map[string]*partition{}, latest: map[string]place{}}
 	w.tables = tableCache{name: d.Table, catalog: d.Table.Catalog.connect()}
 	t, err := w.tables.get(context.Background())
@@ -368,7 +375,7 @@ func (w *writer) spill() error {
 func (w *writer) seal() error {
 	c := committable{
 		ID: newUUID(), Writer: writerID(w.ctx), Series: w.series, Number: w.number, Table: w.table.UUID, Spec: w.table.DefaultSpec,
-		Global: w.global,
+		Global: w.global, Replace: w.ReplaceAll && w.ctx.Fresh && w.number == 0,
 	}
 	for _, p := range w.order {
 		if err := cmp.Or(p.data.finish(), p.keys.finish()); err != nil {
@@ -380,7 +387,7 @@ func (w *writer) seal() error {
 		}
 		c.Files = append(append(append(c.Files, p.data.done...), p.keys.done...), positions...)
 	}
-	if len(c.Files) > 0 {
+	if len(c.Files) > 0 || c.Replace {
 		// A change after this check comes after all of these rows, so it applies to them as to the table's older rows.
 		written := w.fields
 		if err := w.refresh(); err != nil {

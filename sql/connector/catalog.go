@@ -78,3 +78,10 @@ type EditableCatalog interface {
 	// SetOptions is ALTER TABLE with SET or RESET.
 	SetOptions(database, name string, set []ast.Option, reset []string) error
 }
+
+// MaterializingCatalog is an EditableCatalog whose tables can hold the rows of materialized tables.
+type MaterializingCatalog interface {
+	EditableCatalog
+	// ReplaceOptions are the options with which a job that restores no state replaces a table's rows at its first commit.
+	ReplaceOptions() []ast.Option
+}

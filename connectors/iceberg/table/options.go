@@ -135,6 +135,8 @@ var writeOptions = []option{
 	{Key: "write-parallelism", Type: connector.Int, Min: 1, Default: "1",
 		Description: "Parallelism of the sink. Each subtask commits its own snapshot for each checkpoint."},
 	{Key: "sink.parallelism", Type: connector.Int, Min: 1, Description: "The same."},
+	{Key: replaceAll, Type: connector.Bool, Default: "false",
+		Description: "The first commit of a job that restores no state deletes all earlier rows."},
 	{Key: "sink.skip-lost-commits", Type: connector.Bool, Default: "false",
 		Description: "Drops a restored commit whose files no longer exist, instead of failing."},
 	{Key: "sink.uncertain-commits", Choices: []string{"fail", "skip", "repeat"}, Default: "fail",

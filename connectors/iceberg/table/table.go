@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/iceberg"
+	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/plan"
@@ -124,7 +125,7 @@ func sinkOf(t *connector.Table, table iceberg.Table) iceberg.SinkConfig {
 	c := iceberg.SinkConfig{
 		Table: table, Create: true, Branch: o.String("branch"), Properties: map[string]string{}, Summary: o.WithPrefix("snapshot-property."),
 		Partitioning: slices.Concat(t.Def.PartitionedBy, terms(o.String("partitioning"))), SkipLostCommits: o.Bool("sink.skip-lost-commits"),
-		UncertainCommits: uncertainCommits[o.String("sink.uncertain-commits")],
+		UncertainCommits: uncertainCommits[o.String("sink.uncertain-commits")], ReplaceAll: o.Bool(replaceAll),
 	}
 	if t.Def.PrimaryKey != nil {
 		c.Key = t.Def.PrimaryKey.Columns
@@ -199,9 +200,15 @@ func (c *icebergTable) Write(w plan.Write) (*plan.Sink, error) {
 	}
 	fields, err := connector.FieldsOf(w.Columns)
 	config, out := c.write, &plan.Sink{Parallelism: c.parallelism}
+	config.Create = !config.ReplaceAll // a refresh that is under way must not bring a dropped table back
 	if len(w.Key) > 0 && w.Changelog != plan.Appends {
 		config.Upsert, out.Changelog, out.KeyDeletes = true, plan.Upserts, true
 	}
 	out.Sink = iceberg.RowSink(config, fields)
 	return out, err
 }
+
+const replaceAll = "sink.replace-all"
+
+// ReplaceOptions implements connector.MaterializingCatalog.
+func (*catalog) ReplaceOptions() []ast.Option { return []ast.Option{{Key: replaceAll, Value: "true"}} }
