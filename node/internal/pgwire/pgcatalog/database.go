@@ -1,0 +1,183 @@
+package pgcatalog
+
+import (
+	"hash/crc32"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgtype"
+)
+
+// Database is what a session shows to one query.
+type Database struct {
+	// Schema is the current one.
+	Name, User, Schema string
+	ProcessID          int
+	// Settings are by their names in lower case.
+	Settings map[string]string
+	// Set changes a setting, for the transaction if local is true, and returns its value.
+	Set func(name, value string, local bool) (string, error)
+	// Load lists what the user may see. It is called at most once.
+	Load func() (schemas []string, tables []Table, err error)
+}
+
+// Table is a table, or a view if it has a Query.
+type Table struct {
+	Schema, Name, Comment, Query string
+	Columns                      []Column
+	// Key has the positions of the primary key's columns, from 0.
+	Key []int
+}
+
+// Column is a column of a table or of a result.
+type Column struct {
+	Name, Comment string
+	// OID is that of the type. Modifier is its length or precision, or -1.
+	OID      uint32
+	Modifier int32
+	NotNull  bool
+}
+
+// objects are the rows of all catalogs, and what functions need to know of an OID.
+type objects struct {
+	rows           map[string][][]any
+	names, schemas map[int64]string  // of relations; a schema has only a name
+	tables         map[int64]*Table  // also by the OIDs of their keys
+	byName         map[[2]string]any // OIDs, by schema and name
+}
+
+// add appends a row to a catalog. columns has the names of the values.
+func (o *objects) add(catalog, columns string, values ...any) {
+	s := schemas()[catalog]
+	row := slices.Clone(s.defaults)
+	for i, name := range strings.Fields(columns) {
+		if n, ok := values[i].(int); ok {
+			values[i] = int64(n)
+		}
+		row[slices.IndexFunc(s.columns, func(f field) bool { return f.name == name })] = values[i]
+	}
+	o.rows[catalog] = append(o.rows[catalog], row)
+}
+
+// newOID derives an OID from a name, so that it is the same in the next query and on every node.
+func (o *objects) newOID(schema, name string) int64 {
+	const firstUserOID = 16384
+	oid := firstUserOID + int64(crc32.ChecksumIEEE([]byte(schema+"\x00"+name))>>2)
+	for o.names[oid] != "" {
+		oid++
+	}
+	o.names[oid], o.schemas[oid], o.byName[[2]string{schema, name}] = name, schema, oid
+	return oid
+}
+
+// systemSchema is the OID of pg_catalog.
+const systemSchema = 11
+
+func newObjects(db *Database) *objects {
+	o := &objects{
+		rows: map[string][][]any{}, names: map[int64]string{systemSchema: "pg_catalog"}, schemas: map[int64]string{},
+		tables: map[int64]*Table{}, byName: map[[2]string]any{{"", "pg_catalog"}: int64(systemSchema)},
+	}
+	o.add("pg_database", "datname", db.Name)
+	o.add("pg_roles", "rolname", db.User)
+	o.add("pg_user", "usename", db.User)
+	o.add("pg_am", "")
+	for _, name := range slices.Sorted(maps.Keys(db.Settings)) {
+		o.add("pg_settings", "name setting", name, db.Settings[name])
+	}
+	for _, t := range dataTypes {
+		const columns = "oid typname typlen typcategory typinput "
+		o.add("pg_type", columns+"typarray", int(t.oid), t.name, int(t.size), t.category, t.name+"in", int(t.array))
+		o.add("pg_type", columns+"typelem", int(t.array), "_"+t.name, -1, "A", "pg_catalog.array_in", int(t.oid))
+	}
+	return o
+}
+
+func (r *run) rowsOf(catalog string) [][]any {
+	if r.objects == nil { // drivers read the types when they connect, which should not plan all views
+		if rows := newObjects(r.db).rows[catalog]; rows != nil {
+			return rows
+		}
+	}
+	return r.load().rows[catalog]
+}
+
+func (r *run) load() *objects {
+	if r.objects != nil {
+		return r.objects
+	}
+	names, tables, err := r.db.Load()
+	check(err)
+	o, oids := newObjects(r.db), map[string]int64{}
+	o.add("pg_namespace", "oid nspname", systemSchema, "pg_catalog")
+	for name, oid := range catalogOIDs {
+		o.names[oid], o.schemas[oid] = name, "pg_catalog"
+	}
+	for _, name := range names {
+		oids[name] = o.newOID("", name)
+		o.add("pg_namespace", "oid nspname", oids[name], name)
+		o.add("information_schema.schemata", "catalog_name schema_name schema_owner", r.db.Name, name, r.db.User)
+	}
+	for i := range tables {
+		o.addTable(r.db, &tables[i], oids[tables[i].Schema])
+	}
+	r.objects = o
+	return o
+}
+
+func (o *objects) addTable(db *Database, t *Table, schema int64) {
+	inform := func(view, columns string, values ...any) {
+		values = append(values, db.Name, t.Schema, t.Name)
+		o.add("information_schema."+view, columns+" table_catalog table_schema table_name", values...)
+	}
+	oid, kind := o.newOID(t.Schema, t.Name), "r"
+	if o.tables[oid] = t; t.Query != "" {
+		kind = "v"
+		inform("tables", "table_type", "VIEW")
+		inform("views", "view_definition", t.Query)
+		o.add("pg_views", "schemaname viewname viewowner definition", t.Schema, t.Name, db.User, t.Query)
+	} else {
+		inform("tables", "table_type", "BASE TABLE")
+		o.add("pg_tables", "schemaname tablename tableowner hasindexes", t.Schema, t.Name, db.User, t.Key != nil)
+	}
+	o.add("pg_class", "oid relname relnamespace relkind relhasindex", oid, t.Name, schema, kind, t.Key != nil)
+	if t.Comment != "" {
+		o.add("pg_description", "objoid description", oid, t.Comment)
+	}
+	for i, c := range t.Columns {
+		o.addAttribute(oid, i+1, c)
+		nullable, n, of := "YES", int(c.Modifier)-modifierOffset, typeOf(c.OID)
+		if c.NotNull {
+			nullable = "NO"
+		}
+		inform("columns", `column_name ordinal_position is_nullable data_type udt_name character_maximum_length numeric_precision
+			numeric_scale datetime_precision`, c.Name, i+1, nullable, formatType(c.OID, -1), of.name, when(of.category == "S" && n > 0, n),
+			when(c.OID == pgtype.NumericOID, n>>16), when(c.OID == pgtype.NumericOID, n&0xffff), when(of.category == "D", int(max(c.Modifier, 0))))
+	}
+	if t.Key == nil {
+		return
+	}
+	name := t.Name + "_pkey"
+	index := o.newOID(t.Schema, name)
+	o.tables[index] = t
+	var key, zeros vector
+	for i, k := range t.Key {
+		key, zeros = append(key, int64(k+1)), append(zeros, int64(0))
+		o.addAttribute(index, i+1, t.Columns[k])
+		inform("key_column_usage", "constraint_schema constraint_name column_name ordinal_position", t.Schema, name, t.Columns[k].Name, i+1)
+	}
+	inform("table_constraints", "constraint_schema constraint_name constraint_type", t.Schema, name, "PRIMARY KEY")
+	o.add("pg_class", "oid relname relnamespace relkind relam", index, name, schema, "i", o.rows["pg_am"][0][0])
+	o.add("pg_index", "indexrelid indrelid indnatts indnkeyatts indkey indoption indclass indcollation",
+		index, oid, len(key), len(key), key, zeros, zeros, zeros)
+	o.add("pg_constraint", "oid conname connamespace conrelid conindid conkey", index, name, schema, oid, index, []any(key))
+}
+
+func (o *objects) addAttribute(relation int64, number int, c Column) {
+	o.add("pg_attribute", "attrelid attname attnum atttypid attlen atttypmod attnotnull",
+		relation, c.Name, number, int(c.OID), int(TypeSize(c.OID)), int(c.Modifier), c.NotNull)
+	if c.Comment != "" {
+		o.add("pg_description", "objoid objsubid description", relation, number, c.Comment)
+	}
+}
