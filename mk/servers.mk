@@ -83,3 +83,8 @@ bin/test-job.jar: bin/flink-jars $(wildcard jars/java/test/*.java)
 bin/flink-sdk: bin/flink-jars jars/sdk.sha256
 	rm -rf $@ && mkdir $@ && sed 's| .*/|  |' jars/sdk.sha256 > $@/sums
 	cd $< && sha256sum --quiet -c ../flink-sdk/sums && cp $$(cut -c67- ../flink-sdk/sums) ../flink-sdk
+
+bin/pgclients: tools/testservers/pgclients/pom.xml tools/testservers/pgclients/requirements.txt tools/testservers/pgclients/Jdbc.java
+	$(MAVEN)
+	python3 -m venv $@ && $@/bin/pip install -q --no-compile -r $(word 2,$^)
+	javac -proc:none -nowarn -d $@ $(word 3,$^) && touch $@

@@ -73,12 +73,11 @@ func TestPostgresUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = c.Close(t.Context()) }()
-	for script, want := range map[string]string{"SELEC 1": "42601", "SELECT * FROM nothing": "no table", "BEGIN": "transactions"} {
+	for script, want := range map[string]string{"SELEC 1": "42601", "SELECT * FROM nothing": "no table"} {
 		_, err := pgRows(t, c, script)
 		refused(err, want)
 	}
-	refused(c.ExecParams(t.Context(), "SELECT 1", nil, nil, nil, nil).Read().Err, "extended query protocol")
-	got, err := pgRows(t, c, "CREATE MATERIALIZED TABLE kinds AS SELECT TRUE AS a, X'01' AS b; SELECT * FROM kinds")
+	got, err := pgRows(t, c, "SELECT TRUE AS a, X'01' AS b")
 	if got != "t|\\x01\n" || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
@@ -112,7 +111,7 @@ func TestMaterializedTableSurvivesKill(t *testing.T) {
 	t.Parallel()
 	var nodes []*nodeProcess
 	var urls, addresses []string
-	set := []string{sharedStore(t), "weir.bootstrap-expect=3", "taskmanager.numberOfTaskSlots=1"}
+	set := []string{sharedStore(t), "weir.bootstrap-expect=3", "taskmanager.numberOfTaskSlots=2"}
 	for range 3 {
 		port := portblock.For(t)
 		n := startNodeProcess(t, nil, append(slices.Clone(set), fmt.Sprint("weir.postgres.port=", port))...)
@@ -132,7 +131,8 @@ func TestMaterializedTableSurvivesKill(t *testing.T) {
 		_, err := pgQuery(t, urls[0], `SET 'parallelism.default' = '3';
 			CREATE TABLE IF NOT EXISTS numbers (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '500',
 				'fields.n.kind' = 'sequence', 'fields.n.start' = '1', 'fields.n.end' = '3000');
-			CREATE MATERIALIZED TABLE IF NOT EXISTS totals FRESHNESS = INTERVAL '1' SECOND AS `+strings.Replace(query, "%s", "", 1))
+			CREATE MATERIALIZED TABLE IF NOT EXISTS totals FRESHNESS = INTERVAL '1' SECOND AS `+strings.Replace(query, "%s", "", 1)+`;
+			CREATE MATERIALIZED TABLE IF NOT EXISTS overall FRESHNESS = INTERVAL '1' SECOND AS SELECT COUNT(*) AS n, SUM(c) AS c FROM totals`)
 		return err == nil
 	})
 	seen, turn := 0, 0
@@ -173,6 +173,7 @@ func TestMaterializedTableSurvivesKill(t *testing.T) {
 	if got := answer("SELECT * FROM totals WHERE k = 3"); got != "3|600\n" {
 		t.Errorf("the lookup gives %q", got)
 	}
+	poll(t, "the job that follows the table has each row once", func() bool { return answer("SELECT * FROM overall") == "5|3000\n" })
 	if psql, err := exec.LookPath("psql"); err == nil {
 		poll(t, "psql reads the table", func() bool {
 			out, err := exec.CommandContext(t.Context(), psql, "-XAt", "-c", "SELECT * FROM totals ORDER BY k", urls[0]).CombinedOutput()

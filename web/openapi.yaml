@@ -2023,28 +2023,6 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Deletes the checkpoints of a materialized table's job, which must have ended.
-    get:
-      parameters:
-        - description: The format of the rows that the client expects. Without it no rows are sent.
-          in: query
-          name: format
-          schema:
-            type: string
-        - description: A packed key, in base64url. It may be repeated. Without it all rows are sent.
-          in: query
-          name: key
-          schema:
-            type: string
-      responses:
-        "200":
-          content:
-            application/x-ndjson:
-              schema:
-                type: string
-          description: 'Lines of JSON: first one with checkpoint, then some with rows, and last one with end or with error.'
-        default:
-          $ref: '#/components/responses/Error'
-      summary: 'The rows of a materialized table, as of the last completed checkpoint of its job. It is for SQL clients: rows are in the binary form of the state.'
     parameters:
       - $ref: '#/components/parameters/jobid'
       - $ref: '#/components/parameters/table'
@@ -2459,6 +2437,36 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Runs a SQL script in a new session. A query runs on this node until the client disconnects; an INSERT becomes a job.
+  /weir/v1/tables/{table}:
+    get:
+      parameters:
+        - description: The option id in the table's definition. Another one is answered with 409.
+          in: query
+          name: id
+          schema:
+            type: string
+        - description: The rows and columns of a scan, as JSON; {} for all. Without it or a key, no rows are sent.
+          in: query
+          name: filter
+          schema:
+            type: string
+        - description: A packed key, in base64url. It may be repeated.
+          in: query
+          name: key
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/x-ndjson:
+              schema:
+                type: string
+          description: 'Lines of JSON: first one with checkpoint, then some with rows, and last one with end or with error.'
+        default:
+          $ref: '#/components/responses/Error'
+      summary: 'The rows of a materialized table, as of the last completed checkpoint of its job. It is for SQL clients: rows are in the binary form of the state.'
+    parameters:
+      - $ref: '#/components/parameters/table'
   /weir/v1/taskmanagers:
     get:
       responses:

@@ -11,20 +11,22 @@ import (
 )
 
 func init() {
-	const path = "/weir/v1/jobs/{jobid}/tables/{table}"
 	declare(
 		route{
-			method: get, path: path, leader: true, stream: streamTable, needs: tablePermission, out: media("application/x-ndjson"),
+			method: get, path: "/weir/v1/tables/{table}", leader: true, stream: streamTable, needs: tablePermission,
+			out: media("application/x-ndjson"),
 			doc: "The rows of a materialized table, as of the last completed checkpoint of its job. It is for SQL clients: rows are " +
 				"in the binary form of the state.",
 			outDoc: "Lines of JSON: first one with checkpoint, then some with rows, and last one with end or with error.",
 			query: []param{
-				{name: "format", kind: "string", doc: "The format of the rows that the client expects. Without it no rows are sent."},
-				{name: "key", kind: "string", doc: "A packed key, in base64url. It may be repeated. Without it all rows are sent."},
+				{name: "id", kind: "string", doc: "The option id in the table's definition. Another one is answered with 409."},
+				{name: "filter", kind: "string", doc: "The rows and columns of a scan, as JSON; {} for all. Without it or a key, no rows are sent."},
+				{name: "key", kind: "string", doc: "A packed key, in base64url. It may be repeated."},
 			},
 		},
 		route{
-			method: del, path: path, leader: true, answer: deleteTable, needs: onJob(security.Control), out: empty{},
+			method: del, path: "/weir/v1/jobs/{jobid}/tables/{table}", leader: true, answer: deleteTable, needs: onJob(security.Control),
+			out: empty{},
 			doc: "Deletes the checkpoints of a materialized table's job, which must have ended.",
 		},
 	)
@@ -43,15 +45,15 @@ var optionalTableReader = declareOptional[TableReader]("this node has no SQL, an
 
 // TableQuery asks for rows of a materialized table.
 type TableQuery struct {
-	// Job is the id of the job, and Table is catalog.database.table.
-	Job, Table string
-	// Format is that of the table's state. If it is empty, only the checkpoint is sent.
-	Format string
-	// Keys are packed keys; nil asks for all rows.
+	// Table is catalog.database.table, and ID the option id in its definition.
+	Table, ID string
+	// Filter is the JSON of a scan's filter. Without it and without Keys, only the checkpoint is sent.
+	Filter string
+	// Keys are packed keys. Filter does not apply to them.
 	Keys [][]byte
 }
 
-// TableMessage is one line of the answer to GET /weir/v1/jobs/{jobid}/tables/{table}.
+// TableMessage is one line of the answer to GET /weir/v1/tables/{table}.
 type TableMessage struct {
 	Checkpoint *TableCheckpoint `json:"checkpoint,omitempty"`
 	Rows       []byte           `json:"rows,omitempty"`
@@ -64,9 +66,12 @@ type TableMessage struct {
 
 // TableCheckpoint is the checkpoint that a materialized table is read from.
 type TableCheckpoint struct {
+	Job string `json:"job"`
 	// Location is empty if the job has no checkpoint.
 	Location  string `json:"location,omitempty"`
 	Completed int64  `json:"completed,omitempty"` // in milliseconds since 1970
+	// Expires is when the rows of a scheduled table are overdue, in milliseconds since 1970.
+	Expires int64 `json:"expires,omitempty"`
 	// State is that of the job. It is empty if the job ended so long ago that the cluster has forgotten it.
 	State JobState `json:"state,omitempty"`
 }
@@ -82,7 +87,7 @@ func streamTable(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	values := r.URL.Query()
-	q := TableQuery{Job: r.PathValue("jobid"), Table: r.PathValue("table"), Format: values.Get("format")}
+	q := TableQuery{Table: r.PathValue("table"), ID: values.Get("id"), Filter: values.Get("filter")}
 	for _, text := range values["key"] {
 		key, err := base64.RawURLEncoding.DecodeString(text)
 		if err != nil {

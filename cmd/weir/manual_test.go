@@ -101,14 +101,15 @@ type user struct {
 	t     *testing.T
 	dir   string
 	env   []string
-	ports *strings.Replacer // replaces the default addresses of Kafka and gossip
+	ports *strings.Replacer // replaces the default addresses of Kafka, gossip and PostgreSQL's protocol
 }
 
 // newUser makes a user who has the programs in bin on the PATH.
 func newUser(t *testing.T, bin string, env ...string) *user {
 	port := portblock.For(t)
 	u := &user{t: t, dir: t.TempDir()}
-	u.ports = strings.NewReplacer("127.0.0.1:9092", portblock.Address(port+5), "127.0.0.1:7946", portblock.Address(port+1))
+	u.ports = strings.NewReplacer("127.0.0.1:9092", portblock.Address(port+5), "127.0.0.1:7946", portblock.Address(port+1),
+		"PGPORT=5433", fmt.Sprint("PGPORT=", port+6))
 	u.env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "WEIR_") || strings.HasPrefix(v, "MAKE") })
 	u.env = append(u.env, "PATH="+bin+":"+os.Getenv("PATH"), "WEIR_NODE="+portblock.Address(port))
 	for i, name := range []string{"REST", "GOSSIP", "CONTROL", "RAFT", "TASKMANAGER_DATA"} {
@@ -190,8 +191,10 @@ func TestManual(t *testing.T) {
 	}
 	for _, page := range slices.Concat(pages, recipes) {
 		t.Run(filepath.Base(page), func(t *testing.T) {
-			if _, err := exec.LookPath("openssl"); err != nil && strings.Contains(readPage(t, page), "\nopenssl ") {
-				t.Skip("needs openssl")
+			for _, tool := range []string{"openssl", "psql"} {
+				if _, err := exec.LookPath(tool); err != nil && strings.Contains(readPage(t, page), "\n"+tool+" ") {
+					t.Skip("needs " + tool)
+				}
 			}
 			newUser(t, bin, asWeir+"=1").follow(page, false)
 		})

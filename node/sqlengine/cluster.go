@@ -24,6 +24,8 @@ type Cluster struct {
 	Client *client.Client
 	// Compare says what becomes of the state of the running job against, "" for the one of the same name, when next takes its place.
 	Compare func(ctx context.Context, against string, next sql.Job) (string, error)
+	// Read replaces Client.ReadTable, unless it is nil.
+	Read func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error)
 
 	plan func(web.Submission) error // see PlanOnly
 }

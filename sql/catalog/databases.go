@@ -157,12 +157,8 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 		return ast.Errorf(d.Name, "%s is not empty: it has %s; write DROP DATABASE %s CASCADE to drop that, too",
 			d.Name.Last(), strings.Join(tables[:min(3, len(tables))], ", "), d.Name.Last())
 	}
-	if external == nil {
-		if kept, err := s.Names(path[0], path[1], ast.MaterializedTable); err != nil {
-			return err
-		} else if len(kept) > 0 {
-			return ast.Errorf(d.Name, "%s has the materialized table %s; write DROP MATERIALIZED TABLE first", d.Name.Last(), kept[0])
-		}
+	if err := s.refuseOrphans(d.Name, path...); err != nil {
+		return err
 	}
 	if err := s.dropModelsOf(d, path); err != nil {
 		return err
@@ -213,6 +209,9 @@ func (s *Session) dropCatalog(d *ast.Drop) error {
 		return ast.Errorf(d.Name, "the default catalog cannot be dropped")
 	case name == s.catalog:
 		return ast.Errorf(d.Name, "%s is in use; write USE CATALOG %s first", name, DefaultCatalog)
+	}
+	if err := s.refuseOrphans(d.Name, name); err != nil {
+		return err
 	}
 	databases, err := s.named(ofDatabase, []string{name}) // an external catalog has none here, and keeps its own
 	if err != nil {

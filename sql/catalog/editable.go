@@ -79,12 +79,18 @@ func (s *Session) editableOf(e *Entry) connector.EditableCatalog {
 // drop removes a table or a view from wherever it is kept.
 func (s *Session) drop(n ast.Node, e *Entry) error {
 	if c := s.editableOf(e); c != nil {
+		if err := s.refuseOrphans(n, e.Path...); err != nil {
+			return err
+		}
 		return s.edit(n, e.Path[0], true, func() error { return c.DropTable(e.Path[1], e.Path[2]) })
 	}
 	return s.remove(e)
 }
 
 func (s *Session) alterExternal(c connector.EditableCatalog, a *ast.AlterTable, path []string) error {
+	if err := s.refuseOrphans(a.Name, path...); err != nil && a.RenameTo != nil {
+		return err
+	}
 	return s.edit(a.Name, path[0], a.RenameTo != nil, func() error {
 		if a.RenameTo == nil {
 			if len(a.Set)+len(a.Reset) == 0 {

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"crypto/rand"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,24 +22,42 @@ const (
 	materializedConnector = "materialized"
 	optionFreshness       = "freshness"
 	optionKey             = "key"
+	optionID              = "id"
 	optionJobs            = "jobs"
+	optionExternal        = "external"
+	optionFull            = "full"
+	optionSuspended       = "suspended"
+	optionRefreshed       = "refreshed"
 	settingPrefix         = "setting."
 )
 
 // Materialized describes a materialized table, apart from its columns and its query.
 type Materialized struct {
+	// ID is random. It changes with the columns or the key, so a reader that has it knows the form of the rows. It is
+	// empty in the script of the table's own job, where the table is the sink.
+	ID        string
 	Freshness time.Duration
 	// Key has the positions of the columns by which rows are stored; nil for a table without a key.
 	Key []int
-	// Jobs are the ids of the jobs that have checkpoints of the table. The last one refreshes it. Jobs is empty in the
-	// script of such a job, where the table is the sink.
+	// Jobs are the ids of the jobs that have checkpoints of the table. The last one refreshes it. The scripts of
+	// jobs have none.
 	Jobs []string
 	// Settings are those that the job was created with.
 	Settings map[string]string
+	// External says that the rows are in a table of an external catalog.
+	External bool
+	// Full is REFRESH_MODE = FULL: unless the table is Suspended, it is computed again when Freshness has passed since
+	// Refreshed, the start of its last successful job.
+	Full, Suspended bool
+	Refreshed       time.Time
 }
 
 // Job is the id of the job that refreshes the table.
 func (m *Materialized) Job() string { return m.Jobs[len(m.Jobs)-1] }
+
+func (m *Materialized) flags() map[string]*bool {
+	return map[string]*bool{optionExternal: &m.External, optionFull: &m.Full, optionSuspended: &m.Suspended}
+}
 
 // MaterializedOf reads the options of a table. It returns nil if the table is not materialized.
 func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
@@ -46,6 +65,11 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 		return nil, nil
 	}
 	m = &Materialized{Jobs: strings.Fields(optionOf(def.Options, optionJobs)), Settings: map[string]string{}}
+	m.ID = optionOf(def.Options, optionID)
+	for key, flag := range m.flags() {
+		*flag = optionOf(def.Options, key) == "true"
+	}
+	m.Refreshed, _ = time.Parse(time.RFC3339, optionOf(def.Options, optionRefreshed)) // without it the table is due
 	for _, o := range def.Options {
 		if key, ok := strings.CutPrefix(o.Key, settingPrefix); ok {
 			m.Settings[key] = o.Value
@@ -67,8 +91,16 @@ func MaterializedOf(def *ast.CreateTable) (m *Materialized, err error) {
 // definition is the CREATE TABLE of the columns of def, with m as its options.
 func (m *Materialized) definition(path []string, def ast.CreateTable) string {
 	def.Options = []ast.Option{
-		{Key: "connector", Value: materializedConnector}, {Key: optionFreshness, Value: m.Freshness.String()},
+		{Key: "connector", Value: materializedConnector}, {Key: optionFreshness, Value: m.Freshness.String()}, {Key: optionID, Value: m.ID},
 		{Key: optionKey, Value: strings.Trim(fmt.Sprint(m.Key), "[]")}, {Key: optionJobs, Value: strings.Join(m.Jobs, " ")},
+	}
+	for key, flag := range m.flags() { // tableText sorts them
+		if *flag {
+			def.Options = append(def.Options, ast.Option{Key: key, Value: "true"})
+		}
+	}
+	if m.Full {
+		def.Options = append(def.Options, ast.Option{Key: optionRefreshed, Value: m.Refreshed.UTC().Format(time.RFC3339Nano)})
 	}
 	for _, key := range slices.Sorted(maps.Keys(m.Settings)) {
 		def.Options = append(def.Options, ast.Option{Key: settingPrefix + key, Value: m.Settings[key]})
@@ -88,15 +120,41 @@ func (s *Session) NewMaterialized(t *ast.CreateTable, script string, fields []ty
 	}
 	if external, err := s.external(path[0]); err != nil {
 		return nil, err
-	} else if external.catalog != nil {
+	} else if external.catalog != nil && !m.External {
 		return nil, ast.Errorf(t.Name, "materialized tables are not supported in the external catalog %s; use %s", path[0], DefaultCatalog)
+	}
+	if !m.External && (t.Options != nil || t.PartitionedBy != nil) {
+		return nil, ast.Errorf(t.Name, "WITH and PARTITIONED BY need an Iceberg catalog: here the rows are kept in the state of a job")
 	}
 	if e, err := s.Entry(path); err != nil {
 		return nil, err
 	} else if e != nil {
 		return nil, alreadyThere(t.Name, path, t.IfNotExists)
 	}
-	def := *t
+	return s.defineMaterialized(path, *t, script, fields, m)
+}
+
+// RedefineMaterialized is NewMaterialized for old with another query. key is that of the query.
+func (s *Session) RedefineMaterialized(old *Entry, q *ast.Query, script string, fields []types.Field, key []int) (*Entry, error) {
+	m := *old.Materialized
+	m.Key = key
+	def := ast.CreateTable{Name: old.Table.Name, PrimaryKey: old.Table.PrimaryKey, Comment: old.Table.Comment, As: q}
+	def.PartitionedBy = old.Table.PartitionedBy
+	e, err := s.defineMaterialized(old.Path, def, script, fields, m)
+	same := func(a, b ast.ColumnDef) bool { return a.Name == b.Name && a.Type.Full() == b.Type.Full() }
+	if err == nil && slices.EqualFunc(e.Table.Columns, old.Table.Columns, same) && slices.Equal(e.Materialized.Key, old.Materialized.Key) {
+		e.Materialized.ID = old.Materialized.ID
+	}
+	sameName := func(a, b ast.ColumnDef) bool { return a.Name == b.Name } // the INSERT checks the types
+	if err == nil && m.External && !slices.EqualFunc(e.Table.Columns, old.Table.Columns, sameName) {
+		return nil, ast.Errorf(q, "the columns of a table in the catalog %s cannot change: drop it, and create it again", old.Path[0])
+	}
+	return e, err
+}
+
+func (s *Session) defineMaterialized(path []string, def ast.CreateTable, script string, fields []types.Field, m Materialized) (
+	*Entry, error) {
+	m.ID = rand.Text()
 	for _, f := range fields {
 		def.Columns = append(def.Columns, ast.ColumnDef{Name: f.Name, Type: f.Type})
 	}
@@ -109,7 +167,7 @@ func (s *Session) NewMaterialized(t *ast.CreateTable, script string, fields []ty
 			m.Key = append(m.Key, slices.IndexFunc(fields, func(f types.Field) bool { return f.Name == name }))
 		}
 	}
-	return readEntry(path, m.definition(path, def)+"\nAS "+s.qualified(t.As, script))
+	return readEntry(path, m.definition(path, def)+"\nAS "+s.qualified(def.As, script))
 }
 
 // PlanRefresh calls plan with the INSERT that refreshes e. Its positions are in e.Text. During the call, the
@@ -124,8 +182,13 @@ func (s *Session) PlanRefresh(e *Entry, plan func(*ast.Insert) error) error {
 	for _, c := range def.Columns {
 		insert.Columns = append(insert.Columns, ast.Name{At: c.At, Parts: []string{c.Name}})
 	}
-	written := Materialized{Freshness: e.Materialized.Freshness, Key: e.Materialized.Key}
-	sink, err := readEntry(e.Path, written.definition(e.Path, *def))
+	written := (&Materialized{Freshness: e.Materialized.Freshness, Key: e.Materialized.Key}).definition(e.Path, *def)
+	if e.Materialized.External {
+		if written, err = s.storageSink(e); err != nil {
+			return err
+		}
+	}
+	sink, err := readEntry(e.Path, written)
 	if err != nil {
 		return err
 	}
@@ -135,25 +198,78 @@ func (s *Session) PlanRefresh(e *Entry, plan func(*ast.Insert) error) error {
 	return ast.Locate(e.Text, plan(insert))
 }
 
-// PutMaterialized stores e with these Jobs. e is from NewMaterialized, or from the catalog.
-func (s *Session) PutMaterialized(e *Entry, jobs []string) error {
-	m, key, old := *e.Materialized, keyOf(ofTable, e.Path...), e.Text
-	if len(m.Jobs) == 0 {
-		old = ""
+// replayText defines e in the script of a job that reads it.
+func (e *Entry) replayText() string {
+	if m := e.Materialized; m != nil {
+		return (&Materialized{ID: m.ID, Freshness: m.Freshness, Key: m.Key}).definition(e.Path, *e.Table)
 	}
-	m.Jobs = jobs
+	return e.Text
+}
+
+// FindMaterialized finds a table among the objects of a Store, by catalog.database.table and a test; nil for none.
+func FindMaterialized(objects map[string]string, name string, is func(*Materialized) bool) *Entry {
+	for key, text := range objects {
+		if strings.ReplaceAll(key, "\x00", ".") == ofTable+"."+name {
+			if e := readMaterialized(key, text); e != nil && is(e.Materialized) {
+				return e
+			}
+		}
+	}
+	return nil
+}
+
+// readMaterialized returns nil unless an object of a Store is a materialized table.
+func readMaterialized(key, text string) *Entry {
+	if path := strings.Split(key, "\x00"); len(path) == 4 && path[0] == ofTable && text != "" {
+		if e, err := readEntry(path[1:], text); err == nil && e.Materialized != nil && len(e.Materialized.Jobs) > 0 {
+			return e
+		}
+	}
+	return nil
+}
+
+// Scheduled returns nil unless an object of a Store is a materialized table with REFRESH_MODE = FULL.
+func Scheduled(key, text string) *Entry {
+	if strings.Contains(text, quoteText(optionFull)) { // it spares parsing the others
+		if e := readMaterialized(key, text); e != nil && e.Materialized.Full {
+			return e
+		}
+	}
+	return nil
+}
+
+// SameRefresh reports whether two materialized tables differ only in their jobs and their progress. other may be nil.
+func (e *Entry) SameRefresh(other *Entry) bool {
+	definition := func(e *Entry) string {
+		m := *e.Materialized
+		m.Jobs, m.Refreshed, m.Suspended = nil, time.Time{}, false
+		return m.definition(e.Table.Name.Parts, *e.Table) + e.query
+	}
+	return other != nil && definition(e) == definition(other)
+}
+
+// PutMaterialized stores e with m as its description. old is the text that it replaces, and empty for a new table.
+func (s *Session) PutMaterialized(e *Entry, old string, m Materialized) error {
+	key := keyOf(ofTable, e.Path...)
 	text := m.definition(e.Path, *e.Table) + "\nAS " + e.query
-	err := s.put(key, old, text)
+	err := s.unguarded().Put(key, old, text)
 	if err != nil { // the answer may have been lost
-		if all, _ := s.store.Load(); all[key] == text {
+		if all, _ := s.store.Load(); strings.HasSuffix(all[key], text) { // a cluster may add a comment
 			return nil
 		}
 	}
 	return err
 }
 
-// DropMaterialized removes the entry of a materialized table. Its job is the caller's concern.
-func (s *Session) DropMaterialized(e *Entry) error { return s.remove(e) }
+// DropMaterialized removes a materialized table. Its job is the caller's concern.
+func (s *Session) DropMaterialized(e *Entry) error {
+	if e.Materialized.External {
+		if err := s.DropStorage(e); err != nil {
+			return err
+		}
+	}
+	return s.unguarded().Put(keyOf(ofTable, e.Path...), e.Text, "")
+}
 
 // materializedText is the statement that creates e.
 func (e *Entry) materializedText() string {
@@ -163,6 +279,13 @@ func (e *Entry) materializedText() string {
 	}
 	if e.Table.Comment != "" {
 		text += "\nCOMMENT " + quoteText(e.Table.Comment)
+	}
+	if e.Table.PartitionedBy != nil {
+		text += "\nPARTITIONED BY (" + quoteAll(e.Table.PartitionedBy) + ")"
+	}
+	mode := "CONTINUOUS"
+	if e.Materialized.Full {
+		mode = "FULL"
 	}
 	n, unit := e.Materialized.Freshness/time.Second, "SECOND"
 	for _, larger := range []struct {
@@ -174,7 +297,7 @@ func (e *Entry) materializedText() string {
 		}
 		n, unit = n/larger.factor, larger.unit
 	}
-	return fmt.Sprintf("%s\nFRESHNESS = INTERVAL '%d' %s\nREFRESH_MODE = CONTINUOUS\nAS %s", text, int64(n), unit, e.query)
+	return fmt.Sprintf("%s\nFRESHNESS = INTERVAL '%d' %s\nREFRESH_MODE = %s\nAS %s", text, int64(n), unit, mode, e.query)
 }
 
 // refuseMaterialized returns an error if e is a materialized table, to which what does not apply.

@@ -171,7 +171,7 @@ func (r *replay) add(n ast.Node) error {
 			}
 		}
 		r.database(path[0], path[1])
-		r.statements = append(r.statements, e.Text)
+		r.statements = append(r.statements, e.replayText())
 	}
 	return r.addModels(w.models)
 }

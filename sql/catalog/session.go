@@ -64,6 +64,17 @@ func NewSession(store Store, connect Connect) *Session {
 	return s
 }
 
+// Freeze makes the session read one copy of its Store, until thaw is called. Nothing may be changed meanwhile.
+func (s *Session) Freeze() (thaw func(), err error) {
+	store := s.store
+	all, err := store.Load()
+	if err != nil {
+		return nil, err
+	}
+	s.store = &Memory{entries: all}
+	return func() { s.store = store }, nil
+}
+
 // Current is the catalog and the database of short names.
 func (s *Session) Current() (catalog, database string) { return s.catalog, s.database }
 

@@ -2,7 +2,6 @@ package exec
 
 import (
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
 
@@ -50,6 +49,8 @@ type store struct {
 	form, keyForm Form
 	all, key      []int
 	buf           []byte
+	found         distincts
+	last          []int32 // for each key of a batch, its last row
 }
 
 // NewStore returns the sink of a materialized table. The rows are its keyed state, which queries read
@@ -89,23 +90,37 @@ func (o *store) batch(b *column.Batch, _ flow.Time) {
 	if b == nil {
 		return
 	}
-	for _, i := range rowsOf(b) {
-		o.buf = o.keyForm.Append(o.buf[:0], b, o.key, int(i))
-		key, retracts := string(o.buf), b.Op(int(i)).Retracts()
-		if retracts && o.spec.Upserts != nil {
-			o.table.drop(key)
-			continue
-		}
-		switch v, _ := o.table.at(key); {
-		case o.spec.Upserts != nil:
+	rows := rowsOf(b)
+	o.found.of(o.keyForm, b, o.key, rows)
+	values := o.table.all(o.found.keys, o.found.hashes)
+	if o.spec.Upserts != nil {
+		o.upsert(b, rows, values)
+	} else {
+		o.count(b, rows, values)
+	}
+	o.table.sweep(func(v *keptRow) bool { return v.copies == 0 })
+}
+
+func (o *store) upsert(b *column.Batch, rows []int32, values []*keptRow) {
+	o.last = sized(o.last, len(values))
+	for i, k := range o.found.place {
+		o.last[k] = rows[i]
+	}
+	for k, i := range o.last {
+		if *values[k] = (keptRow{}); !b.Op(int(i)).Retracts() {
 			o.buf = o.form.Append(o.buf[:0], b, o.all, int(i))
-			*v = keptRow{string(o.buf), 1}
-		case !retracts:
+			*values[k] = keptRow{string(o.buf), 1}
+		}
+	}
+}
+
+func (o *store) count(b *column.Batch, rows []int32, values []*keptRow) {
+	for i, k := range o.found.place {
+		switch v := values[k]; {
+		case !b.Op(int(rows[i])).Retracts():
 			v.copies++
-		case v.copies > 1:
+		case v.copies > 0:
 			v.copies--
-		case v.copies == 1:
-			o.table.drop(key)
 		default:
 			o.ctx.Fail(connectors.Permanent(errUnknownRow))
 			return
@@ -115,71 +130,3 @@ func (o *store) batch(b *column.Batch, _ flow.Time) {
 
 // Snapshot implements operators.Operator.
 func (o *store) Snapshot(s *state.Snapshot, _ flow.Barrier) error { return o.ctx.State().Snapshot(s) }
-
-// AppendStoredRows appends the rows in a section of StoreState to buf, as StoredRows reads them. keys, unless it
-// is nil, has the packed keys of the rows that are wanted.
-func AppendStoredRows(buf, section []byte, keys map[string]bool) ([]byte, error) {
-	if len(section) < 4 {
-		return nil, state.ErrDamaged
-	}
-	d := decoder{buf: section[4:]}
-	for range binary.LittleEndian.Uint32(section) {
-		size, w := binary.Uvarint(d.buf)
-		if w <= 0 || size > uint64(len(d.buf)-w) {
-			return nil, state.ErrDamaged
-		}
-		key := d.buf[w:][:size]
-		d.buf = d.buf[w+len(key):]
-		row, copies := d.bytes(), d.int()
-		if len(row) == 0 {
-			row = key
-		}
-		if keys == nil || keys[string(key)] {
-			buf = appendInt(append(appendInt(buf, int64(len(row))), row...), copies)
-		}
-	}
-	_, err := d.rest()
-	return buf, err
-}
-
-// CutStoredRows splits the result of AppendStoredRows after the row that completes size bytes.
-func CutStoredRows(rows []byte, size int) (first, rest []byte) {
-	d := decoder{buf: rows}
-	for len(d.buf) > 0 && len(rows)-len(d.buf) < size {
-		d.bytes()
-		d.int()
-	}
-	return rows[:len(rows)-len(d.buf)], d.buf
-}
-
-// StoredRows reads the result of AppendStoredRows as batches.
-type StoredRows struct {
-	form Form
-	d    decoder
-	next keptRow
-}
-
-// NewStoredRows reads rows of these types.
-func NewStoredRows(ts []types.Type, rows []byte) *StoredRows {
-	return &StoredRows{form: FormOf(ts...), d: decoder{buf: rows}}
-}
-
-// Next returns a new batch with all columns. It is empty after the last row.
-func (r *StoredRows) Next() (b column.Batch, err error) {
-	defer func() {
-		if p := recover(); p != nil { // packed rows are read without checks
-			err = fmt.Errorf("%w: %v", state.ErrDamaged, p)
-		}
-	}()
-	b.Columns = make([]column.Column, len(r.form))
-	for b.N < column.BatchRows && (r.next.copies > 0 || len(r.d.buf) > 0) {
-		if r.next.copies <= 0 {
-			r.next = keptRow{r.d.text(), r.d.int()}
-			continue
-		}
-		r.form.appendTo(r.next.row, b.Columns, b.N)
-		b.N, r.next.copies = b.N+1, r.next.copies-1
-	}
-	_, err = r.d.rest()
-	return b, err
-}

@@ -101,6 +101,11 @@ func (*store) Retention() Retention {
 }
 
 // Retention implements Retainer.
+func (*mirror) Retention() Retention {
+	return despiteTTL("every row of the materialized table that it reads", "use a lookup join, which keeps no rows")
+}
+
+// Retention implements Retainer.
 func (*panes) Retention() Retention { return Retention{Bound: BoundByWindow} }
 
 // Retention implements Retainer.

@@ -4,5 +4,6 @@
 // Flink's reserved words (words.go). It also accepts some input that Flink's client refuses: several statements on one
 // line, and a last statement without a semicolon.
 //
-// Reading order: parser.go, lexer.go, expr.go, query.go, ddl.go.
+// Reading order: parser.go, lexer.go, expr.go, query.go, ddl.go. template.go and postgres.go translate what
+// PostgreSQL's clients send.
 package parser

@@ -70,10 +70,16 @@ func (p *parser) infix(x ast.Expr, least int) ast.Expr {
 			return &ast.Quantified{At: p.at(start), X: x, Op: op, All: all, Query: q}
 		}
 		r := p.binds(bind + 1)
+		if bind == bindCompare {
+			x, r = p.untyped(x), p.untyped(r)
+		}
 		return &ast.Binary{At: p.at(start), Op: op, L: x, R: r}
 	}
 	if t.kind != word {
 		return nil
+	}
+	if p.template != nil && least <= bindRange && (p.isWord("ILIKE") || p.isWords("NOT", "ILIKE")) {
+		return p.ilike(x)
 	}
 	switch t.upper {
 	case "OR", "AND":
@@ -179,9 +185,9 @@ func (p *parser) ranged(x ast.Expr, not bool) ast.Expr {
 		if !b.Symmetric {
 			p.accept("ASYMMETRIC")
 		}
-		b.Low = p.binds(bindRange + 1)
+		b.Low = p.untyped(p.binds(bindRange + 1))
 		p.expect("AND")
-		b.High = p.binds(bindRange + 1)
+		b.High = p.untyped(p.binds(bindRange + 1))
 		b.At = p.at(x.Pos())
 		return b
 	case "IN":
@@ -190,6 +196,9 @@ func (p *parser) ranged(x ast.Expr, not bool) ast.Expr {
 			in.Query = p.parenthesizedQuery()
 		} else {
 			in.List, in.Query = p.listOrQuery()
+		}
+		for i, item := range in.List {
+			in.List[i] = p.untyped(item)
 		}
 		in.At = p.at(x.Pos())
 		return in
@@ -263,7 +272,9 @@ func (p *parser) postfix(x ast.Expr) ast.Expr {
 		if chain > MaxChain {
 			p.fail(p.peek(), "more than %d fields or indexes in a row", MaxChain)
 		}
-		switch {
+		switch operand := p.at(x.Pos()); {
+		case p.acceptSymbol("::"):
+			x = p.shortCast(x, operand)
 		case p.acceptSymbol("["):
 			i := p.expr()
 			p.expectSymbol("]", "after the index")
@@ -285,6 +296,8 @@ func (p *parser) primary() ast.Expr {
 	switch t.kind {
 	case number, decimal, float, text, bytes:
 		return p.literal()
+	case parameter:
+		return p.parameter()
 	case quoted:
 		return p.refOrCall()
 	case symbol:
@@ -301,7 +314,7 @@ func (p *parser) primary() ast.Expr {
 		if x := p.wordExpr(t); x != nil {
 			return x
 		}
-		if !reserved[t.upper] || p.ahead(1).isSymbol("(") && !notCalled[t.upper] {
+		if !reserved[t.upper] || p.ahead(1).isSymbol("(") && !notCalled[t.upper] || p.unreserve() {
 			return p.refOrCall()
 		}
 		p.fail(t, "%s is a reserved word and cannot start an expression; to use it as a name, quote it with "+
@@ -468,6 +481,9 @@ func (p *parser) descriptor() ast.Expr {
 // interval reads INTERVAL '1' DAY, INTERVAL -'1 02' DAY TO HOUR, and INTERVAL x DAY, which is x times a day.
 func (p *parser) interval() ast.Expr {
 	start := p.next().start
+	if p.template != nil && p.peek().kind == text && units[p.ahead(1).upper] == "" {
+		return p.spelledInterval(start, p.next().text)
+	}
 	i := &ast.IntervalLiteral{}
 	if p.isSymbol("-") || p.isSymbol("+") {
 		i.Negative = p.next().text == "-"

@@ -18,11 +18,12 @@ const (
 	number           // digits
 	decimal
 	float
-	text    // '…'
-	bytes   // x'…'
-	symbol  // an operator or a bracket
-	hint    // /*+ …
-	hintEnd // */
+	text      // '…'
+	bytes     // x'…'
+	symbol    // an operator or a bracket
+	hint      // /*+ …
+	hintEnd   // */
+	parameter // $1
 )
 
 // token is a piece of the text. Text is without quotes.
@@ -39,6 +40,8 @@ type lexer struct {
 	pos int
 	// inHint says that the text stands between /*+ and */.
 	inHint bool
+	// postgres adds the tokens of a Template.
+	postgres bool
 }
 
 func (l *lexer) next() token {
@@ -53,6 +56,11 @@ func (l *lexer) next() token {
 }
 
 func (l *lexer) scan() token {
+	if l.postgres {
+		if t, ok := l.scanPostgres(); ok {
+			return t
+		}
+	}
 	c := l.src[l.pos]
 	switch {
 	case c == '\'':

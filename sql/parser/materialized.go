@@ -20,8 +20,14 @@ func (p *parser) createMaterializedTable(c created) ast.Statement {
 		}
 	}
 	t.Comment = p.comment()
-	if p.isWord("DISTRIBUTED", "PARTITIONED", "WITH") {
-		p.fail(p.peek(), "%s is not supported for materialized tables: their rows are kept in the state of their job", p.peek().upper)
+	if p.isWord("DISTRIBUTED") {
+		p.fail(p.peek(), "DISTRIBUTED is not supported for materialized tables")
+	}
+	if p.accept("PARTITIONED", "BY") {
+		t.PartitionedBy = p.names("a column's")
+	}
+	if p.accept("WITH") {
+		t.Options = p.options()
 	}
 	s := &ast.CreateMaterializedTable{Table: t}
 	if p.accept("FRESHNESS") {
@@ -29,10 +35,10 @@ func (p *parser) createMaterializedTable(c created) ast.Statement {
 		s.Freshness = p.freshness()
 	}
 	if p.accept("REFRESH_MODE") {
-		if p.expectSymbol("=", ""); p.isWord("FULL") {
-			p.fail(p.peek(), "REFRESH_MODE = FULL is not supported: write CONTINUOUS, or leave the mode out")
+		p.expectSymbol("=", "")
+		if s.Mode = p.acceptOne("CONTINUOUS", "FULL"); s.Mode == "" {
+			p.unexpected("CONTINUOUS or FULL")
 		}
-		p.expect("CONTINUOUS")
 	}
 	p.expect("AS")
 	t.As = p.query()
@@ -63,9 +69,13 @@ func (p *parser) freshness() time.Duration {
 
 func (p *parser) alterMaterializedTable(start ast.Pos) ast.Statement {
 	a := &ast.AlterMaterializedTable{Name: p.name("a table's")}
-	if a.Suspend = p.accept("SUSPEND"); !a.Suspend && !p.accept("RESUME") {
-		p.fail(p.peek(), "ALTER MATERIALIZED TABLE supports only SUSPEND and RESUME; for REFRESH or another query, drop the table and "+
-			"create it again")
+	switch a.Action = p.acceptOne("SUSPEND", "RESUME", "REFRESH", "AS"); {
+	case a.Action == "":
+		p.unexpected("SUSPEND, RESUME, REFRESH or AS")
+	case a.Action == "AS":
+		a.Query = p.query()
+	case p.isWord("PARTITION"):
+		p.fail(p.peek(), "PARTITION is not supported: a materialized table is refreshed as a whole")
 	}
 	if p.isWord("WITH") {
 		p.fail(p.peek(), "WITH is not supported here: the job resumes with the settings that it was created with")

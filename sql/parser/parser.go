@@ -100,6 +100,8 @@ type parser struct {
 	depth int
 	// placeless has all nodes stand nowhere.
 	placeless bool
+	// template is nil unless the statement comes from a PostgreSQL client.
+	template *Template
 }
 
 func newParser(src string) *parser { return &parser{lexer: lexer{src: src}} }
@@ -162,6 +164,9 @@ func (p *parser) next() token {
 	t := p.peek()
 	p.last = t.end
 	p.tokens = slices.Delete(p.tokens, 0, 1)
+	if p.template != nil && t.kind == quoted {
+		p.quoteName(t)
+	}
 	return t
 }
 
@@ -289,7 +294,7 @@ func (p *parser) near(t token, want string) string {
 
 // ident reads a name of one part. what says what it names.
 func (p *parser) ident(what string) string {
-	if t := p.peek(); t.kind == quoted || t.kind == word && !reserved[t.upper] {
+	if t := p.peek(); isIdent(t) || p.unreserve() {
 		return p.next().text
 	}
 	p.unexpected(what + " name")

@@ -59,6 +59,9 @@ func (p *parser) queryFrom(start ast.Pos, with []ast.CTE, first ast.Body) *ast.Q
 
 // rowCount reads a number of rows, which is not negative.
 func (p *parser) rowCount() ast.Expr {
+	if p.peek().kind == parameter {
+		return p.rowCountParameter()
+	}
 	if p.peek().kind != number {
 		p.unexpected("a number of rows")
 	}
@@ -170,7 +173,9 @@ func (p *parser) selectBody() *ast.Select {
 	}
 	if p.accept("GROUP", "BY") {
 		s.GroupByDistinct = p.acceptOne("DISTINCT", "ALL") == "DISTINCT"
-		s.GroupBy = p.groupItems()
+		if s.GroupBy = p.groupItems(); p.template != nil {
+			p.groupByPosition(s)
+		}
 	}
 	if p.accept("HAVING") {
 		s.Having = p.expr()

@@ -202,6 +202,9 @@ func (p *parser) setting() ast.Statement {
 		return &ast.Reset{At: p.at(t.start), Key: key}
 	}
 	p.expectSymbol("=", "after the setting's key")
+	if p.peek().kind == parameter {
+		p.unexpected("a value in single quotes")
+	}
 	value := p.rawOrText()
 	return &ast.Set{At: p.at(t.start), Key: key, Value: value}
 }

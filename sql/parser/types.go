@@ -54,6 +54,9 @@ func (p *parser) baseType() types.Type {
 		return t
 	}
 	p.next()
+	if t, ok := p.postgresType(tok); ok {
+		return t
+	}
 	switch tok.upper {
 	case "DOUBLE":
 		p.accept("PRECISION")
@@ -160,6 +163,11 @@ func (p *parser) zoned(precision int) int {
 
 func (p *parser) timestampType() types.Type {
 	t := types.Type{Kind: types.Timestamp, Precision: p.precision(6, 9)}
+	if start := p.peek().start; p.template != nil && p.accept("WITH", "TIME", "ZONE") {
+		p.rewrite(start, "WITH LOCAL TIME ZONE")
+		t.Kind = types.TimestampLtz
+		return t
+	}
 	if p.isWords("WITH", "TIME", "ZONE") {
 		p.fail(p.peek(), "TIMESTAMP WITH TIME ZONE is not supported; write TIMESTAMP_LTZ(3), an instant shown in the session's zone")
 	}

@@ -59,6 +59,9 @@ func (j *Job) Query(q *ast.Query) (*Query, error) {
 	return query, nil
 }
 
+// Bounded reports whether the input of the query ends.
+func (q *Query) Bounded() bool { return q.node.Bounded() }
+
 // Key returns the columns by which a query updates its rows, such as those of GROUP BY; nil if it has none.
 func (q *Query) Key() []int {
 	if !q.Changes || len(q.node.Unique) == 0 || len(q.node.Unique[0]) == 0 {

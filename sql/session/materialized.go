@@ -14,7 +14,6 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/plan"
-	"github.com/weirstream/weir/sql/session/internal/materialized"
 	"github.com/weirstream/weir/sql/worker"
 )
 
@@ -22,13 +21,14 @@ import (
 type Materializer interface {
 	// MayMaterialize returns nil if the engine really starts the jobs that it is given.
 	MayMaterialize() error
-	// ReadTable reads the latest completed checkpoint. Any goroutine may call it. stale is a warning if the job
-	// has ended.
-	ReadTable(ctx context.Context, r TableRead) (stale string, err error)
+	TableReader
+	// CheckpointTable has the job complete a checkpoint now.
+	CheckpointTable(ctx context.Context, t TableJob) error
 	// SuspendTable ends the job, if it runs, and waits for that. Its checkpoints stay.
 	SuspendTable(ctx context.Context, t TableJob) error
-	// TableCheckpoint returns the location of the last checkpoint of a job that has ended; "" if there is none.
-	TableCheckpoint(ctx context.Context, t TableJob) (string, error)
+	// TableCheckpoint returns the location of the last checkpoint of a table; "" if there is none. id is
+	// catalog.Materialized.ID.
+	TableCheckpoint(ctx context.Context, table, id string) (location string, running bool, err error)
 	// DeleteTable deletes the checkpoints of a job that has ended.
 	DeleteTable(ctx context.Context, t TableJob) error
 }
@@ -39,20 +39,8 @@ type TableJob struct{ Table, Job string }
 // JobName is the name of the jobs of the table.
 func (t TableJob) JobName() string { return JobName("materialized-table_" + t.Table) }
 
-// TableRead asks for the rows of a materialized table.
-type TableRead struct {
-	TableJob
-	// Format is exec.StoreFormat of the table.
-	Format string
-	// Keys are the packed keys of the rows; nil for all rows.
-	Keys [][]byte
-	// Restart is called before each attempt: the rows so far do not count. Add takes rows, which are never empty.
-	Restart func()
-	Add     func(rows []byte) error
-}
-
-// defaultFreshness is Flink's for continuous refresh.
-const defaultFreshness = 3 * time.Minute
+// Flink's defaults: the freshness in each mode, and the one from which the mode is FULL.
+const defaultFreshness, defaultFullFreshness, fullThreshold = 3 * time.Minute, time.Hour, 30 * time.Minute
 
 // refreshSettings are those that the guarantees of a materialized table depend on.
 var refreshSettings = Settings{
@@ -64,6 +52,7 @@ var refreshSettings = Settings{
 
 // refreshDefaults hold unless the session has other values. A read starts again if its checkpoint is deleted.
 var refreshDefaults = Settings{
+	"state.backend.type":                        "runs", // a checkpoint of the heap has all rows, and no index
 	jobconfig.CheckpointPrefix + "incremental":  "true",
 	jobconfig.CheckpointPrefix + "num-retained": "3",
 	jobconfig.CheckpointPrefix + "min-pause":    "0 ms",
@@ -99,6 +88,11 @@ func (s *Session) withSettings(other Settings, f func() error) error {
 
 // settingsOf are the settings of the job of a table.
 func settingsOf(m *catalog.Materialized, name string) Settings {
+	if m.External && m.Full {
+		set := Settings(maps.Clone(m.Settings))
+		set[keyName], set[keyMode] = name, "batch"
+		return set
+	}
 	set := maps.Clone(refreshDefaults)
 	maps.Copy(set, m.Settings)
 	maps.Copy(set, refreshSettings)
@@ -119,11 +113,19 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 		known := jobconfig.Lookup(key)
 		return !Reads(key) && !worker.Reads(key) && !known.In(jobconfig.Job) && known.Refusal == ""
 	})
-	var q *plan.Query
-	if err := s.withSettings(settingsOf(&m, ""), func() (err error) { q, err = s.planned(st.Table.As); return err }); err != nil {
+	path, err := s.Catalog.Path(st.Table.Name)
+	if err != nil {
 		return err
 	}
-	m.Key = q.Key()
+	m.Full, m.External = st.Mode == "FULL", s.Catalog.StoresTables(path[0])
+	if m.Full && st.Freshness == 0 {
+		m.Freshness = defaultFullFreshness
+	}
+	q, err := s.planRefreshed(&m, st.Table.As)
+	if err != nil {
+		return err
+	}
+	m.Key, m.Full = q.Key(), m.Full || st.Mode == "" && m.Freshness >= fullThreshold && q.Bounded()
 	e, err := s.Catalog.NewMaterialized(st.Table, script, storedFields(q.Columns), m)
 	if err != nil {
 		return err
@@ -133,37 +135,82 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 		s.config.Notes(madeNote(false, name))
 		return nil
 	}
-	id, err := s.refresh(ctx, engine, e, "")
+	if m.External {
+		if err := s.Catalog.CreateStorage(e, st.Table); err != nil {
+			return err
+		}
+	}
+	var id string
+	job, err := s.refreshJob(e, "")
 	if err == nil {
+		id, err = s.startRefresh(ctx, engine, e, "", job)
+	}
+	switch {
+	case err != nil && m.External:
+		return errors.Join(err, s.Catalog.DropStorage(e))
+	case err == nil && m.Full:
+		s.config.Notes(fmt.Sprintf("%s; it is computed again every %v", madeNote(true, name), m.Freshness))
+	case err == nil:
 		s.config.Notes(madeNote(true, name) + "; job " + id + " refreshes it")
 	}
 	return err
 }
 
-// refresh starts a job for e, from a checkpoint unless that is empty, and stores e with that job.
-func (s *Session) refresh(ctx context.Context, engine Materializer, e *catalog.Entry, checkpoint string) (id string, err error) {
-	t := TableJob{Table: strings.Join(e.Path, ".")}
-	set := settingsOf(e.Materialized, t.JobName())
+// planRefreshed plans the query of a table as its job does.
+func (s *Session) planRefreshed(m *catalog.Materialized, query *ast.Query) (q *plan.Query, err error) {
+	how := inStream
+	if m.External && m.Full {
+		how = inBatch
+	}
+	defer s.readAs(how)()
+	err = s.withSettings(settingsOf(m, ""), func() (err error) { q, err = s.planned(query); return err })
+	return q, err
+}
+
+// refreshJob plans the job of e. It starts from a checkpoint, unless that is empty.
+func (s *Session) refreshJob(e *catalog.Entry, checkpoint string) (job Job, err error) {
+	set := settingsOf(e.Materialized, TableJob{Table: strings.Join(e.Path, ".")}.JobName())
 	if checkpoint != "" {
 		set[jobconfig.RestorePath] = checkpoint
 	}
-	var job Job
+	if e.Materialized.Full { // the leader plans its next jobs, without this session's temporary tables and functions
+		s = New(s.config)
+	}
 	s.refreshes = true
 	err = s.Catalog.PlanRefresh(e, func(i *ast.Insert) error {
 		return s.withSettings(set, func() (err error) { job, err = s.inserts(e.Text, []*ast.Insert{i}); return err })
 	})
-	if s.refreshes = false; err != nil {
-		return "", err
+	if s.refreshes = false; err == nil && e.Materialized.Full && !job.Bounded {
+		err = errors.New("REFRESH_MODE = FULL needs input that ends: bound the tables of the query, or write CONTINUOUS")
 	}
-	ctx = context.WithoutCancel(ctx) // a job without its table must not be left behind
+	return job, err
+}
+
+// cleanupTime is how long a statement that was canceled may take to record or remove its job.
+const cleanupTime = 10 * time.Second
+
+// startRefresh starts a job, and stores e with it in place of the text old. A bounded job that computes a table again
+// must finish first, so readers see the old rows until then.
+func (s *Session) startRefresh(statement context.Context, engine Materializer, e *catalog.Entry, old string, job Job) (string, error) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(statement)) // a job without its table must not be left behind
+	defer cancel()
+	defer context.AfterFunc(statement, func() { time.AfterFunc(cleanupTime, cancel) })()
+	m := *e.Materialized
+	m.Refreshed = time.Now()
 	x, err := s.config.Engine.Start(ctx, job)
 	if err != nil {
 		return "", err
 	}
-	t.Job = x.ID()
-	jobs := slices.Clone(e.Materialized.Jobs)
+	t, checkpoint := TableJob{strings.Join(e.Path, "."), x.ID()}, job.Settings[jobconfig.RestorePath]
 	obsolete := func(job string) bool { return !strings.Contains(checkpoint, job+"/") }
-	if err := s.Catalog.PutMaterialized(e, append(slices.DeleteFunc(jobs, obsolete), t.Job)); err != nil {
+	if m.Full || old != "" && checkpoint == "" && job.Bounded {
+		err = x.Wait(statement)
+	}
+	if err == nil {
+		m.Jobs = append(slices.DeleteFunc(slices.Clone(m.Jobs), obsolete), t.Job)
+		err = s.Catalog.PutMaterialized(e, old, m)
+	}
+	if err != nil {
 		if left := engine.SuspendTable(ctx, t); left != nil {
 			return "", fmt.Errorf("%w; cancel job %s, which was started for the table: %w", err, t.Job, left)
 		}
@@ -186,17 +233,19 @@ func (s *Session) deleteCheckpoints(ctx context.Context, engine Materializer, ta
 
 // findMaterialized finds a materialized table, and its job.
 func (s *Session) findMaterialized(name ast.Name) (*catalog.Entry, TableJob, error) {
-	e, err := s.Catalog.Find(name)
+	path, err := s.Catalog.Path(name)
 	if err != nil {
 		return nil, TableJob{}, err
 	}
-	if e.Materialized == nil || len(e.Materialized.Jobs) == 0 {
-		return nil, TableJob{}, ast.Errorf(name, "%s is not a materialized table", name.Last())
+	e, err := s.Catalog.Materialized(path)
+	if e == nil {
+		_, missing := s.Catalog.Find(name)
+		return nil, TableJob{}, cmp.Or[error](err, missing, ast.Errorf(name, "%s is not a materialized table", name.Last()))
 	}
 	return e, TableJob{strings.Join(e.Path, "."), e.Materialized.Job()}, nil
 }
 
-func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializedTable) error {
+func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializedTable, script string) error {
 	engine, err := s.refresher(st)
 	if err != nil {
 		return err
@@ -205,21 +254,103 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 	if err != nil {
 		return err
 	}
-	if st.Suspend {
-		if err = engine.SuspendTable(ctx, t); err == nil {
-			s.config.Notes("materialized table " + st.Name.Last() + " is suspended")
+	var note string
+	switch m := *e.Materialized; {
+	case m.Full && (st.Action == "SUSPEND" || st.Action == "RESUME"):
+		if note, m.Suspended = "is resumed", st.Action == "SUSPEND"; m.Suspended {
+			note = "is suspended"
 		}
+		err = s.Catalog.PutMaterialized(e, e.Text, m)
+	case st.Action == "SUSPEND":
+		note, err = "is suspended", suspendMaterialized(ctx, engine, t, m.ID)
+	case st.Action == "RESUME":
+		note, err = s.resumeMaterialized(ctx, engine, e, t)
+	case st.Action == "REFRESH":
+		note, err = "is refreshed", s.refreshMaterialized(ctx, engine, e, t)
+	default:
+		note, err = s.redefineMaterialized(ctx, engine, e, t, st.Query, script)
+	}
+	if err == nil {
+		s.config.Notes("materialized table " + st.Name.Last() + " " + note)
+	}
+	return err
+}
+
+// suspendMaterialized returns once readers see that the job has ended. The leader records that after it reports it.
+func suspendMaterialized(ctx context.Context, engine Materializer, t TableJob, id string) error {
+	const pause = 20 * time.Millisecond
+	if err := engine.SuspendTable(ctx, t); err != nil {
 		return err
 	}
-	checkpoint, err := engine.TableCheckpoint(ctx, t)
+	for began := time.Now(); time.Since(began) < cleanupTime; time.Sleep(pause) {
+		if _, running, err := engine.TableCheckpoint(ctx, t.Table, id); err != nil || !running {
+			break
+		}
+	}
+	return nil
+}
+
+func (s *Session) resumeMaterialized(ctx context.Context, engine Materializer, e *catalog.Entry, t TableJob) (note string, err error) {
+	checkpoint, running, err := engine.TableCheckpoint(ctx, t.Table, e.Materialized.ID)
+	if err != nil {
+		return "", err
+	} else if running {
+		return "", fmt.Errorf("materialized table %s is not suspended: job %s refreshes it", t.Table, t.Job)
+	}
+	job, err := s.refreshJob(e, checkpoint)
+	if err != nil {
+		return "", err
+	}
+	id, err := s.startRefresh(ctx, engine, e, e.Text, job)
+	return "is resumed; job " + id + " refreshes it", err
+}
+
+// refreshMaterialized computes a table of bounded input again. The job of another table takes a checkpoint.
+func (s *Session) refreshMaterialized(ctx context.Context, engine Materializer, e *catalog.Entry, t TableJob) error {
+	job, err := s.refreshJob(e, "")
 	if err != nil {
 		return err
 	}
-	id, err := s.refresh(ctx, engine, e, checkpoint)
-	if err == nil {
-		s.config.Notes("materialized table " + st.Name.Last() + " is resumed; job " + id + " refreshes it")
+	if job.Bounded {
+		_, err = s.recompute(ctx, engine, e, e.Text, t, job)
+		return err
 	}
-	return err
+	if _, running, err := engine.TableCheckpoint(ctx, t.Table, e.Materialized.ID); err != nil {
+		return err
+	} else if !running {
+		return fmt.Errorf("materialized table %s is suspended, and its input has no end: RESUME it", t.Table)
+	}
+	return engine.CheckpointTable(ctx, t)
+}
+
+func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer, old *catalog.Entry, t TableJob, query *ast.Query,
+	script string) (note string, err error) {
+	q, err := s.planRefreshed(old.Materialized, query)
+	if err != nil {
+		return "", err
+	}
+	e, err := s.Catalog.RedefineMaterialized(old, query, script, storedFields(q.Columns), q.Key())
+	if err != nil {
+		return "", err
+	}
+	job, err := s.refreshJob(e, "")
+	if err != nil {
+		return "", err
+	}
+	id, err := s.recompute(ctx, engine, e, old.Text, t, job)
+	return "is changed; job " + id + " computes it from scratch", err
+}
+
+// recompute replaces the job t by one without state.
+func (s *Session) recompute(ctx context.Context, engine Materializer, e *catalog.Entry, old string, t TableJob, job Job) (string, error) {
+	if err := engine.SuspendTable(ctx, t); err != nil {
+		return "", err
+	}
+	id, err := s.startRefresh(ctx, engine, e, old, job)
+	if err != nil && !e.Materialized.Full {
+		err = fmt.Errorf("materialized table %s is suspended, with its previous query: %w", t.Table, err)
+	}
+	return id, err
 }
 
 func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
@@ -231,14 +362,12 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 	if err != nil {
 		return err
 	}
-	if e, err := s.Catalog.Entry(path); err != nil {
-		return err
-	} else if e == nil && d.IfExists {
-		s.config.Notes("there is no materialized table " + d.Name.Last())
-		return nil
-	}
 	e, t, err := s.findMaterialized(d.Name)
 	if err != nil {
+		if other, unknown := s.Catalog.Entry(path); other == nil && unknown == nil && d.IfExists {
+			s.config.Notes("there is no materialized table " + d.Name.Last())
+			return nil
+		}
 		return err
 	}
 	if err := engine.SuspendTable(ctx, t); err != nil {
@@ -250,51 +379,4 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 	s.deleteCheckpoints(ctx, engine, t.Table, e.Materialized.Jobs)
 	s.config.Notes("materialized table " + d.Name.Last() + " is dropped")
 	return nil
-}
-
-// snapshots are the materialized tables that one statement reads.
-type snapshots map[TableJob]*materialized.Snapshot
-
-func (all snapshots) close() {
-	for _, s := range all {
-		s.Close()
-	}
-}
-
-// connectMaterialized returns the connector of a materialized table; nil for another table.
-func (s *Session) connectMaterialized(path []string, def *ast.CreateTable) (plan.Connector, error) {
-	m, err := catalog.MaterializedOf(def)
-	switch {
-	case m == nil || err != nil:
-		return nil, err
-	case s.refreshes && len(m.Jobs) == 0:
-		return materialized.Sink{Key: m.Key}, nil
-	case def.As == nil || len(m.Jobs) == 0:
-		return nil, errors.New("the connector 'materialized' is internal: write CREATE MATERIALIZED TABLE")
-	}
-	engine, err := s.materializer()
-	if err != nil {
-		return nil, err
-	}
-	t, warn := TableJob{strings.Join(path, "."), m.Job()}, s.config.Dropped
-	if s.snapshots[t] == nil {
-		fetch := func(ctx context.Context, format string, keys [][]byte, restart func(), add func([]byte) error) error {
-			stale, err := engine.ReadTable(ctx, TableRead{TableJob: t, Format: format, Keys: keys, Restart: restart, Add: add})
-			if stale != "" && warn != nil {
-				warn(stale)
-			}
-			return err
-		}
-		s.snapshots[t] = materialized.NewSnapshot(def, m.Key, fetch)
-	}
-	return s.snapshots[t], nil
-}
-
-// refuseSnapshots returns an error if the statement reads a materialized table. what has to follow the table's changes.
-func (s *Session) refuseSnapshots(what string) error {
-	if len(s.snapshots) == 0 {
-		return nil
-	}
-	first := slices.MinFunc(slices.Collect(maps.Keys(s.snapshots)), func(a, b TableJob) int { return strings.Compare(a.Table, b.Table) })
-	return fmt.Errorf("reading the materialized table %s is not supported in %s: only a SELECT that ends can read it", first.Table, what)
 }

@@ -24,18 +24,11 @@ import (
 
 // query runs a SELECT, and shows its rows as they come.
 func (s *Session) query(ctx context.Context, q *ast.Query) error {
-	set, err := s.planning()
-	if err != nil {
-		return err
-	}
-	j := plan.NewJob(s.Catalog, set)
-	planned, err := j.Query(q)
-	if err != nil {
-		return err
-	}
 	shown := &shown{}
-	j.To(planned, "result", shown)
-	job, err := s.build(j, "query", q)
+	job, planned, err := s.queryJob(q, shown, inQuery)
+	if err == nil && !job.Bounded && len(s.snapshots) > 0 && !strings.EqualFold(s.Settings[keyMode], "batch") {
+		job, planned, err = s.queryJob(q, shown, inStream)
+	}
 	if err != nil {
 		return err
 	}
@@ -53,6 +46,22 @@ func (s *Session) query(ctx context.Context, q *ast.Query) error {
 	}
 	shown.close()
 	return errors.Join(err, shown.out.End(err))
+}
+
+func (s *Session) queryJob(q *ast.Query, to *shown, r reading) (Job, *plan.Query, error) {
+	defer s.readAs(r)()
+	set, err := s.planning()
+	if err != nil {
+		return Job{}, nil, err
+	}
+	j := plan.NewJob(s.Catalog, set)
+	planned, err := j.Query(q)
+	if err != nil {
+		return Job{}, nil, err
+	}
+	j.To(planned, "result", to)
+	job, err := s.build(j, "query", q)
+	return job, planned, err
 }
 
 // build makes the job of planned queries.
@@ -73,9 +82,6 @@ func (s *Session) build(j *plan.Job, name string, statements ...ast.Node) (Job, 
 	}
 	for _, n := range graph.Graph().Nodes {
 		job.Bounded = job.Bounded && (n.Source == nil || n.Source.Bounded)
-	}
-	if err := s.refuseSnapshots("a query of an unbounded table"); err != nil && !job.Bounded {
-		return Job{}, err
 	}
 	return job, s.review(&job, j, statements)
 }
@@ -131,6 +137,7 @@ func (s *Session) inserted(inserts []*ast.Insert) (*plan.Job, []string, error) {
 	}
 	j := plan.NewJob(s.Catalog, set)
 	j.Names = s.config.Names
+	defer s.readAs(jobReading(set))()
 	var tables []string
 	for _, i := range inserts {
 		if err := j.Insert(i); err != nil {
@@ -145,7 +152,7 @@ func (s *Session) inserted(inserts []*ast.Insert) (*plan.Job, []string, error) {
 	if len(inserts) == 0 {
 		return nil, nil, errors.New("the statement set has no INSERT")
 	}
-	return j, tables, s.refuseSnapshots("an INSERT, or in another materialized table")
+	return j, tables, nil
 }
 
 // inserts makes the job of one or several INSERTs.
@@ -301,6 +308,9 @@ func (s *Session) explain(ctx context.Context, e *ast.Explain, script string) er
 	if slices.Contains(e.Details, "ANALYZE") {
 		return s.analyze(ctx, e, j, changelog)
 	}
+	if _, isQuery := e.Statement.(*ast.QueryStatement); !isQuery {
+		defer s.readAs(jobReading(set))()
+	}
 	text := ""
 	switch st := e.Statement.(type) {
 	case *ast.QueryStatement:
@@ -360,7 +370,7 @@ func Replay(name, script string, names map[string]string) (*stream.Job, error) {
 	var c capture
 	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1), keyStreamingVersion: strconv.Itoa(plan.StreamingV1)}
 	s := New(Config{Store: catalog.NewMemory(), Engine: &c, Settings: settings, Names: names, AllowSecret: writtenIn(script)})
-	s.refreshes = true
+	s.refreshes, s.readable = true, TablesRead(script)
 	if err := s.Run(context.Background(), script); err != nil {
 		return nil, s.withOutage(err)
 	}

@@ -120,8 +120,12 @@ type Session struct {
 
 	unresolved error // about the first secret that the current statement could not resolve
 
-	snapshots snapshots // of the current statement
-	refreshes bool      // the job that is being planned may be that of a materialized table
+	snapshots     snapshots // of the current statement
+	refreshes     bool      // the job that is being planned may be that of a materialized table
+	reading       reading
+	readable      []string                                    // in Replay: the materialized tables that the job may read
+	definitions   map[string]definition                       // of lookups, by the names that they were written with
+	parameterType func(*ast.Parameter, types.Type) types.Type // during Describe
 }
 
 // New makes a session.
@@ -136,6 +140,7 @@ func New(c Config) *Session {
 		c.Started = func(string, bool) {}
 	}
 	s := &Session{config: c, Settings: Settings{}, initial: maps.Clone(c.Settings), snapshots: snapshots{}}
+	s.definitions = map[string]definition{}
 	maps.Copy(s.Settings, c.Settings)
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
 	s.Catalog.Check, s.Catalog.Redefine, s.Catalog.Warn = s.checkTable, c.Redefine, s.warn
@@ -149,7 +154,7 @@ func New(c Config) *Session {
 func (s *Session) planning() (plan.Settings, error) {
 	set, err := s.Settings.plan()
 	set.Catalog, set.Database = s.Catalog.Current()
-	set.Functions = s.function
+	set.Functions, set.ParameterType = s.function, s.parameterType
 	set.StreamingVersion = cmp.Or(set.StreamingVersion, s.defaultStreamingVersion())
 	set.Now = func() time.Time { return timeservice.Wall{}.Now().Std() }
 	return set, err
@@ -187,6 +192,7 @@ func (s *Session) Run(ctx context.Context, script string) error {
 // Execute runs one statement of a script.
 func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) error {
 	s.ignored, s.unresolved, s.snapshots = nil, nil, snapshots{}
+	clear(s.definitions) // the statement may change what a name means
 	defer s.snapshots.close()
 	defer s.workers.Release()
 	err := s.execute(ctx, p.Statement, script)
@@ -216,7 +222,7 @@ func (s *Session) execute(ctx context.Context, st ast.Statement, script string) 
 	case *ast.CreateMaterializedTable:
 		return s.createMaterialized(ctx, st, script)
 	case *ast.AlterMaterializedTable:
-		return s.alterMaterialized(ctx, st)
+		return s.alterMaterialized(ctx, st, script)
 	case *ast.Drop:
 		if st.Kind == ast.MaterializedTable {
 			return s.dropMaterialized(ctx, st)

@@ -139,6 +139,7 @@ var retractedQueries = map[string]string{
 	"temporal join":   "SELECT a.id, u.s FROM a JOIN upserts FOR SYSTEM_TIME AS OF a.ts AS u ON a.id = u.id",
 	"lookup":          "SELECT c.id, d.s FROM changes c JOIN b FOR SYSTEM_TIME AS OF c.pt AS d ON c.k = d.id",
 	"materializer":    "INSERT INTO target SELECT k, s FROM changes",
+	"mirrored rows":   "SELECT * FROM mirrored",
 	"stored rows":     "INSERT INTO stored SELECT id, s FROM changes",
 }
 
@@ -239,14 +240,14 @@ func parse(t *testing.T, text string) ast.Statement {
 //   - a and b are append-only. versions is too, and has a primary key.
 //   - changes retracts each row after liveRows others, and upserts deletes it by key.
 //   - growing and keyed are the same kinds of changelog, but retract nothing.
-//   - target takes upserts, and stored is a materialized table.
+//   - target takes upserts, and stored and mirrored are materialized tables.
 type catalog struct{ in *input }
 
 func (c catalog) Relation(name ast.Name, _ []ast.Hint) (*plan.Relation, error) {
 	n := name.Last()
 	columns := "id BIGINT NOT NULL, k BIGINT, hot BIGINT, s STRING, ts TIMESTAMP(3), pt AS PROCTIME(), WATERMARK FOR ts AS ts"
 	kind := map[string]plan.Changelog{"changes": plan.Retracts, "growing": plan.Retracts, "upserts": plan.Upserts, "keyed": plan.Upserts}[n]
-	if n == "target" || n == "stored" {
+	if n == "target" || n == "stored" || n == "mirrored" {
 		columns = "id BIGINT NOT NULL, s STRING"
 	}
 	if kind == plan.Upserts || n == "versions" || n == "target" {
@@ -258,7 +259,7 @@ func (c catalog) Relation(name ast.Name, _ []ast.Hint) (*plan.Relation, error) {
 	}
 	t := table{c.in, kind, n == "changes" || n == "upserts"}
 	relation := &plan.Relation{Path: []string{n}, Table: all[0].Statement.(*ast.CreateTable), Connector: t}
-	if n == "stored" {
+	if n == "stored" || n == "mirrored" {
 		relation.Connector = storedTable{t}
 	}
 	return relation, nil
@@ -268,6 +269,19 @@ type storedTable struct{ table }
 
 func (storedTable) Write(plan.Write) (*plan.Sink, error) {
 	return &plan.Sink{Changelog: plan.Retracts, Stored: true}, nil
+}
+
+// Scan gives each id a bucket with one row of nulls, and empties it after liveRows others.
+func (t storedTable) Scan() (*plan.Scan, error) {
+	buckets := source[column.Batch]{t.in, func(from, to int64, emit func(*column.Batch, flow.Time)) {
+		b := column.Builder{Types: []types.Type{bigint, types.Of(types.Varbinary)}}
+		for id := from; id < to; id++ {
+			b.Row(operators.Insert, id, "\x02\x03\x02")
+			b.Row(operators.Insert, id-liveRows, "")
+		}
+		emit(&b.Batch, flow.MinTime)
+	}}
+	return &plan.Scan{Mirrored: true, Source: func([]plan.Column) (connectors.Source[column.Batch], error) { return buckets, nil }}, nil
 }
 
 type table struct {

@@ -10,16 +10,14 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-func tablePath(job, table string) string { return jobPath(job) + "/tables/" + url.PathEscape(table) }
-
 // ReadTable reads a materialized table from the last completed checkpoint of its job, and returns that checkpoint. It
 // calls rows for each part of them. After an error they are incomplete.
 func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
-	query := url.Values{"format": {q.Format}}
+	query := url.Values{"id": {q.ID}, "filter": {q.Filter}}
 	for _, key := range q.Keys {
 		query.Add("key", base64.RawURLEncoding.EncodeToString(key))
 	}
-	a, err := c.open(ctx, Request{Method: "GET", Path: tablePath(q.Job, q.Table), Query: query, Repeatable: true}, 0)
+	a, err := c.open(ctx, Request{Method: "GET", Path: "/weir/v1/tables/" + url.PathEscape(q.Table), Query: query, Repeatable: true}, 0)
 	if err != nil {
 		return at, err
 	}
@@ -45,5 +43,5 @@ func (c *Client) ReadTable(ctx context.Context, q web.TableQuery, rows func([]by
 
 // DeleteTable deletes the checkpoints of a materialized table's job, which must have ended.
 func (c *Client) DeleteTable(ctx context.Context, job, table string) error {
-	return c.insist(ctx, Request{Method: "DELETE", Path: tablePath(job, table)}, nil)
+	return c.insist(ctx, Request{Method: "DELETE", Path: jobPath(job) + "/tables/" + url.PathEscape(table)}, nil)
 }

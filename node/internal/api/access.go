@@ -147,6 +147,25 @@ func (a *Access) authorizeSecrets(ctx context.Context, program string, params ma
 	return nil
 }
 
+// authorizeTables checks the materialized tables that a job reads, and records each decision.
+func (a *Access) authorizeTables(ctx context.Context, names []string) error {
+	u, ok := security.UserOf(ctx)
+	if !ok {
+		return nil
+	}
+	for _, name := range names {
+		e := security.Event{User: u.Name, Method: u.Method, From: a.Address, Request: "job sql", Status: http.StatusOK}
+		e.Permission = security.Permission{Action: security.Use, Kind: security.Table, Name: name}
+		if err := a.Guard.Authorize(u, e.Permission, nil); err != nil {
+			e.Status, e.Reason = http.StatusForbidden, err.Error()
+			a.Guard.Record(e)
+			return &web.Forbidden{Text: err.Error()}
+		}
+		a.Guard.Record(e)
+	}
+	return nil
+}
+
 // AuthorizeFunction decides whether the user of ctx may run own code in a function worker. That takes the right to
 // upload a program.
 func (a *Access) AuthorizeFunction(ctx context.Context, request string) error {

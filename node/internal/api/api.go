@@ -1,6 +1,8 @@
 package api
 
 import (
+	"sync"
+
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/node/internal/engine"
 	"github.com/weirstream/weir/node/internal/host"
@@ -47,6 +49,9 @@ type API struct {
 	*submissions
 	*stored
 	*telemetry
+
+	extend   sync.Once
+	extended web.Cluster
 }
 
 // Package web finds these by type assertions, so a missing method would only show as a missing route.

@@ -11,12 +11,16 @@ import (
 type SQL struct {
 	// Extend returns the API with the routes of SQL.
 	Extend func(*API) web.Cluster
+	// StartSchedule starts refreshing materialized tables, until the process ends.
+	StartSchedule func(*API)
 	// OpenGateway starts the SQL gateway, which ends with the process.
 	OpenGateway func(*API) error
 	// OpenPostgres starts the server of PostgreSQL's wire protocol, which ends with the process.
 	OpenPostgres func(*API) error
 	// RunsWorkers reports whether a script creates functions that run code of the user.
 	RunsWorkers func(script string) bool
+	// TablesRead lists the materialized tables that a script reads.
+	TablesRead func(script string) []string
 	// Files are the digests of the uploaded files that the functions of a script need.
 	Files func(script string) []string
 	// DecodeState reads the state of SQL operators. If it is nil, that state is shown unread.
@@ -32,18 +36,25 @@ var sql = SQL{
 	OpenPostgres: func(*API) error {
 		return errors.New("weir.postgres.port is set, and this binary has no SQL: build it with -tags weir_lean,weir_sql")
 	},
-	RunsWorkers: func(string) bool { return false },
-	Files:       func(string) []string { return nil },
+	StartSchedule: func(*API) {},
+	RunsWorkers:   func(string) bool { return false },
+	TablesRead:    func(string) []string { return nil },
+	Files:         func(string) []string { return nil },
 }
 
 // RegisterSQL must be called from an init function.
 func RegisterSQL(s SQL) { sql = s }
 
 // Cluster is the API with the optional features of this binary.
-func (a *API) Cluster() web.Cluster { return sql.Extend(a) }
+func (a *API) Cluster() web.Cluster {
+	a.extend.Do(func() { a.extended = sql.Extend(a) })
+	return a.extended
+}
 
-// OpenGateway starts the SQL gateway and PostgreSQL's protocol, if the settings ask for them.
+// OpenGateway starts the SQL gateway and PostgreSQL's protocol, if the settings ask for them, and the schedule of
+// materialized tables. All are clients of the node's HTTP server.
 func (a *API) OpenGateway() error {
+	sql.StartSchedule(a)
 	if a.Set.PostgresPort != 0 {
 		if err := sql.OpenPostgres(a); err != nil {
 			return err

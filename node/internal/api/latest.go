@@ -10,15 +10,21 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
+// ConfirmRecords fails unless this node leads. The records then have every change that was complete before the call.
+// The index changes with them.
+func (a *stored) ConfirmRecords(ctx context.Context) (index uint64, err error) {
+	if err := a.meta.ConfirmLeading(ctx); err != nil {
+		return 0, err
+	}
+	return a.meta.Records.Index(), nil
+}
+
 // LatestCheckpoint returns the place of the checkpoint that a recovery of a job would restore at least; "" if it has
 // none. state is empty for a job that has left the records, and whose checkpoints are still in the store. Across all
-// leaders, a later call never returns an older checkpoint.
-func (a *stored) LatestCheckpoint(ctx context.Context, job string) (place string, state web.JobState, err error) {
+// leaders, a later call after ConfirmRecords never returns an older checkpoint.
+func (a *stored) LatestCheckpoint(job string) (place string, state web.JobState, err error) {
 	if checkpoint.CheckName(job) != nil || strings.Contains(job, "/") {
 		return "", "", web.Invalidf("%.80q is not a job id", job)
-	}
-	if err := a.meta.ConfirmLeading(ctx); err != nil {
-		return "", "", err
 	}
 	j, known := a.meta.Records.Job(flow.JobID(job))
 	switch n := len(j.Checkpoints); {

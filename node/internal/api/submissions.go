@@ -84,6 +84,11 @@ func (a *submissions) given(ctx context.Context, s web.Submission) (registry.Job
 			return job, nil, err
 		}
 	}
+	if job.Name == registry.SQL {
+		if err := a.access.authorizeTables(ctx, sql.TablesRead(params["script"])); err != nil {
+			return job, nil, err
+		}
+	}
 	return job, params, a.access.authorizeSecrets(ctx, job.Name, params)
 }
 

@@ -1,8 +1,14 @@
-// Package pgwire serves SQL sessions over PostgreSQL's wire protocol: simple queries, errors, cancellation, TLS and
-// passwords. The dialect stays Flink's. The package decides nothing about access: its Gate does.
+// Package pgwire serves SQL sessions over PostgreSQL's wire protocol. The dialect is Flink's, with the additions of
+// parser.Postgres. Queries of the system catalogs go to package pgcatalog. The package decides nothing about access:
+// its Gate does.
 //
-// Reading order: server.go, login.go, query.go, output.go. Each connection has one goroutine. Invariants:
+// Reading order: server.go, login.go, messages.go, statement.go, portal.go. commands.go and settings.go are the
+// statements that concern the connection, catalog.go shows the tables, and input.go and output.go convert values.
 //
-//	I1  No statement runs unless the Gate has just admitted it.
+// Each connection has one goroutine, and one more for each query that runs as a job. Invariants:
+//
+//	I1  No statement is planned or run unless the Gate has admitted it since the last ReadyForQuery.
 //	I2  A server with TLS asks for no password, and runs nothing, on a plain connection.
+//	I3  An argument is parsed as a value of its type. Only a constant made from that value reaches the statement.
+//	I4  Rows have the columns that the client was told of, or the statement fails.
 package pgwire

@@ -1,26 +1,28 @@
 package pgwire
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/session"
 )
 
-// parameters are what clients ask of a server before they send anything.
-var parameters = [][2]string{
-	{"server_version", "15.0 (Weir)"}, {"server_encoding", "UTF8"}, {"client_encoding", "UTF8"}, {"DateStyle", "ISO, MDY"},
-	{"TimeZone", "UTC"}, {"integer_datetimes", "on"}, {"standard_conforming_strings", "on"},
-}
+// protocolOption begins the names of startup parameters that extend the protocol.
+const protocolOption = "_pq_."
 
 // start reads the messages that begin a connection, and reports whether the client has logged in.
 func (c *conn) start(ctx context.Context) bool {
@@ -62,7 +64,11 @@ func (c *conn) start(ctx context.Context) bool {
 }
 
 func (c *conn) login(ctx context.Context, m *pgproto3.StartupMessage, state *tls.ConnectionState) bool {
-	if m.ProtocolVersion != pgproto3.ProtocolVersion30 && c.send(&pgproto3.NegotiateProtocolVersion{}) != nil {
+	options := slices.Sorted(maps.Keys(m.Parameters))
+	options = slices.DeleteFunc(options, func(name string) bool { return !strings.HasPrefix(name, protocolOption) })
+	// The field has the major version too: libpq insists on it.
+	offer := &pgproto3.NegotiateProtocolVersion{NewestMinorProtocol: pgproto3.ProtocolVersion30, UnrecognizedOptions: options}
+	if (m.ProtocolVersion != pgproto3.ProtocolVersion30 || len(options) > 0) && c.send(offer) != nil {
 		return false
 	}
 	shown := Credentials{User: m.Parameters["user"], From: c.socket.RemoteAddr().String(), TLS: state}
@@ -88,28 +94,36 @@ func (c *conn) login(ctx context.Context, m *pgproto3.StartupMessage, state *tls
 	}
 	cfg.Settings = session.Settings{jobconfig.RuntimeMode: "batch"} // the protocol cannot retract a row
 	cfg.Detach, cfg.Notes, cfg.Unused, cfg.Dropped = true, c.notice, c.notice, c.notice
-	cfg.Output = func(s session.Settings, _ bool) (results.Output, error) {
-		c.result = &output{conn: c, zone: s.Zone()}
-		return c.result, nil
+	cfg.Output = func(session.Settings, bool) (results.Output, error) { return c.output, nil }
+	cfg.Started = func(_ string, query bool) {
+		if query && c.output.started != nil {
+			close(c.output.started)
+		}
 	}
 	key := make([]byte, 8)
 	_, _ = rand.Read(key) // it never fails
 	key[0] &= 0x7f        // clients take the first half for a process id
-	c.session, c.admit, c.key = session.New(cfg), admit, string(key)
-	c.backend.SetMaxBodyLen(maxMessage)
-	welcome := []pgproto3.BackendMessage{&pgproto3.AuthenticationOk{}}
-	for _, p := range parameters {
-		welcome = append(welcome, &pgproto3.ParameterStatus{Name: p[0], Value: p[1]})
+	c.config, c.admit, c.key, c.user, c.database = cfg, admit, string(key), shown.User, cmp.Or(m.Parameters["database"], shown.User)
+	c.status, c.statements, c.portals, c.codecs = idle, map[string]*statement{}, map[string]*portal{}, pgtype.NewMap()
+	if err := c.configure(m.Parameters); err != nil {
+		c.fail("FATAL", sqlState(err), err)
+		return false
 	}
-	welcome = append(welcome, &pgproto3.BackendKeyData{ProcessID: binary.BigEndian.Uint32(key), SecretKey: key[4:]}, ready())
-	return c.send(welcome...) == nil && c.socket.SetReadDeadline(time.Time{}) == nil
+	c.backend.SetMaxBodyLen(maxMessage)
+	err = c.queue(&pgproto3.AuthenticationOk{}, &pgproto3.BackendKeyData{ProcessID: binary.BigEndian.Uint32(key), SecretKey: key[4:]})
+	return err == nil && c.ready() == nil && c.socket.SetReadDeadline(time.Time{}) == nil
+}
+
+func (c *conn) newSession() {
+	c.session = session.New(c.config)
+	c.readSession()
 }
 
 // cancel ends the statement of the connection with this key, if it runs one.
 func (s *server) cancel(key string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if cancel := s.running[key]; cancel != nil {
-		cancel()
+	if c, ok := s.conns.Load(key); ok {
+		if cancel := c.(*conn).running.Load(); cancel != nil {
+			(*cancel)()
+		}
 	}
 }

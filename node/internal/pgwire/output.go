@@ -1,20 +1,25 @@
 package pgwire
 
 import (
+	"cmp"
+	"context"
+	"encoding/binary"
 	"encoding/hex"
-	"errors"
+	"math"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/types"
 )
 
-var errChanges = errors.New("a result that updates its rows is not supported here: RESET 'execution.runtime-mode', or create a " +
+var errChanges = errorf("0A000", "a result that updates its rows is not supported here: RESET 'execution.runtime-mode', or create a "+
 	"materialized table")
 
 // oids are the PostgreSQL types of columns. All others are text.
@@ -26,66 +31,151 @@ var oids = map[types.Kind]uint32{
 	types.Array: pgtype.JSONOID, types.Map: pgtype.JSONOID, types.Multiset: pgtype.JSONOID, types.Row: pgtype.JSONOID,
 }
 
-// output sends one result in the text format: results.Output.
+func oidOf(t types.Type) uint32 {
+	if t.Kind == types.Varchar && t.Length > 0 && t.Length <= maxVarchar {
+		return pgtype.VarcharOID
+	}
+	return cmp.Or(oids[t.Kind], pgtype.TextOID)
+}
+
+// Limits of PostgreSQL's types: the length of a varchar, and the digits of a second.
+const maxVarchar, maxPrecision = 10 << 20, 6
+
+func columnsOf(fields []types.Field) (columns []pgcatalog.Column) {
+	for _, f := range fields {
+		c := pgcatalog.Column{Name: f.Name, Comment: f.Comment, OID: oidOf(f.Type), Modifier: -1, NotNull: f.Type.NotNull}
+		switch c.OID {
+		case pgtype.VarcharOID:
+			c.Modifier = pgcatalog.LengthModifier(f.Type.Length)
+		case pgtype.NumericOID:
+			c.Modifier = pgcatalog.NumericModifier(f.Type.Precision, f.Type.Scale)
+		case pgtype.TimeOID, pgtype.TimestampOID, pgtype.TimestamptzOID:
+			c.Modifier = int32(min(f.Type.Precision, maxPrecision))
+		}
+		columns = append(columns, c)
+	}
+	return columns
+}
+
+func description(columns []pgcatalog.Column, f formats) pgproto3.BackendMessage {
+	if columns == nil {
+		return &pgproto3.NoData{}
+	}
+	m := &pgproto3.RowDescription{}
+	for i, c := range columns {
+		m.Fields = append(m.Fields, pgproto3.FieldDescription{
+			Name: []byte(cString(c.Name)), DataTypeOID: c.OID, DataTypeSize: pgcatalog.TypeSize(c.OID), TypeModifier: c.Modifier, Format: f.of(i),
+		})
+	}
+	return m
+}
+
+// output encodes one result: results.Output.
 type output struct {
-	conn  *conn
-	zone  *time.Location
-	types []types.Type
-	rows  int
+	formats formats
+	zone    *time.Location
+	fields  []types.Field
+	columns []pgcatalog.Column
+	rows    []row
+
+	// The job of a query sends to batches instead of adding to rows. err is set before done is closed.
+	ctx           context.Context
+	batches       chan []row
+	started, done chan struct{}
+	err           error
 }
 
 func (o *output) Begin(fields []types.Field, changes bool) error {
 	if changes {
 		return errChanges
 	}
-	var m pgproto3.RowDescription
-	for _, f := range fields {
-		oid, known := oids[f.Type.Kind]
-		if !known {
-			oid = pgtype.TextOID
-		}
-		o.types = append(o.types, f.Type)
-		field := pgproto3.FieldDescription{Name: []byte(cString(f.Name)), DataTypeOID: oid, DataTypeSize: -1, TypeModifier: -1}
-		m.Fields = append(m.Fields, field)
-	}
-	return o.conn.send(&m)
+	o.fields, o.columns = fields, columnsOf(fields)
+	return nil
 }
 
-func (o *output) Rows(b *column.Batch) error {
-	var rows []pgproto3.BackendMessage
+func (o *output) Rows(b *column.Batch) (err error) {
+	var rows []row
 	for _, i := range b.Selected() {
-		row := &pgproto3.DataRow{Values: make([][]byte, len(o.types))}
-		for k, v := range b.Values(o.types, int(i)) {
-			if v != nil {
-				row.Values[k] = []byte(o.text(o.types[k], v))
+		r := make(row, len(o.fields))
+		for k, f := range o.fields {
+			switch v := b.Columns[k].Value(f.Type, int(i)); {
+			case v == nil:
+			case o.formats.of(k) == pgproto3.TextFormat:
+				r[k] = []byte(o.text(o.columns[k].OID, f.Type, v))
+			default:
+				if r[k], err = o.binary(o.columns[k].OID, f.Type, v); err != nil {
+					return err
+				}
 			}
 		}
-		rows = append(rows, row)
+		rows = append(rows, r)
 	}
-	o.rows += len(rows)
-	return o.conn.send(rows...)
+	if o.batches == nil {
+		o.rows = append(o.rows, rows...)
+		return nil
+	}
+	select {
+	case o.batches <- rows:
+		return nil
+	case <-o.ctx.Done():
+		return o.ctx.Err()
+	}
 }
 
 func (o *output) End(error) error { return nil }
 
+const timestampLayout = "2006-01-02 15:04:05.999999"
+
 // text is a value as PostgreSQL writes it.
-func (o *output) text(t types.Type, v types.Value) string {
-	switch oids[t.Kind] {
+func (o *output) text(oid uint32, t types.Type, v types.Value) string {
+	switch oid {
 	case pgtype.BoolOID:
-		if v.(bool) {
-			return "t"
-		}
-		return "f"
+		return strconv.FormatBool(v.(bool))[:1]
 	case pgtype.ByteaOID:
 		return `\x` + hex.EncodeToString([]byte(v.(string)))
 	case pgtype.TimeOID:
 		return types.TimeText(v.(int64), t.Precision)
-	case pgtype.TimestamptzOID:
-		return t.Std(v.(int64)).In(o.zone).Format("2006-01-02 15:04:05.999999999-07:00")
+	case pgtype.TimestampOID:
+		return t.Std(v.(int64)).UTC().Format(timestampLayout)
+	case pgtype.TimestamptzOID: // old offsets have seconds
+		text := t.Std(v.(int64)).In(o.zone).Format(timestampLayout + "-07:00:00")
+		return strings.TrimSuffix(strings.TrimSuffix(text, ":00"), ":00")
 	case pgtype.JSONOID:
 		return string(results.AppendJSON(nil, t, v))
 	}
 	return types.Text(t, v, o.zone)
+}
+
+// epochDays is the start of PostgreSQL's time, the year 2000, in days since 1970.
+const epochDays = 10957
+
+func (o *output) binary(oid uint32, t types.Type, v types.Value) ([]byte, error) {
+	n, _ := v.(int64)
+	switch oid {
+	case pgtype.Int2OID, pgtype.Int4OID, pgtype.Int8OID:
+	case pgtype.BoolOID:
+		if v.(bool) {
+			n = 1
+		}
+	case pgtype.Float4OID:
+		n = int64(math.Float32bits(float32(v.(float64))))
+	case pgtype.Float8OID:
+		n = int64(math.Float64bits(v.(float64)))
+	case pgtype.DateOID:
+		n -= epochDays
+	case pgtype.TimeOID:
+		n /= int64(time.Microsecond)
+	case pgtype.TimestampOID, pgtype.TimestamptzOID:
+		n = t.Std(n).UnixMicro() - (epochDays * 24 * time.Hour).Microseconds()
+	case pgtype.NumericOID:
+		d := pgtype.Numeric{Int: v.(types.Int128).Big(), Exp: int32(-t.Scale), Valid: true}
+		return pgtype.NumericCodec{}.PlanEncode(nil, oid, pgtype.BinaryFormatCode, d).Encode(d, nil)
+	case pgtype.ByteaOID:
+		return []byte(v.(string)), nil
+	default:
+		return []byte(o.text(oid, t, v)), nil
+	}
+	return binary.BigEndian.AppendUint64(nil, uint64(n))[8-pgcatalog.TypeSize(oid):], nil
 }
 
 // cString makes text fit a field of a message, which a zero byte would end.

@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -8,9 +9,11 @@ import (
 	"net"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/session"
@@ -46,16 +49,14 @@ type Gate interface {
 }
 
 type server struct {
-	gate Gate
-	log  *slog.Logger
-
-	mu      sync.Mutex                    // guards running
-	running map[string]context.CancelFunc // the statements, by the secret keys of their connections
+	gate  Gate
+	log   *slog.Logger
+	conns sync.Map // of *conn, by their secret keys
 }
 
 // Serve answers the clients of l until ctx ends. It then closes l and all connections, and waits for them.
 func Serve(ctx context.Context, l net.Listener, gate Gate, log *slog.Logger) {
-	s := &server{gate: gate, log: log, running: map[string]context.CancelFunc{}}
+	s := &server{gate: gate, log: log}
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })() // Accept then fails
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -88,21 +89,51 @@ func Serve(ctx context.Context, l net.Listener, gate Gate, log *slog.Logger) {
 // conn is one client.
 type conn struct {
 	*server
-	key     string // for cancellation
-	session *session.Session
-	admit   func() (done func(error), err error)
-	result  *output // of the current statement; nil if it has none
+	user, database string
+	key            string                             // for cancellation
+	running        atomic.Pointer[context.CancelFunc] // ends the current statement
 
-	writing sync.Mutex // guards what is sent: the goroutines of a query send rows and notices
+	config   session.Config
+	session  *session.Session
+	output   *output // takes the session's next result
+	admit    func() (done func(error), err error)
+	admitted func(error) // the done of the current statement
+
+	configuration
+	transaction
+	statements     map[string]*statement
+	statementBytes int
+	portals        map[string]*portal
+	codecs         *pgtype.Map
+
+	quiet   atomic.Bool // the client wants no notices
+	writing sync.Mutex  // guards what is sent: the goroutines of a query send notices
 	socket  net.Conn
 	backend *pgproto3.Backend
-	broken  error
+	buffer  *bufio.Writer
 }
+
+// writeBuffer is in bytes.
+const writeBuffer = 32 << 10
 
 // use makes socket the connection. What was read ahead before is dropped, so it cannot pass as encrypted.
 func (c *conn) use(socket net.Conn) {
-	c.socket, c.backend = socket, pgproto3.NewBackend(socket, socket)
+	c.buffer = bufio.NewWriterSize(timedWriter{socket}, writeBuffer)
+	c.socket, c.backend = socket, pgproto3.NewBackend(socket, c.buffer)
 	c.backend.SetMaxBodyLen(maxPassword)
+}
+
+// timedWriter closes a connection whose client does not read.
+type timedWriter struct{ net.Conn }
+
+func (w timedWriter) Write(b []byte) (n int, err error) {
+	if err = w.SetWriteDeadline(time.Now().Add(writeTime)); err == nil {
+		n, err = w.Conn.Write(b)
+	}
+	if err != nil {
+		_ = w.Close() // the next read ends the connection
+	}
+	return n, err
 }
 
 func (c *conn) serve(ctx context.Context) {
@@ -116,33 +147,48 @@ func (c *conn) serve(ctx context.Context) {
 		}
 	}()
 	if c.start(ctx) {
+		c.conns.Store(c.key, c)
+		defer c.conns.Delete(c.key)
 		c.answer(ctx)
 	}
 }
 
-// send writes messages. After a failure the connection is closed, and nothing more is written.
-func (c *conn) send(messages ...pgproto3.BackendMessage) error {
+// queue adds messages to the buffer. After a failure nothing more is written.
+func (c *conn) queue(messages ...pgproto3.BackendMessage) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
-	if c.broken != nil {
-		return c.broken
-	}
 	for _, m := range messages {
 		c.backend.Send(m)
 	}
-	if c.broken = errors.Join(c.socket.SetWriteDeadline(time.Now().Add(writeTime)), c.backend.Flush()); c.broken != nil {
-		_ = c.socket.Close() // the next read ends the connection
+	return c.backend.Flush()
+}
+
+// send writes the buffer, and messages after it.
+func (c *conn) send(messages ...pgproto3.BackendMessage) error {
+	if err := c.queue(messages...); err != nil {
+		return err
 	}
-	return c.broken
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	return c.buffer.Flush()
 }
 
 // fail sends an error with its SQLSTATE.
 func (c *conn) fail(severity, code string, err error) {
 	m := &pgproto3.ErrorResponse{Severity: severity, SeverityUnlocalized: severity, Code: code, Message: cString(secret.Scrub(err.Error()))}
+	if errors.Is(err, errChangedResult) {
+		m.Routine = "RevalidateCachedQuery" // JDBC and asyncpg go by it
+	}
 	_ = c.send(m) // a broken connection ends at its next read
 }
 
 func (c *conn) notice(text string) {
-	m := &pgproto3.NoticeResponse{Severity: "NOTICE", SeverityUnlocalized: "NOTICE", Code: "00000", Message: cString(text)}
+	if !c.quiet.Load() {
+		c.report("NOTICE", "00000", text)
+	}
+}
+
+func (c *conn) report(severity, code, text string) {
+	m := &pgproto3.NoticeResponse{Severity: severity, SeverityUnlocalized: severity, Code: code, Message: cString(text)}
 	_ = c.send(m) // a broken connection ends at its next read
 }

@@ -39,11 +39,10 @@ func (a *Cluster) openPostgres() error {
 	case host != "" && !net.ParseIP(host).IsLoopback() && (token == "" || !a.Access.Credentials.HTTPS()):
 		return errors.New("weir.postgres.bind-address is not a loopback address, so HTTP needs TLS and a token: set weir.secret.file")
 	}
-	own, err := a.ownClient()
+	own, err := a.self()
 	if err != nil {
 		return err
 	}
-	a.Closing(own.Close)
 	host := a.Set.PostgresHost
 	if host == "" {
 		host = "127.0.0.1"

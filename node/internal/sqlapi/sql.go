@@ -2,10 +2,12 @@ package sqlapi
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/api"
+	"github.com/weirstream/weir/node/internal/tables"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/sql/ast"
@@ -22,23 +24,42 @@ import (
 
 func init() {
 	api.RegisterSQL(api.SQL{
-		Extend:       func(a *api.API) web.Cluster { return newCluster(a) },
-		OpenGateway:  func(a *api.API) error { return newCluster(a).openGateway() },
-		OpenPostgres: func(a *api.API) error { return newCluster(a).openPostgres() },
-		RunsWorkers:  session.RunsWorkers,
-		Files:        worker.Digests,
-		DecodeState:  exec.DecodeState,
+		Extend:        func(a *api.API) web.Cluster { return newCluster(a) },
+		OpenGateway:   func(a *api.API) error { return a.Cluster().(*Cluster).openGateway() },
+		OpenPostgres:  func(a *api.API) error { return a.Cluster().(*Cluster).openPostgres() },
+		StartSchedule: func(a *api.API) { a.Go(a.Cluster().(*Cluster).schedule) },
+		RunsWorkers:   session.RunsWorkers,
+		TablesRead:    session.TablesRead,
+		Files:         worker.Digests,
+		DecodeState:   exec.DecodeState,
 	})
+	session.RegisterTableReader(&sqlengine.Cluster{Read: readForJob})
 }
 
 // Cluster is the API of a node with SQL.
 type Cluster struct {
 	*api.API
-	scans, lookups chan struct{} // a token for each read of a materialized table
+	tables  *tables.Reader
+	hurried sync.Map // the ids of the jobs that are being asked for their first checkpoint
+	// self is a client of this node with the rights of the cluster.
+	self func() (*client.Client, error)
 }
 
 func newCluster(a *api.API) *Cluster {
-	return &Cluster{API: a, scans: make(chan struct{}, maxScans), lookups: make(chan struct{}, maxLookups)}
+	c := &Cluster{API: a, tables: tables.NewReader(a, a.Storage.Store)}
+	c.self = sync.OnceValues(func() (*client.Client, error) {
+		own, err := c.ownClient()
+		if err == nil {
+			context.AfterFunc(a.Ctx, own.Close)
+		}
+		return own, err
+	})
+	nodes.Store(c, true)
+	a.Go(func() {
+		defer nodes.Delete(c)
+		c.tables.Run(a.Ctx)
+	})
+	return c
 }
 
 var _ interface {
@@ -69,6 +90,7 @@ func (a *Cluster) sqlSession(ctx context.Context, own *client.Client) session.Co
 	}
 	cfg := cli.SQLSession(ctx, own)
 	cfg.Engine.(*sqlengine.Cluster).EncryptTemporaryFiles = a.Storage.Keys != nil
+	cfg.Engine.(*sqlengine.Cluster).Read = a.tableReader(ctx, own)
 	cfg.AllowFunction = func() error { return a.Access.AuthorizeFunction(ctx, "SQL session") }
 	if known {
 		cfg.AllowSecret = func(name string) error { return a.Access.AuthorizeSecret(u, name, "SQL session") }

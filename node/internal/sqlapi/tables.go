@@ -1,169 +1,121 @@
 package sqlapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/sql/exec"
-	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/web"
+	"github.com/weirstream/weir/web/client"
 )
 
-// Limits of the reads of materialized tables. They use the checkpoint store and the leader, never the table's job.
-const (
-	// maxScans and maxLookups run at once. Further ones are told to ask again, so they hold no stream.
-	maxScans, maxLookups = 4, 16
-	// tableTime bounds one read.
-	tableTime = 10 * time.Minute
-	// partBytes of rows make one message.
-	partBytes = 64 << 10
-)
+// headStart is how long a new job may work before a reader has it take a checkpoint. Small inputs are read by then.
+const headStart = time.Second
 
 // ReadTable implements web.TableReader.
 func (a *Cluster) ReadTable(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
-	places, what := a.lookups, "lookups"
-	if q.Keys == nil && q.Format != "" {
-		places, what = a.scans, "scans"
-	}
-	select {
-	case places <- struct{}{}:
-		defer func() { <-places }()
-	default:
-		return web.Unavailablef("%d %s of materialized tables are running, which is the limit: ask again", cap(places), what)
-	}
-	ctx, cancel := context.WithTimeout(ctx, tableTime)
-	defer cancel()
-	place, jobState, err := a.LatestCheckpoint(ctx, q.Job)
-	if err != nil {
-		return err
-	}
-	at := &web.TableCheckpoint{Location: place, State: jobState}
-	if place == "" {
-		return send(web.TableMessage{Checkpoint: at})
-	}
-	if err = a.readTableAt(ctx, q, at, send); err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) {
-		return err
-	}
-	if now, _, unknown := a.LatestCheckpoint(ctx, q.Job); unknown != nil || now != place {
-		return web.Unavailablef("its checkpoint was replaced while it was read (%v): raise execution.checkpointing.num-retained, "+
-			"or its FRESHNESS", err)
-	}
-	return err
-}
-
-// tableIn finds the vertex that keeps a table in a checkpoint.
-func (a *Cluster) tableIn(place, job, table string) (*checkpoint.Manifest, *checkpoint.VertexState, error) {
-	m, err := checkpoint.LoadAt(a.Storage.Store, place)
-	if err != nil {
-		return nil, nil, err
-	}
-	uid := exec.StoreUID(table)
-	i := slices.IndexFunc(m.Vertices, func(v checkpoint.VertexState) bool { return slices.Contains(v.UIDs, uid) })
-	if i < 0 {
-		return nil, nil, web.Invalidf("job %s does not keep the materialized table %.256s", job, table)
-	}
-	return m, &m.Vertices[i], nil
-}
-
-func (a *Cluster) readTableAt(ctx context.Context, q web.TableQuery, at *web.TableCheckpoint, send func(web.TableMessage) error) error {
-	m, v, err := a.tableIn(at.Location, q.Job, q.Table)
-	if err != nil {
-		return err
-	}
-	at.Completed = int64(m.Completed)
-	if err := send(web.TableMessage{Checkpoint: at}); err != nil || q.Format == "" {
-		return err
-	}
-	if err := checkComplete(m); err != nil {
-		return err
-	}
-	want := selectionOf(q.Keys, v)
-	var files []*checkpoint.StateFiles
-	for _, t := range v.Subtasks { // all are opened first: in a directory, an open file outlives its checkpoint
-		if t.File == "" || want.keys != nil && !want.subtasks[t.Index] {
-			continue
+	return a.tables.Read(ctx, q, func(m web.TableMessage) error {
+		if at := m.Checkpoint; at != nil && at.Location == "" && at.State == "RUNNING" {
+			a.hurry(session.TableJob{Table: q.Table, Job: at.Job})
 		}
-		f, err := checkpoint.OpenState(a.Storage.Store, checkpoint.Locate(at.Location, t.File))
+		return send(m)
+	})
+}
+
+// hurry triggers the first checkpoint of a table, so that its readers need not wait for its FRESHNESS.
+func (a *Cluster) hurry(t session.TableJob) {
+	own, err := a.self()
+	if _, asked := a.hurried.LoadOrStore(t.Job, true); asked || err != nil {
+		return
+	}
+	time.AfterFunc(headStart, func() {
+		defer a.hurried.Delete(t.Job)
+		if j, err := own.Job(a.Ctx, t.Job); err == nil && j.State == "RUNNING" && j.Name == t.JobName() {
+			_ = own.Checkpoint(a.Ctx, t.Job) // the next reader tries again
+		}
+	})
+}
+
+type readFunc = func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (web.TableCheckpoint, error)
+
+// tableReader is own.ReadTable for the user of a session. The leader answers its own lookups without HTTP. If that
+// fails or is denied, HTTP reports and audits it.
+func (a *Cluster) tableReader(session context.Context, own *client.Client) readFunc {
+	u, known := security.UserOf(session)
+	return func(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
+		use := security.Permission{Action: security.Use, Kind: security.Table, Name: q.Table}
+		if q.Keys == nil || known && a.Access.Guard.Authorize(u, use, nil) != nil {
+			return own.ReadTable(ctx, q, rows)
+		}
+		var found []byte
+		err = a.ReadTable(ctx, q, func(m web.TableMessage) error {
+			if found = append(found, m.Rows...); m.Checkpoint != nil {
+				at = *m.Checkpoint
+			}
+			return nil
+		})
 		if err != nil {
-			return err
+			return own.ReadTable(ctx, q, rows)
+		} else if len(found) > 0 {
+			err = rows(found)
 		}
-		defer func() { _ = f.Close() }() // it was only read
-		files = append(files, f)
+		return at, err
 	}
-	var rows []byte
-	section := func(s state.Section, body []byte, _ state.Hashes) (err error) { // only older formats have hashes
-		if !strings.Contains(s.Format, ","+q.Format+")") {
-			return web.Invalidf("the catalog's definition of %s does not match the rows that job %s keeps", q.Table, q.Job)
-		}
-		rows, err = exec.AppendStoredRows(rows, body, want.keys)
-		for err == nil && len(rows) >= partBytes {
-			var part []byte
-			part, rows = exec.CutStoredRows(rows, partBytes)
-			err = send(web.TableMessage{Rows: part})
-		}
-		return errors.Join(err, ctx.Err())
-	}
-	for _, f := range files {
-		if err := f.Entries(exec.StoreUID(q.Table), exec.StoreState, want.hasGroup, section); err != nil {
-			return err
-		}
-	}
-	if len(rows) == 0 {
-		return nil
-	}
-	return send(web.TableMessage{Rows: rows})
 }
 
-// checkComplete refuses a checkpoint whose state is not the table at one point of its input. The job of a table takes
-// none, unless somebody has changed its settings.
-func checkComplete(m *checkpoint.Manifest) error {
-	if m.Kind == flow.Commit {
-		return web.Invalidf("the job has ended without keeping its state")
-	}
-	for _, v := range m.Vertices {
-		if slices.ContainsFunc(v.Subtasks, func(t checkpoint.SubtaskState) bool { return t.InFlight > 0 }) {
-			return web.Invalidf("materialized tables do not support unaligned checkpoints: turn them off for this job")
+// nodes has the *Cluster of each node in this process. Only tests have several.
+var nodes sync.Map
+
+// readForJob reads a table for a job, whose right to do so was checked when it was submitted. A job is planned without
+// its node, and finds its cluster by the table's random id.
+func readForJob(ctx context.Context, q web.TableQuery, rows func([]byte) error) (at web.TableCheckpoint, err error) {
+	var failure error
+	for node := range nodes.Range {
+		a := node.(*Cluster)
+		own, err := a.self()
+		if err == nil {
+			at, err = a.tableReader(a.Ctx, own)(ctx, q, rows)
+		}
+		if at.Job != "" {
+			return at, err
+		} else if failure == nil || client.StatusOf(failure) == http.StatusConflict {
+			failure = err
 		}
 	}
-	return nil
+	return at, cmp.Or(failure, errors.New("no node runs in this process"))
 }
-
-// selection is the part of a vertex that a read needs. keys is nil for everything.
-type selection struct {
-	keys             map[string]bool
-	groups, subtasks map[int]bool
-}
-
-func selectionOf(keys [][]byte, v *checkpoint.VertexState) selection {
-	if keys == nil {
-		return selection{}
-	}
-	s := selection{map[string]bool{}, map[int]bool{}, map[int]bool{}}
-	for _, key := range keys {
-		group := flow.KeyGroup(flow.HashBytes(key), v.MaxParallelism)
-		s.keys[string(key)], s.groups[group], s.subtasks[flow.SubtaskOf(group, v.Parallelism, v.MaxParallelism)] = true, true, true
-	}
-	return s
-}
-
-func (s selection) hasGroup(group int) bool { return s.keys == nil || s.groups[group] }
 
 // DeleteTable implements web.TableReader. It deletes no checkpoints of other jobs, which only an administrator may.
 func (a *Cluster) DeleteTable(ctx context.Context, job, table string) error {
 	if err := checkpoint.CheckName(job); err != nil || strings.Contains(job, "/") {
 		return web.Invalidf("%.80q is not a job id", job)
 	}
+	objects, err := a.Objects(ctx)
+	if err != nil {
+		return err
+	}
+	// A client that has lost the answer to its change of the catalog takes its new job for unused.
+	if catalog.FindMaterialized(objects, table, func(m *catalog.Materialized) bool { return slices.Contains(m.Jobs, job) }) != nil {
+		return web.Conflictf("the materialized table %.256s needs the checkpoints of job %s", table, job)
+	}
 	ids, err := checkpoint.Latest(a.Storage.Store, job)
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	if _, _, err := a.tableIn(checkpoint.Directory(job, ids[0]), job, table); err != nil {
-		return err
+	if _, _, err := a.tables.Find(checkpoint.Directory(job, ids[0]), job, table); err != nil {
+		// The job of a table in an external catalog keeps no rows.
+		if j, unknown := a.Job(ctx, job); unknown != nil || j.Name != (session.TableJob{Table: table}).JobName() {
+			return err
+		}
 	}
 	return a.DeleteKept(ctx, job)
 }

@@ -21,6 +21,11 @@ func (p *pass) scopeOf(s *scope) *expr.Scope {
 		if c, f, ok := s.knows(e); ok {
 			return &expr.Column{Index: c, Name: f.Name, T: f.Type}, nil
 		}
+		if p.Settings.ParameterType != nil {
+			if null := p.parameter(e, x); null != nil {
+				return null, nil
+			}
+		}
 		r, ok := e.(*ast.Ref)
 		if !ok {
 			return nil, p.misplaced(e)

@@ -27,6 +27,9 @@ func (p *pass) scan(t *contract.Relation, ref *ast.TableRef) (*logical.Node, err
 	if err != nil {
 		return nil, at(ref, "table %s cannot be read: %s", name, err)
 	}
+	if from.Mirrored {
+		return p.mirror(t, ref, from)
+	}
 	if from.Step != nil {
 		return p.fed(t, ref, from, id, shown)
 	}

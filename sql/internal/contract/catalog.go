@@ -59,6 +59,12 @@ type Scan struct {
 	// Filtered is Source for a job that uses only some rows; nil where that saves nothing. It returns the columns by which the source
 	// leaves rows out, or a nil source if this filter is of no use to it. Both sources go on from the positions of the other.
 	Filtered func(columns []Column, used Filter) (source connectors.Source[column.Batch], by []int)
+	// Narrowed replaces Source and Filtered in the final plan. limit is how many rows that pass the filter are enough,
+	// or 0. The notes are for EXPLAIN.
+	Narrowed func(columns []Column, used Filter, limit int) (source connectors.Source[column.Batch], notes []string)
+	// Mirrored says that Source emits the input of exec.NewMirror, for a materialized table with the key MirroredBy.
+	Mirrored   bool
+	MirroredBy []int
 	// Generated says that rows are made up, in a fixed number of splits: the source ends when a LIMIT has enough of them.
 	Generated bool
 	// Limited replaces Source in a job that sends all rows to a LIMIT. It is for a table whose rows are removed by reading

@@ -38,6 +38,18 @@ func (f Filter) Comparisons() (common []Comparison) {
 	return common
 }
 
+// StoredComparisons are Comparisons, and those of timestamps. exact says that a row which passes them is used.
+func (f Filter) StoredComparisons() (all []Comparison, exact bool) {
+	all = f.Comparisons()
+	for _, t := range f.RangeTests() {
+		c := Comparison{t.Column, t.op, t.value}
+		if _, isTime := t.value.(int64); isTime && !slices.Contains(all, c) {
+			all = append(all, c)
+		}
+	}
+	return all, len(f.anyOf) == 1 && len(all) == len(f.anyOf[0])
+}
+
 // Mirrored has for each comparison the one that holds when its sides are swapped.
 var Mirrored = map[string]string{"=": "=", "<>": "<>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 

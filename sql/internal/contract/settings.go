@@ -3,6 +3,9 @@ package contract
 import (
 	"cmp"
 	"time"
+
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/types"
 )
 
 // Settings are those of a session that change what a query means.
@@ -54,6 +57,9 @@ type Settings struct {
 	Catalog, Database string
 	// Functions finds the functions that run in workers, and returns the zero Function for other names. It may be nil.
 	Functions func(name string) (Function, error)
+	// ParameterType is set only while a query with parameters is planned to find its types. A parameter that has no type
+	// yet takes the suggested one, which may be the zero Type.
+	ParameterType func(p *ast.Parameter, suggested types.Type) types.Type
 }
 
 // Versions of the batch planner. A job keeps the version with which it was submitted, because its state depends on it.

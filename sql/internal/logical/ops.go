@@ -197,6 +197,8 @@ type (
 	SetOp exec.SetSpec
 	// UnnestOp is UNNEST.
 	UnnestOp exec.UnnestSpec
+	// MirrorOp derives the changelog of a materialized table.
+	MirrorOp exec.MirrorSpec
 	// NormalizeOp turns upserts into a changelog with retractions.
 	NormalizeOp exec.NormalizeSpec
 )

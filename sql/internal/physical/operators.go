@@ -107,6 +107,8 @@ func (p *Plan) factory(n *logical.Node) factory {
 			return func() operators.Operator { return exec.NewToChangelog(n.Types(), op.Codes) }
 		}
 		return func() operators.Operator { return exec.NewFromChangelog(n.Types(), op.Column, op.Codes) }
+	case *logical.MirrorOp:
+		return creating(exec.NewMirror, exec.MirrorSpec(*op))
 	case *logical.NormalizeOp:
 		return creating(exec.NewNormalize, *c.normalize)
 	case *logical.MaterializerOp:

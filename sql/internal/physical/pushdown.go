@@ -22,7 +22,9 @@ type demand struct {
 	columns []bool
 	// limit is how many rows are enough; 0 stands for all.
 	limit int
-	reach reach
+	// passing is how many rows that pass anyOf are enough. It is 0 if anyOf lacks a condition.
+	passing int
+	reach   reach
 	// watermarks says that a node above goes by watermarks. Rows that a filter drops move these, too.
 	watermarks bool
 }
@@ -97,7 +99,7 @@ func demandOn(n *logical.Node, in *logical.Node, d demand) demand {
 	case countsRows(n):
 		return demand{anyOf: everyRow, columns: make([]bool, len(in.Columns)), watermarks: d.watermarks}
 	}
-	return demand{anyOf: everyRow, limit: n.Limit, watermarks: d.watermarks || !ignoresWatermarks(n)}
+	return demand{anyOf: everyRow, limit: n.Limit, passing: n.Limit, watermarks: d.watermarks || !ignoresWatermarks(n)}
 }
 
 // countsRows says that a node is an aggregate that reads no column. Other aggregates have a projection of what they
@@ -125,6 +127,9 @@ func (d demand) behind(conditions []expr.Expr) demand {
 		in.use(c)
 		own = append(own, expr.Conjuncts(c)...)
 	}
+	if len(d.anyOf) == 1 && len(own)+len(d.anyOf[0]) <= maxConditions && !slices.ContainsFunc(own, logical.Unpushable) {
+		in.passing = d.passing
+	}
 	own = slices.DeleteFunc(own, logical.Unpushable)
 	for _, above := range d.anyOf {
 		all := slices.Concat(own, above)
@@ -135,7 +140,7 @@ func (d demand) behind(conditions []expr.Expr) demand {
 
 // below is the demand on the input of a projection. That input has width columns.
 func (d demand) below(columns []expr.Expr, width int) demand {
-	in := demand{columns: make([]bool, width), limit: d.limit, watermarks: d.watermarks}
+	in := demand{columns: make([]bool, width), limit: d.limit, passing: d.passing, watermarks: d.watermarks}
 	for i, x := range columns {
 		if d.columns == nil || d.columns[i] {
 			in.use(x)
@@ -145,6 +150,9 @@ func (d demand) below(columns []expr.Expr, width int) demand {
 		all := make([]expr.Expr, len(above))
 		for i, c := range above {
 			all[i] = expr.Over(c, columns)
+		}
+		if slices.ContainsFunc(all, logical.Unpushable) {
+			in.passing = 0
 		}
 		in.anyOf = append(in.anyOf, slices.DeleteFunc(all, logical.Unpushable))
 	}

@@ -29,7 +29,7 @@ func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *exec.ScanSpec, notes []st
 		}
 		d.columns = nil
 		if d.watermarks {
-			d.anyOf = everyRow
+			d.anyOf, d.passing = everyRow, 0
 		}
 	}
 	spec.Calc.Sparing = p.sparing(n.Expressions, len(columns), n.Types(), d)
@@ -41,6 +41,9 @@ func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *exec.ScanSpec, notes []st
 			}
 			spec.Source, notes = source, append(notes, "filterBy=["+strings.Join(names, ", ")+"]")
 		}
+	}
+	if from.Narrowed != nil {
+		spec.Source, notes = from.Narrowed(columns, contract.NewFilter(d.anyOf, p.planner.Env()), d.passing)
 	}
 	if d.limit > 0 && (limited || from.Generated || spec.Source.Bounded()) {
 		spec.Limit, notes = d.limit, append(notes, fmt.Sprintf("limit=[%d]", d.limit))

@@ -1,11 +1,13 @@
 // Package materialized is the connector of materialized tables.
 //
-// The rows of such a table are the keyed state of the last operator of its job (exec.NewStore). A query never talks to
-// that job. It fetches the rows of the latest completed checkpoint into a spool, and its scans read the spool.
+// The rows of such a table are the keyed state of the last operator of its job (exec.NewStore). A reader never talks to
+// that job: it fetches rows of the latest completed checkpoint.
 //
-// Reading order: table.go, snapshot.go, source.go. The session's goroutine plans; the goroutines of the query's job
-// fetch and read. Invariants:
+// Reading order: table.go. A query or a batch job fetches what it needs into a spool (snapshot.go, pushdown.go), and
+// scans that (source.go). A streaming job fetches the table again and again (follow.go, fetcher.go). lookup.go serves
+// lookup joins. The session's goroutine plans; the goroutines of jobs fetch and read. Invariants:
 //
-//	I1  A statement fetches each table once, so all its scans see the same checkpoint.
-//	I2  No row is emitted before the fetch is complete, so a fetch that breaks off can start again at a newer checkpoint.
+//	I1  A query fetches each table once, so all its scans see the same checkpoint.
+//	I2  No row is emitted before its fetch is complete, so a fetch that breaks off can start again at a newer checkpoint.
+//	I3  Fetches never go back in time, and one reader follows a table. So no key returns to an older row.
 package materialized

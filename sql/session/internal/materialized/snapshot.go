@@ -1,38 +1,29 @@
 package materialized
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/scratch"
-	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
-	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/sql/plan"
 )
-
-// Fetch reads the rows of one checkpoint: those with the packed keys, or all if keys is nil. It calls restart before
-// each attempt, and add with the results of exec.AppendStoredRows.
-type Fetch func(ctx context.Context, format string, keys [][]byte, restart func(), add func(rows []byte) error) error
 
 // spoolBudget, in bytes, is the budget of a spool's pool. A quarter of it stays in memory, and the rest goes to a file.
 const spoolBudget = 32 << 20
 
-// maxKeyBytes is the size of the keys of a statement above which it scans instead. They must fit into a URL.
-const maxKeyBytes = 2 << 10
-
-// Snapshot is a materialized table as one statement sees it. It is a plan.Connector.
+// Snapshot is a materialized table as one query sees it. It is a plan.Connector.
 type Snapshot struct {
-	names []string
-	types []types.Type
-	key   []int
-	fetch Fetch
-	scans [][][]byte // for each scan of the plan the keys that it reads; nil for all
+	*Table
+	needs []Read // of the scans in the plan
 
-	once    sync.Once
-	err     error // of the fetch
-	partial bool  // only some keys were fetched
+	once sync.Once
+	err  error // of the fetch
 
 	mu     sync.Mutex // guards what follows
 	space  *scratch.Space
@@ -40,32 +31,62 @@ type Snapshot struct {
 	closed bool
 }
 
-// NewSnapshot returns the table def, whose rows are stored by key. Nothing is fetched before a job reads it.
-func NewSnapshot(def *ast.CreateTable, key []int, fetch Fetch) *Snapshot {
-	s := &Snapshot{key: key, fetch: fetch}
-	for _, c := range def.Columns {
-		s.names, s.types = append(s.names, c.Name), append(s.types, c.Type)
+// Scan implements plan.Connector. Nothing is fetched before a job reads.
+func (s *Snapshot) Scan() (*plan.Scan, error) {
+	return s.scan(func(columns []int, need Read) connectors.Source[column.Batch] {
+		s.needs = append(s.needs, need)
+		return &source{s, columns}
+	}), nil
+}
+
+// scan is a bounded scan with pushdown.
+func (t *Table) scan(source func(columns []int, need Read) connectors.Source[column.Batch]) *plan.Scan {
+	unplanned := fetcher{bounded: true, run: func(context.Context, func(...column.Batch) error) error {
+		return connectors.Permanent(errors.New("this is a bug: the plan has not narrowed its scan of a materialized table"))
+	}}
+	return &plan.Scan{
+		Source: func([]plan.Column) (connectors.Source[column.Batch], error) { return unplanned, nil },
+		Lookup: t.lookup,
+		Narrowed: func(columns []plan.Column, used plan.Filter, limit int) (connectors.Source[column.Batch], []string) {
+			need, notes := t.need(columns, used, limit)
+			return source(t.positions(columns), need), notes
+		},
 	}
-	return s
+}
+
+// Batch is a materialized table in a batch job on the cluster. Each scan fetches a Snapshot on the node where it runs.
+type Batch struct{ *Table }
+
+// Scan implements plan.Connector.
+func (b Batch) Scan() (*plan.Scan, error) {
+	return b.scan(func(columns []int, need Read) connectors.Source[column.Batch] {
+		return fetcher{bounded: true, run: func(ctx context.Context, send func(...column.Batch) error) error {
+			s := &Snapshot{Table: b.Table, needs: []Read{need}}
+			defer s.Close()
+			blocks, err := s.load(ctx)
+			r := &splitReader{source: &source{s, columns}, left: blockRange{0, blocks}, rows: exec.NewStoredRows(s.Types, nil)}
+			var stopped error
+			for status := connectors.More; status == connectors.More && err == nil && stopped == nil; {
+				status, _, err = r.Poll(0, func(b *column.Batch, _ flow.Time) { stopped = send(*b) }) // its errors are permanent
+			}
+			return cmp.Or(err, stopped)
+		}}
+	}), nil
 }
 
 // load fetches the rows (I1), and returns the number of blocks in the spool.
 func (s *Snapshot) load(ctx context.Context) (blocks int, err error) {
 	s.once.Do(func() {
-		keys := slices.Concat(s.scans...)
-		scansAll := slices.ContainsFunc(s.scans, func(keys [][]byte) bool { return keys == nil })
-		if s.partial = !scansAll && len(keys)+len(slices.Concat(keys...)) <= maxKeyBytes; !s.partial {
-			keys = nil
-		}
+		r := union(s.needs)
 		var failed error
-		restart := func() {
+		r.Restart = func() {
 			failed = s.withSpool(func() {
 				s.spool.Free()
 				s.spool = s.space.NewLog()
 			})
 		}
-		add := func(rows []byte) error { return s.withSpool(func() { s.spool.Append(rows) }) }
-		s.err = s.fetch(ctx, exec.StoreFormat(s.types, s.key), keys, restart, add)
+		r.Add = func(rows []byte) error { return s.withSpool(func() { s.spool.Append(rows) }) }
+		_, s.err = s.Fetch(ctx, r)
 		s.err = errors.Join(s.err, failed)
 	})
 	if s.err != nil {

@@ -2,7 +2,6 @@ package materialized
 
 import (
 	"context"
-	"errors"
 	"strconv"
 
 	"github.com/weirstream/weir/connectors"
@@ -19,7 +18,6 @@ const splitBlocks = 16
 type source struct {
 	snapshot *Snapshot
 	columns  []int // positions in the table
-	byKey    bool  // the snapshot knows which key it needs
 }
 
 // blockRange is the state of a split.
@@ -32,9 +30,6 @@ func (*source) Close() error  { return nil }
 func (s *source) Enumerator() (connectors.Enumerator, error) {
 	return kit.DiscoverOnce(connectors.Pull, func(ctx context.Context) (splits []connectors.Split, _ error) {
 		blocks, err := s.snapshot.load(ctx) // I2
-		if err == nil && s.snapshot.partial && !s.byKey {
-			err = errors.New("this is a bug: the plan scans a materialized table of which only some keys were fetched")
-		}
 		if err != nil {
 			return nil, connectors.Permanent(err)
 		}
@@ -50,7 +45,7 @@ func (s *source) Reader(connectors.ReaderContext) (connectors.Reader[column.Batc
 }
 
 func (s *source) Open(split connectors.Split) (connectors.SplitReader[column.Batch], error) {
-	r := &splitReader{source: s, rows: exec.NewStoredRows(s.snapshot.types, nil)}
+	r := &splitReader{source: s, rows: exec.NewStoredRows(s.snapshot.Types, nil)}
 	return r, kit.DecodeState(split, &r.left)
 }
 
@@ -76,7 +71,7 @@ func (r *splitReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connecto
 		return connectors.SplitDone, 0, nil
 	default:
 		s := r.snapshot
-		err = s.withSpool(func() { r.rows = exec.NewStoredRows(s.types, s.spool.Read(r.left.From, nil)) })
+		err = s.withSpool(func() { r.rows = exec.NewStoredRows(s.Types, s.spool.Read(r.left.From, nil)) })
 		r.left.From++
 	}
 	if err != nil {

@@ -1,0 +1,39 @@
+package pgwire
+
+import (
+	"encoding/binary"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+)
+
+// querySystem runs a query of the system catalogs. Their schemas are the databases of the session's current catalog.
+func (c *conn) querySystem(p *portal) ([]row, error) {
+	db := &pgcatalog.Database{Name: c.database, User: c.user, Settings: c.settings, Load: c.tables}
+	_, db.Schema = c.session.Catalog.Current()
+	db.ProcessID = int(binary.BigEndian.Uint32([]byte(c.key)))
+	db.Set = func(name, value string, local bool) (string, error) {
+		err := c.set(name, value, local)
+		return c.settings[name], err
+	}
+	rows, err := p.system.Run(p.ctx, db, p.arguments)
+	for _, r := range rows {
+		for i := range r {
+			if err == nil && p.formats.of(i) == pgproto3.BinaryFormat {
+				r[i], err = c.convert(p.columns[i].OID, r[i], pgproto3.BinaryFormat)
+			}
+		}
+	}
+	return rows, err
+}
+
+func (c *conn) tables() (schemas []string, tables []pgcatalog.Table, err error) {
+	schemas, all, err := c.session.Tables()
+	for _, t := range all {
+		tables = append(tables, pgcatalog.Table{
+			Schema: t.Database, Name: t.Name, Comment: t.Comment, Query: t.Query, Columns: columnsOf(t.Columns), Key: t.Key,
+		})
+	}
+	return schemas, tables, err
+}

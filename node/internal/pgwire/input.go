@@ -1,0 +1,209 @@
+package pgwire
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// maxDigits is the precision of the largest DECIMAL.
+const maxDigits = 38
+
+// parameterKinds are the types that a client may declare. Null leaves the type to the context.
+var parameterKinds = map[uint32]types.Kind{
+	0: types.Null, pgtype.UnknownOID: types.Null, pgtype.BoolOID: types.Boolean, pgtype.Int2OID: types.Int, pgtype.Int4OID: types.Int,
+	pgtype.Int8OID: types.BigInt, pgtype.Float4OID: types.Float, pgtype.Float8OID: types.Double, pgtype.NumericOID: types.Decimal,
+	pgtype.TextOID: types.Varchar, pgtype.VarcharOID: types.Varchar, pgtype.BPCharOID: types.Varchar, pgtype.NameOID: types.Varchar,
+	pgtype.UUIDOID: types.Varchar, pgtype.JSONOID: types.Varchar, pgtype.ByteaOID: types.Varbinary, pgtype.DateOID: types.Date,
+	pgtype.TimeOID: types.Time, pgtype.TimestampOID: types.Timestamp, pgtype.TimestamptzOID: types.TimestampLtz,
+}
+
+// parameterType is the type of a parameter beside a value of type t. It has no length or precision that would cut an
+// argument, and so make it equal to another value.
+func parameterType(t types.Type) types.Type {
+	switch {
+	case t.Kind == types.Decimal:
+		return types.DecimalOf(maxDigits, types.SmallDecimal)
+	case t.Kind == types.Time: // times of different precisions cannot be compared, so parseTemporal checks it
+		return t.Nullable()
+	case t.IsTimestamp() && t.Nanos():
+		return types.Type{Kind: t.Kind, Precision: 9}
+	case t.IsBytes():
+		return types.Of(types.Varbinary)
+	case t.IsNumber() || t.IsTemporal() || t.Kind == types.Boolean || t.Kind == types.Null:
+		return types.Of(t.Kind)
+	}
+	return types.Of(types.Varchar)
+}
+
+// convert changes a value from the other format to this one.
+func (c *conn) convert(oid uint32, raw []byte, format int16) ([]byte, error) {
+	switch oid {
+	case pgtype.TextOID, pgtype.VarcharOID, pgtype.BPCharOID, pgtype.NameOID, pgtype.JSONOID, pgtype.QCharOID:
+		return raw, nil
+	}
+	t, known := c.codecs.TypeForOID(oid)
+	switch {
+	case raw == nil:
+		return nil, nil
+	case !known:
+		return nil, errorf("0A000", "the binary format of the type with OID %d is not supported: cast the value to text", oid)
+	}
+	v, err := t.Codec.DecodeValue(c.codecs, oid, pgproto3.BinaryFormat-format, raw)
+	if err != nil {
+		return nil, err
+	}
+	return c.codecs.Encode(oid, format, v, []byte{})
+}
+
+// argument is the value of a slot (I3).
+func (c *conn) argument(p *portal, x *ast.Parameter) (types.Type, types.Value, error) {
+	t, text := p.types[x], x.Text
+	if x.Number > 0 {
+		if p.arguments[x.Number-1] == nil {
+			return t, nil, nil
+		}
+		text = string(p.arguments[x.Number-1])
+	}
+	if t.Kind == types.Decimal {
+		t = decimalTypeOf(text)
+	}
+	v, ok := parseValue(t, text, c.zone)
+	switch {
+	case ok:
+		return t, v, nil
+	case x.Number > 0:
+		return t, nil, errorf("22P02", "parameter $%d: cannot parse %.40q as %v", x.Number, text, t)
+	}
+	return t, nil, errorf("22P02", "cannot parse %.40q as %v", text, t)
+}
+
+// decimalTypeOf is the smallest type that holds a number exactly. Its precision may be too large for a DECIMAL.
+func decimalTypeOf(text string) types.Type {
+	digits, exponent, _ := strings.Cut(strings.ToLower(strings.TrimSpace(text)), "e")
+	whole, fraction, _ := strings.Cut(strings.TrimLeft(digits, "+-0"), ".")
+	shift, _ := strconv.ParseInt(exponent, 10, 16)
+	scale := max(len(fraction)-int(shift), 0)
+	return types.Type{Kind: types.Decimal, Precision: max(max(len(whole)+int(shift), 0)+scale, 1), Scale: scale}
+}
+
+// parseValue reads PostgreSQL's text format.
+func parseValue(t types.Type, text string, zone *time.Location) (types.Value, bool) {
+	switch trimmed := strings.TrimSpace(text); {
+	case t.Kind == types.Boolean:
+		return pgcatalog.ParseBool(text)
+	case t.IsWhole():
+		n, err := strconv.ParseInt(trimmed, 10, 8<<(t.Kind-types.TinyInt))
+		return n, err == nil
+	case t.IsFloating():
+		f, err := strconv.ParseFloat(trimmed, 32<<(t.Kind-types.Float))
+		return f, err == nil
+	case t.Kind == types.Decimal:
+		if t.Precision > maxDigits {
+			return nil, false
+		}
+		d, ok, fits := types.ParseDecimal(trimmed, t.Scale, t.Precision)
+		return d, ok && fits
+	case t.IsBytes():
+		digits, isHex := strings.CutPrefix(text, `\x`)
+		if !isHex {
+			return text, !strings.Contains(text, `\`)
+		}
+		raw, err := hex.DecodeString(digits)
+		return string(raw), err == nil
+	case t.IsTemporal():
+		return parseTemporal(t, trimmed, zone)
+	}
+	return text, utf8.ValidString(text)
+}
+
+// parseTemporal ignores an offset unless t has a zone, as PostgreSQL does.
+func parseTemporal(t types.Type, text string, zone *time.Location) (types.Value, bool) {
+	if t.Kind != types.TimestampLtz {
+		zone = time.UTC
+	}
+	if t.Kind == types.Time {
+		text = "1970-01-01 " + text
+	}
+	text = strings.NewReplacer("T", " ", " +", "+", " -", "-").Replace(text)
+	for _, clock := range []string{" 15:04:05", "", " 15:04"} {
+		for _, offset := range []string{"", "Z07:00", "Z07", "Z0700", "Z07:00:00"} {
+			at, err := time.ParseInLocation(time.DateOnly+clock+offset, text, zone)
+			if err != nil {
+				continue
+			}
+			days := types.Days(at.Year(), int(at.Month()), at.Day())
+			nanos := int64((at.Hour()*60+at.Minute())*60+at.Second())*int64(time.Second) + int64(at.Nanosecond())
+			switch t.Kind {
+			case types.Date:
+				return days, true
+			case types.Time:
+				return nanos, nanos%int64(math.Pow10(9-t.Precision)) == 0
+			case types.Timestamp:
+				return t.At(days, nanos), t.Holds(days)
+			}
+			return t.OfStd(at), t.Holds(days)
+		}
+	}
+	return nil, false
+}
+
+func quoteString(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
+
+// constant writes a value in Flink's dialect.
+func constant(t types.Type, v types.Value, zone *time.Location) (string, error) {
+	var literal string
+	switch n, _ := v.(int64); {
+	case v == nil:
+		literal = "NULL"
+	case t.IsBytes():
+		literal = fmt.Sprintf("X'%x'", v)
+	case t.Kind == types.Time:
+		literal = "TIME " + quoteString(types.TimeText(n, t.Precision))
+	case t.Kind == types.TimestampLtz && t.OfMillis(t.Millis(n)) == n:
+		literal = fmt.Sprintf("TO_TIMESTAMP_LTZ(%d, 3)", t.Millis(n))
+	case t.Kind == types.TimestampLtz && t.Instant(t.Local(n, zone), zone) != n:
+		return "", errors.New("an instant with microseconds in the repeated hour of a time zone is not supported: SET TIME ZONE 'UTC'")
+	default:
+		literal = quoteString(types.Text(t, v, zone))
+	}
+	return "CAST(" + literal + " AS " + t.Full() + ")", nil
+}
+
+// render is the statement of a portal in Flink's dialect.
+func (c *conn) render(p *portal) (string, error) {
+	constants, size := make([]string, len(p.template.Slots)), 0
+	for i, slot := range p.template.Slots {
+		t, v, err := c.argument(p, slot.Parameter)
+		switch n, _ := v.(int64); {
+		case err != nil:
+			return "", err
+		case slot.RowCount && (!t.IsWhole() || v == nil || n < 0):
+			return "", errorf("2201W", "parameter $%d is a number of rows, so it must be an integer that is not negative", slot.Number)
+		case slot.RowCount:
+			constants[i] = strconv.FormatInt(n, 10)
+		case slot.Number == 0 && t.IsText():
+			constants[i] = "(" + quoteString(slot.Text) + ")"
+		default:
+			if constants[i], err = constant(t, v, c.zone); err != nil {
+				return "", err
+			}
+		}
+		if size += len(constants[i]); size > maxStatementBytes {
+			return "", errorf("54000", "the arguments of a statement may have %d bytes, counted for each use", maxStatementBytes)
+		}
+	}
+	return p.template.Render(constants)
+}

@@ -1,0 +1,177 @@
+package pgwire
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/weirstream/weir/node/internal/pgwire/pgcatalog"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// statement is a command, a query of the system catalogs, a statement of the session, or empty.
+type statement struct {
+	command  *command
+	system   *pgcatalog.Query
+	template *parser.Template
+
+	tag        string // for CommandComplete
+	size       int    // in bytes
+	parameters []uint32
+	columns    []pgcatalog.Column // nil if it returns no rows
+	// types are those of the template's slots.
+	types map[*ast.Parameter]types.Type
+}
+
+// split reads the statements of a text. A text without any has one that is empty.
+func (c *conn) split(text string, declared []uint32) (all []*statement, err error) {
+	if !utf8.ValidString(text) {
+		return nil, errorf("22021", "the statement is not valid UTF-8")
+	}
+	var buf [32]pgcatalog.Token
+	for text != "" {
+		tokens, rest := pgcatalog.Scan(buf[:0], text)
+		s := &statement{parameters: slices.Clone(declared)}
+		if len(tokens) == 0 {
+			text = rest
+			continue
+		}
+		switch s.command, err = parseCommand(tokens); {
+		case err != nil:
+			return nil, err
+		case s.command != nil:
+			s.tag, s.columns = s.command.tag, s.command.columns()
+		case pgcatalog.Owns(tokens):
+			if s.system, err = pgcatalog.Prepare(tokens, declared); err != nil {
+				return nil, err
+			}
+			s.parameters, s.columns = s.system.Parameters, s.system.Columns
+		default:
+			if s.template, err = parser.Postgres(text); err != nil {
+				return nil, errorf("42601", "%v", err)
+			}
+			for _, slot := range s.template.Slots {
+				s.parameters = append(s.parameters, make([]uint32, max(0, slot.Number-len(s.parameters)))...)
+			}
+			if rest, s.tag = text[len(s.template.Text):], tagOf(tokens); s.template.Statement == nil {
+				s.template = nil
+			}
+		}
+		all, text = append(all, s), rest
+	}
+	if all == nil {
+		all = []*statement{{}}
+	}
+	return all, nil
+}
+
+func tagOf(tokens []pgcatalog.Token) string {
+	tag := tokens[0].Text
+	if tag == "insert" {
+		return "INSERT 0 0" // its job has only been started
+	}
+	if tag == "create" || tag == "alter" || tag == "drop" {
+		for _, t := range tokens[1:] {
+			if tag += " " + t.Text; !slices.Contains([]string{"materialized", "temporary", "system", "or", "replace"}, t.Text) {
+				break
+			}
+		}
+	}
+	return strings.ToUpper(tag)
+}
+
+// returnsRows reports whether a statement of the session has a result. Those change nothing.
+func returnsRows(st ast.Statement) bool {
+	switch st := st.(type) {
+	case *ast.QueryStatement, *ast.Show, *ast.Describe, *ast.Explain:
+		return true
+	case *ast.Set:
+		return st.Key == ""
+	}
+	return false
+}
+
+// writes reports whether a statement changes more than the session's settings.
+func writes(st ast.Statement) bool {
+	switch st.(type) {
+	case *ast.Set, *ast.Reset, *ast.Use:
+		return false
+	}
+	return !returnsRows(st)
+}
+
+// prepare finds the types of the parameters and of the result.
+func (c *conn) prepare(ctx context.Context, s *statement) error {
+	if err := c.mayRun(s); err != nil || s.template == nil {
+		return err
+	}
+	if err := c.infer(s); err != nil {
+		return err
+	}
+	switch st := s.template.Statement.(type) {
+	case *ast.Explain:
+		s.columns = []pgcatalog.Column{{Name: "result", OID: pgtype.TextOID, Modifier: -1}}
+	case *ast.Show, *ast.Describe, *ast.Set:
+		if returnsRows(st) { // only running it shows its columns
+			c.output = &output{zone: c.zone}
+			if err := c.session.Execute(ctx, parser.Parsed{Statement: st}, s.template.Text); err != nil {
+				return err
+			}
+			s.columns = c.output.columns
+		}
+	}
+	return nil
+}
+
+// infer gives each slot a type: the declared one, or else that of its context. It also finds the columns of a query.
+func (c *conn) infer(s *statement) (err error) {
+	s.types = map[*ast.Parameter]types.Type{}
+	alike := map[ast.Parameter]types.Type{} // the planner binds an expression of GROUP BY only once
+	typeOf := func(p *ast.Parameter, suggested types.Type) types.Type {
+		if s.types[p].Kind == types.Null && suggested.Kind != types.Null {
+			if p.Number > 0 && s.parameters[p.Number-1] == pgtype.TimeOID && suggested.Kind != types.Time {
+				suggested = types.Type{Kind: types.Time, Precision: types.MaxTimePrecision}
+			}
+			s.types[p] = parameterType(suggested)
+			alike[ast.Parameter{Number: p.Number, Text: p.Text}] = s.types[p]
+		}
+		return s.types[p]
+	}
+	for _, slot := range s.template.Slots {
+		if slot.Number > 0 {
+			kind, ok := parameterKinds[s.parameters[slot.Number-1]]
+			if !ok {
+				return errorf("0A000", "parameter $%d has the type with OID %d: only numbers, strings, bytes, booleans, dates and times "+
+					"are supported", slot.Number, s.parameters[slot.Number-1])
+			}
+			if kind != types.Time { // its precision comes from the context
+				typeOf(slot.Parameter, types.Of(kind))
+			}
+		}
+		typeOf(slot.Parameter, slot.Type)
+	}
+	var fields []types.Field
+	if lookup := c.lookupOf(s); lookup != nil {
+		fields = lookup.Describe(typeOf)
+	} else if fields, err = c.session.Describe(s.template.Statement, typeOf); err != nil {
+		return ast.Locate(s.template.Text, err)
+	}
+	s.columns = columnsOf(fields)
+	for _, slot := range s.template.Slots {
+		typeOf(slot.Parameter, alike[ast.Parameter{Number: slot.Number, Text: slot.Text}])
+		t := typeOf(slot.Parameter, types.Of(types.Varchar))
+		if n := slot.Number - 1; n >= 0 && parameterKinds[s.parameters[n]] == types.Null {
+			s.parameters[n] = oidOf(t)
+		}
+	}
+	for i, oid := range s.parameters {
+		s.parameters[i] = cmp.Or(oid, pgtype.TextOID)
+	}
+	return nil
+}

@@ -1,0 +1,148 @@
+package sqlapi
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/security"
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/web"
+)
+
+// The leader runs ALTER MATERIALIZED TABLE … REFRESH for the tables with REFRESH_MODE = FULL, as the user who wrote
+// their query. Clients write the catalog's texts, so the leader names that user itself, in a signed comment.
+
+const (
+	// scheduleTick is how often the leader looks for tables that are due.
+	scheduleTick = time.Second
+	// retryPause follows a refresh that has failed, unless the table's freshness is shorter.
+	retryPause = 5 * time.Minute
+	// authorPrefix begins the first line of a signed text. The user and the signature follow.
+	authorPrefix = "-- refreshed as "
+)
+
+func sign(token string, u security.User, key, text string) string {
+	user, _ := json.Marshal(u) // strings always encode
+	mac := hmac.New(sha256.New, []byte(token))
+	fmt.Fprintf(mac, "%s%q%q%q", authorPrefix, user, key, text)
+	return fmt.Sprintf("%s%x %x\n%s", authorPrefix, user, mac.Sum(nil), text)
+}
+
+// authorOf returns the user of a text that one of the tokens has signed.
+func authorOf(tokens []string, key, signed string) (u security.User, ok bool) {
+	line, text, _ := strings.Cut(strings.TrimPrefix(signed, authorPrefix), "\n")
+	encoded, _, _ := strings.Cut(line, " ")
+	if user, err := hex.DecodeString(encoded); err != nil || json.Unmarshal(user, &u) != nil {
+		return u, false
+	}
+	return u, slices.ContainsFunc(tokens, func(token string) bool { return hmac.Equal([]byte(sign(token, u, key, text)), []byte(signed)) })
+}
+
+// PutObject implements web.Catalog. It signs the definitions of scheduled tables.
+func (a *Cluster) PutObject(ctx context.Context, c web.ObjectChange) error {
+	u, known := security.UserOf(ctx)
+	if e := catalog.Scheduled(c.Key, c.Text); known && e != nil {
+		token, others, err := a.Access.Credentials.HTTPTokens()
+		if err != nil {
+			return err
+		}
+		if author, ok := authorOf(append(others, token), c.Key, c.Old); ok && e.SameRefresh(catalog.Scheduled(c.Key, c.Old)) {
+			u = author // an administrator's REFRESH or RESUME lends the table no rights
+		}
+		c.Text = sign(token, u, c.Key, c.Text)
+	}
+	return a.API.PutObject(ctx, c)
+}
+
+// attempt is a refresh of the table with this text, and the pause after it.
+type attempt struct {
+	text   string
+	ctx    context.Context
+	cancel context.CancelFunc
+}
+
+// schedule refreshes the tables that are due while this node leads, until it ends.
+func (a *Cluster) schedule() {
+	attempts := map[string]attempt{} // by the keys of tables
+	for {
+		select {
+		case <-a.Ctx.Done():
+			return
+		case <-time.After(scheduleTick):
+		}
+		var objects map[string]string
+		if a.Leading() == nil {
+			objects, _ = a.Objects(a.Ctx) // every SQL statement reports that failure
+		}
+		for key, at := range attempts {
+			if objects[key] != at.text || at.ctx.Err() != nil { // a refresh that succeeds changes the text too
+				at.cancel()
+				delete(attempts, key)
+			}
+		}
+		for _, key := range slices.Sorted(maps.Keys(objects)) {
+			e := catalog.Scheduled(key, objects[key])
+			if e == nil || e.Materialized.Suspended || time.Since(e.Materialized.Refreshed) < e.Materialized.Freshness {
+				continue
+			}
+			if _, running := attempts[key]; running {
+				continue
+			}
+			ctx, cancel := context.WithCancel(a.Ctx)
+			attempts[key] = attempt{e.Text, ctx, cancel}
+			a.Go(func() {
+				if err := a.refresh(ctx, key, e); err != nil && ctx.Err() == nil {
+					a.Log.Warn("cannot refresh a materialized table", "table", strings.Join(e.Path, "."), "error", secret.Scrub(err.Error()))
+					time.AfterFunc(min(retryPause, e.Materialized.Freshness), cancel)
+				}
+			})
+		}
+	}
+}
+
+func (a *Cluster) refresh(statement context.Context, key string, e *catalog.Entry) error {
+	own, err := a.self()
+	if err != nil {
+		return err
+	}
+	ctx := a.Ctx
+	if a.Access.Guard != nil {
+		token, others, err := a.Access.Credentials.HTTPTokens()
+		u, ok := authorOf(append(others, token), key, e.Text)
+		if err != nil || !ok {
+			return errors.Join(err, errors.New("it was defined without users, or with another cluster secret: REFRESH it once by hand"))
+		}
+		ctx = security.WithUser(ctx, u)
+	}
+	cfg := a.sqlSession(ctx, own)
+	cfg.Store = pinned{cfg.Store, key, e.Text}
+	refresh := &ast.AlterMaterializedTable{Name: ast.Name{Parts: e.Path}, Action: "REFRESH"}
+	return session.New(cfg).Execute(statement, parser.Parsed{Statement: refresh}, "")
+}
+
+// pinned is a catalog that fails once an object is not the one whose author was checked.
+type pinned struct {
+	catalog.Store
+	key, text string
+}
+
+func (p pinned) Load() (map[string]string, error) {
+	all, err := p.Store.Load()
+	if err == nil && all[p.key] != p.text {
+		return nil, errors.New("it has just been changed, or its author may no longer use it")
+	}
+	return all, err
+}

@@ -1,0 +1,216 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/web"
+)
+
+// maxScans and maxLookups run at once. Further ones are told to ask again, so they hold no stream.
+const maxScans, maxLookups = 4, 256
+
+// refreshGrace is how long after two periods the rows of a scheduled table count as overdue.
+const refreshGrace = time.Minute
+
+// Records are the replicated metadata.
+type Records interface {
+	// ConfirmRecords fails unless this node leads. It returns a number that changes with the records.
+	ConfirmRecords(ctx context.Context) (index uint64, err error)
+	Objects(ctx context.Context) (map[string]string, error)
+	LatestCheckpoint(job string) (place string, state web.JobState, err error)
+}
+
+// Reader reads the materialized tables of a cluster.
+type Reader struct {
+	records        Records
+	store          checkpoint.Store
+	scans, lookups chan struct{} // a token for each read
+
+	mu       sync.Mutex // guards what follows
+	index    uint64     // of the records that versions are from
+	versions map[string]*version
+	open     map[string]*openTable
+}
+
+// NewReader returns a Reader. Call its Run.
+func NewReader(records Records, store checkpoint.Store) *Reader {
+	return &Reader{
+		records: records, store: store, scans: make(chan struct{}, maxScans), lookups: make(chan struct{}, maxLookups),
+		versions: map[string]*version{}, open: map[string]*openTable{},
+	}
+}
+
+// version is a table as of one checkpoint. It does not change.
+type version struct {
+	web.TableCheckpoint
+	table, id   string
+	uid, format string
+	types       []types.Type
+	vertex      *checkpoint.VertexState // nil before the first checkpoint, and in an external catalog
+}
+
+// latest returns the current version of a table.
+func (r *Reader) latest(ctx context.Context, table, id string) (*version, error) {
+	index, err := r.records.ConfirmRecords(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.mu.Lock()
+	if index > r.index {
+		r.index, r.versions = index, map[string]*version{}
+	}
+	versions := r.versions
+	v := versions[table]
+	r.mu.Unlock()
+	if v != nil && v.id == id {
+		return v, nil
+	}
+	if v, err = r.load(ctx, table, id); err != nil {
+		if now, _ := r.records.ConfirmRecords(ctx); now != index && !errors.As(err, new(*web.Conflict)) {
+			err = web.Unavailablef("%v: ask again", err) // the checkpoint, or the job, may just have been replaced
+		}
+		return nil, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	versions[table] = v // if the records have changed since index, no later read sees this map
+	return v, nil
+}
+
+func (r *Reader) load(ctx context.Context, table, id string) (*version, error) {
+	objects, err := r.records.Objects(ctx)
+	if err != nil {
+		return nil, err
+	}
+	e := catalog.FindMaterialized(objects, table, func(m *catalog.Materialized) bool { return m.ID == id })
+	if e == nil {
+		return nil, web.Conflictf("there is no materialized table %.256s with the id %.64q", table, id)
+	}
+	v := &version{table: table, id: id, uid: exec.StoreUID(table)}
+	for _, c := range e.Table.Columns {
+		v.types = append(v.types, c.Type)
+	}
+	v.Job, v.format = e.Materialized.Job(), exec.StoreFormat(v.types, e.Materialized.Key)
+	if m := e.Materialized; m.Full && m.Suspended {
+		v.Expires = m.Refreshed.UnixMilli()
+	} else if m.Full {
+		v.Expires = m.Refreshed.Add(2*m.Freshness + refreshGrace).UnixMilli()
+	}
+	if v.Location, v.State, err = r.records.LatestCheckpoint(v.Job); err != nil || v.Location == "" || e.Materialized.External {
+		return v, err
+	}
+	m, vertex, err := r.Find(v.Location, v.Job, table)
+	if err != nil {
+		return nil, err
+	}
+	v.vertex, v.Completed = vertex, int64(m.Completed)
+	return v, checkComplete(m)
+}
+
+// Find returns the vertex that keeps a table in a checkpoint (I2).
+func (r *Reader) Find(place, job, table string) (*checkpoint.Manifest, *checkpoint.VertexState, error) {
+	m, err := checkpoint.LoadAt(r.store, place)
+	if err != nil {
+		return nil, nil, err
+	}
+	uid := exec.StoreUID(table)
+	i := slices.IndexFunc(m.Vertices, func(v checkpoint.VertexState) bool { return slices.Contains(v.UIDs, uid) })
+	if i < 0 {
+		return nil, nil, web.Invalidf("job %s does not keep the materialized table %.256s", job, table)
+	}
+	return m, &m.Vertices[i], nil
+}
+
+// Read implements web.TableReader's ReadTable.
+func (r *Reader) Read(ctx context.Context, q web.TableQuery, send func(web.TableMessage) error) error {
+	places, what, read := r.lookups, "lookups", r.lookUp
+	if q.Keys == nil && q.Filter != "" {
+		places, what, read = r.scans, "scans", r.scan
+	}
+	select {
+	case places <- struct{}{}:
+		defer func() { <-places }()
+	default:
+		return web.Unavailablef("%d %s of materialized tables are running, which is the limit: ask again", cap(places), what)
+	}
+	v, err := r.latest(ctx, q.Table, q.ID)
+	if err != nil {
+		return err
+	}
+	if err := send(web.TableMessage{Checkpoint: &v.TableCheckpoint}); err != nil || v.vertex == nil || q.Keys == nil && q.Filter == "" {
+		return err
+	}
+	if err = read(ctx, v, q, send); err == nil || ctx.Err() != nil || errors.As(err, new(*web.Invalid)) {
+		return err
+	}
+	if now, unknown := r.latest(ctx, q.Table, q.ID); unknown != nil || now.Location != v.Location {
+		return web.Unavailablef("its checkpoint was replaced while it was read (%v): raise execution.checkpointing.num-retained, "+
+			"or its FRESHNESS", err)
+	}
+	return err
+}
+
+// openState opens the files of a subtask, and checks the format of their rows.
+func (r *Reader) openState(v *version, t checkpoint.SubtaskState) (*checkpoint.StateFiles, error) {
+	f, err := checkpoint.OpenState(r.store, checkpoint.Locate(v.Location, t.File))
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range f.Sections() {
+		if s.Operator == v.uid && s.Name == exec.StoreState && !strings.Contains(s.Format, ","+v.format+")") {
+			_ = f.Close() // it was only read
+			return nil, web.Invalidf("the catalog's definition of %s does not match the rows that job %s keeps", v.table, v.Job)
+		}
+	}
+	return f, nil
+}
+
+// idleTime is how long the files of a table stay open without a lookup, at least. They may be deleted already.
+const idleTime = 30 * time.Second
+
+// Run closes the files of idle tables, and all of them when ctx ends.
+func (r *Reader) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-time.After(idleTime):
+		}
+		var idle []*openTable
+		r.mu.Lock()
+		for name, t := range r.open {
+			if !t.used || ctx.Err() != nil {
+				idle = append(idle, t)
+				delete(r.open, name)
+			}
+			t.used = false
+		}
+		r.mu.Unlock()
+		for _, t := range idle {
+			t.retire()
+		}
+	}
+}
+
+// checkComplete refuses a checkpoint whose state is not the table at one point of its input. The job of a table takes
+// none, unless somebody has changed its settings.
+func checkComplete(m *checkpoint.Manifest) error {
+	if m.Kind == flow.Commit {
+		return web.Invalidf("the job has ended without keeping its state")
+	}
+	for _, v := range m.Vertices {
+		if slices.ContainsFunc(v.Subtasks, func(t checkpoint.SubtaskState) bool { return t.InFlight > 0 }) {
+			return web.Invalidf("materialized tables do not support unaligned checkpoints: turn them off for this job")
+		}
+	}
+	return nil
+}

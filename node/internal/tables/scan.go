@@ -1,0 +1,68 @@
+package tables
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/web"
+)
+
+const (
+	// scanTime bounds one scan.
+	scanTime = 10 * time.Minute
+	// partBytes of rows make one message.
+	partBytes = 64 << 10
+)
+
+var errEnough = errors.New("the scan has reached its limit")
+
+func (r *Reader) scan(ctx context.Context, v *version, q web.TableQuery, send func(web.TableMessage) error) error {
+	ctx, cancel := context.WithTimeout(ctx, scanTime)
+	defer cancel()
+	var filter exec.StoreFilter
+	if err := json.Unmarshal([]byte(q.Filter), &filter); err != nil {
+		return web.Invalidf("filter: %v", err)
+	}
+	scan, err := exec.NewStoreScan(v.types, filter)
+	if err != nil {
+		return web.Invalidf("filter: %v", err)
+	}
+	var files []*checkpoint.StateFiles
+	for _, t := range v.vertex.Subtasks { // all are opened first: in a directory, an open file outlives its checkpoint
+		if t.File == "" {
+			continue
+		}
+		f, err := r.openState(v, t)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = f.Close() }() // it was only read
+		files = append(files, f)
+	}
+	entry := func(key, value []byte) (err error) {
+		if scan.Add(key, value); scan.Done() {
+			return errEnough
+		} else if len(scan.Rows) >= partBytes {
+			err, scan.Rows = send(web.TableMessage{Rows: scan.Rows}), scan.Rows[:0]
+		}
+		return err
+	}
+	section := func(_ state.Section, body []byte, _ state.Hashes) error { // only older formats have hashes
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return exec.EachStoredEntry(body, entry)
+	}
+	needed := func(group int) bool { return scan.Needs(group, v.vertex.MaxParallelism) }
+	for _, f := range files {
+		if err := f.Entries(v.uid, exec.StoreState, needed, section); err != nil && !errors.Is(err, errEnough) {
+			return err
+		}
+	}
+	return send(web.TableMessage{Rows: scan.Rows})
+}

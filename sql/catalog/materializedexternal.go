@@ -1,0 +1,91 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/connector"
+)
+
+// A materialized table in an external catalog is an ordinary table there, and Entry returns that. Its query and its job
+// are in the Store, under the same name.
+
+// storingCatalog returns a catalog that can hold materialized tables, or nil.
+func (s *Session) storingCatalog(name string) connector.MaterializingCatalog {
+	c, _ := s.editable(name).(connector.MaterializingCatalog)
+	return c
+}
+
+// StoresTables reports whether a catalog is external, and can hold materialized tables.
+func (s *Session) StoresTables(catalog string) bool { return s.storingCatalog(catalog) != nil }
+
+// Materialized finds the definition of a materialized table in any catalog; nil if the name is not that of one.
+func (s *Session) Materialized(path []string) (*Entry, error) {
+	key := keyOf(ofTable, path...)
+	all, err := s.store.Load()
+	if err != nil || s.temporary[key] != nil {
+		return nil, err
+	}
+	e, err := s.permanent(all, key, path)
+	if e == nil || e.Materialized == nil || len(e.Materialized.Jobs) == 0 {
+		return nil, err
+	}
+	return e, nil
+}
+
+// CreateStorage creates the table that holds the rows of e in an external catalog. t has its options and partitions.
+func (s *Session) CreateStorage(e *Entry, t *ast.CreateTable) error {
+	def := *e.Table
+	def.Options, def.PartitionedBy, def.As = t.Options, t.PartitionedBy, nil
+	return s.edit(t.Name, e.Path[0], false, func() error { return s.storingCatalog(e.Path[0]).CreateTable(e.Path[1], e.Path[2], &def) })
+}
+
+// DropStorage drops that table, unless somebody else has.
+func (s *Session) DropStorage(e *Entry) error {
+	stored, err := s.Entry(e.Path)
+	if c := s.storingCatalog(e.Path[0]); stored != nil && c != nil {
+		return c.DropTable(e.Path[1], e.Path[2])
+	}
+	return err
+}
+
+// storageSink is that table as the job of e writes it.
+func (s *Session) storageSink(e *Entry) (string, error) {
+	stored, err := s.Find(ast.Name{Parts: e.Path})
+	if err != nil {
+		return "", err
+	}
+	c, def := s.storingCatalog(e.Path[0]), *stored.Table
+	if c == nil {
+		return "", ast.Errorf(nil, "the catalog %s cannot hold materialized tables", e.Path[0])
+	}
+	def.Options = merge(def.Options, c.ReplaceOptions())
+	return tableText(e.Path, &def, stored.texts), nil
+}
+
+// unguarded is the Store without the check that keeps the tables of external catalogs out of it.
+func (s *Session) unguarded() Store {
+	if g, ok := s.store.(guardedStore); ok {
+		return g.Store
+	}
+	return s.store
+}
+
+// refuseOrphans returns an error if dropping or renaming an object would leave the job of a materialized table behind.
+// path names a catalog, a database or a table.
+func (s *Session) refuseOrphans(n ast.Node, path ...string) error {
+	all, err := s.store.Load()
+	var names []string
+	for key, text := range all {
+		if strings.HasPrefix(key+"\x00", keyOf(ofTable, path...)+"\x00") {
+			if e := readMaterialized(key, text); e != nil {
+				names = append(names, e.Path[2])
+			}
+		}
+	}
+	if names != nil {
+		return ast.Errorf(n, "this would remove the materialized table %s; write DROP MATERIALIZED TABLE first", slices.Min(names))
+	}
+	return err
+}

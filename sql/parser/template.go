@@ -1,0 +1,114 @@
+package parser
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// maxRendered bounds the bytes of a statement with its values, since a parameter may occur many times.
+const maxRendered = 16 << 20
+
+// Template is a statement of a PostgreSQL client. Catalogs and jobs store statements as text, so it is rendered in
+// Flink's dialect before it runs.
+type Template struct {
+	// Statement may be planned to find its types, but not run.
+	Statement ast.Statement
+	// Text is what was read, with its semicolon. Positions count in it.
+	Text  string
+	Slots []Slot
+
+	rewrites []rewrite
+}
+
+// Slot is one occurrence of a parameter.
+type Slot struct {
+	*ast.Parameter
+	// Type is what the syntax demands, as in $1::int; the zero Type if it demands none.
+	Type types.Type
+	// RowCount marks the value of LIMIT or OFFSET, which must be rendered as digits. Statement has a 1 in its place.
+	RowCount bool
+}
+
+// rewrite replaces a span of the text by its parts: strings, other spans (ast.At) and the indexes of slots.
+type rewrite struct {
+	ast.At
+	parts []any
+}
+
+// Postgres reads the first statement of a script in Flink's dialect, extended by what PostgreSQL's clients generate.
+// Statement is nil if there is none.
+func Postgres(script string) (*Template, error) {
+	p, t := newParser(script), &Template{}
+	p.template, p.lexer.postgres = t, true
+	one, done, err := p.statementOrEnd()
+	if err != nil {
+		return nil, ast.Locate(script, err)
+	}
+	if t.Statement, t.Text = one.Statement, script[:p.last]; done || one.Incomplete {
+		t.Text = script
+	}
+	slices.SortStableFunc(t.rewrites, func(a, b rewrite) int { return cmp.Or(int(a.Start-b.Start), int(b.End-a.End)) })
+	return t, nil
+}
+
+// Render writes the statement in Flink's dialect. constants has an expression for each slot.
+func (t *Template) Render(constants []string) (string, error) {
+	var b strings.Builder
+	if t.render(&b, ast.At{End: ast.Pos(len(t.Text))}, constants); b.Len() > maxRendered {
+		return "", fmt.Errorf("the statement has more than %d bytes with the values of its parameters", maxRendered)
+	}
+	return b.String(), nil
+}
+
+func (t *Template) render(b *strings.Builder, span ast.At, constants []string) {
+	for b.Len() <= maxRendered {
+		i := sort.Search(len(t.rewrites), func(i int) bool {
+			r := t.rewrites[i]
+			return r.Start > span.Start || r.Start == span.Start && r.End <= span.End
+		})
+		if i == len(t.rewrites) || t.rewrites[i].End > span.End {
+			b.WriteString(t.Text[span.Start:span.End])
+			return
+		}
+		r := t.rewrites[i]
+		b.WriteString(t.Text[span.Start:r.Start])
+		separate(b, t.Text[:r.Start], int(r.Start)-1)
+		for _, part := range r.parts {
+			switch part := part.(type) {
+			case string:
+				b.WriteString(part)
+			case ast.At:
+				t.render(b, part, constants)
+			case int:
+				b.WriteString(constants[part])
+			}
+		}
+		separate(b, t.Text[:span.End], int(r.End))
+		span.Start = r.End
+	}
+}
+
+// separate writes a space if text[neighbor] could form one token with a replacement.
+func separate(b *strings.Builder, text string, neighbor int) {
+	if neighbor >= 0 && neighbor < len(text) && strings.IndexByte(" \t\n(),.;", text[neighbor]) < 0 {
+		b.WriteByte(' ')
+	}
+}
+
+// rewrite replaces the text from start to the token that was just read.
+func (p *parser) rewrite(start ast.Pos, parts ...any) {
+	p.template.rewrites = append(p.template.rewrites, rewrite{p.at(start), parts})
+}
+
+func (p *parser) addSlot(at ast.At, s Slot) {
+	t := p.template
+	t.rewrites, t.Slots = append(t.rewrites, rewrite{at, []any{len(t.Slots)}}), append(t.Slots, s)
+}
+
+func spanOf(n ast.Node) ast.At { return ast.At{Start: n.Pos(), End: endOf(n)} }

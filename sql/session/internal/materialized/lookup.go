@@ -1,0 +1,105 @@
+package materialized
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// PackKey packs the values of the key's columns.
+func (t *Table) PackKey(values []types.Value) []byte {
+	var row column.Builder
+	var all []int
+	for i, k := range t.Key {
+		row.Types, all = append(row.Types, t.Types[k]), append(all, i)
+	}
+	row.Row(operators.Insert, values...)
+	return exec.FormOf(row.Types...).Append(nil, &row.Batch, all, 0)
+}
+
+// Collect returns the stored rows of a read.
+func (t *Table) Collect(ctx context.Context, r Read) (rows []byte, version string, err error) {
+	r.Restart = func() { rows = rows[:0] }
+	r.Add = func(more []byte) error { rows = append(rows, more...); return nil }
+	version, err = t.Fetch(ctx, r)
+	return rows, version, err
+}
+
+// lookup is a table in a lookup join. The join's keys may have further columns than the table's key.
+type lookup struct {
+	*Table
+	compared []int // for each key of the join, the column of the table
+	own      []int // for each column of the table's key, the key of the join
+	form     exec.Form
+}
+
+func (t *Table) lookup(_ []plan.Column, keys []int) (plan.Lookup, error) {
+	l := &lookup{Table: t, compared: keys}
+	var names []string
+	for _, k := range t.Key {
+		l.own, l.form, names = append(l.own, slices.Index(keys, k)), append(l.form, t.Types[k].Physical()), append(names, t.Names[k])
+	}
+	if t.Key == nil {
+		return nil, errors.New("a lookup in a materialized table needs its key, and this one has none: declare a PRIMARY KEY")
+	} else if slices.Contains(l.own, -1) {
+		return nil, errors.New("a lookup in a materialized table needs = on all columns of its key: " + strings.Join(names, ", "))
+	}
+	return l, nil
+}
+
+func (l *lookup) Open() (plan.LookupConn, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &lookupConn{l, ctx, cancel}, nil
+}
+
+type lookupConn struct {
+	*lookup
+	ctx    context.Context
+	cancel context.CancelFunc
+}
+
+func (c *lookupConn) Close() error {
+	c.cancel()
+	return nil
+}
+
+func (c *lookupConn) Find(keys *column.Batch, found func(i int, rows *column.Batch)) error {
+	var packed [][]byte
+	for _, i := range keys.Selected() {
+		packed = append(packed, c.form.Append(nil, keys, c.own, int(i)))
+	}
+	byKey, keysOf := map[string][]byte{}, exec.NewStoredKeys(c.Types, c.Key)
+	for rest := packed; len(rest) > 0; {
+		n := 1
+		for size := len(rest[0]); n < len(rest) && size+len(rest[n]) <= maxKeyBytes; n++ {
+			size += len(rest[n])
+		}
+		rows, _, err := c.Collect(c.ctx, Read{Keys: rest[:n]})
+		if err != nil {
+			return err
+		}
+		keysOf.Each(rows, func(key, one []byte) { byKey[string(key)] = one })
+		rest = rest[n:]
+	}
+	for n, i := range keys.Selected() {
+		b, err := exec.NewStoredRows(c.Types, byKey[string(packed[n])]).Next()
+		if err != nil {
+			return err
+		}
+		for k, at := range c.compared {
+			t := c.Types[at]
+			if v := keys.Columns[k].Value(t, int(i)); b.N > 0 && (v == nil || !types.Equal(t, v, b.Columns[at].Value(t, 0))) {
+				b.N = 0
+			}
+		}
+		found(int(i), &b)
+	}
+	return nil
+}

@@ -1,0 +1,132 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/parser"
+	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/session/internal/materialized"
+)
+
+// TableReader reads materialized tables.
+type TableReader interface {
+	// ReadTable reads the latest completed checkpoint. Any goroutine may call it. version differs between checkpoints.
+	// stale is a warning if the rows lack input for another reason than the table's freshness.
+	ReadTable(ctx context.Context, r TableRead) (version, stale string, err error)
+}
+
+// TableRead asks for rows of a materialized table.
+type TableRead struct {
+	// Table is catalog.database.table, and ID is catalog.Materialized.ID.
+	Table, ID string
+	materialized.Read
+}
+
+// ErrTableChanged is wrapped by the error of a TableRead whose ID is not that of the table any more.
+var ErrTableChanged = errors.New("it was dropped, or its columns have changed")
+
+var jobReader TableReader
+
+// RegisterTableReader sets how the jobs of Replay read materialized tables. It must be called from an init function.
+func RegisterTableReader(r TableReader) { jobReader = r }
+
+// TablesRead lists the materialized tables that the script of a job may read. A node authorizes them when it accepts
+// the job, and Replay refuses all others.
+func TablesRead(script string) (names []string) {
+	all, _ := parser.Parse(script) // Replay reports it
+	for _, p := range all {
+		def, _ := p.Statement.(*ast.CreateTable)
+		if m, _ := catalog.MaterializedOf(def); m != nil && m.ID != "" {
+			names = append(names, strings.Join(def.Name.Parts, "."))
+		}
+	}
+	return names
+}
+
+// reading is how a statement sees materialized tables.
+type reading uint8
+
+const (
+	inQuery  reading = iota // one snapshot for all scans
+	inBatch                 // a snapshot for each scan, which may run on any node
+	inStream                // rows, and then changes
+)
+
+// readAs sets how materialized tables are read, until undo is called.
+func (s *Session) readAs(r reading) (undo func()) {
+	old := s.reading
+	s.reading = r
+	return func() { s.reading = old }
+}
+
+// jobReading is how an INSERT reads.
+func jobReading(set plan.Settings) reading {
+	if set.Batch {
+		return inBatch
+	}
+	return inStream
+}
+
+// snapshots are the materialized tables that one query reads, by their names.
+type snapshots map[string]*materialized.Snapshot
+
+func (all snapshots) close() {
+	for _, s := range all {
+		s.Close()
+	}
+}
+
+// connectMaterialized returns the connector of a materialized table; nil for another table.
+func (s *Session) connectMaterialized(path []string, def *ast.CreateTable) (plan.Connector, error) {
+	m, err := catalog.MaterializedOf(def)
+	name := strings.Join(path, ".")
+	switch {
+	case m == nil || err != nil:
+		return nil, err
+	case s.refreshes && m.ID == "":
+		return materialized.Sink{Key: m.Key}, nil
+	case m.ID == "" || def.As == nil && !slices.Contains(s.readable, name):
+		return nil, errors.New("the connector 'materialized' is internal: write CREATE MATERIALIZED TABLE")
+	}
+	t, err := s.tableOf(name, def, m)
+	switch {
+	case err != nil:
+		return nil, err
+	case s.reading == inStream:
+		return materialized.Stream{Table: t}, nil
+	case s.reading == inBatch:
+		return materialized.Batch{Table: t}, nil
+	case s.snapshots[name] == nil:
+		s.snapshots[name] = &materialized.Snapshot{Table: t}
+	}
+	return s.snapshots[name], nil
+}
+
+func (s *Session) tableOf(name string, def *ast.CreateTable, m *catalog.Materialized) (_ *materialized.Table, err error) {
+	reader := jobReader
+	if !slices.Contains(s.readable, name) {
+		if reader, err = s.materializer(); err != nil {
+			return nil, err
+		}
+	}
+	warn := s.config.Dropped
+	if s.reading != inQuery {
+		warn = nil // it would repeat at each fetch
+	}
+	return materialized.NewTable(def, m.Key, func(ctx context.Context, r materialized.Read) (string, error) {
+		if reader == nil {
+			return "", fmt.Errorf("only a node can run a job that reads the materialized table %s", name)
+		}
+		version, stale, err := reader.ReadTable(ctx, TableRead{name, m.ID, r})
+		if stale != "" && warn != nil {
+			warn(stale)
+		}
+		return version, err
+	}), nil
+}
