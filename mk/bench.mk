@@ -34,6 +34,9 @@ bench-state-short: ## the benchmark state with less state, in about three minute
 bench-remote-state: build bin/s3server ## recovery of 5 GB from an S3 server on an empty node, with a large and a small disk: BENCHARGS="-state 500"
 	go run ./bench/remote $(BENCHARGS)
 
+bench-tables: build bin/pgclients databases ## materialized tables: lookups with pgbench beside PostgreSQL, visibility and cost: BENCHARGS="--rows 100000"
+	bin/pgclients/bin/python bench/tables/run.py $(BENCHARGS)
+
 bench-state-flink: build ## one GROUP BY on pebble, runs and Flink's RocksDB: BENCHARGS="--rows 4000000 --keys 2000000 --memory 32mb". Needs Java 17
 	$(INSTALL_PYFLINK)
 	bin/pyflink/bin/python bench/state/flink.py $(BENCHARGS)
