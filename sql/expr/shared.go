@@ -2,6 +2,7 @@ package expr
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/sql/column"
@@ -21,6 +22,9 @@ func (s *Shared) NextBatch() { s.batch++ }
 // maxSharedNodes bounds the size of a shared expression, so that compiling stays linear.
 const maxSharedNodes = 32
 
+// embedJSON are the functions that know from the query's text, and not from their tree, which arguments are JSON already.
+var embedJSON = []string{"JSON_ARRAY", "JSON_OBJECT"}
+
 // sharedKey identifies an expression whose values other kernels may use; "" if they may not. It is stricter than Expr.String, which
 // shows ARRAY['a, b'] like ARRAY['a', 'b'].
 func (env *Env) sharedKey(e Expr) string {
@@ -28,7 +32,7 @@ func (env *Env) sharedKey(e Expr) string {
 	pure := func(e Expr) bool {
 		c, call := e.(*Call)
 		nodes++
-		return nodes <= maxSharedNodes && (!call || !c.Volatile && !c.late)
+		return nodes <= maxSharedNodes && (!call || !c.Volatile && !c.late && !slices.Contains(embedJSON, c.Name))
 	}
 	if env.Shared == nil || env.cells != nil || !Walk(e, pure) { // within a LET, equal names stand for different values
 		return ""
