@@ -33,6 +33,8 @@ type MatchSpec struct {
 	// Skip says where to look for the next match, and SkipTo the variables of the last two.
 	Skip   Skip
 	SkipTo uint64
+	// Stepwise keeps the output roughly in the order of time, however far a watermark advances.
+	Stepwise bool
 }
 
 // Skip says where to go on behind a match.
@@ -54,7 +56,7 @@ type pending struct {
 	waiting backlog[matchRow] // for the watermark
 	open    nfa.Rows[matchRow]
 	seen    flow.Time // when the last row arrived, with WITHIN in processing time
-	round   uint64    // of its last visit: see match.round
+	round   uint64    // of its last visit: see rounds
 	within  alarm     // for the deadline
 }
 
@@ -91,8 +93,7 @@ type match struct {
 	matcher   *nfa.RowMatcher[matchRow]
 	partition string // the key that the matcher is working on
 	ending    bool   // the input has ended, and every partition has its last timer
-	// round counts the calls of Watermark. A partition is on the agenda for each row, and one visit deals with all that are due.
-	round uint64
+	rounds    rounds
 
 	// Of the current batch.
 	found  distincts
@@ -263,18 +264,17 @@ func (m *match) Watermark(w flow.Watermark) bool {
 			}
 		})
 	}
-	m.round++
-	done := m.table.due(m.ctx, m.dues, w.Time, (*pending).empty, func(_ flow.Time, key string, v *pending) {
-		if v.round == m.round {
+	m.rounds.begin(m.wm, m.spec.Stepwise)
+	done := m.table.due(m.ctx, m.dues, w.Time, (*pending).empty, func(at flow.Time, key string, v *pending) {
+		if !m.rounds.first(&v.round, at) {
 			return
 		}
-		v.round = m.round
-		ready := v.waiting.take(byMatchOrder, func(r matchRow) bool { return m.timeOf(&r) <= w.Time })
+		ready := v.waiting.take(byMatchOrder, func(r matchRow) bool { return m.timeOf(&r) <= m.rounds.horizon })
 		v.open.Rows = append(v.open.Rows, ready...)
 		v.waiting.reuse(ready)
-		m.find(key, v, m.wm)
+		m.find(key, v, m.rounds.horizon)
 		if t, ok := m.deadline(v); ok {
-			v.within.ask(m.dues, t, w.Time, key)
+			v.within.ask(m.dues, t, m.rounds.horizon, key)
 		}
 	})
 	m.emit.Flush()

@@ -32,6 +32,8 @@ type OverSpec struct {
 	TTL flow.Time
 	// Top lets ByChange omit rows that a filter downstream drops anyway; nil emits all.
 	Top *OverTop
+	// Stepwise keeps the output roughly in the order of time, however far a watermark advances.
+	Stepwise bool
 }
 
 // OverTop says that only the rows are used whose rank is at most Last.
@@ -66,7 +68,7 @@ type partition struct {
 	history   *history // replaces frame and results once a decoded partition has changed
 	last      string   // the order of the last row that has its result, of a frame that does not begin with the partition
 	seen      flow.Time
-	round     uint64 // of its last visit: see over.round
+	round     uint64 // of its last visit: see rounds
 	end       alarm  // for leaveRange
 }
 
@@ -116,8 +118,7 @@ type over struct {
 	gone   column.Batch // the row that leaves the frame
 	value  column.Batch
 
-	// round counts the calls of Watermark. A partition is on the agenda for each row, and one visit deals with all that are due.
-	round uint64
+	rounds rounds
 
 	// Of the current batch.
 	found  distincts
@@ -422,13 +423,12 @@ func (o *over) Watermark(w flow.Watermark) bool {
 	if o.spec.Time == AtTheEnd && w.Time == flow.MaxTime && o.dues.Len() == 0 { // else it goes on after a pause
 		o.table.each(func(key string, _ *partition) { o.dues.add(o.wm, key) })
 	}
-	o.round++
+	o.rounds.begin(w.Time, o.spec.Stepwise)
 	now := o.ttl.now()
-	done := o.table.due(o.ctx, o.dues, w.Time, (*partition).empty, func(_ flow.Time, key string, v *partition) {
-		if v.round != o.round {
-			v.round = o.round
+	done := o.table.due(o.ctx, o.dues, w.Time, (*partition).empty, func(at flow.Time, key string, v *partition) {
+		if o.rounds.first(&v.round, at) {
 			o.ttl.renew(key, &v.seen, now)
-			o.visit(key, v, w.Time)
+			o.visit(key, v, o.rounds.horizon)
 		}
 	})
 	o.emit.Flush()

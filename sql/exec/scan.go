@@ -40,7 +40,7 @@ type ScanSpec struct {
 	// Delay is taken from what Watermark makes, in milliseconds.
 	Delay flow.Time
 	// Coalesce lets a watermark wait for the end of the poll, or for the first row that it makes late. The same rows are late, and
-	// batches stay whole. It must not be set if the job reads the watermark's value, or runs timers of the user's.
+	// batches stay whole. The planner sets it where no result depends on more than that.
 	Coalesce bool
 	// Idleness is after how long without a row a split holds no watermark back; 0 is for never.
 	Idleness time.Duration

@@ -22,6 +22,8 @@ type TemporalSpec struct {
 	Condition func(*Runtime) Filter
 	// Now joins with the newest version at hand as rows come, whatever the time.
 	Now bool
+	// Stepwise keeps the output roughly in the order of time, however far a watermark advances.
+	Stepwise bool
 }
 
 // versions is what is kept of a key: rows that wait for the watermark, and versions by time.
@@ -29,7 +31,7 @@ type versions struct {
 	waiting backlog[version]
 	known   []version
 	seen    flow.Time
-	round   uint64 // of its last visit: see temporal.round
+	round   uint64 // of its last visit: see rounds
 }
 
 func (v *versions) empty() bool { return v.waiting.len()+len(v.known) == 0 }
@@ -64,23 +66,22 @@ func readVersions(d *decoder) (all []version) {
 }
 
 type temporal struct {
-	spec  TemporalSpec
-	in    [2]operators.Input[column.Batch]
-	out   Out
-	ctx   *operators.Context
-	rows  [2]Form
-	keys  [2]Form
-	all   [2][]int
-	unit  [2]int64
-	table *table[versions]
-	emit  *Builder
-	test  Filter
-	pair  *Builder
-	pass  bool
-	ttl   expiry
-	dues  *agenda
-	// round counts the calls of Watermark. A key is on the agenda for each row, and one visit deals with all that are due.
-	round uint64
+	spec   TemporalSpec
+	in     [2]operators.Input[column.Batch]
+	out    Out
+	ctx    *operators.Context
+	rows   [2]Form
+	keys   [2]Form
+	all    [2][]int
+	unit   [2]int64
+	table  *table[versions]
+	emit   *Builder
+	test   Filter
+	pair   *Builder
+	pass   bool
+	ttl    expiry
+	dues   *agenda
+	rounds rounds
 
 	// Of the current batch.
 	found  distincts
@@ -268,24 +269,23 @@ func (o *temporal) join(row version, known []version) {
 // Watermark implements operators.Operator: what has waited for it is joined.
 func (o *temporal) Watermark(w flow.Watermark) bool {
 	now := o.ttl.now()
-	o.round++
-	done := o.table.due(o.ctx, o.dues, w.Time, (*versions).empty, func(_ flow.Time, key string, v *versions) {
-		if v.round == o.round {
+	o.rounds.begin(w.Time, o.spec.Stepwise)
+	done := o.table.due(o.ctx, o.dues, w.Time, (*versions).empty, func(at flow.Time, key string, v *versions) {
+		if !o.rounds.first(&v.round, at) {
 			return
 		}
-		v.round = o.round
 		known := v.known
 		if o.keys[0].anyNull(key) {
 			known = nil
 		}
-		for _, row := range v.waiting.take(byTime, func(row version) bool { return row.time <= w.Time }) {
+		for _, row := range v.waiting.take(byTime, func(row version) bool { return row.time <= o.rounds.horizon }) {
 			o.join(row, known)
 		}
 		old := 0 // all but the newest of those that the watermark has passed
-		for old+1 < len(v.known) && v.known[old+1].time <= w.Time {
+		for old+1 < len(v.known) && v.known[old+1].time <= o.rounds.horizon {
 			old++
 		}
-		if old < len(v.known) && v.known[old].gone && v.known[old].time <= w.Time { // no version joins like a deleted one
+		if old < len(v.known) && v.known[old].gone && v.known[old].time <= o.rounds.horizon { // no version joins like a deleted one
 			old++
 		}
 		if 2*old < len(v.known) { // moving the others would cost more than what goes

@@ -55,7 +55,7 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 	if err != nil {
 		return nil, at(i.Table, "table %s cannot be written: %s", name, err)
 	}
-	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0}
+	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0, Keyed: len(w.Key) > 0}
 	spec.Sink, spec.Types, spec.Names, spec.DropNulls = sink.Sink, n.Types(), columnsOf(w.Columns), p.Settings.DropNulls
 	if sink.Stored {
 		return p.store(n, name, sink.StoredBy, spec), nil

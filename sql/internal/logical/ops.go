@@ -141,6 +141,8 @@ type SinkOp struct {
 	WholeDeletes bool
 	// Stored says that the rows stay in the operator's state: there is no Sink.
 	Stored bool
+	// Keyed says that the table has a primary key, so that a row may replace an earlier one.
+	Keyed bool
 }
 
 // RecordsOp passes rows on to other operators of the job. Time is nil if they have no event time.

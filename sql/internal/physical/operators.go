@@ -50,7 +50,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(exec.NewJoin, p.compiledJoin(n))
 	case *logical.TemporalJoinOp:
 		spec := op.TemporalSpec
-		spec.Condition = p.allOf(op.Conditions)
+		spec.Condition, spec.Stepwise = p.allOf(op.Conditions), !c.used.reach.ordered
 		return creating(exec.NewTemporal, spec)
 	case *logical.LookupJoinOp:
 		return p.lookupJoin(n, op)
@@ -95,7 +95,9 @@ func (p *Plan) factory(n *logical.Node) factory {
 	case *logical.UnnestOp:
 		return creating(exec.NewUnnest, exec.UnnestSpec(*op))
 	case *logical.MatchOp:
-		return creating(exec.NewMatch, p.matchSpec(op))
+		spec := p.matchSpec(op)
+		spec.Stepwise = !c.used.reach.ordered
+		return creating(exec.NewMatch, spec)
 	case *logical.ProcessOp:
 		return creating(exec.NewProcess, op.ProcessSpec)
 	case *logical.PredictOp:
@@ -196,6 +198,7 @@ func remoteCalc(n *logical.Node, calc exec.CalcSpec, upserts *exec.UpsertCalcSpe
 // overSpec adds the functions of an OVER to its spec. used is what its readers use.
 func overSpec(n *logical.Node, used demand) exec.OverSpec {
 	spec := logical.OpOf[logical.OverOp](n).OverSpec
+	spec.Stepwise = !used.reach.ordered
 	for _, c := range n.Calls {
 		a := c.Spec
 		switch name := c.Signature.Name; {

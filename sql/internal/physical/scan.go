@@ -62,38 +62,24 @@ type reach struct {
 	held bool
 	// observed says that some reader leads to a node whose result depends on each watermark, not only on which rows are late.
 	observed bool
+	// ordered says that some reader leads to a node whose result may depend on the order of rows.
+	ordered bool
 }
 
 // below is the reach of the inputs of n. how is Plan.how of n.
 func (r reach) below(n *logical.Node, how string) reach {
 	holds := n.Sort() != nil || strings.HasSuffix(n.Kind, "Aggregate") || strings.HasSuffix(how, ", at the end")
-	return reach{capped: r.capped || n.Limit > 0, held: r.held || holds, observed: r.observed || observesWatermarks(n)}
+	return reach{
+		capped: r.capped || n.Limit > 0, held: r.held || holds,
+		observed: r.observed || observesWatermarks(n, r.ordered), ordered: r.ordered || !ignoresOrder(n),
+	}
 }
 
 func (r reach) or(other reach) reach {
-	return reach{capped: r.capped && other.capped, held: r.held || other.held, observed: r.observed || other.observed}
-}
-
-// observesWatermarks reports whether a node calls CURRENT_WATERMARK, or passes watermarks to the user's code.
-func observesWatermarks(n *logical.Node) bool {
-	all := n.Expressions
-	switch op := n.Op.(type) {
-	case *logical.ProcessOp, *logical.RecordsOp:
-		return true
-	case *logical.JoinOp:
-		all = op.Conditions
-	case *logical.TemporalJoinOp:
-		all = op.Conditions
-	case *logical.LookupJoinOp:
-		all = op.Conditions
-	case *logical.MatchOp:
-		all = slices.Concat(op.Conditions, op.Values)
+	return reach{
+		capped: r.capped && other.capped, held: r.held || other.held,
+		observed: r.observed || other.observed, ordered: r.ordered || other.ordered,
 	}
-	var d demand
-	for _, x := range all {
-		d.use(x)
-	}
-	return d.watermarks
 }
 
 var errHeldForever = errors.New("in batch mode the query gives its result at the end of its input, and a queue has no end. Reading it " +

@@ -1,0 +1,54 @@
+package physical
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/internal/logical"
+)
+
+// This file decides where a source may coalesce its watermarks: see exec.ScanSpec.Coalesce.
+
+// observesWatermarks reports whether results could change if n got fewer watermarks, although the same rows of the sources are late.
+// ordered says that the order of its output matters.
+func observesWatermarks(n *logical.Node, ordered bool) bool {
+	changes := slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Changes })
+	if changes && !ignoresWatermarks(n) && !ignoresOrder(n) { // a retraction has the time of an older row, and may be late
+		return true
+	}
+	switch op := n.Op.(type) {
+	case *logical.ProcessOp, *logical.RecordsOp: // the user's timers
+		return true
+	case *logical.OverOp:
+		return ordered
+	case *logical.TemporalJoinOp:
+		return ordered || readsWatermark(op.Conditions)
+	case *logical.MatchOp:
+		return ordered || readsWatermark(slices.Concat(op.Conditions, op.Values))
+	case *logical.JoinOp: // rows without a match come at a watermark, and the others at once
+		return op.Time != nil && op.Kind != exec.Inner || readsWatermark(op.Conditions)
+	case *logical.LookupJoinOp:
+		return readsWatermark(op.Conditions)
+	}
+	return readsWatermark(n.Expressions)
+}
+
+func readsWatermark(all []expr.Expr) bool {
+	var d demand
+	for _, x := range all {
+		d.use(x)
+	}
+	return d.watermarks
+}
+
+// ignoresOrder reports whether a node treats each row by itself.
+func ignoresOrder(n *logical.Node) bool {
+	switch op := n.Op.(type) {
+	case nil, *logical.FilterOp, *logical.ProjectOp:
+		return true
+	case *logical.SinkOp:
+		return op.Upserts == nil && !op.Stored && !op.Keyed
+	}
+	return false
+}
