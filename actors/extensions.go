@@ -35,6 +35,7 @@ var extensionWire = []wireKind{
 	wireOf[prepareSlot](), wireOf[slotPrepared](), wireOf[dropStandbys](),
 	wireOf[overtake](), wireOf[acknowledgeUnaligned](),
 	wireOf[adoptSlot](), wireOf[slotAdopted](), wireOf[readerAdopted](),
+	wireOf[eventSegment](),
 }
 
 const (

@@ -32,6 +32,8 @@ type job struct {
 	machine *scheduler.Job
 	coord   *checkpoint.Coordinator
 	sources map[string]*sourceMaster
+	// coordination takes the place of sources in a job that has a coordinator. It is nil between attempts.
+	coordination *coordination
 
 	startup  startup
 	adoption *adoption // nil for none
@@ -134,7 +136,10 @@ func (j *job) receive(msg any) {
 	case slotFailed:
 		j.slotFailed(m)
 	case acknowledge:
+		j.coordination.acknowledged(m.Ack)
 		j.post(m.Ack)
+	case eventSegment:
+		j.coordination.receive(m)
 	case acknowledgeUnaligned:
 		j.post(m.UnalignedAck)
 	case decline:

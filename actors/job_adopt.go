@@ -34,6 +34,9 @@ func (j *job) beginAdoption(record jobRecord) error {
 	if record.status.State == scheduler.Cancelling || j.lastKind() != flow.Periodic {
 		return errors.New("it was ending")
 	}
+	if j.graph.Coordination != nil {
+		return errors.New("its coordinator ran on the previous leader")
+	}
 	plan, point, checkpointed := j.slotPlan(), j.restorePoint(), j.checkpointedAttempts()
 	if err := plan.CheckAdoption(j.recovered.held, record.status.Attempt, checkpointed); err != nil {
 		return err

@@ -73,6 +73,7 @@ func (j *job) doCheckpoint(fx checkpoint.Effect) {
 	case checkpoint.NotifyComplete:
 		j.completed(e)
 	case checkpoint.NotifyAborted:
+		j.coordination.checkpointEnded(e.ID, false)
 		j.toSlots(func(a flow.Attempt) any { return checkpointAborted{a, e.ID} })
 	case checkpoint.Delete:
 		j.deleteCheckpoint(e.ID)
@@ -159,6 +160,10 @@ func (j *job) sendTrigger(e checkpoint.SendTrigger) {
 	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
 		r.checkpoints.Pending = &checkpoint.Stats{ID: e.ID, Kind: e.Kind, Started: j.env.Clock.Now(), Subtasks: j.checkpointedSubtasks()}
 	})
+	if j.coordination != nil {
+		j.coordination.coordinator.Snapshot(e.ID)
+		return
+	}
 	b := flow.Barrier{Checkpoint: e.ID, Kind: e.Kind, Elsewhere: e.Elsewhere, Since: e.Since}
 	j.planOvertaking(b)
 	j.trigger(b)
@@ -296,7 +301,11 @@ func (j *job) completed(e checkpoint.NotifyComplete) {
 			done.Retained = append(done.Retained, c.ID)
 		}
 	}
+	j.coordination.checkpointEnded(e.ID, true)
 	for _, s := range m.Sources {
+		if j.graph.Coordination != nil {
+			break
+		}
 		if err := j.sources[s.UID].completed(s); err != nil {
 			j.post(scheduler.MasterFailed{Cause: err.Error()})
 		}

@@ -47,6 +47,7 @@ func (j *job) do(fx scheduler.Effect) {
 		j.forgetDrained()
 		j.noteInFlight(j.manifests[e.Checkpoint])
 		j.rewindReaders(e)
+		j.startCoordination(e)
 	case scheduler.RegionRunning:
 		j.regionRunning(e)
 	case scheduler.TriggerCheckpoint:
@@ -191,6 +192,7 @@ func (j *job) setTimer(e scheduler.SetTimer) {
 
 func (j *job) regionFailed(e scheduler.RegionFailed) {
 	delete(j.running, e.Region)
+	j.stopCoordination()
 	maps.DeleteFunc(j.journal.withheld, func(_ scheduler.SlotID, d scheduler.Deploy) bool { return d.Deployment.Region == e.Region })
 	if e.Next != e.Attempt { // otherwise the job is given up
 		j.newRestarts++
@@ -256,6 +258,9 @@ func (j *job) plan() checkpoint.Plan {
 		if v.Source != nil {
 			p.Sources = append(p.Sources, v.Steps[0].UID)
 		}
+	}
+	if c := j.graph.Coordination; c != nil {
+		p.Sources = c.UIDs
 	}
 	return p
 }

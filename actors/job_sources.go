@@ -53,7 +53,7 @@ func (j *job) rewind(id flow.CheckpointID) {
 	j.closeSources()
 	j.restored = id
 	for _, v := range j.graph.Vertices {
-		if v.Source == nil {
+		if v.Source == nil || j.graph.Coordination != nil {
 			continue
 		}
 		if err := j.openSource(v, j.manifests[id].Manifest); err != nil {
@@ -109,6 +109,7 @@ func (j *job) closeSources() {
 		j.sources[uid].close()
 	}
 	clear(j.sources)
+	j.stopCoordination()
 }
 
 func (s *sourceMaster) open(m *checkpoint.Manifest) (err error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/scheduler"
 )
 
@@ -153,6 +154,9 @@ func (j *Jobs) setTaskManagers(tms []TaskManagerStatus) {
 }
 
 type jobRecord struct {
+	// coordinator is that of the newest attempt; nil for none.
+	coordinator operators.Coordinator
+
 	spec        JobSpec
 	status      Status
 	started     bool

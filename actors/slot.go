@@ -102,6 +102,10 @@ func (s *slot) Receive(c actor.Context) {
 		if s.is(m.Attempt) && s.subtasks[m.Subtask] != nil {
 			c.Send(s.subtasks[m.Subtask], m)
 		}
+	case eventSegment:
+		if s.is(m.Attempt) && s.subtasks[m.Subtask] != nil {
+			c.Send(s.subtasks[m.Subtask], m)
+		}
 	case restartSlot:
 		other := m.Master != s.master
 		s.master = m.Master

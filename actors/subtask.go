@@ -64,6 +64,7 @@ type subtask struct {
 	adoptedAs flow.Attempt // 0 unless a new master has adopted it
 	given     givenSplits
 	lease     *writeLease
+	events    *coordinatorLink // nil unless the job has a coordinator
 
 	life  *lifetime // until the incarnation is told to stop
 	files []io.Closer
@@ -230,6 +231,9 @@ func (s *subtask) control(msg any) (handled bool) {
 		s.runner.Abort(m.ID)
 	case assignSplits:
 		s.assign(m)
+	case eventSegment:
+		s.runner.FromCoordinator(s.events.receive(m))
+		s.pollAt = flow.MinTime
 	case wake:
 		if w, ok := s.runner.Source().(interface{ Woken() }); ok {
 			w.Woken()

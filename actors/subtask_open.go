@@ -112,6 +112,10 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 		Supervise:             s.supervise,
 		Fetch:                 s.env.Fetch,
 	}
+	if s.graph.Coordination != nil {
+		s.events = newCoordinatorLink(s)
+		spec.Context.Coordinator = s.events
+	}
 	if s.env.Workers != nil {
 		spec.Context.Wait = func(done <-chan struct{}) { <-done }
 	}

@@ -18,6 +18,8 @@ type JobGraph struct {
 	Bounded     bool
 	// Batch and Staged are those of the Graph.
 	Batch, Staged bool
+	// Coordination is that of the Graph.
+	Coordination *Coordination
 
 	graph   *Graph
 	options Options
@@ -95,7 +97,7 @@ func (g *Graph) Job(o Options) (*JobGraph, error) {
 	}
 	j := c.chain()
 	j.Name, j.Bounded, j.graph, j.options = g.Name, g.Bounded(), g, o
-	j.Batch, j.Staged = g.Batch(), g.Staged
+	j.Batch, j.Staged, j.Coordination = g.Batch(), g.Staged, g.Coordination
 	if j.Fingerprint, err = g.fingerprint(o); err != nil {
 		return nil, err
 	}

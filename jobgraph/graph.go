@@ -29,6 +29,8 @@ type Graph struct {
 	// Staged makes all exchanges blocking shuffles through files, so that the job runs one vertex after the other, in any number of
 	// slots. It is then a batch job.
 	Staged bool
+	// Coordination is nil for a job without a coordinator.
+	Coordination *Coordination
 
 	uniform bool // it stands for a program that does not know Options.Scaling
 }

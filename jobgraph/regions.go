@@ -8,7 +8,9 @@ func (j *JobGraph) Regions() (of map[flow.SubtaskID]int, count int) {
 	all := j.Subtasks()
 	parent := make(map[flow.SubtaskID]flow.SubtaskID, len(all))
 	for _, s := range all {
-		parent[s] = s
+		if parent[s] = s; j.Coordination != nil {
+			parent[s] = all[0]
+		}
 	}
 	find := func(s flow.SubtaskID) flow.SubtaskID {
 		for parent[s] != s {

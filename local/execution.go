@@ -330,6 +330,11 @@ func (x *Execution) ask(ctx context.Context, id string, request any) (actors.Ans
 	}
 }
 
+// AskCoordinator serves the program of a jar: it passes a request to the job's coordinator, which other jobs lack.
+func (x *Execution) AskCoordinator(ctx context.Context, request []byte) ([]byte, error) {
+	return x.env.Jobs.AskCoordinator(ctx, x.id, request)
+}
+
 // Status returns the job's current status.
 func (x *Execution) Status() actors.Status { return x.env.Jobs.Status(x.id) }
 

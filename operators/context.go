@@ -65,6 +65,8 @@ type Context struct {
 	Children map[string]ChildProcess
 	// Fetch copies a file that was uploaded with the job; nil outside a node.
 	Fetch func(digest string, size int64, to io.Writer) error
+	// Coordinator is nil unless the job has one.
+	Coordinator CoordinatorLink
 
 	step  int          // the operator's place in its chain
 	store *keyed.Store // made by State

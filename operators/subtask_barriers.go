@@ -27,6 +27,9 @@ func (t *TaskRunner) barrier(lane int, b flow.Barrier) {
 
 // snapshot passes the barrier on and takes the state as of now: the synchronous part of a checkpoint.
 func (t *TaskRunner) snapshot(b flow.Barrier) {
+	if head, ok := t.chain.Head().(Coordinated); ok {
+		head.BeforeBarrier(b)
+	}
 	t.unaligned.passing = b.Checkpoint
 	t.chain.Broadcast(b)
 	t.unaligned.passing, t.unaligned.passed = 0, max(t.unaligned.passed, b.Checkpoint)
