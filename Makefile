@@ -15,7 +15,7 @@ PKG      ?= ./...
 FUZZTIME ?= 10s
 
 # A connector keeps the rules for its test server beside its tests, and adds its name to CONNECTOR_SUITES and CONNECTOR_BENCHES.
-include mk/servers.mk mk/connectors.mk $(wildcard connectors/*/testdata/server.mk) mk/suites.mk mk/bench.mk mk/names.mk
+include mk/servers.mk mk/jars.mk mk/connectors.mk $(wildcard connectors/*/testdata/server.mk) mk/suites.mk mk/bench.mk mk/names.mk
 
 .DEFAULT_GOAL := help
 help:
@@ -93,13 +93,6 @@ java-worker:
 	cd sql/worker/java && javac --release 11 -g:source,lines -cp $(CURDIR)/bin/java-worker -d $(CURDIR)/bin/java-worker/fallback $$(find fallback -name '*.java')
 	cd sql/worker/java && find . -name '*.java' | LC_ALL=C sort | xargs cat | sha256sum | cut -c1-64 > $(CURDIR)/bin/java-worker/sources.sha256
 	jar --create --no-manifest --date 2026-01-01T00:00:00Z --file sql/worker/java/worker.jar -C bin/java-worker .
-
-# Rebuilds jars/java/runner.jar, which is committed, after a change to its sources. Needs Maven and Java 17.
-jars-runner: bin/flink-jars
-	rm -rf bin/jars-runner && mkdir -p bin/jars-runner
-	cd jars/java && javac --release 17 -proc:none -g:source,lines -cp '$(CURDIR)/$</*' -d $(CURDIR)/bin/jars-runner src/weir/jars/*.java
-	cd jars/java && find src -name '*.java' | LC_ALL=C sort | xargs cat | sha256sum | cut -c1-64 > $(CURDIR)/bin/jars-runner/sources.sha256
-	jar --create --no-manifest --date 2026-01-01T00:00:00Z --file jars/java/runner.jar -C bin/jars-runner .
 
 # A target without a slash in its name is not a file.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' $(MAKEFILE_LIST))

@@ -2,6 +2,7 @@ package jars
 
 import (
 	"context"
+	"slices"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
@@ -35,10 +36,14 @@ type chain struct {
 	connectErr error
 	phase      phase
 	request    frame
+	answer     frame
+	blocked    bool
 	onPartial  func(op byte, b *body) // partial, made once
 	emitted    record
 	state      chainState
 	last       flow.CheckpointID // of the barrier after which the job ends; 0 before
+	// saved is the operator state between BeforeBarrier and Snapshot, and position the checksum of the head's.
+	saved, position []byte
 }
 
 func newChain(p *plan, index int) *chain {
@@ -77,7 +82,7 @@ func (c *chain) Open(ctx *operators.Context) error {
 	for i := range c.outputs {
 		c.outputs[i].Next()
 	}
-	if err := c.state.open(ctx, c.vertex.Keyed); err != nil {
+	if err := c.state.open(ctx, c.vertex.Keyed, c.plan.firstID(ctx.RestoredCheckpoint)); err != nil {
 		return err
 	}
 	c.session = newSession(context.Background())
@@ -100,10 +105,13 @@ func (c *chain) ready() {
 	<-c.connected
 	c.must(c.connectErr)
 	c.phase = running
-	c.state.load(&c.request, func() { c.call(&c.request) })
 	ctx := c.ctx
-	c.request.begin(opOpen).bytes(c.session.jvm.graph).int32(c.index).text(ctx.Name).int32(ctx.MaxParallelism).int32(ctx.Subtask).
-		int32(ctx.Parallelism).int32(max(0, int(ctx.Attempt)-1)).bool(ctx.AllowNonRestoredState)
+	ctx.Coordinator.Send([]byte{eventHello})
+	c.request.begin(opOpen).int32(c.index).text(ctx.Name).int32(ctx.MaxParallelism).int32(ctx.Subtask).int32(ctx.Parallelism).
+		int32(max(0, int(ctx.Attempt)-1)).bool(ctx.AllowNonRestoredState).bool(ctx.RestoredCheckpoint == 0)
+	for _, v := range c.plan.Vertices {
+		c.request.int32(ctx.Coordinator.ParallelismOf(v.UID))
+	}
 	c.state.addRestored(&c.request)
 	c.call(&c.request)
 	c.listen()
@@ -137,10 +145,23 @@ func (c *chain) call(request *frame) *body {
 }
 
 func (c *chain) partial(op byte, b *body) {
-	if op == replyChanges {
-		c.state.apply(b)
-		return
+	switch op {
+	case replyOutput:
+		c.emit(b)
+	case replyEvent:
+		c.ctx.Coordinator.Send(b.rest)
+	case replyMetrics:
+		applyMetrics(b, c.ctx.Counters)
+	case replyBlocked:
+		c.blocked = b.bool()
+	default:
+		if c.state.serve(op, b, c.answer.begin(opAnswer)); op != replyChanges {
+			c.must(c.session.send(c.answer))
+		}
 	}
+}
+
+func (c *chain) emit(b *body) {
 	for b.more() {
 		if b.int8() == elementWatermark {
 			// To Weir, MaxTime is the end of the input, which the subtask announces itself.
@@ -199,19 +220,32 @@ func (c *chain) Finish() bool {
 	return true
 }
 
-func (c *chain) Snapshot(s *state.Snapshot, b flow.Barrier) error {
-	return c.snapshot(s, b).err
+// CoordinatorEvent implements operators.Coordinated. After the last barrier, the coordinator's state has what it sends.
+func (c *chain) CoordinatorEvent(event []byte) {
+	if b := (body{rest: event}); b.int8() == eventHello {
+		c.state.offset = b.int64()
+	} else if c.last == 0 {
+		c.request = append(*c.request.begin(opEvent), event...)
+		c.call(&c.request)
+	}
 }
 
-// snapshot returns the rest of the reply. The subtask adds the tables to s afterwards.
-func (c *chain) snapshot(s *state.Snapshot, b flow.Barrier) *body {
+// BeforeBarrier implements operators.Coordinated. It takes the JVM's snapshot, for which sinks emit their committables.
+func (c *chain) BeforeBarrier(b flow.Barrier) {
 	c.ready()
-	reply := c.call(c.request.begin(opSnapshot).int64(c.state.flinkID(b.Checkpoint)))
-	c.state.snapshot(s, b.Checkpoint, reply.bytes())
-	if b.Kind != flow.Periodic {
+	reply := c.call(c.request.begin(opSnapshot).int64(c.state.flinkID(b.Checkpoint)).bool(b.Kind != flow.Periodic))
+	c.saved = reply.bytes()
+	c.position = slices.Clone(reply.rest)
+	if c.must(reply.err); b.Kind != flow.Periodic {
 		c.phase, c.last = resting, b.Checkpoint
 	}
-	return reply
+}
+
+// Snapshot adds the operator state. The subtask adds the tables afterwards.
+func (c *chain) Snapshot(s *state.Snapshot, b flow.Barrier) error {
+	c.state.snapshot(s, b.Checkpoint, c.saved)
+	c.saved = nil
+	return nil
 }
 
 // CheckpointCompleted lets sinks commit. After the last checkpoint it also closes the operators, because a function may
@@ -230,10 +264,10 @@ func (c *chain) CheckpointCompleted(id flow.CheckpointID) {
 }
 
 // Blocked implements operators.Blocker.
-func (c *chain) Blocked() bool { return c.phase == connecting }
+func (c *chain) Blocked() bool { return c.phase == connecting || c.blocked && c.phase == running }
 
 // Committed implements operators.Committing. Sinks commit restored transactions when they are opened.
-func (c *chain) Committed() bool { return c.phase != connecting }
+func (c *chain) Committed() bool { return c.phase != connecting && c.ctx.Coordinator.Flushed() }
 
 // Retry implements operators.Committing. Flink's committers retry by themselves.
 func (c *chain) Retry(flow.Time) {}

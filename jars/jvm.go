@@ -2,7 +2,6 @@ package jars
 
 import (
 	"context"
-	_ "embed"
 	"errors"
 	"fmt"
 	"io"
@@ -20,11 +19,6 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/subprocess"
 )
-
-// runnerJar is built from the folder java by "make jars-runner". It is committed, so that building Weir needs only Go.
-//
-//go:embed java/runner.jar
-var runnerJar []byte
 
 const (
 	// lingerTime is how long a JVM without sessions waits for a restart of its job, which is then much faster.
@@ -44,13 +38,14 @@ type fetcher = func(digest string, size int64, to io.Writer) error
 
 // launch has the start parameters of a JVM.
 type launch struct {
-	job        flow.JobID
-	jar, graph File // a client has no graph
-	settings   map[string]string
-	fetch      fetcher // nil: the files are read at their paths
-	stdout     io.Writer
-	log        *slog.Logger
-	progress   io.Writer // of a download of the SDK; nil for none
+	job            flow.JobID
+	release        string
+	jar, graph     File // a client has no graph
+	settings       map[string]string
+	fetch          fetcher   // nil: the files are read at their paths
+	stdout, stderr io.Writer // may be nil
+	log            *slog.Logger
+	progress       io.Writer // of a download of the SDK; nil for none
 }
 
 // jvm is a Java process, which the sessions of one job share (I4).
@@ -62,7 +57,6 @@ type jvm struct {
 	// turn is held while the process is started or a session connects. It guards started; the other fields are set before that is.
 	turn     chan struct{}
 	started  bool
-	graph    []byte
 	cmd      *exec.Cmd
 	stdin    io.WriteCloser
 	listener net.Listener
@@ -214,19 +208,11 @@ func (j *jvm) start(ctx context.Context, l *launch) (err error) {
 	if j.cmd, err = l.command(ctx, dir); err != nil {
 		return err
 	}
-	if l.graph.Digest != "" {
-		path, err := l.graph.local(l.fetch, filepath.Join(dir, "graph"))
-		if err != nil {
-			return err
-		}
-		if j.graph, err = os.ReadFile(path); err != nil {
-			return err
-		}
-	}
 	if j.listener, err = net.Listen("unix", filepath.Join(dir, "socket")); err != nil {
 		return fmt.Errorf("%w; if the path is too long for a socket, set TMPDIR to a shorter one", err)
 	}
 	j.cmd.Stdout, j.cmd.Stderr, j.cmd.WaitDelay = l.stdout, &j.stderr, time.Second
+	j.stderr.To = l.stderr
 	subprocess.OwnGroup(j.cmd)
 	if j.stdin, err = j.cmd.StdinPipe(); err == nil {
 		err = j.cmd.Start()
@@ -253,23 +239,30 @@ func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 		return nil, connectors.Permanent(fmt.Errorf("cannot start Java: %v; a jar needs Java 17 or newer on the client and on every "+
 			"node: install it, or set JAVA_HOME or %s", err, subprocess.JavaHome))
 	}
-	sdk, err := findSDK(ctx, l.log, l.progress)
+	sdk, err := findSDK(ctx, l.release, l.log, l.progress)
 	if err != nil {
 		return nil, err
 	}
 	runner := filepath.Join(dir, "runner.jar")
-	if err := os.WriteFile(runner, runnerJar, 0o600); err != nil {
+	if err := os.WriteFile(runner, bundled(l.release, "runner.jar"), 0o600); err != nil {
 		return nil, err
 	}
 	jar, err := l.jar.local(l.fetch, filepath.Join(dir, "job.jar"))
 	if err != nil {
 		return nil, err
 	}
-	own := []string{"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"}
+	main := []string{"-cp", strings.Join(append([]string{runner}, sdk...), string(os.PathListSeparator)), "weir.jars.Main", dir, jar}
+	if l.graph.Digest != "" {
+		graph, err := l.graph.local(l.fetch, filepath.Join(dir, "graph.zip"))
+		if err != nil {
+			return nil, err
+		}
+		main = append(main, graph)
+	}
+	const logger = "-Dorg.slf4j.simpleLogger."
+	own := []string{logger + "log.org.apache=warn", logger + "log.org.apache.flink.metrics=error", logger + "showThreadName=false"}
 	for _, name := range openedPackages {
 		own = append(own, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
 	}
-	classes := strings.Join(append([]string{runner}, sdk...), string(os.PathListSeparator))
-	main := []string{"-cp", classes, "weir.jars.Main", dir, jar}
 	return exec.Command(java, slices.Concat(own, subprocess.JavaOptions(l.settings), main)...), nil
 }

@@ -1,6 +1,7 @@
 package jars
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,13 +21,18 @@ import (
 const JobName = "flink-jar"
 
 // planVersion covers the plan, and the serialized Graph of Graph.java. A cluster stores both with a job.
-const planVersion = 1
+const planVersion = 2
 
 // plan lets a node schedule a job without Java. Planner.java writes the vertices and edges.
 type plan struct {
 	Version int  `json:"version"`
 	Jar     File `json:"jar"`
-	// Graph has the serialized operators.
+	// Release is that of the SDK.
+	Release string `json:"flink"`
+	// FlinkSavepoint is what the job starts from until it has a checkpoint, and FlinkCheckpoint is its ID.
+	FlinkSavepoint  string `json:"flinkSavepoint,omitempty"`
+	FlinkCheckpoint int64  `json:"flinkCheckpoint,omitempty"`
+	// Graph is a zip file with the serialized operators and the cached files.
 	Graph File `json:"graph"`
 	// Java has the settings of the workers' JVMs.
 	Java map[string]string `json:"java,omitempty"`
@@ -48,8 +54,8 @@ type vertex struct {
 	Sink           bool   `json:"sink,omitempty"`
 	Source         bool   `json:"source,omitempty"`
 	Bounded        bool   `json:"bounded,omitempty"`
-	// Readers is the parallelism that a source's enumerator is told.
-	Readers int `json:"readers,omitempty"`
+	// Coordinated says that an operator has an OperatorCoordinator.
+	Coordinated bool `json:"coordinated,omitempty"`
 	// Keyed are the IDs of the operators with keyed state, in the order of their tables.
 	Keyed []string `json:"keyed,omitempty"`
 }
@@ -66,7 +72,8 @@ type edge struct {
 // maxInputs is that of Flink's TwoInputStreamOperator.
 const maxInputs = 2
 
-// record is what Flink's serializer has made of a value. Group is its key group on an edge with keys (I2).
+// record is what Flink's serializer has made of a value. Group is its key group on an edge with keys (I2), and its
+// channel after partitionCustom.
 type record struct {
 	Group uint16
 	Data  []byte
@@ -76,7 +83,7 @@ func init() { codec.FixName[record]("jars.record") }
 
 var strategies = map[string]operators.Strategy{
 	"FORWARD": operators.Forward, "HASH": operators.Hash, "REBALANCE": operators.Rebalance, "RESCALE": operators.Rescale,
-	"SHUFFLE": operators.Shuffle, "BROADCAST": operators.Broadcast, "GLOBAL": operators.First,
+	"SHUFFLE": operators.Shuffle, "BROADCAST": operators.Broadcast, "GLOBAL": operators.First, "CUSTOM": operators.Custom,
 }
 
 // groupHash returns a hash that flow.KeyGroup maps to group, and that has as much of rest as that allows.
@@ -98,6 +105,9 @@ func parsePlan(text string) (*plan, error) {
 	if !p.Jar.valid() || !p.Graph.valid() {
 		return nil, errors.New("the plan of the jar lacks the digest or the size of a file")
 	}
+	if releases[major(p.Release)] != p.Release || p.Release == "" {
+		return nil, fmt.Errorf("the plan of the jar needs the SDK of Flink %q, which this release does not have", p.Release)
+	}
 	outputs, fed := make([]int, len(p.Vertices)), make([]bool, len(p.Vertices))
 	for _, e := range p.Edges {
 		_, known := strategies[e.Strategy]
@@ -108,7 +118,7 @@ func parsePlan(text string) (*plan, error) {
 		fed[e.To] = true
 	}
 	for i, v := range p.Vertices {
-		if v.Source == fed[i] || v.MaxParallelism < 1 || v.Source && v.Readers < 1 {
+		if v.Source == fed[i] || v.MaxParallelism < 1 {
 			return nil, fmt.Errorf("the plan of the jar has the invalid vertex %q", v.Name)
 		}
 	}
@@ -124,6 +134,15 @@ func Digests(planText string) []string {
 	return []string{p.Jar.Digest, p.Graph.Digest}
 }
 
+// FlinkSavepoint returns the savepoint of Flink that a plan restores, as it was given; "" for none.
+func FlinkSavepoint(planText string) string {
+	p, err := parsePlan(planText)
+	if err != nil {
+		return ""
+	}
+	return p.FlinkSavepoint
+}
+
 // Build returns the job of a Job.Plan. It needs neither Java nor the job's files.
 func Build(planText string) (*stream.Job, error) {
 	p, err := parsePlan(planText)
@@ -131,8 +150,12 @@ func Build(planText string) (*stream.Job, error) {
 		return nil, err
 	}
 	job := stream.NewJob(JobName)
-	for i := range p.Vertices {
-		job.Graph().AddNode(p.node(i))
+	coordination := &jobgraph.Coordination{Start: p.startCoordinator}
+	job.Graph().Coordination = coordination
+	for i, v := range p.Vertices {
+		if job.Graph().AddNode(p.node(i)); v.Source || v.Coordinated {
+			coordination.UIDs = append(coordination.UIDs, v.UID)
+		}
 	}
 	records := codec.MustFor[record]()
 	for _, e := range p.Edges {
@@ -142,8 +165,13 @@ func Build(planText string) (*stream.Job, error) {
 				Layout: jobgraph.LayoutOf(reflect.TypeFor[record]()), Batches: codec.BatchOf(records), Format: records.Fingerprint(),
 			},
 		}
-		if groups := p.Vertices[e.To].MaxParallelism; added.Strategy == operators.Hash {
+		switch groups := p.Vertices[e.To].MaxParallelism; added.Strategy {
+		case operators.Hash:
 			added.Route = func(r *record) uint64 { return groupHash(int(r.Group), groups, 0) }
+		case operators.Custom:
+			added.Route = func(r *record, _ int) int { return int(r.Group) }
+		case operators.Forward: // as in Flink, it rebalances if only one end has the job's parallelism, and that changes
+			added.Auto, added.Tied = true, true
 		}
 		job.Graph().AddEdge(added)
 	}
@@ -161,9 +189,7 @@ func (p *plan) node(index int) *jobgraph.Node {
 	if v.Source {
 		n.Kind = "source"
 		n.New = func() operators.Operator { return newSource(p, index) }
-		n.Source = &jobgraph.Source{Bounded: v.Bounded, Enumerator: func() (connectors.Enumerator, error) {
-			return newEnumerator(p, index), nil
-		}}
+		n.Source = &jobgraph.Source{Bounded: v.Bounded, Enumerator: func() (connectors.Enumerator, error) { return nil, errCoordinated }}
 	}
 	if v.Sink {
 		n.Kind = "sink"
@@ -171,6 +197,15 @@ func (p *plan) node(index int) *jobgraph.Node {
 	return n
 }
 
+// firstID is Flink's ID of the checkpoint that an attempt starts from, unless its state has another.
+func (p *plan) firstID(restored flow.CheckpointID) int64 {
+	return cmp.Or(int64(restored), p.FlinkCheckpoint)
+}
+
 func (p *plan) launch(job flow.JobID, fetch fetcher, log *slog.Logger) *launch {
-	return &launch{job: job, jar: p.Jar, graph: p.Graph, settings: p.Java, fetch: fetch, stdout: os.Stdout, log: log}
+	l := &launch{job: job, release: p.Release, jar: p.Jar, graph: p.Graph, settings: p.Java, fetch: fetch, log: log}
+	if l.stdout = os.Stdout; fetch != nil {
+		l.stderr = &logWriter{log: log}
+	}
+	return l
 }

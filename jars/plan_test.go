@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/weirstream/weir/flow"
 )
@@ -30,24 +31,49 @@ func TestGroupHashKeepsTheKeyGroup(t *testing.T) {
 }
 
 func TestRunnerIsBuiltFromItsSources(t *testing.T) {
-	paths, err := filepath.Glob("java/src/weir/jars/*.java")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var sources []byte
-	for _, path := range paths {
-		source, err := os.ReadFile(path)
+	for version, release := range releases {
+		sum := sha256.New()
+		for _, root := range []string{"java/src", "java/flink" + version + "/Release.java"} {
+			filepath.WalkDir(root, func(path string, _ fs.DirEntry, _ error) error {
+				source, _ := os.ReadFile(path) // a directory adds nothing
+				sum.Write(source)
+				return nil
+			})
+		}
+		runner := bundled(release, "runner.jar")
+		jar, err := zip.NewReader(bytes.NewReader(runner), int64(len(runner)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		sources = append(sources, source...)
+		if built, err := fs.ReadFile(jar, "sources.sha256"); string(built) != fmt.Sprintf("%x\n", sum.Sum(nil)) {
+			t.Errorf("the runner.jar of Flink %s is stale (%v): run make jars-runner", release, err)
+		}
 	}
-	jar, err := zip.NewReader(bytes.NewReader(runnerJar), int64(len(runnerJar)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if built, err := fs.ReadFile(jar, "sources.sha256"); string(built) != fmt.Sprintf("%x\n", sha256.Sum256(sources)) {
-		t.Fatalf("runner.jar is stale (%v): run make jars-runner", err)
+}
+
+func TestArchiveNamesItsClassAndItsSDK(t *testing.T) {
+	t.Setenv(libEnv, "")
+	t.Setenv(homeEnv, "")
+	for _, c := range []struct{ pom, given, want string }{
+		{"", "", "1.20"},
+		{"", "2.0.1", "2.3"},
+		{"", "3", ""},
+		{"<flink.version>2.1.0</flink.version>", "", "2.3"},
+		{"<flink.version>2.1.0</flink.version>", "1.17", "1.20"},
+		{"<!-- <flink.version>2.1.0</flink.version> --><flink.version>1.16.0</flink.version>", "", "1.20"},
+	} {
+		var content bytes.Buffer
+		z, path := zip.NewWriter(&content), filepath.Join(t.TempDir(), "job.jar")
+		z.AddFS(fstest.MapFS{
+			"META-INF/MANIFEST.MF":       {Data: []byte("Manifest-Version: 1.0\r\nMain-Class: com.exam\r\n ple.Job\r\n")},
+			"META-INF/maven/a/b/pom.xml": {Data: []byte(c.pom)},
+		})
+		z.Close()
+		os.WriteFile(path, content.Bytes(), 0o600)
+		archive, err := ReadArchive(path)
+		if got, _ := chooseRelease(c.given, archive); err != nil || archive.MainClass != "com.example.Job" || got != c.want {
+			t.Errorf("%+v: %+v runs on %q: %v", c, archive, got, err)
+		}
 	}
 }
 

@@ -1,7 +1,7 @@
 package jars
 
 import (
-	"archive/zip"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,9 +9,9 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"os"
-	"path/filepath"
-	"slices"
+	"strconv"
+	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/internal/subprocess"
@@ -19,16 +19,25 @@ import (
 
 // Program is a job jar, and how its main method is called.
 type Program struct {
-	Jar string
+	// Jar is its path. Name is what errors call it, if not that.
+	Jar, Name string
 	// Class is "" for that of the jar's manifest.
 	Class     string
 	Arguments []string
-	// Settings are Flink's configuration, which the program may override. It must have parallelism.default.
+	// Settings are Flink's configuration, which the program may override.
 	Settings map[string]string
-	// Detached says that Run's execute returns before the job ends.
+	// Parallelism, Savepoint and AllowNonRestored replace those of Settings, unless they are zero.
+	Parallelism      int
+	Savepoint        string
+	AllowNonRestored bool
+	// Detached makes execute() return before the job ends.
 	Detached bool
-	// Stdout takes what the program prints, and Progress the progress of a download of the SDK. Both may be nil.
-	Stdout, Progress io.Writer
+	// SQL serves the requests of table environments, in the protocol of package pyhost. If it is nil, they are refused.
+	SQL func(request []byte) ([]byte, error)
+	// Dir gets the files of the jobs. The caller removes it.
+	Dir string
+	// Stdout and Stderr take what the program prints, and the progress of a download of the SDK. Both may be nil.
+	Stdout, Stderr io.Writer
 }
 
 // Job is what one call of execute() asks for.
@@ -37,55 +46,113 @@ type Job struct {
 	// Plan is for Build.
 	Plan        string
 	Parallelism int
-	// Files have to be uploaded before the job is submitted to a cluster. They exist until execute returns.
+	// Files have to be uploaded before the job is submitted to a cluster.
 	Files []File
 	// Settings are those that Weir applies to the job. Ignored are the keys of those that it does not.
 	Settings map[string]string
 	Ignored  []string
-	// Savepoint is the path to restore from; "" for none.
+	// Savepoint is one of Weir to restore from; "" for none. One of Flink is part of the plan.
 	Savepoint        string
 	AllowNonRestored bool
 }
 
-// Run calls the main method in a JVM, and execute for each of its jobs. An error of execute becomes an exception in the
-// program. Run returns it, unless the program ends normally after all. A job that uses what Weir does not support is
-// refused before execute is called.
-func (p Program) Run(ctx context.Context, execute func(Job) error) error {
-	jar, err := openJar(p.Jar)
+// Running is a job that was submitted. It serves the program's JobClient, one call at a time.
+type Running interface {
+	// FlinkID has 32 hex digits, or is "" if the job has no such ID.
+	FlinkID() string
+	// Done is closed when the job has ended. Err then says why, unless it has finished or was stopped.
+	Done() <-chan struct{}
+	Err() error
+	// State is the name of one of Weir's states.
+	State(ctx context.Context) (string, error)
+	Cancel(ctx context.Context) error
+	Savepoint(ctx context.Context, dir string, stop, drain bool) (location string, err error)
+	AskCoordinator(ctx context.Context, request []byte) ([]byte, error)
+}
+
+// Run calls the main method in a JVM, and submit for each of its jobs. An error of submit, or of a job, becomes an
+// exception in the program. A job that uses what Weir does not support is refused before submit is called.
+func (p Program) Run(ctx context.Context, submit func(Job) (Running, error)) error {
+	l, request, err := p.prepare()
 	if err != nil {
 		return err
 	}
-	java := map[string]string{}
-	maps.Copy(java, p.Settings)
-	java[subprocess.TaskJavaOptions] = java[clientOptionsKey]
 	s := newSession(ctx)
 	defer s.Stop()
-	l := &launch{jar: jar, settings: java, stdout: p.Stdout, progress: p.Progress, log: slog.New(slog.DiscardHandler)}
 	if err := s.connect(l); err != nil {
 		return err
 	}
-	request := p.mainRequest()
-	var failure error
-	for jobs := 0; ; jobs++ {
+	c, name := client{launch: l, submit: submit, sql: p.SQL}, cmp.Or(p.Name, p.Jar)
+	for {
 		reply, err := s.call(*request, nil)
 		switch {
-		case err != nil && failure != nil:
-			return failure
-		case err != nil && (jobs == 0 || !s.exitedNormally()):
-			return fmt.Errorf("%s: %w", p.Jar, err)
+		case err != nil && c.failure != nil && strings.Contains(err.Error(), strings.TrimSpace(c.failure.Error())):
+			return c.failure // the stack of main() adds nothing
+		case err != nil && (!c.active || !s.exitedNormally()):
+			return fmt.Errorf("%s: %w", name, err)
 		case err == nil && reply.more():
-		case jobs == 0:
-			return fmt.Errorf("%s: the program has ended without calling execute()", p.Jar)
+		case !c.active:
+			return cmp.Or(c.failure, fmt.Errorf("%s: the program has ended without calling execute()", name))
 		default:
 			return nil
 		}
-		request.begin(opResult).bool(p.Detached)
-		if failure = withJob(reply.rest, jar, execute); failure != nil {
-			request.text(failure.Error())
-		} else {
-			request.text("")
+		answer, err := c.serve(ctx, reply)
+		if err != nil {
+			c.failure, answer = err, []byte(err.Error())
 		}
+		request.begin(opAnswer).bool(err == nil).bytes(answer)
 	}
+}
+
+// Plan calls the main method, and returns its job without submitting it. As in Flink's web submission, the program must
+// have one job, and cannot control it or wait for it.
+func (p Program) Plan(ctx context.Context) (only Job, err error) {
+	var several error
+	p.Detached = true
+	err = p.Run(ctx, func(job Job) (Running, error) {
+		if only.Plan != "" {
+			several = errors.New("the program calls execute() more than once: submit it with the command run FILE.jar")
+		}
+		only = job
+		return nil, several
+	})
+	return only, cmp.Or(several, err)
+}
+
+// prepare returns how to start the JVM, and opMain.
+func (p Program) prepare() (*launch, *frame, error) {
+	archive, err := ReadArchive(p.Jar)
+	if err != nil {
+		return nil, nil, err
+	}
+	if p.Class = cmp.Or(p.Class, archive.MainClass); p.Class == "" {
+		return nil, nil, fmt.Errorf("%s: the jar's manifest has no Main-Class: name the class with -c CLASS", cmp.Or(p.Name, p.Jar))
+	}
+	config := map[string]string{jobconfig.Parallelism: "1"}
+	maps.Copy(config, p.Settings)
+	if p.Parallelism > 0 {
+		config[jobconfig.Parallelism] = strconv.Itoa(p.Parallelism)
+	}
+	if p.Savepoint != "" {
+		config[jobconfig.RestorePath] = p.Savepoint
+	}
+	if p.AllowNonRestored {
+		config[jobconfig.AllowNonRestored] = "true"
+	}
+	l := &launch{settings: maps.Clone(config), stdout: p.Stdout, stderr: p.Stderr, progress: p.Stderr, log: slog.New(slog.DiscardHandler)}
+	l.settings[subprocess.TaskJavaOptions] = config[clientOptionsKey]
+	if l.release, err = chooseRelease(config[releaseKey], archive); err != nil {
+		return nil, nil, err
+	}
+	request := new(frame).begin(opMain).text(p.Class).text(p.Dir).bool(p.Detached).int32(len(p.Arguments))
+	for _, argument := range p.Arguments {
+		request.text(argument)
+	}
+	for key, value := range config {
+		request.text(key).text(value)
+	}
+	l.jar, err = newFile(p.Jar)
+	return l, request, err
 }
 
 // exitedNormally reports whether the program has called System.exit(0).
@@ -98,65 +165,96 @@ func (s *session) exitedNormally() bool {
 	}
 }
 
-func openJar(path string) (File, error) {
-	z, err := zip.OpenReader(path)
-	if errors.Is(err, zip.ErrFormat) {
-		return File{}, fmt.Errorf("%s is not a jar: %w", path, err)
-	} else if err != nil {
-		return File{}, fmt.Errorf("cannot read the jar: %w", err)
-	}
-	f, err := newFile(path)
-	return f, errors.Join(err, z.Close())
+// awaitTime is how long callAwait holds up the program's other calls.
+const awaitTime = 100 * time.Millisecond
+
+// client serves the calls of a program.
+type client struct {
+	launch  *launch
+	submit  func(Job) (Running, error)
+	sql     func(request []byte) ([]byte, error)
+	active  bool      // it has submitted a job, or used SQL
+	jobs    []Running // nil for one that was only planned
+	failure error     // of the last call that has failed
 }
 
-func (p Program) mainRequest() *frame {
-	request := new(frame).begin(opMain).text(p.Class).int32(len(p.Arguments))
-	for _, argument := range p.Arguments {
-		request.text(argument)
+func (c *client) serve(ctx context.Context, call *body) ([]byte, error) {
+	kind, index := call.int8(), call.int32()
+	switch {
+	case kind == callSubmit:
+		return c.start(call.rest)
+	case kind == callSQL && c.sql == nil:
+		return nil, errors.New("the jar uses the Table API: submit it with the command run FILE.jar, of a binary that has SQL")
+	case kind == callSQL:
+		c.active = true
+		return c.sql(call.rest)
+	case index < 0 || index >= len(c.jobs):
+		return nil, errDamaged
+	case c.jobs[index] == nil:
+		return nil, errors.New("the program uses its JobClient or the job's results: submit it with the command run FILE.jar")
 	}
-	request.int32(len(p.Settings))
-	for _, key := range slices.Sorted(maps.Keys(p.Settings)) {
-		request.text(key).text(p.Settings[key])
+	switch job := c.jobs[index]; kind {
+	case callAwait:
+		select {
+		case <-job.Done():
+			return []byte{1}, job.Err()
+		case <-time.After(awaitTime):
+			return nil, nil
+		}
+	case callState:
+		state, err := job.State(ctx)
+		return []byte(state), err
+	case callCancel:
+		return nil, job.Cancel(ctx)
+	case callSavepoint:
+		location, err := job.Savepoint(ctx, string(call.bytes()), call.bool(), call.bool())
+		return []byte(location), err
+	case callCoordinator:
+		return job.AskCoordinator(ctx, call.rest)
 	}
-	return request
+	return nil, errDamaged
 }
 
-// withJob calls execute with the job that Planner.java has written.
-func withJob(text []byte, jar File, execute func(Job) error) error {
+func (c *client) start(planned []byte) ([]byte, error) {
+	job, err := c.jobOf(planned)
+	if err != nil {
+		return nil, err
+	}
+	running, err := c.submit(job)
+	if err != nil {
+		return nil, err
+	}
+	id := ""
+	if c.jobs, c.active = append(c.jobs, running), true; running != nil {
+		id = running.FlinkID()
+	}
+	return *new(frame).int32(len(c.jobs) - 1).text(id), nil
+}
+
+// jobOf reads what Planner.java has written.
+func (c *client) jobOf(text []byte) (job Job, err error) {
 	var planned struct {
-		Name        string
+		Name, Graph string
 		Parallelism int
 		Settings    map[string]string
 		Plan        plan
-		Graph       []byte
 	}
 	if err := json.Unmarshal(text, &planned); err != nil {
-		return fmt.Errorf("%w: %w", errDamaged, err)
+		return job, fmt.Errorf("%w: %w", errDamaged, err)
 	}
-	dir, err := os.MkdirTemp("", "weir-graph-")
-	if err != nil {
-		return err
+	p := &planned.Plan
+	if p.Graph, err = newFile(planned.Graph); err != nil {
+		return job, err
 	}
-	defer func() { _ = os.RemoveAll(dir) }() // it is in the temporary directory
-	p, path := &planned.Plan, filepath.Join(dir, "graph")
-	if err := os.WriteFile(path, planned.Graph, 0o600); err != nil {
-		return err
-	}
-	if p.Graph, err = newFile(path); err != nil {
-		return err
-	}
-	p.Version, p.Jar, p.Java = planVersion, jar, javaSettings(planned.Settings)
+	p.Version, p.Release, p.Jar, p.Java = planVersion, c.launch.release, c.launch.jar, javaSettings(planned.Settings)
 	encoded, err := json.Marshal(p)
-	if err != nil {
-		return err
-	}
 	config := jobconfig.Normalize(planned.Settings)
-	job := Job{
-		Name: planned.Name, Plan: string(encoded), Parallelism: planned.Parallelism, Files: []File{p.Jar, p.Graph},
-		Savepoint: config[jobconfig.RestorePath], AllowNonRestored: config[jobconfig.AllowNonRestored] == "true",
+	job = Job{Name: planned.Name, Plan: string(encoded), Parallelism: planned.Parallelism, Files: []File{p.Jar, p.Graph}}
+	if p.FlinkSavepoint == "" {
+		job.Savepoint, job.AllowNonRestored = config[jobconfig.RestorePath], config[jobconfig.AllowNonRestored] == "true"
 	}
 	delete(config, jobconfig.RestorePath)
 	delete(config, jobconfig.AllowNonRestored)
 	job.Settings, job.Ignored = jobSettings(config)
-	return execute(job)
+	return job, err
 }

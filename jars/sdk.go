@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	_ "embed"
+	"embed"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -21,13 +21,47 @@ import (
 	"github.com/weirstream/weir/connectors"
 )
 
-// flinkRelease is that of the SDK.
-const flinkRelease = "1.20"
+// releases has the release of the SDK for each major version of Flink.
+var releases = map[string]string{"1": "1.20", "2": "2.3"}
 
-// sdkList has a line for each jar of the SDK: its SHA-256, and its path in a Maven repository.
+// bundle has two files for each SDK. runner.jar is built from the folder java by "make jars-runner", and is committed
+// so that building Weir needs only Go. sdk.sha256 has a line for each of Flink's jars: its SHA-256, and its path in a
+// Maven repository.
 //
-//go:embed sdk.sha256
-var sdkList string
+//go:embed java/flink?/runner.jar java/flink?/sdk.sha256
+var bundle embed.FS
+
+func bundled(release, name string) []byte {
+	content, _ := bundle.ReadFile("java/flink" + major(release) + "/" + name) // every release has both
+	return content
+}
+
+func major(version string) string {
+	first, _, _ := strings.Cut(version, ".")
+	return first
+}
+
+// chooseRelease returns the SDK for a jar: as the user says, or the jar, or an installation of Flink.
+func chooseRelease(given string, jar Archive) (string, error) {
+	if given != "" && releases[major(given)] == "" {
+		return "", fmt.Errorf("%s is %q: name the release of Flink that the jar was built for, such as 1.20 or 2.3", releaseKey, given)
+	}
+	fallback := releases["1"]
+	if dir, variable := installation(); dir != "" {
+		if _, err := sdkIn(dir, variable, releases["2"]); err == nil {
+			fallback = releases["2"]
+		}
+	}
+	return cmp.Or(releases[major(given)], jar.release, fallback), nil
+}
+
+// installation returns the folder with Flink's jars that the environment names; "" for none.
+func installation() (dir, variable string) {
+	if home := os.Getenv(homeEnv); home != "" && os.Getenv(libEnv) == "" {
+		return filepath.Join(home, "lib"), homeEnv
+	}
+	return os.Getenv(libEnv), libEnv
+}
 
 // The variables that say where the SDK is. They are Flink's, and that of Maven's wrapper.
 const (
@@ -38,47 +72,44 @@ const (
 
 const (
 	mavenCentral = "https://repo.maven.apache.org/maven2"
-	// downloadTime and maxDownload, in bytes, limit the download of one jar. The largest has 7 MB.
+	// downloadTime and maxDownload, in bytes, limit the download of one jar. The largest has 41 MB.
 	downloadTime, maxDownload = 10 * time.Minute, 64 << 20
 )
 
 // findSDK returns the paths of Flink's jars: those of a folder that the environment names, or else downloaded ones.
-func findSDK(ctx context.Context, log *slog.Logger, progress io.Writer) ([]string, error) {
-	if dir := os.Getenv(libEnv); dir != "" {
-		return sdkIn(dir, libEnv)
-	}
-	if home := os.Getenv(homeEnv); home != "" {
-		return sdkIn(filepath.Join(home, "lib"), homeEnv)
+func findSDK(ctx context.Context, release string, log *slog.Logger, progress io.Writer) ([]string, error) {
+	if dir, variable := installation(); dir != "" {
+		return sdkIn(dir, variable, release)
 	}
 	cache, err := os.UserCacheDir()
 	if err == nil {
-		d := download{cmp.Or(os.Getenv(repositoryEnv), mavenCentral), filepath.Join(cache, "weir", "flink-"+flinkRelease), log, progress}
+		d := download{cmp.Or(os.Getenv(repositoryEnv), mavenCentral), filepath.Join(cache, "weir", "flink-"+release), log, progress}
 		var paths []string
-		if paths, err = d.all(ctx, sdkList); err == nil {
+		if paths, err = d.all(ctx, string(bundled(release, "sdk.sha256"))); err == nil {
 			return paths, nil
 		}
 	}
 	return nil, fmt.Errorf("cannot download Flink's jars: %w; set %s to an installation of Flink %s, %s to a folder with its jars, or %s "+
-		"to a Maven mirror", err, homeEnv, flinkRelease, libEnv, repositoryEnv)
+		"to a Maven mirror", err, homeEnv, release, libEnv, repositoryEnv)
 }
 
-// sdkIn leaves out the Table API, so that a program that needs it is refused.
-func sdkIn(dir, variable string) (paths []string, err error) {
+// sdkIn leaves out Flink's planner, whose place Weir's takes.
+func sdkIn(dir, variable, release string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, connectors.Permanent(fmt.Errorf("%s: %w", variable, err))
 	}
 	found := false
 	for _, e := range entries {
-		if name := e.Name(); strings.HasSuffix(name, ".jar") && !strings.HasPrefix(name, "flink-table") {
+		if name := e.Name(); strings.HasSuffix(name, ".jar") && !strings.HasPrefix(name, "flink-table-planner") {
 			paths = append(paths, filepath.Join(dir, name))
-			found = found || strings.HasPrefix(name, "flink-dist-"+flinkRelease+".") ||
-				strings.HasPrefix(name, "flink-streaming-java-"+flinkRelease+".")
+			found = found || strings.HasPrefix(name, "flink-dist-"+release+".") ||
+				strings.HasPrefix(name, "flink-streaming-java-"+release+".")
 		}
 	}
 	if !found {
-		return nil, connectors.Permanent(fmt.Errorf("%s: %s has neither flink-dist nor flink-streaming-java of Flink %s, the only release "+
-			"that Weir runs jars on: name another folder, or unset %[1]s to have the jars downloaded", variable, dir, flinkRelease))
+		return nil, connectors.Permanent(fmt.Errorf("%s: %s has neither flink-dist nor flink-streaming-java of Flink %s, on which "+
+			"this jar runs: name another folder, or unset %[1]s to have the jars downloaded", variable, dir, release))
 	}
 	return paths, nil
 }
@@ -90,7 +121,7 @@ type download struct {
 	progress        io.Writer // may be nil
 }
 
-// all returns the paths of the jars of a list like sdkList. It fetches those that are missing or damaged.
+// all returns the paths of the jars of a list like sdk.sha256. It fetches those that are missing or damaged.
 func (d download) all(ctx context.Context, list string) (paths []string, err error) {
 	if err := os.MkdirAll(d.dir, 0o755); err != nil {
 		return nil, err
@@ -103,7 +134,7 @@ func (d download) all(ctx context.Context, list string) (paths []string, err err
 			continue
 		}
 		if d.log.Info("downloading a jar of Flink", "to", to); d.progress != nil {
-			fmt.Fprintf(d.progress, "downloading Flink %s, jar %d of %d: %s\n", flinkRelease, i+1, len(jars), to)
+			fmt.Fprintf(d.progress, "downloading Flink, jar %d of %d: %s\n", i+1, len(jars), to)
 		}
 		if err := d.one(ctx, from, to, digest); err != nil {
 			return nil, fmt.Errorf("%s: %w", path.Base(from), err)

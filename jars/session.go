@@ -94,11 +94,9 @@ func (s *session) read() {
 
 // call sends a request and returns the body of replyDone. partial takes the replies before that; it may be nil if there are none.
 func (s *session) call(request frame, partial func(op byte, b *body)) (*body, error) {
-	if len(request)-headerBytes > maxFrame {
-		return nil, connectors.Permanent(fmt.Errorf("a request to the JVM exceeds %d bytes", maxFrame))
+	if err := s.send(request); err != nil {
+		return nil, err
 	}
-	be.PutUint32(request, uint32(len(request)-headerBytes))
-	_, _ = s.conn.Write(request) // read finds the reason of a failure
 	for {
 		select {
 		case <-s.ctx.Done():
@@ -122,10 +120,27 @@ func (s *session) call(request frame, partial func(op byte, b *body)) (*body, er
 	}
 }
 
+func (s *session) send(request frame) error {
+	if len(request)-headerBytes > maxFrame {
+		return connectors.Permanent(fmt.Errorf("a request to the JVM exceeds %d bytes", maxFrame))
+	}
+	be.PutUint32(request, uint32(len(request)-headerBytes))
+	_, _ = s.conn.Write(request) // read finds the reason of a failure
+	return nil
+}
+
+// outage is an exception of the network or a timeout. By default a job restarts after those for as long as they last.
+type outage struct{ error }
+
+func (outage) Timeout() bool { return true }
+
 func failureOf(b *body) error {
-	permanent, err := b.bool(), errors.New(string(b.bytes()))
-	if permanent {
+	permanent, passing, err := b.bool(), b.bool(), errors.New(string(b.bytes()))
+	switch {
+	case permanent:
 		return connectors.Permanent(err)
+	case passing:
+		return outage{err}
 	}
 	return err
 }

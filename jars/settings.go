@@ -11,6 +11,8 @@ import (
 
 const (
 	unalignedKey = "execution.checkpointing.unaligned.enabled"
+	// releaseKey names the release of Flink that a jar was built for.
+	releaseKey = "weir.jar.flink-version"
 	// clientOptionsKey takes the place of subprocess.TaskJavaOptions in the JVM that runs main().
 	clientOptionsKey = "env.java.opts.client"
 )

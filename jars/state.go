@@ -2,6 +2,7 @@ package jars
 
 import (
 	"fmt"
+	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/codec"
@@ -11,11 +12,11 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
-// The section with the operator state of a chain: Flink's ID of the checkpoint, the subtask's index, and the bytes of
-// OperatorStates.java. Every subtask restores those of all, and the JVM takes its share.
+// The section with the operator state of a chain: Flink's ID of the checkpoint, and the bytes of OperatorStates.java.
+// Every subtask restores those of all, and the JVM takes its share. A chain without state has no section.
 const (
 	operatorSection = "flink.operators"
-	operatorFormat  = "flink1"
+	operatorFormat  = "flink2"
 )
 
 // tablePrefix and Flink's ID of an operator name the table of its keyed state and timers. Table.java describes the entries.
@@ -29,7 +30,7 @@ type chainState struct {
 	// restored is the operator state of each earlier subtask, and restoredID is Flink's ID of its checkpoint; 0 for none.
 	restored   [][]byte
 	restoredID int64
-	// offset keeps Flink's IDs growing if a savepoint is restored under a lower number. Sinks name transactions by them.
+	// offset is the coordinator's, which comes before the first barrier.
 	offset    int64
 	completed flow.CheckpointID
 }
@@ -54,8 +55,8 @@ func groupOf(key string) int {
 	return int(key[0])<<8 | int(key[1])
 }
 
-func (s *chainState) open(ctx *operators.Context, keyedOperators []string) (err error) {
-	s.ctx, s.completed = ctx, ctx.RestoredCheckpoint
+func (s *chainState) open(ctx *operators.Context, keyedOperators []string, firstID int64) (err error) {
+	s.ctx, s.completed, s.restoredID = ctx, ctx.RestoredCheckpoint, firstID
 	if s.key, err = entryKey(ctx.MaxParallelism); err != nil {
 		return err
 	}
@@ -66,39 +67,17 @@ func (s *chainState) open(ctx *operators.Context, keyedOperators []string) (err 
 		}
 		s.tables = append(s.tables, table)
 	}
-	err = ctx.Restore.All(ctx.UID, operatorSection, operatorFormat, func(section []byte) error {
+	return ctx.Restore.All(ctx.UID, operatorSection, operatorFormat, func(section []byte) error {
 		b := body{rest: section}
-		id, subtask := b.int64(), b.int32()
-		if b.err != nil || subtask != len(s.restored) {
-			return fmt.Errorf("%w: the operator state of subtask %d is missing", state.ErrDamaged, len(s.restored))
+		if s.restoredID = b.int64(); b.err != nil {
+			return fmt.Errorf("%w: the operator state has %d bytes", state.ErrDamaged, len(section))
 		}
-		s.restoredID, s.restored = id, append(s.restored, append([]byte(nil), b.rest...))
+		s.restored = append(s.restored, append([]byte(nil), b.rest...))
 		return nil
 	})
-	s.offset = max(0, s.restoredID-int64(ctx.RestoredCheckpoint))
-	return err
 }
 
 func (s *chainState) flinkID(id flow.CheckpointID) int64 { return int64(id) + s.offset }
-
-// load writes all entries into requests, and calls send for each.
-func (s *chainState) load(request *frame, send func()) {
-	if s.ctx.Restore == nil {
-		return
-	}
-	for i, table := range s.tables {
-		request.begin(opLoad).int16(i)
-		for group := s.ctx.Groups.From; group < s.ctx.Groups.To; group++ {
-			table.Rows.ReadGroup(group, func(k, v unsafe.Pointer) {
-				if request.text(*(*string)(k)).text(*(*string)(v)); len(*request) >= frameBytes {
-					send()
-					request.begin(opLoad).int16(i)
-				}
-			})
-		}
-		send()
-	}
-}
 
 // addRestored completes opOpen.
 func (s *chainState) addRestored(request *frame) {
@@ -109,26 +88,46 @@ func (s *chainState) addRestored(request *frame) {
 	s.restored = nil
 }
 
-// apply takes replyChanges.
-func (s *chainState) apply(b *body) {
-	for b.more() {
-		index, key := b.int16(), string(b.bytes())
+// serve takes replyChanges, or writes the answer to replyGet or replyScan.
+func (s *chainState) serve(op byte, b *body, answer *frame) {
+	index := b.int16()
+	for b.more() && len(*answer) < frameBytes {
+		key := string(b.bytes())
 		if b.err != nil || index >= len(s.tables) || !s.ctx.Groups.Contains(groupOf(key)) {
 			b.err = errDamaged
 			return
 		}
-		if table, hash := s.tables[index], s.key.Hash(&key); b.bool() {
+		switch table, hash := s.tables[index], s.key.Hash(&key); {
+		case op == replyScan:
+			scan(table, key, answer)
+		case op == replyGet:
+			value := table.Get(hash, &key)
+			if answer.bool(value != nil); value != nil {
+				answer.text(*value)
+			}
+		case b.bool():
 			value, _ := table.Upsert(hash, &key)
 			*value = string(b.bytes())
-		} else {
+		default:
 			table.Delete(hash, &key)
 		}
 	}
 	s.ctx.State().Trim()
 }
 
+func scan(table *state.Table[string, string], prefix string, answer *frame) {
+	at, visited := len(*answer), uint32(0)
+	answer.int32(0)
+	table.Rows.ReadGroup(groupOf(prefix), func(k, _ unsafe.Pointer) {
+		if visited++; strings.HasPrefix(*(*string)(k), prefix) {
+			answer.text(*(*string)(k))
+		}
+	})
+	be.PutUint32((*answer)[at:], visited)
+}
+
 func (s *chainState) snapshot(to *state.Snapshot, id flow.CheckpointID, operatorState []byte) {
-	var section frame
-	section.int64(s.flinkID(id)).int32(s.ctx.Subtask)
-	to.AddBytes(s.ctx.Section(operatorSection, state.Union, operatorFormat), append(section, operatorState...))
+	if len(operatorState) > 0 {
+		to.AddBytes(s.ctx.Section(operatorSection, state.Union, operatorFormat), append(*new(frame).int64(s.flinkID(id)), operatorState...))
+	}
 }

@@ -2,169 +2,196 @@ package jars_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/internal/testing/servertest"
-	"github.com/weirstream/weir/web/client"
 )
 
-const cheapJVM = "-Denv.java.opts.all=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m"
+const (
+	cheapOptions = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m"
+	cheapJVM     = "-Denv.java.opts.all=" + cheapOptions
+	// patience is how long a program or a condition may take.
+	patience = 5 * time.Minute
+)
 
-// built returns the path of what "make test-jars" has built, and skips the test without that.
-func built(t *testing.T, name string) string {
-	dir := os.Getenv("WEIR_TEST_JARS")
-	if dir == "" {
+// suite has what "make test-jars" has built for one SDK.
+type suite struct {
+	*testing.T
+	sdk, node, jar, libraries string
+}
+
+// eachSDK skips the test unless make has started it.
+func eachSDK(t *testing.T, test func(suite)) {
+	bin := os.Getenv("WEIR_TEST_JARS")
+	if bin == "" {
 		t.Skip("make test-jars runs this with Java and Flink's jars")
 	}
-	t.Setenv("FLINK_LIB_DIR", filepath.Join(dir, "flink-sdk"))
-	return filepath.Join(dir, name)
-}
-
-func weir(t *testing.T, args ...string) (stdout, stderr string, err error) {
-	var out, errOut bytes.Buffer
-	c := exec.CommandContext(t.Context(), built(t, "node"), args...)
-	c.Stdout, c.Stderr = &out, &errOut
-	err = c.Run()
-	return out.String(), errOut.String(), err
-}
-
-// checkCounts compares lines with the output of Counts.java for so many windows. Each has 4 keys with 5 events in each of 2 seconds.
-func checkCounts(t *testing.T, lines []string, windows int) {
-	t.Helper()
-	var want []string
-	for w := range windows {
-		for group := range 5 {
-			want = append(want, fmt.Sprintf("%d,%d,40,%d", group, w, 4*5*(2*w+1+2*w+2)))
-		}
-	}
-	slices.Sort(want)
-	if slices.Sort(lines); !slices.Equal(lines, want) || windows == 0 {
-		t.Fatalf("got %d lines, want %d:\n%v\n%v", len(lines), len(want), lines, want)
-	}
-	t.Logf("%d lines are exact", len(lines))
-}
-
-func TestBoundedJob(t *testing.T) {
-	out, log, err := weir(t, "run", "--local", "-p", "2", cheapJVM, built(t, "test-job.jar"), "print")
-	if err != nil {
-		t.Fatalf("%v\n%s", err, log)
-	}
-	checkCounts(t, strings.Fields(regexp.MustCompile(`\d> `).ReplaceAllString(out, "")), 100)
-}
-
-func TestRefusal(t *testing.T) {
-	_, log, err := weir(t, "run", "--local", "-c", "Counts", cheapJVM, built(t, "test-job.jar"), "legacy")
-	if err == nil || !strings.Contains(log, "a SourceFunction") {
-		t.Fatalf("%v\n%s", err, log)
-	}
-}
-
-func until(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end, tick := time.Now().Add(3*time.Minute), time.Tick(200*time.Millisecond); !ok(); {
-		if (<-tick).After(end) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
-	t.Log(what)
-}
-
-func startNodes(t *testing.T) (nodes []*servertest.Server, addresses []string) {
-	t.Setenv("WEIR_EXECUTION_CHECKPOINTING_DIR", t.TempDir())
-	var seeds []string
-	var ports []int
-	for range 3 {
-		s, _, port := servertest.New(t, "WEIR_TEST_JARS", "test-jars")
-		nodes, addresses, ports = append(nodes, s), append(addresses, s.Address), append(ports, port)
-		seeds = append(seeds, servertest.Address(port+1))
-	}
-	for i, s := range nodes {
-		s.Args = []string{built(t, "node"), "start", "--data-dir", filepath.Join(s.Dir, "data"), "--slots", "1", "--bootstrap-expect", "3",
-			"--join", strings.Join(seeds, ",")}
-		for offset, key := range []string{"rest.port", "weir.gossip.port", "weir.control.port", "taskmanager.data.port", "weir.raft.port"} {
-			s.Args = append(s.Args, "-D", fmt.Sprintf("%s=%d", key, ports[i]+offset))
-		}
-		s.Ready = servertest.Listens(s.Address)
-		s.Start()
-		t.Cleanup(func() {
-			if log, err := os.ReadFile(filepath.Join(s.Dir, "log")); err == nil && t.Failed() {
-				t.Logf("node %d:\n%s", i, log[max(0, len(log)-5000):])
-			}
+	for _, sdk := range []string{"flink1", "flink2"} {
+		t.Run(sdk, func(t *testing.T) {
+			dir := filepath.Join(bin, "jars", sdk)
+			t.Setenv("FLINK_LIB_DIR", filepath.Join(dir, "sdk"))
+			test(suite{t, sdk, filepath.Join(bin, "node"), filepath.Join(dir, "test.jar"), filepath.Join(dir, "lib", "*")})
 		})
 	}
-	return nodes, addresses
 }
 
-// killJVM kills the newest JVM that a node has logged.
-func killJVM(t *testing.T, node *servertest.Server) {
-	log, err := os.ReadFile(filepath.Join(node.Dir, "log"))
-	started := regexp.MustCompile(`started the JVM of a jar.*pid=(\d+)`).FindAllSubmatch(log, -1)
-	if len(started) == 0 {
-		t.Fatalf("the node has started no JVM: %v", err)
-	}
-	pid, _ := strconv.Atoi(string(started[len(started)-1][1]))
-	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
-		t.Fatal(err)
+func (s suite) must(err error) {
+	if s.Helper(); err != nil {
+		s.Fatal(err)
 	}
 }
 
-// The output that a read_committed consumer sees is exact, although a JVM and then each node is killed, so also the leader.
-func TestKills(t *testing.T) {
-	jar, stop := built(t, "test-job.jar"), filepath.Join(t.TempDir(), "stop")
-	kafka, _ := servertest.Kafka(t, 3)
-	var output bytes.Buffer
-	args := servertest.Java("-cp", jar+":"+built(t, "flink-sdk/slf4j-api-1.7.36.jar"), "Topics", kafka.Address, stop)
-	topics := exec.CommandContext(t.Context(), args[0], args[1:]...)
-	topics.Stdout, topics.Stderr = &output, os.Stderr
-	if err := topics.Start(); err != nil {
-		t.Fatal(err)
+// command returns the standard output. The error has the standard error.
+func (s suite) command(args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(s.Context(), patience)
+	defer cancel()
+	var out, log bytes.Buffer
+	c := exec.CommandContext(ctx, args[0], args[1:]...)
+	c.Stdout, c.Stderr, c.WaitDelay = &out, &log, 10*time.Second
+	if err := c.Run(); err != nil {
+		return out.String(), fmt.Errorf("%w\n%s", err, log.Bytes()[max(0, log.Len()-6000):])
 	}
-	nodes, addresses := startNodes(t)
-	c, err := client.New(client.Config{Addresses: addresses})
-	if err != nil {
-		t.Fatal(err)
+	return out.String(), nil
+}
+
+func (s suite) try(args ...string) (string, error) {
+	return s.command(append([]string{s.node, "run", cheapJVM}, args...)...)
+}
+
+func (s suite) run(args ...string) string {
+	s.Helper()
+	out, err := s.try(args...)
+	s.must(err)
+	return out
+}
+
+func (s suite) fails(want string, args ...string) {
+	s.Helper()
+	if _, err := s.try(args...); err == nil || !strings.Contains(err.Error(), want) {
+		s.Fatalf("got %v, want an error with %q", err, want)
 	}
-	defer c.Close()
-	until(t, "a leader", func() bool { _, err := c.Jobs(t.Context()); return err == nil })
-	until(t, "events", func() bool { _, err := os.Stat(stop + ".started"); return err == nil })
-	id, log, err := weir(t, "run", "-d", "-p", "3", "--node", strings.Join(addresses, ","), cheapJVM, jar, "kafka", kafka.Address)
-	if id = strings.TrimSpace(id); err != nil {
-		t.Fatalf("%v\n%s", err, log)
+}
+
+// flink runs a class of the jar on Flink's MiniCluster.
+func (s suite) flink(args ...string) string {
+	s.Helper()
+	out, err := s.command(servertest.Java(append([]string{"-XX:+UseSerialGC", "-Xmx1g", "--add-opens=java.base/java.util=ALL-UNNAMED",
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", s.jar + ":" + s.libraries}, args...)...)...)
+	s.must(err)
+	return out
+}
+
+// inputs returns a directory with files in its folder in.
+func (s suite) inputs() string {
+	dir := s.TempDir()
+	os.Mkdir(filepath.Join(dir, "in"), 0o700)
+	os.Mkdir(filepath.Join(dir, "empty"), 0o700)
+	for file := range 100 {
+		var text []byte
+		for line := range 15 {
+			text = fmt.Appendf(text, "line %d of %d\n", line, file)
+		}
+		os.WriteFile(filepath.Join(dir, "in", fmt.Sprint(file)), text, 0o600)
 	}
-	progresses := func(after string) {
-		since, seen := time.Now().UnixMilli(), map[int64]bool{}
-		until(t, "checkpoints after "+after, func() bool {
-			if all, err := c.Checkpoints(t.Context(), id); err == nil && all.Completed != nil && int64(all.Completed.Triggered) > since {
-				seen[int64(all.Completed.Triggered)] = true
-			}
-			return len(seen) >= 3
-		})
+	return dir
+}
+
+// contents joins the files below dir that are not hidden.
+func (s suite) contents(dir string) string {
+	var all []byte
+	s.must(filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() || e.Name()[0] == '.' {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		all = append(all, content...)
+		return err
+	}))
+	return string(all)
+}
+
+// sameLines compares two texts, in any order of their lines.
+func (s suite) sameLines(weir, flink string) {
+	s.Helper()
+	surplus := map[string]int{}
+	for line := range strings.Lines(weir) {
+		surplus[line]++
 	}
-	progresses("the start")
-	killJVM(t, nodes[1])
-	progresses("a JVM was killed")
-	for i, node := range nodes {
-		node.Kill()
-		node.Start()
-		progresses(fmt.Sprint("the kill of node ", i))
+	for line := range strings.Lines(flink) {
+		surplus[line]--
 	}
-	if err := os.WriteFile(stop, nil, 0o600); err != nil {
-		t.Fatal(err)
+	var differences []string
+	for line, n := range surplus {
+		if n != 0 {
+			differences = append(differences, fmt.Sprintf("%+d %s", n, line))
+		}
 	}
-	if err := topics.Wait(); err != nil {
-		t.Fatal(err)
+	if slices.Sort(differences); len(differences) > 0 || flink == "" {
+		s.Fatalf("%d of %d lines differ from Flink's:\n%s", len(differences), len(surplus), differences[:min(20, len(differences))])
 	}
-	lines := strings.Fields(output.String())
-	windows, _ := strconv.Atoi(lines[0])
-	checkCounts(t, lines[1:], windows)
+	s.Logf("%d lines equal Flink's", len(surplus))
+}
+
+func TestPipelinesGiveFlinksResults(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		own, oracle := s.inputs(), s.inputs()
+		s.sameLines(s.run("--local", "-Drestart-strategy=none", "-c", "Pipelines", s.jar, own)+s.contents(own+"/out"),
+			s.flink("Pipelines", oracle)+s.contents(oracle+"/out"))
+	})
+}
+
+func TestTablesGiveFlinksResults(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		startNodes(s, 1, 4)
+		oracle := s.TempDir()
+		want := s.flink("Tables", oracle) + s.contents(oracle+"/out")
+		for _, place := range []string{"--local", "--local=false"} {
+			own := s.TempDir()
+			s.sameLines(s.run(place, "-c", "Tables", s.jar, own)+s.contents(own+"/out"), want)
+		}
+	})
+}
+
+func TestFlinksExamples(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		jars, _ := filepath.Glob(s.libraries + "examples-streaming-*")
+		if len(jars) == 0 {
+			s.Skip("Maven has the examples only for Flink 2")
+		}
+		got, oracle := "", []string{"Oracle"}
+		for _, name := range []string{
+			"wordcount.WordCount", "windowing.WindowWordCount", "windowing.SessionWindowing", "sideoutput.SideOutputExample",
+		} {
+			class := "org.apache.flink.streaming.examples." + name
+			got, oracle = got+s.run("--local", "-c", class, jars[0]), append(oracle, class)
+		}
+		s.sameLines(got, s.flink(oracle...))
+	})
+}
+
+// The state has 300 MB.
+func TestStateExceedsTheHeap(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		out := s.run("--local", "-p", "2", "-Denv.java.opts.taskmanager=-Xmx96m", "-Dstate.backend.type=rocksdb", "-c", "Limits", s.jar, "state")
+		if out != "150000\n" {
+			s.Fatalf("got %q, want 0+1+2 visits for each of 50000 keys", out)
+		}
+	})
+}
+
+func TestRefusalNamesEverything(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		own := map[string]string{"flink1": "iterate", "flink2": `enableAsyncState, in "Keyed Reduce"`}[s.sdk]
+		s.fails(own+"\n  queryable state", "--local", "-c", "Limits", s.jar, "unsupported")
+		s.fails("fromDataStream(DataStream) of the Table API", "--local", "-c", "Limits", s.jar, "conversion")
+	})
 }

@@ -7,30 +7,61 @@ import (
 )
 
 // A frame is the length of its body in 4 bytes, an operation in 1, and the body. Numbers are big-endian, and strings
-// follow their length in 4 bytes. A session has one request in flight. The JVM answers with any number of replyOutput
-// and replyChanges, and then replyDone or replyFailed. Only replyWake comes unasked. Both sides are of one release, so
-// the protocol has no version. Wire.java has the same numbers.
+// follow their length in 4 bytes. A session has one request in flight. The JVM answers with any number of partial
+// replies, and then replyDone or replyFailed. Only replyWake comes unasked. Both sides are of one release, so the
+// protocol has no version. Wire.java has the same numbers.
 const (
-	opMain      = iota + 1 // class, arguments, settings → a job as JSON, or nothing when main() has returned
-	opResult               // detached, failure → as opMain
-	opDiscover             // the first time: graph, vertex, readers, state → splits, done, state
-	opLoad                 // table, restored entries
-	opOpen                 // graph, vertex, the subtask's place, restored operator state
-	opInput                // elements; also runs the timers that are due
-	opAssign               // splits, no more
-	opPoll                 // most records → outcome, records
-	opFinish               // the input has ended
-	opSnapshot             // checkpoint → operator state, and a source's splits
-	opCompleted            // checkpoint
-	opClose                // the job's last checkpoint is complete
+	opMain       = iota + 1 // class, directory, detached, arguments, settings → a call, or nothing when main() has returned
+	opAnswer                // to a call: success, bytes → as opMain. Or to replyGet or replyScan, within their request
+	opStart                 // of coordinators: fresh, each vertex's parallelism and state, checkpoint → elements
+	opCoordinate            // elements → elements
+	opOpen                  // vertex, the subtask's place, each vertex's parallelism, restored operator state
+	opInput                 // elements; also runs the timers that are due
+	opEvent                 // from the coordinator
+	opPoll                  // most records → outcome, records so far
+	opFinish                // the input has ended
+	opSnapshot              // checkpoint, last → operator state, checksum of the head's
+	opCompleted             // checkpoint
+	opClose                 // the job's last checkpoint is complete
 )
 
 const (
 	replyDone    = iota + 1
-	replyFailed  // permanent, message; it ends the session
+	replyFailed  // permanent, outage, message; it ends the session
 	replyOutput  // elements
-	replyChanges // of keyed state: table, key, present, value
-	replyWake    // a timer is due, or a source has records
+	replyChanges // of keyed state: table, and then key, present, value
+	replyGet     // table, keys → present and value, for at least the first key
+	replyScan    // table, prefix that begins with a key group → entries visited, keys
+	replyEvent   // to the coordinator
+	replyMetrics // kind, name, value
+	replyBlocked // whether the chain takes no input until an event comes
+	replyWake    // a timer is due, a source has records, or a coordinator has elements
+)
+
+// The calls of a program. Each begins with the number of a job.
+const (
+	callSubmit      = iota // a job as JSON → number, ID
+	callAwait              // → a byte if the job has ended
+	callState              // → its name
+	callCancel             // → nothing
+	callSavepoint          // directory, stop, drain → location
+	callSQL                // a request of a table environment → its reply
+	callCoordinator        // request → response
+)
+
+// The elements of opCoordinate and of its reply.
+const (
+	coordinateEvent    = iota // vertex, subtask, event
+	coordinateSnapshot        // checkpoint; in a reply also the state of each vertex
+	coordinateEnded           // checkpoint, completed
+)
+
+// The first byte of an event between a subtask and the coordinator.
+const (
+	eventHello        = iota // the first in each direction; the coordinator's has its offset
+	eventOperator            // step, Flink's OperatorEvent
+	eventAccumulators        // final, their values
+	eventCollect             // ticket, and a request of executeAndCollect or its response
 )
 
 // The elements of opInput and replyOutput.

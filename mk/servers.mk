@@ -16,10 +16,6 @@ bin/kafka bin/scala bin/flink-sql bin/ranger: bin/%: tools/testservers/%/pom.xml
 	$(MAVEN)
 	touch $@
 
-bin/flink-jars: jars/java/pom.xml
-	$(MAVEN)
-	touch $@
-
 bin/s3server: tools/testservers/go.mod tools/testservers/go.sum $(wildcard tools/testservers/cmd/s3server/*.go)
 	cd tools/testservers && $(BUILD) -o ../../bin/s3server ./cmd/s3server
 
@@ -71,18 +67,6 @@ bin/kubernetes:
 kubernetes-binaries: build bin/kubernetes
 	$(BUILD) -o bin/kubernetes-program kubernetes/e2e/testdata/program/main.go
 	cd kubernetes && $(BUILD) -o ../bin/weir-operator ./cmd/weir-operator
-
-# The jobs that test-jars submits, with Kafka's connector inside, as a user's jar has it.
-bin/test-job.jar: bin/flink-jars $(wildcard jars/java/test/*.java)
-	rm -rf bin/test-job && mkdir bin/test-job
-	cd bin/test-job && for j in ../flink-jars/flink-connector-kafka-*.jar ../flink-jars/kafka-clients-*.jar; do jar xf $$j; done
-	javac -proc:none -nowarn -cp '$</*' -d bin/test-job jars/java/test/*.java
-	jar --create --no-compress --file $@ --main-class Counts -C bin/test-job .
-
-# The SDK alone, as jars/sdk.sha256 pins it.
-bin/flink-sdk: bin/flink-jars jars/sdk.sha256
-	rm -rf $@ && mkdir $@ && sed 's| .*/|  |' jars/sdk.sha256 > $@/sums
-	cd $< && sha256sum --quiet -c ../flink-sdk/sums && cp $$(cut -c67- ../flink-sdk/sums) ../flink-sdk
 
 bin/pgclients: tools/testservers/pgclients/pom.xml tools/testservers/pgclients/requirements.txt tools/testservers/pgclients/Jdbc.java
 	$(MAVEN)

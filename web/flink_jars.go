@@ -18,19 +18,19 @@ import (
 	"github.com/weirstream/weir/security"
 )
 
-// Flink's calls for jars, with an executable in the place of a jar: what its dashboard and people's scripts upload and start jobs by. The
-// id of a "jar" is the digest of the file and its name.
+// Flink's routes for jars, by which its dashboard and scripts upload and start jobs. They also take Weir's executables.
+// The id of a jar is the digest of the file and its name.
 
 func init() {
 	declareFlink(
 		route{
 			method: get, path: "/jars", answer: getFlinkJars, out: flinkJars{},
-			doc: "The uploaded executables, which take the place of Flink's jars.",
+			doc: "The uploaded jars and executables.",
 		},
 		route{
 			method: post, path: "/jars/upload", upload: postFlinkJar, needs: onProgram(security.Upload), in: jarForm,
 			out: flinkUploaded{},
-			doc: "Upload a Weir executable as multipart form data. It stays until it is deleted.",
+			doc: "Upload a job jar or a Weir executable as multipart form data. It stays until it is deleted.",
 		},
 		route{
 			method: get, path: "/jars/{jarid}/plan", leader: true, answer: getFlinkJarPlan, needs: onProgram(security.Submit),
@@ -90,7 +90,7 @@ type flinkRun struct {
 
 // flinkRunBody is the body of run and plan. What is in the query counts where the body says nothing.
 type flinkRunBody struct {
-	// The name of the job. Optional if the executable has only one.
+	// The main class of a jar, or the name of an executable's job. Optional if there is only one.
 	EntryClass       string            `json:"entryClass,omitempty"`
 	ProgramArgs      string            `json:"programArgs,omitempty"`
 	ProgramArgsList  []string          `json:"programArgsList,omitempty"`
@@ -200,14 +200,21 @@ func (r *request) jarSubmission() (Submission, error) {
 	if err != nil {
 		return Submission{}, err
 	}
-	args := b.ProgramArgsList
+	e, _ := r.cluster().Executable(r.Context(), r.jarDigest()) // the submission reports what is wrong with it
+	args, split := b.ProgramArgsList, strings.Fields
+	if e.Platform == JarPlatform {
+		split = SplitJarArguments
+	}
 	if text := cmp.Or(b.ProgramArgs, q.Get("programArgs"), q.Get("program-args")); text != "" {
-		args = append(args, strings.Fields(text)...)
+		args = append(args, split(text)...)
 	}
 	if text := q.Get("programArg"); text != "" {
 		args = append(args, strings.Split(text, ",")...)
 	}
 	params, err := argsToParams(args)
+	if e.Platform == JarPlatform {
+		params, err = map[string]string{JarArguments: joinJarArguments(args)}, nil
+	}
 	return Submission{
 		Program: cmp.Or(b.EntryClass, q.Get("entry-class"), q.Get("entryClass")), Executable: r.jarDigest(), Params: params, Parallelism: parallelism,
 		FromSavepoint: cmp.Or(b.SavepointPath, q.Get("savepointPath")), AllowNonRestored: b.AllowNonRestored || allow, Settings: b.Configuration, Detached: true,

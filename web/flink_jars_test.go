@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"mime/multipart"
 	"net/http"
@@ -37,4 +38,8 @@ func TestFlinkUpload(t *testing.T) {
 	if len(told) != 3 || !strings.HasPrefix(told[0], "piece 0 of ") || !strings.HasSuffix(told[1], ": xxx") || !strings.HasPrefix(told[2], "complete ") {
 		t.Errorf("%d calls", len(told))
 	}
+}
+
+func (*fakeCluster) AskCoordinator(_ context.Context, _ string, request []byte) ([]byte, error) {
+	return request, nil
 }

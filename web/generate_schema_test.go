@@ -71,6 +71,8 @@ func (g *schemas) of(t reflect.Type) object {
 		return g.of(t.Elem())
 	case t == reflect.TypeFor[json.RawMessage](): // an entry of state
 		return object{"type": "object", "additionalProperties": object{}}
+	case t == reflect.TypeFor[[]byte]():
+		return object{"type": "string", "format": "byte"}
 	case t.PkgPath() == "" || t.Kind() <= reflect.Float64: // unnamed, or a boolean or number
 		return g.inline(t)
 	}

@@ -108,7 +108,7 @@ paths:
           description: Done.
         default:
           $ref: '#/components/responses/Error'
-      summary: The uploaded executables, which take the place of Flink's jars.
+      summary: The uploaded jars and executables.
     servers:
       - url: /
       - url: /v1
@@ -204,7 +204,7 @@ paths:
           description: Done.
         default:
           $ref: '#/components/responses/Error'
-      summary: Upload a Weir executable as multipart form data. It stays until it is deleted.
+      summary: Upload a job jar or a Weir executable as multipart form data. It stays until it is deleted.
     servers:
       - url: /
       - url: /v1
@@ -1849,6 +1849,25 @@ paths:
       summary: The checkpoints of a job.
     parameters:
       - $ref: '#/components/parameters/jobid'
+  /weir/v1/jobs/{jobid}/coordinator:
+    parameters:
+      - $ref: '#/components/parameters/jobid'
+    post:
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CoordinatorMessage'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CoordinatorMessage'
+          description: Done.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Fetches accumulators or collected records for the program of a jar. The messages are private to the command run.
   /weir/v1/jobs/{jobid}/diagnosis:
     get:
       responses:
@@ -3224,6 +3243,14 @@ components:
           items:
             type: string
           type: array
+      type: object
+    CoordinatorMessage:
+      additionalProperties: false
+      description: A request to a job's coordinator, or its response.
+      properties:
+        data:
+          format: byte
+          type: string
       type: object
     Description:
       additionalProperties: false
@@ -5205,7 +5232,7 @@ components:
         allowNonRestoredState:
           type: boolean
         entryClass:
-          description: The name of the job. Optional if the executable has only one.
+          description: The main class of a jar, or the name of an executable's job. Optional if there is only one.
           type: string
         flinkConfiguration:
           additionalProperties:
@@ -7049,7 +7076,7 @@ components:
       description: The body of POST /weir/v1/prepare.
       properties:
         arguments:
-          description: Those of a Python program. Without a Location they are the options of "run -py", which name the program.
+          description: Those of a jar or a Python program. Without a Location they are the options of "run -py".
           items:
             type: string
           type: array

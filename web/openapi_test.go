@@ -291,6 +291,7 @@ func calls() []call {
 		{"GET /weir/v1/jobs/{jobid}/state", []string{j}, "", "", 200, `"state":"accumulators"`},
 		{"GET /weir/v1/jobs/{jobid}/state", []string{j}, "operator=sum&state=accumulators&key=5&limit=1", "", 200, `"entries":[{"key":5}]`},
 		{"GET /weir/v1/jobs/{jobid}/state", []string{j}, "key=5", "", 400, "needs an operator"},
+		{"POST /weir/v1/jobs/{jobid}/coordinator", []string{j}, "", `{"data":"Ag=="}`, 200, `"data":"Ag=="`},
 		{"GET /weir/v1/jobs/{jobid}/logs", []string{j}, "limit=5", "", 200, `"text":"restarts <1>"`},
 		{"GET /weir/v1/jobs/{jobid}/logs", []string{j}, "local=maybe", "", 400, "must be true or false"},
 		{"GET /weir/v1/jobs/{jobid}/events", []string{j}, "", "", 200, "id: 2\nevent: job\ndata: {\"number\":2,"},

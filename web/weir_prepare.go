@@ -45,7 +45,7 @@ type Preparation struct {
 	// Location is a path on the leader's machine, or an HTTP URL. SQL may be given as Text instead.
 	Location string `json:"location,omitempty"`
 	Text     string `json:"text,omitempty"` // sQL, instead of a location
-	// Arguments are those of a Python program. Without a Location they are the options of "run -py", which name the program.
+	// Arguments are those of a jar or a Python program. Without a Location they are the options of "run -py".
 	Arguments []string `json:"arguments,omitempty"`
 	// Submission has the rest. For SQL and Python, its Settings are those of the session. The job is compared with the state in its
 	// FromSavepoint.

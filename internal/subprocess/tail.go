@@ -1,6 +1,8 @@
 package subprocess
 
 import (
+	"cmp"
+	"io"
 	"os"
 	"strings"
 	"sync"
@@ -11,6 +13,9 @@ const TailBytes = 4 << 10
 
 // Tail passes a worker's standard error on, and keeps its end.
 type Tail struct {
+	// To is nil for the standard error of this process.
+	To io.Writer
+
 	// mu guards last.
 	mu   sync.Mutex
 	last []byte
@@ -18,7 +23,7 @@ type Tail struct {
 
 // Write implements io.Writer.
 func (t *Tail) Write(b []byte) (int, error) {
-	_, _ = os.Stderr.Write(b) // the worker must not fail because nobody reads this
+	_, _ = cmp.Or[io.Writer](t.To, os.Stderr).Write(b) // the worker must not fail because nobody reads this
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.last = append(t.last, b...)

@@ -136,7 +136,8 @@ func sourceOf(j *api.JobSpec) (s web.Preparation, err error) {
 	case kind == ".jar" && len(j.Args) == 1 && path.Ext(j.Args[0]) == ".sql" && strings.Contains(path.Base(s.Location), "sql-runner"):
 		return web.Preparation{Kind: web.SQLJob, Location: j.Args[0]}, nil
 	case kind == ".jar":
-		return s, errors.New("spec.job.jarURI is a jar, and the operator runs no Java: name a Go executable, a .sql file or a .py file")
+		s.Kind, s.Submission.Program, s.Arguments = web.ExecutableJob, j.EntryClass, j.Args
+		return s, nil
 	case kind == ".py":
 		s.Kind, s.Arguments = web.PythonJob, j.Args
 		return s, nil

@@ -36,15 +36,14 @@ func valid(t *testing.T, fields string) *Plan {
 
 func TestRefusals(t *testing.T) {
 	for fields, want := range map[string]string{
-		`image: ""`:                       "spec.image is missing",
-		`job: {entryClass: ""}`:           "needs sql, jarURI or entryClass",
-		`job: {sql: x}`:                   "cannot be combined",
-		`job: {jarURI: "local:///a.jar"}`: "runs no Java",
-		`job: {jarURI: "s3://b/job"}`:     "init container",
-		`job: {jarURI: "local://a/job"}`:  "local:///path",
-		`job: {args: ["10"]}`:             "args[0]",
-		`job: {args: [a=1, --a, "2"]}`:    "a is given twice",
-		`job: {args: ["--a 1 --b 2"]}`:    "two items",
+		`image: ""`:                      "spec.image is missing",
+		`job: {entryClass: ""}`:          "needs sql, jarURI or entryClass",
+		`job: {sql: x}`:                  "cannot be combined",
+		`job: {jarURI: "s3://b/job"}`:    "init container",
+		`job: {jarURI: "local://a/job"}`: "local:///path",
+		`job: {args: ["10"]}`:            "args[0]",
+		`job: {args: [a=1, --a, "2"]}`:   "a is given twice",
+		`job: {args: ["--a 1 --b 2"]}`:   "two items",
 
 		`job: {parallelism: 3}, taskManager: {maxReplicas: 2}`:                 "needs 3 TaskManagers",
 		`job: {upgradeMode: savepoint}, flinkConfiguration: {}`:                "need a checkpoint directory",
@@ -71,6 +70,7 @@ func TestKindsOfJobs(t *testing.T) {
 		`entryClass: "", sql: "INSERT"`:                       {Kind: web.SQLJob, Text: "INSERT"},
 		`entryClass: "", jarURI: "https://h/a.sql?token=1"`:   {Kind: web.SQLJob, Location: "https://h/a.sql?token=1"},
 		`entryClass: "", jarURI: "local:///a.py", args: [-v]`: {Kind: web.PythonJob, Location: "/a.py", Arguments: []string{"-v"}},
+		`jarURI: "local:///a.jar", args: [-v]`:                {Kind: web.ExecutableJob, Location: "/a.jar", Arguments: []string{"-v"}},
 		`jarURI: "local:///opt/orders"`:                       {Kind: web.ExecutableJob, Location: "/opt/orders"},
 
 		`entryClass: ` + pythonDriver + `, jarURI: "local:///p.jar", args: [-py, /a.py]`: {

@@ -5,16 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"io"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/jars"
+	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
@@ -31,7 +30,7 @@ var flinkJarFlags = map[string]string{
 // jarArguments rewrites "run … FILE.jar …" for the hidden command, and leaves other command lines as they are. As in
 // Flink, the program gets everything after the jar.
 func jarArguments(args []string) []string {
-	at := slices.IndexFunc(args, func(arg string) bool { return strings.HasSuffix(arg, ".jar") && !strings.Contains(arg, "=") })
+	at := slices.IndexFunc(args, isJar)
 	if at < 0 || args[0] != "run" && args[0] != "run-application" {
 		return args
 	}
@@ -43,9 +42,12 @@ func jarArguments(args []string) []string {
 	return append(out, args[at:]...)
 }
 
+func isJar(arg string) bool { return strings.HasSuffix(arg, ".jar") && !strings.Contains(arg, "=") }
+
 type jarFlags struct {
 	runFlags
-	class string
+	class    string
+	followed []*followedJob
 }
 
 func runJarCommand() *cobra.Command {
@@ -60,13 +62,11 @@ func runJarCommand() *cobra.Command {
 	fl.IntVarP(&f.parallelism, "parallelism", "p", 1, "the default parallelism")
 	fl.StringArrayVarP(&f.define, "define", "D", nil, "a setting of Flink, as KEY=VALUE; may be repeated")
 	fl.BoolVarP(&f.detached, "detached", "d", false, "on a cluster: submit each job, print its id, and do not wait for its end")
-	fl.StringVarP(&f.fromSavepoint, "from-savepoint", "s", "", "on a cluster: savepoint or checkpoint of Weir to resume from")
-	fl.BoolVarP(&f.allowNonRestored, "allow-non-restored-state", "n", false, "on a cluster: drop state that the job no longer uses")
+	fl.StringVarP(&f.fromSavepoint, "from-savepoint", "s", "", "savepoint of Flink to resume from; on a cluster, also one of Weir")
+	fl.BoolVarP(&f.allowNonRestored, "allow-non-restored-state", "n", false, "drop state that the job no longer uses")
 	fl.BoolVar(&f.local, "local", false, "run on this machine, without a cluster")
 	fl.BoolVarP(&f.verbose, "verbose", "v", false, "print the engine's log")
-	for _, name := range []string{"detached", "from-savepoint", "allow-non-restored-state"} {
-		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
-	}
+	_ = fl.SetAnnotation("detached", clusterOnly, nil) // the flag was made above
 	f.connect.add(c)
 	return c
 }
@@ -79,79 +79,142 @@ func (f *jarFlags) runJar(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	config := map[string]string{jobconfig.Parallelism: strconv.Itoa(f.parallelism)}
-	if maps.Copy(config, given.Settings); c.Flags().Changed("parallelism") {
-		config[jobconfig.Parallelism] = strconv.Itoa(f.parallelism)
-	}
 	program := jars.Program{
-		Jar: args[0], Class: f.class, Arguments: args[1:], Settings: config, Detached: f.detached,
-		Stdout: c.OutOrStdout(), Progress: c.ErrOrStderr(),
+		Jar: args[0], Class: f.class, Arguments: args[1:], Settings: given.Settings, Detached: f.detached,
+		Savepoint: f.fromSavepoint, AllowNonRestored: f.allowNonRestored, Stdout: c.OutOrStdout(), Stderr: c.ErrOrStderr(),
 	}
-	run := func(ctx context.Context, execute func(jars.Job) error) error {
-		return program.Run(ctx, func(job jars.Job) error {
-			if len(job.Ignored) > 0 {
-				fmt.Fprintln(c.ErrOrStderr(), "note: these settings have no effect on a jar:", strings.Join(job.Ignored, ", "))
-			}
-			return execute(job)
-		})
+	if c.Flags().Changed("parallelism") {
+		program.Parallelism = f.parallelism
 	}
-	if f.local {
-		defer jars.StopIdle()
-		return run(context.Background(), func(job jars.Job) error { return f.runLocally(c, job) })
-	}
-	return f.connect.with(c, func(s *session) error {
-		if _, err := s.TaskManagers(s.ctx); err != nil && client.StatusOf(err) == 0 { // fail before the program starts
-			return err
-		}
-		submitted := false
-		err := run(s.ctx, func(job jars.Job) error {
-			submitted = true
-			return f.submit(s, job)
-		})
-		if submitted && s.ctx.Err() != nil { // Ctrl-C has ended the program, and left the job running
-			return nil
-		}
+	if program.Dir, err = os.MkdirTemp("", "weir-plan-"); err != nil {
 		return err
+	}
+	defer func() { _ = os.RemoveAll(program.Dir) }() // it is in the temporary directory
+	return withJarSQL(c, f, &program, func() error {
+		if f.local {
+			return f.runLocally(c, program)
+		}
+		return f.connect.with(c, func(s *session) error { return f.runOnCluster(s, program) })
 	})
 }
 
-func jarParams(job jars.Job) map[string]string {
-	return map[string]string{registry.JarPlan: job.Plan, "name": job.Name}
+// withJarSQL calls run. In a binary with SQL, the program has an engine for its table environments meanwhile.
+var withJarSQL = func(_ *cobra.Command, _ *jarFlags, _ *jars.Program, run func() error) error { return run() }
+
+func noteIgnored(to io.Writer, job jars.Job) {
+	if len(job.Ignored) > 0 {
+		fmt.Fprintln(to, "note: these settings have no effect on a jar:", strings.Join(job.Ignored, ", "))
+	}
 }
 
-func (f *jarFlags) submit(s *session, job jars.Job) error {
-	sub := web.Submission{
-		Program: registry.Jar, Params: jarParams(job), Parallelism: job.Parallelism, Settings: job.Settings, Detached: f.detached,
-		FromSavepoint: cmp.Or(f.fromSavepoint, job.Savepoint), AllowNonRestored: f.allowNonRestored || job.AllowNonRestored,
-		Key: client.NewKey(),
+// runOnCluster returns when the program has ended. Jobs that it has not waited for keep running.
+func (f *jarFlags) runOnCluster(s *session, program jars.Program) error {
+	if _, err := s.TaskManagers(s.ctx); err != nil && client.StatusOf(err) == 0 { // fail before the program starts
+		return err
 	}
-	return f.submitAndFollow(s, nil, func() (string, web.Submission, error) {
-		for _, file := range job.Files {
-			in, err := os.Open(file.Path)
-			if err == nil {
-				err = errors.Join(s.UploadFile(s.ctx, file.Digest, in, file.Size), in.Close())
+	following := *s
+	ctx, leave := context.WithCancel(s.ctx)
+	following.ctx = ctx
+	err := program.Run(s.ctx, func(job jars.Job) (jars.Running, error) { return f.submit(&following, job) })
+	leave()
+	for _, j := range f.followed {
+		<-j.done
+	}
+	if len(f.followed) > 0 && s.ctx.Err() != nil { // Ctrl-C has ended the program, and left the job running
+		return nil
+	}
+	return err
+}
+
+func (f *jarFlags) submit(s *session, job jars.Job) (jars.Running, error) {
+	noteIgnored(s.errOut, job)
+	submitted := make(chan string, 1)
+	followed := followJob(func() error {
+		var id string
+		err := f.submitAndFollow(s, nil, func() (_ string, sub web.Submission, err error) {
+			if id, sub, err = f.upload(s, job); err == nil && !f.detached {
+				submitted <- id
 			}
-			if err != nil {
-				return "", sub, fmt.Errorf("upload %s: %w", file.Path, err)
+			return id, sub, err
+		})
+		if err == nil && f.detached { // after its ID was printed
+			submitted <- id
+			var j web.Job
+			if j, err = s.Await(s.ctx, id, nil); err == nil && j.State != "FINISHED" && j.State != "STOPPED" {
+				err = fmt.Errorf("job %s is %s: %s", id, j.State, j.Reason)
 			}
 		}
-		id, err := s.Submit(s.ctx, sub)
-		return id, sub, err
+		close(submitted)
+		return cmp.Or(err, s.ctx.Err())
 	})
+	id, ok := <-submitted
+	if !ok {
+		<-followed.done
+		return nil, followed.err
+	}
+	f.followed = append(f.followed, followed)
+	return clusterJarJob{followed, s.Client, id}, nil
 }
 
-func (f *jarFlags) runLocally(c *cobra.Command, job jars.Job) error {
-	if job.Savepoint != "" {
-		return usageError{fmt.Errorf("%s needs a cluster: leave out --local", jobconfig.RestorePath)}
+// upload sends a job's files, and submits it.
+func (f *jarFlags) upload(s *session, job jars.Job) (string, web.Submission, error) {
+	sub := web.Submission{
+		Program: registry.Jar, Params: registry.JarParams(job), Parallelism: job.Parallelism, Settings: job.Settings, Detached: f.detached,
+		FromSavepoint: job.Savepoint, AllowNonRestored: job.AllowNonRestored, Key: client.NewKey(),
 	}
-	local := f.runFlags
-	local.parallelism, local.define, local.params = job.Parallelism, nil, []string{registry.JarPlan + "=" + job.Plan}
-	for key, value := range job.Settings {
-		local.define = append(local.define, key+"="+value)
+	for _, file := range job.Files {
+		in, err := os.Open(file.Path)
+		if err == nil {
+			err = errors.Join(s.UploadFile(s.ctx, file.Digest, in, file.Size), in.Close())
+		}
+		if err != nil {
+			return "", sub, fmt.Errorf("upload %s: %w", file.Path, err)
+		}
+	}
+	id, err := s.Submit(s.ctx, sub)
+	return id, sub, err
+}
+
+// runLocally returns when the program and all its jobs have ended. If the program fails, its jobs are cancelled.
+func (f *jarFlags) runLocally(c *cobra.Command, program jars.Program) error {
+	defer jars.StopIdle()
+	var jobs []localJarJob
+	err := program.Run(context.Background(), func(job jars.Job) (jars.Running, error) {
+		started, err := f.startLocally(c.ErrOrStderr(), job)
+		if err == nil {
+			jobs = append(jobs, started)
+		}
+		return started, err
+	})
+	for _, j := range jobs {
+		if err != nil {
+			j.x.Cancel()
+		}
+		if <-j.done; !j.seen {
+			err = cmp.Or(err, j.err)
+		}
+	}
+	return err
+}
+
+func (f *jarFlags) startLocally(errOut io.Writer, job jars.Job) (localJarJob, error) {
+	if noteIgnored(errOut, job); job.Savepoint != "" {
+		return localJarJob{}, usageError{fmt.Errorf("%s is no savepoint of Flink; one of Weir needs a cluster: leave out --local", job.Savepoint)}
 	}
 	builtin, err := registry.Named(nil, registry.Jar)
 	if err != nil {
-		return err
+		return localJarJob{}, err
 	}
-	return local.run(c.ErrOrStderr(), c.ErrOrStderr(), builtin)
+	flags, started := f.runFlags, make(chan *local.Execution)
+	flags.parallelism, flags.define, flags.params, flags.started = job.Parallelism, nil, []string{registry.JarPlan + "=" + job.Plan}, started
+	for key, value := range job.Settings {
+		flags.define = append(flags.define, key+"="+value)
+	}
+	followed := followJob(func() error { return flags.run(errOut, errOut, builtin) })
+	select {
+	case x := <-started:
+		return localJarJob{followed, x}, nil
+	case <-followed.done:
+		return localJarJob{}, followed.err
+	}
 }

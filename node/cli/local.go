@@ -34,6 +34,8 @@ import (
 
 // runFlags are the flags of node run.
 type runFlags struct {
+	started chan<- *local.Execution // gets a local job that has started; may be nil
+
 	local        bool
 	parallelism  int
 	params       []string
@@ -235,6 +237,9 @@ func (f *runFlags) run(out, errOut io.Writer, job registry.Job) error {
 		return err
 	}
 	defer x.Close()
+	if f.started != nil {
+		f.started <- x
+	}
 	for _, w := range append(slices.Clip(graph.Graph().Warnings), ignoredVariables(keyFileEnv)) {
 		if w != "" {
 			fmt.Fprintln(errOut, "note:", w)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weirstream/weir/jars"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/node/yarn"
@@ -162,7 +163,8 @@ func yarnStartCommand() *cobra.Command {
 func yarnRunCommand(jobs []registry.Job, start Start) *cobra.Command {
 	var o yarn.Options
 	c := &cobra.Command{
-		Use: "run [FLAGS] JOB | ./PROGRAM [JOB] | FILE.sql [FLAGS]", Short: "Run a job in a cluster of its own", Args: cobra.MinimumNArgs(1),
+		Use: "run [FLAGS] JOB | ./PROGRAM [JOB] | FILE.jar | FILE.sql [FLAGS]", Short: "Run a job in a cluster of its own",
+		Args: cobra.MinimumNArgs(1),
 		Long: "Start a cluster, and run a job on it. The application ends when the job has ended.\n" +
 			"Flags before the job are for YARN. The rest goes to node run, or to node sql for a file that ends in .sql.",
 	}
@@ -181,6 +183,11 @@ func yarnRunCommand(jobs []registry.Job, start Start) *cobra.Command {
 			words = append([]string{"sql", "-f"}, args...)
 		case job == "-py" && len(args) > 1:
 			job = args[1]
+		case slices.ContainsFunc(args, isJar):
+			job = args[slices.IndexFunc(args, isJar)]
+			if _, err := jars.ReadArchive(job); err != nil {
+				return usageError{err}
+			}
 		case isProgram(jobs, job):
 			if err := checkProgram(job); err != nil {
 				return err
@@ -197,7 +204,7 @@ func yarnRunCommand(jobs []registry.Job, start Start) *cobra.Command {
 		}
 		if err == nil {
 			inner := command(jobs, start)
-			inner.SetArgs(pythonArguments(words))
+			inner.SetArgs(jarArguments(pythonArguments(words)))
 			inner.SetOut(s.out)
 			inner.SetErr(s.errOut)
 			err = inner.Execute()

@@ -21,3 +21,8 @@ func jarJob() Job {
 
 // JarFiles returns the digests of the uploaded files that the job Jar needs with these parameters.
 func JarFiles(params map[string]string) []string { return jars.Digests(params[JarPlan]) }
+
+// JarParams returns the parameters with which the job Jar runs a job of a jar.
+func JarParams(job jars.Job) map[string]string {
+	return map[string]string{JarPlan: job.Plan, "name": job.Name}
+}

@@ -6,18 +6,34 @@ import (
 	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
 
 // Columns plans a query without running it, and returns the columns of its result.
 func (s *Session) Columns(q *ast.Query) ([]types.Field, error) {
+	columns, _, err := s.ColumnsAndTimes(q)
+	return columns, err
+}
+
+// ColumnsAndTimes is Columns that also returns ROWTIME or PROCTIME for the name of each time attribute.
+func (s *Session) ColumnsAndTimes(q *ast.Query) ([]types.Field, map[string]string, error) {
 	s.snapshots = snapshots{}
 	defer s.workers.Release()
 	planned, err := s.planned(q)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return fieldsOf(planned.Columns), nil
+	times := map[string]string{}
+	for _, c := range planned.Columns {
+		switch c.Time {
+		case plan.Rowtime:
+			times[c.Name] = "ROWTIME"
+		case plan.Proctime:
+			times[c.Name] = "PROCTIME"
+		}
+	}
+	return fieldsOf(planned.Columns), times, nil
 }
 
 // Reads reports whether a setting has an effect on planning, or on the name or parallelism of a job. An Engine may

@@ -1,4 +1,5 @@
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.api.common.state.MapState;
@@ -9,6 +10,8 @@ import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.connector.kafka.sink.KafkaRecordSerializationSchema;
 import org.apache.flink.connector.kafka.sink.KafkaSink;
 import org.apache.flink.connector.kafka.source.KafkaSource;
+import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.KeyedProcessFunction;
@@ -17,6 +20,8 @@ import org.apache.flink.util.Collector;
 
 /** Counts events by key and second with timers, and sums the counts in windows. Event n has the key n % 20 and the time 10 n. */
 public class Counts {
+    private static final CountDownLatch FIRST_LINES = new CountDownLatch(20);
+
     public static class Count {
         public long group, window, events, total;
 
@@ -61,26 +66,33 @@ public class Counts {
             }).map(Count::toString);
     }
 
-    /** The arguments are "print", "legacy", or "kafka" and a broker. */
-    @SuppressWarnings("deprecation")
+    /** The first argument is a broker. With a directory as the second, the JVM dies after a savepoint whose transactions are open. */
     public static void main(String[] args) throws Exception {
-        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
-        if (args[0].equals("print")) {
-            count(env.fromSequence(0, 19_999).setParallelism(1)
-                .assignTimestampsAndWatermarks(WatermarkStrategy.<Long>forMonotonousTimestamps().withTimestampAssigner((n, t) -> 10 * n)))
-                .print();
-        } else if (args[0].equals("legacy")) {
-            env.fromCollection(java.util.List.of(1)).print();
-        } else {
-            env.enableCheckpointing(1000);
-            KafkaSource<String> source = KafkaSource.<String>builder().setBootstrapServers(args[1]).setTopics("events").setGroupId("counts")
-                .setValueOnlyDeserializer(new SimpleStringSchema()).build();
-            count(env.fromSource(source, WatermarkStrategy.forMonotonousTimestamps(), "events").map(Long::valueOf))
-                .sinkTo(KafkaSink.<String>builder().setBootstrapServers(args[1]).setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
-                    .setTransactionalIdPrefix("counts").setProperty("transaction.timeout.ms", "600000")
-                    .setRecordSerializer(KafkaRecordSerializationSchema.builder().setTopic("counts")
-                        .setValueSerializationSchema(new SimpleStringSchema()).build()).build());
+        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(Oracle.settings());
+        env.enableCheckpointing(1000);
+        if (args.length > 1) {
+            env.setParallelism(2).enableCheckpointing(Integer.MAX_VALUE);
         }
-        env.execute("counts");
+        KafkaSource<String> source = KafkaSource.<String>builder().setBootstrapServers(args[0]).setTopics("events").setGroupId("counts")
+            .setValueOnlyDeserializer(new SimpleStringSchema()).build();
+        count(env.fromSource(source, WatermarkStrategy.forMonotonousTimestamps(), "events").map(Long::valueOf)).map(line -> {
+            FIRST_LINES.countDown();
+            return line;
+        }).sinkTo(KafkaSink.<String>builder().setBootstrapServers(args[0]).setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
+            .setTransactionalIdPrefix("counts").setProperty("transaction.timeout.ms", "600000")
+            .setRecordSerializer(KafkaRecordSerializationSchema.builder().setTopic("counts")
+                .setValueSerializationSchema(new SimpleStringSchema()).build()).build());
+        JobClient job = env.executeAsync("counts");
+        if (args.length > 1) {
+            FIRST_LINES.await();
+            while (job.triggerSavepoint(args[1], SavepointFormatType.CANONICAL).thenAccept(Counts::die).handle((none, e) -> true).get()) {
+                Thread.sleep(1000); // a task is still starting
+            }
+        }
+    }
+
+    private static void die(String savepoint) {
+        System.out.println("savepoint=" + savepoint);
+        Runtime.getRuntime().halt(0);
     }
 }

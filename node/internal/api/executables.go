@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/node/internal/host"
+	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/node/internal/observe"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/programs"
@@ -133,7 +134,7 @@ func (a *submissions) DeleteExecutable(_ context.Context, digest string) error {
 		return host.ProgramError(err)
 	}
 	for _, j := range a.meta.Records.Jobs() {
-		if j.Ended == 0 && slices.Contains(a.host.Executables(j.Program), digest) {
+		if j.Ended == 0 && slices.Contains(slices.Concat(a.host.Executables(j.Program), leader.OptionsOf(j).Files), digest) {
 			return web.Conflictf("job %s runs this program: end it first", j.ID)
 		}
 	}

@@ -94,6 +94,10 @@ func (a *submissions) given(ctx context.Context, s web.Submission) (registry.Job
 
 // Graph implements web.Jobs.
 func (a *submissions) Graph(ctx context.Context, s web.Submission) (web.Graph, error) {
+	s, err := a.resolveJar(ctx, s)
+	if err != nil {
+		return web.Graph{}, err
+	}
 	code, params, err := a.codeFor(ctx, s)
 	if err != nil {
 		return web.Graph{}, err
@@ -151,6 +155,10 @@ func (a *submissions) codeFor(ctx context.Context, s web.Submission) (actors.Cod
 
 // Submit implements web.Commands.
 func (a *submissions) Submit(ctx context.Context, s web.Submission) (string, error) {
+	s, err := a.resolveJar(ctx, s)
+	if err != nil {
+		return "", err
+	}
 	if s.Executable != "" {
 		a.host.Removing.RLock()
 		defer a.host.Removing.RUnlock()
@@ -196,6 +204,9 @@ func (a *submissions) Committers(ctx context.Context, s web.Submission) ([]strin
 	code, _, err := a.codeFor(ctx, s)
 	if err != nil {
 		return nil, err
+	}
+	if code.Job == registry.Jar {
+		return nil, errors.New("the sinks of a jar cannot be inspected")
 	}
 	return a.host.Committers(ctx, code)
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/jars"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/web"
@@ -61,6 +63,15 @@ func (h *Host) Look(ctx context.Context, digest, name string, other bool) (progr
 		return e, err
 	}
 	e.Size = info.Size()
+	if archive, err := jars.ReadArchive(path); err == nil && strings.HasSuffix(name, ".jar") {
+		e.Platform, e.Jobs = web.JarPlatform, []programs.Job{{
+			Name: cmp.Or(archive.MainClass, name), Doc: "a Flink job jar", Params: []programs.Param{
+				{Name: web.JarClass, Default: archive.MainClass, Doc: "the class with the main method"},
+				{Name: web.JarArguments, Doc: "the program's arguments; quote those with spaces"},
+			},
+		}}
+		return e, nil
+	}
 	if e.About, err = programs.Look(name, f); err != nil {
 		return refuse(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/jars"
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/node/registry"
@@ -112,7 +113,11 @@ func (a *Cluster) submissionOf(ctx context.Context, own *client.Client, p web.Pr
 		return out, nil
 	case web.ExecutableJob:
 		if strings.HasSuffix(file, ".jar") {
-			return out, fmt.Errorf("%s is a jar, which only weir run takes: give a Go executable, SQL or a Python file", filepath.Base(file))
+			out.Submission, err = a.PlanJar(ctx, p.Submission, jars.Program{Jar: file, Name: filepath.Base(file), Arguments: p.Arguments})
+			if p.Submission.FromSavepoint != "" {
+				out.Submission.FromSavepoint = ""
+			}
+			return out, err
 		}
 		e, err := own.Upload(ctx, file, false)
 		if err != nil {

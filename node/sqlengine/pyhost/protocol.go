@@ -31,6 +31,8 @@ type reply struct {
 	// Kind is query, insert, rows (of SHOW and the like), text (of EXPLAIN), or ok.
 	Kind    string  `json:"kind,omitempty"`
 	Columns []field `json:"columns,omitzero"`
+	// Times has ROWTIME or PROCTIME for each time attribute of a described query.
+	Times map[string]string `json:"times,omitempty"`
 	// Statement is the described statement without its semicolon, and Definitions a digest of the tables it names.
 	Statement   string `json:"statement,omitempty"`
 	Definitions string `json:"definitions,omitempty"`
@@ -38,6 +40,8 @@ type reply struct {
 	Result int      `json:"result,omitempty"`
 	Job    string   `json:"job,omitempty"`
 	Sinks  []string `json:"sinks,omitempty"` // the full names of the tables that an INSERT writes
+	// FlinkJob is the job's ID in Flink's form.
+	FlinkJob string `json:"flinkJob,omitempty"`
 	// Rows begin with their change kind: 0 to 3 for +I, -U, +U and -D.
 	Rows      [][]any `json:"rows,omitempty"`
 	Done      bool    `json:"done"`

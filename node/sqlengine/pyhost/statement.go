@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/session"
+	"github.com/weirstream/weir/web"
 )
 
 // environment is the session of one TableEnvironment. It is also the session's engine, to learn of the jobs it starts.
@@ -93,11 +94,11 @@ func (e *environment) describe(p parser.Parsed, text string) (reply, error) {
 	var node ast.Node
 	switch st := p.Statement.(type) {
 	case *ast.QueryStatement:
-		columns, err := e.session.Columns(st.Query)
+		columns, times, err := e.session.ColumnsAndTimes(st.Query)
 		if err != nil {
 			return reply{}, ast.Locate(text, err)
 		}
-		node, answer.Kind, answer.Columns = st.Query, kindQuery, fieldsOf(columns)
+		node, answer.Kind, answer.Columns, answer.Times = st.Query, kindQuery, fieldsOf(columns), times
 	case *ast.Insert:
 		node, answer.Kind = st, kindInsert
 	default:
@@ -130,7 +131,7 @@ func (e *environment) execute(p parser.Parsed, text string) (reply, error) {
 	}
 	answer := reply{Kind: r.kind, Job: r.job, Columns: fieldsOf(r.columns)}
 	if r.job != "" {
-		answer.Sinks = e.sinks(p.Statement)
+		answer.Sinks, answer.FlinkJob = e.sinks(p.Statement), web.FlinkJobID(r.job)
 		e.host.lastResult++
 		answer.Result, e.host.results[e.host.lastResult] = e.host.lastResult, r
 		return answer, nil

@@ -1,25 +1,25 @@
 package weir.jars;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.apache.flink.api.common.state.StateDescriptor;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.api.java.tuple.Tuple2;
-import org.apache.flink.runtime.state.StateEntry;
 import org.apache.flink.runtime.state.internal.InternalKvState;
 import org.apache.flink.util.function.BiFunctionWithException;
+import org.apache.flink.util.function.FunctionUtils;
 
 /**
- * One keyed state: a value for each key and namespace, and which of them have changed since the last snapshot. A mutable value that
- * was read counts as changed, because programs for Flink's heap backend may modify it without calling update().
+ * One keyed state: a cache of its values by key and namespace, and which of them Weir does not have yet. A mutable value that was read
+ * counts as changed, because programs for Flink's heap backend may modify it without calling update().
  */
 @SuppressWarnings({"unchecked", "rawtypes"})
 abstract class Cells implements InternalKvState {
@@ -28,7 +28,7 @@ abstract class Cells implements InternalKvState {
     private static final class Cell {
         final Slot slot;
         final int group;
-        /** Is null if the entry has to be deleted from the table. */
+        /** Is null if there is no entry, or if it has to be deleted from the table. */
         Object value;
         boolean stored;
         boolean dirty;
@@ -44,8 +44,11 @@ abstract class Cells implements InternalKvState {
     private TypeSerializer namespaces;
     private TypeSerializer values;
     private boolean mutable;
-    private Table.Section section;
-    private final Map<Slot, Cell> cells = new HashMap<>();
+    private Section section;
+    private Expiry expiry;
+    /** How many stored entries are not cached. While there are none, a miss needs no request. */
+    private long uncached;
+    private Map<Slot, Cell> cells = new HashMap<>();
     private Set<Cell> changed = new HashSet<>();
     private Object namespace;
 
@@ -55,16 +58,38 @@ abstract class Cells implements InternalKvState {
         descriptor = declared;
         values = declared.getSerializer();
         mutable = !values.isImmutableType() || declared.getType() == StateDescriptor.Type.LIST;
-        section = owner.table.new Section(declared.getName(), 2, owner.getKeySerializer(), namespaces, values);
-        section.restore(owner.loader(), (group, parts, stored) -> {
-            Cell cell = new Cell(new Slot(parts[0], parts[1]), owner.groupOf(parts[0]));
-            cell.value = parts[2];
-            cell.stored = stored;
-            cells.put(cell.slot, cell);
-            if (!stored) {
-                touch(cell);
-            }
-        });
+        section = new Section(owner.table, declared.getName(), 2, owner.getKeySerializer(), namespaces, values);
+        expiry = new Expiry(this, section, owner.getKeyGroupRange());
+        uncached = section.open(owner, owner::hasRoom, parts -> add(new Slot(parts[0], parts[1]), parts[2]));
+    }
+
+    private Cell add(Slot slot, Object stored) {
+        Cell cell = new Cell(slot, backend.groupOf(slot.key));
+        cell.value = stored;
+        cell.stored = stored != null;
+        cells.put(slot, cell);
+        return cell;
+    }
+
+    /** Returns null, or a cell without a value, if there is no entry. */
+    private Cell find(Slot slot) {
+        Cell cell = cells.get(slot);
+        if (cell != null || uncached == 0) {
+            return cell;
+        }
+        try {
+            cell = add(slot, section.get(backend.groupOf(slot.key), slot.key, slot.namespace));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        uncached -= cell.stored ? 1 : 0;
+        return cell;
+    }
+
+    /** Returns the value of an entry that was just read from the table: the cached one, if there is one. */
+    final Object current(Object key, Object space, Object stored) {
+        Cell cell = cells.get(new Slot(key, space));
+        return cell == null ? stored : cell.value;
     }
 
     private Slot slot() {
@@ -83,8 +108,8 @@ abstract class Cells implements InternalKvState {
 
     /** Returns null if there is no value. */
     final Object read() {
-        Cell cell = cells.get(slot());
-        if (cell == null) {
+        Cell cell = find(slot());
+        if (cell == null || cell.value == null) {
             return null;
         } else if (mutable) {
             touch(cell);
@@ -97,13 +122,17 @@ abstract class Cells implements InternalKvState {
         write(slot(), value);
     }
 
+    final void write(Object key, Object space, Object value) {
+        write(new Slot(key, space), value);
+    }
+
     private void write(Slot slot, Object value) {
-        Cell cell = cells.get(slot);
+        Cell cell = find(slot);
         if (value == null && (cell == null || !cell.stored)) {
             changed.remove(cells.remove(slot));
             return;
         } else if (cell == null) {
-            cells.put(slot, cell = new Cell(slot, backend.groupOf(slot.key)));
+            cell = add(slot, null);
         }
         cell.value = value;
         touch(cell);
@@ -130,7 +159,6 @@ abstract class Cells implements InternalKvState {
     }
 
     final void writeChanges() throws IOException {
-        section.begin(backend.getKeyGroupRange());
         for (Cell cell : changed) {
             if (cell.value == null || isVacant(cell.value)) {
                 cells.remove(cell.slot);
@@ -144,8 +172,21 @@ abstract class Cells implements InternalKvState {
         changed = new HashSet<>();
     }
 
-    final Stream<Tuple2<Object, Object>> slots() {
-        return cells.values().stream().filter(c -> c.value != null).map(c -> Tuple2.of(c.slot.key, c.slot.namespace));
+    final void dropCache() throws IOException {
+        writeChanges();
+        uncached += cells.values().stream().filter(cell -> cell.stored).count();
+        cells = new HashMap<>();
+    }
+
+    /** The state may change while the stream is consumed. */
+    final Stream<Tuple2<Object, Object>> slots() throws IOException {
+        if (uncached == 0) {
+            return cells.values().stream().filter(c -> c.value != null).map(c -> Tuple2.of(c.slot.key, c.slot.namespace)).toList().stream();
+        }
+        writeChanges();
+        return StreamSupport.stream(backend.getKeyGroupRange().spliterator(), false)
+            .flatMap(FunctionUtils.uncheckedFunction(group -> section.scan(group).keys().stream()))
+            .map(FunctionUtils.uncheckedFunction(section::decodeKey)).map(parts -> Tuple2.of(parts[0], parts[1]));
     }
 
     @Override
@@ -178,32 +219,8 @@ abstract class Cells implements InternalKvState {
         throw Refusal.unsupported("queryable state");
     }
 
-    /** Lets the cleanup of a TTL visit the entries that exist now, one at a time. */
     @Override
     public StateIncrementalVisitor getStateIncrementalVisitor(int recommended) {
-        Iterator<Slot> rest = new ArrayList<>(cells.keySet()).iterator();
-        return new StateIncrementalVisitor() {
-            @Override
-            public boolean hasNext() {
-                return rest.hasNext();
-            }
-
-            @Override
-            public Collection nextEntries() {
-                Cell cell = cells.get(rest.next());
-                return cell == null || cell.value == null ? List.of()
-                    : List.of(new StateEntry.SimpleStateEntry(cell.slot.key, cell.slot.namespace, cell.value));
-            }
-
-            @Override
-            public void remove(StateEntry entry) {
-                update(entry, null);
-            }
-
-            @Override
-            public void update(StateEntry entry, Object value) {
-                write(new Slot(entry.getKey(), entry.getNamespace()), value);
-            }
-        };
+        return expiry.allow(recommended);
     }
 }

@@ -1,71 +1,91 @@
 package weir.jars;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.Map;
-import java.util.jar.Attributes;
-import java.util.jar.JarFile;
-import org.apache.flink.api.common.JobExecutionResult;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.flink.api.common.JobID;
-import org.apache.flink.api.java.ExecutionEnvironment;
 import org.apache.flink.configuration.Configuration;
-import org.apache.flink.core.execution.DetachedJobExecutionResult;
+import org.apache.flink.configuration.DeploymentOptions;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
-import org.apache.flink.runtime.client.JobExecutionException;
-import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.util.ExceptionUtils;
 
-/** Calls the main method of a jar. Each execute() answers the pending request with a job, and waits for RESULT. */
+/** Calls the main method of a jar. Each call that the program makes to Weir answers the pending request, and waits for ANSWER. */
 final class Client implements Session {
-    private static final String INTERVAL = "execution.checkpointing.interval";
+    static final int SUBMIT = 0, AWAIT = 1, STATE = 2, CANCEL = 3, SAVEPOINT = 4, SQL = 5, COORDINATOR = 6;
 
+    /** The only one of a client's JVM. */
+    static volatile Client current;
+
+    /** body is null when the main method has ended. */
+    private record Call(DataOutputSerializer body, CompletableFuture<DataInputDeserializer> answer) {}
+
+    final ClassLoader loader;
+    final String jar;
+    final Configuration settings = new Configuration();
     private final Wire wire;
-    private final ClassLoader loader;
-    private final String jar;
-    private final Configuration settings = new Configuration();
+    /** Only the session's thread uses the wire, because an interrupt would close it. */
+    private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
+    private File dir;
     /** The first refusal, which counts even if the program catches it. */
-    private Refusal refused;
+    private volatile Refusal refused;
 
     Client(Wire wire, ClassLoader loader, String jar) {
+        this.jar = jar;
         this.wire = wire;
         this.loader = loader;
-        this.jar = jar;
     }
 
     @Override
     public void handle(int op, DataInputDeserializer in) throws Exception {
         Method main = mainMethod(Wire.readText(in));
+        dir = new File(Wire.readText(in));
+        settings.set(DeploymentOptions.ATTACHED, !in.readBoolean());
         String[] args = new String[in.readInt()];
         for (int i = 0; i < args.length; i++) {
             args[i] = Wire.readText(in);
         }
-        for (int n = in.readInt(); n > 0; n--) {
+        while (in.available() > 0) {
             settings.setString(Wire.readText(in), Wire.readText(in));
         }
-        Streams.install(this);
-        DataSets.install(this);
-        try {
-            main.invoke(null, (Object) args);
-        } catch (InvocationTargetException e) {
-            throw explained(e.getCause());
+        current = this;
+        Main.initializeFileSystems(settings);
+        ContextEnvironment.install();
+        Release.install(this);
+        FutureTask<Object> program = new FutureTask<>(() -> main.invoke(null, (Object) args));
+        new Thread(() -> {
+            program.run();
+            calls.add(new Call(null, null));
+        }, "main").start();
+        for (Call call = calls.take(); call.body != null; call = calls.take()) {
+            wire.done(call.body);
+            call.answer.complete(wire.answer());
         }
+        System.out.flush();
         if (refused != null) {
             throw refused;
         }
-        System.out.flush();
+        try {
+            program.get();
+        } catch (ExecutionException e) {
+            throw explained(ExceptionUtils.stripException(e.getCause(), InvocationTargetException.class));
+        }
         wire.done(Wire.buffer());
     }
 
     @Override
     public void close() {}
 
-    private Method mainMethod(String given) throws Exception {
-        String name = given.isEmpty() ? classInManifest() : given;
+    private Method mainMethod(String name) throws Exception {
         try {
             Method main = Class.forName(name, false, loader).getMethod("main", String[].class);
             if (!Modifier.isStatic(main.getModifiers())) {
@@ -82,133 +102,55 @@ final class Client implements Session {
         }
     }
 
-    private String classInManifest() throws IOException {
-        try (JarFile file = new JarFile(jar)) {
-            Attributes attributes = file.getManifest() == null ? new Attributes() : file.getManifest().getMainAttributes();
-            for (String key : new String[] {"program-class", "Main-Class"}) {
-                if (attributes.getValue(key) != null) {
-                    return attributes.getValue(key);
-                }
-            }
-        }
-        throw new Refusal("the jar's manifest has no Main-Class: name the class with -c CLASS");
-    }
-
-    private Exception explained(Throwable failure) {
-        if (refused != null) {
-            return refused;
-        }
-        String missing = ExceptionUtils.findThrowable(failure, NoClassDefFoundError.class).map(Throwable::getMessage).orElse("");
-        if (missing.startsWith("org/apache/flink/table/")) {
-            return Refusal.unsupported("the Table API");
+    private static Exception explained(Throwable failure) {
+        String missing = ExceptionUtils.findThrowable(failure,
+            e -> e instanceof NoClassDefFoundError || e instanceof ClassNotFoundException || e instanceof NoSuchMethodError)
+            .map(Throwable::getMessage).orElse("").replace('/', '.');
+        if (missing.startsWith("org.apache.flink.table.planner.")) {
+            return Refusal.unsupported("the classes of Flink's planner");
+        } else if (missing.startsWith("org.apache.flink.datastream.")) {
+            return Refusal.unsupported("the DataStream API V2");
+        } else if (missing.contains("org.apache.flink.") || missing.startsWith("scala.")) {
+            return new Refusal("neither the jar nor the SDK of Flink " + Release.NAME + " has " + missing + ": put its library into the "
+                + "jar, or name the release that the jar was built for with -D weir.jar.flink-version=RELEASE");
         }
         return failure instanceof Exception e ? e : new Exception(failure);
     }
 
-    private Refusal refuse(Refusal refusal) {
-        return refused = refused == null ? refusal : refused;
+    synchronized Refusal refuse(Refusal refusal) {
+        if (refused == null) {
+            refused = refusal;
+        }
+        return refusal;
     }
 
-    private JobExecutionResult run(StreamGraph graph, Map<String, String> jobSettings) throws Exception {
+    /** Any thread may make a call. The IOException has Weir's error. */
+    byte[] call(int kind, int job, Wire.Writer arguments) throws IOException {
+        Call call = new Call(Wire.buffer(), new CompletableFuture<>());
+        call.body.writeByte(kind);
+        call.body.writeInt(job);
+        arguments.write(call.body);
+        System.out.flush();
+        calls.add(call);
+        DataInputDeserializer answer = call.answer.join();
+        if (!answer.readBoolean()) {
+            throw new IOException(Wire.readText(answer));
+        }
+        return Wire.readBytes(answer);
+    }
+
+    JobClient submit(StreamGraph graph, Configuration jobSettings) throws Exception {
         JobID id = new JobID();
-        DataOutputSerializer job = Wire.buffer();
+        Planner planner = new Planner(graph, jobSettings, loader);
+        byte[] job;
         try {
-            new Planner(graph, loader).write(id, jobSettings, job);
+            job = planner.plan(id, new File(dir, id + ".zip"));
         } catch (Refusal e) {
             throw refuse(e);
         }
-        long begun = System.currentTimeMillis();
-        System.out.flush();
-        wire.done(job);
-        Wire.Request result = wire.read();
-        if (result == null) {
-            throw new JobExecutionException(id, "the client has ended");
-        }
-        boolean detached = result.body().readBoolean();
-        String failure = Wire.readText(result.body());
-        if (!failure.isEmpty()) {
-            throw new JobExecutionException(id, failure);
-        }
-        return detached ? new DetachedJobExecutionResult(id) : new Result(id, System.currentTimeMillis() - begun);
-    }
-
-    /** What StreamExecutionEnvironment.getExecutionEnvironment() returns. */
-    private static final class Streams extends StreamExecutionEnvironment {
-        private final Client client;
-
-        static void install(Client client) {
-            initializeContextEnvironment(given -> {
-                Configuration all = new Configuration(client.settings);
-                all.addAll(given);
-                return new Streams(client, all);
-            });
-        }
-
-        Streams(Client client, Configuration settings) {
-            super(settings, client.loader);
-            this.client = client;
-        }
-
-        /**
-         * Weir always takes checkpoints, and restarts from them. A sink that is translated without them would commit at the end of its
-         * input, and again after a restart.
-         */
-        @Override
-        public StreamGraph getStreamGraph(boolean clearTransformations) {
-            if (!getCheckpointConfig().isCheckpointingEnabled()) {
-                getCheckpointConfig().setCheckpointInterval(Planner.NODE_INTERVAL);
-            }
-            return super.getStreamGraph(clearTransformations);
-        }
-
-        @Override
-        public JobExecutionResult execute(StreamGraph graph) throws Exception {
-            if (!getJobListeners().isEmpty()) {
-                throw client.refuse(Refusal.unsupported("a JobListener"));
-            }
-            Map<String, String> settings = configuration.toMap();
-            settings.putAll(getCheckpointConfig().toConfiguration().toMap());
-            if (getCheckpointInterval() == Planner.NODE_INTERVAL) {
-                settings.remove(INTERVAL);
-            }
-            return client.run(graph, settings);
-        }
-
-        @Override
-        public JobClient executeAsync(StreamGraph graph) {
-            throw client.refuse(Refusal.unsupported("executeAsync or executeAndCollect"));
-        }
-    }
-
-    /** Keeps ExecutionEnvironment.getExecutionEnvironment() from starting a MiniCluster. */
-    @SuppressWarnings("deprecation")
-    private static final class DataSets extends ExecutionEnvironment {
-        static void install(Client client) {
-            initializeContextEnvironment(() -> {
-                throw client.refuse(Refusal.unsupported("the DataSet API"));
-            });
-        }
-    }
-
-    /** Refuses to report accumulators, where an empty answer would be wrong. */
-    private final class Result extends JobExecutionResult {
-        Result(JobID id, long millis) {
-            super(id, millis, Map.of());
-        }
-
-        @Override
-        public <T> T getAccumulatorResult(String name) {
-            throw refuse(Refusal.unsupported("the results of accumulators"));
-        }
-
-        @Override
-        public Map<String, Object> getAllAccumulatorResults() {
-            throw refuse(Refusal.unsupported("the results of accumulators"));
-        }
-
-        @Override
-        public String toString() {
-            return "Job " + getJobID() + " has finished after " + getNetRuntime() + " ms";
-        }
+        DataInputDeserializer started = new DataInputDeserializer(call(SUBMIT, 0, out -> out.write(job)));
+        int number = started.readInt();
+        String given = Wire.readText(started);
+        return new RunningJob(this, number, given.isEmpty() ? id : JobID.fromHexString(given), planner.collectors).asJobClient();
     }
 }

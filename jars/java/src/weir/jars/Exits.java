@@ -9,6 +9,7 @@ import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.plugable.SerializationDelegate;
 import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.partitioner.ConfigurableStreamPartitioner;
+import org.apache.flink.streaming.runtime.partitioner.StreamPartitioner;
 import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 
@@ -21,7 +22,7 @@ final class Exits {
     private final List<Clock> clocks = new ArrayList<>();
     private long sentTime = Long.MIN_VALUE;
     private boolean sentIdle;
-    /** Whether Weir has sent a barrier that records must not follow. */
+    /** Whether Weir has sent the end of the input or the last barrier, which records must not follow. */
     private boolean sealed;
 
     Exits(Wire wire) {
@@ -33,20 +34,28 @@ final class Exits {
         return new Clock();
     }
 
-    Target exit(Graph.Link link, TypeSerializer serializer) {
-        if (link.keys() instanceof ConfigurableStreamPartitioner keys) { // with a channel for each key group
-            keys.configure(link.groups());
-            link.keys().setup(link.groups());
+    /** consumers is the parallelism of the vertex that the link leads to. */
+    Target exit(Graph.Link link, TypeSerializer serializer, int consumers) {
+        StreamPartitioner partitioner = link.partitioner();
+        int channels = partitioner instanceof ConfigurableStreamPartitioner ? link.groups() : consumers;
+        if (partitioner instanceof ConfigurableStreamPartitioner keys) { // with a channel for each key group
+            keys.configure(channels);
+        }
+        if (partitioner != null) {
+            partitioner.setup(channels);
         }
         SerializationDelegate routed = new SerializationDelegate(null);
         return new Clock() {
             @Override
             public void record(StreamRecord record) throws IOException {
                 if (sealed) {
-                    throw Refusal.unsupported("an operator that emits records to another chain during a checkpoint");
+                    throw Refusal.unsupported("an operator that emits records to another chain after the end of its input");
                 }
                 routed.setInstance(record);
-                int group = link.keys() == null ? 0 : link.keys().selectChannel(routed);
+                int group = partitioner == null ? 0 : partitioner.selectChannel(routed);
+                if (group < 0 || group >= channels) {
+                    throw new IndexOutOfBoundsException("the partitioner has chosen partition " + group + " of " + channels);
+                }
                 value.clear();
                 value.writeBoolean(record.hasTimestamp());
                 serializer.serialize(record.getValue(), value);
@@ -74,8 +83,8 @@ final class Exits {
         return record;
     }
 
-    void seal(boolean sealed) {
-        this.sealed = sealed;
+    void seal() {
+        sealed = true;
     }
 
     void flush() throws IOException {

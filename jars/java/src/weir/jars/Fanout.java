@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
-import org.apache.flink.streaming.api.operators.Output;
 import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.streamrecord.LatencyMarker;
 import org.apache.flink.streaming.runtime.streamrecord.RecordAttributes;
@@ -14,7 +13,7 @@ import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.util.OutputTag;
 
 /** The output of one operator, which passes records, side outputs and watermarks to its targets. */
-final class Fanout implements Output<StreamRecord<Object>> {
+final class Fanout implements Release.OperatorOutput {
     private record Route(OutputTag<?> tag, Target target, TypeSerializer<Object> copier) {}
 
     private final List<Route> routes = new ArrayList<>();

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.RunnableFuture;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.state.State;
@@ -28,12 +30,13 @@ import org.apache.flink.runtime.state.StateSnapshotTransformer;
 import org.apache.flink.runtime.state.hashmap.HashMapStateBackend;
 import org.apache.flink.runtime.state.internal.InternalKvState;
 import org.apache.flink.runtime.state.ttl.TtlStateFactory;
+import org.apache.flink.util.function.FunctionUtils;
 
-/** The keyed states and timers of one operator. They are objects on the heap, and each snapshot writes their changes to a Table. */
+/** The keyed states and timers of one operator. Their changes go to a StateTable at each snapshot, and when the heap runs short. */
 @SuppressWarnings({"unchecked", "rawtypes"})
-final class KeyedBackend implements CheckpointableKeyedStateBackend {
+final class KeyedBackend implements Release.Backend {
     /** table is null for an operator without keys. */
-    record Factory(Table table) implements StateBackend {
+    record Factory(StateTable table) implements StateBackend {
         @Override
         public CheckpointableKeyedStateBackend createKeyedStateBackend(KeyedStateBackendParameters parameters) {
             return new KeyedBackend(parameters, table);
@@ -45,7 +48,7 @@ final class KeyedBackend implements CheckpointableKeyedStateBackend {
         }
     }
 
-    final Table table;
+    final StateTable table;
     private final StateBackend.KeyedStateBackendParameters parameters;
     /** The states as operators see them, which may have a TTL. */
     private final Map<String, InternalKvState> declared = new HashMap<>();
@@ -53,14 +56,27 @@ final class KeyedBackend implements CheckpointableKeyedStateBackend {
     private final Map<String, Timers> timers = new HashMap<>();
     private final List<KeySelectionListener> listeners = new ArrayList<>();
     private Object key;
+    private int shortages = Heap.shortages();
 
-    private KeyedBackend(StateBackend.KeyedStateBackendParameters parameters, Table table) {
+    private KeyedBackend(StateBackend.KeyedStateBackendParameters parameters, StateTable table) {
         this.parameters = parameters;
         this.table = table;
     }
 
     ClassLoader loader() {
         return parameters.getEnv().getUserCodeClassLoader().asClassLoader();
+    }
+
+    boolean hasRoom() {
+        return shortages == Heap.shortages();
+    }
+
+    /** Is called only where no function holds a value of a state: between keys, and at a snapshot. */
+    private void makeRoom() {
+        if (!hasRoom()) {
+            states.values().forEach(FunctionUtils.uncheckedConsumer(Cells::dropCache));
+            shortages = Heap.shortages();
+        }
     }
 
     int groups() {
@@ -78,6 +94,7 @@ final class KeyedBackend implements CheckpointableKeyedStateBackend {
 
     @Override
     public RunnableFuture snapshot(long id, long time, CheckpointStreamFactory streams, CheckpointOptions options) throws IOException {
+        makeRoom();
         for (Cells state : states.values()) {
             state.writeChanges();
         }
@@ -132,7 +149,8 @@ final class KeyedBackend implements CheckpointableKeyedStateBackend {
     public void applyToAllKeys(Object namespace, TypeSerializer namespaces, StateDescriptor descriptor, KeyedStateFunction function)
         throws Exception {
         State state = getPartitionedState(namespace, namespaces, descriptor);
-        for (Object each : getKeys(descriptor.getName(), namespace).toList()) {
+        for (Iterator<Object> keys = getKeys(descriptor.getName(), namespace).iterator(); keys.hasNext();) {
+            Object each = keys.next();
             setCurrentKey(each);
             function.process(each, state);
         }
@@ -150,14 +168,21 @@ final class KeyedBackend implements CheckpointableKeyedStateBackend {
 
     @Override
     public Stream<Tuple2<Object, Object>> getKeysAndNamespaces(String state) {
-        if (table.hasUndeclared(state)) {
-            throw Refusal.unsupported("the keys of state \"" + state + "\" before it is declared");
+        try {
+            if (states.containsKey(state)) {
+                return states.get(state).slots();
+            } else if (table.headers(getKeyGroupRange(), state).stream().anyMatch(Objects::nonNull)) {
+                throw Refusal.unsupported("the keys of state \"" + state + "\" before it is declared");
+            }
+            return Stream.empty();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        return states.containsKey(state) ? states.get(state).slots() : Stream.empty();
     }
 
     @Override
     public void setCurrentKey(Object next) {
+        makeRoom();
         for (int i = 0; i < listeners.size(); i++) {
             listeners.get(i).keySelected(next);
         }

@@ -5,8 +5,11 @@ import java.io.InputStream;
 import java.net.URL;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import org.apache.flink.configuration.ConfigConstants;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.CoreOptions;
+import org.apache.flink.core.fs.FileSystem;
+import org.apache.flink.core.plugin.PluginUtils;
 import org.apache.flink.util.ChildFirstClassLoader;
 import org.apache.flink.util.FileUtils;
 import org.apache.flink.util.FlinkUserCodeClassLoader;
@@ -16,19 +19,22 @@ import org.apache.flink.util.FlinkUserCodeClassLoader;
  * thread of its own. The JVM ends with its standard input, so it never outlives Weir's process.
  */
 public final class Main {
+    private static boolean hasFileSystems;
+
     private Main() {}
 
-    /** The arguments are a private directory that has the socket, and the job's jar. */
+    /** The arguments are a private directory that has the socket, the job's jar and, except for a client, its Bundle. */
     public static void main(String[] args) throws Exception {
         File dir = new File(args[0]);
         InputStream requests = System.in;
         System.setIn(InputStream.nullInputStream());
         ClassLoader loader = new ChildFirstClassLoader(new URL[] {new File(args[1]).toURI().toURL()}, Main.class.getClassLoader(),
             CoreOptions.getParentFirstLoaderPatterns(new Configuration()), FlinkUserCodeClassLoader.NOOP_EXCEPTION_HANDLER);
+        Bundle bundle = args.length > 2 ? new Bundle(new File(args[2]), new File(dir, "bundle"), loader) : null;
         try {
             while (requests.read() >= 0) {
                 Wire wire = new Wire(SocketChannel.open(UnixDomainSocketAddress.of(new File(dir, "socket").toPath())));
-                Thread session = new Thread(() -> serve(wire, loader, args[1]), "weir-session");
+                Thread session = new Thread(() -> serve(wire, loader, args[1], bundle), "weir-session");
                 session.setContextClassLoader(loader);
                 session.start();
             }
@@ -39,16 +45,25 @@ public final class Main {
         }
     }
 
+    /** Configures Flink's file systems once, with those of the jar and of the folder FLINK_PLUGINS_DIR. */
+    static synchronized void initializeFileSystems(Configuration settings) {
+        if (!hasFileSystems) {
+            boolean plugins = System.getenv(ConfigConstants.ENV_FLINK_PLUGINS_DIR) != null;
+            FileSystem.initialize(settings, plugins ? PluginUtils.createPluginManagerFromRootFolder(settings) : null);
+            hasFileSystems = true;
+        }
+    }
+
     /** The first request says what the session is for. A failure is its last reply, and is sent before any cleanup that may hang. */
-    private static void serve(Wire wire, ClassLoader loader, String jar) {
+    private static void serve(Wire wire, ClassLoader loader, String jar, Bundle bundle) {
         Session session = null;
         try {
-            for (Wire.Request request; (request = wire.read()) != null; ) {
+            for (Wire.Request request = wire.read(); request != null; request = wire.read()) {
                 if (session == null) {
                     session = switch (request.op()) {
                         case Wire.MAIN -> new Client(wire, loader, jar);
-                        case Wire.DISCOVER -> new Enumeration(wire, loader);
-                        default -> new Subtask(wire, loader);
+                        case Wire.START -> new Coordinators(wire, bundle);
+                        default -> new Subtask(wire, bundle);
                     };
                 }
                 session.handle(request.op(), request.body());

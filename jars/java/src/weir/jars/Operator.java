@@ -10,7 +10,6 @@ import org.apache.flink.runtime.jobgraph.OperatorID;
 import org.apache.flink.runtime.operators.coordination.OperatorEventDispatcher;
 import org.apache.flink.runtime.operators.coordination.OperatorEventGateway;
 import org.apache.flink.runtime.operators.coordination.OperatorEventHandler;
-import org.apache.flink.runtime.source.event.SourceEventWrapper;
 import org.apache.flink.runtime.state.OperatorStateHandle;
 import org.apache.flink.runtime.state.SnapshotResult;
 import org.apache.flink.runtime.state.StateObject;
@@ -20,12 +19,14 @@ import org.apache.flink.streaming.api.operators.BoundedMultiInput;
 import org.apache.flink.streaming.api.operators.BoundedOneInput;
 import org.apache.flink.streaming.api.operators.Input;
 import org.apache.flink.streaming.api.operators.OperatorSnapshotFutures;
+import org.apache.flink.streaming.api.operators.SimpleOperatorFactory;
 import org.apache.flink.streaming.api.operators.SourceOperator;
 import org.apache.flink.streaming.api.operators.StreamOperator;
 import org.apache.flink.streaming.api.operators.StreamOperatorFactory;
 import org.apache.flink.streaming.api.operators.StreamOperatorFactoryUtil;
 import org.apache.flink.streaming.api.operators.StreamTaskStateInitializerImpl;
 import org.apache.flink.streaming.api.operators.TwoInputStreamOperator;
+import org.apache.flink.streaming.api.operators.collect.CollectSinkOperatorFactory;
 import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.streaming.runtime.tasks.ProcessingTimeService;
@@ -43,21 +44,29 @@ final class Operator implements OperatorEventDispatcher {
     private final Task task;
     private final Optional<ProcessingTimeService> timers;
     /** Is null unless the operator is keyed. */
-    private Table table;
+    private StateTable table;
+    private final OperatorEventGateway gateway;
+    /** Is null unless the operator takes events from a coordinator. */
+    OperatorEventHandler events;
 
-    Operator(Task task, StreamConfig config, Fanout output, ClassLoader loader) {
+    Operator(Task task, StreamConfig config, Fanout output, OperatorEventGateway gateway, ClassLoader loader) {
+        this.gateway = gateway;
         this.task = task;
         this.config = config;
         this.output = output;
-        factory = config.getStreamOperatorFactory(loader);
+        StreamOperatorFactory given = config.getStreamOperatorFactory(loader);
+        factory = given instanceof CollectSinkOperatorFactory sink ? SimpleOperatorFactory.of(new CollectSink(sink)) : given;
         Tuple2<StreamOperator, Optional<ProcessingTimeService>> created =
             StreamOperatorFactoryUtil.createOperator(factory, task, config, output, this);
         operator = created.f0;
         timers = created.f1;
     }
 
-    void open(Table keyed) throws Exception {
+    void open(StateTable keyed) throws Exception {
         table = keyed;
+        if (operator instanceof SourceOperator source) {
+            source.initReader();
+        }
         operator.initializeState(new StreamTaskStateInitializerImpl(task.getEnvironment(), new KeyedBackend.Factory(table)));
         operator.open();
     }
@@ -113,11 +122,8 @@ final class Operator implements OperatorEventDispatcher {
         operator.finish();
     }
 
-    /** Sends the changes of keyed state to Weir, and adds the operator state to out. A source's state is its splits, which Weir keeps. */
+    /** Sends the changes of keyed state to Weir, and adds the operator state to out. */
     void snapshot(long checkpoint, DataOutputSerializer out) throws Exception {
-        if (operator instanceof SourceOperator) {
-            return;
-        }
         OperatorSnapshotFutures state = operator.snapshotState(checkpoint, System.currentTimeMillis(),
             CheckpointOptions.forCheckpointWithDefaultLocation(), new MemCheckpointStreamFactory(Integer.MAX_VALUE));
         if (result(state.getKeyedStateRawFuture()) != null || result(state.getOperatorStateRawFuture()) != null) {
@@ -134,15 +140,12 @@ final class Operator implements OperatorEventDispatcher {
     }
 
     @Override
-    public void registerEventHandler(OperatorID id, OperatorEventHandler handler) {}
+    public void registerEventHandler(OperatorID id, OperatorEventHandler handler) {
+        events = handler;
+    }
 
-    /** A reader's registration and its requests for splits need no answer, because Weir assigns all splits unasked. */
     @Override
     public OperatorEventGateway getOperatorEventGateway(OperatorID id) {
-        return event -> {
-            if (event instanceof SourceEventWrapper) {
-                throw Refusal.unsupported("events from a source's readers to its enumerator");
-            }
-        };
+        return gateway;
     }
 }

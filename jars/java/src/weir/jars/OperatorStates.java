@@ -3,6 +3,7 @@ package weir.jars;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.UUID;
 import org.apache.flink.api.common.TaskInfo;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
+import org.apache.flink.runtime.checkpoint.OperatorState;
 import org.apache.flink.runtime.checkpoint.OperatorSubtaskState;
 import org.apache.flink.runtime.checkpoint.PrioritizedOperatorSubtaskState;
 import org.apache.flink.runtime.checkpoint.RoundRobinOperatorStateRepartitioner;
@@ -28,22 +30,60 @@ import org.apache.flink.runtime.state.memory.ByteStreamStateHandle;
 final class OperatorStates {
     private final TaskInfo info;
     private final long checkpoint;
-    private final int before;
+    private int before;
+    /** The earlier subtasks whose input had ended. */
+    private final BitSet finished = new BitSet();
     /** By operator ID and earlier subtask. */
     private final Map<String, List<List<OperatorStateHandle>>> handles = new HashMap<>();
     /** The names of the operators that have any state, keyed state included, by ID. */
     private final Map<String, String> stateful = new HashMap<>();
 
-    /** Reads the checkpoint's ID, which is 0 for none, and what {@link #write} has written in each earlier subtask. */
+    /** Reads the checkpoint's ID, which is 0 for none, and what earlier subtasks have written. */
     OperatorStates(TaskInfo info, DataInputDeserializer in) throws IOException {
         this.info = info;
         checkpoint = in.readLong();
-        before = in.readInt();
-        for (int subtask = 0; subtask < before; subtask++) {
-            for (DataInputDeserializer part = new DataInputDeserializer(Wire.readBytes(in)); part.available() > 0; ) {
+        for (int n = in.readInt(); n > 0; n--) {
+            DataInputDeserializer part = new DataInputDeserializer(Wire.readBytes(in));
+            int subtask = part.readInt();
+            before = part.readInt();
+            finished.set(subtask, part.readBoolean());
+            while (part.available() > 0) {
                 read(subtask, part);
             }
         }
+    }
+
+    /** Takes the state of an operator from a savepoint of Flink. */
+    void add(OperatorID id, OperatorState saved, boolean head) {
+        List<List<OperatorStateHandle>> all = new ArrayList<>(Collections.nCopies(saved.getParallelism(), List.of()));
+        saved.getSubtaskStates().forEach((subtask, state) -> all.set(subtask, List.copyOf(state.getManagedOperatorState())));
+        handles.put(id.toHexString(), all);
+        if (head) {
+            before = saved.getParallelism();
+            finished.set(0, before, saved.isFullyFinished());
+        }
+    }
+
+    /** Reports whether all earlier subtasks had reached the end of their input. */
+    boolean allFinished() {
+        return before > 0 && finished.cardinality() == before;
+    }
+
+    /** Reports whether this subtask continues one that had reached the end of its input. */
+    boolean finished() {
+        return allFinished() || before == info.getNumberOfParallelSubtasks() && finished.get(info.getIndexOfThisSubtask());
+    }
+
+    /** Returns the snapshot of a subtask, given what {@link #write} has written for its operators. It is empty if it says nothing. */
+    static DataOutputSerializer snapshot(TaskInfo info, boolean ended, DataOutputSerializer operators) throws IOException {
+        DataOutputSerializer out = Wire.buffer();
+        if (ended || operators.length() > 0) {
+            out.writeInt(info.getIndexOfThisSubtask());
+            out.writeInt(info.getNumberOfParallelSubtasks());
+            out.writeBoolean(ended);
+            out.write(operators.getSharedBuffer(), 0, operators.length());
+        }
+        return out;
     }
 
     /** Adds a stateful operator to a snapshot. handle is null if it has only keyed state. */
@@ -104,9 +144,9 @@ final class OperatorStates {
             return PrioritizedOperatorSubtaskState.emptyNotRestored();
         }
         OperatorSubtaskState.Builder state = OperatorSubtaskState.builder();
-        List<List<OperatorStateHandle>> all = handles.get(id.toHexString());
+        List<List<OperatorStateHandle>> all = handles.remove(id.toHexString());
         if (all != null) {
-            all = RoundRobinOperatorStateRepartitioner.INSTANCE.repartitionState(all, before, info.getNumberOfParallelSubtasks());
+            all = RoundRobinOperatorStateRepartitioner.INSTANCE.repartitionState(all, all.size(), info.getNumberOfParallelSubtasks());
             state.setManagedOperatorState(new StateObjectCollection<>(all.get(info.getIndexOfThisSubtask())));
         }
         return new PrioritizedOperatorSubtaskState.Builder(state.build(), List.of(), checkpoint).build();

@@ -1,16 +1,26 @@
 package weir.jars;
 
+import java.io.BufferedOutputStream;
+import java.io.File;
+import java.io.FileOutputStream;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.zip.ZipOutputStream;
 import org.apache.flink.api.common.JobID;
-import org.apache.flink.api.common.restartstrategy.RestartStrategies;
 import org.apache.flink.api.connector.source.Boundedness;
-import org.apache.flink.core.memory.DataOutputSerializer;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.core.io.InputSplit;
+import org.apache.flink.runtime.checkpoint.OperatorState;
 import org.apache.flink.runtime.jobgraph.JobGraph;
 import org.apache.flink.runtime.jobgraph.JobVertex;
+import org.apache.flink.runtime.jobgraph.OperatorID;
+import org.apache.flink.runtime.jobgraph.SavepointRestoreSettings;
 import org.apache.flink.runtime.state.KeyGroupRangeAssignment;
 import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.ObjectMapper;
 import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.node.ArrayNode;
@@ -18,26 +28,33 @@ import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.node.Obje
 import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.graph.StreamEdge;
 import org.apache.flink.streaming.api.graph.StreamGraph;
+import org.apache.flink.streaming.api.graph.StreamGraphHasherV2;
 import org.apache.flink.streaming.api.graph.StreamNode;
 import org.apache.flink.streaming.api.operators.ChainingStrategy;
+import org.apache.flink.streaming.api.operators.CoordinatedOperatorFactory;
 import org.apache.flink.streaming.api.operators.SimpleOperatorFactory;
 import org.apache.flink.streaming.api.operators.SourceOperatorFactory;
+import org.apache.flink.streaming.api.operators.collect.CollectSinkOperatorFactory;
 import org.apache.flink.streaming.runtime.operators.TimestampsAndWatermarksOperator;
 import org.apache.flink.streaming.runtime.partitioner.StreamPartitioner;
+import org.apache.flink.util.InstantiationUtil;
 
 /** Turns a StreamGraph into the plan that Weir schedules (plan.go), and the Graph that workers run. Each chain is one vertex. */
 @SuppressWarnings("deprecation")
 final class Planner {
-    /** A checkpoint interval that no program sets. It stands for that of the nodes. */
-    static final long NODE_INTERVAL = 1_000_000_007;
+    /** Where an operator is in the Graph. */
+    record Place(int vertex, int step) {}
 
     /** Weir's names of Flink's partitioners. */
     private static final Map<String, String> STRATEGIES = Map.of(
         "ForwardPartitioner", "FORWARD", "KeyGroupStreamPartitioner", "HASH", "RebalancePartitioner", "REBALANCE",
         "RescalePartitioner", "RESCALE", "ShufflePartitioner", "SHUFFLE", "BroadcastPartitioner", "BROADCAST",
-        "GlobalPartitioner", "GLOBAL");
+        "GlobalPartitioner", "GLOBAL", "CustomPartitionerWrapper", "CUSTOM");
 
+    /** The sinks of executeAndCollect, by their OperatorID and by their uid. */
+    final Map<Object, Place> collectors = new HashMap<>();
     private final StreamGraph graph;
+    private final Configuration configuration;
     private final ClassLoader loader;
     private final Support support = new Support();
     private final ObjectMapper json = new ObjectMapper();
@@ -47,15 +64,23 @@ final class Planner {
     /** The index of each vertex, by the ID of its first operator. */
     private final Map<Integer, Integer> heads = new HashMap<>();
     private List<JobVertex> vertices;
+    /** Is null unless the job starts from one. */
+    private FlinkSavepoint savepoint;
+    /** The IDs that operators have in the savepoint, by the IDs of their nodes. */
+    private final Map<Integer, String> savedAs = new HashMap<>();
 
-    Planner(StreamGraph graph, ClassLoader loader) {
+    Planner(StreamGraph graph, Configuration configuration, ClassLoader loader) {
+        this.configuration = configuration;
         this.graph = graph;
         this.loader = loader;
     }
 
-    void write(JobID id, Map<String, String> settings, DataOutputSerializer out) throws Exception {
+    /** Writes the Bundle, and returns the job as JSON. */
+    byte[] plan(JobID id, File bundle) throws Exception {
         support.check(graph, loader);
         support.refuseIfAny();
+        JobSettings.of(graph, configuration).forEach(job.putObject("settings")::put);
+        matchSavepoint();
         graph.getStreamNodes().forEach(this::separateWatermarks);
         JobGraph chained = graph.getJobGraph(loader, id);
         vertices = chained.getVerticesSortedTopologicallyFromSources();
@@ -65,18 +90,41 @@ final class Planner {
         List<List<Graph.Step>> chains = new ArrayList<>();
         ArrayNode described = plan.putArray("vertices");
         for (JobVertex vertex : vertices) {
-            List<StreamConfig> chain = new ArrayList<>(
-                new StreamConfig(vertex.getConfiguration()).getTransitiveChainedTaskConfigsWithSelf(loader).values());
-            chain.sort(Comparator.comparingInt(StreamConfig::getChainIndex).thenComparing(StreamConfig::getVertexID));
-            describe(vertex, chain, described.addObject());
-            chains.add(steps(chains.size(), chain));
+            List<StreamConfig> chain = chainOf(vertex);
+            List<Graph.Step> steps = steps(chains.size(), chain);
+            describe(vertex, chain, described.addObject().put("coordinated", steps.stream().anyMatch(s -> s.coordinator() != null)));
+            chains.add(steps);
         }
         support.refuseIfAny();
-        addSettingsOfMethods(settings);
-        settings.forEach(job.putObject("settings")::put);
-        job.put("name", graph.getJobName()).put("parallelism", graph.getExecutionConfig().getParallelism());
-        job.put("graph", new Graph(graph.getJobName(), id.getBytes(), graph.getExecutionConfig(), chains).encode());
-        out.write(json.writeValueAsBytes(job));
+        try (ZipOutputStream zip = new ZipOutputStream(new BufferedOutputStream(new FileOutputStream(bundle)))) {
+            Bundle.addGraph(zip, new Graph(graph.getJobName(), id.getBytes(), graph.getExecutionConfig(), configuration, chains,
+                Bundle.addFiles(zip, configuration), savepoint == null ? null : savepoint.path));
+        }
+        job.put("name", graph.getJobName()).put("parallelism", graph.getExecutionConfig().getParallelism()).put("graph", bundle.getPath());
+        return json.writeValueAsBytes(job);
+    }
+
+    private List<StreamConfig> chainOf(JobVertex vertex) {
+        return new StreamConfig(vertex.getConfiguration()).getTransitiveChainedTaskConfigsWithSelf(loader).values().stream()
+            .sorted(Comparator.comparingInt(StreamConfig::getChainIndex).thenComparing(StreamConfig::getVertexID)).toList();
+    }
+
+    /** Is called before the chains are changed, because the ID of an operator without a uid depends on them. */
+    private void matchSavepoint() throws IOException {
+        SavepointRestoreSettings restore = SavepointRestoreSettings.fromConfiguration(configuration);
+        if (!restore.restoreSavepoint() || !FlinkSavepoint.isAt(restore.getRestorePath())) {
+            return;
+        }
+        savepoint = new FlinkSavepoint(restore.getRestorePath(), loader);
+        plan.put("flinkSavepoint", restore.getRestorePath()).put("flinkCheckpoint", savepoint.checkpoint);
+        new StreamGraphHasherV2().traverseStreamGraphAndGenerateHashes(graph).forEach((node, hash) -> {
+            String given = Objects.toString(graph.getStreamNode(node).getUserHash()).toLowerCase(Locale.ROOT);
+            String id = savepoint.operator(given) != null ? given : new OperatorID(hash).toHexString();
+            if (savepoint.operator(id) != null) {
+                savedAs.put(node, id);
+            }
+        });
+        savepoint.check(savedAs.values(), restore.allowNonRestoredState());
     }
 
     /** A subtask of Weir has one watermark for all its outputs. So a branch that makes its own begins a new chain. */
@@ -97,7 +145,7 @@ final class Planner {
         return STRATEGIES.getOrDefault(edge.getPartitioner().getClass().getSimpleName(), "");
     }
 
-    private void describe(JobVertex vertex, List<StreamConfig> chain, ObjectNode to) throws ReflectiveOperationException {
+    private void describe(JobVertex vertex, List<StreamConfig> chain, ObjectNode to) {
         List<StreamNode> nodes = chain.stream().map(c -> graph.getStreamNode(c.getVertexID())).toList();
         boolean single = false;
         for (StreamNode node : nodes) {
@@ -109,76 +157,77 @@ final class Planner {
         to.put("group", nodes.get(0).getSlotSharingGroup());
         to.put("sink", nodes.stream().anyMatch(n -> n.getOutEdges().isEmpty()));
         if (nodes.get(0).getOperatorFactory() instanceof SourceOperatorFactory<?> source) {
-            to.put("source", true).put("bounded", source.getBoundedness() == Boundedness.BOUNDED).put("readers", vertex.getParallelism());
+            to.put("source", true).put("bounded", source.getBoundedness() == Boundedness.BOUNDED);
+        } else if (nodes.get(0).getInEdges().isEmpty()) {
+            to.put("source", true);
         }
         ArrayNode keyed = to.putArray("keyed");
         chain.stream().filter(c -> c.getStateKeySerializer(loader) != null).forEach(c -> keyed.add(c.getOperatorID().toHexString()));
     }
 
-    private static int groups(JobVertex vertex) {
+    /** As on Flink, a vertex that sets no maximum parallelism takes that of its state. */
+    private int groups(JobVertex vertex) {
+        for (StreamConfig config : savepoint == null ? List.<StreamConfig>of() : chainOf(vertex)) {
+            OperatorState saved = savepoint.operator(savedAs.get(config.getVertexID()));
+            if (saved == null) {
+                continue;
+            }
+            boolean keyed = saved.getStates().stream().anyMatch(state -> state.getManagedKeyedState().hasState());
+            if (keyed && config.getStateKeySerializer(loader) == null) {
+                throw new Refusal("\"" + config.getOperatorName() + "\" has no key, but keyed state in the savepoint: give it another uid");
+            } else if (keyed && vertex.getMaxParallelism() <= 0) {
+                vertex.setMaxParallelism(saved.getMaxParallelism());
+            } else if (keyed && vertex.getMaxParallelism() != saved.getMaxParallelism()) {
+                throw new Refusal("\"" + config.getOperatorName() + "\" has the maximum parallelism " + vertex.getMaxParallelism()
+                    + ": set it back to " + saved.getMaxParallelism() + ", which the savepoint was taken with");
+            }
+        }
         return vertex.getMaxParallelism() > 0 ? vertex.getMaxParallelism()
             : KeyGroupRangeAssignment.computeDefaultMaxParallelism(vertex.getParallelism());
     }
 
     /** Also adds the edges that leave the chain to the plan. */
-    private List<Graph.Step> steps(int vertex, List<StreamConfig> chain) {
+    private List<Graph.Step> steps(int vertex, List<StreamConfig> chain) throws IOException {
         List<Integer> ids = chain.stream().map(StreamConfig::getVertexID).toList();
         List<Graph.Step> steps = new ArrayList<>();
         int exits = 0;
         for (StreamConfig config : chain) {
+            StreamNode node = graph.getStreamNode(config.getVertexID());
             List<Graph.Link> links = new ArrayList<>();
-            for (StreamEdge edge : graph.getStreamNode(config.getVertexID()).getOutEdges()) {
+            for (StreamEdge edge : node.getOutEdges()) {
                 int step = ids.indexOf(edge.getTargetId());
-                links.add(step >= 0 ? new Graph.Link(edge.getOutputTag(), step, -1, null, 0) : exit(vertex, exits++, edge));
+                links.add(step >= 0 ? new Graph.Link(edge.getOutputTag(), step, -1, -1, null, 0) : exit(vertex, exits++, edge));
             }
-            steps.add(new Graph.Step(config.getConfiguration(), links));
+            byte[] coordinator = null;
+            if (node.getOperatorFactory() instanceof CollectSinkOperatorFactory) {
+                collectors.put(config.getOperatorID(), new Place(vertex, steps.size()));
+                collectors.put(node.getTransformationUID(), new Place(vertex, steps.size()));
+            } else if (node.getOperatorFactory() instanceof CoordinatedOperatorFactory<?> factory) {
+                Object provider = factory.getCoordinatorProvider(node.getOperatorName(), config.getOperatorID());
+                coordinator = InstantiationUtil.serializeObject(provider);
+            }
+            steps.add(new Graph.Step(config.getConfiguration(), links, savedAs.get(node.getId()), coordinator, inputSplits(node)));
         }
         return steps;
+    }
+
+    private static InputSplit[] inputSplits(StreamNode node) throws IOException {
+        if (node.getInputFormat() == null) {
+            return new InputSplit[0];
+        }
+        node.getInputFormat().configure(new Configuration());
+        return node.getInputFormat().createInputSplits(node.getParallelism());
     }
 
     private Graph.Link exit(int from, int exit, StreamEdge edge) {
         support.checkExit(graph, edge);
         if (strategy(edge).isEmpty()) {
-            support.add("partitionCustom, before \"" + graph.getTargetVertex(edge).getOperatorName() + "\"");
+            support.add("the partitioner " + edge.getPartitioner().getClass().getName());
         }
         int to = heads.get(edge.getTargetId());
         edges.addObject().put("from", from).put("output", exit).put("to", to).put("input", Math.max(0, edge.getTypeNumber() - 1))
             .put("strategy", strategy(edge));
-        StreamPartitioner<?> keys = strategy(edge).equals("HASH") ? edge.getPartitioner() : null;
-        return new Graph.Link(edge.getOutputTag(), -1, exit, keys, groups(vertices.get(to)));
-    }
-
-    /** Adds what a program has set by methods that bypass the configuration. */
-    private void addSettingsOfMethods(Map<String, String> settings) {
-        if (graph.getStateBackend() != null) {
-            settings.put("state.backend.type", graph.getStateBackend().getClass().getName());
-        }
-        if (graph.getCheckpointStorage() != null) {
-            settings.put("execution.checkpointing.storage", graph.getCheckpointStorage().getClass().getName());
-        }
-        if (settings.containsKey("restart-strategy.type") || settings.containsKey("restart-strategy")) {
-            return;
-        }
-        Object restart = graph.getExecutionConfig().getRestartStrategy();
-        if (restart instanceof RestartStrategies.NoRestartStrategyConfiguration) {
-            restart(settings, "none");
-        } else if (restart instanceof RestartStrategies.FixedDelayRestartStrategyConfiguration r) {
-            restart(settings, "fixed-delay", "attempts", r.getRestartAttempts(), "delay", r.getDelayBetweenAttemptsInterval());
-        } else if (restart instanceof RestartStrategies.FailureRateRestartStrategyConfiguration r) {
-            restart(settings, "failure-rate", "max-failures-per-interval", r.getMaxFailureRate(), "failure-rate-interval",
-                r.getFailureInterval(), "delay", r.getDelayBetweenAttemptsInterval());
-        } else if (restart instanceof RestartStrategies.ExponentialDelayRestartStrategyConfiguration r) {
-            restart(settings, "exponential-delay", "initial-backoff", r.getInitialBackoff(), "max-backoff", r.getMaxBackoff(),
-                "backoff-multiplier", r.getBackoffMultiplier(), "reset-backoff-threshold", r.getResetBackoffThreshold(),
-                "jitter-factor", r.getJitterFactor());
-        }
-    }
-
-    private static void restart(Map<String, String> settings, String type, Object... options) {
-        settings.put("restart-strategy.type", type);
-        for (int i = 0; i < options.length; i += 2) {
-            Object value = options[i + 1] instanceof org.apache.flink.api.common.time.Time t ? t.toMilliseconds() + " ms" : options[i + 1];
-            settings.put("restart-strategy." + type + "." + options[i], value.toString());
-        }
+        StreamPartitioner<?> partitioner = strategy(edge).matches("HASH|CUSTOM") ? edge.getPartitioner() : null;
+        return new Graph.Link(edge.getOutputTag(), -1, exit, to, partitioner, groups(vertices.get(to)));
     }
 }

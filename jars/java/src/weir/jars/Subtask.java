@@ -1,116 +1,164 @@
 package weir.jars;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
+import java.util.zip.CRC32;
 import org.apache.flink.api.common.TaskInfo;
 import org.apache.flink.api.common.TaskInfoImpl;
+import org.apache.flink.api.common.accumulators.Accumulator;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
+import org.apache.flink.runtime.checkpoint.OperatorState;
+import org.apache.flink.runtime.operators.coordination.OperatorEventGateway;
 import org.apache.flink.streaming.api.graph.StreamConfig;
+import org.apache.flink.streaming.api.operators.SourceOperator;
 import org.apache.flink.streaming.api.watermark.Watermark;
+import org.apache.flink.streaming.runtime.operators.sink.SinkWriterOperatorFactory;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.util.IOUtils;
+import org.apache.flink.util.InstantiationUtil;
 
-/** Runs one chain of operators for one subtask of Weir. Operators run only during a request, so their output is ordered with barriers. */
+/** Runs one chain of operators for one subtask of Weir. Each request sends all output so far, which orders it with barriers. */
 final class Subtask implements Session {
+    /** ENDED_EARLIER says that the input had ended before the restored checkpoint, and that nothing has come since. */
+    private enum Progress { RUNNING, ENDED, ENDED_EARLIER }
+
     private final Wire wire;
+    private final Bundle bundle;
     private final ClassLoader loader;
+    /** Flink's checkpoint lock, which is held whenever operators run. */
+    private final Object lock = new Object();
+    private final Metrics metrics = new Metrics();
+    /** Events for the coordinator, from any thread. */
+    private final Queue<DataOutputSerializer> events = new ConcurrentLinkedQueue<>();
+    private final List<CollectSink> collectors = new ArrayList<>();
     private final Exits exits;
     private final DataOutputSerializer reply = Wire.buffer();
-    private final Map<Integer, Table> tables = new HashMap<>();
     /** The operators, each after the one that feeds it. */
     private final List<Operator> chain = new ArrayList<>();
     /** What close() has to close, in order. */
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final List<Target> inputs = new ArrayList<>();
     private final List<TypeSerializer<?>> serializers = new ArrayList<>();
-    /** Sends WAKE. Another thread might be interrupted while it writes, which would close the connection. */
-    private final ExecutorService waker = Executors.newSingleThreadExecutor();
-    private final AtomicBoolean woken = new AtomicBoolean();
     private Task task;
     /** Is null unless the head is a source. */
-    private Reader reader;
+    private SourceDriver source;
+    private Progress progress = Progress.RUNNING;
+    private volatile boolean metricsDue;
+    private boolean blocked;
     private long watermark = Long.MIN_VALUE;
     private boolean idle;
 
-    Subtask(Wire wire, ClassLoader loader) {
+    Subtask(Wire wire, Bundle bundle) {
         this.wire = wire;
-        this.loader = loader;
+        this.bundle = bundle;
+        loader = bundle.loader;
         exits = new Exits(wire);
     }
 
     @Override
     public void handle(int op, DataInputDeserializer in) throws Exception {
-        switch (op) {
-            case Wire.LOAD -> table(in.readUnsignedShort()).load(in);
-            case Wire.OPEN -> open(in);
-            case Wire.INPUT -> input(in);
-            case Wire.ASSIGN -> reader.assign(in);
-            case Wire.POLL -> {
-                runMail();
-                reader.poll(in.readInt(), reply);
-            }
-            case Wire.FINISH -> {
-                for (Operator operator : chain) {
-                    operator.finish();
-                }
-            }
-            case Wire.SNAPSHOT -> snapshot(in.readLong());
-            case Wire.COMPLETED -> {
-                long checkpoint = in.readLong();
-                for (int i = chain.size() - 1; i >= 0; i--) {
-                    chain.get(i).operator.notifyCheckpointComplete(checkpoint);
-                }
-            }
-            case Wire.CLOSE -> closeOperators();
-            default -> throw new IOException("unknown request " + op);
+        if (op == Wire.CLOSE) {
+            metrics.report(wire);
+            closeOperators();
+            sendAccumulators(true);
+            wire.done(reply);
+            return;
         }
-        if (task != null && op != Wire.CLOSE) {
+        synchronized (lock) {
+            switch (op) {
+                case Wire.OPEN -> open(in);
+                case Wire.INPUT -> input(in);
+                case Wire.EVENT -> event(in);
+                case Wire.POLL -> poll(in.readInt());
+                case Wire.FINISH -> finish();
+                case Wire.SNAPSHOT -> snapshot(in.readLong(), in.readBoolean());
+                case Wire.COMPLETED -> completed(in.readLong());
+                default -> throw new IOException("unknown request " + op);
+            }
             task.checkFailure();
+            flush();
+            wire.done(reply);
         }
-        exits.flush();
-        wire.done(reply);
     }
 
-    private Table table(int index) {
-        return tables.computeIfAbsent(index, i -> new Table(wire, i));
+    private void flush() throws IOException {
+        exits.flush();
+        while (!events.isEmpty()) {
+            wire.send(Wire.TO_COORDINATOR, events.remove());
+        }
+        if (metricsDue) {
+            metricsDue = false;
+            metrics.report(wire);
+        }
+        if (!collectors.isEmpty() && blocked != collectors.stream().anyMatch(CollectSink::isFull)) {
+            blocked = !blocked;
+            DataOutputSerializer out = Wire.buffer();
+            out.writeBoolean(blocked);
+            wire.send(Wire.BLOCKED, out);
+        }
     }
 
     private void open(DataInputDeserializer in) throws Exception {
-        Graph graph = Graph.decode(Wire.readBytes(in), loader);
+        Graph graph = bundle.graph();
+        Main.initializeFileSystems(graph.settings());
         List<Graph.Step> steps = graph.chains().get(in.readInt());
         TaskInfo info = new TaskInfoImpl(Wire.readText(in), in.readInt(), in.readInt(), in.readInt(), in.readInt());
         Thread.currentThread().setName(info.getTaskNameWithSubtasks());
         boolean dropUnclaimed = in.readBoolean();
+        FlinkSavepoint savepoint = bundle.savepoint(graph, in.readBoolean());
+        int[] parallelism = new int[graph.chains().size()];
+        for (int i = 0; i < parallelism.length; i++) {
+            parallelism[i] = in.readInt();
+        }
         OperatorStates states = new OperatorStates(info, in);
-        task = Task.create(graph, info, loader, states, this::wake);
-        createChain(steps, graph.config().isObjectReuseEnabled());
+        task = Task.create(graph, info, bundle, states, metrics, wire::wake, steps.get(0).splits());
+        createChain(steps, graph.config().isObjectReuseEnabled(), parallelism);
         if (!dropUnclaimed) {
             states.checkClaimed(chain.stream().map(o -> o.config.getOperatorID().toHexString()).collect(Collectors.toSet()));
         }
         List<Operator> keyed = chain.stream().filter(o -> o.config.getStateKeySerializer(loader) != null).toList();
         for (int i = chain.size() - 1; i >= 0; i--) {
             Operator operator = chain.get(i);
+            StateTable table = keyed.contains(operator) ? new StateTable(wire, keyed.indexOf(operator)) : null;
+            OperatorState saved = savepoint == null ? null : savepoint.operator(steps.get(i).savedAs());
+            if (saved != null) {
+                states.add(operator.config.getOperatorID(), saved, i == 0);
+                KeyedImport.copy(saved, info, table, loader);
+            }
             opened.add(0, operator.operator::close);
-            operator.open(keyed.contains(operator) ? table(keyed.indexOf(operator)) : null);
+            operator.open(table);
         }
-        Operator head = chain.get(0);
+        connectHead(chain.get(0));
+        if (source instanceof Reader ? states.allFinished() : states.finished()) { // a reader may get the splits of another
+            progress = Progress.ENDED_EARLIER;
+        }
+        wire.every(Metrics.PERIOD, () -> {
+            metricsDue = true;
+            wire.wake();
+        });
+    }
+
+    private void connectHead(Operator head) {
         for (int i = 0; i < head.inputs(); i++) {
             inputs.add(head.input(i));
             serializers.add(head.config.getTypeSerializerIn(i, loader));
         }
-        reader = inputs.isEmpty() ? new Reader(head, this::wake) : null;
+        if (inputs.isEmpty()) {
+            source = head.operator instanceof SourceOperator ? new Reader(head, wire) : new LegacySource(head, wire, lock);
+            opened.add(0, source::close);
+        }
     }
 
-    private void createChain(List<Graph.Step> steps, boolean reuseObjects) {
+    private void createChain(List<Graph.Step> steps, boolean reuseObjects, int[] parallelism) {
         Operator[] operators = new Operator[steps.size()];
         for (int i = steps.size() - 1; i >= 0; i--) {
             StreamConfig config = new StreamConfig(steps.get(i).config());
@@ -119,12 +167,15 @@ final class Subtask implements Session {
                 TypeSerializer<Object> serializer = link.tag() == null ? config.getTypeSerializerOut(loader)
                     : config.getTypeSerializerSideOut(link.tag(), loader);
                 if (link.step() < 0) {
-                    output.add(link.tag(), exits.exit(link, serializer), null);
+                    output.add(link.tag(), exits.exit(link, serializer, parallelism[link.vertex()]), null);
                 } else {
                     output.add(link.tag(), operators[link.step()].input(0), reuseObjects ? null : serializer);
                 }
             }
-            operators[i] = new Operator(task, config, output, loader);
+            operators[i] = new Operator(task, config, output, gateway(i), loader);
+            if (operators[i].operator instanceof CollectSink sink) {
+                collectors.add(sink);
+            }
         }
         chain.addAll(List.of(operators));
         if (steps.stream().flatMap(s -> s.links().stream()).allMatch(link -> link.step() >= 0)) {
@@ -132,17 +183,59 @@ final class Subtask implements Session {
         }
     }
 
-    private void wake() {
-        if (!woken.getAndSet(true) && !waker.isShutdown()) {
-            waker.submit(() -> {
-                wire.send(Wire.WAKE, Wire.buffer());
-                return null;
-            });
+    private OperatorEventGateway gateway(int step) {
+        return event -> {
+            try {
+                events.add(Wire.operatorEvent(step, event));
+                wire.wake();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        };
+    }
+
+    private void event(DataInputDeserializer in) throws IOException, ClassNotFoundException {
+        if (in.readByte() == Wire.OPERATOR) {
+            chain.get(in.readUnsignedShort()).events.handleOperatorEvent(InstantiationUtil.deserializeObject(Wire.readBytes(in), loader));
+            return;
         }
+        DataOutputSerializer answer = Wire.buffer();
+        answer.writeByte(Wire.COLLECT);
+        answer.writeLong(in.readLong());
+        int step = in.readUnsignedShort();
+        if (step < chain.size() && chain.get(step).operator instanceof CollectSink sink) {
+            sink.answer(in.readLong(), Wire.readText(in), answer);
+        }
+        events.add(answer);
+    }
+
+    private void poll(int most) throws Exception {
+        runMail();
+        int outcome = progress == Progress.RUNNING ? source.poll(most) : SourceDriver.ENDED;
+        if (outcome == SourceDriver.ENDED && progress == Progress.RUNNING) {
+            progress = Progress.ENDED;
+        }
+        reply.writeByte(outcome);
+        reply.writeLong(source.read);
+    }
+
+    /** Operators finish only once in the life of a job. The writer of a sink must learn it again, to emit no more committables. */
+    private void finish() throws Exception {
+        for (Operator operator : chain) {
+            if (progress != Progress.ENDED_EARLIER || operator.factory instanceof SinkWriterOperatorFactory) {
+                operator.finish();
+            }
+        }
+        if (source == null) {
+            progress = Progress.ENDED;
+        } else { // one that was drained continues after a restore
+            source.finished();
+        }
+        exits.seal();
     }
 
     private void runMail() throws Exception {
-        woken.set(false);
+        wire.awake();
         task.runMail();
     }
 
@@ -152,6 +245,7 @@ final class Subtask implements Session {
         while (in.available() > 0) {
             if (in.readByte() == Wire.RECORD) {
                 int input = in.readByte();
+                progress = Progress.RUNNING;
                 setIdle(false);
                 inputs.get(input).record(Exits.read(in, serializers.get(input)));
             } else {
@@ -162,9 +256,10 @@ final class Subtask implements Session {
 
     /** Weir has merged the watermarks of all inputs, so each input gets the same. A source gets only the last one. */
     private void advance(long time, boolean nowIdle) throws Exception {
-        if (reader != null) {
-            reader.emitWatermarkStatus(WatermarkStatus.ACTIVE);
-            reader.emitWatermark(new Watermark(time));
+        if (source != null) {
+            source.drain();
+            source.status(WatermarkStatus.ACTIVE);
+            source.watermark(new Watermark(time));
         } else if (time > watermark) {
             watermark = time;
             setIdle(false);
@@ -184,20 +279,47 @@ final class Subtask implements Session {
         }
     }
 
-    private void snapshot(long checkpoint) throws Exception {
-        exits.seal(true);
+    private void snapshot(long checkpoint, boolean last) throws Exception {
+        if (source != null) {
+            source.checkFailure();
+        }
         for (Operator operator : chain) {
             operator.operator.prepareSnapshotPreBarrier(checkpoint);
         }
         DataOutputSerializer states = Wire.buffer();
+        CRC32 position = new CRC32();
         for (Operator operator : chain) {
             operator.snapshot(checkpoint, states);
+            if (operator == chain.get(0)) {
+                position.update(states.getSharedBuffer(), 0, states.length());
+            }
         }
-        Wire.writeBytes(reply, states);
-        if (reader != null) {
-            reader.positions(checkpoint, reply);
+        Wire.writeBytes(reply, OperatorStates.snapshot(task.getEnvironment().getTaskInfo(), progress != Progress.RUNNING, states));
+        reply.writeLong(position.getValue());
+        sendAccumulators(false);
+        if (last) {
+            exits.seal();
         }
-        exits.seal(false);
+        if (last && source != null) {
+            source.suspend();
+        }
+    }
+
+    private void completed(long checkpoint) throws Exception {
+        for (int i = chain.size() - 1; i >= 0; i--) {
+            chain.get(i).operator.notifyCheckpointComplete(checkpoint);
+        }
+    }
+
+    private void sendAccumulators(boolean last) throws IOException {
+        Map<String, Accumulator<?, ?>> all = task.getEnvironment().getAccumulatorRegistry().getUserMap();
+        if (last || !all.isEmpty()) {
+            DataOutputSerializer event = Wire.buffer();
+            event.writeByte(Wire.ACCUMULATORS);
+            event.writeBoolean(last);
+            event.write(InstantiationUtil.serializeObject(new HashMap<>(all)));
+            wire.send(Wire.TO_COORDINATOR, event);
+        }
     }
 
     private void closeOperators() throws Exception {
@@ -212,6 +334,6 @@ final class Subtask implements Session {
 
     @Override
     public void close() throws Exception {
-        IOUtils.closeAll(this::closeOperators, task == null ? null : task::release, waker::shutdown);
+        IOUtils.closeAll(this::closeOperators, task == null ? null : task::release);
     }
 }

@@ -1,27 +1,30 @@
 package weir.jars;
 
-import java.lang.reflect.Proxy;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.api.common.JobInfoImpl;
 import org.apache.flink.api.common.TaskInfo;
 import org.apache.flink.api.common.operators.MailboxExecutor;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.core.io.InputSplit;
 import org.apache.flink.runtime.accumulators.AccumulatorRegistry;
 import org.apache.flink.runtime.execution.Environment;
 import org.apache.flink.runtime.executiongraph.ExecutionAttemptID;
+import org.apache.flink.runtime.executiongraph.ExecutionGraphID;
 import org.apache.flink.runtime.externalresource.ExternalResourceInfoProvider;
 import org.apache.flink.runtime.io.network.api.writer.ResultPartitionWriter;
 import org.apache.flink.runtime.io.network.partition.consumer.IndexedInputGate;
 import org.apache.flink.runtime.jobgraph.JobType;
 import org.apache.flink.runtime.jobgraph.JobVertexID;
 import org.apache.flink.runtime.jobgraph.OperatorID;
-import org.apache.flink.runtime.metrics.groups.UnregisteredMetricGroups;
+import org.apache.flink.runtime.jobgraph.tasks.InputSplitProvider;
+import org.apache.flink.runtime.scheduler.strategy.ExecutionVertexID;
 import org.apache.flink.runtime.state.TaskStateManager;
+import org.apache.flink.runtime.taskexecutor.GlobalAggregateManager;
 import org.apache.flink.runtime.taskmanager.TaskManagerRuntimeInfo;
 import org.apache.flink.streaming.api.operators.StreamOperator;
 import org.apache.flink.streaming.runtime.tasks.StreamTask;
@@ -35,6 +38,9 @@ import org.apache.flink.util.SimpleUserCodeClassLoader;
 
 /** The StreamTask that Flink's operators demand. It is never invoked: it lends them its mailbox, its timers and an Environment. */
 final class Task extends StreamTask<Object, StreamOperator<Object>> {
+    /** How long mail that makes more mail may keep a barrier waiting, in nanoseconds. */
+    private static final long MAIL_NANOS = 20_000_000;
+
     private final Mailbox mailbox;
     private final MailboxExecutor mail = getMailboxExecutorFactory().createExecutor(TaskMailbox.MIN_PRIORITY);
 
@@ -53,59 +59,64 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
             wake.run();
         }
 
+        /** The mail reaches an operator that is waiting for other mail. */
         Void fail(Throwable e) {
-            failure.compareAndSet(null, e);
-            wake.run();
+            if (failure.compareAndSet(null, e) && getState().isAcceptingMails()) {
+                put(new Mail(() -> ExceptionUtils.rethrowException(e), MAX_PRIORITY, "failure"));
+            }
             return null;
         }
     }
 
-    private interface Answer extends Function<Object[], Object> {}
-
-    /** The calling thread becomes that of the mailbox. */
-    static Task create(Graph graph, TaskInfo info, ClassLoader loader, OperatorStates states, Runnable wake) throws Exception {
+    /** The calling thread becomes that of the mailbox. splits are those of an InputFormat, for all subtasks. */
+    static Task create(Graph graph, TaskInfo info, Bundle bundle, OperatorStates states, Metrics metrics, Runnable wake,
+        InputSplit[] splits) throws Exception {
         Mailbox mailbox = new Mailbox(wake);
         JobID job = new JobID(graph.id());
-        ExecutionAttemptID attempt = ExecutionAttemptID.randomId();
+        ExecutionAttemptID attempt = attemptID(info.getIndexOfThisSubtask(), info.getAttemptNumber());
         Map<String, Object> e = new HashMap<>();
         e.put("getExecutionConfig", graph.config());
         e.put("getJobID", job);
         e.put("getJobType", JobType.STREAMING);
         e.put("getJobInfo", new JobInfoImpl(job, graph.name()));
-        e.put("getJobVertexId", new JobVertexID());
+        e.put("getJobVertexId", attempt.getJobVertexId());
         e.put("getExecutionId", attempt);
         e.put("getTaskInfo", info);
         e.put("getTaskConfiguration", new Configuration()); // empty, so that StreamTask makes no network writers
-        e.put("getJobConfiguration", new Configuration());
-        e.put("getTaskManagerInfo", answering(TaskManagerRuntimeInfo.class, Map.of("getConfiguration", new Configuration(),
-            "getTaskManagerExternalAddress", "localhost", "getTmpDirectories", new String[] {System.getProperty("java.io.tmpdir")})));
-        e.put("getMetricGroup", UnregisteredMetricGroups.createUnregisteredTaskMetricGroup());
-        e.put("getUserCodeClassLoader", SimpleUserCodeClassLoader.create(loader));
+        Configuration settings = withoutStorage(graph.settings());
+        e.put("getJobConfiguration", settings);
+        e.put("getTaskManagerInfo", Answers.of(TaskManagerRuntimeInfo.class, Map.of("getConfiguration", settings,
+            "getTaskManagerExternalAddress", "localhost", "getTmpDirectories", new String[] {bundle.dir.getParent()},
+            "getTmpWorkingDirectory", bundle.dir.getParentFile())));
+        e.put("getMetricGroup", metrics.group(graph, attempt, info.getTaskName()));
+        e.put("getUserCodeClassLoader", SimpleUserCodeClassLoader.create(bundle.loader));
         e.put("getAccumulatorRegistry", new AccumulatorRegistry(job, attempt));
-        e.put("getDistributedCacheEntries", Map.of());
+        e.put("getDistributedCacheEntries", bundle.cachedFiles(graph));
         e.put("getExternalResourceInfoProvider", ExternalResourceInfoProvider.NO_EXTERNAL_RESOURCES);
-        e.put("getTaskStateManager", answering(TaskStateManager.class,
-            Map.of("prioritizedOperatorState", (Answer) args -> states.restored((OperatorID) args[0]))));
+        e.put("getTaskStateManager", Answers.of(TaskStateManager.class,
+            Map.of("prioritizedOperatorState", (Answers.Answer) args -> states.restored((OperatorID) args[0]))));
         e.put("getAllWriters", new ResultPartitionWriter[0]);
         e.put("getAllInputGates", new IndexedInputGate[0]);
-        e.put("getGlobalAggregateManager", (Answer) args -> {
-            throw Refusal.unsupported("the GlobalAggregateManager");
-        });
-        e.put("failExternally", (Answer) args -> mailbox.fail((Throwable) args[0]));
-        return new Task(answering(Environment.class, e), mailbox);
+        e.put("getGlobalAggregateManager", Answers.of(GlobalAggregateManager.class,
+            Map.of("updateGlobalAggregate", Answers.unsupported("the GlobalAggregateManager"))));
+        e.put("getOperatorCoordinatorEventGateway", Answers.unsupported("requests from an operator to a coordinator"));
+        Iterator<InputSplit> own = IntStream.range(0, splits.length)
+            .filter(i -> i % info.getNumberOfParallelSubtasks() == info.getIndexOfThisSubtask()).mapToObj(i -> splits[i]).iterator();
+        e.put("getInputSplitProvider", (InputSplitProvider) loader -> own.hasNext() ? own.next() : null);
+        e.put("failExternally", (Answers.Answer) args -> mailbox.fail((Throwable) args[0]));
+        return new Task(Answers.of(Environment.class, e), mailbox);
     }
 
-    /** Implements a wide interface by the names of the few methods that are used. The others return nothing. */
-    private static <T> T answering(Class<T> type, Map<String, Object> answers) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, args) -> {
-            Object answer = answers.get(method.getName());
-            if (answer instanceof Answer computed) {
-                return computed.apply(args);
-            } else if (answer == null && method.getReturnType() == boolean.class) {
-                return false;
-            }
-            return answer == null && method.getReturnType() == Optional.class ? Optional.empty() : answer;
-        }));
+    static ExecutionAttemptID attemptID(int subtask, int attempt) {
+        return new ExecutionAttemptID(new ExecutionGraphID(), new ExecutionVertexID(new JobVertexID(), subtask), attempt);
+    }
+
+    /** Keeps StreamTask from loading a state backend and a checkpoint storage of Flink. */
+    private static Configuration withoutStorage(Configuration settings) {
+        Configuration rest = new Configuration(settings);
+        settings.keySet().stream().filter(key -> key.matches("state\\..*|execution\\.checkpointing\\.(?!interval$).*"))
+            .forEach(rest::removeKey);
+        return rest;
     }
 
     private Task(Environment environment, Mailbox mailbox) throws Exception {
@@ -113,12 +124,15 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
         this.mailbox = mailbox;
     }
 
-    /** Runs the mail that is there now: timers in processing time, and the results of asynchronous calls. */
+    /** Runs timers in processing time, the results of asynchronous calls, and the reads of readFile. */
     void runMail() throws Exception {
-        for (int n = mailbox.size(); n > 0 && mail.tryYield(); n--) {
+        if (!mailbox.hasMail()) {
+            return;
+        }
+        long begun = System.nanoTime();
+        for (int n = mailbox.size(); (n > 0 || System.nanoTime() - begun < MAIL_NANOS) && mail.tryYield(); n--) {
             checkFailure();
         }
-        checkFailure();
     }
 
     void checkFailure() throws Exception {

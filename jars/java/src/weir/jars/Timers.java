@@ -17,21 +17,16 @@ final class Timers implements KeyGroupedInternalPriorityQueue {
     private static final int INITIAL_CAPACITY = 128;
 
     private final KeyedBackend backend;
-    private final Table.Section section;
+    private final Section section;
     private final KeyGroupedInternalPriorityQueue queue;
     /** True for a timer that was added, and false for one that was removed. */
     private Map<Object, Boolean> changes = new HashMap<>();
 
     Timers(KeyedBackend backend, String name, TypeSerializer serializer) throws IOException {
         this.backend = backend;
-        section = backend.table.new Section(name, 1, serializer);
+        section = new Section(backend.table, name, 1, serializer);
         queue = new HeapPriorityQueueSetFactory(backend.getKeyGroupRange(), backend.groups(), INITIAL_CAPACITY).create(name, serializer);
-        section.restore(backend.loader(), (group, parts, stored) -> {
-            queue.add(parts[0]);
-            if (!stored) {
-                note(parts[0], true);
-            }
-        });
+        section.open(backend, () -> true, parts -> queue.add(parts[0]));
     }
 
     /** A change cancels the opposite one. */
@@ -42,7 +37,6 @@ final class Timers implements KeyGroupedInternalPriorityQueue {
     }
 
     void writeChanges() throws IOException {
-        section.begin(backend.getKeyGroupRange());
         for (var change : changes.entrySet()) {
             int group = backend.groupOf(((Keyed) change.getKey()).getKey());
             if (change.getValue()) {

@@ -1,34 +1,58 @@
 package weir.jars;
 
+import java.io.DataInput;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.util.ExceptionUtils;
 import org.apache.flink.util.IOUtils;
+import org.apache.flink.util.InstantiationUtil;
 
 /** The frames of one session. wire.go describes the protocol. */
 final class Wire {
     // Requests.
-    static final int MAIN = 1, RESULT = 2, DISCOVER = 3, LOAD = 4, OPEN = 5, INPUT = 6, ASSIGN = 7, POLL = 8, FINISH = 9, SNAPSHOT = 10,
+    static final int MAIN = 1, ANSWER = 2, START = 3, COORDINATE = 4, OPEN = 5, INPUT = 6, EVENT = 7, POLL = 8, FINISH = 9, SNAPSHOT = 10,
         COMPLETED = 11, CLOSE = 12;
     // Replies.
-    static final int DONE = 1, FAILED = 2, OUTPUT = 3, CHANGES = 4, WAKE = 5;
+    static final int DONE = 1, FAILED = 2, OUTPUT = 3, CHANGES = 4, GET = 5, SCAN = 6, TO_COORDINATOR = 7, METRICS = 8, BLOCKED = 9,
+        WAKE = 10;
+    // The first byte of an event.
+    static final int OPERATOR = 1, ACCUMULATORS = 2, COLLECT = 3;
     // The elements of INPUT and OUTPUT.
     static final int RECORD = 0, WATERMARK = 1;
 
     /** The size in bytes from which OUTPUT and CHANGES are sent before the request is done. */
-    static final int FRAME_BYTES = 256 << 10;
+    static final int FRAME_BYTES = 64 << 10;
 
     private static final int HEADER_BYTES = 5;
+    private static final long BATCH_MILLIS = 5;
 
     record Request(int op, DataInputDeserializer body) {}
 
+    interface Writer {
+        void write(DataOutputSerializer out) throws IOException;
+    }
+
     private final SocketChannel channel;
+    /** Sends WAKE. Another thread might be interrupted while it writes, which would close the connection. */
+    private final ScheduledExecutorService waker = new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
+    private final AtomicBoolean woken = new AtomicBoolean();
+    private final AtomicBoolean wokenSoon = new AtomicBoolean();
+    /** Whether a request is being served. The monitor guards it. */
+    private boolean serving;
 
     Wire(SocketChannel channel) {
         this.channel = channel;
@@ -44,7 +68,48 @@ final class Wire {
         if (!fill(body)) {
             throw new EOFException();
         }
+        synchronized (this) {
+            serving = true;
+            notifyAll();
+        }
         return new Request(header.get(4), new DataInputDeserializer(body.array()));
+    }
+
+    DataInputDeserializer answer() throws IOException {
+        Request answer = read();
+        if (answer == null || answer.op != ANSWER) {
+            throw new EOFException("Weir has ended the session");
+        }
+        return answer.body;
+    }
+
+    /** Asks for a request, unless that was done since the last {@link #awake}. Any thread may call it. */
+    void wake() {
+        if (!woken.getAndSet(true)) {
+            waker.submit(() -> {
+                write(WAKE, buffer());
+                return null;
+            });
+        }
+    }
+
+    /** Calls wake after a pause, in which more records can join the batch. */
+    void wakeSoon() {
+        if (!wokenSoon.get() && !wokenSoon.getAndSet(true)) {
+            waker.schedule(() -> {
+                wokenSoon.set(false);
+                wake();
+            }, BATCH_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    void every(long millis, Runnable work) {
+        waker.scheduleWithFixedDelay(work, millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Is called before the work that wake has announced. */
+    void awake() {
+        woken.set(false);
     }
 
     private boolean fill(ByteBuffer buffer) throws IOException {
@@ -56,8 +121,22 @@ final class Wire {
         return true;
     }
 
-    /** Sends body and clears it. Any thread may call it. */
+    /** Sends body and clears it. The thread of a SourceFunction may have to wait for a request. */
     synchronized void send(int op, DataOutputSerializer body) throws IOException {
+        try {
+            while (!serving) {
+                wake();
+                wait();
+            }
+        } catch (InterruptedException e) {
+            throw new InterruptedIOException();
+        }
+        write(op, body);
+    }
+
+    private synchronized void write(int op, DataOutputSerializer body) throws IOException {
+        Thread.interrupted(); // a function may have left the flag set, which would close the connection
+        serving &= op != DONE && op != FAILED;
         ByteBuffer[] frame = {ByteBuffer.allocate(HEADER_BYTES).putInt(body.length()).put((byte) op).flip(), body.wrapAsByteBuffer()};
         while (frame[0].hasRemaining() || frame[1].hasRemaining()) {
             channel.write(frame);
@@ -74,22 +153,36 @@ final class Wire {
         DataOutputSerializer body = buffer();
         try {
             body.writeBoolean(refusal.isPresent());
+            body.writeBoolean(ExceptionUtils.findThrowable(failure, Wire::isOutage).isPresent());
             writeText(body, refusal.map(Refusal::getMessage).orElseGet(() -> ExceptionUtils.stringifyException(failure).strip()));
-            send(FAILED, body);
-        } catch (IOException e) {
+            write(FAILED, body);
+        } catch (IOException ignored) {
             // Weir has ended the session.
         }
     }
 
+    private static boolean isOutage(Throwable e) {
+        return e instanceof SocketException || e instanceof UnknownHostException || e.getClass().getName().endsWith("TimeoutException");
+    }
+
     void close() {
+        waker.shutdownNow();
         IOUtils.closeQuietly(channel);
+    }
+
+    static DataOutputSerializer operatorEvent(int step, Object event) throws IOException {
+        DataOutputSerializer out = buffer();
+        out.writeByte(OPERATOR);
+        out.writeShort(step);
+        writeBytes(out, InstantiationUtil.serializeObject(event));
+        return out;
     }
 
     static DataOutputSerializer buffer() {
         return new DataOutputSerializer(64);
     }
 
-    static byte[] readBytes(DataInputDeserializer in) throws IOException {
+    static byte[] readBytes(DataInput in) throws IOException {
         byte[] bytes = new byte[in.readInt()];
         in.readFully(bytes);
         return bytes;

@@ -1,0 +1,152 @@
+package jars
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+)
+
+// lastInputTime is how long the JVM of a closed coordinator has for its remaining input, such as the last checkpoint's
+// completion.
+const lastInputTime = 2 * time.Second
+
+// coordinator implements operators.Coordinator. It runs Flink's OperatorCoordinators, and with them the enumerators of
+// sources, in the job's JVM on the master: see Coordinators.java. The state of a vertex is Flink's ID of the
+// checkpoint, followed by what the JVM has saved.
+type coordinator struct {
+	*results
+	plan *plan
+	ctx  operators.CoordinatorContext
+	// offset keeps Flink's IDs of checkpoints growing after a restore under a lower number.
+	// Sinks name transactions by them.
+	offset  int64
+	session *session // nil if no operator has a coordinator
+	queued  chan struct{}
+	closed  chan struct{}
+
+	// mu guards input, which has the elements of the next opCoordinate.
+	mu    sync.Mutex
+	input frame
+}
+
+func (p *plan) startCoordinator(ctx operators.CoordinatorContext) operators.Coordinator {
+	c := &coordinator{plan: p, ctx: ctx, queued: make(chan struct{}, 1), closed: make(chan struct{})}
+	c.results = newResults(p, ctx, c.closed)
+	restoredID := p.firstID(ctx.Restored)
+	open := new(frame).begin(opStart).bool(ctx.Restored == 0)
+	for _, v := range p.Vertices {
+		state := body{rest: ctx.States[v.UID]}
+		restoredID = max(restoredID, state.int64())
+		open.int32(ctx.ParallelismOf(v.UID)).bytes(state.rest)
+	}
+	c.offset = restoredID - int64(ctx.Restored)
+	for _, subtask := range c.subtasks {
+		ctx.Send(subtask, *new(frame).int8(eventHello).int64(c.offset))
+	}
+	if slices.ContainsFunc(p.Vertices, func(v vertex) bool { return v.Coordinated }) {
+		c.session = newSession(context.Background())
+		go func() { // ends after Close
+			defer c.session.Stop()
+			if err := c.run(open.int64(restoredID)); err != nil {
+				ctx.Fail(&operators.Failed{Err: err})
+			}
+		}()
+	}
+	return c
+}
+
+func (c *coordinator) run(request *frame) error {
+	if err := c.session.connect(c.plan.launch(c.ctx.Job, c.ctx.Fetch, c.ctx.Log)); err != nil {
+		return err
+	}
+	for last := false; ; {
+		reply, err := c.session.call(*request, nil)
+		if err != nil || last {
+			return err
+		}
+		if err := c.dispatch(reply); err != nil {
+			return err
+		}
+		select {
+		case <-c.queued:
+		case <-c.session.wake:
+		case <-c.session.ended:
+		case <-c.closed:
+			last = true
+		}
+		c.mu.Lock()
+		*request, c.input = append(*request.begin(opCoordinate), c.input...), nil
+		c.mu.Unlock()
+	}
+}
+
+func (c *coordinator) dispatch(b *body) error {
+	for b.more() {
+		if b.int8() == coordinateSnapshot {
+			c.save(b.int64(), b.bytes)
+			continue
+		}
+		index, subtask, event := b.int16(), b.int16(), b.bytes()
+		if b.err != nil || index >= len(c.plan.Vertices) || subtask >= c.ctx.ParallelismOf(c.plan.Vertices[index].UID) {
+			return errDamaged
+		}
+		c.ctx.Send(operators.Address{UID: c.plan.Vertices[index].UID, Subtask: subtask}, event)
+	}
+	return b.err
+}
+
+// save calls next for the state of each vertex.
+func (c *coordinator) save(flinkID int64, next func() []byte) {
+	states := map[string][]byte{}
+	for _, v := range c.plan.Vertices {
+		states[v.UID] = append(*new(frame).int64(flinkID), next()...)
+	}
+	c.ctx.Saved(flow.CheckpointID(flinkID-c.offset), states)
+}
+
+func (c *coordinator) enqueue(element *frame) {
+	if c.session == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.input = append(c.input, *element...)
+	select {
+	case c.queued <- struct{}{}:
+	default:
+	}
+}
+
+func (c *coordinator) Deliver(from operators.Address, event []byte) {
+	switch b := (&body{rest: event}); b.int8() {
+	case eventOperator:
+		index := slices.IndexFunc(c.plan.Vertices, func(v vertex) bool { return v.UID == from.UID })
+		c.enqueue(new(frame).int8(coordinateEvent).int16(index).int16(from.Subtask).bytes(b.rest))
+	case eventAccumulators:
+		c.accumulated(from, b)
+	case eventCollect:
+		c.collected(b)
+	}
+}
+
+func (c *coordinator) Snapshot(id flow.CheckpointID) {
+	if flinkID := int64(id) + c.offset; c.session == nil {
+		c.save(flinkID, func() []byte { return nil })
+	} else {
+		c.enqueue(new(frame).int8(coordinateSnapshot).int64(flinkID))
+	}
+}
+
+func (c *coordinator) CheckpointEnded(id flow.CheckpointID, completed bool) {
+	c.enqueue(new(frame).int8(coordinateEnded).int64(int64(id) + c.offset).bool(completed))
+}
+
+func (c *coordinator) Close() {
+	if close(c.closed); c.session != nil {
+		time.AfterFunc(lastInputTime, c.session.Stop)
+	}
+}

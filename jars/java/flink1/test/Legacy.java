@@ -1,0 +1,27 @@
+import java.util.List;
+import org.apache.flink.api.common.typeinfo.Types;
+import org.apache.flink.api.common.typeutils.base.IntSerializer;
+import org.apache.flink.api.java.io.CollectionInputFormat;
+import org.apache.flink.contrib.streaming.state.EmbeddedRocksDBStateBackend;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.sink.SinkFunction;
+import org.apache.flink.streaming.api.functions.source.SourceFunction;
+
+/** What Flink 2 has moved or removed. */
+class Legacy {
+    interface Source<T> extends SourceFunction<T> {}
+
+    interface Sink<T> extends SinkFunction<T> {}
+
+    static void pipelines(StreamExecutionEnvironment env, String dir) {
+        env.setStateBackend(new EmbeddedRocksDBStateBackend(true));
+        Pipelines.show("readTextFile", env.readTextFile(dir + "/in"));
+        env.fromSequence(1, 5).map(n -> "writeAsText " + n).writeAsText(dir + "/out/text");
+        Pipelines.show("createInput", env.createInput(new CollectionInputFormat<>(List.of(1, 2), IntSerializer.INSTANCE), Types.INT));
+    }
+
+    static void unsupported(StreamExecutionEnvironment env) {
+        var loop = env.fromSequence(1, 2).map(n -> n).iterate();
+        loop.closeWith(loop.filter(n -> false));
+    }
+}

@@ -1,0 +1,20 @@
+import java.util.Map;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.sink.legacy.SinkFunction;
+import org.apache.flink.streaming.api.functions.source.legacy.SourceFunction;
+
+/** What Flink 2 has moved or added. */
+class Legacy {
+    interface Source<T> extends SourceFunction<T> {}
+
+    interface Sink<T> extends SinkFunction<T> {}
+
+    static void pipelines(StreamExecutionEnvironment env, String dir) {
+        env.configure(Configuration.fromMap(Map.of("state.backend.type", "rocksdb")));
+    }
+
+    static void unsupported(StreamExecutionEnvironment env) {
+        env.fromSequence(1, 2).keyBy(n -> n).enableAsyncState().reduce(Long::sum).print();
+    }
+}

@@ -1,0 +1,213 @@
+package weir.jars;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.flink.api.common.JobID;
+import org.apache.flink.core.memory.DataInputDeserializer;
+import org.apache.flink.core.memory.DataOutputSerializer;
+import org.apache.flink.metrics.groups.UnregisteredMetricsGroup;
+import org.apache.flink.runtime.jobgraph.OperatorID;
+import org.apache.flink.runtime.messages.Acknowledge;
+import org.apache.flink.runtime.metrics.groups.InternalOperatorCoordinatorMetricGroup;
+import org.apache.flink.runtime.operators.coordination.CoordinatorStore;
+import org.apache.flink.runtime.operators.coordination.CoordinatorStoreImpl;
+import org.apache.flink.runtime.operators.coordination.OperatorCoordinator;
+import org.apache.flink.util.ExceptionUtils;
+import org.apache.flink.util.IOUtils;
+import org.apache.flink.util.InstantiationUtil;
+import org.apache.flink.util.function.FunctionUtils;
+
+/**
+ * Runs the OperatorCoordinators of one attempt for the job's master. They never see a subtask fail, because they restart with the job.
+ * The reply to each request has the events and snapshots that they have made since the last one.
+ */
+final class Coordinators implements Session {
+    private static final int EVENT = 0, SNAPSHOT = 1, ENDED = 2;
+
+    private final Wire wire;
+    private final Bundle bundle;
+    private final Map<Planner.Place, Hosted> all = new LinkedHashMap<>();
+    private final CoordinatorStore store = new CoordinatorStoreImpl();
+    private int vertices;
+
+    // The monitor guards these, and Hosted.saved.
+    private final DataOutputSerializer out = Wire.buffer();
+    /** The events of coordinators that have saved their state, until all have. */
+    private final DataOutputSerializer held = Wire.buffer();
+    /** The checkpoint that is being saved; 0 for none. */
+    private long saving;
+    private Throwable failure;
+
+    private static final class Hosted {
+        Planner.Place place;
+        OperatorID id;
+        OperatorCoordinator coordinator;
+        byte[] saved;
+    }
+
+    Coordinators(Wire wire, Bundle bundle) {
+        this.wire = wire;
+        this.bundle = bundle;
+    }
+
+    @Override
+    public void handle(int op, DataInputDeserializer in) throws Exception {
+        if (op == Wire.START) {
+            start(in);
+        }
+        while (in.available() > 0) {
+            switch (in.readByte()) {
+                case EVENT -> deliver(in.readUnsignedShort(), in.readUnsignedShort(), new DataInputDeserializer(Wire.readBytes(in)));
+                case SNAPSHOT -> snapshot(in.readLong());
+                case ENDED -> ended(in.readLong(), in.readBoolean());
+                default -> throw new IOException("unknown element");
+            }
+        }
+        synchronized (this) {
+            if (failure != null) {
+                ExceptionUtils.rethrowException(failure);
+            }
+            wire.awake();
+            wire.done(out);
+        }
+    }
+
+    private void start(DataInputDeserializer in) throws Exception {
+        Graph graph = bundle.graph();
+        Main.initializeFileSystems(graph.settings());
+        FlinkSavepoint savepoint = bundle.savepoint(graph, in.readBoolean());
+        vertices = graph.chains().size();
+        int[] parallelism = new int[vertices];
+        Map<String, byte[]> states = new HashMap<>();
+        for (int vertex = 0; vertex < vertices; vertex++) {
+            parallelism[vertex] = in.readInt();
+            for (DataInputDeserializer part = new DataInputDeserializer(Wire.readBytes(in)); part.available() > 0;) {
+                states.put(Wire.readText(part), Wire.readBytes(part));
+            }
+        }
+        long checkpoint = in.readLong();
+        for (int vertex = 0; vertex < vertices; vertex++) {
+            for (int index = 0; index < graph.chains().get(vertex).size(); index++) {
+                Graph.Step step = graph.chains().get(vertex).get(index);
+                if (step.coordinator() == null) {
+                    continue;
+                }
+                Hosted hosted = create(graph, new Planner.Place(vertex, index), step, parallelism[vertex]);
+                byte[] state = savepoint == null ? states.get(hosted.id.toHexString()) : savepoint.coordinatorState(step.savedAs());
+                if (state != null) {
+                    hosted.coordinator.resetToCheckpoint(checkpoint, state);
+                }
+                hosted.coordinator.start();
+                for (int subtask = 0; subtask < parallelism[vertex]; subtask++) {
+                    hosted.coordinator.executionAttemptReady(subtask, 0, gateway(hosted, subtask));
+                }
+            }
+        }
+    }
+
+    private Hosted create(Graph graph, Planner.Place place, Graph.Step step, int parallelism) throws Exception {
+        OperatorCoordinator.Provider provider = InstantiationUtil.deserializeObject(step.coordinator(), bundle.loader);
+        Hosted hosted = new Hosted();
+        hosted.place = place;
+        hosted.id = provider.getOperatorId();
+        hosted.coordinator = provider.create(Answers.of(OperatorCoordinator.Context.class, Map.of(
+            "getJobID", new JobID(graph.id()), "getOperatorId", hosted.id, "currentParallelism", parallelism,
+            "metricGroup", new InternalOperatorCoordinatorMetricGroup(new UnregisteredMetricsGroup()),
+            "getUserCodeClassloader", bundle.loader, "getCoordinatorStore", store,
+            "failJob", (Answers.Answer) args -> fail((Throwable) args[0]))));
+        all.put(place, hosted);
+        return hosted;
+    }
+
+    private OperatorCoordinator.SubtaskGateway gateway(Hosted from, int subtask) {
+        return Answers.of(OperatorCoordinator.SubtaskGateway.class, Map.of(
+            "getSubtask", subtask, "getExecution", Task.attemptID(subtask, 0),
+            "sendEvent", (Answers.Answer) args -> send(from, subtask, Wire.operatorEvent(from.place.step(), args[0]))));
+    }
+
+    /** Confirms the event at once, because Weir delivers it before the next barrier, or restarts the job. */
+    private synchronized CompletableFuture<Acknowledge> send(Hosted from, int subtask, DataOutputSerializer event) throws IOException {
+        DataOutputSerializer to = from.saved == null ? out : held;
+        to.writeByte(EVENT);
+        to.writeShort(from.place.vertex());
+        to.writeShort(subtask);
+        Wire.writeBytes(to, event);
+        wire.wake();
+        return CompletableFuture.completedFuture(Acknowledge.get());
+    }
+
+    private synchronized Void fail(Throwable cause) {
+        failure = failure == null ? cause : failure;
+        wire.wake();
+        return null;
+    }
+
+    private void deliver(int vertex, int subtask, DataInputDeserializer event) throws Exception {
+        all.get(new Planner.Place(vertex, event.readUnsignedShort())).coordinator
+            .handleEventFromOperator(subtask, 0, InstantiationUtil.deserializeObject(Wire.readBytes(event), bundle.loader));
+    }
+
+    private void snapshot(long checkpoint) throws Exception {
+        beginSaving(checkpoint);
+        for (Hosted hosted : all.values()) {
+            CompletableFuture<byte[]> result = new CompletableFuture<>();
+            result.thenAccept(FunctionUtils.uncheckedConsumer(state -> saved(checkpoint, hosted, state))).exceptionally(this::fail);
+            hosted.coordinator.checkpointCoordinator(checkpoint, result);
+        }
+    }
+
+    /** Is called by the thread that has taken the state, before that can send another event. */
+    private synchronized void saved(long checkpoint, Hosted by, byte[] state) throws IOException {
+        if (checkpoint != saving) {
+            return;
+        }
+        by.saved = state == null ? new byte[0] : state;
+        if (all.values().stream().anyMatch(hosted -> hosted.saved == null)) {
+            return;
+        }
+        out.writeByte(SNAPSHOT);
+        out.writeLong(checkpoint);
+        for (int vertex = 0; vertex < vertices; vertex++) {
+            DataOutputSerializer part = Wire.buffer();
+            for (Hosted hosted : all.values()) {
+                if (hosted.place.vertex() == vertex) {
+                    Wire.writeText(part, hosted.id.toHexString());
+                    Wire.writeBytes(part, hosted.saved);
+                }
+            }
+            Wire.writeBytes(out, part);
+        }
+        beginSaving(0);
+        wire.wake();
+    }
+
+    private synchronized void beginSaving(long checkpoint) throws IOException {
+        saving = checkpoint;
+        all.values().forEach(hosted -> hosted.saved = null);
+        out.write(held.getCopyOfBuffer());
+        held.clear();
+    }
+
+    private void ended(long checkpoint, boolean completed) throws IOException {
+        synchronized (this) {
+            if (checkpoint == saving) {
+                beginSaving(0);
+            }
+        }
+        for (Hosted hosted : all.values()) {
+            if (completed) {
+                hosted.coordinator.notifyCheckpointComplete(checkpoint);
+            } else {
+                hosted.coordinator.notifyCheckpointAborted(checkpoint);
+            }
+        }
+    }
+
+    @Override
+    public void close() throws Exception {
+        IOUtils.closeAll(all.values().stream().map(hosted -> hosted.coordinator).toList());
+    }
+}

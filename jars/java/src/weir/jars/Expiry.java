@@ -1,0 +1,82 @@
+package weir.jars;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import org.apache.flink.runtime.state.KeyGroupRange;
+import org.apache.flink.runtime.state.StateEntry;
+import org.apache.flink.runtime.state.internal.InternalKvState;
+
+/**
+ * Lets the cleanup of a TTL walk through the stored entries of a state, again and again. Flink asks for a visitor at each access to the
+ * state. Most get an empty one, so that entries are read in batches.
+ */
+@SuppressWarnings({"unchecked", "rawtypes"})
+final class Expiry implements InternalKvState.StateIncrementalVisitor {
+    /** What a request to Weir costs, in entries. */
+    private static final int REQUEST_COST = 256;
+    /** How many keys Weir scans for the cost of one entry. */
+    private static final int SCANNED_PER_ENTRY = 8;
+
+    private final Cells cells;
+    private final Section section;
+    private final KeyGroupRange groups;
+    private int nextGroup;
+    private List<byte[]> keys = List.of();
+    private int done;
+    /** The entries that may be visited now. */
+    private long credit;
+
+    Expiry(Cells cells, Section section, KeyGroupRange groups) {
+        this.cells = cells;
+        this.section = section;
+        this.groups = groups;
+    }
+
+    Expiry allow(int entries) {
+        credit += entries;
+        return this;
+    }
+
+    @Override
+    public boolean hasNext() {
+        return credit > 0;
+    }
+
+    @Override
+    public Collection nextEntries() {
+        List<StateEntry> entries = new ArrayList<>();
+        credit -= REQUEST_COST;
+        try {
+            if (done < keys.size()) {
+                done += section.read(keys.subList(done, keys.size()), parts -> {
+                    Object value = cells.current(parts[0], parts[1], parts[2]);
+                    if (value != null) {
+                        entries.add(new StateEntry.SimpleStateEntry(parts[0], parts[1], value));
+                    }
+                });
+            } else {
+                StateTable.Scan scan = section.scan(groups.getKeyGroupId(nextGroup));
+                nextGroup = (nextGroup + 1) % groups.getNumberOfKeyGroups();
+                keys = scan.keys();
+                done = 0;
+                credit -= scan.visited() / SCANNED_PER_ENTRY;
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return entries;
+    }
+
+    @Override
+    public void remove(StateEntry entry) {
+        update(entry, null);
+    }
+
+    @Override
+    public void update(StateEntry entry, Object value) {
+        cells.write(entry.getKey(), entry.getNamespace(), value);
+    }
+}

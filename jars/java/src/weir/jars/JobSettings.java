@@ -1,0 +1,42 @@
+package weir.jars;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.flink.api.common.io.FileOutputFormat;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.streaming.api.checkpoint.CheckpointedFunction;
+import org.apache.flink.streaming.api.graph.StreamGraph;
+import org.apache.flink.streaming.api.graph.StreamNode;
+import org.apache.flink.streaming.api.operators.UdfStreamOperatorFactory;
+
+/** Collects the settings of a job for Weir, from its configuration and from what the program has set by methods. */
+final class JobSettings {
+    /** A checkpoint interval that no program sets. It stands for that of the nodes. */
+    static final long NODE_INTERVAL = 1_000_000_007;
+    static final String RESTART = "restart-strategy.type";
+
+    private JobSettings() {}
+
+    static Map<String, String> of(StreamGraph graph, Configuration configuration) {
+        Map<String, String> settings = new HashMap<>(configuration.toMap());
+        settings.putAll(graph.getCheckpointConfig().toConfiguration().toMap());
+        if (settings.containsKey("restart-strategy")) {
+            settings.putIfAbsent(RESTART, settings.remove("restart-strategy"));
+        }
+        Release.moveSettings(graph, settings);
+        if (graph.getCheckpointConfig().getCheckpointInterval() == NODE_INTERVAL) {
+            settings.remove("execution.checkpointing.interval");
+            if (graph.getStreamNodes().stream().anyMatch(JobSettings::startsOver)) { // Flink would not restart either
+                settings.putIfAbsent(RESTART, "none");
+            }
+        }
+        return settings;
+    }
+
+    /** Reports whether a node is a source that keeps no position, or a sink like writeAsText, which would lose its earlier output. */
+    private static boolean startsOver(StreamNode node) {
+        return node.getOutputFormat() instanceof FileOutputFormat
+            || node.getOperatorFactory().isLegacySource() && node.getOperatorFactory() instanceof UdfStreamOperatorFactory<?> source
+            && !(source.getUserFunction() instanceof CheckpointedFunction);
+    }
+}

@@ -1,0 +1,164 @@
+package weir.jars;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.apache.flink.api.common.typeutils.TypeSerializer;
+import org.apache.flink.api.common.typeutils.TypeSerializerSchemaCompatibility;
+import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
+import org.apache.flink.core.memory.DataInputDeserializer;
+import org.apache.flink.core.memory.DataOutputSerializer;
+
+/** The entries of one state in a StateTable. They consist of parts: first those of the key, and then, except for timers, the value. */
+@SuppressWarnings({"unchecked", "rawtypes"})
+final class Section {
+    private final StateTable table;
+    private final String name;
+    private final int keyParts;
+    private final int prefixBytes;
+    private final TypeSerializer[] serializers;
+    private final DataOutputSerializer scratch = Wire.buffer();
+
+    Section(StateTable table, String name, int keyParts, TypeSerializer... serializers) throws IOException {
+        this.table = table;
+        this.name = name;
+        this.keyParts = keyParts;
+        this.serializers = serializers;
+        prefixBytes = StateTable.prefix(0, name, StateTable.ENTRY).length;
+    }
+
+    /**
+     * Rewrites the stored entries if the serializers have changed, and passes them to a consumer while it wants more. Returns how many
+     * others there are.
+     */
+    long open(KeyedBackend backend, BooleanSupplier wanted, Consumer<Object[]> to) throws IOException {
+        List<TypeSerializerSnapshot<?>> snapshots = new ArrayList<>();
+        for (TypeSerializer serializer : serializers) {
+            snapshots.add(serializer.snapshotConfiguration());
+        }
+        Iterator<byte[]> headers = table.headers(backend.getKeyGroupRange(), name).iterator();
+        byte[] previous = null;
+        TypeSerializer[] readers = serializers;
+        long left = 0;
+        for (int group : backend.getKeyGroupRange()) {
+            byte[] header = headers.next();
+            table.putHeader(group, name, snapshots);
+            if (header == null) {
+                continue;
+            }
+            readers = Arrays.equals(header, previous) ? readers : readers(header, backend.loader());
+            previous = header;
+            if (readers != serializers) {
+                migrate(group, readers);
+            }
+            List<byte[]> keys = scan(group).keys();
+            int done = 0;
+            while (done < keys.size() && wanted.getAsBoolean()) {
+                done += read(keys.subList(done, keys.size()), to);
+            }
+            left += keys.size() - done;
+        }
+        return left;
+    }
+
+    /** Returns the serializers that read entries with this header: the array of the current ones if nothing has changed. */
+    private TypeSerializer[] readers(byte[] header, ClassLoader loader) throws IOException {
+        DataInputDeserializer in = new DataInputDeserializer(header);
+        TypeSerializer[] readers = serializers.clone();
+        boolean same = true;
+        for (int i = 0; i < serializers.length; i++) {
+            TypeSerializerSnapshot old = TypeSerializerSnapshot.readVersionedSnapshot(in, loader);
+            TypeSerializerSchemaCompatibility fit = serializers[i].snapshotConfiguration().resolveSchemaCompatibility(old);
+            if (fit.isCompatibleWithReconfiguredSerializer()) {
+                readers[i] = fit.getReconfiguredSerializer();
+            } else if (fit.isCompatibleAfterMigration() && i >= keyParts) {
+                readers[i] = old.restoreSerializer();
+            } else if (!fit.isCompatibleAsIs()) {
+                throw new Refusal("cannot restore state \"" + name + "\": the type of its " + (i < keyParts ? "keys" : "values")
+                    + " has changed incompatibly");
+            }
+            same &= fit.isCompatibleAsIs();
+        }
+        return same ? serializers : readers;
+    }
+
+    /** An entry whose key changes is written last, because its new key may be the old one of another. */
+    private void migrate(int group, TypeSerializer[] readers) throws IOException {
+        List<byte[]> keys = scan(group).keys();
+        List<Object[]> moved = new ArrayList<>();
+        for (int done = 0; done < keys.size();) {
+            for (byte[] value : table.get(keys.subList(done, keys.size()))) {
+                byte[] key = keys.get(done++);
+                Object[] parts = decode(readers, key, value);
+                if (Arrays.equals(key, key(group, parts))) {
+                    put(group, parts);
+                } else {
+                    table.put(key, null);
+                    moved.add(parts);
+                }
+            }
+        }
+        for (Object[] parts : moved) {
+            put(group, parts);
+        }
+    }
+
+    StateTable.Scan scan(int group) throws IOException {
+        return table.scan(group, name);
+    }
+
+    /** Reads the entries of the first keys, as far as they exist, and returns the number of those keys. */
+    int read(List<byte[]> keys, Consumer<Object[]> to) throws IOException {
+        List<byte[]> values = table.get(keys);
+        for (int i = 0; i < values.size(); i++) {
+            if (values.get(i) != null) {
+                to.accept(decode(serializers, keys.get(i), values.get(i)));
+            }
+        }
+        return values.size();
+    }
+
+    Object[] decodeKey(byte[] key) throws IOException {
+        return decode(serializers, key, null);
+    }
+
+    private Object[] decode(TypeSerializer[] readers, byte[] key, byte[] value) throws IOException {
+        DataInputDeserializer in = new DataInputDeserializer(key, prefixBytes, key.length - prefixBytes);
+        Object[] parts = new Object[value == null ? keyParts : readers.length];
+        for (int i = 0; i < parts.length; i++) {
+            parts[i] = readers[i].deserialize(i < keyParts ? in : new DataInputDeserializer(value));
+        }
+        return parts;
+    }
+
+    /** Returns null if there is no entry. */
+    Object get(int group, Object... parts) throws IOException {
+        byte[] value = table.get(List.of(key(group, parts))).get(0);
+        return value == null ? null : serializers[keyParts].deserialize(new DataInputDeserializer(value));
+    }
+
+    void put(int group, Object... parts) throws IOException {
+        byte[] key = key(group, parts);
+        scratch.clear();
+        if (serializers.length > keyParts) {
+            serializers[keyParts].serialize(parts[keyParts], scratch);
+        }
+        table.put(key, scratch);
+    }
+
+    void delete(int group, Object... parts) throws IOException {
+        table.put(key(group, parts), null);
+    }
+
+    private byte[] key(int group, Object... parts) throws IOException {
+        StateTable.prefix(scratch, group, name, StateTable.ENTRY);
+        for (int i = 0; i < keyParts; i++) {
+            serializers[i].serialize(parts[i], scratch);
+        }
+        return scratch.getCopyOfBuffer();
+    }
+}

@@ -1,0 +1,39 @@
+# The Java of package jars. Each rule exists for both SDKs, and builds in bin/jars/flink1 or bin/jars/flink2.
+
+SDKS   = bin/jars/flink1 bin/jars/flink2
+JAVAC  = javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC --release 17 -proc:none
+RUNNER = $(sort $(shell find jars/java/src -name '*.java'))
+
+$(SDKS:=/lib): bin/jars/%/lib: jars/java/%/pom.xml
+	$(MAVEN)
+	touch $@
+
+# The SDK alone, as sdk.sha256 pins it.
+$(SDKS:=/sdk): bin/jars/%/sdk: bin/jars/%/lib jars/java/%/sdk.sha256
+	rm -rf $@ && mkdir $@ && sed 's| .*/|  |' jars/java/$*/sdk.sha256 > $@/sums
+	cd $< && sha256sum --quiet -c ../sdk/sums && cp $$(cut -c67- ../sdk/sums) ../sdk
+
+$(SDKS:=/runner.jar): bin/jars/%/runner.jar: bin/jars/%/sdk $(RUNNER) jars/java/%/Release.java
+	rm -rf $(@D)/runner
+	@$(JAVAC) -Xlint:all,-path,-classfile,-try,-deprecation -Werror -g:source,lines -cp '$</*' -d $(@D)/runner $(filter %.java,$^)
+	@cat $(filter %.java,$^) | sha256sum | cut -c1-64 > $(@D)/runner/sources.sha256
+	jar --create --no-manifest --date 2026-01-01T00:00:00Z --file $@ -C $(@D)/runner .
+
+# Rebuilds the committed runner.jar of each SDK, after a change to their sources. Needs Maven and Java 17.
+jars-runner: $(SDKS:=/runner.jar)
+	for sdk in $(notdir $(SDKS)); do cp bin/jars/$$sdk/runner.jar jars/java/$$sdk; done
+
+bin/checkstyle: tools/testservers/checkstyle/pom.xml
+	$(MAVEN)
+	touch $@
+
+jars-lint: bin/checkstyle
+	java -XX:TieredStopAtLevel=1 -cp '$</*' com.puppycrawl.tools.checkstyle.Main -c jars/java/checkstyle.xml $$(find jars/java -name '*.java')
+
+$(SDKS:=/test): bin/jars/%/test: bin/jars/%/lib
+	mkdir -p $@ && cd $@ && for j in ../lib/flink-connector-kafka-*.jar ../lib/kafka-clients-*.jar; do jar xf $$j; done
+
+# The jobs that test-jars submits, with Kafka's connector inside, as a user's jar has it.
+$(SDKS:=/test.jar): bin/jars/%/test.jar: $(wildcard jars/java/test/*.java) jars/java/%/test/Legacy.java | bin/jars/%/test
+	$(JAVAC) -nowarn -cp '$(@D)/lib/*' -d $| $^
+	jar --create --no-compress --file $@ --main-class Counts -C $| .

@@ -1,0 +1,112 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/weirstream/weir/actors"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/jobconfig"
+	"github.com/weirstream/weir/jars"
+	"github.com/weirstream/weir/node/internal/host"
+	"github.com/weirstream/weir/node/programs"
+	"github.com/weirstream/weir/node/registry"
+	"github.com/weirstream/weir/web"
+)
+
+var _ web.CoordinatorAsker = (*API)(nil)
+
+// AskCoordinator implements web.CoordinatorAsker.
+func (a *submissions) AskCoordinator(ctx context.Context, job string, request []byte) ([]byte, error) {
+	answer, err := a.env.Jobs.AskCoordinator(ctx, flow.JobID(job), request)
+	switch {
+	case errors.Is(err, actors.ErrNoCoordinator):
+		return nil, web.Conflictf("%v", err)
+	case err != nil:
+		return nil, web.Invalidf("%v", err)
+	}
+	return answer, nil
+}
+
+// resolveJar replaces the submission of an uploaded jar by that of its job, and leaves others as they are.
+func (a *submissions) resolveJar(ctx context.Context, s web.Submission) (web.Submission, error) {
+	if s.Program == registry.Jar && s.FromSavepoint == jars.FlinkSavepoint(s.Params[registry.JarPlan]) {
+		s.FromSavepoint = "" // the plan restores it
+	}
+	e, err := a.host.Library.Get(s.Executable)
+	if err != nil || e.Platform != web.JarPlatform {
+		return s, nil
+	}
+	given := make([]string, 0, len(s.Params))
+	for name, value := range s.Params {
+		given = append(given, name+"="+value)
+	}
+	params, err := jobNamed(e.Jobs[0]).Values(given)
+	if err != nil {
+		return s, web.Invalidf("%v", err)
+	}
+	if s.Program == "" || s.Program == e.Jobs[0].Name {
+		s.Program = params[web.JarClass]
+	}
+	path, done, err := a.host.Copies.Use(e.Digest)
+	if err != nil {
+		return s, host.ProgramError(err)
+	}
+	defer done()
+	return a.PlanJar(ctx, s, jars.Program{Jar: path, Name: e.Name, Arguments: web.SplitJarArguments(params[web.JarArguments])})
+}
+
+// PlanJar calls the main method of the class s.Program on this node, stores the files of its job, and returns the
+// submission of that job. s provides the settings.
+func (a *submissions) PlanJar(ctx context.Context, s web.Submission, p jars.Program) (_ web.Submission, err error) {
+	if err := a.access.authorizeJar(ctx); err != nil {
+		return s, err
+	}
+	if p.Dir, err = os.MkdirTemp("", "weir-plan-"); err != nil {
+		return s, err
+	}
+	defer func() { _ = os.RemoveAll(p.Dir) }() // its files are in the store
+	p.Class, p.Settings, p.Savepoint, p.AllowNonRestored = s.Program, s.Settings, s.FromSavepoint, s.AllowNonRestored
+	if p.Parallelism = s.Parallelism; s.Settings[jobconfig.Parallelism] == "" {
+		p.Parallelism = cmp.Or(s.Parallelism, a.Set.Parallelism)
+	}
+	job, err := p.Plan(ctx)
+	switch {
+	case ctx.Err() != nil:
+		return s, web.Invalidf("the main method of %s has not returned within the time limit of a request: use the command run", p.Name)
+	case err != nil:
+		return s, web.Invalidf("%v", err)
+	case len(job.Ignored) > 0:
+		a.Log.Warn("settings have no effect on a jar", "jar", p.Name, "keys", strings.Join(job.Ignored, ", "))
+	}
+	for _, f := range job.Files {
+		if f.Digest != s.Executable {
+			err = errors.Join(err, a.store(ctx, f))
+		}
+	}
+	s.Program, s.Executable, s.Params, s.Settings = registry.Jar, "", registry.JarParams(job), job.Settings
+	s.Parallelism, s.FromSavepoint, s.AllowNonRestored = job.Parallelism, job.Savepoint, job.AllowNonRestored
+	return s, err
+}
+
+func (a *submissions) store(ctx context.Context, f jars.File) error {
+	in, err := os.Open(f.Path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = in.Close() }() // it was only read
+	for n := range programs.Pieces(f.Size) {
+		piece, err := io.ReadAll(io.LimitReader(in, programs.PieceSize))
+		if err == nil {
+			err = a.PutPiece(ctx, f.Digest, n, piece)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
