@@ -269,6 +269,9 @@ func (n *Node) Barrier(ctx context.Context) error {
 
 // Confirm asks a majority whether this node still leads.
 func (n *Node) Confirm(ctx context.Context) error {
+	if n.ctx.Err() == nil && n.raft.State() == raft.Leader && len(n.servers()) == 1 && n.raft.CommitIndex() == n.raft.LastIndex() {
+		return nil // it is the majority, and need not wait for Raft's goroutine
+	}
 	return n.await(ctx, func() error { return n.raft.VerifyLeader().Error() })
 }
 
