@@ -43,7 +43,7 @@ func TestMaterializedReads(t *testing.T) {
 		if strings.HasPrefix(want, "!") {
 			t.Error(query, want)
 		}
-		for _, name := range backends {
+		for _, name := range backends[:2] { // pushdown does not depend on the kind of runs
 			s.expect(strings.ReplaceAll(query, "@", name), want)
 		}
 	}

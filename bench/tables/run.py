@@ -120,6 +120,7 @@ def on_weir(args: argparse.Namespace, report: harness.Report) -> dict[str, float
         port = free_port()
         command = [str(Path(args.weir).resolve()), "start", "--data-dir", data, "--slots", "2", "-D", f"weir.postgres.port={port}"]
         command += [f"-D{name}.port=0" for name in ("rest", "weir.gossip", "weir.control", "weir.raft", "taskmanager.data")]
+        command += ["-D", "taskmanager.memory.managed.size=4gb"]  # the state fits, as the rows do in PostgreSQL's buffers
         with server(command, port, args.data / "weir.log") as (c, pid):
             c.execute(f"SET 'state.backend.type' = '{args.backend}'; SET 'parallelism.default' = '1'")
             c.execute("SET 'execution.runtime-mode' = 'streaming'")
@@ -143,7 +144,7 @@ def on_weir(args: argparse.Namespace, report: harness.Report) -> dict[str, float
 def main() -> None:
     p = harness.parser(__doc__, "out/tables")
     p.add_argument("--rows", type=int, default=10_000_000, help="of the table (default: %(default)s)")
-    p.add_argument("--seconds", type=int, default=8, help="of each run of pgbench (default: %(default)s)")
+    p.add_argument("--seconds", type=int, default=5, help="of each run of pgbench (default: %(default)s)")
     p.add_argument("--backend", default="runs", help="the state backend (default: %(default)s)")
     args = p.parse_args()
     args.data.mkdir(parents=True, exist_ok=True)

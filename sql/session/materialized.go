@@ -370,7 +370,7 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 		}
 		return err
 	}
-	if err := engine.SuspendTable(ctx, t); err != nil {
+	if err := suspendMaterialized(ctx, engine, t, e.Materialized.ID); err != nil {
 		return err
 	}
 	if err := s.Catalog.DropMaterialized(e); err != nil {

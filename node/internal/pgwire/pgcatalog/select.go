@@ -195,6 +195,7 @@ func (s *scope) group(rows [][]any, keys, having []expression) (out [][]any) {
 			for _, row := range args {
 				values, second = append(values, row[0]), row[len(row)-1]
 			}
+			s.spend(len(values) * len(toText(second)) / 16) // a separator
 			result[a.slot] = a.aggregate(values, second)
 		}
 		if copy(s.row, result); holds(having) {
