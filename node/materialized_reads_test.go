@@ -72,19 +72,19 @@ func TestMaterializedLookupsInIncrementalCheckpoints(t *testing.T) {
 	for k := range 20000 {
 		fmt.Fprintln(&keys, k)
 	}
-	for _, backend := range []string{"runs", "pebble"} {
-		dir := t.TempDir()
-		addInput(t, dir, "all", keys.String())
-		s.expect(fmt.Sprintf(`SET 'state.backend.type' = '%s'; CREATE TABLE %[1]s (k INT) WITH ('connector' = 'filesystem', 'path' = '%s',
-			'format' = 'csv', 'source.monitor-interval' = '50 ms');
-			CREATE MATERIALIZED TABLE t AS SELECT k, COUNT(*) AS c FROM %[1]s GROUP BY k HAVING COUNT(*) <> 3`, backend, dir), "")
-		const refresh = "ALTER MATERIALIZED TABLE t REFRESH; "
-		s.await(refresh+"SELECT c FROM t WHERE k = 19999", "1")
-		for round, want := range []string{"2 1", "1", "4 1", "5 1"} {
-			addInput(t, dir, fmt.Sprint(round), "7\n")
-			s.await(refresh+"SELECT c FROM t WHERE k = 7; SELECT c FROM t WHERE k = 8; SELECT c FROM t WHERE k = 20000", want)
+	dir, backends := t.TempDir(), []string{"runs", "pebble"}
+	addInput(t, dir, "all", keys.String())
+	s.expect(`CREATE TABLE feed (k INT) WITH ('connector' = 'filesystem', 'path' = '`+dir+`', 'format' = 'csv',
+		'source.monitor-interval' = '50 ms')`, "")
+	for _, name := range backends {
+		s.expect(fmt.Sprintf(`SET 'state.backend.type' = '%s'; CREATE MATERIALIZED TABLE %[1]s FRESHNESS = INTERVAL '1' SECOND AS
+			SELECT k, COUNT(*) AS c FROM feed GROUP BY k HAVING COUNT(*) <> 3`, name), "")
+	}
+	for round, want := range []string{"7|1 8|1 19999|1", "7|2 19999|1", "8|5 19999|1"} {
+		for _, name := range backends {
+			s.await(fmt.Sprintf("%s 7; %[1]s 8; %[1]s 19999; %[1]s 20000", "SELECT * FROM "+name+" WHERE k ="), want)
 		}
-		s.expect("DROP MATERIALIZED TABLE t", "")
+		addInput(t, dir, fmt.Sprint(round), "7\n8\n8\n")
 	}
 }
 
