@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/filesystem/s3/s3config"
+	"github.com/weirstream/weir/internal/traffic"
 )
 
 // Defaults and bounds of Options.
@@ -136,7 +137,7 @@ func newHTTPClient(o Options) (*http.Client, error) {
 		trust.RootCAs = pool
 	}
 	return &http.Client{
-		Transport: &http.Transport{
+		Transport: traffic.Stores.Count(&http.Transport{
 			Proxy:               http.ProxyFromEnvironment,
 			DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
 			TLSClientConfig:     trust,
@@ -145,7 +146,7 @@ func newHTTPClient(o Options) (*http.Client, error) {
 			MaxIdleConnsPerHost: idleConnections,
 			IdleConnTimeout:     idleTimeout,
 			ForceAttemptHTTP2:   true,
-		},
+		}),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}, nil
 }

@@ -12,9 +12,12 @@ import (
 	"github.com/weirstream/weir/filesystem/internal/objects"
 )
 
-// Open implements filesystem.FS. It reads the first Options.ReadAhead bytes, so a small file takes one request.
+// maxHead bounds the bytes that Open reads. A restore opens hundreds of large files, and needs the start of none.
+const maxHead = 64 << 10
+
+// Open implements filesystem.FS. It reads the first bytes, so a small file takes one request.
 func (s *Bucket) Open(name string) (filesystem.File, error) {
-	c, head := s.call("open", name), make([]byte, s.options.ReadAhead)
+	c, head := s.call("open", name), make([]byte, min(s.options.ReadAhead, maxHead))
 	var o objects.Object
 	if err := s.do(c, func(ctx context.Context, _ bool) (err error) {
 		o, err = source{s}.open(ctx, c.Key, head)

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"path"
 	"time"
+
+	"github.com/weirstream/weir/internal/traffic"
 )
 
 // Source is the reading half of a bucket or a container. Its methods make one attempt. Their errors wrap fs.ErrNotExist
@@ -120,10 +122,10 @@ func transient(err error) bool {
 func NewHTTPClient() *http.Client {
 	const connectTimeout, idleTimeout, idleConnections = 10 * time.Second, 90 * time.Second, 256
 	return &http.Client{
-		Transport: &http.Transport{
+		Transport: traffic.Stores.Count(&http.Transport{
 			Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, DisableCompression: true,
 			TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: idleTimeout, MaxIdleConnsPerHost: idleConnections,
-		},
+		}),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }

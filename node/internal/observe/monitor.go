@@ -118,7 +118,9 @@ func (m *Monitor) WorkerMetrics(labels []metrics.Label) (out WorkerMetrics) {
 	for i := range tasks {
 		addTask(&set, labels, &tasks[i], m.Clock.Now())
 	}
-	m.Reporters.addOutages(&set, append(labels[:len(labels):len(labels)], metrics.Label{Name: "worker", Value: m.Name}))
+	worker := append(labels[:len(labels):len(labels)], metrics.Label{Name: "worker", Value: m.Name})
+	m.Reporters.addOutages(&set, worker)
+	addTraffic(&set, taskManagerScope, worker)
 	out.Families = set.Families()
 	for _, f := range out.Families {
 		finite := f.Samples[:0]

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/cores"
 	"github.com/weirstream/weir/internal/heapgoal"
+	"github.com/weirstream/weir/internal/traffic"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/timeservice"
@@ -91,4 +92,15 @@ func (u *usage) add(set *metrics.Set, scope string, labels []metrics.Label) {
 	add("Status.JVM.GarbageCollector.All.Time", "CPU time used by garbage collection, in milliseconds; "+
 		"collection is concurrent.", u.collecting*1e3)
 	own(set, scope, "goroutines", "Number of goroutines.").Add(u.goroutines, labels)
+	addTraffic(set, scope, labels)
+}
+
+// addTraffic adds what this process has exchanged with object stores, for checkpoints, remote state and connectors.
+func addTraffic(set *metrics.Set, scope string, labels []metrics.Label) {
+	add := func(name, help string, v int64) { own(set, scope, name, help).Add(float64(v), labels) }
+	c := &traffic.Stores
+	add("object_store_reads", "GET and HEAD requests of the process to S3, GCS and Azure.", c.Reads.Load())
+	add("object_store_writes", "Other requests of the process to S3, GCS and Azure.", c.Writes.Load())
+	add("object_store_received_bytes", "Bytes that the process has downloaded from S3, GCS and Azure.", c.Received.Load())
+	add("object_store_sent_bytes", "Bytes that the process has uploaded to S3, GCS and Azure.", c.Sent.Load())
 }
