@@ -118,7 +118,8 @@ func (m *rateMeter) least() int {
 	if m.remote <= m.nanos/4 {
 		return m.floor
 	}
-	return max(m.floor, int(min(remoteRows, m.rows*m.target/max(m.nanos-m.remote, m.target/floorGrowth))))
+	most := min(max(remoteRows, m.budget()/MinChannelFrames), fullFrameRows) // more where few rows miss
+	return max(m.floor, int(min(most, m.rows*m.target/max(m.nanos-m.remote, m.target/floorGrowth))))
 }
 
 // add records that a batch of n rows took d nanoseconds.
@@ -163,6 +164,7 @@ type debloater struct {
 	outputs   []BatchLimits
 	wanted    int // the rows that they have wanted last, within the meter's window
 	wantedAt  int64
+	held      bool // they held the subtask back after its last turn, so the time since does not age wanted
 
 	running bool  // the subtask has had input since mark
 	mark    int64 // start of the time that is not in the meter yet
@@ -296,6 +298,13 @@ func (d *debloater) measure(now int64) {
 	}
 }
 
+// flushed is called when open batches were shipped, which may have used the last credit after the end of a turn.
+func (d *debloater) flushed() {
+	if d != nil && !d.disabled && !d.held {
+		d.askOutputs(d.mark)
+	}
+}
+
 // askOutputs is called at the end of a turn, because a subtask takes input only while no output holds it back.
 func (d *debloater) askOutputs(now int64) {
 	rows := 0
@@ -306,7 +315,10 @@ func (d *debloater) askOutputs(now int64) {
 		}
 		rows = max(rows, all)
 	}
-	if rows > 0 || float64(now-d.wantedAt) > d.meter.window {
+	if d.held {
+		d.wantedAt = now
+	}
+	if d.held = rows > 0; d.held || float64(now-d.wantedAt) > d.meter.window {
 		d.wanted, d.wantedAt = rows, now
 	}
 }

@@ -496,7 +496,10 @@ func (t *TaskRunner) Poll(max int) (next flow.Time) {
 }
 
 // Flush ships the open batches, except on backlogged channels. It is called from time to time while the subtask is busy.
-func (t *TaskRunner) Flush() { t.chain.flushUnlessBacklogged() }
+func (t *TaskRunner) Flush() {
+	t.chain.flushUnlessBacklogged()
+	t.debloat.flushed()
+}
 
 // Idle is for a subtask that has run out of input: it ships all open batches, and writers let go of what they hold as well.
 func (t *TaskRunner) Idle() {

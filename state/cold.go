@@ -82,6 +82,7 @@ type Cold struct {
 	uploading  flow.CheckpointID
 	installing bool // that checkpoint is written
 	shared     int  // how many incremental checkpoints were begun
+	replaced   bool // Replaces was called
 	adopted    int
 }
 

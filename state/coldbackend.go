@@ -51,19 +51,9 @@ func (b *Backend) Spilled() bool { return b.cold != nil && b.cold.spilled }
 
 // ReadAhead says that the states of n keys are about to be used, one key after the other. key may be called for some of them, or for none.
 func (b *KeyedBackend[K]) ReadAhead(n int, key func(i int) K) {
-	if !b.Spilled() {
-		return
+	if b.Spilled() {
+		ReadAhead(b.keys.rows, n, key)
 	}
-	k, rows := new(K), b.keys.rows
-	b.cold.readAhead(n, func(i int) []byte {
-		*k = key(i)
-		hash := rows.keys.hash(unsafe.Pointer(k))
-		if rows.find(rows.shardOf(hash), hash, unsafe.Pointer(k)) != none {
-			return nil
-		}
-		b.cold.key = rows.keyOn(b.cold.key, hash, unsafe.Pointer(k))
-		return b.cold.key
-	})
 }
 
 // findCold is the row of the key at hand, or none. Rows that were found before are not valid any more.

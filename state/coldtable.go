@@ -297,6 +297,33 @@ func (s *RawTable) upsertCold(hashes []uint64, keys unsafe.Pointer, out []unsafe
 	return absent
 }
 
+// ReadAhead says that n keys are about to be looked up one by one, so that the disk can read for all of them at once.
+// key may be called for some of them, or for none. Each is valid until the next call.
+func (s *RawTable) ReadAhead(n int, key func(i int) unsafe.Pointer) {
+	c := s.cold
+	if !s.Spilled() {
+		return
+	}
+	c.readAhead(n, func(i int) []byte {
+		k := key(i)
+		hash := s.keys.hash(k)
+		if s.find(s.shardOf(hash), hash, k) != none {
+			return nil
+		}
+		c.key = s.keyOn(c.key, hash, k)
+		return c.key
+	})
+}
+
+// ReadAhead is RawTable.ReadAhead with types.
+func ReadAhead[K comparable](t *RawTable, n int, key func(i int) K) {
+	k := new(K)
+	t.ReadAhead(n, func(i int) unsafe.Pointer { *k = key(i); return unsafe.Pointer(k) })
+}
+
+// Spilled reports whether some keys are only on the disk.
+func (s *RawTable) Spilled() bool { return s.cold != nil && s.cold.spilled }
+
 // scanCold visits the rows in memory, then those on the disk. visit must not look up keys of the table: what comes into memory meanwhile is
 // missed.
 func (s *RawTable) scanCold(from, budget int, write bool, visit func(k, v unsafe.Pointer) bool) (next int, done bool) {

@@ -46,8 +46,8 @@
 //
 // A restore adopts runs without decoding them, clipped to the subtask's key groups. It copies entries if the backend or
 // the state's type has changed. RunTarget.Keep limits the older files: one that is about two thirds garbage is given
-// up, and small ones are merged. Their live runs are uploaded again. A RemoteDisk reads adopted runs in the store until it
-// has downloaded them, or for good if the local disk is too small.
+// up, and small ones are merged. Their live runs are uploaded again, a bounded amount in each checkpoint. A RemoteDisk
+// reads adopted runs in the store until it has downloaded them, or for good if the local disk is too small.
 //
 // # Compaction
 //

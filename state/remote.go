@@ -16,7 +16,17 @@ type Remote struct {
 	Open func(name string) (RemoteFile, error)
 	// Stopped is closed when the subtask is to end. It ends each wait for the store.
 	Stopped <-chan struct{}
+	// Suspects has the runs of the job's earlier SuspectErrors. A restore downloads and checks these.
+	Suspects []string
 }
+
+// SuspectError says that a run is damaged, either in the checkpoint store or only in the local cache of it.
+type SuspectError struct {
+	Run string
+	Err error
+}
+
+func (e *SuspectError) Error() string { return e.Err.Error() }
 
 // RemoteFile is a file in the checkpoint store. Several goroutines may read it at once.
 type RemoteFile interface {
@@ -38,6 +48,8 @@ type RemoteDisk interface {
 	// NewDetach is called at the barrier of a checkpoint that replaces the earlier ones. The upload's goroutine calls the result
 	// last, with the names of the shared files of that checkpoint. When it returns nil, the disk needs no other file of the store.
 	NewDetach() func(kept []string) error
+	// WantsCheckpoint reports whether the disk is full of runs that it could evict after an incremental checkpoint.
+	WantsCheckpoint() bool
 	// RemoteBytes is how many of the stored bytes of a table have no local copy.
 	RemoteBytes(table int) int64
 	// RemoteWait is Cold.RemoteWait.
@@ -55,7 +67,7 @@ func (c *Cold) ReadFrom(store Remote) {
 // Replaces says that earlier checkpoints may be deleted, while the subtask goes on, once the one with snapshot s is complete.
 func (c *Cold) Replaces(s *Snapshot) {
 	if d, ok := c.disk.(RemoteDisk); ok {
-		s.detach = d.NewDetach()
+		s.detach, c.replaced = d.NewDetach(), true
 	}
 }
 
@@ -64,6 +76,13 @@ func (c *Cold) Completed(id flow.CheckpointID) {
 	if d, ok := c.disk.(RemoteDisk); ok && len(c.written[id]) > 0 {
 		d.Completed(c.written[id])
 	}
+}
+
+// WantsCheckpoint reports whether a checkpoint would help the disk to stay within its limit. Only incremental ones do.
+// Before the first checkpoint their kind is unknown, and one is wanted if the job has periodic checkpoints.
+func (c *Cold) WantsCheckpoint(periodic bool) bool {
+	d, ok := c.disk.(RemoteDisk)
+	return ok && d.WantsCheckpoint() && (c.shared > 0 || periodic && !c.replaced)
 }
 
 // RemoteWait is for how many nanoseconds look-ups have waited for the checkpoint store so far.

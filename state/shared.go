@@ -101,7 +101,8 @@ type RunTarget struct {
 	// Write appends to the file, which has Offset bytes before the first call.
 	Write  func([]byte) error
 	Offset int64
-	// Older are the files that the checkpoint may build on, MaxFiles of them at most. Those with less than SmallFile bytes in use are merged.
+	// Older are the files that the checkpoint may build on. They are merged if there are more than MaxFiles, or if they
+	// have less than SmallFile bytes in use.
 	Older     []SharedFile
 	MaxFiles  int
 	SmallFile int64
@@ -161,8 +162,10 @@ type SharedFile struct {
 const (
 	// fileCost is how many bytes one more file is worth, which has to be opened at a restore.
 	fileCost = 64 << 10
-	// maxOlder bounds the files that a snapshot builds on.
+	// maxOlder is on how many files a snapshot builds, as long as merging them is cheap. Release 0.3 reads no more.
 	maxOlder = 32
+	// MaxOlderFiles bounds the files that a snapshot builds on.
+	MaxOlderFiles = 1024
 )
 
 // Share makes s, the snapshot of checkpoint id, an incremental one: it may build on the files of checkpoint since, and later ones may build on it.
@@ -300,7 +303,7 @@ func (f *SnapshotFile) Older() (files []SharedFile, err error) {
 		for in.More() {
 			files = append(files, SharedFile{Name: in.Text(), Size: in.Int(math.MaxInt64), Sum: in.Uint32()})
 		}
-		if !in.Done() || len(files) > maxOlder {
+		if !in.Done() || len(files) > MaxOlderFiles {
 			return fmt.Errorf("%w: the list of older files", ErrDamaged)
 		}
 		return nil

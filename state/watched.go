@@ -10,6 +10,9 @@ func (r *Restore) BeforeRead(check func(bytes int) error) {
 	}
 	for _, f := range r.Files {
 		f.r = checkedReader{f.r, check}
+		for i := range f.runFiles {
+			f.runFiles[i].Reader = checkedReader{f.runFiles[i].Reader, check}
+		}
 		for _, older := range f.older {
 			older.r = checkedReader{older.r, check}
 		}

@@ -151,7 +151,7 @@ func Abbreviate(key []byte) uint64 {
 //
 // It sorts numbers, which is several times as fast as sorting keys: 32 bits in which the keys differ, above the offset of the entry.
 func (b *Buffer) Sorted(order []uint64, visit func(key []byte, v Version)) []uint64 {
-	order = order[:0]
+	order = slices.Grow(order[:0], b.n)
 	least, most := uint64(math.MaxUint64), uint64(0)
 	for at := 0; at < len(b.data); {
 		key, _, next := b.entry(at)

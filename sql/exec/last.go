@@ -92,6 +92,7 @@ func (o *last) pack(f Form, b *column.Batch, columns []int, i int32) string {
 
 func (o *last) batch(b *column.Batch, _ flow.Time) {
 	now := o.ttl.now()
+	o.table.readAhead(b, o.key, o.spec.Key)
 	for rows := rowsOf(b); len(rows) > 0; rows = rows[1:] {
 		op, key, row := b.Op(int(rows[0])), o.pack(o.key, b, o.spec.Key, rows[0]), o.pack(o.out.Form, b, o.all, rows[0])
 		v, _ := o.table.at(key)

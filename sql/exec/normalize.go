@@ -97,6 +97,7 @@ func (o *normalize) Open(ctx *operators.Context) (err error) {
 
 func (o *normalize) batch(b *column.Batch, _ flow.Time) {
 	now := o.ttl.now()
+	o.table.readAhead(b, o.key, o.spec.Key)
 	for _, i := range rowsOf(b) {
 		op := b.Op(int(i))
 		if op == operators.UpdateBefore {

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/keyed"
 )
@@ -50,6 +51,13 @@ func (t *table[V]) all(keys []string, hashes []uint64) []*V {
 	t.keys, t.hashes, t.values = keys, hashes, sized(t.values, len(keys))
 	t.UpsertBatch(hashes, keys, t.values)
 	return t.values
+}
+
+// readAhead prepares a call of at for each row of b. The keys are the given columns, in a form.
+func (t *table[V]) readAhead(b *column.Batch, form Form, columns []int) {
+	if rows := rowsOf(b); len(rows) > 1 {
+		state.ReadAhead(t.Rows, len(rows), func(i int) string { return string(form.Append(nil, b, columns, int(rows[i]))) })
+	}
 }
 
 // sweep deletes those keys of the last call of all whose values are empty now.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
@@ -38,9 +39,13 @@ type database struct {
 	measured [2]int64 // the versions at the last two measurements
 	entries  int64    // in sstables
 	restored packing.Restored
-	waited   int64 // see RemoteWait
-	eager    int64 // bytes that the restore has downloaded for small tables
-	ended    bool
+	waited   int64         // see RemoteWait
+	waiting  bool          // a wait is being timed
+	eager    int64         // bytes that the restore has downloaded for small tables
+	delay    time.Duration // see pace.go
+	// incremental says that an incremental checkpoint has completed.
+	incremental bool
+	ended       bool
 
 	// Tasks own these.
 	throttled  int64 // the version at which L0 was last checked
@@ -50,6 +55,7 @@ type database struct {
 	listing    map[prefix][]listed // nil after a write
 
 	memtableFlushes atomic.Int64
+	sublevels       atomic.Int64 // of L0 at the last write, while a compaction runs
 
 	// viewsMu guards views.
 	viewsMu sync.Mutex
@@ -109,15 +115,13 @@ func (d *database) Get(key []byte, found func(value []byte) error) (bool, error)
 	if err := d.await(t.barrier); err != nil {
 		return false, err
 	}
-	if d.remoteTables.Load() > 0 {
-		defer d.startWait().end()
-	}
 	switch value, o, err := d.findDirectly(t, key); {
 	case err != nil || o == absent || o == deleted:
 		return false, err
 	case o == present:
 		return true, found(value[:len(value):len(value)])
 	}
+	defer d.startWait(d.remoteTables.Load() > 0).end()
 	d.key = t.layout.prefixFor(key).with(d.key[:0], key)
 	value, closer, err := d.db.Get(d.key)
 	if errors.Is(err, pebble.ErrNotFound) {
@@ -172,11 +176,12 @@ func scan(it *pebble.Iterator, l layout, keys keyRange, head []byte, visit func(
 	return nil, nil
 }
 
-// Work implements state.Disk. The work itself is done in the background, so this only keeps the books.
+// Work implements state.Disk. The work itself is done in the background, so this only keeps the books and the pace.
 func (d *database) Work() error {
 	const accountEvery = 8 // calls
 	if d.db != nil {
 		d.reap()
+		d.pace()
 		d.direct.loaded = 0
 		if d.calls++; d.calls%accountEvery == 1 {
 			if len(d.direct.indexes) > 0 {

@@ -38,6 +38,7 @@ type directReads struct {
 	listing map[prefix][]listed // nil if it may lack a write that no buffer has
 	epoch   int                 // counts listings
 	indexes map[uint64]*fileIndex
+	bare    bool  // no index has a filter to spare
 	loaded  int64 // bytes of sstables since the last Work
 
 	answered, passed int // look-ups since the last ReadAhead
@@ -69,6 +70,7 @@ type candidate struct {
 type fileIndex struct {
 	reader  *tableReader // nil if the file cannot be read directly
 	filter  []byte       // nil for none
+	spare   bool         // the filter may be given up: see makeRoomForIndex
 	last    []uint64     // an abbreviated upper bound of the keys of each data block
 	offsets []uint32     // of the data blocks, and of their end
 }
@@ -171,7 +173,7 @@ func (d *database) relist() (err error) {
 	if r.listing, err = d.listTables(); err != nil {
 		return err
 	}
-	r.epoch++
+	r.epoch, r.bare = r.epoch+1, false
 	kept := make(map[uint64]*fileIndex, len(r.indexes))
 	for _, all := range r.listing {
 		for _, s := range all {
@@ -220,11 +222,14 @@ func (d *database) searchFile(x *fileIndex, key []byte, short uint64) ([]byte, o
 	}
 	for more := true; more && i < len(x.last); i++ {
 		h := block.Handle{Offset: uint64(x.offsets[i]), Length: uint64(x.offsets[i+1]-x.offsets[i]) - block.TrailerLen}
-		if d.postpone(wantedBlock{x.reader.table, int64(h.Offset), int64(h.Length + block.TrailerLen)}) {
+		b := wantedBlock{x.reader.table, int64(h.Offset), int64(h.Length + block.TrailerLen)}
+		missing := d.missing(b)
+		if missing && d.postpone(b) {
 			return nil, postponed, nil
 		}
+		w := d.startWait(missing)
 		it, err := d.direct.openBlock(x.reader, h, true)
-		if err != nil {
+		if w.end(); err != nil {
 			return nil, unknown, err
 		}
 		kv := it.SeekGE(key, 0)

@@ -146,3 +146,25 @@ func TestDirectLookupsInADamagedFile(t *testing.T) {
 		t.Errorf("only %d flips were noticed", failures)
 	}
 }
+
+func TestFiltersMakeRoomForIndexes(t *testing.T) {
+	const keys = 5000
+	e, m := tiny(t, vfs.NewMem(), "state"), plain{}
+	d := open(t, e)
+	fill(t, d, m, 0, 0, keys, "a")
+	settle(t, d)
+	for n := range keys * 9 / 10 {
+		expectKey(t, d, m, n)
+	}
+	must(t, d.await(d.last))
+	others := e.indexLimit() - e.indexes.Load() // as if other subtasks took the rest
+	e.indexes.Add(others)
+	defer e.indexes.Add(-others)
+	d.direct.passed = 0
+	for n := range keys {
+		expectKey(t, d, m, n)
+	}
+	if d.direct.passed > 0 {
+		t.Errorf("%d look-ups had no index", d.direct.passed)
+	}
+}

@@ -42,7 +42,7 @@ type sizes struct {
 	file                     int64 // of the sstables in the upper levels
 	baseLevel                int64 // of the level that L0 is compacted into
 	ingest                   int   // a write buffer of this size becomes an sstable
-	rows                     int   // of the changed rows of a checkpoint in one sstable
+	rows                     int   // of the changed rows of a checkpoint in one sstable; their buffer has the next power of two
 	minBuffers, maxBuffers   int   // of the write buffers of one subtask
 	minMemtable, maxMemtable int64
 	lookupsPerFlush          int           // so many look-ups in a table are worth a flush of the memtable, which lets them read directly
@@ -51,12 +51,13 @@ type sizes struct {
 	request                  int           // of one read from the store in a download or a scan
 	eagerShare               int64         // a restore downloads small tables at once, up to this part of the memory for state
 	downloadDelay            time.Duration // from a restore to the download of the rest
+	earlyCheckpoint          int64         // sstables that are worth a checkpoint of their own when the disk is full
 }
 
 var defaultSizes = sizes{
-	block: 1 << 10, file: 2 << 20, baseLevel: 64 << 20, ingest: 32 << 10, rows: 1 << 20, lookupsPerFlush: 1024,
+	block: 1 << 10, file: 2 << 20, baseLevel: 64 << 20, ingest: 32 << 10, rows: 960 << 10, lookupsPerFlush: 1024,
 	minBuffers: 128 << 10, maxBuffers: 16 << 20, minMemtable: 64 << 10, maxMemtable: 8 << 20, stall: time.Minute,
-	request: 2 << 20, eagerShare: 32, retry: time.Second, downloadDelay: time.Second,
+	request: 2 << 20, eagerShare: 32, retry: time.Second, downloadDelay: time.Second, earlyCheckpoint: 16 << 20,
 }
 
 // engine is what the databases of a process share. It implements disk.Engine.

@@ -15,7 +15,7 @@ import (
 var tinySizes = sizes{
 	block: 128, file: 2 << 10, baseLevel: 4 << 10, ingest: 512, rows: 1 << 10, lookupsPerFlush: 4,
 	minBuffers: 2 << 10, maxBuffers: 2 << 10, minMemtable: 16 << 10, maxMemtable: 16 << 10, stall: time.Minute,
-	request: 1 << 10, eagerShare: 4096, retry: time.Millisecond, downloadDelay: 5 * time.Millisecond,
+	request: 1 << 10, eagerShare: 4096, retry: time.Millisecond, downloadDelay: 5 * time.Millisecond, earlyCheckpoint: 4 << 10,
 }
 
 // Tiny returns an engine with tinySizes in a directory of fs. When the test ends, all disks must be closed, and the engine must

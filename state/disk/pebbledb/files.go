@@ -32,6 +32,9 @@ type files struct {
 	remoteTables atomic.Int64
 	requests     atomic.Int64 // to the store
 	barriers     atomic.Int64 // of the checkpoints that replace earlier ones
+	indexShare   atomic.Int64 // which part of an sstable its index and filter took, at the last load
+	// wantsCheckpoint says that the disk is at its limit, and that a checkpoint would let much be evicted.
+	wantsCheckpoint atomic.Bool
 
 	progress atomic.Int64  // counts completed writes and deletions, and reads from the store
 	failed   chan struct{} // closed when err is set

@@ -26,7 +26,8 @@ type blockReader struct {
 // indexOf returns the index of an sstable, or nil if it cannot be loaded now.
 func (d *database) indexOf(c *candidate) (*fileIndex, error) {
 	r := &d.direct
-	if x := r.indexes[c.number]; x != nil || r.loaded >= loadBytes || !d.engine.hasRoomForIndex() {
+	enough := r.loaded >= loadBytes && d.remoteTables.Load() == 0 // a remote look-up through Pebble takes longer than a load
+	if x := r.indexes[c.number]; x != nil || enough || !d.makeRoomForIndex() {
 		return x, nil
 	}
 	t := d.pin(c.number)
@@ -35,11 +36,28 @@ func (d *database) indexOf(c *candidate) (*fileIndex, error) {
 		return nil, nil
 	}
 	r.loaded += t.size
+	defer d.startWait(t.remote.Load()).end()
 	x, err := d.newIndex(&r.blockReader, t, c)
 	if err == nil {
 		r.indexes[c.number] = x
 	}
 	return x, err
+}
+
+// makeRoomForIndex gives up the largest filters below L0 until another index fits, and reports whether it does. A look-up
+// without a filter may read a block in vain, but one without an index takes ten times as long.
+func (d *database) makeRoomForIndex() bool {
+	for r, e := &d.direct, d.engine; !r.bare && e.indexes.Load() >= e.indexLimit(); {
+		largest := new(fileIndex)
+		for _, x := range r.indexes {
+			if x.spare && len(x.filter) > len(largest.filter) {
+				largest = x
+			}
+		}
+		e.indexes.Add(-int64(cap(largest.filter)))
+		r.bare, largest.filter = largest.filter == nil, nil
+	}
+	return d.engine.hasRoomForIndex()
 }
 
 func (e *engine) hasRoomForIndex() bool {
@@ -67,6 +85,10 @@ func (d *database) newIndex(blocks *blockReader, t *tableFile, c *candidate) (*f
 	if err != nil {
 		return nil, err
 	}
+	if n := len(x.offsets); n > 0 {
+		d.indexShare.Store(t.size / (t.size - int64(x.offsets[n-1])))
+	}
+	x.spare = !c.level0
 	e.indexes.Add(x.bytes())
 	e.indexed.Add(1)
 	return x, nil

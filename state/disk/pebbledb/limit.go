@@ -10,7 +10,7 @@ import (
 )
 
 // The local disk is a cache with a limit. Above it, the engine deletes the local copies of sstables that a completed checkpoint has.
-// It cannot delete the others, so what was written since the last checkpoint may exceed the limit.
+// It cannot delete the others, so it asks for a checkpoint when they take half of the limit, and slows writes down above it.
 
 // Sizes in bytes.
 const (
@@ -99,12 +99,16 @@ func (e *engine) trim() {
 	var all []victim
 	now := e.lastFile.Load()
 	for _, f := range e.limiter.list() {
+		var unsaved int64
 		f.mu.Lock()
 		for t := range f.all {
 			if t.confirmed && !t.remote.Load() {
 				all = append(all, victim{t, f, float64(t.reads.Load()) / float64(t.size) / float64(max(now-t.number, 1))})
+			} else if !t.confirmed {
+				unsaved += t.written.Load()
 			}
 		}
+		f.wantsCheckpoint.Store(unsaved >= max(limit/2/max(e.databases.Load(), 1), e.sizes.earlyCheckpoint))
 		f.mu.Unlock()
 	}
 	slices.SortFunc(all, func(a, b victim) int { return cmp.Or(cmp.Compare(a.heat, b.heat), cmp.Compare(a.number, b.number)) })

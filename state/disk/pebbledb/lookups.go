@@ -53,7 +53,7 @@ func (l *lookups) forget(t *table) {
 func (d *database) ReadAhead(n int, key func(i int) []byte) {
 	least, remote := minBatch, d.remoteTables.Load() > 0
 	if remote {
-		least = 2
+		least = 1 // even one key may need the indexes of many sstables
 	}
 	if n < least || d.db == nil {
 		return

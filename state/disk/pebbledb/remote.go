@@ -23,6 +23,9 @@ type source struct {
 	offset int64
 }
 
+// run is the name of s in state.Remote.Suspects.
+func (s source) run() string { return fmt.Sprintf("%s@%d", s.file, s.offset) }
+
 // ReadFrom implements state.RemoteDisk.
 func (d *database) ReadFrom(store state.Remote) {
 	d.store = store
@@ -40,7 +43,7 @@ func (f *files) addSource(t *tableFile, s source) {
 
 // Completed implements state.RemoteDisk. It forgets the sources that are or will be deleted, and lets more sstables be evicted.
 func (d *database) Completed(files []state.SharedFile) {
-	if d.store.Open == nil || d.db == nil {
+	if d.incremental = true; d.store.Open == nil || d.db == nil {
 		return
 	}
 	has, used := map[string]bool{}, map[string]bool{}
@@ -57,10 +60,14 @@ func (d *database) Completed(files []state.SharedFile) {
 			used[s.file] = true
 		}
 	}
+	d.wantsCheckpoint.Store(false)
 	d.mu.Unlock()
 	d.closeSources(func(name string) bool { return !used[name] })
 	d.after(d.engine.trim)
 }
+
+// WantsCheckpoint implements state.RemoteDisk.
+func (d *database) WantsCheckpoint() bool { return d.wantsCheckpoint.Load() }
 
 // NewDetach implements state.RemoteDisk (I6).
 func (d *database) NewDetach() func(kept []string) error {
@@ -189,9 +196,10 @@ func (f *files) sourceOf(t *tableFile) source {
 func (f *files) damagedInStore(t *tableFile, detail error) error {
 	s := f.sourceOf(t)
 	f.engine.suspects.Store(s, true)
-	return f.fail(fmt.Errorf("the table file at byte %d of %s is damaged in the checkpoint store, or in its cache in %s: %s; "+
+	err := fmt.Errorf("the table file at byte %d of %s is damaged in the checkpoint store, or in its cache in %s: %s; "+
 		"if the job keeps failing, cancel it and restore it from its checkpoint directory, which checks all files",
-		s.offset, s.file, f.engine.Dir, detail.Error()))
+		s.offset, s.file, f.engine.Dir, detail.Error())
+	return f.fail(&state.SuspectError{Run: s.run(), Err: err})
 }
 
 // readSources tries each source once. While a checkpoint that has moved t completes, either of two may be the one that exists.
@@ -305,12 +313,18 @@ func (f *files) readRemote(t *tableFile, into []byte, offset int64) error {
 	return nil
 }
 
+// tailShare is which part of most sstables has their index and their filter, with room to spare.
+const tailShare = 24
+
 // readTail reads a part of the end of a remote sstable, where its index and its filter are. It extends tail toward the front as needed,
-// in few requests. The extent cache is bypassed, since the caller keeps what it has read.
+// in few requests. It adds nothing to the extent cache, since the caller keeps what it has read.
 func (f *files) readTail(t *tableFile, tail *packing.Piece, into []byte, offset int64) error {
-	const tailShare, leastTail = 24, 8 << 10 // enough for most sstables
+	const leastTail = 8 << 10
+	if hit, _, err := f.engine.extents.read(t, into, offset); hit || err != nil {
+		return f.failIf(err)
+	}
 	if offset < tail.Offset {
-		size := max(t.size/tailShare, leastTail, 2*int64(len(tail.Data)), t.size-offset)
+		size := max(t.size/max(tailShare, f.indexShare.Load()*2/3), leastTail, 2*int64(len(tail.Data)), t.size-offset)
 		data := make([]byte, min(size, t.size))
 		missing := len(data) - len(tail.Data)
 		if err := f.fetch(t, data[:missing], t.size-int64(len(data))); err != nil {

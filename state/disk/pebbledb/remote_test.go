@@ -284,6 +284,15 @@ func TestDamagedInTheStore(t *testing.T) {
 	if err := d.Adopt(0, s.table(0), nil, nil); !errors.Is(err, state.ErrDamaged) {
 		t.Errorf("the next restore: %v", err)
 	}
+	suspect, ok := errors.AsType[*state.SuspectError](err)
+	if !ok {
+		t.Fatalf("no run is named: %v", err)
+	}
+	d = open(t, lazy(t, vfs.NewMem(), "other"))
+	d.ReadFrom(state.Remote{Open: store.Remote(nil).Open, Suspects: []string{suspect.Run}})
+	if err := d.Adopt(0, s.table(0), nil, nil); !errors.Is(err, state.ErrDamaged) {
+		t.Errorf("a restore in another process: %v", err)
+	}
 }
 
 func TestCacheIsEncrypted(t *testing.T) {
@@ -312,4 +321,83 @@ type hurried struct{ timeservice.Clock }
 
 func (c hurried) AfterFunc(d time.Duration, f func()) timeservice.Alarm {
 	return c.Clock.AfterFunc(min(d, 100*time.Millisecond), f)
+}
+
+// Each small sstable lies within a large one, so Pebble probes for it.
+func TestProbesOfARestoreAreFetchedAhead(t *testing.T) {
+	const large, keys = 20, 500
+	store, m, e := new(FakeStore), plain{}, tiny(t, vfs.NewMem(), "before")
+	e.sizes.minBuffers, e.sizes.maxBuffers, e.sizes.ingest = 1<<20, 1<<20, 0
+	before := open(t, e)
+	before.options.DisableAutomaticCompactions = true
+	for margin := 0; margin < keys/2; margin += 100 {
+		for i := range large {
+			fill(t, before, m, 0, i*keys+margin, (i+1)*keys-margin, fmt.Sprint(margin))
+			before.flushAll()
+		}
+	}
+	s := save(t, before, "1", []int{0})
+	store.Put("1", s.data)
+	s.files[0].Reader = unreadable{}
+	all := make(chan struct{})
+	var arrived atomic.Int64
+	store.before = func() error { // it answers only when all requests are under way
+		if arrived.Add(1) == large {
+			close(all)
+		}
+		<-all
+		return nil
+	}
+	d := open(t, lazy(t, vfs.NewMem(), "state"))
+	d.options.DisableTableStats, d.options.DisableAutomaticCompactions = true, true
+	d.ReadFrom(store.Remote(nil))
+	if must(t, d.Adopt(0, s.table(0), nil, nil)); store.reads.Load() > 2*large {
+		t.Errorf("%d requests for %d probed sstables", store.reads.Load(), 2*large)
+	}
+	expect(t, d.Scan, m, first, firstEnd)
+}
+
+func TestAFullDiskAsksForCheckpoints(t *testing.T) {
+	const limit, keys, each = 64 << 10, 15_000, 100
+	store, m, e := new(FakeStore), plain{}, lazy(t, vfs.NewMem(), "state")
+	e.DiskLimit = func() int64 { return limit }
+	d := open(t, e)
+	d.ReadFrom(store.Remote(nil))
+	var last []saved
+	var most, checkpoints int64
+	for at := 0; at < keys; at += each {
+		fill(t, d, m, 0, at, at+each, "a")
+		must(t, d.await(d.last))
+		if most = max(most, e.used()); d.WantsCheckpoint() {
+			last, checkpoints = []saved{complete(t, d, store, fmt.Sprint(at), last...)}, checkpoints+1
+		}
+	}
+	if size, _ := d.Usage(0); size < 4*limit || most > limit*3/2 || checkpoints > keys/each/3 {
+		t.Errorf("the state has %d bytes, and the disk had up to %d, with %d checkpoints", size, most, checkpoints)
+	}
+	fill(t, d, m, 0, keys, keys*3/2, "b")
+	if must(t, d.await(d.last)); d.byteDelay() == 0 {
+		t.Errorf("writes are not slowed down with %d bytes on the disk", e.used())
+	}
+	expect(t, d.Scan, m, first, firstEnd)
+}
+
+// countingClock counts its readings.
+type countingClock struct {
+	timeservice.Clock
+	readings atomic.Int64
+}
+
+func (c *countingClock) Nanos() int64 { return c.readings.Add(1) }
+
+func TestOnlyRequestsReadTheClock(t *testing.T) {
+	store, s, m := stored(t, 1000)
+	e, clock := lazy(t, vfs.NewMem(), "state"), &countingClock{Clock: timeservice.Wall{}}
+	e.Clock = clock
+	d := restore(t, e, store.Remote(nil), s)
+	expectKey(t, d, m, 7)
+	before := clock.readings.Load()
+	if expectKey(t, d, m, 7); d.RemoteWait() == 0 || clock.readings.Load() != before {
+		t.Errorf("the first look-up has waited for %d, and the second read the clock %d times", d.RemoteWait(), clock.readings.Load()-before)
+	}
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	// parallelLookups is how many requests to the store one batch has in flight.
-	parallelLookups = 128
+	parallelLookups = 256
 	// parallelIndexes is the same for indexes, which take up to a megabyte each.
 	parallelIndexes = 48
 	// maxRounds is how many remote blocks are fetched ahead for one key. It needs more than one after a false positive of a filter.
@@ -36,10 +36,21 @@ type wait struct {
 	began, requests int64
 }
 
-func (d *database) startWait() wait { return wait{d, d.engine.Clock.Nanos(), d.requests.Load()} }
+// startWait reads the clock only if remote is set, and no other wait is being timed.
+func (d *database) startWait(remote bool) wait {
+	if !remote || d.waiting {
+		return wait{}
+	}
+	d.waiting = true
+	return wait{d, d.engine.Clock.Nanos(), d.requests.Load()}
+}
 
 func (w wait) end() {
-	if d := w.database; d.requests.Load() != w.requests {
+	d := w.database
+	if d == nil {
+		return
+	}
+	if d.waiting = false; d.requests.Load() != w.requests {
 		d.waited += d.engine.Clock.Nanos() - w.began
 	}
 }
@@ -47,7 +58,7 @@ func (w wait) end() {
 // lookUpTogether is lookUp for a database with remote sstables. It fetches all that the batch misses at once, so the batch waits for
 // the store a few times, and not once for each key.
 func (d *database) lookUpTogether(t *table) error {
-	defer d.startWait().end()
+	defer d.startWait(true).end()
 	d.measure()
 	l := &d.found
 	var pending [][]byte
@@ -64,8 +75,7 @@ func (d *database) lookUpTogether(t *table) error {
 		values, outcomes := make([][]byte, len(passed)), make([]outcome, len(passed))
 		err = together(len(passed)+len(blocks), parallelLookups, func(i int) (err error) {
 			if i >= len(passed) {
-				b := blocks[i-len(passed)]
-				return d.readRemote(b.table, make([]byte, b.size), b.offset)
+				return d.prefetch(blocks[i-len(passed)])
 			}
 			values[i], outcomes[i], err = d.seekAlone(options, t.layout.prefixFor(passed[i]).with(nil, passed[i]))
 			return err
@@ -88,7 +98,7 @@ func (d *database) loadRemoteIndexes(t *table, keys [][]byte) error {
 	if d.settled(t); d.await(t.files.flush) != nil || !d.settled(t) {
 		return d.failure()
 	}
-	if err := d.refresh(t); err != nil || !d.engine.hasRoomForIndex() {
+	if err := d.refresh(t); err != nil || !d.makeRoomForIndex() {
 		return err
 	}
 	var missing []*candidate
@@ -141,10 +151,15 @@ func (d *database) sortOut(t *table, keys [][]byte) (waiting, passed [][]byte, b
 	return waiting, passed, r.wanted, nil
 }
 
-// postpone reports whether a direct look-up must leave a block to lookUpTogether, which passes it on through the extent cache.
+// missing reports whether reading b takes a request.
+func (d *database) missing(b wantedBlock) bool {
+	return b.table.remote.Load() && !d.engine.extents.has(b.table, b.offset, b.size)
+}
+
+// postpone reports whether a direct look-up must leave a missing block to lookUpTogether, which passes it on through the extent cache.
 func (d *database) postpone(b wantedBlock) bool {
 	r, e := &d.direct, d.engine
-	if r.wanted == nil || !b.table.remote.Load() || !e.caches(b.size) || e.extents.has(b.table, b.offset, b.size) {
+	if r.wanted == nil || !e.caches(b.size) {
 		return false
 	}
 	if n := len(r.wanted); n == 0 || r.wanted[n-1] != b { // the keys ascend

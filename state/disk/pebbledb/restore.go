@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"path"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -49,7 +47,7 @@ func (d *database) Adopt(number int, stored state.StoredRuns, from, to []byte) e
 	t.inUse, t.floor, d.direct.listing = true, nil, nil
 	t.last = d.queue(func() error {
 		d.listing = nil
-		return ingestRestored(d.db, d.files, fetched)
+		return ingestRestored(d.db, d.files, fetched, d.prepareProbes)
 	})
 	return d.await(t.last)
 }
@@ -85,30 +83,28 @@ func isRestored(name string) bool { return strings.HasPrefix(path.Base(name), re
 // bounds is the range of s as the database has it.
 func (s slice) bounds() (lower, upper []byte) { return s.keys.under(s.prefix) }
 
-// levelsOf cuts slices, the oldest first, into ranges of indexes in which they ascend without overlap. Each is about one level of the
-// database that wrote them.
-func levelsOf(all []slice) iter.Seq[[2]int] {
-	return func(yield func([2]int) bool) {
-		for from, i := 0, 0; i < len(all); i++ {
-			if i+1 < len(all) {
-				_, upper := all[i].bounds()
-				if next, _ := all[i+1].bounds(); bytes.Compare(upper, next) <= 0 {
-					continue
-				}
-			}
-			if !yield([2]int{from, i + 1}) {
-				return
-			}
-			from = i + 1
+// firstLevel is how many of the first slices ascend without overlap. They are about one level of the database that wrote them.
+func firstLevel(all []slice) (n int) {
+	for n = 1; n < len(all); n++ {
+		_, upper := all[n-1].bounds()
+		if next, _ := all[n].bounds(); bytes.Compare(upper, next) > 0 {
+			break
 		}
 	}
+	return n
 }
 
 // ingestRestored ingests slices, the oldest first, and takes over their references. Each ingestion is newer than those before it.
-func ingestRestored(db *pebble.DB, f *files, all []slice) error {
-	for level := range levelsOf(all) {
+// prepare is database.prepareProbes, or nil.
+func ingestRestored(db *pebble.DB, f *files, all []slice, prepare func(rest []slice, n int) (int, error)) (err error) {
+	for n := 0; len(all) > 0; all = all[n:] {
+		if n = firstLevel(all); prepare != nil {
+			if n, err = prepare(all, n); err != nil {
+				return err
+			}
+		}
 		var external []pebble.ExternalFile
-		for _, s := range all[level[0]:level[1]] {
+		for _, s := range all[:n] {
 			name := fmt.Sprint(restoredName, f.engine.lastFile.Add(1))
 			f.name(name, s.file)
 			f.unref(s.file)
@@ -140,13 +136,14 @@ func (d *database) fetchAll(from []state.RunFile, wanted []storedSlice) (fetched
 	}
 	var now []int
 	var later []*tableFile
-	probed := probedBy(fetched, d.engine.Memory()/probedShare)
 	for i, s := range fetched {
 		if !s.file.remote.Load() {
 			continue
 		}
-		_, suspect := d.engine.suspects.Load(d.sourceOf(s.file))
-		if small || suspect || probed[i] || d.store.Open == nil || from[wanted[i].file].Copied {
+		at := d.sourceOf(s.file)
+		_, suspect := d.engine.suspects.Load(at)
+		suspect = suspect || slices.Contains(d.store.Suspects, at.run())
+		if small || suspect || d.store.Open == nil || from[wanted[i].file].Copied {
 			now = append(now, i)
 		} else {
 			later = append(later, s.file)
@@ -159,37 +156,6 @@ func (d *database) fetchAll(from []state.RunFile, wanted []storedSlice) (fetched
 		s := wanted[now[i]]
 		return d.fail(d.downloadNow(fetched[now[i]].file, from[s.file], s.offset))
 	})
-}
-
-// probedShare bounds the bytes that probedBy selects for a table, as a part of the memory for state.
-const probedShare = 4
-
-// probedBy selects the slices that Pebble will read while it ingests all, up to so many bytes. To find the level of a slice that lies
-// strictly within an older one, it looks for a key in that one. It does so for one slice after the other, which takes too long with
-// a request for each. These are recent sstables, so look-ups need them soon anyway.
-func probedBy(all []slice, limit int64) map[int]bool {
-	probed, starts := map[int]bool{}, []int{}
-	for level := range levelsOf(all) {
-		starts = append(starts, level[0])
-		for _, s := range all[level[0]:level[1]] {
-			lower, upper := s.bounds()
-			for n := len(starts) - 2; n >= 0; n-- {
-				i := starts[n] + sort.Search(starts[n+1]-starts[n], func(i int) bool {
-					_, end := all[starts[n]+i].bounds()
-					return bytes.Compare(end, lower) > 0
-				})
-				start, end := all[i].bounds()
-				if i == starts[n+1] || bytes.Compare(start, upper) >= 0 {
-					continue
-				}
-				if bytes.Compare(start, lower) < 0 && bytes.Compare(upper, end) < 0 && !probed[i] && all[i].file.size <= limit {
-					probed[i], limit = true, limit-all[i].file.size
-				}
-				break
-			}
-		}
-	}
-	return probed
 }
 
 // link makes a hard link to the checkpoint file at origin, which keeps the sstable when the checkpoint is deleted. It returns nil if

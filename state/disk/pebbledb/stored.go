@@ -47,7 +47,7 @@ func (t *storedTable) open(fs *files, keys keyRange, cacheBytes int64) (*pebble.
 	if err != nil {
 		return nil, err
 	}
-	if err := ingestRestored(db, fs, wanted); err != nil {
+	if err := ingestRestored(db, fs, wanted, nil); err != nil {
 		defer db.Close() // it has written nothing
 		return nil, t.explain(fs.fail(err))
 	}

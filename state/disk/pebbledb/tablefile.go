@@ -26,6 +26,7 @@ type tableFile struct {
 	sum          uint32      // CRC-32C
 	stored       packing.Ref
 	reads        atomic.Int64
+	written      atomic.Int64 // size, from when this database has finished writing the sstable
 
 	// files.mu guards these.
 	refs      int      // names and pins
@@ -125,12 +126,25 @@ func (w *tableWriter) Write(b []byte) (int, error) {
 	if len(b) >= bufferBytes {
 		return w.write(b)
 	}
+	if w.buf == nil {
+		w.buf = writeBuffers.Get().(*[bufferBytes]byte)[:0]
+	}
 	w.buf = append(w.buf, b...)
 	return len(b), nil
 }
 
 // Close implements vfs.File.
-func (w *tableWriter) Close() error { return errors.Join(w.flush(), w.File.Close()) }
+func (w *tableWriter) Close() error {
+	err := errors.Join(w.flush(), w.File.Close())
+	if w.table.written.Store(w.table.size); w.buf != nil {
+		writeBuffers.Put((*[bufferBytes]byte)(w.buf[:bufferBytes]))
+		w.buf = nil
+	}
+	return err
+}
+
+// writeBuffers has the buffers of the tableWriters that are closed.
+var writeBuffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 
 func (w *tableWriter) flush() error {
 	_, err := w.write(w.buf)

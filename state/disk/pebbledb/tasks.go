@@ -3,7 +3,6 @@ package pebbledb
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -92,24 +91,6 @@ func (d *database) reap() {
 	}
 }
 
-// maxSublevels is how deep L0 may get before writes wait for compactions. A look-up asks a filter in each sublevel.
-const maxSublevels = 16
-
-// throttle is called by tasks before they write. It waits while compactions are behind.
-func (d *database) throttle() {
-	const poll = 20 * time.Millisecond
-	for wait := d.throttled != d.version.Load(); wait && d.failure() == nil; {
-		d.throttled = d.version.Load()
-		m := d.db.Metrics()
-		d.setMemtables(int64(m.MemTable.Size + m.MemTable.ZombieSize))
-		if wait = m.Levels[0].Sublevels >= maxSublevels && m.Compact.NumInProgress > 0; wait {
-			over := make(chan struct{})
-			d.engine.Clock.AfterFunc(poll, func() { close(over) })
-			<-over
-		}
-	}
-}
-
 func (d *database) setMemtables(bytes int64) {
 	d.engine.memtables.Add(bytes - d.memtables)
 	d.memtables = bytes
@@ -119,7 +100,7 @@ func (d *database) setMemtables(bytes int64) {
 func (d *database) listener() *pebble.EventListener {
 	l := d.files.listener()
 	l.FlushEnd = func(pebble.FlushInfo) { d.memtableFlushes.Add(1); d.version.Add(1) }
-	l.CompactionEnd = func(pebble.CompactionInfo) { d.version.Add(1) }
+	l.CompactionEnd = func(pebble.CompactionInfo) { d.sublevels.Store(0); d.version.Add(1) }
 	l.TableIngested = func(pebble.TableIngestInfo) { d.version.Add(1) }
 	return l
 }

@@ -29,7 +29,8 @@ type upload struct {
 	reading  pins // all sstables, until the checkpoint is written
 	awaiting pins // those with rows, until they are installed
 
-	fresh []freshSlice // the upload's goroutine owns it until Pack returns
+	fresh     []freshSlice // the upload's goroutine owns it until Pack returns
+	postponed int          // calls of InstallSome in a row
 }
 
 type frozenTable struct {
@@ -98,6 +99,7 @@ var errTwoTables = errors.New("internal error: an sstable has keys of two tables
 type listed struct {
 	number    uint64
 	keys      keyRange
+	level0    bool
 	lastLevel bool
 }
 
@@ -168,7 +170,7 @@ func (d *database) listTables() (map[prefix][]listed, error) {
 					return nil, errTwoTables
 				}
 			}
-			listing[p] = append(listing[p], listed{uint64(t.BackingSSTNum), keys, depth == len(levels)-1})
+			listing[p] = append(listing[p], listed{uint64(t.BackingSSTNum), keys, depth == 0, depth == len(levels)-1})
 		}
 	}
 	return listing, nil
@@ -277,17 +279,30 @@ func (u *upload) Abandon() {
 	}
 }
 
+// maxPostponed is how many calls of InstallSome pass before it waits for the disk, and so notices one that has stalled.
+const maxPostponed = 1000
+
 // InstallSome implements packing.Tables. A step is one sstable.
 func (u *upload) InstallSome(current state.CurrentKeys) (done bool, err error) {
 	d := u.database
 	if len(u.fresh) == 0 || d.open() != nil {
 		return true, d.failure()
 	}
+	if !d.idle() { // look-ups would wait for the ingestion, and so for all tasks before it
+		if u.postponed++; u.postponed < maxPostponed {
+			return false, nil
+		}
+		if err := d.await(d.last); err != nil {
+			return true, err
+		}
+	}
+	u.postponed = 0
 	s := u.fresh[0]
 	u.fresh = u.fresh[1:]
 	t := d.table(s.number)
 	switch some, all := current(s.number, s.keys.from, s.keys.to[:len(s.keys.to)-1]); {
 	case all:
+		d.charge(s.file.size)
 		d.changeUnbuffered(t, func() error { return d.ingestFile(s.file) })
 		t.inUse, t.floor = true, nil
 	case some:

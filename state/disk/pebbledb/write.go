@@ -81,6 +81,7 @@ func (d *database) flush(t *table) {
 	if b == nil || d.open() != nil {
 		return
 	}
+	d.charge(int64(b.Size()))
 	l, write := d.layoutOf(t), d.ingest
 	if b.Size() < d.engine.sizes.ingest {
 		if flushes := d.memtableFlushes.Load(); t.flushes != flushes {

@@ -25,6 +25,8 @@ type sharedFile struct {
 	state.SharedFile
 	// share is the bytes that this subtask is responsible for. After a rescale the others belong to other subtasks.
 	share int64
+	// added is the bytes of its runs that no earlier file had. It is 0 after a restore.
+	added int64
 }
 
 // location is an Extent in a certain file. Its File is not used, because each checkpoint has its own numbering.
@@ -60,28 +62,16 @@ func (s *Restored) Add(r *Ref, f state.RunFile, e Extent) {
 	r.at.Store(&location{in, e})
 }
 
-// filesToKeep chooses the older files that a checkpoint builds on. The runs in the others are uploaded again.
-func filesToKeep(to state.RunTarget, runs []*Ref, slack int64) []state.SharedFile {
-	live, share := map[state.SharedFile]int64{}, map[state.SharedFile]int64{}
-	for _, r := range runs {
-		if at := r.at.Load(); at != nil {
-			live[at.in.SharedFile] += at.Size()
-			share[at.in.SharedFile] = at.in.share
-		}
-	}
-	return to.Keep(live, share, slack)
-}
-
 // Writer appends runs to the file of a checkpoint.
 type Writer struct {
 	to    state.RunTarget
-	older []state.SharedFile
+	plan  rewrite
 	own   *sharedFile // gets its name when it has been written
 	added map[*Ref]*location
 }
 
 // Full reports whether the checkpoint builds on no older file.
-func (w *Writer) Full() bool { return len(w.older) == 0 }
+func (w *Writer) Full() bool { return len(w.plan.keep) == 0 }
 
 // Place returns where the checkpoint has a run (I2). If isNew, the caller must append the run and fill in e.
 func (w *Writer) Place(r *Ref) (e *Extent, isNew bool) {
@@ -89,7 +79,7 @@ func (w *Writer) Place(r *Ref) (e *Extent, isNew bool) {
 		return &at.Extent, false
 	}
 	if at := r.at.Load(); at != nil {
-		if i := slices.Index(w.older, at.in.SharedFile); i >= 0 {
+		if i := slices.Index(w.plan.keep, at.in.SharedFile); i >= 0 && !w.plan.drains(at) {
 			return &Extent{1 + i, at.Data, at.Index}, false
 		}
 	}
@@ -102,7 +92,7 @@ func (w *Writer) NameOf(file int) string {
 	if file == 0 || w.to.Name == "" {
 		return w.to.Name
 	}
-	return strings.TrimSuffix(w.to.Name, path.Base(w.to.Name)) + w.older[file-1].Name
+	return strings.TrimSuffix(w.to.Name, path.Base(w.to.Name)) + w.plan.keep[file-1].Name
 }
 
 // Append writes b to the file, and extends part by it. Nothing else may be written between the calls for one part.

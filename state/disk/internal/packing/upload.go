@@ -78,14 +78,20 @@ func (u *upload) Write(to state.RunTarget) (directories [][]byte, older []state.
 	if err != nil {
 		return nil, nil, err
 	}
-	u.writer.to, u.writer.older = to, filesToKeep(to, runs, u.slack)
+	u.writer.to, u.writer.plan = to, planRewrite(to, runs, u.slack)
 	directories, err = u.Pack(&u.writer)
-	return directories, u.writer.older, err
+	return directories, u.writer.plan.keep, err
 }
 
 // Written implements state.StepwiseUpload (I1).
 func (u *upload) Written(file state.SharedFile) {
-	*u.writer.own = sharedFile{file, file.Size}
+	own := u.writer.own
+	*own = sharedFile{SharedFile: file, share: file.Size}
+	for r, at := range u.writer.added {
+		if !r.Uploaded() {
+			own.added += at.Size()
+		}
+	}
 	for r, at := range u.writer.added {
 		r.at.Store(at)
 	}
