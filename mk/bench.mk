@@ -34,6 +34,14 @@ bench-state-short: ## the benchmark state with less state, in about three minute
 bench-remote-state: build bin/s3server ## recovery of 5 GB from an S3 server on an empty node, with a large and a small disk: BENCHARGS="-state 500"
 	go run ./bench/remote $(BENCHARGS)
 
+bin/flink-plugins: bench/remote/pom.xml
+	mvn -q -B -f $< dependency:copy-dependencies -DexcludeTransitive -Dmdep.stripVersion -DoutputDirectory=$(CURDIR)/$@/s3
+	touch $@
+
+bench-remote-state-flink: build bin/s3server bin/flink-plugins ## the same beside Flink's ForSt and RocksDB. Needs Maven and Java 17
+	$(INSTALL_PYFLINK)
+	go run ./bench/remote -engines weir,forst,rocksdb -skewed -scenes fifth -state 500 -memory 64 -after 20s $(BENCHARGS)
+
 bench-tables: build bin/pgclients databases ## materialized tables: lookups with pgbench beside PostgreSQL, visibility and cost: BENCHARGS="--rows 100000"
 	bin/pgclients/bin/python bench/tables/run.py $(BENCHARGS)
 

@@ -22,19 +22,38 @@ const (
 	sampleEvery = 16
 )
 
-// script is the job. Row n has the key n*stride modulo keys, and the first round brings the values.
-func script(keys int64) string {
+// input describes the rows. The first round brings the value of each key, and later rows are scattered. If skewed,
+// they take turns among all keys, a tenth of them, a hundredth and so on, which is close to Zipf's law.
+type input struct {
+	keys   int64
+	skewed bool
+}
+
+// spans are the numbers of keys that the rows take turns among.
+func (in input) spans() []int64 {
+	if !in.skewed {
+		return []int64{in.keys}
+	}
+	return []int64{in.keys, in.keys/10 | 1, in.keys/100 | 1, in.keys/1000 | 1, in.keys/10_000 | 1}
+}
+
+// script is the job. source has the options of a table with the numbers from 0 on.
+func (in input) script(source string) string {
+	spans, span := in.spans(), ""
+	for i, keys := range spans {
+		span += fmt.Sprintf(" WHEN %d THEN %d", i, keys)
+	}
+	key := fmt.Sprintf("CASE WHEN n < %d THEN n ELSE MOD(n / %d * %d, CASE MOD(n, %[2]d)%[4]s END) END", in.keys, len(spans), stride, span)
 	var parts []string
 	for i := range digests {
 		parts = append(parts, fmt.Sprintf("SHA512(CONCAT('%d:', CAST(n AS STRING)))", i))
 	}
-	return fmt.Sprintf(`CREATE TABLE numbers (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '900000',
-	'fields.n.kind' = 'sequence', 'fields.n.start' = '0', 'fields.n.end' = '100000000000');
+	return fmt.Sprintf(`CREATE TABLE numbers (n BIGINT) WITH (%[5]s);
 CREATE TABLE results (latest BIGINT, seen BIGINT, digest STRING) WITH ('connector' = 'print');
 INSERT INTO results SELECT latest, seen, MD5(kept) FROM (
 	SELECT MAX(n) AS latest, COUNT(*) AS seen, MAX(CASE WHEN n < %[1]d THEN CONCAT(%[2]s) END) AS kept
-	FROM numbers GROUP BY MOD(MOD(n, %[1]d) * CAST(%[3]d AS BIGINT), %[1]d))
-WHERE seen > 1 AND MOD(latest, %[4]d) = 0`, keys, strings.Join(parts, ", "), stride, sampleEvery)
+	FROM numbers GROUP BY %[3]s)
+WHERE seen > 1 AND MOD(latest, %[4]d) = 0`, in.keys, strings.Join(parts, ", "), key, sampleEvery, source)
 }
 
 // digestOf is the MD5 of the value that row n brings.
@@ -50,16 +69,46 @@ var result = regexp.MustCompile(`\+[IU]\[(\d+), (\d+), (\w+)\]`)
 
 // output follows what a worker prints, and checks it (I1).
 type output struct {
-	keys        int64
+	input
+	ordered     bool    // ForSt reorders the rows of different keys
+	counts      []int64 // the updates of each key before row counted
+	counted     int64
+	due         map[int64]sample // by row: those before counted that have not come yet
+	digests     map[int64]string // by key
 	file        *os.File
 	lines       *bufio.Reader
 	partial     string
+	rows        int64 // that the results so far stand for
 	first, last int64 // the rows of the first and the latest result; 0 before the first
 }
 
-func follow(log string, keys int64) (*output, error) {
+type sample struct{ key, seen int64 }
+
+func follow(log string, in input, ordered bool) (*output, error) {
 	f, err := os.Open(log)
-	return &output{keys: keys, file: f, lines: bufio.NewReader(f)}, err
+	return &output{
+		input: in, ordered: ordered, file: f, lines: bufio.NewReader(f),
+		counts: make([]int64, in.keys), counted: in.keys, due: map[int64]sample{}, digests: map[int64]string{},
+	}, err
+}
+
+// expected is what row n must find, or "" if it has come before.
+func (o *output) expected(n int64) string {
+	spans := o.spans()
+	for turns := int64(len(spans)); o.counted <= n; o.counted++ {
+		key := o.counted / turns * stride % spans[o.counted%turns]
+		if o.counts[key]++; o.counted%sampleEvery == 0 && (!o.ordered || o.counted == n) {
+			o.due[o.counted] = sample{key, 1 + o.counts[key]}
+		}
+	}
+	s, ok := o.due[n]
+	if delete(o.due, n); !ok {
+		return ""
+	}
+	if o.digests[s.key] == "" {
+		o.digests[s.key] = digestOf(s.key)
+	}
+	return fmt.Sprint(s.seen, " ", o.digests[s.key])
 }
 
 // read checks the results that have come since the last call.
@@ -76,14 +125,14 @@ func (o *output) read() error {
 			continue
 		}
 		n, _ := strconv.ParseInt(m[1], 10, 64) // it has only digits
-		switch want := fmt.Sprint(n/o.keys+1, " ", digestOf(n%o.keys)); {
+		switch want := o.expected(n); {
 		case m[2]+" "+m[3] != want:
 			return fmt.Errorf("row %d has found %s %s, and should have found %s", n, m[2], m[3], want)
 		case o.last == 0:
 			o.first = n
-		case n != o.last+sampleEvery:
+		case o.ordered && n != o.last+sampleEvery:
 			return fmt.Errorf("the result of row %d follows that of row %d", n, o.last)
 		}
-		o.last = n
+		o.last, o.rows = max(o.last, n), o.rows+sampleEvery
 	}
 }

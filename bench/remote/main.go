@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/bench/chart"
@@ -25,34 +27,67 @@ var scenes = []scene{
 
 type options struct {
 	binary, server, chart string
-	megabytes, memory     int64
+	pyflink, plugins      string
+	memory                int64
+	skewed                bool
 	after                 time.Duration
 	scenes                []scene
-	closers               []func()
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.binary, "node", "bin/node", "the node binary")
 	flag.StringVar(&o.server, "s3server", "bin/s3server", "the S3 server's binary")
+	flag.StringVar(&o.pyflink, "pyflink", "bin/pyflink", "a Python environment with PyFlink")
+	flag.StringVar(&o.plugins, "plugins", "bin/flink-plugins", "Flink's plugins, with the one for S3")
 	flag.StringVar(&o.chart, "chart", "", "an SVG file for the throughput around each recovery")
-	flag.Int64Var(&o.megabytes, "state", 5000, "MB of state; it needs five times as much disk")
 	flag.Int64Var(&o.memory, "memory", 512, "MiB of memory for state")
-	flag.DurationVar(&o.after, "after", time.Minute, "for how long the job is watched after each kill")
+	flag.BoolVar(&o.skewed, "skewed", false, "update some keys far more often than others")
+	flag.DurationVar(&o.after, "after", time.Minute, "for how long the job is watched after each recovery")
+	sizes := flag.String("state", "5000", "MB of state, separated by commas; it needs five times as much disk")
 	list := flag.String("scenes", "", "the scenes, separated by commas; all by default")
-	harness.Main(func(r *harness.Report) (err error) {
+	names := flag.String("engines", "weir", "some of weir, and Flink's forst and rocksdb, separated by commas")
+	harness.Main(func(r *harness.Report) error {
+		engines, err := harness.Pick("engine", *names, []string{"weir", "forst", "rocksdb"}, func(s string) string { return s })
+		if err != nil {
+			return err
+		}
 		if o.scenes, err = harness.Pick("scene", *list, scenes, func(s scene) string { return s.name }); err != nil {
 			return err
 		}
 		ctx, stop := harness.Interruptible()
 		defer stop()
-		return run(ctx, r, o)
+		return run(ctx, r, o, engines, strings.Split(*sizes, ","))
 	})
 }
 
-func run(ctx context.Context, r *harness.Report, o options) (err error) {
-	b := &bench{options: o, keys: max(o.megabytes*1e6/valueBytes/sampleEvery, 1) * sampleEvery}
-	endpoint, stop, err := s3test.Start(o.server)
+func run(ctx context.Context, r *harness.Report, o options, engines, sizes []string) error {
+	lines := chart.Lines{Title: "Recovery on an empty node", X: "seconds since the kill", Y: "rows a second"}
+	for _, size := range sizes {
+		megabytes, err := strconv.ParseInt(size, 10, 64)
+		if err != nil {
+			return fmt.Errorf("-state: %w", err)
+		}
+		for _, name := range engines {
+			b := &bench{options: o, name: name, input: input{max(megabytes*1e6/valueBytes/sampleEvery, 1) * sampleEvery, o.skewed}}
+			if err := b.run(ctx, func(row string, got outcome) {
+				b.report(r, row, got)
+				lines.Series = append(lines.Series, chart.LineSeries{Name: row, X: got.seconds, Y: got.rows})
+			}); err != nil {
+				return fmt.Errorf("%s: %w", name, err)
+			}
+		}
+	}
+	r.Notef("%d MiB of memory for state. All sampled results are exact.", o.memory)
+	if o.chart == "" {
+		return nil
+	}
+	return os.WriteFile(o.chart, lines.SVG(), 0o644)
+}
+
+// run plays all scenes on a cluster and an S3 server of their own.
+func (b *bench) run(ctx context.Context, measured func(row string, got outcome)) (err error) {
+	endpoint, stop, err := s3test.Start(b.server)
 	if err != nil {
 		return err
 	}
@@ -66,44 +101,61 @@ func run(ctx context.Context, r *harness.Report, o options) (err error) {
 		return err
 	}
 	defer b.Close(&err)
-	if b.api, err = client.New(client.Config{Addresses: []string{portblock.Address(b.Port)}}); err != nil {
+	if b.engine, err = b.newEngine(); err != nil {
 		return err
 	}
-	defer b.api.Close()
+	size := harness.Bytes.Of(float64(b.input.keys * valueBytes))
+	fmt.Fprintf(os.Stderr, "%s: loading %s\n", b.name, size)
 	if err := b.load(ctx); err != nil {
 		return err
 	}
-	size := harness.Bytes.Of(float64(b.keys * valueBytes))
-	lines := chart.Lines{Title: fmt.Sprintf("Recovery of %s of state on an empty node", size), X: "seconds since the kill", Y: "rows a second"}
-	add := r.Table("remote-state", "kill to first result", "remote at that time", "kill to all downloaded",
-		"most on the disk", "rows a second")
-	for _, s := range o.scenes {
-		fmt.Fprintln(os.Stderr, s.name)
+	for _, s := range b.scenes {
+		row := fmt.Sprintf("%s, %s", size, s.name)
+		if b.skewed {
+			row += ", skewed"
+		}
+		if b.name != "weir" {
+			row += ", Flink with " + b.name
+		}
+		fmt.Fprintln(os.Stderr, row)
 		got, err := b.recoverIn(ctx, s)
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
-		var downloaded harness.Value
-		if got.downloaded > 0 {
-			downloaded = harness.Duration(got.downloaded)
-		}
-		add(fmt.Sprintf("%s, %s", size, s.name), harness.Duration(got.firstResult).AtMost(3), harness.Percent.Of(got.remote), downloaded,
-			harness.Bytes.Of(float64(got.disk)), harness.Count.Of(got.lateThroughput()))
-		lines.Series = append(lines.Series, chart.LineSeries{Name: s.name, X: got.seconds, Y: got.rows})
+		measured(row, got)
 	}
-	r.Notef("%d MiB of memory for state. All sampled results are exact.", o.memory)
-	if o.chart == "" {
-		return nil
-	}
-	return os.WriteFile(o.chart, lines.SVG(), 0o644)
+	return nil
 }
 
-// lateThroughput is the mean of the last samples.
-func (o *outcome) lateThroughput() (mean float64) {
-	const samples = 10
-	late := o.rows[max(len(o.rows)-samples, 0):]
-	for _, rows := range late {
-		mean += rows / float64(len(late))
+func (b *bench) newEngine() (engine, error) {
+	if b.name != "weir" {
+		return newFlink(b, b.name)
 	}
-	return mean
+	api, err := client.New(client.Config{Addresses: []string{portblock.Address(b.Port)}})
+	if err != nil {
+		return nil, err
+	}
+	b.closers = append(b.closers, func() { api.Close() })
+	return weir{b, api}, nil
+}
+
+func (b *bench) report(r *harness.Report, row string, got outcome) {
+	add := func(column string, v harness.Value) { r.Add("remote-state", row, column, v) }
+	first := harness.Duration(got.firstResult)
+	if b.name == "weir" {
+		first = first.AtMost(3)
+	}
+	if add("kill to first result", first); got.remote >= 0 {
+		add("remote at that time", harness.Percent.Of(got.remote))
+	}
+	if got.downloaded > 0 {
+		add("kill to all downloaded", harness.Duration(got.downloaded))
+	}
+	add("most on the disk", harness.Bytes.Of(float64(got.disk)))
+	add("rows a second", harness.Count.Of(got.perSecond))
+	add("rows per CPU-second", harness.Count.Of(got.perCPU))
+	add("checkpoint", harness.Duration(got.checkpoint))
+	add("requests", harness.Count.Of(float64(got.traffic.Reads.Load()+got.traffic.Writes.Load())))
+	add("downloaded", harness.Bytes.Of(float64(got.traffic.Received.Load())))
+	add("uploaded", harness.Bytes.Of(float64(got.traffic.Sent.Load())))
 }

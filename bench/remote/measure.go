@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,18 +13,16 @@ import (
 	"github.com/weirstream/weir/bench/internal/harness"
 	"github.com/weirstream/weir/filesystem/s3/s3test"
 	"github.com/weirstream/weir/internal/launch"
-	"github.com/weirstream/weir/internal/portblock"
-	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
+	"github.com/weirstream/weir/internal/traffic"
 )
 
 const (
 	// pollEvery is how often the job is asked, and resolution how often a worker's output is read.
 	pollEvery, resolution = 500 * time.Millisecond, 10 * time.Millisecond
 	// checkpointEvery is the interval of checkpoints after a recovery. The load has none: compactions would rewrite all between two.
-	checkpointEvery = 10 * time.Second
+	checkpointEvery = 5 * time.Second
 	// before is for how long the throughput is sampled before a kill.
-	before = 10 * time.Second
+	before = 3 * time.Second
 )
 
 // scene is one recovery.
@@ -36,9 +35,13 @@ type scene struct {
 // outcome holds the measurements of a scene.
 type outcome struct {
 	firstResult time.Duration
-	remote      float64       // the share of the state that had no local copy after the first result
-	downloaded  time.Duration // from the kill; 0 if some state stays remote
-	disk        int64         // the most bytes that were seen in the worker's directory
+	remote      float64           // the share of the state that had no local copy after the first result
+	downloaded  time.Duration     // from the kill; 0 if some state stays remote
+	disk        int64             // the most bytes that were seen in the worker's directory
+	checkpoint  time.Duration     // the median
+	traffic     *traffic.Counters // of the new worker
+	// perSecond and perCPU are the rows for each second, and for each CPU-second of the worker, in the second half.
+	perSecond, perCPU float64
 	// seconds and rows are the throughput, in rows a second, by the time since the kill.
 	seconds, rows []float64
 }
@@ -48,8 +51,10 @@ type bench struct {
 	options
 	*harness.Cluster
 	endpoint string
-	keys     int64
-	api      *client.Client
+	name     string // of the engine
+	engine   engine
+	input    input
+	closers  []func()
 	job      string
 	workers  int
 	active   *worker
@@ -61,94 +66,108 @@ type worker struct {
 	dir string
 }
 
-// node starts a node. The first one leads, and has the first port for HTTP and the second for gossip.
-func (b *bench) node(name, endpoint string, port int, settings ...string) (*launch.Process, error) {
-	args := harness.NodeArgs(b.binary, filepath.Join(b.Dir, name), port, append(settings,
-		"execution.checkpointing.dir=s3://"+s3test.Bucket+"/checkpoints", "s3.endpoint="+endpoint, "s3.path.style.access=true",
-		"execution.checkpointing.interval=0", "execution.checkpointing.timeout=30min", "state.backend.type=forst",
-		fmt.Sprintf("taskmanager.memory.managed.size=%dmb", b.memory),
-	)...)
-	account := []string{"AWS_ACCESS_KEY_ID=" + s3test.Key, "AWS_SECRET_ACCESS_KEY=" + s3test.Secret}
-	return b.Start(name, launch.Command{Args: args, Env: account})
+// engine is Weir, or Flink with one backend.
+type engine interface {
+	startMaster() error
+	// startWorker starts a process with one slot. It keeps its files in the directory of its name.
+	startWorker(name, endpoint string, diskLimit int64) (*launch.Process, error)
+	submit(ctx context.Context) (job string, err error)
+	// checkpoint takes a checkpoint, and waits for it.
+	checkpoint(ctx context.Context) error
+	// state is the bytes of the job's files with and without a local copy, or zeros if the engine does not tell.
+	state(ctx context.Context) (local, remote int64, err error)
 }
+
+// account is the environment of all processes. It keeps clients from looking elsewhere for credentials or a region.
+var account = []string{
+	"AWS_ACCESS_KEY_ID=" + s3test.Key, "AWS_SECRET_ACCESS_KEY=" + s3test.Secret, "AWS_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true",
+}
+
+func (b *bench) rest() harness.REST { return harness.REST(b.Port) }
 
 // addWorker starts a worker with an empty disk, and waits until it has joined.
 func (b *bench) addWorker(ctx context.Context, endpoint string, diskLimit int64) (*worker, error) {
 	b.workers++
 	name := fmt.Sprint("worker", b.workers)
-	p, err := b.node(name, endpoint, 0, "weir.node.roles=taskmanager", "weir.join="+portblock.Address(b.Port+1),
-		"taskmanager.numberOfTaskSlots=1", fmt.Sprintf("state.backend.forst.cache.size-based-limit=%db", diskLimit))
+	p, err := b.engine.startWorker(name, endpoint, diskLimit)
 	if err != nil {
 		return nil, err
 	}
-	out, err := follow(filepath.Join(b.Dir, name+".log"), b.keys)
+	out, err := follow(p.Log, b.input, b.name != "forst")
 	if err != nil {
 		return nil, err
 	}
-	want := min(b.workers, 2)
 	return &worker{p, out, filepath.Join(b.Dir, name)}, b.Until(ctx, name, func() (bool, error) {
-		all, err := b.api.TaskManagers(ctx)
-		return len(all) == want, err
+		slots, err := b.rest().Slots(ctx)
+		return slots == min(b.workers, 2), err
 	})
 }
 
 // load starts the job, and returns when all keys have their values.
 func (b *bench) load(ctx context.Context) (err error) {
-	if _, err = b.node("master", b.endpoint, b.Port, fmt.Sprint("weir.gossip.port=", b.Port+1), "weir.node.roles=jobmanager"); err != nil {
+	if err = b.engine.startMaster(); err != nil {
 		return err
 	}
 	if b.active, err = b.addWorker(ctx, b.endpoint, 0); err != nil {
 		return err
 	}
-	b.job, err = b.api.Submit(ctx, web.Submission{
-		Program: "sql", Params: map[string]string{"name": "remote", "script": script(b.keys)}, Parallelism: 1, Detached: true,
-		Settings: map[string]string{"restart-strategy.type": "fixed-delay", "restart-strategy.fixed-delay.delay": "0 s",
-			"restart-strategy.fixed-delay.attempts": fmt.Sprint(len(b.scenes))},
-	})
-	if err != nil {
+	if b.job, err = b.engine.submit(ctx); err != nil {
 		return err
 	}
-	return harness.Poll(ctx, 10*pollEvery, "the first round", func() (bool, error) {
-		s, err := b.state(ctx)
-		fmt.Fprintf(os.Stderr, "loading: %s of %s\n", harness.Bytes.Of(float64(s.Disk+s.Memory)), harness.Bytes.Of(float64(b.keys*valueBytes)))
-		return b.active.last > 0, errors.Join(err, b.active.read())
+	return b.awaitResult(ctx)
+}
+
+// awaitResult waits for the first result of the active worker.
+func (b *bench) awaitResult(ctx context.Context) error {
+	asked := time.Now()
+	return harness.Poll(ctx, resolution, "the first result", func() (bool, error) {
+		if err := b.active.read(); err != nil || b.active.last > 0 {
+			return true, err
+		}
+		if how, ended := b.active.Ended(); ended {
+			return false, fmt.Errorf("the worker has ended: %s", how)
+		}
+		if time.Since(asked) < 10*pollEvery {
+			return false, nil
+		}
+		_, status, err := b.rest().Job(ctx)
+		if asked = time.Now(); status == "FAILED" {
+			err = errors.New("the job has failed")
+		}
+		return false, err
 	})
 }
 
-// state sums up the states of the job. It fails if the job has ended.
-func (b *bench) state(ctx context.Context) (sum web.KeyedState, err error) {
-	j, err := b.api.Job(ctx, b.job)
-	if err == nil && j.Ended != 0 {
-		err = fmt.Errorf("the job is %s: %s", j.State, j.Reason)
+// cpuSeconds is the CPU time of the worker so far. It needs Linux.
+func (w *worker) cpuSeconds() (float64, error) {
+	const userField, ticksPerSecond = 11, 100 // the fields are counted after the command's name
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", w.PID))
+	if err != nil {
+		return 0, err
 	}
-	for _, v := range j.Vertices {
-		for _, t := range v.Subtasks {
-			for _, s := range t.KeyedStates {
-				sum.Memory, sum.Disk, sum.Remote = sum.Memory+s.Memory, sum.Disk+s.Disk, sum.Remote+s.Remote
-			}
-		}
-	}
-	return sum, err
+	var user, system float64
+	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
+	_, err = fmt.Sscan(string(bytes.Join(fields[userField:], []byte(" "))), &user, &system)
+	return (user + system) / ticksPerSecond, err
 }
 
 // recoverIn kills the active worker, and follows the job on a new one.
 func (b *bench) recoverIn(ctx context.Context, s scene) (o outcome, err error) {
-	endpoint, limit := b.endpoint, int64(0)
-	if s.delay > 0 {
-		proxy, err := delayed(endpoint, s.delay)
-		if err != nil {
-			return o, err
-		}
-		endpoint, b.closers = proxy.URL, append(b.closers, proxy.Close)
-	}
-	if s.diskShare > 0 {
-		limit = b.keys * valueBytes / s.diskShare
-	}
-	old := b.active
-	if b.active, err = b.addWorker(ctx, endpoint, limit); err != nil {
+	o.traffic = new(traffic.Counters)
+	proxy, err := delayed(b.endpoint, s.delay, o.traffic)
+	if err != nil {
 		return o, err
 	}
-	if err := b.api.Checkpoint(ctx, b.job); err != nil {
+	b.closers = append(b.closers, proxy.Close)
+	var limit int64
+	if s.diskShare > 0 {
+		limit = b.input.keys * valueBytes / s.diskShare
+	}
+	old := b.active
+	if b.active, err = b.addWorker(ctx, proxy.URL, limit); err != nil {
+		return o, err
+	}
+	if err := b.engine.checkpoint(ctx); err != nil {
 		return o, err
 	}
 	if err := o.sample(ctx, old, time.Now().Add(before), 0, nil); err != nil {
@@ -158,42 +177,48 @@ func (b *bench) recoverIn(ctx context.Context, s scene) (o outcome, err error) {
 	if err := b.Kill(old.Process); err != nil {
 		return o, err
 	}
-	err = harness.Poll(ctx, resolution, "the first result", func() (bool, error) {
-		if err := b.active.read(); err != nil || b.active.last > 0 {
-			return true, err
-		}
-		if how, ended := b.active.Ended(); ended {
-			return false, fmt.Errorf("the worker has ended: %s", how)
-		}
-		return false, nil
-	})
+	err = b.awaitResult(ctx)
 	if o.firstResult = time.Since(killed); err != nil {
 		return o, err
 	}
-	if err := errors.Join(old.read(), old.file.Close()); err != nil || b.active.first > old.last+sampleEvery {
+	if err := errors.Join(old.read(), old.file.Close()); err != nil || old.ordered && b.active.first > old.last+sampleEvery {
 		return o, errors.Join(err, fmt.Errorf("the results resume with row %d, and had ended with row %d", b.active.first, old.last))
 	}
 	o.seconds, o.rows, o.remote = append(o.seconds, 0.1, o.firstResult.Seconds()), append(o.rows, 0, 0), -1
-	checkpoints := make(chan error, 1)
+	var took []time.Duration
+	checkpoints, until := make(chan error, 1), o.firstResult+b.after
 	go func() { // ends with the scene
 		checkpoints <- harness.Poll(ctx, checkpointEvery, "a checkpoint", func() (bool, error) {
-			if time.Since(killed) >= b.after {
+			began := time.Now()
+			if time.Since(killed) >= until {
 				return true, nil
 			}
-			return false, b.api.Checkpoint(ctx, b.job)
+			err := b.engine.checkpoint(ctx)
+			took = append(took, time.Since(began))
+			return false, err
 		})
 	}()
-	err = o.sample(ctx, b.active, killed, b.after, func() error { return b.look(ctx, &o, killed) })
-	return o, errors.Join(err, <-checkpoints, os.RemoveAll(old.dir))
+	look := func() error { return b.look(ctx, &o, killed) }
+	warmErr := o.sample(ctx, b.active, killed, until-b.after/2, look)
+	rows, began := b.active.rows, time.Now()
+	from, fromErr := b.active.cpuSeconds()
+	err = o.sample(ctx, b.active, killed, until, look)
+	to, toErr := b.active.cpuSeconds()
+	o.perSecond, o.perCPU = float64(b.active.rows-rows)/time.Since(began).Seconds(), float64(b.active.rows-rows)/(to-from)
+	if err := errors.Join(warmErr, fromErr, err, toErr, <-checkpoints); err != nil {
+		return o, err
+	}
+	o.checkpoint = harness.Median(took)
+	return o, os.RemoveAll(old.dir)
 }
 
 // look notes where the state is.
 func (b *bench) look(ctx context.Context, o *outcome, killed time.Time) error {
-	s, err := b.state(ctx)
-	if o.remote < 0 && s.Disk+s.Remote > 0 {
-		o.remote = float64(s.Remote) / float64(s.Disk+s.Remote)
+	local, remote, err := b.engine.state(ctx)
+	if o.remote < 0 && local+remote > 0 {
+		o.remote = float64(remote) / float64(local+remote)
 	}
-	if o.downloaded == 0 && s.Disk > 0 && s.Remote == 0 {
+	if o.downloaded == 0 && local > 0 && remote == 0 {
 		o.downloaded = time.Since(killed)
 	}
 	var size int64
@@ -214,12 +239,12 @@ func (o *outcome) sample(ctx context.Context, w *worker, kill time.Time, until t
 	if err := w.read(); err != nil {
 		return err
 	}
-	at, row := time.Now(), w.last
+	at, row := time.Now(), w.rows
 	return harness.Poll(ctx, time.Second, "the job", func() (bool, error) {
 		err := w.read()
 		if now := time.Now(); now.Sub(at) > pollEvery {
-			o.seconds, o.rows = append(o.seconds, now.Sub(kill).Seconds()), append(o.rows, float64(w.last-row)/now.Sub(at).Seconds())
-			at, row = now, w.last
+			o.seconds, o.rows = append(o.seconds, now.Sub(kill).Seconds()), append(o.rows, float64(w.rows-row)/now.Sub(at).Seconds())
+			at, row = now, w.rows
 		}
 		if look != nil {
 			err = errors.Join(err, look())
