@@ -50,6 +50,7 @@ func Kinds() []*Kind {
 		{"actor-panic", "an actor of any level of the tree panics", 4, needNothing, actorFault("panic")},
 		{"actor-kill", "an actor of any level is stopped", 3, needNothing, actorFault("stop")},
 		{"actor-hang", "an actor of any level does nothing for some seconds", 3, needNothing, actorFault("hang")},
+		{"second-crash", "a subtask panics, and another one during the restore", 1, needNothing, secondCrash},
 		{"kill-taskmanager", "kill -9 of a node that does not lead", 3, needNothing, killNode(false)},
 		{"kill-leader", "kill -9 of the leader", 3, needNothing, killNode(true)},
 		{"kill-two", "kill -9 of two nodes at once", 1, needNothing, killTwo},
