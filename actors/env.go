@@ -35,8 +35,10 @@ type Env struct {
 	// Store keeps the checkpoints.
 	Store checkpoint.Store
 	// Cold makes a place on disk for the state of one subtask that memory has no room for; nil keeps all state in memory.
-	// backend is JobSpec.Backend. For the heap it returns nil.
+	// backend is JobSpec.Backend or MovedBackend. For the heap it returns nil.
 	Cold func(backend string) (*state.Cold, error)
+	// MayMove says that this process has no state backend of its own, and can run jobs that have moved to disk.
+	MayMove bool
 	// Scratch is the memory budget and spill directory of batch operators; nil has no limit.
 	Scratch *scratch.Pool
 	// Fetch is operators.Context.Fetch.

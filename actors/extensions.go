@@ -28,7 +28,7 @@ import (
 type extension string
 
 // extensions are those that this binary understands.
-var extensions = []extension{standbyExtension, unalignedCheckpoints}
+var extensions = []extension{standbyExtension, unalignedCheckpoints, moveExtension, suspectsExtension}
 
 // extensionWire lists the messages of all extensions. Their numbers follow those of releasedWire, so only append.
 var extensionWire = []wireKind{
@@ -36,6 +36,7 @@ var extensionWire = []wireKind{
 	wireOf[overtake](), wireOf[acknowledgeUnaligned](),
 	wireOf[adoptSlot](), wireOf[slotAdopted](), wireOf[readerAdopted](),
 	wireOf[eventSegment](),
+	wireOf[suspectRuns](),
 }
 
 const (

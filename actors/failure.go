@@ -55,9 +55,14 @@ func failureOf(r any) *Failure {
 // site is scheduler.SlotFailed.Site. Panics are known by their line, because their texts may differ from attempt to attempt.
 func (f *Failure) site() string {
 	onDisk := errors.As(f.Cause, new(*state.DiskError))
+	var suspect *state.SuspectError
 	switch {
+	case errors.As(f.Cause, &suspect):
+		return suspectSite + suspect.Run
 	case onDisk && errors.As(f.Cause, new(*fs.PathError)):
 		return scheduler.DiskSite
+	case errors.As(f.Cause, new(*heapError)):
+		return heapSite
 	case transient(f.Cause):
 		return ""
 	case f.Stack != "":

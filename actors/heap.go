@@ -13,19 +13,27 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// Heap accounts the memory that the subtasks of a process hold to their jobs, and fails a job that holds too much. The
-// zero value is ready, and any goroutine may use it.
+// Heap accounts the memory that the subtasks of a process hold to their jobs, and moves or fails a job that holds too
+// much. The zero value is ready, and any goroutine may use it.
 type Heap struct {
 	mu       sync.Mutex // guards the maps
 	subtasks map[*subtask]*heapAccount
-	refused  map[flow.JobID]error
+	refused  map[flow.JobID]refusal
+}
+
+// refusal is why a job may not run in this process.
+type refusal struct {
+	cause  error
+	onDisk bool // it also holds for subtasks with a disk backend
 }
 
 type heapAccount struct {
 	send      func(f func()) // runs f on the subtask's goroutine
 	asked     atomic.Bool    // a measurement is in the mailbox
 	onDisk    bool
-	restoring atomic.Int64 // bytes read by a restore that is under way
+	movable   bool
+	move      atomic.Pointer[string] // the reason of a request to move that is still to be sent
+	restoring atomic.Int64           // bytes read by a restore that is under way
 }
 
 // JobHeap is the memory that the subtasks of one job hold in this process, as last measured.
@@ -38,6 +46,8 @@ type JobHeap struct {
 	OperatorBytes int64
 	// OnDisk reports whether the job has a disk-backed state backend.
 	OnDisk bool
+	// Movable reports that neither the job nor this process has chosen a backend. Its master has the last word.
+	Movable bool
 	// Restoring is how many bytes of a checkpoint were read by subtasks that are still loading it, and cannot measure.
 	// Restorer is the name of the vertex that has read the most.
 	Restoring int64
@@ -70,6 +80,7 @@ func (h *Heap) Jobs() []JobHeap {
 	for s, a := range h.subtasks {
 		j, v := jobs[s.jobID], s.graph.Vertices[s.id.Vertex]
 		j.Job, j.Name, j.OnDisk = s.jobID, cmp.Or(s.deploy.Code.Name, s.deploy.Code.Job), j.OnDisk || a.onDisk
+		j.Movable = a.movable
 		read := a.restoring.Load()
 		if j.Restoring += read; read > mostRead[j.Job] {
 			mostRead[j.Job], j.Restorer = read, v.Name
@@ -86,18 +97,38 @@ func (h *Heap) Jobs() []JobHeap {
 	return slices.SortedFunc(maps.Values(jobs), func(a, b JobHeap) int { return cmp.Compare(a.Job, b.Job) })
 }
 
-// Fail fails a job permanently: its subtasks in this process now, and any that are deployed here until Forgive.
-func (h *Heap) Fail(job flow.JobID, cause error) {
-	err := connectors.Permanent(cause)
+// Move asks the master of a job to move its state to disk. There is no answer.
+func (h *Heap) Move(job flow.JobID, reason string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for s, a := range h.subtasks {
+		if s.jobID == job && a.movable && a.move.Swap(&reason) == nil {
+			a.send(func() { a.sendMove(s) })
+		}
+	}
+}
+
+// sendMove runs on the goroutine of s.
+func (a *heapAccount) sendMove(s *subtask) {
+	if reason := a.move.Swap(nil); reason != nil {
+		s.env.send(s.job, requestSplits{Request: moveRequest, UID: movePrefix + *reason})
+	}
+}
+
+func (s *subtask) movable() bool { return s.env.MayMove && s.deploy.Backend == "" && !s.graph.Batch }
+
+// Fail fails a job: its subtasks in this process now, and any that are deployed here until Forgive. onDisk is
+// JobHeap.OnDisk. The failure is permanent, unless the job is on the heap and can restart on disk.
+func (h *Heap) Fail(job flow.JobID, onDisk bool, cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.refused == nil {
-		h.refused = map[flow.JobID]error{}
+		h.refused = map[flow.JobID]refusal{}
 	}
-	h.refused[job] = err
+	h.refused[job] = refusal{connectors.Permanent(cause), onDisk}
 	for s, a := range h.subtasks {
 		if s.jobID == job {
-			a.send(func() { s.Fail(err) })
+			a.send(s.checkHeap)
 		}
 	}
 }
@@ -109,16 +140,24 @@ func (h *Heap) Forgive(job flow.JobID) {
 	delete(h.refused, job)
 }
 
-func (h *Heap) refusal(job flow.JobID) error {
+func (s *subtask) refusal() error {
+	h := &s.env.Heap
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.refused[job]
+	r, refused := h.refused[s.jobID]
+	switch {
+	case !refused || s.cold != nil && !r.onDisk:
+		return nil
+	case s.movable():
+		return &heapError{r.cause}
+	}
+	return r.cause
 }
 
 // accountHeap adds a subtask that is about to restore to the accounts of its process.
 func (s *subtask) accountHeap(restore *state.Restore) *heapAccount {
 	h := &s.env.Heap
-	a := &heapAccount{onDisk: s.cold != nil, send: func(f func()) {
+	a := &heapAccount{onDisk: s.cold != nil, movable: s.movable(), send: func(f func()) {
 		s.env.System.Root.Send(s.self, async{s.life.unless(func() {
 			if s.runner != nil {
 				f()
@@ -135,7 +174,8 @@ func (s *subtask) accountHeap(restore *state.Restore) *heapAccount {
 	if s.cold == nil {
 		restore.BeforeRead(func(bytes int) error {
 			a.restoring.Add(int64(bytes))
-			return h.refusal(s.jobID)
+			a.sendMove(s)
+			return s.refusal()
 		})
 	}
 	return a
@@ -152,7 +192,7 @@ func (a *heapAccount) restored(r *operators.TaskRunner) {
 
 // checkHeap fails the subtask if its job is refused.
 func (s *subtask) checkHeap() {
-	if err := s.env.Heap.refusal(s.jobID); err != nil {
+	if err := s.refusal(); err != nil {
 		s.Fail(err)
 	}
 }

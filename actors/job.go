@@ -53,6 +53,8 @@ type job struct {
 	running     map[scheduler.RegionID]bool // those that do, and no others
 	assigned    map[flow.CheckpointID]*checkpoint.Assignment
 	rescaling   *rescale     // nil for none
+	moves       int          // how many moves to disk it has begun
+	suspects    []string     // see suspectRuns
 	positions   uint64       // readSoFar of the last completed checkpoint
 	lastFailure slotFailed   // that was the slot's own
 	settleFor   flow.Attempt // RegionFailed.Next that waits for the coordinator
@@ -235,6 +237,10 @@ func (j *job) slotFailed(m slotFailed) {
 	if !m.Asked {
 		j.env.Log.Warn("a subtask has failed", "job", j.id, "actor", m.Subtask, "attempt", int64(m.Attempt), "cause", m.Cause, "stack", m.Stack)
 		j.lastFailure = m
+	}
+	if j.noteSuspect(m.Site); m.Site == heapSite && j.mayMove() {
+		m.Permanent = false
+		defer j.moveToDisk("a node has run out of memory")
 	}
 	j.post(scheduler.SlotFailed{Slot: m.Slot, Attempt: m.Attempt, Cause: m.Cause, Permanent: m.Permanent, Site: m.Site, Unreadable: m.Unreadable})
 }

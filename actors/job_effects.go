@@ -27,6 +27,7 @@ func (j *job) do(fx scheduler.Effect) {
 		send(taskManagerAt(e.Place), releaseSlot{Term: j.term, Job: j.id, Master: j.ref, Slot: e.Slot, Place: e.Place})
 	case scheduler.Deploy:
 		if !j.withholds(e) && j.mayDeploy(e) {
+			j.sendSuspects(e)
 			send(j.slotAt(e.Place, e.Slot), j.deployment(e))
 		}
 	case scheduler.Start:
@@ -118,7 +119,7 @@ func (j *job) deployment(e scheduler.Deploy) deploy {
 	for _, p := range d.Peers {
 		d.Slots = append(d.Slots, j.slotAt(p.Place, p.Slot))
 	}
-	d.AllowNonRestored, d.Backend = j.spec.AllowNonRestored, j.spec.Backend
+	d.AllowNonRestored, d.Backend = j.spec.AllowNonRestored, j.backendFor(j.slotSupports(e.Slot, e.Place, moveExtension))
 	if e.Deployment.Checkpoint == 0 {
 		return d
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/scheduler"
 )
 
-// A rescale, or the move away from a TaskManager that leaves, goes through these stages:
+// A rescale, the move away from a TaskManager that leaves, and the move to disk (job_move.go) go through these stages:
 //
 //  1. reserving: the JobManager sets aside the slots that the job lacks.
 //  2. checkpointing: the job takes a checkpoint, and no further one.
@@ -50,6 +50,7 @@ type rescale struct {
 	graph   *jobgraph.JobGraph
 	code    Code
 	leaving scheduler.TaskManagerID // "" unless the job only moves
+	toDisk  string                  // why the state moves to disk; "" if it does not
 	stage   rescaleStage
 	since   flow.Time // when the stage began
 	took    []string  // how long the finished stages took, for people
@@ -208,7 +209,10 @@ func (j *job) checkpointed(r *rescale, a checkpoint.Answer) {
 	}
 	r.paused = true
 	j.post(suspend{"the job is being rescaled"})
-	j.enter(r, loading)
+	if j.enter(r, loading); r.toDisk != "" { // there is no memory for standbys
+		j.recordWhenLoaded(r)
+		return
+	}
 	if err := j.planPrepares(r, a.ID); err != nil {
 		j.abandon(r, err.Error())
 		return
@@ -280,7 +284,7 @@ func (j *job) planPrepares(r *rescale, id flow.CheckpointID) error {
 	for _, s := range scheduler.NewPlan(r.graph).Slots {
 		d := deploy{
 			Master: j.ref, Code: r.code, Run: j.spec.Run, Dir: j.dir, CheckpointInterval: j.spec.Checkpointing.Interval,
-			AllowNonRestored: j.spec.AllowNonRestored, Backend: j.spec.Backend,
+			AllowNonRestored: j.spec.AllowNonRestored, Backend: j.backendFor(j.supports(moveExtension)),
 		}
 		d.Region, d.Attempt, d.Checkpoint = s.Region, j.machine.Attempt()+1+flow.Attempt(s.Region), id
 		p := prepareSlot{Term: j.term, Job: j.id, Request: r.request, Slot: s.ID, Place: places[s.Share]}
@@ -342,17 +346,16 @@ func (j *job) record(r *rescale) {
 	}
 	j.enter(r, recording)
 	var err error
-	j.env.async(j.self, j.life, func() {
-		if j.env.Journal != nil && r.leaving == "" {
-			err = j.env.Journal.Rescale(j.term, j.id, r.code)
-		}
-	}, func() {
+	j.env.async(j.self, j.life, func() { err = j.journalRescale(r) }, func() {
 		if err != nil {
 			j.abandon(r, err.Error())
 			return
 		}
 		j.env.Jobs.updateIn(j.term, j.id, func(record *jobRecord) {
 			record.spec.Graph, record.spec.Code, record.spec.Assigned = r.graph, r.code, nil // Assigned was made for the old graph
+			if r.toDisk != "" {
+				record.spec.movedToDisk()
+			}
 		})
 		answer := Answer{Request: r.request, Checkpoint: j.restored}
 		if !j.machine.CanYield() { // it was cancelled or has ended meanwhile
@@ -371,6 +374,9 @@ func (j *job) record(r *rescale) {
 func (r *rescale) purpose() string {
 	if r.leaving != "" {
 		return fmt.Sprintf("TaskManager %s is leaving: what ran there moves", r.leaving)
+	}
+	if r.toDisk != "" {
+		return fmt.Sprintf("memory is short, so the state moves from the heap to the backend pebble (%s)", r.toDisk)
 	}
 	return "rescaling"
 }
@@ -437,6 +443,10 @@ func (j *job) abandon(r *rescale, why string) {
 		j.post(scheduler.TaskManagerLeaving{TaskManager: r.leaving})
 		return
 	}
+	if r.toDisk != "" {
+		j.tell(Event{Kind: JobRescaled, Text: "the move of the state to disk is called off: " + why, Cause: why})
+		return
+	}
 	why = "the rescale is called off, and the job keeps its parallelism: " + why
 	j.tell(Event{Kind: JobRescaled, Text: why, Cause: why})
 	j.env.Jobs.answer(j.id, Answer{Request: r.request, Err: why})
@@ -471,6 +481,8 @@ func (j *job) watchRescale(ev scheduler.Event) {
 	switch s := j.machine.State(); {
 	case r.stage == stopping && s >= scheduler.Cancelling:
 		j.abandon(r, fmt.Sprintf("the job is %v", s))
+	case r.toDisk != "" && r.stage < recording && s == scheduler.Restarting: // on the heap it would run out of memory again
+		j.record(r)
 	case isLost:
 		j.abandonEarly(fmt.Sprintf("TaskManager %s is lost", lost.TaskManager))
 	case s != scheduler.Running && s != scheduler.Draining:

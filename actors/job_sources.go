@@ -276,6 +276,10 @@ func (j *job) requestSplits(m requestSplits) {
 	if j.machine == nil { // readers repeat their requests
 		return
 	}
+	if m.Request == moveRequest {
+		j.moveToDisk(m.UID)
+		return
+	}
 	if m.Request == alignRequest {
 		j.align(m)
 		return

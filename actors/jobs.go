@@ -65,6 +65,7 @@ type JobSpec struct {
 	AllowNonRestored bool
 	// Backend is the job's own state.backend.type; "" leaves it to each node.
 	Backend string
+	Auto    AutoBackend
 	// SlotTimeout is how long the job waits for slots, CancelTimeout how long a slot may take to stop; see scheduler.Config.
 	SlotTimeout, CancelTimeout flow.Time
 	OnDamage                   scheduler.DamagePolicy

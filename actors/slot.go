@@ -33,6 +33,7 @@ type slot struct {
 	runs        *atomic.Int64 // heldActor.runs
 
 	progress slotProgress
+	suspects []string // of suspectRuns
 	deployed *deploy
 	graph    *jobgraph.JobGraph
 	subtasks map[flow.SubtaskID]*actor.PID
@@ -56,6 +57,8 @@ func (s *slot) Receive(c actor.Context) {
 		s.failed = true // what its subtasks have to say does not count any more
 	case async:
 		m.done()
+	case suspectRuns:
+		s.suspects = m.Runs
 	case deploy:
 		s.deploy(c, m)
 	case subtaskReady:

@@ -66,8 +66,10 @@ type subtask struct {
 	lease     *writeLease
 	events    *coordinatorLink // nil unless the job has a coordinator
 
-	life  *lifetime // until the incarnation is told to stop
-	files []io.Closer
+	life     *lifetime // until the incarnation is told to stop
+	files    []io.Closer
+	suspects []string // of suspectRuns
+	askedAt  int64    // of the last askForCheckpoint
 	// lineage is what the restored checkpoint consists of, if the next ones may build on it.
 	lineage    []state.SharedFile
 	copies     *checkpoint.SubtaskCopies
@@ -111,7 +113,7 @@ func spawnSubtask(c actor.Context, in *slot, graph *jobgraph.JobGraph, id flow.S
 	env, d := in.env, in.deployed
 	s := &subtask{
 		env: env, id: id, graph: graph, deploy: d, jobID: in.job, job: in.master, slot: c.Self(),
-		life: newLifetime(), pollAt: flow.MinTime, alarmAt: flow.MaxTime,
+		life: newLifetime(), pollAt: flow.MinTime, alarmAt: flow.MaxTime, suspects: in.suspects,
 		stats: env.Stats.subtask(in.job, id, graph.Vertices[id.Vertex]),
 	}
 	s = s.orStandby()
@@ -274,6 +276,7 @@ func (s *subtask) after() {
 		s.flushedAt = now
 		s.paced(s.runner.Flush)
 		s.publish()
+		s.askForCheckpoint(now)
 	}
 }
 

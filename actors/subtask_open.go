@@ -127,7 +127,9 @@ func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 	}
 	if s.cold != nil {
 		spec.Context.Cold = s.cold
-		s.cold.ReadFrom(checkpoint.Remote(s.env.Store, s.life.over))
+		store := checkpoint.Remote(s.env.Store, s.life.over)
+		store.Suspects = s.suspects
+		s.cold.ReadFrom(store)
 		s.cold.Wrote(s.deploy.Checkpoint, s.lineage)
 		if s.cold.LeavesRuns(restore) {
 			spec.Context.Log.Warn("converting state from the backend runs, which earlier releases called pebble, to a Pebble database; " +

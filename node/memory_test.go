@@ -47,7 +47,8 @@ func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
 		t.Skip("fills the memory of a node process a dozen times")
 	}
 	const limit = 160 // MiB
-	n := startNodeProcess(t, []string{"GOMEMLIMIT=" + strconv.Itoa(limit) + "MiB"}, "taskmanager.numberOfTaskSlots=2")
+	n := startNodeProcess(t, []string{"GOMEMLIMIT=" + strconv.Itoa(limit) + "MiB"},
+		"taskmanager.numberOfTaskSlots=2", "state.backend.type=heap")
 	command := func(args ...string) string {
 		t.Helper()
 		code, out, errOut := node(t, nil, append(args, "--data-dir", n.dir)...)

@@ -30,6 +30,7 @@ const (
 	markHoards = "\nweir test: takes too much memory"
 	markFields = "\nweir test: has state with fields"
 	markTyped  = "\nweir test: has state of a chosen type"
+	markGrows  = "\nweir test: has state that outgrows the heap"
 	markLength = 100 // bytes, more than any of them
 )
 
@@ -50,6 +51,8 @@ func serveTestProgram() int {
 		return 0
 	case bytes.HasSuffix(end, []byte(markHoards)):
 		jobs = []Job{hoardingJob()}
+	case bytes.HasSuffix(end, []byte(markGrows)):
+		jobs = []Job{growingJob()}
 	case bytes.HasSuffix(end, []byte(markTyped)):
 		jobs = []Job{typedJob()}
 	case bytes.HasSuffix(end, []byte(markFields)):

@@ -246,7 +246,8 @@ var CheckpointGroup = []Setting{
 	},
 	{
 		Key: StateBackend, Type: Choice, Default: "heap", Scope: Node | Job, Older: []string{"state.backend"},
-		Doc: "State backend, which holds the state of running jobs. A job can override it.",
+		Doc: "State backend, which holds the state of running jobs. A job can override it. If it is not set, a job starts on the " +
+			"heap and moves to pebble when memory runs short.",
 	},
 	{
 		Key: ManagedMemory, Type: Size, Default: "512 mb", Scope: Node, Older: []string{"taskmanager.memory.size"},

@@ -34,7 +34,8 @@ const (
 type Accounts interface {
 	Measure()
 	Jobs() []actors.JobHeap
-	Fail(job flow.JobID, cause error)
+	Move(job flow.JobID, reason string)
+	Fail(job flow.JobID, onDisk bool, cause error)
 	Forgive(job flow.JobID)
 }
 
@@ -63,9 +64,10 @@ type Guard struct {
 	failed   map[flow.JobID]*failure
 	settling int // the step until which the memory of a failed job is waited for
 	suspect  suspect
+	moving   move
 }
 
-type failure struct{ ran bool }
+type failure struct{ ran, onDisk bool }
 
 // New makes a Guard. If the process has died repeatedly while one job held most of its memory, New refuses that job.
 func New(cfg Config) *Guard {
@@ -74,14 +76,20 @@ func New(cfg Config) *Guard {
 	return g
 }
 
-// Step looks at the heap once.
-func (g *Guard) Step() {
+// measure begins a step, and returns the live heap.
+func (g *Guard) measure() int64 {
 	g.step++
 	live := g.cfg.Live()
 	if since := g.step - g.measured; since >= measureCalm || since >= measureTight && g.above(live, g.cfg.Warn/2) {
 		g.measured = g.step
 		g.cfg.Accounts.Measure()
 	}
+	return live
+}
+
+// Step looks at the heap once.
+func (g *Guard) Step() {
+	live := g.measure()
 	if len(g.failed) > 0 && g.releasing() {
 		return
 	}
@@ -99,11 +107,13 @@ func (g *Guard) Step() {
 	switch {
 	case found && g.full(live):
 		g.note(job)
-		g.fail(job.Job, fmt.Errorf("out of memory: %s, the most of any job. %s. %s", holding(job), g.usage(live), cure(job.OnDisk)))
+		g.fail(job.Job, job.OnDisk, fmt.Errorf("out of memory: %s, the most of any job. %s. %s",
+			holding(job), g.usage(live), cure(job.OnDisk)))
 		g.failed[job.Job].ran, g.settling = true, g.step+settleSteps
 	case found:
 		g.note(job)
 		g.warn(live, "memory is running short: "+holding(job)+". "+cure(job.OnDisk), "job", string(job.Job))
+		g.askToMove(live)
 	default:
 		g.warn(live, "memory is running short, and the state of jobs does not explain it: look for data that functions or connectors keep")
 	}
@@ -115,18 +125,22 @@ func (g *Guard) above(live int64, fraction float64) bool {
 
 func (g *Guard) full(live int64) bool { return g.cfg.Fail > 0 && g.above(live, g.cfg.Fail) }
 
-func (g *Guard) fail(job flow.JobID, cause error) {
+func (g *Guard) fail(job flow.JobID, onDisk bool, cause error) {
 	g.cfg.Log.Error("failing a job to protect the node", "job", string(job), "error", cause)
-	g.cfg.Accounts.Fail(job, cause)
-	g.failed[job] = &failure{}
+	g.cfg.Accounts.Fail(job, onDisk, cause)
+	g.failed[job] = &failure{onDisk: onDisk}
 }
 
-// releasing reports whether a failed job is still expected to release memory. It forgives the jobs that are gone.
+// releasing reports whether a failed job is still expected to release memory. It forgives the jobs that are gone,
+// or have moved to disk.
 func (g *Guard) releasing() bool {
 	jobs, waiting := g.cfg.Accounts.Jobs(), false
 	for id, f := range g.failed {
-		here := slices.ContainsFunc(jobs, func(j actors.JobHeap) bool { return j.Job == id })
-		if waiting = waiting || here; !here && f.ran && g.step >= g.settling {
+		i := slices.IndexFunc(jobs, func(j actors.JobHeap) bool { return j.Job == id })
+		if i >= 0 && jobs[i].OnDisk && !f.onDisk {
+			i, f.ran = -1, true
+		}
+		if waiting = waiting || i >= 0; i < 0 && f.ran && g.step >= g.settling {
 			delete(g.failed, id)
 			g.cfg.Accounts.Forgive(id)
 			g.cfg.Collect() // an idle node would not collect by itself, and would look full

@@ -20,14 +20,16 @@ type fakeNode struct {
 	live, afterCollection int64
 	jobs                  []actors.JobHeap
 	failed                map[flow.JobID]error
+	moved                 []flow.JobID
 	log                   bytes.Buffer
 	file                  string
 }
 
-func (n *fakeNode) Measure()                         {}
-func (n *fakeNode) Jobs() []actors.JobHeap           { return n.jobs }
-func (n *fakeNode) Fail(job flow.JobID, cause error) { n.failed[job] = cause }
-func (n *fakeNode) Forgive(job flow.JobID)           { delete(n.failed, job) }
+func (n *fakeNode) Measure()                                 {}
+func (n *fakeNode) Jobs() []actors.JobHeap                   { return n.jobs }
+func (n *fakeNode) Fail(job flow.JobID, _ bool, cause error) { n.failed[job] = cause }
+func (n *fakeNode) Move(job flow.JobID, _ string)            { n.moved = append(n.moved, job) }
+func (n *fakeNode) Forgive(job flow.JobID)                   { delete(n.failed, job) }
 
 func (n *fakeNode) start(t *testing.T) *Guard {
 	if n.failed = map[flow.JobID]error{}; n.file == "" {
@@ -114,4 +116,41 @@ func TestANodeThatKeepsDyingRefusesTheJob(t *testing.T) {
 		g.Close()
 		n.expectFailed(t)
 	}
+}
+
+func movable(id flow.JobID, size int64) actors.JobHeap {
+	j := job(id, size)
+	j.Movable = true
+	return j
+}
+
+func TestWhichJobIsAskedToMove(t *testing.T) {
+	for name, c := range map[string]struct {
+		jobs      []actors.JobHeap
+		collected int64
+		want      []flow.JobID
+	}{
+		"the largest":             {[]actors.JobHeap{movable("a", 200), movable("b", 500)}, 0, []flow.JobID{"b"}},
+		"the largest that can":    {[]actors.JobHeap{movable("a", 200), job("b", 500)}, 0, []flow.JobID{"a"}},
+		"no small one":            {[]actors.JobHeap{movable("a", 20), job("b", 700)}, 0, nil},
+		"none because of garbage": {[]actors.JobHeap{movable("a", 500)}, 600 * mib, nil},
+	} {
+		n := &fakeNode{live: 750 * mib, afterCollection: c.collected, jobs: c.jobs}
+		if steps(n.start(t), 2*moveEvery); !slices.Equal(n.moved, slices.Repeat(c.want, 2)) {
+			t.Errorf("%s: asked %v, want %v twice", name, n.moved, c.want)
+		}
+	}
+}
+
+func TestAJobThatRestartsOnDiskIsGuardedAgain(t *testing.T) {
+	n := &fakeNode{live: 950 * mib, jobs: []actors.JobHeap{movable("a", 900)}}
+	g := n.start(t)
+	g.Step()
+	n.expectFailed(t, "a")
+	n.live, n.jobs[0].OnDisk, n.jobs[0].Movable = 400*mib, true, false
+	steps(g, 2*settleSteps)
+	n.expectFailed(t)
+	n.live = 950 * mib
+	g.Step()
+	n.expectFailed(t, "a")
 }

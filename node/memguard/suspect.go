@@ -40,14 +40,14 @@ func (g *Guard) recall() {
 		g.cfg.Log.Warn("the previous process died while memory was short: "+s.Holding, "job", string(s.Job))
 		return
 	}
-	g.fail(s.Job, fmt.Errorf("out of memory: the node died %d times in a row while memory was short and %s. %s",
+	g.fail(s.Job, s.OnDisk, fmt.Errorf("out of memory: the node died %d times in a row while memory was short and %s. %s",
 		s.Deaths, s.Holding, cure(s.OnDisk)))
 }
 
 // note records the suspect. No sync is needed: the file has to outlive the process, not the machine.
 func (g *Guard) note(j actors.JobHeap) {
 	s := &g.suspect
-	if s.Job != j.Job {
+	if s.Job != j.Job || s.OnDisk != j.OnDisk {
 		*s = suspect{Job: j.Job}
 	}
 	if s.recorded {

@@ -67,5 +67,6 @@ func (s *Settings) ForJob(own map[string]string) (*Settings, error) {
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
 	}
+	c.noteUnset()
 	return &c, nil
 }

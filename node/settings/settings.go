@@ -105,6 +105,8 @@ type Settings struct {
 	Scaling Scaling
 
 	StateBackend Backend
+	// Unset is a field, and no method, because worker processes do not get the sources of their settings.
+	Unset Unset
 	// ManagedMemory is in bytes.
 	ManagedMemory int64
 	// ManagedFraction is a fraction of the machine's or container's memory. Unless it is 0, it replaces ManagedMemory.

@@ -183,6 +183,7 @@ func (s *Settings) read(src *Sources, all []given, errs []error) (*Settings, err
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
 	}
+	s.noteUnset()
 	return s, nil
 }
 

@@ -54,6 +54,9 @@ func IgnoredSettings(j sql.Job, local bool) (warnings []string) {
 	for _, reason := range slices.Sorted(maps.Keys(groups)) {
 		warnings = append(warnings, sql.IgnoredText("settings", reason, groups[reason]))
 	}
+	if local && strings.EqualFold(own[backendKey], jobconfig.ForSt) {
+		warnings = append(warnings, "forst keeps all state on the local disk, because this job runs locally and has no checkpoint store")
+	}
 	return warnings
 }
 

@@ -39,6 +39,7 @@ type ColdState struct {
 	mu     sync.Mutex // guards what follows
 	memory int64      // bytes for this process
 	disk   int64      // the same on the disk; 0 is no limit
+	moved  bool       // a job has moved to disk by itself, and the budget is not set: see stateMemory
 	store  *disk.Store
 	aside  int64 // bytes of the store's budget that are set aside for what it does not count
 }
@@ -76,6 +77,7 @@ func openColdState(scope *proc.Scope, env *actors.Env, keys *encryption.Keys) (*
 		c.scratch.Encrypt()
 		c.copies.Encrypt(keys)
 	}
+	env.MayMove = set.Unset.Backend && disk.CheckBackend(disk.Pebble) == nil
 	if env.Scratch, env.Cold = c.scratch, c.subtask; set.LocalRecovery {
 		env.Copies = c.copies
 	}
@@ -116,6 +118,9 @@ func (c *ColdState) copiesSweeper(log *slog.Logger) actors.Service {
 // subtask is actors.Env.Cold.
 func (c *ColdState) subtask(backend string) (_ *state.Cold, err error) {
 	on := cmp.Or(settings.Backend(backend), c.set.StateBackend)
+	if backend == actors.MovedBackend {
+		on = settings.Pebble
+	}
 	if !on.OnDisk() {
 		return nil, nil
 	}
@@ -129,7 +134,28 @@ func (c *ColdState) subtask(backend string) (_ *state.Cold, err error) {
 			c.store.Encrypt()
 		}
 	}
+	if backend == actors.MovedBackend && c.set.Unset.ManagedMemory {
+		c.moved = true
+		c.store.SetMemory(c.stateMemory())
+	}
 	return c.store.SubtaskOn(string(on))
+}
+
+// movedPercent is the default of Flink's taskmanager.memory.managed.fraction.
+const movedPercent = 40
+
+// stateMemory is the budget of the store. The default size would be more than a small process has, and a sliver of what
+// a job had on the heap of a large one. So after a move the budget follows the memory limit. The caller holds mu.
+func (c *ColdState) stateMemory() int64 {
+	if !c.moved {
+		return c.memory
+	}
+	hard, _ := proc.HardMemoryLimit() // the processes of a node share it, as they share managed
+	limit, _ := proc.MemoryLimit()
+	if hard > 0 {
+		limit = min(limit, int64(float64(hard)*float64(c.memory)/float64(c.managed)))
+	}
+	return cmp.Or(limit/100*movedPercent, c.memory)
 }
 
 // HoldSlots gives the process the share of the node's budget that so many slots have. The node's own process has those
@@ -144,18 +170,19 @@ func (c *ColdState) HoldSlots(slots int) {
 	}
 	if c.store != nil {
 		c.store.SetDiskLimit(c.disk)
-		c.store.SetMemory(c.memory)
-		c.setAside(heapgoal.Live())
+		memory := c.stateMemory()
+		c.store.SetMemory(memory)
+		c.setAside(heapgoal.Live(), memory)
 	}
 }
 
 // setAside has the tables leave room for what else is alive on a heap of so many bytes, mostly records on their way. A
 // large budget has that room anyway. The room is bounded, because jobs on the heap may take any amount.
-func (c *ColdState) setAside(live int64) {
+func (c *ColdState) setAside(live, memory int64) {
 	const most = 32 << 20 // bytes
 	budget := c.store.Budget()
 	uncounted := live - (budget.Used() - c.aside)
-	want := min(max(uncounted-c.memory/8, 0), c.memory/3, most)
+	want := min(max(uncounted-memory/8, 0), memory/3, most)
 	step := want - c.aside
 	if step < 0 {
 		step /= 4 // live is as old as the last collection, and the next checkpoint needs the room again
@@ -180,5 +207,6 @@ func (c *ColdState) Memory() (used, budget, managed int64) {
 	if c.store != nil {
 		used = c.store.Budget().Used() - c.aside
 	}
-	return used, c.memory, c.managed
+	budget = c.stateMemory()
+	return used, budget, max(c.managed, budget)
 }

@@ -35,7 +35,7 @@ func TestRoomBesideTheTables(t *testing.T) {
 	defer cold.Close()
 	for _, mib := range []struct{ live, want int64 }{{18, 10}, {1000, 21}, {5, 0}} {
 		for range 20 {
-			c.setAside(mib.live << 20)
+			c.setAside(mib.live<<20, c.memory)
 		}
 		if got := (c.store.Budget().Used() + 1<<19) >> 20; got != mib.want {
 			t.Errorf("%d MiB are set aside for %+v", got, mib)

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/internal/proc"
+	"github.com/weirstream/weir/node/settings"
 )
 
 // Journal is the replicated records as the actors see them: actors.Journal.
@@ -44,6 +45,13 @@ func (j *Journal) Rescale(term flow.Term, job flow.JobID, code actors.Code) erro
 	}
 	return j.meta.change(term, job, func(r *metadata.Job, o *JobOptions) {
 		r.Parallelism, o.Override, o.Scaling = next.Parallelism, next.Override, next.Scaling
+	})
+}
+
+// MoveToDisk implements actors.MoveRecorder.
+func (j *Journal) MoveToDisk(term flow.Term, job flow.JobID) error {
+	return j.meta.change(term, job, func(_ *metadata.Job, o *JobOptions) {
+		o.Backend, o.Auto.Moved, o.Checkpointing.Incremental = settings.Pebble, true, o.Auto.Incremental
 	})
 }
 

@@ -125,6 +125,7 @@ func (l *Loader) newOptions(id flow.JobID, s *Submission, places []string) ([]by
 		SlotTimeout: flow.Duration(l.Set.SlotRequestTimeout), CancelTimeout: flow.Duration(l.Set.CancelTimeout), OnDamage: set.OnDamage,
 		Settings: s.Settings,
 		Places:   places, Backend: backend, Owner: s.Owner, Files: s.Files,
+		Auto: actors.AutoBackend{Enabled: set.Unset.Backend, Incremental: set.Unset.Incremental || set.Checkpointing.Incremental},
 	})
 }
 
@@ -193,7 +194,7 @@ func (l *Loader) SpecOf(j metadata.Job) (actors.JobSpec, error) {
 	return actors.JobSpec{
 		ID: j.ID, Code: code, Graph: graph, Dir: JobDir(j.ID), Run: j.Run, Checkpointing: o.Checkpointing, Restart: o.Restart,
 		AllowNonRestored: o.AllowNonRestored, SlotTimeout: o.SlotTimeout, CancelTimeout: o.CancelTimeout, OnDamage: o.OnDamage,
-		Backend: string(o.Backend), Rand: rand.Float64, Preload: scaling.Preload, Store: l.Set.CheckpointDir,
+		Backend: string(o.Backend), Auto: o.Auto, Rand: rand.Float64, Preload: scaling.Preload, Store: l.Set.CheckpointDir,
 	}, nil
 }
 

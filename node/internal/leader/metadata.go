@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
@@ -136,6 +137,7 @@ type JobOptions struct {
 	Owner            string            `json:",omitempty"` // the user who submitted it
 	Files            []string          `json:",omitempty"` // the digests of the files of its functions
 
+	Auto         actors.AutoBackend    `json:",omitzero"`  // zero for the jobs of earlier releases
 	Scaling      jobgraph.Scaling      `json:",omitzero"`  // the parallelism of single operators
 	Requirements map[string]web.Bounds `json:",omitempty"` // Flink's resource requirements, by UID
 }

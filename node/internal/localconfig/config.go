@@ -23,6 +23,9 @@ func OfNode(key string) bool {
 // base.StateBackend may be any settings.Backend.
 func New(base local.Config, set *settings.Settings, given []string) local.Config {
 	cfg := base
+	if slices.Contains(given, jobconfig.StateBackend) && set.Checkpointing.Incremental && base.CheckpointInterval > 0 { // forst implies it
+		given = append(slices.Clip(given), jobconfig.Incremental)
+	}
 	for _, key := range given {
 		switch {
 		case key == jobconfig.StateBackend:

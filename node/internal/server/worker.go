@@ -1,11 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"os"
 	"runtime"
 	"sync"
@@ -26,6 +28,7 @@ import (
 	"github.com/weirstream/weir/node/internal/observe"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/logging"
+	"github.com/weirstream/weir/node/memguard"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
@@ -70,7 +73,6 @@ func startWorker(in host.WorkerSettings, jobs []registry.Job) (_ *worker, err er
 			scope.Close()
 		}
 	}()
-	go guardMemory(scope.Ctx)
 	useVault(in.Set)
 	files, err := proc.OpenTLS(scope, in.Set.TLS)
 	if err != nil {
@@ -81,6 +83,9 @@ func startWorker(in host.WorkerSettings, jobs []registry.Job) (_ *worker, err er
 		return nil, err
 	}
 	env := &actors.Env{Worker: &in.Worker, Graph: func(c actors.Code) (*jobgraph.JobGraph, error) { return host.Graph(jobs, c) }}
+	go guardMemory(scope.Ctx, memguard.NewMover(memguard.Config{
+		Warn: in.Set.MemoryGuard.Warn, Live: proc.LiveHeap, Collect: runtime.GC, Accounts: &env.Heap,
+	}))
 	none := new(host.Workers)
 	w := &worker{
 		monitor: observe.NewMonitor(scope, env, none),
@@ -117,21 +122,18 @@ func coresFor(held, slots, cores int) int {
 	return min(cores, (cores*max(held, 1)+slots-1)/slots+1)
 }
 
-const (
-	// overdraft is how many times its share of memory a worker process may keep alive. Go's own limit only makes the
-	// collector work harder.
-	overdraft = 2
-	// memoryCheck is the pause between two looks at the heap.
-	memoryCheck = 250 * time.Millisecond
-)
+// overdraft is how many times its share of memory a worker process may keep alive. Go's own limit only makes the
+// collector work harder.
+const overdraft = 2
 
-// guardMemory ends this worker process before it takes the memory of its node and of other jobs. It returns when ctx is
-// done.
-func guardMemory(ctx context.Context) {
+// guardMemory ends this worker process before it takes the memory of its node and of other jobs. Before that, mover asks
+// the job to move to disk. It returns when ctx is done.
+func guardMemory(ctx context.Context, mover *memguard.Mover) {
 	// When the machine runs out of memory, Linux then kills the largest worker and not the node. Other systems have no
 	// such file.
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
-	tick := time.NewTicker(memoryCheck)
+	hard, _ := proc.HardMemoryLimit()
+	tick := time.NewTicker(memguard.Interval)
 	defer tick.Stop()
 	for {
 		select {
@@ -139,6 +141,7 @@ func guardMemory(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
+		mover.Step(min(heapgoal.Limit(), cmp.Or(hard, math.MaxInt64)))
 		if live, share := proc.LiveHeap(), heapgoal.Limit(); live/overdraft > share {
 			fmt.Fprintf(os.Stderr, "fatal error: out of memory: the job's live heap is %s, and its slots on this node have %s: raise "+
 				"the node's GOMEMLIMIT, or set state.backend.type=pebble\n",
