@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/iceberg/internal/metastore"
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/sql/types"
@@ -21,20 +22,34 @@ import (
 // DefaultRetryTimeout is the default of Catalog.RetryTimeout.
 const DefaultRetryTimeout = time.Minute
 
-// Catalog says where tables are registered. With a URI it is a REST catalog. Otherwise it is a Hadoop catalog: a directory that has
-// a folder for each database and table.
+// CatalogType is a kind of metastore.
+type CatalogType string
+
+// The values of Catalog.Type.
+const (
+	Hive CatalogType = "hive" // Hive Metastore
+	JDBC CatalogType = "jdbc" // tables in PostgreSQL or MySQL
+	Glue CatalogType = "glue" // AWS Glue
+)
+
+// Catalog says where tables are registered. Without a Type, it is a REST catalog if it has a URI. Otherwise it is a
+// Hadoop catalog: a directory that has a folder for each database and table.
 type Catalog struct {
-	// URI is the address of a REST catalog, such as "https://catalog:8181".
+	Type CatalogType
+	// URI is such as "https://catalog:8181", "thrift://metastore:9083" or "jdbc:postgresql://host/database".
 	URI string
-	// Warehouse is the path or URL of a Hadoop catalog. For a REST catalog it is optional, and selects one of the server's warehouses.
+	// Name is required for JDBC, where several catalogs share a database.
+	Name string
+	// Warehouse is the path or URL of a Hadoop catalog, or where a metastore's new tables go. For a REST catalog it is
+	// optional, and selects one of the server's warehouses.
 	Warehouse string
 	// Namespace is the namespace that has the databases. It is empty for the top level.
 	Namespace []string
 	// Properties are those of Iceberg's clients. For REST: token, credential, scope, oauth2-server-uri, prefix and header.*. For S3:
 	// s3.endpoint, s3.access-key-id, s3.secret-access-key, s3.session-token, s3.path-style-access and client.region. Without an
-	// endpoint or a key, the node's settings apply.
+	// endpoint or a key, the node's settings apply. For JDBC: jdbc.user and jdbc.password. For Glue: glue.*, as in SQL.
 	Properties map[string]string
-	// TLS is optional, and applies to a REST catalog.
+	// TLS is optional, and applies to REST, Hive and Glue.
 	TLS *tls.Config
 	// RetryTimeout is how long a job retries a catalog that does not answer, before it fails and restarts.
 	RetryTimeout time.Duration
@@ -42,11 +57,11 @@ type Catalog struct {
 
 // Errors of catalogs wrap these.
 var (
-	ErrNotExist = errors.New("it does not exist")
-	ErrExist    = errors.New("it already exists")
+	ErrNotExist = metastore.ErrNotExist
+	ErrExist    = metastore.ErrExist
 
 	// errConflict means that another writer has committed first.
-	errConflict = errors.New("another writer has changed the table")
+	errConflict = metastore.ErrConflict
 )
 
 // backend is a kind of catalog. It is for one goroutine at a time.
@@ -74,7 +89,7 @@ type table struct {
 	*metadata
 	database, name string
 	files          storage
-	// A Hadoop catalog also needs the text of the metadata, its location and its number.
+	// A metadataEditor also needs the text of the metadata, its location and its number.
 	raw      []byte
 	location string
 	number   int
@@ -86,15 +101,20 @@ func (t *table) metadataPath(name string) string {
 
 // Check reports mistakes in c, without a request.
 func (c Catalog) Check() error {
-	u, err := url.Parse(c.URI)
-	switch {
-	case c.URI == "" && c.Warehouse == "":
+	store, err := c.store()
+	if j, ok := store.(*metastore.JDBC); ok {
+		err = j.Server.Check()
+	}
+	switch isREST := store == nil && c.URI != ""; {
+	case err != nil:
+		return fmt.Errorf("iceberg: %w", err)
+	case store == nil && c.URI == "" && c.Warehouse == "":
 		return errors.New("iceberg: a catalog needs the URI of a REST server, or the directory of a warehouse")
-	case c.URI != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != ""):
+	case isREST && !isServerURL(c.URI):
 		return errors.New("iceberg: the URI must be like https://catalog:8181, without user and query") // it may hold a secret
 	case (c.Properties["s3.access-key-id"] == "") != (c.Properties["s3.secret-access-key"] == ""):
 		return errors.New("iceberg: 's3.access-key-id' and 's3.secret-access-key' belong together: give both or none")
-	case c.URI == "" && filesystem.IsURL(c.Warehouse) && !strings.HasPrefix(c.Warehouse, "file:"):
+	case !isREST && filesystem.IsURL(c.Warehouse) && !strings.HasPrefix(c.Warehouse, "file:"):
 		if _, err := filesystem.SchemeOf(filesystem.Canonical(c.Warehouse)); err != nil {
 			return fmt.Errorf("iceberg: the warehouse: %w", err)
 		}
@@ -102,7 +122,16 @@ func (c Catalog) Check() error {
 	return nil
 }
 
+func isServerURL(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && u.User == nil && u.RawQuery == ""
+}
+
+// connect needs a catalog that has passed Check.
 func (c Catalog) connect() backend {
+	if store, _ := c.store(); store != nil {
+		return newStored(c, store)
+	}
 	if c.URI != "" {
 		return newREST(c)
 	}
@@ -303,7 +332,7 @@ func (t Table) Drop(ctx context.Context) error {
 	return t.Catalog.do("dropping table "+t.String(), func(b backend) error { return b.drop(ctx, t.Database, t.Name) })
 }
 
-// Rename renames a table of a REST catalog.
+// Rename renames a table of a REST, Hive or JDBC catalog.
 func (t Table) Rename(ctx context.Context, database, name string) error {
 	return t.Catalog.do("renaming table "+t.String(), func(b backend) error { return b.rename(ctx, t.Database, t.Name, database, name) })
 }

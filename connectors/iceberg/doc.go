@@ -1,4 +1,4 @@
-// Package iceberg reads and writes Apache Iceberg tables in a REST or Hadoop catalog.
+// Package iceberg reads and writes Apache Iceberg tables in a REST, Hadoop, Hive, JDBC or Glue catalog.
 //
 // [Source] reads a snapshot, or follows new appends. [Sink] appends or upserts exactly once. [RowSource] and [RowSink] do the same
 // for SQL's batches of rows. Data files are Parquet. Format versions 1 and 2 are read and written; version 3 is read unless the
@@ -9,7 +9,7 @@
 // Reading order:
 //
 //   - The table format: schema.go, evolution.go, convert.go, values.go, partition.go, metadata.go, manifest.go.
-//   - Catalogs: catalog.go, rest.go, hadoop.go, storage.go.
+//   - Catalogs: catalog.go, rest.go, hadoop.go, metastore.go, edit.go, storage.go.
 //   - Reading: source.go, plan.go, prune.go, eventtime.go, reader.go, datafile.go, deletes.go, positions.go, keyindex.go.
 //   - Writing: sink.go, writer.go, output.go, commit.go, history.go, snapshot.go.
 //   - Maintenance: maintenance.go, rewrite.go, replace.go, expire.go.
@@ -26,6 +26,7 @@
 //	    field that it was before.
 //	I5  A rewrite changes no row. Its data files keep the sequence number of the snapshot that it has read, so later equality deletes
 //	    apply to them. It is given up if anything else has happened to the files that it replaces.
-//	I6  A file is deleted only by the writer that has made it and never offered it to the catalog, or because a snapshot that this
-//	    package has expired refers to it and no other snapshot does. No directory is listed to find such files.
+//	I6  A file is deleted only by the writer that has made it and knows that the catalog lacks it, or because a
+//	    snapshot that this package has expired refers to it and no other snapshot does. No directory is listed
+//	    to find such files.
 package iceberg

@@ -3,15 +3,11 @@ package iceberg
 import (
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -32,28 +28,24 @@ var metadataName = regexp.MustCompile(`^v(\d{1,9})(\.metadata\.json|\.gz\.metada
 // hadoop is a catalog that consists of directories. The newest metadata/vN.metadata.json is a table's state, and a commit creates the next
 // one if it is absent. Unlike the rename of Iceberg's Java library, that is also atomic in object stores.
 type hadoop struct {
+	metadataEditor
 	root  string
 	files storage
 }
 
 func newHadoop(c Catalog) *hadoop {
-	root := c.Warehouse
-	if !filesystem.IsURL(root) && !strings.Contains(root, ":/") {
-		if abs, err := filepath.Abs(root); err == nil { // metadata has whole paths
-			root = abs
-		}
-	}
-	return &hadoop{root: strings.Join(append([]string{strings.TrimSuffix(root, "/")}, c.Namespace...), "/"), files: storageOf(c.Properties)}
+	root := strings.TrimSuffix(absolute(c.Warehouse), "/")
+	h := &hadoop{root: strings.Join(append([]string{root}, c.Namespace...), "/"), files: storageOf(c.Properties)}
+	h.replace = h.publishNext
+	return h
 }
 
 func (*hadoop) close() {}
 
 // dir returns the location of a database or table, its file system, and its name there.
 func (h *hadoop) dir(names ...string) (location string, in filesystem.FS, name string, err error) {
-	for _, n := range names {
-		if n == "" || n == "." || n == ".." || strings.ContainsAny(n, "/\x00") {
-			return "", nil, "", permanentf("%q cannot be the name of a directory", n)
-		}
+	if err := checkFolderNames(names...); err != nil {
+		return "", nil, "", err
 	}
 	location = strings.Join(append([]string{h.root}, names...), "/")
 	in, name, err = h.files.resolve(location)
@@ -173,19 +165,7 @@ func (h *hadoop) load(_ context.Context, database, name string) (*table, error) 
 		return nil, fmt.Errorf("%w in %s", ErrNotExist, h.root)
 	}
 	t := &table{database: database, name: name, files: h.files, location: location, number: number}
-	if t.raw, err = h.files.read(location); err != nil {
-		return nil, err
-	}
-	if z, notGzip := gzip.NewReader(bytes.NewReader(t.raw)); notGzip == nil {
-		t.raw, err = io.ReadAll(io.LimitReader(z, maxResponse))
-	}
-	if err == nil {
-		t.metadata, err = parseMetadata(t.raw)
-	}
-	if err != nil {
-		return nil, permanentf("%s: %w", location, err)
-	}
-	return t, nil
+	return readTable(t)
 }
 
 func nowMillis() int64 { return int64(timeservice.Wall{}.Now()) }
@@ -201,19 +181,7 @@ func (h *hadoop) create(_ context.Context, database, name string, d *draft) erro
 	if number, _, err := h.newest(database, name); err != nil || number > 0 {
 		return cmp.Or(err, ErrExist)
 	}
-	m := record{
-		"format-version": d.version, "table-uuid": newUUID(), "location": location, "last-updated-ms": nowMillis(), "last-column-id": d.lastID,
-		"schemas": []schema{d.schema}, "current-schema-id": 0, "partition-specs": []partitionSpec{d.spec}, "default-spec-id": 0,
-		"last-partition-id": firstPartitionID - 1 + len(d.spec.Fields), "sort-orders": []record{{"order-id": 0, "fields": []any{}}},
-		"default-sort-order-id": 0, "properties": d.properties, "current-snapshot-id": -1, "refs": record{}, "snapshots": []any{},
-		"snapshot-log": []any{}, "metadata-log": []any{},
-	}
-	if d.version == 1 {
-		m["schema"], m["partition-spec"] = d.schema, d.spec.Fields
-	} else {
-		m["last-sequence-number"] = 0
-	}
-	if err = h.publish(database, name, 1, mustJSON(m), false); errors.Is(err, errConflict) {
+	if err = h.publish(database, name, 1, d.firstMetadata(location), false); errors.Is(err, errConflict) {
 		return ErrExist
 	}
 	return err
@@ -225,14 +193,8 @@ func (h *hadoop) publish(database, name string, number int, data []byte, compres
 	if err != nil {
 		return err
 	}
-	file := fmt.Sprintf("/v%d.metadata.json", number)
-	if compress { // all writers of a version must choose the same name
-		var packed bytes.Buffer
-		z := gzip.NewWriter(&packed)
-		_, _ = z.Write(data) // a buffer does not fail
-		_ = z.Close()
-		file, data = fmt.Sprintf("/v%d.gz.metadata.json", number), packed.Bytes()
-	}
+	suffix, data := metadataFile(data, compress)
+	file := fmt.Sprintf("/v%d%s", number, suffix) // all writers of a version must choose the same name
 	if err := in.CreateIfAbsent(dir+file, data); errors.Is(err, fs.ErrExist) {
 		return errConflict
 	} else if err != nil {
@@ -246,105 +208,13 @@ func (h *hadoop) publish(database, name string, number int, data []byte, compres
 	return nil
 }
 
-type metadataLogEntry struct {
-	Time int64  `json:"timestamp-ms"`
-	File string `json:"metadata-file"`
-}
-
-// update publishes the next version of t, with changes to its members. Members that this package does not know are kept.
-func (h *hadoop) update(t *table, at int64, change func(m map[string]json.RawMessage)) error {
-	var m map[string]json.RawMessage
-	var log struct {
-		Entries []metadataLogEntry `json:"metadata-log"`
-	}
-	if err := errors.Join(json.Unmarshal(t.raw, &m), json.Unmarshal(t.raw, &log)); err != nil {
-		return permanentf("%s: %w", t.location, err)
-	}
-	s := settings{table: t.Properties}
-	entries := append(log.Entries, metadataLogEntry{t.LastUpdated, t.location})
-	old := max(0, len(entries)-int(s.number("write.metadata.previous-versions-max", 100, 1)))
-	m["metadata-log"], m["last-updated-ms"] = mustJSON(entries[old:]), mustJSON(at)
-	change(m)
+// publishNext implements metadataEditor.replace.
+func (h *hadoop) publishNext(_ context.Context, t *table, data []byte, compress bool) error {
 	// If old versions are deleted, the next one may be absent although t is out of date.
 	if newest, _, err := h.newest(t.database, t.name); err != nil || newest != t.number {
 		return cmp.Or(err, errConflict)
 	}
-	compress := strings.EqualFold(s.text("write.metadata.compression-codec", ""), "gzip")
-	if err := h.publish(t.database, t.name, t.number+1, mustJSON(m), compress); err != nil {
-		return err
-	}
-	if s.flag("write.metadata.delete-after-commit.enabled", false) {
-		for _, e := range entries[:old] {
-			h.files.discard(e.File)
-		}
-	}
-	return nil
-}
-
-// appended adds an element to a JSON array, which may be absent.
-func appended(array json.RawMessage, element any) json.RawMessage {
-	var all []json.RawMessage
-	_ = json.Unmarshal(array, &all) // parseMetadata has read it
-	return mustJSON(append(all, mustJSON(element)))
-}
-
-func (h *hadoop) commit(_ context.Context, t *table, branch string, s *snapshot, change propertyChange) error {
-	return h.update(t, s.Time, func(m map[string]json.RawMessage) {
-		m["properties"] = change.applied(t.Properties)
-		refs := maps.Clone(t.Refs)
-		refs[branch] = t.moved(branch, s)
-		m["snapshots"], m["refs"] = appended(m["snapshots"], s), mustJSON(refs)
-		if t.Version > 1 {
-			m["last-sequence-number"] = mustJSON(s.Sequence)
-		}
-		if branch == mainBranch {
-			m["current-snapshot-id"], m["snapshot-log"] = mustJSON(s.ID), appended(m["snapshot-log"], logEntry{s.Time, s.ID})
-		}
-	})
-}
-
-func (c propertyChange) applied(properties map[string]string) json.RawMessage {
-	properties = merged(properties, c.set)
-	maps.DeleteFunc(properties, func(key, _ string) bool { return slices.Contains(c.remove, key) })
-	return mustJSON(properties)
-}
-
-func (h *hadoop) setProperties(_ context.Context, t *table, set map[string]string, remove []string) error {
-	return h.update(t, max(nowMillis(), t.LastUpdated), func(m map[string]json.RawMessage) {
-		m["properties"] = propertyChange{set, remove}.applied(t.Properties)
-	})
-}
-
-func (h *hadoop) addSpec(_ context.Context, t *table, spec partitionSpec) error {
-	return h.update(t, max(nowMillis(), t.LastUpdated), func(m map[string]json.RawMessage) {
-		m["partition-specs"] = appended(m["partition-specs"], spec)
-	})
-}
-
-func (h *hadoop) removeSnapshots(_ context.Context, t *table, ids []int64) error {
-	gone := map[int64]bool{}
-	for _, id := range ids {
-		gone[id] = true
-	}
-	return h.update(t, max(nowMillis(), t.LastUpdated), func(m map[string]json.RawMessage) {
-		for _, member := range []string{"snapshots", "statistics", "partition-statistics"} {
-			var all []json.RawMessage
-			if json.Unmarshal(m[member], &all) != nil || len(all) == 0 {
-				continue
-			}
-			m[member] = mustJSON(slices.DeleteFunc(all, func(element json.RawMessage) bool {
-				var of logEntry // each has a snapshot-id
-				return json.Unmarshal(element, &of) == nil && gone[of.Snapshot]
-			}))
-		}
-		log := []logEntry{}
-		for _, e := range t.Log {
-			if log = append(log, e); gone[e.Snapshot] { // with a gap, a time would select the wrong snapshot
-				log = log[:0]
-			}
-		}
-		m["snapshot-log"] = mustJSON(log)
-	})
+	return h.publish(t.database, t.name, t.number+1, data, compress)
 }
 
 func (*hadoop) rename(context.Context, string, string, string, string) error {

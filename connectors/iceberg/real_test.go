@@ -438,21 +438,28 @@ func testFaults(t *testing.T, l lake) {
 }
 
 func testOutages(t *testing.T, l lake) {
-	link, n := connectortest.NewLink(t, l.Address), 0
+	link := connectortest.NewLink(t, l.Address)
+	verifyOutages(t, link, iceberg.Catalog{URI: "http://" + link.Addr().String()}, l.table)
+}
+
+// verifyOutages takes a catalog that is reached through link, and its tables without the link.
+func verifyOutages(t *testing.T, link *connectortest.Link, through iceberg.Catalog, direct func(name string) iceberg.Table) {
+	through.RetryTimeout = 200 * time.Millisecond
+	n := 0
 	linked := func(name string) iceberg.Table {
-		table := l.table(name)
-		table.Catalog = iceberg.Catalog{URI: "http://" + link.Addr().String(), RetryTimeout: 200 * time.Millisecond}
+		table := direct(name)
+		table.Catalog = through
 		return table
 	}
-	startOn(t, l.table("outage")).write(items(0, 50)...)
+	startOn(t, direct("outage")).write(items(0, 50)...)
 	connectortest.VerifySourceOutages(t, link, iceberg.Source[item](iceberg.SourceConfig{Table: linked("outage")}), items(0, 50))
 	connectortest.VerifySinkOutages(t, link, connectortest.SinkCase[item]{
 		Records: items(0, 12), New: func(t testing.TB) (connectors.Sink[item], func() []item) {
 			n++
 			name := fmt.Sprint("outage", n)
-			startOn(t, l.table(name))
+			startOn(t, direct(name))
 			return iceberg.Sink[item](iceberg.SinkConfig{Table: linked(name)}), func() []item {
-				r, err := connectortest.ReadAll(iceberg.Source[item](iceberg.SourceConfig{Table: l.table(name)}))
+				r, err := connectortest.ReadAll(iceberg.Source[item](iceberg.SourceConfig{Table: direct(name)}))
 				must(t, err)
 				return r.Values()
 			}

@@ -238,7 +238,8 @@ func (r *rest) dropDatabase(ctx context.Context, name string) error {
 func (r *rest) create(ctx context.Context, database, name string, d *draft) error {
 	request := record{
 		"name": name, "schema": d.schema, "partition-spec": d.spec,
-		"properties": merged(d.properties, map[string]string{"format-version": fmt.Sprint(d.version)}),
+		"stage-create": false, // Nessie requires it
+		"properties":   merged(d.properties, map[string]string{"format-version": fmt.Sprint(d.version)}),
 	}
 	if d.location != "" {
 		request["location"] = d.location

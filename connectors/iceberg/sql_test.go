@@ -144,7 +144,7 @@ func TestSQLConnector(t *testing.T) {
 	_, err := query(define, "id", "t")
 	wantError(t, err, "may have expired")
 	for options, want := range map[string]string{
-		"'catalog-type' = 'hive'":                           "kind 'hive' are not supported",
+		"'catalog-type' = 'none'":                           "kind 'none' are not supported",
 		"'catalog-type' = 'rest', 'uri' = 'host:8181'":      "the URI must be like",
 		"'warehouse' = 'ftp://host/x'":                      "there is no file system ftp://",
 		"'streaming' = 'true', 'snapshot-id' = '1'":         "cannot be combined with 'streaming'",

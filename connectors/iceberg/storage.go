@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -196,4 +197,21 @@ func newUUID() string {
 	_, _ = rand.Read(b[:]) // it never fails
 	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+}
+
+// absolute completes a relative path, because metadata has whole ones.
+func absolute(location string) string {
+	if abs, err := filepath.Abs(location); err == nil && location != "" && !strings.Contains(location, ":/") {
+		return abs
+	}
+	return location
+}
+
+func checkFolderNames(names ...string) error {
+	for _, n := range names {
+		if n == "" || n == "." || n == ".." || strings.ContainsAny(n, "/\x00") {
+			return permanentf("%q cannot be the name of a directory", n)
+		}
+	}
+	return nil
 }

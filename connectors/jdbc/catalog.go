@@ -17,6 +17,16 @@ import (
 // catalogPatience is how long a Catalog retries an unreachable server. It is short because a user waits for the answer.
 const catalogPatience = 2 * time.Second
 
+// Connect returns the database for the requests of a catalog. It connects on first use, and retries only briefly.
+func (c *Config) Connect() (*database.DB, error) {
+	s, err := c.server()
+	if err != nil {
+		return nil, err
+	}
+	s.GiveUp = catalogPatience
+	return s.Open()
+}
+
 // Catalog presents the databases of a server as a SQL catalog, whose tables use the connector 'jdbc'. A table of
 // PostgreSQL is named "schema.table", where "public." may be left out. Each call opens its own connection.
 type Catalog struct {
@@ -59,12 +69,7 @@ func inDatabase[T any](c *Catalog, name string, ask func(db *database.DB) (T, er
 		}
 	}
 	config := c.config(name)
-	s, err := config.server()
-	if err != nil {
-		return none, err
-	}
-	s.GiveUp = catalogPatience
-	db, err := s.Open()
+	db, err := config.Connect()
 	if err != nil {
 		return none, err
 	}

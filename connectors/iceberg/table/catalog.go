@@ -17,7 +17,7 @@ import (
 func init() {
 	connector.RegisterCatalog(connector.CatalogSpec{
 		Type: "iceberg", New: newCatalog,
-		Description: "The tables of an Apache Iceberg REST or Hadoop catalog. See [Iceberg](connectors/iceberg.md).",
+		Description: "The tables of an Apache Iceberg catalog. See [Iceberg](connectors/iceberg.md).",
 		Options:     ownOptions,
 	})
 }
@@ -37,7 +37,7 @@ type catalog struct {
 var _ connector.EditableCatalog = (*catalog)(nil)
 
 func newCatalog(name string, o *connector.Options) (connector.Catalog, error) {
-	c := &catalog{Catalog: catalogOf(o), name: name, first: o.String("default-database"), options: o.WithPrefix("")}
+	c := &catalog{Catalog: catalogOf(name, o), name: name, first: o.String("default-database"), options: o.WithPrefix("")}
 	delete(c.options, "type")
 	delete(c.options, "default-database")
 	keys := slices.Sorted(maps.Keys(c.options))

@@ -1,7 +1,6 @@
 package table
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -30,48 +29,27 @@ var clientProperties = []option{
 
 // catalogOptions are shared by the catalog and the connector.
 var catalogOptions = slices.Concat([]option{
-	{Key: "catalog-type", Description: "`rest` or `hadoop`."},
-	{Key: "catalog-impl", Description: "In place of `catalog-type`: the Java class `RESTCatalog` or `HadoopCatalog`, with its package."},
-	{Key: "uri", Description: "URL of a REST catalog."},
-	{Key: "warehouse", Description: "Path or URL of a Hadoop catalog, or the warehouse to ask a REST catalog for."},
+	{Key: "catalog-type", Description: "`rest`, `hadoop`, `hive`, `jdbc`, `glue` or `nessie`."},
+	{Key: "catalog-impl", Description: "In place of `catalog-type`: its Java class, such as `org.apache.iceberg.jdbc.JdbcCatalog`."},
+	{Key: "uri", Description: "URL of the catalog's server: `https://…`, `thrift://…` or `jdbc:…`."},
+	{Key: "warehouse", Description: "Path or URL of the tables, or the warehouse to ask a REST catalog for."},
 	{Key: "base-namespace", Description: "The namespace that has the databases. Dots separate its levels."},
 	{Key: "header.*", Description: "An HTTP header for the REST catalog."},
 	{Key: "rest.auth.type", Choices: []string{"none", "oauth2"}, Description: "It follows from `token` and `credential`."},
 	{Key: "retry.timeout", Type: connector.Duration, Default: "1 min", Description: "How long a job retries before it fails and restarts."},
 	{Key: "property-version", Choices: []string{"1"}, Description: "The version of these options."},
-}, clientProperties, connector.TLSOptions,
+}, clientProperties, kindOptions, connector.TLSOptions,
 	connector.IgnoredBecause(connector.ForJVM, "io-impl", "clients", "hadoop-conf-dir", "hive-conf-dir", "http-client.*"),
 	connector.IgnoredBecause("tables are loaded for each statement", "cache-enabled", "cache.expiration-interval-ms"))
 
-var implementations = map[string]string{"org.apache.iceberg.rest.RESTCatalog": "rest", "org.apache.iceberg.hadoop.HadoopCatalog": "hadoop"}
-
-func catalogOf(o *connector.Options) iceberg.Catalog {
+func catalogOf(name string, o *connector.Options) iceberg.Catalog {
 	c := iceberg.Catalog{
 		Warehouse: o.String("warehouse"), Namespace: o.List("base-namespace", "."), Properties: map[string]string{}, TLS: o.TLS(),
-		RetryTimeout: o.Duration("retry.timeout"),
+		Name: name, RetryTimeout: o.Duration("retry.timeout"),
 	}
-	class, hasURI := o.String("catalog-impl"), o.Has("uri")
-	switch kind := cmp.Or(implementations[class], class, strings.ToLower(o.String("catalog-type"))); {
-	case class != "" && o.Has("catalog-type"):
-		o.Failf("'catalog-type' and 'catalog-impl' exclude each other: set one of them")
-	case kind == "rest":
-		c.URI = o.Require("uri")
-	case kind == "hadoop":
-		if o.Require("warehouse"); hasURI {
-			o.Ignore("uri", "a Hadoop catalog has no server")
-		}
-	case kind == "":
-		o.Failf("the option 'catalog-type' is missing, and takes 'rest' or 'hadoop'; Flink's default, 'hive', is not supported")
-	default:
-		o.Failf("Iceberg catalogs of the kind '%s' are not supported: set 'catalog-type' to 'rest' or 'hadoop'. Many catalog servers also "+
-			"speak the REST protocol", kind)
-	}
+	readKind(o, &c)
 	o.String("rest.auth.type") // the declaration has checked it
-	for _, d := range clientProperties {
-		if o.Has(d.Key) {
-			c.Properties[d.Key] = o.Peek(d.Key)
-		}
-	}
+	copyProperties(o, &c, clientProperties)
 	for name, value := range o.WithPrefix("header.") {
 		c.Properties["header."+name] = value
 	}
@@ -173,7 +151,7 @@ var honoured = []string{
 }
 
 var tableOptions = slices.Concat([]option{
-	{Key: "catalog-name", Description: "A name for the catalog. It has no further meaning."},
+	{Key: "catalog-name", Description: "The name of the catalog. A JDBC catalog registers its tables under it."},
 	{Key: "catalog-database", Description: "The database in the catalog. The default is that of the SQL table."},
 	{Key: "catalog-table", Description: "The table in the catalog. The default is the SQL table's name."},
 	otherOptions,

@@ -44,8 +44,8 @@ type icebergTable struct {
 
 func newTable(t *connector.Table) (connector.Connector, error) {
 	o := t.Options
-	o.String("catalog-name")
-	table := iceberg.Table{Catalog: catalogOf(o), Database: o.String("catalog-database"), Name: o.String("catalog-table")}
+	in := catalogOf(o.String("catalog-name"), o)
+	table := iceberg.Table{Catalog: in, Database: o.String("catalog-database"), Name: o.String("catalog-table")}
 	if n := len(t.Path); n >= 2 {
 		table.Database, table.Name = cmp.Or(table.Database, t.Path[n-2]), cmp.Or(table.Name, t.Path[n-1])
 	}

@@ -30,7 +30,8 @@ var unsupported = []struct {
 	{[]string{"client.assume-role.*", "client.credentials-provider*", "client.factory", "s3.access-points.*", "gcs.oauth2.*",
 		"gcs.service.host", "adls.auth.*", "adls.sas-token.*", "adls.connection-string.*", "adls.token"},
 		"", "configure access to the storage on the nodes"},
-	{[]string{"lock-impl"}, "", "Weir commits to a Hadoop catalog without a lock, so other writers would not be excluded"},
+	{[]string{"lock-impl"}, "", "Weir does not take this lock, so other writers would not be excluded"},
+	{[]string{"glue.lakeformation-enabled"}, "false", "configure access to the storage on the nodes"},
 }
 
 func matches(pattern, key string) bool {
@@ -65,7 +66,9 @@ var separators = strings.NewReplacer("-", "", "_", "", ".", "")
 func meant(key string, declared []option) string {
 	known := []string{iceberg.UpsertProperty, "scan.watermark.idle-timeout"}
 	for _, d := range declared {
-		if !d.Ignored && !strings.HasSuffix(d.Key, "*") {
+		// Other catalogs have leftovers that resemble the options of one kind.
+		ofOneKind := slices.ContainsFunc(kindOptions, func(k option) bool { return k.Key == d.Key && !strings.HasPrefix(key, "glue.") })
+		if !d.Ignored && !strings.HasSuffix(d.Key, "*") && !ofOneKind {
 			known = append(known, d.Key)
 		}
 	}

@@ -1,2 +1,2 @@
-// Package testserver starts Iceberg's REST catalog for tests. It runs on the test's goroutine.
+// Package testserver starts Iceberg's catalogs for tests. It runs on the test's goroutine.
 package testserver
