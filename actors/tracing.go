@@ -18,15 +18,25 @@ type Tracing interface {
 	Wall() int64
 }
 
+// Sampler is a Tracing that also samples the records on edges.
+type Sampler interface {
+	// Sample is operators.Tracer.Sample for one subtask.
+	Sample(job flow.JobID, at flow.SubtaskID, input int) func(text string)
+}
+
 // tracer is what the subtask's operators have of it.
 func (s *subtask) tracer() *operators.Tracer {
 	t := s.env.Tracing
 	if t == nil {
 		return nil
 	}
+	var sample func(input int) func(string)
+	if sampler, ok := t.(Sampler); ok {
+		sample = func(input int) func(string) { return sampler.Sample(s.jobID, s.id, input) }
+	}
 	return &operators.Tracer{
 		Wall: t.Wall, Random: rand.Uint64, Report: t.Report, Wanted: func() operators.Sampling { return t.Sampling(s.jobID) },
-		WithSpan: spancontext.With,
-		About:    flow.Span{Job: s.jobID, Vertex: s.id.Vertex, Subtask: s.id.Index, Place: s.self.Address},
+		WithSpan: spancontext.With, Sample: sample,
+		About: flow.Span{Job: s.jobID, Vertex: s.id.Vertex, Subtask: s.id.Index, Place: s.self.Address},
 	}
 }

@@ -59,6 +59,8 @@ type Node struct {
 	Format string
 	// Place is where a sink writes to that no other job should write to; "" for none.
 	Place string
+	// About is optional.
+	About About
 	// CleanUp is that of a sink; nil for none.
 	CleanUp connectors.CleanUp
 	// Check looks for mistakes that can be seen before the job runs; nil for nothing to check.

@@ -397,6 +397,9 @@ func (t *TaskRunner) count(input int, b flow.Batch) {
 	if t.tracer == nil {
 		return
 	}
+	if n > 0 && t.tracer.Sample != nil {
+		t.tracer.offer(input, b)
+	}
 	if key := t.chain.steps[0].view(input).Key; key != nil {
 		t.keys.sample(b, n, t.bundles[input], key)
 	}

@@ -23,6 +23,9 @@ type Tracer struct {
 	Wanted func() Sampling
 	// WithSpan returns a context in which OpenTelemetry spans become children of a span. With nil, contexts carry no span.
 	WithSpan func(ctx context.Context, span flow.Trace) context.Context
+	// Sample is asked for each batch that arrives at an input. A result other than nil takes the text of its first
+	// record. Sample may be nil.
+	Sample func(input int) func(text string)
 	// About is copied into each span: job, vertex, subtask, place.
 	About flow.Span
 
@@ -69,6 +72,13 @@ func (t *Tracer) attach(c *Chain, counters []*Counters) {
 		for output, o := range outs {
 			t.switches = append(t.switches, o.tap(t, step, output))
 		}
+	}
+}
+
+// offer passes a record of a batch, which is not empty, to whoever watches the input.
+func (t *Tracer) offer(input int, b flow.Batch) {
+	if take := t.Sample(input); take != nil {
+		take(textBy(t.chain.steps[0].view(input).Text, recordAt(b, 0), maxValue))
 	}
 }
 

@@ -48,6 +48,9 @@ type Job struct {
 	// Progress is there while a bounded job runs, Latency once a checkpoint has completed.
 	Progress *InputProgress `json:"progress,omitempty"`
 	Latency  *Latency       `json:"latency,omitempty"`
+	// TablesRead are the SQL tables that it scans or looks up, as catalog.database.table.
+	TablesRead    []string `json:"tables-read,omitempty"`
+	TablesWritten []string `json:"tables-written,omitempty"` // those that it writes
 }
 
 // TaskCounts counts subtasks by Flink's states.
@@ -96,6 +99,8 @@ type Vertex struct {
 	Subtasks       []Subtask `json:"subtasks"` // by index
 	// Operators are its chain, upstream first; none while no subtask runs.
 	Operators []Operator `json:"operators,omitempty"`
+	// Titles say what its SQL operators do, such as "aggregate by city". They may change between releases.
+	Titles []string `json:"titles,omitempty"`
 }
 
 // SubtaskState is Flink's: CREATED, SCHEDULED, DEPLOYING, INITIALIZING, RUNNING, FINISHED, CANCELING, CANCELED, FAILED.
@@ -189,6 +194,8 @@ type Edge struct {
 	To   string `json:"to"`
 	// Ship is how records are spread: FORWARD, HASH, REBALANCE, BROADCAST and so on.
 	Ship string `json:"ship"`
+	// Input is the input of To that it leads to: 1 for the right side of a join.
+	Input int `json:"input,omitempty"`
 }
 
 // Failure is why a region was restarted, or why the job has failed.

@@ -20,6 +20,8 @@ func init() {
 				{name: "key", kind: "string", doc: "The record's key at the first keyed operator."},
 				{name: "where", kind: "string", doc: "A condition on the fields of the record, " +
 					"such as \"bid.price > 100 and city = Oslo\"."},
+				{name: "sample", kind: "string", doc: "The end of an edge, as VERTEX.INPUT. Lists some records that arrive there, as spans " +
+					"with in and without IDs. Poll to keep sampling."},
 				{name: "local", kind: "boolean", doc: "Only what this process knows."},
 			},
 		},
@@ -72,11 +74,17 @@ type TraceQuery struct {
 	Request string
 	// Key is the key by which that record is spread first. Where is a condition on its fields, such as "price > 100". "" is any.
 	Key, Where string
+	// Sample asks for records of an edge instead, as VERTEX.INPUT.
+	Sample string `json:",omitempty"`
 }
 
 // Values is the query of the HTTP request.
 func (q TraceQuery) Values() url.Values {
-	return url.Values{"trace": {q.Trace}, "request": {q.Request}, "key": {q.Key}, "where": {q.Where}}
+	v := url.Values{"trace": {q.Trace}, "request": {q.Request}, "key": {q.Key}, "where": {q.Where}}
+	if q.Sample != "" {
+		v.Set("sample", q.Sample)
+	}
+	return v
 }
 
 // SpanList is the answer to GET /weir/v1/jobs/{jobid}/traces.
@@ -109,6 +117,9 @@ func getTraces(r *request) (reply, error) {
 	}
 	v := r.URL.Query()
 	q := TraceQuery{Job: id, Trace: v.Get("trace"), Request: v.Get("request"), Key: v.Get("key"), Where: v.Get("where")}
+	if q.Sample = v.Get("sample"); q.Sample != "" && q.Trace+q.Request != "" {
+		return reply{}, Invalidf("sample cannot be combined with trace or request")
+	}
 	for _, name := range []string{"request", "trace"} {
 		if text := v.Get(name); text != "" && !isHexID(text) {
 			return reply{}, Invalidf("%s %.64q: it must be %d lower-case hex digits", name, text, hexDigits)

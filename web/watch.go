@@ -79,6 +79,9 @@ type Glance struct {
 	// Progress and Latency are those of Job.
 	Progress *InputProgress `json:"progress,omitempty"`
 	Latency  *Latency       `json:"latency,omitempty"`
+	// TablesRead are the SQL tables that it scans or looks up, as catalog.database.table; none once it has ended.
+	TablesRead    []string `json:"tables-read,omitempty"`
+	TablesWritten []string `json:"tables-written,omitempty"` // those that it writes
 }
 
 // ClusterNode is a member with what it takes of its machine.
@@ -336,6 +339,7 @@ func (r *request) glance(j Job, now flow.Time) (Glance, []Finding, error) {
 	if err != nil {
 		return g, nil, err
 	}
+	g.TablesRead, g.TablesWritten = full.TablesRead, full.TablesWritten
 	c, err := r.cluster().Checkpoints(r.Context(), j.ID)
 	if err != nil {
 		return g, nil, err

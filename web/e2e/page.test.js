@@ -194,6 +194,34 @@ test('a join of SQL, one of whose inputs has no data at all', async () => {
   await cancel(id)
 })
 
+test('the script, the lineage and the edges of SQL jobs', async () => {
+  fs.mkdirSync(cluster.dir + '/large')
+  const large = `CREATE TABLE big_sales (city STRING, n INT) WITH ('connector' = 'filesystem', 'path' = '${cluster.dir}/large',
+      'format' = 'json', 'source.monitor-interval' = '1s');`
+  const sales = `CREATE TABLE sales (n INT, city AS '<b>Oslo') WITH ('connector' = 'datagen', 'rows-per-second' = '20');`
+  const first = await cluster.submit('sql', 1, { name: 'select', script: `${sales}${large}
+    INSERT INTO big_sales SELECT city, n FROM sales WHERE n > 0` })
+  const second = await cluster.submit('sql', 2, { name: 'count', script: `${sales}
+    ${large}
+    CREATE TABLE unused (n INT) WITH ('connector' = 'jdbc', 'password' = 'not-for-the-screen');
+    CREATE TABLE totals (city STRING, n BIGINT) WITH ('connector' = 'blackhole');
+    INSERT INTO totals SELECT s.city, COUNT(*) FROM big_sales b JOIN sales s ON b.n = s.n GROUP BY s.city` })
+  await open(`jobs/${second}`)
+  await see(/join on n = n.*aggregate by city → write totals/, '.graph')
+  await page.getByLabel('Sample edge 2').press('Enter')
+  await see('"city":"<b>Oslo"', '.sample')
+  await shoot('sample')
+  await page.locator('.tabs').getByRole('link', { name: 'SQL' }).click()
+  await see(/'password' = '\*+'[^]*INSERT INTO totals/, '.script')
+  await shoot('job-sql')
+  await page.getByRole('link', { name: 'totals', exact: true }).click()
+  await see('2 jobs and 3 tables', '.answer')
+  await shoot('lineage')
+  await cancel(second)
+  await see('No running job uses totals')
+  await cancel(first)
+})
+
 test('a bounded job whose filter drops everything, and one that fails on a record', async () => {
   const sink = "CREATE TABLE sink (n INT) WITH ('connector' = 'blackhole');"
   const id = await cluster.submit('sql', 1, { name: 'backfill', script: `${sink}

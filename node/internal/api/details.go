@@ -93,10 +93,12 @@ func (a *jobs) vertices(j metadata.Job, g *jobgraph.JobGraph, w *web.Job) {
 	for _, tm := range a.env.Jobs.TaskManagers() {
 		live[tm.ID] = true
 	}
+	w.TablesRead, w.TablesWritten = g.Tables()
+	titles := g.Titles()
 	for _, v := range g.Vertices {
 		wv := web.Vertex{
 			ID: observe.VertexID(v.ID), Name: v.Name, Group: v.Group, Parallelism: v.Parallelism, MaxParallelism: v.MaxParallelism,
-			Subtasks: make([]web.Subtask, v.Parallelism),
+			Subtasks: make([]web.Subtask, v.Parallelism), Titles: titles[v.ID],
 		}
 		for i := range wv.Subtasks {
 			r, read := readings[flow.SubtaskID{Vertex: v.ID, Index: i}]
@@ -122,7 +124,7 @@ func (a *jobs) vertices(j metadata.Job, g *jobgraph.JobGraph, w *web.Job) {
 		if e.Feedback { // tools expect a graph without cycles
 			continue
 		}
-		w.Edges = append(w.Edges, web.Edge{From: observe.VertexID(e.From), To: observe.VertexID(e.To), Ship: e.Strategy.String()})
+		w.Edges = append(w.Edges, web.Edge{From: observe.VertexID(e.From), To: observe.VertexID(e.To), Ship: e.Strategy.String(), Input: e.Input})
 	}
 }
 

@@ -78,7 +78,11 @@ func (m *Monitor) tick() []actors.Task {
 
 // Traces implements web.Watching.
 func (m *Monitor) Traces(ctx context.Context, q web.TraceQuery) (out web.SpanList, err error) {
-	if q.Request != "" {
+	if q.Sample != "" {
+		if out.Spans, err = m.Tracer.watch(q); err != nil {
+			return out, err
+		}
+	} else if q.Request != "" {
 		if out.Found, err = m.Tracer.look(q); err != nil {
 			return out, err
 		}

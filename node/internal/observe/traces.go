@@ -31,6 +31,7 @@ const (
 // Tracer follows single records: actors.Tracing. It keeps the newest spans, and queues all for the collectors that are
 // set.
 type Tracer struct {
+	edgeSamples
 	sampling atomic.Pointer[operators.Sampling]
 
 	searching atomic.Bool // searches is not empty

@@ -309,7 +309,7 @@ func (p *pass) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *
 		rest = p.beforeJoin(&l, &r, rest, logical.LeftSide)
 	}
 	both := p.sides(l, r)
-	spec := &logical.LookupJoinOp{Table: find}
+	spec := &logical.LookupJoinOp{Table: find, Name: strings.Join(found.Path, ".")}
 	spec.Types, spec.Keys, spec.Found, spec.Outer = l.node.Types(), left, r.node.Types(), outer
 	if spec.Retry, err = p.lookupRetry(a.Name, t.Name.Last(), strings.Join(found.Path, "."), strings.Join(t.Name.Parts, ".")); err != nil {
 		return out, false, err

@@ -87,6 +87,7 @@ type TemporalJoinOp struct {
 // LookupJoinOp joins each row with what an external table has for its key.
 type LookupJoinOp struct {
 	exec.LookupSpec
+	Name       string // of the table; "" for a model
 	Table      contract.Lookup
 	Conditions []expr.Expr
 }

@@ -87,7 +87,7 @@ func (b *builder) add(n *logical.Node) []int {
 	step := b.graph.AddNode(&jobgraph.Node{
 		Kind: kindOf(n), Name: b.unique(b.names, nameOf(n), " "), UID: uid,
 		New: b.measured(n), Source: b.source(n), Check: func() error { return nil }, Format: b.format(n), Text: rowsText(n),
-		NoChainBefore: n.Async != nil, Revision: b.revision(n), Collects: collects(n, c),
+		NoChainBefore: n.Async != nil, Revision: b.revision(n), Collects: collects(n, c), About: about(n),
 	})
 	if n.Single {
 		step.Parallelism, step.Fixed = 1, true

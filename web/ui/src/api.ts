@@ -22,11 +22,13 @@ export interface Latency { millis: number; at: number }
 
 export interface Vertex {
   id: string; name: string; parallelism: number; 'max-parallelism': number; 'slot-sharing-group': string; subtasks: Subtask[]; operators?: Operator[]
+  titles?: string[]
 }
-export interface Edge { from: string; to: string; ship: string }
+export interface Edge { from: string; to: string; ship: string; input?: number }
+interface Tables { 'tables-read'?: string[]; 'tables-written'?: string[] }
 export interface Failure { time: number; cause: string; stack?: string; region: number; attempt: number; task?: string; taskmanager?: string; host?: string }
 
-export interface Job {
+export interface Job extends Tables {
   id: string; name: string; state: string; reason?: string; started: number; ended: number; changed: number; parallelism: number
   'max-parallelism': number; attempt: number; restarts: number; fingerprint?: string
   config: { 'restart-strategy': string; params?: Record<string, string>; 'from-savepoint'?: string; program?: string; executable?: string; settings?: Record<string, string> }
@@ -43,7 +45,7 @@ export interface Wait { vertex: string; step: string; kind: string; next?: numbe
 
 export interface Diagnosis { now: number; job: Job; holds?: Finding; answer: Finding; waits: Wait[]; 'dead-ends'?: Finding[]; outputs?: Finding[]; faults?: Finding[] }
 
-export interface Glance {
+export interface Glance extends Tables {
   id: string; name: string; state: string; reason?: string; started: number; ended: number; parallelism: number; reads: number; behind: number
   holds?: Finding; 'checkpoint-at'?: number; 'checkpoint-took'?: number; restarts: number; pending?: number
   progress?: Progress; latency?: Latency

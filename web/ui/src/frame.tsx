@@ -21,7 +21,9 @@ function turn() {
   localStorage.setItem('theme', theme.value)
 }
 
-const pages: [string, string][] = [['', 'Overview'], ['sql', 'SQL'], ['actors', 'Actors'], ['logs', 'Logs'], ['start', 'Start a job']]
+const pages: [string, string][] = [
+  ['', 'Overview'], ['sql', 'SQL'], ['lineage', 'Lineage'], ['actors', 'Actors'], ['logs', 'Logs'], ['start', 'Start a job'],
+]
 const page = computed(() => route.value.parts[0] ?? '')
 
 export function Frame({ watch, children }: { watch?: Watch; children: ComponentChildren }) {

@@ -3,16 +3,17 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Edge, Vertex } from './api'
 import { label, percent, rate } from './format'
 import type { Work } from './job'
-import { jobPage, route } from './route'
+import { choose, jobPage, route } from './route'
+import { inputOf } from './sample'
 
-const width = 184
-const height = 78
+export const width = 184
+export const height = 78
 
 interface Box { x: number; y: number }
 interface Layout { w: number; h: number; boxes: Map<string, Box>; lines: { d: string; x: number; y: number }[] }
 
 /** The places do not change while the job runs: only a new graph, or a turned phone, is laid out anew. */
-function layout(vertices: Vertex[], edges: Edge[], down: boolean): Layout {
+export function layout(vertices: { id: string }[], edges: Pick<Edge, 'from' | 'to'>[], down: boolean): Layout {
   const g = new dagre.graphlib.Graph({ multigraph: true })
   g.setGraph({ rankdir: down ? 'TB' : 'LR', nodesep: 40, ranksep: down ? 46 : 86, marginx: 8, marginy: 8 })
   g.setDefaultEdgeLabel(() => ({}))
@@ -97,6 +98,10 @@ export function Graph({ vertices, edges, work, picked, onPick }: { vertices: Ver
           return <><rect class="chip" x={x - 4 - text.length * 3.2} y={y - 9} width={8 + text.length * 6.4} height="18" rx="3" /><text class="rate" x={x} y={y + 4}>{text}</text></>
         })}
         {vertices.map((v) => <Vertex_ key={v.id} v={v} at={l.boxes.get(v.id)!} w={work.get(v.id)!} picked={v.id === picked} far={far} onPick={onPick} />)}
+        {edges.map((e, i) => <a href={jobPage(route.value.parts[1], '', { sample: inputOf(e) })}
+          class={route.value.query.get('sample') === inputOf(e) ? 'sampled' : ''} aria-label={`Sample edge ${i + 1}`}
+          onClick={(click) => { click.preventDefault(); choose('sample', inputOf(e)) }}>
+          <title>Show a sample of the records</title><path class="tap" d={l.lines[i].d} /></a>)}
       </svg>
     </div>
   </>
@@ -107,11 +112,12 @@ const track = width - 24 - 40
 function Vertex_({ v, at, w, picked, far, onPick }: { v: Vertex; at: Box; w: Work; picked: boolean; far: boolean; onPick: (id: string) => void }) {
   const kind = w.kind === 'none' ? '' : ' v-' + w.kind
   const { x, y } = at
+  const title = v.titles?.join(' → ')
   return <a href={jobPage(route.peek().parts[1], '', { vertex: v.id })} class={(picked ? 'pick' : '') + kind} aria-label={`${v.name}, ${w.says}`} onClick={(e) => { e.preventDefault(); onPick(v.id) }}>
-    <title>{v.name}</title>
+    <title>{title ?? v.name}</title>
     <rect class="box" x={x} y={y} width={width} height={height} rx="4" />
     {w.kind === 'limit' && <rect class="gate" x={x - 5} y={y - 6} width="6" height={height + 12} rx="1" />}
-    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(label(v.name), far ? 10 : 18)}</text>
+    <text class="nm" x={x + 12} y={far ? y + 44 : y + 22}>{cut(title ?? label(v.name), far ? 10 : title ? 22 : 18)}</text>
     {!far && <>
       <text class="st" x={x + 12} y={y + 42}>{w.says}</text><text x={x + width - 10} y={y + 42} text-anchor="end">× {v.parallelism}</text>
       <rect class="trk" x={x + 12} y={y + 54} width={track} height="9" rx="2" />
@@ -122,4 +128,4 @@ function Vertex_({ v, at, w, picked, far, onPick }: { v: Vertex; at: Box; w: Wor
   </a>
 }
 
-function cut(s: string, n: number): string { return s.length > n ? s.slice(0, n - 1) + '…' : s }
+export function cut(s: string, n: number): string { return s.length > n ? s.slice(0, n - 1) + '…' : s }

@@ -7,10 +7,12 @@ import { count, eventTime, label, nodeName, percent, plural, size, span, stateTe
 import { jobPages } from './frame'
 import { Graph } from './graph'
 import { Plot, Ribbons, SpanChoice, heldSince, lastHeld, useHistory } from './history'
+import { JobSql, scriptOf } from './lineage'
 import { Logs } from './logs'
 import { Answer, Cells, Empty, Icon, Load, Mark, ProgressBar, Question, Rate } from './parts'
 import { Profile } from './profile'
 import { choose, jobPage, route } from './route'
+import { Sample } from './sample'
 import { type RescaleRequest, RescaleQuestion, Scaling } from './scaling'
 import { Trace } from './trace'
 import { Why } from './why'
@@ -32,7 +34,8 @@ export function JobPage({ id, page }: { id: string; page: string }) {
       {page === 'profile' && <Profile job={j} />}
       {page === 'actors' && <Actors job={j.id} />}
       {page === 'settings' && <Settings j={j} />}
-      {!jobPages.some(([p]) => p === page) && <Empty title="This job has no such page." />}
+      {page === 'sql' && <JobSql job={j} />}
+      {page !== 'sql' && !jobPages.some(([p]) => p === page) && <Empty title="This job has no such page." />}
     </main>
   </>
 }
@@ -42,6 +45,7 @@ function Head({ d, page }: { d: Diagnosis; page: string }) {
   useEffect(() => { document.querySelector('.tabs [aria-current]')?.scrollIntoView({ inline: 'center', block: 'nearest' }) }, [page])
   const failures = j.failures?.length ?? 0
   const marks: Record<string, Kind | undefined> = { '': d.holds?.kind, why: d.waits.some((w) => w.holder) ? 'time' : undefined }
+  const tabs = scriptOf(j) ? [jobPages[0], ['sql', 'SQL'], ...jobPages.slice(1)] : jobPages
   return <div class="jobhead">
     <div class="row">
       <h1>{unqualified(j.name)}</h1>
@@ -52,7 +56,7 @@ function Head({ d, page }: { d: Diagnosis; page: string }) {
       {j.progress && <ProgressBar of={j.progress} />}
       <Acts j={j} />
     </div>
-    <nav class="tabs" aria-label="Job">{jobPages.map(([p, name]) => <a href={jobPage(j.id, p)} aria-current={p === page ? 'page' : undefined}>
+    <nav class="tabs" aria-label="Job">{tabs.map(([p, name]) => <a href={jobPage(j.id, p)} aria-current={p === page ? 'page' : undefined}>
       {name} {marks[p] && <Mark kind={marks[p]} />}{p === 'failures' && failures > 0 && <span class="u">{failures}</span>}</a>)}</nav>
   </div>
 }
@@ -139,6 +143,7 @@ function GraphPage({ d }: { d: Diagnosis }) {
         <div class="h"><h2>Graph</h2><div class="legend"><span><Mark kind="limit" />busy</span><span><Mark kind="held" />backpressured</span><span><Mark kind="time" />awaits watermark</span><span><Mark kind="none" />idle</span></div>
           {at !== null && past && <span class="q">as it was {span(past.to - past.step * (past.series[0].in.length - 1 - at) > 0 ? d.now - (past.to - past.step * (past.series[0].in.length - 1 - at)) : 0)} ago</span>}</div>
         <Graph vertices={vertices} edges={d.job.edges ?? []} work={work} picked={closed ? undefined : picked?.id} onPick={openVertex} />
+        {q.has('sample') && <Sample job={d.job} input={q.get('sample')!} now={d.now} />}
         {past && past.series.length > 0 && <><div class="h" style={{ marginTop: '24px' }}><h2>Backpressure over time</h2></div><Ribbons past={past} vertices={vertices} edges={d.job.edges ?? []} /></>}
       </section>
       {picked && !closed && <VertexPanel v={picked} w={work.get(picked.id)!} now={d.now} job={d.job} />}
@@ -185,7 +190,7 @@ function VertexPanel({ v, w, now, job }: { v: Vertex; w: Work; now: number; job:
   const written = v.subtasks.reduce((n, s) => n + (s.written ?? 0), 0)
   const source = !(job.edges ?? []).some((e: Edge) => e.to === v.id)
   return <aside class="panel" aria-label="Vertex" tabIndex={-1} onKeyDown={(e) => e.key === 'Escape' && closeVertex()}>
-    <div class="title"><Mark kind={w.kind} /><h2>{unqualified(v.name)}</h2><span class="q">× {v.parallelism}</span>
+    <div class="title"><Mark kind={w.kind} /><h2>{v.titles?.join(' → ') ?? unqualified(v.name)}</h2><span class="q">× {v.parallelism}</span>
       <button type="button" class="btn icon" aria-label="Close" onClick={closeVertex}><Icon path="M1 1l8 8M9 1l-8 8" /></button></div>
     <p>{v.parallelism > 1 && skew(most, mean, rates.indexOf(most))}{late > 0 && ` ${plural(late, 'record')} arrived late.`}{rejected > 0 && ` ${plural(rejected, 'malformed record')} rejected.`}</p>
     <div class="scroll"><table><thead><tr><th>#</th><th>Node</th><th class="n">{source ? 'Read' : 'In'}</th><th>Busy, backpressured</th><th class="n">{source ? 'Watermark' : 'Inbox'}</th></tr></thead>

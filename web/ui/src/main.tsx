@@ -6,6 +6,7 @@ import { Actors } from './actors'
 import { type Watch, useLive } from './api'
 import { Frame } from './frame'
 import { JobPage } from './job'
+import { Lineage } from './lineage'
 import { Logs } from './logs'
 import { Overview } from './overview'
 import { Empty } from './parts'
@@ -25,6 +26,7 @@ function view(watch: Watch | undefined, first = '', id = '', page = '') {
   if (first === 'jobs' && id) return <JobPage key={id} id={id} page={page} />
   if (first === 'actors') return <main id="main" tabIndex={-1}><Actors /></main>
   if (first === 'logs') return <main id="main" tabIndex={-1}><Logs jobs={watch?.jobs} /></main>
+  if (first === 'lineage') return <main id="main" tabIndex={-1}>{watch && <Lineage jobs={watch.jobs} />}</main>
   if (first === 'sql') return <Sql />
   if (first === 'start') return <Start />
   return <main id="main" tabIndex={-1}><Empty title="There is no such page."><a href="#/">Back to the overview</a></Empty></main>
