@@ -3,7 +3,6 @@ package iceberg_test
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"net/http"
@@ -196,25 +195,13 @@ func TestRealCatalogNessie(t *testing.T) {
 	c := shared{iceberg.Catalog{URI: "http://" + server.Address + "/iceberg/main", Warehouse: warehouse, Properties: map[string]string{
 		"s3.endpoint": endpoint, "s3.access-key-id": s3test.Key, "s3.secret-access-key": s3test.Secret, "s3.region": "us-east-1",
 	}}, server.Address, map[string]string{"catalog-impl": "org.apache.iceberg.nessie.NessieCatalog", "uri": api + "v1", "ref": "main"}, nil}
-	c.test(t)
-
-	s, f := startOn(t, c.table("followed")), follower{config: iceberg.SourceConfig{Table: c.table("followed")}}
-	for i := range int64(2) {
-		s.write(items(i, i+1)...)
-		rows, err := f.next(t)
-		t.Log(rows, err)
-	}
-	s.write(items(2, 3)...)
-	s.write(items(3, 4)...)
-	rows, err := f.next(t)
-	t.Log(rows, err)
-	s, f = startOn(t, c.table("followed2")), follower{config: iceberg.SourceConfig{Table: c.table("followed2")}}
-	f.expect(t)
-	s.write(items(2, 3)...)
-	s.write(items(3, 4)...)
-	rows, err = f.next(t)
-	t.Log(rows, err)
-	r, _ := http.Get("http://" + server.Address + "/iceberg/v1/main/namespaces/db/tables/followed")
-	b, _ := io.ReadAll(r.Body)
-	t.Log(string(b))
+	t.Run("outages", c.testOutages)
+	t.Run("concurrent", c.testConcurrent)
+	must(t, execute(c.script()+`CREATE DATABASE IF NOT EXISTS db; CREATE TABLE db.a AS SELECT 1 n; ALTER TABLE db.a RENAME TO db.b;
+		INSERT INTO db.b VALUES (2)`))
+	wantError(t, execute(c.script()+"INSERT INTO db.b /*+ OPTIONS('branch' = 'trial') */ VALUES (3)"), "no branches of single tables")
+	_, err := query(c.script(), "n", "db.b /*+ OPTIONS('streaming' = 'true') */")
+	wantError(t, err, "would miss rows")
+	// PyIceberg only reads here: the S3 server refuses its multipart uploads.
+	same(t, c.pyIceberg(t, `print(*sorted(catalog.load_table("db.b").scan().to_arrow()["n"].to_pylist()))`), "1 2")
 }

@@ -137,6 +137,9 @@ func (p *planner) plan() error {
 	if err := sameTable(t, p.state.Table); err != nil {
 		return err
 	}
+	if (p.Streaming || p.Start.set) && t.inNessie() {
+		return permanentf("Nessie shows only a table's newest snapshot, so a streaming or incremental read would miss rows")
+	}
 	var previous *schema
 	if p.state.Started {
 		previous = t.schema(p.state.Schema)

@@ -281,6 +281,9 @@ func (r *rest) update(ctx context.Context, t *table, requirements []record, upda
 }
 
 func (r *rest) commit(ctx context.Context, t *table, branch string, s *snapshot, change propertyChange) error {
+	if branch != mainBranch && t.inNessie() {
+		return permanentf("Nessie has no branches of single tables; select a branch of the catalog with 'ref'")
+	}
 	unchanged := record{"type": "assert-ref-snapshot-id", "ref": branch, "snapshot-id": nil}
 	if head := t.head(branch); head != nil {
 		unchanged["snapshot-id"] = head.ID
@@ -338,4 +341,10 @@ func (r *rest) rename(ctx context.Context, database, name, toDatabase, toName st
 
 func (r *rest) drop(ctx context.Context, database, name string) error {
 	return r.call(ctx, http.MethodDelete, r.tablePath(database, name), nil, nil)
+}
+
+// inNessie reports whether Nessie serves t. It shows only the newest snapshot, and commits to main whatever branch of
+// the table a request names.
+func (t *table) inNessie() bool {
+	return t.raw == nil && t.Properties["nessie.catalog.content-id"] != ""
 }

@@ -230,7 +230,7 @@ func (h *Hive) Create(ctx context.Context, e Entry) error {
 }
 
 // alter changes a table under its lock, or else has the server compare the location (HIVE-26882). Like Iceberg's Java
-// library it never asks for both: Hive 4.0.0 on Derby fails at that comparison.
+// library it never asks for both: Hive 4.0 on Derby fails at that comparison.
 func (h *Hive) alter(ctx context.Context, n Name, lockFree bool, change func(t fields, parameters map[string]string) error) error {
 	var held *hiveLock
 	if !lockFree {

@@ -3,9 +3,7 @@ package testserver
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"testing"
 
@@ -22,21 +20,25 @@ func Python(t testing.TB) string {
 	return filepath.Join(os.Getenv(catalogsVariable), "python")
 }
 
-// Hive starts Hive Metastore on Derby.
+// Hive starts Hive Metastore on PostgreSQL. On Derby, concurrent requests for a lock get no answer.
 func Hive(t testing.TB) *servertest.Server {
 	t.Helper()
 	s, dir, port := servertest.New(t, catalogsVariable, catalogsTarget)
+	db := servertest.Postgres(t)
+	schema, err := os.ReadFile(dir + "/scripts/metastore/upgrade/postgres/hive-schema-4.0.0.postgres.sql")
+	if err == nil {
+		_, err = db.DB.Exec(string(schema))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	const jdo = "-Djavax.jdo.option.Connection"
 	const pack = "org.apache.hadoop.hive.metastore."
-	java := slices.Clip(servertest.Java("-XX:+UseSerialGC", "-cp", dir+"/*", "--add-opens=java.base/java.net=ALL-UNNAMED",
-		"-Dderby.system.home="+s.Dir, "-Dderby.system.durability=test", "-Djava.io.tmpdir="+s.Dir,
+	java := servertest.Java("-XX:+UseSerialGC", "-cp", dir+"/*", "--add-opens=java.base/java.net=ALL-UNNAMED",
+		jdo+"URL=jdbc:postgresql://"+db.Address+"/postgres", jdo+"DriverName=org.postgresql.Driver", jdo+"UserName=weir",
 		"-Dmetastore.warehouse.dir=file:"+s.Dir+"/warehouse", "-Dmetastore.thrift.bind.host=127.0.0.1",
 		"-Dmetastore.task.threads.always="+pack+"events.EventCleanerTask",
-		"-Dmetastore.expression.proxy="+pack+"DefaultPartitionExpressionProxy"))
-	initialize := exec.Command(java[0], append(java[1:], pack+"tools.schematool.MetastoreSchemaTool", "-dbType", "derby", "-initSchema")...)
-	initialize.Env = append(os.Environ(), "METASTORE_HOME="+dir)
-	if out, err := initialize.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+		"-Dmetastore.expression.proxy="+pack+"DefaultPartitionExpressionProxy")
 	s.Args, s.Ready = append(java, pack+"HiveMetaStore", "-p", strconv.Itoa(port)), servertest.Listens(s.Address)
 	t.Cleanup(func() {
 		if log, _ := os.ReadFile(s.Dir + "/log"); t.Failed() {
