@@ -26,7 +26,7 @@ func stalled() *Job {
 			{ID: "1", Name: "per minute", Subtasks: []Subtask{window}},
 			{ID: "2", Name: "sink", Subtasks: []Subtask{run(Subtask{}), run(Subtask{Index: 1})}},
 		},
-		Edges: []Edge{{"0", "1", "HASH"}, {"1", "2", "REBALANCE"}},
+		Edges: []Edge{{From: "0", To: "1", Ship: "HASH"}, {From: "1", To: "2", Ship: "REBALANCE"}},
 	}
 }
 
@@ -66,7 +66,8 @@ func TestDiagnose(t *testing.T) {
 		{"empty directory", func(j *Job) { j.Vertices[0].Subtasks[0].Splits = nil }, timeHeld, "subtask 1 of clicks has nothing to read"},
 		{"another input far behind", func(j *Job) {
 			old := Subtask{State: "RUNNING", Watermark: noon - 3_600_000, Splits: []Split{{ID: "c", Watermark: noon - 3_600_000, Moved: noon}}}
-			j.Vertices, j.Edges = append([]Vertex{{ID: "3", Name: "views", Subtasks: []Subtask{old}}}, j.Vertices...), append(j.Edges, Edge{"3", "1", "HASH"})
+			j.Vertices = append([]Vertex{{ID: "3", Name: "views", Subtasks: []Subtask{old}}}, j.Vertices...)
+			j.Edges = append(j.Edges, Edge{From: "3", To: "1", Ship: "HASH"})
 		}, timeHeld, "split c of views is 59 min 59 s behind"},
 		{"slow step in the chain of the source", func(j *Job) { j.Vertices[0].Subtasks[0].Busy = 1 }, atLimit,
 			"clicks is the bottleneck: it is busy 100% of the time. Each record takes 1"},

@@ -314,7 +314,7 @@ func newFake(name string) *fakeCluster {
 			{ID: "0", Name: "source", Group: "default", Parallelism: 1, MaxParallelism: 128, Subtasks: []Subtask{subtask(0, "RUNNING")}},
 			{ID: "1", Name: "window -> sink", Group: "default", Parallelism: 2, MaxParallelism: 128, Subtasks: []Subtask{subtask(0, "RUNNING"), subtask(1, "RUNNING")}},
 		},
-		Edges: []Edge{{"0", "1", "HASH"}},
+		Edges: []Edge{{From: "0", To: "1", Ship: "HASH"}},
 		Failures: []Failure{
 			{Time: start + 900, Cause: "panic: index out of range", Stack: "main.go:12", Region: 1, Attempt: 1, Task: "window (1/2)", TaskManager: name, Host: control},
 			{Time: start + 500, Cause: "TaskManager lost"},

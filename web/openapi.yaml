@@ -2068,6 +2068,11 @@ paths:
           name: where
           schema:
             type: string
+        - description: The end of an edge, as VERTEX.INPUT. Lists some records that arrive there, as spans with in and without IDs. Poll to keep sampling.
+          in: query
+          name: sample
+          schema:
+            type: string
         - description: Only what this process knows.
           in: query
           name: local
@@ -3337,6 +3342,10 @@ components:
       properties:
         from:
           type: string
+        input:
+          description: 'The input of To that it leads to: 1 for the right side of a join.'
+          format: int64
+          type: integer
         ship:
           description: 'How records are spread: FORWARD, HASH, REBALANCE, BROADCAST and so on.'
           type: string
@@ -6139,6 +6148,16 @@ components:
           type: integer
         state:
           $ref: '#/components/schemas/JobState'
+        tables-read:
+          description: The SQL tables that it scans or looks up, as catalog.database.table; none once it has ended.
+          items:
+            type: string
+          type: array
+        tables-written:
+          description: Those that it writes
+          items:
+            type: string
+          type: array
       required:
         - id
         - name
@@ -6390,6 +6409,16 @@ components:
           type: integer
         state:
           $ref: '#/components/schemas/JobState'
+        tables-read:
+          description: The SQL tables that it scans or looks up, as catalog.database.table.
+          items:
+            type: string
+          type: array
+        tables-written:
+          description: Those that it writes
+          items:
+            type: string
+          type: array
         tasks:
           allOf:
             - $ref: '#/components/schemas/TaskCounts'
@@ -8165,6 +8194,11 @@ components:
           description: By index
           items:
             $ref: '#/components/schemas/Subtask'
+          type: array
+        titles:
+          description: titles say what its SQL operators do, such as "aggregate by city". They may change between releases.
+          items:
+            type: string
           type: array
       required:
         - id

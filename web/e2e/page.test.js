@@ -207,7 +207,7 @@ test('the script, the lineage and the edges of SQL jobs', async () => {
     CREATE TABLE totals (city STRING, n BIGINT) WITH ('connector' = 'blackhole');
     INSERT INTO totals SELECT s.city, COUNT(*) FROM big_sales b JOIN sales s ON b.n = s.n GROUP BY s.city` })
   await open(`jobs/${second}`)
-  await see(/join on n = n.*aggregate by city → write totals/, '.graph')
+  await see(/join on n = n.*aggregate by city.*write totals/, '.graph')
   await page.getByLabel('Sample edge 2').press('Enter')
   await see('"city":"<b>Oslo"', '.sample')
   await shoot('sample')
