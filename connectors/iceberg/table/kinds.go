@@ -58,7 +58,7 @@ func copyProperties(o *connector.Options, c *iceberg.Catalog, declared []option)
 // readKind reads the options that depend on the kind of catalog.
 func readKind(o *connector.Options, c *iceberg.Catalog) {
 	class := o.String("catalog-impl")
-	switch kind := cmp.Or(implementations[class], class, strings.ToLower(o.String("catalog-type"))); {
+	switch kind := cmp.Or(implementations[class], class, o.String("catalog-type"), o.Peek("catalog-type")); {
 	case class != "" && o.Has("catalog-type"):
 		o.Failf("'catalog-type' and 'catalog-impl' exclude each other: set one of them")
 	case kind == "rest":

@@ -29,7 +29,7 @@ var clientProperties = []option{
 
 // catalogOptions are shared by the catalog and the connector.
 var catalogOptions = slices.Concat([]option{
-	{Key: "catalog-type", Description: "`rest`, `hadoop`, `hive`, `jdbc`, `glue` or `nessie`."},
+	{Key: "catalog-type", Choices: []string{"rest", "hadoop", "hive", "jdbc", "glue", "nessie"}, Description: "The kind of catalog."},
 	{Key: "catalog-impl", Description: "In place of `catalog-type`: its Java class, such as `org.apache.iceberg.jdbc.JdbcCatalog`."},
 	{Key: "uri", Description: "URL of the catalog's server: `https://…`, `thrift://…` or `jdbc:…`."},
 	{Key: "warehouse", Description: "Path or URL of the tables, or the warehouse to ask a REST catalog for."},
