@@ -85,10 +85,10 @@ func TestUnalignedCheckpointsOfQueries(t *testing.T) {
 		"outer join": `SELECT l.N AS A, slowly(COALESCE(r.N, -1)) AS B FROM events l LEFT JOIN events r ON l.N = r.N * 2`,
 		"hop": `SELECT K AS A, slowly(SUM(N)) AS B
 			FROM TABLE(HOP(TABLE events, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '6' SECOND)) GROUP BY K, window_start, window_end`,
-		"partial rows": fmt.Sprintf(hotWindows, "SUM"),
-		"over":         `SELECT N AS A, slowly(SUM(N) OVER (PARTITION BY K ORDER BY ts ROWS BETWEEN 2 PRECEDING AND CURRENT ROW)) AS B FROM events`,
+		"over": `SELECT N AS A, slowly(SUM(N) OVER (PARTITION BY K ORDER BY ts ROWS BETWEEN 2 PRECEDING AND CURRENT ROW)) AS B FROM events`,
 		"interval join": `SELECT l.N AS A, slowly(COALESCE(r.N, -1)) AS B
 			FROM events l LEFT JOIN events r ON l.K = r.K AND r.ts BETWEEN l.ts + INTERVAL '1' SECOND AND l.ts + INTERVAL '3' SECOND`,
+		"partial rows": fmt.Sprintf(hotWindows, "SUM"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if testing.Short() && name != "retractions" {
