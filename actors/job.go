@@ -229,6 +229,9 @@ func (j *job) handle(ev any) {
 }
 
 func (j *job) slotFailed(m slotFailed) {
+	if at := j.manifests[m.Damaged]; at.Manifest != nil && at.HasLongChain() && !j.slotSupports(m.Slot, j.slots[m.Slot], suspectsExtension) {
+		m.Damaged, m.Unreadable, m.Cause = 0, true, "a node of an earlier release cannot read this checkpoint: upgrade all nodes"
+	}
 	if m.Damaged != 0 {
 		j.event(CheckpointDamaged, m.Cause, "")
 		j.post(scheduler.RestoreFailed{Slot: m.Slot, Attempt: m.Attempt, Checkpoint: m.Damaged, Cause: m.Cause})
@@ -240,7 +243,7 @@ func (j *job) slotFailed(m slotFailed) {
 	}
 	if j.noteSuspect(m.Site); m.Site == heapSite && j.mayMove() {
 		m.Permanent = false
-		defer j.moveToDisk("a node has run out of memory")
+		defer j.moveToDisk(outOfMemory)
 	}
 	j.post(scheduler.SlotFailed{Slot: m.Slot, Attempt: m.Attempt, Cause: m.Cause, Permanent: m.Permanent, Site: m.Site, Unreadable: m.Unreadable})
 }

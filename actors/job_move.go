@@ -40,6 +40,8 @@ const (
 	movePrefix  = "\x03"
 	// heapSite is the slotFailed.Site of a heapError.
 	heapSite = "heap"
+	// outOfMemory is the reason of a move after such an error. Only that one may go back to an earlier checkpoint.
+	outOfMemory = "a node has run out of memory"
 )
 
 // heapError is a lack of memory that a move to disk may cure.
@@ -62,6 +64,9 @@ func (j *job) mayMove() bool {
 // moveToDisk begins the move if the job is free for it, and not about to end. Subtasks repeat their requests.
 func (j *job) moveToDisk(reason string) {
 	if !j.mayMove() || j.rescaling != nil || !j.machine.CanYield() || j.machine.State() == scheduler.Draining {
+		return
+	}
+	if reason != outOfMemory && j.awaitsPeriodicCheckpoint() {
 		return
 	}
 	j.moves++

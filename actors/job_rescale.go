@@ -200,6 +200,9 @@ func (j *job) checkpointed(r *rescale, a checkpoint.Answer) {
 	switch {
 	case r.stage != checkpointing:
 		return
+	case a.Err != "" && r.toDisk != "" && r.toDisk != outOfMemory: // the job is healthy, and must not lose its progress
+		j.abandon(r, a.Err)
+		return
 	case a.Err != "" || r.mixed: // an overloaded job may complete no checkpoint until it is rescaled: it resumes from the previous one
 		j.record(r)
 		return

@@ -59,7 +59,9 @@ func (j *job) serveNeed(m requestSplits) {
 		return
 	}
 	if m.Request == checkpointRequest {
-		j.checkpointIfReady()
+		if !j.awaitsPeriodicCheckpoint() {
+			j.checkpointIfReady()
+		}
 		return
 	}
 	// A restored enumerator may have to find the awaited split again, so nothing is known before its first look.
@@ -80,4 +82,10 @@ func (j *job) checkpointIfReady() {
 	if j.coord != nil && j.coord.Ready(j.time.Now()) {
 		j.post(checkpoint.Trigger{Kind: flow.Periodic})
 	}
+}
+
+// awaitsPeriodicCheckpoint reports whether subtasks' requests for checkpoints are ignored until a periodic one has succeeded. They are
+// repeated so often that they would use up the tolerated failures within a short outage of the store.
+func (j *job) awaitsPeriodicCheckpoint() bool {
+	return j.coord != nil && j.coord.Failing() && j.spec.Checkpointing.Interval > 0
 }

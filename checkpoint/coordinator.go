@@ -172,6 +172,9 @@ func (c *Coordinator) Ready(now flow.Time) bool {
 	return c.state == Running && c.Quiet() && len(c.requests) == 0 && now >= c.pauseUntil
 }
 
+// Failing reports whether the last two checkpoints have failed.
+func (c *Coordinator) Failing() bool { return c.failures > 1 }
+
 // Quiet reports whether no checkpoint or savepoint is under way or in doubt.
 func (c *Coordinator) Quiet() bool { return c.pending == nil && len(c.exports) == 0 && c.doubts() == 0 }
 

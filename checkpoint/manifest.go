@@ -19,8 +19,8 @@ import (
 
 // FormatVersion is the newest version of manifests; all up to it are read. Each is written in the oldest that can say it:
 // 1 is a checkpoint's, 2 a savepoint's, 3 that of a checkpoint with shared files, 4 that of one in which several subtasks build on the same file.
-// 5 is that of an unaligned checkpoint with in-flight data.
-const FormatVersion = 5
+// 5 is that of an unaligned checkpoint with in-flight data, and 6 that of one with a long chain.
+const FormatVersion = 6
 
 // MaxManifest, in bytes, bounds a manifest: some hundred thousand splits. It is held in memory as a whole.
 const MaxManifest = 64 << 20
@@ -173,6 +173,8 @@ type manifestFile struct {
 
 func (m *Manifest) format() int {
 	switch {
+	case m.HasLongChain():
+		return 6
 	case m.InFlight() > 0:
 		return 5
 	case m.shares() && m.sharesAcrossSubtasks():

@@ -79,6 +79,19 @@ func incremental() *Manifest {
 	return m
 }
 
+func TestALongChainHasItsOwnFormat(t *testing.T) {
+	for files, format := range map[int]string{32: `"format": 3`, 33: `"format": 6`} {
+		m := incremental()
+		for s := &m.Vertices[0].Subtasks[0]; len(s.Older) < files; {
+			s.Older = append(s.Older, OlderFile{fmt.Sprintf("shared/2-1-%d-1.state", len(s.Older)), 700, 0xabc})
+		}
+		data := encode(t, m)
+		if _, err := Decode("manifest.json", data); err != nil || !bytes.Contains(data, []byte(format)) {
+			t.Errorf("%d files: %v, %.30s", files, err, data)
+		}
+	}
+}
+
 // The formats are on disk: these files were written by versions 1 to 3 and stay readable.
 func TestManifestGolden(t *testing.T) {
 	savepoint := sample()
@@ -161,9 +174,9 @@ func TestManifestIsStrict(t *testing.T) {
 
 func TestManifestOfANewerRelease(t *testing.T) {
 	b := body(encode(t, sample()))
-	b = bytes.Replace(b, []byte(`"format": 1`), []byte(`"format": 6, "colours": [1]`), 1)
+	b = bytes.Replace(b, []byte(`"format": 1`), []byte(`"format": 7, "colours": [1]`), 1)
 	_, err := Decode("words/chk-7/manifest.json", seal(b))
-	want := "words/chk-7/manifest.json: written by a newer release: its format is 6 and this release reads up to 5: " +
+	want := "words/chk-7/manifest.json: written by a newer release: its format is 7 and this release reads up to 6: " +
 		"restore it with the release that wrote it, or upgrade"
 	if !errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) || err.Error() != want {
 		t.Error(err)

@@ -102,6 +102,17 @@ func (m *Manifest) shares() bool {
 	return false
 }
 
+// HasLongChain reports whether a subtask builds on more files than release 0.3 reads, which would take its state for damaged.
+func (m *Manifest) HasLongChain() bool {
+	const shortChain = 32
+	for i := range m.Vertices {
+		if slices.ContainsFunc(m.Vertices[i].Subtasks, func(t SubtaskState) bool { return len(t.Older) > shortChain }) {
+			return true
+		}
+	}
+	return false
+}
+
 // sharesAcrossSubtasks reports whether several subtasks build on one file, as they do after a rescale.
 func (m *Manifest) sharesAcrossSubtasks() bool {
 	named := 0
