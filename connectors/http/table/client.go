@@ -184,7 +184,8 @@ func refusal(got response, sent http.Header, address string) error {
 	for _, name := range slices.Sorted(maps.Keys(sent)) {
 		parts = append(parts, strings.Fields(sent.Get(name))...)
 	}
-	text := string(got.body[:min(len(got.body), examined)])
+	slices.SortStableFunc(parts, func(a, b string) int { return len(b) - len(a) }) // a short part may occur within a longer one
+	text := secret.ScrubKnown(string(got.body[:min(len(got.body), examined)]))
 	for _, part := range parts {
 		if len(part) >= shortestSecret {
 			text = strings.ReplaceAll(text, part, secret.Mask)
@@ -193,7 +194,7 @@ func refusal(got response, sent http.Header, address string) error {
 	if got.header.Get("Location") != "" {
 		text = "redirects to another server or method are not followed; give the final URL"
 	}
-	text = strings.Join(strings.Fields(secret.Hide("", secret.ScrubKnown(text))), " ")
+	text = strings.Join(strings.Fields(secret.Hide("", text)), " ")
 	return fmt.Errorf("status %d %s: %.300q", got.status, http.StatusText(got.status), text)
 }
 

@@ -250,6 +250,8 @@ func TestRedirects(t *testing.T) {
 	for _, path := range []string{"/302?to=/new", "/307?to=" + other.URL} {
 		st.Fails(t, st.Run(t, table(s.URL+path)+insert), "are not followed")
 	}
+	st.Fails(t, st.Run(t, table(s.URL+"/302?to=/new", "http.sink.error.code", "4XX,5XX")+insert), "are not followed")
+	st.Must(t, st.Run(t, table(s.URL+"/302?to=/new", "http.sink.error.code.exclude", "302")+insert))
 	st.Equal(t, other.requests())
 }
 
@@ -281,6 +283,8 @@ func TestSecrets(t *testing.T) {
 	if strings.Contains(got.Scripts[0], "hunter22") || strings.Contains(got.Output, "in-a-header") {
 		t.Error(got)
 	}
+	overlapping := table(replying(t, "400 not tenant-4711 nor hunter22.").URL+"/tenant/hunter", "http.sink.header.X-Id", "tenant-4711")
+	st.Fails(t, st.Run(t, overlapping+insert), "not ****** nor ******.")
 	broken := serve(t, func(http.ResponseWriter, *http.Request, int) { panic(http.ErrAbortHandler) })
 	if err := failure(t, table(broken.URL+"/in-the-path")); err == nil || strings.Contains(err.Error(), "in-the-path") {
 		t.Error(err)

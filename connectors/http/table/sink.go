@@ -40,6 +40,7 @@ func readSink(o *connector.Options, e endpoint, address string, f *formats.Forma
 	e.retry = retryPolicy{int(o.Int("sink.max-retries")), 100 * time.Millisecond, 10 * time.Second, 2}
 	e.success, e.transient = statuses("2XX,3XX,4XX,5XX"), readStatuses(o, sinkPrefix+"retry-codes")
 	failures, excluded := readStatuses(o, sinkPrefix+"error.code"), readStatuses(o, sinkPrefix+"error.code.exclude")
+	maps.Copy(failures, statuses("3XX")) // a redirect that was not followed has delivered nothing
 	maps.DeleteFunc(e.success, func(status int, _ bool) bool { return failures[status] && !excluded[status] })
 	t := &sinkTable{to: e, address: address, encoding: f, perRequest: 1, batch: batching.Read(o), parallelism: int(o.Int("sink.parallelism"))}
 	if t.arrays = o.String(sinkPrefix+"writer.request.mode") == "batch"; t.arrays {
