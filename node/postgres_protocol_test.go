@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/weirstream/weir/internal/portblock"
 )
@@ -153,6 +155,7 @@ func testPgStatements(t *testing.T, s *pgSession) {
 	for _, c := range [][2]string{
 		{"-- ping", ""},
 		{"SELECT $1", "!42P02"},
+		{"SELECT $65535; this is not read", "!42P02"},
 		{"SELECT k FROM totals WHERE k = '1x'", "!22P02"},
 		{"COPY totals TO STDOUT", "!0A000"},
 		{"SELECT * FROM pg_catalog.pg_locks", "!no system catalog"},
@@ -218,6 +221,21 @@ func testPgMessages(t *testing.T, s *pgSession) {
 	exchange("Sync has closed the portal", "(34000)", &execute{Portal: "p"})
 	exchange("an empty statement", "12nI", &parse{}, &bind{}, &describe{ObjectType: 'P'}, &execute{})
 	exchange("two statements", "(42601)", &parse{Query: "SELECT 1; SELECT 2"}, &bind{}, &execute{})
+	binary := func(what, want string, oid uint32, n int, raw ...byte) {
+		t.Helper()
+		exchange(what, want, &parse{Query: "SELECT version()", ParameterOIDs: slices.Repeat([]uint32{oid}, n)},
+			&bind{ParameterFormatCodes: []int16{1}, Parameters: slices.Repeat([][]byte{raw}, n)})
+	}
+	binary("a number", "12", pgtype.NumericOID, 1, 0, 1, 0, 9, 0, 0, 0, 0, 0, 1)
+	binary("a huge weight", "1(22P03)", pgtype.NumericOID, 1, 0, 1, 127, 255, 0, 0, 0, 0, 0, 1)
+	binary("a huge scale", "1(22P03)", pgtype.NumericOID, 1, 0, 1, 0, 0, 0, 0, 127, 255, 0, 1)
+	binary("many long numbers", "1(54000)", pgtype.NumericOID, 30000, 0, 1, 0, 38, 0, 0, 0, 0, 0, 1)
+	binary("an array of numbers", "1(22P03)", pgtype.NumericArrayOID, 1, make([]byte, 12)...)
+	var wide []pgproto3.FrontendMessage
+	for i := range 64 {
+		wide = append(wide, &parse{Name: fmt.Sprint(i), Query: "SELECT version(), $65535"})
+	}
+	exchange("parameters count as size", strings.Repeat("1", 63)+"(54000)", wide...)
 	exchange("a name is taken", "1(42P05)", &parse{Name: "all", Query: "SELECT k FROM totals"}, &parse{Name: "all"})
 	exchange("what is missing can be closed", "3(26000)", &pgproto3.Close{ObjectType: 'S', Name: "x"}, &bind{PreparedStatement: "x"})
 	s.expect("BEGIN", "")

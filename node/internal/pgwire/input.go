@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -46,6 +47,38 @@ func parameterType(t types.Type) types.Type {
 		return types.Of(t.Kind)
 	}
 	return types.Of(types.Varchar)
+}
+
+// binaryArgument converts an argument to text. It decodes nothing whose text could be far longer than raw.
+func (c *conn) binaryArgument(oid uint32, raw []byte) ([]byte, error) {
+	switch oid {
+	case pgtype.NumericOID:
+		if numericTooLarge(raw) {
+			return nil, fmt.Errorf("a number may have %d digits", maxDigits)
+		}
+	case pgtype.OIDOID, pgtype.QCharOID: // these and the arrays are for queries of the system catalogs
+	case pgtype.OIDArrayOID, pgtype.QCharArrayOID, pgtype.Int2ArrayOID, pgtype.Int4ArrayOID, pgtype.Int8ArrayOID, pgtype.TextArrayOID,
+		pgtype.VarcharArrayOID, pgtype.BPCharArrayOID, pgtype.NameArrayOID:
+		if len(raw) >= 4 && binary.BigEndian.Uint32(raw) > 1 {
+			return nil, errors.New("arrays of arrays are not supported")
+		}
+	default:
+		if _, ok := parameterKinds[oid]; !ok && raw != nil {
+			return nil, fmt.Errorf("the binary format of the type with OID %d is not supported: send the value as text", oid)
+		}
+	}
+	return c.convert(oid, raw, pgproto3.TextFormat)
+}
+
+// numericTooLarge reads the header of a binary numeric. Its bounds are loose: parseValue has the exact ones.
+func numericTooLarge(raw []byte) bool {
+	var h struct {
+		Groups   uint16 // of four digits
+		Weight   int16  // of the first group
+		_, Scale uint16
+	}
+	_, err := binary.Decode(raw, binary.BigEndian, &h) // the codec reports a short value
+	return err == nil && (max(h.Groups, h.Scale/4) > maxDigits || h.Weight > maxDigits || h.Weight < -maxDigits)
 }
 
 // convert changes a value from the other format to this one.

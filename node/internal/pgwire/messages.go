@@ -17,6 +17,9 @@ import (
 // Limits of one connection. Drivers cache up to 512 statements, and an open portal may be a running job.
 const maxStatements, maxStatementBytes, maxPortals = 2048, 16 << 20, 16
 
+// maxArgumentBytes bounds the arguments of a portal as text, in which bytes take twice their size.
+const maxArgumentBytes = 4 * maxMessage
+
 var errorf = pgcatalog.Errorf
 
 // refused is an error of the Gate. It ends the connection.
@@ -135,14 +138,11 @@ func (c *conn) handle(ctx context.Context, m pgproto3.FrontendMessage) error {
 func (c *conn) script(ctx context.Context, text string) error {
 	c.closeStatement("")
 	c.closePortal("")
-	all, err := c.split(text, nil)
+	all, err := c.split(text, nil, true)
 	if err != nil {
 		return err
 	}
 	for _, s := range all {
-		if len(s.parameters) > 0 {
-			return errorf("42P02", "there is no parameter $%d: a simple query has no parameters", len(s.parameters))
-		}
 		if err := c.execute(ctx, &portal{statement: s, simple: true}, 0); err != nil {
 			return err
 		}
@@ -154,18 +154,16 @@ func (c *conn) parse(ctx context.Context, m *pgproto3.Parse) error {
 	if m.Name == "" {
 		c.closeStatement("")
 	}
-	size := len(m.Name) + len(m.Query) + 4*len(m.ParameterOIDs)
-	switch {
-	case c.statements[m.Name] != nil:
+	if c.statements[m.Name] != nil {
 		return errorf("42P05", "prepared statement %.80q already exists", m.Name)
-	case m.Name != "" && (len(c.statements) >= maxStatements || c.statementBytes+size > maxStatementBytes):
-		return errorf("54000", "a connection may have %d prepared statements of %d bytes in all: close some", maxStatements, maxStatementBytes)
 	}
-	all, err := c.split(m.Query, m.ParameterOIDs)
+	all, err := c.split(m.Query, m.ParameterOIDs, false)
 	if err != nil {
 		return err
-	} else if len(all) > 1 {
-		return errorf("42601", "cannot insert multiple commands into a prepared statement")
+	}
+	size := len(m.Name) + len(m.Query) + 4*len(all[0].parameters)
+	if m.Name != "" && (len(c.statements) >= maxStatements || c.statementBytes+size > maxStatementBytes) {
+		return errorf("54000", "a connection may have %d prepared statements of %d bytes in all: close some", maxStatements, maxStatementBytes)
 	}
 	if err := c.prepare(ctx, all[0]); err != nil {
 		return err
@@ -220,11 +218,15 @@ func (c *conn) bind(m *pgproto3.Bind) error {
 		return errorf("08P01", "the format codes do not fit %d parameters and %d columns", len(s.parameters), len(s.columns))
 	}
 	p := &portal{statement: s, formats: slices.Clone(m.ResultFormatCodes), arguments: make([][]byte, len(m.Parameters))}
+	size := 0
 	for i, raw := range m.Parameters { // they are valid only until the next message
 		if p.arguments[i] = bytes.Clone(raw); formats(m.ParameterFormatCodes).of(i) == pgproto3.BinaryFormat {
-			if p.arguments[i], err = c.convert(s.parameters[i], p.arguments[i], pgproto3.TextFormat); err != nil {
+			if p.arguments[i], err = c.binaryArgument(s.parameters[i], p.arguments[i]); err != nil {
 				return errorf("22P03", "parameter $%d: %v", i+1, err)
 			}
+		}
+		if size += len(p.arguments[i]); size > maxArgumentBytes {
+			return errorf("54000", "the arguments of a portal may have %d bytes as text", maxArgumentBytes)
 		}
 	}
 	c.portals[m.DestinationPortal] = p

@@ -29,19 +29,23 @@ type statement struct {
 	types map[*ast.Parameter]types.Type
 }
 
-// split reads the statements of a text. A text without any has one that is empty.
-func (c *conn) split(text string, declared []uint32) (all []*statement, err error) {
+// split reads the statements of a text. A text without any has one that is empty. A simple query has no parameters
+// and any other text has one statement, so at most one list of parameters is allocated.
+func (c *conn) split(text string, declared []uint32, simple bool) (all []*statement, err error) {
 	if !utf8.ValidString(text) {
 		return nil, errorf("22021", "the statement is not valid UTF-8")
 	}
 	var buf [32]pgcatalog.Token
 	for text != "" {
 		tokens, rest := pgcatalog.Scan(buf[:0], text)
-		s := &statement{parameters: slices.Clone(declared)}
 		if len(tokens) == 0 {
 			text = rest
 			continue
 		}
+		if !simple && len(all) > 0 {
+			return nil, errorf("42601", "cannot insert multiple commands into a prepared statement")
+		}
+		s := &statement{parameters: slices.Clone(declared)}
 		switch s.command, err = parseCommand(tokens); {
 		case err != nil:
 			return nil, err
@@ -62,6 +66,9 @@ func (c *conn) split(text string, declared []uint32) (all []*statement, err erro
 			if rest, s.tag = text[len(s.template.Text):], tagOf(tokens); s.template.Statement == nil {
 				s.template = nil
 			}
+		}
+		if simple && len(s.parameters) > 0 {
+			return nil, errorf("42P02", "there is no parameter $%d: a simple query has no parameters", len(s.parameters))
 		}
 		all, text = append(all, s), rest
 	}
