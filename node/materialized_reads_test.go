@@ -153,6 +153,10 @@ func TestMaterializedTablesInIcebergAndOnSchedule(t *testing.T) {
 	s.expect("ALTER MATERIALIZED TABLE lake.db.live AS SELECT name FROM feed", "!cannot change")
 	s.expect("ALTER MATERIALIZED TABLE lake.db.live"+fmt.Sprintf(sums, "feed WHERE n > 5"), "")
 	s.await("SELECT * FROM lake.db.live", "a|10")
+	s.await("ALTER MATERIALIZED TABLE lake.db.batch"+fmt.Sprintf(sums, "sales WHERE n > 5"), "")
+	s.expect("SELECT * FROM lake.db.batch", "a|10")
+	addInput(t, dir, "3", "a,20\n")
+	s.await("SELECT * FROM lake.db.batch", "a|30")                                 // the schedule goes on
 	s.await("ALTER MATERIALIZED TABLE own SUSPEND; SELECT COUNT(*) FROM own", "2") // it may meet a refresh
 	for _, table := range []string{"lake.db.live", "lake.db.batch", "lake.db.daily"} {
 		s.await("DROP MATERIALIZED TABLE "+table, "")
@@ -170,7 +174,9 @@ func TestMaterializedTableObeysPolicies(t *testing.T) {
 	const name = "default_catalog.default_database.salaries"
 	dir, port := t.TempDir(), portblock.For(t)
 	policies := nodetest.Put(t, filepath.Join(dir, "policies.json"), `{"policies": [{"name": "private", "resources": {"table": {"values":
-		["`+name+`"]}}, "denyPolicyItems": [{"users": ["bob"], "accesses": [{"type": "use", "isAllowed": true}]}]}]}`)
+		["`+name+`", "lake.db.hidden"]}}, "denyPolicyItems": [{"users": ["bob"], "accesses": [{"type": "use", "isAllowed": true}]}]},
+		{"name": "frozen", "resources": {"table": {"values": ["lake.db.*"]}},
+		"denyPolicyItems": [{"users": ["bob"], "accesses": [{"type": "alter", "isAllowed": true}]}]}]}`)
 	access := nodetest.Put(t, filepath.Join(dir, "access.yaml"), "roles: {operator: {users: [ann, bob]}}\nranger: {file: '"+policies+"'}\n")
 	tokens := map[string]string{}
 	for _, user := range []string{"ann", "bob"} {
@@ -208,4 +214,16 @@ func TestMaterializedTableObeysPolicies(t *testing.T) {
 			t.Errorf("want %q in %s", c[1], c[0])
 		}
 	}
+
+	ann.expect(`CREATE CATALOG lake WITH ('type' = 'iceberg', 'catalog-type' = 'hadoop', 'warehouse' = '`+t.TempDir()+`');
+		CREATE DATABASE lake.db; CREATE MATERIALIZED TABLE lake.db.shown REFRESH_MODE = FULL AS SELECT 1 AS k;
+		CREATE MATERIALIZED TABLE lake.db.hidden REFRESH_MODE = FULL AS SELECT 1 AS k`, "")
+	bob.expect("ALTER MATERIALIZED TABLE lake.db.shown AS SELECT 2 AS k", "!frozen")
+	bob.expect("DROP MATERIALIZED TABLE lake.db.shown", "!frozen")
+	bob.expect("SHOW TABLES FROM lake.db", "hidden shown")
+	bob.expect("DROP TABLE lake.db.hidden", "!DROP MATERIALIZED TABLE first")
+	bob.expect("DROP MATERIALIZED TABLE lake.db.hidden", "!not a materialized table")
+	bob.expect("CREATE TABLE lake.db.plain (k INT); DROP TABLE lake.db.plain", "")
+	ann.expect("SELECT k FROM lake.db.shown; SELECT k FROM lake.db.hidden", "1 1")
+	ann.expect("ALTER MATERIALIZED TABLE lake.db.shown AS SELECT 3 AS k; SELECT k FROM lake.db.shown", "3")
 }

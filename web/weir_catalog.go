@@ -61,7 +61,11 @@ func getCatalog(r *request) (reply, error) {
 	if r.connectsToTables() {
 		action = security.Use
 	}
-	all = r.permitted(all, action)
+	permitted := r.permitted(all, action)
+	if action == security.Use {
+		markWithheld(permitted, all)
+	}
+	all = permitted
 	shown := map[string]string{}
 	for key, text := range all {
 		shown[key] = secret.Hide("", text)
@@ -82,6 +86,20 @@ func getCatalog(r *request) (reply, error) {
 	}
 	r.event().Permission = security.Permission{Action: security.Use, Kind: security.Table, Name: "*"}
 	return ok(ObjectList{all})
+}
+
+// markWithheld adds to permitted the name of each materialized table that it lacks in its external catalogs. A SQL
+// client sees the table in that catalog anyway, and would otherwise drop it as an ordinary one. The key has a
+// kind of its own, which earlier clients ignore.
+func markWithheld(permitted, all map[string]string) {
+	for key, text := range all {
+		if permitted[key] != "" || !strings.Contains(text, "'connector' = 'materialized'") || !strings.Contains(text, "'external' = 'true'") {
+			continue
+		}
+		if path := strings.Split(key, "\x00"); len(path) > 1 && permitted["catalog\x00"+path[1]] != "" {
+			permitted["withheld-"+key] = path[len(path)-1]
+		}
+	}
 }
 
 // SecretsHeader with the value "include" asks GET /weir/v1/catalog for definitions with their passwords. A SQL client needs them,

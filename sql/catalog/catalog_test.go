@@ -188,3 +188,30 @@ func TestDraftChangesNothingUntilCommit(t *testing.T) {
 	}
 	expect(t, describe(newSession(store), "t"), "a k=v")
 }
+
+// topics is a fake catalog that takes DDL. Any change to it panics.
+type topics struct{ connector.EditableCatalog }
+
+func (topics) Databases() ([]string, error)                { return remote{}.Databases() }
+func (topics) Table(database, name string) (string, error) { return remote{}.Table(database, name) }
+
+func init() {
+	open := func(string, *connector.Options) (connector.Catalog, error) { return topics{}, nil }
+	connector.RegisterCatalog(connector.CatalogSpec{Type: "topics", New: open})
+}
+
+type deniedStore struct{ catalog.Store }
+
+func (deniedStore) Put(_, _, _ string) error { return errors.New("denied") }
+
+func TestExternalDDLNeedsTheRightToAlter(t *testing.T) {
+	store := catalog.NewMemory()
+	if err := run(newSession(store), "CREATE CATALOG k WITH ('type' = 'topics')"); err != nil {
+		t.Fatal(err)
+	}
+	for _, ddl := range []string{"DROP TABLE k.shop.orders", "ALTER TABLE k.shop.orders SET ('a' = 'b')", "CREATE TABLE k.shop.t (a INT)"} {
+		if err := run(newSession(deniedStore{store}), ddl); !strings.Contains(fmt.Sprint(err), "denied") {
+			t.Errorf("%s: %v", ddl, err)
+		}
+	}
+}

@@ -35,13 +35,32 @@ func (s *Session) edit(n ast.Node, catalog string, destructive bool, change func
 	return nil
 }
 
+// MayAlter returns nil if the Store lets the user change a table, whose text there is still this one. It asks with a
+// change that has no effect.
+func (s *Session) MayAlter(path []string, text string) error {
+	return s.unguarded().Put(keyOf(ofTable, path...), text, text)
+}
+
+// editTable is edit for a table, which the user must be allowed to alter. For the ordinary tables of an Iceberg
+// catalog, the right to use the catalog is enough.
+func (s *Session) editTable(n ast.Node, path []string, destructive bool, change func() error) error {
+	return s.edit(n, path[0], destructive, func() error {
+		if !s.StoresTables(path[0]) {
+			if err := s.MayAlter(path, ""); err != nil {
+				return err
+			}
+		}
+		return change()
+	})
+}
+
 func (s *Session) createExternal(c connector.EditableCatalog, t, def *ast.CreateTable, path []string) (made bool, err error) {
 	if err := s.checkPlace(t.Name, path); err != nil {
 		return false, err
 	}
 	exists := func() bool { e, _ := externalEntry(mounted{catalog: c}, path); return e != nil }
 	if !exists() {
-		err = s.edit(t.Name, path[0], false, func() error { return c.CreateTable(path[1], path[2], def) })
+		err = s.editTable(t.Name, path, false, func() error { return c.CreateTable(path[1], path[2], def) })
 		if err == nil || !exists() {
 			return err == nil, err
 		}
@@ -82,7 +101,7 @@ func (s *Session) drop(n ast.Node, e *Entry) error {
 		if err := s.refuseOrphans(n, e.Path...); err != nil {
 			return err
 		}
-		return s.edit(n, e.Path[0], true, func() error { return c.DropTable(e.Path[1], e.Path[2]) })
+		return s.editTable(n, e.Path, true, func() error { return c.DropTable(e.Path[1], e.Path[2]) })
 	}
 	return s.remove(e)
 }
@@ -91,7 +110,7 @@ func (s *Session) alterExternal(c connector.EditableCatalog, a *ast.AlterTable, 
 	if err := s.refuseOrphans(a.Name, path...); err != nil && a.RenameTo != nil {
 		return err
 	}
-	return s.edit(a.Name, path[0], a.RenameTo != nil, func() error {
+	return s.editTable(a.Name, path, a.RenameTo != nil, func() error {
 		if a.RenameTo == nil {
 			if len(a.Set)+len(a.Reset) == 0 {
 				return errors.New("ALTER TABLE supports only SET, RESET and RENAME TO here")

@@ -72,12 +72,19 @@ func (s *Session) unguarded() Store {
 	return s.store
 }
 
+// withheldPrefix precedes the key of a materialized table whose definition a cluster does not show to this user. The
+// text is the table's name.
+const withheldPrefix = "withheld-"
+
 // refuseOrphans returns an error if dropping or renaming an object would leave the job of a materialized table behind.
 // path names a catalog, a database or a table.
 func (s *Session) refuseOrphans(n ast.Node, path ...string) error {
 	all, err := s.store.Load()
 	var names []string
 	for key, text := range all {
+		if strings.HasPrefix(key+"\x00", withheldPrefix+keyOf(ofTable, path...)+"\x00") {
+			names = append(names, text)
+		}
 		if strings.HasPrefix(key+"\x00", keyOf(ofTable, path...)+"\x00") {
 			if e := readMaterialized(key, text); e != nil {
 				names = append(names, e.Path[2])

@@ -135,6 +135,9 @@ func (s *Session) createMaterialized(ctx context.Context, st *ast.CreateMaterial
 		s.config.Notes(madeNote(false, name))
 		return nil
 	}
+	if err := s.Catalog.MayAlter(e.Path, ""); err != nil {
+		return err
+	}
 	if m.External {
 		if err := s.Catalog.CreateStorage(e, st.Table); err != nil {
 			return err
@@ -203,7 +206,10 @@ func (s *Session) startRefresh(statement context.Context, engine Materializer, e
 	}
 	t, checkpoint := TableJob{strings.Join(e.Path, "."), x.ID()}, job.Settings[jobconfig.RestorePath]
 	obsolete := func(job string) bool { return !strings.Contains(checkpoint, job+"/") }
-	if m.Full || old != "" && checkpoint == "" && job.Bounded {
+	if m.Full && m.External { // a statement that has claimed the table since it was read may have missed this job
+		err = s.Catalog.MayAlter(e.Path, old)
+	}
+	if err == nil && (m.Full || old != "" && checkpoint == "" && job.Bounded) {
 		err = x.Wait(statement)
 	}
 	if err == nil {
@@ -252,6 +258,9 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 	}
 	e, t, err := s.findMaterialized(st.Name)
 	if err != nil {
+		return err
+	}
+	if err := s.Catalog.MayAlter(e.Path, e.Text); err != nil {
 		return err
 	}
 	var note string
@@ -337,8 +346,55 @@ func (s *Session) redefineMaterialized(ctx context.Context, engine Materializer,
 	if err != nil {
 		return "", err
 	}
-	id, err := s.recompute(ctx, engine, e, old.Text, t, job)
+	var id string
+	err = s.withoutSchedule(ctx, old, t, func(text string) (err error) { id, err = s.recompute(ctx, engine, e, text, t, job); return err })
 	return "is changed; job " + id + " computes it from scratch", err
+}
+
+// withoutSchedule calls replace with the stored text of e, while no scheduled refresh can write its rows. replace
+// stores the next definition. If it fails, the schedule is restored.
+func (s *Session) withoutSchedule(ctx context.Context, e *catalog.Entry, t TableJob, replace func(text string) error) error {
+	m := *e.Materialized
+	if !m.Full {
+		return replace(e.Text)
+	}
+	m.Suspended = true // the leader then cancels its refresh
+	if err := s.Catalog.PutMaterialized(e, e.Text, m); err != nil {
+		return err
+	}
+	claimed, err := s.Catalog.Materialized(e.Path) // the leader may have signed the text
+	if err != nil {
+		return fmt.Errorf("materialized table %s is suspended, with its previous query: %w", t.Table, err)
+	} else if !e.SameRefresh(claimed) || !claimed.Materialized.Suspended {
+		return catalog.ErrChanged
+	}
+	if m.External { // other jobs share no rows
+		err = s.awaitRefreshes(ctx, t)
+	}
+	if err == nil {
+		err = replace(claimed.Text)
+	}
+	if err != nil && s.Catalog.PutMaterialized(e, claimed.Text, *e.Materialized) != nil {
+		return fmt.Errorf("%w; materialized table %s may still be suspended: RESUME it", err, t.Table)
+	}
+	return err
+}
+
+// awaitRefreshes waits until no job of a table runs. It cancels none, because the jobs of two tables may have one name.
+func (s *Session) awaitRefreshes(ctx context.Context, t TableJob) error {
+	const pause, patience = 100 * time.Millisecond, 30 * time.Second
+	const id, name, state = 0, 1, 2 // the columns of SHOW JOBS
+	for began := time.Now(); ; time.Sleep(pause) {
+		jobs, err := s.config.Engine.Jobs(ctx)
+		i := slices.IndexFunc(jobs, func(j []string) bool {
+			return j[name] == t.JobName() && !slices.Contains([]string{"FINISHED", "CANCELED", "FAILED"}, j[state])
+		})
+		if err != nil || i < 0 {
+			return err
+		} else if time.Since(began) > patience {
+			return fmt.Errorf("job %s still refreshes the materialized table %s: wait for it, or cancel it", jobs[i][id], t.Table)
+		}
+	}
 }
 
 // recompute replaces the job t by one without state.
@@ -368,6 +424,9 @@ func (s *Session) dropMaterialized(ctx context.Context, d *ast.Drop) error {
 			s.config.Notes("there is no materialized table " + d.Name.Last())
 			return nil
 		}
+		return err
+	}
+	if err := s.Catalog.MayAlter(e.Path, e.Text); err != nil {
 		return err
 	}
 	if err := suspendMaterialized(ctx, engine, t, e.Materialized.ID); err != nil {

@@ -54,7 +54,7 @@ func authorOf(tokens []string, key, signed string) (u security.User, ok bool) {
 // PutObject implements web.Catalog. It signs the definitions of scheduled tables.
 func (a *Cluster) PutObject(ctx context.Context, c web.ObjectChange) error {
 	u, known := security.UserOf(ctx)
-	if e := catalog.Scheduled(c.Key, c.Text); known && e != nil {
+	if e := catalog.Scheduled(c.Key, c.Text); known && e != nil && c.Text != c.Old { // an equal text only checks the right to alter
 		token, others, err := a.Access.Credentials.HTTPTokens()
 		if err != nil {
 			return err
