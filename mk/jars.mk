@@ -4,8 +4,12 @@ SDKS   = bin/jars/flink1 bin/jars/flink2
 JAVAC  = javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC --release 17 -proc:none
 RUNNER = $(sort $(shell find jars/java/src -name '*.java'))
 
+# Flink's examples cannot be a dependency, because Maven does not find their parent POM.
+FLINK_EXAMPLES = org.apache.flink:flink-examples-streaming:2.3.0
+
 $(SDKS:=/lib): bin/jars/%/lib: jars/java/%/pom.xml
 	$(MAVEN)
+	$(if $(filter flink2,$*),mvn -q -B dependency:copy -Dartifact=$(FLINK_EXAMPLES) -DoutputDirectory=$@)
 	touch $@
 
 # The SDK alone, as sdk.sha256 pins it.
