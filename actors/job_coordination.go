@@ -13,7 +13,7 @@ import (
 
 // coordination hosts the operators.Coordinator of one attempt, and orders its events with barriers:
 //
-//  1. The coordinator saves its state. Its later events are held.
+//  1. The coordinator saves its state. Its later events are held, except those of SendNow.
 //  2. When the subtasks have confirmed all earlier events, the sources are triggered.
 //  3. A subtask gets the held events when it has acknowledged the checkpoint, or when that has ended.
 type coordination struct {
@@ -59,6 +59,7 @@ func (j *job) startCoordination(e scheduler.RegionRestored) {
 		Job: j.id, Log: j.env.Log.With("job", j.id), Fetch: j.env.Fetch, Restored: e.Checkpoint, States: states,
 		ParallelismOf: func(uid string) int { return graph.VertexOf(uid).Parallelism },
 		Send:          func(to operators.Address, event []byte) { inTurn(func() { c.send(to, event) }) },
+		SendNow:       func(to operators.Address, event []byte) { inTurn(func() { c.linkTo(to).Send(event) }) },
 		Saved:         func(id flow.CheckpointID, states map[string][]byte) { inTurn(func() { c.save(id, states) }) },
 		Fail:          func(err error) { inTurn(func() { j.post(masterFailed(&Failure{Cause: err})) }) },
 	})
@@ -89,8 +90,12 @@ func (j *job) stopCoordination() {
 	}
 }
 
+func (c *coordination) linkTo(to operators.Address) *gatedLink {
+	return c.links[flow.SubtaskID{Vertex: c.job.graph.VertexOf(to.UID).ID, Index: to.Subtask}]
+}
+
 func (c *coordination) send(to operators.Address, event []byte) {
-	if l := c.links[flow.SubtaskID{Vertex: c.job.graph.VertexOf(to.UID).ID, Index: to.Subtask}]; l.shut {
+	if l := c.linkTo(to); l.shut {
 		l.held = append(l.held, event)
 	} else {
 		l.Send(event)

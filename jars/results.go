@@ -28,7 +28,7 @@ type results struct {
 }
 
 func newResults(p *plan, ctx operators.CoordinatorContext, closed <-chan struct{}) *results {
-	r := &results{plan: p, send: ctx.Send, closed: closed, accumulators: map[operators.Address][]byte{}, waiting: map[int64]chan []byte{}}
+	r := &results{plan: p, send: ctx.SendNow, closed: closed, accumulators: map[operators.Address][]byte{}, waiting: map[int64]chan []byte{}}
 	for _, v := range p.Vertices {
 		for i := range ctx.ParallelismOf(v.UID) {
 			r.subtasks = append(r.subtasks, operators.Address{UID: v.UID, Subtask: i})
@@ -76,7 +76,8 @@ func (r *results) Request(ctx context.Context, request []byte) ([]byte, error) {
 	return nil, errors.New("the coordinator of a jar's job does not understand this request")
 }
 
-// collect returns nothing if the sink does not answer.
+// collect returns nothing if the sink does not answer. The request must not wait for a checkpoint, because a full sink
+// takes no barrier until its records are collected.
 func (r *results) collect(ctx context.Context, uid string, request *frame) []byte {
 	answer := make(chan []byte, 1)
 	r.mu.Lock()

@@ -195,3 +195,22 @@ func TestRefusalNamesEverything(t *testing.T) {
 		s.fails("fromDataStream(DataStream) of the Table API", "--local", "-c", "Limits", s.jar, "conversion")
 	})
 }
+
+// Flink's savepoint has no state of a source that has ended, nor of one that is added later.
+func TestSourcesWithoutSavedState(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		from := savepointOf(s.flink("Extended", s.TempDir()))
+		out := s.run("--local", "-Drestart-strategy=none", "-s", from, "-c", "Extended", s.jar)
+		if want := "source restored: false, sink restored: true\n"; out != want {
+			s.Fatalf("got %q, want %q", out, want)
+		}
+	})
+}
+
+func TestCollectFromAFullSinkDuringACheckpoint(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		if out := s.run("--local", "-Drestart-strategy=none", "-c", "Limits", s.jar, "collect"); out != "20000\n" {
+			s.Fatalf("got %q, want 20000 records", out)
+		}
+	})
+}

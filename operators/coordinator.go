@@ -40,6 +40,9 @@ type CoordinatorContext struct {
 	ParallelismOf func(uid string) int
 	// Send queues an event. Delivery begins when that subtask has sent its first one.
 	Send func(to Address, event []byte)
+	// SendNow is Send for an event that is no part of the coordinator's state. It never waits for a barrier, so it
+	// reaches a subtask that is blocked ahead of one, and may overtake the events of Send.
+	SendNow func(to Address, event []byte)
 	// Saved takes the states for a checkpoint, by UID. Earlier events reach their subtasks before its barrier does, and
 	// later ones after it.
 	Saved func(id flow.CheckpointID, states map[string][]byte)

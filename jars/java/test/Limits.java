@@ -10,6 +10,7 @@ import org.apache.flink.api.common.state.ValueStateDescriptor;
 import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.api.connector.source.util.ratelimit.RateLimiterStrategy;
 import org.apache.flink.connector.datagen.source.DataGeneratorSource;
+import org.apache.flink.core.execution.CheckpointingMode;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.metrics.Counter;
@@ -71,6 +72,15 @@ public class Limits {
         System.out.println("drained " + Collections.min(CollectionUtil.iteratorToList(records)));
     }
 
+    /** Lets the sink fill up and a checkpoint begin before it takes the other records. */
+    private static void collectLate(StreamExecutionEnvironment env) throws Exception {
+        var records = env.enableCheckpointing(100, CheckpointingMode.AT_LEAST_ONCE).setParallelism(2).fromSequence(0, 20_000)
+            .map(new Calls.Counting()).executeAndCollect();
+        records.next();
+        Thread.sleep(3000);
+        System.out.println(CollectionUtil.iteratorToList(records).size());
+    }
+
     public static void main(String[] args) throws Exception {
         StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
         switch (args[0]) {
@@ -83,6 +93,10 @@ public class Limits {
                 WatermarkStrategy.noWatermarks(), "numbers").keyBy(n -> n % 20_000).map(new Forgetful());
             case "drain" -> {
                 drain(env, args[1]);
+                return;
+            }
+            case "collect" -> {
+                collectLate(env);
                 return;
             }
             case "conversion" -> StreamTableEnvironment.create(env).fromDataStream(env.fromData(1));

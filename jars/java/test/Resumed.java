@@ -117,7 +117,7 @@ public class Resumed {
     }
 
     /** Flink refuses a savepoint while a task is starting or finishing. */
-    private static String stop(JobClient job, String dir) throws Exception {
+    static String stop(JobClient job, String dir) throws Exception {
         for (int attempt = 1;; attempt++) {
             try {
                 return job.stopWithSavepoint(false, "file://" + dir, SavepointFormatType.CANONICAL).get();

@@ -37,6 +37,8 @@ final class OperatorStates {
     private final Map<String, List<List<OperatorStateHandle>>> handles = new HashMap<>();
     /** The names of the operators that have any state, keyed state included, by ID. */
     private final Map<String, String> stateful = new HashMap<>();
+    /** The operator that starts as in a new job; null for none. */
+    private OperatorID fresh;
 
     /** Reads the checkpoint's ID, which is 0 for none, and what earlier subtasks have written. */
     OperatorStates(TaskInfo info, DataInputDeserializer in) throws IOException {
@@ -61,6 +63,16 @@ final class OperatorStates {
         if (head) {
             before = saved.getParallelism();
             finished.set(0, before, saved.isFullyFinished());
+        }
+    }
+
+    /**
+     * Lets a source that has no state start as in a new job, because it would take empty state for its position. It was added to the
+     * job, or Flink has dropped its state at its end. Other operators always get the checkpoint's ID, by which sinks name transactions.
+     */
+    void startFreshUnlessSaved(OperatorID source) {
+        if (handles.getOrDefault(source.toHexString(), List.of()).stream().allMatch(List::isEmpty)) {
+            fresh = source;
         }
     }
 
@@ -140,7 +152,7 @@ final class OperatorStates {
     }
 
     PrioritizedOperatorSubtaskState restored(OperatorID id) {
-        if (checkpoint == 0) {
+        if (checkpoint == 0 || id.equals(fresh)) {
             return PrioritizedOperatorSubtaskState.emptyNotRestored();
         }
         OperatorSubtaskState.Builder state = OperatorSubtaskState.builder();

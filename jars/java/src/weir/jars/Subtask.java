@@ -134,6 +134,9 @@ final class Subtask implements Session {
                 states.add(operator.config.getOperatorID(), saved, i == 0);
                 KeyedImport.copy(saved, info, table, loader);
             }
+            if (operator.inputs() == 0) {
+                states.startFreshUnlessSaved(operator.config.getOperatorID());
+            }
             opened.add(0, operator.operator::close);
             operator.open(table);
         }
