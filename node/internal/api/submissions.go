@@ -154,10 +154,14 @@ func (a *submissions) codeFor(ctx context.Context, s web.Submission) (actors.Cod
 }
 
 // Submit implements web.Commands.
-func (a *submissions) Submit(ctx context.Context, s web.Submission) (string, error) {
-	s, err := a.resolveJar(ctx, s)
+func (a *submissions) Submit(ctx context.Context, asked web.Submission) (string, error) {
+	s, err := a.resolveJar(ctx, asked)
 	if err != nil {
 		return "", err
+	}
+	var plannedFrom *web.Submission
+	if s.Executable != asked.Executable { // it was a jar
+		plannedFrom = &asked
 	}
 	if s.Executable != "" {
 		a.host.Removing.RLock()
@@ -175,7 +179,7 @@ func (a *submissions) Submit(ctx context.Context, s web.Submission) (string, err
 	}
 	id, err := a.dispatcher.Submit(leader.Submission{
 		Key: s.Key, Job: job, Program: s.Executable, Params: params, Parallelism: s.Parallelism, Restore: s.FromSavepoint,
-		AllowNonRestored: s.AllowNonRestored, Settings: s.Settings, Owner: submitter(ctx), Files: files,
+		AllowNonRestored: s.AllowNonRestored, Settings: s.Settings, Owner: submitter(ctx), Files: files, PlannedFrom: plannedFrom,
 		MayRestore: func(m *checkpoint.Manifest) error { return a.access.AuthorizeRestore(ctx, m) },
 	})
 	switch {

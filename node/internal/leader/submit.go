@@ -33,6 +33,9 @@ type Submission struct {
 	Settings         map[string]string // of this job alone, by key
 	Owner            string
 	Files            []string // the digests of the uploaded files that the job's functions need
+	// PlannedFrom is the request for an uploaded jar that the other fields were planned from; nil for other jobs. It
+	// identifies the submission in their place, because no two plans of a jar are equal.
+	PlannedFrom *web.Submission
 	// MayRestore decides whether the submitter may have the state of a checkpoint.
 	MayRestore func(*checkpoint.Manifest) error
 }
@@ -43,8 +46,12 @@ const TailBytes = 4
 // names are the job's id and its run. The id follows from the job's name and the key, whoever leads; the run from all
 // that was asked for, so that a key that is used again for something else, or two keys that make one id, are seen.
 func (s *Submission) names() (id flow.JobID, run string) {
-	all := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %d %q %t %q %q", s.Key, s.Job.Name, s.Params, s.Parallelism, s.Restore,
-		s.AllowNonRestored, s.Settings, s.Program))
+	asked := cmp.Or(s.PlannedFrom, &web.Submission{
+		Program: s.Job.Name, Executable: s.Program, Params: s.Params, Parallelism: s.Parallelism, FromSavepoint: s.Restore,
+		AllowNonRestored: s.AllowNonRestored, Settings: s.Settings,
+	})
+	all := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %d %q %t %q %q", s.Key, asked.Program, asked.Params, asked.Parallelism,
+		asked.FromSavepoint, asked.AllowNonRestored, asked.Settings, asked.Executable))
 	id = flow.JobID(web.JobID(s.Job.Name, s.Key))
 	return id, string(id) + "-" + hex.EncodeToString(all[:TailBytes]) + ownerTag(s.Owner)
 }
