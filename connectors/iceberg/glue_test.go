@@ -105,6 +105,7 @@ func TestCatalogMistakes(t *testing.T) {
 		"must be like thrift://":  {Type: iceberg.Hive, URI: "metastore"},
 		"no nested namespaces":    {Type: iceberg.Glue, Namespace: []string{"a"}},
 		"belong together":         {Type: iceberg.Glue, Properties: map[string]string{"glue.secret-access-key": "hunter2"}},
+		"node's own credentials":  {Type: iceberg.Glue, Properties: map[string]string{"glue.endpoint": "https://glue.invalid"}},
 		"set 'catalog-name'":      {Type: iceberg.JDBC},
 		"sqlite is not supported": {Type: iceberg.JDBC, Name: "c", URI: "jdbc:sqlite:file?password=hunter2"},
 		"no type of catalog":      {Type: "other"},

@@ -39,6 +39,10 @@ func (c Catalog) store() (metastore.Store, error) {
 		if endpoint := p["glue.endpoint"]; endpoint != "" && !isServerURL(endpoint) {
 			return nil, errors.New("'glue.endpoint' must be like https://host:port")
 		}
+		if p["glue.endpoint"] != "" && p["glue.access-key-id"] == "" {
+			return nil, errors.New("'glue.endpoint' is not sent the node's own credentials: set 'glue.access-key-id' and " +
+				"'glue.secret-access-key', or give the nodes the endpoint in AWS_ENDPOINT_URL_GLUE")
+		}
 		return &metastore.Glue{Properties: p, Warehouse: warehouse, TLS: c.TLS}, nil
 	case JDBC:
 		if c.Name == "" {
@@ -94,7 +98,20 @@ func storedName(database, name string) metastore.Name {
 }
 
 func (s *stored) rename(ctx context.Context, database, name, toDatabase, toName string) error {
-	return s.store.Rename(ctx, storedName(database, name), storedName(toDatabase, toName))
+	lockFree := false
+	if _, isHive := s.store.(*metastore.Hive); isHive { // it writes the whole entry back, like a commit
+		t, err := s.load(ctx, database, name)
+		if err != nil {
+			return err
+		}
+		lockFree = t.lockFree()
+	}
+	return s.store.Rename(ctx, storedName(database, name), storedName(toDatabase, toName), lockFree)
+}
+
+// lockFree reports whether the writers of t take no locks in Hive.
+func (t *table) lockFree() bool {
+	return strings.EqualFold(t.Properties["engine.hive.lock-enabled"], "false")
 }
 
 func (s *stored) drop(ctx context.Context, database, name string) error {
@@ -151,7 +168,7 @@ func (s *stored) swap(ctx context.Context, t *table, data []byte, compress bool)
 	if err != nil {
 		return err
 	}
-	e.LockFree = strings.EqualFold(t.Properties["engine.hive.lock-enabled"], "false")
+	e.LockFree = t.lockFree()
 	if err = s.store.Swap(ctx, e); !errors.Is(err, errConflict) {
 		return err
 	}

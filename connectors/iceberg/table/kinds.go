@@ -30,7 +30,7 @@ var jdbcProperties = []option{
 var glueProperties = []option{
 	{Key: "glue.id", Description: "The account of a Glue catalog, if it is another one."},
 	{Key: "glue.region", Description: "Its region. The default is `client.region`, or that of AWS's configuration."},
-	{Key: "glue.endpoint", Description: "Its URL, in place of AWS's."},
+	{Key: "glue.endpoint", Description: "Its URL, in place of AWS's. Needs `glue.access-key-id`."},
 	{Key: "glue.access-key-id", Description: "The key for Glue. The default is that of AWS's variables and files."},
 	{Key: "glue.secret-access-key", Secret: true, Description: "Its secret."},
 	{Key: "glue.session-token", Secret: true, Description: "The token of a temporary key."},

@@ -271,7 +271,7 @@ func (g *Glue) Swap(ctx context.Context, e Entry) error {
 }
 
 // Rename implements Store.
-func (*Glue) Rename(context.Context, Name, Name) error {
+func (*Glue) Rename(context.Context, Name, Name, bool) error {
 	return errors.New("Glue cannot rename a table in one step, so a concurrent commit could be lost")
 }
 

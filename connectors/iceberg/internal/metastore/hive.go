@@ -272,8 +272,8 @@ func (h *Hive) Swap(ctx context.Context, e Entry) error {
 }
 
 // Rename implements Store.
-func (h *Hive) Rename(ctx context.Context, from, to Name) error {
-	return h.alter(ctx, from, false, func(t fields, _ map[string]string) error {
+func (h *Hive) Rename(ctx context.Context, from, to Name, lockFree bool) error {
+	return h.alter(ctx, from, lockFree, func(t fields, _ map[string]string) error {
 		t[tableDatabase], t[tableName] = to.Database, to.Table
 		return nil
 	})

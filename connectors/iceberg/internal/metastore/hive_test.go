@@ -3,7 +3,9 @@ package metastore
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +48,40 @@ func TestAbandonedLocks(t *testing.T) {
 		if got := [2]bool{isAbandoned(agent, time.Second), isAbandoned(agent, time.Hour)}; got != want {
 			t.Errorf("%s: got %v, want %v", agent, got, want)
 		}
+	}
+}
+
+// fakeBusyHive grants every lock. A writer without locks commits to its table just after that was read.
+func fakeBusyHive(ctx context.Context, conn net.Conn) {
+	defer conn.Close()
+	p := thrift.NewTBinaryProtocolConf(thrift.NewStreamTransportRW(conn), nil)
+	for {
+		args, result := fields{}, fields{}
+		method, _, sequence, err := p.ReadMessageBegin(ctx)
+		if err != nil || args.Read(ctx, p) != nil {
+			return
+		}
+		switch {
+		case method == "lock":
+			result[returned] = fields{lockID: int64(1), lockState: acquired}
+		case method == "get_table_req":
+			result[returned] = fields{1: fields{tableParameters: mapOf(map[string]string{typeKey: "iceberg", metadataKey: "old"})}}
+		case stringMap(get[fields](args, 4), 1)["expected_parameter_value"] == "old":
+			result[2] = fields{exceptionMessage: "The table has been modified."}
+		}
+		if errors.Join(p.WriteMessageBegin(ctx, method, thrift.REPLY, sequence), result.Write(ctx, p), p.Flush(ctx)) != nil {
+			return
+		}
+	}
+}
+
+func TestRenameKeepsALockFreeCommit(t *testing.T) {
+	client, server := net.Pipe()
+	go fakeBusyHive(t.Context(), server)
+	h := &Hive{conn: client}
+	defer h.Close()
+	if err := h.Rename(t.Context(), Name{"db", "a"}, Name{"db", "b"}, true); !errors.Is(err, ErrConflict) {
+		t.Errorf("got %v, want a conflict", err)
 	}
 }
 

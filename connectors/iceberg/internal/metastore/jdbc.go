@@ -245,7 +245,7 @@ func (j *JDBC) Swap(ctx context.Context, e Entry) error {
 }
 
 // Rename implements Store.
-func (j *JDBC) Rename(ctx context.Context, from, to Name) error {
+func (j *JDBC) Rename(ctx context.Context, from, to Name, _ bool) error {
 	if all, err := j.Databases(ctx); !slices.Contains(all, to.Database) {
 		return cmp.Or(err, fmt.Errorf("database %s: %w", to.Database, ErrNotExist))
 	}

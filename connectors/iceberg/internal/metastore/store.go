@@ -59,7 +59,8 @@ type Store interface {
 	Create(ctx context.Context, e Entry) error
 	// Swap replaces e.Previous by e.Metadata, or returns ErrConflict.
 	Swap(ctx context.Context, e Entry) error
-	Rename(ctx context.Context, from, to Name) error
+	// Rename takes lockFree as in Entry. With it, a commit at the same time causes ErrConflict.
+	Rename(ctx context.Context, from, to Name, lockFree bool) error
 	// Drop deletes no files.
 	Drop(ctx context.Context, n Name) error
 	Close()
