@@ -79,16 +79,20 @@ func (a *submissions) Executable(_ context.Context, digest string) (web.Executab
 }
 
 // PutPiece implements web.Executables.
-func (a *submissions) PutPiece(_ context.Context, digest string, piece int, data []byte) error {
+func (a *submissions) PutPiece(ctx context.Context, digest string, piece int, data []byte) error {
 	if err := a.access.MaySubmit(); err != nil {
 		return err
 	}
 	if err := programs.CheckPiece(digest, piece, len(data)); err != nil {
 		return web.Invalidf("%v", err)
 	}
-	err := a.host.Library.Put(digest, piece, data)
+	clusterID, err := a.AwaitClusterID(ctx) // nobody would release a claim without it
+	if err != nil {
+		return err
+	}
+	err = a.host.Library.Put(digest, piece, data)
 	if err == nil {
-		err = a.host.Library.Claim(digest, programs.UploadedBy(a.ClusterID()))
+		err = a.host.Library.Claim(digest, programs.UploadedBy(clusterID))
 	}
 	if err != nil {
 		return fmt.Errorf("the checkpoint store does not take the program (execution.checkpointing.dir): %w", err)

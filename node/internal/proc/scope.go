@@ -51,6 +51,21 @@ func NewScope(name, clusterID string, set *settings.Settings, log *slog.Logger, 
 // ClusterID is "" until the node has found its cluster.
 func (s *Scope) ClusterID() string { return s.clusterID.Load().(string) }
 
+// AwaitClusterID is ClusterID for a request that may come just after the node has joined: gossip brings the ID a moment later.
+func (s *Scope) AwaitClusterID(ctx context.Context) (string, error) {
+	const patience, pause = 10 * time.Second, 20 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for s.ClusterID() == "" {
+		select {
+		case <-ctx.Done():
+			return "", web.Unavailablef("this node has not found its cluster yet: try again, or check weir.join")
+		case <-time.After(pause):
+		}
+	}
+	return s.ClusterID(), nil
+}
+
 // SetClusterID notes the cluster that the node has found.
 func (s *Scope) SetClusterID(id string) { s.clusterID.Store(id) }
 
