@@ -33,8 +33,8 @@ const headline = `| | Weir | Flink |
 | From the crash of a worker to the first new result | {recovery; ` + killRow + `; weir} | {recovery; ` + killRow + `; flink} |
 | From start to a registered slot | {recovery; ` + startRow + `; weir} | {recovery; ` + startRow + `; flink} |
 | Memory of an idle master and worker | {footprint; ` + idleRow + `; weir} | {footprint; ` + idleRow + `; flink} |
-| Events per CPU-second on 17 Nexmark queries in SQL, geometric mean | {nexmark/weir-sql; geometric mean; times flink-sql} | 1× |
-| The same queries as Go programs, against Flink's SQL | {nexmark/weir; geometric mean; times flink-sql} | 1× |
+| Events per CPU-second on 23 Nexmark queries in SQL, geometric mean | {nexmark/weir-sql; geometric mean; times flink-sql} | 1× |
+| 17 of them as Go programs, against Flink's SQL | {nexmark/weir; geometric mean; times flink-sql} | 1× |
 | Latency of Nexmark q5 at half load, 99.9th percentile | {nexmark/latency; q5; weir} | {nexmark/latency; q5; flink-sql} |
 `
 
