@@ -14,7 +14,7 @@ import (
 // maxDescriptor, in bytes, is how much is read of a manifest or a POM.
 const maxDescriptor = 1 << 20
 
-// Archive is what a jar says about itself.
+// Archive is the metadata of a jar.
 type Archive struct {
 	// MainClass is "" if the manifest names none.
 	MainClass string

@@ -29,7 +29,7 @@ type plan struct {
 	Jar     File `json:"jar"`
 	// Release is that of the SDK.
 	Release string `json:"flink"`
-	// FlinkSavepoint is what the job starts from until it has a checkpoint, and FlinkCheckpoint is its ID.
+	// FlinkSavepoint is the initial state of the job until it has a checkpoint, and FlinkCheckpoint is its ID.
 	FlinkSavepoint  string `json:"flinkSavepoint,omitempty"`
 	FlinkCheckpoint int64  `json:"flinkCheckpoint,omitempty"`
 	// Graph is a zip file with the serialized operators and the cached files.

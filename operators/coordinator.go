@@ -29,7 +29,7 @@ type Address struct {
 	Subtask int
 }
 
-// CoordinatorContext is what the master offers a Coordinator. Any goroutine may call its functions, which do not block.
+// CoordinatorContext is a Coordinator's interface to the master. Any goroutine may call its functions, which do not block.
 type CoordinatorContext struct {
 	Job   flow.JobID
 	Log   *slog.Logger

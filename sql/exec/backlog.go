@@ -89,7 +89,7 @@ func (b *backlog[T]) take(compare func(a, b T) int, due func(row T) bool) []T {
 	return append(merged, ready...)
 }
 
-// reuse gives the result of take back, so that a key with a row now and then allocates nothing.
+// reuse recycles the result of take, so that a key with a row now and then allocates nothing.
 func (b *backlog[T]) reuse(taken []T) {
 	if b.recent == nil && cap(taken) <= 2 {
 		clear(taken[:cap(taken)])

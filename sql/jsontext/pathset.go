@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/jsonscan"
 )
 
-// Found is what a scan has found at a path, for Path.Value and Path.Text. It refers to the memory of the text.
+// Found is the result of a scan for one path, for Path.Value and Path.Text. It refers to the memory of the text.
 type Found struct {
 	token   jsonscan.Token // null if the text lacks the path
 	scanned bool           // false if the path or the text needs a tree

@@ -29,7 +29,7 @@ type Template struct {
 // Slot is one occurrence of a parameter.
 type Slot struct {
 	*ast.Parameter
-	// Type is what the syntax demands, as in $1::int; the zero Type if it demands none.
+	// Type is the type required by the syntax, as in $1::int; the zero Type if there is none.
 	Type types.Type
 	// RowCount marks the value of LIMIT or OFFSET, which must be rendered as digits. Statement has a 1 in its place.
 	RowCount bool

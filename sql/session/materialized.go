@@ -176,7 +176,7 @@ func (s *Session) refreshJob(e *catalog.Entry, checkpoint string) (job Job, err 
 	if checkpoint != "" {
 		set[jobconfig.RestorePath] = checkpoint
 	}
-	if e.Materialized.Full { // the leader plans its next jobs, without this session's temporary tables and functions
+	if e.Materialized.Full { // the leader plans its next jobs, without the client's temporary tables and functions
 		s = New(s.config)
 	}
 	s.refreshes = true

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/sql/session"
 )
 
-// Transcript is what a session has produced.
+// Transcript is the output of a SQL session.
 type Transcript struct {
 	// Output has the results as CSV, and the warnings.
 	Output string

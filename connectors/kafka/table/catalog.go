@@ -46,7 +46,7 @@ type catalog struct {
 	database string
 	delay    time.Duration
 	mayDrop  bool
-	created  map[string]bool // by this session, which may drop them
+	created  map[string]bool // through this catalog instance, which may drop them
 	// tableOptions are given to every table, and formatOptions to each of its formats.
 	tableOptions, formatOptions map[string]string
 }

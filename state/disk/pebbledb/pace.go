@@ -33,7 +33,7 @@ func (d *database) throttle() {
 	}
 }
 
-// byteDelay is what a written byte adds to the delay now.
+// byteDelay returns the current delay per written byte.
 func (d *database) byteDelay() time.Duration {
 	excess := time.Duration(max(d.sublevels.Load()-slowSublevels, 0))
 	delay := excess * excess * sublevelDelay

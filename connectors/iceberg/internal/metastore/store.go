@@ -30,7 +30,7 @@ type Column struct {
 	Required            bool
 }
 
-// Entry is what a store may keep of a table.
+// Entry holds the attributes of a table that a store may record.
 type Entry struct {
 	Name
 	// Metadata is the location of the metadata file, and Previous that of the one that it replaces.

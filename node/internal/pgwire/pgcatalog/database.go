@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// Database is what a session shows to one query.
+// Database is the view of the catalog for one query.
 type Database struct {
 	// Schema is the current one.
 	Name, User, Schema string
