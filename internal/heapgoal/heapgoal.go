@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 )
 
 const (
@@ -28,7 +29,7 @@ func Set() {
 	if _, set := os.LookupEnv("GOGC"); !set {
 		ceiling.Store(Limit())
 		active.Store(true)
-		k := &keeper{limit: uint64(Limit()), percent: normal}
+		k := &keeper{limit: uint64(Limit()), percent: normal, pages: hugePages{advise: adviseHeap}}
 		k.collected()
 	}
 }
@@ -36,17 +37,22 @@ func Set() {
 type keeper struct {
 	limit   uint64 // math.MaxInt64 for none
 	percent int
+	pages   hugePages
 }
 
 // collected is called behind every collection.
 func (k *keeper) collected() {
-	m := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
+	m := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"},
+		{Name: "/memory/classes/total:bytes"}, {Name: "/gc/gomemlimit:bytes"},
+	}
 	metrics.Read(m)
 	if p := percent(m[0].Value.Uint64(), m[1].Value.Uint64()+m[2].Value.Uint64(), k.limit); p != k.percent {
 		k.percent = p
 		debug.SetGCPercent(p)
 	}
 	adjust()
+	k.pages.collected(time.Now(), m[3].Value.Uint64(), m[4].Value.Uint64(), held.Load() != nil)
 	// What nobody refers to is cleaned up behind the next collection.
 	runtime.AddCleanup(new([16]byte), (*keeper).collected, k)
 }

@@ -39,7 +39,7 @@ func TestSet(t *testing.T) {
 			}
 		}
 	}
-	(&keeper{limit: math.MaxInt64, percent: normal}).collected()
+	(&keeper{limit: math.MaxInt64, percent: normal, pages: hugePages{advise: func(bool) {}}}).collected()
 	await("little is alive", func(p uint64) bool { return p > normal })
 	kept = make([]byte, 2*floor)
 	await("much is alive", func(p uint64) bool { return p == normal })

@@ -1,0 +1,50 @@
+package heapgoal
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+func TestHugePagesFollowTheLoad(t *testing.T) {
+	var got string
+	now := time.Unix(0, 0)
+	p := hugePages{last: now, advise: func(huge bool) { got = fmt.Sprint(huge) }}
+	for _, step := range []struct {
+		name     string
+		after    time.Duration
+		mb       uint64
+		budgeted bool
+		want     string
+	}{
+		{"small", time.Second, 10, false, ""},
+		{"busy", time.Second, 100, false, "true"},
+		{"unchanged", time.Second, 100, false, ""},
+		{"grown", time.Second, 200, false, "true"},
+		{"idle", 2 * time.Minute, 200, false, "false"},
+		{"busy again", time.Second, 200, false, "true"},
+		{"under a budget", time.Second, 200, true, "false"},
+		{"budget released", time.Second, 200, false, "true"},
+		{"near the limit", time.Second, 900, false, "false"},
+	} {
+		got, now = "", now.Add(step.after)
+		if p.collected(now, step.mb<<20, 1000<<20, step.budgeted); got != step.want {
+			t.Errorf("%s: advice %q, want %q", step.name, got, step.want)
+		}
+	}
+}
+
+func TestRegionAround(t *testing.T) {
+	const maps = `1000-2000 rw-p 0 fd:00 7 /bin/weir
+2000-3000 rw-p 0 00:00 0
+5000-6000 rw-p 0 00:00 0
+6000-8000 rw-p 0 00:00 0 [anon: Go: heap]
+8000-9000 ---p 0 00:00 0
+9000-a000 rw-p 0 00:00 0
+`
+	for address, want := range map[uintptr][2]uintptr{0x5001: {0x5000, 0x8000}, 0x7000: {0x5000, 0x8000}, 0x1001: {}, 0x8001: {}} {
+		if from, to := regionAround(maps, address); [2]uintptr{from, to} != want {
+			t.Errorf("%x: got %x-%x, want %x", address, from, to, want)
+		}
+	}
+}
