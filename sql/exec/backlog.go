@@ -59,7 +59,7 @@ func (b *backlog[T]) take(compare func(a, b T) int, due func(row T) bool) []T {
 	}
 	ready, rest := b.recent[:n], b.recent[n:]
 	if b.older == nil && len(rest) <= scannedRows {
-		if b.sorted = len(rest); n > 0 {
+		if b.sorted, b.recent = len(rest), rest; len(rest) < n {
 			b.recent = append([]T(nil), rest...)
 		}
 		return ready
@@ -89,9 +89,10 @@ func (b *backlog[T]) take(compare func(a, b T) int, due func(row T) bool) []T {
 	return append(merged, ready...)
 }
 
-// reuse recycles the result of take, so that a key with a row now and then allocates nothing.
+// reuse recycles the result of take, so that a key with a row now and then allocates nothing. Until then the rows that
+// still wait may keep the taken ones alive.
 func (b *backlog[T]) reuse(taken []T) {
-	if b.recent == nil && cap(taken) <= 2 {
+	if clear(taken); b.recent == nil && cap(taken) <= 2 {
 		clear(taken[:cap(taken)])
 		b.recent = taken[:0]
 	}

@@ -122,6 +122,7 @@ type joinSide struct {
 	unit   int64
 	ttl    expiry
 	input  rowList // the current rows
+	lists  listPool
 }
 
 // NewJoin returns an operator as spec says, with two inputs. Its result has the columns of the left, then those of the right.
@@ -488,7 +489,7 @@ func (j *join) keep(s int, k int32, v *joined, row storedRow, op operators.Op) {
 		side.ttl.touch(j.found.keys[k], t)
 	}
 	if kept.n == kept.room {
-		side.rows.reserve(kept, kept.len()+1+int(j.found.counts[k]))
+		side.lists.reserve(side.rows, kept, kept.len()+1+int(j.found.counts[k]))
 	}
 	side.rows.put(&v.sides[s], row)
 }
@@ -533,6 +534,9 @@ func (j *join) fire(now flow.Time) bool {
 				v.due = min(v.due, rows.expireByScan(&v.sides[s].list, now, forget))
 			} else {
 				v.due = min(v.due, rows.expire(&v.sides[s], now, forget))
+			}
+			if v.sides[s].list.n == 0 {
+				j.side[s].lists.release(rows, &v.sides[s].list)
 			}
 		}
 		if !v.empty() {

@@ -446,6 +446,7 @@ func (o *over) visit(key string, v *partition, watermark flow.Time) {
 	if len(ready) > 0 && o.spec.Preceding >= 0 {
 		v.last = ready[len(ready)-1].order
 	}
+	v.waiting.reuse(ready)
 	if o.spec.Time == AtTheEnd {
 		*v = partition{}
 	} else if o.spec.EndsWithRange() {

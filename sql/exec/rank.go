@@ -1,6 +1,8 @@
 package exec
 
 import (
+	"math"
+
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
@@ -21,6 +23,8 @@ type RankSpec struct {
 	NewestFirst bool
 	// Changes says that the input takes rows away: all rows are kept then, as each may get a place.
 	Changes bool
+	// Rising says that the changes are updates that never move a row down. Rows without a place need not be kept then.
+	Rising bool
 	// Due is a column with a time: when the watermark has come to it less Early milliseconds, the partition's rows are emitted, for
 	// good. -1 is for none: rows are emitted as they come.
 	Due   int
@@ -65,7 +69,8 @@ type rank struct {
 	sorted, starts []int32
 	best           []storedRow
 
-	slab rowList // rows for partitions that are still to come: see allot
+	lists listPool
+	slab  rowList // rows for partitions that are still to come: see allot
 }
 
 func (r *rank) coding() coding[ranked] {
@@ -227,7 +232,7 @@ func (r *rank) byPartition(b *column.Batch, rows []int32, values []*ranked) {
 // merge takes the current rows from ≤ i < to into a partition, and emits one change for each place that has another row then.
 func (r *rank) merge(kept *rowList, from, to int) {
 	had := kept.len()
-	r.rows.reserve(kept, min(r.spec.End, had+to-from))
+	r.lists.reserveUpTo(r.rows, kept, had+to-from, r.spec.End)
 	r.best = sized(r.best, r.spec.End)
 	best := r.best[:had]
 	for n := range best {
@@ -273,19 +278,32 @@ func (r *rank) later(key string, kept *rowBag, row storedRow) {
 	if kept.len() == 0 || due < r.due(r.rowAt(kept, 0)) {
 		r.dues.add(due, key)
 	}
+	r.lists.reserve(r.rows, &kept.list, 1)
 	r.insert(kept, row)
+}
+
+// capacity is the number of rows that a partition keeps.
+func (s *RankSpec) capacity() int {
+	switch {
+	case !s.Changes || s.End == math.MaxInt:
+		return s.End
+	case s.Rising:
+		return s.End + 1 // which takes the last place between the two rows of an update
+	}
+	return math.MaxInt
 }
 
 // insert puts a row in its place.
 func (r *rank) insert(kept *rowBag, row storedRow) {
-	full := !r.spec.Changes && kept.len() >= r.spec.End
+	capacity := r.spec.capacity()
+	full := kept.len() >= capacity
 	switch {
 	case full && !r.before(row, r.rowAt(kept, kept.len()-1)): // it has no place, and will get none
 	case full && kept.list.n == 1:
 		r.replace(kept.list.first, row, 0)
 		r.rows.set(kept.list.first, row)
 	default:
-		for r.shifted(kept, r.place(kept, row), false); full && kept.len() > r.spec.End; {
+		for r.shifted(kept, r.place(kept, row), false); full && kept.len() > capacity; {
 			r.drop(kept, kept.len()-1)
 		}
 	}
@@ -293,6 +311,9 @@ func (r *rank) insert(kept *rowBag, row storedRow) {
 
 // remove takes a row out, if it is there.
 func (r *rank) remove(kept *rowBag, row storedRow) {
+	if r.spec.Rising && kept.len() > 0 && r.before(r.rowAt(kept, kept.len()-1), row) {
+		return
+	}
 	if at := r.find(kept, row); at >= 0 {
 		r.shifted(kept, at, true)
 		r.drop(kept, at)
@@ -352,6 +373,7 @@ func (r *rank) Watermark(w flow.Watermark) bool {
 		for n := r.spec.Offset; n < min(v.rows.len(), r.spec.End); n++ {
 			r.one(operators.Insert, r.rowAt(&v.rows, n), n)
 		}
+		r.lists.release(r.rows, &v.rows.list)
 		v.rows, v.done = rowBag{}, r.spec.Remember
 		r.ttl.renew(key, &v.seen, now)
 	})

@@ -278,9 +278,11 @@ func (o *temporal) Watermark(w flow.Watermark) bool {
 		if o.keys[0].anyNull(key) {
 			known = nil
 		}
-		for _, row := range v.waiting.take(byTime, func(row version) bool { return row.time <= o.rounds.horizon }) {
+		ready := v.waiting.take(byTime, func(row version) bool { return row.time <= o.rounds.horizon })
+		for _, row := range ready {
 			o.join(row, known)
 		}
+		v.waiting.reuse(ready)
 		old := 0 // all but the newest of those that the watermark has passed
 		for old+1 < len(v.known) && v.known[old+1].time <= o.rounds.horizon {
 			old++

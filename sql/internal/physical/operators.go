@@ -73,7 +73,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(exec.NewExpand, exec.ExpandSpec(*op))
 	case *logical.RankOp:
 		spec := op.RankSpec
-		spec.ToEpoch = toEpoch(op.Zone)
+		spec.ToEpoch, spec.Rising = toEpoch(op.Zone), onlyRises(n, &spec)
 		return either(c, exec.NewRank, exec.NewBatchRank, spec)
 	case *logical.OverOp:
 		return either(c, exec.NewOver, exec.NewBatchOver, overSpec(n, c.used))

@@ -1,0 +1,44 @@
+package physical
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// onlyRises reports whether the rows of a Top-N are never deleted, and never move down or to another partition. That holds for
+// groups of an append-only input, ordered by their keys, by descending counts or maxima, or by ascending minima.
+func onlyRises(n *logical.Node, spec *exec.RankSpec) bool {
+	in, origin := n.Inputs[0], logical.UpTo(len(spec.Types))
+	for in = in.SkipNames(); in.IsCalc() && !in.IsFilter() && in.Through != nil; in = in.Inputs[0].SkipNames() {
+		for i, c := range origin {
+			if c >= 0 {
+				origin[i] = in.Through[c]
+			}
+		}
+	}
+	group := logical.OpOf[logical.GroupOp](in)
+	if group == nil || group.Changes || group.TTL > 0 || spec.TTL > 0 || !spec.Changes {
+		return false
+	}
+	varies := func(c int) bool { return origin[c] < 0 || origin[c] >= len(group.Keys) }
+	mayFall := func(o exec.Order) bool {
+		c := origin[o.Column]
+		return varies(o.Column) && (c < 0 || !rises(in.Calls[c-len(group.Keys)], o))
+	}
+	return !slices.ContainsFunc(spec.Partition, varies) && !slices.ContainsFunc(spec.By, mayFall)
+}
+
+// rises reports whether a further row can only move the result of a call towards the front of an order.
+func rises(c logical.Call, o exec.Order) bool {
+	t := c.Field.Type
+	switch name := c.Signature.Name; name {
+	case "COUNT":
+		return o.Desc
+	case "MIN", "MAX":
+		return o.Desc == (name == "MAX") && (o.NullsLast || t.NotNull) && (t.Physical() == types.Ints || t.Kind == types.Decimal)
+	}
+	return false
+}
