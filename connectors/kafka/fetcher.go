@@ -34,6 +34,9 @@ const (
 // maxProbe is how many bytes are asked for to see how far there is nothing to read.
 const maxProbe = 1 << 20
 
+// probePause follows a probe that has skipped nothing. Without it, a reader that is faster than its broker would fetch each message twice.
+const probePause = lookAgain / 2
+
 // fetcher gets the messages of a reader's partitions. The subtask calls its methods; run has a goroutine of its own.
 type fetcher struct {
 	cluster     *Cluster
@@ -76,6 +79,7 @@ type lane struct {
 	moved  int64 // to where; -1 for not
 
 	probing bool
+	probeAt int64 // the earliest time of the next probe, by the clock of contact
 	empty   int64 // there is no message before this offset, from where the last probe began
 }
 
@@ -120,6 +124,7 @@ func (f *fetcher) begin() error {
 	opts := []kgo.Opt{
 		kgo.ConsumePartitions(offsets), kgo.FetchMaxWait(wait), kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchMaxBytes(maxWaiting), kgo.MetadataMinAge(knownFor), kgo.WithHooks(f.contact),
+		kgo.WithPools(new(recordPool)),
 	}
 	client, err := f.cluster.client(f.ctx.Log, append(opts, f.cluster.tuning.reading...)...)
 	if err != nil {
@@ -241,7 +246,7 @@ func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
 func (f *fetcher) skip(l *lane, next int64) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if l.empty > next || l.probing || f.client == nil {
+	if l.empty > next || l.probing || f.client == nil || f.contact.clock.Nanos() < l.probeAt {
 		return max(l.empty, next)
 	}
 	l.probing = true
@@ -251,6 +256,9 @@ func (f *fetcher) skip(l *lane, next int64) int64 {
 		f.mu.Lock()
 		if l.probing = false; err == nil {
 			l.empty = to
+		}
+		if to <= next {
+			l.probeAt = f.contact.clock.Nanos() + int64(probePause)
 		}
 		f.mu.Unlock()
 		if to > next {

@@ -129,6 +129,7 @@ func (r *splitReader[T]) passed() {
 			r.read.Bytes += int64(len(record.Key) + len(record.Value))
 		}
 	}
+	r.records[0].Recycle()
 	r.records[0] = nil
 	r.records, r.waits = r.records[1:], 0
 }
