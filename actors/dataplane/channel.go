@@ -36,6 +36,8 @@ type Channel struct {
 	to      Producer
 	balance atomic.Int32 // granted and not sent
 	closed  atomic.Bool
+	limited atomic.Bool // see isLimited
+	behind  bool
 	sent    atomic.Int64 // bytes, with headers
 }
 
@@ -67,14 +69,15 @@ func (c *Channel) send(seq uint64, e flow.Element, flags elementKind) error {
 	}
 	header{kind: data, element: kind | flags, length: n, channel: c.id, number: seq}.put(out)
 	c.sent.Add(int64(len(out)))
-	c.link.out.send(b)
+	_, barrier := e.(flow.Barrier)
+	c.link.out.send(b, c.behind && c.limited.Load() && !barrier)
 	return nil
 }
 
 // SetBehind tells the consumer whether the producer works off a backlog. It needs no credit, but the channel must have had some.
 func (c *Channel) SetBehind(behind bool) {
 	h := header{kind: ping, channel: c.id}
-	if behind {
+	if c.behind = behind; behind {
 		h.number = 1
 	}
 	if !c.closed.Load() {

@@ -33,7 +33,7 @@ type conn struct {
 }
 
 func newConn(opt *Options, who string) conn {
-	return conn{opt: opt, who: who, out: newWriter(), dead: make(chan struct{})}
+	return conn{opt: opt, who: who, out: newWriter(opt.Clock), dead: make(chan struct{})}
 }
 
 // attach gives c its connection. It reports whether c is alive, and closes raw if it is not.

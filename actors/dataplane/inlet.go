@@ -37,6 +37,7 @@ type inlet struct {
 	seq     uint64       // of the newest frame; the reader's
 	failed  atomic.Bool  // a batch could not be decoded, and later frames are dropped
 	behind  atomic.Bool
+	limited atomic.Bool // see isLimited
 }
 
 // start opens the channel. The router's lock is held.
@@ -129,8 +130,9 @@ func (i *inlet) Limit(rows, frames int) {
 	if i.state.Load() != opened {
 		return
 	}
+	i.limited.Store(isLimited(frames))
 	i.window.Store(min(i.credit, int32(frames)))
-	i.in.out.control(header{kind: limiting, channel: i.id, number: uint64(rows)<<32 | uint64(frames)}, nil)
+	i.tell(limiting, uint64(rows)<<32|uint64(frames))
 	i.repay(i.owed.Load()) // a smaller window may be used up by what is owed
 }
 
@@ -141,8 +143,13 @@ func (i *inlet) repay(owed int32) {
 	}
 	if n := i.owed.Swap(0); n > 0 {
 		i.allowed.Add(n)
-		i.in.out.control(header{kind: credit, channel: i.id, number: uint64(n)}, nil)
+		i.tell(credit, uint64(n))
 	}
+}
+
+// tell sends a limit or credit to the producer.
+func (i *inlet) tell(k messageType, number uint64) {
+	i.in.out.queueControl(header{kind: k, channel: i.id, number: number}, nil, i.behind.Load() && i.limited.Load())
 }
 
 // close ends the channel from this end; with a reason it has failed.

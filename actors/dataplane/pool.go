@@ -328,6 +328,7 @@ func (l *link) onLimit(h header) error {
 	if rows < 0 || frames == 0 || frames > maxCredit {
 		return fmt.Errorf("%w: %v: a limit of %d frames with %d rows", errGarbage, ch.at, frames, rows)
 	}
+	ch.limited.Store(isLimited(int(frames)))
 	if p, ok := ch.to.(LimitedProducer); ok {
 		p.Limit(int(rows), int(frames))
 	}

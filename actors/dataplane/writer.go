@@ -5,6 +5,9 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/timeservice"
 )
 
 const (
@@ -16,6 +19,11 @@ const (
 	smallBytes = 16 << 10
 	// vectorBuffers is how many buffers are written with one call; the system takes no more than 1,024.
 	vectorBuffers = 256
+	// linger is how long a message may wait for those of other channels, to share a system call with them. Only channels that work off a
+	// backlog and are limited by their consumer allow that: they have far more work than this in flight.
+	linger = 4 * time.Millisecond
+	// lingeringBuffers is how many queued buffers end the wait.
+	lingeringBuffers = 8
 )
 
 // blank is the place of a header that is not written yet.
@@ -26,16 +34,20 @@ type buffer struct{ b []byte }
 
 // writer queues messages, and writes what has gathered with one call. What is queued is bounded by credit (I5).
 type writer struct {
-	// mu guards queue, spare and closed.
-	mu     sync.Mutex
-	queue  []*buffer
-	spare  []*buffer
-	closed bool
-	ready  chan struct{} // has a token when the queue may not be empty
-	sent   atomic.Int64  // bytes
+	clock timeservice.Clock
+	// mu guards queue, spare, woken, armed and closed.
+	mu           sync.Mutex
+	queue        []*buffer
+	spare        []*buffer
+	woken, armed bool // for the current queue: run was woken, or will be after linger
+	closed       bool
+	ready        chan struct{} // has a token when the queue may not be empty
+	sent         atomic.Int64  // bytes
 }
 
-func newWriter() *writer { return &writer{ready: make(chan struct{}, 1)} }
+func newWriter(clock timeservice.Clock) *writer {
+	return &writer{clock: clock, ready: make(chan struct{}, 1)}
+}
 
 // take returns an empty buffer for a batch.
 func (w *writer) take() *buffer {
@@ -73,28 +85,34 @@ func (w *writer) tail(n int) *buffer {
 }
 
 // send queues one message.
-func (w *writer) send(b *buffer) {
+func (w *writer) send(b *buffer, mayLinger bool) {
 	w.mu.Lock()
-	first := false
 	if last := w.tail(len(b.b)); last != nil {
 		last.b = append(last.b, b.b...)
 		w.keep(b)
 	} else {
-		first = w.push(b)
+		w.push(b)
 	}
-	w.mu.Unlock()
-	if first {
-		w.wake()
+	w.unlockAndSchedule(mayLinger)
+}
+
+func (w *writer) push(b *buffer) {
+	if !w.closed {
+		w.queue = append(w.queue, b)
 	}
 }
 
-// push reports whether the queue was empty.
-func (w *writer) push(b *buffer) bool {
-	if w.closed {
-		return false
+// unlockAndSchedule has the queue written, now or after linger.
+func (w *writer) unlockAndSchedule(mayLinger bool) {
+	wake := !w.woken && (!mayLinger || len(w.queue) >= lingeringBuffers)
+	arm := !w.woken && !wake && !w.armed
+	w.woken, w.armed = w.woken || wake, w.armed || arm
+	w.mu.Unlock()
+	if wake {
+		w.wake()
+	} else if arm {
+		w.clock.AfterFunc(linger, w.wake)
 	}
-	w.queue = append(w.queue, b)
-	return len(w.queue) == 1
 }
 
 func (w *writer) wake() {
@@ -105,23 +123,21 @@ func (w *writer) wake() {
 }
 
 // control queues a message without a batch, behind all that is queued.
-func (w *writer) control(h header, payload []byte) {
+func (w *writer) control(h header, payload []byte) { w.queueControl(h, payload, false) }
+
+func (w *writer) queueControl(h header, payload []byte, mayLinger bool) {
 	h.length = len(payload)
 	w.mu.Lock()
-	first := false
 	b := w.tail(headerBytes + len(payload))
 	if b == nil {
 		b = w.empty()
-		first = w.push(b)
+		w.push(b)
 	}
 	at := len(b.b)
 	b.b = append(b.b, blank[:]...)
 	h.put(b.b[at:])
 	b.b = append(b.b, payload...)
-	w.mu.Unlock()
-	if first {
-		w.wake()
-	}
+	w.unlockAndSchedule(mayLinger)
 }
 
 // ping queues a PING unless something else is on its way.
@@ -181,6 +197,9 @@ func (w *writer) swap(written []*buffer) []*buffer {
 		w.keep(b)
 	}
 	full := w.queue
-	w.queue = written[:0]
+	w.queue, w.woken, w.armed = written[:0], false, false
 	return full
 }
+
+// isLimited reports whether a window of so many frames lets a channel linger. Consumers set one if they are slow, or have many producers.
+func isLimited(frames int) bool { return frames <= 4 }
