@@ -7,6 +7,7 @@ import os
 import sys
 import tempfile
 import time
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -15,7 +16,7 @@ sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness
 import harness
 import shop
 from engines import Weir
-from run import parser, statements_of
+from run import CORE, HOT, parser, statements_of
 from scaleout import script_of
 
 DAYS, TWO_CORES = 10, 1.7
@@ -36,11 +37,11 @@ def repeat_daily(data: Path) -> Path:
     return folder
 
 
-def run(weir: Weir, query: str, data: Path, cores: int) -> tuple[float, int]:
+def run(weir: Weir, query: str, data: Path, cores: int, first_core: int = 0) -> tuple[float, int]:
     """Returns the wall-clock seconds and the peak memory of a run with one subtask for each core."""
     allowed = os.sched_getaffinity(0)
     os.environ["GOMAXPROCS"] = str(cores)
-    os.sched_setaffinity(0, sorted(allowed)[:cores])
+    os.sched_setaffinity(0, sorted(allowed)[first_core:][:cores])
     with tempfile.TemporaryDirectory() as folder:
         script = script_of(query, data, Path(folder), "'connector' = 'blackhole'")
         began, result = time.monotonic(), weir.run({"parallelism.default": str(cores)}, statements_of(script))
@@ -51,8 +52,17 @@ def run(weir: Weir, query: str, data: Path, cores: int) -> tuple[float, int]:
     return took, result.memory
 
 
+def run_two_copies(weir: Weir, query: str, data: Path) -> float:
+    """Returns the mean seconds of two unrelated runs at once, each on a core. They show what the machine itself allows."""
+    with ProcessPoolExecutor(2) as pool:
+        copies = [pool.submit(run, weir, query, data, 1, core) for core in range(2)]
+        return sum(copy.result()[0] for copy in copies) / 2
+
+
 def main() -> None:
-    args = parser(__doc__).parse_args()
+    p = parser(__doc__)
+    p.set_defaults(queries=[*CORE, *HOT])
+    args = p.parse_args()
     data, weir = shop.generate(args.data.resolve(), args.clicks), Weir(args.weir, [], 600)
     report = harness.Report("growth", f"{args.clicks:,} clicks a day.", *["The machine also ran other work."] * args.busy)
     days = repeat_daily(data)
@@ -63,6 +73,7 @@ def main() -> None:
         (_, small), (one, large), (two, _) = run(weir, query, data, 1), run(weir, query, days, 1), run(weir, query, days, 2)
         report.add(query, "peak memory, ten days / one", large / small, "times")
         report.add(query, "throughput, two cores / one", one / two, "times", least=TWO_CORES)
+        report.add(query, "two separate jobs / one", 2 * one / run_two_copies(weir, query, days), "times")
         print(f"{query:12} {small} MB, then {large} MB; {one:.2f} s, then {two:.2f} s", flush=True)
     report.publish(args.record)
 

@@ -25,7 +25,8 @@ from tpc import run_duckdb
 
 QUERIES = sorted(path.stem for path in (HERE / "queries").glob("*.sql"))
 CORE = ["attribution", "clean", "copy", "dedup", "features", "funnel", "visitors", "wide"]
-MORE = [q for q in QUERIES if q not in [*CORE, "scan"]]
+HOT = [q for q in QUERIES if q.startswith("hot-")]
+MORE = [q for q in QUERIES if q not in [*CORE, *HOT, "scan"]]
 # A group's geometric mean is reported, in the row of this name, if all of its queries have run.
 GROUPS = {"core": ("geometric mean", CORE), "more": ("geometric mean of the others", MORE)}
 SETTINGS = {"parallelism.default": "1"}
