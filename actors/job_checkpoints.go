@@ -148,14 +148,8 @@ func (j *job) dated(m *checkpoint.Manifest) *checkpoint.Manifest {
 
 // sendTrigger saves the enumerators' part and then sends the barriers off.
 func (j *job) sendTrigger(e checkpoint.SendTrigger) {
-	if len(j.sources) > 0 {
-		saved := checkpoint.EnumeratorsSaved{ID: e.ID}
-		for _, v := range j.checkpointedVertices() {
-			if v.Source != nil {
-				saved.Sources = append(saved.Sources, j.sources[v.Steps[0].UID].save())
-			}
-		}
-		j.post(saved)
+	if len(j.sources) > 0 && j.coordination == nil {
+		j.post(j.saveSources(e.ID))
 	}
 	j.env.Jobs.updateIn(j.term, j.id, func(r *jobRecord) {
 		r.checkpoints.Pending = &checkpoint.Stats{ID: e.ID, Kind: e.Kind, Started: j.env.Clock.Now(), Subtasks: j.checkpointedSubtasks()}
@@ -303,8 +297,8 @@ func (j *job) completed(e checkpoint.NotifyComplete) {
 	}
 	j.coordination.checkpointEnded(e.ID, true)
 	for _, s := range m.Sources {
-		if j.graph.Coordination != nil {
-			break
+		if j.graph.Coordination.Covers(s.UID) {
+			continue
 		}
 		if err := j.sources[s.UID].completed(s); err != nil {
 			j.post(scheduler.MasterFailed{Cause: err.Error()})

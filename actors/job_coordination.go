@@ -126,7 +126,7 @@ func (c *coordination) save(id flow.CheckpointID, states map[string][]byte) {
 	for _, l := range c.links {
 		l.shut = true
 	}
-	saved := checkpoint.EnumeratorsSaved{ID: id}
+	saved := c.job.saveSources(id)
 	for _, uid := range c.job.graph.Coordination.UIDs {
 		part, err := encodeSourcePart(scheduler.SourcePart{Enumerator: states[uid]})
 		saved.Sources, saved.Err = append(saved.Sources, checkpoint.EnumeratorState{UID: uid, State: part}), errors.Join(saved.Err, err)

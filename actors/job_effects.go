@@ -256,12 +256,12 @@ func (j *job) plan() checkpoint.Plan {
 			pv.Attempts = append(pv.Attempts, j.attempts[flow.SubtaskID{Vertex: v.ID, Index: i}])
 		}
 		p.Vertices = append(p.Vertices, pv)
-		if v.Source != nil {
+		if v.Source != nil && !j.graph.Coordination.Covers(v.Steps[0].UID) {
 			p.Sources = append(p.Sources, v.Steps[0].UID)
 		}
 	}
 	if c := j.graph.Coordination; c != nil {
-		p.Sources = c.UIDs
+		p.Sources = append(p.Sources, c.UIDs...)
 	}
 	return p
 }

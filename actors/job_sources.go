@@ -53,7 +53,7 @@ func (j *job) rewind(id flow.CheckpointID) {
 	j.closeSources()
 	j.restored = id
 	for _, v := range j.graph.Vertices {
-		if v.Source == nil || j.graph.Coordination != nil {
+		if v.Source == nil || j.graph.Coordination.Covers(v.Steps[0].UID) {
 			continue
 		}
 		if err := j.openSource(v, j.manifests[id].Manifest); err != nil {
@@ -234,6 +234,17 @@ func (s *sourceMaster) closeEnumerator() {
 	if err := guarded(s.enumerator.Close); err != nil {
 		s.job.env.Log.Warn("closing an enumerator", "source", s.uid, "error", err)
 	}
+}
+
+// saveSources returns the parts of the sources that have enumerators.
+func (j *job) saveSources(id flow.CheckpointID) checkpoint.EnumeratorsSaved {
+	saved := checkpoint.EnumeratorsSaved{ID: id}
+	for _, v := range j.checkpointedVertices() {
+		if s := j.sources[v.Steps[0].UID]; s != nil {
+			saved.Sources = append(saved.Sources, s.save())
+		}
+	}
+	return saved
 }
 
 // save is the source's part of a checkpoint.

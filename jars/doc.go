@@ -5,7 +5,8 @@
 // schedules, shuffles, aligns barriers, stores state, carries events, and supervises the JVMs. Each of Flink's operator
 // chains is one operator of Weir, whose calls are requests to a thread in a JVM. The Java side is in the folder java,
 // from which "make jars-runner" builds a committed runner.jar for each SDK. Only their Release.java differs.
-// The classes Sql*.java give a program's Table API to Weir's planner instead.
+// The classes Sql*.java give a program's Table API to Weir's planner instead: see dialog.go, query.go and package
+// tablebridge.
 //
 // Reading order: program.go (main() in a client JVM), settings.go, plan.go (the job's graph), chain.go (the operator),
 // state.go, source.go, coordinator.go and results.go (on the master), session.go and wire.go (the protocol), jvm.go

@@ -15,6 +15,8 @@ type File struct {
 	Path   string `json:"path"`
 	Digest string `json:"sha256"`
 	Size   int64  `json:"size"`
+	// Content replaces the file at Path in this process, unless it is nil.
+	Content []byte `json:"-"`
 }
 
 func newFile(path string) (f File, err error) {
@@ -31,6 +33,10 @@ func newFile(path string) (f File, err error) {
 	return f, errors.Join(err, in.Close())
 }
 
+func fileOf(name string, content []byte) File {
+	return File{Path: name, Digest: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content)), Content: content}
+}
+
 func (f File) valid() bool {
 	sum, err := hex.DecodeString(f.Digest)
 	return err == nil && len(sum) == sha256.Size && f.Size > 0
@@ -38,6 +44,9 @@ func (f File) valid() bool {
 
 // local returns a path of the file on this machine: its own outside a cluster, and otherwise to, where it is copied.
 func (f File) local(fetch fetcher, to string) (string, error) {
+	if f.Content != nil {
+		return to, os.WriteFile(to, f.Content, 0o600)
+	}
 	if fetch == nil {
 		return f.Path, nil
 	}

@@ -40,7 +40,8 @@ type fetcher = func(digest string, size int64, to io.Writer) error
 type launch struct {
 	job            flow.JobID
 	release        string
-	jar, graph     File // a client has no graph
+	jar, graph     File   // a client has no graph
+	libraries      []File // further jars of the job
 	settings       map[string]string
 	fetch          fetcher   // nil: the files are read at their paths
 	stdout, stderr io.Writer // may be nil
@@ -250,6 +251,13 @@ func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 	jar, err := l.jar.local(l.fetch, filepath.Join(dir, "job.jar"))
 	if err != nil {
 		return nil, err
+	}
+	for i, library := range l.libraries {
+		path, err := library.local(l.fetch, filepath.Join(dir, fmt.Sprintf("library%d.jar", i)))
+		if err != nil {
+			return nil, err
+		}
+		jar += "\n" + path
 	}
 	main := []string{"-cp", strings.Join(append([]string{runner}, sdk...), string(os.PathListSeparator)), "weir.jars.Main", dir, jar}
 	if l.graph.Digest != "" {

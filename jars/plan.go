@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"reflect"
+	"slices"
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/connectors"
@@ -39,6 +40,10 @@ type plan struct {
 	// Vertices are in topological order.
 	Vertices []vertex `json:"vertices"`
 	Edges    []edge   `json:"edges"`
+	// Libraries are the jars of ADD JAR.
+	Libraries []File `json:"libraries,omitempty"`
+	// Queries are the parts of the job that Weir's SQL operators run.
+	Queries []Query `json:"queries,omitempty"`
 }
 
 // vertex is a chain of Flink's operators.
@@ -67,6 +72,9 @@ type edge struct {
 	To       int    `json:"to"`
 	Input    int    `json:"input"`
 	Strategy string `json:"strategy"`
+	// Query and Port are the other end of an edge whose From or To is inQuery.
+	Query int `json:"query,omitempty"`
+	Port  int `json:"port,omitempty"`
 }
 
 // maxInputs is that of Flink's TwoInputStreamOperator.
@@ -102,7 +110,7 @@ func parsePlan(text string) (*plan, error) {
 		return nil, fmt.Errorf("the plan of the jar has version %d, and this release runs version %d: submit the jar with the "+
 			"executable of the nodes", p.Version, planVersion)
 	}
-	if !p.Jar.valid() || !p.Graph.valid() {
+	if slices.ContainsFunc(p.files(), func(f File) bool { return !f.valid() }) {
 		return nil, errors.New("the plan of the jar lacks the digest or the size of a file")
 	}
 	if releases[major(p.Release)] != p.Release || p.Release == "" {
@@ -110,6 +118,9 @@ func parsePlan(text string) (*plan, error) {
 	}
 	outputs, fed := make([]int, len(p.Vertices)), make([]bool, len(p.Vertices))
 	for _, e := range p.Edges {
+		if p.countQueryEdge(e, outputs, fed) {
+			continue
+		}
 		_, known := strategies[e.Strategy]
 		if !known || e.From < 0 || e.From >= e.To || e.To >= len(p.Vertices) || e.Output != outputs[e.From] || uint(e.Input) >= maxInputs {
 			return nil, fmt.Errorf("the plan of the jar has the invalid edge %+v", e)
@@ -131,7 +142,11 @@ func Digests(planText string) []string {
 	if err != nil {
 		return nil
 	}
-	return []string{p.Jar.Digest, p.Graph.Digest}
+	var all []string
+	for _, f := range p.files() {
+		all = append(all, f.Digest)
+	}
+	return all
 }
 
 // FlinkSavepoint returns the savepoint of Flink that a plan restores, as it was given; "" for none.
@@ -149,6 +164,12 @@ func Build(planText string) (*stream.Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	job := p.javaPart()
+	return job, p.addQueries(job.Graph(), planText, nil)
+}
+
+// javaPart returns the job without its queries.
+func (p *plan) javaPart() *stream.Job {
 	job := stream.NewJob(JobName)
 	coordination := &jobgraph.Coordination{Start: p.startCoordinator}
 	job.Graph().Coordination = coordination
@@ -157,13 +178,13 @@ func Build(planText string) (*stream.Job, error) {
 			coordination.UIDs = append(coordination.UIDs, v.UID)
 		}
 	}
-	records := codec.MustFor[record]()
 	for _, e := range p.Edges {
+		if e.From == inQuery || e.To == inQuery {
+			continue
+		}
 		added := &jobgraph.Edge{
 			From: e.From, Output: e.Output, To: e.To, Input: e.Input, Strategy: strategies[e.Strategy],
-			Record: jobgraph.Record{
-				Layout: jobgraph.LayoutOf(reflect.TypeFor[record]()), Batches: codec.BatchOf(records), Format: records.Fingerprint(),
-			},
+			Record: edgeRecord(),
 		}
 		switch groups := p.Vertices[e.To].MaxParallelism; added.Strategy {
 		case operators.Hash:
@@ -175,7 +196,14 @@ func Build(planText string) (*stream.Job, error) {
 		}
 		job.Graph().AddEdge(added)
 	}
-	return job, nil
+	return job
+}
+
+func edgeRecord() jobgraph.Record {
+	records := codec.MustFor[record]()
+	return jobgraph.Record{
+		Layout: jobgraph.LayoutOf(reflect.TypeFor[record]()), Batches: codec.BatchOf(records), Format: records.Fingerprint(),
+	}
 }
 
 func (p *plan) node(index int) *jobgraph.Node {
@@ -203,7 +231,7 @@ func (p *plan) firstID(restored flow.CheckpointID) int64 {
 }
 
 func (p *plan) launch(job flow.JobID, fetch fetcher, log *slog.Logger) *launch {
-	l := &launch{job: job, release: p.Release, jar: p.Jar, graph: p.Graph, settings: p.Java, fetch: fetch, log: log}
+	l := &launch{job: job, release: p.Release, jar: p.Jar, graph: p.Graph, libraries: p.Libraries, settings: p.Java, fetch: fetch, log: log}
 	if l.stdout = os.Stdout; fetch != nil {
 		l.stderr = &logWriter{log: log}
 	}

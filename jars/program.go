@@ -32,8 +32,8 @@ type Program struct {
 	AllowNonRestored bool
 	// Detached makes execute() return before the job ends.
 	Detached bool
-	// SQL serves the requests of table environments, in the protocol of package pyhost. If it is nil, they are refused.
-	SQL func(request []byte) ([]byte, error)
+	// SQL connects table environments to Weir's SQL engine. If it is nil, they are refused.
+	SQL *Dialog
 	// Dir gets the files of the jobs. The caller removes it.
 	Dir string
 	// Stdout and Stderr take what the program prints, and the progress of a download of the SDK. Both may be nil.
@@ -54,6 +54,8 @@ type Job struct {
 	// Savepoint is one of Weir to restore from; "" for none. One of Flink is part of the plan.
 	Savepoint        string
 	AllowNonRestored bool
+
+	plan *plan
 }
 
 // Running is a job that was submitted. It serves the program's JobClient, one call at a time.
@@ -172,7 +174,7 @@ const awaitTime = 100 * time.Millisecond
 type client struct {
 	launch  *launch
 	submit  func(Job) (Running, error)
-	sql     func(request []byte) ([]byte, error)
+	sql     *Dialog
 	active  bool      // it has submitted a job, or used SQL
 	jobs    []Running // nil for one that was only planned
 	failure error     // of the last call that has failed
@@ -184,10 +186,10 @@ func (c *client) serve(ctx context.Context, call *body) ([]byte, error) {
 	case kind == callSubmit:
 		return c.start(call.rest)
 	case kind == callSQL && c.sql == nil:
-		return nil, errors.New("the jar uses the Table API: submit it with the command run FILE.jar, of a binary that has SQL")
+		return nil, errors.New("the jar uses the Table API: submit it with a binary that has SQL")
 	case kind == callSQL:
 		c.active = true
-		return c.sql(call.rest)
+		return c.sql.serve(c, call.rest)
 	case index < 0 || index >= len(c.jobs):
 		return nil, errDamaged
 	case c.jobs[index] == nil:
@@ -235,6 +237,8 @@ func (c *client) start(planned []byte) ([]byte, error) {
 func (c *client) jobOf(text []byte) (job Job, err error) {
 	var planned struct {
 		Name, Graph string
+		Bundle      []byte // in place of the file Graph
+		Libraries   []string
 		Parallelism int
 		Settings    map[string]string
 		Plan        plan
@@ -243,13 +247,22 @@ func (c *client) jobOf(text []byte) (job Job, err error) {
 		return job, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	p := &planned.Plan
-	if p.Graph, err = newFile(planned.Graph); err != nil {
+	if planned.Bundle != nil {
+		p.Graph = fileOf("graph.zip", planned.Bundle)
+	} else if p.Graph, err = newFile(planned.Graph); err != nil {
 		return job, err
+	}
+	for _, path := range planned.Libraries {
+		library, err := newFile(path)
+		if err != nil {
+			return job, err
+		}
+		p.Libraries = append(p.Libraries, library)
 	}
 	p.Version, p.Release, p.Jar, p.Java = planVersion, c.launch.release, c.launch.jar, javaSettings(planned.Settings)
 	encoded, err := json.Marshal(p)
 	config := jobconfig.Normalize(planned.Settings)
-	job = Job{Name: planned.Name, Plan: string(encoded), Parallelism: planned.Parallelism, Files: []File{p.Jar, p.Graph}}
+	job = Job{Name: planned.Name, Plan: string(encoded), Parallelism: planned.Parallelism, Files: p.files(), plan: p}
 	if p.FlinkSavepoint == "" {
 		job.Savepoint, job.AllowNonRestored = config[jobconfig.RestorePath], config[jobconfig.AllowNonRestored] == "true"
 	}

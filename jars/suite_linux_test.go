@@ -192,7 +192,6 @@ func TestRefusalNamesEverything(t *testing.T) {
 	eachSDK(t, func(s suite) {
 		own := map[string]string{"flink1": "iterate", "flink2": `enableAsyncState, in "Keyed Reduce"`}[s.sdk]
 		s.fails(own+"\n  queryable state", "--local", "-c", "Limits", s.jar, "unsupported")
-		s.fails("fromDataStream(DataStream) of the Table API", "--local", "-c", "Limits", s.jar, "conversion")
 	})
 }
 

@@ -23,6 +23,7 @@ const (
 	opSnapshot              // checkpoint, last → operator state, checksum of the head's
 	opCompleted             // checkpoint
 	opClose                 // the job's last checkpoint is complete
+	opLookup                // first: query, number, the subtask's place. Then keys → for each, a count and rows
 )
 
 const (

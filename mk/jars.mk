@@ -27,6 +27,10 @@ $(SDKS:=/runner.jar): bin/jars/%/runner.jar: bin/jars/%/sdk $(RUNNER) jars/java/
 jars-runner: $(SDKS:=/runner.jar)
 	for sdk in $(notdir $(SDKS)); do cp bin/jars/$$sdk/runner.jar jars/java/$$sdk; done
 
+bin/jars/connectors: tools/testservers/flink-connectors/pom.xml
+	$(MAVEN) -Dmdep.stripVersion
+	touch $@
+
 bin/checkstyle: tools/testservers/checkstyle/pom.xml
 	$(MAVEN)
 	touch $@

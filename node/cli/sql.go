@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/internal/timerwake"
+	"github.com/weirstream/weir/jars/tablebridge"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/results"
@@ -192,7 +193,7 @@ func (f *sqlFlags) config(ctx context.Context, c *cobra.Command) (sql.Config, er
 		return cfg, err
 	}
 	cfg.Unused = func(text string) { fmt.Fprintln(c.ErrOrStderr(), "note:", text) }
-	cfg.Dropped = cfg.Unused
+	cfg.Dropped, cfg.Jars = cfg.Unused, tablebridge.InOwnJVM(nil, cfg.Err)
 	if f.local {
 		if text := ignoredVariables(); text != "" {
 			cfg.Unused(text)

@@ -32,6 +32,10 @@ type sqlSuccessor struct {
 
 // succeed compares the job of a script with a running one, which may be "" for the one of the same name.
 func succeed(s *session, running string, next sql.Job) (*sqlSuccessor, error) {
+	if next.Jar != nil {
+		return nil, usageError{errors.New("a job with the connector of a jar cannot be upgraded in place: stop it with a savepoint, " +
+			"and SET 'execution.state-recovery.path'")}
+	}
 	if running == "" {
 		running = next.Name
 	}

@@ -2,7 +2,10 @@
 
 package registry
 
-import "github.com/weirstream/weir/sql/session"
+import (
+	_ "github.com/weirstream/weir/jars/tablebridge" // plans the SQL in the jobs of jars
+	"github.com/weirstream/weir/sql/session"
+)
 
 // What plans the job of a script.
 var (

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -85,6 +86,10 @@ func SubmissionOf(j sql.Job) (web.Submission, error) {
 	params := map[string]string{"script": script, "name": cmp.Or(j.Settings[jobconfig.Name], j.Name)}
 	s := web.Submission{Program: registry.SQL, Params: params, Parallelism: parallelism}
 	s.Settings, _ = jobSettings(j.Settings)
+	if j.Jar != nil {
+		s.Program, s.Params = registry.Jar, map[string]string{registry.JarPlan: j.Jar.Plan, "name": params["name"]}
+		maps.Copy(s.Settings, j.Jar.Settings)
+	}
 	s.FromSavepoint, s.AllowNonRestored = savepointOf(j.Settings)
 	return s, nil
 }

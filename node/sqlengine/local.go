@@ -106,7 +106,7 @@ func (l *Local) Start(_ context.Context, j sql.Job) (sql.Execution, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.Restore != "" {
+	if cfg.Restore != "" && j.Jar == nil {
 		j.Graph = planFor(j, cfg.Restore)
 		j.Graph.Graph().Name = registry.SQL // a cluster makes the savepoints of all SQL jobs under this name
 	}

@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/weirstream/weir/jars/tablebridge"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/results"
 	sql "github.com/weirstream/weir/sql/session"
@@ -72,6 +73,7 @@ func PlanScript(ctx context.Context, c *client.Client, script string, settings s
 	engine := &Cluster{Client: c}
 	cfg := sql.Config{
 		Store: Catalog(ctx, c), Engine: engine, Detach: true, Settings: settings, Out: io.Discard, Err: io.Discard,
+		Jars:   tablebridge.InOwnJVM(nil, nil),
 		Unused: func(text string) { notes = append(notes, text) },
 		Output: func(sql.Settings, bool) (results.Output, error) {
 			return results.New("json", io.Discard, results.Options{})

@@ -34,7 +34,7 @@ func (s *Session) CreateTable(t *ast.CreateTable, script string, fields []types.
 	}
 	def.IfNotExists, def.OrReplace, def.Like, def.As = false, false, nil, nil
 	if c := s.editable(path[0]); c != nil && !t.Temporary {
-		return s.createExternal(c, t, &def, path)
+		return s.createExternal(c, t, &def, path, texts)
 	}
 	if s.Check != nil {
 		if err := s.Check(path, &def); err != nil {

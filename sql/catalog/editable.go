@@ -54,13 +54,26 @@ func (s *Session) editTable(n ast.Node, path []string, destructive bool, change 
 	})
 }
 
-func (s *Session) createExternal(c connector.EditableCatalog, t, def *ast.CreateTable, path []string) (made bool, err error) {
+// ExpressionCatalog is a catalog that also stores computed columns and watermarks.
+type ExpressionCatalog interface {
+	// CreateTableWith replaces CreateTable. texts has the SQL of each computed column, and of the watermark under "".
+	CreateTableWith(database, name string, t *ast.CreateTable, texts map[string]string) error
+}
+
+func (s *Session) createExternal(
+	c connector.EditableCatalog, t, def *ast.CreateTable, path []string, texts map[string]string,
+) (made bool, err error) {
 	if err := s.checkPlace(t.Name, path); err != nil {
 		return false, err
 	}
 	exists := func() bool { e, _ := externalEntry(mounted{catalog: c}, path); return e != nil }
 	if !exists() {
-		err = s.editTable(t.Name, path, false, func() error { return c.CreateTable(path[1], path[2], def) })
+		err = s.editTable(t.Name, path, false, func() error {
+			if c, ok := c.(ExpressionCatalog); ok {
+				return c.CreateTableWith(path[1], path[2], def, texts)
+			}
+			return c.CreateTable(path[1], path[2], def)
+		})
 		if err == nil || !exists() {
 			return err == nil, err
 		}

@@ -49,6 +49,11 @@ func (s *Session) mount(all map[string]string, name string) (mounted, error) {
 		return mounted{}, fmt.Errorf("catalog %s: %w", name, err)
 	}
 	m.text, m.first = text, optionOf(c.Options, "default-database")
+	if c, ok := m.catalog.(interface{ DefaultDatabase() (string, error) }); ok {
+		if m.first, err = c.DefaultDatabase(); err != nil {
+			return mounted{}, fmt.Errorf("catalog %s: %w", name, err)
+		}
+	}
 	s.mounts[name] = m
 	return m, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/plan"
 )
 
@@ -37,6 +38,8 @@ type Session struct {
 	Warn func(text string)
 	// Resolve returns the value of a reference to a secret in the options of a catalog. If it is nil, any secret may be used.
 	Resolve func(reference string) (string, error)
+	// OpenOther opens a catalog whose type is not registered, or returns nil. It may be nil.
+	OpenOther func(name string, options []ast.Option) (connector.Catalog, error)
 	// Provide makes what the definition of a model stands for. If it is nil, no model can be called.
 	Provide func(path []string, def *ast.CreateModel) (*plan.Model, error)
 	// CheckModel refuses a new or changed model that could not be called. It may be nil.

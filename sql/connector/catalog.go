@@ -41,6 +41,9 @@ func RegisterCatalog(s CatalogSpec) {
 	catalogSpecs.Add(s.Type, s)
 }
 
+// CatalogTypes returns the registered types of catalogs, sorted.
+func CatalogTypes() []string { return catalogSpecs.Names() }
+
 // NewCatalog makes the catalog that the options of CREATE CATALOG describe. See CatalogSpec.New for a nil result.
 func NewCatalog(name string, options []ast.Option) (Catalog, error) {
 	values := valuesOf(options)

@@ -74,6 +74,9 @@ func (o *lookup) Open(ctx *operators.Context) (err error) {
 	if o.conn, err = o.spec.Open(); err != nil {
 		return err
 	}
+	if c, ok := o.conn.(interface{ UseContext(*operators.Context) }); ok {
+		c.UseContext(ctx)
+	}
 	o.skips, _ = o.conn.(skipper)
 	if o.spec.Retry.Attempts > 0 {
 		c := retryingConn{LookupConn: o.conn, retry: o.spec.Retry, found: column.Forms(o.spec.Found)}

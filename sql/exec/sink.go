@@ -37,6 +37,11 @@ func NewSink(spec SinkSpec) operators.Operator {
 	return operators.NewSink[column.Batch](&checked{spec.Sink, spec})
 }
 
+// SinkCheck returns the function by which a sink makes a batch fit its table. That returns nil if no row is left.
+func SinkCheck(spec SinkSpec) func(*column.Batch) (*column.Batch, error) {
+	return newCheckedWriter(nil, &spec).accepted
+}
+
 type checked struct {
 	connectors.Sink[column.Batch]
 	spec SinkSpec

@@ -34,6 +34,8 @@ type (
 	Scan = contract.Scan
 	// Step makes the rows of a table from the output of other operators of the job.
 	Step = contract.Step
+	// StepWatermark is the WATERMARK FOR of a table that a Step reads.
+	StepWatermark = contract.StepWatermark
 	// Lookup finds rows in an external table, for lookup joins.
 	Lookup = contract.Lookup
 	// RemoteLookup is a Lookup that runs beside the subtask.
@@ -53,6 +55,8 @@ type (
 	Write = contract.Write
 	// Sink describes how a table is written.
 	Sink = contract.Sink
+	// SinkStep passes the rows of an INSERT on to other operators of the job.
+	SinkStep = contract.SinkStep
 	// Mover says whether an update moves a row to another place in a sink.
 	Mover = contract.Mover
 	// QueryKeyed is a Connector that takes the query's unique columns as the key of a table without one.

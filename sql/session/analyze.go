@@ -19,6 +19,9 @@ func (s *Session) analyze(ctx context.Context, e *ast.Explain, j *plan.Job, chan
 	}
 	report := j.Analyze(q, &shown{closed: true})
 	job, err := s.build(j, "query", st.Query)
+	if err == nil {
+		err = s.addJars(&job)
+	}
 	if err != nil {
 		return err
 	}

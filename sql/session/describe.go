@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/plan"
 )
 
@@ -60,7 +61,7 @@ func (s *Session) typed(path []string, def *ast.CreateTable) ([]plan.Field, erro
 	if body := query.Body.(*ast.Select); slices.ContainsFunc(def.Columns, ast.ColumnDef.IsRowtime) {
 		body.Items = append(body.Items, ast.SelectItem{X: &ast.Ref{Name: ast.Name{Parts: []string{ast.Rowtime}}}})
 	}
-	q, err := plan.NewJob(stub{path: path, def: def}, set).Query(query)
+	q, err := plan.NewJob(stub{path: path, def: contract.WithoutSourceWatermark(def)}, set).Query(query)
 	if err != nil {
 		return nil, err
 	}

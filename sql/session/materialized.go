@@ -183,6 +183,9 @@ func (s *Session) refreshJob(e *catalog.Entry, checkpoint string) (job Job, err 
 	err = s.Catalog.PlanRefresh(e, func(i *ast.Insert) error {
 		return s.withSettings(set, func() (err error) { job, err = s.inserts(e.Text, []*ast.Insert{i}); return err })
 	})
+	if err == nil {
+		err = s.refuseJars(job, "a materialized table")
+	}
 	if s.refreshes = false; err == nil && e.Materialized.Full && !job.Bounded {
 		err = errors.New("REFRESH_MODE = FULL needs input that ends: bound the tables of the query, or write CONTINUOUS")
 	}

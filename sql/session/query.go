@@ -61,6 +61,9 @@ func (s *Session) queryJob(q *ast.Query, to *shown, r reading) (Job, *plan.Query
 	}
 	j.To(planned, "result", to)
 	job, err := s.build(j, "query", q)
+	if err == nil {
+		err = s.addJars(&job)
+	}
 	return job, planned, err
 }
 
@@ -97,6 +100,17 @@ func (s *Session) review(j *Job, planned *plan.Job, statements []ast.Node) error
 		if s.warn(text); !slices.Contains(graph.Warnings, text) {
 			graph.Warnings = append(graph.Warnings, text)
 		}
+	}
+	return nil
+}
+
+// insertsOf returns nil unless st is an INSERT or a statement set.
+func insertsOf(st ast.Statement) []*ast.Insert {
+	switch st := st.(type) {
+	case *ast.Insert:
+		return []*ast.Insert{st}
+	case *ast.StatementSet:
+		return st.Inserts
 	}
 	return nil
 }
@@ -185,6 +199,9 @@ func (s *Session) insert(ctx context.Context, script string, inserts ...*ast.Ins
 		return s.review(&Job{Graph: s.config.Into}, j, nodesOf(inserts))
 	}
 	job, err := s.inserts(script, inserts)
+	if err == nil {
+		err = s.addJars(&job)
+	}
 	if err != nil {
 		return err
 	}
@@ -272,17 +289,15 @@ func (s *Session) changes(ctx context.Context, e *ast.Explain, script string) er
 	if !ok {
 		return ast.Errorf(e, "EXPLAIN CHANGES compares with a running job, and there is none here: omit --local")
 	}
-	var inserts []*ast.Insert
-	switch st := e.Statement.(type) {
-	case *ast.Insert:
-		inserts = []*ast.Insert{st}
-	case *ast.StatementSet:
-		inserts = st.Inserts
-	default:
+	inserts := insertsOf(e.Statement)
+	if inserts == nil {
 		return ast.Errorf(e.Statement, "EXPLAIN CHANGES takes an INSERT or a statement set")
 	}
 	job, err := s.inserts(script, inserts)
 	if err != nil {
+		return err
+	}
+	if err := s.refuseJars(job, "EXPLAIN CHANGES"); err != nil {
 		return err
 	}
 	text, err := engine.Changes(ctx, e.Against, job)
@@ -367,10 +382,16 @@ func (s *Session) replay(j *plan.Job, script string, inserts []*ast.Insert) (str
 // Replay plans the job of a Script. names are other UIDs for some of its steps: see plan.Changes. A script that names
 // no version of the planner was stored when there was only one.
 func Replay(name, script string, names map[string]string) (*stream.Job, error) {
+	return replayScript(name, script, Config{Names: names, AllowSecret: writtenIn(script)}, TablesRead(script))
+}
+
+// replayScript completes cfg. readable are the materialized tables that the job may read.
+func replayScript(name, script string, cfg Config, readable []string) (*stream.Job, error) {
 	var c capture
 	settings := Settings{keyName: name, keyBatchVersion: strconv.Itoa(plan.BatchV1), keyStreamingVersion: strconv.Itoa(plan.StreamingV1)}
-	s := New(Config{Store: catalog.NewMemory(), Engine: &c, Settings: settings, Names: names, AllowSecret: writtenIn(script)})
-	s.refreshes, s.readable = true, TablesRead(script)
+	cfg.Store, cfg.Engine, cfg.Settings = catalog.NewMemory(), &c, settings
+	s := New(cfg)
+	s.refreshes, s.readable = true, readable
 	if err := s.Run(context.Background(), script); err != nil {
 		return nil, s.withOutage(err)
 	}

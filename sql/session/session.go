@@ -55,6 +55,8 @@ type Job struct {
 	Used []string
 	// Files must be uploaded before another process runs Script.
 	Files []worker.File
+	// Jar is set if some operators run in a JVM. Another process then needs it in place of Script.
+	Jar *JarJob
 	// Bounded says that the input ends.
 	Bounded bool
 	// Unused is told of settings that have no effect; it may be nil.
@@ -102,6 +104,8 @@ type Config struct {
 	AllowSecret func(name string) error
 	// AllowFunction is asked before a function is created that runs the user's code in a worker. nil allows that.
 	AllowFunction func() error
+	// Jars makes what runs the connectors and catalogs of a session's jars. If it is nil, jars serve only functions.
+	Jars func(JarEnv) Jars
 	// Settings to begin with.
 	Settings Settings
 }
@@ -113,6 +117,7 @@ type Session struct {
 	config   Config
 	initial  Settings
 	jars     []string
+	inJars   Jars // nil without Config.Jars
 	workers  worker.Functions
 	running  []Execution
 	warnings []string // for SHOW WARNINGS
@@ -147,6 +152,7 @@ func New(c Config) *Session {
 	s.Catalog.Repeated = c.Into != nil
 	s.Catalog.Provide, s.Catalog.CheckModel = s.provide, s.checkModel
 	s.Catalog.Resolve = func(reference string) (string, error) { return s.resolve(reference, false) }
+	s.openJars()
 	return s
 }
 
@@ -166,6 +172,9 @@ func (s *Session) connect(path []string, def *ast.CreateTable) (plan.Connector, 
 	}
 	if s.config.Connect != nil {
 		return s.config.Connect(path, def)
+	}
+	if c, err := s.connectInJar(path, def); c != nil || err != nil {
+		return c, err
 	}
 	set, err := s.planning()
 	if err != nil {
@@ -195,6 +204,9 @@ func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) e
 	clear(s.definitions) // the statement may change what a name means
 	defer s.snapshots.close()
 	defer s.workers.Release()
+	if s.inJars != nil {
+		s.inJars.Begin(ctx)
+	}
 	err := s.execute(ctx, p.Statement, script)
 	return ast.Locate(script, err)
 }
@@ -294,7 +306,7 @@ func (s *Session) define(st ast.Statement, script string) (string, error) {
 	return "", nil
 }
 
-// jar remembers jars for SHOW JARS and for functions. Connectors and formats need none.
+// jar remembers jars for SHOW JARS, for functions, and for Config.Jars.
 func (s *Session) jar(j *ast.Jar) string {
 	if j.Remove {
 		kept := s.jars[:0]
@@ -307,7 +319,7 @@ func (s *Session) jar(j *ast.Jar) string {
 		return j.Path + " is removed"
 	}
 	s.jars = append(s.jars, j.Path)
-	return j.Path + " is added for functions: connectors and formats are part of Weir"
+	return j.Path + " is added for functions, and for connectors and catalogs that Weir lacks"
 }
 
 func (s *Session) createView(v *ast.CreateView, script string) (string, error) {

@@ -23,8 +23,8 @@ type File struct {
 	Digest string `json:"sha256"`
 	Size   int64  `json:"size"`
 	Dir    bool   `json:"dir,omitempty"`
-
-	zipped []byte
+	// Content replaces the file at Path, unless it is nil.
+	Content []byte `json:"-"`
 }
 
 func localPath(path string) string {
@@ -45,10 +45,10 @@ func newFile(path string) (File, error) {
 	}
 	f := File{Path: path, Size: info.Size(), Dir: info.IsDir()}
 	if f.Dir {
-		if f.zipped, err = zipDir(localPath(path)); err != nil {
+		if f.Content, err = zipDir(localPath(path)); err != nil {
 			return f, fmt.Errorf("pack %s: %w", path, err)
 		}
-		f.Size = int64(len(f.zipped))
+		f.Size = int64(len(f.Content))
 	}
 	sum := sha256.New()
 	err = f.Read(func(content io.ReaderAt) error {
@@ -61,8 +61,8 @@ func newFile(path string) (File, error) {
 
 // Read calls use with the bytes to upload.
 func (f File) Read(use func(content io.ReaderAt) error) error {
-	if f.Dir {
-		return use(bytes.NewReader(f.zipped))
+	if f.Content != nil {
+		return use(bytes.NewReader(f.Content))
 	}
 	in, err := os.Open(localPath(f.Path))
 	if err != nil {

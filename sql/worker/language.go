@@ -101,6 +101,15 @@ func newLaunch(f *ast.CreateFunction, settings map[string]string, jars []string)
 	return l, err
 }
 
+// JarPaths returns the jars of ADD JAR and of pipeline.jars as local paths, which may not exist.
+func JarPaths(added []string, settings map[string]string) []string {
+	all := slices.Concat(added, list(settings[keyJars], ";"))
+	for i := range all {
+		all[i] = localPath(all[i])
+	}
+	return all
+}
+
 // paths are the files that its workers need.
 func (l *launch) paths() []string {
 	if files := languages[l.Language].Files; files != nil {

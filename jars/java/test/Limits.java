@@ -17,7 +17,6 @@ import org.apache.flink.metrics.Counter;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.windowing.assigners.TumblingEventTimeWindows;
-import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
 import org.apache.flink.util.CollectionUtil;
 
 /** Jobs at the limits of a JVM or of Weir, which need no oracle. The first argument names one. */
@@ -99,7 +98,6 @@ public class Limits {
                 collectLate(env);
                 return;
             }
-            case "conversion" -> StreamTableEnvironment.create(env).fromDataStream(env.fromData(1));
             default -> {
                 Legacy.unsupported(env);
                 env.fromSequence(1, 2).keyBy(n -> n).asQueryableState("numbers");

@@ -175,8 +175,8 @@ func (a *Access) AuthorizeFunction(ctx context.Context, request string) error {
 	return a.authorizeCode(ctx, request, "CREATE FUNCTION")
 }
 
-// authorizeJar is AuthorizeFunction for the job of a jar.
-func (a *Access) authorizeJar(ctx context.Context) error {
+// AuthorizeJar is AuthorizeFunction for the job of a jar.
+func (a *Access) AuthorizeJar(ctx context.Context) error {
 	if err := a.MaySubmit(); err != nil {
 		return err
 	}

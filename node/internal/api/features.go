@@ -1,11 +1,17 @@
 package api
 
 import (
+	"context"
 	"errors"
+	"io"
 
 	"github.com/weirstream/weir/checkpoint/inspect"
+	"github.com/weirstream/weir/jars"
 	"github.com/weirstream/weir/web"
 )
+
+// FileStore stores a file as an upload would.
+type FileStore func(ctx context.Context, digest string, size int64, content io.Reader) error
 
 // SQL is what SQL adds to the API.
 type SQL struct {
@@ -17,6 +23,9 @@ type SQL struct {
 	OpenGateway func(*API) error
 	// OpenPostgres starts the server of PostgreSQL's wire protocol, which ends with the process.
 	OpenPostgres func(*API) error
+	// PlanTables calls plan while p has an engine for its table environments, and returns the jobs of their INSERTs.
+	// store takes the files of these jobs.
+	PlanTables func(ctx context.Context, a *Access, p *jars.Program, store FileStore, plan func() error) ([]web.Submission, error)
 	// RunsWorkers reports whether a script creates functions that run code of the user.
 	RunsWorkers func(script string) bool
 	// TablesRead lists the materialized tables that a script reads.
@@ -35,6 +44,9 @@ var sql = SQL{
 	},
 	OpenPostgres: func(*API) error {
 		return errors.New("weir.postgres.port is set, and this binary has no SQL: build it with -tags weir_lean,weir_sql")
+	},
+	PlanTables: func(_ context.Context, _ *Access, _ *jars.Program, _ FileStore, plan func() error) ([]web.Submission, error) {
+		return nil, plan()
 	},
 	StartSchedule: func(*API) {},
 	RunsWorkers:   func(string) bool { return false },

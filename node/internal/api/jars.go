@@ -63,7 +63,7 @@ func (a *submissions) resolveJar(ctx context.Context, s web.Submission) (web.Sub
 // PlanJar calls the main method of the class s.Program on this node, stores the files of its job, and returns the
 // submission of that job. s provides the settings.
 func (a *submissions) PlanJar(ctx context.Context, s web.Submission, p jars.Program) (_ web.Submission, err error) {
-	if err := a.access.authorizeJar(ctx); err != nil {
+	if err := a.access.AuthorizeJar(ctx); err != nil {
 		return s, err
 	}
 	if p.Dir, err = os.MkdirTemp("", "weir-plan-"); err != nil {
@@ -74,12 +74,18 @@ func (a *submissions) PlanJar(ctx context.Context, s web.Submission, p jars.Prog
 	if p.Parallelism = s.Parallelism; s.Settings[jobconfig.Parallelism] == "" {
 		p.Parallelism = cmp.Or(s.Parallelism, a.Set.Parallelism)
 	}
-	job, err := p.Plan(ctx)
+	var job jars.Job
+	inserts, err := sql.PlanTables(ctx, a.access, &p, a.storeContent, func() (err error) { job, err = p.Plan(ctx); return err })
 	switch {
 	case ctx.Err() != nil:
 		return s, web.Invalidf("the main method of %s has not returned within the time limit of a request: use the command run", p.Name)
 	case err != nil:
 		return s, web.Invalidf("%v", err)
+	case len(inserts) == 1 && job.Plan == "":
+		inserts[0].Key, inserts[0].Detached = s.Key, s.Detached
+		return inserts[0], nil
+	case len(inserts) > 0 || job.Plan == "":
+		return s, web.Invalidf("%s must start exactly one job here: use a statement set, or the command run FILE.jar", p.Name)
 	case len(job.Ignored) > 0:
 		a.Log.Warn("settings have no effect on a jar", "jar", p.Name, "keys", strings.Join(job.Ignored, ", "))
 	}
@@ -99,10 +105,14 @@ func (a *submissions) store(ctx context.Context, f jars.File) error {
 		return err
 	}
 	defer func() { _ = in.Close() }() // it was only read
-	for n := range programs.Pieces(f.Size) {
+	return a.storeContent(ctx, f.Digest, f.Size, in)
+}
+
+func (a *submissions) storeContent(ctx context.Context, digest string, size int64, in io.Reader) error {
+	for n := range programs.Pieces(size) {
 		piece, err := io.ReadAll(io.LimitReader(in, programs.PieceSize))
 		if err == nil {
-			err = a.PutPiece(ctx, f.Digest, n, piece)
+			err = a.PutPiece(ctx, digest, n, piece)
 		}
 		if err != nil {
 			return err

@@ -75,7 +75,7 @@ func (a *submissions) given(ctx context.Context, s web.Submission) (registry.Job
 		return job, nil, web.Invalidf("%v", err)
 	}
 	if job.Name == registry.Jar {
-		if err := a.access.authorizeJar(ctx); err != nil {
+		if err := a.access.AuthorizeJar(ctx); err != nil {
 			return job, nil, err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/jars/tablebridge"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/api"
 	"github.com/weirstream/weir/node/internal/tables"
@@ -28,6 +29,7 @@ func init() {
 		OpenGateway:   func(a *api.API) error { return a.Cluster().(*Cluster).openGateway() },
 		OpenPostgres:  func(a *api.API) error { return a.Cluster().(*Cluster).openPostgres() },
 		StartSchedule: func(a *api.API) { a.Go(a.Cluster().(*Cluster).schedule) },
+		PlanTables:    planTables,
 		RunsWorkers:   session.RunsWorkers,
 		TablesRead:    session.TablesRead,
 		Files:         worker.Digests,
@@ -92,6 +94,7 @@ func (a *Cluster) sqlSession(ctx context.Context, own *client.Client) session.Co
 	cfg.Engine.(*sqlengine.Cluster).EncryptTemporaryFiles = a.Storage.Keys != nil
 	cfg.Engine.(*sqlengine.Cluster).Read = a.tableReader(ctx, own)
 	cfg.AllowFunction = func() error { return a.Access.AuthorizeFunction(ctx, "SQL session") }
+	cfg.Jars = tablebridge.InOwnJVM(func() error { return a.Access.AuthorizeJar(ctx) }, nil)
 	if known {
 		cfg.AllowSecret = func(name string) error { return a.Access.AuthorizeSecret(u, name, "SQL session") }
 	}

@@ -31,14 +31,8 @@ type host struct {
 
 // Serve answers requests until in ends. It then stops the jobs of this process; those on a cluster keep running.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, cfg Config) error {
-	ctx, cancel := context.WithCancel(ctx)
-	h := &host{Config: cfg, ctx: ctx, results: map[int]*result{}}
-	defer func() {
-		cancel()
-		for _, r := range h.results {
-			<-r.done
-		}
-	}()
+	h, stop := newHost(ctx, cfg)
+	defer stop()
 	requests, replies := json.NewDecoder(in), json.NewEncoder(out)
 	for {
 		var req request
@@ -47,14 +41,30 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, cfg Config) error {
 		} else if err != nil {
 			return fmt.Errorf("read a request of the Python program: %w", err)
 		}
-		answer, err := h.serve(&req)
-		if answer.ID = req.ID; err != nil {
-			answer.Error = secret.Scrub(err.Error())
-		}
-		if err := replies.Encode(answer); err != nil {
+		if err := replies.Encode(h.answer(&req)); err != nil {
 			return fmt.Errorf("reply to the Python program: %w", err)
 		}
 	}
+}
+
+// newHost returns a function that stops the jobs of this process, and waits for them.
+func newHost(ctx context.Context, cfg Config) (h *host, stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	h = &host{Config: cfg, ctx: ctx, results: map[int]*result{}}
+	return h, func() {
+		cancel()
+		for _, r := range h.results {
+			<-r.done
+		}
+	}
+}
+
+func (h *host) answer(req *request) reply {
+	answer, err := h.serve(req)
+	if answer.ID = req.ID; err != nil {
+		answer.Error = secret.Scrub(err.Error())
+	}
+	return answer
 }
 
 func (h *host) serve(req *request) (reply, error) {
@@ -63,7 +73,7 @@ func (h *host) serve(req *request) (reply, error) {
 		return h.open(req)
 	case "finish":
 		return h.finish()
-	case "describe", "execute":
+	case "describe", "execute", "attach":
 		if req.Session < 0 || req.Session >= len(h.environments) {
 			return reply{}, fmt.Errorf("there is no table environment %d", req.Session)
 		}

@@ -13,9 +13,9 @@ type request struct {
 	Op string `json:"op"`
 
 	Protocol  int               `json:"protocol"`  // open
-	Session   int               `json:"session"`   // describe, execute
-	Statement string            `json:"statement"` // describe, execute
-	Settings  map[string]string `json:"settings"`  // describe, execute: all of them
+	Session   int               `json:"session"`   // describe, execute, attach
+	Statement string            `json:"statement"` // describe, execute, attach
+	Settings  map[string]string `json:"settings"`  // describe, execute, attach: all of them
 	Result    int               `json:"result"`    // fetch, ready, wait, status, cancel, stop, close
 	Text      bool              `json:"text"`      // fetch: values as they are printed
 	Drain     bool              `json:"drain"`     // stop

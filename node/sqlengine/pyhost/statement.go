@@ -83,6 +83,9 @@ func (e *environment) serve(req *request) (reply, error) {
 	if req.Op == "describe" {
 		return e.describe(statements[0], req.Statement)
 	}
+	if req.Op == "attach" {
+		return reply{}, e.session.Attach(e.host.ctx, statements[0].Statement, req.Statement)
+	}
 	return e.execute(statements[0], req.Statement)
 }
 

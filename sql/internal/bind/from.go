@@ -390,7 +390,7 @@ func (p *pass) windowTime(in rel, d *ast.Descriptor, name string) (int, error) {
 	case !ok:
 		return 0, at(d, "there is no column %s: the columns are %s", d.Columns[0].Last(), in.scope.names())
 	case p.ordersTime(f.field):
-	case in.node.Step() != nil:
+	case in.node.Step() != nil && in.node.Step().PushWatermark == nil:
 		return 0, at(d, "%s needs a time attribute, and %s is a plain %v: give the table the option sql.Rowtime(%[2]q)", name, f.field.Name, f.field.Type)
 	default:
 		return 0, at(d, "%s needs a time attribute, and %s is a plain %v: declare WATERMARK FOR %[2]s AS %[2]s - INTERVAL '5' SECOND in CREATE TABLE, "+

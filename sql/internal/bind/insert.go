@@ -33,7 +33,10 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 		return nil, err
 	}
 	n := p.whole(r)
-	w := contract.Write{Overwrite: i.Overwrite, Bounded: n.Bounded()}
+	w := contract.Write{Overwrite: i.Overwrite, Bounded: n.Bounded(), Partition: map[string]string{}}
+	for _, static := range i.Partition {
+		w.Partition[static.Key] = static.Value
+	}
 	w.Columns, w.Key = writable(t.Table)
 	if n, err = p.sinkColumns(i, name, n, w.Columns); err != nil {
 		return nil, err
@@ -49,13 +52,13 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 		}
 	}
 	sink, err := t.Connector.Write(w)
-	if err == nil && !sink.Stored {
+	if err == nil && !sink.Stored && sink.Step == nil {
 		err = sink.Sink.Check()
 	}
 	if err != nil {
 		return nil, at(i.Table, "table %s cannot be written: %s", name, err)
 	}
-	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0, Keyed: len(w.Key) > 0}
+	spec := &logical.SinkOp{Table: true, Partitioned: len(t.Table.PartitionedBy) > 0, Keyed: len(w.Key) > 0, Step: sink.Step}
 	spec.Sink, spec.Types, spec.Names, spec.DropNulls = sink.Sink, n.Types(), columnsOf(w.Columns), p.Settings.DropNulls
 	if sink.Stored {
 		return p.store(n, name, sink.StoredBy, spec), nil

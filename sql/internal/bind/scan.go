@@ -31,7 +31,12 @@ func (p *pass) scan(t *contract.Relation, ref *ast.TableRef) (*logical.Node, err
 		return p.mirror(t, ref, from)
 	}
 	if from.Step != nil {
-		return p.fed(t, ref, from, id, shown)
+		n, err := p.fed(t, ref, from)
+		if err != nil {
+			return nil, err
+		}
+		p.scans[id] = p.Materialize(n)
+		return p.scans[id], nil
 	}
 	read, needed := p.withoutCalls(t, from.Changelog != contract.Appends)
 	n, err := p.newScan(read, ref, from, needed)
@@ -98,27 +103,6 @@ func (p *pass) newScan(t *contract.Relation, ref *ast.TableRef, from *contract.S
 	}
 	n.Unique, n.Changes = primaryKey(t.Table, n), from.Changelog != contract.Appends
 	return n, nil
-}
-
-// fed plans the reading of a table whose rows come from other steps of the job.
-func (p *pass) fed(t *contract.Relation, ref *ast.TableRef, from *contract.Scan, id string, shown []ast.ColumnDef) (*logical.Node, error) {
-	name := strings.Join(t.Path, ".")
-	n := &logical.Node{Kind: "StreamScan", Text: name, Changes: from.Changelog != contract.Appends}
-	columns := make([]contract.Column, len(shown))
-	for i, c := range shown {
-		columns[i] = contract.Column{Name: c.Name, Type: c.Type}
-		n.Columns = append(n.Columns, logical.Field{Name: c.Name, Type: c.Type, Lineage: t.Path[len(t.Path)-1] + "." + c.Name})
-	}
-	step, err := from.Step(columns)
-	if err != nil {
-		return nil, at(ref, "table %s cannot be read: %s", name, err)
-	}
-	if step.Rowtime >= 0 {
-		n.Columns[step.Rowtime].Time = logical.Rowtime
-	}
-	n.Op = step
-	p.scans[id] = p.Materialize(n)
-	return p.scans[id], nil
 }
 
 // names are those of columns.

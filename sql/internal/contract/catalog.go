@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/connectors"
@@ -76,8 +77,10 @@ type Scan struct {
 	// MarksInserts says that a source of Upserts emits Insert for a new key. An UpdateAfter then has an earlier version, which
 	// a sink may have even if the job has not seen it.
 	MarksInserts bool
-	// Step is set in place of Source by a table whose rows come from other steps of the same job. Its columns are physical.
+	// Step is set in place of Source by a table whose rows come from other steps of the same job.
 	Step func(columns []Column) (*Step, error)
+	// StepMetadata has the types in which Step emits metadata, by key. The planner casts them to those of the columns.
+	StepMetadata map[string]types.Type
 	// Lookup makes a way to find rows by the values of keys, which are indexes in columns; nil where the table has none.
 	Lookup func(columns []Column, keys []int) (Lookup, error)
 }
@@ -92,6 +95,47 @@ type Step struct {
 	Rowtime int
 	// Bounded says that the rows end.
 	Bounded bool
+	// Single says that the step has one subtask.
+	Single bool
+	// PushWatermark reports whether the step emits the watermarks that its table declares. If not, the planner adds an
+	// operator for them. It is needed only for a table with WATERMARK FOR.
+	PushWatermark func(w StepWatermark) bool
+}
+
+// StepWatermark is the WATERMARK FOR of a table that a Step reads.
+type StepWatermark struct {
+	// FromSource is SOURCE_WATERMARK().
+	FromSource bool
+	// Column is that of the step whose value less Delay is the watermark; -1 for any other expression.
+	Column          int
+	Delay, Idleness time.Duration
+}
+
+// IsSourceWatermark reports whether w is SOURCE_WATERMARK(). w may be nil.
+func IsSourceWatermark(w *ast.WatermarkDef) bool {
+	if w == nil {
+		return false
+	}
+	call, ok := w.As.(*ast.Call)
+	return ok && len(call.Args) == 0 && strings.EqualFold(call.Name.Last(), "SOURCE_WATERMARK")
+}
+
+// WithoutSourceWatermark returns t with its rowtime column in place of SOURCE_WATERMARK(), which cannot be evaluated.
+func WithoutSourceWatermark(t *ast.CreateTable) *ast.CreateTable {
+	if w := t.Watermark; IsSourceWatermark(w) {
+		t = new(*t)
+		t.Watermark = &ast.WatermarkDef{At: w.At, Column: w.Column, As: &ast.Ref{Name: w.Column}}
+	}
+	return t
+}
+
+// SinkStep passes the rows of an INSERT on to other steps of the job.
+type SinkStep struct {
+	// Make makes the operator. accept enforces NOT NULL and the sink's Changelog on a batch; it returns nil for no rows.
+	// time is nil for rows without event time.
+	Make func(accept func(*column.Batch) (*column.Batch, error), time EventTime) operators.Operator
+	// Added is called with the operator's node in the graph.
+	Added func(step *jobgraph.Node)
 }
 
 // Column is a column as a connector sees it.
@@ -116,6 +160,13 @@ type RemoteLookup interface {
 	Capacity() int
 }
 
+// JobLookup is a Lookup that needs other parts of its job. If its connections have the method
+// UseContext(*operators.Context), that is called before Find.
+type JobLookup interface {
+	// Added is called with the node of the lookup join in the graph.
+	Added(step *jobgraph.Node)
+}
+
 // LookupConn finds rows.
 type LookupConn interface {
 	// Find calls found with a batch of the rows that match for each row i of keys, in order; with an empty one for none.
@@ -137,6 +188,8 @@ type Write struct {
 	Overwrite bool
 	// Bounded says that the query ends.
 	Bounded bool
+	// Partition has the values of PARTITION (…), by column.
+	Partition map[string]string
 }
 
 // Mover is asked about each update of a key, by all writers at once.
@@ -150,6 +203,8 @@ type Mover interface {
 type Sink struct {
 	Changelog Changelog
 	Sink      connectors.Sink[column.Batch]
+	// Step is set in place of Sink by a table whose rows go to other steps of the same job.
+	Step *SinkStep
 	// Parallelism is that of the sink; 0 for the job's.
 	Parallelism int
 	// KeyDeletes says that a sink of Upserts needs only the key of a Delete, and ignores one for a key that it does not have. Such a sink

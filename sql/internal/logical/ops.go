@@ -144,7 +144,12 @@ type SinkOp struct {
 	Stored bool
 	// Keyed says that the table has a primary key, so that a row may replace an earlier one.
 	Keyed bool
+	// Step replaces Sink, unless it is nil.
+	Step *contract.SinkStep
 }
+
+// WatermarkOp makes the watermarks of a table that a Step reads. Only the fields about watermarks are set.
+type WatermarkOp ScanOp
 
 // RecordsOp passes rows on to other operators of the job. Time is nil if they have no event time.
 type RecordsOp struct {

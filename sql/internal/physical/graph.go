@@ -117,9 +117,13 @@ func configure(node *jobgraph.Node, op logical.Op) {
 	switch op := op.(type) {
 	case *contract.Step:
 		op.Feed(node)
+	case *logical.LookupJoinOp:
+		if table, ok := op.Table.(contract.JobLookup); ok {
+			table.Added(node)
+		}
 	case *logical.RecordsOp:
 		op.Options(node)
-	case *logical.DelayOp: // it makes watermarks of its own
+	case *logical.DelayOp, *logical.WatermarkOp: // they make watermarks of their own
 		node.NoChainBefore = true
 	case *logical.ProcessOp:
 		node.NoChainBefore = true
@@ -127,7 +131,10 @@ func configure(node *jobgraph.Node, op logical.Op) {
 			node.Parallelism = op.Parallelism
 		}
 	case *logical.SinkOp:
-		if !op.Table {
+		if op.Step != nil {
+			op.Step.Added(node)
+		}
+		if !op.Table || op.Step != nil {
 			break
 		}
 		node.CleanUp = connectors.CleanUpOf(op.Sink)
@@ -168,7 +175,7 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 		b.tie(from)
 	case n.Keys != nil:
 		keys = n.Keys[input]
-	case n.Kind == "Records": // whose order stays as it is
+	case feedsSteps(n): // whose order stays as it is
 		e.Record.Changes = n.Inputs[input].Changes
 	case n.Inputs[input].Changes && (b.graph.Nodes[from].Fixed || n.Kind == "Sink"):
 		keys = logical.UpTo(len(ts)) // a row must not be taken away before it comes

@@ -115,21 +115,44 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(exec.NewNormalize, *c.normalize)
 	case *logical.MaterializerOp:
 		return creating(exec.NewLast, *c.last)
+	case *logical.WatermarkOp:
+		spec := op.ScanSpec
+		spec.Calc.Types, spec.Watermark, spec.Coalesce = n.Types(), p.kernel(op.WatermarkExpr), !c.used.reach.observed
+		return creating(exec.NewWatermarkAssigner, spec)
 	case *logical.SinkOp:
-		spec := op.SinkSpec
-		if op.Stored {
-			return creating(exec.NewStore, spec)
-		}
-		if op.Mover != nil {
-			spec.Moves = op.Mover.Moves
-		}
-		return creating(exec.NewSink, spec)
+		return sinkFactory(n, op)
 	case *logical.RecordsOp:
 		return creating(op.Make, eventTime(op.Time))
 	case factory: // of a node that planUpserts has added
 		return op
 	}
 	panic(fmt.Sprintf("physical: %s has no operator for %T", n.Kind, n.Op))
+}
+
+func sinkFactory(n *logical.Node, op *logical.SinkOp) factory {
+	spec := op.SinkSpec
+	if op.Stored {
+		return creating(exec.NewStore, spec)
+	}
+	if op.Mover != nil {
+		spec.Moves = op.Mover.Moves
+	}
+	if op.Step == nil {
+		return creating(exec.NewSink, spec)
+	}
+	var rowtime *logical.RecordTime
+	for i, c := range n.Columns {
+		if c.Time == logical.Rowtime && rowtime == nil {
+			rowtime = &logical.RecordTime{Column: i, Type: c.Type}
+		}
+	}
+	return func() operators.Operator { return op.Step.Make(exec.SinkCheck(spec), eventTime(rowtime)) }
+}
+
+// feedsSteps reports whether the rows of a node leave SQL for other operators of the job.
+func feedsSteps(n *logical.Node) bool {
+	sink := logical.OpOf[logical.SinkOp](n)
+	return n.Kind == "Records" || sink != nil && sink.Step != nil
 }
 
 // env is the environment in which a subtask evaluates expressions.

@@ -116,7 +116,7 @@ func ignoresWatermarks(n *logical.Node) bool {
 		"ChangelogNormalize", "Materialize":
 		return true
 	}
-	return n.Kind == "Sink" && !logical.OpOf[logical.SinkOp](n).Partitioned
+	return n.Kind == "Sink" && !logical.OpOf[logical.SinkOp](n).Partitioned && !feedsSteps(n)
 }
 
 // behind is the demand on the input of a filter.

@@ -20,6 +20,8 @@ func observesWatermarks(n *logical.Node, ordered bool) bool {
 	switch op := n.Op.(type) {
 	case *logical.ProcessOp, *logical.RecordsOp: // the user's timers
 		return true
+	case *logical.SinkOp:
+		return op.Step != nil
 	case *logical.OverOp:
 		return ordered
 	case *logical.TemporalJoinOp:

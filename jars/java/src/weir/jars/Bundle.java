@@ -19,6 +19,8 @@ import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.PipelineOptions;
 import org.apache.flink.core.fs.FileStatus;
 import org.apache.flink.core.fs.Path;
+import org.apache.flink.runtime.io.disk.iomanager.IOManager;
+import org.apache.flink.runtime.io.disk.iomanager.IOManagerAsync;
 import org.apache.flink.util.InstantiationUtil;
 
 /** The zip file that goes to the workers beside the jar: the serialized Graph, and the cached files. */
@@ -28,6 +30,7 @@ final class Bundle {
     final ClassLoader loader;
     final File dir;
     private FlinkSavepoint savepoint;
+    private IOManager spilling;
 
     /** Unpacks a bundle into dir. */
     Bundle(File zip, File dir, ClassLoader loader) throws IOException {
@@ -57,6 +60,14 @@ final class Bundle {
             savepoint = new FlinkSavepoint(graph.savepoint(), loader);
         }
         return savepoint;
+    }
+
+    /** Its files are removed with the directory of the JVM. */
+    synchronized IOManager spilling() {
+        if (spilling == null) {
+            spilling = new IOManagerAsync(dir.getParent());
+        }
+        return spilling;
     }
 
     Map<String, Future<Path>> cachedFiles(Graph graph) {

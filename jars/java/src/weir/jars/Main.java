@@ -5,6 +5,8 @@ import java.io.InputStream;
 import java.net.URL;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.flink.configuration.ConfigConstants;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.CoreOptions;
@@ -23,12 +25,16 @@ public final class Main {
 
     private Main() {}
 
-    /** The arguments are a private directory that has the socket, the job's jar and, except for a client, its Bundle. */
+    /** The arguments are a private directory that has the socket, the job's jars in one line each and, for a worker, its Bundle. */
     public static void main(String[] args) throws Exception {
         File dir = new File(args[0]);
         InputStream requests = System.in;
         System.setIn(InputStream.nullInputStream());
-        ClassLoader loader = new ChildFirstClassLoader(new URL[] {new File(args[1]).toURI().toURL()}, Main.class.getClassLoader(),
+        List<URL> jars = new ArrayList<>();
+        for (String jar : args[1].split("\n")) {
+            jars.add(new File(jar).toURI().toURL());
+        }
+        ClassLoader loader = new ChildFirstClassLoader(jars.toArray(URL[]::new), Main.class.getClassLoader(),
             CoreOptions.getParentFirstLoaderPatterns(new Configuration()), FlinkUserCodeClassLoader.NOOP_EXCEPTION_HANDLER);
         Bundle bundle = args.length > 2 ? new Bundle(new File(args[2]), new File(dir, "bundle"), loader) : null;
         try {
@@ -63,6 +69,7 @@ public final class Main {
                     session = switch (request.op()) {
                         case Wire.MAIN -> new Client(wire, loader, jar);
                         case Wire.START -> new Coordinators(wire, bundle);
+                        case Wire.LOOKUP -> new SqlLookup(wire, bundle);
                         default -> new Subtask(wire, bundle);
                     };
                 }

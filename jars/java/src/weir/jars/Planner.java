@@ -36,6 +36,7 @@ import org.apache.flink.streaming.api.operators.SimpleOperatorFactory;
 import org.apache.flink.streaming.api.operators.SourceOperatorFactory;
 import org.apache.flink.streaming.api.operators.collect.CollectSinkOperatorFactory;
 import org.apache.flink.streaming.runtime.operators.TimestampsAndWatermarksOperator;
+import org.apache.flink.streaming.runtime.partitioner.ConfigurableStreamPartitioner;
 import org.apache.flink.streaming.runtime.partitioner.StreamPartitioner;
 import org.apache.flink.util.InstantiationUtil;
 
@@ -63,6 +64,7 @@ final class Planner {
     private final ArrayNode edges = plan.putArray("edges");
     /** The index of each vertex, by the ID of its first operator. */
     private final Map<Integer, Integer> heads = new HashMap<>();
+    private final SqlNode.Queries queries;
     private List<JobVertex> vertices;
     /** Is null unless the job starts from one. */
     private FlinkSavepoint savepoint;
@@ -73,6 +75,7 @@ final class Planner {
         this.configuration = configuration;
         this.graph = graph;
         this.loader = loader;
+        queries = new SqlNode.Queries(graph);
     }
 
     /** Writes the Bundle, and returns the job as JSON. */
@@ -83,7 +86,7 @@ final class Planner {
         matchSavepoint();
         graph.getStreamNodes().forEach(this::separateWatermarks);
         JobGraph chained = graph.getJobGraph(loader, id);
-        vertices = chained.getVerticesSortedTopologicallyFromSources();
+        vertices = chained.getVerticesSortedTopologicallyFromSources().stream().filter(queries::runsInJava).toList();
         for (JobVertex vertex : vertices) {
             heads.put(new StreamConfig(vertex.getConfiguration()).getVertexID(), heads.size());
         }
@@ -95,8 +98,11 @@ final class Planner {
             describe(vertex, chain, described.addObject().put("coordinated", steps.stream().anyMatch(s -> s.coordinator() != null)));
             chains.add(steps);
         }
+        queries.addTo(plan, edges, heads);
+        SqlConnectors.LIBRARIES.forEach(job.putArray("libraries")::add);
         support.refuseIfAny();
         try (ZipOutputStream zip = new ZipOutputStream(new BufferedOutputStream(new FileOutputStream(bundle)))) {
+            queries.addLookups(zip);
             Bundle.addGraph(zip, new Graph(graph.getJobName(), id.getBytes(), graph.getExecutionConfig(), configuration, chains,
                 Bundle.addFiles(zip, configuration), savepoint == null ? null : savepoint.path));
         }
@@ -115,6 +121,7 @@ final class Planner {
         if (!restore.restoreSavepoint() || !FlinkSavepoint.isAt(restore.getRestorePath())) {
             return;
         }
+        queries.refuseSavepointOfFlink();
         savepoint = new FlinkSavepoint(restore.getRestorePath(), loader);
         plan.put("flinkSavepoint", restore.getRestorePath()).put("flinkCheckpoint", savepoint.checkpoint);
         new StreamGraphHasherV2().traverseStreamGraphAndGenerateHashes(graph).forEach((node, hash) -> {
@@ -142,7 +149,9 @@ final class Planner {
     }
 
     private static String strategy(StreamEdge edge) {
-        return STRATEGIES.getOrDefault(edge.getPartitioner().getClass().getSimpleName(), "");
+        StreamPartitioner<?> by = edge.getPartitioner();
+        boolean choosesChannel = !by.isPointwise() && !by.isBroadcast() && !(by instanceof ConfigurableStreamPartitioner);
+        return STRATEGIES.getOrDefault(by.getClass().getSimpleName(), choosesChannel ? "CUSTOM" : "");
     }
 
     private void describe(JobVertex vertex, List<StreamConfig> chain, ObjectNode to) {
@@ -221,7 +230,10 @@ final class Planner {
 
     private Graph.Link exit(int from, int exit, StreamEdge edge) {
         support.checkExit(graph, edge);
-        if (strategy(edge).isEmpty()) {
+        if (queries.takes(edge)) {
+            queries.describe(edge, edges.addObject().put("from", from).put("output", exit));
+            return new Graph.Link(null, -1, exit, from, null, 0);
+        } else if (strategy(edge).isEmpty()) {
             support.add("the partitioner " + edge.getPartitioner().getClass().getName());
         }
         int to = heads.get(edge.getTargetId());

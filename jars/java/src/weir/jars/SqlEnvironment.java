@@ -16,6 +16,7 @@ import javassist.util.proxy.ProxyFactory;
 import org.apache.flink.api.common.RuntimeExecutionMode;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.ExecutionOptions;
+import org.apache.flink.configuration.ReadableConfig;
 import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.JsonNode;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.table.api.EnvironmentSettings;
@@ -42,6 +43,7 @@ import org.apache.flink.table.catalog.FunctionLookup;
 import org.apache.flink.table.catalog.GenericInMemoryCatalog;
 import org.apache.flink.table.catalog.GenericInMemoryCatalogStore;
 import org.apache.flink.table.catalog.ResolvedCatalogTable;
+import org.apache.flink.table.catalog.ResolvedSchema;
 import org.apache.flink.table.catalog.UnresolvedIdentifier;
 import org.apache.flink.table.delegation.Parser;
 import org.apache.flink.table.expressions.ApiExpressionUtils;
@@ -59,7 +61,7 @@ import org.apache.flink.util.InstantiationUtil;
 
 /**
  * A TableEnvironment whose catalog and planner are Weir's. Flink's classes only resolve the expressions of the Table API, and write them
- * as SQL. The methods that stay abstract are refused by name, among them all conversions to and from a DataStream.
+ * as SQL. The methods that stay abstract are refused by name.
  */
 public abstract class SqlEnvironment implements TableEnvironmentInternal, StreamTableEnvironment {
     /** A CREATE FUNCTION whose class is in the job's jar, since nothing follows it but its language. */
@@ -70,21 +72,27 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
     private final TableConfig config = TableConfig.getDefault();
     private final SqlSession session;
     private final SqlText text;
+    /** Is null unless this is a StreamTableEnvironment. */
+    final SqlStreams streams;
     /** Has only a placeholder for each table that insertInto() names. */
     private final CatalogManager sinks;
     private final FunctionCatalog functions;
     private final FunctionLookup lookup;
     private final OperationTreeBuilder builder;
 
-    /** root has the settings of the command line, or of the program's StreamExecutionEnvironment. */
-    protected SqlEnvironment(Configuration root, EnvironmentSettings settings) {
+    /** env may be null. */
+    protected SqlEnvironment(StreamExecutionEnvironment env, EnvironmentSettings settings) {
+        // getConfiguration() returns a copy, which would miss a later enableCheckpointing().
+        Configuration root = env == null ? Client.current.settings
+            : (Configuration) Support.field(StreamExecutionEnvironment.class, env, "configuration");
+        streams = env == null ? null : new SqlStreams(env, this);
         config.setRootConfiguration(root);
         config.addConfiguration(settings.getConfiguration());
         session = new SqlSession(() -> {
             Configuration all = new Configuration(root);
             all.addAll(config.getConfiguration());
             return all.toMap();
-        });
+        }, new SqlConnectors(streams));
         text = new SqlText(session);
         ClassLoader loader = Client.current.loader;
         sinks = CatalogManager.newBuilder().classLoader(loader).config(config).defaultCatalog("sinks", new GenericInMemoryCatalog("sinks"))
@@ -108,11 +116,9 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
         ProxyFactory factory = new ProxyFactory();
         factory.setSuperclass(StreamTableEnvironmentImpl.class);
         factory.setFilter(method -> Modifier.isAbstract(method.getModifiers()));
-        // getConfiguration() returns a copy, which would miss a later enableCheckpointing().
-        Object root = streams == null ? Client.current.settings : Support.field(StreamExecutionEnvironment.class, streams, "configuration");
-        Object[] arguments = {root, settings};
+        Class<?>[] parameters = {StreamExecutionEnvironment.class, EnvironmentSettings.class};
         try {
-            return (StreamTableEnvironmentImpl) factory.create(new Class<?>[] {Configuration.class, EnvironmentSettings.class}, arguments,
+            return (StreamTableEnvironmentImpl) factory.create(parameters, new Object[] {streams, settings},
                 (self, method, proceed, args) -> {
                     throw refuse(method.getName() + Stream.of(method.getParameterTypes()).map(Class::getSimpleName)
                         .collect(Collectors.joining(", ", "(", ")")));
@@ -126,13 +132,25 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
         return Client.current.refuse(Refusal.unsupported(what + " of the Table API"));
     }
 
-    static boolean isStreaming(TableConfig config) {
+    static boolean isStreaming(ReadableConfig config) {
         return config.get(ExecutionOptions.RUNTIME_MODE) != RuntimeExecutionMode.BATCH;
     }
 
     /** Is called by Flink's StreamStatementSet. */
     public void attachAsDataStream(List<ModifyOperation> operations) {
-        throw refuse("attachAsDataStream()");
+        streams.attach(text.of(operations));
+    }
+
+    void attach(String statement) {
+        session.attach(statement);
+    }
+
+    String sqlOf(Table table) {
+        return text.of(table.getQueryOperation());
+    }
+
+    Table query(String sql, ResolvedSchema known) {
+        return table((QueryOperation) text.parse(sql, known));
     }
 
     @Override
@@ -295,7 +313,7 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
 
     @Override
     public void createTemporaryView(String path, Table view) {
-        session.execute("CREATE TEMPORARY VIEW " + SqlText.path(path) + " AS " + text.of(view.getQueryOperation()));
+        session.execute("CREATE TEMPORARY VIEW " + SqlText.path(path) + " AS " + sqlOf(view));
     }
 
     @Override
@@ -370,7 +388,7 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
 
     @Override
     public String[] listTables() {
-        return session.column("SHOW TABLES");
+        return Stream.of(session.column("SHOW TABLES")).filter(name -> !name.matches("(stream|anonymous)\\$\\d+")).toArray(String[]::new);
     }
 
     @Override

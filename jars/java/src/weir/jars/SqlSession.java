@@ -6,34 +6,47 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.JsonNode;
 import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.ObjectMapper;
-import org.apache.flink.table.api.DataTypes;
 import org.apache.flink.table.api.TableException;
 import org.apache.flink.table.api.ValidationException;
 import org.apache.flink.table.catalog.Column;
-import org.apache.flink.table.types.logical.LogicalType;
-import org.apache.flink.table.types.logical.utils.LogicalTypeParser;
 
 /** A session of Weir's SQL engine, which runs in the client's process of Weir. Package pyhost defines the requests. */
 final class SqlSession {
     private static final int PROTOCOL = 1;
-    private static final ObjectMapper JSON = new ObjectMapper();
+    static final ObjectMapper JSON = new ObjectMapper();
+    /** Is held from a request to its reply, because the call after a question is its answer. */
+    private static final ReentrantLock TURN = new ReentrantLock(true);
     /** Settings that only concern the start of the program. */
     private static final Set<String> UNUSED = Set.of("execution.attached", "execution.target", "weir.jar.flink-version");
 
     private final int number = call(Map.of("op", "open", "protocol", PROTOCOL)).get("session").asInt();
     private final Supplier<Map<String, String>> settings;
+    private final SqlConnectors connectors;
 
-    SqlSession(Supplier<Map<String, String>> settings) {
+    SqlSession(Supplier<Map<String, String>> settings, SqlConnectors connectors) {
+        this.connectors = connectors;
         this.settings = settings;
     }
 
     static JsonNode call(Map<String, Object> request) {
+        return call(request, null);
+    }
+
+    /** connectors answers the questions that Weir asks before it replies: see dialog.go. */
+    static JsonNode call(Map<String, Object> request, SqlConnectors connectors) {
+        TURN.lock();
         try {
-            JsonNode reply = JSON.readTree(Client.current.call(Client.SQL, 0, out -> out.write(JSON.writeValueAsBytes(request))));
+            JsonNode reply = exchange(request);
+            while (reply.has("question")) {
+                reply = exchange(connectors.answer(reply.get("question")));
+            }
             if (reply.has("error")) {
                 String error = reply.get("error").asText();
                 throw request.containsKey("statement") ? new ValidationException(error) : new TableException(error);
@@ -41,7 +54,27 @@ final class SqlSession {
             return reply;
         } catch (IOException e) {
             throw new TableException(e.getMessage());
+        } finally {
+            TURN.unlock();
         }
+    }
+
+    private static JsonNode exchange(Map<String, Object> message) throws IOException {
+        return JSON.readTree(Client.current.call(Client.SQL, 0, out -> out.write(JSON.writeValueAsBytes(message))));
+    }
+
+    static Stream<JsonNode> elements(JsonNode array) {
+        return StreamSupport.stream(array.spliterator(), false);
+    }
+
+    static List<String> texts(JsonNode array) {
+        return elements(array).map(JsonNode::asText).collect(Collectors.toList());
+    }
+
+    static Map<String, String> map(JsonNode object) {
+        Map<String, String> map = new HashMap<>();
+        object.fields().forEachRemaining(field -> map.put(field.getKey(), field.getValue().asText()));
+        return map;
     }
 
     /** Checks a query or an INSERT without running it. */
@@ -53,23 +86,25 @@ final class SqlSession {
         return send("execute", statement);
     }
 
+    void attach(String statement) {
+        send("attach", statement);
+    }
+
     private JsonNode send(String op, String statement) {
         Map<String, String> all = new HashMap<>(settings.get());
         all.keySet().removeAll(UNUSED);
-        return call(Map.of("op", op, "session", number, "statement", statement, "settings", all));
+        return call(Map.of("op", op, "session", number, "statement", statement, "settings", all), connectors);
     }
 
     /** Returns the first column of the result of SHOW or the like. */
     String[] column(String statement) {
-        return StreamSupport.stream(execute(statement).path("rows").spliterator(), false).map(row -> row.get(1).asText())
-            .toArray(String[]::new);
+        return elements(execute(statement).path("rows")).map(row -> row.get(1).asText()).toArray(String[]::new);
     }
 
     static List<Column> columns(JsonNode reply) {
         List<Column> columns = new ArrayList<>();
         for (JsonNode column : reply.path("columns")) {
-            LogicalType type = LogicalTypeParser.parse(column.get("type").asText(), Client.current.loader);
-            columns.add(Column.physical(column.get("name").asText(), DataTypes.of(type)));
+            columns.add(Column.physical(column.get("name").asText(), SqlTypes.parse(column.get("type"))));
         }
         return columns;
     }

@@ -37,6 +37,9 @@ final class SqlText {
     private static final Pattern QUERY = Pattern.compile("\0([^ ]*) ([^\0]*)\0");
     /** Flink writes these for an aggregation without keys, and for a limit without an order. Quoted text is matched to be kept. */
     private static final Pattern NEEDLESS = Pattern.compile("('[^']*'|`[^`]*`)|\n *GROUP BY 1(?=\n|$)|ORDER BY (?= OFFSET| FETCH)");
+    /** Flink writes the time attribute of a window as a function that SQL does not have, and does not group by it. */
+    private static final Pattern WINDOW_TIME =
+        Pattern.compile("('[^']*'|`[^`]*`)|\\b(?:ROW|PROC)TIME\\((?:`[^`]*`\\.?)+\\)|(GROUP BY window_start, window_end)");
 
     private final SqlSession session;
     private int anonymous;
@@ -59,7 +62,7 @@ final class SqlText {
             .map(part -> part.startsWith("`") ? part : name(part.strip())).collect(Collectors.joining("."));
     }
 
-    private static <T> String list(Collection<T> items, Function<T, String> text) {
+    static <T> String list(Collection<T> items, Function<T, String> text) {
         return items.stream().map(text).collect(Collectors.joining(", ", "(", ")"));
     }
 
@@ -69,19 +72,26 @@ final class SqlText {
 
     /** Returns a QueryOperation or a ModifyOperation. */
     Operation parse(String statement) {
+        return parse(statement, ResolvedSchema.of());
+    }
+
+    /** The physical columns of known keep their types, with the classes that they convert to. */
+    Operation parse(String statement, ResolvedSchema known) {
         JsonNode reply = session.describe(statement);
         String sql = reply.path("statement").asText();
         String token = "\0" + reply.path("definitions").asText() + " " + EncodingUtils.encodeStringToBase64(sql) + "\0";
         return switch (reply.get("kind").asText()) {
             case "insert" -> Answers.of(ModifyOperation.class, Map.of("asSummaryString", token));
             case "query" -> Answers.of(QueryOperation.class, Map.of("asSerializableString", token, "asSummaryString", sql,
-                "getChildren", List.of(), "getResolvedSchema", withTimeAttributes(reply)));
+                "getChildren", List.of(), "getResolvedSchema", schemaOf(reply, known)));
             default -> throw new ValidationException("the statement is neither a query nor an INSERT: pass it to executeSql()");
         };
     }
 
-    private static ResolvedSchema withTimeAttributes(JsonNode reply) {
+    private static ResolvedSchema schemaOf(JsonNode reply, ResolvedSchema known) {
         List<Column> columns = SqlSession.columns(reply);
+        columns.replaceAll(column -> known.getColumn(column.getName()).filter(Column::isPhysical)
+            .orElseGet(() -> column.copy(SqlTypes.restore(column.getDataType()))));
         reply.path("times").fields().forEachRemaining(time -> columns.replaceAll(column -> {
             LogicalType type = column.getDataType().getLogicalType();
             TimestampKind kind = TimestampKind.valueOf(time.getValue().asText());
@@ -93,12 +103,19 @@ final class SqlText {
 
     /** Finds the type of an expression over a row. */
     ResolvedExpression expression(String sql, RowType input, LogicalType expected) {
+        if (expected != null && sql.matches("(?i)\\s*SOURCE_WATERMARK\\s*\\(\\s*\\)\\s*")) {
+            return typed(sql, DataTypes.of(expected));
+        }
         String row = input.getFields().stream()
-            .map(f -> ", CAST(NULL AS " + f.getType().copy(true).asSerializableString() + ") AS " + name(f.getName()))
+            .map(f -> ", CAST(NULL AS " + SqlTypes.text(DataTypes.of(f.getType().copy(true))) + ") AS " + name(f.getName()))
             .collect(Collectors.joining());
         DataType type = SqlSession.columns(session.describe("SELECT " + sql + "\nFROM (SELECT 1 AS `$`" + row + ")")).get(0).getDataType();
+        return typed("(" + sql + "\n)", type);
+    }
+
+    static ResolvedExpression typed(String sql, DataType type) {
         ResolvedExpression[] self = new ResolvedExpression[1];
-        self[0] = Answers.of(ResolvedExpression.class, Map.of("asSerializableString", "(" + sql + "\n)", "asSummaryString", sql,
+        self[0] = Answers.of(ResolvedExpression.class, Map.of("asSerializableString", sql, "asSummaryString", sql,
             "getOutputDataType", type, "getChildren", List.of(), "getResolvedChildren", List.of(),
             "accept", (Answers.Answer) args -> ((ExpressionVisitor<?>) args[0]).visit(self[0])));
         return self[0];
@@ -116,13 +133,24 @@ final class SqlText {
             return (insert.isOverwrite() ? "INSERT OVERWRITE " : "INSERT INTO ") + table + "\n" + of(insert.getChild());
         }
         String text = operation instanceof QueryOperation query ? query.asSerializableString() : operation.asSummaryString();
-        return QUERY.matcher(NEEDLESS.matcher(text).replaceAll("$1")).replaceAll(token -> {
+        return QUERY.matcher(NEEDLESS.matcher(withWindowTime(text)).replaceAll("$1")).replaceAll(token -> {
             String sql = EncodingUtils.decodeBase64ToString(token.group(2));
             if (!session.describe(sql).path("definitions").asText().equals(token.group(1))) {
                 throw Refusal.unsupported("a Table after a table or view that it reads was replaced");
             }
             return Matcher.quoteReplacement(sql);
         });
+    }
+
+    private static String withWindowTime(String text) {
+        boolean used = WINDOW_TIME.matcher(text).results().anyMatch(m -> m.group(1) == null && m.group(2) == null);
+        return !used ? text
+            : WINDOW_TIME.matcher(text).replaceAll(m -> m.group(1) != null ? "$1" : m.group(2) != null ? "$2, window_time" : "window_time");
+    }
+
+    /** Returns the path of a table that the program does not name. It stays valid when the current database changes. */
+    static String internalName(String name) {
+        return "default_catalog.default_database." + name(name);
     }
 
     /** Creates a temporary table, and returns its name. */
@@ -147,6 +175,6 @@ final class SqlText {
     private static String column(Column column) {
         return name(column.getName()) + " " + (column instanceof Column.ComputedColumn computed
             ? "AS " + computed.getExpression().asSerializableString()
-            : column.getDataType().getLogicalType().asSerializableString() + " " + column.explainExtras().orElse(""));
+            : SqlTypes.text(column.getDataType()) + " " + column.explainExtras().orElse(""));
     }
 }

@@ -95,6 +95,7 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
         e.put("getExternalResourceInfoProvider", ExternalResourceInfoProvider.NO_EXTERNAL_RESOURCES);
         e.put("getTaskStateManager", Answers.of(TaskStateManager.class,
             Map.of("prioritizedOperatorState", (Answers.Answer) args -> states.restored((OperatorID) args[0]))));
+        e.put("getIOManager", (Answers.Answer) args -> bundle.spilling());
         e.put("getAllWriters", new ResultPartitionWriter[0]);
         e.put("getAllInputGates", new IndexedInputGate[0]);
         e.put("getGlobalAggregateManager", Answers.of(GlobalAggregateManager.class,

@@ -25,7 +25,7 @@ import org.apache.flink.util.InstantiationUtil;
 final class Wire {
     // Requests.
     static final int MAIN = 1, ANSWER = 2, START = 3, COORDINATE = 4, OPEN = 5, INPUT = 6, EVENT = 7, POLL = 8, FINISH = 9, SNAPSHOT = 10,
-        COMPLETED = 11, CLOSE = 12;
+        COMPLETED = 11, CLOSE = 12, LOOKUP = 13;
     // Replies.
     static final int DONE = 1, FAILED = 2, OUTPUT = 3, CHANGES = 4, GET = 5, SCAN = 6, TO_COORDINATOR = 7, METRICS = 8, BLOCKED = 9,
         WAKE = 10;

@@ -1,13 +1,14 @@
 package org.apache.flink.table.api.internal;
 
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.table.api.EnvironmentSettings;
-import weir.jars.SqlEnvironment;
+import weir.jars.SqlStreamEnvironment;
 
 /** Hides Flink's class of this name, which TableEnvironment.create() calls. */
-public abstract class TableEnvironmentImpl extends SqlEnvironment {
-    protected TableEnvironmentImpl(Configuration root, EnvironmentSettings settings) {
-        super(root, settings);
+public abstract class TableEnvironmentImpl extends SqlStreamEnvironment {
+    protected TableEnvironmentImpl(StreamExecutionEnvironment streams, EnvironmentSettings settings) {
+        super(streams, settings);
     }
 
     public static TableEnvironmentImpl create(Configuration settings) {
