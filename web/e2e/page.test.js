@@ -222,6 +222,25 @@ test('the script, the lineage and the edges of SQL jobs', async () => {
   await cancel(first)
 })
 
+test('the rows and the freshness of a materialized table', async () => {
+  const sql = async (script) => assert.doesNotMatch(await (await fetch(cluster.url + '/weir/v1/sql', {
+    method: 'POST', headers: { Authorization: 'Bearer ' + cluster.token, 'Content-Type': 'application/json' },
+    body: JSON.stringify({ script }),
+  })).text(), /"error"/)
+  const name = '`by ``city```'
+  await sql(`CREATE TABLE visits (n INT, city AS '<b>Oslo') WITH ('connector' = 'datagen', 'rows-per-second' = '20');
+    CREATE MATERIALIZED TABLE ${name} FRESHNESS = INTERVAL '1' SECOND AS SELECT city, COUNT(*) AS visits FROM visits GROUP BY city`)
+  await open('lineage')
+  await page.locator('table').getByRole('link', { name: 'by `city`' }).click()
+  await see(/Freshness1 sRows as of.* agoJobrunning.*<b>Oslo\d/is, '.materialized')
+  await see(/<b>Oslo\d{3}/, '.materialized')
+  await shoot('materialized')
+  await sql(`ALTER MATERIALIZED TABLE ${name} SUSPEND`)
+  await see(/Jobcancel.*<b>Oslo\d/is, '.materialized')
+  await sql(`DROP MATERIALIZED TABLE ${name}; DROP TABLE visits`)
+  await page.locator('.materialized').waitFor({ state: 'detached' })
+})
+
 test('a bounded job whose filter drops everything, and one that fails on a record', async () => {
   const sink = "CREATE TABLE sink (n INT) WITH ('connector' = 'blackhole');"
   const id = await cluster.submit('sql', 1, { name: 'backfill', script: `${sink}

@@ -2,12 +2,12 @@ import { useMemo } from 'preact/hooks'
 import type { Glance, Job } from './api'
 import { plural, stateText, unqualified } from './format'
 import { cut, height, layout, width } from './graph'
+import { Materialized, MaterializedList, useMaterialized } from './materialized'
 import { Answer, Empty } from './parts'
-import { jobPage, route } from './route'
+import { jobPage, route, tablePage } from './route'
 
 interface Link { from: string; to: string }
 
-const tablePage = (name: string) => '#/lineage?table=' + encodeURIComponent(name)
 const tableID = (name: string) => 'table ' + name
 
 /** The links upstream and downstream of a node. They may form cycles. */
@@ -21,9 +21,19 @@ function around(id: string, links: Link[]): Link[] {
   return links.filter((l) => down.has(l.from) || up.has(l.to))
 }
 
-/** The tables that the running SQL jobs read and write. */
-export function Lineage({ jobs }: { jobs: Glance[] }) {
+export function Lineage({ jobs, now }: { jobs: Glance[]; now: number }) {
   const picked = route.value.query.get('table')
+  const tables = useMaterialized()
+  const table = tables.find((t) => t.name === picked)
+  return <>
+    <Drawing jobs={jobs} picked={picked} />
+    {table && <Materialized key={table.name} table={table} now={now} />}
+    {!picked && tables.length > 0 && <MaterializedList tables={tables} />}
+  </>
+}
+
+/** The tables that the running SQL jobs read and write. */
+function Drawing({ jobs, picked }: { jobs: Glance[]; picked: string | null }) {
   const all = jobs.flatMap((j) => [
     ...(j['tables-read'] ?? []).map((t) => ({ from: tableID(t), to: j.id })),
     ...(j['tables-written'] ?? []).map((t) => ({ from: j.id, to: tableID(t) })),

@@ -26,7 +26,7 @@ function view(watch: Watch | undefined, first = '', id = '', page = '') {
   if (first === 'jobs' && id) return <JobPage key={id} id={id} page={page} />
   if (first === 'actors') return <main id="main" tabIndex={-1}><Actors /></main>
   if (first === 'logs') return <main id="main" tabIndex={-1}><Logs jobs={watch?.jobs} /></main>
-  if (first === 'lineage') return <main id="main" tabIndex={-1}>{watch && <Lineage jobs={watch.jobs} />}</main>
+  if (first === 'lineage') return <main id="main" tabIndex={-1}>{watch && <Lineage jobs={watch.jobs} now={watch.now} />}</main>
   if (first === 'sql') return <Sql />
   if (first === 'start') return <Start />
   return <main id="main" tabIndex={-1}><Empty title="There is no such page."><a href="#/">Back to the overview</a></Empty></main>

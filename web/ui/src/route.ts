@@ -33,3 +33,5 @@ export function choose(key: string, value: string | null) {
   history.replaceState(null, '', '#/' + route.value.parts.map(encodeURIComponent).join('/') + (text ? '?' + text : ''))
   route.value = read()
 }
+
+export const tablePage = (name: string) => '#/lineage?table=' + encodeURIComponent(name)

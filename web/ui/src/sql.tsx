@@ -107,18 +107,26 @@ function Tables({ version, onPick }: { version: unknown; onPick: (name: string) 
 }
 
 /** run changes in place: drawn makes it a new set of properties. */
-function Result({ run }: { run: Run; drawn: number }) {
+function Result({ run, drawn }: { run: Run; drawn: number }) {
   const [view, show] = useState('table')
-  const columns = run.last.columns!
-  const align = columns.map((c) => (/^(\w*INT\b|DECIMAL|FLOAT|DOUBLE)/.test(c.type) ? 'n' : ''))
-  const rows = [...(view === 'table' ? run.table : run.changes).entries()].slice(-shownRows)
   return <section>
     <div class="h"><h2>Result</h2><span class="q">{plural(run.table.size, 'row')}{run.forgotten > 0 && ` (${count(run.forgotten)} older ones were dropped)`}{run.table.size > shownRows && `, the last ${shownRows} shown`}{run.running ? ' so far' : run.quit.signal.aborted ? ', stopped' : ''}</span>
       <div class="end"><Choice name="View" of={[['table', 'Table'], ['changes', 'Changes']]} value={view} onChoose={show} />
         {run.running && <button type="button" class="btn" onClick={() => run.quit.abort()}>Stop</button>}</div></div>
-    {rows.length === 0 ? <Empty title={run.running ? 'No rows yet.' : 'The result has no rows.'} /> : <div class="scroll"><table class="result" style={{ minWidth: 130 * columns.length }}>
-      <thead><tr><th style={{ width: 44 }} />{columns.map((c, k) => <th class={align[k]}>{c.name}<span class="sub">{c.type}</span></th>)}</tr></thead>
-      <tbody>{rows.map(([place, r]) => <tr key={place}><td class="q">{view === 'changes' && r.op}</td>
-        {r.values.map((v, k) => <td key={k + ':' + v} class={align[k] + (view === 'table' && r.op === '+U' ? ' fresh' : '')}>{v ?? <span class="q">NULL</span>}</td>)}</tr>)}</tbody></table></div>}
+    <ResultRows run={run} view={view} drawn={drawn} />
   </section>
+}
+
+/** The last rows of a result, or with the view changes its last changes. */
+export function ResultRows({ run, view }: { run: Run; view: string; drawn?: number }) {
+  const columns = run.last.columns!
+  const align = columns.map((c) => (/^(\w*INT\b|DECIMAL|FLOAT|DOUBLE)/.test(c.type) ? 'n' : ''))
+  const rows = [...(view === 'table' ? run.table : run.changes).entries()].slice(-shownRows)
+  if (rows.length === 0) return <Empty title={run.running ? 'No rows yet.' : 'The result has no rows.'} />
+  return <div class="scroll"><table class="result" style={{ minWidth: 130 * columns.length }}>
+    <thead><tr><th style={{ width: 44 }} />
+      {columns.map((c, k) => <th class={align[k]}>{c.name}<span class="sub">{c.type}</span></th>)}</tr></thead>
+    <tbody>{rows.map(([place, r]) => <tr key={place}><td class="q">{view === 'changes' && r.op}</td>
+      {r.values.map((v, k) => <td key={k + ':' + v} class={align[k] + (view === 'table' && r.op === '+U' ? ' fresh' : '')}>
+        {v ?? <span class="q">NULL</span>}</td>)}</tr>)}</tbody></table></div>
 }

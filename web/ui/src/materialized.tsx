@@ -1,0 +1,78 @@
+import { useEffect, useState } from 'preact/hooks'
+import { paused, request, useLive } from './api'
+import { span, stateText, unqualified } from './format'
+import { Empty } from './parts'
+import { jobPage, tablePage } from './route'
+import { ResultRows } from './sql'
+import { Run } from './sqlrun'
+
+/** Milliseconds between two reads. Each takes one of the cluster's few places for scans. */
+const readEvery = 3000
+const firstRows = 100
+
+export interface Table { name: string; path: string[]; id: string; freshness: string }
+/** TableCheckpoint of web/weir_tables.go. */
+interface Checkpoint { job: string; completed?: number; state?: string }
+
+/** The materialized tables that the user may see. The catalog stores each as a CREATE TABLE with the connector of that name. */
+export function useMaterialized(): Table[] {
+  const { data } = useLive<{ objects: Record<string, string> }>('weir/v1/catalog', readEvery)
+  return Object.entries(data?.objects ?? {}).flatMap(([key, text]) => {
+    const option = (name: string) => new RegExp(`'${name}' = '([^']*)'`).exec(text)?.[1] ?? ''
+    const path = key.split('\0').slice(1)
+    const freshness = option('freshness').replace(/(?<=[hm])(0m)?0s$/, '').replace(/[a-z]+/g, ' $& ').replace(' m ', ' min ').trim()
+    return option('connector') === 'materialized' ? [{ name: path.join('.'), path, id: option('id'), freshness }] : []
+  })
+}
+
+export function MaterializedList({ tables }: { tables: Table[] }) {
+  return <section><div class="h"><h2>Materialized tables</h2></div>
+    <div class="scroll"><table><thead><tr><th>Table</th><th class="n">Freshness</th></tr></thead>
+      <tbody>{tables.map((t) => <tr key={t.name}>
+        <td><a href={tablePage(t.name)}>{unqualified(t.name)}</a></td><td class="n">{t.freshness}</td></tr>)}</tbody></table></div>
+  </section>
+}
+
+/** Reads a table repeatedly. The checkpoint is read first, so the rows are at least as new as it. */
+function useRows(table: Table): { at?: Checkpoint; run?: Run } {
+  const [got, set] = useState({})
+  const stopped = paused.value
+  useEffect(() => {
+    let run = new Run()
+    let timer = 0
+    const read = async () => {
+      run = new Run()
+      const { signal } = run.quit
+      let at: Checkpoint | undefined
+      if (!document.hidden) {
+        try {
+          const answer = await request(`weir/v1/tables/${encodeURIComponent(table.name)}?id=${encodeURIComponent(table.id)}`, { signal })
+          at = JSON.parse((await answer.text()).split('\n')[0]).checkpoint
+          await run.read(`SELECT * FROM ${table.path.map((part) => '`' + part.replaceAll('`', '``') + '`').join('.')} LIMIT ${firstRows}`)
+        } catch (e) {
+          run.take({ error: (e as Error).message })
+        }
+        if (signal.aborted) return
+        set({ at, run })
+      }
+      if (!stopped) timer = window.setTimeout(read, readEvery)
+    }
+    read()
+    return () => { run.quit.abort(); clearTimeout(timer) }
+  }, [table.name, table.id, stopped])
+  return got
+}
+
+/** Some rows of a materialized table, and their age. */
+export function Materialized({ table, now }: { table: Table; now: number }) {
+  const { at, run } = useRows(table)
+  return <section class="materialized">
+    <div class="h"><h2 class="wrapany">{unqualified(table.name)}</h2>
+      <span class="q">materialized table{run?.table.size === firstRows && `, ${firstRows} of its rows`}</span></div>
+    <dl class="kv"><dt>Freshness</dt><dd>{table.freshness}</dd>
+      {at?.completed && <><dt>Rows as of</dt><dd>{span(Math.max(0, now - at.completed))} ago</dd></>}
+      {at?.state && <><dt>Job</dt><dd><a href={jobPage(at.job)}>{stateText(at.state)}</a></dd></>}</dl>
+    {run?.said.map((m) => <p class="q said">{m.note}</p>)}
+    {run?.last.columns && !run.last.error ? <ResultRows run={run} view="table" /> : <Empty title={run?.last.error ?? 'Reading …'} />}
+  </section>
+}
