@@ -25,10 +25,21 @@ func (t *TaskRunner) barrier(lane int, b flow.Barrier) {
 	}
 }
 
+// Deferrer is implemented by an operator that holds results back until the next barrier. The rest of its chain must never block.
+type Deferrer interface {
+	// EmitDeferred emits them, before the barrier and before Snapshot.
+	EmitDeferred()
+}
+
 // snapshot passes the barrier on and takes the state as of now: the synchronous part of a checkpoint.
 func (t *TaskRunner) snapshot(b flow.Barrier) {
 	if head, ok := t.chain.Head().(Coordinated); ok {
 		head.BeforeBarrier(b)
+	}
+	for _, op := range t.chain.ops {
+		if d, ok := op.(Deferrer); ok {
+			d.EmitDeferred()
+		}
 	}
 	t.unaligned.passing = b.Checkpoint
 	t.chain.Broadcast(b)

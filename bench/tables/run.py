@@ -129,7 +129,8 @@ def on_weir(args: argparse.Namespace, report: harness.Report) -> dict[str, float
             generate(c, "history", 10**9, kind="sequence", start=1, end=args.rows)
             generate(c, "updates", UPDATES, min=1, max=args.rows)
             generate(c, "heartbeat", 1000, min=0, max=0)
-            report.add("CPU time, against the same job into blackhole", "ratio", cost(c, pid, args.rows // 100), "times", most=1.3)
+            for keys in args.rows // 100, args.rows // 10:
+                report.add(f"CPU time against blackhole, {keys:,} groups", "ratio", cost(c, pid, keys), "times", most=1.3)
             c.execute(f"""CREATE MATERIALIZED TABLE totals {FRESHNESS} AS SELECT k, COUNT(*) AS n, MAX(t) AS seen
                 FROM (SELECT * FROM history UNION ALL SELECT * FROM updates UNION ALL SELECT * FROM heartbeat) GROUP BY k""")
             last = range(args.rows, args.rows - 100, -1)

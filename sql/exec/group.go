@@ -31,6 +31,8 @@ type GroupSpec struct {
 	TTL       flow.Time
 	// Partials says that the input may have the partial rows of a Combining.
 	Partials bool
+	// Deferred emits only the newest result of a group before each barrier, and retracts nothing. It needs append-only input and no TTL.
+	Deferred bool
 }
 
 // grouped is what is kept of a group: a groupHead, and the accumulators behind it.
@@ -92,6 +94,9 @@ func NewGroup(spec GroupSpec) operators.Operator {
 	g.out.Form = FormOf(g.result()...)
 	if spec.Due >= 0 && !spec.Clock && spec.TTL == 0 {
 		return &windowGroup{group: g}
+	}
+	if spec.Deferred {
+		return &deferredGroup{group: g}
 	}
 	return g
 }

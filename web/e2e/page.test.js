@@ -232,7 +232,7 @@ test('the rows and the freshness of a materialized table', async () => {
     CREATE MATERIALIZED TABLE ${name} FRESHNESS = INTERVAL '1' SECOND AS SELECT city, COUNT(*) AS visits FROM visits GROUP BY city`)
   await open('lineage')
   await page.locator('table').getByRole('link', { name: 'by `city`' }).click()
-  await see(/Freshness1 sRows as of.* agoJobrunning.*<b>Oslo\d/is, '.materialized')
+  await see(/Freshness1 sRows as of.*\d.*Jobrunning.*<b>Oslo\d/is, '.materialized')
   await see(/<b>Oslo\d{3}/, '.materialized')
   await shoot('materialized')
   await sql(`ALTER MATERIALIZED TABLE ${name} SUSPEND`)

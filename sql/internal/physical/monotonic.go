@@ -11,14 +11,7 @@ import (
 // onlyRises reports whether the rows of a Top-N are never deleted, and never move down or to another partition. That holds for
 // groups of an append-only input, ordered by their keys, by descending counts or maxima, or by ascending minima.
 func onlyRises(n *logical.Node, spec *exec.RankSpec) bool {
-	in, origin := n.Inputs[0], logical.UpTo(len(spec.Types))
-	for in = in.SkipNames(); in.IsCalc() && !in.IsFilter() && in.Through != nil; in = in.Inputs[0].SkipNames() {
-		for i, c := range origin {
-			if c >= 0 {
-				origin[i] = in.Through[c]
-			}
-		}
-	}
+	in, origin := beforeProjections(n.Inputs[0])
 	group := logical.OpOf[logical.GroupOp](in)
 	if group == nil || group.Changes || group.TTL > 0 || spec.TTL > 0 || !spec.Changes {
 		return false
@@ -41,4 +34,18 @@ func rises(c logical.Call, o exec.Order) bool {
 		return o.Desc == (name == "MAX") && (o.NullsLast || t.NotNull) && (t.Physical() == types.Ints || t.Kind == types.Decimal)
 	}
 	return false
+}
+
+// beforeProjections returns the first node from n upstream that is no synchronous projection, and the column of that node that each
+// column of n copies, or -1.
+func beforeProjections(n *logical.Node) (_ *logical.Node, origin []int) {
+	origin = logical.UpTo(len(n.Columns))
+	for n = n.SkipNames(); n.IsCalc() && !n.IsFilter() && n.Async == nil && n.Through != nil; n = n.Inputs[0].SkipNames() {
+		for i, c := range origin {
+			if c >= 0 {
+				origin[i] = n.Through[c]
+			}
+		}
+	}
+	return n, origin
 }

@@ -60,6 +60,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		if n.Async != nil {
 			return func() operators.Operator { return exec.NewRemoteGroup(spec, n.Async.Columns) }
 		}
+		spec.Deferred = p.isOnlyStored(n, op)
 		return either(c, exec.NewGroup, exec.NewHashGroup, spec)
 	case *logical.LocalGroupOp:
 		return creating(exec.NewHashGroup, exec.GroupSpec(*op))

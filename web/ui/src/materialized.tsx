@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { paused, request, useLive } from './api'
-import { span, stateText, unqualified } from './format'
+import { stateText, unqualified, when } from './format'
 import { Empty } from './parts'
 import { jobPage, tablePage } from './route'
 import { ResultRows } from './sql'
@@ -26,7 +26,7 @@ export function useMaterialized(): Table[] {
 }
 
 export function MaterializedList({ tables }: { tables: Table[] }) {
-  return <section><div class="h"><h2>Materialized tables</h2></div>
+  return <section class="tables"><div class="h"><h2>Materialized tables</h2></div>
     <div class="scroll"><table><thead><tr><th>Table</th><th class="n">Freshness</th></tr></thead>
       <tbody>{tables.map((t) => <tr key={t.name}>
         <td><a href={tablePage(t.name)}>{unqualified(t.name)}</a></td><td class="n">{t.freshness}</td></tr>)}</tbody></table></div>
@@ -63,14 +63,14 @@ function useRows(table: Table): { at?: Checkpoint; run?: Run } {
   return got
 }
 
-/** Some rows of a materialized table, and their age. */
+/** Some rows of a materialized table, and the time of their checkpoint. */
 export function Materialized({ table, now }: { table: Table; now: number }) {
   const { at, run } = useRows(table)
   return <section class="materialized">
     <div class="h"><h2 class="wrapany">{unqualified(table.name)}</h2>
       <span class="q">materialized table{run?.table.size === firstRows && `, ${firstRows} of its rows`}</span></div>
     <dl class="kv"><dt>Freshness</dt><dd>{table.freshness}</dd>
-      {at?.completed && <><dt>Rows as of</dt><dd>{span(Math.max(0, now - at.completed))} ago</dd></>}
+      {at?.completed && <><dt>Rows as of</dt><dd>{when(at.completed, now)}</dd></>}
       {at?.state && <><dt>Job</dt><dd><a href={jobPage(at.job)}>{stateText(at.state)}</a></dd></>}</dl>
     {run?.said.map((m) => <p class="q said">{m.note}</p>)}
     {run?.last.columns && !run.last.error ? <ResultRows run={run} view="table" /> : <Empty title={run?.last.error ?? 'Reading …'} />}

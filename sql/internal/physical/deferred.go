@@ -1,0 +1,26 @@
+package physical
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/sql/internal/logical"
+)
+
+// isOnlyStored reports whether the groups of n are the rows of a materialized table, each under a key that never changes.
+func (p *Plan) isOnlyStored(n *logical.Node, group *logical.GroupOp) bool {
+	if len(p.sinks) != 1 || group.Changes || group.TTL > 0 || group.Due >= 0 || group.AtEnd {
+		return false
+	}
+	sink := logical.OpOf[logical.SinkOp](p.sinks[0])
+	if sink == nil || !sink.Stored || sink.Upserts == nil || sink.DropNulls {
+		return false
+	}
+	in := p.sinks[0].Inputs[0]
+	if p.of(in).retired {
+		in = in.Inputs[0]
+	}
+	in, origin := beforeProjections(in)
+	key := logical.Picked(origin, sink.Upserts)
+	slices.Sort(key)
+	return in == n && slices.Equal(key, logical.UpTo(len(group.Keys)))
+}
