@@ -216,11 +216,24 @@ func testPgMessages(t *testing.T, s *pgSession) {
 	exchange("too few parameters", "(08P01)", &bind{}, &execute{})
 	exchange("a short binary value", "(22P03)", &bind{ParameterFormatCodes: []int16{1}, Parameters: [][]byte{{1}}})
 	exchange("a wrong format", "(08P01)", &bind{Parameters: [][]byte{{'1'}}, ResultFormatCodes: []int16{2}})
+	// questdb 4975
 	exchange("arguments outlive their message", "22DCC", &bind{DestinationPortal: "p", Parameters: [][]byte{{'1'}}},
 		&bind{Parameters: [][]byte{{'9'}}}, &execute{Portal: "p"}, &execute{})
 	exchange("Sync has closed the portal", "(34000)", &execute{Portal: "p"})
+	// proxysql 5143
 	exchange("an empty statement", "12nI", &parse{}, &bind{}, &describe{ObjectType: 'P'}, &execute{})
+	// cube 4815
 	exchange("two statements", "(42601)", &parse{Query: "SELECT 1; SELECT 2"}, &bind{}, &execute{})
+	allBinary, one := []int16{1}, []byte{0, 0, 0, 1}
+	exchange("greptimedb 8855", "12I", &parse{Query: ";;;"}, &bind{}, &execute{})
+	exchange("proxysql 5955", "12DC", &parse{Query: "SELECT 1"}, &bind{ParameterFormatCodes: allBinary}, &execute{})
+	exchange("ClickHouse 108469", "2DC", &bind{}, &pgproto3.Flush{}, &execute{})
+	exchange("ClickHouse 118461", "12C", &parse{Query: byKey}, &bind{ParameterFormatCodes: allBinary, Parameters: [][]byte{nil}}, &execute{})
+	exchange("proxysql 5273", "12DC", &parse{Query: "SELECT $1::int4, $2::int4, 3"},
+		&bind{ParameterFormatCodes: allBinary, Parameters: [][]byte{one, one}}, &execute{})
+	exchange("TiDB-for-PostgreSQL 10", "(08P01)", &bind{Parameters: [][]byte{{'1'}, {'1'}}, ResultFormatCodes: []int16{0, 1}})
+	exchange("arcadedb 7906", "(42601)", &parse{Query: "SELEC"})
+	exchange("a failed Parse leaves no stale statement", "(26000)", &bind{Parameters: [][]byte{{'1'}, {'1'}}}, &execute{})
 	binary := func(what, want string, oid uint32, n int, raw ...byte) {
 		t.Helper()
 		exchange(what, want, &parse{Query: "SELECT version()", ParameterOIDs: slices.Repeat([]uint32{oid}, n)},
@@ -237,8 +250,10 @@ func testPgMessages(t *testing.T, s *pgSession) {
 	}
 	exchange("parameters count as size", strings.Repeat("1", 63)+"(54000)", wide...)
 	exchange("a name is taken", "1(42P05)", &parse{Name: "all", Query: "SELECT k FROM totals"}, &parse{Name: "all"})
+	// arcadedb 8211
 	exchange("what is missing can be closed", "3(26000)", &pgproto3.Close{ObjectType: 'S', Name: "x"}, &bind{PreparedStatement: "x"})
 	s.expect("BEGIN", "")
+	// arcadedb 6458
 	exchange("a row limit", "2DDs", &bind{DestinationPortal: "p", PreparedStatement: "all"}, &execute{Portal: "p", MaxRows: 2})
 	exchange("a portal lasts in a transaction", "DCC", &execute{Portal: "p", MaxRows: 2}, &execute{Portal: "p"})
 	exchange("a portal is abandoned", "12Ds", &parse{Query: "SELECT n FROM numbers"}, &bind{}, &execute{MaxRows: 1})
