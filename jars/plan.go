@@ -2,7 +2,6 @@ package jars
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -103,7 +102,7 @@ func groupHash(group, groups int, rest uint64) uint64 {
 
 func parsePlan(text string) (*plan, error) {
 	p := new(plan)
-	if err := json.Unmarshal([]byte(text), p); err != nil {
+	if err := p.decode(text); err != nil {
 		return nil, fmt.Errorf("cannot parse the plan of a jar: %w; submit the jar with the command run FILE.jar", err)
 	}
 	if p.Version != planVersion {

@@ -260,7 +260,7 @@ func (c *client) jobOf(text []byte) (job Job, err error) {
 		p.Libraries = append(p.Libraries, library)
 	}
 	p.Version, p.Release, p.Jar, p.Java = planVersion, c.launch.release, c.launch.jar, javaSettings(planned.Settings)
-	encoded, err := json.Marshal(p)
+	encoded, err := p.encode()
 	config := jobconfig.Normalize(planned.Settings)
 	job = Job{Name: planned.Name, Plan: string(encoded), Parallelism: planned.Parallelism, Files: p.files(), plan: p}
 	if p.FlinkSavepoint == "" {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/stream"
@@ -15,7 +16,9 @@ const inQuery = -1
 
 // Query is a part of a job that Weir's SQL operators run. In Flink's graph it is one node: see SqlNode.java.
 type Query struct {
-	Script string `json:"script"`
+	Script string `json:"script,omitempty"`
+	// Length is that of Script, in bytes, where that follows the JSON of a plan.
+	Length int `json:"length,omitempty"`
 	// Files are those of its functions.
 	Files []File `json:"files,omitempty"`
 	// Tables is what the planner has learned about the tables that the JVM reads and writes.
@@ -52,6 +55,38 @@ var PlanQuery = func(_ Query, _ string) (PlannedQuery, error) {
 func (j Job) BuildWith(own PlannedQuery) (*stream.Job, error) {
 	job := j.plan.javaPart()
 	return job, j.plan.addQueries(job.Graph(), j.Plan, &own)
+}
+
+// encode returns a line of JSON, and then the scripts as they are. Escapes would hide their secrets from the masking and
+// the authorization of a job's parameters.
+func (p *plan) encode() ([]byte, error) {
+	bare, scripts := *p, ""
+	bare.Queries = nil
+	for _, q := range p.Queries {
+		scripts += "\n" + q.Script
+		q.Script, q.Length = "", len(q.Script)
+		bare.Queries = append(bare.Queries, q)
+	}
+	text, err := json.Marshal(&bare)
+	return append(text, scripts...), err
+}
+
+func (p *plan) decode(text string) error {
+	in := json.NewDecoder(strings.NewReader(text))
+	if err := in.Decode(p); err != nil {
+		return err
+	}
+	text = text[in.InputOffset():]
+	for i, q := range p.Queries {
+		if q.Length < 0 || q.Length >= len(text) {
+			return errors.New("a script is cut short")
+		}
+		p.Queries[i].Script, text = text[1:1+q.Length], text[1+q.Length:]
+	}
+	if strings.TrimSpace(text) != "" {
+		return errors.New("there is text after its end")
+	}
+	return nil
 }
 
 // files returns each file that the nodes need once.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
 
@@ -44,22 +45,26 @@ func (s suite) finishes(c *client.Client, id string) {
 	})
 }
 
-// survivesKills kills the JVM of a job and then its node, each after new checkpoints, and waits for the job's end.
-func (s suite) survivesKills(node *servertest.Server, c *client.Client, id string) {
-	for _, kill := range []func(){func() { killJVM(s, node) }, func() { node.Kill(); node.Start() }} {
-		since, seen := time.Now().UnixMilli(), map[int64]bool{}
-		until(s, "three checkpoints", func() bool {
-			if j, _ := c.Job(s.Context(), id); j.State == "FAILED" || j.State == "FINISHED" {
-				s.Fatal("before the kill, the job is ", j.State, j.Reason)
-			}
-			if all, err := c.Checkpoints(s.Context(), id); err == nil && all.Completed != nil && int64(all.Completed.Triggered) > since {
-				seen[int64(all.Completed.Triggered)] = true
-			}
-			return len(seen) >= 3
-		})
-		kill()
-	}
-	s.finishes(c, id)
+// kills ends the JVM of a job and then its node, each after new checkpoints.
+func (s suite) kills(node *servertest.Server, c *client.Client, id string) {
+	s.checkpoints(c, id)
+	killJVM(s, node)
+	s.checkpoints(c, id)
+	node.Kill()
+	node.Start()
+}
+
+func (s suite) checkpoints(c *client.Client, id string) {
+	since, seen := time.Now().UnixMilli(), map[int64]bool{}
+	until(s, "three checkpoints", func() bool {
+		if j, _ := c.Job(s.Context(), id); j.State == "FAILED" || j.State == "FINISHED" {
+			s.Fatal("the job is already ", j.State, j.Reason)
+		}
+		if all, err := c.Checkpoints(s.Context(), id); err == nil && all.Completed != nil && int64(all.Completed.Triggered) > since {
+			seen[int64(all.Completed.Triggered)] = true
+		}
+		return len(seen) >= 3
+	})
 }
 
 func TestTableProgramsThroughRoutesWithKills(t *testing.T) {
@@ -84,7 +89,12 @@ func TestTableProgramsThroughRoutesWithKills(t *testing.T) {
 		}
 		post("/upload", "-F", "jarfile=@"+s.jar)
 		dir := s.TempDir()
-		s.survivesKills(nodes[0], c, run("jobid", "Mixed", dir, "3000", "execute"))
+		id := run("jobid", "Mixed", dir, "3000", "execute")
+		s.kills(nodes[0], c, id)
+		s.checkpoints(c, id)
+		savepoint, err := c.Stop(s.Context(), id, web.Stop{})
+		s.must(err)
+		s.run("-p", "1", "-s", savepoint, "-c", "Mixed", s.jar, dir, "3000", "execute")
 		s.sameLines(s.contents(dir), upTo(3000)+upTo(3000))
 
 		dir = s.TempDir()
@@ -159,7 +169,8 @@ func TestPaimonWithKills(t *testing.T) {
 			END`)
 		jobs, err := c.Jobs(s.Context())
 		s.must(err)
-		s.survivesKills(nodes[0], c, jobs[0].ID)
+		s.kills(nodes[0], c, jobs[0].ID)
+		s.finishes(c, jobs[0].ID)
 		s.sameLines(upTo(6000)+"0,2000\n1,2000\n2,2000\n",
 			s.flink("Script", catalog, "USE CATALOG lake", "SELECT * FROM log", "SELECT * FROM counts"))
 		s.sql("--local=false", "SHOW TABLES; DROP CATALOG lake") // without its jars, as in Gravitino's issue 6309
@@ -168,7 +179,8 @@ func TestPaimonWithKills(t *testing.T) {
 
 func TestPaimonCatalog(t *testing.T) {
 	withConnectors(t, func(s suite, add func(...string) string) {
-		catalog := paimonCatalog(s.TempDir())
+		dir := s.TempDir()
+		catalog := paimonCatalog(dir)
 		got := s.sql("--local", add(paimonJars...)+catalog+";"+batchMode+`CREATE DATABASE lake.shop; USE lake.shop;
 			CREATE TABLE draft (id INT, price DECIMAL(20, 2), ts TIMESTAMP(3), region STRING, twice AS id * 2,
 				WATERMARK FOR ts AS ts - INTERVAL '1' SECOND, PRIMARY KEY (id, region) NOT ENFORCED) PARTITIONED BY (region);
@@ -190,6 +202,10 @@ func TestPaimonCatalog(t *testing.T) {
 		s.sameLines(want, s.flink(append([]string{"Script"}, read...)...))
 		program := append([]string{"--local", "-c", "Script", s.jar}, strings.Split(add(paimonJars...)+strings.Join(read, ";"), ";")...)
 		s.sameLines(s.run(program...), want)
+
+		s.must(os.RemoveAll(dir + "/shop.db/sales/region=south")) // the filter must keep Paimon from reading it
+		s.sameLines(s.sql("--local", add(paimonJars...)+catalog+";"+batchMode+
+			"SELECT price FROM lake.shop.sales WHERE region = 'north' AND id < 4294967296 AND id >= 1"), "price\n1.50\n")
 
 		s.sqlFails("org.apache.hadoop.conf.Configuration; ADD JAR", add("paimon-flink-1.20")+catalog) // Paimon's issue 1493
 		s.sqlFails("Could not find any factory for identifier 'paimon'", add("derby")+catalog)        // Paimon's issue 1519

@@ -25,6 +25,9 @@ ifneq ($(ONLY),checkpoints)
 	go run ./bench/load/rescale $(if $(ONLY),$(BENCHARGS))
 endif
 
+bench-jar-tables: build bin/jars/flink2/sdk bin/jars/flink2/test.jar ## a Table program against its SQL script. Needs Maven and Java 17
+	FLINK_LIB_DIR=$(CURDIR)/bin/jars/flink2/sdk go run ./bench/jartables $(BENCHARGS)
+
 bench-state: ## the state backends pebble and runs against plain Pebble, the heap and their memory budget
 	CGO_ENABLED=0 go run ./bench/state $(BENCHARGS)
 

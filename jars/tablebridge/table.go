@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
+	"github.com/weirstream/weir/sql/session"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -67,6 +68,9 @@ type port struct {
 	Watermark *plan.StepWatermark `json:"watermark,omitempty"`
 	Overwrite bool                `json:"overwrite"`
 	Partition map[string]string   `json:"partition"`
+	Listed    []int               `json:"listed,omitempty"`
+	// Filters may be applied by a source.
+	Filters []plan.Comparison `json:"filters,omitempty"`
 	// Keys are the columns of a lookup, in ascending order.
 	Keys []int `json:"keys,omitempty"`
 
@@ -94,6 +98,11 @@ func (b *bridge) Table(path []string, def *ast.CreateTable) (plan.Connector, err
 	if err != nil {
 		return nil, err
 	}
+	for _, o := range def.Options {
+		if strings.HasPrefix(o.Key, "scan.watermark.") && o.Key != "scan.watermark.idle-timeout" {
+			b.env.Warn(session.IgnoredText("options of table "+path[2], "its connector is in a jar", []string{o.Key}))
+		}
+	}
 	if d.Options["connector"] == streamConnector && d.Options["upserts"] == "true" {
 		return streamTable{table{b, d}}, nil
 	}
@@ -105,7 +114,10 @@ func (b *bridge) define(path []string, def *ast.CreateTable, computed map[string
 	if def.Distribution != nil {
 		return nil, errors.New("DISTRIBUTED is not supported with the connector of a jar: use its options for buckets")
 	}
-	d = &definition{Path: path, Partitions: def.PartitionedBy, Comment: def.Comment, Catalog: b.catalogs[path[0]]}
+	d = &definition{Path: path, Partitions: def.PartitionedBy, Comment: def.Comment}
+	if !def.Temporary {
+		d.Catalog = b.catalogs[path[0]]
+	}
 	if def.PrimaryKey != nil {
 		d.Key = def.PrimaryKey.Columns
 	}
@@ -184,6 +196,11 @@ func (t table) step(p *port, can *abilities) (*plan.Step, error) {
 		Rowtime: -1, Bounded: can.Bounded, Single: can.Single,
 		Make: func() operators.Operator { return newRowReader(p.types, p.Watermark != nil) },
 		Feed: func(n *jobgraph.Node) { t.ports[n], n.About.Reads = p, strings.Join(t.def.Path, ".") },
+		PushFilter: func(all []plan.Comparison, timed bool) {
+			if p.Filters = all; p.Changes || timed && p.Watermark != nil {
+				p.Filters = nil
+			}
+		},
 		PushWatermark: func(w plan.StepWatermark) bool {
 			if w.FromSource && can.SourceWatermark || !w.FromSource && can.SplitWatermarks && w.Column >= 0 {
 				p.Watermark = &w
@@ -198,7 +215,7 @@ func (t table) step(p *port, can *abilities) (*plan.Step, error) {
 
 func (t table) Write(w plan.Write) (*plan.Sink, error) {
 	p := t.port(w.Columns, w.Changelog)
-	p.Output, p.Overwrite, p.Partition = true, w.Overwrite, w.Partition
+	p.Output, p.Overwrite, p.Partition, p.Listed = true, w.Overwrite, w.Partition, w.Listed
 	can, err := t.describe(p)
 	if err != nil {
 		return nil, err

@@ -2,7 +2,9 @@ import static org.apache.flink.table.api.DataTypes.TIMESTAMP_LTZ;
 import static org.apache.flink.table.api.Expressions.$;
 import static org.apache.flink.table.api.Expressions.lit;
 
+import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.UUID;
@@ -10,7 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.typeinfo.Types;
+import org.apache.flink.api.connector.source.util.ratelimit.RateLimiterStrategy;
 import org.apache.flink.api.java.tuple.Tuple2;
+import org.apache.flink.api.java.tuple.Tuple3;
+import org.apache.flink.connector.datagen.source.DataGeneratorSource;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.ProcessFunction;
@@ -20,6 +25,7 @@ import org.apache.flink.table.api.Schema;
 import org.apache.flink.table.api.Table;
 import org.apache.flink.table.api.Tumble;
 import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
+import org.apache.flink.table.catalog.GenericInMemoryCatalog;
 import org.apache.flink.table.connector.ChangelogMode;
 import org.apache.flink.types.Row;
 import org.apache.flink.types.RowKind;
@@ -90,6 +96,7 @@ public class Conversions {
         values();
         connectors(args[0]);
         env.execute();
+        endless();
         System.exit(0);
     }
 
@@ -144,13 +151,27 @@ public class Conversions {
         tables.toRetractStream(tables.sqlQuery("SELECT f0, SUM(f1) FROM " + keyed + " GROUP BY f0"), Types.TUPLE(Types.STRING, Types.INT))
             .print("FLINK-24033");
         tables.toChangelogStream(keyed).print("normalized");
+        ChangelogMode wholeDeletes = ChangelogMode.newBuilder().addContainedKind(RowKind.INSERT).addContainedKind(RowKind.UPDATE_AFTER)
+            .addContainedKind(RowKind.DELETE).build();
         changes("FLINK-22680", "SELECT SUM(f1) FROM " + tables.fromChangelogStream(upserts, Schema.newBuilder().primaryKey("f0")
-            .columnByExpression("ts", "TO_TIMESTAMP_LTZ(f1, 3)").watermark("ts", "ts").build(), ChangelogMode.upsert()));
+            .columnByExpression("ts", "TO_TIMESTAMP_LTZ(f1, 3)").watermark("ts", "ts").build(), wholeDeletes));
         Table retracted = tables.fromChangelogStream(
             env.fromData(Row.of("a", 1), Row.ofKind(RowKind.UPDATE_BEFORE, "a", 1), Row.ofKind(RowKind.UPDATE_AFTER, "a", 2)));
         tables.toChangelogStream(retracted).print("kinds");
         Table totals = tables.sqlQuery("SELECT `user`, SUM(cents) FROM orders GROUP BY `user`");
         tables.toChangelogStream(totals, Schema.newBuilder().build(), ChangelogMode.upsert()).print("upsert");
+    }
+
+    /** The window closes although the source stays open, one subtask has no rows, and the last row advances time by a millisecond. */
+    private static void endless() throws Exception {
+        tables.getConfig().set("table.exec.source.idle-timeout", "3 s");
+        var slow = new DataGeneratorSource<>(n -> 998 + n, Long.MAX_VALUE, RateLimiterStrategy.perSecond(10), Types.LONG);
+        DataStream<Long> times = env.setParallelism(2).fromSource(slow, WatermarkStrategy.noWatermarks(), "slow").filter(n -> n < 1001);
+        tables.createTemporaryView("slow", times, Schema.newBuilder()
+            .columnByExpression("ts", "TO_TIMESTAMP_LTZ(f0, 3)").watermark("ts", "ts - INTERVAL '0.001' SECOND").build());
+        try (var rows = tables.executeSql("SELECT SUM(f0) FROM slow GROUP BY TUMBLE(ts, INTERVAL '1' SECOND)").collect()) {
+            System.out.println("endless " + rows.next());
+        }
     }
 
     /** Each type leaves SQL and returns, alone and inside another. */
@@ -162,12 +183,21 @@ public class Conversions {
                 "ARRAY[1, NULL]", "MAP['a', ARRAY['b']]", "ROW(1, 'b')", "CAST(NULL AS INT)")
             .map(value -> value + ", ARRAY[" + value + "]").collect(Collectors.joining(", "));
         tables.toDataStream(tables.fromDataStream(tables.toDataStream(tables.sqlQuery("SELECT " + all)))).print("values");
+        tables.toDataStream(tables.fromDataStream(env.fromData(Types.LOCAL_DATE_TIME, LocalDateTime.of(9999, 12, 31, 0, 0)),
+            Schema.newBuilder().column("f0", "TIMESTAMP(3)").build())).print("far");
+        tables.toDataStream(tables.fromDataStream(
+            env.fromData(Tuple3.of(new int[] {1, 2}, new BigDecimal("1.25"), new java.sql.Timestamp(5))))).print("classes");
         Table sets = tables.sqlQuery("SELECT COLLECT(cents % 2) FROM orders WHERE cents < 4");
         tables.toChangelogStream(tables.fromChangelogStream(tables.toChangelogStream(sets))).print("multiset");
     }
 
     /** A statement runs its own job, which must not include the sinks that the environment has collected so far. */
     private static void connectors(String dir) throws Exception {
+        GenericInMemoryCatalog catalog = new GenericInMemoryCatalog("own", "db");
+        tables.registerCatalog("own", catalog);
+        tables.executeSql("CREATE TABLE own.db.pair (n INT, m AS -n) WITH ('connector' = 'datagen', 'fields.n.kind' = 'sequence', "
+            + "'fields.n.start' = '1', 'fields.n.end' = '2')");
+        changes("catalog " + catalog.listTables("db"), "SELECT * FROM own.db.pair");
         for (String name : List.of("first", "second")) {
             tables.executeSql("CREATE TABLE `" + name + "` (n BIGINT) WITH ('connector' = 'filesystem', 'format' = 'json', 'path' = '" + dir
                 + "/out/" + name + "')");

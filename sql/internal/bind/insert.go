@@ -41,6 +41,9 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 	if n, err = p.sinkColumns(i, name, n, w.Columns); err != nil {
 		return nil, err
 	}
+	for _, c := range i.Columns {
+		w.Listed = append(w.Listed, slices.Index(columnsOf(w.Columns), c.Last()))
+	}
 	if n.Changes && len(w.Key) == 0 && n.InsertsOnly(nil, map[*logical.Node]bool{}) {
 		n = p.Alias(n, n.Columns)
 		n.Changes = false

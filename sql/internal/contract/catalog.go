@@ -100,6 +100,9 @@ type Step struct {
 	// PushWatermark reports whether the step emits the watermarks that its table declares. If not, the planner adds an
 	// operator for them. It is needed only for a table with WATERMARK FOR.
 	PushWatermark func(w StepWatermark) bool
+	// PushFilter gets comparisons that are true of each row that is used. The step may skip other rows, unless they
+	// advance its watermarks and timed says that those are used. It may be nil.
+	PushFilter func(all []Comparison, timed bool)
 }
 
 // StepWatermark is the WATERMARK FOR of a table that a Step reads.
@@ -190,6 +193,8 @@ type Write struct {
 	Bounded bool
 	// Partition has the values of PARTITION (…), by column.
 	Partition map[string]string
+	// Listed are the indexes of the columns that the INSERT names; nil if it names none.
+	Listed []int
 }
 
 // Mover is asked about each update of a key, by all writers at once.

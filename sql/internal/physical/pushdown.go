@@ -50,6 +50,8 @@ func (p *Plan) pushDown() {
 		switch op := n.Op.(type) {
 		case *logical.ScanOp:
 			c.scan, c.notes = p.scanSpec(n, c.used)
+		case *contract.Step:
+			p.filterStep(op, c.used)
 		case *logical.ValuesOp:
 			c.scan = &exec.ScanSpec{Source: exec.Values(n.Types(), op.Batch), Calc: *p.calcSpec(n)}
 		}
@@ -61,6 +63,12 @@ func (p *Plan) pushDown() {
 			}
 			demands[in] = d
 		}
+	}
+}
+
+func (p *Plan) filterStep(step *contract.Step, d demand) {
+	if step.PushFilter != nil {
+		step.PushFilter(contract.NewFilter(d.anyOf, p.planner.Env()).Comparisons(), d.watermarks)
 	}
 }
 

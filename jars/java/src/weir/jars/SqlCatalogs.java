@@ -31,6 +31,14 @@ final class SqlCatalogs {
     /** By name and options. */
     private final Map<String, Catalog> opened = new HashMap<>();
 
+    /** Opens a catalog of the program, and returns the options that CREATE CATALOG finds it by. */
+    Map<String, String> register(String name, Catalog catalog) {
+        Map<String, String> options = Map.of("type", "registered-" + opened.size());
+        catalog.open();
+        opened.put(name + SqlSession.JSON.valueToTree(options), catalog);
+        return options;
+    }
+
     Catalog open(String name, JsonNode given, Configuration settings) {
         return opened.computeIfAbsent(name + given, key -> {
             Map<String, String> options = SqlSession.map(given);

@@ -29,7 +29,7 @@ final class SqlConnectors {
     /** The jars of ADD JAR that the class loader has. Every later job gets them. */
     static final List<String> LIBRARIES = new CopyOnWriteArrayList<>();
 
-    private final SqlCatalogs catalogs = new SqlCatalogs();
+    final SqlCatalogs catalogs = new SqlCatalogs();
     /** Is null unless there is a StreamTableEnvironment. */
     private final SqlStreams streams;
     /** Counts the uses of each table in the program's DataStream jobs. */

@@ -34,6 +34,7 @@ import org.apache.flink.table.api.bridge.java.internal.StreamTableEnvironmentImp
 import org.apache.flink.table.api.internal.TableEnvironmentInternal;
 import org.apache.flink.table.api.internal.TableImpl;
 import org.apache.flink.table.api.internal.TableResultInternal;
+import org.apache.flink.table.catalog.Catalog;
 import org.apache.flink.table.catalog.CatalogDescriptor;
 import org.apache.flink.table.catalog.CatalogManager;
 import org.apache.flink.table.catalog.CatalogStoreHolder;
@@ -354,6 +355,11 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
     @Override
     public void createCatalog(String name, CatalogDescriptor catalog) {
         session.execute("CREATE CATALOG " + SqlText.name(name) + SqlText.options(catalog.getConfiguration().toMap()));
+    }
+
+    @Override
+    public void registerCatalog(String name, Catalog catalog) {
+        session.execute("CREATE CATALOG " + SqlText.name(name) + SqlText.options(session.connectors.catalogs.register(name, catalog)));
     }
 
     @Override

@@ -97,7 +97,7 @@ final class SqlRows {
         }
     }
 
-    private static Object fromLong(LogicalType type, long n) {
+    static Object fromLong(LogicalType type, long n) {
         return switch (type.getTypeRoot()) {
             case BOOLEAN -> n != 0;
             case TINYINT -> (byte) n;

@@ -28,7 +28,7 @@ final class SqlSession {
 
     private final int number = call(Map.of("op", "open", "protocol", PROTOCOL)).get("session").asInt();
     private final Supplier<Map<String, String>> settings;
-    private final SqlConnectors connectors;
+    final SqlConnectors connectors;
 
     SqlSession(Supplier<Map<String, String>> settings, SqlConnectors connectors) {
         this.connectors = connectors;

@@ -2,12 +2,15 @@ package weir.jars;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.eventtime.BoundedOutOfOrdernessWatermarks;
@@ -46,6 +49,7 @@ import org.apache.flink.table.connector.source.InputFormatProvider;
 import org.apache.flink.table.connector.source.LookupTableSource;
 import org.apache.flink.table.connector.source.ScanTableSource;
 import org.apache.flink.table.connector.source.SourceProvider;
+import org.apache.flink.table.connector.source.abilities.SupportsFilterPushDown;
 import org.apache.flink.table.connector.source.abilities.SupportsProjectionPushDown;
 import org.apache.flink.table.connector.source.abilities.SupportsReadingMetadata;
 import org.apache.flink.table.connector.source.abilities.SupportsSourceWatermark;
@@ -56,10 +60,16 @@ import org.apache.flink.table.connector.source.lookup.LookupFunctionProvider;
 import org.apache.flink.table.connector.source.lookup.PartialCachingAsyncLookupProvider;
 import org.apache.flink.table.connector.source.lookup.PartialCachingLookupProvider;
 import org.apache.flink.table.data.RowData;
+import org.apache.flink.table.expressions.CallExpression;
+import org.apache.flink.table.expressions.FieldReferenceExpression;
+import org.apache.flink.table.expressions.ResolvedExpression;
+import org.apache.flink.table.expressions.ValueLiteralExpression;
 import org.apache.flink.table.factories.DynamicTableSinkFactory;
 import org.apache.flink.table.factories.DynamicTableSourceFactory;
 import org.apache.flink.table.factories.Factory;
 import org.apache.flink.table.factories.FactoryUtil;
+import org.apache.flink.table.functions.BuiltInFunctionDefinition;
+import org.apache.flink.table.functions.BuiltInFunctionDefinitions;
 import org.apache.flink.table.functions.UserDefinedFunction;
 import org.apache.flink.table.runtime.connector.sink.SinkRuntimeProviderContext;
 import org.apache.flink.table.runtime.connector.source.ScanRuntimeProviderContext;
@@ -68,6 +78,7 @@ import org.apache.flink.table.runtime.functions.table.lookup.CachingLookupFuncti
 import org.apache.flink.table.runtime.typeutils.InternalTypeInfo;
 import org.apache.flink.table.types.DataType;
 import org.apache.flink.table.types.logical.LogicalType;
+import org.apache.flink.table.types.logical.LogicalTypeRoot;
 import org.apache.flink.table.types.logical.utils.LogicalTypeChecks;
 import org.apache.flink.types.RowKind;
 
@@ -75,6 +86,10 @@ import org.apache.flink.types.RowKind;
 final class SqlTable implements SqlPort {
     /** Selects the connector of a jar although Weir has one of that name. */
     static final String PREFIX = "jar:";
+    private static final Map<String, BuiltInFunctionDefinition> COMPARISONS = Map.of(
+        "=", BuiltInFunctionDefinitions.EQUALS, "<>", BuiltInFunctionDefinitions.NOT_EQUALS,
+        "<", BuiltInFunctionDefinitions.LESS_THAN, "<=", BuiltInFunctionDefinitions.LESS_THAN_OR_EQUAL,
+        ">", BuiltInFunctionDefinitions.GREATER_THAN, ">=", BuiltInFunctionDefinitions.GREATER_THAN_OR_EQUAL);
 
     private final JsonNode port;
     private final TableConfig config = TableConfig.getDefault();
@@ -102,8 +117,10 @@ final class SqlTable implements SqlPort {
         options.computeIfPresent("connector", (key, value) -> value.replaceFirst("^" + PREFIX, ""));
         CatalogTable origin = declared.getOrigin();
         Catalog catalog = definition.has("catalog") ? catalogs.open(path.get(0), definition.get("catalog"), settings) : null;
-        if (catalog != null && catalog.tableExists(name.toObjectPath())) {
-            origin = (CatalogTable) catalog.getTable(name.toObjectPath());
+        if (catalog != null && catalog.tableExists(name.toObjectPath())
+            && catalog.getTable(name.toObjectPath()) instanceof CatalogTable stored
+            && Objects.equals(stored.getOptions().get("connector"), options.get("connector"))) {
+            origin = stored;
             factory = catalog.getFactory().orElse(null);
         } else if (!options.containsKey("connector")) {
             throw new Refusal("it has no option 'connector'");
@@ -159,6 +176,9 @@ final class SqlTable implements SqlPort {
     @Override
     public DataStream<byte[]> read(StreamExecutionEnvironment env, int number) throws Exception {
         ScanTableSource source = (ScanTableSource) source();
+        if (source instanceof SupportsFilterPushDown filtered && port.has("filters")) {
+            filtered.applyFilters(SqlSession.elements(port.get("filters")).flatMap(this::comparison).collect(Collectors.toList()));
+        }
         int[] used = IntStream.of(fields()).filter(i -> i >= 0).toArray();
         if (source instanceof SupportsProjectionPushDown pruned && used.length > 0 && used.length < DataType.getFieldCount(physical)) {
             physical = Projection.of(used).project(physical);
@@ -179,6 +199,26 @@ final class SqlTable implements SqlPort {
         }
         return SqlNode.encode(env, stream(env, source.getScanRuntimeProvider(ScanRuntimeProviderContext.INSTANCE)).getTransformation(),
             new SqlEncoder(number, rowType().bridgedTo(RowData.class), false, fields(), port.get("changes").asBoolean()));
+    }
+
+    /** Is empty for metadata, and for a constant that the column cannot hold. Weir checks each row in any case. */
+    private Stream<ResolvedExpression> comparison(JsonNode filter) {
+        int field = fields()[filter.get("Column").asInt()];
+        if (field < 0) {
+            return Stream.empty();
+        }
+        DataType type = physical.getChildren().get(field);
+        JsonNode given = filter.get("Value");
+        Object value = given.isTextual() ? given.asText()
+            : type.getLogicalType().is(LogicalTypeRoot.DATE) ? LocalDate.ofEpochDay(given.asLong())
+            : SqlRows.fromLong(type.getLogicalType(), given.asLong());
+        if (value instanceof Number number && number.longValue() != given.asLong()) {
+            return Stream.empty();
+        }
+        var column = new FieldReferenceExpression(DataType.getFieldNames(physical).get(field), type, 0, field);
+        var constant = new ValueLiteralExpression(value, (given.isTextual() ? DataTypes.STRING() : type).notNull());
+        var function = COMPARISONS.get(filter.get("Op").asText());
+        return Stream.of(CallExpression.permanent(function, List.of(column, constant), DataTypes.BOOLEAN()));
     }
 
     /** The greatest value of a field, less a delay. Jobs store it. */
@@ -293,7 +333,15 @@ final class SqlTable implements SqlPort {
     public void write(DataStream<byte[]> bytes, int number) throws Exception {
         DynamicTableSink sink = sink();
         sink.getChangelogMode(requested()); // some connectors remember it
-        var provider = sink.getSinkRuntimeProvider(new SinkRuntimeProviderContext(!SqlEnvironment.isStreaming(config)));
+        int[][] listed = !port.has("listed") ? null
+            : SqlSession.elements(port.get("listed")).map(column -> new int[] {fields()[column.asInt()]}).toArray(int[][]::new);
+        for (Method method : sink.getClass().getMethods()) {
+            if (listed != null && method.getName().equals("applyTargetColumns")) { // SupportsTargetColumnWriting of Flink 2
+                method.setAccessible(true);
+                method.invoke(sink, (Object) listed);
+            }
+        }
+        var provider = sink.getSinkRuntimeProvider(new SinkRuntimeProviderContext(!SqlEnvironment.isStreaming(config), listed));
         SingleOutputStreamOperator<?> decoded = bytes.transform("from table", InternalTypeInfo.of(rowType().getLogicalType()),
             new SqlDecoder(number, rowType().bridgedTo(RowData.class), fields(), false)).uid(uid);
         parallelism(provider).ifPresent(decoded::setParallelism);
