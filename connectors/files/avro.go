@@ -34,6 +34,11 @@ func AvroFields(names ...string) Option {
 	return func(o *options) { o.avro = append(o.avro, avro.Fields(names...)) }
 }
 
+// AvroOptions passes options, such as [avro.Columns], to the reader of each file.
+func AvroOptions(opts ...avro.Option) Option {
+	return func(o *options) { o.avro = append(o.avro, opts...) }
+}
+
 // AvroSink returns a sink that writes Avro object container files, with the extension ".avro". The schema is derived
 // from T, a struct, or set with SinkSchema. Otherwise it behaves like JSONSink.
 func AvroSink[T any](dir string, opts ...SinkOption) connectors.Sink[T] {

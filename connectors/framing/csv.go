@@ -33,8 +33,9 @@ func (c CSV) cut(window []byte, final bool) cut {
 	if line >= 0 {
 		front = window[:line]
 	}
+	s := c.splitter()
 	switch quoted := bytes.IndexByte(front, '"') >= 0; {
-	case !quoted && line >= 0:
+	case line >= 0 && (!quoted || s.IsRegular(front)):
 		return cut{size: line + 1, data: withoutCR(window, line), lines: 1}
 	case !quoted:
 		return Lines{}.cut(window, final)

@@ -62,6 +62,23 @@ func checkPlain(t *testing.T, s string) {
 	}
 }
 
+func checkMatch(t *testing.T, text []byte, x, y byte) {
+	for i := 0; i <= len(text); i += block {
+		var want [256]uint64
+		for k, c := range text[i:min(i+block, len(text))] {
+			want[c] |= 1 << k
+		}
+		if xs, ys := Match(text, i, x, y); xs != want[x] || ys != want[y] {
+			t.Fatalf("%q at %d: got %x, %x", text, i, xs, ys)
+		}
+		if i+block <= len(text) {
+			if xs, ys := matchPortable((*[block]byte)(text[i:]), x, y); xs != want[x] || ys != want[y] {
+				t.Fatalf("%q at %d: the portable kernel gives %x, %x", text, i, xs, ys)
+			}
+		}
+	}
+}
+
 func checkUTF8(t *testing.T, b []byte) {
 	if got := ValidUTF8(b); got != utf8.Valid(b) {
 		t.Fatalf("%q: got %v", b, got)
@@ -75,6 +92,7 @@ func TestRandomTexts(t *testing.T) {
 		checkIndex(t, &x, randomText(random, "a", `"`, `"\\"`, `"\""`, "{", "}", "[", "]", "\xfb", ";", "\x02"))
 		checkIndex(t, &x, append([]byte{'"'}, randomText(random, `\\`, `\"`, "a", "{", `","`, `\`)...))
 		checkPlain(t, string(randomText(random, "a", `"`, `\`, "\x1f", "\x00", " ", "\x7f", "é", "\xa2", "\xdc")))
+		checkMatch(t, randomText(random, "a", ",", "\x00", "\xac", "-"), ',', 0)
 		b := randomText(random, "a", "é", "在", "😀", "\ud7ff", "\U0010ffff", "\u0800")
 		if checkUTF8(t, b); len(b) > 0 {
 			b[random.IntN(len(b))] = byte(random.Uint32())
@@ -106,6 +124,7 @@ func FuzzKernels(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		checkIndex(t, &JSON{}, b)
 		checkPlain(t, string(b))
+		checkMatch(t, b, ',', '"')
 		checkUTF8(t, b)
 	})
 }

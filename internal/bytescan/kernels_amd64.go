@@ -37,3 +37,8 @@ func indexAVX2(text []byte, words *uint64, stride int) bool
 //
 //go:noescape
 func validAVX2(b []byte) bool
+
+// match continues in matchPortable if the processor lacks AVX2.
+//
+//go:noescape
+func match(b *[block]byte, x, y byte) (xs, ys uint64)

@@ -114,6 +114,27 @@ block:
 	VZEROUPPER
 	RET
 
+// func match(b *[block]byte, x, y byte) (xs, ys uint64)
+TEXT ·match(SB), NOSPLIT, $0-32
+	CMPB         ·vectors(SB), $0
+	JEQ          portable
+	MOVQ         b+0(FP), SI
+	VPBROADCASTB x+8(FP), Y8
+	VPBROADCASTB y+9(FP), Y9
+	VPCMPEQB     (SI), Y8, Y2
+	VPCMPEQB     32(SI), Y8, Y3
+	MASK(AX)
+	VPCMPEQB     (SI), Y9, Y2
+	VPCMPEQB     32(SI), Y9, Y3
+	MASK(BX)
+	MOVQ         AX, xs+16(FP)
+	MOVQ         BX, ys+24(FP)
+	VZEROUPPER
+	RET
+
+portable:
+	JMP ·matchPortable(SB)
+
 // PLAIN copies 32 bytes at the offset AX. It sets BX to those that JSON escapes, and DX to those that are not ASCII.
 #define PLAIN \
 	VMOVDQU   (SI)(AX*1), Y0; \

@@ -43,11 +43,7 @@ func indexPortable(text []byte, words []uint64) bool {
 		code := ((starts<<1 | odds) - starts) ^ odds
 		quotes &^= code ^ (slashes | carry)
 		carry = code & slashes >> 63
-		parity := quotes
-		for shift := 1; shift < block; shift *= 2 {
-			parity ^= parity << shift
-		}
-		inside = parity ^ uint64(int64(inside)>>63)
+		inside = Parity(quotes) ^ uint64(int64(inside)>>63)
 		stray |= slashes &^ inside
 		put(i, quotes, quotes|slashes, brackets&^inside)
 	}
@@ -73,4 +69,13 @@ func copyPlainPortable(out *byte, s string) (n int, ascii bool) {
 	}
 	copy(unsafe.Slice(out, n), s)
 	return n, all&highs == 0
+}
+
+// matchPortable is the kernel of Match.
+func matchPortable(b *[block]byte, x, y byte) (xs, ys uint64) {
+	for k := 0; k < block; k += 8 {
+		w := binary.LittleEndian.Uint64(b[k:])
+		xs, ys = xs>>8|gather(equal(w, x)), ys>>8|gather(equal(w, y))
+	}
+	return xs, ys
 }

@@ -27,3 +27,26 @@ func AppendPlain(b []byte, s string) (_ []byte, n int, ascii bool) {
 	n, ascii = copyPlain(&b[:start+1][start], s)
 	return b[:start+n], n, ascii
 }
+
+// Match returns a bit for each of the 64 bytes from text[i] on that is x, and one for each that is y. text may end earlier.
+func Match(text []byte, i int, x, y byte) (xs, ys uint64) {
+	if len(text) >= block {
+		from := min(i, len(text)-block) // the last block overlaps the previous one
+		xs, ys = match((*[block]byte)(text[from:]), x, y)
+		return xs >> uint(i-from), ys >> uint(i-from)
+	}
+	var padded [block]byte
+	exist := uint64(1)<<copy(padded[:], text[i:]) - 1
+	xs, ys = match(&padded, x, y)
+	return xs & exist, ys & exist
+}
+
+// Parity sets each bit to the parity of the bits of w up to it. For quotes, that marks each opening one and the text after it.
+func Parity(w uint64) uint64 {
+	w ^= w << 1
+	w ^= w << 2
+	w ^= w << 4
+	w ^= w << 8
+	w ^= w << 16
+	return w ^ w<<32
+}

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"iter"
 	"math/bits"
+
+	"github.com/weirstream/weir/internal/bytescan"
 )
 
 // Splitter describes a dialect. A zero Quote or Escape stands for none.
@@ -167,7 +169,7 @@ func (s *Splitter) RecordEnd(b []byte) int {
 			if line = index(b, i, '\n'); line == len(b) {
 				return -1
 			}
-			if i == 0 && bytes.IndexByte(b[:line], s.Quote) < 0 {
+			if i == 0 && (bytes.IndexByte(b[:line], s.Quote) < 0 || s.IsRegular(b[:line])) {
 				return line
 			}
 		}
@@ -187,39 +189,44 @@ func (s *Splitter) RecordEnd(b []byte) int {
 	}
 }
 
-// PlainEnds finds the ends of the first fields of a record without quotes, one for each element of ends. It returns false if the record
-// does not have exactly count fields.
-func (s *Splitter) PlainEnds(ends []int, record []byte, count int) bool {
-	if bytes.Count(record, []byte{s.Delimiter}) != count-1 {
-		return false
+// IsRegular reports whether a line, which may end with a carriage return, is a whole record that Ends can split.
+func (s *Splitter) IsRegular(line []byte) bool {
+	if n := len(line); n > 0 && line[n-1] == '\r' && s.Quote != '\r' {
+		line = line[:n-1]
 	}
-	n := 0
-	for block := 0; block < len(record); block += 64 {
-		for found := matches(record[block:min(block+64, len(record))], s.Delimiter); found != 0; found &= found - 1 {
-			if n == len(ends) {
-				return true
-			}
-			ends[n] = block + bits.TrailingZeros64(found)
-			n++
-		}
-	}
-	if n < len(ends) {
-		ends[n] = len(record)
-	}
-	return true
+	count, _ := s.Ends(nil, line)
+	return count > 0
 }
 
-// matches has a bit for each of at most 64 bytes that equals c. No branch depends on the bytes.
-func matches(b []byte, c byte) (found uint64) {
-	const ones, lows = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f
-	i := 0
-	for ; i+8 <= len(b); i += 8 {
-		w := binary.LittleEndian.Uint64(b[i:]) ^ uint64(c)*ones
-		zeros := ^(w&lows + lows | w | lows)
-		found |= zeros * 0x0002040810204081 >> 56 << (i & 63) // gathers the high bits
+// Ends splits a record 64 bytes at a time. It sets ends to where the first fields end, including their quotes, and returns
+// the number of all fields, and whether one has a doubled quote. count is 0 if the record needs Field: because of the
+// dialect, or because a quote does not follow RFC 4180.
+func (s *Splitter) Ends(ends []int, record []byte) (count int, escaped bool) {
+	if s.SkipSpaces || s.Escape != 0 || s.Quote == s.Delimiter {
+		return 0, false
 	}
-	for ; i < len(b); i++ {
-		found |= (uint64(b[i]^c) - 1) >> 63 << (i & 63)
+	// The highest bits of these describe the last byte of the previous block.
+	var inside, closed, delimited uint64 = 0, 0, 1 << 63
+	for i := 0; i <= len(record); i += 64 {
+		delimiters, quotes := bytescan.Match(record, i, s.Delimiter, s.Quote)
+		delimiters |= 1 << uint(len(record)-i) // the end of the record
+		if quotes|inside|closed != 0 {
+			inside = bytescan.Parity(quotes) ^ uint64(int64(inside)>>63)
+			delimiters &^= inside
+			opening, afterClosing := quotes&inside, quotes&^inside<<1|closed>>63
+			if opening&^(delimiters<<1|delimited>>63|afterClosing)|afterClosing&^(delimiters|opening) != 0 || s.Quote == 0 {
+				return 0, false
+			}
+			closed, escaped = quotes&^inside, escaped || opening&afterClosing != 0
+		}
+		for delimited = delimiters; delimiters != 0 && count < len(ends); delimiters &= delimiters - 1 {
+			ends[count] = i + bits.TrailingZeros64(delimiters)
+			count++
+		}
+		count += bits.OnesCount64(delimiters)
 	}
-	return found
+	if inside>>63 != 0 {
+		return 0, false
+	}
+	return count, escaped
 }

@@ -46,6 +46,7 @@ func FuzzSplitter(f *testing.F) {
 	f.Add("\"a\\\",\"b")
 	f.Fuzz(func(t *testing.T, text string) {
 		data := []byte(text + "\n")
+		checkEnds(t, []byte(text))
 		other := Splitter{Delimiter: ',', Quote: '"', Escape: '\\', SkipSpaces: true, SkipControls: true}
 		if end := other.RecordEnd(data); end >= 0 {
 			if _, fault := split(&other, data[:end]); fault == Unclosed {
@@ -61,4 +62,41 @@ func FuzzSplitter(f *testing.F) {
 			t.Fatalf("got %q, fault %d; want %q", got, fault, want)
 		}
 	})
+}
+
+// checkEnds compares Ends with Field.
+func checkEnds(t *testing.T, record []byte) {
+	s, ends := Splitter{Delimiter: ',', Quote: '"'}, make([]int, len(record)+1)
+	count, escaped := s.Ends(ends, record)
+	var want []int
+	regular, wantEscaped := true, false
+	for f := (Field{}); f.Next >= 0; {
+		s.Field(&f, record, f.Next)
+		end := f.Next - 1
+		if f.Next < 0 {
+			end = len(record)
+		}
+		regular = regular && (f.Quoted && end == f.End+1 || !f.Quoted && !slices.Contains(record[f.Start:f.End], '"'))
+		want, wantEscaped = append(want, end), wantEscaped || f.Escaped
+	}
+	if !regular {
+		want, wantEscaped = nil, false
+	}
+	if counted, _ := s.Ends(nil, record); !slices.Equal(ends[:count], want) || escaped != wantEscaped || counted != count {
+		t.Fatalf("%q: got %v, %v; want %v, %v", record, ends[:count], escaped, want, wantEscaped)
+	}
+}
+
+func TestEndsAtTheEdgesOfBlocks(t *testing.T) {
+	for _, start := range []string{"", `"`} {
+		for _, n := range []int{0, 57, 58, 59, 60, 61, 62, 63, 124} {
+			for choice := range 1 << 12 {
+				record := []byte(start + strings.Repeat("x", n))
+				for ; choice > 0; choice /= 4 {
+					record = append(record, `x", `[choice%4])
+				}
+				checkEnds(t, record)
+			}
+		}
+	}
 }

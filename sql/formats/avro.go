@@ -16,7 +16,7 @@ import (
 func Avro() *Format {
 	of := func(s Schema) (format.Format[avro.Row], error) {
 		schema, err := AvroSchema(s.Fields) // a datum has all fields, whichever are wanted
-		return avro.Messages[avro.Row](avro.Schema(schema), avro.Fields(Names(s.columns())...), avro.AllowAppendedFields()), err
+		return avro.Messages[avro.Row](avro.Schema(schema), avro.Columns(s.columns()), avro.AllowAppendedFields()), err
 	}
 	return avroOf("avro", of, of)
 }
@@ -25,7 +25,7 @@ func Avro() *Format {
 // columns by name. given is an optional schema: rows are written with it, and its defaults and aliases apply to what is read.
 func Registered(r avro.Registry, subject, given string) *Format {
 	return avroOf("avro-confluent", func(s Schema) (format.Format[avro.Row], error) {
-		f := avro.Registered[avro.Row](r, subject, avro.Schema(given), avro.Fields(Names(s.columns())...))
+		f := avro.Registered[avro.Row](r, subject, avro.Schema(given), avro.Columns(s.columns()))
 		return f, f.Check()
 	}, func(s Schema) (format.Format[avro.Row], error) {
 		return registeredWriter(r, subject, s.columns(), given)
@@ -42,7 +42,7 @@ func registeredWriter(r avro.Registry, subject string, columns []types.Field, gi
 	if err := avro.SameUnits(derived, given); err != nil {
 		return nil, fmt.Errorf("the columns do not fit the option 'schema': %w\ncolumns: %.1000s\noption: %.1000s", err, derived, given)
 	}
-	return avro.Registered[avro.Row](r, subject, avro.Schema(given), avro.Fields(Names(columns)...)), nil
+	return avro.Registered[avro.Row](r, subject, avro.Schema(given), avro.Columns(columns)), nil
 }
 
 // avroOf makes a format of the formats that read and write the rows of a table.
@@ -69,13 +69,7 @@ func avroOf(name string, reads, writes func(Schema) (format.Format[avro.Row], er
 				return nil, err
 			}
 			encode, err := f.Encoder()
-			columns, row := s.columns(), new(avro.Row)
-			return func(buf []byte, b *column.Batch, i int) ([]byte, error) {
-				if err := FillAvroRow(row, columns, b, i); err != nil {
-					return buf, err
-				}
-				return encode(buf, row)
-			}, err
+			return AvroEncoder(s.columns(), encode), err
 		},
 	}
 }
@@ -83,27 +77,17 @@ func avroOf(name string, reads, writes func(Schema) (format.Format[avro.Row], er
 // RegisteredChanges is the format of Debezium's change events, written by Confluent's Avro serializers.
 func RegisteredChanges(r avro.Registry, subject, given string) *Format {
 	encoder := func(s Schema) (Encoder, error) {
-		row := types.Type{Kind: types.Row, Fields: s.Fields}
-		envelope := []types.Field{{Name: "before", Type: row}, {Name: "after", Type: row}, {Name: "op", Type: types.Of(types.Varchar)}}
+		envelope := avroEnvelope(s.Fields)
 		f, err := registeredWriter(r, subject, envelope, given)
 		if err != nil {
 			return nil, err
 		}
 		encode, err := f.Encoder()
-		return func(buf []byte, b *column.Batch, i int) ([]byte, error) {
-			record, err := RecordOf(s.Fields, b, i)
-			if err != nil {
-				return buf, err
-			}
-			if op := b.Op(i); op == operators.Delete || op == operators.UpdateBefore {
-				return encode(buf, &avro.Row{Values: []any{record, nil, "d"}})
-			}
-			return encode(buf, &avro.Row{Values: []any{nil, record, "c"}})
-		}, err
+		return changeEncoder(envelope, AvroEncoder(envelope, encode)), err
 	}
 	return &Format{Name: "debezium-avro-confluent", Changes: true, Encoder: encoder, Decoder: func(s Schema) (Decoder, error) {
 		columns, event := s.columns(), new(avro.Row)
-		decode, err := avro.Registered[avro.Row](r, "", avro.Schema(given), avro.Fields("before", "after", "op")).Decoder()
+		decode, err := avro.Registered[avro.Row](r, "", avro.Schema(given), avro.Columns(avroEnvelope(columns))).Decoder()
 		return func(data []byte, to *Rows) error {
 			if len(data) == 0 {
 				return nil // a tombstone
@@ -111,32 +95,67 @@ func RegisteredChanges(r avro.Registry, subject, given string) *Format {
 			if ok, err := decode(data, event); err != nil || !ok {
 				return err
 			}
-			return addChange(to, columns, event.Values)
+			return addChange(to, columns, event)
 		}, err
 	}}
 }
 
-// addChange appends the rows of an event, whose values are before, after and op.
-func addChange(to *Rows, columns []types.Field, event []any) error {
-	before, _ := event[0].(map[string]any)
-	after, _ := event[1].(map[string]any)
-	op, _ := event[2].(string)
-	add := func(op operators.Op, row map[string]any) error {
-		if row == nil {
+// avroEnvelope returns the fields of a change event, in the order of beforePart, afterPart and opPart.
+func avroEnvelope(columns []types.Field) []types.Field {
+	row := types.Type{Kind: types.Row, Fields: columns}
+	return []types.Field{{Name: "before", Type: row}, {Name: "after", Type: row}, {Name: "op", Type: types.Of(types.Varchar)}}
+}
+
+// changeEncoder puts each row into an envelope, which encode writes.
+func changeEncoder(envelope []types.Field, encode Encoder) Encoder {
+	event, fields := NewRows([]types.Type{envelope[0].Type, envelope[1].Type, envelope[2].Type}), envelope[0].Type.Fields
+	var packed []byte
+	return func(buf []byte, b *column.Batch, i int) ([]byte, error) {
+		packed = packed[:0]
+		for c := range fields {
+			packed = appendField(packed, &fields[c].Type, &b.Columns[c], i)
+		}
+		part, kind := afterPart, "c"
+		if op := b.Op(i); op == operators.Delete || op == operators.UpdateBefore {
+			part, kind = beforePart, "d"
+		}
+		event.Undo(0)
+		event.Begin(insert)
+		event.SetText(part, str(packed))
+		event.SetText(opPart, kind)
+		return encode(buf, &event.Batch, 0)
+	}
+}
+
+// addChange appends the rows of an event.
+func addChange(to *Rows, columns []types.Field, event *avro.Row) error {
+	var op string
+	if c := &event.Cells[opPart]; c.Boxed {
+		op, _ = event.Values[opPart].(string)
+	} else if !c.Null {
+		op = str(c.Bytes)
+	}
+	add := func(op operators.Op, part int) error {
+		c := &event.Cells[part]
+		if row, _ := event.Values[part].(map[string]any); c.Boxed && row != nil {
+			return addRecord(to, op, columns, row)
+		}
+		if c.Boxed || c.Null {
 			return errNoBefore
 		}
-		return addRecord(to, op, columns, row)
+		addPacked(to, op, columns, c.Bytes)
+		return nil
 	}
 	switch op {
 	case "c", "r":
-		return add(operators.Insert, after)
+		return add(operators.Insert, afterPart)
 	case "d":
-		return add(operators.Delete, before)
+		return add(operators.Delete, beforePart)
 	case "u":
-		if err := add(operators.UpdateBefore, before); err != nil {
+		if err := add(operators.UpdateBefore, beforePart); err != nil {
 			return err
 		}
-		err := add(operators.UpdateAfter, after)
+		err := add(operators.UpdateAfter, afterPart)
 		if err != nil {
 			to.Undo(to.Len() - 1)
 		}

@@ -3,6 +3,7 @@ package formats
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"math/big"
 	"strconv"
 	"time"
@@ -16,12 +17,43 @@ import (
 func AddAvroRow(to *Rows, columns []types.Field, r *avro.Row) error {
 	to.Begin(insert)
 	for i, v := range r.Values {
-		if err := setAvro(to, i, &columns[i].Type, v); err != nil {
+		if r.Cells != nil && !r.Cells[i].Boxed {
+			setCell(to, i, &r.Cells[i])
+		} else if err := setAvro(to, i, &columns[i].Type, v); err != nil {
 			to.Undo(to.Len() - 1)
 			return fmt.Errorf("field %q: %w", columns[i].Name, err)
 		}
 	}
 	return nil
+}
+
+func setCell(to *Rows, i int, c *avro.Cell) {
+	switch {
+	case c.Null:
+	case to.forms[i] == types.Ints:
+		to.SetInt(i, c.Int)
+	case to.forms[i] == types.Floats:
+		to.SetFloat(i, math.Float64frombits(uint64(c.Int)))
+	default:
+		to.SetBytes(i, c.Bytes)
+	}
+}
+
+// addPacked appends the fields of a packed ROW as a row.
+func addPacked(to *Rows, op operators.Op, columns []types.Field, packed []byte) {
+	to.Begin(op)
+	u := types.NewUnpacker(str(packed))
+	for i := range columns {
+		switch t := &columns[i].Type; {
+		case u.Null():
+		case to.forms[i] == types.Ints:
+			to.SetInt(i, u.Int(t))
+		case to.forms[i] == types.Floats:
+			to.SetFloat(i, u.Float())
+		default:
+			to.SetBytes(i, bytesOf(u.Text(t)))
+		}
+	}
 }
 
 // SetRecord appends the row of a record that package avro or protobuf has read. After an error, to is unchanged.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/weirstream/weir/connectors/format/avro"
 	"github.com/weirstream/weir/sql/column"
@@ -111,8 +112,37 @@ func avroType(name string, t types.Type, local bool) (s any, err error) {
 	return s, err
 }
 
-// FillAvroRow sets r to row i of b, for the schema that AvroSchema returns. It reuses r's memory.
-func FillAvroRow(r *avro.Row, columns []types.Field, b *column.Batch, i int) error {
+// AvroEncoder writes rows with encode, which must have the option avro.Columns.
+func AvroEncoder(columns []types.Field, encode func([]byte, *avro.Row) ([]byte, error)) Encoder {
+	direct, boxed, forms := &avro.Row{Cells: make([]avro.Cell, len(columns))}, new(avro.Row), make([]types.Physical, len(columns))
+	for i := range columns {
+		forms[i] = columns[i].Type.Physical()
+	}
+	return func(buf []byte, b *column.Batch, row int) ([]byte, error) {
+		for i, form := range forms {
+			c, cell := &b.Columns[i], &direct.Cells[i]
+			switch cell.Null = c.Null(row); {
+			case cell.Null:
+			case form == types.Ints:
+				cell.Int = c.Ints[row]
+			case form == types.Floats:
+				cell.Int = int64(math.Float64bits(c.Floats[row]))
+			default:
+				cell.Bytes = bytesOf(c.Texts[row])
+			}
+		}
+		if out, err := encode(buf, direct); !errors.Is(err, avro.ErrNeedsValues) {
+			return out, err
+		}
+		if err := fillAvroRow(boxed, columns, b, row); err != nil {
+			return buf, err
+		}
+		return encode(buf, boxed)
+	}
+}
+
+// fillAvroRow sets r to row i of b, for the schema that AvroSchema returns. It reuses r's memory.
+func fillAvroRow(r *avro.Row, columns []types.Field, b *column.Batch, i int) error {
 	r.Values = r.Values[:0]
 	for c := range columns {
 		f := &columns[c]
@@ -125,17 +155,19 @@ func FillAvroRow(r *avro.Row, columns []types.Field, b *column.Batch, i int) err
 	return nil
 }
 
-// RecordOf returns row i of b as a map, for the schema that AvroSchema returns.
-func RecordOf(columns []types.Field, b *column.Batch, i int) (map[string]any, error) {
-	var r avro.Row
-	if err := FillAvroRow(&r, columns, b, i); err != nil {
-		return nil, err
+// appendField appends a value of a column as a field of a packed ROW.
+func appendField(b []byte, t *types.Type, c *column.Column, row int) []byte {
+	switch {
+	case c.Null(row):
+		return append(b, 0)
+	case t.IsText() || t.IsBytes():
+		return types.AppendTextElement(b, bytesOf(c.Texts[row]))
+	case t.IsWhole() || t.IsTemporal():
+		return types.AppendIntElement(b, c.Ints[row])
+	case t.Physical() == types.Texts: // it is packed already
+		return append(append(b, 1), c.Texts[row]...)
 	}
-	record := make(map[string]any, len(columns))
-	for c, f := range columns {
-		record[f.Name] = r.Values[c]
-	}
-	return record, nil
+	return types.AppendElement(b, t, c.Value(*t, row))
 }
 
 // toAvro converts a value to what package avro writes for the schema of t.

@@ -102,9 +102,10 @@ type csvRow struct {
 
 	skipBlank bool
 
-	from  []int         // the cells of the columns
-	quick []quickParser // by column; nil if there is no fast path
-	ends  []int         // of the cells of a line without quotes, up to the last one that is read
+	from    []int         // the cells of the columns
+	quick   []quickParser // by column; nil if there is no fast path
+	ends    []int         // of the cells of the current line, up to the last one that is read
+	escaped bool          // that line has a doubled quote
 }
 
 // prepare sets up the fast paths for the columns that are read.
@@ -121,17 +122,29 @@ func (r *csvRow) prepare(columns []types.Field) {
 	r.ends = make([]int, slices.Max(append([]int{-1}, r.from...))+1)
 }
 
-// splitPlain fills r.ends, and reports whether a line has count cells and no quotes.
-func (r *csvRow) splitPlain(line []byte, count int) bool {
-	return r.quick != nil && r.splitter.IsPlain(line) && r.splitter.PlainEnds(r.ends, line, count)
+// split fills r.ends, and reports whether a line has count cells and only regular quotes.
+func (r *csvRow) split(line []byte, count int) bool {
+	if r.quick == nil {
+		return false
+	}
+	var n int
+	n, r.escaped = r.splitter.Ends(r.ends, line)
+	return n == count && n > 0
 }
 
-// span returns the start and the end of a cell after splitPlain.
-func (r *csvRow) span(cell int) (start, end int) {
-	if cell > 0 {
+// cell finds a cell after split. Its value is text[start:end], which is valid until the next call.
+func (r *csvRow) cell(line []byte, cell int) (text []byte, start, end int, quoted bool) {
+	if end = r.ends[cell]; cell > 0 {
 		start = r.ends[cell-1] + 1
 	}
-	return start, r.ends[cell]
+	switch quote := r.splitter.Quote; {
+	case start == end || line[start] != quote:
+		return line, start, end, false
+	case !r.escaped || bytes.IndexByte(line[start+1:end-1], quote) < 0:
+		return line, start + 1, end - 1, true
+	}
+	r.scratch = r.splitter.Unescape(r.scratch[:0], line, &csvscan.Field{Start: start + 1, End: end - 1, Quoted: true})
+	return r.scratch, 0, len(r.scratch), true
 }
 
 // setQuickly sets a column of the last row to line[start:end], if that is a plain value and not NULL.
@@ -146,14 +159,14 @@ func (r *csvRow) setQuickly(to *Rows, column int, line []byte, start, end int) b
 	return true
 }
 
-// plainRow reads a line without quotes. It returns false if the line needs the general path, as one with an error does.
-func (r *csvRow) plainRow(line []byte, to *Rows) bool {
-	if !r.splitPlain(line, len(r.fields)) {
+// quickRow reads a line with the vector scan. It returns false if the line needs the general path, as one with an error does.
+func (r *csvRow) quickRow(line []byte, to *Rows) bool {
+	if !r.split(line, len(r.fields)) {
 		return false
 	}
 	for column, cell := range r.from {
-		start, end := r.span(cell)
-		if !r.setQuickly(to, column, line, start, end) && r.set(to, column, cell, line[start:end]) != nil && !r.options.IgnoreParseErrors {
+		text, start, end, _ := r.cell(line, cell)
+		if !r.setQuickly(to, column, text, start, end) && r.set(to, column, cell, text[start:end]) != nil && !r.options.IgnoreParseErrors {
 			return false
 		}
 	}
@@ -174,7 +187,7 @@ func (r *csvRow) decode(data []byte, to *Rows) error {
 	}
 	start := to.Len()
 	to.Begin(insert)
-	if r.plainRow(data, to) {
+	if r.quickRow(data, to) {
 		return nil
 	}
 	err := r.row(data, to)

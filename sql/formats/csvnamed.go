@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-	"unsafe"
 
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/framing"
@@ -99,9 +98,9 @@ func (r *namedRow) decodeNamed(data []byte, to *Rows) error {
 		return nil
 	}
 	// Such a line has a cell that is filled, and none that is \N.
-	if len(data) > 0 && data[0] > ' ' && data[0] < utf8.RuneSelf && data[0] != r.dialect.Comma && bytes.IndexByte(data, '\\') < 0 &&
-		r.splitPlain(data, len(r.dialect.Names)) {
-		return r.plainNamedRow(data, to)
+	if first := bytes.TrimPrefix(data, []byte{'"'}); len(first) > 0 && first[0] > '"' && first[0] < utf8.RuneSelf &&
+		first[0] != r.dialect.Comma && bytes.IndexByte(data, '\\') < 0 && r.split(data, len(r.dialect.Names)) {
+		return r.quickNamedRow(data, to)
 	}
 	r.cells = r.dialect.Cells(r.cells[:0], data)
 	if !o.KeepEmptyRows && !slices.ContainsFunc(r.cells, func(c framing.Cell) bool { return filled(c) || c.Quoted && !r.dialect.QuoteAll }) {
@@ -119,7 +118,7 @@ func (r *namedRow) decodeNamed(data []byte, to *Rows) error {
 			continue
 		}
 		text := r.cells[at].Text
-		if !r.fields[i].Type.IsText() && r.setQuickly(to, i, unsafe.Slice(unsafe.StringData(text), len(text)), 0, len(text)) {
+		if !r.fields[i].Type.IsText() && r.setQuickly(to, i, bytesOf(text), 0, len(text)) {
 			continue
 		}
 		if err := r.setCell(to, i, r.cells[at]); err != nil && !o.IgnoreParseErrors {
@@ -130,15 +129,15 @@ func (r *namedRow) decodeNamed(data []byte, to *Rows) error {
 	return nil
 }
 
-// plainNamedRow reads a line after splitPlain.
-func (r *namedRow) plainNamedRow(line []byte, to *Rows) error {
+// quickNamedRow reads a line after split.
+func (r *namedRow) quickNamedRow(line []byte, to *Rows) error {
 	to.Begin(insert)
 	for i, at := range r.from {
-		start, end := r.span(at)
-		if r.setQuickly(to, i, line, start, end) {
+		text, start, end, quoted := r.cell(line, at)
+		if r.setQuickly(to, i, text, start, end) {
 			continue
 		}
-		if err := r.setCell(to, i, framing.Cell{Text: string(line[start:end])}); err != nil && !r.options.IgnoreParseErrors {
+		if err := r.setCell(to, i, framing.Cell{Text: string(text[start:end]), Quoted: quoted}); err != nil && !r.options.IgnoreParseErrors {
 			to.Undo(to.Len() - 1)
 			return err
 		}

@@ -185,6 +185,9 @@ func (r *jsonRow) missing(data []byte) error {
 // str is b as a text that lasts as long as b.
 func str(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
+// bytesOf returns the bytes of s, which must not be modified.
+func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
+
 // plain is the value's text, escapes resolved, valid until the next call.
 func (r *jsonRow) plain(v jsonscan.Token) []byte {
 	if !v.Escaped {

@@ -113,6 +113,7 @@ func pairsOf(t testing.TB, typeName string, flags uint16) (all []decoderPair) {
 		o.NullLiteral = new("0")
 	}
 	lines := []string{`1,@,x,2`, `1,"@","x",2`, `@,@,@,@`, `1,@`, `1,@,x,2,`, `1,@,` + strings.Repeat("x", 70) + `,2`, `,@,,`}
+	lines = append(lines, `"@","@","x"",y","@"`)
 	for i := range lines {
 		lines[i] = strings.ReplaceAll(lines[i], ",", string(o.Delimiter))
 	}

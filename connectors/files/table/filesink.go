@@ -142,19 +142,14 @@ func avroEncoding(fields []types.Field, codec string, schemaOf func([]types.Fiel
 	if err != nil {
 		return e, err
 	}
-	opts := []avro.Option{avro.Schema(schema), avro.Fields(formats.Names(fields)...)}
+	opts := []avro.Option{avro.Schema(schema), avro.Columns(fields)}
 	first, err := avro.NewContainerWriter[avro.Row](codec, opts...)
 	if err != nil {
 		return e, err
 	}
 	return files.Encoding[fileRow]{Ext: "avro", Header: first.Header(), Start: func() (rowEncoder, flusher, error) {
 		w, err := avro.NewContainerWriter[avro.Row](codec, opts...)
-		var row avro.Row
-		return func(buf []byte, r *fileRow) ([]byte, error) {
-			if err := formats.FillAvroRow(&row, fields, r.stored, r.i); err != nil {
-				return buf, err
-			}
-			return w.Append(buf, &row)
-		}, w.Flush, err
+		encode := formats.AvroEncoder(fields, w.Append)
+		return func(buf []byte, r *fileRow) ([]byte, error) { return encode(buf, r.stored, r.i) }, w.Flush, err
 	}}, nil
 }

@@ -83,7 +83,7 @@ func gatherFiles[T any](s *fileSource, start func(connectors.ReaderContext, *for
 
 func (s *fileSource) avroRecords(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[avro.Row], func(*avro.Row) error, error) {
 	add := func(r *avro.Row) error { return formats.AddAvroRow(rows, s.wanted, r) }
-	return files.Avro[avro.Row](s.path, append([]files.Option{files.AvroFields(formats.Names(s.wanted)...)}, s.read...)...), add, nil
+	return files.Avro[avro.Row](s.path, append([]files.Option{files.AvroOptions(avro.Columns(s.wanted))}, s.read...)...), add, nil
 }
 
 // decodedRecords reads the formats that messages have too. Their decoders append to rows.

@@ -40,7 +40,7 @@ func (m messages[T]) Decoder() (format.Decoder[T], error) {
 	decode := func(data []byte, v *T) ([]byte, error) { return schema.Decode(data, v, avro.SkipUnknown()) }
 	switch any((*T)(nil)).(type) {
 	case *Row, *object:
-		if decode, err = decoderOf[T](&options{fields: m.options.fields}, schema.String()); err != nil {
+		if decode, err = decoderOf[T](&options{fields: m.options.fields, columns: m.options.columns}, schema.String()); err != nil {
 			return nil, err
 		}
 	}

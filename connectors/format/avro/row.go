@@ -21,6 +21,8 @@ type Row struct {
 	// gives the value of its branch. Reading also gives [Temporal], [Decimal], [16]byte for a UUID, and [Absent]. For writing, a
 	// logical type takes the value of its underlying type.
 	Values []any
+	// Cells, unless nil, replaces Values. It needs the option [Columns].
+	Cells []Cell
 
 	of    *node
 	datum []byte
@@ -33,7 +35,7 @@ type Absent struct {
 }
 
 // Fields names the values of a [Row].
-func Fields(names ...string) Option { return func(o *options) { o.fields = names } }
+func Fields(names ...string) Option { return func(o *options) { o.fields, o.columns = names, nil } }
 
 // MarshalJSON shows the whole record that was read, for dead letters.
 func (r Row) MarshalJSON() ([]byte, error) {
@@ -110,6 +112,9 @@ type column struct {
 	*field
 	at     int // index in Row.Values; -1 if the Row does not have the field
 	codecs []*goavro.Codec
+	// With the option Columns, one of these is tried first.
+	reader *cellReader
+	writer *cellWriter
 }
 
 func columnsOf(record *node, names []string, writing bool) ([]column, error) {
@@ -188,11 +193,29 @@ func rowDecoder(record *node, o *options) (decodeDatum[Row], error) {
 			values[i] = Absent{record.fieldNames()}
 		}
 	}
+	var cells []Cell
+	for range o.columns {
+		cells = append(cells, Cell{Boxed: true})
+	}
+	for i, c := range columns {
+		if c.at >= 0 && cells != nil {
+			columns[i].reader = new(newCellReader(c.of, &o.columns[c.at].Type))
+		}
+	}
 	return func(data []byte, r *Row) ([]byte, error) {
 		var s scanner
-		*r = Row{Values: values, of: record, datum: data}
+		r.Values, r.Cells, r.of, r.datum = values, cells, record, data
 		for i := range columns {
 			c := &columns[i]
+			if c.reader != nil {
+				cell, before := &cells[c.at], s
+				end := c.reader.cell(cell, &s, data, 0)
+				if cell.Boxed = end < 0; end >= 0 {
+					data = data[end:]
+					continue
+				}
+				s = before
+			}
 			rest, err := s.skip(c.of, data, 1)
 			if err == nil && c.at >= 0 {
 				values[c.at], err = c.decode(data)
@@ -228,8 +251,8 @@ func unionRowDecoder(union *node, o *options) (_ decodeDatum[Row], err error) {
 	}, nil
 }
 
-func rowEncoder(schema *node, names []string) (encodeDatum[Row], error) {
-	record := schema.notNull()
+func rowEncoder(schema *node, o *options) (encodeDatum[Row], error) {
+	record, names := schema.notNull(), o.fields
 	columns, err := columnsOf(record, names, true)
 	if err == nil {
 		err = record.checkFields(names)
@@ -244,6 +267,9 @@ func rowEncoder(schema *node, names []string) (encodeDatum[Row], error) {
 	defaults := make([][]byte, len(columns))
 	for i, c := range columns {
 		if c.at >= 0 {
+			if o.columns != nil {
+				columns[i].writer = new(newCellWriter(c.of, &o.columns[c.at].Type))
+			}
 			continue
 		}
 		v, err := c.defaultValue()
@@ -255,13 +281,21 @@ func rowEncoder(schema *node, names []string) (encodeDatum[Row], error) {
 		}
 	}
 	return func(buf []byte, r *Row) (_ []byte, err error) {
-		if len(r.Values) != len(names) {
+		if r.Cells != nil && len(r.Cells) != len(o.columns) {
+			return nil, ErrNeedsValues
+		}
+		if r.Cells == nil && len(r.Values) != len(names) {
 			return nil, fmt.Errorf("a row has %d values for %d fields", len(r.Values), len(names))
 		}
 		buf = append(buf, prefix...)
 		for i := range columns {
 			if c := &columns[i]; c.at < 0 {
 				buf = append(buf, defaults[i]...)
+			} else if r.Cells != nil {
+				var ok bool
+				if buf, ok = c.writer.cell(buf, &r.Cells[c.at]); !ok {
+					return nil, ErrNeedsValues
+				}
 			} else if buf, err = c.encode(buf, r.Values[c.at]); err != nil {
 				return nil, fmt.Errorf("field %q: %w", c.name, err)
 			}

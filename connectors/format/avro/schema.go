@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/twmb/avro"
+
+	"github.com/weirstream/weir/sql/types"
 )
 
 // Option changes how records are read or written.
@@ -16,6 +18,8 @@ type options struct {
 	schema string
 	single bool
 	fields []string
+	// columns has the types of fields, or is nil.
+	columns []types.Field
 	// trailing lets a message have bytes after its datum.
 	trailing bool
 }
@@ -135,7 +139,7 @@ func encoderOf[T any](o *options) (encodeDatum[T], *avro.Schema, error) {
 		return nil, nil, err
 	}
 	if rows {
-		encode, err := rowEncoder(tree, o.fields)
+		encode, err := rowEncoder(tree, o)
 		return any(encode).(encodeDatum[T]), schema, err
 	}
 	encode, err := valueEncoder(tree)

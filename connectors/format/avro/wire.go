@@ -148,6 +148,9 @@ func skipString(data []byte) ([]byte, error) {
 
 // skip returns what follows the value of type n at the start of data.
 func (s *scanner) skip(n *node, data []byte, depth int) (rest []byte, err error) {
+	if len(data) > 0 && data[0]&0x81 == 0 && int(data[0]>>1) < len(n.branches) { // a union's index in one byte
+		n, data = n.branches[data[0]>>1], data[1:]
+	}
 	switch n.kind {
 	case nullKind:
 		return data, nil
@@ -167,6 +170,9 @@ func (s *scanner) skip(n *node, data []byte, depth int) (rest []byte, err error)
 	case doubleKind:
 		return skipBytes(data, 8)
 	case bytesKind, stringKind:
+		if size, i := longAt(data, 0); i >= 0 && uint64(size) <= uint64(len(data)-i) {
+			return data[i+int(size):], nil
+		}
 		return skipString(data)
 	case fixedKind:
 		return skipBytes(data, int64(n.size))

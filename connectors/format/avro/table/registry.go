@@ -12,7 +12,6 @@ import (
 	"github.com/weirstream/weir/connectors/format/avro"
 	"github.com/weirstream/weir/connectors/internal/schemaformat"
 	"github.com/weirstream/weir/connectors/internal/schemaregistry"
-	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -66,13 +65,15 @@ func registryDecoder(writer, reader *schemaformat.Schema, columns formats.Schema
 		return nil, err
 	}
 	wanted, row := schemaformat.Wanted(columns), new(avro.Row)
-	decode, err := avro.RowDecoder(written, avro.Schema(own), avro.Fields(formats.Names(wanted)...))
+	decode, err := avro.RowDecoder(written, avro.Schema(own), avro.Columns(wanted))
 	return func(data []byte, to *formats.Rows) error {
 		if _, err := decode(data, row); err != nil {
 			return err
 		}
 		for i, v := range row.Values {
-			row.Values[i] = schemaformat.NestedAsText(&wanted[i].Type, v, plainValue)
+			if row.Cells[i].Boxed {
+				row.Values[i] = schemaformat.NestedAsText(&wanted[i].Type, v, plainValue)
+			}
 		}
 		return formats.AddAvroRow(to, wanted, row)
 	}, err
@@ -102,14 +103,8 @@ func registryEncoder(s *schemaformat.Schema, columns formats.Schema) (formats.En
 	if err = cmp.Or(err, avro.SameUnits(derived, text)); err != nil {
 		return nil, fmt.Errorf("the columns do not fit it: %w", err)
 	}
-	encode, err := avro.Messages[avro.Row](avro.Schema(text), avro.Fields(formats.Names(columns.Fields)...)).Encoder()
-	row := new(avro.Row)
-	return func(buf []byte, b *column.Batch, i int) ([]byte, error) {
-		if err := formats.FillAvroRow(row, columns.Fields, b, i); err != nil {
-			return buf, err
-		}
-		return encode(buf, row)
-	}, err
+	encode, err := avro.Messages[avro.Row](avro.Schema(text), avro.Columns(columns.Fields)).Encoder()
+	return formats.AvroEncoder(columns.Fields, encode), err
 }
 
 // hasFineTime reports whether t has a TIME that is not stored in milliseconds, as rows are written.
