@@ -52,10 +52,19 @@ check: ## before a commit: gofmt, vet, house rules, short tests, simulator
 	go test -short ./...
 	go test ./sim -run '^TestSeed' -count=1 -seeds=$(SEEDS)
 
-lint: compat ## house rules, golangci-lint, and the API against the last release
+lint: compat lint-bench ## house rules, golangci-lint, the API against the last release, and the Python in bench
 	go test -count=1 ./internal/lint
 	go tool -modfile=tools/go.mod golangci-lint run ./...
 	lint=$$(go tool -n -modfile=tools/go.mod golangci-lint) && cd kubernetes && $$lint run --config ../.golangci.yml ./...
+
+# mypy takes one folder at a time, because several have a run.py.
+BENCH_PYTHON = $(filter-out everyday/ state/ remote/,$(sort $(dir $(shell git -C bench ls-files '*.py'))))
+
+.PHONY: lint-bench
+lint-bench:
+	python3 -m venv bin/pylint && bin/pylint/bin/pip install -q --no-compile 'ruff>=0.12' 'mypy>=1.16'
+	cd bench && ../bin/pylint/bin/ruff check $(BENCH_PYTHON) && ../bin/pylint/bin/ruff format --check $(BENCH_PYTHON)
+	cd bench && for folder in $(BENCH_PYTHON); do ../bin/pylint/bin/mypy $$folder*.py || exit 1; done
 
 # Packages with goroutines, locks or atomics of their own, and those that run whole jobs. Elsewhere there is nothing to race.
 RACY = $(shell git grep -lE '^[[:space:]]*go [a-z]|\.Go.func|sync\.|atomic\.' -- '*.go' ':!*_test.go' ':!bench' ':!chaos' ':!sim' \

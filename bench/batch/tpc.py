@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import duckdb
-
 from answers import Result, text_of
 
 GENERATORS = {"tpch": "dbgen", "tpcds": "dsdgen"}
@@ -90,7 +89,8 @@ class Dataset:
         for table, columns in self.schema().items():
             source = f"'{self.folder}/{table}.{form}'"
             if form == "csv":
-                source = f"read_csv({source}, delim = '|', header = false, auto_detect = false, columns = {dict(map(tuple, columns))})"
+                types = {name: kind for name, kind in columns}
+                source = f"read_csv({source}, delim = '|', header = false, auto_detect = false, columns = {types})"
             db.execute(f"CREATE VIEW {table} AS FROM {source}")
         return db
 

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import duckdb
-
 from answers import Result
 from tpc import run_duckdb
 

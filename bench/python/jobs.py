@@ -4,6 +4,8 @@ Each line of the standard input, such as "keyed 1000", runs a job. The job print
 """
 
 import sys
+from collections.abc import Iterator
+from typing import Any
 
 from pyflink.common import Configuration, Types, WatermarkStrategy
 from pyflink.datastream import KeyedProcessFunction, StreamExecutionEnvironment
@@ -16,16 +18,16 @@ KEYS = 1000
 
 
 class RunningSum(KeyedProcessFunction):
-    def open(self, runtime_context):
+    def open(self, runtime_context: Any) -> None:
         self.total = runtime_context.get_state(ValueStateDescriptor("total", Types.LONG()))
 
-    def process_element(self, value, ctx):
+    def process_element(self, value: int, ctx: Any) -> Iterator[tuple[int, int]]:
         total = (self.total.value() or 0) + value
         self.total.update(total)
         yield value, total
 
 
-def scalar(env, rows):
+def scalar(env: StreamExecutionEnvironment, rows: int) -> None:
     tables = StreamTableEnvironment.create(env)
     tables.create_temporary_function("label", udf(lambda n, s: f"{s[:4]}-{n * 3}", result_type="STRING"))
     tables.execute_sql(f"""CREATE TABLE numbers (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '1000000000',
@@ -35,7 +37,7 @@ def scalar(env, rows):
     tables.execute_sql(f"INSERT INTO result_line SELECT 'done' FROM numbers WHERE label(n, CAST(n AS STRING)) = '{last}'").wait()
 
 
-def keyed(env, rows):
+def keyed(env: StreamExecutionEnvironment, rows: int) -> None:
     numbers = env.from_source(NumberSequenceSource(1, rows), WatermarkStrategy.no_watermarks(), "numbers", Types.LONG())
     totals = numbers.key_by(lambda n: n % KEYS, Types.LONG()).process(RunningSum(), Types.TUPLE([Types.LONG(), Types.LONG()]))
     totals.filter(lambda pair: pair[0] == rows).print()

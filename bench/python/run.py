@@ -22,7 +22,7 @@ PROCESS_MODE = ["python.fn-execution.bundle.size=1000000", "python.fn-execution.
 THREAD_MODE = ["python.execution-mode=thread"]
 
 
-def descendants_cpu():
+def descendants_cpu() -> float:
     """Returns the CPU-seconds of all processes below this one, including those that have ended."""
     processes = {}
     for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
@@ -35,19 +35,20 @@ def descendants_cpu():
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
-def run(process, job, rows):
+def run(process: subprocess.Popen[str], job: str, rows: int) -> tuple[float, float, list[str]]:
     """Returns the CPU-seconds of a job, the time of its first result, and its output."""
-    cpu, output, first = descendants_cpu(), [], None
+    cpu, output, first = descendants_cpu(), [], 0.0
+    assert process.stdout
     print(job, rows, file=process.stdin, flush=True)
     while (line := process.stdout.readline()) != "end\n":
         if not line:
-            sys.exit(f"{job} has failed under {process.args}")
+            sys.exit(f"{job} has failed under {process.args!r}")
         first = first or time.monotonic()
         output.append(line)
     return descendants_cpu() - cpu, first, output
 
 
-def measure(command, sizes):
+def measure(command: list[str], sizes: dict[str, int]) -> tuple[dict[str, float], dict[str, list[str]]]:
     """Runs all jobs in one program, so that the JVM is warm. Returns their figures and their outputs."""
     environment = os.environ | {"PATH": os.path.dirname(sys.executable) + os.pathsep + os.environ["PATH"]}
     begun, figures, outputs = time.monotonic(), {}, {}
@@ -66,7 +67,7 @@ def measure(command, sizes):
     return figures, outputs
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--weir", default="bin/node")
     parser.add_argument("--scalar-rows", type=int, default=3_000_000)
@@ -90,7 +91,7 @@ def main():
         ("cpu", "The same, CPU time", 10),
     ):
         ratio = min(weir[key] / flink[key] if key in sizes else flink[key] / weir[key] for flink in flinks)
-        for column, figures in zip(("Weir", "PyFlink, process mode", "PyFlink, thread mode"), (weir, *flinks)):
+        for column, figures in zip(("Weir", "PyFlink, process mode", "PyFlink, thread mode"), (weir, *flinks), strict=True):
             report.add(what, column, figures[key], "count" if key in sizes else "seconds")
         report.add(what, "ratio to the better", ratio, "times", least=goal)
     report.publish(options.record)

@@ -28,7 +28,7 @@ PATIENCE = 600  # seconds
 
 def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as s:
-        return s.getsockname()[1]
+        return int(s.getsockname()[1])
 
 
 def until(what: str, done: Callable[[], object]) -> None:
