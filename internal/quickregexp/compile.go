@@ -142,7 +142,46 @@ func newMatcher(std *regexp.Regexp) *matcher {
 		m.head = m.head.next
 	}
 	m.second = secondBytes(start, map[*node]bool{})
+	if m.head.op != opLiteral {
+		m.needle, m.lead = requiredLiteral(tree)
+	}
 	return m
+}
+
+// requiredLiteral returns the first literal of several bytes that every match has, or "", and the most bytes of a match before it.
+func requiredLiteral(re *syntax.Regexp) (needle string, lead int) {
+	for i, sub := range re.Sub {
+		if re.Op == syntax.OpConcat && isExact(sub) && len(sub.Rune) > 1 {
+			return string(sub.Rune), literalWidth(re.Sub[:i])
+		}
+	}
+	return "", unlimited
+}
+
+// isExact reports whether re is a literal whose bytes can be compared. U+FFFD also matches an invalid byte.
+func isExact(re *syntax.Regexp) bool {
+	return re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError)
+}
+
+// literalWidth bounds the bytes that parts match, if they consist of literals, ASCII classes and assertions. Such a match cannot
+// begin inside a character. For other parts it is unlimited.
+func literalWidth(parts []*syntax.Regexp) (sum int) {
+	for _, re := range parts {
+		width := unlimited
+		switch {
+		case isExact(re):
+			width = len(string(re.Rune))
+		case re.Op == syntax.OpCharClass && len(re.Rune) > 0 && slices.Max(re.Rune) < utf8.RuneSelf:
+			width = 1
+		case conditions[re.Op] != 0, re.Op == syntax.OpCapture, re.Op == syntax.OpConcat, re.Op == syntax.OpAlternate, re.Op == syntax.OpQuest:
+			width = literalWidth(re.Sub)
+		}
+		if width == unlimited {
+			return unlimited
+		}
+		sum += width
+	}
+	return sum
 }
 
 // secondBytes returns the bytes that may follow the first one of a match from n on, if that is ASCII. A node that is in seen has
@@ -219,8 +258,7 @@ func (c *compiler) compile(re *syntax.Regexp, next *node) *node {
 
 func (c *compiler) literal(re *syntax.Regexp, next *node) *node {
 	c.refused = slices.ContainsFunc(re.Rune, utf16.IsSurrogate) // package regexp sometimes takes one for U+FFFD
-	// U+FFFD also matches an invalid byte, so its bytes cannot be compared.
-	if re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError) {
+	if isExact(re) {
 		return &node{op: opLiteral, text: string(re.Rune), next: next, first: &classOfRune(re.Rune[0], 0).first}
 	}
 	c.nodes += len(re.Rune)

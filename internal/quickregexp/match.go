@@ -11,6 +11,9 @@ type matcher struct {
 	start  *node
 	head   *node    // the first node that is not an opSave
 	second *byteSet // of a match
+	// Every match has needle, after at most lead bytes. lead may be unlimited.
+	needle string
+	lead   int
 	text   string
 	groups []int
 	steps  int // that are left for this text
@@ -39,7 +42,15 @@ func (m *matcher) search(at int) bool {
 		m.groups[0] = 0
 		return at == 0 && m.match(m.start, 0)
 	}
-	for {
+	for found := -1; ; {
+		if m.needle != "" && found < at {
+			if found = at + strings.Index(s[at:], m.needle); found < at {
+				return false
+			}
+			if m.lead != unlimited {
+				at = max(at, found-m.lead)
+			}
+		}
 		if head.op == opLiteral {
 			skipped := strings.Index(s[at:], head.text)
 			if skipped < 0 {

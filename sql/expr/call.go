@@ -198,6 +198,17 @@ func bindExtreme(_ *binder, e *ast.Call, args []Expr) (Expr, error) {
 				return best
 			}), true)
 		}
+		if t.IsFloating() {
+			return rowByRow(c, kernels, floatFunc(func(r *row) float64 {
+				best := r.float(0)
+				for i := 1; i < len(args); i++ {
+					if v := r.float(i); types.CompareFloats(v, best)*sign > 0 {
+						best = v
+					}
+				}
+				return best
+			}), true)
+		}
 		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
 			best := r.value(0)
 			for i := 1; i < len(args); i++ {

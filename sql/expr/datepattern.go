@@ -26,6 +26,9 @@ func (m moment) std() time.Time {
 // functions for which Flink uses SimpleDateFormat. Casts take the earlier one.
 func (m moment) lastInstant(zone *time.Location) int64 {
 	local := ltz.At(m.days, m.nanos)
+	if zone == time.UTC {
+		return local
+	}
 	first := ltz.Instant(local, zone)
 	nextDay := first + 86_400*ltz.PerSecond()
 	offset := ltz.Local(nextDay, zone) - nextDay

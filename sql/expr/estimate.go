@@ -25,17 +25,29 @@ func (a double2) rounded(bound float64) (float64, bool) {
 // noEstimate is never rounded.
 var noEstimate = double2{math.NaN(), 0}
 
-// plusProduct is a + b·x + small, where small is far less than the rest.
+// orderedSum is sum2 where a is 0, or its exponent is at least that of b.
+func orderedSum(a, b float64) double2 {
+	s := a + b
+	return double2{s, b - (s - a)}
+}
+
+// over estimates a/b.
+func (a double2) over(b double2) double2 {
+	q := a.hi / b.hi
+	return double2{q, (math.FMA(-q, b.hi, a.hi) + a.lo - q*b.lo) / b.hi}
+}
+
+// plusProduct is a + b·x + small, where a is 0 or the largest term, and small is far less than the rest.
 func (a double2) plusProduct(b double2, x, small float64) double2 {
 	p := product2(b.hi, x)
-	s := sum2(a.hi, p.hi)
-	return sum2(s.hi, s.lo+p.lo+a.lo+b.lo*x+small)
+	s := orderedSum(a.hi, p.hi)
+	return orderedSum(s.hi, s.lo+p.lo+a.lo+b.lo*x+small)
 }
 
 type estimateTables struct {
 	powers     [tableSteps]double2        // 2^(j/tableSteps)
 	logarithms [2 * tableSteps]double2    // of the double nearest to tableSteps/j, negated
-	angles     [2 * tableSteps][2]double2 // the sine and cosine of j/tableSteps - 1
+	angles     [2 * tableSteps][4]double2 // the sine of j/tableSteps - 1, plus 0 to 3 right angles
 }
 
 var tables = sync.OnceValue(func() *estimateTables {
@@ -45,7 +57,8 @@ var tables = sync.OnceValue(func() *estimateTables {
 		t.powers[j] = double2{math.Ldexp(e.hi, k), math.Ldexp(e.lo, k)}
 	}
 	for j := 1; j < 2*tableSteps; j++ {
-		if t.angles[j][0], t.angles[j][1], _ = sinCos(float64(j)/tableSteps - 1); j != tableSteps {
+		s, c, _ := sinCos(float64(j)/tableSteps - 1)
+		if t.angles[j] = [4]double2{s, c, s.minus(), c.minus()}; j != tableSteps {
 			t.logarithms[j] = logarithm2(tableSteps / float64(j)).minus()
 		}
 	}
@@ -67,30 +80,37 @@ func estimateExp(x double2) double2 {
 }
 
 func estimateLog(x float64) double2 {
-	if !(x > 0 && x <= math.MaxFloat64) || math.Abs(x-1) < 0x1p-20 { // near 1 the series is less exact, and its results must stay
+	if !(x >= 0x1p-1022 && x <= math.MaxFloat64) || math.Abs(x-1) < 0x1p-20 { // near 1 the results of the less exact series must stay
 		return noEstimate
 	}
-	m, k := math.Frexp(x)
-	if m < 0.75 {
-		m, k = 2*m, k-1
-	}
+	k := int64(math.Float64bits(x)-math.Float64bits(0.75)) >> 52
+	m := math.Float64frombits(math.Float64bits(x) - uint64(k)<<52) // from 0.75 to 1.5
 	j := math.RoundToEven(m * tableSteps)
 	p := product2(m, tableSteps/j)
-	z := sum2(p.hi-1, p.lo)
-	h := z.hi
-	tail := h*h*h*(1.0/3-h*(1.0/4-h*(1.0/5-h*(1.0/6-h*(1.0/7-h*(1.0/8-h/9)))))) - h*z.lo
-	return tables().logarithms[int(j)].plusProduct(ln2, float64(k), 0).add(z.plusProduct(double2{-h / 2, 0}, h, tail))
+	h := p.hi - 1
+	square := product2(h, h)
+	q := square.hi
+	tail := h*q*((1.0/3-h*(1.0/4))+q*(1.0/5-h*(1.0/6))+q*q*(1.0/7-h*(1.0/8)+q*(1.0/9))) + p.lo*(1-h+q) - square.lo/2
+	t, whole := tables().logarithms[int(j)], product2(ln2.hi, float64(k))
+	a, b := orderedSum(whole.hi, t.hi), orderedSum(h, -q/2)
+	s := orderedSum(a.hi, b.hi)
+	return orderedSum(s.hi, (whole.lo+ln2.lo*float64(k)+t.lo+a.lo)+(b.lo+s.lo)+tail)
 }
 
-func estimateSinCos(x float64) (sin, cos double2) {
+// estimateSine estimates the sine of x plus so many right angles.
+func estimateSine(x float64, turns int64) double2 {
 	if a := math.Abs(x); !(a < maxReduced && a > 0x1p-100) {
-		return noEstimate, noEstimate
+		return noEstimate
 	}
-	r, quadrant := reduceAngle(x)
+	k := math.RoundToEven(x * (2 / math.Pi))
+	p := product2(-k, halfPi[1])
+	r := sum2(math.FMA(-k, halfPi[0], x), p.hi) // the FMA is exact
+	r.lo += p.lo - k*halfPi[2]
 	j := math.RoundToEven(r.hi * tableSteps)
 	t, d := &tables().angles[int(j)+tableSteps], r.hi-j/tableSteps
 	q := d * d
-	sinTail, cosTail := r.lo-d*q*(1.0/6-q*(1.0/120-q/5040)), -d*r.lo-q*(1.0/2-q*(1.0/24-q/720))
-	s, c := t[0], t[1]
-	return inQuadrant(s.plusProduct(c, d, s.hi*cosTail+c.hi*sinTail), c.plusProduct(s, -d, c.hi*cosTail-s.hi*sinTail), quadrant)
+	sinTail, cosTail := r.lo-d*q*(1.0/6-q*(1.0/120-q*(1.0/5040))), -d*r.lo-q*(1.0/2-q*(1.0/24-q*(1.0/720)))
+	turns += int64(k)
+	s, c := t[turns&3], t[(turns+1)&3]
+	return s.plusProduct(c, d, s.hi*cosTail+c.hi*sinTail)
 }

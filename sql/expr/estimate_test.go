@@ -28,7 +28,8 @@ func TestEstimatesAreWithinTheirError(t *testing.T) {
 		e, k := exp2(double2{x, 0})
 		check("exp", x, estimateExp(double2{x, 0}), double2{math.Ldexp(e.hi, k), math.Ldexp(e.lo, k)})
 		sin, cos, _ := sinCos(x)
-		s, c := estimateSinCos(x)
+		s, c := estimateSine(x, 0), estimateSine(x, 1)
+		check("tan", x, s.over(c), sin.div(cos))
 		check("sin", x, s, sin)
 		check("cos", x, c, cos)
 	}

@@ -1,10 +1,13 @@
 package expr
 
 import (
+	"fmt"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
+	"unicode/utf16"
 	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
@@ -75,4 +78,48 @@ func TestFieldOfRepeatedRows(t *testing.T) {
 	check("a", "a", nil, nil, "a")
 	copy(memory, types.Pack(of, []types.Value{"b"})) // a source reuses its buffer for the next batch
 	check("b", "b")
+}
+
+func FuzzTextsByWords(f *testing.F) {
+	for _, s := range []string{"", "-0", ".5", "1.", "12.25", "1e3", "\x7f\x7f~~zzzz0123456789", "eight by größe 😀 and more \xff\x9a"} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		var hash int32
+		for _, c := range utf16.Encode([]rune(s)) {
+			hash = 31*hash + int32(c)
+		}
+		r := &row{args: []*column.Column{{Texts: []string{s}}}, types: []types.Type{types.Of(types.Varchar)}}
+		got := fmt.Sprintf("%s %s %d %d", appendHex(nil, []byte(s), 'a'), appendHex(nil, []byte(s), 'A'), runes(s), hashCode(r))
+		want := fmt.Sprintf("%x %X %d %d", s, s, len([]rune(s)), max(hash, -hash))
+		if got, want = got+fmt.Sprintln(parseDouble(s)), want+fmt.Sprintln(types.ParseFloat(s, 64)); got != want {
+			t.Errorf("%q: got %s, want %s", s, got, want)
+		}
+	})
+}
+
+func FuzzFramedPatterns(f *testing.F) {
+	for _, s := range []string{"", "ref=&ref=12;ref=3", "aaab ä[x] [y]", "a;b;"} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		for _, text := range []string{`(?<=ref=)\d+`, `(?<=aa)(b)(c)?`, `(?<=\[).*?(?=\])`, `[^&]*(?=;)`} {
+			p, _ := compilePattern(text)
+			if got, want := p.first(s), slices.Concat(p.find(s, 1)...); p.framed == nil || !slices.Equal(got, want) {
+				t.Errorf("%s in %q: got %v, want %v", text, s, got, want)
+			}
+		}
+	})
+}
+
+func TestRoundClockEqualsRoundMoment(t *testing.T) {
+	of := types.Type{Kind: types.Timestamp, Precision: 6}
+	for _, v := range []int64{0, 1, 999, 1000, 59_999_999, 60_000_000, -1, -59_999_001, -59_999_000, 86_399_999_999} {
+		for _, up := range []bool{false, true} {
+			got := roundClock(60e6, 1000, up)(&row{args: []*column.Column{{Ints: []int64{v}}}})
+			if want := roundMoment(of, v, "MINUTE", up, nil); got != want {
+				t.Errorf("%d, up %v: got %d, want %d", v, up, got, want)
+			}
+		}
+	}
 }

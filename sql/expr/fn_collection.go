@@ -16,16 +16,7 @@ func init() {
 	define("CARDINALITY(array) int", count)
 	define("CARDINALITY(map) int", count)
 	define("CARDINALITY(multiset) int", count)
-	define("ELEMENT(array)", valueFunc(func(r *row) types.Value {
-		list := r.list(0)
-		if len(list) > 1 {
-			r.call.fail("write array[1]", "the array has %d elements, but must have exactly one", len(list))
-		}
-		if len(list) == 0 {
-			return nil
-		}
-		return list[0]
-	}), returns(func(args []Expr) types.Type { return *args[0].Type().Elem }))
+	define("ELEMENT(array)", picking(onlyElement), returns(func(args []Expr) types.Type { return *args[0].Type().Elem }))
 	define("ARRAY_DISTINCT(array) first", textFunc(func(r *row) string { return r.packArray(distinctElements(r.elements(0))) }))
 	define("ARRAY_REVERSE(array) first", textFunc(func(r *row) string {
 		list := r.elements(0)
@@ -33,9 +24,9 @@ func init() {
 		return r.packArray(list)
 	}))
 	define("ARRAY_SLICE(array, int[, int]) first", textFunc(func(r *row) string { return r.packArray(slice(r)) }))
-	define("ARRAY_SORT(sortable[, bool, bool]) first", valueFunc(sorted))
-	define("ARRAY_MAX(sortable)", valueFunc(func(r *row) types.Value { return extreme(r, 1) }), returns(elementType))
-	define("ARRAY_MIN(sortable)", valueFunc(func(r *row) types.Value { return extreme(r, -1) }), returns(elementType))
+	define("ARRAY_SORT(sortable[, bool, bool]) first", textFunc(sorted))
+	define("ARRAY_MAX(sortable)", picking(func(r *row) string { return extreme(r, 1) }), returns(elementType))
+	define("ARRAY_MIN(sortable)", picking(func(r *row) string { return extreme(r, -1) }), returns(elementType))
 	define("ARRAY_JOIN(texts, text[, text]) text", textFunc(joinArray))
 	define("MAP_KEYS(map)", textFunc(func(r *row) string { return halfOfMap(r, 0) }),
 		returns(func(a []Expr) types.Type { return withNull(arrayOf(*a[0].Type().Key), allNotNull(a)) }))
@@ -68,7 +59,36 @@ func init() {
 	}))
 }
 
-func (r *row) list(i int) []types.Value { return r.value(i).([]types.Value) }
+// picking is a function whose result is the element that find returns.
+func picking(find func(r *row) string) prepared {
+	return func(c *Call, _ *Env) any { return elementReader(&c.T, find) }
+}
+
+func onlyElement(r *row) string {
+	u := types.NewUnpacker(r.text(0))
+	switch n := u.Count(); {
+	case n == 0:
+		return nullElement
+	case n > 1:
+		r.call.fail("write array[1]", "the array has %d elements, but must have exactly one", n)
+	}
+	return u.Rest()
+}
+
+func concatArrays(r *row) string {
+	count := 0
+	for i := range r.args {
+		u := types.NewUnpacker(r.text(i))
+		count += u.Count()
+	}
+	b := r.counted(count)
+	for i := range r.args {
+		u := types.NewUnpacker(r.text(i))
+		u.Count()
+		b = append(b, u.Rest()...)
+	}
+	return r.finish(b)
+}
 
 func joinArray(r *row) string {
 	b, u, elem, separator := r.buffer(), types.NewUnpacker(r.text(0)), r.typeOf(0).Elem, ""
@@ -136,36 +156,35 @@ func slice(r *row) []string {
 }
 
 // sorted has nulls first when ascending and last when descending, unless argument 2 says otherwise.
-func sorted(r *row) types.Value {
-	list, t := r.list(0), *r.typeOf(0).Elem
+func sorted(r *row) string {
+	list, t := r.elements(0), r.types[0].Elem
 	up := len(r.args) < 2 || r.bool(1)
 	nullsFirst := up
 	if len(r.args) == 3 {
 		nullsFirst = r.bool(2)
 	}
-	slices.SortStableFunc(list, func(a, b types.Value) int {
+	slices.SortStableFunc(list, func(a, b string) int {
 		switch {
-		case a == nil && b == nil:
+		case a == nullElement && b == nullElement:
 			return 0
-		case a == nil || b == nil:
-			if (a == nil) == nullsFirst {
+		case a == nullElement || b == nullElement:
+			if (a == nullElement) == nullsFirst {
 				return -1
 			}
 			return 1
 		case up:
-			return types.Compare(t, a, b)
+			return compareElements(t, a, b)
 		}
-		return types.Compare(t, b, a)
+		return compareElements(t, b, a)
 	})
-	return list
+	return r.packArray(list)
 }
 
-func extreme(r *row, sign int) types.Value {
-	var best types.Value
-	t := *r.typeOf(0).Elem
-	for _, v := range r.list(0) {
-		if v != nil && (best == nil || types.Compare(t, v, best)*sign > 0) {
-			best = v
+func extreme(r *row, sign int) string {
+	best := nullElement
+	for _, e := range r.elements(0) {
+		if e != nullElement && (best == nullElement || compareElements(r.types[0].Elem, e, best)*sign > 0) {
+			best = e
 		}
 	}
 	return best
@@ -269,19 +288,34 @@ func (b *binder) mapOf(e *ast.MapExpr) (Expr, error) {
 	t := types.Type{Kind: types.Map, Key: &kt, Elem: &vt, NotNull: true}
 	return &Call{Name: "MAP", Args: append(keys, values...), T: t, compile: func(c *Call, kernels []Kernel, _ *Env) Kernel {
 		n := len(keys)
+		distinct := areDistinctTexts(c.Args[:n])
 		return rowByRow(c, kernels, textFunc(func(r *row) string {
-			b := r.buffer()
+			b := r.counted(n)
 			for i := range n {
 				b = r.appendArgument(r.appendArgument(b, i), n+i)
 			}
+			if distinct {
+				return r.finish(b)
+			}
 			u := types.NewUnpacker(r.finish(b))
 			r.parts = r.parts[:0]
-			for range n {
+			for range u.Count() {
 				r.parts = append(r.parts, u.Element(&kt), u.Element(&vt))
 			}
 			return r.packMap(&kt, r.parts)
 		}), false)
 	}}, nil
+}
+
+// areDistinctTexts reports whether all keys are constant strings, and no two are equal.
+func areDistinctTexts(keys []Expr) bool {
+	seen := map[string]bool{}
+	for _, key := range keys {
+		if s, ok := constantText(key); ok {
+			seen[s] = true
+		}
+	}
+	return len(seen) == len(keys)
 }
 
 func (b *binder) row(e *ast.RowExpr) (Expr, error) {
@@ -475,7 +509,7 @@ func combine(name string, key *types.Type) textFunc {
 	case "MAP_UNION":
 		return func(r *row) string { return r.packMap(key, r.allElements()) }
 	case "ARRAY_CONCAT":
-		return func(r *row) string { return r.packArray(r.allElements()) }
+		return concatArrays
 	case "ARRAY_UNION":
 		return func(r *row) string { return r.packArray(distinctElements(r.allElements())) }
 	}

@@ -15,9 +15,17 @@ func init() {
 func hashCode(r *row) (h int32) {
 	const nanosPerMilli = 1_000_000
 	ofLong := func(v int64) int32 { return int32(v ^ v>>32) }
-	switch t := r.typeOf(0); {
+	switch t := &r.types[0]; {
 	case t.IsText():
-		for _, c := range r.text(0) {
+		s := r.text(0)
+		for ; len(s) >= 8 && load64(s)&highs == 0; s = s[8:] { // eight steps at once: pairs, then fours
+			const bytes, halves, fourth = 0x00ff00ff00ff00ff, 0x0000ffff0000ffff, 31 * 31 * 31 * 31
+			w := load64(s)
+			w = w&bytes*31 + w>>8&bytes
+			w = w&halves*(31*31) + w>>16&halves
+			h = (h*fourth+int32(w))*fourth + int32(w>>32)
+		}
+		for _, c := range s {
 			if c > math.MaxUint16 {
 				high, low := utf16.EncodeRune(c)
 				h, c = 31*h+high, low

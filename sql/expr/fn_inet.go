@@ -1,8 +1,8 @@
 package expr
 
 import (
-	"fmt"
 	"math"
+	"net/netip"
 	"strconv"
 	"strings"
 )
@@ -15,19 +15,20 @@ func init() {
 			r.setNull()
 			return ""
 		}
-		return fmt.Sprintf("%d.%d.%d.%d", byte(n>>24), byte(n>>16), byte(n>>8), byte(n))
+		return netip.AddrFrom4([4]byte{byte(n >> 24), byte(n >> 16), byte(n >> 8), byte(n)}).String()
 	}))
 }
 
 // addressNumber is the number of an IPv4 address. In a short one the last part is the last byte: 127.1 is 127.0.0.1.
 func addressNumber(address string) (n int64, ok bool) {
-	parts := strings.SplitN(address, ".", 4)
-	for i, part := range parts {
+	for i, more := 0, true; more; i++ {
+		var part string
+		part, address, more = strings.Cut(address, ".")
 		b, err := strconv.ParseUint(part, 10, 8)
-		if err != nil {
+		if err != nil || i > 3 {
 			return 0, false
 		}
-		if i < len(parts)-1 {
+		if more && i < 3 {
 			b <<= 24 - 8*i
 		}
 		n |= int64(b)

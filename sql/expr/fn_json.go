@@ -218,7 +218,7 @@ func bindJSONValue(b *binder, e *ast.Call, args []Expr) (Expr, error) {
 				return fit(t, s, " ")
 			}), true)
 		}
-		return rowByRow(c, kernels, valueFunc(func(r *row) types.Value {
+		general := func(r *row) types.Value {
 			if r.isNull(0) || r.isNull(1) {
 				return nil
 			}
@@ -235,8 +235,26 @@ func bindJSONValue(b *binder, e *ast.Call, args []Expr) (Expr, error) {
 				msg = err.Error()
 			}
 			return r.instead(cl.OnError, 3, msg)
-		}), false)
+		}
+		if paths.scan != nil && t.IsWhole() {
+			return rowByRow(c, kernels, jsonInteger(t.Kind, paths.scan, general), false)
+		}
+		return rowByRow(c, kernels, valueFunc(general), false)
 	}}, nil
+}
+
+// jsonInteger is JSON_VALUE for an integer type. It leaves all but valid integers to general.
+func jsonInteger(kind types.Kind, scan func(*row) jsontext.Found, general valueFunc) intFunc {
+	return func(r *row) int64 {
+		if !r.isNull(0) {
+			if n, ok := scan(r).Int(); ok && wrap(kind, n) == n {
+				return n
+			}
+		}
+		n, ok := general(r).(int64)
+		r.null = !ok
+		return n
+	}
 }
 
 // constantPath is nil unless e is a constant and valid path.
@@ -362,12 +380,12 @@ func nested(e Expr) bool {
 
 // appendJSON appends argument i. raw says that it is JSON already.
 func (r *row) appendJSON(b []byte, i int, raw bool) []byte {
-	switch t := r.typeOf(i); {
+	switch t := &r.types[i]; {
 	case r.isNull(i):
 		return append(b, "null"...)
 	case raw:
 		return append(b, r.text(i)...)
-	case t.IsText():
+	case t.Kind == types.Varchar, t.Kind == types.Char:
 		return jsontext.AppendString(b, r.text(i))
 	case t.IsWhole():
 		return strconv.AppendInt(b, r.int(i), 10)

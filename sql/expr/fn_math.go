@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/big"
+	"math/bits"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -26,7 +27,15 @@ func init() {
 	one("COT", func(x float64) float64 { return 1 / tangent(x) })
 	one("DEGREES", func(x float64) float64 { return x * (180 / math.Pi) })
 	one("RADIANS", func(x float64) float64 { return x * (math.Pi / 180) })
-	define("LOG(double, double) double", floatFunc(func(r *row) float64 { return logarithm(r.float(1)) / logarithm(r.float(0)) }))
+	define("LOG(double, double) double", prepared(func(*Call, *Env) any {
+		base, divisor := math.NaN(), 0.0 // of the previous row
+		return floatFunc(func(r *row) float64 {
+			if r.float(0) != base {
+				base, divisor = r.float(0), logarithm(r.float(0))
+			}
+			return logarithm(r.float(1)) / divisor
+		})
+	}))
 	define("POWER(double, double) double", floatFunc(func(r *row) float64 { return power(r.float(0), r.float(1)) }))
 	define("ATAN2(double, double) double", floatFunc(func(r *row) float64 { return arcTangent2(r.float(0), r.float(1)) }))
 	define("PI() double!", floatFunc(func(*row) float64 { return math.Pi }))
@@ -36,7 +45,12 @@ func init() {
 	define("ROUND(number[, int])", prepared(func(c *Call, _ *Env) any { return round(c, true) }), returns(roundType))
 	define("TRUNCATE(number[, int])", prepared(func(c *Call, _ *Env) any { return round(c, false) }), returns(roundType))
 	define("BIN(bigint) text", textFunc(func(r *row) string { return strconv.FormatUint(uint64(r.int(0)), 2) }))
-	define("HEX(bigint) text", textFunc(func(r *row) string { return upper(strconv.FormatUint(uint64(r.int(0)), 16)) }))
+	define("HEX(bigint) text", textFunc(func(r *row) string {
+		var number [8]byte
+		var digits [16]byte
+		binary.BigEndian.PutUint64(number[:], uint64(r.int(0)))
+		return string(appendHex(digits[:0], number[:], 'A')[bits.LeadingZeros64(uint64(r.int(0))|1)/4:])
+	}))
 	define("RAND() double!", prepared(func(_ *Call, env *Env) any {
 		source := env.random()
 		return floatFunc(func(*row) float64 { return source.Float64() })

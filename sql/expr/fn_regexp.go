@@ -1,7 +1,9 @@
 package expr
 
 import (
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
@@ -17,6 +19,9 @@ func init() {
 		})
 	}))
 	define("REGEXP_COUNT(text, text) int?", withPattern[int64, intFunc](func(r *row, p *pattern) int64 {
+		if p.literal != "" {
+			return int64(strings.Count(r.text(0), p.literal))
+		}
 		return int64(len(p.find(r.text(0), -1)))
 	}))
 	define("REGEXP_INSTR(text, text) int?", withPattern[int64, intFunc](func(r *row, p *pattern) int64 {
@@ -167,7 +172,10 @@ func likeMatcher(c *Call, pattern, escape string) func(string) bool {
 	n := len(parts)
 	for _, w := range one {
 		if w {
-			return func(s string) bool { return likeParts(s, parts) }
+			literals := strings.Split(strings.Join(parts, string(anyRune)), string(anyRune))
+			longest := slices.MaxFunc(literals, func(a, b string) int { return len(a) - len(b) })
+			longest, _, _ = strings.Cut(longest, string(utf8.RuneError)) // which also matches an invalid byte
+			return func(s string) bool { return strings.Contains(s, longest) && likeParts(s, parts) }
 		}
 	}
 	switch {

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-	"unsafe"
 
 	"github.com/weirstream/weir/sql/types"
 )
@@ -220,14 +219,15 @@ func instr(s, part string, from, nth int64) int64 {
 }
 
 func overlay(s, with string, from, n int64) string {
-	if from <= 0 || from > int64(runes(s)) {
+	length := int64(runes(s))
+	if from <= 0 || from > length {
 		return s
 	}
-	out := firstRunes(s, int(from-1)) + with
-	if n > 0 && from+n <= int64(runes(s)) {
-		out += cutRunes(s, int(from-1+n))
+	tail := ""
+	if n > 0 && from+n <= length {
+		tail = cutRunes(s, int(from-1+n))
 	}
-	return out
+	return firstRunes(s, int(from-1)) + with + tail
 }
 
 func part(r *row, s, by string, i int64) string {
@@ -295,7 +295,7 @@ func defineJoins() {
 		}
 		return t
 	})
-	define("||(text, text)", textFunc(join), sum)
+	define("||(text, text)", textFunc(func(r *row) string { return r.text(0) + r.text(1) }), sum)
 	define("||(bytes, bytes)", textFunc(join), sum)
 	define("CONCAT_WS(text, text…)", textFunc(func(r *row) string {
 		if r.isNull(0) {
@@ -315,11 +315,26 @@ func defineJoins() {
 		r.checkLength(n * int64(len(r.text(0))))
 		return strings.Repeat(r.text(0), int(n))
 	}))
-	define("REPLACE(text, text, text) text", textFunc(func(r *row) string { return strings.ReplaceAll(r.text(0), r.text(1), r.text(2)) }))
+	define("REPLACE(text, text, text) text", textFunc(replaceAll))
 	define("TRANSLATE(text, text, text) text", prepared(translate), seesNulls)
 	alias("TRANSLATE3", "TRANSLATE")
 	define("LPAD(text, int, text) text", textFunc(func(r *row) string { return pad(r, true) }))
 	define("RPAD(text, int, text) text", textFunc(func(r *row) string { return pad(r, false) }))
+}
+
+func replaceAll(r *row) string {
+	s, old, with := r.text(0), r.text(1), r.text(2)
+	if old == "" {
+		return strings.ReplaceAll(s, old, with)
+	}
+	b, i := r.buffer(), strings.Index(s, old)
+	if i < 0 {
+		return s
+	}
+	for ; i >= 0; i = strings.Index(s, old) {
+		b, s = append(append(b, s[:i]...), with...), s[i+len(old):]
+	}
+	return r.finish(append(b, s...))
 }
 
 func pad(r *row, left bool) string {
@@ -398,12 +413,9 @@ type hashFunction struct {
 	digits func(r *row, data []byte) string
 }
 
-func (h hashFunction) of(r *row) string {
-	s := r.text(0)
-	return h.digits(r, unsafe.Slice(unsafe.StringData(s), len(s))) // a hash does not write to its data
-}
+func (h hashFunction) of(r *row) string { return h.digits(r, bytesOf(r.text(0))) }
 
-func (r *row) hex(sum []byte) string { return r.finish(hex.AppendEncode(r.buffer(), sum)) }
+func (r *row) hex(sum []byte) string { return r.finish(appendHex(r.buffer(), sum, 'a')) }
 
 func defineHashes() {
 	hashes := map[string]hashFunction{
@@ -449,7 +461,7 @@ func defineCodes() {
 	define("CURRENT_CATALOG() text!", prepared(func(_ *Call, env *Env) any {
 		return textFunc(func(*row) string { return env.Catalog })
 	}), isVolatile)
-	define("HEX(string) text", textFunc(func(r *row) string { return upper(hex.EncodeToString([]byte(r.text(0)))) }))
+	define("HEX(string) text", textFunc(func(r *row) string { return r.finish(appendHex(r.buffer(), bytesOf(r.text(0)), 'A')) }))
 	define("UNHEX(text) bytes?", textFunc(func(r *row) string {
 		s := r.text(0)
 		b, err := []byte{}, error(nil)
@@ -465,7 +477,9 @@ func defineCodes() {
 		}
 		return string(b)
 	}))
-	define("TO_BASE64(string) text", textFunc(func(r *row) string { return base64.StdEncoding.EncodeToString([]byte(r.text(0))) }))
+	define("TO_BASE64(string) text", textFunc(func(r *row) string {
+		return r.finish(base64.StdEncoding.AppendEncode(r.buffer(), bytesOf(r.text(0))))
+	}))
 	define("FROM_BASE64(string) text", textFunc(func(r *row) string {
 		s := r.text(0)
 		b, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(s, "="))
@@ -521,5 +535,5 @@ func defineCodes() {
 		return s != "" && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsDigit(r) })
 	},
 		types.Type.IsWhole)
-	is("IS_DECIMAL", func(s string) bool { _, ok := types.ParseFloat(s, 64); return ok }, types.Type.IsNumber)
+	is("IS_DECIMAL", func(s string) bool { _, ok := parseDouble(s); return ok }, types.Type.IsNumber)
 }

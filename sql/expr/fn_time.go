@@ -31,6 +31,9 @@ func init() {
 		if unit, ok := constantText(c.Args[0]); ok && t.Kind == types.Date && isUnitOfDate(unit) {
 			return partOfDate(unit, 1)
 		}
+		if unit, ok := constantText(c.Args[0]); ok && t.Kind == types.Timestamp && isUnitOfDate(unit) {
+			return partOfDay(unit, t, 1)
+		}
 		return intFunc(func(r *row) int64 { return unitOf(r, r.text(0), t, r.int(1), env.zone()) })
 	}))
 	for name, unit := range map[string]string{"YEAR": "YEAR", "QUARTER": "QUARTER", "MONTH": "MONTH", "WEEK": "WEEK", "DAYOFYEAR": "DOY",
@@ -42,6 +45,9 @@ func init() {
 			}
 			if t.Kind == types.Timestamp && !isUnitOfDate(unit) {
 				return partOfClock(unit, t)
+			}
+			if t.Kind == types.Timestamp {
+				return partOfDay(unit, t, 0)
 			}
 			return intFunc(func(r *row) int64 { return unitOf(r, unit, t, r.int(0), env.zone()) })
 		}))
@@ -98,6 +104,18 @@ func partOfDate(unit string, arg int) intFunc {
 	return func(r *row) int64 {
 		v, _ := unitOfDate(unit, r.int(arg))
 		return v
+	}
+}
+
+// partOfDay is partOfDate for a TIMESTAMP. Consecutive rows mostly have the same day.
+func partOfDay(unit string, t types.Type, arg int) intFunc {
+	perDay, day, part := 86_400*t.PerSecond(), int64(math.MinInt64), int64(0)
+	return func(r *row) int64 {
+		if d := floorDiv(r.int(arg), perDay); d != day {
+			day = d
+			part, _ = unitOfDate(unit, day)
+		}
+		return part
 	}
 }
 
@@ -161,13 +179,19 @@ func defineUnix() {
 	}))
 	define("FROM_UNIXTIME(bigint[, text]) text?", prepared(func(_ *Call, env *Env) any {
 		var cache datePatterns
+		var seconds int64 // of the previous row, whose result is text
+		var text string
 		return textFunc(func(r *row) string {
 			form := standardForm
 			if len(r.args) == 2 {
 				form = r.text(1)
 			}
+			if text != "" && seconds == r.int(0) && form == cache.text {
+				return text
+			}
 			at := time.Unix(min(max(r.int(0), minSeconds), maxSeconds), 0)
-			return cache.of(r, form, true).Format(at.In(env.zone()))
+			seconds, text = r.int(0), cache.of(r, form, true).Format(at.In(env.zone()))
+			return text
 		})
 	}))
 	define("TO_TIMESTAMP_LTZ(bigint[, int])", intFunc(func(r *row) int64 {
@@ -310,8 +334,12 @@ func formatTime(c *Call, env *Env) any {
 		}
 		p := cache.of(r, r.text(1), t.Kind == types.Date)
 		if fixed && t.IsTimestamp() && p.Unit() >= time.Second {
-			from = r.int(0) - floorMod(r.int(0), t.PerSecond())
-			to = from + t.PerSecond()
+			size := t.PerSecond()
+			if t.Kind == types.Timestamp { // it has no offset that could change within the unit
+				size *= int64(p.Unit() / time.Second)
+			}
+			from = r.int(0) - floorMod(r.int(0), size)
+			to = from + size
 		}
 		m := momentOf(t, r.int(0), env.zone())
 		short := m
@@ -329,7 +357,16 @@ func partOfClock(unit string, t types.Type) intFunc {
 	if unit == "HOUR" {
 		count = 24
 	}
-	return func(r *row) int64 { return floorMod(r.int(0), size*count) / size }
+	var from, to, part int64 // the values from ≤ v < to have the same part as the previous one
+	return func(r *row) int64 {
+		if v := r.int(0); v < from || v >= to {
+			rest := floorMod(v, size*count)
+			part = rest / size
+			from = v - rest + part*size
+			to = from + size
+		}
+		return part
+	}
 }
 
 // unitOf is EXTRACT(unit FROM v).

@@ -26,8 +26,19 @@ func roundTime(e *ast.Call, name string, x, unit Expr, up bool) (Expr, error) {
 		return nil, wrong(e, name+" TO "+word+" does not take "+kindOf(t), castHint(x, "TIMESTAMP"))
 	}
 	return &Call{Name: name, Args: []Expr{x}, T: t, Detail: " TO " + word, compile: func(c *Call, kernels []Kernel, env *Env) Kernel {
+		if per := nanosPer[word]; t.Kind == types.Timestamp && per >= 1e9 {
+			return rowByRow(c, kernels, roundClock(per/1e9*t.PerSecond(), t.PerSecond()/1000, up), true)
+		}
 		return rowByRow(c, kernels, intFunc(func(r *row) int64 { return roundMoment(t, r.int(0), word, up, env.zone()) }), true)
 	}}, nil
+}
+
+// roundClock is roundMoment for a TIMESTAMP and a unit from a second to an hour. size and milli are in the units of the type.
+func roundClock(size, milli int64, up bool) intFunc {
+	return func(r *row) int64 {
+		rest := floorMod(r.int(0), size)
+		return r.int(0) - rest + size*bit(up && rest >= milli)
+	}
 }
 
 func roundMoment(t types.Type, v int64, unit string, up bool, zone *time.Location) int64 {

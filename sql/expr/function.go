@@ -7,9 +7,10 @@ import (
 
 // row is what a function that is called row by row sees of its arguments.
 type row struct {
-	call *Call
-	args []*column.Column
-	at   int32
+	call  *Call
+	args  []*column.Column
+	types []types.Type // of args
+	at    int32
 	// null is set by a function whose result is null.
 	null bool
 	// bytes and parts are memory that a function may use for one row.
@@ -23,10 +24,10 @@ func (r *row) bool(i int) bool         { return r.args[i].Ints[r.at] != 0 }
 func (r *row) float(i int) float64     { return r.args[i].Floats[r.at] }
 func (r *row) text(i int) string       { return r.args[i].Texts[r.at] }
 func (r *row) isNull(i int) bool       { return r.args[i].Null(int(r.at)) }
-func (r *row) value(i int) types.Value { return r.args[i].Value(r.call.Args[i].Type(), int(r.at)) }
-func (r *row) typeOf(i int) types.Type { return r.call.Args[i].Type() }
+func (r *row) value(i int) types.Value { return r.args[i].Value(r.types[i], int(r.at)) }
+func (r *row) typeOf(i int) types.Type { return r.types[i] }
 func (r *row) decimal(i int) types.Int128 {
-	if r.call.Args[i].Type().Physical() == types.Ints {
+	if t := &r.types[i]; t.Kind != types.Decimal || t.Precision <= types.SmallDecimal {
 		return types.Of128(r.int(i))
 	}
 	return types.UnpackDecimal(r.text(i))
@@ -65,6 +66,9 @@ type (
 // null there.
 func rowByRow(c *Call, args []Kernel, f any, strict bool) Kernel {
 	out, r := &result{}, &row{call: c, args: make([]*column.Column, len(args))}
+	for _, a := range c.Args {
+		r.types = append(r.types, a.Type())
+	}
 	t := c.T
 	loop := loopOf(f, t)
 	return func(b *column.Batch, rows []int32) *column.Column {

@@ -76,7 +76,13 @@ func upper(s string) string {
 }
 
 // runes is how many characters s has.
-func runes(s string) int { return utf8.RuneCountInString(s) }
+func runes(s string) int {
+	ascii := 0
+	for len(s)-ascii >= 8 && load64(s[ascii:])&highs == 0 {
+		ascii += 8
+	}
+	return ascii + utf8.RuneCountInString(s[ascii:])
+}
 
 // firstRunes are the first n characters of s.
 func firstRunes(s string, n int) string {
@@ -114,4 +120,24 @@ func skipSeparators(s string, separator byte, n int64) (string, int64) {
 		}
 	}
 	return s, n
+}
+
+// bytesOf returns the bytes of s, which must not be modified.
+func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
+
+// appendHex appends two hexadecimal digits for each byte. ten is 'a' or 'A'.
+func appendHex(b, data []byte, ten uint64) []byte {
+	digits := func(w uint64) uint64 {
+		w = (w | w<<16) & 0x0000ffff0000ffff
+		w = (w | w<<8) & 0x00ff00ff00ff00ff
+		w = (w>>4 | w<<8) & (0x0f * ones)
+		return w + '0'*ones + (w+6*ones)>>4&ones*(ten-'0'-10)
+	}
+	for ; len(data) >= 4; data = data[4:] {
+		b = binary.LittleEndian.AppendUint64(b, digits(uint64(binary.LittleEndian.Uint32(data))))
+	}
+	for _, c := range data {
+		b = binary.LittleEndian.AppendUint16(b, uint16(digits(uint64(c))))
+	}
+	return b
 }

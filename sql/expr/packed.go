@@ -1,8 +1,10 @@
 package expr
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/sql/types"
 )
@@ -31,30 +33,43 @@ func (r *row) allElements() []string {
 }
 
 func (r *row) appendElements(list []string, i int) []string {
-	t, u := r.typeOf(i), types.NewUnpacker(r.text(i))
-	for range u.Count() {
+	t, u := &r.types[i], types.NewUnpacker(r.text(i))
+	count := u.Count()
+	for rest := u.Rest(); count > 0; count-- {
 		if t.Kind == types.Map {
-			list = append(list, u.Element(t.Key))
+			n := elementSize(t.Key, rest)
+			list, rest = append(list, rest[:n]), rest[n:]
 		}
-		list = append(list, u.Element(t.Elem))
+		n := elementSize(t.Elem, rest)
+		list, rest = append(list, rest[:n]), rest[n:]
 	}
 	return list
 }
 
+// elementSize returns the length of the element with which s begins.
+func elementSize(t *types.Type, s string) int {
+	if (t.Kind == types.Varchar || t.Kind == types.Char) && len(s) > 1 && s[0] == present && s[1] < 0x80 {
+		return min(2+int(s[1]), len(s))
+	}
+	u := types.NewUnpacker(s)
+	return len(u.Element(t))
+}
+
 // appendArgument appends argument i as an element.
 func (r *row) appendArgument(b []byte, i int) []byte {
-	switch t := r.typeOf(i); {
-	case t.Kind == types.Null || r.isNull(i):
+	t := &r.types[i]
+	if t.Kind == types.Null || r.isNull(i) {
 		return append(b, nullElement...)
-	case t.IsText() || t.IsBytes():
-		return appendText(b, r.text(i))
-	case t.IsWhole() || t.IsTemporal():
-		return types.AppendIntElement(b, r.int(i))
-	case t.Kind == types.Array || t.Kind == types.Map || t.Kind == types.Row:
-		return append(append(b, present), r.text(i)...)
-	default:
-		return types.AppendElement(b, &t, r.value(i))
 	}
+	switch t.Kind {
+	case types.Char, types.Varchar, types.Binary, types.Varbinary:
+		return appendText(b, r.text(i))
+	case types.TinyInt, types.SmallInt, types.Int, types.BigInt, types.Date, types.Time, types.Timestamp, types.TimestampLtz:
+		return types.AppendIntElement(b, r.int(i))
+	case types.Array, types.Map, types.Row:
+		return append(append(b, present), r.text(i)...)
+	}
+	return types.AppendElement(b, t, r.value(i))
 }
 
 // element returns argument i as an element. Equal arguments in consecutive rows, such as constants, share the memory.
@@ -92,13 +107,13 @@ func (r *row) pack(n int, elements []string) string {
 // packMap writes over pairs. A repeated key keeps its first place and gets its last value.
 func (r *row) packMap(key *types.Type, pairs []string) string {
 	kept := pairs[:0]
-	for pair := range slices.Chunk(pairs, 2) {
+	for pair := pairs; len(pair) > 1; pair = pair[2:] {
 		i := 0
 		for i < len(kept) && !equalElements(key, kept[i], pair[0]) {
 			i += 2
 		}
 		if i == len(kept) {
-			kept = append(kept, pair...)
+			kept = append(kept, pair[0], pair[1])
 		} else {
 			kept[i+1] = pair[1]
 		}
@@ -113,6 +128,20 @@ func equalElements(t *types.Type, a, b string) bool {
 		return a == b || types.Equal(*t, boxed(t, a), boxed(t, b))
 	}
 	return a == b
+}
+
+// compareElements is types.Compare for two elements that are not NULL.
+func compareElements(t *types.Type, a, b string) int {
+	x, y := types.NewUnpacker(a[1:]), types.NewUnpacker(b[1:])
+	switch t.Kind {
+	case types.Char, types.Varchar, types.Binary, types.Varbinary, types.Decimal: // packed decimals sort as their values do
+		return strings.Compare(x.Text(t), y.Text(t))
+	case types.Float, types.Double:
+		return types.CompareFloats(x.Float(), y.Float())
+	case types.TinyInt, types.SmallInt, types.Int, types.BigInt, types.Date, types.Time, types.Timestamp, types.TimestampLtz:
+		return cmp.Compare(x.Int(t), y.Int(t))
+	}
+	return types.Compare(*t, x.Value(t), y.Value(t))
 }
 
 func boxed(t *types.Type, element string) types.Value {

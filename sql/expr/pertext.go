@@ -13,7 +13,7 @@ import (
 
 // costly are the functions that take several times as long as hashing their first argument.
 var costly = strings.Fields(`REGEXP REGEXP_EXTRACT REGEXP_EXTRACT_ALL REGEXP_REPLACE REGEXP_COUNT REGEXP_INSTR REGEXP_SUBSTR
-	MD5 SHA1 SHA2 SHA224 SHA256 SHA384 SHA512 PARSE_URL URL_DECODE URL_ENCODE STR_TO_MAP SPLIT LOWER UPPER INITCAP TRANSLATE`)
+	MD5 SHA1 SHA2 SHA224 SHA256 SHA384 SHA512 PARSE_URL URL_DECODE URL_ENCODE STR_TO_MAP SPLIT LOWER UPPER INITCAP TRANSLATE CONVERT_TZ`)
 
 const (
 	// minRepeatRows is the size from which a batch is searched for repeated texts.

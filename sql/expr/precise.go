@@ -101,8 +101,7 @@ func inQuadrant(s, c double2, quadrant int64) (sin, cos double2) {
 }
 
 func sine(x float64) float64 {
-	s, _ := estimateSinCos(x)
-	if v, ok := s.rounded(estimateError); ok {
+	if v, ok := estimateSine(x, 0).rounded(estimateError); ok {
 		return v
 	}
 	if s, _, ok := sinCos(x); ok && x != 0 {
@@ -112,8 +111,7 @@ func sine(x float64) float64 {
 }
 
 func cosine(x float64) float64 {
-	_, c := estimateSinCos(x)
-	if v, ok := c.rounded(estimateError); ok {
+	if v, ok := estimateSine(x, 1).rounded(estimateError); ok {
 		return v
 	}
 	if _, c, ok := sinCos(x); ok {
@@ -123,8 +121,7 @@ func cosine(x float64) float64 {
 }
 
 func tangent(x float64) float64 {
-	s, c := estimateSinCos(x)
-	if v, ok := s.div(c).rounded(estimateError); ok {
+	if v, ok := estimateSine(x, 0).over(estimateSine(x, 1)).rounded(estimateError); ok {
 		return v
 	}
 	if s, c, ok := sinCos(x); ok && x != 0 {
@@ -183,7 +180,7 @@ func logarithm(x float64) float64 {
 }
 
 func logarithm10(x float64) float64 {
-	if v, ok := estimateLog(x).div(ln10).rounded(estimateError); ok {
+	if v, ok := estimateLog(x).over(ln10).rounded(estimateError); ok {
 		return v
 	}
 	if !(x > 0) || math.IsInf(x, 1) {

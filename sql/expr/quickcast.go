@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/jsonscan"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -62,8 +63,16 @@ func unboxedCast(from, to types.Type, invalid func(*row)) any {
 		})
 	case from.IsText() && to.Kind == types.Double:
 		return floatFunc(func(r *row) float64 {
-			x, ok := types.ParseFloat(r.text(0), 64)
+			x, ok := parseDouble(r.text(0))
 			if !ok {
+				invalid(r)
+			}
+			return x
+		})
+	case from.IsText() && to.Kind == types.Decimal:
+		return decimalFunc(func(r *row) types.Int128 {
+			x, ok, fits := types.ParseDecimal(types.Trim(r.text(0)), to.Scale, to.Precision)
+			if !ok || !fits {
 				invalid(r)
 			}
 			return x
@@ -98,6 +107,14 @@ func unboxedCast(from, to types.Type, invalid func(*row)) any {
 		})
 	}
 	return nil
+}
+
+// parseDouble is types.ParseFloat with a fast path.
+func parseDouble(s string) (float64, bool) {
+	if x, ok := jsonscan.ShortFloat(bytesOf(s)); ok {
+		return x, true
+	}
+	return types.ParseFloat(s, 64)
 }
 
 // rescaled is the cast of an exact number to a DECIMAL. A number that has no room is null.

@@ -21,6 +21,10 @@ type pattern struct {
 	n     int // groups
 	// empty is the match of an empty text, for a quick pattern that has such a match at every place; else nil.
 	empty []int
+	// literal is the only text that the pattern matches, or "".
+	literal string
+	// framed finds the first match of a pattern that only looks around for literals. That match is its group 1.
+	framed *quickregexp.Regexp
 }
 
 // maxMatch is how long a pattern that looks around may take for one text.
@@ -39,14 +43,31 @@ var (
 	anchored = regexp.MustCompile(`(^|[^\[])\^|\$|\\[AbBz]`)
 	// intersections turns Java's [a-z&&[^b]] into the other library's [a-z-[b]].
 	intersections = strings.NewReplacer("&&[^", "-[", "&&[", "-[^")
-	intersected   = regexp.MustCompile(`\[[^\]]+&&\[`)
+	// lookaround takes (?<=literal)body(?=literal) apart.
+	lookaround  = regexp.MustCompile(`^(?:\(\?<=` + literalGroup + `\))?([^|?{][^|]*?)(?:\(\?=` + literalGroup + `\))?$`)
+	intersected = regexp.MustCompile(`\[[^\]]+&&\[`)
 )
+
+const literalGroup = `((?:[\w =:/,;&"'<>@#%-]|\\[.?()\[\]])+)`
+
+// framedPattern returns pattern.framed, or nil.
+func framedPattern(s string) *quickregexp.Regexp {
+	m := lookaround.FindStringSubmatch(s)
+	if m == nil || anchored.MatchString(m[2]) || strings.Contains(m[2], "(?") || strings.Contains(m[2], "&&") {
+		return nil
+	}
+	framed, _ := quickregexp.Compile(m[1] + "(" + m[2] + ")" + m[3]) // nil if the body needs the other library too
+	return framed
+}
 
 func compilePattern(s string) (*pattern, error) {
 	s = classes.Replace(s)
 	quick, err := quickregexp.Compile(s)
 	if err == nil && !intersected.MatchString(s) {
 		p := &pattern{quick: quick, n: quick.Groups()}
+		if regexp.QuoteMeta(s) == s && !strings.ContainsRune(s, utf8.RuneError) {
+			p.literal = s
+		}
 		if !anchored.MatchString(s) {
 			p.empty = slices.Clone(quick.Find(""))
 		}
@@ -60,7 +81,7 @@ func compilePattern(s string) (*pattern, error) {
 		return nil, cmp.Or(err, err2)
 	}
 	full.MatchTimeout = maxMatch
-	return &pattern{full: full, n: len(full.GetGroupNumbers()) - 1}, nil
+	return &pattern{full: full, n: len(full.GetGroupNumbers()) - 1, framed: framedPattern(s)}, nil
 }
 
 // find are up to most matches in s, or all when most is below 0: the bytes at which each group begins and ends, -1 for a group that
@@ -101,6 +122,16 @@ func (p *pattern) find(s string, most int) [][]int {
 
 // split appends the parts of s between up to most matches, or between all of them when most is below 0.
 func (p *pattern) split(parts []string, s string, most int) []string {
+	if p.literal != "" {
+		for ; most != 0; most-- {
+			i := strings.Index(s, p.literal)
+			if i < 0 {
+				break
+			}
+			parts, s = append(parts, s[:i]), s[i+len(p.literal):]
+		}
+		return append(parts, s)
+	}
 	from := 0
 	for _, m := range p.find(s, most) {
 		if m[1] > 0 { // nothing is before the first character
@@ -114,6 +145,10 @@ func (p *pattern) split(parts []string, s string, most int) []string {
 func (p *pattern) first(s string) []int {
 	if p.quick != nil {
 		return p.quick.Find(s)
+	}
+	if p.framed != nil {
+		m := p.framed.Find(s)
+		return m[min(2, len(m)):]
 	}
 	if all := p.find(s, 1); all != nil {
 		return all[0]

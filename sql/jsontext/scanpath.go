@@ -51,6 +51,14 @@ func (p *Path) Text(text string, found Found) (string, bool) {
 	return "", false
 }
 
+// Int returns the value that was found, if it is an integer of 64 bits without a fraction or an exponent.
+func (f Found) Int() (int64, bool) {
+	if !f.scanned || f.token.Kind != jsonscan.Number {
+		return 0, false
+	}
+	return jsonscan.Int(f.token.Data)
+}
+
 func (p *Path) findInTree(text string) (any, error) {
 	root, err := Parse(text)
 	switch {
