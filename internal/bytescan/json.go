@@ -100,6 +100,14 @@ func (x *JSON) Append(b []byte, from, to int) []byte {
 	return b[:n+to-from]
 }
 
+// Copy is Append for an empty b that has the capacity.
+func (x *JSON) Copy(b []byte, from, to int) []byte {
+	for i := from; i < to; i += Slack / 2 {
+		*(*[Slack / 2]byte)(b[i-from : cap(b)]) = *(*[Slack / 2]byte)(x.at(i))
+	}
+	return b[:to-from]
+}
+
 // copyTo copies whole chunks, which avoids the call of memmove and its branches on the length.
 func (x *JSON) copyTo(out unsafe.Pointer, from, to int) {
 	for i := 0; i < to-from; i += Slack {

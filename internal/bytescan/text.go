@@ -3,6 +3,7 @@ package bytescan
 import (
 	"slices"
 	"unicode/utf8"
+	"unsafe"
 )
 
 // vectorUTF8 is the least length for the vector kernel: one register, and the three bytes before it.
@@ -26,6 +27,42 @@ func AppendPlain(b []byte, s string) (_ []byte, n int, ascii bool) {
 	}
 	n, ascii = copyPlain(&b[:start+1][start], s)
 	return b[:start+n], n, ascii
+}
+
+// Label is a constant text, such as a key. A short one is copied without a call of memmove.
+type Label struct {
+	head [2][16]byte
+	text string
+}
+
+// NewLabel returns the Label of a text.
+func NewLabel(text string) Label {
+	l := Label{text: text}
+	copy(l.head[1][:], text[copy(l.head[0][:], text):])
+	return l
+}
+
+// Append appends the label. It may overwrite Slack bytes of b's capacity.
+func (l *Label) Append(b []byte) []byte {
+	if len(l.text) > Slack || cap(b)-len(b) < Slack {
+		return append(b, l.text...)
+	}
+	to := (*[2][16]byte)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(b)), len(b)))
+	to[0], to[1] = l.head[0], l.head[1]
+	return b[:len(b)+len(l.text)]
+}
+
+// AppendQuoted appends s in quotes, if it is ASCII and needs no escape in JSON, and b has the capacity for that and Slack.
+// Otherwise it returns the result of general.
+func AppendQuoted(b []byte, s string, general func([]byte, string) []byte) []byte {
+	if end := len(b) + len(s) + 2; end+Slack <= cap(b) {
+		out := b[:end]
+		if n, ascii := copyPlain(&out[len(b)+1], s); n == len(s) && ascii {
+			out[len(b)], out[end-1] = '"', '"'
+			return out
+		}
+	}
+	return general(b, s)
 }
 
 // Match returns a bit for each of the 64 bytes from text[i] on that is x, and one for each that is y. text may end earlier.

@@ -6,4 +6,5 @@
 // A Splitter is read-only, so goroutines may share it.
 //
 //	I1  A quote has a meaning only at the start of a field: 5" is plain text.
+//	I2  Ends finds the fields that Field finds, or refuses the record.
 package csvscan

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/formats"
+	"github.com/weirstream/weir/sql/internal/prefilter"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -30,6 +31,9 @@ type Gather[T any] struct {
 	TraceParent func(v *T) string
 	// Letter is optional. It copies a rejected record into a dead letter. The default is the record as JSON.
 	Letter func(v *T) connectors.DeadLetter
+	// Prefiltered lets formats skip columns of the rows that the query drops. Set it if Types are all columns of the
+	// source, and nothing reads or changes a row that a format's decoder has appended.
+	Prefiltered bool
 }
 
 // BatchReader reads at most limit rows of a split as columns, and advances the split's position past them. first is the offset of the
@@ -80,6 +84,13 @@ type gatheredReader[T any] struct {
 
 // LendBatches lets the reader reuse the columns of a batch after emit has returned, which the contract of Poll forbids otherwise.
 func (r *gatheredReader[T]) LendBatches() { r.lends = true }
+
+// Prefilter implements prefilter.Reader.
+func (r *gatheredReader[T]) Prefilter(f *prefilter.Filter) {
+	if r.of.Prefiltered {
+		r.rows.Prefilter(f)
+	}
+}
 
 func (r *gatheredReader[T]) rowOffsets() []int64 {
 	for int64(len(r.offsets)) < r.count {

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/internal/prefilter"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/timeservice"
 )
@@ -46,6 +47,8 @@ type ScanSpec struct {
 	Idleness time.Duration
 	// Limit is after how many rows of a subtask its splits end; 0 is for never.
 	Limit int
+	// Prefilter, unless nil, is for a reader that can apply it.
+	Prefilter *prefilter.Filter
 }
 
 // NewScan returns the operator of a source.
@@ -128,10 +131,23 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	if s.spec.Watermark != nil {
 		m.watermark, m.delay, m.coalesce = s.spec.Watermark(run), s.spec.Delay, s.spec.Coalesce
 	}
+	if reader, ok := r.(prefilter.Reader); ok && s.spec.Prefilter != nil {
+		m.beforePoll = func() { reader.Prefilter(s.currentPrefilter()) }
+	}
 	if m.keyDeletes = s.spec.KeyDeletes; s.spec.Timed != nil {
 		m.timed = s.spec.Timed(run)
 	}
 	return m, nil
+}
+
+// currentPrefilter is nil while records are traced: a trace shows the whole row, and may search for any of its values.
+func (s *scanned) currentPrefilter() *prefilter.Filter {
+	if t := s.operator.Tracer; t != nil && t.Wanted != nil {
+		if want := t.Wanted(); want.Search != nil || want.Every > 0 || want.Exported {
+			return nil
+		}
+	}
+	return s.spec.Prefilter
 }
 
 // scanReader is what all splits of a subtask share.
@@ -141,6 +157,7 @@ type scanReader struct {
 	calc        func(b *column.Batch) *column.Batch
 	watermark   Kernel
 	timed       Filter // nil for all rows
+	beforePoll  func() // may be nil
 	keyDeletes  bool
 	coalesce    bool
 	delay       flow.Time
@@ -183,6 +200,9 @@ func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (conn
 	r := s.r
 	if r.limit > 0 && r.read >= r.limit {
 		return connectors.SplitDone, flow.MaxTime, nil
+	}
+	if r.beforePoll != nil {
+		r.beforePoll()
 	}
 	status, next, err := s.SplitReader.Poll(min(max, batchesPerPoll), func(b *column.Batch, _ flow.Time) {
 		s.take(b, emit)

@@ -18,10 +18,19 @@ func AddAvroRow(to *Rows, columns []types.Field, r *avro.Row) error {
 	to.Begin(insert)
 	for i, v := range r.Values {
 		if r.Cells != nil && !r.Cells[i].Boxed {
-			setCell(to, i, &r.Cells[i])
+			if !to.defers(i) {
+				setCell(to, i, &r.Cells[i])
+			}
 		} else if err := setAvro(to, i, &columns[i].Type, v); err != nil {
 			to.Undo(to.Len() - 1)
 			return fmt.Errorf("field %q: %w", columns[i].Name, err)
+		}
+	}
+	if to.needsDeferred() {
+		for i := range r.Cells {
+			if to.defers(i) && !r.Cells[i].Boxed {
+				setCell(to, i, &r.Cells[i])
+			}
 		}
 	}
 	return nil
@@ -42,9 +51,18 @@ func setCell(to *Rows, i int, c *avro.Cell) {
 // addPacked appends the fields of a packed ROW as a row.
 func addPacked(to *Rows, op operators.Op, columns []types.Field, packed []byte) {
 	to.Begin(op)
+	if setPacked(to, columns, packed, false); to.needsDeferred() {
+		setPacked(to, columns, packed, true)
+	}
+}
+
+// setPacked sets the columns that are deferred, or the others.
+func setPacked(to *Rows, columns []types.Field, packed []byte, deferred bool) {
 	u := types.NewUnpacker(str(packed))
 	for i := range columns {
 		switch t := &columns[i].Type; {
+		case to.defers(i) != deferred:
+			u.Skip(t)
 		case u.Null():
 		case to.forms[i] == types.Ints:
 			to.SetInt(i, u.Int(t))

@@ -53,7 +53,7 @@ func Changes(c Changelog, o JSONOptions, schemaInclude bool) *Format {
 		Name: c.Name, Changes: true,
 		Decoder: func(s Schema) (Decoder, error) {
 			d := &changeReader{Changelog: c, row: newJSONRow(o, s), schema: schemaInclude}
-			d.row.format = c.Name
+			d.row.format, d.row.eager = c.Name, d.row.eager || c.Before == "old"
 			d.shape = newShape(c.parts())
 			return func(data []byte, to *Rows) error {
 				start := to.Len()
@@ -92,6 +92,9 @@ type envelope struct {
 }
 
 func (d *changeReader) decode(data []byte, to *Rows) error {
+	if !d.row.options.general && d.Before != "old" && !d.schema && d.quickChange(data, to) {
+		return nil
+	}
 	s := scan(withoutBOM(data))
 	if text := trim(s.Data); len(text) == 0 || string(text) == "null" {
 		return nil // a tombstone, or how a console consumer prints one
@@ -108,6 +111,53 @@ func (d *changeReader) decode(data []byte, to *Rows) error {
 			return err
 		}
 	}
+}
+
+// quickChange reads the usual message of Debezium and Ogg: one envelope without a schema. If it returns false, to is unchanged.
+func (d *changeReader) quickChange(data []byte, to *Rows) bool {
+	x := &d.row.text
+	if d.row.options.FailOnMissingField || len(data) == 0 || data[0] != '{' || x.locate(data) != 0 {
+		return false
+	}
+	var at [payloadPart]int // of the values; 0 for none
+	i := 0
+	for m := &d.shape.start; ; {
+		if m = d.shape.follow(m, &x.JSON, i); m == nil || m.field >= payloadPart {
+			return false
+		}
+		if i += m.size; m.field == closing {
+			break
+		}
+		if m.field != unread {
+			at[m.field] = i
+		}
+		if i = x.skip(i); i < 0 {
+			return false
+		}
+	}
+	kind, start, ok := x.Bytes(at[opPart]), to.Len(), false
+	switch {
+	case i < len(data) || kind[0] != '"' || kind[2] != '"':
+	case hasLetter(d.Inserts, kind[1]):
+		ok = d.quickRow(to, operators.Insert, at[afterPart])
+	case hasLetter(d.Updates, kind[1]):
+		ok = d.quickRow(to, operators.UpdateBefore, at[beforePart]) && d.quickRow(to, operators.UpdateAfter, at[afterPart])
+	case hasLetter(d.Deletes, kind[1]):
+		ok = d.quickRow(to, operators.Delete, at[beforePart])
+	}
+	if !ok {
+		to.Undo(start)
+	}
+	return ok
+}
+
+func (d *changeReader) quickRow(to *Rows, op operators.Op, at int) bool {
+	to.Begin(op)
+	return at > 0 && d.row.text.Byte(at) == '{' && d.row.quickMembers(to, at) >= 0
+}
+
+func hasLetter(kinds []string, letter byte) bool {
+	return slices.ContainsFunc(kinds, func(kind string) bool { return len(kind) == 1 && kind[0] == letter })
 }
 
 // change appends the rows of one message.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -105,6 +106,8 @@ type csvRow struct {
 	from    []int         // the cells of the columns
 	quick   []quickParser // by column; nil if there is no fast path
 	ends    []int         // of the cells of the current line, up to the last one that is read
+	lists   []valueParser // by column, for those that are a ROW or an ARRAY
+	packed  []byte        // the last of their values
 	escaped bool          // that line has a doubled quote
 }
 
@@ -115,6 +118,7 @@ func (r *csvRow) prepare(columns []types.Field) {
 	}
 	r.quick = make([]quickParser, len(columns))
 	for i, f := range columns {
+		r.lists = append(r.lists, newValueParser(&columns[i].Type, false))
 		if r.options.Times == nil || !f.Type.IsTemporal() {
 			r.quick[i] = newQuickParser(f.Type, false)
 		}
@@ -161,10 +165,15 @@ func (r *csvRow) setQuickly(to *Rows, column int, line []byte, start, end int) b
 
 // quickRow reads a line with the vector scan. It returns false if the line needs the general path, as one with an error does.
 func (r *csvRow) quickRow(line []byte, to *Rows) bool {
-	if !r.split(line, len(r.fields)) {
-		return false
-	}
+	return r.split(line, len(r.fields)) && r.setCells(line, to, false) && (!to.needsDeferred() || r.setCells(line, to, true))
+}
+
+// setCells sets the columns that wait for the prefilter, or the others.
+func (r *csvRow) setCells(line []byte, to *Rows, waiting bool) bool {
 	for column, cell := range r.from {
+		if r.waits(to, column) != waiting {
+			continue
+		}
 		text, start, end, _ := r.cell(line, cell)
 		if !r.setQuickly(to, column, text, start, end) && r.set(to, column, cell, text[start:end]) != nil && !r.options.IgnoreParseErrors {
 			return false
@@ -291,12 +300,44 @@ func (r *csvRow) set(to *Rows, column, field int, cell []byte) error {
 			return fmt.Errorf("%w%s", &fieldError{r.fields[field].Name, *t, string(cell)}, r.options.Times.advice())
 		}
 	default:
+		if r.quick != nil && (t.Kind == types.Row || t.Kind == types.Array) && r.pack(&r.lists[column], cell) {
+			to.SetBytes(column, r.packed)
+			return nil
+		}
 		if v, ok := r.value(*t, string(cell)); ok {
 			to.SetValue(column, v)
 			return nil
 		}
 	}
 	return &fieldError{r.fields[field].Name, *t, string(cell)}
+}
+
+// pack is the fast path of a ROW or an ARRAY of plain values. It leaves its result in r.packed.
+func (r *csvRow) pack(p *valueParser, cell []byte) bool {
+	delimiter, isRow := bytesOf(r.options.ArrayDelimiter), p.t.Kind == types.Row
+	n, out := bytes.Count(cell, delimiter)+1, r.packed[:0]
+	switch {
+	case len(delimiter) == 0, isRow && n != len(p.parts):
+		return false
+	case !isRow:
+		if len(cell) == 0 {
+			n = 0
+		}
+		out = binary.AppendUvarint(out, uint64(n))
+	}
+	for i := range n {
+		var text []byte
+		text, cell, _ = bytes.Cut(cell, delimiter)
+		if part := &p.parts[min(i, len(p.parts)-1)]; part.kind == quickText {
+			out = types.AppendTextElement(out, text)
+		} else if v, end := part.parse(text, 0); end == len(text) {
+			out = part.appendScalar(out, v)
+		} else {
+			return false
+		}
+	}
+	r.packed = out
+	return true
 }
 
 func (r *csvRow) value(t types.Type, s string) (types.Value, bool) {

@@ -132,7 +132,18 @@ func (r *namedRow) decodeNamed(data []byte, to *Rows) error {
 // quickNamedRow reads a line after split.
 func (r *namedRow) quickNamedRow(line []byte, to *Rows) error {
 	to.Begin(insert)
+	if err := r.setNamedCells(line, to, false); err != nil || !to.needsDeferred() {
+		return err
+	}
+	return r.setNamedCells(line, to, true)
+}
+
+// setNamedCells is like setCells. After an error the row is removed.
+func (r *namedRow) setNamedCells(line []byte, to *Rows, waiting bool) error {
 	for i, at := range r.from {
+		if r.waits(to, i) != waiting {
+			continue
+		}
 		text, start, end, quoted := r.cell(line, at)
 		if r.setQuickly(to, i, text, start, end) {
 			continue

@@ -17,6 +17,7 @@ type csvWriter struct {
 	// safe is the least character that never asks for quotes.
 	safe    byte
 	scratch []byte
+	date    lastDate
 }
 
 // longCell is from how many bytes on a text is put in quotes without being looked through, as Flink does.
@@ -54,7 +55,7 @@ func (w *csvWriter) cell(buf []byte, t *types.Type, c *column.Column, row int) [
 		if buf, done = appendNumber(buf, t, c, row, o.Scientific != nil); done {
 			return buf
 		}
-		w.scratch, done = appendMoment(w.scratch[:0], t, c, row, false)
+		w.scratch, done = w.date.appendMoment(w.scratch[:0], t, c, row, false)
 	}
 	var text string
 	switch {
@@ -62,6 +63,9 @@ func (w *csvWriter) cell(buf []byte, t *types.Type, c *column.Column, row int) [
 		text = str(w.scratch)
 	case t.Kind == types.Varchar || t.Kind == types.Char:
 		text = c.Texts[row]
+	case (t.Kind == types.Row || t.Kind == types.Array) && !o.general:
+		w.scratch = w.appendList(w.scratch[:0], t, types.NewUnpacker(c.Texts[row]))
+		text = str(w.scratch)
 	default:
 		if text = w.text(*t, c.Value(*t, row)); t.IsNumber() || t.Kind == types.Boolean {
 			return append(buf, text...)
@@ -71,6 +75,31 @@ func (w *csvWriter) cell(buf []byte, t *types.Type, c *column.Column, row int) [
 		text = "'" + text
 	}
 	return w.quoted(buf, text)
+}
+
+// appendList is text for a packed ROW or ARRAY. It boxes no string.
+func (w *csvWriter) appendList(b []byte, t *types.Type, u types.Unpacker) []byte {
+	n, elem := len(t.Fields), t.Elem
+	if t.Kind == types.Array {
+		n = u.Count()
+	}
+	for i := range n {
+		if t.Kind == types.Row {
+			elem = &t.Fields[i].Type
+		}
+		if i > 0 {
+			b = append(b, w.options.ArrayDelimiter...)
+		}
+		switch {
+		case u.Null():
+			b = append(b, w.null...)
+		case elem.Kind == types.Varchar:
+			b = append(b, u.Text(elem)...)
+		default:
+			b = append(b, w.text(*elem, u.Value(elem))...)
+		}
+	}
+	return b
 }
 
 // text is a value as it stands in a cell.

@@ -73,10 +73,15 @@ type jsonRow struct {
 	shape   *shape
 	parsers []valueParser // by column
 	packed  []byte        // the last ROW, ARRAY or MAP
+
+	// eager says that no column is deferred, because the row is used after its object has been read.
+	eager    bool
+	deferred []deferredValue
+	held     []byte
 }
 
 func newJSONRow(o JSONOptions, s Schema) *jsonRow {
-	r := &jsonRow{options: o, format: "json", columns: s.columns(), index: map[string]int{}}
+	r := &jsonRow{options: o, format: "json", columns: s.columns(), index: map[string]int{}, eager: o.FailOnMissingField}
 	for i, f := range r.columns {
 		r.index[f.Name] = i
 		r.parsers = append(r.parsers, newValueParser(&r.columns[i].Type, o.ISO8601))

@@ -162,6 +162,7 @@ func (r *jsonRow) quickObject(s *jsonscan.Scanner, to *Rows) bool {
 
 func (r *jsonRow) quickMembers(to *Rows, i int) int {
 	x := &r.text
+	r.deferred, r.held = r.deferred[:0], r.held[:0]
 	for m := &r.shape.start; i >= 0; {
 		if next := m.next[0]; next.begins(x.Bytes(i)) && next.size <= headBytes { // follow, which is too large to be inlined
 			m = next
@@ -170,11 +171,23 @@ func (r *jsonRow) quickMembers(to *Rows, i int) int {
 		}
 		switch i += m.size; {
 		case m.field == closing:
+			if len(r.deferred) > 0 && to.needsDeferred() && !r.setDeferred(to) {
+				return -1
+			}
 			return i
+		case m.field == unread && x.Byte(i) == '"':
+			if i = x.Quote(i + 1); x.Byte(i) != '"' {
+				return -1
+			}
+			i++
 		case m.field == unread:
 			i = x.skip(i)
+		case to.defers(m.field) && !r.eager:
+			i = r.deferValue(to, m.field, i)
 		case r.parsers[m.field].kind == quickText && x.Byte(i) == '"':
 			i = r.quickText(to, m.field, i+1)
+		case r.parsers[m.field].exact:
+			i = r.quickNumber(to, m.field, i)
 		default:
 			i = r.quickValue(to, m.field, i)
 		}
@@ -188,7 +201,7 @@ func (r *jsonRow) quickText(to *Rows, column, i int) int {
 	end := x.Stop(i)
 	switch plain := x.Byte(end) == '"'; {
 	case plain && end-i <= longestShared:
-		to.SetText(column, to.keep(x.Append(to.space(end-i), i, end)))
+		to.SetText(column, to.keep(x.Copy(to.space(end-i), i, end)))
 	case plain:
 		to.SetText(column, string(x.Text()[i:end]))
 	default:
@@ -201,12 +214,38 @@ func (r *jsonRow) quickText(to *Rows, column, i int) int {
 	return end + 1
 }
 
+// quickNumber is quickValue for an exact type. Most numbers are short, and there a loop beats digitsAt: the processor predicts its end.
+func (r *jsonRow) quickNumber(to *Rows, column, i int) int {
+	const longest = 19 // characters
+	b, p := r.text.Bytes(i), &r.parsers[column]
+	v, n := int64(0), 0
+	for ; n < longest && b[n]-'0' <= 9; n++ {
+		v = 10*v + int64(b[n]-'0')
+	}
+	valid, zeros := (n == 1 || n > 1 && b[0] != '0') && n+p.scale <= quickDigits, p.scale
+	if b[n] == '.' && b[n+1]-'0' <= 9 && zeros > 0 {
+		for n++; n < longest && zeros > 0 && b[n]-'0' <= 9; n++ {
+			v, zeros = 10*v+int64(b[n]-'0'), zeros-1
+		}
+	}
+	if v *= powersOfTen[zeros]; !valid || v > p.high || b[n] != ',' && b[n] != '}' {
+		return r.quickValue(to, column, i)
+	}
+	to.SetInt(column, v)
+	return i + n
+}
+
 func (r *jsonRow) quickValue(to *Rows, column, i int) int {
 	x, p := &r.text, &r.parsers[column]
 	switch {
 	case x.isNull(i):
 		to.SetNull(column)
 		return i + len("null")
+	case p.kind == quickTimestamp && x.Byte(i) == '"':
+		if v, end := p.timestampAt(x.Text(), i+1); end >= 0 && x.Byte(end) == '"' {
+			to.SetInt(column, v)
+			return end + 1
+		}
 	case p.opening == 0:
 		if v, end := x.scalar(&p.quickParser, i); end >= 0 {
 			p.store(to, column, v)

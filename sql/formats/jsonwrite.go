@@ -37,12 +37,12 @@ func (w *jsonWriter) encode(buf []byte, b *column.Batch, row int) (_ []byte, err
 		switch c, v := &b.Columns[i], &w.values[i]; {
 		case c.Null(row):
 			if !w.options.IgnoreNullFields {
-				buf = append(append(buf, v.label...), "null"...)
+				buf = append(v.label.Append(buf), "null"...)
 			}
 		case v.text:
-			buf = quickJSONText(append(buf, v.label...), c.Texts[row])
+			buf = quickJSONText(v.label.Append(buf), c.Texts[row])
 		default:
-			if buf, err = w.appendCell(append(buf, v.label...), v, c, row); err != nil {
+			if buf, err = w.appendCell(v.label.Append(buf), v, c, row); err != nil {
 				return buf[:start], fmt.Errorf("column %s: %w", w.columns[i].Name, err)
 			}
 		}

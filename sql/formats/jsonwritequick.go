@@ -3,7 +3,6 @@ package formats
 import (
 	"slices"
 	"strconv"
-	"unsafe"
 
 	"github.com/weirstream/weir/internal/bytescan"
 	"github.com/weirstream/weir/sql/column"
@@ -15,13 +14,14 @@ import (
 // valueWriter describes a column, or a part of one.
 type valueWriter struct {
 	t     *types.Type
-	label string        // of a column or a field: `,"name":`
-	text  bool          // it is a string, and needs none of Flink's escapes
-	parts []valueWriter // the fields of a ROW, the element of an ARRAY, or the value of a MAP
+	label bytescan.Label // of a column or a field: `,"name":`
+	text  bool           // it is a string, and needs none of Flink's escapes
+	parts []valueWriter  // the fields of a ROW, the element of an ARRAY, or the value of a MAP
+	date  lastDate
 }
 
 func (w *jsonWriter) newValueWriter(name string, t *types.Type) valueWriter {
-	v := valueWriter{t: t, label: "," + string(w.text(nil, name)) + ":"}
+	v := valueWriter{t: t, label: bytescan.NewLabel("," + string(w.text(nil, name)) + ":")}
 	v.text = (t.Kind == types.Varchar || t.Kind == types.Char) && !w.options.flink && !w.options.general
 	if t.Kind == types.Array || t.Kind == types.Map && t.Key.IsText() {
 		v.parts = []valueWriter{w.newValueWriter("", t.Elem)}
@@ -42,7 +42,9 @@ func enclose(b []byte, start int, opening, closing byte) []byte {
 }
 
 // quickJSONText is appendJSONText.
-func quickJSONText(b []byte, s string) []byte {
+func quickJSONText(b []byte, s string) []byte { return bytescan.AppendQuoted(b, s, escapedJSONText) }
+
+func escapedJSONText(b []byte, s string) []byte {
 	start, ascii := len(b), true
 	b = append(slices.Grow(b, len(s)+2+bytescan.Slack), '"')
 	for rest := s; ; {
@@ -54,7 +56,7 @@ func quickJSONText(b []byte, s string) []byte {
 		}
 		b, rest = appendEscape(b, rest[n]), rest[n+1:]
 	}
-	if !ascii && !bytescan.ValidUTF8(unsafe.Slice(unsafe.StringData(s), len(s))) {
+	if !ascii && !bytescan.ValidUTF8(bytesOf(s)) {
 		return appendJSONText(b[:start], s)
 	}
 	return append(b, '"')
@@ -68,7 +70,7 @@ func (w *jsonWriter) appendCell(b []byte, v *valueWriter, c *column.Column, row 
 		u := types.NewUnpacker(c.Texts[row])
 		return w.appendPacked(b, v, &u)
 	case t.Kind == types.Date, t.Kind == types.Timestamp, t.Kind == types.TimestampLtz:
-		if out, done := appendMoment(append(b, '"'), t, c, row, w.options.ISO8601); done {
+		if out, done := v.date.appendMoment(append(b, '"'), t, c, row, w.options.ISO8601); done {
 			return append(out, '"'), nil
 		}
 	default:
@@ -94,9 +96,9 @@ func (w *jsonWriter) appendPacked(b []byte, v *valueWriter, u *types.Unpacker) (
 	case t.Kind == types.Row:
 		for i := 0; i < len(v.parts) && err == nil; i++ {
 			if f := &v.parts[i]; !u.Null() {
-				b, err = w.appendPacked(append(b, f.label...), f, u)
+				b, err = w.appendPacked(f.label.Append(b), f, u)
 			} else if !w.options.IgnoreNullFields {
-				b = append(append(b, f.label...), "null"...)
+				b = append(f.label.Append(b), "null"...)
 			}
 		}
 		return enclose(b, start, '{', '}'), err

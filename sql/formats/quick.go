@@ -250,7 +250,9 @@ func (q *quickParser) timestampAt(b []byte, i int) (v int64, end int) {
 		return 0, -1
 	}
 	v, end = (((days*24+hour)*60+minute)*60+second)*powersOfTen[q.scale], i+9
-	if end < len(b) && b[end] == '.' {
+	if f := b[end:]; len(f) > 4 && f[0] == '.' && f[1]-'0' <= 9 && f[2]-'0' <= 9 && f[3]-'0' <= 9 && f[4]-'0' > 9 && q.precision >= 3 {
+		v, end = v+(int64(f[1]-'0')*100+int64(f[2]-'0')*10+int64(f[3]-'0'))*powersOfTen[q.scale-3], end+4
+	} else if len(f) > 0 && f[0] == '.' {
 		fraction, next := digitsAt(b, end+1, 0)
 		n := next - end - 1
 		if n < 1 || n > 9 {

@@ -14,6 +14,7 @@ import (
 )
 
 var quickTypes = []string{
+	"ARRAY<STRING>", "ARRAY<DOUBLE>", "ROW<a STRING, b DECIMAL(4, 1), c BOOLEAN>",
 	"TINYINT", "INT", "BIGINT", "DECIMAL(3, 1)", "DECIMAL(18, 2)", "DECIMAL(38, 3)", "DECIMAL(38, 20)", "DOUBLE", "FLOAT", "BOOLEAN", "STRING",
 	"DATE", "TIMESTAMP(0)", "TIMESTAMP(3)", "TIMESTAMP(9)", "TIMESTAMP_LTZ(6)",
 }
@@ -78,6 +79,7 @@ var quickValues = []string{
 	"2024-04-31", "2024-01-00", "2024-1-2", "1969-12-31 23:59:59.9999", "2024-03-05 24:00:00", "2024-03-05 09:15:60",
 	"2024-03-05T09:15:00", "2024-03-05 09:15:00Z", "2024-03-05T09:15:00.123456789Z", "2024-03-05 09:15:00.1234567891",
 	"2024-03-05 09:15:00.", "2024-03-05 09:15:00+02", "1677-09-21 00:00:00", "2262-04-12 00:00:00.5", "1700000000",
+	"2024-03-05 09:15:00.120", "2024-03-05 09:15:00.999Z", "1;2", "a;1.5;true", "a;;", ";", "a;1;true;b",
 }
 
 // decoderPair decodes with the fast paths and without them.

@@ -17,7 +17,7 @@ import (
 func appendNumber(b []byte, t *types.Type, c *column.Column, row int, zeros bool) ([]byte, bool) {
 	switch t.Kind {
 	case types.TinyInt, types.SmallInt, types.Int, types.BigInt:
-		return strconv.AppendInt(b, c.Ints[row], 10), true
+		return appendInt(b, c.Ints[row]), true
 	case types.Boolean:
 		return strconv.AppendBool(b, c.Ints[row] != 0), true
 	case types.Double:
@@ -38,9 +38,37 @@ func appendNumber(b []byte, t *types.Type, c *column.Column, row int, zeros bool
 	return b, false
 }
 
+// appendWord appends the first n bytes of little-endian text.
+func appendWord(b []byte, w uint64, n int) []byte {
+	return binary.LittleEndian.AppendUint64(b, w)[:len(b)+n]
+}
+
+func appendInt(b []byte, v int64) []byte {
+	if uint64(v) >= 1e8 {
+		return strconv.AppendInt(b, v, 10)
+	}
+	n := countDigits(v | 1)
+	return appendWord(b, eightDigits(uint64(v))>>((64-8*n)&63), n)
+}
+
+// appendShortFraction is appendFraction for the first n digits of w, at most 7.
+func appendShortFraction(b []byte, w uint64, n int, zeros bool) []byte {
+	for !zeros && n > 0 && byte(w>>((8*n-8)&63)) == '0' {
+		n--
+	}
+	if n == 0 {
+		return b
+	}
+	return appendWord(b, w<<8|'.', n+1)
+}
+
 func appendDecimal(b []byte, v int64, scale int, zeros bool) []byte {
 	if v < 0 {
 		b, v = append(b, '-'), -v
+	}
+	if v < 1e8 && scale < 8 {
+		w, n := eightDigits(uint64(v)), max(countDigits(v), scale+1)
+		return appendShortFraction(appendWord(b, w>>((64-8*n)&63), n-scale), w>>((64-8*scale)&63), scale, zeros)
 	}
 	var digits [24]byte
 	binary.LittleEndian.PutUint64(digits[16:], eightDigits(uint64(v)%1e8))
@@ -88,24 +116,38 @@ func twoDigits(w, mask uint64) uint64 {
 	return tens | (w-10*tens)<<8
 }
 
+// lastDate is the date that was written last, which the next value is likely to have too.
+type lastDate struct {
+	days  int64
+	month uint64 // 2024-03- as little-endian text; 0 before the first date
+	day   uint16
+}
+
 // appendMoment writes a date or a timestamp of the years 1 to 9999, as timeText does.
-func appendMoment(b []byte, t *types.Type, c *column.Column, row int, iso bool) ([]byte, bool) {
+func (d *lastDate) appendMoment(b []byte, t *types.Type, c *column.Column, row int, iso bool) ([]byte, bool) {
 	const secondsPerDay = 86_400
 	var days, nanos int64
 	switch t.Kind {
 	case types.Date:
 		days = c.Ints[row]
 	case types.Timestamp, types.TimestampLtz:
-		days, nanos = t.Split(c.Ints[row])
+		if v := c.Ints[row]; v >= 0 && t.Precision <= 6 {
+			days, nanos = v/(secondsPerDay*1e6), v%(secondsPerDay*1e6)*1000
+		} else {
+			days, nanos = t.Split(v)
+		}
 	default:
 		return b, false
 	}
 	if days < firstSecond/secondsPerDay || days > lastSecond/secondsPerDay {
 		return b, false
 	}
-	year, month, day := types.Civil(days)
-	date := twoDigits(uint64(year)/100|uint64(year)%100<<16|uint64(month)<<40, 0x0f|0x0f<<16|0x0f<<40)
-	b = append(binary.LittleEndian.AppendUint64(b, date|0x2d30302d30303030), byte('0'+day/10), byte('0'+day%10)) // 0000-00-
+	if days != d.days || d.month == 0 {
+		year, month, day := types.Civil(days)
+		date := twoDigits(uint64(year)/100|uint64(year)%100<<16|uint64(month)<<40, 0x0f|0x0f<<16|0x0f<<40)
+		*d = lastDate{days, date | 0x2d30302d30303030, uint16(twoDigits(uint64(day), 0x0f)) | 0x3030} // 0000-00-00
+	}
+	b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint64(b, d.month), d.day)
 	if t.Kind == types.Date {
 		return b, true
 	}
@@ -115,9 +157,14 @@ func appendMoment(b []byte, t *types.Type, c *column.Column, row int, iso bool) 
 	}
 	clock := twoDigits(s/3600|s/60%60<<24|s%60<<48, 0x0f|0x0f<<24|0x0f<<48)
 	b = binary.LittleEndian.AppendUint64(append(b, separator), clock|0x30303a30303a3030) // 00:00:00
-	digits := [9]byte{8: byte('0' + fraction%10)}
-	binary.LittleEndian.PutUint64(digits[:], eightDigits(fraction/10))
-	if b = appendFraction(b, digits[:t.Precision], false); t.Kind == types.TimestampLtz {
+	if w := eightDigits(fraction / 10); t.Precision < 8 {
+		b = appendShortFraction(b, w, t.Precision, false)
+	} else {
+		digits := [9]byte{8: byte('0' + fraction%10)}
+		binary.LittleEndian.PutUint64(digits[:], w)
+		b = appendFraction(b, digits[:t.Precision], false)
+	}
+	if t.Kind == types.TimestampLtz {
 		b = append(b, 'Z')
 	}
 	return b, true

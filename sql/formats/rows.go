@@ -21,6 +21,7 @@ type Rows struct {
 	texts []byte // the piece of memory that texts are copied to
 	size  int    // rows of recent batches: the next is likely to have as many
 	room  int    // rows that the columns have; those after Batch.N are zero and NULL
+	deferral
 }
 
 // NewRows makes an empty Rows.

@@ -72,6 +72,7 @@ func gatherFiles[T any](s *fileSource, start func(connectors.ReaderContext, *for
 		}
 		return func(b *column.Batch) { s.fill(b, values) }, nil
 	}}
+	g.Prefiltered = len(s.constants) == 0
 	g.Batches = func(split connectors.SplitReader[T]) connector.BatchReader {
 		if file := files.ParquetFile(split); file != nil {
 			return s.parquetBatches(file)

@@ -179,6 +179,7 @@ func (k *kafkaTable) Scan() (*plan.Scan, error) {
 // source decodes inside the Kafka source, which waits for a schema registry and has whole messages for dead letters.
 func (k *kafkaTable) source(columns []plan.Column) (connectors.Source[column.Batch], error) {
 	g := connector.Gather[string]{Types: connector.ColumnTypes(columns), TraceParent: func(parent *string) string { return *parent }}
+	g.Prefiltered = true
 	g.Start = func(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[string], func(*string) error, error) {
 		d, err := k.payload.Decoder(columns)
 		return kafka.Source(kafka.SourceConfig[string]{

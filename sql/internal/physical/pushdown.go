@@ -20,6 +20,8 @@ type demand struct {
 	anyOf [][]expr.Expr
 	// columns says of each column whether it is used; nil stands for all.
 	columns []bool
+	// early are the columns that may be computed with before anyOf has dropped a row.
+	early []int
 	// limit is how many rows are enough; 0 stands for all.
 	limit int
 	// passing is how many rows that pass anyOf are enough. It is 0 if anyOf lacks a condition.
@@ -78,7 +80,7 @@ func (d demand) or(other demand) demand {
 	if len(both.anyOf) > maxReaders {
 		both.anyOf = everyRow
 	}
-	both.reach = d.reach.or(other.reach)
+	both.reach, both.early = d.reach.or(other.reach), union(d.early, other.early)
 	if d.limit > 0 && other.limit > 0 {
 		both.limit = max(d.limit, other.limit)
 	}
@@ -130,9 +132,13 @@ func ignoresWatermarks(n *logical.Node) bool {
 // behind is the demand on the input of a filter.
 func (d demand) behind(conditions []expr.Expr) demand {
 	in := demand{columns: slices.Clone(d.columns), watermarks: d.watermarks}
+	if d.filters() {
+		in.early = d.early
+	}
 	var own []expr.Expr
 	for _, c := range conditions {
 		in.use(c)
+		in.early = union(in.early, expr.Columns(c))
 		own = append(own, expr.Conjuncts(c)...)
 	}
 	if len(d.anyOf) == 1 && len(own)+len(d.anyOf[0]) <= maxConditions && !slices.ContainsFunc(own, logical.Unpushable) {
@@ -152,6 +158,9 @@ func (d demand) below(columns []expr.Expr, width int) demand {
 	for i, x := range columns {
 		if d.columns == nil || d.columns[i] {
 			in.use(x)
+		}
+		if _, copied := x.(*expr.Column); d.filters() && (!copied || slices.Contains(d.early, i)) {
+			in.early = union(in.early, expr.Columns(x))
 		}
 	}
 	for _, above := range d.anyOf {

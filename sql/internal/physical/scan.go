@@ -17,7 +17,7 @@ import (
 func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *exec.ScanSpec, notes []string) {
 	op := n.Scan()
 	spec, from, columns := op.ScanSpec, op.From, op.Read
-	spec.Calc = *p.calcSpec(n)
+	spec.Calc, spec.Prefilter = *p.calcSpec(n), prefilterOf(n, d)
 	limited := p.limitScan(&spec, from, columns, d)
 	if op.WatermarkExpr != nil {
 		spec.Watermark, spec.Coalesce = p.kernel(op.WatermarkExpr), !d.reach.observed
