@@ -52,8 +52,8 @@ func (l *Label) Append(b []byte) []byte {
 	return b[:len(b)+len(l.text)]
 }
 
-// AppendQuoted appends s in quotes, if it is ASCII and needs no escape in JSON, and b has the capacity for that and Slack.
-// Otherwise it returns the result of general.
+// AppendQuoted appends s in quotes, if it is ASCII and needs no escape in JSON, and b has the capacity for that and
+// Slack. Otherwise it returns the result of general.
 func AppendQuoted(b []byte, s string, general func([]byte, string) []byte) []byte {
 	if end := len(b) + len(s) + 2; end+Slack <= cap(b) {
 		out := b[:end]
@@ -65,7 +65,8 @@ func AppendQuoted(b []byte, s string, general func([]byte, string) []byte) []byt
 	return general(b, s)
 }
 
-// Match returns a bit for each of the 64 bytes from text[i] on that is x, and one for each that is y. text may end earlier.
+// Match returns a bit for each of the 64 bytes from text[i] on that is x, and one for each that is y. text may end
+// earlier.
 func Match(text []byte, i int, x, y byte) (xs, ys uint64) {
 	if len(text) >= block {
 		from := min(i, len(text)-block) // the last block overlaps the previous one
@@ -78,7 +79,8 @@ func Match(text []byte, i int, x, y byte) (xs, ys uint64) {
 	return xs & exist, ys & exist
 }
 
-// Parity sets each bit to the parity of the bits of w up to it. For quotes, that marks each opening one and the text after it.
+// Parity sets each bit to the parity of the bits of w up to it. For quotes, that marks each opening one and the text
+// after it.
 func Parity(w uint64) uint64 {
 	w ^= w << 1
 	w ^= w << 2

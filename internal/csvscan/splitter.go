@@ -198,9 +198,9 @@ func (s *Splitter) IsRegular(line []byte) bool {
 	return count > 0
 }
 
-// Ends splits a record 64 bytes at a time. It sets ends to where the first fields end, including their quotes, and returns
-// the number of all fields, and whether one has a doubled quote. count is 0 if the record needs Field: because of the
-// dialect, or because a quote does not follow RFC 4180.
+// Ends splits a record 64 bytes at a time. It sets ends to where the first fields end, including their quotes, and
+// returns the number of all fields, and whether one has a doubled quote. count is 0 if the record needs Field: because
+// of the dialect, or because a quote does not follow RFC 4180.
 func (s *Splitter) Ends(ends []int, record []byte) (count int, escaped bool) {
 	if s.SkipSpaces || s.Escape != 0 || s.Quote == s.Delimiter {
 		return 0, false

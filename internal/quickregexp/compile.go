@@ -148,7 +148,8 @@ func newMatcher(std *regexp.Regexp) *matcher {
 	return m
 }
 
-// requiredLiteral returns the first literal of several bytes that every match has, or "", and the most bytes of a match before it.
+// requiredLiteral returns the first literal of several bytes that every match has, or "", and the most bytes of a match
+// before it.
 func requiredLiteral(re *syntax.Regexp) (needle string, lead int) {
 	for i, sub := range re.Sub {
 		if re.Op == syntax.OpConcat && isExact(sub) && len(sub.Rune) > 1 {
@@ -163,8 +164,8 @@ func isExact(re *syntax.Regexp) bool {
 	return re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError)
 }
 
-// literalWidth bounds the bytes that parts match, if they consist of literals, ASCII classes and assertions. Such a match cannot
-// begin inside a character. For other parts it is unlimited.
+// literalWidth bounds the bytes that parts match, if they consist of literals, ASCII classes and assertions. Such a
+// match cannot begin inside a character. For other parts it is unlimited.
 func literalWidth(parts []*syntax.Regexp) (sum int) {
 	for _, re := range parts {
 		width := unlimited

@@ -33,7 +33,8 @@ func roundTime(e *ast.Call, name string, x, unit Expr, up bool) (Expr, error) {
 	}}, nil
 }
 
-// roundClock is roundMoment for a TIMESTAMP and a unit from a second to an hour. size and milli are in the units of the type.
+// roundClock is roundMoment for a TIMESTAMP and a unit from a second to an hour. size and milli are in the units of the
+// type.
 func roundClock(size, milli int64, up bool) intFunc {
 	return func(r *row) int64 {
 		rest := floorMod(r.int(0), size)

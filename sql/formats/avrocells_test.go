@@ -136,7 +136,8 @@ func rowsFor(s Schema) *Rows {
 	return NewRows(ts)
 }
 
-// avroTranscriber returns a function that reads a datum, and returns its error, its values and what they are written as.
+// avroTranscriber returns a function that reads a datum, and returns its error, its values and what they are written
+// as.
 func avroTranscriber(t *testing.T, schema string, s Schema, fields avro.Option) func([]byte) string {
 	decode, err := avro.RowDecoder(schema, fields)
 	if err != nil {

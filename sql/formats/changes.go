@@ -113,7 +113,8 @@ func (d *changeReader) decode(data []byte, to *Rows) error {
 	}
 }
 
-// quickChange reads the usual message of Debezium and Ogg: one envelope without a schema. If it returns false, to is unchanged.
+// quickChange reads the usual message of Debezium and Ogg: one envelope without a schema. If it returns false, to is
+// unchanged.
 func (d *changeReader) quickChange(data []byte, to *Rows) bool {
 	x := &d.row.text
 	if d.row.options.FailOnMissingField || len(data) == 0 || data[0] != '{' || x.locate(data) != 0 {

@@ -163,7 +163,8 @@ func (r *csvRow) setQuickly(to *Rows, column int, line []byte, start, end int) b
 	return true
 }
 
-// quickRow reads a line with the vector scan. It returns false if the line needs the general path, as one with an error does.
+// quickRow reads a line with the vector scan. It returns false if the line needs the general path, as one with an error
+// does.
 func (r *csvRow) quickRow(line []byte, to *Rows) bool {
 	return r.split(line, len(r.fields)) && r.setCells(line, to, false) && (!to.needsDeferred() || r.setCells(line, to, true))
 }

@@ -2,7 +2,8 @@ package formats
 
 import "github.com/weirstream/weir/sql/internal/prefilter"
 
-// This file applies a prefilter. A decoder first sets the columns that are not deferred, and the others if the row passes.
+// This file applies a prefilter. A decoder first sets the columns that are not deferred, and the others if the row
+// passes.
 
 const (
 	// trialRows is after how many rows the share of those that have passed is checked.
@@ -46,7 +47,8 @@ func (r *Rows) needsDeferred() bool {
 	return true
 }
 
-// deferredValue is a value of JSON that waits for the end of its object: at a position of the message, or packed in jsonRow.held.
+// deferredValue is a value of JSON that waits for the end of its object: at a position of the message, or packed in
+// jsonRow.held.
 type deferredValue struct {
 	column, at int
 	from, to   int // to is 0 if it is not packed

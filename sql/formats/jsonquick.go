@@ -214,7 +214,8 @@ func (r *jsonRow) quickText(to *Rows, column, i int) int {
 	return end + 1
 }
 
-// quickNumber is quickValue for an exact type. Most numbers are short, and there a loop beats digitsAt: the processor predicts its end.
+// quickNumber is quickValue for an exact type. Most numbers are short, and there a loop beats digitsAt: the processor
+// predicts its end.
 func (r *jsonRow) quickNumber(to *Rows, column, i int) int {
 	const longest = 19 // characters
 	b, p := r.text.Bytes(i), &r.parsers[column]

@@ -30,7 +30,8 @@ func Columns(columns []types.Field) Option {
 	}
 }
 
-// ErrNeedsValues says that a Row cannot be written from its Cells. Nothing was written: write it again, with Values and without Cells.
+// ErrNeedsValues says that a Row cannot be written from its Cells. Nothing was written: write it again, with Values and
+// without Cells.
 var ErrNeedsValues = errors.New("the row cannot be written from its cells")
 
 // span delimits a field or a map entry in the output. key is that of an entry.

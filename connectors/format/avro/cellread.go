@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file decodes cells. A function takes a position in the data, and returns the position after the value. It returns -1 for a value
-// that is invalid or needs a conversion: goavro then decodes the field, and all errors come from that path.
+// This file decodes cells. A function takes a position in the data, and returns the position after the value. It
+// returns -1 for a value that is invalid or needs a conversion: goavro then decodes the field, and all errors come from
+// that path.
 
 // reading says how values of an Avro type become those of a SQL type.
 type reading uint8
@@ -159,7 +160,8 @@ func bytesAt(n *node, data []byte, i int) ([]byte, int) {
 	return data[i : i+int(size)], i + int(size)
 }
 
-// branch returns the reader of the branch that a union has at i. It returns r for other types, and for an index of several bytes.
+// branch returns the reader of the branch that a union has at i. It returns r for other types, and for an index of
+// several bytes.
 func (r *cellReader) branch(data []byte, i int) (*cellReader, int) {
 	if r.how == readUnion && i < len(data) && data[i]&0x81 == 0 && int(data[i]>>1) < len(r.parts) {
 		return &r.parts[data[i]>>1], i + 1

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file encodes cells. A function returns false for a value that is invalid or needs a conversion: goavro then encodes the row, and
-// all errors come from that path.
+// This file encodes cells. A function returns false for a value that is invalid or needs a conversion: goavro then
+// encodes the row, and all errors come from that path.
 
 type cellWriter struct {
 	of   *node // not a union; nil if only NULL can be written

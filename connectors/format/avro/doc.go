@@ -15,10 +15,10 @@
 //
 // Data that was written with another schema than the reader's follows Avro's rules for evolution: defaults, aliases and promotions.
 //
-// linkedin/goavro encodes and decodes maps and the Values of rows. A [Cell] is converted directly, because goavro allocates
-// each value; one that is invalid or needs a conversion is left to goavro. twmb/avro does what goavro cannot: it maps
-// structs, resolves a schema to another for structs, maps and state, and decompresses blocks within a limit. The framing
-// of container files is in this package, because readers must split a file and resume inside it.
+// linkedin/goavro encodes and decodes maps and the Values of rows. A [Cell] is converted directly, because goavro
+// allocates each value; one that is invalid or needs a conversion is left to goavro. twmb/avro does what goavro cannot:
+// it maps structs, resolves a schema to another for structs, maps and state, and decompresses blocks within a limit.
+// The framing of container files is in this package, because readers must split a file and resume inside it.
 //
 // Read in this order: schema.go, tree.go, wire.go, values.go, logical.go, row.go, cell.go, cellread.go, cellwrite.go,
 // messages.go, registry.go, container.go, write.go, codec.go, evolution.go, native.go, state.go.

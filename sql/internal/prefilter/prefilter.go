@@ -30,10 +30,12 @@ func Compare(at int, op string, value types.Value) Test {
 	passes := [3]bool{strings.Contains(op, "<"), strings.Contains(op, "="), strings.Contains(op, ">")}
 	switch v := value.(type) {
 	case int64:
-		return func(c []column.Column, row int) bool { return passes[1+cmp.Compare(c[at].Ints[row], v)] && !c[at].Null(row) }
+		return func(c []column.Column, row int) bool {
+			return passes[1+cmp.Compare(c[at].Ints[row], v)] && !c[at].Null(row)
+		}
 	case string:
 		if equal := op == "="; equal || op == "<>" {
-			return func(c []column.Column, row int) bool { return c[at].Texts[row] == v == equal && !c[at].Null(row) }
+			return func(c []column.Column, row int) bool { return (c[at].Texts[row] == v) == equal && !c[at].Null(row) }
 		}
 	}
 	return nil
