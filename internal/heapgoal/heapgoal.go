@@ -6,7 +6,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"time"
 )
 
 const (
@@ -37,6 +36,7 @@ func Set() {
 type keeper struct {
 	limit   uint64 // math.MaxInt64 for none
 	percent int
+	stats   debug.GCStats
 	pages   hugePages
 }
 
@@ -52,7 +52,8 @@ func (k *keeper) collected() {
 		debug.SetGCPercent(p)
 	}
 	adjust()
-	k.pages.collected(time.Now(), m[3].Value.Uint64(), m[4].Value.Uint64(), held.Load() != nil)
+	debug.ReadGCStats(&k.stats)
+	k.pages.collected(k.stats.LastGC, m[3].Value.Uint64(), m[4].Value.Uint64(), held.Load() != nil)
 	// What nobody refers to is cleaned up behind the next collection.
 	runtime.AddCleanup(new([16]byte), (*keeper).collected, k)
 }
