@@ -79,25 +79,31 @@ func incremental() *Manifest {
 	return m
 }
 
+// chain is an incremental checkpoint that builds on so many files.
+func chain(files int) *Manifest {
+	m := incremental()
+	for s := &m.Vertices[0].Subtasks[0]; len(s.Older) < files; {
+		s.Older = append(s.Older, OlderFile{fmt.Sprintf("shared/2-1-%d-1.state", len(s.Older)), 700, 0xabc})
+	}
+	return m
+}
+
 func TestALongChainHasItsOwnFormat(t *testing.T) {
 	for files, format := range map[int]string{32: `"format": 3`, 33: `"format": 6`} {
-		m := incremental()
-		for s := &m.Vertices[0].Subtasks[0]; len(s.Older) < files; {
-			s.Older = append(s.Older, OlderFile{fmt.Sprintf("shared/2-1-%d-1.state", len(s.Older)), 700, 0xabc})
-		}
-		data := encode(t, m)
+		data := encode(t, chain(files))
 		if _, err := Decode("manifest.json", data); err != nil || !bytes.Contains(data, []byte(format)) {
 			t.Errorf("%d files: %v, %.30s", files, err, data)
 		}
 	}
 }
 
-// The formats are on disk: these files were written by versions 1 to 3 and stay readable.
+// The formats are on disk: these files were written in the formats that their names say, and stay readable.
 func TestManifestGolden(t *testing.T) {
 	savepoint := sample()
 	savepoint.Savepoint = true
 	for name, m := range map[string]*Manifest{
 		"testdata/manifest-v1.json": sample(), "testdata/manifest-v2.json": savepoint, "testdata/manifest-v3.json": incremental(),
+		"testdata/manifest-v6.json": chain(33),
 	} {
 		want, err := os.ReadFile(name)
 		if err != nil {
