@@ -154,3 +154,11 @@ func TestAJobThatRestartsOnDiskIsGuardedAgain(t *testing.T) {
 	g.Step()
 	n.expectFailed(t, "a")
 }
+
+func TestAJobThatNeverMovesBlocksNoOther(t *testing.T) {
+	n := &fakeNode{live: 750 * mib, jobs: []actors.JobHeap{movable("new", 200), movable("old", 500), movable("small", 10)}}
+	steps(n.start(t), 3*settleSteps)
+	if got, want := slices.Compact(n.moved), []flow.JobID{"old", "new", "old"}; !slices.Equal(got, want) {
+		t.Errorf("asked %v, want %v", got, want)
+	}
+}

@@ -1,6 +1,9 @@
 package memguard
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
 )
@@ -10,38 +13,69 @@ const moveEvery = 10
 
 // move is the latest request to move to disk.
 type move struct {
-	job  flow.JobID
-	step int
+	job         flow.JobID
+	first, step int // of the first and the latest request to that job
+	// passed are the jobs that have had their turn. A job that an earlier release has accepted never moves, and only its
+	// master knows that.
+	passed []flow.JobID
 }
 
 // askToMove is called while memory is short. It asks one job at a time, because one move may free enough.
 func (g *Guard) askToMove(live int64) {
-	job, found := g.movable(live)
-	last, since := g.moving.job, g.step-g.moving.step
-	if !found || job.Job == last && since < moveEvery || job.Job != last && last != "" && since < settleSteps {
+	m, all := &g.moving, g.movable(live)
+	since := g.step - m.step
+	stays := slices.ContainsFunc(all, func(j actors.JobHeap) bool { return j.Job == m.job })
+	if len(all) == 0 || stays && since < moveEvery || !stays && m.job != "" && since < settleSteps {
 		return
 	}
-	if job.Job != last { // a move is for good, so garbage must not cause it
+	if since >= settleSteps { // a new shortage
+		*m = move{}
+	}
+	job := m.choose(all, g.step)
+	if job.Job != m.job { // a move is for good, so garbage must not cause it
 		g.cfg.Collect()
 		if !g.above(g.cfg.Live(), g.cfg.Warn) {
 			return
 		}
+		m.job, m.first = job.Job, g.step
 	}
-	g.moving = move{job.Job, g.step}
+	m.step = g.step
 	g.cfg.Accounts.Move(job.Job, holding(job))
 }
 
-// movable returns the largest job that can move. A small job is not moved to make room for a larger one.
-func (g *Guard) movable(live int64) (most actors.JobHeap, found bool) {
-	if job, found := g.largest(live); !found || job.Movable {
-		return job, found
+// choose returns the one of all whose turn it is. Each has settleSteps to move.
+func (m *move) choose(all []actors.JobHeap, step int) actors.JobHeap {
+	if i := slices.IndexFunc(all, func(j actors.JobHeap) bool { return j.Job == m.job }); i >= 0 {
+		if step-m.first < settleSteps {
+			return all[i]
+		}
+		m.passed = append(m.passed, m.job)
 	}
-	for _, j := range g.cfg.Accounts.Jobs() {
-		if j.Movable && j.Bytes > most.Bytes {
-			most = j
+	for _, j := range all {
+		if !slices.Contains(m.passed, j.Job) {
+			return j
 		}
 	}
-	return most, most.Bytes > live/explained
+	m.passed = nil
+	return all[0]
+}
+
+// movable returns the jobs that may move, the largest first. A small job is not moved to make room for a larger one.
+func (g *Guard) movable(live int64) (all []actors.JobHeap) {
+	largest, found := g.largest(live)
+	if !found {
+		return nil
+	}
+	if largest.Movable {
+		all = append(all, largest)
+	}
+	for _, j := range g.cfg.Accounts.Jobs() {
+		if j.Movable && j.Job != largest.Job && j.Bytes > live/explained {
+			all = append(all, j)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b actors.JobHeap) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	return all
 }
 
 // Mover is the part of a Guard that moves jobs to disk. It is for a process whose limit changes, and that has another
