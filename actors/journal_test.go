@@ -22,7 +22,11 @@ type ledger struct {
 	save     func(s Status) error
 	lines    []string // calls that have succeeded
 	saved    []string // the savepoints that the last Save was told of
+	moves    int
 }
+
+// MoveToDisk implements MoveRecorder.
+func (l *ledger) MoveToDisk(flow.Term, flow.JobID) error { l.moves++; return nil }
 
 // Complete implements Journal.
 func (l *ledger) Complete(_ flow.Term, _ flow.JobID, m *checkpoint.Manifest, _ string) error {
@@ -59,7 +63,7 @@ type works struct {
 
 const worksRecords = 200
 
-func newWorks(t *testing.T) *works {
+func newWorks(t *testing.T, changes ...func(*JobSpec)) *works {
 	w := &works{stage: newStage(t), sink: memory.Collect[int]()}
 	w.ledger = &ledger{complete: func(flow.CheckpointID) error { return nil }, save: func(Status) error { return nil }}
 	g := buildJob(t, worksRecords, w.sink)
@@ -79,7 +83,11 @@ func newWorks(t *testing.T) *works {
 		t.Fatal(err)
 	}
 	w.env.Jobs.Begin(1)
-	if w.done, err = w.env.Jobs.Load(JobRecord{Spec: specOf(g)}); err != nil {
+	spec := specOf(g)
+	for _, change := range changes {
+		change(&spec)
+	}
+	if w.done, err = w.env.Jobs.Load(JobRecord{Spec: spec}); err != nil {
 		t.Fatal(err)
 	}
 	return w
