@@ -119,11 +119,14 @@ func subtaskStateOf(c *Context) subtaskState {
 	return subtaskState{c.Cold}
 }
 
-// trim brings the state back within its budget. No operator may be in a call.
-func (s subtaskState) trim() {
-	if s.cold != nil {
-		s.cold.MakeRoom()
+// trim brings the state back within its budget. No operator may be in a call. It reports whether the backend has
+// paused, which ends the turn.
+func (s subtaskState) trim() (paused bool) {
+	if s.cold == nil {
+		return false
 	}
+	s.cold.MakeRoom()
+	return s.cold.Paused()
 }
 
 // remoteWait is for how many nanoseconds look-ups have waited for the checkpoint store so far.

@@ -251,7 +251,7 @@ func (t *TaskRunner) Overtake(id flow.CheckpointID, in QueuedInput) {
 	}
 	for range stepsPerTurn {
 		more := t.step()
-		if t.state.trim(); !more || !t.precedesSnapshot() {
+		if paused := t.state.trim(); paused || !more || !t.precedesSnapshot() {
 			return
 		}
 	}

@@ -297,8 +297,7 @@ func (t *TaskRunner) Resume() {
 	t.debloat.resume()
 	for range stepsPerTurn {
 		more := t.step()
-		t.state.trim()
-		if !more {
+		if paused := t.state.trim(); paused || !more {
 			return
 		}
 	}

@@ -44,6 +44,12 @@ type EvictionDisk interface {
 	Evicted()
 }
 
+// PacedDisk is a Disk whose Work pauses while background work is behind.
+type PacedDisk interface {
+	// Paused reports whether Work has paused since the last call, and allows it the next pause.
+	Paused() bool
+}
+
 // DiskView is what a Disk had at some moment. Any one goroutine may use it.
 type DiskView interface {
 	// Scan visits the entries with from ≤ key < to in the order of their keys.
@@ -103,6 +109,12 @@ func (c *Cold) MakeRoom() {
 		t.evictAhead()
 	}
 	mustDisk(c.disk.Work())
+}
+
+// Paused reports whether the disk has made the subtask pause since the last call. The subtask should then end its turn.
+func (c *Cold) Paused() bool {
+	d, ok := c.disk.(PacedDisk)
+	return ok && d.Paused()
 }
 
 func (c *Cold) readAhead(n int, key func(i int) []byte) {

@@ -60,6 +60,7 @@ func (t *table[V]) add(keys []int64) {
 	}
 	if t.cold != nil {
 		t.cold.MakeRoom()
+		t.cold.Paused() // a batch is a turn
 	}
 }
 

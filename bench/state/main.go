@@ -83,6 +83,8 @@ func runAll(r *harness.Report, s sizes) error {
 	for _, backend := range backends {
 		report(func(row string, v harness.Value) { r.Add("state", row, backend, v) }, s, results[backend])
 	}
+	ratio := results[disk.Pebble]["uniform"].Micros / results[disk.Runs]["uniform"].Micros
+	r.Add("state", "uniform keys: CPU / that of runs", disk.Pebble, harness.Times.Of(ratio).AtMost(2))
 	return nil
 }
 

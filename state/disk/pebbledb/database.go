@@ -23,29 +23,30 @@ type database struct {
 	db            *pebble.DB // nil until something is flushed: state that fits in memory needs none
 
 	// The subtask's goroutine owns these.
-	tables   []*table // by number
-	owners   map[prefix]*table
-	layouts  []layout // of all tables, for views; nil after a change
-	dirty    []*table // that may have a buffer
-	flushes  []*task  // that were not reaped, the oldest first
-	last     *task
-	buffered int  // bytes in the tables' current buffers
-	flushing int  // bytes in the buffers of flushes
-	midGroup bool // the last flush came in the middle of an eviction
-	found    lookups
-	direct   directReads
-	key      []byte
-	calls    int      // of Work
-	measured [2]int64 // the versions at the last two measurements
-	entries  int64    // in sstables
-	restored packing.Restored
-	waited   int64         // see RemoteWait
-	waiting  bool          // a wait is being timed
-	eager    int64         // bytes that the restore has downloaded for small tables
-	delay    time.Duration // see pace.go
-	// incremental says that an incremental checkpoint has completed.
-	incremental bool
-	ended       bool
+	tables    []*table // by number
+	owners    map[prefix]*table
+	layouts   []layout // of all tables, for views; nil after a change
+	dirty     []*table // that may have a buffer
+	flushes   []*task  // that were not reaped, the oldest first
+	last      *task
+	buffered  int  // bytes in the tables' current buffers
+	flushing  int  // bytes in the buffers of flushes
+	midGroup  bool // the last flush came in the middle of an eviction
+	found     lookups
+	direct    directReads
+	key       []byte
+	calls     int      // of Work
+	measured  [2]int64 // the versions at the last two measurements
+	entries   int64    // in sstables
+	restored  packing.Restored
+	adoptions []adoption
+	waited    int64         // see RemoteWait
+	waiting   bool          // a wait is being timed
+	eager     int64         // bytes that the restore has downloaded for small tables
+	delay     time.Duration // see pace.go
+	paused    bool          // since the last call of Paused
+	iterated  bool          // a read has used the block cache since the last accounting
+	ended     bool
 
 	// Tasks own these.
 	throttled  int64 // the version at which L0 was last checked
@@ -54,6 +55,8 @@ type database struct {
 	rangeDrops int
 	listing    map[prefix][]listed // nil after a write
 
+	hurry           chan struct{} // gets an element when somebody waits for a task
+	searched        sync.Map      // the prefixes that have had direct look-ups
 	memtableFlushes atomic.Int64
 	sublevels       atomic.Int64 // of L0 at the last write, while a compaction runs
 
@@ -65,6 +68,7 @@ type database struct {
 var (
 	_ state.PebbleDisk    = (*database)(nil)
 	_ state.RemoteDisk    = (*database)(nil)
+	_ state.PacedDisk     = (*database)(nil)
 	_ state.EvictionDisk  = (*database)(nil)
 	_ state.ReadAheadDisk = (*database)(nil)
 )
@@ -72,8 +76,9 @@ var (
 func newDatabase(e *engine) *database {
 	d := &database{
 		files: newFiles(e), owners: map[prefix]*table{},
-		views: map[*view]bool{},
+		views: map[*view]bool{}, hurry: make(chan struct{}, 1),
 	}
+	d.compacted = d.prepareIndex
 	d.options = newOptions(d.files, e.sizes)
 	d.options.EventListener = d.listener()
 	defaults := d.options.Clone()
@@ -102,7 +107,10 @@ func (d *database) Get(key []byte, found func(value []byte) error) (bool, error)
 		return false, err
 	}
 	t, key := d.table(numberOf(key)), key[numberBytes:]
-	v := t.buffered(key)
+	v, err := d.newest(t, key)
+	if err != nil {
+		return false, err
+	}
 	if v == nil {
 		v = d.found.get(t, key)
 	}
@@ -122,6 +130,9 @@ func (d *database) Get(key []byte, found func(value []byte) error) (bool, error)
 		return true, found(value[:len(value):len(value)])
 	}
 	defer d.startWait(d.remoteTables.Load() > 0).end()
+	if err := d.await(t.adopted); err != nil {
+		return false, err
+	}
 	d.key = t.layout.prefixFor(key).with(d.key[:0], key)
 	value, closer, err := d.db.Get(d.key)
 	if errors.Is(err, pebble.ErrNotFound) {
@@ -142,6 +153,7 @@ func (d *database) Scan(from, to []byte, visit func(key, value []byte) error) er
 		return err
 	}
 	d.reap()
+	d.iterated = true
 	it, err := d.db.NewIter(nil)
 	if err != nil {
 		return d.fail(err)
@@ -184,10 +196,9 @@ func (d *database) Work() error {
 		d.pace()
 		d.direct.loaded = 0
 		if d.calls++; d.calls%accountEvery == 1 {
-			if len(d.direct.indexes) > 0 {
-				d.measure()
-			}
-			d.engine.account()
+			d.measure()
+			d.engine.account(d.iterated)
+			d.iterated = false
 		}
 	}
 	return d.failure()
@@ -238,16 +249,21 @@ func (d *database) measure() {
 		t.stored, t.remote = 0, 0
 	}
 	var all int64
+	footprints := map[prefix]footprint{}
 	for _, level := range levels {
 		for i := range level {
 			all += int64(level[i].TableStats.NumEntries)
-			if t := d.owners[prefixOf(level[i].Smallest.UserKey)]; t != nil {
+			p := prefixOf(level[i].Smallest.UserKey)
+			footprints[p] = footprints[p].with(int64(level[i].Size), level[i].Smallest.UserKey, level[i].Largest.UserKey)
+			if t := d.owners[p]; t != nil {
 				if t.stored += int64(level[i].Size); d.isRemote(uint64(level[i].BackingSSTNum)) {
 					t.remote += int64(level[i].Size)
 				}
 			}
 		}
 	}
+	d.measureAdoptions()
+	d.setStripes(footprints)
 	d.engine.entries.Add(all - d.entries)
 	d.measured, d.entries = [2]int64{d.measured[1], version}, all
 	if len(d.direct.indexes) > 0 {
@@ -265,6 +281,9 @@ func (d *database) Close() error {
 	e := d.engine
 	e.entries.Add(-d.entries)
 	d.dropIndexes()
+	for _, f := range d.flushes {
+		d.releasePending(f.buffer.pending)
+	}
 	d.ended, d.tables, d.owners, d.dirty, d.flushes, d.found = true, nil, nil, nil, nil, lookups{}
 	e.mu.Lock()
 	defer e.mu.Unlock()

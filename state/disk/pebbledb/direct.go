@@ -2,7 +2,9 @@ package pebbledb
 
 import (
 	"bytes"
+	"maps"
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -53,9 +55,13 @@ type tableFiles struct {
 	epoch  int
 	bounds [][2]uint64 // the abbreviated range of each of all
 	all    []candidate
+	// buckets has the indexes in all of the sstables that may have a key, by its abbreviation shifted right by shift.
+	buckets [][]int32
+	shift   int
 
 	inMemtable bool  // the memtable may have entries of the table
 	waiting    int   // look-ups since it last got some
+	credit     int   // direct look-ups that have not paid for a small sstable yet
 	flush      *task // that empties the memtable
 	barrier    *task // the last one that a listing has followed
 }
@@ -80,14 +86,29 @@ func (x *fileIndex) bytes() int64 { return int64(cap(x.filter) + 8*cap(x.last) +
 // wroteMemtable is called when a write of the table to the memtable is queued.
 func (f *tableFiles) wroteMemtable() { f.inMemtable, f.waiting = true, 0 }
 
+// affordsTable reports whether a small write is worth an sstable, at a price in look-ups. In the memtable, it would
+// send the next look-ups through Pebble's cold block cache.
+func (f *tableFiles) affordsTable(price int) bool {
+	const burst = 32 // sstables
+	if f.inMemtable || f.credit < price {
+		return false
+	}
+	f.credit = min(f.credit, burst*price) - price
+	return true
+}
+
 // findDirectly looks key up in the sstables of t, whose barrier must have finished. The value is valid until the next call.
 func (d *database) findDirectly(t *table, key []byte) (value []byte, o outcome, err error) {
 	if d.settled(t) {
-		value, o, err = d.search(t, key)
+		if value, o, err = d.search(t, key); err == nil && o == unknown && d.direct.listing == nil { // it was stale
+			value, o, err = d.search(t, key)
+		}
 	}
 	if o == unknown {
 		d.direct.passed++
+		d.iterated = true
 	} else {
+		t.files.credit++
 		d.direct.answered++
 	}
 	return value, o, d.fail(err)
@@ -129,8 +150,8 @@ func (d *database) search(t *table, key []byte) ([]byte, outcome, error) {
 		return nil, unknown, err
 	}
 	f, short := &t.files, writebuf.Abbreviate(key)
-	for i, b := range f.bounds {
-		if short-b[0] > b[1]-b[0] {
+	for _, i := range f.buckets[short>>f.shift] {
+		if b := f.bounds[i]; short-b[0] > b[1]-b[0] {
 			continue
 		}
 		c := &f.all[i]
@@ -165,12 +186,25 @@ func (f *tableFiles) collect(l layout, from *directReads) {
 			f.bounds, f.all = append(f.bounds, [2]uint64{writebuf.Abbreviate(s.keys.from), most}), append(f.all, candidate{listed: s, prefix: p})
 		}
 	}
+	const maxBits = 8
+	n := min(bits.Len(uint(len(f.all)/2)), maxBits)
+	if f.shift = 64 - n; len(f.buckets) != 1<<n {
+		f.buckets = make([][]int32, 1<<n)
+	}
+	for i := range f.buckets {
+		f.buckets[i] = f.buckets[i][:0]
+	}
+	for i, b := range f.bounds {
+		for at := b[0] >> f.shift; at <= b[1]>>f.shift; at++ {
+			f.buckets[at] = append(f.buckets[at], int32(i))
+		}
+	}
 }
 
 // relist takes a new listing, and frees the indexes of the sstables that are gone.
 func (d *database) relist() (err error) {
 	r := &d.direct
-	if r.listing, err = d.listTables(); err != nil {
+	if r.listing, err = d.listWithAdoptions(); err != nil {
 		return err
 	}
 	r.epoch, r.bare = r.epoch+1, false
@@ -188,10 +222,15 @@ func (d *database) relist() (err error) {
 	return nil
 }
 
-// dropIndexes frees all indexes. A task closes and deletes their files, because that may wait for the disk.
+// dropIndexes frees all indexes.
 func (d *database) dropIndexes() {
-	gone := d.direct.indexes
-	if d.direct.indexes = nil; len(gone) == 0 {
+	d.freeIndexes(slices.Collect(maps.Values(d.direct.indexes)))
+	d.direct.indexes = nil
+}
+
+// freeIndexes lets a task close and delete the files, because that may wait for the disk.
+func (d *database) freeIndexes(gone []*fileIndex) {
+	if len(gone) == 0 {
 		return
 	}
 	for _, x := range gone {

@@ -105,7 +105,7 @@ func TestDirectLookupsWithoutMemory(t *testing.T) {
 	e.indexes.Add(-e.indexLimit())
 	must(t, d.await(d.last))
 	expectGets(t, d, m, 500, key)
-	if e.account(); e.indexes.Load() == 0 || e.Budget.Used() < e.indexes.Load() {
+	if e.account(false); e.indexes.Load() == 0 || e.Budget.Used() < e.indexes.Load() {
 		t.Errorf("indexes take %d bytes, and the budget knows of %d", e.indexes.Load(), e.Budget.Used())
 	}
 	must(t, d.Close())
@@ -166,5 +166,52 @@ func TestFiltersMakeRoomForIndexes(t *testing.T) {
 	}
 	if d.direct.passed > 0 {
 		t.Errorf("%d look-ups had no index", d.direct.passed)
+	}
+}
+
+func TestSmallWritesKeepLookupsDirect(t *testing.T) {
+	d, m, key := open(t, tiny(t, vfs.NewMem(), "state")), plain{}, func(i int) []byte { return keyOf(0, i) }
+	d.options.DisableAutomaticCompactions = true
+	for _, keys := range []int{30, 1, 2} {
+		fill(t, d, m, 0, 0, keys, fmt.Sprint(keys))
+		d.flushAll()
+		must(t, d.await(d.last))
+		must(t, d.Work())
+		if direct := expectGets(t, d, m, 30, key); direct != 30 {
+			t.Errorf("after %d writes, %d of 30 look-ups were direct", keys, direct)
+		}
+	}
+}
+
+func TestTheBlockCacheGrowsInSteps(t *testing.T) {
+	e := tiny(t, vfs.NewMem(), "state")
+	must(t, open(t, e).open())
+	e.account(false)
+	least := e.capacity
+	for range 100 {
+		before := e.capacity
+		if e.account(true); e.capacity-before > e.Memory()/100 {
+			t.Fatalf("it has grown from %d to %d bytes", before, e.capacity)
+		}
+	}
+	most := e.capacity
+	for range 100 {
+		e.account(false)
+	}
+	if least > most/4 || most != e.Memory()/cacheShare || e.capacity != least {
+		t.Errorf("%d bytes at first, %d in use, and %d when empty and idle", least, most, e.capacity)
+	}
+}
+
+func TestCompactionsPrepareIndexes(t *testing.T) {
+	d, m, key := open(t, tiny(t, vfs.NewMem(), "state")), plain{}, func(i int) []byte { return keyOf(0, i) }
+	for _, searched := range []bool{false, true} {
+		fill(t, d, m, 0, 0, 500, fmt.Sprint(searched))
+		settle(t, d)
+		must(t, d.Work())
+		d.tables[0].files.inMemtable = false // settle has flushed it
+		if direct := expectGets(t, d, m, 500, key); direct != 500 || (d.direct.loaded == 0) != searched {
+			t.Errorf("searched before: %v; %d direct look-ups have loaded %d bytes", searched, direct, d.direct.loaded)
+		}
 	}
 }

@@ -41,6 +41,7 @@ type sizes struct {
 	block                    int   // what a look-up reads and decompresses
 	file                     int64 // of the sstables in the upper levels
 	baseLevel                int64 // of the level that L0 is compacted into
+	stripe                   int64 // the least part of a table that is compacted alone
 	ingest                   int   // a write buffer of this size becomes an sstable
 	rows                     int   // of the changed rows of a checkpoint in one sstable; their buffer has the next power of two
 	minBuffers, maxBuffers   int   // of the write buffers of one subtask
@@ -55,7 +56,7 @@ type sizes struct {
 }
 
 var defaultSizes = sizes{
-	block: 1 << 10, file: 2 << 20, baseLevel: 64 << 20, ingest: 32 << 10, rows: 960 << 10, lookupsPerFlush: 1024,
+	block: 1 << 10, file: 2 << 20, baseLevel: 64 << 20, stripe: 8 << 20, ingest: 32 << 10, rows: 960 << 10, lookupsPerFlush: 1024,
 	minBuffers: 128 << 10, maxBuffers: 16 << 20, minMemtable: 64 << 10, maxMemtable: 8 << 20, stall: time.Minute,
 	request: 2 << 20, eagerShare: 32, retry: time.Second, downloadDelay: time.Second, earlyCheckpoint: 16 << 20,
 }
@@ -81,6 +82,7 @@ type engine struct {
 	cache    *pebble.Cache // nil while no database is open
 	handles  *pebble.FileCache
 	capacity int64  // of the cache, less what is withheld
+	grown    int64  // bytes of blocks that it may have beyond its least size
 	restore  func() // gives the withheld part back to the cache
 	reserved int64  // in the budget
 	closing  map[*database]*task
@@ -115,7 +117,7 @@ func (e *engine) open(d *database) (*pebble.DB, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.databases.Add(1) == 1 {
-		e.capacity, e.restore = e.Memory()/cacheShare, func() {}
+		e.capacity, e.grown, e.restore = e.Memory()/cacheShare, 0, func() {}
 		e.cache, e.handles = pebble.NewCache(e.capacity), pebble.NewFileCache(min(runtime.GOMAXPROCS(0), 8), maxOpenTables)
 	}
 	d.options.Cache, d.options.FileCache = e.cache, e.handles
@@ -138,15 +140,23 @@ func (e *engine) leave() {
 	e.cache, e.handles, e.reserved = nil, nil, 0
 }
 
-// account tells the budget what the cache and the memtables take now, and resizes the cache if the memory for state has changed.
-func (e *engine) account() {
+// account tells the budget what the cache and the memtables take now, and resizes the cache. That grows in small
+// steps while it is in use, because tables need time to evict as much.
+func (e *engine) account(inUse bool) {
+	const leastShare, stepShare = 32, 128 // of the memory for state
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.cache == nil {
 		return
 	}
-	indexes := e.indexes.Load()
-	if want := min(e.Memory()/cacheShare-min(indexes, e.indexLimit()), e.cache.MaxSize()); want != e.capacity {
+	memory, indexes := e.Memory(), e.indexes.Load()
+	if inUse {
+		e.grown = min(e.grown+memory/stepShare, memory/cacheShare)
+	} else if e.grown > e.cache.Size() {
+		e.grown = max(e.grown-memory/stepShare, 0)
+	}
+	most := min(memory/cacheShare-min(indexes, e.indexLimit()), e.cache.MaxSize())
+	if want := min(memory/leastShare+e.memtables.Load()+e.grown, most); want != e.capacity {
 		e.restore()
 		e.capacity, e.restore = want, e.cache.Reserve(int(e.cache.MaxSize()-want))
 	}
@@ -192,7 +202,7 @@ func newOptions(fs *files, z sizes) *pebble.Options {
 		FlushDelayDeleteRange: 10 * time.Second,
 		TargetFileSizes:       [...]int64{z.file, z.file, 2 * z.file, 4 * z.file, 4 * z.file, 8 * z.file, 8 * z.file},
 	}
-	o.CompactionConcurrencyRange = func() (lower, upper int) { return 1, 2 }
+	o.CompactionConcurrencyRange = func() (lower, upper int) { return 1, min(max(runtime.GOMAXPROCS(0)-1, 1), 2) }
 	o.Local.ReadaheadConfig = objstorageprovider.NewReadaheadConfig()
 	// A compaction opens each sstable again, and files.Open gives it a buffer. Sorted look-ups only look like a scan.
 	o.Local.ReadaheadConfig.Set(objstorageprovider.FadviseSequential, objstorageprovider.NoReadahead)
@@ -200,8 +210,8 @@ func newOptions(fs *files, z sizes) *pebble.Options {
 	x.RemoteStorage = remote.MakeSimpleFactory(map[remote.Locator]remote.Storage{restoredFiles: objects{fs}})
 	x.DisableIngestAsFlushable = func() bool { return true }                   // it needs the write-ahead log
 	x.ReadSamplingMultiplier = -1                                              // every compaction is uploaded again, so reads trigger none
-	x.SpanPolicyFunc = func(first []byte) (pebble.SpanPolicy, []byte, error) { // an sstable stays within one table
-		return pebble.SpanPolicy{}, prefixOf(first).end(), nil
+	x.SpanPolicyFunc = func(first []byte) (pebble.SpanPolicy, []byte, error) { // an sstable stays within a stripe of one table
+		return pebble.SpanPolicy{}, fs.stripeEnd(first), nil
 	}
 	for i := range o.Levels {
 		o.Levels[i] = pebble.LevelOptions{

@@ -13,7 +13,7 @@ import (
 
 // tinySizes are so small that a few hundred entries need many blocks, files and levels.
 var tinySizes = sizes{
-	block: 128, file: 2 << 10, baseLevel: 4 << 10, ingest: 512, rows: 1 << 10, lookupsPerFlush: 4,
+	block: 128, file: 2 << 10, baseLevel: 4 << 10, stripe: 2 << 10, ingest: 512, rows: 1 << 10, lookupsPerFlush: 4,
 	minBuffers: 2 << 10, maxBuffers: 2 << 10, minMemtable: 16 << 10, maxMemtable: 16 << 10, stall: time.Minute,
 	request: 1 << 10, eagerShare: 4096, retry: time.Millisecond, downloadDelay: 5 * time.Millisecond, earlyCheckpoint: 4 << 10,
 }
@@ -37,7 +37,8 @@ func tiny(t testing.TB, fs vfs.FS, dir string) *engine {
 	e := newEngine(disk.Resources{Dir: dir, Memory: memory, Budget: state.NewBudget(0), Clock: timeservice.Wall{}}, fs, tinySizes)
 	t.Cleanup(func() {
 		e.Close()
-		if left, _ := fs.List(dir); !t.Failed() && (len(left) > 0 || e.Budget.Used() != 0 || e.databases.Load() != 0 || e.used() != 0) {
+		left, _ := fs.List(dir)
+		if !t.Failed() && (len(left) > 0 || e.Budget.Used() != 0 || e.databases.Load() != 0 || e.used()+e.indexes.Load() != 0) {
 			t.Errorf("left are %d databases, %d bytes of the budget, and the files %q", e.databases.Load(), e.Budget.Used(), left)
 		}
 	})

@@ -27,14 +27,19 @@ type files struct {
 	vfs.FS // in memory
 	engine *engine
 	store  state.Remote // zero if all sstables must be local
+	// compacted is called with each sstable that a compaction has written. It may be nil.
+	compacted func(*tableFile)
 
 	version      atomic.Int64 // counts changes of the set of sstables, and of where they are
 	remoteTables atomic.Int64
+	prepared     atomic.Int64 // sstables with a prepared index
 	requests     atomic.Int64 // to the store
 	barriers     atomic.Int64 // of the checkpoints that replace earlier ones
 	indexShare   atomic.Int64 // which part of an sstable its index and filter took, at the last load
 	// wantsCheckpoint says that the disk is at its limit, and that a checkpoint would let much be evicted.
 	wantsCheckpoint atomic.Bool
+	incremental     atomic.Bool                    // an incremental checkpoint has completed
+	stripes         atomic.Pointer[map[prefix]int] // their widths: see stripes.go
 
 	progress atomic.Int64  // counts completed writes and deletions, and reads from the store
 	failed   chan struct{} // closed when err is set
@@ -212,9 +217,15 @@ func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, e
 		<-f.closed
 		return nil, err
 	}
+	if category != flushCategory {
+		f.paceCompaction()
+	}
 	w, err := f.createTable()
 	if err != nil {
 		return nil, err
+	}
+	if category != flushCategory {
+		w.finished = f.compacted
 	}
 	f.name(name, w.table)
 	f.unref(w.table)
@@ -262,6 +273,12 @@ func (f *files) Stat(name string) (vfs.FileInfo, error) {
 		return tableInfo{size: t.size}, nil
 	}
 	return f.FS.Stat(name)
+}
+
+// GetDiskUsage implements vfs.FS. Pebble widens a compaction only up to half of the available bytes.
+func (f *files) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	e := f.engine
+	return vfs.DiskUsage{AvailBytes: uint64(min(e.limit()/2/max(e.databases.Load(), 1), 4*e.sizes.stripe))}, nil
 }
 
 // Link implements vfs.FS. An ingested sstable keeps its identity, and with it its place in a checkpoint.

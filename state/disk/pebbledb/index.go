@@ -26,16 +26,21 @@ type blockReader struct {
 // indexOf returns the index of an sstable, or nil if it cannot be loaded now.
 func (d *database) indexOf(c *candidate) (*fileIndex, error) {
 	r := &d.direct
-	enough := r.loaded >= loadBytes && d.remoteTables.Load() == 0 // a remote look-up through Pebble takes longer than a load
-	if x := r.indexes[c.number]; x != nil || enough || !d.makeRoomForIndex() {
+	if x := r.indexes[c.number]; x != nil {
 		return x, nil
+	}
+	enough := r.loaded >= loadBytes && d.remoteTables.Load() == 0 // a remote look-up through Pebble takes longer than a load
+	if (enough || !d.makeRoomForIndex()) && (d.prepared.Load() == 0 || !d.isPrepared(c.number)) {
+		return nil, nil
 	}
 	t := d.pin(c.number)
 	if t == nil { // a compaction has replaced it
 		r.listing = nil
 		return nil, nil
 	}
-	r.loaded += t.size
+	if t.prepared.Load() == nil {
+		r.loaded += t.size
+	}
 	defer d.startWait(t.remote.Load()).end()
 	x, err := d.newIndex(&r.blockReader, t, c)
 	if err == nil {
@@ -73,8 +78,14 @@ func (d *database) newIndex(blocks *blockReader, t *tableFile, c *candidate) (*f
 		return nil, err
 	}
 	reader.tail = &packing.Piece{Offset: t.size}
+	x := d.takePrepared(t)
 	// The last level has most keys, and its filters only help with absent ones.
-	x, err := blocks.loadIndex(reader, d.readerOptions, c.prefix, !c.lastLevel || e.indexes.Load() < e.indexLimit()/2)
+	withFilter := !c.lastLevel || e.indexes.Load() < e.indexLimit()/2
+	if x == nil {
+		x, err = blocks.loadIndex(reader, d.readerOptions, c.prefix, withFilter)
+	} else if x.reader = reader; !withFilter {
+		x.filter = nil
+	}
 	if reader.tail = nil; pebble.IsCorruptionError(err) {
 		err = d.damaged(t, fmt.Errorf("%w: %s", errChecksum, err.Error()))
 	}
@@ -89,9 +100,67 @@ func (d *database) newIndex(blocks *blockReader, t *tableFile, c *candidate) (*f
 		d.indexShare.Store(t.size / (t.size - int64(x.offsets[n-1])))
 	}
 	x.spare = !c.level0
+	d.searched.Store(c.prefix, true)
 	e.indexes.Add(x.bytes())
 	e.indexed.Add(1)
 	return x, nil
+}
+
+// prepareIndex is called by a compaction that has written t. It loads the index if look-ups use the table, since they
+// need the indexes of all its sstables as soon as it ends. Errors are left to them.
+func (d *database) prepareIndex(t *tableFile) {
+	if !d.engine.hasRoomForIndex() {
+		return
+	}
+	reader, err := d.read(t)
+	if err != nil {
+		return
+	}
+	defer reader.Close()
+	p, ok := firstPrefix(reader, d.readerOptions)
+	if _, searched := d.searched.Load(p); !ok || !searched {
+		return
+	}
+	if x, err := new(blockReader).loadIndex(reader, d.readerOptions, p, true); err == nil && x.reader != nil {
+		d.engine.indexes.Add(x.bytes())
+		d.prepared.Add(1)
+		t.prepared.Store(x)
+	}
+}
+
+// takePrepared returns the index that prepareIndex has left for t, or nil. It no longer counts toward the limit.
+func (f *files) takePrepared(t *tableFile) *fileIndex {
+	x := t.prepared.Swap(nil)
+	if x != nil {
+		f.engine.indexes.Add(-x.bytes())
+		f.prepared.Add(-1)
+	}
+	return x
+}
+
+func (f *files) isPrepared(number uint64) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	t := f.byNumber(number)
+	return t != nil && t.prepared.Load() != nil
+}
+
+// firstPrefix returns the prefix of the keys of an sstable, unless it has none or cannot be read.
+func firstPrefix(from *tableReader, o sstable.ReaderOptions) (_ prefix, ok bool) {
+	reader, err := sstable.NewReader(context.Background(), borrowed{from}, o)
+	if err != nil {
+		return 0, false
+	}
+	defer reader.Close()
+	it, err := reader.NewIter(sstable.NoTransforms, nil, nil, sstable.AssertNoBlobHandles)
+	if err != nil {
+		return 0, false
+	}
+	defer it.Close()
+	if kv := it.First(); kv != nil {
+		return prefixOf(kv.K.UserKey), true
+	}
+	return 0, false
 }
 
 // loadIndex reads the index of an sstable whose keys have a prefix.

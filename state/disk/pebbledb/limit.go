@@ -89,6 +89,11 @@ func (e *engine) trim() {
 	limit := e.limit()
 	target := limit - min(limit/8, maxSlack)
 	if e.used() <= target {
+		for _, f := range e.limiter.list() {
+			if f.wantsCheckpoint.Load() {
+				f.reviewCheckpoint(limit)
+			}
+		}
 		return
 	}
 	type victim struct {
@@ -99,22 +104,33 @@ func (e *engine) trim() {
 	var all []victim
 	now := e.lastFile.Load()
 	for _, f := range e.limiter.list() {
-		var unsaved int64
+		f.reviewCheckpoint(limit)
 		f.mu.Lock()
 		for t := range f.all {
-			if t.confirmed && !t.remote.Load() {
-				all = append(all, victim{t, f, float64(t.reads.Load()) / float64(t.size) / float64(max(now-t.number, 1))})
-			} else if !t.confirmed {
-				unsaved += t.written.Load()
+			if t.confirmed && !t.remote.Load() && !t.awaited.Load() {
+				reads := t.reads.Load() + 1 + t.size/bufferBytes // a new sstable has had no time to be read
+				all = append(all, victim{t, f, float64(reads) / float64(t.size) / float64(max(now-t.number, 1))})
 			}
 		}
-		f.wantsCheckpoint.Store(unsaved >= max(limit/2/max(e.databases.Load(), 1), e.sizes.earlyCheckpoint))
 		f.mu.Unlock()
 	}
 	slices.SortFunc(all, func(a, b victim) int { return cmp.Or(cmp.Compare(a.heat, b.heat), cmp.Compare(a.number, b.number)) })
 	for i := 0; i < len(all) && e.used() > target; i++ {
 		all[i].files.evict(all[i].tableFile)
 	}
+}
+
+// reviewCheckpoint sets wantsCheckpoint by the bytes that no checkpoint has.
+func (f *files) reviewCheckpoint(limit int64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	var unsaved int64
+	for t := range f.all {
+		if !t.confirmed {
+			unsaved += t.written.Load()
+		}
+	}
+	f.wantsCheckpoint.Store(unsaved >= max(limit/2/max(f.engine.databases.Load(), 1), f.engine.sizes.earlyCheckpoint))
 }
 
 // evict deletes the local copy of t, if a completed checkpoint still has it.

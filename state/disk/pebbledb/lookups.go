@@ -80,7 +80,10 @@ func (d *database) ReadAhead(n int, key func(i int) []byte) {
 		if t == nil {
 			t = d.table(numberOf(k))
 		}
-		if t == d.table(numberOf(k)) && t.buffered(k[numberBytes:]) == nil {
+		if t != d.table(numberOf(k)) {
+			continue
+		}
+		if v, err := d.newest(t, k[numberBytes:]); v == nil && err == nil { // Get returns the error
 			l.asked.Add(k[numberBytes:], writebuf.Value, nil)
 		}
 	}
@@ -97,6 +100,9 @@ func (d *database) ReadAhead(n int, key func(i int) []byte) {
 }
 
 func (d *database) lookUp(t *table) error {
+	if err := d.await(t.adopted); err != nil {
+		return err
+	}
 	d.measure()
 	it, err := d.db.NewIter(&pebble.IterOptions{UseL6Filters: d.engine.filtersFit()})
 	if err != nil {

@@ -36,12 +36,28 @@ func (d *database) throttle() {
 // byteDelay returns the current delay per written byte.
 func (d *database) byteDelay() time.Duration {
 	excess := time.Duration(max(d.sublevels.Load()-slowSublevels, 0))
-	delay := excess * excess * sublevelDelay
-	if d.incremental && d.wantsCheckpoint.Load() {
-		over := float64(d.engine.used())/float64(d.engine.limit()) - 1
-		delay = max(delay, time.Duration(min(over, 1)*float64(overLimitDelay)))
+	return max(excess*excess*sublevelDelay, d.limitDelay())
+}
+
+// limitDelay is the delay per written byte while the disk is above its limit, and a checkpoint is going to help.
+func (f *files) limitDelay() time.Duration {
+	if !f.incremental.Load() || !f.wantsCheckpoint.Load() {
+		return 0
 	}
-	return delay
+	over := float64(f.engine.used())/float64(f.engine.limit()) - 1
+	return time.Duration(min(max(over, 0), 1) * float64(overLimitDelay))
+}
+
+// paceCompaction is called before a compaction begins an sstable. It may fill the disk far faster than the subtask.
+func (f *files) paceCompaction() {
+	const weight = 8 // its sstables are up to so many times as large as sizes.file
+	for waited := time.Duration(0); f.failure() == nil; waited += maxPause {
+		due := weight*time.Duration(f.engine.sizes.file)*f.limitDelay() - waited
+		if due < minPause {
+			return
+		}
+		f.pause(min(due, maxPause), nil)
+	}
 }
 
 // charge notes that the subtask has written so many bytes.
@@ -49,34 +65,35 @@ func (d *database) charge(bytes int64) {
 	d.delay = min(d.delay+time.Duration(bytes)*d.byteDelay(), maxDelay)
 }
 
-// pace takes the next pause, if one is due.
+// pace takes the next pause, if one is due. A turn has only one, unless it writes so much that the delay is at its bound.
 func (d *database) pace() {
 	switch {
 	case d.delay >= minPause && d.byteDelay() == 0:
 		d.delay = 0
+	case d.paused && d.delay < maxDelay:
 	case d.delay >= minPause:
 		pause := min(d.delay, maxPause)
 		d.pause(pause, nil)
-		d.delay -= pause
-	case d.buffered > 0 && d.flushing >= d.engine.bufferLimit()/2: // the next rotation would wait for a whole flush
+		d.delay, d.paused = d.delay-pause, true
+	case d.buffered > 0 && d.flushing >= d.engine.bufferLimit()/2: // soon a write would wait for a whole flush
 		d.pause(maxPause, d.flushes[0].done)
+		d.paused = true
 	}
 }
 
-// idle reports whether all tasks are done. It gives them a moment.
-func (d *database) idle() bool {
-	return d.last == nil || d.last.finished() || d.pause(minPause, d.last.done)
+// Paused implements state.PacedDisk.
+func (d *database) Paused() (paused bool) {
+	paused, d.paused = d.paused, false
+	return paused
 }
 
-// pause waits for so long, or until done is closed, which it reports. Any goroutine may call it.
-func (d *database) pause(most time.Duration, done <-chan struct{}) bool {
+// pause waits for so long, or until done is closed. Any goroutine may call it.
+func (f *files) pause(most time.Duration, done <-chan struct{}) {
 	over := make(chan struct{})
-	defer d.engine.Clock.AfterFunc(most, func() { close(over) }).Stop()
+	defer f.engine.Clock.AfterFunc(most, func() { close(over) }).Stop()
 	select {
 	case <-done:
-		return true
 	case <-over:
-	case <-d.failed:
+	case <-f.failed:
 	}
-	return false
 }

@@ -17,7 +17,12 @@ func TestABacklogIsSpreadOverShortPauses(t *testing.T) {
 			var total, longest time.Duration
 			for range 100 {
 				start := time.Now()
-				d.pace()
+				for range 3 { // the steps of a turn
+					d.pace()
+				}
+				if d.Paused() != (time.Since(start) > 0) {
+					t.Fatalf("Paused is wrong after %v", time.Since(start))
+				}
 				total, longest = total+time.Since(start), max(longest, time.Since(start))
 			}
 			if total <= previous || longest > maxPause || (total == 0) != (sublevels == slowSublevels) {

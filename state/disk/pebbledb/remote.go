@@ -43,7 +43,7 @@ func (f *files) addSource(t *tableFile, s source) {
 
 // Completed implements state.RemoteDisk. It forgets the sources that are or will be deleted, and lets more sstables be evicted.
 func (d *database) Completed(files []state.SharedFile) {
-	if d.incremental = true; d.store.Open == nil || d.db == nil {
+	if d.incremental.Store(true); d.store.Open == nil || d.db == nil {
 		return
 	}
 	has, used := map[string]bool{}, map[string]bool{}

@@ -46,6 +46,7 @@ func restore(t *testing.T, e *engine, store state.Remote, s saved) *database {
 	d.options.DisableTableStats = true // they read the end of each sstable
 	d.ReadFrom(store)
 	must(t, d.Adopt(0, s.table(0), nil, nil))
+	must(t, d.await(d.last))
 	return d
 }
 
@@ -323,9 +324,8 @@ func (c hurried) AfterFunc(d time.Duration, f func()) timeservice.Alarm {
 	return c.Clock.AfterFunc(min(d, 100*time.Millisecond), f)
 }
 
-// Each small sstable lies within a large one, so Pebble probes for it.
-func TestProbesOfARestoreAreFetchedAhead(t *testing.T) {
-	const large, keys = 20, 500
+// nested is stored for so many large sstables of so many keys. Two small ones lie within each, so Pebble probes for them.
+func nested(t *testing.T, large, keys int) (*FakeStore, saved, plain) {
 	store, m, e := new(FakeStore), plain{}, tiny(t, vfs.NewMem(), "before")
 	e.sizes.minBuffers, e.sizes.maxBuffers, e.sizes.ingest = 1<<20, 1<<20, 0
 	before := open(t, e)
@@ -339,6 +339,35 @@ func TestProbesOfARestoreAreFetchedAhead(t *testing.T) {
 	s := save(t, before, "1", []int{0})
 	store.Put("1", s.data)
 	s.files[0].Reader = unreadable{}
+	return store, s, m
+}
+
+func TestTheFirstLookupCostsTheSameForTenTimesTheState(t *testing.T) {
+	const keys = 500
+	var requests []int64
+	for _, large := range []int{2, 20} {
+		store, s, m := nested(t, large, keys)
+		d := restoreRange(t, store, s, 0, large*keys)
+		expectKey(t, d, m, 7)
+		if requests = append(requests, store.reads.Load()); d.RemoteBytes(0) != int64(len(s.data)) {
+			t.Errorf("%d of %d bytes are remote", d.RemoteBytes(0), len(s.data))
+		}
+		fill(t, d, m, 0, 240, 260, "new")
+		d.flushAll()
+		if expectBatch(t, d, m, 2*keys, 1); d.last.finished() {
+			t.Error("look-ups have waited for the ingestion")
+		}
+		expect(t, d.Scan, m, first, firstEnd)
+		expectBatch(t, d, m, 2*keys, 1)
+	}
+	if requests[0] != requests[1] {
+		t.Errorf("requests: %v", requests)
+	}
+}
+
+func TestProbesOfARestoreAreFetchedAhead(t *testing.T) {
+	const large = 20
+	store, s, m := nested(t, large, 500)
 	all := make(chan struct{})
 	var arrived atomic.Int64
 	store.before = func() error { // it answers only when all requests are under way
@@ -351,7 +380,8 @@ func TestProbesOfARestoreAreFetchedAhead(t *testing.T) {
 	d := open(t, lazy(t, vfs.NewMem(), "state"))
 	d.options.DisableTableStats, d.options.DisableAutomaticCompactions = true, true
 	d.ReadFrom(store.Remote(nil))
-	if must(t, d.Adopt(0, s.table(0), nil, nil)); store.reads.Load() > 2*large {
+	must(t, d.Adopt(0, s.table(0), nil, nil))
+	if must(t, d.await(d.last)); store.reads.Load() > 2*large {
 		t.Errorf("%d requests for %d probed sstables", store.reads.Load(), 2*large)
 	}
 	expect(t, d.Scan, m, first, firstEnd)
@@ -399,5 +429,23 @@ func TestOnlyRequestsReadTheClock(t *testing.T) {
 	before := clock.readings.Load()
 	if expectKey(t, d, m, 7); d.RemoteWait() == 0 || clock.readings.Load() != before {
 		t.Errorf("the first look-up has waited for %d, and the second read the clock %d times", d.RemoteWait(), clock.readings.Load()-before)
+	}
+}
+
+func TestADiskWithRoomAgainWantsNoCheckpoint(t *testing.T) {
+	var limit atomic.Int64
+	e := lazy(t, vfs.NewMem(), "state")
+	e.DiskLimit = limit.Load
+	d := open(t, e)
+	d.ReadFrom(new(FakeStore).Remote(nil))
+	fill(t, d, plain{}, 0, 0, 2000, "a")
+	settle(t, d)
+	for _, full := range []bool{true, false} {
+		if limit.Store(1 << 20); full {
+			limit.Store(8 << 10)
+		}
+		if e.trim(); d.WantsCheckpoint() != full {
+			t.Errorf("with %d of %d bytes, a checkpoint is wanted: %v", e.used(), e.limit(), !full)
+		}
 	}
 }

@@ -68,6 +68,9 @@ func (d *database) lookUpTogether(t *table) error {
 	}
 	for round := 0; round < maxRounds && len(pending) > 0; round++ {
 		waiting, passed, blocks, err := d.sortOut(t, pending)
+		if err == nil && len(passed) > 0 {
+			err = d.await(t.adopted)
+		}
 		if err != nil {
 			return err
 		}

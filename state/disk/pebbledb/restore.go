@@ -45,10 +45,15 @@ func (d *database) Adopt(number int, stored state.StoredRuns, from, to []byte) e
 	}
 	d.setLayout(t, t.extendedBy(dir.layout, keys))
 	t.inUse, t.floor, d.direct.listing = true, nil, nil
-	t.last = d.queue(func() error {
+	ingest := func() error {
 		d.listing = nil
 		return ingestRestored(d.db, d.files, fetched, d.prepareProbes)
-	})
+	}
+	if d.remoteTables.Load() > 0 {
+		d.adoptLater(t, fetched, ingest)
+		return nil
+	}
+	t.last = d.queue(ingest)
 	return d.await(t.last)
 }
 

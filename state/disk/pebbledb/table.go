@@ -106,6 +106,8 @@ type table struct {
 	flushing []*buffer // older than buffer, the oldest first
 	// barrier is a task whose changes are in no buffer, so reads of the database must wait for it. last is the table's latest task.
 	barrier, last *task
+	// adopted is the task of its latest adoption, or nil. Reads through Pebble must wait for it.
+	adopted *task
 	// floor is a key before which the database has no entries. Timers are dropped from the start again and again, and each range
 	// deletion should cover only what is new.
 	floor []byte
@@ -123,25 +125,11 @@ type table struct {
 // buffer is a write buffer with the bounds of its keys. Evictions go key group by key group, so most look-ups fall outside.
 type buffer struct {
 	writebuf.Buffer
-	least, most uint64 // abbreviated keys
+	least, most uint64        // abbreviated keys
+	pending     *pendingTable // if set, it has the entries
 }
 
-func (b *buffer) get(key []byte, short uint64) writebuf.Version {
-	if b == nil || short < b.least || short > b.most {
-		return nil
-	}
-	return b.Get(key)
-}
-
-// buffered is the newest version of key in the write buffers, or nil.
-func (t *table) buffered(key []byte) writebuf.Version {
-	short := writebuf.Abbreviate(key)
-	v := t.buffer.get(key, short)
-	for i := len(t.flushing) - 1; i >= 0 && v == nil; i-- {
-		v = t.flushing[i].get(key, short)
-	}
-	return v
-}
+func (b *buffer) spans(short uint64) bool { return b != nil && b.least <= short && short <= b.most }
 
 func (d *database) table(number int) *table {
 	for number >= len(d.tables) {

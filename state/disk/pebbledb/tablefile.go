@@ -26,7 +26,9 @@ type tableFile struct {
 	sum          uint32      // CRC-32C
 	stored       packing.Ref
 	reads        atomic.Int64
-	written      atomic.Int64 // size, from when this database has finished writing the sstable
+	written      atomic.Int64              // size, from when this database has finished writing the sstable
+	prepared     atomic.Pointer[fileIndex] // see prepareIndex
+	awaited      atomic.Bool               // an ingestion is going to read it, so it stays local
 
 	// files.mu guards these.
 	refs      int      // names and pins
@@ -97,6 +99,7 @@ func (f *files) discard(t *tableFile) {
 		return
 	}
 	t.discarded = true
+	f.takePrepared(t)
 	e := f.engine
 	if f.progress.Add(1); t.remote.Load() {
 		f.remoteTables.Add(-1)
@@ -111,9 +114,10 @@ func (f *files) discard(t *tableFile) {
 // tableWriter writes an sstable. It computes the checksum, and skips syncs.
 type tableWriter struct {
 	vfs.File
-	files *files
-	table *tableFile
-	buf   []byte // Pebble writes 4 KiB at a time
+	files    *files
+	table    *tableFile
+	buf      []byte           // Pebble writes 4 KiB at a time
+	finished func(*tableFile) // nil, or called by a Close without an error
 }
 
 // Write implements vfs.File.
@@ -139,6 +143,9 @@ func (w *tableWriter) Close() error {
 	if w.table.written.Store(w.table.size); w.buf != nil {
 		writeBuffers.Put((*[bufferBytes]byte)(w.buf[:bufferBytes]))
 		w.buf = nil
+	}
+	if err == nil && w.finished != nil {
+		w.finished(w.table)
 	}
 	return err
 }

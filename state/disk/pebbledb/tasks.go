@@ -50,7 +50,14 @@ func (d *database) queue(work func() error) *task {
 
 // await waits for t, which may be nil. Any goroutine may call it.
 func (d *database) await(t *task) error {
-	if t != nil && !t.finished() && !d.awaitProgress(t.done, d.failed) {
+	if t == nil || t.finished() {
+		return d.failure()
+	}
+	select {
+	case d.hurry <- struct{}{}:
+	default:
+	}
+	if !d.awaitProgress(t.done, d.failed) {
 		return d.fail(fmt.Errorf("the disk of %s has stalled: no write has completed for %v", d.engine.Dir, d.engine.sizes.stall))
 	}
 	return d.failure()
@@ -88,6 +95,7 @@ func (d *database) reap() {
 		d.direct.listing = nil
 		d.flushing -= f.buffer.Size()
 		f.buffer.Release()
+		d.releasePending(f.buffer.pending)
 	}
 }
 

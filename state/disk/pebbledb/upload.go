@@ -29,8 +29,7 @@ type upload struct {
 	reading  pins // all sstables, until the checkpoint is written
 	awaiting pins // those with rows, until they are installed
 
-	fresh     []freshSlice // the upload's goroutine owns it until Pack returns
-	postponed int          // calls of InstallSome in a row
+	fresh []freshSlice // the upload's goroutine owns it until Pack returns
 }
 
 type frozenTable struct {
@@ -182,6 +181,7 @@ func (u *upload) Flush(number int, rows *writebuf.Buffer) error {
 	written, err := d.writeTables(f.layout, rows)
 	for _, w := range written {
 		d.ref(w.file)
+		w.file.awaited.Store(true)
 		u.reading.hold(d.files, w.file)
 		u.awaiting.hold(d.files, w.file)
 		f.rows, u.fresh = append(f.rows, w), append(u.fresh, freshSlice{w, number})
@@ -273,14 +273,13 @@ func (u *upload) Abandon() {
 	if held := u.awaiting.release(); len(held) > 0 {
 		d.after(func() {
 			for _, t := range held {
+				t.awaited.Store(false)
 				d.unref(t)
 			}
+			d.engine.trim()
 		})
 	}
 }
-
-// maxPostponed is how many calls of InstallSome pass before it waits for the disk, and so notices one that has stalled.
-const maxPostponed = 1000
 
 // InstallSome implements packing.Tables. A step is one sstable.
 func (u *upload) InstallSome(current state.CurrentKeys) (done bool, err error) {
@@ -288,23 +287,12 @@ func (u *upload) InstallSome(current state.CurrentKeys) (done bool, err error) {
 	if len(u.fresh) == 0 || d.open() != nil {
 		return true, d.failure()
 	}
-	if !d.idle() { // look-ups would wait for the ingestion, and so for all tasks before it
-		if u.postponed++; u.postponed < maxPostponed {
-			return false, nil
-		}
-		if err := d.await(d.last); err != nil {
-			return true, err
-		}
-	}
-	u.postponed = 0
 	s := u.fresh[0]
 	u.fresh = u.fresh[1:]
 	t := d.table(s.number)
 	switch some, all := current(s.number, s.keys.from, s.keys.to[:len(s.keys.to)-1]); {
 	case all:
-		d.charge(s.file.size)
-		d.changeUnbuffered(t, func() error { return d.ingestFile(s.file) })
-		t.inUse, t.floor = true, nil
+		d.install(t, s.slice)
 	case some:
 		err = d.each(s.file, func(key []byte, kind byte, value []byte) error {
 			if ok, _ := current(s.number, key, key); !ok {

@@ -40,12 +40,16 @@ func (d *database) write(t *table, key []byte, kind byte, value []byte) error {
 	before := b.Size()
 	b.Add(key, kind, value)
 	b.least, b.most = min(b.least, short), max(b.most, short)
-	if d.buffered += b.Size() - before; d.buffered < d.engine.sizes.minBuffers/2 {
+	if d.buffered += b.Size() - before; d.buffered+d.flushing < d.engine.sizes.minBuffers/2 {
 		return nil
 	}
-	// One half of the memory fills while the other is flushed.
-	if half := d.engine.bufferLimit() / 2; d.buffered >= half {
-		d.rotate(half)
+	// One half of the memory fills while the other is flushed. This waits only if the pauses of pace were not enough.
+	limit := d.engine.bufferLimit()
+	for d.buffered+d.flushing >= limit && len(d.flushes) > 0 && d.await(d.flushes[0]) == nil {
+		d.reap()
+	}
+	if d.buffered >= limit/2 {
+		d.flushAll()
 		d.midGroup = true
 	}
 	return d.failure()
@@ -53,18 +57,10 @@ func (d *database) write(t *table, key []byte, kind byte, value []byte) error {
 
 // Evicted implements state.EvictionDisk. sstables that end with a key group do not overlap their neighbors, so they share a sublevel.
 func (d *database) Evicted() {
-	if half := d.engine.bufferLimit() / 2; d.buffered >= half/2 || d.midGroup && d.buffered >= d.engine.sizes.ingest {
-		d.rotate(half)
+	if d.buffered >= d.engine.bufferLimit()/4 || d.midGroup && d.buffered >= d.engine.sizes.ingest {
+		d.flushAll()
 		d.midGroup = false
 	}
-}
-
-// rotate flushes the buffers, as soon as fewer than limit bytes are still being flushed.
-func (d *database) rotate(limit int) {
-	for d.reap(); d.flushing >= limit && d.await(d.flushes[0]) == nil; {
-		d.reap()
-	}
-	d.flushAll()
 }
 
 func (d *database) flushAll() {
@@ -83,17 +79,21 @@ func (d *database) flush(t *table) {
 	}
 	d.charge(int64(b.Size()))
 	l, write := d.layoutOf(t), d.ingest
-	if b.Size() < d.engine.sizes.ingest {
+	if z := &d.engine.sizes; b.Size() < z.ingest && !t.files.affordsTable(z.lookupsPerFlush) {
 		if flushes := d.memtableFlushes.Load(); t.flushes != flushes {
 			t.flushes, t.inMemtable = flushes, 0
 		}
 		write, t.inMemtable = d.commit, t.inMemtable+int64(b.Size())
 		t.files.wroteMemtable()
 	}
-	t.last = d.change(func() error { return write(l, &b.Buffer) })
-	t.last.table, t.last.buffer = t, b
-	t.buffer, t.flushing, t.inUse = nil, append(t.flushing, b), true
-	d.flushes, d.buffered, d.flushing = append(d.flushes, t.last), d.buffered-b.Size(), d.flushing+b.Size()
+	t.buffer, d.buffered, d.flushing = nil, d.buffered-b.Size(), d.flushing+b.Size()
+	d.track(t, d.change(func() error { return write(l, &b.Buffer) }), b)
+}
+
+// track makes look-ups search b until the task that writes it is reaped.
+func (d *database) track(t *table, write *task, b *buffer) {
+	write.table, write.buffer = t, b
+	t.last, t.flushing, t.inUse, d.flushes = write, append(t.flushing, b), true, append(d.flushes, write)
 }
 
 // change queues a task that writes to the database.
@@ -157,10 +157,11 @@ type slice struct {
 	keys   keyRange
 }
 
-// writeTables writes b as one sstable for each part of the layout that it has keys of. The caller must unref them, even after an error.
+// writeTables writes b as one sstable for each stripe and each part of the layout that it has keys of. The caller must
+// unref them, even after an error.
 func (d *database) writeTables(l layout, b *writebuf.Buffer) (written []slice, err error) {
 	var w *sstable.Writer
-	var whole, last []byte
+	var whole, last, end []byte
 	var part int // of w
 	finish := func() {
 		if w != nil {
@@ -172,11 +173,12 @@ func (d *database) writeTables(l layout, b *writebuf.Buffer) (written []slice, e
 		w = nil
 	}
 	b.Sorted(nil, func(key []byte, v writebuf.Version) {
-		if i := l.partOf(key); i != part {
+		i := l.partOf(key)
+		p := l[i].prefix
+		if whole = p.with(whole[:0], key); i != part || bytes.Compare(whole, end) >= 0 {
 			finish()
-			part = i
+			part, end = i, d.stripeEnd(whole)
 		}
-		p := l[part].prefix
 		if w == nil && err == nil {
 			var file *tableWriter
 			if file, err = d.createTable(); err == nil {
@@ -184,7 +186,7 @@ func (d *database) writeTables(l layout, b *writebuf.Buffer) (written []slice, e
 				written = append(written, slice{file.table, p, keyRange{from: bytes.Clone(key)}})
 			}
 		}
-		switch whole, last = p.with(whole[:0], key), key; {
+		switch last = key; {
 		case err != nil:
 		case v.Deleted():
 			err = w.Delete(whole)
