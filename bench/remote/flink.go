@@ -25,6 +25,7 @@ type flink struct {
 }
 
 // flinkSettings make Flink notice a killed worker as soon as Weir does, and give each backend its best mode.
+// ForSt caches whole files, so they must be far smaller than its cache.
 // The S3 server refuses to delete the marker of a directory that has files.
 const flinkSettings = `
 heartbeat.interval: 200 ms
@@ -36,6 +37,7 @@ execution.checkpointing.interval: 1000 h
 execution.checkpointing.incremental: true
 state.backend.rocksdb.use-bloom-filter: true
 state.backend.forst.use-bloom-filter: true
+state.backend.forst.compaction.level.target-file-size-base: 8mb
 taskmanager.network.memory.buffer-debloat.enabled: true
 rest.bind-address: localhost
 s3.path.style.access: true

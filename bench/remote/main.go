@@ -63,6 +63,7 @@ func main() {
 
 func run(ctx context.Context, r *harness.Report, o options, engines, sizes []string) error {
 	lines := chart.Lines{Title: "Recovery on an empty node", X: "seconds since the kill", Y: "rows a second"}
+	outcomes := map[trial]outcome{}
 	for _, size := range sizes {
 		megabytes, err := strconv.ParseInt(size, 10, 64)
 		if err != nil {
@@ -70,8 +71,11 @@ func run(ctx context.Context, r *harness.Report, o options, engines, sizes []str
 		}
 		for _, name := range engines {
 			b := &bench{options: o, name: name, input: input{max(megabytes*1e6/valueBytes/sampleEvery, 1) * sampleEvery, o.skewed}}
-			if err := b.run(ctx, func(row string, got outcome) {
+			if err := b.run(ctx, func(s scene, row string, got outcome) {
 				b.report(r, row, got)
+				this := trial{name, s.name, megabytes}
+				outcomes[this] = got
+				compare(r, row, this, outcomes)
 				lines.Series = append(lines.Series, chart.LineSeries{Name: row, X: got.seconds, Y: got.rows})
 			}); err != nil {
 				return fmt.Errorf("%s: %w", name, err)
@@ -86,7 +90,7 @@ func run(ctx context.Context, r *harness.Report, o options, engines, sizes []str
 }
 
 // run plays all scenes on a cluster and an S3 server of their own.
-func (b *bench) run(ctx context.Context, measured func(row string, got outcome)) (err error) {
+func (b *bench) run(ctx context.Context, measured func(s scene, row string, got outcome)) (err error) {
 	endpoint, stop, err := s3test.Start(b.server)
 	if err != nil {
 		return err
@@ -122,7 +126,7 @@ func (b *bench) run(ctx context.Context, measured func(row string, got outcome))
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
-		measured(row, got)
+		measured(s, row, got)
 	}
 	return nil
 }
@@ -148,6 +152,7 @@ func (b *bench) report(r *harness.Report, row string, got outcome) {
 	if add("kill to first result", first); got.remote >= 0 {
 		add("remote at that time", harness.Percent.Of(got.remote))
 	}
+	add("requests until then", harness.Count.Of(float64(got.firstReads)))
 	if got.downloaded > 0 {
 		add("kill to all downloaded", harness.Duration(got.downloaded))
 	}
@@ -158,4 +163,27 @@ func (b *bench) report(r *harness.Report, row string, got outcome) {
 	add("requests", harness.Count.Of(float64(got.traffic.Reads.Load()+got.traffic.Writes.Load())))
 	add("downloaded", harness.Bytes.Of(float64(got.traffic.Received.Load())))
 	add("uploaded", harness.Bytes.Of(float64(got.traffic.Sent.Load())))
+}
+
+// trial identifies an outcome.
+type trial struct {
+	engine, scene string
+	megabytes     int64
+}
+
+// compare adds the ratios of an outcome to earlier ones: of Weir to a tenth of the state, and of Flink to Weir.
+func compare(r *harness.Report, row string, this trial, all map[trial]outcome) {
+	add := func(column string, v harness.Value) { r.Add("remote-state", row, column, v) }
+	got := all[this]
+	if tenth, ok := all[trial{"weir", this.scene, this.megabytes / 10}]; ok && this.engine == "weir" {
+		add("first result / that of a tenth", harness.Times.Of(got.firstResult.Seconds()/tenth.firstResult.Seconds()).AtMost(1.5))
+	}
+	if own, ok := all[trial{"weir", this.scene, this.megabytes}]; ok && this.engine != "weir" {
+		first, rate := harness.Times.Of(got.firstResult.Seconds()/own.firstResult.Seconds()), harness.Times.Of(own.perCPU/got.perCPU)
+		if this.engine == "forst" {
+			first, rate = first.AtLeast(1), rate.AtLeast(2)
+		}
+		add("first result / Weir's", first)
+		add("Weir's rows per CPU-second / these", rate)
+	}
 }

@@ -2,12 +2,14 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/bench/internal/harness"
@@ -23,6 +25,8 @@ const (
 	checkpointEvery = 5 * time.Second
 	// before is for how long the throughput is sampled before a kill.
 	before = 3 * time.Second
+	// leastRows is the fewest rows that a rate is taken of. ForSt has up to half as many in flight, and emits them in bursts.
+	leastRows = 12_000
 )
 
 // scene is one recovery.
@@ -35,6 +39,7 @@ type scene struct {
 // outcome holds the measurements of a scene.
 type outcome struct {
 	firstResult time.Duration
+	firstReads  int64             // requests until then
 	remote      float64           // the share of the state that had no local copy after the first result
 	downloaded  time.Duration     // from the kill; 0 if some state stays remote
 	disk        int64             // the most bytes that were seen in the worker's directory
@@ -170,7 +175,8 @@ func (b *bench) recoverIn(ctx context.Context, s scene) (o outcome, err error) {
 	if err := b.engine.checkpoint(ctx); err != nil {
 		return o, err
 	}
-	if err := o.sample(ctx, old, time.Now().Add(before), 0, nil); err != nil {
+	due := time.Now().Add(before)
+	if err := o.sample(ctx, old, due, func() (bool, error) { return !time.Now().Before(due), nil }); err != nil {
 		return o, err
 	}
 	killed := time.Now()
@@ -178,38 +184,60 @@ func (b *bench) recoverIn(ctx context.Context, s scene) (o outcome, err error) {
 		return o, err
 	}
 	err = b.awaitResult(ctx)
-	if o.firstResult = time.Since(killed); err != nil {
+	if o.firstResult, o.firstReads = time.Since(killed), o.traffic.Reads.Load(); err != nil {
 		return o, err
 	}
 	if err := errors.Join(old.read(), old.file.Close()); err != nil || old.ordered && b.active.first > old.last+sampleEvery {
 		return o, errors.Join(err, fmt.Errorf("the results resume with row %d, and had ended with row %d", b.active.first, old.last))
 	}
 	o.seconds, o.rows, o.remote = append(o.seconds, 0.1, o.firstResult.Seconds()), append(o.rows, 0, 0), -1
+	if err := b.watch(ctx, &o, killed); err != nil {
+		return o, err
+	}
+	return o, os.RemoveAll(old.dir)
+}
+
+// watch follows the recovered job, and takes its checkpoints. The first half is a warm-up. Each half lasts until it has
+// had a checkpoint, and the second until it has had leastRows.
+func (b *bench) watch(ctx context.Context, o *outcome, killed time.Time) error {
 	var took []time.Duration
-	checkpoints, until := make(chan error, 1), o.firstResult+b.after
+	var completed atomic.Int64
+	taking, stop := context.WithCancel(ctx)
+	ended := make(chan error, 1)
 	go func() { // ends with the scene
-		checkpoints <- harness.Poll(ctx, checkpointEvery, "a checkpoint", func() (bool, error) {
+		ended <- harness.Poll(taking, checkpointEvery, "a checkpoint", func() (bool, error) {
 			began := time.Now()
-			if time.Since(killed) >= until {
-				return true, nil
+			err := b.engine.checkpoint(taking)
+			if err == nil {
+				took = append(took, time.Since(began))
+				completed.Add(1)
 			}
-			err := b.engine.checkpoint(ctx)
-			took = append(took, time.Since(began))
 			return false, err
 		})
 	}()
-	look := func() error { return b.look(ctx, &o, killed) }
-	warmErr := o.sample(ctx, b.active, killed, until-b.after/2, look)
-	rows, began := b.active.rows, time.Now()
-	from, fromErr := b.active.cpuSeconds()
-	err = o.sample(ctx, b.active, killed, until, look)
-	to, toErr := b.active.cpuSeconds()
-	o.perSecond, o.perCPU = float64(b.active.rows-rows)/time.Since(began).Seconds(), float64(b.active.rows-rows)/(to-from)
-	if err := errors.Join(warmErr, fromErr, err, toErr, <-checkpoints); err != nil {
-		return o, err
+	half := func(least int64) error {
+		w := b.active
+		rows, checkpoints, began := w.rows, completed.Load(), time.Now()
+		from, fromErr := w.cpuSeconds()
+		err := o.sample(ctx, w, killed, func() (bool, error) {
+			enough := time.Since(began) >= b.after/2 && completed.Load() > checkpoints && w.rows-rows >= least
+			return enough || len(ended) > 0, b.look(ctx, o, killed)
+		})
+		to, toErr := w.cpuSeconds()
+		o.perSecond, o.perCPU = float64(w.rows-rows)/time.Since(began).Seconds(), float64(w.rows-rows)/(to-from)
+		return errors.Join(fromErr, err, toErr)
+	}
+	err := half(0)
+	if err == nil {
+		err = half(leastRows)
+	}
+	failed := len(ended) > 0
+	stop()
+	if cause := <-ended; failed || err != nil {
+		return cmp.Or(err, cause)
 	}
 	o.checkpoint = harness.Median(took)
-	return o, os.RemoveAll(old.dir)
+	return nil
 }
 
 // look notes where the state is.
@@ -234,8 +262,8 @@ func (b *bench) look(ctx context.Context, o *outcome, killed time.Time) error {
 	return err
 }
 
-// sample adds the throughput of w for each second, until so long after the kill. look, which may be nil, is called before each.
-func (o *outcome) sample(ctx context.Context, w *worker, kill time.Time, until time.Duration, look func() error) error {
+// sample adds the throughput of w for each second, until done says so.
+func (o *outcome) sample(ctx context.Context, w *worker, kill time.Time, done func() (bool, error)) error {
 	if err := w.read(); err != nil {
 		return err
 	}
@@ -246,9 +274,9 @@ func (o *outcome) sample(ctx context.Context, w *worker, kill time.Time, until t
 			o.seconds, o.rows = append(o.seconds, now.Sub(kill).Seconds()), append(o.rows, float64(w.rows-row)/now.Sub(at).Seconds())
 			at, row = now, w.rows
 		}
-		if look != nil {
-			err = errors.Join(err, look())
+		if err != nil {
+			return false, err
 		}
-		return time.Since(kill) >= until, err
+		return done()
 	})
 }
