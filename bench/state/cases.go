@@ -24,11 +24,13 @@ type result struct {
 	checkpointResult
 }
 
-var cases = []struct {
+type benchCase struct {
 	name       string
 	perBackend bool
 	run        func(s sizes) result
-}{
+}
+
+var cases = []benchCase{
 	{"plain-uniform", false, func(s sizes) result { return onPlainPebble(s, uniform(s)) }},
 	{"uniform", true, func(s sizes) result { return onDisk(s, s.budget(), uniform(s)) }},
 	{"plain-zipf", false, func(s sizes) result { return onPlainPebble(s, zipf(s)) }},

@@ -36,6 +36,7 @@ func main() {
 	flag.StringVar(&s.dir, "dir", os.TempDir(), "directory for state and checkpoints")
 	flag.StringVar(&s.backend, "backend", disk.Pebble, "with -case: the state backend")
 	one := flag.String("case", "", "run this case alone and print it as JSON")
+	some := flag.String("cases", "", "the cases, separated by commas; all by default")
 	harness.Main(func(r *harness.Report) error {
 		s.records = cmp.Or(s.records, s.keys)
 		switch {
@@ -44,7 +45,11 @@ func main() {
 		case *one != "":
 			return runOne(*one, s)
 		}
-		return runAll(r, s)
+		picked, err := harness.Pick("case", *some, cases, func(c benchCase) string { return c.name })
+		if err != nil {
+			return err
+		}
+		return runAll(r, s, picked)
 	})
 }
 
@@ -65,9 +70,9 @@ func runOne(name string, s sizes) (err error) {
 
 var backends = []string{disk.Pebble, disk.Runs}
 
-func runAll(r *harness.Report, s sizes) error {
+func runAll(r *harness.Report, s sizes, picked []benchCase) error {
 	results := map[string]map[string]result{disk.Pebble: {}, disk.Runs: {}}
-	for _, c := range cases {
+	for _, c := range picked {
 		var got result
 		for i, backend := range backends {
 			if i == 0 || c.perBackend {
@@ -83,33 +88,49 @@ func runAll(r *harness.Report, s sizes) error {
 	for _, backend := range backends {
 		report(func(row string, v harness.Value) { r.Add("state", row, backend, v) }, s, results[backend])
 	}
-	ratio := results[disk.Pebble]["uniform"].Micros / results[disk.Runs]["uniform"].Micros
-	r.Add("state", "uniform keys: CPU / that of runs", disk.Pebble, harness.Times.Of(ratio).AtMost(2))
+	if runs, ok := results[disk.Runs]["uniform"]; ok {
+		ratio := results[disk.Pebble]["uniform"].Micros / runs.Micros
+		r.Add("state", "uniform keys: CPU / that of runs", disk.Pebble, harness.Times.Of(ratio).AtMost(2))
+	}
 	return nil
 }
 
-// report adds the figures of one backend, from its results by case.
+// report adds the figures of one backend, from the results of the cases that have run.
 func report(add func(row string, v harness.Value), s sizes, r map[string]result) {
-	speedup := func(name, over string) harness.Value { return harness.Times.Of(r[over].Micros / r[name].Micros) }
-	bounds := func(row, name string, budget int64) {
-		add(row+": resident memory / budget", harness.Times.Of(float64(r[name].Resident)/float64(budget)).AtMost(1.15))
-		if name != "list" {
-			add(row+": longest pause", harness.Seconds.Of(r[name].PauseMillis/1e3).AtMost(0.05))
+	speedup := func(name, over string) harness.Value {
+		if r[name].Micros == 0 || r[over].Micros == 0 {
+			return harness.Value{}
+		}
+		return harness.Times.Of(r[over].Micros / r[name].Micros)
+	}
+	bounds := func(row string, got result, budget int64) {
+		add(row+": resident memory / budget", harness.Times.Of(float64(got.Resident)/float64(budget)).AtMost(1.15))
+		if got.PauseMillis > 0 {
+			add(row+": longest pause", harness.Seconds.Of(got.PauseMillis/1e3).AtMost(0.05))
 		}
 	}
-	add("uniform keys: CPU per record", harness.Seconds.Of(r["uniform"].Micros/1e6))
-	add("uniform keys: speed / Pebble's Get and Set", speedup("uniform", "plain-uniform"))
-	bounds("uniform keys", "uniform", s.budget())
-	add("Zipf keys: CPU per record", harness.Seconds.Of(r["zipf"].Micros/1e6))
-	add("Zipf keys: speed / Pebble's Get and Set", speedup("zipf", "plain-zipf").AtLeast(10))
+	if got, ok := r["uniform"]; ok {
+		add("uniform keys: CPU per record", harness.Seconds.Of(got.Micros/1e6))
+		add("uniform keys: speed / Pebble's Get and Set", speedup("uniform", "plain-uniform"))
+		bounds("uniform keys", got, s.budget())
+	}
+	if got, ok := r["zipf"]; ok {
+		add("Zipf keys: CPU per record", harness.Seconds.Of(got.Micros/1e6))
+		add("Zipf keys: speed / Pebble's Get and Set", speedup("zipf", "plain-zipf").AtLeast(10))
+	}
 	add("state that fits in memory: speed / heap", speedup("fits", "heap").AtLeast(0.8))
-	add("with checkpoints: stored per key", harness.Bytes.Of(r["checkpoints"].Stored/float64(s.keys)))
-	bounds("with checkpoints", "checkpoints", s.budget())
-	large := r["large"]
-	add("large state: uploaded when 1 % changes", harness.Percent.Of(large.Changed/large.Whole))
-	add("large state: throughput with these checkpoints", harness.Percent.Of(large.PlainSeconds/large.RoundSeconds))
-	add("large state: restore", harness.Seconds.Of(large.RestoreSeconds).AtMost(3))
-	add("large state: restore of a third", harness.Seconds.Of(large.RescaleSeconds))
-	bounds("large state", "large", s.largeBudget())
-	bounds("list", "list", s.budget())
+	if got, ok := r["checkpoints"]; ok {
+		add("with checkpoints: stored per key", harness.Bytes.Of(got.Stored/float64(s.keys)))
+		bounds("with checkpoints", got, s.budget())
+	}
+	if got, ok := r["large"]; ok {
+		add("large state: uploaded when 1 % changes", harness.Percent.Of(got.Changed/got.Whole))
+		add("large state: throughput with these checkpoints", harness.Percent.Of(got.PlainSeconds/got.RoundSeconds))
+		add("large state: restore", harness.Seconds.Of(got.RestoreSeconds).AtMost(3))
+		add("large state: restore of a third", harness.Seconds.Of(got.RescaleSeconds))
+		bounds("large state", got, s.largeBudget())
+	}
+	if got, ok := r["list"]; ok {
+		bounds("list", got, s.budget())
+	}
 }
