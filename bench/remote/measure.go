@@ -38,13 +38,14 @@ type scene struct {
 
 // outcome holds the measurements of a scene.
 type outcome struct {
-	firstResult time.Duration
-	firstReads  int64             // requests until then
-	remote      float64           // the share of the state that had no local copy after the first result
-	downloaded  time.Duration     // from the kill; 0 if some state stays remote
-	disk        int64             // the most bytes that were seen in the worker's directory
-	checkpoint  time.Duration     // the median
-	traffic     *traffic.Counters // of the new worker
+	firstResult  time.Duration
+	firstReads   int64             // requests until then
+	remote       float64           // the share of the state that had no local copy after the first result
+	remoteBefore int64             // bytes at the kill, which the master reports until it hears from the new worker
+	downloaded   time.Duration     // from the kill; 0 if some state stays remote
+	disk         int64             // the most bytes that were seen in the worker's directory
+	checkpoint   time.Duration     // the median
+	traffic      *traffic.Counters // of the new worker
 	// perSecond and perCPU are the rows for each second, and for each CPU-second of the worker, in the second half.
 	perSecond, perCPU float64
 	// seconds and rows are the throughput, in rows a second, by the time since the kill.
@@ -179,6 +180,9 @@ func (b *bench) recoverIn(ctx context.Context, s scene) (o outcome, err error) {
 	if err := o.sample(ctx, old, due, func() (bool, error) { return !time.Now().Before(due), nil }); err != nil {
 		return o, err
 	}
+	if _, o.remoteBefore, err = b.engine.state(ctx); err != nil {
+		return o, err
+	}
 	killed := time.Now()
 	if err := b.Kill(old.Process); err != nil {
 		return o, err
@@ -243,10 +247,10 @@ func (b *bench) watch(ctx context.Context, o *outcome, killed time.Time) error {
 // look notes where the state is.
 func (b *bench) look(ctx context.Context, o *outcome, killed time.Time) error {
 	local, remote, err := b.engine.state(ctx)
-	if o.remote < 0 && local+remote > 0 {
+	if o.remote < 0 && remote > 0 && remote != o.remoteBefore {
 		o.remote = float64(remote) / float64(local+remote)
 	}
-	if o.downloaded == 0 && local > 0 && remote == 0 {
+	if o.downloaded == 0 && o.remote > 0 && local > 0 && remote == 0 {
 		o.downloaded = time.Since(killed)
 	}
 	var size int64
