@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 )
 
-// outage is a job that may move to disk, with a checkpoint every second, whose store refuses manifests while it is down.
+// outage is a job that may move to disk, and whose store refuses manifests while it is down.
 type outage struct {
 	*works
 	down      bool

@@ -25,7 +25,7 @@ const (
 	checkpointEvery = 5 * time.Second
 	// before is for how long the throughput is sampled before a kill.
 	before = 3 * time.Second
-	// leastRows is the fewest rows that a rate is taken of. ForSt has up to half as many in flight, and emits them in bursts.
+	// leastRows are needed for a rate. ForSt has up to half as many in flight, and emits them in bursts.
 	leastRows = 12_000
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Ingesting remote sstables takes requests in proportion to their number (probes.go). So a restore only queues that, and
-// until it is done, direct look-ups find the sstables under provisional numbers. Reads through Pebble wait for it.
+// Ingesting remote sstables takes requests in proportion to their number (probes.go). So a restore only queues that.
+// Until it is done, direct look-ups find the sstables under provisional numbers. Reads through Pebble wait for it.
 
 // adoption is restored slices whose ingestion is queued.
 type adoption struct {
@@ -44,7 +44,7 @@ func (d *database) adoptLater(t *table, some []slice, ingest func() error) {
 	d.version.Add(1)
 }
 
-// listWithAdoptions is listTables with the adoptions that are not done. Pebble may have a part of those already, so they
+// listWithAdoptions is listTables with the adoptions that are not done. Pebble may have some already, so they
 // count as newer. All later writes are still in buffers.
 func (d *database) listWithAdoptions() (map[prefix][]listed, error) {
 	before := len(d.adoptions)

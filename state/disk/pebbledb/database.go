@@ -58,7 +58,6 @@ type database struct {
 	hurry           chan struct{} // gets an element when somebody waits for a task
 	searched        sync.Map      // the prefixes that have had direct look-ups
 	memtableFlushes atomic.Int64
-	sublevels       atomic.Int64 // of L0 at the last write, while a compaction runs
 
 	// viewsMu guards views.
 	viewsMu sync.Mutex

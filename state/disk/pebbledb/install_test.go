@@ -41,7 +41,7 @@ func TestNeitherBarriersNorLookupsWaitForIngestions(t *testing.T) {
 	expectGets(t, d, m, keys, key)
 }
 
-// Otherwise each ingestion would make several requests, one after the other, and the next checkpoint would wait for them.
+// Otherwise each ingestion would make several serial requests, and the next checkpoint would wait for them.
 func TestRowsAreEvictedOnlyAfterTheirIngestion(t *testing.T) {
 	e := lazy(t, vfs.NewMem(), "state")
 	e.DiskLimit = func() int64 { return 1 }

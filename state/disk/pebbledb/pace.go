@@ -49,9 +49,10 @@ func (f *files) limitDelay() time.Duration {
 }
 
 // paceCompaction is called before a compaction begins an sstable. It may fill the disk far faster than the subtask.
+// It is not delayed while tasks wait for it, because the checkpoint is among them.
 func (f *files) paceCompaction() {
 	const weight = 8 // its sstables are up to so many times as large as sizes.file
-	for waited := time.Duration(0); f.failure() == nil; waited += maxPause {
+	for waited := time.Duration(0); f.failure() == nil && f.sublevels.Load() < maxSublevels; waited += maxPause {
 		due := weight*time.Duration(f.engine.sizes.file)*f.limitDelay() - waited
 		if due < minPause {
 			return
@@ -65,7 +66,7 @@ func (d *database) charge(bytes int64) {
 	d.delay = min(d.delay+time.Duration(bytes)*d.byteDelay(), maxDelay)
 }
 
-// pace takes the next pause, if one is due. A turn has only one, unless it writes so much that the delay is at its bound.
+// pace takes the next pause, if one is due. A turn has only one, unless the delay has reached its bound.
 func (d *database) pace() {
 	switch {
 	case d.delay >= minPause && d.byteDelay() == 0:

@@ -324,7 +324,7 @@ func (c hurried) AfterFunc(d time.Duration, f func()) timeservice.Alarm {
 	return c.Clock.AfterFunc(min(d, 100*time.Millisecond), f)
 }
 
-// nested is stored for so many large sstables of so many keys. Two small ones lie within each, so Pebble probes for them.
+// nested is like stored, with several large sstables. Two small ones lie within each, so Pebble probes for them.
 func nested(t *testing.T, large, keys int) (*FakeStore, saved, plain) {
 	store, m, e := new(FakeStore), plain{}, tiny(t, vfs.NewMem(), "before")
 	e.sizes.minBuffers, e.sizes.maxBuffers, e.sizes.ingest = 1<<20, 1<<20, 0

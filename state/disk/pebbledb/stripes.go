@@ -7,7 +7,7 @@ import (
 
 // The output of a compaction cannot be evicted before it ends, and look-ups then need all its indexes at once. If the
 // sstables of L0 overlap like bricks, one compaction takes in the whole table. So the sstables of a large table are cut
-// into stripes by the first byte of their keys, and each stripe can be compacted alone. The width of a stripe is a power
+// into stripes by the first byte of their keys, and each stripe can be compacted alone. Their width is a power
 // of two, so the old boundaries stay when a table grows.
 
 // maxStripes is about the most stripes of a table. A small checkpoint writes an sstable for each.
