@@ -25,7 +25,8 @@ type flink struct {
 }
 
 // flinkSettings make Flink notice a killed worker as soon as Weir does, and give each backend its best mode.
-// ForSt caches whole files, so they must be far smaller than its cache.
+// ForSt caches whole files, so they must be far smaller than its cache. It keeps several connections for each open
+// file, and hangs when Hadoop's pool has none left.
 // The S3 server refuses to delete the marker of a directory that has files.
 const flinkSettings = `
 heartbeat.interval: 200 ms
@@ -43,6 +44,7 @@ rest.bind-address: localhost
 s3.path.style.access: true
 s3.endpoint.region: us-east-1
 security.delegation.tokens.enabled: false
+fs.s3a.connection.maximum: 4096
 fs.s3a.directory.marker.retention: keep
 fs.s3a.aws.credentials.provider: org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider
 `

@@ -27,6 +27,8 @@ const (
 	before = 3 * time.Second
 	// leastRows are needed for a rate. ForSt has up to half as many in flight, and emits them in bursts.
 	leastRows = 12_000
+	// overtime bounds the wait for these rows, and for a checkpoint.
+	overtime = 5 * time.Minute
 )
 
 // scene is one recovery.
@@ -224,6 +226,10 @@ func (b *bench) watch(ctx context.Context, o *outcome, killed time.Time) error {
 		rows, checkpoints, began := w.rows, completed.Load(), time.Now()
 		from, fromErr := w.cpuSeconds()
 		err := o.sample(ctx, w, killed, func() (bool, error) {
+			if time.Since(began) > b.after+overtime {
+				return false, fmt.Errorf("it has stalled: %d rows and %d checkpoints in %v",
+					w.rows-rows, completed.Load()-checkpoints, b.after+overtime)
+			}
 			enough := time.Since(began) >= b.after/2 && completed.Load() > checkpoints && w.rows-rows >= least
 			return enough || len(ended) > 0, b.look(ctx, o, killed)
 		})
