@@ -57,8 +57,8 @@ func (j Job) BuildWith(own PlannedQuery) (*stream.Job, error) {
 	return job, j.plan.addQueries(job.Graph(), j.Plan, &own)
 }
 
-// encode returns a line of JSON, and then the scripts as they are. Escapes would hide their secrets from the masking and
-// the authorization of a job's parameters.
+// encode returns a line of JSON, and then the scripts as they are. Escapes would hide their secrets from the masking
+// and the authorization of a job's parameters.
 func (p *plan) encode() ([]byte, error) {
 	bare, scripts := *p, ""
 	bare.Queries = nil

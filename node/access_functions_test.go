@@ -88,6 +88,8 @@ func TestFunctionsNeedTheRightToUpload(t *testing.T) {
 				t.Errorf("%s, %s: want %q in %s", name, what, want, got)
 			}
 		}
+		const inJar = "ADD JAR 'absent.jar'; CREATE TEMPORARY TABLE t (n INT) WITH ('connector' = 'lake'); SELECT * FROM t"
+		expect("the connector of a jar", u.post("sql", map[string]string{"script": inJar}), "no local file absent.jar")
 		if got := u.post("sql", map[string]string{"script": "SELECT 6 * 7"}); !strings.Contains(got, "42") {
 			t.Errorf("%s cannot run plain SQL: %s", name, got)
 		}
