@@ -182,7 +182,7 @@ func TestPaimonCatalog(t *testing.T) {
 		dir := s.TempDir()
 		catalog := paimonCatalog(dir)
 		got := s.sql("--local", add(paimonJars...)+catalog+";"+batchMode+`CREATE DATABASE lake.shop; USE lake.shop;
-			CREATE TABLE draft (id INT, price DECIMAL(20, 2), ts TIMESTAMP(3), region STRING, twice AS id * 2,
+			CREATE TABLE draft (id INT COMMENT 'serial', price DECIMAL(20, 2), ts TIMESTAMP(3), region STRING, twice AS id * 2,
 				WATERMARK FOR ts AS ts - INTERVAL '1' SECOND, PRIMARY KEY (id, region) NOT ENFORCED) PARTITIONED BY (region);
 			ALTER TABLE draft RENAME TO sales; ALTER TABLE sales SET ('snapshot.time-retained' = '2 h');
 			INSERT INTO sales VALUES (1, 1.5, TIMESTAMP '2024-01-01 00:00:01', 'north'), (2, 2, TIMESTAMP '2024-01-01 00:00:02', 'south');
@@ -191,6 +191,9 @@ func TestPaimonCatalog(t *testing.T) {
 			SELECT SUM(twice) AS earlier FROM sales /*+ OPTIONS('scan.snapshot-id' = '1') */;
 			SELECT commit_kind FROM `+"`sales$snapshots`")
 		s.sameLines(got, "n\n0\ntable name\nsales\nearlier\n6\ncommit_kind\nAPPEND\nOVERWRITE\n")
+		if schema := s.contents(dir + "/shop.db/sales/schema"); !strings.Contains(schema, "serial") || !strings.Contains(schema, "watermark") {
+			s.Error(schema)
+		}
 		for _, async := range []string{"false", "true"} { // the second key is 1 if it is cut to an INT
 			s.sameLines(s.sql("--local", add(paimonJars...)+catalog+`; SELECT k, price FROM
 				(SELECT *, PROCTIME() AS t FROM (VALUES (1, 'north'), (4294967297, 'north'), (2, 'south')) v (k, r)) v

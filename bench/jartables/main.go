@@ -20,7 +20,7 @@ var queries = []struct{ name, text string }{
 }
 
 func main() {
-	rows := flag.Int("rows", 100e6, "the number of rows")
+	rows := flag.Int("rows", 50e6, "the number of rows")
 	rounds := flag.Int("rounds", 3, "how often each query runs")
 	harness.Main(func(r *harness.Report) error {
 		ctx, stop := harness.Interruptible()

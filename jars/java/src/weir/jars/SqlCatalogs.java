@@ -98,7 +98,10 @@ final class SqlCatalogs {
         ResolvedSchema schema = new ResolvedSchema(columns,
             watermark == null ? List.of() : List.of(WatermarkSpec.of(watermark.get("name").asText(), expression(watermark))),
             key.isEmpty() ? null : UniqueConstraint.primaryKey("PK_" + String.join("_", key), key));
-        return new ResolvedCatalogTable(CatalogTable.newBuilder().schema(Schema.newBuilder().fromResolvedSchema(schema).build())
+        Schema.Builder declared = Schema.newBuilder(); // fromResolvedSchema drops comments
+        columns.forEach(column -> declared.fromResolvedSchema(ResolvedSchema.of(column)).withComment(column.getComment().orElse(null)));
+        declared.fromResolvedSchema(new ResolvedSchema(List.of(), schema.getWatermarkSpecs(), schema.getPrimaryKey().orElse(null)));
+        return new ResolvedCatalogTable(CatalogTable.newBuilder().schema(declared.build())
             .comment(comment(definition)).partitionKeys(SqlSession.texts(definition.path("partitions")))
             .options(SqlSession.map(definition.path("options"))).build(), schema);
     }

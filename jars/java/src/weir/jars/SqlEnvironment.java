@@ -81,11 +81,11 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
     private final FunctionLookup lookup;
     private final OperationTreeBuilder builder;
 
-    /** env may be null. */
+    /** env may be null. A static initializer may call it in a worker, which has no Client. */
     protected SqlEnvironment(StreamExecutionEnvironment env, EnvironmentSettings settings) {
         // getConfiguration() returns a copy, which would miss a later enableCheckpointing().
-        Configuration root = env == null ? Client.current.settings
-            : (Configuration) Support.field(StreamExecutionEnvironment.class, env, "configuration");
+        Configuration root = env != null ? (Configuration) Support.field(StreamExecutionEnvironment.class, env, "configuration")
+            : Client.current != null ? Client.current.settings : new Configuration();
         streams = env == null ? null : new SqlStreams(env, this);
         config.setRootConfiguration(root);
         config.addConfiguration(settings.getConfiguration());
@@ -95,7 +95,7 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
             return all.toMap();
         }, new SqlConnectors(streams));
         text = new SqlText(session);
-        ClassLoader loader = Client.current.loader;
+        ClassLoader loader = Client.current != null ? Client.current.loader : Thread.currentThread().getContextClassLoader();
         sinks = CatalogManager.newBuilder().classLoader(loader).config(config).defaultCatalog("sinks", new GenericInMemoryCatalog("sinks"))
             .catalogStoreHolder(
                 CatalogStoreHolder.newBuilder().catalogStore(new GenericInMemoryCatalogStore()).config(config).classloader(loader).build())

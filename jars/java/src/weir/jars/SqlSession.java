@@ -26,7 +26,7 @@ final class SqlSession {
     /** Settings that only concern the start of the program. */
     private static final Set<String> UNUSED = Set.of("execution.attached", "execution.target", "weir.jar.flink-version");
 
-    private final int number = call(Map.of("op", "open", "protocol", PROTOCOL)).get("session").asInt();
+    private final int number = Client.current == null ? -1 : call(Map.of("op", "open", "protocol", PROTOCOL)).get("session").asInt();
     private final Supplier<Map<String, String>> settings;
     final SqlConnectors connectors;
 
@@ -41,6 +41,9 @@ final class SqlSession {
 
     /** connectors answers the questions that Weir asks before it replies: see dialog.go. */
     static JsonNode call(Map<String, Object> request, SqlConnectors connectors) {
+        if (Client.current == null) {
+            throw new Refusal("the jar runs SQL in a worker, from a function or a static initializer: move that into main()");
+        }
         TURN.lock();
         try {
             JsonNode reply = exchange(request);
