@@ -43,7 +43,7 @@ bin/flink-plugins: bench/remote/pom.xml
 
 bench-remote-state-flink: build bin/s3server bin/flink-plugins ## the same beside Flink's ForSt and RocksDB. Needs Maven and Java 17
 	$(INSTALL_PYFLINK)
-	go run ./bench/remote -engines weir,forst,rocksdb -skewed -scenes fifth -state 500 -memory 64 -after 20s $(BENCHARGS)
+	go run ./bench/remote -engines weir,forst,rocksdb -skewed -scenes fifth -state 200 -memory 64 -after 20s $(BENCHARGS)
 
 bench-tables: build bin/pgclients databases ## materialized tables: lookups with pgbench beside PostgreSQL, visibility and cost: BENCHARGS="--rows 100000"
 	bin/pgclients/bin/python bench/tables/run.py $(BENCHARGS)
