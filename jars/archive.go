@@ -8,23 +8,34 @@ import (
 	"io"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// maxDescriptor, in bytes, is how much is read of a manifest or a POM.
-const maxDescriptor = 1 << 20
+const (
+	// maxDescriptor, in bytes, is how much is read of a manifest, a POM or a class.
+	maxDescriptor = 1 << 20
+	// maxClasses is how many classes are searched for a release. Build tools put the program's own first.
+	maxClasses = 500
+)
 
 // Archive is the metadata of a jar.
 type Archive struct {
 	// MainClass is "" if the manifest names none.
 	MainClass string
-	// release is the SDK for the newest Flink that a POM in the jar names; "" if none does.
+	// release is the SDK for the newest Flink that a POM in the jar names, or else that its classes need; "" if unknown.
 	release string
 }
 
 var (
 	pomFlinkVersion = regexp.MustCompile(`(?i)<flink[.-]?version>\s*([12])\.|<groupId>org\.apache\.flink</groupId>\s*` +
-		`<artifactId>flink-(?:streaming-java|clients|examples)</artifactId>\s*<version>([12])\.`)
+		`<artifactId>flink-(?:(?:streaming-java|clients|examples|parent)</artifactId>\s*<version>|` +
+		`connector-[\w-]+</artifactId>\s*<version>[\d.]+-)([12])\.`)
+	// classOfRelease matches the names of classes that only Flink 1 has, and then of those that only Flink 2 has.
+	classOfRelease = regexp.MustCompile(`org/apache/flink/(?:(api/java/utils/|streaming/api/windowing/time/|` +
+		`streaming/api/functions/\w+/(?:Rich)?(?:Source|Sink)Function)|util/ParameterTool|streaming/api/functions/\w+/legacy/)`)
+	// scalaOfSDK matches the jars with Flink's Scala API and with Scala 2.12.
+	scalaOfSDK = regexp.MustCompile(`^(flink-(streaming-)?scala_|chill_|scala-(compiler|library|reflect)-)2\.12`)
 	xmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
 )
 
@@ -52,7 +63,34 @@ func ReadArchive(file string) (a Archive, err error) {
 			a.release = max(a.release, releases[m[1]+m[2]])
 		}
 	}
+	if a.release == "" {
+		a.release = releaseOfClasses(z.File)
+	}
 	return a, nil
+}
+
+// releaseOfClasses serves jars without a POM, such as those of Gradle and sbt. It returns "" if no class tells.
+func releaseOfClasses(files []*zip.File) string {
+	classes := slices.DeleteFunc(slices.Clone(files), func(f *zip.File) bool { return !strings.HasSuffix(f.Name, ".class") })
+	for _, f := range classes[:min(len(classes), maxClasses)] {
+		text, _ := readEntry(f) // Java reports a damaged class
+		if m := classOfRelease.FindStringSubmatch(text); m != nil && m[1] != "" {
+			return releases["1"]
+		} else if m != nil {
+			return releases["2"]
+		}
+	}
+	return ""
+}
+
+// hasNewerScala reports whether a jar contains Scala 2.13 or 3, which the SDK's Scala would hide.
+func hasNewerScala(file string) bool {
+	z, err := zip.OpenReader(file)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = z.Close() }() // it was only read
+	return slices.ContainsFunc(z.File, func(f *zip.File) bool { return f.Name == "scala/collection/IterableOnce.class" })
 }
 
 func readEntry(f *zip.File) (string, error) {

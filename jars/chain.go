@@ -15,8 +15,9 @@ type phase uint8
 const (
 	connecting phase = iota
 	running
-	ending  // the last watermark was given, so the subtask passes on no other
-	resting // the input has ended, or the job is stopping: timers no longer fire
+	releasing // the last watermark follows the records that the JVM has held back
+	ending    // the last watermark was given, so the subtask passes on no other
+	resting   // the input has ended, or the job is stopping: timers no longer fire
 	closed
 )
 
@@ -196,16 +197,21 @@ func (c *chain) take(input int, values []record, times []flow.Time) {
 func (c *chain) OwnsWatermarks() {}
 
 // HearWatermark implements operators.WatermarkHearer.
-func (c *chain) HearWatermark(w flow.Watermark) {
+func (c *chain) HearWatermark(w flow.Watermark) { c.advance(w) }
+
+// advance reports whether the operators have seen w. In the BATCH mode the records that were held back come first.
+func (c *chain) advance(w flow.Watermark) bool {
 	c.ready()
-	c.call(c.request.begin(opInput).int8(elementWatermark).int64(int64(w.Time)).bool(w.Idle))
+	return !c.call(c.request.begin(opInput).int8(elementWatermark).int64(int64(w.Time)).bool(w.Idle)).more()
 }
 
 // Watermark is called only with flow.MaxTime.
 func (c *chain) Watermark(w flow.Watermark) bool {
-	if c.ready(); c.phase == running {
+	if c.ready(); c.phase == running || c.phase == releasing {
+		if c.phase = releasing; !c.advance(w) {
+			return false
+		}
 		c.phase = ending
-		c.HearWatermark(w)
 	}
 	return true
 }

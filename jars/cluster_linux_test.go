@@ -219,15 +219,22 @@ func TestRoutesAndIsolation(t *testing.T) {
 
 		s.fails("expired", "-p", "2", "-Drestart-strategy.type=none", "-Dexecution.checkpointing.interval=1s",
 			"-Dexecution.checkpointing.timeout=20s", "-Dexecution.checkpointing.tolerable-failed-checkpoints=0", "-c", "Limits", s.jar, "hang")
-		prepared, err := c.Prepare(s.Context(), web.Preparation{ // as the Kubernetes operator does
-			Kind: web.ExecutableJob, Location: s.jar, Arguments: []string{"heap"},
-			Submission: web.Submission{
-				Program: "Limits", Settings: map[string]string{"restart-strategy": "none", "env.java.opts.all": cheapOptions},
-			},
-		})
-		s.must(err)
-		id, err := c.Submit(s.Context(), prepared.Submission)
-		s.must(err)
+		submit := func() string { // as the Kubernetes operator does, also again after its own restart
+			prepared, err := c.Prepare(s.Context(), web.Preparation{
+				Kind: web.ExecutableJob, Location: s.jar, Arguments: []string{"heap"},
+				Submission: web.Submission{
+					Program: "Limits", Key: "key", Settings: map[string]string{"restart-strategy": "none", "env.java.opts.all": cheapOptions},
+				},
+			})
+			s.must(err)
+			id, err := c.Submit(s.Context(), prepared.Submission)
+			s.must(err)
+			return id
+		}
+		id := submit()
+		if again := submit(); again != id {
+			s.Errorf("one key has started the jobs %s and %s", id, again)
+		}
 		if j, err := c.Await(s.Context(), id, nil); j.State != "FAILED" || !strings.Contains(j.Reason, "OutOfMemoryError") {
 			s.Error(j.State, j.Reason, err)
 		}

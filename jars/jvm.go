@@ -33,6 +33,9 @@ var openedPackages = []string{
 	"java.util.concurrent.atomic", "java.util.concurrent.locks", "sun.net.util", "sun.nio.ch",
 }
 
+// samplePackages are those below org.apache.flink that hold programs. Some of them write their results to the log.
+var samplePackages = []string{"examples", "playgrounds", "quickstart", "streaming.examples", "training", "walkthrough"}
+
 // fetcher is operators.Context.Fetch.
 type fetcher = func(digest string, size int64, to io.Writer) error
 
@@ -259,6 +262,9 @@ func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 		}
 		jar += "\n" + path
 	}
+	if slices.ContainsFunc(strings.Split(jar, "\n"), hasNewerScala) {
+		sdk = slices.DeleteFunc(sdk, func(path string) bool { return scalaOfSDK.MatchString(filepath.Base(path)) })
+	}
 	main := []string{"-cp", strings.Join(append([]string{runner}, sdk...), string(os.PathListSeparator)), "weir.jars.Main", dir, jar}
 	if l.graph.Digest != "" {
 		graph, err := l.graph.local(l.fetch, filepath.Join(dir, "graph.zip"))
@@ -269,6 +275,9 @@ func (l *launch) command(ctx context.Context, dir string) (*exec.Cmd, error) {
 	}
 	const logger = "-Dorg.slf4j.simpleLogger."
 	own := []string{logger + "log.org.apache=warn", logger + "log.org.apache.flink.metrics=error", logger + "showThreadName=false"}
+	for _, name := range samplePackages {
+		own = append(own, logger+"log.org.apache.flink."+name+"=info")
+	}
 	for _, name := range openedPackages {
 		own = append(own, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
 	}

@@ -2,6 +2,7 @@ package jars
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -36,10 +37,12 @@ type plan struct {
 	Graph File `json:"graph"`
 	// Java has the settings of the workers' JVMs.
 	Java map[string]string `json:"java,omitempty"`
+	// Batch says that the job is in the BATCH mode, and so takes only its last checkpoint.
+	Batch bool `json:"batch,omitempty"`
 	// Vertices are in topological order.
 	Vertices []vertex `json:"vertices"`
 	Edges    []edge   `json:"edges"`
-	// Libraries are the jars of ADD JAR.
+	// Libraries are those of the Program, and the jars of ADD JAR.
 	Libraries []File `json:"libraries,omitempty"`
 	// Queries are the parts of the job that Weir's SQL operators run.
 	Queries []Query `json:"queries,omitempty"`
@@ -148,6 +151,18 @@ func Digests(planText string) []string {
 	return all
 }
 
+// Identity returns the part of a plan that is the same each time a program is planned. The serialized operators are
+// not: they contain random IDs.
+func Identity(planText string) string {
+	p, err := parsePlan(planText)
+	if err != nil {
+		return planText
+	}
+	p.Graph, p.Jar.Path = File{}, "" // a node plans a copy of the jar in a temporary directory
+	identity, _ := json.Marshal(p)   // it was parsed from JSON
+	return string(identity)
+}
+
 // FlinkSavepoint returns the savepoint of Flink that a plan restores, as it was given; "" for none.
 func FlinkSavepoint(planText string) string {
 	p, err := parsePlan(planText)
@@ -218,6 +233,9 @@ func (p *plan) node(index int) *jobgraph.Node {
 		n.New = func() operators.Operator { return newSource(p, index) }
 		n.Source = &jobgraph.Source{Bounded: v.Bounded, Enumerator: func() (connectors.Enumerator, error) { return nil, errCoordinated }}
 	}
+	if p.Batch {
+		n.Collects = []int{0, 1}
+	}
 	if v.Sink {
 		n.Kind = "sink"
 	}
@@ -231,7 +249,7 @@ func (p *plan) firstID(restored flow.CheckpointID) int64 {
 
 func (p *plan) launch(job flow.JobID, fetch fetcher, log *slog.Logger) *launch {
 	l := &launch{job: job, release: p.Release, jar: p.Jar, graph: p.Graph, libraries: p.Libraries, settings: p.Java, fetch: fetch, log: log}
-	if l.stdout = os.Stdout; fetch != nil {
+	if l.stdout, l.stderr = os.Stdout, os.Stderr; fetch != nil {
 		l.stderr = &logWriter{log: log}
 	}
 	return l

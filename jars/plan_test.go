@@ -54,10 +54,13 @@ func TestRunnerIsBuiltFromItsSources(t *testing.T) {
 func TestArchiveNamesItsClassAndItsSDK(t *testing.T) {
 	t.Setenv(libEnv, "")
 	t.Setenv(homeEnv, "")
-	for _, c := range []struct{ pom, given, want string }{
+	for _, c := range []struct{ text, given, want string }{
 		{"", "", "1.20"},
 		{"", "2.0.1", "2.3"},
 		{"", "3", ""},
+		{"<groupId>org.apache.flink</groupId><artifactId>flink-connector-kafka</artifactId><version>4.0.1-2.0</version>", "", "2.3"},
+		{"org/apache/flink/streaming/api/functions/source/legacy/SourceFunction", "", "2.3"},
+		{"org/apache/flink/streaming/api/functions/source/SourceFunction org/apache/flink/util/ParameterTool", "", "1.20"},
 		{"<flink.version>2.1.0</flink.version>", "", "2.3"},
 		{"<flink.version>2.1.0</flink.version>", "1.17", "1.20"},
 		{"<!-- <flink.version>2.1.0</flink.version> --><flink.version>1.16.0</flink.version>", "", "1.20"},
@@ -66,7 +69,8 @@ func TestArchiveNamesItsClassAndItsSDK(t *testing.T) {
 		z, path := zip.NewWriter(&content), filepath.Join(t.TempDir(), "job.jar")
 		z.AddFS(fstest.MapFS{
 			"META-INF/MANIFEST.MF":       {Data: []byte("Manifest-Version: 1.0\r\nMain-Class: com.exam\r\n ple.Job\r\n")},
-			"META-INF/maven/a/b/pom.xml": {Data: []byte(c.pom)},
+			"META-INF/maven/a/b/pom.xml": {Data: []byte(c.text)},
+			"Job.class":                  {Data: []byte(c.text)},
 		})
 		z.Close()
 		os.WriteFile(path, content.Bytes(), 0o600)

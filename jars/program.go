@@ -21,6 +21,8 @@ import (
 type Program struct {
 	// Jar is its path. Name is what errors call it, if not that.
 	Jar, Name string
+	// Libraries are the paths of further jars, which are uploaded with it.
+	Libraries []string
 	// Class is "" for that of the jar's manifest.
 	Class     string
 	Arguments []string
@@ -152,6 +154,16 @@ func (p Program) prepare() (*launch, *frame, error) {
 	}
 	for key, value := range config {
 		request.text(key).text(value)
+	}
+	for _, path := range p.Libraries {
+		if _, err := ReadArchive(path); err != nil {
+			return nil, nil, err
+		}
+		library, err := newFile(path)
+		if err != nil {
+			return nil, nil, err
+		}
+		l.libraries = append(l.libraries, library)
 	}
 	l.jar, err = newFile(p.Jar)
 	return l, request, err

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -30,12 +31,14 @@ type suite struct {
 }
 
 // eachSDK skips the test unless make has started it.
-func eachSDK(t *testing.T, test func(suite)) {
+func eachSDK(t *testing.T, test func(suite)) { withSDKs(t, test, "flink1", "flink2") }
+
+func withSDKs(t *testing.T, test func(suite), sdks ...string) {
 	bin := os.Getenv("WEIR_TEST_JARS")
 	if bin == "" {
 		t.Skip("make test-jars runs this with Java and Flink's jars")
 	}
-	for _, sdk := range []string{"flink1", "flink2"} {
+	for _, sdk := range sdks {
 		t.Run(sdk, func(t *testing.T) {
 			dir := filepath.Join(bin, "jars", sdk)
 			t.Setenv("FLINK_LIB_DIR", filepath.Join(dir, "sdk"))
@@ -149,6 +152,16 @@ func TestPipelinesGiveFlinksResults(t *testing.T) {
 	})
 }
 
+// The job fails once, after one of its sinks has seen the end of its input.
+func TestBatchModeGivesFlinksResults(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		own, oracle := s.inputs(), s.inputs()
+		s.must(os.WriteFile(own+"/fail", nil, 0o600))
+		s.sameLines(s.run("--local", "-Drestart-strategy=fixed-delay", "-c", "Batch", s.jar, own)+s.contents(own+"/out"),
+			s.flink("Batch", oracle)+s.contents(oracle+"/out"))
+	})
+}
+
 func TestTablesGiveFlinksResults(t *testing.T) {
 	eachSDK(t, func(s suite) {
 		startNodes(s, 1, 4)
@@ -212,4 +225,55 @@ func TestCollectFromAFullSinkDuringACheckpoint(t *testing.T) {
 			s.Fatalf("got %q, want 20000 records", out)
 		}
 	})
+}
+
+func TestBugReports(t *testing.T) {
+	want := []string{
+		// FLINK-34117: a checkpoint follows the end. FLINK-14231 and FLINK-16383: no timer or notification comes too late.
+		"calls [endInput, finish, checkpoint]",
+		"flushed",             // apache/iceberg 5642: the output of endInput arrives once
+		"windows> 50005000",   // FLINK-39481: interruptible timers lost the last windows
+		"No key set",          // FLINK-6061: keyed state in open()
+		"'early'",             // FLINK-5279: the error names the state of an operator without keys
+		"loader true",         // FLINK-12725: libraries find the jar's classes by the thread's class loader
+		"guava [[1, 2], [3]]", // FLINK-39429: a connector needs the shaded Guava of another release
+		"failed midway",       // FLINK-28817: a HybridSource is restored in its second source
+		"failed last",         // FLINK-32945: the last checkpoint fails
+		"checkpointing true",
+	}
+	for n := range 1000 {
+		want = append(want, fmt.Sprint("number ", n))
+	}
+	eachSDK(t, func(s suite) {
+		dir := s.TempDir()
+		s.sameLines(s.run("--local", "-c", "Reports", s.jar, dir)+s.contents(dir+"/out"), strings.Join(want, "\n")+"\n")
+	})
+}
+
+// FlinkKafkaProducer fails once, and must not repeat a record.
+func TestConnectorOfFlink116(t *testing.T) {
+	withSDKs(t, func(s suite) {
+		kafka, _ := servertest.Kafka(s, 1)
+		jar := filepath.Join(filepath.Dir(s.jar), "old.jar")
+		s.fails("the jar lacks a library", "--local", jar, kafka.Address, s.TempDir())
+		clients, _ := filepath.Glob(s.libraries + "kafka-clients-*")
+		var want []byte
+		for n := range 999 {
+			want = fmt.Appendln(want, n)
+		}
+		startNodes(s, 1, 1)
+		out := s.run("-C", "file://"+clients[0], jar, kafka.Address, s.TempDir())
+		s.sameLines(strings.Join(regexp.MustCompile(`(?m)^\d+\n`).FindAllString(out, -1), ""), string(want))
+	}, "flink1")
+}
+
+// The program prints to standard error, which a local run must show.
+func TestScalaComesWithTheSDK(t *testing.T) {
+	withSDKs(t, func(s suite) {
+		jar := filepath.Join(filepath.Dir(s.jar), "scala.jar")
+		out, err := exec.CommandContext(s.Context(), s.node, "run", "--local", cheapJVM, "-c", "Words", jar).CombinedOutput()
+		if err != nil || !bytes.Contains(out, []byte("Word(a,List(0, 2))")) {
+			s.Fatalf("%v\n%s", err, out)
+		}
+	}, "flink1")
 }

@@ -16,7 +16,7 @@ const (
 	opStart                 // of coordinators: fresh, each vertex's parallelism and state, checkpoint → elements
 	opCoordinate            // elements → elements
 	opOpen                  // vertex, the subtask's place, each vertex's parallelism, restored operator state
-	opInput                 // elements; also runs the timers that are due
+	opInput                 // elements → a byte if the watermark has to wait; also runs the timers that are due
 	opEvent                 // from the coordinator
 	opPoll                  // most records → outcome, records so far
 	opFinish                // the input has ended

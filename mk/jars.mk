@@ -45,3 +45,16 @@ $(SDKS:=/test): bin/jars/%/test: bin/jars/%/lib
 $(SDKS:=/test.jar): bin/jars/%/test.jar: $(wildcard jars/java/test/*.java) jars/java/%/test/Legacy.java | bin/jars/%/test
 	$(JAVAC) -nowarn -cp '$(@D)/lib/*' -d $| $^
 	jar --create --no-compress --file $@ --main-class Counts -C $| .
+
+# A job with the connector of Flink 1.16 in its folder lib. The test adds Kafka's client with -C.
+bin/jars/flink1/old.jar: jars/java/flink1/test/OldKafka.java bin/jars/flink1/lib
+	mvn -q -B dependency:copy -Dartifact=org.apache.flink:flink-connector-kafka:1.16.0 -DoutputDirectory=$(@D)/old/lib
+	$(JAVAC) -nowarn -cp '$(@D)/old/lib/*:$(@D)/lib/*' -d $(@D)/old $<
+	jar --create --file $@ --main-class OldKafka -C $(@D)/old .
+
+bin/jars/flink1/scala.jar: jars/java/flink1/test/Words.scala bin/jars/flink1/lib
+	java -XX:TieredStopAtLevel=1 -cp '$(@D)/lib/*' scala.tools.nsc.Main -usejavacp -nowarn -d $@ $<
+
+# What the suites of the web UI, YARN and Kubernetes submit.
+SAMPLE_JAR = bin/jars/flink2/sdk bin/jars/flink2/test.jar
+TEST_JARS  = $(SDKS:=/sdk) $(SDKS:=/test.jar) bin/jars/flink1/old.jar bin/jars/flink1/scala.jar

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -30,7 +32,7 @@ var flinkJarFlags = map[string]string{
 // jarArguments rewrites "run … FILE.jar …" for the hidden command, and leaves other command lines as they are. As in
 // Flink, the program gets everything after the jar.
 func jarArguments(args []string) []string {
-	at := slices.IndexFunc(args, isJar)
+	at := jarIndex(args)
 	if at < 0 || args[0] != "run" && args[0] != "run-application" {
 		return args
 	}
@@ -42,12 +44,44 @@ func jarArguments(args []string) []string {
 	return append(out, args[at:]...)
 }
 
-func isJar(arg string) bool { return strings.HasSuffix(arg, ".jar") && !strings.Contains(arg, "=") }
+// jarIndex returns the position of the job's jar, or -1.
+func jarIndex(args []string) int {
+	for i, arg := range args {
+		library := i > 0 && (args[i-1] == "-C" || args[i-1] == "--classpath")
+		if strings.HasSuffix(arg, ".jar") && !strings.Contains(arg, "=") && !strings.HasPrefix(arg, "-") && !library {
+			return i
+		}
+	}
+	return -1
+}
+
+// libraryPaths resolves the values of --classpath: paths or file URLs, of jars or of directories with jars.
+func libraryPaths(given []string) (paths []string, err error) {
+	for _, path := range given {
+		if u, err := url.Parse(path); err == nil && u.Scheme == "file" {
+			path = u.Path
+		}
+		entries, err := os.ReadDir(path)
+		if err != nil { // it is a file, or jars.Program reports what is wrong
+			paths = append(paths, path)
+			continue
+		}
+		entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return filepath.Ext(e.Name()) != ".jar" })
+		if len(entries) == 0 {
+			return nil, usageError{fmt.Errorf("--classpath: the directory %s has no jars", path)}
+		}
+		for _, e := range entries {
+			paths = append(paths, filepath.Join(path, e.Name()))
+		}
+	}
+	return paths, nil
+}
 
 type jarFlags struct {
 	runFlags
-	class    string
-	followed []*followedJob
+	class     string
+	libraries []string
+	followed  []*followedJob
 }
 
 func runJarCommand() *cobra.Command {
@@ -59,6 +93,7 @@ func runJarCommand() *cobra.Command {
 	fl := c.Flags()
 	fl.SetInterspersed(false)
 	fl.StringVarP(&f.class, "class", "c", "", "the class with the main method, if the jar's manifest names none or another")
+	fl.StringArrayVarP(&f.libraries, "classpath", "C", nil, "a further jar, or a directory of jars, to upload with the job; may be repeated")
 	fl.IntVarP(&f.parallelism, "parallelism", "p", 1, "the default parallelism")
 	fl.StringArrayVarP(&f.define, "define", "D", nil, "a setting of Flink, as KEY=VALUE; may be repeated")
 	fl.BoolVarP(&f.detached, "detached", "d", false, "on a cluster: submit each job, print its id, and do not wait for its end")
@@ -85,6 +120,9 @@ func (f *jarFlags) runJar(c *cobra.Command, args []string) error {
 	}
 	if c.Flags().Changed("parallelism") {
 		program.Parallelism = f.parallelism
+	}
+	if program.Libraries, err = libraryPaths(f.libraries); err != nil {
+		return err
 	}
 	if program.Dir, err = os.MkdirTemp("", "weir-plan-"); err != nil {
 		return err

@@ -183,8 +183,8 @@ func yarnRunCommand(jobs []registry.Job, start Start) *cobra.Command {
 			words = append([]string{"sql", "-f"}, args...)
 		case job == "-py" && len(args) > 1:
 			job = args[1]
-		case slices.ContainsFunc(args, isJar):
-			job = args[slices.IndexFunc(args, isJar)]
+		case jarIndex(args) >= 0:
+			job = args[jarIndex(args)]
 			if _, err := jars.ReadArchive(job); err != nil {
 				return usageError{err}
 			}

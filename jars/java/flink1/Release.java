@@ -13,6 +13,8 @@ import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 @SuppressWarnings("deprecation")
 final class Release {
     static final String NAME = "1.20";
+    /** The package of its shaded Guava. */
+    static final String GUAVA = "guava31";
 
     interface OperatorOutput extends Output<StreamRecord<Object>> {}
 

@@ -13,6 +13,8 @@ import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 /** What is particular to Flink 2.3. */
 final class Release {
     static final String NAME = "2.3";
+    /** The package of its shaded Guava. */
+    static final String GUAVA = "guava33";
 
     private static final String GENERALIZED = "the watermarks of the DataStream API V2";
 

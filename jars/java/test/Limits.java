@@ -1,3 +1,5 @@
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.CompletableFuture;
@@ -85,6 +87,8 @@ public class Limits {
         switch (args[0]) {
             case "state" -> env.fromSequence(0, 3 * KEYS - 1).keyBy(n -> n % KEYS).map(new Visits()).countWindowAll(3 * KEYS).sum(0)
                 .print().setParallelism(1);
+            case "file" -> env.fromSequence(1, 100).countWindowAll(100).sum(0)
+                .map(sum -> Files.writeString(Path.of(args[1]), sum.toString()).toString());
             case "heap" -> env.fromData(1 << 30).map(size -> new byte[size].length).print();
             case "hang" -> env.fromSequence(1, 2).map(n -> new CompletableFuture<Long>().join()).print();
             case "endless job" -> env.fromSource(

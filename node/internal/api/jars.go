@@ -32,6 +32,16 @@ func (a *submissions) AskCoordinator(ctx context.Context, job string, request []
 	return answer, nil
 }
 
+// plannedFrom returns what identifies the submission of a jar when it is repeated with its key; nil for other jobs.
+func plannedFrom(asked, resolved web.Submission) *web.Submission {
+	if asked.Program == registry.Jar && asked.Executable == "" {
+		asked.Params = map[string]string{registry.JarPlan: jars.Identity(asked.Params[registry.JarPlan]), "name": asked.Params["name"]}
+	} else if resolved.Executable == asked.Executable {
+		return nil
+	}
+	return &asked
+}
+
 // resolveJar replaces the submission of an uploaded jar by that of its job, and leaves others as they are.
 func (a *submissions) resolveJar(ctx context.Context, s web.Submission) (web.Submission, error) {
 	if s.Program == registry.Jar && s.FromSavepoint == jars.FlinkSavepoint(s.Params[registry.JarPlan]) {

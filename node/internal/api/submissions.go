@@ -159,10 +159,6 @@ func (a *submissions) Submit(ctx context.Context, asked web.Submission) (string,
 	if err != nil {
 		return "", err
 	}
-	var plannedFrom *web.Submission
-	if s.Executable != asked.Executable { // it was a jar
-		plannedFrom = &asked
-	}
 	if s.Executable != "" {
 		a.host.Removing.RLock()
 		defer a.host.Removing.RUnlock()
@@ -179,7 +175,7 @@ func (a *submissions) Submit(ctx context.Context, asked web.Submission) (string,
 	}
 	id, err := a.dispatcher.Submit(leader.Submission{
 		Key: s.Key, Job: job, Program: s.Executable, Params: params, Parallelism: s.Parallelism, Restore: s.FromSavepoint,
-		AllowNonRestored: s.AllowNonRestored, Settings: s.Settings, Owner: submitter(ctx), Files: files, PlannedFrom: plannedFrom,
+		AllowNonRestored: s.AllowNonRestored, Settings: s.Settings, Owner: submitter(ctx), Files: files, PlannedFrom: plannedFrom(asked, s),
 		MayRestore: func(m *checkpoint.Manifest) error { return a.access.AuthorizeRestore(ctx, m) },
 	})
 	switch {

@@ -1,4 +1,5 @@
 import java.util.List;
+import org.apache.flink.api.common.functions.RuntimeContext;
 import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.api.common.typeutils.base.IntSerializer;
 import org.apache.flink.api.java.io.CollectionInputFormat;
@@ -6,6 +7,7 @@ import org.apache.flink.contrib.streaming.state.EmbeddedRocksDBStateBackend;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.SinkFunction;
 import org.apache.flink.streaming.api.functions.source.SourceFunction;
+import org.apache.flink.streaming.api.operators.StreamingRuntimeContext;
 
 /** What Flink 2 has moved or removed. */
 class Legacy {
@@ -18,6 +20,10 @@ class Legacy {
         Pipelines.show("readTextFile", env.readTextFile(dir + "/in"));
         env.fromSequence(1, 5).map(n -> "writeAsText " + n).writeAsText(dir + "/out/text");
         Pipelines.show("createInput", env.createInput(new CollectionInputFormat<>(List.of(1, 2), IntSerializer.INSTANCE), Types.INT));
+    }
+
+    static boolean checkpointing(RuntimeContext context) {
+        return ((StreamingRuntimeContext) context).isCheckpointingEnabled();
     }
 
     static void unsupported(StreamExecutionEnvironment env) {

@@ -1,8 +1,11 @@
 import java.util.Map;
+import org.apache.flink.api.common.functions.RuntimeContext;
+import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.legacy.SinkFunction;
 import org.apache.flink.streaming.api.functions.source.legacy.SourceFunction;
+import org.apache.flink.streaming.api.operators.StreamingRuntimeContext;
 
 /** What Flink 2 has moved or added. */
 class Legacy {
@@ -12,6 +15,10 @@ class Legacy {
 
     static void pipelines(StreamExecutionEnvironment env, String dir) {
         env.configure(Configuration.fromMap(Map.of("state.backend.type", "rocksdb")));
+    }
+
+    static boolean checkpointing(RuntimeContext context) {
+        return CheckpointingOptions.isCheckpointingEnabled(((StreamingRuntimeContext) context).getJobConfiguration());
     }
 
     static void unsupported(StreamExecutionEnvironment env) {

@@ -2,12 +2,9 @@ package weir.jars;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.flink.api.common.state.StateDescriptor;
@@ -16,6 +13,7 @@ import org.apache.flink.api.java.tuple.Tuple2;
 import org.apache.flink.runtime.state.internal.InternalKvState;
 import org.apache.flink.util.function.BiFunctionWithException;
 import org.apache.flink.util.function.FunctionUtils;
+import weir.jars.CellMap.Cell;
 
 /**
  * One keyed state: a cache of its values by key and namespace, and which of them Weir does not have yet. A mutable value that was read
@@ -23,22 +21,6 @@ import org.apache.flink.util.function.FunctionUtils;
  */
 @SuppressWarnings({"unchecked", "rawtypes"})
 abstract class Cells implements InternalKvState {
-    private record Slot(Object key, Object namespace) {}
-
-    private static final class Cell {
-        final Slot slot;
-        final int group;
-        /** Is null if there is no entry, or if it has to be deleted from the table. */
-        Object value;
-        boolean stored;
-        boolean dirty;
-
-        Cell(Slot slot, int group) {
-            this.slot = slot;
-            this.group = group;
-        }
-    }
-
     StateDescriptor descriptor;
     private KeyedBackend backend;
     private TypeSerializer namespaces;
@@ -48,8 +30,8 @@ abstract class Cells implements InternalKvState {
     private Expiry expiry;
     /** How many stored entries are not cached. While there are none, a miss needs no request. */
     private long uncached;
-    private Map<Slot, Cell> cells = new HashMap<>();
-    private Set<Cell> changed = new HashSet<>();
+    private CellMap cells = new CellMap();
+    private List<Cell> changed = new ArrayList<>();
     private Object namespace;
 
     void open(KeyedBackend owner, TypeSerializer namespaceSerializer, StateDescriptor declared) throws IOException {
@@ -60,25 +42,24 @@ abstract class Cells implements InternalKvState {
         mutable = !values.isImmutableType() || declared.getType() == StateDescriptor.Type.LIST;
         section = new Section(owner.table, declared.getName(), 2, owner.getKeySerializer(), namespaces, values);
         expiry = new Expiry(this, section, owner.getKeyGroupRange());
-        uncached = section.open(owner, owner::hasRoom, parts -> add(new Slot(parts[0], parts[1]), parts[2]));
+        uncached = section.open(owner, owner::hasRoom, parts -> add(parts[0], parts[1], parts[2]));
     }
 
-    private Cell add(Slot slot, Object stored) {
-        Cell cell = new Cell(slot, backend.groupOf(slot.key));
+    private Cell add(Object key, Object space, Object stored) {
+        Cell cell = cells.add(key, space);
         cell.value = stored;
         cell.stored = stored != null;
-        cells.put(slot, cell);
         return cell;
     }
 
     /** Returns null, or a cell without a value, if there is no entry. */
-    private Cell find(Slot slot) {
-        Cell cell = cells.get(slot);
+    private Cell find(Object key, Object space) {
+        Cell cell = cells.get(key, space);
         if (cell != null || uncached == 0) {
             return cell;
         }
         try {
-            cell = add(slot, section.get(backend.groupOf(slot.key), slot.key, slot.namespace));
+            cell = add(key, space, section.get(backend.groupOf(key), key, space));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -88,27 +69,27 @@ abstract class Cells implements InternalKvState {
 
     /** Returns the value of an entry that was just read from the table: the cached one, if there is one. */
     final Object current(Object key, Object space, Object stored) {
-        Cell cell = cells.get(new Slot(key, space));
+        Cell cell = cells.get(key, space);
         return cell == null ? stored : cell.value;
     }
 
-    private Slot slot() {
+    private Object key() {
         if (backend.getCurrentKey() == null) {
             throw new NullPointerException("No key set. This method should not be called outside of a keyed context.");
         }
-        return new Slot(backend.getCurrentKey(), namespace);
+        return backend.getCurrentKey();
     }
 
     private void touch(Cell cell) {
-        if (!cell.dirty) {
-            cell.dirty = true;
+        if (cell.change < 0) {
+            cell.change = changed.size();
             changed.add(cell);
         }
     }
 
     /** Returns null if there is no value. */
     final Object read() {
-        Cell cell = find(slot());
+        Cell cell = find(key(), namespace);
         if (cell == null || cell.value == null) {
             return null;
         } else if (mutable) {
@@ -119,23 +100,34 @@ abstract class Cells implements InternalKvState {
 
     /** null removes the value. */
     final void write(Object value) {
-        write(slot(), value);
+        write(key(), namespace, value);
     }
 
     final void write(Object key, Object space, Object value) {
-        write(new Slot(key, space), value);
-    }
-
-    private void write(Slot slot, Object value) {
-        Cell cell = find(slot);
+        Cell cell = find(key, space);
         if (value == null && (cell == null || !cell.stored)) {
-            changed.remove(cells.remove(slot));
+            forget(cell);
             return;
         } else if (cell == null) {
-            cell = add(slot, null);
+            backend.groupOf(key); // refuses a key of another subtask now, and not at the next checkpoint
+            cell = add(key, space, null);
         }
         cell.value = value;
         touch(cell);
+    }
+
+    /** Drops a cell that was never stored. It may be null. */
+    private void forget(Cell cell) {
+        if (cell == null) {
+            return;
+        }
+        cells.remove(cell);
+        if (cell.change >= 0) {
+            Cell last = changed.get(changed.size() - 1);
+            last.change = cell.change;
+            changed.set(cell.change, last);
+            changed.remove(changed.size() - 1);
+        }
     }
 
     final void merge(Object target, Collection sources, BiFunctionWithException<Object, Object, Object, Exception> merge) throws Exception {
@@ -161,27 +153,27 @@ abstract class Cells implements InternalKvState {
     final void writeChanges() throws IOException {
         for (Cell cell : changed) {
             if (cell.value == null || isVacant(cell.value)) {
-                cells.remove(cell.slot);
-                section.delete(cell.group, cell.slot.key, cell.slot.namespace);
+                cells.remove(cell);
+                section.delete(backend.groupOf(cell.key), cell.key, cell.namespace);
             } else {
-                section.put(cell.group, cell.slot.key, cell.slot.namespace, cell.value);
+                section.put(backend.groupOf(cell.key), cell.key, cell.namespace, cell.value);
             }
             cell.stored = true;
-            cell.dirty = false;
+            cell.change = -1;
         }
-        changed = new HashSet<>();
+        changed = new ArrayList<>();
     }
 
     final void dropCache() throws IOException {
         writeChanges();
-        uncached += cells.values().stream().filter(cell -> cell.stored).count();
-        cells = new HashMap<>();
+        uncached += cells.stream().filter(cell -> cell.stored).count();
+        cells = new CellMap();
     }
 
     /** The state may change while the stream is consumed. */
     final Stream<Tuple2<Object, Object>> slots() throws IOException {
         if (uncached == 0) {
-            return cells.values().stream().filter(c -> c.value != null).map(c -> Tuple2.of(c.slot.key, c.slot.namespace)).toList().stream();
+            return cells.stream().filter(c -> c.value != null).map(c -> Tuple2.of(c.key, c.namespace)).toList().stream();
         }
         writeChanges();
         return StreamSupport.stream(backend.getKeyGroupRange().spliterator(), false)

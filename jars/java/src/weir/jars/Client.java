@@ -39,8 +39,9 @@ final class Client implements Session {
     /** The first refusal, which counts even if the program catches it. */
     private volatile Refusal refused;
 
-    Client(Wire wire, ClassLoader loader, String jar) {
-        this.jar = jar;
+    Client(Wire wire, ClassLoader loader, String jars) {
+        jar = jars.lines().findFirst().orElseThrow();
+        jars.lines().skip(1).forEach(SqlConnectors.LIBRARIES::add);
         this.wire = wire;
         this.loader = loader;
     }
@@ -111,8 +112,11 @@ final class Client implements Session {
         } else if (missing.startsWith("org.apache.flink.datastream.")) {
             return Refusal.unsupported("the DataStream API V2");
         } else if (missing.contains("org.apache.flink.") || missing.startsWith("scala.")) {
-            return new Refusal("neither the jar nor the SDK of Flink " + Release.NAME + " has " + missing + ": put its library into the "
-                + "jar, or name the release that the jar was built for with -D weir.jar.flink-version=RELEASE");
+            return new Refusal("neither the jar nor the SDK of Flink " + Release.NAME + " has " + missing + ": add its library with -C, "
+                + "or name the release that the jar was built for with -D weir.jar.flink-version=RELEASE");
+        }
+        if (failure instanceof Error error) {
+            throw error;
         }
         return failure instanceof Exception e ? e : new Exception(failure);
     }

@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.CoreOptions;
 import org.apache.flink.configuration.DeploymentOptions;
+import org.apache.flink.configuration.JobManagerOptions;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.core.execution.PipelineExecutor;
 import org.apache.flink.core.execution.PipelineExecutorFactory;
@@ -14,9 +15,12 @@ import org.apache.flink.streaming.api.graph.StreamGraph;
 
 /** What StreamExecutionEnvironment.getExecutionEnvironment() returns. It submits its jobs to Weir. */
 public class ContextEnvironment extends StreamExecutionEnvironment {
-    /** The settings of the command line apply unless given has others. */
+    /**
+     * The settings of the command line apply unless given has others. A worker has no Client, but gets here when it initializes a class
+     * that keeps its environment in a static field.
+     */
     protected ContextEnvironment(Configuration given) {
-        super(executors(), withDefaults(given), Client.current.loader);
+        super(executors(), withDefaults(given), Client.current == null ? null : Client.current.loader);
     }
 
     static void install() {
@@ -25,14 +29,19 @@ public class ContextEnvironment extends StreamExecutionEnvironment {
     }
 
     private static Configuration withDefaults(Configuration given) {
-        Configuration all = new Configuration(Client.current.settings);
+        Configuration all = Client.current == null ? new Configuration() : new Configuration(Client.current.settings);
         all.addAll(given);
+        all.set(JobManagerOptions.SCHEDULER, JobManagerOptions.SchedulerType.Default); // others leave the parallelism of a batch job open
         return all.set(DeploymentOptions.TARGET, "weir");
     }
 
     private static PipelineExecutorServiceLoader executors() {
-        PipelineExecutor executor = (pipeline, settings, loader) ->
-            CompletableFuture.completedFuture(Client.current.submit((StreamGraph) pipeline, new Configuration(settings)));
+        PipelineExecutor executor = (pipeline, settings, loader) -> {
+            if (Client.current == null) {
+                throw Refusal.unsupported("execute() in a function or in the initializer of its class");
+            }
+            return CompletableFuture.completedFuture(Client.current.submit((StreamGraph) pipeline, new Configuration(settings)));
+        };
         return Answers.of(PipelineExecutorServiceLoader.class,
             Map.of("getExecutorFactory", Answers.of(PipelineExecutorFactory.class, Map.of("getExecutor", executor))));
     }

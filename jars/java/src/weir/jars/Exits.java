@@ -18,7 +18,6 @@ import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 final class Exits {
     private final Wire wire;
     private final DataOutputSerializer out = Wire.buffer();
-    private final DataOutputSerializer value = Wire.buffer();
     private final List<Clock> clocks = new ArrayList<>();
     private long sentTime = Long.MIN_VALUE;
     private boolean sentIdle;
@@ -56,14 +55,15 @@ final class Exits {
                 if (group < 0 || group >= channels) {
                     throw new IndexOutOfBoundsException("the partitioner has chosen partition " + group + " of " + channels);
                 }
-                value.clear();
-                value.writeBoolean(record.hasTimestamp());
-                serializer.serialize(record.getValue(), value);
-                out.writeByte(Wire.RECORD);
-                out.writeShort(link.exit());
-                out.writeShort(group);
-                out.writeLong(record.getTimestamp());
-                Wire.writeBytes(out, value);
+                int start = out.length();
+                try {
+                    out.writeByte(Wire.RECORD);
+                    out.writeInt(link.exit() << Short.SIZE | group);
+                    write(out, record, serializer);
+                } catch (IOException | RuntimeException | Error e) { // a function may catch it, and emit more
+                    out.setPosition(start);
+                    throw e;
+                }
                 if (out.length() >= Wire.FRAME_BYTES) {
                     flush();
                 }
@@ -71,7 +71,17 @@ final class Exits {
         };
     }
 
-    /** Reads the time and the bytes of a record that an exit has written. */
+    /** Writes the time and the bytes of a record. */
+    static void write(DataOutputSerializer out, StreamRecord record, TypeSerializer serializer) throws IOException {
+        out.writeLong(record.getTimestamp());
+        out.writeInt(0);
+        int start = out.length();
+        out.writeBoolean(record.hasTimestamp());
+        serializer.serialize(record.getValue(), out);
+        out.writeIntUnsafe(out.length() - start, start - Integer.BYTES);
+    }
+
+    /** Reads what {@link #write} has written. */
     static StreamRecord read(DataInputDeserializer in, TypeSerializer serializer) throws IOException {
         long time = in.readLong();
         int end = in.readInt() + in.getPosition();
@@ -94,8 +104,14 @@ final class Exits {
     }
 
     private void sendWatermark() throws IOException {
-        boolean idle = clocks.stream().allMatch(c -> c.idle);
-        long time = Math.max(sentTime, clocks.stream().filter(c -> idle || !c.idle).mapToLong(c -> c.time).min().orElseThrow());
+        boolean idle = true;
+        long ofAll = Long.MAX_VALUE, ofActive = Long.MAX_VALUE;
+        for (Clock clock : clocks) {
+            idle &= clock.idle;
+            ofAll = Math.min(ofAll, clock.time);
+            ofActive = clock.idle ? ofActive : Math.min(ofActive, clock.time);
+        }
+        long time = Math.max(sentTime, idle ? ofAll : ofActive);
         if (time > sentTime || idle != sentIdle) {
             out.writeByte(Wire.WATERMARK);
             out.writeLong(sentTime = time);

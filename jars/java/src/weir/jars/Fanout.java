@@ -1,7 +1,6 @@
 package weir.jars;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Arrays;
 import java.util.Objects;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
 import org.apache.flink.streaming.api.watermark.Watermark;
@@ -16,17 +15,26 @@ import org.apache.flink.util.OutputTag;
 final class Fanout implements Release.OperatorOutput {
     private record Route(OutputTag<?> tag, Target target, TypeSerializer<Object> copier) {}
 
-    private final List<Route> routes = new ArrayList<>();
+    private Route[] routes = {};
     private boolean idle;
 
     /** tag is null for the main output. copier is null if the target may have the operator's own object. */
     void add(OutputTag<?> tag, Target target, TypeSerializer<Object> copier) {
-        routes.add(new Route(tag, target, copier));
+        routes = Arrays.copyOf(routes, routes.length + 1);
+        routes[routes.length - 1] = new Route(tag, target, copier);
     }
 
     @Override
     public void collect(StreamRecord<Object> record) {
-        collect(null, record);
+        if (routes.length != 1 || routes[0].tag != null || routes[0].copier != null) {
+            collect(null, record);
+            return;
+        }
+        try { // as on Flink, a single target may have the operator's own record
+            routes[0].target.record(record);
+        } catch (Exception e) {
+            throw chained(e);
+        }
     }
 
     @Override

@@ -4,6 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.apache.flink.api.common.io.FileOutputFormat;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.configuration.ExecutionOptions;
+import org.apache.flink.configuration.JobManagerOptions;
+import org.apache.flink.runtime.jobgraph.JobType;
 import org.apache.flink.streaming.api.checkpoint.CheckpointedFunction;
 import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.streaming.api.graph.StreamNode;
@@ -24,7 +27,12 @@ final class JobSettings {
             settings.putIfAbsent(RESTART, settings.remove("restart-strategy"));
         }
         Release.moveSettings(graph, settings);
-        if (graph.getCheckpointConfig().getCheckpointInterval() == NODE_INTERVAL) {
+        settings.remove(JobManagerOptions.SCHEDULER.key(), JobManagerOptions.SchedulerType.Default.name());
+        settings.remove(ExecutionOptions.RUNTIME_MODE.key()); // the plan has it
+        if (graph.getJobType() == JobType.BATCH) { // as on Flink, it has no use for these, and by default does not restart
+            settings.keySet().removeIf(key -> key.startsWith("state.") || key.startsWith("execution.checkpointing."));
+            settings.putIfAbsent(RESTART, "none");
+        } else if (graph.getCheckpointConfig().getCheckpointInterval() == NODE_INTERVAL) {
             settings.remove("execution.checkpointing.interval");
             if (graph.getStreamNodes().stream().anyMatch(JobSettings::startsOver)) { // Flink would not restart either
                 settings.putIfAbsent(RESTART, "none");

@@ -2,19 +2,13 @@ package weir.jars;
 
 import java.io.File;
 import java.io.InputStream;
-import java.net.URL;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
-import java.util.ArrayList;
-import java.util.List;
 import org.apache.flink.configuration.ConfigConstants;
 import org.apache.flink.configuration.Configuration;
-import org.apache.flink.configuration.CoreOptions;
 import org.apache.flink.core.fs.FileSystem;
 import org.apache.flink.core.plugin.PluginUtils;
-import org.apache.flink.util.ChildFirstClassLoader;
 import org.apache.flink.util.FileUtils;
-import org.apache.flink.util.FlinkUserCodeClassLoader;
 
 /**
  * The JVM of one job in one process of Weir. Each byte on standard input asks for a session: a connection to Weir's socket, served by a
@@ -30,12 +24,7 @@ public final class Main {
         File dir = new File(args[0]);
         InputStream requests = System.in;
         System.setIn(InputStream.nullInputStream());
-        List<URL> jars = new ArrayList<>();
-        for (String jar : args[1].split("\n")) {
-            jars.add(new File(jar).toURI().toURL());
-        }
-        ClassLoader loader = new ChildFirstClassLoader(jars.toArray(URL[]::new), Main.class.getClassLoader(),
-            CoreOptions.getParentFirstLoaderPatterns(new Configuration()), FlinkUserCodeClassLoader.NOOP_EXCEPTION_HANDLER);
+        ClassLoader loader = JobClasses.loader(args[1].lines().toList(), dir);
         Bundle bundle = args.length > 2 ? new Bundle(new File(args[2]), new File(dir, "bundle"), loader) : null;
         try {
             while (requests.read() >= 0) {

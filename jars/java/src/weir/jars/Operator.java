@@ -6,6 +6,7 @@ import java.util.concurrent.RunnableFuture;
 import org.apache.flink.api.java.tuple.Tuple2;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.checkpoint.CheckpointOptions;
+import org.apache.flink.runtime.checkpoint.SubTaskInitializationMetricsBuilder;
 import org.apache.flink.runtime.jobgraph.OperatorID;
 import org.apache.flink.runtime.operators.coordination.OperatorEventDispatcher;
 import org.apache.flink.runtime.operators.coordination.OperatorEventGateway;
@@ -14,6 +15,7 @@ import org.apache.flink.runtime.state.OperatorStateHandle;
 import org.apache.flink.runtime.state.SnapshotResult;
 import org.apache.flink.runtime.state.StateObject;
 import org.apache.flink.runtime.state.memory.MemCheckpointStreamFactory;
+import org.apache.flink.runtime.state.ttl.TtlTimeProvider;
 import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.operators.BoundedMultiInput;
 import org.apache.flink.streaming.api.operators.BoundedOneInput;
@@ -27,9 +29,14 @@ import org.apache.flink.streaming.api.operators.StreamOperatorFactoryUtil;
 import org.apache.flink.streaming.api.operators.StreamTaskStateInitializerImpl;
 import org.apache.flink.streaming.api.operators.TwoInputStreamOperator;
 import org.apache.flink.streaming.api.operators.collect.CollectSinkOperatorFactory;
+import org.apache.flink.streaming.api.operators.sorted.state.BatchExecutionInternalTimeServiceManager;
+import org.apache.flink.streaming.api.operators.sorted.state.BatchExecutionStateBackend;
 import org.apache.flink.streaming.api.watermark.Watermark;
+import org.apache.flink.streaming.runtime.io.RecordProcessorUtils;
+import org.apache.flink.streaming.runtime.operators.sink.CommitterOperatorFactory;
 import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.streaming.runtime.tasks.ProcessingTimeService;
+import org.apache.flink.streaming.runtime.tasks.StreamTaskCancellationContext;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.util.concurrent.FutureUtils;
 import org.apache.flink.util.function.ThrowingConsumer;
@@ -41,6 +48,8 @@ final class Operator implements OperatorEventDispatcher {
     final StreamOperatorFactory factory;
     final StreamOperator operator;
     final Fanout output;
+    /** Whether it gets its records key by key, and so keeps only the state of the current key. */
+    final boolean sorted;
     private final Task task;
     private final Optional<ProcessingTimeService> timers;
     /** Is null unless the operator is keyed. */
@@ -56,6 +65,11 @@ final class Operator implements OperatorEventDispatcher {
         this.output = output;
         StreamOperatorFactory given = config.getStreamOperatorFactory(loader);
         factory = given instanceof CollectSinkOperatorFactory sink ? SimpleOperatorFactory.of(new CollectSink(sink)) : given;
+        sorted = SortedInputs.sorts(config, loader);
+        if (factory instanceof CommitterOperatorFactory) { // it must wait for the last checkpoint, because a failure repeats the whole job
+            Support.setField(CommitterOperatorFactory.class, factory, "isBatchMode", false);
+            Support.setField(CommitterOperatorFactory.class, factory, "isCheckpointingEnabled", true);
+        }
         Tuple2<StreamOperator, Optional<ProcessingTimeService>> created =
             StreamOperatorFactoryUtil.createOperator(factory, task, config, output, this);
         operator = created.f0;
@@ -67,7 +81,10 @@ final class Operator implements OperatorEventDispatcher {
         if (operator instanceof SourceOperator source) {
             source.initReader();
         }
-        operator.initializeState(new StreamTaskStateInitializerImpl(task.getEnvironment(), new KeyedBackend.Factory(table)));
+        operator.initializeState(!sorted ? new StreamTaskStateInitializerImpl(task.getEnvironment(), new KeyedBackend.Factory(table))
+            : new StreamTaskStateInitializerImpl(task.getEnvironment(), new BatchExecutionStateBackend(),
+                new SubTaskInitializationMetricsBuilder(System.currentTimeMillis()), TtlTimeProvider.DEFAULT,
+                BatchExecutionInternalTimeServiceManager::create, StreamTaskCancellationContext.alwaysRunning()));
         operator.open();
     }
 
@@ -77,12 +94,29 @@ final class Operator implements OperatorEventDispatcher {
 
     Target input(int index) {
         if (!(operator instanceof TwoInputStreamOperator two)) {
-            Input one = (Input) operator;
-            return new Methods(one::setKeyContextElement, one::processElement, one::processWatermark, one::processWatermarkStatus);
+            return new OneInput((Input) operator, RecordProcessorUtils.getRecordProcessor((Input) operator));
         }
         return index == 0
             ? new Methods(two::setKeyContextElement1, two::processElement1, two::processWatermark1, two::processWatermarkStatus1)
             : new Methods(two::setKeyContextElement2, two::processElement2, two::processWatermark2, two::processWatermarkStatus2);
+    }
+
+    /** The processor sets the key, if the operator has one. */
+    private record OneInput(Input input, ThrowingConsumer<StreamRecord, Exception> processor) implements Target {
+        @Override
+        public void record(StreamRecord<Object> record) throws Exception {
+            processor.accept(record);
+        }
+
+        @Override
+        public void watermark(Watermark watermark) throws Exception {
+            input.processWatermark(watermark);
+        }
+
+        @Override
+        public void status(WatermarkStatus status) throws Exception {
+            input.processWatermarkStatus(status);
+        }
     }
 
     private record Methods(ThrowingConsumer<StreamRecord, Exception> setKey, ThrowingConsumer<StreamRecord, Exception> onRecord,
@@ -124,6 +158,9 @@ final class Operator implements OperatorEventDispatcher {
 
     /** Sends the changes of keyed state to Weir, and adds the operator state to out. */
     void snapshot(long checkpoint, DataOutputSerializer out) throws Exception {
+        if (sorted) { // the only checkpoint of a batch job follows its last key
+            return;
+        }
         OperatorSnapshotFutures state = operator.snapshotState(checkpoint, System.currentTimeMillis(),
             CheckpointOptions.forCheckpointWithDefaultLocation(), new MemCheckpointStreamFactory(Integer.MAX_VALUE));
         if (result(state.getKeyedStateRawFuture()) != null || result(state.getOperatorStateRawFuture()) != null) {

@@ -18,6 +18,7 @@ import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.io.InputSplit;
 import org.apache.flink.runtime.checkpoint.OperatorState;
 import org.apache.flink.runtime.jobgraph.JobGraph;
+import org.apache.flink.runtime.jobgraph.JobType;
 import org.apache.flink.runtime.jobgraph.JobVertex;
 import org.apache.flink.runtime.jobgraph.OperatorID;
 import org.apache.flink.runtime.jobgraph.SavepointRestoreSettings;
@@ -83,8 +84,15 @@ final class Planner {
         support.check(graph, loader);
         support.refuseIfAny();
         JobSettings.of(graph, configuration).forEach(job.putObject("settings")::put);
+        if (graph.getJobType() == JobType.BATCH) {
+            plan.put("batch", true);
+            if (SavepointRestoreSettings.fromConfiguration(configuration).restoreSavepoint()) {
+                throw new Refusal("a job in the BATCH mode cannot resume from a savepoint: leave it out, or use the STREAMING mode");
+            }
+        }
         matchSavepoint();
         graph.getStreamNodes().forEach(this::separateWatermarks);
+        graph.getCheckpointConfig().enableUnalignedCheckpoints(false); // or operators might defer timers past the end of their input
         JobGraph chained = graph.getJobGraph(loader, id);
         vertices = chained.getVerticesSortedTopologicallyFromSources().stream().filter(queries::runsInJava).toList();
         for (JobVertex vertex : vertices) {
@@ -168,7 +176,7 @@ final class Planner {
         if (nodes.get(0).getOperatorFactory() instanceof SourceOperatorFactory<?> source) {
             to.put("source", true).put("bounded", source.getBoundedness() == Boundedness.BOUNDED);
         } else if (nodes.get(0).getInEdges().isEmpty()) {
-            to.put("source", true);
+            to.put("source", true).put("bounded", graph.getJobType() == JobType.BATCH);
         }
         ArrayNode keyed = to.putArray("keyed");
         chain.stream().filter(c -> c.getStateKeySerializer(loader) != null).forEach(c -> keyed.add(c.getOperatorID().toHexString()));

@@ -22,6 +22,7 @@ import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.operators.SourceOperator;
 import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.operators.sink.SinkWriterOperatorFactory;
+import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.util.IOUtils;
 import org.apache.flink.util.InstantiationUtil;
@@ -51,6 +52,8 @@ final class Subtask implements Session {
     private Task task;
     /** Is null unless the head is a source. */
     private SourceDriver source;
+    /** Is null unless the head's inputs are held back. */
+    private SortedInputs held;
     private Progress progress = Progress.RUNNING;
     private volatile boolean metricsDue;
     private boolean blocked;
@@ -150,7 +153,7 @@ final class Subtask implements Session {
         });
     }
 
-    private void connectHead(Operator head) {
+    private void connectHead(Operator head) throws Exception {
         for (int i = 0; i < head.inputs(); i++) {
             inputs.add(head.input(i));
             serializers.add(head.config.getTypeSerializerIn(i, loader));
@@ -158,6 +161,9 @@ final class Subtask implements Session {
         if (inputs.isEmpty()) {
             source = head.operator instanceof SourceOperator ? new Reader(head, wire) : new LegacySource(head, wire, lock);
             opened.add(0, source::close);
+        } else if (head.sorted || SortedInputs.awaitsBroadcast(head.operator.getClass())) {
+            held = new SortedInputs(task, head, bundle, inputs, serializers);
+            opened.add(held);
         }
     }
 
@@ -250,7 +256,12 @@ final class Subtask implements Session {
                 int input = in.readByte();
                 progress = Progress.RUNNING;
                 setIdle(false);
-                inputs.get(input).record(Exits.read(in, serializers.get(input)));
+                StreamRecord<Object> record = Exits.read(in, serializers.get(input));
+                if (held == null) {
+                    inputs.get(input).record(record);
+                } else {
+                    held.add(input, record);
+                }
             } else {
                 advance(in.readLong(), in.readBoolean());
             }
@@ -259,7 +270,9 @@ final class Subtask implements Session {
 
     /** Weir has merged the watermarks of all inputs, so each input gets the same. A source gets only the last one. */
     private void advance(long time, boolean nowIdle) throws Exception {
-        if (source != null) {
+        if (held != null && (time < Long.MAX_VALUE || !held.release())) {
+            reply.writeBoolean(true);
+        } else if (source != null) {
             source.drain();
             source.status(WatermarkStatus.ACTIVE);
             source.watermark(new Watermark(time));

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.commons.lang3.reflect.FieldUtils;
 import org.apache.flink.api.common.io.FileOutputFormat;
 import org.apache.flink.api.common.io.FinalizeOnMaster;
 import org.apache.flink.api.common.io.InitializeOnMaster;
@@ -32,21 +33,18 @@ final class Support {
     }
 
     void check(StreamGraph graph, ClassLoader loader) throws IOException {
-        if (graph.getJobType() == JobType.BATCH) {
-            add("the BATCH runtime mode: use STREAMING");
-        }
         Release.check(graph, this, loader);
         if (!graph.getJobStatusHooks().isEmpty()) {
             add("a JobStatusHook");
         }
         for (StreamNode node : graph.getStreamNodes()) {
             if (node.getOperatorFactory() != null) { // the ends of an iteration have none
-                check(node, loader);
+                check(node, graph.getJobType() == JobType.BATCH, loader);
             }
         }
     }
 
-    private void check(StreamNode node, ClassLoader loader) throws IOException {
+    private void check(StreamNode node, boolean batch, ClassLoader loader) throws IOException {
         StreamOperatorFactory<?> factory = node.getOperatorFactory();
         String operator = factory.getStreamOperatorClass(loader).getName(), in = ", in \"" + node.getOperatorName() + "\"";
         if (needsMaster(node.getOutputFormat())) {
@@ -57,9 +55,12 @@ final class Support {
             add("queryable state" + in);
         } else if (node.getJobVertexClass() == MultipleInputStreamTask.class) {
             add("a MultipleInputStreamOperator" + in);
-        } else if (InputSelectable.class.isAssignableFrom(factory.getStreamOperatorClass(loader))) {
+        } else if (InputSelectable.class.isAssignableFrom(factory.getStreamOperatorClass(loader))
+            && !SortedInputs.awaitsBroadcast(factory.getStreamOperatorClass(loader))) {
             add("an InputSelectable operator" + in);
-        } else if (!node.getManagedMemoryOperatorScopeUseCaseWeights().isEmpty()) {
+        } else if (node.getOutEdges().stream().anyMatch(edge -> edge.getIntermediateDatasetIdToProduce() != null)) {
+            add("cache()" + in);
+        } else if (!node.getManagedMemoryOperatorScopeUseCaseWeights().isEmpty() && (!batch || node.getInputRequirements().isEmpty())) {
             add("an operator with managed memory, such as those of fullWindowPartition" + in);
         }
     }
@@ -74,6 +75,15 @@ final class Support {
         StreamNode from = graph.getSourceVertex(edge);
         if (from.getOperatorFactory() instanceof CommitterOperatorFactory) {
             add("a sink with operators after its committer, such as a global committer, in \"" + from.getOperatorName() + "\"");
+        }
+    }
+
+    /** Changes what Flink has no setter for. */
+    static void setField(Class<?> type, Object of, String name, Object value) {
+        try {
+            FieldUtils.writeField(type.getDeclaredField(name), of, value, true);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this is not Flink " + Release.NAME, e);
         }
     }
 

@@ -40,6 +40,8 @@ import org.apache.flink.util.SimpleUserCodeClassLoader;
 final class Task extends StreamTask<Object, StreamOperator<Object>> {
     /** How long mail that makes more mail may keep a barrier waiting, in nanoseconds. */
     private static final long MAIL_NANOS = 20_000_000;
+    /** The key behind isCheckpointingEnabled() in Flink 1. Without it, FlinkKafkaProducer silently gives up its guarantees. */
+    private static final String CHECKPOINTING = "checkpointing";
 
     private final Mailbox mailbox;
     private final MailboxExecutor mail = getMailboxExecutorFactory().createExecutor(TaskMailbox.MIN_PRIORITY);
@@ -82,7 +84,10 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
         e.put("getJobVertexId", attempt.getJobVertexId());
         e.put("getExecutionId", attempt);
         e.put("getTaskInfo", info);
-        e.put("getTaskConfiguration", new Configuration()); // empty, so that StreamTask makes no network writers
+        Configuration task = new Configuration(); // without outputs, so that StreamTask makes no network writers
+        graph.chains().stream().findFirst()
+            .ifPresent(chain -> task.setString(CHECKPOINTING, chain.get(0).config().getString(CHECKPOINTING, "false")));
+        e.put("getTaskConfiguration", task);
         Configuration settings = withoutStorage(graph.settings());
         e.put("getJobConfiguration", settings);
         e.put("getTaskManagerInfo", Answers.of(TaskManagerRuntimeInfo.class, Map.of("getConfiguration", settings,

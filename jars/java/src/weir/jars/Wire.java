@@ -150,15 +150,23 @@ final class Wire {
 
     void fail(Throwable failure) {
         Optional<Refusal> refusal = ExceptionUtils.findThrowable(failure, Refusal.class);
+        boolean unlinked = ExceptionUtils.findThrowable(failure, Wire::isUnlinked).isPresent();
+        String advice = unlinked ? "the jar lacks a library, or has one that does not fit Flink " + Release.NAME + ": " : "";
         DataOutputSerializer body = buffer();
         try {
-            body.writeBoolean(refusal.isPresent());
+            body.writeBoolean(refusal.isPresent() || unlinked);
             body.writeBoolean(ExceptionUtils.findThrowable(failure, Wire::isOutage).isPresent());
-            writeText(body, refusal.map(Refusal::getMessage).orElseGet(() -> ExceptionUtils.stringifyException(failure).strip()));
+            writeText(body, refusal.map(Refusal::getMessage).orElseGet(() -> advice + ExceptionUtils.stringifyException(failure).strip()));
             write(FAILED, body);
         } catch (IOException ignored) {
             // Weir has ended the session.
         }
+    }
+
+    /** Reports whether a class or a method is missing, which no restart changes. */
+    private static boolean isUnlinked(Throwable e) {
+        return e instanceof IncompatibleClassChangeError
+            || e instanceof NoClassDefFoundError && e.getCause() instanceof ClassNotFoundException;
     }
 
     private static boolean isOutage(Throwable e) {
