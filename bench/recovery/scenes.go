@@ -156,7 +156,7 @@ func killWorker(ctx context.Context, s *stage) error {
 	}
 	before := job.Sinks()
 	for _, p := range workers {
-		if p.PID != job.first.PID {
+		if p.PID != job.first.PID && p.PID != parentOf(job.first.PID) {
 			continue
 		}
 		at := time.Now()

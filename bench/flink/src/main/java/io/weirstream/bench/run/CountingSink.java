@@ -49,6 +49,9 @@ public final class CountingSink<T> implements Sink<T> {
             if (endOfInput && !taken) {
                 taken = true;
                 run.take(tally, latencies());
+                if (feed.run().equals(JarJob.RUN)) {
+                    System.out.println(tally.count + " rows with the hash " + tally.hash);
+                }
             }
         }
 
