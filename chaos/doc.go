@@ -3,7 +3,7 @@
 //
 // Reading order: plan.go (the fault schedule), faults.go (the kinds of faults), strikes.go and disasters.go (their
 // implementation), run.go (a whole run), round.go (one job of a run), cluster.go and process.go (nodes), network.go, netns.go and
-// proxy.go (the network between nodes), leader.go, verdict.go, report.go.
+// proxy.go (the network between nodes), jar.go (the job as a Flink jar), leader.go, verdict.go, report.go.
 //
 // sinks_test.go kills nodes at chosen points of a commit to Apache Kafka and to S3. pipeline_test.go checks that tables
 // and topics stay equal to queries over a database under such faults, and pipeline_cases_test.go covers individual

@@ -70,6 +70,9 @@ func (r *Run) ledgerOf(round int) ledger.Config {
 	if o.unaligned(round) {
 		c.Stall = stallMillis
 	}
+	if o.Jar != "" {
+		c.Latest = ""
+	}
 	return c
 }
 
@@ -118,6 +121,9 @@ func params(c ledger.Config) map[string]string {
 func (r *Run) submit(ctx context.Context, from string, parallelism int) (id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, submitLimit)
 	defer cancel()
+	if r.options.Jar != "" {
+		return r.submitJar(ctx, from, parallelism)
+	}
 	s := web.Submission{Program: "ledger", Params: params(r.config()), Parallelism: parallelism, FromSavepoint: from, Detached: true, Settings: r.jobSettings()}
 	for try := uint64(0); ; try++ {
 		unknown, uploads := false, r.byProgram()
@@ -168,7 +174,7 @@ func (r *Run) submit(ctx context.Context, from string, parallelism int) (id stri
 func (r *Run) byProgram() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.options.Programs && r.number%2 == 0
+	return r.options.Programs && r.options.Jar == "" && r.number%2 == 0
 }
 
 // find looks for a job that was submitted so. sure is false while nobody knows.

@@ -31,6 +31,7 @@ type Options struct {
 	Round     time.Duration // how long one job would take if nothing failed
 	Settings  []string      // more settings of all nodes, key=value
 	Programs  bool          // every other job is handed to the cluster as a program
+	Jar       string        // a Flink jar with the class Ledger, which then is the job of every round
 	Disk      bool          // half of the jobs have more state than memory, and incremental checkpoints
 	Unaligned bool          // two thirds of the jobs have a slow sink and unaligned checkpoints
 	Secure    bool          // nodes have a cluster secret, users, and encryption at rest
@@ -57,6 +58,8 @@ func (o *Options) check() error {
 		return fmt.Errorf("%d faults are not from 0 to %d", o.Faults, maxFaults)
 	case o.Duration < time.Second || o.Duration > maxDuration:
 		return fmt.Errorf("a duration of %v is not from 1s to %v", o.Duration, maxDuration)
+	case o.Jar != "" && o.Unaligned:
+		return errors.New("a jar takes no unaligned checkpoints: leave out one of the two options")
 	case o.Rate < 1 || o.Keys < 1 || o.Round < minRound:
 		return fmt.Errorf("rate %d and keys %d must be 1 or more, and a round of %v at least %v", o.Rate, o.Keys, o.Round, minRound)
 	}

@@ -402,7 +402,7 @@ func rescale(ctx context.Context, s *strike) error {
 		}
 	}
 	return s.withJob(ctx, func(ctx context.Context, cl *client.Client, id string) error {
-		if len(operators) > 0 {
+		if len(operators) > 0 && s.run.options.Jar == "" { // a jar has other UIDs
 			s.said("%s to %v", id, operators)
 			return cl.RescaleOperators(ctx, id, 0, operators)
 		}

@@ -39,6 +39,10 @@ chaos: build ## a job in one process while KILLS=200 of its actors are killed, t
 test-overload: build ## a job on three nodes beside 50 busy processes, for five minutes; it must not restart
 	go test ./chaos -run '^TestOverload$$' -count=1 -v -overload.node=$(CURDIR)/bin/node
 
+chaos-jars: build bin/jars/flink1/sdk bin/jars/flink1/test.jar ## a Flink job jar on a cluster under FAULTS=30 faults. Needs Maven and Java 17
+	FLINK_LIB_DIR=$(CURDIR)/bin/jars/flink1/sdk go run ./chaos/cmd -node bin/node -jar bin/jars/flink1/test.jar \
+		$(CHAOSARGS) -nodes 3 -faults $(or $(FAULTS),30) -duration 5m -round 30s
+
 chaos-pipelines: bin/kafka databases ## jobs from PostgreSQL and MariaDB into tables and topics, under kill -9: SEED=1 is the first of PIPELINES=50 seeds. Needs the same as test-all
 	WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_DATABASES=1 go test ./chaos -run '^TestPipeline$$' -count=1 -v -timeout=2h \
 		-pipeline.seed=$(or $(SEED),1) -pipeline.seeds=$(or $(PIPELINES),50)
@@ -87,7 +91,7 @@ test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the
 	python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --no-compile 'pytest>=8'
 	cd python && $(if $(PYFLINK),WEIR_TEST_PYFLINK=$(abspath $(PYFLINK))) WEIR_TEST_JAVA=$(CURDIR)/bin WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs tests/test_java.py
 
-test-jars: build jars-lint bin/jars/connectors bin/kafka $(SDKS:=/sdk) $(SDKS:=/test.jar) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
+test-jars: build jars-lint bin/jars/connectors bin/kafka $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
 	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 30m -v ./jars
 
 test-connectors: $(addprefix test-,$(or $(ONLY),$(CONNECTOR_SUITES))) ## all connectors against their servers, or ONLY=redis. Needs what their own suites need
@@ -111,8 +115,10 @@ test-gateway: build bin/flink-sql bin/dbt/bin/dbt ## Flink's SQL client, its JDB
 test-pgclients: bin/pgclients databases ## psql, pgx, psycopg, asyncpg, SQLAlchemy and JDBC against PostgreSQL's protocol. Needs Python, Maven and Java 17
 	WEIR_TEST_PGCLIENTS=$(CURDIR)/$< go test -count=1 -v ./node -run '^TestPostgres'
 
+test-yarn: $(SAMPLE_JAR)
 test-yarn: bin/hadoop kerberos ## weir yarn on Hadoop's mini cluster, with and without Kerberos. Needs Linux, Maven and Java 17
-	WEIR_TEST_KERBEROS=1 WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< go test -count=1 -p 1 -timeout 40m ./node/yarn ./cmd/weir -run 'YARN|Metadata'
+	WEIR_TEST_KERBEROS=1 WEIR_TEST_HADOOP_JARS=$(CURDIR)/$< WEIR_TEST_JARS=$(CURDIR)/bin \
+		go test -count=1 -p 1 -timeout 40m ./node/yarn ./cmd/weir -run 'YARN|Metadata'
 
 test-standalone: ## weir cluster with OpenSSH's server on the loopback. Needs Linux
 	@test -x /usr/sbin/sshd || $(call install,openssh-server)
@@ -122,10 +128,11 @@ test-standalone: ## weir cluster with OpenSSH's server on the loopback. Needs Li
 test-jmx: bin/jmx ## Java's JMX client reads a node's metrics. Needs Maven and Java 17
 	WEIR_TEST_JMX_JARS=$(CURDIR)/$< go test -count=1 ./cmd/weir -run JMX
 
+test-watch: $(if $(filter page,$(ONLY)),,$(SAMPLE_JAR))
 test-watch: $(if $(filter page,$(ONLY)),,bin/jaeger bin/flink-dashboard) ## the page and Flink's dashboard in chromium; Prometheus, InfluxDB, Graphite, StatsD and Jaeger as receivers. Needs Node.js and Maven: ONLY=page
 	@which chromium $(if $(filter page,$(ONLY)),,prometheus influxd carbon-cache) >/dev/null || $(call install,chromium prometheus influxdb graphite-carbon)
 	$(BUILD) -o bin/e2e-node ./cmd/e2e-node
-	cd web/e2e && npm ci --omit=optional && node --test --test-concurrency=1 --test-reporter=spec $(addsuffix .test.js,$(or $(ONLY),flink page receivers))
+	cd web/e2e && npm ci --omit=optional && node --test --test-concurrency=1 --test-reporter=spec $(addsuffix .test.js,$(or $(ONLY),flink jars page receivers))
 
 test-vault: bin/vault ## references to secrets and encryption at rest against HashiCorp Vault. Needs micromamba
 	WEIR_TEST_VAULT=$(CURDIR)/$</bin/vault go test -count=1 ./internal/secretref ./security/encryption
@@ -142,5 +149,6 @@ test-security: test-vault bin/ranger bin/kafka ## test-vault, logins with MIT Ke
 test-operator: ## the quick tests of the Kubernetes operator, which is a module of its own
 	cd kubernetes && go test ./...
 
-test-kubernetes: kubernetes-binaries ## the operator on a real control plane with a stand-in kubelet: ONLY=Ledger. Needs Linux, Python and micromamba
+test-kubernetes: $(SAMPLE_JAR)
+test-kubernetes: kubernetes-binaries ## the operator on a real control plane with a stand-in kubelet: ONLY=Ledger. Needs Linux, Python, micromamba, Maven and Java 17
 	cd kubernetes && WEIR_TEST_KUBERNETES=$(CURDIR)/bin go test -count=1 -timeout 30m -parallel 3 -v ./e2e -run '$(ONLY)'

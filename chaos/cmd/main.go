@@ -88,6 +88,7 @@ func options(args []string) (o *chaos.Options, keep bool, err error) {
 		return nil
 	})
 	f.BoolVar(&o.Programs, "programs", true, "hand every other job to the cluster as a program, instead of running the one of the nodes")
+	f.StringVar(&o.Jar, "jar", "", "run the class Ledger of this Flink jar in every round; see make chaos-jars")
 	f.BoolVar(&o.Disk, "disk", true, "give half of the jobs more state than there is memory for, on disk, with incremental checkpoints; nodes recover from local copies")
 	f.BoolVar(&o.Unaligned, "unaligned", false, "give two thirds of the jobs a slow sink and unaligned checkpoints")
 	f.BoolVar(&o.Secure, "secure", false, "give the cluster a secret and encryption at rest, and call it as a user with a named token")

@@ -296,3 +296,15 @@ INSERT INTO i VALUES ('x')`, denied, 1)
 		t.Errorf("the copy has %d bytes", len(got))
 	}
 }
+
+func TestYARNJar(t *testing.T) {
+	if os.Getenv("WEIR_TEST_JARS") == "" {
+		t.Skip("make test-yarn runs this with Java and Flink's jars")
+	}
+	dir := filepath.Join(os.Getenv("WEIR_TEST_JARS"), "jars", "flink2")
+	u := ann(t, newYARN(t), "HADOOP_USER_NAME=ann", "FLINK_LIB_DIR="+dir+"/sdk")
+	u.shell(`weir yarn run --env "FLINK_LIB_DIR=$FLINK_LIB_DIR" -- -c Limits ` + dir + `/test.jar file "$PWD/sum"`)
+	if sum, err := os.ReadFile(filepath.Join(u.dir, "sum")); string(sum) != "5050" {
+		t.Errorf("got %q, %v", sum, err)
+	}
+}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"encoding/binary"
 	"math/rand/v2"
 
 	"github.com/weirstream/weir/stream"
@@ -61,6 +62,19 @@ func (e *events) Fill(n int64, v *Event) stream.Time {
 	round, at := n/splits/int64(len(p.keys)), n/splits%int64(len(p.keys))
 	*v = Event{Key: p.keys[at], Seq: round*p.times[at] + p.before[at], Amount: int64(mix(e.seed, uint64(n)) % 1000)}
 	return stream.Time(n)
+}
+
+// Encoded returns the events for a job in another language: key, number, amount and mark, each in 8 big-endian bytes.
+func Encoded(c Config) (all []byte) {
+	events := newEvents(c.Seed, c.Keys)
+	for n := range c.Count {
+		var v Event
+		events.Fill(n, &v)
+		for _, field := range []int64{v.Key, v.Seq, v.Amount, v.mark()} {
+			all = binary.BigEndian.AppendUint64(all, uint64(field))
+		}
+	}
+	return all
 }
 
 // mark is a number that tells the events of a key apart: sums of it show what counts alone do not.
