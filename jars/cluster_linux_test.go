@@ -219,11 +219,12 @@ func TestRoutesAndIsolation(t *testing.T) {
 
 		s.fails("expired", "-p", "2", "-Drestart-strategy.type=none", "-Dexecution.checkpointing.interval=1s",
 			"-Dexecution.checkpointing.timeout=20s", "-Dexecution.checkpointing.tolerable-failed-checkpoints=0", "-c", "Limits", s.jar, "hang")
+		key := client.NewKey()
 		submit := func() string { // as the Kubernetes operator does, also again after its own restart
 			prepared, err := c.Prepare(s.Context(), web.Preparation{
 				Kind: web.ExecutableJob, Location: s.jar, Arguments: []string{"heap"},
 				Submission: web.Submission{
-					Program: "Limits", Key: "key", Settings: map[string]string{"restart-strategy": "none", "env.java.opts.all": cheapOptions},
+					Program: "Limits", Key: key, Settings: map[string]string{"restart-strategy": "none", "env.java.opts.all": cheapOptions},
 				},
 			})
 			s.must(err)
