@@ -12,16 +12,16 @@ import (
 	"github.com/weirstream/weir/internal/heapgoal"
 )
 
-// outgrowingScript keeps 2 KB for each of 60,000 keys, and then visits each key again. It has one result.
+// outgrowingScript keeps 8 KB for each of 15,000 keys, and then visits each key again. It has one result.
 const outgrowingScript = `
-CREATE TEMPORARY TABLE source (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '40000',
+CREATE TEMPORARY TABLE source (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '10000',
   'fields.n.kind' = 'sequence', 'fields.n.start' = '0', 'fields.n.end' = '1000000000');
 CREATE TEMPORARY TABLE sink (n BIGINT, total BIGINT) WITH ('connector' = 'filesystem', 'path' = '%s', 'format' = 'debezium-json',
   'sink.rolling-policy.file-size' = '1b');
 INSERT INTO sink SELECT COUNT(*), SUM(k) FROM (
-  SELECT n %% 60000 AS k, COUNT(*) AS seen, MIN(REPEAT(MD5(CAST(n %% 60000 AS STRING)), 63)) AS kept
-  FROM source WHERE n < 120000 GROUP BY n %% 60000)
-WHERE seen = 2 AND kept = REPEAT(MD5(CAST(k AS STRING)), 63) HAVING COUNT(*) = 60000`
+  SELECT n %% 15000 AS k, COUNT(*) AS seen, MIN(REPEAT(MD5(CAST(n %% 15000 AS STRING)), 250)) AS kept
+  FROM source WHERE n < 30000 GROUP BY n %% 15000)
+WHERE seen = 2 AND kept = REPEAT(MD5(CAST(k AS STRING)), 250) HAVING COUNT(*) = 15000`
 
 func TestStateThatOutgrowsTheHeapMovesToDisk(t *testing.T) {
 	if testing.Short() {
@@ -53,7 +53,7 @@ func TestStateThatOutgrowsTheHeapMovesToDisk(t *testing.T) {
 					return false
 				}
 				text, _ := os.ReadFile(parts[0])
-				return strings.Contains(string(text), `{"n":60000,"total":1799970000}`)
+				return strings.Contains(string(text), `{"n":15000,"total":112492500}`)
 			})
 			if strings.Count(n.log.String(), moved) != moves {
 				t.Error("the job has moved again")
