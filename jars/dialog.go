@@ -23,7 +23,7 @@ type Dialog struct {
 	waiting chan<- []byte // takes the next request if that is an answer
 }
 
-// turn is what the engine says next. answer is nil for a reply.
+// turn is the engine's next message: a question or a reply. answer is nil for a reply.
 type turn struct {
 	text   []byte
 	err    error

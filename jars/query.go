@@ -21,7 +21,7 @@ type Query struct {
 	Length int `json:"length,omitempty"`
 	// Files are those of its functions.
 	Files []File `json:"files,omitempty"`
-	// Tables is what the planner has learned about the tables that the JVM reads and writes.
+	// Tables is the planner's description of the tables that the JVM reads and writes.
 	Tables json.RawMessage `json:"tables"`
 	// Own marks the query of the statement that has started the job.
 	Own bool `json:"own,omitempty"`
@@ -43,7 +43,7 @@ type Port struct {
 	Bounded bool
 }
 
-// Record is what the ports exchange with chains.
+// Record is a serialized element that passes between a port and a chain.
 type Record = record
 
 // PlanQuery plans a query of the plan planText. Package tablebridge sets it.

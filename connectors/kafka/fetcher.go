@@ -79,7 +79,7 @@ type lane struct {
 	moved  int64 // to where; -1 for not
 
 	probing bool
-	probeAt int64 // the earliest time of the next probe, by the clock of contact
+	probeAt int64 // the earliest time of the next probe, as a reading of contact.clock
 	empty   int64 // there is no message before this offset, from where the last probe began
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // This file asks Linux to back a busy heap with transparent huge pages. Keyed state is read at random, so with small pages much of
-// the time goes to TLB misses and page faults. The kernel fills the gaps of a huge page, which takes back memory that Go has
+// the time goes to TLB misses and page faults. The kernel fills the gaps of a huge page, which reoccupies memory that Go has
 // released. So the advice is withdrawn where memory matters more: when idle, near the limit, and under a budget.
 
 // idleAfter is the time without a collection after which a process counts as idle. Go forces one every two minutes.

@@ -27,7 +27,7 @@ type Jars interface {
 	Complete(j *Job, attach bool) error
 }
 
-// JarEnv is what Jars needs of its session.
+// JarEnv gives Jars access to its session.
 type JarEnv struct {
 	// Paths returns those of ADD JAR and pipeline.jars, which may not exist.
 	Paths    func() []string
