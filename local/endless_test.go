@@ -203,6 +203,9 @@ func TestOneRecordOfMany(t *testing.T) {
 		}
 		return false
 	}).To(blackhole.Sink[wide]())
+	// The garbage of earlier tests must not count. Pools take two collections to empty.
+	runtime.GC()
+	runtime.GC()
 	if _, err := local.Run(t.Context(), job, local.Config{Parallelism: 2}); err != nil {
 		t.Fatal(err)
 	}
