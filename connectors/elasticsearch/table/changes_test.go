@@ -157,6 +157,15 @@ func testChanges(t *testing.T, url string, documents func(index string) []string
 		has(name+"-paid", "{id:1,state:paid}")
 	}
 
+	// A delete that has only its key fails the filter. Its key must be decoded all the same.
+	st.Must(t, os.WriteFile(file, []byte(`{"op":"c","after":{"id":"a","state":"open"}}
+{"op":"c","after":{"id":"b","state":"open"}}
+{"op":"d","before":{"id":"a","state":null}}
+`), 0o600))
+	byName := strings.ReplaceAll(source+table("t", orders+key, "filtered"), "id INT", "id STRING")
+	st.Must(t, st.Run(t, byName+"INSERT INTO t SELECT * FROM src WHERE state = 'open'"))
+	has("filtered", "{id:b,state:open}")
+
 	// Maps are replaced, and the fields that another table has written stay.
 	tables := table("t", "id INT, m MAP<STRING, INT>, r ROW<m MAP<STRING, INT>>"+key, "maps") + table("u", "id INT, n INT"+key, "maps")
 	for _, rows := range []string{
