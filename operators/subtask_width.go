@@ -4,12 +4,15 @@ import (
 	"math"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/internal/heapsize"
 )
 
 const (
 	// subtaskBytes is the most bytes in flight to a subtask, unless it has so many lanes that laneBytes each is more.
 	subtaskBytes, laneBytes = 32 << 20, 4 << 20
+	// limitShare lowers subtaskBytes in a small process, to this part of its memory limit.
+	limitShare = 16
 	// One frame in widthEvery is measured, by widthSamples of its rows. A width is remembered for widthTurns to twice as many.
 	widthEvery, widthSamples, widthTurns = 32, 8, 4 * widthEvery
 )
@@ -18,6 +21,7 @@ const (
 type widthMeter struct {
 	now, before   int64 // bytes, in this period and the previous one
 	frames, turns int
+	most          int64 // bytes in flight; 0 until it is needed
 	meter         *heapsize.Meter
 }
 
@@ -51,7 +55,10 @@ func (w *widthMeter) rows(lanes int) float64 {
 	if width == 0 {
 		return math.MaxInt32
 	}
-	return float64(max(subtaskBytes, laneBytes*int64(lanes))) / float64(width)
+	if w.most == 0 {
+		w.most = min(subtaskBytes, heapgoal.Limit()/limitShare)
+	}
+	return float64(max(w.most, laneBytes*int64(lanes))) / float64(width)
 }
 
 // NoteRowBytes tells the subtask about how large the rows are that the operator makes of one input row each. If they are

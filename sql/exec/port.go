@@ -276,9 +276,22 @@ func (s *splitter) Empty(channel int) flow.Batch {
 		for i := 0; i < len(carried) && carried[i].N > 0; i++ {
 			if len(s.free) < freePerChannel*max(1, len(s.parts)) {
 				s.free = append(s.free, carried[i])
+				releaseWideTexts(&carried[i])
 			}
 			carried[i] = column.Batch{}
 		}
 	}
 	return frame
+}
+
+// releaseWideTexts keeps an unused batch from holding on to large strings, which no budget counts. Small ones are not worth the writes.
+func releaseWideTexts(b *column.Batch) {
+	const wide = 256 // bytes per row
+	if b.TextBytesPerRow() < wide {
+		return
+	}
+	for k := range b.Columns {
+		texts := b.Columns[k].Texts
+		clear(texts[:cap(texts)])
+	}
 }
