@@ -30,7 +30,7 @@ func (d *database) indexOf(c *candidate) (*fileIndex, error) {
 		return x, nil
 	}
 	enough := r.loaded >= loadBytes && d.remoteTables.Load() == 0 // a remote look-up through Pebble takes longer than a load
-	if (enough || !d.makeRoomForIndex()) && (d.prepared.Load() == 0 || !d.isPrepared(c.number)) {
+	if (d.prepared.Load() == 0 || !d.isPrepared(c.number)) && (enough || !d.makeRoomForIndex()) {
 		return nil, nil
 	}
 	t := d.pin(c.number)
@@ -61,6 +61,14 @@ func (d *database) makeRoomForIndex() bool {
 		}
 		e.indexes.Add(-int64(cap(largest.filter)))
 		r.bare, largest.filter = largest.filter == nil, nil
+	}
+	if d.prepared.Load() > 0 && !d.engine.hasRoomForIndex() { // look-ups may not reach them without this index
+		for _, t := range d.hold(func(t *tableFile) bool { return t.prepared.Load() != nil }) {
+			if !d.engine.hasRoomForIndex() {
+				d.takePrepared(t)
+			}
+			d.unref(t)
+		}
 	}
 	return d.engine.hasRoomForIndex()
 }
