@@ -58,7 +58,7 @@ lint: compat lint-bench ## house rules, golangci-lint, the API against the last 
 	lint=$$(go tool -n -modfile=tools/go.mod golangci-lint) && cd kubernetes && $$lint run --config ../.golangci.yml ./...
 
 # mypy takes one folder at a time, because several have a run.py.
-BENCH_PYTHON = $(filter-out state/,$(sort $(dir $(shell git -C bench ls-files '*.py'))))
+BENCH_PYTHON = $(sort $(dir $(shell git -C bench ls-files '*.py')))
 
 .PHONY: lint-bench
 lint-bench:

@@ -43,6 +43,7 @@ SETUPS = {
     "Kafka": ("Flink / Weir, from Kafka", EACH, MEAN),
     "disk": ("RocksDB / pebble", 0, 5),
 }
+TOO_SLOW_ON_ROCKSDB = {"funnel"}
 DISK = {"Weir": "pebble", "Flink": "rocksdb"}
 
 
@@ -136,6 +137,7 @@ class Benchmark:
 
     def run(self, source: str) -> None:
         self.on_disk = source == "disk"
+        skipped = TOO_SLOW_ON_ROCKSDB if self.on_disk else set()
         with contextlib.ExitStack() as stack:
             tables = {table: window.file_options(self.data / f"{table}.json", form) for table, form in shop.FORMATS.items()}
             if source == "Kafka":
@@ -143,8 +145,11 @@ class Benchmark:
                 for table, form in shop.FORMATS.items():
                     self.run_script("Weir", ";\n".join(window.load(self.data / f"{table}.json", broker, table)), {})
                     tables[table] = window.kafka_options(broker, table, form)
-            ratios = {query: self.run_query(query, source, tables) for query in self.args.queries}
-        for row, queries in GROUPS.values():
+            ratios = {query: self.run_query(query, source, tables) for query in self.args.queries if query not in skipped}
+        for query in skipped.intersection(self.args.queries):
+            print(f"{query:12} {source:6} skipped: Flink takes too long")
+        for row, group in GROUPS.values():
+            queries = set(group) - skipped
             if all(query in ratios for query in queries):
                 mean = statistics.geometric_mean(ratios[query] for query in queries)
                 self.report.add(row, SETUPS[source][0], mean, "times", least=SETUPS[source][2])

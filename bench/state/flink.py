@@ -5,6 +5,7 @@ that has PyFlink. Starting the processes is not counted, nor is a small first jo
 """
 
 import argparse
+import contextlib
 import json
 import pathlib
 import socket
@@ -13,7 +14,9 @@ import sys
 import tempfile
 import time
 import urllib.request
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "internal" / "harness"))
 import harness
@@ -21,7 +24,7 @@ import harness
 JOB_SETTINGS = {"parallelism.default": "1", "execution.checkpointing.interval": "10 s", "execution.checkpointing.incremental": "true"}
 
 
-def statements(rows, keys):
+def statements(rows: int, keys: int) -> list[str]:
     return [
         f"""CREATE TEMPORARY TABLE events (k BIGINT, v BIGINT) WITH (
               'connector' = 'datagen', 'rows-per-second' = '1000000000', 'number-of-rows' = '{rows}',
@@ -31,37 +34,40 @@ def statements(rows, keys):
     ]
 
 
-def free_port():
+def free_port() -> int:
     with socket.socket() as s:
         s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
+        return int(s.getsockname()[1])
 
 
-def get(port, route):
+def get(port: int, route: str) -> Any:
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{port}{route}", timeout=10) as answer:
         return json.load(answer)
 
 
-def measure(pid, port, run):
+def measure(pid: int, port: int, run: Callable[[], object]) -> tuple[float, int]:
     """Calls run, and returns the CPU seconds of a process meanwhile and the bytes of the last checkpoint that was seen."""
     before, size = harness.cpu_seconds(pid), 0
     with ThreadPoolExecutor(1) as pool:
         job = pool.submit(run)
         while not job.done():
             time.sleep(1)
-            try:
+            with contextlib.suppress(OSError, LookupError, TypeError):  # there is no job or no checkpoint now
                 size = get(port, f"/jobs/{get(port, '/jobs')['jobs'][0]['id']}/checkpoints")["latest"]["completed"]["state_size"]
-            except (OSError, LookupError, TypeError):
-                pass  # there is no job or no checkpoint now
         job.result()
     return harness.cpu_seconds(pid) - before, size
 
 
-def weir(args, backend, folder):
+def weir(args: argparse.Namespace, backend: str, folder: str) -> tuple[float, int]:
     port = free_port()
     settings = {
-        "rest.port": port, "weir.gossip.port": 0, "weir.control.port": 0, "weir.raft.port": 0, "taskmanager.data.port": 0,
-        "taskmanager.memory.managed.size": args.memory, "execution.checkpointing.dir": folder + "/checkpoints",
+        "rest.port": port,
+        "weir.gossip.port": 0,
+        "weir.control.port": 0,
+        "weir.raft.port": 0,
+        "taskmanager.data.port": 0,
+        "taskmanager.memory.managed.size": args.memory,
+        "execution.checkpointing.dir": folder + "/checkpoints",
     }
     start = [args.weir, "start", "--data-dir", folder + "/data", "--slots", "1"] + [f"-D{k}={v}" for k, v in settings.items()]
     script = [f"SET '{k}' = '{v}'" for k, v in {**JOB_SETTINGS, "state.backend.type": backend, "table.dml-sync": "true"}.items()]
@@ -83,18 +89,25 @@ def weir(args, backend, folder):
         node.wait()
 
 
-def flink(args, folder):
+def flink(args: argparse.Namespace, folder: str) -> tuple[float, int]:
     from pyflink.common import Configuration
     from pyflink.java_gateway import get_gateway
     from pyflink.table import EnvironmentSettings, TableEnvironment
 
-    def job(rows, port):
+    def job(rows: int, port: int) -> Any:
         config = Configuration()
         for key, value in {
-            **JOB_SETTINGS, "state.backend.type": "rocksdb", "taskmanager.memory.managed.size": args.memory,
-            "state.backend.rocksdb.use-bloom-filter": "true", "state.backend.rocksdb.memory.partitioned-index-filters": "true",
-            "execution.checkpointing.dir": "file://" + folder, "io.tmp.dirs": folder, "rest.port": str(port),
-            "rest.bind-address": "127.0.0.1", "jobmanager.bind-host": "127.0.0.1", "taskmanager.bind-host": "127.0.0.1",
+            **JOB_SETTINGS,
+            "state.backend.type": "rocksdb",
+            "taskmanager.memory.managed.size": args.memory,
+            "state.backend.rocksdb.use-bloom-filter": "true",
+            "state.backend.rocksdb.memory.partitioned-index-filters": "true",
+            "execution.checkpointing.dir": "file://" + folder,
+            "io.tmp.dirs": folder,
+            "rest.port": str(port),
+            "rest.bind-address": "127.0.0.1",
+            "jobmanager.bind-host": "127.0.0.1",
+            "taskmanager.bind-host": "127.0.0.1",
         }.items():
             config.set_string(key, value)
         env = TableEnvironment.create(EnvironmentSettings.new_instance().in_streaming_mode().with_configuration(config).build())
@@ -105,7 +118,7 @@ def flink(args, folder):
     return measure(pid, port, job(args.rows, port).wait)
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--weir", default="bin/node", help="the binary")
     parser.add_argument("--rows", type=int, default=20_000_000)
