@@ -67,7 +67,7 @@ func addInput(t *testing.T, dir, name, rows string) {
 
 // A large table changes a little, so its checkpoints have newer runs with updates and deletes above older ones.
 func TestMaterializedLookupsInIncrementalCheckpoints(t *testing.T) {
-	s := pgConnect(t, startPostgresNode(t, 2), "")
+	s := pgConnect(t, startPostgresNode(t, 4), "")
 	var keys strings.Builder
 	for k := range 20000 {
 		fmt.Fprintln(&keys, k)
@@ -78,10 +78,12 @@ func TestMaterializedLookupsInIncrementalCheckpoints(t *testing.T) {
 		'source.monitor-interval' = '50 ms')`, "")
 	for _, name := range backends {
 		s.expect(fmt.Sprintf(`SET 'state.backend.type' = '%s'; CREATE MATERIALIZED TABLE %[1]s FRESHNESS = INTERVAL '1' SECOND AS
-			SELECT k, COUNT(*) AS c FROM feed GROUP BY k HAVING COUNT(*) <> 3`, name), "")
+			SELECT k, COUNT(*) AS c FROM feed GROUP BY k HAVING COUNT(*) <> 3;
+			CREATE MATERIALIZED TABLE %[1]s_apart FRESHNESS = INTERVAL '1' SECOND AS
+			SELECT k, COUNT(*) AS c FROM feed GROUP BY k HAVING COUNT(*) <> 3 * COUNT(DISTINCT k)`, name), "")
 	}
 	for round, want := range []string{"7|1 8|1 19999|1", "7|2 19999|1", "8|5 19999|1"} {
-		for _, name := range backends {
+		for _, name := range append(backends, "runs_apart", "pebble_apart") { // with DISTINCT, rows are stored apart from their groups
 			s.await(fmt.Sprintf("%s 7; %[1]s 8; %[1]s 19999; %[1]s 20000", "SELECT * FROM "+name+" WHERE k ="), want)
 		}
 		addInput(t, dir, fmt.Sprint(round), "7\n8\n8\n")

@@ -59,6 +59,8 @@ type Function struct {
 	// it keeps values that none removes. Neither is known of a user's function.
 	NewExpirer func() Expirer
 	Collects   bool
+	// Bounded says that the accumulator is known not to grow with the number of rows.
+	Bounded bool
 
 	// add and put are Add and Value for one row and one accumulator; n is 1 or, to take away, -1.
 	add    func(acc unsafe.Pointer, args []*column.Column, r int, n int64)

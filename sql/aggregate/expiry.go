@@ -31,7 +31,7 @@ type Expirer interface {
 	Expire(acc unsafe.Pointer, s *Stamps, until, now flow.Time)
 }
 
-// describeGrowth sets Collects and NewExpirer of a built-in function that has no DISTINCT yet.
+// describeGrowth sets Collects, Bounded and NewExpirer of a built-in function that has no DISTINCT yet.
 func (f *Function) describeGrowth(c Call) {
 	switch most := c.Name == "MAX"; f.Type {
 	case reflect.TypeFor[Best[string]]():
@@ -48,11 +48,12 @@ func (f *Function) describeGrowth(c Call) {
 	default:
 		f.Collects = !codec.PointerFreeType(f.Type)
 	}
+	f.Bounded = !f.Collects && f.NewExpirer == nil
 }
 
 // describeDistinct is describeGrowth for what distinct has made of inner.
 func (f *Function) describeDistinct(c Call, inner *Function) {
-	f.Collects = inner.Collects
+	f.Collects, f.Bounded = inner.Collects, false
 	f.NewExpirer = func() Expirer {
 		if f.Type.Field(0).Type == reflect.TypeFor[Seen]() {
 			return seenExpirer{}

@@ -107,6 +107,12 @@ func newAggregator(specs []Aggregate) aggregator {
 	return a
 }
 
+// extend adds a field for the caller after the accumulators of each group, and returns its offset. No group may exist yet.
+func (a *aggregator) extend(t reflect.Type) uintptr {
+	a.memo, a.words = reflect.StructOf([]reflect.StructField{{Name: "Group", Type: a.memo}, {Name: "Extra", Type: t}}), 0
+	return a.memo.Field(1).Offset
+}
+
 // make is the accumulators of a new group.
 func (a *aggregator) make() unsafe.Pointer {
 	if a.words > 0 { // which is faster without reflection

@@ -12,6 +12,7 @@
 //
 //   - normalize.go, upsert.go, last.go, stabilize.go, sink.go and sinkbuffer.go carry changes from an upsert source to
 //     an upsert sink. materialized.go is the sink of a materialized table, which keeps the rows as its state.
+//     storedgroup.go combines that sink with a GROUP BY.
 //     storedrows.go reads that state, and mirror.go derives its changes in another job.
 //   - sequence.go (a counted B-tree), bag.go, bagorder.go and backlog.go keep operations on a hot key logarithmic.
 //     joinprobe.go, rankorder.go and overchange.go use them. joinpages.go lets a side of a join key outgrow memory.

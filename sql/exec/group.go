@@ -114,11 +114,10 @@ func (g *group) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&g.in}, []operators.OutputPort{&g.out}
 }
 
-// Open implements operators.Operator.
-func (g *group) Open(ctx *operators.Context) error {
+// prepare is the part of Open that needs neither state nor an output.
+func (g *group) prepare(ctx *operators.Context) {
 	g.ctx, g.wm = ctx, ctx.RestoredWatermark
 	g.key = pick(FormOf(g.spec.Types...), g.spec.Keys)
-	g.finals = newFinals(g.key, &g.aggs, &g.out)
 	if g.aggs = openAggregator(ctx, g.spec.Aggregates); g.spec.TTL > 0 {
 		g.aggs.expireValues()
 	}
@@ -127,6 +126,12 @@ func (g *group) Open(ctx *operators.Context) error {
 	}
 	g.latest.Columns, g.values.Columns = make([]column.Column, len(g.aggs.forms)), make([]column.Column, len(g.aggs.forms))
 	g.batchOut.Columns = make([]column.Column, len(g.out.Form))
+}
+
+// Open implements operators.Operator.
+func (g *group) Open(ctx *operators.Context) error {
+	g.prepare(ctx)
+	g.finals = newFinals(g.key, &g.aggs, &g.out)
 	g.emit, g.dues = g.out.emitter(), newAgenda(ctx)
 	if err := g.restore(); err != nil {
 		return err

@@ -101,6 +101,9 @@ func (*store) Retention() Retention {
 }
 
 // Retention implements Retainer.
+func (*storedGroup) Retention() Retention { return new(store).Retention() }
+
+// Retention implements Retainer.
 func (*mirror) Retention() Retention {
 	return despiteTTL("every row of the materialized table that it reads", "use a lookup join, which keeps no rows")
 }

@@ -122,6 +122,9 @@ func (s *StoreScan) Add(key, value []byte) {
 		return
 	}
 	row, copies := rowOfEntry(key, value)
+	if copies == 0 {
+		return
+	}
 	if f.Tests != nil || f.Unused != nil {
 		s.cells = s.form.cells(s.cells[:0], string(row))
 		for i := range f.Tests {
@@ -138,12 +141,17 @@ func (s *StoreScan) Add(key, value []byte) {
 	s.Rows, s.passed = appendStoredRow(s.Rows, row, copies), s.passed+int(copies)
 }
 
+// rowOfEntry decodes a value of StoreState: a row and an integer. A positive integer counts copies, and an empty row then stands for
+// the key. A negative one is minus the length of the accumulators that follow, and an empty row then means that the key has none.
 func rowOfEntry(key, value []byte) (row []byte, copies int64) {
 	d := decoder{buf: value}
-	if row = d.bytes(); len(row) == 0 {
+	switch row, copies = d.bytes(), d.int(); {
+	case copies < 0:
+		copies = int64(min(len(row), 1))
+	case len(row) == 0:
 		row = key
 	}
-	return row, d.int()
+	return row, copies
 }
 
 func appendStoredRow(buf, row []byte, copies int64) []byte {
@@ -153,6 +161,9 @@ func appendStoredRow(buf, row []byte, copies int64) []byte {
 // AppendStoredEntry appends an entry of StoreState to stored rows.
 func AppendStoredEntry(rows, key, value []byte) []byte {
 	row, copies := rowOfEntry(key, value)
+	if copies == 0 {
+		return rows
+	}
 	return appendStoredRow(rows, row, copies)
 }
 
@@ -175,9 +186,11 @@ func EachStoredEntry(section []byte, visit func(key, value []byte) error) error 
 		key, rest := d.buf[w:][:size], d.buf[w:][size:]
 		d.buf = rest
 		d.bytes()
-		if d.int(); d.bad {
+		copies := d.int()
+		if d.bad || copies < -int64(len(d.buf)) {
 			return state.ErrDamaged
 		}
+		d.buf = d.buf[max(-copies, 0):]
 		if err := visit(key, rest[:len(rest)-len(d.buf)]); err != nil {
 			return err
 		}

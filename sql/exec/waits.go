@@ -25,6 +25,8 @@ func (g *group) Waits() (operators.Waits, bool) {
 	return waitsOf("window", g.dues), g.spec.Due >= 0 && !g.spec.Clock
 }
 
+func (o *storedGroup) Waits() (operators.Waits, bool) { return operators.Waits{}, false }
+
 func (o *panes) Waits() (operators.Waits, bool) {
 	if o.window.Kind == Session {
 		return waitsOf("session", o.dues), !o.byClock()

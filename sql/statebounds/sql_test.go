@@ -141,6 +141,7 @@ var retractedQueries = map[string]string{
 	"materializer":    "INSERT INTO target SELECT k, s FROM changes",
 	"mirrored rows":   "SELECT * FROM mirrored",
 	"stored rows":     "INSERT INTO stored SELECT id, s FROM changes",
+	"stored groups":   "INSERT INTO totals SELECT id, CAST(COUNT(*) AS STRING) FROM changes GROUP BY id",
 }
 
 // endlessQueries grow in spite of a time to live, which must be reported.
@@ -240,14 +241,14 @@ func parse(t *testing.T, text string) ast.Statement {
 //   - a and b are append-only. versions is too, and has a primary key.
 //   - changes retracts each row after liveRows others, and upserts deletes it by key.
 //   - growing and keyed are the same kinds of changelog, but retract nothing.
-//   - target takes upserts, and stored and mirrored are materialized tables.
+//   - target takes upserts, and stored, totals and mirrored are materialized tables.
 type catalog struct{ in *input }
 
 func (c catalog) Relation(name ast.Name, _ []ast.Hint) (*plan.Relation, error) {
 	n := name.Last()
 	columns := "id BIGINT NOT NULL, k BIGINT, hot BIGINT, s STRING, ts TIMESTAMP(3), pt AS PROCTIME(), WATERMARK FOR ts AS ts"
 	kind := map[string]plan.Changelog{"changes": plan.Retracts, "growing": plan.Retracts, "upserts": plan.Upserts, "keyed": plan.Upserts}[n]
-	if n == "target" || n == "stored" || n == "mirrored" {
+	if n == "target" || n == "stored" || n == "totals" || n == "mirrored" {
 		columns = "id BIGINT NOT NULL, s STRING"
 	}
 	if kind == plan.Upserts || n == "versions" || n == "target" {
@@ -260,15 +261,20 @@ func (c catalog) Relation(name ast.Name, _ []ast.Hint) (*plan.Relation, error) {
 	t := table{c.in, kind, n == "changes" || n == "upserts"}
 	relation := &plan.Relation{Path: []string{n}, Table: all[0].Statement.(*ast.CreateTable), Connector: t}
 	if n == "stored" || n == "mirrored" {
-		relation.Connector = storedTable{t}
+		relation.Connector = storedTable{t, nil}
+	} else if n == "totals" {
+		relation.Connector = storedTable{t, []int{0}}
 	}
 	return relation, nil
 }
 
-type storedTable struct{ table }
+type storedTable struct {
+	table
+	key []int
+}
 
-func (storedTable) Write(plan.Write) (*plan.Sink, error) {
-	return &plan.Sink{Changelog: plan.Retracts, Stored: true}, nil
+func (t storedTable) Write(plan.Write) (*plan.Sink, error) {
+	return &plan.Sink{Changelog: plan.Retracts, Stored: true, StoredBy: t.key}, nil
 }
 
 // Scan gives each id a bucket with one row of nulls, and empties it after liveRows others.

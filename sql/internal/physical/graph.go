@@ -52,7 +52,7 @@ func (p *Plan) AddTo(g *jobgraph.Graph, o GraphOptions) {
 		b.filters = p.planRuntimeFilters()
 	}
 	for _, s := range p.sinks {
-		b.add(s)
+		b.addSink(s)
 	}
 }
 

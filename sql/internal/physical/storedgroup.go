@@ -1,0 +1,55 @@
+package physical
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/internal/logical"
+)
+
+// storedGroup returns the aggregation that can keep the rows of a materialized table's sink in its own state, or nil.
+func (p *Plan) storedGroup(top *logical.Node) (_ *logical.Node, spec exec.StoredGroupSpec) {
+	sink := logical.OpOf[logical.SinkOp](top)
+	if sink == nil || !sink.Stored || len(sink.Upserts) == 0 || len(p.sinks) != 1 {
+		return nil, spec
+	}
+	n, key := top.Inputs[0], sink.Upserts
+	if p.of(n).retired {
+		n = n.Inputs[0]
+	}
+	for n = n.SkipNames(); n.IsCalc() && n.Async == nil; n = n.Inputs[0].SkipNames() {
+		if spec.Calcs = slices.Insert(spec.Calcs, 0, *p.calcSpec(n)); n.IsFilter() {
+			continue
+		}
+		if n.Through == nil || slices.Contains(key, -1) {
+			return nil, spec
+		}
+		key = logical.Picked(n.Through, key)
+	}
+	group := logical.OpOf[logical.GroupOp](n)
+	if group == nil || !p.keepsSmallGroups(n, group) || !slices.Equal(key, logical.UpTo(len(group.Keys))) {
+		return nil, spec
+	}
+	spec.Group, spec.Sink = group.GroupSpec, sink.SinkSpec
+	spec.Group.Partials = p.combining(n) != nil
+	return n, spec
+}
+
+// keepsSmallGroups reports whether an aggregation keeps each group as long as it has rows, in accumulators that do not grow.
+func (p *Plan) keepsSmallGroups(n *logical.Node, group *logical.GroupOp) bool {
+	mayGrow := func(a exec.Aggregate) bool { return !a.Func.Bounded }
+	return !p.of(n).batch && group.TTL == 0 && group.Due < 0 && !group.AtEnd && !slices.ContainsFunc(group.Aggregates, mayGrow)
+}
+
+// addSink adds a sink and all upstream of it. An aggregation that can do the sink's work takes its place.
+func (b *builder) addSink(n *logical.Node) {
+	group, spec := b.storedGroup(n)
+	if group == nil {
+		b.add(n)
+		return
+	}
+	at := b.add(group)[0]
+	step, sink := b.graph.Nodes[at], about(n)
+	step.Kind, step.UID, step.New = kindSink, b.Scope+b.uid(n), creating(exec.NewStoredGroup, spec)
+	step.About.Title, step.About.Writes = step.About.Title+", "+sink.Title, sink.Writes
+}
