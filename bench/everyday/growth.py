@@ -15,7 +15,7 @@ sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness
 
 import harness
 import shop
-from engines import Weir
+from engines import Result, Weir
 from run import CORE, HOT, parser, statements_of
 from scaleout import script_of
 
@@ -37,19 +37,19 @@ def repeat_daily(data: Path) -> Path:
     return folder
 
 
-def run(weir: Weir, query: str, data: Path, cores: int, first_core: int = 0) -> tuple[float, int]:
-    """Returns the wall-clock seconds and the peak memory of a run with one subtask for each core."""
+def run(weir: Weir, query: str, data: Path, cores: int, first_core: int = 0, profile: Path | None = None) -> tuple[float, Result]:
+    """Returns the wall-clock seconds and the result of a run with one subtask for each core."""
     allowed = os.sched_getaffinity(0)
     os.environ["GOMAXPROCS"] = str(cores)
     os.sched_setaffinity(0, sorted(allowed)[first_core:][:cores])
     with tempfile.TemporaryDirectory() as folder:
         script = script_of(query, data, Path(folder), "'connector' = 'blackhole'")
-        began, result = time.monotonic(), weir.run({"parallelism.default": str(cores)}, statements_of(script))
+        began, result = time.monotonic(), weir.run({"parallelism.default": str(cores)}, statements_of(script), profile)
         took = time.monotonic() - began
     os.sched_setaffinity(0, allowed)
     if result.error:
         raise SystemExit(f"{query} has failed: {result.error}")
-    return took, result.memory
+    return took, result
 
 
 def run_two_copies(weir: Weir, query: str, data: Path) -> float:
@@ -61,20 +61,26 @@ def run_two_copies(weir: Weir, query: str, data: Path) -> float:
 
 def main() -> None:
     p = parser(__doc__)
+    p.add_argument("--profile", type=Path, metavar="DIR", help="write the CPU profile of each query on two cores to DIR/QUERY.prof")
     p.set_defaults(queries=[*CORE, *HOT])
     args = p.parse_args()
     data, weir = shop.generate(args.data.resolve(), args.clicks), Weir(args.weir, [], 600)
     report = harness.Report("growth", f"{args.clicks:,} clicks a day.", *["The machine also ran other work."] * args.busy)
     days = repeat_daily(data)
+    if args.profile:
+        args.profile.mkdir(parents=True, exist_ok=True)
     for query in args.queries:
         if "clicks" not in (HERE / "queries" / f"{query}.sql").read_text():
             print(f"{query:12} skipped: a change log cannot be repeated")
             continue
-        (_, small), (one, large), (two, _) = run(weir, query, data, 1), run(weir, query, days, 1), run(weir, query, days, 2)
-        report.add(query, "peak memory, ten days / one", large / small, "times")
+        (_, small), (one, large) = run(weir, query, data, 1), run(weir, query, days, 1)
+        two, both = run(weir, query, days, 2, profile=args.profile and Path(args.profile, f"{query}.prof").resolve())
+        report.add(query, "peak memory, ten days / one", large.memory / small.memory, "times")
         report.add(query, "throughput, two cores / one", one / two, "times", least=TWO_CORES)
         report.add(query, "two separate jobs / one", 2 * one / run_two_copies(weir, query, days), "times")
-        print(f"{query:12} {small} MB, then {large} MB; {one:.2f} s, then {two:.2f} s", flush=True)
+        print(
+            f"{query:12} {small.memory} MB, then {large.memory} MB; {one:.2f} s, then {two:.2f} s with {both.cpu:.2f} s of CPU", flush=True
+        )
     report.publish(args.record)
 
 

@@ -67,6 +67,7 @@ def arguments() -> argparse.Namespace:
     p = parser(__doc__)
     p.add_argument("--flink", metavar="PYTHON", required=True, help="a Python that has PyFlink")
     p.add_argument("--inputs", default=",".join(SETUPS), help="the setups; disk is files with state on disk (default: %(default)s)")
+    p.add_argument("--baseline", metavar="BINARY", help="another build of Weir, which is timed too")
     p.add_argument("--profile", type=Path, metavar="DIR", help="write Weir's CPU profile of each query to DIR/QUERY-INPUT.prof")
     p.add_argument("--flink-jars", type=Path, default=Path("bin/flink-batch"), help="Flink's Kafka connector (default: %(default)s)")
     p.add_argument("--kafka-jars", type=Path, default=Path("bin/kafka"), help="the jars of a broker (default: %(default)s)")
@@ -83,19 +84,20 @@ def statements_of(script: str) -> list[str]:
 
 class Benchmark:
     def __init__(self, args: argparse.Namespace, flink: Flink) -> None:
-        self.args, self.flink, self.weir = args, flink, Weir(args.weir, [], 600)
+        self.args, self.flink = args, flink
+        self.builds = {name: Weir(binary, [], 600) for name, binary in {"Weir": args.weir, "baseline": args.baseline}.items() if binary}
         self.data = shop.generate(args.data.resolve(), args.clicks)
         self.report = harness.Report("everyday", f"{args.clicks:,} clicks.", *["The machine also ran other work."] * args.busy)
         self.right, self.on_disk = True, False
-        self.weir_start = min(self.weir.run({}, ["SELECT 1"]).cpu for _ in range(3))
+        self.starts = {name: min(weir.run({}, ["SELECT 1"]).cpu for _ in range(3)) for name, weir in self.builds.items()}
         self.flink_start = min(flink.run({}, ["SELECT 1"]).cpu for _ in range(10))  # the first ones keep the JIT compiler busy
-        print(f"CPU seconds, without an empty job's {self.weir_start:.2f} s (Flink: {self.flink_start:.2f} s)")
+        print(f"CPU seconds, without an empty job's {self.starts['Weir']:.2f} s (Flink: {self.flink_start:.2f} s)")
 
     def run_script(self, engine: str, script: str, options: dict[str, str], profile: Path | None = None) -> float:
         statements = statements_of(string.Template(script).safe_substitute(options))
-        backend = {"state.backend.type": DISK[engine]} if self.on_disk else {}
-        if engine == "Weir":
-            result, start = self.weir.run(SETTINGS | backend, statements, profile), self.weir_start
+        backend = {"state.backend.type": DISK.get(engine, DISK["Weir"])} if self.on_disk else {}
+        if engine in self.builds:
+            result, start = self.builds[engine].run(SETTINGS | backend, statements, profile), self.starts[engine]
         else:
             result, start = self.flink.run(FLINK_SETTINGS | backend, statements), self.flink_start
         if result.error:
@@ -131,6 +133,9 @@ class Benchmark:
             duck, expected = self.measure_duckdb(batch)
             wrong, line = wrong + difference(rows, expected, "DuckDB"), line + f"  DuckDB {duck:6.2f}"
             self.report.add(query, "Weir / DuckDB", weir / duck, "times", most=DUCKDB.get(query, 0))
+        if self.args.baseline:
+            before, expected = self.measure("baseline", query, tables)
+            wrong, line = wrong + difference(rows, expected, "the baseline"), line + f"  baseline {before:6.2f}"
         print(line + wrong, flush=True)
         self.right = self.right and not wrong
         return flink / weir
