@@ -15,7 +15,8 @@ sys.path += [str(HERE.parent / "batch"), str(HERE.parent / "internal" / "harness
 
 import harness
 import shop
-from engines import Result, Weir
+from answers import Result
+from engines import Weir
 from run import CORE, HOT, parser, statements_of
 from scaleout import script_of
 

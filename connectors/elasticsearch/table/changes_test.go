@@ -158,11 +158,12 @@ func testChanges(t *testing.T, url string, documents func(index string) []string
 	}
 
 	// A delete that has only its key fails the filter. Its key must be decoded all the same.
-	st.Must(t, os.WriteFile(file, []byte(`{"op":"c","after":{"id":"a","state":"open"}}
+	named := filepath.Join(t.TempDir(), "named.json")
+	st.Must(t, os.WriteFile(named, []byte(`{"op":"c","after":{"id":"a","state":"open"}}
 {"op":"c","after":{"id":"b","state":"open"}}
 {"op":"d","before":{"id":"a","state":null}}
 `), 0o600))
-	byName := strings.ReplaceAll(source+table("t", orders+key, "filtered"), "id INT", "id STRING")
+	byName := strings.NewReplacer("id INT", "id STRING", file, named).Replace(source + table("t", orders+key, "filtered"))
 	st.Must(t, st.Run(t, byName+"INSERT INTO t SELECT * FROM src WHERE state = 'open'"))
 	has("filtered", "{id:b,state:open}")
 
