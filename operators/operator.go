@@ -48,6 +48,11 @@ type WatermarkOwner interface{ OwnsWatermarks() }
 // WatermarkHearer is a WatermarkOwner that goes by the watermarks that come in.
 type WatermarkHearer interface{ HearWatermark(w flow.Watermark) }
 
+// WatermarkHolder is a WatermarkHearer whose own watermark says nothing about that of its input, and which may emit
+// timely records until it has finished. It hears MaxTime too, which is passed on after its Finish. Its Watermark is not
+// called, and after a restore the watermark of its input starts at MinTime.
+type WatermarkHolder interface{ HoldsWatermarks() }
+
 // Blocker is implemented by heads of chains that wait for work that they gave to Task.Go: while Blocked is true the subtask takes no
 // input, and does not go on with a watermark or an end that was not done.
 type Blocker interface{ Blocked() bool }

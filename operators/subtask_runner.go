@@ -94,6 +94,7 @@ type TaskRunner struct {
 
 	phase     Phase
 	deferring bool // lanes are held for TaskSpec.Deferred
+	holding   bool // the head is a WatermarkHolder
 	watermark flow.Watermark
 
 	// What is under way. Nothing new is taken while there is any.
@@ -163,6 +164,9 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 		return nil, err
 	}
 	t.watermark = flow.Watermark{Time: from}
+	if _, t.holding = chain.Head().(WatermarkHolder); t.holding {
+		from = flow.MinTime
+	}
 	t.gate = NewGate(len(spec.Lanes), from)
 	if spec.Standby {
 		t.standby = &standby{}
@@ -425,7 +429,7 @@ func (t *TaskRunner) laneWatermark(lane int, w flow.Watermark) {
 
 // inputWatermark takes a new watermark of all lanes together.
 func (t *TaskRunner) inputWatermark(merged flow.Watermark) {
-	if t.chain.Owned() && merged.Time != flow.MaxTime { // the head makes its own
+	if t.holding || t.chain.Owned() && merged.Time != flow.MaxTime { // the head makes its own
 		if h, ok := t.chain.Head().(WatermarkHearer); ok {
 			h.HearWatermark(merged)
 		}
@@ -455,13 +459,19 @@ func (t *TaskRunner) EndInput() {
 // end begins the end: event time is over, then the operators finish one after the other.
 func (t *TaskRunner) end() {
 	t.phase, t.finishStep = Finishing, 0
-	t.watermark, t.advancing = flow.Watermark{Time: flow.MaxTime}, true
+	if !t.holding {
+		t.watermark, t.advancing = flow.Watermark{Time: flow.MaxTime}, true
+	}
 }
 
 func (t *TaskRunner) finish() bool {
 	if t.finishStep < t.chain.Len() {
 		if !t.chain.FinishStep(t.finishStep) {
 			return !t.host.Full()
+		}
+		if t.holding && t.finishStep == 0 {
+			t.watermark = flow.Watermark{Time: flow.MaxTime}
+			t.chain.Pass(t.watermark)
 		}
 		t.finishStep++
 		return true
