@@ -35,7 +35,7 @@ var (
 	classOfRelease = regexp.MustCompile(`org/apache/flink/(?:(api/java/utils/|streaming/api/windowing/time/|` +
 		`streaming/api/functions/\w+/(?:Rich)?(?:Source|Sink)Function)|util/ParameterTool|streaming/api/functions/\w+/legacy/)`)
 	// scalaOfSDK matches the jars with Flink's Scala API and with Scala 2.12.
-	scalaOfSDK = regexp.MustCompile(`^(flink-(streaming-)?scala_|chill_|scala-(compiler|library|reflect)-)2\.12`)
+	scalaOfSDK = regexp.MustCompile(`^(flink-(streaming-|table-api-)?scala(-bridge)?_|chill_|scala-(compiler|library|reflect)-)2\.12`)
 	xmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
 )
 

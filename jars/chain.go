@@ -16,7 +16,7 @@ const (
 	connecting phase = iota
 	running
 	releasing // the last watermark follows the records that the JVM has held back
-	ending    // the last watermark was given, so the subtask passes on no other
+	ending    // the last watermark was given, and the operators may still emit
 	resting   // the input has ended, or the job is stopping: timers no longer fire
 	closed
 )
@@ -165,10 +165,7 @@ func (c *chain) partial(op byte, b *body) {
 func (c *chain) emit(b *body) {
 	for b.more() {
 		if b.int8() == elementWatermark {
-			// To Weir, MaxTime is the end of the input, which the subtask announces itself.
-			if w := (flow.Watermark{Time: min(flow.Time(b.int64()), flow.MaxTime-1), Idle: b.bool()}); c.phase == running {
-				c.ctx.Task.EmitWatermark(w)
-			}
+			c.emitWatermark(flow.Time(b.int64()), b.bool())
 			continue
 		}
 		output, group, t, data := b.int16(), b.int16(), flow.Time(b.int64()), b.bytes()
@@ -178,6 +175,13 @@ func (c *chain) emit(b *body) {
 		}
 		c.emitted = record{uint16(group), data}
 		c.outputs[output].Emit(&c.emitted, t)
+	}
+}
+
+// emitWatermark never passes on MaxTime. To Weir that is the end of the input, which the subtask announces itself.
+func (c *chain) emitWatermark(t flow.Time, idle bool) {
+	if c.phase == running || c.phase < resting && t < flow.MaxTime {
+		c.ctx.Task.EmitWatermark(flow.Watermark{Time: min(t, flow.MaxTime-1), Idle: idle})
 	}
 }
 
@@ -196,8 +200,15 @@ func (c *chain) take(input int, values []record, times []flow.Time) {
 // OwnsWatermarks implements operators.WatermarkOwner: an operator of the chain may assign or delay them.
 func (c *chain) OwnsWatermarks() {}
 
-// HearWatermark implements operators.WatermarkHearer.
-func (c *chain) HearWatermark(w flow.Watermark) { c.advance(w) }
+// HoldsWatermarks implements operators.WatermarkHolder: readFile and async I/O emit their last records when they finish.
+func (c *chain) HoldsWatermarks() {}
+
+// HearWatermark implements operators.WatermarkHearer. MaxTime waits for Finish, because records may follow it.
+func (c *chain) HearWatermark(w flow.Watermark) {
+	if w.Time < flow.MaxTime {
+		c.advance(w)
+	}
+}
 
 // advance reports whether the operators have seen w. In the BATCH mode the records that were held back come first.
 func (c *chain) advance(w flow.Watermark) bool {
@@ -205,24 +216,23 @@ func (c *chain) advance(w flow.Watermark) bool {
 	return !c.call(c.request.begin(opInput).int8(elementWatermark).int64(int64(w.Time)).bool(w.Idle)).more()
 }
 
-// Watermark is called only with flow.MaxTime.
-func (c *chain) Watermark(w flow.Watermark) bool {
-	if c.ready(); c.phase == running || c.phase == releasing {
-		if c.phase = releasing; !c.advance(w) {
-			return false
-		}
-		c.phase = ending
-	}
-	return true
-}
+// Watermark is not called.
+func (c *chain) Watermark(flow.Watermark) bool { return true }
 
 // ProcessingTime has nothing to do, because the JVM keeps the timers.
 func (c *chain) ProcessingTime(flow.Time) bool { return true }
 
 func (c *chain) Finish() bool {
-	c.ready()
+	if c.ready(); c.phase == running || c.phase == releasing {
+		if c.phase = releasing; !c.advance(flow.Watermark{Time: flow.MaxTime}) {
+			return false
+		}
+		c.phase = ending
+	}
+	if c.call(c.request.begin(opFinish)).more() {
+		return false
+	}
 	c.phase = resting
-	c.call(c.request.begin(opFinish))
 	return true
 }
 

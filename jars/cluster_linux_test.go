@@ -250,3 +250,33 @@ func TestRoutesAndIsolation(t *testing.T) {
 		}
 	})
 }
+
+// The second version adds a field to a class in its state. The third cannot start, and is rolled back.
+func TestUpgradeInPlace(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		startNodes(s, 1, 1)
+		file := s.TempDir() + "/note"
+		source, err := os.ReadFile("java/test/Upgraded.java")
+		s.must(err)
+		upgrade := func(changes ...string) []string {
+			dir := s.TempDir()
+			s.must(os.WriteFile(dir+"/Upgraded.java", []byte(strings.NewReplacer(changes...).Replace(string(source))), 0o600))
+			_, err := s.command("javac", "-proc:none", "-cp", s.jar+":"+s.libraries, "-d", dir+"/classes", dir+"/Upgraded.java")
+			s.must(err)
+			_, err = s.command("jar", "--create", "--file", dir+"/next.jar", "-C", dir+"/classes", ".")
+			s.must(err)
+			return []string{"--replace", "upgraded", "-C", s.jar, "-c", "Upgraded", dir + "/next.jar", file}
+		}
+		writes := func(want string) {
+			os.Remove(file)
+			until(s, want, func() bool { got, _ := os.ReadFile(file); return string(got) == want })
+		}
+		s.run("-d", "-c", "Upgraded", s.jar, file)
+		writes("version 1 has the state of version 1")
+		s.fails("cannot be upgraded in place", "--replace", "upgraded", "-c", "Script", s.jar, "SHOW TABLES")
+		s.run(upgrade(`"version 1";`, `"version 2"; public long added;`)...)
+		writes("version 2 has the state of version 1")
+		s.fails("the old one is running again", upgrade(`"notes"`, `"renamed"`)...)
+		writes("version 2 has the state of version 1")
+	})
+}

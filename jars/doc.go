@@ -4,7 +4,7 @@
 // Flink's published jars are the SDK: they provide the API, the serializers and the operators. Weir is the runner: it
 // schedules, shuffles, aligns barriers, stores state, carries events, and supervises the JVMs. Each of Flink's operator
 // chains is one operator of Weir, whose calls are requests to a thread in a JVM. The Java side is in the folder java,
-// from which "make jars-runner" builds a committed runner.jar for each SDK. Only their Release.java differs.
+// from which "make jars-runner" builds a committed runner.jar for each SDK. Its folder src has what differs.
 // The classes Sql*.java give a program's Table API to Weir's planner instead: see dialog.go, query.go and package
 // tablebridge.
 //

@@ -33,7 +33,7 @@ func TestGroupHashKeepsTheKeyGroup(t *testing.T) {
 func TestRunnerIsBuiltFromItsSources(t *testing.T) {
 	for version, release := range releases {
 		sum := sha256.New()
-		for _, root := range []string{"java/src", "java/flink" + version + "/Release.java"} {
+		for _, root := range []string{"java/src", "java/flink" + version + "/src"} {
 			filepath.WalkDir(root, func(path string, _ fs.DirEntry, _ error) error {
 				source, _ := os.ReadFile(path) // a directory adds nothing
 				sum.Write(source)

@@ -143,7 +143,7 @@ func (p Program) prepare() (*launch, *frame, error) {
 	if p.AllowNonRestored {
 		config[jobconfig.AllowNonRestored] = "true"
 	}
-	l := &launch{settings: maps.Clone(config), stdout: p.Stdout, stderr: p.Stderr, progress: p.Stderr, log: slog.New(slog.DiscardHandler)}
+	l := &launch{settings: javaSettings(config), stdout: p.Stdout, stderr: p.Stderr, progress: p.Stderr, log: slog.New(slog.DiscardHandler)}
 	l.settings[subprocess.TaskJavaOptions] = config[clientOptionsKey]
 	if l.release, err = chooseRelease(config[releaseKey], archive); err != nil {
 		return nil, nil, err

@@ -74,6 +74,8 @@ const (
 	mavenCentral = "https://repo.maven.apache.org/maven2"
 	// downloadTime and maxDownload, in bytes, limit the download of one jar. The largest has 41 MB.
 	downloadTime, maxDownload = 10 * time.Minute, 64 << 20
+	// barWidth is that of the progress bar, in characters.
+	barWidth = 20
 )
 
 // findSDK returns the paths of Flink's jars: those of a folder that the environment names, or else downloaded ones.
@@ -134,7 +136,8 @@ func (d download) all(ctx context.Context, list string) (paths []string, err err
 			continue
 		}
 		if d.log.Info("downloading a jar of Flink", "to", to); d.progress != nil {
-			fmt.Fprintf(d.progress, "downloading Flink, jar %d of %d: %s\n", i+1, len(jars), to)
+			bar := strings.Repeat("#", barWidth*(i+1)/len(jars))
+			fmt.Fprintf(d.progress, "[%-*s] downloading Flink, jar %d of %d: %s\n", barWidth, bar, i+1, len(jars), to)
 		}
 		if err := d.one(ctx, from, to, digest); err != nil {
 			return nil, fmt.Errorf("%s: %w", path.Base(from), err)

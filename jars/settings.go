@@ -15,13 +15,15 @@ const (
 	releaseKey = "weir.jar.flink-version"
 	// clientOptionsKey takes the place of subprocess.TaskJavaOptions in the JVM that runs main().
 	clientOptionsKey = "env.java.opts.client"
+	// oldOptionsKey is the name of subprocess.AllJavaOptions before Flink 1.17.
+	oldOptionsKey = "env.java.opts"
 )
 
 // clusterPrefixes begin the settings that Flink's runtime would read. The SDK or the program reads all others.
 var clusterPrefixes = []string{
 	jobconfig.CheckpointPrefix, "execution.state-recovery.", "execution.savepoint", "execution.buffer-timeout", "restart-strategy", "state.",
 	"jobmanager.", "taskmanager.", "metrics.", "rest.", "high-availability", "security.", "classloader.", "pipeline.jars",
-	"pipeline.classpaths",
+	"pipeline.classpaths", "io.tmp.",
 }
 
 // jobSettings divides the configuration of a program into the settings of a Weir job, and the keys that have no effect.
@@ -44,9 +46,12 @@ func jobSettings(config map[string]string) (own map[string]string, ignored []str
 	return own, ignored
 }
 
-// javaSettings returns the settings of the workers' JVMs.
+// javaSettings returns the settings of the JVMs.
 func javaSettings(config map[string]string) map[string]string {
 	java := maps.Clone(config)
+	if old := config[oldOptionsKey]; old != "" && java[subprocess.AllJavaOptions] == "" {
+		java[subprocess.AllJavaOptions] = old
+	}
 	maps.DeleteFunc(java, func(key, _ string) bool { return !slices.Contains(subprocess.JavaSettings(), key) })
 	return java
 }

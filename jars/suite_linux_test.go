@@ -277,3 +277,48 @@ func TestScalaComesWithTheSDK(t *testing.T) {
 		}
 	}, "flink1")
 }
+
+// Flink's default planner cannot run Scala's toRetractStream.
+func TestScalaTablesGiveFlinksResults(t *testing.T) {
+	withSDKs(t, func(s suite) {
+		jar := filepath.Join(filepath.Dir(s.jar), "scala.jar")
+		s.libraries += ":" + jar
+		s.sameLines(s.run("--local", "-c", "Sales", jar, "retract"), s.flink("Oracle", "Sales")+"retract> (false,Sale(tea,2))\n")
+	}, "flink1")
+}
+
+// The global committer fails once. Flink is no oracle for it: its streaming job ends without the last global commit.
+func TestEndOfInputGivesFlinksResults(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		own, oracle := s.TempDir(), s.TempDir()
+		s.must(os.WriteFile(own+"/fail", nil, 0o600))
+		want := s.flink("Endings", oracle)
+		for n := range 20 {
+			want += fmt.Sprintf("%d was committed: true\n%d was committed: true\n", n, 100+n)
+		}
+		s.sameLines(s.run("--local", "-c", "Endings", s.jar, own)+s.contents(own+"/out"), want)
+	})
+}
+
+func TestWindowOnOneBranchOfASourceThatKeepsItsLock(t *testing.T) {
+	eachSDK(t, func(s suite) { s.sameLines(s.run("--local", "-c", "Habits", s.jar, "branch"), "false [3, 12]\n") })
+}
+
+func TestSourceThatIgnoresCancelDoesNotOutliveItsAttempt(t *testing.T) {
+	withSDKs(t, func(s suite) {
+		s.sameLines(s.run("--local", "-Drestart-strategy=fixed-delay", "-c", "Habits", s.jar, "deaf", s.TempDir()+"/lock"), "7\n")
+	}, "flink1")
+}
+
+func TestKeysThatOnlyRocksDBWouldFindAreRefused(t *testing.T) {
+	eachSDK(t, func(s suite) {
+		s.fails(`state "seen" has keys of byte[]`, "--local", "-Dstate.backend=rocksdb", "-c", "Habits", s.jar, "bytes")
+	})
+}
+
+func TestProgramWithoutCheckpointsFails(t *testing.T) {
+	withSDKs(t, func(s suite) {
+		s.fails("failing once", "--local", "-c", "Habits", s.jar, "sink", s.TempDir()+"/failed")
+		s.fails("TimeoutException: always", "--local", "-c", "Habits", s.jar, "timeout")
+	}, "flink1")
+}

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/web/client"
 )
 
-// Conversions.java has the cases of eight of Flink's bug reports, under their numbers.
+// Conversions.java has the cases of eleven of Flink's bug reports, under their numbers.
 func TestConversionsGiveFlinksResults(t *testing.T) {
 	eachSDK(t, func(s suite) {
 		own, oracle := s.TempDir(), s.TempDir()
@@ -69,8 +69,9 @@ func (s suite) checkpoints(c *client.Client, id string) {
 
 func TestTableProgramsThroughRoutesWithKills(t *testing.T) {
 	eachSDK(t, func(s suite) {
-		nodes, c := startNodes(s, 1, 2)
+		nodes, c := startNodes(s, 3, 1)
 		var answer struct{ Filename, JobID string }
+		var from *string
 		post := func(path string, args ...string) string {
 			out, err := s.command(append([]string{"curl", "-sS", "http://" + nodes[0].Address + "/jars" + path}, args...)...)
 			s.must(err)
@@ -79,7 +80,7 @@ func TestTableProgramsThroughRoutesWithKills(t *testing.T) {
 		}
 		run := func(want, class string, args ...string) string {
 			body, _ := json.Marshal(map[string]any{
-				"entryClass": class, "programArgsList": args, "parallelism": 2,
+				"entryClass": class, "programArgsList": args, "parallelism": 3, "savepointPath": from,
 				"flinkConfiguration": map[string]string{"env.java.opts.all": cheapOptions},
 			})
 			if out := post(answer.Filename+"/run", "--json", string(body)); !strings.Contains(out, want) {
@@ -104,6 +105,25 @@ func TestTableProgramsThroughRoutesWithKills(t *testing.T) {
 		s.sameLines(s.contents(dir), upTo(11))
 		run("exactly one job", "Script", table, "INSERT INTO t VALUES ('a')", "INSERT INTO t VALUES ('b')")
 		run("the results of a query", "Script", "SELECT 1")
+
+		// A job that started empty would write its first rows twice.
+		dir = s.TempDir()
+		script := []string{
+			"streaming", "SET 'execution.checkpointing.interval' = '300 ms'",
+			"CREATE TABLE t (n BIGINT) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '" + dir + "')",
+			`CREATE TABLE numbers (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '100', 'fields.n.kind' = 'sequence',
+				'fields.n.start' = '1', 'fields.n.end' = '800')`,
+			"INSERT INTO t SELECT n FROM numbers",
+		}
+		id = run("jobid", "Script", script...)
+		s.checkpoints(c, id)
+		savepoint, err = c.Stop(s.Context(), id, web.Stop{})
+		if s.must(err); s.contents(dir) == "" {
+			s.Fatal("the job has written nothing before its savepoint")
+		}
+		from = &savepoint
+		s.finishes(c, run("jobid", "Script", script...))
+		s.sameLines(s.contents(dir), upTo(800))
 	})
 }
 
@@ -212,6 +232,26 @@ func TestPaimonCatalog(t *testing.T) {
 
 		s.sqlFails("org.apache.hadoop.conf.Configuration; ADD JAR", add("paimon-flink-1.20")+catalog) // Paimon's issue 1493
 		s.sqlFails("Could not find any factory for identifier 'paimon'", add("derby")+catalog)        // Paimon's issue 1519
+	})
+}
+
+// The columns are named after public bug reports about what is pushed into connectors. The function is from FLINK-28897:
+// a class from ADD JAR was not found once checkpoints were enabled.
+func TestBugReportsOnAddedJars(t *testing.T) {
+	withConnectors(t, func(s suite, add func(...string) string) {
+		got := s.sql("--local", add(paimonJars...)+"ADD JAR '"+s.jar+"';"+paimonCatalog(s.TempDir())+`; USE CATALOG lake;
+			CREATE TEMPORARY SYSTEM FUNCTION twice AS 'Tables$Twice'; SET 'execution.checkpointing.interval' = '1s';
+			CREATE TABLE t (id INT, note STRING, r ROW<a INT, b STRING, ts TIMESTAMP(3)>, part STRING) PARTITIONED BY (part);
+			INSERT INTO t SELECT id, NULLIF(twice(b), 'yy'), ROW(-id, b, CAST(d AS TIMESTAMP(3))), b
+			FROM (VALUES (1, 'x', DATE '2024-01-01'), (2, 'y', DATE '2025-01-01')) v (id, b, d);`+batchMode+`
+			SELECT COUNT(*) AS fluss3227 FROM t;
+			SELECT COUNT(note) AS fluss3270 FROM t;
+			SELECT note AS flink21523 FROM t WHERE part = 'x';
+			SELECT t.r.a AS flink39804 FROM t WHERE UPPER(t.r.b) = 'Y';
+			SELECT t.r.b AS trino26039 FROM t WHERE t.r.ts > TIMESTAMP '2024-06-01 00:00:00'`)
+		if want := "fluss3227 2 fluss3270 1 flink21523 xx flink39804 -2 trino26039 y"; strings.Join(strings.Fields(got), " ") != want {
+			s.Fatalf("got %q, want %q", got, want)
+		}
 	})
 }
 

@@ -19,7 +19,7 @@ const (
 	opInput                 // elements → a byte if the watermark has to wait; also runs the timers that are due
 	opEvent                 // from the coordinator
 	opPoll                  // most records → outcome, records so far
-	opFinish                // the input has ended
+	opFinish                // the input has ended → a byte if it has to be repeated
 	opSnapshot              // checkpoint, last → operator state, checksum of the head's
 	opCompleted             // checkpoint
 	opClose                 // the job's last checkpoint is complete

@@ -17,10 +17,13 @@ $(SDKS:=/sdk): bin/jars/%/sdk: bin/jars/%/lib jars/java/%/sdk.sha256
 	rm -rf $@ && mkdir $@ && sed 's| .*/|  |' jars/java/$*/sdk.sha256 > $@/sums
 	cd $< && sha256sum --quiet -c ../sdk/sums && cp $$(cut -c67- ../sdk/sums) ../sdk
 
-$(SDKS:=/runner.jar): bin/jars/%/runner.jar: bin/jars/%/sdk $(RUNNER) jars/java/%/Release.java
+# The sources of one SDK's runner. One has $ in its name.
+SOURCES = $(RUNNER) $(patsubst %,'%',$(sort $(wildcard jars/java/$*/src/*.java)))
+
+$(SDKS:=/runner.jar): bin/jars/%/runner.jar: bin/jars/%/sdk $(RUNNER) $(wildcard jars/java/flink?/src/*.java)
 	rm -rf $(@D)/runner
-	@$(JAVAC) -Xlint:all,-path,-classfile,-try,-deprecation -Werror -g:source,lines -cp '$</*' -d $(@D)/runner $(filter %.java,$^)
-	@cat $(filter %.java,$^) | sha256sum | cut -c1-64 > $(@D)/runner/sources.sha256
+	@$(JAVAC) -Xlint:all,-path,-classfile,-try,-deprecation -Werror -g:source,lines -cp '$</*' -d $(@D)/runner $(SOURCES)
+	@cat $(SOURCES) | sha256sum | cut -c1-64 > $(@D)/runner/sources.sha256
 	jar --create --no-manifest --date 2026-01-01T00:00:00Z --file $@ -C $(@D)/runner .
 
 # Rebuilds the committed runner.jar of each SDK, after a change to their sources. Needs Maven and Java 17.

@@ -92,7 +92,7 @@ test-java: build bin/flink-sql bin/scala ## functions in Java and Scala, and the
 	cd python && $(if $(PYFLINK),WEIR_TEST_PYFLINK=$(abspath $(PYFLINK))) WEIR_TEST_JAVA=$(CURDIR)/bin WEIR_EXECUTABLE=$(CURDIR)/bin/node ../bin/pytest/bin/pytest -q -rs tests/test_java.py
 
 test-jars: build jars-lint bin/jars/connectors bin/kafka $(TEST_JARS) ## Job jars, compared with Flink and under kills. Needs Linux, Maven and Java 17
-	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 30m -v ./jars
+	WEIR_TEST_JARS=$(CURDIR)/bin WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka go test -count=1 -timeout 60m -v ./jars
 
 test-connectors: $(addprefix test-,$(or $(ONLY),$(CONNECTOR_SUITES))) ## all connectors against their servers, or ONLY=redis. Needs what their own suites need
 

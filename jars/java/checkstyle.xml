@@ -9,7 +9,7 @@
     <module name="MethodLength"><property name="max" value="70"/></module>
     <module name="EmptyCatchBlock"><property name="exceptionVariableName" value="ignored"/></module>
     <module name="AvoidStarImport"/>
-    <module name="ConstantName"/>
+    <module name="ConstantName"><property name="format" value="^[A-Z][A-Z0-9_]*[$]?$"/></module>
     <module name="EqualsHashCode"/>
     <module name="FallThrough"/>
     <module name="MissingSwitchDefault"/>

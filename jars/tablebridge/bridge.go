@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/jars"
@@ -51,7 +52,7 @@ type bridge struct {
 	catalogs map[string]map[string]string
 
 	// These belong to the current statement.
-	ctx     context.Context
+	ctx     context.Context // nil between statements
 	allowed bool
 	known   map[string]*abilities // by a digest of the question
 	ports   map[*jobgraph.Node]*port
@@ -60,6 +61,7 @@ type bridge struct {
 func newBridge(env session.JarEnv) *bridge {
 	b := &bridge{env: env, catalogs: map[string]map[string]string{}}
 	b.Begin(context.Background())
+	b.End()
 	return b
 }
 
@@ -68,6 +70,11 @@ func (b *bridge) Begin(ctx context.Context) {
 		b.ctx, b.allowed, b.known, b.ports = ctx, b.allow == nil, map[string]*abilities{}, map[*jobgraph.Node]*port{}
 	}
 }
+
+func (b *bridge) End() { b.ctx = nil }
+
+// describeTime limits a question between statements, which nobody can cancel. It may include the download of the SDK.
+const describeTime = 10 * time.Minute
 
 // hasJars reports whether there may be a JVM to ask.
 func (b *bridge) hasJars() bool { return b.own == nil || len(b.env.Paths()) > 0 }
@@ -94,11 +101,14 @@ func (b *bridge) ask(q question, answer any) (err error) {
 			return err
 		}
 	}
-	if b.ctx.Err() != nil { // the statement has ended, and a query is being described
-		b.ctx = context.Background()
+	ctx := b.ctx
+	if ctx == nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.Background(), describeTime)
+		defer cancel()
 	}
 	q["jars"], q["settings"] = paths, b.env.Settings()
-	text, err := b.dialog.Ask(b.ctx, q)
+	text, err := b.dialog.Ask(ctx, q)
 	if b.own != nil {
 		b.own.release(err != nil)
 	}

@@ -80,3 +80,19 @@ func FuzzRecords(f *testing.F) {
 		}
 	})
 }
+
+func TestCanceledStatementDoesNotWaitForTheJVM(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	b := newBridge(session.JarEnv{Paths: func() []string { return nil }, Settings: func() session.Settings { return nil }})
+	b.dialog = jars.NewDialog(nil)
+	b.Begin(ctx)
+	if err := b.ask(question{}, nil); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v during the statement", err)
+	}
+	b.End()
+	b.dialog.Close()
+	if err := b.ask(question{}, nil); errors.Is(err, context.Canceled) {
+		t.Errorf("got %v after the statement", err)
+	}
+}

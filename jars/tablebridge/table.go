@@ -142,9 +142,10 @@ func digest(v any) string {
 	return fmt.Sprintf("%.12x", sha256.Sum256(text))
 }
 
-// describe asks once for each statement, although that is planned several times.
+// describe asks once for each statement, although that is planned several times. The key lacks the runtime mode,
+// because the script of a job sets that after it has created its views.
 func (t table) describe(p *port) (*abilities, error) {
-	key := digest([]any{t.def.Path, t.def.Options, p.Output, p.Changes, p.Overwrite, t.batch()})
+	key := digest([]any{t.def.Path, t.def.Options, p.Output, p.Changes, p.Overwrite})
 	if t.known[key] == nil {
 		answer := new(abilities)
 		if err := t.ask(question{"op": "describe", "port": p}, answer); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weirstream/weir/internal/jobconfig"
 	"github.com/weirstream/weir/jars"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/registry"
@@ -101,7 +102,11 @@ func runJarCommand() *cobra.Command {
 	fl.BoolVarP(&f.allowNonRestored, "allow-non-restored-state", "n", false, "drop state that the job no longer uses")
 	fl.BoolVar(&f.local, "local", false, "run on this machine, without a cluster")
 	fl.BoolVarP(&f.verbose, "verbose", "v", false, "print the engine's log")
-	_ = fl.SetAnnotation("detached", clusterOnly, nil) // the flag was made above
+	fl.StringVar(&f.replace, "replace", "", "on a cluster: running job to upgrade; it stops with a savepoint, from which the jar resumes")
+	fl.DurationVar(&f.replaceTime, "replace-timeout", replaceTime, "with --replace: how long the first checkpoint may take before a rollback")
+	for _, name := range []string{"detached", "replace", "replace-timeout"} {
+		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
+	}
 	f.connect.add(c)
 	return c
 }
@@ -128,6 +133,9 @@ func (f *jarFlags) runJar(c *cobra.Command, args []string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(program.Dir) }() // it is in the temporary directory
+	if f.replace != "" {
+		return f.connect.with(c, func(s *session) error { return f.replaceJar(s, program) })
+	}
 	return withJarSQL(c, f, &program, func() error {
 		if f.local {
 			return f.runLocally(c, program)
@@ -170,7 +178,10 @@ func (f *jarFlags) submit(s *session, job jars.Job) (jars.Running, error) {
 	followed := followJob(func() error {
 		var id string
 		err := f.submitAndFollow(s, nil, func() (_ string, sub web.Submission, err error) {
-			if id, sub, err = f.upload(s, job); err == nil && !f.detached {
+			if sub, err = f.upload(s, job); err != nil {
+				return "", sub, err
+			}
+			if id, err = s.Submit(s.ctx, sub); err == nil && !f.detached {
 				submitted <- id
 			}
 			return id, sub, err
@@ -194,8 +205,8 @@ func (f *jarFlags) submit(s *session, job jars.Job) (jars.Running, error) {
 	return clusterJarJob{followed, s.Client, id}, nil
 }
 
-// upload sends a job's files, and submits it.
-func (f *jarFlags) upload(s *session, job jars.Job) (string, web.Submission, error) {
+// upload sends a job's files, and returns its submission.
+func (f *jarFlags) upload(s *session, job jars.Job) (web.Submission, error) {
 	sub := web.Submission{
 		Program: registry.Jar, Params: registry.JarParams(job), Parallelism: job.Parallelism, Settings: job.Settings, Detached: f.detached,
 		FromSavepoint: job.Savepoint, AllowNonRestored: job.AllowNonRestored, Key: client.NewKey(),
@@ -206,11 +217,45 @@ func (f *jarFlags) upload(s *session, job jars.Job) (string, web.Submission, err
 			err = errors.Join(s.UploadFile(s.ctx, file.Digest, in, file.Size), in.Close())
 		}
 		if err != nil {
-			return "", sub, fmt.Errorf("upload %s: %w", file.Path, err)
+			return sub, fmt.Errorf("upload %s: %w", file.Path, err)
 		}
 	}
-	id, err := s.Submit(s.ctx, sub)
-	return id, sub, err
+	return sub, nil
+}
+
+// replaceJar puts the program's only job in the place of a running one, whose parallelism is the default.
+func (f *jarFlags) replaceJar(s *session, program jars.Program) error {
+	running, err := s.job(f.replace, liveJob)
+	if err != nil {
+		return err
+	}
+	old, err := s.Job(s.ctx, running.ID)
+	if err != nil {
+		return err
+	}
+	was := submittedAs(old)
+	if was.Program != registry.Jar {
+		return usageError{fmt.Errorf("job %s is not the DataStream job of a jar, so a jar cannot take its state", old.ID)}
+	}
+	if program.Settings[jobconfig.Parallelism] == "" {
+		program.Parallelism = cmp.Or(program.Parallelism, old.Parallelism)
+	}
+	program.SQL = jars.NewDialog(func([]byte) ([]byte, error) {
+		return nil, errors.New("a Table program cannot be upgraded in place: stop the job with a savepoint, and resume with -s")
+	})
+	defer program.SQL.Close()
+	var next web.Submission
+	job, err := program.Plan(s.ctx)
+	if err == nil && (job.Savepoint != "" || jars.FlinkSavepoint(job.Plan) != "") {
+		err = errors.New("--replace takes a savepoint of its own: do not name another")
+	} else if err == nil {
+		noteIgnored(s.errOut, job)
+		next, err = f.upload(s, job)
+	}
+	if err != nil {
+		return fmt.Errorf("job %s keeps running unchanged: %w", old.ID, err)
+	}
+	return s.handOver(old, was, next, f.replaceTime, nil)
 }
 
 // runLocally returns when the program and all its jobs have ended. If the program fails, its jobs are cancelled.

@@ -16,8 +16,9 @@ import (
 
 // Jars runs the tables and catalogs of one session whose code is in a jar. One goroutine at a time calls it.
 type Jars interface {
-	// Begin is called before each statement.
+	// Begin is called before each statement, and End after it. Between statements, queries may be described.
 	Begin(ctx context.Context)
+	End()
 	// Table and Catalog are asked about the connectors and types that Weir lacks. They return nil if there are no jars.
 	Table(path []string, def *ast.CreateTable) (plan.Connector, error)
 	Catalog(name string, options []ast.Option) (connector.Catalog, error)
@@ -86,6 +87,7 @@ func (s *Session) Attach(ctx context.Context, st ast.Statement, script string) e
 		return errors.New("only a Java program can attach statements to its job")
 	}
 	s.inJars.Begin(ctx)
+	defer s.inJars.End()
 	s.ignored = nil
 	defer s.workers.Release()
 	job, err := s.inserts(script, insertsOf(st))

@@ -206,6 +206,7 @@ func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) e
 	defer s.workers.Release()
 	if s.inJars != nil {
 		s.inJars.Begin(ctx)
+		defer s.inJars.End()
 	}
 	err := s.execute(ctx, p.Statement, script)
 	return ast.Locate(script, err)

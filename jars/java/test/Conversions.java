@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.flink.api.common.RuntimeExecutionMode;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.api.connector.source.util.ratelimit.RateLimiterStrategy;
@@ -97,6 +98,7 @@ public class Conversions {
         connectors(args[0]);
         env.execute();
         endless();
+        batch();
         System.exit(0);
     }
 
@@ -129,6 +131,8 @@ public class Conversions {
         Table legacy = tables.fromDataStream(orders, $("user").as("who"), $("cents"), $("ts").rowtime(), $("now").proctime());
         timed("FLINK-17753", tables.toAppendStream(legacy.window(Tumble.over(lit(10).seconds()).on($("ts")).as("w"))
             .groupBy($("w"), $("who")).select($("who"), $("w").rowtime().as("t"), $("cents").sum().as("total")), Row.class));
+        Table atomic = tables.fromDataStream(orders.map(order -> order.user), $("name"), $("ts").rowtime());
+        timed("FLINK-7939", tables.toAppendStream(atomic, Row.class));
         timed("FLINK-22378", tables.toDataStream(tables.fromDataStream(orders, Schema.newBuilder()
             .columnByMetadata("rowtime", "TIMESTAMP(3)").watermark("rowtime", "SOURCE_WATERMARK()").build()).select($("rowtime"))));
         timed("metadata", tables.toChangelogStream(tables.sqlQuery("SELECT cents, ts FROM orders"),
@@ -172,6 +176,18 @@ public class Conversions {
         try (var rows = tables.executeSql("SELECT SUM(f0) FROM slow GROUP BY TUMBLE(ts, INTERVAL '1' SECOND)").collect()) {
             System.out.println("endless " + rows.next());
         }
+    }
+
+    /** Both sides emit only final results. */
+    private static void batch() throws Exception {
+        env = StreamExecutionEnvironment.getExecutionEnvironment(Oracle.settings()).setRuntimeMode(RuntimeExecutionMode.BATCH);
+        tables = StreamTableEnvironment.create(env.setParallelism(2));
+        tables.createTemporaryView("sums", env.fromSequence(1, 5000).keyBy(n -> n % 7).sum(0));
+        tables.executeSql("SELECT f0 FROM sums ORDER BY f0").collect().forEachRemaining(row -> System.out.println("FLINK-39014 " + row));
+        DataStream<Long> counts = tables.toDataStream(tables.sqlQuery("SELECT COUNT(*) FROM sums GROUP BY f0 % 4"), Long.class);
+        counts.keyBy(n -> 0).reduce(Long::sum).print("FLINK-25471").setParallelism(1);
+        tables.toChangelogStream(tables.fromDataStream(counts).select($("f0").max().as("most"))).print("batch").setParallelism(1);
+        env.execute();
     }
 
     /** Each type leaves SQL and returns, alone and inside another. */

@@ -45,7 +45,8 @@ public class Limits {
         @Override
         public void open(OpenContext context) {
             var declared = new ValueStateDescriptor<>("seen", Long.class);
-            declared.enableTimeToLive(StateTtlConfig.newBuilder(Duration.ofMillis(1)).returnExpiredIfNotCleanedUp().build());
+            declared.enableTimeToLive(StateTtlConfig.newBuilder(Duration.ofMillis(1)).returnExpiredIfNotCleanedUp()
+                .disableCleanupInBackground().cleanupInRocksdbCompactFilter(1000).build());
             state = getRuntimeContext().getState(declared);
             forgotten = getRuntimeContext().getMetricGroup().addGroup("ttl").counter("forgotten");
             org.slf4j.LoggerFactory.getLogger(Limits.class).info("the function is open");

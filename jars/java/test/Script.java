@@ -1,3 +1,4 @@
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -8,10 +9,14 @@ import org.apache.flink.configuration.ExecutionOptions;
 import org.apache.flink.table.api.TableEnvironment;
 import org.apache.flink.table.api.TableResult;
 
-/** Runs each argument as a SQL statement, and prints the rows of queries with commas between their values. */
+/** Runs each argument as a SQL statement, and prints the rows of queries with commas between their values. "streaming" may come first. */
 public class Script {
     public static void main(String[] statements) throws Exception {
         Configuration settings = Oracle.settings().set(ExecutionOptions.RUNTIME_MODE, RuntimeExecutionMode.BATCH);
+        if (statements[0].equals("streaming")) {
+            settings.set(ExecutionOptions.RUNTIME_MODE, RuntimeExecutionMode.STREAMING);
+            statements = Arrays.copyOfRange(statements, 1, statements.length);
+        }
         TableEnvironment env = TableEnvironment.create(settings.set(CoreOptions.DEFAULT_PARALLELISM, 1));
         for (String statement : statements) {
             TableResult result = env.executeSql(statement);

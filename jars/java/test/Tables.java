@@ -47,7 +47,7 @@ public class Tables {
                 .columnByExpression("more", $("cents").plus(1)).watermark("ts", "ts - INTERVAL '1' SECOND").build()).build());
         env.createTemporarySystemFunction("twice", new Twice());
         env.executeSql("CREATE TABLE sink (a STRING) WITH ('connector' = 'filesystem', 'format' = 'json', 'path' = '" + dir + "/out/sql')");
-        Table orders = env.from("orders");
+        Table orders = env.scan("orders");
         Table names = env.fromValues(row("u0", "it's"), row("u1", "ORDER BY  FETCH")).as("id", "name");
         StatementSet set = env.createStatementSet().addInsertSql("INSERT INTO sink SELECT twice(name) FROM " + names + " -- comment")
             .addInsert("sink", orders.where($("cents").mod(7).isEqual(0)).select(call("twice", $("user").upperCase())));

@@ -2,6 +2,7 @@ import java.util.List;
 import org.apache.flink.api.common.functions.RuntimeContext;
 import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.api.common.typeutils.base.IntSerializer;
+import org.apache.flink.api.connector.sink2.SinkWriter;
 import org.apache.flink.api.java.io.CollectionInputFormat;
 import org.apache.flink.contrib.streaming.state.EmbeddedRocksDBStateBackend;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
@@ -14,6 +15,13 @@ class Legacy {
     interface Source<T> extends SourceFunction<T> {}
 
     interface Sink<T> extends SinkFunction<T> {}
+
+    interface NewSink<T> extends org.apache.flink.api.connector.sink2.Sink<T> {
+        @Override
+        default SinkWriter<T> createWriter(InitContext context) {
+            throw new UnsupportedOperationException();
+        }
+    }
 
     static void pipelines(StreamExecutionEnvironment env, String dir) {
         env.setStateBackend(new EmbeddedRocksDBStateBackend(true));

@@ -13,6 +13,8 @@ class Legacy {
 
     interface Sink<T> extends SinkFunction<T> {}
 
+    interface NewSink<T> extends org.apache.flink.api.connector.sink2.Sink<T> {}
+
     static void pipelines(StreamExecutionEnvironment env, String dir) {
         env.configure(Configuration.fromMap(Map.of("state.backend.type", "rocksdb")));
     }

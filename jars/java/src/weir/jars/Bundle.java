@@ -29,6 +29,8 @@ final class Bundle {
 
     final ClassLoader loader;
     final File dir;
+    /** Whether the job restarts for as long as an outage lasts. On Flink, a program without checkpoints would fail at once. */
+    volatile boolean outlastsOutages = true;
     private FlinkSavepoint savepoint;
     private IOManager spilling;
 
@@ -49,7 +51,9 @@ final class Bundle {
 
     /** Each call returns new functions and serializers, which no other subtask shares. */
     Graph graph() throws IOException, ClassNotFoundException {
-        return InstantiationUtil.deserializeObject(Files.readAllBytes(new File(dir, GRAPH).toPath()), loader);
+        Graph graph = InstantiationUtil.deserializeObject(Files.readAllBytes(new File(dir, GRAPH).toPath()), loader);
+        outlastsOutages = !JobSettings.hasNodeInterval(graph.settings());
+        return graph;
     }
 
     /** Returns null unless the job starts from a savepoint of Flink. fresh says that it has no checkpoint of Weir yet. */

@@ -22,7 +22,8 @@ import weir.jars.CellMap.Cell;
 @SuppressWarnings({"unchecked", "rawtypes"})
 abstract class Cells implements InternalKvState {
     StateDescriptor descriptor;
-    private KeyedBackend backend;
+    KeyedBackend backend;
+    private boolean keysChecked;
     private TypeSerializer namespaces;
     private TypeSerializer values;
     private boolean mutable;
@@ -46,6 +47,10 @@ abstract class Cells implements InternalKvState {
     }
 
     private Cell add(Object key, Object space, Object stored) {
+        if (!keysChecked) {
+            backend.checkEquals(getKeySerializer(), key, descriptor.getName());
+            keysChecked = true;
+        }
         Cell cell = cells.add(key, space);
         cell.value = stored;
         cell.stored = stored != null;
@@ -101,6 +106,13 @@ abstract class Cells implements InternalKvState {
     /** null removes the value. */
     final void write(Object value) {
         write(key(), namespace, value);
+    }
+
+    /** Is write after read has returned before. That has marked a mutable value as changed already. */
+    final void replace(Object before, Object value) {
+        if (value != before || !mutable) {
+            write(value);
+        }
     }
 
     final void write(Object key, Object space, Object value) {
@@ -161,7 +173,10 @@ abstract class Cells implements InternalKvState {
             cell.stored = true;
             cell.change = -1;
         }
-        changed = new ArrayList<>();
+        if (!changed.isEmpty()) {
+            section.writeHeaders(backend.getKeyGroupRange());
+            changed = new ArrayList<>();
+        }
     }
 
     final void dropCache() throws IOException {

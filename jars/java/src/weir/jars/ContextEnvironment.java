@@ -64,9 +64,22 @@ public class ContextEnvironment extends StreamExecutionEnvironment {
         try {
             return super.executeAsync(graph);
         } finally {
-            if (getCheckpointInterval() == JobSettings.NODE_INTERVAL) {
-                getCheckpointConfig().disableCheckpointing();
-            }
+            resetInterval();
+        }
+    }
+
+    @Override
+    public String getExecutionPlan() {
+        try {
+            return super.getExecutionPlan();
+        } finally {
+            resetInterval();
+        }
+    }
+
+    private void resetInterval() {
+        if (getCheckpointInterval() == JobSettings.NODE_INTERVAL) {
+            getCheckpointConfig().disableCheckpointing();
         }
     }
 }

@@ -5,6 +5,8 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import org.apache.flink.api.common.state.StateDescriptor;
+import org.apache.flink.api.common.state.StateTtlConfig;
 import org.apache.flink.runtime.state.KeyGroupRange;
 import org.apache.flink.runtime.state.StateEntry;
 import org.apache.flink.runtime.state.internal.InternalKvState;
@@ -33,6 +35,17 @@ final class Expiry implements InternalKvState.StateIncrementalVisitor {
         this.cells = cells;
         this.section = section;
         this.groups = groups;
+    }
+
+    /** Weir has neither full snapshots nor a compaction filter, so the incremental cleanup takes their place. */
+    static void replaceCleanups(StateDescriptor descriptor) {
+        StateTtlConfig ttl = descriptor.getTtlConfig();
+        var cleanups = ttl.getCleanupStrategies();
+        if (ttl.isEnabled() && cleanups.getIncrementalCleanupStrategy() == null
+            && (cleanups.inFullSnapshot() || cleanups.inRocksdbCompactFilter())) {
+            descriptor.enableTimeToLive(StateTtlConfig.newBuilder(ttl.getTimeToLive()).setUpdateType(ttl.getUpdateType())
+                .setStateVisibility(ttl.getStateVisibility()).build());
+        }
     }
 
     Expiry allow(int entries) {

@@ -10,28 +10,34 @@ import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.streaming.runtime.tasks.ExceptionInChainedOperatorException;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.util.OutputTag;
+import org.apache.flink.util.function.ThrowingConsumer;
 
 /** The output of one operator, which passes records, side outputs and watermarks to its targets. */
 final class Fanout implements Release.OperatorOutput {
     private record Route(OutputTag<?> tag, Target target, TypeSerializer<Object> copier) {}
 
     private Route[] routes = {};
+    /** Takes the records if there is one route, of the main output and without copies. It is null otherwise. */
+    private ThrowingConsumer<StreamRecord<Object>, Exception> only;
+    /** Takes only watermarks. It may be null. */
+    Target clock;
     private boolean idle;
 
     /** tag is null for the main output. copier is null if the target may have the operator's own object. */
     void add(OutputTag<?> tag, Target target, TypeSerializer<Object> copier) {
         routes = Arrays.copyOf(routes, routes.length + 1);
         routes[routes.length - 1] = new Route(tag, target, copier);
+        only = routes.length == 1 && tag == null && copier == null ? target.processor() : null;
     }
 
     @Override
     public void collect(StreamRecord<Object> record) {
-        if (routes.length != 1 || routes[0].tag != null || routes[0].copier != null) {
+        if (only == null) {
             collect(null, record);
             return;
         }
         try { // as on Flink, a single target may have the operator's own record
-            routes[0].target.record(record);
+            only.accept(record);
         } catch (Exception e) {
             throw chained(e);
         }
@@ -61,6 +67,9 @@ final class Fanout implements Release.OperatorOutput {
             for (Route route : routes) {
                 route.target.watermark(watermark);
             }
+            if (clock != null) {
+                clock.watermark(watermark);
+            }
         } catch (Exception e) {
             throw chained(e);
         }
@@ -75,6 +84,9 @@ final class Fanout implements Release.OperatorOutput {
         try {
             for (Route route : routes) {
                 route.target.status(status);
+            }
+            if (clock != null) {
+                clock.status(status);
             }
         } catch (Exception e) {
             throw chained(e);

@@ -1,22 +1,27 @@
 package weir.jars;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import org.apache.flink.api.common.io.FileOutputFormat;
+import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.ExecutionOptions;
 import org.apache.flink.configuration.JobManagerOptions;
 import org.apache.flink.runtime.jobgraph.JobType;
 import org.apache.flink.streaming.api.checkpoint.CheckpointedFunction;
+import org.apache.flink.streaming.api.checkpoint.ListCheckpointed;
 import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.streaming.api.graph.StreamNode;
-import org.apache.flink.streaming.api.operators.UdfStreamOperatorFactory;
+import org.apache.flink.streaming.api.operators.SimpleUdfStreamOperatorFactory;
+import org.apache.flink.streaming.api.operators.StreamSink;
 
 /** Collects the settings of a job for Weir, from its configuration and from what the program has set by methods. */
 final class JobSettings {
     /** A checkpoint interval that no program sets. It stands for that of the nodes. */
     static final long NODE_INTERVAL = 1_000_000_007;
     static final String RESTART = "restart-strategy.type";
+    /** Is in the settings of a Graph whose program has asked for a state backend that compares keys by their bytes. */
+    static final String COMPARES_BYTES = "compares-bytes";
 
     private JobSettings() {}
 
@@ -41,10 +46,25 @@ final class JobSettings {
         return settings;
     }
 
-    /** Reports whether a node is a source that keeps no position, or a sink like writeAsText, which would lose its earlier output. */
+    /** Reports whether a node is a source that keeps no position, or a sink that may lose what it got before a checkpoint. */
     private static boolean startsOver(StreamNode node) {
-        return node.getOutputFormat() instanceof FileOutputFormat
-            || node.getOperatorFactory().isLegacySource() && node.getOperatorFactory() instanceof UdfStreamOperatorFactory<?> source
-            && !(source.getUserFunction() instanceof CheckpointedFunction);
+        if (node.getOutputFormat() != null) {
+            return true;
+        }
+        if (!(node.getOperatorFactory() instanceof SimpleUdfStreamOperatorFactory<?> udf) || isCheckpointed(udf.getUserFunction())) {
+            return false;
+        }
+        return udf.isLegacySource() || udf.getOperator() instanceof StreamSink
+            && !udf.getUserFunctionClassName().matches(".*\\.(PrintSinkFunction|DiscardingSink)");
+    }
+
+    @SuppressWarnings("deprecation")
+    static boolean isCheckpointed(Object function) {
+        return function instanceof CheckpointedFunction || function instanceof ListCheckpointed;
+    }
+
+    /** Reports whether only Weir has enabled checkpoints. */
+    static boolean hasNodeInterval(Configuration settings) {
+        return Duration.ofMillis(NODE_INTERVAL).equals(settings.get(CheckpointingOptions.CHECKPOINTING_INTERVAL));
     }
 }

@@ -79,6 +79,17 @@ final class KeyedBackend implements Release.Backend {
         }
     }
 
+    /** Refuses a key that the program's backend would find again by its bytes, and that the cache would not. */
+    void checkEquals(TypeSerializer serializer, Object sample, String state) {
+        if (parameters.getEnv().getJobConfiguration().containsKey(JobSettings.COMPARES_BYTES)) {
+            Object copy = serializer.copy(sample);
+            if (!copy.equals(sample) || copy.hashCode() != sample.hashCode()) {
+                throw new Refusal("state \"" + state + "\" has keys of " + sample.getClass().getTypeName()
+                    + ", which Weir compares as objects, unlike RocksDB: use a type with equals() and hashCode()");
+            }
+        }
+    }
+
     int groups() {
         return parameters.getNumberOfKeyGroups();
     }
@@ -110,6 +121,7 @@ final class KeyedBackend implements Release.Backend {
         InternalKvState state = declared.get(descriptor.getName());
         if (state == null) {
             descriptor.initializeSerializerUnlessSet(parameters.getEnv().getExecutionConfig());
+            Expiry.replaceCleanups(descriptor);
             state = (InternalKvState) TtlStateFactory.createStateAndWrapWithTtlIfEnabled(namespaces, descriptor, this,
                 parameters.getTtlTimeProvider());
             declared.put(descriptor.getName(), state);

@@ -17,6 +17,8 @@ final class LegacySource extends SourceDriver {
     private final StreamSource<Object, ?> source;
     private final Object lock;
     private final Wire wire;
+    /** A function without a position can give up the lock after any record. Otherwise one that sleeps with it starves all requests. */
+    private final boolean yields;
     private final Thread thread = new Thread(this::run, "Legacy Source Thread - " + Thread.currentThread().getName());
 
     // The lock guards these.
@@ -30,6 +32,7 @@ final class LegacySource extends SourceDriver {
         source = (StreamSource<Object, ?>) head.operator;
         this.wire = wire;
         this.lock = lock;
+        yields = !JobSettings.isCheckpointed(source.getUserFunction());
     }
 
     private void run() {
@@ -78,6 +81,9 @@ final class LegacySource extends SourceDriver {
             failure = failure == null ? e : failure;
             throw e;
         }
+        while (yields && lockWanted) {
+            lock.wait();
+        }
     }
 
     @Override
@@ -107,6 +113,11 @@ final class LegacySource extends SourceDriver {
     @Override
     void suspend() {
         suspended = true;
+    }
+
+    @Override
+    void awaitEnd() throws InterruptedException {
+        thread.join();
     }
 
     @Override

@@ -65,7 +65,7 @@ public final class Main {
                 session.handle(request.op(), request.body());
             }
         } catch (Throwable e) {
-            wire.fail(e);
+            wire.fail(e, bundle == null || bundle.outlastsOutages);
         }
         try {
             if (session != null) {

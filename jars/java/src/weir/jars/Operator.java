@@ -102,7 +102,7 @@ final class Operator implements OperatorEventDispatcher {
     }
 
     /** The processor sets the key, if the operator has one. */
-    private record OneInput(Input input, ThrowingConsumer<StreamRecord, Exception> processor) implements Target {
+    private record OneInput(Input input, ThrowingConsumer<StreamRecord<Object>, Exception> processor) implements Target {
         @Override
         public void record(StreamRecord<Object> record) throws Exception {
             processor.accept(record);

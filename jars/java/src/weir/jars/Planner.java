@@ -33,11 +33,15 @@ import org.apache.flink.streaming.api.graph.StreamGraphHasherV2;
 import org.apache.flink.streaming.api.graph.StreamNode;
 import org.apache.flink.streaming.api.operators.ChainingStrategy;
 import org.apache.flink.streaming.api.operators.CoordinatedOperatorFactory;
-import org.apache.flink.streaming.api.operators.SimpleOperatorFactory;
 import org.apache.flink.streaming.api.operators.SourceOperatorFactory;
+import org.apache.flink.streaming.api.operators.StreamOperatorFactory;
 import org.apache.flink.streaming.api.operators.collect.CollectSinkOperatorFactory;
+import org.apache.flink.streaming.api.transformations.StreamExchangeMode;
 import org.apache.flink.streaming.runtime.operators.TimestampsAndWatermarksOperator;
+import org.apache.flink.streaming.runtime.operators.sink.CommitterOperatorFactory;
 import org.apache.flink.streaming.runtime.partitioner.ConfigurableStreamPartitioner;
+import org.apache.flink.streaming.runtime.partitioner.ForwardPartitioner;
+import org.apache.flink.streaming.runtime.partitioner.GlobalPartitioner;
 import org.apache.flink.streaming.runtime.partitioner.StreamPartitioner;
 import org.apache.flink.util.InstantiationUtil;
 
@@ -83,7 +87,11 @@ final class Planner {
     byte[] plan(JobID id, File bundle) throws Exception {
         support.check(graph, loader);
         support.refuseIfAny();
-        JobSettings.of(graph, configuration).forEach(job.putObject("settings")::put);
+        Map<String, String> settings = JobSettings.of(graph, configuration);
+        settings.forEach(job.putObject("settings")::put);
+        if (settings.getOrDefault("state.backend.type", settings.getOrDefault("state.backend", "")).matches("(?i).*(rocksdb|forst).*")) {
+            configuration.setString(JobSettings.COMPARES_BYTES, "true");
+        }
         if (graph.getJobType() == JobType.BATCH) {
             plan.put("batch", true);
             if (SavepointRestoreSettings.fromConfiguration(configuration).restoreSavepoint()) {
@@ -92,6 +100,7 @@ final class Planner {
         }
         matchSavepoint();
         graph.getStreamNodes().forEach(this::separateWatermarks);
+        graph.getStreamNodes().forEach(this::chainGlobalCommitter);
         graph.getCheckpointConfig().enableUnalignedCheckpoints(false); // or operators might defer timers past the end of their input
         JobGraph chained = graph.getJobGraph(loader, id);
         vertices = chained.getVerticesSortedTopologicallyFromSources().stream().filter(queries::runsInJava).toList();
@@ -144,8 +153,8 @@ final class Planner {
 
     /** A subtask of Weir has one watermark for all its outputs. So a branch that makes its own begins a new chain. */
     private void separateWatermarks(StreamNode node) {
-        if (!(node.getOperatorFactory() instanceof SimpleOperatorFactory<?> factory)
-            || !(factory.getOperator() instanceof TimestampsAndWatermarksOperator)) {
+        StreamOperatorFactory<?> factory = node.getOperatorFactory();
+        if (factory.getStreamOperatorClass(loader) != TimestampsAndWatermarksOperator.class) {
             return;
         }
         for (StreamNode at = node; at.getInEdges().size() == 1 && strategy(at.getInEdges().get(0)).equals("FORWARD"); ) {
@@ -154,6 +163,25 @@ final class Planner {
                 factory.setChainingStrategy(ChainingStrategy.HEAD);
             }
         }
+    }
+
+    /** A committer emits after the last barrier, when no record can leave a chain. So it moves to its global committer's subtask. */
+    private void chainGlobalCommitter(StreamNode node) {
+        if (!(node.getOperatorFactory() instanceof CommitterOperatorFactory) || node.getOutEdges().size() != 1) {
+            return;
+        }
+        StreamEdge out = node.getOutEdges().get(0);
+        Class<?> next = graph.getTargetVertex(out).getOperatorFactory().getStreamOperatorClass(loader);
+        if (!next.getSimpleName().equals("GlobalCommitterOperator")) {
+            return;
+        } else if (savedAs.containsKey(out.getTargetId())) { // it might wait for committers that no longer exist
+            support.add("the state of a global committer in a savepoint of Flink, in \"" + node.getOperatorName() + "\"");
+        }
+        graph.setParallelism(node.getId(), 1, true);
+        graph.setMaxParallelism(node.getId(), 1);
+        node.getInEdges().forEach(in -> in.setPartitioner(new GlobalPartitioner<>()));
+        out.setPartitioner(new ForwardPartitioner<>());
+        Support.setField(StreamEdge.class, out, "exchangeMode", StreamExchangeMode.UNDEFINED);
     }
 
     private static String strategy(StreamEdge edge) {

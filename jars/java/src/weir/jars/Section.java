@@ -12,6 +12,7 @@ import org.apache.flink.api.common.typeutils.TypeSerializerSchemaCompatibility;
 import org.apache.flink.api.common.typeutils.TypeSerializerSnapshot;
 import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
+import org.apache.flink.runtime.state.KeyGroupRange;
 
 /** The entries of one state in a StateTable. They consist of parts: first those of the key, and then, except for timers, the value. */
 @SuppressWarnings({"unchecked", "rawtypes"})
@@ -22,6 +23,7 @@ final class Section {
     private final int prefixBytes;
     private final TypeSerializer[] serializers;
     private final DataOutputSerializer scratch = Wire.buffer();
+    private byte[] writtenHeader;
 
     Section(StateTable table, String name, int keyParts, TypeSerializer... serializers) throws IOException {
         this.table = table;
@@ -36,17 +38,12 @@ final class Section {
      * others there are.
      */
     long open(KeyedBackend backend, BooleanSupplier wanted, Consumer<Object[]> to) throws IOException {
-        List<TypeSerializerSnapshot<?>> snapshots = new ArrayList<>();
-        for (TypeSerializer serializer : serializers) {
-            snapshots.add(serializer.snapshotConfiguration());
-        }
         Iterator<byte[]> headers = table.headers(backend.getKeyGroupRange(), name).iterator();
         byte[] previous = null;
         TypeSerializer[] readers = serializers;
         long left = 0;
         for (int group : backend.getKeyGroupRange()) {
             byte[] header = headers.next();
-            table.putHeader(group, name, snapshots);
             if (header == null) {
                 continue;
             }
@@ -62,7 +59,23 @@ final class Section {
             }
             left += keys.size() - done;
         }
+        writeHeaders(backend.getKeyGroupRange());
         return left;
+    }
+
+    /** Is called after entries were written, because the serializer of a POJO adds the subclasses that it has seen to its snapshot. */
+    void writeHeaders(KeyGroupRange groups) throws IOException {
+        scratch.clear();
+        for (TypeSerializer serializer : serializers) {
+            TypeSerializerSnapshot.writeVersionedSnapshot(scratch, serializer.snapshotConfiguration());
+        }
+        byte[] header = scratch.getCopyOfBuffer();
+        if (!Arrays.equals(header, writtenHeader)) {
+            writtenHeader = header;
+            for (int group : groups) {
+                table.put(StateTable.prefix(group, name, StateTable.HEADER), scratch);
+            }
+        }
     }
 
     /** Returns the serializers that read entries with this header: the array of the current ones if nothing has changed. */

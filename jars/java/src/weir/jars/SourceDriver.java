@@ -10,6 +10,8 @@ abstract class SourceDriver implements Target {
     static final int MORE = 0, IDLE = 1, ENDED = 2;
 
     long read;
+    /** Whether a request is waiting for the checkpoint lock. */
+    volatile boolean lockWanted;
     private final Fanout output;
     private long watermark = Long.MIN_VALUE;
 
@@ -32,6 +34,9 @@ abstract class SourceDriver implements Target {
 
     /** Is called before the operators are closed, without the checkpoint lock. */
     void close() throws Exception {}
+
+    /** Keeps the session open while the source runs. Weir then kills the JVM, so that it does not read beside the next attempt. */
+    void awaitEnd() throws InterruptedException {}
 
     @Override
     public void record(StreamRecord<Object> record) throws Exception {

@@ -88,10 +88,14 @@ final class SqlConnectors {
         return text.toString();
     }
 
+    private boolean isStream(JsonNode port) {
+        return streams != null && port.at("/table/options/connector").asText().equals(SqlStreams.CONNECTOR);
+    }
+
     /** uses counts the ports of each table, for their uids. */
     private SqlPort port(JsonNode port, Configuration settings, Map<String, Integer> uses) throws Exception {
         JsonNode table = port.get("table");
-        if (streams != null && table.path("options").path("connector").asText().equals(SqlStreams.CONNECTOR)) {
+        if (isStream(port)) {
             return streams.port(port);
         }
         String uid = (port.get("output").asBoolean() ? "sink " : "source ") + table.get("path");
@@ -133,16 +137,18 @@ final class SqlConnectors {
             }
         }
         if (ownJob) {
+            // In batch mode too, connectors alone run as a streaming job, which commits at its only checkpoint.
+            if (SqlEnvironment.isStreaming(settings) || SqlSession.elements(ports).noneMatch(this::isStream)) {
+                settings.set(ExecutionOptions.RUNTIME_MODE, RuntimeExecutionMode.STREAMING);
+            }
             return job(env, settings.set(PipelineOptions.NAME, question.get("name").asText()));
         }
         env.getTransformations().forEach(streams.env::addOperator);
         return true;
     }
 
-    /** In batch mode too, the operators of connectors run as a streaming job, which commits at its only checkpoint. */
     private JsonNode job(StreamExecutionEnvironment env, Configuration settings) throws Exception {
         StreamExecutionEnvironment owner = streams == null ? env : streams.env;
-        settings.set(ExecutionOptions.RUNTIME_MODE, RuntimeExecutionMode.STREAMING);
         if (!owner.getCachedFiles().isEmpty()) {
             settings.set(PipelineOptions.CACHED_FILES, DistributedCache.parseStringFromCachedFiles(owner.getCachedFiles()));
         }

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import javassist.util.proxy.ProxyFactory;
 import org.apache.flink.api.common.RuntimeExecutionMode;
+import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.ExecutionOptions;
 import org.apache.flink.configuration.ReadableConfig;
@@ -49,6 +50,9 @@ import org.apache.flink.table.catalog.UnresolvedIdentifier;
 import org.apache.flink.table.delegation.Parser;
 import org.apache.flink.table.expressions.ApiExpressionUtils;
 import org.apache.flink.table.expressions.Expression;
+import org.apache.flink.table.functions.AggregateFunction;
+import org.apache.flink.table.functions.ScalarFunction;
+import org.apache.flink.table.functions.TableFunction;
 import org.apache.flink.table.functions.UserDefinedFunction;
 import org.apache.flink.table.functions.UserDefinedFunctionHelper;
 import org.apache.flink.table.module.ModuleManager;
@@ -71,6 +75,8 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
         + "CREATE(?:\\s+\\w+){0,2}\\s+FUNCTION\\s[^']*'[^']*'(?:\\s+LANGUAGE\\s+(?:JAVA|SCALA))?)[\\s;]*");
 
     private final TableConfig config = TableConfig.getDefault();
+    /** The environment that tables name as theirs. Scala's conversions demand their own interface. */
+    TableEnvironmentInternal owner = this;
     private final SqlSession session;
     private final SqlText text;
     /** Is null unless this is a StreamTableEnvironment. */
@@ -92,6 +98,9 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
         session = new SqlSession(() -> {
             Configuration all = new Configuration(root);
             all.addAll(config.getConfiguration());
+            if (JobSettings.hasNodeInterval(all)) {
+                all.removeConfig(CheckpointingOptions.CHECKPOINTING_INTERVAL);
+            }
             return all.toMap();
         }, new SqlConnectors(streams));
         text = new SqlText(session);
@@ -129,7 +138,7 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
         }
     }
 
-    private static Refusal refuse(String what) {
+    static Refusal refuse(String what) {
         return Client.current.refuse(Refusal.unsupported(what + " of the Table API"));
     }
 
@@ -192,7 +201,7 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
     }
 
     private Table table(QueryOperation operation) {
-        return TableImpl.createTable(this, operation, builder, lookup);
+        return TableImpl.createTable(owner, operation, builder, lookup);
     }
 
     private static Expression[] expressions(Iterable<?> values) {
@@ -203,8 +212,8 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
         return sinks.resolveCatalogTable(descriptor.toCatalogTable());
     }
 
-    private void declareFunction(String scope, String path, Class<? extends UserDefinedFunction> type) {
-        executeSql("CREATE " + scope + " FUNCTION " + SqlText.path(path) + " AS " + SqlText.literal(type.getName()));
+    private void declareFunction(String kind, String path, Class<? extends UserDefinedFunction> type) {
+        executeSql("CREATE " + kind + " " + SqlText.path(path) + " AS " + SqlText.literal(type.getName()));
         functions.dropTemporarySystemFunction(path, true);
         functions.registerTemporarySystemFunction(path, UserDefinedFunctionHelper.instantiateFunction(type), false);
     }
@@ -329,12 +338,12 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
 
     @Override
     public void createFunction(String path, Class<? extends UserDefinedFunction> type) {
-        declareFunction("", path, type);
+        createFunction(path, type, false);
     }
 
     @Override
     public void createTemporaryFunction(String path, Class<? extends UserDefinedFunction> type) {
-        declareFunction("TEMPORARY", path, type);
+        declareFunction("TEMPORARY FUNCTION", path, type);
     }
 
     @Override
@@ -344,12 +353,49 @@ public abstract class SqlEnvironment implements TableEnvironmentInternal, Stream
 
     @Override
     public void createTemporarySystemFunction(String name, Class<? extends UserDefinedFunction> type) {
-        declareFunction("TEMPORARY SYSTEM", name, type);
+        declareFunction("TEMPORARY SYSTEM FUNCTION", name, type);
     }
 
     @Override
     public void createTemporarySystemFunction(String name, UserDefinedFunction function) {
         createTemporarySystemFunction(name, classOf(function));
+    }
+
+    @Override
+    public void createFunction(String path, Class<? extends UserDefinedFunction> type, boolean ignoreIfExists) {
+        declareFunction(ignoreIfExists ? "FUNCTION IF NOT EXISTS" : "FUNCTION", path, type);
+    }
+
+    @Override
+    public String[] listFunctions() {
+        return session.column("SHOW FUNCTIONS");
+    }
+
+    @Override
+    public String[] listUserDefinedFunctions() {
+        return session.column("SHOW USER FUNCTIONS");
+    }
+
+    // Flink 2 has removed some of the next five.
+
+    public void registerFunction(String name, ScalarFunction function) {
+        createTemporarySystemFunction(name, function);
+    }
+
+    public <T> void registerFunction(String name, TableFunction<T> function) {
+        createTemporarySystemFunction(name, function);
+    }
+
+    public <T, A> void registerFunction(String name, AggregateFunction<T, A> function) {
+        createTemporarySystemFunction(name, function);
+    }
+
+    public void registerTable(String name, Table table) {
+        createTemporaryView(SqlText.name(name), table);
+    }
+
+    public Table scan(String... path) {
+        return from(Stream.of(path).map(SqlText::name).collect(Collectors.joining(".")));
     }
 
     @Override

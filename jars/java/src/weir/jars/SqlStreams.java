@@ -71,14 +71,7 @@ final class SqlStreams {
         return DataType.getFieldNames(schema.toPhysicalRowDataType());
     }
 
-    private void checkStreaming() {
-        if (!SqlEnvironment.isStreaming(tables.getConfig())) {
-            throw Client.current.refuse(Refusal.unsupported("a conversion between a table and a DataStream in batch mode"));
-        }
-    }
-
     private String declare(ResolvedSchema schema, End end) {
-        checkStreaming();
         ends.add(end);
         String name = SqlText.internalName("stream$" + ends.size());
         Map<String, String> options = Map.of("connector", CONNECTOR, "number", "" + (ends.size() - 1),
@@ -122,7 +115,7 @@ final class SqlStreams {
                     type instanceof TimestampType ? LEGACY_ROWTIME : ROWTIME)
                     .watermark(time, "SOURCE_WATERMARK()");
             } else {
-                item = SqlText.name(own[index]);
+                item = SqlText.name(own[stream.getType() instanceof CompositeType ? index : 0]);
                 item = timestamp ? "CAST(" + item + " AS " + type.asSerializableString() + ")" : item;
             }
             items.add(item + " AS " + SqlText.name(info.getFieldNames()[i]));
@@ -176,7 +169,6 @@ final class SqlStreams {
 
     /** Adds an INSERT or a statement set to the next job of env, which takes the table environment's settings as on Flink. */
     void attach(String statement) {
-        checkStreaming();
         env.configure(tables.getConfig().getConfiguration());
         tables.attach(statement);
     }
@@ -190,7 +182,7 @@ final class SqlStreams {
                 to.put("changelog", SqlPort.changelog(Objects.requireNonNullElse(end.mode, ChangelogMode.all())));
                 if (end.stream != null) {
                     to.put("scans", true).put("sourceWatermark", true).put("single", SqlNode.isSingle(end.stream));
-                    to.put("bounded", SqlNode.isBounded(end.stream.getTransformation()));
+                    to.put("bounded", !SqlEnvironment.isStreaming(tables.getConfig()) || SqlNode.isBounded(end.stream.getTransformation()));
                     to.putObject("metadata").put(ROWTIME, "TIMESTAMP_LTZ(3)").put(LEGACY_ROWTIME, "TIMESTAMP(3)");
                 } else if (port.get("changes").asBoolean() && to.get("changelog").asInt() == 0) {
                     throw new Refusal("the query updates its rows, and this stream is insert-only: use toChangelogStream");

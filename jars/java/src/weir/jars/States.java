@@ -13,6 +13,7 @@ import org.apache.flink.api.common.functions.ReduceFunction;
 import org.apache.flink.api.common.state.AggregatingStateDescriptor;
 import org.apache.flink.api.common.state.ReducingStateDescriptor;
 import org.apache.flink.api.common.state.StateDescriptor;
+import org.apache.flink.api.common.typeutils.base.MapSerializer;
 import org.apache.flink.runtime.state.internal.InternalAggregatingState;
 import org.apache.flink.runtime.state.internal.InternalListState;
 import org.apache.flink.runtime.state.internal.InternalMapState;
@@ -95,6 +96,16 @@ final class States {
     }
 
     private static final class Entries extends Cells implements InternalMapState {
+        private boolean mapKeysChecked;
+
+        private Object checked(Object key) {
+            if (!mapKeysChecked && key != null) {
+                backend.checkEquals(((MapSerializer) getValueSerializer()).getKeySerializer(), key, descriptor.getName());
+                mapKeysChecked = true;
+            }
+            return key;
+        }
+
         private Map view() {
             Object map = read();
             return map == null ? Collections.emptyMap() : (Map) map;
@@ -107,12 +118,12 @@ final class States {
 
         @Override
         public Object get(Object key) {
-            return view().get(key);
+            return view().get(checked(key));
         }
 
         @Override
         public boolean contains(Object key) {
-            return view().containsKey(key);
+            return view().containsKey(checked(key));
         }
 
         @Override
@@ -126,7 +137,7 @@ final class States {
             if (map == null) {
                 write(map = new HashMap());
             }
-            map.put(key, value);
+            map.put(checked(key), value);
         }
 
         @Override
@@ -179,7 +190,7 @@ final class States {
         @Override
         public void add(Object value) throws Exception {
             Object before = read();
-            write(value == null || before == null ? value : function().reduce(before, value));
+            replace(before, value == null || before == null ? value : function().reduce(before, value));
         }
 
         @Override
@@ -202,7 +213,8 @@ final class States {
         @Override
         public void add(Object value) {
             Object accumulator = read();
-            write(value == null ? null : function().add(value, accumulator == null ? function().createAccumulator() : accumulator));
+            replace(accumulator,
+                value == null ? null : function().add(value, accumulator == null ? function().createAccumulator() : accumulator));
         }
 
         @Override

@@ -18,6 +18,7 @@ import org.apache.flink.core.memory.DataInputDeserializer;
 import org.apache.flink.core.memory.DataOutputSerializer;
 import org.apache.flink.runtime.checkpoint.OperatorState;
 import org.apache.flink.runtime.operators.coordination.OperatorEventGateway;
+import org.apache.flink.streaming.api.functions.source.ContinuousFileReaderOperator;
 import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.operators.SourceOperator;
 import org.apache.flink.streaming.api.watermark.Watermark;
@@ -76,7 +77,14 @@ final class Subtask implements Session {
             wire.done(reply);
             return;
         }
+        if (source != null) {
+            source.lockWanted = true;
+        }
         synchronized (lock) {
+            if (source != null) {
+                source.lockWanted = false;
+                lock.notifyAll();
+            }
             switch (op) {
                 case Wire.OPEN -> open(in);
                 case Wire.INPUT -> input(in);
@@ -188,7 +196,7 @@ final class Subtask implements Session {
         }
         chain.addAll(List.of(operators));
         if (steps.stream().flatMap(s -> s.links().stream()).allMatch(link -> link.step() >= 0)) {
-            operators[0].output.add(null, exits.clock(), null); // so that Weir can show a watermark
+            operators[0].output.clock = exits.clock(); // so that Weir can show a watermark
         }
     }
 
@@ -230,6 +238,10 @@ final class Subtask implements Session {
 
     /** Operators finish only once in the life of a job. The writer of a sink must learn it again, to emit no more committables. */
     private void finish() throws Exception {
+        if (chain.get(0).operator instanceof ContinuousFileReaderOperator && task.runMail()) { // in turns, so that backpressure applies
+            reply.writeBoolean(true);
+            return;
+        }
         for (Operator operator : chain) {
             if (progress != Progress.ENDED_EARLIER || operator.factory instanceof SinkWriterOperatorFactory) {
                 operator.finish();
@@ -262,6 +274,7 @@ final class Subtask implements Session {
                 } else {
                     held.add(input, record);
                 }
+                task.runMail();
             } else {
                 advance(in.readLong(), in.readBoolean());
             }
@@ -350,6 +363,6 @@ final class Subtask implements Session {
 
     @Override
     public void close() throws Exception {
-        IOUtils.closeAll(this::closeOperators, task == null ? null : task::release);
+        IOUtils.closeAll(this::closeOperators, task == null ? null : task::release, source == null ? null : source::awaitEnd);
     }
 }

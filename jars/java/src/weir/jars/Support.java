@@ -74,7 +74,7 @@ final class Support {
     void checkExit(StreamGraph graph, StreamEdge edge) {
         StreamNode from = graph.getSourceVertex(edge);
         if (from.getOperatorFactory() instanceof CommitterOperatorFactory) {
-            add("a sink with operators after its committer, such as a global committer, in \"" + from.getOperatorName() + "\"");
+            add("a sink with operators that follow its committer in another chain, in \"" + from.getOperatorName() + "\"");
         }
     }
 

@@ -130,15 +130,16 @@ final class Task extends StreamTask<Object, StreamOperator<Object>> {
         this.mailbox = mailbox;
     }
 
-    /** Runs timers in processing time, the results of asynchronous calls, and the reads of readFile. */
-    void runMail() throws Exception {
+    /** Runs timers in processing time, the results of asynchronous calls, and the reads of readFile. Reports whether mail is left. */
+    boolean runMail() throws Exception {
         if (!mailbox.hasMail()) {
-            return;
+            return false;
         }
         long begun = System.nanoTime();
         for (int n = mailbox.size(); (n > 0 || System.nanoTime() - begun < MAIL_NANOS) && mail.tryYield(); n--) {
             checkFailure();
         }
+        return mailbox.hasMail();
     }
 
     void checkFailure() throws Exception {

@@ -1,14 +1,20 @@
 package weir.jars;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.flink.api.common.typeutils.TypeSerializer;
+import org.apache.flink.runtime.state.InternalPriorityQueue;
 import org.apache.flink.runtime.state.KeyGroupedInternalPriorityQueue;
 import org.apache.flink.runtime.state.Keyed;
-import org.apache.flink.runtime.state.heap.HeapPriorityQueueSetFactory;
+import org.apache.flink.runtime.state.PriorityComparator;
+import org.apache.flink.runtime.state.heap.HeapPriorityQueue;
 import org.apache.flink.util.CloseableIterator;
 
 /** A queue of timers, and how it differs from the last snapshot. A timer that fires before the next snapshot is never serialized. */
@@ -18,61 +24,65 @@ final class Timers implements KeyGroupedInternalPriorityQueue {
 
     private final KeyedBackend backend;
     private final Section section;
-    private final KeyGroupedInternalPriorityQueue queue;
-    /** True for a timer that was added, and false for one that was removed. */
-    private Map<Object, Boolean> changes = new HashMap<>();
+    private final InternalPriorityQueue queue = new HeapPriorityQueue(PriorityComparator.forPriorityComparableObjects(), INITIAL_CAPACITY);
+    // Each timer of the queue is in one of these maps, which lead from an equal one to it.
+    private final Map<Object, Object> stored = new HashMap<>();
+    private Map<Object, Object> added = new HashMap<>();
+    /** Those that the table still has. */
+    private List<Object> removed = new ArrayList<>();
 
     Timers(KeyedBackend backend, String name, TypeSerializer serializer) throws IOException {
         this.backend = backend;
         section = new Section(backend.table, name, 1, serializer);
-        queue = new HeapPriorityQueueSetFactory(backend.getKeyGroupRange(), backend.groups(), INITIAL_CAPACITY).create(name, serializer);
-        section.open(backend, () -> true, parts -> queue.add(parts[0]));
-    }
-
-    /** A change cancels the opposite one. */
-    private void note(Object timer, boolean added) {
-        if (changes.remove(timer) == null) {
-            changes.put(timer, added);
-        }
-    }
-
-    void writeChanges() throws IOException {
-        for (var change : changes.entrySet()) {
-            int group = backend.groupOf(((Keyed) change.getKey()).getKey());
-            if (change.getValue()) {
-                section.put(group, change.getKey());
-            } else {
-                section.delete(group, change.getKey());
+        section.open(backend, () -> true, parts -> {
+            if (stored.putIfAbsent(parts[0], parts[0]) == null) {
+                queue.add(parts[0]);
             }
+        });
+    }
+
+    private int groupOf(Object timer) {
+        return backend.groupOf(((Keyed) timer).getKey());
+    }
+
+    /** Deletes first, because a timer may have been removed and added again. */
+    void writeChanges() throws IOException {
+        for (Object timer : removed) {
+            section.delete(groupOf(timer), timer);
         }
-        changes = new HashMap<>();
+        for (Object timer : added.keySet()) {
+            section.put(groupOf(timer), timer);
+        }
+        stored.putAll(added);
+        added = new HashMap<>();
+        removed = new ArrayList<>();
+    }
+
+    /** Returns the equal timer of the queue, or null. */
+    private Object forget(Object timer) {
+        Object own = added.remove(timer);
+        if (own == null && (own = stored.remove(timer)) != null) {
+            removed.add(own);
+        }
+        return own;
     }
 
     @Override
     public boolean add(Object timer) {
-        int before = queue.size();
-        boolean headChanged = queue.add(timer);
-        if (queue.size() != before) {
-            note(timer, true);
-        }
-        return headChanged;
+        return !stored.containsKey(timer) && added.putIfAbsent(timer, timer) == null && queue.add(timer);
     }
 
     @Override
     public boolean remove(Object timer) {
-        int before = queue.size();
-        boolean headChanged = queue.remove(timer);
-        if (queue.size() != before) {
-            note(timer, false);
-        }
-        return headChanged;
+        Object own = forget(timer);
+        return own != null && queue.remove(own);
     }
 
     @Override
     public Object poll() {
         Object timer = queue.poll();
         if (timer != null) {
-            note(timer, false);
+            forget(timer);
         }
         return timer;
     }
@@ -106,6 +116,7 @@ final class Timers implements KeyGroupedInternalPriorityQueue {
 
     @Override
     public Set getSubsetForKeyGroup(int group) {
-        return queue.getSubsetForKeyGroup(group);
+        return Stream.concat(stored.keySet().stream(), added.keySet().stream())
+            .filter(t -> groupOf(t) == group).collect(Collectors.toSet());
     }
 }

@@ -148,14 +148,14 @@ final class Wire {
         send(DONE, body);
     }
 
-    void fail(Throwable failure) {
+    void fail(Throwable failure, boolean outlastsOutages) {
         Optional<Refusal> refusal = ExceptionUtils.findThrowable(failure, Refusal.class);
         boolean unlinked = ExceptionUtils.findThrowable(failure, Wire::isUnlinked).isPresent();
         String advice = unlinked ? "the jar lacks a library, or has one that does not fit Flink " + Release.NAME + ": " : "";
         DataOutputSerializer body = buffer();
         try {
             body.writeBoolean(refusal.isPresent() || unlinked);
-            body.writeBoolean(ExceptionUtils.findThrowable(failure, Wire::isOutage).isPresent());
+            body.writeBoolean(outlastsOutages && ExceptionUtils.findThrowable(failure, Wire::isOutage).isPresent());
             writeText(body, refusal.map(Refusal::getMessage).orElseGet(() -> advice + ExceptionUtils.stringifyException(failure).strip()));
             write(FAILED, body);
         } catch (IOException ignored) {
