@@ -186,6 +186,11 @@ func (p *statePrinter) joinOf(kind string) *join {
 func (p *statePrinter) valueOf(name []string) func(d *decoder) object {
 	rows, right := p.rows[0], p.rows[1]
 	switch name[0] {
+	case "storedgroup1":
+		return func(d *decoder) object {
+			_, _, n := d.bytes(), d.int(), d.int()
+			return p.withResults(object{"rows": countJSON(n)}, p.aggs.read(d))
+		}
 	case "group2":
 		return printed((&group{aggs: p.aggs}).coding(), func(v *grouped) object { return p.withResults(object{"rows": countJSON(v.head().n)}, v.memo) })
 	case "panes1":

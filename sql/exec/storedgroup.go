@@ -24,6 +24,8 @@ type StoredGroupSpec struct {
 	Calcs []CalcSpec
 	// Sink has the keys of Group as its Upserts, in the same order.
 	Sink SinkSpec
+	// Description is that of the GROUP BY.
+	Description Description
 }
 
 // storedGroup is group and store in one operator. One entry of StoreState has a group's row and its accumulators, so an update
@@ -51,6 +53,7 @@ func NewStoredGroup(spec StoredGroupSpec) operators.Operator {
 	o := &storedGroup{group: &group{spec: spec.Group}, stored: spec, form: FormOf(spec.Sink.Types...), all: upTo(len(spec.Sink.Types))}
 	o.out.Form, o.checks = FormOf(o.result()...), newCheckedWriter(nil, &o.stored.Sink)
 	o.resets = spec.Group.Changes && slices.ContainsFunc(spec.Group.Aggregates, func(a Aggregate) bool { return a.Func.Inexact() })
+	Describe(o.group, spec.Description)
 	return o
 }
 
@@ -73,7 +76,7 @@ func (o *storedGroup) Open(ctx *operators.Context) (err error) {
 	for i := range o.stored.Calcs {
 		o.calcs = append(o.calcs, o.stored.Calcs[i].open(o.run))
 	}
-	name := "storedgroup1" + o.aggs.fingerprint() + "," + StoreFormat(o.stored.Sink.Types, o.stored.Sink.Upserts)
+	name := "storedgroup1:" + o.aggs.fingerprint() + "," + StoreFormat(o.stored.Sink.Types, o.stored.Sink.Upserts)
 	o.table, err = openTable(ctx, StoreState, coding[grouped]{name: name, append: o.appendEntry, read: o.readEntry})
 	return err
 }
@@ -170,5 +173,5 @@ func (o *storedGroup) ProcessingTime(flow.Time) bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *storedGroup) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	return o.ctx.State().Snapshot(s)
+	return o.table.snapshot(s, o.ctx, &o.out)
 }

@@ -267,7 +267,12 @@ func (p *Plan) described(n *logical.Node) factory {
 	if !keepsRows(n) && !logical.RestoresParts(n.Kind) || n.Kind == "LookupJoin" {
 		return create
 	}
-	var d exec.Description
+	d := descriptionOf(n)
+	return func() operators.Operator { return exec.Describe(create(), d) }
+}
+
+// descriptionOf names the keys, rows and aggregates in the state of a node.
+func descriptionOf(n *logical.Node) (d exec.Description) {
 	if n.Keys != nil {
 		d.Key = namedColumns(n.Inputs[0], n.Keys[0])
 	}
@@ -284,7 +289,7 @@ func (p *Plan) described(n *logical.Node) factory {
 		a.Call.Args = nil
 		d.Aggregates = append(d.Aggregates, a)
 	}
-	return func() operators.Operator { return exec.Describe(create(), d) }
+	return d
 }
 
 // namedColumns gives some columns of a node names of their own. One without a name is called by what it is made of.

@@ -30,7 +30,7 @@ func (p *Plan) storedGroup(top *logical.Node) (_ *logical.Node, spec exec.Stored
 	if group == nil || !p.keepsSmallGroups(n, group) || !slices.Equal(key, logical.UpTo(len(group.Keys))) {
 		return nil, spec
 	}
-	spec.Group, spec.Sink = group.GroupSpec, sink.SinkSpec
+	spec.Group, spec.Sink, spec.Description = group.GroupSpec, sink.SinkSpec, descriptionOf(n)
 	spec.Group.Partials = p.combining(n) != nil
 	return n, spec
 }
@@ -51,5 +51,6 @@ func (b *builder) addSink(n *logical.Node) {
 	at := b.add(group)[0]
 	step, sink := b.graph.Nodes[at], about(n)
 	step.Kind, step.UID, step.New = kindSink, b.Scope+b.uid(n), creating(exec.NewStoredGroup, spec)
+	step.Name = b.unique(b.names, nameOf(n), " ")
 	step.About.Title, step.About.Writes = step.About.Title+", "+sink.Title, sink.Writes
 }
