@@ -80,3 +80,21 @@ func TestAFailedCheckpointCallsTheMoveOff(t *testing.T) {
 	}
 	o.finish()
 }
+
+func TestJobsThatDoNotMove(t *testing.T) {
+	for name, set := range map[string]func(*JobSpec){
+		"an explicit heap":      func(s *JobSpec) { s.Auto.Enabled, s.Backend = true, "heap" },
+		"of an earlier release": func(s *JobSpec) { s.Auto.Enabled = false },
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := &outage{works: newWorks(t, set)}
+			t.Cleanup(o.close)
+			o.begin()
+			o.advance(100*time.Millisecond, nil)
+			if o.ask(3, requestSplits{Request: moveRequest, UID: movePrefix + "it is large"}); o.ledger.moves != 0 {
+				t.Errorf("the job has moved: %q", o.events)
+			}
+			o.finish()
+		})
+	}
+}
