@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"strconv"
@@ -24,16 +25,16 @@ const (
 	javaOptions = "-XX:+UseG1GC -Xms2g -Xmx2g -Xmn256m"
 )
 
-// query has enough events for a few seconds.
+// query has enough events to outweigh the start of Flink, which varies by seconds.
 type query struct {
 	name         string
 	events, keys int
 }
 
 var queries = []query{
-	{"q0", 20e6, 0}, {"q1", 20e6, 0}, {"q2", 20e6, 0}, {"q3", 10e6, 0}, {"q5", 2e6, 0}, {"q7", 2e6, 0}, {"q8", 8e6, 0},
+	{"q0", 40e6, 0}, {"q1", 30e6, 0}, {"q2", 100e6, 0}, {"q3", 30e6, 0}, {"q5", 1.5e6, 0}, {"q7", 4e6, 0}, {"q8", 25e6, 0},
 	{"q11", 1e6, 0}, {"q18", 1e6, 0}, {"q19", 500e3, 0},
-	{"source", 80e6, 1000}, {"stateless", 80e6, 1000}, {"sum", 3e6, 100_000}, {"tumbling", 2e6, 100_000},
+	{"source", 160e6, 1000}, {"stateless", 80e6, 1000}, {"sum", 3e6, 100_000}, {"tumbling", 2e6, 100_000},
 	{"sliding5", 1e6, 10_000}, {"sliding60", 150e3, 1000}, {"session", 500e3, 100_000},
 }
 
@@ -69,7 +70,7 @@ func compareSpeed(ctx context.Context, r *harness.Report, picked []query, scale 
 	if _, err := harness.Output(exec.CommandContext(ctx, "sh", "bench/flink/run.sh", "build")); err != nil {
 		return err
 	}
-	start, err := measure(ctx, query{"source", 1, 1})
+	start, err := measureStart(ctx)
 	if err != nil {
 		return err
 	}
@@ -94,6 +95,20 @@ func compareSpeed(ctx context.Context, r *harness.Report, picked []query, scale 
 		r.Add("jars", "geometric mean", "ratio", harness.Times.Of(harness.GeometricMean(ratios)).AtLeast(meanGoal))
 	}
 	return failed
+}
+
+// measureStart returns the least CPU-seconds of a job with one event. The first run also reads the jars from the disk.
+func measureStart(ctx context.Context) ([2]float64, error) {
+	const runs = 3
+	least := [2]float64{math.Inf(1), math.Inf(1)}
+	for range runs {
+		cpu, err := measure(ctx, query{"source", 1, 1})
+		if err != nil {
+			return least, err
+		}
+		least = [2]float64{min(least[0], cpu[0]), min(least[1], cpu[1])}
+	}
+	return least, nil
 }
 
 // measure returns the CPU-seconds of each engine. Those of a process include the children that it has waited for.
