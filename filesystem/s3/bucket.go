@@ -39,6 +39,7 @@ type Bucket struct {
 	prefix   string // "" or with a slash at its end
 	endpoint string // for people
 	client   *awss3.Client
+	signer   *v4.Signer
 	http     *http.Client
 	from     aws.CredentialsProvider
 	token    string // differs from every other Bucket's
@@ -73,7 +74,7 @@ func New(o Options) (*Bucket, error) {
 	rand.Read(random[:]) // never fails
 	s := &Bucket{
 		options: o, bucket: bucket, endpoint: first(o.Endpoint, "Amazon S3 in "+o.Region),
-		http: httpClient, from: from, tokens: new(atomic.Int64), token: hex.EncodeToString(random[:]), page: pageSize,
+		http: httpClient, signer: newSigner(), from: from, tokens: new(atomic.Int64), token: hex.EncodeToString(random[:]), page: pageSize,
 	}
 	if prefix != "" {
 		s.prefix = prefix + "/"

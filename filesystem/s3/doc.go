@@ -19,8 +19,8 @@
 //
 // Reading order: options.go (settings and URL), credentials.go, shared.go (the buckets of sources and sinks),
 // bucket.go, request.go (the settings for package objects, which retries, reads ahead and pages through listings),
-// source.go (its requests), read.go, writer.go (uploads, multipart if large), staged.go (uploads that a commit
-// completes), copy.go, cleanup.go (leftovers of crashes), errors.go (classifying failures).
+// source.go (its requests), read.go, ranges.go (reads of an open file), writer.go (uploads, multipart if large),
+// staged.go (uploads that a commit completes), copy.go, cleanup.go (leftovers of crashes), errors.go (classifying failures).
 // Invariants:
 //
 //	I1  An object becomes visible atomically, in one request: a put, or the completion of a multipart upload.

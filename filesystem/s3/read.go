@@ -19,13 +19,16 @@ const maxHead = 64 << 10
 func (s *Bucket) Open(name string) (filesystem.File, error) {
 	c, head := s.call("open", name), make([]byte, min(s.options.ReadAhead, maxHead))
 	var o objects.Object
+	var request *http.Request
 	if err := s.do(c, func(ctx context.Context, _ bool) (err error) {
-		o, err = source{s}.open(ctx, c.Key, head)
+		o, request, err = source{s}.open(ctx, c.Key, head)
 		return err
 	}); err != nil {
 		return nil, err
 	}
-	return s.reader().File(name, o, head[:min(int64(len(head)), o.Bytes)]), nil
+	reader := s.reader()
+	reader.Source = rangesOf(source{s}, request)
+	return reader.File(name, o, head[:min(int64(len(head)), o.Bytes)]), nil
 }
 
 // Stat implements filesystem.FS. A directory exists while there are objects in it. It hides an empty object of the same

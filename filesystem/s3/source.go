@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	awss3 "github.com/aws/aws-sdk-go-v2/service/s3"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/weirstream/weir/filesystem/internal/objects"
 )
@@ -46,34 +48,35 @@ func (s source) Stat(ctx context.Context, key string) (objects.Object, error) {
 }
 
 func (s source) Read(ctx context.Context, o objects.Object, offset int64, p []byte) error {
-	now, err := s.get(ctx, o.Key, o.ETag, offset, p)
+	now, _, err := s.get(ctx, o.Key, o.ETag, offset, p)
 	if status, _ := answer(err); status == http.StatusPreconditionFailed || err == nil && now.Bytes != o.Bytes {
 		return errReplaced
 	}
 	return err
 }
 
-// open describes an object and reads its first bytes into head, with one request unless the object is empty.
-func (s source) open(ctx context.Context, key string, head []byte) (objects.Object, error) {
-	o, err := s.get(ctx, key, "", 0, head)
+// open describes an object and reads its first bytes into head, with one request unless the object is empty. It returns
+// that request.
+func (s source) open(ctx context.Context, key string, head []byte) (objects.Object, *http.Request, error) {
+	o, request, err := s.get(ctx, key, "", 0, head)
 	if status, _ := answer(err); status != http.StatusRequestedRangeNotSatisfiable {
-		return o, err
+		return o, request, err
 	}
 	if o, err = s.Stat(ctx, key); err == nil && o.Bytes != 0 {
-		return o, &contentError{fmt.Sprintf("the server has %d bytes, and cannot read from the first", o.Bytes)}
+		return o, nil, &contentError{fmt.Sprintf("the server has %d bytes, and cannot read from the first", o.Bytes)}
 	}
-	return o, err
+	return o, nil, err
 }
 
 // get fills p from offset on, or up to the end of the object. Unless etag is empty, the object must have it.
-func (s source) get(ctx context.Context, key, etag string, offset int64, p []byte) (o objects.Object, err error) {
+func (s source) get(ctx context.Context, key, etag string, offset int64, p []byte) (o objects.Object, sent *http.Request, err error) {
 	in := &awss3.GetObjectInput{Bucket: &s.b.bucket, Key: &key, Range: aws.String(fmt.Sprintf("bytes=%d-%d", offset, offset+int64(len(p))-1))}
 	if etag != "" {
 		in.IfMatch = &etag
 	}
 	out, err := s.b.client.GetObject(ctx, in)
 	if err != nil {
-		return o, absent(err)
+		return o, nil, absent(err)
 	}
 	defer func() { _ = out.Body.Close() }()
 	contentRange := aws.ToString(out.ContentRange)
@@ -82,16 +85,19 @@ func (s source) get(ctx context.Context, key, etag string, offset int64, p []byt
 		start, size, ok = 0, aws.ToInt64(out.ContentLength), out.ContentLength != nil
 	}
 	if !ok || start != offset {
-		return o, &contentError{fmt.Sprintf("the server was asked for bytes from %d on and answered with %q", offset, contentRange)}
+		return o, nil, &contentError{fmt.Sprintf("the server was asked for bytes from %d on and answered with %q", offset, contentRange)}
 	}
 	p = p[:min(int64(len(p)), size-offset)]
 	if n, err := io.ReadFull(out.Body, p); err != nil {
 		if err == io.EOF {
 			err = io.ErrUnexpectedEOF
 		}
-		return o, fmt.Errorf("after %d of %d bytes: %w", n, len(p), err)
+		return o, nil, fmt.Errorf("after %d of %d bytes: %w", n, len(p), err)
 	}
-	return object(key, size, out.LastModified, out.ETag), nil
+	if response, ok := awsmiddleware.GetRawResponse(out.ResultMetadata).(*smithyhttp.Response); ok {
+		sent = response.Request
+	}
+	return object(key, size, out.LastModified, out.ETag), sent, nil
 }
 
 // parseRange reads "bytes 0-99/1234".
