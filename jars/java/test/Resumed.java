@@ -5,6 +5,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.AbstractRichFunction;
+import org.apache.flink.api.common.state.CheckpointListener;
 import org.apache.flink.api.common.state.ListState;
 import org.apache.flink.api.common.state.ListStateDescriptor;
 import org.apache.flink.configuration.Configuration;
@@ -23,12 +24,15 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 public class Resumed {
     private static final long EVENTS = 3000;
 
-    static class Events implements Legacy.Source<Long>, CheckpointedFunction {
+    static class Events implements Legacy.Source<Long>, CheckpointedFunction, CheckpointListener {
         private final String dir;
         private final long limit;
         private volatile boolean running = true;
         private ListState<Long> saved;
         private long next;
+        /** The first checkpoint after Once was closed. When a later one is complete, Flink knows that Once has finished. */
+        private long afterClose = Long.MAX_VALUE;
+        private boolean settled;
 
         Events(String dir, long limit) {
             this.dir = dir;
@@ -43,7 +47,7 @@ public class Resumed {
                         throw new IOException("on purpose");
                     } else if (next < limit) {
                         ctx.collect(next++);
-                    } else {
+                    } else if (settled) {
                         new File(dir, "at" + limit).createNewFile();
                     }
                 }
@@ -64,6 +68,14 @@ public class Resumed {
         @Override
         public void snapshotState(FunctionSnapshotContext context) throws Exception {
             saved.update(List.of(next));
+            if (new File(dir, "closed").exists()) {
+                afterClose = Math.min(afterClose, context.getCheckpointId());
+            }
+        }
+
+        @Override
+        public void notifyCheckpointComplete(long checkpoint) {
+            settled |= checkpoint > afterClose;
         }
     }
 
@@ -107,7 +119,7 @@ public class Resumed {
             .sinkTo(Pipelines.files(dir + "/out").build());
         JobClient job = env.executeAsync("resumed");
         var result = job.getJobExecutionResult();
-        while (!result.isDone() && (!closed.exists() || !new File(dir, "at" + limit).exists() || new File(dir, "hold").exists())) {
+        while (!result.isDone() && (!new File(dir, "at" + limit).exists() || new File(dir, "hold").exists())) {
             Thread.sleep(100);
         }
         if (!result.isDone()) {
