@@ -45,9 +45,10 @@ func TestPipelineCases(t *testing.T) {
 	run := func(server *servertest.Database, name string, test func(p *pipeline)) {
 		t.Run(name, func(t *testing.T) {
 			p := newPipeline(t, s, server, name)
-			if test(p); !strings.HasSuffix(name, "no_checkpoints") { // that job is not on the cluster
-				p.cancel()
+			if !strings.HasSuffix(name, "no_checkpoints") { // that job is not on the cluster
+				defer p.cancel() // also after a failure, because a job that is left running fails later cases
 			}
+			test(p)
 		})
 	}
 	var all sync.WaitGroup
@@ -270,7 +271,9 @@ var postgresCases = map[string]func(p *pipeline){
 			declare("o", "id INT, v STRING", "id", p.jdbc("o")) + "INSERT INTO o SELECT t.id, v FROM t LEFT JOIN d " +
 			"FOR SYSTEM_TIME AS OF t.p ON k = d.id")
 		p.expect(allOfO, "1,")
-		p.exec("INSERT INTO d VALUES (7, 'found'); INSERT INTO t VALUES (2, 7); DELETE FROM t WHERE id = 1")
+		// In a transaction of its own: PostgreSQL streams a commit as soon as it is flushed, which is before queries can see it.
+		p.exec("INSERT INTO d VALUES (7, 'found')")
+		p.exec("INSERT INTO t VALUES (2, 7); DELETE FROM t WHERE id = 1")
 		p.expect(allOfO, "2,found")
 	},
 }
