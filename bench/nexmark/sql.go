@@ -15,20 +15,8 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
-	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/stream"
 )
-
-// scores has for each query in SQL the columns that its hash is made of: their numbers, and n for a whole number, t for a time, s for a
-// text, d for a decimal of three places. w is the weight of the row, which is in no hash.
-var scores = map[string]string{
-	"q0": "0n 1n 2n 3t 4s", "q1": "0n 1n 2d 3t 4s", "q2": "0n 1n", "q3": "0s 1s 2s 3n", "q4": "0n 1n", "q5": "0n 1n", "q7": "0n 1n 2n 3t 4s",
-	"q8": "0n 1s 2t", "q9": "0n 1s 2s 3n 4n 5t 6t 7n 8n 9s 10n 12n 13t", "q11": "0n 1n 2t 3t", "q12": "0n 1w",
-	"q15": "0s 1n 2n 3n 4n 5n 6n 7n 8n 9n 10n 11n 12n", "q16": "0s 1s 2s 3n 4n 5n 6n 7n 8n 9n 10n 11n 12n 13n 14n",
-	"q17": "0n 1s 2n 3n 4n 5n 6n 7n 8n 9n", "q18": "0n 1n 5t", "q19": "0n 2n 7n", "q20": "0n 1n 2n 3s 4s 5t 6s 7s 8s 9n 10n 11t 12t 13n 14n 15s",
-	"q10": "0n 1n 2n 3t 4s 5s 6s", "q13": "0n 1n 2n 3t 4s", "q14": "0n 1n 2d 3s 4t 5s 6n",
-	"q21": "0n 1n 2n 3s 4s", "q22": "0n 1n 2n 3s 4s 5s 6s", "q23": "0n 1n 3s 6s 12s 16t",
-}
 
 // eventColumn is a column of the table of events: what an event of a kind has there; others have null.
 type eventColumn struct {
@@ -257,74 +245,6 @@ func copyField[T any](to []T, first *T, runs []eventRun) {
 	}
 }
 
-// scored is the weight and the hash of a row.
-type scored struct {
-	weight int64
-	hash   runner.Hash
-}
-
-// rowSink hashes the rows of a query in SQL.
-type rowSink struct {
-	*runner.Sink[scored]
-	columns []string
-}
-
-// Writer implements connectors.Sink.
-func (s *rowSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
-	w, err := s.Sink.Writer(ctx, states)
-	return &rowWriter{Writer: w, sink: s}, err
-}
-
-type rowWriter struct {
-	connectors.Writer[scored]
-	sink *rowSink
-	rows []scored
-}
-
-// Write implements connectors.Writer.
-func (w *rowWriter) Write(b *column.Batch, t flow.Time) error {
-	rows := b.Selected()
-	w.rows = slices.Grow(w.rows[:0], len(rows))[:len(rows)]
-	for n, i := range rows {
-		w.rows[n] = scored{b.Op(int(i)).Weight(), runner.NewHash()}
-	}
-	for k, spec := range w.sink.columns {
-		score(w.rows, spec[len(spec)-1], &b.Columns[k], rows)
-	}
-	for n := range w.rows {
-		if err := w.Writer.Write(&w.rows[n], t); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// score puts a column into the scores of rows, as a letter of scores says.
-func score(to []scored, letter byte, c *column.Column, rows []int32) {
-	switch letter {
-	case 's':
-		for n, i := range rows {
-			to[n].hash = to[n].hash.Text(c.Texts[i])
-		}
-	case 't':
-		for n, i := range rows {
-			to[n].hash = to[n].hash.Long(c.Ints[i] / 1000)
-		}
-	case 'w':
-		for n, i := range rows {
-			to[n].weight *= c.Ints[i]
-		}
-	case 'd':
-		for n, i := range rows {
-			to[n].hash = to[n].hash.Long(int64(types.UnpackDecimal(c.Texts[i]).Lo))
-		}
-	case 'n':
-		for n, i := range rows {
-			to[n].hash = to[n].hash.Long(c.Ints[i])
-		}
-	}
-}
-
 // runSQL runs a query that is Flink's SQL text.
 func runSQL(r *runner.Request, a *runner.Answer) error {
 	f, err := feedOf(r)
@@ -355,6 +275,9 @@ func sqlJob(query string, src *runner.Source[Event], to *outcome) (*stream.Job, 
 	if err != nil {
 		return nil, err
 	}
+	if to.feed.Offered > 0 { // these comments hold the columns that only latencies need
+		text = strings.NewReplacer("/*latency", "", "latency*/", "").Replace(text)
+	}
 	q, err := parser.Query(strings.ReplaceAll(text, "${window}", fmt.Sprintf("%.3f", to.feed.Window.Seconds())))
 	if err != nil {
 		return nil, err
@@ -368,17 +291,9 @@ func sqlJob(query string, src *runner.Source[Event], to *outcome) (*stream.Job, 
 	if err != nil {
 		return nil, err
 	}
-	sink := &rowSink{Sink: &runner.Sink[scored]{To: to.Outcome, Weigh: func(s *scored) (int64, uint64) { return s.weight, s.hash.Sum() }}}
-	sink.columns = make([]string, len(planned.Columns))
-	for k := range sink.columns {
-		sink.columns[k] = "-"
-	}
-	for _, spec := range strings.Fields(scores[query]) {
-		var k int
-		if _, err := fmt.Sscanf(spec, "%d", &k); err != nil {
-			return nil, err
-		}
-		sink.columns[k] = spec
+	sink, err := newRowSink(query, len(planned.Columns), to)
+	if err != nil {
+		return nil, err
 	}
 	job.To(planned, "result", sink)
 	return job.Build("nexmark-sql-" + query)

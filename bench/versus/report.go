@@ -124,7 +124,7 @@ func (r *Row) latencies(to *harness.Report, s *Suite) {
 		v := nanos(c.LatencyNanos.P999)
 		if i == 0 {
 			own, v.Most = v.Median, s.Latency.Seconds()
-		} else {
+		} else if !strings.HasPrefix(e.Name, s.Engines[0].Name) { // weir-sql is no other engine
 			others = append(others, v.Median)
 		}
 		to.Add(s.Name+"/latency", r.Query, "events per second", harness.Count.Of(float64(c.Offered)))

@@ -102,7 +102,7 @@ func Nexmark() *Suite {
 			weirNexmark, flink("sql"), flink("datastream"),
 			{
 				Name: "weir-sql", Command: []string{"bench/results/.bin/nexmark", "-engine", "sql"}, Env: []string{"GOMEMLIMIT=GOHEAP"},
-				Repeat: true, NoLatency: true,
+				Repeat: true,
 			},
 			{
 				Name: "loop", Command: []string{"bench/results/.bin/nexmark", "-engine", "loop"}, Env: []string{"GOMEMLIMIT=GOHEAP"},
