@@ -69,6 +69,18 @@ test-install: ## installs the last commit from a git URL, and the packages into 
 	cd deploy/packaging && go vet . && go test -count=1 . && rm -rf ../../out/dist && go run . -platforms linux/$$(go env GOARCH) -out ../../out/dist
 	WEIR_TEST_DIST=$(CURDIR)/out/dist go test -count=1 -timeout 60m -v -run TestInstall ./cmd/weir
 
+# These read stored formats that were written on amd64, have assembly there, or compute with floating point, which arm64 may fuse.
+EMULATED = ./flow ./codec ./checkpoint ./state ./state/keyed ./internal/bytescan ./sql/expr ./sql/session ./ml
+
+test-platforms: ## builds the release for all four platforms, and runs linux/arm64 and some packages' tests in QEMU. Needs root on Debian
+	@which rpm skopeo umoci qemu-aarch64 >/dev/null || $(call install,rpm skopeo umoci qemu-user)
+	cd deploy/packaging && rm -rf ../../out/platforms && go run . -out ../../out/platforms
+	WEIR_TEST_PLATFORMS=$(CURDIR)/out/platforms go test -count=1 -v -run TestPlatforms ./cmd/weir
+	CGO_ENABLED=0 GOARCH=arm64 go test -trimpath -tags grpcnotrace -vet=off -exec qemu-aarch64 -short -timeout 30m $(EMULATED)
+
+test-workflows: ## checks .github/workflows with actionlint
+	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+
 test-docs-site: docs-site ## the site in chromium: links, anchors, search, light and dark. Screenshots go to out/site-shots. Needs Node.js
 	@which chromium >/dev/null || $(call install,chromium)
 	cd web/e2e && npm ci --omit=optional && node --test --test-reporter=spec site.test.js
