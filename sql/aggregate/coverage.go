@@ -137,12 +137,28 @@ func (c *Coverage) mark(s Span, n int32) {
 	c.step(s.To).leave += n
 }
 
+// step returns the step of a window, and adds it if there is none.
+//
+// A reader that is ahead of the watermark opens thousands of windows. Its rows are near the last of them and the others near the first,
+// and a busy group has a step for each slide. So the distance from either end usually gives the index without a search.
 func (c *Coverage) step(end int64) *step {
+	if last := int64(len(c.steps) - 1); last > 0 {
+		if at := last - (c.steps[last].end-end)/(c.steps[last].end-c.steps[last-1].end); c.isAt(at, end) {
+			return &c.steps[at]
+		}
+		if at := (end - c.steps[0].end) / (c.steps[1].end - c.steps[0].end); c.isAt(at, end) {
+			return &c.steps[at]
+		}
+	}
 	at, found := slices.BinarySearchFunc(c.steps, end, func(s step, end int64) int { return cmp.Compare(s.end, end) })
 	if !found {
 		c.steps = slices.Insert(c.steps, at, step{end: end})
 	}
 	return &c.steps[at]
+}
+
+func (c *Coverage) isAt(at, end int64) bool {
+	return at >= 0 && at < int64(len(c.steps)) && c.steps[at].end == end
 }
 
 // Close returns the count of the window with an end. Windows are closed in the order of their ends; some may be left out.
