@@ -3,6 +3,7 @@ package web
 import (
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -30,6 +31,19 @@ func stalled() *Job {
 	}
 }
 
+// When all splits have gone quiet, idleness helps only if one of them is past the end of the window.
+func TestIdlenessIsAdvisedWhereItHelps(t *testing.T) {
+	for other, want := range map[flow.Time]bool{noon + 1000: true, noon - 900: false} {
+		j := stalled()
+		j.Vertices[0].Subtasks[0].Splits = []Split{
+			{ID: "a", Watermark: noon - 1000, Moved: noon - 20_000}, {ID: "b", Watermark: other, Moved: noon - 20_000},
+		}
+		if advice := eventTimeWaits(j, noon)[0].Holder.Release; slices.Contains(advice, idleness) != want {
+			t.Errorf("with the other split at %d: %q", other-noon, advice)
+		}
+	}
+}
+
 func TestDiagnose(t *testing.T) {
 	split := func(j *Job) *Split { return &j.Vertices[0].Subtasks[0].Splits[0] }
 	for _, c := range []struct {
@@ -40,11 +54,13 @@ func TestDiagnose(t *testing.T) {
 	}{
 		{"well", func(*Job) {}, calm, "This job has no bottleneck. It reads 1.0 k/s, and its watermark lags by 1.0 s."},
 		{"silent split", func(j *Job) { split(j).Moved, split(j).Watermark = noon-90_000, noon-90_000 }, timeHeld,
-			"per minute emits no result because split a of clicks has sent nothing for 1 min 30 s."},
+			"per minute emits no result now because split a of clicks has sent nothing for 1 min 30 s."},
 		{"broker away", func(j *Job) { split(j).Lag = &Lag{Pending: -1, Unreachable: true} }, failed, "cannot reach the server of split a of clicks."},
 		{"idle split", func(j *Job) { split(j).Moved, split(j).Idle = noon-90_000, true }, calm, "no bottleneck"},
-		{"split that never sent", func(j *Job) { split(j).Moved, split(j).Watermark = 0, flow.MinTime }, timeHeld, "split a of clicks has never sent a record"},
-		{"split with a clock of its own", func(j *Job) { split(j).Watermark = noon - 3_600_000 }, timeHeld, "is 59 min 59 s behind the other splits, though it sends records"},
+		{"split that never sent", func(j *Job) { split(j).Moved, split(j).Watermark = 0, flow.MinTime }, timeHeld,
+			"split a of clicks has sent no record since its subtask started"},
+		{"split with a clock of its own", func(j *Job) { split(j).Watermark = noon - 3_600_000 }, timeHeld,
+			"is 59 min 59 s behind the other splits."},
 		{"no watermarks", func(j *Job) { split(j).Watermark, j.Vertices[0].Subtasks[0].Watermark = flow.MinTime, flow.MinTime }, timeHeld, "its source has no watermarks"},
 		{"no split at all", func(j *Job) {
 			j.Vertices[0].Subtasks = append(j.Vertices[0].Subtasks, Subtask{Index: 1, State: "RUNNING", Started: noon - 60_000, Watermark: flow.MinTime})
@@ -52,7 +68,7 @@ func TestDiagnose(t *testing.T) {
 		{"no data at all", func(j *Job) {
 			s := &j.Vertices[1].Subtasks[0]
 			split(j).Moved, split(j).Watermark, s.Watermark, s.Waits[0].Next = 0, flow.MinTime, flow.MinTime, flow.MaxTime
-		}, timeHeld, "has never sent a record"},
+		}, timeHeld, "has sent no record"},
 		{"clock in the future", func(j *Job) {
 			s := &j.Vertices[1].Subtasks[0]
 			j.Vertices[0].Subtasks[0].Watermark, s.Watermark, s.LateDropped = noon+7_200_000, noon+7_200_000, 5

@@ -299,7 +299,7 @@ func allIdle(sources []*Vertex, now flow.Time) (h *Holder) {
 	case h.Split == "":
 		h.Why = "has nothing to read, and neither has any other input"
 	case h.Since == 0:
-		h.Why = "has never sent a record, and all inputs are idle"
+		h.Why = noRecords + ", and all inputs are idle"
 	default:
 		h.Why = fmt.Sprintf("has sent nothing for %s, and all inputs are idle", spanText(int64(now-h.Since)))
 	}
@@ -327,6 +327,9 @@ func splitAhead(sources []*Vertex, others, now flow.Time) *Holder {
 	return nil
 }
 
+// noRecords does not say "never", because a split may have sent records before a restore.
+const noRecords = "has sent no record since its subtask started"
+
 const drain = "Drain the job\nAll windows and timers fire, and the job stops with a savepoint.\n\tnode stop JOB --drain"
 
 const idleness = "Mark silent splits as idle\nSet idleness in the source's watermark strategy, and upgrade the job.\n" +
@@ -347,19 +350,19 @@ func (h *Holder) look(x *Split, s *Subtask, due, newest, now flow.Time, moving b
 		h.Release = []string{"Give the source watermarks\nA window fires when the watermark passes its end.\n" +
 			"\tstream.From(job, source, stream.BoundedOutOfOrderness[T](5*time.Second))", drain}
 	case silent && x.Moved == 0:
-		h.Why = "has never sent a record"
+		h.Why = noRecords
 		h.Release = []string{sends, idleness, drain}
 	case silent:
 		h.Why = "has sent nothing for " + spanText(int64(now-x.Moved))
 		h.Release = []string{sends, drain}
-		if moving {
+		if moving || newest >= due { // without this split, the others would release what waits
 			h.Release = []string{sends, idleness, drain}
 		}
 	case newest != flow.MaxTime && newest-x.Watermark >= farBehind && newest != flow.MinTime:
-		h.Why = fmt.Sprintf("is %s behind the other splits, though it sends records", spanText(int64(newest-x.Watermark)))
-		h.Release = []string{
-			"Let it catch up\nIt may have more records than the others, or a wrong clock: check its newest timestamps.",
-			"Read it separately\nIn a source of its own it delays only the operators where the streams meet.",
+		h.Why = fmt.Sprintf("is %s behind the other splits", spanText(int64(newest-x.Watermark)))
+		h.Release = []string{"Let it catch up\nIt may have more records than the others, or a wrong clock: check its newest timestamps."}
+		if len(s.Splits) > 1 {
+			h.Release = append(h.Release, "Read it separately\nIn a source of its own it delays only the operators where the streams meet.")
 		}
 	default:
 		return nil

@@ -181,7 +181,7 @@ func (d *Diagnosis) answer() Finding {
 	}
 	for i := range d.Waits {
 		if h := d.Waits[i].Holder; h != nil {
-			return Finding{Kind: timeHeld, Subject: d.Waits[i].Step, Text: fmt.Sprintf("emits no result because %s %s.", h.what(), h.Why),
+			return Finding{Kind: timeHeld, Subject: d.Waits[i].Step, Text: fmt.Sprintf("emits no result now because %s %s.", h.what(), h.Why),
 				More: reads, Since: h.Since, Page: "why"}
 		}
 	}
