@@ -209,7 +209,7 @@ func tlsCommands(t *testing.T, n *testNode, ours, theirs *authority) {
 		t.Errorf("with another authority: status %d\n%s", code, errOut)
 	}
 	code, _, errOut := node(t, nil, "members", "--data-dir", n.dir)
-	if code != cli.ExitUnreachable || !strings.Contains(errOut, "if the nodes use TLS, pass --ca FILE") {
+	if code != cli.ExitUnreachable || !strings.Contains(errOut, "answers only over TLS: pass --secret-file FILE") {
 		t.Errorf("without TLS: status %d\n%s", code, errOut)
 	}
 }

@@ -98,6 +98,9 @@ func actorTable(all []web.Actor, now time.Time, width int) string {
 			if parent == "" {
 				branch, below = "", ""
 			}
+			if parent == "" && a.Parent != "" && a.Member != "" { // its node is not drawn above it
+				a.Name += " on " + a.Member
+			}
 			t.AppendRow(actorRow(indent+branch, a, names[a.PID], now))
 			draw(a.PID, indent+below)
 		}

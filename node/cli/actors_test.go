@@ -108,6 +108,10 @@ func TestActorTable(t *testing.T) {
 	if strings.Contains(wide, "Columns hidden") || !strings.Contains(wide, "Last message") || !strings.Contains(wide, "x.0/1.0#1") {
 		t.Errorf("for any width:\n%s", wide)
 	}
+	all[4].Member = "m"
+	if ofJob := actorTable(all[4:], time.Unix(0, 0), 0); !strings.Contains(ofJob, "slot x.0 on m") {
+		t.Errorf("the actors of one job do not name their node:\n%s", ofJob)
+	}
 	for _, width := range []int{100, 80, 40, 10} {
 		text := actorTable(all, time.Unix(0, 0), width)
 		grid, rest, ok := strings.Cut(text, "Columns hidden to fit the terminal: Last message")

@@ -70,10 +70,12 @@ func saveBackup(c *cobra.Command, b *backup.Backup, path string) error {
 		_, err = fmt.Fprintf(c.OutOrStdout(), "{\"cluster\": %q, \"jobs\": %d, \"objects\": %d}\n", b.Cluster, len(unended(s)), len(s.Objects()))
 		return err
 	}
-	_, err = fmt.Fprintf(c.OutOrStdout(), "saved cluster %s to %s; running jobs: %d, objects in the catalog: %d\n",
-		b.Cluster, path, len(unended(s)), len(s.Objects()))
+	_, err = fmt.Fprintf(c.OutOrStdout(), "saved cluster %s to %s; running jobs: %d, objects in the catalog: %d\n%s\n",
+		b.Cluster, path, len(unended(s)), len(s.Objects()), stateIsElsewhere)
 	return err
 }
+
+const stateIsElsewhere = "the jobs' state is not in this file: back up the checkpoint store too, which by default is in the data directory"
 
 func unended(s *metadata.Store) []metadata.Job {
 	return slices.DeleteFunc(s.Jobs(), func(j metadata.Job) bool { return j.Ended != 0 })
@@ -136,7 +138,7 @@ func restore(out io.Writer, b *backup.Backup, d *cluster.DataDir, replace bool) 
 	if r.Replaced != "" {
 		text += "the previous metadata is in " + r.Replaced + "\n"
 	}
-	text += hinted("start it with its checkpoint store: node start --data-dir "+quoted(d.Path())) +
+	text += hinted("start it with the old checkpoint store: node start --data-dir "+quoted(d.Path())+" -D execution.checkpointing.dir=STORE") +
 		"\nthen let the other nodes join it, with empty data directories\n"
 	_, err = io.WriteString(out, text)
 	return err

@@ -309,6 +309,8 @@ func (f *connectFlags) explained(err error) error {
 	switch status := client.StatusOf(err); {
 	case status == http.StatusNotFound:
 		return notFound{err}
+	case status == http.StatusBadRequest && strings.Contains(err.Error(), "answers only over TLS"):
+		return unreachable{fmt.Errorf("%w: pass --secret-file FILE if the nodes have a cluster secret, or else --ca FILE", err)}
 	case status == http.StatusBadRequest && f.ca == "" && strings.Contains(err.Error(), "is not a Weir node"):
 		return unreachable{fmt.Errorf("%w; if the nodes use TLS, pass --ca FILE, or --secret-file FILE if they have "+
 			"a cluster secret", err)}

@@ -110,7 +110,7 @@ func (g *guarded) JudgesRejects() {}
 func (g *guarded) Reader(ctx connectors.ReaderContext) (connectors.Reader[column.Batch], error) {
 	if !g.skip {
 		ctx.Reject = func(r connectors.Reject) error {
-			cure := "with 'scan.on-error' = 'skip' such input is counted and left out"
+			cure := "with 'scan.on-error' = 'skip' such input is counted and left out, with 'dead-letter' it is kept"
 			if g.lenient != "" {
 				cure += ", and with '" + g.lenient + "' = 'true' such values are NULL"
 			}

@@ -350,6 +350,10 @@ func serverError(resp *http.Response, address string) *Error {
 		e.Errors = said.Errors
 		return e
 	}
+	if strings.Contains(string(text), "HTTP request to an HTTPS server") { // net/http's answer
+		e.Errors = []string{address + " answers only over TLS"}
+		return e
+	}
 	e.Errors = []string{fmt.Sprintf("%s answers %s and is not a Weir node, or is behind a proxy", address, resp.Status)}
 	return e
 }
