@@ -35,7 +35,7 @@ const headline = `| | Weir | Flink |
 | Memory of an idle master and worker | {footprint; ` + idleRow + `; weir} | {footprint; ` + idleRow + `; flink} |
 | Events per CPU-second on 23 Nexmark queries in SQL, geometric mean | {nexmark/weir-sql; geometric mean; times flink-sql} | 1× |
 | 17 of them as Go programs, against Flink's SQL | {nexmark/weir; geometric mean; times flink-sql} | 1× |
-| Latency of Nexmark q5 at half load, 99.9th percentile | {nexmark/latency; q5; weir} | {nexmark/latency; q5; flink-sql} |
+| Latency of q5 among these, at half load, 99.9th percentile | {nexmark/latency; q5; weir} | {nexmark/latency; q5; flink-sql} |
 `
 
 const (
