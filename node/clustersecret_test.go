@@ -143,8 +143,8 @@ func TestCommandsWithSecret(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"list", "--data-dir", a.dir}, "--secret-file FILE if they have a cluster secret"},
-		{[]string{"sql", "-e", "SHOW TABLES", "--data-dir", a.dir}, "--secret-file FILE if they have a cluster secret"},
+		{[]string{"list", "--data-dir", a.dir}, "--secret-file FILE if the nodes have a cluster secret"},
+		{[]string{"sql", "-e", "SHOW TABLES", "--data-dir", a.dir}, "--secret-file FILE if the nodes have a cluster secret"},
 		{[]string{"list", "--node", "https://" + a.Access.Address},
 			"has a cluster secret (fingerprint " + fingerprint + "): give it with --secret-file"},
 		{[]string{"list", "--data-dir", a.dir, "--secret-file", wrong}, "has another secret (fingerprint " + fingerprint + ") than " + wrong},

@@ -22,7 +22,9 @@ var overview = connector.Overview{
 	Title: "[Databases](jdbc.md)", Reads: "scans and lookups", Writes: "yes",
 	Sources: []connector.SourceGuarantee{{
 		Name: "database", Splits: "ranges of a numeric key",
-		Resumes: "after the last row; rows that changed in between are read in their new state", Bounded: "yes",
+		Resumes: "after the last primary key, and reads changed rows in their new state; " +
+			"[without a suitable key](jdbc.md#reading), after as many rows, which is right only if none were added or deleted",
+		Bounded: "yes",
 	}},
 	Sinks: []connector.SinkGuarantee{{
 		Name: "database with a `Key`", Delivery: "idempotent: repeated writes leave the same table", Visible: "at once",

@@ -40,7 +40,7 @@ var overview = connector.Overview{
 	Title: "[Kafka](kafka.md)", Reads: "yes", Writes: "yes",
 	Sources: []connector.SourceGuarantee{{
 		Name: "Kafka", Splits: "one per partition; new partitions are discovered",
-		Resumes: "from the checkpoint's offsets; it reads committed messages only", Bounded: "with `To`",
+		Resumes: "from the checkpoint's offsets; by default it reads only committed messages", Bounded: "with `To`",
 	}},
 	Sinks: []connector.SinkGuarantee{{
 		Name: "Kafka", Delivery: "at least once", Visible: "at once",

@@ -29,7 +29,7 @@ var overview = connector.Overview{
 	Title: "[MongoDB](mongodb.md)", Reads: "scans, lookups and changes", Writes: "yes",
 	Sources: []connector.SourceGuarantee{{
 		Name: "MongoDB", Splits: "ranges of `_id`; one for changes", Resumes: "after the last `_id`, or from the resume token",
-		Bounded: "a scan",
+		Bounded: "a scan, or changes with the startup mode `snapshot`",
 	}},
 	Sinks: []connector.SinkGuarantee{{
 		Name: "MongoDB", Delivery: "at least once; idempotent with a key", Visible: "at once",
