@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// scores has for each query in SQL the columns that its hash is made of: their numbers, and n for a whole number, t for a time, s for a
-// text, d for a decimal of three places. w is the weight of the row, which is in no hash.
+// scores lists the hashed columns of each SQL query: the index, then n for an integer, t for a timestamp, s for a
+// string, or d for a decimal with three places. w marks the weight of the row, which is not hashed.
 var scores = map[string]string{
 	"q0": "0n 1n 2n 3t 4s", "q1": "0n 1n 2d 3t 4s", "q2": "0n 1n", "q3": "0s 1s 2s 3n", "q4": "0n 1n", "q5": "0n 1n", "q7": "0n 1n 2n 3t 4s",
 	"q8": "0n 1s 2t", "q9": "0n 1s 2s 3n 4n 5t 6t 7n 8n 9s 10n 12n 13t", "q11": "0n 1n 2t 3t", "q12": "0n 1w",

@@ -139,7 +139,7 @@ func (c *Coverage) mark(s Span, n int32) {
 
 // step returns the step of a window, and adds it if there is none.
 //
-// A reader that is ahead of the watermark opens thousands of windows. Its rows are near the last of them and the others near the first,
+// A reader that is ahead of the watermark opens many windows. Its rows are near the last of them and the others near the first,
 // and a busy group has a step for each slide. So the distance from either end usually gives the index without a search.
 func (c *Coverage) step(end int64) *step {
 	if last := int64(len(c.steps) - 1); last > 0 {
