@@ -2,7 +2,6 @@ package proc
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"debug/elf"
 	"encoding/hex"
@@ -19,10 +18,19 @@ import (
 // Platform is that of this node. Tests change it.
 var Platform = runtime.GOOS + "/" + runtime.GOARCH
 
-// Build is what this process runs. It is found out once: that reads the whole executable.
+// Build identifies the executable of this process.
 var Build = sync.OnceValue(func() scheduler.Build {
-	return scheduler.Build{Digest: cmp.Or(buildID(OwnExecutable), ownDigest()), Revision: cleanRevision(version.Info()), Platform: Platform}
+	return scheduler.Build{Digest: buildDigest(), Revision: cleanRevision(version.Info()), Platform: Platform}
 })
+
+// buildDigest hashes the whole executable only if it has no build ID, because that takes longer than the rest of a
+// node's start.
+func buildDigest() string {
+	if id := buildID(OwnExecutable); id != "" {
+		return id
+	}
+	return ownDigest()
+}
 
 // OwnExecutable is the file that this process was started from on Linux, also when another one has taken its name
 // since.
