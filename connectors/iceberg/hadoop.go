@@ -241,5 +241,9 @@ func (h *hadoop) drop(_ context.Context, database, name string) error {
 			return err
 		}
 	}
-	return cmp.Or(deleteAll(in, dir+"/metadata"), deleteAll(in, dir))
+	// The table exists as long as its metadata does, and needs its data files until then.
+	if err := deleteAll(in, dir+"/metadata"); err != nil {
+		return err
+	}
+	return deleteAll(in, dir)
 }
