@@ -6,6 +6,7 @@ The arguments are the URLs of more jars. It needs Linux, and a Python that has P
 import json
 import os
 import sys
+import threading
 from urllib.parse import unquote, urlparse
 
 os.environ.setdefault("JVM_ARGS", "-Xms4g -Xmx4g")
@@ -14,7 +15,7 @@ os.environ.update(HADOOP_CLASSPATH=os.pathsep.join(unquote(urlparse(url).path) f
 
 from pyflink.common import Configuration
 from pyflink.java_gateway import get_gateway
-from pyflink.table import EnvironmentSettings, TableEnvironment
+from pyflink.table import EnvironmentSettings, TableEnvironment, TableResult
 
 SETTINGS = {
     "pipeline.object-reuse": "true",
@@ -35,7 +36,26 @@ def cpu_seconds() -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def run(settings: dict[str, str], statements: list[str]) -> dict[str, object]:
+def collect(result: TableResult, timeout: float | None) -> list[list[str]]:
+    """Returns the rows of a query. After timeout seconds, it cancels the job and raises TimeoutError."""
+    expired = threading.Event()
+
+    def cancel() -> None:
+        expired.set()
+        result.get_job_client().cancel()
+
+    timer = threading.Timer(timeout or threading.TIMEOUT_MAX, cancel)
+    timer.start()
+    try:
+        with result.collect() as rows:
+            return [["" if value is None else str(value) for value in row] for row in rows]
+    finally:
+        timer.cancel()
+        if expired.is_set():
+            raise TimeoutError(f"cancelled; the timeout is {timeout:g} s")
+
+
+def run(settings: dict[str, str], statements: list[str], timeout: float | None) -> dict[str, object]:
     config = Configuration()
     for key, value in {**SETTINGS, **settings}.items():
         config.set_string(key, value)
@@ -47,8 +67,7 @@ def run(settings: dict[str, str], statements: list[str]) -> dict[str, object]:
     if statements[-1].startswith(("INSERT", "EXECUTE")):
         result.wait()
     else:
-        with result.collect() as results:
-            rows = [["" if value is None else str(value) for value in row] for row in results]
+        rows = collect(result, timeout)
     return {"cpu": cpu_seconds() - before, "rows": rows}
 
 

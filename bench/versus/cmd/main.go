@@ -62,7 +62,7 @@ func run(r *harness.Report) error {
 		return err
 	}
 	p.Cores, p.Heap = *cores, cmp.Or(*memory, suite.Memory, versus.DefaultMemory)<<20
-	r.Notef("%d rounds. Each engine has %d MiB and %d of the cores.", p.Rounds, p.Heap>>20, p.Cores)
+	r.Notef("Rounds: %d. Each engine has %d MiB and %d of the cores.", p.Rounds, p.Heap>>20, p.Cores)
 	return compare(r, suite, p)
 }
 
