@@ -59,7 +59,7 @@ const jobs = [
 ]
 
 /** Functions that trace, with all that they call. */
-const tracing = /operators\.\(\*(Tracer|Links|resumer|sampler)\b|\.(watchOne|nextTraced|follow)\b|Join.*\.(aim|emitTraced|expireTraces)|heldRows|node\.\(\*traces\)|net\/http\./
+const tracing = /operators\.\(\*(Tracer|Links|resumer|sampler)\b|\.(watchOne|nextTraced|follow)\b|Join.*\.(aim|emitTraced|expireTraces)|heldRows|observe\.\(\*Tracer\)|net\/http\./
 
 async function byRecord([name, program, params]) {
   const cluster = new Cluster('speed-profile')
