@@ -68,9 +68,9 @@ class Flink:
         command = [python, str(Path(__file__).with_name("flink.py")), *(jar.resolve().as_uri() for jar in sorted(jars.glob("*.jar")))]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
-    def run(self, settings: Settings, statements: list[str], timeout: float | None = None) -> Result:
+    def run(self, settings: Settings, statements: list[str]) -> Result:
         assert self.process.stdin and self.process.stdout
-        print(json.dumps({"settings": settings, "statements": statements, "timeout": timeout}), file=self.process.stdin, flush=True)
+        print(json.dumps({"settings": settings, "statements": statements}), file=self.process.stdin, flush=True)
         for line in self.process.stdout:
             if line.startswith('{"cpu"'):  # the JVM prints warnings here too
                 return Result(**json.loads(line))

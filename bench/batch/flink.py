@@ -3,10 +3,10 @@
 The arguments are the URLs of more jars. It needs Linux, and a Python that has PyFlink.
 """
 
+import contextlib
 import json
 import os
 import sys
-import threading
 from urllib.parse import unquote, urlparse
 
 os.environ.setdefault("JVM_ARGS", "-Xms4g -Xmx4g")
@@ -15,7 +15,7 @@ os.environ.update(HADOOP_CLASSPATH=os.pathsep.join(unquote(urlparse(url).path) f
 
 from pyflink.common import Configuration
 from pyflink.java_gateway import get_gateway
-from pyflink.table import EnvironmentSettings, TableEnvironment, TableResult
+from pyflink.table import EnvironmentSettings, TableEnvironment
 
 SETTINGS = {
     "pipeline.object-reuse": "true",
@@ -36,39 +36,24 @@ def cpu_seconds() -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def collect(result: TableResult, timeout: float | None) -> list[list[str]]:
-    """Returns the rows of a query. After timeout seconds, it cancels the job and raises TimeoutError."""
-    expired = threading.Event()
-
-    def cancel() -> None:
-        expired.set()
-        result.get_job_client().cancel()
-
-    timer = threading.Timer(timeout or threading.TIMEOUT_MAX, cancel)
-    timer.start()
-    try:
-        with result.collect() as rows:
-            return [["" if value is None else str(value) for value in row] for row in rows]
-    finally:
-        timer.cancel()
-        if expired.is_set():
-            raise TimeoutError(f"cancelled; the timeout is {timeout:g} s")
-
-
-def run(settings: dict[str, str], statements: list[str], timeout: float | None) -> dict[str, object]:
+def run(settings: dict[str, str], statements: list[str]) -> dict[str, object]:
     config = Configuration()
     for key, value in {**SETTINGS, **settings}.items():
         config.set_string(key, value)
     env = TableEnvironment.create(EnvironmentSettings.new_instance().with_configuration(config).build())
     for statement in statements[:-1]:
         env.execute_sql(statement)
-    before, rows = cpu_seconds(), []
+    before = cpu_seconds()
     result = env.execute_sql(statements[-1])
     if statements[-1].startswith(("INSERT", "EXECUTE")):
         result.wait()
-    else:
-        rows = collect(result, timeout)
-    return {"cpu": cpu_seconds() - before, "rows": rows}
+        return {"cpu": cpu_seconds() - before, "rows": []}
+    # The rows stay in the JVM until the clock is read: passing them to Python can cost more than the query.
+    with contextlib.closing(result._j_table_result.collect()) as results:
+        rows = get_gateway().jvm.org.apache.flink.util.CollectionUtil.iteratorToList(results)
+    cpu = cpu_seconds() - before
+    fields = (map(row.getField, range(row.getArity())) for row in rows)
+    return {"cpu": cpu, "rows": [["" if value is None else str(value) for value in row] for row in fields]}
 
 
 for line in sys.stdin:

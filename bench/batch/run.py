@@ -41,7 +41,7 @@ def arguments() -> argparse.Namespace:
     p.add_argument("--rows", type=int, default=2_000_000, help="lines of JSON (default: %(default)s)")
     p.add_argument("--memory", help="Weir's memory budget, as in 128mb")
     p.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of Weir's; may be repeated")
-    p.add_argument("--timeout", type=float, default=120, help="wall-clock seconds for a query (default: %(default)s)")
+    p.add_argument("--timeout", type=float, default=120, help="wall-clock seconds for a query on Weir (default: %(default)s)")
     p.add_argument("--cached", action="store_true", help="reuse DuckDB's answers and times from an earlier run")
     p.add_argument("--profile", type=Path, metavar="DIR", help="write Weir's CPU profile of each query to DIR/SUITE-NUMBER.prof")
     p.add_argument("--scripts", type=Path, metavar="DIR", help="only write the SQL script of each query to DIR/SUITE-NUMBER.sql")
@@ -139,8 +139,8 @@ class Benchmark:
             weir = without(weir_start, self.weir.run(BATCH | self.settings, script, self.profile(f"{suite}-{n}")))
             if self.flink:
                 if table.count == 0 or not self.args.warm_once:
-                    self.flink.run(BATCH, script, self.args.timeout)
-                flink = without(flink_start, self.flink.run(BATCH, script, self.args.timeout))
+                    self.flink.run(BATCH, script)
+                flink = without(flink_start, self.flink.run(BATCH, script))
             table.add(str(n), weir, duck, flink)
         return table.end(self.report, suite, self.args.memory)
 
