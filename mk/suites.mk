@@ -29,7 +29,7 @@ else
 	go test ./sim -run '^TestSeed' -count=1 -seeds=$(SEEDS)
 endif
 
-sim-scale: ## what the control plane of 10, 100 and 1,000 nodes costs, simulated: FLEETARGS="-nodes 30 -joined"; 4 GB of memory
+sim-scale: ## what the control plane of 10, 100 and 1,000 nodes costs, simulated: FLEETARGS="-nodes 30 -joined"
 	go run ./sim/cmd $(FLEETARGS)
 
 chaos: build ## a job in one process while KILLS=200 of its actors are killed, then a cluster of processes under faults: CHAOSARGS

@@ -118,7 +118,7 @@ func (o Fleet) Run() (FleetResult, error) {
 			a, _ := f.raft.leader.env.Jobs.Answer(jobID, "checkpoint")
 			return a.Done && a.Err == ""
 		}),
-		f.phase("go on without a node", f.lose, func() bool { return f.status().Restarts > 0 && f.runs() }),
+		f.phase("recover from a killed node", f.lose, func() bool { return f.status().Restarts > 0 && f.runs() }),
 	)
 	f.result.Hash = w.trace.hash.Sum64()
 	return f.result, err
