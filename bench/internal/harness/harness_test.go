@@ -51,7 +51,7 @@ func TestPagesAreCurrent(t *testing.T) {
 		}
 	}
 	for _, r := range all.Runs {
-		if r.Commit+r.PublishedIn == "" || r.Machine == "" || r.Command == "" || r.Date == "" {
+		if r.Commit == "" || r.Machine == "" || r.Command == "" || r.Date == "" {
 			t.Errorf("a run lacks its commit, machine, command or date: %+v", r)
 		}
 	}

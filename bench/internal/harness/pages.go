@@ -143,11 +143,7 @@ func (g *generator) sources(figures Figures) (text string) {
 		if n > 0 && len(own.columns()) < len(figures.columns()) {
 			scope += " (" + strings.Join(own.columns(), ", ") + ")"
 		}
-		commit := "at commit " + r.Commit
-		if r.Commit == "" {
-			commit = "published in commit " + r.PublishedIn
-		}
-		said := fmt.Sprintf("%s with `%s`, %s, %s, on %s.", scope, r.Command, r.Date, commit, r.Machine)
+		said := fmt.Sprintf("%s with `%s`, %s, at commit %s, on %s.", scope, r.Command, r.Date, r.Commit, r.Machine)
 		text += "\n" + strings.Join(append([]string{said}, r.Conditions...), "\n") + "\n"
 	}
 	return text

@@ -23,14 +23,12 @@ const (
 
 // Run says where figures come from.
 type Run struct {
-	ID      string `json:"id"`
-	Command string `json:"command"`
-	Date    string `json:"date"`
-	// Commit is the code that was measured. If that is not known, PublishedIn is the commit that first had the figures.
-	Commit      string   `json:"commit,omitempty"`
-	PublishedIn string   `json:"publishedIn,omitempty"`
-	Machine     string   `json:"machine"`
-	Conditions  []string `json:"conditions,omitempty"`
+	ID         string   `json:"id"`
+	Command    string   `json:"command"`
+	Date       string   `json:"date"`
+	Commit     string   `json:"commit"`
+	Machine    string   `json:"machine"`
+	Conditions []string `json:"conditions,omitempty"`
 }
 
 // newReport begins a run of this program on this machine.
