@@ -392,9 +392,11 @@ func TestKeysRotateWhileTheClusterRuns(t *testing.T) {
 	}
 	a := start(t, cfg)
 	b, c := start(t, encrypted("bbb", key(1)), a), start(t, encrypted("ccc", key(1)), a)
-	a.expect(t, cluster.Joined, b.cfg.Name)
-	a.expect(t, cluster.Joined, c.cfg.Name)
-	b.expect(t, cluster.Joined, c.cfg.Name)
+	// A change reaches only the members that its node knows, and a node learns of them in any order.
+	for _, pair := range [][2]*node{{a, b}, {a, c}, {b, c}} {
+		pair[0].expect(t, cluster.Joined, pair[1].cfg.Name)
+		pair[1].expect(t, cluster.Joined, pair[0].cfg.Name)
+	}
 	if err := b.RotateKey(patient(t), key(2)); err != nil {
 		t.Fatal(err)
 	}
