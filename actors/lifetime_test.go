@@ -6,6 +6,7 @@ import (
 	"time"
 	"weak"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -43,9 +44,8 @@ func TestLifetimeLetsGo(t *testing.T) {
 		t.Fatal("the alarm does not hold what it needs: the test shows nothing")
 	}
 	life.end()
-	for late := time.Now().Add(10 * time.Second); held.Value() != nil; runtime.GC() {
-		if time.Now().After(late) {
-			t.Fatal("an alarm of a life that is over keeps its memory")
-		}
-	}
+	wait.Until(t, "the alarm of a life that is over frees its memory", func() bool {
+		runtime.GC()
+		return held.Value() == nil
+	})
 }

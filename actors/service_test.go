@@ -9,6 +9,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -37,9 +38,7 @@ func TestServiceRestartsAfterItsStep(t *testing.T) {
 			returned.Store(true)
 		}
 	}})
-	for len(env.Incidents("n/service/s")) == 0 {
-		<-time.After(time.Millisecond)
-	}
+	wait.Until(t, "the panic is recorded", func() bool { return len(env.Incidents("n/service/s")) > 0 })
 	close(release)
 	if !<-restarted {
 		t.Error("the next incarnation has started while a step was running")

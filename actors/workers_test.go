@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -35,9 +36,7 @@ func TestWorkersRunAll(t *testing.T) {
 			t.Fatalf("pass %d ran %d times of 2", i, n)
 		}
 	}
-	for ws.resting.Load() != int32(len(ws.all)) { // they end when nothing is left
-		runtime.Gosched()
-	}
+	wait.Until(t, "all workers rest", func() bool { return ws.resting.Load() == int32(len(ws.all)) })
 }
 
 // TestWorkersStuck: what waits behind a pass that does not end runs all the same, on every worker.

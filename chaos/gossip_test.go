@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/membership"
 	"github.com/weirstream/weir/internal/launch"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -28,7 +29,8 @@ func gossip() {
 		fmt.Println(err)
 		return
 	}
-	for range time.Tick(20 * time.Millisecond) {
+	for {
+		wait.Elapse(20 * time.Millisecond) // between two reports
 		var names []string
 		for _, member := range m.Members() {
 			names = append(names, member.Name)
@@ -104,8 +106,7 @@ func members(t *testing.T, n Network) (logs []string) {
 // mustSee waits until the last lines of the logs are these.
 func mustSee(t *testing.T, logs []string, when string, want ...string) {
 	t.Helper()
-	late := time.After(2 * time.Minute)
-	for tick := time.Tick(20 * time.Millisecond); ; {
+	wait.For(t, "the members are seen "+when, func() error {
 		var got []string
 		for _, l := range logs {
 			b, err := os.ReadFile(l)
@@ -115,13 +116,9 @@ func mustSee(t *testing.T, logs []string, when string, want ...string) {
 			whole := b[:strings.LastIndexByte(string(b), '\n')+1]
 			got = append(got, lastLine(string(whole)))
 		}
-		if slices.Equal(got, want) {
-			return
+		if !slices.Equal(got, want) {
+			return fmt.Errorf("they see %q, and should %q", got, want)
 		}
-		select {
-		case <-tick:
-		case <-late:
-			t.Fatalf("%s they see %q, and should %q", when, got, want)
-		}
-	}
+		return nil
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/launch"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 const (
@@ -114,14 +115,8 @@ func TestNetns(t *testing.T) {
 	}
 	mustTalk := func(when string) {
 		t.Helper()
-		from, late := time.Now(), time.After(time.Minute)
-		for tick := time.Tick(10 * time.Millisecond); answers(from) < 3; {
-			select {
-			case <-tick:
-			case <-late:
-				t.Fatalf("%s: no answers", when)
-			}
-		}
+		from := time.Now()
+		wait.Until(t, "there are answers "+when, func() bool { return answers(from) >= 3 })
 	}
 	mustTalk("at first")
 	for _, link := range [][2]int{{0, 1}, {1, 0}} {
@@ -129,7 +124,7 @@ func TestNetns(t *testing.T) {
 			t.Fatal(err)
 		}
 		from := time.Now()
-		<-time.After(200 * time.Millisecond)
+		wait.Elapse(200 * time.Millisecond) // time for answers that must not come
 		if got := answers(from); got > 0 {
 			t.Errorf("%d answers over a cut from %d to %d", got, link[0], link[1])
 		}

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/examples/ledger"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
@@ -44,15 +46,16 @@ func TestOverload(t *testing.T) {
 	}
 	running := func() (job web.Job) {
 		t.Helper()
-		for late := time.Now().Add(time.Minute); job.State != "RUNNING"; pause(t.Context(), poll) {
+		wait.For(t, "the job runs", func() error {
 			err := c.ask(0, func(cl *client.Client) (err error) {
 				job, err = cl.Job(t.Context(), id)
 				return err
 			})
-			if time.Now().After(late) {
-				t.Fatalf("the job is %s: %s, %v", job.State, job.Reason, err)
+			if err == nil && job.State != "RUNNING" {
+				return fmt.Errorf("the job is %s: %s", job.State, job.Reason)
 			}
-		}
+			return err
+		})
 		return job
 	}
 	before := running()

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/filesystem/s3"
 	"github.com/weirstream/weir/filesystem/s3/s3test"
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
 )
@@ -39,7 +40,7 @@ func TestSinks(t *testing.T) {
 		for _, m := range []moment{precommitted, completed, committing} {
 			for try := 1; ; try++ {
 				c := s.hold(sink, m)
-				err := within(proofLimit, func() error { return s.prove(sink, m, c) })
+				err := wait.Within(proofLimit, func() error { return s.prove(sink, m, c) })
 				name := s.kill(c.pid)
 				if err == nil {
 					t.Logf("%s: %s killed %s of %v", sink, name, m, c.checkpoint)
@@ -128,18 +129,9 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-// within tries f until it succeeds or the time is over.
-func within(limit time.Duration, f func() error) error {
-	for end := time.Now().Add(limit); ; pause(context.Background(), poll) {
-		if err := f(); err == nil || time.Now().After(end) {
-			return err
-		}
-	}
-}
-
 func (s *scene) await(what string, f func() error) {
 	s.t.Helper()
-	if err := within(patience, f); err != nil {
+	if err := wait.Within(patience, f); err != nil {
 		s.t.Fatalf("%s: %v", what, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/connectors/memory"
 	"github.com/weirstream/weir/graph"
+	"github.com/weirstream/weir/internal/testing/wait"
 	harness "github.com/weirstream/weir/iterate/superstep/supersteptest"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
@@ -42,18 +43,12 @@ func runEndless[T any](t *testing.T, s sample, parallelism int, f func(stream.St
 
 func awaitResults[T any](t *testing.T, out *memory.Collector[T], enough func(results []T) bool) []T {
 	t.Helper()
-	for deadline := time.After(time.Minute); ; {
-		changed, results := out.Changed(), out.Values()
-		if enough(results) {
-			return results
-		}
-		select {
-		case <-changed:
-		case <-time.After(100 * time.Millisecond): // enough may also depend on the job's status
-		case <-deadline:
-			t.Fatalf("%d results are not the expected ones", len(results))
-		}
-	}
+	var results []T
+	wait.Until(t, "the results are the expected ones", func() bool {
+		results = out.Values()
+		return enough(results)
+	})
+	return results
 }
 
 func TestRunningDegrees(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/connectors/blackhole"
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/connectors/memory"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
 )
@@ -28,11 +29,10 @@ func TestMemoryAfterTheEnd(t *testing.T) {
 		return weak.Make(kept)
 	}
 	held := run()
-	for late := time.Now().Add(20 * time.Second); held.Value() != nil; runtime.GC() {
-		if time.Now().After(late) {
-			t.Fatal("a job that has ended is still in memory")
-		}
-	}
+	wait.Until(t, "the job that has ended leaves memory", func() bool {
+		runtime.GC()
+		return held.Value() == nil
+	})
 }
 
 // The last checkpoint of a job that has finished has state for the next run alone: where none can come, it has none.

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/connectors/memory"
 	"github.com/weirstream/weir/connectors/print"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
@@ -185,8 +186,7 @@ func TestWriteReleased(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer x.Close()
-	timer := time.NewTimer(3 * time.Second / 4)
-	<-timer.C
+	wait.Elapse(3 * time.Second / 4) // the job gets part of the way
 	if _, err := x.StopWithSavepoint(t.Context(), "savepoint", false); err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func (o *obstacle) columns(v *record, r *ml.Row) {
 		if o.fails.CompareAndSwap(true, false) {
 			panic("an injected failure")
 		}
-		<-time.After(200 * time.Microsecond)
+		wait.Elapse(200 * time.Microsecond) // a slow function
 	}
 	columns(v, r)
 }

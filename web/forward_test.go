@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // TestForward: any node answers what the leader knows, with method, path, query and body as they came.
@@ -71,20 +73,19 @@ func TestElection(t *testing.T) {
 	sa, sb := serve(t, a, waits), serve(t, b, waits)
 	a.lead(&NotLeader{Leader: sb.url})
 	b.lead(&NotLeader{Leader: sb.url})
-	got := make(chan int)
+	got := make(chan int, 2)
 	for _, s := range []*served{sa, sb} {
 		go func() {
 			code, _, _ := s.do(t, "GET", "/jobs", "")
 			got <- code
 		}()
 	}
-	for b.looks() < 4 { // both wait, and have looked more than once
-		select {
-		case code := <-got:
-			t.Fatalf("answered %d without a leader", code)
-		case <-time.After(time.Millisecond):
+	wait.Until(t, "both wait, and have looked more than once", func() bool {
+		if len(got) > 0 {
+			t.Fatalf("answered %d without a leader", <-got)
 		}
-	}
+		return b.looks() >= 4
+	})
 	b.lead(nil)
 	for range 2 {
 		if code := <-got; code != 200 {
@@ -98,18 +99,17 @@ func TestLeaderGone(t *testing.T) {
 	a := newFake("a")
 	s := serve(t, a, func(c *Config) { c.ElectionWait = time.Minute })
 	a.lead(&NotLeader{Leader: "http://127.0.0.1:1"})
-	got := make(chan int)
+	got := make(chan int, 1)
 	go func() {
 		code, _, _ := s.do(t, "POST", "/weir/v1/jobs", `{"program":"auction","params":{"bids":"7"}}`)
 		got <- code
 	}()
-	for a.looks() < 4 {
-		select {
-		case code := <-got:
-			t.Fatalf("answered %d without a leader", code)
-		case <-time.After(time.Millisecond):
+	wait.Until(t, "the request waits", func() bool {
+		if len(got) > 0 {
+			t.Fatalf("answered %d without a leader", <-got)
 		}
-	}
+		return a.looks() >= 4
+	})
 	a.lead(nil)
 	if code := <-got; code != 201 {
 		t.Errorf("after the election: got %d", code)

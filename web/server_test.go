@@ -19,6 +19,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 func TestNewRefuses(t *testing.T) {
@@ -202,15 +204,7 @@ func TestGarbage(t *testing.T) {
 		t.Log(err)
 	}
 	s.do(t, "GET", "/jobs", "")
-	tick := time.NewTicker(5 * time.Millisecond) // the line is written behind the close
-	defer tick.Stop()
-	for late := time.After(10 * time.Second); s.log.String() == ""; {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatal("nothing was logged")
-		}
-	}
+	wait.Until(t, "a line is logged", func() bool { return s.log.String() != "" }) // it is written after the close
 	if text := s.log.String(); !strings.Contains(text, "sent no HTTP request") || strings.Count(text, "\n") != 1 {
 		t.Errorf("logged %q", text)
 	}

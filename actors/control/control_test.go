@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -91,17 +93,10 @@ func TestAPeerThatComesLater(t *testing.T) {
 	got := make(chan string, 1000)
 	s := NewServer(ln, options("c", "b"), func(id string, _ []byte) error { got <- id; return nil })
 	defer s.Close()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for range 2000 {
-		select {
-		case <-got:
-			return
-		case <-tick.C:
-			p.Send(address, "x", nil)
-		}
-	}
-	t.Fatal("nothing arrived")
+	wait.Until(t, "a message arrives", func() bool {
+		p.Send(address, "x", nil)
+		return len(got) > 0
+	})
 }
 
 // TestAPeerThatEnds: that is known though nothing more is sent to it.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // dial is a connection to the plane's server that a test writes to by hand.
@@ -122,11 +123,12 @@ func TestGarbage(t *testing.T) {
 // awaitLog waits until the log says want, and empties it.
 func (p *plane) awaitLog(t *testing.T, name, want string) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !strings.Contains(p.log.String(), want); runtime.Gosched() {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: the log says %s; want %q", name, p.log, want)
+	wait.For(t, name+": the log says "+want, func() error {
+		if log := p.log.String(); !strings.Contains(log, want) {
+			return fmt.Errorf("it says %s", log)
 		}
-	}
+		return nil
+	})
 	p.log.mu.Lock()
 	p.log.lines.Reset()
 	p.log.mu.Unlock()
@@ -135,17 +137,11 @@ func (p *plane) awaitLog(t *testing.T, name, want string) {
 // awaitFree waits until only the good connection is left, and gives lane 0 to 2 back.
 func (p *plane) awaitFree(t *testing.T) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; runtime.Gosched() {
+	wait.Until(t, "one connection is left", func() bool {
 		p.server.mu.Lock()
-		n := len(p.server.conns)
-		p.server.mu.Unlock()
-		if n == 1 {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%d connections are left", n)
-		}
-	}
+		defer p.server.mu.Unlock()
+		return len(p.server.conns) == 1
+	})
 	p.router.mu.Lock()
 	defer p.router.mu.Unlock()
 	clear(p.router.endpoints[reduceOne].inlets[:3])
@@ -331,11 +327,7 @@ func (p *Pool) snapshot() (all []*link) {
 // awaitReading waits until a connection's reader waits for its peer.
 func awaitReading(t *testing.T, c *conn) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); c.waits.Load() == 0; runtime.Gosched() {
-		if time.Now().After(deadline) {
-			t.Fatal("the reader does not read")
-		}
-	}
+	wait.Until(t, "the reader reads", func() bool { return c.waits.Load() != 0 })
 }
 
 func TestHelloTimeout(t *testing.T) {

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/examples/ledger"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web"
 )
 
@@ -58,27 +60,27 @@ func (u *user) refused(script string, status int, want string) {
 // until repeats a script until its output has want, and returns that output.
 func (u *user) until(script, want string) string {
 	u.t.Helper()
-	return u.untilTrue(script, want, func(out string) bool { return strings.Contains(out, want) })
+	return u.prints(script, want, func(out string) bool { return strings.Contains(out, want) })
 }
 
-func (u *user) untilTrue(script, what string, ok func(out string) bool) string {
+// prints repeats a script until ok accepts its output, and returns that output.
+func (u *user) prints(script, what string, ok func(out string) bool) (out string) {
 	u.t.Helper()
-	for end := time.Now().Add(4 * time.Minute); ; <-time.After(time.Second) {
-		out, _ := u.try(script)
-		if ok(out) {
-			return out
+	wait.For(u.t, fmt.Sprintf("%s prints %q", script, what), func() error {
+		out, _ = u.try(script) // the exit status does not matter
+		if !ok(out) {
+			return fmt.Errorf("it prints\n%s", out)
 		}
-		if time.Now().After(end) {
-			u.t.Fatalf("%s does not print %q, but\n%s", script, what, out)
-		}
-	}
+		return nil
+	})
+	return out
 }
 
 // checkpoints waits until the ledger job completes a checkpoint that has begun after this call. prefix sets the variables of the cluster.
 func (u *user) checkpoints(prefix string) {
 	u.t.Helper()
 	begun := time.Now()
-	u.untilTrue(prefix+"weir checkpoints ledger --json", "a new checkpoint", func(out string) bool {
+	u.prints(prefix+"weir checkpoints ledger --json", "a new checkpoint", func(out string) bool {
 		var all web.Checkpoints
 		return json.Unmarshal([]byte(out), &all) == nil && all.Completed != nil && all.Completed.Triggered.Std().After(begun)
 	})

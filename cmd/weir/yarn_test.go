@@ -238,10 +238,10 @@ func testScaling(t *testing.T, u yarnUser) {
 		return json.Unmarshal([]byte(out), &j) == nil && j.State == "RUNNING" &&
 			slices.ContainsFunc(j.Vertices, func(v web.Vertex) bool { return v.Parallelism == 2 })
 	}
-	u.untilTrue(in("grows")+"weir info auction --json", "parallelism 2", runsOnTwo)
+	u.prints(in("grows")+"weir info auction --json", "parallelism 2", runsOnTwo)
 	u.refused(in("grows")+"weir rescale auction --parallelism 4", 1, "the cluster may have at most 3")
 	u.refused(in("grows")+"weir rescale auction --parallelism 3", 1, "the queue default has no capacity")
-	u.untilTrue(in("grows")+"weir info auction --json", "parallelism 2", runsOnTwo)
+	u.prints(in("grows")+"weir info auction --json", "parallelism 2", runsOnTwo)
 }
 
 // An operator's SQL reaches neither the staging directory nor the checkpoints nor the files of containers.

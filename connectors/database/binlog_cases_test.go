@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // onMySQL says that the tests run against MySQL in place of MariaDB.
@@ -254,10 +255,15 @@ func testFailover(t *testing.T, primary *server) {
 	second.exec("FLUSH BINARY LOGS; " + fmt.Sprintf(follow, primary.Port) + "; " + start)
 	c := newChangeCase(t, primary, "failover")
 	replicated := func(rows string) {
-		for end, n := time.Now().Add(*changesPatience), ""; n != rows; <-time.After(10 * time.Millisecond) {
-			if err := second.db.QueryRow("SELECT COUNT(*) FROM failover.t").Scan(&n); time.Now().After(end) {
-				t.Fatal("the replica does not catch up", err)
+		err := wait.Within(*changesPatience, func() error {
+			var n string
+			if err := second.db.QueryRow("SELECT COUNT(*) FROM failover.t").Scan(&n); err != nil || n == rows {
+				return err
 			}
+			return fmt.Errorf("it has %s rows", n)
+		})
+		if err != nil {
+			t.Fatal("the replica does not catch up:", err)
 		}
 	}
 	r := c.follow()

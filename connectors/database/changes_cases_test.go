@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 var changesPatience = flag.Duration("changes.patience", 2*time.Minute, "how long a test waits for a change to arrive")
@@ -53,14 +54,12 @@ func (r *replica) warns(words string) {
 // purgeLogs deletes all of the binary log. The server keeps a file until it is no longer read or needed for recovery.
 func (s *server) purgeLogs() {
 	s.t.Helper()
-	for end := time.Now().Add(*changesPatience); time.Now().Before(end); <-time.After(50 * time.Millisecond) {
+	wait.Until(s.t, "the server has deleted its old logs", func() bool {
 		s.exec("FLUSH BINARY LOGS")
 		files := s.column("SHOW BINARY LOGS")
-		if s.exec("PURGE BINARY LOGS TO '" + files[len(files)-1] + "'"); len(s.column("SHOW BINARY LOGS")) == 1 {
-			return
-		}
-	}
-	s.t.Fatal("the server keeps its old logs")
+		s.exec("PURGE BINARY LOGS TO '" + files[len(files)-1] + "'")
+		return len(s.column("SHOW BINARY LOGS")) == 1
+	})
 }
 
 // column returns the first column of a query.

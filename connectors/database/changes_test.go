@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/connectors/database"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // replica applies the changes of a source by key, as a job with checkpoints would.
@@ -69,29 +70,39 @@ func (r *replica) checkpoint() {
 // until reads until done holds, which is told how many changes have come, or until the source fails with these words.
 func (r *replica) until(done func(n int) bool, fails string) {
 	r.t.Helper()
-	for n, end := 0, time.Now().Add(*changesPatience); done == nil || !done(n); {
-		status, _, err := r.open.Poll(1, func(c *database.Change, _ flow.Time) {
-			r.last = *c
-			key := orNull(c.Values[0])
-			if r.byTable {
-				key = c.Table + ":" + key
-			}
-			if n++; c.Deleted {
-				delete(r.rows, key)
-			} else {
-				r.rows[key] = fmt.Sprint(key, " ", orNull(c.Values[1]), "/", len(orNull(c.Values[2])))
-				r.history = append(r.history, r.rows[key])
-			}
-		})
-		switch {
-		case err != nil && fails != "" && strings.Contains(err.Error(), fails):
-			return
-		case err != nil || time.Now().After(end):
-			r.t.Fatalf("after %d changes: %v; expected %q; the rows are %.300s", n, err, fails, fmt.Sprint(r.rows))
-		case status == connectors.Idle:
-			<-time.After(5 * time.Millisecond)
-		}
+	n := 0
+	var failure error
+	read := func(c *database.Change, _ flow.Time) {
+		n++
+		r.apply(c)
 	}
+	err := wait.Within(*changesPatience, func() error {
+		for failure == nil && (done == nil || !done(n)) {
+			var status connectors.Status
+			status, _, failure = r.open.Poll(1, read)
+			if failure == nil && status == connectors.Idle {
+				return errors.New("no further change comes")
+			}
+		}
+		return nil
+	})
+	if err != nil || failure != nil && (fails == "" || !strings.Contains(failure.Error(), fails)) {
+		r.t.Fatalf("after %d changes: %v; expected %q; the rows are %.300s", n, errors.Join(err, failure), fails, fmt.Sprint(r.rows))
+	}
+}
+
+func (r *replica) apply(c *database.Change) {
+	r.last = *c
+	key := orNull(c.Values[0])
+	if r.byTable {
+		key = c.Table + ":" + key
+	}
+	if c.Deleted {
+		delete(r.rows, key)
+		return
+	}
+	r.rows[key] = fmt.Sprint(key, " ", orNull(c.Values[1]), "/", len(orNull(c.Values[2])))
+	r.history = append(r.history, r.rows[key])
 }
 
 // The table changes while it is copied and followed, the job fails again and again, and the server once.

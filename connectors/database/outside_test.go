@@ -115,7 +115,7 @@ func testSlowScan(c *changeCase) {
 	split, err := reader.Open(splits[0])
 	st.Must(c.t, err)
 	defer split.Close()
-	<-time.After(shortSilence)
+	wait.Elapse(shortSilence) // the query stays silent for that long
 	_, err = conn.ExecContext(c.t.Context(), unlock)
 	st.Must(c.t, err)
 	var got []stock

@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/connectors/jdbc"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
@@ -73,11 +74,7 @@ func postgres(t *testing.T) (jdbc.Config, *sql.DB) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { db.Close() })
-	for begun := time.Now(); db.Ping() != nil; {
-		if time.Since(begun) > time.Minute {
-			t.Fatal("PostgreSQL does not answer")
-		}
-	}
+	wait.For(t, "PostgreSQL answers", db.Ping)
 	return jdbc.Config{URL: fmt.Sprintf("jdbc:postgresql://127.0.0.1:%d/postgres?sslmode=disable", port), User: "weir"}, db
 }
 
@@ -194,9 +191,12 @@ func testDeletedMeanwhile(t *testing.T, c jdbc.Config, db *sql.DB) {
 	var ids []int64
 	for status := connectors.More; status != connectors.SplitDone; {
 		split, err := reader.Open(splits[0])
-		for status = connectors.Idle; err == nil && status == connectors.Idle; <-time.After(time.Millisecond) {
-			status, _, err = split.Poll(1, func(b *column.Batch, _ flow.Time) { ids = append(ids, b.Columns[0].Ints[:b.N]...) })
-		}
+		wait.Until(t, "a batch comes", func() bool {
+			if err == nil {
+				status, _, err = split.Poll(1, func(b *column.Batch, _ flow.Time) { ids = append(ids, b.Columns[0].Ints[:b.N]...) })
+			}
+			return err != nil || status != connectors.Idle
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

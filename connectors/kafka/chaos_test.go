@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
 )
@@ -48,7 +49,7 @@ func testKills(t *testing.T, s server) {
 
 	rng := rand.New(rand.NewPCG(1, 0))
 	for i := range kills {
-		<-time.NewTimer(time.Duration(100+rng.IntN(600)) * time.Millisecond).C
+		wait.Elapse(time.Duration(100+rng.IntN(600)) * time.Millisecond) // between two faults
 		if i == kills/2 {
 			s.kill()
 			s.start()

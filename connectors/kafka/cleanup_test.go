@@ -1,6 +1,7 @@
 package kafka_test
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,10 +32,14 @@ func (a *attempt) checkpoint(value string) *connectors.Recovery {
 
 func wantCommitted(t *testing.T, c kafka.Cluster, topic string, want ...string) {
 	t.Helper()
-	got := readCommitted(t, c, topic)
-	for end := time.Now().Add(time.Minute); len(got) < len(want) && time.Now().Before(end); { // brokers write markers after they answer
+	var got []string
+	wait.For(t, "the brokers have written their markers", func() error { // they do so after they answer
 		got = readCommitted(t, c, topic)
-	}
+		if len(got) < len(want) {
+			return fmt.Errorf("topic %s has %q, want %q", topic, got, want)
+		}
+		return nil
+	})
 	if !slices.Equal(got, want) {
 		t.Errorf("topic %s has %q, want %q", topic, got, want)
 	}

@@ -50,15 +50,11 @@ func testMaxDrift(t *testing.T, subtasks int) {
 	fill(t, cluster, "in", 0, n, apart[0])
 	fill(t, cluster, "in", 1, n, apart[1]) // and the third has no messages
 	source := kafka.Source(kafka.SourceConfig[string]{Cluster: cluster, Topics: []string{"in"}, Format: format.Text(), MaxDrift: drift * time.Millisecond})
-	woken := make(chan bool, 1)
 	var readers []connectors.Reader[string]
 	for i := range subtasks {
-		reader, err := source.Reader(connectors.ReaderContext{Job: "drift", UID: "in", Subtask: i, Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler), Wake: func() {
-			select {
-			case woken <- true:
-			default:
-			}
-		}})
+		reader, err := source.Reader(connectors.ReaderContext{
+			Job: "drift", UID: "in", Subtask: i, Clock: timeservice.Wall{}, Log: slog.New(slog.DiscardHandler), Wake: func() {},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -95,17 +91,14 @@ func testMaxDrift(t *testing.T, subtasks int) {
 		}
 		return at[0] > drift
 	})
-	for end := time.Now().Add(2 * time.Minute); read[0]+read[1] < 2*n; {
-		if time.Now().After(end) {
-			t.Fatalf("the partitions stand still at %v", read)
-		}
-		poll(2, 1) // a partition learns that it is empty when it is polled, and the broker may not have said so yet
-		some := poll(1, 37)
-		if some = poll(0, 1000) || some; !some {
-			select {
-			case <-woken:
-			case <-time.After(10 * time.Millisecond):
+	wait.For(t, "all is read", func() error {
+		for read[0]+read[1] < 2*n {
+			poll(2, 1) // a partition learns that it is empty when it is polled, and the broker may not have said so yet
+			slow := poll(1, 37)
+			if !poll(0, 1000) && !slow {
+				return fmt.Errorf("the partitions stand still at %v", read)
 			}
 		}
-	}
+		return nil
+	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // TestKerberos reads from Apache Kafka with tickets of MIT Kerberos. It runs in make test-security.
@@ -79,8 +80,8 @@ func TestKerberos(t *testing.T) {
 	}
 	job := `useKeyTab=true keyTab="` + users + `" principal="job@WEIR.TEST"`
 	expect(job, "broker", "hello")
-	<-time.After(lifetime + time.Second)
-	expect(job, "broker", "hello") // with new tickets
+	wait.Elapse(lifetime + time.Second) // the tickets expire
+	expect(job, "broker", "hello")      // with new tickets
 	run("kadmin.local", "-q", "ktadd -k "+users+" job")
 	expect(job, "broker", "hello") // with a new key
 	expect(job, "kafka", "KDC_ERR_S_PRINCIPAL_UNKNOWN")

@@ -2,13 +2,13 @@ package kafka
 
 import (
 	"log/slog"
-	"runtime"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/kafka/embedded"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -39,11 +39,11 @@ func TestProbesPause(t *testing.T) {
 	for _, step := range []struct{ now, lastProbe int64 }{{0, 0}, {pause - 1, 0}, {pause, pause}} {
 		clock.nanos = step.now
 		f.skip(l, 0)
-		for probing := true; probing; runtime.Gosched() {
+		wait.Until(t, "the probe has ended", func() bool {
 			f.mu.Lock()
-			probing = l.probing
-			f.mu.Unlock()
-		}
+			defer f.mu.Unlock()
+			return !l.probing
+		})
 		if got := l.probeAt - pause; got != step.lastProbe {
 			t.Errorf("at %d the last probe was at %d, want %d", step.now, got, step.lastProbe)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/connectors/kafka/embedded"
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // server is a broker that can be killed.
@@ -77,11 +78,7 @@ func (s *apache) await() {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	for client.Ping(ctx) != nil {
-		if ctx.Err() != nil {
-			s.t.Fatal("Apache Kafka does not answer")
-		}
-	}
+	wait.For(s.t, "Apache Kafka answers", func() error { return client.Ping(ctx) })
 }
 
 func (s *apache) kill() { s.Kill() }

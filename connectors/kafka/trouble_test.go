@@ -28,6 +28,7 @@ import (
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/connectors/kafka/embedded"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -55,7 +56,7 @@ func send(c kafka.Cluster, topic, value string) error {
 	return err
 }
 
-// readUntilError reads the first split that finder finds with src, and calls each for its records. It is nil after two minutes.
+// readUntilError reads the first split that finder finds with src, and calls each for its records.
 func readUntilError[T any](t *testing.T, finder connectors.Source[string], src connectors.Source[T], each func()) error {
 	e, _ := finder.Enumerator()
 	splits, _, err := e.Discover(t.Context())
@@ -66,9 +67,12 @@ func readUntilError[T any](t *testing.T, finder connectors.Source[string], src c
 		Reject: func(r connectors.Reject) error { t.Error("rejected:", r); return errors.New("rejected") }})
 	defer r.Close()
 	open, err := r.Open(splits[0])
-	for end := time.Now().Add(2 * time.Minute); err == nil && time.Now().Before(end); <-time.After(5 * time.Millisecond) {
-		_, _, err = open.Poll(1, func(*T, flow.Time) { each() })
-	}
+	wait.Until(t, "the source fails", func() bool {
+		if err == nil {
+			_, _, err = open.Poll(1, func(*T, flow.Time) { each() })
+		}
+		return err != nil
+	})
 	return err
 }
 
@@ -185,9 +189,13 @@ func testTopicTrouble(t *testing.T) {
 		}
 		notices := func(words string) {
 			var err error
-			for end := time.Now().Add(2 * time.Minute); time.Now().Before(end) && (err == nil || !strings.Contains(err.Error(), words)); {
+			wait.For(t, "discovery reports "+words, func() error {
 				_, _, err = e.Discover(t.Context())
-			}
+				if err == nil || !strings.Contains(err.Error(), words) {
+					return fmt.Errorf("it reports %w", err)
+				}
+				return nil
+			})
 			says(t, err, words)
 		}
 		if _, err := admin(t, cluster).DeleteTopic(t.Context(), "in"); err != nil {

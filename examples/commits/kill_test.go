@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/stream"
 )
 
@@ -84,20 +85,14 @@ func kill(t *testing.T, checkpoints string, before int, node string, args ...str
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- c.Wait() }() // ends with the process, which is killed below
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	late := time.After(hang)
-	for begun := time.Now(); newestIn(t, checkpoints) < before+5 || time.Since(begun) < 2*time.Second; {
-		select {
-		case <-tick.C:
-		case err := <-ended:
-			t.Fatalf("the job ended before it could be killed: %v\n%s", err, out.String())
-		case <-late:
-			_ = c.Process.Kill()
-			<-ended
-			t.Fatalf("no five checkpoints in %v\n%s", hang, out.String())
+	defer c.Process.Kill()            // if the test fails first
+	begun := time.Now()
+	wait.Until(t, "there are five more checkpoints", func() bool {
+		if len(ended) > 0 {
+			t.Fatalf("the job ended before it could be killed: %v\n%s", <-ended, out.String())
 		}
-	}
+		return newestIn(t, checkpoints) >= before+5 && time.Since(begun) >= 2*time.Second
+	})
 	if err := c.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 )
 
@@ -82,13 +83,6 @@ func awaitCheckpoints(t *testing.T, x *local.Execution) {
 		}
 		return id
 	}
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for before := newest(); newest() < before+3; {
-		select {
-		case <-x.Done():
-			t.Fatal("the job has ended")
-		case <-tick.C:
-		}
-	}
+	before := newest()
+	wait.During(t, x, "there are three more checkpoints", func() bool { return newest() >= before+3 })
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/connectors/kafka/embedded"
 	"github.com/weirstream/weir/connectors/memory"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/savepoint"
 	"github.com/weirstream/weir/sql"
@@ -144,14 +145,7 @@ func TestKafka(t *testing.T) {
 		}
 		defer x.Close()
 	}
-	timeout := time.After(2 * time.Minute)
-	for changed := sink.Changed(); len(sink.Values()) < 2; changed = sink.Changed() {
-		select {
-		case <-changed:
-		case <-timeout:
-			t.Fatalf("the topic has only %v", sink.Values())
-		}
-	}
+	wait.Until(t, "the topic has two totals", func() bool { return len(sink.Values()) >= 2 })
 	if got := sink.Sorted(func(a, b Total) int { return cmp.Compare(b.Cents, a.Cents) }); got[0].Cents != 500 || got[1].Cents != 100 {
 		t.Errorf("got %v", got)
 	}

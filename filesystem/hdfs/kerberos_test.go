@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/filesystem/hdfs"
 	"github.com/weirstream/weir/internal/hadooprpc"
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // roundTrip writes a file, and reads it with this client and with Hadoop's.
@@ -54,14 +55,14 @@ func TestKerberos(t *testing.T) {
 
 		// The tickets expire while the KDC is down. The failover needs a new connection, and so a new ticket.
 		kdc.Kill()
-		<-time.After(lifetime + 2*time.Second)
+		wait.Elapse(lifetime + 2*time.Second) // the tickets expire
 		kdc.Start()
 		h.Do(t, "failover")
 		roundTrip(t, h, c, "/user/job/renewed")
 		must(t, open.Commit())
 
 		kdc.Run(t, "kadmin.local", "-q", "ktadd -k "+keytab+" job")
-		<-time.After(lifetime + time.Second)
+		wait.Elapse(lifetime + time.Second) // the tickets expire
 		h.Do(t, "failover")
 		roundTrip(t, h, c, "/user/job/new-key")
 	})

@@ -5,7 +5,8 @@ import (
 	"runtime"
 	"runtime/metrics"
 	"testing"
-	"time"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 func TestPercent(t *testing.T) {
@@ -30,14 +31,11 @@ func TestSet(t *testing.T) {
 	await := func(what string, ok func(percent uint64) bool) {
 		t.Helper()
 		m := []metrics.Sample{{Name: "/gc/gogc:percent"}}
-		for late := time.Now().Add(10 * time.Second); ; runtime.GC() {
-			if metrics.Read(m); ok(m[0].Value.Uint64()) {
-				return
-			}
-			if time.Now().After(late) {
-				t.Fatalf("%s: %d %%", what, m[0].Value.Uint64())
-			}
-		}
+		wait.Until(t, what, func() bool {
+			runtime.GC()
+			metrics.Read(m)
+			return ok(m[0].Value.Uint64())
+		})
 	}
 	(&keeper{limit: math.MaxInt64, percent: normal, pages: hugePages{advise: func(bool) {}}}).collected()
 	await("little is alive", func(p uint64) bool { return p > normal })

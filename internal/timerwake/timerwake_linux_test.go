@@ -1,9 +1,10 @@
 package timerwake
 
 import (
-	"runtime"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 func TestPrompt(t *testing.T) {
@@ -16,9 +17,7 @@ func TestPrompt(t *testing.T) {
 	for n := range int64(3) {
 		now += int64(time.Second)
 		In(now, time.Millisecond)
-		for gone.Load() == n { // until the kernel's timer has gone off
-			runtime.Gosched()
-		}
+		wait.Until(t, "the kernel's timer goes off", func() bool { return gone.Load() != n })
 	}
 	before := next.Load()
 	if In(now, time.Minute); next.Load() != before {

@@ -29,6 +29,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/kubernetes/api"
 )
 
@@ -105,15 +106,7 @@ func serve(name string, args ...string) (*exec.Cmd, error) {
 }
 
 // until repeats try until it succeeds, and returns its last error if it does not in time.
-func until(try func() error) error {
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(patience); ; <-tick.C {
-		if err := try(); err == nil || time.Now().After(deadline) {
-			return err
-		}
-	}
-}
+func until(try func() error) error { return wait.Within(patience, try) }
 
 // shell runs a script in the root of the repository, with kubectl, helm and weir.
 func shell(script, stdin string) (string, error) {

@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/kubernetes/api"
 	"github.com/weirstream/weir/kubernetes/pods"
 )
@@ -205,7 +206,7 @@ func TestThreeJobManagers(t *testing.T) {
 	before := d.stable()
 	s.awaitPods(pods.JobManager, 3)
 	s.checkNumbers("out")
-	<-time.After(2 * time.Second) // the leader gives new members their votes once a second
+	wait.Elapse(2 * time.Second) // the leader gives new members their votes once a second
 	leader := s.pods(pods.JobManager)[0]
 	s.must(plane.client.Delete(s.ctx, &leader, client.GracePeriodSeconds(0)))
 	s.checkNumbers("out")

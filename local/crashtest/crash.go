@@ -2,6 +2,7 @@ package crashtest
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/launch"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
 )
@@ -22,9 +24,6 @@ const (
 
 	beforeCommit, beforeCheckpoint = "before the commit", "before the checkpoint"
 	duringCommit, afterCommit      = "during the commit", "after the commit"
-
-	// patience is how long anything may take on a busy machine.
-	patience = 3 * time.Minute
 )
 
 var points = []string{beforeCommit, beforeCheckpoint, duringCommit, afterCommit, "never"}
@@ -48,15 +47,19 @@ func Run(t *testing.T, checkpoints string, args []string, feed func(round int), 
 		}
 		defer child.Kill()
 		last := round == Rounds-1
-		for end, tick := time.Now().Add(patience), time.Tick(200*time.Millisecond); !last || !done(); {
-			how, ended := child.Ended()
-			if ended && !last && strings.Contains(how, "killed") {
-				break
+		wait.For(t, "the child is killed "+point, func() error {
+			if last && done() {
+				return nil
 			}
-			if ended || (<-tick).After(end) {
+			how, ended := child.Ended()
+			if ended && (last || !strings.Contains(how, "killed")) {
 				t.Fatalf("the child that is killed %s: %s\n%s", point, how, child.Tail())
 			}
-		}
+			if !ended {
+				return fmt.Errorf("it still runs:\n%s", child.Tail())
+			}
+			return nil
+		})
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/web"
@@ -74,15 +75,12 @@ func (l *lines) String() string {
 // await waits until a text stands in it n times.
 func (l *lines) await(t *testing.T, text string, n int) {
 	t.Helper()
-	tick, late := time.NewTicker(10*time.Millisecond), time.After(time.Minute)
-	defer tick.Stop()
-	for strings.Count(l.String(), text) < n {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("no %q in\n%s", text, l)
+	wait.For(t, "the output has "+text, func() error {
+		if strings.Count(l.String(), text) < n {
+			return fmt.Errorf("it is\n%s", l)
 		}
-	}
+		return nil
+	})
 }
 
 // TestActorTable: PIDs are as short as they can be, and a narrow terminal is shown what matters most.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // The test binary is a node that ends in the way that crashEnv names, with its data in dirEnv.
@@ -141,9 +142,7 @@ func TestAKillCountsOnlyDuringASurge(t *testing.T) {
 		})
 		<-started
 	}
-	for computingJobs("job")["waiting"] {
-		runtime.Gosched()
-	}
+	wait.Until(t, "the job waits", func() bool { return !computingJobs("job")["waiting"] })
 	for name, c := range map[string]struct {
 		heaps []int64 // one for each second
 		want  flow.JobID

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/checkpoint/inspect"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/scheduler"
@@ -30,13 +30,7 @@ func TestStateIsPrinted(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer x.Close()
-	for tick := time.Tick(time.Millisecond); x.Status().State != scheduler.Running; {
-		select {
-		case <-tick:
-		case <-x.Done():
-			t.Fatal(x.Wait())
-		}
-	}
+	wait.During(t, x, "the job runs", func() bool { return x.Status().State == scheduler.Running })
 	at, err := x.StopWithSavepoint(t.Context(), t.TempDir(), false)
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/testing/servertest"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // tools runs programs against the gateway of a node, in a copy of testdata/tools.
@@ -71,13 +72,13 @@ func startNode(t *testing.T) tools {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = node.Wait() }) // the end of the test's context kills it
-	for end, tick := time.Now().Add(toolLimit), time.Tick(50*time.Millisecond); (<-tick).Before(end); {
-		if c, err := net.Dial("tcp", servertest.Address(x.gateway)); err == nil {
-			c.Close()
-			return x
+	wait.For(t, "the gateway listens", func() error {
+		c, err := net.Dial("tcp", servertest.Address(x.gateway))
+		if err != nil {
+			return err
 		}
-	}
-	t.Fatal("the gateway does not listen")
+		return c.Close()
+	})
 	return x
 }
 

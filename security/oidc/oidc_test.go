@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/coreos/go-oidc/v3/oidc/oidctest"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/security"
 )
 
@@ -76,11 +76,10 @@ func TestBearerTokens(t *testing.T) {
 	// The library hands out the result of a download of the keys before it marks that download as over. Until then, which takes a while
 	// on a busy machine, a token gets the keys from before the rotation.
 	next := oidctest.SignIDToken(rotated, "new", oidc.RS256, string(payload))
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); runtime.Gosched() {
-		if _, err := p.Verify(t.Context(), next); err == nil {
-			break
-		}
-	}
+	wait.For(t, "the new key is accepted", func() error {
+		_, err := p.Verify(t.Context(), next)
+		return err
+	})
 	check(next, accepted)
 
 	server.Close()

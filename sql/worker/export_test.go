@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -26,7 +27,7 @@ const FakeHangEnv = "WEIR_TEST_FAKE_HANG"
 func hangAt(word string) {
 	if when, path, _ := strings.Cut(os.Getenv(FakeHangEnv), " "); when == word {
 		_ = os.WriteFile(path, nil, 0o600) // the test times out
-		<-time.After(time.Hour)
+		wait.Elapse(time.Hour)             // the worker hangs
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/connectors/memory"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/state/disk"
@@ -51,15 +52,6 @@ func startSums(t *testing.T, every checkpoint.Config) (*local.Execution, *memory
 	return x, out
 }
 
-func await(t *testing.T, x *local.Execution, done func(state scheduler.State) bool) {
-	t.Helper()
-	for late := time.Now().Add(2 * time.Minute); !done(x.Status().State); <-time.After(5 * time.Millisecond) {
-		if time.Now().After(late) {
-			t.Fatal("nothing has happened for two minutes:", x.Status())
-		}
-	}
-}
-
 func hasEnded(s scheduler.State) bool { return s == scheduler.Finished || s == scheduler.Failed }
 
 // A disk that pauses for longer than the interval of checkpoints only slows the job down.
@@ -67,13 +59,13 @@ func TestSlowDisk(t *testing.T) {
 	var accesses atomic.Int64
 	slowDown(t, func() {
 		if accesses.Add(1)%1000 == 1 {
-			<-time.After(30 * time.Millisecond)
+			wait.Elapse(30 * time.Millisecond) // the disk pauses
 		}
 	})
 	every := checkpoint.DefaultConfig()
 	every.Interval, every.Incremental = checkpoint.MinInterval, true
 	x, out := startSums(t, every)
-	await(t, x, hasEnded)
+	wait.Until(t, "the job ends", func() bool { return hasEnded(x.Status().State) })
 	if _, err := x.Wait(); err != nil || len(out.Values()) != slowKeys || accesses.Load() == 0 {
 		t.Fatalf("%d sums after %d accesses: %v", len(out.Values()), accesses.Load(), err)
 	}
@@ -93,9 +85,9 @@ func TestStalledDisk(t *testing.T) {
 	every := checkpoint.DefaultConfig()
 	every.Interval, every.Timeout, every.Tolerable = checkpoint.MinInterval, 300, 0
 	x, _ := startSums(t, every)
-	await(t, x, func(s scheduler.State) bool { return s == scheduler.Failing || hasEnded(s) })
+	wait.Until(t, "the job fails", func() bool { return x.Status().State == scheduler.Failing || hasEnded(x.Status().State) })
 	answer()
-	await(t, x, hasEnded)
+	wait.Until(t, "the job ends", func() bool { return hasEnded(x.Status().State) })
 	_, err := x.Wait()
 	if err == nil || !strings.Contains(err.Error(), "expired after 300 ms, waiting for") {
 		t.Error(err)

@@ -1,13 +1,15 @@
 package servertest
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/internal/launch"
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // Ports returns the first of nine free ports. No other test gets them, in any process, until this one ends.
@@ -15,9 +17,6 @@ func Ports(t testing.TB) int { return portblock.For(t) }
 
 // Address is a port of the loopback.
 func Address(port int) string { return portblock.Address(port) }
-
-// startLimit is how long a server may take to start on a busy machine.
-const startLimit = 5 * time.Minute
 
 // Server is a process that can be killed and started again.
 type Server struct {
@@ -73,14 +72,23 @@ func (s *Server) Start() {
 		}
 	}
 	run()
-	for end, tick := time.Now().Add(startLimit), time.Tick(50*time.Millisecond); !s.Ready(); {
-		if how, ended := s.process.Ended(); ended && !s.retries || (<-tick).After(end) {
-			log, _ := os.ReadFile(s.process.Log)
-			s.T.Fatalf("%q does not answer (%s):\n%s", s.Args, how, log)
+	failure := func(how string) error {
+		log, err := os.ReadFile(s.process.Log)
+		return errors.Join(fmt.Errorf("%q does not answer (%s):\n%s", s.Args, how, log), err)
+	}
+	wait.For(s.T, "the server is ready", func() error {
+		if s.Ready() {
+			return nil
+		}
+		how, ended := s.process.Ended()
+		err := failure(how)
+		if ended && !s.retries {
+			s.T.Fatal(err)
 		} else if ended {
 			run()
 		}
-	}
+		return err
+	})
 }
 
 // Kill ends the process as kill -9 does. Its data stay.

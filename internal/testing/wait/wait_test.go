@@ -24,6 +24,20 @@ type job chan struct{}
 func (j job) Done() <-chan struct{} { return j }
 func (job) Status() string          { return "FAILED" }
 
+func TestWithinReturnsTheLastErrorAndRestsAfterSlowPolls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		polls := 0
+		err := Within(10*time.Second, func() error {
+			polls++
+			time.Sleep(time.Second)
+			return fmt.Errorf("poll %d", polls)
+		})
+		if err == nil || err.Error() != "poll 6" {
+			t.Error(err)
+		}
+	})
+}
+
 func TestWaiting(t *testing.T) {
 	for _, c := range []struct {
 		holdsAfter, endsAfter, takes time.Duration

@@ -2,6 +2,7 @@ package vaulttest
 
 import (
 	"crypto/rand"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -12,9 +13,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/internal/vault"
 )
 
@@ -75,14 +76,13 @@ func (s *Server) startReal(executable string) {
 // Post sends JSON to a path as the root user. It retries while a real server starts.
 func (s *Server) Post(path, body string) {
 	s.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	wait.For(s.t, "Vault accepts "+path, func() error {
 		r, w := httptest.NewRequestWithContext(s.t.Context(), http.MethodPost, "/v1/"+path, strings.NewReader(body)), httptest.NewRecorder()
 		r.Header.Set("X-Vault-Token", s.token)
-		if s.handler.ServeHTTP(w, r); w.Code < http.StatusMultipleChoices {
-			return
+		s.handler.ServeHTTP(w, r)
+		if w.Code >= http.StatusMultipleChoices {
+			return fmt.Errorf("%d %s", w.Code, w.Body)
 		}
-		if time.Now().After(end) {
-			s.t.Fatalf("%s: %d %s", path, w.Code, w.Body)
-		}
-	}
+		return nil
+	})
 }

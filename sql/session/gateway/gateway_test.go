@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/session"
@@ -97,10 +98,10 @@ func (c *client) execute(statement string) string {
 func (c *client) rows(operation, format string, enough int) (rows []string) {
 	c.t.Helper()
 	next := operation + "/result/0?rowFormat=" + format
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
+	wait.Until(c.t, "the result ends", func() bool {
 		p := c.call("GET", next, "", 200)
 		if p["resultType"] == "EOS" || len(rows) >= enough {
-			return rows
+			return true
 		}
 		if r, ok := p["results"].(map[string]any); ok {
 			for _, row := range r["data"].([]any) {
@@ -109,9 +110,9 @@ func (c *client) rows(operation, format string, enough int) (rows []string) {
 			}
 		}
 		next = p["nextResultUri"].(string)
-	}
-	c.t.Fatal("the result does not end")
-	return nil
+		return false
+	})
+	return rows
 }
 
 func TestAPanicFailsOnlyItsStatement(t *testing.T) {
@@ -120,11 +121,7 @@ func TestAPanicFailsOnlyItsStatement(t *testing.T) {
 	if got := c.rows(c.execute("SHOW CURRENT DATABASE"), "JSON", 1); len(got) != 1 {
 		t.Errorf("the next statement: %v", got)
 	}
-	for end := time.Now().Add(time.Minute); c.call("GET", failing+"/status", "", 200)["status"] != "ERROR"; {
-		if time.Now().After(end) {
-			t.Fatal("the statement has not failed")
-		}
-	}
+	wait.Until(t, "the statement has failed", func() bool { return c.call("GET", failing+"/status", "", 200)["status"] == "ERROR" })
 }
 
 func TestLargeRequestIsToldTheLimit(t *testing.T) {
@@ -196,11 +193,7 @@ func TestQueryWithoutEndIsRead(t *testing.T) {
 // begun waits until an operation has its first result, or has failed.
 func (c *client) begun(operation string) {
 	c.t.Helper()
-	for end := time.Now().Add(time.Minute); c.call("GET", operation+"/status", "", 200)["status"] == "RUNNING"; {
-		if time.Now().After(end) {
-			c.t.Fatal("the statement is still RUNNING")
-		}
-	}
+	wait.Until(c.t, "the statement has begun", func() bool { return c.call("GET", operation+"/status", "", 200)["status"] != "RUNNING" })
 }
 
 // dbt reads the columns of a query as soon as it has begun, and gives single statements settings of their own.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	testwait "github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk/internal/cryptfs"
 	"github.com/weirstream/weir/timeservice"
@@ -101,12 +102,15 @@ func TestRestoreDownloadsInTheBackground(t *testing.T) {
 	store.FailEvery = 5
 	e := tiny(t, vfs.NewMem(), "state")
 	d := restore(t, e, store.Remote(nil), s)
-	for n := 0; d.remoteTables.Load() > 0 || e.extents.bytes.Load() > 0; n++ {
+	n := 0
+	testwait.For(t, "all is downloaded", func() error {
 		expectKey(t, d, m, n*37%5000)
-		if <-time.After(time.Millisecond); n > 60_000 {
-			t.Fatalf("%d sstables are still remote, and the cache has %d bytes", d.remoteTables.Load(), e.extents.bytes.Load())
+		n++
+		if remote, cached := d.remoteTables.Load(), e.extents.bytes.Load(); remote > 0 || cached > 0 {
+			return fmt.Errorf("%d sstables are still remote, and the cache has %d bytes", remote, cached)
 		}
-	}
+		return nil
+	})
 	store.Delete(func(string) bool { return true })
 	expect(t, d.Scan, m, first, firstEnd)
 }
@@ -213,7 +217,7 @@ func TestMissesOfABatchAreFetchedTogether(t *testing.T) {
 			if waiting.Add(1) == 1 {
 				roundTrips.Add(1)
 			}
-			<-time.After(30 * time.Millisecond)
+			testwait.Elapse(30 * time.Millisecond) // the latency of the store
 			waiting.Add(-1)
 			return nil
 		}

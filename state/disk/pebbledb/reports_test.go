@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	testwait "github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/state"
 )
 
@@ -112,7 +113,7 @@ func TestRequestsInFlightAreBounded(t *testing.T) {
 		if running.Add(1) > parallelLookups+2 { // and compactions
 			excess.Add(1)
 		}
-		<-time.After(5 * time.Millisecond)
+		testwait.Elapse(5 * time.Millisecond) // the latency of the store
 		return nil
 	}
 	if expectBatch(t, restore(t, lazy(t, vfs.NewMem(), "state"), store.Remote(nil), s), m, 20_000, 20); excess.Load() > 0 {
