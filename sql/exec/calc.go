@@ -28,7 +28,7 @@ type CalcSpec struct {
 	Sparing *CalcSpec
 	OnError ErrorPolicy
 	// Deletion is set if the rows are upserts. It computes the Delete that replaces a skipped one, so that the previous row
-	// of its key does not stay. It never fails.
+	// of its key does not stay. If it fails, so does the job.
 	Deletion *CalcSpec
 }
 

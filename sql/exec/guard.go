@@ -23,8 +23,8 @@ type ErrorPolicy struct {
 	// Skip leaves the row out, and counts it. Letters, unless it is nil, gets a copy.
 	Skip    bool
 	Letters connectors.Sink[deadletter.Letter]
-	// Unsound returns why skipping the row would make the result inconsistent, or "". It may be nil.
-	Unsound func(f *expr.Failure) string
+	// Unsound returns why skipping a row with this op would make the result inconsistent, or "". It may be nil.
+	Unsound func(f *expr.Failure, op operators.Op) string
 }
 
 const (
@@ -164,7 +164,7 @@ func (g *guard) refusal(b *column.Batch, row int, f *expr.Failure) error {
 	}
 	unsound := ""
 	if g.policy.Unsound != nil {
-		unsound = g.policy.Unsound(f)
+		unsound = g.policy.Unsound(f, b.Op(row))
 	}
 	switch {
 	case unsound != "":

@@ -3,6 +3,7 @@ package physical
 import (
 	"slices"
 
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
@@ -17,14 +18,17 @@ import (
 
 // The reasons why a row cannot be skipped.
 const (
-	volatileFailure = "the expression is not deterministic, so a row and its retraction might not both fail"
-	risingFailure   = "a Top-N downstream has kept only its top groups, and cannot replace one"
-	keylessFailure  = "the primary key is computed, so the previous version of the row cannot be deleted"
-	untimedFailure  = "the deletes of this table need no event time, so the row's delete would not be skipped"
+	volatileFailure   = "the expression is not deterministic, so a row and its retraction might not both fail"
+	risingFailure     = "a Top-N downstream has kept only its top groups, and cannot replace one"
+	keylessFailure    = "the primary key is computed, so the previous version of the row cannot be deleted"
+	untimedFailure    = "the deletes of this table need no event time, so the row's delete would not be skipped"
+	versionFailure    = "a temporal join downstream would keep the previous version of the row"
+	versionKeyFailure = "a temporal join downstream needs the row's key and event time to end its previous version"
 )
 
 // planErrors finds the operators that cannot simply drop a row as a filter does.
 func (p *Plan) planErrors() {
+	p.planVersions()
 	for _, n := range logical.InputsFirst(p.sinks...) {
 		switch op := n.Op.(type) {
 		case *logical.NormalizeOp:
@@ -48,6 +52,43 @@ func (p *Plan) planErrors() {
 			}
 		}
 	}
+}
+
+// planVersions finds the operators that compute the versions of a temporal join from a changelog. The join ignores the
+// old half of an update, so a skipped new half must become a Delete with its key and its time. That is possible only
+// if no filter drops the Delete, and no other reader gets it.
+func (p *Plan) planVersions() {
+	otherReader := map[*logical.Node]bool{}
+	for _, n := range slices.Backward(logical.InputsFirst(p.sinks...)) {
+		c, join := p.of(n), logical.OpOf[logical.TemporalJoinOp](n)
+		c.upserts = c.versions && !otherReader[n] && !n.IsFilter()
+		passes := c.versions && (n.IsCalc() || n.Op == nil || logical.OpOf[logical.WatermarkOp](n) != nil)
+		for i, in := range n.Inputs {
+			switch input := p.of(in); {
+			case join != nil && i == 1 && in.Changes:
+				input.versions, input.versionKey = true, union(input.versionKey, join.Right.Keys)
+				if !join.Now {
+					input.versionKey = union(input.versionKey, []int{join.Right.Rowtime})
+				}
+			case passes:
+				input.versions, input.versionKey = true, union(input.versionKey, inputColumns(n, c.versionKey))
+				otherReader[in] = otherReader[in] || !c.upserts
+			default:
+				otherReader[in] = true
+			}
+		}
+	}
+}
+
+// inputColumns are those from which n computes some of its columns.
+func inputColumns(n *logical.Node, columns []int) (read []int) {
+	if !n.IsCalc() || n.IsFilter() {
+		return columns
+	}
+	for _, c := range columns {
+		read = union(read, expr.Columns(n.Expressions[c]))
+	}
+	return read
 }
 
 // planKeyDeletes is for the input of a sink that deletes by key. If that is a projection of a table with the same key,
@@ -96,11 +137,15 @@ func (p *Plan) calcPolicy(n *logical.Node) exec.ErrorPolicy {
 		fields = n.Inputs[0].Columns
 	}
 	policy, c := p.errorPolicy(fields), p.of(n)
-	policy.Unsound = func(f *expr.Failure) string { // c is complete by the time the job runs
+	policy.Unsound = func(f *expr.Failure, op operators.Op) string { // c is complete by the time the job runs
 		switch {
 		case c.rising:
 			return risingFailure
-		case c.upserts && !copiesKey(n):
+		case c.versions && !c.upserts && op == operators.UpdateAfter:
+			return versionFailure
+		case c.versions && c.upserts && (f.Expr == nil || n.Expressions != nil && isPartOf(f, logical.Picked(n.Expressions, c.versionKey))):
+			return versionKeyFailure
+		case c.upserts && !c.versions && !copiesKey(n):
 			return keylessFailure
 		case c.upserts || !n.Changes:
 			return ""
@@ -147,14 +192,15 @@ func copiesKey(n *logical.Node) bool {
 	return n.Expressions == nil || len(n.Unique) > 0 && !slices.ContainsFunc(n.Unique[0], computed)
 }
 
-// deletion makes a Delete of an upsert that n skips; nil if the rows of n are no upserts. Its computed columns are NULL.
+// deletion makes a Delete of an upsert that n skips; nil if the rows of n are no upserts. Its computed columns are NULL,
+// except those by which a temporal join finds the version.
 func (p *Plan) deletion(n *logical.Node) *exec.CalcSpec {
 	if !p.of(n).upserts || !p.planner.Settings.SkipErrors {
 		return nil
 	}
 	spec := &exec.CalcSpec{Types: n.Types()}
-	for _, x := range n.Expressions {
-		if _, computed := x.(*expr.Call); computed {
+	for i, x := range n.Expressions {
+		if _, computed := x.(*expr.Call); computed && !slices.Contains(p.of(n).versionKey, i) {
 			x = &expr.Literal{T: x.Type().Nullable()}
 		}
 		spec.Columns = append(spec.Columns, p.kernel(x))
@@ -171,7 +217,7 @@ func (p *Plan) joinCondition(n *logical.Node, conditions []expr.Expr, fields []l
 	policy := p.errorPolicy(fields)
 	if slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Changes }) {
 		volatile := slices.DeleteFunc(slices.Clone(conditions), expr.IsDeterministic)
-		policy.Unsound = func(f *expr.Failure) string {
+		policy.Unsound = func(f *expr.Failure, _ operators.Op) string {
 			if isPartOf(f, volatile) {
 				return volatileFailure
 			}

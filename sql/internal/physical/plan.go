@@ -44,6 +44,10 @@ type choice struct {
 	volatile []bool
 	// upserts says that all readers apply the rows by key, and rising that a Top-N relies on their never being deleted.
 	upserts, rising bool
+	// versions says that the rows are changes which become the versions of a temporal join. versionKey are the columns
+	// that it needs of a Delete.
+	versions   bool
+	versionKey []int
 	// keyDeletes says that a sink takes the retractions of this scan by their key alone.
 	keyDeletes bool
 }

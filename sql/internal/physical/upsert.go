@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/jobgraph"
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
@@ -151,9 +152,9 @@ func (p *Plan) upsertFeed(sink, top *logical.Node, o *keyOrigin, retractByKey bo
 		spec.Steps = append(spec.Steps, p.calcSpec(step))
 	}
 	if !spec.DeleteSkipped {
-		spec.OnError.Unsound = func(f *expr.Failure) (why string) {
+		spec.OnError.Unsound = func(f *expr.Failure, op operators.Op) (why string) {
 			for _, step := range spec.Steps {
-				why = cmp.Or(why, step.OnError.Unsound(f))
+				why = cmp.Or(why, step.OnError.Unsound(f, op))
 			}
 			return why
 		}
