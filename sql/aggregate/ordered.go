@@ -29,20 +29,29 @@ func bindOrdered(c Call) (*Function, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := parts[Sorted]{result: inner.Result, nulls: true, add: func(a *Sorted, args []*column.Column, r int, n int64) {
+	// Without retractions, FIRST_VALUE and LAST_VALUE need only one row that is not NULL.
+	keepsOne := !c.Retract && !c.Distinct && (c.Name == "FIRST_VALUE" || c.Name == "LAST_VALUE")
+	trim := func(a *Sorted) {
+		if keepsOne {
+			a.keepEnd(c.Name == "LAST_VALUE")
+		}
+	}
+	f := parts[Sorted]{result: inner.Result, nulls: !keepsOne, add: func(a *Sorted, args []*column.Column, r int, n int64) {
 		var packed []byte
 		for i := range plain.Args {
 			packed = types.AppendElement(packed, &plain.Args[i], args[i].Value(plain.Args[i], r))
 		}
 		a.change(SortedRow{Key: args[key].Texts[r], Args: string(packed)}, n)
+		trim(a)
 	}, merge: func(a, other *Sorted) {
 		a.Rows = append(a.Rows, other.Rows...)
+		trim(a)
 	}, put: func(a *Sorted, out *column.Column, i int) {
 		acc, n := inner.New(), len(a.Rows)
 		inner.Add(slices.Repeat([]unsafe.Pointer{acc}, n), 0, a.arguments(plain.Args), column.All(n), nil)
 		inner.put(acc, out, i)
 	}}.make()
-	f.Collects = true
+	f.Collects, f.Bounded = !keepsOne, keepsOne
 	return f, nil
 }
 
@@ -66,6 +75,18 @@ func (a *Sorted) change(row SortedRow, n int64) {
 	} else if i := slices.Index(a.Rows, row); i >= 0 {
 		a.Rows = slices.Delete(a.Rows, i, i+1)
 	}
+}
+
+// keepEnd drops all rows but the first or the last.
+func (a *Sorted) keepEnd(last bool) {
+	if len(a.Rows) < 2 {
+		return
+	}
+	end := slices.MinFunc(a.Rows, SortedRow.compare)
+	if last {
+		end = slices.MaxFunc(a.Rows, SortedRow.compare)
+	}
+	a.Rows = []SortedRow{end}
 }
 
 // arguments returns a column for each argument, with the rows in order. It leaves a as it is: a snapshot may be

@@ -30,3 +30,25 @@ func TestOrderSurvivesRestoreMergeAndRetraction(t *testing.T) {
 		t.Errorf("got %q", out.Texts[0])
 	}
 }
+
+func TestOrderedEndsKeepOneRow(t *testing.T) {
+	args := []*column.Column{{Texts: []string{"x", "y", "z", ""}}, {Texts: []string{"2", "1", "3", "0"}}}
+	args[0].SetNull(3)
+	for name, want := range map[string]string{"FIRST_VALUE": "y", "LAST_VALUE": "z"} {
+		f, err := Bind(Call{Name: name, Args: []types.Type{types.Of(types.Varchar), types.Of(types.Varbinary)}, Ordered: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, other := f.Accumulator(), f.Accumulator()
+		all.Add(args, 0)
+		size := len(all.Append(nil))
+		for row := range 4 {
+			other.Add(args, row)
+		}
+		all.Merge(other)
+		var out column.Column
+		if all.Result(&out, 0); out.Texts[0] != want || len(all.Append(nil)) != size {
+			t.Errorf("%s is %q, with the state %q", name, out.Texts[0], all.Append(nil))
+		}
+	}
+}
