@@ -3,7 +3,8 @@
 //
 // Read node.go, then ops.go, which has one type for each kind of operator. calc.go, join.go, group.go, window.go and
 // rank.go create nodes, and derive their properties. expressions.go has the questions that all stages ask about
-// expressions, and origin.go the names by which state refers to columns.
+// expressions, and origin.go the names by which state refers to columns. empty.go and contradiction.go find
+// the nodes that never have rows.
 //
 // Invariants:
 //

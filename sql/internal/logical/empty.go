@@ -34,7 +34,7 @@ func (n *Node) empty(known map[*Node]bool) bool {
 	input := func(i int) bool { return n.Inputs[i].empty(known) }
 	switch op := n.Op.(type) {
 	case *FilterOp:
-		answer = slices.ContainsFunc(n.Conditions(), neverTrue) || input(0)
+		answer = slices.ContainsFunc(n.Conditions(), neverTrue) || contradictory(n) || input(0)
 	case *RankOp:
 		answer = op.End <= op.Offset || input(0)
 	case *JoinOp:
