@@ -83,7 +83,7 @@ func decode(b, set string) (string, bool) {
 	case "":
 		return "", false
 	case "UTF-8":
-		return strings.ToValidUTF8(b, string(utf8.RuneError)), true
+		return decodeUTF8(b), true
 	case "ASCII", "LATIN1":
 		out := make([]rune, len(b))
 		for i, c := range []byte(b) {
@@ -108,4 +108,36 @@ func decode(b, set string) (string, bool) {
 		}
 		return string(utf16.Decode(units)), true
 	}
+}
+
+// decodeUTF8 replaces each malformed sequence by U+FFFD, as Java does. Such a sequence is an incomplete character, a
+// surrogate, or else one byte.
+func decodeUTF8(b string) string {
+	if utf8.ValidString(b) {
+		return b
+	}
+	var out strings.Builder
+	for b != "" {
+		c, size := utf8.DecodeRuneInString(b)
+		if c == utf8.RuneError && size == 1 {
+			size = malformedBytes(b)
+		}
+		out.WriteRune(c)
+		b = b[size:]
+	}
+	return out.String()
+}
+
+func malformedBytes(b string) int {
+	if b[0] == 0xed { // Java reads a surrogate like another character of three bytes
+		b = "\xec" + b[1:min(len(b), 3)]
+		if utf8.ValidString(b) {
+			return len(b)
+		}
+	}
+	n := 1
+	for n < len(b) && !utf8.FullRuneInString(b[:n+1]) {
+		n++
+	}
+	return n
 }

@@ -203,9 +203,23 @@ func (r *row) formatted(i int, flags string, precision int, conversion string) (
 			}
 		}
 		r.reserve(int64(digits))
+		if strings.EqualFold(conversion, "g") {
+			return signed(generalFloat(f, max(digits, 1)), flags), true
+		}
 		return signed(strconv.FormatFloat(f, strings.ToLower(conversion)[0], digits, 64), flags), true
 	}
 	return "", false
+}
+
+// generalFloat is Java's %g, which keeps the zeros at the end of its digits.
+func generalFloat(f float64, digits int) string {
+	const leastPlain = -4
+	scientific := strconv.FormatFloat(f, 'e', digits-1, 64)
+	exponent, _ := strconv.Atoi(scientific[strings.IndexByte(scientific, 'e')+1:]) // FormatFloat has written it
+	if exponent < leastPlain || exponent >= digits {
+		return scientific
+	}
+	return strconv.FormatFloat(f, 'f', digits-1-exponent, 64)
 }
 
 func signed(s, flags string) string {

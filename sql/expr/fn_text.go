@@ -557,7 +557,7 @@ func defineCodes() {
 		if err != nil {
 			r.setNull()
 		}
-		return s
+		return decodeUTF8(s)
 	}))
 	define("PARSE_URL(text, text[, text]) text?", textFunc(parseURL))
 	is := func(name string, text func(string) bool, number func(types.Type) bool) {
