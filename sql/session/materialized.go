@@ -266,6 +266,9 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 	if err := s.Catalog.MayAlter(e.Path, e.Text); err != nil {
 		return err
 	}
+	if st.Action != "SUSPEND" {
+		e = s.withErrorPolicy(e)
+	}
 	var note string
 	switch m := *e.Materialized; {
 	case m.Full && (st.Action == "SUSPEND" || st.Action == "RESUME"):

@@ -2,8 +2,10 @@ package session
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
+	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/plan"
 )
@@ -49,4 +51,21 @@ func (s Settings) checkErrorPolicy() error {
 		return fmt.Errorf("%s: %w", keyDeadLetter, err)
 	}
 	return nil
+}
+
+// withErrorPolicy returns a materialized table with the session's settings for failing expressions, if it has any. The
+// table keeps all other settings from its creation, but could never pass a bad row with those alone.
+func (s *Session) withErrorPolicy(e *catalog.Entry) *catalog.Entry {
+	if s.Settings[keyOnError] == "" && s.Settings[keyDeadLetter] == "" {
+		return e
+	}
+	changed, m := *e, *e.Materialized
+	changed.Materialized, m.Settings = &m, maps.Clone(m.Settings)
+	for _, key := range []string{keyOnError, keyDeadLetter} {
+		delete(m.Settings, key)
+		if value := s.Settings[key]; value != "" {
+			m.Settings[key] = value
+		}
+	}
+	return &changed
 }
