@@ -34,6 +34,8 @@ type Session struct {
 	// Repeated says that the same statements run in several processes, as those of a program do. In an external catalog they may then
 	// create what exists, and may not drop anything.
 	Repeated bool
+	// Tolerate reports whether a table or a view may be used although it has a refused clause. It may be nil.
+	Tolerate func(refusal error) bool
 	// Warn is told when a definition differs from the stored one; nil for nobody.
 	Warn func(text string)
 	// Resolve returns the value of a reference to a secret in the options of a catalog. If it is nil, any secret may be used.
@@ -163,7 +165,8 @@ func (s *Session) Relation(name ast.Name, hints []ast.Hint) (*plan.Relation, err
 	if e == nil {
 		return nil, s.missing(name, path)
 	}
-	if err := e.usable(name); err != nil && e.Materialized == nil { // reading stored rows does not run the query
+	// Reading the stored rows of a materialized table does not run its query.
+	if err := e.usable(name); err != nil && e.Materialized == nil && (s.Tolerate == nil || !s.Tolerate(e.refused)) {
 		return nil, err
 	}
 	if e.View != nil {

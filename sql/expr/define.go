@@ -21,8 +21,8 @@ type definition struct {
 	sees     bool // nulls, too
 	volatile bool
 	sig      string
-	// check refuses constant arguments that would fail every row. It may be nil.
-	check func(e ast.Node, args []Expr) error
+	// patterns are the places of the arguments that are regular expressions.
+	patterns []int
 }
 
 // prepared makes one of the forms for each kernel: for functions that keep something between rows, or need their types.
@@ -219,12 +219,13 @@ func (b *binder) function(e ast.Node, name string, args []Expr) (Expr, error) {
 		if fitting == nil {
 			continue
 		}
-		if d.check != nil {
-			if err := d.check(e, fitting); err != nil {
+		c := d.call(fitting)
+		for _, i := range d.patterns {
+			if err := b.checkPattern(e, c, i); err != nil {
 				return nil, err
 			}
 		}
-		return d.call(fitting), nil
+		return c, nil
 	}
 	if all == nil {
 		return nil, unknownFunction(e, name)

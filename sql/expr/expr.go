@@ -49,6 +49,9 @@ type Call struct {
 	remote *Remote // of a function that runs in a worker
 	it     *Call   // of LET: what stands for its first argument in the second
 	budget *Budget // Env.Budget, in the copy of the call that compile gets
+	// respelled has Java's spelling of the constant patterns that keep their meaning in Go. It is not part of String, on
+	// which UIDs depend.
+	respelled map[string]string
 }
 
 // Type implements Expr.

@@ -46,7 +46,11 @@ func (e *Env) CheckModifiers(c *ast.Call, implemented, ignored []Modifier) error
 		case slices.Contains(ignored, m.Modifier):
 			e.ignore(string(m.Modifier)+" in "+name, "the function does not use it")
 		default:
-			return wrong(c, name+" does not take "+string(m.Modifier), "")
+			err := wrong(c, name+" does not take "+string(m.Modifier), "")
+			wasIgnored := m.Modifier == WithOrderBy || m.Modifier == WithIgnoreNulls || m.Modifier == WithRespectNulls
+			if !wasIgnored || e == nil || e.Refuse == nil || e.Refuse(err) != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -1,7 +1,9 @@
 package expr
 
 import (
+	"cmp"
 	"errors"
+	"regexp"
 	"regexp/syntax"
 	"strings"
 
@@ -95,7 +97,7 @@ type patterns struct {
 // of returns the pattern for s, or nil if Java rejects it. An unsupported pattern fails the row.
 func (c *patterns) of(call *Call, s string) *pattern {
 	if c.text != s || c.last == nil && c.err == nil {
-		re, err := javaregexp.Compile(s)
+		re, err := javaregexp.Compile(cmp.Or(call.respelled[s], s))
 		if isUnsupported(err) {
 			call.fail("", "cannot use the pattern '%s': %v", shorten(s), err)
 		}
@@ -111,38 +113,62 @@ func isUnsupported(err error) bool {
 	return errors.As(err, &unsupported)
 }
 
-// isGoPattern reports whether Go's syntax allows s. Releases up to 0.4 matched such a pattern even if Java rejects it, so
-// Flink's NULL would silently change the results of their queries.
-func isGoPattern(s string) bool {
-	_, err := syntax.Parse(s, syntax.Perl)
-	return err == nil
+// takesPatterns marks a function whose arguments at the given places are patterns.
+func takesPatterns(places ...int) option {
+	return func(d *definition) { d.patterns = places }
 }
 
-// takesPatterns marks a function whose arguments at the given places are patterns. A constant one that is unsupported fails the query
-// before it has read a row.
-func takesPatterns(places ...int) option {
-	return func(d *definition) {
-		d.check = func(e ast.Node, args []Expr) error {
-			for _, i := range places {
-				if i >= len(args) {
-					break
-				}
-				s, constant := constantText(args[i])
-				if !constant {
-					continue
-				}
-				_, err := javaregexp.Compile(s)
-				if isUnsupported(err) {
-					return wrong(e, d.name+" cannot use the pattern '"+shorten(s)+"': "+err.Error(), "")
-				}
-				if err != nil && isGoPattern(s) {
-					return wrong(e, d.name+" cannot use the pattern '"+shorten(s)+"', which Java rejects: "+err.Error(),
-						`write \{ for a brace, and (?<name>…) for a named group`)
-				}
-			}
-			return nil
-		}
+// checkPattern checks argument i of c, if that is a constant. Release 0.4 read patterns in Go's syntax, so Java's
+// meaning, or Flink's NULL for an invalid pattern, must not change the results of its queries silently.
+func (b *binder) checkPattern(e ast.Node, c *Call, i int) error {
+	if i >= len(c.Args) {
+		return nil
 	}
+	s, constant := constantText(c.Args[i])
+	if !constant {
+		return nil
+	}
+	_, err := javaregexp.Compile(s)
+	env, shown := b.scope.env(), "the pattern '"+shorten(s)+"'"
+	if isUnsupported(err) {
+		return wrong(e, c.Name+" cannot use "+shown+": "+err.Error(), "")
+	}
+	if err == nil && !posixClass.MatchString(s) {
+		return nil
+	}
+	respelled, validInGo := javaSpelling(s)
+	switch {
+	case validInGo && env.GoPattern != nil && env.GoPattern():
+		env.ignore("Java's syntax in "+shown, "the job keeps the plan of release 0.4, which has Go's syntax")
+		if c.respelled == nil {
+			c.respelled = map[string]string{}
+		}
+		c.respelled[s] = respelled
+	case err == nil:
+		env.ignore(posixClass.FindString(s)+" in "+shown, `in Java it lists characters: write a class such as \p{Alpha}`)
+	case validInGo:
+		return wrong(e, c.Name+" cannot use "+shown+", which Java rejects: "+err.Error(),
+			"correct it, or SET 'table.optimizer.legacy-plan' = 'true' for the syntax of release 0.4")
+	default:
+		env.ignore(shown, "Java rejects it, so every result is NULL or FALSE: "+err.Error())
+	}
+	return nil
+}
+
+// posixClass finds a named class of Go's syntax, such as that in [[:alpha:]_].
+var posixClass = regexp.MustCompile(`\[:\^?(alnum|alpha|ascii|blank|cntrl|digit|graph|lower|print|punct|space|upper|word|xdigit):\]`)
+
+// javaSpelling translates a pattern from Go's syntax. Go prints a parsed pattern with all classes as ranges and all
+// special characters escaped, which Java reads alike.
+func javaSpelling(s string) (_ string, ok bool) {
+	tree, err := syntax.Parse(s, syntax.Perl)
+	if err != nil {
+		return "", false
+	}
+	for rest := []*syntax.Regexp{tree}; len(rest) > 0; rest = append(rest[1:], rest[0].Sub...) {
+		rest[0].Name = ""
+	}
+	return "(?u)" + tree.String(), true
 }
 
 // withPattern is a function whose argument 1 is a pattern. If that is invalid, the result is NULL, as in Flink.

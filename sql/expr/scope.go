@@ -50,6 +50,11 @@ type Env struct {
 	LegacyCasts bool
 	// Ignore is told of a clause that has no effect. It may be nil.
 	Ignore func(clause, reason string)
+	// Refuse returns the error of a clause that release 0.4 ignored, or nil to ignore it too. It may be nil.
+	Refuse func(err error) error
+	// GoPattern is asked about a constant pattern that has another meaning in Go's syntax, as release 0.4 read it, and
+	// reports whether to keep that meaning. It may be nil.
+	GoPattern func() bool
 	// Remote finds a function that runs in a worker, and returns nil for other names. Operator is the one that calls such functions.
 	Remote   func(name string) (BindRemote, error)
 	Operator *operators.Context

@@ -13,7 +13,7 @@ type IgnoredClause struct{ Clause, Reason string }
 type Definition struct {
 	// Stored has no places, as that of the function Stored. Placed has those in the text.
 	Stored, Placed ast.Statement
-	// Refused is about the first clause that Parse refuses; nil for none. The trees lack that clause, so they must not be planned.
+	// Refused is about the first clause that Parse refuses; nil for none. The trees lack that clause.
 	Refused error
 }
 
@@ -26,7 +26,7 @@ func ReadDefinition(src string) (d Definition, _ error) {
 		if err != nil {
 			return d, err
 		}
-		*tree, d.Refused = one.Statement, p.refused
+		*tree, d.Refused = one.Statement, one.Refused
 	}
 	return d, nil
 }
@@ -41,7 +41,7 @@ func (p *parser) refuseNode(n ast.Node, format string, args ...any) {
 		panic(ast.Errorf(n, format, args...))
 	}
 	if p.refused == nil {
-		p.refused = ast.Errorf(ast.At{}, format, args...)
+		p.refused = ast.Errorf(n, format, args...)
 	}
 }
 

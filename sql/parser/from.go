@@ -83,10 +83,11 @@ func (p *parser) joinKind() string {
 	kind = t.upper
 	if kind == "LEFT" || kind == "RIGHT" || kind == "FULL" {
 		if how := p.acceptOne("OUTER", "SEMI", "ANTI"); how != "" && how != "OUTER" {
-			if kind != "LEFT" {
+			if kind == "LEFT" {
+				kind = how
+			} else {
 				p.refuse(t, "%s %s JOIN is not supported: write LEFT %[2]s JOIN, with the table whose rows you want first", kind, how)
 			}
-			kind = how
 		}
 	}
 	p.expect("JOIN")

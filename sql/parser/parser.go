@@ -27,12 +27,20 @@ type Parsed struct {
 	Incomplete bool
 	// Ignored are the clauses that have no effect, and that Statement does not show.
 	Ignored []IgnoredClause
+	// Refused is the error of Parse for a clause that Statement lacks; nil for none. Only ParseTolerant sets it.
+	Refused error
 }
 
 // Parse reads the statements of a script, which semicolons part. With an error, which is an *ast.Error, it also returns the
 // statements before it.
-func Parse(script string) ([]Parsed, error) {
+func Parse(script string) ([]Parsed, error) { return parse(script, false) }
+
+// ParseTolerant is Parse that continues after the clauses which release 0.4 ignored. See Parsed.Refused.
+func ParseTolerant(script string) ([]Parsed, error) { return parse(script, true) }
+
+func parse(script string, tolerant bool) ([]Parsed, error) {
 	p := newParser(script)
+	p.tolerant = tolerant
 	var all []Parsed
 	for {
 		one, done, err := p.statementOrEnd()
@@ -102,7 +110,7 @@ type parser struct {
 	depth int
 	// placeless has all nodes stand nowhere.
 	placeless bool
-	// tolerant has the parser go on after a refused clause. refused is about the first one.
+	// tolerant has the parser go on after a refused clause. refused is about the first one of the statement.
 	tolerant bool
 	refused  error
 	// ignored are those of the current statement.
@@ -142,6 +150,7 @@ func (p *parser) statementOrEnd() (one Parsed, done bool, err *ast.Error) {
 		one.Statement = p.statement()
 		one.Text = p.lexer.src[start:p.last]
 		one.Ignored, p.ignored = p.ignored, nil
+		one.Refused, p.refused = p.refused, nil
 		if p.peek().kind == eof {
 			one.Incomplete = true
 		} else if !p.acceptSymbol(";") {

@@ -22,7 +22,7 @@ func runsInWorker(f *ast.CreateFunction) bool { return worker.Runs(f) && !inGo(f
 
 // RunsWorkers reports whether a script creates a function that runs the user's code in a worker.
 func RunsWorkers(script string) bool {
-	statements, _ := parser.Parse(script) // those before a syntax error run
+	statements, _ := parser.ParseTolerant(script) // those before a syntax error run
 	return slices.ContainsFunc(statements, func(p parser.Parsed) bool {
 		f, ok := p.Statement.(*ast.CreateFunction)
 		return ok && runsInWorker(f)

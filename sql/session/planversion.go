@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/jobconfig"
+	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/stream"
 )
@@ -31,6 +32,15 @@ const (
 const LegacyPlanWarning = "release 0.4 ignored a clause of this job, such as ORDER BY in an aggregate. If the state was computed without " +
 	"that clause, the job goes on without it, and its results stay wrong. For right results, run it from scratch, or SET '" +
 	keyLegacyPlan + "' = 'false' and allow non-restored state"
+
+// tolerates reports whether to ignore a refused clause, as release 0.4 did. The job then gets a warning.
+func (s *Session) tolerates(refusal error) bool {
+	legacy := s.Settings.isTrue(keyLegacyPlan)
+	if legacy {
+		s.ignore("clause", contract.LegacyReason, refusal.Error())
+	}
+	return legacy
+}
 
 // HasCorrectedPlan reports whether the OlderScript of a Job's Script gives wrong results.
 func HasCorrectedPlan(script string) bool { return strings.HasPrefix(script, correctedLine) }

@@ -149,7 +149,7 @@ func New(c Config) *Session {
 	maps.Copy(s.Settings, c.Settings)
 	s.Catalog = catalog.NewSession(c.Store, s.connect)
 	s.Catalog.Check, s.Catalog.Redefine, s.Catalog.Warn = s.checkTable, c.Redefine, s.warn
-	s.Catalog.Repeated = c.Into != nil
+	s.Catalog.Repeated, s.Catalog.Tolerate = c.Into != nil, s.tolerates
 	s.Catalog.Provide, s.Catalog.CheckModel = s.provide, s.checkModel
 	s.Catalog.Resolve = func(reference string) (string, error) { return s.resolve(reference, false) }
 	s.openJars()
@@ -189,7 +189,7 @@ var ErrQuit = errors.New("quit")
 
 // Run runs the statements of a script, until one fails. Statements before a syntax error run.
 func (s *Session) Run(ctx context.Context, script string) error {
-	parsed, wrong := parser.Parse(script)
+	parsed, wrong := parser.ParseTolerant(script)
 	for _, p := range parsed {
 		if err := s.Execute(ctx, p, script); err != nil {
 			return err
@@ -207,6 +207,9 @@ func (s *Session) Execute(ctx context.Context, p parser.Parsed, script string) e
 	if s.inJars != nil {
 		s.inJars.Begin(ctx)
 		defer s.inJars.End()
+	}
+	if p.Refused != nil && !s.tolerates(p.Refused) {
+		return ast.Locate(script, p.Refused)
 	}
 	for _, c := range p.Ignored {
 		s.warn(IgnoredText("clause", c.Reason, []string{c.Clause}))

@@ -39,7 +39,7 @@ func RegisterTableReader(r TableReader) { jobReader = r }
 // TablesRead lists the materialized tables that the script of a job may read. A node authorizes them when it accepts
 // the job, and Replay refuses all others.
 func TablesRead(script string) (names []string) {
-	all, _ := parser.Parse(script) // Replay reports it
+	all, _ := parser.ParseTolerant(script) // Replay reports it
 	for _, p := range all {
 		def, _ := p.Statement.(*ast.CreateTable)
 		// A table that is not listed is refused by Replay.

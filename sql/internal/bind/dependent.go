@@ -34,7 +34,7 @@ func (p *pass) dependent(l rel, t *ast.Join, kind logical.JoinKind) (r rel, ok b
 		if r, err = p.unnest(l, x, kind == logical.LeftOuter); err != nil {
 			return r, false, err
 		}
-		if err = refuseByNames(l, r, t); err != nil {
+		if err = p.Refuse(refuseByNames(l, r, t)); err != nil {
 			return r, false, err
 		}
 		for _, c := range conjuncts(t.On) {
@@ -57,7 +57,7 @@ func (p *pass) dependent(l rel, t *ast.Join, kind logical.JoinKind) (r rel, ok b
 			return r, false, refuse()
 		}
 		if r, err = p.lateral(l, x, kind, t); err == nil {
-			err = refuseByNames(l, r, t)
+			err = p.Refuse(refuseByNames(l, r, t))
 		}
 		return r, err == nil, err
 	case *ast.TableRef:
@@ -163,6 +163,9 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	if err := p.apart(l, r, j); err != nil {
 		return rel{}, err
 	}
+	if filtersChanges(r.node) {
+		p.IgnoreClause("the WHERE of "+t.Name.Last(), "if it drops an update, the previous version stays valid: filter in the join's ON")
+	}
 	spec := &logical.TemporalJoinOp{}
 	spec.Outer, spec.Now = outer, clock
 	rowtime := slices.IndexFunc(r.node.Columns, func(f logical.Field) bool { return f.Time == logical.Rowtime })
@@ -211,6 +214,16 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	}
 	p.retype(both, n)
 	return rel{p.Where(n, after...), &scope{leaves: both.leaves}}, nil
+}
+
+// filtersChanges reports whether the last operators of n include a filter of a changelog.
+func filtersChanges(n *logical.Node) bool {
+	for n = n.SkipNames(); n.IsCalc() && n.Changes; n = n.Inputs[0].SkipNames() {
+		if n.IsFilter() {
+			return true
+		}
+	}
+	return false
 }
 
 // pairCondition binds the conditions of a temporal or lookup join beside its keys. after is as in afterJoin.
@@ -417,8 +430,12 @@ func refuseByNames(l, joined rel, t *ast.Join) error {
 	return nil
 }
 
-// isNow reports whether e is the current time.
-func isNow(e ast.Expr) bool {
+// isNow reports whether e is the current time, or a processing time in outer, which may be nil.
+func isNow(e ast.Expr, outer *scope) bool {
+	if ref, ok := e.(*ast.Ref); ok && outer != nil {
+		f, known, err := outer.lookup(ref.Name)
+		return err == nil && known && f.field.Time != logical.Rowtime && (f.field.Time != logical.NoTime || f.field.Clock)
+	}
 	c, ok := e.(*ast.Call)
 	return ok && slices.Contains([]string{"PROCTIME", "NOW", "CURRENT_TIMESTAMP", "LOCALTIMESTAMP"}, strings.ToUpper(c.Name.Last()))
 }

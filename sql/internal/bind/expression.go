@@ -235,7 +235,7 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 		of = append(of, n.Columns[k].Origin()+" "+n.Columns[k].Type.Nullable().String())
 	}
 	if last := len(call.Args) - 1; last >= 0 && call.Remote == nil {
-		if err := checkNulls(c, call.Args[last]); err != nil {
+		if err := p.Refuse(checkNulls(c, call.Args[last])); err != nil {
 			return n, out, err
 		}
 	}

@@ -41,7 +41,10 @@ func (p *pass) table(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (r rel, er
 	case *ast.Join:
 		return p.joinTree(t, pool, outer)
 	case *ast.TableRef:
-		if r, err = p.named(t); err != nil && outer.general() && p.find(t.Name) != nil && (t.AsOf == nil || isNow(t.AsOf)) {
+		if err := p.checkAsOf(t, outer); err != nil {
+			return r, err
+		}
+		if r, err = p.named(t); err != nil && outer.general() && p.find(t.Name) != nil {
 			r, err = p.correlatedWith(t, outer)
 		}
 	case *ast.Derived:
@@ -130,20 +133,30 @@ func (p *pass) under(q *result, a ast.Alias, t ast.Node) (rel, error) {
 	return rel{q.node, &scope{leaves: []leaf{{alias: a.Name, columns: fields, places: placesOf(fields)}}}}, nil
 }
 
+// checkAsOf is for a table that is not the right side of a temporal join.
+func (p *pass) checkAsOf(t *ast.TableRef, outer *scope) error {
+	if t.AsOf == nil {
+		return nil
+	}
+	if isNow(t.AsOf, outer) {
+		p.IgnoreClause("FOR SYSTEM_TIME AS OF", "outside a join, the table is read as it is")
+		return nil
+	}
+	return p.Refuse(at(t.AsOf, "FOR SYSTEM_TIME AS OF is supported only on the right side of a join: Weir cannot read a table as it was"))
+}
+
 // named plans a table, a view or a query of WITH.
 func (p *pass) named(t *ast.TableRef) (rel, error) {
 	a := t.Alias
 	if a.Name == "" {
 		a.Name = t.Name.Last()
 	}
-	if isNow(t.AsOf) {
-		p.IgnoreClause("FOR SYSTEM_TIME AS OF", "outside a join, the table is read as it is")
-	} else if t.AsOf != nil {
-		return rel{}, at(t.AsOf, "FOR SYSTEM_TIME AS OF is supported only on the right side of a join: Weir cannot read a table as it was")
-	}
 	if n := p.find(t.Name); n != nil {
 		if slices.ContainsFunc(t.Hints, func(h ast.Hint) bool { return h.Name == "OPTIONS" }) {
-			return rel{}, at(t, "%s is a query of WITH, and the hint OPTIONS applies only to tables: write it in that query", t.Name.Last())
+			err := at(t, "%s is a query of WITH, and the hint OPTIONS applies only to tables: write it in that query", t.Name.Last())
+			if p.Refuse(err) != nil {
+				return rel{}, err
+			}
 		}
 		q, err := p.cte(n)
 		if err != nil {

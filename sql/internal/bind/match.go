@@ -157,7 +157,9 @@ func (p *pass) defines(m *matching, t *ast.MatchRecognize, spec *logical.MatchOp
 		}
 		first := t.Define[slices.IndexFunc(t.Define, func(other ast.SelectItem) bool { return other.Alias == d.Alias })]
 		if !sameText(first.X, d.X) {
-			return at(d.X, "DEFINE has %s twice: join its conditions with AND", d.Alias)
+			if err := p.Refuse(at(d.X, "DEFINE has %s twice: join its conditions with AND", d.Alias)); err != nil {
+				return err
+			}
 		}
 		x, b, err := p.matchExpr(m, d.X)
 		if err != nil {

@@ -42,7 +42,7 @@ func (p *pass) checkTableCall(c *ast.Call) error {
 		}
 		if t, ok := a.(*ast.TableArg); ok && t.OrderBy != nil {
 			if !window && name != "TO_CHANGELOG" && name != "ML_PREDICT" {
-				return at(t, "a table argument does not take ORDER BY: table functions get their rows in order of arrival")
+				return p.Refuse(at(t, "a table argument does not take ORDER BY: table functions get their rows in order of arrival"))
 			}
 			p.IgnoreClause("ORDER BY in "+name, "the function does not depend on the order of rows")
 		}

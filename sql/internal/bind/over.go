@@ -301,7 +301,7 @@ func (p *pass) checkOffsetNulls(r rel, c *ast.Call) error {
 	if err != nil {
 		return err
 	}
-	return checkNulls(c, value.Field.Type)
+	return p.Refuse(checkNulls(c, value.Field.Type))
 }
 
 // numbering is a call of a function that is about the order of rows.

@@ -125,3 +125,6 @@ func VersionOf(s Settings) int {
 	}
 	return cmp.Or(s.BatchVersion, NewestBatch)
 }
+
+// LegacyReason is the reason in the warning for a clause that Settings.LegacyPlan ignores.
+const LegacyReason = "the job keeps the plan of release 0.4, so its results stay wrong until it runs from scratch"

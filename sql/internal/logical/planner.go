@@ -54,7 +54,7 @@ func (p *Planner) Env() *expr.Env {
 	s := &p.Settings
 	return &expr.Env{
 		Zone: p.zone(), Now: s.Now, Catalog: s.Catalog, Database: s.Database, LegacyCasts: s.LegacyCasts, Remote: p.remote,
-		Ignore: p.IgnoreClause,
+		Ignore: p.IgnoreClause, Refuse: p.Refuse, GoPattern: p.keepsGoPattern,
 	}
 }
 
@@ -94,11 +94,27 @@ func (p *Planner) IgnoreClause(clause, reason string) {
 // cannot: the state lacks the rows that the right result needs. It gets a warning instead.
 func (p *Planner) Corrects(clause string) bool {
 	if p.Settings.LegacyPlan {
-		p.IgnoreClause(clause, "the job keeps the plan of release 0.4, so its results stay wrong until it runs from scratch")
+		p.IgnoreClause(clause, contract.LegacyReason)
 		return false
 	}
 	p.Corrected = true
 	return true
+}
+
+// Refuse returns err, which is about a clause that release 0.4 ignored. With the plan of that release it warns instead
+// and returns nil, so that a running job restarts after an upgrade. err may be nil.
+func (p *Planner) Refuse(err error) error {
+	if err == nil || !p.Settings.LegacyPlan {
+		return err
+	}
+	p.IgnoreClause(err.Error(), contract.LegacyReason)
+	return nil
+}
+
+// keepsGoPattern is expr.Env.GoPattern.
+func (p *Planner) keepsGoPattern() bool {
+	p.Corrected = p.Corrected || !p.Settings.LegacyPlan
+	return p.Settings.LegacyPlan
 }
 
 // ignoreTTL reports a time of the hint that an operator does not use, because time bounds its state.
