@@ -3,10 +3,11 @@ package actors
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/weirstream/weir/internal/longlock"
 )
 
 // servicePrefix begins the names of services below the root.
@@ -37,8 +38,8 @@ func (n *Node) Wake(service string) { n.env.System.Root.Send(n.root, wakeService
 type supervised struct {
 	Service
 	done     <-chan struct{}
-	stepping sync.Mutex // is held during a step
-	pid      *actor.PID // only the root uses it
+	stepping longlock.Mutex // is held during a step
+	pid      *actor.PID     // only the root uses it
 }
 
 // wakeService asks for a step.

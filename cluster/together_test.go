@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,6 +15,8 @@ import (
 	"github.com/weirstream/weir/cluster/membership"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -39,7 +42,7 @@ func startNode(t *testing.T, path string, expect int, seeds ...string) *node {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &node{t: t, dir: dir, store: metadata.NewStore(), tell: make(chan struct{}, 1), stopped: make(chan struct{}), cancel: cancel, clock: timeservice.Wall{}}
-	id := dir.NodeID()
+	id, host := dir.NodeID(), bubble.Network(t)
 	log := slog.New(slog.DiscardHandler)
 	var clusterID atomic.Value
 	clusterID.Store(dir.ClusterID())
@@ -52,7 +55,7 @@ func startNode(t *testing.T, path string, expect int, seeds ...string) *node {
 	n.raft, err = consensus.Start(consensus.Config{
 		NodeID: id, Dir: filepath.Join(path, "raft"), Bind: "127.0.0.1:0", Control: id + ":6123", Expect: expect,
 		ClusterID: func() string { return clusterID.Load().(string) },
-		Machine:   n.store, Clock: n.clock, Log: log,
+		Machine:   n.store, Clock: n.clock, Log: log, Network: host,
 		Changed: func(l consensus.Leadership) { poke() },
 	})
 	if err != nil {
@@ -66,7 +69,7 @@ func startNode(t *testing.T, path string, expect int, seeds ...string) *node {
 		},
 		Bind: "127.0.0.1:0", Seeds: seeds, RejoinEvery: 300 * time.Millisecond,
 		Events:       func(cluster.Event) { poke() },
-		ClusterFound: func(string) { poke() }, Clock: n.clock, Log: log,
+		ClusterFound: func(string) { poke() }, Clock: n.clock, Log: log, Network: host,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -134,18 +137,12 @@ func patient(t *testing.T) context.Context {
 // until waits until the store of n is as wanted.
 func (n *node) until(t *testing.T, what string, ok func(*metadata.Store) bool) {
 	t.Helper()
-	ctx := patient(t)
-	for {
-		changed := n.store.Changed()
-		if ok(n.store) {
-			return
+	wait.For(t, "node "+n.dir.NodeID()+" has the "+what, func() error {
+		if !ok(n.store) {
+			return fmt.Errorf("members %v, servers %v, %v", n.gossip.Members(), n.raft.Servers(), n.raft.Leader())
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			t.Fatalf("node %s: no %s; members %v, servers %v, %v", n.dir.NodeID(), what, n.gossip.Members(), n.raft.Servers(), n.raft.Leader())
-		}
-	}
+		return nil
+	})
 }
 
 func has(id flow.JobID) func(*metadata.Store) bool {
@@ -157,26 +154,17 @@ func hasClusterID(s *metadata.Store) bool { return s.ClusterID() != "" }
 // submit goes to whoever leads, as a client would.
 func submit(t *testing.T, id flow.JobID, all ...*node) {
 	t.Helper()
-	ctx := patient(t)
-	for ctx.Err() == nil {
-		for _, n := range all {
-			l, err := n.raft.WaitLeader(ctx)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !l.IsLeader {
-				continue
-			}
-			if metadata.Do(ctx, n.raft, l.Term, &metadata.AddJob{Job: metadata.Job{ID: id, Run: string(id)}}) == nil {
-				return
-			}
-		}
-	}
-	t.Fatalf("job %s was not taken", id)
+	wait.Until(t, "a leader takes job "+string(id), func() bool {
+		return slices.ContainsFunc(all, func(n *node) bool {
+			l := n.raft.Leader()
+			return l.IsLeader && metadata.Do(patient(t), n.raft, l.Term, &metadata.AddJob{Job: metadata.Job{ID: id, Run: string(id)}}) == nil
+		})
+	})
 }
 
-func TestANodeAloneIsACluster(t *testing.T) {
-	t.Parallel()
+func TestANodeAloneIsACluster(t *testing.T) { bubble.Test(t, testANodeAloneIsACluster) }
+
+func testANodeAloneIsACluster(t *testing.T) {
 	path := t.TempDir()
 	n := startNode(t, path, 1)
 	n.until(t, "cluster id", hasClusterID)
@@ -190,11 +178,9 @@ func TestANodeAloneIsACluster(t *testing.T) {
 	}
 }
 
-func TestThreeNodesFindEachOther(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("three nodes, a death and a restart")
-	}
+func TestThreeNodesFindEachOther(t *testing.T) { bubble.Test(t, testThreeNodesFindEachOther) }
+
+func testThreeNodesFindEachOther(t *testing.T) {
 	var all []*node
 	var paths, seeds []string
 	for i := range 3 {

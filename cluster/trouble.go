@@ -31,14 +31,12 @@ func (e *ListenError) Unwrap() error { return e.Err }
 func (e *ListenError) Error() string {
 	what := fmt.Sprintf("%s cannot listen on %s: ", e.What, e.Address)
 	host, _, _ := net.SplitHostPort(e.Address) // it only improves the message
-	// memberlist formats the system's errors away: their words are all that is left.
-	is := func(err error) bool { return errors.Is(e.Err, err) || strings.Contains(e.Err.Error(), err.Error()) }
 	switch {
-	case is(syscall.EADDRINUSE):
+	case errors.Is(e.Err, syscall.EADDRINUSE):
 		return what + PortTaken + ": another node, or another program, listens there; stop that one, or choose another port"
-	case is(syscall.EADDRNOTAVAIL):
+	case errors.Is(e.Err, syscall.EADDRNOTAVAIL):
 		return what + host + " is not an address of this machine: use one of its own"
-	case is(fs.ErrPermission), is(syscall.EACCES):
+	case errors.Is(e.Err, fs.ErrPermission), errors.Is(e.Err, syscall.EACCES):
 		return what + "permission denied: ports below 1024 need privileges; choose a higher one"
 	}
 	return what + e.Err.Error()

@@ -33,7 +33,6 @@ func TestListenError(t *testing.T) {
 		words string
 	}{
 		{listen(at), at, "gossip cannot listen on " + at + ": the port is taken: another node, or another program, listens there"},
-		{fmt.Errorf("memberlist says: %v", listen(at)), at, "the port is taken"}, // without a chain
 		{&net.OpError{Op: "listen", Err: syscall.EADDRNOTAVAIL}, "192.0.2.7:1", "192.0.2.7 is not an address of this machine"},
 		{&net.OpError{Op: "listen", Err: syscall.EACCES}, "127.0.0.1:80", "ports below 1024 need privileges"},
 		{errors.New("too warm"), "127.0.0.1:80", "gossip cannot listen on 127.0.0.1:80: too warm"},

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -14,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -50,9 +50,8 @@ type peers struct {
 }
 
 func newPeers(cfg Config) *peers {
-	d := &net.Dialer{Timeout: dialTime}
 	return &peers{token: cfg.Token, known: cfg.PeersKnown, clock: cfg.Clock, transport: &http.Transport{
-		DialContext: d.DialContext, TLSClientConfig: cfg.PeerTLS, TLSHandshakeTimeout: dialTime,
+		DialContext: network.ForHTTP(cfg.Network, dialTime), TLSClientConfig: cfg.PeerTLS, TLSHandshakeTimeout: dialTime,
 		ResponseHeaderTimeout: requestTime + 5*time.Second, IdleConnTimeout: idleTime, MaxIdleConnsPerHost: 4, MaxIdleConns: 256,
 		MaxResponseHeaderBytes: maxHeader, DisableCompression: true,
 	}}

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/timeservice"
@@ -50,6 +51,8 @@ type Config struct {
 	HeaderTime time.Duration
 	// ElectionWait is how long a request for the leader waits while there is none; 0 refuses it at once.
 	ElectionWait time.Duration
+	// Network carries the requests to other nodes; nil is that of the operating system.
+	Network network.Network
 }
 
 // Limits of a connection.

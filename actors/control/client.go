@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/network"
 )
 
 // Options are what both directions of a process must know.
@@ -37,12 +38,14 @@ type Options struct {
 	Refused func(address string)
 	// Passing reports whether a process at an address comes and goes with its work, so that its end is no news. Nil for none.
 	Passing func(address string) bool
+	// Network carries the connections of a Client; nil is that of the operating system.
+	Network network.Network
 }
 
 // complete fills in what was left out.
 func (o Options) complete() Options {
 	o.HelloTimeout, o.LetterTimeout = cmp.Or(o.HelloTimeout, helloTimeout), cmp.Or(o.LetterTimeout, letterTimeout)
-	o.WriteTimeout = cmp.Or(o.WriteTimeout, writeTimeout)
+	o.WriteTimeout, o.Network = cmp.Or(o.WriteTimeout, writeTimeout), network.OrSystem(o.Network)
 	return o
 }
 
@@ -220,10 +223,12 @@ func (p *Client) connection(address string, queue chan letter, up func()) (sent 
 func (p *Client) dial(address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(p.ctx, p.o.HelloTimeout)
 	defer cancel()
-	d := net.Dialer{KeepAlive: keepAlive}
-	conn, err := d.DialContext(ctx, "tcp", address)
+	conn, err := p.o.Network.Dial(ctx, address)
 	if err != nil {
 		return nil, err
+	}
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetKeepAlivePeriod(keepAlive) // the default period works too
 	}
 	if p.o.ClientTLS != nil {
 		cfg, err := p.o.ClientTLS()

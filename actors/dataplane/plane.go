@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -24,6 +25,8 @@ type Options struct {
 	// then on. Any goroutine calls them. Both nil is plain TCP. For mutual TLS the server's asks for certificates.
 	ServerTLS, ClientTLS func() (*tls.Config, error)
 	Limits               Limits
+	// Network carries the connections of a Pool; nil is that of the operating system.
+	Network network.Network
 }
 
 // Limits bound what a peer can make a process wait for or keep. Zero fields get their default.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/codec"
+	"github.com/weirstream/weir/internal/network"
 )
 
 // Peer is a process that channels lead to.
@@ -215,8 +216,7 @@ func (l *link) dial() (net.Conn, error) {
 		case <-ctx.Done():
 		}
 	}()
-	var d net.Dialer
-	return d.DialContext(ctx, "tcp", l.peer.Address)
+	return network.OrSystem(l.opt.Network).Dial(ctx, l.peer.Address)
 }
 
 // hello is everything before the first OPEN.

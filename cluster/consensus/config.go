@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -101,6 +102,8 @@ type Config struct {
 	Changed func(Leadership)
 	Clock   timeservice.Clock
 	Log     *slog.Logger
+	// Network carries the connections between servers; nil is that of the operating system.
+	Network network.Network
 }
 
 func (c *Config) validate() error {
@@ -122,6 +125,7 @@ func (c *Config) validate() error {
 	if c.ClusterID == nil {
 		c.ClusterID = func() string { return "" }
 	}
+	c.Network = network.OrSystem(c.Network)
 	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, DefaultElectionTimeout)
 	c.HelloTimeout = cmp.Or(c.HelloTimeout, helloTimeout)
 	c.RemoveDeadAfter = cmp.Or(c.RemoveDeadAfter, DefaultRemoveDeadAfter)

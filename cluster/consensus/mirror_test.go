@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
 type memoryFile struct {
@@ -25,7 +27,9 @@ func (f *memoryFile) Save(b []byte) error {
 	return f.broken
 }
 
-func TestMirror(t *testing.T) {
+func TestMirror(t *testing.T) { bubble.Test(t, testMirror) }
+
+func testMirror(t *testing.T) {
 	file := new(memoryFile)
 	mirrored := func(id string) Config {
 		cfg := config(t, id, 1)

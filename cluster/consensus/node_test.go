@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -19,7 +20,7 @@ import (
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
@@ -33,14 +34,13 @@ func patient(t *testing.T) context.Context {
 	return ctx
 }
 
-// tally appends commands, and tells of each.
+// tally appends commands.
 type tally struct {
-	mu      sync.Mutex
-	all     []string
-	changed chan struct{}
+	mu  sync.Mutex
+	all []string
 }
 
-func newTally() *tally { return &tally{changed: make(chan struct{})} }
+func newTally() *tally { return new(tally) }
 
 func (m *tally) Apply(_ uint64, c []byte) any {
 	m.mu.Lock()
@@ -49,8 +49,6 @@ func (m *tally) Apply(_ uint64, c []byte) any {
 		return fmt.Errorf("unknown command: %w", cluster.ErrNewer)
 	}
 	m.all = append(m.all, string(c))
-	close(m.changed)
-	m.changed = make(chan struct{})
 	return len(m.all)
 }
 
@@ -73,28 +71,20 @@ func (m *tally) Restore(b []byte) error {
 		m.all = append(m.all, string(b[w:w+int(n)]))
 		b = b[w+int(n):]
 	}
-	close(m.changed)
-	m.changed = make(chan struct{})
 	return nil
 }
 
 // waitFor waits until the machine has just these commands.
 func (m *tally) waitFor(t *testing.T, want ...string) {
 	t.Helper()
-	ctx := patient(t)
-	for {
+	wait.For(t, fmt.Sprintf("the state machine has %q", want), func() error {
 		m.mu.Lock()
-		got, changed := strings.Join(m.all, " "), m.changed
-		m.mu.Unlock()
-		if got == strings.Join(want, " ") {
-			return
+		defer m.mu.Unlock()
+		if !slices.Equal(m.all, want) {
+			return fmt.Errorf("it has %q", m.all)
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			t.Fatalf("state machine has %q, want %q", got, want)
-		}
-	}
+		return nil
+	})
 }
 
 // logs collects what a node logs.
@@ -127,7 +117,7 @@ type server struct {
 func config(t *testing.T, id string, expect int) Config {
 	return Config{
 		NodeID: id, Dir: filepath.Join(t.TempDir(), id), Bind: "127.0.0.1:0", Control: id + ":6123",
-		ClusterID: func() string { return "test" }, Expect: expect, Clock: timeservice.Wall{},
+		ClusterID: func() string { return "test" }, Expect: expect, Clock: timeservice.Wall{}, Network: bubble.Network(t),
 		ElectionTimeout: 10 * patience, // so no test passes by waiting for Raft's timers
 	}
 }
@@ -217,28 +207,23 @@ func (s *server) propose(t *testing.T, command string) any {
 
 func (s *server) waitServers(t *testing.T, want ...string) {
 	t.Helper()
-	ctx := patient(t)
-	for {
+	wait.For(t, fmt.Sprintf("the servers are %q", want), func() error {
 		var got []string
 		for _, v := range s.Servers() {
 			got = append(got, v.NodeID)
 		}
-		if strings.Join(got, " ") == strings.Join(want, " ") {
-			return
+		if !slices.Equal(got, want) {
+			return errors.Join(fmt.Errorf("they are %q", got), s.Barrier(patient(t)))
 		}
-		if s.Barrier(ctx) != nil && ctx.Err() != nil { // also gives the others time
-			t.Fatalf("servers are %q, want %q", got, want)
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatalf("servers are %q, want %q", got, want)
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
+		return nil
+	})
 }
 
 func TestSingleServerSurvivesItsRestart(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testSingleServerSurvivesItsRestart)
+}
+
+func testSingleServerSurvivesItsRestart(t *testing.T) {
 	cfg := config(t, "a", 1)
 	s := start(t, cfg)
 	l := s.await(t, "leadership", anyLeader)
@@ -277,8 +262,9 @@ func TestSingleServerSurvivesItsRestart(t *testing.T) {
 	}
 }
 
-func TestSnapshotAndRestart(t *testing.T) {
-	t.Parallel()
+func TestSnapshotAndRestart(t *testing.T) { bubble.Test(t, testSnapshotAndRestart) }
+
+func testSnapshotAndRestart(t *testing.T) {
 	cfg := config(t, "a", 1)
 	s := start(t, cfg)
 	s.await(t, "leadership", anyLeader)
@@ -298,14 +284,13 @@ func TestCloseAnswersWaitingEntries(t *testing.T) {
 	t.Parallel()
 	s := start(t, config(t, "a", 1))
 	s.await(t, "leadership", anyLeader)
-	ctx, tick := patient(t), time.Tick(time.Millisecond)
+	ctx := patient(t)
 	var last raft.Future
 	s.sm.mu.Lock()
 	for range 20 { // one by one: after the shutdown raft applies each batch with a chance of a half
 		before := s.raft.AppliedIndex()
-		for last = s.raft.Apply([]byte("waits"), 0); s.raft.AppliedIndex() == before && ctx.Err() == nil; {
-			<-tick
-		}
+		last = s.raft.Apply([]byte("waits"), 0)
+		wait.Until(t, "the entry is committed", func() bool { return s.raft.AppliedIndex() != before })
 	}
 	down := s.raft.Shutdown()
 	s.sm.mu.Unlock()
@@ -331,7 +316,10 @@ func three(t *testing.T, changes ...func(*Config)) []*server {
 }
 
 func TestThreeServersAndTheDeathOfTheLeader(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testThreeServersAndTheDeathOfTheLeader)
+}
+
+func testThreeServersAndTheDeathOfTheLeader(t *testing.T) {
 	all := three(t)
 	acquaint(all[:2]...)
 	acquaint(all...)
@@ -363,11 +351,9 @@ func TestThreeServersAndTheDeathOfTheLeader(t *testing.T) {
 	next.waitServers(t, "a", "b", "c")
 }
 
-func TestLeadershipIsHandedOver(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("three servers")
-	}
+func TestLeadershipIsHandedOver(t *testing.T) { bubble.Test(t, testLeadershipIsHandedOver) }
+
+func testLeadershipIsHandedOver(t *testing.T) {
 	all := three(t)
 	acquaint(all...)
 	head, rest := leader(t, all...)
@@ -380,8 +366,9 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 }
 
 // TestOneOfTwoLeaves: the leader of two gives its heir a vote, and takes its own with it; the heir goes on alone.
-func TestOneOfTwoLeaves(t *testing.T) {
-	t.Parallel()
+func TestOneOfTwoLeaves(t *testing.T) { bubble.Test(t, testOneOfTwoLeaves) }
+
+func testOneOfTwoLeaves(t *testing.T) {
 	head, heir := start(t, config(t, "a", 1)), start(t, config(t, "b", 0))
 	acquaint(head, heir)
 	head.waitServers(t, "a", "b")
@@ -394,10 +381,10 @@ func TestOneOfTwoLeaves(t *testing.T) {
 }
 
 func TestALeaderWithoutMajoritySteps(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("three servers")
-	}
+	bubble.Test(t, testALeaderWithoutMajoritySteps)
+}
+
+func testALeaderWithoutMajoritySteps(t *testing.T) {
 	all := three(t, func(c *Config) { c.ElectionTimeout = 2 * time.Second })
 	acquaint(all...)
 	head, rest := leader(t, all...)
@@ -414,8 +401,9 @@ func TestALeaderWithoutMajoritySteps(t *testing.T) {
 	}
 }
 
-func TestServersComeAndGo(t *testing.T) {
-	t.Parallel()
+func TestServersComeAndGo(t *testing.T) { bubble.Test(t, testServersComeAndGo) }
+
+func testServersComeAndGo(t *testing.T) {
 	cfg := config(t, "a", 1)
 	cfg.RemoveDeadAfter = 300 * time.Millisecond
 	a := start(t, cfg)
@@ -452,10 +440,13 @@ func TestServersComeAndGo(t *testing.T) {
 }
 
 func TestAnUnreachableServerIsNotAdded(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testAnUnreachableServerIsNotAdded)
+}
+
+func testAnUnreachableServerIsNotAdded(t *testing.T) {
 	a := start(t, config(t, "a", 1))
 	a.await(t, "leadership", anyLeader)
-	nobody := portblock.Address(portblock.For(t))
+	const nobody = "127.0.0.1:1"
 	ghost := cluster.Member{Name: "g", Meta: cluster.Meta{NodeID: "ghost", ClusterID: "test", Roles: cluster.JobManager, Raft: nobody}}
 	a.Observe([]cluster.Member{a.member(), ghost})
 	a.waitLog(t, "could not be changed")
@@ -465,14 +456,7 @@ func TestAnUnreachableServerIsNotAdded(t *testing.T) {
 
 func (s *server) waitLog(t *testing.T, what string) {
 	t.Helper()
-	ctx := patient(t)
-	for !strings.Contains(s.logs.String(), what) {
-		select {
-		case <-ctx.Done():
-			t.Fatalf("the log has no %q", what)
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
+	wait.Until(t, "the log says "+what, func() bool { return strings.Contains(s.logs.String(), what) })
 }
 
 func TestConnectionsOfStrangersAreClosed(t *testing.T) {
@@ -509,7 +493,10 @@ func TestConnectionsOfStrangersAreClosed(t *testing.T) {
 }
 
 func TestACommandFromTheFutureStopsTheServer(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testACommandFromTheFutureStopsTheServer)
+}
+
+func testACommandFromTheFutureStopsTheServer(t *testing.T) {
 	a := start(t, config(t, "a", 1))
 	a.await(t, "leadership", anyLeader)
 	a.Propose(patient(t), []byte("from the future"))
@@ -563,11 +550,9 @@ func TestStartErrors(t *testing.T) {
 	}
 }
 
-func TestTermsOfLeadersAreUnique(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("three servers")
-	}
+func TestTermsOfLeadersAreUnique(t *testing.T) { bubble.Test(t, testTermsOfLeadersAreUnique) }
+
+func testTermsOfLeadersAreUnique(t *testing.T) {
 	all := three(t)
 	acquaint(all...)
 	for range 4 { // the event of the last one may still be on its way

@@ -7,11 +7,15 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
 // Only the leader and one follower have an entry. That follower forgets it, and elects the third server.
 func TestAServerStopsInsteadOfDiverging(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testAServerStopsInsteadOfDiverging)
+}
+
+func testAServerStopsInsteadOfDiverging(t *testing.T) {
 	check := func(errs ...error) {
 		t.Helper()
 		if err := errors.Join(errs...); err != nil {

@@ -16,12 +16,13 @@ import (
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 var schedules = flag.Int("schedules", 3, "how many seeded schedules TestAMajorityHasALeader runs")
 
-// fleet is a cluster of real servers. The test plays the part of gossip.
+// fleet is a cluster of servers in a bubble. The test plays the part of gossip.
 type fleet struct {
 	t         *testing.T
 	rand      *rand.Rand
@@ -34,8 +35,8 @@ type fleet struct {
 
 func newFleet(t *testing.T, seed uint64, size int) *fleet {
 	f := &fleet{t: t, rand: rand.New(rand.NewPCG(seed, 1))}
-	for first, i := portblock.For(t), 0; i < size+1; i++ {
-		f.ports = append(f.ports, portblock.Address(first+i))
+	for i := range size + 1 {
+		f.ports = append(f.ports, fmt.Sprint("127.0.0.1:", 7000+i))
 	}
 	for range size {
 		f.start(f.newDisk(size), true)
@@ -117,7 +118,7 @@ func (f *fleet) settle() {
 func TestAMajorityHasALeader(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(*schedules) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+		bubble.Run(t, fmt.Sprint(seed), func(t *testing.T) {
 			size := []int{3, 3, 5}[seed%3]
 			f := newFleet(t, seed, size)
 			for range 14 {
@@ -141,8 +142,9 @@ func TestAMajorityHasALeader(t *testing.T) {
 }
 
 // A follower is stopped, the leader is lost meanwhile, and the follower comes back.
-func TestARestartKeepsItsVote(t *testing.T) {
-	t.Parallel()
+func TestARestartKeepsItsVote(t *testing.T) { bubble.Test(t, testARestartKeepsItsVote) }
+
+func testARestartKeepsItsVote(t *testing.T) {
 	f := newFleet(t, 0, 3)
 	head, rest := leader(t, f.running...)
 	f.stop(rest[0], true)
@@ -157,7 +159,10 @@ func TestARestartKeepsItsVote(t *testing.T) {
 
 // A new disk at an old address must not give a server with a stale log the majority.
 func TestANewDiskDoesNotVoteForItsPredecessor(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testANewDiskDoesNotVoteForItsPredecessor)
+}
+
+func testANewDiskDoesNotVoteForItsPredecessor(t *testing.T) {
 	f := newFleet(t, 0, 3)
 	head, rest := leader(t, f.running...)
 	f.stop(rest[0], false)
@@ -176,8 +181,9 @@ func TestANewDiskDoesNotVoteForItsPredecessor(t *testing.T) {
 	f.settle()
 }
 
-func TestALeaderRetires(t *testing.T) {
-	t.Parallel()
+func TestALeaderRetires(t *testing.T) { bubble.Test(t, testALeaderRetires) }
+
+func testALeaderRetires(t *testing.T) {
 	f := newFleet(t, 0, 3)
 	head, rest := leader(t, f.running...)
 	if err := head.MayRetire(); err != nil {
@@ -204,7 +210,10 @@ func TestALeaderRetires(t *testing.T) {
 
 // Two followers stand at once. The one that loses must still be able to take over when it is asked to.
 func TestTheLoserOfAnElectionCanTakeOver(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testTheLoserOfAnElectionCanTakeOver)
+}
+
+func testTheLoserOfAnElectionCanTakeOver(t *testing.T) {
 	f := newFleet(t, 0, 3)
 	var head, loser *server
 	for try := 0; loser == nil; try++ {
@@ -263,8 +272,9 @@ func (d fullDisk) Save([]byte) error {
 	}
 }
 
-func TestAFullDiskIsReported(t *testing.T) {
-	t.Parallel()
+func TestAFullDiskIsReported(t *testing.T) { bubble.Test(t, testAFullDiskIsReported) }
+
+func testAFullDiskIsReported(t *testing.T) {
 	cfg, disk := config(t, "a", 1), fullDisk{make(chan struct{})}
 	cfg.Mirror = NewMirror(disk, newTally())
 	a := start(t, cfg)
@@ -281,11 +291,9 @@ func TestAFullDiskIsReported(t *testing.T) {
 	}
 }
 
-func TestCloseHasADeadline(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("waits for the deadline")
-	}
+func TestCloseHasADeadline(t *testing.T) { bubble.Test(t, testCloseHasADeadline) }
+
+func testCloseHasADeadline(t *testing.T) {
 	a := start(t, config(t, "a", 1))
 	a.await(t, "leadership", anyLeader)
 	entered, release := make(chan struct{}), make(chan struct{})

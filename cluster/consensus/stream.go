@@ -78,7 +78,7 @@ func (s *stream) track(c net.Conn) (net.Conn, error) {
 var _ raft.StreamLayer = (*stream)(nil)
 
 func listen(cfg *Config, log *slog.Logger) (*stream, error) {
-	l, err := net.Listen("tcp", cfg.Bind)
+	l, err := cfg.Network.Listen(cfg.Bind)
 	if err != nil {
 		return nil, &cluster.ListenError{What: "raft", Address: cfg.Bind, Err: err}
 	}
@@ -219,8 +219,7 @@ func (s *stream) dialSelf(ctx context.Context) (net.Conn, error) {
 }
 
 func (s *stream) dial(ctx context.Context, id, address string) (net.Conn, error) {
-	var d net.Dialer
-	raw, err := d.DialContext(ctx, "tcp", address)
+	raw, err := s.cfg.Network.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
 // certificate is one for 127.0.0.1, and its own authority.
@@ -45,8 +47,9 @@ func secured(cfg Config, cert tls.Certificate, pool *x509.CertPool) Config {
 	return cfg
 }
 
-func TestMutualTLS(t *testing.T) {
-	t.Parallel()
+func TestMutualTLS(t *testing.T) { bubble.Test(t, testMutualTLS) }
+
+func testMutualTLS(t *testing.T) {
 	cert, pool := certificate(t)
 	a := start(t, secured(config(t, "a", 1), cert, pool))
 	a.await(t, "leadership", anyLeader)

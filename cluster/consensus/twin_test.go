@@ -5,10 +5,14 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
 func TestFounderWithAnOldClusterIDLeavesTheOldLogsAlone(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testFounderWithAnOldClusterIDLeavesTheOldLogsAlone)
+}
+
+func testFounderWithAnOldClusterIDLeavesTheOldLogsAlone(t *testing.T) {
 	a, b := start(t, config(t, "a", 1)), start(t, config(t, "b", 0))
 	a.await(t, "leadership", anyLeader)
 	acquaint(a, b)
@@ -44,7 +48,10 @@ func TestFounderWithAnOldClusterIDLeavesTheOldLogsAlone(t *testing.T) {
 
 // Gossip shows a process for a while after it has ended.
 func TestFounderOutlivesTheNewsOfItsPredecessor(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testFounderOutlivesTheNewsOfItsPredecessor)
+}
+
+func testFounderOutlivesTheNewsOfItsPredecessor(t *testing.T) {
 	old, twin, b := start(t, config(t, "a", 1)), start(t, config(t, "a2", 1)), start(t, config(t, "b", 0))
 	gone := old.member()
 	if err := old.Close(); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -76,9 +77,8 @@ type Config struct {
 	KeysChanged func(keys [][]byte) error
 	Clock       timeservice.Clock
 	Log         *slog.Logger
-
-	// wrap is put around the network by tests.
-	wrap func(memberlist.NodeAwareTransport) memberlist.NodeAwareTransport
+	// Network carries gossip; nil is that of the operating system.
+	Network network.Network
 }
 
 func (c *Config) validate() error {
@@ -104,6 +104,7 @@ func (c *Config) validate() error {
 			return fmt.Errorf("membership: gossip key %d: %w", i+1, err)
 		}
 	}
+	c.Network = network.OrSystem(c.Network)
 	c.RejoinEvery = cmp.Or(c.RejoinEvery, DefaultRejoinEvery)
 	c.Timeout = cmp.Or(c.Timeout, DefaultTimeout)
 	if c.Events == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/longlock"
 )
 
 // maxNotes bounds what was noted and not worked off. Beyond it notes are dropped, and what has become of members is
@@ -29,7 +30,7 @@ type Membership struct {
 	log   *slog.Logger
 	quiet *slog.Logger // without repetitions
 	list  *memberlist.Memberlist
-	net   memberlist.NodeAwareTransport
+	net   *link
 	ring  *memberlist.Keyring // nil without encryption
 
 	ctx    context.Context // ends with Close
@@ -47,7 +48,7 @@ type Membership struct {
 	wrongKeyReported bool
 
 	// guards one change of Meta, from the change to gossip's knowing it
-	updating sync.Mutex
+	updating longlock.Mutex
 	// guards one change of the keyring with its saving
 	rotating sync.Mutex
 
@@ -118,17 +119,11 @@ func (m *Membership) configure() (*memberlist.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := newLink(m.ctx, host, port, mc.Logger, m.quiet, m.ring != nil)
-	if err != nil {
+	if m.net, err = newLink(m, host, port); err != nil {
 		return nil, &cluster.ListenError{What: "gossip", Address: c.Bind, Err: err}
 	}
-	l.refused = m.Refused
-	m.net = l
-	if c.wrap != nil {
-		m.net = c.wrap(l)
-	}
 	mc.Transport = m.net
-	mc.BindAddr, mc.BindPort, mc.AdvertisePort = host, l.GetAutoBindPort(), l.GetAutoBindPort()
+	mc.BindAddr, mc.BindPort, mc.AdvertisePort = host, m.net.port(), m.net.port()
 	if c.Advertise != "" {
 		if mc.AdvertiseAddr, port, err = hostPort("advertise", c.Advertise); err != nil {
 			return nil, errors.Join(err, m.net.Shutdown())

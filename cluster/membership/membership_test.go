@@ -11,14 +11,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/memberlist"
-
 	"github.com/weirstream/weir/cluster"
-	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -49,82 +47,9 @@ func (l *logs) String() string {
 	return l.b.String()
 }
 
-func (l *logs) wait(t *testing.T, what string) {
+func (l *logs) says(t *testing.T, what string) {
 	t.Helper()
-	ctx := patient(t)
-	for !strings.Contains(l.String(), what) {
-		select {
-		case <-ctx.Done():
-			t.Fatalf("the log has no %q:\n%s", what, l)
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
-}
-
-// cut is a network that may be cut off.
-type cut struct {
-	memberlist.NodeAwareTransport
-	off     atomic.Bool
-	packets chan *memberlist.Packet
-	streams chan net.Conn
-	done    chan struct{}
-	once    sync.Once
-}
-
-func cutter(c *cut) func(memberlist.NodeAwareTransport) memberlist.NodeAwareTransport {
-	return func(t memberlist.NodeAwareTransport) memberlist.NodeAwareTransport {
-		c.NodeAwareTransport, c.packets, c.streams = t, make(chan *memberlist.Packet), make(chan net.Conn)
-		c.done = make(chan struct{})
-		go func() {
-			for {
-				select {
-				case p := <-t.PacketCh():
-					if !c.off.Load() {
-						select {
-						case c.packets <- p:
-						case <-c.done:
-						}
-					}
-				case s := <-t.StreamCh():
-					if c.off.Load() {
-						s.Close()
-						continue
-					}
-					select {
-					case c.streams <- s:
-					case <-c.done:
-						s.Close()
-					}
-				case <-c.done:
-					return
-				}
-			}
-		}()
-		return c
-	}
-}
-
-func (c *cut) PacketCh() <-chan *memberlist.Packet { return c.packets }
-func (c *cut) StreamCh() <-chan net.Conn           { return c.streams }
-
-func (c *cut) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error) {
-	if c.off.Load() {
-		return time.Now(), nil
-	}
-	return c.NodeAwareTransport.WriteToAddress(b, a)
-}
-
-func (c *cut) DialAddressTimeout(a memberlist.Address, d time.Duration) (net.Conn, error) {
-	if c.off.Load() {
-		return nil, errors.New("the network is cut")
-	}
-	return c.NodeAwareTransport.DialAddressTimeout(a, d)
-}
-
-func (c *cut) Shutdown() error {
-	err := c.NodeAwareTransport.Shutdown()
-	c.once.Do(func() { close(c.done) })
-	return err
+	wait.Until(t, "the log says "+what, func() bool { return strings.Contains(l.String(), what) })
 }
 
 type node struct {
@@ -133,7 +58,6 @@ type node struct {
 	events chan cluster.Event
 	seen   []cluster.Event // and not expected yet
 	found  chan string
-	cut    *cut
 }
 
 func config(id string) Config {
@@ -146,11 +70,11 @@ func config(id string) Config {
 
 func start(t *testing.T, cfg Config, seeds ...*node) *node {
 	t.Helper()
-	n := &node{logs: &logs{}, events: make(chan cluster.Event, 1000), found: make(chan string, 10), cut: &cut{}}
+	n := &node{logs: &logs{}, events: make(chan cluster.Event, 1000), found: make(chan string, 10)}
 	cfg.Log = slog.New(slog.NewTextHandler(n.logs, nil))
 	cfg.Events = func(e cluster.Event) { n.events <- e }
 	cfg.ClusterFound = func(id string) { n.found <- id }
-	cfg.wrap = cutter(n.cut)
+	cfg.Network = bubble.Network(t)
 	for _, s := range seeds {
 		cfg.Seeds = append(cfg.Seeds, s.Self().Gossip)
 	}
@@ -167,6 +91,9 @@ func start(t *testing.T, cfg Config, seeds ...*node) *node {
 	})
 	return n
 }
+
+// isolate cuts a node in a bubble off from the others, or reconnects it.
+func (n *node) isolate(isolated bool) { n.cfg.Network.(*bubble.Host).Isolate(isolated) }
 
 // expect waits for an event. Others are kept for later.
 func (n *node) expect(t *testing.T, kind cluster.EventKind, name string) cluster.Member {
@@ -230,8 +157,9 @@ func TestJoinUpdateLeave(t *testing.T) {
 	}
 }
 
-func TestDeathIsNoticed(t *testing.T) {
-	t.Parallel()
+func TestDeathIsNoticed(t *testing.T) { bubble.Test(t, testDeathIsNoticed) }
+
+func testDeathIsNoticed(t *testing.T) {
 	a := start(t, config("aaa"))
 	b, c := start(t, config("bbb"), a), start(t, config("ccc"), a)
 	a.expect(t, cluster.Joined, b.cfg.Name)
@@ -259,8 +187,9 @@ func TestDeathIsNoticed(t *testing.T) {
 	}
 }
 
-func TestDroppedNotesAreMadeUpFor(t *testing.T) {
-	t.Parallel()
+func TestDroppedNotesAreMadeUpFor(t *testing.T) { bubble.Test(t, testDroppedNotesAreMadeUpFor) }
+
+func testDroppedNotesAreMadeUpFor(t *testing.T) {
 	a := start(t, config("aaa"))
 	b := start(t, config("bbb"), a)
 	a.expect(t, cluster.Joined, b.cfg.Name)
@@ -274,34 +203,35 @@ func TestDroppedNotesAreMadeUpFor(t *testing.T) {
 	a.expect(t, cluster.Dead, "ghost")
 }
 
-func TestPartitionHeals(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("waits for a death and a rejoin")
-	}
+func TestPartitionHeals(t *testing.T) { bubble.Test(t, testPartitionHeals) }
+
+func testPartitionHeals(t *testing.T) {
 	first, second := config("aaa"), config("bbb")
 	first.Timeout, second.Timeout = time.Second, time.Second
 	a := start(t, first)
 	b := start(t, second, a)
 	a.expect(t, cluster.Joined, b.cfg.Name)
 	b.expect(t, cluster.Joined, a.cfg.Name)
-	a.cut.off.Store(true)
-	b.cut.off.Store(true)
+	a.isolate(true)
+	b.isolate(true)
 	a.expect(t, cluster.Dead, b.cfg.Name)
 	b.expect(t, cluster.Dead, a.cfg.Name)
-	a.cut.off.Store(false)
-	b.cut.off.Store(false)
+	a.isolate(false)
+	b.isolate(false)
 	a.expect(t, cluster.Joined, b.cfg.Name)
 	b.expect(t, cluster.Joined, a.cfg.Name)
 }
 
 func TestAnUnreachableSeedIsTriedUntilItAnswers(t *testing.T) {
-	t.Parallel()
-	addr := portblock.Address(portblock.For(t))
+	bubble.Test(t, testAnUnreachableSeedIsTriedUntilItAnswers)
+}
+
+func testAnUnreachableSeedIsTriedUntilItAnswers(t *testing.T) {
+	const addr = "127.0.0.1:7946"
 	cfg := config("bbb")
 	cfg.Seeds = []string{addr}
 	b := start(t, cfg)
-	b.logs.wait(t, "nothing listens there")
+	b.logs.says(t, "nothing listens there")
 	cfg = config("aaa")
 	cfg.Bind = addr
 	a := start(t, cfg)
@@ -311,24 +241,26 @@ func TestAnUnreachableSeedIsTriedUntilItAnswers(t *testing.T) {
 	}
 }
 
-func TestTwoClustersDoNotMix(t *testing.T) {
-	t.Parallel()
+func TestTwoClustersDoNotMix(t *testing.T) { bubble.Test(t, testTwoClustersDoNotMix) }
+
+func testTwoClustersDoNotMix(t *testing.T) {
 	a := start(t, config("aaa"))
 	cfg := config("bbb")
 	cfg.Meta.ClusterID = "foreign"
 	b := start(t, cfg, a)
-	b.logs.wait(t, "it belongs to another cluster")
+	b.logs.says(t, "it belongs to another cluster")
 	if err := b.Join(a.Self().Gossip); !errors.Is(err, ErrForeignCluster) || !strings.Contains(err.Error(), "test") || !strings.Contains(err.Error(), "foreign") {
 		t.Errorf("join of another cluster: %v", err)
 	}
-	a.logs.wait(t, "belongs to another cluster, foreign; this node belongs to test")
+	a.logs.says(t, "belongs to another cluster, foreign; this node belongs to test")
 	if a.names() != a.cfg.Name || b.names() != b.cfg.Name {
 		t.Errorf("members %q and %q", a.names(), b.names())
 	}
 }
 
-func TestAClusterIsFound(t *testing.T) {
-	t.Parallel()
+func TestAClusterIsFound(t *testing.T) { bubble.Test(t, testAClusterIsFound) }
+
+func testAClusterIsFound(t *testing.T) {
 	a := start(t, config("aaa"))
 	cfg := config("bbb")
 	cfg.Meta.ClusterID = ""
@@ -354,18 +286,19 @@ func encrypted(id string, keys ...[]byte) Config {
 	return cfg
 }
 
-func TestWrongKeys(t *testing.T) {
-	t.Parallel()
+func TestWrongKeys(t *testing.T) { bubble.Test(t, testWrongKeys) }
+
+func testWrongKeys(t *testing.T) {
 	a := start(t, encrypted("aaa", key(1)))
 	for _, cfg := range []Config{encrypted("bbb", key(2)), config("ccc")} {
 		b := start(t, cfg, a)
 		if err := b.Join(a.Self().Gossip); !errors.Is(err, ErrWrongKey) {
 			t.Errorf("%s: join with the wrong key: %v", cfg.Name, err)
 		}
-		b.logs.wait(t, "its gossip key differs")
+		b.logs.says(t, "its gossip key differs")
 		b.Close()
 	}
-	a.logs.wait(t, "gossip: refused: it is not encrypted with a key of this node")
+	a.logs.says(t, "gossip: refused: it is not encrypted with a key of this node")
 	plain := start(t, config("ddd"))
 	b := start(t, encrypted("eee", key(1)), plain)
 	if err := b.Join(plain.Self().Gossip); !errors.Is(err, ErrWrongKey) {
@@ -377,7 +310,10 @@ func TestWrongKeys(t *testing.T) {
 }
 
 func TestKeysRotateWhileTheClusterRuns(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testKeysRotateWhileTheClusterRuns)
+}
+
+func testKeysRotateWhileTheClusterRuns(t *testing.T) {
 	var mu sync.Mutex
 	var saved []string
 	cfg := encrypted("aaa", key(1))
@@ -488,8 +424,8 @@ func TestGarbageClosesItsConnectionOnly(t *testing.T) {
 		}
 		c.Close()
 	}
-	a.logs.wait(t, "the limit is 20000")
-	a.logs.wait(t, "peer=127.0.0.1")
+	a.logs.says(t, "the limit is 20000")
+	a.logs.says(t, "peer=127.0.0.1")
 	udp, err := net.Dial("udp", a.Self().Gossip)
 	if err != nil {
 		t.Fatal(err)
@@ -531,14 +467,15 @@ func FuzzMessage(f *testing.F) {
 	})
 }
 
-func TestTheClocksOfTwoNodes(t *testing.T) {
-	t.Parallel()
+func TestTheClocksOfTwoNodes(t *testing.T) { bubble.Test(t, testTheClocksOfTwoNodes) }
+
+func testTheClocksOfTwoNodes(t *testing.T) {
 	a := start(t, config("aaa"))
 	cfg := config("bbb")
 	cfg.Clock = lateClock{}
 	b := start(t, cfg, a)
 	a.expect(t, cluster.Joined, b.cfg.Name)
-	a.logs.wait(t, "the clocks of two nodes differ")
+	a.logs.says(t, "the clocks of two nodes differ")
 }
 
 func TestLogsOfMemberlist(t *testing.T) {
@@ -591,7 +528,9 @@ func (c *hasty) AfterFunc(d time.Duration, f func()) timeservice.Alarm {
 }
 
 // TestPausesStay: a node that runs for long calls its seeds as rarely as it was told to.
-func TestPausesStay(t *testing.T) {
+func TestPausesStay(t *testing.T) { bubble.Test(t, testPausesStay) }
+
+func testPausesStay(t *testing.T) {
 	c := &hasty{pauses: make([]time.Duration, 0, 100), enough: make(chan struct{})}
 	cfg := config("a")
 	cfg.Clock, cfg.RejoinEvery = c, time.Minute

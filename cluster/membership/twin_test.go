@@ -6,17 +6,19 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
-func TestFindTwin(t *testing.T) {
-	t.Parallel()
+func TestFindTwin(t *testing.T) { bubble.Test(t, testFindTwin) }
+
+func testFindTwin(t *testing.T) {
 	a := start(t, config("aaa"))
 	b := start(t, config("bbb"), a)
 	a.expect(t, cluster.Joined, b.cfg.Name)
 	find := func(change func(*Config)) string {
 		t.Helper()
 		cfg := config("bbb")
-		cfg.Log = slog.New(slog.DiscardHandler)
+		cfg.Log, cfg.Network = slog.New(slog.DiscardHandler), bubble.Network(t)
 		change(&cfg)
 		twin, err := FindTwin(cfg)
 		if err != nil {
@@ -47,7 +49,10 @@ func TestFindTwin(t *testing.T) {
 }
 
 func TestTheLaterTwinEndsAndTheEarlierOneIsAMemberAgain(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testTheLaterTwinEndsAndTheEarlierOneIsAMemberAgain)
+}
+
+func testTheLaterTwinEndsAndTheEarlierOneIsAMemberAgain(t *testing.T) {
 	told := make(chan string, 2)
 	first, second := config("bbb"), config("bbb")
 	second.Meta.Started++
@@ -58,7 +63,7 @@ func TestTheLaterTwinEndsAndTheEarlierOneIsAMemberAgain(t *testing.T) {
 	a.expect(t, cluster.Joined, first.Name)
 	copied := start(t, second, a)
 	a.expect(t, cluster.Dead, first.Name)
-	original.logs.wait(t, "another process runs with a copy")
+	original.logs.says(t, "another process runs with a copy")
 	select {
 	case got := <-told:
 		if got != "the copy, of "+first.Name {
@@ -72,7 +77,10 @@ func TestTheLaterTwinEndsAndTheEarlierOneIsAMemberAgain(t *testing.T) {
 }
 
 func TestKnownMembersAreCalledWithoutASeed(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testKnownMembersAreCalledWithoutASeed)
+}
+
+func testKnownMembersAreCalledWithoutASeed(t *testing.T) {
 	b, cfg := start(t, config("bbb")), config("ccc")
 	cfg.Known = []cluster.Member{{Gossip: b.Self().Gossip, Meta: cluster.Meta{NodeID: "bbb"}}}
 	start(t, cfg)

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 func pair(t *testing.T) (a, b *node) {
@@ -28,14 +30,14 @@ func (n *node) expectNoDeath(t *testing.T, other *node) {
 }
 
 func TestSilenceShorterThanTheTimeoutIsNoDeath(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("waits through a pause")
-	}
+	bubble.Test(t, testSilenceShorterThanTheTimeoutIsNoDeath)
+}
+
+func testSilenceShorterThanTheTimeoutIsNoDeath(t *testing.T) {
 	a, b := pair(t)
-	b.cut.off.Store(true)
-	<-time.After(3 * time.Second)
-	b.cut.off.Store(false)
+	b.isolate(true)
+	wait.Elapse(3 * time.Second) // the silence
+	b.isolate(false)
 	a.expectNoDeath(t, b)
 }
 
@@ -48,19 +50,23 @@ func TestTheTimeoutOfASuspicion(t *testing.T) {
 
 // A timer that ran out while this process was paused reports the death of a member that is alive.
 func TestAMemberThatIsAliveIsNotAnnouncedDead(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testAMemberThatIsAliveIsNotAnnouncedDead)
+}
+
+func testAMemberThatIsAliveIsNotAnnouncedDead(t *testing.T) {
 	a, b := pair(t)
 	a.noted(note{kind: cluster.Dead, member: b.Self()})
 	a.expectNoDeath(t, b)
 }
 
 // A firewall that rejects connections for a while looks like a process that has ended.
-func TestADeathByRefusalIsTakenBack(t *testing.T) {
-	t.Parallel()
+func TestADeathByRefusalIsTakenBack(t *testing.T) { bubble.Test(t, testADeathByRefusalIsTakenBack) }
+
+func testADeathByRefusalIsTakenBack(t *testing.T) {
 	a, b := pair(t)
-	b.cut.off.Store(true)
+	b.isolate(true)
 	a.Refused(b.Self().Gossip)
 	a.expect(t, cluster.Dead, b.cfg.Name)
-	b.cut.off.Store(false)
+	b.isolate(false)
 	a.expect(t, cluster.Joined, b.cfg.Name)
 }

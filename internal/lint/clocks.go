@@ -13,7 +13,8 @@ import (
 var drivers = []string{
 	"actors/control", "local", "sim", "internal/launch", "metrics/export", "metrics/report", "security/encryption",
 	"sql/catalog", "sql/conformance", "sql/connector", "sql/session", "sql/storetest", "sql/suite", "sql/worker",
-	"iterate/superstep/supersteptest", "internal/subprocess", "internal/testing/wait", "jars", "jars/tablebridge",
+	"iterate/superstep/supersteptest", "internal/subprocess", "internal/testing/wait", "internal/testing/bubble",
+	"jars", "jars/tablebridge",
 }
 
 // concurrent are the packages below actors that may start goroutines and hold locks, each with a comment above.

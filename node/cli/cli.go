@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
@@ -41,13 +43,21 @@ func Main(jobs []registry.Job, start Start) int {
 
 // Execute is like Main, with the given arguments and outputs.
 func Execute(jobs []registry.Job, start Start, args []string, out, errOut io.Writer) int {
+	return ExecuteOn(network.System{}, jobs, start, args, out, errOut)
+}
+
+// networkKey is the key of the network in the context of a command.
+type networkKey struct{}
+
+// ExecuteOn is like Execute, for commands that reach their cluster through n.
+func ExecuteOn(n network.Network, jobs []registry.Job, start Start, args []string, out, errOut io.Writer) int {
 	c := command(jobs, start)
 	hintHelp(c)
 	args = jarArguments(pythonArguments(args))
 	c.SetArgs(append([]string{}, args...)) // of nil it would take those of this process
 	c.SetOut(out)
 	c.SetErr(errOut)
-	err := c.Execute()
+	err := c.ExecuteContext(context.WithValue(context.Background(), networkKey{}, n))
 	if err == nil {
 		return 0
 	}

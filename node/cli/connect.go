@@ -22,6 +22,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/internal/clientmode"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/node/clustersecret"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/node/settings"
@@ -54,6 +55,7 @@ type unreachable struct{ error }
 
 // connectFlags say which cluster a command is for, and how its answer is printed.
 type connectFlags struct {
+	command       *cobra.Command // one that has the flags
 	nodes         []string
 	dataDir       string
 	ca, cert, key string
@@ -73,6 +75,7 @@ var connectNames = map[string]bool{
 }
 
 func (f *connectFlags) add(c *cobra.Command) {
+	f.command = c
 	fl := c.Flags()
 	fl.StringSliceVar(&f.nodes, "node", nil, "HTTP addresses of nodes of the cluster, HOST:PORT[,…] (default $"+nodeEnv+", else the node of ./"+defaultDataDir+", else "+defaultNode+")")
 	fl.StringVar(&f.dataDir, "data-dir", "", "data directory of a running local node; its address is read from there")
@@ -108,6 +111,9 @@ func (f *connectFlags) client(errOut io.Writer) (*client.Client, error) {
 		return nil, err
 	}
 	cfg := client.Config{Addresses: addresses, Learn: true, Warn: func(text string) { fmt.Fprintln(errOut, "warning:", text) }}
+	if f.command != nil && f.command.Root().Context() != nil {
+		cfg.Network, _ = f.command.Root().Context().Value(networkKey{}).(network.Network) // nil is the default
+	}
 	if f.tokenFile != "" {
 		if cfg.Token, err = readSecret(f.tokenFile); err != nil {
 			return nil, usageError{fmt.Errorf("--token-file: %w", err)}

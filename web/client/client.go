@@ -16,6 +16,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirstream/weir/internal/network"
 )
 
 // Config says whom to call.
@@ -35,6 +37,8 @@ type Config struct {
 	Timeout time.Duration
 	// Warn, if not nil, is told what the cluster says of a job that it starts all the same.
 	Warn func(text string)
+	// Network carries the requests; nil is that of the operating system.
+	Network network.Network
 }
 
 // Signer adds credentials to requests.
@@ -101,10 +105,9 @@ func New(cfg Config) (*Client, error) {
 		}
 		c.addresses = append(c.addresses, u)
 	}
-	d := &net.Dialer{Timeout: dialTimeout}
 	c.http = &http.Client{
 		Transport: &http.Transport{
-			DialContext: d.DialContext, TLSClientConfig: cfg.TLS, TLSHandshakeTimeout: dialTimeout,
+			DialContext: network.ForHTTP(cfg.Network, dialTimeout), TLSClientConfig: cfg.TLS, TLSHandshakeTimeout: dialTimeout,
 			IdleConnTimeout: 30 * time.Second, MaxIdleConnsPerHost: 4,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -63,9 +63,9 @@ func New(scope *proc.Scope, env *actors.Env, storage *proc.Storage, files *tlsfi
 	o := control.Options{
 		Cluster: e.ClusterID, Member: e.Name, Protocol: actors.Protocol, Log: cluster.Quiet(e.Log, e.Clock),
 		HelloTimeout: set.HandshakeTimeout, ServerTLS: server, ClientTLS: client, Refused: peers.Refused, Passing: e.isWorker,
-		WriteTimeout: set.ControlTimeout,
+		WriteTimeout: set.ControlTimeout, Network: e.Network,
 	}
-	ln, at, err := proc.Listen("control", set.Control)
+	ln, at, err := proc.Listen(e.Network, "control", set.Control)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (e *Engine) OpenData(ln net.Listener) error {
 	server, client := e.internalTLS()
 	o := dataplane.Options{
 		Cluster: e.ClusterID, Member: e.Name, Clock: e.Clock, Log: cluster.Quiet(e.Log, e.Clock), ServerTLS: server, ClientTLS: client,
-		Limits: dataplane.Limits{HelloTimeout: e.Set.HandshakeTimeout, DeadAfter: e.Set.DataTimeout},
+		Limits: dataplane.Limits{HelloTimeout: e.Set.HandshakeTimeout, DeadAfter: e.Set.DataTimeout}, Network: e.Network,
 	}
 	var err error
 	router := dataplane.NewRouter(e.Clock)

@@ -3,7 +3,6 @@ package leader
 import (
 	"context"
 	"encoding/json"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/longlock"
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/internal/peers"
@@ -35,8 +35,8 @@ type Metadata struct {
 	peers     *peers.Peers
 	keys      *encryption.Keys // nil without encryption at rest
 	term      atomic.Int64
-	optionsMu sync.Mutex // is held from reading the options of a job until the changed ones are recorded
-	lostMu    sync.Mutex // is held while the record of a lost job is written, or replaced
+	optionsMu longlock.Mutex // is held from reading the options of a job until the changed ones are recorded
+	lostMu    longlock.Mutex // is held while the record of a lost job is written, or replaced
 }
 
 // NewMetadata returns the records that seat replicates.

@@ -74,7 +74,7 @@ func (v *Voter) Open(control string) error {
 		NodeID: v.dir.NodeID(), Dir: path, Bind: v.Set.Raft.Bind, Advertise: v.Set.Raft.Advertise, Control: control,
 		ClusterID: v.ClusterID, Expect: v.Set.BootstrapExpect, HelloTimeout: v.Set.HandshakeTimeout,
 		ElectionTimeout: v.Set.ElectionTimeout, RemoveDeadAfter: v.Set.RemoveDeadAfter, Mirror: v.Set.Mirror,
-		Machine: v.records, Changed: func(consensus.Leadership) { v.peers.Poke() }, Clock: v.Clock, Log: v.Log,
+		Machine: v.records, Changed: func(consensus.Leadership) { v.peers.Poke() }, Clock: v.Clock, Log: v.Log, Network: v.Network,
 	}
 	if v.dir.HadLog() && cfg.Mirror == nil {
 		cfg.Expect = 0 // it never founds a second cluster

@@ -8,12 +8,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/longlock"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/node/internal/engine"
 	"github.com/weirstream/weir/node/internal/observe"
@@ -41,7 +41,7 @@ type LiveSettings struct {
 	env     *actors.Env
 	root    *actors.Node
 
-	mu      sync.Mutex         // is held during a change
+	mu      longlock.Mutex     // is held during a change
 	file    *settings.Settings // as last read
 	cluster map[string]string
 }

@@ -212,7 +212,7 @@ func (all *Reporters) openScrapePort(r settings.Reporter, serve func(net.Listene
 	ports, err := r.Options.Ports()
 	for _, port := range ports {
 		var l net.Listener
-		if l, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err == nil {
+		if l, err = all.Network.Listen(net.JoinHostPort(host, strconv.Itoa(port))); err == nil {
 			all.Log.Info("metrics for Prometheus", "reporter", r.Name, "address", l.Addr().String())
 			return func(ctx context.Context) {
 				defer context.AfterFunc(ctx, func() { _ = l.Close() })()

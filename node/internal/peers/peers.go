@@ -50,7 +50,7 @@ func (p *Peers) Prepare() error {
 	p.config = membership.Config{
 		Name: p.Name, Meta: cluster.Meta{NodeID: p.dir.NodeID(), ClusterID: p.ClusterID()}, Seeds: p.Set.Join, Known: known,
 		Bind: p.Set.Gossip.Bind, Advertise: p.Set.Gossip.Advertise, RejoinEvery: p.Set.RejoinInterval, Timeout: p.Set.GossipTimeout,
-		Events: p.memberChanged, ClusterFound: func(string) { p.Poke() }, Clock: p.Clock, Log: p.Log,
+		Events: p.memberChanged, ClusterFound: func(string) { p.Poke() }, Clock: p.Clock, Log: p.Log, Network: p.Network,
 		EarlierTwin: func(twin cluster.Member) { p.MustEnd(p.copyOf(twin).Error()) },
 	}
 	if err := p.credentials.SecureGossip(&p.config); err != nil || p.dir.HasNewID() {

@@ -6,6 +6,7 @@ import (
 	"net"
 
 	"github.com/weirstream/weir/cluster"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/node/settings"
 )
 
@@ -25,8 +26,8 @@ func WithPortKey(err error) error {
 }
 
 // Listen opens a port, and returns the address at which others reach it.
-func Listen(what string, e settings.Endpoint) (net.Listener, string, error) {
-	ln, err := net.Listen("tcp", e.Bind)
+func Listen(n network.Network, what string, e settings.Endpoint) (net.Listener, string, error) {
+	ln, err := n.Listen(e.Bind)
 	if err != nil {
 		return nil, "", &cluster.ListenError{What: what, Address: e.Bind, Err: err}
 	}

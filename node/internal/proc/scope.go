@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/node/logging"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/timeservice"
@@ -24,6 +25,7 @@ type Scope struct {
 	Set     *settings.Settings // as the process started; see Current
 	Log     *slog.Logger
 	Clock   timeservice.Clock
+	Network network.Network // that of the operating system, unless it is replaced before the first part opens
 	Started flow.Time
 	Ctx     context.Context // ends when Close begins
 	// Errands are the goroutines of actors, such as uploads. They get a short grace period after the actors have stopped.
@@ -41,7 +43,7 @@ type Scope struct {
 
 // NewScope begins the life of a process. clusterID is "" if it is not known yet.
 func NewScope(name, clusterID string, set *settings.Settings, log *slog.Logger, clock timeservice.Clock) *Scope {
-	s := &Scope{Name: name, Set: set, Log: log, Clock: clock, Started: clock.Now(), fenced: make(chan struct{})}
+	s := &Scope{Name: name, Set: set, Log: log, Clock: clock, Network: network.System{}, Started: clock.Now(), fenced: make(chan struct{})}
 	s.Ctx, s.stop = context.WithCancel(context.Background())
 	s.clusterID.Store(clusterID)
 	s.current.Store(set)

@@ -23,7 +23,7 @@ func (s *Server) openHTTP() (err error) {
 	cfg := web.Config{
 		Cluster: s.API.Cluster(), Submit: s.Set.Submit, StrictSecrets: s.Set.StrictSecrets, Clock: s.Clock, Log: s.Log,
 		HeaderTime: s.Set.HandshakeTimeout, ElectionWait: electionWait, Hosts: s.ownHosts(s.API.Access.Address),
-		PeersKnown: c.HTTPS() || s.Set.GossipKeysFile != "" || c.Secret != nil,
+		PeersKnown: c.HTTPS() || s.Set.GossipKeysFile != "" || c.Secret != nil, Network: s.Network,
 	}
 	if cfg.Token, cfg.OtherTokens, err = c.HTTPTokens(); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/heapgoal"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/timerwake"
 	"github.com/weirstream/weir/node/internal/proc"
@@ -60,7 +61,7 @@ func Run(set *settings.Settings, jobs []registry.Job, w io.Writer) (err error) {
 	heapgoal.Cap(hard)
 	timerwake.Start()
 	begun := time.Now()
-	s, err := start(timeservice.Wall{}, set, jobs, log, ring, ownsProcess)
+	s, err := StartOn(Machine{Clock: timeservice.Wall{}, Network: network.System{}, ownsProcess: ownsProcess}, set, jobs, log, ring)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/internal/cores"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/node/internal/api"
 	"github.com/weirstream/weir/node/internal/engine"
@@ -58,11 +59,21 @@ type Server struct {
 
 // Start starts a node. If a part fails, it closes those that it has started.
 func Start(clock timeservice.Clock, set *settings.Settings, jobs []registry.Job, log *slog.Logger, ring *logring.Ring) (*Server, error) {
-	return start(clock, set, jobs, log, ring, false)
+	return StartOn(Machine{Clock: clock, Network: network.System{}}, set, jobs, log, ring)
 }
 
-func start(clock timeservice.Clock, set *settings.Settings, jobs []registry.Job, log *slog.Logger, ring *logring.Ring, ownsProcess bool,
-) (*Server, error) {
+// Machine is what a node runs on.
+type Machine struct {
+	Clock timeservice.Clock
+	// Network carries all traffic between nodes, and has the ports for clients. Worker processes and connectors use that of
+	// the operating system.
+	Network network.Network
+
+	ownsProcess bool
+}
+
+// StartOn is Start on a given machine.
+func StartOn(m Machine, set *settings.Settings, jobs []registry.Job, log *slog.Logger, ring *logring.Ring) (*Server, error) {
 	if err := exportKerberos(set); err != nil {
 		return nil, err
 	}
@@ -77,9 +88,10 @@ func start(clock timeservice.Clock, set *settings.Settings, jobs []registry.Job,
 	}
 	name := cluster.MemberName(set.Roles, dir.NodeID(), cluster.NewIncarnation())
 	s := &Server{
-		Scope: proc.NewScope(name, "", set, log.With("member", name), clock),
-		Dir:   dir, Retired: make(chan struct{}, 1), founds: founds, ownsProcess: ownsProcess, workers: new(host.Workers),
+		Scope: proc.NewScope(name, "", set, log.With("member", name), m.Clock),
+		Dir:   dir, Retired: make(chan struct{}, 1), founds: founds, ownsProcess: m.ownsProcess, workers: new(host.Workers),
 	}
+	s.Network = m.Network
 	s.Closing(func() { dir.Close() }) // it only releases the lock
 	if err := s.open(jobs, ring); err != nil {
 		s.Close()
@@ -97,7 +109,7 @@ func (s *Server) open(jobs []registry.Job, ring *logring.Ring) error {
 	if err := s.openEngine(jobs); err != nil {
 		return err
 	}
-	ln, at, err := proc.Listen("HTTP", s.Set.HTTP)
+	ln, at, err := proc.Listen(s.Network, "HTTP", s.Set.HTTP)
 	if err != nil {
 		return err
 	}
@@ -166,7 +178,7 @@ func (s *Server) openEngine(jobs []registry.Job) (err error) {
 	env.Lent = func(lent int) { cold.HoldSlots(slots - lent) }
 	s.openMemoryGuard()
 	s.openCrashWatch()
-	data, _, err := proc.Listen("data", s.Set.Data)
+	data, _, err := proc.Listen(s.Network, "data", s.Set.Data)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/actors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/heapgoal"
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/timerwake"
 	"github.com/weirstream/weir/internal/units"
@@ -63,7 +64,7 @@ func startWorker(in host.WorkerSettings, jobs []registry.Job) (_ *worker, err er
 	timerwake.Start()
 	lines := slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})
 	log := logging.New(secret.Handler(lines), in.Set.LogLevel, in.Set.LogLevels)
-	data, at, err := proc.Listen("data", in.Set.Data)
+	data, at, err := proc.Listen(network.System{}, "data", in.Set.Data)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func (a *Cluster) openGateway() error {
 	}
 	a.Closing(own.Close)
 	at := net.JoinHostPort("127.0.0.1", strconv.Itoa(a.Set.SQLPort))
-	l, err := net.Listen("tcp", at)
+	l, err := a.Network.Listen(at)
 	if err != nil {
 		return fmt.Errorf("sql-gateway.endpoint.rest.port: %w", err)
 	}

@@ -47,7 +47,7 @@ func (a *Cluster) openPostgres() error {
 	if host == "" {
 		host = "127.0.0.1"
 	}
-	l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(a.Set.PostgresPort)))
+	l, err := a.Network.Listen(net.JoinHostPort(host, strconv.Itoa(a.Set.PostgresPort)))
 	if err != nil {
 		return fmt.Errorf("weir.postgres.port: %w", err)
 	}

@@ -79,7 +79,7 @@ func (a *Cluster) ownClient() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg := client.Config{Addresses: []string{a.Access.Address}, Token: token}
+	cfg := client.Config{Addresses: []string{a.Access.Address}, Token: token, Network: a.Network}
 	if a.Access.Credentials.HTTPS() {
 		cfg.TLS = a.Access.Credentials.TLS.Client()
 	}
