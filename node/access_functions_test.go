@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
 )
@@ -33,7 +34,7 @@ func (u userOf) call(method, url string, body any) string {
 	req, _ := http.NewRequestWithContext(u.ctx, method, url, strings.NewReader(string(text)))
 	req.Header.Set("Authorization", "Bearer "+u.token)
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := (&http.Client{Transport: &http.Transport{TLSClientConfig: u.p.Credentials.TLS.Client(), DisableKeepAlives: true}}).Do(req)
+	resp, err := httpClient(u.t, u.p.Credentials.TLS.Client()).Do(req)
 	if err != nil {
 		u.t.Fatal(err)
 	}
@@ -60,6 +61,10 @@ func (u userOf) throughGateway(statement string) (result string) {
 }
 
 func TestFunctionsNeedTheRightToUpload(t *testing.T) {
+	bubble.Test(t, testFunctionsNeedTheRightToUpload)
+}
+
+func testFunctionsNeedTheRightToUpload(t *testing.T) {
 	dir, port := t.TempDir(), portblock.For(t)
 	access := nodetest.Put(t, filepath.Join(dir, "access.yaml"), "roles: {viewer: {users: [viewer]}, admin: {users: [admin, restricted]}}\n"+
 		"ranger: {file: '"+nodetest.Put(t, filepath.Join(dir, "policies.json"), uploadPolicies)+"'}\n")

@@ -8,12 +8,17 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/clustersecret"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
 )
 
 func TestRestoreNeedsTheRightToTheState(t *testing.T) {
+	bubble.Test(t, testRestoreNeedsTheRightToTheState)
+}
+
+func testRestoreNeedsTheRightToTheState(t *testing.T) {
 	roles := "roles: {operator: {users: ['*']}, admin: {users: [root]}}"
 	define := []string{newSecret(t).setting(), "weir.access.file=" + nodetest.Put(t, filepath.Join(t.TempDir(), "access.yaml"), roles)}
 	jobs := []Job{crossedJob()}
@@ -63,6 +68,10 @@ func TestRestoreNeedsTheRightToTheState(t *testing.T) {
 }
 
 func TestOverwriteSparesTheKeyOfANodeWithoutUsers(t *testing.T) {
+	bubble.Test(t, testOverwriteSparesTheKeyOfANodeWithoutUsers)
+}
+
+func testOverwriteSparesTheKeyOfANodeWithoutUsers(t *testing.T) {
 	file, key := keyFile(t, clustersecret.Generate())
 	n := startNode(t, nil, key).leads(1)
 	id := n.submit("sql", 1, map[string]string{"script": "SET 'execution.runtime-mode' = 'batch';" +

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -13,13 +12,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/web"
 )
 
 // TestUsers has three users work through a TaskManager, which forwards their requests to the leader.
-func TestUsers(t *testing.T) {
+func TestUsers(t *testing.T) { bubble.Test(t, testUsers) }
+
+func testUsers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for the access file to be reread")
 	}
@@ -38,12 +41,8 @@ func TestUsers(t *testing.T) {
 	}
 	authorities, _ := secret.Authorities()
 	ca, shared := nodetest.Put(t, filepath.Join(dir, "ca.pem"), string(authorities)), sharedStore(t)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	gateway, port := "http://"+l.Addr().String(), l.Addr().(*net.TCPAddr).Port
-	_ = l.Close()
+	port := portblock.For(t)
+	gateway := "http://" + portblock.Address(port)
 	a := startNode(t, jobs, shared, secret.setting(), "weir.access.file="+access, fmt.Sprint("sql-gateway.endpoint.rest.port=", port)).leads(1)
 	b := startNode(t, jobs, shared, secret.setting(), "weir.access.file="+access, "weir.node.roles=taskmanager", "weir.join="+a.gossip())
 	a.leads(2)
@@ -82,8 +81,7 @@ func TestUsers(t *testing.T) {
 	post := func(user, path, body string) string {
 		req, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, gateway+path, strings.NewReader(body))
 		req.Header.Set("Authorization", "Bearer "+tokens[user])
-		req.Close = true
-		resp, err := http.DefaultClient.Do(req)
+		resp, err := httpClient(t, nil).Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}

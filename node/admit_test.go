@@ -6,12 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
 // TestAnotherStore: a node whose checkpoint directory is its own gets no slots of jobs, and whoever waits for them hears why.
-func TestAnotherStore(t *testing.T) {
+func TestAnotherStore(t *testing.T) { bubble.Test(t, testAnotherStore) }
+
+func testAnotherStore(t *testing.T) {
 	shared := sharedStore(t)
 	a := startNode(t, []Job{crossedJob()}, shared).leads(1)
 	b := startNode(t, []Job{crossedJob()}, "weir.join="+a.gossip(), "weir.node.roles=taskmanager")
@@ -28,6 +31,7 @@ func TestAnotherStore(t *testing.T) {
 
 // TestUnwritableCheckpointDir is found before anything starts.
 func TestUnwritableCheckpointDir(t *testing.T) {
+	t.Parallel()
 	dir := "/proc/self" // nobody can write there, root neither
 	if _, err := os.Stat(filepath.Join(dir, "stat")); err != nil {
 		t.Skip("needs /proc")
@@ -40,6 +44,7 @@ func TestUnwritableCheckpointDir(t *testing.T) {
 
 // TestSettingsOfLocalRuns: -D is for --local too.
 func TestSettingsOfLocalRuns(t *testing.T) {
+	t.Parallel()
 	args := []string{"run", "numbers", "--local", "--param", "output=" + t.TempDir(), "--param", "count=" + endless, "--fail-after", "100ms", "-D"}
 	code, out, errOut := node(t, []Job{nodetest.Numbers(nil)}, append(args, "restart-strategy.type=none")...)
 	if code != 1 || !strings.Contains(out, "FAILED") {

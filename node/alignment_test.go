@@ -50,6 +50,7 @@ func timedTopic(t *testing.T, last flow.Time) kafka.Cluster {
 
 // Partitions that two nodes read stay within MaxDrift of each other.
 func TestAlignmentOverNodes(t *testing.T) {
+	t.Parallel()
 	const last, drift = 500, 100
 	const patience = 10 * time.Second // after which a silent partition or leader is not waited for
 	cluster, began := timedTopic(t, last), time.Now()

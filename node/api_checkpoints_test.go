@@ -7,10 +7,15 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
 func TestCheckpointSizeCountsTheListOfFiles(t *testing.T) {
+	bubble.Test(t, testCheckpointSizeCountsTheListOfFiles)
+}
+
+func testCheckpointSizeCountsTheListOfFiles(t *testing.T) {
 	const files = 200
 	dir := t.TempDir()
 	for i := range files {
@@ -38,7 +43,9 @@ func TestCheckpointSizeCountsTheListOfFiles(t *testing.T) {
 	})
 }
 
-func TestWhyNamesAMissingCheckpoint(t *testing.T) {
+func TestWhyNamesAMissingCheckpoint(t *testing.T) { bubble.Test(t, testWhyNamesAMissingCheckpoint) }
+
+func testWhyNamesAMissingCheckpoint(t *testing.T) {
 	const interval = "execution.checkpointing.interval=100ms"
 	n := startNode(t, []Job{crossedJob()}, interval, "execution.checkpointing.dir="+t.TempDir()).leads(1)
 	id := n.submit("crossed", 1, map[string]string{"output": t.TempDir(), "count": endless})

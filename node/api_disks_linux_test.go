@@ -4,9 +4,13 @@ import (
 	"net/http"
 	"regexp"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
-func TestWhyNamesAFullDisk(t *testing.T) {
+func TestWhyNamesAFullDisk(t *testing.T) { bubble.Test(t, testWhyNamesAFullDisk) }
+
+func testWhyNamesAFullDisk(t *testing.T) {
 	disk := smallDisk(t)
 	n := startNode(t, []Job{crossedJob()}, "execution.checkpointing.dir="+disk, "execution.checkpointing.interval=50ms",
 		"execution.checkpointing.tolerable-failed-checkpoints=10000").leads(1)

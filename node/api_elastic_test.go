@@ -5,10 +5,14 @@ package node
 import (
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
 // On a cluster that grows on demand, a rescale asks for its slots and waits for them.
-func TestRescaleWaitsForSlots(t *testing.T) {
+func TestRescaleWaitsForSlots(t *testing.T) { bubble.Test(t, testRescaleWaitsForSlots) }
+
+func testRescaleWaitsForSlots(t *testing.T) {
 	jobs, shared := []Job{crossedJob()}, sharedStore(t)
 	n := startNode(t, jobs, shared).leads(1)
 	n.p.Set.Capacity = func() (int, string) { return 2, "the queue is full" }

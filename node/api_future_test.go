@@ -3,9 +3,13 @@ package node
 import (
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
-func TestWatermarkInTheFuture(t *testing.T) {
+func TestWatermarkInTheFuture(t *testing.T) { bubble.Test(t, testWatermarkInTheFuture) }
+
+func testWatermarkInTheFuture(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for the node's periodic check")
 	}

@@ -10,10 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web"
 )
 
 func TestPrepare(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	store := t.TempDir()
@@ -76,7 +78,7 @@ func TestPrepare(t *testing.T) {
 	if err != nil || id != web.JobID(s.Program, s.Key) {
 		t.Fatalf("%s, %v", id, err)
 	}
-	await(ctx, t, a, "the job runs", func() bool { j, _ := a.Job(ctx, id); return j.State == "RUNNING" })
+	wait.Until(t, "the job runs", func() bool { j, _ := a.Job(ctx, id); return j.State == "RUNNING" })
 	directories := []string{filepath.Join(store, id), t.TempDir()}
 	if newest, err := a.NewestCheckpoint(ctx, directories); err != nil || newest != (web.Newest{}) {
 		t.Fatalf("before the first checkpoint: %+v, %v", newest, err)

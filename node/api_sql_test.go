@@ -11,6 +11,7 @@ import (
 
 // TestRunSQL: a query without an end gives its plan and its rows, and ends when its client goes away.
 func TestRunSQL(t *testing.T) {
+	t.Parallel()
 	a := startAlone(t.Context(), t, nil)
 	ctx, leave := context.WithCancel(t.Context())
 	defer leave()

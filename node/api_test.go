@@ -14,11 +14,11 @@ import (
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/node/internal/server"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/settings"
 	"github.com/weirstream/weir/stream"
-	"github.com/weirstream/weir/timeservice"
 	"github.com/weirstream/weir/web"
 )
 
@@ -36,7 +36,7 @@ func spreadJob() Job {
 }
 
 // startAlone starts a node that is a cluster of its own, in this process, and waits until it leads.
-func startAlone(ctx context.Context, t *testing.T, jobs []Job, define ...string) *nodeAPI {
+func startAlone(_ context.Context, t *testing.T, jobs []Job, define ...string) *nodeAPI {
 	t.Helper()
 	dir := t.TempDir()
 	key := nodetest.Put(t, filepath.Join(dir, "keys"), base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{7}, 32))+"\n")
@@ -48,25 +48,17 @@ func startAlone(ctx context.Context, t *testing.T, jobs []Job, define ...string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	log, ring := server.Logger(set, io.Discard)
-	p, err := server.Start(timeservice.Wall{}, set, jobs, log, ring)
+	p, err := startServer(t, &testClock{}, set, jobs, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.Close)
 	a := apiOf(p)
-	await(ctx, t, a, "it leads and has its slots", func() bool {
+	wait.Until(t, "it leads and has its slots", func() bool {
 		free, _, _ := p.Engine.Env.Jobs.Slots()
 		return a.Leading() == nil && free == 2
 	})
 	return a
-}
-
-func await(ctx context.Context, t *testing.T, a *nodeAPI, what string, done func() bool) {
-	t.Helper()
-	if err := a.Poll(ctx, func() (bool, error) { return done(), nil }); err != nil {
-		t.Fatalf("%s: %v", what, err)
-	}
 }
 
 // apiTest is a job that runs on a node of this process.
@@ -77,7 +69,9 @@ type apiTest struct {
 	id  string
 }
 
-func TestAPI(t *testing.T) {
+func TestAPI(t *testing.T) { bubble.Test(t, testAPI) }
+
+func testAPI(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	a := startAlone(ctx, t, []Job{spreadJob()}, "execution.checkpointing.interval=100ms", "restart-strategy.type=fixed-delay",
@@ -88,15 +82,11 @@ func TestAPI(t *testing.T) {
 	}
 	x := &apiTest{t, a, ctx, id}
 	x.running("it runs")
-	await(ctx, t, a, "it has a checkpoint", func() bool { return x.checkpoints().Completed != nil })
-	for _, part := range []struct {
-		name string
-		test func(*testing.T, *apiTest)
-	}{
-		{"job", testJobDetails}, {"metrics", testMetrics}, {"trace", testTrace}, {"checkpoints", testCheckpoints}, {"actors", testActors}, {"panic", testPanic}, {"stop", testStop},
-		{"hang", testHang}, {"keys", testKeys}, {"logs", testLogs}, {"end", testEnd},
+	wait.Until(t, "it has a checkpoint", func() bool { return x.checkpoints().Completed != nil })
+	for _, part := range []func(*testing.T, *apiTest){
+		testJobDetails, testMetrics, testTrace, testCheckpoints, testActors, testPanic, testStop, testHang, testKeys, testLogs, testEnd,
 	} {
-		t.Run(part.name, func(t *testing.T) { part.test(t, &apiTest{t, a, ctx, id}) })
+		part(t, x)
 	}
 }
 
@@ -122,7 +112,7 @@ func (x *apiTest) checkpoints() web.Checkpoints {
 func (x *apiTest) running(what string) web.Job {
 	x.Helper()
 	var j web.Job
-	await(x.ctx, x.T, x.nodeAPI, what, func() bool {
+	wait.Until(x.T, what, func() bool {
 		j = x.job()
 		return j.State == "RUNNING" && j.Tasks.Running == 4 && j.Vertices[1].Subtasks[0].RecordsIn > 0
 	})
@@ -234,7 +224,7 @@ func testActors(t *testing.T, x *apiTest) {
 	if d, err = x.Actor(x.ctx, x.job().Vertices[0].Subtasks[0].PID); err != nil || len(d.Channels) != 2 || d.Outputs != 2 || !strings.HasSuffix(d.Channels[1].To, "(2/2)") {
 		t.Errorf("detail %+v, %v", d, err)
 	}
-	await(x.ctx, t, x.nodeAPI, "frames are counted", func() bool {
+	wait.Until(t, "frames are counted", func() bool {
 		d, err := x.Actor(x.ctx, d.PID)
 		return err == nil && d.Channels[0].Sent > 0
 	})
@@ -249,7 +239,7 @@ func testPanic(t *testing.T, x *apiTest) {
 	if err := x.KillActor(x.ctx, victim.PID, web.Kill{Mode: web.Panic}); err != nil {
 		t.Fatal(err)
 	}
-	await(x.ctx, t, x.nodeAPI, "it has failed", func() bool { return x.job().Restarts > before.Restarts })
+	wait.Until(t, "it has failed", func() bool { return x.job().Restarts > before.Restarts })
 	j := x.running("it runs again")
 	if len(j.Failures) != 1 {
 		t.Fatalf("failures %+v", j.Failures)
@@ -275,7 +265,7 @@ func testStop(t *testing.T, x *apiTest) {
 		if err := x.KillActor(x.ctx, x.actorOf(kind, "").PID, web.Kill{Mode: web.StopActor}); err != nil {
 			t.Fatal(err)
 		}
-		await(x.ctx, t, x.nodeAPI, "it goes on after the end of a "+kind, func() bool { return x.job().Attempt > attempt })
+		wait.Until(t, "it goes on after the end of a "+kind, func() bool { return x.job().Attempt > attempt })
 		attempt = x.running("it runs again").Attempt
 	}
 	if err := x.KillActor(x.ctx, x.actorOf("node", "").PID, web.Kill{Mode: web.StopActor}); err == nil {
@@ -288,8 +278,8 @@ func testHang(t *testing.T, x *apiTest) {
 	if err := x.KillActor(x.ctx, tm.PID, web.Kill{Mode: web.Hang, For: 2 * time.Second}); err != nil {
 		t.Fatal(err)
 	}
-	await(x.ctx, t, x.nodeAPI, "it hangs", func() bool { return x.actorOf("taskmanager", "").State == "HANGING" })
-	await(x.ctx, t, x.nodeAPI, "it is awake", func() bool { return x.actorOf("taskmanager", "").State == "RUNNING" })
+	wait.Until(t, "it hangs", func() bool { return x.actorOf("taskmanager", "").State == "HANGING" })
+	wait.Until(t, "it is awake", func() bool { return x.actorOf("taskmanager", "").State == "RUNNING" })
 	d, err := x.Actor(x.ctx, tm.PID)
 	if err != nil || !slices.ContainsFunc(d.Events, func(e web.ActorEvent) bool { return strings.Contains(e.Text, "hang for 2s") }) {
 		t.Errorf("events %+v, %v", d.Events, err)
@@ -359,7 +349,7 @@ func testEnd(t *testing.T, x *apiTest) {
 	if err := x.Cancel(x.ctx, x.id); err != nil {
 		t.Fatal(err)
 	}
-	await(x.ctx, t, x.nodeAPI, "it is cancelled", func() bool { return x.job().State == "CANCELLED" && x.job().Ended != 0 })
+	wait.Until(t, "it is cancelled", func() bool { return x.job().State == "CANCELLED" && x.job().Ended != 0 })
 	j := x.job()
 	if j.Tasks != (web.TaskCounts{Canceled: 4}) || j.Entered["CANCELLED"] == 0 || j.Changed < j.Entered["RUNNING"] {
 		t.Errorf("tasks %+v, entered %v", j.Tasks, j.Entered)

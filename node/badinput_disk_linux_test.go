@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
 // smallDisk mounts a file system of 256 KiB.
@@ -47,7 +49,9 @@ func fillDisk(t *testing.T, at string) (name string) {
 
 // TestFullDisk: with no room in the checkpoint store checkpoints fail, which is said with the reason, and the job goes on and
 // is never restarted; with room again they succeed.
-func TestFullDisk(t *testing.T) {
+func TestFullDisk(t *testing.T) { bubble.Test(t, testFullDisk) }
+
+func testFullDisk(t *testing.T) {
 	disk := smallDisk(t)
 	n := startNode(t, []Job{crossedJob()}, "execution.checkpointing.dir="+disk, "execution.checkpointing.interval=20ms",
 		"execution.checkpointing.tolerable-failed-checkpoints=10000").leads(1)
@@ -89,7 +93,9 @@ func TestFullDisk(t *testing.T) {
 }
 
 // TestFullDiskBeyondTolerance: with none tolerated the job restarts, and the reason names the setting.
-func TestFullDiskBeyondTolerance(t *testing.T) {
+func TestFullDiskBeyondTolerance(t *testing.T) { bubble.Test(t, testFullDiskBeyondTolerance) }
+
+func testFullDiskBeyondTolerance(t *testing.T) {
 	disk := smallDisk(t)
 	n := startNode(t, []Job{crossedJob()}, "execution.checkpointing.dir="+disk, "execution.checkpointing.interval=20ms",
 		"execution.checkpointing.tolerable-failed-checkpoints=0", "restart-strategy.type=none").leads(1)

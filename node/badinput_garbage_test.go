@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 )
 
 // shortHandshake is short enough to wait for, and long enough for the test's own requests on a busy machine.
@@ -55,6 +58,7 @@ const clientHello = "\x16\x03\x01\x05\xb7\x01\x00\x05\xb3\x03\x03 and so on"
 
 // TestGarbage: what is no message closes its connection, with a line in the log that says why, on each port; the job goes on.
 func TestGarbage(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, []Job{crossedJob()}, shortHandshake, "taskmanager.numberOfTaskSlots=2").leads(2)
 	id := n.submit("crossed", 1, map[string]string{"output": t.TempDir(), "count": endless})
 	n.await("it runs", func() bool { return n.state(id) == "RUNNING" })
@@ -107,6 +111,7 @@ func TestGarbage(t *testing.T) {
 
 // TestTooLargeRequests: heads and bodies have limits, and the client is told.
 func TestTooLargeRequests(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, nil)
 	head := stranger(t, n.Access.Address, "GET / HTTP/1.1\r\nHost: localhost\r\nX: "+strings.Repeat("x", 64<<10)+"\r\n\r\n", false)
 	if !strings.HasPrefix(head, "HTTP/1.1 431 ") {
@@ -121,7 +126,9 @@ func TestTooLargeRequests(t *testing.T) {
 
 // TestSlowClients: connections that bring a request, or say who they are, a byte at a time or never are closed in time, and
 // meanwhile others are answered.
-func TestSlowClients(t *testing.T) {
+func TestSlowClients(t *testing.T) { bubble.Test(t, testSlowClients) }
+
+func testSlowClients(t *testing.T) {
 	n := startNode(t, []Job{crossedJob()}, shortHandshake).leads(1)
 	const each = 20
 	ports := map[string]string{n.Access.Address: "GET /overview HTTP/1.1\r\nHost: localhost\r\nX-Slow: ",
@@ -129,12 +136,11 @@ func TestSlowClients(t *testing.T) {
 	closed := make(chan error, each*len(ports))
 	for at, begin := range ports {
 		for range each {
-			go func() { closed <- drip(at, begin) }() // ends when the node has closed the connection
+			go func() { closed <- drip(t, at, begin) }() // ends when the node has closed the connection
 		}
 	}
-	client := http.Client{Timeout: 10 * time.Second}
-	defer client.CloseIdleConnections()
-	n.await("others are answered", func() bool { // on a busy machine a request of ours may be a slow one too
+	client := httpClient(t, nil)
+	n.await("others are answered", func() bool {
 		resp, err := client.Get("http://" + n.Access.Address + "/overview")
 		if err == nil {
 			resp.Body.Close()
@@ -154,21 +160,19 @@ func TestSlowClients(t *testing.T) {
 }
 
 // drip sends a byte now and then until the other end has closed the connection.
-func drip(at, begin string) error {
-	conn, err := net.Dial("tcp", at)
+func drip(t *testing.T, at, begin string) error {
+	conn, err := dial(t, at)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	text := begin
-	tick := time.NewTicker(400 * time.Millisecond) // five bytes within shortHandshake: less than any hello
-	defer tick.Stop()
 	for range 150 {
 		if _, err := io.WriteString(conn, text); err != nil {
 			return nil
 		}
 		text = "x"
-		<-tick.C
+		wait.Elapse(400 * time.Millisecond) // five bytes within shortHandshake: less than any hello
 	}
 	return fmt.Errorf("%s: a connection that says %q and no more is still open", at, begin)
 }

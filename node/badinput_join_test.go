@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/actors/dataplane"
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
@@ -26,7 +27,9 @@ func (n *testNode) alone() {
 }
 
 // TestUnreachableSeed: the node says which seed does not answer, and joins when there is somebody.
-func TestUnreachableSeed(t *testing.T) {
+func TestUnreachableSeed(t *testing.T) { bubble.Test(t, testUnreachableSeed) }
+
+func testUnreachableSeed(t *testing.T) {
 	shared := sharedStore(t)
 	port := freePort(t)
 	n := startNode(t, []Job{crossedJob()}, "weir.join=127.0.0.1:"+port, shared)
@@ -39,7 +42,9 @@ func TestUnreachableSeed(t *testing.T) {
 }
 
 // TestWaitingNodeEnds: a node that has found no cluster ends at once when it is told to.
-func TestWaitingNodeEnds(t *testing.T) {
+func TestWaitingNodeEnds(t *testing.T) { bubble.Test(t, testWaitingNodeEnds) }
+
+func testWaitingNodeEnds(t *testing.T) {
 	n := startNode(t, nil, "weir.join=127.0.0.1:1")
 	done := make(chan struct{})
 	go func() { // ends with leave
@@ -62,7 +67,9 @@ func keysFile(t *testing.T, fill byte) string {
 }
 
 // TestWrongGossipKey: both ends say so, with a key that is not the cluster's and without any; who has the key joins.
-func TestWrongGossipKey(t *testing.T) {
+func TestWrongGossipKey(t *testing.T) { bubble.Test(t, testWrongGossipKey) }
+
+func testWrongGossipKey(t *testing.T) {
 	jobs := []Job{crossedJob()}
 	right := "weir.gossip.keys.file=" + keysFile(t, 1)
 	shared := sharedStore(t)
@@ -80,7 +87,9 @@ func TestWrongGossipKey(t *testing.T) {
 }
 
 // TestForeignCluster: two clusters with different ids do not mix, neither by gossip nor by control messages or data. Both go on.
-func TestForeignCluster(t *testing.T) {
+func TestForeignCluster(t *testing.T) { bubble.Test(t, testForeignCluster) }
+
+func testForeignCluster(t *testing.T) {
 	jobs := []Job{crossedJob()}
 	a := startNode(t, jobs, "weir.cluster.id=red").leads(1)
 	// One that makes its own cluster at the moment when it meets another.
@@ -130,10 +139,15 @@ func (p producerOfTest) Grant(int)      {}
 func (p producerOfTest) Fail(err error) { p <- err }
 
 // TestOtherProtocol: a node that speaks another protocol is refused at both ends.
-func TestOtherProtocol(t *testing.T) {
+func TestOtherProtocol(t *testing.T) { bubble.Test(t, testOtherProtocol) }
+
+func testOtherProtocol(t *testing.T) {
 	n := startNode(t, []Job{crossedJob()}, "weir.cluster.id=red").leads(1)
 	log := &logLines{}
-	post := control.NewClient(control.Options{Cluster: func() string { return "red" }, Member: "older", Protocol: "weir-0", Log: slog.New(slog.NewTextHandler(log, nil))})
+	post := control.NewClient(control.Options{
+		Cluster: func() string { return "red" }, Member: "older", Protocol: "weir-0", Log: slog.New(slog.NewTextHandler(log, nil)),
+		Network: bubble.Network(t),
+	})
 	defer post.Close()
 	post.Send(n.p.Engine.ControlAddress(), "nobody", nil)
 	n.says("a control connection is closed", "older speaks protocol weir-0", "run one release on all nodes")
@@ -142,7 +156,9 @@ func TestOtherProtocol(t *testing.T) {
 }
 
 // TestClockOff: a clock that is an hour ahead is said, and jobs run over both nodes.
-func TestClockOff(t *testing.T) {
+func TestClockOff(t *testing.T) { bubble.Test(t, testClockOff) }
+
+func testClockOff(t *testing.T) {
 	jobs := []Job{crossedJob()}
 	shared := sharedStore(t)
 	n := startNode(t, jobs, shared).leads(1)

@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"context"
+	"io"
 	"net"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,8 @@ import (
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/internal/server"
@@ -51,7 +54,7 @@ type testNode struct {
 }
 
 // patience is far above what anything here takes, on a busy machine and under the race detector too.
-const patience = 2 * time.Minute
+const patience = wait.Patience
 
 // freePorts are settings by which a node takes any ports that are free.
 func freePorts() (define []string) {
@@ -78,14 +81,24 @@ func startNodeBy(t *testing.T, clock *testClock, jobs []Job, define ...string) *
 	if err != nil {
 		t.Fatal(err)
 	}
-	log, ring := server.Logger(set, n.log)
-	p, err := server.Start(n.clock, set, jobs, log, ring)
+	p, err := startServer(t, n.clock, set, jobs, n.log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.Close)
+	t.Cleanup(func() {
+		p.Close()
+		if t.Failed() {
+			t.Logf("log of %s:\n%s", p.Name, n.log)
+		}
+	})
 	n.nodeAPI = apiOf(p)
 	return n
+}
+
+// startServer starts a node on a host of its own if the test is in a bubble, and otherwise on real sockets.
+func startServer(t *testing.T, clock *testClock, set *settings.Settings, jobs []Job, w io.Writer) (*server.Server, error) {
+	log, ring := server.Logger(set, w)
+	return server.StartOn(server.Machine{Clock: clock, Network: bubble.Network(t)}, set, jobs, log, ring)
 }
 
 // gossip is where others join by this node.
@@ -101,12 +114,10 @@ func (n *testNode) leads(slots int) *testNode {
 	return n
 }
 
-// await asks again and again until it is so.
+// await is wait.Until. A test that fails prints the logs of its nodes.
 func (n *testNode) await(what string, so func() bool) {
 	n.t.Helper()
-	if err := n.Poll(n.ctx, func() (bool, error) { return so(), nil }); err != nil {
-		n.t.Fatalf("%s: %v; log:\n%s", what, err, n.log)
-	}
+	wait.Until(n.t, what, so)
 }
 
 // says waits until one line of the log has all of words.
@@ -120,10 +131,7 @@ func (n *testNode) lives(parallelism int) {
 	n.t.Helper()
 	out := n.t.TempDir()
 	id := n.submit("crossed", parallelism, map[string]string{"output": out, "count": "300"})
-	if err := n.Poll(n.ctx, func() (bool, error) { return n.state(id).Terminal(), nil }); err != nil {
-		j, _ := n.Job(context.Background(), id)
-		n.t.Fatalf("the job does not end: %+v; log:\n%s", j, n.log)
-	}
+	n.await("the job ends", func() bool { return n.state(id).Terminal() })
 	if state := n.state(id); state != "FINISHED" {
 		n.t.Fatalf("the job is %s; log:\n%s", state, n.log)
 	}
@@ -140,7 +148,7 @@ func (n *testNode) lives(parallelism int) {
 // submit starts a job as a client does: it has patience while the leader changes.
 func (n *testNode) submit(job string, parallelism int, params map[string]string) string {
 	n.t.Helper()
-	cfg := client.Config{Addresses: []string{n.url()}}
+	cfg := client.Config{Addresses: []string{n.url()}, Network: bubble.Network(n.t)}
 	if n.p.Credentials.TLS != nil {
 		cfg.TLS = n.p.Credentials.TLS.Client()
 	}
@@ -219,7 +227,8 @@ func (l *logLines) has(words ...string) bool {
 	return false
 }
 
-// testClock is the clock of this machine, or one that is ahead of it.
+// testClock is the clock of this machine or of the bubble, or one that is ahead of it. It does not use Wall.Now, which
+// remembers its last reading across all bubbles of the process.
 type testClock struct {
 	timeservice.Wall
 	ahead atomic.Int64 // ns
@@ -229,7 +238,7 @@ type testClock struct {
 
 // Now implements timeservice.Clock.
 func (c *testClock) Now() flow.Time {
-	return c.Wall.Now().Add(flow.Duration(time.Duration(c.ahead.Load())))
+	return flow.Time(time.Now().Add(time.Duration(c.ahead.Load())).UnixMilli())
 }
 
 // Nanos implements timeservice.Clock.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/nodetest"
 )
@@ -32,6 +33,7 @@ func refusedToStart(t *testing.T, define []string, words ...string) {
 
 // TestPortTaken: which port, which setting, what to do; and nothing is left behind: the next start works.
 func TestPortTaken(t *testing.T) {
+	t.Parallel()
 	port := takenPort(t)
 	dir := filepath.Join(t.TempDir(), "data")
 	for what, key := range proc.PortKeys {
@@ -52,7 +54,9 @@ func TestPortTaken(t *testing.T) {
 }
 
 // TestDataDirs: one that another process has open, one of a newer release, one that is none, and one of another cluster.
-func TestDataDirs(t *testing.T) {
+func TestDataDirs(t *testing.T) { bubble.Test(t, testDataDirs) }
+
+func testDataDirs(t *testing.T) {
 	n := startNode(t, []Job{crossedJob()}).leads(1)
 	refusedToStart(t, []string{"weir.node.data-dir=" + n.dir}, "data directory "+n.dir+": it is in use by another process",
 		"stop that process, or use another data directory")

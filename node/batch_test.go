@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/generator"
@@ -43,12 +42,12 @@ var stagedJob = Job{
 				for v := range all {
 					out.EmitRef(v)
 				}
-				tick := time.NewTicker(10 * time.Millisecond)
-				defer tick.Stop()
-				for range tick.C {
-					if _, err := os.Stat(filepath.Join(p["dir"], fmt.Sprint("go-", stage))); err == nil {
-						return
-					}
+				released := func() error {
+					_, err := os.Stat(filepath.Join(p["dir"], fmt.Sprint("go-", stage)))
+					return err
+				}
+				if err := wait.Within(wait.Patience, released); err != nil {
+					out.Fail(err)
 				}
 			})
 		}

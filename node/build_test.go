@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/scheduler"
 )
@@ -53,7 +54,9 @@ func TestOneBuild(t *testing.T) {
 }
 
 // TestFinalNumbers: what the subtasks of a short job have measured on other nodes is known when it has ended.
-func TestFinalNumbers(t *testing.T) {
+func TestFinalNumbers(t *testing.T) { bubble.Test(t, testFinalNumbers) }
+
+func testFinalNumbers(t *testing.T) {
 	shared := sharedStore(t)
 	a := startNode(t, []Job{crossedJob()}, shared, "heartbeat.interval=10s").leads(1)
 	startNode(t, []Job{crossedJob()}, shared, "weir.join="+a.gossip(), "weir.node.roles=taskmanager", "heartbeat.interval=10s")

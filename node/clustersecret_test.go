@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/clustersecret"
 	"github.com/weirstream/weir/node/internal/proc"
@@ -49,8 +50,7 @@ func statusOf(t *testing.T, config *tls.Config, url, token string) int {
 	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
-	c := http.Client{Timeout: patience, Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}
-	resp, err := c.Do(req)
+	resp, err := httpClient(t, config).Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,9 @@ func complaints(log *logLines) (all []string) {
 
 // TestWrongOrMissingSecret checks that a node which cannot join says why in one line, however many nodes refuse it and
 // however often.
-func TestWrongOrMissingSecret(t *testing.T) {
+func TestWrongOrMissingSecret(t *testing.T) { bubble.Test(t, testWrongOrMissingSecret) }
+
+func testWrongOrMissingSecret(t *testing.T) {
 	right, wrong, shared := newSecret(t), newSecret(t), sharedStore(t)
 	a := startNode(t, nil, shared, right.setting()).leads(1)
 	b := startNode(t, nil, shared, right.setting(), "weir.join="+a.gossip())
@@ -106,7 +108,9 @@ func TestWrongOrMissingSecret(t *testing.T) {
 }
 
 // TestCommandsWithSecret runs commands through a node that forwards them, and checks what they say without the secret.
-func TestCommandsWithSecret(t *testing.T) {
+func TestCommandsWithSecret(t *testing.T) { bubble.Test(t, testCommandsWithSecret) }
+
+func testCommandsWithSecret(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "secret")
 	must := func(args ...string) string {
 		t.Helper()
@@ -171,11 +175,12 @@ func TestCommandsWithSecret(t *testing.T) {
 
 // TestSecretRotation runs a job on every pair of files that meet during the three restarts of a rotation.
 func TestSecretRotation(t *testing.T) {
+	t.Parallel()
 	old, next := newSecret(t), newSecret(t)
 	steps := []testSecret{old, secretOf(t, old.text, next.text), secretOf(t, next.text, old.text), next}
 	jobs := []Job{crossedJob()}
 	for i := range len(steps) - 1 {
-		t.Run(fmt.Sprint("step ", i+1), func(t *testing.T) {
+		bubble.Run(t, fmt.Sprint("step ", i+1), func(t *testing.T) {
 			shared := sharedStore(t)
 			a := startNode(t, jobs, shared, steps[i].setting()).leads(1)
 			b := startNode(t, jobs, shared, steps[i+1].setting(), "weir.join="+a.gossip())
@@ -194,6 +199,10 @@ func TestSecretRotation(t *testing.T) {
 
 // TestSettingsReplacePartsOfTheSecret combines a secret with the earlier settings for tokens, gossip keys and REST.
 func TestSettingsReplacePartsOfTheSecret(t *testing.T) {
+	bubble.Test(t, testSettingsReplacePartsOfTheSecret)
+}
+
+func testSettingsReplacePartsOfTheSecret(t *testing.T) {
 	const token = "5fd924625f6ab16a19cc9807c7c506ae"
 	s, tokenFile := newSecret(t), nodetest.Put(t, filepath.Join(t.TempDir(), "token"), token)
 	keys, port := "weir.gossip.keys.file="+keysFile(t, 1), portblock.For(t)

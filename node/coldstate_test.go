@@ -48,6 +48,7 @@ func wideJob(keys int64, rate float64, fail, wrong *atomic.Bool) Job {
 
 // TestBackendOfJob: a job has its state on disk on a node whose backend is the heap, shows its readings, and recovers from a local copy.
 func TestBackendOfJob(t *testing.T) {
+	t.Parallel()
 	var fail, wrong atomic.Bool
 	wide := wideJob(600, 1000, &fail, &wrong)
 	n := startNode(t, []Job{wide}, "execution.checkpointing.interval=300ms", "taskmanager.memory.managed.size=4mb", "execution.state-recovery.from-local=true").leads(1)

@@ -7,16 +7,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
-	"github.com/weirstream/weir/node/internal/server"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/settings"
-	"github.com/weirstream/weir/timeservice"
 	"github.com/weirstream/weir/web"
 )
 
 // A person's way through a cluster of one real node: start, look, break, savepoint, rescale, stop, go on from there.
-func TestCommandsOnNode(t *testing.T) {
+func TestCommandsOnNode(t *testing.T) { bubble.Test(t, testCommandsOnNode) }
+
+func testCommandsOnNode(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	define := []string{"weir.node.data-dir=" + dir, "taskmanager.numberOfTaskSlots=3", "restart-strategy.exponential-delay.initial-backoff=10ms"}
 	for _, port := range []string{"weir.gossip.port", "weir.control.port", "weir.raft.port", "taskmanager.data.port", "rest.port"} {
@@ -27,8 +28,7 @@ func TestCommandsOnNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	jobs := []Job{nodetest.Numbers(nil)}
-	log, ring := server.Logger(set, io.Discard)
-	p, err := server.Start(timeservice.Wall{}, set, jobs, log, ring)
+	p, err := startServer(t, &testClock{}, set, jobs, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}

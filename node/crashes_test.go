@@ -5,11 +5,16 @@ import (
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
 // Package crashguard tests how a node finds the job that has crashed it.
 func TestAJobThatHasCrashedTwoNodesFails(t *testing.T) {
+	bubble.Test(t, testAJobThatHasCrashedTwoNodesFails)
+}
+
+func testAJobThatHasCrashedTwoNodesFails(t *testing.T) {
 	shared, jobs := sharedStore(t), []Job{nodetest.Numbers(nil)}
 	a := startNode(t, jobs, shared, "taskmanager.numberOfTaskSlots=2").leads(2)
 	run := func() string {

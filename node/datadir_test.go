@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/consensus"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
@@ -19,6 +20,7 @@ func (n *testNode) awaitVoters(running int) {
 }
 
 func TestTheOnlyJobManagerRefusesToStartWithoutItsLog(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, nil).leads(1)
 	n.p.Close()
 	log := filepath.Join(cluster.RaftDir, consensus.LogFile)
@@ -45,6 +47,10 @@ func TestTheOnlyJobManagerRefusesToStartWithoutItsLog(t *testing.T) {
 
 // The first node has no weir.join, and the others have only its address.
 func TestMembersFindEachOtherWithoutTheFirstNode(t *testing.T) {
+	bubble.Test(t, testMembersFindEachOtherWithoutTheFirstNode)
+}
+
+func testMembersFindEachOtherWithoutTheFirstNode(t *testing.T) {
 	shared := sharedStore(t)
 	a := startNode(t, nil, shared).leads(1)
 	join := "weir.join=" + a.gossip()
@@ -74,6 +80,10 @@ func TestMembersFindEachOtherWithoutTheFirstNode(t *testing.T) {
 }
 
 func TestACopyOfARunningNodeRefusesToStart(t *testing.T) {
+	bubble.Test(t, testACopyOfARunningNodeRefusesToStart)
+}
+
+func testACopyOfARunningNodeRefusesToStart(t *testing.T) {
 	shared := sharedStore(t)
 	a := startNode(t, nil, shared)
 	join := "weir.join=" + a.gossip()

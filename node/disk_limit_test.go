@@ -10,6 +10,7 @@ import (
 )
 
 func TestADiskLimitWithoutEffectIsReported(t *testing.T) {
+	t.Parallel()
 	for backend, warned := range map[string]bool{"heap": false, "forst": false, "pebble": true, "runs": true} {
 		t.Run(backend, func(t *testing.T) {
 			n := startNode(t, []Job{talliedJob()}, "state.backend.type="+backend, jobconfig.DiskLimit+"=1gb").leads(1)

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/connectors/blackhole"
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/vault/vaulttest"
 	"github.com/weirstream/weir/node/clustersecret"
 	"github.com/weirstream/weir/node/internal/engine"
@@ -278,7 +279,9 @@ func TestEncryptionIsTurnedOn(t *testing.T) {
 }
 
 // The older checkpoint could be restored, and the latest lacks only its key: the job waits for that key.
-func TestMissingKeyIsNotDamage(t *testing.T) {
+func TestMissingKeyIsNotDamage(t *testing.T) { bubble.Test(t, testMissingKeyIsNotDamage) }
+
+func testMissingKeyIsNotDamage(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it restarts a node")
 	}
@@ -329,6 +332,10 @@ func TestMissingKeyIsNotDamage(t *testing.T) {
 
 // A job whose parameters have a missing key keeps no other job from running. It can be cancelled, and resumes when the key is back.
 func TestMissingKeyDelaysOnlyItsJobs(t *testing.T) {
+	bubble.Test(t, testMissingKeyDelaysOnlyItsJobs)
+}
+
+func testMissingKeyDelaysOnlyItsJobs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it restarts a node")
 	}

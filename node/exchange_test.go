@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/blackhole"
 	"github.com/weirstream/weir/connectors/generator"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/stream"
 )
@@ -18,7 +19,9 @@ func (*writeOnly) MarshalBinary() ([]byte, error) { return []byte{1}, nil }
 func (*writeOnly) UnmarshalBinary([]byte) error   { return errors.New("nobody can read this") }
 
 // A record that the receiver cannot decode ends the job, as a function does that fails each time.
-func TestUndecodableEndsJob(t *testing.T) {
+func TestUndecodableEndsJob(t *testing.T) { bubble.Test(t, testUndecodableEndsJob) }
+
+func testUndecodableEndsJob(t *testing.T) {
 	jobs := []Job{{Name: "unreadable", Build: func(map[string]string) (*stream.Job, error) {
 		job := stream.NewJob("unreadable")
 		made := stream.From(job, generator.New(100_000, nodetest.Fill), stream.Monotonous[nodetest.Number]())

@@ -5,11 +5,14 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/scheduler"
 )
 
 // TestRescaleHasRoom: a job is not rescaled to more slots than there are, and goes on as it was; with another node it is.
-func TestRescaleHasRoom(t *testing.T) {
+func TestRescaleHasRoom(t *testing.T) { bubble.Test(t, testRescaleHasRoom) }
+
+func testRescaleHasRoom(t *testing.T) {
 	jobs := []Job{crossedJob()}
 	shared := sharedStore(t)
 	n := startNode(t, jobs, shared, "taskmanager.numberOfTaskSlots=2").leads(2)
@@ -45,7 +48,9 @@ func TestRescaleHasRoom(t *testing.T) {
 
 // TestSecondJobManagerDies: a node that joins with all roles, and dies, does not take the cluster with it; nor does the first
 // one, when it leaves.
-func TestSecondJobManagerDies(t *testing.T) {
+func TestSecondJobManagerDies(t *testing.T) { bubble.Test(t, testSecondJobManagerDies) }
+
+func testSecondJobManagerDies(t *testing.T) {
 	jobs := []Job{crossedJob()}
 	shared := sharedStore(t)
 	n := startNode(t, jobs, shared).leads(1)

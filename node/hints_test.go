@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
@@ -23,7 +24,9 @@ func words(line string) (all []string) {
 }
 
 // TestStopPrintsHowToGoOn: the command that node stop prints starts the job as it was: with its parallelism, its parameters and its state.
-func TestStopPrintsHowToGoOn(t *testing.T) {
+func TestStopPrintsHowToGoOn(t *testing.T) { bubble.Test(t, testStopPrintsHowToGoOn) }
+
+func testStopPrintsHowToGoOn(t *testing.T) {
 	if testing.Short() {
 		t.Skip("resumes a job of several seconds")
 	}

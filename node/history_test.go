@@ -3,17 +3,19 @@ package node
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web"
 )
 
 // TestHistoryOutlivesTheLeader: after a kill -9 of the leader each node, the new process too, tells what the others measured before it.
-func TestHistoryOutlivesTheLeader(t *testing.T) {
+func TestHistoryOutlivesTheLeader(t *testing.T) { bubble.Test(t, testHistoryOutlivesTheLeader) }
+
+func testHistoryOutlivesTheLeader(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for three processes to write a step of their history")
 	}
@@ -28,7 +30,7 @@ func TestHistoryOutlivesTheLeader(t *testing.T) {
 	})
 	var h web.History
 	measured := func(n *nodeProcess, query string) bool {
-		resp, err := http.Get("http://" + strings.TrimPrefix(n.at.HTTP, "http://") + "/weir/v1/history?span=600&" + query)
+		resp, err := httpClient(t, nil).Get("http://" + strings.TrimPrefix(n.at.HTTP, "http://") + "/weir/v1/history?span=600&" + query)
 		if err != nil {
 			return false
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/connectors/kafka/embedded"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/stream"
@@ -50,7 +51,7 @@ func (s slowSink) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 type slowWriter struct{ connectors.Writer[int64] }
 
 func (slowWriter) Write(*int64, flow.Time) error {
-	<-time.After(5 * time.Millisecond)
+	wait.Elapse(5 * time.Millisecond) // the server's latency
 	return nil
 }
 
@@ -71,7 +72,9 @@ func (n *testNode) why(id, want string) {
 }
 
 // The jobs run on another node than the leader, so that all of this crosses the network.
-func TestWhyNamesTheCause(t *testing.T) {
+func TestWhyNamesTheCause(t *testing.T) { bubble.Test(t, testWhyNamesTheCause) }
+
+func testWhyNamesTheCause(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the jobs must run for some seconds")
 	}
@@ -82,8 +85,10 @@ func TestWhyNamesTheCause(t *testing.T) {
 			stream.Map(kept, same).To(blackhole.Sink[int64]())
 		}),
 		wired("slow-map", func(job *stream.Job) {
-			slow := stream.Map(stream.Map(integers(job, 0), same), func(n *int64) int64 { <-time.After(5 * time.Millisecond); return *n },
-				stream.Name("enrich"))
+			slow := stream.Map(stream.Map(integers(job, 0), same), func(n *int64) int64 {
+				wait.Elapse(5 * time.Millisecond) // a slow function
+				return *n
+			}, stream.Name("enrich"))
 			stream.Map(slow, same).To(blackhole.Sink[int64]())
 		}),
 		wired("slow-sink", func(job *stream.Job) {
@@ -138,6 +143,7 @@ func TestWhyNamesTheCause(t *testing.T) {
 }
 
 func TestFailureNamesTheRecord(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	csv := nodetest.Put(t, filepath.Join(dir, "in.csv"), "1\n2\n\n3\nfour\n5\n")
 	script := "CREATE TABLE lines (s STRING) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '" + csv + "');"
@@ -173,7 +179,9 @@ func TestFailureNamesTheRecord(t *testing.T) {
 		"(while processing topic orders, partition 0, offset 2)")
 }
 
-func TestDeathOfTheLeaderIsARestart(t *testing.T) {
+func TestDeathOfTheLeaderIsARestart(t *testing.T) { bubble.Test(t, testDeathOfTheLeaderIsARestart) }
+
+func testDeathOfTheLeaderIsARestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts a process twice")
 	}

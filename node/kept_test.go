@@ -6,12 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
 )
 
 // Jobs that have finished leave checkpoints to go on from. They are listed and removed; what a running job needs is not.
-func TestKeptCheckpoints(t *testing.T) {
+func TestKeptCheckpoints(t *testing.T) { bubble.Test(t, testKeptCheckpoints) }
+
+func testKeptCheckpoints(t *testing.T) {
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "execution.checkpointing.interval=20ms", "taskmanager.numberOfTaskSlots=4").leads(4)
 	dir := t.TempDir()
 	var done []string
@@ -55,7 +58,9 @@ func TestKeptCheckpoints(t *testing.T) {
 }
 
 // A savepoint is removed, and nothing else is.
-func TestRemoveSavepoint(t *testing.T) {
+func TestRemoveSavepoint(t *testing.T) { bubble.Test(t, testRemoveSavepoint) }
+
+func testRemoveSavepoint(t *testing.T) {
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "execution.checkpointing.interval=50ms").leads(1)
 	id := n.submit("numbers", 1, map[string]string{"output": t.TempDir(), "count": endless})
 	n.await("it runs", func() bool { return n.state(id) == "RUNNING" })
@@ -95,7 +100,9 @@ func TestRemoveSavepoint(t *testing.T) {
 }
 
 // Two jobs that write to one directory run, and whoever starts the second is told.
-func TestSharedOutput(t *testing.T) {
+func TestSharedOutput(t *testing.T) { bubble.Test(t, testSharedOutput) }
+
+func testSharedOutput(t *testing.T) {
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "taskmanager.numberOfTaskSlots=4").leads(4)
 	out := t.TempDir()
 	first := n.submit("numbers", 1, map[string]string{"output": out, "count": endless})

@@ -5,11 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
 // TestRunOutlivesItsNode: a command that knows one node goes on with the others when that one is killed under it.
-func TestRunOutlivesItsNode(t *testing.T) {
+func TestRunOutlivesItsNode(t *testing.T) { bubble.Test(t, testRunOutlivesItsNode) }
+
+func testRunOutlivesItsNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("kills a process under a job of several seconds")
 	}

@@ -8,11 +8,11 @@ import (
 
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
 
 // TestLeaderLeavesOnSignal: a leader that is sent a SIGTERM ends in time, and its job goes on elsewhere, also where no slot was free.
 func TestLeaderLeavesOnSignal(t *testing.T) {
+	t.Parallel()
 	for name, slots := range map[string]string{"with slots to spare": "2", "without": "1"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -26,11 +26,7 @@ func TestLeaderLeavesOnSignal(t *testing.T) {
 			for range 2 {
 				nodes = append(nodes, startNodeProcess(t, nil, append(set, "weir.join="+first.at.Gossip)...))
 			}
-			c, err := client.New(client.Config{Addresses: []string{nodes[0].at.HTTP, nodes[1].at.HTTP, nodes[2].at.HTTP}})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer c.Close()
+			c := newClient(t, nodes[0].at.HTTP, nodes[1].at.HTTP, nodes[2].at.HTTP)
 			ctx := t.Context()
 			wait.Until(t, "all are there", func() bool {
 				tms, err := c.TaskManagers(ctx)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
@@ -12,7 +13,9 @@ import (
 const leaveLimit = 15 * time.Second
 
 // A leader that is told to end hands over leadership first, then its jobs, which go on elsewhere.
-func TestLeaderLeaves(t *testing.T) {
+func TestLeaderLeaves(t *testing.T) { bubble.Test(t, testLeaderLeaves) }
+
+func testLeaderLeaves(t *testing.T) {
 	jobs, shared := []Job{nodetest.Numbers(nil)}, sharedStore(t)
 	opts := []string{shared, "weir.leave.timeout=8s", "execution.checkpointing.interval=1h", "weir.raft.election-timeout=1s"}
 	a := startNode(t, jobs, opts...).leads(1)

@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
 
 func listening(port int) bool {
@@ -28,22 +28,19 @@ func listening(port int) bool {
 }
 
 // A running job takes a new interval and restart strategy, a taskmanager takes a reporter, and all of it outlives the leader.
-func TestConfigSet(t *testing.T) {
+func TestConfigSet(t *testing.T) { bubble.Test(t, testConfigSet) }
+
+func testConfigSet(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts four processes")
 	}
-	t.Parallel()
 	set := []string{"execution.checkpointing.dir=" + t.TempDir(), "execution.checkpointing.interval=1h", "restart-strategy.type=none"}
 	manager := append(slices.Clip(set), "weir.bootstrap-expect=3", "weir.node.roles=jobmanager", "weir.gossip.rejoin-interval=200ms")
 	nodes := []*nodeProcess{startNodeProcess(t, nil, manager...)}
 	join := "weir.join=" + nodes[0].at.Gossip
 	nodes = append(nodes, startNodeProcess(t, nil, append(manager, join)...), startNodeProcess(t, nil, append(manager, join)...))
 	worker := startNodeProcess(t, nil, append(set, join, "weir.node.roles=taskmanager")...)
-	c, err := client.New(client.Config{Addresses: []string{nodes[0].at.HTTP, nodes[1].at.HTTP, nodes[2].at.HTTP}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := newClient(t, nodes[0].at.HTTP, nodes[1].at.HTTP, nodes[2].at.HTTP)
 	wait.Until(t, "the taskmanager is there", func() bool {
 		tms, err := c.TaskManagers(t.Context())
 		return err == nil && len(tms) == 1

@@ -8,15 +8,16 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
 
 // A jobmanager comes back with the data directory that it had before a job was submitted, while a taskmanager runs that job.
 func TestAJobThatTheMetadataHasLostIsListedAsFailed(t *testing.T) {
+	t.Parallel()
 	key := strings.Repeat("a", 32)
 	for _, how := range []string{"from its checkpoints", "with the same key"} {
-		t.Run(how, func(t *testing.T) {
+		bubble.Run(t, how, func(t *testing.T) {
 			jobs, out, older := []Job{talliedJob()}, t.TempDir(), filepath.Join(t.TempDir(), "older")
 			common := []string{sharedStore(t), "execution.checkpointing.interval=100ms", "heartbeat.timeout=1min"}
 			manager := append([]string{"weir.node.roles=jobmanager"}, common...)
@@ -26,11 +27,7 @@ func TestAJobThatTheMetadataHasLostIsListedAsFailed(t *testing.T) {
 			}
 			worker := startNode(t, jobs, append([]string{"weir.node.roles=taskmanager", "weir.join=" + n.gossip()}, common...)...)
 			submit := func(s web.Submission) string {
-				c, err := client.New(client.Config{Addresses: []string{n.url()}})
-				if err != nil {
-					t.Fatal(err)
-				}
-				defer c.Close()
+				c := newClient(t, n.url())
 				s.Program, s.Params = "tallied", map[string]string{"output": out}
 				id, err := c.Submit(n.ctx, s)
 				if err != nil {

@@ -4,10 +4,16 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testing/bubble"
 )
 
 // Each case follows a bug that was reported for the materialized views of another system. The input arrives in two checkpoints.
 func TestMaterializedBugsOfOtherSystems(t *testing.T) {
+	bubble.Test(t, testMaterializedBugsOfOtherSystems)
+}
+
+func testMaterializedBugsOfOtherSystems(t *testing.T) {
 	const day = "TIMESTAMP '2026-03-01 00:00:00'"
 	cases := []struct{ report, definition, query, want string }{
 		{"risingwave 3323", "AS SELECT COUNT(DISTINCT shop) AS c FROM sales", "* FROM @", "3"},

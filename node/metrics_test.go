@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/metrics"
 	"github.com/weirstream/weir/metrics/report"
 	"github.com/weirstream/weir/node/internal/observe"
@@ -96,12 +97,12 @@ func distinct(t *testing.T, name string, f *metrics.Family) {
 // testTrace follows a record from its source to the file that readers see.
 func testTrace(t *testing.T, x *apiTest) {
 	var list web.SpanList
-	await(x.ctx, t, x.nodeAPI, "a record is followed", func() bool {
+	wait.Until(t, "a record is followed", func() bool {
 		list, _ = x.Traces(x.ctx, web.TraceQuery{Job: x.id, Request: "r", Where: "n >= 0"})
 		return list.Found != ""
 	})
 	q := web.TraceQuery{Job: x.id, Trace: list.Found}
-	await(x.ctx, t, x.nodeAPI, "it is written", func() bool {
+	wait.Until(t, "it is written", func() bool {
 		list, _ = x.Traces(x.ctx, q)
 		return slices.ContainsFunc(list.Spans, func(s web.Span) bool { return strings.HasPrefix(s.Note, "written") && s.In != "" })
 	})

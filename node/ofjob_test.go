@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
@@ -12,7 +13,9 @@ import (
 
 // TestDamageAndSettingsOfJob: a job that starts from a directory whose newest checkpoint is damaged takes the one before, or is
 // refused: the node's setting says which, and a job's own comes before it.
-func TestDamageAndSettingsOfJob(t *testing.T) {
+func TestDamageAndSettingsOfJob(t *testing.T) { bubble.Test(t, testDamageAndSettingsOfJob) }
+
+func testDamageAndSettingsOfJob(t *testing.T) {
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "execution.checkpointing.interval=20ms", "execution.checkpointing.num-retained=3",
 		"execution.checkpointing.on-damage=fail", "restart-strategy.type=none").leads(1)
 	params := map[string]string{"output": t.TempDir(), "count": endless}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
 )
@@ -28,7 +29,10 @@ func (n *testNode) keptJobs() (jobs []string) {
 }
 
 func TestTablesAndBackupsOwnTheirCheckpoints(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testTablesAndBackupsOwnTheirCheckpoints)
+}
+
+func testTablesAndBackupsOwnTheirCheckpoints(t *testing.T) {
 	n := startNode(t, nil, "taskmanager.numberOfTaskSlots=2").leads(2)
 	n.command(0, "", "sql", "-e", totalsTable)
 	first, backup := n.keptJobs()[0], filepath.Join(t.TempDir(), "backup")
@@ -55,8 +59,9 @@ func TestTablesAndBackupsOwnTheirCheckpoints(t *testing.T) {
 }
 
 // A job that waits for a slot keeps the checkpoint that it starts from, although the job that wrote it runs on.
-func TestAJobOwnsWhatItResumesFrom(t *testing.T) {
-	t.Parallel()
+func TestAJobOwnsWhatItResumesFrom(t *testing.T) { bubble.Test(t, testAJobOwnsWhatItResumesFrom) }
+
+func testAJobOwnsWhatItResumesFrom(t *testing.T) {
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "execution.checkpointing.interval=20ms", "execution.checkpointing.num-retained=1").leads(1)
 	params := map[string]string{"output": t.TempDir(), "count": endless}
 	runs := n.submit("numbers", 1, params)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
 
 // With the default timeouts, a node that stands still for some seconds restarts no job.
@@ -22,11 +21,7 @@ func TestAPauseIsNoDeath(t *testing.T) {
 	set := []string{sharedStore(t), "taskmanager.numberOfTaskSlots=1", "execution.checkpointing.interval=200ms"}
 	leader := startNodeProcess(t, nil, set...)
 	worker := startNodeProcess(t, nil, append(set, "weir.node.roles=taskmanager", "weir.join="+leader.at.Gossip)...)
-	c, err := client.New(client.Config{Addresses: []string{leader.at.HTTP}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := newClient(t, leader.at.HTTP)
 	params := map[string]string{"script": strings.Replace(blackholeScript, "SELECT n FROM src", "SELECT MAX(n) FROM src GROUP BY n % 7", 1)}
 	id, err := c.Submit(t.Context(), web.Submission{Program: "sql", Params: params, Parallelism: 2})
 	if err != nil {
@@ -48,7 +43,7 @@ func TestAPauseIsNoDeath(t *testing.T) {
 		if err := n.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 			t.Fatal(err)
 		}
-		<-time.After(3 * time.Second)
+		wait.Elapse(3 * time.Second) // the pause
 		if err := n.cmd.Process.Signal(syscall.SIGCONT); err != nil {
 			t.Fatal(err)
 		}

@@ -6,13 +6,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
 )
 
 // Savepoints go outside the checkpoint store, by request and by the setting, and jobs go on from there on any node that has
 // the directory.
-func TestSavepointsOutsideTheStore(t *testing.T) {
+func TestSavepointsOutsideTheStore(t *testing.T) { bubble.Test(t, testSavepointsOutsideTheStore) }
+
+func testSavepointsOutsideTheStore(t *testing.T) {
 	far := filepath.Join(t.TempDir(), "far away")
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "execution.checkpointing.savepoint-dir="+far, "execution.checkpointing.interval=50ms").leads(1)
 	params := map[string]string{"output": t.TempDir(), "count": endless}
@@ -77,7 +80,9 @@ func TestSavepointsOutsideTheStore(t *testing.T) {
 }
 
 // A savepoint elsewhere is the way out when the checkpoint store takes nothing any more: none of it goes there, and the job can end with it.
-func TestSavepointWithoutTheStore(t *testing.T) {
+func TestSavepointWithoutTheStore(t *testing.T) { bubble.Test(t, testSavepointWithoutTheStore) }
+
+func testSavepointWithoutTheStore(t *testing.T) {
 	far := t.TempDir()
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "execution.checkpointing.interval=20ms", "execution.checkpointing.tolerable-failed-checkpoints=1000000").leads(1)
 	params := map[string]string{"output": t.TempDir(), "count": endless}

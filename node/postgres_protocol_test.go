@@ -19,6 +19,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 )
 
@@ -35,7 +36,9 @@ func startPostgresNode(t *testing.T, slots int) (port int) {
 	if testing.Short() {
 		t.Skip("it waits for checkpoints")
 	}
-	t.Parallel()
+	if !bubble.Inside(t) {
+		t.Parallel()
+	}
 	port = portblock.For(t)
 	startNode(t, nil, fmt.Sprint("taskmanager.numberOfTaskSlots=", slots), fmt.Sprint("weir.postgres.port=", port)).leads(slots)
 	return port
@@ -46,6 +49,7 @@ func pgConnect(t *testing.T, port int, options string) *pgSession {
 	s := &pgSession{t: t}
 	config, err := pgx.ParseConfig(fmt.Sprintf("host=127.0.0.1 port=%d dbname=weir user=weir sslmode=disable %s", port, options))
 	if err == nil {
+		config.DialFunc = dialer(t)
 		config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { s.notices += n.Message + "\n" }
 		s.Conn, err = pgx.ConnectConfig(t.Context(), config)
 	}

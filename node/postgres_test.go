@@ -13,15 +13,24 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
+
+func pgDial(t *testing.T, url string) (*pgconn.PgConn, error) {
+	config, err := pgconn.ParseConfig(url)
+	if err != nil {
+		return nil, err
+	}
+	config.DialFunc = dialer(t)
+	return pgconn.ConnectConfig(t.Context(), config)
+}
 
 // pgQuery runs a script on a connection of its own, and returns the last result as psql -At prints it.
 func pgQuery(t *testing.T, url, script string) (string, error) {
-	c, err := pgconn.Connect(t.Context(), url)
+	c, err := pgDial(t, url)
 	if err != nil {
 		return "", err
 	}
@@ -40,11 +49,12 @@ func pgRows(t *testing.T, c *pgconn.PgConn, script string) (text string, err err
 	return text, nil
 }
 
-func TestPostgresUsers(t *testing.T) {
+func TestPostgresUsers(t *testing.T) { bubble.Test(t, testPostgresUsers) }
+
+func testPostgresUsers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for the access file to be reread")
 	}
-	t.Parallel()
 	dir, secret, port := t.TempDir(), newSecret(t), portblock.For(t)
 	access := nodetest.Put(t, filepath.Join(dir, "access.yaml"), "roles: {viewer: {users: ['*']}, operator: {users: [ann]}}\n")
 	tokens := map[string]string{}
@@ -69,7 +79,7 @@ func TestPostgresUsers(t *testing.T) {
 		_, err := pgQuery(t, at, "SELECT 1")
 		refused(err, want)
 	}
-	c, err := pgconn.Connect(t.Context(), url("ann", tokens["ann"], "require"))
+	c, err := pgDial(t, url("ann", tokens["ann"], "require"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,11 +132,7 @@ func TestMaterializedTableSurvivesKill(t *testing.T) {
 		urls = append(urls, "postgres://weir@"+net.JoinHostPort("127.0.0.1", fmt.Sprint(port))+"/weir?sslmode=disable")
 		addresses = append(addresses, n.at.HTTP)
 	}
-	c, err := client.New(client.Config{Addresses: addresses})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := newClient(t, addresses...)
 	const query = "SELECT n % 5 AS k, COUNT(*) AS c FROM numbers %s GROUP BY n % 5"
 	wait.Until(t, "the table is created", func() bool {
 		_, err := pgQuery(t, urls[0], `SET 'parallelism.default' = '3';
@@ -164,6 +170,7 @@ func TestMaterializedTableSurvivesKill(t *testing.T) {
 	nodes[leader].again(t)
 	wait.Until(t, "all input is counted", func() bool { read(); return seen >= 3000 })
 	answer := func(script string) (got string) {
+		var err error
 		wait.Until(t, script, func() bool { got, err = pgQuery(t, urls[leader], script); return err == nil })
 		return got
 	}

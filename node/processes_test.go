@@ -4,19 +4,24 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/internal/portblock"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
+	"github.com/weirstream/weir/internal/timerwake"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/internal/server"
@@ -45,15 +50,23 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asNode) != "" {
 		os.Exit(cli.Execute([]Job{nodetest.Numbers(nil)}, server.Run, os.Args[1:], os.Stdout, os.Stderr))
 	}
+	// Commands listen for signals and start timerwake. The goroutines of both serve the process, and must not be in a bubble.
+	timerwake.Start()
+	first := make(chan os.Signal, 1)
+	signal.Notify(first, syscall.SIGHUP)
+	signal.Stop(first)
 	os.Exit(m.Run())
 }
 
-// nodeProcess is a node in a process of its own.
+// nodeProcess is a node in a process of its own. In a bubble it is a node on a host of its own instead, without cmd.
 type nodeProcess struct {
 	dir string
 	cmd *exec.Cmd
 	at  settings.Addresses
 	log *logLines
+
+	env, args []string
+	inBubble  *server.Server
 }
 
 // startNodeProcess starts a process, and waits until it has written down where it is reached.
@@ -82,15 +95,14 @@ func startNodeProcess(t *testing.T, env []string, define ...string) *nodeProcess
 // again starts a node that was killed once more at its old addresses, as whatever supervises it would.
 func (n *nodeProcess) again(t *testing.T) {
 	t.Helper()
-	n.start(t, n.cmd.Env, n.cmd.Args[1:])
+	n.start(t, n.env, n.args)
 }
 
 func (n *nodeProcess) start(t *testing.T, env, args []string) {
 	t.Helper()
 	_ = os.Remove(filepath.Join(n.dir, settings.AddressesFile)) // a process that was killed has left its own
-	n.cmd = exec.Command(os.Args[0], args...)
-	n.cmd.Env, n.cmd.Stderr = env, n.log
-	if err := n.cmd.Start(); err != nil {
+	n.env, n.args = env, args
+	if err := n.launch(t); err != nil {
 		t.Fatal(err)
 	}
 	wait.Until(t, "the process says where it is", func() bool {
@@ -99,8 +111,29 @@ func (n *nodeProcess) start(t *testing.T, env, args []string) {
 	})
 }
 
-// kill ends it at once, if it has not ended.
+func (n *nodeProcess) launch(t *testing.T) error {
+	if !bubble.Inside(t) {
+		n.cmd = exec.Command(os.Args[0], n.args...)
+		n.cmd.Env, n.cmd.Stderr = n.env, n.log
+		return n.cmd.Start()
+	}
+	start := func(set *settings.Settings, jobs []Job, log io.Writer) (err error) {
+		n.inBubble, err = startServer(t, &testClock{}, set, jobs, log)
+		return err
+	}
+	if cli.Execute([]Job{nodetest.Numbers(nil)}, start, n.args, n.log, n.log) != 0 {
+		return errors.New(n.log.String())
+	}
+	return nil
+}
+
+// kill ends it at once, if it has not ended. In a bubble that is so for its peers; its files are closed in order.
 func (n *nodeProcess) kill() {
+	if n.inBubble != nil {
+		n.inBubble.Network.(*bubble.Host).Crash()
+		n.inBubble.Close()
+		return
+	}
 	_ = n.cmd.Process.Kill() // it may have ended
 	_ = n.cmd.Wait()
 }
@@ -144,6 +177,7 @@ func s3Server(t *testing.T, buckets ...string) (endpoint string) {
 // TestClusterOnS3: a cluster of processes keeps its checkpoints in a bucket. A taskmanager is killed, the job goes on on the spare
 // one; it is stopped with a savepoint in another bucket, and goes on from there to its end. Each number is there once.
 func TestClusterOnS3(t *testing.T) {
+	t.Parallel()
 	endpoint := s3Server(t, "checkpoints", "archive")
 	env := []string{"AWS_ACCESS_KEY_ID=weir", "AWS_SECRET_ACCESS_KEY=weir-secret", "AWS_REGION=us-east-1"}
 	common := []string{

@@ -66,11 +66,7 @@ func TestProgramUnderFaults(t *testing.T) {
 	for _, n := range nodes {
 		addresses = append(addresses, n.at.HTTP)
 	}
-	c, err := client.New(client.Config{Addresses: addresses})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := newClient(t, addresses...)
 	ctx := t.Context()
 	wait.Until(t, "all are there", func() bool {
 		tms, err := c.TaskManagers(ctx)

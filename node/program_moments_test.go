@@ -1,13 +1,12 @@
 package node
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/web"
@@ -47,11 +46,7 @@ func (q *trio) connect() {
 	for _, n := range q.nodes {
 		at = append(at, n.at.HTTP)
 	}
-	c, err := client.New(client.Config{Addresses: at})
-	if err != nil {
-		q.t.Fatal(err)
-	}
-	q.t.Cleanup(c.Close)
+	c := newClient(q.t, at...)
 	q.c = c
 }
 
@@ -154,21 +149,12 @@ func (q *trio) replace(id string, moment web.JobState) string {
 		code, out, errOut := node(q.t, nil, "run", next, "--replace", id, "--node", at)
 		ended <- result{code, out, errOut}
 	}()
-	ctx, cancel := context.WithTimeout(q.t.Context(), time.Minute)
-	defer cancel()
-	for ctx.Err() == nil {
-		jobs, err := q.c.Jobs(ctx)
-		if err != nil {
-			continue
-		}
-		reached := false
-		for _, j := range jobs {
-			reached = reached || moment == "CREATED" && j.ID != id && !j.State.Terminal() || j.ID == id && (j.State == moment || j.State.Terminal())
-		}
-		if reached {
-			break
-		}
-	}
+	wait.Until(q.t, "the moment has come", func() bool {
+		jobs, err := q.c.Jobs(q.t.Context())
+		return err == nil && slices.ContainsFunc(jobs, func(j web.Job) bool {
+			return moment == "CREATED" && j.ID != id && !j.State.Terminal() || j.ID == id && (j.State == moment || j.State.Terminal())
+		})
+	})
 	q.killLeader()
 	r := <-ended
 	q.t.Logf("%s: status %d: %s%s", moment, r.code, r.out, r.errOut)

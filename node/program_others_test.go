@@ -11,11 +11,11 @@ import (
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
 
 // TestCompleteAgain: an executable that is handed over once more keeps its jobs, and those for other platforms that have no successor.
 func TestCompleteAgain(t *testing.T) {
+	t.Parallel()
 	a := startNode(t, nil).leads(1)
 	digest := func(letter string) string { return strings.Repeat(letter, 64) }
 	about := func(platform string) programs.About { return programs.About{Platform: platform} }
@@ -51,10 +51,7 @@ func TestCompletionBrokenOff(t *testing.T) {
 		t.Skip("uploads this binary")
 	}
 	a := startNode(t, nil).leads(1)
-	c, err := client.New(client.Config{Addresses: []string{a.url()}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := newClient(t, a.url())
 	e, err := c.Upload(a.ctx, os.Args[0], false)
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/testing/wait"
-	"github.com/weirstream/weir/web/client"
 )
 
 // TestProgramForTwoPlatforms: a program runs on nodes of two processors when there is an executable for each, and is refused, with the name
@@ -34,11 +33,7 @@ func TestProgramForTwoPlatforms(t *testing.T) {
 	set := []string{"execution.checkpointing.dir=" + filepath.Join(dir, "store"), "taskmanager.numberOfTaskSlots=1"}
 	a := startNodeProcess(t, nil, set...)
 	b := startNodeProcess(t, []string{asPlatform + "=" + runtime.GOOS + "/" + other}, append(set, "weir.join="+a.at.Gossip, "weir.node.roles=taskmanager")...)
-	c, err := client.New(client.Config{Addresses: []string{a.at.HTTP}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := newClient(t, a.at.HTTP)
 	wait.Until(t, "both are there", func() bool {
 		tms, err := c.TaskManagers(t.Context())
 		return err == nil && len(tms) == 2

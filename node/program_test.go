@@ -12,6 +12,7 @@ import (
 
 // TestRunProgram: nodes that have no job run one of a program that they have never seen, over two of them, and keep nothing of it.
 func TestRunProgram(t *testing.T) {
+	t.Parallel()
 	shared := sharedStore(t)
 	a := startNode(t, nil, shared).leads(1)
 	b := startNode(t, nil, shared, "weir.join="+a.gossip(), "weir.node.roles=taskmanager")

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/web"
 )
 
@@ -32,7 +33,9 @@ func (n *testNode) shows(words ...string) {
 }
 
 // A jobmanager that is stopped keeps its vote. Only a command takes it.
-func TestStoppingIsNotLeaving(t *testing.T) {
+func TestStoppingIsNotLeaving(t *testing.T) { bubble.Test(t, testStoppingIsNotLeaving) }
+
+func testStoppingIsNotLeaving(t *testing.T) {
 	opts := []string{sharedStore(t), "weir.raft.election-timeout=1min"}
 	a := startNode(t, nil, opts...).leads(1)
 	opts = append(opts, "weir.join="+a.gossip())
@@ -65,6 +68,10 @@ func TestStoppingIsNotLeaving(t *testing.T) {
 }
 
 func TestNoLeaderNamesTheLostMajority(t *testing.T) {
+	bubble.Test(t, testNoLeaderNamesTheLostMajority)
+}
+
+func testNoLeaderNamesTheLostMajority(t *testing.T) {
 	opts := []string{sharedStore(t), "weir.node.roles=jobmanager", "weir.raft.election-timeout=1s", "weir.bootstrap-expect=3"}
 	a := startNode(t, nil, opts...)
 	b, c := startNode(t, nil, append(opts, "weir.join="+a.gossip())...), startNode(t, nil, append(opts, "weir.join="+a.gossip())...)

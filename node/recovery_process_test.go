@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
@@ -27,16 +28,13 @@ func submitNumbers(t *testing.T, parallelism int, nodes ...*nodeProcess) *number
 	for _, n := range nodes {
 		addresses = append(addresses, n.at.HTTP)
 	}
-	c, err := client.New(client.Config{Addresses: addresses})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { c.Close() })
+	c := newClient(t, addresses...)
 	j := &numbersJob{t: t, client: c, params: map[string]string{"output": t.TempDir(), "count": "30000", "rate": "500"}}
 	wait.Until(t, "there are slots", func() bool {
 		tms, err := c.TaskManagers(t.Context())
 		return err == nil && len(tms) >= parallelism
 	})
+	var err error
 	if j.id, err = c.Submit(t.Context(), web.Submission{Program: "numbers", Params: j.params, Parallelism: parallelism}); err != nil {
 		t.Fatal(err)
 	}
@@ -107,11 +105,12 @@ func TestJobWaitsForAnUnmountedStore(t *testing.T) {
 	j.finish(n)
 }
 
-func TestNewLeaderAdoptsARunningJob(t *testing.T) {
+func TestNewLeaderAdoptsARunningJob(t *testing.T) { bubble.Test(t, testNewLeaderAdoptsARunningJob) }
+
+func testNewLeaderAdoptsARunningJob(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts five processes; package sim has the same in one")
 	}
-	t.Parallel()
 	set := []string{"execution.checkpointing.dir=" + t.TempDir(), "execution.checkpointing.interval=200ms"}
 	manager := append(slices.Clone(set), "weir.node.roles=jobmanager", "weir.bootstrap-expect=3")
 	managers := []*nodeProcess{startNodeProcess(t, nil, manager...)}

@@ -18,6 +18,8 @@ import (
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
+	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/stream"
@@ -27,11 +29,11 @@ import (
 // tally says that a key has had Count numbers.
 type tally struct{ Key, Count int64 }
 
-// refuseOpen makes the operator "work" fail to open.
-var refuseOpen atomic.Bool
-
 // talliedJob counts numbers by key for ever. Its operator "work" takes the time that the parameter cost says for each.
-func talliedJob() Job {
+func talliedJob() Job { return refusingTalliedJob(new(atomic.Bool)) }
+
+// refusingTalliedJob is talliedJob, whose operator "work" fails to open while refuseOpen is set.
+func refusingTalliedJob(refuseOpen *atomic.Bool) Job {
 	return Job{
 		Name: "tallied", Params: []registry.Param{{Name: "output"}, {Name: "cost", Default: "0s"}, {Name: "keys", Default: "64"}},
 		Build: func(p map[string]string) (*stream.Job, error) {
@@ -54,7 +56,7 @@ func talliedJob() Job {
 					},
 					Process: func(c *stream.KeyedContext[int64, number], v *number) {
 						if cost > 0 {
-							<-time.After(cost)
+							wait.Elapse(cost) // the work
 						}
 						c.Emit(*v)
 					},
@@ -157,8 +159,11 @@ func (n *testNode) preloaded() int {
 
 const preloadAll = "weir.rescale.preload-threshold=1b"
 
-func TestRescaleOperators(t *testing.T) {
-	jobs, out := []Job{talliedJob()}, t.TempDir()
+func TestRescaleOperators(t *testing.T) { bubble.Test(t, testRescaleOperators) }
+
+func testRescaleOperators(t *testing.T) {
+	var refuseOpen atomic.Bool
+	jobs, out := []Job{refusingTalliedJob(&refuseOpen)}, t.TempDir()
 	define := []string{"taskmanager.numberOfTaskSlots=3", preloadAll, sharedStore(t)}
 	n := startNode(t, jobs, define...).leads(3)
 	id := n.submit("tallied", 1, map[string]string{"output": out})
@@ -195,6 +200,10 @@ func TestRescaleOperators(t *testing.T) {
 
 // State may take far more memory than its checkpoint suggests. Loading ahead then stops, and the rescale goes on without it.
 func TestLoadingAheadStopsWhenMemoryRunsOut(t *testing.T) {
+	bubble.Test(t, testLoadingAheadStopsWhenMemoryRunsOut)
+}
+
+func testLoadingAheadStopsWhenMemoryRunsOut(t *testing.T) {
 	n, out := startNode(t, []Job{talliedJob()}, "taskmanager.numberOfTaskSlots=2", preloadAll).leads(2), t.TempDir()
 	var asked atomic.Int64
 	n.p.Engine.Env.Headroom = func() int64 { return (3 - 2*asked.Add(1)) << 30 } // enough for the first claim only
@@ -245,7 +254,9 @@ func (n *testNode) onlyJob() string {
 }
 
 // The second aggregate relies on the partitioning of the first, and both on the order of a changelog.
-func TestRescaleOperatorsOfSQL(t *testing.T) {
+func TestRescaleOperatorsOfSQL(t *testing.T) { bubble.Test(t, testRescaleOperatorsOfSQL) }
+
+func testRescaleOperatorsOfSQL(t *testing.T) {
 	n, out := startNode(t, nil, "taskmanager.numberOfTaskSlots=4", preloadAll).leads(4), t.TempDir()
 	n.command(0, "", "sql", "-f", nodetest.Put(t, filepath.Join(t.TempDir(), "job.sql"), `
 CREATE TABLE made (k INT) WITH ('connector' = 'datagen', 'rows-per-second' = '2000', 'fields.k.min' = '1', 'fields.k.max' = '20');
@@ -297,7 +308,7 @@ func (n *testNode) requirements(id string, bounds ...[2]int) (status int, answer
 	url := n.url() + "/jobs/" + id + "/resource-requirements"
 	req, _ := http.NewRequestWithContext(n.ctx, method, url, strings.NewReader(string(body)))
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := httpClient(n.t, nil).Do(req)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -311,7 +322,9 @@ func (n *testNode) requirements(id string, bounds ...[2]int) (status int, answer
 
 const settleQuickly = "jobmanager.adaptive-scheduler.executing.resource-stabilization-timeout=200ms"
 
-func TestResourceRequirements(t *testing.T) {
+func TestResourceRequirements(t *testing.T) { bubble.Test(t, testResourceRequirements) }
+
+func testResourceRequirements(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for nodes to join")
 	}
@@ -338,7 +351,9 @@ func TestResourceRequirements(t *testing.T) {
 	n.checkTallies(id, out)
 }
 
-func TestReactiveMode(t *testing.T) {
+func TestReactiveMode(t *testing.T) { bubble.Test(t, testReactiveMode) }
+
+func testReactiveMode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for nodes to join")
 	}
@@ -355,7 +370,9 @@ func TestReactiveMode(t *testing.T) {
 	n.checkTallies(id, out)
 }
 
-func TestDrainLoadsStateAhead(t *testing.T) {
+func TestDrainLoadsStateAhead(t *testing.T) { bubble.Test(t, testDrainLoadsStateAhead) }
+
+func testDrainLoadsStateAhead(t *testing.T) {
 	jobs, shared, out := []Job{talliedJob()}, sharedStore(t), t.TempDir()
 	n := startNode(t, jobs, shared, preloadAll).leads(1)
 	join := []string{shared, "weir.join=" + n.gossip(), "weir.node.roles=taskmanager", "weir.leave.timeout=1m"}
@@ -371,7 +388,9 @@ func TestDrainLoadsStateAhead(t *testing.T) {
 	n.checkTallies(id, out)
 }
 
-func TestAutoscaler(t *testing.T) {
+func TestAutoscaler(t *testing.T) { bubble.Test(t, testAutoscaler) }
+
+func testAutoscaler(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for three windows of metrics")
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/connectors/kafka/embedded"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/stream"
 	"github.com/weirstream/weir/web"
@@ -80,7 +81,7 @@ func (n secretsTest) request(method, path, body string, header http.Header) stri
 		n.t.Fatal(err)
 	}
 	req.Header, req.Close = header, true
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := httpClient(n.t, nil).Do(req)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -128,7 +129,9 @@ func (n secretsTest) checkpointed(id string) {
 	})
 }
 
-func TestSecretsOfParameters(t *testing.T) {
+func TestSecretsOfParameters(t *testing.T) { bubble.Test(t, testSecretsOfParameters) }
+
+func testSecretsOfParameters(t *testing.T) {
 	n := startSecretsTest(t)
 	id := n.submit("careless", 1, map[string]string{"password": planted + "-word", "db": "postgres://ann:" + planted + "-url@db/shop"})
 	n.await("a record is traced behind the failure", func() bool {
@@ -159,6 +162,7 @@ func TestSecretsOfParameters(t *testing.T) {
 }
 
 func TestSecretsOfSQL(t *testing.T) {
+	t.Parallel()
 	broker, err := embedded.Start(embedded.Config{Partitions: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -208,7 +212,9 @@ func TestSecretsOfSQL(t *testing.T) {
 }
 
 // The passwords of the catalog need the token that also starts jobs. They need the header, too.
-func TestSecretsOfCatalog(t *testing.T) {
+func TestSecretsOfCatalog(t *testing.T) { bubble.Test(t, testSecretsOfCatalog) }
+
+func testSecretsOfCatalog(t *testing.T) {
 	const token = "0123456789abcdef"
 	file := nodetest.Put(t, filepath.Join(t.TempDir(), "token"), token)
 	n := secretsTest{startNode(t, nil, "weir.http.token.file="+file).leads(1)}
@@ -231,7 +237,9 @@ func TestSecretsOfCatalog(t *testing.T) {
 }
 
 // Without strict secrets, a SQL client that predates the header gets its passwords.
-func TestSecretsForOldClients(t *testing.T) {
+func TestSecretsForOldClients(t *testing.T) { bubble.Test(t, testSecretsForOldClients) }
+
+func testSecretsForOldClients(t *testing.T) {
 	n := secretsTest{startNode(t, nil, "weir.http.strict-secrets=false").leads(1)}
 	n.command(0, "sql", "-e", `CREATE TABLE db (id INT) WITH ('connector' = 'jdbc', 'url' = 'jdbc:postgresql://127.0.0.1/shop',
 		'table-name' = 't', 'username' = 'ann', 'password' = '`+planted+`')`)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/stream"
 )
@@ -46,6 +47,10 @@ func reactiveJob(t *testing.T, clock *testClock) (n *testNode, grow func()) {
 }
 
 func TestAPanicInTheAutoscalerRestartsOnlyTheAutoscaler(t *testing.T) {
+	bubble.Test(t, testAPanicInTheAutoscalerRestartsOnlyTheAutoscaler)
+}
+
+func testAPanicInTheAutoscalerRestartsOnlyTheAutoscaler(t *testing.T) {
 	clock := &testClock{}
 	n, grow := reactiveJob(t, clock)
 	var struck atomic.Bool
@@ -62,7 +67,9 @@ func TestAPanicInTheAutoscalerRestartsOnlyTheAutoscaler(t *testing.T) {
 	grow()
 }
 
-func TestEachServiceCanBeKilled(t *testing.T) {
+func TestEachServiceCanBeKilled(t *testing.T) { bubble.Test(t, testEachServiceCanBeKilled) }
+
+func testEachServiceCanBeKilled(t *testing.T) {
 	n, grow := reactiveJob(t, &testClock{})
 	want := map[string]int64{}
 	for _, name := range services {
@@ -88,6 +95,10 @@ func TestEachServiceCanBeKilled(t *testing.T) {
 }
 
 func TestAJobThatPanicsInRecoveryDelaysOnlyItself(t *testing.T) {
+	bubble.Test(t, testAJobThatPanicsInRecoveryDelaysOnlyItself)
+}
+
+func testAJobThatPanicsInRecoveryDelaysOnlyItself(t *testing.T) {
 	var broken atomic.Bool
 	faulty := crossedJob()
 	faulty.Name = "faulty"
@@ -119,6 +130,10 @@ func TestAJobThatPanicsInRecoveryDelaysOnlyItself(t *testing.T) {
 }
 
 func TestANodeEndsWhenItsConsensusHasStopped(t *testing.T) {
+	bubble.Test(t, testANodeEndsWhenItsConsensusHasStopped)
+}
+
+func testANodeEndsWhenItsConsensusHasStopped(t *testing.T) {
 	n := startNode(t, nil).leads(1)
 	ofNewerRelease := []byte{9, 1, 1, 0x80}
 	_, _ = n.raft().Propose(n.ctx, ofNewerRelease) // the server stops while it answers

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/cluster"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/web"
@@ -22,6 +23,10 @@ func (n *testNode) sweepTwice() {
 }
 
 func TestClustersLeaveEachOthersMarksAlone(t *testing.T) {
+	bubble.Test(t, testClustersLeaveEachOthersMarksAlone)
+}
+
+func testClustersLeaveEachOthersMarksAlone(t *testing.T) {
 	shared := sharedStore(t)
 	a, b := startNode(t, nil, shared).leads(1), startNode(t, nil, shared).leads(1)
 	died, restarted := cluster.Member{Name: "taskmanager-dead-1"}, cluster.MemberName(cluster.TaskManager, a.p.Dir.NodeID(), "old")
@@ -41,6 +46,10 @@ func TestClustersLeaveEachOthersMarksAlone(t *testing.T) {
 }
 
 func TestProgramsAreDeletedOnlyWithTheirLastClaim(t *testing.T) {
+	bubble.Test(t, testProgramsAreDeletedOnlyWithTheirLastClaim)
+}
+
+func testProgramsAreDeletedOnlyWithTheirLastClaim(t *testing.T) {
 	shared := sharedStore(t)
 	a, b := startNode(t, nil, shared).leads(1), startNode(t, nil, shared).leads(1)
 	library := a.p.Host.Library

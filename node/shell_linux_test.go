@@ -84,6 +84,7 @@ func (x *terminal) press(keys string, texts ...string) {
 
 // The interactive shell uses the tables of a cluster, also after Ctrl-C has ended a query.
 func TestShellOnCluster(t *testing.T) {
+	t.Parallel()
 	const prompt, ctrlC, ctrlD = "weir> ", "\x03", "\x04"
 	n := startNode(t, nil).leads(1)
 	x := onTerminal(t, "sql", "--data-dir", n.dir)

@@ -10,19 +10,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
 )
 
 // A job keeps the plan that its state needs, without being told: from a savepoint, also if dropping state is allowed, and in an upgrade.
 func TestSQLJobKeepsItsPlanVersion(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("restarts jobs several times")
 	}
 	const rows = 5000
 	for version, kind := range map[string]string{"1": "WindowAggregate", "": "PaneWindowAggregate"} {
-		t.Run(kind, func(t *testing.T) {
-			t.Parallel()
+		bubble.Run(t, kind, func(t *testing.T) {
 			a, out := startNode(t, nil).leads(1), t.TempDir()
 			file := nodetest.Put(t, filepath.Join(t.TempDir(), "job.sql"), fmt.Sprintf(`SET 'execution.checkpointing.interval' = '100ms';
 CREATE TABLE made (id BIGINT, ts AS TO_TIMESTAMP_LTZ(id, 3), WATERMARK FOR ts AS ts) WITH ('connector' = 'datagen',

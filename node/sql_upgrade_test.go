@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
 )
@@ -21,7 +22,9 @@ INSERT INTO counts SELECT MOD(id, 10), ` + aggregates + ` FROM made WHERE ` + co
 }
 
 // A changed text goes on with the state of the old one; one that does not work gives way to it.
-func TestUpgradeSQL(t *testing.T) {
+func TestUpgradeSQL(t *testing.T) { bubble.Test(t, testUpgradeSQL) }
+
+func testUpgradeSQL(t *testing.T) {
 	if testing.Short() {
 		t.Skip("upgrades a job several times")
 	}

@@ -43,6 +43,7 @@ func (a *asking) Write(line []byte) (int, error) {
 
 // Who asks a node that is starting waits until there is an answer.
 func TestHTTPWaitsForTheStart(t *testing.T) {
+	t.Parallel()
 	port := freePort(t)
 	set, err := settings.Read(settings.Sources{Define: append(freePorts(), "weir.node.data-dir="+t.TempDir(), "rest.port="+port)})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/blackhole"
 	"github.com/weirstream/weir/connectors/generator"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/stream"
 )
@@ -19,7 +20,9 @@ var firstOfEach = Job{Name: "firsts", Build: func(map[string]string) (*stream.Jo
 }}
 
 // node state shows the state of a job that goes on.
-func TestLiveState(t *testing.T) {
+func TestLiveState(t *testing.T) { bubble.Test(t, testLiveState) }
+
+func testLiveState(t *testing.T) {
 	n := startNode(t, []Job{firstOfEach}, "execution.checkpointing.interval=1h", "taskmanager.numberOfTaskSlots=2").leads(2)
 	id := n.submit("firsts", 2, nil)
 	n.await("it runs", func() bool { return n.state(id) == "RUNNING" })

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/web"
-	"github.com/weirstream/weir/web/client"
 )
 
 const blackholeScript = `CREATE TEMPORARY TABLE src (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '10');
@@ -22,7 +22,9 @@ CREATE TEMPORARY TABLE dst (n BIGINT) WITH ('connector' = 'blackhole');
 INSERT INTO dst SELECT n FROM src;`
 
 // The script is submitted over HTTP, replicated, sent to a slot in another node, and read again by the next leader.
-func TestAScriptOfSeveralMegabytes(t *testing.T) {
+func TestAScriptOfSeveralMegabytes(t *testing.T) { bubble.Test(t, testAScriptOfSeveralMegabytes) }
+
+func testAScriptOfSeveralMegabytes(t *testing.T) {
 	opts := []string{sharedStore(t), "weir.node.roles=jobmanager", "weir.raft.election-timeout=1min"}
 	a := startNode(t, nil, opts...).leads(0)
 	b := startNode(t, nil, append(opts, "weir.join="+a.gossip())...)
@@ -33,11 +35,7 @@ func TestAScriptOfSeveralMegabytes(t *testing.T) {
 		fmt.Fprintf(&noise, "%x ", r.Uint64())
 	}
 	script := "/* " + noise.String() + "*/\n" + blackholeScript
-	c, err := client.New(client.Config{Addresses: []string{worker.url()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := newClient(t, worker.url())
 	id, err := c.Submit(a.ctx, web.Submission{Program: "sql", Params: map[string]string{"script": script}})
 	if err != nil {
 		t.Fatalf("%.300v", err)
@@ -52,15 +50,15 @@ func TestAScriptOfSeveralMegabytes(t *testing.T) {
 
 // A script that fits into no URL runs on all nodes, also at the limit, and with characters that JSON may escape.
 func TestLongScriptsRunExactlyOnceOnThreeNodes(t *testing.T) {
+	bubble.Test(t, testLongScriptsRunExactlyOnceOnThreeNodes)
+}
+
+func testLongScriptsRunExactlyOnceOnThreeNodes(t *testing.T) {
 	shared := sharedStore(t)
 	a := startNode(t, nil, shared)
 	b := startNode(t, nil, shared, "weir.join="+a.gossip())
 	startNode(t, nil, shared, "weir.join="+a.gossip())
-	c, err := client.New(client.Config{Addresses: []string{b.url()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := newClient(t, b.url())
 	const rows = 300
 	submit := func(size int, out string) (string, error) {
 		script := fmt.Sprintf(`CREATE TEMPORARY TABLE src (n BIGINT) WITH ('connector' = 'datagen', 'fields.n.kind' = 'sequence',
@@ -97,6 +95,10 @@ INSERT INTO dst SELECT n FROM src; -- `, rows, out)
 }
 
 func TestStopPrintsOneShortCommandThatResumesASQLJob(t *testing.T) {
+	bubble.Test(t, testStopPrintsOneShortCommandThatResumesASQLJob)
+}
+
+func testStopPrintsOneShortCommandThatResumesASQLJob(t *testing.T) {
 	a := startNode(t, nil).leads(1)
 	asked := web.Submission{
 		Program: "sql", Params: map[string]string{"script": blackholeScript, "name": "orders"},
@@ -143,6 +145,10 @@ func committedLines(t *testing.T, dir string) (lines []string) {
 }
 
 func TestANewClusterListsTheNamesOfSQLJobs(t *testing.T) {
+	bubble.Test(t, testANewClusterListsTheNamesOfSQLJobs)
+}
+
+func testANewClusterListsTheNamesOfSQLJobs(t *testing.T) {
 	shared := sharedStore(t)
 	old := startNode(t, nil, shared, "execution.checkpointing.interval=100ms").leads(1)
 	id := old.submit("sql", 1, map[string]string{"script": blackholeScript, "name": "orders"})

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/cluster/consensus"
 	"github.com/weirstream/weir/cluster/metadata"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
@@ -36,6 +37,7 @@ func (u *unsure) Propose(ctx context.Context, command []byte) (any, error) {
 // TestSubmitUncertain: a submission whose answer is lost, carried out or not, by this leader or before the next one, is repeated
 // by the client, and starts one job.
 func TestSubmitUncertain(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name   string
 		nodes  int
@@ -53,7 +55,7 @@ func TestSubmitUncertain(t *testing.T) {
 			return errors.Join(err, n.raft().Resign(ctx))
 		}, 1},
 	} {
-		t.Run(c.name, func(t *testing.T) {
+		bubble.Run(t, c.name, func(t *testing.T) {
 			jobs := []Job{crossedJob()}
 			shared := sharedStore(t)
 			n := startNode(t, jobs, shared).leads(1)
@@ -82,7 +84,9 @@ func TestSubmitUncertain(t *testing.T) {
 }
 
 // TestSubmitKey: a key names one submission, whether its job runs or has ended.
-func TestSubmitKey(t *testing.T) {
+func TestSubmitKey(t *testing.T) { bubble.Test(t, testSubmitKey) }
+
+func testSubmitKey(t *testing.T) {
 	n := startNode(t, []Job{crossedJob()}, sharedStore(t)).leads(1)
 	s := web.Submission{Key: client.NewKey(), Program: "crossed", Params: map[string]string{"output": t.TempDir(), "count": "300"}, Parallelism: 1}
 	id, err := n.Submit(n.ctx, s)
@@ -115,7 +119,9 @@ func TestSubmitKey(t *testing.T) {
 
 // TestCancelOutlivesLeader: a job that was cancelled does not go on with the next leader, though the one that was told so never
 // ended it.
-func TestCancelOutlivesLeader(t *testing.T) {
+func TestCancelOutlivesLeader(t *testing.T) { bubble.Test(t, testCancelOutlivesLeader) }
+
+func testCancelOutlivesLeader(t *testing.T) {
 	jobs := []Job{crossedJob()}
 	shared := sharedStore(t)
 	n := startNode(t, jobs, shared).leads(1)

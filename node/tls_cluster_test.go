@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/nodetest"
 )
@@ -112,7 +113,12 @@ func (a *authority) shows(n *testNode) (serial int64) {
 	roots.AddCert(a.cert)
 	for what, at := range map[string]string{"control": n.p.Engine.ControlAddress(), "data": n.p.Engine.Data.Addr().String(),
 		"raft": n.raft().RaftAddress(), "HTTP": n.Access.Address} {
-		conn, err := tls.Dial("tcp", at, &tls.Config{RootCAs: roots, ServerName: "weir", Certificates: []tls.Certificate{own}})
+		raw, err := dial(a.t, at)
+		if err != nil {
+			a.t.Fatal(err)
+		}
+		conn := tls.Client(raw, &tls.Config{RootCAs: roots, ServerName: "weir", Certificates: []tls.Certificate{own}})
+		err = conn.Handshake()
 		if err != nil {
 			a.t.Fatalf("%s: %v", what, err)
 		}
@@ -130,7 +136,9 @@ func (a *authority) shows(n *testNode) (serial int64) {
 
 // TestTLSCluster: three nodes with mutual TLS and a gossip key run a job over all of them; certificates that are replaced are
 // used by new connections; who has no certificate, or one of another authority, is refused with a reason and harms nothing.
-func TestTLSCluster(t *testing.T) {
+func TestTLSCluster(t *testing.T) { bubble.Test(t, testTLSCluster) }
+
+func testTLSCluster(t *testing.T) {
 	ours, theirs := newAuthority(t, "our authority"), newAuthority(t, "their authority")
 	const long = 30 * 24 * time.Hour
 	ours.sign("person", long)
@@ -147,52 +155,48 @@ func TestTLSCluster(t *testing.T) {
 	c := member("c", join)
 	a.leads(3).lives(3)
 
-	t.Run("commands", func(t *testing.T) { tlsCommands(t, a, ours, theirs) })
-	t.Run("strangers", func(t *testing.T) {
-		for name, define := range map[string][]string{"plain": nil, "foreign": theirs.files("stranger", theirs)} {
-			s := startNode(t, jobs, append(append(define, common...), join, shortHandshake)...)
-			words := map[string][]string{
-				"plain": {"a process cannot be reached", "peer=" + s.p.Engine.ControlAddress(), "Does it use TLS?"},
-				"foreign": {"a process cannot be reached", "peer=" + s.p.Engine.ControlAddress(),
-					`the server's certificate, of "stranger": no authority in ` + ours.path("ca.pem") +
-						` has signed it; it says that "their authority" has`},
-			}
-			a.says(words[name]...)
-			// What the stranger calls itself it is refused too.
-			s.p.Engine.Post.Send(a.p.Engine.ControlAddress(), "nobody", nil)
-			words = map[string][]string{
-				"plain": {"a control connection is closed", "the other end does not use TLS, but this node does: " +
-					"give all nodes of a cluster the same TLS settings"},
-				"foreign": {"a control connection is closed", "the other end refuses this node's certificate; its log says why"},
-			}
-			a.says(words[name]...)
-			a.leads(3).lives(3)
-			if got := strings.Count(a.log.String(), "the jobmanagers of the cluster could not be changed"); got > 6 { // two reasons each, not one a second
-				t.Errorf("that jobmanagers cannot be added is said %d times", got)
-			}
-			s.p.Close()
+	tlsCommands(t, a, ours, theirs)
+	for name, define := range map[string][]string{"plain": nil, "foreign": theirs.files("stranger", theirs)} {
+		s := startNode(t, jobs, append(append(define, common...), join, shortHandshake)...)
+		words := map[string][]string{
+			"plain": {"a process cannot be reached", "peer=" + s.p.Engine.ControlAddress(), "Does it use TLS?"},
+			"foreign": {"a process cannot be reached", "peer=" + s.p.Engine.ControlAddress(),
+				`the server's certificate, of "stranger": no authority in ` + ours.path("ca.pem") +
+					` has signed it; it says that "their authority" has`},
 		}
-	})
-	t.Run("replaced", func(t *testing.T) {
-		was := ours.shows(a)
-		for name, n := range map[string]*testNode{"a": a, "b": b, "c": c} {
-			serial := ours.sign(name, long)
-			n.clock.advance(2 * time.Second) // files are looked at once in a second
-			if got := ours.shows(n); got != serial || got == was {
-				t.Errorf("%s shows certificate %d, want %d", name, got, serial)
-			}
-			n.says("TLS files have changed and are in use")
+		a.says(words[name]...)
+		// What the stranger calls itself it is refused too.
+		s.p.Engine.Post.Send(a.p.Engine.ControlAddress(), "nobody", nil)
+		words = map[string][]string{
+			"plain": {"a control connection is closed", "the other end does not use TLS, but this node does: " +
+				"give all nodes of a cluster the same TLS settings"},
+			"foreign": {"a control connection is closed", "the other end refuses this node's certificate; its log says why"},
 		}
-		// A file that is no certificate changes nothing but the log.
-		nodetest.Put(t, ours.path("a.pem"), "-----BEGIN CERTIFICATE-----\n")
-		a.clock.advance(2 * time.Second)
-		serial := ours.shows(a)
-		a.says("TLS files have changed and cannot be used, the previous ones stay in use", ours.path("a.pem")+" has no certificate in PEM")
-		if serial == was {
-			t.Errorf("it shows certificate %d again", was)
+		a.says(words[name]...)
+		a.leads(3).lives(3)
+		if got := strings.Count(a.log.String(), "the jobmanagers of the cluster could not be changed"); got > 6 { // two reasons each, not one a second
+			t.Errorf("that jobmanagers cannot be added is said %d times", got)
 		}
-		a.lives(3)
-	})
+		s.p.Close()
+	}
+	was := ours.shows(a)
+	for name, n := range map[string]*testNode{"a": a, "b": b, "c": c} {
+		serial := ours.sign(name, long)
+		n.clock.advance(2 * time.Second) // files are looked at once in a second
+		if got := ours.shows(n); got != serial || got == was {
+			t.Errorf("%s shows certificate %d, want %d", name, got, serial)
+		}
+		n.says("TLS files have changed and are in use")
+	}
+	// A file that is no certificate changes nothing but the log.
+	nodetest.Put(t, ours.path("a.pem"), "-----BEGIN CERTIFICATE-----\n")
+	a.clock.advance(2 * time.Second)
+	serial := ours.shows(a)
+	a.says("TLS files have changed and cannot be used, the previous ones stay in use", ours.path("a.pem")+" has no certificate in PEM")
+	if serial == was {
+		t.Errorf("it shows certificate %d again", was)
+	}
+	a.lives(3)
 }
 
 // tlsCommands: a person needs the cluster's authority and a certificate of it.
@@ -216,7 +220,9 @@ func tlsCommands(t *testing.T, n *testNode, ours, theirs *authority) {
 
 // TestExpiredCertificate: a node does not start with one. One that expires while the node runs is refused by others, with
 // words at both ends, until it is replaced; then the node is back without a restart.
-func TestExpiredCertificate(t *testing.T) {
+func TestExpiredCertificate(t *testing.T) { bubble.Test(t, testExpiredCertificate) }
+
+func testExpiredCertificate(t *testing.T) {
 	ours := newAuthority(t, "our authority")
 	jobs := []Job{crossedJob()}
 	ours.sign("old", -time.Hour)

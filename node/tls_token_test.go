@@ -5,14 +5,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 )
 
 // TestHTTPToken: with a token file the node asks for it, but for health; commands bring it with --token-file; nodes use it among
 // themselves; a wrong file is said at the start.
-func TestHTTPToken(t *testing.T) {
+func TestHTTPToken(t *testing.T) { bubble.Test(t, testHTTPToken) }
+
+func testHTTPToken(t *testing.T) {
 	const secret = "5fd924625f6ab16a19cc9807c7c506ae"
 	dir := t.TempDir()
 	token := nodetest.Put(t, filepath.Join(dir, "token"), secret+"\n")
@@ -26,8 +28,7 @@ func TestHTTPToken(t *testing.T) {
 	b := startNode(t, jobs, shared, "weir.http.token.file="+token, "weir.join="+a.gossip())
 	a.leads(2)
 
-	client := http.Client{Timeout: 10 * time.Second}
-	defer client.CloseIdleConnections()
+	client := httpClient(t, nil)
 	status := func(path, header string) int {
 		t.Helper()
 		req, err := http.NewRequestWithContext(a.ctx, http.MethodGet, "http://"+a.Access.Address+path, nil)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/files"
 	"github.com/weirstream/weir/connectors/generator"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/stream"
 	"github.com/weirstream/weir/web"
@@ -27,7 +28,9 @@ func otherJob() Job {
 
 // TestVersionsThatDiffer: a job that the TaskManagers' binaries do not have alike is refused, with words that say who has which
 // graph and in what they differ; also when the difference is found only at the deployment.
-func TestVersionsThatDiffer(t *testing.T) {
+func TestVersionsThatDiffer(t *testing.T) { bubble.Test(t, testVersionsThatDiffer) }
+
+func testVersionsThatDiffer(t *testing.T) {
 	shared := sharedStore(t)
 	a := startNode(t, []Job{crossedJob(), nodetest.Numbers(nil)}, shared, "restart-strategy.type=none").leads(1)
 	b := startNode(t, []Job{otherJob()}, shared, "weir.join="+a.gossip(), "weir.node.roles=taskmanager")
@@ -54,9 +57,7 @@ func TestVersionsThatDiffer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := a.Poll(a.ctx, func() (bool, error) { return a.state(id).Terminal(), nil }); err != nil {
-		t.Fatalf("%v; log:\n%s", err, a.log)
-	}
+	a.await("the job ends", func() bool { return a.state(id).Terminal() })
 	j, err := a.Job(a.ctx, id)
 	if err != nil || j.State != "FAILED" || !strings.Contains(j.Reason,
 		"is not the same in this process ("+b.p.Engine.ControlAddress()+") as where it was submitted") {
