@@ -96,38 +96,6 @@ func checkClocks(r *Repo, report func(*File, token.Pos, string, ...any)) {
 	}
 }
 
-func checkSleep(r *Repo, report func(*File, token.Pos, string, ...any)) {
-	for _, f := range r.Files {
-		if !f.Test {
-			continue
-		}
-		f.selected(func(pkg, name string, at ast.Node) {
-			if pkg == "time" && name == "Sleep" && !insideBubble(f, at) {
-				report(f, at.Pos(), "time.Sleep in a test: wait for what should happen, use testing/synctest or pass a timeservice.Manual")
-			}
-		})
-	}
-}
-
-// insideBubble reports whether at is in a function literal that is given to synctest.Test, where sleeping takes no time.
-func insideBubble(f *File, at ast.Node) bool {
-	inside := false
-	names := f.importNames()
-	ast.Inspect(f.AST, func(n ast.Node) bool {
-		call, ok := n.(*ast.CallExpr)
-		if !ok || call.Pos() > at.Pos() || call.End() < at.End() {
-			return true
-		}
-		if sel, ok := call.Fun.(*ast.SelectorExpr); ok && sel.Sel.Name == "Test" {
-			if id, ok := sel.X.(*ast.Ident); ok && names[id.Name] == "testing/synctest" {
-				inside = true
-			}
-		}
-		return true
-	})
-	return inside
-}
-
 // seedPackage fixes the seed of rapid, which is otherwise random.
 const seedPackage = "github.com/weirstream/weir/internal/testing/seedtest"
 

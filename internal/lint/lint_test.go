@@ -30,6 +30,11 @@ const head = "// Package x is a snippet.\npackage x\n\n"
 // imports is the line that imports a folder of this module.
 func imports(dir string) string { return `import _ "` + module + "/" + dir + "\"\n" }
 
+// inTest is a test file that has a statement in line 6.
+func inTest(statement string) string {
+	return "package node\n\nimport \"time\"\nimport \"" + waitPackage + "\"\n\nfunc f() { " + statement + " }\n"
+}
+
 // longBody is a function of n lines.
 func longBody(n int) string { return "func f() {\n" + strings.Repeat("\t_ = 0\n", n-2) + "}\n" }
 
@@ -111,6 +116,16 @@ func TestRules(t *testing.T) {
 		{"seeded rand", "operators/doc.go", head + "import \"math/rand/v2\"\n\nvar r = rand.New(rand.NewPCG(1, 2))\n", ""},
 
 		{"sleep", "node/a_test.go", "package node\n\nimport \"time\"\n\nfunc f() { time.Sleep(1) }\n", "node/a_test.go:5: [sleep] time.Sleep in a test"},
+		{"sleep on a timer", "node/a_test.go", inTest("<-time.After(1)"), "node/a_test.go:6: [sleep] a test sleeps"},
+		{"timer's channel", "node/a_test.go", inTest("<-time.NewTimer(1).C"), "node/a_test.go:6: [sleep] a test sleeps"},
+		{"ticker", "node/a_test.go", inTest("for range time.Tick(1) {}"), "node/a_test.go:6: [sleep] a ticker"},
+		{"polling", "node/a_test.go", inTest("for !done() { select { case <-c: case <-time.After(1): } }"), "node/a_test.go:6: [sleep] a test sleeps"},
+		{"sleep in a case", "node/a_test.go", inTest("select { case <-c: <-time.After(1) }"), "node/a_test.go:6: [sleep] a test sleeps"},
+		{"deadline", "node/a_test.go", inTest("for end := time.Now().Add(1); ; {}"), "node/a_test.go:6: [sleep] a loop with"},
+		{"pause without a reason", "node/a_test.go", inTest("wait.Elapse(1)"), "node/a_test.go:6: [sleep] wait.Elapse without"},
+		{"timeout", "node/a_test.go", inTest("_ = 0") + "\nfunc g() {\n\tfor {\n\t\tselect {\n\t\tcase <-c:\n" +
+			"\t\tcase <-time.After(1):\n\t\t\treturn\n\t\t}\n\t}\n}\n", ""},
+		{"pause", "node/a_test.go", inTest("wait.Elapse(1) /* the latency */"), ""},
 		{"random seed", "state/a_test.go", "package state\n\nimport \"pgregory.net/rapid\"\n\nvar _ = rapid.Check\n",
 			"state/a_test.go:5: [seeds]"},
 		{"sleep in a bubble", "node/a_test.go", "package node\n\nimport (\n\t\"testing/synctest\"\n\t\"time\"\n)\n\nfunc f() { synctest.Test(nil, func() { time.Sleep(1) }) }\n", ""},

@@ -63,7 +63,7 @@ func Rules() []Rule {
 		{"seam", checkSeam},
 		{"concurrency", checkConcurrency},
 		{"clocks", checkClocks},
-		{"sleep", checkSleep},
+		{"sleep", checkWaiting},
 		{"seeds", checkSeeds},
 		{"doc", checkDoc},
 		{"doc", checkReadingOrder},
