@@ -102,3 +102,21 @@ func TestRoundClockEqualsRoundMoment(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainURLsEqualOthers(t *testing.T) {
+	parts, plain := []string{"", "a.b", "/", "//", "?", "q=1", "#", "@", ":", " ", "*_", "ü"}, 0
+	for i := range 2 * 12 * 12 * 12 * 12 {
+		s := []string{"http://", "https://"}[i%2] + parts[i/2%12] + parts[i/24%12] + parts[i/288%12] + parts[i/3456]
+		var quick, general javaURL
+		if !quick.parsePlain(s) {
+			continue
+		}
+		plain++
+		if !general.parse(s) || quick != general {
+			t.Fatalf("%q: got %+v, want %+v", s, quick, general)
+		}
+	}
+	if plain == 0 {
+		t.Error("no URL is plain")
+	}
+}

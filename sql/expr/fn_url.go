@@ -21,7 +21,7 @@ type optionalText struct {
 
 func parseURL(r *row) string {
 	var u javaURL
-	part := optionalText{present: u.parse(r.text(0))}
+	part := optionalText{present: u.parsePlain(r.text(0)) || u.parse(r.text(0))}
 	switch name := r.text(1); {
 	case !part.present:
 	case len(r.args) == 3:
@@ -71,6 +71,31 @@ func trimControls(s string) string {
 		s = s[:len(s)-1]
 	}
 	return s
+}
+
+// parsePlain is a short cut of parse for the usual web address, which has no user, port or reference. It leaves u as it
+// is for any other text.
+func (u *javaURL) parsePlain(s string) (ok bool) {
+	start := len("http://")
+	if strings.HasPrefix(s, "https://") {
+		start++
+	} else if !strings.HasPrefix(s, "http://") {
+		return false
+	}
+	end := start
+	for end < len(s) && inForms[s[end]] {
+		end++
+	}
+	file := s[end:]
+	if end == start || file != "" && file[0] != '/' && file[0] != '?' || s[len(s)-1] <= ' ' || strings.IndexByte(file, '#') >= 0 {
+		return false
+	}
+	u.protocol, u.host, u.file, u.path = s[:start-len("://")], s[start:end], file, file
+	u.authority = optionalText{u.host, true}
+	if i := strings.IndexByte(file, '?'); i >= 0 {
+		u.path, u.query = file[:i], optionalText{file[i+1:], true}
+	}
+	return true
 }
 
 // parse reports whether s is a URL with a protocol that Java knows.
