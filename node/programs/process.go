@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -26,6 +27,8 @@ const (
 	maxLogLine = 64 << 10
 	// tailTime is how long the output of a process that has ended is read: what it has started may hold it open.
 	tailTime = 500 * time.Millisecond
+	// maxBusyPause is the longest pause between two starts of a file that is still open. A fork takes far less.
+	maxBusyPause = 3 * time.Second
 )
 
 // Hello is the first thing a program says.
@@ -73,6 +76,19 @@ type message struct {
 	Cancel bool            `json:"cancel,omitempty"`
 }
 
+// startWhenClosed starts a command, and tries again for some seconds while its file is open for writing. A child that
+// was forked while the node wrote that file keeps it open until its own exec (https://go.dev/issue/22315).
+func startWhenClosed(command func() *exec.Cmd) (*exec.Cmd, error) {
+	for pause := time.Millisecond; ; pause *= 2 {
+		c := command()
+		err := c.Start()
+		if !errors.Is(err, syscall.ETXTBSY) || pause > maxBusyPause {
+			return c, err
+		}
+		time.Sleep(pause)
+	}
+}
+
 // Start starts a program, and returns when it has said hello.
 func Start(ctx context.Context, o Options) (*Process, error) {
 	fromNode, to, err := os.Pipe()
@@ -83,19 +99,21 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 	if err != nil {
 		return nil, errors.Join(err, fromNode.Close(), to.Close())
 	}
-	p := &Process{cmd: exec.Command(o.Path), to: to, gone: make(chan struct{}), calls: map[int64]chan message{}}
-	p.cmd.Env = slices.Concat(os.Environ(), o.Env, []string{Env + "=" + release})
-	p.cmd.ExtraFiles = []*os.File{fromNode, toNode}
-	p.cmd.WaitDelay = tailTime
+	p := &Process{to: to, gone: make(chan struct{}), calls: map[int64]chan message{}}
 	lines := &lineWriter{line: func(text string) {
 		p.heard(text)
 		if o.Line != nil {
 			o.Line(text)
 		}
 	}}
-	p.cmd.Stdout, p.cmd.Stderr = lines, lines
-	apart(p.cmd)
-	err = p.cmd.Start()
+	p.cmd, err = startWhenClosed(func() *exec.Cmd {
+		c := exec.Command(o.Path)
+		c.Env = slices.Concat(os.Environ(), o.Env, []string{Env + "=" + release})
+		c.ExtraFiles, c.WaitDelay = []*os.File{fromNode, toNode}, tailTime
+		c.Stdout, c.Stderr = lines, lines
+		apart(c)
+		return c
+	})
 	_, _ = fromNode.Close(), toNode.Close() // the process has its own
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("the program cannot be started: %w", err), to.Close(), from.Close())
