@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/portblock"
-	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/web"
@@ -93,9 +92,7 @@ func TestMaterializedLookupsInIncrementalCheckpoints(t *testing.T) {
 }
 
 // Other jobs follow a table through updates, deletes, their own restart, and a new query of that table.
-func TestMaterializedTableAsSource(t *testing.T) { bubble.Test(t, testMaterializedTableAsSource) }
-
-func testMaterializedTableAsSource(t *testing.T) {
+func TestMaterializedTableAsSource(t *testing.T) {
 	port, dir := startPostgresNode(t, 8), t.TempDir()
 	s, other := pgConnect(t, port, ""), pgConnect(t, port, "")
 	input := nodetest.Put(t, filepath.Join(dir, "in.csv"), "a,1\nb,2\nb,2\nc,5\n")
@@ -173,13 +170,10 @@ func TestMaterializedTablesInIcebergAndOnSchedule(t *testing.T) {
 }
 
 func TestMaterializedTableObeysPolicies(t *testing.T) {
-	bubble.Test(t, testMaterializedTableObeysPolicies)
-}
-
-func testMaterializedTableObeysPolicies(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits for checkpoints")
 	}
+	t.Parallel()
 	const name = "default_catalog.default_database.salaries"
 	dir, port := t.TempDir(), portblock.For(t)
 	policies := nodetest.Put(t, filepath.Join(dir, "policies.json"), `{"policies": [{"name": "private", "resources": {"table": {"values":

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/network"
 	"github.com/weirstream/weir/jars/tablebridge"
 	"github.com/weirstream/weir/node/cli"
 	"github.com/weirstream/weir/node/internal/api"
@@ -58,7 +59,9 @@ func newCluster(a *api.API) *Cluster {
 		}
 		return own, err
 	})
-	nodes.Store(c, true)
+	if _, reachable := a.Network.(network.System); reachable {
+		nodes.Store(c, true)
+	}
 	a.Go(func() {
 		defer nodes.Delete(c)
 		c.tables.Run(a.Ctx)

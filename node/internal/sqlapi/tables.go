@@ -70,7 +70,8 @@ func (a *Cluster) tableReader(session context.Context, own *client.Client) readF
 	}
 }
 
-// nodes has the *Cluster of each node in this process. Only tests have several.
+// nodes has the *Cluster of each node in this process. Only tests have several. A node on a network of its own is left
+// out, because the jobs of other nodes cannot call it.
 var nodes sync.Map
 
 // readForJob reads a table for a job, whose right to do so was checked when it was submitted. A job is planned without
