@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -56,7 +57,8 @@ type fetcher struct {
 	// room says that less is waiting; it is used with mu.
 	room    *sync.Cond
 	lanes   map[partition]*lane
-	waiting int // bytes
+	waiting int   // bytes
+	broken  error // a goroutine has panicked
 	closed  bool
 	asking  bool  // somebody asks where the partitions end
 	asked   int64 // when that was done last, by the clock of contact; 0 for never
@@ -133,8 +135,22 @@ func (f *fetcher) begin() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	f.client, f.stop, f.done = client, cancel, make(chan struct{})
 	// Ended by close.
-	go f.run(ctx)
+	go f.guard(func() { f.run(ctx) })
 	return nil
+}
+
+// guard runs a goroutine of the fetcher. Its panic becomes the error of take. work must not hold mu when it panics.
+func (f *fetcher) guard(work func()) {
+	err := kit.Guard(func() error {
+		work()
+		return nil
+	})
+	if err != nil {
+		f.mu.Lock()
+		f.broken = err
+		f.mu.Unlock()
+		f.ctx.Wake()
+	}
 }
 
 func (f *fetcher) run(ctx context.Context) {
@@ -219,6 +235,9 @@ func (f *fetcher) take(l *lane) ([]*kgo.Record, error) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.broken != nil {
+		return nil, fmt.Errorf("kafka: reading %v: %w", l.part, f.broken)
+	}
 	if len(l.queue) == 0 {
 		if errors.Is(l.err, kerr.UnknownTopicID) {
 			return nil, fmt.Errorf("kafka: %v: the topic was deleted or recreated while it was being read: %w", l.part, l.err)
@@ -251,7 +270,7 @@ func (f *fetcher) skip(l *lane, next int64) int64 {
 	}
 	l.probing = true
 	// Ends by itself, at the latest when close has ended the client.
-	go func() {
+	go f.guard(func() {
 		to, err := f.probe(l.part, next)
 		f.mu.Lock()
 		if l.probing = false; err == nil {
@@ -264,7 +283,7 @@ func (f *fetcher) skip(l *lane, next int64) int64 {
 		if to > next {
 			f.ctx.Wake()
 		}
-	}()
+	})
 	return next
 }
 

@@ -38,7 +38,7 @@ func (f *fetcher) askEnds() {
 	slices.Sort(topics)
 	topics = slices.Compact(topics)
 	// Ends by itself, at the latest when close has ended the client.
-	go func() {
+	go f.guard(func() {
 		ask := kadm.NewClient(client).ListCommittedOffsets
 		if f.uncommitted {
 			ask = kadm.NewClient(client).ListEndOffsets
@@ -52,5 +52,5 @@ func (f *fetcher) askEnds() {
 				l.end = max(l.end, o.Offset)
 			}
 		}
-	}()
+	})
 }

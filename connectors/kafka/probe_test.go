@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -47,5 +48,39 @@ func TestProbesPause(t *testing.T) {
 		if got := l.probeAt - pause; got != step.lastProbe {
 			t.Errorf("at %d the last probe was at %d, want %d", step.now, got, step.lastProbe)
 		}
+	}
+}
+
+func TestAPanicOfTheFetchLoopFailsTheReader(t *testing.T) {
+	b, err := embedded.Start(embedded.Config{Partitions: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	producer, err := kgo.NewClient(kgo.SeedBrokers(b.Address()), kgo.AllowAutoTopicCreation())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer producer.Close()
+	if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: "in", Value: []byte("x")}).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	woken, panicked := make(chan struct{}), false
+	wake := func() {
+		if !panicked {
+			panicked = true
+			panic("in the loop")
+		}
+		close(woken)
+	}
+	f := newFetcher(&Cluster{Brokers: []string{b.Address()}}, false, connectors.ReaderContext{Log: slog.Default(), Wake: wake})
+	defer f.close()
+	l := f.open(partition{"in", 0}, 0, topicID{})
+	if err := f.begin(); err != nil {
+		t.Fatal(err)
+	}
+	<-woken
+	if _, err := f.take(l); !connectors.IsPermanent(err) || !strings.Contains(err.Error(), "panic: in the loop") {
+		t.Error(err)
 	}
 }

@@ -61,7 +61,7 @@ func (f *fetcher) relocate(l *lane, to Position) bool {
 	}
 	l.moving = true
 	// Ends by itself, at the latest when close has ended the client.
-	go func() {
+	go f.guard(func() {
 		found, err := to.resolve(f.client.Context(), kadm.NewClient(f.client), !f.uncommitted, []partition{l.part})
 		f.mu.Lock()
 		l.moving = false
@@ -72,7 +72,7 @@ func (f *fetcher) relocate(l *lane, to Position) bool {
 		}
 		f.mu.Unlock()
 		f.ctx.Wake()
-	}()
+	})
 	return true
 }
 

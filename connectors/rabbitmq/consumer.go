@@ -71,7 +71,7 @@ func (c *consumer) start() context.Context {
 		retry := kit.Retry{GiveUp: c.broker.giveUp(), Log: c.reader.Log}
 		var err error
 		for ; err == nil; c.node++ {
-			err = c.consume(ctx, &retry)
+			err = kit.Guard(func() error { return c.consume(ctx, &retry) })
 			if c.backlog.Store(connectors.Unreachable); c.closing.Load() {
 				return
 			}
@@ -80,6 +80,20 @@ func (c *consumer) start() context.Context {
 		c.send(ctx, &delivery{err: err})
 	})
 	return ctx
+}
+
+// background runs work on a goroutine that close waits for. Its panic fails the subtask.
+func (c *consumer) background(ctx context.Context, work func()) {
+	// It ends with ctx.
+	c.running.Go(func() {
+		err := kit.Guard(func() error {
+			work()
+			return nil
+		})
+		if err != nil {
+			c.send(ctx, &delivery{err: err})
+		}
+	})
 }
 
 // consume runs one subscription, and returns why it ended.
@@ -102,7 +116,7 @@ func (c *consumer) consume(ctx context.Context, retry *kit.Retry) error {
 	measuring, stop := context.WithCancel(ctx)
 	defer stop()
 	if c.reader.Measure != nil {
-		c.running.Go(func() { c.watch(measuring, s) })
+		c.background(ctx, func() { c.watch(measuring, s) })
 	}
 	clock := timeservice.Wall{}
 	began := clock.Nanos()

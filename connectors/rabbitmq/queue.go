@@ -94,7 +94,7 @@ func openQueue[T any](r *reader[T], id string, state splitState, decoder *kit.De
 		return q
 	}
 	ctx := q.start()
-	q.running.Go(func() { q.confirmAcknowledgements(ctx) })
+	q.background(ctx, func() { q.confirmAcknowledgements(ctx) })
 	if r.ctx.Measure != nil {
 		r.ctx.Measure(id, q.progress)
 	}
