@@ -17,6 +17,8 @@ type FakeStore struct {
 	FailEvery int64
 	// before is called first in each read, which fails with its error.
 	before func() error
+	// after may change what a read has found at an offset.
+	after func(read []byte, offset int64)
 
 	reads, bytes atomic.Int64
 	mu           sync.Mutex
@@ -70,5 +72,9 @@ func (f *fakeFile) ReadAt(into []byte, offset int64) (int, error) {
 		return 0, fs.ErrNotExist
 	}
 	s.bytes.Add(int64(len(into)))
-	return bytes.NewReader(data).ReadAt(into, offset)
+	n, err := bytes.NewReader(data).ReadAt(into, offset)
+	if s.after != nil {
+		s.after(into[:n], offset)
+	}
+	return n, err
 }

@@ -300,6 +300,74 @@ func TestDamagedInTheStore(t *testing.T) {
 	}
 }
 
+// lazyReads are the ways to read all keys of a restored table. Each checks what it finds, and returns the first error.
+var lazyReads = map[string]func(t *testing.T, d *database, m plain) error{
+	"scan": func(t *testing.T, d *database, m plain) error {
+		got, err := entriesOf(d.Scan, first, firstEnd)
+		want, _ := entriesOf(m.scan, first, firstEnd)
+		if err == nil && len(got) != len(want) || !slices.Equal(got, want[:min(len(got), len(want))]) {
+			t.Errorf("a scan has found %d of %d entries, or wrong ones: %v", len(got), len(want), err)
+		}
+		return err
+	},
+	"look-ups": lookUpAll,
+	"batch": func(t *testing.T, d *database, m plain) error {
+		d.ReadAhead(len(m), func(i int) []byte { return keyOf(0, i) })
+		return lookUpAll(t, d, m)
+	},
+}
+
+func lookUpAll(t *testing.T, d *database, m plain) error {
+	for n := range len(m) {
+		got, err := get(d, keyOf(0, n))
+		if err != nil {
+			return err
+		}
+		if want := m[string(keyOf(0, n))]; got != want {
+			t.Fatalf("key %d is %q, want %q", n, got, want)
+		}
+	}
+	return nil
+}
+
+// A wrong bit never gives a wrong value, wherever it is. The next restore then tells one bad read from lasting damage.
+func TestFlippedBitInALazyRead(t *testing.T) {
+	store, s, m := stored(t, 300)
+	size := int64(len(s.data))
+	for how, read := range lazyReads {
+		noticed := map[bool]int{}
+		for n, at := 0, size-1; at >= 0; n, at = n+1, at-1-(size-at)/4 { // most are in the index and the footer
+			lasting, flipped := n%2 == 0, new(atomic.Bool)
+			store := &FakeStore{files: store.files, after: func(b []byte, offset int64) {
+				if offset <= at && at < offset+int64(len(b)) && (!flipped.Swap(true) || lasting) {
+					b[at-offset] ^= 1 << (n % 8)
+				}
+			}}
+			s.files[0].Reader = &fakeFile{store, "1"}
+			e := lazy(t, vfs.NewMem(), "state")
+			err := read(t, restore(t, e, store.Remote(nil), s), m)
+			if err == nil {
+				continue
+			}
+			if noticed[lasting]++; !strings.Contains(err.Error(), " of 1 is damaged in the checkpoint store") {
+				t.Fatalf("%s, byte %d of %d: the file is not named: %v", how, at, size, err)
+			}
+			next := open(t, e)
+			next.ReadFrom(store.Remote(nil))
+			err = next.Adopt(0, s.table(0), nil, nil)
+			if !lasting && err == nil {
+				err = errors.Join(next.await(next.last), read(t, next, m))
+			}
+			if lasting && !errors.Is(err, state.ErrDamaged) || !lasting && err != nil {
+				t.Fatalf("%s, byte %d of %d, lasting %v: the next restore: %v", how, at, size, lasting, err)
+			}
+		}
+		if noticed[true] == 0 || noticed[false] == 0 {
+			t.Errorf("%s has noticed %v flips, by whether they last: the test shows nothing", how, noticed)
+		}
+	}
+}
+
 func TestCacheIsEncrypted(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		store, s, m := stored(t, 3000)
