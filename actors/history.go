@@ -30,11 +30,13 @@ type history struct {
 	fallback string
 	// ended is the state in which the job has ended after its record was copied; "" if it has not.
 	ended string
+	// unlisted has completed after the record was copied, and the store does not list it; 0 for none.
+	unlisted flow.CheckpointID
 	// nextID is above all checkpoints in the store, complete or not.
 	nextID flow.CheckpointID
 }
 
-// missingCheckpoint says that the store lacks the newest recorded checkpoint. That may pass.
+// missingCheckpoint says that the store lacks the newest completed checkpoint. That may pass.
 type missingCheckpoint struct{ error }
 
 // lostCheckpoint says that the newest checkpoint is damaged, and that the job may not use another.
@@ -94,6 +96,13 @@ func (s *historySearch) run() (h history, _ error) {
 		if err != nil || h.ended != "" {
 			return h, err
 		}
+		marked, err := checkpoint.LastCompletion(s.env.Store, s.dir)
+		if err != nil {
+			return h, err
+		}
+		if marked.Submitted == s.record.spec.Submitted && !slices.Contains(ids, marked.ID) {
+			h.unlisted = marked.ID
+		}
 	}
 	return h, s.conclude(&h)
 }
@@ -131,9 +140,9 @@ func (s *historySearch) conclude(h *history) (err error) {
 	if n := len(h.damaged); n > 0 {
 		damaged = h.damaged[n-1]
 	}
-	switch {
-	case s.recorded() > max(h.newest(), damaged):
-		return missingCheckpoint{s.missing(*h)}
+	switch completed := max(s.recorded(), h.unlisted); {
+	case completed > max(h.newest(), damaged):
+		return missingCheckpoint{s.missing(completed, *h)}
 	case damaged > h.newest() && (len(h.own) == 0 || s.record.spec.OnDamage == scheduler.FailOnDamage):
 		return lostCheckpoint{s.damaged(damaged, *h)}
 	case damaged > h.newest():
@@ -183,14 +192,14 @@ func highestAttempt(m manifestAt) (highest flow.Attempt) {
 	return highest
 }
 
-func (s *historySearch) missing(h history) error {
+func (s *historySearch) missing(id flow.CheckpointID, h history) error {
 	instead := "a savepoint, or without state"
 	if len(h.own) > 0 {
 		instead = s.fullName(h.own[len(h.own)-1].at) + ", which may duplicate output"
 	}
 	return fmt.Errorf("waiting for checkpoint %v, which was completed but is not in %s: mount that directory or correct "+
 		"execution.checkpointing.dir, and the job resumes by itself. If the checkpoint is lost, cancel the job and start it from %s",
-		s.recorded(), s.fullName(s.place(s.recorded())), instead)
+		id, s.fullName(s.place(id)), instead)
 }
 
 func (s *historySearch) cause(id flow.CheckpointID, h history) string {

@@ -147,3 +147,28 @@ func TestRetentionKeepsWhatAnotherJobNeeds(t *testing.T) {
 		t.Errorf("the store has %v; undeleted: %+v", c.stored(), u)
 	}
 }
+
+// The record of a backup names chk-2, and only the mark in the store tells of chk-3.
+func TestARestoredJobWaitsForACheckpointThatWasDeleted(t *testing.T) {
+	for submitted, waits := range map[flow.Time]bool{7: true, 6: false} { // 6 is an earlier job with the same id
+		c := newCrashed(t, 2)
+		if err := checkpoint.MarkCompleted(c.env.Store, "job", checkpoint.Completion{Submitted: submitted, ID: 3}); err != nil {
+			t.Fatal(err)
+		}
+		back, record, committed := c.hide("job/chk-3"), c.records[2], len(c.sink.Committed())
+		record.Spec.Submitted = 7
+		c.restart(6, record)
+		if !waits {
+			c.advance(time.Minute, func() bool { return c.env.Jobs.Status(testJob).State == scheduler.Running })
+			c.mustBe(scheduler.Running, "")
+			continue
+		}
+		c.advance(time.Minute, nil)
+		c.mustBe(scheduler.Restarting, "waiting for checkpoint chk-3", "job/chk-2, which may duplicate output")
+		if n := len(c.sink.Committed()); n != committed {
+			t.Errorf("%d records were committed without the checkpoint", n-committed)
+		}
+		back()
+		c.finish()
+	}
+}

@@ -33,6 +33,7 @@ type Expect struct {
 	// Dir is where "latest" and ids are looked for; "" is JobDir(Job).
 	Dir string
 	// Newest is known to have completed in the directory that is searched; 0 if nothing is known. If it is gone, that is damage.
+	// The same holds for the one that MarkCompleted has noted there.
 	Newest flow.CheckpointID
 	// Sleep is that of Reread.
 	Sleep func(time.Duration)
@@ -124,6 +125,11 @@ func FindRestore(s Store, ref string, want Expect) (*Found, error) {
 			}
 			return nil, fmt.Errorf("restore %q: %w in %s: check the path, or start without restoring", ref, ErrNoCheckpoint, where)
 		}
+		marked, err := LastCompletion(s, dir)
+		if err != nil {
+			return nil, err
+		}
+		want.Newest = max(want.Newest, marked.ID)
 		if want.Newest > ids[0] {
 			ids = slices.Insert(ids, 0, want.Newest)
 		}

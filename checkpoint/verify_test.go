@@ -71,6 +71,29 @@ func TestANewestManifestThatIsGoneIsDamage(t *testing.T) {
 	}
 }
 
+func TestAMarkTellsOfACheckpointThatIsGone(t *testing.T) {
+	s, last := NewMemory(nil), Completion{Submitted: 8, ID: 2}
+	save(t, s, "words", 1)
+	for _, c := range []Completion{{7, 10}, {8, 1}, last, last} {
+		if err := MarkCompleted(s, "words", c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if found, err := FindRestore(s, "words", Expect{Job: "words"}); err != nil || !strings.Contains(found.Fallback(), "chk-2/manifest.json") {
+		t.Errorf("%+v, %v", found, err)
+	}
+	if err := UnmarkBefore(s, "words", last); err != nil {
+		t.Fatal(err)
+	}
+	if left, err := completions(s, "words"); err != nil || len(left) != 1 || left[0] != last {
+		t.Errorf("%v are left: %v", left, err)
+	}
+	save(t, s, "words", 3) // its mark could not be written
+	if found, err := FindRestore(s, "words", Expect{Job: "words"}); err != nil || found.Fallback() != "" {
+		t.Errorf("with a later checkpoint: %+v, %v", found, err)
+	}
+}
+
 func TestABadReadDoesNotDeleteASuccessorsCheckpoint(t *testing.T) {
 	s := newFlaky()
 	m := save(t, s, "words", 1)

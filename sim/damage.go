@@ -118,9 +118,6 @@ func (d *damage) files(dir string) []string {
 // spoil damages a file for good.
 func (d *damage) spoil(name, how string) (kind string) {
 	isManifest := path.Base(name) == "manifest.json"
-	if how == missing && isManifest && d.cluster.raft.behind { // nothing else shows what was committed after the backup
-		return ""
-	}
 	next := d.next
 	d.next = ""
 	data, err := checkpoint.ReadAll(d.memory, name, checkpoint.MaxManifest)

@@ -55,9 +55,6 @@ func (f *faults) rollBack() string {
 	if f.backup = nil; w.nanos < c.outage.until || b.record.Spec.Graph != c.raft.record.Spec.Graph {
 		return ""
 	}
-	if c.damage != nil && len(c.damage.lostManifests) > 0 { // a backup cannot tell that a later checkpoint is missing
-		return ""
-	}
 	w.trace.note("rollback", "to term %d with checkpoints %v", b.term, b.record.Completed)
 	for _, p := range c.processes {
 		if !p.dead {

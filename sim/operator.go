@@ -85,9 +85,13 @@ func (o *operator) saved(s actors.Status, savepoints []checkpoint.Stats) {
 	}
 }
 
-// completed notes a checkpoint that the journal has recorded.
+// completed notes a checkpoint that the journal has recorded, and marks it in the store as leader.Journal does.
 func (o *operator) completed(id flow.CheckpointID) {
 	c := o.cluster
+	spec := c.raft.record.Spec
+	done := checkpoint.Completion{Submitted: spec.Submitted, ID: id}
+	insist(func() error { return checkpoint.MarkCompleted(c.store, spec.Dir, done) })
+	insist(func() error { return checkpoint.UnmarkBefore(c.store, spec.Dir, done) })
 	if c.damage.badReads = 0; c.damage.next != "" {
 		c.damage.badReads++
 	}

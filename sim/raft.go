@@ -67,6 +67,14 @@ func (j *journal) Complete(term flow.Term, _ flow.JobID, m *checkpoint.Manifest,
 	return j.answer()
 }
 
+// DeleteUnused implements actors.DeletionGuard. As with leader.Owners, a job owns what it resumes from until it has a checkpoint.
+func (j *journal) DeleteUnused(place string, remove func() error) error {
+	if o := j.operator; o != nil && o.recorded == 0 && place == o.origin {
+		return checkpoint.ErrInUse
+	}
+	return remove()
+}
+
 // answer is what the caller hears of a command that was applied.
 func (j *journal) answer() error {
 	if j.at.disturbed && j.at.one(lostAnswers) {

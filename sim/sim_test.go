@@ -3,7 +3,9 @@ package sim
 import (
 	"flag"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -46,11 +48,14 @@ func TestSeeds(t *testing.T) {
 	var restarts, checkpoints, faults, replays, adoptions int
 	kinds, outcomes := map[string]int{}, map[string]int{}
 	rescales := Rescales{Struck: map[string]int{}}
-	all := append([]uint64(nil), found...)
-	for n := *first; len(all) < len(found)+int(*seeds); n++ {
+	var all []uint64
+	for n := *first; len(all) < int(*seeds); n++ {
 		if !*only || damageOf(n) {
 			all = append(all, n)
 		}
+	}
+	if !*only {
+		all = append(all, found...)
 	}
 	if testing.Short() {
 		all = append(all, 33, 34, 35) // the first with damage
@@ -70,8 +75,9 @@ func TestSeeds(t *testing.T) {
 			kinds[kind] += n
 		}
 	}
-	t.Logf("%d adoptions; faults by kind: %v", adoptions, kinds)
-	t.Logf("runs with damage by outcome: %v", outcomes)
+	logCounts(t, "fault", kinds)
+	logCounts(t, "outcome", outcomes)
+	t.Logf("%d adoptions", adoptions)
 	if *seeds >= 40 && adoptions == 0 {
 		t.Error("no running job was adopted")
 	}
@@ -82,6 +88,13 @@ func TestSeeds(t *testing.T) {
 	rescales.check(t, *seeds)
 	if *seeds >= 10 && (restarts == 0 || checkpoints == 0 || faults == 0) {
 		t.Errorf("nothing was disturbed: %d faults, %d restarts, %d checkpoints", faults, restarts, checkpoints)
+	}
+}
+
+// logCounts logs a line for each count, so that those of several processes can be summed.
+func logCounts(t *testing.T, what string, counts map[string]int) {
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("count|%s: %s|%d", what, name, counts[name])
 	}
 }
 
