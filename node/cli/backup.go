@@ -81,6 +81,10 @@ func unended(s *metadata.Store) []metadata.Job {
 	return slices.DeleteFunc(s.Jobs(), func(j metadata.Job) bool { return j.Ended != 0 })
 }
 
+// storeMustBeComplete names what a restored cluster cannot find out.
+const storeMustBeComplete = "warning: if the store lacks a job's newest checkpoint, the job repeats output. That is not noticed if the " +
+	"store is an older copy, or if no backup was ever taken from a running cluster of release 0.5 or later"
+
 const stopTheOthers = "Stop all nodes of the old cluster first: two clusters must never run the same jobs."
 
 func restoreCommand() *cobra.Command {
@@ -134,6 +138,9 @@ func restore(out io.Writer, b *backup.Backup, d *cluster.DataDir, replace bool) 
 	text := fmt.Sprintf("%s is the only jobmanager of the new cluster %s, with the metadata of %s\n", d.Path(), r.Cluster, moment(b.Taken))
 	for _, j := range unended(s) {
 		text += fmt.Sprintf("job %s (%s) will resume, unless the store shows that it has ended since\n", j.ID, registry.ShownName(j))
+	}
+	if len(unended(s)) > 0 {
+		text += storeMustBeComplete + "\n"
 	}
 	if r.Replaced != "" {
 		text += "the previous metadata is in " + r.Replaced + "\n"

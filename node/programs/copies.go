@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+
+	"github.com/weirstream/weir/checkpoint"
 )
 
 // Copies are the executables that this node has a copy of: those that run here.
@@ -80,9 +82,18 @@ func (c *Copies) Clear() {
 	_ = os.RemoveAll(c.dir) // the next start tries again
 }
 
+// fetch reads again what seems damaged, because the store may have given one bad answer.
 func (c *Copies) fetch(digest, path string) error {
+	err := c.fetchOnce(digest, path)
+	for n := 1; n < checkpoint.DamageReads && (errors.Is(err, ErrDamaged) || checkpoint.IsDamage(err)); n++ {
+		err = c.fetchOnce(digest, path)
+	}
+	return err
+}
+
+func (c *Copies) fetchOnce(digest, path string) error {
 	e, err := c.library.Get(digest)
-	if errors.Is(err, ErrNotFound) { // it is being looked at before it is complete
+	if Incomplete(err) { // it is being looked at before it is complete
 		var have []int
 		if have, err = c.library.Have(digest); err == nil {
 			e.Size, err = c.library.size(digest, have)

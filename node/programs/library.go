@@ -1,11 +1,13 @@
 package programs
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"path"
 	"slices"
@@ -70,6 +72,9 @@ func IsDigest(s string) bool {
 	b, err := hex.DecodeString(s)
 	return err == nil && len(b) == sha256.Size && strings.ToLower(s) == s
 }
+
+// Dir is the directory of an executable in the store.
+func Dir(digest string) string { return path.Join(root, digest) }
 
 func piece(digest string, n int) string { return path.Join(root, digest, strconv.Itoa(n)) }
 
@@ -166,27 +171,55 @@ func (l Library) Add(e Executable) error {
 		return err
 	}
 	defer w.Abort()
-	if _, err := w.Write(b); err != nil {
+	if _, err := w.Write(withSum(b[1:])); err != nil {
 		return err
 	}
 	return w.Commit()
 }
 
-// Get finds an executable.
+// sumStart begins a manifest whose first member is the checksum of all that follows it. Releases up to 0.4 write none.
+const sumStart = `{"sum":"`
+
+// withSum returns a manifest, given its members and its closing brace.
+func withSum(members []byte) []byte {
+	return fmt.Appendf(nil, `%s%08x",%s`, sumStart, crc32.ChecksumIEEE(members), members)
+}
+
+func decodeManifest(name string, b []byte) (e Executable, _ error) {
+	_, members, _ := bytes.Cut(b, []byte(","))
+	if bytes.HasPrefix(b, []byte(sumStart)) && !bytes.Equal(b, withSum(members)) || json.Unmarshal(b, &e) != nil {
+		return Executable{}, fmt.Errorf("%s: %w: upload the program again", name, checkpoint.ErrDamaged)
+	}
+	return e, nil
+}
+
+// Incomplete reports whether an error of Get says that the executable must be uploaded, or completed again.
+func Incomplete(err error) bool {
+	return errors.Is(err, ErrNotFound) || errors.Is(err, checkpoint.ErrDamaged)
+}
+
+// Get finds an executable. The error for a damaged manifest wraps checkpoint.ErrDamaged.
 func (l Library) Get(digest string) (Executable, error) {
 	var e Executable
 	if !IsDigest(digest) {
 		return e, fmt.Errorf("executable %.80q: %w", digest, ErrNotFound)
 	}
-	b, err := checkpoint.ReadAll(l.Store, path.Join(root, digest, manifest), maxManifest)
+	name := path.Join(root, digest, manifest)
+	err := checkpoint.Reread(nil, func() error {
+		b, err := checkpoint.ReadAll(l.Store, name, maxManifest)
+		if err == nil {
+			e, err = decodeManifest(name, b)
+		}
+		return err
+	})
 	if errors.Is(err, checkpoint.ErrNotFound) {
 		return e, fmt.Errorf("executable %s: %w", short(digest), ErrNotFound)
 	}
-	if err == nil {
-		err = json.Unmarshal(b, &e)
-	}
 	return e, err
 }
+
+// PlatformError says that a program has no executable for a platform.
+type PlatformError struct{ error }
 
 // For finds the executable of a program for a platform: itself or one of its others.
 func (l Library) For(digest, platform string) (Executable, error) {
@@ -201,9 +234,8 @@ func (l Library) For(digest, platform string) (Executable, error) {
 		}
 	}
 	system, processor, _ := strings.Cut(platform, "/")
-	return main, fmt.Errorf("%s was built for %s, but a node runs on %s: build it with GOOS=%s GOARCH=%s too, and submit both: node "+
-		"run PROGRAM --also FILE",
-		main.Name, main.Platform, platform, system, processor)
+	return main, PlatformError{fmt.Errorf("%s was built for %s, but a node runs on %s: build it with GOOS=%s GOARCH=%s too, and "+
+		"submit both: node run PROGRAM --also FILE", main.Name, main.Platform, platform, system, processor)}
 }
 
 // All lists the digests of all that there is, with whether each is complete.

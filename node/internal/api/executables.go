@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/node/internal/host"
-	"github.com/weirstream/weir/node/internal/leader"
 	"github.com/weirstream/weir/node/internal/observe"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/programs"
@@ -48,7 +47,7 @@ func (a *submissions) Executables(context.Context) ([]web.Executable, error) {
 	var all []web.Executable
 	for _, digest := range slices.Sorted(maps.Keys(found)) {
 		e, err := a.host.Library.Get(digest)
-		if errors.Is(err, programs.ErrNotFound) {
+		if programs.Incomplete(err) {
 			continue // it is not complete, or was deleted just now
 		}
 		if err != nil {
@@ -71,11 +70,11 @@ func (a *submissions) Executable(_ context.Context, digest string) (web.Executab
 	if err == nil {
 		return executableOf(e), nil
 	}
-	if !errors.Is(err, programs.ErrNotFound) {
-		return web.Executable{}, err
+	if !programs.Incomplete(err) {
+		return web.Executable{}, host.ProgramError(err)
 	}
 	have, err := a.host.Library.Have(digest)
-	return web.Executable{Digest: digest, Pieces: have, PieceSize: programs.PieceSize}, err
+	return web.Executable{Digest: digest, Pieces: have, PieceSize: programs.PieceSize}, host.ProgramError(err)
 }
 
 // PutPiece implements web.Executables.
@@ -95,7 +94,7 @@ func (a *submissions) PutPiece(ctx context.Context, digest string, piece int, da
 		err = a.host.Library.Claim(digest, programs.UploadedBy(clusterID))
 	}
 	if err != nil {
-		return fmt.Errorf("the checkpoint store does not take the program (execution.checkpointing.dir): %w", err)
+		return web.Unavailablef("the checkpoint store does not take the program (execution.checkpointing.dir): %v", err)
 	}
 	return nil
 }
@@ -108,6 +107,9 @@ func (a *submissions) Complete(ctx context.Context, digest string, c web.Complet
 	a.host.Removing.RLock()
 	defer a.host.Removing.RUnlock()
 	known, err := a.host.Library.Get(digest)
+	if err != nil && !programs.Incomplete(err) { // Add would forget that it is kept, and its other platforms
+		return web.Executable{}, host.ProgramError(err)
+	}
 	looked := err == nil && (c.Other || len(known.Jobs) > 0) // one that came for another platform was not asked for its jobs
 	if looked && (known.Keep || !c.Keep) && len(c.Others) == 0 {
 		return executableOf(known), nil
@@ -134,32 +136,24 @@ func (a *submissions) DeleteExecutable(_ context.Context, digest string) error {
 	if err := a.access.MaySubmit(); err != nil {
 		return err
 	}
-	if _, err := a.host.Library.Get(digest); err != nil {
+	if _, err := a.host.Library.Get(digest); err != nil && !errors.Is(err, checkpoint.ErrDamaged) {
 		return host.ProgramError(err)
 	}
-	for _, j := range a.meta.Records.Jobs() {
-		if j.Ended != 0 {
-			continue
-		}
-		used, err := a.host.Executables(j.Program)
-		if err != nil {
-			return fmt.Errorf("cannot tell whether job %s runs this program: %w", j.ID, err)
-		}
-		if slices.Contains(slices.Concat(used, leader.OptionsOf(j).Files), digest) {
-			return web.Conflictf("job %s runs this program: end it first", j.ID)
-		}
+	err := a.sweeper.DeleteProgram(digest)
+	if errors.Is(err, checkpoint.ErrInUse) {
+		return web.Conflictf("%v", err)
 	}
-	if err := a.sweeper.CheckForeignClaims(digest); err != nil {
-		return err
-	}
-	return a.host.Library.Delete(digest)
+	return err
 }
 
 // runsEverywhere returns an error that names a node whose platform a program has no executable for.
 func (a *submissions) runsEverywhere(e programs.Executable) error {
 	for _, tm := range a.env.Jobs.TaskManagers() {
-		if _, err := a.host.Library.For(e.Digest, cmp.Or(tm.Platform, proc.Platform)); err != nil {
+		_, err := a.host.Library.For(e.Digest, cmp.Or(tm.Platform, proc.Platform))
+		if errors.As(err, new(programs.PlatformError)) {
 			return web.Invalidf("%s: %v", observe.MemberOf(tm.ID), err)
+		} else if err != nil {
+			return host.ProgramError(err)
 		}
 	}
 	return nil

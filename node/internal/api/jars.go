@@ -48,7 +48,10 @@ func (a *submissions) resolveJar(ctx context.Context, s web.Submission) (web.Sub
 		s.FromSavepoint = "" // the plan restores it
 	}
 	e, err := a.host.Library.Get(s.Executable)
-	if err != nil || e.Platform != web.JarPlatform { // the submission reports a missing executable
+	if err != nil && !errors.Is(err, programs.ErrNotFound) { // the submission reports a missing executable
+		return s, host.ProgramError(err)
+	}
+	if e.Platform != web.JarPlatform {
 		return s, nil
 	}
 	given := make([]string, 0, len(s.Params))

@@ -107,7 +107,9 @@ func (a *submissions) Graph(ctx context.Context, s web.Submission) (web.Graph, e
 		return a.Graph(ctx, s)
 	}
 	g, err := a.host.PlanOf(code)
-	if err != nil {
+	if errors.Is(err, host.ErrFetch) {
+		return web.Graph{}, host.ProgramError(err)
+	} else if err != nil {
 		return web.Graph{}, web.Invalidf("%v", err)
 	}
 	d, err := g.Describe()
@@ -185,7 +187,7 @@ func (a *submissions) Submit(ctx context.Context, asked web.Submission) (string,
 		return "", err
 	case errors.Is(err, leader.ErrUncertain):
 		return "", web.Unavailablef("%v: submit it again with the same key", err)
-	case errors.Is(err, vault.ErrUnavailable):
+	case errors.Is(err, vault.ErrUnavailable), leader.IsStoreOutage(err):
 		return "", web.Unavailablef("%v: submit the job again", err)
 	case errors.Is(err, host.ErrFetch):
 		return "", host.ProgramError(err)

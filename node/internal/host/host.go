@@ -145,7 +145,7 @@ func (h *Host) copy(digest string) (path string, done func(), _ error) {
 	if !known {
 		e, err := h.Library.For(digest, proc.Platform)
 		switch {
-		case errors.Is(err, programs.ErrNotFound): // it is being looked at before it is complete
+		case programs.Incomplete(err): // it is being looked at before it is complete
 			return h.Copies.Use(digest)
 		case err != nil:
 			return "", nil, err

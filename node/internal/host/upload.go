@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/jars"
 	"github.com/weirstream/weir/node/internal/proc"
 	"github.com/weirstream/weir/node/programs"
@@ -22,10 +23,10 @@ func ProgramError(err error) error {
 		return nil
 	case errors.Is(err, programs.ErrNotFound):
 		return web.NotFoundf("%v", err)
-	case errors.Is(err, programs.ErrDamaged):
+	case errors.Is(err, programs.ErrDamaged), errors.Is(err, checkpoint.ErrDamaged), errors.As(err, new(programs.PlatformError)):
 		return web.Invalidf("%v", err)
 	}
-	return err
+	return web.Unavailablef("%v", err) // the store or the node's disk has failed
 }
 
 // Look checks a file that was uploaded: that it is what was sent, a program of Weir, and one that this node can run. It
@@ -125,7 +126,7 @@ func (h *Host) Executables(program string) ([]string, error) {
 		return nil, nil
 	}
 	e, err := h.Library.Get(program)
-	if errors.Is(err, programs.ErrNotFound) {
+	if programs.Incomplete(err) {
 		err = nil
 	}
 	return append([]string{program}, e.Others...), err

@@ -7,7 +7,7 @@
 //   - terms.go: the loop that begins and ends terms. It is not supervised, so a panic in it ends the process.
 //   - loader.go, dispatcher.go and submit.go: from a submission to a running job, and the commands for one.
 //   - recovery.go, autoscaler.go and sweeper.go: supervised services of the root actor, on each jobmanager.
-//   - owners.go and owners_backups.go: who needs which directory of the checkpoint store. Every deletion asks there.
+//   - owners.go and owners_*.go: who needs which directory of the checkpoint store. Every deletion asks there.
 //   - settings.go: settings that change while the cluster runs.
 //   - admission.go: whether a node may offer slots.
 //

@@ -28,9 +28,17 @@ func NewJournal(meta *Metadata, sweeper *Sweeper, nodeID string) *Journal {
 
 // Complete implements actors.Journal.
 func (j *Journal) Complete(term flow.Term, job flow.JobID, m *checkpoint.Manifest, at string) error {
-	return j.meta.Do(term, &metadata.AddCheckpoint{ID: job, Keep: metadata.MaxCheckpoints, Checkpoint: metadata.Checkpoint{
+	err := j.meta.Do(term, &metadata.AddCheckpoint{ID: job, Keep: metadata.MaxCheckpoints, Checkpoint: metadata.Checkpoint{
 		ID: m.ID, Kind: m.Kind, Path: at, Bytes: m.Bytes(), Started: m.Started, Completed: m.Completed,
 	}})
+	if err != nil {
+		return err
+	}
+	if err := j.sweeper.owners.markCompleted(term, job, m.ID); err != nil {
+		j.Log.Warn("a checkpoint cannot be marked as completed in the store: a restored backup would not notice its loss",
+			"job", job, "checkpoint", m.ID.String(), "error", err)
+	}
+	return nil
 }
 
 // Confirm implements actors.TermConfirmer.

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/weirstream/weir/actors"
@@ -228,12 +229,12 @@ func (l *Loader) find(spec *actors.JobSpec, ref string) (*checkpoint.Found, erro
 		return nil, err
 	}
 	want := checkpoint.Expect{Job: spec.Graph.Name, Dir: spec.Dir, NewestOnly: spec.OnDamage == scheduler.FailOnDamage, Sleep: time.Sleep}
-	if j, known := l.meta.Records.Job(flow.JobID(ref)); known && len(j.Checkpoints) > 0 {
+	if j, known := l.meta.Records.Job(flow.JobID(strings.TrimPrefix(ref, "./"))); known && len(j.Checkpoints) > 0 {
 		want.Newest = j.Checkpoints[len(j.Checkpoints)-1].ID
 	}
 	found, err := checkpoint.FindRestore(l.storage.Store, ref, want)
 	if err != nil {
-		return nil, &storeError{err}
+		return nil, fromStore(ref, err)
 	}
 	return found, nil
 }
@@ -276,7 +277,7 @@ func (l *Loader) assign(spec *actors.JobSpec, found *checkpoint.Found) error {
 		return err
 	})
 	if err != nil {
-		return &storeError{err}
+		return fromStore(found.At, err)
 	}
 	spec.Restore, spec.Assigned = found, assigned
 	return nil
@@ -286,6 +287,27 @@ func (l *Loader) assign(spec *actors.JobSpec, found *checkpoint.Found) error {
 type storeError struct{ error }
 
 func (e *storeError) Unwrap() error { return e.error }
+
+// storeOutage says that the cluster's own store has failed.
+type storeOutage struct{ error }
+
+func (e *storeOutage) Unwrap() error { return e.error }
+
+// IsStoreOutage reports whether a submission has failed because the cluster's checkpoint store cannot be read now.
+func IsStoreOutage(err error) bool { return errors.As(err, new(*storeOutage)) }
+
+// fromStore returns the error of reading place as a storeError. A place outside the cluster's store may simply be mistyped.
+func fromStore(place string, err error) error {
+	mistakes := []error{
+		checkpoint.ErrNoCheckpoint, checkpoint.ErrNoState, checkpoint.ErrNewer, checkpoint.ErrNoKey, checkpoint.ErrUnencrypted,
+		checkpoint.ErrIncompatible, checkpoint.ErrOtherJob, syscall.ENOTDIR,
+	}
+	mistake := checkpoint.IsDamage(err) || slices.ContainsFunc(mistakes, func(m error) bool { return errors.Is(err, m) })
+	if !mistake && checkpoint.CheckName(strings.TrimPrefix(place, "./")) == nil {
+		err = &storeOutage{err}
+	}
+	return &storeError{err}
+}
 
 // passing reports whether it may be otherwise soon: a store or a Vault server that cannot be read now, a missing key,
 // or a missing savepoint, whose mount may be late. What is wrong with a savepoint that is there stays so.
@@ -311,7 +333,7 @@ func passing(err error) bool {
 func (l *Loader) checkRestore(spec *actors.JobSpec) error {
 	check, err := actors.NewRestoreCheck(l.storage.Store, spec)
 	if err != nil {
-		return err
+		return fromStore(spec.Restore.At, err)
 	}
 	report, err := l.host.RunRestoreCheck(spec, check)
 	if err == nil && report != nil {

@@ -2,11 +2,12 @@ package leader
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
@@ -14,7 +15,7 @@ import (
 )
 
 // Owners knows who needs which directory of the checkpoint store: jobs, materialized tables, backups, and readers that are under
-// way. Whatever deletes completed checkpoints or savepoints does so through it. Savepoints belong to the user, and
+// way. Whatever deletes completed checkpoints, savepoints or uploaded programs asks it. Savepoints belong to the user, and
 // checkpoint.RemoveKept spares them. Any goroutine may use it.
 //
 // A reader that becomes an owner holds its directory until it is in the records. A deletion looks at the holds first and at
@@ -27,6 +28,9 @@ type Owners struct {
 
 	// marking is held while a file is added to the directory of a job that has ended, or that directory is removed.
 	marking sync.Mutex
+
+	backedUp         atomic.Bool  // the store is known to have had a backup
+	lookedForBackups atomic.Int64 // the term in which it was last listed for that
 
 	mu       sync.Mutex // guards what follows
 	holds    []*Use
@@ -75,25 +79,10 @@ func NewOwners(meta *Metadata, storage *proc.Storage, tables TableJobs) *Owners 
 	return &Owners{Scope: meta.Scope, meta: meta, storage: storage, tables: tables}
 }
 
-// canonical returns one name for all spellings of a directory: a path may lead into the store through links.
-func (o *Owners) canonical(place string) string {
-	if !filepath.IsAbs(place) {
-		return strings.TrimPrefix(place, "./")
-	}
-	resolved, err := filepath.EvalSymlinks(place)
-	if err != nil { // no reader gets into the store through a path that does not resolve
-		return place
-	}
-	root, err := filepath.EvalSymlinks(o.Set.CheckpointDir)
-	if in, inside := strings.CutPrefix(resolved, root+"/"); err == nil && inside {
-		return in
-	}
-	return resolved
-}
-
 // Hold keeps a directory and all in it from being deleted, until release is called. It waits for deletions there that have begun.
 func (o *Owners) Hold(ctx context.Context, place, why string) (release func(), err error) {
-	release, begun := o.hold(&Use{o.canonical(place), why})
+	place, _ = canonical(o.Set.CheckpointDir, place) // after an error it is "", which holds everything
+	release, begun := o.hold(&Use{place, why})
 	for _, d := range begun {
 		select {
 		case <-d.done:
@@ -119,7 +108,11 @@ func (o *Owners) hold(u *Use) (release func(), begun []*deletion) {
 
 // unlessNeeded calls remove unless a reader or one of the owners needs the directory. The error is then that Use.
 func (o *Owners) unlessNeeded(place string, owners func() (Uses, error), remove func() error) error {
-	d := &deletion{o.canonical(place), make(chan struct{})}
+	name, err := canonical(o.Set.CheckpointDir, place)
+	if err != nil {
+		return fmt.Errorf("cannot tell whether %s is still in use: %w", place, err)
+	}
+	d := &deletion{name, make(chan struct{})}
 	o.mu.Lock()
 	if i := slices.IndexFunc(o.holds, func(u *Use) bool { return overlap(u.Place, d.place) }); i >= 0 {
 		defer o.mu.Unlock()
@@ -146,7 +139,7 @@ func (o *Owners) unlessNeeded(place string, owners func() (Uses, error), remove 
 // DeleteUnused is actors.DeletionGuard, for the retention of a running job. Tables and backups need only a job's newest
 // checkpoint, which retention keeps, so it does not read the catalog or the store.
 func (o *Owners) DeleteUnused(place string, remove func() error) error {
-	return o.unlessNeeded(place, func() (Uses, error) { return o.borrowed(o.meta.Records.JobsIf(borrows)), nil }, remove)
+	return o.unlessNeeded(place, func() (Uses, error) { return o.borrowed(o.meta.Records.JobsIf(borrows)) }, remove)
 }
 
 // Remove deletes the directory of a job that has ended, or a savepoint. The error is a Use if somebody needs it.
@@ -171,12 +164,13 @@ func (o *Owners) Uses(ctx context.Context) (Uses, error) {
 	if err != nil {
 		return nil, err
 	}
+	uses, unresolved := o.usesOf(o.meta.Records.JobsIf(unended), objects)
 	backups, err := o.backupUses()
-	return append(o.usesOf(o.meta.Records.JobsIf(unended), objects), backups...), err
+	return append(uses, backups...), errors.Join(unresolved, err)
 }
 
-// usesOf lists what running jobs and a catalog need.
-func (o *Owners) usesOf(running []metadata.Job, objects map[string]string) (all Uses) {
+// usesOf lists what running jobs and a catalog need. With an error, the list is incomplete.
+func (o *Owners) usesOf(running []metadata.Job, objects map[string]string) (all Uses, _ error) {
 	for job, table := range o.tables(objects) {
 		all = append(all, Use{job, fmt.Sprintf("the materialized table %s needs the checkpoints of job %s: they go when the table is "+
 			"dropped", table, job)})
@@ -184,7 +178,8 @@ func (o *Owners) usesOf(running []metadata.Job, objects map[string]string) (all 
 	for _, j := range running {
 		all = append(all, Use{JobDir(j.ID), fmt.Sprintf("job %s runs and needs its checkpoints: end it first", j.ID)})
 	}
-	return append(all, o.borrowed(running)...)
+	borrowed, err := o.borrowed(running)
+	return append(all, borrowed...), err
 }
 
 func unended(j *metadata.Job) bool { return j.Ended == 0 }
@@ -206,12 +201,19 @@ func borrowedPlace(j *metadata.Job) string {
 func borrows(j *metadata.Job) bool { return borrowedPlace(j) != "" }
 
 // borrowed lists the savepoints, and the checkpoints of other jobs, that jobs need. A checkpoint's shared files stay with its manifest.
-func (o *Owners) borrowed(jobs []metadata.Job) (all Uses) {
+func (o *Owners) borrowed(jobs []metadata.Job) (all Uses, unresolved error) {
 	for _, j := range jobs {
-		if place := borrowedPlace(&j); place != "" {
-			all = append(all, Use{o.canonical(place), fmt.Sprintf("job %s resumes from %s and has no checkpoint of its own yet: "+
-				"try again when it has", j.ID, place)})
+		place := borrowedPlace(&j)
+		if place == "" {
+			continue
 		}
+		name, err := canonical(o.Set.CheckpointDir, place)
+		if err != nil {
+			unresolved = fmt.Errorf("job %s resumes from a path that may lead into the store: restore that path, or cancel the job: %w", j.ID, err)
+			continue
+		}
+		all = append(all, Use{name, fmt.Sprintf("job %s resumes from %s and has no checkpoint of its own yet: try again when it has",
+			j.ID, place)})
 	}
-	return all
+	return all, unresolved
 }

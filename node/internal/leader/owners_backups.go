@@ -40,6 +40,7 @@ const (
 func (o *Owners) Backup(ctx context.Context) ([]byte, error) {
 	release, _ := o.hold(&Use{"", "a backup is being taken: try again"}) // deletions that have begun are of what it does not need
 	defer release()
+	o.backedUp.Store(true)
 	text, err := o.meta.Seat.Backup(ctx)
 	if err != nil {
 		return nil, err
@@ -74,12 +75,13 @@ func (o *Owners) noteBackup(text []byte) error {
 	if err != nil {
 		return err
 	}
+	uses, unresolved := o.usesOf(records.JobsIf(unended), objects)
 	var places []string
-	for _, u := range o.usesOf(records.JobsIf(unended), objects) {
+	for _, u := range append(uses, programUses(records.JobsIf(unended))...) {
 		places = append(places, u.Place)
 	}
 	slices.Sort(places)
-	return o.replaceNote(b.Taken, slices.Compact(places))
+	return errors.Join(unresolved, o.replaceNote(b.Taken, slices.Compact(places)))
 }
 
 // replaceNote stores the list of a backup, and deletes those of the cluster's earlier backups.
@@ -100,11 +102,20 @@ func (o *Owners) replaceNote(taken flow.Time, places []string) error {
 		}
 	}
 	for _, f := range older {
-		if f.Name != name {
+		// The note of a later backup may have overtaken this one. One from the future is of a clock that was wrong.
+		at, _, _ := parseNoteName(f.Name)
+		if overtaken := at > taken && at <= o.Clock.Now(); f.Name != name && !overtaken {
 			err = errors.Join(err, store.Delete(f.Name))
 		}
 	}
 	return err
+}
+
+// parseNoteName is false for a name of another form.
+func parseNoteName(name string) (taken flow.Time, sum string, ok bool) {
+	millis, sum, _ := strings.Cut(path.Base(name), "-")
+	n, err := strconv.ParseInt(millis, 10, 64)
+	return flow.Time(n), sum, err == nil
 }
 
 func noteSum(data []byte) string {
@@ -119,9 +130,8 @@ func (o *Owners) backupUses() (all Uses, _ error) {
 		return nil, err
 	}
 	for _, f := range notes {
-		millis, sum, _ := strings.Cut(path.Base(f.Name), "-")
-		taken, err := strconv.ParseInt(millis, 10, 64)
-		if err != nil || o.Clock.Now()-flow.Time(taken) > flow.Duration(backupLife) { // a name of another form is not a backup's note
+		taken, sum, isNote := parseNoteName(f.Name)
+		if !isNote || o.Clock.Now()-taken > flow.Duration(backupLife) {
 			continue
 		}
 		own, wayOut := contains(path.Join(backupsDir, o.ClusterID()), f.Name), "delete "+f.Name+" from the checkpoint store"
@@ -129,14 +139,15 @@ func (o *Owners) backupUses() (all Uses, _ error) {
 			wayOut = "take a new backup"
 		}
 		places, err := o.readNote(f.Name, sum)
+		otherKeys := errors.Is(err, checkpoint.ErrNoKey) || errors.Is(err, checkpoint.ErrUnencrypted)
 		switch {
-		case errors.Is(err, checkpoint.ErrNotFound), errors.Is(err, checkpoint.ErrNoKey) && !own: // replaced, or of a stranger
-		case checkpoint.IsDamage(err):
+		case errors.Is(err, checkpoint.ErrNotFound), otherKeys && !own: // replaced, or of a stranger
+		case checkpoint.IsDamage(err), otherKeys:
 			return nil, fmt.Errorf("%w: %s", err, wayOut)
 		case err != nil:
 			return nil, err
 		}
-		when := time.UnixMilli(taken).UTC().Format(time.RFC3339)
+		when := taken.Std().UTC().Format(time.RFC3339)
 		for _, place := range places {
 			all = append(all, Use{place, fmt.Sprintf("the backup of %s needs %s: %s to release it", when, place, wayOut)})
 		}
@@ -194,6 +205,30 @@ func (o *Owners) RemoveDiscarded(ctx context.Context) {
 	}
 }
 
+// markCompleted notes a checkpoint in the store before sinks commit it, so that a cluster that is restored from a backup
+// notices its loss. A store without backups is spared that write.
+func (o *Owners) markCompleted(term flow.Term, job flow.JobID, id flow.CheckpointID) error {
+	store := o.storage.Store
+	if !o.backedUp.Load() && o.lookedForBackups.Load() != int64(term) {
+		notes, err := store.List(backupsDir)
+		if err != nil {
+			return err
+		}
+		o.backedUp.CompareAndSwap(false, len(notes) > 0)
+		o.lookedForBackups.Store(int64(term))
+	}
+	if !o.backedUp.Load() {
+		return nil
+	}
+	j, _ := o.meta.Records.Job(job)
+	done := checkpoint.Completion{Submitted: j.Submitted, ID: id}
+	if err := checkpoint.MarkCompleted(store, JobDir(job), done); err != nil {
+		return err
+	}
+	o.Errands.Go(func() { _ = checkpoint.UnmarkBefore(store, JobDir(job), done) }) // the next checkpoint tries again
+	return nil
+}
+
 // markEnded notes the end of a job in the store, so that a cluster with older metadata does not resume it. Where the job leaves no
 // checkpoints, it does that only for a backup: other copies of the metadata wait for the checkpoints that they name.
 func (o *Owners) markEnded(j metadata.Job) error {
@@ -204,8 +239,14 @@ func (o *Owners) markEnded(j metadata.Job) error {
 	if err != nil {
 		return err
 	}
-	if len(ids) > 0 && keepsCheckpoints(j) {
+	keeps := keepsCheckpoints(j)
+	if keeps && len(ids) > 0 {
 		return checkpoint.MarkEnded(store, dir, j.Submitted, j.State)
+	}
+	if !keeps {
+		if err := checkpoint.UnmarkBefore(store, dir, checkpoint.Completion{Submitted: j.Submitted + 1}); err != nil {
+			return err
+		}
 	}
 	backups, err := o.backupUses()
 	if _, named := backups.Within(dir); err != nil || !named {
@@ -213,6 +254,9 @@ func (o *Owners) markEnded(j metadata.Job) error {
 	}
 	if err := checkpoint.MarkEnded(store, dir, j.Submitted, j.State); err != nil {
 		return err
+	}
+	if keeps && len(j.Checkpoints) > 0 { // its manifests are missing, and somebody may put them back
+		return nil
 	}
 	return o.removeLater(dir)
 }

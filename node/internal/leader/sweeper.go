@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -120,13 +121,18 @@ func (s *Sweeper) Sweep(seen *Sightings, now flow.Time) {
 	s.owners.RemoveDiscarded(s.Ctx)
 	found, _ := s.host.Library.All() // after an error there is nothing to do
 	maps.DeleteFunc(seen.orphans, func(digest string, _ flow.Time) bool { _, there := found[digest]; return !there })
-	needed := s.needed()
+	needed, err := s.needed(neededBy)
+	if err != nil {
+		s.Log.Warn("cannot tell which programs are still in use, so none is deleted", "error", err)
+		return
+	}
 	for _, digest := range slices.Sorted(maps.Keys(found)) {
 		e, err := s.host.Library.Get(digest)
 		if err != nil && !errors.Is(err, programs.ErrNotFound) {
 			continue // it may be one to keep
 		}
-		if _, orphan := seen.orphans[digest]; !orphan || e.Keep || needed[digest] || s.host.Copies.InUse(digest) {
+		_, used := needed[digest]
+		if _, orphan := seen.orphans[digest]; !orphan || e.Keep || used || s.host.Copies.InUse(digest) {
 			seen.orphans[digest] = now
 		}
 		s.release(digest, now-seen.orphans[digest] < flow.Duration(OrphanTime), seen.ended)
@@ -142,29 +148,45 @@ func (s *Sweeper) sweepMarks(now flow.Time) {
 	}
 }
 
-// neededBy reports whether a job may need its program again: while it runs, and as long as there are savepoints to go
-// on from.
-func neededBy(ended flow.Time, savepoints int) bool { return ended == 0 || savepoints > 0 }
-
-// needed are the executables that jobs of the records need, on nodes of any platform.
-func (s *Sweeper) needed() map[string]bool {
-	all := map[string]bool{}
-	for _, j := range s.meta.Records.Jobs() {
-		if !neededBy(j.Ended, len(j.Savepoints)) {
+// needed returns the executables that backups and the jobs that match need, on nodes of any platform, each with the reason.
+func (s *Sweeper) needed(match func(*metadata.Job) bool) (map[string]Use, error) {
+	uses, err := s.owners.programs(match)
+	if err != nil {
+		return nil, err
+	}
+	all, asked := map[string]Use{}, map[string]bool{}
+	for _, u := range uses {
+		program := path.Base(u.Place)
+		if u.Place != programs.Dir(program) || asked[program] {
 			continue
 		}
-		for _, digest := range OptionsOf(j).Files {
-			all[digest] = true
+		asked[program] = true
+		digests, err := s.host.Executables(program)
+		if err != nil {
+			return nil, err
 		}
-		if all[j.Program] {
-			continue
-		}
-		digests, _ := s.host.Executables(j.Program) // after an error, the job's claims still protect the others
 		for _, digest := range digests {
-			all[digest] = true
+			all[digest] = cmp.Or(all[digest], u)
 		}
 	}
-	return all
+	return all, nil
+}
+
+// DeleteProgram removes an executable. The error is a Use if a running job or a backup needs it.
+func (s *Sweeper) DeleteProgram(digest string) error {
+	owners := func() (Uses, error) {
+		needed, err := s.needed(unended)
+		if u, used := needed[digest]; used {
+			return Uses{{programs.Dir(digest), u.Why}}, nil
+		}
+		return nil, err
+	}
+	return s.owners.unlessNeeded(programs.Dir(digest), owners, func() error {
+		if err := s.CheckForeignClaims(digest); err != nil {
+			return err
+		}
+		return s.host.Library.Delete(digest)
+	})
 }
 
 // FreeProgram removes an executable after the end of a job, if nobody else needs it.
@@ -182,7 +204,12 @@ func (s *Sweeper) freeLocked(digest string) {
 	if err != nil || s.Ctx.Err() != nil || s.meta.Term() == 0 {
 		return
 	}
-	wanted := e.Keep || s.needed()[digest]
+	needed, err := s.needed(neededBy)
+	if err != nil { // the next sweep tries again, and reports it
+		return
+	}
+	_, used := needed[digest]
+	wanted := e.Keep || used
 	if !wanted && s.host.Copies.InUse(digest) { // by the processes of the job that has ended, or one that is being submitted
 		time.AfterFunc(freeAgain, func() { s.FreeProgram(digest) })
 		return
@@ -203,7 +230,7 @@ func (s *Sweeper) release(digest string, wanted bool, ended map[flow.JobID]bool)
 			return c == own && !wanted
 		}
 		j, known := s.meta.Records.Job(flow.JobID(id))
-		return known && !IsLost(j) && !neededBy(j.Ended, len(j.Savepoints)) || !known && ended[flow.JobID(id)]
+		return known && !IsLost(j) && !neededBy(&j) || !known && ended[flow.JobID(id)]
 	}
 	claims, err := s.host.Library.Claims(digest)
 	if err == nil && slices.ContainsFunc(claims, over) {

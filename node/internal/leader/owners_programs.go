@@ -1,0 +1,29 @@
+package leader
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/node/programs"
+)
+
+// programUses lists the uploaded programs and files of jobs. The executables of a program for other platforms go with it.
+func programUses(jobs []metadata.Job) (all Uses) {
+	for _, j := range jobs {
+		for _, digest := range append(OptionsOf(j).Files, j.Program) {
+			if digest != "" {
+				all = append(all, Use{programs.Dir(digest), fmt.Sprintf("job %s runs this program: end it first", j.ID)})
+			}
+		}
+	}
+	return all
+}
+
+// neededBy reports whether a job may need its program again: while it runs, and as long as there are savepoints to resume from.
+func neededBy(j *metadata.Job) bool { return j.Ended == 0 || len(j.Savepoints) > 0 }
+
+// programs lists the uploads that backups and the jobs that match need. With an error, the list is incomplete.
+func (o *Owners) programs(match func(*metadata.Job) bool) (Uses, error) {
+	backups, err := o.backupUses()
+	return append(programUses(o.meta.Records.JobsIf(match)), backups...), err
+}
