@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -18,12 +20,14 @@ import (
 	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/web"
 )
 
 // cleanupCommand ends what a job has left open when all its processes died.
 func cleanupCommand() *cobra.Command {
 	var f settingFlags
 	var brokers brokerFlags
+	var cluster connectFlags
 	var dry bool
 	var minAge time.Duration
 	c := &cobra.Command{
@@ -33,8 +37,9 @@ func cleanupCommand() *cobra.Command {
 			"DIRECTORY holds the job's checkpoints (chk-1, chk-2, …). It is a local path or s3://bucket/directory. No\n" +
 			"cluster is needed. A job that later resumes from that checkpoint still writes each result once, but a newer\n" +
 			"savepoint becomes unusable.\n\n" +
-			"A job that is still running may lose results. The only sign of life is the age of its latest checkpoint, so\n" +
-			"set --min-age above its checkpoint interval.",
+			"A job that is still running may lose results. The command refuses one that the cluster of --node, --data-dir\n" +
+			"or $" + nodeEnv + " runs. Otherwise the only sign of life is the age of its latest checkpoint, so set --min-age\n" +
+			"above its checkpoint interval. There is no --json.",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return usageError{errors.New("specify the directory that holds the job's checkpoints; see node cleanup --help")}
@@ -57,6 +62,11 @@ func cleanupCommand() *cobra.Command {
 			if err := silentFor(c, minAge, last.ID.String(), last.Completed.Std()); err != nil && !dry {
 				return err
 			}
+			if !dry {
+				if err := refuseRunning(c, &cluster, args[0]); err != nil {
+					return err
+				}
+			}
 			all, err := leftoversOf(c.Context(), last, &brokers)
 			if err != nil {
 				return err
@@ -67,10 +77,44 @@ func cleanupCommand() *cobra.Command {
 	}
 	brokers.add(c)
 	f.addForBuckets(c)
+	cluster.addConnection(c)
+	c.Flag("node").Usage = "HTTP addresses of nodes of a cluster that may still run the job, HOST:PORT[,…] (default $" + nodeEnv + ")"
 	c.Flags().BoolVar(&dry, "dry-run", false, "list what would be done, and change nothing")
 	c.Flags().DurationVar(&minAge, "min-age", 0, "refuse if the checkpoint is younger than this, since the job may still be running; "+
 		"required unless --dry-run")
 	return c
+}
+
+// refuseRunning asks the cluster that the command line or the environment names whether the job of a directory still needs
+// its transactions and uploads. A cluster that only the environment names may be the one that has died.
+func refuseRunning(c *cobra.Command, f *connectFlags, dir string) error {
+	named := len(f.nodes) > 0 || f.dataDir != ""
+	if !named && os.Getenv(nodeEnv) == "" {
+		return nil
+	}
+	if here, exists := directoryHere(dir); exists {
+		resolved, err := filepath.EvalSymlinks(here)
+		if err != nil {
+			return err
+		}
+		dir = resolved
+	}
+	var all []web.Kept
+	err := f.with(c, func(s *session) (err error) {
+		all, err = s.Kept(s.ctx)
+		return err
+	})
+	if err != nil && named {
+		return fmt.Errorf("cannot ask whether the job still runs: %w; if its cluster is dead, name none", err)
+	} else if err != nil {
+		fmt.Fprintf(c.ErrOrStderr(), "warning: cannot ask whether the job still runs: %v\n", err)
+	}
+	for _, k := range all {
+		if k.Job == filepath.Base(dir) && k.State != "" && !k.State.Terminal() {
+			return fmt.Errorf("job %s is %s, and would lose results: cancel it, and its cluster cleans up", k.Job, k.State)
+		}
+	}
+	return nil
 }
 
 // silentFor refuses a job whose last sign of life is younger than minAge. The flag has no default, as only the user knows the checkpoint interval.

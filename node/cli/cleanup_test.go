@@ -3,7 +3,10 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,6 +22,7 @@ import (
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/stream"
 	"github.com/weirstream/weir/timeservice"
+	"github.com/weirstream/weir/web"
 )
 
 // uncommitted leaves behind what a process does that is killed before its commit.
@@ -48,6 +52,16 @@ func leaveOpen(t *testing.T, sink connectors.Sink[string], run string) {
 	}
 }
 
+// clusterWith returns the address of a cluster that knows the job "dead" in a state.
+func clusterWith(t *testing.T, state web.JobState) string {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"checkpoints": [{"job": "other", "state": "RUNNING"}, {"job": "dead", "state": %q}]}`, state)
+	}))
+	t.Cleanup(s.Close)
+	return s.URL
+}
+
 func TestCleanup(t *testing.T) {
 	broker, err := embedded.Start(embedded.Config{Partitions: 1})
 	if err != nil {
@@ -74,6 +88,10 @@ func TestCleanup(t *testing.T) {
 	}
 	leaveOpen(t, sink, last.Run)
 	leaveOpen(t, sink, "other")
+	if code, out, errOut := node(t, nil, "checkpoints", "verify", dir, "--secret-file", "unused"); code != 0 {
+		t.Errorf("verify with a flag for clusters: status %d: %s%s", code, out, errOut)
+	}
+	t.Setenv(nodeEnv, "")
 	for _, c := range []struct {
 		args []string
 		code int
@@ -85,7 +103,9 @@ func TestCleanup(t *testing.T) {
 		{[]string{"cleanup", dir, "--min-age", "1h"}, 1, "may still run"},
 		{[]string{"cleanup", filepath.Join(dir, last.ID.String())}, 2, "a single checkpoint"},
 		{[]string{"cleanup", dir, "--dry-run"}, 0, "/99/0: would be aborted"},
-		{[]string{"cleanup", dir, "--min-age", "0"}, 0, "/0: committed"},
+		{[]string{"cleanup", dir, "--min-age", "0", "--node", clusterWith(t, "RESTARTING")}, 1, "job dead is RESTARTING"},
+		{[]string{"cleanup", dir, "--min-age", "0", "--data-dir", t.TempDir()}, ExitUnreachable, "cannot ask whether the job still runs"},
+		{[]string{"cleanup", dir, "--min-age", "0", "--node", clusterWith(t, "FAILED")}, 0, "/0: committed"},
 		{[]string{"cleanup", dir, "--min-age", "0"}, 0, "nothing is open"},
 		{[]string{"kafka", "transactions", "--abort", "other", "--min-age", "1h"}, 1, "may still run"},
 		{[]string{"kafka", "transactions", "--abort", "other", "--min-age", "0"}, 0, "other/0/99/0: aborted"},

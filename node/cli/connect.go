@@ -75,6 +75,12 @@ var connectNames = map[string]bool{
 }
 
 func (f *connectFlags) add(c *cobra.Command) {
+	c.Flags().BoolVar(&f.json, "json", false, "print JSON")
+	f.addConnection(c)
+}
+
+// addConnection adds the flags that say how to reach the cluster.
+func (f *connectFlags) addConnection(c *cobra.Command) {
 	f.command = c
 	fl := c.Flags()
 	fl.StringSliceVar(&f.nodes, "node", nil, "HTTP addresses of nodes of the cluster, HOST:PORT[,…] (default $"+nodeEnv+", else the node of ./"+defaultDataDir+", else "+defaultNode+")")
@@ -91,9 +97,8 @@ func (f *connectFlags) add(c *cobra.Command) {
 	fl.StringVar(&f.tokenFile, "token-file", "", "file that holds the bearer token")
 	fl.StringVar(&f.kerberos, "kerberos", "", "authenticate with the ticket from kinit, to this service principal")
 	fl.Lookup("kerberos").NoOptDefVal = hostPrincipal
-	fl.BoolVar(&f.json, "json", false, "print JSON")
 	for name := range connectNames {
-		_ = fl.SetAnnotation(name, clusterOnly, nil) // the flag was made above
+		_ = fl.SetAnnotation(name, clusterOnly, nil) // only --json may be missing
 	}
 	for _, name := range []string{"ca", "cert", "key", "token-file", "secret-file"} {
 		_ = c.MarkFlagFilename(name) // the flag was made above

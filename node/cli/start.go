@@ -46,7 +46,7 @@ func (f *settingFlags) read(c *cobra.Command) (*settings.Settings, error) {
 func (f *settingFlags) readWith(c *cobra.Command, env []string) (*settings.Settings, error) {
 	src := settings.Sources{Config: f.config, Env: env, Define: f.define}
 	for _, s := range shortFlags {
-		if c.Flags().Changed(s.name) {
+		if f.short != nil && c.Flags().Changed(s.name) { // connectFlags has flags of the same names
 			src.Flags = append(src.Flags, settings.Flag{Name: "--" + s.name, Key: s.key, Value: *f.short[s.name]})
 		}
 	}
