@@ -113,7 +113,7 @@ func (s *strike) damageOneOf(kinds map[string][]string) (repair func() error, er
 	}
 	kind, h := present[s.rng.IntN(len(present))], s.harm()
 	file := kinds[kind][s.rng.IntN(len(kinds[kind]))]
-	s.run.damage.add(filepath.Base(file))
+	s.run.damage.add(mention(kind, file))
 	before, err := h.inflict(file, s.rng.Float64())
 	if err != nil {
 		return nil, passed("%v", err)
@@ -133,6 +133,16 @@ func (s *strike) damageOneOf(kinds map[string][]string) (repair func() error, er
 		}
 		return nil
 	}, nil
+}
+
+// mention is what a message must contain to name a file. A base name is too little: that of a program's piece is a digit.
+func mention(kind, file string) string {
+	const shortDigest = 12
+	dir := filepath.Base(filepath.Dir(file))
+	if kind == "program" {
+		return dir[:min(len(dir), shortDigest)]
+	}
+	return dir + "/" + filepath.Base(file)
 }
 
 // roundDamage has the names of the files that were damaged in the current round, and what the job has said about them.

@@ -7,11 +7,9 @@ import (
 	"net/http"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint/faulty"
 	"github.com/weirstream/weir/examples/ledger"
 	"github.com/weirstream/weir/web"
 	"github.com/weirstream/weir/web/client"
@@ -153,7 +151,7 @@ func (r *Run) submit(ctx context.Context, from string, parallelism int) (id stri
 			var err error
 			id, err = cl.Submit(ctx, s)
 			status := client.StatusOf(err)
-			unknown = err != nil && (status == 0 || status >= 500)
+			unknown = err != nil && (status == 0 || status > http.StatusInternalServerError) // a store that fails gives 503
 			return err
 		})
 		if err == nil {
@@ -161,9 +159,7 @@ func (r *Run) submit(ctx context.Context, from string, parallelism int) (id stri
 			return id, nil
 		}
 		gone := s.Executable != "" && client.StatusOf(err) == http.StatusNotFound // the job before has taken its program along
-		// A node whose store has an injected fault refuses the job, and a user would submit it again.
-		storeFailed := !unknown && (strings.Contains(err.Error(), faulty.ErrInjected.Error()) || strings.Contains(err.Error(), "no space left"))
-		if (uploads || gone || storeFailed) && ctx.Err() == nil {
+		if (uploads || gone) && ctx.Err() == nil {
 			pause(ctx, poll*5)
 			continue
 		}
