@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/cluster/metadata"
+	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/nodetest"
 	"github.com/weirstream/weir/node/programs"
 	"github.com/weirstream/weir/web"
@@ -31,7 +32,10 @@ func (n *testNode) record(j metadata.Job) (end func()) {
 }
 
 func TestABackupOwnsItsPrograms(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testABackupOwnsItsPrograms)
+}
+
+func testABackupOwnsItsPrograms(t *testing.T) {
 	n, digest := startNode(t, nil).leads(1), strings.Repeat("a", 64)
 	library := n.p.Host.Library
 	n.succeeds(n.PutPiece(n.ctx, digest, 0, []byte("x")), library.Add(programs.Executable{Digest: digest, Size: 1}))
@@ -53,7 +57,10 @@ func TestABackupOwnsItsPrograms(t *testing.T) {
 }
 
 func TestNothingIsDeletedWhileAPathMayLeadToIt(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testNothingIsDeletedWhileAPathMayLeadToIt)
+}
+
+func testNothingIsDeletedWhileAPathMayLeadToIt(t *testing.T) {
 	n := startNode(t, nil).leads(1)
 	n.succeeds(n.p.Storage.Store.CreateIfAbsent("old/chk-1/manifest.json", nil))
 	end := n.record(metadata.Job{ID: "job", Restore: filepath.Join(t.TempDir(), "unmounted", "link", "chk-1")})
@@ -65,7 +72,10 @@ func TestNothingIsDeletedWhileAPathMayLeadToIt(t *testing.T) {
 }
 
 func TestAStoreThatFailsIsNotTheSubmittersMistake(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testAStoreThatFailsIsNotTheSubmittersMistake)
+}
+
+func testAStoreThatFailsIsNotTheSubmittersMistake(t *testing.T) {
 	n, digest := startNode(t, []Job{nodetest.Numbers(nil)}).leads(1), strings.Repeat("a", 64)
 	for _, name := range []string{"loop", "programs"} { // each access below such a link fails
 		n.succeeds(os.Symlink(name, filepath.Join(n.p.Set.CheckpointDir, name)))
@@ -84,7 +94,10 @@ func TestAStoreThatFailsIsNotTheSubmittersMistake(t *testing.T) {
 }
 
 func TestCheckpointsAfterABackupAreMarked(t *testing.T) {
-	t.Parallel()
+	bubble.Test(t, testCheckpointsAfterABackupAreMarked)
+}
+
+func testCheckpointsAfterABackupAreMarked(t *testing.T) {
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "execution.checkpointing.interval=20ms", "execution.checkpointing.num-retained=2").leads(1)
 	params, store := map[string]string{"output": t.TempDir(), "count": endless}, n.p.Storage.Store
 	id := n.submit("numbers", 1, params)
