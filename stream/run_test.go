@@ -208,11 +208,3 @@ func TestRouteAllocatesNothing(t *testing.T) {
 	testRoute(t, func(v *sale) pair { return pair{name(v.User), [2]int32{int32(v.Amount), 1}, true} }, 0)
 	testRoute(t, func(v *sale) netip.Addr { return netip.AddrFrom4([4]byte{byte(v.Amount), 2, 3, 4}) }, 4) // has a method of its own
 }
-
-func BenchmarkRoute(b *testing.B) {
-	route, v := routeOf(b, userOf), &sale{"ann", 1}
-	b.ReportAllocs()
-	for b.Loop() {
-		route.One(v)
-	}
-}

@@ -80,3 +80,26 @@ func TestRemaining(t *testing.T) {
 		t.Errorf("got %v, %s, %v", dirs, pattern, err)
 	}
 }
+
+func TestOnlyTestsWithoutBenchmarksLoseInlining(t *testing.T) {
+	dir := t.TempDir()
+	write := func(name, source string) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, []byte(source), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	check := func(want bool, args ...string) {
+		t.Helper()
+		if got, err := withoutInlining(args); got != want || err != nil {
+			t.Errorf("%q: got %v, %v", args, got, err)
+		}
+	}
+	code, test := write("a.go", "package a\n"), write("a_test.go", "package a\n\nfunc TestA() {}\n")
+	check(false, "-V=full")
+	check(false, "-pack", code)
+	check(true, "-pack", code, test)
+	write("speed_test.go", "package a_test\n\nfunc BenchmarkA() {}\n") // measures the code that a_test.go is compiled with
+	check(false, "-pack", code, test)
+}

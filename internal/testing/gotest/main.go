@@ -7,7 +7,7 @@
 // so that CI runs each test once. Packages are named by paths that begin with "./", and come last.
 //
 // Reading order: main.go, report.go (events and the summary), actions.go (the go command's times), rest.go (which
-// tests remain after a short run).
+// tests remain after a short run), tool.go (how tests are compiled).
 package main
 
 import (
@@ -28,6 +28,10 @@ import (
 const heartbeat = 10 * time.Second
 
 func main() {
+	if len(os.Args) > 2 && os.Args[1] == toolFlag {
+		fmt.Fprintln(os.Stderr, "gotest:", execTool(os.Args[2:]))
+		os.Exit(1)
+	}
 	record := flag.String("record", "", "write the tests that have passed without skipping anything to this file")
 	after := flag.String("after", "", "leave out the tests in this file, unless -short or a server changes what they do")
 	slowest := flag.Int("slowest", 3, "how many of the slowest packages and tests to name")
@@ -64,8 +68,13 @@ func run(args []string, record, after string, slowest int) error {
 	}
 	defer os.RemoveAll(work)
 	graph := filepath.Join(work, "actions.json")
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	command := []string{"test", "-json", "-debug-actiongraph=" + graph, "-toolexec='" + self + "' " + toolFlag}
 	r := newReport(os.Stdout, len(dirs), time.Now)
-	failure := goTest(slices.Concat([]string{"test", "-json", "-debug-actiongraph=" + graph}, flags, prefixed(dirs)), r)
+	failure := goTest(slices.Concat(command, flags, prefixed(dirs)), r)
 	r.summary(slowest, timesIn(graph))
 	if failure != nil || record == "" {
 		return failure

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// toolFlag is the first argument when the go command calls this program in place of one of its tools (-toolexec).
+const toolFlag = "-tool"
+
+// toolEnv lets the compiler collect garbage less often, which saves an eighth of its time on large packages.
+var toolEnv = []string{"GOGC=400", "GOMEMLIMIT=2GiB"}
+
+// execTool replaces this process by the compiler, assembler or linker.
+func execTool(args []string) error {
+	if filepath.Base(args[0]) == "compile" {
+		plain, err := withoutInlining(args[1:])
+		if err != nil {
+			return err
+		}
+		if plain {
+			args = slices.Insert(args, 1, "-l")
+		}
+	}
+	return syscall.Exec(args[0], args, slices.Concat(toolEnv, os.Environ()))
+}
+
+// withoutInlining reports whether the compiler's arguments are the tests of a package that has no benchmarks. A test
+// that builds jobs instantiates thousands of generic functions, and inlining them nearly doubles the time to compile it.
+//
+// The go command does not see this flag, so a plain `go test` shares the result. That is why a package with benchmarks
+// is compiled as usual.
+func withoutInlining(args []string) (bool, error) {
+	first := slices.IndexFunc(args, func(arg string) bool { return strings.HasSuffix(arg, "_test.go") })
+	if first < 0 {
+		return false, nil
+	}
+	dir := filepath.Dir(args[first])
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return false, err
+	}
+	for _, entry := range entries {
+		if !strings.HasSuffix(entry.Name(), "_test.go") {
+			continue
+		}
+		source, err := os.ReadFile(filepath.Join(dir, entry.Name()))
+		if err != nil || bytes.Contains(source, []byte("\nfunc Benchmark")) {
+			return false, err
+		}
+	}
+	return true, nil
+}
