@@ -19,7 +19,10 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/connectors/files"
+	_ "github.com/weirstream/weir/connectors/files/table"
+	_ "github.com/weirstream/weir/connectors/format/table"
 	"github.com/weirstream/weir/connectors/generator"
+	_ "github.com/weirstream/weir/connectors/generator/table"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/scheduler"

@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/connectors/database"
+	_ "github.com/weirstream/weir/connectors/database/table"
+	_ "github.com/weirstream/weir/connectors/jdbc/table"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/testing/wait"
 	st "github.com/weirstream/weir/sql/storetest"

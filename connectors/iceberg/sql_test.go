@@ -7,13 +7,12 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/connectors/iceberg"
-	"github.com/weirstream/weir/connectors/memory"
+	_ "github.com/weirstream/weir/connectors/iceberg/table"
 	"github.com/weirstream/weir/filesystem/s3/s3test"
 	"github.com/weirstream/weir/local"
-	"github.com/weirstream/weir/sql"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/session"
-	"github.com/weirstream/weir/stream"
+	"github.com/weirstream/weir/sql/storetest"
 )
 
 // engine runs each job of a session to its end, from its script, as a cluster's nodes do.
@@ -40,15 +39,9 @@ func query(script, columns, from string) (rows []string, err error) {
 	for _, c := range strings.Split(columns, "; ") {
 		parts = append(parts, "COALESCE(CAST("+c+" AS STRING), 'null')")
 	}
-	job, out := stream.NewJob("query"), memory.Collect[struct{ V string }]()
-	env := sql.NewEnvironment(job)
-	env.Run(script)
-	sql.Query[struct{ V string }](env, "SELECT CONCAT_WS('|', "+strings.Join(parts, ", ")+") AS v FROM "+from).To(out)
+	job, out := storetest.Query(script, "SELECT CONCAT_WS('|', "+strings.Join(parts, ", ")+") FROM "+from)
 	_, err = local.Run(context.Background(), job, local.Config{Parallelism: 2})
-	for _, r := range out.Values() {
-		rows = append(rows, r.V)
-	}
-	return rows, err
+	return out.Rows(), err
 }
 
 func expect(t *testing.T, script, columns, from string, want ...string) {
@@ -111,7 +104,7 @@ func testSQL(t *testing.T, lake string) {
 		"CREATE TABLE few (n INT)":                                      "already exists",
 		"CREATE DATABASE shop":                                          "already exists",
 		"DROP DATABASE shop":                                            "is not empty",
-		"CREATE TABLE k (n INT) WITH ('connector' = 'kafka')":           "CREATE TEMPORARY TABLE",
+		"CREATE TABLE k (n INT) WITH ('connector' = 'datagen')":         "CREATE TEMPORARY TABLE",
 		"CREATE TABLE k (n INT, m AS n + 1)":                            "no computed or metadata columns",
 		"CREATE TABLE k (n INT) WITH ('partitioning' = 'day(n)')":       "cannot partition a column of type int",
 		"CREATE TABLE k (n INT) WITH ('format-version' = '3')":          "can only be read",

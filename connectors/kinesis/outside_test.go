@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/connectors/kinesis"
+	_ "github.com/weirstream/weir/connectors/kinesis/table"
 	"github.com/weirstream/weir/internal/testing/wait"
 	st "github.com/weirstream/weir/sql/storetest"
 )

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/connectors/mongodb/internal/testserver"
+	_ "github.com/weirstream/weir/connectors/mongodb/table"
 	"github.com/weirstream/weir/internal/testing/servertest"
 	st "github.com/weirstream/weir/sql/storetest"
 )

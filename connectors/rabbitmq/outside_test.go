@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/connectors/format"
 	"github.com/weirstream/weir/connectors/rabbitmq"
+	_ "github.com/weirstream/weir/connectors/rabbitmq/table"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/testing/wait"
 	st "github.com/weirstream/weir/sql/storetest"

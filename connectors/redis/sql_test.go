@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/weirstream/weir/connectors/redis/table"
 	st "github.com/weirstream/weir/sql/storetest"
 )
 

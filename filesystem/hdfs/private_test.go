@@ -9,8 +9,7 @@ import (
 
 	"github.com/weirstream/weir/filesystem"
 	"github.com/weirstream/weir/local"
-	"github.com/weirstream/weir/sql"
-	"github.com/weirstream/weir/stream"
+	"github.com/weirstream/weir/sql/storetest"
 )
 
 // I4, for each spelling that a NameNode accepts.
@@ -49,8 +48,7 @@ func testStaging(t *testing.T, c cluster) {
 	wantError(t, in.(filesystem.TreeDeleter).DeleteAll(root+"/private"), "staging directories")
 
 	copyRows := func(path string) error {
-		job := stream.NewJob("sql")
-		sql.NewEnvironment(job).Run(`CREATE TABLE a (s STRING) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '` + path + `');
+		job := storetest.Job(`CREATE TABLE a (s STRING) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = '` + path + `');
 			CREATE TABLE b (s STRING) WITH ('connector' = 'filesystem', 'format' = 'csv', 'path' = 'hdfs:///copied');
 			INSERT INTO b SELECT * FROM a`)
 		_, err := local.Run(t.Context(), job, local.Config{})

@@ -6,8 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/local"
-	"github.com/weirstream/weir/sql"
-	"github.com/weirstream/weir/stream"
+	"github.com/weirstream/weir/sql/storetest"
 )
 
 // A partitioned Parquet table is written, and read back into CSV files that Hadoop's client reads.
@@ -20,9 +19,7 @@ func testSQL(t *testing.T, c cluster) {
 		`INSERT INTO visits VALUES ('a', 1, '12:00'), ('b', 2, '13:00'), ('c', 3, '13:00')`,
 		`INSERT INTO copies SELECT dt, n FROM visits WHERE page <> 'b'`,
 	} {
-		job := stream.NewJob("sql")
-		sql.NewEnvironment(job).Run(tables + insert)
-		_, err := local.Run(t.Context(), job, local.Config{})
+		_, err := local.Run(t.Context(), storetest.Job(tables+insert), local.Config{})
 		must(t, err)
 	}
 	if got := slices.Sorted(strings.FieldsSeq(c.Do(t, "cat /sql/copies"))); !slices.Equal(got, []string{"12:00,1", "13:00,3"}) {

@@ -25,7 +25,7 @@ var layers = []struct {
 	{"programs", []string{"examples", "bench", "chaos", "cmd"}},
 }
 
-// builtin lists the built-in connectors. A program that imports only sql has them, so the bundle of sql/table imports it.
+// builtin lists the built-in connectors. A program that imports only sql has them, so the bundle of sql imports it.
 const builtin = "connectors/builtin"
 
 const toolkitPlace = "the toolkit of connectors"
@@ -118,7 +118,8 @@ func checkLayers(r *Repo, report func(*File, token.Pos, string, ...any)) {
 			case from.layer == "connectors" && to.layer == "connectors" && !f.Test && f.Dir != builtin && !mayShare(f.Dir, dir):
 				report(f, s.Pos(), "%s imports the connector %s: move what both need to connectors/kit or connectors/internal", f.Dir, dir)
 			case to.height <= from.height:
-			case f.Dir == "sql/table" && (isBundle(f) && dir == builtin || f.Test && to.layer == "connectors"):
+			case f.Dir == "sql" && isBundle(f) && dir == builtin:
+			case to.layer == "connectors" && (f.Dir == "sql/storetest" && isBundle(f) || from.folder == "sql" && f.Test):
 			default:
 				report(f, s.Pos(), "%s (%s) imports %s (%s), which comes later in internal/lint/layers.go: move the code, "+
 					"or declare the interface here and implement it there", f.Dir, from.layer, dir, to.layer)

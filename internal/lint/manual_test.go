@@ -132,6 +132,14 @@ func TestManualGoBlocks(t *testing.T) {
 	}
 }
 
+// What people paste from the manual is what is built here.
+func TestManualHasTheFirstProgram(t *testing.T) {
+	_, body, _ := strings.Cut(readFromRoot(t, "examples/first/main.go"), "\npackage main")
+	if !strings.Contains(readFromRoot(t, "docs/go/README.md"), "```go\npackage main"+body+"```") {
+		t.Error("the program in docs/go/README.md differs from examples/first/main.go: copy it")
+	}
+}
+
 // The two commands are one program: what one of them links in, the other must too.
 func TestSameProgramAsNode(t *testing.T) {
 	if readFromRoot(t, "cmd/weir/main.go") != readFromRoot(t, "cmd/node/main.go") {

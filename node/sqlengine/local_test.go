@@ -4,6 +4,7 @@ import (
 	"sync"
 	"testing"
 
+	_ "github.com/weirstream/weir/connectors/builtin"
 	"github.com/weirstream/weir/connectors/generator"
 	"github.com/weirstream/weir/connectors/memory"
 	"github.com/weirstream/weir/flow"

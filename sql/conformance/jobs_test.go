@@ -15,6 +15,9 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/weirstream/weir/connectors/files/table"
+	_ "github.com/weirstream/weir/connectors/format/table"
+	_ "github.com/weirstream/weir/connectors/generator/table"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/results"

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors"
+	_ "github.com/weirstream/weir/connectors/files/table"
+	_ "github.com/weirstream/weir/connectors/format/table"
 	"github.com/weirstream/weir/connectors/memory"
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/local"

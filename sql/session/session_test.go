@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	_ "github.com/weirstream/weir/connectors/builtin"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/connector"

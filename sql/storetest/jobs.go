@@ -10,15 +10,12 @@ import (
 	"github.com/weirstream/weir/connectors/memory"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
-	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql"
 	"github.com/weirstream/weir/stream"
 )
 
 // Job returns the job of a SQL script.
 func Job(script string) *stream.Job {
-	j := stream.NewJob("test")
-	sql.NewEnvironment(j).Run(script)
+	j, _ := Query(script, "")
 	return j
 }
 
@@ -34,11 +31,9 @@ func Run(t testing.TB, script string) error {
 	return err
 }
 
-type line struct{ Line string }
-
 // Result is the table that a query has produced so far.
 type Result struct {
-	changes *memory.Collector[stream.Change[line]]
+	changes *memory.Collector[change]
 }
 
 // query selects columns, which are separated by ";", as one string. from is the rest of the statement.
@@ -47,21 +42,17 @@ func query(tables, columns, from string) (*stream.Job, Result) {
 	for c := range strings.SplitSeq(columns, ";") {
 		texts = append(texts, "COALESCE(CAST("+c+" AS STRING), 'NULL')")
 	}
-	j, r := stream.NewJob("test"), Result{memory.Collect[stream.Change[line]]()}
-	env := sql.NewEnvironment(j)
-	env.Run(tables)
-	sql.QueryChanges[line](env, "SELECT "+strings.Join(texts, " || '|' || ")+" AS Line FROM "+from).To(r.changes)
-	return j, r
+	return Query(tables, "SELECT "+strings.Join(texts, " || '|' || ")+" FROM "+from)
 }
 
 // Rows returns the rows in sorted order, with "|" between their columns.
 func (r Result) Rows() (rows []string) {
 	counts := map[string]int{}
 	for _, c := range r.changes.Values() {
-		if c.Op == operators.Delete || c.Op == operators.UpdateBefore {
-			counts[c.Value.Line]--
+		if c.Retracts {
+			counts[c.Line]--
 		} else {
-			counts[c.Value.Line]++
+			counts[c.Line]++
 		}
 	}
 	for row, n := range counts {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	_ "github.com/weirstream/weir/connectors/builtin"
 	_ "github.com/weirstream/weir/sql/catalog" // registers the built-in type of catalogs
 	"github.com/weirstream/weir/sql/connector"
 )

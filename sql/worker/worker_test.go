@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	_ "github.com/weirstream/weir/connectors/print/table"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/session"

@@ -16,6 +16,7 @@ import (
 	st "github.com/weirstream/weir/sql/storetest"
 
 	"github.com/weirstream/weir/connectors/elasticsearch/internal/testserver"
+	_ "github.com/weirstream/weir/connectors/elasticsearch/table"
 )
 
 type object = map[string]any

@@ -9,10 +9,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors/format/parquet"
-	"github.com/weirstream/weir/connectors/memory"
 	"github.com/weirstream/weir/local"
-	"github.com/weirstream/weir/sql"
-	"github.com/weirstream/weir/stream"
+	"github.com/weirstream/weir/sql/storetest"
 )
 
 type visit struct {
@@ -57,16 +55,15 @@ func TestWindowsHaveAllPartitions(t *testing.T) {
 		{"TO_TIMESTAMP(FROM_UNIXTIME(millis / 1000))", "America/New_York", ""},
 	} {
 		for _, parallelism := range []int{1, 2} {
-			job, out := stream.NewJob("windows"), memory.Collect[struct{ N int64 }]()
-			env := sql.NewEnvironment(job)
-			env.Run(fmt.Sprintf(`SET 'table.local-time-zone' = '%s';
+			tables := fmt.Sprintf(`SET 'table.local-time-zone' = '%s';
 				CREATE TABLE t (region INT, seen TIMESTAMP(6), millis BIGINT, ts AS %s, WATERMARK FOR ts AS ts) PARTITIONED BY (region)
-				WITH ('connector' = 'filesystem', 'format' = 'parquet', 'path' = '%s'%s)`, c.zone, c.time, dir, c.options))
-			sql.Query[struct{ N int64 }](env, `SELECT COUNT(*) AS n FROM TABLE(TUMBLE(TABLE t, DESCRIPTOR(ts), INTERVAL '30' MINUTE))
-				GROUP BY window_start, window_end`).To(out)
+				WITH ('connector' = 'filesystem', 'format' = 'parquet', 'path' = '%s'%s)`, c.zone, c.time, dir, c.options)
+			job, out := storetest.Query(tables, `SELECT CAST(COUNT(*) AS STRING)
+				FROM TABLE(TUMBLE(TABLE t, DESCRIPTOR(ts), INTERVAL '30' MINUTE))
+				GROUP BY window_start, window_end`)
 			_, err := local.Run(t.Context(), job, local.Config{Parallelism: parallelism})
 			must(t, err)
-			if got := out.Values(); !slices.Equal(got, slices.Repeat([]struct{ N int64 }{{90}}, 4)) {
+			if got := out.Rows(); !slices.Equal(got, slices.Repeat([]string{"90"}, 4)) {
 				t.Errorf("%v at parallelism %d: %v", c, parallelism, got)
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors/connectortest"
+	_ "github.com/weirstream/weir/connectors/http/table"
 	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/internal/confine"
 	"github.com/weirstream/weir/internal/testing/wait"

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	_ "github.com/weirstream/weir/connectors/blackhole/table"
+	_ "github.com/weirstream/weir/connectors/jdbc/table"
 	"github.com/weirstream/weir/internal/testing/servertest"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/sql/catalog"

@@ -13,9 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
+	_ "github.com/weirstream/weir/connectors/format/protobuf/table"
 	"github.com/weirstream/weir/connectors/internal/schemaformat"
 	"github.com/weirstream/weir/connectors/kafka"
 	"github.com/weirstream/weir/connectors/kafka/embedded"
+	_ "github.com/weirstream/weir/connectors/kafka/table"
 	"github.com/weirstream/weir/internal/testing/servertest"
 	"github.com/weirstream/weir/sql/infer"
 	st "github.com/weirstream/weir/sql/storetest"

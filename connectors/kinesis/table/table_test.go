@@ -4,38 +4,22 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/connectors/kinesis/internal/testserver"
-	"github.com/weirstream/weir/connectors/memory"
+	_ "github.com/weirstream/weir/connectors/kinesis/table"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
-	"github.com/weirstream/weir/sql"
-	"github.com/weirstream/weir/stream"
+	"github.com/weirstream/weir/sql/storetest"
 )
 
 const keys = `'aws.credentials.basic.accesskeyid' = 'test', 'aws.credentials.basic.secretkey' = 'hunter2'`
 
-// job has a script and, unless it is empty, a query of one column named v.
-func job(script, query string) (*stream.Job, *memory.Collector[struct{ V string }]) {
-	j, out := stream.NewJob("test"), memory.Collect[struct{ V string }]()
-	env := sql.NewEnvironment(j)
-	if env.Run(script); query != "" {
-		sql.Query[struct{ V string }](env, query).To(out)
-	}
-	return j, out
-}
-
 func run(script, query string) (string, error) {
-	j, out := job(script, query)
+	j, out := storetest.Query(script, query)
 	_, err := local.Run(context.Background(), j, local.Config{})
-	var rows []string
-	for _, r := range out.Values() {
-		rows = append(rows, r.V)
-	}
-	return strings.Join(slices.Sorted(slices.Values(rows)), " "), err
+	return strings.Join(out.Rows(), " "), err
 }
 
 func TestOptions(t *testing.T) {
@@ -57,7 +41,7 @@ func TestOptions(t *testing.T) {
 		`'stream' = 's', 'aws.credentials.provider' = 'PROFILE'`:        "does not use",
 		`'stream' = 's', 'stream.arn' = 'arn:aws:kinesis:r:1:stream/t'`: "different streams",
 	} {
-		j, _ := job(`CREATE TABLE t (v STRING) PARTITIONED BY (v) WITH ('connector' = 'kinesis', 'format' = 'json',
+		j, _ := storetest.Query(`CREATE TABLE t (v STRING) PARTITIONED BY (v) WITH ('connector' = 'kinesis', 'format' = 'json',
 			'aws.endpoint' = 'http://127.0.0.1:1', `+keys+`, `+options+`); INSERT INTO t SELECT * FROM t`, "")
 		_, err := j.Build()
 		if text := fmt.Sprint(err); (err == nil) != (want == "") || !strings.Contains(text, want) || strings.Contains(text, "hunter2") {

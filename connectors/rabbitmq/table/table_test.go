@@ -8,17 +8,11 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/connectors/rabbitmq/internal/testserver"
+	_ "github.com/weirstream/weir/connectors/rabbitmq/table"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
-	"github.com/weirstream/weir/sql"
-	"github.com/weirstream/weir/stream"
+	"github.com/weirstream/weir/sql/storetest"
 )
-
-func job(script string) *stream.Job {
-	j := stream.NewJob("test")
-	sql.NewEnvironment(j).Run(script)
-	return j
-}
 
 func TestOptions(t *testing.T) {
 	const host = `'host' = '127.0.0.1', `
@@ -35,7 +29,7 @@ func TestOptions(t *testing.T) {
 		host + `'queue' = 'q', 'scan.startup.mode' = 'latest-offset'`:    "are for a stream",
 		host + `'stream' = 's', 'scan.startup.mode' = 'specific-offset'`: "'scan.startup.specific-offset' is missing",
 	} {
-		j := job(`CREATE TABLE t (v STRING) WITH ('connector' = 'rabbitmq', 'format' = 'json', ` + options + `); INSERT INTO t SELECT * FROM t`)
+		j := storetest.Job(`CREATE TABLE t (v STRING) WITH ('connector' = 'rabbitmq', 'format' = 'json', ` + options + `); INSERT INTO t SELECT * FROM t`)
 		_, err := j.Build()
 		if text := fmt.Sprint(err); (err == nil) != (want == "") || !strings.Contains(text, want) || strings.Contains(text, "hunter2") {
 			t.Errorf("%s: got %v, want %q", options, err, want)
@@ -59,12 +53,12 @@ func TestReal(t *testing.T) {
 		`INSERT INTO texts VALUES ('not,a,row')`,
 		`INSERT INTO texts SELECT CAST(n AS STRING) || ',' || h['tag'] || ',' || CAST(o AS STRING) FROM log`,
 	} {
-		j := job(tables + insert)
+		j := storetest.Job(tables + insert)
 		if _, err := local.Run(context.Background(), j, local.Config{}); err != nil {
 			t.Fatalf("%s: %v", insert, err)
 		}
 	}
-	j := job(tables + `INSERT INTO done SELECT n, tag, o FROM work WHERE id IS NOT NULL`)
+	j := storetest.Job(tables + `INSERT INTO done SELECT n, tag, o FROM work WHERE id IS NOT NULL`)
 	x, err := local.Start(j, local.Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +80,7 @@ func TestLimitEndsQuery(t *testing.T) {
 	for query, ends := range map[string]bool{
 		"SELECT UPPER(v) FROM q LIMIT 3": true, "SELECT * FROM q": false, "SELECT * FROM q ORDER BY v LIMIT 3": false,
 	} {
-		g, err := job(tables + query).Build()
+		g, err := storetest.Job(tables + query).Build()
 		if err != nil || g.Bounded() != ends {
 			t.Errorf("%s: %v; want it to end: %v", query, err, ends)
 		}

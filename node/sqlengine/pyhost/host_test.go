@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/weirstream/weir/connectors/blackhole/table"
+	_ "github.com/weirstream/weir/connectors/generator/table"
 	"github.com/weirstream/weir/node/sqlengine"
 	"github.com/weirstream/weir/sql/session"
 )

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	_ "github.com/weirstream/weir/connectors/generator/table"
 	"github.com/weirstream/weir/internal/testing/wait"
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/sql/catalog"
