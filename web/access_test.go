@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -106,7 +107,7 @@ func TestPermissionsReference(t *testing.T) {
 
 type fakeWithTables struct{ *fakeCluster }
 
-func (fakeWithTables) Objects(context.Context) (map[string]string, error) {
+func (fakeWithTables) ObjectsUnder(context.Context, string) (map[string]string, error) {
 	const table = "CREATE TABLE %s (a INT) WITH ('password' = '%[1]s-password')"
 	return map[string]string{
 		"table\x00c\x00hr\x00pay": fmt.Sprintf(table, "pay"), "table\x00c\x00shop\x00orders": fmt.Sprintf(table, "orders"),
@@ -139,6 +140,35 @@ func TestPoliciesApplyToTablesAndToEveryNameOfAJob(t *testing.T) {
 		}
 		if strings.Contains(text, "MODEL churn") != (name == "admin") {
 			t.Errorf("a model is not authorized like a table: %s gets %s", name, text)
+		}
+	}
+}
+
+// fakeLake has a materialized table in an external catalog, and answers only what is asked for.
+type fakeLake struct{ *fakeCluster }
+
+func (fakeLake) ObjectsUnder(_ context.Context, under string) (map[string]string, error) {
+	all := map[string]string{
+		"catalog\x00c":            "CREATE CATALOG c",
+		"table\x00c\x00hr\x00pay": "CREATE TABLE pay (a INT) WITH ('connector' = 'materialized', 'external' = 'true')",
+	}
+	maps.DeleteFunc(all, func(key, _ string) bool { return under != "" && !strings.HasPrefix(key+"\x00", under+"\x00") })
+	return all, nil
+}
+
+func TestPartOfTheCatalog(t *testing.T) {
+	u := newUsers(t, `{"name":"hr","resources":{"table":{"values":["c.hr.*"]}},
+		"denyPolicyItems":[{"users":["owner"],"accesses":[{"type":"use"}]}]}`)
+	f := newFake("a")
+	s := u.serve(t, f, func(c *Config) { c.Cluster = fakeLake{f} })
+	for under, want := range map[string]string{
+		"catalog%00c":             `{"catalog\u0000c":"CREATE CATALOG c"}`,
+		"withheld-table%00c%00hr": `{"withheld-table\u0000c\u0000hr\u0000pay":"pay"}`,
+		"table%00c%00h":           `{}`,
+	} {
+		_, text := u.do(t, s, "owner", "GET", "/weir/v1/catalog?under="+under, "", SecretsHeader, "include")
+		if strings.TrimSpace(text) != `{"objects":`+want+"}" {
+			t.Errorf("under %s: %s", under, text)
 		}
 	}
 }

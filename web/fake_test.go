@@ -232,7 +232,7 @@ func (f *fakeCluster) Override(_ context.Context, c SettingValues) (SettingValue
 	return c, nil
 }
 
-func (f *fakeCluster) Objects(context.Context) (map[string]string, error) {
+func (f *fakeCluster) ObjectsUnder(context.Context, string) (map[string]string, error) {
 	return map[string]string{"t": "CREATE TABLE t (a INT)"}, f.fails
 }
 

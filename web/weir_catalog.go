@@ -13,23 +13,26 @@ import (
 func init() {
 	declare(
 		route{
-			method: get, path: "/weir/v1/catalog", leader: true, answer: getCatalog, out: ObjectList{},
+			method: get, path: "/weir/v1/catalog", leader: true, answer: getCatalog, out: ObjectList{}, query: []param{underParam},
 			doc: "The tables, views and databases of SQL. Secrets are asterisks, unless a SQL client asks: it sends the header " +
 				"`Weir-Secrets: include`.",
 		},
 		route{
 			method: post, path: "/weir/v1/catalog", leader: true, answer: postCatalog, needs: alterPermission, in: ObjectChange{},
-			out: ObjectList{},
+			out: ObjectList{}, query: []param{underParam},
 			doc: "Define, change or drop a catalog object, provided that it has not changed since the client read it.",
 		},
 	)
 }
 
+var underParam = param{name: "under", kind: "string", doc: "Limits the answer to the object with this key, and those whose keys extend " +
+	"it by further parts. NUL separates the parts."}
+
 // Catalog keeps the tables, views and databases of SQL in the cluster's replicated record, as the texts of their definitions. Leader
 // only. A Cluster may have it.
 type Catalog interface {
-	// Objects are all definitions by their keys.
-	Objects(ctx context.Context) (map[string]string, error)
+	// ObjectsUnder returns definitions by their keys: that of key, and all whose keys begin with key and a NUL. "" returns all.
+	ObjectsUnder(ctx context.Context, key string) (map[string]string, error)
 	// PutObject replaces a definition. Conflict when it is not Old any more.
 	PutObject(ctx context.Context, c ObjectChange) error
 }
@@ -53,7 +56,7 @@ func getCatalog(r *request) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	all, err := c.Objects(r.Context())
+	all, err := c.ObjectsUnder(r.Context(), strings.TrimPrefix(r.URL.Query().Get(underParam.name), withheldPrefix))
 	if err != nil {
 		return reply{}, err
 	}
@@ -63,7 +66,9 @@ func getCatalog(r *request) (reply, error) {
 	}
 	permitted := r.permitted(all, action)
 	if action == security.Use {
-		markWithheld(permitted, all)
+		if err := r.markWithheld(c, permitted, all); err != nil {
+			return reply{}, err
+		}
 	}
 	all = permitted
 	shown := map[string]string{}
@@ -88,18 +93,30 @@ func getCatalog(r *request) (reply, error) {
 	return ok(ObjectList{all})
 }
 
+// withheldPrefix precedes the keys that markWithheld adds.
+const withheldPrefix = "withheld-"
+
 // markWithheld adds to permitted the name of each materialized table that it lacks in its external catalogs. A SQL
 // client sees the table in that catalog anyway, and would otherwise drop it as an ordinary one. The key has a
 // kind of its own, which earlier clients ignore.
-func markWithheld(permitted, all map[string]string) {
+func (r *request) markWithheld(c Catalog, permitted, all map[string]string) error {
 	for key, text := range all {
 		if permitted[key] != "" || !strings.Contains(text, "'connector' = 'materialized'") || !strings.Contains(text, "'external' = 'true'") {
 			continue
 		}
-		if path := strings.Split(key, "\x00"); len(path) > 1 && permitted["catalog\x00"+path[1]] != "" {
-			permitted["withheld-"+key] = path[len(path)-1]
+		path := strings.Split(key, "\x00")
+		if len(path) < 2 {
+			continue
+		}
+		catalog, err := c.ObjectsUnder(r.Context(), "catalog\x00"+path[1])
+		if err != nil {
+			return err
+		}
+		if len(r.permitted(catalog, security.Use)) > 0 {
+			permitted[withheldPrefix+key] = path[len(path)-1]
 		}
 	}
+	return nil
 }
 
 // SecretsHeader with the value "include" asks GET /weir/v1/catalog for definitions with their passwords. A SQL client needs them,
@@ -138,7 +155,7 @@ func postCatalog(r *request) (reply, error) {
 	if change.Key == "" {
 		return reply{}, Invalidf("the key is missing")
 	}
-	all, err := c.Objects(r.Context())
+	all, err := c.ObjectsUnder(r.Context(), change.Key)
 	if err != nil {
 		return reply{}, err
 	}

@@ -193,6 +193,19 @@ func (s *Store) Objects() []Setting {
 	return slices.Clone(s.state.Objects)
 }
 
+// ObjectsUnder returns the object with a key, and those whose keys begin with it and a NUL; all for "".
+func (s *Store) ObjectsUnder(key string) []Setting {
+	if key == "" {
+		return s.Objects()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	byKey := func(x Setting, key string) int { return cmp.Compare(x.Key, key) }
+	from, _ := slices.BinarySearchFunc(s.state.Objects, key, byKey)
+	to, _ := slices.BinarySearchFunc(s.state.Objects, key+"\x01", byKey)
+	return slices.Clone(s.state.Objects[from:to])
+}
+
 // Term is the newest term that has written, and the node that led it, if it has said so.
 func (s *Store) Term() (flow.Term, string) {
 	s.mu.Lock()

@@ -231,6 +231,18 @@ func TestObjectsAreReplacedByThoseWhoKnowThem(t *testing.T) {
 	}
 }
 
+func TestObjectsUnderAKey(t *testing.T) {
+	a := newAlone()
+	for _, key := range []string{"t", "t\x00v1", "t\x00v1\x00x", "t\x00v10", "t2"} {
+		a.do(t, 1, &PutObject{key, "", "text"})
+	}
+	for key, want := range map[string]int{"": 5, "t": 4, "t\x00v1": 2, "t\x00v10": 1, "t\x00v": 0, "u": 0} {
+		if got := a.s.ObjectsUnder(key); len(got) != want {
+			t.Errorf("under %q: %q", key, got)
+		}
+	}
+}
+
 func anyCommand(t *rapid.T) Command {
 	id := flow.JobID(rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "id"))
 	n := rapid.IntRange(0, 5).Draw(t, "n")

@@ -223,8 +223,8 @@ type remoteCatalog struct {
 }
 
 // Load implements catalog.Store.
-func (r *remoteCatalog) Load() (map[string]string, error) {
-	return sqlengine.Catalog(r.ctx, r.client).Load()
+func (r *remoteCatalog) Load(under string) (map[string]string, error) {
+	return sqlengine.Catalog(r.ctx, r.client).Load(under)
 }
 
 // Put implements catalog.Store.

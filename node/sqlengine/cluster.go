@@ -147,7 +147,9 @@ type clusterCatalog struct {
 }
 
 // Load implements catalog.Store.
-func (s clusterCatalog) Load() (map[string]string, error) { return s.client.Catalog(s.ctx) }
+func (s clusterCatalog) Load(under string) (map[string]string, error) {
+	return s.client.Catalog(s.ctx, under)
+}
 
 // Put implements catalog.Store.
 func (s clusterCatalog) Put(key, old, text string) error {

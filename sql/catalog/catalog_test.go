@@ -200,6 +200,35 @@ func init() {
 	connector.RegisterCatalog(connector.CatalogSpec{Type: "topics", New: open})
 }
 
+// countingStore counts the entries that are loaded.
+type countingStore struct {
+	catalog.Store
+	entries int
+}
+
+func (c *countingStore) Load(under string) (map[string]string, error) {
+	found, err := c.Store.Load(under)
+	c.entries += len(found)
+	return found, err
+}
+
+func TestAStatementLoadsOnlyWhatItNames(t *testing.T) {
+	store := &countingStore{Store: catalog.NewMemory()}
+	s := newSession(store)
+	var first int
+	for i := range 30 {
+		store.entries = 0
+		must(t, s, fmt.Sprintf(`CREATE CATALOG c%[1]d WITH ('type' = 'generic_in_memory'); CREATE DATABASE d%[1]d;
+			CREATE TABLE t%[1]d (n INT); CREATE TABLE d%[1]d.t (n INT); ALTER TABLE t%[1]d RENAME TO u%[1]d;
+			CREATE TABLE gone (n INT); DROP TABLE gone; CREATE DATABASE gone; DROP DATABASE gone`, i))
+		if i == 0 {
+			first = store.entries
+		} else if store.entries != first {
+			t.Fatalf("round %d has loaded %d entries, and the first one %d", i, store.entries, first)
+		}
+	}
+}
+
 type deniedStore struct{ catalog.Store }
 
 func (deniedStore) Put(_, _, _ string) error { return errors.New("denied") }

@@ -24,12 +24,12 @@ func (s *Session) CreateCatalog(c *ast.CreateCatalog) error {
 	if err != nil {
 		return ast.Errorf(c, "%s", err)
 	}
-	catalogs, err := s.Catalogs()
+	exists, err := s.hasCatalog(c.Name)
 	if err != nil {
 		return err
 	}
 	text := optionsText("CREATE CATALOG "+Quote(c.Name), c.Comment, c.Options)
-	if slices.Contains(catalogs, c.Name) {
+	if exists {
 		return s.placeAgain(c, ofCatalog, []string{c.Name}, text, c.IfNotExists)
 	}
 	if err := s.put(keyOf(ofCatalog, c.Name), "", text); err != nil || external.catalog != nil {
@@ -88,29 +88,18 @@ func (s *Session) CreateDatabase(d *ast.CreateDatabase) error {
 	if err != nil {
 		return err
 	}
-	databases, err := s.databasesOf(d.Name, path[0])
+	exists, err := s.hasDatabase(d.Name, path)
 	if err != nil {
 		return err
 	}
 	if c := s.editable(path[0]); c != nil {
-		return s.createExternalDatabase(c, d, path, slices.Contains(databases, path[1]))
+		return s.createExternalDatabase(c, d, path, exists)
 	}
 	text := optionsText("CREATE DATABASE "+quotePath(path), d.Comment, d.Options)
-	if slices.Contains(databases, path[1]) {
+	if exists {
 		return s.placeAgain(d, ofDatabase, path, text, d.IfNotExists)
 	}
 	return s.put(keyOf(ofDatabase, path...), "", text)
-}
-
-func (s *Session) databasesOf(n ast.Node, catalog string) ([]string, error) {
-	catalogs, err := s.Catalogs()
-	if err != nil {
-		return nil, err
-	}
-	if !slices.Contains(catalogs, catalog) {
-		return nil, ast.Errorf(n, "there is no catalog %s; there are %s", catalog, strings.Join(catalogs, ", "))
-	}
-	return s.Databases(catalog)
 }
 
 func optionsText(create, comment string, options []ast.Option) string {
@@ -132,11 +121,11 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 	if err != nil {
 		return err
 	}
-	databases, err := s.databasesOf(d.Name, path[0])
+	exists, err := s.hasDatabase(d.Name, path)
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(databases, path[1]) {
+	if !exists {
 		if d.IfExists {
 			return nil
 		}
@@ -187,24 +176,24 @@ func (s *Session) dropDatabase(d *ast.Drop) error {
 }
 
 func (s *Session) forget(key string) error {
-	all, err := s.store.Load()
-	if err != nil || all[key] == "" {
+	old, err := s.stored(key)
+	if err != nil || old == "" {
 		return err
 	}
-	return s.store.Put(key, all[key], "")
+	return s.store.Put(key, old, "")
 }
 
 func (s *Session) dropCatalog(d *ast.Drop) error {
 	name := d.Name.Last()
-	catalogs, err := s.Catalogs()
+	exists, err := s.hasCatalog(name)
 	switch {
 	case err != nil:
 		return err
-	case !slices.Contains(catalogs, name):
+	case !exists:
 		if d.IfExists {
 			return nil
 		}
-		return ast.Errorf(d.Name, "there is no catalog %s; there are %s", name, strings.Join(catalogs, ", "))
+		return s.checkCatalog(d.Name, name)
 	case name == DefaultCatalog:
 		return ast.Errorf(d.Name, "the default catalog cannot be dropped")
 	case name == s.catalog:
@@ -227,11 +216,7 @@ func (s *Session) dropCatalog(d *ast.Drop) error {
 }
 
 // Created is the text of CREATE CATALOG or CREATE DATABASE.
-func (s *Session) Created(kind string, n ast.Name) (string, error) {
-	all, err := s.store.Load()
-	if err != nil {
-		return "", err
-	}
+func (s *Session) Created(kind string, n ast.Name) (_ string, err error) {
 	path := n.Parts
 	key := keyOf(ofCatalog, path...)
 	if kind == "DATABASE" {
@@ -240,8 +225,8 @@ func (s *Session) Created(kind string, n ast.Name) (string, error) {
 		}
 		key = keyOf(ofDatabase, path...)
 	}
-	if text := all[key]; text != "" {
-		return text, nil
+	if text, err := s.stored(key); text != "" || err != nil {
+		return text, err
 	}
 	if kind == "DATABASE" { // the default database, and those of an external catalog, have no entry
 		databases, err := s.Databases(path[0])

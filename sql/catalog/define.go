@@ -96,21 +96,21 @@ func (s *Session) add(n ast.Node, path []string, text string, temporary, mayBeTh
 		s.temporary[key] = e
 		return true, nil
 	}
-	all, err := s.store.Load()
+	old, err := s.stored(key)
 	if err != nil {
 		return false, err
 	}
-	if e, _ := s.permanent(all, key, path); e != nil && !mayBeThere { // an entry that cannot be read may be replaced
+	if e, _ := s.permanent(key, old, path); e != nil && !mayBeThere { // an entry that cannot be read may be replaced
 		if err := refuseMaterialized(n, e, "write DROP MATERIALIZED TABLE first"); err != nil {
 			return false, err
 		}
 	} else if e != nil && e.Materialized != nil {
 		return false, nil
 	}
-	if all[key] != "" && !replace {
-		return s.createAgain(n, path, all[key], text, mayBeThere)
+	if old != "" && !replace {
+		return s.createAgain(n, path, old, text, mayBeThere)
 	}
-	if err := s.put(key, all[key], text); err != nil {
+	if err := s.put(key, old, text); err != nil {
 		return false, err
 	}
 	if e := s.temporary[key]; e != nil && s.ownsDefinition(e) {

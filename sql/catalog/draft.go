@@ -11,16 +11,16 @@ type Draft struct {
 
 // NewDraft makes a Draft with all that base has.
 func NewDraft(base Store) (*Draft, error) {
-	was, err := base.Load()
+	was, err := base.Load("")
 	if err != nil {
 		return nil, err
 	}
-	return &Draft{&Memory{entries: maps.Clone(was)}, base, was}, nil
+	return &Draft{memoryOf(maps.Clone(was)), base, was}, nil
 }
 
 // Commit makes the changes. After an error some are made.
 func (d *Draft) Commit() error {
-	now, err := d.Load()
+	now, err := d.Load("")
 	if err != nil {
 		return err
 	}

@@ -30,9 +30,8 @@ type mounted struct {
 	secrets []expansion
 }
 
-// mount opens a catalog of the Store, whose entries are all.
-func (s *Session) mount(all map[string]string, name string) (mounted, error) {
-	text := all[keyOf(ofCatalog, name)]
+// mount opens a catalog of the Store, whose entry is text.
+func (s *Session) mount(name, text string) (mounted, error) {
 	if m := s.mounts[name]; m.text == text {
 		return m, nil
 	}
@@ -63,11 +62,11 @@ func (s *Session) external(name string) (mounted, error) {
 	if name == DefaultCatalog {
 		return mounted{}, nil
 	}
-	all, err := s.store.Load()
+	text, err := s.stored(keyOf(ofCatalog, name))
 	if err != nil {
 		return mounted{}, err
 	}
-	m, err := s.mount(all, name)
+	m, err := s.mount(name, text)
 	if m.catalog == nil {
 		return mounted{}, err
 	}

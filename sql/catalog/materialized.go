@@ -273,7 +273,7 @@ func (s *Session) PutMaterialized(e *Entry, old string, m Materialized) error {
 	text := m.definition(e.Path, *e.Table) + "\nAS " + e.query
 	err := s.unguarded().Put(key, old, text)
 	if err != nil { // the answer may have been lost
-		if all, _ := s.store.Load(); strings.HasSuffix(all[key], text) { // a cluster may add a comment
+		if now, _ := s.stored(key); strings.HasSuffix(now, text) { // a cluster may add a comment
 			return nil
 		}
 	}

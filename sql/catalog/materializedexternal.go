@@ -23,11 +23,11 @@ func (s *Session) StoresTables(catalog string) bool { return s.storingCatalog(ca
 // Materialized finds the definition of a materialized table in any catalog; nil if the name is not that of one.
 func (s *Session) Materialized(path []string) (*Entry, error) {
 	key := keyOf(ofTable, path...)
-	all, err := s.store.Load()
+	text, err := s.stored(key)
 	if err != nil || s.temporary[key] != nil {
 		return nil, err
 	}
-	e, err := s.permanent(all, key, path)
+	e, err := s.permanent(key, text, path)
 	if e == nil || e.Materialized == nil || len(e.Materialized.Jobs) == 0 {
 		return nil, err
 	}
@@ -79,13 +79,20 @@ const withheldPrefix = "withheld-"
 // refuseOrphans returns an error if dropping or renaming an object would leave the job of a materialized table behind.
 // path names a catalog, a database or a table.
 func (s *Session) refuseOrphans(n ast.Node, path ...string) error {
-	all, err := s.store.Load()
+	under := keyOf(ofTable, path...)
+	withheld, err := s.store.Load(withheldPrefix + under)
+	if err != nil {
+		return err
+	}
 	var names []string
-	for key, text := range all {
-		if strings.HasPrefix(key+"\x00", withheldPrefix+keyOf(ofTable, path...)+"\x00") {
+	for key, text := range withheld {
+		if strings.HasPrefix(key+"\x00", withheldPrefix+under+"\x00") {
 			names = append(names, text)
 		}
-		if strings.HasPrefix(key+"\x00", keyOf(ofTable, path...)+"\x00") {
+	}
+	all, err := s.store.Load(under)
+	for key, text := range all {
+		if strings.HasPrefix(key+"\x00", under+"\x00") {
 			if e := readMaterialized(key, text); e != nil {
 				names = append(names, e.Path[2])
 			}

@@ -57,8 +57,8 @@ func (s *Session) modelText(n ast.Name) (path []string, text string, own bool, e
 	if text, own = s.models[key]; own {
 		return path, text, true, nil
 	}
-	all, err := s.store.Load()
-	return path, all[key], false, err
+	text, err = s.stored(key)
+	return path, text, false, err
 }
 
 func readModel(path []string, text string) (Model, error) {
@@ -125,12 +125,12 @@ func (s *Session) CreateModel(def *ast.CreateModel) (made bool, err error) {
 	if err := cmp.Or(s.checkPlace(def.Name, path), s.checkModel(def.Name, Model{path, def})); err != nil {
 		return false, err
 	}
-	all, err := s.store.Load()
+	key, text := keyOf(ofModel, path...), Model{path, def}.Text()
+	stored, err := s.stored(key)
 	if err != nil {
 		return false, err
 	}
-	key, text := keyOf(ofModel, path...), Model{path, def}.Text()
-	own, stored := s.models[key], all[key]
+	own := s.models[key]
 	switch {
 	case def.Temporary && own != "" && !s.Redefine:
 		return false, alreadyThere(def.Name, path, def.IfNotExists)

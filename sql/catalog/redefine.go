@@ -51,12 +51,12 @@ func (s *Session) defineForSession(path []string, text string) error {
 
 // placeAgain handles the CREATE of a catalog or database that exists. Only an identical definition may be repeated.
 func (s *Session) placeAgain(n ast.Node, kind string, path []string, text string, ifNotExists bool) error {
-	all, err := s.store.Load()
+	key := keyOf(kind, path...)
+	stored, err := s.stored(key)
 	if err != nil {
 		return err
 	}
-	key := keyOf(kind, path...)
-	if ifNotExists || s.created[key] || all[key] != text {
+	if ifNotExists || s.created[key] || stored != text {
 		return alreadyThere(n, path, ifNotExists)
 	}
 	s.created[key] = true
@@ -74,7 +74,7 @@ func (s *Session) put(key, old, text string) error {
 
 // dropOwnDefinition drops a definition of this session, which uncovers the stored one.
 func (s *Session) dropOwnDefinition(e *Entry) error {
-	if all, err := s.store.Load(); err == nil && all[keyOf(ofTable, e.Path...)] != "" { // it only decides on a warning
+	if text, err := s.stored(keyOf(ofTable, e.Path...)); err == nil && text != "" { // it only decides on a warning
 		s.warn("this session's definition of %s is dropped; the stored one remains until you DROP it too", strings.Join(e.Path[2:], "."))
 	}
 	return s.remove(e)

@@ -72,11 +72,11 @@ func NewSession(store Store, connect Connect) *Session {
 // Freeze makes the session read one copy of its Store, until thaw is called. Nothing may be changed meanwhile.
 func (s *Session) Freeze() (thaw func(), err error) {
 	store := s.store
-	all, err := store.Load()
+	all, err := store.Load("")
 	if err != nil {
 		return nil, err
 	}
-	s.store = &Memory{entries: all}
+	s.store = memoryOf(all)
 	return func() { s.store = store }, nil
 }
 
@@ -91,6 +91,12 @@ const (
 )
 
 func keyOf(kind string, path ...string) string { return kind + "\x00" + strings.Join(path, "\x00") }
+
+// stored returns the text of one key of the Store; "" for none.
+func (s *Session) stored(key string) (string, error) {
+	found, err := s.store.Load(key)
+	return found[key], err
+}
 
 // Path completes a name to catalog, database and table.
 func (s *Session) Path(n ast.Name) ([]string, error) {
@@ -111,16 +117,16 @@ func (s *Session) Entry(path []string) (*Entry, error) {
 	if e := s.temporary[key]; e != nil {
 		return e, nil
 	}
-	all, err := s.store.Load()
-	if err != nil {
-		return nil, err
-	}
-	if m, err := s.mount(all, path[0]); err != nil {
+	if m, err := s.external(path[0]); err != nil {
 		return nil, err
 	} else if m.catalog != nil {
 		return externalEntry(m, path)
 	}
-	return s.permanent(all, key, path)
+	text, err := s.stored(key)
+	if err != nil {
+		return nil, err
+	}
+	return s.permanent(key, text, path)
 }
 
 // Find is Entry for a name in a statement. It is an error if there is none.
@@ -136,8 +142,7 @@ func (s *Session) Find(n ast.Name) (*Entry, error) {
 	return e, err
 }
 
-func (s *Session) permanent(all map[string]string, key string, path []string) (*Entry, error) {
-	text := all[key]
+func (s *Session) permanent(key, text string, path []string) (*Entry, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -214,21 +219,52 @@ func (s *Session) missing(name ast.Name, path []string) error {
 
 // checkPlace says whether the database of path is there.
 func (s *Session) checkPlace(n ast.Node, path []string) error {
-	catalogs, err := s.Catalogs()
-	if err != nil {
+	if exists, err := s.hasDatabase(n, path); exists || err != nil {
 		return err
-	}
-	if !slices.Contains(catalogs, path[0]) {
-		return ast.Errorf(n, "there is no catalog %s; there are %s", path[0], strings.Join(catalogs, ", "))
 	}
 	databases, err := s.Databases(path[0])
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(databases, path[1]) {
-		return ast.Errorf(n, "there is no database %s.%s; there are %s", path[0], path[1], strings.Join(databases, ", "))
+	return ast.Errorf(n, "there is no database %s.%s; there are %s", path[0], path[1], strings.Join(databases, ", "))
+}
+
+// hasDatabase reports whether the database of path exists. It is an error if its catalog does not.
+func (s *Session) hasDatabase(n ast.Node, path []string) (bool, error) {
+	if path[0] == DefaultCatalog && path[1] == DefaultDatabase {
+		return true, nil
 	}
-	return nil
+	if err := s.checkCatalog(n, path[0]); err != nil {
+		return false, err
+	}
+	if m, err := s.external(path[0]); err != nil {
+		return false, err
+	} else if m.catalog != nil {
+		databases, err := s.Databases(path[0])
+		return slices.Contains(databases, path[1]), err
+	}
+	text, err := s.stored(keyOf(ofDatabase, path[0], path[1]))
+	return text != "", err
+}
+
+func (s *Session) hasCatalog(name string) (bool, error) {
+	if name == DefaultCatalog {
+		return true, nil
+	}
+	text, err := s.stored(keyOf(ofCatalog, name))
+	return text != "", err
+}
+
+// checkCatalog returns an error unless a catalog exists.
+func (s *Session) checkCatalog(n ast.Node, name string) error {
+	if exists, err := s.hasCatalog(name); exists || err != nil {
+		return err
+	}
+	catalogs, err := s.Catalogs()
+	if err != nil {
+		return err
+	}
+	return ast.Errorf(n, "there is no catalog %s; there are %s", name, strings.Join(catalogs, ", "))
 }
 
 // Catalogs are the names of all catalogs, sorted.
@@ -253,7 +289,7 @@ func (s *Session) Databases(catalog string) ([]string, error) {
 
 // Names are the tables and views of a database, sorted. kind is "TABLE", "VIEW", ast.MaterializedTable, or "".
 func (s *Session) Names(catalog, database, kind string) ([]string, error) {
-	all, err := s.store.Load()
+	all, err := s.store.Load(keyOf(ofTable, catalog, database))
 	if err != nil {
 		return nil, err
 	}
@@ -266,7 +302,7 @@ func (s *Session) Names(catalog, database, kind string) ([]string, error) {
 	}
 	for key := range all {
 		if name, ok := strings.CutPrefix(key, prefix); ok && s.temporary[key] == nil {
-			e, err := s.permanent(all, key, []string{catalog, database, name})
+			e, err := s.permanent(key, all[key], []string{catalog, database, name})
 			if err != nil { // using it reports the error
 				if e = (&Entry{}); strings.HasPrefix(all[key], "CREATE VIEW") {
 					e.View = &ast.CreateView{}
@@ -275,7 +311,7 @@ func (s *Session) Names(catalog, database, kind string) ([]string, error) {
 			add(key, e)
 		}
 	}
-	if m, err := s.mount(all, catalog); err != nil {
+	if m, err := s.external(catalog); err != nil {
 		return nil, err
 	} else if m.catalog != nil {
 		names, err := m.catalog.Tables(database)
@@ -298,17 +334,17 @@ func (s *Session) Names(catalog, database, kind string) ([]string, error) {
 
 // named are the last parts of the keys of a kind below path.
 func (s *Session) named(kind string, path []string, always ...string) ([]string, error) {
-	all, err := s.store.Load()
+	under := kind
+	if len(path) > 0 {
+		under = keyOf(kind, path...)
+	}
+	all, err := s.store.Load(under)
 	if err != nil {
 		return nil, err
 	}
-	prefix := keyOf(kind, path...) + "\x00"
-	if len(path) == 0 {
-		prefix = kind + "\x00"
-	}
 	names := slices.Clone(always)
 	for key := range all {
-		if name, ok := strings.CutPrefix(key, prefix); ok {
+		if name, ok := strings.CutPrefix(key, under+"\x00"); ok {
 			names = append(names, name)
 		}
 	}
@@ -320,12 +356,8 @@ func (s *Session) named(kind string, path []string, always ...string) ([]string,
 func (s *Session) Use(u *ast.Use) error {
 	if u.Catalog {
 		name := u.Name.Last()
-		catalogs, err := s.Catalogs()
-		if err != nil {
+		if err := s.checkCatalog(u.Name, name); err != nil {
 			return err
-		}
-		if !slices.Contains(catalogs, name) {
-			return ast.Errorf(u.Name, "there is no catalog %s; there are %s", name, strings.Join(catalogs, ", "))
 		}
 		databases, err := s.Databases(name)
 		if err != nil {

@@ -41,7 +41,7 @@ func TestScriptRunsAgain(t *testing.T) {
 	if out := run(first); !strings.Contains(out, `{"m":3}`) || !strings.Contains(out, "333") {
 		t.Fatal(out)
 	}
-	stored, _ := store.Load()
+	stored, _ := store.Load("")
 	stored = maps.Clone(stored)
 	for name, c := range map[string]struct {
 		script string
@@ -71,7 +71,7 @@ func TestScriptRunsAgain(t *testing.T) {
 				t.Errorf("%s:\n%s", name, out)
 			}
 		}
-		if now, _ := store.Load(); !maps.Equal(now, stored) {
+		if now, _ := store.Load(""); !maps.Equal(now, stored) {
 			t.Fatalf("%s: the stored definitions have changed: %q", name, now)
 		}
 	}

@@ -122,16 +122,30 @@ func (c *Client) ChangeKey(ctx context.Context, change web.KeyChange) (web.Keyri
 	return Call[web.Keyring](ctx, c, Request{Method: "POST", Path: root + "/keys", Body: change, Repeatable: true})
 }
 
-// Catalog is the tables, views and databases of SQL, as the texts of their definitions.
-func (c *Client) Catalog(ctx context.Context) (map[string]string, error) {
+// Catalog is the tables, views and databases of SQL, as the texts of their definitions. It has at least those of
+// web.Catalog.ObjectsUnder: a cluster of an earlier release returns all.
+func (c *Client) Catalog(ctx context.Context, under string) (map[string]string, error) {
 	secrets := http.Header{web.SecretsHeader: {"include"}}
-	out, err := Call[web.ObjectList](ctx, c, Request{Method: "GET", Path: root + "/catalog", Repeatable: true, header: secrets})
+	out, err := Call[web.ObjectList](ctx, c, Request{
+		Method: "GET", Path: root + "/catalog", Query: objectsUnder(under), Repeatable: true, header: secrets,
+	})
 	return out.Objects, err
+}
+
+// objectsUnder is the query that limits an answer to the objects under a key.
+func objectsUnder(key string) url.Values {
+	const maxKey = 8 << 10 // bytes; escaped, a longer key may not fit into a request's header
+	if key == "" || len(key) > maxKey {
+		return nil
+	}
+	return url.Values{"under": {key}}
 }
 
 // ChangeCatalog defines, changes or drops one of them, if it is as the change says.
 func (c *Client) ChangeCatalog(ctx context.Context, change web.ObjectChange) error {
-	_, err := Call[web.ObjectList](ctx, c, Request{Method: "POST", Path: root + "/catalog", Body: change, Repeatable: true})
+	_, err := Call[web.ObjectList](ctx, c, Request{
+		Method: "POST", Path: root + "/catalog", Query: objectsUnder(change.Key), Body: change, Repeatable: true,
+	})
 	return err
 }
 

@@ -27,8 +27,13 @@ type stored struct {
 	owners  *leader.Owners
 }
 
-// Objects implements web.Catalog.
+// Objects returns all definitions of the catalog by their keys.
 func (a *stored) Objects(ctx context.Context) (map[string]string, error) { return a.meta.Objects(ctx) }
+
+// ObjectsUnder implements web.Catalog.
+func (a *stored) ObjectsUnder(_ context.Context, key string) (map[string]string, error) {
+	return a.meta.ObjectsUnder(key)
+}
 
 // PutObject implements web.Catalog.
 func (a *stored) PutObject(ctx context.Context, c web.ObjectChange) error {

@@ -12,12 +12,21 @@ import (
 	"github.com/weirstream/weir/web"
 )
 
-// Objects is that of web.Catalog.
+// Objects returns all definitions of the catalog by their keys.
 func (m *Metadata) Objects(context.Context) (map[string]string, error) { return m.objectsOf(m.Records) }
 
+// ObjectsUnder is that of web.Catalog.
+func (m *Metadata) ObjectsUnder(key string) (map[string]string, error) {
+	return m.unsealObjects(m.Records.ObjectsUnder(key))
+}
+
 func (m *Metadata) objectsOf(records *metadata.Store) (map[string]string, error) {
+	return m.unsealObjects(records.Objects())
+}
+
+func (m *Metadata) unsealObjects(objects []metadata.Setting) (map[string]string, error) {
 	all := map[string]string{}
-	for _, o := range records.Objects() {
+	for _, o := range objects {
 		text, err := m.unsealObject(o.Key, o.Value)
 		if err != nil {
 			return nil, err
@@ -64,7 +73,7 @@ func (m *Metadata) sealedChange(key, old, text string) (_ *metadata.PutObject, e
 	if c.Text, err = m.keys.Seal(text); err != nil || m.keys == nil {
 		return c, err
 	}
-	for _, o := range m.Records.Objects() {
+	for _, o := range m.Records.ObjectsUnder(key) {
 		if o.Key != key {
 			continue
 		}

@@ -148,9 +148,16 @@ type pinned struct {
 	key, text string
 }
 
-func (p pinned) Load() (map[string]string, error) {
-	all, err := p.Store.Load()
-	if err == nil && all[p.key] != p.text {
+func (p pinned) Load(under string) (map[string]string, error) {
+	all, err := p.Store.Load(under)
+	if err != nil {
+		return nil, err
+	}
+	own := all
+	if under != "" && !strings.HasPrefix(p.key+"\x00", under+"\x00") {
+		own, err = p.Store.Load(p.key)
+	}
+	if err == nil && own[p.key] != p.text {
 		return nil, errors.New("it has just been changed, or its author may no longer use it")
 	}
 	return all, err
