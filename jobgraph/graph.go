@@ -182,7 +182,9 @@ func (n *Node) checkParallelism(p int) error {
 	case p > MaxParallelism:
 		return fmt.Errorf("%s: parallelism %d is above the limit of %d subtasks", n.Name, p, MaxParallelism)
 	case p > most:
-		return fmt.Errorf("%s: parallelism %d is above its maximum of %d, the number of its key groups: ask for less; MaxParallelism changes the maximum of a job that has no state yet", n.Name, p, most)
+		return fmt.Errorf("%s: parallelism %d is above its maximum of %d, the number of its key groups: set a parallelism of at most %[3]d. "+
+			"SQL and Python jobs cannot raise the maximum. Before it has state, a Go job can with stream.MaxParallelism, and a Flink jar with "+
+			"-D pipeline.max-parallelism", n.Name, p, most)
 	}
 	return nil
 }

@@ -311,6 +311,7 @@ func TestMistakes(t *testing.T) {
 	for want, change := range map[string]func(g *jobgraph.Graph){
 		"a → b: Forward needs equal parallelism, not 2 and 3":   func(g *jobgraph.Graph) { g.Nodes[1].Parallelism = 3 },
 		`b: UID "a" is taken by a`:                              func(g *jobgraph.Graph) { g.Nodes[1].UID = "a" },
+		"at most 128. SQL and Python jobs cannot raise":         func(g *jobgraph.Graph) { g.Nodes[1].Parallelism = 129 },
 		"b: parallelism 200 is above its maximum of 128":        func(g *jobgraph.Graph) { g.Nodes[1].Parallelism = 200 },
 		"the job has no operators":                              func(g *jobgraph.Graph) { *g = jobgraph.Graph{} },
 		fmt.Sprintf("above the limit of %d", flow.MaxKeyGroups): func(g *jobgraph.Graph) { g.Nodes[0].MaxParallelism = flow.MaxKeyGroups + 1 },
