@@ -28,6 +28,8 @@ type Outbox struct {
 	// over ends the wait of a producer for room; nil: it must not wait. room says that credit has come back.
 	over <-chan struct{}
 	room chan struct{}
+	// large are the large frames under way: see outbox_large.go.
+	large []largeFrame
 
 	// unaligned is the newest unaligned checkpoint. Its barriers, and what precedes them, are sent without credit.
 	unaligned flow.CheckpointID
@@ -53,6 +55,7 @@ type channel struct {
 	credit atomic.Int32 // negative after Limit has withheld more than was left
 	// The consumer's limits: the most rows of a frame (0 for no limit), and how much of laneCapacity is withheld from credit.
 	rows, withheld atomic.Int32
+	newestLarge    atomic.Uint64 // seq of the newest large frame; 0 for none
 
 	queue      []flow.Element // waits for credit; bounded by what one turn can produce
 	free       chan *flow.Frame
@@ -164,13 +167,13 @@ func (o *Outbox) backpressured() bool {
 // errStopped ends a function that emits while its subtask is being stopped.
 var errStopped = errors.New("stopped while it waited for its outputs")
 
-// await waits until c has room in its queue. All channels are served meanwhile: consumers may be waiting for one another's.
-func (o *Outbox) await(c *channel) {
+// await waits while full is true. All channels are served meanwhile: consumers may be waiting for one another's.
+func (o *Outbox) await(full func() bool) {
 	for o.over != nil {
 		if o.attend != nil {
 			o.attend()
 		}
-		if o.drain(); !c.overfull() {
+		if o.drain(); !full() {
 			return
 		}
 		select {
@@ -255,7 +258,7 @@ func (e *edge) Ship(i int, el flow.Element) {
 			c.barrier = b.Checkpoint
 			c.drain()
 		} else if c.overfull() {
-			c.outbox.await(c)
+			c.outbox.await(c.overfull)
 		}
 		return
 	}
@@ -298,7 +301,7 @@ func (c *channel) transmitRemote(e flow.Element, overdraft bool) {
 		// The codec has refused a record, or the batch is too large. That counts as a failure of a function.
 		panic(&Failure{Cause: &operators.Failed{Err: fmt.Errorf("element %d cannot be sent to %s: %w", c.seq, c.to.Id, err)}})
 	}
-	if _, ok := e.(flow.Batch); !ok {
+	if _, ok := e.(flow.Batch); !ok || c.mayBeLarge(c.seq) {
 		return
 	}
 	f := c.frame()
@@ -319,6 +322,9 @@ func (c *channel) grant(n int) {
 		c.outbox.wake()
 	case before > 0 && now <= 0:
 		c.outbox.blocked.Add(1)
+	}
+	if c.newestLarge.Load() > 0 {
+		c.outbox.nudge()
 	}
 }
 
@@ -351,7 +357,7 @@ func (c *channel) Behind() bool { return c.outbox.behind.Load() }
 
 // Recycle implements flow.Origin.
 func (c *channel) Recycle(f *flow.Frame) {
-	if _, ok := f.Element.(flow.Batch); ok {
+	if _, ok := f.Element.(flow.Batch); ok && !c.mayBeLarge(f.Seq) {
 		select {
 		case c.free <- f:
 		default:

@@ -1,6 +1,9 @@
 package operators
 
-import "github.com/weirstream/weir/state/keyed"
+import (
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/state/keyed"
+)
 
 // Limits of a channel's batches: whichever is reached first closes a batch. They bound, with the credit, the memory of
 // an exchange.
@@ -14,6 +17,15 @@ const (
 	// joinedBundles replaces it on an edge with many channels whose Bundles are joined. The room would mostly stay empty there.
 	joinedBundles = 16
 )
+
+// LargeFrameBytes is from how many bytes of data on a frame is large. Credit counts frames, so it does not bound the memory of such frames.
+const LargeFrameBytes = 1 << 20
+
+// LargeFrameShipper is implemented by a Shipper that bounds the bytes of its large frames.
+type LargeFrameShipper interface {
+	// ShipLarge is Ship for a batch whose encoding has at least so many bytes, and at least LargeFrameBytes. It may wait for consumers.
+	ShipLarge(channel int, b flow.Batch, bytes int)
+}
 
 // Limits of a turn. A firing of a million keys is cut into turns, so that the subtask looks at its mailbox in between.
 const (

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/codec"
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -38,6 +39,8 @@ type inlet struct {
 	failed  atomic.Bool  // a batch could not be decoded, and later frames are dropped
 	behind  atomic.Bool
 	limited atomic.Bool // see isLimited
+
+	newestLarge atomic.Uint64 // seq of the newest large frame; 0 for none
 }
 
 // start opens the channel. The router's lock is held.
@@ -69,6 +72,9 @@ func (i *inlet) take(h header, payload []byte) error {
 	i.end.received.Add(int64(len(payload) + headerBytes))
 	if i.failed.Load() {
 		return nil
+	}
+	if len(payload) >= operators.LargeFrameBytes {
+		i.newestLarge.Store(h.number)
 	}
 	overdrawn := h.element&overdraft != 0
 	h.element &^= overdraft
@@ -108,9 +114,15 @@ func (i *inlet) frame(h header, payload []byte) (*flow.Frame, error) {
 	return f, nil
 }
 
-// Recycle implements flow.Origin. Credit goes back when half of the window has gathered.
+// Recycle implements flow.Origin. Credit goes back when half of the window has gathered. That of a large frame goes back at
+// once, because its producer may wait for it, and the frame is not reused, because it would keep its records alive.
 func (i *inlet) Recycle(f *flow.Frame) {
 	if i.state.Load() != opened {
+		return
+	}
+	if f.Seq <= i.newestLarge.Load() {
+		i.owed.Add(1)
+		i.repayAll()
 		return
 	}
 	if _, ok := f.Element.(flow.Batch); ok {
@@ -138,9 +150,12 @@ func (i *inlet) Limit(rows, frames int) {
 
 // repay grants the credit that is owed, once that is half of the window.
 func (i *inlet) repay(owed int32) {
-	if owed < max(1, i.window.Load()/2) {
-		return
+	if owed >= max(1, i.window.Load()/2) {
+		i.repayAll()
 	}
+}
+
+func (i *inlet) repayAll() {
 	if n := i.owed.Swap(0); n > 0 {
 		i.allowed.Add(n)
 		i.tell(credit, uint64(n))

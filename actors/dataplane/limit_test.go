@@ -1,6 +1,11 @@
 package dataplane
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/operators"
+)
 
 type limitedProducer struct {
 	*producer
@@ -42,6 +47,25 @@ func TestLimitsReachTheProducer(t *testing.T) {
 	}
 	origin.Limit(0, 0)
 	mustContain(t, "failure", await(t, "failure", pr.failed).Error(), "a limit of 0 frames")
+}
+
+func TestCreditOfALargeFrameIsNotGathered(t *testing.T) {
+	p := newPlane(t, nil)
+	_, c := p.register(t, reduceOne, lanesOf(t, 1, 8))
+	pr := newProducer()
+	ch, err := p.pool.Open(p.peer, Open{reduceOne, 0}, codecOf[event](t), pr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	await(t, "credit", pr.grants)
+	large := events(1, 0)
+	large.Values[0].User = strings.Repeat("x", operators.LargeFrameBytes)
+	send(t, ch, 1, large)
+	f := await(t, "frame", c.frames)
+	f.Origin.Recycle(f)
+	if n := await(t, "credit", pr.grants); n != 1 || len(f.Origin.(*inlet).free) > 0 {
+		t.Errorf("%d credits came back, or the frame is kept", n)
+	}
 }
 
 func TestBacklogReachesTheConsumer(t *testing.T) {

@@ -27,6 +27,14 @@ func Limit() int64 {
 	return debug.SetMemoryLimit(-1)
 }
 
+// Most is Limit, or the bytes of Cap if they are fewer.
+func Most() int64 {
+	if c := capped.Load(); c > 0 {
+		return min(c, Limit())
+	}
+	return Limit()
+}
+
 // SetLimit sets what Limit returns.
 func SetLimit(bytes int64) {
 	ceiling.Store(bytes)
@@ -69,10 +77,7 @@ func adjust() {
 	}
 	metrics.Read(m)
 	at := func(i int) int64 { return int64(m[i].Value.Uint64()) }
-	limit := ceiling.Load()
-	if c := capped.Load(); c > 0 {
-		limit = min(limit, c)
-	}
+	limit := Most()
 	if b := held.Load(); b != nil {
 		overhead := at(2) - at(3) - at(4) - at(5) // stacks, the runtime's own tables, gaps between objects
 		// What was allocated or freed during a collection looks alive once. It must not raise the limit, which would make more of it.

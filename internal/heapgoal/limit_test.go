@@ -17,3 +17,10 @@ func TestLimitFor(t *testing.T) {
 		}
 	}
 }
+
+func TestFitsKeepsToTheCap(t *testing.T) {
+	defer Cap(0)
+	if Cap(1 << 30); Fits(2<<30) || !Fits(1<<20) {
+		t.Error("2 GiB fit under a cap of 1 GiB, or 1 MiB does not")
+	}
+}

@@ -6,10 +6,10 @@ import (
 	"runtime/metrics"
 )
 
-// Fits reports whether the heap can take so many more bytes within Limit. It collects the garbage before it says no, so
+// Fits reports whether the heap can take so many more bytes within Most. It collects the garbage before it says no, so
 // call it only before large allocations.
 func Fits(bytes int64) bool {
-	limit := Limit()
+	limit := Most()
 	fits := func() bool {
 		m := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 		metrics.Read(m)

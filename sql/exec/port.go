@@ -66,9 +66,10 @@ const frameBytes = 8 << 20
 
 // Partition implements operators.OutputPort.
 func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (operators.Partition, error) {
-	s := &splitter{Shipper: ship, form: o.Form, limit: frameRows * spec.Channels, limits: spec.Limits, channels: spec.Channels}
-	if spec.Strategy != operators.Broadcast { // whose batches are in several channels at once
-		ship = s
+	s := &splitter{weigher: newWeigher(ship), form: o.Form, limit: frameRows * spec.Channels, limits: spec.Limits, channels: spec.Channels}
+	ship = s
+	if spec.Strategy == operators.Broadcast { // whose batches are in several channels at once
+		ship = s.weigher
 	}
 	if route, ok := spec.Route.(*Route); ok && route.Combining != nil && (spec.Channels > 1 || spec.Strategy != operators.Hash) {
 		s.combiner, s.form = newCombiner(route.Combining, o.Form), slices.Concat(o.Form, partialForm)
@@ -94,9 +95,9 @@ func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (o
 	return p, o.Attach(&operators.Input[column.Batch]{Record: s.record})
 }
 
-// splitter is in front of an exchange.
+// splitter is in front of an exchange. Its weigher is in portlarge.go.
 type splitter struct {
-	operators.Shipper
+	*weigher
 	exchange       operators.Partition
 	limits         operators.Limits // nil for none
 	channels       int
@@ -136,6 +137,7 @@ func (s *splitter) record(b *column.Batch, t flow.Time) {
 func (s *splitter) flush() {
 	s.waiting, s.bytes = 0, 0
 	s.exchange.Flush()
+	s.wide = false
 }
 
 // split sends each row to the channel of its key.
@@ -200,6 +202,7 @@ func (s *splitter) sendPiece(b *column.Batch, rows []int32, t flow.Time) {
 		s.flush()
 	}
 	s.bytes += bytes
+	s.wide = s.wide || bytes >= wideRowBytes*len(rows)
 	if s.route == nil || !s.extend(b, rows, t) {
 		s.sendCopy(b, rows, t)
 	}

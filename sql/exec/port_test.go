@@ -93,6 +93,33 @@ func TestExchangeBoundsTheBytesOfAFrame(t *testing.T) {
 	}
 }
 
+// weighedChannel notes the bytes of large frames.
+type weighedChannel struct {
+	limitedChannel
+	large []int
+}
+
+func (w *weighedChannel) ShipLarge(_ int, _ flow.Batch, bytes int) { w.large = append(w.large, bytes) }
+
+func TestExchangeWeighsLargeFrames(t *testing.T) {
+	const large = operators.LargeFrameBytes
+	text := string(make([]byte, large))
+	for _, strategy := range []operators.Strategy{operators.Forward, operators.Broadcast} {
+		out, to := &Out{Form: Form{types.Ints, types.Texts}}, &weighedChannel{limitedChannel: limitedChannel{rows: column.BatchRows}}
+		p, err := out.Partition(operators.PartitionSpec{Strategy: strategy, Channels: 1, Limits: to}, to)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, texts := range [][]string{{"a", "b"}, {text[1:], ""}, {text, "c"}} {
+			out.emitter()(&column.Batch{Columns: []column.Column{{Ints: []int64{1, 2}}, {Texts: texts}}, N: 2})
+			p.Flush()
+		}
+		if len(to.frames) != 2 || !slices.Equal(to.large, []int{large + 1}) {
+			t.Errorf("%v: %d ordinary frames, and large ones of %v bytes", strategy, len(to.frames), to.large)
+		}
+	}
+}
+
 // rowsAndMarks notes what each channel gets, and hands its frames back for reuse.
 type rowsAndMarks struct {
 	limitedChannel
