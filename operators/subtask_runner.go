@@ -383,6 +383,7 @@ func (t *TaskRunner) consume() bool {
 	}
 	t.frame = nil
 	t.debloat.consumed(f, t.rows)
+	t.noteInput(f)
 	f.Origin.Recycle(f)
 	if t.unaligned.parked != nil {
 		t.unpark()

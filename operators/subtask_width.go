@@ -56,7 +56,7 @@ func (w *widthMeter) rows(lanes int) float64 {
 		return math.MaxInt32
 	}
 	if w.most == 0 {
-		w.most = min(subtaskBytes, heapgoal.Limit()/limitShare)
+		w.most = min(subtaskBytes, heapgoal.Most()/limitShare)
 	}
 	return float64(max(w.most, laneBytes*int64(lanes))) / float64(width)
 }
@@ -67,4 +67,29 @@ func (c *Context) NoteRowBytes(bytes int) {
 	if d := c.debloat; d != nil {
 		d.width.now = max(d.width.now, int64(bytes))
 	}
+}
+
+// textBundle is a Bundle that can estimate the size of its rows cheaply.
+type textBundle interface {
+	Bundle
+	TextBytesPerRow() int
+}
+
+// noteInput tells state with a memory budget about the bytes of a frame that was consumed.
+func (t *TaskRunner) noteInput(f *flow.Frame) {
+	if t.state.cold == nil || t.rows == 0 {
+		return
+	}
+	var sampled, bytes int64
+	if d := t.debloat; d != nil {
+		sampled = int64(t.rows) * max(d.width.now, d.width.before)
+	}
+	if b, ok := f.Element.(flow.Batch); ok && t.bundles[t.lanes[f.Lane]] {
+		for i := range b.Len() {
+			if text, ok := recordAt(b, i).(textBundle); ok {
+				bytes += int64(text.TextBytesPerRow() * text.RowCount())
+			}
+		}
+	}
+	t.state.cold.NoteInput(max(sampled, bytes))
 }

@@ -90,6 +90,7 @@ type Cold struct {
 	shared     int  // how many incremental checkpoints were begun
 	replaced   bool // Replaces was called
 	adopted    int
+	input      int64 // bytes of records since the tables were last made to measure
 }
 
 // NewCold makes a Cold for the tables of one subtask.
@@ -109,6 +110,18 @@ func (c *Cold) MakeRoom() {
 		t.evictAhead()
 	}
 	mustDisk(c.disk.Work())
+}
+
+// NoteInput tells about how many bytes of records the subtask has got. Tables otherwise measure themselves by the number of rows and
+// look-ups, and a few large records can fill the memory.
+func (c *Cold) NoteInput(bytes int64) {
+	if c.input += bytes; c.input < minMeasuredInput || c.input < c.budget.piece() {
+		return
+	}
+	c.input = 0
+	for _, t := range c.tables {
+		t.every = 0
+	}
 }
 
 // Paused reports whether the disk has made the subtask pause since the last call. The subtask should then end its turn.

@@ -65,6 +65,10 @@ const (
 	measureLookups = 1 << 16
 	// sampledRows is of how many rows the memory is estimated that they point to.
 	sampledRows = 16
+	// sampledBytes ends the sample of a RawTable earlier, because each row is encoded for it.
+	sampledBytes = 64 << 20
+	// minMeasuredInput is the fewest bytes of input that make tables measure themselves.
+	minMeasuredInput = 1 << 20
 	// coldBody is about the most bytes of a section of a snapshot: what is written and read at once.
 	coldBody = 1 << 20
 )
@@ -239,7 +243,7 @@ func (f *ValueLayout) referred(from, shards int, live func(shard int) bitset, at
 		shard := (from + i) % shards
 		rows := live(shard)
 		n += rows.count()
-		if sampled == sampledRows {
+		if sampled == sampledRows || bytes >= sampledBytes {
 			continue
 		}
 		rows.all(func(r uint32) bool {
@@ -247,7 +251,7 @@ func (f *ValueLayout) referred(from, shards int, live func(shard int) bitset, at
 			buf, err = f.codec.append(buf[:0], at(shard, r))
 			mustDisk(err)
 			sampled, bytes = sampled+1, bytes+heapBytes(len(buf))
-			return sampled < sampledRows
+			return sampled < sampledRows && bytes < sampledBytes
 		})
 	}
 	return int64(n) * int64(bytes/max(sampled, 1))

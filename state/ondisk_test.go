@@ -1,8 +1,10 @@
 package state
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/testing/memdisk"
 )
 
@@ -51,6 +53,24 @@ func AllKeys(b *Backend) int {
 		return err
 	}))
 	return n
+}
+
+func TestValuesThatGrowKeepToTheBudget(t *testing.T) {
+	const keys, size, limit = 32, 1 << 20, 8 << 20
+	key, cold := mustKey[int64](t), NewCold(memoryDisk{memdisk.New()}, NewBudget(limit))
+	table := NewKeyedTable(key, mustCodec[string](t), flow.KeyGroupRange{To: 128}, 128)
+	table.Rows.Cool(cold)
+	for _, value := range []string{"", strings.Repeat("x", size)} {
+		for k := range int64(keys) {
+			v, _ := table.Upsert(key.Hash(&k), &k)
+			*v = value
+			cold.NoteInput(int64(len(value)))
+			cold.MakeRoom()
+		}
+	}
+	if n := table.Rows.Len(); n > 2*limit/size {
+		t.Errorf("%d values of 1 MiB are in memory", n)
+	}
 }
 
 func TestBackendOnDisk(t *testing.T) {

@@ -28,6 +28,8 @@ const (
 	explained = 8
 	// expansion is the most bytes in memory that one byte of a checkpoint is assumed to become.
 	expansion = 64
+	// Subtasks also measure as soon as the heap has grown by 1/growth of the limit, which large values do within one step.
+	growth = 16
 )
 
 // Accounts is the memory of the jobs of a process. actors.Heap implements it.
@@ -59,7 +61,8 @@ type Config struct {
 type Guard struct {
 	cfg              Config
 	step             int
-	measured, warned int // steps
+	measured, warned int   // steps
+	least            int64 // the smallest live heap since the last measurement
 	// failed are the jobs that were failed, until their subtasks are gone.
 	failed   map[flow.JobID]*failure
 	settling int // the step until which the memory of a failed job is waited for
@@ -80,8 +83,10 @@ func New(cfg Config) *Guard {
 func (g *Guard) measure() int64 {
 	g.step++
 	live := g.cfg.Live()
-	if since := g.step - g.measured; since >= measureCalm || since >= measureTight && g.above(live, g.cfg.Warn/2) {
-		g.measured = g.step
+	g.least = min(g.least, live)
+	since, grown := g.step-g.measured, g.above(live-g.least, 1.0/growth)
+	if since >= measureCalm || grown || since >= measureTight && g.above(live, g.cfg.Warn/2) {
+		g.measured, g.least = g.step, live
 		g.cfg.Accounts.Measure()
 	}
 	return live

@@ -23,9 +23,10 @@ type fakeNode struct {
 	moved                 []flow.JobID
 	log                   bytes.Buffer
 	file                  string
+	measurements          int
 }
 
-func (n *fakeNode) Measure()                                 {}
+func (n *fakeNode) Measure()                                 { n.measurements++ }
 func (n *fakeNode) Jobs() []actors.JobHeap                   { return n.jobs }
 func (n *fakeNode) Fail(job flow.JobID, _ bool, cause error) { n.failed[job] = cause }
 func (n *fakeNode) Move(job flow.JobID, _ string)            { n.moved = append(n.moved, job) }
@@ -60,6 +61,17 @@ func job(id flow.JobID, size int64) actors.JobHeap {
 func steps(g *Guard, n int) {
 	for range n {
 		g.Step()
+	}
+}
+
+func TestFastGrowthIsMeasuredAtOnce(t *testing.T) {
+	n := &fakeNode{}
+	g := n.start(t)
+	for i, c := range []struct{ live, measurements int }{{10, 1}, {50, 1}, {100, 2}, {200, 3}, {20, 3}, {100, 4}} {
+		n.live = int64(c.live) * mib
+		if g.Step(); n.measurements != c.measurements {
+			t.Fatalf("%d measurements after step %d", n.measurements, i+1)
+		}
 	}
 }
 
