@@ -20,6 +20,8 @@ type container[T any] interface {
 	position() framing.Position
 	// next fills *v, which is zero before. io.EOF is the end of the part, and behind a badRecord reading goes on.
 	next(v *T) error
+	// BytesRead grows by about the uncompressed size of each record.
+	BytesRead() int64
 	Close() error
 }
 
@@ -64,7 +66,7 @@ func (c *containerReader[T]) Poll(max int, emit func(v *T, t flow.Time)) (connec
 		return connectors.SplitDone, flow.MaxTime, c.reject(*c.refused, nil)
 	}
 	var zero T
-	for range max {
+	for until := c.records.BytesRead() + maxContainerPollBytes; max > 0 && c.records.BytesRead() < until; max-- {
 		at := c.records.position()
 		c.v, c.offset = zero, at.Pos
 		err := c.records.next(&c.v)

@@ -23,6 +23,8 @@ const (
 	maxMaxLine = 1 << 30
 	// maxPollBytes is how many bytes one Poll reads at most: about a millisecond's worth of decoding or two.
 	maxPollBytes = 256 << 10
+	// maxContainerPollBytes is the same for Avro, Parquet and Protobuf. It bounds the memory of a batch of wide records.
+	maxContainerPollBytes = 8 << 20
 	// maxFiles bounds what one source may find, and so the memory of the master and the size of its checkpoints.
 	maxFiles = 1_000_000
 	// maxSplits bounds the splits of one source, for the same reason.

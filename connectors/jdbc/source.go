@@ -113,7 +113,11 @@ type decoder struct {
 	rows           *formats.Rows
 	cells, targets []any
 	stored         []*sql.ColumnType
+	bytes          int // of the strings in rows
 }
+
+// batchBytes is from how many bytes of strings on a batch takes no more rows.
+const batchBytes = 8 << 20
 
 func newDecoder(columns []types.Field, ctx *connectors.ReaderContext) *decoder {
 	d := &decoder{columns: columns, ctx: ctx, rows: formats.NewRows(typesOf(columns))}
@@ -129,7 +133,13 @@ func newDecoder(columns []types.Field, ctx *connectors.ReaderContext) *decoder {
 }
 
 func (d *decoder) Targets() []any { return d.targets }
-func (d *decoder) Size() int      { return d.ctx.BatchRows(column.BatchRows) }
+
+func (d *decoder) Size() int {
+	if d.bytes >= batchBytes {
+		return d.rows.Len()
+	}
+	return d.ctx.BatchRows(column.BatchRows)
+}
 
 // SetColumnTypes implements database.TypedDecoder.
 func (d *decoder) SetColumnTypes(stored []*sql.ColumnType) { d.stored = stored }
@@ -145,11 +155,18 @@ func (d *decoder) add() error {
 			return fmt.Errorf("column %s: %w", c.Name, err)
 		}
 		d.rows.SetValue(i, v)
+		switch cell := d.cells[i].(type) {
+		case string:
+			d.bytes += len(cell)
+		case []byte:
+			d.bytes += len(cell)
+		}
 	}
 	return nil
 }
 
 func (d *decoder) Take() *column.Batch {
+	d.bytes = 0
 	if d.rows.Len() == 0 {
 		return nil
 	}

@@ -41,6 +41,7 @@ type Container[T any] struct {
 	block  []byte
 	stored []byte // the block as the file has it; reused for the next block
 	start  int64  // of the first block
+	taken  int64  // bytes of all blocks that were read, uncompressed
 }
 
 // BadDatum is the error of a datum that does not fit T. Reading can continue after it.
@@ -160,6 +161,9 @@ func (c *Container[T]) Position() Position {
 	return Position{Block: c.pos, Done: c.done}
 }
 
+// BytesRead returns the uncompressed size of the records that were read or skipped.
+func (c *Container[T]) BytesRead() int64 { return c.taken - int64(len(c.block)) }
+
 // Part restricts reading to a byte range, and seeks to its first block.
 func (c *Container[T]) Part(from, to int64) error {
 	c.to = to
@@ -272,6 +276,7 @@ func (c *Container[T]) read() error {
 		return cutShort(err)
 	}
 	c.next, c.count, c.done = from+size+syncSize, count, 0
+	c.taken += int64(len(c.block))
 	return nil
 }
 

@@ -15,6 +15,9 @@ import (
 // batchRows is how many rows are read at a time: columns lie apart in the file.
 const batchRows = 256
 
+// batchBytes is about the most uncompressed bytes that are read at a time, unless one row has more.
+const batchBytes = 16 << 20
+
 // readSize is how many bytes of a column are read at a time: in a bucket, each read is a request.
 const readSize = 1 << 20
 
@@ -33,6 +36,7 @@ type File struct {
 	next  int            // in rows
 	row   int64          // of rows[next]
 	to    int64
+	bytes int64            // see BytesRead
 	bad   [batchRows]error // by row
 
 	vectors *VectorReader // nil for none
@@ -138,13 +142,27 @@ func (f *File) read() (err error) {
 		}
 		f.group = group
 	}
-	n := min(batchRows, f.to-f.row, f.starts[group+1]-f.row)
+	n := f.rowsToRead(group, batchRows)
+	f.bytes += n * f.rowBytes(group)
 	if err := f.fill(f.columns, f.bad[:n]); err != nil {
 		return err
 	}
 	f.count, f.next = int(n), 0
 	return nil
 }
+
+// rowsToRead is the size of the next batch, which is in a row group and has at most limit rows.
+func (f *File) rowsToRead(group, limit int) int64 {
+	return min(int64(limit), f.to-f.row, f.starts[group+1]-f.row, max(1, batchBytes/f.rowBytes(group)))
+}
+
+// rowBytes is the average uncompressed size of the rows of a row group that is not empty, with all their columns; at least 1.
+func (f *File) rowBytes(group int) int64 {
+	return max(1, f.file.Metadata().RowGroups[group].TotalByteSize/(f.starts[group+1]-f.starts[group]))
+}
+
+// BytesRead estimates the uncompressed size of the rows that Next has decoded.
+func (f *File) BytesRead() int64 { return f.bytes }
 
 func (f *File) atEnd() bool { return f.row >= min(f.to, f.starts[len(f.starts)-1]) }
 

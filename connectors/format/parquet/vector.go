@@ -96,7 +96,7 @@ func (r *VectorReader) Read(limit int, to []Vector, other func(row unsafe.Pointe
 		return 0
 	}
 	group := f.groupOfRow()
-	n := int(min(int64(limit), f.to-f.row, f.starts[group+1]-f.row))
+	n := int(f.rowsToRead(group, limit))
 	if err := r.read(group, n, to, other); err != nil {
 		r.group, r.resume = -1, f.starts[group+1]
 		return 0

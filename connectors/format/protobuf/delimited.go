@@ -43,6 +43,7 @@ type Reader[T any] struct {
 	decode format.Decoder[T]
 	data   []byte
 	read   int64
+	bytes  int64
 }
 
 // NewReader returns a reader whose input must start at a message.
@@ -53,6 +54,9 @@ func NewReader[T any](in io.Reader, f format.Format[T]) (*Reader[T], error) {
 
 // Count returns the number of messages read.
 func (r *Reader[T]) Count() int64 { return r.read }
+
+// BytesRead returns the size of the messages that Next has read.
+func (r *Reader[T]) BytesRead() int64 { return r.bytes }
 
 // BadMessage is the error of a message that cannot be decoded. Reading can continue after it. Data is valid until the next call.
 type BadMessage struct {
@@ -68,6 +72,7 @@ func (r *Reader[T]) Next(v *T) error {
 	if err := r.next(); err != nil {
 		return err
 	}
+	r.bytes += int64(len(r.data))
 	if _, err := r.decode(r.data, v); err != nil {
 		return &BadMessage{r.data, err}
 	}
