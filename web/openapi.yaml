@@ -1559,6 +1559,12 @@ paths:
       summary: Returns a backup of the jobs, the SQL catalog and the stored settings.
   /weir/v1/catalog:
     get:
+      parameters:
+        - description: Limits the answer to the object with this key, and those whose keys extend it by further parts. NUL separates the parts.
+          in: query
+          name: under
+          schema:
+            type: string
       responses:
         "200":
           content:
@@ -1570,6 +1576,12 @@ paths:
           $ref: '#/components/responses/Error'
       summary: 'The tables, views and databases of SQL. Secrets are asterisks, unless a SQL client asks: it sends the header `Weir-Secrets: include`.'
     post:
+      parameters:
+        - description: Limits the answer to the object with this key, and those whose keys extend it by further parts. NUL separates the parts.
+          in: query
+          name: under
+          schema:
+            type: string
       requestBody:
         content:
           application/json:
