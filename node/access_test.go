@@ -24,7 +24,7 @@ func TestUsers(t *testing.T) { bubble.Test(t, testUsers) }
 
 func testUsers(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits for the access file to be reread")
+		t.Skip("its virtual time takes much CPU")
 	}
 	dir, secret, jobs := t.TempDir(), newSecret(t), []Job{crossedJob()}
 	people, strangers := newAuthority(t, "people"), newAuthority(t, "strangers")

@@ -11,7 +11,7 @@ func TestWatermarkInTheFuture(t *testing.T) { bubble.Test(t, testWatermarkInTheF
 
 func testWatermarkInTheFuture(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits for the node's periodic check")
+		t.Skip("its virtual time takes much CPU")
 	}
 	n := startNode(t, nil, "taskmanager.numberOfTaskSlots=2").leads(2)
 	submit := func(watermark string) string {

@@ -62,6 +62,7 @@ func TestStagedJobSurvivesKills(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three processes")
 	}
+	t.Parallel()
 	dir, store := t.TempDir(), t.TempDir()
 	common := []string{"execution.checkpointing.dir=" + store, "taskmanager.numberOfTaskSlots=1", "weir.bootstrap-expect=3"}
 	nodes := []*nodeProcess{startNodeProcess(t, []string{withStagedJob + "=1"}, common...)}

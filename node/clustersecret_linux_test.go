@@ -88,6 +88,7 @@ func TestSecretClosesEveryPort(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
+	t.Parallel()
 	right, wrong := newSecret(t), newSecret(t)
 	workers, extra := portblock.For(t), portblock.For(t)
 	common := []string{
@@ -276,6 +277,7 @@ func TestSecuredClusterOfTheManual(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
+	t.Parallel()
 	page, err := os.ReadFile("../docs/operate/security.md")
 	if err != nil {
 		t.Fatal(err)
@@ -332,6 +334,7 @@ func TestGatewayCommandWithSecret(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
+	t.Parallel()
 	s := newSecret(t)
 	n := startNode(t, nil, s.setting()).leads(1)
 	start := func(flags ...string) (url string) {

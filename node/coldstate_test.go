@@ -96,6 +96,7 @@ func TestNativeCheckpoints(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits until the state has outgrown its memory")
 	}
+	t.Parallel()
 	var fail, wrong atomic.Bool
 	store := t.TempDir()
 	n := startNode(t, []Job{wideJob(10_000, 10_000, &fail, &wrong)}, "execution.checkpointing.interval=1s", "execution.checkpointing.dir="+store,

@@ -27,6 +27,7 @@ func TestAFullDiskCausesCheckpoints(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 50 MB of state")
 	}
+	t.Parallel()
 	var fail, wrong atomic.Bool
 	_, keys := keyFile(t, clustersecret.Generate())
 	n := startNode(t, []Job{wideJob(10_000, 10_000, &fail, &wrong)}, keys, "state.backend.type=forst", jobconfig.DiskLimit+"=20mb",

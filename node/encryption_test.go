@@ -172,6 +172,7 @@ func TestEncryptedFilesHaveNoPlantedValue(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the state must outgrow its memory")
 	}
+	t.Parallel()
 	for name, backend := range map[string]string{"runs": "runs", "pebble": "pebble", "vault": "heap", "clear": "runs"} {
 		t.Run(name, func(t *testing.T) {
 			m, store, savepoints, old := new(marking), t.TempDir(), t.TempDir(), clustersecret.Generate()
@@ -247,6 +248,7 @@ func TestEncryptionIsTurnedOn(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it restarts a node for each backend")
 	}
+	t.Parallel()
 	for _, backend := range []string{"runs", "pebble"} {
 		m, store := new(marking), t.TempDir()
 		define := append(onDisk(backend), "execution.checkpointing.dir="+store, "execution.checkpointing.num-retained=1")
@@ -282,9 +284,6 @@ func TestEncryptionIsTurnedOn(t *testing.T) {
 func TestMissingKeyIsNotDamage(t *testing.T) { bubble.Test(t, testMissingKeyIsNotDamage) }
 
 func testMissingKeyIsNotDamage(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts a node")
-	}
 	m, store, old, lost := new(marking), t.TempDir(), clustersecret.Generate(), clustersecret.Generate()
 	keys, key := keyFile(t, old)
 	define := append(onDisk("heap"), "execution.checkpointing.dir="+store, "execution.checkpointing.num-retained=5")
@@ -336,9 +335,6 @@ func TestMissingKeyDelaysOnlyItsJobs(t *testing.T) {
 }
 
 func testMissingKeyDelaysOnlyItsJobs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it restarts a node")
-	}
 	lost, kept := clustersecret.Generate(), clustersecret.Generate()
 	keys, key := keyFile(t, lost)
 	define := []string{key, sharedStore(t), "taskmanager.numberOfTaskSlots=4"}
@@ -388,6 +384,7 @@ func TestEncryptedCluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts worker processes")
 	}
+	t.Parallel()
 	store := t.TempDir()
 	shared, retain := "execution.checkpointing.dir="+store, "execution.checkpointing.externalized-checkpoint-retention=RETAIN_ON_CANCELLATION"
 	_, key := keyFile(t, clustersecret.Generate())

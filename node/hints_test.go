@@ -27,9 +27,6 @@ func words(line string) (all []string) {
 func TestStopPrintsHowToGoOn(t *testing.T) { bubble.Test(t, testStopPrintsHowToGoOn) }
 
 func testStopPrintsHowToGoOn(t *testing.T) {
-	if testing.Short() {
-		t.Skip("resumes a job of several seconds")
-	}
 	a := startNode(t, []Job{nodetest.Numbers(nil)}, "taskmanager.numberOfTaskSlots=2").leads(2)
 	out := filepath.Join(t.TempDir(), "two words")
 	id := a.submit("numbers", 2, map[string]string{"output": out, "count": "4000", "rate": "1000"})

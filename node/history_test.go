@@ -17,7 +17,7 @@ func TestHistoryOutlivesTheLeader(t *testing.T) { bubble.Test(t, testHistoryOutl
 
 func testHistoryOutlivesTheLeader(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits for three processes to write a step of their history")
+		t.Skip("its virtual time takes much CPU")
 	}
 	q := startTrio(t)
 	var id string

@@ -76,7 +76,7 @@ func TestWhyNamesTheCause(t *testing.T) { bubble.Test(t, testWhyNamesTheCause) }
 
 func testWhyNamesTheCause(t *testing.T) {
 	if testing.Short() {
-		t.Skip("the jobs must run for some seconds")
+		t.Skip("its virtual time takes much CPU")
 	}
 	dir := t.TempDir()
 	jobs := []Job{
@@ -182,9 +182,6 @@ func TestFailureNamesTheRecord(t *testing.T) {
 func TestDeathOfTheLeaderIsARestart(t *testing.T) { bubble.Test(t, testDeathOfTheLeaderIsARestart) }
 
 func testDeathOfTheLeaderIsARestart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it starts a process twice")
-	}
 	n := startNodeProcess(t, nil, "execution.checkpointing.interval=200ms")
 	ask := func(into any, args ...string) bool {
 		code, out, _ := node(t, nil, append(args, "--json", "--data-dir", n.dir)...)

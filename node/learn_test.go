@@ -13,9 +13,6 @@ import (
 func TestRunOutlivesItsNode(t *testing.T) { bubble.Test(t, testRunOutlivesItsNode) }
 
 func testRunOutlivesItsNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills a process under a job of several seconds")
-	}
 	shared := sharedStore(t)
 	lead := startNode(t, []Job{nodetest.Numbers(nil)}, shared).leads(1)
 	door := startNodeProcess(t, nil, shared, "weir.join="+lead.gossip(), "weir.node.roles=taskmanager", "taskmanager.numberOfTaskSlots=1")

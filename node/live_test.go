@@ -31,9 +31,6 @@ func listening(port int) bool {
 func TestConfigSet(t *testing.T) { bubble.Test(t, testConfigSet) }
 
 func testConfigSet(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts four processes")
-	}
 	set := []string{"execution.checkpointing.dir=" + t.TempDir(), "execution.checkpointing.interval=1h", "restart-strategy.type=none"}
 	manager := append(slices.Clip(set), "weir.bootstrap-expect=3", "weir.node.roles=jobmanager", "weir.gossip.rejoin-interval=200ms")
 	nodes := []*nodeProcess{startNodeProcess(t, nil, manager...)}

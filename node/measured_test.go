@@ -16,6 +16,7 @@ func TestWorkersAreMeasured(t *testing.T) {
 	if testing.Short() {
 		t.Skip("uploads this binary, and waits for the metrics of its worker")
 	}
+	t.Parallel()
 	a := startNode(t, nil, sharedStore(t)).leads(1)
 	code, text, errOut := node(t, nil, "run", os.Args[0], "numbers", "--detached", "--param", "output="+t.TempDir(), "--param", "count=1000000000", "--param", "rate=1000", "--data-dir", a.dir)
 	if code != 0 {

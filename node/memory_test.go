@@ -48,6 +48,7 @@ func TestGrowingStateFailsOnlyItsJob(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills the memory of a node process a dozen times")
 	}
+	t.Parallel()
 	const limit = 160 // MiB
 	n := startNodeProcess(t, []string{"GOMEMLIMIT=" + strconv.Itoa(limit) + "MiB"},
 		"taskmanager.numberOfTaskSlots=2", "state.backend.type=heap")

@@ -28,6 +28,7 @@ func TestStateThatOutgrowsTheHeapMovesToDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills the memory of a node process")
 	}
+	t.Parallel()
 	for name, warn := range map[string]string{"in time": "0.5", "after memory has run out": "1"} {
 		t.Run(name, func(t *testing.T) {
 			n := startNodeProcess(t, []string{"GOMEMLIMIT=128MiB"}, "taskmanager.numberOfTaskSlots=1",

@@ -52,9 +52,6 @@ func pgRows(t *testing.T, c *pgconn.PgConn, script string) (text string, err err
 func TestPostgresUsers(t *testing.T) { bubble.Test(t, testPostgresUsers) }
 
 func testPostgresUsers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for the access file to be reread")
-	}
 	dir, secret, port := t.TempDir(), newSecret(t), portblock.For(t)
 	access := nodetest.Put(t, filepath.Join(dir, "access.yaml"), "roles: {viewer: {users: ['*']}, operator: {users: [ann]}}\n")
 	tokens := map[string]string{}

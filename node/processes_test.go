@@ -5,19 +5,23 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/heapgoal"
 	"github.com/weirstream/weir/internal/portblock"
 	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/internal/testing/wait"
@@ -55,6 +59,11 @@ func TestMain(m *testing.M) {
 	first := make(chan os.Signal, 1)
 	signal.Notify(first, syscall.SIGHUP)
 	signal.Stop(first)
+	heapgoal.Set() // as in a node's own process
+	// Tests outside of bubbles mostly wait, so more of them run at once than there are cores. The flag overrides this.
+	if err := flag.Set("test.parallel", strconv.Itoa(max(runtime.GOMAXPROCS(0), 4))); err != nil {
+		panic(err)
+	}
 	os.Exit(m.Run())
 }
 

@@ -78,6 +78,7 @@ func TestBadPrograms(t *testing.T) {
 	if testing.Short() {
 		t.Skip("uploads many copies of this binary")
 	}
+	t.Parallel()
 	a := startNode(t, nil, "restart-strategy.type=none").leads(1)
 	own, err := os.ReadFile(os.Args[0])
 	if err != nil {
@@ -128,6 +129,7 @@ func (n *testNode) hasSlot() {
 
 // TestProgramChangedOnItsWay: what arrives is compared with the digest that it was sent under.
 func TestProgramChangedOnItsWay(t *testing.T) {
+	t.Parallel()
 	a := startNode(t, nil).leads(1)
 	sum := sha256.Sum256([]byte("what was sent"))
 	digest := hex.EncodeToString(sum[:])
@@ -148,6 +150,7 @@ func TestProgramChangedOnItsWay(t *testing.T) {
 
 // TestProgramsSwitchedOff: with web.submit.enable=false nobody hands over a program, and jobs of the nodes run.
 func TestProgramsSwitchedOff(t *testing.T) {
+	t.Parallel()
 	a := startNode(t, []Job{crossedJob()}, "web.submit.enable=false").leads(1)
 	code, _, errOut := node(t, nil, "run", os.Args[0], "crossed", "--data-dir", a.dir)
 	if code != 1 || !strings.Contains(errOut, "this cluster does not accept programs: web.submit.enable is false") {

@@ -81,6 +81,7 @@ func TestProgramKilledAtEachMoment(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute")
 	}
+	t.Parallel()
 	q := startTrio(t)
 	ctx := t.Context()
 

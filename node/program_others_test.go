@@ -50,6 +50,7 @@ func TestCompletionBrokenOff(t *testing.T) {
 	if testing.Short() {
 		t.Skip("uploads this binary")
 	}
+	t.Parallel()
 	a := startNode(t, nil).leads(1)
 	c := newClient(t, a.url())
 	e, err := c.Upload(a.ctx, os.Args[0], false)

@@ -17,6 +17,7 @@ func TestProgramForTwoPlatforms(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes of 60 MB")
 	}
+	t.Parallel()
 	other := map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH]
 	if other == "" {
 		t.Skip("the digest below is made for amd64 and arm64")

@@ -108,9 +108,6 @@ func TestJobWaitsForAnUnmountedStore(t *testing.T) {
 func TestNewLeaderAdoptsARunningJob(t *testing.T) { bubble.Test(t, testNewLeaderAdoptsARunningJob) }
 
 func testNewLeaderAdoptsARunningJob(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts five processes; package sim has the same in one")
-	}
 	set := []string{"execution.checkpointing.dir=" + t.TempDir(), "execution.checkpointing.interval=200ms"}
 	manager := append(slices.Clone(set), "weir.node.roles=jobmanager", "weir.bootstrap-expect=3")
 	managers := []*nodeProcess{startNodeProcess(t, nil, manager...)}

@@ -54,6 +54,7 @@ func TestReplaceWithRenamedField(t *testing.T) {
 	if testing.Short() {
 		t.Skip("submits a program four times")
 	}
+	t.Parallel()
 	n := startNode(t, nil, "execution.checkpointing.interval=300ms").leads(1)
 	program := marked(t, markFields)
 	run := func(status int, args ...string) (out, errOut string) {

@@ -28,6 +28,7 @@ func TestReplace(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute")
 	}
+	t.Parallel()
 	a := startNode(t, nil, "execution.checkpointing.interval=200ms").leads(1)
 	out := t.TempDir()
 	code, id, errOut := node(t, nil, "run", os.Args[0], "numbers", "--param", "output="+out, "--param", "count=24000", "--param", "rate=1000", "-d", "--data-dir", a.dir)

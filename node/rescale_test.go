@@ -225,6 +225,7 @@ func TestRescaleOperatorsOfProgram(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
+	t.Parallel()
 	shared, out := sharedStore(t), t.TempDir()
 	n := startNode(t, nil, shared, preloadAll).leads(1)
 	n.command(0, "", "run", os.Args[0], "tallied", "--detached", "--param", "output="+out)
@@ -325,9 +326,6 @@ const settleQuickly = "jobmanager.adaptive-scheduler.executing.resource-stabiliz
 func TestResourceRequirements(t *testing.T) { bubble.Test(t, testResourceRequirements) }
 
 func testResourceRequirements(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for nodes to join")
-	}
 	jobs, shared, out := []Job{talliedJob()}, sharedStore(t), t.TempDir()
 	n := startNode(t, jobs, shared, "taskmanager.numberOfTaskSlots=2", settleQuickly).leads(2)
 	id := n.submit("tallied", 1, map[string]string{"output": out})
@@ -354,9 +352,6 @@ func testResourceRequirements(t *testing.T) {
 func TestReactiveMode(t *testing.T) { bubble.Test(t, testReactiveMode) }
 
 func testReactiveMode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for nodes to join")
-	}
 	jobs, shared, out := []Job{talliedJob()}, sharedStore(t), t.TempDir()
 	n := startNode(t, jobs, shared, "scheduler-mode=reactive", settleQuickly).leads(1)
 	id := n.submit("tallied", 5, map[string]string{"output": out})
@@ -391,9 +386,6 @@ func testDrainLoadsStateAhead(t *testing.T) {
 func TestAutoscaler(t *testing.T) { bubble.Test(t, testAutoscaler) }
 
 func testAutoscaler(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for three windows of metrics")
-	}
 	n := startNode(t, []Job{talliedJob()}, "taskmanager.numberOfTaskSlots=3", "job.autoscaler.enabled=true",
 		"job.autoscaler.stabilization.interval=200ms", "job.autoscaler.metrics.window=1s").leads(3)
 	run := func(args ...string) (id, out string) {

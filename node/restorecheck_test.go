@@ -37,6 +37,7 @@ func typedJob() Job {
 
 // One job on the heap shows the size of its state, has the budget of its slot if it is a program, and is not followed by a version that cannot read that state.
 func TestStateOfAJob(t *testing.T) {
+	t.Parallel()
 	for name, isProgram := range map[string]bool{"built in": false, "program": true} {
 		t.Run(name, func(t *testing.T) {
 			job, ownBudget := "typed", int64(64<<20)

@@ -16,6 +16,7 @@ import (
 // With -D execution.runtime-mode=batch a Reduce emits only its final results, with --local and on a cluster. With blocking
 // shuffles a job of width 3 runs in one slot.
 func TestRuntimeModeOfGoJob(t *testing.T) {
+	t.Parallel()
 	var sink *memory.Collector[nodetest.Number]
 	jobs := []Job{{Name: "largest", Build: func(map[string]string) (*stream.Job, error) {
 		job := stream.NewJob("largest")

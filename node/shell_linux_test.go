@@ -121,6 +121,7 @@ func TestProgressOnTerminal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("an estimate takes some seconds")
 	}
+	t.Parallel()
 	const script = "CREATE TABLE slow (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '20', 'number-of-rows' = '10000');" +
 		"CREATE TABLE hole (n INT) WITH ('connector' = 'blackhole'); SET 'table.dml-sync' = 'true'; INSERT INTO hole SELECT n FROM slow"
 	n := startNode(t, []Job{nodetest.Numbers(nil)}, "taskmanager.numberOfTaskSlots=2").leads(2)
@@ -140,6 +141,7 @@ func TestProgressOnTerminal(t *testing.T) {
 
 // A node refuses a data directory that it cannot write in one line, and changes nothing in it.
 func TestReadOnlyDataDir(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, nil).leads(1)
 	const create = "CREATE TABLE kept (n INT) WITH ('connector' = 'datagen')"
 	if code, _, errOut := node(t, nil, "sql", "--data-dir", n.dir, "-e", create); code != 0 {

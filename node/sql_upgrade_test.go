@@ -26,7 +26,7 @@ func TestUpgradeSQL(t *testing.T) { bubble.Test(t, testUpgradeSQL) }
 
 func testUpgradeSQL(t *testing.T) {
 	if testing.Short() {
-		t.Skip("upgrades a job several times")
+		t.Skip("its virtual time takes much CPU")
 	}
 	a := startNode(t, nil).leads(1)
 	out := t.TempDir()

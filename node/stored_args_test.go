@@ -12,8 +12,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/testing/bubble"
 	"github.com/weirstream/weir/node/internal/leader"
+	"github.com/weirstream/weir/scheduler"
 	"github.com/weirstream/weir/web"
 )
 
@@ -40,7 +42,7 @@ func testAScriptOfSeveralMegabytes(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%.300v", err)
 	}
-	a.await("it runs", func() bool { return a.state(id) == "RUNNING" })
+	a.await("it runs", func() bool { return a.p.Engine.Env.Jobs.Status(flow.JobID(id)).State == scheduler.Running })
 	b.await("the other jobmanager has the script", func() bool {
 		j, _ := b.p.Metadata.Find(id)
 		args, err := b.p.Metadata.ArgsOf(j)
@@ -69,7 +71,7 @@ INSERT INTO dst SELECT n FROM src; -- `, rows, out)
 		return c.Submit(a.ctx, web.Submission{Program: "sql", Parallelism: 3, Params: map[string]string{"script": script, "name": "long"}})
 	}
 	sizes := []int{10_000, 5_000_000, leader.MaxParamBytes}
-	if testing.Short() { // under the race detector, planning megabytes can outlast a request
+	if testing.Short() { // planning megabytes takes seconds
 		sizes = []int{10_000, 100_000}
 	}
 	for _, size := range sizes {

@@ -174,7 +174,8 @@ func testTLSCluster(t *testing.T) {
 		}
 		a.says(words[name]...)
 		a.leads(3).lives(3)
-		if got := strings.Count(a.log.String(), "the jobmanagers of the cluster could not be changed"); got > 6 { // two reasons each, not one a second
+		// two reasons each, not one a second
+		if got := strings.Count(a.log.String(), "the jobmanagers of the cluster could not be changed"); got > 6 {
 			t.Errorf("that jobmanagers cannot be added is said %d times", got)
 		}
 		s.p.Close()
