@@ -55,7 +55,8 @@ func TestReplaceWithRenamedField(t *testing.T) {
 		t.Skip("submits a program four times")
 	}
 	t.Parallel()
-	n := startNode(t, nil, "execution.checkpointing.interval=300ms").leads(1)
+	// The checkpoint that --replace looks at must outlast that look, however slow the machine is.
+	n := startNode(t, nil, "execution.checkpointing.interval=300ms", "execution.checkpointing.num-retained=1000").leads(1)
 	program := marked(t, markFields)
 	run := func(status int, args ...string) (out, errOut string) {
 		t.Helper()

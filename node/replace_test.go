@@ -5,8 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/weirstream/weir/node/nodetest"
 )
 
 // marked is this test's binary, as a program that is another file.
@@ -26,12 +24,13 @@ func marked(t *testing.T, mark string) string {
 // TestReplace: a job goes on as the next version of its program; one that does not work gives way to the old one. Nothing is lost.
 func TestReplace(t *testing.T) {
 	if testing.Short() {
-		t.Skip("takes half a minute")
+		t.Skip("uploads three programs")
 	}
 	t.Parallel()
 	a := startNode(t, nil, "execution.checkpointing.interval=200ms").leads(1)
 	out := t.TempDir()
-	code, id, errOut := node(t, nil, "run", os.Args[0], "numbers", "--param", "output="+out, "--param", "count=24000", "--param", "rate=1000", "-d", "--data-dir", a.dir)
+	code, id, errOut := node(t, nil, "run", os.Args[0], "numbers", "--param", "output="+out, "--param", "count="+endless,
+		"--param", "rate=1000", "-d", "--data-dir", a.dir)
 	if code != 0 {
 		t.Fatalf("status %d: %s", code, errOut)
 	}
@@ -52,8 +51,6 @@ func TestReplace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.await("it ends", func() bool { return a.state(jobs[0].ID).Terminal() })
-	if _, err := nodetest.Numbers(nil).Verify(map[string]string{"output": out, "count": "24000"}); err != nil {
-		t.Error(err)
-	}
+	a.drained(jobs[0].ID, out)
+	eachOnce(t, out)
 }

@@ -82,7 +82,10 @@ INSERT INTO dst SELECT n FROM src; -- `, rows, out)
 		if err != nil {
 			t.Fatalf("%d bytes: %.300v", size, err)
 		}
-		a.await("it ends", func() bool { return a.state(id).Terminal() })
+		a.await("it ends", func() bool { // state would mask the secrets of the script at each poll
+			j, _ := a.p.Metadata.Records.Job(flow.JobID(id))
+			return j.Ended != 0
+		})
 		got := committedLines(t, out)
 		if distinct := slices.Compact(slices.Clone(got)); a.state(id) != "FINISHED" || len(got) != rows || len(distinct) != rows {
 			t.Errorf("%d bytes: the job is %s with %d rows, of which %d differ", size, a.state(id), len(got), len(distinct))
