@@ -32,8 +32,12 @@ func testAScriptOfSeveralMegabytes(t *testing.T) {
 	b := startNode(t, nil, append(opts, "weir.join="+a.gossip())...)
 	worker := startNode(t, nil, opts[0], "weir.join="+a.gossip(), "weir.node.roles=taskmanager")
 	a.leads(1)
+	size := 3 << 20
+	if testing.Short() { // each megabyte takes most of a second
+		size = 1<<20 + 1
+	}
 	var noise strings.Builder
-	for r := rand.New(rand.NewPCG(1, 2)); noise.Len() < 3<<20; {
+	for r := rand.New(rand.NewPCG(1, 2)); noise.Len() < size; {
 		fmt.Fprintf(&noise, "%x ", r.Uint64())
 	}
 	script := "/* " + noise.String() + "*/\n" + blackholeScript
