@@ -3,6 +3,7 @@ package database
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -122,7 +123,8 @@ func (f *binlogFollower) repair(ctx context.Context, touched touchedRows) error 
 		}
 		t, err := f.inspect(ctx, captured.tableName)
 		if err == nil && touched[id] == nil {
-			err = f.sendGap(ctx, captured.tableName, "a large transaction was rolled back after its rows had been logged")
+			what := fmt.Sprintf("a transaction of more than %d rows was rolled back after its rows had been logged", mostTouched)
+			err = f.sendGap(ctx, captured.tableName, what)
 		}
 		for i := 0; err == nil && t != nil && i < len(touched[id]); i++ {
 			err = f.repairRow(ctx, t, touched[id][i])
