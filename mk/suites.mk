@@ -44,6 +44,7 @@ chaos-damage: build ## the same cluster with damaged files, cloned nodes, blocke
 
 test-limits: build ## the limits that the manual states, at each and past it, on three nodes: LIMITSARGS="--only Avro --slow". Needs Python 3.10 and 6 GB
 	python3 tools/limits/run.py --node bin/node $(LIMITSARGS)
+	$(if $(LIMITSARGS),,WEIR_TEST_LIMITS=1 go test -p 1 ./cep ./ml ./local -run '^TestLimit')
 
 test-overload: build ## a job on three nodes beside 50 busy processes, for five minutes; it must not restart
 	go test ./chaos -run '^TestOverload$$' -count=1 -v -overload.node=$(CURDIR)/bin/node

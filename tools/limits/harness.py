@@ -27,6 +27,10 @@ class Wrong(Exception):
     """Weir has neither given the right result nor refused."""
 
 
+class Skipped(Exception):
+    """This machine lacks a server that a case needs."""
+
+
 def expect(got: object, want: object) -> None:
     if got != want:
         raise Wrong(f"got {got!r:.300}, want {want!r:.300}")
@@ -40,6 +44,11 @@ def wait_for(what: str, done: Callable[[], object]) -> None:
         time.sleep(0.2)
 
 
+def listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def free_ports(ports: range) -> Iterator[int]:
     for port in ports:
         with socket.socket() as probe:
@@ -51,10 +60,15 @@ def free_ports(ports: range) -> Iterator[int]:
 
 
 class Cluster:
-    """Three nodes with one slot each, so a job of parallelism 3 uses them all. Requests go to a follower."""
+    """Three nodes with one slot each, so a job of parallelism 3 uses them all. Requests go to a follower.
 
-    def __init__(self, binary: Path, root: Path, ports: Iterator[int], flags: Sequence[str] = ()) -> None:
-        self.binary, self.root, self.free, self.flags = binary, root, ports, flags
+    memory is the limit of each process in bytes, as ulimit -d sets it; 0 for none.
+    """
+
+    def __init__(self, binary: Path, root: Path, ports: Iterator[int], flags: Sequence[str] = (), memory: int = 0) -> None:
+        self.binary, self.root, self.free, self.flags, self.memory = binary, root, ports, flags, memory
+        self.stack = ExitStack()  # ends the nodes
+        self.arguments: list[list[str]] = []  # of each node
         self.dir = root  # the files of the current trial
         self.nodes: list[subprocess.Popen[bytes]] = []
         self.ports: dict[str, int] = {}  # of the follower, by the names in PORT_SETTINGS
@@ -64,19 +78,31 @@ class Cluster:
         ports = [{name: next(self.free) for name in PORT_SETTINGS} for _ in range(3)]
         join = ",".join(f"127.0.0.1:{own['weir.gossip']}" for own in ports)
         self.root.mkdir(exist_ok=True)
-        with ExitStack() as stack:
+        with self.stack:
             for i, own in enumerate(ports):
                 args = ["start", f"--data-dir={self.root}/node{i}", "--slots=1", "--bootstrap-expect=3", f"--join={join}", *self.flags]
                 args += [f"-D{name}.port={port}" for name, port in own.items()] + [f"-Dexecution.checkpointing.dir={self.root}/store"]
-                self.nodes.append(stack.enter_context(self.process(self.root / f"node{i}.log", *args)))
+                self.arguments.append(args)
+                self.nodes.append(self.start(i))
             self.ports = ports[0]
             wait_for("a leader", self.leader)
             self.ports = next(own for own in ports if not self.leader().endswith(f":{own['rest']}"))
             yield self
 
+    def start(self, i: int) -> subprocess.Popen[bytes]:
+        return self.stack.enter_context(self.process(self.root / f"node{i}.log", *self.arguments[i]))
+
+    def revive(self) -> int:
+        """Starts the nodes again that have died, as a service manager does, and returns their number."""
+        dead = [i for i, node in enumerate(self.nodes) if node.poll() is not None]
+        for i in dead:
+            self.nodes[i] = self.start(i)
+        return len(dead)
+
     @contextmanager
     def process(self, log: Path, *args: str) -> Iterator[subprocess.Popen[bytes]]:
-        with log.open("wb") as out, subprocess.Popen([self.binary, *args], stdout=out, stderr=out, cwd=self.root) as process:
+        limited = ["sh", "-c", f'ulimit -d {self.memory // KIB} && exec "$@"', "sh"] if self.memory else []
+        with log.open("ab") as out, subprocess.Popen([*limited, self.binary, *args], stdout=out, stderr=out, cwd=self.root) as process:
             try:
                 yield process
             finally:
@@ -126,8 +152,19 @@ class Cluster:
         (self.dir / "script.sql").write_text(f"SET 'parallelism.default' = '3';\n{script}")
         return self.weir("sql", "--output=csv", "-f", "script.sql")
 
+    def get(self, path: str) -> Any:
+        """Asks again during an election, which a busy machine can cause."""
+        deadline = time.monotonic() + PATIENCE
+        while True:
+            try:
+                return self.request("GET", path)
+            except Refused as refusal:
+                if not str(refusal).startswith("503") or time.monotonic() > deadline:
+                    raise
+            time.sleep(0.2)
+
     def jobs(self) -> list[Any]:
-        return list(self.request("GET", "/weir/v1/jobs")["jobs"])
+        return list(self.get("/weir/v1/jobs")["jobs"])
 
     def submit(self, script: str) -> str:
         known = {job["id"] for job in self.jobs()}
@@ -138,7 +175,9 @@ class Cluster:
         """Waits until a job has finished. One that fails has refused its input."""
 
         def ended() -> bool:
-            now = self.request("GET", f"/weir/v1/jobs/{job}")
+            if any(node.poll() is not None for node in self.nodes):
+                raise Wrong("a node has died")
+            now = self.get(f"/weir/v1/jobs/{job}")
             if now["restarts"] >= MAX_RESTARTS:
                 raise Wrong(f"the job keeps restarting: {self.failure(job)}")
             if now["state"] == "FAILED":
@@ -155,7 +194,7 @@ class Cluster:
         out = self.dir / "out"
         sink = f"CREATE TEMPORARY TABLE dst ({columns}) {partitioned} WITH ({options(connector='filesystem', path=out, format='csv')});"
         self.finish(self.submit(f"{tables}\n{sink}\nINSERT INTO dst {select};"))
-        return sorted(row for part in out.rglob("part-*") for row in csv.reader(part.read_text().splitlines()))
+        return committed(out)
 
     def settle(self) -> None:
         """Cancels what a trial has left, and checks that the cluster is whole."""
@@ -165,6 +204,10 @@ class Cluster:
             if not job.get("ended"):
                 with suppress(Refused):  # it may have ended since
                     self.weir("cancel", job["id"])
+
+
+def committed(folder: Path) -> list[list[str]]:
+    return sorted(row for part in folder.rglob("part-*") for row in csv.reader(part.read_text().splitlines()))
 
 
 def options(more: dict[str, object] | None = None, **plain: object) -> str:

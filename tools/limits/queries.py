@@ -1,6 +1,8 @@
 """Limits of SQL's grammar, plans, types and catalog."""
 
-from harness import KIB, Case, Cluster, expect, file_table, numbers, rows, wait_for
+from concurrent.futures import ThreadPoolExecutor
+
+from harness import KIB, MIB, Case, Cluster, Refused, Wrong, expect, file_table, numbers, rows, wait_for
 
 BATCH = "SET 'execution.runtime-mode' = 'batch';"
 
@@ -116,6 +118,34 @@ def table_name(c: Cluster, length: int) -> None:
     c.sql(f"DROP VIEW {name}")
 
 
+def catalog_objects(c: Cluster, count: int) -> None:
+    """Several clients fill the catalog, since each statement waits for Raft. One trial covers both sides of the limit."""
+    limit, clients = 10_000, 8
+    with Cluster(c.binary, c.dir / "cluster", c.free).running() as own:
+
+        def fill(first: int) -> None:
+            (own.dir / f"{first}.sql").write_text("".join(f"CREATE VIEW v{i} AS SELECT {i} AS n;\n" for i in range(first, limit, clients)))
+            own.weir("sql", "-f", f"{first}.sql")
+
+        with ThreadPoolExecutor(clients) as pool:
+            try:
+                list(pool.map(fill, range(clients)))
+            except Refused as early:
+                raise Wrong(f"refused within the limit: {early}") from None
+        expect(own.query("", "n INT", f"SELECT n FROM v{limit - 1}"), rows([limit - 1]))
+        expect(len(own.sql("SHOW VIEWS").splitlines()), limit + 1)
+        own.sql(f"CREATE VIEW v{count - 1} AS SELECT 1 AS n")
+
+
+def script(c: Cluster, size: int) -> None:
+    expect(c.query(numbers(c, 1), "n INT", f"SELECT CHAR_LENGTH('{'x' * size}') + n FROM src"), rows([size + 1]))
+
+
+def joined_tables(c: Cluster, count: int) -> None:
+    joins = "".join(f" JOIN src t{i} ON t{i}.n = t{i - 1}.n" for i in range(1, count))
+    expect(c.query(BATCH + numbers(c, 2), "n INT", f"SELECT t0.n FROM src t0{joins}"), rows([1], [2]))
+
+
 def changed_groups(c: Cluster, per_subtask: int) -> None:
     count = 3 * per_subtask
     source = numbers(c, count).replace("'csv'", "'csv', 'source.monitor-interval' = '1 h'")
@@ -144,8 +174,11 @@ CASES = [
     Case("digits of event time", TYPES, event_time_digits, 3, 4, r"TIMESTAMP\(3\)"),
     Case("digits of TIME", TYPES, time_digits, 3, 4, None),
     Case("job name", "no limit", job_name, 256, 100_000, None),
-    Case("parallelism of SQL", SQL, parallelism, 128, 129, "128"),
+    Case("parallelism of SQL", SQL, parallelism, 128, 129, "parallelism of at most 128"),
     Case("definition in the catalog", SQL, definition, 63 * KIB, 64 * KIB, "65536"),
     Case("name in the catalog", SQL, table_name, 4000, 4097, "4096"),
+    Case("objects in the catalog", SQL, catalog_objects, None, 10_001, "limit of 10000 tables"),
+    Case("script of a job", SQL, script, 7 * MIB - KIB, 7 * MIB, "7340032|7 MiB"),
+    Case("tables whose join orders are all compared", "sql/optimizer.md", joined_tables, 11, 12, None),
     Case("changed groups of a materialized table", "sql/materialized-tables.md", changed_groups, 120_000, 140_000, None),
 ]

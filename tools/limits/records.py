@@ -1,7 +1,6 @@
 """Limits of records: in files, between nodes, in Kafka and over HTTP."""
 
 import json
-import socket
 import struct
 import threading
 import zlib
@@ -10,7 +9,7 @@ from contextlib import contextmanager
 from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from harness import KIB, MIB, Case, Cluster, Refused, expect, file_table, numbers, options, rows, wait_for
+from harness import KIB, MIB, Case, Cluster, Refused, expect, file_table, listens, numbers, options, rows, wait_for
 
 FRAMES = {"csv": ("", ""), "raw": ("", ""), "json": ('{"v":"', '"}')}  # what a line has around its value
 
@@ -152,6 +151,39 @@ def two_digit_year(c: Cluster, year: int) -> None:
     expect(c.query(table, "y BIGINT", "SELECT YEAR(v) FROM src"), rows([year + (2000 if year <= 68 else 1900)]))
 
 
+def inferred_files(c: Cluster, count: int) -> None:
+    """Each file has a field of its own."""
+    (c.dir / "in").mkdir()
+    for i in range(count):
+        (c.dir / "in" / f"{i:02}.json").write_text(f'{{"field{i}": 1}}\n')
+    expect(c.command("sql", "infer", "in").count("field"), 20)
+
+
+def inferred_records(c: Cluster, count: int) -> None:
+    (c.dir / "in.json").write_text('{"n": 1}\n' * (count - 1) + '{"n": 1, "straggler": 2}\n')
+    expect("straggler" in c.command("sql", "infer", "in.json"), count <= 10_000)
+
+
+def protobuf_message(c: Cluster, size: int) -> None:
+    """The message has the field n, and an unknown field whose bytes are a hole."""
+
+    def unsigned(n: int) -> bytes:
+        return bytes([n]) if n < 128 else bytes([n & 127 | 128]) + unsigned(n >> 7)
+
+    def field(number: int, value: bytes) -> bytes:
+        return bytes([number << 3 | 2]) + unsigned(len(value)) + value
+
+    optional_int64 = b"\x18\1\x20\1\x28\3"  # number 1
+    message = field(1, b"M") + field(2, field(1, b"n") + optional_int64)
+    (c.dir / "types").write_bytes(field(1, field(1, b"m.proto") + field(4, message)))
+    head = b"\x08\7\x12" + unsigned(size - 7)
+    with (c.dir / "in").open("wb") as f:
+        f.write(unsigned(size) + head)
+        f.truncate(f.tell() + size - len(head))
+    more: dict[str, object] = {"protobuf.descriptor-set": c.dir / "types", "protobuf.message-name": "M"}
+    expect(c.query(file_table("n BIGINT", c.dir / "in", "protobuf", more), "n BIGINT", "SELECT n FROM src"), rows([7]))
+
+
 def inferred_members(c: Cluster, count: int) -> None:
     (c.dir / "in.json").write_text(json.dumps({"o": {f"m{i}": i for i in range(count)}}) + "\n")
     expect("MAP<" in c.command("sql", "infer", "in.json"), count > 200)
@@ -159,13 +191,8 @@ def inferred_members(c: Cluster, count: int) -> None:
 
 def kafka_message(c: Cluster, size: int) -> None:
     port = next(c.free)
-
-    def listens() -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
-
     with c.process(c.dir / "kafka.log", "kafka", "--memory", f"--address=127.0.0.1:{port}"):
-        wait_for("the broker", listens)
+        wait_for("the broker", lambda: listens(port))
         more: dict[str, object] = {"properties.bootstrap.servers": f"127.0.0.1:{port}", "scan.bounded.mode": "latest-offset"}
         more["scan.startup.mode"] = "earliest-offset"
         topic = f"CREATE TEMPORARY TABLE topic (v STRING) WITH ({options(more, connector='kafka', topic='t', format='raw')});"
@@ -264,6 +291,9 @@ CASES = [
     Case("first year of TIMESTAMP(9)", "python-java/jar-tables.md", nanosecond_year, 1678, 1677, "1678 to 2261"),
     Case("two-digit years", "connectors/csv.md", two_digit_year, 68, 69, None),
     Case("members of an inferred ROW", "sql/infer.md", inferred_members, 200, 201, None),
+    Case("files that are inferred", "sql/infer.md", inferred_files, 20, 21, None),
+    Case("records that are inferred", "sql/infer.md", inferred_records, 10_000, 10_001, None),
+    Case("Protobuf message", "connectors/protobuf.md", protobuf_message, 64 * MIB, 64 * MIB + 1, "67108864"),
     Case("Kafka message", "connectors/kafka.md", kafka_message, 1_000_000, MIB + 1, "max.request.size"),
     Case("HTTP response", "connectors/http.md", http_body, 16 * MIB, 16 * MIB + 1, "16 MiB"),
     Case("HTTP sink's rows", "connectors/http.md", http_sink_rows, 500, 501, None),

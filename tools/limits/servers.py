@@ -1,0 +1,157 @@
+"""Limits of connectors that need a server. A case is skipped unless its server is installed: see make servers."""
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+import tempfile
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from unittest.mock import patch
+
+from harness import KIB, MIB, Case, Cluster, Refused, Skipped, expect, file_table, listens, numbers, options, rows, wait_for
+
+Client = Callable[[str], str]  # runs statements, and returns what they print
+USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses root
+S3_SERVER = Path(os.environ.get("WEIR_S3_SERVER", Path(__file__).parents[2] / "bin/s3server"))
+
+
+def program(name: str, *folders: Path) -> str:
+    found = shutil.which(name, path=os.pathsep.join([*map(str, folders), os.environ["PATH"]]))
+    if not found:
+        raise Skipped(f"{name} is not installed")
+    return found
+
+
+def run(*args: str, user: str | None = None) -> str:
+    return subprocess.run(args, capture_output=True, text=True, check=True, user=user, cwd="/").stdout
+
+
+@contextmanager
+def server(c: Cluster, port: int, *args: str, user: str | None = None, end: int = signal.SIGKILL) -> Iterator[None]:
+    with (
+        (c.dir / "server.log").open("wb") as log,
+        subprocess.Popen(args, stdin=subprocess.PIPE, stdout=log, stderr=log, user=user, cwd="/") as process,
+    ):
+        try:
+            wait_for(args[0], lambda: listens(port))
+            yield
+        finally:
+            process.send_signal(end)
+
+
+@contextmanager
+def postgresql(c: Cluster) -> Iterator[tuple[Client, str]]:
+    """Yields a client, and the options of the table t."""
+    folder, port = Path(program("initdb", *Path("/usr/lib/postgresql").glob("*/bin"))).parent, next(c.free)
+    with tempfile.TemporaryDirectory(prefix="weir-limits-") as data:
+        if USER:
+            shutil.chown(data, USER)
+        run(f"{folder}/initdb", "-D", data, "-U", "weir", "--auth=trust", "--no-sync", user=USER)
+        settings = ("--listen_addresses=127.0.0.1", "--fsync=off", "--log_statement=all")
+        with server(c, port, f"{folder}/postgres", "-D", data, "-p", str(port), "-k", data, *settings, user=USER, end=signal.SIGQUIT):
+            wait_for("PostgreSQL", lambda: "ready to accept" in (c.dir / "server.log").read_text())
+            url = f"postgresql://127.0.0.1:{port}/postgres?sslmode=disable"
+            table = options({"table-name": "t"}, connector="jdbc", url=f"jdbc:{url}", username="weir")
+            yield (lambda text: run(f"{folder}/psql", "-U", "weir", "-Atc", text, url)), table
+
+
+def lookup_keys(c: Cluster, count: int) -> None:
+    with postgresql(c) as (client, table):
+        client(f"CREATE TABLE t AS SELECT n, 2 * n AS twice FROM generate_series(1, {count}) n")
+        tables = f"{numbers(c, count)} CREATE TEMPORARY TABLE db (n INT, twice INT) WITH ({table});"
+        got = c.query(tables, "n INT", "SELECT twice FROM src JOIN db FOR SYSTEM_TIME AS OF src.t ON src.n = db.n")
+        expect(got, rows(*([2 * n] for n in range(1, count + 1))))
+        expect(max(int(n) for n in re.findall(r"\$(\d+)", (c.dir / "server.log").read_text())) <= 64, True)
+
+
+def numeric_digits(c: Cluster, digits: int) -> None:
+    with postgresql(c) as (client, table):
+        client(f"CREATE TABLE t AS SELECT CAST({'9' * digits} AS NUMERIC({digits})) AS v")
+        tables = f"CREATE TEMPORARY TABLE db (v {'DECIMAL(38, 0)' if digits <= 38 else 'STRING'}) WITH ({table});"
+        expect(c.query(tables, "v STRING", "SELECT CAST(v AS STRING) FROM db"), rows(["9" * digits]))
+
+
+def rolled_back_rows(c: Cluster, count: int) -> None:
+    """The job has emitted the rows of a prepared transaction, and must retract them."""
+    port, data = next(c.free), f"--datadir={c.dir}/data"
+    binary = program("mariadbd", Path("/usr/sbin"))
+    run(program("mariadb-install-db"), "--no-defaults", data, "--auth-root-authentication-method=normal", "--skip-test-db")
+    settings = (f"--port={port}", "--bind-address=127.0.0.1", f"--socket={c.dir}/socket", f"--tmpdir={c.dir}", "--user=root")
+
+    def client(text: str) -> str:
+        return run(program("mariadb"), "--no-defaults", "--host=127.0.0.1", f"--port={port}", "--user=root", "-e", text)
+
+    def printed(kind: str) -> int:
+        return sum(log.read_text().count(f"{kind}[xa{count}, ") for log in c.root.glob("node*.log"))
+
+    with server(c, port, binary, "--no-defaults", data, *settings, "--log-bin", "--binlog-format=ROW", "--server-id=1"):
+        client("CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY); INSERT INTO d.t VALUES (0)")
+        more: dict[str, object] = {"database-name": "d", "table-name": "t"}
+        table = options(more, connector="mysql-cdc", hostname="127.0.0.1", port=port, username="root", password="")
+        job = c.submit(f"""
+            CREATE TEMPORARY TABLE src (n INT, PRIMARY KEY (n) NOT ENFORCED) WITH ({table});
+            CREATE TEMPORARY TABLE dst (tag STRING, n INT) WITH ('connector' = 'print');
+            INSERT INTO dst SELECT 'xa{count}', n FROM src;""")
+        wait_for("the snapshot", lambda: printed("+I"))
+        client(f"USE d; XA START 'x'; INSERT INTO t SELECT seq FROM seq_1_to_{count}; XA END 'x'; XA PREPARE 'x'")
+        wait_for("the prepared rows", lambda: printed("+I") > count)
+        client("XA ROLLBACK 'x'")
+        wait_for("the retractions", lambda: printed("-D") == count or c.request("GET", f"/weir/v1/jobs/{job}")["state"] == "FAILED")
+        if printed("-D") != count:
+            raise Refused(c.failure(job))
+
+
+def redis_value(c: Cluster, size: int) -> None:
+    port = next(c.free)
+    with server(c, port, program("redis-server"), "--bind", "127.0.0.1", "--port", str(port), "--save", ""):
+        with (c.dir / "in").open("wb") as f:
+            f.truncate(size)
+        table = options({"value.fields-include": "EXCEPT_KEY"}, connector="redis", uri=f"redis://127.0.0.1:{port}", format="raw")
+        job = c.submit(f"""
+            SET 'parallelism.default' = '1';
+            {file_table("v STRING", c.dir / "in", "raw", {"source.max-record-size": "1 gb"})}
+            CREATE TEMPORARY TABLE dst (k STRING, v STRING, PRIMARY KEY (k) NOT ENFORCED) WITH ({table});
+            INSERT INTO dst SELECT 'k', v FROM src;""")
+        c.finish(job)
+        expect(run(program("redis-cli"), "-p", str(port), "STRLEN", "k").strip(), str(size))
+
+
+def open_part_in_s3(c: Cluster, size: int) -> None:
+    """A part that a checkpoint can hold stays open, and is not visible. A larger one is closed by the checkpoint."""
+    port, binary = next(c.free), program(S3_SERVER.name, S3_SERVER.parent)
+    (c.dir / "s3").mkdir()
+    access = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{port}", "AWS_ACCESS_KEY_ID": "weir", "AWS_SECRET_ACCESS_KEY": "weir-secret"}
+    flags = ["-Ds3.path.style.access=true", "-Dexecution.checkpointing.interval=200ms"]
+    with (
+        patch.dict(os.environ, access),
+        server(c, port, binary, f"-listen=127.0.0.1:{port}", f"-dir={c.dir}/s3", "-bucket=bucket"),
+        Cluster(c.binary, c.dir / "cluster", c.free, flags).running() as own,
+    ):
+        (own.dir / "in").mkdir()
+        (own.dir / "in/line").write_text("x" * (size - 1) + "\n")
+        more: dict[str, object] = {"sink.rolling-policy.rollover-interval": "1 h"}
+        sink = options(more, connector="filesystem", path="s3://bucket/out", format="raw")
+        job = own.submit(f"""
+            {file_table("v STRING", own.dir / "in", "raw", {"source.monitor-interval": "1 h"})}
+            CREATE TEMPORARY TABLE dst (v STRING) WITH ({sink});
+            INSERT INTO dst SELECT v FROM src;""")
+        wait_for("checkpoints", lambda: own.request("GET", f"/jobs/{job}/checkpoints")["counts"]["completed"] >= 10)
+
+        def visible() -> list[int]:
+            return [part.stat().st_size for part in (c.dir / "s3/data/bucket/out").glob("part-*")]
+
+        expect(visible(), [size] if size > 4 * MIB else [])
+        own.weir("stop", job, "--drain")
+        expect(visible(), [size])
+
+
+CASES = [
+    Case("keys of a JDBC lookup", "connectors/jdbc.md", lookup_keys, 64, 5000, None),
+    Case("digits of PostgreSQL's numeric", "connectors/jdbc.md", numeric_digits, 38, 39, None),
+    Case("rows of an XA rollback", "connectors/mysql-cdc.md", rolled_back_rows, 10_000, 10_001, "more than 10000 rows"),
+    Case("Redis value", "connectors/redis.md", redis_value, 512 * MIB - 1, 512 * MIB, "512 MiB|536870912"),
+    Case("open part in S3", "connectors/s3.md", open_part_in_s3, 4 * MIB, 4 * MIB + KIB, None),
+]
