@@ -131,6 +131,12 @@ func (s subtaskState) trim() (paused bool) {
 	return s.cold.Paused()
 }
 
+// budgeted reports whether the state has a memory budget.
+func (s subtaskState) budgeted() bool { return s.cold != nil }
+
+// noteInput tells budgeted state about the bytes of the records that the subtask has consumed.
+func (s subtaskState) noteInput(bytes int64) { s.cold.NoteInput(bytes) }
+
 // remoteWait is for how many nanoseconds look-ups have waited for the checkpoint store so far.
 func (s subtaskState) remoteWait() int64 {
 	if s.cold == nil {

@@ -77,7 +77,7 @@ type textBundle interface {
 
 // noteInput tells state with a memory budget about the bytes of a frame that was consumed.
 func (t *TaskRunner) noteInput(f *flow.Frame) {
-	if t.state.cold == nil || t.rows == 0 {
+	if !t.state.budgeted() || t.rows == 0 {
 		return
 	}
 	var sampled, bytes int64
@@ -91,5 +91,5 @@ func (t *TaskRunner) noteInput(f *flow.Frame) {
 			}
 		}
 	}
-	t.state.cold.NoteInput(max(sampled, bytes))
+	t.state.noteInput(max(sampled, bytes))
 }
