@@ -68,6 +68,9 @@ func (s *subtask) freezeDetails() {
 	if d := s.stats.details.Load(); d != nil {
 		last := *d
 		last.running = nil
+		if s.cold != nil { // the published figures may be a second old
+			last.states = append(s.cold.Readings(), s.sizes...)
+		}
 		s.stats.details.Store(&last)
 	}
 }

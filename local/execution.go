@@ -59,6 +59,8 @@ type Execution struct {
 	closed bool
 	disk   *disk.Store         // for state that spills to disk; nil if all state is in memory
 	remote *checkpoint.FSStore // nil unless the checkpoint directory is a URL
+	// anywhere says that the store takes absolute paths, as it does for a job that restores from one.
+	anywhere bool
 }
 
 // Result describes how a job ended.
@@ -119,7 +121,7 @@ func (x *Execution) open(cfg Config, spec *actors.JobSpec) (checkpoint.Store, er
 		store, ref = dir, strings.TrimPrefix(ref, root+"/")
 	}
 	if checkpoint.Outside(ref) {
-		store, where = checkpoint.NewPlaces(store, cfg.CheckpointDir, noBuckets), ""
+		store, where, x.anywhere = checkpoint.NewPlaces(store, cfg.CheckpointDir, noBuckets), "", true
 	}
 	if keys := encryption.New(encryption.Config{KeyFile: cfg.EncryptionKeyFile}, vault.Config{}); keys != nil {
 		if err := keys.Check(); err != nil {
@@ -293,17 +295,34 @@ func (x *Execution) Cancel() { x.node.Ask(actors.CancelJob{Job: x.id}) }
 // Savepoint writes a savepoint under target, a subdirectory of the checkpoint directory. It returns the savepoint's
 // path relative to the checkpoint directory.
 func (x *Execution) Savepoint(ctx context.Context, target string) (string, error) {
+	if err := x.checkTarget(target); err != nil {
+		return "", err
+	}
 	request := newRun()
 	a, err := x.ask(ctx, request, actors.SavepointJob{Job: x.id, Target: target, Request: request})
 	return a.Savepoint, err
 }
 
-// StopWithSavepoint stops the job with a savepoint under the directory target. If drain is true, the sources end first,
+// StopWithSavepoint stops the job with a savepoint under target, as in Savepoint. If drain is true, the sources end first,
 // and windows and timers fire as at the end of the input.
 func (x *Execution) StopWithSavepoint(ctx context.Context, target string, drain bool) (string, error) {
+	if err := x.checkTarget(target); err != nil {
+		return "", err
+	}
 	request := newRun()
 	a, err := x.ask(ctx, request, actors.StopJob{Job: x.id, Drain: drain, Savepoint: target, Request: request})
 	return a.Savepoint, err
+}
+
+// checkTarget refuses a directory that the store cannot write. A stop would retry it until the job fails.
+func (x *Execution) checkTarget(target string) error {
+	if target == "" || x.anywhere && checkpoint.Outside(target) {
+		return nil
+	}
+	if err := checkpoint.CheckName(strings.TrimSuffix(target, "/")); err != nil {
+		return fmt.Errorf("the target of a savepoint must be a relative path below the checkpoint directory: %w", err)
+	}
+	return nil
 }
 
 // Rescale changes the parallelism of all operators that allow it. It returns once the change is decided; the job then
@@ -386,6 +405,14 @@ func (x *Execution) Inject(pid *actor.PID, reason string) {
 
 // Kill stops the actor at pid from the outside.
 func (x *Execution) Kill(pid *actor.PID) { x.env.System.Root.Stop(pid) }
+
+// LimitState gives the keyed state of a job with a StateDir so many bytes of memory, which may be less than a Config
+// allows. It is for tests of state on disk, and does nothing for other jobs.
+func (x *Execution) LimitState(bytes int64) {
+	if x.disk != nil {
+		x.disk.Budget().SetLimit(bytes)
+	}
+}
 
 // Wait waits until the job ends. It returns an error if the job failed.
 func (x *Execution) Wait() (*Result, error) {
