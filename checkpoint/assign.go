@@ -22,6 +22,8 @@ type Assignment struct {
 	// subtasks. Part says which of them a subtask opens; of their sections it reads those of its operators and its key groups.
 	Files map[flow.VertexID][]string
 	kept  map[flow.VertexID]*keptFiles
+	// unchained has the watermark of the old vertex, for each vertex whose head was in the middle of a chain.
+	unchained map[flow.VertexID]flow.Time
 	// Added are the operators that the checkpoint does not know: they begin empty. Dropped are those whose state nobody
 	// takes any more. Both are UIDs, in order of the new and the old graph.
 	Added, Dropped []string
@@ -35,6 +37,8 @@ type Part struct {
 	Own       string
 	Watermark flow.Time
 	Sum       Sum // of Own
+	// Unchained says that the head of the vertex was in the middle of a chain. Watermark is then that chain's.
+	Unchained bool
 }
 
 // keptFiles are those of a vertex that is as it was.
@@ -49,10 +53,11 @@ type keptFiles struct {
 // their writers need: a vertex that restarts as a whole costs as many openings as it has subtasks, not their square.
 func (a *Assignment) Part(id flow.SubtaskID) Part {
 	k := a.kept[id.Vertex]
+	watermark, unchained := a.unchained[id.Vertex]
 	if k == nil {
-		return Part{Files: a.Files[id.Vertex]}
+		return Part{Files: a.Files[id.Vertex], Watermark: watermark, Unchained: unchained}
 	}
-	p := Part{Files: k.shared, Kept: true, Own: k.own[id.Index], Watermark: k.mark, Sum: k.sums[id.Index]}
+	p := Part{Files: k.shared, Kept: true, Own: k.own[id.Index], Watermark: k.mark, Sum: k.sums[id.Index], Unchained: unchained}
 	if p.Own != "" && !slices.Contains(p.Files, p.Own) {
 		p.Files = append(slices.Clip(p.Files), p.Own)
 	}
@@ -88,6 +93,7 @@ var ErrIncompatible = errors.New("the checkpoint does not match the job")
 // kinds of state.
 func Assign(m *Manifest, at string, g *jobgraph.JobGraph, held map[string]Held, allowNonRestored bool) (*Assignment, error) {
 	a := &Assignment{Checkpoint: m.ID, Files: map[flow.VertexID][]string{}, kept: map[flow.VertexID]*keptFiles{}}
+	a.unchained = map[flow.VertexID]flow.Time{}
 	from := map[flow.VertexID][]*VertexState{}
 	now := vertexOf(g)
 	var errs []error
@@ -107,6 +113,9 @@ func Assign(m *Manifest, at string, g *jobgraph.JobGraph, held map[string]Held, 
 			case stays && h.Keyed && v.MaxParallelism != old.MaxParallelism:
 				errs = append(errs, fmt.Errorf("operator %q has %d key groups and its state was written with %d: set MaxParallelism back to %d",
 					uid, v.MaxParallelism, old.MaxParallelism, old.MaxParallelism))
+			}
+			if stays && k > 0 && v.UIDs()[0] == uid {
+				a.unchained[v.ID] = old.Watermark
 			}
 			if stays && !takers[v.ID] {
 				takers[v.ID] = true

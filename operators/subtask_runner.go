@@ -73,6 +73,9 @@ type TaskSpec struct {
 	Feedback FeedbackShipper
 	// Context is copied for each operator; the runner fills in UID, Name, Counters and RestoredWatermark.
 	Context Context
+	// Unchained says that the head was in the middle of a chain in the restored checkpoint. Only the head of a chain saves
+	// its watermark, so this one starts at Context.Restore.Watermark.
+	Unchained bool
 	// Counters has one for each step.
 	Counters []*Counters
 	// Debloat configures buffer debloating; nil for a host that calls neither Measure nor Starved.
@@ -159,6 +162,9 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	from, err := restoredWatermark(spec.Context.Restore, t.uid)
 	if err != nil {
 		return nil, err
+	}
+	if spec.Unchained {
+		from = unended(spec.Context.Restore.Watermark)
 	}
 	if t.restoredInput, err = restoreInFlight(&spec, from); err != nil {
 		return nil, err
