@@ -139,6 +139,8 @@ func TestStatements(t *testing.T) {
 		{"SHOW TABLES", "PLAIN_TEXT", "INSERT[t]"},
 		{"SELECT a, CAST(a AS DECIMAL(5,2)) / 2 > 1, CAST(NULL AS INT), TIMESTAMP '2025-01-02 03:04:05' FROM t WHERE a > 1", "JSON", "INSERT[2 false <nil> 2025-01-02T03:04:05] INSERT[3 true <nil> 2025-01-02T03:04:05]"},
 		{"SELECT a, a > 1 FROM t WHERE a = 2", "PLAIN_TEXT", "INSERT[2 TRUE]"},
+		{"SELECT COLLECT(a), ARRAY[ROW(MAP[1.50, MAP[TRUE, 'x']])] FROM t WHERE a = 2", "JSON",
+			"INSERT[map[2:1] [map[EXPR$0:map[1.50:map[TRUE:x]]]]]"},
 		{"SELECT 1 WHERE FALSE", "JSON", "error"},
 		{"SELECT a FROM t WHERE a > 5", "JSON", ""},
 	} {

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
@@ -46,9 +47,9 @@ func resultsOf(fields []types.Field, batches []column.Batch, plain bool, display
 	if plain {
 		p.RowFormat = "PLAIN_TEXT"
 	}
-	ts := make([]types.Type, len(fields))
+	ts, sent := make([]types.Type, len(fields)), make([]types.Type, len(fields))
 	for i, f := range fields {
-		ts[i] = f.Type
+		ts[i], sent[i] = f.Type, withTextKeys(f.Type)
 		p.Columns = append(p.Columns, columnInfo{Name: f.Name, LogicalType: logical(f.Type)})
 	}
 	write := formats.JSONValue(formats.JSONOptions{ISO8601: true, MapNullKey: "LITERAL", MapNullLiteral: "null"})
@@ -61,7 +62,7 @@ func resultsOf(fields []types.Field, batches []column.Batch, plain bool, display
 					r.Fields[c] = results.Text(ts[c], v, display)
 				case v == nil:
 				default:
-					text, err := write(nil, ts[c], v)
+					text, err := write(nil, sent[c], keysAsText(ts[c], v))
 					if err != nil {
 						return nil, err
 					}
@@ -72,6 +73,53 @@ func resultsOf(fields []types.Field, batches []column.Batch, plain bool, display
 		}
 	}
 	return p, nil
+}
+
+// withTextKeys is t with strings as the keys of all maps and multisets, because a JSON object has no others.
+func withTextKeys(t types.Type) types.Type {
+	text := &types.Type{Kind: types.Varchar, Length: types.MaxLength}
+	switch t.Kind {
+	case types.Multiset:
+		t.Elem = text
+	case types.Map:
+		t.Key, t.Elem = text, new(withTextKeys(*t.Elem))
+	case types.Array:
+		t.Elem = new(withTextKeys(*t.Elem))
+	case types.Row:
+		t.Fields = slices.Clone(t.Fields)
+		for i := range t.Fields {
+			t.Fields[i].Type = withTextKeys(t.Fields[i].Type)
+		}
+	}
+	return t
+}
+
+// keysAsText converts a value of type t to one of withTextKeys(t). It leaves v as it is.
+func keysAsText(t types.Type, v types.Value) types.Value {
+	switch v := v.(type) {
+	case []types.Value:
+		list := make([]types.Value, len(v))
+		for i, element := range v {
+			if t.Kind == types.Row {
+				list[i] = keysAsText(t.Fields[i].Type, element)
+			} else {
+				list[i] = keysAsText(*t.Elem, element)
+			}
+		}
+		return list
+	case []types.Entry:
+		key, entries := t.Elem, slices.Clone(v)
+		for i, e := range v {
+			if t.Kind == types.Map {
+				key, entries[i].Value = t.Key, keysAsText(*t.Elem, e.Value)
+			}
+			if e.Key != nil {
+				entries[i].Key = results.Text(*key, e.Key, results.Options{})
+			}
+		}
+		return entries
+	}
+	return v
 }
 
 // roots are Flink's names of types.
