@@ -13,6 +13,9 @@ else
 	go test ./... -count=1 -run 'Scripts|Golden'
 endif
 
+test-sql: ## every query of sql/suite in every configuration, or those of some files: ONLY=joins
+	go test ./node/sqlsuite -count=1 -timeout 60m -suite.all -run 'TestSuite$(if $(ONLY),/$(ONLY))'
+
 race-all: ## the short tests of all packages with goroutines, under the race detector. Needs a C compiler
 	$(MAKE) race PKG='$(RACY)'
 

@@ -58,6 +58,7 @@ var owners = map[string][]string{
 	"github.com/go-sql-driver/mysql":    {"connectors/database"},
 	"github.com/cockroachdb/datadriven": forTests,
 	"modernc.org/sqlite":                forTests,
+	"github.com/orcaman/concurrent-map": forTests,
 	"github.com/google/go-cmp":          forTests,
 	"go.uber.org/goleak":                forTests,
 	"pgregory.net/rapid":                forTests,

@@ -1,64 +1,52 @@
-"""Runs the queries of sql/suite on the real PyFlink, and compares its answers with the files.
+"""Runs the queries of sql/suite whose answers are Flink's on the real PyFlink, and compares its answers with the files.
 
 With --write, it fills in the answers that are "?".
 """
 
-import collections
-import pathlib
+import functools
 import re
 import sys
 
+import suite_files
 from pyflink.table import DataTypes, EnvironmentSettings, TableEnvironment
 from pyflink.table.expressions import col
 
-SUITE = pathlib.Path(__file__).resolve().parents[2] / "sql" / "suite"
-CASE = re.compile(r"^query ?(\w*)\n(.*?)\n----\n((?:[^\n]+\n)+)", re.MULTILINE | re.DOTALL)
 
-
-def environment(settings):
-    env = TableEnvironment.create(settings)
+@functools.lru_cache(maxsize=2)
+def environment(mode, setup):
+    env = TableEnvironment.create(EnvironmentSettings.in_batch_mode() if mode == "batch" else EnvironmentSettings.in_streaming_mode())
     env.get_config().set("parallelism.default", "1").set("table.local-time-zone", "UTC")
-    for statement in (SUITE / "tables.sql").read_text().replace("${DIR}", str(SUITE / "data")).split(";")[:-1]:
-        env.execute_sql(statement)
+    for statement in setup:
+        if setting := re.fullmatch(r"SET '(.*)' = '(.*)'", statement):
+            env.get_config().set(*setting.groups())
+        else:
+            env.execute_sql(statement)
     return env
 
 
-def answer(env, query):
+def final_rows(env, query):
     table = env.sql_query(query)
     names = table.get_resolved_schema().get_column_names()
     texts = table.select(*(col(name).cast(DataTypes.STRING()).alias(f"c{i}") for i, name in enumerate(names)))
-    rows = collections.Counter()
+    rows = []
     with texts.execute().collect() as changes:
         for row in changes:
-            line = " | ".join("NULL" if value is None else value for value in row).rstrip()
-            rows[line] += -1 if row.get_row_kind().name in ("UPDATE_BEFORE", "DELETE") else 1
-    return "\n".join(sorted(rows.elements(), key=str.encode) or ["no rows"]) + "\n"
+            if row.get_row_kind().name in ("UPDATE_BEFORE", "DELETE"):
+                rows.remove(tuple(row))
+            else:
+                rows.append(tuple(row))
+    return rows
 
 
-def main(write):
-    streaming, batch = environment(EnvironmentSettings.in_streaming_mode()), environment(EnvironmentSettings.in_batch_mode())
-    wrong = 0
-
-    def answered(case):
-        nonlocal wrong
-        mode, query, stored = case.groups()
-        if write and stored != "?\n":
-            return case[0]
-        try:
-            rows = answer(batch if mode == "batch" else streaming, query)
-        except Exception as error:
-            rows = "error: " + " ".join(str(error).split())[:400] + "\n"
-        if rows != stored and not write:
-            wrong += 1
-            print(f"{query}\nFlink:\n{rows}stored:\n{stored}")
-        return case[0].removesuffix(stored) + rows
-
-    for path in sorted((SUITE / "queries").iterdir()):
-        text = CASE.sub(answered, path.read_text(encoding="utf-8"))
-        if write:
-            path.write_text(text, encoding="utf-8")
-    return wrong
+def answers(case):
+    """Streaming mode comes first. Flink refuses some queries there, and leaves outdated rows in the results of a few."""
+    for mode in ("streaming", "batch"):
+        if not any(re.match(rf"(skip|refused) (\S+, )*{mode}[,:]", line) for line in case.directives):
+            try:
+                yield final_rows(environment(mode, case.setup), case.query)
+            except Exception as error:
+                print(f"in {mode} mode:", " ".join(str(error).split())[:300], flush=True)
 
 
 if __name__ == "__main__":
-    sys.exit(main("--write" in sys.argv) > 0)
+    sys.exit(suite_files.main("Flink", answers))

@@ -186,74 +186,12 @@ func folded(t testing.TB, lines []string) []string {
 	return rows
 }
 
-func TestQueries(t *testing.T) {
-	c := tables{}
-	c.add(t, `CREATE TABLE clicks (id BIGINT, who STRING, n BIGINT, ts TIMESTAMP(3), twice AS n * 2, WATERMARK FOR ts AS ts - INTERVAL '5' SECOND)`,
-		"1 ann 3 1000\n2 bob 4 1010\n3 ann 5 1062\n4 - 6 1063\n5 bob - 1130\n6 ann 1 1001")
-	c.add(t, `CREATE TABLE people (name STRING, city STRING, PRIMARY KEY (name) NOT ENFORCED)`, "ann Rome\nbob Oslo\ncid Oslo")
-	for _, q := range []struct {
-		text, want string
-		late       bool // rows are late, but not where two subtasks read
-	}{
-		{"SELECT id, twice + 1 AS x FROM clicks WHERE who = 'ann'", "1 7; 3 11; 6 3", false},
-		{"SELECT who, COUNT(*) AS c, SUM(n) AS s FROM clicks GROUP BY who", "- 1 6; ann 3 9; bob 2 4", false},
-		{"SELECT who FROM clicks GROUP BY who HAVING COUNT(*) > 1", "ann; bob", false},
-		{"SELECT name, id FROM people LEFT JOIN clicks ON who = name AND n = (SELECT MIN(n) FROM clicks)", "ann 6; bob -; cid -", false},
-		{"SELECT id FROM clicks LIMIT 0", "", false},
-		{"SELECT city, name, GROUPING(city) FROM people GROUP BY (city, name)", "Oslo bob 0; Oslo cid 0; Rome ann 0", false},
-		{"SELECT id, ROW_NUMBER() OVER (PARTITION BY who ORDER BY id) AS place FROM clicks QUALIFY place = 2", "3 2; 5 2", false},
-		{"SELECT id AS x FROM clicks ORDER BY -x LIMIT 1", "6", false},
-		{"SELECT id, (SELECT COUNT(*) + 1 FROM clicks d WHERE d.n > c.n) FROM clicks c", "1 4; 2 3; 3 2; 4 1; 5 1; 6 5", false},
-		{"SELECT who FROM clicks c GROUP BY who HAVING EXISTS (SELECT 1 FROM people WHERE name = c.who AND city = 'Rome')", "ann", false},
-		{"SELECT DISTINCT city FROM people", "Oslo; Rome", false},
-		{"SELECT id, city FROM clicks JOIN people ON who = name", "1 Rome; 2 Oslo; 3 Rome; 5 Oslo; 6 Rome", false},
-		{"SELECT p.name, c.id FROM people p LEFT JOIN clicks c ON c.who = p.name AND c.n > 3", "ann 3; bob 2; cid -", false},
-		{"SELECT name FROM people WHERE name IN (SELECT who FROM clicks)", "ann; bob", false},
-		{"SELECT name FROM people p WHERE NOT EXISTS (SELECT 1 FROM clicks c WHERE c.who = p.name)", "cid", false},
-		{"SELECT id FROM clicks c WHERE n = (SELECT MAX(n) FROM clicks d WHERE d.who = c.who)", "2; 3", false},
-		{"SELECT window_start, COUNT(*) AS c FROM TABLE(TUMBLE(TABLE clicks, DESCRIPTOR(ts), INTERVAL '1' MINUTE)) GROUP BY window_start, window_end", "1020 2; 1080 1; 960 2", true},
-		{"SELECT TUMBLE_START(ts, INTERVAL '1' MINUTE) AS a, who FROM clicks GROUP BY TUMBLE(ts, INTERVAL '1' MINUTE), who", "1020 -; 1020 ann; 1080 bob; 960 ann; 960 bob", true},
-		{"SELECT who, n FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY who ORDER BY n DESC) AS rn FROM clicks) WHERE rn <= 1", "- 6; ann 5; bob 4", false},
-		{"SELECT id, SUM(n) OVER (PARTITION BY who ORDER BY ts) AS s FROM clicks", "1 3; 2 4; 3 8; 4 6; 5 4", true},
-		{"SELECT id FROM clicks ORDER BY id DESC LIMIT 2", "5; 6", false},
-		{"SELECT name FROM people UNION ALL SELECT city FROM people", "Oslo; Oslo; Rome; ann; bob; cid", false},
-		{"SELECT city FROM people EXCEPT SELECT 'Rome'", "Oslo", false},
-		{"VALUES (1, 'a'), (2, 'b')", "1 a; 2 b", false},
-		{"WITH w AS (SELECT city, COUNT(*) AS c FROM people GROUP BY city) SELECT a.city FROM w a JOIN w b ON a.c > b.c", "Oslo", false},
-		{"SELECT city, name, COUNT(*) AS c FROM people GROUP BY ROLLUP (city, name)", "- - 3; Oslo - 2; Oslo bob 1; Oslo cid 1; Rome - 1; Rome ann 1", false},
-	} {
-		t.Run(q.text, func(t *testing.T) {
-			for parallelism := 1; parallelism <= 2; parallelism++ {
-				if parallelism > 1 && q.late {
-					break
-				}
-				lines, err := c.run(t, q.text, plan.Settings{}, parallelism)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if got := strings.Join(folded(t, lines), "; "); got != q.want {
-					t.Errorf("parallelism %d: %s\nwant           %s", parallelism, got, q.want)
-				}
-			}
-		})
-	}
-}
-
-func TestRefusals(t *testing.T) {
+func TestOversizedQueriesAreRefused(t *testing.T) {
 	c := tables{}
 	c.add(t, `CREATE TABLE t (id BIGINT, v BIGINT, ts TIMESTAMP(3))`, "")
 	for _, q := range []struct{ text, want string }{
-		{"SELECT x FROM t", "id, v, ts"},
-		{"SELECT id FROM t ORDER BY v", "LIMIT"},
-		{"SELECT id, COUNT(*) FROM t GROUP BY v", "GROUP BY"},
-		{"SELECT id FROM t WHERE COUNT(*) > 1", "HAVING"},
-		{"SELECT SUM(COUNT(*)) FROM t", "aggregate"},
-		{"SELECT * FROM TABLE(TUMBLE(TABLE t, DESCRIPTOR(ts), INTERVAL '1' MINUTE))", "WATERMARK"},
-		{"SELECT id FROM t UNION SELECT id, v FROM t", "columns"},
 		{"SELECT 1 FROM t GROUP BY CUBE (" + series("v + %d", ", ", 70) + ")", "4096 groupings"},
 		{series("SELECT v + %d FROM t", " UNION ALL ", 1001), "1000 parts"},
-		{"SELECT PERCENTILE(v, 90) FROM t", "0.9"},
-		{"SELECT PERCENTILE(v, ARRAY[0.5, -0.1]) FROM t", "-0.1"},
 	} {
 		_, err := c.run(t, q.text, plan.Settings{}, 1)
 		if err == nil || !strings.Contains(err.Error(), q.want) {

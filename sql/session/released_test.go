@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -135,15 +136,19 @@ func eachDirective(t *testing.T, path string, visit func(d *datadriven.TestData)
 	})
 }
 
-func TestWholeSuiteIsPinned(t *testing.T) {
+// A new rule comes with a query in sql/suite/optimizer, whose plans must be pinned from then on.
+func TestOptimizerSuiteIsPinned(t *testing.T) {
 	pinned := map[string]bool{}
 	eachDirective(t, "../suite/released", func(d *datadriven.TestData) { pinned[d.Input] = true })
-	for _, dir := range []string{"../suite/queries", "../suite/optimizer"} {
-		eachDirective(t, dir, func(d *datadriven.TestData) {
-			if !pinned[d.Input] {
-				t.Errorf("%s: append the query to sql/suite/released/queries.txt, and fill in its plans with -rewrite", d.Pos)
-			}
-		})
+	text, err := os.ReadFile("../suite/optimizer/reports.txt")
+	queries := regexp.MustCompile(`(?ms)^query\n(.*?)\n----$`).FindAllStringSubmatch(string(text), -1)
+	if err != nil || len(queries) == 0 {
+		t.Fatalf("%d queries: %v", len(queries), err)
+	}
+	for _, q := range queries {
+		if !pinned[q[1]] {
+			t.Errorf("append this query to sql/suite/released/queries.txt, and fill in its plans with -rewrite:\n%s", q[1])
+		}
 	}
 }
 
