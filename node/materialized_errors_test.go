@@ -34,10 +34,7 @@ func testMaterializedTablesSkipBadRows(t *testing.T) {
 	await("('a', 6), ('b', 3)")
 	addInput(t, dir, "2", "a,-1\nb,1\n")
 	for name := range tables {
-		wait.Until(t, "readers see that the job has failed", func() bool {
-			s.run("SELECT * FROM " + name)
-			return strings.Contains(s.notices, name+" is not being refreshed")
-		})
+		wait.Until(t, "the job has failed", func() bool { return strings.Contains(s.run("SHOW JOBS"), name+"|FAILED") })
 		s.expect("SET 'table.exec.on-error' = 'skip'; ALTER MATERIALIZED TABLE "+name+" RESUME", "")
 	}
 	await("('b', 2)")

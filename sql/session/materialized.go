@@ -291,22 +291,31 @@ func (s *Session) alterMaterialized(ctx context.Context, st *ast.AlterMaterializ
 	return err
 }
 
-// suspendMaterialized returns once readers see that the job has ended. The leader records that after it reports it.
+// suspendMaterialized returns once readers see that the job has ended.
 func suspendMaterialized(ctx context.Context, engine Materializer, t TableJob, id string) error {
-	const pause = 20 * time.Millisecond
 	if err := engine.SuspendTable(ctx, t); err != nil {
 		return err
 	}
-	for began := time.Now(); time.Since(began) < cleanupTime; time.Sleep(pause) {
-		if _, running, err := engine.TableCheckpoint(ctx, t.Table, id); err != nil || !running {
-			break
-		}
-	}
+	_, _, _ = awaitEnd(ctx, engine, t, id, cleanupTime) // the job has ended, whatever readers see
 	return nil
 }
 
+// endLag is how long RESUME waits for the end of a job that the user may already have seen fail.
+const endLag = 2 * time.Second
+
+// awaitEnd is TableCheckpoint, which it repeats while the job runs. The leader records an end after it reports it.
+func awaitEnd(ctx context.Context, engine Materializer, t TableJob, id string, patience time.Duration) (string, bool, error) {
+	const pause = 20 * time.Millisecond
+	for began := time.Now(); ; time.Sleep(pause) {
+		checkpoint, running, err := engine.TableCheckpoint(ctx, t.Table, id)
+		if err != nil || !running || time.Since(began) >= patience {
+			return checkpoint, running, err
+		}
+	}
+}
+
 func (s *Session) resumeMaterialized(ctx context.Context, engine Materializer, e *catalog.Entry, t TableJob) (note string, err error) {
-	checkpoint, running, err := engine.TableCheckpoint(ctx, t.Table, e.Materialized.ID)
+	checkpoint, running, err := awaitEnd(ctx, engine, t, e.Materialized.ID, endLag)
 	if err != nil {
 		return "", err
 	} else if running {

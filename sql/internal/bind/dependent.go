@@ -166,6 +166,10 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	if filtersChanges(r.node) {
 		p.IgnoreClause("the WHERE of "+t.Name.Last(), "if it drops an update, the previous version stays valid: filter in the join's ON")
 	}
+	if clock {
+		p.IgnoreClause("the lookup in "+t.Name.Last(), "it can only be scanned, so a row finds no match that has not been read yet: "+
+			"use a regular JOIN, or FOR SYSTEM_TIME AS OF an event time")
+	}
 	spec := &logical.TemporalJoinOp{}
 	spec.Outer, spec.Now = outer, clock
 	rowtime := slices.IndexFunc(r.node.Columns, func(f logical.Field) bool { return f.Time == logical.Rowtime })
