@@ -53,7 +53,7 @@ run-local: lean-node
 # Linking the test binaries takes as long as running them, so those of bench, chaos and cmd are left to check and test-all.
 # Packages start in the order given: a quick one for a first result, and then the slowest. One more runs than there are cores,
 # because they wait much of their time.
-FIRST    = ./flow ./connectors/files ./connectors/kafka ./local ./node
+FIRST    = ./flow ./connectors/files ./connectors/kafka ./local ./stream ./node/sqlsuite ./node
 SHORT    = $(FIRST) $$(go list -find ./... | sed 's|^github.com/weirstream/weir|.|' | grep -Ev '^./(bench|chaos|cmd)(/|$$)')
 CORES    = $$(getconf _NPROCESSORS_ONLN)
 PARALLEL = -p $$(($(CORES) + 1))
@@ -102,7 +102,7 @@ servers: bin/s3server bin/kafka bin/iceberg databases
 
 # The long tests mostly wait for servers and timeouts, so twice as many packages run as there are cores.
 # With AFTER=bin/short-tests, it leaves out what the last `make test` has run completely.
-LONGEST = ./connectors/kafka ./node ./chaos ./connectors/iceberg ./connectors/database ./connectors/files ./sql/session
+LONGEST = ./connectors/kafka ./node ./chaos ./connectors/iceberg ./connectors/database ./connectors/files ./node/sqlsuite
 test-all: servers ## all Go tests, with real servers; needs Maven, Java 17, Python and root on Debian
 	@WEIR_S3_SERVER=$(CURDIR)/bin/s3server WEIR_TEST_KAFKA_JARS=$(CURDIR)/bin/kafka WEIR_TEST_ICEBERG=$(CURDIR)/bin/iceberg WEIR_TEST_DATABASES=1 \
 		$(GOTEST) $(if $(AFTER),-after $(AFTER)) -slowest 10 -- -count=1 -timeout 30m -p $$((2 * $(CORES))) $(ONLY_RUN) \
