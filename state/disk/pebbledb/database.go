@@ -52,6 +52,7 @@ type database struct {
 	throttled  int64 // the version at which L0 was last checked
 	memtables  int64 // bytes that the engine was told of
 	unflushed  bool  // the memtable may have entries
+	widest     int   // bytes of the largest value that was ingested since L0 last needed no compaction
 	rangeDrops int
 	listing    map[prefix][]listed // nil after a write
 
@@ -194,6 +195,7 @@ func (d *database) Work() error {
 		d.reap()
 		d.pace()
 		d.direct.loaded = 0
+		d.direct.shrink()
 		if d.calls++; d.calls%accountEvery == 1 {
 			d.measure()
 			d.engine.account(d.iterated)

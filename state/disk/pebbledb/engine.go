@@ -198,7 +198,7 @@ func newOptions(fs *files, z sizes) *pebble.Options {
 		// than columnar ones for our keys, and as fast.
 		FormatMajorVersion:    pebble.FormatFlushableIngestExcises,
 		MaxManifestFileSize:   256 << 10,
-		L0CompactionThreshold: 8, L0StopWritesThreshold: unlimited, LBaseMaxBytes: z.baseLevel,
+		L0CompactionThreshold: 2 * compactedSublevels, L0StopWritesThreshold: unlimited, LBaseMaxBytes: z.baseLevel,
 		FlushDelayDeleteRange: 10 * time.Second,
 		TargetFileSizes:       [...]int64{z.file, z.file, 2 * z.file, 4 * z.file, 4 * z.file, 8 * z.file, 8 * z.file},
 	}

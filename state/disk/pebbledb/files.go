@@ -32,6 +32,7 @@ type files struct {
 
 	version      atomic.Int64 // counts changes of the set of sstables, and of where they are
 	sublevels    atomic.Int64 // of L0 at the last write, while a compaction runs
+	stalled      atomic.Bool  // a task waits for compactions
 	remoteTables atomic.Int64
 	prepared     atomic.Int64 // sstables with a prepared index
 	requests     atomic.Int64 // to the store

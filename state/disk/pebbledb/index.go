@@ -250,6 +250,13 @@ func (r *blockReader) readBlock(from *tableReader, h block.Handle) ([]byte, erro
 	return content, nil
 }
 
+// shrink frees the buffers if they have grown for a huge value.
+func (r *blockReader) shrink() {
+	if max(cap(r.raw), cap(r.plain)) > maxFound {
+		*r = blockReader{}
+	}
+}
+
 // resized returns a buffer of n bytes. It reuses buf, unless that has grown for a huge value.
 func resized(buf []byte, n int) []byte {
 	if cap(buf) > max(n, maxFound) {

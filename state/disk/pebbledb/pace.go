@@ -9,6 +9,10 @@ const (
 	// From slowSublevels in L0 on writes are delayed, and from maxSublevels on they wait for compactions. A look-up asks
 	// a filter in each sublevel.
 	slowSublevels, maxSublevels = 12, 48
+	// compactedSublevels is from how many on Pebble compacts L0.
+	compactedSublevels = 4
+	// blockShare is which part of the memory for state the blocks of further sublevels may take: see tooDeep.
+	blockShare = 16
 	// sublevelDelay is the delay of a byte, for the square of the sublevels in excess.
 	sublevelDelay = 2 * time.Nanosecond
 	// overLimitDelay is the delay of a byte when the disk has twice its limit: 5 MB a second.
@@ -19,7 +23,7 @@ const (
 	minPause = time.Millisecond
 )
 
-// throttle is called by tasks before they write. It measures the backlog of compactions, and waits while that is too large.
+// throttle is called by tasks before they write, and by drain. It measures the backlog of compactions, and waits while that is too large.
 func (d *database) throttle() {
 	for wait := d.throttled != d.version.Load(); wait && d.failure() == nil; {
 		d.throttled = d.version.Load()
@@ -27,10 +31,20 @@ func (d *database) throttle() {
 		d.setMemtables(int64(m.MemTable.Size + m.MemTable.ZombieSize))
 		sublevels := int64(m.Levels[0].Sublevels) * min(m.Compact.NumInProgress, 1)
 		d.sublevels.Store(sublevels)
-		if wait = sublevels >= maxSublevels; wait {
+		if sublevels < compactedSublevels {
+			d.widest = 0
+		}
+		wait = d.tooDeep(sublevels)
+		if d.stalled.Store(wait); wait {
 			d.pause(maxPause, nil)
 		}
 	}
+}
+
+// tooDeep reports whether L0 must not get another sublevel. A compaction or a scan holds one decompressed block of each, and
+// a block is as large as its largest value.
+func (d *database) tooDeep(sublevels int64) bool {
+	return sublevels >= maxSublevels || sublevels*int64(d.widest) > d.engine.Memory()/blockShare/max(d.engine.databases.Load(), 1)
 }
 
 // byteDelay returns the current delay per written byte.
@@ -52,7 +66,7 @@ func (f *files) limitDelay() time.Duration {
 // It is not delayed while tasks wait for it, because the checkpoint is among them.
 func (f *files) paceCompaction() {
 	const weight = 8 // its sstables are up to so many times as large as sizes.file
-	for waited := time.Duration(0); f.failure() == nil && f.sublevels.Load() < maxSublevels; waited += maxPause {
+	for waited := time.Duration(0); f.failure() == nil && !f.stalled.Load(); waited += maxPause {
 		due := weight*time.Duration(f.engine.sizes.file)*f.limitDelay() - waited
 		if due < minPause {
 			return

@@ -24,6 +24,7 @@ type tableFile struct {
 	reader       io.ReaderAt // in place of path, for an sstable that is read without a disk
 	offset, size int64       // offset is within path or reader
 	sum          uint32      // CRC-32C
+	widest       int         // bytes of the largest value, if writeTables has written it
 	stored       packing.Ref
 	reads        atomic.Int64
 	written      atomic.Int64              // size, from when this database has finished writing the sstable

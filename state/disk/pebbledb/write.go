@@ -52,7 +52,21 @@ func (d *database) write(t *table, key []byte, kind byte, value []byte) error {
 		d.flushAll()
 		d.midGroup = true
 	}
+	if len(value) >= max(limit, maxFound) {
+		return d.drain()
+	}
 	return d.failure()
+}
+
+// drain waits until the flushes have ended and L0 has room for the next one. It follows a value that exceeds the write buffers, so
+// that the subtask makes no further copies of such values while a flush or a compaction of L0 holds its own.
+func (d *database) drain() error {
+	err := d.await(d.queue(func() error {
+		d.throttle()
+		return nil
+	}))
+	d.reap()
+	return err
 }
 
 // Evicted implements state.EvictionDisk. sstables that end with a key group do not overlap their neighbors, so they share a sublevel.
@@ -147,6 +161,7 @@ func (d *database) ingest(l layout, b *writebuf.Buffer) error {
 func (d *database) ingestFile(t *tableFile) error {
 	name := fmt.Sprintf("ingest-%d.sst", d.engine.lastFile.Add(1))
 	d.name(name, t)
+	d.widest = max(d.widest, t.widest)
 	return d.db.Ingest(context.Background(), []string{name})
 }
 
@@ -191,7 +206,8 @@ func (d *database) writeTables(l layout, b *writebuf.Buffer) (written []slice, e
 		case v.Deleted():
 			err = w.Delete(whole)
 		default:
-			err = w.Set(whole, v.Value())
+			file := written[len(written)-1].file
+			file.widest, err = max(file.widest, len(v.Value())), w.Set(whole, v.Value())
 		}
 	})
 	finish()
