@@ -23,9 +23,10 @@ import protocols
 import queries
 import records
 import servers
+import waits
 from harness import Case, Cluster, Refused, Skipped, Wrong, free_ports
 
-CASES = [case for module in (memory, servers, expressions, queries, records, protocols, administration) for case in module.CASES]
+CASES = [case for module in (memory, servers, expressions, queries, records, protocols, administration, waits) for case in module.CASES]
 
 
 def judge(c: Cluster, case: Case, size: int) -> tuple[bool | None, str]:
