@@ -30,3 +30,19 @@ func TestResultsAreBounded(t *testing.T) {
 		}()
 	}
 }
+
+// The error has the size that was counted, which spares building a result at the limit.
+func TestListAggCountsOnlyItsResult(t *testing.T) {
+	f, err := Bind(Call{Name: "LISTAGG", Args: []types.Type{types.Of(types.Varchar)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := f.Accumulator()
+	(*List)(a.acc).Values = append(slices.Repeat([]string{separated(strings.Repeat("a", 1<<20-1), ",")}, 256), separated("a", ","))
+	defer func() {
+		if failed, ok := recover().(*operators.Failed); !ok || !strings.Contains(failed.Error(), "would have 268435457 bytes") {
+			t.Error(failed)
+		}
+	}()
+	a.Result(&column.Column{}, 0)
+}

@@ -180,17 +180,27 @@ func bindListAgg(c Call) (*Function, error) {
 		if len(a.Values) == 0 {
 			return nil
 		}
-		c.reserveFor(a.Values)
-		var out strings.Builder
+		var bytes int64
 		for i, v := range a.Values {
-			n, size := firstRune(v)
-			if i > 0 {
-				out.WriteString(v[size : size+n])
-			}
-			out.WriteString(v[size+n:])
+			bytes += int64(len(listed(i, v)))
+		}
+		c.reserve(bytes)
+		var out strings.Builder
+		out.Grow(int(bytes))
+		for i, v := range a.Values {
+			out.WriteString(listed(i, v))
 		}
 		return out.String()
 	}}.make(), nil
+}
+
+// listed returns what the separated value at index i adds to the result of LISTAGG. The first one has no separator.
+func listed(i int, v string) string {
+	n, size := firstRune(v)
+	if i == 0 {
+		return v[size+n:]
+	}
+	return v[size:]
 }
 
 func firstRune(s string) (n, size int) {

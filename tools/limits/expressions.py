@@ -72,7 +72,7 @@ def short_year(c: Cluster, year: int) -> None:
 SQL = "sql/reference.md"
 CASES = [
     Case("results for one row", SQL, row_bytes, 256 * MIB, 256 * MIB + 10, "268435456"),
-    Case("result of LISTAGG", SQL, aggregate_bytes, 256 * MIB - 64, 256 * MIB + 1, "268435456"),
+    Case("result of LISTAGG", SQL, aggregate_bytes, 256 * MIB, 256 * MIB + 1, "268435456"),
     Case("VALUES of a statement", SQL, values_bytes, 256 * MIB, 256 * MIB + 8, "268435456"),
     Case("elements of an array", SQL, array_elements, ELEMENTS, ELEMENTS + 1, str(ELEMENTS)),
     Case("elements of a JSON text", SQL, json_elements, ELEMENTS, ELEMENTS + 2, str(ELEMENTS)),
