@@ -206,6 +206,27 @@ func (s *Store) ObjectsUnder(key string) []Setting {
 	return slices.Clone(s.state.Objects[from:to])
 }
 
+// CheckRoom fails if c would make the catalog grow beyond maxCatalog, after which a snapshot might not fit its limit.
+// The leader calls it before it proposes c, so concurrent changes may exceed the limit a little. Apply does not check,
+// because it must accept the commands that earlier releases have committed.
+func (s *Store) CheckRoom(c *PutObject) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	size := len(c.Key) + len(c.Text)
+	for _, o := range s.state.Objects {
+		if o.Key != c.Key {
+			size += len(o.Key) + len(o.Value)
+		} else if len(c.Text) <= len(o.Value) {
+			return nil
+		}
+	}
+	if size > maxCatalog && c.Text != "" {
+		return fmt.Errorf("object %.80q: the catalog would have %d bytes, and the limit is %d: drop tables or views that are not needed",
+			c.Key, size, maxCatalog)
+	}
+	return nil
+}
+
 // Term is the newest term that has written, and the node that led it, if it has said so.
 func (s *Store) Term() (flow.Term, string) {
 	s.mu.Lock()

@@ -231,6 +231,27 @@ func TestObjectsAreReplacedByThoseWhoKnowThem(t *testing.T) {
 	}
 }
 
+func TestLimitOfTheCatalog(t *testing.T) {
+	s, text := NewStore(), strings.Repeat("x", maxObject-len("0000"))
+	for i := range maxCatalog/maxObject - 1 {
+		s.state.Objects = append(s.state.Objects, Setting{fmt.Sprintf("%04d", i), text})
+	}
+	check := func(c PutObject, fits bool) {
+		t.Helper()
+		if err := s.CheckRoom(&c); (err == nil) != fits || !fits && !strings.Contains(err.Error(), "the limit is 67108864") {
+			t.Errorf("%d bytes for %s: %v", len(c.Text), c.Key, err)
+		}
+	}
+	check(PutObject{"last", "", text}, true)
+	check(PutObject{"last", "", text + "x"}, false)
+
+	s.state.Objects = append(s.state.Objects, Setting{"last", text}, Setting{"over", text}) // as an earlier release may have left it
+	check(PutObject{"last", text, text + "x"}, false)
+	check(PutObject{"last", text, text}, true)
+	check(PutObject{"last", text, ""}, true)
+	check(PutObject{"gone", text, ""}, true)
+}
+
 func TestObjectsUnderAKey(t *testing.T) {
 	a := newAlone()
 	for _, key := range []string{"t", "t\x00v1", "t\x00v1\x00x", "t\x00v10", "t2"} {

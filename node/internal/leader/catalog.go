@@ -45,9 +45,13 @@ func (m *Metadata) PutObject(ctx context.Context, c web.ObjectChange) error {
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	change, err := m.sealedChange(c.Key, c.Old, c.Text)
-	if err == nil {
-		err = metadata.Do(ctx, m.Adds, term, change)
+	if err != nil {
+		return err
 	}
+	if err := m.Records.CheckRoom(change); err != nil {
+		return web.Invalidf("%v", err)
+	}
+	err = metadata.Do(ctx, m.Adds, term, change)
 	switch {
 	case err == nil:
 		return nil
