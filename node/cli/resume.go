@@ -45,6 +45,9 @@ func resumeCommand() *cobra.Command {
 // resume submits a job that has ended again, with the savepoint, parallelism and settings of changes.
 func (s *session) resume(name string, changes web.Submission) error {
 	j, err := s.job(name, anyJob)
+	if errors.As(err, new(notFound)) {
+		return fmt.Errorf("%w. The cluster remembers only the last 100 jobs that have ended: submit an older one again", err)
+	}
 	if err != nil {
 		return err
 	}

@@ -42,6 +42,9 @@ func stateCommand() *cobra.Command {
 		s.say("job %s, as of %v at %s", j.ID, flow.CheckpointID(view.Checkpoint), moment(flow.Time(view.Completed)))
 		err = s.printAsIs(view, func() string { return stateViewText(view, s.width) })
 		switch {
+		case view.More && len(view.Entries) < q.Limit:
+			s.say("there are more than these %d entries, but an answer has at most %d MiB: print all with node inspect, from %s in the "+
+				"checkpoint store", len(view.Entries), web.MaxStateBytes>>20, view.Location)
 		case view.More:
 			s.say("there are more than these %d entries: raise --limit, or print all with node inspect, from %s in the checkpoint store", len(view.Entries), view.Location)
 		case len(view.States)+len(view.Entries) == 0:
