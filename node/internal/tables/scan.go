@@ -21,8 +21,11 @@ const (
 
 var errEnough = errors.New("the scan has reached its limit")
 
+// errScanTime is not retried: another scan would take as long.
+var errScanTime = web.Invalidf("the scan has reached the time limit of %v: select fewer rows or columns, or read them faster", scanTime)
+
 func (r *Reader) scan(ctx context.Context, v *version, q web.TableQuery, send func(web.TableMessage) error) error {
-	ctx, cancel := context.WithTimeout(ctx, scanTime)
+	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, errScanTime)
 	defer cancel()
 	var filter exec.StoreFilter
 	if err := json.Unmarshal([]byte(q.Filter), &filter); err != nil {
@@ -53,7 +56,7 @@ func (r *Reader) scan(ctx context.Context, v *version, q web.TableQuery, send fu
 		return err
 	}
 	section := func(_ state.Section, body []byte, _ state.Hashes) error { // only older formats have hashes
-		if err := ctx.Err(); err != nil {
+		if err := context.Cause(ctx); err != nil {
 			return err
 		}
 		return exec.EachStoredEntry(body, entry)
