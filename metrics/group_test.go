@@ -51,6 +51,20 @@ func BenchmarkCounter(b *testing.B) {
 	}
 }
 
+func TestLimitOfAGroup(t *testing.T) {
+	for count, refused := range map[int]int{100: 0, 101: 1} {
+		var g Group
+		for i := range count {
+			g.Counter(fmt.Sprint("c", i)).Inc()
+		}
+		sum := 0.0
+		g.Read(func(_, _ string, v float64) { sum += v })
+		if sum != 100 || g.Refused() != refused {
+			t.Errorf("of %d counters, %g are reported and %d refused", count, sum, g.Refused())
+		}
+	}
+}
+
 func TestMeter(t *testing.T) {
 	var g Group
 	m, got := g.Meter("orders"), map[string]float64{}

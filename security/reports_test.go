@@ -60,16 +60,16 @@ func TestManyGroups(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "policies.json"), `{"policies": []}`)
 	r = newRig(t, dir, "ranger: {file: policies.json}")
-	req, _ = logIn(t, r, 250)
-	if u, err := r.Authenticate(req); len(u.Groups) != 250 {
-		t.Errorf("with Ranger, the session has %d of 250 groups: %v", len(u.Groups), err)
+	req, _ = logIn(t, r, 280) // 11 KB
+	if u, err := r.Authenticate(req); len(u.Groups) != 280 {
+		t.Errorf("with Ranger, the session has %d of 280 groups: %v", len(u.Groups), err)
 	}
 	first, err := req.Cookie(sessionCookie)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.expect(with("Cookie", first.String()), "log in again")
-	if _, page := logIn(t, r, 1000); !strings.Contains(page, "send fewer") {
+	if _, page := logIn(t, r, 310); !strings.Contains(page, "send fewer") {
 		t.Errorf("too many groups: %s", page)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/connectors/connectortest"
 	"github.com/weirstream/weir/filesystem/s3/s3test"
+	"github.com/weirstream/weir/flow"
 )
 
 func TestBucketSources(t *testing.T) {
@@ -51,6 +53,29 @@ func TestBucketSources(t *testing.T) {
 		}
 		must(t, putFile(in, fmt.Sprint(dir, "/new/", i), "line"))
 	}
+}
+
+func TestLimitOfFootersInABucket(t *testing.T) {
+	if os.Getenv("WEIR_TEST_LIMITS") == "" {
+		t.Skip("needs thousands of requests: make test-limits runs it")
+	}
+	dir := s3test.Dir(t)
+	in, file := system(t, dir), groups(t, "10-50-20")
+	expect := func(want flow.Time) {
+		t.Helper()
+		src := Parquet[timed](dir, HoldWatermark(unlessZero))
+		splits, err := connectortest.Splits(src)
+		must(t, err)
+		if got := limitsOf(t, src, splits[:1]); got[0] != want {
+			t.Errorf("with %d splits, the watermark is held at %d, want %d", len(splits), got[0], want)
+		}
+	}
+	for i := range 1000 {
+		must(t, putFile(in, fmt.Sprint(dir, "/", i), file))
+	}
+	expect(10)
+	must(t, putFile(in, dir+"/last", file))
+	expect(flow.MinTime)
 }
 
 // A part that is too large for the checkpoint is finished with it, in several pieces. A small one stays open.

@@ -38,6 +38,22 @@ func TestStore(t *testing.T) {
 	}
 }
 
+func TestLimitOfADay(t *testing.T) {
+	const day = 24 * 3600 * second
+	var h Store
+	first := func() float64 { return h.Read("a", 2*day-1, day, coarseSteps)[0].In[0] }
+	for at := day; at < 2*day; at += coarseStep {
+		h.Add(at, "a", Sample{In: 7})
+	}
+	if got := first(); got != 7 {
+		t.Errorf("the first step of the day is %g", got)
+	}
+	h.Add(2*day, "a", Sample{In: 9})
+	if got := first(); got != -1 {
+		t.Errorf("a step that is more than a day old is %g", got)
+	}
+}
+
 func TestStoreForgets(t *testing.T) {
 	var h Store
 	for i := range MaxSeries + 5 {
