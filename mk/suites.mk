@@ -45,9 +45,9 @@ chaos: build ## a job in one process while KILLS=200 of its actors are killed, t
 chaos-damage: build ## the same cluster with damaged files, cloned nodes, blocked logs and an operator's commands: CHAOSARGS
 	go run ./chaos/cmd -node bin/node -damage $(CHAOSARGS)
 
-test-limits: build ## the limits that the manual states, at each and past it, on three nodes: LIMITSARGS="--only Avro --slow". Needs Python 3.10 and 6 GB
-	python3 tools/limits/run.py --node bin/node $(LIMITSARGS)
-	$(if $(LIMITSARGS),,WEIR_TEST_LIMITS=1 go test -p 1 ./cep ./ml ./local -run '^TestLimit')
+test-limits: build bin/s3server ## the limits that the manual states, at each and past it, on three nodes: LIMITSARGS="--only Avro --slow". Needs Python 3.10 and 6 GB
+	python3 tools/limits/run.py --node bin/node $(LIMITSARGS); cases=$$?; $(if $(LIMITSARGS),,$(LIMIT_TESTS) &&) exit $$cases
+LIMIT_TESTS = WEIR_TEST_LIMITS=1 WEIR_S3_SERVER=$(CURDIR)/bin/s3server go test -p 1 ./cep ./ml ./local ./connectors/files -run '^TestLimit'
 
 test-overload: build ## a job on three nodes beside 50 busy processes, for five minutes; it must not restart
 	go test ./chaos -run '^TestOverload$$' -count=1 -v -overload.node=$(CURDIR)/bin/node

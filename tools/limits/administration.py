@@ -4,11 +4,13 @@ import base64
 import json
 import os
 import re
+import subprocess
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from harness import KIB, MIB, Case, Cluster, Refused, Wrong, expect, numbers, rows, wait_for
+from harness import KIB, MIB, PORT_SETTINGS, Case, Cluster, Refused, Wrong, expect, numbers, rows, wait_for
 
 SETTINGS = Path(__file__).parents[2] / "docs/reference/settings.md"
 SIZES = {"bytes": 1, "kb": 1 << 10, "mb": 1 << 20, "gb": 1 << 30, "tb": 1 << 40}
@@ -109,19 +111,80 @@ def log_lines(c: Cluster, count: int) -> None:
     expect(0 < len(c.weir("logs", member, f"--lines={count}").splitlines()) <= count, True)
 
 
-def state_entries(c: Cluster, count: int) -> None:
+def grouping_job(c: Cluster, count: int, aggregate: str = "COUNT(*)") -> str:
+    """Starts a job that has so many groups, and does not end."""
     source = numbers(c, count).replace("'csv'", "'csv', 'source.monitor-interval' = '1 h'")
     sink = "CREATE TEMPORARY TABLE dst (n INT, c BIGINT) WITH ('connector' = 'blackhole');"
-    job = c.submit(f"{source} {sink} INSERT INTO dst SELECT n, COUNT(*) FROM src GROUP BY n")
+    job = c.submit(f"{source} {sink} INSERT INTO dst SELECT n, {aggregate} FROM src GROUP BY n")
     wait_for("the job", lambda: c.request("GET", f"/weir/v1/jobs/{job}")["state"] == "RUNNING")
+    return job
+
+
+def state_of_groups(c: Cluster, count: int, aggregate: str = "COUNT(*)") -> list[str]:
+    """Returns the arguments of weir that print the groups of a new job."""
+    job = grouping_job(c, count, aggregate)
 
     def stored() -> list[Any]:
         return [state for state in json.loads(c.weir("state", job, "--now", "--json"))["states"] if state["entries"] == count]
 
     wait_for("all entries", stored)
     state = stored()[0]
+    return ["state", job, state["operator"], state["state"]]
+
+
+def state_entries(c: Cluster, count: int) -> None:
+    command = state_of_groups(c, count)
     for flags, want in (((), 1000), ((f"--limit={count}",), count)):
-        expect(len(c.weir("state", job, state["operator"], state["state"], *flags).splitlines()), want)
+        expect(len(c.weir(*command, *flags).splitlines()), want)
+
+
+def state_bytes(c: Cluster, size: int) -> None:
+    """Each entry has a little less than 1 MiB."""
+    count = size // MIB
+    command = state_of_groups(c, count, f"CHAR_LENGTH(MAX(RPAD(CAST(n AS STRING), {MIB - KIB}, 'x')))")
+    done = subprocess.run([c.binary, *command, f"--node=127.0.0.1:{c.ports['rest']}"], capture_output=True, text=True, check=True)
+    expect(len(done.stdout.splitlines()), 32)
+    expect("at most 32 MiB" in done.stderr, count > 32)
+
+
+def ended_jobs(c: Cluster, count: int) -> None:
+    """Resumes the oldest of so many jobs that have ended."""
+    job = grouping_job(c, 3)
+    c.weir("stop", job, f"--savepoint-dir={c.dir}/savepoints")
+    sink = "CREATE TEMPORARY TABLE dst (n INT) WITH ('connector' = 'blackhole');"
+    c.sql(f"SET 'table.dml-sync' = 'true'; {sink}" + "INSERT INTO dst VALUES (1);" * (count - 1))
+    c.weir("resume", job, f"--from-savepoint={next((c.dir / 'savepoints').iterdir())}")
+    wait_for("the new job", lambda: any(job["state"] == "RUNNING" for job in c.jobs()))
+
+
+def history_span(c: Cluster, seconds: int) -> None:
+    expect(bool(c.get(f"/weir/v1/history?span={seconds}")["series"]), True)
+
+
+def audit_log(c: Cluster, size: int) -> None:
+    """Each node has its own log, so one node suffices. It finds a log of that size, and 20 older files."""
+    folder, ports = c.dir / "audit", {name: next(c.free) for name in PORT_SETTINGS}
+    folder.mkdir()
+    log, older = folder / "audit.log", [folder / f"audit-2020-01-{day:02}T00-00-00.000.log" for day in range(1, 21)]
+    for path in (log, *older):
+        path.touch()
+    os.truncate(log, size)
+    (c.dir / "access.yaml").write_text("roles: {viewer: {users: ['*']}}")
+    secret = f"--secret-file={key_file(c, [c.command('secret', 'new', '-')])}"
+    flags = [f"-D{name}.port={port}" for name, port in ports.items()]
+    flags += [f"--data-dir={c.dir}/node", f"-Dweir.access.file={c.dir}/access.yaml", f"-Dweir.audit.file={log}"]
+
+    def changed() -> bool:
+        with suppress(Refused):  # the node is starting
+            c.command("config", "set", "weir.trace.every=7", secret, f"--node=127.0.0.1:{ports['rest']}")
+            return True
+        return False
+
+    with c.process(c.dir / "node.log", "start", secret, *flags):
+        wait_for("a change of a setting", changed)
+        wait_for("its line", lambda: b'"result":"done"' in log.read_bytes()[-KIB:])
+    sizes = [path.stat().st_size for path in sorted(folder.glob("audit-*"))]
+    expect((sizes, older[0].exists()), ([0] * 19 + [size], False) if size >= 100 * MIB else ([0] * 20, True))
 
 
 CASES = [
@@ -135,4 +198,8 @@ CASES = [
     Case("pieces of a program", "go/jobs.md", program_pieces, 2048 * MIB, 2048 * MIB + 1, "256 pieces"),
     Case("log lines", "reference/commands.md", log_lines, 10_000, 10_001, "10000"),
     Case("entries of weir state", "operate/savepoints.md", state_entries, 1000, 1001, None),
+    Case("bytes of weir state", "operate/savepoints.md", state_bytes, 32 * MIB, 33 * MIB, None),
+    Case("jobs that have ended", "operate/cluster.md", ended_jobs, 100, 101, "last 100"),
+    Case("span of the history", "operate/monitoring.md", history_span, 86_400, 86_401, "86400"),
+    Case("audit log", "operate/access.md", audit_log, 100 * MIB - 8 * KIB, 100 * MIB, None),
 ]

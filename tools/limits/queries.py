@@ -137,6 +137,27 @@ def catalog_objects(c: Cluster, count: int) -> None:
         own.sql(f"CREATE VIEW v{count - 1} AS SELECT 1 AS n")
 
 
+def catalog_bytes(c: Cluster, size: int) -> None:
+    """Each view has a little less than 64 KiB."""
+    count, width = size // (64 * KIB), 64 * KIB - 200
+    with Cluster(c.binary, c.dir / "cluster", c.free).running() as own:
+        for first in range(0, count, 64):
+            own.sql("".join(f"CREATE VIEW v{i} AS SELECT '{'x' * width}' AS v;" for i in range(first, min(first + 64, count))))
+        expect(own.query("", "n INT", f"SELECT CHAR_LENGTH(v) FROM v{count - 1}"), rows([width]))
+        expect(len(own.sql("SHOW VIEWS").splitlines()), count + 1)
+
+
+def runtime_filter(c: Cluster, count: int) -> None:
+    """The build side has that many rows after its filter. With one subtask it lies in one process."""
+    source = numbers(c, 3_000_000)
+    tables = "SET 'execution.runtime-mode' = 'batch'; SET 'parallelism.default' = '1';" + source + source.replace("TABLE src", "TABLE b")
+    select = f"SELECT COUNT(*), MAX(n) FROM src JOIN (SELECT n + 1 AS m FROM b WHERE n <= {count}) ON n = m"
+    known = {job["id"] for job in c.jobs()}
+    expect(c.query(tables, "c BIGINT, n INT", select), rows([count, count + 1]))
+    job = next(job["id"] for job in c.jobs() if job["id"] not in known)
+    expect("RuntimeFilter" in str(c.get(f"/weir/v1/jobs/{job}")), True)
+
+
 def script(c: Cluster, size: int) -> None:
     expect(c.query(numbers(c, 1), "n INT", f"SELECT CHAR_LENGTH('{'x' * size}') + n FROM src"), rows([size + 1]))
 
@@ -177,6 +198,8 @@ CASES = [
     Case("parallelism of SQL", SQL, parallelism, 128, 129, "parallelism of at most 128"),
     Case("definition in the catalog", SQL, definition, 63 * KIB, 64 * KIB, "65536"),
     Case("name in the catalog", SQL, table_name, 4000, 4097, "4096"),
+    Case("bytes of the catalog", SQL, catalog_bytes, 64 * MIB, 65 * MIB, "the limit is 67108864"),
+    Case("build side of a runtime filter", "sql/batch.md", runtime_filter, 2_000_000, 2_200_000, None),
     Case("objects in the catalog", SQL, catalog_objects, None, 10_001, "limit of 10000 tables"),
     Case("script of a job", SQL, script, 7 * MIB - KIB, 7 * MIB, "7340032|7 MiB"),
     Case("tables whose join orders are all compared", "sql/optimizer.md", joined_tables, 11, 12, None),

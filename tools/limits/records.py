@@ -1,15 +1,17 @@
 """Limits of records: in files, between nodes, in Kafka and over HTTP."""
 
+import itertools
 import json
 import struct
 import threading
+import time
 import zlib
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from harness import KIB, MIB, Case, Cluster, Refused, expect, file_table, listens, numbers, options, rows, wait_for
+from harness import KIB, MIB, Case, Cluster, Refused, Wrong, expect, file_table, listens, numbers, options, rows, wait_for
 
 FRAMES = {"csv": ("", ""), "raw": ("", ""), "json": ('{"v":"', '"}')}  # what a line has around its value
 
@@ -207,10 +209,11 @@ def web_service(c: Cluster, answer: Callable[[str, bytes], bytes]) -> Iterator[s
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             body = answer(self.headers.get("Authorization", ""), self.rfile.read(int(self.headers.get("Content-Length", 0))))
-            self.send_response(200)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
+            with suppress(ConnectionError):  # the job may have given up
+                self.send_response(200)
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body)
 
         do_POST = do_GET
 
@@ -234,6 +237,43 @@ def look_up(c: Cluster, answer: Callable[[str, bytes], bytes], more: dict[str, o
 
 def http_body(c: Cluster, size: int) -> None:
     expect(look_up(c, lambda *_: b'{"v":"' + b"x" * (size - 8) + b'"}', {}), rows([size - 8]))
+
+
+def waiting_lookups(c: Cluster, count: int) -> None:
+    """The first response is late. Until then, the subtask asks only for the rows that it has taken."""
+    requests, early = itertools.count(1), []
+
+    def answer(*_: object) -> bytes:
+        if next(requests) == 1:
+            time.sleep(5)
+            early.append(next(requests) - 1)
+        return b'{"v": "found"}'
+
+    with web_service(c, answer) as url:
+        table = f"CREATE TEMPORARY TABLE web (n INT, v STRING) WITH ({options(connector='http', url=url, format='json')});"
+        select = "SELECT src.n, v FROM src JOIN web FOR SYSTEM_TIME AS OF src.t ON src.n = web.n"
+        got = c.query("SET 'parallelism.default' = '1';" + numbers(c, count) + table, "n INT, v STRING", select)
+    expect(got, rows(*([n, "found"] for n in range(1, count + 1))))
+    if early[0] > 64 + 8:  # the first request to arrive is for one of the first 8 rows
+        raise Wrong(f"{early[0]} requests were made while one waited")
+
+
+def iceberg_upserts(c: Cluster, count: int) -> None:
+    catalog = options({"catalog-type": "hadoop"}, type="iceberg", warehouse=c.dir / "lake")
+    table = f"CREATE CATALOG lake WITH ({catalog});"
+    job = c.submit(f"""
+        SET 'parallelism.default' = '1'; SET 'execution.checkpointing.interval' = '1 h'; {numbers(c, count)} {table}
+        CREATE DATABASE lake.d;
+        CREATE TABLE lake.d.t (n INT, PRIMARY KEY (n) NOT ENFORCED) WITH ('write.upsert.enabled' = 'true');
+        INSERT INTO lake.d.t SELECT n FROM src;""")
+    try:
+        c.finish(job)
+        snapshots = max(len(json.loads(path.read_text()).get("snapshots", [])) for path in c.dir.rglob("*.metadata.json"))
+        expect(snapshots, 1 if count <= 2_000_000 else 2)
+        total = "SELECT COUNT(*), SUM(CAST(n AS BIGINT)) FROM lake.d.t"
+        expect(c.query("SET 'execution.runtime-mode' = 'batch';", "c BIGINT, s BIGINT", total), rows([count, count * (count + 1) // 2]))
+    finally:
+        c.sql("DROP CATALOG IF EXISTS lake")
 
 
 def http_sink_rows(c: Cluster, count: int) -> None:
@@ -296,6 +336,8 @@ CASES = [
     Case("Protobuf message", "connectors/protobuf.md", protobuf_message, 64 * MIB, 64 * MIB + 1, "67108864"),
     Case("Kafka message", "connectors/kafka.md", kafka_message, 1_000_000, MIB + 1, "max.request.size"),
     Case("HTTP response", "connectors/http.md", http_body, 16 * MIB, 16 * MIB + 1, "16 MiB"),
+    Case("waiting rows of an HTTP lookup", "connectors/http.md", waiting_lookups, 64, 500, None),
+    Case("upserts in an Iceberg snapshot", "connectors/iceberg.md", iceberg_upserts, 2_000_000, 2_200_000, None),
     Case("HTTP sink's rows", "connectors/http.md", http_sink_rows, 500, 501, None),
     Case("secret file", "operate/secrets.md", secret_file, 64 * KIB, 64 * KIB + 1, "65536|64 K"),
     Case("shortest masked secret", "operate/monitoring.md", masked_secret, 6, 5, None),

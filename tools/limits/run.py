@@ -14,6 +14,7 @@ import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPException
 from pathlib import Path
 
 import administration
@@ -37,7 +38,7 @@ def judge(c: Cluster, case: Case, size: int) -> tuple[bool | None, str]:
         return size == case.past and case.names_limit(str(refusal)), f"refused: {refusal}"
     except Skipped as skipped:
         return None, str(skipped)
-    except (Wrong, OSError) as wrong:
+    except (Wrong, OSError, HTTPException) as wrong:
         return False, str(wrong)
     return size == case.at or case.refusal is None, "right result"
 

@@ -15,7 +15,8 @@ from harness import KIB, MIB, Case, Cluster, Refused, Skipped, expect, file_tabl
 
 Client = Callable[[str], str]  # runs statements, and returns what they print
 USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses root
-S3_SERVER = Path(os.environ.get("WEIR_S3_SERVER", Path(__file__).parents[2] / "bin/s3server"))
+BIN = Path(__file__).parents[2] / "bin"
+S3_SERVER = Path(os.environ.get("WEIR_S3_SERVER", BIN / "s3server"))
 
 
 def program(name: str, *folders: Path) -> str:
@@ -119,6 +120,66 @@ def redis_value(c: Cluster, size: int) -> None:
         expect(run(program("redis-cli"), "-p", str(port), "STRLEN", "k").strip(), str(size))
 
 
+@contextmanager
+def mongodb(c: Cluster, columns: str) -> Iterator[str]:
+    """Yields the definition of the table db. The server logs all queries."""
+    port, binary = next(c.free), program("mongod", BIN / "mongodb/bin")
+    settings = ("--bind_ip=127.0.0.1", "--nounixsocket", "--slowms=-1", "--setParameter=maxLogSizeKB=1024")
+    with server(c, port, binary, f"--port={port}", f"--dbpath={c.dir}", *settings):
+        table = options(connector="mongodb", uri=f"mongodb://127.0.0.1:{port}", database="d", collection="t")
+        yield f"CREATE TEMPORARY TABLE db ({columns}) WITH ({table});"
+
+
+def mongodb_keys(c: Cluster, count: int) -> None:
+    with mongodb(c, "n INT, twice INT") as table:
+        tables = numbers(c, count) + table
+        c.finish(c.submit(f"{tables} INSERT INTO db SELECT n, 2 * n FROM src"))
+        got = c.query(tables, "n INT", "SELECT twice FROM src JOIN db FOR SYSTEM_TIME AS OF src.t ON src.n = db.n")
+        expect(got, rows(*([2 * n] for n in range(1, count + 1))))
+        expect(max(keys.count(",") + 1 for keys in re.findall(r'"\$in":\[(.*?)\]', (c.dir / "server.log").read_text())) <= 512, True)
+
+
+def mongodb_digits(c: Cluster, digits: int) -> None:
+    with mongodb(c, "v DECIMAL(38, 0)") as table:
+        c.finish(c.submit(f"{table} INSERT INTO db VALUES ({'9' * digits})"))
+        expect(c.query(table, "v STRING", "SELECT CAST(v AS STRING) FROM db"), rows(["9" * digits]))
+
+
+@contextmanager
+def rabbitmq(c: Cluster) -> Iterator[str]:
+    """Yields the URI of a broker."""
+    tools = Path(program("epmd", BIN / "rabbitmq/bin")).parent
+    binary = program("rabbitmq-server", tools.parent / "lib/rabbitmq/sbin")
+    port, mapper = next(c.free), next(c.free)
+    (c.dir / "rabbitmq.conf").write_text(f"listeners.tcp.1 = 127.0.0.1:{port}\ndistribution.listener.interface = 127.0.0.1\n")
+    own: dict[str, object] = {
+        "NODENAME": "weir@localhost",
+        "DIST_PORT": next(c.free),
+        "CONFIG_FILE": c.dir / "rabbitmq.conf",
+        "MNESIA_BASE": c.dir / "data",
+        "LOG_BASE": c.dir,
+        "ENABLED_PLUGINS_FILE": c.dir / "plugins",
+        "ALLOW_INPUT": "true",  # makes the script exec the Erlang VM, so that a signal ends it
+        "SERVER_ADDITIONAL_ERL_ARGS": "-noinput -start_epmd false +S 1 +sbwt none -kernel inet_dist_use_interface {127,0,0,1}",
+    }
+    environment = [f"PATH={tools}:{os.environ['PATH']}", f"HOME={c.dir}", f"ERL_EPMD_PORT={mapper}"]
+    with (
+        server(c, mapper, f"{tools}/epmd", "-address", "127.0.0.1", "-port", str(mapper)),
+        server(c, port, "env", *environment, *(f"RABBITMQ_{key}={value}" for key, value in own.items()), binary),
+    ):
+        yield f"amqp://guest:guest@127.0.0.1:{port}"
+
+
+def rabbitmq_prefetch(c: Cluster, count: int) -> None:
+    """A query with LIMIT acknowledges nothing, so its consumer holds all messages at once."""
+    with rabbitmq(c) as uri:
+        queue = options(connector="rabbitmq", uri=uri, queue="q", create="classic", format="json")
+        table = f"CREATE TEMPORARY TABLE q (n INT) WITH ({queue});"
+        c.finish(c.submit(f"{numbers(c, count)} {table} INSERT INTO q SELECT n FROM src"))
+        got = c.sql(f"{table} SELECT n FROM q /*+ OPTIONS('scan.prefetch-count' = '{count}') */ LIMIT {count}")
+        expect(sorted(map(int, got.split()[1:])), list(range(1, count + 1)))
+
+
 def open_part_in_s3(c: Cluster, size: int) -> None:
     """A part that a checkpoint can hold stays open, and is not visible. A larger one is closed by the checkpoint."""
     port, binary = next(c.free), program(S3_SERVER.name, S3_SERVER.parent)
@@ -153,5 +214,8 @@ CASES = [
     Case("digits of PostgreSQL's numeric", "connectors/jdbc.md", numeric_digits, 38, 39, None),
     Case("rows of an XA rollback", "connectors/mysql-cdc.md", rolled_back_rows, 10_000, 10_001, "more than 10000 rows"),
     Case("Redis value", "connectors/redis.md", redis_value, 512 * MIB - 1, 512 * MIB, "512 MiB|536870912"),
+    Case("keys of a MongoDB lookup", "connectors/mongodb.md", mongodb_keys, 512, 5000, None),
+    Case("digits of a MongoDB decimal", "connectors/mongodb.md", mongodb_digits, 34, 35, "34 significant digits"),
+    Case("RabbitMQ prefetch", "reference/options.md", rabbitmq_prefetch, 65_535, 65_536, "65535"),
     Case("open part in S3", "connectors/s3.md", open_part_in_s3, 4 * MIB, 4 * MIB + KIB, None),
 ]

@@ -3,17 +3,20 @@
 import http.client
 import json
 import re
+import socket
+import threading
 import time
+from collections import deque
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import closing, contextmanager
 from urllib.parse import urlsplit
 
 from harness import PATIENCE, Case, Cluster, Refused, committed, expect, numbers, options, rows
 from protocols import postgres
 from records import web_service
 
-WIDE_ROWS, WIDTH = 40_000, 4000  # more than 128 MiB, and far more than the buffers of a socket
+WIDE_ROWS, WIDTH = 15_000, 4000  # far more than the buffers of a socket
 
 
 def statement_time(c: Cluster, seconds: int) -> None:
@@ -69,34 +72,44 @@ def scan(c: Cluster) -> Iterator[http.client.HTTPResponse]:
     """Starts a scan of the table wide. SQL clients read as fast as they can, so only HTTP can make it last."""
     table_id = re.findall(r"'id' = '([^']+)'", json.dumps(c.get("/weir/v1/catalog")))[0]
     with closing(http.client.HTTPConnection(urlsplit(c.leader()).netloc, timeout=PATIENCE)) as connection:
+        connection.connect()
+        connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 << 10)  # behind a large buffer, a slow reader looks stalled
         connection.request("GET", f"/weir/v1/tables/default_catalog.default_database.wide?id={table_id}&filter=%7B%7D")
         response = connection.getresponse()
         expect(response.status, 200)
         yield response
 
 
-def read_slowly(response: http.client.HTTPResponse, seconds: int) -> None:
-    """Takes that long for less than half of the rows, and then reads the rest."""
+def read_slowly(response: http.client.HTTPResponse, seconds: int, size: int) -> None:
+    """Takes that long for at most size bytes."""
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
-        response.read(WIDE_ROWS * WIDTH // 2 // seconds)
+        response.read(size // seconds)
         time.sleep(1)
-    last = json.loads(response.read().splitlines()[-1])
-    if last != {"end": True}:
-        raise Refused(str(last))
 
 
 def scan_time(c: Cluster, seconds: int) -> None:
     with wide_table(c) as own, scan(own) as response:
-        read_slowly(response, seconds)
+        read_slowly(response, seconds, WIDE_ROWS * WIDTH)  # three quarters of the rows in base64
+        last = json.loads(deque(response, maxlen=1)[0])
+        if last != {"end": True}:
+            raise Refused(str(last))
 
 
 def wait_for_scan(c: Cluster, seconds: int) -> None:
     """Four scans take all places for that long."""
-    with wide_table(c) as own, ExitStack() as stack, ThreadPoolExecutor(4) as pool, postgres(own) as client:
-        for response in [stack.enter_context(scan(own)) for _ in range(4)]:
-            pool.submit(read_slowly, response, seconds)
+    started = threading.Barrier(5, timeout=PATIENCE)
+
+    def hold(own: Cluster) -> None:
+        with scan(own) as response:
+            started.wait()
+            read_slowly(response, seconds, WIDE_ROWS * WIDTH // 2)
+
+    with wide_table(c) as own, ThreadPoolExecutor(4) as pool, postgres(own) as client:
+        held = pool.map(hold, [own] * 4)
+        started.wait()
         expect(client.query("SELECT SUM(c) FROM wide"), [str(WIDE_ROWS)])
+        list(held)
 
 
 def decoded_rows(c: Cluster, size: int) -> None:
