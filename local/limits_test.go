@@ -16,7 +16,8 @@ import (
 )
 
 // largeValue stores a value for key 0, evicts it by other keys, and emits its length when it has read it again.
-func largeValue(size int) (*stream.Job, *memory.Collector[int]) {
+// With inMap the value is two entries of a map whose keys are floating-point numbers, which is evicted whole.
+func largeValue(size int, inMap bool) (*stream.Job, *memory.Collector[int]) {
 	job, out, keys := stream.NewJob("large"), memory.Collect[int](), make([]int, 200_000)
 	for i := range len(keys) - 1 {
 		keys[i] = i
@@ -24,20 +25,32 @@ func largeValue(size int) (*stream.Job, *memory.Collector[int]) {
 	in := stream.KeyBy(stream.From(job, memory.Source(keys, nil), stream.NoWatermarks[int]()), func(k *int) int { return *k })
 	stream.ProcessKeyed(in, func() stream.KeyedProcessSpec[int, int, int] {
 		var value state.Value[string]
+		var entries state.Map[float64, string]
+		set := func(c *stream.KeyedContext[int, int], v string) {
+			if inMap {
+				entries.Put(c, 0.5, v[:len(v)/2])
+				entries.Put(c, 1.5, v[len(v)/2:])
+			} else {
+				value.Set(c, v)
+			}
+		}
 		return stream.KeyedProcessSpec[int, int, int]{
 			Open: func(o *stream.OpenContext) error {
-				value = state.NewValue[string](o, "value")
+				value, entries = state.NewValue[string](o, "value"), state.NewMap[float64, string](o, "entries")
 				return nil
 			},
 			Process: func(c *stream.KeyedContext[int, int], k *int) {
-				old := value.Get(c)
+				old := len(value.Get(c))
+				for _, v := range entries.All(c) {
+					old += len(v)
+				}
 				switch {
-				case old != "":
-					c.Emit(len(old))
+				case old > 0:
+					c.Emit(old)
 				case *k == 0:
-					value.Set(c, strings.Repeat("x", size))
+					set(c, strings.Repeat("x", size))
 				default:
-					value.Set(c, "small")
+					set(c, "small")
 				}
 			},
 		}
@@ -51,12 +64,15 @@ func TestLimitOfOneKey(t *testing.T) {
 		t.Skip("needs 6 GB of memory: make test-limits runs it")
 	}
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(4 << 30))
-	const encoding = 16 // bytes at most
-	for _, backend := range []string{"runs", "pebble"} {
+	const encoding = 64 // bytes at most
+	for _, c := range []struct {
+		backend string
+		inMap   bool
+	}{{"runs", false}, {"pebble", false}, {"runs", true}} {
 		for _, size := range []int{1<<30 - encoding, 1<<30 + 1} {
-			t.Run(fmt.Sprint(backend, "/", size), func(t *testing.T) {
-				job, out := largeValue(size)
-				_, err := local.Run(t.Context(), job, local.Config{StateBackend: backend, StateDir: t.TempDir(), StateMemory: disk.MinBudget})
+			t.Run(fmt.Sprintf("%s/map=%t/%d", c.backend, c.inMap, size), func(t *testing.T) {
+				job, out := largeValue(size, c.inMap)
+				_, err := local.Run(t.Context(), job, local.Config{StateBackend: c.backend, StateDir: t.TempDir(), StateMemory: disk.MinBudget})
 				if size < 1<<30 && (err != nil || !slices.Equal(out.Values(), []int{size})) {
 					t.Errorf("%v, %v", out.Values(), err)
 				}
