@@ -86,7 +86,6 @@ func (s *subtask) connect(ships []operators.Shipper) {
 func (s *subtask) spec(restore *state.Restore) operators.TaskSpec {
 	v := s.graph.Vertices[s.id.Vertex]
 	spec := operators.TaskSpec{Steps: s.graph.StepsOf(s.id), Counters: s.stats.steps, Debloat: &s.env.Debloat}
-	spec.Unchained = restore != nil && s.deploy.Restore[slices.Index(s.deploy.Subtasks, s.id)].Unchained
 	for _, l := range s.graph.Lanes(s.id) {
 		spec.Lanes, spec.LaneEdges = append(spec.Lanes, l.Input), append(spec.LaneEdges, slices.Index(v.In, l.Edge))
 	}

@@ -22,7 +22,7 @@ type Assignment struct {
 	// subtasks. Part says which of them a subtask opens; of their sections it reads those of its operators and its key groups.
 	Files map[flow.VertexID][]string
 	kept  map[flow.VertexID]*keptFiles
-	// unchained has the watermark of the old vertex, for each vertex whose head was in the middle of a chain.
+	// unchained has state.UnchainedAt for each vertex whose head was in the middle of a chain.
 	unchained map[flow.VertexID]flow.Time
 	// Added are the operators that the checkpoint does not know: they begin empty. Dropped are those whose state nobody
 	// takes any more. Both are UIDs, in order of the new and the old graph.
@@ -32,13 +32,11 @@ type Assignment struct {
 // Part is what one subtask opens of a checkpoint.
 type Part struct {
 	Files []string
-	// Kept, Own and Watermark are those of state.Restore; Own is "" or one of Files.
+	// Kept, Own and Watermark are those of state.Restore; Own is "" or one of Files. Released programs fix the set of fields.
 	Kept      bool
 	Own       string
 	Watermark flow.Time
 	Sum       Sum // of Own
-	// Unchained says that the head of the vertex was in the middle of a chain. Watermark is then that chain's.
-	Unchained bool
 }
 
 // keptFiles are those of a vertex that is as it was.
@@ -53,11 +51,10 @@ type keptFiles struct {
 // their writers need: a vertex that restarts as a whole costs as many openings as it has subtasks, not their square.
 func (a *Assignment) Part(id flow.SubtaskID) Part {
 	k := a.kept[id.Vertex]
-	watermark, unchained := a.unchained[id.Vertex]
 	if k == nil {
-		return Part{Files: a.Files[id.Vertex], Watermark: watermark, Unchained: unchained}
+		return Part{Files: a.Files[id.Vertex], Watermark: a.unchained[id.Vertex]}
 	}
-	p := Part{Files: k.shared, Kept: true, Own: k.own[id.Index], Watermark: k.mark, Sum: k.sums[id.Index], Unchained: unchained}
+	p := Part{Files: k.shared, Kept: true, Own: k.own[id.Index], Watermark: k.mark, Sum: k.sums[id.Index]}
 	if p.Own != "" && !slices.Contains(p.Files, p.Own) {
 		p.Files = append(slices.Clip(p.Files), p.Own)
 	}
@@ -115,7 +112,7 @@ func Assign(m *Manifest, at string, g *jobgraph.JobGraph, held map[string]Held, 
 					uid, v.MaxParallelism, old.MaxParallelism, old.MaxParallelism))
 			}
 			if stays && k > 0 && v.UIDs()[0] == uid {
-				a.unchained[v.ID] = old.Watermark
+				a.unchained[v.ID] = state.UnchainedAt(old.Watermark)
 			}
 			if stays && !takers[v.ID] {
 				takers[v.ID] = true

@@ -45,7 +45,7 @@ func restoreInFlight(spec *TaskSpec, from flow.Time) (restoredInput, error) {
 		if r.steps[i] = segments; i == 0 {
 			continue
 		}
-		own, err := restoredWatermark(restore, step.UID)
+		own, err := restoredWatermark(restore, step.UID, false)
 		if err != nil {
 			return r, err
 		}

@@ -73,9 +73,6 @@ type TaskSpec struct {
 	Feedback FeedbackShipper
 	// Context is copied for each operator; the runner fills in UID, Name, Counters and RestoredWatermark.
 	Context Context
-	// Unchained says that the head was in the middle of a chain in the restored checkpoint. Only the head of a chain saves
-	// its watermark, so this one starts at Context.Restore.Watermark.
-	Unchained bool
 	// Counters has one for each step.
 	Counters []*Counters
 	// Debloat configures buffer debloating; nil for a host that calls neither Measure nor Starved.
@@ -159,12 +156,9 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 	for _, in := range t.ports {
 		t.bundles = append(t.bundles, isBundle(in.Type()))
 	}
-	from, err := restoredWatermark(spec.Context.Restore, t.uid)
+	from, err := restoredWatermark(spec.Context.Restore, t.uid, len(spec.Lanes) > 0)
 	if err != nil {
 		return nil, err
-	}
-	if spec.Unchained {
-		from = unended(spec.Context.Restore.Watermark)
 	}
 	if t.restoredInput, err = restoreInFlight(&spec, from); err != nil {
 		return nil, err
@@ -195,7 +189,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 }
 
 // restoredWatermark is the smallest watermark of the old subtasks: what all of them had passed.
-func restoredWatermark(r *state.Restore, uid string) (flow.Time, error) {
+func restoredWatermark(r *state.Restore, uid string, hasInputs bool) (flow.Time, error) {
 	from, some := flow.MaxTime, false
 	err := r.All(uid, taskWatermark, taskWatermarkFormat, func(b []byte) error {
 		if len(b) != 8 {
@@ -205,6 +199,8 @@ func restoredWatermark(r *state.Restore, uid string) (flow.Time, error) {
 		return nil
 	})
 	switch {
+	case !some && hasInputs: // it was in the middle of a chain, of which only the head saves a watermark
+		from = r.ChainWatermark()
 	case !some:
 		from = flow.MinTime
 	case r.Kept:

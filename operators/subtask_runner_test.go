@@ -34,8 +34,24 @@ func TestRestoredWatermark(t *testing.T) {
 		{&state.Restore{Kept: true, Watermark: 5}, "src", flow.MinTime},
 		{nil, "src", flow.MinTime},
 	} {
-		if got, err := restoredWatermark(c.restore, c.uid); err != nil || got != c.want {
+		if got, err := restoredWatermark(c.restore, c.uid, false); err != nil || got != c.want {
 			t.Errorf("%s of %+v: %v, %v; want %v", c.uid, c.restore, got, err, c.want)
 		}
 	}
+}
+
+// An operator that was in the middle of a chain has saved no watermark, and starts at that of the chain.
+func TestWatermarkOfAnUnchainedOperator(t *testing.T) {
+	check := func(r *state.Restore, want flow.Time) {
+		t.Helper()
+		if got, err := restoredWatermark(r, "window", true); err != nil || got != want {
+			t.Errorf("%+v: %v, %v; want %v", r, got, err, want)
+		}
+	}
+	for _, w := range []flow.Time{flow.MinTime, -1, 0, 1, 5, flow.MaxTime} {
+		check(&state.Restore{Watermark: state.UnchainedAt(w)}, unended(w))
+		check(&state.Restore{Kept: true, Watermark: w}, unended(w))
+	}
+	check(&state.Restore{}, flow.MinTime)
+	check(nil, flow.MinTime)
 }

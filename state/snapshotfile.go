@@ -220,13 +220,34 @@ type Restore struct {
 	// keep. Of Files that others wrote it reads the Union sections.
 	Kept bool
 	Own  *SnapshotFile
-	// Watermark is the smallest of all old subtasks', if Kept: splits of a source may find other readers.
+	// Watermark is the smallest of all old subtasks', if Kept: splits of a source may find other readers. Otherwise it
+	// is 0, or UnchainedAt.
 	Watermark flow.Time
 	// Shared is the checkpoint that Own is of, if the next snapshots may build on it. Cold.Wrote says of which files it consists.
 	Shared flow.CheckpointID
 
 	evolved []Evolution
 	dryRun  *DryRun // nil for a real restore
+}
+
+// UnchainedAt is the Watermark of a Restore that is not Kept, for a vertex whose head was in the middle of a chain with the
+// watermark w. Masters of release 0.4 always send 0, so the encoding skips that value.
+func UnchainedAt(w flow.Time) flow.Time {
+	if w >= 0 && w < flow.MaxTime {
+		return w + 1
+	}
+	return w
+}
+
+// ChainWatermark returns the watermark of the chain that the vertex's operators come from; MinTime if that is not known.
+func (r *Restore) ChainWatermark() flow.Time {
+	switch {
+	case r == nil || !r.Kept && r.Watermark == 0:
+		return flow.MinTime
+	case !r.Kept && r.Watermark > 0 && r.Watermark < flow.MaxTime:
+		return r.Watermark - 1
+	}
+	return r.Watermark
 }
 
 // Share says which part of all Split elements that All reads is that of a subtask: part i of n equal ones.

@@ -168,8 +168,8 @@ func TestBatchJobTakesNoSavepoint(t *testing.T) {
 	}
 	defer x.Close()
 	<-running
-	_, savepoint := x.Savepoint(context.Background(), t.TempDir())
-	_, stop := x.StopWithSavepoint(context.Background(), t.TempDir(), false)
+	_, savepoint := x.Savepoint(context.Background(), "savepoints")
+	_, stop := x.StopWithSavepoint(context.Background(), "savepoints", false)
 	for _, err := range []error{savepoint, stop, x.Rescale(context.Background(), 2)} {
 		if err == nil || !strings.Contains(err.Error(), "a batch job") {
 			t.Errorf("got %v", err)
