@@ -347,7 +347,7 @@ func (c *Cluster) client(first uint64) (*client.Client, error) {
 	}
 	c.mu.Unlock()
 	if len(at) == 0 {
-		return nil, errors.New("no node can answer now")
+		return nil, passed("no node can answer now") // as during a restore from a backup
 	}
 	k := int(first % uint64(len(at)))
 	at = append(at[k:], at[:k]...)

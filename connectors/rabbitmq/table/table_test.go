@@ -29,7 +29,8 @@ func TestOptions(t *testing.T) {
 		host + `'queue' = 'q', 'scan.startup.mode' = 'latest-offset'`:    "are for a stream",
 		host + `'stream' = 's', 'scan.startup.mode' = 'specific-offset'`: "'scan.startup.specific-offset' is missing",
 	} {
-		j := storetest.Job(`CREATE TABLE t (v STRING) WITH ('connector' = 'rabbitmq', 'format' = 'json', ` + options + `); INSERT INTO t SELECT * FROM t`)
+		j := storetest.Job(`CREATE TABLE t (v STRING) WITH ('connector' = 'rabbitmq', 'format' = 'json', ` + options + `);
+			INSERT INTO t SELECT * FROM t`)
 		_, err := j.Build()
 		if text := fmt.Sprint(err); (err == nil) != (want == "") || !strings.Contains(text, want) || strings.Contains(text, "hunter2") {
 			t.Errorf("%s: got %v, want %q", options, err, want)
