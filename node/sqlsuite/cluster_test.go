@@ -53,8 +53,8 @@ func startCluster(t *testing.T) (*testCluster, error) {
 		return nil, err
 	}
 	worker := []string{"weir.node.roles=taskmanager", "weir.join=" + leader.Peers.Gossip().Self().Gossip}
-	ports := []string{fmt.Sprint("weir.postgres.port=", c.postgresPort), fmt.Sprint("sql-gateway.endpoint.rest.port=", c.gatewayPort)}
-	for i, port := range ports {
+	listeners := []string{fmt.Sprint("weir.postgres.port=", c.postgresPort), fmt.Sprint("sql-gateway.endpoint.rest.port=", c.gatewayPort)}
+	for i, port := range listeners {
 		if _, err := startNode(t, dir, i+1, append(worker, port)...); err != nil {
 			return nil, err
 		}
