@@ -135,7 +135,7 @@ func (s *strike) damageOneOf(kinds map[string][]string) (repair func() error, er
 	}, nil
 }
 
-// mention is what a message must contain to name a file. A base name is too little: that of a program's piece is a digit.
+// mention returns the text that identifies a file in a message. A base name does not: that of a program's piece is a digit.
 func mention(kind, file string) string {
 	const shortDigest = 12
 	dir := filepath.Base(filepath.Dir(file))

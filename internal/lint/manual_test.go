@@ -132,7 +132,7 @@ func TestManualGoBlocks(t *testing.T) {
 	}
 }
 
-// What people paste from the manual is what is built here.
+// The program that users copy from the manual must equal examples/first.
 func TestManualHasTheFirstProgram(t *testing.T) {
 	_, body, _ := strings.Cut(readFromRoot(t, "examples/first/main.go"), "\npackage main")
 	if !strings.Contains(readFromRoot(t, "docs/go/README.md"), "```go\npackage main"+body+"```") {

@@ -34,7 +34,7 @@ const (
 	concurrentCases = 8
 )
 
-// suite is what the cases share.
+// suite holds the resources that all cases share.
 type suite struct {
 	dir     string // for temporary files
 	cluster func() (*testCluster, error)

@@ -62,7 +62,7 @@ func Start(clock timeservice.Clock, set *settings.Settings, jobs []registry.Job,
 	return StartOn(Machine{Clock: clock, Network: network.System{}}, set, jobs, log, ring)
 }
 
-// Machine is what a node runs on.
+// Machine holds the clock and the network of a node, which tests replace.
 type Machine struct {
 	Clock timeservice.Clock
 	// Network carries all traffic between nodes, and has the ports for clients. Worker processes and connectors use that of
