@@ -11,7 +11,10 @@ const module = "github.com/weirstream/weir/"
 // heapRules say what belongs to an operator. Containers, indexes and buffers do. Connectors and users' functions may
 // have goroutines of their own, and so are not looked into.
 var heapRules = heapsize.Rules{
-	Own: func(pkg string) bool { return strings.HasPrefix(pkg, module) && heapPackages[pkg[len(module):]] },
+	Own: func(pkg string) bool {
+		dir, ours := strings.CutPrefix(pkg, module)
+		return ours && (heapPackages[dir] || strings.HasPrefix(dir, "sql/exec/"))
+	},
 	Skip: func(pkg, name string) bool {
 		return pkg == "sync" || pkg == "sync/atomic" || heapSkipped[strings.TrimPrefix(pkg, module)+"."+name]
 	},

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/records"
 	"github.com/weirstream/weir/sql/types"
@@ -73,7 +74,7 @@ func newGather[R, T any](g *given, columns []int, op func(r *R) stream.Op, offse
 	for _, c := range columns {
 		o.types = append(o.types, g.record.Columns[c].Type)
 	}
-	o.out.Form = exec.FormOf(o.types...)
+	o.out.Form = rowdata.FormOf(o.types...)
 	return o
 }
 

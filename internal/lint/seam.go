@@ -3,12 +3,13 @@ package lint
 import (
 	"go/ast"
 	"go/token"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 )
 
-// operatorDirs have the operators. seamFile is the one file there that knows of the state backend.
+// operatorDirs have the operators, as do the packages below sql/exec. seamFile is the one file there that knows of the state backend.
 var operatorDirs = []string{"operators", "sql/exec", "stream"}
 
 const seamFile = "operators/context.go"
@@ -24,17 +25,18 @@ var backendNames = []string{
 
 // caches lists the files that may ask keyed.Store.Budgeted, with the cache that they do without then.
 var caches = map[string]string{
-	"operators/window_slices.go": "the running aggregate of sliding windows",
-	"sql/exec/windowjoin.go":     "rows that are held as columns until their window ends",
-	"sql/exec/rank.go":           "memory that the rows of many keys share",
-	"sql/exec/agenda.go":         "the write buffer of timers, which is smaller beside a memory budget",
+	"operators/window_slices.go":          "the running aggregate of sliding windows",
+	"sql/exec/join/windowjoin.go":         "rows that are held as columns until their window ends",
+	"sql/exec/rank/topn.go":               "memory that the rows of many keys share",
+	"sql/exec/internal/opstate/timers.go": "the write buffer of timers, which is smaller beside a memory budget",
 }
 
 // checkSeam reports an operator that knows of a disk.
 func checkSeam(r *Repo, report func(*File, token.Pos, string, ...any)) {
 	const advice = "%s in an operator: only " + seamFile + " knows of the state backend; open a container of state/keyed in Context.State"
 	for _, f := range r.Files {
-		if f.Test || f.Path == seamFile || !slices.Contains(operatorDirs, f.Dir) {
+		hasOperators := slices.Contains(operatorDirs, f.Dir) || within(f.Dir, "sql/exec") && path.Base(f.Dir) != "exectest"
+		if f.Test || f.Path == seamFile || !hasOperators {
 			continue
 		}
 		for _, s := range f.AST.Imports {

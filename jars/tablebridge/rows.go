@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -106,7 +107,7 @@ type rowReader struct {
 }
 
 func newRowReader(ts []types.Type, watermarks bool) *rowReader {
-	return &rowReader{out: exec.Out{Form: exec.FormOf(ts...)}, forms: column.Forms(ts), watermarks: watermarks}
+	return &rowReader{out: exec.Out{Form: rowdata.FormOf(ts...)}, forms: column.Forms(ts), watermarks: watermarks}
 }
 
 func (r *rowReader) Ports() ([]operators.InputPort, []operators.OutputPort) {

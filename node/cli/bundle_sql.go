@@ -3,12 +3,12 @@
 package cli
 
 import (
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/statedump"
 	sql "github.com/weirstream/weir/sql/session"
 )
 
 // What the other commands need of SQL. bundle_nosql.go has the same names.
 var (
-	decodeSQLState = exec.DecodeState
+	decodeSQLState = statedump.Decode
 	sqlJobName     = sql.JobName
 )

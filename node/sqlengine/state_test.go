@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/local"
 	"github.com/weirstream/weir/node/registry"
 	"github.com/weirstream/weir/scheduler"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/statedump"
 	sql "github.com/weirstream/weir/sql/session"
 )
 
@@ -39,7 +39,7 @@ func TestStateIsPrinted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Decode = exec.DecodeState
+	c.Decode = statedump.Decode
 	states, err := c.States()
 	if err != nil {
 		t.Fatal(err)

@@ -1,22 +1,14 @@
 package exec
 
 import (
-	"errors"
 	"slices"
 	"unsafe"
 
-	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/sql/exec/internal/accum"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 )
-
-// The exchange before an aggregation replaces the rows of each frequent key of a batch by one partial row. So the work on a hot key is
-// spread over all producers. Nothing is kept between batches: no row waits, and the plan and its state stay as they are.
-//
-// Partial rows travel in batches of their own. They have the columns of the key's first row, and partialForm.
-
-// partialForm is the number of rows that a partial row stands for, and their encoded accumulators.
-var partialForm = Form{types.Ints, types.Texts}
 
 const (
 	// minCombinedRows is the number of rows of a key from which on one partial row is cheaper.
@@ -31,7 +23,7 @@ const (
 type Combining struct {
 	// By are the columns in which combined rows are equal.
 	By         []int
-	Aggregates []Aggregate
+	Aggregates []opspec.Aggregate
 }
 
 // ExtendedFormat implements operators.ExtendedRoute.
@@ -39,7 +31,7 @@ func (r *Route) ExtendedFormat() string {
 	if r.Combining == nil {
 		return ""
 	}
-	return " partial1" + new(newAggregator(r.Combining.Aggregates)).fingerprint()
+	return " partial1" + new(accum.New(r.Combining.Aggregates)).Fingerprint()
 }
 
 // IsExtended implements operators.ExtendedRoute.
@@ -50,12 +42,12 @@ func (r *Route) IsExtended(v any) bool {
 // combiner is the local aggregation of one exchange.
 type combiner struct {
 	by        []int
-	form, key Form
-	aggs      aggregator
+	form, key rowdata.Form
+	aggs      accum.Aggregator
 	pause     int
 
 	// Of the current batch.
-	found             distincts
+	batchKeys         rowdata.BatchKeys
 	memos, accs       []unsafe.Pointer // of each key, nil for a rare one; of each of taken
 	taken, rest, head []int32
 	counts            []int64
@@ -64,8 +56,8 @@ type combiner struct {
 	partials          column.Batch
 }
 
-func newCombiner(spec *Combining, form Form) *combiner {
-	return &combiner{by: spec.By, form: form, key: pick(form, spec.By), aggs: newAggregator(spec.Aggregates)}
+func newCombiner(spec *Combining, form rowdata.Form) *combiner {
+	return &combiner{by: spec.By, form: form, key: rowdata.Project(form, spec.By), aggs: accum.New(spec.Aggregates)}
 }
 
 // combine returns the partial rows of the frequent keys, or nil, and the other rows. Both are valid until the next call.
@@ -77,35 +69,37 @@ func (c *combiner) combine(b *column.Batch, rows []int32) (partials *column.Batc
 		c.pause--
 		return nil, rows
 	}
-	if c.choose(b, rows); len(c.taken)*minCombinedShare < len(rows) {
+	c.choose(b, rows)
+	if len(c.taken)*minCombinedShare < len(rows) {
 		c.pause = combinerPause
 		return nil, rows
 	}
-	c.aggs.use(b)
-	c.aggs.add(c.accs, b, c.taken, nil)
+	c.aggs.SetInput(b)
+	c.aggs.Add(c.accs, b, c.taken, nil)
 	c.encoded = c.encoded[:0]
 	for _, memo := range c.memos {
 		if memo != nil {
-			c.buf = c.aggs.append(c.buf[:0], memo)
+			c.buf = c.aggs.Append(c.buf[:0], memo)
 			c.encoded = append(c.encoded, string(c.buf))
 		}
 	}
-	copyRows(&c.partials, b, c.form, c.head)
+	rowdata.CopyRows(&c.partials, b, c.form, c.head)
 	c.partials.Columns = append(c.partials.Columns, column.Column{Ints: c.counts}, column.Column{Texts: c.encoded})
 	return &c.partials, c.rest
 }
 
 // choose makes accumulators for the frequent keys, and divides the rows into taken and rest.
 func (c *combiner) choose(b *column.Batch, rows []int32) {
-	c.found.number(c.key, b, c.by, rows)
-	c.memos, c.head, c.counts = sized(c.memos, len(c.found.counts)), c.head[:0], c.counts[:0]
-	for k, n := range c.found.counts {
-		if c.memos[k] = nil; n >= minCombinedRows {
-			c.memos[k], c.head, c.counts = c.aggs.make(), append(c.head, c.found.first[k]), append(c.counts, int64(n))
+	c.batchKeys.Number(c.key, b, c.by, rows)
+	c.memos, c.head, c.counts = rowdata.Resize(c.memos, len(c.batchKeys.Counts)), c.head[:0], c.counts[:0]
+	for k, n := range c.batchKeys.Counts {
+		c.memos[k] = nil
+		if n >= minCombinedRows {
+			c.memos[k], c.head, c.counts = c.aggs.NewGroup(), append(c.head, c.batchKeys.FirstRow[k]), append(c.counts, int64(n))
 		}
 	}
 	accs, taken, rest := c.accs[:0], c.taken[:0], slices.Grow(c.rest[:0], len(rows))
-	for i, k := range c.found.place {
+	for i, k := range c.batchKeys.KeyOfRow {
 		if memo := c.memos[k]; memo != nil {
 			accs, taken = append(accs, memo), append(taken, rows[i])
 		} else {
@@ -115,34 +109,7 @@ func (c *combiner) choose(b *column.Batch, rows []int32) {
 	c.accs, c.taken, c.rest = accs, taken, rest
 }
 
-// acceptPartials prepares the aggregator for partial rows of an input with these types.
-func (a *aggregator) acceptPartials(input []types.Type) {
-	a.partialWidth = len(input) + len(partialForm)
-}
-
-func (a *aggregator) isPartial(b *column.Batch) bool {
-	return a.partialWidth > 0 && len(b.Columns) == a.partialWidth
-}
-
-// weight is the number of input rows that a row of b stands for.
-func (a *aggregator) weight(b *column.Batch, row int32) int64 {
-	if !a.isPartial(b) {
-		return 1
-	}
-	return b.Columns[a.partialWidth-len(partialForm)].Ints[row]
-}
-
-var errPartial = errors.New("a partial aggregate is damaged")
-
-// addPartials is add for partial rows.
-func (a *aggregator) addPartials(accs []unsafe.Pointer, b *column.Batch, rows []int32) {
-	encoded := b.Columns[a.partialWidth-1].Texts
-	for k, r := range rows {
-		d := decoder{buf: []byte(encoded[r])}
-		other := a.read(&d)
-		if d.bad || len(d.buf) > 0 {
-			panic(&operators.Failed{Err: errPartial})
-		}
-		a.merge(accs[k], other)
-	}
-}
+// The exchange before an aggregation replaces the rows of each frequent key of a batch by one partial row. So the work on a hot key is
+// spread over all producers. Nothing is kept between batches: no row waits, and the plan and its state stay as they are.
+//
+// Partial rows travel in batches of their own. They have the columns of the key's first row, and PartialForm.

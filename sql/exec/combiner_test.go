@@ -1,4 +1,4 @@
-package exec
+package exec_test
 
 import (
 	"fmt"
@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/aggregation"
+	"github.com/weirstream/weir/sql/exec/internal/exectest"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/exec/window"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -21,44 +27,44 @@ func skewedBatch(random *rand.Rand, ts []types.Type, now int) *column.Batch {
 		if random.IntN(10) == 0 {
 			key = fmt.Sprint(random.IntN(40))
 		}
-		put(fmt.Sprint(key, " ", value, " ", now+10*random.IntN(3))).add(b, ts)
+		exectest.Inserted(fmt.Sprint(key, " ", value, " ", now+10*random.IntN(3))).Add(b, ts)
 	}
 	return b
 }
 
 func TestPartialRowsGiveTheSameResultsAndLateCounts(t *testing.T) {
-	ts, sums := []types.Type{text, integer, datetime}, []Aggregate{sumOf(1, false)}
+	ts, sums := []types.Type{exectest.Text, exectest.Integer, exectest.Datetime}, []opspec.Aggregate{exectest.SumOf(1, false)}
 	group := func(due int) func() operators.Operator {
 		return func() operators.Operator {
-			return NewGroup(GroupSpec{Types: ts, Keys: []int{0, 2}, Aggregates: sums, Due: due, Early: 1, MiniBatch: true, Partials: true})
+			return aggregation.NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 2}, Aggregates: sums, Due: due, Early: 1, MiniBatch: true, Partials: true})
 		}
 	}
-	panes := func(kind WindowKind) func() operators.Operator {
-		window := WindowSpec{Kind: kind, Size: 20, Step: 10, Rowtime: 2}
+	panes := func(kind opspec.WindowKind) func() operators.Operator {
+		spec := opspec.WindowSpec{Kind: kind, Size: 20, Step: 10, Rowtime: 2}
 		return func() operators.Operator {
-			return NewPanes(PaneSpec{Types: ts, Keys: []int{0}, Aggregates: sums, Window: window, Partials: true})
+			return window.NewAggregate(opspec.PaneSpec{Types: ts, Keys: []int{0}, Aggregates: sums, Window: spec, Partials: true})
 		}
 	}
-	grouped, windowed := []types.Type{text, datetime, integer}, []types.Type{text, datetime, datetime, datetime, integer}
+	grouped, windowed := []types.Type{exectest.Text, exectest.Datetime, exectest.Integer}, []types.Type{exectest.Text, exectest.Datetime, exectest.Datetime, exectest.Datetime, exectest.Integer}
 	for name, c := range map[string]struct {
 		op     func() operators.Operator
 		result []types.Type
-	}{"group": {group(-1), grouped}, "tumble": {group(2), grouped}, "hop": {panes(Hop), windowed}, "cumulate": {panes(Cumulate), windowed}} {
+	}{"group": {group(-1), grouped}, "tumble": {group(2), grouped}, "hop": {panes(opspec.Hop), windowed}, "cumulate": {panes(opspec.Cumulate), windowed}} {
 		run := func(combines bool) (result map[string]int64, late int64, sent int) {
 			var op operators.Operator
 			random := rand.New(rand.NewPCG(1, 2))
-			h := ot.Open(t, ot.Setup{New: func() operators.Operator { op = c.op(); return byRow(op, c.result, ts) }})
+			h := ot.Open(t, ot.Setup{New: func() operators.Operator { op = c.op(); return exectest.ByRow(op, c.result, ts) }})
 			ins, _ := op.Ports()
 			send := func(b *column.Batch) {
 				sent += b.RowCount()
 				ins[0].(*operators.Input[column.Batch]).Record(b, 0)
 			}
-			local := newCombiner(&Combining{By: []int{0, 2}, Aggregates: sums}, FormOf(ts...))
+			local := exec.NewCombine(&exec.Combining{By: []int{0, 2}, Aggregates: sums}, rowdata.FormOf(ts...))
 			for now := 0; now < 200; now += 10 {
 				b := skewedBatch(random, ts, now)
 				if combines {
 					var partials *column.Batch
-					partials, b.Rows = local.combine(b, rowsOf(b))
+					partials, b.Rows = local(b, rowdata.RowsOf(b))
 					send(partials)
 				}
 				if send(b); now%30 == 0 {
@@ -67,7 +73,7 @@ func TestPartialRowsGiveTheSameResultsAndLateCounts(t *testing.T) {
 			}
 			h.End()
 			result = map[string]int64{}
-			for _, row := range ot.Take[change](h, 0) {
+			for _, row := range ot.Take[exectest.Change](h, 0) {
 				if result[row.Row] += row.Op.Weight(); result[row.Row] == 0 {
 					delete(result, row.Row)
 				}

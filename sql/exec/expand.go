@@ -6,34 +6,22 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/types"
 )
 
-// ExpandSpec describes GROUPING SETS: each row comes once for every set. Behind its columns are its keys, null where the set has them not,
-// and the numbers of the set.
-type ExpandSpec struct {
-	Types []types.Type
-	Keys  []int
-	Sets  []Expansion
-}
-
-// Expansion is one of the sets.
-type Expansion struct {
-	Keep []bool // of the keys
-	IDs  []int64
-}
-
 type expand struct {
 	operators.Stateless
-	spec ExpandSpec
+	spec opspec.ExpandSpec
 	in   operators.Input[column.Batch]
 	out  Out
 }
 
 // NewExpand returns an operator as spec says.
-func NewExpand(spec ExpandSpec) operators.Operator {
-	form := FormOf(spec.Types...)
-	form = append(form, pick(form, spec.Keys)...)
+func NewExpand(spec opspec.ExpandSpec) operators.Operator {
+	form := rowdata.FormOf(spec.Types...)
+	form = append(form, rowdata.Project(form, spec.Keys)...)
 	for range spec.Sets[0].IDs {
 		form = append(form, types.Ints)
 	}

@@ -11,21 +11,12 @@ import (
 	"github.com/weirstream/weir/internal/preview"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/jsontext"
 	"github.com/weirstream/weir/sql/types"
 )
-
-// ErrorPolicy says what becomes of a row for which an expression of an operator fails. The zero value fails the job.
-type ErrorPolicy struct {
-	// Fields are the columns of the rows that the expressions read.
-	Fields []types.Field
-	// Skip leaves the row out, and counts it. Letters, unless it is nil, gets a copy.
-	Skip    bool
-	Letters connectors.Sink[deadletter.Letter]
-	// Unsound returns why skipping a row with this op would make the result inconsistent, or "". It may be nil.
-	Unsound func(f *expr.Failure, op operators.Op) string
-}
 
 const (
 	// shownRowBytes and shownFieldBytes bound the row in an error, and each of its strings.
@@ -35,31 +26,31 @@ const (
 	opHeader = "weir.op"
 )
 
-// guard evaluates the expressions of an operator. A whole batch costs it one deferred call. If that fails, it computes
+// Guard evaluates the expressions of an operator. A whole batch costs it one deferred call. If that fails, it computes
 // the batch in ever smaller parts, which isolates bad rows and keeps large results within the budget.
-type guard struct {
-	policy ErrorPolicy
+type Guard struct {
+	policy opspec.ErrorPolicy
 	ctx    *operators.Context
 	budget *expr.Budget
 
-	// compute evaluates the rows of a batch, and must change nothing but its own results. emit passes these on.
-	compute func(b *column.Batch)
+	// Compute evaluates the rows of a batch, and must change nothing but its own results. emit passes these on.
+	Compute func(b *column.Batch)
 	emit    func()
 	// skipped, unless it is nil, is called in place of emit with a batch of one bad row.
 	skipped func(b *column.Batch)
 
 	letters *deadletter.Queue // nil for none
 	flushed bool              // the subtask flushes letters
-	// detached is set if each runs on another goroutine. The owner then calls post afterwards, on that of the subtask.
-	detached bool
+	// Detached is set if each runs on another goroutine. The owner then calls post afterwards, on that of the subtask.
+	Detached bool
 	pending  []deadletter.Letter
 	failed   int // the row that has failed the job; -1 for none
 }
 
-// newGuard returns a guard for the kernels that are compiled with run from now on.
-func newGuard(policy ErrorPolicy, run *Runtime) *guard {
+// NewGuard returns a guard for the kernels that are compiled with run from now on.
+func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 	ctx := run.Operator
-	g := &guard{policy: policy, ctx: ctx, budget: &expr.Budget{}, failed: -1}
+	g := &Guard{policy: policy, ctx: ctx, budget: &expr.Budget{}, failed: -1}
 	run.Budget = g.budget
 	if policy.Skip && policy.Letters != nil {
 		g.letters = deadletter.NewQueue(policy.Letters, connectors.WriterContext{
@@ -70,22 +61,22 @@ func newGuard(policy ErrorPolicy, run *Runtime) *guard {
 	return g
 }
 
-// each computes and emits the rows of b, in order.
-func (g *guard) each(b *column.Batch) {
-	if f := g.try(b); f != nil {
+// Run computes and emits the rows of b, in order.
+func (g *Guard) Run(b *column.Batch) {
+	if f := g.Try(b); f != nil {
 		g.inParts(b, f)
 		return
 	}
 	g.emit()
 }
 
-func (g *guard) try(b *column.Batch) *expr.Failure {
+func (g *Guard) Try(b *column.Batch) *expr.Failure {
 	g.budget.Begin(b.RowCount())
-	return attempt(g.compute, b)
+	return try(g.Compute, b)
 }
 
-// attempt returns the failure of an expression in compute, or nil.
-func attempt(compute func(b *column.Batch), b *column.Batch) *expr.Failure {
+// try returns the failure of an expression in compute, or nil.
+func try(compute func(b *column.Batch), b *column.Batch) *expr.Failure {
 	err := func() (err error) {
 		defer expr.Recover(&err)
 		compute(b)
@@ -99,9 +90,9 @@ func attempt(compute func(b *column.Batch), b *column.Batch) *expr.Failure {
 }
 
 // inParts is each for a batch that has failed as a whole. A part halves after a failure, and doubles after a success.
-func (g *guard) inParts(b *column.Batch, whole *expr.Failure) {
+func (g *Guard) inParts(b *column.Batch, whole *expr.Failure) {
 	const pair = 2 // the rows of an update stay in one part, unless that fails
-	part, rows := *b, slices.Clone(rowsOf(b))
+	part, rows := *b, slices.Clone(rowdata.RowsOf(b))
 	doomed := whole.Cause == expr.BadRow && !g.policy.Skip // the parts then serve only to find the row
 	for size := max(pair, len(rows)/2); len(rows) > 0; {
 		n := min(size, len(rows))
@@ -109,7 +100,7 @@ func (g *guard) inParts(b *column.Batch, whole *expr.Failure) {
 			n--
 		}
 		part.Rows = rows[:n:n]
-		switch f := g.try(&part); {
+		switch f := g.Try(&part); {
 		case f == nil:
 			if !doomed {
 				g.emit()
@@ -120,7 +111,7 @@ func (g *guard) inParts(b *column.Batch, whole *expr.Failure) {
 		case n == pair:
 			size = 1
 		default:
-			g.reject(&part, f)
+			g.Reject(&part, f)
 			rows, size = rows[1:], pair
 		}
 	}
@@ -129,9 +120,9 @@ func (g *guard) inParts(b *column.Batch, whole *expr.Failure) {
 	}
 }
 
-// reject skips the only row of b, or fails the job.
-func (g *guard) reject(b *column.Batch, f *expr.Failure) {
-	row := int(rowsOf(b)[0])
+// Reject skips the only row of b, or fails the job.
+func (g *Guard) Reject(b *column.Batch, f *expr.Failure) {
+	row := int(rowdata.RowsOf(b)[0])
 	if err := g.refusal(b, row, f); err != nil {
 		g.failed = row
 		panic(&operators.Failed{Err: err})
@@ -149,8 +140,8 @@ func (g *guard) reject(b *column.Batch, f *expr.Failure) {
 		}
 		g.pending = append(g.pending, l)
 	}
-	if !g.detached {
-		g.post()
+	if !g.Detached {
+		g.FlushLetters()
 	}
 	if g.skipped != nil {
 		g.skipped(b)
@@ -158,7 +149,7 @@ func (g *guard) reject(b *column.Batch, f *expr.Failure) {
 }
 
 // refusal is the error with which a bad row fails the job; nil if the row is skipped.
-func (g *guard) refusal(b *column.Batch, row int, f *expr.Failure) error {
+func (g *Guard) refusal(b *column.Batch, row int, f *expr.Failure) error {
 	if f.Cause == expr.NoMemory {
 		return f // the row is not to blame, and a restart begins with smaller batches
 	}
@@ -177,7 +168,7 @@ func (g *guard) refusal(b *column.Batch, row int, f *expr.Failure) error {
 }
 
 // describe is a failure with the beginning of its row.
-func (g *guard) describe(b *column.Batch, row int, f *expr.Failure) string {
+func (g *Guard) describe(b *column.Batch, row int, f *expr.Failure) string {
 	if len(g.policy.Fields) == 0 {
 		return f.Error()
 	}
@@ -186,7 +177,7 @@ func (g *guard) describe(b *column.Batch, row int, f *expr.Failure) string {
 }
 
 // record is a row as JSON. cut, unless it is nil, shortens its values.
-func (g *guard) record(b *column.Batch, row int, cut func(string) string) []byte {
+func (g *Guard) record(b *column.Batch, row int, cut func(string) string) []byte {
 	fields := slices.Clone(g.policy.Fields[:min(len(g.policy.Fields), len(b.Columns))])
 	values := make([]types.Value, len(fields))
 	for k, f := range fields {
@@ -203,8 +194,8 @@ func (g *guard) record(b *column.Batch, row int, cut func(string) string) []byte
 	return jsontext.Record(fields, func(k int) types.Value { return values[k] })
 }
 
-// post queues the pending letters.
-func (g *guard) post() {
+// FlushLetters queues the pending letters.
+func (g *Guard) FlushLetters() {
 	if len(g.pending) == 0 {
 		return
 	}
@@ -224,7 +215,7 @@ func (g *guard) post() {
 }
 
 // flush is an operators.Flush.
-func (g *guard) flush(now flow.Time) error {
+func (g *Guard) flush(now flow.Time) error {
 	due := g.letters.Due()
 	if now >= due {
 		return g.letters.Flush()
@@ -236,13 +227,13 @@ func (g *guard) flush(now flow.Time) error {
 }
 
 // Guarded applies a policy to a condition, which is false for the rows that the policy skips.
-func Guarded(condition func(*Runtime) Filter, policy ErrorPolicy) func(*Runtime) Filter {
-	return func(run *Runtime) Filter {
-		g := newGuard(policy, run)
+func Guarded(condition func(*opspec.Runtime) opspec.Filter, policy opspec.ErrorPolicy) func(*opspec.Runtime) opspec.Filter {
+	return func(run *opspec.Runtime) opspec.Filter {
+		g := NewGuard(policy, run)
 		test := condition(run)
 		var in column.Batch
 		var passed, all []int32
-		g.compute = func(b *column.Batch) { passed = test(b, b.Rows) }
+		g.Compute = func(b *column.Batch) { passed = test(b, b.Rows) }
 		g.emit = func() { all = append(all, passed...) }
 		return func(b *column.Batch, rows []int32) []int32 {
 			if len(rows) == 0 {
@@ -250,7 +241,7 @@ func Guarded(condition func(*Runtime) Filter, policy ErrorPolicy) func(*Runtime)
 			}
 			in = *b
 			in.Rows = rows
-			f := g.try(&in)
+			f := g.Try(&in)
 			if f == nil {
 				return passed
 			}
@@ -263,20 +254,20 @@ func Guarded(condition func(*Runtime) Filter, policy ErrorPolicy) func(*Runtime)
 
 // Lenient makes a condition true for the rows for which it fails. It is for a copy of a condition that another operator
 // checks again, and judges by its own policy.
-func Lenient(condition func(*Runtime) Filter) func(*Runtime) Filter {
-	return func(run *Runtime) Filter {
+func Lenient(condition func(*opspec.Runtime) opspec.Filter) func(*opspec.Runtime) opspec.Filter {
+	return func(run *opspec.Runtime) opspec.Filter {
 		shared, budget := run.Shared, run.Budget
 		run.Shared, run.Budget = nil, nil // a failure would leave a shared result incomplete
 		test := condition(run)
 		run.Shared, run.Budget = shared, budget
 		return func(b *column.Batch, rows []int32) (passed []int32) {
-			if attempt(func(b *column.Batch) { passed = test(b, rows) }, b) == nil {
+			if try(func(b *column.Batch) { passed = test(b, rows) }, b) == nil {
 				return passed
 			}
 			passed = make([]int32, 0, len(rows))
 			for i, row := range rows {
 				passes := true
-				_ = attempt(func(b *column.Batch) { passes = len(test(b, rows[i:i+1])) > 0 }, b) // the query reports the row later
+				_ = try(func(b *column.Batch) { passes = len(test(b, rows[i:i+1])) > 0 }, b) // the query reports the row later
 				if passes {
 					passed = append(passed, row)
 				}

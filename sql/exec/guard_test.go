@@ -12,15 +12,18 @@ import (
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/internal/exectest"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/types"
 )
 
 // calcOf projects the columns id and n to id and an expression.
-func calcOf(t *testing.T, text string, policy ErrorPolicy) CalcSpec {
-	policy.Fields = []types.Field{{Name: "id", Type: integer}, {Name: "n", Type: integer}}
-	spec, scope := CalcSpec{OnError: policy}, &expr.Scope{Columns: []expr.Name{{Column: "id", Type: integer}, {Column: "n", Type: integer}}}
+func calcOf(t *testing.T, text string, policy opspec.ErrorPolicy) opspec.CalcSpec {
+	policy.Fields = []types.Field{{Name: "id", Type: exectest.Integer}, {Name: "n", Type: exectest.Integer}}
+	spec, scope := opspec.CalcSpec{OnError: policy}, &expr.Scope{Columns: []expr.Name{{Column: "id", Type: exectest.Integer}, {Column: "n", Type: exectest.Integer}}}
 	for _, text := range []string{"id", text} {
 		tree, err := parser.Expr(text)
 		if err != nil {
@@ -31,14 +34,16 @@ func calcOf(t *testing.T, text string, policy ErrorPolicy) CalcSpec {
 			t.Fatal(err)
 		}
 		spec.Types = append(spec.Types, x.Type())
-		spec.Columns = append(spec.Columns, func(r *Runtime) Kernel { return expr.Compile(x, &expr.Env{Budget: r.Budget, Shared: r.Shared}) })
+		spec.Columns = append(spec.Columns, func(r *opspec.Runtime) opspec.Kernel {
+			return expr.Compile(x, &expr.Env{Budget: r.Budget, Shared: r.Shared})
+		})
 	}
 	return spec
 }
 
 // numbered has a row for each of ns. With updates, they are the halves of updates in turns.
 func numbered(ns []int64, updates bool) column.Batch {
-	b := column.Builder{Types: []types.Type{integer, integer}}
+	b := column.Builder{Types: []types.Type{exectest.Integer, exectest.Integer}}
 	for i, n := range ns {
 		op := operators.Insert
 		if updates {
@@ -50,15 +55,17 @@ func numbered(ns []int64, updates bool) column.Batch {
 }
 
 // parts returns the ids of each batch that a calc emits for b.
-func parts(spec CalcSpec, b *column.Batch) (ids [][]int64) {
+func parts(spec opspec.CalcSpec, b *column.Batch) (ids [][]int64) {
 	ctx := &operators.Context{Counters: &operators.Counters{}}
 	ctx.Counters.Rejected.Store(1) // so that nothing is logged
-	spec.guarded(runtimeOf(ctx), func(out *column.Batch) { ids = append(ids, appendPicked(nil, out.Columns[0].Ints, rowsOf(out))) }).each(b)
+	GuardCalc(&spec, opspec.NewRuntime(ctx), func(out *column.Batch) {
+		ids = append(ids, appendPicked(nil, out.Columns[0].Ints, rowdata.RowsOf(out)))
+	}).Run(b)
 	return ids
 }
 
 func TestSkippingKeepsOrderAndUpdates(t *testing.T) {
-	spec, rng := calcOf(t, "6 / n", ErrorPolicy{Skip: true}), rand.New(rand.NewPCG(1, 2))
+	spec, rng := calcOf(t, "6 / n", opspec.ErrorPolicy{Skip: true}), rand.New(rand.NewPCG(1, 2))
 	for _, oneIn := range []int64{1, 2, 5, 100} {
 		var ns, want []int64
 		for i := range int64(1000) {
@@ -80,7 +87,7 @@ func TestSkippingKeepsOrderAndUpdates(t *testing.T) {
 }
 
 func TestLargeResultsComeInParts(t *testing.T) {
-	got := parts(calcOf(t, "REPEAT('a', n)", ErrorPolicy{}), new(numbered(slices.Repeat([]int64{100_000}, 1000), false)))
+	got := parts(calcOf(t, "REPEAT('a', n)", opspec.ErrorPolicy{}), new(numbered(slices.Repeat([]int64{100_000}, 1000), false)))
 	if len(slices.Concat(got...)) != 1000 || len(got) < 2 {
 		t.Errorf("%d rows in %d parts", len(slices.Concat(got...)), len(got))
 	}
@@ -88,14 +95,14 @@ func TestLargeResultsComeInParts(t *testing.T) {
 
 // A kernel that has failed must not leave anything behind that changes the next row.
 func TestFailureLeavesNoTrace(t *testing.T) {
-	spec := calcOf(t, `1 / CAST('a' LIKE CASE n WHEN 0 THEN '!a' ELSE 'a' END ESCAPE '!' AS INT)`, ErrorPolicy{Skip: true})
+	spec := calcOf(t, `1 / CAST('a' LIKE CASE n WHEN 0 THEN '!a' ELSE 'a' END ESCAPE '!' AS INT)`, opspec.ErrorPolicy{Skip: true})
 	if got := slices.Concat(parts(spec, new(numbered([]int64{1, 0, 0, 1}, false)))...); !slices.Equal(got, []int64{0, 3}) {
 		t.Error(got)
 	}
 }
 
 func TestFailureNamesItsRow(t *testing.T) {
-	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return NewCalc(calcOf(t, "6 / n", ErrorPolicy{})) }})
+	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return NewCalc(calcOf(t, "6 / n", opspec.ErrorPolicy{})) }})
 	err := h.Fails(func() { ot.Push(h, 0, numbered([]int64{1, 2, 3, 0, 5, 0}, false), 0) })
 	if err == nil || !strings.Contains(err.Error(), `the row is {"id":3,"n":0}; with SET 'table.exec.on-error'`) {
 		t.Error(err)
@@ -109,7 +116,7 @@ func TestWhenDeadLettersAreWritten(t *testing.T) {
 		"time":       func(h *ot.Harness) { h.Clock(h.Now() + flow.Time(60_000)) },
 	} {
 		sink := memory.Collect[deadletter.Letter]()
-		spec := calcOf(t, "6 / n", ErrorPolicy{Skip: true, Letters: sink})
+		spec := calcOf(t, "6 / n", opspec.ErrorPolicy{Skip: true, Letters: sink})
 		h := ot.Open(t, ot.Setup{New: func() operators.Operator { return NewCalc(spec) }})
 		ot.Push(h, 0, numbered([]int64{1, 0, 3}, false), 0)
 		early := len(sink.Committed())

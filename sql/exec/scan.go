@@ -3,12 +3,13 @@ package exec
 import (
 	"math"
 	"slices"
-	"time"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/prefilter"
 	"github.com/weirstream/weir/sql/types"
@@ -16,47 +17,17 @@ import (
 )
 
 const (
-	// watermarkInterval is by how many milliseconds event time moves on before a watermark goes out between rows, and after how
+	// WatermarkInterval is by how many milliseconds event time moves on before a watermark goes out between rows, and after how
 	// many of the clock it goes out whatever it is: pipeline.auto-watermark-interval.
-	watermarkInterval flow.Time = 200
+	WatermarkInterval flow.Time = 200
 	// batchesPerPoll keeps the turns of a source short.
 	batchesPerPoll = 4
 	// minCoalescedRows is the size from which a batch holds watermarks back. Smaller ones have little to gain.
 	minCoalescedRows = 64
 )
 
-// ScanSpec describes a source: what becomes of a table's batches before they are the table's rows.
-type ScanSpec struct {
-	Source connectors.Source[column.Batch]
-	// Calc computes columns, and drops rows.
-	Calc CalcSpec
-	// Watermark makes the watermark of each row; nil for a table without, or for a job that needs none. Rowtime is its column, and
-	// TimeType the type of both.
-	Watermark func(*Runtime) Kernel
-	Rowtime   int
-	TimeType  types.Type
-	// Timed passes the rows that need an event time: a null Rowtime fails the job there. nil stands for all rows.
-	Timed func(*Runtime) Filter
-	// KeyDeletes says that a Delete may have only its key, and so needs no event time.
-	KeyDeletes bool
-	// SkipNullRetractions says that a retraction has all columns of its row. It is skipped if a NOT NULL column is NULL
-	// and the source skips such input, because the row was never inserted.
-	SkipNullRetractions bool
-	// Delay is taken from what Watermark makes, in milliseconds.
-	Delay flow.Time
-	// Coalesce lets a watermark wait for the end of the poll, or for the first row that it makes late. The same rows are late, and
-	// batches stay whole. The planner sets it where no result depends on more than that.
-	Coalesce bool
-	// Idleness is after how long without a row a split holds no watermark back; 0 is for never.
-	Idleness time.Duration
-	// Limit is after how many rows of a subtask its splits end; 0 is for never.
-	Limit int
-	// Prefilter, unless nil, is for a reader that can apply it.
-	Prefilter *prefilter.Filter
-}
-
 // NewScan returns the operator of a source.
-func NewScan(spec ScanSpec) operators.Operator {
+func NewScan(spec opspec.ScanSpec) operators.Operator {
 	w := timeservice.NoWatermarks[column.Batch]()
 	if spec.Watermark != nil {
 		// A batch has the watermark to go out behind it as its time.
@@ -69,7 +40,7 @@ func NewScan(spec ScanSpec) operators.Operator {
 	rows := &scanned{Source: spec.Source, spec: spec}
 	source := operators.NewSource[column.Batch](rows, w, policy)
 	source.TraceRows(rows.firstTraced)
-	return &scan{source, Out{Form: FormOf(spec.Calc.Types...)}, rows}
+	return &scan{source, Out{Form: rowdata.FormOf(spec.Calc.Types...)}, rows}
 }
 
 // scan is a source whose exchanges know of columns.
@@ -95,7 +66,7 @@ func (s *scan) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // scanOut is the output of a source with the exchange of an Out.
 type scanOut struct {
 	operators.OutputPort
-	form Form
+	form rowdata.Form
 }
 
 // Partition implements operators.OutputPort.
@@ -111,7 +82,7 @@ func (o *scanOut) Partition(spec operators.PartitionSpec, ship operators.Shipper
 // scanned is a source whose readers compute columns and watermarks.
 type scanned struct {
 	connectors.Source[column.Batch]
-	spec     ScanSpec
+	spec     opspec.ScanSpec
 	operator *operators.Context
 	traces   TraceReader // the subtask's reader, if it is one
 }
@@ -136,10 +107,10 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	if lender, ok := r.(interface{ LendBatches() }); ok { // no operator keeps a batch (I1)
 		lender.LendBatches()
 	}
-	run := runtimeOf(s.operator)
-	m := &scanReader{Reader: r, clock: ctx.Clock, limit: s.spec.Limit, rowtime: s.spec.Rowtime, unit: MillisUnit(s.spec.TimeType)}
+	run := opspec.NewRuntime(s.operator)
+	m := &scanReader{Reader: r, clock: ctx.Clock, limit: s.spec.Limit, rowtime: s.spec.Rowtime, unit: rowdata.MillisUnit(s.spec.TimeType)}
 	m.open(&s.spec.Calc, run)
-	m.calc = s.spec.Calc.open(run)
+	m.calc = compileCalc(&s.spec.Calc, run)
 	if source, ok := s.Source.(interface{ SkipsRejects() bool }); ok && source.SkipsRejects() && s.spec.SkipNullRetractions {
 		m.calc = withoutNullRetractions(s.spec.Calc.OnError.Fields, m.calc)
 	}
@@ -149,7 +120,8 @@ func (s *scanned) Reader(ctx connectors.ReaderContext) (connectors.Reader[column
 	if reader, ok := r.(prefilter.Reader); ok && s.spec.Prefilter != nil {
 		m.beforePoll = func() { reader.Prefilter(s.currentPrefilter()) }
 	}
-	if m.keyDeletes = s.spec.KeyDeletes; s.spec.Timed != nil {
+	m.keyDeletes = s.spec.KeyDeletes
+	if s.spec.Timed != nil {
 		m.timed = s.spec.Timed(run)
 	}
 	return m, nil
@@ -161,7 +133,7 @@ func withoutNullRetractions(fields []types.Field, calc func(*column.Batch) *colu
 		for k := range fields {
 			if c := &b.Columns[k]; fields[k].Type.NotNull && c.Nulls != nil && b.Ops != nil {
 				part, ops := *b, b.Ops
-				part.Rows = slices.DeleteFunc(slices.Clone(rowsOf(b)), func(i int32) bool { return ops[i].Retracts() && c.Null(int(i)) })
+				part.Rows = slices.DeleteFunc(slices.Clone(rowdata.RowsOf(b)), func(i int32) bool { return ops[i].Retracts() && c.Null(int(i)) })
 				b = &part
 			}
 		}
@@ -184,9 +156,9 @@ type scanReader struct {
 	connectors.Reader[column.Batch]
 	clock       timeservice.Clock
 	calc        func(b *column.Batch) *column.Batch
-	watermark   Kernel
-	timed       Filter // nil for all rows
-	beforePoll  func() // may be nil
+	watermark   opspec.Kernel
+	timed       opspec.Filter // nil for all rows
+	beforePoll  func()        // may be nil
 	keyDeletes  bool
 	coalesce    bool
 	delay       flow.Time
@@ -195,7 +167,7 @@ type scanReader struct {
 	piece       column.Batch
 	limit, read int   // in rows
 	scanned     int64 // rows before the filter
-	guard       *guard
+	guard       *Guard
 
 	// Of the current batch.
 	split *scanSplit
@@ -205,10 +177,10 @@ type scanReader struct {
 }
 
 // open makes the guard. The kernels are compiled afterwards.
-func (r *scanReader) open(spec *CalcSpec, run *Runtime) {
-	r.guard = newGuard(spec.OnError, run)
-	r.guard.compute, r.guard.emit = r.compute, r.emitComputed
-	r.guard.skipped = spec.deleting(run, func(b *column.Batch) { r.emit(b, flow.MinTime) })
+func (r *scanReader) open(spec *opspec.CalcSpec, run *opspec.Runtime) {
+	r.guard = NewGuard(spec.OnError, run)
+	r.guard.Compute, r.guard.emit = r.compute, r.emitComputed
+	r.guard.skipped = compileDeletion(spec, run, func(b *column.Batch) { r.emit(b, flow.MinTime) })
 }
 
 // RowsRead implements operators.RowCounter.
@@ -255,7 +227,7 @@ func (s *scanSplit) Poll(max int, emit func(b *column.Batch, t flow.Time)) (conn
 		s.emitMarked(nil, emit)
 	}
 	now := r.clock.Now()
-	switch due := s.at.Add(watermarkInterval); {
+	switch due := s.at.Add(WatermarkInterval); {
 	case s.seen <= s.sent || s.at == 0:
 		if s.at == 0 {
 			s.at = now
@@ -295,7 +267,7 @@ func (s *scanSplit) take(b *column.Batch, emit func(b *column.Batch, t flow.Time
 	r := s.r
 	r.scanned += int64(b.RowCount())
 	r.split, r.emit = s, emit
-	r.guard.each(b)
+	r.guard.Run(b)
 }
 
 // compute sets out and marks.
@@ -304,7 +276,7 @@ func (r *scanReader) compute(b *column.Batch) {
 	if r.out == nil || r.watermark == nil {
 		return
 	}
-	rows := rowsOf(r.out)
+	rows := rowdata.RowsOf(r.out)
 	if r.lacksRowtime(r.out, rows) {
 		panic(&operators.Failed{Err: errRowtimeNull})
 	}
@@ -320,7 +292,7 @@ func (r *scanReader) emitComputed() {
 		r.emit(r.out, flow.MinTime)
 		return
 	}
-	r.split.emitTimed(r.out, rowsOf(r.out), r.emit)
+	r.split.emitTimed(r.out, rowdata.RowsOf(r.out), r.emit)
 }
 
 // emitTimed emits rows in pieces, with the watermarks between them.
@@ -328,16 +300,18 @@ func (s *scanSplit) emitTimed(b *column.Batch, rows []int32, emit func(b *column
 	r := s.r
 	marks, times := r.marks, &b.Columns[r.rowtime]
 	holds := r.coalesce && times.Nulls == nil && len(rows) >= minCoalescedRows
-	if r.piece = *b; s.held && !holds {
+	r.piece = *b
+	if s.held && !holds {
 		s.emitMarked(nil, emit)
 	}
 	from, highest := 0, int64(math.MinInt64)
 	for k := 0; ; k++ {
 		onTime := int64(math.MinInt64)
 		if s.held { // a row one millisecond after a watermark still touches the session that this closes
-			onTime = scaled(s.sent.Add(2), r.unit)
+			onTime = rowdata.FromMillis(s.sent.Add(2), r.unit)
 		}
-		if k = nextNotable(marks.Ints, times.Ints, rows, k, highest, onTime); k == len(rows) {
+		k = nextNotable(marks.Ints, times.Ints, rows, k, highest, onTime)
+		if k == len(rows) {
 			break
 		}
 		i := rows[k]
@@ -349,10 +323,12 @@ func (s *scanSplit) emitTimed(b *column.Batch, rows []int32, emit func(b *column
 			continue
 		}
 		highest = marks.Ints[i]
-		if s.seen = max(s.seen, flow.Time(millis(highest, r.unit))-r.delay); s.seen-s.sent <= watermarkInterval {
+		s.seen = max(s.seen, flow.Time(rowdata.ToMillis(highest, r.unit))-r.delay)
+		if s.seen-s.sent <= WatermarkInterval {
 			continue
 		}
-		if s.sent, s.held = s.seen, true; !holds {
+		s.sent, s.held = s.seen, true
+		if !holds {
 			s.emitMarked(rows[from:k+1], emit)
 			from = k + 1
 		}
@@ -366,7 +342,8 @@ func (s *scanSplit) emitTimed(b *column.Batch, rows []int32, emit func(b *column
 // emitMarked emits some rows of the current batch, which may be none, and then the held watermark.
 func (s *scanSplit) emitMarked(rows []int32, emit func(b *column.Batch, t flow.Time)) {
 	r := s.r
-	if s.held, s.at, r.piece.Rows = false, r.clock.Now(), rows; len(rows) == 0 {
+	s.held, s.at, r.piece.Rows = false, r.clock.Now(), rows
+	if len(rows) == 0 {
 		emit(&column.Batch{Columns: r.piece.Columns}, s.sent)
 		return
 	}
@@ -381,30 +358,17 @@ func nextNotable(marks, times []int64, rows []int32, k int, highest, onTime int6
 	return k
 }
 
-// MillisUnit is how many units of a time type are a millisecond.
-func MillisUnit(t types.Type) int64 {
-	if t.Precision > microPrecision {
-		return 1_000_000
-	}
-	return 1_000
+// TraceReader is the reader of a table whose rows may bring W3C trace contexts.
+type TraceReader interface {
+	// FirstTraced is asked while a batch is emitted. rows are rising numbers of its rows. at is the first place in rows whose row has a
+	// sampled context, or len(rows).
+	FirstTraced(rows []int32) (at int, from flow.Trace)
 }
 
-// millis is FloorDiv by a MillisUnit. A division by a constant is several times as fast as one by a variable.
-func millis(v, unit int64) int64 {
-	if unit == 1_000 {
-		return FloorDiv(v, 1_000)
+// firstTraced is for operators.Source.TraceRows.
+func (s *scanned) firstTraced(b *column.Batch) (int, flow.Trace) {
+	if s.traces == nil {
+		return b.RowCount(), flow.Trace{}
 	}
-	return FloorDiv(v, 1_000_000)
-}
-
-// microPrecision is the largest precision of times that are kept in microseconds.
-const microPrecision = 6
-
-// FloorDiv divides, and rounds down.
-func FloorDiv(a, b int64) int64 {
-	q := a / b
-	if a%b < 0 {
-		q--
-	}
-	return q
+	return s.traces.FirstTraced(rowdata.RowsOf(b))
 }

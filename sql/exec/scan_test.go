@@ -8,8 +8,29 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/internal/exectest"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/timeservice"
 )
+
+// A split that is far ahead does not move the watermark of another.
+func TestWatermarkOfEachSplit(t *testing.T) {
+	r := &scanReader{
+		clock: timeservice.NewManual(1), unit: 1000, calc: func(b *column.Batch) *column.Batch { return b },
+		watermark: func(b *column.Batch, _ []int32) *column.Column { return &b.Columns[0] },
+	}
+	r.open(&opspec.CalcSpec{}, &opspec.Runtime{})
+	var got []flow.Time
+	for _, row := range []string{"9000", "1000"} {
+		split := scanSplit{r: r}
+		split.take(exectest.BatchOf([]types.Type{exectest.Datetime}, exectest.Inserted(row)), func(_ *column.Batch, t flow.Time) { got = append(got, t) })
+	}
+	if !slices.Equal(got, []flow.Time{9000, 1000}) {
+		t.Error(got)
+	}
+}
 
 // disorder is a split with rising times, of which one in 300 is far behind.
 type disorder struct {
@@ -40,11 +61,11 @@ func TestCoalescedWatermarksMakeTheSameRowsLate(t *testing.T) {
 			calc:      func(b *column.Batch) *column.Batch { return b },
 			watermark: func(b *column.Batch, _ []int32) *column.Column { return &b.Columns[0] },
 		}}
-		s.r.open(&CalcSpec{}, &Runtime{})
+		s.r.open(&opspec.CalcSpec{}, &opspec.Runtime{})
 		watermark := flow.MinTime
 		for range 300 {
 			s.Poll(batchesPerPoll, func(b *column.Batch, mark flow.Time) {
-				for _, i := range rowsOf(b) {
+				for _, i := range rowdata.RowsOf(b) {
 					at := flow.Time(b.Columns[0].Ints[i] / 1000)
 					if log = append(log, at); at <= watermark+1 {
 						log, late = append(log, watermark), late+1

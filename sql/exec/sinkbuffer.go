@@ -8,6 +8,8 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/timeservice"
 )
 
@@ -26,21 +28,21 @@ const (
 type packedWriter struct {
 	connectors.WrappedWriter[column.Batch]
 	clock    timeservice.Clock
-	out      *Builder
+	out      *rowdata.Builder
 	err      error // of the first write that failed
-	keyForm  Form
+	keyForm  rowdata.Form
 	key, all []int
 	buf      []byte
 }
 
-func newPackedWriter(next connectors.Writer[column.Batch], spec *SinkSpec, clock timeservice.Clock) *packedWriter {
+func newPackedWriter(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock) *packedWriter {
 	w := &packedWriter{WrappedWriter: connectors.WrappedWriter[column.Batch]{Writer: next}, clock: clock, key: spec.Upserts}
-	w.out = NewBuilder(spec.Types, func(b *column.Batch) {
+	w.out = rowdata.NewBuilder(spec.Types, func(b *column.Batch) {
 		if w.err == nil {
 			w.err = next.Write(b, flow.MinTime)
 		}
 	})
-	w.keyForm, w.all = pick(w.out.form, w.key), upTo(len(spec.Types))
+	w.keyForm, w.all = rowdata.Project(w.out.Form, w.key), rowdata.UpTo(len(spec.Types))
 	return w
 }
 
@@ -48,7 +50,7 @@ func newPackedWriter(next connectors.Writer[column.Batch], spec *SinkSpec, clock
 func (w *packedWriter) pack(b *column.Batch, i int32) bufferedRow {
 	w.buf = w.keyForm.Append(w.buf[:0], b, w.key, int(i))
 	n := len(w.buf)
-	w.buf = w.out.form.Append(w.buf, b, w.all, int(i))
+	w.buf = w.out.Form.Append(w.buf, b, w.all, int(i))
 	both := string(w.buf)
 	return bufferedRow{key: both[:n], row: both[n:], op: b.Op(int(i))}
 }
@@ -77,7 +79,7 @@ type queuedRow struct {
 	at, idle flow.Time // the clock and deleteDelayer.idle when it was queued
 }
 
-func newDeleteDelayer(next connectors.Writer[column.Batch], spec *SinkSpec, clock timeservice.Clock) *deleteDelayer {
+func newDeleteDelayer(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock) *deleteDelayer {
 	return &deleteDelayer{
 		packedWriter: newPackedWriter(next, spec, clock), delay: spec.DeleteDelay, deletes: map[string]*queuedRow{}, paused: flow.MinTime,
 	}
@@ -98,12 +100,13 @@ func (w *deleteDelayer) Write(b *column.Batch, t flow.Time) error {
 	if len(w.queue) == 0 && !slices.Contains(b.Ops, operators.Delete) {
 		return w.Writer.Write(b, t)
 	}
-	for _, i := range rowsOf(b) {
+	for _, i := range rowdata.RowsOf(b) {
 		r := w.pack(b, i)
 		switch q := w.deletes[r.key]; {
 		case q == nil:
 			q = &queuedRow{r, now, w.idle}
-			if w.queue = append(w.queue, q); r.op == operators.Delete {
+			w.queue = append(w.queue, q)
+			if r.op == operators.Delete {
 				w.deletes[r.key] = q
 			}
 		case r.op != operators.Delete:
@@ -180,7 +183,7 @@ type compactor struct {
 	due      flow.Time      // of rows, if there are any
 }
 
-func newCompactor(next connectors.Writer[column.Batch], spec *SinkSpec, clock timeservice.Clock) *compactor {
+func newCompactor(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock) *compactor {
 	return &compactor{
 		packedWriter: newPackedWriter(next, spec, clock), index: map[string]int{},
 		maxKeys: cmp.Or(spec.FlushRows, maxBufferedKeys), interval: spec.FlushInterval,
@@ -190,7 +193,7 @@ func newCompactor(next connectors.Writer[column.Batch], spec *SinkSpec, clock ti
 // Write implements connectors.Writer.
 func (w *compactor) Write(b *column.Batch, _ flow.Time) error {
 	now := w.clock.Now()
-	for _, i := range rowsOf(b) {
+	for _, i := range rowdata.RowsOf(b) {
 		r := w.pack(b, i)
 		if at, ok := w.index[r.key]; ok {
 			w.rows[at] = r
@@ -199,7 +202,8 @@ func (w *compactor) Write(b *column.Batch, _ flow.Time) error {
 		if len(w.rows) == 0 {
 			w.due = now.Add(w.interval)
 		}
-		if w.index[r.key], w.rows = len(w.rows), append(w.rows, r); len(w.rows) >= w.maxKeys {
+		w.index[r.key], w.rows = len(w.rows), append(w.rows, r)
+		if len(w.rows) >= w.maxKeys {
 			w.drain()
 		}
 	}
@@ -240,7 +244,8 @@ func (w *compactor) FlushDue() flow.Time {
 
 // Prepare implements connectors.Writer.
 func (w *compactor) Prepare(id flow.CheckpointID, last bool) ([][]byte, error) {
-	if w.drain(); w.err != nil {
+	w.drain()
+	if w.err != nil {
 		return nil, w.err
 	}
 	return w.Writer.Prepare(id, last)

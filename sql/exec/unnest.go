@@ -6,33 +6,22 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/packed"
 	"github.com/weirstream/weir/sql/types"
 )
 
-// UnnestSpec describes UNNEST: a row for each element of a collection in a row.
-type UnnestSpec struct {
-	Types  []types.Type
-	Column int
-	Of     types.Type
-	// Added are the columns that elements make: their fields if they are rows, the key and the value of a map.
-	Added []types.Type
-	// Outer emits rows whose collection is empty as well.
-	Outer bool
-	// Ordinality adds the place of the element, from 1.
-	Ordinality bool
-}
-
 type unnest struct {
 	operators.Stateless
-	spec UnnestSpec
+	spec opspec.UnnestSpec
 	in   operators.Input[column.Batch]
 	out  Out
 }
 
 // NewUnnest returns an operator as spec says. Its result has the columns of the input, then those that were added.
-func NewUnnest(spec UnnestSpec) operators.Operator {
-	return &unnest{spec: spec, out: Out{Form: FormOf(append(slices.Clone(spec.Types), spec.Added...)...)}}
+func NewUnnest(spec opspec.UnnestSpec) operators.Operator {
+	return &unnest{spec: spec, out: Out{Form: rowdata.FormOf(append(slices.Clone(spec.Types), spec.Added...)...)}}
 }
 
 // Ports implements operators.Operator.
@@ -43,7 +32,7 @@ func (o *unnest) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // Open implements operators.Operator.
 func (o *unnest) Open(*operators.Context) error {
 	next, n := o.out.Next(), len(o.spec.Types)
-	emit := NewBuilder(append(slices.Clone(o.spec.Types), o.spec.Added...), func(b *column.Batch) { next(b, flow.MinTime) })
+	emit := rowdata.NewBuilder(append(slices.Clone(o.spec.Types), o.spec.Added...), func(b *column.Batch) { next(b, flow.MinTime) })
 	if packed.Flat(o.spec.Of) && !o.spec.Ordinality {
 		o.in.Record = func(b *column.Batch, _ flow.Time) { o.flat(b, emit) }
 		return nil
@@ -53,17 +42,17 @@ func (o *unnest) Open(*operators.Context) error {
 		return nil
 	}
 	o.in.Record = func(b *column.Batch, _ flow.Time) {
-		for _, i := range rowsOf(b) {
+		for _, i := range rowdata.RowsOf(b) {
 			elements := o.elements(b.Columns[o.spec.Column].Value(o.spec.Of, int(i)))
 			if len(elements) == 0 && o.spec.Outer {
 				elements = [][]types.Value{make([]types.Value, len(o.spec.Added))}
 			}
 			for _, e := range elements {
-				emit.row(0, b, int(i))
+				emit.AddRow(0, b, int(i))
 				for k, v := range e {
-					emit.batch.Columns[n+k].Append(o.spec.Added[k], emit.batch.N, v)
+					emit.Batch.Columns[n+k].Append(o.spec.Added[k], emit.Batch.N, v)
 				}
-				emit.end(b.Op(int(i)))
+				emit.EndRow(b.Op(int(i)))
 			}
 		}
 		emit.Flush()
@@ -72,10 +61,10 @@ func (o *unnest) Open(*operators.Context) error {
 }
 
 // flat unnests arrays of rows with simple fields, which table functions return, without boxing their values.
-func (o *unnest) flat(b *column.Batch, emit *Builder) {
+func (o *unnest) flat(b *column.Batch, emit *rowdata.Builder) {
 	n, arrays := len(o.spec.Types), &b.Columns[o.spec.Column]
 	var r packed.Reader
-	for _, row := range rowsOf(b) {
+	for _, row := range rowdata.RowsOf(b) {
 		i, count := int(row), 0
 		if !arrays.Null(i) {
 			count = r.Open(arrays.Texts[i])
@@ -84,18 +73,18 @@ func (o *unnest) flat(b *column.Batch, emit *Builder) {
 			o.empty(b, i, emit)
 		}
 		for range count {
-			emit.row(0, b, i)
-			r.Row(o.spec.Of.Elem.Fields, emit.form[n:], emit.batch.Columns[n:], emit.batch.N)
-			emit.end(b.Op(i))
+			emit.AddRow(0, b, i)
+			r.Row(o.spec.Of.Elem.Fields, emit.Form[n:], emit.Batch.Columns[n:], emit.Batch.N)
+			emit.EndRow(b.Op(i))
 		}
 	}
 	emit.Flush()
 }
 
 // scalars unnests arrays whose elements make one column, without boxing them.
-func (o *unnest) scalars(b *column.Batch, emit *Builder) {
+func (o *unnest) scalars(b *column.Batch, emit *rowdata.Builder) {
 	n, arrays, t := len(o.spec.Types), &b.Columns[o.spec.Column], o.spec.Of.Elem
-	for _, row := range rowsOf(b) {
+	for _, row := range rowdata.RowsOf(b) {
 		i, count := int(row), 0
 		u := types.NewUnpacker(arrays.Texts[i])
 		if !arrays.Null(i) {
@@ -105,32 +94,32 @@ func (o *unnest) scalars(b *column.Batch, emit *Builder) {
 			o.empty(b, i, emit)
 		}
 		for place := range count {
-			emit.row(0, b, i)
-			switch c := &emit.batch.Columns[n]; {
+			emit.AddRow(0, b, i)
+			switch c := &emit.Batch.Columns[n]; {
 			case u.Null():
-				emit.nulls(n, 1)
-			case emit.form[n] == types.Ints:
+				emit.AddNulls(n, 1)
+			case emit.Form[n] == types.Ints:
 				c.Ints = append(c.Ints, u.Int(t))
-			case emit.form[n] == types.Floats:
+			case emit.Form[n] == types.Floats:
 				c.Floats = append(c.Floats, u.Float())
 			default:
 				c.Texts = append(c.Texts, u.Text(t))
 			}
 			if o.spec.Ordinality {
-				emit.integer(n+1, int64(place+1))
+				emit.AddInt(n+1, int64(place+1))
 			}
-			emit.end(b.Op(i))
+			emit.EndRow(b.Op(i))
 		}
 	}
 	emit.Flush()
 }
 
 // empty emits a row without elements, if the join is an outer one.
-func (o *unnest) empty(b *column.Batch, i int, emit *Builder) {
+func (o *unnest) empty(b *column.Batch, i int, emit *rowdata.Builder) {
 	if o.spec.Outer {
-		emit.row(0, b, i)
-		emit.nulls(len(o.spec.Types), len(o.spec.Added))
-		emit.end(b.Op(i))
+		emit.AddRow(0, b, i)
+		emit.AddNulls(len(o.spec.Types), len(o.spec.Added))
+		emit.EndRow(b.Op(i))
 	}
 }
 

@@ -6,13 +6,14 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
 )
 
 // Values is a source of rows that are known beforehand: b has the rows that count.
 func Values(ts []types.Type, b *column.Batch) connectors.Source[column.Batch] {
-	return &values{types: ts, rows: compact(b, FormOf(ts...))}
+	return &values{types: ts, rows: rowdata.Compact(b, rowdata.FormOf(ts...))}
 }
 
 type values struct {
@@ -63,7 +64,7 @@ func (s *valuesSplit) Poll(_ int, emit func(b *column.Batch, t flow.Time)) (conn
 	for ; s.at < to; s.at++ {
 		b.Rows = append(b.Rows, int32(s.at))
 	}
-	whole := compact(&b, FormOf(s.v.types...))
+	whole := rowdata.Compact(&b, rowdata.FormOf(s.v.types...))
 	emit(&whole, flow.MinTime)
 	if s.at == s.v.rows.N {
 		return connectors.SplitDone, flow.MaxTime, nil

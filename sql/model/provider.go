@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -47,7 +48,7 @@ func Provide(path []string, def *ast.CreateModel) (*plan.Model, error) {
 	}
 	m.Make = func(args []int, result []types.Type) operators.Operator {
 		return &predictor{spec: m, name: strings.Join(path, "."), file: file, args: args, kept: len(result) - len(m.Outputs),
-			out: exec.Out{Form: exec.FormOf(result...)}}
+			out: exec.Out{Form: rowdata.FormOf(result...)}}
 	}
 	return m, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
@@ -67,7 +68,7 @@ func (c tables) add(t testing.TB, ddl, rows string) {
 			tab.names, tab.types = append(tab.names, d.Name), append(tab.types, d.Type)
 		}
 	}
-	b := exec.NewRows(tab.types)
+	b := rowdata.NewRows(tab.types)
 	for line := range strings.Lines(rows) {
 		for i, v := range strings.Fields(line) {
 			one := &column.Column{}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/session/internal/materialized"
 	"github.com/weirstream/weir/sql/types"
@@ -177,7 +177,7 @@ func (l *Lookup) Run(ctx context.Context, argument func(*ast.Parameter) (types.T
 	} else if err != nil {
 		return false, err
 	}
-	all, err := exec.NewStoredRows(l.table.Types, rows).Next()
+	all, err := matview.NewStoredRows(l.table.Types, rows).Next()
 	if err != nil {
 		return false, err
 	}

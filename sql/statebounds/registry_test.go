@@ -35,15 +35,9 @@ var exempt = map[string]string{
 	"operators.Stateless": "it has no state",
 	"operators.Chain":     "it is not an operator",
 
-	"sql/exec.batchOperator": batchOnly,
-	"sql/exec.batchOver":     batchOnly,
-	"sql/exec.batchRank":     batchOnly,
-	"sql/exec.batchSingle":   batchOnly,
-	"sql/exec.batchSort":     batchOnly,
-	"sql/exec.remoteCalc":    "its queue has a capacity",
-	"sql/exec.remoteLookup":  "its queue has a capacity",
-	"sql/exec.hashGroup":     batchOnly,
-	"sql/exec.hashJoin":      batchOnly,
+	"sql/exec/batch.":               batchOnly,
+	"sql/exec/remote.calc":          "its queue has a capacity",
+	"sql/exec/join.asyncLookupJoin": "its queue has a capacity",
 }
 
 // Every type that keeps state for an operator runs in a scenario, or is exempt. Those of SQL also declare their bound.
@@ -54,8 +48,8 @@ func TestEveryStatefulOperatorHasAScenario(t *testing.T) {
 		for _, k := range r.tasks {
 			typesIn(reflect.ValueOf(k.op), reached, 0)
 			name := nameOf(reflect.TypeOf(k.op).Elem())
-			if _, declares := k.op.(exec.Retainer); !declares && strings.HasPrefix(name, "sql/exec.") && slices.Contains(stateful, name) {
-				t.Errorf("%s does not say what bounds its state: give it a method Retention in sql/exec/retention.go", name)
+			if _, declares := k.op.(exec.Retainer); !declares && strings.HasPrefix(name, "sql/exec") && slices.Contains(stateful, name) {
+				t.Errorf("%s does not say what bounds its state: give it a method Retention, for exec.Retainer", name)
 			}
 		}
 		r.close()
@@ -99,7 +93,7 @@ var (
 	mayKeepState = regexp.MustCompile(`flow\.Barrier|Context\) \(?(err )?error`)
 	snapshots    = regexp.MustCompile(`^Snapshot\(.*\*state\.Snapshot, .*flow\.Barrier\)`)
 	opens        = regexp.MustCompile(`^Open\(\w+ \*(operators\.)?Context\)`)
-	opensState   = regexp.MustCompile(`\.State\(\)|ctx\.Rows\(|\bopen(Table|Groups|Rivals)\(|NewKeyTimers\(|\.open(Keyed)?\(ctx`)
+	opensState   = regexp.MustCompile(`\.State\(\)|ctx\.Rows\(|\bOpen(Table|KeyRows|Queue)\(|NewKeyTimers\(|\.open(Keyed)?\(ctx`)
 )
 
 // statefulTypes finds the types of the module that have an operator's Snapshot method, or open state in its Open

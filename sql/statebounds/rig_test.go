@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/state/disk"
 	_ "github.com/weirstream/weir/state/disk/pebbledb"
@@ -114,7 +114,7 @@ func start(t *testing.T, s scenario, backend string, rounds int, checkpoint []by
 func (r *rig) wire(g *jobgraph.Graph) {
 	tasks := map[int]*task{}
 	for _, n := range g.Nodes {
-		if n.Kind == "sink" && n.UID != exec.StoreUID("stored") && n.UID != exec.StoreUID("totals") || n.Revision == jobgraph.Removed {
+		if n.Kind == "sink" && n.UID != matview.StoreUID("stored") && n.UID != matview.StoreUID("totals") || n.Revision == jobgraph.Removed {
 			continue
 		}
 		k := &task{rig: r, op: n.New(), seen: flow.MinTime, emitted: flow.MinTime, wake: flow.MaxTime}

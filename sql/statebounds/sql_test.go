@@ -20,6 +20,9 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/aggregation"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/remote"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
@@ -372,28 +375,28 @@ func afterScan(op func() operators.Operator) func(t *testing.T, in *input) *jobg
 
 func workerGroup() operators.Operator {
 	count, _ := aggregate.Bind(aggregate.Call{Name: "COUNT"}) // it takes no argument
-	return exec.NewRemoteGroup(exec.GroupSpec{
+	return aggregation.NewRemoteGroup(opspec.GroupSpec{
 		Types: []types.Type{bigint}, Keys: []int{0}, Due: -1, TTL: flow.Duration(timeToLive),
-		Aggregates: []exec.Aggregate{{Func: count, Filter: -1, Type: bigint, Name: "count"}},
+		Aggregates: []opspec.Aggregate{{Func: count, Filter: -1, Type: bigint, Name: "count"}},
 	}, "k")
 }
 
 // workerProcess has a fake of a worker's function, which gives each key state and clears it in a timer.
 func workerProcess() operators.Operator {
-	function := func(c *exec.ProcessCall) (*exec.ProcessReply, error) {
-		reply, state := &exec.ProcessReply{Watermark: flow.MinTime}, ""
+	function := func(c *opspec.ProcessCall) (*opspec.ProcessReply, error) {
+		reply, state := &opspec.ProcessReply{Watermark: flow.MinTime}, ""
 		for k := range c.States {
 			if c.Rows != nil {
 				state = "state"
-				reply.Timers = append(reply.Timers, exec.ProcessTimer{Key: k, Time: c.Now + roundTime, Domain: operators.ProcessingTime})
+				reply.Timers = append(reply.Timers, opspec.ProcessTimer{Key: k, Time: c.Now + roundTime, Domain: operators.ProcessingTime})
 			}
 			reply.Changed, reply.States = append(reply.Changed, int64(k)), append(reply.States, state)
 		}
 		return reply, nil
 	}
-	return exec.NewProcess(exec.ProcessSpec{
+	return remote.NewProcess(opspec.ProcessSpec{
 		Input: []types.Type{bigint}, Keys: []int{0}, Keyed: true,
-		Open: func(*operators.Context) func(*exec.ProcessCall) (*exec.ProcessReply, error) { return function },
+		Open: func(*operators.Context) func(*opspec.ProcessCall) (*opspec.ProcessReply, error) { return function },
 	})
 }
 

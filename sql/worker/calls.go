@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/packed"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -233,9 +233,9 @@ func (in *instance) Values(accs []string, out *column.Column, from int) error {
 	}, func(r *reader) error { return in.readResults(r, rows, out) })
 }
 
-func (c *callee) openProcess(ctx *operators.Context) func(*exec.ProcessCall) (*exec.ProcessReply, error) {
+func (c *callee) openProcess(ctx *operators.Context) func(*opspec.ProcessCall) (*opspec.ProcessReply, error) {
 	in := c.open(ctx)
-	return func(call *exec.ProcessCall) (reply *exec.ProcessReply, err error) {
+	return func(call *opspec.ProcessCall) (reply *opspec.ProcessReply, err error) {
 		err = in.call(opProcess, func(f *frame) { c.writeProcess(f, call) }, func(r *reader) (err error) {
 			reply, err = readProcess(r, formsOf(c.result.Fields), call.Keys.N)
 			return err
@@ -244,7 +244,7 @@ func (c *callee) openProcess(ctx *operators.Context) func(*exec.ProcessCall) (*e
 	}
 }
 
-func (c *callee) writeProcess(f *frame, call *exec.ProcessCall) {
+func (c *callee) writeProcess(f *frame, call *opspec.ProcessCall) {
 	f.batch(1, 2)
 	f.ints(int64(call.Watermark))
 	f.ints(int64(call.Now))
@@ -280,7 +280,7 @@ func (c *callee) writeProcess(f *frame, call *exec.ProcessCall) {
 }
 
 // readProcess reads the reply to a call with so many keys.
-func readProcess(r *reader, output []types.Physical, keys int) (*exec.ProcessReply, error) {
+func readProcess(r *reader, output []types.Physical, keys int) (*opspec.ProcessReply, error) {
 	head, rows := r.batch(types.Ints), r.batch(output...)
 	states, timers := r.batch(types.Ints, types.Texts), r.batch(types.Ints, types.Ints, types.Ints, types.Ints)
 	within := func(c column.Column, n int) bool {
@@ -290,12 +290,12 @@ func readProcess(r *reader, output []types.Physical, keys int) (*exec.ProcessRep
 	if err := r.end(head.N == 1 && within(states.Columns[0], keys) && within(t[0], keys) && within(t[2], 2)); err != nil {
 		return nil, err
 	}
-	reply := &exec.ProcessReply{Watermark: flow.MinTime, Rows: rows, Changed: states.Columns[0].Ints, States: states.Columns[1].Texts}
+	reply := &opspec.ProcessReply{Watermark: flow.MinTime, Rows: rows, Changed: states.Columns[0].Ints, States: states.Columns[1].Texts}
 	if own := head.Columns[0]; !own.Null(0) {
 		reply.Watermark = min(flow.Time(own.Ints[0]), flow.MaxTime-1) // the final watermark ends the input
 	}
 	for i := range timers.N {
-		reply.Timers = append(reply.Timers, exec.ProcessTimer{
+		reply.Timers = append(reply.Timers, opspec.ProcessTimer{
 			Key: int(t[0].Ints[i]), Time: flow.Time(t[1].Ints[i]), Domain: operators.TimeDomain(t[2].Ints[i]), Delete: t[3].Ints[i] == 0,
 		})
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/ast"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/plan"
@@ -272,7 +272,7 @@ func (fs *Functions) bindProcess(f *function, in plan.ProcessInput) (*plan.Proce
 	}
 	return &plan.Process{
 		Columns: c.result.Fields, Rowtime: f.Rowtime, Changes: f.Changes, Parallelism: f.Parallelism,
-		Spec: exec.ProcessSpec{OwnWatermarks: f.OwnWatermarks, Idleness: time.Duration(f.IdlenessMillis) * time.Millisecond, Open: c.openProcess},
+		Spec: opspec.ProcessSpec{OwnWatermarks: f.OwnWatermarks, Idleness: time.Duration(f.IdlenessMillis) * time.Millisecond, Open: c.openProcess},
 	}, nil
 }
 

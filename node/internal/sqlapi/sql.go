@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/catalog"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/statedump"
 	"github.com/weirstream/weir/sql/parser"
 	"github.com/weirstream/weir/sql/results"
 	"github.com/weirstream/weir/sql/session"
@@ -36,7 +36,7 @@ func init() {
 		TablesRead:    session.TablesRead,
 		Tables:        catalog.MaterializedJobs,
 		Files:         worker.Digests,
-		DecodeState:   exec.DecodeState,
+		DecodeState:   statedump.Decode,
 	})
 	session.RegisterTableReader(&sqlengine.Cluster{Read: readForJob})
 }

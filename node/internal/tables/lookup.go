@@ -8,7 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/web"
 )
@@ -86,7 +86,7 @@ func (r *Reader) rowsOf(t *openTable, v *version, keys [][]byte) (rows []byte, e
 			t.close() // a file may keep its error
 			return nil, err
 		} else if value != nil {
-			rows = exec.AppendStoredEntry(rows, key, value)
+			rows = matview.AppendStoredEntry(rows, key, value)
 		}
 	}
 	return rows, nil
@@ -106,13 +106,13 @@ func (r *Reader) find(t *openTable, v *version, key []byte) (_ []byte, err error
 			return nil, err
 		}
 		t.subtasks[index] = s
-		s.finder, err = s.files.Finder(v.uid, exec.StoreState, t.previous[index])
+		s.finder, err = s.files.Finder(v.uid, matview.StoreState, t.previous[index])
 		if delete(t.previous, index); err != nil {
 			return nil, err
 		}
 	}
 	if s.finder != nil {
-		return s.finder.Find(exec.StoredKey(key))
+		return s.finder.Find(matview.StoredKey(key))
 	}
 	if t.groups[group] == nil {
 		err = t.decode(s.files, v.uid, group)
@@ -126,8 +126,8 @@ func (t *openTable) decode(f *checkpoint.StateFiles, uid string, group int) erro
 	}
 	entries := map[string][]byte{}
 	t.groups[group] = entries
-	return f.Entries(uid, exec.StoreState, func(g int) bool { return g == group }, func(_ state.Section, body []byte, _ state.Hashes) error {
-		return exec.EachStoredEntry(body, func(key, value []byte) error {
+	return f.Entries(uid, matview.StoreState, func(g int) bool { return g == group }, func(_ state.Section, body []byte, _ state.Hashes) error {
+		return matview.EachStoredEntry(body, func(key, value []byte) error {
 			entries[string(key)], t.size = value, t.size+2*len(key)+len(value)+entryBytes
 			return nil
 		})

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/catalog"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/web"
 )
@@ -99,12 +99,12 @@ func (r *Reader) load(ctx context.Context, table, id string) (*version, error) {
 	if e == nil {
 		return nil, web.Conflictf("there is no materialized table %.256s with the id %.64q", table, id)
 	}
-	v := &version{table: table, id: id, uid: exec.StoreUID(table)}
+	v := &version{table: table, id: id, uid: matview.StoreUID(table)}
 	for _, c := range e.Table.Columns {
 		v.types = append(v.types, c.Type)
 	}
 	v.full = e.Materialized.Full
-	v.Job, v.format = e.Materialized.Job(), exec.StoreFormat(v.types, e.Materialized.Key)
+	v.Job, v.format = e.Materialized.Job(), matview.StoreFormat(v.types, e.Materialized.Key)
 	if m := e.Materialized; m.Full && m.Suspended {
 		v.Expires = m.Refreshed.UnixMilli()
 	} else if m.Full {
@@ -130,7 +130,7 @@ func (r *Reader) Find(place, job, table string) (*checkpoint.Manifest, *checkpoi
 	if err != nil {
 		return nil, nil, err
 	}
-	uid := exec.StoreUID(table)
+	uid := matview.StoreUID(table)
 	i := slices.IndexFunc(m.Vertices, func(v checkpoint.VertexState) bool { return slices.Contains(v.UIDs, uid) })
 	if i < 0 {
 		return nil, nil, web.Invalidf("job %s does not keep the materialized table %.256s", job, table)
@@ -182,7 +182,7 @@ func (r *Reader) openState(v *version, t checkpoint.SubtaskState) (*checkpoint.S
 		return nil, err
 	}
 	for _, s := range f.Sections() {
-		if s.Operator == v.uid && s.Name == exec.StoreState && !strings.Contains(s.Format, ","+v.format+")") {
+		if s.Operator == v.uid && s.Name == matview.StoreState && !strings.Contains(s.Format, ","+v.format+")") {
 			_ = f.Close() // it was only read
 			return nil, web.Invalidf("the catalog's definition of %s does not match the rows that job %s keeps", v.table, v.Job)
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/web"
 )
@@ -27,11 +27,11 @@ var errScanTime = web.Invalidf("the scan has reached the time limit of %v: selec
 func (r *Reader) scan(ctx context.Context, v *version, q web.TableQuery, send func(web.TableMessage) error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, errScanTime)
 	defer cancel()
-	var filter exec.StoreFilter
+	var filter matview.StoreFilter
 	if err := json.Unmarshal([]byte(q.Filter), &filter); err != nil {
 		return web.Invalidf("filter: %v", err)
 	}
-	scan, err := exec.NewStoreScan(v.types, filter)
+	scan, err := matview.NewStoreScan(v.types, filter)
 	if err != nil {
 		return web.Invalidf("filter: %v", err)
 	}
@@ -59,11 +59,11 @@ func (r *Reader) scan(ctx context.Context, v *version, q web.TableQuery, send fu
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
-		return exec.EachStoredEntry(body, entry)
+		return matview.EachStoredEntry(body, entry)
 	}
 	needed := func(group int) bool { return scan.Needs(group, v.vertex.MaxParallelism) }
 	for _, f := range files {
-		if err := f.Entries(v.uid, exec.StoreState, needed, section); err != nil && !errors.Is(err, errEnough) {
+		if err := f.Entries(v.uid, matview.StoreState, needed, section); err != nil && !errors.Is(err, errEnough) {
 			return err
 		}
 	}

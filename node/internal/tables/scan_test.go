@@ -9,7 +9,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/testing/wait"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/state"
 	"github.com/weirstream/weir/web"
 )
@@ -27,7 +27,7 @@ func (s slowStore) Open(name string) (checkpoint.File, error) {
 
 func TestLimitOfAScansTime(t *testing.T) {
 	var snapshot state.Snapshot
-	snapshot.AddBytes(state.Section{Operator: "table", Name: exec.StoreState, Kind: state.Keyed, Format: "(,rows)"}, make([]byte, 4))
+	snapshot.AddBytes(state.Section{Operator: "table", Name: matview.StoreState, Kind: state.Keyed, Format: "(,rows)"}, make([]byte, 4))
 	var file bytes.Buffer
 	if _, _, err := snapshot.WriteFile(&file); err != nil {
 		t.Fatal(err)

@@ -22,7 +22,8 @@ func (p *pass) correlated(q *ast.Query, r rel, anyPairs bool) (*result, error) {
 	// For an aggregate of no rows, only lifting gives Flink's result.
 	if lifts := p.Mode.Decorrelates || !p.rowByRow(q); lifts && !p.needDomain[q] {
 		sub, err := p.query(q, &outer, false)
-		if p.needDomain[q] = err != nil; err == nil || p.givenUp != nil {
+		p.needDomain[q] = err != nil
+		if err == nil || p.givenUp != nil {
 			return sub, err
 		}
 	}
@@ -173,7 +174,8 @@ func (l *lifting) resolve(r *ast.Ref) found {
 		err = at(r, "%s belongs to a query too far out: join the tables instead", r.Name.Last())
 	case f.outer && l.scope.outer.grouped:
 		f.rest = nil
-		if f.column, _, ok = l.scope.outer.knows(r); !ok {
+		f.column, _, ok = l.scope.outer.knows(r)
+		if !ok {
 			err = at(r, "column %s is not in the GROUP BY of the outer query: add it there", r.Name.Last())
 		}
 	}

@@ -151,7 +151,8 @@ func (p *pass) derived(t *ast.Derived, outer *scope) (rel, error) {
 		if err == nil {
 			return p.under(q, t.Alias, t)
 		}
-		if p.needDomain[t.Query] = true; !outer.general() {
+		p.needDomain[t.Query] = true
+		if !outer.general() {
 			return rel{}, err
 		}
 	}
@@ -170,7 +171,8 @@ func (p *pass) derived(t *ast.Derived, outer *scope) (rel, error) {
 func (p *pass) correlatedWith(t *ast.TableRef, outer *scope) (rel, error) {
 	n, saved, alias := p.find(t.Name), p.with, t.Alias
 	defer func() { p.with = saved }()
-	if alias.Name = cmp.Or(alias.Name, n.cte.Name); len(alias.Columns) == 0 {
+	alias.Name = cmp.Or(alias.Name, n.cte.Name)
+	if len(alias.Columns) == 0 {
 		alias.Columns = n.cte.Columns
 	}
 	p.with = n.with

@@ -240,7 +240,8 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 		}
 	}
 	suffix := ""
-	if call.Ordered = p.obeysOrder(c); call.Ordered {
+	call.Ordered = p.obeysOrder(c)
+	if call.Ordered {
 		s.fields = n.Columns
 		key, err := p.orderKey(c, s)
 		if err != nil {

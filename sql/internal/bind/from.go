@@ -22,7 +22,8 @@ func (p *pass) from(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (rel, error
 	if err != nil {
 		return r, err
 	}
-	if r.scope.outer = outer; outer.general() && r.scope.domainAt() < 0 {
+	r.scope.outer = outer
+	if outer.general() && r.scope.domainAt() < 0 {
 		on := take(pool, func(c ast.Expr) bool { return !hasQuery(c) && r.scope.correlated(c) })
 		return p.joinDomain(r, on, outer, t)
 	}
@@ -90,7 +91,8 @@ func (p *pass) use(r rel, pool *[]ast.Expr) (rel, error) {
 			return r, err
 		}
 		top, ok := p.top(r, c)
-		if r = top; ok {
+		r = top
+		if ok {
 			continue
 		}
 		r.scope.fields = r.node.Columns
@@ -187,7 +189,8 @@ func (p *pass) named(t *ast.TableRef) (rel, error) {
 	if err != nil {
 		return r, err
 	}
-	if r.scope.leaves[0].system = system; t.Alias.Name == "" {
+	r.scope.leaves[0].system = system
+	if t.Alias.Name == "" {
 		r.scope.leaves[0].path = found.Path
 	}
 	return r, nil
@@ -379,10 +382,12 @@ func windowArgs(c *ast.Call, kind logical.WindowKind) (w windowCall, err error) 
 		return w, err
 	}
 	var ok bool
-	if w.table, ok = args[0].(*ast.TableArg); !ok {
+	w.table, ok = args[0].(*ast.TableArg)
+	if !ok {
 		return w, at(c, "%s takes a table first: %[1]s(TABLE t, DESCRIPTOR(ts), …)", strings.ToUpper(c.Name.Last()))
 	}
-	if w.time, ok = args[1].(*ast.Descriptor); !ok || len(w.time.Columns) != 1 {
+	w.time, ok = args[1].(*ast.Descriptor)
+	if !ok || len(w.time.Columns) != 1 {
 		return w, at(c, "%s takes the time column second: DESCRIPTOR(ts)", strings.ToUpper(c.Name.Last()))
 	}
 	sizes := args[2:]

@@ -142,7 +142,8 @@ func (p *pass) hintFor(sides ...rel) (found logical.JoinHint) {
 			if len(r.scope.leaves) != 1 || !slices.Equal(r.scope.leaves[0].behind(append(strings.Split(h.table, "."), "")), []string{""}) {
 				continue
 			}
-			if h.used = true; found.Strategy == logical.ByEstimates {
+			h.used = true
+			if found.Strategy == logical.ByEstimates {
 				found = logical.JoinHint{Strategy: joinStrategies[h.hint], Build: side, Text: h.String()}
 			}
 		}

@@ -307,7 +307,8 @@ func (p *pass) joined(l, r rel, kind logical.JoinKind, on []ast.Expr, t ast.Node
 	var after []expr.Expr
 	op.Conditions, after = p.afterJoin(kind == logical.Inner, op.Conditions)
 	op.Band = p.band(rest, both, n)
-	if op.Time = p.WindowJoin(l.node, r.node, op.Keys[0], op.Keys[1]); op.Time == nil && kind < logical.Semi {
+	op.Time = p.WindowJoin(l.node, r.node, op.Keys[0], op.Keys[1])
+	if op.Time == nil && kind < logical.Semi {
 		op.Time = p.interval(l.node, r.node, on, both, n)
 	}
 	node := p.Join(l.node, r.node, op, ttls)

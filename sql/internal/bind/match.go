@@ -117,7 +117,8 @@ func (m *matching) pattern(x *ast.Pattern) (logical.Pattern, error) {
 	if x.Var != "" {
 		n, ok := m.numbers[x.Var]
 		if !ok {
-			if n = len(m.numbers); n >= maxVariables {
+			n = len(m.numbers)
+			if n >= maxVariables {
 				return out, at(x, "a pattern can have at most %d variables", maxVariables)
 			}
 			m.numbers[x.Var], m.vars[x.Var] = n, 1<<n
@@ -179,7 +180,8 @@ func (p *pass) skip(m *matching, t *ast.MatchRecognize, spec *logical.MatchOp) (
 		"": logical.ToNextRow, "TO NEXT ROW": logical.ToNextRow,
 	}[t.After]
 	if t.AfterVar != "" {
-		if spec.SkipTo = m.vars[t.AfterVar]; spec.SkipTo == 0 {
+		spec.SkipTo = m.vars[t.AfterVar]
+		if spec.SkipTo == 0 {
 			return at(t, "AFTER MATCH SKIP %s %s: the pattern has no such variable", t.After, t.AfterVar)
 		}
 	}

@@ -31,7 +31,8 @@ func (p *pass) mirror(t *contract.Relation, ref *ast.TableRef, from *contract.Sc
 	for _, c := range t.Table.Columns {
 		n.Columns = append(n.Columns, logical.Field{Name: c.Name, Type: c.Type, Lineage: t.Path[len(t.Path)-1] + "." + c.Name})
 	}
-	if n.Op = (&logical.MirrorOp{Types: n.Types(), Key: from.MirroredBy}); from.MirroredBy != nil {
+	n.Op = (&logical.MirrorOp{Types: n.Types(), Key: from.MirroredBy})
+	if from.MirroredBy != nil {
 		n.Unique = [][]int{from.MirroredBy}
 	}
 	n.KeyBy([]int{0})

@@ -38,7 +38,8 @@ func (n *needs) of(q *ast.Query, whole bool) {
 		case *ast.ModelArg: // the names of a model's outputs depend on those of all columns
 			n.all = true
 		case *ast.Star:
-			if stars = true; x.Table != nil { // it may be a ROW
+			stars = true
+			if x.Table != nil { // it may be a ROW
 				for _, p := range x.Table.Parts {
 					n.names[p] = true
 				}

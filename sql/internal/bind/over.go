@@ -116,7 +116,8 @@ func (p *pass) frame(s *ast.Select, c *ast.Call) (*frame, error) {
 	name := strings.ToUpper(c.Name.Last())
 	if ordered(name) {
 		f.rows = true
-		if f.reverse = name == "LEAD"; len(c.Args) > 1 {
+		f.reverse = name == "LEAD"
+		if len(c.Args) > 1 {
 			_, negative := withoutMinus(c.Args[1])
 			f.reverse = f.reverse != negative
 		}

@@ -129,7 +129,8 @@ func (p *pass) span(f *frame, by *ast.Frame) error {
 			if err != nil {
 				return err
 			}
-			if e.to.Offset = -n; e.of.Following {
+			e.to.Offset = -n
+			if e.of.Following {
 				e.to.Offset = n
 			}
 		}

@@ -79,7 +79,8 @@ func (p *pass) remotePredict(n *logical.Node, m *contract.Model, places []int, c
 	kept := len(fields) - len(m.Outputs)
 	op.Types, op.Keys, op.Found = in.Types(), places, logical.TypesOf(fields[kept:])
 	n.Op, n.Columns = op, slices.Concat(fields[:kept], in.Columns[kept:], fields[kept:])
-	if n.Queue(); kept == len(in.Columns) {
+	n.Queue()
+	if kept == len(in.Columns) {
 		return n, nil
 	}
 	var shown []logical.Bound
@@ -112,7 +113,8 @@ func (p *pass) modelInputs(r rel, m *contract.Model, d *ast.Descriptor) (in *log
 			return nil, nil, at(name, "%s is %v, and the model's input %s is %v: CAST it in a subquery", name.Last(), b.X.Type(),
 				m.Inputs[i].Name, m.Inputs[i].Type)
 		}
-		if b = p.ofExpr(x, ref, r.scope); b.Column < 0 {
+		b = p.ofExpr(x, ref, r.scope)
+		if b.Column < 0 {
 			converted = append(converted, b)
 			b.Column = len(r.node.Columns) + len(converted) - 1
 		}

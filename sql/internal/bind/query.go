@@ -52,7 +52,8 @@ func (p *pass) query(q *ast.Query, outer *scope, top bool) (*result, error) {
 	}
 	r, err := p.attempt(q, outer, top)
 	if err != nil {
-		if p.failures[q]++; p.failures[q] == maxFailures {
+		p.failures[q]++
+		if p.failures[q] == maxFailures {
 			err = withDistance(err)
 			p.givenUp = err
 		}

@@ -71,7 +71,8 @@ func recordColumn(r *contract.Records, name string, columns []logical.Field) int
 // timeColumn returns the column that gives rows their event time; -1 for none. If that is the start of a window, size is the window's,
 // in milliseconds.
 func timeColumn(n *logical.Node) (from int, size int64) {
-	if from = slices.IndexFunc(n.Columns, func(f logical.Field) bool { return f.Time == logical.Rowtime }); from >= 0 {
+	from = slices.IndexFunc(n.Columns, func(f logical.Field) bool { return f.Time == logical.Rowtime })
+	if from >= 0 {
 		return from, 0
 	}
 	w := n.Windows
@@ -81,7 +82,8 @@ func timeColumn(n *logical.Node) (from int, size int64) {
 	case w.End >= 0:
 		return w.End, 0
 	}
-	if size = windowSize(n, map[*logical.Node]int64{}); size == 0 {
+	size = windowSize(n, map[*logical.Node]int64{})
+	if size == 0 {
 		return -1, 0
 	}
 	return w.Start, size
@@ -108,7 +110,8 @@ func windowSize(n *logical.Node, known map[*logical.Node]int64) (size int64) {
 			sizes = append(sizes, windowSize(in, known))
 		}
 	}
-	if sizes = slices.Compact(sizes); len(sizes) == 1 {
+	sizes = slices.Compact(sizes)
+	if len(sizes) == 1 {
 		size = sizes[0]
 	}
 	known[n] = size

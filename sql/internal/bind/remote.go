@@ -68,7 +68,8 @@ func (p *pass) process(t *ast.TableFunc) (_ rel, ok bool, err error) {
 	}
 	input := contract.ProcessInput{Keys: keys}
 	for i, c := range in.node.Columns {
-		if input.Columns = append(input.Columns, types.Field{Name: c.Name, Type: c.Type}); c.Time == logical.Rowtime {
+		input.Columns = append(input.Columns, types.Field{Name: c.Name, Type: c.Type})
+		if c.Time == logical.Rowtime {
 			input.Rowtimes = append(input.Rowtimes, i)
 		}
 	}

@@ -139,7 +139,8 @@ func (t nullTest) results(e ast.Expr) (ofNull, ofValue any, ok bool) {
 			return r
 		}))
 	}
-	if ofNull, ok = with(&ast.Literal{Kind: ast.Null}); ok {
+	ofNull, ok = with(&ast.Literal{Kind: ast.Null})
+	if ok {
 		ofValue, ok = with(t.value)
 	}
 	return ofNull, ofValue, ok

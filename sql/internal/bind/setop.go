@@ -39,7 +39,8 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		if !ok {
 			return nil, at(s, "column %d of %s is %v on one side and %v on the other: CAST one of them", i+1, s.Op, x, y)
 		}
-		if t.NotNull = x.NotNull && y.NotNull; s.Op != "UNION" {
+		t.NotNull = x.NotNull && y.NotNull
+		if s.Op != "UNION" {
 			t.NotNull = x.NotNull
 		}
 		to[i] = t
@@ -52,13 +53,15 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	}
 	n := &logical.Node{Kind: "Union", Inputs: []*logical.Node{a, b}, Changes: a.Changes || b.Changes}
 	for i, c := range a.Columns {
-		if c.Type = to[i]; c.Time != b.Columns[i].Time {
+		c.Type = to[i]
+		if c.Time != b.Columns[i].Time {
 			c.Time = logical.NoTime
 		}
 		n.Columns = append(n.Columns, c)
 	}
 	if s.Op == "UNION" {
-		if n.Branches = max(1, a.SkipNames().Branches) + max(1, b.SkipNames().Branches); n.Branches > maxBranches {
+		n.Branches = max(1, a.SkipNames().Branches) + max(1, b.SkipNames().Branches)
+		if n.Branches > maxBranches {
 			return nil, at(s, "UNION has more than %d parts, which is the limit: write rows as VALUES, or make several jobs", maxBranches)
 		}
 		if a.Windows != nil && b.Windows != nil && *a.Windows == *b.Windows {
@@ -79,7 +82,8 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	spec := &logical.SetOp{Kind: kind, Types: to, TTL: flow.Duration(p.Settings.TTL)}
 	n.Kind, n.Changes, n.TTLs = "SetOp", true, []flow.Time{spec.TTL, spec.TTL}
 	n.Text = s.Op
-	if spec.AtEnd = p.Mode.Blocking; spec.AtEnd {
+	spec.AtEnd = p.Mode.Blocking
+	if spec.AtEnd {
 		n.EmitAtEnd()
 	}
 	n.Meaning = fmt.Sprintf("%s of %s and %s", s.Op, strings.Join(a.Tables(), ", "), strings.Join(b.Tables(), ", "))

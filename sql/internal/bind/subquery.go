@@ -259,7 +259,8 @@ func (p *pass) one(in *logical.Node, spec *logical.SingleOp) *logical.Node {
 		Op: spec, MayBlock: p.Mode.Blocking,
 		State: logical.State{Meaning: "single row of " + strings.Join(in.Tables(), ", ") + " by " + logical.KeyNames(in, key)},
 	}
-	if n.KeyBy(key); len(key) > 0 {
+	n.KeyBy(key)
+	if len(key) > 0 {
 		spec.TTL = flow.Duration(p.Settings.TTL)
 		n.TTLs = []flow.Time{spec.TTL}
 	}

@@ -4,7 +4,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/ast"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -26,7 +26,7 @@ type ProcessInput struct {
 
 // Process is a function of a whole table: FROM TABLE(f(TABLE t PARTITION BY k)). The planner completes its Spec.
 type Process struct {
-	Spec    exec.ProcessSpec
+	Spec    opspec.ProcessSpec
 	Columns []types.Field
 	// Rowtime names the column that watermarks are about; empty for none.
 	Rowtime string

@@ -51,7 +51,8 @@ func (n *Node) keepOrder() []int {
 	if !in.Changes {
 		return nil
 	}
-	if n.KeyBy(slices.Concat(in.Hashed, in.Unique, [][]int{nil})[0]); n.Single {
+	n.KeyBy(slices.Concat(in.Hashed, in.Unique, [][]int{nil})[0])
+	if n.Single {
 		return nil
 	}
 	return n.Keys[0]
@@ -90,19 +91,22 @@ func ProcessNode(name string, in *Node, keys []int, f *contract.Process) *Node {
 		State: State{How: name},
 	}
 	for _, c := range f.Columns {
-		if n.Columns = append(n.Columns, Field{Name: c.Name, Type: c.Type}); c.Name == f.Rowtime {
+		n.Columns = append(n.Columns, Field{Name: c.Name, Type: c.Type})
+		if c.Name == f.Rowtime {
 			n.Columns[len(n.Columns)-1].Time = Rowtime
 		}
 	}
 	spec := f.Spec
-	if spec.Input, spec.Output, spec.Keys, spec.Keyed = in.Types(), n.Types(), keys, keys != nil; spec.Keyed {
+	spec.Input, spec.Output, spec.Keys, spec.Keyed = in.Types(), n.Types(), keys, keys != nil
+	if spec.Keyed {
 		n.KeyBy(keys)
 		n.Meaning = "state of " + name
 	} else {
 		spec.Keys = n.keepOrder()
 	}
 	op := &ProcessOp{ProcessSpec: spec}
-	if n.Single = n.Single || f.Parallelism == 1; !n.Single {
+	n.Single = n.Single || f.Parallelism == 1
+	if !n.Single {
 		op.Parallelism = f.Parallelism
 	}
 	n.Op = op

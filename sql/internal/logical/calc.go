@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/expr"
 )
 
@@ -213,7 +213,7 @@ func NewValues(fields []Field, rows [][]*column.Column) *Node {
 	op := &ValuesOp{Rows: len(rows), Batch: &column.Batch{N: len(rows)}}
 	n := &Node{Kind: "Values", Columns: fields, Text: fmt.Sprintf("%d rows", len(rows)), Op: op}
 	if len(fields) > 0 {
-		b := exec.NewRows(n.Types())
+		b := rowdata.NewRows(n.Types())
 		for _, row := range rows {
 			for i, cell := range row {
 				b.Set(i, cell)

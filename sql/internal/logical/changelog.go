@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 )
 
@@ -16,7 +16,7 @@ func (p *Planner) Materialize(in *Node) *Node {
 	}
 	n := &Node{
 		Kind: "Materialize", Inputs: []*Node{in}, Columns: in.Columns, Unique: in.Unique,
-		Op: &SetOp{Kind: exec.Remaining, Types: in.Types(), AtEnd: true}, MayBlock: true,
+		Op: &SetOp{Kind: opspec.Remaining, Types: in.Types(), AtEnd: true}, MayBlock: true,
 		State: State{Meaning: "final rows of " + strings.Join(in.Tables(), ", ")},
 	}
 	n.KeyBy(UpTo(len(in.Columns)))
@@ -24,12 +24,12 @@ func (p *Planner) Materialize(in *Node) *Node {
 }
 
 // Materializer shows one row of each key, and the next one when that is taken away.
-func (p *Planner) Materializer(in *Node, key []int, conflict exec.Conflict) *Node {
-	spec := exec.LastSpec{
+func (p *Planner) Materializer(in *Node, key []int, conflict opspec.Conflict) *Node {
+	spec := opspec.MaterializerSpec{
 		Types: in.Types(), Key: key, OnConflict: conflict, InsertsOnly: !in.Changes, TTL: flow.Duration(p.Settings.TTL),
 	}
 	n := &Node{
-		Kind: "SinkMaterializer", Text: ColumnNames(in, key), Inputs: []*Node{in}, Columns: in.Columns, Op: &MaterializerOp{LastSpec: spec},
+		Kind: "SinkMaterializer", Text: ColumnNames(in, key), Inputs: []*Node{in}, Columns: in.Columns, Op: &MaterializerOp{MaterializerSpec: spec},
 		Changes: in.Changes, Unique: [][]int{key},
 		State: State{
 			TTLs:    []flow.Time{spec.TTL},
@@ -79,7 +79,7 @@ func (n *Node) joinsInserts(required []int, seen map[*Node]bool) bool {
 		}
 	}
 	kind := JoinKinds[n.How]
-	if kind == exec.Anti || left == nil && (kind == exec.RightOuter || kind == exec.FullOuter) || right == nil && (kind == exec.LeftOuter || kind == exec.FullOuter) {
+	if kind == opspec.Anti || left == nil && (kind == opspec.RightOuter || kind == opspec.FullOuter) || right == nil && (kind == opspec.LeftOuter || kind == opspec.FullOuter) {
 		return false
 	}
 	return n.Inputs[0].InsertsOnly(left, seen) && n.Inputs[1].InsertsOnly(right, seen)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 )
 
@@ -43,7 +43,7 @@ func (n *Node) empty(known map[*Node]bool) bool {
 		noPairs := slices.ContainsFunc(n.Conditions(), neverTrue) || input(0) || input(1)
 		answer = noPairs && (!keepsLeft || input(0)) && (!keepsRight || input(1))
 	case *SetOp:
-		answer = input(0) || (op.Kind == exec.Intersect || op.Kind == exec.IntersectAll) && input(1)
+		answer = input(0) || (op.Kind == opspec.Intersect || op.Kind == opspec.IntersectAll) && input(1)
 	case *GroupOp:
 		answer = len(op.Keys) > 0 && input(0)
 	case *WindowOp, *PaneOp, *OverOp, *UnnestOp, *ExpandOp, *LookupJoinOp, *TemporalJoinOp, *MatchOp, *StreamSortOp:

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -100,7 +100,7 @@ func SameForm(x, y types.Type) bool {
 	case x.Kind == types.Decimal:
 		return x.Scale == y.Scale && x.Physical() == y.Physical()
 	case x.Kind == types.Timestamp || x.Kind == types.TimestampLtz:
-		return exec.MillisUnit(x) == exec.MillisUnit(y)
+		return rowdata.MillisUnit(x) == rowdata.MillisUnit(y)
 	case x.Kind == types.Array || x.Kind == types.Map || x.Kind == types.Row || x.Kind == types.Multiset:
 		return x.String() == y.String()
 	}

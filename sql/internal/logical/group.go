@@ -7,12 +7,12 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/aggregate"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
 // Call is a call of an aggregate function, with its arguments as columns.
 type Call struct {
-	Spec      exec.Aggregate
+	Spec      opspec.Aggregate
 	Field     Field
 	Text      string
 	Signature aggregate.Call
@@ -53,7 +53,7 @@ func (c Call) Phases(column int) (partial, final Call) {
 }
 
 // groupNode begins a node that has the keys, then the aggregates.
-func groupNode(kind string, in *Node, keys []int, calls []Call) (n *Node, aggregates []exec.Aggregate) {
+func groupNode(kind string, in *Node, keys []int, calls []Call) (n *Node, aggregates []opspec.Aggregate) {
 	n = &Node{Kind: kind, Inputs: []*Node{in}, Calls: calls, Same: fmt.Sprint(keys), Hashed: [][]int{UpTo(len(keys))}}
 	for _, k := range keys {
 		n.Columns = append(n.Columns, in.Columns[k])
@@ -78,7 +78,7 @@ func groupNode(kind string, in *Node, keys []int, calls []Call) (n *Node, aggreg
 func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl flow.Time) *Node {
 	in, keys, calls = p.narrowGroups(in, keys, calls)
 	n, aggregates := groupNode("GroupAggregate", in, keys, calls)
-	spec := &GroupOp{GroupSpec: exec.GroupSpec{
+	spec := &GroupOp{GroupSpec: opspec.GroupSpec{
 		Types: in.Types(), Keys: keys, Aggregates: aggregates, Changes: in.Changes, Due: -1, TTL: ttl, MiniBatch: p.Settings.MiniBatch,
 	}}
 	n.Op, n.Changes, n.MayBlock = spec, true, p.Mode.Blocking
@@ -109,12 +109,14 @@ func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl
 func (p *Planner) narrowGroups(in *Node, keys []int, calls []Call) (*Node, []int, []Call) {
 	read := slices.Clone(keys)
 	for _, c := range calls {
-		if read = append(read, c.Spec.Args...); c.Spec.Filter >= 0 {
+		read = append(read, c.Spec.Args...)
+		if c.Spec.Filter >= 0 {
 			read = append(read, c.Spec.Filter)
 		}
 	}
 	slices.Sort(read)
-	if read = slices.Compact(read); len(read) == 0 || len(read) == len(in.Columns) {
+	read = slices.Compact(read)
+	if len(read) == 0 || len(read) == len(in.Columns) {
 		return in, keys, calls
 	}
 	calls = slices.Clone(calls)
@@ -140,7 +142,7 @@ func (p *Planner) Distinct(in *Node, ttl flow.Time) *Node {
 	}
 	n := &Node{
 		Kind: "Distinct", Inputs: []*Node{in}, Columns: in.Columns, Changes: in.Changes,
-		Op: &SetOp{Kind: exec.Distinct, Types: in.Types(), TTL: ttl}, MayBlock: p.Mode.Blocking,
+		Op: &SetOp{Kind: opspec.Distinct, Types: in.Types(), TTL: ttl}, MayBlock: p.Mode.Blocking,
 		State: State{
 			TTLs:    []flow.Time{ttl},
 			Meaning: fmt.Sprintf("rows of %s in %s", KeyNames(in, UpTo(len(in.Columns))), strings.Join(in.Tables(), ", ")),

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/batch"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 )
 
@@ -18,8 +19,8 @@ const (
 )
 
 // JoinKinds are the kinds by their words, but for Inner.
-var JoinKinds = map[string]exec.JoinKind{
-	"LEFT": exec.LeftOuter, "RIGHT": exec.RightOuter, "FULL": exec.FullOuter, "SEMI": exec.Semi, "ANTI": exec.Anti,
+var JoinKinds = map[string]opspec.JoinKind{
+	"LEFT": opspec.LeftOuter, "RIGHT": opspec.RightOuter, "FULL": opspec.FullOuter, "SEMI": opspec.Semi, "ANTI": opspec.Anti,
 }
 
 // JoinStrategy is how the rows of a batch join meet.
@@ -42,13 +43,13 @@ type JoinHint struct {
 // Keeps reports whether the join emits rows of a side that have no match.
 func (j *JoinOp) Keeps(side int) bool {
 	if side == LeftSide {
-		return j.Kind == exec.LeftOuter || j.Kind == exec.FullOuter || j.Kind == exec.Anti
+		return j.Kind == opspec.LeftOuter || j.Kind == opspec.FullOuter || j.Kind == opspec.Anti
 	}
-	return j.Kind == exec.RightOuter || j.Kind == exec.FullOuter
+	return j.Kind == opspec.RightOuter || j.Kind == opspec.FullOuter
 }
 
 // Pads reports whether the join may fill the columns of a side with nulls.
-func (j *JoinOp) Pads(side int) bool { return j.Kind < exec.Semi && j.Keeps(1-side) }
+func (j *JoinOp) Pads(side int) bool { return j.Kind < opspec.Semi && j.Keeps(1-side) }
 
 func (j *JoinOp) hasKey(pair [2]int, nullSafe bool) bool {
 	for k := range j.NullSafe {
@@ -61,7 +62,7 @@ func (j *JoinOp) hasKey(pair [2]int, nullSafe bool) bool {
 
 // CanBroadcast reports whether the build side of a hash join can be broadcast.
 func (j *JoinOp) CanBroadcast() bool {
-	spec := exec.HashJoinSpec{JoinSpec: exec.JoinSpec{Kind: j.Kind}, BuildLeft: j.BuildLeft}
+	spec := batch.HashJoinSpec{JoinSpec: opspec.JoinSpec{Kind: j.Kind}, BuildLeft: j.BuildLeft}
 	return spec.CanBroadcast()
 }
 
@@ -72,8 +73,8 @@ func (p *Planner) Join(l, r *Node, op JoinOp, ttls []flow.Time) *Node {
 	node := &Node{
 		Kind: "Join", Inputs: []*Node{l, r}, Op: &op, MayBlock: p.Mode.Blocking,
 		Text:    fmt.Sprintf("%v, keys=[%s = %s]", kind, ColumnNames(l, op.Keys[0]), ColumnNames(r, op.Keys[1])),
-		Columns: JoinedColumns(l, r, kind, op.Time != nil || kind >= exec.Semi),
-		Changes: kind != exec.Inner && kind != exec.Semi || l.Changes || r.Changes,
+		Columns: JoinedColumns(l, r, kind, op.Time != nil || kind >= opspec.Semi),
+		Changes: kind != opspec.Inner && kind != opspec.Semi || l.Changes || r.Changes,
 		State: State{
 			Meaning: fmt.Sprintf("%s with %s by %s = %s", strings.Join(l.Tables(), ", "), strings.Join(r.Tables(), ", "),
 				KeyNames(l, op.Keys[0]), KeyNames(r, op.Keys[1])),
@@ -141,7 +142,7 @@ func (p *Planner) JoinOn(l, r *Node, op JoinOp, conditions []expr.Expr) *Node {
 	}
 	op.Conditions = MovedAll(op.Conditions, shift)
 	n := p.BatchJoin(ins[0], ins[1], op)
-	if op.Kind < exec.Semi {
+	if op.Kind < opspec.Semi {
 		width += len(r.Columns)
 	}
 	if len(n.Columns) == width {
@@ -157,16 +158,16 @@ func (p *Planner) JoinOn(l, r *Node, op JoinOp, conditions []expr.Expr) *Node {
 // inherit notes what still holds of the rows of a join's inputs.
 func (n *Node) inherit(op *JoinOp) {
 	left := n.Inputs[0]
-	if op.Time != nil && op.Time.Windows && op.Kind != exec.RightOuter && op.Kind != exec.FullOuter {
+	if op.Time != nil && op.Time.Windows && op.Kind != opspec.RightOuter && op.Kind != opspec.FullOuter {
 		n.Windows = left.Windows
 	}
-	if op.Kind >= exec.Semi && !left.Changes { // the two rows of an update may take different ways, and overtake each other
+	if op.Kind >= opspec.Semi && !left.Changes { // the two rows of an update may take different ways, and overtake each other
 		n.Unique = left.Unique
 	}
-	if op.Kind != exec.RightOuter && op.Kind != exec.FullOuter {
+	if op.Kind != opspec.RightOuter && op.Kind != opspec.FullOuter {
 		n.Hashed = append(n.Hashed, op.Keys[0])
 	}
-	if op.Kind == exec.Inner || op.Kind == exec.RightOuter {
+	if op.Kind == opspec.Inner || op.Kind == opspec.RightOuter {
 		keys := slices.Clone(op.Keys[1])
 		for i := range keys {
 			keys[i] += len(left.Columns)
@@ -177,13 +178,13 @@ func (n *Node) inherit(op *JoinOp) {
 
 // JoinedColumns are those of both sides; one that may have no match may be null. Joins that do not go by time end event
 // time.
-func JoinedColumns(l, r *Node, kind exec.JoinKind, timed bool) []Field {
-	if kind >= exec.Semi {
+func JoinedColumns(l, r *Node, kind opspec.JoinKind, timed bool) []Field {
+	if kind >= opspec.Semi {
 		return l.Columns
 	}
 	var all []Field
 	for s, n := range []*Node{l, r} {
-		maybe := s == 0 && (kind == exec.RightOuter || kind == exec.FullOuter) || s == 1 && (kind == exec.LeftOuter || kind == exec.FullOuter)
+		maybe := s == 0 && (kind == opspec.RightOuter || kind == opspec.FullOuter) || s == 1 && (kind == opspec.LeftOuter || kind == opspec.FullOuter)
 		for _, c := range n.Columns {
 			if maybe {
 				c.Type = c.Type.Nullable()

@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/types"
@@ -25,7 +25,7 @@ func OpOf[T any](n *Node) *T {
 
 // ScanOp reads a table. Node.Expressions compute the node's columns from Read.
 type ScanOp struct {
-	exec.ScanSpec
+	opspec.ScanSpec
 	Relation *contract.Relation
 	Ref      *ast.TableRef
 	From     *contract.Scan
@@ -52,11 +52,11 @@ type ProjectOp struct{ Columns []Bound }
 
 // JoinOp is a join. Its conditions read the columns of the left input, followed by those of the right.
 type JoinOp struct {
-	Kind       exec.JoinKind
+	Kind       opspec.JoinKind
 	Keys       [2][]int
 	NullSafe   []bool
 	Conditions []expr.Expr
-	Band       *exec.Band
+	Band       *opspec.Band
 	Hint       JoinHint
 	// BuildLeft and Broadcast are the choices for a hash join.
 	BuildLeft, Broadcast bool
@@ -80,13 +80,13 @@ type JoinTime struct {
 
 // TemporalJoinOp joins each row with the version of a table at the row's time.
 type TemporalJoinOp struct {
-	exec.TemporalSpec
+	opspec.TemporalSpec
 	Conditions []expr.Expr
 }
 
 // LookupJoinOp joins each row with what an external table has for its key.
 type LookupJoinOp struct {
-	exec.LookupSpec
+	opspec.LookupSpec
 	Name       string // of the table; "" for a model
 	Table      contract.Lookup
 	Conditions []expr.Expr
@@ -94,46 +94,46 @@ type LookupJoinOp struct {
 
 // GroupOp is GROUP BY. Zone is that of its windows.
 type GroupOp struct {
-	exec.GroupSpec
+	opspec.GroupSpec
 	Zone *time.Location
 }
 
 // RankOp is Top-N or deduplication. Zone is that of its windows.
 type RankOp struct {
-	exec.RankSpec
+	opspec.RankSpec
 	Zone *time.Location
 }
 
 // OverOp computes Node.Calls over one window of OVER.
 type OverOp struct {
-	exec.OverSpec
+	opspec.OverSpec
 	// Numbers says that the only call is an ordered ROW_NUMBER, which a condition downstream may turn into Top-N.
 	Numbers bool
 }
 
 // SingleOp fails if a scalar subquery has several rows for a key.
 type SingleOp struct {
-	exec.SingleSpec
+	opspec.SingleSpec
 	// AskedKeys are met by each key that the outer query may ask for; nil for all keys.
 	AskedKeys []expr.Expr
 }
 
 // MatchOp is MATCH_RECOGNIZE. Conditions and Values have the expression of each of Defines and Measures.
 type MatchOp struct {
-	exec.MatchSpec
+	opspec.MatchSpec
 	Conditions, Values []expr.Expr
 }
 
 // MaterializerOp keeps the rows of each key of a sink, and emits one of them.
 type MaterializerOp struct {
-	exec.LastSpec
+	opspec.MaterializerSpec
 	// Retired says that the input has one row for each key anyway. The node stays in the plan for the sake of UIDs.
 	Retired bool
 }
 
 // SinkOp writes to a table, or to whoever has asked for a query's rows.
 type SinkOp struct {
-	exec.SinkSpec
+	opspec.SinkSpec
 	Mover contract.Mover
 	// Table says that the rows go to a table, and Partitioned that watermarks may complete its partitions.
 	Table, Partitioned bool
@@ -170,7 +170,7 @@ type RecordTime struct {
 // ChangelogOp is TO_CHANGELOG if Column is -1. Otherwise it is FROM_CHANGELOG, which reads the codes from that column.
 type ChangelogOp struct {
 	Column int
-	Codes  exec.OpCodes
+	Codes  opspec.OpCodes
 }
 
 // PredictOp is ML_PREDICT. Args are the input columns that the model reads.
@@ -181,7 +181,7 @@ type PredictOp struct {
 
 // ProcessOp is a function of a whole table that runs in a worker. Parallelism is 0 for that of the job.
 type ProcessOp struct {
-	exec.ProcessSpec
+	opspec.ProcessSpec
 	Parallelism int
 }
 
@@ -190,25 +190,25 @@ type DelayOp struct{ By flow.Time }
 
 type (
 	// SortOp is ORDER BY or LIMIT in batch mode.
-	SortOp exec.SortSpec
+	SortOp opspec.SortSpec
 	// StreamSortOp sorts by event time, or emits the rows that remain of a changelog. No rule changes it.
-	StreamSortOp exec.SortSpec
+	StreamSortOp opspec.SortSpec
 	// LocalGroupOp is the first phase of an aggregation.
-	LocalGroupOp exec.GroupSpec
+	LocalGroupOp opspec.GroupSpec
 	// PaneOp is a window aggregation that merges panes.
-	PaneOp exec.PaneSpec
+	PaneOp opspec.PaneSpec
 	// WindowOp is a window table function.
-	WindowOp exec.WindowSpec
+	WindowOp opspec.WindowSpec
 	// ExpandOp repeats each row for every grouping set.
-	ExpandOp exec.ExpandSpec
+	ExpandOp opspec.ExpandSpec
 	// SetOp is DISTINCT, INTERSECT, EXCEPT, or the materialization of a changelog.
-	SetOp exec.SetSpec
+	SetOp opspec.SetSpec
 	// UnnestOp is UNNEST.
-	UnnestOp exec.UnnestSpec
+	UnnestOp opspec.UnnestSpec
 	// MirrorOp derives the changelog of a materialized table.
-	MirrorOp exec.MirrorSpec
+	MirrorOp opspec.MirrorSpec
 	// NormalizeOp turns upserts into a changelog with retractions.
-	NormalizeOp exec.NormalizeSpec
+	NormalizeOp opspec.NormalizeSpec
 )
 
 // Join returns the Op of a join that time does not bound, or nil.

@@ -45,7 +45,8 @@ func originOf(x expr.Expr, fieldAt func(column int) (Field, bool)) string {
 		for i, a := range x.Args {
 			args[i] = originOf(a, fieldAt)
 		}
-		if text = x.Name + "(" + strings.Join(args, ", ") + ")"; len(args) == 2 && strings.Trim(x.Name, "+-*/%=<>|") == "" {
+		text = x.Name + "(" + strings.Join(args, ", ") + ")"
+		if len(args) == 2 && strings.Trim(x.Name, "+-*/%=<>|") == "" {
 			text = "(" + args[0] + " " + x.Name + " " + args[1] + ")"
 		}
 		text += x.Detail
@@ -74,7 +75,8 @@ func KeyNames(n *Node, columns []int) string {
 	}
 	names := make([]string, len(columns))
 	for i, c := range columns {
-		if names[i] = n.Columns[c].Name; strings.HasPrefix(names[i], "$") {
+		names[i] = n.Columns[c].Name
+		if strings.HasPrefix(names[i], "$") {
 			names[i] = n.Columns[c].Origin()
 		}
 	}

@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/types"
 )
 
 // Sort orders all rows in one subtask. op is a *SortOp or a *StreamSortOp.
-func (p *Planner) Sort(kind string, in *Node, by []exec.Order, op Op) *Node {
+func (p *Planner) Sort(kind string, in *Node, by []rowdata.Order, op Op) *Node {
 	return &Node{
 		Kind: kind, Inputs: []*Node{in}, Columns: in.Columns, Op: op, Single: true, MayBlock: p.Mode.Blocking,
 		State: State{Meaning: "order of " + strings.Join(in.Tables(), ", "), How: fmt.Sprint(by)},
@@ -20,8 +21,8 @@ func (p *Planner) Sort(kind string, in *Node, by []exec.Order, op Op) *Node {
 }
 
 // Rank is Top-N: the rows in places offset < n ≤ end of each partition.
-func (p *Planner) Rank(in *Node, partition []int, by []exec.Order, offset, end int, number bool) *Node {
-	spec := &RankOp{RankSpec: exec.RankSpec{
+func (p *Planner) Rank(in *Node, partition []int, by []rowdata.Order, offset, end int, number bool) *Node {
+	spec := &RankOp{RankSpec: opspec.RankSpec{
 		Types: in.Types(), Partition: partition, By: by, Offset: offset, End: end, Number: number, Changes: in.Changes, Due: -1,
 		TTL: flow.Duration(p.Settings.TTL), MiniBatch: p.Settings.MiniBatch,
 	}}
@@ -48,7 +49,8 @@ func (p *Planner) Rank(in *Node, partition []int, by []exec.Order, offset, end i
 	case time != NoTime && end == 1 && !in.Changes:
 		n.Kind = "Deduplicate"
 		spec.NewestFirst = by[0].Desc
-		if n.Changes = by[0].Desc; !by[0].Desc && time == Rowtime {
+		n.Changes = by[0].Desc
+		if !by[0].Desc && time == Rowtime {
 			spec.Due, spec.Remember = by[0].Column, true
 		}
 	}
@@ -70,7 +72,7 @@ func (p *Planner) Rank(in *Node, partition []int, by []exec.Order, offset, end i
 }
 
 // RankText is Node.Text of a Top-N or an OVER.
-func RankText(in *Node, partition []int, by []exec.Order, offset, end int) string {
+func RankText(in *Node, partition []int, by []rowdata.Order, offset, end int) string {
 	var b strings.Builder
 	if len(partition) > 0 {
 		fmt.Fprintf(&b, "partitionBy=[%s], ", ColumnNames(in, partition))

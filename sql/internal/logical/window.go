@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/aggregate"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/types"
 )
 
 // Window is the node of a window function over a time column.
 func (p *Planner) Window(in *Node, op WindowOp, column int) *Node {
-	spec := exec.WindowSpec(op)
+	spec := opspec.WindowSpec(op)
 	spec.Types, spec.Rowtime = in.Types(), column
 	time := in.Columns[column]
 	if time.Time == Proctime {
@@ -22,14 +22,14 @@ func (p *Planner) Window(in *Node, op WindowOp, column int) *Node {
 	if time.Type.Kind == types.TimestampLtz || time.Time == Proctime {
 		spec.Zone = p.zone()
 	}
-	n := &Node{Kind: "WindowTableFunction", Inputs: []*Node{in}, Changes: in.Changes && spec.Kind != exec.Session}
+	n := &Node{Kind: "WindowTableFunction", Inputs: []*Node{in}, Changes: in.Changes && spec.Kind != opspec.Session}
 	added := spec.Columns()
 	n.Columns = append(slices.Clone(in.Columns),
 		Field{Name: "window_start", Type: added[0]}, Field{Name: "window_end", Type: added[1]}, Field{Name: "window_time", Type: added[2], Time: time.Time})
 	k := len(in.Columns)
 	n.Windows = &Windows{Start: k, End: k + 1, Time: k + 2, Zone: spec.Zone, Clock: time.Time == Proctime}
 	n.Text = spec.Kind.String() + "(" + time.Name + ")"
-	if spec.Kind == exec.Session {
+	if spec.Kind == opspec.Session {
 		n.Meaning = "sessions of " + strings.Join(in.Tables(), ", ") + " by " + KeyNames(in, spec.Partition)
 		n.How = fmt.Sprint(spec.Size)
 		n.KeyBy(spec.Partition)
@@ -45,11 +45,11 @@ func (p *Planner) Window(in *Node, op WindowOp, column int) *Node {
 // byPanes says whether a call's result for a window is made of its panes.
 func (c *Call) byPanes(w *WindowOp) bool {
 	switch _, own := aggregate.Params(c.Signature.Name); {
-	case w.Kind == exec.Tumble: // nothing is merged
+	case w.Kind == opspec.Tumble: // nothing is merged
 		return true
 	case own || c.Signature.Remote != nil: // an aggregate of the user's cannot be merged
 		return false
-	case w.Kind == exec.Session || w.Rowtime < 0:
+	case w.Kind == opspec.Session || w.Rowtime < 0:
 		return true
 	}
 	// The accumulators of other functions grow with their rows.
@@ -59,7 +59,7 @@ func (c *Call) byPanes(w *WindowOp) bool {
 // byCoverage says whether a call is one of exec.PaneSpec.Counts.
 func (p *Planner) byCoverage(c *Call, w *WindowOp) bool {
 	return !p.Settings.Batch && p.Settings.StreamingVersion >= contract.StreamingV2 && c.Signature.IsDistinctCount() &&
-		(w.Kind == exec.Hop || w.Kind == exec.Cumulate) && w.Rowtime >= 0
+		(w.Kind == opspec.Hop || w.Kind == opspec.Cumulate) && w.Rowtime >= 0
 }
 
 // windowBelow finds the window function whose windows a node has, if nothing in between looks at them.
@@ -102,7 +102,8 @@ func (p *Planner) paneFunction(in *Node, keys []int, calls []Call) (function *No
 	if !w.complete() || !slices.Contains(keys, w.Start) || !slices.Contains(keys, w.End) {
 		return nil, nil
 	}
-	if function = windowBelow(in); function == nil || function.Inputs[0].Changes {
+	function = windowBelow(in)
+	if function == nil || function.Inputs[0].Changes {
 		return nil, nil
 	}
 	ofWindow := func(k int) bool { // also a second copy of such a column
@@ -113,9 +114,9 @@ func (p *Planner) paneFunction(in *Node, keys []int, calls []Call) (function *No
 	}
 	others = slices.DeleteFunc(slices.Clone(keys), func(k int) bool { return k == w.Start || k == w.End || k == w.Time })
 	switch spec := OpOf[WindowOp](function); {
-	case spec.Kind == exec.Tumble && !w.Clock, // the plain form does no more
-		spec.Kind == exec.Hop && spec.Size%spec.Step != 0,
-		spec.Kind == exec.Session && !wholeSessions(in, function, others),
+	case spec.Kind == opspec.Tumble && !w.Clock, // the plain form does no more
+		spec.Kind == opspec.Hop && spec.Size%spec.Step != 0,
+		spec.Kind == opspec.Session && !wholeSessions(in, function, others),
 		slices.ContainsFunc(others, ofWindow),
 		slices.ContainsFunc(calls, func(c Call) bool {
 			return !c.byPanes(spec) && !p.byCoverage(&c, spec) || slices.ContainsFunc(c.Spec.Args, ofWindow)
@@ -132,11 +133,12 @@ func (p *Planner) AggregatePanes(in *Node, keys []int, calls []Call) (n *Node, o
 		return nil, false
 	}
 	// A TUMBLE in place of the function leaves all columns where they are. Its window_start says which pane a row is in.
-	w, window, k := in.Windows, exec.WindowSpec(*OpOf[WindowOp](function)), len(others)
-	step := WindowOp{Kind: exec.Tumble, Size: max(1, window.Step), Offset: window.Offset}
+	w, window, k := in.Windows, opspec.WindowSpec(*OpOf[WindowOp](function)), len(others)
+	step := WindowOp{Kind: opspec.Tumble, Size: max(1, window.Step), Offset: window.Offset}
 	rows := p.Rebase(in, function, p.Window(function.Inputs[0], step, function.reads[0]))
 	rows, read, calls := p.narrowGroups(rows, append(slices.Clone(others), w.Start), calls)
-	if window.Types, window.Partition = nil, nil; !w.Clock {
+	window.Types, window.Partition = nil, nil
+	if !w.Clock {
 		window.Rowtime = read[k]
 	}
 	spec := &PaneOp{Types: rows.Types(), Keys: read[:k], Window: window}

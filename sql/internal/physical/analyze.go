@@ -65,7 +65,8 @@ type stopwatch struct {
 
 // open is called when the chain has attached all other readers of the output.
 func (w *stopwatch) open(op operators.Operator, ctx *operators.Context) error {
-	if w.clock = ctx.Clock; w.err != nil {
+	w.clock = ctx.Clock
+	if w.err != nil {
 		return w.err
 	}
 	_, outputs := op.Ports()

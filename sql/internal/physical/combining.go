@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/types"
@@ -19,10 +20,11 @@ func (p *Plan) combining(n *logical.Node) *exec.Combining {
 		}
 		c.By, c.Aggregates = op.Keys, op.Aggregates
 	case *logical.PaneOp:
-		if op.Window.Kind == exec.Session {
+		if op.Window.Kind == opspec.Session {
 			return nil
 		}
-		if c.By, c.Aggregates = op.Keys, op.Aggregates; op.Window.Rowtime >= 0 {
+		c.By, c.Aggregates = op.Keys, op.Aggregates
+		if op.Window.Rowtime >= 0 {
 			c.By = append(slices.Clone(op.Keys), op.Window.Rowtime)
 		}
 	default:

@@ -86,7 +86,8 @@ func hasTTL(n *logical.Node) bool {
 func rounded(rows float64) string {
 	const plainBelow = 1e15
 	// FormatFloat has written it.
-	if rows, _ = strconv.ParseFloat(strconv.FormatFloat(rows, 'g', 2, 64), 64); rows < plainBelow {
+	rows, _ = strconv.ParseFloat(strconv.FormatFloat(rows, 'g', 2, 64), 64)
+	if rows < plainBelow {
 		return strconv.FormatFloat(rows, 'f', 0, 64)
 	}
 	return fmt.Sprint(rows)
@@ -130,7 +131,7 @@ func (p *Plan) Growth() (all []Growth) {
 			visit(in)
 		}
 		if r, ok := p.retention(n); ok && r.Bound == exec.Unbounded && !p.bounded(n) {
-			all = append(all, Growth{nameOf(n), r.Keeps, r.Cure, r.IgnoresTTL && (p.planner.Settings.TTL > 0 || hasTTL(n))})
+			all = append(all, Growth{nameOf(n), r.Keeps, r.Advice, r.IgnoresTTL && (p.planner.Settings.TTL > 0 || hasTTL(n))})
 		}
 	}
 	for _, s := range p.sinks {

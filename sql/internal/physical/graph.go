@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/types"
@@ -181,7 +182,7 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 		keys = logical.UpTo(len(ts)) // a row must not be taken away before it comes
 	}
 	if keys != nil {
-		form := make(exec.Form, len(keys))
+		form := make(rowdata.Form, len(keys))
 		for i, k := range keys {
 			form[i] = ts[k].Physical()
 		}

@@ -3,21 +3,22 @@ package physical
 import (
 	"slices"
 
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/types"
 )
 
 // onlyRises reports whether the rows of a Top-N are never deleted, and never move down or to another partition. That holds for
 // groups of an append-only input, ordered by their keys, by descending counts or maxima, or by ascending minima.
-func onlyRises(n *logical.Node, spec *exec.RankSpec) bool {
+func onlyRises(n *logical.Node, spec *opspec.RankSpec) bool {
 	in, origin := beforeProjections(n.Inputs[0])
 	group := logical.OpOf[logical.GroupOp](in)
 	if group == nil || group.Changes || group.TTL > 0 || spec.TTL > 0 || !spec.Changes {
 		return false
 	}
 	varies := func(c int) bool { return origin[c] < 0 || origin[c] >= len(group.Keys) }
-	mayFall := func(o exec.Order) bool {
+	mayFall := func(o rowdata.Order) bool {
 		c := origin[o.Column]
 		return varies(o.Column) && (c < 0 || !rises(in.Calls[c-len(group.Keys)], o))
 	}
@@ -25,7 +26,7 @@ func onlyRises(n *logical.Node, spec *exec.RankSpec) bool {
 }
 
 // rises reports whether a further row can only move the result of a call towards the front of an order.
-func rises(c logical.Call, o exec.Order) bool {
+func rises(c logical.Call, o rowdata.Order) bool {
 	t := c.Field.Type
 	switch name := c.Signature.Name; name {
 	case "COUNT":

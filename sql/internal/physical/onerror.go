@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/types"
@@ -118,8 +119,8 @@ func (p *Plan) maySkip(n *logical.Node) bool {
 }
 
 // errorPolicy is for expressions that read rows with these fields.
-func (p *Plan) errorPolicy(fields []logical.Field) exec.ErrorPolicy {
-	policy := exec.ErrorPolicy{Skip: p.planner.Settings.SkipErrors, Letters: p.planner.Settings.DeadLetters}
+func (p *Plan) errorPolicy(fields []logical.Field) opspec.ErrorPolicy {
+	policy := opspec.ErrorPolicy{Skip: p.planner.Settings.SkipErrors, Letters: p.planner.Settings.DeadLetters}
 	for _, f := range logical.UniqueNames(fields) {
 		policy.Fields = append(policy.Fields, types.Field{Name: f.Name, Type: f.Type})
 	}
@@ -127,7 +128,7 @@ func (p *Plan) errorPolicy(fields []logical.Field) exec.ErrorPolicy {
 }
 
 // calcPolicy is for a filter, a projection, a scan or a watermark assigner.
-func (p *Plan) calcPolicy(n *logical.Node) exec.ErrorPolicy {
+func (p *Plan) calcPolicy(n *logical.Node) opspec.ErrorPolicy {
 	var fields []logical.Field
 	if scan := n.Scan(); scan != nil {
 		for _, c := range scan.Read {
@@ -194,11 +195,11 @@ func copiesKey(n *logical.Node) bool {
 
 // deletion makes a Delete of an upsert that n skips; nil if the rows of n are no upserts. Its computed columns are NULL,
 // except those by which a temporal join finds the version.
-func (p *Plan) deletion(n *logical.Node) *exec.CalcSpec {
+func (p *Plan) deletion(n *logical.Node) *opspec.CalcSpec {
 	if !p.of(n).upserts || !p.planner.Settings.SkipErrors {
 		return nil
 	}
-	spec := &exec.CalcSpec{Types: n.Types()}
+	spec := &opspec.CalcSpec{Types: n.Types()}
 	for i, x := range n.Expressions {
 		if _, computed := x.(*expr.Call); computed && !slices.Contains(p.of(n).versionKey, i) {
 			x = &expr.Literal{T: x.Type().Nullable()}
@@ -210,7 +211,7 @@ func (p *Plan) deletion(n *logical.Node) *exec.CalcSpec {
 
 // joinCondition passes the pairs that meet all conditions of a join. A pair that is skipped does not match. It is nil if
 // there are no conditions.
-func (p *Plan) joinCondition(n *logical.Node, conditions []expr.Expr, fields []logical.Field) func(*exec.Runtime) exec.Filter {
+func (p *Plan) joinCondition(n *logical.Node, conditions []expr.Expr, fields []logical.Field) func(*opspec.Runtime) opspec.Filter {
 	if len(conditions) == 0 {
 		return nil
 	}

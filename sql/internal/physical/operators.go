@@ -9,6 +9,17 @@ import (
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/aggregation"
+	"github.com/weirstream/weir/sql/exec/batch"
+	"github.com/weirstream/weir/sql/exec/changelog"
+	"github.com/weirstream/weir/sql/exec/join"
+	"github.com/weirstream/weir/sql/exec/match"
+	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/over"
+	"github.com/weirstream/weir/sql/exec/rank"
+	"github.com/weirstream/weir/sql/exec/remote"
+	"github.com/weirstream/weir/sql/exec/window"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
@@ -45,77 +56,77 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(exec.NewCalc, *p.calcSpec(n))
 	case *logical.JoinOp:
 		if c.batch {
-			return creating(exec.NewHashJoin, *c.hashJoin)
+			return creating(batch.NewHashJoin, *c.hashJoin)
 		}
-		return creating(exec.NewJoin, p.compiledJoin(n))
+		return creating(join.New, p.compiledJoin(n))
 	case *logical.TemporalJoinOp:
 		spec := op.TemporalSpec
 		spec.Condition, spec.Stepwise = p.joinCondition(n, op.Conditions, n.Columns), !c.used.reach.ordered
-		return creating(exec.NewTemporal, spec)
+		return creating(join.NewTemporal, spec)
 	case *logical.LookupJoinOp:
 		return p.lookupJoin(n, op)
 	case *logical.GroupOp:
 		spec := op.GroupSpec
 		spec.ToEpoch, spec.Partials = toEpoch(op.Zone), p.combining(n) != nil
 		if n.Async != nil {
-			return func() operators.Operator { return exec.NewRemoteGroup(spec, n.Async.Columns) }
+			return func() operators.Operator { return aggregation.NewRemoteGroup(spec, n.Async.Columns) }
 		}
 		spec.Deferred = p.isOnlyStored(n, op)
-		return either(c, exec.NewGroup, exec.NewHashGroup, spec)
+		return either(c, aggregation.NewGroup, batch.NewHashAggregate, spec)
 	case *logical.LocalGroupOp:
-		return creating(exec.NewHashGroup, exec.GroupSpec(*op))
+		return creating(batch.NewHashAggregate, opspec.GroupSpec(*op))
 	case *logical.PaneOp:
-		spec := exec.PaneSpec(*op)
+		spec := opspec.PaneSpec(*op)
 		spec.Partials = p.combining(n) != nil
-		return creating(exec.NewPanes, spec)
+		return creating(window.NewAggregate, spec)
 	case *logical.WindowOp:
-		return creating(exec.NewWindow, exec.WindowSpec(*op))
+		return creating(window.New, opspec.WindowSpec(*op))
 	case *logical.ExpandOp:
-		return creating(exec.NewExpand, exec.ExpandSpec(*op))
+		return creating(exec.NewExpand, opspec.ExpandSpec(*op))
 	case *logical.RankOp:
 		spec := op.RankSpec
 		spec.ToEpoch, spec.Rising = toEpoch(op.Zone), onlyRises(n, &spec)
-		return either(c, exec.NewRank, exec.NewBatchRank, spec)
+		return either(c, rank.NewTopN, batch.NewTopN, spec)
 	case *logical.OverOp:
-		return either(c, exec.NewOver, exec.NewBatchOver, overSpec(n, c.used))
+		return either(c, over.New, batch.NewOver, overSpec(n, c.used))
 	case *logical.SortOp:
-		return either(c, exec.NewSort, exec.NewBatchSort, exec.SortSpec(*op))
+		return either(c, rank.NewSort, batch.NewSort, opspec.SortSpec(*op))
 	case *logical.StreamSortOp:
-		return creating(exec.NewSort, exec.SortSpec(*op))
+		return creating(rank.NewSort, opspec.SortSpec(*op))
 	case *logical.SetOp:
-		if c.batch && op.Kind == exec.Distinct {
-			return creating(exec.NewHashGroup, exec.GroupSpec{Types: op.Types, Keys: logical.UpTo(len(op.Types)), AtEnd: true})
+		if c.batch && op.Kind == opspec.Distinct {
+			return creating(batch.NewHashAggregate, opspec.GroupSpec{Types: op.Types, Keys: logical.UpTo(len(op.Types)), AtEnd: true})
 		}
-		return either(c, exec.NewSetOp, exec.NewBatchSetOp, exec.SetSpec(*op))
+		return either(c, aggregation.NewSetOp, batch.NewSetOp, opspec.SetSpec(*op))
 	case *logical.SingleOp:
 		spec := op.SingleSpec
 		if op.AskedKeys != nil {
 			spec.Asked = exec.Lenient(p.filter(expr.And(op.AskedKeys...)))
 		}
-		return either(c, exec.NewSingle, exec.NewBatchSingle, spec)
+		return either(c, aggregation.NewSingleValue, batch.NewSingleValue, spec)
 	case *logical.UnnestOp:
-		return creating(exec.NewUnnest, exec.UnnestSpec(*op))
+		return creating(exec.NewUnnest, opspec.UnnestSpec(*op))
 	case *logical.MatchOp:
 		spec := p.matchSpec(op)
 		spec.Stepwise, spec.OnError = !c.used.reach.ordered, p.errorPolicy(n.Inputs[0].Columns)
-		return creating(exec.NewMatch, spec)
+		return creating(match.New, spec)
 	case *logical.ProcessOp:
-		return creating(exec.NewProcess, op.ProcessSpec)
+		return creating(remote.NewProcess, op.ProcessSpec)
 	case *logical.PredictOp:
 		return func() operators.Operator { return op.Model.Make(op.Args, n.Types()) }
 	case *logical.DelayOp:
-		return func() operators.Operator { return exec.NewDelay(n.Types(), op.By) }
+		return func() operators.Operator { return exec.NewWatermarkDelay(n.Types(), op.By) }
 	case *logical.ChangelogOp:
 		if op.Column < 0 {
-			return func() operators.Operator { return exec.NewToChangelog(n.Types(), op.Codes) }
+			return func() operators.Operator { return changelog.NewToChangelog(n.Types(), op.Codes) }
 		}
-		return func() operators.Operator { return exec.NewFromChangelog(n.Types(), op.Column, op.Codes) }
+		return func() operators.Operator { return changelog.NewFromChangelog(n.Types(), op.Column, op.Codes) }
 	case *logical.MirrorOp:
-		return creating(exec.NewMirror, exec.MirrorSpec(*op))
+		return creating(matview.NewMirror, opspec.MirrorSpec(*op))
 	case *logical.NormalizeOp:
-		return creating(exec.NewNormalize, *c.normalize)
+		return creating(changelog.NewNormalizer, *c.normalize)
 	case *logical.MaterializerOp:
-		return creating(exec.NewLast, *c.last)
+		return creating(changelog.NewUpsertMaterializer, *c.last)
 	case *logical.WatermarkOp:
 		spec := op.ScanSpec
 		spec.Calc.Types, spec.Watermark, spec.Coalesce = n.Types(), p.kernel(op.WatermarkExpr), !c.used.reach.observed
@@ -134,7 +145,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 func sinkFactory(n *logical.Node, op *logical.SinkOp) factory {
 	spec := op.SinkSpec
 	if op.Stored {
-		return creating(exec.NewStore, spec)
+		return creating(matview.NewStore, spec)
 	}
 	if op.Mover != nil {
 		spec.Moves = op.Mover.Moves
@@ -158,7 +169,7 @@ func feedsSteps(n *logical.Node) bool {
 }
 
 // env is the environment in which a subtask evaluates expressions.
-func (p *Plan) env(r *exec.Runtime) *expr.Env {
+func (p *Plan) env(r *opspec.Runtime) *expr.Env {
 	e := p.planner.Env()
 	if r != nil {
 		e.Now, e.Watermark, e.Operator, e.Shared, e.Budget = r.Now, r.Watermark, r.Operator, r.Shared, r.Budget
@@ -166,21 +177,21 @@ func (p *Plan) env(r *exec.Runtime) *expr.Env {
 	return e
 }
 
-func (p *Plan) kernel(x expr.Expr) func(*exec.Runtime) exec.Kernel {
-	return func(r *exec.Runtime) exec.Kernel { return expr.Compile(x, p.env(r)) }
+func (p *Plan) kernel(x expr.Expr) func(*opspec.Runtime) opspec.Kernel {
+	return func(r *opspec.Runtime) opspec.Kernel { return expr.Compile(x, p.env(r)) }
 }
 
-func (p *Plan) filter(x expr.Expr) func(*exec.Runtime) exec.Filter {
-	return func(r *exec.Runtime) exec.Filter { return expr.CompileFilter(x, p.env(r)) }
+func (p *Plan) filter(x expr.Expr) func(*opspec.Runtime) opspec.Filter {
+	return func(r *opspec.Runtime) opspec.Filter { return expr.CompileFilter(x, p.env(r)) }
 }
 
 // allOf passes the rows that meet all conditions.
-func (p *Plan) allOf(conditions []expr.Expr) func(*exec.Runtime) exec.Filter {
+func (p *Plan) allOf(conditions []expr.Expr) func(*opspec.Runtime) opspec.Filter {
 	if len(conditions) == 1 {
 		return p.filter(conditions[0])
 	}
-	return func(r *exec.Runtime) exec.Filter {
-		filters := make([]exec.Filter, len(conditions))
+	return func(r *opspec.Runtime) opspec.Filter {
+		filters := make([]opspec.Filter, len(conditions))
 		for i, c := range conditions {
 			filters[i] = p.filter(c)(r)
 		}
@@ -189,8 +200,8 @@ func (p *Plan) allOf(conditions []expr.Expr) func(*exec.Runtime) exec.Filter {
 }
 
 // calcSpec compiles the expressions of a filter, a projection or a scan.
-func (p *Plan) calcSpec(n *logical.Node) *exec.CalcSpec {
-	spec := &exec.CalcSpec{Types: n.Types(), OnError: p.calcPolicy(n), Deletion: p.deletion(n)}
+func (p *Plan) calcSpec(n *logical.Node) *opspec.CalcSpec {
+	spec := &opspec.CalcSpec{Types: n.Types(), OnError: p.calcPolicy(n), Deletion: p.deletion(n)}
 	if n.IsFilter() {
 		for _, x := range n.Expressions {
 			spec.Filters = append(spec.Filters, p.filter(x))
@@ -201,24 +212,24 @@ func (p *Plan) calcSpec(n *logical.Node) *exec.CalcSpec {
 		spec.Columns = append(spec.Columns, p.kernel(x))
 	}
 	if n.IsCalc() && spec.Columns == nil { // nil would keep the input's columns
-		spec.Columns = []func(*exec.Runtime) exec.Kernel{}
+		spec.Columns = []func(*opspec.Runtime) opspec.Kernel{}
 	}
 	if n.IsCalc() && n.Async == nil {
-		spec.Sparing = p.sparing(n.Expressions, len(n.Inputs[0].Columns), spec.Types, p.of(n).used)
+		spec.Fallback = p.sparing(n.Expressions, len(n.Inputs[0].Columns), spec.Types, p.of(n).used)
 	}
 	return spec
 }
 
 // remoteCalc computes calc, or upserts if that is set, without waiting for workers.
-func remoteCalc(n *logical.Node, calc exec.CalcSpec, upserts *exec.UpsertCalcSpec) factory {
+func remoteCalc(n *logical.Node, calc opspec.CalcSpec, upserts *exec.UpsertCalcSpec) factory {
 	a := n.Async
-	return creating(exec.NewRemoteCalc, exec.RemoteCalcSpec{
+	return creating(remote.NewCalc, remote.CalcSpec{
 		Calc: calc, Upserts: upserts, Input: a.Input, Columns: a.Columns, Keys: a.Keys, Vectorized: a.Vectorized,
 	})
 }
 
 // overSpec adds the functions of an OVER to its spec. used is what its readers use.
-func overSpec(n *logical.Node, used demand) exec.OverSpec {
+func overSpec(n *logical.Node, used demand) opspec.OverSpec {
 	spec := logical.OpOf[logical.OverOp](n).OverSpec
 	spec.Stepwise = !used.reach.ordered
 	for _, c := range n.Calls {
@@ -226,28 +237,28 @@ func overSpec(n *logical.Node, used demand) exec.OverSpec {
 		switch name := c.Signature.Name; {
 		case a.Func != nil:
 		case name == "ROW_NUMBER":
-			a.New = exec.NewRowNumber
+			a.New = over.NewRowNumber
 		case name == "RANK" || name == "DENSE_RANK":
-			a.New = exec.NewRanking(logical.Picked(spec.Types, a.Args), name == "DENSE_RANK")
+			a.New = over.NewRanking(logical.Picked(spec.Types, a.Args), name == "DENSE_RANK")
 		case c.LagRequired:
-			a.New = exec.NewRequiredLag(spec.Types[a.Args[0]], c.Lag)
+			a.New = over.NewRequiredLag(spec.Types[a.Args[0]], c.Lag)
 		default:
-			a.New = exec.NewLag(spec.Types[a.Args[0]], c.Lag)
+			a.New = over.NewLag(spec.Types[a.Args[0]], c.Lag)
 		}
 		spec.Aggregates = append(spec.Aggregates, a)
 	}
-	if spec.Time == exec.ByChange {
+	if spec.Time == opspec.ByChange {
 		spec.Top = usedRanks(used, n.Calls, len(spec.Types))
 	}
 	return spec
 }
 
-func (p *Plan) matchSpec(op *logical.MatchOp) exec.MatchSpec {
+func (p *Plan) matchSpec(op *logical.MatchOp) opspec.MatchSpec {
 	spec := op.MatchSpec
 	spec.Defines, spec.Measures = slices.Clone(spec.Defines), slices.Clone(spec.Measures)
 	for i, d := range spec.Defines {
 		if d != nil {
-			spec.Defines[i] = &exec.MatchExpr{Reads: d.Reads, Type: d.Type, Filter: p.filter(op.Conditions[i])}
+			spec.Defines[i] = &opspec.MatchExpr{Reads: d.Reads, Type: d.Type, Filter: p.filter(op.Conditions[i])}
 		}
 	}
 	for i, x := range op.Values {
@@ -278,17 +289,17 @@ func toEpoch(zone *time.Location) func(ms int64) int64 {
 	if zone == nil {
 		return nil
 	}
-	return func(ms int64) int64 { return exec.EpochOf(ms, zone) }
+	return func(ms int64) int64 { return opspec.EpochOf(ms, zone) }
 }
 
 func (p *Plan) lookupJoin(n *logical.Node, op *logical.LookupJoinOp) factory {
 	spec := op.LookupSpec
 	spec.Condition = p.joinCondition(n, op.Conditions, n.Columns)
-	spec.Open = func() (exec.LookupConn, error) { return op.Table.Open() }
+	spec.Open = func() (opspec.LookupConn, error) { return op.Table.Open() }
 	if n.Async == nil {
-		return creating(exec.NewLookup, spec)
+		return creating(join.NewLookup, spec)
 	}
-	return creating(exec.NewRemoteLookup, exec.RemoteLookupSpec{
+	return creating(join.NewAsyncLookup, join.AsyncLookupSpec{
 		LookupSpec: spec, Capacity: op.Table.(contract.RemoteLookup).Capacity(), Columns: n.Async.Columns, Partition: n.Async.Keys,
 	})
 }

@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/jobgraph"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/batch"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
@@ -26,10 +27,10 @@ type choice struct {
 	notes []string
 
 	// The specs that planning completes, for nodes of these kinds.
-	scan      *exec.ScanSpec
-	hashJoin  *exec.HashJoinSpec
-	normalize *exec.NormalizeSpec
-	last      *exec.LastSpec
+	scan      *opspec.ScanSpec
+	hashJoin  *batch.HashJoinSpec
+	normalize *opspec.NormalizeSpec
+	last      *opspec.MaterializerSpec
 
 	// feeds run in place of the inputs with the same index. They have the same columns, and are not part of the plan.
 	feeds map[int]*logical.Node
@@ -58,7 +59,8 @@ func New(planner *logical.Planner, sinks []*logical.Node) *Plan {
 	table := OperatorsOf(contract.VersionOf(planner.Settings))
 	for _, n := range logical.InputsFirst(sinks...) {
 		c := p.of(n)
-		if c.batch = table.Batch(n); c.batch && n.Join() != nil {
+		c.batch = table.Batch(n)
+		if c.batch && n.Join() != nil {
 			p.chooseHashJoin(n)
 		}
 	}
@@ -75,9 +77,9 @@ func (p *Plan) of(n *logical.Node) *choice {
 		c = &choice{feeds: map[int]*logical.Node{}}
 		switch op := n.Op.(type) {
 		case *logical.NormalizeOp:
-			c.normalize = new(exec.NormalizeSpec(*op))
+			c.normalize = new(opspec.NormalizeSpec(*op))
 		case *logical.MaterializerOp:
-			c.last, c.retired = new(op.LastSpec), op.Retired
+			c.last, c.retired = new(op.MaterializerSpec), op.Retired
 		}
 		p.choices[n] = c
 	}

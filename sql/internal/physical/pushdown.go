@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
@@ -58,7 +59,7 @@ func (p *Plan) pushDown() {
 		case *contract.Step:
 			p.filterStep(op, c.used)
 		case *logical.ValuesOp:
-			c.scan = &exec.ScanSpec{Source: exec.Values(n.Types(), op.Batch), Calc: *p.calcSpec(n)}
+			c.scan = &opspec.ScanSpec{Source: exec.Values(n.Types(), op.Batch), Calc: *p.calcSpec(n)}
 		}
 		for _, in := range n.Inputs {
 			d := demandOn(n, in, c.used)
@@ -195,12 +196,12 @@ func (d *demand) use(x expr.Expr) {
 }
 
 // sparing is a projection that works out only what is used; nil if all is. Unused columns are null.
-func (p *Plan) sparing(columns []expr.Expr, width int, ts []types.Type, d demand) *exec.CalcSpec {
+func (p *Plan) sparing(columns []expr.Expr, width int, ts []types.Type, d demand) *opspec.CalcSpec {
 	computes := slices.ContainsFunc(columns, func(x expr.Expr) bool { _, call := x.(*expr.Call); return call })
 	if !computes || !d.filters() && !slices.Contains(d.columns, false) {
 		return nil
 	}
-	spec := &exec.CalcSpec{Types: ts}
+	spec := &opspec.CalcSpec{Types: ts}
 	for i, x := range columns {
 		if d.columns != nil && !d.columns[i] {
 			x = &expr.Literal{T: ts[i].Nullable()}
@@ -214,7 +215,7 @@ func (p *Plan) sparing(columns []expr.Expr, width int, ts []types.Type, d demand
 }
 
 // usedRows is the filter that passes the rows which a reader uses.
-func (p *Plan) usedRows(d demand) func(*exec.Runtime) exec.Filter {
+func (p *Plan) usedRows(d demand) func(*opspec.Runtime) opspec.Filter {
 	used := expr.And(d.anyOf[0]...)
 	for _, all := range d.anyOf[1:] {
 		used = expr.Or(used, expr.And(all...))
@@ -224,7 +225,7 @@ func (p *Plan) usedRows(d demand) func(*exec.Runtime) exec.Filter {
 
 // usedRanks finds a rank that all readers of an OVER bound from above; nil if there is none. The calls have the columns from
 // first on.
-func usedRanks(d demand, calls []logical.Call, first int) *exec.OverTop {
+func usedRanks(d demand, calls []logical.Call, first int) *opspec.OverTop {
 	for i, c := range calls {
 		if name := c.Signature.Name; c.Spec.Func != nil || name != "RANK" && name != "DENSE_RANK" && name != "ROW_NUMBER" {
 			continue
@@ -234,7 +235,7 @@ func usedRanks(d demand, calls []logical.Call, first int) *exec.OverTop {
 			last = max(last, upperBound(conditions, first+i))
 		}
 		if last < math.MaxInt64 && len(d.anyOf) > 0 {
-			return &exec.OverTop{Aggregate: i, Last: last}
+			return &opspec.OverTop{Aggregate: i, Last: last}
 		}
 	}
 	return nil

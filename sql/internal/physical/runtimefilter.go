@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/batch"
 	"github.com/weirstream/weir/sql/internal/logical"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -26,12 +26,12 @@ type inputOf struct {
 type runtimeFilters struct {
 	plan    *Plan
 	readers map[*logical.Node]int
-	uses    map[inputOf][]exec.FilterUse
+	uses    map[inputOf][]batch.FilterUse
 }
 
 // planRuntimeFilters gives filters to the joins whose build side is itself filtered. Any other is likely to have all keys.
 func (p *Plan) planRuntimeFilters() runtimeFilters {
-	f := runtimeFilters{p, map[*logical.Node]int{}, map[inputOf][]exec.FilterUse{}}
+	f := runtimeFilters{p, map[*logical.Node]int{}, map[inputOf][]batch.FilterUse{}}
 	order, selective := logical.InputsFirst(p.sinks...), map[*logical.Node]bool{}
 	if len(order) > maxFilteredNodes {
 		return f
@@ -54,7 +54,7 @@ func (p *Plan) planRuntimeFilters() runtimeFilters {
 		}
 		for k, c := range [][]int{spec.Left.Keys, spec.Right.Keys}[probe] {
 			if n.Inputs[probe].Columns[c].Type.Physical() == types.Ints && (k >= len(spec.NullSafe) || !spec.NullSafe[k]) {
-				filter := &exec.RuntimeFilter{Key: k}
+				filter := &batch.RuntimeFilter{Key: k}
 				spec.Filters = append(spec.Filters, filter)
 				f.push(filter, inputOf{n, probe}, c)
 			}
@@ -64,7 +64,7 @@ func (p *Plan) planRuntimeFilters() runtimeFilters {
 }
 
 // push applies a filter to column c of an input, or further upstream. It does not enter nodes that others read too.
-func (f runtimeFilters) push(filter *exec.RuntimeFilter, at inputOf, c int) {
+func (f runtimeFilters) push(filter *batch.RuntimeFilter, at inputOf, c int) {
 	n := at.node.Inputs[at.input]
 	switch join := f.plan.of(n).hashJoin; {
 	case f.readers[n] > 1:
@@ -88,7 +88,7 @@ func (f runtimeFilters) push(filter *exec.RuntimeFilter, at inputOf, c int) {
 	}
 	// Waiting stalls everything upstream. If that also feeds something else, it may feed the build side.
 	waits := !slices.ContainsFunc(logical.InputsFirst(n), func(n *logical.Node) bool { return f.readers[n] > 1 || n.Step() != nil })
-	f.uses[at] = append(f.uses[at], exec.FilterUse{Filter: filter, Column: c, Waits: waits})
+	f.uses[at] = append(f.uses[at], batch.FilterUse{Filter: filter, Column: c, Waits: waits})
 }
 
 // groupKeys returns the input columns by which n groups; nil if it is no aggregation.
@@ -115,7 +115,7 @@ func (b *builder) filtered(at inputOf, from []int) (filtered []int) {
 	for _, id := range from {
 		n := b.graph.AddNode(&jobgraph.Node{
 			Kind: kind, Name: b.unique(b.names, kind, " "), UID: b.unique(b.uids, b.Scope+kind, "-"), Text: rowsText(in),
-			New: func() operators.Operator { return exec.NewRuntimeFilters(ts, uses) }, Check: func() error { return nil },
+			New: func() operators.Operator { return batch.NewRuntimeFilters(ts, uses) }, Check: func() error { return nil },
 			Parallelism: b.graph.Nodes[id].Parallelism, Fixed: b.graph.Nodes[id].Fixed,
 		})
 		b.graph.AddEdge(&jobgraph.Edge{From: id, To: n.ID, Auto: true, Record: recordOf(ts)})

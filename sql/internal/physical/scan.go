@@ -9,12 +9,13 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
 // scanSpec describes a source that leaves out what no reader uses. notes say what it has taken over.
-func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *exec.ScanSpec, notes []string) {
+func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *opspec.ScanSpec, notes []string) {
 	op := n.Scan()
 	spec, from, columns := op.ScanSpec, op.From, op.Read
 	spec.Calc, spec.Prefilter = *p.calcSpec(n), prefilterOf(n, d)
@@ -24,7 +25,7 @@ func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *exec.ScanSpec, notes []st
 		spec.Watermark, spec.Coalesce = p.kernel(op.WatermarkExpr), !d.reach.observed
 		switch {
 		case from.NullRowtimes && !d.watermarks:
-			spec.Timed = func(*exec.Runtime) exec.Filter { return exec.NoRows }
+			spec.Timed = func(*opspec.Runtime) opspec.Filter { return exec.NoRows }
 		case from.NullRowtimes && d.filters():
 			spec.Timed = p.usedRows(d)
 		}
@@ -33,8 +34,9 @@ func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *exec.ScanSpec, notes []st
 			d.anyOf, d.passing = everyRow, 0
 		}
 	}
-	spec.Calc.Sparing = p.sparing(n.Expressions, len(columns), n.Types(), d)
-	if d = d.below(n.Expressions, len(columns)); d.filters() && from.Filtered != nil {
+	spec.Calc.Fallback = p.sparing(n.Expressions, len(columns), n.Types(), d)
+	d = d.below(n.Expressions, len(columns))
+	if d.filters() && from.Filtered != nil {
 		if source, by := from.Filtered(columns, contract.NewFilter(d.anyOf, p.planner.Env())); source != nil {
 			var names []string
 			for _, c := range slices.Compact(slices.Sorted(slices.Values(by))) {
@@ -88,7 +90,7 @@ var errHeldForever = errors.New("in batch mode the query gives its result at the
 
 // limitScan gives a scan whose rows all go to a LIMIT the source that its table has for that, and reports whether
 // it has.
-func (p *Plan) limitScan(spec *exec.ScanSpec, from *contract.Scan, columns []contract.Column, d demand) bool {
+func (p *Plan) limitScan(spec *opspec.ScanSpec, from *contract.Scan, columns []contract.Column, d demand) bool {
 	switch {
 	case from.Limited == nil:
 	case d.reach.held && p.planner.Settings.Batch:

@@ -3,12 +3,13 @@ package physical
 import (
 	"slices"
 
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/aggregation"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
 // storedGroup returns the aggregation that can keep the rows of a materialized table's sink in its own state, or nil.
-func (p *Plan) storedGroup(top *logical.Node) (_ *logical.Node, spec exec.StoredGroupSpec) {
+func (p *Plan) storedGroup(top *logical.Node) (_ *logical.Node, spec aggregation.MaterializedGroupSpec) {
 	sink := logical.OpOf[logical.SinkOp](top)
 	if sink == nil || !sink.Stored || len(sink.Upserts) == 0 || len(p.sinks) != 1 {
 		return nil, spec
@@ -18,7 +19,8 @@ func (p *Plan) storedGroup(top *logical.Node) (_ *logical.Node, spec exec.Stored
 		n = n.Inputs[0]
 	}
 	for n = n.SkipNames(); n.IsCalc() && n.Async == nil; n = n.Inputs[0].SkipNames() {
-		if spec.Calcs = slices.Insert(spec.Calcs, 0, *p.calcSpec(n)); n.IsFilter() {
+		spec.Calcs = slices.Insert(spec.Calcs, 0, *p.calcSpec(n))
+		if n.IsFilter() {
 			continue
 		}
 		if n.Through == nil || slices.Contains(key, -1) {
@@ -37,7 +39,7 @@ func (p *Plan) storedGroup(top *logical.Node) (_ *logical.Node, spec exec.Stored
 
 // keepsSmallGroups reports whether an aggregation keeps each group as long as it has rows, in accumulators that do not grow.
 func (p *Plan) keepsSmallGroups(n *logical.Node, group *logical.GroupOp) bool {
-	mayGrow := func(a exec.Aggregate) bool { return !a.Func.Bounded }
+	mayGrow := func(a opspec.Aggregate) bool { return !a.Func.Bounded }
 	return !p.of(n).batch && group.TTL == 0 && group.Due < 0 && !group.AtEnd && !slices.ContainsFunc(group.Aggregates, mayGrow)
 }
 
@@ -50,7 +52,7 @@ func (b *builder) addSink(n *logical.Node) {
 	}
 	at := b.add(group)[0]
 	step, sink := b.graph.Nodes[at], about(n)
-	step.Kind, step.UID, step.New = kindSink, b.Scope+b.uid(n), creating(exec.NewStoredGroup, spec)
+	step.Kind, step.UID, step.New = kindSink, b.Scope+b.uid(n), creating(aggregation.NewMaterializedGroup, spec)
 	step.Name = b.unique(b.names, nameOf(n), " ")
 	step.About.Title, step.About.Writes = step.About.Title+", "+sink.Title, sink.Writes
 }

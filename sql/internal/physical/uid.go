@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
@@ -73,7 +73,7 @@ func newNaming(p *Plan) *naming {
 // uid is that of a node. Where several are alike it has a second part.
 func (g *naming) uid(n *logical.Node) string {
 	if op := logical.OpOf[logical.SinkOp](n); op != nil && op.Stored {
-		return exec.StoreUID(n.Text)
+		return matview.StoreUID(n.Text)
 	}
 	id := g.identity(n)
 	if n.Meaning == "" {

@@ -9,6 +9,8 @@ import (
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/changelog"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
@@ -120,7 +122,7 @@ func (p *Plan) deliverDeletes(sink *logical.Node, volatile map[*logical.Node][]b
 		}
 		// A restored job starts such a feed empty. That is harmless only if each delete of the source ends its key in the sink.
 		if last == nil && !o.direct && !o.merged && o.injective() {
-			last = p.planner.Materializer(in, op.Upserts, exec.KeepNewest)
+			last = p.planner.Materializer(in, op.Upserts, opspec.KeepNewest)
 			last.How += p.identity(sink)
 			p.of(last).last.Upserts, p.of(last).last.Volatile, feeds[0] = true, volatile[in], last
 		}
@@ -131,12 +133,12 @@ func (p *Plan) deliverDeletes(sink *logical.Node, volatile map[*logical.Node][]b
 				Columns: logical.Picked(in.Columns, op.Upserts), Changes: true, Op: creating(exec.NewCalc, p.keySpec(&o)),
 			}
 			c := p.of(last)
-			c.deletes, c.last.Deletes, p.of(keys).output = append(c.deletes, keys), true, exec.DeletesOutput
+			c.deletes, c.last.Deletes, p.of(keys).output = append(c.deletes, keys), true, opspec.DeletesOutput
 		case o.direct && o.injective():
 			feed := p.upsertFeed(sink, in, &o, slices.ContainsFunc(o.steps, func(step *logical.Node) bool {
 				return step.IsFilter() && logical.IsVolatile(expr.And(step.Expressions...), volatile[step.Inputs[0]])
 			}))
-			feeds[0], p.of(feed).output, stateless[feed] = feed, exec.UpsertsOutput, !o.filtered && !op.WholeDeletes
+			feeds[0], p.of(feed).output, stateless[feed] = feed, opspec.UpsertsOutput, !o.filtered && !op.WholeDeletes
 			normalize.Filtered = normalize.Filtered || o.filtered && !op.WholeDeletes
 		}
 	}
@@ -163,7 +165,7 @@ func (p *Plan) upsertFeed(sink, top *logical.Node, o *keyOrigin, retractByKey bo
 	n.Offload(o.steps...)
 	n.Op = creating(exec.NewUpsertCalc, spec)
 	if n.Async != nil {
-		n.Op = remoteCalc(n, exec.CalcSpec{Types: spec.Types}, &spec)
+		n.Op = remoteCalc(n, opspec.CalcSpec{Types: spec.Types}, &spec)
 	}
 	return n
 }
@@ -237,7 +239,7 @@ func volatileColumns(n *logical.Node, known map[*logical.Node][]bool) []bool {
 // has the keys of n, so rows stay in their order.
 func (p *Plan) stabilize(n *logical.Node, volatile map[*logical.Node][]bool) {
 	for i, in := range n.Inputs {
-		spec := exec.LastSpec{Types: in.Types(), Volatile: volatile[in]}
+		spec := opspec.MaterializerSpec{Types: in.Types(), Volatile: volatile[in]}
 		if n.Keys != nil {
 			spec.Key = n.Keys[i]
 		}
@@ -249,7 +251,7 @@ func (p *Plan) stabilize(n *logical.Node, volatile map[*logical.Node][]bool) {
 		}
 		feed := &logical.Node{
 			Kind: "Stabilize", Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: true,
-			Op: creating(exec.NewStabilize, spec),
+			Op: creating(changelog.NewStabilizer, spec),
 			State: logical.State{
 				How:     fmt.Sprintln(p.identity(n), i),
 				Meaning: "non-deterministic columns of " + strings.Join(in.Tables(), ", ") + " by " + logical.KeyNames(in, spec.Key),

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
@@ -45,7 +45,8 @@ type keyTracer struct {
 
 // trace follows o, whose expressions are over the columns of n, towards the sources.
 func (t *keyTracer) trace(n *logical.Node, o keyOrigin) {
-	if t.visited++; t.visited > maxTraced || slices.ContainsFunc(o.key, logical.Unpushable) {
+	t.visited++
+	if t.visited > maxTraced || slices.ContainsFunc(o.key, logical.Unpushable) {
 		return
 	}
 	switch {
@@ -60,7 +61,8 @@ func (t *keyTracer) trace(n *logical.Node, o keyOrigin) {
 		for _, x := range o.conditions {
 			o.tested = append(o.tested, slices.DeleteFunc(expr.Columns(x), known)...)
 		}
-		if o.source = n; o.tested != nil && o.restrict(func(c int) int { return indexIf(known(c), c) }) {
+		o.source = n
+		if o.tested != nil && o.restrict(func(c int) int { return indexIf(known(c), c) }) {
 			t.found = append(t.found, o)
 		}
 	case n.IsFilter():
@@ -102,10 +104,11 @@ func inputColumn(n *logical.Node, input, c int) int {
 		}
 	case "Join":
 		side := min(c/max(width, 1), 1)
-		if c -= side * width; side == input {
+		c -= side * width
+		if side == input {
 			return c
 		}
-		if n.Keys != nil && strings.HasPrefix(n.How, exec.Inner.String()) && slices.Contains(n.Keys[side], c) {
+		if n.Keys != nil && strings.HasPrefix(n.How, opspec.Inner.String()) && slices.Contains(n.Keys[side], c) {
 			return n.Keys[input][slices.Index(n.Keys[side], c)]
 		}
 	}
@@ -159,7 +162,7 @@ func (o *keyOrigin) injective() bool {
 }
 
 // keySpec computes the sink's key from rows of the source that may have nothing but their key.
-func (p *Plan) keySpec(o *keyOrigin) (spec exec.CalcSpec) {
+func (p *Plan) keySpec(o *keyOrigin) (spec opspec.CalcSpec) {
 	spec.OnError = p.errorPolicy(o.source.Columns)
 	for _, x := range o.conditions {
 		spec.Filters = append(spec.Filters, p.filter(x))

@@ -3,7 +3,7 @@ package physical
 import (
 	"slices"
 
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
 )
@@ -29,7 +29,7 @@ func observesWatermarks(n *logical.Node, ordered bool) bool {
 	case *logical.MatchOp:
 		return ordered || readsWatermark(slices.Concat(op.Conditions, op.Values))
 	case *logical.JoinOp: // rows without a match come at a watermark, and the others at once
-		return op.Time != nil && op.Kind != exec.Inner || readsWatermark(op.Conditions)
+		return op.Time != nil && op.Kind != opspec.Inner || readsWatermark(op.Conditions)
 	case *logical.LookupJoinOp:
 		return readsWatermark(op.Conditions)
 	}

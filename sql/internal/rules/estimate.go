@@ -85,7 +85,8 @@ func (s estimator) bytes(n *logical.Node) float64 {
 	const fixed, text = 8, 40
 	width := 0.0
 	for _, c := range n.Columns {
-		if width += fixed; c.Type.Physical() == types.Texts {
+		width += fixed
+		if c.Type.Physical() == types.Texts {
 			width += text
 		}
 	}
@@ -154,8 +155,10 @@ func (s estimator) scan(n *logical.Node) estimate {
 		if f.Type.IsExact() || f.Type.Kind == types.Date {
 			v.step = math.Pow10(-f.Type.Scale)
 		}
-		if v.ranged = c.Range != nil && (v.step > 0 || f.Type.IsFloating()); v.ranged {
-			if v.low, v.high = c.Range[0], c.Range[1]; v.step > 0 {
+		v.ranged = c.Range != nil && (v.step > 0 || f.Type.IsFloating())
+		if v.ranged {
+			v.low, v.high = c.Range[0], c.Range[1]
+			if v.step > 0 {
 				v.domain, v.known = min(v.domain, (v.high-v.low)/v.step+1), true
 			}
 		}
@@ -250,7 +253,8 @@ func compared(x expr.Expr, columns []spread, narrow func(v *spread) float64) flo
 	share := narrow(&v)
 	v.distinct, v.domain = v.distinct*share, v.domain*share
 	present := 1 - v.nulls
-	if v.nulls = 0; logical.ColumnOf(x) >= 0 {
+	v.nulls = 0
+	if logical.ColumnOf(x) >= 0 {
 		columns[logical.ColumnOf(x)] = v
 	}
 	return share * present

@@ -37,7 +37,8 @@ func (o *optimizer) shared(n *logical.Node) bool { return o.readers[n] > 1 }
 // bottomUp replaces each node, after its inputs, by one with the same rows and columns.
 func (o *optimizer) bottomUp(rewrite func(n *logical.Node) *logical.Node) {
 	o.topDown(func(n *logical.Node, visit func(*logical.Node) *logical.Node) *logical.Node {
-		if n = o.withVisited(n, visit); n.Changes {
+		n = o.withVisited(n, visit)
+		if n.Changes {
 			return n
 		}
 		return rewrite(n)

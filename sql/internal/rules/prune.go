@@ -179,7 +179,8 @@ func (p pruner) rejoin(n *logical.Node) pruned {
 	if b := op.Band; b != nil {
 		op.Band = &logical.Band{Columns: [2]int{l.position(b.Columns[0]), r.position(b.Columns[1])}, Low: b.Low, High: b.High}
 	}
-	if both.node = p.BatchJoin(l.node, r.node, op); op.Kind >= logical.Semi {
+	both.node = p.BatchJoin(l.node, r.node, op)
+	if op.Kind >= logical.Semi {
 		both.columns = l.columns
 	}
 	return both

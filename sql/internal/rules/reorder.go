@@ -92,7 +92,8 @@ func (g *joinGraph) flattens(n *logical.Node) bool {
 			return false
 		case slices.Contains(n.Through, -1):
 			large := func(x expr.Expr) bool { return !logical.Movable(x) || len(x.String()) > maxInlinedText }
-			if inlined++; inlined > maxInlined || slices.ContainsFunc(n.Expressions, large) {
+			inlined++
+			if inlined > maxInlined || slices.ContainsFunc(n.Expressions, large) {
 				return false
 			}
 		}
@@ -141,7 +142,8 @@ func (g *joinGraph) flatten(n *logical.Node, room int) []expr.Expr {
 	r, preserved := &g.relations[middle], relationSet(1)<<middle-relationSet(1)<<start
 	r.kind, r.on = kind, on
 	for _, c := range on {
-		if r.needs |= g.relationsOf(c) & preserved; !logical.Movable(c) {
+		r.needs |= g.relationsOf(c) & preserved
+		if !logical.Movable(c) {
 			r.needs = preserved
 		}
 	}

@@ -35,7 +35,8 @@ func (o *optimizer) folded(c expr.Expr) []expr.Expr {
 	if o.disabled(contract.ConstantFolding) {
 		return []expr.Expr{c}
 	}
-	if c = withoutConstants(expr.Fold(c, o.Env())); isConstant(c, true) {
+	c = withoutConstants(expr.Fold(c, o.Env()))
+	if isConstant(c, true) {
 		return nil
 	}
 	return expr.Conjuncts(c)

@@ -66,7 +66,8 @@ func (o *optimizer) reduceAggregates() {
 					continue
 				}
 				ins := slices.Clone(n.Inputs)
-				if ins[side] = o.reduced(ins[side], key, ins[1-side], n.Join().Keys[1-side][k]); ins[side] != nil {
+				ins[side] = o.reduced(ins[side], key, ins[1-side], n.Join().Keys[1-side][k])
+				if ins[side] != nil {
 					return o.WithInputs(n, ins...)
 				}
 			}

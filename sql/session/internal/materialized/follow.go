@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/plan"
 )
 
@@ -16,7 +16,7 @@ const (
 	// pollInterval is the least time between two questions for a new checkpoint.
 	pollInterval = 200 * time.Millisecond
 	// sliceBytes is about how much of a table is fetched at once. The first fetch has firstSlice buckets.
-	sliceBytes, firstSlice = 16 << 20, exec.StoreBuckets / 128
+	sliceBytes, firstSlice = 16 << 20, matview.StoreBuckets / 128
 	// batchBytes of buckets make one batch.
 	batchBytes = 64 << 10
 	// patience is how long fetches may fail before the job does.
@@ -34,7 +34,7 @@ func (s Stream) Scan() (*plan.Scan, error) {
 
 // follow sends the input of exec.NewMirror: all buckets, and then those that have changed. It needs no position.
 func (s Stream) follow(ctx context.Context, send func(...column.Batch) error) error {
-	f := follower{Table: s.Table, send: send, slice: firstSlice, digests: make([][sha256.Size]byte, exec.StoreBuckets)}
+	f := follower{Table: s.Table, send: send, slice: firstSlice, digests: make([][sha256.Size]byte, matview.StoreBuckets)}
 	for known := ""; ; {
 		began := time.Now()
 		_, version, err := s.Collect(ctx, Read{NoRows: true})
@@ -64,22 +64,22 @@ type follower struct {
 
 // round fetches all buckets.
 func (f *follower) round(ctx context.Context) error {
-	keys := exec.NewStoredKeys(f.Types, f.Key)
-	for from := 0; from < exec.StoreBuckets; {
-		to := min(from+f.slice, exec.StoreBuckets)
-		rows, _, err := f.Collect(ctx, Read{Filter: exec.StoreFilter{Buckets: flow.KeyGroupRange{From: from, To: to}}})
+	keys := matview.NewStoredKeys(f.Types, f.Key)
+	for from := 0; from < matview.StoreBuckets; {
+		to := min(from+f.slice, matview.StoreBuckets)
+		rows, _, err := f.Collect(ctx, Read{Filter: matview.StoreFilter{Buckets: flow.KeyGroupRange{From: from, To: to}}})
 		if err != nil {
 			return err
 		}
 		buckets := make([][]byte, to-from)
 		keys.Each(rows, func(key, one []byte) {
-			i := flow.KeyGroup(flow.HashBytes(key), exec.StoreBuckets) - from
+			i := flow.KeyGroup(flow.HashBytes(key), matview.StoreBuckets) - from
 			buckets[i] = append(buckets[i], one...)
 		})
 		if err := f.send(f.changed(from, buckets)...); err != nil {
 			return err
 		}
-		from, f.slice = to, min(max(sliceBytes/(1+len(rows)/len(buckets)), 1), exec.StoreBuckets)
+		from, f.slice = to, min(max(sliceBytes/(1+len(rows)/len(buckets)), 1), matview.StoreBuckets)
 	}
 	return nil
 }

@@ -8,7 +8,8 @@ import (
 
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -21,7 +22,7 @@ func (t *Table) PackKey(values []types.Value) []byte {
 		row.Types, all = append(row.Types, t.Types[k]), append(all, i)
 	}
 	row.Row(operators.Insert, values...)
-	return exec.FormOf(row.Types...).Append(nil, &row.Batch, all, 0)
+	return rowdata.FormOf(row.Types...).Append(nil, &row.Batch, all, 0)
 }
 
 // Collect returns the stored rows of a read.
@@ -37,7 +38,7 @@ type lookup struct {
 	*Table
 	compared []int // for each key of the join, the column of the table
 	own      []int // for each column of the table's key, the key of the join
-	form     exec.Form
+	form     rowdata.Form
 }
 
 func (t *Table) lookup(_ []plan.Column, keys []int) (plan.Lookup, error) {
@@ -75,7 +76,7 @@ func (c *lookupConn) Find(keys *column.Batch, found func(i int, rows *column.Bat
 	for _, i := range keys.Selected() {
 		packed = append(packed, c.form.Append(nil, keys, c.own, int(i)))
 	}
-	byKey, keysOf := map[string][]byte{}, exec.NewStoredKeys(c.Types, c.Key)
+	byKey, keysOf := map[string][]byte{}, matview.NewStoredKeys(c.Types, c.Key)
 	for rest := packed; len(rest) > 0; {
 		n := 1
 		for size := len(rest[0]); n < len(rest) && size+len(rest[n]) <= maxKeyBytes; n++ {
@@ -89,7 +90,7 @@ func (c *lookupConn) Find(keys *column.Batch, found func(i int, rows *column.Bat
 		rest = rest[n:]
 	}
 	for n, i := range keys.Selected() {
-		b, err := exec.NewStoredRows(c.Types, byKey[string(packed[n])]).Next()
+		b, err := matview.NewStoredRows(c.Types, byKey[string(packed[n])]).Next()
 		if err != nil {
 			return err
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -30,7 +30,7 @@ func (t *Table) need(columns []plan.Column, used plan.Filter, limit int) (r Read
 			exact = false
 			continue
 		}
-		r.Filter.Tests = append(r.Filter.Tests, exec.StoreTest{Column: at[c.Column], Op: c.Op, Int: n, Text: []byte(text)})
+		r.Filter.Tests = append(r.Filter.Tests, matview.StoreTest{Column: at[c.Column], Op: c.Op, Int: n, Text: []byte(text)})
 	}
 	if slices.Sort(by); by != nil {
 		notes = append(notes, "filterBy=["+strings.Join(slices.Compact(by), ", ")+"]")
@@ -63,7 +63,7 @@ func union(needs []Read) (all Read) {
 			all.Keys = slices.Concat(all.Keys, r.Keys)
 		default:
 			isUsed := func(c int) bool { return !slices.Contains(r.Filter.Unused, c) }
-			all = Read{Filter: exec.StoreFilter{Unused: slices.DeleteFunc(slices.Clone(all.Filter.Unused), isUsed)}}
+			all = Read{Filter: matview.StoreFilter{Unused: slices.DeleteFunc(slices.Clone(all.Filter.Unused), isUsed)}}
 		}
 	}
 	if len(slices.Concat(all.Keys...)) > maxKeyBytes {

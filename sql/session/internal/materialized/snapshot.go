@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/plan"
 )
 
@@ -64,7 +64,7 @@ func (b Batch) Scan() (*plan.Scan, error) {
 			s := &Snapshot{Table: b.Table, needs: []Read{need}}
 			defer s.Close()
 			blocks, err := s.load(ctx)
-			r := &splitReader{source: &source{s, columns}, left: blockRange{0, blocks}, rows: exec.NewStoredRows(s.Types, nil)}
+			r := &splitReader{source: &source{s, columns}, left: blockRange{0, blocks}, rows: matview.NewStoredRows(s.Types, nil)}
 			var stopped error
 			for status := connectors.More; status == connectors.More && err == nil && stopped == nil; {
 				status, _, err = r.Poll(0, func(b *column.Batch, _ flow.Time) { stopped = send(*b) }) // its errors are permanent

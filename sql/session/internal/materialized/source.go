@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 )
 
 // splitBlocks is the number of the spool's blocks in a split.
@@ -45,14 +45,14 @@ func (s *source) Reader(connectors.ReaderContext) (connectors.Reader[column.Batc
 }
 
 func (s *source) Open(split connectors.Split) (connectors.SplitReader[column.Batch], error) {
-	r := &splitReader{source: s, rows: exec.NewStoredRows(s.snapshot.Types, nil)}
+	r := &splitReader{source: s, rows: matview.NewStoredRows(s.snapshot.Types, nil)}
 	return r, kit.DecodeState(split, &r.left)
 }
 
 type splitReader struct {
 	*source
 	left blockRange
-	rows *exec.StoredRows // of the current block
+	rows *matview.StoredRows // of the current block
 }
 
 func (r *splitReader) Position() []byte { return kit.EncodeState(r.left) }
@@ -71,7 +71,7 @@ func (r *splitReader) Poll(_ int, emit func(*column.Batch, flow.Time)) (connecto
 		return connectors.SplitDone, 0, nil
 	default:
 		s := r.snapshot
-		err = s.withSpool(func() { r.rows = exec.NewStoredRows(s.Types, s.spool.Read(r.left.From, nil)) })
+		err = s.withSpool(func() { r.rows = matview.NewStoredRows(s.Types, s.spool.Read(r.left.From, nil)) })
 		r.left.From++
 	}
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/ast"
-	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/matview"
 	"github.com/weirstream/weir/sql/plan"
 	"github.com/weirstream/weir/sql/types"
 )
@@ -27,7 +27,7 @@ func (s Sink) Write(plan.Write) (*plan.Sink, error) {
 // Read asks for rows of one checkpoint: those with the packed Keys, or else those that pass Filter.
 type Read struct {
 	Keys   [][]byte
-	Filter exec.StoreFilter
+	Filter matview.StoreFilter
 	// NoRows asks only for the version.
 	NoRows bool
 	// Restart is called before each attempt: the rows so far do not count. Add takes stored rows, which are never empty.

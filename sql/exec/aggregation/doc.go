@@ -1,0 +1,29 @@
+// Package aggregation has the streaming GROUP BY, and the operators that count rows by key.
+//
+// GROUP BY (group.go) is incremental. The state of a key is its number of rows and one accumulator for each aggregate. A row
+// is accumulated or retracted, and the group's old and new results are emitted as an update. A group without rows is deleted.
+//
+// For SELECT k, SUM(v) … GROUP BY k:
+//
+//	input       state of a          output
+//	+I (a, 3)   1 row, sum 3        +I (a, 3)
+//	+I (a, 4)   2 rows, sum 7       -U (a, 3), +U (a, 7)
+//	-D (a, 3)   1 row, sum 4        -U (a, 7), +U (a, 4)
+//	-D (a, 4)   none                -D (a, 4)
+//
+// State is read once for each distinct key of a batch. With mini-batching, a key also emits only one update for a batch. If
+// the key includes the end of a window, a timer emits the group once and deletes it.
+//
+// The variants embed that operator:
+//
+//   - windowed.go keeps new windows in a write buffer, so that one that ends before the next checkpoint needs no keyed state.
+//   - deferred.go emits each changed group once before a barrier, for results that are read only from checkpoints.
+//   - materialized.go stores the row of a materialized table in the entry of its group.
+//   - remote.go calls aggregates that run in a worker without delaying barriers. running.go makes one such call for a batch.
+//
+// setop.go is DISTINCT, INTERSECT and EXCEPT: its state is how often each input has a row. singlevalue.go fails if a scalar
+// subquery has several rows for a key.
+//
+// observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
+// exec apply.
+package aggregation

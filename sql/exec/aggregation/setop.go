@@ -1,0 +1,162 @@
+package aggregation
+
+import (
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+)
+
+type setCounts struct {
+	n          [2]int64
+	lastAccess flow.Time
+}
+
+func (v *setCounts) empty() bool { return v.n == [2]int64{} }
+
+type setOperator struct {
+	spec   opspec.SetSpec
+	in     [2]operators.Input[column.Batch]
+	out    exec.Out
+	ctx    *operators.Context
+	all    []int
+	table  *opstate.Table[setCounts]
+	emit   *rowdata.Builder
+	ttl    opstate.TTL
+	timers *opstate.Timers // all keys, for AtEnd
+}
+
+// NewSetOp returns an operator as spec says, keyed by all columns.
+func NewSetOp(spec opspec.SetSpec) operators.Operator {
+	return &setOperator{spec: spec, out: exec.Out{Form: rowdata.FormOf(spec.Types...)}}
+}
+
+// Ports implements operators.Operator.
+func (o *setOperator) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	in := []operators.InputPort{&o.in[0]}
+	if o.spec.Kind != opspec.Distinct && o.spec.Kind != opspec.Remaining {
+		in = append(in, &o.in[1])
+	}
+	return in, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *setOperator) Open(ctx *operators.Context) (err error) {
+	o.ctx, o.all = ctx, rowdata.UpTo(len(o.spec.Types))
+	next := o.out.Next()
+	o.emit = rowdata.NewBuilder(o.spec.Types, func(b *column.Batch) { next(b, flow.MinTime) })
+	o.table, err = opstate.OpenTable(ctx, "rows", o.codec())
+	if err != nil {
+		return err
+	}
+	o.ttl.Open(ctx, o.spec.TTL)
+	if o.spec.AtEnd {
+		o.timers = opstate.NewTimers(ctx)
+	}
+	err = o.table.RestoreTimers(ctx, nil, func(key string, v *setCounts) {
+		o.ttl.Restored(key, v.lastAccess)
+		if o.spec.AtEnd {
+			o.timers.Add(flow.MaxTime, key)
+		}
+	}, o.ttl.Timers, o.timers)
+	if err != nil {
+		return err
+	}
+	o.ttl.ScheduleWakeUp()
+	for s := range o.in {
+		o.in[s].Record = func(b *column.Batch, _ flow.Time) { o.batch(s, b) }
+	}
+	return nil
+}
+
+func (o *setOperator) codec() opstate.Codec[setCounts] {
+	return opstate.Codec[setCounts]{
+		Name: "set1:" + o.out.Form.Fingerprint(),
+		Encode: func(buf []byte, v *setCounts) []byte {
+			return rowdata.AppendInt(rowdata.AppendInt(rowdata.AppendInt(buf, v.n[0]), v.n[1]), int64(v.lastAccess))
+		},
+		Decode: func(d *rowdata.Decoder, v *setCounts) { *v = setCounts{[2]int64{d.Int(), d.Int()}, flow.Time(d.Int())} },
+	}
+}
+
+func (o *setOperator) batch(s int, b *column.Batch) {
+	now := o.ttl.Now()
+	var buf []byte
+	for _, i := range rowdata.RowsOf(b) {
+		buf = o.out.Form.Append(buf[:0], b, o.all, int(i))
+		key := string(buf)
+		v, fresh := o.table.GetOrCreate(key)
+		if o.spec.AtEnd {
+			o.count(key, v, fresh, s, b.Op(int(i)))
+			continue
+		}
+		o.ttl.Renew(key, &v.lastAccess, now)
+		before := o.spec.Kind.Multiplicity(v.n[0], v.n[1])
+		if b.Ops != nil && b.Ops[i].Retracts() {
+			v.n[s] = max(0, v.n[s]-1)
+		} else {
+			v.n[s]++
+		}
+		after := o.spec.Kind.Multiplicity(v.n[0], v.n[1])
+		for ; before < after; before++ {
+			o.emit.Packed(operators.Insert, key)
+		}
+		for ; before > after; before-- {
+			o.emit.Packed(operators.Delete, key)
+		}
+		if v.n[0]+v.n[1] == 0 {
+			o.table.Remove(key)
+		}
+	}
+	o.emit.Flush()
+}
+
+// count applies a change of input s, and emits nothing.
+func (o *setOperator) count(key string, v *setCounts, fresh bool, s int, op operators.Op) {
+	if op.Retracts() {
+		v.n[s]--
+	} else {
+		v.n[s]++
+	}
+	if v.empty() {
+		o.table.Remove(key)
+	} else if fresh {
+		o.timers.Add(flow.MaxTime, key)
+	}
+}
+
+// Watermark implements operators.Operator.
+func (o *setOperator) Watermark(w flow.Watermark) bool {
+	if !o.spec.AtEnd || w.Time < flow.MaxTime {
+		return true
+	}
+	done := o.table.FireTimers(o.ctx, o.timers, w.Time, (*setCounts).empty, func(_ flow.Time, key string, v *setCounts) {
+		for range o.spec.Kind.Multiplicity(v.n[0], v.n[1]) {
+			o.emit.Packed(operators.Insert, key)
+		}
+		*v = setCounts{}
+	})
+	o.emit.Flush()
+	return done
+}
+
+// ProcessingTime implements operators.Operator.
+func (o *setOperator) ProcessingTime(now flow.Time) bool {
+	opstate.ExpireKeys(&o.ttl, now, o.table, func(v *setCounts) flow.Time { return v.lastAccess })
+	return true
+}
+
+// Finish implements operators.Operator.
+func (o *setOperator) Finish() bool { return true }
+
+// Snapshot implements operators.Operator.
+func (o *setOperator) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	return o.table.AddToSnapshot(s, o.ctx, &o.out)
+}
+
+// Close implements operators.Operator.
+func (o *setOperator) Close() error { return nil }

@@ -1,0 +1,93 @@
+package aggregation
+
+import (
+	"unsafe"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/internal/groupstate"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+)
+
+// windowGroup is a GROUP BY of windows in event time, with a write buffer: see windowbuffer.go.
+type windowGroup struct {
+	*groupAggregate
+	buffer groupstate.WindowBuffer
+
+	// Of the current batch.
+	memos    []groupState
+	pointers []*groupState
+}
+
+// Open implements operators.Operator.
+func (o *windowGroup) Open(ctx *operators.Context) error {
+	err := o.groupAggregate.Open(ctx)
+	o.buffer = groupstate.NewWindowBuffer(&o.aggs, o.timers, o.dueAt)
+	if o.aggs.Words > 0 {
+		o.in.Record = o.batch
+	}
+	return err
+}
+
+func (o *windowGroup) batch(b *column.Batch, _ flow.Time) {
+	ends := b.Columns[o.spec.Due].Ints
+	older, newer := o.buffer.Split(o.ctx, ends, rowdata.RowsOf(b), o.wm)
+	o.take(b, older)
+	if len(newer) == 0 {
+		return
+	}
+	o.batchKeys.Find(o.key, b, o.spec.Keys, newer)
+	o.memos, o.pointers = rowdata.Resize(o.memos, len(o.batchKeys.Keys)), rowdata.Resize(o.pointers, len(o.batchKeys.Keys))
+	for k, memo := range o.buffer.Find(&o.batchKeys, ends) {
+		o.memos[k].accs, o.pointers[k] = memo, &o.memos[k]
+	}
+	o.groups = o.pointers
+	o.aggs.SetInput(b)
+	o.add(b, newer, o.batchKeys.KeyOfRow)
+	if o.buffer.Full(o.ctx) {
+		o.store()
+	}
+}
+
+// store moves all groups of the buffer to keyed state.
+func (o *windowGroup) store() {
+	o.buffer.Drain(func(due flow.Time, key string) unsafe.Pointer {
+		o.timers.Add(due, key)
+		v, _ := o.table.GetOrCreate(key)
+		v.accs = o.aggs.NewGroup()
+		return v.accs
+	})
+}
+
+// Watermark implements operators.Operator.
+func (o *windowGroup) Watermark(mark flow.Watermark) bool {
+	if !o.groupAggregate.Watermark(mark) {
+		return false
+	}
+	for b := &o.buffer; len(b.Windows) > 0 && b.Windows[0].Due <= mark.Time; b.DropFirst() {
+		w := b.Windows[0]
+		for i := range w.Ends {
+			o.emitFinal(w.Key(i), &groupState{b.Memo(w, i)})
+		}
+		o.writer.Flush()
+	}
+	return true
+}
+
+// Waits implements operators.Waiter.
+func (o *windowGroup) Waits() (operators.Waits, bool) { return o.buffer.Waits(flow.MinTime), true }
+
+// Snapshot implements operators.Operator.
+func (o *windowGroup) Snapshot(s *state.Snapshot, b flow.Barrier) error {
+	o.store()
+	return o.groupAggregate.Snapshot(s, b)
+}
+
+// Trace implements operators.Traceable. A trace shows keyed state, so all groups go there, and the traced row follows them.
+func (o *windowGroup) Trace(t *operators.Tracer, input int, v any, at flow.Time) {
+	o.store()
+	o.buffer.Traced = true
+	o.groupAggregate.Trace(t, input, v, at)
+}

@@ -1,0 +1,23 @@
+// Package batch has the blocking operators of batch queries, which emit at the end of a bounded input. They have no keyed
+// state. Their rows are in scratch memory, which spills to temporary files, and a failure repeats their input.
+//
+// hashjoin.go is a hash join that falls back to a Grace hash join. If the build side fits in memory, the probe side streams
+// past its table. Otherwise both sides are partitioned by the hash of the key, and each pair of partitions is joined in the
+// same way. A partition that one hot key fills is joined a part at a time. For example, with 100 MB of memory:
+//
+//	build side                  what happens
+//	60 MB                       one table; probe rows are joined as they arrive
+//	1 GB                        both sides go to partitions on disk, which are joined one pair at a time
+//	1 GB, of it 300 MB one key  that key's build rows are loaded in parts, and its probe rows are read once for each part
+//
+// hashindex.go is the hash table, rangeindex.go adds inequalities, and hashprobe.go tests and emits the pairs.
+// runtimefilter.go sends the build side's keys upstream, where they drop probe rows early.
+//
+// hashaggregate.go is GROUP BY. When memory is full, the groups in its table continue, and the rows of all other groups are
+// partitioned and aggregated afterwards. setop.go is built on it.
+//
+// sort.go, topn.go, singlevalue.go and over.go (with overframe.go) use the external merge sort of internal/scratch, and embed
+// the operator of operator.go. rowlog.go stores rows in blocks, in memory or on disk.
+//
+// The invariants of package exec apply.
+package batch

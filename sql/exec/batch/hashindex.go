@@ -1,0 +1,205 @@
+package batch
+
+import (
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+)
+
+const (
+	// indexRowBytes is about the most memory that a hashIndex takes for a row.
+	indexRowBytes = 32
+	// An integer key is indexed by a bitmap of its range, if that has at most denseFactor values for each row, or denseSpan in all.
+	denseFactor, denseSpan = 96, 1 << 20
+)
+
+// indexKeys says which rows of the two sides of a hash join are candidates for each other.
+type indexKeys struct {
+	columns  [2][]int // of the left and the right side
+	form     rowdata.Form
+	nullSafe []bool
+	// onlyNull has for each side a column that must be null, or -1.
+	onlyNull [2]int
+	// ranged narrows the candidates within a key; nil for all of them.
+	ranged *keyRange
+}
+
+// usable returns those rows of side s that can have candidates. It may use the memory of *buf.
+func (k *indexKeys) usable(s int, b *column.Batch, rows []int32, buf *[]int32) []int32 {
+	keep := func(c *column.Column, null bool) {
+		*buf = rowdata.Resize(*buf, len(rows))
+		n := 0
+		for _, r := range rows {
+			(*buf)[n] = r
+			if c.Null(int(r)) == null {
+				n++
+			}
+		}
+		rows = (*buf)[:n]
+	}
+	if k.onlyNull[s] >= 0 {
+		keep(&b.Columns[k.onlyNull[s]], true)
+	}
+	if k.ranged != nil {
+		keep(&b.Columns[k.ranged.columns[s]], false)
+	}
+	for i, at := range k.columns[s] {
+		if c := &b.Columns[at]; c.Nulls != nil && !k.nullSafe[i] {
+			keep(c, false)
+		}
+	}
+	return rows
+}
+
+// hashIndex finds the rows of a join's build side by key. Rows with the same key form a chain, in the order of their arrival.
+// A link of a chain is a row number plus 1, and 0 is its end.
+type hashIndex struct {
+	*indexKeys
+	side int
+	next []int32
+
+	// An integer key with a small range has a bit for each value. The rank of the bit is the place in heads. Such chains
+	// have only equal keys.
+	low   int64
+	dense []denseWord
+	heads []int32
+
+	// Other keys have an open table. A slot holds 32 bits of the hash, and the first link. Keys must still be compared.
+	slots []uint64
+	shift uint
+
+	// An index with a range has its rows sorted instead: see hashrange.go. Keys must still be compared.
+	sorted []rangeEntry
+	values []int64 // of the build side's column
+	highs  []int64 // for each row of the last lookup, the end of its range
+
+	hashes []uint64
+	rows   []int32
+}
+
+type denseWord struct {
+	bits uint64
+	rank int32 // the bits that are set in earlier words
+}
+
+// newHashIndex indexes all rows of b, which are of side s.
+func newHashIndex(keys *indexKeys, s int, b *column.Batch) *hashIndex {
+	x := &hashIndex{indexKeys: keys, side: s, next: make([]int32, b.N)}
+	all := make([]int32, 0, b.N)
+	rowRanges(b.N, func(rows []int32) { all = append(all, keys.usable(s, b, rows, &x.rows)...) })
+	slices.Reverse(all) // rows are put at the front of their chains
+	if keys.ranged != nil {
+		x.fillSorted(b, all)
+		return x
+	}
+	if len(keys.form) != 1 || keys.form[0] != types.Ints || keys.nullSafe[0] || !x.fillDense(b.Columns[keys.columns[s][0]].Ints, all) {
+		x.fillSlots(b, all)
+	}
+	return x
+}
+
+func (x *hashIndex) fillDense(values []int64, rows []int32) bool {
+	low, high := int64(math.MaxInt64), int64(math.MinInt64)
+	for _, r := range rows {
+		low, high = min(low, values[r]), max(high, values[r])
+	}
+	span := uint64(high) - uint64(low)
+	if len(rows) == 0 || span >= max(denseFactor*uint64(len(rows)), denseSpan) {
+		return false
+	}
+	dense := make([]denseWord, span/64+1)
+	for _, r := range rows {
+		v := uint64(values[r] - low)
+		dense[v>>6].bits |= 1 << (v & 63)
+	}
+	n := int32(0)
+	for i := range dense {
+		dense[i].rank = n
+		n += int32(bits.OnesCount64(dense[i].bits))
+	}
+	heads := make([]int32, n)
+	for _, r := range rows {
+		v := uint64(values[r] - low)
+		head := &heads[dense[v>>6].place(v)]
+		x.next[r], *head = *head, r+1
+	}
+	x.low, x.dense, x.heads = low, dense, heads
+	return true
+}
+
+func (w *denseWord) place(v uint64) int32 {
+	return w.rank + int32(bits.OnesCount64(w.bits&(1<<(v&63)-1)))
+}
+
+func (x *hashIndex) fillSlots(b *column.Batch, all []int32) {
+	width := bits.Len(uint(len(all) + len(all)/2 + 1))
+	x.slots, x.shift = make([]uint64, 1<<width), uint(64-width)
+	for rows := range slices.Chunk(all, column.BatchRows) {
+		x.hashes = hashKeys(x.hashes, x.form, b, x.columns[x.side], rows)
+		for i, h := range x.hashes {
+			slot := x.slot(h)
+			x.next[rows[i]], *slot = int32(*slot), (h^h>>32)<<32|uint64(rows[i]+1)
+		}
+	}
+}
+
+// slot returns the slot of a hash, which is empty if no row has it.
+func (x *hashIndex) slot(h uint64) *uint64 {
+	for at, tag := h>>(x.shift&63), uint32(h^h>>32); ; at = (at + 1) & uint64(len(x.slots)-1) {
+		if slot := &x.slots[at]; *slot == 0 || uint32(*slot>>32) == tag {
+			return slot
+		}
+	}
+}
+
+// lookup appends those rows of the probe side that have candidates to found, and their first links to links. Both have room.
+func (x *hashIndex) lookup(b *column.Batch, rows, found, links []int32) (_, _ []int32) {
+	probe, n := 1-x.side, 0
+	rows = x.usable(probe, b, rows, &x.rows)
+	found, links = found[:len(rows)], links[:len(rows)]
+	if x.ranged != nil {
+		return x.lookupSorted(b, rows, found, links)
+	}
+	if x.dense == nil {
+		x.hashes = hashKeys(x.hashes, x.form, b, x.columns[probe], rows)
+		for i, h := range x.hashes {
+			found[n], links[n] = rows[i], int32(*x.slot(h))
+			if links[n] != 0 {
+				n++
+			}
+		}
+		return found[:n], links[:n]
+	}
+	values, dense, low := b.Columns[x.columns[probe][0]].Ints, x.dense, x.low
+	for _, r := range rows {
+		if v := uint64(values[r] - low); v>>6 < uint64(len(dense)) {
+			found[n] = r
+			n += int(dense[v>>6].bits >> (v & 63) & 1)
+		}
+	}
+	for i, r := range found[:n] {
+		v := uint64(values[r] - low)
+		links[i] = x.heads[dense[v>>6].place(v)]
+	}
+	return found[:n], links[:n]
+}
+
+// skip returns the first link from link on whose row is not marked, and takes the marked rows after link out of the chain.
+// That keeps a semi join linear when both sides have a hot key.
+func (x *hashIndex) skip(link int32, marked []bool) int32 {
+	if link == 0 || !marked[link-1] {
+		return link
+	}
+	to := x.next[link-1]
+	for to != 0 && marked[to-1] {
+		to = x.next[to-1]
+	}
+	for link != to { // a range may begin at any of them
+		link, x.next[link-1] = x.next[link-1], to
+	}
+	return to
+}

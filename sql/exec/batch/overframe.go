@@ -1,0 +1,82 @@
+package batch
+
+import (
+	"cmp"
+	"math/big"
+
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// overFrame decides which rows of a sorted partition lie in the frame of a row. Rows are numbered within their chunk, and the
+// cursor that is passed with a row has its batch.
+type overFrame struct {
+	opspec.Span
+	rows  bool
+	peers int // the column that numbers the groups of peers
+	by    rowdata.Order
+	t     types.Type // of the column by
+
+	edge, step big.Int
+}
+
+func newOverFrame(spec *opspec.OverSpec) overFrame {
+	f := overFrame{Span: opspec.Span{From: opspec.Edge{Unbounded: true}}, rows: spec.Rows, peers: len(spec.Types)}
+	if spec.Span != nil {
+		f.Span = *spec.Span
+	}
+	if len(spec.By) > 0 {
+		f.by, f.t = spec.By[0], spec.Types[spec.By[0].Column]
+	}
+	return f
+}
+
+// startsAfter reports whether the frame of row i starts after row k. The frame's start is bounded.
+func (f *overFrame) startsAfter(current *chunkCursor, i int, other *chunkCursor, k int) bool {
+	return f.compare(other, k, current, i, f.From.Offset) < 0
+}
+
+// endsBefore reports whether the frame of row i ends before row k.
+func (f *overFrame) endsBefore(current *chunkCursor, i int, other *chunkCursor, k int) bool {
+	return !f.To.Unbounded && f.compare(other, k, current, i, f.To.Offset) > 0
+}
+
+// compare compares row k with the place that lies an offset after row i.
+func (f *overFrame) compare(other *chunkCursor, k int, current *chunkCursor, i int, offset int64) int {
+	if f.rows {
+		return cmp.Compare(int64(k-i), offset)
+	}
+	a, b := other.batch.Columns, current.batch.Columns
+	k, i = k-other.first, i-current.first
+	if at := f.by.Column; offset != 0 && !a[at].Null(k) && !b[at].Null(i) {
+		if f.by.Desc {
+			return -f.compareValues(&a[at], k, &b[at], i, -offset)
+		}
+		return f.compareValues(&a[at], k, &b[at], i, offset)
+	}
+	return cmp.Compare(a[f.peers].Ints[k], b[f.peers].Ints[i]) // no offset leads to or from a null
+}
+
+// compareValues compares a[k] with b[i] + offset, which may lie outside the range of their type.
+func (f *overFrame) compareValues(a *column.Column, k int, b *column.Column, i int, offset int64) int {
+	var x, y int64
+	switch t := f.t; {
+	case t.IsWhole():
+		x, y = a.Ints[k], b.Ints[i]
+	case t.IsFloating():
+		return cmp.Compare(rowdata.OrderedFloat(a.Floats[k]), rowdata.OrderedFloat(b.Floats[i]+float64(offset)))
+	case t.IsNumber():
+		f.edge.Mul(types.Pow10(t.Scale).Big(), f.step.SetInt64(offset)).Add(&f.edge, b.Value(t, i).(types.Int128).Big())
+		return a.Value(t, k).(types.Int128).Big().Cmp(&f.edge)
+	case t.Kind == types.Date:
+		x, y = a.Ints[k]*rowdata.MillisPerDay, b.Ints[i]*rowdata.MillisPerDay
+	default:
+		x, y = rowdata.FloorDiv(a.Ints[k], rowdata.MillisUnit(t)), rowdata.FloorDiv(b.Ints[i], rowdata.MillisUnit(t))
+	}
+	if edge := y + offset; edge > y == (offset > 0) {
+		return cmp.Compare(x, edge)
+	}
+	return cmp.Compare(0, offset) // the sum has overflowed
+}

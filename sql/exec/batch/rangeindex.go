@@ -1,0 +1,105 @@
+package batch
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// This file lets a hash join find candidates by a range of values within a key, and by several indexes.
+
+// keyRange bounds an integer column of one side of a join by one of the other.
+type keyRange struct {
+	columns [2]int
+	// bounds returns the values of the other side that may match a value of side s, inclusive.
+	bounds func(s int, value int64) (low, high int64)
+}
+
+// rangeEntry is a row of the build side.
+type rangeEntry struct {
+	hash  uint64 // of its key
+	value int64
+	row   int32
+}
+
+// fillSorted sorts rows by key and value, and chains those of each key in that order.
+func (x *hashIndex) fillSorted(b *column.Batch, all []int32) {
+	x.values, x.sorted = b.Columns[x.ranged.columns[x.side]].Ints, make([]rangeEntry, 0, len(all))
+	for rows := range slices.Chunk(all, column.BatchRows) {
+		x.hashes = hashKeys(x.hashes, x.form, b, x.columns[x.side], rows)
+		for i, r := range rows {
+			x.sorted = append(x.sorted, rangeEntry{x.hashes[i], x.values[r], r})
+		}
+	}
+	slices.SortFunc(x.sorted, func(a, b rangeEntry) int {
+		return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.value, b.value), cmp.Compare(a.row, b.row))
+	})
+	for i := 1; i < len(x.sorted); i++ {
+		if before, e := x.sorted[i-1], x.sorted[i]; before.hash == e.hash {
+			x.next[before.row] = e.row + 1
+		}
+	}
+}
+
+// lookupSorted is lookup for an index with a range. A link leads to the lowest value in the range, and beyond tells its end.
+func (x *hashIndex) lookupSorted(b *column.Batch, rows, found, links []int32) (_, _ []int32) {
+	probe, n := 1-x.side, 0
+	x.hashes, x.highs = hashKeys(x.hashes, x.form, b, x.columns[probe], rows), rowdata.Resize(x.highs, b.N)
+	values := b.Columns[x.ranged.columns[probe]].Ints
+	for i, r := range rows {
+		h := x.hashes[i]
+		low, high := x.ranged.bounds(probe, values[r])
+		at := sort.Search(len(x.sorted), func(k int) bool { e := &x.sorted[k]; return e.hash > h || e.hash == h && e.value >= low })
+		if at < len(x.sorted) && x.sorted[at].hash == h && x.sorted[at].value <= high {
+			found[n], links[n], x.highs[r] = r, x.sorted[at].row+1, high
+			n++
+		}
+	}
+	return found[:n], links[:n]
+}
+
+// beyond reports whether a link, and so the rest of its chain, lies above the range of row r of the last lookup.
+func (x *hashIndex) beyond(link, r int32) bool {
+	return x.values != nil && x.values[link-1] > x.highs[r]
+}
+
+// finds reports whether the index has a pair of rows as candidates, if the keys of their join are equal.
+func (k *indexKeys) finds(sides [2]*column.Batch, pair [2]int32) bool {
+	for s, at := range k.onlyNull {
+		if at >= 0 {
+			return sides[s].Columns[at].Null(int(pair[s]))
+		}
+	}
+	last := len(k.form) - 1
+	var at [2]int
+	if k.ranged != nil {
+		at = k.ranged.columns
+	} else {
+		at = [2]int{k.columns[0][last], k.columns[1][last]}
+	}
+	l, r := &sides[0].Columns[at[0]], &sides[1].Columns[at[1]]
+	switch {
+	case l.Null(int(pair[0])) || r.Null(int(pair[1])):
+		return false
+	case k.ranged == nil:
+		return rowdata.EqualValues(l, r, k.form[last], pair[0], pair[1])
+	}
+	low, high := k.ranged.bounds(0, l.Ints[pair[0]])
+	return low <= r.Ints[pair[1]] && r.Ints[pair[1]] <= high
+}
+
+// dropRepeated removes the candidate pairs that an index before x has found, and returns how many of the n are left.
+func (j *hashJoin) dropRepeated(x *hashIndex, sides [2]*column.Batch, n int) int {
+	earlier := j.finds[:slices.Index(j.finds, x.indexKeys)]
+	left, right, kept := j.candidates[0], j.candidates[1], 0
+	for i := range n {
+		if !slices.ContainsFunc(earlier, func(k *indexKeys) bool { return k.finds(sides, [2]int32{left[i], right[i]}) }) {
+			left[kept], right[kept] = left[i], right[i]
+			kept++
+		}
+	}
+	return kept
+}

@@ -1,0 +1,236 @@
+package batch
+
+import (
+	"math"
+	"math/bits"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scratch"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+)
+
+const (
+	// maxFilterKeys is the most rows of a build side that get a runtime filter. A larger filter would miss the processor's caches.
+	maxFilterKeys = 2 << 20
+	// filterBitsPerKey is the least size of a hashed filter. It then passes at most 6 % of the absent keys.
+	filterBitsPerKey = 16
+	// exactFilterBits is the largest range of keys that gets a bit for each value in any case.
+	exactFilterBits = 1 << 24
+	// idleBatches is how many batches are not tested after one of which a filter has passed nearly all.
+	idleBatches = 7
+)
+
+// RuntimeFilter carries the values of one integer key from the build side of a hash join to an operator upstream of its probe
+// side, which drops the rows that cannot match. It works through shared memory: the build side must be broadcast, or all subtasks
+// of the join must be in this process. Otherwise it passes all rows.
+type RuntimeFilter struct {
+	// Key is the position among the join's keys. It must not be null-safe.
+	Key   int
+	round atomic.Pointer[filterRound]
+}
+
+// filterRound is a RuntimeFilter in one attempt of a job.
+type filterRound struct {
+	run               string
+	attempt           flow.Attempt
+	parts             []filterPart // one for each subtask of the join, or just one if each has the whole build side
+	opened, published atomic.Int32
+	claimed           atomic.Int32  // places in parts
+	ready             chan struct{} // closed when all parts are there, and set is final
+	set               *keySet       // nil passes all rows
+}
+
+type filterPart struct {
+	keys     []int64
+	complete bool
+}
+
+// open registers a subtask of the join, of which parts must publish.
+func (f *RuntimeFilter) open(ctx *operators.Context, parts int) *filterRound {
+	for {
+		r := f.round.Load()
+		if !r.of(ctx) {
+			fresh := &filterRound{run: ctx.Run, attempt: ctx.Attempt, parts: make([]filterPart, parts), ready: make(chan struct{})}
+			f.round.CompareAndSwap(r, fresh)
+			continue
+		}
+		r.opened.Add(1)
+		return r
+	}
+}
+
+func (r *filterRound) of(ctx *operators.Context) bool {
+	return r != nil && r.run == ctx.Run && r.attempt == ctx.Attempt
+}
+
+// local reports whether the filter will be completed in this process. All subtasks of a region open before any of them starts.
+func (r *filterRound) local() bool { return int(r.opened.Load()) >= len(r.parts) }
+
+// publish adds the keys of one subtask, from a column of its whole build side. The last subtask builds the filter.
+func (r *filterRound) publish(build *rowLog, at int) {
+	place := int(r.claimed.Add(1)) - 1
+	if place >= len(r.parts) || !r.local() {
+		return
+	}
+	if size := 8 * int64(build.total.rows); build.total.rows <= maxFilterKeys/len(r.parts) && build.space.Reserve(size) {
+		defer build.space.Release(size)
+		keys := make([]int64, 0, build.total.rows)
+		build.scan(0, len(build.blocks), func(b *column.Batch) {
+			c := &b.Columns[at]
+			for i, v := range c.Ints {
+				if !c.Null(i) {
+					keys = append(keys, v)
+				}
+			}
+		})
+		r.parts[place] = filterPart{keys, true}
+	}
+	if int(r.published.Add(1)) == len(r.parts) {
+		r.set = newKeySet(r.parts)
+		clear(r.parts)
+		close(r.ready)
+	}
+}
+
+// keySet is a superset of some integers. It has the bit (v - low) * factor >> shift for each: either exactly v - low, or a hash.
+type keySet struct {
+	low    int64
+	factor uint64
+	shift  uint
+	bits   []uint64
+}
+
+// newKeySet returns nil unless all parts are complete.
+func newKeySet(parts []filterPart) *keySet {
+	n, low, high := 0, int64(math.MaxInt64), int64(math.MinInt64)
+	for _, p := range parts {
+		if !p.complete {
+			return nil
+		}
+		n += len(p.keys)
+		for _, v := range p.keys {
+			low, high = min(low, v), max(high, v)
+		}
+	}
+	s := &keySet{low: low, factor: 1}
+	width := bits.Len(uint(max(n, 4) * filterBitsPerKey))
+	if span := uint64(high) - uint64(low); span < max(exactFilterBits, uint64(1)<<width) {
+		s.bits = make([]uint64, span/64+1)
+	} else {
+		s.factor, s.shift, s.bits = rowdata.MixHash(0, 1), uint(64-width), make([]uint64, 1<<width/64)
+	}
+	for _, p := range parts {
+		for _, v := range p.keys {
+			at := uint64(v-low) * s.factor >> s.shift
+			s.bits[at>>6] |= 1 << (at & 63)
+		}
+	}
+	return s
+}
+
+// keep writes the rows whose values may be in the set to the front of to, which may be rows. A null may pass.
+func (s *keySet) keep(to []int32, values []int64, rows []int32) []int32 {
+	n, low, factor, shift, set := 0, s.low, s.factor, s.shift&63, s.bits
+	for _, r := range rows {
+		if at := uint64(values[r]-low) * factor >> shift; at>>6 < uint64(len(set)) {
+			to[n] = r
+			n += int(set[at>>6] >> (at & 63) & 1)
+		}
+	}
+	return to[:n]
+}
+
+// FilterUse applies a RuntimeFilter to a column.
+type FilterUse struct {
+	Filter *RuntimeFilter
+	Column int
+	// Waits holds the first rows back until the filter is there. It is safe only if the build side does not depend on them.
+	Waits bool
+}
+
+type runtimeFilters struct {
+	operators.Stateless
+	uses []filterUse
+	in   operators.Input[column.Batch]
+	out  exec.Out
+}
+
+type filterUse struct {
+	FilterUse
+	set     *keySet
+	settled bool // set is final
+	idle    int  // batches up to the next test
+}
+
+// NewRuntimeFilters returns an operator that drops rows by some runtime filters.
+func NewRuntimeFilters(ts []types.Type, uses []FilterUse) operators.Operator {
+	o := &runtimeFilters{out: exec.Out{Form: rowdata.FormOf(ts...)}}
+	for _, u := range uses {
+		o.uses = append(o.uses, filterUse{FilterUse: u})
+	}
+	return o
+}
+
+// Ports implements operators.Operator.
+func (o *runtimeFilters) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *runtimeFilters) Open(ctx *operators.Context) error {
+	next := o.out.Next()
+	var out column.Batch
+	var kept []int32
+	o.in.Record = func(b *column.Batch, t flow.Time) {
+		rows := rowdata.RowsOf(b)
+		kept = rowdata.Resize(kept, len(rows))
+		for i := range o.uses {
+			u := &o.uses[i]
+			u.idle--
+			if u.idle >= 0 || !u.settle(ctx) {
+				continue
+			}
+			before := len(rows)
+			rows = u.set.keep(kept, b.Columns[u.Column].Ints, rows)
+			if before >= column.BatchRows/16 && len(rows) > before-before/16 {
+				u.idle = idleBatches
+			}
+		}
+		if len(rows) > 0 {
+			out = *b
+			out.Rows = rows
+			next(&out, t)
+		}
+	}
+	return nil
+}
+
+// settle reports whether there is a set to test with.
+func (u *filterUse) settle(ctx *operators.Context) bool {
+	if u.settled {
+		return u.set != nil
+	}
+	r := u.Filter.round.Load()
+	u.settled = !r.of(ctx) || !r.local()
+	if u.settled {
+		return false
+	}
+	if u.Waits && ctx.Wait != nil {
+		select {
+		case <-r.ready:
+		case <-ctx.Stopped:
+			ctx.Fail(scratch.ErrInterrupted)
+		}
+	}
+	select {
+	case <-r.ready:
+		u.set, u.settled = r.set, true
+	default:
+	}
+	return u.set != nil
+}

@@ -1,0 +1,204 @@
+package batch
+
+import (
+	"encoding/binary"
+	"reflect"
+	"slices"
+	"strings"
+	"unsafe"
+
+	"github.com/weirstream/weir/internal/scratch"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+const (
+	// candidateBytes is the memory of a candidate beside its data, with the room that a growing slice has to spare.
+	candidateBytes = 2 * int64(unsafe.Sizeof(candidate{}))
+	// partitionBytes is the memory of a partition's entry in a groupTable, beside its keys.
+	partitionBytes = int64(unsafe.Sizeof(candidates{})) + 24
+)
+
+// topN is Top-N and deduplication for a bounded input without retractions. A hash table holds the best rows of each
+// partition. When memory runs out, they move to an external sort, and the table starts again.
+type topN struct {
+	blockingOperator
+	spec  opspec.RankSpec
+	form  rowdata.Form
+	order rowdata.SortKey
+	all   []int
+
+	table          groupTable
+	used, reserved int64 // bytes of the table and its candidates
+	sorter         *scratch.RecordSorter
+	arrivals       uint64
+
+	buf  []byte
+	accs []unsafe.Pointer
+}
+
+// candidate is a row that may be among the first of its partition.
+type candidate struct {
+	data   string // the order, which ends with the number of the row's arrival, and then the row
+	keyLen int
+}
+
+func (c candidate) key() string { return c.data[:c.keyLen] }
+
+// candidates are those of one partition.
+type candidates struct {
+	rows []candidate
+	// full says that the first RankSpec.End rows are sorted, so that the last of them bounds the result.
+	full bool
+}
+
+// NewTopN returns a batch operator that emits the first rows of each partition at the end of its input. Of the spec it
+// uses Types, Partition, By, Offset, End, Number and NewestFirst.
+func NewTopN(spec opspec.RankSpec) operators.Operator {
+	r := &topN{spec: spec, form: rowdata.FormOf(spec.Types...)}
+	r.out.Form = rowdata.FormOf(spec.ResultTypes()...)
+	return r
+}
+
+// Open implements operators.Operator.
+func (r *topN) Open(ctx *operators.Context) error {
+	r.order, r.all = rowdata.NewSortKey(r.spec.By, r.spec.Types), rowdata.UpTo(len(r.form))
+	r.open(ctx, func(b *column.Batch) {
+		if r.spec.End > r.spec.Offset {
+			rowChunks(b, func(rows []int32) { r.add(b, rows) })
+		}
+	}, r.emitFirst)
+	r.begin()
+	return nil
+}
+
+// begin starts over with an empty table.
+func (r *topN) begin() {
+	r.space.Release(r.reserved)
+	r.used, r.reserved, r.accs = 0, 0, nil
+	r.table = groupTable{form: rowdata.Project(r.form, r.spec.Partition), columns: r.spec.Partition, memo: reflect.TypeFor[candidates]()}
+	r.table.keys = make([]column.Column, len(r.spec.Partition))
+}
+
+func (r *topN) add(b *column.Batch, rows []int32) {
+	t, end := &r.table, r.spec.End
+	r.accs = t.accumulators(r.accs, t.find(b, rows, true))
+	for i, row := range rows {
+		arrival := r.arrivals
+		r.arrivals++
+		if r.spec.NewestFirst {
+			arrival = ^arrival
+		}
+		c := (*candidates)(r.accs[i])
+		r.buf = binary.BigEndian.AppendUint64(r.order.Append(r.buf[:0], b, int(row)), arrival)
+		if c.full && string(r.buf) > c.rows[end-1].key() {
+			continue
+		}
+		keyLen := len(r.buf)
+		r.buf = r.form.Append(r.buf, b, r.all, int(row))
+		if c.full && end == 1 {
+			r.used += int64(len(r.buf) - len(c.rows[0].data))
+			c.rows[0] = candidate{string(r.buf), keyLen}
+			continue
+		}
+		c.rows, r.used = append(c.rows, candidate{string(r.buf), keyLen}), r.used+int64(len(r.buf))+candidateBytes
+		if len(c.rows) == end || len(c.rows)/2 >= end {
+			r.prune(c)
+		}
+	}
+	switch more := r.used + int64(t.n)*(partitionBytes+16*int64(len(t.form))) + t.textBytes - r.reserved; {
+	case more <= 0:
+	case t.n+column.BatchRows <= maxGroups && r.space.Reserve(more):
+		r.reserved += more
+	default:
+		r.moveToSorter()
+	}
+}
+
+// prune sorts the candidates of a partition, and drops those beyond the last place.
+func (r *topN) prune(c *candidates) {
+	slices.SortFunc(c.rows, func(a, b candidate) int { return strings.Compare(a.key(), b.key()) })
+	c.full = len(c.rows) >= r.spec.End
+	if c.full {
+		for _, dropped := range c.rows[r.spec.End:] {
+			r.used -= int64(len(dropped.data)) + candidateBytes
+		}
+		c.rows = slices.Delete(c.rows, r.spec.End, len(c.rows))
+	}
+}
+
+// drain visits the first rows of each partition in order, and empties the table. keys has the partition's keys in row group.
+func (r *topN) drain(visit func(keys *column.Batch, group int, rows []candidate)) {
+	t := r.table
+	r.begin()
+	keys := &column.Batch{N: t.n, Columns: t.keys}
+	var accs []unsafe.Pointer
+	rowRanges(t.n, func(groups []int32) {
+		r.space.Check()
+		accs = t.accumulators(accs, groups)
+		for i, acc := range accs {
+			c := (*candidates)(acc)
+			r.prune(c)
+			visit(keys, int(groups[i]), c.rows)
+			*c = candidates{}
+		}
+	})
+	r.used = 0
+}
+
+// moveToSorter empties the table into the sorter.
+func (r *topN) moveToSorter() {
+	if r.sorter == nil {
+		r.sorter = new(scratch.NewRecordSorter(r.space.Space, -1))
+	}
+	form, all := r.table.form, rowdata.UpTo(len(r.spec.Partition))
+	r.drain(func(keys *column.Batch, group int, rows []candidate) {
+		r.buf = form.Append(r.buf[:0], keys, all, group)
+		prefix := len(r.buf)
+		for i, c := range rows {
+			r.buf, rows[i] = append(r.buf[:prefix], c.data...), candidate{}
+			r.sorter.Add(r.buf, prefix+c.keyLen)
+		}
+	})
+}
+
+func (r *topN) emitFirst() {
+	out := rowdata.NewBuilder(r.spec.ResultTypes(), r.emit)
+	give := func(place int, row string) {
+		if place < r.spec.Offset || place >= r.spec.End {
+			return
+		}
+		out.AddPacked(0, r.form, row)
+		if r.spec.Number {
+			out.AddInt(len(r.form), int64(place+1))
+		}
+		out.EndRow(operators.Insert)
+	}
+	if r.sorter == nil {
+		r.drain(func(_ *column.Batch, _ int, rows []candidate) {
+			for place, c := range rows {
+				give(place, c.data[c.keyLen:])
+			}
+		})
+	} else {
+		r.moveToSorter()
+		sorted := r.sorter.Sorted()
+		r.sorter = nil
+		eachPartitioned(sorted, r.table.form, func(place int, rec scratch.Record) { give(place, rec.Value()) })
+	}
+	out.Flush()
+}
+
+// eachPartitioned visits sorted records whose keys begin with a packed partition key. place counts from 0 in each partition.
+func eachPartitioned(sorted *scratch.Cursor[scratch.Record], key rowdata.Form, visit func(place int, r scratch.Record)) {
+	partition, place := "", 0
+	for r, ok := sorted.Next(); ok; r, ok = sorted.Next() {
+		if place == 0 || !strings.HasPrefix(r.Key(), partition) {
+			partition, place = r.Key()[:key.Offset(r.Key(), len(key))], 0
+		}
+		visit(place, r)
+		place++
+	}
+}

@@ -1,0 +1,229 @@
+package changelog
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/state"
+)
+
+type upsertMaterializer struct {
+	spec    opspec.MaterializerSpec
+	in      operators.Input[column.Batch]
+	deletes operators.Input[column.Batch]
+	out     exec.Out
+	ctx     *operators.Context
+	table   *opstate.Table[opstate.KeyRows]
+	emit    *rowdata.Builder
+	ttl     opstate.TTL
+	key     rowdata.Form
+	all     []int
+	buf     []byte
+
+	conflicts    map[string]flow.Time // for Refuse: since when keys have several rows
+	checkpointed bool
+}
+
+// NewUpsertMaterializer returns an operator as spec says. When the row that is seen is taken away, the next one of its key is seen.
+func NewUpsertMaterializer(spec opspec.MaterializerSpec) operators.Operator {
+	return &upsertMaterializer{spec: spec, out: exec.Out{Form: rowdata.FormOf(spec.Types...)}}
+}
+
+// Ports implements operators.Operator.
+func (o *upsertMaterializer) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	if o.spec.Deletes {
+		return []operators.InputPort{&o.in, &o.deletes}, []operators.OutputPort{&o.out}
+	}
+	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *upsertMaterializer) Open(ctx *operators.Context) (err error) {
+	o.ctx, o.conflicts = ctx, map[string]flow.Time{}
+	o.emit = rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
+	o.key, o.all = rowdata.Project(o.out.Form, o.spec.Key), rowdata.UpTo(len(o.spec.Types))
+	o.table, err = opstate.OpenKeyRows(ctx, "rows", "all1:"+o.out.Form.Fingerprint(), &o.ttl, o.spec.TTL)
+	o.in.Record, o.deletes.Record = o.batch, o.deleteUnknown
+	return err
+}
+
+func (o *upsertMaterializer) pack(f rowdata.Form, b *column.Batch, columns []int, i int32) string {
+	o.buf = f.Append(o.buf[:0], b, columns, int(i))
+	return string(o.buf)
+}
+
+func (o *upsertMaterializer) batch(b *column.Batch, _ flow.Time) {
+	now := o.ttl.Now()
+	o.table.ReadAhead(b, o.key, o.spec.Key)
+	for rows := rowdata.RowsOf(b); len(rows) > 0; rows = rows[1:] {
+		op, key, row := b.Op(int(rows[0])), o.pack(o.key, b, o.spec.Key, rows[0]), o.pack(o.out.Form, b, o.all, rows[0])
+		v, _ := o.table.GetOrCreate(key)
+		before, at := o.visibleRow(v), -1
+		if op.Retracts() {
+			at = o.retracted(v, row)
+		}
+		switch {
+		case !op.Retracts():
+			if len(v.Rows) == 0 || !o.spec.InsertsOnly || o.spec.OnConflict != opspec.KeepOldest {
+				v.Add(row, now)
+			}
+		case at < 0:
+			if o.spec.Upserts && len(v.Rows) == 0 && !o.updates(b, rows, key) {
+				o.emit.Packed(operators.Delete, row)
+			}
+		case !o.updates(b, rows, key):
+			v.Remove(at)
+		case o.spec.OnConflict == opspec.KeepNewest:
+			rows = rows[1:]
+			v.Remove(at)
+			v.Add(o.pack(o.out.Form, b, o.all, rows[0]), now)
+		default: // the row keeps its age
+			rows = rows[1:]
+			v.Set(at, o.pack(o.out.Form, b, o.all, rows[0]), now)
+		}
+		o.replace(before, o.visibleRow(v))
+		if o.spec.OnConflict == opspec.Refuse {
+			o.noteConflict(key, len(v.Rows) > 1)
+		}
+		o.keep(key, v, now)
+	}
+	o.emit.Flush()
+	if o.spec.InsertsOnly {
+		o.failOnConflict(flow.MaxTime)
+	}
+}
+
+// keep drops a key that has no rows, and renews the time to live of any other. Its rows expire one by one, but for the
+// one that is seen.
+func (o *upsertMaterializer) keep(key string, v *opstate.KeyRows, now flow.Time) {
+	if len(v.Rows) == 0 {
+		o.table.Remove(key)
+	} else if o.ttl.Renew(key, &v.LastAccess, now) {
+		shown := 0
+		if o.spec.OnConflict == opspec.KeepNewest {
+			shown = len(v.Rows) - 1
+		}
+		v.Expire(o.ttl.ExpiredUntil(now), shown)
+	}
+}
+
+// retracted finds the row that a retraction is for: the newest equal one, or else the oldest that differs only in volatile columns. It
+// returns -1 for none.
+func (o *upsertMaterializer) retracted(v *opstate.KeyRows, row string) int {
+	for at, stored := range slices.Backward(v.Rows) {
+		if stored == row {
+			return at
+		}
+	}
+	if o.spec.Volatile == nil {
+		return -1
+	}
+	return slices.IndexFunc(v.Rows, func(stored string) bool { return o.out.Form.EqualExcept(stored, row, o.spec.Volatile) })
+}
+
+// deleteUnknown takes the keys of the second input.
+func (o *upsertMaterializer) deleteUnknown(b *column.Batch, _ flow.Time) {
+	for _, i := range rowdata.RowsOf(b) {
+		if o.table.Find(o.pack(o.key, b, o.all[:len(o.key)], i)) == nil {
+			o.emit.AddKeyOnly(o.spec.Key, b, int(i))
+			o.emit.EndRow(operators.Delete)
+		}
+	}
+	o.emit.Flush()
+}
+
+// updates says whether the first two of rows are an update that leaves the key as it is.
+func (o *upsertMaterializer) updates(b *column.Batch, rows []int32, key string) bool {
+	return len(rows) > 1 && b.Ops[rows[0]] == operators.UpdateBefore && b.Ops[rows[1]] == operators.UpdateAfter && o.pack(o.key, b, o.spec.Key, rows[1]) == key
+}
+
+// visibleRow is the row of a key that is seen; empty for none.
+func (o *upsertMaterializer) visibleRow(v *opstate.KeyRows) string {
+	switch {
+	case len(v.Rows) == 0:
+		return ""
+	case o.spec.OnConflict == opspec.KeepNewest:
+		return v.Rows[len(v.Rows)-1]
+	}
+	return v.Rows[0]
+}
+
+func (o *upsertMaterializer) replace(old, now string) {
+	switch {
+	case old == now:
+	case old == "":
+		o.emit.Packed(operators.Insert, now)
+	case now == "":
+		o.emit.Packed(operators.Delete, old)
+	default:
+		o.emit.Packed(operators.UpdateBefore, old)
+		o.emit.Packed(operators.UpdateAfter, now)
+	}
+}
+
+func (o *upsertMaterializer) noteConflict(key string, is bool) {
+	if !is {
+		delete(o.conflicts, key)
+	} else if _, known := o.conflicts[key]; !known {
+		o.conflicts[key] = o.ctx.Clock.Now()
+		if len(o.conflicts) == 1 && !o.checkpointed {
+			o.ctx.Task.WakeAt(o.conflicts[key].Add(opstate.ConflictTimeout))
+		}
+	}
+}
+
+// failOnConflict fails the job if a conflict has begun by a time.
+func (o *upsertMaterializer) failOnConflict(by flow.Time) {
+	for _, key := range slices.Sorted(maps.Keys(o.conflicts)) {
+		if o.conflicts[key] > by {
+			continue
+		}
+		columns, values := make([]column.Column, len(o.key)), make([]string, len(o.key))
+		o.key.Unpack(key, columns, 0)
+		for k, c := range o.spec.Key {
+			values[k] = types.Text(o.spec.Types[c], columns[k].Value(o.spec.Types[c], 0), nil)
+		}
+		panic(&operators.Failed{Err: connectors.Permanent(fmt.Errorf("several rows have the primary key (%s), and the INSERT says ON CONFLICT DO ERROR: "+
+			"DO NOTHING keeps the first row, and DO DEDUPLICATE the newest", strings.Join(values, ", ")))})
+	}
+}
+
+// Watermark implements operators.Operator.
+func (o *upsertMaterializer) Watermark(flow.Watermark) bool { return true }
+
+// ProcessingTime implements operators.Operator.
+func (o *upsertMaterializer) ProcessingTime(now flow.Time) bool {
+	opstate.ExpireKeys(&o.ttl, now, o.table, (*opstate.KeyRows).AccessTime)
+	if !o.checkpointed && len(o.conflicts) > 0 {
+		o.failOnConflict(now.Add(-opstate.ConflictTimeout))
+		o.ctx.Task.WakeAt(now.Add(opstate.ConflictTimeout))
+	}
+	return true
+}
+
+// Finish implements operators.Operator.
+func (o *upsertMaterializer) Finish() bool {
+	o.failOnConflict(flow.MaxTime)
+	return true
+}
+
+// Snapshot implements operators.Operator.
+func (o *upsertMaterializer) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	o.failOnConflict(flow.MaxTime)
+	o.checkpointed = true
+	return o.table.AddToSnapshot(s, o.ctx, &o.out)
+}
+
+// Close implements operators.Operator.
+func (o *upsertMaterializer) Close() error { return nil }

@@ -1,0 +1,32 @@
+package changelog
+
+import (
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+)
+
+// Retention implements Retainer.
+func (o *normalizer) Retention() exec.Retention {
+	return exec.RetainedByTTL(o.spec.TTL, "every key until it is deleted", exec.AdviceTTL)
+}
+
+// Retention implements Retainer.
+func (o *upsertMaterializer) Retention() exec.Retention {
+	return exec.RetainedByTTL(o.spec.TTL, "every row until it is retracted", exec.AdviceTTL)
+}
+
+// Trace implements operators.Traceable.
+func (o *upsertMaterializer) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	opstate.TraceKey(t, o.table, v, o.spec.Types, o.spec.Key, func(kept *opstate.KeyRows, show opstate.ShowFunc) {
+		show("kept", opstate.TracePacked(len(kept.Rows), o.spec.Types, func(i int) string { return kept.Rows[i] }))
+	})
+}
+
+// Trace implements operators.Traceable.
+func (o *normalizer) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
+	opstate.TraceKey(t, o.table, v, o.spec.Types, o.spec.Key, func(kept *lastRow, show opstate.ShowFunc) {
+		show("kept", opstate.TracePacked(min(1, len(kept.row)), o.spec.Types, func(int) string { return kept.row }))
+	})
+}

@@ -1,0 +1,89 @@
+package accum
+
+import (
+	"unsafe"
+
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+)
+
+// Floating-point sums cannot be undone: after 1e17 or NaN has left a moving frame, subtracting it does not give the sum
+// of the remaining rows. So OVER computes such aggregates from the rows in the frame alone, with two stacks, at a
+// constant amortized cost for each row.
+
+// FloatFrames computes the aggregates of an OVER that are inexact.
+type FloatFrames struct {
+	aggs   Aggregator
+	places []uintptr // of their accumulators among all of the step's
+	merged []uint64
+}
+
+// TwoStacks is the derived state of one frame. The zero value is valid for any frame, so it is not stored.
+type TwoStacks struct {
+	// front has the accumulators of each suffix of the frame's older part, one after the other. The last covers all of it.
+	front []uint64
+	// back accumulates the backRows rows after that part.
+	back     []uint64
+	backRows int
+	Left     int // rows that have left the frame since the last result
+}
+
+// NewFloatFrames returns nil if no row ever leaves a frame, or if all aggregates are exact.
+func NewFloatFrames(spec *opspec.OverSpec, all *Aggregator) *FloatFrames {
+	if spec.Span == nil && spec.Preceding < 0 || spec.Span != nil && spec.Span.From.Unbounded {
+		return nil
+	}
+	f := &FloatFrames{}
+	var specs []opspec.Aggregate
+	for i, s := range all.Specs {
+		if s.Func != nil && s.Func.Inexact() {
+			specs, f.places = append(specs, s), append(f.places, all.Offsets[i])
+		}
+	}
+	if specs == nil {
+		return nil
+	}
+	f.aggs = New(specs)
+	f.merged = make([]uint64, f.aggs.Words)
+	return f
+}
+
+// Refresh replaces the inexact accumulators in accs by those of a frame of n rows. row returns where each of them is.
+func (f *FloatFrames) Refresh(s *TwoStacks, accs unsafe.Pointer, n int, row func(k int) (*column.Batch, int)) {
+	words := f.aggs.Words
+	add := func(to []uint64, k int) {
+		b, i := row(k)
+		f.aggs.SetInput(b)
+		f.aggs.AddOne(unsafe.Pointer(&to[0]), b, i, false)
+	}
+	if s.back == nil {
+		s.back = make([]uint64, words)
+	}
+	if s.Left*words <= len(s.front) {
+		s.front = s.front[:len(s.front)-s.Left*words]
+	} else {
+		s.front, s.backRows = s.front[:0], 0
+		clear(s.back)
+		clear(f.merged)
+		for k := n - 1; k >= 0; k-- {
+			add(f.merged, k)
+			s.front = append(s.front, f.merged...)
+		}
+	}
+	for k := len(s.front)/words + s.backRows; k < n; k++ {
+		add(s.back, k)
+		s.backRows++
+	}
+	s.Left = 0
+	if len(s.front) == 0 {
+		copy(f.merged, s.back)
+	} else {
+		copy(f.merged, s.front[len(s.front)-words:])
+		f.aggs.Merge(unsafe.Pointer(&f.merged[0]), unsafe.Pointer(&s.back[0]))
+	}
+	for i, spec := range f.aggs.Specs {
+		size := spec.Func.Type.Size()
+		copy(unsafe.Slice((*byte)(unsafe.Add(accs, f.places[i])), size),
+			unsafe.Slice((*byte)(unsafe.Add(unsafe.Pointer(&f.merged[0]), f.aggs.Offsets[i])), size))
+	}
+}

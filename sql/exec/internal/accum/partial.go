@@ -1,0 +1,46 @@
+package accum
+
+import (
+	"errors"
+	"unsafe"
+
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// PartialForm is the number of rows that a partial row stands for, and their encoded accumulators.
+var PartialForm = rowdata.Form{types.Ints, types.Texts}
+
+// AcceptPartials prepares the aggregator for partial rows of an input with these types.
+func (a *Aggregator) AcceptPartials(input []types.Type) {
+	a.partialWidth = len(input) + len(PartialForm)
+}
+
+func (a *Aggregator) IsPartial(b *column.Batch) bool {
+	return a.partialWidth > 0 && len(b.Columns) == a.partialWidth
+}
+
+// Weight is the number of input rows that a row of b stands for.
+func (a *Aggregator) Weight(b *column.Batch, row int32) int64 {
+	if !a.IsPartial(b) {
+		return 1
+	}
+	return b.Columns[a.partialWidth-len(PartialForm)].Ints[row]
+}
+
+var errPartial = errors.New("a partial aggregate is damaged")
+
+// addPartials is add for partial rows.
+func (a *Aggregator) addPartials(accs []unsafe.Pointer, b *column.Batch, rows []int32) {
+	encoded := b.Columns[a.partialWidth-1].Texts
+	for k, r := range rows {
+		d := rowdata.Decoder{Buf: []byte(encoded[r])}
+		other := a.Read(&d)
+		if d.Damaged || len(d.Buf) > 0 {
+			panic(&operators.Failed{Err: errPartial})
+		}
+		a.Merge(accs[k], other)
+	}
+}

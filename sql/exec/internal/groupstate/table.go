@@ -1,0 +1,46 @@
+package groupstate
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/accum"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
+)
+
+// The names of the aggregates are a state of their own: a changed query finds those that it still has, and begins the others anew.
+const (
+	namesState  = "aggregates"
+	namesFormat = "names1"
+)
+
+// OpenTable is OpenTable for values that are read by ReadParts.
+func OpenTable[V any](ctx *operators.Context, a *accum.Aggregator, c opstate.Codec[V]) (*opstate.Table[V], error) {
+	a.Written = rowdata.UpTo(len(a.Specs))
+	err := ctx.Restore.All(ctx.UID, namesState, namesFormat, func(body []byte) (err error) {
+		a.Written, err = a.MatchNames(body)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	const name = "groups"
+	if slices.Equal(a.Written, rowdata.UpTo(len(a.Specs))) {
+		return opstate.OpenTable(ctx, name, c)
+	}
+	t, err := keyed.ConvertTable(ctx.State(), name, opstate.PackedKey, c)
+	a.Written = rowdata.UpTo(len(a.Specs)) // the table reads what it has written itself, too
+	return &opstate.Table[V]{Table: t, Name: name}, err
+}
+
+// Snapshot adds a table of OpenTable to a snapshot.
+func Snapshot[V any](s *state.Snapshot, ctx *operators.Context, out *exec.Out, a *accum.Aggregator, t *opstate.Table[V]) error {
+	if ctx.State().MayHaveKeys(t.Rows) {
+		s.AddBytes(ctx.Section(namesState, state.Broadcast, namesFormat), a.AppendNames(nil))
+	}
+	return t.AddToSnapshot(s, ctx, out)
+}

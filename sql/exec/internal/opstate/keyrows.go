@@ -1,0 +1,125 @@
+package opstate
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// KeyRows are the packed rows of a key, the oldest first.
+type KeyRows struct {
+	Rows       []string
+	LastAccess flow.Time
+	// stamps has the time of each row, if rows expire one by one and there are several. Otherwise it is empty, and seen
+	// stands for all.
+	stamps []flow.Time
+}
+
+func (v *KeyRows) AccessTime() flow.Time { return v.LastAccess }
+
+// Add appends a row. now is 0 without a time to live.
+func (v *KeyRows) Add(row string, now flow.Time) {
+	if now != 0 && len(v.Rows) > 0 {
+		for len(v.stamps) < len(v.Rows) {
+			v.stamps = append(v.stamps, cmp.Or(v.LastAccess, now))
+		}
+		v.stamps = append(v.stamps, now)
+	} else {
+		v.stamps = v.stamps[:0]
+	}
+	v.Rows = append(v.Rows, row)
+}
+
+// Set replaces a row.
+func (v *KeyRows) Set(at int, row string, now flow.Time) {
+	v.Rows[at] = row
+	if len(v.stamps) > 0 {
+		v.stamps[at] = now
+	}
+}
+
+func (v *KeyRows) Remove(at int) {
+	v.Rows = slices.Delete(v.Rows, at, at+1)
+	if len(v.stamps) > 0 {
+		v.stamps = slices.Delete(v.stamps, at, at+1)
+	}
+}
+
+// Expire removes the rows whose stamp is at most until, except for the one at position keep.
+func (v *KeyRows) Expire(until flow.Time, keep int) {
+	if len(v.stamps) == 0 {
+		return
+	}
+	n := 0
+	for i, at := range v.stamps {
+		if at > until || i == keep {
+			v.Rows[n], v.stamps[n] = v.Rows[i], at
+			n++
+		}
+	}
+	clear(v.Rows[n:])
+	v.Rows, v.stamps = v.Rows[:n], v.stamps[:n]
+}
+
+// KeyRowsCodec writes a list of rows. A time to live adds an empty list and the time in front: no key has an empty
+// list. The stamps of single rows add a marker in front of that, and follow the rows.
+func KeyRowsCodec(name string) Codec[KeyRows] {
+	appendRows := func(buf []byte, rows []string) []byte {
+		buf = rowdata.AppendInt(buf, int64(len(rows)))
+		for _, r := range rows {
+			buf = rowdata.AppendText(buf, r)
+		}
+		return buf
+	}
+	readRows := func(d *rowdata.Decoder) (rows []string) {
+		for range d.Count() {
+			rows = append(rows, d.Text())
+		}
+		return rows
+	}
+	return Codec[KeyRows]{
+		Name: name,
+		Encode: func(buf []byte, v *KeyRows) []byte {
+			if len(v.stamps) > 0 {
+				buf = append(buf, rowdata.StampMarker)
+			}
+			if v.LastAccess != 0 || len(v.Rows) == 0 {
+				buf = rowdata.AppendInt(rowdata.AppendInt(buf, 0), int64(v.LastAccess))
+			}
+			buf = appendRows(buf, v.Rows)
+			for _, at := range v.stamps {
+				buf = rowdata.AppendInt(buf, int64(v.LastAccess-at))
+			}
+			return buf
+		},
+		Decode: func(d *rowdata.Decoder, v *KeyRows) {
+			stamped := d.StampMarker()
+			*v = (KeyRows{Rows: readRows(d)})
+			if len(v.Rows) == 0 {
+				v.LastAccess = flow.Time(d.Int())
+				v.Rows = readRows(d)
+			}
+			for i := 0; stamped && i < len(v.Rows); i++ {
+				v.stamps = append(v.stamps, v.LastAccess-flow.Time(d.Int()))
+			}
+		},
+	}
+}
+
+// OpenKeyRows opens a table whose keys expire after ttl, which may be 0.
+func OpenKeyRows(ctx *operators.Context, name, format string, e *TTL, ttl flow.Time) (*Table[KeyRows], error) {
+	t, err := OpenTable(ctx, name, KeyRowsCodec(format))
+	if err != nil {
+		return nil, err
+	}
+	e.Open(ctx, ttl)
+	err = t.RestoreTimers(ctx, nil, func(key string, v *KeyRows) { e.Restored(key, v.LastAccess) }, e.Timers)
+	e.ScheduleWakeUp()
+	return t, err
+}
+
+// ConflictTimeout is for how many milliseconds a conflict may last in a job that has taken no checkpoint.
+const ConflictTimeout flow.Time = 60_000

@@ -1,0 +1,277 @@
+package rowstore
+
+import (
+	"math"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// Bag is the rows of one key of a join, a Top-N or a session. A small bag is a List that is scanned. A large one gets an
+// Index on the first operation that needs it: removed rows then stay in the list as tombstones, so that the positions of
+// the others are stable, until they outnumber the live rows.
+//
+// The index is derived data. A bag is encoded as the plain list of its live rows, and decoded without an index.
+type Bag struct {
+	List  List
+	Index *bagIndex
+}
+
+// MaxScannedRows is the size up to which scanning and shifting a list is cheaper than keeping an index. Tests change it.
+var MaxScannedRows = 128
+
+// bagIndex holds positions in the list of a bag. Each of its parts is nil until it is first used.
+type bagIndex struct {
+	Dead  []bool // by position
+	nDead int
+
+	// Chains links the rows that have the same hash, in the order in which equal rows are retracted. Dead rows are
+	// unlinked when a search meets them.
+	Chains map[uint64]chain
+	next   []int32
+
+	Orders []*SortedIndex
+
+	// Ranks is the order of a Top-N: its sort order, then the position.
+	Ranks *Sequence[RankEntry]
+
+	// Semi and anti joins without a condition change the match counts of all rows at once. pending is still to be
+	// added to each row's MatchesWord, and no row has fewer than fewest matches.
+	Pending, Fewest int64
+}
+
+type chain struct{ first, last int32 }
+
+// NoRow ends a chain.
+const NoRow = -1
+
+func (b *Bag) Len() int {
+	if b.Index == nil {
+		return b.List.Len()
+	}
+	return b.List.Len() - b.Index.nDead
+}
+
+func (b *Bag) IsLarge() bool { return b.Index != nil || b.List.Len() > MaxScannedRows }
+
+// EnsureIndex returns the index, which it creates if there is none.
+func (b *Bag) EnsureIndex() *bagIndex {
+	if b.Index == nil {
+		b.Index = &bagIndex{Dead: make([]bool, b.List.N)}
+	}
+	return b.Index
+}
+
+// Positions returns the positions of the live rows, in order. The result is read-only, and may use scratch.
+func (b *Bag) Positions(scratch *[]int32) []int32 {
+	n := b.List.Len()
+	if b.Index == nil && n <= len(rowdata.Identity) {
+		return rowdata.Identity[:n]
+	}
+	all := (*scratch)[:0]
+	if b.Index != nil && b.Index.Ranks != nil {
+		for e := range b.Index.Ranks.From(0) {
+			all = append(all, e.At)
+		}
+	} else {
+		for at := range int32(n) {
+			if b.Index == nil || !b.Index.Dead[at] {
+				all = append(all, at)
+			}
+		}
+	}
+	*scratch = all
+	return all
+}
+
+// LiveRows returns the live rows of a bag as a list, which is read-only. It does not modify the bag.
+func (l *Layout) LiveRows(b *Bag) *List {
+	if b.Index == nil {
+		return &b.List
+	}
+	list, scratch := &List{}, make([]int32, 0, b.Len())
+	l.Reserve(list, b.Len())
+	for _, at := range b.Positions(&scratch) {
+		l.add(list, l.Row(&b.List, int(at)))
+		if b.Index.Pending != 0 {
+			*l.Row(list, list.Len()-1).Word(MatchesWord) += b.Index.Pending
+		}
+	}
+	return list
+}
+
+// Put appends a copy of a row to a bag.
+func (l *Layout) Put(b *Bag, r Row) {
+	l.add(&b.List, r)
+	if b.Index != nil {
+		l.indexLast(b)
+	}
+}
+
+func (l *Layout) indexLast(b *Bag) {
+	x, at := b.Index, b.List.N-1
+	r := l.Row(&b.List, int(at))
+	x.Dead = append(x.Dead, false)
+	if x.Chains != nil {
+		x.next = append(x.next, NoRow)
+		x.link(l.hash(r), at)
+	}
+	for _, o := range x.Orders {
+		o.add(l, r, at)
+	}
+	if x.Pending != 0 || x.Fewest > 0 {
+		x.Fewest = min(x.Fewest, *r.Word(MatchesWord))
+		*r.Word(MatchesWord) -= x.Pending
+	}
+}
+
+// hash is equal for rows that are equal.
+func (l *Layout) hash(r Row) (h uint64) {
+	l.Visits++
+	for k := l.NullWord; k < l.Words; k++ {
+		h = rowdata.MixHash(h, uint64(*r.Word(k)))
+	}
+	for k := range l.Texts {
+		h = rowdata.MixHash(h, flow.HashString(*r.Text(k)))
+	}
+	return h
+}
+
+// link adds a row to its chain. Of equal rows a Top-N retracts the oldest, and a join the newest.
+func (x *bagIndex) link(hash uint64, at int32) {
+	c, ok := x.Chains[hash]
+	x.next[at] = NoRow
+	switch {
+	case !ok:
+		c = chain{at, at}
+	case x.Ranks != nil:
+		x.next[c.last], c.last = at, at
+	default:
+		x.next[at], c.first = c.first, at
+	}
+	x.Chains[hash] = c
+}
+
+// Unlink finds a live row of an indexed bag that equals r, and takes it out of its chain. It returns NoRow if there is none.
+func (l *Layout) Unlink(b *Bag, r Row) int32 {
+	x := b.Index
+	if x.Chains == nil {
+		x.Chains, x.next = make(map[uint64]chain, b.Len()), make([]int32, b.List.N)
+		for at := range b.List.N {
+			if !x.Dead[at] {
+				x.link(l.hash(l.Row(&b.List, int(at))), at)
+			}
+		}
+	}
+	hash := l.hash(r)
+	c, ok := x.Chains[hash]
+	if !ok {
+		return NoRow
+	}
+	found, previous := int32(NoRow), int32(NoRow)
+	for at := c.first; at != NoRow && found == NoRow; at = x.next[at] {
+		if !x.Dead[at] {
+			if !l.Equal(l.Row(&b.List, int(at)), r) {
+				previous = at
+				continue
+			}
+			found = at
+		}
+		if previous == NoRow {
+			c.first = x.next[at]
+		} else {
+			x.next[previous] = x.next[at]
+		}
+		if at == c.last {
+			c.last = previous
+		}
+	}
+	if c.first == NoRow {
+		delete(x.Chains, hash)
+	} else {
+		x.Chains[hash] = c
+	}
+	return found
+}
+
+// MarkDeleted turns a row of an indexed bag into a tombstone.
+func (l *Layout) MarkDeleted(b *Bag, at int32) {
+	x, r := b.Index, l.Row(&b.List, int(at))
+	for _, o := range x.Orders {
+		o.Remove(l, r, at)
+	}
+	for k := range l.Texts {
+		*r.Text(k) = ""
+	}
+	x.Dead[at] = true
+	x.nDead++
+}
+
+// Compact drops the tombstones of an indexed bag, and its index, once they outnumber the live rows.
+func (l *Layout) Compact(b *Bag) {
+	if b.Index.nDead > b.Len() {
+		l.Visits += b.List.Len()
+		*b = Bag{List: *l.LiveRows(b)}
+	}
+}
+
+// Retract removes the newest row that equals r, if there is one.
+func (l *Layout) Retract(b *Bag, r Row) {
+	if !b.IsLarge() {
+		l.RemoveEqual(&b.List, r)
+		return
+	}
+	b.EnsureIndex()
+	if at := l.Unlink(b, r); at != NoRow {
+		l.MarkDeleted(b, at)
+		l.Compact(b)
+	}
+}
+
+// Expire removes the rows whose TimeWord is at most until, and calls gone with each in the order of the bag. It returns the
+// earliest TimeWord that is left.
+func (l *Layout) Expire(b *Bag, until flow.Time, gone func(r Row)) (earliest flow.Time) {
+	if !b.IsLarge() {
+		return l.ExpireByScan(&b.List, until, gone)
+	}
+	byTime := l.OrderBy(b, timeColumn, false)
+	due := byTime.Between(nil, math.MinInt64, int64(until), math.MaxInt)
+	slices.Sort(due)
+	for _, at := range due {
+		gone(l.Row(&b.List, int(at)))
+		l.MarkDeleted(b, at)
+	}
+	earliest = flow.MaxTime
+	if b.Len() > 0 {
+		earliest = flow.Time(byTime.rows.At(0).value)
+	}
+	l.Compact(b)
+	return earliest
+}
+
+// ExpireByScan is expire for a plain list.
+func (l *Layout) ExpireByScan(list *List, until flow.Time, gone func(r Row)) flow.Time {
+	earliest := flow.MaxTime
+	l.Filter(list, func(r Row) bool {
+		t := flow.Time(*r.Word(TimeWord))
+		if t <= until {
+			gone(r)
+			return false
+		}
+		earliest = min(earliest, t)
+		return true
+	})
+	return earliest
+}
+
+// The words that a join keeps with a row.
+const (
+	// TimeWord is until when the row can match, in a join with an interval; else when it came, if it has a time to live.
+	TimeWord = iota
+	// MatchesWord is how many rows of the other side it matches. Only a side that counts has it.
+	MatchesWord
+)
+
+// Uncounted is the MatchesWord of a row that has an unknown number of matches, one at least.
+const Uncounted = 1 << 40

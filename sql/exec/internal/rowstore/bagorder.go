@@ -1,0 +1,106 @@
+package rowstore
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// SortedIndex is the live rows of a bag, sorted by the SortValue of one column and then by position.
+type SortedIndex struct {
+	column int
+	// Unmatched leaves out the rows that have a match. Their matches are no longer counted then.
+	Unmatched bool
+	rows      Sequence[valueAt]
+}
+
+// Orders that are not by a column of the rows.
+const (
+	timeColumn = -1 // by TimeWord
+	NoColumn   = -2 // by position alone
+)
+
+// NullValue is the SortValue of NULL. A value that collides with it only makes more candidates.
+const NullValue = math.MinInt64
+
+// SortValue is the stored integer of a column, or the hash of its string.
+func (l *Layout) SortValue(r Row, column int) int64 {
+	switch {
+	case column == timeColumn:
+		return *r.Word(TimeWord)
+	case column == NoColumn:
+		return 0
+	case l.IsNull(r, column):
+		return NullValue
+	case l.Form[column] == types.Texts:
+		return int64(flow.HashString(*r.Text(l.offsets[column])))
+	}
+	return l.Int(r, column)
+}
+
+type valueAt struct {
+	value int64
+	at    int32
+}
+
+func (a valueAt) compare(b valueAt) int {
+	if a.value != b.value {
+		return cmp.Compare(a.value, b.value)
+	}
+	return cmp.Compare(a.at, b.at)
+}
+
+// OrderBy returns an order of a bag, which it creates on first use.
+func (l *Layout) OrderBy(b *Bag, column int, unmatched bool) *SortedIndex {
+	x := b.EnsureIndex()
+	for _, o := range x.Orders {
+		if o.column == column {
+			return o
+		}
+	}
+	o := &SortedIndex{column: column, Unmatched: unmatched}
+	for at := range b.List.N {
+		if !x.Dead[at] {
+			o.add(l, l.Row(&b.List, int(at)), at)
+		}
+	}
+	x.Orders = append(x.Orders, o)
+	return o
+}
+
+func (o *SortedIndex) find(v valueAt) int {
+	if n := o.rows.Len(); n == 0 || o.rows.At(n-1).compare(v) < 0 { // rows mostly arrive in order
+		return n
+	}
+	return o.rows.Search(func(x *valueAt) bool { return x.compare(v) >= 0 })
+}
+
+func (o *SortedIndex) add(l *Layout, r Row, at int32) {
+	l.Visits++
+	if o.Unmatched && *r.Word(MatchesWord) > 0 {
+		*r.Word(MatchesWord) = Uncounted
+		return
+	}
+	v := valueAt{l.SortValue(r, o.column), at}
+	o.rows.Insert(o.find(v), v)
+}
+
+func (o *SortedIndex) Remove(l *Layout, r Row, at int32) {
+	if !o.Unmatched || *r.Word(MatchesWord) <= 0 {
+		o.rows.Remove(o.find(valueAt{l.SortValue(r, o.column), at}))
+	}
+}
+
+// Between appends the positions of the rows with low ≤ value ≤ high, but no more than limit of them.
+func (o *SortedIndex) Between(to []int32, low, high int64, limit int) []int32 {
+	for v := range o.rows.From(o.find(valueAt{low, 0})) {
+		limit--
+		if v.value > high || limit < 0 {
+			break
+		}
+		to = append(to, v.at)
+	}
+	return to
+}

@@ -1,0 +1,67 @@
+package rowstore
+
+import "math/bits"
+
+const (
+	// listClasses is the number of sizes of pooled lists: 1, 2, 4 rows and so on.
+	listClasses = 13
+	// pooledBytes bounds the unused memory of each size. A single list may have up to largestPooled.
+	pooledBytes, largestPooled = 64 << 10, 512 << 10
+)
+
+// ListPool reuses the memory of the lists of one layout. Most keys outgrow a list or expire soon after they have got it, while it is
+// still in the processor's cache. The zero value is empty.
+type ListPool struct {
+	free [listClasses][]List
+}
+
+// Reserve is layout.reserve. No other list may share the memory of s.
+func (p *ListPool) Reserve(l *Layout, s *List, n int) {
+	if n <= int(s.Capacity) {
+		return
+	}
+	class := bits.Len(uint(n - 1))
+	if class >= listClasses {
+		l.Reserve(s, n)
+		return
+	}
+	var larger List
+	if free := p.free[class]; len(free) > 0 {
+		last := len(free) - 1
+		larger, free[last], p.free[class] = free[last], List{}, free[:last]
+	} else {
+		l.Reserve(&larger, 1<<class)
+	}
+	p.move(l, s, larger)
+}
+
+// ReserveUpTo is reserve for a list that never has more than most rows.
+func (p *ListPool) ReserveUpTo(l *Layout, s *List, n, most int) {
+	n = min(n, most)
+	if n <= int(s.Capacity) || 2*n <= most {
+		p.Reserve(l, s, n)
+		return
+	}
+	var full List
+	l.Reserve(&full, most)
+	p.move(l, s, full)
+}
+
+// move gives a list the memory of an empty one.
+func (p *ListPool) move(l *Layout, s *List, larger List) {
+	if s.N > 0 {
+		l.AddAll(&larger, s)
+	}
+	p.Release(l, s)
+	*s = larger
+}
+
+// Release empties a list, and takes its memory.
+func (p *ListPool) Release(l *Layout, s *List) {
+	class, bytes := bits.Len32(uint32(s.Capacity))-1, int(s.Capacity)*(8*l.Words+16*l.Texts)
+	if class >= 0 && class < listClasses && len(p.free[class])*bytes < pooledBytes && bytes <= largestPooled {
+		l.truncate(s, 0)
+		p.free[class] = append(p.free[class], *s)
+	}
+	*s = List{}
+}

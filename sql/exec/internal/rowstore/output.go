@@ -1,0 +1,105 @@
+package rowstore
+
+import (
+	"math/bits"
+	"unsafe"
+
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// outputValues is about the most values of a batch that a Output makes: a batch of very wide rows has fewer rows.
+const outputValues = 64 << 10
+
+// Output makes batches of stored rows, and emits them when they are full. All columns of numbers lie in one slice, and all columns
+// of texts in another, so that a row is written by two short loops.
+type Output struct {
+	form    rowdata.Form
+	words   []int64
+	texts   []string
+	room    int // for rows, in each column
+	offsets []outputOffset
+	ops     []operators.Op
+	changes bool // an op is not Insert
+	batch   column.Batch
+	Emit    func(b *column.Batch)
+}
+
+// outputOffset is where the numbers begin, and the texts, that belong to the columns from some column on.
+type outputOffset struct{ words, texts int }
+
+func NewOutput(form rowdata.Form, emit func(b *column.Batch)) *Output {
+	// A little less than a power of two keeps the columns in different sets of the processor's cache.
+	room := max(2, min(column.BatchRows-8, outputValues/(len(form)+1)))
+	o := &Output{form: form, room: room, ops: make([]operators.Op, room), Emit: emit}
+	var next outputOffset
+	for _, p := range form {
+		o.offsets = append(o.offsets, next)
+		if p == types.Texts {
+			next.texts += room
+		} else {
+			next.words += room
+		}
+	}
+	o.offsets = append(o.offsets, next)
+	o.words, o.texts = make([]int64, next.words), make([]string, next.texts)
+	o.batch.Columns = make([]column.Column, len(form))
+	return o
+}
+
+// Put writes a stored row to the columns from first on. end must follow when all columns have a value.
+func (o *Output) Put(first int, l *Layout, r Row) {
+	n, room, words, texts := o.batch.N, o.room, o.words, o.texts
+	for k, at := l.firstWord, o.offsets[first].words+n; k < l.Words; k, at = k+1, at+room {
+		words[at] = *r.Word(k)
+	}
+	for k, at := 0, o.offsets[first].texts+n; k < l.Texts; k, at = k+1, at+room {
+		texts[at] = *r.Text(k)
+	}
+	for k := l.NullWord; k < l.firstWord; k++ {
+		for nulls := uint64(*r.Word(k)); nulls != 0; nulls &= nulls - 1 {
+			o.batch.Columns[first+(k-l.NullWord)*64+bits.TrailingZeros64(nulls)].SetNull(n)
+		}
+	}
+}
+
+// PutInt writes v to a column.
+func (o *Output) PutInt(column int, v int64) { o.words[o.offsets[column].words+o.batch.N] = v }
+
+// EndRow ends a row. The two rows of an update stay in one batch.
+func (o *Output) EndRow(op operators.Op) {
+	o.ops[o.batch.N] = op
+	o.changes = o.changes || op != operators.Insert
+	o.batch.N++
+	if o.batch.N >= o.room-1 && op != operators.UpdateBefore {
+		o.Flush()
+	}
+}
+
+// Flush emits the rows that are not emitted yet.
+func (o *Output) Flush() {
+	b := &o.batch
+	if b.N == 0 {
+		return
+	}
+	for k, p := range o.form {
+		switch c, at := &b.Columns[k], o.offsets[k]; p {
+		case types.Ints:
+			c.Ints = o.words[at.words:][:b.N:b.N]
+		case types.Floats:
+			c.Floats = unsafe.Slice((*float64)(unsafe.Pointer(&o.words[at.words])), b.N)
+		default:
+			c.Texts = o.texts[at.texts:][:b.N:b.N]
+		}
+	}
+	if o.changes {
+		b.Ops = o.ops[:b.N]
+	}
+	o.Emit(b)
+	b.N, b.Rows, b.Ops, o.changes = 0, nil, nil, false
+	for k := range b.Columns {
+		b.Columns[k].Nulls = nil
+	}
+}

@@ -1,0 +1,101 @@
+package rowstore
+
+import (
+	"slices"
+	"sort"
+)
+
+// SortBuffer is rows that wait for a watermark, to leave in a sort order; equal ones in the order of their arrival. A watermark
+// costs what has arrived since the previous one and what leaves, however many rows keep waiting.
+type SortBuffer[T any] struct {
+	Recent []T
+	Sorted int          // so many at the start of recent are
+	older  *Sequence[T] // sorted; nil while few rows have outlasted a watermark
+}
+
+func (b *SortBuffer[T]) Add(row T) { b.Recent = append(b.Recent, row) }
+
+func (b *SortBuffer[T]) Len() int {
+	if b.older == nil {
+		return len(b.Recent)
+	}
+	return len(b.Recent) + b.older.Len()
+}
+
+// All returns the rows, read-only. Equal ones are in the order of their arrival.
+func (b *SortBuffer[T]) All() []T {
+	if b.older == nil {
+		return b.Recent
+	}
+	all := make([]T, 0, b.Len())
+	for row := range b.older.From(0) {
+		all = append(all, *row)
+	}
+	return append(all, b.Recent...)
+}
+
+// sort sorts recent. Rows of a partition that is read ahead of the others outlast many watermarks, and are not compared again.
+func (b *SortBuffer[T]) sort(compare func(a, b T) int) {
+	rows := b.Recent
+	if len(rows) > 2*b.Sorted {
+		slices.SortStableFunc(rows, compare)
+		return
+	}
+	for i := b.Sorted; i < len(rows); i++ {
+		row := rows[i]
+		at := sort.Search(i, func(k int) bool { return compare(rows[k], row) > 0 })
+		copy(rows[at+1:i+1], rows[at:])
+		rows[at] = row
+	}
+}
+
+// TakeDue removes the rows that are due, and returns them sorted. These must be a prefix of the order.
+func (b *SortBuffer[T]) TakeDue(compare func(a, b T) int, due func(row T) bool) []T {
+	b.sort(compare)
+	n := 0
+	for n < len(b.Recent) && due(b.Recent[n]) {
+		n++
+	}
+	ready, rest := b.Recent[:n], b.Recent[n:]
+	if b.older == nil && len(rest) <= MaxScannedRows {
+		b.Sorted, b.Recent = len(rest), rest
+		if len(rest) < n {
+			b.Recent = append([]T(nil), rest...)
+		}
+		return ready
+	}
+	b.Recent, b.Sorted = nil, 0
+	if b.older == nil {
+		b.older = &Sequence[T]{}
+	}
+	merged := make([]T, 0, len(ready))
+	for b.older.Len() > 0 && due(*b.older.At(0)) {
+		row := *b.older.At(0)
+		for ; len(ready) > 0 && compare(ready[0], row) < 0; ready = ready[1:] {
+			merged = append(merged, ready[0])
+		}
+		merged = append(merged, row)
+		b.older.Remove(0)
+	}
+	for _, row := range rest {
+		at := b.older.Len()
+		if at > 0 && compare(*b.older.At(at - 1), row) > 0 {
+			at = b.older.Search(func(x *T) bool { return compare(*x, row) > 0 })
+		}
+		b.older.Insert(at, row)
+	}
+	if b.older.Len() == 0 {
+		b.older = nil
+	}
+	return append(merged, ready...)
+}
+
+// Reuse recycles the result of take, so that a key with a row now and then allocates nothing. Until then the rows that
+// still wait may keep the taken ones alive.
+func (b *SortBuffer[T]) Reuse(taken []T) {
+	clear(taken)
+	if b.Recent == nil && cap(taken) <= 2 {
+		clear(taken[:cap(taken)])
+		b.Recent = taken[:0]
+	}
+}

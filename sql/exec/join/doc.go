@@ -1,0 +1,36 @@
+// Package join has the streaming joins.
+//
+// # Regular, interval and window joins
+//
+// These are one symmetric hash join (join.go). Both inputs are partitioned by the join key, and the state of a key is the
+// rows of both sides. A row that arrives probes the other side, emits a pair for each match, and is then stored. A
+// retraction emits the retractions of those pairs, and removes the stored row. Outer, semi and anti joins also store each
+// row's number of matches, and emit a change when it moves between 0 and 1.
+//
+// For orders LEFT JOIN payments on one key:
+//
+//	input          state afterwards              output
+//	+I order o     o (0 matches)                 +I (o, NULL)
+//	+I payment p   o (1 match)      | p          -D (o, NULL), +I (o, p)
+//	-D payment p   o (0 matches)                 -D (o, p), +I (o, NULL)
+//
+// A regular join keeps rows until they are retracted or their time to live ends. An interval join drops a row when the
+// watermark shows that no later row can match it, and emits an unmatched row only then. A window join stores rows without
+// probing, and joins them when their window ends.
+//
+// Three optimizations leave the results as they are. probe.go finds the candidates of a hot key through sorted indexes.
+// pages.go divides a side that exceeds memory into pages, which the state backend can evict. windowjoin.go joins a window
+// that arrives between two checkpoints without keyed state, from the columns of chunks.go.
+//
+// # Temporal and lookup joins
+//
+// A temporal join (temporal.go) keeps the versions of each key of a table. A probe row waits for the watermark, and is then
+// joined with the version that was valid at its event time. Versions that no later row can need are dropped.
+//
+// A lookup join (lookup.go) queries an external table for each batch of keys. It has state only if its input has
+// retractions, so that a row is retracted with what was found for it. lookup_async.go makes the requests on another
+// goroutine, and lookup_retry.go repeats those that found nothing.
+//
+// observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
+// exec apply.
+package join

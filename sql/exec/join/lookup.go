@@ -1,0 +1,216 @@
+package join
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+)
+
+type lookupJoin struct {
+	operators.Stateless
+	spec   opspec.LookupSpec
+	in     operators.Input[column.Batch]
+	out    exec.Out
+	ctx    *operators.Context
+	conn   opspec.LookupConn
+	skips  skipper // nil if conn is none
+	emit   *rowdata.Builder
+	test   opspec.Filter    // nil for no condition
+	pairs  *rowdata.Builder // the current row with what was found for it
+	passed []string         // those of pairs that are emitted, packed
+	all    []int
+	buf    []byte
+	input  *column.Batch
+	joined []int32 // the row of input for each row that joinAll has added to emit
+	// results has for each row what was emitted for it, and then an empty text. A row that is there twice has that twice.
+	results *opstate.Table[opstate.KeyRows]
+	ttl     opstate.TTL
+	now     flow.Time // of the current batch
+}
+
+// NewLookup returns an operator as spec says. Its result has the columns of the input, then those that were found.
+func NewLookup(spec opspec.LookupSpec) operators.Operator {
+	return &lookupJoin{spec: spec, out: exec.Out{Form: rowdata.FormOf(append(slices.Clone(spec.Types), spec.Found...)...)}}
+}
+
+// Ports implements operators.Operator.
+func (o *lookupJoin) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *lookupJoin) Open(ctx *operators.Context) (err error) {
+	if o.conn, err = o.spec.Open(); err != nil {
+		return err
+	}
+	if c, ok := o.conn.(interface{ UseContext(*operators.Context) }); ok {
+		c.UseContext(ctx)
+	}
+	o.skips, _ = o.conn.(skipper)
+	if o.spec.Retry.Attempts > 0 {
+		c := retryingConn{LookupConn: o.conn, retry: o.spec.Retry, found: column.Forms(o.spec.Found)}
+		for _, k := range o.spec.Keys {
+			c.keys = append(c.keys, o.out.Form[k])
+		}
+		o.conn = c
+	}
+	both, next := slices.Concat(o.spec.Types, o.spec.Found), o.out.Emitter()
+	o.ctx, o.all, o.pairs = ctx, rowdata.UpTo(len(both)), rowdata.NewBuilder(both, o.check)
+	o.emit = rowdata.NewBuilder(both, func(b *column.Batch) { next(o.complete(b)) })
+	if o.spec.Condition != nil {
+		o.test = o.spec.Condition(opspec.NewRuntime(ctx))
+	}
+	if o.spec.Remember != nil {
+		o.results, err = opstate.OpenKeyRows(ctx, "found", "found1:"+o.out.Form.Fingerprint(), &o.ttl, o.spec.TTL)
+	}
+	o.in.Record = o.batch
+	return err
+}
+
+func (o *lookupJoin) batch(b *column.Batch, _ flow.Time) {
+	rows := rowdata.RowsOf(b)
+	o.now = o.ttl.Now()
+	join := o.join
+	o.input = b
+	if o.test == nil && o.results == nil {
+		join = o.joinAll
+	}
+	o.report(o.conn.Find(o.keysOf(b), func(i int, found *column.Batch) { join(b, int(rows[i]), found) }))
+	o.emit.Flush()
+}
+
+func (o *lookupJoin) keysOf(b *column.Batch) *column.Batch {
+	rows := rowdata.RowsOf(b)
+	keys := &column.Batch{Columns: make([]column.Column, len(o.spec.Keys)), N: len(rows)}
+	for k, c := range o.spec.Keys {
+		rowdata.Gather(&keys.Columns[k], &b.Columns[c], o.out.Form[c], rows)
+	}
+	return keys
+}
+
+// report fails the job with the error of Find. It counts what was skipped, and logs the 1st, 2nd, 4th and so on.
+func (o *lookupJoin) report(err error) {
+	if err != nil {
+		o.ctx.Fail(fmt.Errorf("%s: %w", o.ctx.Name, err))
+	}
+	if o.skips == nil {
+		return
+	}
+	for _, why := range o.skips.Skipped() {
+		if n := o.ctx.Counters.Rejected.Add(1); n&(n-1) == 0 {
+			o.ctx.Log.Warn("responses are skipped", "operator", o.ctx.Name, "count", n, "last", why)
+		}
+	}
+}
+
+// joinAll is join without a condition or state. It leaves the columns of the input to complete.
+func (o *lookupJoin) joinAll(b *column.Batch, i int, found *column.Batch) {
+	n := len(o.spec.Types)
+	for _, f := range rowdata.RowsOf(found) {
+		o.joined = append(o.joined, int32(i))
+		o.emit.AddRow(n, found, int(f))
+		o.emit.EndRow(b.Op(i))
+	}
+	if o.spec.Outer && found.RowCount() == 0 {
+		o.joined = append(o.joined, int32(i))
+		o.emit.AddNulls(n, len(o.spec.Found))
+		o.emit.EndRow(b.Op(i))
+	}
+}
+
+// complete adds the columns of the input to the rows of joinAll.
+func (o *lookupJoin) complete(out *column.Batch) *column.Batch {
+	for k := 0; k < len(o.spec.Types) && len(o.joined) > 0; k++ {
+		rowdata.Gather(&out.Columns[k], &o.input.Columns[k], o.out.Form[k], o.joined)
+	}
+	o.joined = o.joined[:0]
+	return out
+}
+
+// join emits row i of b with the rows that were found for it.
+func (o *lookupJoin) join(b *column.Batch, i int, found *column.Batch) {
+	n := len(o.spec.Types)
+	o.passed = o.passed[:0]
+	for _, f := range rowdata.RowsOf(found) {
+		o.pairs.AddRow(0, b, i)
+		o.pairs.AddRow(n, found, int(f))
+		o.pairs.EndRow(operators.Insert)
+	}
+	o.pairs.Flush()
+	if len(o.passed) == 0 && o.spec.Outer {
+		o.pairs.AddRow(0, b, i)
+		o.pairs.AddNulls(n, len(o.spec.Found))
+		o.pass(&o.pairs.Batch, 0)
+		rowdata.Reset(&o.pairs.Batch)
+	}
+	if o.results != nil {
+		o.rememberResult(b, i)
+	}
+	for _, row := range o.passed {
+		o.emit.Packed(b.Op(i), row)
+	}
+}
+
+// check notes the pairs for which the condition is true.
+func (o *lookupJoin) check(pairs *column.Batch) {
+	rows := rowdata.RowsOf(pairs)
+	if o.test != nil {
+		rows = o.test(pairs, rows)
+	}
+	for _, i := range rows {
+		o.pass(pairs, int(i))
+	}
+}
+
+func (o *lookupJoin) pass(pairs *column.Batch, i int) {
+	o.buf = o.out.Form.Append(o.buf[:0], pairs, o.all, i)
+	o.passed = append(o.passed, string(o.buf))
+}
+
+// rememberResult keeps what has passed for a row that comes. For a row that goes it has that pass which was kept.
+func (o *lookupJoin) rememberResult(b *column.Batch, i int) {
+	key := string(rowdata.Project(o.out.Form, o.spec.Remember).Append(nil, b, o.spec.Remember, i))
+	v, _ := o.results.GetOrCreate(key)
+	if !b.Op(i).Retracts() {
+		v.Rows = append(append(v.Rows, o.passed...), "")
+	} else if end := slices.Index(v.Rows, ""); end >= 0 {
+		o.passed, v.Rows = append(o.passed[:0], v.Rows[:end]...), v.Rows[end+1:]
+	}
+	if len(v.Rows) == 0 {
+		o.results.Remove(key)
+	} else {
+		o.ttl.Renew(key, &v.LastAccess, o.now)
+	}
+}
+
+// ProcessingTime implements operators.Operator.
+func (o *lookupJoin) ProcessingTime(now flow.Time) bool {
+	if o.results != nil {
+		opstate.ExpireKeys(&o.ttl, now, o.results, (*opstate.KeyRows).AccessTime)
+	}
+	return true
+}
+
+// Snapshot implements operators.Operator.
+func (o *lookupJoin) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	if o.results != nil {
+		return o.results.AddToSnapshot(s, o.ctx, &o.out)
+	}
+	return nil
+}
+
+// Close implements operators.Operator.
+func (o *lookupJoin) Close() error {
+	if o.conn == nil {
+		return nil
+	}
+	return o.conn.Close()
+}

@@ -1,0 +1,80 @@
+package join
+
+import (
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// Retention implements Retainer.
+func (j *symmetricJoin) Retention() exec.Retention {
+	const cure = exec.AdviceTTL + ", or join within a time interval"
+	switch s := &j.spec; {
+	case s.Windows:
+		return exec.Retention{Bound: exec.BoundByWindow}
+	case s.Interval && s.Clock:
+		return exec.Retention{Bound: exec.BoundByClock}
+	case s.Interval:
+		return exec.Retention{Bound: exec.BoundByWatermark}
+	case s.Left.TTL > 0:
+		return exec.RetainedByTTL(s.Right.TTL, "every row of its right input", cure)
+	case s.Right.TTL > 0:
+		return exec.RetainedByTTL(0, "every row of its left input", cure)
+	}
+	return exec.RetainedByTTL(0, "every row of both inputs", cure)
+}
+
+// Retention implements Retainer.
+func (o *temporalJoin) Retention() exec.Retention {
+	if o.spec.Right.TTL > 0 {
+		return exec.Retention{Bound: exec.BoundByTTL}
+	}
+	return exec.RetainedDespiteTTL("the last version of every key until it is deleted", "give the versioned table a STATE_TTL hint")
+}
+
+// Retention implements Retainer.
+func (o *lookupJoin) Retention() exec.Retention {
+	if o.spec.Remember == nil {
+		return exec.Retention{Bound: exec.BoundBySize}
+	}
+	return exec.RetainedByTTL(o.spec.TTL, "every row until it is retracted", exec.AdviceTTL)
+}
+
+// Trace implements operators.Traceable.
+func (j *symmetricJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
+	j.out.HoldTrace(t, input, v, rowdata.UpTo(len(j.side[input].Types)), input*len(j.spec.Left.Types), exec.WaitsForMatch)
+	opstate.TraceKey(t, j.table, v, j.side[input].Types, j.side[input].Keys, func(kept *joinState, show opstate.ShowFunc) {
+		for s, name := range []string{"left", "right"} {
+			show(name, j.side[s].rows.TraceValue(j.side[s].rows.LiveRows(&kept.sides[s]), j.side[s].Types))
+		}
+	})
+}
+
+// Trace implements operators.Traceable.
+func (o *temporalJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
+	if input == 1 {
+		o.out.HoldTrace(t, 1, v, o.all[1], len(o.spec.Left.Types), exec.WaitsForMatch)
+	} else if !o.spec.Now {
+		o.out.HoldTrace(t, 0, v, o.all[0], 0, exec.WaitsForWatermark)
+	}
+	side := []*opspec.Side{&o.spec.Left, &o.spec.Right}[input]
+	opstate.TraceKey(t, o.table, v, side.Types, side.Keys, func(kept *temporalState, show opstate.ShowFunc) {
+		waiting := kept.waiting.All()
+		show("waiting", opstate.TracePacked(len(waiting), o.spec.Left.Types, func(i int) string { return waiting[i].row }))
+		show("versions", opstate.TracePacked(len(kept.versions), o.spec.Right.Types, func(i int) string { return kept.versions[i].row }))
+	})
+}
+
+func (o *temporalJoin) Waits() (operators.Waits, bool) {
+	return opstate.WaitsOf("join", o.timers), !o.spec.Now
+}
+
+func (j *symmetricJoin) Waits() (operators.Waits, bool) {
+	if j.spec.Kind == opspec.Inner && !j.spec.Windows { // its results wait for nothing
+		return operators.Waits{Kind: "join", Next: flow.MaxTime}, j.spec.Interval && !j.spec.Clock
+	}
+	return opstate.WaitsOf("join", j.timers), j.spec.Interval && !j.spec.Clock
+}

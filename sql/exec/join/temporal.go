@@ -1,0 +1,320 @@
+package join
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/internal/rowstore"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+)
+
+// temporalState is what is kept of a key: rows that wait for the watermark, and versions by time.
+type temporalState struct {
+	waiting    rowstore.SortBuffer[version]
+	versions   []version
+	lastAccess flow.Time
+	round      uint64 // of its last visit: see rounds
+}
+
+func (v *temporalState) empty() bool { return v.waiting.Len()+len(v.versions) == 0 }
+
+type version struct {
+	time    flow.Time
+	row     string
+	deleted bool
+}
+
+func byTime(a, b version) int { return cmp.Compare(a.time, b.time) }
+
+func appendVersions(buf []byte, all []version) []byte {
+	buf = rowdata.AppendInt(buf, int64(len(all)))
+	for _, v := range all {
+		gone := int64(0)
+		if v.deleted {
+			gone = 1
+		}
+		buf = rowdata.AppendInt(rowdata.AppendInt(rowdata.AppendText(buf, v.row), int64(v.time)), gone)
+	}
+	return buf
+}
+
+func readVersions(d *rowdata.Decoder) (all []version) {
+	for range d.Count() {
+		v := version{row: d.Text()}
+		v.time, v.deleted = flow.Time(d.Int()), d.Int() != 0
+		all = append(all, v)
+	}
+	return all
+}
+
+type temporalJoin struct {
+	spec   opspec.TemporalSpec
+	in     [2]operators.Input[column.Batch]
+	out    exec.Out
+	ctx    *operators.Context
+	rows   [2]rowdata.Form
+	keys   [2]rowdata.Form
+	all    [2][]int
+	unit   [2]int64
+	table  *opstate.Table[temporalState]
+	emit   *rowdata.Builder
+	test   opspec.Filter
+	pair   *rowdata.Builder
+	pass   bool
+	ttl    opstate.TTL
+	timers *opstate.Timers
+	rounds opstate.VisitRounds
+
+	// Of the current batch.
+	batchKeys rowdata.BatchKeys
+	packed    []byte
+}
+
+// NewTemporal returns an operator as spec says. Its result has the columns of the left, then those of the right.
+func NewTemporal(spec opspec.TemporalSpec) operators.Operator {
+	return &temporalJoin{spec: spec, out: exec.Out{Form: rowdata.FormOf(append(slices.Clone(spec.Left.Types), spec.Right.Types...)...)}}
+}
+
+// Ports implements operators.Operator.
+func (o *temporalJoin) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&o.in[0], &o.in[1]}, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
+	o.ctx = ctx
+	for s, side := range []*opspec.Side{&o.spec.Left, &o.spec.Right} {
+		o.rows[s], o.all[s] = rowdata.FormOf(side.Types...), rowdata.UpTo(len(side.Types))
+		o.keys[s] = rowdata.Project(o.rows[s], side.Keys)
+		if !o.spec.Now {
+			o.unit[s] = rowdata.MillisUnit(side.Types[side.Rowtime])
+		}
+	}
+	next := o.out.Next()
+	both := append(slices.Clone(o.spec.Left.Types), o.spec.Right.Types...)
+	o.emit = rowdata.NewBuilder(both, func(b *column.Batch) { next(b, flow.MinTime) })
+	if o.spec.Condition != nil {
+		o.test = o.spec.Condition(opspec.NewRuntime(ctx))
+		o.pair = rowdata.NewBuilder(both, func(b *column.Batch) { o.pass = len(o.test(b, rowdata.RowsOf(b))) > 0 })
+	}
+	o.table, err = opstate.OpenTable(ctx, "versions", o.codec())
+	if err != nil {
+		return err
+	}
+	o.timers = opstate.NewPerKeyTimers(ctx)
+	o.ttl.Open(ctx, o.spec.Right.TTL)
+	const layout = "deletes" // indexes of older releases have no timers for the deletes that these kept
+	if err = o.table.RestoreTimers(ctx, layout, o.restored, o.timers, o.ttl.Timers); err != nil {
+		return err
+	}
+	o.ttl.ScheduleWakeUp()
+	o.in[0].Record, o.in[1].Record = o.left, o.right
+	return nil
+}
+
+// restored registers the timers of a key: for its waiting rows, and for each version that ends another one or the key.
+func (o *temporalJoin) restored(key string, v *temporalState) {
+	o.ttl.Restored(key, v.lastAccess)
+	for _, r := range v.waiting.All() {
+		o.timers.Add(r.time, key)
+	}
+	for i, r := range v.versions {
+		if i > 0 || r.deleted {
+			o.timers.Add(r.time, key)
+		}
+	}
+}
+
+func (o *temporalJoin) codec() opstate.Codec[temporalState] {
+	return opstate.Codec[temporalState]{
+		Name: "temporal1:" + o.rows[0].Fingerprint() + ":" + o.rows[1].Fingerprint(),
+		Encode: func(buf []byte, v *temporalState) []byte {
+			return appendVersions(appendVersions(rowdata.AppendLastAccess(buf, v.lastAccess), v.waiting.All()), v.versions)
+		},
+		Decode: func(d *rowdata.Decoder, v *temporalState) {
+			*v = temporalState{lastAccess: d.LastAccess(), waiting: rowstore.SortBuffer[version]{Recent: readVersions(d)}, versions: readVersions(d)}
+		},
+	}
+}
+
+func (o *temporalJoin) left(b *column.Batch, _ flow.Time) {
+	if o.spec.Now {
+		o.joinNow(b)
+		return
+	}
+	rows, now := rowdata.RowsOf(b), o.ttl.Now()
+	o.batchKeys.Find(o.keys[0], b, o.spec.Left.Keys, rows)
+	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
+	for i, k := range o.batchKeys.KeyOfRow {
+		row, key, v := o.probeRow(b, rows[i]), o.batchKeys.Keys[k], values[k]
+		row.time = o.timeOf(0, row.row)
+		o.ttl.Renew(key, &v.lastAccess, now)
+		v.waiting.Add(row)
+		o.timers.Add(row.time, key)
+	}
+	o.table.RemoveEmpty((*temporalState).empty)
+}
+
+func (o *temporalJoin) probeRow(b *column.Batch, i int32) version {
+	o.packed = o.rows[0].Append(o.packed[:0], b, o.all[0], int(i))
+	return version{row: string(o.packed), deleted: b.Op(int(i)).Retracts()}
+}
+
+// joinNow joins rows with the current versions, in processing time.
+func (o *temporalJoin) joinNow(b *column.Batch) {
+	var buf []byte
+	now := o.ttl.Now()
+	for _, i := range rowdata.RowsOf(b) {
+		buf = o.keys[0].Append(buf[:0], b, o.spec.Left.Keys, int(i))
+		key := rowdata.View(buf)
+		var v temporalState
+		if at := o.table.Find(key); at != nil && !o.keys[0].HasNull(key) {
+			v = *at
+			if at.lastAccess != now {
+				at, _ = o.table.GetOrCreate(key)
+				o.ttl.Renew(key, &at.lastAccess, now)
+			}
+		}
+		o.join(o.probeRow(b, i), v.versions)
+	}
+	o.emit.Flush()
+}
+
+func (o *temporalJoin) timeOf(s int, row string) flow.Time {
+	side := []*opspec.Side{&o.spec.Left, &o.spec.Right}[s]
+	return flow.Time(rowdata.FloorDiv(o.rows[s].Int(row, side.Rowtime), o.unit[s]))
+}
+
+func (o *temporalJoin) right(b *column.Batch, _ flow.Time) {
+	var buf []byte
+	now := o.ttl.Now()
+	for _, i := range rowdata.RowsOf(b) {
+		op := operators.Insert
+		if b.Ops != nil {
+			op = b.Ops[i]
+		}
+		if op == operators.UpdateBefore {
+			continue // the version behind it says when this one ends
+		}
+		buf = o.keys[1].Append(buf[:0], b, o.spec.Right.Keys, int(i))
+		key := string(buf)
+		buf = o.rows[1].Append(buf[:0], b, o.all[1], int(i))
+		r := version{row: string(buf), deleted: op == operators.Delete}
+		v, _ := o.table.GetOrCreate(key)
+		o.ttl.Renew(key, &v.lastAccess, now)
+		if o.spec.Now {
+			v.versions = []version{r}
+			if r.deleted {
+				o.table.Remove(key)
+			}
+			continue
+		}
+		r.time = o.timeOf(1, r.row)
+		at, found := slices.BinarySearchFunc(v.versions, r, byTime)
+		if found {
+			v.versions[at] = r
+		} else {
+			v.versions = slices.Insert(v.versions, at, r)
+		}
+		o.timers.Add(r.time, key) // old versions go then
+	}
+}
+
+// join emits a row with the newest of the versions that were valid at its time.
+func (o *temporalJoin) join(row version, known []version) {
+	at := len(known)
+	if !o.spec.Now {
+		at = sort.Search(at, func(k int) bool { return known[k].time > row.time })
+	}
+	matches := at > 0 && !known[at-1].deleted
+	if matches && o.test != nil {
+		o.pass = false
+		o.pair.AddPacked(0, o.rows[0], row.row)
+		o.pair.AddPacked(len(o.rows[0]), o.rows[1], known[at-1].row)
+		o.pair.EndRow(operators.Insert)
+		o.pair.Flush()
+		matches = o.pass
+	}
+	if !matches && !o.spec.Outer {
+		return
+	}
+	o.emit.AddPacked(0, o.rows[0], row.row)
+	if matches {
+		o.emit.AddPacked(len(o.rows[0]), o.rows[1], known[at-1].row)
+	} else {
+		o.emit.AddNulls(len(o.rows[0]), len(o.rows[1]))
+	}
+	if row.deleted {
+		o.emit.EndRow(operators.Delete)
+	} else {
+		o.emit.EndRow(operators.Insert)
+	}
+}
+
+// Watermark implements operators.Operator: what has waited for it is joined.
+func (o *temporalJoin) Watermark(w flow.Watermark) bool {
+	now := o.ttl.Now()
+	o.rounds.Begin(w.Time, o.spec.Stepwise)
+	done := o.table.FireTimers(o.ctx, o.timers, w.Time, (*temporalState).empty, func(at flow.Time, key string, v *temporalState) {
+		if !o.rounds.IsFirstVisit(&v.round, at) {
+			return
+		}
+		known := v.versions
+		if o.keys[0].HasNull(key) {
+			known = nil
+		}
+		ready := v.waiting.TakeDue(byTime, func(row version) bool { return row.time <= o.rounds.Horizon })
+		for _, row := range ready {
+			o.join(row, known)
+		}
+		v.waiting.Reuse(ready)
+		old := 0 // all but the newest of those that the watermark has passed
+		for old+1 < len(v.versions) && v.versions[old+1].time <= o.rounds.Horizon {
+			old++
+		}
+		if old < len(v.versions) && v.versions[old].deleted && v.versions[old].time <= o.rounds.Horizon { // no version joins like a deleted one
+			old++
+		}
+		if 2*old < len(v.versions) { // moving the others would cost more than what goes
+			clear(v.versions[:old])
+			v.versions = v.versions[old:]
+		} else {
+			v.versions = slices.Delete(v.versions, 0, old)
+		}
+		if !v.empty() {
+			o.ttl.Renew(key, &v.lastAccess, now)
+		}
+	})
+	o.emit.Flush()
+	return done
+}
+
+// ProcessingTime implements operators.Operator.
+func (o *temporalJoin) ProcessingTime(now flow.Time) bool {
+	opstate.ExpireKeys(&o.ttl, now, o.table, func(v *temporalState) flow.Time {
+		if v.waiting.Len() > 0 { // the watermark renews the key when it joins them
+			return flow.MinTime
+		}
+		return v.lastAccess
+	})
+	return true
+}
+
+// Finish implements operators.Operator.
+func (o *temporalJoin) Finish() bool { return true }
+
+// Snapshot implements operators.Operator.
+func (o *temporalJoin) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	return o.table.AddToSnapshot(s, o.ctx, &o.out)
+}
+
+// Close implements operators.Operator.
+func (o *temporalJoin) Close() error { return nil }

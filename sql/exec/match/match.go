@@ -1,0 +1,317 @@
+package match
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/nfa"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/internal/rowstore"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/state"
+)
+
+// matchState is the state of one partition. Only its rows are stored: the automaton rebuilds its runs from them.
+type matchState struct {
+	waiting    rowstore.SortBuffer[matchRow] // for the watermark
+	open       nfa.Rows[matchRow]
+	lastAccess flow.Time           // when the last row arrived, with WITHIN in processing time
+	round      uint64              // of its last visit: see rounds
+	within     opstate.SingleTimer // for the deadline
+}
+
+func (v *matchState) empty() bool { return v.waiting.Len()+len(v.open.Rows) == 0 }
+
+var stateCodec = opstate.Codec[matchState]{
+	Encode: func(buf []byte, v *matchState) []byte {
+		return appendMatchRows(appendMatchRows(rowdata.AppendLastAccess(buf, v.lastAccess), v.waiting.All()), v.open.Rows)
+	},
+	Decode: func(d *rowdata.Decoder, v *matchState) {
+		*v = matchState{lastAccess: d.LastAccess(), waiting: rowstore.SortBuffer[matchRow]{Recent: readMatchRows(d)}, open: nfa.Rows[matchRow]{Rows: readMatchRows(d)}}
+	},
+}
+
+type matchOperator struct {
+	spec   opspec.MatchSpec
+	in     operators.Input[column.Batch]
+	out    exec.Out
+	ctx    *operators.Context
+	rows   rowdata.Form
+	key    rowdata.Form
+	all    []int
+	order  rowdata.SortKey
+	table  *opstate.Table[matchState]
+	emit   *rowdata.Builder
+	timers *opstate.Timers
+	unit   int64
+	wm     flow.Time
+	exprs  *evaluator
+	// idle times out partitions in processing time. It counts from the arrival of a row, not from its time column: under
+	// backpressure that column lags the clock, and rows that are within the pattern's time of each other would not meet.
+	idle opstate.TTL
+
+	matcher   *nfa.RowMatcher[matchRow]
+	partition string // the key that the matcher is working on
+	ending    bool   // the input has ended, and every partition has its last timer
+	rounds    opstate.VisitRounds
+
+	// Of the current batch.
+	batchKeys rowdata.BatchKeys
+	onTime    []int32
+	packed    []byte
+}
+
+// New returns an operator as spec says.
+func New(spec opspec.MatchSpec) operators.Operator {
+	m := &matchOperator{spec: spec}
+	m.out.Form = rowdata.FormOf(m.result()...)
+	return m
+}
+
+func (m *matchOperator) result() []types.Type {
+	var ts []types.Type
+	for _, k := range m.spec.Partition {
+		ts = append(ts, m.spec.Types[k])
+	}
+	for _, x := range m.spec.Measures {
+		ts = append(ts, x.Type)
+	}
+	return ts
+}
+
+// Ports implements operators.Operator.
+func (m *matchOperator) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&m.in}, []operators.OutputPort{&m.out}
+}
+
+// Open implements operators.Operator.
+func (m *matchOperator) Open(ctx *operators.Context) (err error) {
+	m.ctx, m.wm = ctx, ctx.RestoredWatermark
+	m.rows, m.all = rowdata.FormOf(m.spec.Types...), rowdata.UpTo(len(m.spec.Types))
+	m.key = rowdata.Project(m.rows, m.spec.Partition)
+	m.order = rowdata.NewSortKey(m.spec.By, m.spec.Types)
+	m.unit = rowdata.MillisUnit(m.spec.Types[m.spec.By[0].Column])
+	m.exprs = newEvaluator(&m.spec, m.rows, opspec.NewRuntime(ctx))
+	rules := nfa.RowRules[matchRow]{
+		Pattern: m.spec.Pattern, Window: flow.Time(m.spec.Within), Match: m.matched, Time: m.timeOf,
+	}
+	rules.Conditions, rules.Remember = m.exprs.conditions()
+	m.matcher = nfa.NewRowMatcher(rules)
+	next := m.out.Next()
+	m.emit = rowdata.NewBuilder(m.result(), func(b *column.Batch) { next(b, flow.MinTime) })
+	c := stateCodec
+	c.Name = "match1:" + m.rows.Fingerprint()
+	if m.table, err = opstate.OpenTable(ctx, "rows", c); err != nil {
+		return err
+	}
+	m.timers, m.table.Prefetch = opstate.NewPerKeyTimers(ctx), prefetchStates
+	var timeout flow.Time
+	if m.spec.Clock {
+		timeout = flow.Time(m.spec.Within)
+	}
+	m.idle.Open(ctx, timeout)
+	err = m.table.RestoreTimers(ctx, m.spec.Within, func(key string, v *matchState) {
+		m.idle.Restored(key, v.lastAccess)
+		if t, ok := m.deadline(v); ok {
+			m.timers.Add(t, key)
+		}
+		for _, r := range v.waiting.All() {
+			m.timers.Add(m.timeOf(&r), key)
+		}
+	}, m.timers, m.idle.Timers)
+	if err != nil {
+		return err
+	}
+	m.idle.ScheduleWakeUp()
+	m.in.Record = m.batch
+	return nil
+}
+
+func (m *matchOperator) timeOf(r *matchRow) flow.Time {
+	if !r.timed {
+		r.time, r.timed = flow.Time(rowdata.FloorDiv(m.rows.Int(r.Row, m.spec.By[0].Column), m.unit)), true
+	}
+	return r.time
+}
+
+// deadline is when WITHIN is over for the match that a partition has begun.
+// The partition is visited then, so that a key without more rows is forgotten.
+func (m *matchOperator) deadline(v *matchState) (t flow.Time, ok bool) {
+	if m.spec.Within <= 0 || m.spec.Clock || len(v.open.Rows) == 0 {
+		return 0, false
+	}
+	first := v.open.Rows[0] // a copy: a restore only reads
+	return m.timeOf(&first).Add(flow.Time(m.spec.Within)), true
+}
+
+// notLate are the rows that have a time which the watermark has not passed.
+func (m *matchOperator) notLate(b *column.Batch) []int32 {
+	times := &b.Columns[m.spec.By[0].Column]
+	m.onTime = m.onTime[:0]
+	for _, i := range rowdata.RowsOf(b) {
+		switch {
+		case times.Null(int(i)):
+		case !m.spec.Clock && flow.Time(rowdata.FloorDiv(times.Ints[i], m.unit)) <= m.wm:
+			m.ctx.Counters.LateDropped.Add(1)
+		default:
+			m.onTime = append(m.onTime, i)
+		}
+	}
+	return m.onTime
+}
+
+func (m *matchOperator) batch(b *column.Batch, _ flow.Time) {
+	rows := m.notLate(b)
+	if len(rows) == 0 {
+		return
+	}
+	m.batchKeys.Find(m.key, b, m.spec.Partition, rows)
+	values, now := m.table.GetOrCreateAll(m.batchKeys.Keys, m.batchKeys.Hashes), m.idle.Now()
+	for i, k := range m.batchKeys.KeyOfRow {
+		m.accept(m.batchKeys.Keys[k], values[k], b, int(rows[i]))
+	}
+	for k, v := range values {
+		if !v.empty() {
+			m.idle.Renew(m.batchKeys.Keys[k], &v.lastAccess, now)
+		}
+	}
+	m.table.RemoveEmpty((*matchState).empty)
+	m.emit.Flush()
+}
+
+// accept gives row i of b to its partition.
+func (m *matchOperator) accept(key string, v *matchState, b *column.Batch, i int) {
+	order := m.order.Append(m.packed[:0], b, i)
+	m.packed = m.rows.Append(order, b, m.all, i)
+	switch r := (matchRow{SortedRow: rowdata.SplitSortedRow(m.packed, len(order))}); {
+	case m.spec.Clock:
+		v.open.Rows = append(v.open.Rows, r)
+		m.find(key, v, flow.MinTime)
+	case b.Op(i).Retracts():
+		all := v.waiting.All()
+		if at := slices.IndexFunc(all, func(w matchRow) bool { return w.SortedRow == r.SortedRow }); at >= 0 {
+			v.waiting = rowstore.SortBuffer[matchRow]{Recent: slices.Delete(all, at, at+1)}
+		}
+	default:
+		m.timers.Add(m.timeOf(&r), key)
+		v.waiting.Add(r)
+	}
+}
+
+// prefetchStates reads what a visit of each partition needs first.
+func prefetchStates(values []*matchState) {
+	var sum flow.Time
+	for _, v := range values {
+		if n := len(v.open.Rows); n > 0 {
+			sum += v.open.Rows[0].time + v.open.Rows[n/2].time + v.open.Rows[n-1].time
+		}
+		if len(v.waiting.Recent) > 0 {
+			sum += v.waiting.Recent[0].time
+		}
+	}
+	runtime.KeepAlive(sum)
+}
+
+// Watermark implements operators.Operator.
+func (m *matchOperator) Watermark(w flow.Watermark) bool {
+	m.wm = max(m.wm, w.Time)
+	if w.Time == flow.MaxTime && !m.ending {
+		// No row can extend an open match any more, so the matches that waited behind one are decided.
+		m.ending = true
+		m.table.ForEach(func(key string, v *matchState) {
+			if v.waiting.Len() == 0 {
+				m.timers.Add(flow.MaxTime, key)
+			}
+		})
+	}
+	m.rounds.Begin(m.wm, m.spec.Stepwise)
+	done := m.table.FireTimers(m.ctx, m.timers, w.Time, (*matchState).empty, func(at flow.Time, key string, v *matchState) {
+		if !m.rounds.IsFirstVisit(&v.round, at) {
+			return
+		}
+		ready := v.waiting.TakeDue(byMatchOrder, func(r matchRow) bool { return m.timeOf(&r) <= m.rounds.Horizon })
+		v.open.Rows = append(v.open.Rows, ready...)
+		v.waiting.Reuse(ready)
+		m.find(key, v, m.rounds.Horizon)
+		if t, ok := m.deadline(v); ok {
+			v.within.Set(m.timers, t, m.rounds.Horizon, key)
+		}
+	})
+	m.emit.Flush()
+	return done
+}
+
+var errSkip = connectors.Permanent(errors.New("AFTER MATCH SKIP TO leads to the first row of the match, so that the same match is found for ever: " +
+	"skip to another variable, or PAST LAST ROW"))
+
+// find emits the matches that are decided at now, and drops the rows that cannot start one any more.
+func (m *matchOperator) find(key string, v *matchState, now flow.Time) {
+	m.partition = key
+	if err := m.matcher.Advance(&v.open, now); err != nil {
+		m.ctx.Fail(connectors.Permanent(fmt.Errorf("MATCH_RECOGNIZE: %w: define the variables so that a row fits fewer of them, "+
+			"or limit the match with WITHIN", err)))
+	}
+}
+
+// matched emits a match, and returns the number of rows to skip. variables has the variable of each row.
+func (m *matchOperator) matched(rows []matchRow, variables []int32) (skip int) {
+	if values := m.exprs.measureAll(rows, variables); values != nil {
+		m.emit.AddPacked(0, m.key, strings.Clone(m.partition))
+		for k := range m.spec.Measures {
+			m.emit.AddValue(len(m.key)+k, &values.Columns[k], 0)
+		}
+		m.emit.EndRow(operators.Insert)
+	}
+	switch m.spec.Skip {
+	case opspec.PastLastRow:
+		return len(rows)
+	case opspec.ToNextRow:
+		return 1
+	}
+	to := nthOf(variables, m.spec.SkipTo, m.spec.Skip == opspec.ToFirst, 0)
+	if to == 0 {
+		m.ctx.Fail(errSkip)
+	}
+	if to < 0 {
+		return len(rows)
+	}
+	return to
+}
+
+// ProcessingTime implements operators.Operator. No later row can extend a match of an idle partition, so all are
+// decided.
+func (m *matchOperator) ProcessingTime(now flow.Time) bool {
+	m.idle.Expire(now, func(key string) flow.Time {
+		if v := m.table.Find(key); v != nil {
+			return v.lastAccess
+		}
+		return flow.MinTime
+	}, func(key string) {
+		v, _ := m.table.GetOrCreate(key)
+		m.find(key, v, flow.MaxTime)
+		m.table.Remove(key)
+	})
+	m.emit.Flush()
+	return true
+}
+
+// Finish implements operators.Operator.
+func (m *matchOperator) Finish() bool { return true }
+
+// Snapshot implements operators.Operator.
+func (m *matchOperator) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
+	return m.table.AddToSnapshot(s, m.ctx, &m.out)
+}
+
+// Close implements operators.Operator.
+func (m *matchOperator) Close() error { return nil }

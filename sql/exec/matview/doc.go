@@ -1,0 +1,19 @@
+// Package matview stores the rows of a materialized table as keyed state, and reads them from checkpoints.
+//
+// store.go is the table's sink. With a primary key, the state maps each key to its packed row. Without one, the whole row is
+// the key, and the value counts its copies:
+//
+//	input      state afterwards
+//	+I (a)     (a): 1 copy
+//	+I (a)     (a): 2 copies
+//	-D (a)     (a): 1 copy
+//
+// Queries do not call the operator. They read its entries from the last completed checkpoint, and rows.go decodes and filters
+// them.
+//
+// mirror.go lets another job follow the table. The table's keys are divided into buckets by hash. The mirror receives all
+// rows of a bucket, emits how they differ from the copy in its state, and replaces that copy. So a bucket may be sent
+// twice, or skip versions.
+//
+// observe.go reports retention. The invariants of package exec apply.
+package matview

@@ -1,0 +1,90 @@
+package matview
+
+import (
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/state"
+)
+
+type mirror struct {
+	operators.Stateless
+	spec  opspec.MirrorSpec
+	in    operators.Input[column.Batch]
+	out   exec.Out
+	ctx   *operators.Context
+	table *opstate.Table[string]
+	keys  *StoredKeys
+	emit  *rowdata.Builder
+}
+
+// NewMirror returns the operator that derives the changelog of a materialized table. Each input row is the number of a
+// bucket, by which it is partitioned, and all stored rows of that bucket. The operator emits how they differ from those
+// in its state. So a source may repeat a bucket, or skip versions of it, and each change still takes effect once.
+func NewMirror(spec opspec.MirrorSpec) operators.Operator {
+	return &mirror{spec: spec, out: exec.Out{Form: rowdata.FormOf(spec.Types...)}, keys: NewStoredKeys(spec.Types, spec.Key)}
+}
+
+// Ports implements operators.Operator.
+func (o *mirror) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *mirror) Open(ctx *operators.Context) (err error) {
+	o.ctx, o.in.Record, o.emit = ctx, o.batch, rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
+	o.table, err = opstate.OpenTable(ctx, "buckets", opstate.Codec[string]{
+		Name:   "mirror1:" + StoreFormat(o.spec.Types, o.spec.Key),
+		Encode: func(buf []byte, v *string) []byte { return rowdata.AppendText(buf, *v) },
+		Decode: func(d *rowdata.Decoder, v *string) { *v = d.Text() },
+	})
+	return err
+}
+
+func (o *mirror) batch(b *column.Batch, _ flow.Time) {
+	for _, i := range rowdata.RowsOf(b) {
+		bucket, rows := string(rowdata.Form{types.Ints}.Append(nil, b, []int{0}, int(i))), []byte(b.Columns[1].Texts[i])
+		v, _ := o.table.GetOrCreate(bucket)
+		old := []byte(*v)
+		*v = string(rows)
+		if len(rows) == 0 {
+			o.table.Remove(bucket)
+		}
+		o.compare(old, rows)
+	}
+	o.emit.Flush()
+}
+
+func (o *mirror) compare(old, now []byte) {
+	read := func(one []byte) storedRow { d := rowdata.Decoder{Buf: one}; return storedRow{d.Text(), d.Int()} }
+	had := map[string]storedRow{}
+	o.keys.Each(old, func(key, one []byte) { had[string(key)] = read(one) })
+	o.keys.Each(now, func(key, one []byte) {
+		before, after := had[string(key)], read(one)
+		delete(had, string(key))
+		if before.copies > 0 && before.row != after.row {
+			o.emit.Packed(operators.UpdateBefore, before.row)
+			o.emit.Packed(operators.UpdateAfter, after.row)
+		}
+		o.add(after.row, after.copies-before.copies)
+	})
+	o.keys.Each(old, func(key, _ []byte) { gone := had[string(key)]; o.add(gone.row, -gone.copies) })
+}
+
+// add inserts copies of a row, or deletes them if their number is negative.
+func (o *mirror) add(row string, copies int64) {
+	for range copies {
+		o.emit.Packed(operators.Insert, row)
+	}
+	for range -copies {
+		o.emit.Packed(operators.Delete, row)
+	}
+}
+
+// Snapshot implements operators.Operator.
+func (o *mirror) Snapshot(s *state.Snapshot, _ flow.Barrier) error { return o.ctx.State().Snapshot(s) }

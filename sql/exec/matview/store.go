@@ -1,0 +1,137 @@
+package matview
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/state"
+)
+
+// StoreState is the name of the keyed state that holds the rows of a materialized table.
+const StoreState = "rows"
+
+// StoreUID is the UID of the operator that keeps a materialized table, by its full name. Whoever may read a table
+// may read the state of that UID, so the digest is too long for another name to have it.
+func StoreUID(table string) string {
+	sum := sha256.Sum256([]byte(table))
+	return fmt.Sprintf("MaterializedTable-%x", sum[:16])
+}
+
+// StoreFormat ends the format of StoreState for rows of these types and this key.
+func StoreFormat(ts []types.Type, key []int) string {
+	return rowdata.ShortenFormat(fmt.Sprintf("store1:%s:%x", rowdata.FormOf(ts...).Fingerprint(), fmt.Sprint(key)))
+}
+
+// Row is the value of a key. In a table without a key, the key is the whole row, and row is empty.
+type storedRow struct {
+	row    string
+	copies int64
+}
+
+func appendRowEntry(buf []byte, v *storedRow) []byte {
+	return rowdata.AppendInt(rowdata.AppendText(buf, v.row), v.copies)
+}
+
+type store struct {
+	operators.Stateless
+	spec   opspec.SinkSpec
+	in     operators.Input[column.Batch]
+	ctx    *operators.Context
+	table  *opstate.Table[storedRow]
+	checks func(*column.Batch) (*column.Batch, error)
+
+	form, keyForm rowdata.Form
+	all, key      []int
+	buf           []byte
+	batchKeys     rowdata.BatchKeys
+	last          []int32 // for each key of a batch, its last row
+}
+
+// NewStore returns the sink of a materialized table. The rows are its keyed state, which queries read
+// from checkpoints. Its input is partitioned by spec.Upserts, or without that by all columns.
+func NewStore(spec opspec.SinkSpec) operators.Operator {
+	o := &store{spec: spec, form: rowdata.FormOf(spec.Types...), all: rowdata.UpTo(len(spec.Types)), key: spec.Upserts}
+	if o.key == nil {
+		o.key = o.all
+	}
+	o.keyForm, o.checks = rowdata.Project(o.form, o.key), exec.SinkCheck(spec)
+	return o
+}
+
+// Ports implements operators.Operator.
+func (o *store) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&o.in}, nil
+}
+
+// Open implements operators.Operator.
+func (o *store) Open(ctx *operators.Context) (err error) {
+	o.ctx, o.in.Record = ctx, o.batch
+	o.table, err = opstate.OpenTable(ctx, StoreState, opstate.Codec[storedRow]{
+		Name: StoreFormat(o.spec.Types, o.spec.Upserts), Encode: appendRowEntry,
+		Decode: func(d *rowdata.Decoder, v *storedRow) { *v = storedRow{d.Text(), d.Int()} },
+	})
+	return err
+}
+
+var errUnknownRow = errors.New("the query retracts a row that the materialized table does not have: a column is not deterministic, " +
+	"or the changelog began after the row was inserted. Declare a PRIMARY KEY")
+
+func (o *store) batch(b *column.Batch, _ flow.Time) {
+	b, err := o.checks(b)
+	if err != nil {
+		o.ctx.Fail(err)
+	}
+	if b == nil {
+		return
+	}
+	rows := rowdata.RowsOf(b)
+	o.batchKeys.Find(o.keyForm, b, o.key, rows)
+	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
+	if o.spec.Upserts != nil {
+		o.upsert(b, rows, values)
+	} else {
+		o.count(b, rows, values)
+	}
+	o.table.RemoveEmpty(func(v *storedRow) bool { return v.copies == 0 })
+}
+
+func (o *store) upsert(b *column.Batch, rows []int32, values []*storedRow) {
+	o.last = rowdata.Resize(o.last, len(values))
+	for i, k := range o.batchKeys.KeyOfRow {
+		o.last[k] = rows[i]
+	}
+	for k, i := range o.last {
+		*values[k] = (storedRow{})
+		if !b.Op(int(i)).Retracts() {
+			o.buf = o.form.Append(o.buf[:0], b, o.all, int(i))
+			*values[k] = storedRow{string(o.buf), 1}
+		}
+	}
+}
+
+func (o *store) count(b *column.Batch, rows []int32, values []*storedRow) {
+	for i, k := range o.batchKeys.KeyOfRow {
+		switch v := values[k]; {
+		case !b.Op(int(rows[i])).Retracts():
+			v.copies++
+		case v.copies > 0:
+			v.copies--
+		default:
+			o.ctx.Fail(connectors.Permanent(errUnknownRow))
+			return
+		}
+	}
+}
+
+// Snapshot implements operators.Operator.
+func (o *store) Snapshot(s *state.Snapshot, _ flow.Barrier) error { return o.ctx.State().Snapshot(s) }

@@ -1,0 +1,54 @@
+package opspec
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// ProcessSpec describes a function in a worker that takes rows, emits rows, and may have state and timers by key.
+type ProcessSpec struct {
+	Input, Output []types.Type
+	// Keys partition the input; nil for none. Only with Keyed does the function have state and timers.
+	Keys  []int
+	Keyed bool
+	// OwnWatermarks replaces the input's watermarks by the function's. Without a row for Idleness, the subtask is idle; 0 is for never.
+	OwnWatermarks bool
+	Idleness      time.Duration
+	// Open makes the function for one subtask. Its calls block.
+	Open func(ctx *operators.Context) func(c *ProcessCall) (*ProcessReply, error)
+}
+
+// ProcessCall has either rows or timers, with the state of their keys.
+type ProcessCall struct {
+	Watermark, Now flow.Time
+	// Keys has the columns of the different keys, and States their states, which are empty for none.
+	Keys   column.Batch
+	States []string
+	// Rows is nil if there are none. RowKeys has the index of each row's key.
+	Rows    *column.Batch
+	RowKeys []int64
+	Timers  []ProcessTimer
+}
+
+// ProcessTimer is a timer of one of the keys of a call.
+type ProcessTimer struct {
+	Key    int
+	Time   flow.Time
+	Domain operators.TimeDomain
+	Delete bool // in a reply
+}
+
+// ProcessReply is all that a call has done.
+type ProcessReply struct {
+	// Watermark is the function's own; flow.MinTime for none.
+	Watermark flow.Time
+	Rows      column.Batch
+	// States are the new states of the keys in Changed. An empty one is deleted.
+	Changed []int64
+	States  []string
+	Timers  []ProcessTimer
+}

@@ -1,0 +1,25 @@
+// Package over has the streaming OVER aggregation, which gives each row the aggregates of a frame of rows around it.
+//
+// The state of a partition (partition.go) is the rows that wait for the watermark, the rows in the current frame, and the
+// accumulators of that frame. over.go slides the frame: for each row in order, it retracts the rows that have left the frame,
+// accumulates the new row, and emits the row with the results. A frame that starts with the partition stores no rows.
+//
+// For SUM(v) OVER (ORDER BY t ROWS 1 PRECEDING), in event time:
+//
+//	input            waiting     frame     output
+//	v = 5 at 2 s     5
+//	v = 3 at 1 s     3, 5
+//	watermark 2 s                3, 5      (3, 3), (5, 8)
+//	v = 4 at 3 s     4           3, 5
+//	watermark 3 s                5, 4      (4, 9)
+//
+// changing.go serves an order that is not by time, where a row may arrive anywhere. It stores all rows with their results,
+// and recomputes from the nearest saved accumulators until the results agree again. span.go has frames with FOLLOWING, which
+// wait for the end of the input.
+//
+// functions.go has ROW_NUMBER, RANK and LAG. retractions.go removes waiting rows in bulk, and rangeexpiry.go drops a
+// partition that a RANGE of time has passed.
+//
+// observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
+// exec apply.
+package over

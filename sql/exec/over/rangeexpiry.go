@@ -1,0 +1,47 @@
+package over
+
+import (
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// rangeEnd is the watermark at which the frame of a partition is dropped. It is rounded up, so that a busy partition
+// has few timers.
+func (o *overAggregate) rangeEnd(v *partition) flow.Time {
+	if len(v.frame) == 0 {
+		return flow.MinTime + 1
+	}
+	lifetime := o.spec.RangeLifetime()
+	step := max(1, lifetime/opstate.TTLSteps)
+	last := o.timeOf(v.frame[len(v.frame)-1].Row)
+	return flow.Time(rowdata.FloorDiv(int64(last), int64(step)) * int64(step)).Add(step - 1).Add(lifetime)
+}
+
+// leaveRange empties a partition if the watermark has passed its range, and otherwise has it visited at that time.
+func (o *overAggregate) leaveRange(key string, v *partition, watermark flow.Time) {
+	switch end := o.rangeEnd(v); {
+	case v.waiting.Len() > 0: // their timers lead here again
+	case end <= watermark:
+		*v = partition{}
+	default:
+		v.end.Set(o.timers, end, watermark, key)
+	}
+}
+
+// dropIdle drops a partition whose lifetime is over, unless its last row is still within a range of processing time.
+// That happens after a restore: older releases rounded the time of a partition down by a step of the time to live.
+func (o *overAggregate) dropIdle(key string, now flow.Time) {
+	if o.spec.Time == opspec.ByArrival && o.spec.EndsWithRange() {
+		v, _ := o.table.GetOrCreate(key)
+		if n := len(v.frame); n > 0 && o.timeOf(v.frame[n-1].Row).Add(flow.Time(o.spec.Preceding)) >= now {
+			o.ttl.Renew(key, &v.lastAccess, o.ttl.Now())
+			return
+		}
+	}
+	o.table.Remove(key)
+}
+
+// This file forgets a partition of OVER whose frame is a RANGE of time, once no later row can have any of its rows in
+// its frame.

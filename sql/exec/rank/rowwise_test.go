@@ -1,0 +1,5 @@
+package rank
+
+import "math"
+
+const everything = math.MaxInt

@@ -1,0 +1,113 @@
+package remote
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// CalcSpec describes filters and a projection that call functions in a worker.
+type CalcSpec struct {
+	Calc opspec.CalcSpec
+	// Upserts, if it is set, replaces the filters and columns of Calc.
+	Upserts *exec.UpsertCalcSpec
+	Input   []types.Type
+	// Columns says what the input's columns are made of. Queued rows are restored only if that is unchanged.
+	Columns string
+	// Keys partition the input; nil for none.
+	Keys []int
+	// Vectorized gives each call all rows that wait, up to a full batch, however long it takes.
+	Vectorized bool
+}
+
+// calc evaluates whole expressions on the pump's goroutine, so CASE, AND and OR stay lazy. Rows and watermarks keep their order.
+type calc struct {
+	Queue
+	spec  CalcSpec
+	run   *opspec.Runtime
+	guard *exec.Guard
+	// result is that of the call in flight, and indexes has the index of each of its rows in the call, or a smaller one.
+	result  column.Batch
+	indexes []int32
+	emit    func(b *column.Batch)
+}
+
+// NewCalc returns an operator as spec says. It must be the head of a chain.
+func NewCalc(spec CalcSpec) operators.Operator {
+	return &calc{spec: spec, Queue: Queue{
+		out: exec.Out{Form: rowdata.FormOf(spec.Calc.Types...)}, Form: rowdata.FormOf(spec.Input...), Keys: spec.Keys, MaxRows: column.BatchRows, FixedSize: spec.Vectorized,
+		Columns: spec.Columns,
+	}}
+}
+
+// Open implements operators.Operator.
+func (c *calc) Open(ctx *operators.Context) error {
+	c.run = opspec.NewRuntime(ctx)
+	c.run.SetWatermark(ctx.RestoredWatermark)
+	c.emit = c.out.Emitter()
+	collect := func(b *column.Batch) { c.result.Gather(c.out.Form, b, rowdata.RowsOf(b)) }
+	if c.spec.Upserts != nil {
+		c.guard = exec.GuardUpsertCalc(c.spec.Upserts, c.run, func(b *column.Batch) {
+			for range b.RowCount() {
+				c.indexes = append(c.indexes, int32(len(c.indexes)))
+			}
+			collect(b)
+		})
+	} else {
+		c.guard = exec.GuardCalc(&c.spec.Calc, c.run, func(b *column.Batch) {
+			collect(b)
+			c.indexes = append(c.indexes, rowdata.RowsOf(b)...)
+		})
+	}
+	c.guard.Detached = true
+	return c.OpenQueue(ctx, c.next)
+}
+
+func (c *calc) next() {
+	for !c.Busy && !c.Stopped && c.TakeCall() {
+		rowdata.Reset(&c.result)
+		c.indexes = c.indexes[:0]
+		if c.Call.N == 0 {
+			c.answered()
+			continue
+		}
+		c.StartCall(c.Call.N, func() { c.guard.Run(&c.Call) }, c.answered)
+	}
+}
+
+// answered emits the result of the call, with the watermarks between its rows.
+func (c *calc) answered() {
+	c.guard.FlushLetters()
+	out, rows := &c.result, rowdata.RowsOf(&c.result)
+	c.Ctx.NoteRowBytes(out.TextBytesPerRow())
+	emit := func(n int) {
+		if n > 0 {
+			part := *out
+			part.Rows, rows = rows[:n], rows[n:]
+			c.emit(&part)
+		}
+	}
+	for _, m := range c.CallMarks {
+		n, _ := slices.BinarySearch(c.indexes[out.N-len(rows):], int32(m.Rows))
+		emit(n)
+		c.run.SetWatermark(m.Time)
+		c.EmitWatermark(m.Watermark)
+	}
+	emit(len(rows))
+}
+
+// Watermark is called for the end of the input, which waits for all results.
+func (c *calc) Watermark(flow.Watermark) bool {
+	c.Ending = true
+	c.next()
+	return !c.Busy
+}
+
+// ProcessingTime implements operators.Operator.
+func (c *calc) ProcessingTime(flow.Time) bool { return true }

@@ -1,0 +1,6 @@
+package remote
+
+import "github.com/weirstream/weir/sql/exec"
+
+// Retention implements Retainer.
+func (*process) Retention() exec.Retention { return exec.Retention{Bound: exec.BoundByFunction} }

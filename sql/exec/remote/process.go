@@ -1,0 +1,299 @@
+package remote
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+	"github.com/weirstream/weir/state/keyed"
+	"github.com/weirstream/weir/timeservice"
+)
+
+const (
+	// MaxCallRows is the most rows or timers of a call. A key's state crosses the pipe once for all of them.
+	MaxCallRows = 4 * column.BatchRows
+	// At the end of the input, timers may register others for ever. They fire endTimerFactor times as often as there were timers,
+	// and endTimerSlack times more.
+	endTimerFactor, endTimerSlack = 100, 1000
+)
+
+// process applies a reply as a whole. So a snapshot during a call has the state before that call, with its rows and timers.
+type process struct {
+	Queue
+	spec   opspec.ProcessSpec
+	invoke func(c *opspec.ProcessCall) (*opspec.ProcessReply, error)
+	emit   func(b *column.Batch)
+	key    rowdata.Form
+	states *opstate.Table[string]
+	timers [2]*timeservice.Timers[string, struct{}] // by operators.TimeDomain
+
+	input  flow.Watermark // which the function has seen
+	firing bool           // input has advanced, and is not passed on yet
+	alarm  flow.Time      // processing time has come this far
+	budget int            // of timers, after the end of the input
+
+	own, sent flow.Watermark // the function's, and what was emitted last
+	sendAt    flow.Time      // flow.MaxTime if own is not due
+	activeAt  flow.Time
+
+	// Of the call in flight.
+	batchKeys rowdata.BatchKeys
+	names     []string // packed keys
+	current   opspec.ProcessCall
+}
+
+// NewProcess returns an operator as spec says. It must be the head of a chain.
+func NewProcess(spec opspec.ProcessSpec) operators.Operator {
+	return &process{spec: spec, Queue: Queue{
+		out: exec.Out{Form: rowdata.FormOf(spec.Output...)}, Form: rowdata.FormOf(spec.Input...), Keys: spec.Keys, MaxRows: MaxCallRows,
+	}}
+}
+
+// Open implements operators.Operator.
+func (p *process) Open(ctx *operators.Context) (err error) {
+	p.emit, p.alarm, p.sendAt, p.activeAt = p.out.Emitter(), flow.MinTime, flow.MaxTime, ctx.Clock.Now()
+	p.input.Time, p.own.Time, p.sent.Time = ctx.RestoredWatermark, ctx.RestoredWatermark, ctx.RestoredWatermark
+	if p.spec.Keyed {
+		p.key = rowdata.Project(p.Form, p.spec.Keys)
+		p.states, err = opstate.OpenTable(ctx, "state", opstate.Codec[string]{
+			Name:   "worker1:" + p.key.Fingerprint(),
+			Encode: func(buf []byte, v *string) []byte { return rowdata.AppendText(buf, *v) },
+			Decode: func(d *rowdata.Decoder, v *string) { *v = d.Text() },
+		})
+		for domain, name := range []string{"timers.event", "timers.processing"} {
+			if err == nil {
+				p.timers[domain], err = keyed.OpenTimers(ctx.State(), name, opstate.PackedKey)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	p.invoke = p.spec.Open(ctx)
+	return p.OpenQueue(ctx, p.next)
+}
+
+// next begins a call: for timers that are due, or else for rows.
+func (p *process) next() {
+	for !p.Busy && !p.Stopped {
+		switch {
+		case p.firing && p.fire(operators.EventTime, p.input.Time):
+		case p.firing:
+			p.firing = false
+			if !p.spec.OwnWatermarks {
+				p.EmitWatermark(p.input)
+			}
+		case !p.Ending && p.fire(operators.ProcessingTime, p.alarm):
+		case p.TakeCall():
+			if p.Call.N > 0 {
+				p.callWithRows()
+			} else {
+				p.advanceWatermark()
+			}
+		case p.Ending && p.input.Time < flow.MaxTime:
+			p.input.Time, p.firing = flow.MaxTime, true
+			if p.spec.Keyed {
+				p.budget = endTimerFactor*p.timers[operators.EventTime].Len() + endTimerSlack
+			}
+		default:
+			p.wake()
+			return
+		}
+	}
+}
+
+// advanceWatermark advances to the last watermark among the rows that are done. Earlier ones are skipped, to keep calls large.
+func (p *process) advanceWatermark() {
+	if len(p.CallMarks) == 0 {
+		return
+	}
+	last := p.CallMarks[len(p.CallMarks)-1].Watermark
+	if p.spec.OwnWatermarks && last.Idle != p.input.Idle {
+		p.own.Idle = last.Idle
+		p.sendOwn()
+	}
+	p.input, p.firing = last, true
+}
+
+func (p *process) callWithRows() {
+	c := &p.current
+	c.Rows, c.RowKeys, c.Timers, p.names = &p.Call, rowdata.Resize(c.RowKeys, p.Call.N), c.Timers[:0], p.names[:0]
+	if p.spec.Keyed {
+		p.batchKeys.Find(p.key, &p.Call, p.spec.Keys, rowdata.RowsOf(&p.Call))
+		p.names = append(p.names, p.batchKeys.Keys...)
+		for i, k := range p.batchKeys.KeyOfRow {
+			c.RowKeys[i] = int64(k)
+		}
+	}
+	p.begin(p.Call.N, func() {
+		p.activeAt, p.own.Idle = p.Ctx.Clock.Now(), false
+		p.advanceWatermark()
+	})
+}
+
+// fire begins a call with timers that are due, and reports whether there were any.
+func (p *process) fire(domain operators.TimeDomain, now flow.Time) bool {
+	if !p.spec.Keyed {
+		return false
+	}
+	if next, ok := p.timers[domain].Next(); !ok || next > now || now == flow.MaxTime && p.budget <= 0 {
+		return false
+	}
+	c, index := &p.current, map[string]int{}
+	c.Rows, c.Timers, p.names = nil, c.Timers[:0], p.names[:0]
+	for len(c.Timers) < p.size {
+		t, ok := p.timers[domain].PopDue(now)
+		if !ok {
+			break
+		}
+		k, known := index[t.Key]
+		if !known {
+			k = len(p.names)
+			index[t.Key], p.names = k, append(p.names, t.Key)
+		}
+		c.Timers = append(c.Timers, opspec.ProcessTimer{Key: k, Time: t.Time, Domain: domain})
+	}
+	p.budget -= len(c.Timers)
+	p.begin(len(c.Timers), func() {
+		p.Ctx.Counters.Fired.Add(int64(len(c.Timers)))
+		c.Timers = c.Timers[:0]
+	})
+	return true
+}
+
+func (p *process) begin(items int, done func()) {
+	c := &p.current
+	c.Watermark, c.Now, c.States = p.input.Time, p.Ctx.Clock.Now(), c.States[:0]
+	c.Keys.Columns = rowdata.Resize(c.Keys.Columns, len(p.key))
+	rowdata.Reset(&c.Keys)
+	for _, name := range p.names {
+		p.key.Unpack(name, c.Keys.Columns, c.Keys.N)
+		c.Keys.N++
+		c.States = append(c.States, "")
+		if v := p.states.Find(name); v != nil {
+			c.States[len(c.States)-1] = *v
+		}
+	}
+	var reply *opspec.ProcessReply
+	var err error
+	p.StartCall(items, func() { reply, err = p.invoke(c) }, func() {
+		if err != nil {
+			p.Ctx.Fail(&operators.Failed{Err: err})
+		}
+		p.apply(reply)
+		done()
+	})
+}
+
+func (p *process) apply(r *opspec.ProcessReply) {
+	for i, k := range r.Changed {
+		if r.States[i] == "" {
+			p.states.Remove(p.names[k])
+		} else {
+			v, _ := p.states.GetOrCreate(p.names[k])
+			*v = strings.Clone(r.States[i]) // it must not keep the whole reply alive
+		}
+	}
+	p.setTimers(r.Timers, false)
+	if p.spec.Keyed {
+		p.Ctx.State().Trim()
+	}
+	for rows := range slices.Chunk(rowdata.RowsOf(&r.Rows), column.BatchRows) {
+		var part column.Batch
+		rowdata.CopyRows(&part, &r.Rows, p.out.Form, rows)
+		p.Ctx.NoteRowBytes(part.TextBytesPerRow())
+		p.emit(&part)
+	}
+	if r.Watermark > p.own.Time {
+		p.own.Time, p.sendAt = r.Watermark, min(p.sendAt, p.Ctx.Clock.Now().Add(exec.WatermarkInterval))
+	}
+	p.wake()
+}
+
+func (p *process) setTimers(timers []opspec.ProcessTimer, remove bool) {
+	for _, t := range timers {
+		if key := p.names[t.Key]; t.Delete || remove {
+			p.timers[t.Domain].Delete(t.Time, flow.HashString(key), key, struct{}{})
+		} else {
+			p.timers[t.Domain].Register(t.Time, flow.HashString(key), strings.Clone(key), struct{}{})
+		}
+	}
+}
+
+// idleAt is when the subtask becomes idle without another row.
+func (p *process) idleAt() flow.Time {
+	if p.spec.Idleness == 0 || p.own.Idle || p.Busy {
+		return flow.MaxTime
+	}
+	return p.activeAt.Add(flow.Duration(p.spec.Idleness))
+}
+
+// wake asks for ProcessingTime at the next timer that is not due yet.
+func (p *process) wake() {
+	at := min(p.sendAt, p.idleAt())
+	if p.spec.Keyed {
+		if next, ok := p.timers[operators.ProcessingTime].Next(); ok && next > p.alarm {
+			at = min(at, next)
+		}
+	}
+	if at < flow.MaxTime && !p.Ending {
+		p.Ctx.Task.WakeAt(at)
+	}
+}
+
+func (p *process) sendOwn() {
+	p.sendAt = flow.MaxTime
+	if p.own != p.sent {
+		p.sent = p.own
+		p.EmitWatermark(p.own)
+	}
+}
+
+// ProcessingTime implements operators.Operator.
+func (p *process) ProcessingTime(now flow.Time) bool {
+	if p.Stopped {
+		return true
+	}
+	idle := now >= p.idleAt()
+	p.alarm, p.own.Idle = now, p.own.Idle || idle
+	if idle || now >= p.sendAt {
+		p.sendOwn()
+	}
+	p.next()
+	return true
+}
+
+// Watermark is called for the end of the input, which waits for all rows and all timers in event time.
+func (p *process) Watermark(flow.Watermark) bool {
+	p.Ending = true
+	p.next()
+	return !p.Busy
+}
+
+// Finish implements operators.Operator. As in Flink, timers in processing time are dropped.
+func (p *process) Finish() bool {
+	if p.spec.Keyed {
+		if n := p.timers[operators.EventTime].Len() + p.timers[operators.ProcessingTime].Len(); n > 0 {
+			p.Ctx.Counters.Unfired.Add(int64(n))
+			p.Ctx.Log.Info("the input has ended: pending timers are dropped", "operator", p.Ctx.UID, "number", n)
+		}
+	}
+	return true
+}
+
+// Snapshot implements operators.Operator.
+func (p *process) Snapshot(s *state.Snapshot, b flow.Barrier) error {
+	if err := p.Queue.Snapshot(s, b); err != nil {
+		return err
+	}
+	p.setTimers(p.current.Timers, false) // those in flight have not fired yet
+	defer p.setTimers(p.current.Timers, true)
+	return p.Ctx.State().Snapshot(s)
+}

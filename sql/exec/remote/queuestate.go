@@ -1,0 +1,133 @@
+package remote
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/state"
+)
+
+// This file stores and restores the queue of a pump.
+//
+// At a barrier, the subtasks of a pump have emitted different watermarks, and a restore starts them all from the oldest. So each row is
+// stored with the watermark that preceded it. Otherwise a late row could open a window again that its subtask has already emitted.
+
+const (
+	// queuedState is the section with the rows that have no result yet: batches, each after its watermark.
+	queuedState = "worker.queue"
+	// watermarkState is the section with the newest watermark of the input.
+	watermarkState, watermarkFormat = "worker.watermark", "time1"
+)
+
+func (p *Queue) format() string {
+	return "queue1:" + p.Form.Fingerprint() + rowdata.ShortenFormat(p.Columns)
+}
+
+// Snapshot implements operators.Operator.
+func (p *Queue) Snapshot(s *state.Snapshot, b flow.Barrier) (err error) {
+	p.Stopped = p.Stopped || b.Kind != flow.Periodic
+	empty := p.Call.N+p.Waiting() == 0
+	if p.Keys != nil || !empty {
+		s.AddBytes(p.Ctx.Section(watermarkState, state.Split, watermarkFormat), binary.AppendVarint(nil, int64(p.inputWatermark)))
+	}
+	if empty {
+		return nil
+	}
+	body, watermark := []byte(nil), p.before
+	write := func(rows column.Batch, at int, marks []queuedWatermark) {
+		for err == nil {
+			for ; len(marks) > 0 && min(marks[0].Rows, rows.N) <= at; marks = marks[1:] {
+				watermark = marks[0].Time
+			}
+			if at >= rows.N {
+				return
+			}
+			to := min(rows.N, at+column.BatchRows)
+			if len(marks) > 0 {
+				to = min(to, marks[0].Rows)
+			}
+			rows.Rows, at = p.span(at, to), to
+			body, err = column.Codec{}.Append(binary.AppendVarint(body, int64(watermark)), &rows)
+		}
+	}
+	write(p.Call, 0, p.CallMarks)
+	write(p.rows, p.from, p.marks)
+	s.AddBytes(p.Ctx.Section(queuedState, state.Split, p.format()), body)
+	return err
+}
+
+// storedRows are rows of a snapshot, and the watermark that preceded them.
+type storedRows struct {
+	*column.Batch
+	after flow.Time
+}
+
+// restoredInputWatermark returns the watermark that all earlier subtasks with a share in this one's input had received.
+func (p *Queue) restoredInputWatermark() (flow.Time, error) {
+	heard := flow.MaxTime
+	err := p.Ctx.Restore.All(p.Ctx.UID, watermarkState, watermarkFormat, func(body []byte) error {
+		t, n := binary.Varint(body)
+		heard = min(heard, flow.Time(t))
+		if n <= 0 {
+			return state.ErrDamaged
+		}
+		return nil
+	})
+	if heard == flow.MaxTime || p.Keys == nil && !p.Ctx.Restore.Kept { // without keys, a new subtask has another input
+		heard = flow.MinTime
+	}
+	return heard, err
+}
+
+// restore queues the stored rows. After a rescale, keyed rows go to the subtask of their key, and others stay together.
+func (p *Queue) restore() error {
+	ctx, section := p.Ctx, -1
+	part, parts := ctx.Restore.Share(ctx.Subtask, ctx.Parallelism)
+	route := exec.Route{Form: rowdata.Project(p.Form, p.Keys), Columns: p.Keys}
+	mine := func(hash uint64) bool { return ctx.Groups.Contains(flow.KeyGroup(hash, ctx.MaxParallelism)) }
+	var stored []storedRows
+	err := ctx.Restore.All(ctx.UID, queuedState, p.format(), func(body []byte) (err error) {
+		section++
+		if p.Keys == nil && section%parts != part {
+			return nil
+		}
+		for body = bytes.Clone(body); len(body) > 0; { // the batches outlive this call
+			after, n := binary.Varint(body)
+			if n <= 0 {
+				return state.ErrDamaged
+			}
+			b := new(column.Batch)
+			if body, err = (column.Codec{}).Read(body[n:], b); err != nil || len(b.Columns) != len(p.Form) {
+				return errors.Join(state.ErrDamaged, err)
+			}
+			if p.Keys != nil {
+				b = route.Select(b, mine).(*column.Batch)
+			}
+			stored = append(stored, storedRows{b, flow.Time(after)})
+		}
+		return nil
+	})
+	heard, unheard := p.restoredInputWatermark()
+	if err = cmp.Or(err, unheard); err != nil {
+		return err
+	}
+	mark := func(t flow.Time) {
+		if t > max(p.inputWatermark, ctx.RestoredWatermark) {
+			p.mark(flow.Watermark{Time: t}, true)
+		}
+	}
+	slices.SortStableFunc(stored, func(a, b storedRows) int { return cmp.Compare(min(a.after, heard), min(b.after, heard)) })
+	for _, rows := range stored {
+		mark(min(rows.after, heard))
+		p.add(rows.Batch, rowdata.RowsOf(rows.Batch))
+	}
+	mark(heard)
+	return nil
+}

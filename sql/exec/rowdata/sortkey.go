@@ -1,0 +1,121 @@
+package rowdata
+
+import (
+	"encoding/binary"
+	"math"
+	"strings"
+
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// Order is one column of ORDER BY.
+type Order struct {
+	Column    int
+	Desc      bool
+	NullsLast bool
+}
+
+// NullByte is a null in an SortKey. Other values begin with 1.
+func (o Order) NullByte() byte {
+	if o.NullsLast {
+		return 2
+	}
+	return 0
+}
+
+// ApplyDirection inverts the bytes of a value if the order descends.
+func (o Order) ApplyDirection(value []byte) {
+	for i := 0; o.Desc && i < len(value); i++ {
+		value[i] = ^value[i]
+	}
+}
+
+// SortKey packs the columns of an ORDER BY so that bytes compare as rows do.
+type SortKey struct {
+	by    []Order
+	types []types.Type
+}
+
+func NewSortKey(by []Order, columns []types.Type) SortKey {
+	k := SortKey{by: by}
+	for _, o := range by {
+		k.types = append(k.types, columns[o.Column])
+	}
+	return k
+}
+
+const SignBit = 1 << 63
+
+// Append packs row i behind buf: a byte that places nulls, then the value, all bits turned over where the order descends.
+func (k *SortKey) Append(buf []byte, b *column.Batch, i int) []byte {
+	for n, o := range k.by {
+		c := &b.Columns[o.Column]
+		if c.Nulls != nil && c.Null(i) {
+			buf = append(buf, o.NullByte())
+			continue
+		}
+		buf = append(buf, 1)
+		from := len(buf)
+		switch k.types[n].Physical() {
+		case types.Ints:
+			buf = binary.BigEndian.AppendUint64(buf, uint64(c.Ints[i])^SignBit)
+		case types.Floats:
+			buf = binary.BigEndian.AppendUint64(buf, OrderedFloat(c.Floats[i]))
+		default:
+			buf = AppendOrdered(buf, c.Texts[i])
+		}
+		o.ApplyDirection(buf[from:])
+	}
+	return buf
+}
+
+// OrderedFloat has the order of floats, NaN above all.
+func OrderedFloat(v float64) uint64 {
+	u := FloatBits(v)
+	if v == 0 {
+		u = math.Float64bits(0)
+	}
+	if u&SignBit != 0 {
+		return ^u
+	}
+	return u | SignBit
+}
+
+// AppendOrdered writes a text with an end that is less than any byte that may follow.
+func AppendOrdered(buf []byte, s string) []byte {
+	for i := range len(s) {
+		if s[i] == 0 {
+			buf = append(buf, 0, 1)
+		} else {
+			buf = append(buf, s[i])
+		}
+	}
+	return append(buf, 0, 0)
+}
+
+// SortedRow is a packed row with its SortKey.
+type SortedRow struct{ SortKey, Row string }
+
+// SplitSortedRow copies an SortKey of so many bytes and the row behind it, in one allocation.
+func SplitSortedRow(both []byte, orderBytes int) SortedRow {
+	s := string(both)
+	return SortedRow{s[:orderBytes], s[orderBytes:]}
+}
+
+func AppendSortedRows(buf []byte, rows []SortedRow) []byte {
+	buf = AppendInt(buf, int64(len(rows)))
+	for _, r := range rows {
+		buf = AppendText(AppendText(buf, r.SortKey), r.Row)
+	}
+	return buf
+}
+
+func ReadSortedRows(d *Decoder) (rows []SortedRow) {
+	for range d.Count() {
+		rows = append(rows, SortedRow{d.Text(), d.Text()})
+	}
+	return rows
+}
+
+func CompareSortedRows(a, b SortedRow) int { return strings.Compare(a.SortKey, b.SortKey) }

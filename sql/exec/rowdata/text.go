@@ -1,0 +1,50 @@
+package rowdata
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/preview"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/types"
+)
+
+// Limits of what a trace shows: rows of a batch, and bytes of a value and of a key.
+const (
+	MaxShownRows  = 4
+	MaxShownValue = 4 << 10
+	MaxShownKey   = 128
+)
+
+// ValueText is a value as JSON.
+func ValueText(c *column.Column, t types.Type, i int) string {
+	if i >= len(c.Ints)+len(c.Floats)+len(c.Texts) || c.Null(i) { // a column that nobody reads may be left empty
+		return "null"
+	}
+	text := types.Text(t, c.Value(t, i), time.UTC)
+	if t.IsNumber() && json.Valid([]byte(text)) { // not NaN or Infinity
+		return text
+	}
+	return preview.JSON(preview.Cut(text, MaxShownValue), 8*MaxShownValue)
+}
+
+func TupleText(values []string) string {
+	if len(values) == 1 {
+		return values[0]
+	}
+	return "[" + strings.Join(values, ",") + "]"
+}
+
+// FirstValues are the texts of the first row of some columns.
+func FirstValues(columns []column.Column, ts []types.Type) []string {
+	values := make([]string, len(ts))
+	for k, t := range ts {
+		values[k] = ValueText(&columns[k], t, 0)
+	}
+	return values
+}
+
+func RowText(columns []column.Column, ts []types.Type) string {
+	return "[" + strings.Join(FirstValues(columns, ts), ",") + "]"
+}

@@ -1,0 +1,119 @@
+package statedump
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/sql/aggregate"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/aggregation"
+	"github.com/weirstream/weir/sql/exec/changelog"
+	"github.com/weirstream/weir/sql/exec/internal/accum"
+	"github.com/weirstream/weir/sql/exec/internal/statetext"
+	"github.com/weirstream/weir/sql/exec/join"
+	"github.com/weirstream/weir/sql/exec/match"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/over"
+	"github.com/weirstream/weir/sql/exec/rank"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+	"github.com/weirstream/weir/sql/exec/window"
+	"github.com/weirstream/weir/sql/jsontext"
+	"github.com/weirstream/weir/sql/types"
+	"github.com/weirstream/weir/state"
+)
+
+// Decode reads a section of keyed state by its Description: it is an inspect.Decoder. A line is {"key":{…},"value":{…}}, with rows as
+// objects of their columns. key selects entries by the value of the key's first column, or by the whole key as JSON.
+func Decode(description []byte, format string, key *string, section []byte, visit func(hash uint64, line []byte) error) (err error) {
+	defer func() {
+		if r := recover(); r != nil { // packed rows are read without checks
+			err = fmt.Errorf("%w: %v", state.ErrDamaged, r)
+		}
+	}()
+	p, err := newStatePrinter(description)
+	if err != nil {
+		return err
+	}
+	_, name, _ := strings.Cut(format, ",")
+	parts := strings.Split(name, ":")
+	value := valuePrinterOf(p, parts)
+	if value == nil {
+		return fmt.Errorf("the format %s is not known to this version", format)
+	}
+	d := rowdata.Decoder{Buf: section[4:]}
+	for range binary.LittleEndian.Uint32(section) {
+		size, w := binary.Uvarint(d.Buf)
+		packed := string(d.Buf[w:][:size])
+		d.Buf = d.Buf[w+len(packed):]
+		hash := flow.HashString(packed)
+		if join.IsPageFormat(parts[0]) {
+			hash = join.PageHash(&packed)
+			packed, p.Suffix = join.SplitPageKey(packed)
+		}
+		entry := statetext.Object{"key": p.Key.Packed(packed), "value": value(&d)}
+		if d.Damaged {
+			return state.ErrDamaged
+		}
+		if key != nil && !p.Key.Matches(packed, *key) {
+			continue
+		}
+		if err := visit(hash, jsontext.Append(nil, entry)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func newStatePrinter(description []byte) (p *statetext.Printer, err error) {
+	var d exec.Description
+	if err := json.Unmarshal(description, &d); err != nil {
+		return nil, err
+	}
+	p = &statetext.Printer{}
+	p.Key, err = statetext.NewRowPrinter(d.Key)
+	for i := 0; i < len(d.Rows) && err == nil; i++ {
+		p.Rows[i], err = statetext.NewRowPrinter(d.Rows[i])
+	}
+	specs := make([]opspec.Aggregate, len(d.Aggregates))
+	for i := 0; i < len(specs) && err == nil; i++ {
+		specs[i], err = bindAggregate(d.Aggregates[i])
+	}
+	p.Aggs = accum.New(specs)
+	p.Aggs.Written = rowdata.UpTo(len(specs))
+	return p, err
+}
+
+// valuePrinterOf asks each package of operators for the printer of a format. It returns nil for an unknown one.
+func valuePrinterOf(p *statetext.Printer, format []string) statetext.ValuePrinter {
+	for _, find := range []func(*statetext.Printer, []string) statetext.ValuePrinter{
+		aggregation.ValuePrinter, changelog.ValuePrinter, join.ValuePrinter, match.ValuePrinter, over.ValuePrinter, rank.ValuePrinter, window.ValuePrinter,
+	} {
+		if printer := find(p, format); printer != nil {
+			return printer
+		}
+	}
+	return nil
+}
+
+// bindAggregate returns the function that reads the accumulator of a call.
+func bindAggregate(a exec.NamedAggregate) (spec opspec.Aggregate, err error) {
+	switch a.Call.Name {
+	case "ROW_NUMBER":
+		return opspec.Aggregate{New: over.NewRowNumber}, nil
+	case "RANK", "DENSE_RANK":
+		return opspec.Aggregate{New: over.NewRanking(nil, false)}, nil
+	case "LAG", "LEAD":
+		return opspec.Aggregate{New: over.NewLag(types.Type{}, 0)}, nil
+	}
+	if a.Call.Args, err = statetext.TypesOfNamed(a.Args); err == nil {
+		spec.Func, err = aggregate.Bind(a.Call)
+	}
+	if err != nil {
+		return spec, fmt.Errorf("%s: %w", a.Text, err)
+	}
+	spec.Name, spec.Type = a.Text, spec.Func.Result
+	return spec, nil
+}

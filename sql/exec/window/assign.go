@@ -1,0 +1,163 @@
+package window
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// stepWindows are the windows of the local times from from up to until, as values of their columns.
+type stepWindows struct {
+	from, until         int64
+	starts, ends, times []int64
+}
+
+// at returns the windows of a time. All times of a step have the same ones if the size is a multiple of the step.
+func (w *stepWindows) at(s *opspec.WindowSpec, ms int64) *stepWindows {
+	if w.from <= ms && ms < w.until {
+		return w
+	}
+	w.starts, w.ends, w.times = w.starts[:0], w.ends[:0], w.times[:0]
+	s.EachWindow(ms, func(start, end int64) {
+		w.starts, w.ends, w.times = append(w.starts, start*1000), append(w.ends, end*1000), append(w.times, int64(s.LastTime(end))*1000)
+	})
+	if s.Kind != opspec.Tumble && s.Size%s.Step == 0 {
+		w.from = s.Floor(ms, s.Step)
+		w.until = w.from + s.Step
+	}
+	return w
+}
+
+// assigner is the operator of windows that do not depend on other rows.
+type assigner struct {
+	operators.Stateless
+	spec opspec.WindowSpec
+	in   operators.Input[column.Batch]
+	out  exec.Out
+	unit int64 // of Rowtime
+	step stepWindows
+
+	// Of the current batch.
+	starts, ends, times []int64
+	rows                []int32 // of the input, one for each row of the result
+	filled              int     // so many places of starts, ends and times have the same window
+	copies, result      column.Batch
+}
+
+// New returns an operator as spec says.
+func New(spec opspec.WindowSpec) operators.Operator {
+	out := exec.Out{Form: rowdata.FormOf(append(slices.Clone(spec.Types), spec.Columns()...)...)}
+	if spec.Kind == opspec.Session {
+		return &sessionAssigner{spec: spec, out: out}
+	}
+	return &assigner{spec: spec, out: out}
+}
+
+// Ports implements operators.Operator.
+func (o *assigner) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
+}
+
+// Open implements operators.Operator.
+func (o *assigner) Open(ctx *operators.Context) error {
+	next := o.out.Next()
+	if o.spec.Rowtime >= 0 {
+		o.unit = rowdata.MillisUnit(o.spec.Types[o.spec.Rowtime])
+	}
+	o.in.Record = func(b *column.Batch, t flow.Time) {
+		if len(rowdata.RowsOf(b)) == 0 {
+			return
+		}
+		rowtime, now := &column.Column{}, int64(0)
+		if o.spec.Rowtime >= 0 {
+			rowtime = &b.Columns[o.spec.Rowtime]
+		} else {
+			now = int64(ctx.Clock.Now())
+		}
+		if o.spec.Kind == opspec.Tumble && rowtime.Nulls == nil {
+			o.tumble(b, rowtime, now)
+			next(o.widened(b), t)
+			return
+		}
+		for rows := rowdata.RowsOf(b); len(rows) > 0; {
+			rows = o.repeat(b, rows, rowtime, now)
+			next(o.widened(&o.copies), t)
+		}
+	}
+	return nil
+}
+
+// widened is a batch with the columns of the windows behind its own.
+func (o *assigner) widened(b *column.Batch) *column.Batch {
+	columns := append(o.result.Columns[:0], b.Columns...)
+	o.result = *b
+	o.result.Columns = append(columns, column.Column{Ints: o.starts}, column.Column{Ints: o.ends}, column.Column{Ints: o.times})
+	return &o.result
+}
+
+// tumble finds the one window of each row. The rows stay where they are. ms is the time of all rows if windows go by the clock.
+func (o *assigner) tumble(b *column.Batch, rowtime *column.Column, ms int64) {
+	o.starts, o.ends, o.times = rowdata.Resize(o.starts, b.N), rowdata.Resize(o.ends, b.N), rowdata.Resize(o.times, b.N)
+	if o.oneWindow(b, rowtime, ms) {
+		return
+	}
+	o.filled = 0
+	starts, ends, times := o.starts, o.ends, o.times
+	var start, end, last int64 // of the row before
+	for _, r := range rowdata.RowsOf(b) {
+		if o.unit != 0 {
+			ms = rowdata.ToMillis(rowtime.Ints[r], o.unit)
+		}
+		if local := o.spec.LocalTime(ms); local < start || local >= end {
+			o.spec.EachWindow(local, func(from, to int64) { start, end, last = from, to, int64(o.spec.LastTime(to)) })
+		}
+		starts[r], ends[r], times[r] = start*1000, end*1000, last*1000
+	}
+}
+
+// oneWindow is tumble for the usual batch, whose rows are all in one window. It returns false for another.
+func (o *assigner) oneWindow(b *column.Batch, rowtime *column.Column, ms int64) bool {
+	rows, size := rowdata.RowsOf(b), o.spec.Size
+	if o.unit != 0 {
+		ms = rowdata.ToMillis(rowtime.Ints[rows[0]], o.unit)
+	}
+	start := o.spec.Floor(o.spec.LocalTime(ms), size)
+	if o.unit != 0 && (o.spec.Zone != nil && o.spec.Zone != time.UTC || !rowdata.AllWithin(rowtime.Ints, rows, start*o.unit, size*o.unit)) {
+		return false
+	}
+	if o.filled < b.N || o.starts[0] != start*1000 {
+		last := int64(o.spec.LastTime(start + size))
+		for i := range b.N {
+			o.starts[i], o.ends[i], o.times[i] = start*1000, (start+size)*1000, last*1000
+		}
+		o.filled = b.N
+	}
+	return true
+}
+
+// repeat copies rows once for each of their windows, until a batch is full. It returns the rows that are left.
+func (o *assigner) repeat(b *column.Batch, rows []int32, rowtime *column.Column, ms int64) []int32 {
+	o.starts, o.ends, o.times, o.rows = o.starts[:0], o.ends[:0], o.times[:0], o.rows[:0]
+	o.filled = 0
+	for ; len(rows) > 0 && len(o.rows) < column.BatchRows; rows = rows[1:] {
+		if rowtime.Null(int(rows[0])) {
+			continue
+		}
+		if o.unit != 0 {
+			ms = rowdata.ToMillis(rowtime.Ints[rows[0]], o.unit)
+		}
+		w := o.step.at(&o.spec, o.spec.LocalTime(ms))
+		o.starts, o.ends, o.times = append(o.starts, w.starts...), append(o.ends, w.ends...), append(o.times, w.times...)
+		for range w.starts {
+			o.rows = append(o.rows, rows[0])
+		}
+	}
+	rowdata.CopyRows(&o.copies, b, o.out.Form, o.rows)
+	return rows
+}
