@@ -25,8 +25,9 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// Decode reads a section of keyed state by its Description: it is an inspect.Decoder. A line is {"key":{…},"value":{…}}, with rows as
-// objects of their columns. key selects entries by the value of the key's first column, or by the whole key as JSON.
+// Decode prints a section of keyed state, with the help of its exec.Description. It is an inspect.Decoder. It calls
+// visit with a line {"key":{…},"value":{…}} for each entry, in which rows are objects of their columns. key, unless it
+// is nil, selects entries by the value of the key's first column, or by the whole key as JSON.
 func Decode(description []byte, format string, key *string, section []byte, visit func(hash uint64, line []byte) error) (err error) {
 	defer func() {
 		if r := recover(); r != nil { // packed rows are read without checks
@@ -67,6 +68,7 @@ func Decode(description []byte, format string, key *string, section []byte, visi
 	return nil
 }
 
+// newStatePrinter builds a Printer from an exec.Description in JSON.
 func newStatePrinter(description []byte) (p *statetext.Printer, err error) {
 	var d exec.Description
 	if err := json.Unmarshal(description, &d); err != nil {
@@ -89,7 +91,8 @@ func newStatePrinter(description []byte) (p *statetext.Printer, err error) {
 // valuePrinterOf asks each package of operators for the printer of a format. It returns nil for an unknown one.
 func valuePrinterOf(p *statetext.Printer, format []string) statetext.ValuePrinter {
 	for _, find := range []func(*statetext.Printer, []string) statetext.ValuePrinter{
-		aggregation.ValuePrinter, changelog.ValuePrinter, join.ValuePrinter, match.ValuePrinter, over.ValuePrinter, rank.ValuePrinter, window.ValuePrinter,
+		aggregation.ValuePrinter, changelog.ValuePrinter, join.ValuePrinter, match.ValuePrinter,
+		over.ValuePrinter, rank.ValuePrinter, window.ValuePrinter,
 	} {
 		if printer := find(p, format); printer != nil {
 			return printer
@@ -98,7 +101,7 @@ func valuePrinterOf(p *statetext.Printer, format []string) statetext.ValuePrinte
 	return nil
 }
 
-// bindAggregate returns the function that reads the accumulator of a call.
+// bindAggregate returns an Aggregate that can decode the accumulator of a call.
 func bindAggregate(a exec.NamedAggregate) (spec opspec.Aggregate, err error) {
 	switch a.Call.Name {
 	case "ROW_NUMBER":

@@ -15,38 +15,40 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// GroupHeader stands in front of the accumulators of a group.
+// GroupHeader precedes the accumulators of a group.
 type GroupHeader struct {
-	Rows       int64 // of its rows
-	LastAccess flow.Time
+	Rows       int64     // the number of rows in the group
+	LastAccess flow.Time // for the time to live
 }
 
-// Aggregator applies the aggregates of a step to rows of its batches. The accumulators of a group lie side by side, in memory of a type
-// that is made for them.
+// Aggregator applies the aggregates of an operator to rows of its batches. A group is a pointer to a value of
+// GroupType, which has a GroupHeader and then the accumulators.
 type Aggregator struct {
 	Specs     []opspec.Aggregate
-	types     []types.Type // of the results
-	Forms     rowdata.Form
-	Args      [][]*column.Column
+	types     []types.Type       // of the results
+	Forms     rowdata.Form       // of the results
+	Args      [][]*column.Column // the argument columns of each aggregate in the current batch
 	GroupType reflect.Type
-	Words     int       // of memo, if it has no pointers; else 0
-	order     []int     // of specs, so that those with the same filter follow each other
-	Offsets   []uintptr // of each accumulator; those of Accumulators hold an interface
-	// Written has for each accumulator of what ReadParts reads which one it is now, or -1.
+	Words     int       // the size of GroupType in 64-bit words if it has no pointers, and otherwise 0
+	order     []int     // indexes of Specs, sorted so that those with the same filter are adjacent
+	Offsets   []uintptr // of each accumulator in a group; an opspec.Accumulator is stored as an interface
+	// Written maps each accumulator in the input of ReadParts to its index in Specs, or to -1 if the query no longer has
+	// it.
 	Written  []int
 	Running  runningResults
 	ValueTTL valueExpiry
-	// partialWidth is the number of columns of partial rows (combiner.go); 0 if there are none.
+	// partialWidth is the number of columns of a batch of partial rows, or 0 if the input has none.
 	partialWidth int
 
-	accs []unsafe.Pointer // of the current rows
-	rows []int32
-	one  [1]int32
-	only [1]unsafe.Pointer
-	back [1]operators.Op
+	// Scratch memory of filtered and AddOne.
+	accs     []unsafe.Pointer
+	rows     []int32
+	oneRow   [1]int32
+	oneGroup [1]unsafe.Pointer
+	oneOp    [1]operators.Op
 }
 
-// Open is New for an operator, which may call aggregates that run in a worker.
+// Open is New for a running operator. It also opens the aggregates that run in a worker.
 func Open(ctx *operators.Context, specs []opspec.Aggregate) Aggregator {
 	specs = slices.Clone(specs)
 	for i, s := range specs {
@@ -57,6 +59,7 @@ func Open(ctx *operators.Context, specs []opspec.Aggregate) Aggregator {
 	return New(specs)
 }
 
+// New returns an Aggregator for these aggregates.
 func New(specs []opspec.Aggregate) Aggregator {
 	a := Aggregator{Specs: specs, types: opspec.ResultTypes(specs), Args: make([][]*column.Column, len(specs))}
 	a.Forms = rowdata.FormOf(a.types...)
@@ -84,13 +87,14 @@ func New(specs []opspec.Aggregate) Aggregator {
 
 // Extend adds a field for the caller after the accumulators of each group, and returns its offset. No group may exist yet.
 func (a *Aggregator) Extend(t reflect.Type) uintptr {
-	a.GroupType, a.Words = reflect.StructOf([]reflect.StructField{{Name: "Group", Type: a.GroupType}, {Name: "Extra", Type: t}}), 0
+	a.GroupType = reflect.StructOf([]reflect.StructField{{Name: "Group", Type: a.GroupType}, {Name: "Extra", Type: t}})
+	a.Words = 0
 	return a.GroupType.Field(1).Offset
 }
 
-// NewGroup is the accumulators of a new group.
+// NewGroup allocates the accumulators of an empty group.
 func (a *Aggregator) NewGroup() unsafe.Pointer {
-	if a.Words > 0 { // which is faster without reflection
+	if a.Words > 0 { // faster than reflection
 		return unsafe.Pointer(&make([]uint64, a.Words)[0])
 	}
 	p := reflect.New(a.GroupType).UnsafePointer()
@@ -102,12 +106,12 @@ func (a *Aggregator) NewGroup() unsafe.Pointer {
 	return p
 }
 
-// ordered is accumulator i, of a function that needs the order.
+// ordered returns accumulator i of a group, which belongs to a function that depends on the order of rows.
 func (a *Aggregator) ordered(p unsafe.Pointer, i int) *opspec.Accumulator {
 	return (*opspec.Accumulator)(unsafe.Add(p, a.Offsets[i]))
 }
 
-// SetInput has the next rows be those of b.
+// SetInput binds the arguments of the aggregates to the columns of b.
 func (a *Aggregator) SetInput(b *column.Batch) {
 	for i, s := range a.Specs {
 		for k, c := range s.Args {
@@ -116,7 +120,8 @@ func (a *Aggregator) SetInput(b *column.Batch) {
 	}
 }
 
-// Add takes rows of b in, or out where ops say so: rows[k] by the accumulators accs[k]. use was called with b.
+// Add accumulates rows[k] of b in the group accs[k], or retracts it if its op says so. ops may be nil for inserts.
+// SetInput must have been called with b.
 func (a *Aggregator) Add(accs []unsafe.Pointer, b *column.Batch, rows []int32, ops []operators.Op) {
 	if a.IsPartial(b) {
 		a.addPartials(accs, b, rows)
@@ -142,7 +147,7 @@ func (a *Aggregator) Add(accs []unsafe.Pointer, b *column.Batch, rows []int32, o
 	}
 }
 
-// filtered are the rows for which a column is true, and their accumulators.
+// filtered returns the groups and the rows for which the boolean column by is true.
 func (a *Aggregator) filtered(accs []unsafe.Pointer, rows []int32, by *column.Column) ([]unsafe.Pointer, []int32) {
 	a.accs, a.rows = rowdata.Resize(a.accs, len(rows)), rowdata.Resize(a.rows, len(rows))
 	to, some, n := a.accs, a.rows, 0
@@ -155,29 +160,29 @@ func (a *Aggregator) filtered(accs []unsafe.Pointer, rows []int32, by *column.Co
 	return to[:n], some[:n]
 }
 
-// AddOne takes one row of b in or out.
-func (a *Aggregator) AddOne(p unsafe.Pointer, b *column.Batch, i int, out bool) {
-	a.one[0] = int32(i)
+// AddOne accumulates row i of b in the group p, or retracts it.
+func (a *Aggregator) AddOne(p unsafe.Pointer, b *column.Batch, i int, retract bool) {
+	a.oneRow[0] = int32(i)
 	var ops []operators.Op
-	if out {
-		ops = a.back[:]
+	if retract {
+		ops = a.oneOp[:]
 		if i > 0 {
 			ops = make([]operators.Op, i+1)
 		}
 		ops[i] = operators.Delete
 	}
-	a.only[0] = p
-	a.Add(a.only[:], b, a.one[:], ops)
+	a.oneGroup[0] = p
+	a.Add(a.oneGroup[:], b, a.oneRow[:], ops)
 }
 
-// Merge adds all that the accumulators of another group have to those of a group.
+// Merge merges the accumulators of the group other into the group p.
 func (a *Aggregator) Merge(p, other unsafe.Pointer) {
 	for i := range a.Specs {
 		a.Specs[i].Func.Merge(p, other, a.Offsets[i])
 	}
 }
 
-// Results makes columns of the values of some groups. It uses the memory of out again.
+// Results sets out to one column for each aggregate, with the results of the given groups. It reuses the memory of out.
 func (a *Aggregator) Results(accs []unsafe.Pointer, out []column.Column) {
 	for i := range a.Specs {
 		c := &out[i]
@@ -197,13 +202,14 @@ func (a *Aggregator) Results(accs []unsafe.Pointer, out []column.Column) {
 	}
 }
 
-// TraceValue is the results that accumulators have now, for a trace; nil for none.
-func (a *Aggregator) TraceValue(memo unsafe.Pointer, of []opspec.Aggregate) (results any) {
-	if memo == nil {
+// TraceValue formats the current results of a group for a trace. It returns nil if the group is nil, or a result cannot
+// be computed.
+func (a *Aggregator) TraceValue(accs unsafe.Pointer, of []opspec.Aggregate) (results any) {
+	if accs == nil {
 		return nil
 	}
 	defer func() { _ = recover() }() // a result that cannot be computed yet, such as a sum that overflows, must not fail the job
 	columns := make([]column.Column, len(of))
-	a.Results([]unsafe.Pointer{memo}, columns)
+	a.Results([]unsafe.Pointer{accs}, columns)
 	return preview.Raw(rowdata.TupleText(rowdata.FirstValues(columns, opspec.ResultTypes(of))))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// Append encodes the accumulators of a group, one after the other.
 func (a *Aggregator) Append(buf []byte, p unsafe.Pointer) []byte {
 	for i := range a.Specs {
 		if a.Specs[i].Func == nil {
@@ -23,7 +24,7 @@ func (a *Aggregator) Append(buf []byte, p unsafe.Pointer) []byte {
 	return buf
 }
 
-// Read makes accumulators of what append has written.
+// Read decodes what Append has written into a new group.
 func (a *Aggregator) Read(d *rowdata.Decoder) unsafe.Pointer {
 	p := a.NewGroup()
 	for i := range a.Specs {
@@ -41,36 +42,38 @@ func (a *Aggregator) Read(d *rowdata.Decoder) unsafe.Pointer {
 	return p
 }
 
-// partLength is the bytes of the length in front of an accumulator.
-const partLength = 4
+// lengthBytes is the size of the length that precedes each accumulator in AppendParts.
+const lengthBytes = 4
 
-// AppendParts is append with the length of each accumulator, so that one can be left out. Two goroutines may call it: see state.Frozen.
+// AppendParts is like Append, but writes the length of each accumulator, so that a reader can skip it. Two goroutines
+// may call it at once: see state.Frozen.
 func (a *Aggregator) AppendParts(buf []byte, p unsafe.Pointer) []byte {
 	for i := range a.Specs {
-		from := len(buf) + partLength
-		part, err := a.Specs[i].Func.Append(append(buf, make([]byte, partLength)...), unsafe.Add(p, a.Offsets[i]))
+		from := len(buf) + lengthBytes
+		part, err := a.Specs[i].Func.Append(append(buf, make([]byte, lengthBytes)...), unsafe.Add(p, a.Offsets[i]))
 		if err == nil {
 			part, err = a.appendStamps(part, p, i)
 		}
 		if err != nil {
 			panic(err) // I3 of package aggregate
 		}
-		binary.LittleEndian.PutUint32(part[from-partLength:], uint32(len(part)-from))
+		binary.LittleEndian.PutUint32(part[from-lengthBytes:], uint32(len(part)-from))
 		buf = part
 	}
 	return buf
 }
 
-// ReadParts reads what AppendParts has written. Accumulators that were not written stay as they are made.
+// ReadParts decodes what AppendParts has written into a new group, as Written maps it. Accumulators that were not
+// written stay empty.
 func (a *Aggregator) ReadParts(d *rowdata.Decoder) unsafe.Pointer {
 	p := a.NewGroup()
 	for _, i := range a.Written {
-		if len(d.Buf) < partLength || uint64(binary.LittleEndian.Uint32(d.Buf)) > uint64(len(d.Buf)-partLength) {
+		if len(d.Buf) < lengthBytes || uint64(binary.LittleEndian.Uint32(d.Buf)) > uint64(len(d.Buf)-lengthBytes) {
 			d.Damaged = true
 			return p
 		}
-		end := partLength + int(binary.LittleEndian.Uint32(d.Buf))
-		part := d.Buf[partLength:end:end]
+		end := lengthBytes + int(binary.LittleEndian.Uint32(d.Buf))
+		part := d.Buf[lengthBytes:end:end]
 		d.Buf = d.Buf[end:]
 		if i < 0 {
 			continue
@@ -87,7 +90,7 @@ func (a *Aggregator) ReadParts(d *rowdata.Decoder) unsafe.Pointer {
 	return p
 }
 
-// AppendNames writes what AppendParts writes, by name.
+// AppendNames writes the names of the aggregates, in the order in which AppendParts writes their accumulators.
 func (a *Aggregator) AppendNames(buf []byte) []byte {
 	buf = rowdata.AppendInt(buf, int64(len(a.Specs)))
 	for _, s := range a.Specs {
@@ -96,7 +99,7 @@ func (a *Aggregator) AppendNames(buf []byte) []byte {
 	return buf
 }
 
-// MatchNames are for ReadParts: where the aggregates are now whose names AppendNames has written.
+// MatchNames returns a value for Written: the index in Specs of each name that AppendNames has written, or -1.
 func (a *Aggregator) MatchNames(names []byte) ([]int, error) {
 	d := rowdata.Decoder{Buf: names}
 	taken, to := make([]bool, len(a.Specs)), []int{}
@@ -120,7 +123,7 @@ func (a *Aggregator) MatchNames(names []byte) ([]int, error) {
 	return to, err
 }
 
-// Fingerprint names the functions in snapshots.
+// Fingerprint identifies the list of aggregates in the name of a state format.
 func (a *Aggregator) Fingerprint() (name string) {
 	for _, s := range a.Specs {
 		name += "," + s.Name

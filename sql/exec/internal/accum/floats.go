@@ -7,17 +7,6 @@ import (
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
-// Floating-point sums cannot be undone: after 1e17 or NaN has left a moving frame, subtracting it does not give the sum
-// of the remaining rows. So OVER computes such aggregates from the rows in the frame alone, with two stacks, at a
-// constant amortized cost for each row.
-
-// FloatFrames computes the aggregates of an OVER that are inexact.
-type FloatFrames struct {
-	aggs   Aggregator
-	places []uintptr // of their accumulators among all of the step's
-	merged []uint64
-}
-
 // TwoStacks is the derived state of one frame. The zero value is valid for any frame, so it is not stored.
 type TwoStacks struct {
 	// front has the accumulators of each suffix of the frame's older part, one after the other. The last covers all of it.
@@ -26,6 +15,17 @@ type TwoStacks struct {
 	back     []uint64
 	backRows int
 	Left     int // rows that have left the frame since the last result
+}
+
+// FloatFrames computes the inexact aggregates of an OVER with a sliding frame.
+//
+// Floating-point sums cannot be undone: after 1e17 or NaN has left the frame, subtracting it does not give the sum of
+// the remaining rows. So such aggregates are computed from the rows in the frame alone, with the two-stacks algorithm,
+// at a constant amortized cost for each row.
+type FloatFrames struct {
+	aggs    Aggregator // of the inexact aggregates alone
+	offsets []uintptr  // of their accumulators in a group of all the operator's aggregates
+	merged  []uint64   // a scratch group of aggs
 }
 
 // NewFloatFrames returns nil if no row ever leaves a frame, or if all aggregates are exact.
@@ -37,7 +37,7 @@ func NewFloatFrames(spec *opspec.OverSpec, all *Aggregator) *FloatFrames {
 	var specs []opspec.Aggregate
 	for i, s := range all.Specs {
 		if s.Func != nil && s.Func.Inexact() {
-			specs, f.places = append(specs, s), append(f.places, all.Offsets[i])
+			specs, f.offsets = append(specs, s), append(f.offsets, all.Offsets[i])
 		}
 	}
 	if specs == nil {
@@ -48,7 +48,8 @@ func NewFloatFrames(spec *opspec.OverSpec, all *Aggregator) *FloatFrames {
 	return f
 }
 
-// Refresh replaces the inexact accumulators in accs by those of a frame of n rows. row returns where each of them is.
+// Refresh replaces the inexact accumulators in the group accs by those of a frame of n rows. row returns the batch and
+// the index of the frame's row k.
 func (f *FloatFrames) Refresh(s *TwoStacks, accs unsafe.Pointer, n int, row func(k int) (*column.Batch, int)) {
 	words := f.aggs.Words
 	add := func(to []uint64, k int) {
@@ -83,7 +84,7 @@ func (f *FloatFrames) Refresh(s *TwoStacks, accs unsafe.Pointer, n int, row func
 	}
 	for i, spec := range f.aggs.Specs {
 		size := spec.Func.Type.Size()
-		copy(unsafe.Slice((*byte)(unsafe.Add(accs, f.places[i])), size),
+		copy(unsafe.Slice((*byte)(unsafe.Add(accs, f.offsets[i])), size),
 			unsafe.Slice((*byte)(unsafe.Add(unsafe.Pointer(&f.merged[0]), f.aggs.Offsets[i])), size))
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// PartialForm is the number of rows that a partial row stands for, and their encoded accumulators.
+// PartialForm is the form of the two extra columns of a partial row, which an exchange has pre-aggregated: the number
+// of rows that it stands for, and their encoded accumulators.
 var PartialForm = rowdata.Form{types.Ints, types.Texts}
 
 // AcceptPartials prepares the aggregator for partial rows of an input with these types.
@@ -18,6 +19,7 @@ func (a *Aggregator) AcceptPartials(input []types.Type) {
 	a.partialWidth = len(input) + len(PartialForm)
 }
 
+// IsPartial reports whether b is a batch of partial rows.
 func (a *Aggregator) IsPartial(b *column.Batch) bool {
 	return a.partialWidth > 0 && len(b.Columns) == a.partialWidth
 }
@@ -32,7 +34,7 @@ func (a *Aggregator) Weight(b *column.Batch, row int32) int64 {
 
 var errPartial = errors.New("a partial aggregate is damaged")
 
-// addPartials is add for partial rows.
+// addPartials is Add for partial rows.
 func (a *Aggregator) addPartials(accs []unsafe.Pointer, b *column.Batch, rows []int32) {
 	encoded := b.Columns[a.partialWidth-1].Texts
 	for k, r := range rows {

@@ -12,47 +12,49 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// ResultWriter emits groups whose results are final, a batch at a time. A row has the key, some whole numbers, and the aggregates.
+// ResultWriter emits the final results of groups, a batch at a time. A row has the key, some integers such as window
+// bounds, and the aggregates.
 type ResultWriter struct {
-	key   rowdata.Form
-	texts bool // among the key's columns
-	aggs  *accum.Aggregator
-	memos []unsafe.Pointer
-	batch column.Batch
-	emit  func(b *column.Batch)
+	key        rowdata.Form
+	hasStrings bool // the key has a string column
+	aggs       *accum.Aggregator
+	groups     []unsafe.Pointer // the accumulators of each row of batch
+	batch      column.Batch
+	emit       func(b *column.Batch)
 }
 
+// NewResultWriter returns a writer that emits to out. Call it in Open.
 func NewResultWriter(key rowdata.Form, aggs *accum.Aggregator, out *exec.Out) *ResultWriter {
-	f := &ResultWriter{key: key, texts: slices.Contains(key, types.Texts), aggs: aggs, emit: out.Emitter()}
-	f.batch.Columns = make([]column.Column, len(out.Form))
-	return f
+	w := &ResultWriter{key: key, hasStrings: slices.Contains(key, types.Texts), aggs: aggs, emit: out.Emitter()}
+	w.batch.Columns = make([]column.Column, len(out.Form))
+	return w
 }
 
-// Add takes a group, whose accumulators must stay as they are until flush.
-func (f *ResultWriter) Add(key string, memo unsafe.Pointer, numbers ...int64) {
-	if f.texts { // a text that is kept downstream must not keep its block of the agenda alive
+// Add adds the row of a group, whose accumulators must not change until Flush.
+func (w *ResultWriter) Add(key string, accs unsafe.Pointer, numbers ...int64) {
+	if w.hasStrings { // a string that is kept downstream must not keep its whole block of timers alive
 		key = strings.Clone(key)
 	}
-	f.key.Unpack(key, f.batch.Columns, len(f.memos))
+	w.key.Unpack(key, w.batch.Columns, len(w.groups))
 	for k, v := range numbers {
-		c := &f.batch.Columns[len(f.key)+k]
+		c := &w.batch.Columns[len(w.key)+k]
 		c.Ints = append(c.Ints, v)
 	}
-	f.memos = append(f.memos, memo)
-	if len(f.memos) == column.BatchRows {
-		f.Flush()
+	w.groups = append(w.groups, accs)
+	if len(w.groups) == column.BatchRows {
+		w.Flush()
 	}
 }
 
 // Flush emits the groups that are not emitted yet.
-func (f *ResultWriter) Flush() {
-	if len(f.memos) == 0 {
+func (w *ResultWriter) Flush() {
+	if len(w.groups) == 0 {
 		return
 	}
-	b := &f.batch
-	f.aggs.Results(f.memos, b.Columns[len(b.Columns)-len(f.aggs.Specs):])
-	clear(f.memos)
-	b.N, f.memos = len(f.memos), f.memos[:0]
-	f.emit(b)
+	b := &w.batch
+	w.aggs.Results(w.groups, b.Columns[len(b.Columns)-len(w.aggs.Specs):])
+	clear(w.groups)
+	b.N, w.groups = len(w.groups), w.groups[:0]
+	w.emit(b)
 	rowdata.Reset(b)
 }

@@ -12,13 +12,15 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
-// The names of the aggregates are a state of their own: a changed query finds those that it still has, and begins the others anew.
+// The section with the names of the aggregates. By them a changed query finds the accumulators that it still has. Its
+// other aggregates start empty.
 const (
 	namesState  = "aggregates"
 	namesFormat = "names1"
 )
 
-// OpenTable is OpenTable for values that are read by ReadParts.
+// OpenTable opens a table of groups, whose codec uses a.AppendParts and a.ReadParts. If the aggregates differ from
+// those of the restored state, it converts each entry.
 func OpenTable[V any](ctx *operators.Context, a *accum.Aggregator, c opstate.Codec[V]) (*opstate.Table[V], error) {
 	a.Written = rowdata.UpTo(len(a.Specs))
 	err := ctx.Restore.All(ctx.UID, namesState, namesFormat, func(body []byte) (err error) {
@@ -33,11 +35,11 @@ func OpenTable[V any](ctx *operators.Context, a *accum.Aggregator, c opstate.Cod
 		return opstate.OpenTable(ctx, name, c)
 	}
 	t, err := keyed.ConvertTable(ctx.State(), name, opstate.PackedKey, c)
-	a.Written = rowdata.UpTo(len(a.Specs)) // the table reads what it has written itself, too
+	a.Written = rowdata.UpTo(len(a.Specs)) // from now on, the table reads only what it has written itself
 	return &opstate.Table[V]{Table: t, Name: name}, err
 }
 
-// Snapshot adds a table of OpenTable to a snapshot.
+// Snapshot adds a table from OpenTable to a snapshot, with the names of its aggregates.
 func Snapshot[V any](s *state.Snapshot, ctx *operators.Context, out *exec.Out, a *accum.Aggregator, t *opstate.Table[V]) error {
 	if ctx.State().MayHaveKeys(t.Rows) {
 		s.AddBytes(ctx.Section(namesState, state.Broadcast, namesFormat), a.AppendNames(nil))

@@ -4,7 +4,7 @@
 // the column types, so a restore refuses state of another query.
 //
 // Timers (timers.go) say when keys are due. They are an index of a table: a restore can rebuild them by reading all entries,
-// and timersnapshot.go stores them only to spare that. New timers wait in timerbuffer.go, where most fire before a checkpoint
+// and timersnapshot.go stores them only to avoid that. New timers wait in timerbuffer.go, where most fire before a checkpoint
 // sees them. rounds.go visits a key once for a watermark, however many timers it has.
 //
 // TTL (ttl.go) expires idle keys in processing time. keyrows.go is a value with several rows of a key, each of which can

@@ -9,15 +9,16 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// KeyRows are the packed rows of a key, the oldest first.
+// KeyRows is the state of a key that may have several rows.
 type KeyRows struct {
-	Rows       []string
-	LastAccess flow.Time
-	// stamps has the time of each row, if rows expire one by one and there are several. Otherwise it is empty, and seen
-	// stands for all.
+	Rows       []string  // packed, the oldest first
+	LastAccess flow.Time // 0 without a time to live
+	// stamps has the access time of each row, if there is a time to live and there are several rows. Otherwise it is
+	// empty, and LastAccess applies to all.
 	stamps []flow.Time
 }
 
+// AccessTime returns LastAccess, for ExpireKeys.
 func (v *KeyRows) AccessTime() flow.Time { return v.LastAccess }
 
 // Add appends a row. now is 0 without a time to live.
@@ -33,7 +34,7 @@ func (v *KeyRows) Add(row string, now flow.Time) {
 	v.Rows = append(v.Rows, row)
 }
 
-// Set replaces a row.
+// Set replaces the row at a position, and renews its access time.
 func (v *KeyRows) Set(at int, row string, now flow.Time) {
 	v.Rows[at] = row
 	if len(v.stamps) > 0 {
@@ -41,6 +42,7 @@ func (v *KeyRows) Set(at int, row string, now flow.Time) {
 	}
 }
 
+// Remove removes the row at a position.
 func (v *KeyRows) Remove(at int) {
 	v.Rows = slices.Delete(v.Rows, at, at+1)
 	if len(v.stamps) > 0 {
@@ -64,8 +66,11 @@ func (v *KeyRows) Expire(until flow.Time, keep int) {
 	v.Rows, v.stamps = v.Rows[:n], v.stamps[:n]
 }
 
-// KeyRowsCodec writes a list of rows. A time to live adds an empty list and the time in front: no key has an empty
-// list. The stamps of single rows add a marker in front of that, and follow the rows.
+// KeyRowsCodec returns the codec of KeyRows, with the given name.
+//
+// The basic format is the list of rows. With a time to live, an empty list and LastAccess precede it, which is
+// unambiguous because no stored key has an empty list. With stamps, rowdata.StampMarker precedes all that, and the
+// stamps follow the rows.
 func KeyRowsCodec(name string) Codec[KeyRows] {
 	appendRows := func(buf []byte, rows []string) []byte {
 		buf = rowdata.AppendInt(buf, int64(len(rows)))
@@ -97,7 +102,7 @@ func KeyRowsCodec(name string) Codec[KeyRows] {
 		},
 		Decode: func(d *rowdata.Decoder, v *KeyRows) {
 			stamped := d.StampMarker()
-			*v = (KeyRows{Rows: readRows(d)})
+			*v = KeyRows{Rows: readRows(d)}
 			if len(v.Rows) == 0 {
 				v.LastAccess = flow.Time(d.Int())
 				v.Rows = readRows(d)
@@ -109,7 +114,7 @@ func KeyRowsCodec(name string) Codec[KeyRows] {
 	}
 }
 
-// OpenKeyRows opens a table whose keys expire after ttl, which may be 0.
+// OpenKeyRows opens a table of KeyRows, and opens e so that its keys expire after ttl, which may be 0.
 func OpenKeyRows(ctx *operators.Context, name, format string, e *TTL, ttl flow.Time) (*Table[KeyRows], error) {
 	t, err := OpenTable(ctx, name, KeyRowsCodec(format))
 	if err != nil {
@@ -121,5 +126,6 @@ func OpenKeyRows(ctx *operators.Context, name, format string, e *TTL, ttl flow.T
 	return t, err
 }
 
-// ConflictTimeout is for how many milliseconds a conflict may last in a job that has taken no checkpoint.
+// ConflictTimeout is for how many milliseconds a key may have several rows where only one is allowed, in a job that has
+// taken no checkpoint. Other jobs check for such conflicts at each checkpoint.
 const ConflictTimeout flow.Time = 60_000

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/flow"
 )
 
-func TestDueBufferIsAStablySortedList(t *testing.T) {
+func TestTimerBufferIsAStablySortedList(t *testing.T) {
 	type entry struct {
 		time flow.Time
 		key  string
@@ -41,7 +41,8 @@ func TestDueBufferIsAStablySortedList(t *testing.T) {
 				t.Fatalf("seed %d: %d entries from %d on in %d runs, but the list has %d", seed, q.n, q.next(), len(q.runs), len(model))
 			}
 			limit := r.IntN(1 << 12)
-			if now += flow.Time(r.Int64N(2 * spread)); step == 39 {
+			now += flow.Time(r.Int64N(2 * spread))
+			if step == 39 {
 				now, limit = flow.MaxTime, len(model)+1
 			}
 			for range limit {

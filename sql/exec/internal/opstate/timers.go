@@ -11,239 +11,259 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// Timers has the keys that are to be looked at when a time has come, those of one time in the order in which they were added. A key may be
-// there twice. New keys wait in a buffer, and get timers when that is full or a checkpoint keeps them. A block of keys shares one timer.
-// It is an index of a table: see index.go.
+// Timers holds the keys of a Table that must be visited when a time has come. Keys with the same time fire in the order
+// in which they were added. A key that is added twice fires twice, and no timer can be deleted.
+//
+// New keys wait in a write buffer. They move to the timer service when the buffer is full or a checkpoint stores them.
+// There a block of keys with the same time shares one timer, whose key is the encoded block.
+//
+// Timers are derived from the table: see Table.RestoreTimers.
 type Timers struct {
 	buffer   timerBuffer
 	capacity int                                   // of the buffer, in bytes
-	service  *timeservice.Timers[string, struct{}] // whose keys are blocks
-	blocks   uint64                                // how many there have been
-	n        int                                   // of the keys in blocks
-	byKey    bool                                  // the keys of timers are those of the table, and there are no blocks
-	// Stepwise has take return the keys of one time only. It is for visitors that add a key again for a time that may have come.
+	service  *timeservice.Timers[string, struct{}] // its keys are blocks, unless byKey is set
+	blocks   uint64                                // how many blocks were ever made, which numbers them
+	n        int                                   // the number of keys in the blocks of service
+	byKey    bool                                  // service has one timer for each key and time, and there are no blocks
+	// Stepwise makes takeDue return the keys of one time only. It is for visitors that add a key again, for a time that
+	// may already have come.
 	Stepwise bool
 
 	inherited []inheritedBlocks
 
-	// What take has found.
+	// The result of takeDue.
 	times  []flow.Time
 	keys   []string
 	hashes []uint64
 }
 
-// inheritedBlocks is the blocks of a subtask from before a rescale. Only the keys of some key groups count.
+// inheritedBlocks are the timers of a subtask from before a rescale. They are restored as a whole, and the keys of
+// other subtasks are skipped when a block fires.
 type inheritedBlocks struct {
 	timers    *timeservice.Timers[string, struct{}]
-	groups    flow.KeyGroupRange
-	maxGroups int
-	width     int // of how many key groups the blocks have keys
-	n         int // about how many keys count
+	groups    flow.KeyGroupRange // the key groups whose keys belong to this subtask
+	maxGroups int                // the maximum parallelism
+	width     int                // the number of key groups that the blocks have keys of
+	n         int                // an estimate of the number of keys in groups
 }
 
 const (
-	// blockHead is the bytes of a block's number, by which timers of one time are in order. Each key follows behind its length.
-	blockHead = 8
+	// blockHeaderBytes is the size of a block's number, which orders the blocks of one time. The keys follow, each after
+	// its length.
+	blockHeaderBytes = 8
 	// blockBytes is the size from which a block is full. A block is the key of a timer, and an index in memory may hold some of these keys.
 	blockBytes = 512
 	// The capacity of the buffer, which does not count in a memory budget. Moving it to timers pauses the subtask for some milliseconds.
-	heapDueBytes, budgetedDueBytes = 2 << 20, 128 << 10
-	// takenKeys is how many keys take collects, so that a table looks them up side by side.
-	takenKeys = 128
+	heapBufferBytes, budgetedBufferBytes = 2 << 20, 128 << 10
+	// maxTakenKeys is about how many keys takeDue collects, so that a table can look them up in one batch.
+	maxTakenKeys = 128
 )
 
+// NewTimers returns empty Timers that store keys in blocks.
 func NewTimers(ctx *operators.Context) *Timers {
-	return &Timers{service: newBlockTimers(ctx), capacity: dueCapacity(ctx)}
+	return &Timers{service: newBlockTimers(ctx), capacity: bufferCapacity(ctx)}
 }
 
-// NewPerKeyTimers makes an agenda that has a timer for each key and time. Keys of one time are in their own order.
+// NewPerKeyTimers returns empty Timers with one timer for each key and time. Keys with the same time fire in the order
+// of their bytes.
 func NewPerKeyTimers(ctx *operators.Context) *Timers {
 	timers := operators.NewKeyTimers(ctx, "timers", PackedKey)
-	return &Timers{service: timers, capacity: dueCapacity(ctx), byKey: true, buffer: timerBuffer{byKey: true}}
+	return &Timers{service: timers, capacity: bufferCapacity(ctx), byKey: true, buffer: timerBuffer{byKey: true}}
 }
 
-func dueCapacity(ctx *operators.Context) int {
+// bufferCapacity returns the size of the write buffer, in bytes.
+func bufferCapacity(ctx *operators.Context) int {
 	if ctx.State().Budgeted() {
-		return budgetedDueBytes
+		return budgetedBufferBytes
 	}
-	return heapDueBytes
+	return heapBufferBytes
 }
 
-// newBlockTimers makes timers whose keys are blocks. A block has keys of many key groups, so all timers count as one group.
+// newBlockTimers returns a timer service whose keys are blocks. A block has keys of many key groups, so all timers
+// count as one group.
 func newBlockTimers(ctx *operators.Context) *timeservice.Timers[string, struct{}] {
 	timers := operators.NewKeyTimers(ctx, "timers", PackedKey)
 	timers.CountByKeyGroup(1)
 	return timers
 }
 
-// Add notes a copy of a key for a time.
-func (a *Timers) Add(t flow.Time, key string) {
-	a.buffer.add(t, key)
-	if a.buffer.bytes() >= a.capacity {
-		a.flushBuffer()
+// Add registers a timer at t for a copy of key.
+func (ts *Timers) Add(t flow.Time, key string) {
+	ts.buffer.add(t, key)
+	if ts.buffer.bytes() >= ts.capacity {
+		ts.flushBuffer()
 	}
 }
 
-// flushBuffer gives the keys of the buffer their timers.
-func (a *Timers) flushBuffer() {
+// flushBuffer moves all keys of the write buffer to the timer service.
+func (ts *Timers) flushBuffer() {
 	var block []byte
 	var due flow.Time // of block
-	for t, key, ok := a.buffer.pop(flow.MaxTime); ok; t, key, ok = a.buffer.pop(flow.MaxTime) {
-		if a.byKey {
-			a.register(t, key)
+	for t, key, ok := ts.buffer.pop(flow.MaxTime); ok; t, key, ok = ts.buffer.pop(flow.MaxTime) {
+		if ts.byKey {
+			ts.register(t, key)
 			continue
 		}
 		if len(block) > 0 && (t != due || len(block) >= blockBytes) {
-			a.register(due, rowdata.View(block))
+			ts.register(due, rowdata.View(block))
 			block = block[:0]
 		}
 		if len(block) == 0 {
-			a.blocks++
-			block, due = binary.BigEndian.AppendUint64(block, a.blocks), t
+			ts.blocks++
+			block, due = binary.BigEndian.AppendUint64(block, ts.blocks), t
 		}
 		block = append(binary.AppendUvarint(block, uint64(len(key))), key...)
-		a.n++
+		ts.n++
 	}
 	if len(block) > 0 {
-		a.register(due, rowdata.View(block))
+		ts.register(due, rowdata.View(block))
 	}
 }
 
-func (a *Timers) register(t flow.Time, key string) {
-	a.service.Register(t, flow.HashString(key), strings.Clone(key), struct{}{})
+func (ts *Timers) register(t flow.Time, key string) {
+	ts.service.Register(t, flow.HashString(key), strings.Clone(key), struct{}{})
 }
 
-// takeDue takes out some of the earliest keys whose time has come by now, and reports whether there were any. A key that is kept must be
-// copied, or it keeps the memory of others alive.
-func (a *Timers) takeDue(now flow.Time) bool {
-	clear(a.keys)
-	a.times, a.keys, a.hashes = a.times[:0], a.keys[:0], a.hashes[:0]
-	for len(a.keys) < takenKeys {
-		timers, old := a.earliest()
+// takeDue moves some of the earliest keys that are due at now to times, keys and hashes, and reports whether there were
+// any. The keys share memory, so a caller that keeps one must copy it.
+func (ts *Timers) takeDue(now flow.Time) bool {
+	clear(ts.keys)
+	ts.times, ts.keys, ts.hashes = ts.times[:0], ts.keys[:0], ts.hashes[:0]
+	for len(ts.keys) < maxTakenKeys {
+		timers, old := ts.earliest()
 		next, some := timers.Next()
 		until := now
-		if a.Stepwise && len(a.keys) > 0 {
-			until = a.times[0]
+		if ts.Stepwise && len(ts.keys) > 0 {
+			until = ts.times[0]
 		}
-		if some && next <= min(until, a.buffer.next()) { // timers are older than the buffer
-			a.takeTimer(timers, old, next)
+		if some && next <= min(until, ts.buffer.next()) { // at equal times, the service's keys were added first
+			ts.takeTimer(timers, old, next)
 			continue
 		}
 		if some && next <= until {
 			until = next - 1
 		}
-		if !a.takeBuffered(until) {
+		if !ts.takeBuffered(until) {
 			break
 		}
 	}
-	return len(a.keys) > 0
+	return len(ts.keys) > 0
 }
 
-// takeBuffered takes keys of the buffer, and reports whether there were any.
-func (a *Timers) takeBuffered(until flow.Time) bool {
-	had := len(a.keys)
-	for len(a.keys) < takenKeys {
-		t, key, ok := a.buffer.pop(until)
+// takeBuffered takes the keys of the write buffer that are due at until, and reports whether there were any.
+func (ts *Timers) takeBuffered(until flow.Time) bool {
+	had := len(ts.keys)
+	for len(ts.keys) < maxTakenKeys {
+		t, key, ok := ts.buffer.pop(until)
 		if !ok {
 			break
 		}
-		a.taken(t, key, flow.HashString(key))
-		if a.Stepwise {
+		ts.appendTaken(t, key, flow.HashString(key))
+		if ts.Stepwise {
 			until = t
 		}
 	}
-	return len(a.keys) > had
+	return len(ts.keys) > had
 }
 
-// takeTimer takes the keys of the first of some timers, which has the time t.
-func (a *Timers) takeTimer(timers *timeservice.Timers[string, struct{}], old *inheritedBlocks, t flow.Time) {
+// takeTimer takes the keys of the first timer of a service, which has the time t. old is nil unless the service is
+// inherited.
+func (ts *Timers) takeTimer(timers *timeservice.Timers[string, struct{}], old *inheritedBlocks, t flow.Time) {
 	timer, _ := timers.PopDue(t)
-	if a.byKey {
-		a.taken(t, timer.Key, flow.HashString(timer.Key))
+	if ts.byKey {
+		ts.appendTaken(t, timer.Key, flow.HashString(timer.Key))
 		return
 	}
-	had := len(a.keys)
-	for rest := timer.Key[blockHead:]; rest != ""; {
+	had := len(ts.keys)
+	for rest := timer.Key[blockHeaderBytes:]; rest != ""; {
 		size, w := rowdata.Uvarint(rest)
 		key := rest[w : w+size]
 		if hash := flow.HashString(key); old == nil || old.groups.Contains(flow.KeyGroup(hash, old.maxGroups)) {
-			a.taken(t, key, hash)
+			ts.appendTaken(t, key, hash)
 		}
 		rest = rest[w+size:]
 	}
 	if old == nil {
-		a.n -= len(a.keys) - had
-	} else if old.n -= len(a.keys) - had; timers.Len() == 0 {
+		ts.n -= len(ts.keys) - had
+		return
+	}
+	old.n -= len(ts.keys) - had
+	if timers.Len() == 0 {
 		timers.Clear() // frees their memory
-		a.inherited = slices.DeleteFunc(a.inherited, func(b inheritedBlocks) bool { return b.timers == timers })
+		ts.inherited = slices.DeleteFunc(ts.inherited, func(b inheritedBlocks) bool { return b.timers == timers })
 	}
 }
 
-func (a *Timers) taken(t flow.Time, key string, hash uint64) {
-	a.times, a.keys, a.hashes = append(a.times, t), append(a.keys, key), append(a.hashes, hash)
+func (ts *Timers) appendTaken(t flow.Time, key string, hash uint64) {
+	ts.times, ts.keys, ts.hashes = append(ts.times, t), append(ts.keys, key), append(ts.hashes, hash)
 }
 
-// earliest is the timers that have the next block. old is nil unless they are inherited; those come first among equal times.
-func (a *Timers) earliest() (timers *timeservice.Timers[string, struct{}], old *inheritedBlocks) {
-	timers = a.service
-	for i, b := range a.inherited {
+// earliest returns the service that has the next timer. old is nil unless it is inherited. At equal times, inherited
+// services come first.
+func (ts *Timers) earliest() (timers *timeservice.Timers[string, struct{}], old *inheritedBlocks) {
+	timers = ts.service
+	for i, b := range ts.inherited {
 		least, _ := timers.Next()
 		if t, ok := b.timers.Next(); ok && t <= least {
-			timers, old = b.timers, &a.inherited[i]
+			timers, old = b.timers, &ts.inherited[i]
 		}
 	}
 	return timers, old
 }
 
-// Next is the earliest time, if there is a key. After a rescale it may be that of another subtask's key.
-func (a *Timers) Next() (flow.Time, bool) {
-	timers, _ := a.earliest()
+// Next returns the time of the earliest timer, if there is one. After a rescale it may be that of another subtask's
+// key.
+func (ts *Timers) Next() (flow.Time, bool) {
+	timers, _ := ts.earliest()
 	t, ok := timers.Next()
-	return min(t, a.buffer.next()), ok || a.buffer.n > 0
+	return min(t, ts.buffer.next()), ok || ts.buffer.n > 0
 }
 
 // Len is the number of keys. After a rescale it is an estimate.
-func (a *Timers) Len() int {
-	n := a.n + a.buffer.n
-	if a.byKey {
-		n += a.service.Len()
+func (ts *Timers) Len() int {
+	n := ts.n + ts.buffer.n
+	if ts.byKey {
+		n += ts.service.Len()
 	}
-	for _, b := range a.inherited {
+	for _, b := range ts.inherited {
 		n += max(b.n, 1)
 	}
 	return n
 }
 
-// ScheduleWakeUp asks for a call of ProcessingTime at the earliest time, for an agenda that goes by the clock.
-func (a *Timers) ScheduleWakeUp(ctx *operators.Context) {
-	if t, ok := a.Next(); ok {
+// ScheduleWakeUp asks for a call of ProcessingTime at the earliest timer. It is for Timers in processing time.
+func (ts *Timers) ScheduleWakeUp(ctx *operators.Context) {
+	if t, ok := ts.Next(); ok {
 		ctx.Task.WakeAt(t)
 	}
 }
 
-// SingleTimer keeps a key on an agenda once, however often it asks for a visit. It is not stored: without it, a key is visited once too often.
+// SingleTimer is a field of a key's state that avoids duplicate timers: it remembers the earliest one that is
+// registered. It is not stored, because losing it only causes an extra visit.
 type SingleTimer struct {
 	at  flow.Time
 	set bool
 }
 
-// Set has a key visited at t at the latest. now is the time of the current visit. The visitor must ask again each time.
-func (x *SingleTimer) Set(a *Timers, t, now flow.Time, key string) {
+// Set makes sure that a key is visited at t or earlier. now is the time of the current visit. A visit may come early,
+// so the visitor must call Set again each time.
+func (x *SingleTimer) Set(ts *Timers, t, now flow.Time, key string) {
 	if !x.set || x.at <= now || t < x.at {
 		*x = SingleTimer{t, true}
-		a.Add(t, key)
+		ts.Add(t, key)
 	}
 }
 
-// dueTimes is a queue of timers.
-type dueTimes interface {
+// timerQueue is implemented by Timers and by the engine's timer services.
+type timerQueue interface {
 	Next() (flow.Time, bool)
 	Len() int
 }
 
-func WaitsOf(kind string, dues dueTimes) operators.Waits {
-	w := operators.Waits{Kind: kind, Next: flow.MaxTime, Count: int64(dues.Len())}
-	if next, ok := dues.Next(); ok {
+// WaitsOf reports how many timers are pending and when the next one fires, for an operator's metrics.
+func WaitsOf(kind string, timers timerQueue) operators.Waits {
+	w := operators.Waits{Kind: kind, Next: flow.MaxTime, Count: int64(timers.Len())}
+	if next, ok := timers.Next(); ok {
 		w.Next = next.Add(1)
 	}
 	return w

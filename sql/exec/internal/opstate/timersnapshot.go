@@ -13,14 +13,15 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// The indexes of a table are the agendas that say when its keys are due. They follow from the table, so a restore fills them by reading all of it. To spare
-// that, some checkpoints keep them too (keyed.Derived). Those of another format are filled anew.
+// The section of a timerSnapshot. Timers are indexes of a table, which say when its keys are due. A restore can rebuild
+// them by reading the whole table. To avoid that, some checkpoints store them too (keyed.Derived). Timers in another
+// format are rebuilt.
 const (
 	indexesState  = "indexes"
 	indexesFormat = "indexes2"
 )
 
-// If is a, or nil if the operator does not use it.
+// If returns the receiver if used is true, and otherwise nil, which RestoreTimers ignores.
 func (a *Timers) If(used bool) *Timers {
 	if !used {
 		return nil
@@ -28,63 +29,76 @@ func (a *Timers) If(used bool) *Timers {
 	return a
 }
 
-// RestoreTimers restores the indexes that are not nil, or has fill called with each key. layout is whatever their times depend on, besides the table.
+// RestoreTimers registers the Timers of a table for snapshots, and restores them. Those that are nil are ignored. Where
+// the checkpoint has no usable timers, it calls fill with each key of the table, and fill must add the key's timers
+// again.
+//
+// layout stands for everything besides the table that the times depend on. Timers that were stored with another layout
+// are not used.
 func (t *Table[V]) RestoreTimers(ctx *operators.Context, layout any, fill func(key string, v *V), indexes ...*Timers) error {
-	set := &timerSnapshot{ctx: ctx, layout: fmt.Sprint(layout)}
+	snapshot := &timerSnapshot{ctx: ctx, layout: fmt.Sprint(layout)}
 	for i, a := range indexes {
 		if a != nil {
-			set.all, set.layout = append(set.all, a), fmt.Sprint(set.layout, " ", i)
+			snapshot.all = append(snapshot.all, a)
+			snapshot.layout = fmt.Sprint(snapshot.layout, " ", i)
 		}
 	}
-	if len(set.all) == 0 {
+	if len(snapshot.all) == 0 {
 		return nil
 	}
-	set.parts = make([][]storedBlocks, len(set.all))
-	err := ctx.State().Derive(keyed.Derived{Table: t.Name, Name: indexesState, Format: indexesFormat, Write: set.write, Read: set.read})
+	snapshot.parts = make([][]storedBlocks, len(snapshot.all))
+	err := ctx.State().Derive(keyed.Derived{
+		Table: t.Name, Name: indexesState, Format: indexesFormat, Write: snapshot.write, Read: snapshot.read,
+	})
 	if err != nil || ctx.Restore == nil {
 		return err
 	}
-	if !set.usable() {
+	if !snapshot.usable() {
 		t.ForEach(fill)
 		return nil
 	}
-	if err := set.restore(); err != nil {
+	if err := snapshot.restore(); err != nil {
 		return err
 	}
 	for g := ctx.Groups.From; g < ctx.Groups.To; g++ {
-		if !slices.ContainsFunc(set.writers, func(w flow.KeyGroupRange) bool { return w.Contains(g) }) {
+		if !slices.ContainsFunc(snapshot.writers, func(w flow.KeyGroupRange) bool { return w.Contains(g) }) {
 			t.Rows.ReadGroup(g, func(k, v unsafe.Pointer) { fill(*(*string)(k), (*V)(v)) })
 		}
 	}
 	return nil
 }
 
-// timerSnapshot writes and reads the indexes of one table. Its section has the layout and the key groups of the subtask. For each agenda of blocks follow
-// how many blocks there have been, and the number of its parts. Each part has its key groups, its width and its number of keys; all but the first are inherited.
+// timerSnapshot writes and reads all Timers of one table.
+//
+// Its section begins with the layout and the key groups of the subtask. For each Timers that uses blocks follow the
+// count of blocks ever made, and the number of its parts. The first part is the subtask's own timer service, and the
+// others are inherited. Each part has its key groups, its width and its number of keys. The timers themselves are in
+// sections of their own.
 type timerSnapshot struct {
 	ctx    *operators.Context
 	all    []*Timers
 	layout string
 
 	// What read has found for the key groups of this subtask.
-	writers []flow.KeyGroupRange // the key groups of the old subtasks that have kept their indexes
+	writers []flow.KeyGroupRange // the key groups of the old subtasks that have stored their timers
 	parts   [][]storedBlocks     // for each of all
 }
 
-// storedBlocks is a part of an agenda in a checkpoint.
+// storedBlocks describes one part of a Timers in a checkpoint. See inheritedBlocks for groups, width and n.
 type storedBlocks struct {
-	name   string // of its timers
+	name   string // of the state that has its timers
 	groups flow.KeyGroupRange
 	width  int
 	n      int
 	own    bool // it has exactly the keys of this subtask
 }
 
-// blocksName names a part of an agenda. The key groups of the writer tell it from those in other files.
+// blocksName names one part of a Timers. The key groups of the writer distinguish it from the parts of other subtasks.
 func blocksName(index, part int, writer flow.KeyGroupRange) string {
 	return fmt.Sprintf("index %d.%d of %d-%d", index, part, writer.From, writer.To)
 }
 
+// write adds the timers to s, and returns the body of the section.
 func (x *timerSnapshot) write(s *state.Snapshot) []byte {
 	own := x.ctx.Groups
 	body := rowdata.AppendKeyGroups(rowdata.AppendText(nil, x.layout), own)
@@ -104,6 +118,7 @@ func (x *timerSnapshot) write(s *state.Snapshot) []byte {
 	return body
 }
 
+// read takes the section of one old subtask, and notes the parts that have keys of this one.
 func (x *timerSnapshot) read(body []byte) error {
 	d, own := rowdata.Decoder{Buf: body}, x.ctx.Groups
 	layout, writer := d.Text(), d.KeyGroups()
@@ -127,7 +142,7 @@ func (x *timerSnapshot) read(body []byte) error {
 	return err
 }
 
-// usable reports whether indexes were read, and are better than new ones.
+// usable reports whether stored timers were found, and restoring them is cheaper than rebuilding them.
 func (x *timerSnapshot) usable() bool {
 	for _, parts := range x.parts {
 		var widths []int
@@ -141,6 +156,7 @@ func (x *timerSnapshot) usable() bool {
 	return len(x.writers) > 0
 }
 
+// restore restores the timers that read has found.
 func (x *timerSnapshot) restore() error {
 	ctx := x.ctx
 	for i, a := range x.all {
@@ -157,7 +173,8 @@ func (x *timerSnapshot) restore() error {
 			if err := x.blockTimers(p.name, timers).Restore(ctx.Restore); err != nil {
 				return err
 			}
-			if common := p.groups.Intersect(ctx.Groups); p.own {
+			common := p.groups.Intersect(ctx.Groups)
+			if p.own {
 				a.n = p.n
 			} else if timers.Len() > 0 {
 				a.inherited = append(a.inherited, inheritedBlocks{timers, common, ctx.MaxParallelism, p.width, p.n * common.Len() / p.groups.Len()})
@@ -167,12 +184,12 @@ func (x *timerSnapshot) restore() error {
 	return nil
 }
 
-// keyTimers is the state of index number i, which has a timer for each key.
+// keyTimers returns the state of Timers number i, which has a timer for each key.
 func (x *timerSnapshot) keyTimers(i int) state.TimerState[string, struct{}] {
 	return keyed.DerivedTimers(x.ctx.State(), fmt.Sprint("index ", i, " by key"), x.all[i].service, PackedKey)
 }
 
-// blockTimers is the state of timers of newBlockTimers.
+// blockTimers returns the state of a timer service from newBlockTimers.
 func (x *timerSnapshot) blockTimers(name string, timers *timeservice.Timers[string, struct{}]) state.TimerState[string, struct{}] {
 	st := keyed.DerivedTimers(x.ctx.State(), name, timers, PackedKey)
 	st.Groups, st.MaxGroups = flow.KeyGroupRange{To: 1}, 1

@@ -12,48 +12,54 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// alarms emits each row when its index says so. It does not look at its table first, so it shows any entry that is there twice or is foreign.
-type alarms struct {
+// timerOperator emits each row when its timer fires. It does not check its table first, so it reveals a timer that is
+// duplicated or belongs to another subtask.
+type timerOperator struct {
 	operators.Stateless
 	in    operators.Input[exectest.Change]
 	out   operators.Output[exectest.Change]
 	byKey bool
 	fills *int // counts the keys that restores have read
 
-	table *Table[int64]
-	index *Timers
+	table  *Table[int64]
+	timers *Timers
 }
 
-func (o *alarms) Ports() ([]operators.InputPort, []operators.OutputPort) {
+func (o *timerOperator) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
 }
 
-func (o *alarms) Open(ctx *operators.Context) (err error) {
+func (o *timerOperator) Open(ctx *operators.Context) (err error) {
 	o.out.Next()
-	o.table, err = OpenTable(ctx, "rows", Codec[int64]{"time", func(b []byte, v *int64) []byte { return rowdata.AppendInt(b, *v) }, func(d *rowdata.Decoder, v *int64) { *v = d.Int() }})
+	o.table, err = OpenTable(ctx, "rows", Codec[int64]{
+		Name:   "time",
+		Encode: func(b []byte, v *int64) []byte { return rowdata.AppendInt(b, *v) },
+		Decode: func(d *rowdata.Decoder, v *int64) { *v = d.Int() },
+	})
 	if err != nil {
 		return err
 	}
-	if o.index = NewTimers(ctx); o.byKey {
-		o.index = NewPerKeyTimers(ctx)
+	o.timers = NewTimers(ctx)
+	if o.byKey {
+		o.timers = NewPerKeyTimers(ctx)
 	}
-	o.index.capacity = 4 << 10 // so that keys are both in the buffer and in timers
-	add := o.index.Add
+	o.timers.capacity = 4 << 10 // so that keys are both in the buffer and in timers
+	add := o.timers.Add
 	o.in.Record = func(c *exectest.Change, t flow.Time) {
 		v, _ := o.table.GetOrCreate(c.Row)
 		*v = int64(t)
 		add(t, c.Row)
 	}
-	return o.table.RestoreTimers(ctx, nil, func(key string, v *int64) { *o.fills++; add(flow.Time(*v), key) }, o.index)
+	return o.table.RestoreTimers(ctx, nil, func(key string, v *int64) { *o.fills++; add(flow.Time(*v), key) }, o.timers)
 }
 
-func (o *alarms) Watermark(w flow.Watermark) bool {
-	for last := flow.MinTime; o.index.takeDue(w.Time); {
-		for k, key := range o.index.keys {
-			if at := o.index.times[k]; at < last || at > w.Time {
+func (o *timerOperator) Watermark(w flow.Watermark) bool {
+	for last := flow.MinTime; o.timers.takeDue(w.Time); {
+		for k, key := range o.timers.keys {
+			if at := o.timers.times[k]; at < last || at > w.Time {
 				panic(fmt.Sprint("the time ", at, " follows ", last))
 			}
-			last = o.index.times[k]
+			last = o.timers.times[k]
 			o.table.Remove(key)
 			o.out.Emit(new(exectest.Inserted(key)), last)
 		}
@@ -61,8 +67,10 @@ func (o *alarms) Watermark(w flow.Watermark) bool {
 	return true
 }
 
-// ringAlarms has a subtask for each memory budget of a phase; -1 is the heap. Each key must be emitted once, in its phase.
-func ringAlarms(t *testing.T, byKey bool, phases ...[]int64) (fills int) {
+// runPhases runs a job that is rescaled between phases. A phase lists the memory budget of each subtask, where -1
+// stands for the heap backend. Each key must be emitted once, in the phase in which it is due. It returns how many keys
+// the restores have read to rebuild timers.
+func runPhases(t *testing.T, byKey bool, phases ...[]int64) (fills int) {
 	const groups, keys, span = 32, 600, 10 // in each phase
 	var snaps []*ot.Snapshot
 	want := map[int][]string{}
@@ -72,7 +80,8 @@ func ringAlarms(t *testing.T, byKey bool, phases ...[]int64) (fills int) {
 		snaps = nil
 		for subtask, memory := range budgets {
 			h := ot.Open(t, ot.Setup{
-				New: func() operators.Operator { return &alarms{byKey: byKey, fills: &fills} }, MaxParallelism: groups, Subtask: subtask, Parallelism: len(budgets),
+				New:            func() operators.Operator { return &timerOperator{byKey: byKey, fills: &fills} },
+				MaxParallelism: groups, Subtask: subtask, Parallelism: len(budgets),
 				Disk: memory >= 0, Incremental: true, Memory: memory, Restore: from, Kept: len(from) == len(budgets),
 			})
 			for i := range keys {
@@ -89,23 +98,25 @@ func ringAlarms(t *testing.T, byKey bool, phases ...[]int64) (fills int) {
 			}
 		}
 		slices.Sort(got)
-		if slices.Sort(want[phase]); !slices.Equal(got, want[phase]) {
+		slices.Sort(want[phase])
+		if !slices.Equal(got, want[phase]) {
 			t.Fatalf("phase %d has emitted %d keys, which are not the %d that were due", phase, len(got), len(want[phase]))
 		}
 	}
 	return fills
 }
 
-func TestRescaleKeepsIndexes(t *testing.T) {
+func TestRescaleKeepsTimers(t *testing.T) {
 	const heap, some, plenty = -1, 20 << 10, 1 << 30
 	none := func(subtasks int) []int64 { return make([]int64, subtasks) }
 	for _, byKey := range []bool{false, true} {
-		if fills := ringAlarms(t, byKey, none(1), none(2), none(1), none(3), none(3), none(2), none(1)); fills > 0 {
+		if fills := runPhases(t, byKey, none(1), none(2), none(1), none(3), none(3), none(2), none(1)); fills > 0 {
 			t.Errorf("by key %v: the restores have read %d keys", byKey, fills)
 		}
-		if ringAlarms(t, byKey, none(1), none(8), none(32)) == 0 && !byKey {
+		if runPhases(t, byKey, none(1), none(8), none(32)) == 0 && !byKey {
 			t.Error("the blocks of others pile up without bound")
 		}
-		ringAlarms(t, byKey, []int64{0, heap, plenty}, []int64{some, 0}, []int64{some, heap}, []int64{heap, 0, some}, none(1), none(20), none(2), []int64{heap})
+		runPhases(t, byKey, []int64{0, heap, plenty}, []int64{some, 0}, []int64{some, heap}, []int64{heap, 0, some},
+			none(1), none(20), none(2), []int64{heap})
 	}
 }

@@ -5,26 +5,31 @@ import (
 	"github.com/weirstream/weir/operators"
 )
 
-// TTL forgets keys whose last row is longer ago than a time to live, by processing time. The state of a key has the time of its
-// last row, so that a snapshot needs no more.
+// TTL expires keys that have had no row for a time to live, in processing time. The state of each key has its last
+// access time, so a snapshot needs nothing else.
+//
+// Access times are rounded down to a step, so a busy key registers only one timer in each step. A timer whose time is
+// no longer the key's access time is ignored.
 type TTL struct {
 	ctx      *operators.Context
-	duration flow.Time // 0: for ever
-	wake     flow.Time
-	Timers   *Timers // by the times at which they were touched; nil where nothing expires
+	duration flow.Time // 0 if nothing expires
+	wakeAt   flow.Time // when the earliest key expires; flow.MaxTime for none
+	Timers   *Timers   // keys by access time; nil if nothing expires
 }
 
-// TTLSteps is in how many steps a time to live passes: a key is kept for up to one step longer.
+// TTLSteps is the number of steps into which a time to live is divided. A key may outlive it by up to one step.
 const TTLSteps = 8
 
+// Open sets the time to live, in milliseconds. With 0, nothing expires.
 func (e *TTL) Open(ctx *operators.Context, ttl flow.Time) {
-	e.ctx, e.duration, e.wake = ctx, ttl, flow.MaxTime
+	e.ctx, e.duration, e.wakeAt = ctx, ttl, flow.MaxTime
 	if ttl > 0 {
 		e.Timers = NewTimers(ctx)
 	}
 }
 
-// Now is the time to give rows; 0 where nothing expires.
+// Now returns the access time for the current rows: the processing time, rounded down to a step. It is 0 if nothing
+// expires.
 func (e *TTL) Now() flow.Time {
 	if e.duration == 0 {
 		return 0
@@ -33,66 +38,70 @@ func (e *TTL) Now() flow.Time {
 	return e.ctx.Clock.Now() / step * step
 }
 
-// Touch notes that a key has got its last row at a time made by now, which is to be kept with the key's state. It copies key.
+// Touch registers an access to a key, which it copies. at is a result of Now, and the caller must store it in the key's
+// state.
 func (e *TTL) Touch(key string, at flow.Time) {
 	if e.duration == 0 {
 		return
 	}
 	e.Timers.Add(at, key)
-	if e.wake == flow.MaxTime {
+	if e.wakeAt == flow.MaxTime {
 		e.ScheduleWakeUp()
 	}
 }
 
-// Renew is touch for a key whose time is *seen. It reports whether this is the key's first row in the current step.
-func (e *TTL) Renew(key string, seen *flow.Time, now flow.Time) bool {
-	if *seen == now {
+// Renew sets *lastAccess to now, and calls Touch if that is a change. It reports whether this is the key's first row in
+// the current step.
+func (e *TTL) Renew(key string, lastAccess *flow.Time, now flow.Time) bool {
+	if *lastAccess == now {
 		return false
 	}
-	*seen = now
+	*lastAccess = now
 	e.Touch(key, now)
 	return e.duration > 0
 }
 
-// Restored is touch for a restored key. One that was written without a time to live has the time 0, and lives from now
-// on.
-func (e *TTL) Restored(key string, seen flow.Time) {
-	if seen == 0 {
-		seen = e.Now()
+// Restored is Touch for a restored key. A key that was written without a time to live has the access time 0, and its
+// life starts now.
+func (e *TTL) Restored(key string, lastAccess flow.Time) {
+	if lastAccess == 0 {
+		lastAccess = e.Now()
 	}
-	e.Touch(key, seen)
+	e.Touch(key, lastAccess)
 }
 
-// ExpiredUntil is the latest time of now's kind that has expired.
+// ExpiredUntil returns the latest access time that has expired at now.
 func (e *TTL) ExpiredUntil(now flow.Time) flow.Time {
 	return now.Add(-e.duration - max(1, e.duration/TTLSteps))
 }
 
-// ScheduleWakeUp asks to be woken when the first key is due. It is also called when the keys were restored.
+// ScheduleWakeUp asks for a call of ProcessingTime when the first key expires. Call it after restoring keys.
 func (e *TTL) ScheduleWakeUp() {
 	if e.duration == 0 {
 		return
 	}
 	if at, ok := e.Timers.Next(); ok {
-		e.wake = at.Add(e.duration + max(1, e.duration/TTLSteps))
-		e.ctx.Task.WakeAt(e.wake)
+		e.wakeAt = at.Add(e.duration + max(1, e.duration/TTLSteps))
+		e.ctx.Task.WakeAt(e.wakeAt)
 	}
 }
 
-// Expire drops the keys that are due. seen is the time of a key's last row, MinTime for one that is gone.
-func (e *TTL) Expire(now flow.Time, seen func(key string) flow.Time, drop func(key string)) {
+// Expire calls drop for each key that has expired. lastAccess returns the access time of a key, or flow.MinTime if the
+// key no longer exists.
+func (e *TTL) Expire(now flow.Time, lastAccess func(key string) flow.Time, drop func(key string)) {
 	e.ForEachDue(now, func(key string, at flow.Time) {
-		if last := seen(key); last == at || last == 0 {
+		if last := lastAccess(key); last == at || last == 0 {
 			drop(key)
 		}
 	})
 }
 
-// ForEachDue calls f with what was touched, and when, once that is due.
+// ForEachDue calls f with the arguments of each call of Touch whose time has expired at now. The key may have been
+// accessed again since.
 func (e *TTL) ForEachDue(now flow.Time, f func(key string, at flow.Time)) {
-	if e.duration == 0 || now < e.wake {
-		if e.duration > 0 && e.wake < flow.MaxTime {
-			e.ctx.Task.WakeAt(e.wake) // somebody else's time has come
+	if e.duration == 0 || now < e.wakeAt {
+		if e.duration > 0 && e.wakeAt < flow.MaxTime {
+			e.ctx.Task.WakeAt(e.wakeAt) // the operator was woken for another timer
 		}
 		return
 	}
@@ -103,15 +112,15 @@ func (e *TTL) ForEachDue(now flow.Time, f func(key string, at flow.Time)) {
 		}
 		e.ctx.State().Trim()
 	}
-	e.wake = flow.MaxTime
+	e.wakeAt = flow.MaxTime
 	e.ScheduleWakeUp()
 }
 
-// ExpireKeys is expire for a table whose keys are simply dropped.
-func ExpireKeys[V any](e *TTL, now flow.Time, t *Table[V], seen func(v *V) flow.Time) {
+// ExpireKeys is TTL.Expire for a table whose expired keys are simply removed.
+func ExpireKeys[V any](e *TTL, now flow.Time, t *Table[V], lastAccess func(v *V) flow.Time) {
 	e.Expire(now, func(key string) flow.Time {
 		if v := t.Find(key); v != nil {
-			return seen(v)
+			return lastAccess(v)
 		}
 		return flow.MinTime
 	}, t.Remove)

@@ -8,44 +8,58 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// Bag is the rows of one key of a join, a Top-N or a session. A small bag is a List that is scanned. A large one gets an
-// Index on the first operation that needs it: removed rows then stay in the list as tombstones, so that the positions of
-// the others are stable, until they outnumber the live rows.
+// Bag is a multiset of rows: those of one key of a join, a Top-N or a session. A small bag is a List that is scanned. A
+// large one gets an index on the first operation that needs it. Removed rows then stay in the list as tombstones, so
+// that the positions of the others are stable, until they outnumber the live rows.
 //
 // The index is derived data. A bag is encoded as the plain list of its live rows, and decoded without an index.
 type Bag struct {
 	List  List
-	Index *bagIndex
+	Index *bagIndex // nil until a large bag needs it
 }
 
 // MaxScannedRows is the size up to which scanning and shifting a list is cheaper than keeping an index. Tests change it.
 var MaxScannedRows = 128
 
+// The operator's words of a row of a join. A Top-N with a time to live uses TimeWord too.
+const (
+	// TimeWord is the time until which the row can match, in an interval join. Otherwise it is the row's arrival time, if
+	// there is a time to live.
+	TimeWord = iota
+	// MatchesWord is the number of rows of the other side that the row matches. Only a side that counts matches has it.
+	MatchesWord
+)
+
+// Uncounted is the MatchesWord of a row that has at least one match, but whose matches are no longer counted.
+const Uncounted = 1 << 40
+
+// NoRow is the position of no row. It ends a chain.
+const NoRow = -1
+
 // bagIndex holds positions in the list of a bag. Each of its parts is nil until it is first used.
 type bagIndex struct {
-	Dead  []bool // by position
+	Dead  []bool // marks the tombstones, by position
 	nDead int
 
 	// Chains links the rows that have the same hash, in the order in which equal rows are retracted. Dead rows are
 	// unlinked when a search meets them.
 	Chains map[uint64]chain
-	next   []int32
+	next   []int32 // by position: the next row of the same chain
 
-	Orders []*SortedIndex
+	Orders []*SortedIndex // at most one for each column
 
 	// Ranks is the order of a Top-N: its sort order, then the position.
 	Ranks *Sequence[RankEntry]
 
-	// Semi and anti joins without a condition change the match counts of all rows at once. pending is still to be
-	// added to each row's MatchesWord, and no row has fewer than fewest matches.
+	// Semi and anti joins without a condition change the match counts of all rows at once. Pending has yet to be added to
+	// each row's MatchesWord, and no row has fewer than Fewest matches.
 	Pending, Fewest int64
 }
 
+// chain is a linked list of rows with the same hash.
 type chain struct{ first, last int32 }
 
-// NoRow ends a chain.
-const NoRow = -1
-
+// Len returns the number of live rows.
 func (b *Bag) Len() int {
 	if b.Index == nil {
 		return b.List.Len()
@@ -53,6 +67,7 @@ func (b *Bag) Len() int {
 	return b.List.Len() - b.Index.nDead
 }
 
+// IsLarge reports whether operations on the bag should use an index.
 func (b *Bag) IsLarge() bool { return b.Index != nil || b.List.Len() > MaxScannedRows }
 
 // EnsureIndex returns the index, which it creates if there is none.
@@ -109,6 +124,7 @@ func (l *Layout) Put(b *Bag, r Row) {
 	}
 }
 
+// indexLast adds the last row of a bag's list to its index.
 func (l *Layout) indexLast(b *Bag) {
 	x, at := b.Index, b.List.N-1
 	r := l.Row(&b.List, int(at))
@@ -126,7 +142,7 @@ func (l *Layout) indexLast(b *Bag) {
 	}
 }
 
-// hash is equal for rows that are equal.
+// hash returns a hash of the columns of a row.
 func (l *Layout) hash(r Row) (h uint64) {
 	l.Visits++
 	for k := l.NullWord; k < l.Words; k++ {
@@ -153,7 +169,8 @@ func (x *bagIndex) link(hash uint64, at int32) {
 	x.Chains[hash] = c
 }
 
-// Unlink finds a live row of an indexed bag that equals r, and takes it out of its chain. It returns NoRow if there is none.
+// Unlink finds a live row of an indexed bag that equals r, removes it from its chain, and returns its position. It
+// returns NoRow if there is none.
 func (l *Layout) Unlink(b *Bag, r Row) int32 {
 	x := b.Index
 	if x.Chains == nil {
@@ -229,17 +246,17 @@ func (l *Layout) Retract(b *Bag, r Row) {
 	}
 }
 
-// Expire removes the rows whose TimeWord is at most until, and calls gone with each in the order of the bag. It returns the
-// earliest TimeWord that is left.
-func (l *Layout) Expire(b *Bag, until flow.Time, gone func(r Row)) (earliest flow.Time) {
+// Expire removes the rows whose TimeWord is at most until, and calls expired with each, in the order of the bag. It
+// returns the earliest TimeWord that is left.
+func (l *Layout) Expire(b *Bag, until flow.Time, expired func(r Row)) (earliest flow.Time) {
 	if !b.IsLarge() {
-		return l.ExpireByScan(&b.List, until, gone)
+		return l.ExpireByScan(&b.List, until, expired)
 	}
 	byTime := l.OrderBy(b, timeColumn, false)
 	due := byTime.Between(nil, math.MinInt64, int64(until), math.MaxInt)
 	slices.Sort(due)
 	for _, at := range due {
-		gone(l.Row(&b.List, int(at)))
+		expired(l.Row(&b.List, int(at)))
 		l.MarkDeleted(b, at)
 	}
 	earliest = flow.MaxTime
@@ -250,13 +267,13 @@ func (l *Layout) Expire(b *Bag, until flow.Time, gone func(r Row)) (earliest flo
 	return earliest
 }
 
-// ExpireByScan is expire for a plain list.
-func (l *Layout) ExpireByScan(list *List, until flow.Time, gone func(r Row)) flow.Time {
+// ExpireByScan is Expire for a plain list.
+func (l *Layout) ExpireByScan(list *List, until flow.Time, expired func(r Row)) flow.Time {
 	earliest := flow.MaxTime
 	l.Filter(list, func(r Row) bool {
 		t := flow.Time(*r.Word(TimeWord))
 		if t <= until {
-			gone(r)
+			expired(r)
 			return false
 		}
 		earliest = min(earliest, t)
@@ -264,14 +281,3 @@ func (l *Layout) ExpireByScan(list *List, until flow.Time, gone func(r Row)) flo
 	})
 	return earliest
 }
-
-// The words that a join keeps with a row.
-const (
-	// TimeWord is until when the row can match, in a join with an interval; else when it came, if it has a time to live.
-	TimeWord = iota
-	// MatchesWord is how many rows of the other side it matches. Only a side that counts has it.
-	MatchesWord
-)
-
-// Uncounted is the MatchesWord of a row that has an unknown number of matches, one at least.
-const Uncounted = 1 << 40

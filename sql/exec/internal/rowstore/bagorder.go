@@ -8,24 +8,24 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// SortedIndex is the live rows of a bag, sorted by the SortValue of one column and then by position.
+// SortedIndex lists the live rows of a bag, sorted by the SortValue of one column and then by position.
 type SortedIndex struct {
 	column int
-	// Unmatched leaves out the rows that have a match. Their matches are no longer counted then.
+	// Unmatched omits the rows that have a match. Their MatchesWord becomes Uncounted.
 	Unmatched bool
 	rows      Sequence[valueAt]
 }
 
-// Orders that are not by a column of the rows.
+// Pseudo-columns, for an index that is not sorted by a column of the rows.
 const (
 	timeColumn = -1 // by TimeWord
 	NoColumn   = -2 // by position alone
 )
 
-// NullValue is the SortValue of NULL. A value that collides with it only makes more candidates.
+// NullValue is the SortValue of NULL. A value that collides with it only adds candidates.
 const NullValue = math.MinInt64
 
-// SortValue is the stored integer of a column, or the hash of its string.
+// SortValue returns what a SortedIndex sorts by: the stored integer of a column, or the hash of its string.
 func (l *Layout) SortValue(r Row, column int) int64 {
 	switch {
 	case column == timeColumn:
@@ -40,6 +40,7 @@ func (l *Layout) SortValue(r Row, column int) int64 {
 	return l.Int(r, column)
 }
 
+// valueAt is an item of a SortedIndex: the SortValue of a row, and its position in the bag's list.
 type valueAt struct {
 	value int64
 	at    int32
@@ -52,7 +53,7 @@ func (a valueAt) compare(b valueAt) int {
 	return cmp.Compare(a.at, b.at)
 }
 
-// OrderBy returns an order of a bag, which it creates on first use.
+// OrderBy returns the index of a bag by a column, which it creates on first use.
 func (l *Layout) OrderBy(b *Bag, column int, unmatched bool) *SortedIndex {
 	x := b.EnsureIndex()
 	for _, o := range x.Orders {
@@ -70,6 +71,7 @@ func (l *Layout) OrderBy(b *Bag, column int, unmatched bool) *SortedIndex {
 	return o
 }
 
+// find returns the index of the first item that is not less than v.
 func (o *SortedIndex) find(v valueAt) int {
 	if n := o.rows.Len(); n == 0 || o.rows.At(n-1).compare(v) < 0 { // rows mostly arrive in order
 		return n
@@ -77,6 +79,7 @@ func (o *SortedIndex) find(v valueAt) int {
 	return o.rows.Search(func(x *valueAt) bool { return x.compare(v) >= 0 })
 }
 
+// add inserts the row r, which is at a position of the bag's list.
 func (o *SortedIndex) add(l *Layout, r Row, at int32) {
 	l.Visits++
 	if o.Unmatched && *r.Word(MatchesWord) > 0 {
@@ -87,6 +90,7 @@ func (o *SortedIndex) add(l *Layout, r Row, at int32) {
 	o.rows.Insert(o.find(v), v)
 }
 
+// Remove removes the row r, which is at a position of the bag's list, unless Unmatched has omitted it.
 func (o *SortedIndex) Remove(l *Layout, r Row, at int32) {
 	if !o.Unmatched || *r.Word(MatchesWord) <= 0 {
 		o.rows.Remove(o.find(valueAt{l.SortValue(r, o.column), at}))

@@ -10,20 +10,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// IndexHash is 31 bits of the hash of a row, so that it fits the lower half of a suffix. Checkpoints depend on it.
-func (l *Layout) IndexHash(r Row) int64 { return int64(l.hash(r) >> 33) }
-
-// Bytes is about the memory of a row.
-func (l *Layout) Bytes(r Row) int {
-	const textHeader = 16
-	n := 8*l.Words + textHeader*l.Texts
-	for k := range l.Texts {
-		n += len(*r.Text(k))
-	}
-	return n
-}
-
-// Compare orders two stored rows as their orderKeys would.
+// Compare orders two rows as their rowdata.SortKeys would.
 func (l *Layout) Compare(by []rowdata.Order, a, b Row) int {
 	l.Visits++
 	for _, o := range by {
@@ -36,7 +23,8 @@ func (l *Layout) Compare(by []rowdata.Order, a, b Row) int {
 		case l.Form[o.Column] == types.Ints:
 			c = cmp.Compare(*a.Word(at), *b.Word(at))
 		case l.Form[o.Column] == types.Floats:
-			c = cmp.Compare(rowdata.OrderedFloat(math.Float64frombits(uint64(*a.Word(at)))), rowdata.OrderedFloat(math.Float64frombits(uint64(*b.Word(at)))))
+			floatA, floatB := math.Float64frombits(uint64(*a.Word(at))), math.Float64frombits(uint64(*b.Word(at)))
+			c = cmp.Compare(rowdata.OrderedFloat(floatA), rowdata.OrderedFloat(floatB))
 		default:
 			c = strings.Compare(*a.Text(at), *b.Text(at))
 		}
@@ -50,13 +38,15 @@ func (l *Layout) Compare(by []rowdata.Order, a, b Row) int {
 	return 0
 }
 
-// AbbreviatedKey is the start of an SortKey, as big-endian words. Where two differ, they compare as their rows do.
+// AbbreviatedKey is the first 24 bytes of a rowdata.SortKey, as big-endian words. If two differ, they compare as their
+// rows do.
 type AbbreviatedKey [3]uint64
 
+// Abbreviate returns the AbbreviatedKey of a row in an order.
 func (l *Layout) Abbreviate(by []rowdata.Order, r Row) (key AbbreviatedKey) {
 	const size = 8 * len(key)
-	var room [4 * size]byte
-	buf := room[:0]
+	var array [4 * size]byte
+	buf := array[:0]
 	for ; len(by) > 0 && len(buf) < size; by = by[1:] {
 		o, at, from := by[0], l.offsets[by[0].Column], len(buf)+1
 		switch {
@@ -73,12 +63,13 @@ func (l *Layout) Abbreviate(by []rowdata.Order, r Row) (key AbbreviatedKey) {
 		o.ApplyDirection(buf[from:])
 	}
 	for i := range key {
-		key[i] = binary.BigEndian.Uint64(room[8*i:])
+		key[i] = binary.BigEndian.Uint64(array[8*i:])
 	}
 	return key
 }
 
-// RankEntry is the position of a row in the list. Its abbreviated key decides most comparisons, which then need not read the row.
+// RankEntry is an item of a Top-N's index: the position of a row in its list. The abbreviated key decides most
+// comparisons, which then need not read the row.
 type RankEntry struct {
 	Key AbbreviatedKey
 	At  int32

@@ -14,7 +14,8 @@ import (
 )
 
 func TestAbbreviatedKeysNeverContradictRows(t *testing.T) {
-	random, b := rand.New(rand.NewPCG(1, 2)), column.Builder{Types: []types.Type{types.Of(types.Varchar), types.Of(types.BigInt), types.Of(types.Double)}}
+	random := rand.New(rand.NewPCG(1, 2))
+	b := column.Builder{Types: []types.Type{types.Of(types.Varchar), types.Of(types.BigInt), types.Of(types.Double)}}
 	oneOf := func(values ...types.Value) types.Value { return values[random.IntN(len(values))] }
 	for range 100 {
 		long := strings.Repeat(oneOf("a", "\x00", "\xff").(string), random.IntN(30))
@@ -31,7 +32,8 @@ func TestAbbreviatedKeysNeverContradictRows(t *testing.T) {
 		x, y := l.Row(&rows, random.IntN(100)), l.Row(&rows, random.IntN(100))
 		keyX, keyY := l.Abbreviate(by, x), l.Abbreviate(by, y)
 		if c := slices.Compare(keyX[:], keyY[:]); c != 0 {
-			if decided++; c != l.Compare(by, x, y) {
+			decided++
+			if c != l.Compare(by, x, y) {
 				t.Fatalf("by %v, %v and %v compare as %d", by, l.ColumnsOf(x), l.ColumnsOf(y), c)
 			}
 		}

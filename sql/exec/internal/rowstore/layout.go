@@ -9,21 +9,23 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Layout is how joins, Top-N and sessions keep rows: numbers as words, and texts as the Go strings that they came as. No text is copied.
-// The words of a row are those of the operator, then a bit for each column that is null, then the numbers. A null has the value 0 or "",
-// and there is one NaN, so equal rows have equal words and texts.
+// Layout describes how rows are stored in a List: numbers as 64-bit words, and strings as the Go strings that they
+// arrived as, without a copy.
+//
+// The words of a row are first those that the operator uses for itself, then the null bitmap, then the numeric columns.
+// A null has the value 0 or "", and all NaNs are stored alike, so equal rows have equal words and strings.
 type Layout struct {
 	Form                rowdata.Form
-	NullWord, firstWord int   // the word at which the null bits begin, and the numbers
-	Words, Texts        int   // how many a row has
-	offsets             []int // of each column: its word, or its text
+	NullWord, firstWord int   // the words at which the null bitmap and the numeric columns begin
+	Words, Texts        int   // the number of words and of strings in a row
+	offsets             []int // for each column, the index of its word or string
 	// Visits counts the rows that were compared, hashed, shifted or scanned. Tests bound it.
 	Visits int
 }
 
-// NewLayout lays out rows of a form behind own words of the operator.
-func NewLayout(form rowdata.Form, own int) *Layout {
-	l := &Layout{Form: form, NullWord: own, firstWord: own + len(form)/64 + 1, offsets: make([]int, len(form))}
+// NewLayout returns the layout of rows of a form, each preceded by operatorWords words for the operator's own use.
+func NewLayout(form rowdata.Form, operatorWords int) *Layout {
+	l := &Layout{Form: form, NullWord: operatorWords, firstWord: operatorWords + len(form)/64 + 1, offsets: make([]int, len(form))}
 	l.Words = l.firstWord
 	for k, p := range form {
 		next := &l.Words
@@ -36,54 +38,60 @@ func NewLayout(form rowdata.Form, own int) *Layout {
 	return l
 }
 
-// List is rows of one layout, side by side. It has pointers in place of slices, because state has a list for each key.
+// List is an array of rows of one Layout. It has pointers in place of slices to be small, because state has a list for
+// each key.
 type List struct {
-	First       Row
-	N, Capacity int32
+	First       Row   // the start of the memory
+	N, Capacity int32 // in rows
 }
 
+// Len returns the number of rows.
 func (s *List) Len() int { return int(s.N) }
 
-// Row is a row within a List. It is valid until the list is changed.
+// Row points to a row within a List. It is valid until the list is changed.
 type Row struct {
 	Words *int64
-	texts *string // nil for a layout without texts
+	texts *string // nil for a layout without strings
 }
 
+// Word returns the address of word k.
 func (r Row) Word(k int) *int64 { return (*int64)(unsafe.Add(unsafe.Pointer(r.Words), k*8)) }
 
+// Text returns the address of string k.
 func (r Row) Text(k int) *string {
 	return (*string)(unsafe.Add(unsafe.Pointer(r.texts), k*int(unsafe.Sizeof(""))))
 }
 
-// Row is row i of a list, which must have that many.
+// Row returns row i of a list. It does not check the bounds.
 func (l *Layout) Row(s *List, i int) Row {
 	return Row{s.First.Word(i * l.Words), s.First.Text(i * l.Texts)}
 }
 
-// memory is the words and the texts of all rows of a list.
+// memory returns the words and the strings of all rows of a list.
 func (l *Layout) memory(s *List) ([]int64, []string) {
 	return unsafe.Slice(s.First.Words, s.Len()*l.Words), unsafe.Slice(s.First.texts, s.Len()*l.Texts)
 }
 
+// IsNull reports whether a column of r is null.
 func (l *Layout) IsNull(r Row, column int) bool {
 	return *r.Word(l.NullWord + column>>6)>>(column&63)&1 != 0
 }
 
+// Int returns the value of an integer column of r.
 func (l *Layout) Int(r Row, column int) int64 { return *r.Word(l.offsets[column]) }
 
-// Reserve makes room for n rows.
+// Reserve grows the capacity of a list to at least n rows.
 func (l *Layout) Reserve(s *List, n int) {
 	if n <= int(s.Capacity) {
 		return
 	}
-	room := max(n, 2*int(s.Capacity))
+	capacity := max(n, 2*int(s.Capacity))
 	oldWords, oldTexts := l.memory(s)
-	words := make([]int64, room*l.Words)
+	words := make([]int64, capacity*l.Words)
 	copy(words, oldWords)
-	s.First.Words, s.Capacity = &words[0], int32(room)
+	s.First.Words, s.Capacity = &words[0], int32(capacity)
 	if l.Texts > 0 {
-		texts := make([]string, room*l.Texts)
+		texts := make([]string, capacity*l.Texts)
 		copy(texts, oldTexts)
 		s.First.texts = &texts[0]
 	}
@@ -130,7 +138,7 @@ func (l *Layout) Insert(s *List, i int, r Row) {
 	l.Set(l.Row(s, i), r)
 }
 
-// Remove takes row i out.
+// Remove removes row i.
 func (l *Layout) Remove(s *List, i int) {
 	l.Visits += s.Len() - i
 	words, texts := l.memory(s)
@@ -139,7 +147,7 @@ func (l *Layout) Remove(s *List, i int) {
 	l.truncate(s, s.Len()-1)
 }
 
-// RemoveEqual takes out the last row that is equal to r, if there is one.
+// RemoveEqual removes the last row that is equal to r, if there is one.
 func (l *Layout) RemoveEqual(s *List, r Row) {
 	for i := s.Len() - 1; i >= 0; i-- {
 		if l.Equal(l.Row(s, i), r) {
@@ -149,7 +157,7 @@ func (l *Layout) RemoveEqual(s *List, r Row) {
 	}
 }
 
-// Filter takes out the rows for which keep returns false.
+// Filter removes the rows for which keep returns false.
 func (l *Layout) Filter(s *List, keep func(r Row) bool) {
 	l.Visits += s.Len()
 	n := 0
@@ -169,7 +177,7 @@ func (l *Layout) truncate(s *List, n int) {
 	s.N = int32(n)
 }
 
-// Equal compares the columns of two rows.
+// Equal reports whether two rows have equal columns. It ignores the operator's words.
 func (l *Layout) Equal(a, b Row) bool {
 	l.Visits++
 	for k := l.NullWord; k < l.Words; k++ {
@@ -185,7 +193,7 @@ func (l *Layout) Equal(a, b Row) bool {
 	return true
 }
 
-// Load fills a list with rows of a batch, in place of what it had. The operator's words are 0.
+// Load replaces the contents of a list by rows of a batch. The operator's words are 0.
 func (l *Layout) Load(s *List, b *column.Batch, rows []int32) {
 	s.N = 0
 	l.Reserve(s, len(rows))
@@ -221,7 +229,7 @@ func (l *Layout) Load(s *List, b *column.Batch, rows []int32) {
 	}
 }
 
-// spread copies the values of rows to the places at, at+step, and so on.
+// spread copies the values of rows to the indexes at, at+step, and so on.
 func spread[T any](to []T, at, step int, from []T, rows []int32) {
 	for _, r := range rows {
 		to[at] = from[r]
@@ -229,7 +237,7 @@ func spread[T any](to []T, at, step int, from []T, rows []int32) {
 	}
 }
 
-// NullRow is a row of nulls.
+// NullRow returns a new row of nulls.
 func (l *Layout) NullRow() Row {
 	var s List
 	l.Reserve(&s, 1)
@@ -239,7 +247,7 @@ func (l *Layout) NullRow() Row {
 	return s.First
 }
 
-// Append writes a list behind buf.
+// Append appends the encoding of a list to buf.
 func (l *Layout) Append(buf []byte, s *List) []byte {
 	buf = rowdata.AppendInt(buf, int64(s.N))
 	words, texts := l.memory(s)
@@ -252,7 +260,7 @@ func (l *Layout) Append(buf []byte, s *List) []byte {
 	return buf
 }
 
-// Read reads what append has written.
+// Read decodes what Append has written.
 func (l *Layout) Read(d *rowdata.Decoder) (s List) {
 	n := d.Count()
 	if n*(l.Words+l.Texts) > len(d.Buf) {
@@ -271,7 +279,7 @@ func (l *Layout) Read(d *rowdata.Decoder) (s List) {
 	return s
 }
 
-// ColumnsOf is a stored row as columns, which share its memory.
+// ColumnsOf returns a row as columns of one value each, which share its memory.
 func (l *Layout) ColumnsOf(row Row) []column.Column {
 	columns := make([]column.Column, len(l.Form))
 	for k, p := range l.Form {
@@ -289,9 +297,23 @@ func (l *Layout) ColumnsOf(row Row) []column.Column {
 	return columns
 }
 
-// TraceValue is a list of stored rows for a trace.
+// TraceValue formats the rows of a list for a trace.
 func (l *Layout) TraceValue(s *List, ts []types.Type) any {
 	return operators.ListState(s.Len(), func(i int) string {
 		return rowdata.RowText(l.ColumnsOf(l.Row(s, i)), ts)
 	})
+}
+
+// IndexHash returns 31 bits of the hash of a row, which fit the lower half of the suffix of a join's page key.
+// Checkpoints depend on it.
+func (l *Layout) IndexHash(r Row) int64 { return int64(l.hash(r) >> 33) }
+
+// Bytes estimates the memory of a row.
+func (l *Layout) Bytes(r Row) int {
+	const textHeader = 16
+	n := 8*l.Words + textHeader*l.Texts
+	for k := range l.Texts {
+		n += len(*r.Text(k))
+	}
+	return n
 }

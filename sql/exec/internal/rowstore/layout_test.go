@@ -34,7 +34,8 @@ func TestWideStoredRows(t *testing.T) {
 		out.Put(0, l, l.Row(&rows, i))
 		out.EndRow(operators.Insert)
 	}
-	if out.Flush(); !slices.Equal(got, want) {
+	out.Flush()
+	if !slices.Equal(got, want) {
 		t.Errorf("%d rows came that are not the %d that were stored", len(got), len(want))
 	}
 }

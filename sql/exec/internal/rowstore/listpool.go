@@ -9,13 +9,13 @@ const (
 	pooledBytes, largestPooled = 64 << 10, 512 << 10
 )
 
-// ListPool reuses the memory of the lists of one layout. Most keys outgrow a list or expire soon after they have got it, while it is
-// still in the processor's cache. The zero value is empty.
+// ListPool reuses the memory of the lists of one layout. Most keys outgrow a list or expire soon after it was
+// allocated, while it is still in the processor's cache. The zero value is empty.
 type ListPool struct {
 	free [listClasses][]List
 }
 
-// Reserve is layout.reserve. No other list may share the memory of s.
+// Reserve is Layout.Reserve with pooled memory. No other list may share the memory of s.
 func (p *ListPool) Reserve(l *Layout, s *List, n int) {
 	if n <= int(s.Capacity) {
 		return
@@ -28,26 +28,28 @@ func (p *ListPool) Reserve(l *Layout, s *List, n int) {
 	var larger List
 	if free := p.free[class]; len(free) > 0 {
 		last := len(free) - 1
-		larger, free[last], p.free[class] = free[last], List{}, free[:last]
+		larger = free[last]
+		free[last] = List{}
+		p.free[class] = free[:last]
 	} else {
 		l.Reserve(&larger, 1<<class)
 	}
 	p.move(l, s, larger)
 }
 
-// ReserveUpTo is reserve for a list that never has more than most rows.
-func (p *ListPool) ReserveUpTo(l *Layout, s *List, n, most int) {
-	n = min(n, most)
-	if n <= int(s.Capacity) || 2*n <= most {
+// ReserveUpTo is Reserve for a list that never has more than maxRows rows.
+func (p *ListPool) ReserveUpTo(l *Layout, s *List, n, maxRows int) {
+	n = min(n, maxRows)
+	if n <= int(s.Capacity) || 2*n <= maxRows {
 		p.Reserve(l, s, n)
 		return
 	}
 	var full List
-	l.Reserve(&full, most)
+	l.Reserve(&full, maxRows)
 	p.move(l, s, full)
 }
 
-// move gives a list the memory of an empty one.
+// move moves the rows of s into the empty list larger, which replaces s, and releases the old memory.
 func (p *ListPool) move(l *Layout, s *List, larger List) {
 	if s.N > 0 {
 		l.AddAll(&larger, s)
@@ -56,9 +58,10 @@ func (p *ListPool) move(l *Layout, s *List, larger List) {
 	*s = larger
 }
 
-// Release empties a list, and takes its memory.
+// Release empties a list, and keeps its memory for reuse if the pool has room.
 func (p *ListPool) Release(l *Layout, s *List) {
-	class, bytes := bits.Len32(uint32(s.Capacity))-1, int(s.Capacity)*(8*l.Words+16*l.Texts)
+	class := bits.Len32(uint32(s.Capacity)) - 1
+	bytes := int(s.Capacity) * (8*l.Words + 16*l.Texts)
 	if class >= 0 && class < listClasses && len(p.free[class])*bytes < pooledBytes && bytes <= largestPooled {
 		l.truncate(s, 0)
 		p.free[class] = append(p.free[class], *s)

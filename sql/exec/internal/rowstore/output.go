@@ -10,37 +10,38 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// outputValues is about the most values of a batch that a Output makes: a batch of very wide rows has fewer rows.
+// outputValues is about the most values in a batch of an Output, so a batch of very wide rows has fewer rows.
 const outputValues = 64 << 10
 
-// Output makes batches of stored rows, and emits them when they are full. All columns of numbers lie in one slice, and all columns
-// of texts in another, so that a row is written by two short loops.
+// Output builds batches from stored rows, and emits them when they are full. All numeric columns share one slice, and
+// all string columns another, so that a row is written by two short loops.
 type Output struct {
-	form    rowdata.Form
-	words   []int64
-	texts   []string
-	room    int // for rows, in each column
-	offsets []outputOffset
-	ops     []operators.Op
-	changes bool // an op is not Insert
-	batch   column.Batch
-	Emit    func(b *column.Batch)
+	form     rowdata.Form
+	words    []int64
+	texts    []string
+	capacity int            // the number of rows that each column has room for
+	offsets  []outputOffset // for each column, and for the end
+	ops      []operators.Op
+	changes  bool // an op is not Insert
+	batch    column.Batch
+	Emit     func(b *column.Batch)
 }
 
-// outputOffset is where the numbers begin, and the texts, that belong to the columns from some column on.
+// outputOffset is where in Output.words and Output.texts the columns from some column on begin.
 type outputOffset struct{ words, texts int }
 
+// NewOutput returns an Output for rows of a form. A batch is valid until emit returns.
 func NewOutput(form rowdata.Form, emit func(b *column.Batch)) *Output {
 	// A little less than a power of two keeps the columns in different sets of the processor's cache.
-	room := max(2, min(column.BatchRows-8, outputValues/(len(form)+1)))
-	o := &Output{form: form, room: room, ops: make([]operators.Op, room), Emit: emit}
+	capacity := max(2, min(column.BatchRows-8, outputValues/(len(form)+1)))
+	o := &Output{form: form, capacity: capacity, ops: make([]operators.Op, capacity), Emit: emit}
 	var next outputOffset
 	for _, p := range form {
 		o.offsets = append(o.offsets, next)
 		if p == types.Texts {
-			next.texts += room
+			next.texts += capacity
 		} else {
-			next.words += room
+			next.words += capacity
 		}
 	}
 	o.offsets = append(o.offsets, next)
@@ -49,13 +50,13 @@ func NewOutput(form rowdata.Form, emit func(b *column.Batch)) *Output {
 	return o
 }
 
-// Put writes a stored row to the columns from first on. end must follow when all columns have a value.
+// Put writes a stored row to the columns from first on. Call EndRow when all columns have a value.
 func (o *Output) Put(first int, l *Layout, r Row) {
-	n, room, words, texts := o.batch.N, o.room, o.words, o.texts
-	for k, at := l.firstWord, o.offsets[first].words+n; k < l.Words; k, at = k+1, at+room {
+	n, capacity, words, texts := o.batch.N, o.capacity, o.words, o.texts
+	for k, at := l.firstWord, o.offsets[first].words+n; k < l.Words; k, at = k+1, at+capacity {
 		words[at] = *r.Word(k)
 	}
-	for k, at := 0, o.offsets[first].texts+n; k < l.Texts; k, at = k+1, at+room {
+	for k, at := 0, o.offsets[first].texts+n; k < l.Texts; k, at = k+1, at+capacity {
 		texts[at] = *r.Text(k)
 	}
 	for k := l.NullWord; k < l.firstWord; k++ {
@@ -73,7 +74,7 @@ func (o *Output) EndRow(op operators.Op) {
 	o.ops[o.batch.N] = op
 	o.changes = o.changes || op != operators.Insert
 	o.batch.N++
-	if o.batch.N >= o.room-1 && op != operators.UpdateBefore {
+	if o.batch.N >= o.capacity-1 && op != operators.UpdateBefore {
 		o.Flush()
 	}
 }

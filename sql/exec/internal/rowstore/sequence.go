@@ -9,7 +9,7 @@ import (
 // Sequence is a list with logarithmic access, insertion and removal at any position: a B-tree whose nodes count their items.
 // The zero value is empty. Reading does not modify it, so a snapshot may be encoded from another goroutine.
 type Sequence[T any] struct {
-	n        int
+	n        int           // the number of items in this subtree
 	items    []T           // of a leaf
 	children []Sequence[T] // of an inner node; none is empty
 }
@@ -17,6 +17,7 @@ type Sequence[T any] struct {
 // nodeWidth is the number of items or children at which a node splits.
 const nodeWidth = 64
 
+// Len returns the number of items.
 func (s *Sequence[T]) Len() int { return s.n }
 
 func (s *Sequence[T]) width() int { return len(s.items) + len(s.children) }
@@ -69,6 +70,7 @@ func (s *Sequence[T]) Insert(i int, item T) {
 	}
 }
 
+// insertBelow inserts into a subtree. It splits full children, but leaves s itself to the caller.
 func (s *Sequence[T]) insertBelow(i int, item T) {
 	if s.children == nil {
 		s.items = slices.Insert(s.items, i, item)
@@ -84,6 +86,7 @@ func (s *Sequence[T]) insertBelow(i int, item T) {
 	s.n++
 }
 
+// halves splits a full node.
 func (s *Sequence[T]) halves() (left, right Sequence[T]) {
 	const half = nodeWidth / 2
 	if s.children == nil {
@@ -106,6 +109,7 @@ func (s *Sequence[T]) Remove(i int) {
 	}
 }
 
+// removeBelow removes from a subtree. It drops an empty child, and merges two small neighbours.
 func (s *Sequence[T]) removeBelow(i int) {
 	if s.children == nil {
 		s.items = slices.Delete(s.items, i, i+1)
@@ -124,7 +128,9 @@ func (s *Sequence[T]) removeBelow(i int) {
 		return
 	}
 	if a, b := &s.children[k], &s.children[k+1]; a.width()+b.width() <= nodeWidth/2 {
-		a.n, a.items, a.children = a.n+b.n, append(a.items, b.items...), append(a.children, b.children...)
+		a.n += b.n
+		a.items = append(a.items, b.items...)
+		a.children = append(a.children, b.children...)
 		s.children = slices.Delete(s.children, k+1, k+2)
 	}
 }

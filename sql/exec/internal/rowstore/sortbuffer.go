@@ -5,16 +5,19 @@ import (
 	"sort"
 )
 
-// SortBuffer is rows that wait for a watermark, to leave in a sort order; equal ones in the order of their arrival. A watermark
-// costs what has arrived since the previous one and what leaves, however many rows keep waiting.
+// SortBuffer holds rows that wait for a watermark, and releases them in a sort order. Equal rows leave in the order of
+// their arrival. The cost of a watermark depends on the rows that have arrived since the previous one and on those that
+// leave, not on those that keep waiting.
 type SortBuffer[T any] struct {
-	Recent []T
-	Sorted int          // so many at the start of recent are
+	Recent []T          // the rows that are not in older
+	Sorted int          // the length of the prefix of Recent that is known to be sorted
 	older  *Sequence[T] // sorted; nil while few rows have outlasted a watermark
 }
 
+// Add adds a row.
 func (b *SortBuffer[T]) Add(row T) { b.Recent = append(b.Recent, row) }
 
+// Len returns the number of waiting rows.
 func (b *SortBuffer[T]) Len() int {
 	if b.older == nil {
 		return len(b.Recent)
@@ -34,7 +37,8 @@ func (b *SortBuffer[T]) All() []T {
 	return append(all, b.Recent...)
 }
 
-// sort sorts recent. Rows of a partition that is read ahead of the others outlast many watermarks, and are not compared again.
+// sort sorts Recent. Rows of a partition that is read ahead of the others outlast many watermarks, and are not compared
+// again.
 func (b *SortBuffer[T]) sort(compare func(a, b T) int) {
 	rows := b.Recent
 	if len(rows) > 2*b.Sorted {
@@ -90,8 +94,8 @@ func (b *SortBuffer[T]) TakeDue(compare func(a, b T) int, due func(row T) bool) 
 	return append(merged, ready...)
 }
 
-// Reuse recycles the result of take, so that a key with a row now and then allocates nothing. Until then the rows that
-// still wait may keep the taken ones alive.
+// Reuse recycles the result of TakeDue, so that a key with an occasional row allocates nothing. Until it is called, the
+// rows that still wait may keep the taken ones alive.
 func (b *SortBuffer[T]) Reuse(taken []T) {
 	clear(taken)
 	if b.Recent == nil && cap(taken) <= 2 {

@@ -2,11 +2,12 @@ package rowstore
 
 import "testing"
 
-func TestBacklogWorkFollowsTheRows(t *testing.T) {
+func TestSortBufferComparisonsGrowLinearly(t *testing.T) {
 	work := func(n int) (comparisons int) {
 		var b SortBuffer[int]
 		for i := range n {
-			if b.Add(i + i*7919%(n/2)); i%16 == 0 {
+			b.Add(i + i*7919%(n/2))
+			if i%16 == 0 {
 				b.TakeDue(func(x, y int) int { comparisons++; return x - y }, func(x int) bool { return x <= i })
 			}
 		}

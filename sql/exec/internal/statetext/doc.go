@@ -1,3 +1,3 @@
-// Package statetext has the means by which each package of operators prints its stored state for package statedump: rows, times
-// and the results of accumulators as JSON. See printer.go.
+// Package statetext converts stored rows, times and accumulators to JSON. Each package of operators uses it to print
+// its own state formats for package statedump. See printer.go.
 package statetext
