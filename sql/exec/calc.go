@@ -12,15 +12,14 @@ import (
 // calc filters and projects batches.
 type calc struct {
 	operators.Stateless
-	spec opspec.CalcSpec
-	in   operators.Input[column.Batch]
-	out  Out
-	run  *opspec.Runtime
-
+	spec  opspec.CalcSpec
+	in    operators.Input[column.Batch]
+	out   Out
+	run   *opspec.Runtime
 	guard *Guard
 }
 
-// NewCalc returns an operator as spec says.
+// NewCalc returns an operator that filters and projects rows.
 func NewCalc(spec opspec.CalcSpec) operators.Operator {
 	return &calc{spec: spec, out: Out{Form: rowdata.FormOf(spec.Types...)}}
 }
@@ -34,7 +33,8 @@ func (c *calc) Ports() ([]operators.InputPort, []operators.OutputPort) {
 func (c *calc) Open(ctx *operators.Context) error {
 	c.run = opspec.NewRuntime(ctx)
 	c.run.SetWatermark(ctx.RestoredWatermark)
-	next, at := c.out.Next(), flow.MinTime
+	next := c.out.Next()
+	at := flow.MinTime // the time of the current batch
 	c.guard = GuardCalc(&c.spec, c.run, func(out *column.Batch) {
 		ctx.NoteRowBytes(out.TextBytesPerRow())
 		next(out, at)
@@ -55,12 +55,14 @@ func (c *calc) Watermark(w flow.Watermark) bool {
 	return true
 }
 
-// GuardCalc returns a guard that emits the results of each batch, in one or more parts. Their rows keep their indexes.
+// GuardCalc compiles a CalcSpec into a Guard whose Run emits the results of a batch, in one or more parts. Each row
+// keeps its index in the batch.
 func GuardCalc(s *opspec.CalcSpec, run *opspec.Runtime, emit func(b *column.Batch)) *Guard {
 	g := NewGuard(s.OnError, run)
 	apply := compileCalc(s, run)
 	var out *column.Batch
-	g.Compute, g.skipped = func(b *column.Batch) { out = apply(b) }, compileDeletion(s, run, emit)
+	g.Compute = func(b *column.Batch) { out = apply(b) }
+	g.skipped = compileDeletion(s, run, emit)
 	g.emit = func() {
 		if out != nil {
 			emit(out)
@@ -69,7 +71,8 @@ func GuardCalc(s *opspec.CalcSpec, run *opspec.Runtime, emit func(b *column.Batc
 	return g
 }
 
-// compileDeletion returns guard.skipped for CalcSpec.Deletion.
+// compileDeletion returns a function for Guard.skipped that emits the Delete of CalcSpec.Deletion in place of a skipped
+// row. It returns nil if the spec has no Deletion.
 func compileDeletion(s *opspec.CalcSpec, run *opspec.Runtime, emit func(b *column.Batch)) func(b *column.Batch) {
 	if s.Deletion == nil {
 		return nil
@@ -90,16 +93,18 @@ func compileDeletion(s *opspec.CalcSpec, run *opspec.Runtime, emit func(b *colum
 }
 
 // compileCalc returns a function that filters and projects a batch. Its result is nil if no row is left, and is valid
-// until the next call. Only the guard of run may call it.
+// until the next call. Only the Guard of run may call it. After the first bad row it switches to CalcSpec.Fallback for
+// good.
 func compileCalc(s *opspec.CalcSpec, run *opspec.Runtime) func(b *column.Batch) *column.Batch {
 	apply, budget := compileKernels(s, run), run.Budget
 	if s.Fallback == nil {
 		return apply
 	}
 	var out *column.Batch
-	sparing, compute := false, func(b *column.Batch) { out = apply(b) }
+	usesFallback := false
+	compute := func(b *column.Batch) { out = apply(b) }
 	return func(b *column.Batch) *column.Batch {
-		if sparing {
+		if usesFallback {
 			return apply(b)
 		}
 		f := try(compute, b)
@@ -111,7 +116,8 @@ func compileCalc(s *opspec.CalcSpec, run *opspec.Runtime) func(b *column.Batch) 
 		}
 		budget.Refund()
 		run.Budget = budget
-		sparing, apply = true, compileKernels(s.Fallback, run)
+		usesFallback = true
+		apply = compileKernels(s.Fallback, run)
 		return apply(b)
 	}
 }
@@ -155,7 +161,7 @@ func compileKernels(s *opspec.CalcSpec, run *opspec.Runtime) func(b *column.Batc
 	}
 }
 
-// All is a filter that passes what all pass.
+// All returns the conjunction of filters.
 func All(filters []opspec.Filter) opspec.Filter {
 	return func(b *column.Batch, rows []int32) []int32 {
 		for _, f := range filters {
@@ -167,3 +173,6 @@ func All(filters []opspec.Filter) opspec.Filter {
 		return rows
 	}
 }
+
+// NoRows is a Filter that passes nothing.
+func NoRows(*column.Batch, []int32) []int32 { return nil }

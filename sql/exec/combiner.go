@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	// minCombinedRows is the number of rows of a key from which on one partial row is cheaper.
+	// minCombinedRows is the number of rows of a key from which one partial row is cheaper.
 	minCombinedRows = 8
 	// minCombinedShare is the inverse of the share of a batch that must be combined to pay for finding its keys.
 	minCombinedShare = 8
-	// combinerPause is the number of batches that pass unexamined after one for which that has not paid.
+	// combinerPause is the number of batches that pass unexamined after a batch in which too few rows were combined.
 	combinerPause = 15
 )
 
 // Combining describes the local aggregation of an exchange. The input must be append-only, and the order of rows must not matter.
 type Combining struct {
-	// By are the columns in which combined rows are equal.
+	// By are the columns in which combined rows are equal: the grouping key.
 	By         []int
 	Aggregates []opspec.Aggregate
 }
@@ -39,21 +39,28 @@ func (r *Route) IsExtended(v any) bool {
 	return r.Combining != nil && len(v.(*column.Batch).Columns) > len(r.Types)
 }
 
-// combiner is the local aggregation of one exchange.
+// combiner is the local aggregation of an exchange that leads to an aggregation. It replaces the rows of each frequent
+// key of a batch by one partial row, so the work on a hot key is spread over all producers. Nothing is kept between
+// batches: no row waits, and the plan and its state are the same as without it.
+//
+// Partial rows travel in batches of their own. They have the columns of the key's first row, followed by those of
+// accum.PartialForm.
 type combiner struct {
 	by        []int
 	form, key rowdata.Form
 	aggs      accum.Aggregator
-	pause     int
+	pause     int // how many more batches pass unexamined
 
-	// Of the current batch.
-	batchKeys         rowdata.BatchKeys
-	memos, accs       []unsafe.Pointer // of each key, nil for a rare one; of each of taken
-	taken, rest, head []int32
-	counts            []int64
-	encoded           []string
-	buf               []byte
-	partials          column.Batch
+	// Scratch memory for the current batch.
+	batchKeys      rowdata.BatchKeys
+	keyAccs        []unsafe.Pointer // the accumulators of each key; nil for a rare key
+	rowAccs        []unsafe.Pointer // the accumulators of each row in combined
+	combined, rest []int32          // the rows of frequent keys, and all others
+	firstRows      []int32          // of each frequent key
+	counts         []int64          // the number of rows of each frequent key
+	encoded        []string         // the encoded accumulators of each frequent key
+	buf            []byte
+	partials       column.Batch
 }
 
 func newCombiner(spec *Combining, form rowdata.Form) *combiner {
@@ -69,47 +76,45 @@ func (c *combiner) combine(b *column.Batch, rows []int32) (partials *column.Batc
 		c.pause--
 		return nil, rows
 	}
-	c.choose(b, rows)
-	if len(c.taken)*minCombinedShare < len(rows) {
+	c.pickFrequentKeys(b, rows)
+	if len(c.combined)*minCombinedShare < len(rows) {
 		c.pause = combinerPause
 		return nil, rows
 	}
 	c.aggs.SetInput(b)
-	c.aggs.Add(c.accs, b, c.taken, nil)
+	c.aggs.Add(c.rowAccs, b, c.combined, nil)
 	c.encoded = c.encoded[:0]
-	for _, memo := range c.memos {
-		if memo != nil {
-			c.buf = c.aggs.Append(c.buf[:0], memo)
+	for _, accs := range c.keyAccs {
+		if accs != nil {
+			c.buf = c.aggs.Append(c.buf[:0], accs)
 			c.encoded = append(c.encoded, string(c.buf))
 		}
 	}
-	rowdata.CopyRows(&c.partials, b, c.form, c.head)
+	rowdata.CopyRows(&c.partials, b, c.form, c.firstRows)
 	c.partials.Columns = append(c.partials.Columns, column.Column{Ints: c.counts}, column.Column{Texts: c.encoded})
 	return &c.partials, c.rest
 }
 
-// choose makes accumulators for the frequent keys, and divides the rows into taken and rest.
-func (c *combiner) choose(b *column.Batch, rows []int32) {
+// pickFrequentKeys creates accumulators for the frequent keys, and divides the rows into combined and rest.
+func (c *combiner) pickFrequentKeys(b *column.Batch, rows []int32) {
 	c.batchKeys.Number(c.key, b, c.by, rows)
-	c.memos, c.head, c.counts = rowdata.Resize(c.memos, len(c.batchKeys.Counts)), c.head[:0], c.counts[:0]
+	c.keyAccs = rowdata.Resize(c.keyAccs, len(c.batchKeys.Counts))
+	c.firstRows, c.counts = c.firstRows[:0], c.counts[:0]
 	for k, n := range c.batchKeys.Counts {
-		c.memos[k] = nil
+		c.keyAccs[k] = nil
 		if n >= minCombinedRows {
-			c.memos[k], c.head, c.counts = c.aggs.NewGroup(), append(c.head, c.batchKeys.FirstRow[k]), append(c.counts, int64(n))
+			c.keyAccs[k] = c.aggs.NewGroup()
+			c.firstRows = append(c.firstRows, c.batchKeys.FirstRow[k])
+			c.counts = append(c.counts, int64(n))
 		}
 	}
-	accs, taken, rest := c.accs[:0], c.taken[:0], slices.Grow(c.rest[:0], len(rows))
+	rowAccs, combined, rest := c.rowAccs[:0], c.combined[:0], slices.Grow(c.rest[:0], len(rows))
 	for i, k := range c.batchKeys.KeyOfRow {
-		if memo := c.memos[k]; memo != nil {
-			accs, taken = append(accs, memo), append(taken, rows[i])
+		if accs := c.keyAccs[k]; accs != nil {
+			rowAccs, combined = append(rowAccs, accs), append(combined, rows[i])
 		} else {
 			rest = append(rest, rows[i])
 		}
 	}
-	c.accs, c.taken, c.rest = accs, taken, rest
+	c.rowAccs, c.combined, c.rest = rowAccs, combined, rest
 }
-
-// The exchange before an aggregation replaces the rows of each frequent key of a batch by one partial row. So the work on a hot key is
-// spread over all producers. Nothing is kept between batches: no row waits, and the plan and its state stay as they are.
-//
-// Partial rows travel in batches of their own. They have the columns of the key's first row, and PartialForm.

@@ -19,7 +19,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// skewedBatch has a key, a value, and one of three times from now on. Nine rows in ten have one of two keys, of which one is NULL.
+// skewedBatch returns rows of a key, a value, and one of three times from now on. Nine rows in ten have one of two
+// keys, of which one is NULL.
 func skewedBatch(random *rand.Rand, ts []types.Type, now int) *column.Batch {
 	b := &column.Batch{Columns: make([]column.Column, len(ts))}
 	for range 500 {
@@ -36,7 +37,9 @@ func TestPartialRowsGiveTheSameResultsAndLateCounts(t *testing.T) {
 	ts, sums := []types.Type{exectest.Text, exectest.Integer, exectest.Datetime}, []opspec.Aggregate{exectest.SumOf(1, false)}
 	group := func(due int) func() operators.Operator {
 		return func() operators.Operator {
-			return aggregation.NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 2}, Aggregates: sums, Due: due, Early: 1, MiniBatch: true, Partials: true})
+			return aggregation.NewGroup(opspec.GroupSpec{
+				Types: ts, Keys: []int{0, 2}, Aggregates: sums, Due: due, Early: 1, MiniBatch: true, Partials: true,
+			})
 		}
 	}
 	panes := func(kind opspec.WindowKind) func() operators.Operator {
@@ -45,11 +48,17 @@ func TestPartialRowsGiveTheSameResultsAndLateCounts(t *testing.T) {
 			return window.NewAggregate(opspec.PaneSpec{Types: ts, Keys: []int{0}, Aggregates: sums, Window: spec, Partials: true})
 		}
 	}
-	grouped, windowed := []types.Type{exectest.Text, exectest.Datetime, exectest.Integer}, []types.Type{exectest.Text, exectest.Datetime, exectest.Datetime, exectest.Datetime, exectest.Integer}
+	grouped := []types.Type{exectest.Text, exectest.Datetime, exectest.Integer}
+	windowed := []types.Type{exectest.Text, exectest.Datetime, exectest.Datetime, exectest.Datetime, exectest.Integer}
 	for name, c := range map[string]struct {
 		op     func() operators.Operator
 		result []types.Type
-	}{"group": {group(-1), grouped}, "tumble": {group(2), grouped}, "hop": {panes(opspec.Hop), windowed}, "cumulate": {panes(opspec.Cumulate), windowed}} {
+	}{
+		"group":    {group(-1), grouped},
+		"tumble":   {group(2), grouped},
+		"hop":      {panes(opspec.Hop), windowed},
+		"cumulate": {panes(opspec.Cumulate), windowed},
+	} {
 		run := func(combines bool) (result map[string]int64, late int64, sent int) {
 			var op operators.Operator
 			random := rand.New(rand.NewPCG(1, 2))
@@ -67,14 +76,16 @@ func TestPartialRowsGiveTheSameResultsAndLateCounts(t *testing.T) {
 					partials, b.Rows = local(b, rowdata.RowsOf(b))
 					send(partials)
 				}
-				if send(b); now%30 == 0 {
+				send(b)
+				if now%30 == 0 {
 					h.Watermark(0, flow.Time(now+35))
 				}
 			}
 			h.End()
 			result = map[string]int64{}
 			for _, row := range ot.Take[exectest.Change](h, 0) {
-				if result[row.Row] += row.Op.Weight(); result[row.Row] == 0 {
+				result[row.Row] += row.Op.Weight()
+				if result[row.Row] == 0 {
 					delete(result, row.Row)
 				}
 			}

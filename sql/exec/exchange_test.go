@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// limitedChannel takes frames of so many rows, and notes the values of each batch of each frame.
+// limitedChannel accepts frames of a limited number of rows, and records the first column of each batch of each frame.
 type limitedChannel struct {
 	rows   int
 	frames [][][]int64
@@ -55,7 +55,8 @@ func TestExchangeKeepsToTheRowLimit(t *testing.T) {
 			for _, values := range c.batches {
 				out.Emitter()(&column.Batch{Columns: []column.Column{{Ints: values}}, N: len(values), Ops: c.ops})
 			}
-			if p.Flush(); !reflect.DeepEqual(to.frames, c.want) {
+			p.Flush()
+			if !reflect.DeepEqual(to.frames, c.want) {
 				t.Errorf("frames %v, want %v", to.frames, c.want)
 			}
 		})
@@ -89,14 +90,15 @@ func TestExchangeBoundsTheBytesOfAFrame(t *testing.T) {
 				}
 				out.Emitter()(&column.Batch{Columns: []column.Column{{Ints: lengths}, {Texts: texts}}, N: len(lengths), Ops: c.ops})
 			}
-			if p.Flush(); !reflect.DeepEqual(to.frames, c.want) {
+			p.Flush()
+			if !reflect.DeepEqual(to.frames, c.want) {
 				t.Errorf("frames %v, want %v", to.frames, c.want)
 			}
 		})
 	}
 }
 
-// weighedChannel notes the bytes of large frames.
+// weighedChannel records the sizes of large frames.
 type weighedChannel struct {
 	limitedChannel
 	large []int
@@ -123,8 +125,9 @@ func TestExchangeWeighsLargeFrames(t *testing.T) {
 	}
 }
 
-// rowsAndMarks notes what each channel gets, and hands its frames back for reuse.
-type rowsAndMarks struct {
+// recordingChannels records the rows that each channel receives, with their watermarks, and returns its frames for
+// reuse.
+type recordingChannels struct {
 	limitedChannel
 	got     [3][]string
 	free    [3]flow.Batch
@@ -133,9 +136,9 @@ type rowsAndMarks struct {
 	bloated bool
 }
 
-func (r *rowsAndMarks) Debloated() bool { return !r.bloated }
+func (r *recordingChannels) Debloated() bool { return !r.bloated }
 
-func (*rowsAndMarks) AllowedRows(int) int { return 0 }
+func (*recordingChannels) AllowedRows(int) int { return 0 }
 
 var exchangedTypes = []types.Type{{Kind: types.BigInt}, {Kind: types.Double}, {Kind: types.Varchar}}
 
@@ -143,14 +146,15 @@ func exchangedRow(b *column.Batch, i int) string {
 	return fmt.Sprint(b.Op(i), b.Values(exchangedTypes, i))
 }
 
-func (r *rowsAndMarks) Empty(c int) (b flow.Batch) {
-	if b, r.free[c] = r.free[c], nil; b != nil {
+func (r *recordingChannels) Empty(c int) (b flow.Batch) {
+	b, r.free[c] = r.free[c], nil
+	if b != nil {
 		b.Reset()
 	}
 	return b
 }
 
-func (r *rowsAndMarks) Ship(c int, e flow.Element) {
+func (r *recordingChannels) Ship(c int, e flow.Element) {
 	if w, ok := e.(flow.Watermark); ok {
 		r.marks[c] = w.Time
 		return
@@ -176,19 +180,20 @@ func (r *rowsAndMarks) Ship(c int, e flow.Element) {
 }
 
 func TestExchangeJoinsBatchesBetweenWatermarks(t *testing.T) {
-	if sent, got := exchangeSmallBatches(t, &rowsAndMarks{}); got > sent/4 {
+	if sent, got := exchangeSmallBatches(t, &recordingChannels{}); got > sent/4 {
 		t.Errorf("%d batches have become %d", sent, got)
 	}
 }
 
 func TestExchangeJoinsNoBatchesWithoutDebloating(t *testing.T) {
-	if sent, got := exchangeSmallBatches(t, &rowsAndMarks{bloated: true}); got < sent {
+	if sent, got := exchangeSmallBatches(t, &recordingChannels{bloated: true}); got < sent {
 		t.Errorf("%d batches have become %d", sent, got)
 	}
 }
 
-// exchangeSmallBatches checks that each row keeps its channel, its place, its time and its watermark. It counts the batches.
-func exchangeSmallBatches(t *testing.T, to *rowsAndMarks) (sent, got int) {
+// exchangeSmallBatches checks that each row keeps its channel, order, time and watermark. It returns how many batches
+// were sent and received.
+func exchangeSmallBatches(t *testing.T, to *recordingChannels) (sent, got int) {
 	t.Helper()
 	to.rows = 100
 	random, form := rand.New(rand.NewPCG(1, 2)), rowdata.FormOf(exchangedTypes...)

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// expand emits each batch once for every grouping set.
 type expand struct {
 	operators.Stateless
 	spec opspec.ExpandSpec
@@ -18,7 +19,7 @@ type expand struct {
 	out  Out
 }
 
-// NewExpand returns an operator as spec says.
+// NewExpand returns the operator that precedes an aggregation with GROUPING SETS, ROLLUP or CUBE.
 func NewExpand(spec opspec.ExpandSpec) operators.Operator {
 	form := rowdata.FormOf(spec.Types...)
 	form = append(form, rowdata.Project(form, spec.Keys)...)
@@ -60,7 +61,7 @@ func (o *expand) Open(*operators.Context) error {
 	return nil
 }
 
-// nullColumn is n nulls.
+// nullColumn returns a column of n nulls.
 func nullColumn(p types.Physical, n int) (c column.Column) {
 	c.Nulls = make([]uint64, (n+63)/64)
 	for i := range c.Nulls {

@@ -26,28 +26,32 @@ const (
 	opHeader = "weir.op"
 )
 
-// Guard evaluates the expressions of an operator. A whole batch costs it one deferred call. If that fails, it computes
-// the batch in ever smaller parts, which isolates bad rows and keeps large results within the budget.
+// Guard evaluates the expressions of an operator, and applies its ErrorPolicy. A batch without failures costs one
+// deferred call. If the batch fails, the Guard computes it in ever smaller parts, which isolates bad rows and keeps
+// large results within the memory budget.
 type Guard struct {
 	policy opspec.ErrorPolicy
 	ctx    *operators.Context
 	budget *expr.Budget
 
-	// Compute evaluates the rows of a batch, and must change nothing but its own results. emit passes these on.
+	// Compute evaluates the rows of a batch. It may be called again for the same rows, so it must change nothing but its
+	// own results.
 	Compute func(b *column.Batch)
-	emit    func()
+	// emit emits the results of the last call of Compute.
+	emit func()
 	// skipped, unless it is nil, is called in place of emit with a batch of one bad row.
 	skipped func(b *column.Batch)
 
-	letters *deadletter.Queue // nil for none
-	flushed bool              // the subtask flushes letters
-	// Detached is set if each runs on another goroutine. The owner then calls post afterwards, on that of the subtask.
+	letters          *deadletter.Queue // nil without a dead-letter sink
+	flushedBySubtask bool              // the subtask calls flush; otherwise each letter is written at once
+	// Detached is set if Run is called on another goroutine than the subtask's. The owner must then call FlushLetters
+	// afterwards, on the subtask's goroutine.
 	Detached bool
-	pending  []deadletter.Letter
-	failed   int // the row that has failed the job; -1 for none
+	pending  []deadletter.Letter // letters that FlushLetters has not queued yet
+	failed   int                 // the row that has failed the job; -1 for none
 }
 
-// NewGuard returns a guard for the kernels that are compiled with run from now on.
+// NewGuard returns a Guard for the kernels that are compiled with run from now on: they draw on its memory budget.
 func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 	ctx := run.Operator
 	g := &Guard{policy: policy, ctx: ctx, budget: &expr.Budget{}, failed: -1}
@@ -56,7 +60,7 @@ func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 		g.letters = deadletter.NewQueue(policy.Letters, connectors.WriterContext{
 			Job: ctx.Job, UID: ctx.UID, Name: ctx.Name, Subtask: ctx.Subtask, Parallelism: ctx.Parallelism, Clock: ctx.Clock, Log: ctx.Log,
 		})
-		g.flushed = ctx.OnFlush(g.flush)
+		g.flushedBySubtask = ctx.OnFlush(g.flush)
 	}
 	return g
 }
@@ -64,12 +68,13 @@ func NewGuard(policy opspec.ErrorPolicy, run *opspec.Runtime) *Guard {
 // Run computes and emits the rows of b, in order.
 func (g *Guard) Run(b *column.Batch) {
 	if f := g.Try(b); f != nil {
-		g.inParts(b, f)
+		g.runInParts(b, f)
 		return
 	}
 	g.emit()
 }
 
+// Try calls Compute for the whole batch, and returns the failure of an expression, or nil. It emits nothing.
 func (g *Guard) Try(b *column.Batch) *expr.Failure {
 	g.budget.Begin(b.RowCount())
 	return try(g.Compute, b)
@@ -89,20 +94,22 @@ func try(compute func(b *column.Batch), b *column.Batch) *expr.Failure {
 	return f
 }
 
-// inParts is each for a batch that has failed as a whole. A part halves after a failure, and doubles after a success.
-func (g *Guard) inParts(b *column.Batch, whole *expr.Failure) {
+// runInParts continues Run for a batch that has failed as a whole. The size of a part halves after a failure, and
+// doubles after a success.
+func (g *Guard) runInParts(b *column.Batch, whole *expr.Failure) {
 	const pair = 2 // the rows of an update stay in one part, unless that fails
 	part, rows := *b, slices.Clone(rowdata.RowsOf(b))
-	doomed := whole.Cause == expr.BadRow && !g.policy.Skip // the parts then serve only to find the row
+	failsJob := whole.Cause == expr.BadRow && !g.policy.Skip // the parts then serve only to find the row
 	for size := max(pair, len(rows)/2); len(rows) > 0; {
 		n := min(size, len(rows))
 		if n > 1 && n < len(rows) && b.Op(int(rows[n-1])) == operators.UpdateBefore {
 			n--
 		}
 		part.Rows = rows[:n:n]
-		switch f := g.Try(&part); {
+		f := g.Try(&part)
+		switch {
 		case f == nil:
-			if !doomed {
+			if !failsJob {
 				g.emit()
 			}
 			rows, size = rows[n:], 2*n
@@ -115,15 +122,15 @@ func (g *Guard) inParts(b *column.Batch, whole *expr.Failure) {
 			rows, size = rows[1:], pair
 		}
 	}
-	if doomed { // a non-deterministic expression has not failed again
+	if failsJob { // a non-deterministic expression has not failed again
 		panic(&operators.Failed{Err: connectors.Permanent(whole)})
 	}
 }
 
-// Reject skips the only row of b, or fails the job.
+// Reject applies the policy to the only row of b, which has failed with f: it skips the row, or fails the job.
 func (g *Guard) Reject(b *column.Batch, f *expr.Failure) {
 	row := int(rowdata.RowsOf(b)[0])
-	if err := g.refusal(b, row, f); err != nil {
+	if err := g.fatalError(b, row, f); err != nil {
 		g.failed = row
 		panic(&operators.Failed{Err: err})
 	}
@@ -134,7 +141,7 @@ func (g *Guard) Reject(b *column.Batch, f *expr.Failure) {
 			"operator", g.ctx.Name, "reject", first.Reason)
 	}
 	if g.letters != nil {
-		l := deadletter.Letter{Source: g.ctx.Name, Reason: f.Error(), Value: g.record(b, row, nil)}
+		l := deadletter.Letter{Source: g.ctx.Name, Reason: f.Error(), Value: g.rowJSON(b, row, nil)}
 		if op := b.Op(row); op != operators.Insert {
 			l.Headers = []connectors.LetterHeader{{Key: opHeader, Value: []byte(op.String())}}
 		}
@@ -148,8 +155,8 @@ func (g *Guard) Reject(b *column.Batch, f *expr.Failure) {
 	}
 }
 
-// refusal is the error with which a bad row fails the job; nil if the row is skipped.
-func (g *Guard) refusal(b *column.Batch, row int, f *expr.Failure) error {
+// fatalError returns the error with which a bad row fails the job, or nil if the row is to be skipped.
+func (g *Guard) fatalError(b *column.Batch, row int, f *expr.Failure) error {
 	if f.Cause == expr.NoMemory {
 		return f // the row is not to blame, and a restart begins with smaller batches
 	}
@@ -167,17 +174,17 @@ func (g *Guard) refusal(b *column.Batch, row int, f *expr.Failure) error {
 	return nil
 }
 
-// describe is a failure with the beginning of its row.
+// describe returns the message of a failure, followed by the beginning of its row.
 func (g *Guard) describe(b *column.Batch, row int, f *expr.Failure) string {
 	if len(g.policy.Fields) == 0 {
 		return f.Error()
 	}
-	text := g.record(b, row, func(s string) string { return preview.Cut(s, shownFieldBytes) })
+	text := g.rowJSON(b, row, func(s string) string { return preview.Cut(s, shownFieldBytes) })
 	return f.Error() + "; the row is " + preview.Cut(string(text), shownRowBytes)
 }
 
-// record is a row as JSON. cut, unless it is nil, shortens its values.
-func (g *Guard) record(b *column.Batch, row int, cut func(string) string) []byte {
+// rowJSON formats a row as a JSON object. cut, unless it is nil, shortens its strings.
+func (g *Guard) rowJSON(b *column.Batch, row int, cut func(string) string) []byte {
 	fields := slices.Clone(g.policy.Fields[:min(len(g.policy.Fields), len(b.Columns))])
 	values := make([]types.Value, len(fields))
 	for k, f := range fields {
@@ -194,7 +201,7 @@ func (g *Guard) record(b *column.Batch, row int, cut func(string) string) []byte
 	return jsontext.Record(fields, func(k int) types.Value { return values[k] })
 }
 
-// FlushLetters queues the pending letters.
+// FlushLetters adds the pending dead letters to their queue, and writes the queue if it is due.
 func (g *Guard) FlushLetters() {
 	if len(g.pending) == 0 {
 		return
@@ -206,7 +213,7 @@ func (g *Guard) FlushLetters() {
 	g.ctx.Counters.DeadLetters.Add(int64(len(g.pending)))
 	g.pending = nil
 	now := flow.MaxTime
-	if g.flushed {
+	if g.flushedBySubtask {
 		now = flow.MinTime
 	}
 	if err = errors.Join(err, g.flush(now)); err != nil {
@@ -214,7 +221,8 @@ func (g *Guard) FlushLetters() {
 	}
 }
 
-// flush is an operators.Flush.
+// flush is an operators.Flush. It writes the queued dead letters if they are due at now, and otherwise asks for a
+// wake-up.
 func (g *Guard) flush(now flow.Time) error {
 	due := g.letters.Due()
 	if now >= due {
@@ -246,7 +254,7 @@ func Guarded(condition func(*opspec.Runtime) opspec.Filter, policy opspec.ErrorP
 				return passed
 			}
 			all = make([]int32, 0, len(rows))
-			g.inParts(&in, f)
+			g.runInParts(&in, f)
 			return all
 		}
 	}

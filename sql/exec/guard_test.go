@@ -23,7 +23,8 @@ import (
 // calcOf projects the columns id and n to id and an expression.
 func calcOf(t *testing.T, text string, policy opspec.ErrorPolicy) opspec.CalcSpec {
 	policy.Fields = []types.Field{{Name: "id", Type: exectest.Integer}, {Name: "n", Type: exectest.Integer}}
-	spec, scope := opspec.CalcSpec{OnError: policy}, &expr.Scope{Columns: []expr.Name{{Column: "id", Type: exectest.Integer}, {Column: "n", Type: exectest.Integer}}}
+	spec := opspec.CalcSpec{OnError: policy}
+	scope := &expr.Scope{Columns: []expr.Name{{Column: "id", Type: exectest.Integer}, {Column: "n", Type: exectest.Integer}}}
 	for _, text := range []string{"id", text} {
 		tree, err := parser.Expr(text)
 		if err != nil {
@@ -41,7 +42,8 @@ func calcOf(t *testing.T, text string, policy opspec.ErrorPolicy) opspec.CalcSpe
 	return spec
 }
 
-// numbered has a row for each of ns. With updates, they are the halves of updates in turns.
+// numbered returns a batch with a row (index, n) for each of ns. With updates, the rows alternate between UpdateBefore
+// and UpdateAfter.
 func numbered(ns []int64, updates bool) column.Batch {
 	b := column.Builder{Types: []types.Type{exectest.Integer, exectest.Integer}}
 	for i, n := range ns {

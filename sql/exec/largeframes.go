@@ -6,27 +6,28 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
-// wideRowBytes is from what average size on the rows of a frame can make it large.
+// wideRowBytes is the average row size from which a full frame counts as large.
 const wideRowBytes = operators.LargeFrameBytes / frameRows
 
-// weigher tells a Shipper the bytes of large frames.
-type weigher struct {
+// sizingShipper wraps a Shipper. It measures the strings of each frame that may be large, and ships a large one with
+// its size, so that the Shipper can account for it.
+type sizingShipper struct {
 	operators.Shipper
-	large operators.LargeFrameShipper // nil if the Shipper is none
-	// wide says that open frames may have wide rows. Other frames are not worth a pass over their strings.
+	large operators.LargeFrameShipper // nil if the Shipper does not implement this
+	// wide is set while unshipped frames may have wide rows. Other frames are not worth a pass over their strings.
 	wide bool
 }
 
-func newWeigher(ship operators.Shipper) *weigher {
+func newSizingShipper(ship operators.Shipper) *sizingShipper {
 	large, _ := ship.(operators.LargeFrameShipper)
-	return &weigher{Shipper: ship, large: large}
+	return &sizingShipper{Shipper: ship, large: large}
 }
 
 // Ship implements operators.Shipper.
-func (w *weigher) Ship(channel int, e flow.Element) {
+func (w *sizingShipper) Ship(channel int, e flow.Element) {
 	if frame, ok := e.(*flow.Records[column.Batch]); ok && w.wide && w.large != nil {
 		bytes := 0
-		for i := range frame.Values { // they are copies, which have only the rows that count
+		for i := range frame.Values { // these are compact copies, without unselected rows
 			for k := range frame.Values[i].Columns {
 				bytes += textBytes(frame.Values[i].Columns[k].Texts)
 			}

@@ -8,10 +8,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
-// This file has the one declaration of what bounds the state of each streaming operator. EXPLAIN prints it, a session
-// warns by it, and the tests of sql/statebounds check it against the state that the operator really keeps.
-
-// Bound is what makes an operator forget its input, although ever new keys and values arrive and none is retracted.
+// Bound is what limits the state of an operator whose input has ever new keys and values, and retracts none.
 type Bound string
 
 // The bounds, as EXPLAIN prints them.
@@ -28,12 +25,13 @@ const (
 	BoundByFunction Bound = "function"
 )
 
-// Retention says what bounds the state of an operator.
+// Retention declares what bounds the state of a streaming operator. It is the only such declaration: EXPLAIN prints it,
+// a session warns by it, and the tests of sql/statebounds check it against the state that the operator really keeps.
 type Retention struct {
 	Bound Bound
-	// Keeps is what an Unbounded operator keeps, and Cure what the user can do about it.
+	// Keeps names what an Unbounded operator keeps, and Advice what the user can do about it.
 	Keeps, Advice string
-	// IgnoresTTL says that table.exec.state.ttl does not remove that.
+	// IgnoresTTL is set if table.exec.state.ttl does not remove that state.
 	IgnoresTTL bool
 }
 
@@ -41,29 +39,32 @@ type Retention struct {
 // Open.
 type Retainer interface{ Retention() Retention }
 
+// Common values of Retention.Advice.
 const (
 	AdviceTTL         = "SET 'table.exec.state.ttl'"
 	AdviceTTLOrWindow = AdviceTTL + ", or use a window"
 )
 
 // RetainedByTTL is the retention of state that only a time to live removes.
-func RetainedByTTL(ttl flow.Time, keeps, cure string) Retention {
+func RetainedByTTL(ttl flow.Time, keeps, advice string) Retention {
 	if ttl > 0 {
 		return Retention{Bound: BoundByTTL}
 	}
-	return Retention{Bound: Unbounded, Keeps: keeps, Advice: cure}
+	return Retention{Bound: Unbounded, Keeps: keeps, Advice: advice}
 }
 
 // RetainedDespiteTTL is the retention of state that no time to live removes.
-func RetainedDespiteTTL(keeps, cure string) Retention {
-	return Retention{Bound: Unbounded, Keeps: keeps, Advice: cure, IgnoresTTL: true}
+func RetainedDespiteTTL(keeps, advice string) Retention {
+	return Retention{Bound: Unbounded, Keeps: keeps, Advice: advice, IgnoresTTL: true}
 }
 
-// KeptValues names the values that some aggregates keep; "" if none does.
+// KeptValues returns a text for Retention.Keeps, such as "every value of MIN and MAX", that names the aggregates for
+// which keeps is true. It returns "" if there are none.
 func KeptValues(all []opspec.Aggregate, keeps func(opspec.Aggregate) bool) string {
 	var names []string
 	for _, a := range all {
-		if name, _, _ := strings.Cut(a.Name, "("); keeps(a) && !slices.Contains(names, name) {
+		name, _, _ := strings.Cut(a.Name, "(")
+		if keeps(a) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

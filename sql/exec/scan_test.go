@@ -24,15 +24,16 @@ func TestWatermarkOfEachSplit(t *testing.T) {
 	r.open(&opspec.CalcSpec{}, &opspec.Runtime{})
 	var got []flow.Time
 	for _, row := range []string{"9000", "1000"} {
-		split := scanSplit{r: r}
-		split.take(exectest.BatchOf([]types.Type{exectest.Datetime}, exectest.Inserted(row)), func(_ *column.Batch, t flow.Time) { got = append(got, t) })
+		split := scanSplit{reader: r}
+		batch := exectest.BatchOf([]types.Type{exectest.Datetime}, exectest.Inserted(row))
+		split.process(batch, func(_ *column.Batch, t flow.Time) { got = append(got, t) })
 	}
 	if !slices.Equal(got, []flow.Time{9000, 1000}) {
 		t.Error(got)
 	}
 }
 
-// disorder is a split with rising times, of which one in 300 is far behind.
+// disorder is a split with ascending times, of which one in 300 is far out of order.
 type disorder struct {
 	connectors.SplitReader[column.Batch]
 	random *rand.Rand
@@ -44,7 +45,8 @@ func (d *disorder) Poll(batches int, emit func(*column.Batch, flow.Time)) (conne
 		times := make([]int64, 1+d.random.IntN(500))
 		for i := range times {
 			d.now += d.random.Int64N(100)
-			if times[i] = d.now * 1000; d.random.IntN(300) == 0 {
+			times[i] = d.now * 1000
+			if d.random.IntN(300) == 0 {
 				times[i] -= d.random.Int64N(400) * 1000
 			}
 		}
@@ -56,18 +58,19 @@ func (d *disorder) Poll(batches int, emit func(*column.Batch, flow.Time)) (conne
 // Each late row meets the same watermark, and so does a checkpoint, which comes between polls.
 func TestCoalescedWatermarksMakeTheSameRowsLate(t *testing.T) {
 	read := func(coalesce bool) (log []flow.Time, late, pieces int) {
-		s := &scanSplit{SplitReader: &disorder{random: rand.New(rand.NewPCG(1, 2))}, r: &scanReader{
+		s := &scanSplit{SplitReader: &disorder{random: rand.New(rand.NewPCG(1, 2))}, reader: &scanReader{
 			clock: timeservice.NewManual(1), unit: 1000, delay: 10, coalesce: coalesce,
 			calc:      func(b *column.Batch) *column.Batch { return b },
 			watermark: func(b *column.Batch, _ []int32) *column.Column { return &b.Columns[0] },
 		}}
-		s.r.open(&opspec.CalcSpec{}, &opspec.Runtime{})
+		s.reader.open(&opspec.CalcSpec{}, &opspec.Runtime{})
 		watermark := flow.MinTime
 		for range 300 {
 			s.Poll(batchesPerPoll, func(b *column.Batch, mark flow.Time) {
 				for _, i := range rowdata.RowsOf(b) {
 					at := flow.Time(b.Columns[0].Ints[i] / 1000)
-					if log = append(log, at); at <= watermark+1 {
+					log = append(log, at)
+					if at <= watermark+1 {
 						log, late = append(log, watermark), late+1
 					}
 				}

@@ -12,23 +12,27 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// NewSink returns an operator as spec says.
+// NewSink returns the operator that writes to a table. It enforces NOT NULL, and converts a changelog to upserts if the
+// table takes those.
 func NewSink(spec opspec.SinkSpec) operators.Operator {
-	return operators.NewSink[column.Batch](&checked{spec.Sink, spec})
+	return operators.NewSink[column.Batch](&enforcingSink{spec.Sink, spec})
 }
 
-// SinkCheck returns the function by which a sink makes a batch fit its table. That returns nil if no row is left.
+// SinkCheck returns the function that NewSink applies to each batch, for an operator that stores rows itself. The
+// function returns nil if no row is left.
 func SinkCheck(spec opspec.SinkSpec) func(*column.Batch) (*column.Batch, error) {
-	return newCheckedWriter(nil, &spec).accepted
+	return newEnforcingWriter(nil, &spec).enforce
 }
 
-type checked struct {
+// enforcingSink wraps each writer of a table's sink: first in the upsert buffers that the spec asks for, then in an
+// enforcingWriter.
+type enforcingSink struct {
 	connectors.Sink[column.Batch]
 	spec opspec.SinkSpec
 }
 
 // Writer implements connectors.Sink.
-func (c *checked) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
+func (c *enforcingSink) Writer(ctx connectors.WriterContext, states [][]byte) (connectors.Writer[column.Batch], error) {
 	w, err := c.Sink.Writer(ctx, states)
 	if err != nil {
 		return nil, err
@@ -39,43 +43,44 @@ func (c *checked) Writer(ctx connectors.WriterContext, states [][]byte) (connect
 	if c.spec.DeleteDelay > 0 {
 		w = newDeleteDelayer(w, &c.spec, ctx.Clock)
 	}
-	return newCheckedWriter(w, &c.spec), nil
+	return newEnforcingWriter(w, &c.spec), nil
 }
 
-func newCheckedWriter(w connectors.Writer[column.Batch], spec *opspec.SinkSpec) *checkedWriter {
-	k := &checkedWriter{WrappedWriter: connectors.WrappedWriter[column.Batch]{Writer: w}, spec: spec}
+// enforcingWriter makes each batch satisfy the constraints of the table before the next writer gets it.
+type enforcingWriter struct {
+	connectors.WrappedWriter[column.Batch]
+	notNull []int // the NOT NULL columns
+	spec    *opspec.SinkSpec
+}
+
+func newEnforcingWriter(w connectors.Writer[column.Batch], spec *opspec.SinkSpec) *enforcingWriter {
+	k := &enforcingWriter{WrappedWriter: connectors.WrappedWriter[column.Batch]{Writer: w}, spec: spec}
 	for i, t := range spec.Types {
 		if t.NotNull {
-			k.required = append(k.required, i)
+			k.notNull = append(k.notNull, i)
 		}
 	}
 	return k
 }
 
-type checkedWriter struct {
-	connectors.WrappedWriter[column.Batch]
-	required []int
-	spec     *opspec.SinkSpec
-}
-
 // Write implements connectors.Writer.
-func (w *checkedWriter) Write(b *column.Batch, t flow.Time) error {
-	b, err := w.accepted(b)
+func (w *enforcingWriter) Write(b *column.Batch, t flow.Time) error {
+	b, err := w.enforce(b)
 	if b == nil {
 		return err
 	}
 	return w.Writer.Write(b, t)
 }
 
-// accepted returns the rows of b as the table takes them; nil if there are none.
-func (w *checkedWriter) accepted(b *column.Batch) (*column.Batch, error) {
+// enforce checks the NOT NULL columns of b, and converts it to upserts if necessary. It returns nil if no row is left.
+func (w *enforcingWriter) enforce(b *column.Batch) (*column.Batch, error) {
 	rows := rowdata.RowsOf(b)
 	if len(rows) == 0 {
 		return nil, nil
 	}
-	for _, k := range w.required {
+	for _, k := range w.notNull {
 		c := &b.Columns[k]
-		optional := w.spec.KeyDeletes && !slices.Contains(w.spec.Upserts, k) // in a retraction
+		optional := w.spec.KeyDeletes && !slices.Contains(w.spec.Upserts, k) // a retraction may have null here
 		null := func(i int32) bool { return c.Null(int(i)) && (!optional || !b.Op(int(i)).Retracts()) }
 		if c.Nulls == nil || !slices.ContainsFunc(rows, null) {
 			continue
@@ -92,14 +97,14 @@ func (w *checkedWriter) accepted(b *column.Batch) (*column.Batch, error) {
 		part.Rows, b = rows, &part
 	}
 	if w.spec.Upserts != nil && b.Ops != nil {
-		b = w.upserts(b, rows)
+		b = w.toUpserts(b, rows)
 	}
 	return b, nil
 }
 
-// upserts leaves out each UpdateBefore that the next row replaces. Any other becomes a Delete: a filter has dropped its UpdateAfter, or
-// that has another key.
-func (w *checkedWriter) upserts(b *column.Batch, rows []int32) *column.Batch {
+// toUpserts drops each UpdateBefore that the next row replaces. Any other becomes a Delete: a filter has dropped its
+// UpdateAfter, or that has another key.
+func (w *enforcingWriter) toUpserts(b *column.Batch, rows []int32) *column.Batch {
 	part := *b
 	part.Rows, part.Ops = make([]int32, 0, len(rows)), slices.Clone(b.Ops)
 	for n, i := range rows {

@@ -13,8 +13,6 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// The writers of this file buffer the rows of an upsert sink. They are empty at each checkpoint, so they have no state.
-
 const (
 	// busyDelayFactor bounds the delay of a delete in a subtask that is never idle, as a multiple of SinkSpec.DeleteDelay.
 	busyDelayFactor = 20
@@ -24,14 +22,22 @@ const (
 	maxBufferedKeys = 100_000
 )
 
-// packedWriter writes packed rows to the next writer.
+// bufferedRow is a packed row with its packed key.
+type bufferedRow struct {
+	key, row string
+	op       operators.Op
+}
+
+// packedWriter is the common part of deleteDelayer and compactor, the two writers that buffer the rows of an upsert
+// sink. It packs rows for their buffers, and writes packed rows to the next writer. Both buffers are empty at each
+// checkpoint, so they have no state.
 type packedWriter struct {
 	connectors.WrappedWriter[column.Batch]
 	clock    timeservice.Clock
 	out      *rowdata.Builder
 	err      error // of the first write that failed
 	keyForm  rowdata.Form
-	key, all []int
+	key, all []int // the indexes of the key's columns, and of all columns
 	buf      []byte
 }
 
@@ -55,11 +61,6 @@ func (w *packedWriter) pack(b *column.Batch, i int32) bufferedRow {
 	return bufferedRow{key: both[:n], row: both[n:], op: b.Op(int(i))}
 }
 
-type bufferedRow struct {
-	key, row string
-	op       operators.Op
-}
-
 // deleteDelayer turns a delete and a later insert of one key into one upsert.
 //
 // Joins, Top-N and aggregates over changing rows emit an update as a delete and an insert. The two may be many batches apart, or come from
@@ -69,11 +70,12 @@ type deleteDelayer struct {
 	*packedWriter
 	delay   flow.Time
 	queue   []*queuedRow
-	deletes map[string]*queuedRow // those of queue, by key
+	deletes map[string]*queuedRow // the deletes in queue, by key
 	idle    flow.Time             // the sum of all pauses that followed a Flush
 	paused  flow.Time             // when the current pause began; MinTime outside of one
 }
 
+// queuedRow is a row that waits in a deleteDelayer.
 type queuedRow struct {
 	bufferedRow
 	at, idle flow.Time // the clock and deleteDelayer.idle when it was queued
@@ -85,11 +87,12 @@ func newDeleteDelayer(next connectors.Writer[column.Batch], spec *opspec.SinkSpe
 	}
 }
 
-// resume ends a pause, and returns the time.
+// resume ends the current pause, if there is one, and returns the processing time.
 func (w *deleteDelayer) resume() flow.Time {
 	now := w.clock.Now()
 	if w.paused != flow.MinTime {
-		w.idle, w.paused = w.idle+max(0, now-w.paused), flow.MinTime
+		w.idle += max(0, now-w.paused)
+		w.paused = flow.MinTime
 	}
 	return now
 }
@@ -117,7 +120,7 @@ func (w *deleteDelayer) Write(b *column.Batch, t flow.Time) error {
 	return w.release(now)
 }
 
-// due is when a delete is written if the subtask is idle from now on.
+// due returns when a delete is to be written, assuming that the subtask is idle from now on.
 func (w *deleteDelayer) due(q *queuedRow, now flow.Time) flow.Time {
 	return min(now.Add(w.delay-(w.idle-q.idle)), q.at.Add(busyDelayFactor*w.delay))
 }
@@ -179,8 +182,8 @@ type compactor struct {
 	maxKeys  int
 	interval flow.Time
 	rows     []bufferedRow
-	index    map[string]int // in rows, by key
-	due      flow.Time      // of rows, if there are any
+	index    map[string]int // the position in rows, by key
+	due      flow.Time      // when rows must be written, if there are any
 }
 
 func newCompactor(next connectors.Writer[column.Batch], spec *opspec.SinkSpec, clock timeservice.Clock) *compactor {
@@ -202,7 +205,8 @@ func (w *compactor) Write(b *column.Batch, _ flow.Time) error {
 		if len(w.rows) == 0 {
 			w.due = now.Add(w.interval)
 		}
-		w.index[r.key], w.rows = len(w.rows), append(w.rows, r)
+		w.index[r.key] = len(w.rows)
+		w.rows = append(w.rows, r)
 		if len(w.rows) >= w.maxKeys {
 			w.drain()
 		}
@@ -213,6 +217,7 @@ func (w *compactor) Write(b *column.Batch, _ flow.Time) error {
 	return w.err
 }
 
+// drain writes all buffered rows. A failure is left in err.
 func (w *compactor) drain() {
 	for _, r := range w.rows {
 		w.out.Packed(r.op, r.row)

@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// RowsText shows batches of these columns to people, a line of JSON for each row: operators.Step.Text.
+// RowsText returns a function for operators.Step.Text. It formats a batch with these columns as one line of JSON for
+// each row.
 func RowsText(names []string, ts []types.Type) func(v any) string {
 	quoted := make([]string, len(names))
 	for k, name := range names {
@@ -65,29 +66,34 @@ func (r *Route) KeyText(v any) string {
 	return preview.Cut(rowdata.TupleText(values), rowdata.MaxShownKey)
 }
 
-// heldRows are the traced rows of one input that an operator holds, by their packed values in some columns of the result.
+// heldRows has the traces of the rows of one input that an operator has stored and not yet emitted.
+//
+// A traced row travels in a batch of its own. An operator that stores it calls Out.HoldTrace with the columns that the
+// result will repeat. Out looks for these values among the emitted rows, and resumes the trace with the first row that
+// has them.
 type heldRows struct {
 	operators.Links[string, struct{}]
-	form    rowdata.Form
-	columns []int
+	form    rowdata.Form // of columns
+	columns []int        // the columns of the result that identify a held row
 	buf     []byte
 	hashes  []uint64
 }
 
-// hashedColumns bounds what each result costs while traced rows are held.
+// hashedColumns bounds the cost of each emitted row while traced rows are held.
 const hashedColumns = 3
 
-// hash is a quick hash of each row, of the first whole numbers and texts among some columns. It is valid until the next call.
+// hash returns a fast hash of each row, over the first integer and string columns among columns. The result is valid
+// until the next call.
 func (h *heldRows) hash(b *column.Batch, columns []int, rows []int32) []uint64 {
 	h.hashes = rowdata.Resize(h.hashes, len(rows))
-	hashes, taken := h.hashes[:len(rows)], 0
+	hashes, hashed := h.hashes[:len(rows)], 0
 	clear(hashes)
 	for k, p := range h.form {
-		if p == types.Floats || taken == hashedColumns {
+		if p == types.Floats || hashed == hashedColumns {
 			continue
 		}
-		taken++
-		c, factor := &b.Columns[columns[k]], uint64(taken)<<21|1
+		hashed++
+		c, factor := &b.Columns[columns[k]], uint64(hashed)<<21|1
 		if values := c.Ints; p == types.Ints && c.Nulls == nil {
 			for n, i := range rows {
 				hashes[n] += uint64(values[i]) * factor
@@ -107,20 +113,20 @@ func (h *heldRows) hash(b *column.Batch, columns []int, rows []int32) []uint64 {
 	return hashes
 }
 
-// candidates appends the places of those rows of a batch of results that may belong to a held row.
-func (h *heldRows) candidates(places []int, b *column.Batch) []int {
+// candidates appends the positions of those rows of an emitted batch whose hash may be that of a held row.
+func (h *heldRows) candidates(positions []int, b *column.Batch) []int {
 	if !h.Any() {
-		return places
+		return positions
 	}
 	for n, hash := range h.hash(b, h.columns, rowdata.RowsOf(b)) {
 		if h.MayHave(hash) {
-			places = append(places, n)
+			positions = append(positions, n)
 		}
 	}
-	return places
+	return positions
 }
 
-// take returns the traces of the held rows that row i of a batch of results belongs to.
+// take removes and returns the traces of the held rows that row i of an emitted batch is the result of.
 func (h *heldRows) take(b *column.Batch, i int32) []flow.Trace {
 	if !h.Any() {
 		return nil
@@ -132,7 +138,17 @@ func (h *heldRows) take(b *column.Batch, i int32) []flow.Trace {
 	return h.Take(string(h.buf), nil)
 }
 
-// HoldTrace has the trace of a batch go on with the first result that has the batch's values of some columns, from column first on.
+// What a traced row waits for.
+const (
+	WaitsForWindow    = "for the end of its window"
+	WaitsForWatermark = "for the watermark"
+	WaitsForEnd       = "for the end of the input"
+	WaitsForMatch     = "for a match"
+)
+
+// HoldTrace suspends the trace of the one-row batch v, which has arrived at the given input. The trace resumes with the
+// first emitted row whose columns, from index first on, have the values of the given columns of v. waitsFor is one of
+// the WaitsFor constants.
 func (o *Out) HoldTrace(t *operators.Tracer, input int, v any, columns []int, first int, waitsFor string) {
 	b := v.(*column.Batch)
 	if b.RowCount() == 0 || first+len(columns) > len(o.Form) {
@@ -141,7 +157,9 @@ func (o *Out) HoldTrace(t *operators.Tracer, input int, v any, columns []int, fi
 	t.IfHeld(func() {
 		h := &o.held[input]
 		h.form, h.columns = o.Form[first:first+len(columns)], rowdata.UpTo(first + len(columns))[first:]
-		h.KeepHashed(t, string(h.form.Append(nil, b, columns, int(rowdata.RowsOf(b)[0]))), h.hash(b, columns, rowdata.RowsOf(b))[0], struct{}{}, waitsFor)
+		rows := rowdata.RowsOf(b)
+		key := string(h.form.Append(nil, b, columns, int(rows[0])))
+		h.KeepHashed(t, key, h.hash(b, columns, rows)[0], struct{}{}, waitsFor)
 	})
 }
 
@@ -164,14 +182,16 @@ func (o *Out) emitTraced(b *column.Batch, t flow.Time) {
 			o.Emit(b.Cut(from, to).(*column.Batch), t)
 		}
 	}
-	done, places := 0, o.held[1].candidates(o.held[0].candidates(make([]int, 0, 64), b), b)
-	slices.Sort(places)
-	for _, k := range places {
+	done := 0 // how many rows are emitted
+	positions := o.held[0].candidates(make([]int, 0, 64), b)
+	positions = o.held[1].candidates(positions, b)
+	slices.Sort(positions)
+	for _, k := range positions {
 		var from []flow.Trace
 		var by *heldRows
 		for input := range o.held {
-			if taken := o.held[input].take(b, rowdata.RowsOf(b)[k]); taken != nil {
-				from, by = append(from, taken...), &o.held[input]
+			if found := o.held[input].take(b, rowdata.RowsOf(b)[k]); found != nil {
+				from, by = append(from, found...), &o.held[input]
 			}
 		}
 		if by != nil {
@@ -186,14 +206,3 @@ func (o *Out) emitTraced(b *column.Batch, t flow.Time) {
 	}
 	emit(done, b.RowCount())
 }
-
-// What a traced row waits for.
-const (
-	WaitsForWindow    = "for the end of its window"
-	WaitsForWatermark = "for the watermark"
-	WaitsForEnd       = "for the end of the input"
-	WaitsForMatch     = "for a match"
-)
-
-// A traced row travels in a batch of its own. An operator that holds it for later says which of its columns the result will have. The
-// operator's Out finds that result among the rows that leave, and the trace goes on with it.

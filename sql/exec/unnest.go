@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// unnest emits a row for each element of an array, map or multiset. Two common kinds of arrays have fast paths, and all
+// other collections are boxed by elementRows.
 type unnest struct {
 	operators.Stateless
 	spec opspec.UnnestSpec
@@ -19,7 +21,7 @@ type unnest struct {
 	out  Out
 }
 
-// NewUnnest returns an operator as spec says. Its result has the columns of the input, then those that were added.
+// NewUnnest returns the operator of UNNEST. Its result has the columns of the input, followed by spec.Added.
 func NewUnnest(spec opspec.UnnestSpec) operators.Operator {
 	return &unnest{spec: spec, out: Out{Form: rowdata.FormOf(append(slices.Clone(spec.Types), spec.Added...)...)}}
 }
@@ -34,20 +36,20 @@ func (o *unnest) Open(*operators.Context) error {
 	next, n := o.out.Next(), len(o.spec.Types)
 	emit := rowdata.NewBuilder(append(slices.Clone(o.spec.Types), o.spec.Added...), func(b *column.Batch) { next(b, flow.MinTime) })
 	if packed.Flat(o.spec.Of) && !o.spec.Ordinality {
-		o.in.Record = func(b *column.Batch, _ flow.Time) { o.flat(b, emit) }
+		o.in.Record = func(b *column.Batch, _ flow.Time) { o.unnestFlatRows(b, emit) }
 		return nil
 	}
 	if of := o.spec.Of; of.Kind == types.Array && of.Elem.Kind != types.Row {
-		o.in.Record = func(b *column.Batch, _ flow.Time) { o.scalars(b, emit) }
+		o.in.Record = func(b *column.Batch, _ flow.Time) { o.unnestScalars(b, emit) }
 		return nil
 	}
 	o.in.Record = func(b *column.Batch, _ flow.Time) {
 		for _, i := range rowdata.RowsOf(b) {
-			elements := o.elements(b.Columns[o.spec.Column].Value(o.spec.Of, int(i)))
-			if len(elements) == 0 && o.spec.Outer {
-				elements = [][]types.Value{make([]types.Value, len(o.spec.Added))}
+			elementRows := o.elementRows(b.Columns[o.spec.Column].Value(o.spec.Of, int(i)))
+			if len(elementRows) == 0 && o.spec.Outer {
+				elementRows = [][]types.Value{make([]types.Value, len(o.spec.Added))}
 			}
-			for _, e := range elements {
+			for _, e := range elementRows {
 				emit.AddRow(0, b, int(i))
 				for k, v := range e {
 					emit.Batch.Columns[n+k].Append(o.spec.Added[k], emit.Batch.N, v)
@@ -60,8 +62,8 @@ func (o *unnest) Open(*operators.Context) error {
 	return nil
 }
 
-// flat unnests arrays of rows with simple fields, which table functions return, without boxing their values.
-func (o *unnest) flat(b *column.Batch, emit *rowdata.Builder) {
+// unnestFlatRows unnests arrays of rows with simple fields, which table functions return, without boxing their values.
+func (o *unnest) unnestFlatRows(b *column.Batch, emit *rowdata.Builder) {
 	n, arrays := len(o.spec.Types), &b.Columns[o.spec.Column]
 	var r packed.Reader
 	for _, row := range rowdata.RowsOf(b) {
@@ -70,7 +72,7 @@ func (o *unnest) flat(b *column.Batch, emit *rowdata.Builder) {
 			count = r.Open(arrays.Texts[i])
 		}
 		if count == 0 {
-			o.empty(b, i, emit)
+			o.emitUnmatched(b, i, emit)
 		}
 		for range count {
 			emit.AddRow(0, b, i)
@@ -81,8 +83,8 @@ func (o *unnest) flat(b *column.Batch, emit *rowdata.Builder) {
 	emit.Flush()
 }
 
-// scalars unnests arrays whose elements make one column, without boxing them.
-func (o *unnest) scalars(b *column.Batch, emit *rowdata.Builder) {
+// unnestScalars unnests arrays whose elements fill one column, without boxing them.
+func (o *unnest) unnestScalars(b *column.Batch, emit *rowdata.Builder) {
 	n, arrays, t := len(o.spec.Types), &b.Columns[o.spec.Column], o.spec.Of.Elem
 	for _, row := range rowdata.RowsOf(b) {
 		i, count := int(row), 0
@@ -91,9 +93,9 @@ func (o *unnest) scalars(b *column.Batch, emit *rowdata.Builder) {
 			count = u.Count()
 		}
 		if count == 0 {
-			o.empty(b, i, emit)
+			o.emitUnmatched(b, i, emit)
 		}
-		for place := range count {
+		for position := range count {
 			emit.AddRow(0, b, i)
 			switch c := &emit.Batch.Columns[n]; {
 			case u.Null():
@@ -106,7 +108,7 @@ func (o *unnest) scalars(b *column.Batch, emit *rowdata.Builder) {
 				c.Texts = append(c.Texts, u.Text(t))
 			}
 			if o.spec.Ordinality {
-				emit.AddInt(n+1, int64(place+1))
+				emit.AddInt(n+1, int64(position+1))
 			}
 			emit.EndRow(b.Op(i))
 		}
@@ -114,8 +116,8 @@ func (o *unnest) scalars(b *column.Batch, emit *rowdata.Builder) {
 	emit.Flush()
 }
 
-// empty emits a row without elements, if the join is an outer one.
-func (o *unnest) empty(b *column.Batch, i int, emit *rowdata.Builder) {
+// emitUnmatched emits row i, whose collection is empty, padded with nulls if the join is an outer one.
+func (o *unnest) emitUnmatched(b *column.Batch, i int, emit *rowdata.Builder) {
 	if o.spec.Outer {
 		emit.AddRow(0, b, i)
 		emit.AddNulls(len(o.spec.Types), len(o.spec.Added))
@@ -123,15 +125,15 @@ func (o *unnest) empty(b *column.Batch, i int, emit *rowdata.Builder) {
 	}
 }
 
-// elements are the added columns of each row.
-func (o *unnest) elements(v types.Value) (all [][]types.Value) {
+// elementRows returns the values of the added columns for each element of the collection v.
+func (o *unnest) elementRows(v types.Value) (all [][]types.Value) {
 	add := func(row []types.Value) {
 		if o.spec.Ordinality {
 			row = append(slices.Clone(row), int64(len(all)+1))
 		}
 		all = append(all, row)
 	}
-	one := func(e types.Value) {
+	addElement := func(e types.Value) {
 		if o.spec.Of.Elem.Kind != types.Row {
 			add([]types.Value{e})
 		} else if row, ok := e.([]types.Value); ok {
@@ -143,7 +145,7 @@ func (o *unnest) elements(v types.Value) (all [][]types.Value) {
 	switch v := v.(type) {
 	case []types.Value:
 		for _, e := range v {
-			one(e)
+			addElement(e)
 		}
 	case []types.Entry:
 		for _, e := range v {
@@ -151,8 +153,8 @@ func (o *unnest) elements(v types.Value) (all [][]types.Value) {
 				add([]types.Value{e.Key, e.Value})
 				continue
 			}
-			for range e.Value.(int64) { // a multiset counts
-				one(e.Key)
+			for range e.Value.(int64) { // a multiset maps each element to its count
+				addElement(e.Key)
 			}
 		}
 	}

@@ -16,6 +16,7 @@ import (
 // A Delete of the input may carry only its key, so Steps, which could drop it or fail on its nulls, do not see it. Key computes the
 // sink's key for it, and its other columns are null. An UpdateAfter becomes such a Delete if Steps drop it.
 type UpsertCalcSpec struct {
+	// Steps are applied to whole rows, one after the other.
 	Steps []*opspec.CalcSpec
 	// Types are those of the sink.
 	Types []types.Type
@@ -33,6 +34,8 @@ type UpsertCalcSpec struct {
 	DeleteSkipped bool
 }
 
+// upsertCalc applies Steps to whole rows, and Key to the rows that delete by key. It then merges both results in the
+// order of the input.
 type upsertCalc struct {
 	calc
 	upserts     UpsertCalcSpec
@@ -45,7 +48,7 @@ type upsertCalc struct {
 	input, passed, deleted *column.Batch
 }
 
-// NewUpsertCalc returns an operator as spec says. It keeps the order of rows.
+// NewUpsertCalc returns the operator that filters and projects upserts. It keeps the order of rows.
 func NewUpsertCalc(spec UpsertCalcSpec) operators.Operator {
 	return &upsertCalc{calc: calc{out: Out{Form: rowdata.FormOf(spec.Types...)}}, upserts: spec}
 }
@@ -59,13 +62,15 @@ func (o *upsertCalc) Open(ctx *operators.Context) error {
 	return nil
 }
 
+// compile creates the Guard, and compiles Steps and Key.
 func (o *upsertCalc) compile(emit func(b *column.Batch)) {
 	o.guard = NewGuard(o.upserts.OnError, o.run)
 	o.guard.Compute, o.guard.emit, o.guard.skipped = o.compute, o.emitComputed, o.skipped
 	for _, s := range o.upserts.Steps {
 		o.steps = append(o.steps, compileCalc(s, o.run))
 	}
-	o.key, o.emit = compileCalc(&o.upserts.Key, o.run), rowdata.NewBuilder(o.upserts.Types, emit)
+	o.key = compileCalc(&o.upserts.Key, o.run)
+	o.emit = rowdata.NewBuilder(o.upserts.Types, emit)
 }
 
 // GuardUpsertCalc is GuardCalc for upserts. No row of the result has a later position than it had.
@@ -90,12 +95,13 @@ func (o *upsertCalc) skipped(b *column.Batch) {
 	}
 }
 
+// compute is Guard.Compute. It sets input, passed and deleted.
 func (o *upsertCalc) compute(b *column.Batch) {
 	o.whole, o.keys = o.whole[:0], o.keys[:0]
 	byKey := func(i int) bool {
 		op := b.Op(i)
 		if o.upserts.Tested != nil {
-			return op == operators.Delete && blank(b, o.upserts.Tested, i)
+			return op == operators.Delete && isBlank(b, o.upserts.Tested, i)
 		}
 		return op == operators.Delete || op == operators.UpdateBefore && o.upserts.RetractByKey
 	}
@@ -117,7 +123,7 @@ func (o *upsertCalc) compute(b *column.Batch) {
 	o.deleted = applyTo(b, o.keys, o.key)
 }
 
-// selected are the rows of a result of applyTo.
+// selected returns the rows of a result of applyTo, which may be nil.
 func selected(b *column.Batch) []int32 {
 	if b == nil {
 		return nil
@@ -125,6 +131,7 @@ func selected(b *column.Batch) []int32 {
 	return b.Rows
 }
 
+// emitComputed is Guard.emit. It emits the rows of passed and deleted in the order of the input.
 func (o *upsertCalc) emitComputed() {
 	b, whole, keys := o.input, o.passed, o.deleted
 	wholeRows, keyRows := selected(whole), selected(keys)
@@ -154,8 +161,8 @@ func (o *upsertCalc) emitComputed() {
 	o.emit.Flush()
 }
 
-// blank reports whether row i is null, zero or empty in all these columns.
-func blank(b *column.Batch, columns []int, i int) bool {
+// isBlank reports whether row i is null, zero or empty in all these columns.
+func isBlank(b *column.Batch, columns []int, i int) bool {
 	return !slices.ContainsFunc(columns, func(at int) bool {
 		c := &b.Columns[at]
 		return !c.Null(i) && (i < len(c.Ints) && c.Ints[i] != 0 || i < len(c.Floats) && c.Floats[i] != 0 || i < len(c.Texts) && c.Texts[i] != "")

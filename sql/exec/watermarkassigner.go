@@ -8,20 +8,21 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// watermarkAssigner makes watermarks for rows that come from another operator, as a source does for one split.
+// watermarkAssigner generates watermarks for the output of another operator. It treats its input as the only split of a
+// source, and so reuses scanSplit.
 type watermarkAssigner struct {
 	operators.Stateless
-	spec  opspec.ScanSpec
-	in    operators.Input[column.Batch]
-	out   Out
-	ctx   *operators.Context
-	split scanSplit
-	last  flow.Time // when rows last came, in processing time
-	idle  bool
+	spec      opspec.ScanSpec
+	in        operators.Input[column.Batch]
+	out       Out
+	ctx       *operators.Context
+	split     scanSplit
+	lastRowAt flow.Time // the processing time at which the last batch arrived
+	idle      bool
 }
 
-// NewWatermarkAssigner returns an operator that uses the fields of spec about watermarks, and the types and error
-// handling of its Calc. It must be the head of its chain.
+// NewWatermarkAssigner returns an operator that generates watermarks. Of spec it uses the watermark fields, and the
+// types and error policy of Calc. It must be the head of its chain.
 func NewWatermarkAssigner(spec opspec.ScanSpec) operators.Operator {
 	return &watermarkAssigner{spec: spec, out: Out{Form: rowdata.FormOf(spec.Calc.Types...)}}
 }
@@ -33,14 +34,16 @@ func (a *watermarkAssigner) Ports() ([]operators.InputPort, []operators.OutputPo
 
 // Open implements operators.Operator.
 func (a *watermarkAssigner) Open(ctx *operators.Context) error {
-	run, next, restored := opspec.NewRuntime(ctx), a.out.Next(), max(0, ctx.RestoredWatermark)
-	a.ctx, a.last = ctx, ctx.Clock.Now()
-	a.split = scanSplit{seen: restored, sent: restored, r: &scanReader{
+	run := opspec.NewRuntime(ctx)
+	next := a.out.Next()
+	restored := max(0, ctx.RestoredWatermark)
+	a.ctx, a.lastRowAt = ctx, ctx.Clock.Now()
+	a.split = scanSplit{highest: restored, current: restored, reader: &scanReader{
 		clock: ctx.Clock, calc: func(b *column.Batch) *column.Batch { return b }, delay: a.spec.Delay,
 		rowtime: a.spec.Rowtime, unit: rowdata.MillisUnit(a.spec.TimeType), coalesce: a.spec.Coalesce, keyDeletes: a.spec.KeyDeletes,
 	}}
-	a.split.r.open(&a.spec.Calc, run)
-	a.split.r.watermark = a.spec.Watermark(run)
+	a.split.reader.open(&a.spec.Calc, run)
+	a.split.reader.watermark = a.spec.Watermark(run)
 	emit := func(b *column.Batch, watermark flow.Time) {
 		if b.N > 0 {
 			next(b, flow.MinTime)
@@ -51,24 +54,26 @@ func (a *watermarkAssigner) Open(ctx *operators.Context) error {
 	}
 	a.in.Record = func(b *column.Batch, _ flow.Time) {
 		a.setIdle(false)
-		a.split.take(b, emit)
-		if a.split.held {
-			a.split.emitMarked(nil, emit)
+		a.split.process(b, emit)
+		if a.split.pending {
+			a.split.emitWithWatermark(nil, emit)
 		}
-		a.last = ctx.Clock.Now()
-		ctx.Task.WakeAt(a.last.Add(WatermarkInterval))
+		a.lastRowAt = ctx.Clock.Now()
+		ctx.Task.WakeAt(a.lastRowAt.Add(WatermarkInterval))
 	}
-	ctx.Task.WakeAt(a.last.Add(WatermarkInterval))
+	ctx.Task.WakeAt(a.lastRowAt.Add(WatermarkInterval))
 	return nil
 }
 
-// ProcessingTime emits a watermark that has advanced too little to follow its row, and detects idleness.
+// ProcessingTime emits a watermark that had advanced too little to be emitted directly after its row. It also detects
+// idleness.
 func (a *watermarkAssigner) ProcessingTime(now flow.Time) bool {
-	if s := &a.split; s.seen > s.sent {
-		s.sent = s.seen
-		a.ctx.Task.EmitWatermark(flow.Watermark{Time: s.sent, Idle: a.idle})
+	if s := &a.split; s.highest > s.current {
+		s.current = s.highest
+		a.ctx.Task.EmitWatermark(flow.Watermark{Time: s.current, Idle: a.idle})
 	}
-	switch due := a.last.Add(flow.Duration(a.spec.Idleness)); {
+	due := a.lastRowAt.Add(flow.Duration(a.spec.Idleness))
+	switch {
 	case a.spec.Idleness == 0:
 	case now >= due:
 		a.setIdle(true)
@@ -78,10 +83,11 @@ func (a *watermarkAssigner) ProcessingTime(now flow.Time) bool {
 	return true
 }
 
+// setIdle emits the current watermark if the idle status changes.
 func (a *watermarkAssigner) setIdle(idle bool) {
 	if a.idle != idle {
-		a.idle, a.split.sent = idle, a.split.seen
-		a.ctx.Task.EmitWatermark(flow.Watermark{Time: a.split.sent, Idle: idle})
+		a.idle, a.split.current = idle, a.split.highest
+		a.ctx.Task.EmitWatermark(flow.Watermark{Time: a.split.current, Idle: idle})
 	}
 }
 

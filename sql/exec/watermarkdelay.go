@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// watermarkDelay passes rows on as they are, and watermarks less a delay.
+// watermarkDelay forwards rows unchanged, and subtracts a delay from each watermark.
 type watermarkDelay struct {
 	operators.Stateless
 	by  flow.Time
@@ -17,8 +17,8 @@ type watermarkDelay struct {
 	ctx *operators.Context
 }
 
-// NewWatermarkDelay returns an operator that holds watermarks back by some milliseconds. It stands behind a join with an interval, whose
-// results have times that the watermark has passed. It must be the head of its chain.
+// NewWatermarkDelay returns an operator that holds watermarks back by some milliseconds. It follows an interval join,
+// whose results have times that the input's watermark has already passed. It must be the head of its chain.
 func NewWatermarkDelay(ts []types.Type, by flow.Time) operators.Operator {
 	return &watermarkDelay{by: by, out: Out{Form: rowdata.FormOf(ts...)}}
 }

@@ -272,7 +272,9 @@ func (fs *Functions) bindProcess(f *function, in plan.ProcessInput) (*plan.Proce
 	}
 	return &plan.Process{
 		Columns: c.result.Fields, Rowtime: f.Rowtime, Changes: f.Changes, Parallelism: f.Parallelism,
-		Spec: opspec.ProcessSpec{OwnWatermarks: f.OwnWatermarks, Idleness: time.Duration(f.IdlenessMillis) * time.Millisecond, Open: c.openProcess},
+		Spec: opspec.ProcessSpec{
+			OwnWatermarks: f.OwnWatermarks, Idleness: time.Duration(f.IdlenessMillis) * time.Millisecond, Open: c.openProcess,
+		},
 	}, nil
 }
 

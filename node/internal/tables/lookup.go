@@ -126,7 +126,8 @@ func (t *openTable) decode(f *checkpoint.StateFiles, uid string, group int) erro
 	}
 	entries := map[string][]byte{}
 	t.groups[group] = entries
-	return f.Entries(uid, matview.StoreState, func(g int) bool { return g == group }, func(_ state.Section, body []byte, _ state.Hashes) error {
+	inGroup := func(g int) bool { return g == group }
+	return f.Entries(uid, matview.StoreState, inGroup, func(_ state.Section, body []byte, _ state.Hashes) error {
 		return matview.EachStoredEntry(body, func(key, value []byte) error {
 			entries[string(key)], t.size = value, t.size+2*len(key)+len(value)+entryBytes
 			return nil

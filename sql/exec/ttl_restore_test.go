@@ -36,7 +36,9 @@ func TestTimeToLiveChangesAtARestore(t *testing.T) {
 			return changelog.NewUpsertMaterializer(opspec.MaterializerSpec{Types: ts, Key: []int{0}, TTL: ttl})
 		},
 		"rank": func(ttl flow.Time) operators.Operator {
-			return rank.NewTopN(opspec.RankSpec{Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, End: 1, Changes: true, Due: -1, TTL: ttl})
+			return rank.NewTopN(opspec.RankSpec{
+				Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, End: 1, Changes: true, Due: -1, TTL: ttl,
+			})
 		},
 	} {
 		for _, ttls := range [][2]flow.Time{{0, 800}, {800, 0}} {
@@ -51,10 +53,12 @@ func TestTimeToLiveChangesAtARestore(t *testing.T) {
 					h.Do(exectest.Inserts(row)...)
 					return len(ot.Take[exectest.Change](h, 0)) == 0
 				}
-				if h.Clock(10_700); !known("1 7") {
+				h.Clock(10_700)
+				if !known("1 7") {
 					t.Error("a key was forgotten before its time")
 				}
-				if h.Clock(11_000); known("2 7") != (ttls[1] == 0) {
+				h.Clock(11_000)
+				if known("2 7") != (ttls[1] == 0) {
 					t.Error("the key has not followed the new time to live")
 				}
 			})

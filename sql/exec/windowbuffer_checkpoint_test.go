@@ -16,8 +16,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// bufferedScript has batches that are large enough for the write buffer, with rows out of order, late ones and a gap in time. A row is a key, a
-// number and a multiple of 10 ms. sums has the sums by key and end of window, where ends are the windows of a time.
+// bufferedScript returns batches that are large enough for the write buffer, with rows out of order, late rows and a
+// gap in time. A row is a key, a number and a multiple of 10 ms. ends gives the window ends of a time, and sums has the
+// expected sum for each key and window end.
 func bufferedScript(ends func(ms int) []int) (script []ot.Event, sums map[[2]int]int) {
 	rng, watermark := rand.New(rand.NewPCG(1, 1)), -1000
 	sums = map[[2]int]int{}
@@ -31,7 +32,8 @@ func bufferedScript(ends func(ms int) []int) (script []ot.Event, sums map[[2]int
 				}
 			}
 		}
-		watermark, script = now, append(script, ot.Watermark(0, flow.Time(now)))
+		watermark = now
+		script = append(script, ot.Watermark(0, flow.Time(now)))
 	}
 	return script, sums
 }
@@ -56,9 +58,12 @@ func TestWriteBuffer(t *testing.T) {
 		},
 		{
 			"hop", func() operators.Operator {
-				return window.NewAggregate(opspec.PaneSpec{Types: ts, Keys: []int{0}, Aggregates: sum, Window: opspec.WindowSpec{Kind: opspec.Hop, Rowtime: 2, Size: 30, Step: 10}})
+				return window.NewAggregate(opspec.PaneSpec{
+					Types: ts, Keys: []int{0}, Aggregates: sum, Window: opspec.WindowSpec{Kind: opspec.Hop, Rowtime: 2, Size: 30, Step: 10},
+				})
 			},
-			[]types.Type{exectest.Text, exectest.Datetime, exectest.Datetime, exectest.Datetime, exectest.Integer}, []int{0}, func(ms int) []int { return []int{ms + 10, ms + 20, ms + 30} },
+			[]types.Type{exectest.Text, exectest.Datetime, exectest.Datetime, exectest.Datetime, exectest.Integer},
+			[]int{0}, func(ms int) []int { return []int{ms + 10, ms + 20, ms + 30} },
 			func(key, end, sum int) string { return fmt.Sprint(key, end-30, end, end-1, sum) },
 		},
 	} {
@@ -69,7 +74,8 @@ func TestWriteBuffer(t *testing.T) {
 				want[c.row(of[0], of[1], sum)] = 1
 			}
 			op := func() operators.Operator { return exectest.ByRow(c.make(), c.result, ts) }
-			exectest.Check(t, ot.Verify(t, ot.Case{New: op, Script: script, Routes: []any{exectest.RouteBy(ts, c.keys...)}, AnyOrder: true})[0], want)
+			got := ot.Verify(t, ot.Case{New: op, Script: script, Routes: []any{exectest.RouteBy(ts, c.keys...)}, AnyOrder: true})
+			exectest.Check(t, got[0], want)
 		})
 	}
 }

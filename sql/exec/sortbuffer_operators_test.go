@@ -19,8 +19,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Rows that wait through many watermarks leave as those do that wait in a plain list.
-func TestBacklogsChangeNothing(t *testing.T) {
+// When many rows of a key wait through several watermarks, rowstore.SortBuffer moves them to a tree. Each operator that
+// uses it must emit the same rows, in the same order, as with a plain list.
+func TestSortBufferTreeChangesNoOutput(t *testing.T) {
 	rng, by := rand.New(rand.NewPCG(4, 4)), []rowdata.Order{{Column: 1}}
 	ts := []types.Type{exectest.Integer, exectest.Datetime, exectest.Integer}
 	script := func(lanes int) (events []ot.Event) {
