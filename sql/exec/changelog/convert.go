@@ -14,19 +14,20 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// converter turns ops into a column, or a column into ops.
+// converter turns the ops of rows into a column, or a column into ops.
 type converter struct {
 	operators.Stateless
-	in     operators.Input[column.Batch]
-	out    exec.Out
-	recode func(to, from *column.Batch)
+	in  operators.Input[column.Batch]
+	out exec.Out
+	// convert sets the columns, ops and selected rows of to. The columns share the memory of from.
+	convert func(to, from *column.Batch)
 }
 
 // NewToChangelog returns the operator of TO_CHANGELOG: each change is inserted, with its code as the first column. Changes without a code
 // are dropped. ts are the types of the result.
 func NewToChangelog(ts []types.Type, codes opspec.OpCodes) operators.Operator {
 	var texts []string
-	return &converter{out: exec.Out{Form: rowdata.FormOf(ts...)}, recode: func(to, from *column.Batch) {
+	return &converter{out: exec.Out{Form: rowdata.FormOf(ts...)}, convert: func(to, from *column.Batch) {
 		texts, to.Rows = rowdata.Resize(texts, from.N), to.Rows[:0]
 		for _, i := range rowdata.RowsOf(from) {
 			if at := slices.IndexFunc(codes, func(c opspec.OpCode) bool { return c.Op == from.Op(int(i)) }); at >= 0 {
@@ -37,18 +38,18 @@ func NewToChangelog(ts []types.Type, codes opspec.OpCodes) operators.Operator {
 	}}
 }
 
-// NewFromChangelog returns the operator of FROM_CHANGELOG: column op says what each row does, and is taken out. An unknown code fails the
-// job. ts are the types of the result.
+// NewFromChangelog returns the operator of FROM_CHANGELOG. Column op has the code of each row's op, and is removed. An
+// unknown code fails the job. ts are the types of the result.
 func NewFromChangelog(ts []types.Type, op int, codes opspec.OpCodes) operators.Operator {
-	return &converter{out: exec.Out{Form: rowdata.FormOf(ts...)}, recode: func(to, from *column.Batch) {
-		given := &from.Columns[op]
+	return &converter{out: exec.Out{Form: rowdata.FormOf(ts...)}, convert: func(to, from *column.Batch) {
+		codeColumn := &from.Columns[op]
 		to.Ops, to.Rows = rowdata.Resize(to.Ops, from.N), rowdata.RowsOf(from)
 		for _, i := range to.Rows {
-			at := slices.IndexFunc(codes, func(c opspec.OpCode) bool { return !given.Null(int(i)) && c.Text == given.Texts[i] })
+			at := slices.IndexFunc(codes, func(c opspec.OpCode) bool { return !codeColumn.Null(int(i)) && c.Text == codeColumn.Texts[i] })
 			if at < 0 {
 				t := types.Of(types.Varchar)
 				panic(&operators.Failed{Err: connectors.Permanent(fmt.Errorf("FROM_CHANGELOG: a row has the op code %.100s: name it in op_mapping, "+
-					"or filter such rows out first", types.Text(t, given.Value(t, int(i)), nil)))})
+					"or filter such rows out first", types.Text(t, codeColumn.Value(t, int(i)), nil)))})
 			}
 			to.Ops[i] = codes[at].Op
 		}
@@ -68,7 +69,7 @@ func (o *converter) Open(*operators.Context) error {
 		if len(rowdata.RowsOf(b)) == 0 {
 			return
 		}
-		o.recode(result, b)
+		o.convert(result, b)
 		if len(result.Rows) > 0 {
 			result.N = b.N
 			next(result, t)

@@ -18,24 +18,26 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// upsertMaterializer stores all rows of each key that are not retracted, and emits the changes of the visible one.
 type upsertMaterializer struct {
 	spec    opspec.MaterializerSpec
 	in      operators.Input[column.Batch]
-	deletes operators.Input[column.Batch]
+	deletes operators.Input[column.Batch] // the second input, with spec.Deletes
 	out     exec.Out
 	ctx     *operators.Context
 	table   *opstate.Table[opstate.KeyRows]
 	emit    *rowdata.Builder
 	ttl     opstate.TTL
 	key     rowdata.Form
-	all     []int
+	all     []int // the indexes of all columns
 	buf     []byte
 
-	conflicts    map[string]flow.Time // for Refuse: since when keys have several rows
-	checkpointed bool
+	conflicts    map[string]flow.Time // with opspec.Refuse: the keys that have several rows, and since when
+	checkpointed bool                 // the job takes checkpoints, so conflicts need no timeout
 }
 
-// NewUpsertMaterializer returns an operator as spec says. When the row that is seen is taken away, the next one of its key is seen.
+// NewUpsertMaterializer returns the equivalent of Flink's SinkUpsertMaterializer. When the visible row of a key is
+// retracted, the next one becomes visible.
 func NewUpsertMaterializer(spec opspec.MaterializerSpec) operators.Operator {
 	return &upsertMaterializer{spec: spec, out: exec.Out{Form: rowdata.FormOf(spec.Types...)}}
 }
@@ -67,36 +69,39 @@ func (o *upsertMaterializer) batch(b *column.Batch, _ flow.Time) {
 	now := o.ttl.Now()
 	o.table.ReadAhead(b, o.key, o.spec.Key)
 	for rows := rowdata.RowsOf(b); len(rows) > 0; rows = rows[1:] {
-		op, key, row := b.Op(int(rows[0])), o.pack(o.key, b, o.spec.Key, rows[0]), o.pack(o.out.Form, b, o.all, rows[0])
+		op := b.Op(int(rows[0]))
+		key := o.pack(o.key, b, o.spec.Key, rows[0])
+		row := o.pack(o.out.Form, b, o.all, rows[0])
 		v, _ := o.table.GetOrCreate(key)
-		before, at := o.visibleRow(v), -1
+		before := o.visibleRow(v)
+		at := -1 // the position of the retracted row
 		if op.Retracts() {
-			at = o.retracted(v, row)
+			at = o.findRetracted(v, row)
 		}
 		switch {
 		case !op.Retracts():
 			if len(v.Rows) == 0 || !o.spec.InsertsOnly || o.spec.OnConflict != opspec.KeepOldest {
 				v.Add(row, now)
 			}
-		case at < 0:
-			if o.spec.Upserts && len(v.Rows) == 0 && !o.updates(b, rows, key) {
+		case at < 0: // a retraction of an unknown row
+			if o.spec.Upserts && len(v.Rows) == 0 && !o.isUpdateOfKey(b, rows, key) {
 				o.emit.Packed(operators.Delete, row)
 			}
-		case !o.updates(b, rows, key):
+		case !o.isUpdateOfKey(b, rows, key): // a plain retraction
 			v.Remove(at)
-		case o.spec.OnConflict == opspec.KeepNewest:
+		case o.spec.OnConflict == opspec.KeepNewest: // an update, whose new row becomes the newest
 			rows = rows[1:]
 			v.Remove(at)
 			v.Add(o.pack(o.out.Form, b, o.all, rows[0]), now)
-		default: // the row keeps its age
+		default: // an update, whose new row takes the position of the old one
 			rows = rows[1:]
 			v.Set(at, o.pack(o.out.Form, b, o.all, rows[0]), now)
 		}
-		o.replace(before, o.visibleRow(v))
+		o.emitChange(before, o.visibleRow(v))
 		if o.spec.OnConflict == opspec.Refuse {
 			o.noteConflict(key, len(v.Rows) > 1)
 		}
-		o.keep(key, v, now)
+		o.renewOrRemove(key, v, now)
 	}
 	o.emit.Flush()
 	if o.spec.InsertsOnly {
@@ -104,23 +109,23 @@ func (o *upsertMaterializer) batch(b *column.Batch, _ flow.Time) {
 	}
 }
 
-// keep drops a key that has no rows, and renews the time to live of any other. Its rows expire one by one, but for the
-// one that is seen.
-func (o *upsertMaterializer) keep(key string, v *opstate.KeyRows, now flow.Time) {
+// renewOrRemove removes a key that has no rows, and renews the time to live of any other. The rows of a key expire one
+// by one, except for the visible one.
+func (o *upsertMaterializer) renewOrRemove(key string, v *opstate.KeyRows, now flow.Time) {
 	if len(v.Rows) == 0 {
 		o.table.Remove(key)
 	} else if o.ttl.Renew(key, &v.LastAccess, now) {
-		shown := 0
+		visible := 0
 		if o.spec.OnConflict == opspec.KeepNewest {
-			shown = len(v.Rows) - 1
+			visible = len(v.Rows) - 1
 		}
-		v.Expire(o.ttl.ExpiredUntil(now), shown)
+		v.Expire(o.ttl.ExpiredUntil(now), visible)
 	}
 }
 
-// retracted finds the row that a retraction is for: the newest equal one, or else the oldest that differs only in volatile columns. It
-// returns -1 for none.
-func (o *upsertMaterializer) retracted(v *opstate.KeyRows, row string) int {
+// findRetracted returns the position of the row that a retraction is for: the newest equal one, or else the oldest that
+// differs only in volatile columns. It returns -1 if there is none.
+func (o *upsertMaterializer) findRetracted(v *opstate.KeyRows, row string) int {
 	for at, stored := range slices.Backward(v.Rows) {
 		if stored == row {
 			return at
@@ -132,7 +137,7 @@ func (o *upsertMaterializer) retracted(v *opstate.KeyRows, row string) int {
 	return slices.IndexFunc(v.Rows, func(stored string) bool { return o.out.Form.EqualExcept(stored, row, o.spec.Volatile) })
 }
 
-// deleteUnknown takes the keys of the second input.
+// deleteUnknown handles the second input. It emits a Delete for each key that has no rows.
 func (o *upsertMaterializer) deleteUnknown(b *column.Batch, _ flow.Time) {
 	for _, i := range rowdata.RowsOf(b) {
 		if o.table.Find(o.pack(o.key, b, o.all[:len(o.key)], i)) == nil {
@@ -143,12 +148,13 @@ func (o *upsertMaterializer) deleteUnknown(b *column.Batch, _ flow.Time) {
 	o.emit.Flush()
 }
 
-// updates says whether the first two of rows are an update that leaves the key as it is.
-func (o *upsertMaterializer) updates(b *column.Batch, rows []int32, key string) bool {
-	return len(rows) > 1 && b.Ops[rows[0]] == operators.UpdateBefore && b.Ops[rows[1]] == operators.UpdateAfter && o.pack(o.key, b, o.spec.Key, rows[1]) == key
+// isUpdateOfKey reports whether the first two of rows are an update that keeps the key.
+func (o *upsertMaterializer) isUpdateOfKey(b *column.Batch, rows []int32, key string) bool {
+	return len(rows) > 1 && b.Ops[rows[0]] == operators.UpdateBefore && b.Ops[rows[1]] == operators.UpdateAfter &&
+		o.pack(o.key, b, o.spec.Key, rows[1]) == key
 }
 
-// visibleRow is the row of a key that is seen; empty for none.
+// visibleRow returns the row of a key that ON CONFLICT selects, or "" if the key has none.
 func (o *upsertMaterializer) visibleRow(v *opstate.KeyRows) string {
 	switch {
 	case len(v.Rows) == 0:
@@ -159,21 +165,23 @@ func (o *upsertMaterializer) visibleRow(v *opstate.KeyRows) string {
 	return v.Rows[0]
 }
 
-func (o *upsertMaterializer) replace(old, now string) {
+// emitChange emits the change from one visible row to another. An empty string stands for no row.
+func (o *upsertMaterializer) emitChange(before, after string) {
 	switch {
-	case old == now:
-	case old == "":
-		o.emit.Packed(operators.Insert, now)
-	case now == "":
-		o.emit.Packed(operators.Delete, old)
+	case before == after:
+	case before == "":
+		o.emit.Packed(operators.Insert, after)
+	case after == "":
+		o.emit.Packed(operators.Delete, before)
 	default:
-		o.emit.Packed(operators.UpdateBefore, old)
-		o.emit.Packed(operators.UpdateAfter, now)
+		o.emit.Packed(operators.UpdateBefore, before)
+		o.emit.Packed(operators.UpdateAfter, after)
 	}
 }
 
-func (o *upsertMaterializer) noteConflict(key string, is bool) {
-	if !is {
+// noteConflict records whether a key has several rows.
+func (o *upsertMaterializer) noteConflict(key string, conflicting bool) {
+	if !conflicting {
 		delete(o.conflicts, key)
 	} else if _, known := o.conflicts[key]; !known {
 		o.conflicts[key] = o.ctx.Clock.Now()
@@ -183,7 +191,7 @@ func (o *upsertMaterializer) noteConflict(key string, is bool) {
 	}
 }
 
-// failOnConflict fails the job if a conflict has begun by a time.
+// failOnConflict fails the job if a key has had several rows since the processing time by, or longer.
 func (o *upsertMaterializer) failOnConflict(by flow.Time) {
 	for _, key := range slices.Sorted(maps.Keys(o.conflicts)) {
 		if o.conflicts[key] > by {

@@ -14,7 +14,10 @@ import (
 func TestConflicts(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
 	var script []ot.Event
-	for i, c := range []exectest.Change{exectest.Inserted("1 1"), exectest.Inserted("1 2"), exectest.Inserted("2 5"), exectest.Inserted("1 3"), exectest.Inserted("1 4"), exectest.Deleted("1 1"), exectest.Deleted("1 4"), exectest.Inserted("3 1"), exectest.Deleted("3 1")} {
+	for i, c := range []exectest.Change{
+		exectest.Inserted("1 1"), exectest.Inserted("1 2"), exectest.Inserted("2 5"), exectest.Inserted("1 3"), exectest.Inserted("1 4"),
+		exectest.Deleted("1 1"), exectest.Deleted("1 4"), exectest.Inserted("3 1"), exectest.Deleted("3 1"),
+	} {
 		script = append(script, ot.Record(0, c, flow.Time(i)))
 	}
 	for conflict, want := range map[opspec.Conflict]string{opspec.KeepNewest: "1 3", opspec.KeepOldest: "1 2"} {

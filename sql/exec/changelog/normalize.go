@@ -11,28 +11,32 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// lastRow is the state of a key: its current row, packed.
 type lastRow struct {
 	row        string
 	lastAccess flow.Time
 }
 
+// normalizer turns upserts into a changelog. It has the three outputs that opspec.ChangelogOutput and its siblings
+// describe.
 type normalizer struct {
 	spec  opspec.NormalizeSpec
 	in    operators.Input[column.Batch]
-	out   exec.Out
+	out   exec.Out // opspec.ChangelogOutput
 	ctx   *operators.Context
 	table *opstate.Table[lastRow]
 	ttl   opstate.TTL
 
-	upserts, deletes exec.Out
+	upserts, deletes exec.Out                                  // opspec.UpsertsOutput and opspec.DeletesOutput
 	emit             [opspec.NormalizeOutputs]*rowdata.Builder // nil for an output that is not read
 	replays          bool                                      // an earlier attempt may have processed the same input
 	key              rowdata.Form
-	all              []int
+	all              []int // the indexes of all columns
 	buf              []byte
 }
 
-// NewNormalizer returns an operator that makes a changelog of all ops: what goes is taken back as it was.
+// NewNormalizer returns the equivalent of Flink's ChangelogNormalize. It retracts each replaced or deleted row with the
+// values that it was inserted with.
 func NewNormalizer(spec opspec.NormalizeSpec) operators.Operator {
 	form := rowdata.FormOf(spec.Types...)
 	return &normalizer{spec: spec, out: exec.Out{Form: form}, upserts: exec.Out{Form: form}, deletes: exec.Out{Form: form}}
@@ -45,7 +49,8 @@ func (o *normalizer) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *normalizer) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.replays = ctx, ctx.Restore != nil || ctx.Attempt > 1
+	o.ctx = ctx
+	o.replays = ctx.Restore != nil || ctx.Attempt > 1
 	for i, out := range []*exec.Out{&o.out, &o.upserts, &o.deletes} {
 		if o.spec.Outputs[i] || o.spec.Outputs == [opspec.NormalizeOutputs]bool{} && i == opspec.ChangelogOutput {
 			o.emit[i] = rowdata.NewBuilder(o.spec.Types, out.Emitter())
@@ -61,7 +66,9 @@ func (o *normalizer) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.ttl.ScheduleWakeUp()
-	o.key, o.all, o.in.Record = rowdata.Project(o.out.Form, o.spec.Key), rowdata.UpTo(len(o.spec.Types)), o.batch
+	o.key = rowdata.Project(o.out.Form, o.spec.Key)
+	o.all = rowdata.UpTo(len(o.spec.Types))
+	o.in.Record = o.batch
 	return nil
 }
 
@@ -83,18 +90,19 @@ func (o *normalizer) batch(b *column.Batch, _ flow.Time) {
 		}
 		o.ttl.Renew(k, &v.lastAccess, now)
 		o.buf = o.out.Form.Append(o.buf[:0], b, o.all, int(i))
-		switch row := string(o.buf); {
-		case fresh && op == operators.UpdateAfter && (o.spec.MarksInserts || o.spec.TTL > 0):
+		row := string(o.buf)
+		switch {
+		case fresh && op == operators.UpdateAfter && (o.spec.MarksInserts || o.spec.TTL > 0): // the state has missed or lost an earlier version
 			v.row = row
-			o.put(opspec.ChangelogOutput, operators.Insert, row)
-			o.put(opspec.UpsertsOutput, operators.UpdateAfter, row)
+			o.emitTo(opspec.ChangelogOutput, operators.Insert, row)
+			o.emitTo(opspec.UpsertsOutput, operators.UpdateAfter, row)
 		case fresh:
 			v.row = row
-			o.change(operators.Insert, row)
+			o.emitToBoth(operators.Insert, row)
 		case v.row != row:
-			o.change(operators.UpdateBefore, v.row)
-			o.put(opspec.ChangelogOutput, operators.UpdateAfter, row)
-			o.put(opspec.UpsertsOutput, operators.Insert, row)
+			o.emitToBoth(operators.UpdateBefore, v.row)
+			o.emitTo(opspec.ChangelogOutput, operators.UpdateAfter, row)
+			o.emitTo(opspec.UpsertsOutput, operators.Insert, row)
 			v.row = row
 		}
 	}
@@ -105,33 +113,35 @@ func (o *normalizer) batch(b *column.Batch, _ flow.Time) {
 	}
 }
 
-func (o *normalizer) put(output int, op operators.Op, row string) {
+// emitTo emits a packed row to one output, if that is read.
+func (o *normalizer) emitTo(output int, op operators.Op, row string) {
 	if out := o.emit[output]; out != nil {
 		out.Packed(op, row)
 	}
 }
 
-func (o *normalizer) change(op operators.Op, row string) {
-	o.put(opspec.ChangelogOutput, op, row)
-	o.put(opspec.UpsertsOutput, op, row)
+// emitToBoth emits a packed row to the changelog and to the upserts.
+func (o *normalizer) emitToBoth(op operators.Op, row string) {
+	o.emitTo(opspec.ChangelogOutput, op, row)
+	o.emitTo(opspec.UpsertsOutput, op, row)
 }
 
 // delete handles the Delete in row i. stored is the row of its key; empty if there is none.
 func (o *normalizer) delete(stored string, b *column.Batch, i int32) {
 	if stored == "" {
 		row := string(o.out.Form.Append(o.buf[:0], b, o.all, int(i)))
-		o.put(opspec.UpsertsOutput, operators.Delete, row)
-		o.put(opspec.DeletesOutput, operators.Delete, row)
+		o.emitTo(opspec.UpsertsOutput, operators.Delete, row)
+		o.emitTo(opspec.DeletesOutput, operators.Delete, row)
 		return
 	}
-	o.put(opspec.ChangelogOutput, operators.Delete, stored)
+	o.emitTo(opspec.ChangelogOutput, operators.Delete, stored)
 	if o.replays {
-		o.put(opspec.DeletesOutput, operators.Delete, stored)
+		o.emitTo(opspec.DeletesOutput, operators.Delete, stored)
 	}
 	if o.replays && o.spec.Filtered {
-		o.put(opspec.UpsertsOutput, operators.Delete, stored)
+		o.emitTo(opspec.UpsertsOutput, operators.Delete, stored)
 	} else {
-		o.put(opspec.UpsertsOutput, operators.UpdateBefore, stored)
+		o.emitTo(opspec.UpsertsOutput, operators.UpdateBefore, stored)
 	}
 }
 

@@ -7,12 +7,12 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 )
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (o *normalizer) Retention() exec.Retention {
 	return exec.RetainedByTTL(o.spec.TTL, "every key until it is deleted", exec.AdviceTTL)
 }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (o *upsertMaterializer) Retention() exec.Retention {
 	return exec.RetainedByTTL(o.spec.TTL, "every row until it is retracted", exec.AdviceTTL)
 }

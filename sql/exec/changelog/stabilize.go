@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// stabilizer has the state and the expiry of last, and passes on every row.
+// stabilizer has the state and the time to live of an upsertMaterializer, but emits every row.
 type stabilizer struct{ upsertMaterializer }
 
 // NewStabilizer returns an operator that retracts each row with the values that it was inserted with. It runs upstream of a join or a
@@ -22,22 +22,25 @@ func NewStabilizer(spec opspec.MaterializerSpec) operators.Operator {
 // Open implements operators.Operator.
 func (o *stabilizer) Open(ctx *operators.Context) error {
 	err := o.upsertMaterializer.Open(ctx)
-	o.in.Record = o.restate
+	o.in.Record = o.stabilize
 	return err
 }
 
-func (o *stabilizer) restate(b *column.Batch, _ flow.Time) {
+// stabilize stores each inserted row, and replaces each retraction by the stored row that it is for.
+func (o *stabilizer) stabilize(b *column.Batch, _ flow.Time) {
 	now := o.ttl.Now()
 	for _, i := range rowdata.RowsOf(b) {
-		op, key, row := b.Op(int(i)), o.pack(o.key, b, o.spec.Key, i), o.pack(o.out.Form, b, o.all, i)
+		op := b.Op(int(i))
+		key := o.pack(o.key, b, o.spec.Key, i)
+		row := o.pack(o.out.Form, b, o.all, i)
 		v, _ := o.table.GetOrCreate(key)
 		if !op.Retracts() {
 			v.Add(row, now)
-		} else if at := o.retracted(v, row); at >= 0 {
+		} else if at := o.findRetracted(v, row); at >= 0 {
 			row = v.Rows[at]
 			v.Remove(at)
 		}
-		o.keep(key, v, now)
+		o.renewOrRemove(key, v, now)
 		o.emit.Packed(op, row)
 	}
 	o.emit.Flush()

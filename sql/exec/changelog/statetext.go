@@ -6,7 +6,9 @@ import "github.com/weirstream/weir/sql/exec/internal/statetext"
 func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter {
 	switch format[0] {
 	case "last1":
-		return statetext.Show((&normalizer{}).codec(), func(v *lastRow) statetext.Object { return statetext.Object{"rows": []any{p.Rows[0].Packed(v.row)}} })
+		return statetext.Show((&normalizer{}).codec(), func(v *lastRow) statetext.Object {
+			return statetext.Object{"rows": []any{p.Rows[0].Packed(v.row)}}
+		})
 	case "all1":
 		return p.KeyRows()
 	}

@@ -12,13 +12,14 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// mirror keeps a copy of a materialized table, bucket by bucket, and emits the changes to that copy.
 type mirror struct {
 	operators.Stateless
 	spec  opspec.MirrorSpec
 	in    operators.Input[column.Batch]
 	out   exec.Out
 	ctx   *operators.Context
-	table *opstate.Table[string]
+	table *opstate.Table[string] // the stored rows of each bucket, by its packed number
 	keys  *StoredKeys
 	emit  *rowdata.Builder
 }
@@ -37,7 +38,9 @@ func (o *mirror) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *mirror) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.in.Record, o.emit = ctx, o.batch, rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
+	o.ctx = ctx
+	o.in.Record = o.batch
+	o.emit = rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
 	o.table, err = opstate.OpenTable(ctx, "buckets", opstate.Codec[string]{
 		Name:   "mirror1:" + StoreFormat(o.spec.Types, o.spec.Key),
 		Encode: func(buf []byte, v *string) []byte { return rowdata.AppendText(buf, *v) },
@@ -48,36 +51,44 @@ func (o *mirror) Open(ctx *operators.Context) (err error) {
 
 func (o *mirror) batch(b *column.Batch, _ flow.Time) {
 	for _, i := range rowdata.RowsOf(b) {
-		bucket, rows := string(rowdata.Form{types.Ints}.Append(nil, b, []int{0}, int(i))), []byte(b.Columns[1].Texts[i])
+		bucket := string(rowdata.Form{types.Ints}.Append(nil, b, []int{0}, int(i)))
+		rows := []byte(b.Columns[1].Texts[i])
 		v, _ := o.table.GetOrCreate(bucket)
 		old := []byte(*v)
 		*v = string(rows)
 		if len(rows) == 0 {
 			o.table.Remove(bucket)
 		}
-		o.compare(old, rows)
+		o.emitDifference(old, rows)
 	}
 	o.emit.Flush()
 }
 
-func (o *mirror) compare(old, now []byte) {
-	read := func(one []byte) storedRow { d := rowdata.Decoder{Buf: one}; return storedRow{d.Text(), d.Int()} }
-	had := map[string]storedRow{}
-	o.keys.Each(old, func(key, one []byte) { had[string(key)] = read(one) })
-	o.keys.Each(now, func(key, one []byte) {
-		before, after := had[string(key)], read(one)
-		delete(had, string(key))
+// emitDifference emits the changes that turn the stored rows old into current.
+func (o *mirror) emitDifference(old, current []byte) {
+	read := func(encoded []byte) storedRow {
+		d := rowdata.Decoder{Buf: encoded}
+		return storedRow{d.Text(), d.Int()}
+	}
+	oldRows := map[string]storedRow{}
+	o.keys.Each(old, func(key, encoded []byte) { oldRows[string(key)] = read(encoded) })
+	o.keys.Each(current, func(key, encoded []byte) {
+		before, after := oldRows[string(key)], read(encoded)
+		delete(oldRows, string(key))
 		if before.copies > 0 && before.row != after.row {
 			o.emit.Packed(operators.UpdateBefore, before.row)
 			o.emit.Packed(operators.UpdateAfter, after.row)
 		}
-		o.add(after.row, after.copies-before.copies)
+		o.emitCopies(after.row, after.copies-before.copies)
 	})
-	o.keys.Each(old, func(key, _ []byte) { gone := had[string(key)]; o.add(gone.row, -gone.copies) })
+	o.keys.Each(old, func(key, _ []byte) {
+		removed := oldRows[string(key)] // zero if current has the key
+		o.emitCopies(removed.row, -removed.copies)
+	})
 }
 
-// add inserts copies of a row, or deletes them if their number is negative.
-func (o *mirror) add(row string, copies int64) {
+// emitCopies inserts copies of a row, or deletes them if their number is negative.
+func (o *mirror) emitCopies(row string, copies int64) {
 	for range copies {
 		o.emit.Packed(operators.Insert, row)
 	}

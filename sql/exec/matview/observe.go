@@ -2,15 +2,15 @@ package matview
 
 import "github.com/weirstream/weir/sql/exec"
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (*store) Retention() exec.Retention { return StoreRetention() }
 
-// StoreRetention is that of each operator that stores a materialized table.
+// StoreRetention returns the retention of any operator that stores a materialized table.
 func StoreRetention() exec.Retention {
 	return exec.RetainedDespiteTTL("every row of the materialized table", "make the query retract old rows, as a top-N does")
 }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (*mirror) Retention() exec.Retention {
 	return exec.RetainedDespiteTTL("every row of the materialized table that it reads", "use a lookup join, which keeps no rows")
 }

@@ -15,24 +15,26 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// This file reads the state of a materialized table. Readers exchange "stored rows": packed rows, each with the number
-// of its copies.
+// This file reads the state of a materialized table. Readers exchange "stored rows": a sequence of packed rows, each
+// preceded by its length and followed by the number of its copies.
 
-// StoreBuckets is the number of ranges into which the hashes of a table's keys are cut. NewMirror has it in its state.
+// StoreBuckets is the number of ranges into which the hashes of a table's keys are divided. The state of a mirror
+// depends on it.
 const StoreBuckets = 1 << 14
 
-// StoreFilter says what a scan needs. The zero value needs everything.
+// StoreFilter is what a query pushes down into a scan. The zero value selects all rows and columns.
 type StoreFilter struct {
+	// Tests must all hold for a row.
 	Tests []StoreTest `json:"tests,omitempty"`
 	// Unused columns are sent as null.
 	Unused []int `json:"unused,omitempty"`
-	// Limit is how many rows are enough; 0 for all.
+	// Limit is the number of rows after which the scan may stop; 0 for no limit.
 	Limit int `json:"limit,omitempty"`
-	// Buckets limits the keys, unless it is zero.
+	// Buckets selects the keys of a range of buckets. The zero value selects all.
 	Buckets flow.KeyGroupRange `json:"buckets,omitzero"`
 }
 
-// StoreTest compares a column with Int or with Text, as its physical form says. Op is =, <>, <, <=, > or >=.
+// StoreTest compares a column with Int or with Text, depending on its physical type. Op is =, <>, <, <=, > or >=.
 type StoreTest struct {
 	Column int    `json:"column"`
 	Op     string `json:"op"`
@@ -40,6 +42,7 @@ type StoreTest struct {
 	Text   []byte `json:"text,omitempty"`
 }
 
+// holds evaluates the test for a cell of rowdata.Form.Cells. It is false for null.
 func (t *StoreTest) holds(p types.Physical, cell string) bool {
 	if cell == "" {
 		return false
@@ -51,10 +54,11 @@ func (t *StoreTest) holds(p types.Physical, cell string) bool {
 		_, w := rowdata.Uvarint(cell)
 		order = strings.Compare(cell[w:], string(t.Text))
 	}
+	// Op has a character for each outcome that it accepts.
 	return strings.IndexByte(t.Op, "<=>"[order+1]) >= 0
 }
 
-// packCells is the reverse of cells, for some of the columns. It reuses buf.
+// packCells packs some columns of a result of rowdata.Form.Cells into a row. It reuses the memory of buf.
 func packCells(buf []byte, cells []string, columns []int) []byte {
 	buf = append(buf[:0], make([]byte, (len(columns)+7)/8)...)
 	for k, c := range columns {
@@ -68,18 +72,18 @@ func packCells(buf []byte, cells []string, columns []int) []byte {
 
 // StoreScan collects the stored rows that pass a filter.
 type StoreScan struct {
-	// Rows are those so far. The caller may take them.
+	// Rows are the stored rows that have passed so far. The caller may take them.
 	Rows []byte
 
 	filter StoreFilter
 	form   rowdata.Form
-	all    []int
-	passed int
+	all    []int // the indexes of all columns
+	passed int   // the number of rows that have passed, with their copies
 	cells  []string
 	buf    []byte
 }
 
-// NewStoreScan checks a filter for a table with columns of these types.
+// NewStoreScan returns a scan of a table with columns of these types, or an error if the filter does not fit it.
 func NewStoreScan(ts []types.Type, f StoreFilter) (*StoreScan, error) {
 	s := &StoreScan{filter: f, form: rowdata.FormOf(ts...), all: rowdata.UpTo(len(ts))}
 	missing := func(c int) bool { return c < 0 || c >= len(ts) }
@@ -95,13 +99,13 @@ func NewStoreScan(ts []types.Type, f StoreFilter) (*StoreScan, error) {
 // Done reports whether the limit is reached.
 func (s *StoreScan) Done() bool { return s.filter.Limit > 0 && s.passed >= s.filter.Limit }
 
-// Needs reports whether a key group, of groups in all, may have further rows for the scan.
+// Needs reports whether a key group may have further rows for the scan. groups is the number of key groups.
 func (s *StoreScan) Needs(group, groups int) bool {
 	b := s.filter.Buckets
 	return !s.Done() && (b.To == 0 || group*StoreBuckets < b.To*groups && b.From*groups < (group+1)*StoreBuckets)
 }
 
-// Add takes an entry of StoreState.
+// Add appends the row of an entry of StoreState to Rows, if it passes the filter.
 func (s *StoreScan) Add(key, value []byte) {
 	f := &s.filter
 	if s.Done() || f.Buckets.To > 0 && !f.Buckets.Contains(flow.KeyGroup(flow.HashBytes(key), StoreBuckets)) {
@@ -124,11 +128,15 @@ func (s *StoreScan) Add(key, value []byte) {
 		s.buf = packCells(s.buf, s.cells, s.all)
 		row = s.buf
 	}
-	s.Rows, s.passed = appendStoredRow(s.Rows, row, copies), s.passed+int(copies)
+	s.Rows = appendStoredRow(s.Rows, row, copies)
+	s.passed += int(copies)
 }
 
-// rowOfEntry decodes a value of StoreState: a row and an integer. A positive integer counts copies, and an empty row then stands for
-// the key. A negative one is minus the length of the accumulators that follow, and an empty row then means that the key has none.
+// rowOfEntry decodes a value of StoreState, which is a row and an integer.
+//
+// A positive integer counts copies, and an empty row then stands for the key. A negative one is written by an
+// aggregation that stores its own results. It is minus the length of the accumulators that follow, and an empty row
+// then means that the key has no row.
 func rowOfEntry(key, value []byte) (row []byte, copies int64) {
 	d := rowdata.Decoder{Buf: value}
 	row, copies = d.Bytes(), d.Int()
@@ -154,7 +162,7 @@ func AppendStoredEntry(rows, key, value []byte) []byte {
 	return appendStoredRow(rows, row, copies)
 }
 
-// StoredKey is a packed key as a state.RunFinder takes it.
+// StoredKey converts a packed key to the form that a state.RunFinder takes.
 func StoredKey(key []byte) []byte {
 	return state.AppendStoredKey(nil, flow.HashBytes(key), append(binary.AppendUvarint(nil, uint64(len(key))), key...))
 }
@@ -193,7 +201,8 @@ type StoredKeys struct {
 	buf   []byte
 }
 
-// NewStoredKeys is for a table with these types and this key. Without one, the key is the whole row.
+// NewStoredKeys returns a StoredKeys for a table with these types and this key. If key is nil, the whole row is the
+// key.
 func NewStoredKeys(ts []types.Type, key []int) *StoredKeys {
 	if key == nil {
 		key = rowdata.UpTo(len(ts))
@@ -201,8 +210,8 @@ func NewStoredKeys(ts []types.Type, key []int) *StoredKeys {
 	return &StoredKeys{form: rowdata.FormOf(ts...), key: key}
 }
 
-// Each visits stored rows one by one. key is valid during the call.
-func (k *StoredKeys) Each(rows []byte, visit func(key, one []byte)) {
+// Each calls visit with the packed key and the encoding of each stored row. key is valid during the call.
+func (k *StoredKeys) Each(rows []byte, visit func(key, encoded []byte)) {
 	for d := (rowdata.Decoder{Buf: rows}); len(d.Buf) > 0; rows = d.Buf {
 		k.cells = k.form.Cells(k.cells[:0], d.Text())
 		d.Int()
@@ -215,10 +224,10 @@ func (k *StoredKeys) Each(rows []byte, visit func(key, one []byte)) {
 type StoredRows struct {
 	form rowdata.Form
 	d    rowdata.Decoder
-	next storedRow
+	next storedRow // the current row, with the copies that are left
 }
 
-// NewStoredRows reads rows of these types.
+// NewStoredRows returns a reader of stored rows with these types.
 func NewStoredRows(ts []types.Type, rows []byte) *StoredRows {
 	return &StoredRows{form: rowdata.FormOf(ts...), d: rowdata.Decoder{Buf: rows}}
 }
@@ -237,7 +246,8 @@ func (r *StoredRows) Next() (b column.Batch, err error) {
 			continue
 		}
 		r.form.Unpack(r.next.row, b.Columns, b.N)
-		b.N, r.next.copies = b.N+1, r.next.copies-1
+		b.N++
+		r.next.copies--
 	}
 	_, err = r.d.Rest()
 	return b, err

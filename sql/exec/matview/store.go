@@ -20,19 +20,20 @@ import (
 // StoreState is the name of the keyed state that holds the rows of a materialized table.
 const StoreState = "rows"
 
-// StoreUID is the UID of the operator that keeps a materialized table, by its full name. Whoever may read a table
-// may read the state of that UID, so the digest is too long for another name to have it.
+// StoreUID returns the UID of the operator that stores a materialized table, given the table's full name. Whoever may
+// read a table may read the state of that UID, so the digest is long enough to rule out a collision with another name.
 func StoreUID(table string) string {
 	sum := sha256.Sum256([]byte(table))
 	return fmt.Sprintf("MaterializedTable-%x", sum[:16])
 }
 
-// StoreFormat ends the format of StoreState for rows of these types and this key.
+// StoreFormat returns the end of the format name of StoreState, for rows of these types and this key.
 func StoreFormat(ts []types.Type, key []int) string {
 	return rowdata.ShortenFormat(fmt.Sprintf("store1:%s:%x", rowdata.FormOf(ts...).Fingerprint(), fmt.Sprint(key)))
 }
 
-// Row is the value of a key. In a table without a key, the key is the whole row, and row is empty.
+// storedRow is a packed row with the number of its copies, and the value of StoreState. In the state of a table without
+// a primary key, the whole row is the key, and row is empty.
 type storedRow struct {
 	row    string
 	copies int64
@@ -42,16 +43,17 @@ func appendRowEntry(buf []byte, v *storedRow) []byte {
 	return rowdata.AppendInt(rowdata.AppendText(buf, v.row), v.copies)
 }
 
+// store is the sink of a materialized table.
 type store struct {
 	operators.Stateless
-	spec   opspec.SinkSpec
-	in     operators.Input[column.Batch]
-	ctx    *operators.Context
-	table  *opstate.Table[storedRow]
-	checks func(*column.Batch) (*column.Batch, error)
+	spec    opspec.SinkSpec
+	in      operators.Input[column.Batch]
+	ctx     *operators.Context
+	table   *opstate.Table[storedRow]
+	enforce func(*column.Batch) (*column.Batch, error) // applies the table's constraints
 
 	form, keyForm rowdata.Form
-	all, key      []int
+	all, key      []int // the indexes of all columns, and of the key's columns
 	buf           []byte
 	batchKeys     rowdata.BatchKeys
 	last          []int32 // for each key of a batch, its last row
@@ -64,7 +66,7 @@ func NewStore(spec opspec.SinkSpec) operators.Operator {
 	if o.key == nil {
 		o.key = o.all
 	}
-	o.keyForm, o.checks = rowdata.Project(o.form, o.key), exec.SinkCheck(spec)
+	o.keyForm, o.enforce = rowdata.Project(o.form, o.key), exec.SinkCheck(spec)
 	return o
 }
 
@@ -87,7 +89,7 @@ var errUnknownRow = errors.New("the query retracts a row that the materialized t
 	"or the changelog began after the row was inserted. Declare a PRIMARY KEY")
 
 func (o *store) batch(b *column.Batch, _ flow.Time) {
-	b, err := o.checks(b)
+	b, err := o.enforce(b)
 	if err != nil {
 		o.ctx.Fail(err)
 	}
@@ -100,18 +102,19 @@ func (o *store) batch(b *column.Batch, _ flow.Time) {
 	if o.spec.Upserts != nil {
 		o.upsert(b, rows, values)
 	} else {
-		o.count(b, rows, values)
+		o.countCopies(b, rows, values)
 	}
 	o.table.RemoveEmpty(func(v *storedRow) bool { return v.copies == 0 })
 }
 
+// upsert applies the last row of each key, in a table with a primary key. values are the entries of batchKeys.
 func (o *store) upsert(b *column.Batch, rows []int32, values []*storedRow) {
 	o.last = rowdata.Resize(o.last, len(values))
 	for i, k := range o.batchKeys.KeyOfRow {
 		o.last[k] = rows[i]
 	}
 	for k, i := range o.last {
-		*values[k] = (storedRow{})
+		*values[k] = storedRow{}
 		if !b.Op(int(i)).Retracts() {
 			o.buf = o.form.Append(o.buf[:0], b, o.all, int(i))
 			*values[k] = storedRow{string(o.buf), 1}
@@ -119,7 +122,8 @@ func (o *store) upsert(b *column.Batch, rows []int32, values []*storedRow) {
 	}
 }
 
-func (o *store) count(b *column.Batch, rows []int32, values []*storedRow) {
+// countCopies counts the copies of each row, in a table without a primary key. values are the entries of batchKeys.
+func (o *store) countCopies(b *column.Batch, rows []int32, values []*storedRow) {
 	for i, k := range o.batchKeys.KeyOfRow {
 		switch v := values[k]; {
 		case !b.Op(int(rows[i])).Retracts():

@@ -9,29 +9,25 @@ import (
 
 // Aggregate is one call of an aggregate function.
 type Aggregate struct {
-	// Func is the function; nil for one of those that need the order of rows, which New makes.
+	// Func is the function. It is nil for a function that depends on the order of rows, such as RANK or LAG, and New then
+	// creates its accumulators.
 	Func *aggregate.Function
 	New  func() Accumulator
-	Args []int
+	Args []int // the columns of the arguments
 	// Filter is the column of FILTER (WHERE …); -1 for none.
 	Filter int
-	Type   types.Type
-	// Name tells the call from others in snapshots.
+	Type   types.Type // of the result
+	// Name identifies the call in snapshots.
 	Name string
 }
 
-// Accumulator is what a function that needs the order of rows knows of them. It is for OVER alone.
-type Accumulator interface {
-	// Add takes row i of the arguments in.
-	Add(args []*column.Column, i int)
-	// Result appends the value to out, which has n rows.
-	Result(out *column.Column, n int)
-	// Append writes the accumulator behind buf, and Read reads it from the front of buf.
-	Append(buf []byte) []byte
-	Read(buf []byte) ([]byte, error)
-}
+// HasValues reports whether the accumulator has an entry for each value, which a time to live can remove.
+func (s Aggregate) HasValues() bool { return s.Func != nil && s.Func.NewExpirer != nil }
 
-// ResultTypes are those of the aggregates.
+// Collects reports whether the accumulator keeps values that no time to live removes.
+func (s Aggregate) Collects() bool { return s.Func != nil && s.Func.Collects }
+
+// ResultTypes returns the result type of each aggregate.
 func ResultTypes(specs []Aggregate) []types.Type {
 	ts := make([]types.Type, len(specs))
 	for i, s := range specs {
@@ -40,39 +36,48 @@ func ResultTypes(specs []Aggregate) []types.Type {
 	return ts
 }
 
+// Accumulator is the state of a function that depends on the order of rows. Only OVER has such functions.
+type Accumulator interface {
+	// Add accumulates row i of the arguments.
+	Add(args []*column.Column, i int)
+	// Result appends the value to out, which has n rows.
+	Result(out *column.Column, n int)
+	// Append appends the encoded accumulator to buf. Read decodes it from the front of buf, and returns the rest.
+	Append(buf []byte) []byte
+	Read(buf []byte) ([]byte, error)
+}
+
 // GroupSpec describes a GROUP BY. Its result has the keys, then the aggregates.
 type GroupSpec struct {
 	Types      []types.Type
 	Keys       []int
 	Aggregates []Aggregate
-	// Changes says that the input takes rows away.
+	// Changes says that the input has retractions.
 	Changes bool
-	// Due is the column, one of the keys, with the end of a window: its groups are emitted once, when the watermark has come to it less
-	// Early milliseconds, or the clock if Clock is set. -1 is for groups that change with each row.
-	Due     int
-	Early   flow.Time
+	// Due is the key column with the end of a window. The groups of a window are emitted once, when the watermark reaches
+	// its end minus Early milliseconds. Due is -1 without windows, and each row then updates the result of its group.
+	Due   int
+	Early flow.Time
+	// ToEpoch converts Due, in milliseconds of local time, to the time of watermarks; nil if they are the same.
 	ToEpoch func(ms int64) int64
-	Clock   bool
-	// AtEnd emits groups when the input has ended, and Empty a row though there was none.
+	// Clock says that windows end in processing time, not by the watermark.
+	Clock bool
+	// AtEnd emits the groups only at the end of the input. Empty emits one row even if the input had none.
 	AtEnd, Empty bool
-	// MiniBatch makes one change of all that the rows of a batch make of a group.
+	// MiniBatch emits one change of a group for all its rows in a batch.
 	MiniBatch bool
-	TTL       flow.Time
-	// Partials says that the input may have the partial rows of a Combining.
+	TTL       flow.Time // in milliseconds; 0 for none
+	// Partials says that the input may have partial rows: see exec.Combining.
 	Partials bool
 	// Deferred emits only the newest result of a group before each barrier, and retracts nothing. It needs append-only input and no TTL.
 	Deferred bool
 }
 
-// HasValues reports whether the accumulator has an entry for each value, which a time to live can remove.
-func (s Aggregate) HasValues() bool { return s.Func != nil && s.Func.NewExpirer != nil }
-
-func (s Aggregate) Collects() bool { return s.Func != nil && s.Func.Collects }
-
-// SetKind is how often a row is in the result that the left has l times, and the right r times.
+// SetKind is the kind of a set operation.
 type SetKind uint8
 
-// The kinds. Distinct and Remaining have only a left input: Distinct has each row once, and Remaining as often as it is there.
+// The set operations. Distinct and Remaining have only a left input. Distinct emits each row once, and Remaining as
+// often as it was inserted and not retracted.
 const (
 	Distinct SetKind = iota
 	Intersect
@@ -82,6 +87,7 @@ const (
 	Remaining
 )
 
+// Multiplicity returns how often the result has a row that the left input has l times, and the right input r times.
 func (k SetKind) Multiplicity(l, r int64) int64 {
 	switch k {
 	case Distinct:

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Kernel works out an expression for rows of a batch. The result has the values at the places of their rows; it is valid until the
-// next call.
+// Kernel evaluates an expression for some rows of a batch. The result has each value at the index of its row, and is
+// valid until the next call.
 type Kernel = func(b *column.Batch, rows []int32) *column.Column
 
 // Filter returns those of rows for which a condition is true, valid until the next call.
@@ -18,14 +18,15 @@ type Filter = func(b *column.Batch, rows []int32) []int32
 
 // CalcSpec describes filters and a projection.
 type CalcSpec struct {
-	// Filters are made when a subtask opens; rows must pass all.
+	// Filters are compiled when a subtask opens. A row must pass all of them.
 	Filters []func(*Runtime) Filter
-	// Columns make the columns of the result; nil passes the batch on as it is.
+	// Columns compute the columns of the result. If it is nil, the rows keep their columns.
 	Columns []func(*Runtime) Kernel
 	// Types are those of the result.
 	Types []types.Type
-	// Fallback takes over when an expression fails for a row; nil for none. It leaves out the rows and columns that no later step uses, so
-	// the job fails only for a value that counts. It is not the first choice, because later steps check its conditions once more.
+	// Fallback takes over when an expression fails for a row; nil for none. It omits the rows and columns that no
+	// downstream operator uses, so the job fails only for a value that matters. It is not used from the start, because
+	// downstream operators check its conditions again.
 	Fallback *CalcSpec
 	OnError  ErrorPolicy
 	// Deletion is set if the rows are upserts. It computes the Delete that replaces a skipped one, so that the previous row
@@ -33,40 +34,40 @@ type CalcSpec struct {
 	Deletion *CalcSpec
 }
 
-// ExpandSpec describes GROUPING SETS: each row comes once for every set. Behind its columns are its keys, null where the set has them not,
-// and the numbers of the set.
-type ExpandSpec struct {
-	Types []types.Type
-	Keys  []int
-	Sets  []Expansion
-}
-
-// Expansion is one of the sets.
-type Expansion struct {
-	Keep []bool // of the keys
-	IDs  []int64
-}
-
-// ErrorPolicy says what becomes of a row for which an expression of an operator fails. The zero value fails the job.
+// ErrorPolicy says what happens to a row for which an expression of an operator fails. The zero value fails the job.
 type ErrorPolicy struct {
 	// Fields are the columns of the rows that the expressions read.
 	Fields []types.Field
-	// Skip leaves the row out, and counts it. Letters, unless it is nil, gets a copy.
+	// Skip drops the row, and counts it. Letters, unless it is nil, gets it as a dead letter.
 	Skip    bool
 	Letters connectors.Sink[deadletter.Letter]
 	// Unsound returns why skipping a row with this op would make the result inconsistent, or "". It may be nil.
 	Unsound func(f *expr.Failure, op operators.Op) string
 }
 
+// ExpandSpec describes GROUPING SETS: each row is emitted once for every set. The result has the columns of the input,
+// then Keys with nulls for those that are not in the set, then the IDs of the set.
+type ExpandSpec struct {
+	Types []types.Type
+	Keys  []int
+	Sets  []Expansion
+}
+
+// Expansion is one grouping set.
+type Expansion struct {
+	Keep []bool  // for each of ExpandSpec.Keys, whether it is in the set
+	IDs  []int64 // constants that identify the set
+}
+
 // UnnestSpec describes UNNEST: a row for each element of a collection in a row.
 type UnnestSpec struct {
-	Types  []types.Type
-	Column int
-	Of     types.Type
-	// Added are the columns that elements make: their fields if they are rows, the key and the value of a map.
+	Types  []types.Type // of the input
+	Column int          // the collection
+	Of     types.Type   // the type of Column
+	// Added are the columns that an element fills: its fields if it is a row, or the key and the value of a map's entry.
 	Added []types.Type
-	// Outer emits rows whose collection is empty as well.
+	// Outer also emits the rows whose collection is empty, padded with nulls.
 	Outer bool
-	// Ordinality adds the place of the element, from 1.
+	// Ordinality adds the position of the element, from 1, as the last of Added.
 	Ordinality bool
 }

@@ -6,36 +6,29 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// OpCodes are the texts that stand for ops in a column. Several texts may stand for one op, and one text for several.
-type OpCodes []OpCode
-
-// OpCode is a text and its op.
-type OpCode struct {
-	Text string
-	Op   operators.Op
-}
-
-// Conflict says which row of a key is seen when the key has several: the choices of ON CONFLICT DO.
+// Conflict says which row of a key is visible when the key has several, as in ON CONFLICT DO.
 type Conflict uint8
 
-// The choices.
+// The actions of ON CONFLICT DO.
 const (
 	KeepNewest Conflict = iota // DEDUPLICATE
 	KeepOldest                 // NOTHING
-	// Refuse fails the job. Where rows change, the new row of a key may overtake the retraction of the old one. So such a conflict counts
-	// if it is still there at a checkpoint or at the end of the input. Until then the oldest row is seen.
+	// Refuse is ERROR, and fails the job. In an updating input, the new row of a key may overtake the retraction of the
+	// old one. So a conflict counts only if it still exists at a checkpoint or at the end of the input. Until then the
+	// oldest row is visible.
 	Refuse
 )
 
-// MaterializerSpec describes a changelog of which only one row of each key is to be seen.
+// MaterializerSpec describes an upsert materializer, which makes only one row of each key of a changelog visible.
 type MaterializerSpec struct {
 	Types      []types.Type
 	Key        []int
 	OnConflict Conflict
-	// InsertsOnly says that no row is taken away.
+	// InsertsOnly says that the input has no retractions.
 	InsertsOnly bool
-	TTL         flow.Time
-	// Volatile marks the columns whose value a retraction may not repeat; nil for none.
+	TTL         flow.Time // in milliseconds; 0 for none
+	// Volatile marks the non-deterministic columns, whose values may differ between a row and its retraction; nil for
+	// none.
 	Volatile []bool
 	// Upserts says that the result is applied by key. A retraction for a key without rows is then passed on: the state may have expired.
 	Upserts bool
@@ -43,12 +36,12 @@ type MaterializerSpec struct {
 	Deletes bool
 }
 
-// NormalizeSpec describes a table whose rows come by primary key: each takes the place of the one before, and a Delete needs no more than
-// the key.
+// NormalizeSpec describes the conversion of upserts to a changelog. In the input, each row replaces the previous row of
+// its key, and a Delete needs only the key.
 type NormalizeSpec struct {
 	Types []types.Type
 	Key   []int
-	TTL   flow.Time
+	TTL   flow.Time // in milliseconds; 0 for none
 	// Upserts says that the input has no UpdateBefore.
 	Upserts bool
 	// MarksInserts says that the first row of a key is an Insert.
@@ -67,7 +60,7 @@ type NormalizeSpec struct {
 const (
 	// ChangelogOutput has inserts, and retractions of the rows as they were inserted.
 	ChangelogOutput = iota
-	// UpsertsOutput is for UpsertCalcSpec. It is the changelog with UpdateBefore for every retraction, and Delete for a delete by key.
+	// UpsertsOutput is for exec.UpsertCalcSpec. It is the changelog with UpdateBefore for every retraction, and Delete for a delete by key.
 	// UpdateAfter is only for a row whose earlier version the state may have missed or lost; all others are Insert.
 	UpsertsOutput
 	// DeletesOutput has only the deletes by key.
@@ -75,3 +68,13 @@ const (
 	// NormalizeOutputs is the number of outputs.
 	NormalizeOutputs
 )
+
+// OpCodes maps ops to the strings that stand for them in a column. Several strings may stand for one op, and one string
+// for several.
+type OpCodes []OpCode
+
+// OpCode is one entry of OpCodes.
+type OpCode struct {
+	Text string
+	Op   operators.Op
+}

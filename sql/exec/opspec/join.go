@@ -11,21 +11,10 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Keeps reports whether rows of side s are emitted alone, depending on whether they have a match.
-func (k JoinKind) Keeps(s int) bool {
-	return k == FullOuter || s == 0 && (k == LeftOuter || k >= Semi) || s == 1 && k == RightOuter
-}
-
-// ByEquality reports whether a join needs no index by a range, and no check for pairs that several indexes find.
-func (s *JoinSpec) ByEquality() bool {
-	ranged := slices.ContainsFunc(s.AnyOf, func(c Comparison) bool { return c.Op != "=" })
-	return !s.Interval && !s.Windows && s.Band == nil && (s.AnyOf == nil || s.Kind >= Semi && !ranged)
-}
-
 // JoinKind is the kind of a join.
 type JoinKind uint8
 
-// Kinds of joins. Semi and Anti give rows of the left alone: those that have a match, or none.
+// The kinds of joins. Semi emits the left rows that have a match, and Anti those that have none.
 const (
 	Inner JoinKind = iota
 	LeftOuter
@@ -35,8 +24,15 @@ const (
 	Anti
 )
 
+// String returns the name of the kind in SQL.
 func (k JoinKind) String() string {
 	return [...]string{"INNER", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI"}[k]
+}
+
+// Keeps reports whether rows of side s (0 is left, 1 is right) may be emitted without a partner, depending on whether
+// they have a match.
+func (k JoinKind) Keeps(s int) bool {
+	return k == FullOuter || s == 0 && (k == LeftOuter || k >= Semi) || s == 1 && k == RightOuter
 }
 
 // Side is one input of a join.
@@ -47,26 +43,28 @@ type Side struct {
 	Unique bool
 	// AppendOnly says that the input has no retractions.
 	AppendOnly bool
-	// Rowtime is the column of the row's time, and Keep for how many milliseconds behind it rows of the other side may match; for
-	// joins with an interval.
+	// Rowtime is the column of the row's time, in an interval join. Rows of the other side may match for Keep milliseconds
+	// after that time.
 	Rowtime int
 	Keep    flow.Time
-	// ToEpoch turns Rowtime, in milliseconds, into the time of watermarks; nil where it is that already.
+	// ToEpoch converts Rowtime, in milliseconds of local time, to the time of watermarks; nil if they are the same.
 	ToEpoch func(ms int64) int64
-	// TTL is for how many milliseconds of processing time a row is kept after it has come; 0 is for ever. Joins with an interval have none.
+	// TTL is for how many milliseconds of processing time a row is kept after its arrival; 0 for ever. Interval joins have
+	// none.
 	TTL flow.Time
 }
 
-// JoinSpec describes a join of two changelogs by equal keys.
+// JoinSpec describes an equi-join of two changelogs.
 type JoinSpec struct {
 	Kind        JoinKind
 	Left, Right Side
-	// NullSafe says for each key whether nulls are equal (IS NOT DISTINCT FROM); else they match nothing.
+	// NullSafe says for each key whether nulls are equal (IS NOT DISTINCT FROM). Otherwise they match nothing.
 	NullSafe []bool
-	// Condition is what else must be true of a pair: a batch of the columns of the left, then of the right. nil for nothing.
+	// Condition is the non-equi condition; nil for none. It reads the columns of the left side, followed by those of the
+	// right.
 	Condition func(*Runtime) Filter
-	// Interval says that the condition bounds the distance of the rows' times: rows are forgotten when no other can match, and those
-	// that had no match are emitted only then.
+	// Interval says that the condition bounds the distance between the times of two rows. A row is removed when no other
+	// can match it any more, and only then is it emitted as unmatched.
 	Interval bool
 	// Windows says that the interval is a window, which is among the keys. Its rows are joined when it ends, and later ones are dropped.
 	Windows bool
@@ -80,6 +78,12 @@ type JoinSpec struct {
 	AnyOf []Comparison
 }
 
+// ByEquality reports whether a join needs no index by a range, and no check for pairs that several indexes find.
+func (s *JoinSpec) ByEquality() bool {
+	ranged := slices.ContainsFunc(s.AnyOf, func(c Comparison) bool { return c.Op != "=" })
+	return !s.Interval && !s.Windows && s.Band == nil && (s.AnyOf == nil || s.Kind >= Semi && !ranged)
+}
+
 // Band says that the condition of a join only holds where two timestamps are near each other. It narrows the candidates; the
 // condition still decides.
 type Band struct {
@@ -87,6 +91,16 @@ type Band struct {
 	Columns [2]int
 	// Low and High bound the left time minus the right time, in milliseconds, inclusive. Both times are rounded down.
 	Low, High int64
+}
+
+// Bounds returns the range of the other side's times that can match a time of side s. units has the rowdata.MillisUnit
+// of each column.
+func (b *Band) Bounds(s int, value int64, units [2]int64) (from, to int64) {
+	ms, low, high, unit := flow.Time(rowdata.FloorDiv(value, units[s])), b.Low, b.High, units[1-s]
+	if s == 0 {
+		low, high = -high, -low
+	}
+	return rowdata.FromMillis(ms.Add(flow.Time(low)), unit), rowdata.FromMillis(ms.Add(flow.Time(high+1)), unit)
 }
 
 // Comparison compares a column of the left side of a join with one of the right that has the same stored form.
@@ -118,39 +132,31 @@ func (c Comparison) Bounds(s int, value int64) (low, high int64) {
 	return low, high
 }
 
-// Bounds returns the bounds of the other side's time for a time of side s. units are those of the two columns in a millisecond.
-func (b *Band) Bounds(s int, value int64, units [2]int64) (from, to int64) {
-	ms, low, high, unit := flow.Time(rowdata.FloorDiv(value, units[s])), b.Low, b.High, units[1-s]
-	if s == 0 {
-		low, high = -high, -low
-	}
-	return rowdata.FromMillis(ms.Add(flow.Time(low)), unit), rowdata.FromMillis(ms.Add(flow.Time(high+1)), unit)
-}
-
-// LookupConn finds rows in a table outside.
-type LookupConn interface {
-	// Find calls found with a batch of the rows that match for each row i of keys, in order; with an empty one for none.
-	Find(keys *column.Batch, found func(i int, rows *column.Batch)) error
-	Close() error
-}
-
-// LookupSpec describes a join with a table that is asked for the rows of each key.
+// LookupSpec describes a lookup join, which queries an external table for the key of each row.
 type LookupSpec struct {
 	Types []types.Type
 	Keys  []int
-	// Found are the types of the rows that are found.
+	// Found are the types of the table's rows.
 	Found []types.Type
-	// Outer emits rows for which nothing was found as well.
+	// Outer also emits the rows without a match.
 	Outer     bool
 	Condition func(*Runtime) Filter
 	Open      func() (LookupConn, error)
 	Retry     LookupRetry
-	// Remember are the columns that tell rows of the input apart, if what was found for a row is to be kept until the row goes. It is
-	// taken back as it was then, though the table has changed. nil keeps no state.
+	// Remember are the columns that identify a row of the input. If they are set, the result of each row is stored until
+	// the row is retracted, so that the same result is retracted even if the table has changed. If it is nil, the join has
+	// no state.
 	Remember []int
-	// TTL is for how many milliseconds that is kept at most; 0 is for ever. A row is then retracted with what is found at
-	// that time.
+	// TTL is for how many milliseconds a result is stored at most; 0 for ever. After that, a retraction is looked up
+	// again.
 	TTL flow.Time
+}
+
+// LookupConn is a connection to the external table of a lookup join.
+type LookupConn interface {
+	// Find calls found for each row i of keys, in order, with a batch of the matching rows, which may be empty.
+	Find(keys *column.Batch, found func(i int, rows *column.Batch)) error
+	Close() error
 }
 
 // LookupRetry says how often a key without rows is looked up again, and after what pause.
@@ -159,16 +165,17 @@ type LookupRetry struct {
 	Delay    time.Duration
 }
 
-// TemporalSpec describes a join of rows with the version of a table that was valid at their time: input 0 has the rows,
-// input 1 the versions, each valid from its time to that of the next of its key.
+// TemporalSpec describes a temporal join, which joins each row with the version of a table that was valid at the row's
+// time. Input 0 has the rows, and input 1 the versions. A version is valid from its time until that of the next version
+// of its key.
 type TemporalSpec struct {
 	// Left and Right are the inputs. Right.TTL is for how long a key is kept after the last row of either.
 	Left, Right Side
-	// Outer emits rows without a version as well.
+	// Outer also emits the rows without a version.
 	Outer bool
-	// Condition is what else must be true of a row and its version; nil for nothing.
+	// Condition is the non-equi condition on a row and its version; nil for none.
 	Condition func(*Runtime) Filter
-	// Now joins with the newest version at hand as rows come, whatever the time.
+	// Now joins each row on arrival with the newest version so far, as in a processing-time temporal join.
 	Now bool
 	// Stepwise keeps the output roughly in the order of time, however far a watermark advances.
 	Stepwise bool

@@ -13,27 +13,29 @@ type MatchSpec struct {
 	OnError   ErrorPolicy
 	Types     []types.Type
 	Partition []int
-	// By begins with the column of event time; Clock says that rows are taken as they come instead.
+	// By is the ORDER BY, which begins with the column of event time. With Clock, rows are matched in the order of arrival
+	// instead.
 	By    []rowdata.Order
 	Clock bool
-	// Pattern's variables have the numbers of Defines; a nil one is true of every row.
+	// The variables of Pattern are indexes into Defines. A nil definition is true for every row.
 	Pattern Pattern
 	Defines []*MatchExpr
-	// Measures are computed of a match.
+	// Measures are computed for each match.
 	Measures []MatchExpr
-	// Within is how many milliseconds behind the first row the last may be, less than that; 0 for no limit.
+	// Within is the WITHIN interval in milliseconds; 0 for none. The last row of a match is less than that after the
+	// first.
 	Within int64
-	// Skip says where to look for the next match, and SkipTo the variables of the last two.
+	// Skip is the AFTER MATCH SKIP strategy. SkipTo has a bit for each variable that ToFirst or ToLast refers to.
 	Skip   Skip
 	SkipTo uint64
 	// Stepwise keeps the output roughly in the order of time, however far a watermark advances.
 	Stepwise bool
 }
 
-// Skip says where to go on behind a match.
+// Skip says where the search for the next match resumes.
 type Skip uint8
 
-// The ways to go on.
+// The strategies of AFTER MATCH SKIP.
 const (
 	PastLastRow Skip = iota
 	ToNextRow
@@ -44,7 +46,8 @@ const (
 // Pattern is a row pattern.
 type Pattern = nfa.RowPattern
 
-// MatchExpr is an expression over the rows of a match: a kernel over a batch of one row, with a column for each of Reads.
+// MatchExpr is an expression over the rows of a match. It is evaluated for a batch of one row, which has a column for
+// each of Reads.
 type MatchExpr struct {
 	Reads  []MatchRead
 	Type   types.Type
@@ -52,8 +55,8 @@ type MatchExpr struct {
 	Kernel func(*Runtime) Kernel // of a measure
 }
 
-// MatchRead is a value of the rows that are mapped to some variables: a column of the row at an offset from the first or the
-// last, or an aggregate over all.
+// MatchRead is one input of a MatchExpr. It reads the rows that are mapped to some variables: either Column of the row
+// at Offset from the first or the last of them, or an Aggregate over all of them.
 type MatchRead struct {
 	// Vars has a bit for each variable; all bits for the rows of the whole match.
 	Vars      uint64
@@ -64,4 +67,5 @@ type MatchRead struct {
 	Type      types.Type
 }
 
+// Covers reports whether the rows of a variable are read.
 func (r *MatchRead) Covers(variable int) bool { return r.Vars>>variable&1 != 0 }

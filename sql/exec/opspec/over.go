@@ -8,21 +8,22 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// OverSpec describes aggregates over the rows around each row. The result has the columns of the input, then the aggregates.
+// OverSpec describes an OVER aggregation. The result has the columns of the input, then the aggregates.
 type OverSpec struct {
 	Types      []types.Type
 	Partition  []int
 	By         []rowdata.Order
 	Aggregates []Aggregate
-	// Time is when a row has its result.
+	// Time says when the result of a row is emitted.
 	Time OverTime
-	// Rows counts the frame in rows; else rows that are equal by the order are in it together.
+	// Rows is set for a ROWS frame. Otherwise it is a RANGE frame, which includes all peers of the row.
 	Rows bool
-	// Preceding is how many rows, or milliseconds of the first column of the order, the frame begins before the row; -1 is for all.
+	// Preceding is how far before the row the frame begins, in rows or in milliseconds of the first sort column; -1 for
+	// UNBOUNDED.
 	Preceding int64
-	// Span is a frame that Preceding cannot say; nil for none.
+	// Span is a frame that Preceding cannot express; nil for none.
 	Span *Span
-	// Reverse goes through the ordered rows from the last to the first, for LEAD. Time is AtTheEnd then.
+	// Reverse processes the sorted rows from the last to the first, for LEAD. Time must be AtTheEnd.
 	Reverse bool
 	// TTL is for how many milliseconds a partition is kept after its last row; 0 is for ever.
 	TTL flow.Time
@@ -32,31 +33,11 @@ type OverSpec struct {
 	Stepwise bool
 }
 
-// OverTop says that only the rows are used whose rank is at most Last.
-type OverTop struct {
-	// Aggregate is the index of a ROW_NUMBER, RANK or DENSE_RANK in OverSpec.Aggregates.
-	Aggregate int
-	Last      int64
-}
-
-// OverTime is when rows of OVER have their results.
-type OverTime uint8
-
-const (
-	// ByWatermark orders rows by event time: each has its result when the watermark has passed it, for good. Late rows are dropped.
-	ByWatermark OverTime = iota
-	// ByArrival takes rows in the order in which they come.
-	ByArrival
-	// ByChange orders rows by any columns: results change when a row comes in between.
-	ByChange
-	// AtTheEnd orders rows by any columns when the input has ended.
-	AtTheEnd
-)
-
-// EndsWithRange reports whether the operator does so. Such an operator needs no time to live.
+// EndsWithRange reports whether the frame is a bounded RANGE of time, so that a partition can be dropped once its last
+// row has left the range. Such an operator needs no time to live.
 func (s *OverSpec) EndsWithRange() bool {
 	return (s.Time == ByWatermark || s.Time == ByArrival) && !s.Rows && s.Preceding >= 0 && s.Span == nil &&
-		!slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool { return a.Func == nil }) // those count all rows
+		!slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool { return a.Func == nil }) // functions such as RANK depend on all earlier rows
 }
 
 // RangeLifetime is for how long a partition outlives its last row. Like Flink it adds half of the range, in which a
@@ -74,11 +55,34 @@ func (s *OverSpec) Lifetime() flow.Time {
 	return s.TTL
 }
 
-// Span is a frame of OVER that may reach past the row. It needs all rows of the partition: OverSpec.Time is AtTheEnd.
+// OverTop says that only the rows with a rank of at most Last are used.
+type OverTop struct {
+	// Aggregate is the index of a ROW_NUMBER, RANK or DENSE_RANK in OverSpec.Aggregates.
+	Aggregate int
+	Last      int64
+}
+
+// OverTime says how OVER orders rows, and when it emits their results.
+type OverTime uint8
+
+const (
+	// ByWatermark orders rows by event time. The final result of a row is emitted when the watermark has passed it. Late
+	// rows are dropped.
+	ByWatermark OverTime = iota
+	// ByArrival processes rows in the order of arrival.
+	ByArrival
+	// ByChange orders rows by any columns. Results are updated when a row is inserted among the others.
+	ByChange
+	// AtTheEnd orders rows by any columns when the input has ended.
+	AtTheEnd
+)
+
+// Span is a frame of OVER that may reach past the row. It needs all rows of the partition, so OverSpec.Time must be
+// AtTheEnd.
 type Span struct{ From, To Edge }
 
-// Edge is where a Span begins or ends: at the end of the partition, or so many rows, or units of the order, behind the row; before it
-// below 0.
+// Edge is one bound of a Span. Offset counts rows, or units of the sort column: it is negative for PRECEDING, and
+// positive for FOLLOWING.
 type Edge struct {
 	Unbounded bool
 	Offset    int64

@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// ProcessSpec describes a function in a worker that takes rows, emits rows, and may have state and timers by key.
+// ProcessSpec describes a process function that runs in a worker. It takes rows, emits rows, and may have keyed state
+// and timers.
 type ProcessSpec struct {
 	Input, Output []types.Type
 	// Keys partition the input; nil for none. Only with Keyed does the function have state and timers.
@@ -18,14 +19,14 @@ type ProcessSpec struct {
 	// OwnWatermarks replaces the input's watermarks by the function's. Without a row for Idleness, the subtask is idle; 0 is for never.
 	OwnWatermarks bool
 	Idleness      time.Duration
-	// Open makes the function for one subtask. Its calls block.
+	// Open creates the function for one subtask. Its calls block.
 	Open func(ctx *operators.Context) func(c *ProcessCall) (*ProcessReply, error)
 }
 
-// ProcessCall has either rows or timers, with the state of their keys.
+// ProcessCall is one call of a process function. It has either rows or timers, with the state of their keys.
 type ProcessCall struct {
 	Watermark, Now flow.Time
-	// Keys has the columns of the different keys, and States their states, which are empty for none.
+	// Keys has a row for each distinct key of the call. States has the state of each, which is empty for none.
 	Keys   column.Batch
 	States []string
 	// Rows is nil if there are none. RowKeys has the index of each row's key.
@@ -36,18 +37,18 @@ type ProcessCall struct {
 
 // ProcessTimer is a timer of one of the keys of a call.
 type ProcessTimer struct {
-	Key    int
+	Key    int // an index into ProcessCall.Keys
 	Time   flow.Time
 	Domain operators.TimeDomain
-	Delete bool // in a reply
+	Delete bool // in a reply: delete the timer instead of registering it
 }
 
-// ProcessReply is all that a call has done.
+// ProcessReply has all effects of one call.
 type ProcessReply struct {
 	// Watermark is the function's own; flow.MinTime for none.
 	Watermark flow.Time
 	Rows      column.Batch
-	// States are the new states of the keys in Changed. An empty one is deleted.
+	// Changed has the indexes of the keys whose state has changed, and States their new states. An empty state is deleted.
 	Changed []int64
 	States  []string
 	Timers  []ProcessTimer

@@ -8,22 +8,6 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// PaneSpec describes aggregates over windows that are made of panes: the steps of HOP and CUMULATE, sessions, or the windows of TUMBLE.
-// A row is added to one pane, however many windows have it. Rows are only inserted. The result has the keys, window_start, window_end,
-// window_time, the counts, and the aggregates.
-type PaneSpec struct {
-	Types      []types.Type
-	Keys       []int
-	Aggregates []Aggregate
-	// Counts are calls of COUNT(DISTINCT), over HOP or CUMULATE in event time. They have no accumulators in the panes.
-	Counts []Aggregate
-	// Window has a Size that is a multiple of its Step. Its Rowtime is a TIMESTAMP(3) with a time of the row's pane by the clocks of the
-	// zone; -1 is for processing time. Its Types and Partition are not used.
-	Window WindowSpec
-	// Partials says that the input may have the partial rows of a Combining.
-	Partials bool
-}
-
 // WindowKind is the kind of a window table function.
 type WindowKind uint8
 
@@ -35,6 +19,7 @@ const (
 	Session
 )
 
+// String returns the name of the function in SQL.
 func (k WindowKind) String() string {
 	return [...]string{"TUMBLE", "HOP", "CUMULATE", "SESSION"}[k]
 }
@@ -44,17 +29,18 @@ func (k WindowKind) String() string {
 type WindowSpec struct {
 	Kind  WindowKind
 	Types []types.Type
-	// Rowtime is the column of the time that windows go by; -1 is for processing time.
+	// Rowtime is the column of the time attribute, or -1 for processing time.
 	Rowtime int
 	// Size is that of a window, or the gap of sessions. Step is the slide of HOP and the step of CUMULATE.
 	Size, Step, Offset int64
-	// Partition are the columns whose values have sessions of their own.
+	// Partition are the PARTITION BY columns of SESSION.
 	Partition []int
-	// Zone is where windows begin and end, for a TIMESTAMP_LTZ and for processing time; nil for a TIMESTAMP.
+	// Zone is the time zone in whose local time windows are aligned, for a TIMESTAMP_LTZ and for processing time. It is
+	// nil for a TIMESTAMP.
 	Zone *time.Location
 }
 
-// Columns are the types of the three columns that a window adds.
+// Columns returns the types of window_start, window_end and window_time.
 func (s *WindowSpec) Columns() []types.Type {
 	t := types.Type{Kind: types.Timestamp, Precision: 3, NotNull: true}
 	of := t
@@ -64,42 +50,13 @@ func (s *WindowSpec) Columns() []types.Type {
 	return []types.Type{t, t, of}
 }
 
-// LocalTime is the time on the clocks of the zone, as if it were UTC.
-func (s *WindowSpec) LocalTime(ms int64) int64 {
-	if s.Zone == nil || s.Zone == time.UTC {
-		return ms
-	}
-	return ms + offsetAt(ms, s.Zone)
-}
-
-// offsetAt is by how many milliseconds the clocks of a zone are ahead of UTC at a time.
-func offsetAt(ms int64, zone *time.Location) int64 {
-	_, seconds := time.UnixMilli(ms).In(zone).Zone()
-	return int64(seconds) * 1000
-}
-
-// LastTime is the last time of a window that ends at end by the clocks of the zone.
-func (s *WindowSpec) LastTime(end int64) flow.Time { return flow.Time(EpochOf(end, s.Zone) - 1) }
-
-// Floor is the start of the step, of a length, that has a time.
+// Floor rounds ms down to a multiple of step, counted from Offset.
 func (s *WindowSpec) Floor(ms, step int64) int64 {
 	return s.Offset + rowdata.FloorDiv(ms-s.Offset, step)*step
 }
 
-// EpochOf is the time in milliseconds at which a window ends that ends at local by the clocks of a zone; nil is UTC. Of a time that the
-// clocks show twice it is the later one. A time that they leave out is moved on by the length of the gap.
-func EpochOf(local int64, zone *time.Location) int64 {
-	if zone == nil || zone == time.UTC {
-		return local
-	}
-	after := offsetAt(local+rowdata.MillisPerDay, zone)
-	if offsetAt(local-1-after, zone) == after {
-		return local - after
-	}
-	return local - offsetAt(local-rowdata.MillisPerDay, zone)
-}
-
-// EachWindow calls f with the windows of a time, which begin at start and end before end, the first first.
+// EachWindow calls f with the bounds [start, end) of each window that contains ms, in ascending order. It does nothing
+// for Session.
 func (s *WindowSpec) EachWindow(ms int64, f func(start, end int64)) {
 	switch s.Kind {
 	case Tumble:
@@ -124,4 +81,50 @@ func (s *WindowSpec) EachWindow(ms int64, f func(start, end int64)) {
 			}
 		}
 	}
+}
+
+// LocalTime converts epoch milliseconds to local time in the zone, counted as if that were UTC.
+func (s *WindowSpec) LocalTime(ms int64) int64 {
+	if s.Zone == nil || s.Zone == time.UTC {
+		return ms
+	}
+	return ms + offsetAt(ms, s.Zone)
+}
+
+// LastTime returns the last epoch millisecond of a window that ends at the local time end.
+func (s *WindowSpec) LastTime(end int64) flow.Time { return flow.Time(EpochOf(end, s.Zone) - 1) }
+
+// offsetAt returns the UTC offset of a zone at an instant, in milliseconds.
+func offsetAt(ms int64, zone *time.Location) int64 {
+	_, seconds := time.UnixMilli(ms).In(zone).Zone()
+	return int64(seconds) * 1000
+}
+
+// EpochOf converts the end of a window from local time in a zone to epoch milliseconds. A nil zone is UTC. An ambiguous
+// local time yields the later instant. A local time in a gap is moved forward by the length of the gap.
+func EpochOf(local int64, zone *time.Location) int64 {
+	if zone == nil || zone == time.UTC {
+		return local
+	}
+	after := offsetAt(local+rowdata.MillisPerDay, zone)
+	if offsetAt(local-1-after, zone) == after {
+		return local - after
+	}
+	return local - offsetAt(local-rowdata.MillisPerDay, zone)
+}
+
+// PaneSpec describes aggregates over windows that are made of panes: the steps of HOP and CUMULATE, sessions, or the windows of TUMBLE.
+// A row is added to one pane, however many windows have it. Rows are only inserted. The result has the keys, window_start, window_end,
+// window_time, the counts, and the aggregates.
+type PaneSpec struct {
+	Types      []types.Type
+	Keys       []int
+	Aggregates []Aggregate
+	// Counts are calls of COUNT(DISTINCT), over HOP or CUMULATE in event time. They have no accumulators in the panes.
+	Counts []Aggregate
+	// Window has a Size that is a multiple of its Step. Its Rowtime is a TIMESTAMP(3) column with a local time that lies
+	// in the row's pane, or -1 for processing time. Its Types and Partition are not used.
+	Window WindowSpec
+	// Partials says that the input may have partial rows: see exec.Combining.
+	Partials bool
 }

@@ -14,7 +14,8 @@ func TestWindowEndsAroundClockChanges(t *testing.T) {
 		if err != nil {
 			t.Skip(err)
 		}
-		w, from := WindowSpec{Size: 30 * 60_000, Zone: zone}, time.Date(2024, 1, 1, 0, 10, 0, 0, time.UTC).UnixMilli()
+		w := WindowSpec{Size: 30 * 60_000, Zone: zone}
+		from := time.Date(2024, 1, 1, 0, 10, 0, 0, time.UTC).UnixMilli()
 		for ms := from; ms < from+365*rowdata.MillisPerDay; ms += w.Size {
 			if left := int64(w.LastTime(w.Floor(w.LocalTime(ms), w.Size)+w.Size)) - ms; left < 0 || left > 3*w.Size {
 				t.Fatalf("the window of %v ends %d ms later", time.UnixMilli(ms).In(zone), left)

@@ -18,7 +18,7 @@ type CalcSpec struct {
 	// Upserts, if it is set, replaces the filters and columns of Calc.
 	Upserts *exec.UpsertCalcSpec
 	Input   []types.Type
-	// Columns says what the input's columns are made of. Queued rows are restored only if that is unchanged.
+	// Columns describes how the input's columns are computed. Queued rows are restored only if it is unchanged.
 	Columns string
 	// Keys partition the input; nil for none.
 	Keys []int
@@ -26,23 +26,26 @@ type CalcSpec struct {
 	Vectorized bool
 }
 
-// calc evaluates whole expressions on the pump's goroutine, so CASE, AND and OR stay lazy. Rows and watermarks keep their order.
+// calc evaluates whole expressions on the goroutine of the call, so CASE, AND and OR stay lazy. Rows and watermarks
+// keep their order.
 type calc struct {
 	Queue
 	spec  CalcSpec
 	run   *opspec.Runtime
 	guard *exec.Guard
-	// result is that of the call in flight, and indexes has the index of each of its rows in the call, or a smaller one.
+	// result is the output of the call in flight. indexes has, for each of its rows, the index of the input row in the
+	// call, or a smaller one. Watermarks are placed by it.
 	result  column.Batch
 	indexes []int32
 	emit    func(b *column.Batch)
 }
 
-// NewCalc returns an operator as spec says. It must be the head of a chain.
+// NewCalc returns an operator that filters and projects rows with functions that run in a worker. It must be the head
+// of a chain.
 func NewCalc(spec CalcSpec) operators.Operator {
 	return &calc{spec: spec, Queue: Queue{
-		out: exec.Out{Form: rowdata.FormOf(spec.Calc.Types...)}, Form: rowdata.FormOf(spec.Input...), Keys: spec.Keys, MaxRows: column.BatchRows, FixedSize: spec.Vectorized,
-		Columns: spec.Columns,
+		out: exec.Out{Form: rowdata.FormOf(spec.Calc.Types...)}, Form: rowdata.FormOf(spec.Input...), Keys: spec.Keys,
+		MaxRows: column.BatchRows, FixedSize: spec.Vectorized, Columns: spec.Columns,
 	}}
 }
 
@@ -69,20 +72,21 @@ func (c *calc) Open(ctx *operators.Context) error {
 	return c.OpenQueue(ctx, c.next)
 }
 
+// next starts the next call, if none is in flight. Watermarks without rows are emitted at once.
 func (c *calc) next() {
 	for !c.Busy && !c.Stopped && c.TakeCall() {
 		rowdata.Reset(&c.result)
 		c.indexes = c.indexes[:0]
 		if c.Call.N == 0 {
-			c.answered()
+			c.emitResult()
 			continue
 		}
-		c.StartCall(c.Call.N, func() { c.guard.Run(&c.Call) }, c.answered)
+		c.StartCall(c.Call.N, func() { c.guard.Run(&c.Call) }, c.emitResult)
 	}
 }
 
-// answered emits the result of the call, with the watermarks between its rows.
-func (c *calc) answered() {
+// emitResult emits the result of the call, with the watermarks between its rows.
+func (c *calc) emitResult() {
 	c.guard.FlushLetters()
 	out, rows := &c.result, rowdata.RowsOf(&c.result)
 	c.Ctx.NoteRowBytes(out.TextBytesPerRow())

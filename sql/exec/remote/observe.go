@@ -2,5 +2,5 @@ package remote
 
 import "github.com/weirstream/weir/sql/exec"
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (*process) Retention() exec.Retention { return exec.Retention{Bound: exec.BoundByFunction} }

@@ -24,7 +24,8 @@ const (
 	endTimerFactor, endTimerSlack = 100, 1000
 )
 
-// process applies a reply as a whole. So a snapshot during a call has the state before that call, with its rows and timers.
+// process runs a process function in a worker, and keeps its state and timers. It applies each reply as a whole. So a
+// snapshot during a call has the state from before that call, with the call's rows and timers.
 type process struct {
 	Queue
 	spec   opspec.ProcessSpec
@@ -34,22 +35,22 @@ type process struct {
 	states *opstate.Table[string]
 	timers [2]*timeservice.Timers[string, struct{}] // by operators.TimeDomain
 
-	input  flow.Watermark // which the function has seen
-	firing bool           // input has advanced, and is not passed on yet
-	alarm  flow.Time      // processing time has come this far
-	budget int            // of timers, after the end of the input
+	input          flow.Watermark // the watermark that the function has seen
+	firing         bool           // input has advanced, and its timers must fire before it is emitted
+	processingTime flow.Time      // timers in processing time are due up to this time
+	timersLeft     int            // how many more timers may fire after the end of the input
 
-	own, sent flow.Watermark // the function's, and what was emitted last
-	sendAt    flow.Time      // flow.MaxTime if own is not due
-	activeAt  flow.Time
+	own, sent flow.Watermark // with spec.OwnWatermarks: the function's watermark, and the last emitted one
+	sendAt    flow.Time      // when own must be emitted; flow.MaxTime for never
+	activeAt  flow.Time      // when the last call with rows ended, for idleness
 
-	// Of the call in flight.
+	// The call in flight.
 	batchKeys rowdata.BatchKeys
-	names     []string // packed keys
+	callKeys  []string // packed
 	current   opspec.ProcessCall
 }
 
-// NewProcess returns an operator as spec says. It must be the head of a chain.
+// NewProcess returns the operator of a process function that runs in a worker. It must be the head of a chain.
 func NewProcess(spec opspec.ProcessSpec) operators.Operator {
 	return &process{spec: spec, Queue: Queue{
 		out: exec.Out{Form: rowdata.FormOf(spec.Output...)}, Form: rowdata.FormOf(spec.Input...), Keys: spec.Keys, MaxRows: MaxCallRows,
@@ -58,7 +59,8 @@ func NewProcess(spec opspec.ProcessSpec) operators.Operator {
 
 // Open implements operators.Operator.
 func (p *process) Open(ctx *operators.Context) (err error) {
-	p.emit, p.alarm, p.sendAt, p.activeAt = p.out.Emitter(), flow.MinTime, flow.MaxTime, ctx.Clock.Now()
+	p.emit = p.out.Emitter()
+	p.processingTime, p.sendAt, p.activeAt = flow.MinTime, flow.MaxTime, ctx.Clock.Now()
 	p.input.Time, p.own.Time, p.sent.Time = ctx.RestoredWatermark, ctx.RestoredWatermark, ctx.RestoredWatermark
 	if p.spec.Keyed {
 		p.key = rowdata.Project(p.Form, p.spec.Keys)
@@ -80,17 +82,18 @@ func (p *process) Open(ctx *operators.Context) (err error) {
 	return p.OpenQueue(ctx, p.next)
 }
 
-// next begins a call: for timers that are due, or else for rows.
+// next starts the next call, if none is in flight: for the timers that are due, or else for rows. At the end of the
+// input it fires the remaining timers in event time.
 func (p *process) next() {
 	for !p.Busy && !p.Stopped {
 		switch {
-		case p.firing && p.fire(operators.EventTime, p.input.Time):
+		case p.firing && p.fireTimers(operators.EventTime, p.input.Time): // a call has started
 		case p.firing:
 			p.firing = false
 			if !p.spec.OwnWatermarks {
 				p.EmitWatermark(p.input)
 			}
-		case !p.Ending && p.fire(operators.ProcessingTime, p.alarm):
+		case !p.Ending && p.fireTimers(operators.ProcessingTime, p.processingTime): // a call has started
 		case p.TakeCall():
 			if p.Call.N > 0 {
 				p.callWithRows()
@@ -100,10 +103,10 @@ func (p *process) next() {
 		case p.Ending && p.input.Time < flow.MaxTime:
 			p.input.Time, p.firing = flow.MaxTime, true
 			if p.spec.Keyed {
-				p.budget = endTimerFactor*p.timers[operators.EventTime].Len() + endTimerSlack
+				p.timersLeft = endTimerFactor*p.timers[operators.EventTime].Len() + endTimerSlack
 			}
 		default:
-			p.wake()
+			p.scheduleWakeUp()
 			return
 		}
 	}
@@ -117,63 +120,68 @@ func (p *process) advanceWatermark() {
 	last := p.CallMarks[len(p.CallMarks)-1].Watermark
 	if p.spec.OwnWatermarks && last.Idle != p.input.Idle {
 		p.own.Idle = last.Idle
-		p.sendOwn()
+		p.emitOwnWatermark()
 	}
 	p.input, p.firing = last, true
 }
 
+// callWithRows starts a call with the rows that TakeCall has taken.
 func (p *process) callWithRows() {
 	c := &p.current
-	c.Rows, c.RowKeys, c.Timers, p.names = &p.Call, rowdata.Resize(c.RowKeys, p.Call.N), c.Timers[:0], p.names[:0]
+	c.Rows = &p.Call
+	c.RowKeys = rowdata.Resize(c.RowKeys, p.Call.N)
+	c.Timers, p.callKeys = c.Timers[:0], p.callKeys[:0]
 	if p.spec.Keyed {
 		p.batchKeys.Find(p.key, &p.Call, p.spec.Keys, rowdata.RowsOf(&p.Call))
-		p.names = append(p.names, p.batchKeys.Keys...)
+		p.callKeys = append(p.callKeys, p.batchKeys.Keys...)
 		for i, k := range p.batchKeys.KeyOfRow {
 			c.RowKeys[i] = int64(k)
 		}
 	}
-	p.begin(p.Call.N, func() {
+	p.startCall(p.Call.N, func() {
 		p.activeAt, p.own.Idle = p.Ctx.Clock.Now(), false
 		p.advanceWatermark()
 	})
 }
 
-// fire begins a call with timers that are due, and reports whether there were any.
-func (p *process) fire(domain operators.TimeDomain, now flow.Time) bool {
+// fireTimers starts a call with the timers that are due at now, and reports whether there were any.
+func (p *process) fireTimers(domain operators.TimeDomain, now flow.Time) bool {
 	if !p.spec.Keyed {
 		return false
 	}
-	if next, ok := p.timers[domain].Next(); !ok || next > now || now == flow.MaxTime && p.budget <= 0 {
+	if next, ok := p.timers[domain].Next(); !ok || next > now || now == flow.MaxTime && p.timersLeft <= 0 {
 		return false
 	}
 	c, index := &p.current, map[string]int{}
-	c.Rows, c.Timers, p.names = nil, c.Timers[:0], p.names[:0]
-	for len(c.Timers) < p.size {
+	c.Rows, c.Timers, p.callKeys = nil, c.Timers[:0], p.callKeys[:0]
+	for len(c.Timers) < p.callRows {
 		t, ok := p.timers[domain].PopDue(now)
 		if !ok {
 			break
 		}
 		k, known := index[t.Key]
 		if !known {
-			k = len(p.names)
-			index[t.Key], p.names = k, append(p.names, t.Key)
+			k = len(p.callKeys)
+			index[t.Key] = k
+			p.callKeys = append(p.callKeys, t.Key)
 		}
 		c.Timers = append(c.Timers, opspec.ProcessTimer{Key: k, Time: t.Time, Domain: domain})
 	}
-	p.budget -= len(c.Timers)
-	p.begin(len(c.Timers), func() {
+	p.timersLeft -= len(c.Timers)
+	p.startCall(len(c.Timers), func() {
 		p.Ctx.Counters.Fired.Add(int64(len(c.Timers)))
 		c.Timers = c.Timers[:0]
 	})
 	return true
 }
 
-func (p *process) begin(items int, done func()) {
+// startCall adds the keys and their states to the current call, and starts it. done runs after the reply is applied.
+func (p *process) startCall(items int, done func()) {
 	c := &p.current
 	c.Watermark, c.Now, c.States = p.input.Time, p.Ctx.Clock.Now(), c.States[:0]
 	c.Keys.Columns = rowdata.Resize(c.Keys.Columns, len(p.key))
 	rowdata.Reset(&c.Keys)
-	for _, name := range p.names {
+	for _, name := range p.callKeys {
 		p.key.Unpack(name, c.Keys.Columns, c.Keys.N)
 		c.Keys.N++
 		c.States = append(c.States, "")
@@ -192,12 +200,13 @@ func (p *process) begin(items int, done func()) {
 	})
 }
 
+// apply updates state and timers from a reply, and emits its rows.
 func (p *process) apply(r *opspec.ProcessReply) {
 	for i, k := range r.Changed {
 		if r.States[i] == "" {
-			p.states.Remove(p.names[k])
+			p.states.Remove(p.callKeys[k])
 		} else {
-			v, _ := p.states.GetOrCreate(p.names[k])
+			v, _ := p.states.GetOrCreate(p.callKeys[k])
 			*v = strings.Clone(r.States[i]) // it must not keep the whole reply alive
 		}
 	}
@@ -212,14 +221,16 @@ func (p *process) apply(r *opspec.ProcessReply) {
 		p.emit(&part)
 	}
 	if r.Watermark > p.own.Time {
-		p.own.Time, p.sendAt = r.Watermark, min(p.sendAt, p.Ctx.Clock.Now().Add(exec.WatermarkInterval))
+		p.own.Time = r.Watermark
+		p.sendAt = min(p.sendAt, p.Ctx.Clock.Now().Add(exec.WatermarkInterval))
 	}
-	p.wake()
+	p.scheduleWakeUp()
 }
 
+// setTimers registers or deletes timers of the current call's keys. With remove, it deletes all of them.
 func (p *process) setTimers(timers []opspec.ProcessTimer, remove bool) {
 	for _, t := range timers {
-		if key := p.names[t.Key]; t.Delete || remove {
+		if key := p.callKeys[t.Key]; t.Delete || remove {
 			p.timers[t.Domain].Delete(t.Time, flow.HashString(key), key, struct{}{})
 		} else {
 			p.timers[t.Domain].Register(t.Time, flow.HashString(key), strings.Clone(key), struct{}{})
@@ -235,11 +246,12 @@ func (p *process) idleAt() flow.Time {
 	return p.activeAt.Add(flow.Duration(p.spec.Idleness))
 }
 
-// wake asks for ProcessingTime at the next timer that is not due yet.
-func (p *process) wake() {
+// scheduleWakeUp asks for a call of ProcessingTime at the next timer that is not due yet, or when a watermark or
+// idleness is due.
+func (p *process) scheduleWakeUp() {
 	at := min(p.sendAt, p.idleAt())
 	if p.spec.Keyed {
-		if next, ok := p.timers[operators.ProcessingTime].Next(); ok && next > p.alarm {
+		if next, ok := p.timers[operators.ProcessingTime].Next(); ok && next > p.processingTime {
 			at = min(at, next)
 		}
 	}
@@ -248,7 +260,8 @@ func (p *process) wake() {
 	}
 }
 
-func (p *process) sendOwn() {
+// emitOwnWatermark emits the function's watermark, if it has changed.
+func (p *process) emitOwnWatermark() {
 	p.sendAt = flow.MaxTime
 	if p.own != p.sent {
 		p.sent = p.own
@@ -262,9 +275,9 @@ func (p *process) ProcessingTime(now flow.Time) bool {
 		return true
 	}
 	idle := now >= p.idleAt()
-	p.alarm, p.own.Idle = now, p.own.Idle || idle
+	p.processingTime, p.own.Idle = now, p.own.Idle || idle
 	if idle || now >= p.sendAt {
-		p.sendOwn()
+		p.emitOwnWatermark()
 	}
 	p.next()
 	return true

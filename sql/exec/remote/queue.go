@@ -19,84 +19,55 @@ const (
 	minQueuedRows = 256
 )
 
-// Queue is the common part of the operators that call a worker. It queues rows and watermarks, and runs one call at a time on another
-// goroutine. A snapshot does not wait for that call: it stores the call's rows, and those that wait. The operator must head its chain.
+// Queue is embedded by the operators that call a worker. It queues rows and watermarks, and runs one call at a time on
+// another goroutine. A snapshot does not wait for that call: it stores the call's rows, and those that wait. The
+// operator must be the head of its chain.
 type Queue struct {
 	In   operators.Input[column.Batch]
 	out  exec.Out
 	Ctx  *operators.Context
 	Form rowdata.Form // of the input
-	Keys []int        // by which the input is partitioned; nil for none
-	// Columns says what the input's columns are made of. A changed query must not take queued rows for others of the same types.
+	Keys []int        // the columns by which the input is partitioned; nil for none
+	// Columns describes how the input's columns are computed. It is part of the state format, so that a changed query does
+	// not mistake queued rows for others of the same types.
 	Columns string
 	// advance begins the next call, if there is something to do and none is in flight.
 	advance func()
 
-	rows, spare    column.Batch // the rows of queue wait, from the row from on
+	rows           column.Batch // the queue; the rows before index from are already taken
+	spare          column.Batch // memory to compact rows into
 	from           int
-	marks          []queuedWatermark
-	inputWatermark flow.Time
+	watermarks     []queuedWatermark // those among and after the waiting rows
+	inputWatermark flow.Time         // the newest that has arrived
 
-	Call      column.Batch      // in flight; empty if there is no call, or it has no rows
-	CallMarks []queuedWatermark // the watermarks among and directly after the rows of call
-	before    flow.Time         // the watermark that precedes call
-	picks     []int32
+	Call                column.Batch      // the rows of the call in flight; empty if there is no call, or it has no rows
+	CallMarks           []queuedWatermark // the watermarks among and directly after the rows of Call
+	watermarkBeforeCall flow.Time
+	spanRows            []int32 // the result of span
 
-	size, MaxRows int // rows of a call: now, and at most
-	FixedSize     bool
-	Busy          bool
-	Ending        bool // the input has ended
-	Stopped       bool // after the barrier of a last checkpoint, which has all that is not emitted
+	callRows, MaxRows int  // the current and the largest size of a call
+	FixedSize         bool // callRows is always MaxRows, and does not adapt to callTime
+	Busy              bool // a call is in flight
+	Ending            bool // the input has ended
+	Stopped           bool // a last checkpoint has stored all that was not emitted, so nothing more may be
 }
 
-// queuedWatermark is a watermark that follows so many rows.
+// queuedWatermark is a watermark with its position among the rows.
 type queuedWatermark struct {
 	flow.Watermark
-	Rows int
+	Rows int // the number of rows that precede it
 	// exact keeps the rows before and after it in different calls.
-	exact bool
+	splitsCalls bool
 }
 
-// Ports implements operators.Operator.
-func (p *Queue) Ports() ([]operators.InputPort, []operators.OutputPort) {
-	return []operators.InputPort{&p.In}, []operators.OutputPort{&p.out}
-}
-
-// OwnsWatermarks implements operators.WatermarkOwner.
-func (p *Queue) OwnsWatermarks() {}
-
-// HearWatermark implements operators.WatermarkHearer.
-func (p *Queue) HearWatermark(w flow.Watermark) {
-	p.mark(w, false)
-	p.advance()
-}
-
-func (p *Queue) mark(w flow.Watermark, exact bool) {
-	if n := len(p.marks); n > 0 && p.marks[n-1].Rows == p.rows.N {
-		exact, p.marks = exact || p.marks[n-1].exact, p.marks[:n-1]
-	}
-	w.Time = max(w.Time, p.inputWatermark) // after a restore, the input may start from an older one
-	p.inputWatermark, p.marks = w.Time, append(p.marks, queuedWatermark{w, p.rows.N, exact})
-}
-
-// Blocked implements operators.Blocker.
-func (p *Queue) Blocked() bool {
-	return p.Busy && (p.Ending || p.Waiting() >= max(minQueuedRows, 2*p.size))
-}
-
-// Finish implements operators.Operator.
-func (p *Queue) Finish() bool { return true }
-
-// Close implements operators.Operator. The subtask ends the workers.
-func (p *Queue) Close() error { return nil }
-
-func (p *Queue) Waiting() int { return p.rows.N - p.from }
-
+// OpenQueue restores the queue, and connects the input. The operator calls it at the end of Open. advance is called
+// whenever there may be new work, and must start the next call unless Busy or Stopped is set.
 func (p *Queue) OpenQueue(ctx *operators.Context, advance func()) error {
-	p.Ctx, p.advance, p.inputWatermark, p.before = ctx, advance, flow.MinTime, flow.MinTime
-	p.size = 1
+	p.Ctx, p.advance = ctx, advance
+	p.inputWatermark, p.watermarkBeforeCall = flow.MinTime, flow.MinTime
+	p.callRows = 1
 	if p.FixedSize {
-		p.size = p.MaxRows
+		p.callRows = p.MaxRows
 	}
 	p.In.Record = func(b *column.Batch, _ flow.Time) {
 		p.add(b, rowdata.RowsOf(b))
@@ -115,6 +86,45 @@ func (p *Queue) OpenQueue(ctx *operators.Context, advance func()) error {
 	return nil
 }
 
+// Ports implements operators.Operator.
+func (p *Queue) Ports() ([]operators.InputPort, []operators.OutputPort) {
+	return []operators.InputPort{&p.In}, []operators.OutputPort{&p.out}
+}
+
+// OwnsWatermarks implements operators.WatermarkOwner.
+func (p *Queue) OwnsWatermarks() {}
+
+// HearWatermark implements operators.WatermarkHearer.
+func (p *Queue) HearWatermark(w flow.Watermark) {
+	p.queueWatermark(w, false)
+	p.advance()
+}
+
+// queueWatermark appends a watermark. It replaces the previous one if no row is between them.
+func (p *Queue) queueWatermark(w flow.Watermark, splitsCalls bool) {
+	if n := len(p.watermarks); n > 0 && p.watermarks[n-1].Rows == p.rows.N {
+		splitsCalls, p.watermarks = splitsCalls || p.watermarks[n-1].splitsCalls, p.watermarks[:n-1]
+	}
+	w.Time = max(w.Time, p.inputWatermark) // after a restore, the input may start from an older one
+	p.inputWatermark = w.Time
+	p.watermarks = append(p.watermarks, queuedWatermark{w, p.rows.N, splitsCalls})
+}
+
+// Blocked implements operators.Blocker.
+func (p *Queue) Blocked() bool {
+	return p.Busy && (p.Ending || p.Waiting() >= max(minQueuedRows, 2*p.callRows))
+}
+
+// Finish implements operators.Operator.
+func (p *Queue) Finish() bool { return true }
+
+// Close implements operators.Operator. The subtask ends the workers.
+func (p *Queue) Close() error { return nil }
+
+// Waiting returns the number of queued rows that no call has taken yet.
+func (p *Queue) Waiting() int { return p.rows.N - p.from }
+
+// add appends a copy of some rows of b to the queue.
 func (p *Queue) add(b *column.Batch, rows []int32) {
 	if len(rows) > 0 {
 		untimed := *b
@@ -123,22 +133,23 @@ func (p *Queue) add(b *column.Batch, rows []int32) {
 	}
 }
 
-// TakeCall moves the next rows to call, and their watermarks to behind. It reports whether there was either.
+// TakeCall moves the next rows to Call, and their watermarks to CallMarks. It reports whether there were rows or
+// watermarks. The two rows of an update stay in one call.
 func (p *Queue) TakeCall() bool {
-	to := min(p.rows.N, p.from+p.size)
-	for i := 0; i < len(p.marks) && p.marks[i].Rows < to; i++ {
-		if p.marks[i].exact {
-			to = p.marks[i].Rows
+	to := min(p.rows.N, p.from+p.callRows)
+	for i := 0; i < len(p.watermarks) && p.watermarks[i].Rows < to; i++ {
+		if p.watermarks[i].splitsCalls {
+			to = p.watermarks[i].Rows
 		}
 	}
 	if to > p.from && to < p.rows.N && p.rows.Op(to-1) == operators.UpdateBefore {
 		to++
 	}
 	if n := len(p.CallMarks); n > 0 {
-		p.before, p.CallMarks = p.CallMarks[n-1].Time, p.CallMarks[:0]
+		p.watermarkBeforeCall, p.CallMarks = p.CallMarks[n-1].Time, p.CallMarks[:0]
 	}
-	for ; len(p.marks) > 0 && p.marks[0].Rows <= to; p.marks = p.marks[1:] {
-		p.CallMarks = append(p.CallMarks, queuedWatermark{Watermark: p.marks[0].Watermark, Rows: p.marks[0].Rows - p.from})
+	for ; len(p.watermarks) > 0 && p.watermarks[0].Rows <= to; p.watermarks = p.watermarks[1:] {
+		p.CallMarks = append(p.CallMarks, queuedWatermark{Watermark: p.watermarks[0].Watermark, Rows: p.watermarks[0].Rows - p.from})
 	}
 	if to == p.from {
 		return len(p.CallMarks) > 0
@@ -147,23 +158,26 @@ func (p *Queue) TakeCall() bool {
 	p.from = to
 	if p.from >= p.Waiting() { // moving the rest costs no more than what was taken
 		rowdata.CopyRows(&p.spare, &p.rows, p.Form, p.span(p.from, p.rows.N))
-		for i := range p.marks {
-			p.marks[i].Rows -= p.from
+		for i := range p.watermarks {
+			p.watermarks[i].Rows -= p.from
 		}
 		p.rows, p.spare, p.from = p.spare, p.rows, 0
 	}
 	return true
 }
 
+// span returns the indexes from, from+1, … to-1. The result is valid until the next call.
 func (p *Queue) span(from, to int) []int32 {
-	for p.picks = p.picks[:0]; from < to; from++ {
-		p.picks = append(p.picks, int32(from))
+	p.spanRows = p.spanRows[:0]
+	for ; from < to; from++ {
+		p.spanRows = append(p.spanRows, int32(from))
 	}
-	return p.picks
+	return p.spanRows
 }
 
-// StartCall runs a call of so many rows or timers, and then its continuation on the subtask's goroutine.
-func (p *Queue) StartCall(items int, work, answered func()) {
+// StartCall runs work on another goroutine, and then done on the subtask's. items is the number of rows or timers in
+// the call, from which the size of later calls is adapted.
+func (p *Queue) StartCall(items int, work, done func()) {
 	p.Busy = true
 	clock, took := p.Ctx.Clock, int64(0)
 	p.Ctx.Task.Go(func(<-chan struct{}) {
@@ -175,16 +189,18 @@ func (p *Queue) StartCall(items int, work, answered func()) {
 		if p.Stopped {
 			return
 		}
-		if fits := int(int64(items) * int64(callTime) / max(1, took)); !p.FixedSize && (items >= p.size || took > int64(callTime)) {
-			p.size = max(1, min(fits, p.MaxRows, callGrowth*p.size))
+		fits := int(int64(items) * int64(callTime) / max(1, took)) // how many items would take callTime
+		if !p.FixedSize && (items >= p.callRows || took > int64(callTime)) {
+			p.callRows = max(1, min(fits, p.MaxRows, callGrowth*p.callRows))
 		}
-		answered()
+		done()
 		p.Call.N = 0
 		p.advance()
 	})
 }
 
-// EmitWatermark emits a watermark. After the end of the input, the subtask would turn it into the final one too early.
+// EmitWatermark emits a watermark, unless the input has ended. The subtask would then turn it into the final one too
+// early.
 func (p *Queue) EmitWatermark(w flow.Watermark) {
 	if !p.Ending {
 		p.Ctx.Task.EmitWatermark(w)

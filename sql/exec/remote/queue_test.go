@@ -29,28 +29,30 @@ func (s *stalled) Go(work func(stop <-chan struct{}), done func()) {
 	}
 }
 
-type pumping interface {
+// queueOperator is an operator that embeds a Queue.
+type queueOperator interface {
 	operators.Operator
 	operators.WatermarkOwner
 	operators.WatermarkHearer
 	operators.Blocker
 }
 
+// stalling runs an operator with a stalled Runtime.
 type stalling struct {
-	pumping
+	queueOperator
 	task *stalled
 }
 
 func (s stalling) Open(ctx *operators.Context) error {
 	s.task.Runtime, ctx.Task = ctx.Task, s.task
-	return s.pumping.Open(ctx)
+	return s.queueOperator.Open(ctx)
 }
 
-var pumpedTypes = []types.Type{types.Of(types.BigInt), types.Of(types.BigInt)}
+var rowTypes = []types.Type{types.Of(types.BigInt), types.Of(types.BigInt)}
 
 // countAndRemind emits (key, count) for each row (key, time), and (key, -time) when the watermark has reached that time.
 func countAndRemind(c *opspec.ProcessCall) (*opspec.ProcessReply, error) {
-	out, r := column.Builder{Types: pumpedTypes}, &opspec.ProcessReply{Watermark: flow.MinTime, States: slices.Clone(c.States)}
+	out, r := column.Builder{Types: rowTypes}, &opspec.ProcessReply{Watermark: flow.MinTime, States: slices.Clone(c.States)}
 	for _, t := range c.Timers {
 		out.Row(operators.Insert, c.Keys.Columns[0].Ints[t.Key], -int64(t.Time))
 	}
@@ -68,42 +70,43 @@ func countAndRemind(c *opspec.ProcessCall) (*opspec.ProcessReply, error) {
 	return r, nil
 }
 
-func newPumping(kind string) pumping {
+func newQueueOperator(kind string) queueOperator {
 	if kind == "calc" {
-		calc := opspec.CalcSpec{Types: pumpedTypes, Filters: []func(*opspec.Runtime) opspec.Filter{exectest.Less(0, 1)}}
-		return NewCalc(CalcSpec{Calc: calc, Input: pumpedTypes}).(pumping)
+		calc := opspec.CalcSpec{Types: rowTypes, Filters: []func(*opspec.Runtime) opspec.Filter{exectest.Less(0, 1)}}
+		return NewCalc(CalcSpec{Calc: calc, Input: rowTypes}).(queueOperator)
 	}
 	return NewProcess(opspec.ProcessSpec{
-		Input: pumpedTypes, Output: pumpedTypes, Keys: []int{0}, Keyed: true,
+		Input: rowTypes, Output: rowTypes, Keys: []int{0}, Keyed: true,
 		Open: func(*operators.Context) func(*opspec.ProcessCall) (*opspec.ProcessReply, error) {
 			return countAndRemind
 		},
-	}).(pumping)
+	}).(queueOperator)
 }
 
-// feedPump gives each subtask the rows of its keys: three for each step, and a watermark after every second step.
-func feedPump(hs []*ot.Harness, from, to int) {
-	route := exec.Route{Form: rowdata.FormOf(pumpedTypes[0]), Columns: []int{0}}
+// feed gives each subtask the rows of its keys: three for each step, and a watermark after every second step.
+func feed(hs []*ot.Harness, from, to int) {
+	route := exec.Route{Form: rowdata.FormOf(rowTypes[0]), Columns: []int{0}}
 	for step := from; step < to; step++ {
 		for i, h := range hs {
-			b := column.Builder{Types: pumpedTypes}
+			b := column.Builder{Types: rowTypes}
 			for n := 3 * step; n < 3*step+3; n++ {
 				b.Row(operators.Insert, int64(n%5), int64(n+1))
 			}
 			own := flow.Range(i, len(hs), flow.DefaultMaxParallelism)
-			mine := route.Select(&b.Batch, func(hash uint64) bool { return own.Contains(flow.KeyGroup(hash, flow.DefaultMaxParallelism)) })
-			if ot.Push(h, 0, *mine.(*column.Batch), flow.MinTime); step%2 == 1 {
+			owned := route.Select(&b.Batch, func(hash uint64) bool { return own.Contains(flow.KeyGroup(hash, flow.DefaultMaxParallelism)) })
+			ot.Push(h, 0, *owned.(*column.Batch), flow.MinTime)
+			if step%2 == 1 {
 				h.Watermark(0, flow.Time(3*step))
 			}
 		}
 	}
 }
 
-func pumped(hs ...*ot.Harness) (rows []string) {
+func takeRows(hs ...*ot.Harness) (rows []string) {
 	for _, h := range hs {
 		for _, b := range ot.Take[column.Batch](h, 0) {
 			for _, i := range b.Selected() {
-				rows = append(rows, fmt.Sprint(b.Values(pumpedTypes, int(i))))
+				rows = append(rows, fmt.Sprint(b.Values(rowTypes, int(i))))
 			}
 		}
 	}
@@ -114,34 +117,35 @@ func pumped(hs ...*ot.Harness) (rows []string) {
 func TestCheckpointDuringCall(t *testing.T) {
 	const steps = 8
 	for kind, results := range map[string]int{"calc": 3 * steps, "process": 2 * 3 * steps} {
-		fresh := func() operators.Operator { return newPumping(kind) }
+		fresh := func() operators.Operator { return newQueueOperator(kind) }
 		plain := ot.Open(t, ot.Setup{New: fresh})
-		feedPump([]*ot.Harness{plain}, 0, steps)
+		feed([]*ot.Harness{plain}, 0, steps)
 		plain.End()
-		want := slices.Sorted(slices.Values(pumped(plain)))
+		want := slices.Sorted(slices.Values(takeRows(plain)))
 		if len(want) != results {
 			t.Fatalf("%s: %d results, want %d: %v", kind, len(want), results, want)
 		}
 		for cut := range steps - 2 {
 			for _, parallelism := range []int{1, 2} {
 				task := &stalled{}
-				first := ot.Open(t, ot.Setup{New: func() operators.Operator { return stalling{newPumping(kind), task} }})
-				feedPump([]*ot.Harness{first}, 0, cut)
-				if task.hang = true; cut%2 == 1 {
+				first := ot.Open(t, ot.Setup{New: func() operators.Operator { return stalling{newQueueOperator(kind), task} }})
+				feed([]*ot.Harness{first}, 0, cut)
+				task.hang = true
+				if cut%2 == 1 {
 					first.Watermark(0, flow.Time(3*cut-1)) // timers are in flight
 				}
-				feedPump([]*ot.Harness{first}, cut, cut+2)
+				feed([]*ot.Harness{first}, cut, cut+2)
 				setup := ot.Setup{New: fresh, Parallelism: parallelism, Kept: parallelism == 1, Disk: cut%3 == 0}
 				setup.Restore = []*ot.Snapshot{first.Snapshot()}
 				var next []*ot.Harness
 				for setup.Subtask = range parallelism {
 					next = append(next, ot.Open(t, setup))
 				}
-				feedPump(next, cut+2, steps)
+				feed(next, cut+2, steps)
 				for _, h := range next {
 					h.End()
 				}
-				if got := slices.Sorted(slices.Values(pumped(append(next, first)...))); !slices.Equal(got, want) {
+				if got := slices.Sorted(slices.Values(takeRows(append(next, first)...))); !slices.Equal(got, want) {
 					t.Errorf("%s, cut at %d, parallelism %d:\ngot  %v\nwant %v", kind, cut, parallelism, got, want)
 				}
 			}

@@ -14,9 +14,9 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// This file stores and restores the queue of a pump.
+// This file stores and restores a Queue.
 //
-// At a barrier, the subtasks of a pump have emitted different watermarks, and a restore starts them all from the oldest. So each row is
+// At a barrier, the subtasks have emitted different watermarks, and a restore starts them all from the oldest. So each row is
 // stored with the watermark that preceded it. Otherwise a late row could open a window again that its subtask has already emitted.
 
 const (
@@ -26,6 +26,7 @@ const (
 	watermarkState, watermarkFormat = "worker.watermark", "time1"
 )
 
+// format returns the format of queuedState.
 func (p *Queue) format() string {
 	return "queue1:" + p.Form.Fingerprint() + rowdata.ShortenFormat(p.Columns)
 }
@@ -40,7 +41,8 @@ func (p *Queue) Snapshot(s *state.Snapshot, b flow.Barrier) (err error) {
 	if empty {
 		return nil
 	}
-	body, watermark := []byte(nil), p.before
+	body, watermark := []byte(nil), p.watermarkBeforeCall
+	// write encodes the rows from index at on, in batches that end at each watermark.
 	write := func(rows column.Batch, at int, marks []queuedWatermark) {
 		for err == nil {
 			for ; len(marks) > 0 && min(marks[0].Rows, rows.N) <= at; marks = marks[1:] {
@@ -58,7 +60,7 @@ func (p *Queue) Snapshot(s *state.Snapshot, b flow.Barrier) (err error) {
 		}
 	}
 	write(p.Call, 0, p.CallMarks)
-	write(p.rows, p.from, p.marks)
+	write(p.rows, p.from, p.watermarks)
 	s.AddBytes(p.Ctx.Section(queuedState, state.Split, p.format()), body)
 	return err
 }
@@ -69,29 +71,31 @@ type storedRows struct {
 	after flow.Time
 }
 
-// restoredInputWatermark returns the watermark that all earlier subtasks with a share in this one's input had received.
+// restoredInputWatermark returns the minimum of the input watermarks of the old subtasks whose input this one takes
+// over.
 func (p *Queue) restoredInputWatermark() (flow.Time, error) {
-	heard := flow.MaxTime
+	common := flow.MaxTime
 	err := p.Ctx.Restore.All(p.Ctx.UID, watermarkState, watermarkFormat, func(body []byte) error {
 		t, n := binary.Varint(body)
-		heard = min(heard, flow.Time(t))
+		common = min(common, flow.Time(t))
 		if n <= 0 {
 			return state.ErrDamaged
 		}
 		return nil
 	})
-	if heard == flow.MaxTime || p.Keys == nil && !p.Ctx.Restore.Kept { // without keys, a new subtask has another input
-		heard = flow.MinTime
+	if common == flow.MaxTime || p.Keys == nil && !p.Ctx.Restore.Kept { // without keys, a new subtask has another input
+		common = flow.MinTime
 	}
-	return heard, err
+	return common, err
 }
 
 // restore queues the stored rows. After a rescale, keyed rows go to the subtask of their key, and others stay together.
 func (p *Queue) restore() error {
-	ctx, section := p.Ctx, -1
+	ctx := p.Ctx
+	section := -1 // the index of the current section
 	part, parts := ctx.Restore.Share(ctx.Subtask, ctx.Parallelism)
 	route := exec.Route{Form: rowdata.Project(p.Form, p.Keys), Columns: p.Keys}
-	mine := func(hash uint64) bool { return ctx.Groups.Contains(flow.KeyGroup(hash, ctx.MaxParallelism)) }
+	ownsKey := func(hash uint64) bool { return ctx.Groups.Contains(flow.KeyGroup(hash, ctx.MaxParallelism)) }
 	var stored []storedRows
 	err := ctx.Restore.All(ctx.UID, queuedState, p.format(), func(body []byte) (err error) {
 		section++
@@ -108,26 +112,26 @@ func (p *Queue) restore() error {
 				return errors.Join(state.ErrDamaged, err)
 			}
 			if p.Keys != nil {
-				b = route.Select(b, mine).(*column.Batch)
+				b = route.Select(b, ownsKey).(*column.Batch)
 			}
 			stored = append(stored, storedRows{b, flow.Time(after)})
 		}
 		return nil
 	})
-	heard, unheard := p.restoredInputWatermark()
-	if err = cmp.Or(err, unheard); err != nil {
+	common, watermarkErr := p.restoredInputWatermark()
+	if err = cmp.Or(err, watermarkErr); err != nil {
 		return err
 	}
 	mark := func(t flow.Time) {
 		if t > max(p.inputWatermark, ctx.RestoredWatermark) {
-			p.mark(flow.Watermark{Time: t}, true)
+			p.queueWatermark(flow.Watermark{Time: t}, true)
 		}
 	}
-	slices.SortStableFunc(stored, func(a, b storedRows) int { return cmp.Compare(min(a.after, heard), min(b.after, heard)) })
+	slices.SortStableFunc(stored, func(a, b storedRows) int { return cmp.Compare(min(a.after, common), min(b.after, common)) })
 	for _, rows := range stored {
-		mark(min(rows.after, heard))
+		mark(min(rows.after, common))
 		p.add(rows.Batch, rowdata.RowsOf(rows.Batch))
 	}
-	mark(heard)
+	mark(common)
 	return nil
 }

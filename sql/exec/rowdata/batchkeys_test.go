@@ -10,13 +10,14 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Keys with the same cheap hash are told apart.
+// Keys with the same fast hash are told apart.
 func TestCollidingKeys(t *testing.T) {
 	ts, mark := []types.Type{exectest.Integer}, uint64(rowdata.NullMark)
-	b := exectest.BatchOf(ts, exectest.Inserted("-"), exectest.Inserted(fmt.Sprint(int64(mark))), exectest.Inserted("1"), exectest.Inserted("-"))
+	b := exectest.BatchOf(ts, exectest.Inserted("-"), exectest.Inserted(fmt.Sprint(int64(mark))),
+		exectest.Inserted("1"), exectest.Inserted("-"))
 	var d rowdata.BatchKeys
 	d.Find(rowdata.FormOf(ts...), b, []int{0}, rowdata.RowsOf(b))
 	if !slices.Equal(d.KeyOfRow, []int32{0, 1, 2, 0}) || !slices.Equal(d.Counts, []int32{2, 1, 1}) {
-		t.Errorf("places %v, counts %v", d.KeyOfRow, d.Counts)
+		t.Errorf("keys of rows %v, counts %v", d.KeyOfRow, d.Counts)
 	}
 }

@@ -7,49 +7,22 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// StampMarker precedes an encoded value that has times which older releases did not write. It is the varint -1, and
-// values without it begin with a count.
-const StampMarker = 1
+// AppendInt appends v as a signed varint.
+func AppendInt(buf []byte, v int64) []byte { return binary.AppendVarint(buf, v) }
 
-// StampMarker consumes a StampMarker, if there is one.
-func (d *Decoder) StampMarker() bool {
-	if len(d.Buf) == 0 || d.Buf[0] != StampMarker {
-		return false
-	}
-	d.Buf = d.Buf[1:]
-	return true
+// AppendText appends the length of s as a signed varint, and then s.
+func AppendText(buf []byte, s string) []byte {
+	return append(binary.AppendVarint(buf, int64(len(s))), s...)
 }
 
-// AppendLastAccess writes the time of a key's last row in front of its value, unless that time is 0.
-func AppendLastAccess(buf []byte, seen flow.Time) []byte {
-	if seen == 0 {
-		return buf
-	}
-	return AppendInt(append(buf, StampMarker), int64(seen))
-}
-
-// LastAccess reads what AppendLastAccess has written.
-func (d *Decoder) LastAccess() flow.Time {
-	if !d.StampMarker() {
-		return 0
-	}
-	return flow.Time(d.Int())
-}
-
-func AppendKeyGroups(buf []byte, r flow.KeyGroupRange) []byte {
-	return AppendInt(AppendInt(buf, int64(r.From)), int64(r.To))
-}
-
-func (d *Decoder) KeyGroups() flow.KeyGroupRange {
-	return flow.KeyGroupRange{From: int(d.Int()), To: int(d.Int())}
-}
-
-// Decoder reads what the append functions below have written. bad is set when something does not parse; what is read then is zero.
+// Decoder reads what the Append functions of this file have written. On invalid input it sets Damaged and returns zero
+// values from then on, so a caller checks only once, at the end.
 type Decoder struct {
-	Buf     []byte
+	Buf     []byte // the unread input
 	Damaged bool
 }
 
+// Int reads what AppendInt has written.
 func (d *Decoder) Int() int64 {
 	v, w := binary.Varint(d.Buf)
 	if w <= 0 {
@@ -60,7 +33,8 @@ func (d *Decoder) Int() int64 {
 	return v
 }
 
-// Count reads the number of things that take a byte at least.
+// Count reads the length of a list whose items take at least one byte each. It rejects a length that exceeds the rest
+// of the input.
 func (d *Decoder) Count() int {
 	n := d.Int()
 	if n < 0 || n > int64(len(d.Buf)) {
@@ -70,8 +44,10 @@ func (d *Decoder) Count() int {
 	return int(n)
 }
 
+// Text reads what AppendText has written, as a copy.
 func (d *Decoder) Text() string { return string(d.Bytes()) }
 
+// Bytes is Text without the copy.
 func (d *Decoder) Bytes() []byte {
 	n := d.Count()
 	b := d.Buf[:n:n]
@@ -79,16 +55,50 @@ func (d *Decoder) Bytes() []byte {
 	return b
 }
 
-func AppendInt(buf []byte, v int64) []byte { return binary.AppendVarint(buf, v) }
-
-func AppendText(buf []byte, s string) []byte {
-	return append(binary.AppendVarint(buf, int64(len(s))), s...)
-}
-
-// Rest is what was not read, or an error.
+// Rest returns the unread input, or state.ErrDamaged.
 func (d *Decoder) Rest() ([]byte, error) {
 	if d.Damaged {
 		return nil, state.ErrDamaged
 	}
 	return d.Buf, nil
+}
+
+// AppendKeyGroups appends a range of key groups.
+func AppendKeyGroups(buf []byte, r flow.KeyGroupRange) []byte {
+	return AppendInt(AppendInt(buf, int64(r.From)), int64(r.To))
+}
+
+// KeyGroups reads what AppendKeyGroups has written.
+func (d *Decoder) KeyGroups() flow.KeyGroupRange {
+	return flow.KeyGroupRange{From: int(d.Int()), To: int(d.Int())}
+}
+
+// StampMarker precedes an encoded value that has times which older releases did not write. It is the varint -1, and
+// values without it begin with a count.
+const StampMarker = 1
+
+// StampMarker consumes a StampMarker, and reports whether there was one.
+func (d *Decoder) StampMarker() bool {
+	if len(d.Buf) == 0 || d.Buf[0] != StampMarker {
+		return false
+	}
+	d.Buf = d.Buf[1:]
+	return true
+}
+
+// AppendLastAccess appends a StampMarker and the access time of a key, to precede its value. It appends nothing if that
+// time is 0.
+func AppendLastAccess(buf []byte, lastAccess flow.Time) []byte {
+	if lastAccess == 0 {
+		return buf
+	}
+	return AppendInt(append(buf, StampMarker), int64(lastAccess))
+}
+
+// LastAccess reads what AppendLastAccess has written.
+func (d *Decoder) LastAccess() flow.Time {
+	if !d.StampMarker() {
+		return 0
+	}
+	return flow.Time(d.Int())
 }

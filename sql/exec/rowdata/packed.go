@@ -6,16 +6,17 @@ import (
 	"encoding/hex"
 	"math"
 	"strings"
+	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Form is how rows of some columns are packed into bytes, for keys and for state: a bit for each column that is null, then the
-// values that are not, 8 bytes each and texts behind their length. Equal rows have equal bytes; all NaN are equal.
+// Form lists the physical types of the columns of a packed row. The package comment describes the format. Equal rows
+// have equal bytes, and all NaNs are equal.
 type Form []types.Physical
 
-// FormOf is the form of rows of these types.
+// FormOf returns the form of rows of these types.
 func FormOf(ts ...types.Type) Form {
 	f := make(Form, len(ts))
 	for i, t := range ts {
@@ -24,7 +25,16 @@ func FormOf(ts ...types.Type) Form {
 	return f
 }
 
-// Fingerprint names the form in snapshots.
+// Project returns the form of some of the columns of f.
+func Project(f Form, columns []int) Form {
+	p := make(Form, len(columns))
+	for i, c := range columns {
+		p[i] = f[c]
+	}
+	return p
+}
+
+// Fingerprint identifies the form in the name of a state format.
 func (f Form) Fingerprint() string {
 	var b strings.Builder
 	b.WriteString("row1:")
@@ -34,10 +44,12 @@ func (f Form) Fingerprint() string {
 	return ShortenFormat(b.String())
 }
 
-// maxFormat is the most bytes of a form or of the names of aggregates in the format of a state, which snapshots hold in 4,096.
+// maxFormat is the most bytes that a form, or a list of aggregates, takes in the name of a state format. Snapshots
+// allow 4,096 bytes for the whole name.
 const maxFormat = 1000
 
-// ShortenFormat is a text that tells formats apart, digested if it is long.
+// ShortenFormat returns a part of the name of a state format unchanged if it is short. Otherwise it replaces all after
+// the first colon or comma by a digest.
 func ShortenFormat(text string) string {
 	if len(text) <= maxFormat {
 		return text
@@ -46,17 +58,7 @@ func ShortenFormat(text string) string {
 	return text[:strings.IndexAny(text, ":,")+1] + hex.EncodeToString(sum[:])
 }
 
-// canonicalNaN is the one NaN that is packed.
-var canonicalNaN = math.Float64bits(math.NaN())
-
-func FloatBits(v float64) uint64 {
-	if v != v {
-		return canonicalNaN
-	}
-	return math.Float64bits(v)
-}
-
-// Append packs row i of the given columns behind buf.
+// Append packs row i of the given columns of b, and appends it to buf. f is the form of those columns.
 func (f Form) Append(buf []byte, b *column.Batch, columns []int, i int) []byte {
 	nulls := len(buf)
 	for range (len(f) + 7) / 8 {
@@ -81,10 +83,10 @@ func (f Form) Append(buf []byte, b *column.Batch, columns []int, i int) []byte {
 	return buf
 }
 
-// IsNull says whether column k of a packed row is null.
+// IsNull reports whether column k of a packed row is null.
 func (f Form) IsNull(row string, k int) bool { return row[k>>3]>>(k&7)&1 != 0 }
 
-// HasNull says whether any column of a packed row is null.
+// HasNull reports whether any column of a packed row is null.
 func (f Form) HasNull(row string) bool {
 	for i := range (len(f) + 7) / 8 {
 		if row[i] != 0 {
@@ -94,7 +96,7 @@ func (f Form) HasNull(row string) bool {
 	return false
 }
 
-// Unpack appends the values of a packed row to columns, of which each has n rows.
+// Unpack appends the values of a packed row to columns, each of which has n rows. Strings share the memory of row.
 func (f Form) Unpack(row string, columns []column.Column, n int) {
 	at := (len(f) + 7) / 8
 	for k, p := range f {
@@ -119,89 +121,10 @@ func (f Form) Unpack(row string, columns []column.Column, n int) {
 	}
 }
 
-func LoadUint64(s string) uint64 {
-	_ = s[7]
-	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
-		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
-}
-
-func Uvarint(s string) (v, w int) {
-	for shift := 0; ; shift += 7 {
-		b := s[w]
-		w++
-		v |= int(b&0x7f) << shift
-		if b < 0x80 {
-			return v, w
-		}
-	}
-}
-
-// AppendNull appends a null to a column of n rows.
-func AppendNull(c *column.Column, p types.Physical, n int) {
-	c.SetNull(n)
-	switch p {
-	case types.Ints:
-		c.Ints = append(c.Ints, 0)
-	case types.Floats:
-		c.Floats = append(c.Floats, 0)
-	default:
-		c.Texts = append(c.Texts, "")
-	}
-}
-
-// AppendValue appends value i of from to a column of n rows.
-func AppendValue(c *column.Column, p types.Physical, n int, from *column.Column, i int) {
-	if from.Nulls != nil && from.Null(i) {
-		AppendNull(c, p, n)
-		return
-	}
-	switch p {
-	case types.Ints:
-		c.Ints = append(c.Ints, from.Ints[i])
-	case types.Floats:
-		c.Floats = append(c.Floats, from.Floats[i])
-	default:
-		c.Texts = append(c.Texts, from.Texts[i])
-	}
-}
-
-// UpTo is 0, 1, 2, … n-1.
-func UpTo(n int) []int {
-	s := make([]int, n)
-	for i := range s {
-		s[i] = i
-	}
-	return s
-}
-
-// Identity is the rows of a batch that has no selection.
-var Identity = func() []int32 {
-	r := make([]int32, 4*column.BatchRows)
-	for i := range r {
-		r[i] = int32(i)
-	}
-	return r
-}()
-
-// RowsOf are the rows of b that count.
-func RowsOf(b *column.Batch) []int32 {
-	if b.Rows != nil {
-		return b.Rows
-	}
-	if b.N <= len(Identity) {
-		return Identity[:b.N:b.N]
-	}
-	r := make([]int32, b.N)
-	for i := range r {
-		r[i] = int32(i)
-	}
-	return r
-}
-
-// Int is column k of a packed row, which is not null.
+// Int returns integer column k of a packed row, which must not be null.
 func (f Form) Int(row string, k int) int64 { return int64(LoadUint64(row[f.Offset(row, k):])) }
 
-// Offset is where column k of a packed row begins, or where the row ends if k is its number of columns.
+// Offset returns where column k of a packed row begins. For k = len(f) it is the end of the row.
 func (f Form) Offset(row string, k int) int {
 	at := (len(f) + 7) / 8
 	for i, p := range f[:k] {
@@ -215,14 +138,6 @@ func (f Form) Offset(row string, k int) int {
 		}
 	}
 	return at
-}
-
-func Project(f Form, columns []int) Form {
-	p := make(Form, len(columns))
-	for i, c := range columns {
-		p[i] = f[c]
-	}
-	return p
 }
 
 // EqualExcept reports whether two packed rows are equal in all columns that are not marked in skip.
@@ -250,7 +165,7 @@ func (f Form) width(row, rest string, k int) int {
 	return 8
 }
 
-// Cells appends the bytes of each column of a packed row; none for a null.
+// Cells appends the encoded bytes of each column of a packed row to buf, and an empty string for a null.
 func (f Form) Cells(buf []string, row string) []string {
 	at := (len(f) + 7) / 8
 	for k, p := range f {
@@ -261,7 +176,43 @@ func (f Form) Cells(buf []string, row string) []string {
 			n, w := Uvarint(row[at:])
 			size = w + n
 		}
-		buf, at = append(buf, row[at:at+size]), at+size
+		buf = append(buf, row[at:at+size])
+		at += size
 	}
 	return buf
 }
+
+// canonicalNaN is the one NaN that is packed.
+var canonicalNaN = math.Float64bits(math.NaN())
+
+// FloatBits is math.Float64bits with the same bits for all NaNs.
+func FloatBits(v float64) uint64 {
+	if v != v {
+		return canonicalNaN
+	}
+	return math.Float64bits(v)
+}
+
+// LoadUint64 reads a little-endian number from the first 8 bytes of s.
+func LoadUint64(s string) uint64 {
+	_ = s[7]
+	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
+		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
+}
+
+// Uvarint reads an unsigned varint from the front of s, and returns its value and its width. It panics if s is too
+// short.
+func Uvarint(s string) (v, w int) {
+	for shift := 0; ; shift += 7 {
+		b := s[w]
+		w++
+		v |= int(b&0x7f) << shift
+		if b < 0x80 {
+			return v, w
+		}
+	}
+}
+
+// View returns b as a string without a copy, which is valid until b is modified. State tables copy the keys that they
+// keep.
+func View(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

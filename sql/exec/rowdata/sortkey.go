@@ -16,7 +16,7 @@ type Order struct {
 	NullsLast bool
 }
 
-// NullByte is a null in an SortKey. Other values begin with 1.
+// NullByte returns the byte that stands for null in a sort key. Other values begin with 1.
 func (o Order) NullByte() byte {
 	if o.NullsLast {
 		return 2
@@ -24,19 +24,20 @@ func (o Order) NullByte() byte {
 	return 0
 }
 
-// ApplyDirection inverts the bytes of a value if the order descends.
+// ApplyDirection inverts the bytes of a value if the order is descending.
 func (o Order) ApplyDirection(value []byte) {
 	for i := 0; o.Desc && i < len(value); i++ {
 		value[i] = ^value[i]
 	}
 }
 
-// SortKey packs the columns of an ORDER BY so that bytes compare as rows do.
+// SortKey encodes the columns of an ORDER BY so that the bytes compare as the rows do.
 type SortKey struct {
 	by    []Order
 	types []types.Type
 }
 
+// NewSortKey returns the encoder for an order of rows with these columns.
 func NewSortKey(by []Order, columns []types.Type) SortKey {
 	k := SortKey{by: by}
 	for _, o := range by {
@@ -45,9 +46,11 @@ func NewSortKey(by []Order, columns []types.Type) SortKey {
 	return k
 }
 
+// SignBit is flipped in an integer so that it compares correctly as an unsigned one.
 const SignBit = 1 << 63
 
-// Append packs row i behind buf: a byte that places nulls, then the value, all bits turned over where the order descends.
+// Append appends the sort key of row i to buf. Each column has a byte that orders nulls, and then its value, which is
+// inverted if the order is descending.
 func (k *SortKey) Append(buf []byte, b *column.Batch, i int) []byte {
 	for n, o := range k.by {
 		c := &b.Columns[o.Column]
@@ -70,7 +73,7 @@ func (k *SortKey) Append(buf []byte, b *column.Batch, i int) []byte {
 	return buf
 }
 
-// OrderedFloat has the order of floats, NaN above all.
+// OrderedFloat maps a float to an integer with the same order. NaN is the largest value, and -0 equals 0.
 func OrderedFloat(v float64) uint64 {
 	u := FloatBits(v)
 	if v == 0 {
@@ -82,7 +85,8 @@ func OrderedFloat(v float64) uint64 {
 	return u | SignBit
 }
 
-// AppendOrdered writes a text with an end that is less than any byte that may follow.
+// AppendOrdered appends a string so that it sorts before any longer string that begins with it. A zero byte is escaped
+// as 0 1, and 0 0 ends the string.
 func AppendOrdered(buf []byte, s string) []byte {
 	for i := range len(s) {
 		if s[i] == 0 {
@@ -97,12 +101,13 @@ func AppendOrdered(buf []byte, s string) []byte {
 // SortedRow is a packed row with its SortKey.
 type SortedRow struct{ SortKey, Row string }
 
-// SplitSortedRow copies an SortKey of so many bytes and the row behind it, in one allocation.
+// SplitSortedRow copies both, which is a sort key of orderBytes followed by a packed row, in one allocation.
 func SplitSortedRow(both []byte, orderBytes int) SortedRow {
 	s := string(both)
 	return SortedRow{s[:orderBytes], s[orderBytes:]}
 }
 
+// AppendSortedRows appends the encoding of a list of rows to buf.
 func AppendSortedRows(buf []byte, rows []SortedRow) []byte {
 	buf = AppendInt(buf, int64(len(rows)))
 	for _, r := range rows {
@@ -111,6 +116,7 @@ func AppendSortedRows(buf []byte, rows []SortedRow) []byte {
 	return buf
 }
 
+// ReadSortedRows reads what AppendSortedRows has written.
 func ReadSortedRows(d *Decoder) (rows []SortedRow) {
 	for range d.Count() {
 		rows = append(rows, SortedRow{d.Text(), d.Text()})
@@ -118,4 +124,5 @@ func ReadSortedRows(d *Decoder) (rows []SortedRow) {
 	return rows
 }
 
+// CompareSortedRows compares two rows by their sort keys.
 func CompareSortedRows(a, b SortedRow) int { return strings.Compare(a.SortKey, b.SortKey) }

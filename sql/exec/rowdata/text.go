@@ -17,7 +17,7 @@ const (
 	MaxShownKey   = 128
 )
 
-// ValueText is a value as JSON.
+// ValueText formats row i of a column as JSON. It cuts long values.
 func ValueText(c *column.Column, t types.Type, i int) string {
 	if i >= len(c.Ints)+len(c.Floats)+len(c.Texts) || c.Null(i) { // a column that nobody reads may be left empty
 		return "null"
@@ -29,6 +29,7 @@ func ValueText(c *column.Column, t types.Type, i int) string {
 	return preview.JSON(preview.Cut(text, MaxShownValue), 8*MaxShownValue)
 }
 
+// TupleText joins JSON values into an array. A single value is returned as it is.
 func TupleText(values []string) string {
 	if len(values) == 1 {
 		return values[0]
@@ -36,7 +37,7 @@ func TupleText(values []string) string {
 	return "[" + strings.Join(values, ",") + "]"
 }
 
-// FirstValues are the texts of the first row of some columns.
+// FirstValues returns the ValueText of row 0 of each column.
 func FirstValues(columns []column.Column, ts []types.Type) []string {
 	values := make([]string, len(ts))
 	for k, t := range ts {
@@ -45,6 +46,7 @@ func FirstValues(columns []column.Column, ts []types.Type) []string {
 	return values
 }
 
+// RowText formats row 0 of some columns as a JSON array.
 func RowText(columns []column.Column, ts []types.Type) string {
 	return "[" + strings.Join(FirstValues(columns, ts), ",") + "]"
 }

@@ -7,7 +7,30 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// FromMillis is ms × unit, saturated.
+// microPrecision is the largest precision of times that are stored in microseconds. Others are stored in nanoseconds.
+const microPrecision = 6
+
+// MillisPerDay is the length of a day, and so the distance between two consecutive dates in a RANGE frame.
+const MillisPerDay = 24 * 60 * 60 * 1000
+
+// MillisUnit returns how many stored units of a time type make a millisecond.
+func MillisUnit(t types.Type) int64 {
+	if t.Precision > microPrecision {
+		return 1_000_000
+	}
+	return 1_000
+}
+
+// ToMillis converts the value of a time column with the given MillisUnit to milliseconds, rounding down. It has a
+// branch for each unit, because a division by a constant is several times as fast as one by a variable.
+func ToMillis(v, unit int64) int64 {
+	if unit == 1_000 {
+		return FloorDiv(v, 1_000)
+	}
+	return FloorDiv(v, 1_000_000)
+}
+
+// FromMillis converts milliseconds to the value of a time column with the given MillisUnit. It saturates on overflow.
 func FromMillis(ms flow.Time, unit int64) int64 {
 	switch {
 	case int64(ms) > math.MaxInt64/unit:
@@ -18,41 +41,20 @@ func FromMillis(ms flow.Time, unit int64) int64 {
 	return int64(ms) * unit
 }
 
-// MillisUnit is how many units of a time type are a millisecond.
-func MillisUnit(t types.Type) int64 {
-	if t.Precision > microPrecision {
-		return 1_000_000
+// EpochTime converts the value of a time column with the given MillisUnit to the time of watermarks. toEpoch converts
+// from local time, and may be nil.
+func EpochTime(v, unit int64, toEpoch func(ms int64) int64) flow.Time {
+	if toEpoch != nil {
+		return flow.Time(toEpoch(ToMillis(v, unit)))
 	}
-	return 1_000
+	return flow.Time(ToMillis(v, unit))
 }
 
-// ToMillis is FloorDiv by a MillisUnit. A division by a constant is several times as fast as one by a variable.
-func ToMillis(v, unit int64) int64 {
-	if unit == 1_000 {
-		return FloorDiv(v, 1_000)
-	}
-	return FloorDiv(v, 1_000_000)
-}
-
-// microPrecision is the largest precision of times that are kept in microseconds.
-const microPrecision = 6
-
-// FloorDiv divides, and rounds down.
+// FloorDiv divides by a positive b, and rounds down.
 func FloorDiv(a, b int64) int64 {
 	q := a / b
 	if a%b < 0 {
 		q--
 	}
 	return q
-}
-
-// MillisPerDay is how far apart dates are in an order by intervals.
-const MillisPerDay = 24 * 60 * 60 * 1000
-
-// EpochTime is a value of a time column, of which unit are a millisecond, as the time of watermarks. toEpoch may be nil.
-func EpochTime(v, unit int64, toEpoch func(ms int64) int64) flow.Time {
-	if toEpoch != nil {
-		return flow.Time(toEpoch(ToMillis(v, unit)))
-	}
-	return flow.Time(ToMillis(v, unit))
 }
