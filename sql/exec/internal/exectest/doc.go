@@ -1,5 +1,7 @@
-// Package exectest has what the tests of SQL operators share.
+// Package exectest has the helpers that the tests of SQL operators share.
 //
-// rowwise.go adapts an operator over batches to single rows written as text, so that operatortest.Verify can compare its
-// output. The other files generate scripts of such rows, and check their results.
+// change.go writes rows as text. adapter.go wraps an operator over batches so that operatortest can send it such rows,
+// and compare its output. scripts.go generates input, run.go feeds it to an operator, and check.go checks the results.
+// specs.go has aggregates and conditions. indexes.go checks that the indexes of hot keys change no result, and keep the
+// work linear.
 package exectest

@@ -1,52 +1,38 @@
 package exectest
 
 import (
-	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
-	"testing"
 
 	"github.com/weirstream/weir/flow"
 	ot "github.com/weirstream/weir/operators/operatortest"
-	"github.com/weirstream/weir/sql/column"
-	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
-// Insertions is a script of n inserted rows, followed by the end of event time.
-func Insertions(lane, n int, row func() string) (script []ot.Event, rows []string) {
+// Insertions returns a script of n inserted rows followed by the final watermark, and those rows.
+func Insertions(input, n int, row func() string) (script []ot.Event, rows []string) {
 	for range n {
 		rows = append(rows, row())
-		script = append(script, ot.Record(lane, Inserted(rows[len(rows)-1]), 0))
+		script = append(script, ot.Record(input, Inserted(rows[len(rows)-1]), 0))
 	}
-	return append(script, ot.Watermark(lane, flow.MaxTime)), rows
+	return append(script, ot.Watermark(input, flow.MaxTime)), rows
 }
 
-// CheckInserts is check for a result that must have no retraction.
-func CheckInserts(t *testing.T, lines []string, want map[string]int) {
-	t.Helper()
-	if all := strings.Join(lines, "\n"); strings.Contains(all, "-D") || strings.Contains(all, "-U") {
-		t.Errorf("rows are retracted:\n%s", all)
-	}
-	Check(t, lines, want)
-}
-
-// Changelog is a script of rows that come and go, and the rows that are left.
-func Changelog(rng *rand.Rand, lane, n int, row func() string) (script []ot.Event, live []string) {
+// Changelog returns a script of n random insertions and deletions, and the rows that are left after it.
+func Changelog(rng *rand.Rand, input, n int, row func() string) (script []ot.Event, live []string) {
 	for i := range n {
 		if at := rng.IntN(2*len(live) + 3); at < len(live) {
-			script = append(script, ot.Record(lane, Deleted(live[at]), flow.Time(i)))
+			script = append(script, ot.Record(input, Deleted(live[at]), flow.Time(i)))
 			live = slices.Delete(live, at, at+1)
 			continue
 		}
 		r := row()
 		live = append(live, r)
-		script = append(script, ot.Record(lane, Inserted(r), flow.Time(i)))
+		script = append(script, ot.Record(input, Inserted(r), flow.Time(i)))
 	}
 	return script, live
 }
 
-// Interleaved is both scripts, in turns.
+// Interleaved returns the events of both scripts, alternately.
 func Interleaved(a, b []ot.Event) (all []ot.Event) {
 	for i := range max(len(a), len(b)) {
 		if i < len(a) {
@@ -59,27 +45,50 @@ func Interleaved(a, b []ot.Event) (all []ot.Event) {
 	return all
 }
 
-func Check(t *testing.T, lines []string, want map[string]int) {
-	t.Helper()
-	got, err := folded(lines)
-	if err != nil {
-		t.Fatal(err)
+// Inserts returns a script that inserts rows into input 0.
+func Inserts(rows ...string) (script []ot.Event) {
+	for _, r := range rows {
+		script = append(script, ot.Record(0, Inserted(r), 0))
 	}
-	if !maps.Equal(got, want) {
-		t.Errorf("got  %v\nwant %v", got, want)
-	}
+	return script
 }
 
-// Less is a condition over two columns of a batch.
-func Less(a, b int) func(*opspec.Runtime) opspec.Filter {
-	return func(*opspec.Runtime) opspec.Filter {
-		return func(x *column.Batch, rows []int32) (pass []int32) {
-			for _, i := range rows {
-				if x.Columns[a].Ints[i] < x.Columns[b].Ints[i] {
-					pass = append(pass, i)
-				}
-			}
-			return pass
+// Retraction returns an event that deletes a row from input 0.
+func Retraction(row string) ot.Event { return ot.Record(0, Deleted(row), 0) }
+
+// One returns an event for an operator from InBatches: a batch of one inserted row.
+func One(input int, row string) ot.Event { return ot.Record(input, []Change{Inserted(row)}, 0) }
+
+// Churn returns a script for InBatches with n changes in small batches. The set of rows grows and then shrinks. Some
+// retractions are of rows that were never inserted.
+func Churn(rng *rand.Rand, input, n int, row func() string) (script []ot.Event) {
+	var live []string
+	var batch []Change
+	for i := range n {
+		switch {
+		case rng.IntN(30) == 0:
+			batch = append(batch, Deleted(row()))
+		case len(live) > 0 && rng.IntN(n) < i:
+			at := rng.IntN(len(live))
+			batch, live = append(batch, Deleted(live[at])), slices.Delete(live, at, at+1)
+		default:
+			live = append(live, row())
+			batch = append(batch, Inserted(live[len(live)-1]))
+		}
+		if rng.IntN(4) == 0 {
+			script, batch = append(script, ot.Record(input, batch, 0)), nil
 		}
 	}
+	return script
+}
+
+// Spaced returns script with the events of between inserted after every tenth event.
+func Spaced(script []ot.Event, between func(i int) []ot.Event) (all []ot.Event) {
+	for i, e := range script {
+		all = append(all, e)
+		if i%10 == 9 {
+			all = append(all, between(i)...)
+		}
+	}
+	return all
 }
