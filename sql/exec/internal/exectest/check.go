@@ -16,7 +16,7 @@ import (
 // which has the count of each row.
 func Check(t *testing.T, lines []string, want map[string]int) {
 	t.Helper()
-	got, err := folded(lines)
+	got, err := applyChangelog(lines)
 	if err != nil {
 		t.Fatal(err)
 	}
