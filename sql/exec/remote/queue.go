@@ -15,7 +15,7 @@ const (
 	callTime = 50 * time.Millisecond
 	// callGrowth limits the factor by which a call has more rows than the previous one.
 	callGrowth = 8
-	// minQueuedRows is how many rows may wait however slow the function is. Barriers pass those rows.
+	// minQueuedRows is how many rows may wait, however slow the function is. Barriers overtake those rows.
 	minQueuedRows = 256
 )
 
@@ -49,14 +49,14 @@ type Queue struct {
 	FixedSize         bool // callRows is always MaxRows, and does not adapt to callTime
 	Busy              bool // a call is in flight
 	Ending            bool // the input has ended
-	Stopped           bool // a last checkpoint has stored all that was not emitted, so nothing more may be
+	Stopped           bool // the final checkpoint has stored all pending rows, so they must not be emitted
 }
 
 // queuedWatermark is a watermark with its position among the rows.
 type queuedWatermark struct {
 	flow.Watermark
 	Rows int // the number of rows that precede it
-	// exact keeps the rows before and after it in different calls.
+	// splitsCalls keeps the rows before and after the watermark in different calls.
 	splitsCalls bool
 }
 

@@ -16,8 +16,9 @@ import (
 
 // This file stores and restores a Queue.
 //
-// At a barrier, the subtasks have emitted different watermarks, and a restore starts them all from the oldest. So each row is
-// stored with the watermark that preceded it. Otherwise a late row could open a window again that its subtask has already emitted.
+// At a barrier, the subtasks have emitted different watermarks, and a restore starts them all from the oldest. So each
+// row is stored with the watermark that preceded it. Otherwise a late row could reopen a window that its subtask has
+// already emitted.
 
 const (
 	// queuedState is the section with the rows that have no result yet: batches, each after its watermark.
@@ -102,7 +103,8 @@ func (p *Queue) restore() error {
 		if p.Keys == nil && section%parts != part {
 			return nil
 		}
-		for body = bytes.Clone(body); len(body) > 0; { // the batches outlive this call
+		body = bytes.Clone(body) // the batches outlive this call
+		for len(body) > 0 {
 			after, n := binary.Varint(body)
 			if n <= 0 {
 				return state.ErrDamaged

@@ -57,11 +57,13 @@ func NewRowwise(op operators.Operator, oneRowBatches bool, result []types.Type, 
 	return w
 }
 
+// Open implements operators.Operator.
 func (w *rowAdapter) Open(ctx *operators.Context) error {
 	w.out.Next()
 	return w.Operator.Open(ctx)
 }
 
+// Ports implements operators.Operator.
 func (w *rowAdapter) Ports() (in []operators.InputPort, out []operators.OutputPort) {
 	for _, i := range w.in {
 		in = append(in, i)
@@ -94,6 +96,7 @@ func InBatches(op operators.Operator) operators.Operator {
 	return b
 }
 
+// Ports implements operators.Operator.
 func (b *batchAdapter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return b.in, []operators.OutputPort{&b.out}
 }

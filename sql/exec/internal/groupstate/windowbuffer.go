@@ -44,6 +44,7 @@ type WindowBuffer struct {
 	found               []unsafe.Pointer // the result of Find
 }
 
+// bufferedGroup locates the group of a key.
 type bufferedGroup struct {
 	window *BufferedWindow
 	group  int

@@ -12,7 +12,7 @@ import (
 )
 
 // Timers holds the keys of a Table that must be visited when a time has come. Keys with the same time fire in the order
-// in which they were added. A key that is added twice fires twice, and no timer can be deleted.
+// in which they were added. A key that is added twice may fire twice, and no timer can be deleted.
 //
 // New keys wait in a write buffer. They move to the timer service when the buffer is full or a checkpoint stores them.
 // There a block of keys with the same time shares one timer, whose key is the encoded block.
@@ -51,9 +51,11 @@ const (
 	// blockHeaderBytes is the size of a block's number, which orders the blocks of one time. The keys follow, each after
 	// its length.
 	blockHeaderBytes = 8
-	// blockBytes is the size from which a block is full. A block is the key of a timer, and an index in memory may hold some of these keys.
+	// blockBytes is the size from which a block is full. It is small because a block is the key of a timer, and an
+	// in-memory index may hold some of those keys.
 	blockBytes = 512
-	// The capacity of the buffer, which does not count in a memory budget. Moving it to timers pauses the subtask for some milliseconds.
+	// The capacity of the write buffer, without and with a memory budget, in which it does not count. Flushing it pauses
+	// the subtask for some milliseconds.
 	heapBufferBytes, budgetedBufferBytes = 2 << 20, 128 << 10
 	// maxTakenKeys is about how many keys takeDue collects, so that a table can look them up in one batch.
 	maxTakenKeys = 128
