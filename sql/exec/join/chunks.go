@@ -8,14 +8,14 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// chunks are rows in small batches, so that adding rows never moves many others. Of a column of integers that are all equal, as the bounds
-// of a window are, a chunk may have only the first value.
+// chunks stores rows as a list of small batches, so that an append never copies many earlier rows. An integer column
+// whose values are all equal, such as a window bound, may be stored as a single value. Use a chunkReader to expand it.
 type chunks []column.Batch
 
-// minChunkRows is from how many rows on a batch is a chunk of its own. Smaller batches are put together.
+// minChunkRows is the size at which a chunk stops growing. Smaller batches are merged into one chunk.
 const minChunkRows = 64
 
-// add copies rows of b. It uses the memory of chunks that were there before.
+// add appends copies of the given rows of b. It reuses the memory of chunks that were truncated away.
 func (c *chunks) add(form rowdata.Form, b *column.Batch, rows []int32) {
 	n := len(*c)
 	if n > 0 && (*c)[n-1].N < minChunkRows {
@@ -23,24 +23,24 @@ func (c *chunks) add(form rowdata.Form, b *column.Batch, rows []int32) {
 		return
 	}
 	*c = slices.Grow(*c, 1)[:n+1]
-	to := &(*c)[n]
-	to.Columns, to.N = rowdata.Resize(to.Columns, len(form)), len(rows)
+	chunk := &(*c)[n]
+	chunk.Columns, chunk.N = rowdata.Resize(chunk.Columns, len(form)), len(rows)
 	for k, p := range form {
-		kept := rows
+		copied := rows
 		if len(rows) >= minChunkRows && p == types.Ints && rowdata.IsUniform(&b.Columns[k], p, rows) {
-			kept = rows[:1]
+			copied = rows[:1]
 		}
-		rowdata.Gather(&to.Columns[k], &b.Columns[k], p, kept)
+		rowdata.Gather(&chunk.Columns[k], &b.Columns[k], p, copied)
 	}
 }
 
-// chunkReader gives chunks all their values.
+// chunkReader expands the constant columns of a chunk to full length.
 type chunkReader struct {
 	batch   column.Batch
-	repeats [][]int64 // for each column: one value, many times
+	repeats [][]int64 // for each column, its constant value repeated
 }
 
-// read is valid until the next call.
+// read returns chunk as an ordinary batch, which is valid until the next call.
 func (r *chunkReader) read(chunk *column.Batch) *column.Batch {
 	r.batch.N, r.batch.Columns = chunk.N, append(r.batch.Columns[:0], chunk.Columns...)
 	r.repeats = rowdata.Resize(r.repeats, len(chunk.Columns))

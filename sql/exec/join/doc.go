@@ -2,10 +2,10 @@
 //
 // # Regular, interval and window joins
 //
-// These are one symmetric hash join (join.go). Both inputs are partitioned by the join key, and the state of a key is the
-// rows of both sides. A row that arrives probes the other side, emits a pair for each match, and is then stored. A
-// retraction emits the retractions of those pairs, and removes the stored row. Outer, semi and anti joins also store each
-// row's number of matches, and emit a change when it moves between 0 and 1.
+// These are one symmetric hash join (join.go). Both inputs are partitioned by the join key, and the state of a key
+// (state.go) is the rows of both sides. A row that arrives probes the other side, emits a pair for each match
+// (matching.go), and is then stored. A retraction emits the retractions of those pairs, and removes the stored row.
+// Outer, semi and anti joins also store each row's number of matches, and emit a change when it moves between 0 and 1.
 //
 // For orders LEFT JOIN payments on one key:
 //
@@ -15,12 +15,12 @@
 //	-D payment p   o (0 matches)                 -D (o, p), +I (o, NULL)
 //
 // A regular join keeps rows until they are retracted or their time to live ends. An interval join drops a row when the
-// watermark shows that no later row can match it, and emits an unmatched row only then. A window join stores rows without
-// probing, and joins them when their window ends.
+// watermark shows that no later row can match it, and emits an unmatched row only then. A window join stores rows
+// without probing, and joins them when their window ends. All three kinds of expiry are in expiry.go.
 //
 // Three optimizations leave the results as they are. probe.go finds the candidates of a hot key through sorted indexes.
-// pages.go divides a side that exceeds memory into pages, which the state backend can evict. windowjoin.go joins a window
-// that arrives between two checkpoints without keyed state, from the columns of chunks.go.
+// paging.go moves a side that exceeds memory to the pages of pages.go, which the state backend can evict. windowjoin.go
+// joins a window that arrives between two checkpoints without keyed state, from the columns of chunks.go.
 //
 // # Temporal and lookup joins
 //

@@ -157,7 +157,7 @@ func TestJoinWorkOnAHotKey(t *testing.T) {
 				var j *symmetricJoin
 				s.New, pairs = func() operators.Operator { j = New(c.spec).(*symmetricJoin); return exectest.JoinByRow(j, c.spec.Kind) }, 0
 				c.play(ot.Open(t, s), n)
-				return pairs + j.side[0].rows.Visits + j.side[1].rows.Visits
+				return pairs + j.side[0].layout.Visits + j.side[1].layout.Visits
 			})
 		})
 	}

@@ -86,7 +86,7 @@ func TestLookupRemembers(t *testing.T) {
 	if err := errors.Join(op.out.Attach(sink), op.Open(&operators.Context{MaxParallelism: 1, Groups: flow.KeyGroupRange{To: 1}})); err != nil {
 		t.Fatal(err)
 	}
-	op.batch(exectest.BatchOf(ts, exectest.Inserted("1"), exectest.Inserted("1"), exectest.Deleted("1"), exectest.Deleted("1")), 0)
+	op.processBatch(exectest.BatchOf(ts, exectest.Inserted("1"), exectest.Inserted("1"), exectest.Deleted("1"), exectest.Deleted("1")), 0)
 	if fmt.Sprint(got) != "[+I 1 - +I 1 2 -D 1 - -D 1 2]" || op.results.Rows.Len() > 0 {
 		t.Errorf("%v, with %d keys left", got, op.results.Rows.Len())
 	}

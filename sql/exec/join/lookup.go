@@ -14,29 +14,32 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// lookupJoin joins each input row with the rows that an external table has for its key. It waits for each request.
 type lookupJoin struct {
 	operators.Stateless
-	spec   opspec.LookupSpec
-	in     operators.Input[column.Batch]
-	out    exec.Out
-	ctx    *operators.Context
-	conn   opspec.LookupConn
-	skips  skipper // nil if conn is none
-	emit   *rowdata.Builder
-	test   opspec.Filter    // nil for no condition
-	pairs  *rowdata.Builder // the current row with what was found for it
-	passed []string         // those of pairs that are emitted, packed
-	all    []int
-	buf    []byte
-	input  *column.Batch
-	joined []int32 // the row of input for each row that joinAll has added to emit
-	// results has for each row what was emitted for it, and then an empty text. A row that is there twice has that twice.
+	spec      opspec.LookupSpec
+	in        operators.Input[column.Batch]
+	out       exec.Out
+	ctx       *operators.Context
+	conn      opspec.LookupConn
+	skips     skipper // nil unless conn implements it
+	emit      *rowdata.Builder
+	test      opspec.Filter    // nil for no condition
+	pairs     *rowdata.Builder // feeds the current row, paired with each row found, to filterPairs
+	passed    []string         // the packed results for the current row
+	all       []int            // the indexes of all result columns
+	buf       []byte
+	input     *column.Batch // the current batch
+	inputRows []int32       // for each row that joinAll has added to emit, its row in input
+	// results maps an input row to the packed rows emitted for it, terminated by an empty string. A duplicate input row
+	// adds another such list. It is nil unless spec.Remember is set.
 	results *opstate.Table[opstate.KeyRows]
 	ttl     opstate.TTL
-	now     flow.Time // of the current batch
+	now     flow.Time // processing time of the current batch
 }
 
-// NewLookup returns an operator as spec says. Its result has the columns of the input, then those that were found.
+// NewLookup returns a synchronous lookup join. Its result has the columns of the input, then those of the external
+// table.
 func NewLookup(spec opspec.LookupSpec) operators.Operator {
 	return &lookupJoin{spec: spec, out: exec.Out{Form: rowdata.FormOf(append(slices.Clone(spec.Types), spec.Found...)...)}}
 }
@@ -62,20 +65,23 @@ func (o *lookupJoin) Open(ctx *operators.Context) (err error) {
 		}
 		o.conn = c
 	}
-	both, next := slices.Concat(o.spec.Types, o.spec.Found), o.out.Emitter()
-	o.ctx, o.all, o.pairs = ctx, rowdata.UpTo(len(both)), rowdata.NewBuilder(both, o.check)
-	o.emit = rowdata.NewBuilder(both, func(b *column.Batch) { next(o.complete(b)) })
+	both := slices.Concat(o.spec.Types, o.spec.Found)
+	next := o.out.Emitter()
+	o.ctx = ctx
+	o.all = rowdata.UpTo(len(both))
+	o.pairs = rowdata.NewBuilder(both, o.filterPairs)
+	o.emit = rowdata.NewBuilder(both, func(b *column.Batch) { next(o.addInputColumns(b)) })
 	if o.spec.Condition != nil {
 		o.test = o.spec.Condition(opspec.NewRuntime(ctx))
 	}
 	if o.spec.Remember != nil {
 		o.results, err = opstate.OpenKeyRows(ctx, "found", "found1:"+o.out.Form.Fingerprint(), &o.ttl, o.spec.TTL)
 	}
-	o.in.Record = o.batch
+	o.in.Record = o.processBatch
 	return err
 }
 
-func (o *lookupJoin) batch(b *column.Batch, _ flow.Time) {
+func (o *lookupJoin) processBatch(b *column.Batch, _ flow.Time) {
 	rows := rowdata.RowsOf(b)
 	o.now = o.ttl.Now()
 	join := o.join
@@ -87,6 +93,7 @@ func (o *lookupJoin) batch(b *column.Batch, _ flow.Time) {
 	o.emit.Flush()
 }
 
+// keysOf returns a batch of the lookup keys of b, one for each row.
 func (o *lookupJoin) keysOf(b *column.Batch) *column.Batch {
 	rows := rowdata.RowsOf(b)
 	keys := &column.Batch{Columns: make([]column.Column, len(o.spec.Keys)), N: len(rows)}
@@ -96,7 +103,7 @@ func (o *lookupJoin) keysOf(b *column.Batch) *column.Batch {
 	return keys
 }
 
-// report fails the job with the error of Find. It counts what was skipped, and logs the 1st, 2nd, 4th and so on.
+// report fails the job if Find returned an error. It counts skipped responses, and logs the 1st, 2nd, 4th and so on.
 func (o *lookupJoin) report(err error) {
 	if err != nil {
 		o.ctx.Fail(fmt.Errorf("%s: %w", o.ctx.Name, err))
@@ -111,27 +118,28 @@ func (o *lookupJoin) report(err error) {
 	}
 }
 
-// joinAll is join without a condition or state. It leaves the columns of the input to complete.
+// joinAll is the fast path of join, for no condition and no state. It writes only the columns found, and leaves the
+// others to addInputColumns.
 func (o *lookupJoin) joinAll(b *column.Batch, i int, found *column.Batch) {
 	n := len(o.spec.Types)
 	for _, f := range rowdata.RowsOf(found) {
-		o.joined = append(o.joined, int32(i))
+		o.inputRows = append(o.inputRows, int32(i))
 		o.emit.AddRow(n, found, int(f))
 		o.emit.EndRow(b.Op(i))
 	}
 	if o.spec.Outer && found.RowCount() == 0 {
-		o.joined = append(o.joined, int32(i))
+		o.inputRows = append(o.inputRows, int32(i))
 		o.emit.AddNulls(n, len(o.spec.Found))
 		o.emit.EndRow(b.Op(i))
 	}
 }
 
-// complete adds the columns of the input to the rows of joinAll.
-func (o *lookupJoin) complete(out *column.Batch) *column.Batch {
-	for k := 0; k < len(o.spec.Types) && len(o.joined) > 0; k++ {
-		rowdata.Gather(&out.Columns[k], &o.input.Columns[k], o.out.Form[k], o.joined)
+// addInputColumns fills in the input columns of the rows that joinAll wrote, column by column.
+func (o *lookupJoin) addInputColumns(out *column.Batch) *column.Batch {
+	for k := 0; k < len(o.spec.Types) && len(o.inputRows) > 0; k++ {
+		rowdata.Gather(&out.Columns[k], &o.input.Columns[k], o.out.Form[k], o.inputRows)
 	}
-	o.joined = o.joined[:0]
+	o.inputRows = o.inputRows[:0]
 	return out
 }
 
@@ -148,7 +156,7 @@ func (o *lookupJoin) join(b *column.Batch, i int, found *column.Batch) {
 	if len(o.passed) == 0 && o.spec.Outer {
 		o.pairs.AddRow(0, b, i)
 		o.pairs.AddNulls(n, len(o.spec.Found))
-		o.pass(&o.pairs.Batch, 0)
+		o.addPassed(&o.pairs.Batch, 0)
 		rowdata.Reset(&o.pairs.Batch)
 	}
 	if o.results != nil {
@@ -159,30 +167,35 @@ func (o *lookupJoin) join(b *column.Batch, i int, found *column.Batch) {
 	}
 }
 
-// check notes the pairs for which the condition is true.
-func (o *lookupJoin) check(pairs *column.Batch) {
+// filterPairs adds the pairs that satisfy the condition to passed.
+func (o *lookupJoin) filterPairs(pairs *column.Batch) {
 	rows := rowdata.RowsOf(pairs)
 	if o.test != nil {
 		rows = o.test(pairs, rows)
 	}
 	for _, i := range rows {
-		o.pass(pairs, int(i))
+		o.addPassed(pairs, int(i))
 	}
 }
 
-func (o *lookupJoin) pass(pairs *column.Batch, i int) {
+func (o *lookupJoin) addPassed(pairs *column.Batch, i int) {
 	o.buf = o.out.Form.Append(o.buf[:0], pairs, o.all, i)
 	o.passed = append(o.passed, string(o.buf))
 }
 
-// rememberResult keeps what has passed for a row that comes. For a row that goes it has that pass which was kept.
+// rememberResult stores passed for an inserted row. For a retracted row it replaces passed with the stored result,
+// because the external table may have changed since.
 func (o *lookupJoin) rememberResult(b *column.Batch, i int) {
 	key := string(rowdata.Project(o.out.Form, o.spec.Remember).Append(nil, b, o.spec.Remember, i))
 	v, _ := o.results.GetOrCreate(key)
 	if !b.Op(i).Retracts() {
 		v.Rows = append(append(v.Rows, o.passed...), "")
-	} else if end := slices.Index(v.Rows, ""); end >= 0 {
-		o.passed, v.Rows = append(o.passed[:0], v.Rows[:end]...), v.Rows[end+1:]
+	} else {
+		end := slices.Index(v.Rows, "")
+		if end >= 0 {
+			o.passed = append(o.passed[:0], v.Rows[:end]...)
+			v.Rows = v.Rows[end+1:]
+		}
 	}
 	if len(v.Rows) == 0 {
 		o.results.Remove(key)

@@ -16,33 +16,36 @@ import (
 // AsyncLookupSpec describes a lookup join that does not wait for its requests. Remember must be nil.
 type AsyncLookupSpec struct {
 	opspec.LookupSpec
-	// Capacity is the most rows in one call of Find.
+	// Capacity is the maximum number of rows in one call of Find.
 	Capacity int
-	// Columns and Partition are Columns and Keys of a CalcSpec.
+	// Columns and Partition have the meaning of Columns and Keys in remote.CalcSpec.
 	Columns   string
 	Partition []int
 }
 
 // skipper is a LookupConn that may give up on keys instead of failing.
 type skipper interface {
-	// Skipped returns why it did so since the last call.
+	// Skipped returns the reason for each key skipped since the last call.
 	Skipped() []error
 }
 
-// asyncLookupJoin finds rows on the pump's goroutine, and joins them on the subtask's. Rows and watermarks keep their
-// order.
+// asyncLookupJoin calls Find on the queue's goroutine, and joins the results on the subtask's. Rows and watermarks keep
+// their order.
 type asyncLookupJoin struct {
 	remote.Queue
 	inner lookupJoin
-	found []types.Physical
+	found []types.Physical // the column types of the external table
 }
 
-// NewAsyncLookup returns an operator as spec says. It must be the head of a chain.
+// NewAsyncLookup returns an asynchronous lookup join. It must be the head of a chain.
 func NewAsyncLookup(spec AsyncLookupSpec) operators.Operator {
 	form := rowdata.FormOf(slices.Concat(spec.Types, spec.Found)...)
 	return &asyncLookupJoin{
-		inner: lookupJoin{spec: spec.LookupSpec, out: exec.Out{Form: form}}, found: column.Forms(spec.Found),
-		Queue: remote.Queue{Form: rowdata.FormOf(spec.Types...), Keys: spec.Partition, Columns: spec.Columns, MaxRows: spec.Capacity, FixedSize: true},
+		inner: lookupJoin{spec: spec.LookupSpec, out: exec.Out{Form: form}},
+		found: column.Forms(spec.Found),
+		Queue: remote.Queue{
+			Form: rowdata.FormOf(spec.Types...), Keys: spec.Partition, Columns: spec.Columns, MaxRows: spec.Capacity, FixedSize: true,
+		},
 	}
 }
 
@@ -56,13 +59,14 @@ func (o *asyncLookupJoin) Open(ctx *operators.Context) error {
 	if err := o.inner.Open(ctx); err != nil {
 		return err
 	}
-	return o.OpenQueue(ctx, o.next)
+	return o.OpenQueue(ctx, o.startNextCall)
 }
 
-func (o *asyncLookupJoin) next() {
+// startNextCall looks up the next queued rows, unless a call is in flight.
+func (o *asyncLookupJoin) startNextCall() {
 	for !o.Busy && !o.Stopped && o.TakeCall() {
 		if o.Call.N == 0 {
-			o.answered(nil, nil)
+			o.emitResults(nil, nil)
 			continue
 		}
 		var err error
@@ -73,12 +77,12 @@ func (o *asyncLookupJoin) next() {
 					results[i].Gather(o.found, found, rows)
 				}
 			})
-		}, func() { o.answered(results, err) })
+		}, func() { o.emitResults(results, err) })
 	}
 }
 
-// answered emits the rows of the call, with the watermarks between them.
-func (o *asyncLookupJoin) answered(results []column.Batch, err error) {
+// emitResults emits the joined rows of a completed call, with the watermarks that arrived between them.
+func (o *asyncLookupJoin) emitResults(results []column.Batch, err error) {
 	o.inner.report(err)
 	at := 0
 	emit := func(to int) {
@@ -94,10 +98,10 @@ func (o *asyncLookupJoin) answered(results []column.Batch, err error) {
 	emit(len(results))
 }
 
-// Watermark is called for the end of the input, which waits for all results.
+// Watermark implements operators.Operator. It is called only at the end of the input, and waits for all results.
 func (o *asyncLookupJoin) Watermark(flow.Watermark) bool {
 	o.Ending = true
-	o.next()
+	o.startNextCall()
 	return !o.Busy
 }
 

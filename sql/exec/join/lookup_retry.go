@@ -8,37 +8,39 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// retryingConn looks keys without rows up again. The keys of a batch wait together, and keep their order.
+// retryingConn repeats the lookups that found no rows. The keys of a batch share one delay, and results keep their
+// order.
 type retryingConn struct {
 	opspec.LookupConn
 	retry       opspec.LookupRetry
 	keys, found []types.Physical
 }
 
+// Find implements opspec.LookupConn.
 func (c retryingConn) Find(keys *column.Batch, found func(i int, rows *column.Batch)) error {
 	results := make([]column.Batch, keys.N)
-	asked, places := keys, rowdata.UpTo(keys.N)
-	for attempt := 0; len(places) > 0; attempt++ {
+	pending, indexes := keys, rowdata.UpTo(keys.N) // indexes[i] is the row in keys of row i of pending
+	for attempt := 0; len(indexes) > 0; attempt++ {
 		var missing []int32
-		if err := c.LookupConn.Find(asked, func(i int, rows *column.Batch) {
+		if err := c.LookupConn.Find(pending, func(i int, rows *column.Batch) {
 			if len(rowdata.RowsOf(rows)) == 0 {
-				missing = append(missing, int32(places[i]))
+				missing = append(missing, int32(indexes[i]))
 				return
 			}
-			results[places[i]].Gather(c.found, rows, rowdata.RowsOf(rows))
+			results[indexes[i]].Gather(c.found, rows, rowdata.RowsOf(rows))
 		}); err != nil {
 			return err
 		}
 		if len(missing) == 0 || attempt == c.retry.Attempts {
 			break
 		}
-		over := make(chan struct{})
-		timeservice.Wall{}.AfterFunc(c.retry.Delay, func() { close(over) })
-		<-over
-		asked, places = &column.Batch{}, places[:0]
-		asked.Gather(c.keys, keys, missing)
+		elapsed := make(chan struct{})
+		timeservice.Wall{}.AfterFunc(c.retry.Delay, func() { close(elapsed) })
+		<-elapsed
+		pending, indexes = &column.Batch{}, indexes[:0]
+		pending.Gather(c.keys, keys, missing)
 		for _, i := range missing {
-			places = append(places, int(i))
+			indexes = append(indexes, int(i))
 		}
 	}
 	for i := range results {

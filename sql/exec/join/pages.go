@@ -3,16 +3,11 @@ package join
 import (
 	"cmp"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/weirstream/weir/codec"
-	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/operators"
-	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -20,14 +15,15 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
-// This file lets one side of a join key grow larger than memory. When state has a budget, the older rows of a large side move to
-// pages. Each page is an entry of its own in the key's key group, so the state backend evicts it like any other entry.
+// Pages let one side of a join key grow larger than memory. When state has a memory budget, paging.go moves the older
+// rows of a large side to pages. Each page is a separate entry in the key's key group, so the state backend evicts it
+// like any other entry.
 //
-// The pages of a side form a circular list in the order of arrival, whose head is page 0. The newest rows stay in the key's own value.
-// A retraction finds its page through an index from a hash of the row to the newest page that has this hash. That page links to the
-// next older one.
+// The pages of a side form a circular list in arrival order, whose head is page 0. The newest rows stay in joinState. A
+// retraction finds its page through an index from a hash of the row to the newest page that has this hash. That page
+// links to the next older one.
 
-// Tests change these.
+// These limits are variables so that tests can lower them.
 var (
 	// pageRows and pageBytes bound a page, which is decoded as a whole for each retraction.
 	pageRows, pageBytes = 128, 32 << 10
@@ -35,38 +31,9 @@ var (
 	splitBytes = (*keyed.Store).HugeValue
 )
 
-// movedRows bounds the rows of one key that move to pages after one batch, and so the pause. It exceeds the rows of a batch.
-const movedRows = 4 * column.BatchRows
-
-// A join that does not defer has no use for joined.due. It keeps there which sides have pages, as bits above flow.MinTime.
-const bothPaged = 3
-
-func (v *joinState) pagedSides() flow.Time {
-	if v.due > flow.MinTime+bothPaged {
-		return 0
-	}
-	return v.due - flow.MinTime
-}
-
-func (v *joinState) paged(s int) bool { return v.pagedSides()>>s&1 != 0 }
-
-func (v *joinState) setPaged(s int, paged bool) {
-	sides := v.pagedSides() &^ (1 << s)
-	if paged {
-		sides |= 1 << s
-	}
-	v.due = 0
-	if sides != 0 {
-		v.due = flow.MinTime + sides
-	}
-}
-
-var errPagedState = connectors.Permanent(errors.New("the restored state is that of a regular join, which a join with a time bound " +
-	"cannot read: run the query from scratch"))
-
-// page is some rows of one side of a key.
+// page holds consecutive rows of one side of a key.
 type page struct {
-	previous, next int64
+	previous, next int64 // page numbers
 	// rows is encoded, so that the budget knows its size. The head has none.
 	rows string
 	// links is sorted by hash. It is empty if the side was append-only when the page was written.
@@ -81,11 +48,12 @@ type pageLink struct {
 	older      int64 // the next older page with this hash, or 0. It may have expired since
 }
 
+// link returns the position of a hash in links, or where to insert it.
 func (p *page) link(hash int64) (at int, found bool) {
 	return slices.BinarySearchFunc(p.links, hash, func(l pageLink, hash int64) int { return cmp.Compare(l.hash, hash) })
 }
 
-// The names of the codings of pages and of their index.
+// The codec names of pages and of their index.
 const pagesFormat, pageIndexFormat = "joinpages1", "joinindex1"
 
 func pageCodec(name string) opstate.Codec[page] {
@@ -122,6 +90,7 @@ var pageIndexCodec = opstate.Codec[int64]{
 // The key of a page or an index entry is the join's key and a suffix of 8 bytes: the page's number or the hash, times 2, plus the side.
 const pageSuffix = 8
 
+// SplitPageKey splits the key of a page or an index entry into the join key and the suffix.
 func SplitPageKey(k string) (key string, suffix uint64) {
 	at := max(len(k)-pageSuffix, 0)
 	for i := at; i < len(k); i++ {
@@ -130,8 +99,8 @@ func SplitPageKey(k string) (key string, suffix uint64) {
 	return k[:at], suffix
 }
 
-// PageHash has the upper half of the hash of the join's key, which selects the key group. The lower half is a permutation of that of
-// the suffix. Checkpoints depend on it.
+// PageHash hashes the key of a page or an index entry. The upper 32 bits, which select the key group, are those of the
+// join key's hash. The lower 32 bits are a permutation of those of the suffix. Checkpoints depend on this function.
 func PageHash(k *string) uint64 {
 	key, suffix := SplitPageKey(*k)
 	h := flow.HashString(key)
@@ -151,45 +120,38 @@ var pageKey = func() codec.Key[string] {
 	return k
 }()
 
-// joinPages is the pages of all keys of a join.
+// joinPages holds the pages of all keys of a join.
 type joinPages struct {
-	pages *state.Table[string, page]
-	index *state.Table[string, int64]
-	key   []byte
-	fail  func(error)
+	pages  *state.Table[string, page]
+	index  *state.Table[string, int64] // row hash to the newest page that has it
+	keyBuf []byte                      // scratch memory of keyOf
+	fail   func(error)
 }
 
-// openPages opens the tables also on the heap, which may restore the pages of another backend.
-func (j *symmetricJoin) openPages() (err error) {
-	store := j.ctx.State()
-	if j.pages.pages, err = keyed.OpenTable(store, "join.pages", pageKey, pageCodec(j.codec().Name)); err == nil {
-		j.pages.index, err = keyed.OpenTable(store, "join.index", pageKey, pageIndexCodec)
-	}
-	// The other joins would have to read all pages for each row, where they now use an index in memory.
-	j.splits, j.pages.fail = j.spec.Band == nil && j.spec.AnyOf == nil, j.ctx.Fail
-	return err
-}
-
-// pagedSide is the pages of one side of one key. A page or an index entry is valid until the next call on its table.
+// pagedSide accesses the pages of one side of one key. A page or an index entry is valid until the next call on its
+// table.
 type pagedSide struct {
 	*joinPages
-	of   string
-	side int
-	rows *rowstore.Layout
+	joinKey string
+	side    int
+	layout  *rowstore.Layout
 }
 
 func (j *symmetricJoin) pagesOf(key string, s int) pagedSide {
-	return pagedSide{&j.pages, key, s, j.side[s].rows}
+	return pagedSide{&j.pages, key, s, j.side[s].layout}
 }
 
+// keyOf returns the table key for n, which is a page number or a row hash. It is valid until the next call.
 func (p pagedSide) keyOf(n int64) (hash uint64, key *string) {
-	p.key = binary.BigEndian.AppendUint64(append(p.key[:0], p.of...), uint64(n)<<1|uint64(p.side))
-	k := rowdata.View(p.key)
+	p.keyBuf = binary.BigEndian.AppendUint64(append(p.keyBuf[:0], p.joinKey...), uint64(n)<<1|uint64(p.side))
+	k := rowdata.View(p.keyBuf)
 	return PageHash(&k), &k
 }
 
+// get returns page n for reading, or nil.
 func (p pagedSide) get(n int64) *page { return p.pages.Get(p.keyOf(n)) }
 
+// edit returns page n for writing, and creates it if necessary.
 func (p pagedSide) edit(n int64) *page {
 	v, _ := p.pages.Upsert(p.keyOf(n))
 	return v
@@ -210,14 +172,14 @@ func (p pagedSide) read(n int64) (rows rowstore.List, next int64) {
 		return rows, 0
 	}
 	d := rowdata.Decoder{Buf: []byte(v.rows)}
-	rows = p.rows.Read(&d)
+	rows = p.layout.Read(&d)
 	if d.Damaged {
 		p.fail(fmt.Errorf("%w: page %d of a join key does not parse", state.ErrDamaged, n))
 	}
 	return rows, v.next
 }
 
-// first is the number of the oldest page, or 0.
+// first returns the number of the oldest page, or 0.
 func (p pagedSide) first() int64 {
 	if head := p.get(0); head != nil {
 		return head.next
@@ -229,7 +191,7 @@ func (p pagedSide) first() int64 {
 func (p pagedSide) write(n int64, rows *rowstore.List) {
 	v := p.edit(n)
 	if rows.N > 0 {
-		v.rows = string(p.rows.Append(nil, rows))
+		v.rows = string(p.layout.Append(nil, rows))
 		return
 	}
 	previous, next := v.previous, v.next
@@ -248,11 +210,12 @@ func (p pagedSide) add(rows *rowstore.List, indexed bool) {
 	last := p.edit(0).previous
 	indexed = indexed || len(p.get(last).links) > 0 // so that pages without links are the oldest ones
 	head := p.edit(0)
-	v := page{previous: last, rows: string(p.rows.Append(nil, rows))}
-	head.previous, head.unindexed = last+1, head.unindexed || !indexed
+	v := page{previous: last, rows: string(p.layout.Append(nil, rows))}
+	head.previous = last + 1
+	head.unindexed = head.unindexed || !indexed
 	p.edit(last).next = last + 1
 	for i := 0; indexed && i < rows.Len(); i++ {
-		hash := p.rows.IndexHash(p.rows.Row(rows, i))
+		hash := p.layout.IndexHash(p.layout.Row(rows, i))
 		at, found := v.link(hash)
 		if !found {
 			newest, _ := p.index.Upsert(p.keyOf(hash))
@@ -274,8 +237,9 @@ func (p pagedSide) linkOf(n, hash int64) *pageLink {
 	return nil
 }
 
-// uncount notes that page n has one row less with a hash. It reports whether that was the last one, and which page the link led to.
-func (p pagedSide) uncount(n, hash int64) (older int64, unlinked bool) {
+// decrementLink subtracts one row from the link of page n for a hash. If that was the last row, it removes the link and
+// returns the page that the link pointed to.
+func (p pagedSide) decrementLink(n, hash int64) (older int64, unlinked bool) {
 	v := p.edit(n)
 	at, found := v.link(hash)
 	if !found {
@@ -292,21 +256,24 @@ func (p pagedSide) uncount(n, hash int64) (older int64, unlinked bool) {
 
 // retract removes the newest row that equals r, if there is one.
 func (p pagedSide) retract(r rowstore.Row) {
-	hash, n := p.rows.IndexHash(r), int64(0)
-	if newest := p.index.Get(p.keyOf(hash)); newest != nil {
+	hash, n := p.layout.IndexHash(r), int64(0)
+	newest := p.index.Get(p.keyOf(hash))
+	if newest != nil {
 		n = *newest
 	}
+	// Follow the links for the hash, from the newest page to the oldest.
 	for newer := int64(0); p.linkOf(n, hash) != nil; newer, n = n, p.linkOf(n, hash).older {
 		rows, removed := p.without(n, r)
 		if !removed {
 			continue // another row has the same hash
 		}
-		if older, unlinked := p.uncount(n, hash); unlinked {
+		if older, unlinked := p.decrementLink(n, hash); unlinked {
 			p.relink(newer, hash, older)
 		}
 		p.write(n, &rows)
 		return
 	}
+	// Scan the pages, because some have no links.
 	head := p.get(0)
 	if !head.unindexed {
 		return
@@ -319,15 +286,15 @@ func (p pagedSide) retract(r rowstore.Row) {
 	}
 }
 
-// without returns the rows of page n but for the newest that equals r.
+// without returns the rows of page n, minus the newest one that equals r.
 func (p pagedSide) without(n int64, r rowstore.Row) (rows rowstore.List, removed bool) {
 	rows, _ = p.read(n)
 	before := rows.N
-	p.rows.RemoveEqual(&rows, r)
+	p.layout.RemoveEqual(&rows, r)
 	return rows, rows.N < before
 }
 
-// relink points the link of page newer at page older. If newer is 0, it does so with the index entry.
+// relink points the link of page newer at page older. If newer is 0, it updates the index entry instead.
 func (p pagedSide) relink(newer, hash, older int64) {
 	switch {
 	case newer != 0:
@@ -347,9 +314,9 @@ func (p pagedSide) expire(until flow.Time) {
 	for n := p.first(); n != 0; n = p.first() {
 		rows, _ := p.read(n)
 		before := rows.N
-		p.rows.ExpireByScan(&rows, until, func(r rowstore.Row) {
-			hash := p.rows.IndexHash(r)
-			if _, unlinked := p.uncount(n, hash); unlinked {
+		p.layout.ExpireByScan(&rows, until, func(r rowstore.Row) {
+			hash := p.layout.IndexHash(r)
+			if _, unlinked := p.decrementLink(n, hash); unlinked {
 				if newest := p.index.Get(p.keyOf(hash)); newest != nil && *newest == n {
 					p.index.Delete(p.keyOf(hash))
 				}
@@ -364,99 +331,16 @@ func (p pagedSide) expire(until flow.Time) {
 	}
 }
 
-// split moves the oldest rows of side s to pages, for those keys of the current batch that have too many.
-func (j *symmetricJoin) split(s int, values []*joinState) {
-	const sampled = 8 // rows; fewer are never worth a page
-	side, limit := &j.side[s], splitBytes(j.ctx.State())
-	if limit == math.MaxInt {
-		return
+// openPages opens the tables of pages. It does so even on the heap backend, which may restore the pages of another
+// backend.
+func (j *symmetricJoin) openPages() (err error) {
+	store := j.ctx.State()
+	j.pages.pages, err = keyed.OpenTable(store, "join.pages", pageKey, pageCodec(j.codec().Name))
+	if err == nil {
+		j.pages.index, err = keyed.OpenTable(store, "join.index", pageKey, pageIndexCodec)
 	}
-	for k, v := range values {
-		bag := &v.sides[s]
-		if bag.Len() < min(sampled, pageRows) {
-			continue
-		}
-		size := 0
-		for i := range sampled {
-			size += side.rows.Bytes(side.rows.Row(&bag.List, (bag.List.Len()-1)*(i+1)/sampled))
-		}
-		size = size * bag.Len() / sampled
-		if size >= limit || v.paged(s) && (size >= pageBytes || bag.Len() >= pageRows) {
-			j.splitKey(j.batchKeys.Keys[k], s, v)
-		}
-	}
-}
-
-// splitKey writes full pages only.
-func (j *symmetricJoin) splitKey(key string, s int, v *joinState) {
-	side, pages := &j.side[s], j.pagesOf(key, s)
-	all, moved, size := *side.rows.LiveRows(&v.sides[s]), 0, 0
-	some := func(from, to int) *rowstore.List {
-		return &rowstore.List{First: side.rows.Row(&all, from), N: int32(to - from)}
-	}
-	for i := 0; i < all.Len() && moved < movedRows; i++ {
-		size += side.rows.Bytes(side.rows.Row(&all, i))
-		if size >= pageBytes || i+1-moved == pageRows {
-			pages.add(some(moved, i+1), !side.AppendOnly)
-			v.setPaged(s, true)
-			moved, size = i+1, 0
-		}
-	}
-	v.sides[s] = (rowstore.Bag{})
-	if moved < all.Len() {
-		side.rows.AddAll(&v.sides[s].List, some(moved, all.Len()))
-	}
-}
-
-// matchPaged is match for a key whose other side has pages.
-func (j *symmetricJoin) matchPaged(s int, key string, v *joinState, row rowstore.Row, op operators.Op) {
-	pages, matches := j.pagesOf(key, 1-s), int64(0)
-	var part joinState
-	for n, next := pages.first(), int64(0); n != 0; n = next {
-		rows := &part.sides[1-s].List
-		*rows, next = pages.read(n)
-		partners := part.sides[1-s].Positions(&j.positions)
-		found := j.matchSome(s, &part, row, op, partners, j.test(s, row, &part, partners))
-		matches += found
-		if found > 0 && j.side[1-s].counts {
-			pages.write(n, rows)
-		}
-	}
-	partners := j.partners(s, row, v)
-	matches += j.matchSome(s, v, row, op, partners, j.test(s, row, v, partners))
-	if j.side[s].counts {
-		j.recordMatches(s, row, op, matches)
-	}
-}
-
-// retractPaged removes the newest row that equals row from a side that has pages.
-func (j *symmetricJoin) retractPaged(s int, key string, v *joinState, row rowstore.Row) {
-	before := v.sides[s].Len()
-	j.side[s].rows.Retract(&v.sides[s], row)
-	if v.sides[s].Len() == before {
-		pages := j.pagesOf(key, s)
-		pages.retract(row)
-		v.setPaged(s, pages.first() != 0)
-	}
-}
-
-// expirePaged removes the expired rows from the pages of a side.
-func (j *symmetricJoin) expirePaged(s int, key string, v *joinState, until flow.Time) {
-	pages := j.pagesOf(key, s)
-	pages.expire(until)
-	v.setPaged(s, pages.first() != 0)
-}
-
-// restoredPages schedules the expiry of the pages of some keys.
-func (j *symmetricJoin) restoredPages(keys []string) {
-	for _, key := range keys {
-		for s := range j.side {
-			pages, last := j.pagesOf(key, s), flow.MinTime
-			for n := pages.first(); n != 0 && j.side[s].TTL > 0; {
-				var bag rowstore.Bag
-				bag.List, n = pages.read(n)
-				last = j.touchRows(s, key, &bag, last)
-			}
-		}
-	}
+	// A join with Band or AnyOf probes an index in memory. With pages it would have to read all of them for each row.
+	j.usesPages = j.spec.Band == nil && j.spec.AnyOf == nil
+	j.pages.fail = j.ctx.Fail
+	return err
 }

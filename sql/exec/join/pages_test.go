@@ -132,12 +132,12 @@ func TestJoinSideLargerThanMemory(t *testing.T) {
 	if cached := p.last.pages.pages.Rows.Len() * pageBytes; cached > 3*memory/2 {
 		t.Errorf("%d bytes of pages are in memory", cached)
 	}
-	visits := p.last.side[0].rows.Visits
+	visits := p.last.side[0].layout.Visits
 	const prime = 7919
 	if got := feedAll(exectest.Deleted, prime); got != rows || p.entries() != 0 {
 		t.Errorf("%d retractions, want %d; %d pages and index entries are left", got, rows, p.entries())
 	}
-	if each := (p.last.side[0].rows.Visits - visits) / rows; each > 2*pageRows {
+	if each := (p.last.side[0].layout.Visits - visits) / rows; each > 2*pageRows {
 		t.Errorf("a retraction visits %d rows", each)
 	}
 }

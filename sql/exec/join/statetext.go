@@ -10,7 +10,7 @@ import (
 // IsPageFormat reports whether the keys of a state format are those of a join, followed by the suffix of a page.
 func IsPageFormat(name string) bool { return name == pagesFormat || name == pageIndexFormat }
 
-// describedJoin returns a join of a kind that has the layouts of the described rows.
+// describedJoin returns a join of the named kind with the row layouts that p describes. It serves only for decoding.
 func describedJoin(p *statetext.Printer, kind string) *symmetricJoin {
 	j := &symmetricJoin{spec: opspec.JoinSpec{Left: opspec.Side{Types: p.Rows[0].Types}, Right: opspec.Side{Types: p.Rows[1].Types}}}
 	for j.spec.Kind.String() != kind {
@@ -28,8 +28,8 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		j := describedJoin(p, format[1])
 		return statetext.Show(j.codec(), func(v *joinState) statetext.Object {
 			return statetext.Object{
-				"left":  left.Stored(j.side[0].rows, v.sides[0].List),
-				"right": right.Stored(j.side[1].rows, v.sides[1].List),
+				"left":  left.Stored(j.side[0].layout, v.sides[0].List),
+				"right": right.Stored(j.side[1].layout, v.sides[1].List),
 			}
 		})
 	case pagesFormat:
@@ -40,8 +40,10 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 	case "temporal1":
 		return statetext.Show((&temporalJoin{}).codec(), func(v *temporalState) statetext.Object {
 			return statetext.Object{
-				"waiting":  statetext.ListOf(v.waiting.All(), func(x version) any { return left.Packed(x.row) }),
-				"versions": statetext.ListOf(v.versions, func(x version) any { return statetext.Object{"row": right.Packed(x.row), "deleted": x.deleted} }),
+				"waiting": statetext.ListOf(v.waiting.All(), func(x version) any { return left.Packed(x.row) }),
+				"versions": statetext.ListOf(v.versions, func(x version) any {
+					return statetext.Object{"row": right.Packed(x.row), "deleted": x.deleted}
+				}),
 			}
 		})
 	}
@@ -53,9 +55,10 @@ func printPage(p *statetext.Printer, j *symmetricJoin, s int, d *rowdata.Decoder
 	var v page
 	pageCodec("").Decode(d, &v)
 	var rows rowstore.List
-	if in := (rowdata.Decoder{Buf: []byte(v.rows)}); v.rows != "" {
-		rows = j.side[s].rows.Read(&in)
+	if v.rows != "" {
+		in := rowdata.Decoder{Buf: []byte(v.rows)}
+		rows = j.side[s].layout.Read(&in)
 		d.Damaged = d.Damaged || in.Damaged
 	}
-	return statetext.Object{[]string{"left", "right"}[s]: p.Rows[s].Stored(j.side[s].rows, rows)}
+	return statetext.Object{[]string{"left", "right"}[s]: p.Rows[s].Stored(j.side[s].layout, rows)}
 }

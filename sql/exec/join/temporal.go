@@ -16,20 +16,21 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// temporalState is what is kept of a key: rows that wait for the watermark, and versions by time.
+// temporalState is the state of one key of a temporal join.
 type temporalState struct {
-	waiting    rowstore.SortBuffer[version]
-	versions   []version
+	waiting    rowstore.SortBuffer[version] // probe rows that wait for the watermark
+	versions   []version                    // the table's versions, sorted by time
 	lastAccess flow.Time
-	round      uint64 // of its last visit: see rounds
+	round      uint64 // the last round that visited the key: see opstate.VisitRounds
 }
 
 func (v *temporalState) empty() bool { return v.waiting.Len()+len(v.versions) == 0 }
 
+// version is a packed row with its event time: a version of the table, or a waiting probe row.
 type version struct {
 	time    flow.Time
 	row     string
-	deleted bool
+	deleted bool // the row is a retraction
 }
 
 func byTime(a, b version) int { return cmp.Compare(a.time, b.time) }
@@ -37,11 +38,11 @@ func byTime(a, b version) int { return cmp.Compare(a.time, b.time) }
 func appendVersions(buf []byte, all []version) []byte {
 	buf = rowdata.AppendInt(buf, int64(len(all)))
 	for _, v := range all {
-		gone := int64(0)
+		deleted := int64(0)
 		if v.deleted {
-			gone = 1
+			deleted = 1
 		}
-		buf = rowdata.AppendInt(rowdata.AppendInt(rowdata.AppendText(buf, v.row), int64(v.time)), gone)
+		buf = rowdata.AppendInt(rowdata.AppendInt(rowdata.AppendText(buf, v.row), int64(v.time)), deleted)
 	}
 	return buf
 }
@@ -49,12 +50,15 @@ func appendVersions(buf []byte, all []version) []byte {
 func readVersions(d *rowdata.Decoder) (all []version) {
 	for range d.Count() {
 		v := version{row: d.Text()}
-		v.time, v.deleted = flow.Time(d.Int()), d.Int() != 0
+		v.time = flow.Time(d.Int())
+		v.deleted = d.Int() != 0
 		all = append(all, v)
 	}
 	return all
 }
 
+// temporalJoin implements FOR SYSTEM_TIME AS OF. Input 0 has the probe rows, and input 1 the versioned table. The
+// arrays are indexed by input.
 type temporalJoin struct {
 	spec   opspec.TemporalSpec
 	in     [2]operators.Input[column.Batch]
@@ -62,23 +66,23 @@ type temporalJoin struct {
 	ctx    *operators.Context
 	rows   [2]rowdata.Form
 	keys   [2]rowdata.Form
-	all    [2][]int
-	unit   [2]int64
+	all    [2][]int // the indexes of all columns
+	unit   [2]int64 // units of the Rowtime column per millisecond
 	table  *opstate.Table[temporalState]
 	emit   *rowdata.Builder
-	test   opspec.Filter
-	pair   *rowdata.Builder
-	pass   bool
+	test   opspec.Filter    // nil for no condition
+	pair   *rowdata.Builder // feeds one pair to test
+	passed bool             // the result of test for that pair
 	ttl    opstate.TTL
 	timers *opstate.Timers
 	rounds opstate.VisitRounds
 
-	// Of the current batch.
+	// Scratch memory for the current batch.
 	batchKeys rowdata.BatchKeys
 	packed    []byte
 }
 
-// NewTemporal returns an operator as spec says. Its result has the columns of the left, then those of the right.
+// NewTemporal returns a temporal join. Its result has the columns of the left input, then those of the right.
 func NewTemporal(spec opspec.TemporalSpec) operators.Operator {
 	return &temporalJoin{spec: spec, out: exec.Out{Form: rowdata.FormOf(append(slices.Clone(spec.Left.Types), spec.Right.Types...)...)}}
 }
@@ -103,7 +107,7 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 	o.emit = rowdata.NewBuilder(both, func(b *column.Batch) { next(b, flow.MinTime) })
 	if o.spec.Condition != nil {
 		o.test = o.spec.Condition(opspec.NewRuntime(ctx))
-		o.pair = rowdata.NewBuilder(both, func(b *column.Batch) { o.pass = len(o.test(b, rowdata.RowsOf(b))) > 0 })
+		o.pair = rowdata.NewBuilder(both, func(b *column.Batch) { o.passed = len(o.test(b, rowdata.RowsOf(b))) > 0 })
 	}
 	o.table, err = opstate.OpenTable(ctx, "versions", o.codec())
 	if err != nil {
@@ -111,12 +115,13 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 	}
 	o.timers = opstate.NewPerKeyTimers(ctx)
 	o.ttl.Open(ctx, o.spec.Right.TTL)
-	const layout = "deletes" // indexes of older releases have no timers for the deletes that these kept
+	// The layout name invalidates the timer snapshots of older releases, which kept deletes without a timer.
+	const layout = "deletes"
 	if err = o.table.RestoreTimers(ctx, layout, o.restored, o.timers, o.ttl.Timers); err != nil {
 		return err
 	}
 	o.ttl.ScheduleWakeUp()
-	o.in[0].Record, o.in[1].Record = o.left, o.right
+	o.in[0].Record, o.in[1].Record = o.processProbes, o.processVersions
 	return nil
 }
 
@@ -145,7 +150,8 @@ func (o *temporalJoin) codec() opstate.Codec[temporalState] {
 	}
 }
 
-func (o *temporalJoin) left(b *column.Batch, _ flow.Time) {
+// processProbes buffers probe rows until the watermark passes them, or joins them at once in processing time.
+func (o *temporalJoin) processProbes(b *column.Batch, _ flow.Time) {
 	if o.spec.Now {
 		o.joinNow(b)
 		return
@@ -176,11 +182,12 @@ func (o *temporalJoin) joinNow(b *column.Batch) {
 		buf = o.keys[0].Append(buf[:0], b, o.spec.Left.Keys, int(i))
 		key := rowdata.View(buf)
 		var v temporalState
-		if at := o.table.Find(key); at != nil && !o.keys[0].HasNull(key) {
-			v = *at
-			if at.lastAccess != now {
-				at, _ = o.table.GetOrCreate(key)
-				o.ttl.Renew(key, &at.lastAccess, now)
+		stored := o.table.Find(key)
+		if stored != nil && !o.keys[0].HasNull(key) {
+			v = *stored
+			if stored.lastAccess != now {
+				stored, _ = o.table.GetOrCreate(key)
+				o.ttl.Renew(key, &stored.lastAccess, now)
 			}
 		}
 		o.join(o.probeRow(b, i), v.versions)
@@ -193,7 +200,8 @@ func (o *temporalJoin) timeOf(s int, row string) flow.Time {
 	return flow.Time(rowdata.FloorDiv(o.rows[s].Int(row, side.Rowtime), o.unit[s]))
 }
 
-func (o *temporalJoin) right(b *column.Batch, _ flow.Time) {
+// processVersions adds the changes of the versioned table to the state.
+func (o *temporalJoin) processVersions(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	now := o.ttl.Now()
 	for _, i := range rowdata.RowsOf(b) {
@@ -202,7 +210,7 @@ func (o *temporalJoin) right(b *column.Batch, _ flow.Time) {
 			op = b.Ops[i]
 		}
 		if op == operators.UpdateBefore {
-			continue // the version behind it says when this one ends
+			continue // the UpdateAfter that follows ends this version
 		}
 		buf = o.keys[1].Append(buf[:0], b, o.spec.Right.Keys, int(i))
 		key := string(buf)
@@ -224,31 +232,31 @@ func (o *temporalJoin) right(b *column.Batch, _ flow.Time) {
 		} else {
 			v.versions = slices.Insert(v.versions, at, r)
 		}
-		o.timers.Add(r.time, key) // old versions go then
+		o.timers.Add(r.time, key) // to remove the versions that this one supersedes
 	}
 }
 
-// join emits a row with the newest of the versions that were valid at its time.
-func (o *temporalJoin) join(row version, known []version) {
-	at := len(known)
+// join emits a probe row with the version that was valid at its time.
+func (o *temporalJoin) join(row version, versions []version) {
+	at := len(versions)
 	if !o.spec.Now {
-		at = sort.Search(at, func(k int) bool { return known[k].time > row.time })
+		at = sort.Search(at, func(k int) bool { return versions[k].time > row.time })
 	}
-	matches := at > 0 && !known[at-1].deleted
+	matches := at > 0 && !versions[at-1].deleted
 	if matches && o.test != nil {
-		o.pass = false
+		o.passed = false
 		o.pair.AddPacked(0, o.rows[0], row.row)
-		o.pair.AddPacked(len(o.rows[0]), o.rows[1], known[at-1].row)
+		o.pair.AddPacked(len(o.rows[0]), o.rows[1], versions[at-1].row)
 		o.pair.EndRow(operators.Insert)
 		o.pair.Flush()
-		matches = o.pass
+		matches = o.passed
 	}
 	if !matches && !o.spec.Outer {
 		return
 	}
 	o.emit.AddPacked(0, o.rows[0], row.row)
 	if matches {
-		o.emit.AddPacked(len(o.rows[0]), o.rows[1], known[at-1].row)
+		o.emit.AddPacked(len(o.rows[0]), o.rows[1], versions[at-1].row)
 	} else {
 		o.emit.AddNulls(len(o.rows[0]), len(o.rows[1]))
 	}
@@ -259,7 +267,7 @@ func (o *temporalJoin) join(row version, known []version) {
 	}
 }
 
-// Watermark implements operators.Operator: what has waited for it is joined.
+// Watermark implements operators.Operator. It joins the probe rows that are due, and removes obsolete versions.
 func (o *temporalJoin) Watermark(w flow.Watermark) bool {
 	now := o.ttl.Now()
 	o.rounds.Begin(w.Time, o.spec.Stepwise)
@@ -267,27 +275,29 @@ func (o *temporalJoin) Watermark(w flow.Watermark) bool {
 		if !o.rounds.IsFirstVisit(&v.round, at) {
 			return
 		}
-		known := v.versions
+		versions := v.versions
 		if o.keys[0].HasNull(key) {
-			known = nil
+			versions = nil
 		}
 		ready := v.waiting.TakeDue(byTime, func(row version) bool { return row.time <= o.rounds.Horizon })
 		for _, row := range ready {
-			o.join(row, known)
+			o.join(row, versions)
 		}
 		v.waiting.Reuse(ready)
-		old := 0 // all but the newest of those that the watermark has passed
-		for old+1 < len(v.versions) && v.versions[old+1].time <= o.rounds.Horizon {
-			old++
+		// Of the versions that the watermark has passed, only the newest can still be joined.
+		obsolete := 0
+		for obsolete+1 < len(v.versions) && v.versions[obsolete+1].time <= o.rounds.Horizon {
+			obsolete++
 		}
-		if old < len(v.versions) && v.versions[old].deleted && v.versions[old].time <= o.rounds.Horizon { // no version joins like a deleted one
-			old++
+		// If that one is a delete, it is equivalent to no version.
+		if obsolete < len(v.versions) && v.versions[obsolete].deleted && v.versions[obsolete].time <= o.rounds.Horizon {
+			obsolete++
 		}
-		if 2*old < len(v.versions) { // moving the others would cost more than what goes
-			clear(v.versions[:old])
-			v.versions = v.versions[old:]
+		if 2*obsolete < len(v.versions) { // reslicing is cheaper than moving the majority
+			clear(v.versions[:obsolete])
+			v.versions = v.versions[obsolete:]
 		} else {
-			v.versions = slices.Delete(v.versions, 0, old)
+			v.versions = slices.Delete(v.versions, 0, obsolete)
 		}
 		if !v.empty() {
 			o.ttl.Renew(key, &v.lastAccess, now)

@@ -12,46 +12,48 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// The rows of a window join often come from aggregates over the same windows: all at once, just before the watermark that ends the window.
-// Such rows are held as columns and joined as a whole. They go to keyed state only if a checkpoint comes first.
-
-// These limits bound the memory outside of keyed state, and what one watermark emits.
+// These limits bound the memory outside of keyed state, and the output of one watermark.
 const (
 	maxHeldValues  = 1 << 21
 	maxHeldWindows = 16
 )
 
-// heldWindow is the rows of one window, of both sides.
+// heldWindow buffers the rows of both sides of one window.
 type heldWindow struct {
 	due   flow.Time
 	sides [2]chunks
 }
 
-// windowJoin is an inner join of windows in which one side has each key once.
+// windowJoin is an inner window join in which one side has unique keys.
+//
+// The inputs of such a join often come from window aggregates, which emit a whole window just before the watermark that
+// ends it. Those rows are held as columns, and joined by a hash join over the whole window. They move to the keyed
+// state of the embedded symmetricJoin only if a checkpoint comes first or a limit is exceeded.
 type windowJoin struct {
 	*symmetricJoin
-	held   []*heldWindow // in the order of time, all behind stored
-	free   []*heldWindow
-	values int       // in held
-	stored flow.Time // keyed state has no window that is due later
+	held        []*heldWindow // sorted by due; all are later than storedUntil
+	free        []*heldWindow // for reuse
+	heldValues  int           // the number of values in held
+	storedUntil flow.Time     // no window in keyed state is due later
 
-	// Of the window that is being joined.
-	readers           [2]chunkReader
-	unique            column.Batch // the rows of the side that has each key once
-	hashes            []uint64     // of unique
-	slots             []int32      // an open table of the rows of unique, plus 1
-	probes            []uint64     // the hashes of a chunk of the other side
-	partners, matched []int32      // rows of unique, and of the chunk
-	own, result       column.Batch // the columns of unique for a chunk; those of both sides
+	// The hash join of one window. The build side is the one with unique keys.
+	readers              [2]chunkReader
+	build                column.Batch // all rows of the build side
+	hashes               []uint64     // the key hash of each row of build
+	slots                []int32      // an open-addressing table of row numbers in build, plus 1; 0 is empty
+	probeHashes          []uint64     // the key hashes of the current chunk of the probe side
+	partners, matched    []int32      // see probe
+	buildColumns, result column.Batch // the build side's columns for the current chunk; both sides' columns
 }
 
 // Open implements operators.Operator.
 func (j *windowJoin) Open(ctx *operators.Context) error {
-	if err := j.symmetricJoin.Open(ctx); err != nil || ctx.State().Budgeted() { // held rows would be outside the budget
+	err := j.symmetricJoin.Open(ctx)
+	if err != nil || ctx.State().Budgeted() { // held rows would be outside the budget
 		return err
 	}
-	j.stored = flow.MinTime
-	j.table.ForEach(func(_ string, v *joinState) { j.stored = max(j.stored, v.due) })
+	j.storedUntil = flow.MinTime
+	j.table.ForEach(func(_ string, v *joinState) { j.storedUntil = max(j.storedUntil, v.due) })
 	j.result.Columns = make([]column.Column, len(j.out.Form))
 	for s := range j.in {
 		j.in[s].Record = func(b *column.Batch, _ flow.Time) { j.hold(s, b) }
@@ -59,7 +61,8 @@ func (j *windowJoin) Open(ctx *operators.Context) error {
 	return nil
 }
 
-// hold takes rows of side s, window by window.
+// hold buffers a batch from side s by window. Rows that are late, or whose window may be in keyed state, take the
+// ordinary path.
 func (j *windowJoin) hold(s int, b *column.Batch) {
 	side, part := &j.side[s], *b
 	ends := b.Columns[side.Rowtime].Ints
@@ -67,18 +70,19 @@ func (j *windowJoin) hold(s int, b *column.Batch) {
 		n := rowdata.RunLength(ends, rows)
 		part.Rows = rows[:n]
 		due := rowdata.EpochTime(ends[rows[0]], side.unit, side.ToEpoch).Add(side.Keep)
-		if due <= max(j.stored, j.wm) {
-			j.batch(s, &part)
+		if due <= max(j.storedUntil, j.wm) {
+			j.processBatch(s, &part)
 			continue
 		}
-		j.window(due).sides[s].add(side.rows.Form, b, part.Rows)
-		j.values += n * len(b.Columns)
-		if j.values > maxHeldValues || len(j.held) > maxHeldWindows {
-			j.store()
+		j.window(due).sides[s].add(side.layout.Form, b, part.Rows)
+		j.heldValues += n * len(b.Columns)
+		if j.heldValues > maxHeldValues || len(j.held) > maxHeldWindows {
+			j.moveToState()
 		}
 	}
 }
 
+// window returns the held window that is due at the given time, and creates it if necessary.
 func (j *windowJoin) window(due flow.Time) *heldWindow {
 	at, found := slices.BinarySearchFunc(j.held, due, func(w *heldWindow, t flow.Time) int { return cmp.Compare(w.due, t) })
 	if !found {
@@ -86,17 +90,18 @@ func (j *windowJoin) window(due flow.Time) *heldWindow {
 		if n := len(j.free); n > 0 {
 			w, j.free = j.free[n-1], j.free[:n-1]
 		}
-		w.due, j.held = due, slices.Insert(j.held, at, w)
+		w.due = due
+		j.held = slices.Insert(j.held, at, w)
 	}
 	return j.held[at]
 }
 
-// DropFirst forgets the earliest window, and keeps its memory.
+// dropFirst removes the earliest held window, and keeps its memory for reuse.
 func (j *windowJoin) dropFirst() {
 	w := j.held[0]
 	for s, side := range w.sides {
 		for i := range side {
-			j.values -= side[i].N * len(side[i].Columns)
+			j.heldValues -= side[i].N * len(side[i].Columns)
 			rowdata.Reset(&side[i])
 		}
 		w.sides[s] = side[:0]
@@ -107,14 +112,15 @@ func (j *windowJoin) dropFirst() {
 	}
 }
 
-// store moves all held rows to keyed state.
-func (j *windowJoin) store() {
+// moveToState moves all held rows to keyed state.
+func (j *windowJoin) moveToState() {
 	wm := j.wm
-	for j.wm = flow.MinTime; len(j.held) > 0; j.dropFirst() { // they have come in time
-		j.stored = j.held[0].due
+	j.wm = flow.MinTime // held rows arrived on time, and must not be dropped as late
+	for ; len(j.held) > 0; j.dropFirst() {
+		j.storedUntil = j.held[0].due
 		for s, side := range j.held[0].sides {
 			for i := range side {
-				j.batch(s, j.readers[s].read(&side[i]))
+				j.processBatch(s, j.readers[s].read(&side[i]))
 			}
 		}
 	}
@@ -123,24 +129,24 @@ func (j *windowJoin) store() {
 
 // joinWindow emits the pairs of a window.
 func (j *windowJoin) joinWindow(w *heldWindow) {
-	one, many := 0, 1
+	buildSide, probeSide := 0, 1
 	if j.spec.Right.Unique {
-		one, many = 1, 0
+		buildSide, probeSide = 1, 0
 	}
-	j.index(one, w.sides[one])
-	for i := range w.sides[many] {
-		b := j.readers[many].read(&w.sides[many][i])
-		j.probe(many, b)
+	j.buildTable(buildSide, w.sides[buildSide])
+	for i := range w.sides[probeSide] {
+		b := j.readers[probeSide].read(&w.sides[probeSide][i])
+		j.probe(probeSide, b)
 		if len(j.matched) == 0 {
 			continue
 		}
-		rowdata.CopyRows(&j.own, &j.unique, j.side[one].rows.Form, j.partners)
-		copy(j.result.Columns[j.side[one].first:], j.own.Columns)
-		copy(j.result.Columns[j.side[many].first:], b.Columns)
+		rowdata.CopyRows(&j.buildColumns, &j.build, j.side[buildSide].layout.Form, j.partners)
+		copy(j.result.Columns[j.side[buildSide].firstColumn:], j.buildColumns.Columns)
+		copy(j.result.Columns[j.side[probeSide].firstColumn:], b.Columns)
 		j.result.N, j.result.Rows = b.N, j.matched
 		j.emit.Emit(&j.result)
 	}
-	rowdata.Reset(&j.unique)
+	rowdata.Reset(&j.build)
 }
 
 // hash appends the hashes of the keys of rows of side s.
@@ -152,18 +158,18 @@ func (j *windowJoin) hash(to []uint64, s int, b *column.Batch, rows []int32) []u
 	return to
 }
 
-// index makes the hash table of side s, which has each key once.
-func (j *windowJoin) index(s int, rows chunks) {
+// buildTable builds the hash table from the rows of side s.
+func (j *windowJoin) buildTable(s int, rows chunks) {
 	j.hashes = j.hashes[:0]
 	for i := range rows {
 		b := j.readers[s].read(&rows[i])
-		j.unique.Gather(j.side[s].rows.Form, b, rowdata.RowsOf(b))
+		j.build.Gather(j.side[s].layout.Form, b, rowdata.RowsOf(b))
 		j.hashes = j.hash(j.hashes, s, b, rowdata.RowsOf(b))
 	}
-	j.slots = rowdata.Resize(j.slots, 1<<bits.Len(uint(2*j.unique.N)))
+	j.slots = rowdata.Resize(j.slots, 1<<bits.Len(uint(2*j.build.N)))
 	clear(j.slots)
 	for r, h := range j.hashes {
-		at := j.home(h)
+		at := j.firstSlot(h)
 		for j.slots[at] != 0 {
 			at = (at + 1) & (len(j.slots) - 1)
 		}
@@ -171,24 +177,29 @@ func (j *windowJoin) index(s int, rows chunks) {
 	}
 }
 
-// home is the first slot to try for a hash.
-func (j *windowJoin) home(hash uint64) int { return int(hash >> 32 * uint64(len(j.slots)) >> 32) }
+// firstSlot returns the slot at which linear probing for a hash starts.
+func (j *windowJoin) firstSlot(hash uint64) int { return int(hash >> 32 * uint64(len(j.slots)) >> 32) }
 
-// probe sets matched to the rows of a chunk of side s that have a partner, and partners to a row of unique for each row of the chunk.
+// probe looks up a chunk of side s. It sets matched to the chunk's rows that have a partner, and partners[r] to the row
+// of build for row r.
 func (j *windowJoin) probe(s int, b *column.Batch) {
 	rows, oneKey := rowdata.RowsOf(b), true
 	for k, c := range j.side[s].Keys {
 		oneKey = oneKey && rowdata.IsUniform(&b.Columns[c], j.side[s].key[k], rows)
 	}
-	if oneKey {
+	if oneKey { // one lookup serves the whole chunk
 		rows = rows[:1]
 	}
-	j.probes, j.partners, j.matched = j.hash(j.probes[:0], s, b, rows), rowdata.Resize(j.partners, b.N), j.matched[:0]
+	j.probeHashes = j.hash(j.probeHashes[:0], s, b, rows)
+	j.partners = rowdata.Resize(j.partners, b.N)
+	j.matched = j.matched[:0]
 	clear(j.partners)
-	for r, h := range j.probes {
-		for at := j.home(h); j.slots[at] != 0; at = (at + 1) & (len(j.slots) - 1) {
-			if partner := j.slots[at] - 1; j.hashes[partner] == h && j.equalKeys(s, b, int32(r), partner) {
-				j.partners[r], j.matched = partner, append(j.matched, int32(r))
+	for r, h := range j.probeHashes {
+		for at := j.firstSlot(h); j.slots[at] != 0; at = (at + 1) & (len(j.slots) - 1) {
+			partner := j.slots[at] - 1
+			if j.hashes[partner] == h && j.equalKeys(s, b, int32(r), partner) {
+				j.partners[r] = partner
+				j.matched = append(j.matched, int32(r))
 				break
 			}
 		}
@@ -201,11 +212,12 @@ func (j *windowJoin) probe(s int, b *column.Batch) {
 	}
 }
 
-// equalKeys compares a row of side s with one of unique.
+// equalKeys reports whether a row of side s and a row of build have matching keys.
 func (j *windowJoin) equalKeys(s int, b *column.Batch, row, partner int32) bool {
 	for k, p := range j.side[s].key {
 		c := &b.Columns[j.side[s].Keys[k]]
-		if !rowdata.EqualValues(c, &j.unique.Columns[j.side[1-s].Keys[k]], p, row, partner) || c.Null(int(row)) && (j.spec.NullSafe == nil || !j.spec.NullSafe[k]) {
+		if !rowdata.EqualValues(c, &j.build.Columns[j.side[1-s].Keys[k]], p, row, partner) ||
+			c.Null(int(row)) && (j.spec.NullSafe == nil || !j.spec.NullSafe[k]) {
 			return false
 		}
 	}
@@ -218,7 +230,8 @@ func (j *windowJoin) Watermark(w flow.Watermark) bool {
 		return false
 	}
 	for ; len(j.held) > 0 && j.held[0].due <= w.Time; j.dropFirst() {
-		if first := j.held[0]; len(first.sides[0]) > 0 && len(first.sides[1]) > 0 {
+		first := j.held[0]
+		if len(first.sides[0]) > 0 && len(first.sides[1]) > 0 {
 			j.joinWindow(first)
 		}
 	}
@@ -227,12 +240,12 @@ func (j *windowJoin) Watermark(w flow.Watermark) bool {
 
 // Snapshot implements operators.Operator.
 func (j *windowJoin) Snapshot(s *state.Snapshot, b flow.Barrier) error {
-	j.store()
+	j.moveToState()
 	return j.symmetricJoin.Snapshot(s, b)
 }
 
 // Trace implements operators.Traceable. A trace shows keyed state, so all rows go there.
 func (j *windowJoin) Trace(t *operators.Tracer, input int, v any, at flow.Time) {
-	j.store()
+	j.moveToState()
 	j.symmetricJoin.Trace(t, input, v, at)
 }
