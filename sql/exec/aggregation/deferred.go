@@ -8,19 +8,22 @@ import (
 )
 
 const (
-	// deferredKeys and deferredKeyBytes bound the changed groups that wait, so that emitting them takes tens of milliseconds at most.
-	deferredKeys, deferredKeyBytes = 1 << 17, 8 << 20
-	// changedMark is GroupHeader.seen of a group that waits. Without a time to live that field is unused, and no snapshot has the mark.
+	// maxDeferredKeys and maxDeferredBytes bound the changed groups that wait, so that emitting them takes tens of
+	// milliseconds at most.
+	maxDeferredKeys, maxDeferredBytes = 1 << 17, 8 << 20
+	// changedMark in GroupHeader.LastAccess marks a group that waits to be emitted. The field is otherwise unused without
+	// a time to live, and the mark is cleared before each snapshot.
 	changedMark flow.Time = -1
 )
 
-// deferredGroup is a GROUP BY whose results are only read from checkpoints. It emits each changed group once before a barrier, as an
-// upsert. Its state is that of group.
+// deferredGroup is a GROUP BY whose results are only read from checkpoints. It emits each changed group once before a
+// barrier, as an upsert. Its state is that of groupAggregate.
 type deferredGroup struct {
 	*groupAggregate
-	changed []byte // the keys that wait, as AppendText writes them
-	waiting int
+	changed []byte // the keys of the changed groups, encoded with rowdata.AppendText
+	waiting int    // the number of those keys
 
+	// Scratch memory of EmitDeferred.
 	keys   []string
 	hashes []uint64
 }
@@ -28,24 +31,27 @@ type deferredGroup struct {
 // Open implements operators.Operator.
 func (o *deferredGroup) Open(ctx *operators.Context) error {
 	err := o.groupAggregate.Open(ctx)
-	o.in.Record = o.batch
+	o.in.Record = o.processBatch
 	return err
 }
 
-func (o *deferredGroup) batch(b *column.Batch, _ flow.Time) {
+func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 	rows := rowdata.RowsOf(b)
 	if len(rows) == 0 {
 		return
 	}
-	o.find(b, rows)
+	o.loadGroups(b, rows)
 	o.aggs.SetInput(b)
-	o.add(b, rows, o.batchKeys.KeyOfRow)
+	o.accumulate(b, rows, o.batchKeys.KeyOfRow)
 	for k, v := range o.groups {
-		if h := v.header(); h.LastAccess != changedMark {
-			h.LastAccess, o.changed, o.waiting = changedMark, rowdata.AppendText(o.changed, o.batchKeys.Keys[k]), o.waiting+1
+		h := v.header()
+		if h.LastAccess != changedMark {
+			h.LastAccess = changedMark
+			o.changed = rowdata.AppendText(o.changed, o.batchKeys.Keys[k])
+			o.waiting = o.waiting + 1
 		}
 	}
-	if o.waiting >= deferredKeys || len(o.changed) >= deferredKeyBytes {
+	if o.waiting >= maxDeferredKeys || len(o.changed) >= maxDeferredBytes {
 		o.EmitDeferred()
 	}
 }
@@ -53,9 +59,11 @@ func (o *deferredGroup) batch(b *column.Batch, _ flow.Time) {
 // EmitDeferred implements operators.Deferrer.
 func (o *deferredGroup) EmitDeferred() {
 	for d := (rowdata.Decoder{Buf: o.changed}); len(d.Buf) > 0; {
-		for o.keys, o.hashes = o.keys[:0], o.hashes[:0]; len(d.Buf) > 0 && len(o.keys) < column.BatchRows; {
+		o.keys, o.hashes = o.keys[:0], o.hashes[:0]
+		for len(d.Buf) > 0 && len(o.keys) < column.BatchRows {
 			key := rowdata.View(d.Bytes())
-			o.keys, o.hashes = append(o.keys, key), append(o.hashes, flow.HashString(key))
+			o.keys = append(o.keys, key)
+			o.hashes = append(o.hashes, flow.HashString(key))
 		}
 		for k, v := range o.table.GetOrCreateAll(o.keys, o.hashes) {
 			v.header().LastAccess = 0

@@ -1,7 +1,8 @@
 // Package aggregation has the streaming GROUP BY, and the operators that count rows by key.
 //
-// GROUP BY (group.go) is incremental. The state of a key is its number of rows and one accumulator for each aggregate. A row
-// is accumulated or retracted, and the group's old and new results are emitted as an update. A group without rows is deleted.
+// GROUP BY (group.go) is incremental. The state of a key is its number of rows and one accumulator for each aggregate.
+// A row is accumulated or retracted, and the group's old and new results are emitted as an update (changes.go). A group
+// without rows is deleted.
 //
 // For SELECT k, SUM(v) … GROUP BY k:
 //
@@ -14,7 +15,7 @@
 // State is read once for each distinct key of a batch. With mini-batching, a key also emits only one update for a batch. If
 // the key includes the end of a window, a timer emits the group once and deletes it.
 //
-// The variants embed that operator:
+// The variants build on that operator:
 //
 //   - windowed.go keeps new windows in a write buffer, so that one that ends before the next checkpoint needs no keyed state.
 //   - deferred.go emits each changed group once before a barrier, for results that are read only from checkpoints.

@@ -18,8 +18,8 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// textRoom is the bytes that a row's strings are expected to take, beyond eight for each.
-const textRoom = 16
+// inlineTextBytes is the expected size of a row's strings, in addition to eight bytes for each column.
+const inlineTextBytes = 16
 
 // MaterializedGroupSpec describes a GROUP BY whose groups are the rows of a materialized table.
 type MaterializedGroupSpec struct {
@@ -33,30 +33,38 @@ type MaterializedGroupSpec struct {
 	Description exec.Description
 }
 
-// materializedGroup is group and store in one operator. One entry of StoreState has a group's row and its accumulators, so an update
-// costs one lookup, and a checkpoint writes each key once.
+// materializedGroup fuses a GROUP BY with the store of a materialized table. One entry of matview.StoreState holds a
+// group's row and its accumulators, so an update costs one lookup, and a checkpoint writes each key once.
 type materializedGroup struct {
 	*groupAggregate
-	stored MaterializedGroupSpec
-	run    *opspec.Runtime
-	apply  func(results *column.Batch) // computes Calcs, and calls keep
-	checks func(*column.Batch) (*column.Batch, error)
-	form   rowdata.Form
-	all    []int
-	// A group has the slice of its row at rowAt, and room for a row of a usual size at roomAt, which saves an allocation and a cache miss.
-	rowAt, roomAt uintptr
-	room          int
-	// resets says that a group must start anew when its last row is retracted, because its sums may not return to zero.
+	tableSpec MaterializedGroupSpec
+	run       *opspec.Runtime
+	apply     func(results *column.Batch)                // computes Calcs, and passes their output to storeRows
+	checks    func(*column.Batch) (*column.Batch, error) // the sink's checks
+	form      rowdata.Form                               // of the table's rows
+	all       []int                                      // the indexes of the table's columns
+	// The accumulators of a group are extended by two fields: the slice of its packed row at rowOffset, and inlineSize
+	// bytes at inlineOffset. A row of typical size fits into those, which saves an allocation and a cache miss.
+	rowOffset, inlineOffset uintptr
+	inlineSize              int
+	// resets is set if a group needs fresh accumulators when its last row is retracted, because inexact sums may not
+	// return to zero.
 	resets bool
 
-	live []int32 // the distinct keys of the batch that have rows
+	live []int32 // the indexes in groups of those that have rows
 	buf  []byte
 }
 
-// NewMaterializedGroup returns an operator as spec says. It has no output.
+// NewMaterializedGroup returns a GROUP BY that stores its results as a materialized table. It has no output.
 func NewMaterializedGroup(spec MaterializedGroupSpec) operators.Operator {
-	o := &materializedGroup{groupAggregate: &groupAggregate{spec: spec.Group}, stored: spec, form: rowdata.FormOf(spec.Sink.Types...), all: rowdata.UpTo(len(spec.Sink.Types))}
-	o.out.Form, o.checks = rowdata.FormOf(o.result()...), exec.SinkCheck(spec.Sink)
+	o := &materializedGroup{
+		groupAggregate: &groupAggregate{spec: spec.Group},
+		tableSpec:      spec,
+		form:           rowdata.FormOf(spec.Sink.Types...),
+		all:            rowdata.UpTo(len(spec.Sink.Types)),
+	}
+	o.out.Form = rowdata.FormOf(o.resultTypes()...)
+	o.checks = exec.SinkCheck(spec.Sink)
 	o.resets = spec.Group.Changes && slices.ContainsFunc(spec.Group.Aggregates, func(a opspec.Aggregate) bool { return a.Func.Inexact() })
 	exec.Describe(o.groupAggregate, spec.Description)
 	return o
@@ -70,38 +78,44 @@ func (o *materializedGroup) Ports() ([]operators.InputPort, []operators.OutputPo
 // Open implements operators.Operator.
 func (o *materializedGroup) Open(ctx *operators.Context) (err error) {
 	o.prepare(ctx)
-	o.emit, o.in.Record = func(*column.Batch) {}, o.batch
-	o.room, o.rowAt = 8*(len(o.form)+1), o.aggs.Extend(reflect.TypeFor[[]byte]())
+	o.emit = func(*column.Batch) {}
+	o.in.Record = o.processBatch
+	o.inlineSize = 8 * (len(o.form) + 1)
+	o.rowOffset = o.aggs.Extend(reflect.TypeFor[[]byte]())
 	if slices.Contains(o.form, types.Texts) {
-		o.room += textRoom
+		o.inlineSize += inlineTextBytes
 	}
-	o.roomAt = o.aggs.Extend(reflect.ArrayOf(o.room, reflect.TypeFor[byte]()))
+	o.inlineOffset = o.aggs.Extend(reflect.ArrayOf(o.inlineSize, reflect.TypeFor[byte]()))
 	o.run = opspec.NewRuntime(ctx)
 	o.run.SetWatermark(ctx.RestoredWatermark)
-	o.apply = o.keep
-	for i := range slices.Backward(o.stored.Calcs) {
-		o.apply = exec.GuardCalc(&o.stored.Calcs[i], o.run, o.apply).Run
+	o.apply = o.storeRows
+	for i := range slices.Backward(o.tableSpec.Calcs) {
+		o.apply = exec.GuardCalc(&o.tableSpec.Calcs[i], o.run, o.apply).Run
 	}
-	name := "storedgroup1:" + o.aggs.Fingerprint() + "," + matview.StoreFormat(o.stored.Sink.Types, o.stored.Sink.Upserts)
-	o.table, err = opstate.OpenTable(ctx, matview.StoreState, opstate.Codec[groupState]{Name: name, Encode: o.appendEntry, Decode: o.readEntry})
+	name := "storedgroup1:" + o.aggs.Fingerprint() + "," + matview.StoreFormat(o.tableSpec.Sink.Types, o.tableSpec.Sink.Upserts)
+	codec := opstate.Codec[groupState]{Name: name, Encode: o.appendEntry, Decode: o.readEntry}
+	o.table, err = opstate.OpenTable(ctx, matview.StoreState, codec)
 	return err
 }
 
-// row is the packed row of a group. It is empty if a filter drops the group.
-func (o *materializedGroup) row(v *groupState) *[]byte { return (*[]byte)(unsafe.Add(v.accs, o.rowAt)) }
+// row returns the packed row of a group. It is empty if a filter drops the group.
+func (o *materializedGroup) row(v *groupState) *[]byte {
+	return (*[]byte)(unsafe.Add(v.accs, o.rowOffset))
+}
 
 func (o *materializedGroup) setRow(v *groupState, packed []byte) {
 	row := o.row(v)
 	if *row == nil {
-		*row = unsafe.Slice((*byte)(unsafe.Add(v.accs, o.roomAt)), o.room)[:0]
+		*row = unsafe.Slice((*byte)(unsafe.Add(v.accs, o.inlineOffset)), o.inlineSize)[:0]
 	}
 	*row = (*row)[:0]
 	*row = append(*row, packed...)
 }
 
-// appendEntry writes the value that rowOfEntry describes.
+// appendEntry encodes a group as an entry of matview.StoreState: the packed row, the negated size of the rest, the
+// number of input rows, and the accumulators.
 func (o *materializedGroup) appendEntry(buf []byte, v *groupState) []byte {
-	buf = rowdata.AppendText(slices.Grow(buf, 2*o.room), rowdata.View(*o.row(v)))
+	buf = rowdata.AppendText(slices.Grow(buf, 2*o.inlineSize), rowdata.View(*o.row(v)))
 	from := len(buf)
 	buf = o.aggs.Append(rowdata.AppendInt(buf, v.header().Rows), v.accs)
 	var size [binary.MaxVarintLen64]byte
@@ -115,30 +129,35 @@ func (o *materializedGroup) readEntry(d *rowdata.Decoder, v *groupState) {
 	o.setRow(v, row)
 }
 
-func (o *materializedGroup) batch(b *column.Batch, _ flow.Time) {
+func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 	rows := rowdata.RowsOf(b)
 	if len(rows) == 0 {
 		return
 	}
-	o.find(b, rows)
+	o.loadGroups(b, rows)
 	o.aggs.SetInput(b)
 	if o.resets {
 		o.update(b, rows)
 		o.flush(b)
 	} else {
-		o.add(b, rows, o.batchKeys.KeyOfRow)
+		o.accumulate(b, rows, o.batchKeys.KeyOfRow)
 	}
-	o.apply(o.results(b))
+	o.apply(o.liveResults(b))
 	o.table.RemoveEmpty(func(v *groupState) bool { return v.header().Rows == 0 })
 }
 
-// results clears the rows of the groups of b, sets live, and returns the results of those groups.
-func (o *materializedGroup) results(b *column.Batch) *column.Batch {
-	o.live, o.resultGroups, o.rows = o.live[:0], o.resultGroups[:0], o.rows[:0]
+// liveResults clears the stored rows of the batch's groups. It sets live to the groups that still have input rows, and
+// returns their results.
+func (o *materializedGroup) liveResults(b *column.Batch) *column.Batch {
+	o.live = o.live[:0]
+	o.resultGroups = o.resultGroups[:0]
+	o.rows = o.rows[:0]
 	for k, v := range o.groups {
 		o.setRow(v, nil)
 		if v.header().Rows > 0 {
-			o.live, o.resultGroups, o.rows = append(o.live, int32(k)), append(o.resultGroups, v.accs), append(o.rows, o.batchKeys.FirstRow[k])
+			o.live = append(o.live, int32(k))
+			o.resultGroups = append(o.resultGroups, v.accs)
+			o.rows = append(o.rows, o.batchKeys.FirstRow[k])
 		}
 	}
 	out := &o.batchOut
@@ -150,8 +169,8 @@ func (o *materializedGroup) results(b *column.Batch) *column.Batch {
 	return out
 }
 
-// keep sets the rows of some live groups.
-func (o *materializedGroup) keep(b *column.Batch) {
+// storeRows stores the output of Calcs. Row i of b belongs to group live[i].
+func (o *materializedGroup) storeRows(b *column.Batch) {
 	b, err := o.checks(b)
 	if err != nil {
 		o.ctx.Fail(err)

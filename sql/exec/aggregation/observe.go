@@ -13,12 +13,14 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// HeapType returns the type that groupState.accs points to, for measuring the heap.
 func (g *groupAggregate) HeapType() reflect.Type { return g.aggs.GroupType }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (g *groupAggregate) Retention() exec.Retention {
 	s := &g.spec
-	collected, values := exec.KeptValues(s.Aggregates, opspec.Aggregate.Collects), exec.KeptValues(s.Aggregates, opspec.Aggregate.HasValues)
+	collected := exec.KeptValues(s.Aggregates, opspec.Aggregate.Collects)
+	values := exec.KeptValues(s.Aggregates, opspec.Aggregate.HasValues)
 	switch {
 	case s.Due >= 0:
 		return exec.Retention{Bound: exec.BoundByWindow}
@@ -32,18 +34,18 @@ func (g *groupAggregate) Retention() exec.Retention {
 	return exec.Retention{Bound: exec.BoundBySize}
 }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (g *remoteGroup) Retention() exec.Retention { return g.inner.Retention() }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (*materializedGroup) Retention() exec.Retention { return matview.StoreRetention() }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (o *setOperator) Retention() exec.Retention {
 	return exec.RetainedByTTL(o.spec.TTL, "every distinct row", exec.AdviceTTL)
 }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (o *singleValue) Retention() exec.Retention {
 	if len(o.spec.Key) == 0 {
 		return exec.Retention{Bound: exec.BoundBySize}
@@ -65,8 +67,9 @@ func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	key := string(g.key.Append(nil, b, g.spec.Keys, int(rowdata.RowsOf(b)[0])))
 	t.ShowState(func(show opstate.ShowFunc) {
 		var results any
-		if kept := g.table.Find(key); kept != nil && kept.header().Rows > 0 {
-			results = g.aggs.TraceValue(kept.accs, g.spec.Aggregates)
+		stored := g.table.Find(key)
+		if stored != nil && stored.header().Rows > 0 {
+			results = g.aggs.TraceValue(stored.accs, g.spec.Aggregates)
 		}
 		show("aggregates", results)
 	})
@@ -74,18 +77,20 @@ func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 
 // Trace implements operators.Traceable. The state is how often each input has the row.
 func (o *setOperator) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	opstate.TraceKey(t, o.table, v, o.spec.Types, o.all, func(kept *setCounts, show opstate.ShowFunc) {
+	opstate.TraceKey(t, o.table, v, o.spec.Types, o.all, func(stored *setCounts, show opstate.ShowFunc) {
 		if o.spec.Kind == opspec.Distinct {
-			show("rows", kept.n[0])
+			show("rows", stored.n[0])
 			return
 		}
-		show("left", kept.n[0])
-		show("right", kept.n[1])
+		show("left", stored.n[0])
+		show("right", stored.n[1])
 	})
 }
 
+// Waits implements operators.Waiter.
 func (g *groupAggregate) Waits() (operators.Waits, bool) {
 	return opstate.WaitsOf("window", g.timers), g.spec.Due >= 0 && !g.spec.Clock
 }
 
+// Waits implements operators.Waiter. A materialized group has no timers.
 func (o *materializedGroup) Waits() (operators.Waits, bool) { return operators.Waits{}, false }

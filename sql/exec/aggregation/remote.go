@@ -14,28 +14,33 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// remoteGroup is a GROUP BY with aggregates that run in a worker. It processes each batch twice. First a rehearsal makes the calls
-// on the pump's goroutine, with copies of the accumulators. Then the group itself takes the batch, and is given the recorded answers.
-// So state never waits for a call, and a snapshot has the state before the batch, with the batch.
+// remoteGroup is a GROUP BY with aggregates that run in a worker. It processes each batch twice. First a dry run makes
+// the calls on the queue's goroutine, with copies of the accumulators, and records the responses. Then inner processes
+// the batch on the subtask's goroutine, and replays them. So state never waits for a call, and a snapshot taken during
+// a call has the state before the batch, plus the batch.
 type remoteGroup struct {
 	remote.Queue
-	inner  *groupAggregate
-	dryRun groupAggregate // has only the remote aggregates, and no state
-	remote []int          // the places of those in inner
-	rows   []int32        // of the call, without the late ones
+	inner      *groupAggregate
+	dryRun     groupAggregate // has only the remote aggregates, and no state
+	remoteAggs []int          // the indexes of those aggregates in inner
+	rows       []int32        // the rows of the current call that are not late
 
-	input  flow.Watermark
-	firing bool      // input completes windows, and is not passed on yet
-	alarm  flow.Time // the processing time that inner has yet to see; flow.MinTime for none
-	ahead  int       // rows that precede the alarm
+	watermark   flow.Watermark // the last watermark among the processed rows
+	firing      bool           // watermark ends windows, and is held until they have fired
+	pendingTime flow.Time      // a processing time that inner has yet to see; flow.MinTime for none
+	rowsAhead   int            // the queued rows that must be processed before pendingTime
 }
 
-// NewRemoteGroup is NewGroup for a streaming job with aggregates that run in a worker. It must be the head of a chain. The
-// aggregates of windows must not need the worker for their results: see aggregate.Remote.Unfinished. columns is as in CalcSpec.
+// NewRemoteGroup is NewGroup for a streaming job with aggregates that run in a worker. It must be the head of a chain.
+// The aggregates of windows must not need the worker for their results: see aggregate.Remote.Unfinished. columns has
+// the meaning of remote.CalcSpec.Columns.
 func NewRemoteGroup(spec opspec.GroupSpec, columns string) operators.Operator {
 	spec.Aggregates = slices.Clone(spec.Aggregates) // Open replaces their functions
-	g := &remoteGroup{inner: &groupAggregate{spec: spec}, Queue: remote.Queue{Form: rowdata.FormOf(spec.Types...), Columns: columns, MaxRows: remote.MaxCallRows}}
-	g.inner.out.Form = rowdata.FormOf(g.inner.result()...)
+	g := &remoteGroup{
+		inner: &groupAggregate{spec: spec},
+		Queue: remote.Queue{Form: rowdata.FormOf(spec.Types...), Columns: columns, MaxRows: remote.MaxCallRows},
+	}
+	g.inner.out.Form = rowdata.FormOf(g.inner.resultTypes()...)
 	if len(spec.Keys) > 0 {
 		g.Keys = spec.Keys
 	}
@@ -53,34 +58,42 @@ func (g *remoteGroup) Open(ctx *operators.Context) error {
 	for i, s := range g.inner.spec.Aggregates {
 		if s.Func.Rehearse != nil {
 			s.Func, g.inner.spec.Aggregates[i].Func = s.Func.Rehearse(ctx)
-			specs, g.remote = append(specs, s), append(g.remote, i)
+			specs = append(specs, s)
+			g.remoteAggs = append(g.remoteAggs, i)
 		}
 	}
 	if err := g.inner.Open(ctx); err != nil {
 		return err
 	}
-	r := &g.dryRun
-	r.spec, r.key, r.aggs, r.emit, r.dryRun = g.inner.spec, g.inner.key, accum.New(specs), func(*column.Batch) {}, true
-	r.latest.Columns, r.values.Columns = make([]column.Column, len(specs)), make([]column.Column, len(specs))
-	r.batchOut.Columns, g.alarm = make([]column.Column, len(r.key)+len(specs)), flow.MinTime
-	return g.OpenQueue(ctx, g.next)
+	dry := &g.dryRun
+	dry.spec = g.inner.spec
+	dry.key = g.inner.key
+	dry.aggs = accum.New(specs)
+	dry.emit = func(*column.Batch) {}
+	dry.dryRun = true
+	dry.newResults.Columns = make([]column.Column, len(specs))
+	dry.results.Columns = make([]column.Column, len(specs))
+	dry.batchOut.Columns = make([]column.Column, len(dry.key)+len(specs))
+	g.pendingTime = flow.MinTime
+	return g.OpenQueue(ctx, g.startNextCall)
 }
 
-// next begins a call. Windows fire in ProcessingTime, where the subtask lets them pause and takes no snapshot in between.
-func (g *remoteGroup) next() {
+// startNextCall starts a call for the next queued rows, unless timers are due first. Those fire in ProcessingTime,
+// where the subtask lets them pause and takes no snapshot in between.
+func (g *remoteGroup) startNextCall() {
 	for !g.Busy && !g.Stopped {
-		if !g.Ending && (g.firing || g.alarm != flow.MinTime && g.ahead <= 0) {
+		if !g.Ending && (g.firing || g.pendingTime != flow.MinTime && g.rowsAhead <= 0) {
 			g.Ctx.Task.WakeAt(g.Ctx.Clock.Now())
 			return
 		}
 		if !g.TakeCall() {
 			return
 		}
-		g.ahead -= g.Call.N
+		g.rowsAhead -= g.Call.N
 		if g.selectRows() {
 			g.copyGroups()
 			g.StartCall(g.Call.N, g.runDry, func() {
-				g.inner.accept(&g.Call, g.rows)
+				g.inner.processOnTime(&g.Call, g.rows)
 				g.Ctx.State().Trim()
 				g.advanceWatermark()
 			})
@@ -91,113 +104,119 @@ func (g *remoteGroup) next() {
 	}
 }
 
-// selectRows drops the rows that are late at their place among the watermarks, and reports whether any are left.
+// selectRows sets rows to those of the call that are not late, each by the watermark that preceded it. It reports
+// whether there are any.
 func (g *remoteGroup) selectRows() bool {
-	in, all, from := g.inner, column.All(g.Call.N), 0
-	keep := func(to int) {
+	inner, all := g.inner, column.All(g.Call.N)
+	from := 0
+	selectUpTo := func(to int) {
 		rows := all[from:to]
 		from = to
-		if len(rows) > 0 && in.spec.Due >= 0 && !in.spec.Clock {
-			rows = in.notLate(&g.Call, rows)
+		if len(rows) > 0 && inner.spec.Due >= 0 && !inner.spec.Clock {
+			rows = inner.dropLate(&g.Call, rows)
 		}
 		g.rows = append(g.rows, rows...)
 	}
 	g.rows = g.rows[:0]
 	for _, m := range g.CallMarks {
-		keep(m.Rows)
-		in.wm = max(in.wm, m.Time)
+		selectUpTo(m.Rows)
+		inner.wm = max(inner.wm, m.Time)
 	}
-	keep(len(all))
+	selectUpTo(len(all))
 	return len(g.rows) > 0
 }
 
-// copyGroups gives the rehearsal the remote accumulators of the call's keys.
+// copyGroups copies the remote accumulators of the call's keys to the dry run, by encoding and decoding them.
 func (g *remoteGroup) copyGroups() {
-	r, from := &g.dryRun, &g.inner.aggs
-	r.batchKeys.Find(r.key, &g.Call, r.spec.Keys, g.rows)
-	copies := make([]groupState, len(r.batchKeys.Keys))
-	r.groups = rowdata.Resize(r.groups, len(copies))
+	dry, from := &g.dryRun, &g.inner.aggs
+	dry.batchKeys.Find(dry.key, &g.Call, dry.spec.Keys, g.rows)
+	copies := make([]groupState, len(dry.batchKeys.Keys))
+	dry.groups = rowdata.Resize(dry.groups, len(copies))
 	var buf []byte
-	for k, key := range r.batchKeys.Keys {
-		copies[k].accs, r.groups[k] = r.aggs.NewGroup(), &copies[k]
-		v := g.inner.table.Get(r.batchKeys.Hashes[k], &key)
+	for k, key := range dry.batchKeys.Keys {
+		copies[k].accs = dry.aggs.NewGroup()
+		dry.groups[k] = &copies[k]
+		v := g.inner.table.Get(dry.batchKeys.Hashes[k], &key)
 		if v == nil || v.empty() {
 			continue
 		}
 		*copies[k].header() = *v.header()
-		for i, at := range g.remote {
+		for i, at := range g.remoteAggs {
 			start := len(buf) // a copy may share the memory of buf
 			var err error
-			if buf, err = from.Specs[at].Func.Append(buf, unsafe.Add(v.accs, from.Offsets[at])); err == nil {
-				_, err = r.aggs.Specs[i].Func.Read(buf[start:], unsafe.Add(copies[k].accs, r.aggs.Offsets[i]))
+			buf, err = from.Specs[at].Func.Append(buf, unsafe.Add(v.accs, from.Offsets[at]))
+			if err == nil {
+				_, err = dry.aggs.Specs[i].Func.Read(buf[start:], unsafe.Add(copies[k].accs, dry.aggs.Offsets[i]))
 			}
 			if err != nil {
-				panic(err) // I3 of package aggregate
+				panic(err) // invariant I3 of package aggregate rules this out
 			}
 		}
 	}
 }
 
-// runDry makes the calls that accept will make. It runs on the pump's goroutine.
+// runDry makes the calls that inner.processOnTime will replay. It runs on the queue's goroutine.
 func (g *remoteGroup) runDry() {
-	r := &g.dryRun
-	r.aggs.SetInput(&g.Call)
-	if r.spec.Due >= 0 {
-		r.add(&g.Call, g.rows, r.batchKeys.KeyOfRow)
+	dry := &g.dryRun
+	dry.aggs.SetInput(&g.Call)
+	if dry.spec.Due >= 0 {
+		dry.accumulate(&g.Call, g.rows, dry.batchKeys.KeyOfRow)
 		return
 	}
-	r.update(&g.Call, g.rows)
-	r.flush(&g.Call)
+	dry.update(&g.Call, g.rows)
+	dry.flush(&g.Call)
 }
 
-// advanceWatermark advances to the last watermark among the rows that are done.
+// advanceWatermark emits the last watermark of the completed call, or holds it if it ends windows.
 func (g *remoteGroup) advanceWatermark() {
 	if len(g.CallMarks) == 0 {
 		return
 	}
-	g.input = g.CallMarks[len(g.CallMarks)-1].Watermark
+	g.watermark = g.CallMarks[len(g.CallMarks)-1].Watermark
 	due, ok := g.inner.timers.Next()
-	g.firing = ok && !g.inner.spec.Clock && due <= g.input.Time
+	g.firing = ok && !g.inner.spec.Clock && due <= g.watermark.Time
 	if !g.firing {
-		g.EmitWatermark(g.input)
+		g.EmitWatermark(g.watermark)
 	}
 }
 
-// ProcessingTime implements operators.Operator. Windows in processing time, and expiry, wait for the rows that came earlier.
+// ProcessingTime implements operators.Operator. Processing-time windows and state expiry wait for the rows that were
+// queued earlier.
 func (g *remoteGroup) ProcessingTime(now flow.Time) bool {
-	if g.alarm == flow.MinTime && (g.inner.spec.Clock || g.inner.spec.TTL > 0) {
-		g.alarm, g.ahead = now, g.Waiting()
+	if g.pendingTime == flow.MinTime && (g.inner.spec.Clock || g.inner.spec.TTL > 0) {
+		g.pendingTime = now
+		g.rowsAhead = g.Waiting()
 	}
 	if g.Busy || g.Stopped {
 		return true
 	}
 	if g.firing {
-		if !g.inner.Watermark(g.input) {
+		if !g.inner.Watermark(g.watermark) {
 			return false
 		}
 		g.firing = false
-		g.EmitWatermark(g.input)
+		g.EmitWatermark(g.watermark)
 	}
-	if g.ahead <= 0 && !g.fireProcessingTime() {
+	if g.rowsAhead <= 0 && !g.fireProcessingTime() {
 		return false
 	}
-	g.next()
+	g.startNextCall()
 	return true
 }
 
-// fireProcessingTime passes the alarm on, and reports whether inner is done with it.
+// fireProcessingTime passes pendingTime to inner. It returns false if inner paused.
 func (g *remoteGroup) fireProcessingTime() bool {
-	if g.alarm != flow.MinTime && !g.inner.ProcessingTime(g.alarm) {
+	if g.pendingTime != flow.MinTime && !g.inner.ProcessingTime(g.pendingTime) {
 		return false
 	}
-	g.alarm = flow.MinTime
+	g.pendingTime = flow.MinTime
 	return true
 }
 
-// Watermark is called for the end of the input, which waits for all rows.
+// Watermark implements operators.Operator. It is called only at the end of the input, and waits for all rows.
 func (g *remoteGroup) Watermark(w flow.Watermark) bool {
 	g.Ending = true
-	g.next()
+	g.startNextCall()
 	return !g.Busy && g.fireProcessingTime() && g.inner.Watermark(w)
 }
 

@@ -11,26 +11,29 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// setCounts is the state of one distinct row.
 type setCounts struct {
-	n          [2]int64
+	n          [2]int64 // the row's multiplicity in the left and the right input
 	lastAccess flow.Time
 }
 
 func (v *setCounts) empty() bool { return v.n == [2]int64{} }
 
+// setOperator implements DISTINCT, INTERSECT and EXCEPT. When a row's multiplicity in the result changes, it emits the
+// difference as inserts or deletes.
 type setOperator struct {
 	spec   opspec.SetSpec
 	in     [2]operators.Input[column.Batch]
 	out    exec.Out
 	ctx    *operators.Context
-	all    []int
+	all    []int // the indexes of all columns
 	table  *opstate.Table[setCounts]
 	emit   *rowdata.Builder
 	ttl    opstate.TTL
-	timers *opstate.Timers // all keys, for AtEnd
+	timers *opstate.Timers // with spec.AtEnd, one for each key; otherwise nil
 }
 
-// NewSetOp returns an operator as spec says, keyed by all columns.
+// NewSetOp returns a streaming set operation. Its inputs must be partitioned by all columns.
 func NewSetOp(spec opspec.SetSpec) operators.Operator {
 	return &setOperator{spec: spec, out: exec.Out{Form: rowdata.FormOf(spec.Types...)}}
 }
@@ -46,7 +49,8 @@ func (o *setOperator) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *setOperator) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.all = ctx, rowdata.UpTo(len(o.spec.Types))
+	o.ctx = ctx
+	o.all = rowdata.UpTo(len(o.spec.Types))
 	next := o.out.Next()
 	o.emit = rowdata.NewBuilder(o.spec.Types, func(b *column.Batch) { next(b, flow.MinTime) })
 	o.table, err = opstate.OpenTable(ctx, "rows", o.codec())
@@ -68,7 +72,7 @@ func (o *setOperator) Open(ctx *operators.Context) (err error) {
 	}
 	o.ttl.ScheduleWakeUp()
 	for s := range o.in {
-		o.in[s].Record = func(b *column.Batch, _ flow.Time) { o.batch(s, b) }
+		o.in[s].Record = func(b *column.Batch, _ flow.Time) { o.processBatch(s, b) }
 	}
 	return nil
 }
@@ -83,7 +87,8 @@ func (o *setOperator) codec() opstate.Codec[setCounts] {
 	}
 }
 
-func (o *setOperator) batch(s int, b *column.Batch) {
+// processBatch handles a batch from input s.
+func (o *setOperator) processBatch(s int, b *column.Batch) {
 	now := o.ttl.Now()
 	var buf []byte
 	for _, i := range rowdata.RowsOf(b) {
@@ -91,7 +96,7 @@ func (o *setOperator) batch(s int, b *column.Batch) {
 		key := string(buf)
 		v, fresh := o.table.GetOrCreate(key)
 		if o.spec.AtEnd {
-			o.count(key, v, fresh, s, b.Op(int(i)))
+			o.countOnly(key, v, fresh, s, b.Op(int(i)))
 			continue
 		}
 		o.ttl.Renew(key, &v.lastAccess, now)
@@ -115,8 +120,9 @@ func (o *setOperator) batch(s int, b *column.Batch) {
 	o.emit.Flush()
 }
 
-// count applies a change of input s, and emits nothing.
-func (o *setOperator) count(key string, v *setCounts, fresh bool, s int, op operators.Op) {
+// countOnly applies a change from input s without emitting, for spec.AtEnd. A count may be negative for a while,
+// because a retraction can arrive before its row.
+func (o *setOperator) countOnly(key string, v *setCounts, fresh bool, s int, op operators.Op) {
 	if op.Retracts() {
 		v.n[s]--
 	} else {

@@ -15,20 +15,28 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// ErrSeveralRows is the error of a scalar subquery that has more than one row for a key.
+var ErrSeveralRows = connectors.Permanent(errors.New("a scalar subquery returned several rows: make it return one, with an " +
+	"aggregate such as MAX or with LIMIT 1"))
+
+// singleValue enforces that a scalar subquery has at most one row for each key. A key with several rows is a conflict.
+// With retractions a conflict may be transient, since a new row can overtake the retraction of the old one. It then
+// fails the job only at a checkpoint, at the end of the input, or after opstate.ConflictTimeout if no checkpoint has
+// been taken.
 type singleValue struct {
 	spec      opspec.SingleSpec
 	in        operators.Input[column.Batch]
 	out       exec.Out
 	ctx       *operators.Context
 	key       rowdata.Form
-	all       []int
+	all       []int // the indexes of all columns
 	ttl       opstate.TTL
 	table     *opstate.Table[opstate.KeyRows] // the oldest row of a key comes first, and is the one that was emitted
 	emit      *rowdata.Builder
-	requested opspec.Filter
+	requested opspec.Filter // nil passes all keys
 
-	conflicts    map[string]flow.Time // since when keys have several rows; not kept in batch mode
-	checkpointed bool
+	conflicts    map[string]flow.Time // when each conflict began; unused in batch mode
+	checkpointed bool                 // a snapshot has been taken, so conflicts need no timeout
 }
 
 // NewSingleValue returns an operator that fails the job when a key has several rows.
@@ -41,15 +49,15 @@ func (o *singleValue) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
 }
 
-var ErrSeveralRows = connectors.Permanent(errors.New("a scalar subquery returned several rows: make it return one, with an " +
-	"aggregate such as MAX or with LIMIT 1"))
-
 // Open implements operators.Operator.
 func (o *singleValue) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.all, o.key = ctx, rowdata.UpTo(len(o.spec.Types)), rowdata.Project(o.out.Form, o.spec.Key)
+	o.ctx = ctx
+	o.all = rowdata.UpTo(len(o.spec.Types))
+	o.key = rowdata.Project(o.out.Form, o.spec.Key)
 	o.table, err = opstate.OpenKeyRows(ctx, "single", "single1:"+o.out.Form.Fingerprint(), &o.ttl, o.spec.TTL)
-	o.emit, o.conflicts = rowdata.NewBuilder(o.spec.Types, o.out.Emitter()), map[string]flow.Time{}
-	o.in.Record = o.batch
+	o.emit = rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
+	o.conflicts = map[string]flow.Time{}
+	o.in.Record = o.processBatch
 	if o.spec.Asked != nil {
 		o.requested = o.spec.Asked(opspec.NewRuntime(ctx))
 	}
@@ -57,29 +65,29 @@ func (o *singleValue) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.table.ForEach(func(_ string, v *opstate.KeyRows) { // the query that wrote this state may have asked for fewer keys
-		if (!o.spec.Batch || !o.spec.Changes) && o.several(v.Rows) {
+		if (!o.spec.Batch || !o.spec.Changes) && o.isConflict(v.Rows) {
 			err = ErrSeveralRows
 		}
 	})
 	return err
 }
 
-// several reports whether these are several rows of a key that is asked for.
-func (o *singleValue) several(rows []string) bool {
+// isConflict reports whether rows are several rows of a key that the outer query may request.
+func (o *singleValue) isConflict(rows []string) bool {
 	return len(rows) > 1 && IsRequested(o.requested, o.out.Form, rows[0])
 }
 
-// IsRequested reports whether a packed row passes SingleSpec.Asked.
-func IsRequested(asked opspec.Filter, form rowdata.Form, row string) bool {
-	if asked == nil {
+// IsRequested reports whether a packed row passes the filter of opspec.SingleSpec.Asked. A nil filter passes all rows.
+func IsRequested(filter opspec.Filter, form rowdata.Form, row string) bool {
+	if filter == nil {
 		return true
 	}
 	b := column.Batch{N: 1, Columns: make([]column.Column, len(form))}
 	form.Unpack(row, b.Columns, 0)
-	return len(asked(&b, []int32{0})) > 0
+	return len(filter(&b, []int32{0})) > 0
 }
 
-func (o *singleValue) batch(b *column.Batch, _ flow.Time) {
+func (o *singleValue) processBatch(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	now := o.ttl.Now()
 	for _, i := range rowdata.RowsOf(b) {
@@ -93,37 +101,38 @@ func (o *singleValue) batch(b *column.Batch, _ flow.Time) {
 			if len(v.Rows) == 1 {
 				o.emit.Packed(op, row)
 			}
-		} else if at := slices.Index(v.Rows, row); at >= 0 {
-			v.Remove(at)
-			if at == 0 {
-				o.replace(op, row, v.Rows)
-			}
-		} else if len(v.Rows) == 0 {
-			o.emit.Packed(op, row)
+		} else {
+			o.retract(v, op, row)
 		}
 		o.ttl.Renew(key, &v.LastAccess, now)
-		o.note(key, v.Rows)
+		o.trackConflict(key, v.Rows)
 	}
 	o.emit.Flush()
 }
 
-// replace retracts the emitted row, and emits the oldest of those that waited.
-func (o *singleValue) replace(op operators.Op, row string, waiting []string) {
-	if len(waiting) == 0 {
-		o.emit.Packed(op, row)
-		return
+// retract removes a row from its key. If that row was the emitted one, the oldest remaining row replaces it. If the key
+// has no rows in state, the retraction is forwarded.
+func (o *singleValue) retract(v *opstate.KeyRows, op operators.Op, row string) {
+	at := slices.Index(v.Rows, row)
+	if at >= 0 {
+		v.Remove(at)
 	}
-	o.emit.Packed(operators.UpdateBefore, row)
-	o.emit.Packed(operators.UpdateAfter, waiting[0])
+	switch {
+	case len(v.Rows) == 0:
+		o.emit.Packed(op, row)
+	case at == 0:
+		o.emit.Packed(operators.UpdateBefore, row)
+		o.emit.Packed(operators.UpdateAfter, v.Rows[0])
+	}
 }
 
-// note records which rows a key has now.
-func (o *singleValue) note(key string, rows []string) {
+// trackConflict starts or ends the conflict of a key whose rows have changed. It removes a key without rows.
+func (o *singleValue) trackConflict(key string, rows []string) {
 	_, known := o.conflicts[key]
 	switch {
 	case len(rows) == 0:
 		o.table.Remove(key)
-	case !o.several(rows):
+	case !o.isConflict(rows):
 		delete(o.conflicts, key)
 	case !o.spec.Changes:
 		o.ctx.Fail(ErrSeveralRows)
@@ -135,10 +144,10 @@ func (o *singleValue) note(key string, rows []string) {
 	}
 }
 
-// failOnConflict fails the job if a key has had several rows since a time.
-func (o *singleValue) failOnConflict(by flow.Time) {
+// failOnConflict fails the job if a conflict began at or before the given time.
+func (o *singleValue) failOnConflict(deadline flow.Time) {
 	for _, since := range o.conflicts {
-		if since <= by {
+		if since <= deadline {
 			o.ctx.Fail(ErrSeveralRows)
 		}
 	}
@@ -162,7 +171,7 @@ func (o *singleValue) Finish() bool {
 	o.failOnConflict(flow.MaxTime)
 	if o.spec.Batch && o.spec.Changes {
 		o.table.ForEach(func(_ string, v *opstate.KeyRows) {
-			if o.several(v.Rows) {
+			if o.isConflict(v.Rows) {
 				o.ctx.Fail(ErrSeveralRows)
 			}
 		})

@@ -1,0 +1,136 @@
+package aggregation
+
+import (
+	"github.com/weirstream/weir/operators"
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// groupChanges lists the changelog rows that wait to be emitted.
+type groupChanges struct {
+	ops     []operators.Op
+	keys    []int32 // for each change, a row of the input batch that has its key
+	results []int32 // for each change, its row of groupAggregate.results
+}
+
+func (c *groupChanges) add(op operators.Op, key, value int32) {
+	c.ops = append(c.ops, op)
+	c.keys = append(c.keys, key)
+	c.results = append(c.results, value)
+}
+
+// update applies rows to their groups, and records the resulting changes for flush.
+func (g *groupAggregate) update(b *column.Batch, rows []int32) {
+	g.recordOldResults()
+	if g.spec.MiniBatch {
+		g.accumulate(b, rows, g.batchKeys.KeyOfRow)
+		g.recordChanges(b, column.All(len(g.groups)))
+	} else {
+		g.rowByRow(b, rows)
+	}
+}
+
+// recordOldResults computes the result that each group had before the batch.
+func (g *groupAggregate) recordOldResults() {
+	rowdata.Reset(&g.results)
+	g.lastResult = rowdata.Resize(g.lastResult, len(g.groups))
+	g.resultGroups = g.resultGroups[:0]
+	for k, v := range g.groups {
+		g.lastResult[k] = -1
+		if v.header().Rows > 0 {
+			g.lastResult[k] = int32(len(g.resultGroups))
+			g.resultGroups = append(g.resultGroups, v.accs)
+		}
+	}
+	g.aggs.Results(g.resultGroups, g.results.Columns)
+	g.results.N = len(g.resultGroups)
+	g.resultGroups = g.resultGroups[:0]
+}
+
+// rowByRow records a change for each row. To keep the aggregates vectorized, it processes runs of rows whose keys are
+// all different.
+func (g *groupAggregate) rowByRow(b *column.Batch, rows []int32) {
+	g.inRun = rowdata.Resize(g.inRun, len(g.groups))
+	clear(g.inRun)
+	g.computeRunningResults(b, rows)
+	for keys := g.batchKeys.KeyOfRow; len(keys) > 0 && !g.dryRunComplete(); {
+		n := 0
+		for ; n < len(keys) && !g.inRun[keys[n]]; n++ {
+			g.inRun[keys[n]] = true
+		}
+		g.accumulate(b, rows[:n], keys[:n])
+		g.recordChanges(b, keys[:n])
+		for _, k := range keys[:n] {
+			g.inRun[k] = false
+		}
+		rows, keys = rows[n:], keys[n:]
+		g.aggs.Running.Next += n
+	}
+	g.aggs.Running.Results = nil
+}
+
+// recordChanges compares the new result of each key's group with its last one, and records the change. The keys must be
+// distinct.
+func (g *groupAggregate) recordChanges(b *column.Batch, keys []int32) {
+	for _, k := range keys {
+		v := g.groups[k]
+		if v.header().Rows > 0 {
+			g.resultGroups = append(g.resultGroups, v.accs)
+		}
+	}
+	next := int32(g.results.N) // the row of results for the next group that has rows
+	g.aggs.Results(g.resultGroups, g.newResults.Columns)
+	g.results.Gather(g.aggs.Forms, &g.newResults, column.All(len(g.resultGroups)))
+	g.resultGroups = g.resultGroups[:0]
+	for _, k := range keys {
+		if len(g.changes.ops) >= column.BatchRows-1 {
+			g.flush(b)
+		}
+		v, key, old := g.groups[k], g.batchKeys.FirstRow[k], g.lastResult[k]
+		switch {
+		case v.header().Rows == 0 && old < 0:
+			continue
+		case v.header().Rows == 0: // a later row of the batch starts with fresh accumulators
+			g.changes.add(operators.Delete, key, old)
+			head := *v.header()
+			v.accs = g.aggs.NewGroup()
+			g.lastResult[k] = -1
+			*v.header() = head
+			continue
+		case old < 0:
+			g.changes.add(operators.Insert, key, next)
+		case !g.sameResult(old, next):
+			g.changes.add(operators.UpdateBefore, key, old)
+			g.changes.add(operators.UpdateAfter, key, next)
+		}
+		g.lastResult[k] = next
+		next++
+	}
+}
+
+// sameResult reports whether two rows of results are equal.
+func (g *groupAggregate) sameResult(a, b int32) bool {
+	for k, p := range g.aggs.Forms {
+		if !rowdata.SameValue(&g.results.Columns[k], p, a, b) {
+			return false
+		}
+	}
+	return true
+}
+
+// flush emits the recorded changes. Their keys are copied from b.
+func (g *groupAggregate) flush(b *column.Batch) {
+	c, out := &g.changes, &g.batchOut
+	if len(c.ops) == 0 {
+		return
+	}
+	for k, at := range g.spec.Keys {
+		rowdata.Gather(&out.Columns[k], &b.Columns[at], g.key[k], c.keys)
+	}
+	for k, p := range g.aggs.Forms {
+		rowdata.Gather(&out.Columns[len(g.key)+k], &g.results.Columns[k], p, c.results)
+	}
+	out.N, out.Ops = len(c.ops), c.ops
+	g.emit(out)
+	c.ops, c.keys, c.results = c.ops[:0], c.keys[:0], c.results[:0]
+}
