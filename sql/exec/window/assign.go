@@ -12,20 +12,24 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// stepWindows are the windows of the local times from from up to until, as values of their columns.
+// stepWindows caches the windows of the local times in [from, until). The slices have the values of the columns
+// window_start, window_end and window_time, in microseconds.
 type stepWindows struct {
 	from, until         int64
 	starts, ends, times []int64
 }
 
-// at returns the windows of a time. All times of a step have the same ones if the size is a multiple of the step.
+// at sets w to the windows that contain the local time ms, and returns w. If the size is a multiple of the step, all
+// times of a step have the same windows, so they are computed once.
 func (w *stepWindows) at(s *opspec.WindowSpec, ms int64) *stepWindows {
 	if w.from <= ms && ms < w.until {
 		return w
 	}
 	w.starts, w.ends, w.times = w.starts[:0], w.ends[:0], w.times[:0]
 	s.EachWindow(ms, func(start, end int64) {
-		w.starts, w.ends, w.times = append(w.starts, start*1000), append(w.ends, end*1000), append(w.times, int64(s.LastTime(end))*1000)
+		w.starts = append(w.starts, start*1000)
+		w.ends = append(w.ends, end*1000)
+		w.times = append(w.times, int64(s.LastTime(end))*1000)
 	})
 	if s.Kind != opspec.Tumble && s.Size%s.Step == 0 {
 		w.from = s.Floor(ms, s.Step)
@@ -34,23 +38,24 @@ func (w *stepWindows) at(s *opspec.WindowSpec, ms int64) *stepWindows {
 	return w
 }
 
-// assigner is the operator of windows that do not depend on other rows.
+// assigner adds the window columns for TUMBLE, HOP and CUMULATE. It needs no state.
 type assigner struct {
 	operators.Stateless
 	spec opspec.WindowSpec
 	in   operators.Input[column.Batch]
 	out  exec.Out
-	unit int64 // of Rowtime
+	unit int64 // units of the Rowtime column per millisecond; 0 for processing time
 	step stepWindows
 
-	// Of the current batch.
-	starts, ends, times []int64
-	rows                []int32 // of the input, one for each row of the result
-	filled              int     // so many places of starts, ends and times have the same window
-	copies, result      column.Batch
+	// Scratch memory for the current batch.
+	starts, ends, times []int64      // the three window columns
+	rows                []int32      // for each row of the result, its row in the input
+	filled              int          // the length of the prefix of starts, ends and times that repeats one window
+	copies, result      column.Batch // the repeated input columns; the batch that is emitted
 }
 
-// New returns an operator as spec says.
+// New returns a window table function. Its result has the input's columns, then window_start, window_end and
+// window_time.
 func New(spec opspec.WindowSpec) operators.Operator {
 	out := exec.Out{Form: rowdata.FormOf(append(slices.Clone(spec.Types), spec.Columns()...)...)}
 	if spec.Kind == opspec.Session {
@@ -82,47 +87,52 @@ func (o *assigner) Open(ctx *operators.Context) error {
 		}
 		if o.spec.Kind == opspec.Tumble && rowtime.Nulls == nil {
 			o.tumble(b, rowtime, now)
-			next(o.widened(b), t)
+			next(o.withWindowColumns(b), t)
 			return
 		}
 		for rows := rowdata.RowsOf(b); len(rows) > 0; {
 			rows = o.repeat(b, rows, rowtime, now)
-			next(o.widened(&o.copies), t)
+			next(o.withWindowColumns(&o.copies), t)
 		}
 	}
 	return nil
 }
 
-// widened is a batch with the columns of the windows behind its own.
-func (o *assigner) widened(b *column.Batch) *column.Batch {
+// withWindowColumns returns b with starts, ends and times appended as columns.
+func (o *assigner) withWindowColumns(b *column.Batch) *column.Batch {
 	columns := append(o.result.Columns[:0], b.Columns...)
 	o.result = *b
 	o.result.Columns = append(columns, column.Column{Ints: o.starts}, column.Column{Ints: o.ends}, column.Column{Ints: o.times})
 	return &o.result
 }
 
-// tumble finds the one window of each row. The rows stay where they are. ms is the time of all rows if windows go by the clock.
+// tumble computes the single window of each row, without copying rows. With processing time, ms is the time of all
+// rows.
 func (o *assigner) tumble(b *column.Batch, rowtime *column.Column, ms int64) {
-	o.starts, o.ends, o.times = rowdata.Resize(o.starts, b.N), rowdata.Resize(o.ends, b.N), rowdata.Resize(o.times, b.N)
-	if o.oneWindow(b, rowtime, ms) {
+	o.starts = rowdata.Resize(o.starts, b.N)
+	o.ends = rowdata.Resize(o.ends, b.N)
+	o.times = rowdata.Resize(o.times, b.N)
+	if o.tumbleUniform(b, rowtime, ms) {
 		return
 	}
 	o.filled = 0
 	starts, ends, times := o.starts, o.ends, o.times
-	var start, end, last int64 // of the row before
+	var start, end, last int64 // the window of the previous row
 	for _, r := range rowdata.RowsOf(b) {
 		if o.unit != 0 {
 			ms = rowdata.ToMillis(rowtime.Ints[r], o.unit)
 		}
-		if local := o.spec.LocalTime(ms); local < start || local >= end {
+		local := o.spec.LocalTime(ms)
+		if local < start || local >= end {
 			o.spec.EachWindow(local, func(from, to int64) { start, end, last = from, to, int64(o.spec.LastTime(to)) })
 		}
 		starts[r], ends[r], times[r] = start*1000, end*1000, last*1000
 	}
 }
 
-// oneWindow is tumble for the usual batch, whose rows are all in one window. It returns false for another.
-func (o *assigner) oneWindow(b *column.Batch, rowtime *column.Column, ms int64) bool {
+// tumbleUniform is the fast path of tumble for the usual batch, whose rows are all in one window. It returns false for
+// any other batch.
+func (o *assigner) tumbleUniform(b *column.Batch, rowtime *column.Column, ms int64) bool {
 	rows, size := rowdata.RowsOf(b), o.spec.Size
 	if o.unit != 0 {
 		ms = rowdata.ToMillis(rowtime.Ints[rows[0]], o.unit)
@@ -141,7 +151,7 @@ func (o *assigner) oneWindow(b *column.Batch, rowtime *column.Column, ms int64) 
 	return true
 }
 
-// repeat copies rows once for each of their windows, until a batch is full. It returns the rows that are left.
+// repeat copies each row once for each of its windows, until a batch is full. It returns the remaining rows.
 func (o *assigner) repeat(b *column.Batch, rows []int32, rowtime *column.Column, ms int64) []int32 {
 	o.starts, o.ends, o.times, o.rows = o.starts[:0], o.ends[:0], o.times[:0], o.rows[:0]
 	o.filled = 0
@@ -153,7 +163,9 @@ func (o *assigner) repeat(b *column.Batch, rows []int32, rowtime *column.Column,
 			ms = rowdata.ToMillis(rowtime.Ints[rows[0]], o.unit)
 		}
 		w := o.step.at(&o.spec, o.spec.LocalTime(ms))
-		o.starts, o.ends, o.times = append(o.starts, w.starts...), append(o.ends, w.ends...), append(o.times, w.times...)
+		o.starts = append(o.starts, w.starts...)
+		o.ends = append(o.ends, w.ends...)
+		o.times = append(o.times, w.times...)
 		for range w.starts {
 			o.rows = append(o.rows, rows[0])
 		}

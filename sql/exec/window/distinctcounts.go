@@ -9,20 +9,22 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// distinctCounts computes PaneSpec.Counts. A key has an aggregate.Coverage for each of them, beside its panes.
+// distinctCounts computes the COUNT(DISTINCT) calls of opspec.PaneSpec.Counts. For each call, a key has an
+// aggregate.Coverage in addition to its panes, which records the windows that contain each distinct value.
 type distinctCounts struct {
 	specs  []opspec.Aggregate
-	names  []int64 // hashes of the specs' names, by which a changed query finds its coverages
+	names  []int64 // hashes of the specs' names, by which a changed query identifies restored coverages
 	inputs []*aggregate.CoverageInput
 
-	// Of the current batch.
-	to    []*aggregate.Coverage
-	spans []aggregate.Span
-	rows  []int32
-	args  []*column.Column
+	// Scratch memory for the current batch. The first three have an element for each row that is counted.
+	targets []*aggregate.Coverage
+	spans   []aggregate.Span
+	rows    []int32
+	args    []*column.Column
 }
 
-// countsMarker stands in place of the number of panes in the stored value of a key that has coverages. They and that number follow.
+// countsMarker replaces the number of panes in the encoded state of a key that has coverages. The coverages follow it,
+// and then the number of panes.
 const countsMarker = -1
 
 func newDistinctCounts(spec *opspec.PaneSpec) distinctCounts {
@@ -32,47 +34,55 @@ func newDistinctCounts(spec *opspec.PaneSpec) distinctCounts {
 		for i, at := range s.Args {
 			args[i] = spec.Types[at]
 		}
-		c.names, c.inputs = append(c.names, int64(flow.HashString(s.Name))), append(c.inputs, aggregate.NewCoverageInput(args))
+		c.names = append(c.names, int64(flow.HashString(s.Name)))
+		c.inputs = append(c.inputs, aggregate.NewCoverageInput(args))
 	}
 	return c
 }
 
-// of returns the coverages of a key.
-func (c *distinctCounts) of(v *keyPanes) []aggregate.Coverage {
+// coverages returns the coverages of a key, and creates them if necessary.
+func (c *distinctCounts) coverages(v *keyPanes) []aggregate.Coverage {
 	if v.counts == nil && len(c.specs) > 0 {
 		v.counts = make([]aggregate.Coverage, len(c.specs))
 	}
 	return v.counts
 }
 
-// count adds the rows of the current batch that are not late. Row rows[i] is of the key values[o.found.place[i]].
-func (o *paneAggregate) count(values []*keyPanes, rows []int32, times []int64) {
+// countDistinct adds the rows of the current batch that are not late to their keys' coverages. The state for rows[i] is
+// values[o.batchKeys.KeyOfRow[i]].
+func (o *paneAggregate) countDistinct(values []*keyPanes, rows []int32, times []int64) {
 	c, w, b := &o.counts, o.window, o.input
 	for n, s := range c.specs {
-		c.to, c.spans, c.rows, c.args = c.to[:0], c.spans[:0], c.rows[:0], c.args[:0]
+		c.targets = c.targets[:0]
+		c.spans = c.spans[:0]
+		c.rows = c.rows[:0]
+		c.args = c.args[:0]
 		var span aggregate.Span
 		var late bool
 		for i, r := range rows {
 			if s.Filter >= 0 && (b.Columns[s.Filter].Null(int(r)) || b.Columns[s.Filter].Ints[r]&1 == 0) {
 				continue
 			}
-			if ms := times[r] / 1000; span == (aggregate.Span{}) || ms < span.From-w.Step || ms >= span.From {
+			ms := times[r] / 1000
+			if span == (aggregate.Span{}) || ms < span.From-w.Step || ms >= span.From {
 				span = o.windowsOf(ms)
 				late = w.LastTime(span.To-w.Step) <= o.fired
 			}
 			if !late {
-				c.to, c.spans, c.rows = append(c.to, &c.of(values[o.batchKeys.KeyOfRow[i]])[n]), append(c.spans, span), append(c.rows, r)
+				c.targets = append(c.targets, &c.coverages(values[o.batchKeys.KeyOfRow[i]])[n])
+				c.spans = append(c.spans, span)
+				c.rows = append(c.rows, r)
 			}
 		}
 		for _, at := range s.Args {
 			c.args = append(c.args, &b.Columns[at])
 		}
-		c.inputs[n].Add(c.to, c.spans, c.args, c.rows)
-		clear(c.to)
+		c.inputs[n].Add(c.targets, c.spans, c.args, c.rows)
+		clear(c.targets)
 	}
 }
 
-// windowsOf returns the windows that have a time.
+// windowsOf returns the range of the ends of the windows that contain the local time ms.
 func (o *paneAggregate) windowsOf(ms int64) aggregate.Span {
 	w := o.window
 	start := w.Floor(ms, w.Step)
@@ -82,16 +92,16 @@ func (o *paneAggregate) windowsOf(ms int64) aggregate.Span {
 	return aggregate.Span{From: start + w.Step, To: start + w.Size + w.Step}
 }
 
-// close appends the counts of a key's window with an end.
-func (c *distinctCounts) close(numbers []int64, v *keyPanes, end int64) []int64 {
-	for i := range c.of(v) {
+// closeWindow appends to numbers a key's distinct counts for the window with the given end.
+func (c *distinctCounts) closeWindow(numbers []int64, v *keyPanes, end int64) []int64 {
+	for i := range c.coverages(v) {
 		numbers = append(numbers, v.counts[i].Close(end))
 	}
 	return numbers
 }
 
-// append writes the coverages of a key, if it has any.
-func (c *distinctCounts) append(buf []byte, v *keyPanes) []byte {
+// encode appends the coverages of a key, if it has any.
+func (c *distinctCounts) encode(buf []byte, v *keyPanes) []byte {
 	if len(v.counts) == 0 {
 		return buf
 	}
@@ -102,25 +112,27 @@ func (c *distinctCounts) append(buf []byte, v *keyPanes) []byte {
 	return buf
 }
 
-// read reads what append has written. It drops the coverages that the query no longer has; its new ones start empty.
-func (c *distinctCounts) read(d *rowdata.Decoder, v *keyPanes) {
-	if ahead := *d; ahead.Int() != countsMarker {
+// decode reads what encode has written. It drops the coverages that the query no longer has; new ones start empty.
+func (c *distinctCounts) decode(d *rowdata.Decoder, v *keyPanes) {
+	peek := *d
+	if peek.Int() != countsMarker {
 		return
 	}
 	d.Int()
-	taken := make([]bool, len(c.specs))
+	restored := make([]bool, len(c.specs))
 	for range d.Count() {
-		var one aggregate.Coverage
+		var coverage aggregate.Coverage
 		name := d.Int()
-		rest, err := one.Read(d.Buf)
+		rest, err := coverage.Read(d.Buf)
 		d.Buf = rest
 		if err != nil {
 			d.Damaged = true
 			return
 		}
 		for i := range c.names {
-			if c.names[i] == name && !taken[i] { // two may have the same name
-				c.of(v)[i], taken[i] = one, true
+			if c.names[i] == name && !restored[i] { // two may have the same name
+				c.coverages(v)[i] = coverage
+				restored[i] = true
 				break
 			}
 		}

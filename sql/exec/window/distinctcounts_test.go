@@ -69,7 +69,7 @@ func TestPaneCountsOfAChangedQuery(t *testing.T) {
 	}
 	var stored keyPanes
 	old := counts("one", "two")
-	if _, err := old.of(&stored)[1].Read([]byte("\x01\x01a\x14\x06\x01\x01b\x00\x06\x00")); err != nil {
+	if _, err := old.coverages(&stored)[1].Read([]byte("\x01\x01a\x14\x06\x01\x01b\x00\x06\x00")); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -78,9 +78,9 @@ func TestPaneCountsOfAChangedQuery(t *testing.T) {
 		want  string
 	}{{&stored, []string{"two", "three"}, "[2 0]"}, {&stored, nil, "[]"}, {&keyPanes{}, []string{"two"}, "[0]"}} {
 		var v keyPanes
-		d, now := rowdata.Decoder{Buf: rowdata.AppendInt(old.append(nil, c.from), 42)}, counts(c.names...)
-		now.read(&d, &v)
-		if got := fmt.Sprint(now.close(nil, &v, 10)); got != c.want || d.Int() != 42 {
+		d, now := rowdata.Decoder{Buf: rowdata.AppendInt(old.encode(nil, c.from), 42)}, counts(c.names...)
+		now.decode(&d, &v)
+		if got := fmt.Sprint(now.closeWindow(nil, &v, 10)); got != c.want || d.Int() != 42 {
 			t.Errorf("%v: counts %s, want %s; or what follows them is misread", c.names, got, c.want)
 		}
 	}

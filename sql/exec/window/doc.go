@@ -4,9 +4,10 @@
 // repeats a row for each of its windows. sessions.go does so for SESSION: it stores rows until a gap has ended their session,
 // and merges sessions that a new row connects.
 //
-// panes.go aggregates without repeating rows, by window slicing (Li et al., "No pane, no gain", 2005). Time is divided into
-// panes of one slide. A row is added to the accumulators of one pane, and a window's result is the merge of its panes. The
-// state of a key is its open panes, with one timer for its next window. A session is a pane that can grow.
+// panes.go aggregates without repeating rows, by window slicing (Li et al., "No pane, no gain", 2005). Time is divided
+// into panes of one slide, which the code calls a step. A row is added to the accumulators of one pane (panelookup.go),
+// and a window's result is the merge of its panes. The state of a key is its open panes, with one timer for its next
+// window. A session is a pane that can grow.
 //
 // For SUM(v) over HOP with a size of 10 s and a slide of 5 s:
 //
@@ -20,6 +21,8 @@
 // hop.go keeps the newest panes in a write buffer. distinctcounts.go computes COUNT(DISTINCT) from the range of windows that
 // contain each value, since merging sets for each window would be slow.
 //
+// Window bounds are in milliseconds of local time: the time in the window's zone, read as if it were UTC. Timers and
+// watermarks are in epoch time, to which opspec.WindowSpec.LastTime converts. Timestamp columns are in microseconds.
 // observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
 // exec apply.
 package window

@@ -14,72 +14,78 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// maxMergedKeys bounds the keys of keyed state that are merged with the buffer in memory. With more, all panes go to keyed state.
+// maxMergedKeys bounds the keys in keyed state that are merged with the buffer in memory. Beyond it, all panes move to
+// keyed state.
 const maxMergedKeys = 1 << 17
 
-// bufferedHop is panes of HOP in event time, with a write buffer for the latest steps: see windowbuffer.go. A step is due with its first window.
+// bufferedHop aggregates event-time HOP windows, and keeps the newest panes in a groupstate.WindowBuffer instead of
+// keyed state. Each window of the buffer is one pane of all keys, and is due with the first window that contains it. A
+// result merges the panes of the buffer with those in keyed state.
 type bufferedHop struct {
 	*paneAggregate
 	buffer groupstate.WindowBuffer
 	merged groupstate.BufferedWindow // the window that is being emitted
-	closed flow.Time                 // windows are emitted in full up to this time
-	keys   []int                     // the columns of the key, and that of the step
-	hashes []uint64
+	closed flow.Time                 // all windows up to this time are completely emitted
+	keys   []int                     // the key columns, and the column with the pane's time
+	hashes []uint64                  // scratch memory of emitMerged
 }
 
-// fitsBuffer reports whether windows can use hop. Their steps must be of equal length, and so few that several windows fit the buffer.
+// fitsBuffer reports whether bufferedHop can compute the windows. Their panes must be of equal length, and few enough
+// that several windows fit into the buffer.
 func fitsBuffer(s *opspec.WindowSpec) bool {
-	return s.Kind == opspec.Hop && s.Rowtime >= 0 && (s.Zone == nil || s.Zone == time.UTC) && s.Size/s.Step <= groupstate.MaxBufferedWindows/2
+	return s.Kind == opspec.Hop && s.Rowtime >= 0 && (s.Zone == nil || s.Zone == time.UTC) &&
+		s.Size/s.Step <= groupstate.MaxBufferedWindows/2
 }
 
 // Open implements operators.Operator.
 func (o *bufferedHop) Open(ctx *operators.Context) error {
 	err := o.paneAggregate.Open(ctx)
-	o.closed, o.keys = o.fired, append(slices.Clone(o.spec.Keys), o.window.Rowtime)
+	o.closed = o.fired
+	o.keys = append(slices.Clone(o.spec.Keys), o.window.Rowtime)
 	o.buffer = groupstate.NewWindowBuffer(&o.aggs, o.timers, func(micros int64) flow.Time { return o.dueAt(flow.Time(micros / 1000)) })
-	if o.aggs.Words > 0 {
-		o.in.Record = o.batch
+	if o.aggs.Words > 0 { // only accumulators without pointers can be buffered
+		o.in.Record = o.processBatch
 	}
 	return err
 }
 
-// dueAt is the last time of the step that has a time.
+// dueAt returns the last millisecond of the pane that contains t.
 func (o *bufferedHop) dueAt(t flow.Time) flow.Time {
 	return o.window.LastTime(o.window.Floor(int64(t), o.window.Step) + o.window.Step)
 }
 
-// overlap is the time from the first window of a step to its last.
+// overlap returns the time between the ends of the first and the last window that contain a pane.
 func (o *bufferedHop) overlap() flow.Time { return flow.Time(o.window.Size - o.window.Step) }
 
-func (o *bufferedHop) batch(b *column.Batch, _ flow.Time) {
+func (o *bufferedHop) processBatch(b *column.Batch, _ flow.Time) {
 	times := b.Columns[o.window.Rowtime].Ints
 	older, newer := o.buffer.Split(o.ctx, times, rowdata.RowsOf(b), o.fired.Add(-o.overlap()))
 	if len(older) > 0 {
-		o.take(b, older)
+		o.processRows(b, older)
 	}
 	if len(newer) > 0 {
 		o.batchKeys.Number(o.out.Form[:len(o.keys)], b, o.keys, newer)
 		o.batchKeys.Pack(o.key, b, o.spec.Keys)
 		o.input = b
 		o.aggs.SetInput(b)
-		o.addTo(o.buffer.Find(&o.batchKeys, times), newer)
+		o.addByKey(o.buffer.Find(&o.batchKeys, times), newer)
 	}
 	if o.buffer.Full(o.ctx) || o.timers.Len() > maxMergedKeys || o.ctx.State().NeedsTrim(o.timers.Len()) {
-		o.store()
+		o.moveToState()
 	}
 }
 
-// store moves all panes of the buffer to keyed state.
-func (o *bufferedHop) store() {
+// moveToState moves all panes of the buffer to keyed state.
+func (o *bufferedHop) moveToState() {
 	o.merged = groupstate.BufferedWindow{}
 	o.buffer.Drain(func(due flow.Time, key string) unsafe.Pointer {
 		v, _ := o.table.GetOrCreate(key)
-		return o.step(key, v, int64(due)).accs
+		return o.stepPane(key, v, int64(due)).accs
 	})
 }
 
-// next is when the next window is due that has a step of the buffer; flow.MaxTime for none.
-func (o *bufferedHop) next() flow.Time {
+// nextDue returns when the next window with a buffered pane is due, or flow.MaxTime if there is none.
+func (o *bufferedHop) nextDue() flow.Time {
 	if len(o.buffer.Windows) == 0 {
 		return flow.MaxTime
 	}
@@ -88,9 +94,9 @@ func (o *bufferedHop) next() flow.Time {
 
 // Watermark implements operators.Operator.
 func (o *bufferedHop) Watermark(mark flow.Watermark) bool {
-	for len(o.buffer.Windows) > 0 && o.next() <= mark.Time {
-		due := o.next()
-		if !o.fire(due-1) || !o.mergeStored(due) {
+	for len(o.buffer.Windows) > 0 && o.nextDue() <= mark.Time {
+		due := o.nextDue()
+		if !o.fireTimers(due-1) || !o.mergeStored(due) {
 			return false
 		}
 		o.emitMerged(due)
@@ -103,23 +109,25 @@ func (o *bufferedHop) Watermark(mark flow.Watermark) bool {
 		}
 	}
 	o.closed = max(o.closed, mark.Time)
-	return o.fire(mark.Time)
+	return o.fireTimers(mark.Time)
 }
 
-// mergeStored puts what keyed state has of a window into merged. It returns false when it pauses.
+// mergeStored merges into merged what keyed state has of the window that is due at the given time. It returns false if
+// it paused.
 func (o *bufferedHop) mergeStored(due flow.Time) bool {
-	o.divert = func(key string, memo unsafe.Pointer) { o.merge(key, flow.HashString(key), memo) }
+	o.divert = func(key string, accs unsafe.Pointer) { o.merge(key, flow.HashString(key), accs) }
 	defer func() { o.divert = nil }()
-	return o.fire(due)
+	return o.fireTimers(due)
 }
 
-func (o *bufferedHop) merge(key string, hash uint64, memo unsafe.Pointer) {
-	o.aggs.Merge(o.buffer.Memo(&o.merged, o.merged.Group(key, hash, o.buffer.Words)), memo)
+// merge adds accumulators to the key's group in merged.
+func (o *bufferedHop) merge(key string, hash uint64, accs unsafe.Pointer) {
+	o.aggs.Merge(o.buffer.Memo(&o.merged, o.merged.Group(key, hash, o.buffer.Words)), accs)
 }
 
-// emitMerged adds the steps of the buffer to merged, and emits the window.
+// emitMerged adds the buffered panes of a window to merged, and emits the window.
 func (o *bufferedHop) emitMerged(due flow.Time) {
-	const keysAtOnce = 256 // whose slots are fetched side by side
+	const keysAtOnce = 256 // their hash slots are prefetched together
 	for _, w := range o.buffer.Windows {
 		for from := 0; from < len(w.Ends) && w.Due <= due; from += keysAtOnce {
 			o.hashes = rowdata.Resize(o.hashes, min(keysAtOnce, len(w.Ends)-from))
@@ -141,17 +149,17 @@ func (o *bufferedHop) emitMerged(due flow.Time) {
 }
 
 // Waits implements operators.Waiter.
-func (o *bufferedHop) Waits() (operators.Waits, bool) { return o.buffer.Waits(o.next()), true }
+func (o *bufferedHop) Waits() (operators.Waits, bool) { return o.buffer.Waits(o.nextDue()), true }
 
 // Snapshot implements operators.Operator.
 func (o *bufferedHop) Snapshot(s *state.Snapshot, b flow.Barrier) error {
-	o.store()
+	o.moveToState()
 	return o.paneAggregate.Snapshot(s, b)
 }
 
 // Trace implements operators.Traceable. A trace shows keyed state, so all groups go there, and the traced row follows them.
 func (o *bufferedHop) Trace(t *operators.Tracer, input int, v any, at flow.Time) {
-	o.store()
+	o.moveToState()
 	o.buffer.Traced = true
 	o.paneAggregate.Trace(t, input, v, at)
 }

@@ -34,7 +34,7 @@ func TestHopMergesStoredPanes(t *testing.T) {
 				}
 			}
 			h.Watermark(0, flow.Time(step*10))
-			if op.batch(exectest.BatchOf(ts, rows...), 0); len(op.buffer.Windows) == 0 {
+			if op.processBatch(exectest.BatchOf(ts, rows...), 0); len(op.buffer.Windows) == 0 {
 				t.Fatalf("step %d is not in the buffer", step)
 			}
 			if step == checkpoint {

@@ -14,32 +14,14 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// sessionAssigner keeps rows until their session has ended.
-type sessionAssigner struct {
-	spec   opspec.WindowSpec
-	in     operators.Input[column.Batch]
-	out    exec.Out
-	ctx    *operators.Context
-	rows   *rowstore.Layout
-	key    rowdata.Form
-	unit   int64
-	table  *opstate.Table[openSessions]
-	emit   *rowstore.Output
-	timers *opstate.Timers
-	wm     flow.Time
-
-	// Of the current batch.
-	batchKeys rowdata.BatchKeys
-	input     rowstore.List
-}
-
-// openSessions are the sessions of a key, in the order of time.
+// openSessions is the state of one key.
 type openSessions struct {
-	all []session
-	due flow.Time // when the key is on the agenda, if it has a session: not after the end of the first
+	all []session // sorted by time
+	due flow.Time // the time of the key's timer, if it has a session; at most the end of the first one
 }
 
-// session is rows with no gap between them, from the first's time to the gap behind the last's.
+// session holds rows that are at most one gap apart. It extends from the time of the first row to one gap after the
+// last.
 type session struct {
 	start, end int64
 	rows       rowstore.Bag
@@ -47,21 +29,41 @@ type session struct {
 
 func (v *openSessions) empty() bool { return len(v.all) == 0 }
 
+// sessionAssigner is the window table function SESSION. It stores rows until their session has ended, and then emits
+// them with the window columns.
+type sessionAssigner struct {
+	spec   opspec.WindowSpec
+	in     operators.Input[column.Batch]
+	out    exec.Out
+	ctx    *operators.Context
+	layout *rowstore.Layout
+	key    rowdata.Form
+	unit   int64 // units of the Rowtime column per millisecond
+	table  *opstate.Table[openSessions]
+	emit   *rowstore.Output
+	timers *opstate.Timers
+	wm     flow.Time // the current watermark
+
+	// Scratch memory for the current batch.
+	batchKeys rowdata.BatchKeys
+	input     rowstore.List
+}
+
 func (o *sessionAssigner) codec() opstate.Codec[openSessions] {
 	return opstate.Codec[openSessions]{
-		Name: "session2:" + o.rows.Form.Fingerprint(),
+		Name: "session2:" + o.layout.Form.Fingerprint(),
 		Encode: func(buf []byte, v *openSessions) []byte {
 			buf = rowdata.AppendInt(rowdata.AppendInt(buf, int64(v.due)), int64(len(v.all)))
 			for i := range v.all {
 				s := &v.all[i]
-				buf = o.rows.Append(rowdata.AppendInt(rowdata.AppendInt(buf, s.start), s.end), o.rows.LiveRows(&s.rows))
+				buf = o.layout.Append(rowdata.AppendInt(rowdata.AppendInt(buf, s.start), s.end), o.layout.LiveRows(&s.rows))
 			}
 			return buf
 		},
 		Decode: func(d *rowdata.Decoder, v *openSessions) {
 			*v = openSessions{due: flow.Time(d.Int())}
 			for range d.Count() {
-				v.all = append(v.all, session{d.Int(), d.Int(), rowstore.Bag{List: o.rows.Read(d)}})
+				v.all = append(v.all, session{d.Int(), d.Int(), rowstore.Bag{List: o.layout.Read(d)}})
 			}
 		},
 	}
@@ -74,13 +76,15 @@ func (o *sessionAssigner) Ports() ([]operators.InputPort, []operators.OutputPort
 
 // Open implements operators.Operator.
 func (o *sessionAssigner) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.wm = ctx, ctx.RestoredWatermark
-	o.rows = rowstore.NewLayout(rowdata.FormOf(o.spec.Types...), 0)
-	o.key = rowdata.Project(o.rows.Form, o.spec.Partition)
+	o.ctx = ctx
+	o.wm = ctx.RestoredWatermark
+	o.layout = rowstore.NewLayout(rowdata.FormOf(o.spec.Types...), 0)
+	o.key = rowdata.Project(o.layout.Form, o.spec.Partition)
 	if o.spec.Rowtime >= 0 {
 		o.unit = rowdata.MillisUnit(o.spec.Types[o.spec.Rowtime])
 	}
-	o.emit, o.timers = rowstore.NewOutput(o.out.Form, o.out.Emitter()), opstate.NewTimers(ctx)
+	o.emit = rowstore.NewOutput(o.out.Form, o.out.Emitter())
+	o.timers = opstate.NewTimers(ctx)
 	if o.table, err = opstate.OpenTable(ctx, "sessions", o.codec()); err != nil {
 		return err
 	}
@@ -89,29 +93,32 @@ func (o *sessionAssigner) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.wake()
-	o.in.Record = o.batch
+	o.scheduleWakeUp()
+	o.in.Record = o.processBatch
 	return nil
 }
 
-func (o *sessionAssigner) wake() {
+// scheduleWakeUp requests a call of ProcessingTime for the next processing-time session.
+func (o *sessionAssigner) scheduleWakeUp() {
 	if o.spec.Rowtime < 0 {
 		o.timers.ScheduleWakeUp(o.ctx)
 	}
 }
 
-func (o *sessionAssigner) batch(b *column.Batch, _ flow.Time) {
-	rows, ms := rowdata.RowsOf(b), int64(o.ctx.Clock.Now())
+func (o *sessionAssigner) processBatch(b *column.Batch, _ flow.Time) {
+	rows := rowdata.RowsOf(b)
+	ms := int64(o.ctx.Clock.Now())
 	o.batchKeys.Find(o.key, b, o.spec.Partition, rows)
-	o.rows.Load(&o.input, b, rows)
+	o.layout.Load(&o.input, b, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
 	for i, k := range o.batchKeys.KeyOfRow {
-		row := o.rows.Row(&o.input, i)
-		if at := o.spec.Rowtime; at >= 0 {
-			if o.rows.IsNull(row, at) {
+		row := o.layout.Row(&o.input, i)
+		at := o.spec.Rowtime
+		if at >= 0 {
+			if o.layout.IsNull(row, at) {
 				continue
 			}
-			ms = rowdata.ToMillis(o.rows.Int(row, at), o.unit)
+			ms = rowdata.ToMillis(o.layout.Int(row, at), o.unit)
 		}
 		if b.Op(int(rows[i])).Retracts() {
 			o.remove(values[k], o.spec.LocalTime(ms), row)
@@ -120,12 +127,14 @@ func (o *sessionAssigner) batch(b *column.Batch, _ flow.Time) {
 		}
 	}
 	o.table.RemoveEmpty((*openSessions).empty)
-	o.wake()
+	o.scheduleWakeUp()
 }
 
-// add puts a row of key k of the batch into its session. Sessions that touch become one.
+// add stores a row of key k of the batch, whose local time is start, and merges the sessions that it connects.
 func (o *sessionAssigner) add(k int32, v *openSessions, start int64, row rowstore.Row) {
-	end, to := start+o.spec.Size, len(v.all)
+	end := start + o.spec.Size
+	to := len(v.all)
+	// Find the sessions v.all[from:to] that touch [start, end].
 	for to > 0 && v.all[to-1].start > end {
 		to--
 	}
@@ -149,24 +158,25 @@ func (o *sessionAssigner) add(k int32, v *openSessions, start int64, row rowstor
 	s := &v.all[from]
 	s.start, s.end = min(s.start, start), max(end, v.all[to-1].end)
 	for ; to > from+1; to-- {
-		s.rows = rowstore.Bag{List: *o.rows.LiveRows(&s.rows)}
-		o.rows.AddAll(&s.rows.List, o.rows.LiveRows(&v.all[from+1].rows))
+		s.rows = rowstore.Bag{List: *o.layout.LiveRows(&s.rows)}
+		o.layout.AddAll(&s.rows.List, o.layout.LiveRows(&v.all[from+1].rows))
 		v.all = slices.Delete(v.all, from+1, from+2)
 	}
-	o.rows.Put(&s.rows, row)
+	o.layout.Put(&s.rows, row)
 }
 
-// remove takes a row out of its session, which goes on as it is.
+// remove retracts a row from its session. The session is not shortened or divided.
 func (o *sessionAssigner) remove(v *openSessions, ms int64, row rowstore.Row) {
-	if k := slices.IndexFunc(v.all, func(s session) bool { return s.start <= ms && ms < s.end }); k >= 0 {
-		o.rows.Retract(&v.all[k].rows, row)
+	k := slices.IndexFunc(v.all, func(s session) bool { return s.start <= ms && ms < s.end })
+	if k >= 0 {
+		o.layout.Retract(&v.all[k].rows, row)
 	}
 }
 
-// fire emits the sessions that have ended by now.
-func (o *sessionAssigner) fire(now flow.Time) bool {
+// fireTimers emits the sessions that have ended by now. It returns false if it paused and must be called again.
+func (o *sessionAssigner) fireTimers(now flow.Time) bool {
 	done := o.table.FireTimers(o.ctx, o.timers, now, (*openSessions).empty, func(t flow.Time, key string, v *openSessions) {
-		if v.due != t {
+		if v.due != t { // the timer was superseded
 			return
 		}
 		if o.spec.LastTime(v.all[0].end) <= t {
@@ -186,9 +196,9 @@ func (o *sessionAssigner) fire(now flow.Time) bool {
 // emitSession emits the rows of a session.
 func (o *sessionAssigner) emitSession(s *session) {
 	n, last := len(o.spec.Types), int64(o.spec.LastTime(s.end))
-	rows := o.rows.LiveRows(&s.rows)
+	rows := o.layout.LiveRows(&s.rows)
 	for i := range rows.Len() {
-		o.emit.Put(0, o.rows, o.rows.Row(rows, i))
+		o.emit.Put(0, o.layout, o.layout.Row(rows, i))
 		o.emit.PutInt(n, s.start*1000)
 		o.emit.PutInt(n+1, s.end*1000)
 		o.emit.PutInt(n+2, last*1000)
@@ -199,7 +209,7 @@ func (o *sessionAssigner) emitSession(s *session) {
 // Watermark implements operators.Operator.
 func (o *sessionAssigner) Watermark(w flow.Watermark) bool {
 	o.wm = max(o.wm, w.Time)
-	return o.spec.Rowtime < 0 || o.fire(w.Time)
+	return o.spec.Rowtime < 0 || o.fireTimers(w.Time)
 }
 
 // ProcessingTime implements operators.Operator.
@@ -207,8 +217,8 @@ func (o *sessionAssigner) ProcessingTime(now flow.Time) bool {
 	if o.spec.Rowtime >= 0 {
 		return true
 	}
-	done := o.fire(now)
-	o.wake()
+	done := o.fireTimers(now)
+	o.scheduleWakeUp()
 	return done
 }
 

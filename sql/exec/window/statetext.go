@@ -16,10 +16,10 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 			})}
 		})
 	case "session2":
-		o := &sessionAssigner{rows: rowstore.NewLayout(rows.Form, 0)}
+		o := &sessionAssigner{layout: rowstore.NewLayout(rows.Form, 0)}
 		return statetext.Show(o.codec(), func(v *openSessions) statetext.Object {
 			return statetext.Object{"sessions": statetext.ListOf(v.all, func(s session) any {
-				return statetext.Object{"from": statetext.TimeJSON(s.start), "to": statetext.TimeJSON(s.end), "rows": rows.Stored(o.rows, s.rows.List)}
+				return statetext.Object{"from": statetext.TimeJSON(s.start), "to": statetext.TimeJSON(s.end), "rows": rows.Stored(o.layout, s.rows.List)}
 			})}
 		})
 	}
