@@ -12,8 +12,8 @@
 //	+I c 1     b, a, c
 //	-D b 9     a, c                 -U b, +U c
 //
-// With the rank as a column, each row that changes its rank is an update. Top-N of a window emits nothing until its timer
-// fires, and then each row once.
+// With the rank as a column, each row that changes its rank is an update (changes.go). Top-N of a window emits nothing
+// until its timer fires, and then each row once. In the code, ranks count from 0.
 //
 // order.go keeps a small partition in a sorted list and a large one in a B-tree. ttl.go expires the rows after the first N.
 // sort.go is ORDER BY in a single subtask: it emits rows as the watermark passes them, or at the end of the input.

@@ -76,6 +76,6 @@ func TestRankWorkOnChangingInput(t *testing.T) {
 		spec := opspec.RankSpec{Types: ts, By: []rowdata.Order{{Column: 0, Desc: true}}, End: 10, Changes: true, Due: -1}
 		s.New = func() operators.Operator { r = NewTopN(spec).(*topN); return exectest.ByRow(r, ts, ts) }
 		exectest.Counts(ot.Open(t, s), n, 1)
-		return r.rows.Visits
+		return r.layout.Visits
 	})
 }

@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (r *topN) Retention() exec.Retention {
-	switch s := &r.spec; {
+	s := &r.spec
+	switch {
 	case s.Due >= 0 && !s.Remember:
 		return exec.Retention{Bound: exec.BoundByWindow}
 	case s.End == math.MaxInt:
@@ -25,7 +26,7 @@ func (r *topN) Retention() exec.Retention {
 	return exec.Retention{Bound: exec.BoundBySize}
 }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (o *sorter) Retention() exec.Retention {
 	if o.spec.Rowtime >= 0 {
 		return exec.Retention{Bound: exec.BoundByWatermark}
@@ -38,7 +39,7 @@ func (o *sorter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	o.out.HoldTrace(t, 0, v, o.all, 0, "for its turn in the order")
 	t.ShowState(func(show opstate.ShowFunc) {
 		show("waiting", opstate.TraceSorted(o.rows.All(), o.spec.Types))
-		show("retracted", len(o.retracted)) // these leave the list later, all at once
+		show("retracted", len(o.retracted)) // these are removed from the list later, in bulk
 	})
 }
 
@@ -47,11 +48,12 @@ func (r *topN) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	if r.spec.Due >= 0 {
 		r.out.HoldTrace(t, 0, v, rowdata.UpTo(len(r.spec.Types)), 0, "for a place among the first rows, which the watermark decides")
 	}
-	opstate.TraceKey(t, r.table, v, r.spec.Types, r.spec.Partition, func(kept *topNState, show opstate.ShowFunc) {
-		show("top", r.rows.TraceValue(r.rows.LiveRows(&kept.rows), r.spec.Types))
+	opstate.TraceKey(t, r.table, v, r.spec.Types, r.spec.Partition, func(stored *topNState, show opstate.ShowFunc) {
+		show("top", r.layout.TraceValue(r.layout.LiveRows(&stored.rows), r.spec.Types))
 	})
 }
 
+// Waits implements operators.Waiter.
 func (r *topN) Waits() (operators.Waits, bool) {
 	return opstate.WaitsOf("timers", r.timers), r.spec.Due >= 0
 }

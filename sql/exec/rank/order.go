@@ -6,90 +6,93 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 )
 
-// search returns the first place whose row follows the given one, or ties with it and has at least the position from.
-func (r *topN) search(kept *rowstore.Bag, row rowstore.Row, key *rowstore.AbbreviatedKey, from int32) int {
-	return r.ranksOf(kept).Search(func(e *rowstore.RankEntry) bool {
+// The rows of a partition are ordered in one of two ways. A small partition is a sorted list. A large one appends to its
+// list, and keeps the order in a B-tree of positions in that list, Index.Ranks.
+
+// search returns the rank of the first row of a large partition that sorts after row, or that ties with it and has a list
+// position of at least from. key is the abbreviated sort key of row.
+func (r *topN) search(part *rowstore.Bag, row rowstore.Row, key *rowstore.AbbreviatedKey, from int32) int {
+	return r.ranksOf(part).Search(func(e *rowstore.RankEntry) bool {
 		for i := range key {
 			if key[i] != e.Key[i] {
 				return key[i] < e.Key[i]
 			}
 		}
-		c := r.rows.Compare(r.spec.By, row, r.rows.Row(&kept.List, int(e.At)))
+		c := r.layout.Compare(r.spec.By, row, r.layout.Row(&part.List, int(e.At)))
 		return c < 0 || c == 0 && e.At >= from
 	})
 }
 
-// rowAt is the row in place n, which counts from 0; the zero row if there are fewer.
-func (r *topN) rowAt(kept *rowstore.Bag, n int) rowstore.Row {
-	if n >= kept.Len() {
+// rowAt returns the row with rank n, or the zero row if there is none.
+func (r *topN) rowAt(part *rowstore.Bag, n int) rowstore.Row {
+	if n >= part.Len() {
 		return rowstore.Row{}
 	}
-	if kept.Index != nil {
-		n = int(kept.Index.Ranks.At(n).At)
+	if part.Index != nil {
+		n = int(part.Index.Ranks.At(n).At)
 	}
-	return r.rows.Row(&kept.List, n)
+	return r.layout.Row(&part.List, n)
 }
 
-// ranksOf returns the order of a large partition, which it creates from the sorted list if there is none.
-func (r *topN) ranksOf(kept *rowstore.Bag) *rowstore.Sequence[rowstore.RankEntry] {
-	x := kept.EnsureIndex()
+// ranksOf returns the B-tree of a large partition. The first call builds it from the sorted list.
+func (r *topN) ranksOf(part *rowstore.Bag) *rowstore.Sequence[rowstore.RankEntry] {
+	x := part.EnsureIndex()
 	if x.Ranks == nil {
 		x.Ranks = &rowstore.Sequence[rowstore.RankEntry]{}
-		for at := range kept.List.N {
-			x.Ranks.Push(rowstore.RankEntry{Key: r.rows.Abbreviate(r.spec.By, r.rows.Row(&kept.List, int(at))), At: at})
+		for at := range part.List.N {
+			x.Ranks.Push(rowstore.RankEntry{Key: r.layout.Abbreviate(r.spec.By, r.layout.Row(&part.List, int(at))), At: at})
 		}
 	}
 	return x.Ranks
 }
 
-// place adds a row to a partition, and returns its place.
-func (r *topN) place(kept *rowstore.Bag, row rowstore.Row) int {
-	if !kept.IsLarge() || r.spec.NewestFirst { // only deduplication, which keeps one row, puts the newest first
-		n := sort.Search(kept.Len(), func(n int) bool { return r.precedes(row, r.rows.Row(&kept.List, n)) })
-		r.rows.Insert(&kept.List, n, row)
+// insertSorted adds a row to a partition, and returns its rank.
+func (r *topN) insertSorted(part *rowstore.Bag, row rowstore.Row) int {
+	if !part.IsLarge() || r.spec.NewestFirst { // only deduplication, which keeps one row, puts the newest first
+		n := sort.Search(part.Len(), func(n int) bool { return r.precedes(row, r.layout.Row(&part.List, n)) })
+		r.layout.Insert(&part.List, n, row)
 		return n
 	}
-	key := r.rows.Abbreviate(r.spec.By, row)
-	n := r.search(kept, row, &key, kept.List.N)
-	kept.Index.Ranks.Insert(n, rowstore.RankEntry{Key: key, At: kept.List.N})
-	r.rows.Put(kept, row)
+	key := r.layout.Abbreviate(r.spec.By, row)
+	n := r.search(part, row, &key, part.List.N)
+	part.Index.Ranks.Insert(n, rowstore.RankEntry{Key: key, At: part.List.N})
+	r.layout.Put(part, row)
 	return n
 }
 
-// find returns the first place that has a row equal to the given one, or -1. The caller must then call drop with that place.
-func (r *topN) find(kept *rowstore.Bag, row rowstore.Row) int {
-	order := func(at int) int { return r.rows.Compare(r.spec.By, row, r.rows.Row(&kept.List, at)) }
-	if !kept.IsLarge() || r.spec.NewestFirst {
-		for n, _ := sort.Find(kept.Len(), order); n < kept.Len() && order(n) == 0; n++ {
-			if r.rows.Equal(row, r.rows.Row(&kept.List, n)) {
+// find returns the lowest rank of a row that equals row, or -1. The caller must then call removeAt with that rank,
+// because find may have unlinked the row from the hash chains.
+func (r *topN) find(part *rowstore.Bag, row rowstore.Row) int {
+	order := func(at int) int { return r.layout.Compare(r.spec.By, row, r.layout.Row(&part.List, at)) }
+	if !part.IsLarge() || r.spec.NewestFirst {
+		for n, _ := sort.Find(part.Len(), order); n < part.Len() && order(n) == 0; n++ {
+			if r.layout.Equal(row, r.layout.Row(&part.List, n)) {
 				return n
 			}
 		}
 		return -1
 	}
-	key := r.rows.Abbreviate(r.spec.By, row)
-	if kept.Index == nil || kept.Index.Chains == nil { // they are needed only where rows tie
-		if n := r.search(kept, row, &key, 0); n < kept.Len() && r.rows.Equal(row, r.rowAt(kept, n)) {
+	key := r.layout.Abbreviate(r.spec.By, row)
+	if part.Index == nil || part.Index.Chains == nil { // hash chains are built only once rows tie
+		n := r.search(part, row, &key, 0)
+		if n < part.Len() && r.layout.Equal(row, r.rowAt(part, n)) {
 			return n
 		}
 	}
-	found := r.rows.Unlink(kept, row)
+	found := r.layout.Unlink(part, row)
 	if found == rowstore.NoRow {
 		return -1
 	}
-	return r.search(kept, row, &key, found)
+	return r.search(part, row, &key, found)
 }
 
-// drop removes the row in place n.
-func (r *topN) drop(kept *rowstore.Bag, n int) {
-	if kept.Index == nil {
-		r.rows.Remove(&kept.List, n)
+// removeAt removes the row with rank n.
+func (r *topN) removeAt(part *rowstore.Bag, n int) {
+	if part.Index == nil {
+		r.layout.Remove(&part.List, n)
 		return
 	}
-	r.rows.MarkDeleted(kept, kept.Index.Ranks.At(n).At)
-	kept.Index.Ranks.Remove(n)
-	r.rows.Compact(kept)
+	r.layout.MarkDeleted(part, part.Index.Ranks.At(n).At)
+	part.Index.Ranks.Remove(n)
+	r.layout.Compact(part)
 }
-
-// This file keeps the rows of a Top-N partition in order. A small partition is a sorted list. A large one appends to its
-// list, and has the order in bagIndex.ranks.

@@ -18,8 +18,8 @@ import (
 
 // sortState is the state of a sorter.
 type sortState struct {
-	// last is the time of the last row that was emitted. Without a Rowtime it is the number of rows to which the state was
-	// pruned, or MinTime if it has all.
+	// last is the time of the last row emitted. Without a Rowtime, it is instead the number of rows to which the state was
+	// pruned, or flow.MinTime if it is complete.
 	last flow.Time
 	rows []rowdata.SortedRow
 }
@@ -31,25 +31,27 @@ var sortCodec = opstate.Codec[sortState]{
 	Decode: func(d *rowdata.Decoder, v *sortState) { *v = sortState{flow.Time(d.Int()), rowdata.ReadSortedRows(d)} },
 }
 
+// sorter is the streaming ORDER BY. It buffers rows in memory, and emits them in order when the watermark passes them,
+// or at the end of the input.
 type sorter struct {
 	spec      opspec.SortSpec
 	in        operators.Input[column.Batch]
 	out       exec.Out
 	ctx       *operators.Context
-	all       []int
+	all       []int // the indexes of all columns
 	order     rowdata.SortKey
 	table     *opstate.Table[sortState]
 	emit      *rowdata.Builder
-	rows      rowstore.SortBuffer[rowdata.SortedRow] // all that wait; the table has them at checkpoints only
-	retracted map[rowdata.SortedRow]int              // how many of them were taken away
-	unit      int64
-	last      flow.Time // see sorting
+	rows      rowstore.SortBuffer[rowdata.SortedRow] // the buffered rows; copied to the table at each checkpoint
+	retracted map[rowdata.SortedRow]int              // retractions not yet applied to rows, with their counts
+	unit      int64                                  // units of the Rowtime column per millisecond
+	last      flow.Time                              // see sortState.last
 
-	shrinkAt int    // number of rows at which shrink is called next
-	cutoff   string // rows from this order on are beyond the limit; empty while that is not known
+	shrinkAt int    // the number of rows at which shrink is called next
+	cutoff   string // rows with this sort key or a greater one are beyond the limit; empty while unknown
 }
 
-// NewSort returns an operator as spec says.
+// NewSort returns a streaming ORDER BY, which must run at a parallelism of 1.
 func NewSort(spec opspec.SortSpec) operators.Operator {
 	return &sorter{spec: spec, out: exec.Out{Form: rowdata.FormOf(spec.Types...)}}
 }
@@ -61,7 +63,9 @@ func (o *sorter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *sorter) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.last, o.all = ctx, flow.MinTime, rowdata.UpTo(len(o.spec.Types))
+	o.ctx = ctx
+	o.last = flow.MinTime
+	o.all = rowdata.UpTo(len(o.spec.Types))
 	o.retracted = map[rowdata.SortedRow]int{}
 	o.order = rowdata.NewSortKey(o.spec.By, o.spec.Types)
 	next := o.out.Next()
@@ -74,16 +78,21 @@ func (o *sorter) Open(ctx *operators.Context) (err error) {
 	if o.table, err = opstate.OpenTable(ctx, "rows", c); err != nil {
 		return err
 	}
-	o.table.ForEach(func(_ string, v *sortState) { o.rows.Recent, o.last = append(o.rows.Recent, v.rows...), v.last })
-	if s := o.spec; s.Rowtime < 0 && o.last != flow.MinTime && (!s.AppendOnly || s.Limit < 0 || s.Limit > int(o.last)-s.Skip) {
+	o.table.ForEach(func(_ string, v *sortState) {
+		o.rows.Recent = append(o.rows.Recent, v.rows...)
+		o.last = v.last
+	})
+	s := o.spec
+	pruned := s.Rowtime < 0 && o.last != flow.MinTime
+	if pruned && (!s.AppendOnly || s.Limit < 0 || s.Limit > int(o.last)-s.Skip) {
 		return connectors.Permanent(fmt.Errorf("the state of ORDER BY holds only the first %d rows, and this query needs more: "+
 			"restore its previous LIMIT and OFFSET, or run it from scratch", int64(o.last)))
 	}
-	o.in.Record = o.batch
+	o.in.Record = o.processBatch
 	return nil
 }
 
-func (o *sorter) batch(b *column.Batch, _ flow.Time) {
+func (o *sorter) processBatch(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	for _, i := range rowdata.RowsOf(b) {
 		if o.spec.Rowtime >= 0 && flow.Time(rowdata.FloorDiv(b.Columns[o.spec.Rowtime].Ints[i], o.unit)) <= o.last {
@@ -111,13 +120,14 @@ func (o *sorter) batch(b *column.Batch, _ flow.Time) {
 
 // shrink drops the rows that were retracted, and those that are known to be beyond the limit.
 func (o *sorter) shrink() {
-	o.cancel()
+	o.applyRetractions()
 	rows, end := o.rows.Recent, o.spec.Skip+o.spec.Limit
 	if !o.spec.AppendOnly || o.spec.Limit < 0 || end < 0 || len(rows) <= end {
 		return
 	}
 	slices.SortStableFunc(rows, rowdata.CompareSortedRows)
-	o.cutoff, o.last = rows[max(end-1, 0)].SortKey, flow.Time(end)
+	o.cutoff = rows[max(end-1, 0)].SortKey
+	o.last = flow.Time(end)
 	o.rows.Recent = slices.Delete(rows, end, len(rows))
 }
 
@@ -126,7 +136,7 @@ func (o *sorter) Watermark(w flow.Watermark) bool {
 	if o.spec.Rowtime < 0 && w.Time != flow.MaxTime || o.rows.Len() == 0 {
 		return true
 	}
-	o.settle()
+	o.finishRetractions()
 	due := o.rows.TakeDue(rowdata.CompareSortedRows, func(r rowdata.SortedRow) bool { return o.spec.Rowtime < 0 || o.timeOf(r) <= w.Time })
 	n := len(due)
 	if n > 0 && o.spec.Rowtime >= 0 {
@@ -149,8 +159,8 @@ func (o *sorter) timeOf(r rowdata.SortedRow) flow.Time {
 	return flow.Time(rowdata.FloorDiv(o.out.Form.Int(r.Row, o.spec.Rowtime), o.unit))
 }
 
-// cancel removes the rows that were retracted. Retractions whose rows have not arrived stay.
-func (o *sorter) cancel() {
+// applyRetractions removes the rows that were retracted. Retractions whose rows have not arrived are kept.
+func (o *sorter) applyRetractions() {
 	if len(o.retracted) == 0 {
 		return
 	}
@@ -165,9 +175,9 @@ func (o *sorter) cancel() {
 	})}
 }
 
-// settle is cancel that forgets the remaining retractions.
-func (o *sorter) settle() {
-	o.cancel()
+// finishRetractions is applyRetractions that also discards the retractions without a row.
+func (o *sorter) finishRetractions() {
+	o.applyRetractions()
 	clear(o.retracted)
 }
 
@@ -179,7 +189,7 @@ func (o *sorter) Finish() bool { return true }
 
 // Snapshot implements operators.Operator.
 func (o *sorter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.settle()
+	o.finishRetractions()
 	v, _ := o.table.GetOrCreate("")
 	v.rows, v.last = slices.Clone(o.rows.All()), o.last
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)

@@ -10,8 +10,10 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 	rows := p.Rows[0]
 	switch format[0] {
 	case "rank2":
-		r := &topN{rows: rowstore.NewLayout(rows.Form, 0)}
-		return statetext.Show(r.codec(), func(v *topNState) statetext.Object { return statetext.Object{"rows": rows.Stored(r.rows, v.rows.List)} })
+		r := &topN{layout: rowstore.NewLayout(rows.Form, 0)}
+		return statetext.Show(r.codec(), func(v *topNState) statetext.Object {
+			return statetext.Object{"rows": rows.Stored(r.layout, v.rows.List)}
+		})
 	case "sort2":
 		return statetext.Show(sortCodec, func(v *sortState) statetext.Object { return statetext.Object{"rows": rows.Ranked(v.rows)} })
 	}

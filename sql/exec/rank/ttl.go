@@ -6,7 +6,11 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// rankLayout is the layout of rows with or without that word.
+// A Top-N over input with retractions stores all rows of a partition, so a time to live also applies to single rows. Rows
+// in the result live as long as their partition, so that they can be retracted. The others are stamped with their arrival
+// time, and are checked whenever the partition's time to live is renewed.
+
+// rankLayout returns the layout of stored rows. Stamped rows have their arrival time in rowstore.TimeWord.
 func rankLayout(form rowdata.Form, stamped bool) *rowstore.Layout {
 	if stamped {
 		return rowstore.NewLayout(form, rowstore.TimeWord+1)
@@ -14,29 +18,29 @@ func rankLayout(form rowdata.Form, stamped bool) *rowstore.Layout {
 	return rowstore.NewLayout(form, 0)
 }
 
-// appendRows writes the rows of a partition. Stamped ones follow a marker.
+// appendRows encodes the rows of a partition. Stamped rows are preceded by a marker.
 func (r *topN) appendRows(buf []byte, rows *rowstore.Bag) []byte {
 	if r.spec.StampsRows() {
 		buf = append(buf, rowdata.StampMarker)
 	}
-	return r.rows.Append(buf, r.rows.LiveRows(rows))
+	return r.layout.Append(buf, r.layout.LiveRows(rows))
 }
 
-// readRows reads what appendRows has written, with or without a time to live.
+// readRows decodes what appendRows has written. It converts the layout if the time to live was set or removed since.
 func (r *topN) readRows(d *rowdata.Decoder) rowstore.List {
 	stamped := d.StampMarker()
 	if stamped == r.spec.StampsRows() {
-		return r.rows.Read(d)
+		return r.layout.Read(d)
 	}
-	from := rankLayout(r.rows.Form, stamped)
+	from := rankLayout(r.layout.Form, stamped)
 	var list rowstore.List
 	written := from.Read(d)
-	r.rows.Reserve(&list, written.Len())
+	r.layout.Reserve(&list, written.Len())
 	list.N = written.N
 	for i := range list.Len() {
-		old, row := from.Row(&written, i), r.rows.Row(&list, i)
+		old, row := from.Row(&written, i), r.layout.Row(&list, i)
 		for k := range from.Words - from.NullWord {
-			*row.Word(r.rows.NullWord + k) = *old.Word(from.NullWord + k)
+			*row.Word(r.layout.NullWord + k) = *old.Word(from.NullWord + k)
 		}
 		for k := range from.Texts {
 			*row.Text(k) = *old.Text(k)
@@ -45,22 +49,18 @@ func (r *topN) readRows(d *rowdata.Decoder) rowstore.List {
 	return list
 }
 
-// expireRows drops the rows after the last place that are due, and stamps those that were restored without a time.
-func (r *topN) expireRows(kept *rowstore.Bag, now flow.Time) {
-	if kept.Len() <= r.spec.End {
+// expireRows drops the expired rows beyond the first N, and stamps those that were restored without a time.
+func (r *topN) expireRows(part *rowstore.Bag, now flow.Time) {
+	if part.Len() <= r.spec.End {
 		return
 	}
-	*kept = rowstore.Bag{List: *r.rows.LiveRows(kept)}
-	until, place := r.ttl.ExpiredUntil(now), 0
-	r.rows.Filter(&kept.List, func(row rowstore.Row) bool {
+	*part = rowstore.Bag{List: *r.layout.LiveRows(part)}
+	until, rank := r.ttl.ExpiredUntil(now), 0
+	r.layout.Filter(&part.List, func(row rowstore.Row) bool {
 		if *row.Word(rowstore.TimeWord) == 0 {
 			*row.Word(rowstore.TimeWord) = int64(now)
 		}
-		place++
-		return place <= r.spec.End || flow.Time(*row.Word(rowstore.TimeWord)) > until
+		rank++
+		return rank <= r.spec.End || flow.Time(*row.Word(rowstore.TimeWord)) > until
 	})
 }
-
-// This file applies a time to live to the single rows of a Top-N over changing input, which keeps all rows of a
-// partition. Rows in the result stay as long as their partition, so that they can be retracted. The others are scanned
-// as in groupexpiry.go.
