@@ -1,8 +1,9 @@
 // Package over has the streaming OVER aggregation, which gives each row the aggregates of a frame of rows around it.
 //
-// The state of a partition (partition.go) is the rows that wait for the watermark, the rows in the current frame, and the
-// accumulators of that frame. over.go slides the frame: for each row in order, it retracts the rows that have left the frame,
-// accumulates the new row, and emits the row with the results. A frame that starts with the partition stores no rows.
+// The state of a partition (partition.go) is the rows that wait for the watermark, the rows in the current frame, and
+// the accumulators of that frame. over.go decides when rows are due, and frame.go slides the frame: for each row in
+// order, it retracts the rows that have left the frame, accumulates the new row, and emits the row with the results. A
+// frame that starts with the partition stores no rows.
 //
 // For SUM(v) OVER (ORDER BY t ROWS 1 PRECEDING), in event time:
 //
@@ -13,9 +14,9 @@
 //	v = 4 at 3 s     4           3, 5
 //	watermark 3 s                5, 4      (4, 9)
 //
-// changing.go serves an order that is not by time, where a row may arrive anywhere. It stores all rows with their results,
-// and recomputes from the nearest saved accumulators until the results agree again. span.go has frames with FOLLOWING, which
-// wait for the end of the input.
+// changing.go serves an order that is not by time, where a row may arrive anywhere. It stores all rows with their
+// results (history.go), and recomputes from the nearest saved accumulators (marks.go) until the results agree again.
+// span.go has frames with FOLLOWING, which wait for the end of the input.
 //
 // functions.go has ROW_NUMBER, RANK and LAG. retractions.go removes waiting rows in bulk, and rangeexpiry.go drops a
 // partition that a RANGE of time has passed.

@@ -8,14 +8,15 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// The functions below need the order of rows: they are for OVER alone, over all rows since the partition began.
+// These functions depend on the order of rows, so they exist only in OVER. Each implements opspec.Accumulator, and sees
+// all rows since the start of the partition.
 
 // rowNumber is ROW_NUMBER.
 type rowNumber struct {
 	n int64
 }
 
-// NewRowNumber makes the accumulator of ROW_NUMBER.
+// NewRowNumber returns an accumulator for ROW_NUMBER.
 func NewRowNumber() opspec.Accumulator { return &rowNumber{} }
 
 func (a *rowNumber) Add([]*column.Column, int) { a.n++ }
@@ -30,16 +31,16 @@ func (a *rowNumber) Read(buf []byte) ([]byte, error) {
 	return d.Rest()
 }
 
-// ranking is RANK and DENSE_RANK. Its arguments are the columns of the order.
+// ranking is RANK and DENSE_RANK. Its arguments are the ORDER BY columns.
 type ranking struct {
 	form  rowdata.Form
 	dense bool
-	n     int64
-	rank  int64
-	last  string
+	n     int64  // rows so far; at most 1 if dense
+	rank  int64  // of the last row
+	last  string // the packed arguments of the last row
 }
 
-// NewRanking makes the accumulator of RANK, or of DENSE_RANK, over columns of these types.
+// NewRanking returns a constructor of accumulators for RANK, or DENSE_RANK, over ORDER BY columns of the given types.
 func NewRanking(by []types.Type, dense bool) func() opspec.Accumulator {
 	return func() opspec.Accumulator { return &ranking{form: rowdata.FormOf(by...), dense: dense} }
 }
@@ -52,7 +53,8 @@ func (a *ranking) Add(args []*column.Column, i int) {
 	key := string(a.form.Append(nil, &b, rowdata.UpTo(len(args)), i))
 	first := a.n == 0
 	a.n++
-	if a.dense { // it needs no count, and without one a replay of OVER sees where ranks are unchanged
+	// DENSE_RANK needs no count. Without one, a replay can stop where the ranks are unchanged.
+	if a.dense {
 		a.n = 1
 	}
 	if key != a.last || first {
@@ -77,23 +79,24 @@ func (a *ranking) Read(buf []byte) ([]byte, error) {
 	return d.Rest()
 }
 
-// lag is LAG: the value so many rows before, or that of a second argument where there is none.
+// lag is LAG: the value that is offset rows before the current one, or the default if there is no such row.
 type lag struct {
-	form   rowdata.Form
-	back   int
-	values []string // of the last rows, this one too
-	null   string   // what stands for a null among values; empty for null itself
-	other  string   // the default of this one
+	form     rowdata.Form
+	offset   int
+	values   []string // the packed values of the last offset+1 rows, oldest first
+	null     string   // the packed replacement for a NULL in values; empty for none
+	fallback string   // the packed default for the current row; empty for NULL
 }
 
-// NewLag makes the accumulator of LAG over values of type t; the second argument is the default, if there is one.
-func NewLag(t types.Type, back int) func() opspec.Accumulator {
-	return func() opspec.Accumulator { return &lag{form: rowdata.FormOf(t), back: back} }
+// NewLag returns a constructor of accumulators for LAG over values of type t. The function's second argument, if it has
+// one, is the default.
+func NewLag(t types.Type, offset int) func() opspec.Accumulator {
+	return func() opspec.Accumulator { return &lag{form: rowdata.FormOf(t), offset: offset} }
 }
 
-// NewRequiredLag is NewLag for a default that is NOT NULL. Flink takes the result for NOT NULL then, and gives -1, FALSE or an empty text
-// where the earlier row has null. So does this.
-func NewRequiredLag(t types.Type, back int) func() opspec.Accumulator {
+// NewRequiredLag is NewLag for a default that is NOT NULL. Flink then treats the result as NOT NULL, and returns -1,
+// FALSE or an empty string where the earlier row has NULL. This does the same.
+func NewRequiredLag(t types.Type, offset int) func() opspec.Accumulator {
 	b := column.Builder{Types: []types.Type{t}}
 	switch {
 	case t.IsWhole():
@@ -105,46 +108,47 @@ func NewRequiredLag(t types.Type, back int) func() opspec.Accumulator {
 	case t.Kind == types.Boolean:
 		b.Row(operators.Insert, false)
 	default:
-		return NewLag(t, back)
+		return NewLag(t, offset)
 	}
 	null := string(rowdata.FormOf(t).Append(nil, &b.Batch, []int{0}, 0))
-	return func() opspec.Accumulator { return &lag{form: rowdata.FormOf(t), back: back, null: null} }
+	return func() opspec.Accumulator { return &lag{form: rowdata.FormOf(t), offset: offset, null: null} }
 }
 
 func (a *lag) Add(args []*column.Column, i int) {
 	pack := func(c *column.Column) string {
 		return string(a.form.Append(make([]byte, 0, 64), &column.Batch{Columns: []column.Column{*c}}, []int{0}, i))
 	}
-	const shiftedValues = 16 // up to which shifting is cheaper than allocating
-	if full := len(a.values) > a.back; full && a.back <= shiftedValues {
+	const shiftedValues = 16 // up to this offset, shifting is cheaper than reallocating
+	full := len(a.values) > a.offset
+	if full && a.offset <= shiftedValues {
 		a.values = a.values[:copy(a.values, a.values[1:])]
 	} else if full {
 		a.values = a.values[1:]
 	}
 	a.values = append(a.values, pack(args[0]))
-	a.other = ""
+	a.fallback = ""
 	if len(args) > 1 {
-		a.other = pack(args[1])
+		a.fallback = pack(args[1])
 	}
 }
 
 func (a *lag) Result(out *column.Column, n int) {
-	one := []column.Column{*out}
+	cols := []column.Column{*out}
 	switch {
-	case len(a.values) > a.back && a.null != "" && a.form.IsNull(a.values[0], 0):
-		a.form.Unpack(a.null, one, n)
-	case len(a.values) > a.back:
-		a.form.Unpack(a.values[0], one, n)
-	case a.other != "":
-		a.form.Unpack(a.other, one, n)
+	case len(a.values) > a.offset && a.null != "" && a.form.IsNull(a.values[0], 0):
+		a.form.Unpack(a.null, cols, n)
+	case len(a.values) > a.offset:
+		a.form.Unpack(a.values[0], cols, n)
+	case a.fallback != "":
+		a.form.Unpack(a.fallback, cols, n)
 	default:
-		rowdata.AppendNull(&one[0], a.form[0], n)
+		rowdata.AppendNull(&cols[0], a.form[0], n)
 	}
-	*out = one[0]
+	*out = cols[0]
 }
 
 func (a *lag) Append(buf []byte) []byte {
-	buf = rowdata.AppendInt(rowdata.AppendText(buf, a.other), int64(len(a.values)))
+	buf = rowdata.AppendInt(rowdata.AppendText(buf, a.fallback), int64(len(a.values)))
 	for _, v := range a.values {
 		buf = rowdata.AppendText(buf, v)
 	}
@@ -153,7 +157,7 @@ func (a *lag) Append(buf []byte) []byte {
 
 func (a *lag) Read(buf []byte) ([]byte, error) {
 	d := rowdata.Decoder{Buf: buf}
-	a.other = d.Text()
+	a.fallback = d.Text()
 	for range d.Count() {
 		a.values = append(a.values, d.Text())
 	}

@@ -111,8 +111,8 @@ func TestOverByChangeEqualsOnePass(t *testing.T) {
 // A mark that became the first row of its partition is stale, even if the retracted rows come back.
 func TestOverWhenTheFirstRowsReturn(t *testing.T) {
 	var all, first, back []ot.Event
-	for i := range 10 * markRows {
-		if all = append(all, exectest.One(0, fmt.Sprint(i, " 1"))); i < markRows {
+	for i := range 10 * minMarkSpacing {
+		if all = append(all, exectest.One(0, fmt.Sprint(i, " 1"))); i < minMarkSpacing {
 			first, back = append(first, ot.Record(0, []exectest.Change{exectest.Deleted(fmt.Sprint(i, " 1"))}, 0)), append(back, all[i])
 		}
 	}

@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
+// HeapType returns the type that partition.accs points to, for measuring the heap.
 func (o *overAggregate) HeapType() reflect.Type { return o.aggs.GroupType }
 
-// Retention implements Retainer.
+// Retention implements exec.Retainer.
 func (o *overAggregate) Retention() exec.Retention {
 	s := &o.spec
 	values := exec.KeptValues(s.Aggregates, func(a opspec.Aggregate) bool { return a.Collects() || a.HasValues() })
@@ -34,12 +35,13 @@ func (o *overAggregate) Retention() exec.Retention {
 // Trace implements operators.Traceable.
 func (o *overAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	o.out.HoldTrace(t, 0, v, o.all, 0, exec.WaitsForWatermark)
-	opstate.TraceKey(t, o.table, v, o.spec.Types, o.spec.Partition, func(kept *partition, show opstate.ShowFunc) {
-		show("waiting", opstate.TraceSorted(kept.pending(), o.spec.Types))
-		show("aggregates", o.aggs.TraceValue(kept.accs, o.spec.Aggregates))
+	opstate.TraceKey(t, o.table, v, o.spec.Types, o.spec.Partition, func(stored *partition, show opstate.ShowFunc) {
+		show("waiting", opstate.TraceSorted(stored.pending(), o.spec.Types))
+		show("aggregates", o.aggs.TraceValue(stored.accs, o.spec.Aggregates))
 	})
 }
 
+// Waits implements operators.Waiter.
 func (o *overAggregate) Waits() (operators.Waits, bool) {
 	return opstate.WaitsOf("timers", o.timers), o.timers.Len() > 0
 }

@@ -11,62 +11,62 @@ import (
 	"github.com/weirstream/weir/sql/exec"
 	"github.com/weirstream/weir/sql/exec/internal/accum"
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
-	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
 )
 
+// overAggregate is the streaming OVER aggregation. spec.Time selects when a row gets its result.
 type overAggregate struct {
-	spec    opspec.OverSpec
-	in      operators.Input[column.Batch]
-	out     exec.Out
-	ctx     *operators.Context
-	rows    rowdata.Form
-	key     rowdata.Form
-	vals    rowdata.Form
-	order   rowdata.SortKey
-	all     []int
-	aggs    accum.Aggregator
-	floats  *accum.FloatFrames // nil if all aggregates can be retracted exactly
-	table   *opstate.Table[partition]
-	emit    *rowdata.Builder
-	timers  *opstate.Timers
-	ttl     opstate.TTL
-	unit    int64
-	wm      flow.Time
-	current column.Batch // the current row
-	leaving column.Batch // the row that leaves the frame
-	framed  column.Batch // a row of the frame, for refreshFloats
-	value   column.Batch
+	spec       opspec.OverSpec
+	in         operators.Input[column.Batch]
+	out        exec.Out
+	ctx        *operators.Context
+	rows       rowdata.Form // the form of input rows
+	key        rowdata.Form
+	resultForm rowdata.Form // the form of the aggregates' results
+	order      rowdata.SortKey
+	all        []int // the indexes of all input columns
+	aggs       accum.Aggregator
+	floats     *accum.FloatFrames // nil if all aggregates can be retracted exactly
+	table      *opstate.Table[partition]
+	emit       *rowdata.Builder
+	timers     *opstate.Timers
+	ttl        opstate.TTL
+	unit       int64        // units of the first ORDER BY column per millisecond
+	wm         flow.Time    // the current watermark
+	current    column.Batch // the current row
+	leaving    column.Batch // the row that leaves the frame
+	framed     column.Batch // a row of the frame, for refreshFloats
+	value      column.Batch // the results for the current row
 
 	rounds opstate.VisitRounds
 
-	// Of the current batch.
+	// Scratch memory for the current batch.
 	batchKeys rowdata.BatchKeys
 	onTime    []int32
 
-	// For resultOf.
+	// Scratch memory of resultOf.
 	allValues []int
 	accs      [1]unsafe.Pointer
 	packed    []byte
 
-	// For ByChange.
-	sumSizes []uintptr
+	// For opspec.ByChange.
+	sumSizes []uintptr // see sumSizes
 	changes  resultChanges
-	dirty    []int
-	group    []rowdata.SortedRow
+	dirty    []int               // scratch memory of applyChanges
+	peerRows []rowdata.SortedRow // the result of peers
 }
 
-// New returns an operator as spec says.
+// New returns a streaming OVER aggregation. Its result has the input's columns, then the aggregates.
 func New(spec opspec.OverSpec) operators.Operator {
 	o := &overAggregate{spec: spec}
-	o.out.Form = rowdata.FormOf(o.result()...)
+	o.out.Form = rowdata.FormOf(o.resultTypes()...)
 	return o
 }
 
-func (o *overAggregate) result() []types.Type {
+func (o *overAggregate) resultTypes() []types.Type {
 	return append(slices.Clone(o.spec.Types), opspec.ResultTypes(o.spec.Aggregates)...)
 }
 
@@ -77,27 +77,34 @@ func (o *overAggregate) Ports() ([]operators.InputPort, []operators.OutputPort) 
 
 // Open implements operators.Operator.
 func (o *overAggregate) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.wm = ctx, ctx.RestoredWatermark
-	o.rows, o.all = rowdata.FormOf(o.spec.Types...), rowdata.UpTo(len(o.spec.Types))
-	o.key, o.vals = rowdata.Project(o.rows, o.spec.Partition), rowdata.FormOf(opspec.ResultTypes(o.spec.Aggregates)...)
+	o.ctx = ctx
+	o.wm = ctx.RestoredWatermark
+	o.rows = rowdata.FormOf(o.spec.Types...)
+	o.all = rowdata.UpTo(len(o.spec.Types))
+	o.key = rowdata.Project(o.rows, o.spec.Partition)
+	o.resultForm = rowdata.FormOf(opspec.ResultTypes(o.spec.Aggregates)...)
 	o.order = rowdata.NewSortKey(o.spec.By, o.spec.Types)
-	o.aggs, o.sumSizes = accum.Open(ctx, o.spec.Aggregates), sumSizes(o.spec.Aggregates)
+	o.aggs = accum.Open(ctx, o.spec.Aggregates)
+	o.sumSizes = sumSizes(o.spec.Aggregates)
 	o.floats = accum.NewFloatFrames(&o.spec, &o.aggs)
-	o.current.Columns, o.leaving.Columns = make([]column.Column, len(o.rows)), make([]column.Column, len(o.rows))
+	o.current.Columns = make([]column.Column, len(o.rows))
+	o.leaving.Columns = make([]column.Column, len(o.rows))
 	o.framed.Columns = make([]column.Column, len(o.rows))
-	o.value.Columns, o.allValues = make([]column.Column, len(o.vals)), rowdata.UpTo(len(o.vals))
+	o.value.Columns = make([]column.Column, len(o.resultForm))
+	o.allValues = rowdata.UpTo(len(o.resultForm))
 	if len(o.spec.By) > 0 {
 		o.unit = rowdata.MillisUnit(o.spec.Types[o.spec.By[0].Column])
 	}
 	next := o.out.Next()
-	o.emit = rowdata.NewBuilder(o.result(), func(b *column.Batch) { next(b, flow.MinTime) })
+	o.emit = rowdata.NewBuilder(o.resultTypes(), func(b *column.Batch) { next(b, flow.MinTime) })
 	o.table, err = opstate.OpenTable(ctx, "partitions", o.codec())
 	if err != nil {
 		return err
 	}
-	o.timers, o.table.Prefetch = opstate.NewPerKeyTimers(ctx), prefetchPartitions
+	o.timers = opstate.NewPerKeyTimers(ctx)
+	o.table.Prefetch = prefetchPartitions
 	o.ttl.Open(ctx, o.spec.Lifetime())
-	var layout any // indexes of older releases lack the timers of leaveRange
+	var layout any // invalidates the timer snapshots of older releases, which lack the timers of expireRange
 	if o.spec.EndsWithRange() {
 		layout = o.spec.Preceding
 	}
@@ -116,53 +123,18 @@ func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.ttl.ScheduleWakeUp()
-	o.in.Record = o.batch
+	o.in.Record = o.processBatch
 	return nil
 }
 
-func (o *overAggregate) codec() opstate.Codec[partition] {
-	return opstate.Codec[partition]{
-		Name: "over2:" + o.rows.Fingerprint() + o.aggs.Fingerprint(),
-		Encode: func(buf []byte, v *partition) []byte {
-			frame, results := v.frame, v.results
-			if v.history != nil {
-				frame, results = v.history.flat()
-			}
-			buf = rowdata.AppendSortedRows(rowdata.AppendSortedRows(rowdata.AppendInt(buf, int64(v.lastAccess)), v.pending()), frame)
-			buf = rowdata.AppendInt(rowdata.AppendText(buf, v.last), int64(len(results)))
-			for _, r := range results {
-				buf = rowdata.AppendText(buf, r)
-			}
-			if v.accs == nil {
-				return append(buf, 0)
-			}
-			return o.aggs.Append(append(buf, 1), v.accs)
-		},
-		Decode: func(d *rowdata.Decoder, v *partition) {
-			*v = partition{lastAccess: flow.Time(d.Int()), waiting: rowstore.SortBuffer[rowdata.SortedRow]{Recent: rowdata.ReadSortedRows(d)}, frame: rowdata.ReadSortedRows(d)}
-			v.last = d.Text()
-			for range d.Count() {
-				v.results = append(v.results, d.Text())
-			}
-			if len(d.Buf) == 0 {
-				d.Damaged = true
-				return
-			}
-			some := d.Buf[0] != 0
-			d.Buf = d.Buf[1:]
-			if some {
-				v.accs = o.aggs.Read(d)
-			}
-		},
-	}
-}
-
+// timeOf returns the time of a packed row, which is its first ORDER BY column.
 func (o *overAggregate) timeOf(row string) flow.Time {
 	return flow.Time(rowdata.FloorDiv(o.rows.Int(row, o.spec.By[0].Column), o.unit))
 }
 
-// notLate are the rows that have a time, and that the watermark has not passed if the frame begins with the partition.
-func (o *overAggregate) notLate(b *column.Batch, rows []int32) []int32 {
+// dropLate drops the rows whose time is NULL. If the frame is unbounded, it also drops those that the watermark has
+// passed. For a bounded frame, processRow decides that for each partition.
+func (o *overAggregate) dropLate(b *column.Batch, rows []int32) []int32 {
 	times := &b.Columns[o.spec.By[0].Column]
 	o.onTime = o.onTime[:0]
 	for _, i := range rows {
@@ -174,25 +146,26 @@ func (o *overAggregate) notLate(b *column.Batch, rows []int32) []int32 {
 	return o.onTime
 }
 
-func (o *overAggregate) batch(b *column.Batch, _ flow.Time) {
+func (o *overAggregate) processBatch(b *column.Batch, _ flow.Time) {
 	rows := rowdata.RowsOf(b)
 	if o.spec.Time == opspec.ByWatermark {
-		rows = o.notLate(b, rows)
+		rows = o.dropLate(b, rows)
 	}
 	if len(rows) == 0 {
 		return
 	}
 	o.batchKeys.Find(o.key, b, o.spec.Partition, rows)
-	values, now := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes), o.ttl.Now()
+	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
+	now := o.ttl.Now()
 	for k, v := range values {
 		o.ttl.Renew(o.batchKeys.Keys[k], &v.lastAccess, now)
 	}
 	for i, k := range o.batchKeys.KeyOfRow {
-		o.accept(o.batchKeys.Keys[k], values[k], b, int(rows[i]))
+		o.processRow(o.batchKeys.Keys[k], values[k], b, int(rows[i]))
 	}
 	if o.spec.Time == opspec.ByChange {
 		for _, v := range values {
-			o.change(v)
+			o.applyChanges(v)
 			if v.history.rows.Len() == 0 {
 				*v = partition{}
 			}
@@ -202,25 +175,26 @@ func (o *overAggregate) batch(b *column.Batch, _ flow.Time) {
 	o.emit.Flush()
 }
 
-// accept gives row i of b to its partition.
-func (o *overAggregate) accept(key string, v *partition, b *column.Batch, i int) {
-	goes, buf := b.Op(i).Retracts(), o.packed[:0]
-	switch {
-	case o.spec.Time != opspec.ByChange:
-	case goes:
-		buf = append(buf, '-') // taken away when the batch is in
-	default:
-		buf = append(buf, '+')
+// processRow applies row i of b to its partition, according to spec.Time.
+func (o *overAggregate) processRow(key string, v *partition, b *column.Batch, i int) {
+	retracts := b.Op(i).Retracts()
+	buf := o.packed[:0]
+	if o.spec.Time == opspec.ByChange { // applyChanges reads this prefix at the end of the batch
+		if retracts {
+			buf = append(buf, '-')
+		} else {
+			buf = append(buf, '+')
+		}
 	}
 	buf = o.order.Append(buf, b, i)
 	o.packed = o.rows.Append(buf, b, o.all, i)
 	r := rowdata.SplitSortedRow(o.packed, len(buf))
 	switch {
-	case o.spec.Time == opspec.ByWatermark && o.spec.Preceding >= 0 && v.last != "" && r.SortKey <= v.last:
+	case o.spec.Time == opspec.ByWatermark && o.spec.Preceding >= 0 && v.lastSortKey != "" && r.SortKey <= v.lastSortKey:
 		o.ctx.Counters.LateDropped.Add(1)
-	case o.spec.Time == opspec.ByArrival && !goes:
-		o.advance(v, []rowdata.SortedRow{r}, o.insert)
-	case goes && o.spec.Time != opspec.ByChange:
+	case o.spec.Time == opspec.ByArrival && !retracts:
+		o.advance(v, []rowdata.SortedRow{r}, o.emitInsert)
+	case retracts && o.spec.Time != opspec.ByChange:
 		v.retract(r.Row)
 	default:
 		v.waiting.Add(r)
@@ -230,7 +204,7 @@ func (o *overAggregate) accept(key string, v *partition, b *column.Batch, i int)
 	}
 }
 
-// prefetchPartitions reads what a visit of each partition needs first.
+// prefetchPartitions touches the memory that visit reads first, so that the cache misses of several partitions overlap.
 func prefetchPartitions(values []*partition) {
 	var sum byte
 	for _, v := range values {
@@ -244,120 +218,18 @@ func prefetchPartitions(values []*partition) {
 	runtime.KeepAlive(sum)
 }
 
-// load has the current row be that of to.
-func (o *overAggregate) load(to *column.Batch, row string) {
-	rowdata.Reset(to)
-	o.rows.Unpack(row, to.Columns, 0)
-	to.N = 1
-	o.aggs.SetInput(to)
-}
-
-func (o *overAggregate) insert(row, result string) { o.emitRow(operators.Insert, row, result) }
-
-// advance gives rows their results, which have equal places in the order.
-func (o *overAggregate) advance(v *partition, rows []rowdata.SortedRow, give func(row, result string)) {
-	if v.accs == nil {
-		v.accs = o.aggs.NewGroup()
-	}
-	together := !o.spec.Rows && o.spec.Time != opspec.ByArrival
-	if together {
-		o.shrinkFrame(v, rows[0].Row)
-	}
-	for _, r := range rows {
-		if !together {
-			o.shrinkFrame(v, r.Row)
-		}
-		o.load(&o.current, r.Row)
-		o.aggs.AddOne(v.accs, &o.current, 0, false)
-		if o.spec.Preceding >= 0 {
-			v.frame = append(v.frame, r)
-		}
-		if !together {
-			give(r.Row, o.resultOf(v))
-		}
-	}
-	if together {
-		result := o.resultOf(v)
-		for _, r := range rows {
-			give(r.Row, result)
-		}
-	}
-}
-
-// resultOf packs the values of the aggregates.
-func (o *overAggregate) resultOf(v *partition) string {
-	if o.floats != nil {
-		o.refreshFloats(v)
-	}
-	o.accs[0] = v.accs
-	o.aggs.Results(o.accs[:], o.value.Columns)
-	o.packed = o.vals.Append(o.packed[:0], &o.value, o.allValues, 0)
-	return string(o.packed)
-}
-
-// refreshFloats computes the inexact aggregates from the rows in the frame.
-func (o *overAggregate) refreshFloats(v *partition) {
-	o.floats.Refresh(&v.stacks, v.accs, len(v.frame), func(k int) (*column.Batch, int) {
-		rowdata.Reset(&o.framed)
-		o.rows.Unpack(v.frame[k].Row, o.framed.Columns, 0)
-		o.framed.N = 1
-		return &o.framed, 0
-	})
-}
-
-// shrinkFrame takes out the rows that are not in the frame of the next one.
-func (o *overAggregate) shrinkFrame(v *partition, next string) {
-	if o.spec.Preceding < 0 {
-		return
-	}
-	n := 0
-	if o.spec.Rows {
-		n = max(0, len(v.frame)-int(o.spec.Preceding))
-	} else {
-		by := o.spec.By[0]
-		from := rowdata.FloorDiv(o.rows.Int(next, by.Column), o.unit)
-		for n < len(v.frame) {
-			t := rowdata.FloorDiv(o.rows.Int(v.frame[n].Row, by.Column), o.unit)
-			if !by.Desc && t >= from-o.spec.Preceding || by.Desc && t <= from+o.spec.Preceding {
-				break
-			}
-			n++
-		}
-	}
-	for _, r := range v.frame[:n] {
-		o.load(&o.leaving, r.Row)
-		o.aggs.AddOne(v.accs, &o.leaving, 0, true)
-	}
-	clear(v.frame[:n])
-	v.frame, v.stacks.Left = v.frame[n:], v.stacks.Left+n
-}
+func (o *overAggregate) emitInsert(row, result string) { o.emitRow(operators.Insert, row, result) }
 
 func (o *overAggregate) emitRow(op operators.Op, row, result string) {
 	o.emit.AddPacked(0, o.rows, row)
-	o.emit.AddPacked(len(o.rows), o.vals, result)
+	o.emit.AddPacked(len(o.rows), o.resultForm, result)
 	o.emit.EndRow(op)
-}
-
-// inOrder gives sorted rows their results.
-func (o *overAggregate) inOrder(v *partition, rows []rowdata.SortedRow, give func(row, result string)) {
-	if o.spec.Span != nil {
-		o.spanned(rows, give)
-		return
-	}
-	for from := 0; from < len(rows); {
-		to := from + 1
-		for to < len(rows) && rows[to].SortKey == rows[from].SortKey {
-			to++
-		}
-		o.advance(v, rows[from:to], give)
-		from = to
-	}
 }
 
 // Watermark implements operators.Operator.
 func (o *overAggregate) Watermark(w flow.Watermark) bool {
 	o.wm = max(o.wm, w.Time)
-	if o.spec.Time == opspec.AtTheEnd && w.Time == flow.MaxTime && o.timers.Len() == 0 { // else it goes on after a pause
+	if o.spec.Time == opspec.AtTheEnd && w.Time == flow.MaxTime && o.timers.Len() == 0 { // timers remain if this call resumes after a pause
 		o.table.ForEach(func(key string, _ *partition) { o.timers.Add(o.wm, key) })
 	}
 	o.rounds.Begin(w.Time, o.spec.Stepwise)
@@ -372,31 +244,32 @@ func (o *overAggregate) Watermark(w flow.Watermark) bool {
 	return done
 }
 
-// visit gives the rows of a partition that are due their results.
+// visit emits the rows of a partition that are due at the watermark, with their results.
 func (o *overAggregate) visit(key string, v *partition, watermark flow.Time) {
-	v.settle()
+	v.applyRetractions()
 	ready := v.waiting.TakeDue(rowdata.CompareSortedRows, func(r rowdata.SortedRow) bool {
 		return o.spec.Time != opspec.ByWatermark || o.timeOf(r.Row) <= watermark
 	})
 	if o.spec.Reverse {
 		slices.Reverse(ready)
 	}
-	o.inOrder(v, ready, o.insert)
+	o.advanceAll(v, ready, o.emitInsert)
 	if len(ready) > 0 && o.spec.Preceding >= 0 {
-		v.last = ready[len(ready)-1].SortKey
+		v.lastSortKey = ready[len(ready)-1].SortKey
 	}
 	v.waiting.Reuse(ready)
 	if o.spec.Time == opspec.AtTheEnd {
 		*v = partition{}
 	} else if o.spec.EndsWithRange() {
-		o.leaveRange(key, v, watermark)
+		o.expireRange(key, v, watermark)
 	}
 }
 
 // ProcessingTime implements operators.Operator.
 func (o *overAggregate) ProcessingTime(now flow.Time) bool {
 	o.ttl.Expire(now, func(key string) flow.Time {
-		if v := o.table.Find(key); v != nil && len(v.pending()) == 0 {
+		v := o.table.Find(key)
+		if v != nil && len(v.pending()) == 0 { // rows that wait for the watermark do not expire
 			return v.lastAccess
 		}
 		return flow.MinTime

@@ -7,8 +7,9 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// rangeEnd is the watermark at which the frame of a partition is dropped. It is rounded up, so that a busy partition
-// has few timers.
+// A partition whose frame is a RANGE of time is dropped once no later row can have any of its rows in its frame.
+
+// rangeEnd returns the watermark at which a partition is dropped. It is rounded up, so that a busy partition has few timers.
 func (o *overAggregate) rangeEnd(v *partition) flow.Time {
 	if len(v.frame) == 0 {
 		return flow.MinTime + 1
@@ -19,14 +20,15 @@ func (o *overAggregate) rangeEnd(v *partition) flow.Time {
 	return flow.Time(rowdata.FloorDiv(int64(last), int64(step)) * int64(step)).Add(step - 1).Add(lifetime)
 }
 
-// leaveRange empties a partition if the watermark has passed its range, and otherwise has it visited at that time.
-func (o *overAggregate) leaveRange(key string, v *partition, watermark flow.Time) {
-	switch end := o.rangeEnd(v); {
-	case v.waiting.Len() > 0: // their timers lead here again
+// expireRange empties a partition if the watermark has passed its range, and otherwise sets a timer for that time.
+func (o *overAggregate) expireRange(key string, v *partition, watermark flow.Time) {
+	end := o.rangeEnd(v)
+	switch {
+	case v.waiting.Len() > 0: // the timers of those rows will call this again
 	case end <= watermark:
 		*v = partition{}
 	default:
-		v.end.Set(o.timers, end, watermark, key)
+		v.rangeTimer.Set(o.timers, end, watermark, key)
 	}
 }
 
@@ -42,6 +44,3 @@ func (o *overAggregate) dropIdle(key string, now flow.Time) {
 	}
 	o.table.Remove(key)
 }
-
-// This file forgets a partition of OVER whose frame is a RANGE of time, once no later row can have any of its rows in
-// its frame.

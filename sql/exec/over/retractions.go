@@ -2,13 +2,16 @@ package over
 
 import "github.com/weirstream/weir/sql/exec/rowdata"
 
-// retractions are retractions from a list of rows that only grows at its end. They are applied in bulk, which spares a search
-// for each. For a packed row they have the lengths that the list had: a retraction only cancels an earlier row.
+// retractions collects the retractions from an append-only list of rows, so that they can be applied in one pass
+// instead of a search for each.
 type retractions struct {
+	// lengths maps a packed row to the length that the list had at each of its retractions. A retraction cancels only a
+	// row that arrived before it.
 	lengths map[string][]int
-	n       int
+	n       int // the number of retractions
 }
 
+// add records a retraction of row from a list of the given length.
 func (r *retractions) add(row string, length int) {
 	if r.lengths == nil {
 		r.lengths = map[string][]int{}
@@ -17,20 +20,21 @@ func (r *retractions) add(row string, length int) {
 	r.n++
 }
 
-// applied returns the rows that are left when each retraction has cancelled the oldest equal row. It modifies neither the
+// applied returns the rows that remain when each retraction has cancelled the oldest equal row. It modifies neither the
 // list nor r, which may be nil.
 func (r *retractions) applied(rows []rowdata.SortedRow) []rowdata.SortedRow {
 	if r == nil {
 		return rows
 	}
-	left, used := make([]rowdata.SortedRow, 0, max(0, len(rows)-r.n)), make(map[string]int, len(r.lengths))
+	remaining := make([]rowdata.SortedRow, 0, max(0, len(rows)-r.n))
+	used := make(map[string]int, len(r.lengths))
 	for i, row := range rows {
 		lengths, k := r.lengths[row.Row], used[row.Row]
 		for k < len(lengths) && lengths[k] <= i {
 			k++
 		}
 		if k == len(lengths) {
-			left = append(left, row)
+			remaining = append(remaining, row)
 		} else {
 			k++
 		}
@@ -38,5 +42,5 @@ func (r *retractions) applied(rows []rowdata.SortedRow) []rowdata.SortedRow {
 			used[row.Row] = k
 		}
 	}
-	return left
+	return remaining
 }

@@ -10,41 +10,43 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// place is where the rows of a partition stand in the order, as numbers that go up.
-type place struct {
-	values []int64
-	// compare, for numbers with fractions, compares row k with row i and an offset, in place of values.
+// rangeValues holds the first ORDER BY column of a sorted partition, for finding the bounds of a RANGE frame.
+type rangeValues struct {
+	values []int64 // ascending, so negated for DESC; times are in milliseconds
+	// compare replaces values for floating-point and decimal columns. It compares row k with row i plus an offset.
 	compare func(k, i int, offset int64) int
-	// low and high are the rows between the nulls, which have no number.
+	// The rows in [low, high) are not NULL.
 	low, high int
 }
 
-// places reads the first column of the order.
-func (o *overAggregate) places(rows []rowdata.SortedRow) place {
-	p := place{values: make([]int64, len(rows))}
+// rangeValuesOf reads the first ORDER BY column of sorted rows.
+func (o *overAggregate) rangeValuesOf(rows []rowdata.SortedRow) rangeValues {
+	p := rangeValues{values: make([]int64, len(rows))}
 	by := o.spec.By[0]
-	null := func(i int) bool {
+	isNull := func(i int) bool {
 		o.load(&o.current, rows[i].Row)
 		return o.current.Columns[by.Column].Null(0)
 	}
-	for p.high = len(rows); p.low < p.high && null(p.low); {
+	p.high = len(rows)
+	for p.low < p.high && isNull(p.low) {
 		p.low++
 	}
-	for p.high > p.low && null(p.high-1) {
+	for p.high > p.low && isNull(p.high-1) {
 		p.high--
 	}
-	number := func(v int64) int64 { return rowdata.FloorDiv(v, o.unit) }
-	switch t := o.spec.Types[by.Column]; {
+	normalize := func(v int64) int64 { return rowdata.FloorDiv(v, o.unit) }
+	t := o.spec.Types[by.Column]
+	switch {
 	case t.IsWhole():
-		number = func(v int64) int64 { return v }
+		normalize = func(v int64) int64 { return v }
 	case t.IsNumber():
-		p.compare = o.fractions(rows, t, by)
+		p.compare = o.fractionalCompare(rows, t, by)
 		return p
 	case t.Kind == types.Date:
-		number = func(v int64) int64 { return v * rowdata.MillisPerDay }
+		normalize = func(v int64) int64 { return v * rowdata.MillisPerDay }
 	}
 	for i := p.low; i < p.high; i++ {
-		p.values[i] = number(o.rows.Int(rows[i].Row, by.Column))
+		p.values[i] = normalize(o.rows.Int(rows[i].Row, by.Column))
 		if by.Desc {
 			p.values[i] = -p.values[i]
 		}
@@ -52,9 +54,10 @@ func (o *overAggregate) places(rows []rowdata.SortedRow) place {
 	return p
 }
 
-// fractions makes place.compare.
-func (o *overAggregate) fractions(rows []rowdata.SortedRow, t types.Type, by rowdata.Order) func(k, i int, offset int64) int {
-	values, sign := make([]types.Value, len(rows)), 1
+// fractionalCompare returns rangeValues.compare for a floating-point or decimal column.
+func (o *overAggregate) fractionalCompare(rows []rowdata.SortedRow, t types.Type, by rowdata.Order) func(k, i int, offset int64) int {
+	values := make([]types.Value, len(rows))
+	sign := 1
 	for i, r := range rows {
 		o.load(&o.current, r.Row)
 		values[i] = o.current.Columns[by.Column].Value(t, 0)
@@ -73,15 +76,15 @@ func (o *overAggregate) fractions(rows []rowdata.SortedRow, t types.Type, by row
 	}
 }
 
-// first is the first row that is not before row i and an offset; behind says that it must be behind it.
-func (p *place) first(i int, offset int64, behind bool) int {
-	if i < p.low || i >= p.high { // nulls are with each other
+// search returns the first row whose value is at least that of row i plus offset, or greater if after is set.
+func (p *rangeValues) search(i int, offset int64, after bool) int {
+	if i < p.low || i >= p.high { // NULLs are peers of each other, and of nothing else
 		switch {
-		case i < p.low && behind:
+		case i < p.low && after:
 			return p.low
 		case i < p.low:
 			return 0
-		case behind:
+		case after:
 			return len(p.values)
 		}
 		return p.high
@@ -97,17 +100,17 @@ func (p *place) first(i int, offset int64, behind bool) int {
 		if p.compare != nil {
 			c = p.compare(p.low+k, i, offset)
 		}
-		return c > 0 || !behind && c == 0
+		return c > 0 || !after && c == 0
 	})
 }
 
-// reach is a function that says which rows are in the span of row i: from, and up to but not with, to.
-func (o *overAggregate) reach(rows []rowdata.SortedRow) func(i int) (from, to int) {
+// frameBounds returns a function that gives the frame of row i as the half-open range [from, to).
+func (o *overAggregate) frameBounds(rows []rowdata.SortedRow) func(i int) (from, to int) {
 	s, n := *o.spec.Span, len(rows)
 	clip := func(i int64) int { return int(max(0, min(i, int64(n)))) }
-	var p place
+	var p rangeValues
 	if !o.spec.Rows && (s.From.Offset != 0 || s.To.Offset != 0) {
-		p = o.places(rows)
+		p = o.rangeValuesOf(rows)
 	}
 	peers := func(i int) (from, to int) {
 		from = sort.Search(n, func(k int) bool { return rows[k].SortKey >= rows[i].SortKey })
@@ -120,10 +123,10 @@ func (o *overAggregate) reach(rows []rowdata.SortedRow) func(i int) (from, to in
 		default:
 			from, to = peers(i)
 			if s.From.Offset != 0 {
-				from = p.first(i, s.From.Offset, false)
+				from = p.search(i, s.From.Offset, false)
 			}
 			if s.To.Offset != 0 {
-				to = p.first(i, s.To.Offset, true)
+				to = p.search(i, s.To.Offset, true)
 			}
 		}
 		if s.From.Unbounded {
@@ -136,25 +139,25 @@ func (o *overAggregate) reach(rows []rowdata.SortedRow) func(i int) (from, to in
 	}
 }
 
-// spanned gives the sorted rows of a partition their results.
-func (o *overAggregate) spanned(rows []rowdata.SortedRow, give func(row, result string)) {
+// advanceSpan computes the results of all sorted rows of a partition, for a frame given by spec.Span.
+func (o *overAggregate) advanceSpan(rows []rowdata.SortedRow, emit func(row, result string)) {
 	v := partition{accs: o.aggs.NewGroup()}
-	reach := o.reach(rows)
-	turn := func(row string, goes bool) {
+	bounds := o.frameBounds(rows)
+	accumulate := func(row string, retract bool) {
 		o.load(&o.current, row)
-		o.aggs.AddOne(v.accs, &o.current, 0, goes)
+		o.aggs.AddOne(v.accs, &o.current, 0, retract)
 	}
-	in, out := 0, 0 // those from out up to in are in the aggregates
+	end, start := 0, 0 // rows[start:end] are in the accumulators
 	for i, r := range rows {
-		from, to := reach(i)
-		for ; in < to; in++ {
-			turn(rows[in].Row, false)
+		from, to := bounds(i)
+		for ; end < to; end++ {
+			accumulate(rows[end].Row, false)
 		}
-		for ; out < min(from, in); out++ {
-			turn(rows[out].Row, true)
+		for ; start < min(from, end); start++ {
+			accumulate(rows[start].Row, true)
 			v.stacks.Left++
 		}
-		v.frame = rows[out:in]
-		give(r.Row, o.resultOf(&v))
+		v.frame = rows[start:end]
+		emit(r.Row, o.resultOf(&v))
 	}
 }

@@ -1,0 +1,111 @@
+package over
+
+import (
+	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/exec/opspec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// advanceAll computes the results of sorted rows, one group of peers at a time.
+func (o *overAggregate) advanceAll(v *partition, rows []rowdata.SortedRow, emit func(row, result string)) {
+	if o.spec.Span != nil {
+		o.advanceSpan(rows, emit)
+		return
+	}
+	for from := 0; from < len(rows); {
+		to := from + 1
+		for to < len(rows) && rows[to].SortKey == rows[from].SortKey {
+			to++
+		}
+		o.advance(v, rows[from:to], emit)
+		from = to
+	}
+}
+
+// advance slides the frame over a group of peers, and calls emit with each row and its packed result. In a RANGE frame
+// all peers enter together and get the same result, unless rows are processed on arrival.
+func (o *overAggregate) advance(v *partition, rows []rowdata.SortedRow, emit func(row, result string)) {
+	if v.accs == nil {
+		v.accs = o.aggs.NewGroup()
+	}
+	together := !o.spec.Rows && o.spec.Time != opspec.ByArrival
+	if together {
+		o.shrinkFrame(v, rows[0].Row)
+	}
+	for _, r := range rows {
+		if !together {
+			o.shrinkFrame(v, r.Row)
+		}
+		o.load(&o.current, r.Row)
+		o.aggs.AddOne(v.accs, &o.current, 0, false)
+		if o.spec.Preceding >= 0 {
+			v.frame = append(v.frame, r)
+		}
+		if !together {
+			emit(r.Row, o.resultOf(v))
+		}
+	}
+	if together {
+		result := o.resultOf(v)
+		for _, r := range rows {
+			emit(r.Row, result)
+		}
+	}
+}
+
+// shrinkFrame retracts the rows that are not in the frame of the row next.
+func (o *overAggregate) shrinkFrame(v *partition, next string) {
+	if o.spec.Preceding < 0 {
+		return
+	}
+	n := 0
+	if o.spec.Rows {
+		n = max(0, len(v.frame)-int(o.spec.Preceding))
+	} else {
+		by := o.spec.By[0]
+		from := rowdata.FloorDiv(o.rows.Int(next, by.Column), o.unit)
+		for n < len(v.frame) {
+			t := rowdata.FloorDiv(o.rows.Int(v.frame[n].Row, by.Column), o.unit)
+			if !by.Desc && t >= from-o.spec.Preceding || by.Desc && t <= from+o.spec.Preceding {
+				break
+			}
+			n++
+		}
+	}
+	for _, r := range v.frame[:n] {
+		o.load(&o.leaving, r.Row)
+		o.aggs.AddOne(v.accs, &o.leaving, 0, true)
+	}
+	clear(v.frame[:n])
+	v.frame = v.frame[n:]
+	v.stacks.Left = v.stacks.Left + n
+}
+
+// resultOf returns the packed results of a partition's accumulators.
+func (o *overAggregate) resultOf(v *partition) string {
+	if o.floats != nil {
+		o.refreshFloats(v)
+	}
+	o.accs[0] = v.accs
+	o.aggs.Results(o.accs[:], o.value.Columns)
+	o.packed = o.resultForm.Append(o.packed[:0], &o.value, o.allValues, 0)
+	return string(o.packed)
+}
+
+// refreshFloats computes the inexact aggregates from the rows in the frame.
+func (o *overAggregate) refreshFloats(v *partition) {
+	o.floats.Refresh(&v.stacks, v.accs, len(v.frame), func(k int) (*column.Batch, int) {
+		rowdata.Reset(&o.framed)
+		o.rows.Unpack(v.frame[k].Row, o.framed.Columns, 0)
+		o.framed.N = 1
+		return &o.framed, 0
+	})
+}
+
+// load unpacks a row into the batch to, and makes that the input of the aggregates.
+func (o *overAggregate) load(to *column.Batch, row string) {
+	rowdata.Reset(to)
+	o.rows.Unpack(row, to.Columns, 0)
+	to.N = 1
+	o.aggs.SetInput(to)
+}
