@@ -1,8 +1,8 @@
 // Package match has MATCH_RECOGNIZE, on the nondeterministic finite automaton (NFA) of internal/nfa.
 //
-// The state of a partition (match.go) is its rows that wait for the watermark, and those that may still be part of a match.
-// Only rows are stored: after a restore, the NFA rebuilds its runs from them. When a match is decided, its measures are
-// emitted, and AFTER MATCH SKIP says which rows are dropped. WITHIN sets a timer that drops a partial match.
+// The state of a partition (state.go) is its rows that wait for the watermark, and those that may still be part of a
+// match. Only rows are stored: after a restore, the NFA rebuilds its runs from them. When a match is decided, match.go
+// emits its measures, and AFTER MATCH SKIP says which rows are dropped. WITHIN sets a timer that drops a partial match.
 //
 // For PATTERN (A B+ C), where B is a price below the previous one and C a higher one, once the watermark has passed each row:
 //
@@ -12,8 +12,9 @@
 //	7        10, 8, 7
 //	9        none            A = 10, B = 8 and 7, C = 9
 //
-// expressions.go evaluates DEFINE and MEASURES. A condition that refers to earlier rows reads them from the registers of its
-// run, so that its cost does not grow with the match. row.go caches a row's time and the results of its simple conditions.
+// expressions.go evaluates DEFINE and MEASURES. A condition that refers to earlier rows reads them from the registers
+// of its run (registers.go), so that its cost does not grow with the match. row.go caches a row's time and the results
+// of its simple conditions.
 //
 // observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
 // exec apply.

@@ -1,7 +1,6 @@
 package match
 
 import (
-	"encoding/binary"
 	"math"
 	"slices"
 	"unsafe"
@@ -16,50 +15,51 @@ import (
 
 // evaluator evaluates DEFINE and MEASURES.
 //
-// A measure reads the rows of a complete match. A condition must not, or a long match would be quadratic. It reads the
-// run's memory instead, which has one length-prefixed part for each register.
+// A measure reads the rows of a complete match. A condition must not, or a long match would take quadratic time. It
+// reads the memory of the NFA's run instead: a string with one length-prefixed part for each register.
 type evaluator struct {
-	rows      rowdata.Form
-	defines   []*boundExpr // by variable; nil for one that every row fits
+	rows      rowdata.Form // the form of input rows
+	defines   []*boundExpr // by variable; nil for one that matches every row
 	measures  []*boundExpr
-	registers []*boundRead
+	registers []*boundRead // the reads in conditions that need earlier rows
 
 	row    column.Batch // the input row that was loaded last
-	loaded string
-	parts  []string // of the memory that was split last
-	buf    []byte
+	loaded string       // that row, packed
+	parts  []string     // the registers of the memory that was split last
+	buf    []byte       // scratch memory of remember, as is part
 	part   []byte
 
-	guard *exec.Guard
+	guard *exec.Guard // applies the error policy to compute
 	// The arguments and results of compute.
-	condition *boundExpr // nil for the measures
-	fits      bool
-	matched   []matchRow
-	variables []int32
-	values    column.Batch
+	condition *boundExpr   // nil for the measures
+	fits      bool         // whether the condition holds
+	matched   []matchRow   // the rows of the match
+	variables []int32      // the variable of each of those rows
+	values    column.Batch // the measures
 }
 
-// boundExpr is a MatchExpr in one subtask.
+// boundExpr is an opspec.MatchExpr instantiated for one subtask.
 type boundExpr struct {
 	reads  []boundRead
-	batch  column.Batch
-	filter opspec.Filter
-	kernel opspec.Kernel
+	batch  column.Batch  // one row, with a column for each read
+	filter opspec.Filter // of a condition
+	kernel opspec.Kernel // of a measure
 }
 
-// boundRead is a MatchRead in one subtask. In a condition it may have a register: the accumulator of an aggregate, or a
-// list of the first or last values of a column, each packed and length-prefixed.
+// boundRead is an opspec.MatchRead instantiated for one subtask. In a condition it may have a register: the accumulator
+// of an aggregate, or a list of the first or last values of a column, each packed and length-prefixed.
 type boundRead struct {
 	opspec.MatchRead
-	form     rowdata.Form // of one value
-	aggs     *accum.Aggregator
-	register int // -1 if the current row is enough
-	keep     int // the most values in the register
+	form      rowdata.Form      // of one value
+	aggs      *accum.Aggregator // nil unless the read is an aggregate
+	register  int               // index in evaluator.registers; -1 if the current row is enough
+	maxValues int               // the maximum number of values in the register
 }
 
 func newEvaluator(spec *opspec.MatchSpec, rows rowdata.Form, run *opspec.Runtime) *evaluator {
 	x := &evaluator{rows: rows, defines: make([]*boundExpr, len(spec.Defines))}
-	x.row.Columns, x.values.Columns = make([]column.Column, len(rows)), make([]column.Column, len(spec.Measures))
+	x.row.Columns = make([]column.Column, len(rows))
+	x.values.Columns = make([]column.Column, len(spec.Measures))
 	x.guard = exec.NewGuard(spec.OnError, run)
 	x.guard.Compute = x.compute
 	for i := range spec.Measures {
@@ -72,16 +72,18 @@ func newEvaluator(spec *opspec.MatchSpec, rows rowdata.Form, run *opspec.Runtime
 			continue
 		}
 		e := bindMatchExpr(d)
-		e.filter, x.defines[variable] = d.Filter(run), e
+		e.filter = d.Filter(run)
+		x.defines[variable] = e
 		for i := range e.reads {
 			r := &e.reads[i]
 			r.Offset = min(r.Offset, math.MaxInt32) // no match is longer
-			r.keep = r.Offset + 1
+			r.maxValues = r.Offset + 1
 			if !r.First && r.Covers(variable) {
-				r.keep-- // the current row is the last
+				r.maxValues-- // the current row is the last
 			}
-			if r.aggs != nil || r.keep > 0 {
-				r.register, x.registers = len(x.registers), append(x.registers, r)
+			if r.aggs != nil || r.maxValues > 0 {
+				r.register = len(x.registers)
+				x.registers = append(x.registers, r)
 			}
 		}
 	}
@@ -102,7 +104,7 @@ func bindMatchExpr(e *opspec.MatchExpr) *boundExpr {
 	return b
 }
 
-// conditions returns the definitions of the variables and the function that updates memories, as in nfa.RowRules.
+// conditions returns the Conditions and Remember of nfa.RowRules. remember is nil if no condition has registers.
 func (x *evaluator) conditions() (conditions []nfa.RowCondition[matchRow], remember func(string, int, *matchRow) string) {
 	conditions = make([]nfa.RowCondition[matchRow], len(x.defines))
 	for variable, e := range x.defines {
@@ -110,7 +112,7 @@ func (x *evaluator) conditions() (conditions []nfa.RowCondition[matchRow], remem
 		case e == nil:
 		case slices.ContainsFunc(e.reads, func(r boundRead) bool { return r.register >= 0 }):
 			conditions[variable].Iterative = func(r *matchRow, memory string) bool {
-				x.split(memory)
+				x.splitMemory(memory)
 				return x.test(variable, r)
 			}
 			remember = x.remember
@@ -121,82 +123,20 @@ func (x *evaluator) conditions() (conditions []nfa.RowCondition[matchRow], remem
 	return conditions, remember
 }
 
+// load unpacks a row into x.row, unless it is there already.
 func (x *evaluator) load(row string) {
 	if x.row.N == 0 || row != x.loaded {
 		rowdata.Reset(&x.row)
 		x.rows.Unpack(row, x.row.Columns, 0)
-		x.row.N, x.loaded = 1, row
+		x.row.N = 1
+		x.loaded = row
 	}
 }
 
-// cutPart splits off the first length-prefixed part. An empty list has only empty parts.
-func cutPart(list string) (part, rest string) {
-	if list == "" {
-		return "", ""
-	}
-	size, w := rowdata.Uvarint(list)
-	return list[w : w+size], list[w+size:]
-}
-
-func countParts(list string) (n int) {
-	for ; list != ""; n++ {
-		_, list = cutPart(list)
-	}
-	return n
-}
-
-func (x *evaluator) split(memory string) {
-	for i := range x.parts {
-		x.parts[i], memory = cutPart(memory)
-	}
-}
-
-// remember returns a memory after a row has been mapped to a variable.
-func (x *evaluator) remember(memory string, variable int, row *matchRow) string {
-	x.load(row.Row)
-	x.split(memory)
-	x.buf = x.buf[:0]
-	for i, r := range x.registers {
-		part, added := x.parts[i], x.part[:0]
-		switch {
-		case !r.Covers(variable):
-		case r.aggs != nil:
-			part, added = "", r.aggs.Append(added, x.accumulated(r, part, true))
-		case r.First && countParts(part) == r.keep:
-		default:
-			if countParts(part) == r.keep {
-				_, part = cutPart(part)
-			}
-			added = r.form.Append(added, &x.row, []int{r.Column}, 0)
-			size := len(added)
-			added = append(binary.AppendUvarint(added, uint64(size)), added[:size]...)
-			x.part, added = added, added[size:]
-		}
-		x.buf = append(append(binary.AppendUvarint(x.buf, uint64(len(part)+len(added))), part...), added...)
-	}
-	if string(x.buf) == memory {
-		return memory
-	}
-	return string(x.buf)
-}
-
-// accumulated returns the accumulator of a register, to which the loaded row is added if asked.
-func (x *evaluator) accumulated(r *boundRead, part string, add bool) (accs unsafe.Pointer) {
-	if part == "" {
-		accs = r.aggs.NewGroup()
-	} else {
-		accs = r.aggs.Read(&rowdata.Decoder{Buf: []byte(part)})
-	}
-	if add {
-		r.aggs.SetInput(&x.row)
-		r.aggs.AddOne(accs, &x.row, 0, false)
-	}
-	return accs
-}
-
-// testOnce is test for a condition without registers. Each attempt reads the rows again, so a row keeps the result.
+// testOnce is test for a condition without registers. Overlapping attempts test the same row again, so the row caches
+// the result.
 func (x *evaluator) testOnce(variable int, row *matchRow) bool {
-	bit := uint16(1) << variable // 0 for a variable that is not remembered
+	bit := uint16(1) << variable // 0 beyond the first 16 variables, which are not cached
 	if row.tested&bit != 0 {
 		return row.fits&bit != 0
 	}
@@ -208,7 +148,8 @@ func (x *evaluator) testOnce(variable int, row *matchRow) bool {
 	return fits
 }
 
-// test reports whether a row may be mapped to a variable. If the condition has registers, the memory has been split.
+// test reports whether a row may be mapped to a variable. If the condition has registers, the caller must have called
+// splitMemory.
 func (x *evaluator) test(variable int, row *matchRow) bool {
 	e := x.defines[variable]
 	x.load(row.Row)
@@ -222,12 +163,13 @@ func (x *evaluator) test(variable int, row *matchRow) bool {
 			r.aggs.Results([]unsafe.Pointer{x.accumulated(r, part, r.Covers(variable))}, out)
 			continue
 		}
-		switch n := countParts(part); {
+		n := countParts(part)
+		switch {
 		case r.Offset < 0:
 			rowdata.AppendNull(&out[0], r.form[0], 0)
-		case r.register < 0 || r.First && n == r.Offset && r.Covers(variable):
+		case r.register < 0 || r.First && n == r.Offset && r.Covers(variable): // the current row
 			rowdata.AppendValue(&out[0], r.form[0], 0, &x.row.Columns[r.Column], 0)
-		case n < r.keep:
+		case n < r.maxValues: // too few rows were mapped so far
 			rowdata.AppendNull(&out[0], r.form[0], 0)
 		default:
 			value, rest := cutPart(part)
@@ -239,7 +181,8 @@ func (x *evaluator) test(variable int, row *matchRow) bool {
 	}
 	e.batch.N = 1
 	x.condition = e
-	if f := x.guard.Try(&x.row); f != nil {
+	f := x.guard.Try(&x.row)
+	if f != nil {
 		x.guard.Reject(&x.row, f)
 		return false
 	}
@@ -248,7 +191,8 @@ func (x *evaluator) test(variable int, row *matchRow) bool {
 
 // compute evaluates the current condition, or else all measures.
 func (x *evaluator) compute(*column.Batch) {
-	if e := x.condition; e != nil {
+	e := x.condition
+	if e != nil {
 		x.fits = len(e.filter(&e.batch, rowdata.Identity[:1:1])) > 0
 		return
 	}
@@ -257,9 +201,12 @@ func (x *evaluator) compute(*column.Batch) {
 	}
 }
 
-// measureAll returns the measures of a match as a row; nil if the match is skipped, which is reported with its last row.
+// measureAll returns the measures of a match as one row. If the error policy skips the match, it reports the match's
+// last row and returns nil.
 func (x *evaluator) measureAll(rows []matchRow, variables []int32) *column.Batch {
-	x.condition, x.matched, x.variables = nil, rows, variables
+	x.condition = nil
+	x.matched = rows
+	x.variables = variables
 	x.values.N = 1
 	f := x.guard.Try(&x.values)
 	if f == nil {
@@ -270,7 +217,7 @@ func (x *evaluator) measureAll(rows []matchRow, variables []int32) *column.Batch
 	return nil
 }
 
-// measure computes a measure of a match. variables has the variable of each row.
+// measure computes measure k of a match. variables has the variable of each row.
 func (x *evaluator) measure(k int, rows []matchRow, variables []int32) *column.Column {
 	e := x.measures[k]
 	rowdata.Reset(&e.batch)
@@ -286,7 +233,10 @@ func (x *evaluator) measure(k int, rows []matchRow, variables []int32) *column.C
 				}
 			}
 			r.aggs.Results([]unsafe.Pointer{accs}, out)
-		} else if at := nthOf(variables, r.Vars, r.First, r.Offset); at >= 0 {
+			continue
+		}
+		at := nthOf(variables, r.Vars, r.First, r.Offset)
+		if at >= 0 {
 			x.load(rows[at].Row)
 			rowdata.AppendValue(&out[0], r.form[0], 0, &x.row.Columns[r.Column], 0)
 		} else {
@@ -297,7 +247,8 @@ func (x *evaluator) measure(k int, rows []matchRow, variables []int32) *column.C
 	return e.kernel(&e.batch, rowdata.Identity[:1:1])
 }
 
-// nthOf returns the row at an offset from the first or the last of those that are mapped to one of vars, or -1.
+// nthOf considers the rows that are mapped to a variable in the bit set vars. It returns the index of the one at an
+// offset from the first or the last of them, or -1.
 func nthOf(variables []int32, vars uint64, first bool, offset int) int {
 	for i := range variables {
 		if !first {

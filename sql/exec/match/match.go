@@ -3,7 +3,6 @@ package match
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -21,40 +20,22 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// matchState is the state of one partition. Only its rows are stored: the automaton rebuilds its runs from them.
-type matchState struct {
-	waiting    rowstore.SortBuffer[matchRow] // for the watermark
-	open       nfa.Rows[matchRow]
-	lastAccess flow.Time           // when the last row arrived, with WITHIN in processing time
-	round      uint64              // of its last visit: see rounds
-	within     opstate.SingleTimer // for the deadline
-}
-
-func (v *matchState) empty() bool { return v.waiting.Len()+len(v.open.Rows) == 0 }
-
-var stateCodec = opstate.Codec[matchState]{
-	Encode: func(buf []byte, v *matchState) []byte {
-		return appendMatchRows(appendMatchRows(rowdata.AppendLastAccess(buf, v.lastAccess), v.waiting.All()), v.open.Rows)
-	},
-	Decode: func(d *rowdata.Decoder, v *matchState) {
-		*v = matchState{lastAccess: d.LastAccess(), waiting: rowstore.SortBuffer[matchRow]{Recent: readMatchRows(d)}, open: nfa.Rows[matchRow]{Rows: readMatchRows(d)}}
-	},
-}
-
+// matchOperator implements MATCH_RECOGNIZE. It sorts each partition's rows by event time, and feeds them to the NFA as
+// the watermark passes them. In processing time it feeds them on arrival.
 type matchOperator struct {
 	spec   opspec.MatchSpec
 	in     operators.Input[column.Batch]
 	out    exec.Out
 	ctx    *operators.Context
-	rows   rowdata.Form
+	rows   rowdata.Form // the form of input rows
 	key    rowdata.Form
-	all    []int
+	all    []int // the indexes of all input columns
 	order  rowdata.SortKey
 	table  *opstate.Table[matchState]
 	emit   *rowdata.Builder
 	timers *opstate.Timers
-	unit   int64
-	wm     flow.Time
+	unit   int64     // units of the time column per millisecond
+	wm     flow.Time // the current watermark
 	exprs  *evaluator
 	// idle times out partitions in processing time. It counts from the arrival of a row, not from its time column: under
 	// backpressure that column lags the clock, and rows that are within the pattern's time of each other would not meet.
@@ -62,31 +43,31 @@ type matchOperator struct {
 
 	matcher   *nfa.RowMatcher[matchRow]
 	partition string // the key that the matcher is working on
-	ending    bool   // the input has ended, and every partition has its last timer
+	ending    bool   // the input has ended, and every partition has its final timer
 	rounds    opstate.VisitRounds
 
-	// Of the current batch.
+	// Scratch memory for the current batch.
 	batchKeys rowdata.BatchKeys
 	onTime    []int32
 	packed    []byte
 }
 
-// New returns an operator as spec says.
+// New returns a MATCH_RECOGNIZE operator. Its result has the partition columns, then the measures.
 func New(spec opspec.MatchSpec) operators.Operator {
 	m := &matchOperator{spec: spec}
-	m.out.Form = rowdata.FormOf(m.result()...)
+	m.out.Form = rowdata.FormOf(m.resultTypes()...)
 	return m
 }
 
-func (m *matchOperator) result() []types.Type {
-	var ts []types.Type
+func (m *matchOperator) resultTypes() []types.Type {
+	var result []types.Type
 	for _, k := range m.spec.Partition {
-		ts = append(ts, m.spec.Types[k])
+		result = append(result, m.spec.Types[k])
 	}
 	for _, x := range m.spec.Measures {
-		ts = append(ts, x.Type)
+		result = append(result, x.Type)
 	}
-	return ts
+	return result
 }
 
 // Ports implements operators.Operator.
@@ -96,25 +77,28 @@ func (m *matchOperator) Ports() ([]operators.InputPort, []operators.OutputPort) 
 
 // Open implements operators.Operator.
 func (m *matchOperator) Open(ctx *operators.Context) (err error) {
-	m.ctx, m.wm = ctx, ctx.RestoredWatermark
-	m.rows, m.all = rowdata.FormOf(m.spec.Types...), rowdata.UpTo(len(m.spec.Types))
+	m.ctx = ctx
+	m.wm = ctx.RestoredWatermark
+	m.rows = rowdata.FormOf(m.spec.Types...)
+	m.all = rowdata.UpTo(len(m.spec.Types))
 	m.key = rowdata.Project(m.rows, m.spec.Partition)
 	m.order = rowdata.NewSortKey(m.spec.By, m.spec.Types)
 	m.unit = rowdata.MillisUnit(m.spec.Types[m.spec.By[0].Column])
 	m.exprs = newEvaluator(&m.spec, m.rows, opspec.NewRuntime(ctx))
 	rules := nfa.RowRules[matchRow]{
-		Pattern: m.spec.Pattern, Window: flow.Time(m.spec.Within), Match: m.matched, Time: m.timeOf,
+		Pattern: m.spec.Pattern, Window: flow.Time(m.spec.Within), Match: m.emitMatch, Time: m.timeOf,
 	}
 	rules.Conditions, rules.Remember = m.exprs.conditions()
 	m.matcher = nfa.NewRowMatcher(rules)
 	next := m.out.Next()
-	m.emit = rowdata.NewBuilder(m.result(), func(b *column.Batch) { next(b, flow.MinTime) })
+	m.emit = rowdata.NewBuilder(m.resultTypes(), func(b *column.Batch) { next(b, flow.MinTime) })
 	c := stateCodec
 	c.Name = "match1:" + m.rows.Fingerprint()
 	if m.table, err = opstate.OpenTable(ctx, "rows", c); err != nil {
 		return err
 	}
-	m.timers, m.table.Prefetch = opstate.NewPerKeyTimers(ctx), prefetchStates
+	m.timers = opstate.NewPerKeyTimers(ctx)
+	m.table.Prefetch = prefetchStates
 	var timeout flow.Time
 	if m.spec.Clock {
 		timeout = flow.Time(m.spec.Within)
@@ -122,7 +106,8 @@ func (m *matchOperator) Open(ctx *operators.Context) (err error) {
 	m.idle.Open(ctx, timeout)
 	err = m.table.RestoreTimers(ctx, m.spec.Within, func(key string, v *matchState) {
 		m.idle.Restored(key, v.lastAccess)
-		if t, ok := m.deadline(v); ok {
+		t, ok := m.deadline(v)
+		if ok {
 			m.timers.Add(t, key)
 		}
 		for _, r := range v.waiting.All() {
@@ -133,29 +118,31 @@ func (m *matchOperator) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	m.idle.ScheduleWakeUp()
-	m.in.Record = m.batch
+	m.in.Record = m.processBatch
 	return nil
 }
 
+// timeOf returns the time of a row, and caches it in the row.
 func (m *matchOperator) timeOf(r *matchRow) flow.Time {
 	if !r.timed {
-		r.time, r.timed = flow.Time(rowdata.FloorDiv(m.rows.Int(r.Row, m.spec.By[0].Column), m.unit)), true
+		r.time = flow.Time(rowdata.FloorDiv(m.rows.Int(r.Row, m.spec.By[0].Column), m.unit))
+		r.timed = true
 	}
 	return r.time
 }
 
-// deadline is when WITHIN is over for the match that a partition has begun.
-// The partition is visited then, so that a key without more rows is forgotten.
+// deadline returns when WITHIN ends for the oldest partial match of a partition. The partition is visited then, so that
+// a key without further rows is removed.
 func (m *matchOperator) deadline(v *matchState) (t flow.Time, ok bool) {
 	if m.spec.Within <= 0 || m.spec.Clock || len(v.open.Rows) == 0 {
 		return 0, false
 	}
-	first := v.open.Rows[0] // a copy: a restore only reads
+	first := v.open.Rows[0] // a copy, because timeOf writes to it and a restore must only read
 	return m.timeOf(&first).Add(flow.Time(m.spec.Within)), true
 }
 
-// notLate are the rows that have a time which the watermark has not passed.
-func (m *matchOperator) notLate(b *column.Batch) []int32 {
+// dropLate returns the rows of b whose time is not NULL and has not been passed by the watermark.
+func (m *matchOperator) dropLate(b *column.Batch) []int32 {
 	times := &b.Columns[m.spec.By[0].Column]
 	m.onTime = m.onTime[:0]
 	for _, i := range rowdata.RowsOf(b) {
@@ -170,15 +157,16 @@ func (m *matchOperator) notLate(b *column.Batch) []int32 {
 	return m.onTime
 }
 
-func (m *matchOperator) batch(b *column.Batch, _ flow.Time) {
-	rows := m.notLate(b)
+func (m *matchOperator) processBatch(b *column.Batch, _ flow.Time) {
+	rows := m.dropLate(b)
 	if len(rows) == 0 {
 		return
 	}
 	m.batchKeys.Find(m.key, b, m.spec.Partition, rows)
-	values, now := m.table.GetOrCreateAll(m.batchKeys.Keys, m.batchKeys.Hashes), m.idle.Now()
+	values := m.table.GetOrCreateAll(m.batchKeys.Keys, m.batchKeys.Hashes)
+	now := m.idle.Now()
 	for i, k := range m.batchKeys.KeyOfRow {
-		m.accept(m.batchKeys.Keys[k], values[k], b, int(rows[i]))
+		m.processRow(m.batchKeys.Keys[k], values[k], b, int(rows[i]))
 	}
 	for k, v := range values {
 		if !v.empty() {
@@ -189,17 +177,19 @@ func (m *matchOperator) batch(b *column.Batch, _ flow.Time) {
 	m.emit.Flush()
 }
 
-// accept gives row i of b to its partition.
-func (m *matchOperator) accept(key string, v *matchState, b *column.Batch, i int) {
+// processRow applies row i of b to its partition.
+func (m *matchOperator) processRow(key string, v *matchState, b *column.Batch, i int) {
 	order := m.order.Append(m.packed[:0], b, i)
 	m.packed = m.rows.Append(order, b, m.all, i)
-	switch r := (matchRow{SortedRow: rowdata.SplitSortedRow(m.packed, len(order))}); {
+	r := (matchRow{SortedRow: rowdata.SplitSortedRow(m.packed, len(order))})
+	switch {
 	case m.spec.Clock:
 		v.open.Rows = append(v.open.Rows, r)
-		m.find(key, v, flow.MinTime)
+		m.advance(key, v, flow.MinTime)
 	case b.Op(i).Retracts():
 		all := v.waiting.All()
-		if at := slices.IndexFunc(all, func(w matchRow) bool { return w.SortedRow == r.SortedRow }); at >= 0 {
+		at := slices.IndexFunc(all, func(w matchRow) bool { return w.SortedRow == r.SortedRow })
+		if at >= 0 {
 			v.waiting = rowstore.SortBuffer[matchRow]{Recent: slices.Delete(all, at, at+1)}
 		}
 	default:
@@ -208,25 +198,11 @@ func (m *matchOperator) accept(key string, v *matchState, b *column.Batch, i int
 	}
 }
 
-// prefetchStates reads what a visit of each partition needs first.
-func prefetchStates(values []*matchState) {
-	var sum flow.Time
-	for _, v := range values {
-		if n := len(v.open.Rows); n > 0 {
-			sum += v.open.Rows[0].time + v.open.Rows[n/2].time + v.open.Rows[n-1].time
-		}
-		if len(v.waiting.Recent) > 0 {
-			sum += v.waiting.Recent[0].time
-		}
-	}
-	runtime.KeepAlive(sum)
-}
-
 // Watermark implements operators.Operator.
 func (m *matchOperator) Watermark(w flow.Watermark) bool {
 	m.wm = max(m.wm, w.Time)
 	if w.Time == flow.MaxTime && !m.ending {
-		// No row can extend an open match any more, so the matches that waited behind one are decided.
+		// No row can extend an open match any more, so the matches that waited for one are decided.
 		m.ending = true
 		m.table.ForEach(func(key string, v *matchState) {
 			if v.waiting.Len() == 0 {
@@ -239,11 +215,12 @@ func (m *matchOperator) Watermark(w flow.Watermark) bool {
 		if !m.rounds.IsFirstVisit(&v.round, at) {
 			return
 		}
-		ready := v.waiting.TakeDue(byMatchOrder, func(r matchRow) bool { return m.timeOf(&r) <= m.rounds.Horizon })
+		ready := v.waiting.TakeDue(compareRows, func(r matchRow) bool { return m.timeOf(&r) <= m.rounds.Horizon })
 		v.open.Rows = append(v.open.Rows, ready...)
 		v.waiting.Reuse(ready)
-		m.find(key, v, m.rounds.Horizon)
-		if t, ok := m.deadline(v); ok {
+		m.advance(key, v, m.rounds.Horizon)
+		t, ok := m.deadline(v)
+		if ok {
 			v.within.Set(m.timers, t, m.rounds.Horizon, key)
 		}
 	})
@@ -251,11 +228,12 @@ func (m *matchOperator) Watermark(w flow.Watermark) bool {
 	return done
 }
 
-var errSkip = connectors.Permanent(errors.New("AFTER MATCH SKIP TO leads to the first row of the match, so that the same match is found for ever: " +
-	"skip to another variable, or PAST LAST ROW"))
+var errSkip = connectors.Permanent(errors.New("AFTER MATCH SKIP TO leads to the first row of the match, " +
+	"so that the same match is found for ever: skip to another variable, or PAST LAST ROW"))
 
-// find emits the matches that are decided at now, and drops the rows that cannot start one any more.
-func (m *matchOperator) find(key string, v *matchState, now flow.Time) {
+// advance runs the NFA over a partition. It emits the matches that are decided at now, and drops the rows that can no
+// longer start one.
+func (m *matchOperator) advance(key string, v *matchState, now flow.Time) {
 	m.partition = key
 	if err := m.matcher.Advance(&v.open, now); err != nil {
 		m.ctx.Fail(connectors.Permanent(fmt.Errorf("MATCH_RECOGNIZE: %w: define the variables so that a row fits fewer of them, "+
@@ -263,9 +241,11 @@ func (m *matchOperator) find(key string, v *matchState, now flow.Time) {
 	}
 }
 
-// matched emits a match, and returns the number of rows to skip. variables has the variable of each row.
-func (m *matchOperator) matched(rows []matchRow, variables []int32) (skip int) {
-	if values := m.exprs.measureAll(rows, variables); values != nil {
+// emitMatch emits a match, and returns the number of rows that AFTER MATCH SKIP drops. variables has the variable of
+// each row.
+func (m *matchOperator) emitMatch(rows []matchRow, variables []int32) (skip int) {
+	values := m.exprs.measureAll(rows, variables)
+	if values != nil {
 		m.emit.AddPacked(0, m.key, strings.Clone(m.partition))
 		for k := range m.spec.Measures {
 			m.emit.AddValue(len(m.key)+k, &values.Columns[k], 0)
@@ -292,13 +272,14 @@ func (m *matchOperator) matched(rows []matchRow, variables []int32) (skip int) {
 // decided.
 func (m *matchOperator) ProcessingTime(now flow.Time) bool {
 	m.idle.Expire(now, func(key string) flow.Time {
-		if v := m.table.Find(key); v != nil {
+		v := m.table.Find(key)
+		if v != nil {
 			return v.lastAccess
 		}
 		return flow.MinTime
 	}, func(key string) {
 		v, _ := m.table.GetOrCreate(key)
-		m.find(key, v, flow.MaxTime)
+		m.advance(key, v, flow.MaxTime)
 		m.table.Remove(key)
 	})
 	m.emit.Flush()

@@ -7,23 +7,25 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// matchRow is a row of MATCH_RECOGNIZE, with what has been computed of it. Only the SortedRow is stored.
+// matchRow is an input row with cached values. Only the SortedRow is stored in checkpoints.
 type matchRow struct {
 	rowdata.SortedRow
-	time  flow.Time // if timed
+	time  flow.Time // valid if timed
 	timed bool
-	// A bit for each of the first variables: its condition was tested, and it holds.
+	// These have a bit for each of the first 16 variables: whether its condition was tested, and whether it holds.
 	tested, fits uint16
 }
 
-func byMatchOrder(a, b matchRow) int {
-	if a.timed && b.timed && a.time != b.time { // the order begins with the ascending time, which needs no further memory access
+// compareRows orders rows by their sort keys.
+func compareRows(a, b matchRow) int {
+	// The sort key starts with the ascending time, and comparing the cached times avoids a memory access.
+	if a.timed && b.timed && a.time != b.time {
 		return cmp.Compare(a.time, b.time)
 	}
 	return rowdata.CompareSortedRows(a.SortedRow, b.SortedRow)
 }
 
-// appendMatchRows writes what AppendSortedRows does.
+// appendMatchRows encodes rows in the format of rowdata.AppendSortedRows.
 func appendMatchRows(buf []byte, rows []matchRow) []byte {
 	buf = rowdata.AppendInt(buf, int64(len(rows)))
 	for i := range rows {
@@ -40,9 +42,9 @@ func readMatchRows(d *rowdata.Decoder) (rows []matchRow) {
 }
 
 func sortedRowsOf(rows []matchRow) []rowdata.SortedRow {
-	ranked := make([]rowdata.SortedRow, len(rows))
+	sorted := make([]rowdata.SortedRow, len(rows))
 	for i := range rows {
-		ranked[i] = rows[i].SortedRow
+		sorted[i] = rows[i].SortedRow
 	}
-	return ranked
+	return sorted
 }

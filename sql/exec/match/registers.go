@@ -1,0 +1,75 @@
+package match
+
+import (
+	"encoding/binary"
+	"unsafe"
+
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// splitMemory sets parts to the registers of a run's memory.
+func (x *evaluator) splitMemory(memory string) {
+	for i := range x.parts {
+		x.parts[i], memory = cutPart(memory)
+	}
+}
+
+// remember returns the memory of a run after a row has been mapped to a variable.
+func (x *evaluator) remember(memory string, variable int, row *matchRow) string {
+	x.load(row.Row)
+	x.splitMemory(memory)
+	x.buf = x.buf[:0]
+	for i, r := range x.registers {
+		part, added := x.parts[i], x.part[:0] // the new register is part followed by added
+		switch {
+		case !r.Covers(variable): // unchanged
+		case r.aggs != nil:
+			part, added = "", r.aggs.Append(added, x.accumulated(r, part, true))
+		case r.First && countParts(part) == r.maxValues: // the first values are complete
+		default: // append the row's value, and drop the oldest one if the list is full
+			if countParts(part) == r.maxValues {
+				_, part = cutPart(part)
+			}
+			added = r.form.Append(added, &x.row, []int{r.Column}, 0)
+			// Encode the value again with its length in front, in the same buffer.
+			size := len(added)
+			added = append(binary.AppendUvarint(added, uint64(size)), added[:size]...)
+			x.part, added = added, added[size:]
+		}
+		x.buf = append(append(binary.AppendUvarint(x.buf, uint64(len(part)+len(added))), part...), added...)
+	}
+	if string(x.buf) == memory {
+		return memory
+	}
+	return string(x.buf)
+}
+
+// accumulated decodes the accumulator in a register, and adds the loaded row to it if add is set.
+func (x *evaluator) accumulated(r *boundRead, part string, add bool) (accs unsafe.Pointer) {
+	if part == "" {
+		accs = r.aggs.NewGroup()
+	} else {
+		accs = r.aggs.Read(&rowdata.Decoder{Buf: []byte(part)})
+	}
+	if add {
+		r.aggs.SetInput(&x.row)
+		r.aggs.AddOne(accs, &x.row, 0, false)
+	}
+	return accs
+}
+
+// cutPart splits off the first length-prefixed part. An empty list has only empty parts.
+func cutPart(list string) (part, rest string) {
+	if list == "" {
+		return "", ""
+	}
+	size, w := rowdata.Uvarint(list)
+	return list[w : w+size], list[w+size:]
+}
+
+func countParts(list string) (n int) {
+	for ; list != ""; n++ {
+		_, list = cutPart(list)
+	}
+	return n
+}

@@ -1,0 +1,47 @@
+package match
+
+import (
+	"runtime"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/nfa"
+	"github.com/weirstream/weir/sql/exec/internal/opstate"
+	"github.com/weirstream/weir/sql/exec/internal/rowstore"
+	"github.com/weirstream/weir/sql/exec/rowdata"
+)
+
+// matchState is the state of one partition. Only its rows are stored: the automaton rebuilds its runs from them.
+type matchState struct {
+	waiting    rowstore.SortBuffer[matchRow] // rows that wait for the watermark
+	open       nfa.Rows[matchRow]            // rows that may still be part of a match, with the NFA's runs
+	lastAccess flow.Time                     // when the last row arrived, with WITHIN in processing time
+	round      uint64                        // the last round that visited the partition: see opstate.VisitRounds
+	within     opstate.SingleTimer           // the timer for the deadline of WITHIN
+}
+
+func (v *matchState) empty() bool { return v.waiting.Len()+len(v.open.Rows) == 0 }
+
+var stateCodec = opstate.Codec[matchState]{
+	Encode: func(buf []byte, v *matchState) []byte {
+		return appendMatchRows(appendMatchRows(rowdata.AppendLastAccess(buf, v.lastAccess), v.waiting.All()), v.open.Rows)
+	},
+	Decode: func(d *rowdata.Decoder, v *matchState) {
+		*v = matchState{lastAccess: d.LastAccess()}
+		v.waiting.Recent = readMatchRows(d)
+		v.open.Rows = readMatchRows(d)
+	},
+}
+
+// prefetchStates touches the memory that Watermark reads first, so that the cache misses of several partitions overlap.
+func prefetchStates(values []*matchState) {
+	var sum flow.Time
+	for _, v := range values {
+		if n := len(v.open.Rows); n > 0 {
+			sum += v.open.Rows[0].time + v.open.Rows[n/2].time + v.open.Rows[n-1].time
+		}
+		if len(v.waiting.Recent) > 0 {
+			sum += v.waiting.Recent[0].time
+		}
+	}
+	runtime.KeepAlive(sum)
+}
