@@ -1,9 +1,11 @@
-// Package batch has the blocking operators of batch queries, which emit at the end of a bounded input. They have no keyed
-// state. Their rows are in scratch memory, which spills to temporary files, and a failure repeats their input.
+// Package batch has the blocking operators of batch queries, which emit at the end of a bounded input. They have no
+// keyed state. Their rows are in scratch memory, which spills to temporary files, and after a failure their input is
+// read again.
 //
-// hashjoin.go is a hash join that falls back to a Grace hash join. If the build side fits in memory, the probe side streams
-// past its table. Otherwise both sides are partitioned by the hash of the key, and each pair of partitions is joined in the
-// same way. A partition that one hot key fills is joined a part at a time. For example, with 100 MB of memory:
+// hashjoin.go is a hash join that falls back to a Grace hash join (gracejoin.go). If the build side fits in memory, the
+// probe side streams past its table. Otherwise both sides are partitioned by the hash of the key, and each pair of
+// partitions is joined in the same way. A partition that one hot key fills is joined a part at a time. For example,
+// with 100 MB of memory:
 //
 //	build side                  what happens
 //	60 MB                       one table; probe rows are joined as they arrive
@@ -13,11 +15,12 @@
 // hashindex.go is the hash table, rangeindex.go adds inequalities, and hashprobe.go tests and emits the pairs.
 // runtimefilter.go sends the build side's keys upstream, where they drop probe rows early.
 //
-// hashaggregate.go is GROUP BY. When memory is full, the groups in its table continue, and the rows of all other groups are
-// partitioned and aggregated afterwards. setop.go is built on it.
+// hashaggregate.go is GROUP BY, over the hash table of grouptable.go. When memory is full, the groups in its table
+// continue, and the rows of all other groups are partitioned and aggregated afterwards. setop.go is built on it.
 //
-// sort.go, topn.go, singlevalue.go and over.go (with overframe.go) use the external merge sort of internal/scratch, and embed
-// the operator of operator.go. rowlog.go stores rows in blocks, in memory or on disk.
+// sort.go, topn.go, singlevalue.go and over.go (with overframe.go and overchunk.go) use the external merge sort of
+// internal/scratch, and embed the operator of operator.go. rowlog.go stores rows in blocks, in memory or on disk, and
+// partitions.go divides rows among such logs. keys.go hashes and compares key columns.
 //
 // The invariants of package exec apply.
 package batch

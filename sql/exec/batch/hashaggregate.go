@@ -2,10 +2,8 @@ package batch
 
 import (
 	"errors"
-	"math/bits"
 	"reflect"
 	"slices"
-	"strings"
 	"unsafe"
 
 	"github.com/weirstream/weir/flow"
@@ -15,22 +13,15 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/accum"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
-	"github.com/weirstream/weir/sql/types"
 	"github.com/weirstream/weir/state"
 )
 
-const (
-	// slabGroups is the number of groups whose accumulators are allocated together.
-	slabGroups = column.BatchRows
-	// maxGroups keeps the slots of one groupTable within 32 bits of a hash.
-	maxGroups = 1 << 30
-	// collectedBytes is the estimate of what a row adds to an accumulator that collects values, as in COUNT(DISTINCT).
-	collectedBytes = 24
-)
+// collectedBytes estimates what a row adds to an accumulator that collects values, as in COUNT(DISTINCT).
+const collectedBytes = 24
 
-// hashAggregate is GROUP BY for a bounded input without retractions. When memory runs out, the groups in the table go on
-// aggregating, and the rows of all others are partitioned and aggregated afterwards, recursively. So each group sees its rows
-// in order, and accumulators are never encoded.
+// hashAggregate is GROUP BY for a bounded input without retractions. When memory runs out, the groups in the table
+// continue to aggregate, and the rows of all others are partitioned and aggregated afterwards, recursively. So each
+// group sees its rows in order, and accumulators are never encoded.
 type hashAggregate struct {
 	operators.Stateless
 	spec  opspec.GroupSpec
@@ -40,16 +31,17 @@ type hashAggregate struct {
 	aggs  accum.Aggregator
 	space workspace
 	emit  func(b *column.Batch)
-	done  bool
+	done  bool // the input has ended
 
 	groupBytes, rowBytes int64 // estimates of the memory that a group and a row take
 	table                groupTable
-	reserved, collected  int64
-	depth                int
-	overflow             *partitions // nil while the table takes new groups
+	reserved, collected  int64       // bytes reserved for the table; estimated bytes of collected values
+	depth                int         // the level of partitioning of the current rows; 0 for the input
+	overflow             *partitions // the rows of groups that did not fit; nil while the table accepts new groups
 
+	// Scratch memory for the current batch.
 	accs            []unsafe.Pointer
-	present, absent []int32
+	present, absent []int32 // the rows whose group is in the table, and the others
 	result          column.Batch
 }
 
@@ -70,8 +62,10 @@ func (g *hashAggregate) Ports() ([]operators.InputPort, []operators.OutputPort) 
 
 // Open implements operators.Operator.
 func (g *hashAggregate) Open(ctx *operators.Context) error {
-	g.space.Space, g.emit, g.aggs = ctx.OpenScratch(), g.out.Emitter(), accum.Open(ctx, g.spec.Aggregates)
-	const slotBytes, keyBytes = 24, 16 // with the room that growing tables and slices have to spare
+	g.space.Space = ctx.OpenScratch()
+	g.emit = g.out.Emitter()
+	g.aggs = accum.Open(ctx, g.spec.Aggregates)
+	const slotBytes, keyBytes = 24, 16 // including the spare capacity of growing tables and slices
 	g.groupBytes = int64(g.aggs.GroupType.Size()) + slotBytes + keyBytes*int64(len(g.spec.Keys))
 	for _, a := range g.spec.Aggregates {
 		if collects(a.Func.Type) {
@@ -79,12 +73,12 @@ func (g *hashAggregate) Open(ctx *operators.Context) error {
 		}
 	}
 	g.result.Columns = make([]column.Column, len(g.spec.Keys)+len(g.spec.Aggregates))
-	g.begin(0)
+	g.reset(0)
 	g.in.Record = func(b *column.Batch, _ flow.Time) {
 		if g.done {
 			ctx.Fail(errors.New("rows have arrived after the final watermark"))
 		}
-		g.batch(b)
+		g.processBatch(b)
 	}
 	return nil
 }
@@ -102,15 +96,18 @@ func collects(t reflect.Type) bool {
 	return false
 }
 
-// begin starts over with an empty table.
-func (g *hashAggregate) begin(depth int) {
+// reset starts over with an empty table, for rows of the given level of partitioning.
+func (g *hashAggregate) reset(depth int) {
 	g.space.Release(g.reserved)
-	g.reserved, g.collected, g.depth, g.overflow = 0, 0, depth, nil
-	g.table = groupTable{form: rowdata.Project(g.form, g.spec.Keys), columns: g.spec.Keys, memo: g.aggs.GroupType}
+	g.reserved, g.collected = 0, 0
+	g.depth = depth
+	g.overflow = nil
+	g.table = groupTable{form: rowdata.Project(g.form, g.spec.Keys), columns: g.spec.Keys, groupType: g.aggs.GroupType}
 	g.table.keys = make([]column.Column, len(g.spec.Keys))
 }
 
-func (g *hashAggregate) batch(b *column.Batch) {
+// processBatch aggregates the rows of b, or writes them to overflow if their group does not fit.
+func (g *hashAggregate) processBatch(b *column.Batch) {
 	g.aggs.SetInput(b)
 	rowChunks(b, func(rows []int32) {
 		if g.overflow == nil && len(g.spec.Keys) > 0 && !g.makeRoom(len(rows)) {
@@ -123,7 +120,8 @@ func (g *hashAggregate) batch(b *column.Batch) {
 				if groups[i] < 0 {
 					g.absent = append(g.absent, r)
 				} else {
-					groups[len(g.present)], g.present = groups[i], append(g.present, r)
+					groups[len(g.present)] = groups[i]
+					g.present = append(g.present, r)
 				}
 			}
 			g.overflow.add(b, g.absent)
@@ -137,24 +135,25 @@ func (g *hashAggregate) batch(b *column.Batch) {
 	})
 }
 
-// makeRoom reserves the memory for n more groups. An empty table always gets it.
+// makeRoom reserves the memory for n more groups, and reports whether it succeeded. For an empty table it always does.
 func (g *hashAggregate) makeRoom(n int) bool {
 	t := &g.table
-	switch more := int64(t.n+n)*g.groupBytes + t.textBytes + g.collected - g.reserved; {
-	case more <= 0:
+	needed := int64(t.n+n)*g.groupBytes + t.textBytes + g.collected - g.reserved
+	switch {
+	case needed <= 0:
 	case t.n == 0:
-		g.space.Take(more)
-		g.reserved += more
-	case t.n+n <= maxGroups && g.space.Reserve(more):
-		g.reserved += more
+		g.space.Take(needed)
+		g.reserved += needed
+	case t.n+n <= maxGroups && g.space.Reserve(needed):
+		g.reserved += needed
 	default:
 		return false
 	}
 	return true
 }
 
-// finish emits the groups of the table, and then those of each partition.
-func (g *hashAggregate) finish() {
+// emitAll emits the groups of the table, and then aggregates and emits each overflow partition.
+func (g *hashAggregate) emitAll() {
 	t := &g.table
 	rowRanges(t.n, func(groups []int32) {
 		g.space.Check()
@@ -166,15 +165,16 @@ func (g *hashAggregate) finish() {
 		g.result.N = len(groups)
 		g.emit(&g.result)
 	})
-	overflow, depth := g.overflow, g.depth+1
+	overflow := g.overflow
+	depth := g.depth + 1
 	if overflow == nil {
 		return
 	}
 	overflow.seal()
 	for _, l := range overflow.logs {
-		g.begin(depth)
-		l.drain(g.batch)
-		g.finish()
+		g.reset(depth)
+		l.drain(g.processBatch)
+		g.emitAll()
 	}
 }
 
@@ -187,8 +187,8 @@ func (g *hashAggregate) Watermark(w flow.Watermark) bool {
 	if g.spec.Empty && g.table.n == 0 {
 		g.table.add(nil, []int32{0})
 	}
-	g.finish()
-	g.begin(0)
+	g.emitAll()
+	g.reset(0)
 	g.accs = nil
 	_ = g.space.Close() // nothing is read from the file any more
 	return true
@@ -201,134 +201,3 @@ func (g *hashAggregate) Snapshot(_ *state.Snapshot, b flow.Barrier) error {
 
 // Close implements operators.Operator.
 func (g *hashAggregate) Close() error { return g.space.Close() }
-
-// groupTable numbers groups in the order in which they appear, and holds their keys and accumulators.
-type groupTable struct {
-	form      rowdata.Form
-	columns   []int // of the keys in the input
-	memo      reflect.Type
-	n         int
-	keys      []column.Column
-	textBytes int64
-	slabs     []unsafe.Pointer
-	// slots is an open table. A slot holds the upper 32 bits of a hash, and the number of a group plus 1.
-	slots []uint64
-	shift uint
-
-	hashes                 []uint64
-	groups, fresh, unequal []int32
-}
-
-// find returns the group of each of rows. It adds groups if insert is set, and otherwise returns -1 for rows without one.
-func (t *groupTable) find(b *column.Batch, rows []int32, insert bool) []int32 {
-	t.groups = rowdata.Resize(t.groups, len(rows))
-	if len(t.form) == 0 {
-		clear(t.groups)
-		if t.n == 0 {
-			t.add(b, rows[:1])
-		}
-		return t.groups
-	}
-	if insert {
-		t.grow(t.n + len(rows))
-	}
-	t.hashes, t.fresh, t.unequal = hashKeys(t.hashes, t.form, b, t.columns, rows), t.fresh[:0], t.unequal[:0]
-	slots, groups, shift := t.slots, t.groups, t.shift&63
-	for i, h := range t.hashes {
-		at := h >> shift
-		for slots[at] != 0 && slots[at]>>32 != h>>32 {
-			at = (at + 1) & uint64(len(slots)-1)
-		}
-		if slots[at] == 0 && insert {
-			t.fresh = append(t.fresh, rows[i])
-			slots[at] = h>>32<<32 | uint64(t.n+len(t.fresh))
-		}
-		groups[i] = max(0, int32(slots[at])-1) // without a slot, the comparison of the keys fails
-	}
-	t.add(b, t.fresh)
-	for k, p := range t.form {
-		t.unequal = differing(t.unequal, &b.Columns[t.columns[k]], &t.keys[k], p, rows, groups)
-	}
-	for _, i := range t.unequal {
-		groups[i] = t.findOne(b, rows[i:i+1], t.hashes[i], insert)
-	}
-	return groups
-}
-
-// findOne is find for a single row, which compares keys as it goes.
-func (t *groupTable) findOne(b *column.Batch, row []int32, h uint64, insert bool) int32 {
-	at := h >> (t.shift & 63)
-	for ; t.slots[at] != 0; at = (at + 1) & uint64(len(t.slots)-1) {
-		group, equal := int32(t.slots[at])-1, t.slots[at]>>32 == h>>32
-		for k := 0; equal && k < len(t.form); k++ {
-			equal = rowdata.EqualValues(&b.Columns[t.columns[k]], &t.keys[k], t.form[k], row[0], group)
-		}
-		if equal {
-			return group
-		}
-	}
-	if !insert {
-		return -1
-	}
-	t.add(b, row)
-	t.slots[at] = h>>32<<32 | uint64(t.n)
-	return int32(t.n - 1)
-}
-
-// add appends a group for each of rows.
-func (t *groupTable) add(b *column.Batch, rows []int32) {
-	for k, p := range t.form {
-		c := &t.keys[k]
-		c.Gather(p, t.n, &b.Columns[t.columns[k]], rows)
-		if p != types.Texts {
-			continue
-		}
-		texts, size := c.Texts[t.n:], 0
-		for _, s := range texts {
-			size += len(s)
-		}
-		var copies strings.Builder // the input's strings may keep much larger buffers alive
-		copies.Grow(size)
-		for i, s := range texts {
-			copies.WriteString(s)
-			texts[i] = copies.String()[copies.Len()-len(s):]
-		}
-		t.textBytes += int64(size + 16*len(texts))
-	}
-	for t.n += len(rows); len(t.slabs)*slabGroups < t.n; {
-		size := slabGroups
-		if len(t.form) == 0 {
-			size = 1
-		}
-		t.slabs = append(t.slabs, reflect.MakeSlice(reflect.SliceOf(t.memo), size, size).UnsafePointer())
-	}
-}
-
-// grow makes room for n groups in slots.
-func (t *groupTable) grow(n int) {
-	if n+n/2 < len(t.slots) {
-		return
-	}
-	old, width := t.slots, bits.Len(uint(n+n/2))
-	t.slots, t.shift = make([]uint64, 1<<width), uint(64-width)
-	for _, slot := range old {
-		if slot == 0 {
-			continue
-		}
-		at := slot >> t.shift
-		for t.slots[at] != 0 {
-			at = (at + 1) & uint64(len(t.slots)-1)
-		}
-		t.slots[at] = slot
-	}
-}
-
-// accumulators returns those of some groups, in the memory of to.
-func (t *groupTable) accumulators(to []unsafe.Pointer, groups []int32) []unsafe.Pointer {
-	to = rowdata.Resize(to, len(groups))
-	size, slabs := t.memo.Size(), t.slabs
-	for i, g := range groups {
-		to[i] = unsafe.Add(slabs[uint32(g)/slabGroups], uintptr(uint32(g)%slabGroups)*size)
-	}
-	return to
-}

@@ -11,24 +11,25 @@ import (
 )
 
 const (
-	// indexRowBytes is about the most memory that a hashIndex takes for a row.
+	// indexRowBytes is an upper estimate of the memory that a hashIndex takes for a row.
 	indexRowBytes = 32
-	// An integer key is indexed by a bitmap of its range, if that has at most denseFactor values for each row, or denseSpan in all.
+	// An integer key is indexed by a bitmap of its range, if the range has at most denseFactor values for each row, or
+	// denseSpan values in total.
 	denseFactor, denseSpan = 96, 1 << 20
 )
 
-// indexKeys says which rows of the two sides of a hash join are candidates for each other.
+// planIndexes defines one index of a hash join: which rows of the two sides are candidates for each other.
 type indexKeys struct {
 	columns  [2][]int // of the left and the right side
 	form     rowdata.Form
-	nullSafe []bool
-	// onlyNull has for each side a column that must be null, or -1.
+	nullSafe []bool // for each key, whether NULL matches NULL
+	// onlyNull has for each side a column that must be NULL, or -1. NOT IN needs it.
 	onlyNull [2]int
-	// ranged narrows the candidates within a key; nil for all of them.
+	// ranged narrows the candidates within a key to a range of values; nil for no range.
 	ranged *keyRange
 }
 
-// usable returns those rows of side s that can have candidates. It may use the memory of *buf.
+// usable returns the rows of side s that can have candidates, given their NULLs. The result may use the memory of *buf.
 func (k *indexKeys) usable(s int, b *column.Batch, rows []int32, buf *[]int32) []int32 {
 	keep := func(c *column.Column, null bool) {
 		*buf = rowdata.Resize(*buf, len(rows))
@@ -48,42 +49,46 @@ func (k *indexKeys) usable(s int, b *column.Batch, rows []int32, buf *[]int32) [
 		keep(&b.Columns[k.ranged.columns[s]], false)
 	}
 	for i, at := range k.columns[s] {
-		if c := &b.Columns[at]; c.Nulls != nil && !k.nullSafe[i] {
+		c := &b.Columns[at]
+		if c.Nulls != nil && !k.nullSafe[i] {
 			keep(c, false)
 		}
 	}
 	return rows
 }
 
-// hashIndex finds the rows of a join's build side by key. Rows with the same key form a chain, in the order of their arrival.
-// A link of a chain is a row number plus 1, and 0 is its end.
+// hashIndex finds the rows of a join's build side by key. Rows with the same key form a chain, in arrival order. A link
+// of a chain is a row number plus 1, and 0 ends the chain. One of three structures leads from a key to its first link.
 type hashIndex struct {
 	*indexKeys
-	side int
-	next []int32
+	side int     // the build side
+	next []int32 // for each row, the next link of its chain
 
-	// An integer key with a small range has a bit for each value. The rank of the bit is the place in heads. Such chains
-	// have only equal keys.
+	// An integer key with a small range has a bitmap with a bit for each value from low on. The number of set bits before
+	// a value's bit is its index in heads. Such chains have only equal keys.
 	low   int64
 	dense []denseWord
 	heads []int32
 
-	// Other keys have an open table. A slot holds 32 bits of the hash, and the first link. Keys must still be compared.
+	// Other keys have an open-addressing table. A slot holds 32 bits of the hash, and the first link. Keys must still be
+	// compared.
 	slots []uint64
 	shift uint
 
-	// An index with a range has its rows sorted instead: see hashrange.go. Keys must still be compared.
+	// An index with a range has its rows sorted instead: see rangeindex.go. Keys must still be compared.
 	sorted []rangeEntry
-	values []int64 // of the build side's column
-	highs  []int64 // for each row of the last lookup, the end of its range
+	values []int64 // the range column of the build side
+	highs  []int64 // for each row of the last lookup, the upper bound of its range
 
+	// Scratch memory.
 	hashes []uint64
 	rows   []int32
 }
 
+// denseWord is 64 bits of the bitmap of a hashIndex.
 type denseWord struct {
 	bits uint64
-	rank int32 // the bits that are set in earlier words
+	rank int32 // the number of set bits in earlier words
 }
 
 // newHashIndex indexes all rows of b, which are of side s.
@@ -91,17 +96,19 @@ func newHashIndex(keys *indexKeys, s int, b *column.Batch) *hashIndex {
 	x := &hashIndex{indexKeys: keys, side: s, next: make([]int32, b.N)}
 	all := make([]int32, 0, b.N)
 	rowRanges(b.N, func(rows []int32) { all = append(all, keys.usable(s, b, rows, &x.rows)...) })
-	slices.Reverse(all) // rows are put at the front of their chains
+	slices.Reverse(all) // so that inserting at the front of a chain gives arrival order
 	if keys.ranged != nil {
 		x.fillSorted(b, all)
 		return x
 	}
-	if len(keys.form) != 1 || keys.form[0] != types.Ints || keys.nullSafe[0] || !x.fillDense(b.Columns[keys.columns[s][0]].Ints, all) {
+	integerKey := len(keys.form) == 1 && keys.form[0] == types.Ints && !keys.nullSafe[0]
+	if !integerKey || !x.fillDense(b.Columns[keys.columns[s][0]].Ints, all) {
 		x.fillSlots(b, all)
 	}
 	return x
 }
 
+// fillDense builds the bitmap index, and reports whether the range of the values is small enough for one.
 func (x *hashIndex) fillDense(values []int64, rows []int32) bool {
 	low, high := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, r := range rows {
@@ -124,25 +131,30 @@ func (x *hashIndex) fillDense(values []int64, rows []int32) bool {
 	heads := make([]int32, n)
 	for _, r := range rows {
 		v := uint64(values[r] - low)
-		head := &heads[dense[v>>6].place(v)]
-		x.next[r], *head = *head, r+1
+		head := &heads[dense[v>>6].headIndex(v)]
+		x.next[r] = *head
+		*head = r + 1
 	}
 	x.low, x.dense, x.heads = low, dense, heads
 	return true
 }
 
-func (w *denseWord) place(v uint64) int32 {
+// headIndex returns the index in heads for the value at offset v from low, whose bit is in w.
+func (w *denseWord) headIndex(v uint64) int32 {
 	return w.rank + int32(bits.OnesCount64(w.bits&(1<<(v&63)-1)))
 }
 
+// fillSlots builds the open-addressing table.
 func (x *hashIndex) fillSlots(b *column.Batch, all []int32) {
 	width := bits.Len(uint(len(all) + len(all)/2 + 1))
-	x.slots, x.shift = make([]uint64, 1<<width), uint(64-width)
+	x.slots = make([]uint64, 1<<width)
+	x.shift = uint(64 - width)
 	for rows := range slices.Chunk(all, column.BatchRows) {
 		x.hashes = hashKeys(x.hashes, x.form, b, x.columns[x.side], rows)
 		for i, h := range x.hashes {
 			slot := x.slot(h)
-			x.next[rows[i]], *slot = int32(*slot), (h^h>>32)<<32|uint64(rows[i]+1)
+			x.next[rows[i]] = int32(*slot)
+			*slot = (h^h>>32)<<32 | uint64(rows[i]+1)
 		}
 	}
 }
@@ -150,15 +162,18 @@ func (x *hashIndex) fillSlots(b *column.Batch, all []int32) {
 // slot returns the slot of a hash, which is empty if no row has it.
 func (x *hashIndex) slot(h uint64) *uint64 {
 	for at, tag := h>>(x.shift&63), uint32(h^h>>32); ; at = (at + 1) & uint64(len(x.slots)-1) {
-		if slot := &x.slots[at]; *slot == 0 || uint32(*slot>>32) == tag {
+		slot := &x.slots[at]
+		if *slot == 0 || uint32(*slot>>32) == tag {
 			return slot
 		}
 	}
 }
 
-// lookup appends those rows of the probe side that have candidates to found, and their first links to links. Both have room.
+// lookup returns the rows of the probe side that have candidates, and the first link for each. It writes them to found
+// and links, whose capacity must be at least len(rows).
 func (x *hashIndex) lookup(b *column.Batch, rows, found, links []int32) (_, _ []int32) {
-	probe, n := 1-x.side, 0
+	probe := 1 - x.side
+	n := 0
 	rows = x.usable(probe, b, rows, &x.rows)
 	found, links = found[:len(rows)], links[:len(rows)]
 	if x.ranged != nil {
@@ -176,21 +191,22 @@ func (x *hashIndex) lookup(b *column.Batch, rows, found, links []int32) (_, _ []
 	}
 	values, dense, low := b.Columns[x.columns[probe][0]].Ints, x.dense, x.low
 	for _, r := range rows {
-		if v := uint64(values[r] - low); v>>6 < uint64(len(dense)) {
+		v := uint64(values[r] - low)
+		if v>>6 < uint64(len(dense)) {
 			found[n] = r
 			n += int(dense[v>>6].bits >> (v & 63) & 1)
 		}
 	}
 	for i, r := range found[:n] {
 		v := uint64(values[r] - low)
-		links[i] = x.heads[dense[v>>6].place(v)]
+		links[i] = x.heads[dense[v>>6].headIndex(v)]
 	}
 	return found[:n], links[:n]
 }
 
-// skip returns the first link from link on whose row is not marked, and takes the marked rows after link out of the chain.
-// That keeps a semi join linear when both sides have a hot key.
-func (x *hashIndex) skip(link int32, marked []bool) int32 {
+// skipMarked returns the first link from link on whose row is not marked, and unlinks the marked rows after link. That
+// keeps a semi join linear when both sides have a hot key.
+func (x *hashIndex) skipMarked(link int32, marked []bool) int32 {
 	if link == 0 || !marked[link-1] {
 		return link
 	}
@@ -198,7 +214,7 @@ func (x *hashIndex) skip(link int32, marked []bool) int32 {
 	for to != 0 && marked[to-1] {
 		to = x.next[to-1]
 	}
-	for link != to { // a range may begin at any of them
+	for link != to { // update all of them, because a range may start at any
 		link, x.next[link-1] = x.next[link-1], to
 	}
 	return to

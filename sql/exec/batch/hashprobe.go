@@ -1,16 +1,19 @@
 package batch
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/types"
 )
 
-// This file joins a batch of the probe side of a hash join with a table. It collects candidate pairs, and then compares keys,
-// tests the condition and copies values column by column.
+// Probing is vectorized. It collects candidate pairs, and then compares keys, tests the condition and copies values
+// column by column.
 
-// probe emits the matching pairs, sets hits for the rows of b that have a match, and marks those of the table.
+// probe joins a batch of the probe side with a table. It emits the matching pairs, and records the matched rows of b in
+// hits, and those of the table in t.marked.
 func (j *hashJoin) probe(t *joinTable, b *column.Batch, hits []bool) {
 	rowChunks(b, func(rows []int32) {
 		for _, x := range t.indexes {
@@ -24,33 +27,35 @@ func (j *hashJoin) probe(t *joinTable, b *column.Batch, hits []bool) {
 	})
 }
 
-// allPairs visits all candidates of the found rows. A semi or anti join leaves out those that are marked already.
+// allPairs visits all candidates of the found rows. A semi or anti join skips those that are already marked.
 func (j *hashJoin) allPairs(t *joinTable, x *hashIndex, b *column.Batch, found, links []int32, hits []bool) {
-	probes, builds, n := j.candidates[1-t.side], j.candidates[t.side], 0
+	probes, builds := j.candidates[1-t.side], j.candidates[t.side]
+	n := 0
 	skips := j.spec.Kind >= opspec.Semi
 	for i, link := range links {
 		for ; link != 0; link = x.next[link-1] {
 			if skips {
-				link = x.skip(link, t.marked)
+				link = x.skipMarked(link, t.marked)
 				if link == 0 {
 					break
 				}
 			}
-			if x.beyond(link, found[i]) {
+			if x.beyondRange(link, found[i]) {
 				break
 			}
 			probes[n], builds[n] = found[i], link-1
 			n++
 			if n == len(probes) {
-				j.match(t, x, b, n, hits)
+				j.matchCandidates(t, x, b, n, hits)
 				n = 0
 			}
 		}
 	}
-	j.match(t, x, b, n, hits)
+	j.matchCandidates(t, x, b, n, hits)
 }
 
-// untilFirst visits the candidates of the found rows in rounds, and drops a row as soon as it has a match.
+// untilFirst is for a semi or anti join that probes with its left side, where one match decides a row. It visits the
+// candidates in rounds of doubling size, and drops a row as soon as it has a match.
 func (j *hashJoin) untilFirst(t *joinTable, x *hashIndex, b *column.Batch, found, links []int32, hits []bool) {
 	if x.dense != nil && j.test == nil {
 		for _, r := range found {
@@ -60,26 +65,27 @@ func (j *hashJoin) untilFirst(t *joinTable, x *hashIndex, b *column.Batch, found
 	}
 	probes, builds := j.candidates[0], j.candidates[1]
 	for round := 1; len(found) > 0; round = min(2*round, len(probes)) {
-		each, n, left := min(round, len(probes)/len(found)), 0, 0
+		perRow := min(round, len(probes)/len(found))
+		n, remaining := 0, 0
 		for i, r := range found {
 			link := links[i]
-			if link == 0 || hits[r] || x.beyond(link, r) {
+			if link == 0 || hits[r] || x.beyondRange(link, r) {
 				continue
 			}
-			for k := 0; k < each && link != 0 && !x.beyond(link, r); k, link = k+1, x.next[link-1] {
+			for k := 0; k < perRow && link != 0 && !x.beyondRange(link, r); k, link = k+1, x.next[link-1] {
 				probes[n], builds[n] = r, link-1
 				n++
 			}
-			found[left], links[left] = r, link
-			left++
+			found[remaining], links[remaining] = r, link
+			remaining++
 		}
-		found = found[:left]
-		j.match(t, x, b, n, hits)
+		found = found[:remaining]
+		j.matchCandidates(t, x, b, n, hits)
 	}
 }
 
-// match handles the first n candidate pairs.
-func (j *hashJoin) match(t *joinTable, x *hashIndex, b *column.Batch, n int, hits []bool) {
+// matchCandidates tests the first n candidate pairs, records the matches, and emits them.
+func (j *hashJoin) matchCandidates(t *joinTable, x *hashIndex, b *column.Batch, n int, hits []bool) {
 	var sides [2]*column.Batch
 	sides[t.side], sides[1-t.side] = &t.rows, b
 	if x.dense == nil {
@@ -107,12 +113,14 @@ func (j *hashJoin) match(t *joinTable, x *hashIndex, b *column.Batch, n int, hit
 		passed = j.test(&j.pairs, passed)
 		j.pairs.Rows = passed
 	}
-	if probes := j.candidates[1-t.side]; j.spec.Kind.Keeps(1 - t.side) {
+	probes := j.candidates[1-t.side]
+	if j.spec.Kind.Keeps(1 - t.side) {
 		for _, i := range passed {
 			hits[probes[i]] = true
 		}
 	}
-	if builds := j.candidates[t.side]; t.marked != nil {
+	builds := j.candidates[t.side]
+	if t.marked != nil {
 		for _, i := range passed {
 			t.marked[builds[i]] = true
 		}
@@ -122,12 +130,12 @@ func (j *hashJoin) match(t *joinTable, x *hashIndex, b *column.Batch, n int, hit
 	}
 }
 
-// dropUnequal removes the candidate pairs whose keys differ, and returns how many of the n are left.
+// dropUnequal removes the candidate pairs whose keys differ, and returns how many of the n remain.
 func (j *hashJoin) dropUnequal(x *hashIndex, sides [2]*column.Batch, n int) int {
 	left, right := j.candidates[0], j.candidates[1]
 	for k, p := range x.form {
 		c, d := &sides[0].Columns[x.columns[0][k]], &sides[1].Columns[x.columns[1][k]]
-		j.unequal = differing(j.unequal[:0], c, d, p, left[:n], right[:n])
+		j.unequal = appendUnequal(j.unequal[:0], c, d, p, left[:n], right[:n])
 		if len(j.unequal) == 0 {
 			continue
 		}
@@ -145,12 +153,14 @@ func (j *hashJoin) dropUnequal(x *hashIndex, sides [2]*column.Batch, n int) int 
 	return n
 }
 
-// emitAlone emits the rows of side s that belong to the result without a partner, now that all their matches are known.
-func (j *hashJoin) emitAlone(s int, b *column.Batch, hits []bool) {
+// emitUnpaired emits the rows of side s that are in the result without a partner, once all their matches are known.
+func (j *hashJoin) emitUnpaired(s int, b *column.Batch, hits []bool) {
 	if !j.spec.Kind.Keeps(s) {
 		return
 	}
-	rows, wanted, n := rowdata.RowsOf(b), j.spec.Kind == opspec.Semi, 0
+	rows := rowdata.RowsOf(b)
+	wanted := j.spec.Kind == opspec.Semi
+	n := 0
 	j.selected = rowdata.Resize(j.selected, len(rows))
 	for _, r := range rows {
 		j.selected[n] = r
@@ -163,11 +173,14 @@ func (j *hashJoin) emitAlone(s int, b *column.Batch, hits []bool) {
 	}
 }
 
-// emitPadded emits rows of side s, with nulls for the other side if the result has its columns. nil stands for all rows.
+// emitPadded emits rows of side s, with NULLs for the other side if the result has its columns. A nil rows means all
+// rows.
 func (j *hashJoin) emitPadded(s int, b *column.Batch, rows []int32) {
 	j.space.Check()
 	out := &j.padded
-	out.N, out.Rows, out.Columns = b.N, rows, out.Columns[:len(j.out.Form)]
+	out.N = b.N
+	out.Rows = rows
+	out.Columns = out.Columns[:len(j.out.Form)]
 	own, other := out.Columns[:len(j.forms[0])], out.Columns[len(j.forms[0]):]
 	if s == 1 {
 		own, other = other, own
@@ -182,7 +195,7 @@ func (j *hashJoin) emitPadded(s int, b *column.Batch, rows []int32) {
 	for k := range other {
 		p := j.forms[1-s][k]
 		j.nulls.Grow(p, b.N)
-		other[k] = (column.Column{Nulls: j.nulls.Nulls})
+		other[k] = column.Column{Nulls: j.nulls.Nulls}
 		switch p {
 		case types.Ints:
 			other[k].Ints = j.nulls.Ints[:b.N]
@@ -193,4 +206,19 @@ func (j *hashJoin) emitPadded(s int, b *column.Batch, rows []int32) {
 		}
 	}
 	j.emit(out)
+}
+
+// dropRepeated removes the candidate pairs that an index before x has already found, and returns how many of the n
+// remain.
+func (j *hashJoin) dropRepeated(x *hashIndex, sides [2]*column.Batch, n int) int {
+	earlier := j.indexDefs[:slices.Index(j.indexDefs, x.indexKeys)]
+	left, right := j.candidates[0], j.candidates[1]
+	kept := 0
+	for i := range n {
+		if !slices.ContainsFunc(earlier, func(k *indexKeys) bool { return k.isCandidate(sides, [2]int32{left[i], right[i]}) }) {
+			left[kept], right[kept] = left[i], right[i]
+			kept++
+		}
+	}
+	return kept
 }

@@ -2,11 +2,15 @@ package batch
 
 import (
 	"errors"
+	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/scratch"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec"
+	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/state"
 )
 
@@ -23,7 +27,8 @@ type blockingOperator struct {
 // open passes each batch to add, and calls finish at the end of the input.
 func (o *blockingOperator) open(ctx *operators.Context, add func(b *column.Batch), finish func()) {
 	next := o.out.Emitter()
-	o.space.Space, o.finish = ctx.OpenScratch(), finish
+	o.space.Space = ctx.OpenScratch()
+	o.finish = finish
 	o.emit = func(b *column.Batch) {
 		o.space.Check()
 		next(b)
@@ -43,7 +48,8 @@ func (o *blockingOperator) Ports() ([]operators.InputPort, []operators.OutputPor
 
 // Watermark implements operators.Operator.
 func (o *blockingOperator) Watermark(w flow.Watermark) bool {
-	if finish := o.finish; w.Time == flow.MaxTime && finish != nil {
+	finish := o.finish
+	if w.Time == flow.MaxTime && finish != nil {
 		o.finish = nil
 		finish()
 		_ = o.space.Close() // nothing is read from the file any more
@@ -58,3 +64,35 @@ func (o *blockingOperator) Snapshot(_ *state.Snapshot, b flow.Barrier) error {
 
 // Close implements operators.Operator.
 func (o *blockingOperator) Close() error { return o.space.Close() }
+
+// rowRanges calls visit with the row numbers 0 to n-1, a batch at a time. visit may change the slice.
+func rowRanges(n int, visit func(rows []int32)) {
+	rows := make([]int32, min(n, column.BatchRows))
+	for from := 0; from < n; from += len(rows) {
+		rows = rows[:min(len(rows), n-from)]
+		for i := range rows {
+			rows[i] = int32(from + i)
+		}
+		visit(rows)
+	}
+}
+
+// rowChunks calls visit with the rows of b, at most column.BatchRows at a time.
+func rowChunks(b *column.Batch, visit func(rows []int32)) {
+	for rows := range slices.Chunk(rowdata.RowsOf(b), column.BatchRows) {
+		visit(rows)
+	}
+}
+
+// eachPartitioned visits sorted records whose keys start with a packed partition key. index counts from 0 in each
+// partition.
+func eachPartitioned(sorted *scratch.Cursor[scratch.Record], key rowdata.Form, visit func(index int, r scratch.Record)) {
+	partition, index := "", 0
+	for r, ok := sorted.Next(); ok; r, ok = sorted.Next() {
+		if index == 0 || !strings.HasPrefix(r.Key(), partition) {
+			partition, index = r.Key()[:key.Offset(r.Key(), len(key))], 0
+		}
+		visit(index, r)
+		index++
+	}
+}

@@ -10,16 +10,16 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// overFrame decides which rows of a sorted partition lie in the frame of a row. Rows are numbered within their chunk, and the
-// cursor that is passed with a row has its batch.
+// overFrame decides which rows of a sorted partition lie in the frame of a row. Rows are numbered within their chunk,
+// and the cursor that is passed with a row must have its batch loaded.
 type overFrame struct {
 	opspec.Span
-	rows  bool
-	peers int // the column that numbers the groups of peers
-	by    rowdata.Order
-	t     types.Type // of the column by
+	rows   bool          // ROWS, not RANGE
+	peers  int           // the column that numbers the peer groups
+	by     rowdata.Order // the first ORDER BY column
+	byType types.Type    // its type
 
-	edge, step big.Int
+	edge, step big.Int // scratch memory for decimals
 }
 
 func newOverFrame(spec *opspec.OverSpec) overFrame {
@@ -28,7 +28,7 @@ func newOverFrame(spec *opspec.OverSpec) overFrame {
 		f.Span = *spec.Span
 	}
 	if len(spec.By) > 0 {
-		f.by, f.t = spec.By[0], spec.Types[spec.By[0].Column]
+		f.by, f.byType = spec.By[0], spec.Types[spec.By[0].Column]
 	}
 	return f
 }
@@ -43,26 +43,28 @@ func (f *overFrame) endsBefore(current *chunkCursor, i int, other *chunkCursor, 
 	return !f.To.Unbounded && f.compare(other, k, current, i, f.To.Offset) > 0
 }
 
-// compare compares row k with the place that lies an offset after row i.
+// compare compares row k with the frame boundary at an offset from row i.
 func (f *overFrame) compare(other *chunkCursor, k int, current *chunkCursor, i int, offset int64) int {
 	if f.rows {
 		return cmp.Compare(int64(k-i), offset)
 	}
 	a, b := other.batch.Columns, current.batch.Columns
 	k, i = k-other.first, i-current.first
-	if at := f.by.Column; offset != 0 && !a[at].Null(k) && !b[at].Null(i) {
+	at := f.by.Column
+	if offset != 0 && !a[at].Null(k) && !b[at].Null(i) {
 		if f.by.Desc {
 			return -f.compareValues(&a[at], k, &b[at], i, -offset)
 		}
 		return f.compareValues(&a[at], k, &b[at], i, offset)
 	}
-	return cmp.Compare(a[f.peers].Ints[k], b[f.peers].Ints[i]) // no offset leads to or from a null
+	return cmp.Compare(a[f.peers].Ints[k], b[f.peers].Ints[i]) // with no offset, or a NULL, only the order counts
 }
 
 // compareValues compares a[k] with b[i] + offset, which may lie outside the range of their type.
 func (f *overFrame) compareValues(a *column.Column, k int, b *column.Column, i int, offset int64) int {
 	var x, y int64
-	switch t := f.t; {
+	t := f.byType
+	switch {
 	case t.IsWhole():
 		x, y = a.Ints[k], b.Ints[i]
 	case t.IsFloating():
@@ -75,7 +77,8 @@ func (f *overFrame) compareValues(a *column.Column, k int, b *column.Column, i i
 	default:
 		x, y = rowdata.FloorDiv(a.Ints[k], rowdata.MillisUnit(t)), rowdata.FloorDiv(b.Ints[i], rowdata.MillisUnit(t))
 	}
-	if edge := y + offset; edge > y == (offset > 0) {
+	edge := y + offset
+	if (edge > y) == (offset > 0) {
 		return cmp.Compare(x, edge)
 	}
 	return cmp.Compare(0, offset) // the sum has overflowed

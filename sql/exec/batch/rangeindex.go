@@ -9,16 +9,15 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// This file lets a hash join find candidates by a range of values within a key, and by several indexes.
-
-// keyRange bounds an integer column of one side of a join by one of the other.
+// keyRange lets a hash join find candidates by a range of values within a key. It bounds an integer column of one side
+// by a column of the other.
 type keyRange struct {
 	columns [2]int
 	// bounds returns the values of the other side that may match a value of side s, inclusive.
 	bounds func(s int, value int64) (low, high int64)
 }
 
-// rangeEntry is a row of the build side.
+// rangeEntry is a build row in an index with a range.
 type rangeEntry struct {
 	hash  uint64 // of its key
 	value int64
@@ -27,7 +26,8 @@ type rangeEntry struct {
 
 // fillSorted sorts rows by key and value, and chains those of each key in that order.
 func (x *hashIndex) fillSorted(b *column.Batch, all []int32) {
-	x.values, x.sorted = b.Columns[x.ranged.columns[x.side]].Ints, make([]rangeEntry, 0, len(all))
+	x.values = b.Columns[x.ranged.columns[x.side]].Ints
+	x.sorted = make([]rangeEntry, 0, len(all))
 	for rows := range slices.Chunk(all, column.BatchRows) {
 		x.hashes = hashKeys(x.hashes, x.form, b, x.columns[x.side], rows)
 		for i, r := range rows {
@@ -38,36 +38,45 @@ func (x *hashIndex) fillSorted(b *column.Batch, all []int32) {
 		return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.value, b.value), cmp.Compare(a.row, b.row))
 	})
 	for i := 1; i < len(x.sorted); i++ {
-		if before, e := x.sorted[i-1], x.sorted[i]; before.hash == e.hash {
+		before, e := x.sorted[i-1], x.sorted[i]
+		if before.hash == e.hash {
 			x.next[before.row] = e.row + 1
 		}
 	}
 }
 
-// lookupSorted is lookup for an index with a range. A link leads to the lowest value in the range, and beyond tells its end.
+// lookupSorted is lookup for an index with a range. A link leads to the lowest value in the range, and beyondRange
+// detects its end.
 func (x *hashIndex) lookupSorted(b *column.Batch, rows, found, links []int32) (_, _ []int32) {
-	probe, n := 1-x.side, 0
-	x.hashes, x.highs = hashKeys(x.hashes, x.form, b, x.columns[probe], rows), rowdata.Resize(x.highs, b.N)
+	probe := 1 - x.side
+	n := 0
+	x.hashes = hashKeys(x.hashes, x.form, b, x.columns[probe], rows)
+	x.highs = rowdata.Resize(x.highs, b.N)
 	values := b.Columns[x.ranged.columns[probe]].Ints
 	for i, r := range rows {
 		h := x.hashes[i]
 		low, high := x.ranged.bounds(probe, values[r])
-		at := sort.Search(len(x.sorted), func(k int) bool { e := &x.sorted[k]; return e.hash > h || e.hash == h && e.value >= low })
+		at := sort.Search(len(x.sorted), func(k int) bool {
+			e := &x.sorted[k]
+			return e.hash > h || e.hash == h && e.value >= low
+		})
 		if at < len(x.sorted) && x.sorted[at].hash == h && x.sorted[at].value <= high {
-			found[n], links[n], x.highs[r] = r, x.sorted[at].row+1, high
+			found[n] = r
+			links[n] = x.sorted[at].row + 1
+			x.highs[r] = high
 			n++
 		}
 	}
 	return found[:n], links[:n]
 }
 
-// beyond reports whether a link, and so the rest of its chain, lies above the range of row r of the last lookup.
-func (x *hashIndex) beyond(link, r int32) bool {
+// beyondRange reports whether a link, and so the rest of its chain, lies above the range of row r of the last lookup.
+func (x *hashIndex) beyondRange(link, r int32) bool {
 	return x.values != nil && x.values[link-1] > x.highs[r]
 }
 
-// finds reports whether the index has a pair of rows as candidates, if the keys of their join are equal.
-func (k *indexKeys) finds(sides [2]*column.Batch, pair [2]int32) bool {
+// isCandidate reports whether this index finds a pair of rows whose join keys are equal.
+func (k *indexKeys) isCandidate(sides [2]*column.Batch, pair [2]int32) bool {
 	for s, at := range k.onlyNull {
 		if at >= 0 {
 			return sides[s].Columns[at].Null(int(pair[s]))
@@ -89,17 +98,4 @@ func (k *indexKeys) finds(sides [2]*column.Batch, pair [2]int32) bool {
 	}
 	low, high := k.ranged.bounds(0, l.Ints[pair[0]])
 	return low <= r.Ints[pair[1]] && r.Ints[pair[1]] <= high
-}
-
-// dropRepeated removes the candidate pairs that an index before x has found, and returns how many of the n are left.
-func (j *hashJoin) dropRepeated(x *hashIndex, sides [2]*column.Batch, n int) int {
-	earlier := j.finds[:slices.Index(j.finds, x.indexKeys)]
-	left, right, kept := j.candidates[0], j.candidates[1], 0
-	for i := range n {
-		if !slices.ContainsFunc(earlier, func(k *indexKeys) bool { return k.finds(sides, [2]int32{left[i], right[i]}) }) {
-			left[kept], right[kept] = left[i], right[i]
-			kept++
-		}
-	}
-	return kept
 }

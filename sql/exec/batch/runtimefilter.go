@@ -15,13 +15,14 @@ import (
 )
 
 const (
-	// maxFilterKeys is the most rows of a build side that get a runtime filter. A larger filter would miss the processor's caches.
+	// maxFilterKeys is the largest build side, in rows, that gets a runtime filter. A larger filter would miss the
+	// processor's caches.
 	maxFilterKeys = 2 << 20
-	// filterBitsPerKey is the least size of a hashed filter. It then passes at most 6 % of the absent keys.
+	// filterBitsPerKey is the minimum size of a hashed filter. It then passes at most 6 % of the absent keys.
 	filterBitsPerKey = 16
-	// exactFilterBits is the largest range of keys that gets a bit for each value in any case.
+	// exactFilterBits is the range of keys up to which a filter is always an exact bitmap.
 	exactFilterBits = 1 << 24
-	// idleBatches is how many batches are not tested after one of which a filter has passed nearly all.
+	// idleBatches is the number of batches that skip a filter after it has passed nearly all rows of one.
 	idleBatches = 7
 )
 
@@ -29,32 +30,33 @@ const (
 // side, which drops the rows that cannot match. It works through shared memory: the build side must be broadcast, or all subtasks
 // of the join must be in this process. Otherwise it passes all rows.
 type RuntimeFilter struct {
-	// Key is the position among the join's keys. It must not be null-safe.
+	// Key is the index among the join's keys. That key must not be null-safe.
 	Key   int
 	round atomic.Pointer[filterRound]
 }
 
-// filterRound is a RuntimeFilter in one attempt of a job.
+// filterRound is the state of a RuntimeFilter in one attempt of a job.
 type filterRound struct {
 	run               string
 	attempt           flow.Attempt
-	parts             []filterPart // one for each subtask of the join, or just one if each has the whole build side
-	opened, published atomic.Int32
-	claimed           atomic.Int32  // places in parts
-	ready             chan struct{} // closed when all parts are there, and set is final
+	parts             []filterPart  // one for each subtask of the join, or just one if each has the whole build side
+	opened, published atomic.Int32  // the subtasks that have opened; the parts that are published
+	claimed           atomic.Int32  // the next index in parts
+	ready             chan struct{} // closed when all parts are published, and set is final
 	set               *keySet       // nil passes all rows
 }
 
+// filterPart holds the build keys of one subtask.
 type filterPart struct {
 	keys     []int64
-	complete bool
+	complete bool // false if the keys were too many, which disables the filter
 }
 
-// open registers a subtask of the join, of which parts must publish.
+// open registers a subtask of the join. The filter is complete when the given number of parts are published.
 func (f *RuntimeFilter) open(ctx *operators.Context, parts int) *filterRound {
 	for {
 		r := f.round.Load()
-		if !r.of(ctx) {
+		if !r.belongsTo(ctx) {
 			fresh := &filterRound{run: ctx.Run, attempt: ctx.Attempt, parts: make([]filterPart, parts), ready: make(chan struct{})}
 			f.round.CompareAndSwap(r, fresh)
 			continue
@@ -64,20 +66,22 @@ func (f *RuntimeFilter) open(ctx *operators.Context, parts int) *filterRound {
 	}
 }
 
-func (r *filterRound) of(ctx *operators.Context) bool {
+// belongsTo reports whether r, which may be nil, is of the current attempt.
+func (r *filterRound) belongsTo(ctx *operators.Context) bool {
 	return r != nil && r.run == ctx.Run && r.attempt == ctx.Attempt
 }
 
 // local reports whether the filter will be completed in this process. All subtasks of a region open before any of them starts.
 func (r *filterRound) local() bool { return int(r.opened.Load()) >= len(r.parts) }
 
-// publish adds the keys of one subtask, from a column of its whole build side. The last subtask builds the filter.
+// publish adds the keys of one subtask, from column at of its whole build side. The last subtask builds the filter.
 func (r *filterRound) publish(build *rowLog, at int) {
-	place := int(r.claimed.Add(1)) - 1
-	if place >= len(r.parts) || !r.local() {
+	index := int(r.claimed.Add(1)) - 1
+	if index >= len(r.parts) || !r.local() {
 		return
 	}
-	if size := 8 * int64(build.total.rows); build.total.rows <= maxFilterKeys/len(r.parts) && build.space.Reserve(size) {
+	size := 8 * int64(build.total.rows)
+	if build.total.rows <= maxFilterKeys/len(r.parts) && build.space.Reserve(size) {
 		defer build.space.Release(size)
 		keys := make([]int64, 0, build.total.rows)
 		build.scan(0, len(build.blocks), func(b *column.Batch) {
@@ -88,7 +92,7 @@ func (r *filterRound) publish(build *rowLog, at int) {
 				}
 			}
 		})
-		r.parts[place] = filterPart{keys, true}
+		r.parts[index] = filterPart{keys, true}
 	}
 	if int(r.published.Add(1)) == len(r.parts) {
 		r.set = newKeySet(r.parts)
@@ -97,7 +101,8 @@ func (r *filterRound) publish(build *rowLog, at int) {
 	}
 }
 
-// keySet is a superset of some integers. It has the bit (v - low) * factor >> shift for each: either exactly v - low, or a hash.
+// keySet is a superset of some integers: a bitmap in which the bit (v - low) * factor >> shift is set for each value v.
+// It is exact if factor is 1, and otherwise a Bloom filter with one hash function.
 type keySet struct {
 	low    int64
 	factor uint64
@@ -107,7 +112,8 @@ type keySet struct {
 
 // newKeySet returns nil unless all parts are complete.
 func newKeySet(parts []filterPart) *keySet {
-	n, low, high := 0, int64(math.MaxInt64), int64(math.MinInt64)
+	n := 0
+	low, high := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, p := range parts {
 		if !p.complete {
 			return nil
@@ -119,10 +125,13 @@ func newKeySet(parts []filterPart) *keySet {
 	}
 	s := &keySet{low: low, factor: 1}
 	width := bits.Len(uint(max(n, 4) * filterBitsPerKey))
-	if span := uint64(high) - uint64(low); span < max(exactFilterBits, uint64(1)<<width) {
+	span := uint64(high) - uint64(low)
+	if span < max(exactFilterBits, uint64(1)<<width) {
 		s.bits = make([]uint64, span/64+1)
 	} else {
-		s.factor, s.shift, s.bits = rowdata.MixHash(0, 1), uint(64-width), make([]uint64, 1<<width/64)
+		s.factor = rowdata.MixHash(0, 1)
+		s.shift = uint(64 - width)
+		s.bits = make([]uint64, 1<<width/64)
 	}
 	for _, p := range parts {
 		for _, v := range p.keys {
@@ -133,11 +142,12 @@ func newKeySet(parts []filterPart) *keySet {
 	return s
 }
 
-// keep writes the rows whose values may be in the set to the front of to, which may be rows. A null may pass.
-func (s *keySet) keep(to []int32, values []int64, rows []int32) []int32 {
+// filter writes the rows whose values may be in the set to the front of to, which may alias rows. A NULL may pass.
+func (s *keySet) filter(to []int32, values []int64, rows []int32) []int32 {
 	n, low, factor, shift, set := 0, s.low, s.factor, s.shift&63, s.bits
 	for _, r := range rows {
-		if at := uint64(values[r]-low) * factor >> shift; at>>6 < uint64(len(set)) {
+		at := uint64(values[r]-low) * factor >> shift
+		if at>>6 < uint64(len(set)) {
 			to[n] = r
 			n += int(set[at>>6] >> (at & 63) & 1)
 		}
@@ -149,10 +159,11 @@ func (s *keySet) keep(to []int32, values []int64, rows []int32) []int32 {
 type FilterUse struct {
 	Filter *RuntimeFilter
 	Column int
-	// Waits holds the first rows back until the filter is there. It is safe only if the build side does not depend on them.
+	// Waits delays the first rows until the filter is complete. It is safe only if the build side does not depend on them.
 	Waits bool
 }
 
+// runtimeFilters is the operator upstream of a join's probe side that applies runtime filters.
 type runtimeFilters struct {
 	operators.Stateless
 	uses []filterUse
@@ -160,14 +171,15 @@ type runtimeFilters struct {
 	out  exec.Out
 }
 
+// filterUse is a FilterUse in one subtask.
 type filterUse struct {
 	FilterUse
-	set     *keySet
-	settled bool // set is final
-	idle    int  // batches up to the next test
+	set      *keySet
+	resolved bool // set is final
+	idle     int  // batches to skip before the next test
 }
 
-// NewRuntimeFilters returns an operator that drops rows by some runtime filters.
+// NewRuntimeFilters returns an operator that drops the rows, of types ts, that fail any of the filters.
 func NewRuntimeFilters(ts []types.Type, uses []FilterUse) operators.Operator {
 	o := &runtimeFilters{out: exec.Out{Form: rowdata.FormOf(ts...)}}
 	for _, u := range uses {
@@ -192,11 +204,11 @@ func (o *runtimeFilters) Open(ctx *operators.Context) error {
 		for i := range o.uses {
 			u := &o.uses[i]
 			u.idle--
-			if u.idle >= 0 || !u.settle(ctx) {
+			if u.idle >= 0 || !u.resolve(ctx) {
 				continue
 			}
 			before := len(rows)
-			rows = u.set.keep(kept, b.Columns[u.Column].Ints, rows)
+			rows = u.set.filter(kept, b.Columns[u.Column].Ints, rows)
 			if before >= column.BatchRows/16 && len(rows) > before-before/16 {
 				u.idle = idleBatches
 			}
@@ -210,14 +222,14 @@ func (o *runtimeFilters) Open(ctx *operators.Context) error {
 	return nil
 }
 
-// settle reports whether there is a set to test with.
-func (u *filterUse) settle(ctx *operators.Context) bool {
-	if u.settled {
+// resolve fetches the filter's set if it is complete, and reports whether there is a set to test with.
+func (u *filterUse) resolve(ctx *operators.Context) bool {
+	if u.resolved {
 		return u.set != nil
 	}
 	r := u.Filter.round.Load()
-	u.settled = !r.of(ctx) || !r.local()
-	if u.settled {
+	u.resolved = !r.belongsTo(ctx) || !r.local()
+	if u.resolved {
 		return false
 	}
 	if u.Waits && ctx.Wait != nil {
@@ -229,7 +241,8 @@ func (u *filterUse) settle(ctx *operators.Context) bool {
 	}
 	select {
 	case <-r.ready:
-		u.set, u.settled = r.set, true
+		u.set = r.set
+		u.resolved = true
 	default:
 	}
 	return u.set != nil

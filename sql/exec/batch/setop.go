@@ -12,14 +12,15 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// setOperator is a set operation over bounded inputs. It is a hash aggregation by all columns that sums two more: the weights
-// of a row in the left and in the right input.
+// setOperator is a set operation over bounded inputs. It is a hash aggregation that groups by all columns, and sums two
+// added columns: a row's weight in the left and in the right input. An insert weighs 1, and a retraction -1.
 type setOperator struct {
 	*hashAggregate
 	kind  opspec.SetKind
-	width int
+	width int // the number of input columns
 	sides [2]operators.Input[column.Batch]
 
+	// Scratch memory of withWeights and emitRepeated.
 	weighted column.Batch
 	weights  []int64
 	zeros    []int64
@@ -30,10 +31,11 @@ type setOperator struct {
 // NewSetOp returns a batch operator that emits its result at the end of its inputs, which may have retractions. Of the
 // spec it uses Kind and Types.
 func NewSetOp(spec opspec.SetSpec) operators.Operator {
-	width, weight := len(spec.Types), types.Of(types.BigInt)
+	width := len(spec.Types)
+	weight := types.Of(types.BigInt)
 	sum, err := aggregate.Bind(aggregate.Call{Name: "SUM", Args: []types.Type{weight}})
 	if err != nil {
-		panic(err) // SUM takes a BIGINT
+		panic(err) // SUM always accepts a BIGINT
 	}
 	group := opspec.GroupSpec{Types: slices.Concat(spec.Types, []types.Type{weight, weight}), Keys: rowdata.UpTo(width)}
 	for s := range 2 {
@@ -59,15 +61,15 @@ func (o *setOperator) Open(ctx *operators.Context) error {
 		return err
 	}
 	next := o.emit
-	o.emit = func(groups *column.Batch) { o.repeat(groups, next) }
+	o.emit = func(groups *column.Batch) { o.emitRepeated(groups, next) }
 	for s := range o.sides {
-		o.sides[s].Record = func(b *column.Batch, t flow.Time) { o.in.Record(o.weigh(s, b), t) }
+		o.sides[s].Record = func(b *column.Batch, t flow.Time) { o.in.Record(o.withWeights(s, b), t) }
 	}
 	return nil
 }
 
-// weigh returns a batch of input s with the columns of its weights.
-func (o *setOperator) weigh(s int, b *column.Batch) *column.Batch {
+// withWeights returns a batch of input s with the two weight columns appended.
+func (o *setOperator) withWeights(s int, b *column.Batch) *column.Batch {
 	o.weights, o.zeros = rowdata.Resize(o.weights, b.N), rowdata.Resize(o.zeros, b.N)
 	for _, r := range rowdata.RowsOf(b) {
 		o.weights[r] = b.Op(int(r)).Weight()
@@ -78,9 +80,10 @@ func (o *setOperator) weigh(s int, b *column.Batch) *column.Batch {
 	return &o.weighted
 }
 
-// repeat emits the keys of each group as often as they are in the result.
-func (o *setOperator) repeat(groups *column.Batch, emit func(b *column.Batch)) {
-	keys, rows := column.Batch{N: groups.N, Columns: groups.Columns[:o.width]}, o.repeated[:0]
+// emitRepeated emits the key of each group as many times as it occurs in the result.
+func (o *setOperator) emitRepeated(groups *column.Batch, emit func(b *column.Batch)) {
+	keys := column.Batch{N: groups.N, Columns: groups.Columns[:o.width]}
+	rows := o.repeated[:0]
 	flush := func() {
 		o.space.Check()
 		rowdata.CopyRows(&o.rows, &keys, o.out.Form, rows)

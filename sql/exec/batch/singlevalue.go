@@ -15,7 +15,8 @@ type singleValue struct {
 	spec opspec.SingleSpec
 }
 
-// NewSingleValue is NewSingleValue as a batch operator. Of the spec it uses Types, Key and Asked.
+// NewSingleValue returns a batch operator that fails the job if a requested key has several rows. Of the spec it uses
+// Types, Key and Asked.
 func NewSingleValue(spec opspec.SingleSpec) operators.Operator {
 	o := &singleValue{spec: spec}
 	o.out.Form = rowdata.FormOf(spec.Types...)
@@ -26,9 +27,9 @@ func NewSingleValue(spec opspec.SingleSpec) operators.Operator {
 func (o *singleValue) Open(ctx *operators.Context) error {
 	form := o.out.Form
 	key, all := rowdata.Project(form, o.spec.Key), rowdata.UpTo(len(form))
-	var asked opspec.Filter
+	var requested opspec.Filter
 	if o.spec.Asked != nil {
-		asked = o.spec.Asked(opspec.NewRuntime(ctx))
+		requested = o.spec.Asked(opspec.NewRuntime(ctx))
 	}
 	var sorter scratch.RecordSorter
 	var buf []byte
@@ -40,12 +41,13 @@ func (o *singleValue) Open(ctx *operators.Context) error {
 			sorter.Add(buf, keyLen)
 		}
 	}, func() {
-		out, sorted := rowdata.NewBuilder(o.spec.Types, o.emit), sorter.Sorted()
+		out := rowdata.NewBuilder(o.spec.Types, o.emit)
+		sorted := sorter.Sorted()
 		sorter = scratch.RecordSorter{}
-		eachPartitioned(sorted, key, func(place int, r scratch.Record) {
-			if place == 0 {
+		eachPartitioned(sorted, key, func(index int, r scratch.Record) {
+			if index == 0 {
 				out.Packed(operators.Insert, r.Value())
-			} else if place == 1 && aggregation.IsRequested(asked, form, r.Value()) {
+			} else if index == 1 && aggregation.IsRequested(requested, form, r.Value()) {
 				ctx.Fail(aggregation.ErrSeveralRows)
 			}
 		})

@@ -45,9 +45,11 @@ func (o *externalSort) Open(ctx *operators.Context) error {
 	return nil
 }
 
+// emitSorted emits the rows after the first spec.Skip. The sorter has applied the limit.
 func (o *externalSort) emitSorted() {
 	out := rowdata.NewBuilder(o.spec.Types, o.emit)
-	sorted, skip := o.sorter.Sorted(), o.spec.Skip
+	sorted := o.sorter.Sorted()
+	skip := o.spec.Skip
 	for r, ok := sorted.Next(); ok; r, ok = sorted.Next() {
 		if skip > 0 {
 			skip--

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// candidateBytes is the memory of a candidate beside its data, with the room that a growing slice has to spare.
+	// candidateBytes is the memory of a candidate without its data, including the spare capacity of a growing slice.
 	candidateBytes = 2 * int64(unsafe.Sizeof(candidate{}))
-	// partitionBytes is the memory of a partition's entry in a groupTable, beside its keys.
+	// partitionBytes is the memory of a partition's entry in a groupTable, without its keys.
 	partitionBytes = int64(unsafe.Sizeof(candidates{})) + 24
 )
 
@@ -28,29 +28,29 @@ type topN struct {
 	spec  opspec.RankSpec
 	form  rowdata.Form
 	order rowdata.SortKey
-	all   []int
+	all   []int // the indexes of all columns
 
-	table          groupTable
-	used, reserved int64 // bytes of the table and its candidates
-	sorter         *scratch.RecordSorter
-	arrivals       uint64
+	table          groupTable            // the accumulator of a group is its candidates
+	used, reserved int64                 // bytes of the table and its candidates
+	sorter         *scratch.RecordSorter // nil until memory first runs out
+	arrivals       uint64                // the number of rows so far, which breaks ties
 
 	buf  []byte
 	accs []unsafe.Pointer
 }
 
-// candidate is a row that may be among the first of its partition.
+// candidate is a row that may be among the first N of its partition.
 type candidate struct {
-	data   string // the order, which ends with the number of the row's arrival, and then the row
+	data   string // the sort key, which ends with the row's arrival number, and then the packed row
 	keyLen int
 }
 
 func (c candidate) key() string { return c.data[:c.keyLen] }
 
-// candidates are those of one partition.
+// candidates holds the candidates of one partition.
 type candidates struct {
 	rows []candidate
-	// full says that the first RankSpec.End rows are sorted, so that the last of them bounds the result.
+	// full is set once the first spec.End rows are sorted, so that the last of them bounds the result.
 	full bool
 }
 
@@ -69,19 +69,20 @@ func (r *topN) Open(ctx *operators.Context) error {
 		if r.spec.End > r.spec.Offset {
 			rowChunks(b, func(rows []int32) { r.add(b, rows) })
 		}
-	}, r.emitFirst)
-	r.begin()
+	}, r.emitResult)
+	r.reset()
 	return nil
 }
 
-// begin starts over with an empty table.
-func (r *topN) begin() {
+// reset starts over with an empty table.
+func (r *topN) reset() {
 	r.space.Release(r.reserved)
 	r.used, r.reserved, r.accs = 0, 0, nil
-	r.table = groupTable{form: rowdata.Project(r.form, r.spec.Partition), columns: r.spec.Partition, memo: reflect.TypeFor[candidates]()}
+	r.table = groupTable{form: rowdata.Project(r.form, r.spec.Partition), columns: r.spec.Partition, groupType: reflect.TypeFor[candidates]()}
 	r.table.keys = make([]column.Column, len(r.spec.Partition))
 }
 
+// add adds rows to their partitions' candidates. It moves the table to the sorter when memory runs out.
 func (r *topN) add(b *column.Batch, rows []int32) {
 	t, end := &r.table, r.spec.End
 	r.accs = t.accumulators(r.accs, t.find(b, rows, true))
@@ -103,21 +104,23 @@ func (r *topN) add(b *column.Batch, rows []int32) {
 			c.rows[0] = candidate{string(r.buf), keyLen}
 			continue
 		}
-		c.rows, r.used = append(c.rows, candidate{string(r.buf), keyLen}), r.used+int64(len(r.buf))+candidateBytes
+		c.rows = append(c.rows, candidate{string(r.buf), keyLen})
+		r.used = r.used + int64(len(r.buf)) + candidateBytes
 		if len(c.rows) == end || len(c.rows)/2 >= end {
 			r.prune(c)
 		}
 	}
-	switch more := r.used + int64(t.n)*(partitionBytes+16*int64(len(t.form))) + t.textBytes - r.reserved; {
-	case more <= 0:
-	case t.n+column.BatchRows <= maxGroups && r.space.Reserve(more):
-		r.reserved += more
+	needed := r.used + int64(t.n)*(partitionBytes+16*int64(len(t.form))) + t.textBytes - r.reserved
+	switch {
+	case needed <= 0:
+	case t.n+column.BatchRows <= maxGroups && r.space.Reserve(needed):
+		r.reserved += needed
 	default:
 		r.moveToSorter()
 	}
 }
 
-// prune sorts the candidates of a partition, and drops those beyond the last place.
+// prune sorts the candidates of a partition, and drops those beyond the first spec.End.
 func (r *topN) prune(c *candidates) {
 	slices.SortFunc(c.rows, func(a, b candidate) int { return strings.Compare(a.key(), b.key()) })
 	c.full = len(c.rows) >= r.spec.End
@@ -129,10 +132,11 @@ func (r *topN) prune(c *candidates) {
 	}
 }
 
-// drain visits the first rows of each partition in order, and empties the table. keys has the partition's keys in row group.
+// drain visits the first rows of each partition in order, and empties the table. The partition's key is row group of
+// keys.
 func (r *topN) drain(visit func(keys *column.Batch, group int, rows []candidate)) {
 	t := r.table
-	r.begin()
+	r.reset()
 	keys := &column.Batch{N: t.n, Columns: t.keys}
 	var accs []unsafe.Pointer
 	rowRanges(t.n, func(groups []int32) {
@@ -158,47 +162,37 @@ func (r *topN) moveToSorter() {
 		r.buf = form.Append(r.buf[:0], keys, all, group)
 		prefix := len(r.buf)
 		for i, c := range rows {
-			r.buf, rows[i] = append(r.buf[:prefix], c.data...), candidate{}
+			r.buf = append(r.buf[:prefix], c.data...)
+			rows[i] = candidate{}
 			r.sorter.Add(r.buf, prefix+c.keyLen)
 		}
 	})
 }
 
-func (r *topN) emitFirst() {
+// emitResult emits the first rows of each partition, from the table or, if memory ran out, from the sorter.
+func (r *topN) emitResult() {
 	out := rowdata.NewBuilder(r.spec.ResultTypes(), r.emit)
-	give := func(place int, row string) {
-		if place < r.spec.Offset || place >= r.spec.End {
+	emit := func(rank int, row string) {
+		if rank < r.spec.Offset || rank >= r.spec.End {
 			return
 		}
 		out.AddPacked(0, r.form, row)
 		if r.spec.Number {
-			out.AddInt(len(r.form), int64(place+1))
+			out.AddInt(len(r.form), int64(rank+1))
 		}
 		out.EndRow(operators.Insert)
 	}
 	if r.sorter == nil {
 		r.drain(func(_ *column.Batch, _ int, rows []candidate) {
-			for place, c := range rows {
-				give(place, c.data[c.keyLen:])
+			for rank, c := range rows {
+				emit(rank, c.data[c.keyLen:])
 			}
 		})
 	} else {
 		r.moveToSorter()
 		sorted := r.sorter.Sorted()
 		r.sorter = nil
-		eachPartitioned(sorted, r.table.form, func(place int, rec scratch.Record) { give(place, rec.Value()) })
+		eachPartitioned(sorted, r.table.form, func(rank int, rec scratch.Record) { emit(rank, rec.Value()) })
 	}
 	out.Flush()
-}
-
-// eachPartitioned visits sorted records whose keys begin with a packed partition key. place counts from 0 in each partition.
-func eachPartitioned(sorted *scratch.Cursor[scratch.Record], key rowdata.Form, visit func(place int, r scratch.Record)) {
-	partition, place := "", 0
-	for r, ok := sorted.Next(); ok; r, ok = sorted.Next() {
-		if place == 0 || !strings.HasPrefix(r.Key(), partition) {
-			partition, place = r.Key()[:key.Offset(r.Key(), len(key))], 0
-		}
-		visit(place, r)
-		place++
-	}
 }
