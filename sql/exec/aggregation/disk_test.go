@@ -44,9 +44,10 @@ func expectKeys(t *testing.T, h *ot.Harness, format string) {
 	}
 }
 
-// A changed query finds its aggregates by name, also those of keys that go straight to the disk.
+// A changed query finds its aggregates by name, also for keys that are restored straight to disk.
 func TestAggregatesChangePlacesOnDisk(t *testing.T) {
-	ts, result := []types.Type{exectest.Integer, exectest.Datetime, exectest.Integer, exectest.Integer}, []types.Type{exectest.Integer, exectest.Datetime, exectest.Integer, exectest.Integer}
+	ts := []types.Type{exectest.Integer, exectest.Datetime, exectest.Integer, exectest.Integer}
+	result := ts
 	a, b := exectest.SumOf(2, false), exectest.SumOf(3, false)
 	a.Name, b.Name = "a", "b"
 	query := func(aggregates ...opspec.Aggregate) func() operators.Operator {
@@ -65,7 +66,7 @@ func TestAggregatesChangePlacesOnDisk(t *testing.T) {
 	})
 }
 
-// The keys that wait for their time to live are on the disk too, and expire after a restore.
+// The timers of a time to live are on disk too, and fire after a restore.
 func TestTimeToLiveOnDisk(t *testing.T) {
 	ts := []types.Type{exectest.Text}
 	onDisk(t, func(t *testing.T, s ot.Setup) {
@@ -75,7 +76,8 @@ func TestTimeToLiveOnDisk(t *testing.T) {
 		h := ot.Open(t, s)
 		pushKeys(h, "%040d")
 		h = exectest.Restart(t, h, s)
-		if pushKeys(h, "%040d"); len(ot.Take[exectest.Change](h, 0)) > 0 {
+		pushKeys(h, "%040d")
+		if len(ot.Take[exectest.Change](h, 0)) > 0 {
 			t.Error("keys were forgotten before their time")
 		}
 		if size := h.StateSize(); size.Memory > 2*diskMemory || size.Disk < 2*40*diskKeys {
@@ -108,11 +110,12 @@ func (r rewritten) Open(ctx *operators.Context) error {
 	return r.Operator.Open(ctx)
 }
 
-// A savepoint that is made of a checkpoint has no runs, and no indexes. All windows fire all the same.
+// A savepoint that is rewritten from a checkpoint has no runs and no timer snapshots. All windows still fire.
 func TestWindowsFireAfterACheckpointIsRewritten(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Datetime, exectest.Integer}
 	query := func() operators.Operator {
-		return exectest.ByRow(NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: []opspec.Aggregate{exectest.SumOf(2, false)}, Due: 1, Early: 1}), ts, ts)
+		sums := []opspec.Aggregate{exectest.SumOf(2, false)}
+		return exectest.ByRow(NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: sums, Due: 1, Early: 1}), ts, ts)
 	}
 	onDisk(t, func(t *testing.T, s ot.Setup) {
 		s.New = query

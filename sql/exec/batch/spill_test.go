@@ -146,7 +146,8 @@ func joinedByLoops(kind opspec.JoinKind, nullSafe bool, passes func(l, r boxed) 
 		found := false
 		for _, i := range byKey[l[0]] {
 			if passes(l, right[i]) {
-				if found, matched[i] = true, true; kind < opspec.Semi {
+				found, matched[i] = true, true
+				if kind < opspec.Semi {
 					rows = append(rows, slices.Concat(l, right[i]))
 				}
 			}
@@ -177,7 +178,8 @@ func pairFilter(tested *int, passes func(b *column.Batch, i int32) bool) func(*o
 }
 
 func hashJoinOf(kind opspec.JoinKind, keys ...int) HashJoinSpec {
-	return HashJoinSpec{JoinSpec: opspec.JoinSpec{Kind: kind, Left: opspec.Side{Types: boxedTypes, Keys: keys}, Right: opspec.Side{Types: boxedTypes, Keys: keys}}}
+	side := opspec.Side{Types: boxedTypes, Keys: keys}
+	return HashJoinSpec{JoinSpec: opspec.JoinSpec{Kind: kind, Left: side, Right: side}}
 }
 
 // Other engines have lost rows after a partition with an empty side (apache/drill#1546), failed at the second level of
@@ -364,7 +366,7 @@ func TestHashGroupSpills(t *testing.T) {
 // Keys whose hashes are equal stay apart.
 func TestBatchOperatorsCompareKeys(t *testing.T) {
 	var rows []boxed
-	for i := range int64(50) { // mix is one-to-one in its second argument, so this value cancels the key
+	for i := range int64(50) { // rowdata.MixHash is one-to-one in its second argument, so this value cancels the key
 		rows = append(rows, boxed{i, "", int64(rowdata.MixHash(0, uint64(i))<<29 | rowdata.MixHash(0, uint64(i))>>35)})
 	}
 	spec, result := hashGroupOf(t, 0, 2)

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Chunks give back what they were given, also in memory that other rows have had.
+// Chunks return the rows that were added, also when they reuse the memory of earlier rows.
 func TestChunks(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer, exectest.Text}
 	var all chunks

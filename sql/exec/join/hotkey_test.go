@@ -53,6 +53,7 @@ func intervalJoinOf(kind opspec.JoinKind, pairs *int) opspec.JoinSpec {
 	return spec
 }
 
+// Indexes over a large side do not change the output of any kind of join.
 func TestJoinIndexesChangeNothing(t *testing.T) {
 	for kind := opspec.Inner; kind <= opspec.Anti; kind++ {
 		for _, shape := range []string{"keys", "band", "ttl", "interval", "or", "exists", "exists or", "exists band"} {
@@ -68,7 +69,8 @@ func TestJoinIndexesChangeNothing(t *testing.T) {
 					return fmt.Sprintf("%d %d %c", rng.IntN(8)/7, rng.IntN(20)-5, 'a'+rng.IntN(2))
 				}
 				script := exectest.Interleaved(exectest.Churn(rng, 0, 150, row), exectest.Churn(rng, 1, 100, row))
-				if spec.Right.AppendOnly = strings.HasPrefix(shape, "exists"); spec.Right.AppendOnly {
+				spec.Right.AppendOnly = strings.HasPrefix(shape, "exists")
+				if spec.Right.AppendOnly {
 					var right []ot.Event
 					for i := range 40 {
 						right = append(right, exectest.One(1, fmt.Sprintf("%d %d x", i%2, (i*7+3)%25-5)))
@@ -94,7 +96,8 @@ func TestJoinIndexesChangeNothing(t *testing.T) {
 						return []ot.Event{ot.Watermark(0, flow.Time(i)), ot.Watermark(1, flow.Time(i))}
 					})
 				}
-				exectest.SameWithIndexes(t, func() operators.Operator { return exectest.InBatches(exectest.JoinByRow(New(spec), kind)) }, script, !spec.Right.AppendOnly)
+				newJoin := func() operators.Operator { return exectest.InBatches(exectest.JoinByRow(New(spec), kind)) }
+				exectest.SameWithIndexes(t, newJoin, script, !spec.Right.AppendOnly)
 			})
 		}
 	}
@@ -109,6 +112,7 @@ func TestJoinWithIndexes(t *testing.T) {
 	TestJoin(t)
 }
 
+// The work for a single hot key grows linearly with its rows.
 func TestJoinWorkOnAHotKey(t *testing.T) {
 	row := func(i int) string { return fmt.Sprintf("1 %d a", i) }
 	both := func(h *ot.Harness, n int) {
@@ -148,14 +152,25 @@ func TestJoinWorkOnAHotKey(t *testing.T) {
 		spec opspec.JoinSpec
 		play func(h *ot.Harness, n int)
 	}{
-		"updates": {exectest.JoinOf(opspec.LeftOuter), update}, "semi": {exectest.JoinOf(opspec.Semi), both}, "anti": {exectest.JoinOf(opspec.Anti), both}, "band": {banded, both},
-		"not in": {notIn, both}, "not in with nulls": {notIn, nulls}, "exists": {exists, nulls}, "latest": {latest, both},
-		"interval": {intervalJoinOf(opspec.Inner, &pairs), both}, "outer interval": {intervalJoinOf(opspec.FullOuter, &pairs), both},
+		"updates":           {exectest.JoinOf(opspec.LeftOuter), update},
+		"semi":              {exectest.JoinOf(opspec.Semi), both},
+		"anti":              {exectest.JoinOf(opspec.Anti), both},
+		"band":              {banded, both},
+		"not in":            {notIn, both},
+		"not in with nulls": {notIn, nulls},
+		"exists":            {exists, nulls},
+		"latest":            {latest, both},
+		"interval":          {intervalJoinOf(opspec.Inner, &pairs), both},
+		"outer interval":    {intervalJoinOf(opspec.FullOuter, &pairs), both},
 	} {
 		t.Run(name, func(t *testing.T) {
 			exectest.GrowsLinearly(t, func(t *testing.T, s ot.Setup, n int) int {
 				var j *symmetricJoin
-				s.New, pairs = func() operators.Operator { j = New(c.spec).(*symmetricJoin); return exectest.JoinByRow(j, c.spec.Kind) }, 0
+				pairs = 0
+				s.New = func() operators.Operator {
+					j = New(c.spec).(*symmetricJoin)
+					return exectest.JoinByRow(j, c.spec.Kind)
+				}
 				c.play(ot.Open(t, s), n)
 				return pairs + j.side[0].layout.Visits + j.side[1].layout.Visits
 			})

@@ -44,7 +44,7 @@ func (p *pagedJoin) entries() int {
 	return p.last.pages.pages.Rows.Count() + p.last.pages.index.Rows.Count()
 }
 
-// Pages change no changelog: through restores of each kind, also onto the heap and with another idea of which side is append-only.
+// Pages do not change the output, across restores of each kind, onto the heap, and with a different append-only side.
 func TestJoinPagesChangeNothing(t *testing.T) {
 	TinyPages(t)
 	for kind := opspec.Inner; kind <= opspec.FullOuter; kind++ {
@@ -72,7 +72,8 @@ func TestJoinPagesChangeNothing(t *testing.T) {
 					p.spec.Left.AppendOnly = shape == "append-only" && round%2 == 0
 					h := ot.Open(t, s)
 					h.Do(events...)
-					most, round = max(most, p.entries()), round+1
+					most = max(most, p.entries())
+					round = round + 1
 					s.Restore, s.Start = []*ot.Snapshot{h.Snapshot()}, h.Now()
 					got = append(got, ot.Take[exectest.Change](h, 0)...)
 				}
@@ -99,7 +100,8 @@ func TestVerifyWithJoinPages(t *testing.T) {
 	t.Run("ttl", TestJoinTimeToLive)
 }
 
-// One side of one key is many times the budget. Rows come, are joined after a restore, and are retracted in another order.
+// One side of one key is many times the budget. Its rows are inserted, joined after a restore, and retracted in another
+// order.
 func TestJoinSideLargerThanMemory(t *testing.T) {
 	const memory, together = 1 << 20, 500
 	const rows = 15_000

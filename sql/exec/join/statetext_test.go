@@ -17,7 +17,9 @@ import (
 
 func TestDecodeJoinPages(t *testing.T) {
 	join.TinyPages(t)
-	columns := []exec.Named{exec.NameOf("k", exectest.JoinTypes[0]), exec.NameOf("t", exectest.JoinTypes[1]), exec.NameOf("s", exectest.JoinTypes[2])}
+	columns := []exec.Named{
+		exec.NameOf("k", exectest.JoinTypes[0]), exec.NameOf("t", exectest.JoinTypes[1]), exec.NameOf("s", exectest.JoinTypes[2]),
+	}
 	op := exec.Describe(join.New(exectest.JoinOf(opspec.Inner)), exec.Description{Key: columns[:1], Rows: [][]exec.Named{columns, columns}})
 	_, outputs := op.Ports()
 	description := outputs[0].(*exec.Out).Description

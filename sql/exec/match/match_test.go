@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// A pattern is found once its last row has come, and the search goes on where it is told to.
+// A match is emitted once its last row has arrived, and the search continues as AFTER MATCH SKIP says.
 func TestMatch(t *testing.T) {
 	ts := []types.Type{exectest.Text, exectest.Integer, exectest.Datetime}
 	price := opspec.MatchRead{Vars: ^uint64(0), Column: 1, Type: exectest.Integer}
@@ -29,12 +29,17 @@ func TestMatch(t *testing.T) {
 	}
 	spec := opspec.MatchSpec{
 		Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 2}}, Defines: []*opspec.MatchExpr{nil, down, up}, Skip: opspec.PastLastRow,
-		Pattern:  opspec.Pattern{Var: -1, Min: 1, Max: 1, Seq: []opspec.Pattern{{Var: 0, Min: 1, Max: 1}, {Var: 1, Min: 1, Max: -1}, {Var: 2, Min: 1, Max: 1}}},
+		Pattern: opspec.Pattern{
+			Var: -1, Min: 1, Max: 1,
+			Seq: []opspec.Pattern{{Var: 0, Min: 1, Max: 1}, {Var: 1, Min: 1, Max: -1}, {Var: 2, Min: 1, Max: 1}},
+		},
 		Measures: []opspec.MatchExpr{measure(1), measure(2), measure(4)},
 	}
 	var script []ot.Event
 	for i, v := range []int{9, 7, 5, 6, 8, 4, 4, 3, 9} {
-		script = append(script, ot.Record(0, exectest.Inserted(fmt.Sprintf("a %d %d", v, 10*i)), 0), ot.Record(0, exectest.Inserted(fmt.Sprintf("b %d %d", 10-v, 10*i)), 0))
+		script = append(script,
+			ot.Record(0, exectest.Inserted(fmt.Sprintf("a %d %d", v, 10*i)), 0),
+			ot.Record(0, exectest.Inserted(fmt.Sprintf("b %d %d", 10-v, 10*i)), 0))
 		if i%3 == 2 {
 			script = append(script, ot.Watermark(0, flow.Time(10*i-5)))
 		}

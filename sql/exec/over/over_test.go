@@ -31,13 +31,17 @@ func TestOver(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			spec := c.spec
 			spec.Types, spec.Partition, spec.Aggregates = ts, []int{0}, []opspec.Aggregate{exectest.SumOf(1, false)}
-			script := ot.Script(ot.Record(0, exectest.Inserted("a 2 20"), 0), ot.Record(0, exectest.Inserted("a 1 10"), 0), ot.Record(0, exectest.Inserted("b 4 15"), 0), ot.Record(0, exectest.Inserted("a 3 20"), 0),
-				ot.Watermark(0, 20), ot.Record(0, exectest.Inserted("a 5 40"), 0))
+			script := ot.Script(
+				ot.Record(0, exectest.Inserted("a 2 20"), 0), ot.Record(0, exectest.Inserted("a 1 10"), 0),
+				ot.Record(0, exectest.Inserted("b 4 15"), 0), ot.Record(0, exectest.Inserted("a 3 20"), 0),
+				ot.Watermark(0, 20), ot.Record(0, exectest.Inserted("a 5 40"), 0),
+			)
 			if spec.Time == opspec.ByWatermark {
 				script = append(script, ot.Record(0, exectest.Inserted("a 9 5"), 0)) // late
 			}
 			got := ot.Verify(t, ot.Case{
-				New: func() operators.Operator { return oneByOne(New(spec), result, ts) }, Script: script, Routes: []any{exectest.RouteBy(ts, 0)}, AnyOrder: true,
+				New: func() operators.Operator { return oneByOne(New(spec), result, ts) }, Script: script,
+				Routes: []any{exectest.RouteBy(ts, 0)}, AnyOrder: true,
 			})
 			want := map[string]int{}
 			for _, row := range strings.Split(c.want, "; ") {
@@ -48,4 +52,9 @@ func TestOver(t *testing.T) {
 			exectest.Check(t, got[0], want)
 		})
 	}
+}
+
+// oneByOne is exectest.ByRow with batches of one row, for operators that would merge the changes of a larger batch.
+func oneByOne(op operators.Operator, result []types.Type, inputs ...[]types.Type) operators.Operator {
+	return exectest.NewRowwise(op, true, result, inputs)
 }

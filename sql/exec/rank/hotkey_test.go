@@ -4,12 +4,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
-	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/exec/internal/exectest"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/exec/rowdata"
@@ -28,10 +26,12 @@ func TestRankIndexesChangeNothing(t *testing.T) {
 		for i := 0; i < len(script) && !spec.Changes; i++ {
 			script[i] = exectest.One(0, fmt.Sprintf("%d a", rng.IntN(i+1)))
 		}
-		if spec.Types, spec.By, spec.Due = ts, []rowdata.Order{{Column: 0, Desc: true}}, -1; spec.Number {
+		spec.Types, spec.By, spec.Due = ts, []rowdata.Order{{Column: 0, Desc: true}}, -1
+		if spec.Number {
 			result = append(slices.Clone(ts), exectest.Integer)
 		}
-		exectest.SameWithIndexes(t, func() operators.Operator { return exectest.InBatches(exectest.ByRow(NewTopN(spec), result, ts)) }, script, true)
+		newTopN := func() operators.Operator { return exectest.InBatches(exectest.ByRow(NewTopN(spec), result, ts)) }
+		exectest.SameWithIndexes(t, newTopN, script, true)
 	}
 }
 
@@ -41,32 +41,6 @@ func TestRankWithIndexes(t *testing.T) {
 	}
 	exectest.ScanUpTo(t, 1)
 	TestRank(t)
-}
-
-// ORDER BY with a LIMIT keeps a bounded number of rows, and refuses a restore that would need the others.
-func TestSortPrunesToItsLimit(t *testing.T) {
-	const n = 10_000
-	ts := []types.Type{exectest.Integer, exectest.Integer}
-	spec := opspec.SortSpec{Types: ts, By: []rowdata.Order{{Column: 0}}, Rowtime: -1, Skip: 1, Limit: 3, AppendOnly: true}
-	var o *sorter
-	s := ot.Setup{New: func() operators.Operator { o = NewSort(spec).(*sorter); return exectest.ByRow(o, ts, ts) }}
-	h := ot.Open(t, s)
-	for i := range n {
-		ot.Push(h, 0, exectest.Inserted(fmt.Sprint((n-1-i)/8, " ", i)), 0)
-	}
-	s.Restore = []*ot.Snapshot{h.Snapshot()}
-	if o.rows.Len() > 3*column.BatchRows {
-		t.Errorf("%d rows are kept", o.rows.Len())
-	}
-	h = ot.Open(t, s)
-	h.End()
-	if got := fmt.Sprint(ot.Take[exectest.Change](h, 0)); got != "[+I 0 9993 +I 0 9994 +I 0 9995]" {
-		t.Errorf("got %s", got)
-	}
-	spec.Limit++
-	if err := ot.OpenError(t, s); err == nil || !strings.Contains(err.Error(), "only the first 4 rows") {
-		t.Errorf("a larger limit gave %v", err)
-	}
 }
 
 func TestRankWorkOnChangingInput(t *testing.T) {

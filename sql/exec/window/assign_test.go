@@ -11,7 +11,9 @@ import (
 func TestWindowsOfAStepAreThoseOfEachTime(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
-		spec := opspec.WindowSpec{Kind: opspec.WindowKind(rng.IntN(3)), Size: 1 + rng.Int64N(12), Step: 1 + rng.Int64N(6), Offset: rng.Int64N(9) - 4}
+		spec := opspec.WindowSpec{
+			Kind: opspec.WindowKind(rng.IntN(3)), Size: 1 + rng.Int64N(12), Step: 1 + rng.Int64N(6), Offset: rng.Int64N(9) - 4,
+		}
 		if spec.Kind == opspec.Cumulate {
 			spec.Size *= spec.Step
 		}

@@ -21,7 +21,8 @@ func distinctCount(name string, args ...int) opspec.Aggregate {
 // The counts are those of a set for each window, with late rows, gaps in time, and a restore or rescale at any point.
 func TestPaneCounts(t *testing.T) {
 	ts := []types.Type{exectest.Text, exectest.Integer, exectest.Datetime}
-	for _, window := range []opspec.WindowSpec{{Kind: opspec.Hop, Size: 30, Step: 10}, {Kind: opspec.Cumulate, Size: 40, Step: 10, Offset: 3}} {
+	windows := []opspec.WindowSpec{{Kind: opspec.Hop, Size: 30, Step: 10}, {Kind: opspec.Cumulate, Size: 40, Step: 10, Offset: 3}}
+	for _, window := range windows {
 		t.Run(window.Kind.String(), func(t *testing.T) {
 			type group struct{ key, start, end int64 }
 			rng, watermark := rand.New(rand.NewPCG(1, 1)), int64(-1000)
@@ -32,15 +33,18 @@ func TestPaneCounts(t *testing.T) {
 					key, n, ms := rng.Int64N(3), rng.IntN(6), now+rng.Int64N(150)-60
 					script = append(script, ot.Record(0, exectest.Inserted(fmt.Sprint(key, n, ms)), 0))
 					window.EachWindow(ms, func(start, end int64) {
-						if g := (group{key, start, end}); end-1 > watermark {
+						g := group{key, start, end}
+						if end-1 > watermark {
 							if sets[g] == nil {
 								sets[g] = map[int]bool{}
 							}
-							sets[g][n], sums[g] = true, sums[g]+n
+							sets[g][n] = true
+							sums[g] = sums[g] + n
 						}
 					})
 				}
-				watermark, script = now, append(script, ot.Watermark(0, flow.Time(now)))
+				watermark = now
+				script = append(script, ot.Watermark(0, flow.Time(now)))
 			}
 			want := map[string]int{}
 			for g, set := range sets {
@@ -48,10 +52,12 @@ func TestPaneCounts(t *testing.T) {
 			}
 			window.Rowtime = 2
 			spec := opspec.PaneSpec{
-				Types: ts, Keys: []int{0}, Window: window, Counts: []opspec.Aggregate{distinctCount("n", 1)}, Aggregates: []opspec.Aggregate{exectest.SumOf(1, false)},
+				Types: ts, Keys: []int{0}, Window: window, Counts: []opspec.Aggregate{distinctCount("n", 1)},
+				Aggregates: []opspec.Aggregate{exectest.SumOf(1, false)},
 			}
+			result := []types.Type{exectest.Text, exectest.Datetime, exectest.Datetime, exectest.Datetime, exectest.Integer, exectest.Integer}
 			op := func() operators.Operator {
-				return exectest.ByRow(NewAggregate(spec), []types.Type{exectest.Text, exectest.Datetime, exectest.Datetime, exectest.Datetime, exectest.Integer, exectest.Integer}, ts)
+				return exectest.ByRow(NewAggregate(spec), result, ts)
 			}
 			exectest.Check(t, ot.Verify(t, ot.Case{New: op, Script: script, Routes: []any{exectest.RouteBy(ts, 0)}, AnyOrder: true})[0], want)
 		})

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// A HOP that goes on after its buffer was stored makes windows of both keyed state and the buffer.
+// After its buffer has moved to keyed state, a HOP merges panes from both places into each window.
 func TestHopMergesStoredPanes(t *testing.T) {
 	const keys, steps = 300, 8
 	ts := []types.Type{exectest.Integer, exectest.Integer, exectest.Datetime}
@@ -20,7 +20,8 @@ func TestHopMergesStoredPanes(t *testing.T) {
 		var op *bufferedHop
 		h := ot.Open(t, ot.Setup{New: func() operators.Operator {
 			window := opspec.WindowSpec{Kind: opspec.Hop, Rowtime: 2, Size: 30, Step: 10}
-			op = NewAggregate(opspec.PaneSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{exectest.SumOf(1, false)}, Window: window}).(*bufferedHop)
+			sum := []opspec.Aggregate{exectest.SumOf(1, false)}
+			op = NewAggregate(opspec.PaneSpec{Types: ts, Keys: []int{0}, Aggregates: sum, Window: window}).(*bufferedHop)
 			return exectest.ByRow(op, []types.Type{exectest.Integer, exectest.Datetime, exectest.Datetime, exectest.Datetime, exectest.Integer}, ts)
 		}})
 		sums := map[[2]int]int{}
@@ -34,7 +35,8 @@ func TestHopMergesStoredPanes(t *testing.T) {
 				}
 			}
 			h.Watermark(0, flow.Time(step*10))
-			if op.processBatch(exectest.BatchOf(ts, rows...), 0); len(op.buffer.Windows) == 0 {
+			op.processBatch(exectest.BatchOf(ts, rows...), 0)
+			if len(op.buffer.Windows) == 0 {
 				t.Fatalf("step %d is not in the buffer", step)
 			}
 			if step == checkpoint {

@@ -19,7 +19,9 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		o := &sessionAssigner{layout: rowstore.NewLayout(rows.Form, 0)}
 		return statetext.Show(o.codec(), func(v *openSessions) statetext.Object {
 			return statetext.Object{"sessions": statetext.ListOf(v.all, func(s session) any {
-				return statetext.Object{"from": statetext.TimeJSON(s.start), "to": statetext.TimeJSON(s.end), "rows": rows.Stored(o.layout, s.rows.List)}
+				return statetext.Object{
+					"from": statetext.TimeJSON(s.start), "to": statetext.TimeJSON(s.end), "rows": rows.Stored(o.layout, s.rows.List),
+				}
 			})}
 		})
 	}

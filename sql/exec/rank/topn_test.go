@@ -2,6 +2,7 @@ package rank
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -14,6 +15,9 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 	"github.com/weirstream/weir/sql/types"
 )
+
+// everything is the End of a Top-N without a limit.
+const everything = math.MaxInt
 
 func TestRankAtEnd(t *testing.T) {
 	ts, n := []types.Type{exectest.Text, exectest.Integer}, 0
@@ -30,7 +34,7 @@ func TestRankAtEnd(t *testing.T) {
 	exectest.CheckInserts(t, got[0], map[string]int{"a 8 2": 1, "a 6 3": 1, "b 7 2": 1, "b 5 3": 1})
 }
 
-// Top-N over rows that come and go has the first of those that are left.
+// Top-N over a changelog has the first N of the rows that were not retracted.
 func TestRank(t *testing.T) {
 	ts := []types.Type{exectest.Text, exectest.Integer, exectest.Integer}
 	for _, c := range []struct {

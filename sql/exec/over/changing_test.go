@@ -64,13 +64,17 @@ func tableOf(t *testing.T, changes []exectest.Change, top *opspec.OverTop) (rows
 	for _, c := range changes {
 		if !c.Op.Retracts() {
 			counts[c.Row]++
-		} else if counts[c.Row]--; counts[c.Row] < 0 {
+			continue
+		}
+		counts[c.Row]--
+		if counts[c.Row] < 0 {
 			t.Fatalf("%v retracts a row that is not there", c)
 		}
 	}
 	for row, n := range counts {
 		var rank int64
-		if _, _ = fmt.Sscan(row[strings.LastIndex(row, " "):], &rank); top == nil || rank <= top.Last {
+		_, _ = fmt.Sscan(row[strings.LastIndex(row, " "):], &rank) // it matters only with top, where the column is an integer
+		if top == nil || rank <= top.Last {
 			rows = append(rows, slices.Repeat([]string{row}, n)...)
 		}
 	}
@@ -89,7 +93,8 @@ func TestOverByChangeEqualsOnePass(t *testing.T) {
 				once.Time, once.Top = opspec.AtTheEnd, nil
 				h, changes := ot.Open(t, s), []exectest.Change(nil)
 				for step, e := range script {
-					if h.Do(e); step%20 != 19 {
+					h.Do(e)
+					if step%20 != 19 {
 						continue
 					}
 					h.Flush()
@@ -112,8 +117,10 @@ func TestOverByChangeEqualsOnePass(t *testing.T) {
 func TestOverWhenTheFirstRowsReturn(t *testing.T) {
 	var all, first, back []ot.Event
 	for i := range 10 * minMarkSpacing {
-		if all = append(all, exectest.One(0, fmt.Sprint(i, " 1"))); i < minMarkSpacing {
-			first, back = append(first, ot.Record(0, []exectest.Change{exectest.Deleted(fmt.Sprint(i, " 1"))}, 0)), append(back, all[i])
+		all = append(all, exectest.One(0, fmt.Sprint(i, " 1")))
+		if i < minMarkSpacing {
+			first = append(first, ot.Record(0, []exectest.Change{exectest.Deleted(fmt.Sprint(i, " 1"))}, 0))
+			back = append(back, all[i])
 		}
 	}
 	op := overByRow(overShapes()["running sum"])
@@ -127,7 +134,8 @@ func TestOverWhenTheFirstRowsReturn(t *testing.T) {
 	}
 }
 
-// The limit on ranks is no part of the state: a query with another limit, or none, corrects the result at the next change.
+// The limit on ranks is not part of the state: a query with another limit, or none, corrects the result at the next
+// change.
 func TestOverRestoresWithAnotherLimit(t *testing.T) {
 	spec := overShapes()["top ranks"]
 	var changes []exectest.Change
@@ -181,7 +189,8 @@ func TestOverWorkFollowsTheChanges(t *testing.T) {
 		t.Run(c.shape, func(t *testing.T) {
 			exectest.GrowsLinearly(t, func(t *testing.T, s ot.Setup, n int) (rows int) {
 				spec := overShapes()[c.shape]
-				spec.Aggregates = append(spec.Aggregates, orderedOf(func() opspec.Accumulator { return counting{NewLag(exectest.Integer, 0)(), &rows} }, 1))
+				counter := func() opspec.Accumulator { return counting{NewLag(exectest.Integer, 0)(), &rows} }
+				spec.Aggregates = append(spec.Aggregates, orderedOf(counter, 1))
 				s.New = func() operators.Operator {
 					return exectest.ByRow(New(spec), append(slices.Clone(overTypes), exectest.Integer, exectest.Integer), overTypes)
 				}

@@ -11,16 +11,21 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// In a busy group, a value that has not come for the time to live stays counted, and is counted again when it returns.
+// In a busy group, a value that has not occurred for the time to live stays counted, and is counted again when it
+// returns.
 func TestDistinctValuesExpire(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer, exectest.Text}
 	for _, retract := range []bool{false, true} {
 		count := func(column int) opspec.Aggregate {
 			return exectest.BindTo(t, column, aggregate.Call{Name: "COUNT", Args: ts[column : column+1], Distinct: true, Retract: retract})
 		}
-		spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{count(1), count(2)}, Due: -1, TTL: 800, Changes: retract}
-		exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, []types.Type{exectest.Integer, exectest.Integer, exectest.Integer}, ot.Script(
-			exectest.Inserts("1 1 a", "1 2 b", "1 3 c", "1 - -"), ot.Clock(10_500), exectest.Inserts("1 1 a"), ot.Clock(10_790), exectest.Inserts("1 3 c"),
+		spec := opspec.GroupSpec{
+			Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{count(1), count(2)}, Due: -1, TTL: 800, Changes: retract,
+		}
+		result := []types.Type{exectest.Integer, exectest.Integer, exectest.Integer}
+		exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, result, ot.Script(
+			exectest.Inserts("1 1 a", "1 2 b", "1 3 c", "1 - -"), ot.Clock(10_500), exectest.Inserts("1 1 a"), ot.Clock(10_790),
+			exectest.Inserts("1 3 c"),
 			ot.Clock(11_000), exectest.Inserts("1 1 a", "1 3 c", "1 2 b", "1 2 b", "1 - -"),
 		), map[string]int{"1 4 4": 1})
 	}
@@ -29,23 +34,25 @@ func TestDistinctValuesExpire(t *testing.T) {
 // The result of MAX outlives its time to live. Other values expire, and do not return when it is retracted.
 func TestExtremeValuesExpire(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
-	most := exectest.BindTo(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
-	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{most}, Due: -1, TTL: 800, Changes: true}
+	maximum := exectest.BindTo(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
+	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{maximum}, Due: -1, TTL: 800, Changes: true}
 	exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, ts, ot.Script(
-		exectest.Inserts("1 9", "1 8", "2 9", "2 8"), ot.Clock(10_500), exectest.Inserts("1 5", "2 5"), ot.Clock(11_000), exectest.Inserts("1 1", "2 1"), exectest.Retraction("2 9"),
+		exectest.Inserts("1 9", "1 8", "2 9", "2 8"), ot.Clock(10_500), exectest.Inserts("1 5", "2 5"), ot.Clock(11_000),
+		exectest.Inserts("1 1", "2 1"), exectest.Retraction("2 9"),
 	), map[string]int{"1 9": 1, "2 5": 1})
 }
 
 // The retraction of an expired value does not cancel a later row with that value.
 func TestExpiredExtremeValueIsRetracted(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
-	most := exectest.BindTo(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
-	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{most}, Due: -1, TTL: 800, Changes: true}
+	maximum := exectest.BindTo(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
+	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{maximum}, Due: -1, TTL: 800, Changes: true}
 	for _, spec.MiniBatch = range []bool{false, true} {
 		exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, ts, ot.Script(
 			exectest.Inserts("1 9", "1 8", "2 9"), ot.Clock(10_500), exectest.Inserts("1 5", "2 5"), ot.Clock(11_000),
 			exectest.Retraction("1 8"), exectest.Inserts("1 8"), exectest.Retraction("1 9"),
-			exectest.Retraction("2 8"), exectest.Inserts("2 8"), exectest.Retraction("2 9"), // nothing has expired here, so this retraction has overtaken its row
+			// Nothing has expired for this key, so the first retraction has overtaken its row.
+			exectest.Retraction("2 8"), exectest.Inserts("2 8"), exectest.Retraction("2 9"),
 		), map[string]int{"1 8": 1, "2 5": 1})
 	}
 }

@@ -16,10 +16,13 @@ import (
 func TestRankedRowsExpire(t *testing.T) {
 	defer func(n int) { rowstore.MaxScannedRows = n }(rowstore.MaxScannedRows)
 	ts := []types.Type{exectest.Integer, exectest.Integer, exectest.Text}
-	spec := opspec.RankSpec{Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1, Desc: true}}, End: 2, Changes: true, Due: -1, TTL: 800}
+	spec := opspec.RankSpec{
+		Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1, Desc: true}}, End: 2, Changes: true, Due: -1, TTL: 800,
+	}
 	for _, rowstore.MaxScannedRows = range []int{1, 128} {
 		exectest.VerifyByKey(t, func() operators.Operator { return NewTopN(spec) }, ts, ts, ot.Script(
-			exectest.Inserts("1 9 a", "1 8 -", "1 7 c"), ot.Clock(10_500), exectest.Inserts("1 5 d"), ot.Clock(11_000), exectest.Inserts("1 1 e"), exectest.Retraction("1 7 c"), exectest.Retraction("1 9 a"),
+			exectest.Inserts("1 9 a", "1 8 -", "1 7 c"), ot.Clock(10_500), exectest.Inserts("1 5 d"), ot.Clock(11_000),
+			exectest.Inserts("1 1 e"), exectest.Retraction("1 7 c"), exectest.Retraction("1 9 a"),
 		), map[string]int{"1 8 -": 1, "1 5 d": 1})
 	}
 }
@@ -29,6 +32,7 @@ func TestWaitingRowDoesNotExpire(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Datetime}
 	spec := opspec.RankSpec{Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, End: 1, Due: 1, Remember: true, TTL: 800}
 	exectest.VerifyByKey(t, func() operators.Operator { return NewTopN(spec) }, ts, ts, ot.Script(
-		exectest.Inserts("1 100"), ot.Clock(20_000), ot.Watermark(0, 100), exectest.Inserts("1 200"), ot.Watermark(0, 200), ot.Clock(30_000), exectest.Inserts("1 300"),
+		exectest.Inserts("1 100"), ot.Clock(20_000), ot.Watermark(0, 100), exectest.Inserts("1 200"), ot.Watermark(0, 200),
+		ot.Clock(30_000), exectest.Inserts("1 300"),
 	), map[string]int{"1 100": 1, "1 300": 1})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Rows meet within the time of a pattern though their time column lags the clock, and not after it.
+// Rows that arrive within the pattern's time match, even though their time column lags the clock. Later ones do not.
 func TestMatchTimesOutInProcessingTime(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Datetime}
 	spec := opspec.MatchSpec{

@@ -1,5 +1,0 @@
-package rank
-
-import "math"
-
-const everything = math.MaxInt
