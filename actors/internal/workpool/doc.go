@@ -1,0 +1,12 @@
+// Package workpool is a work-stealing scheduler with one worker for each core. It runs the mailboxes of subtasks.
+//
+// A task is a function, usually one pass over a mailbox. Each subtask schedules its tasks on the same worker, so that
+// its state stays in the caches of one core. An idle worker steals from a worker that has a backlog. A task may block
+// in user code: if others wait for it and no worker is idle, its worker gets a new goroutine.
+//
+// pool.go has all of it. Any goroutine may schedule a task. Invariants:
+//
+//	I1  Every scheduled task runs exactly once, even if earlier tasks block or call runtime.Goexit.
+//	I2  The tasks of a worker leave its queue in the order in which they were scheduled.
+//	I3  An idle worker has no goroutine, so a Pool needs no shutdown.
+package workpool

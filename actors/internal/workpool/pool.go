@@ -1,0 +1,250 @@
+package workpool
+
+import (
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/timeservice"
+)
+
+// Most tasks take 10 to 200 µs.
+const (
+	// stealAfter is how long, in nanoseconds, a task must have run before a single task that waits for it may be stolen.
+	stealAfter = int64(200 * time.Microsecond)
+	// blockedAfter is how long a task may run, while others wait, before it counts as blocked.
+	blockedAfter = time.Millisecond
+)
+
+// Pool is a fixed set of workers.
+type Pool struct {
+	workers    []*Worker
+	clock      timeservice.Clock
+	throughput int
+	idle       atomic.Int32 // workers without a goroutine
+}
+
+// Worker is a queue of tasks, with a goroutine while there is work. It implements Proto.Actor's Dispatcher.
+type Worker struct {
+	pool *Pool
+	// The method values of main and checkBlocked, which would otherwise be allocated at each use.
+	mainFunc, checkBlockedFunc func()
+
+	mu      sync.Mutex // guards all below
+	queue   []func()
+	head    int
+	running bool
+	// generation identifies the current goroutine. One of an older generation has been replaced, and exits after its task.
+	generation int
+	claimed    int   // the newest generation that a goroutine has claimed
+	tasks      int   // how many have started
+	taskStart  int64 // when the last of them started, in Clock.Nanos
+
+	// The watchdog is a timer that detects a blocked task. It remembers generation and tasks from when it was set.
+	watchdogSet                     bool
+	watchedGeneration, watchedTasks int
+}
+
+// New returns a pool with a worker for each core that Go may use now. Workers report throughput to their mailboxes.
+func New(clock timeservice.Clock, throughput int) *Pool {
+	p := &Pool{clock: clock, throughput: throughput}
+	for range runtime.GOMAXPROCS(0) {
+		w := &Worker{pool: p}
+		w.mainFunc, w.checkBlockedFunc = w.main, w.checkBlocked
+		p.workers = append(p.workers, w)
+	}
+	p.idle.Store(int32(len(p.workers)))
+	return p
+}
+
+// Size returns the number of workers.
+func (p *Pool) Size() int { return len(p.workers) }
+
+// Worker returns worker i, modulo the size of the pool.
+func (p *Pool) Worker(i int) *Worker { return p.workers[i%len(p.workers)] }
+
+// Throughput returns how many messages a mailbox may deliver in one task.
+func (w *Worker) Throughput() int { return w.pool.throughput }
+
+// Schedule queues a task. It never blocks.
+func (w *Worker) Schedule(task func()) {
+	w.mu.Lock()
+	if w.head > 0 && len(w.queue) == cap(w.queue) { // compact the queue instead of growing it
+		n := copy(w.queue, w.queue[w.head:])
+		clear(w.queue[n:])
+		w.queue, w.head = w.queue[:n], 0
+	}
+	w.queue = append(w.queue, task)
+	backlog := false
+	if w.running {
+		w.setWatchdog()
+		backlog = w.hasBacklog()
+	} else {
+		w.start()
+	}
+	w.mu.Unlock()
+	if backlog && w.pool.idle.Load() > 0 {
+		w.pool.wakeIdle()
+	}
+}
+
+// hasBacklog reports whether other workers may steal from w. A single task first waits briefly, because it would lose
+// its warm caches on another core. w.mu is held.
+func (w *Worker) hasBacklog() bool {
+	n := len(w.queue) - w.head
+	return n > 1 || n == 1 && w.pool.clock.Nanos()-w.taskStart > stealAfter
+}
+
+// wakeIdle starts one idle worker, which will then steal a task.
+func (p *Pool) wakeIdle() {
+	for _, w := range p.workers {
+		w.mu.Lock()
+		wasIdle := !w.running
+		if wasIdle {
+			w.start()
+		}
+		w.mu.Unlock()
+		if wasIdle {
+			return
+		}
+	}
+}
+
+// start gives w a goroutine of a new generation. w.mu is held.
+func (w *Worker) start() {
+	w.running = true
+	w.pool.idle.Add(-1)
+	w.generation++
+	go w.mainFunc() // exits when it finds no task, or has been replaced
+}
+
+// main is the body of a worker's goroutine. If several have been started and none has run yet, the first to run claims
+// the newest generation, and the others exit.
+func (w *Worker) main() {
+	w.mu.Lock()
+	generation := w.generation
+	alreadyClaimed := w.claimed == generation
+	w.claimed = generation
+	w.mu.Unlock()
+	if !alreadyClaimed {
+		w.run(generation)
+	}
+}
+
+// run runs tasks until there are none, or the generation has been replaced.
+func (w *Worker) run(generation int) {
+	returned := false
+	defer func() {
+		if !returned { // a task has called runtime.Goexit
+			w.replace(generation)
+		}
+	}()
+	for task := w.next(generation); task != nil; task = w.next(generation) {
+		task()
+		runtime.Gosched() // lets the control actors run
+	}
+	returned = true
+}
+
+// next returns a task from w's queue, or else a stolen one. If it returns nil, the goroutine must exit.
+func (w *Worker) next(generation int) func() {
+	w.mu.Lock()
+	if w.generation != generation {
+		w.mu.Unlock()
+		return nil
+	}
+	task := w.pop()
+	w.tasks++
+	w.taskStart = w.pool.clock.Nanos()
+	w.mu.Unlock()
+	if task != nil {
+		return task
+	}
+	task = w.steal()
+	if task != nil {
+		return task
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.generation != generation {
+		return nil
+	}
+	task = w.pop() // one may have been scheduled while the lock was released
+	if task == nil {
+		w.running = false
+		w.pool.idle.Add(1)
+	}
+	return task
+}
+
+// pop removes and returns the oldest task, or nil. w.mu is held.
+func (w *Worker) pop() func() {
+	if w.head == len(w.queue) {
+		return nil
+	}
+	task := w.queue[w.head]
+	w.queue[w.head] = nil
+	w.head++
+	if w.head == len(w.queue) {
+		w.queue, w.head = w.queue[:0], 0
+	}
+	return task
+}
+
+// steal takes a task from another worker that has a backlog. It returns nil if there is none.
+func (w *Worker) steal() func() {
+	for _, victim := range w.pool.workers {
+		if victim == w {
+			continue
+		}
+		var task func()
+		victim.mu.Lock()
+		if victim.hasBacklog() {
+			task = victim.pop()
+		}
+		victim.mu.Unlock()
+		if task != nil {
+			return task
+		}
+	}
+	return nil
+}
+
+// setWatchdog starts the timer that keeps queued tasks from waiting forever for a blocked one. w.mu is held.
+func (w *Worker) setWatchdog() {
+	if w.watchdogSet {
+		return
+	}
+	w.watchdogSet, w.watchedGeneration, w.watchedTasks = true, w.generation, w.tasks
+	w.pool.clock.AfterFunc(blockedAfter, w.checkBlockedFunc)
+}
+
+// checkBlocked runs when the watchdog fires. If the same task is still running, it wakes an idle worker to steal the
+// queued tasks. If no worker is idle, it replaces w's goroutine.
+func (w *Worker) checkBlocked() {
+	w.mu.Lock()
+	w.watchdogSet = false
+	blocked := w.running && w.generation == w.watchedGeneration && w.tasks == w.watchedTasks
+	if w.head < len(w.queue) {
+		w.setWatchdog()
+		if blocked && w.pool.idle.Load() == 0 {
+			w.pool.idle.Add(1) // start subtracts it again
+			w.start()
+		}
+	}
+	w.mu.Unlock()
+	if blocked && w.pool.idle.Load() > 0 {
+		w.pool.wakeIdle()
+	}
+}
+
+// replace starts a successor for a goroutine that has exited within a task, unless it has one already.
+func (w *Worker) replace(generation int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.generation == generation {
+		w.pool.idle.Add(1) // start subtracts it again
+		w.start()
+	}
+}
