@@ -71,7 +71,8 @@ func (s *Server) proven(r *http.Request) bool {
 
 // refuse answers a request that may not enter, and has it in the log.
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, text string) {
-	s.noise.say("refused an HTTP request", "status", status, "method", r.Method, "path", fmt.Sprintf("%.256s", r.URL.Path), "host", fmt.Sprintf("%.256s", r.Host), "from", r.RemoteAddr)
+	s.noise.Warn("refused an HTTP request", "status", status, "method", r.Method, "path", fmt.Sprintf("%.256s", r.URL.Path),
+		"host", fmt.Sprintf("%.256s", r.Host), "from", r.RemoteAddr)
 	s.send(w, reply{status: status, body: failures{[]string{text}}})
 }
 

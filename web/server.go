@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/security"
 	"github.com/weirstream/weir/timeservice"
+	"github.com/weirstream/weir/web/internal/connlimit"
 )
 
 // Config is what a Server needs.
@@ -79,7 +80,7 @@ type Server struct {
 	large    chan struct{} // one token per large body
 	asking   chan struct{} // one token per answer that is made of all members'
 	uploads  chan struct{} // one token per file that is being read
-	noise    *noise
+	noise    *connlimit.Log
 	// openPatterns says of each pattern of mux whether it needs no token.
 	openPatterns map[string]bool
 	// optional has cfg.Cluster as each of the optional interfaces that it implements.
@@ -111,7 +112,7 @@ func New(cfg Config) (*Server, error) {
 		cfg: cfg, mux: http.NewServeMux(), tokens: append([]string{cfg.Token}, cfg.OtherTokens...), origins: http.NewCrossOriginProtection(),
 		peers: newPeers(cfg), triggers: newTriggers(cfg.Clock), streams: make(chan struct{}, maxStreams),
 		large: make(chan struct{}, maxLarge), asking: make(chan struct{}, maxAnswers), uploads: make(chan struct{}, maxUploads),
-		noise: &noise{log: cfg.Log, clock: cfg.Clock}, openPatterns: map[string]bool{}, optional: resolveOptional(cfg.Cluster),
+		noise: connlimit.NewLog(cfg.Log, cfg.Clock), openPatterns: map[string]bool{}, optional: resolveOptional(cfg.Cluster),
 	}
 	s.life, s.end = context.WithCancel(context.Background())
 	for _, t := range routes {
@@ -122,14 +123,14 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: cmp.Or(cfg.HeaderTime, headerTime), ReadTimeout: readTime, WriteTimeout: writeTime, IdleTimeout: idleTime,
-		MaxHeaderBytes: maxHeader, ErrorLog: log.New(s.noise, "", 0), ConnContext: withConn, ConnState: idling,
+		MaxHeaderBytes: maxHeader, ErrorLog: log.New(s.noise, "", 0), ConnContext: connlimit.ConnContext, ConnState: connlimit.ConnState,
 	}
 	return s, nil
 }
 
 // Serve answers what comes in on l, which it closes. It returns nil after Shutdown.
 func (s *Server) Serve(l net.Listener) error {
-	l = limitConnections(l, s.cfg.MaxConnections, s.noise)
+	l = connlimit.NewListener(l, s.cfg.MaxConnections, s.noise)
 	if s.cfg.TLS != nil {
 		c := s.cfg.TLS.Clone()
 		if len(c.NextProtos) == 0 {
@@ -172,7 +173,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 
 // ServeHTTP answers one request: authentication, then the route; a panic is answered 500 and logged once.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	hasAsked(r.Context())
+	connlimit.MarkRequest(r.Context())
 	if at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok {
 		if _, only := s.metricsPorts.Load(at.Port); only {
 			r.URL.Path, r.URL.RawPath = "/metrics", ""

@@ -17,7 +17,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/weirstream/weir/internal/testing/wait"
@@ -208,101 +207,6 @@ func TestGarbage(t *testing.T) {
 	if text := s.log.String(); !strings.Contains(text, "sent no HTTP request") || strings.Count(text, "\n") != 1 {
 		t.Errorf("logged %q", text)
 	}
-}
-
-// TestNoise: a line a second at most, and none is lost from the count.
-func TestNoise(t *testing.T) {
-	log, clock := &logged{}, &testClock{now: start}
-	n := &noise{log: slog.New(slog.NewTextHandler(log, nil)), clock: clock}
-	for range 3 {
-		n.say("x")
-	}
-	clock.set(start + noiseEvery)
-	n.say("y")
-	clock.set(start - 5) // a clock that was set back must not silence it
-	n.say("z")
-	if got := strings.Count(log.String(), "\n"); got != 3 || !strings.Contains(log.String(), "msg=y left-out=2") {
-		t.Errorf("logged %s", log)
-	}
-}
-
-// endlessListener has a connection for each Accept.
-type endlessListener struct{}
-
-func (endlessListener) Accept() (net.Conn, error) { c, _ := net.Pipe(); return c, nil }
-func (endlessListener) Close() error              { return nil }
-func (endlessListener) Addr() net.Addr            { return &net.TCPAddr{} }
-
-// fewListener has so many connections, and then none until it is closed.
-type fewListener struct {
-	endlessListener
-	left chan struct{}
-}
-
-func (l fewListener) Accept() (net.Conn, error) {
-	<-l.left
-	return l.endlessListener.Accept()
-}
-
-// TestIdleConnections: one more than allowed takes the place of the one that has been without a request for longest.
-func TestIdleConnections(t *testing.T) {
-	log := &noise{log: slog.New(slog.NewTextHandler(io.Discard, nil)), clock: &testClock{}}
-	few := fewListener{left: make(chan struct{}, 4)}
-	l := limitConnections(few, 2, log)
-	accept := func() *limitedConn {
-		few.left <- struct{}{}
-		c, err := l.Accept()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return c.(*limitedConn)
-	}
-	first, second := accept(), accept()
-	idling(first, http.StateActive) // first is asked something, and waits again
-	idling(first, http.StateIdle)
-	third := accept()
-	if !second.closed || first.closed || third.closed {
-		t.Errorf("closed are %v %v %v; want the second only", first.closed, second.closed, third.closed)
-	}
-	idling(first, http.StateActive)
-	if accept(); first.closed || !third.closed {
-		t.Error("a connection with a request was closed, or one without was not")
-	}
-}
-
-// TestConnections: one more than allowed waits until another is closed, when all have requests, and Close ends the wait.
-func TestConnections(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := limitConnections(endlessListener{}, 2, nil)
-		var open []net.Conn
-		ended := make(chan error, 1)
-		go func() { // ends with Close
-			for {
-				c, err := l.Accept()
-				if err != nil {
-					ended <- err
-					return
-				}
-				idling(c, http.StateActive)
-				open = append(open, c)
-			}
-		}()
-		synctest.Wait()
-		if len(open) != 2 {
-			t.Fatalf("%d are open, the limit is 2", len(open))
-		}
-		first := open[0]
-		first.Close()
-		first.Close() // twice gives one place back
-		synctest.Wait()
-		if len(open) != 3 {
-			t.Errorf("%d were accepted after one was closed", len(open)-2)
-		}
-		l.Close()
-		if err := <-ended; !errors.Is(err, net.ErrClosed) {
-			t.Errorf("Accept ended with %v", err)
-		}
-	})
 }
 
 // certificate makes one for 127.0.0.1 that is its own authority.

@@ -80,13 +80,13 @@ func getCatalog(r *request) (reply, error) {
 	}
 	if !r.connectsToTables() {
 		if r.Method == get && r.mayBeOldClient() {
-			r.server.noise.say("passwords of tables were masked for a client without the header "+SecretsHeader+
+			r.server.noise.Warn("passwords of tables were masked for a client without the header "+SecretsHeader+
 				": if it is an old SQL client, upgrade it or set weir.http.strict-secrets to false", "from", r.RemoteAddr)
 		}
 		return ok(ObjectList{shown})
 	}
 	if r.Header.Get(SecretsHeader) == "" {
-		r.server.noise.say("passwords of tables went to what seems an old SQL client: upgrade it, and set weir.http.strict-secrets to true",
+		r.server.noise.Warn("passwords of tables went to what seems an old SQL client: upgrade it, and set weir.http.strict-secrets to true",
 			"from", r.RemoteAddr)
 	}
 	r.event().Permission = security.Permission{Action: security.Use, Kind: security.Table, Name: "*"}

@@ -1,66 +1,65 @@
-package web
+package connlimit
 
 import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"sync/atomic"
-
-	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/timeservice"
 )
 
-// limitConnections lets n connections of l be open. When one more comes, the one is closed that has been without a request for
-// longest; Accept waits while there is none. So who opens many keeps nobody out.
-func limitConnections(l net.Listener, n int, log *noise) net.Listener {
-	return &limitedListener{Listener: l, log: log, free: make(chan struct{}, n), closed: make(chan struct{}), idle: map[*limitedConn]int64{}}
+// NewListener returns a listener that keeps at most n connections of l open.
+func NewListener(l net.Listener, n int, log *Log) net.Listener {
+	return &listener{Listener: l, log: log, tokens: make(chan struct{}, n), closed: make(chan struct{}), idle: map[*conn]int64{}}
 }
 
-type limitedListener struct {
+type listener struct {
 	net.Listener
-	log    *noise
-	free   chan struct{} // one token per open connection
-	once   sync.Once
-	closed chan struct{}
+	log       *Log
+	tokens    chan struct{} // a semaphore, with one token for each open connection
+	closeOnce sync.Once
+	closed    chan struct{}
 
-	mu    sync.Mutex             // guards what follows
-	idle  map[*limitedConn]int64 // connections without a request, numbered as they became so
-	count int64
+	mu       sync.Mutex      // guards all below
+	idle     map[*conn]int64 // connections without a request, and the order in which they became idle
+	sequence int64           // the highest value that idle has had
 }
 
-func (l *limitedListener) Accept() (net.Conn, error) {
-	c, err := l.Listener.Accept()
+func (l *listener) Accept() (net.Conn, error) {
+	accepted, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
 	select {
-	case l.free <- struct{}{}:
+	case l.tokens <- struct{}{}:
 	default:
-		l.closeIdle()
+		l.evictOldestIdle()
 		select {
-		case l.free <- struct{}{}:
+		case l.tokens <- struct{}{}:
 		case <-l.closed:
-			return nil, errors.Join(net.ErrClosed, c.Close())
+			return nil, errors.Join(net.ErrClosed, accepted.Close())
 		}
 	}
-	lc := &limitedConn{Conn: c, log: l.log, listener: l}
-	lc.release = sync.OnceFunc(func() {
-		l.forget(lc)
-		<-l.free
+	c := &conn{Conn: accepted, listener: l}
+	c.release = sync.OnceFunc(func() {
+		l.remove(c)
+		<-l.tokens
 	})
-	l.setIdle(lc, true)
-	return lc, nil
+	l.setIdle(c, true)
+	return c, nil
 }
 
-// closeIdle closes the connection that has waited for a request for longest.
-func (l *limitedListener) closeIdle() {
+func (l *listener) Close() error {
+	l.closeOnce.Do(func() { close(l.closed) })
+	return l.Listener.Close()
+}
+
+// evictOldestIdle closes the connection that has waited longest for a request, if any is idle.
+func (l *listener) evictOldestIdle() {
 	l.mu.Lock()
-	var oldest *limitedConn
+	var oldest *conn
 	for c, since := range l.idle {
 		if oldest == nil || since < l.idle[oldest] {
 			oldest = c
@@ -68,117 +67,78 @@ func (l *limitedListener) closeIdle() {
 	}
 	l.mu.Unlock()
 	if oldest != nil {
-		l.log.say("too many connections: closed one without a request", "from", oldest.RemoteAddr().String())
-		_ = oldest.Close()
+		l.log.Warn("too many connections: closed one without a request", "from", oldest.RemoteAddr().String())
+		_ = oldest.Close() // its token is released even if this fails
 	}
 }
 
-func (l *limitedListener) setIdle(c *limitedConn, idle bool) {
+func (l *listener) setIdle(c *conn, idle bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if delete(l.idle, c); idle && !c.closed {
-		l.count++
-		l.idle[c] = l.count
+	delete(l.idle, c)
+	if idle && !c.closed {
+		l.sequence++
+		l.idle[c] = l.sequence
 	}
 }
 
-func (l *limitedListener) forget(c *limitedConn) {
+func (l *listener) remove(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.idle, c)
 	c.closed = true
 }
 
-// idling is told by net/http when a connection begins a request, and when it waits for the next.
-func idling(c net.Conn, state http.ConnState) {
-	if t, ok := c.(*tls.Conn); ok {
-		c = t.NetConn()
-	}
-	lc, ok := c.(*limitedConn)
-	if ok && (state == http.StateIdle || state == http.StateActive) {
-		lc.listener.setIdle(lc, state == http.StateIdle)
-	}
-}
-
-func (l *limitedListener) Close() error {
-	l.once.Do(func() { close(l.closed) })
-	return l.Listener.Close()
-}
-
-// limitedConn gives its token back when it is closed, and says so when nothing it has sent was a request.
-type limitedConn struct {
+// conn is an accepted connection. Close releases its token, and logs a client that has sent bytes but no HTTP request.
+type conn struct {
 	net.Conn
-	log      *noise
-	listener *limitedListener
-	closed   bool // guarded by listener.mu
-	release  func()
-	read     atomic.Int64
-	asked    atomic.Bool // a request has come
+	listener   *listener
+	closed     bool // guarded by listener.mu
+	release    func()
+	bytesRead  atomic.Int64
+	hadRequest atomic.Bool
 }
 
-func (c *limitedConn) Read(b []byte) (int, error) {
+func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.read.Add(int64(n))
+	c.bytesRead.Add(int64(n))
 	return n, err
 }
 
-func (c *limitedConn) Close() error {
+func (c *conn) Close() error {
 	err := c.Conn.Close()
-	if n := c.read.Swap(0); n > 0 && !c.asked.Load() {
-		c.log.say("closed a connection that sent no HTTP request", "from", c.RemoteAddr().String(), "bytes", n)
+	if n := c.bytesRead.Swap(0); n > 0 && !c.hadRequest.Load() {
+		c.listener.log.Warn("closed a connection that sent no HTTP request", "from", c.RemoteAddr().String(), "bytes", n)
 	}
 	c.release()
 	return err
 }
 
+// ConnState is the hook for http.Server.ConnState. It tracks which connections are idle.
+func ConnState(c net.Conn, state http.ConnState) {
+	limited, ok := unwrapTLS(c).(*conn)
+	if ok && (state == http.StateIdle || state == http.StateActive) {
+		limited.listener.setIdle(limited, state == http.StateIdle)
+	}
+}
+
 type connKey struct{}
 
-// withConn lets a request find its connection.
-func withConn(ctx context.Context, c net.Conn) context.Context {
+// ConnContext is the hook for http.Server.ConnContext. It lets MarkRequest find the connection of a request.
+func ConnContext(ctx context.Context, c net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, unwrapTLS(c))
+}
+
+// MarkRequest records that the connection of a request's context has carried a valid HTTP request.
+func MarkRequest(ctx context.Context) {
+	if c, ok := ctx.Value(connKey{}).(*conn); ok {
+		c.hadRequest.Store(true)
+	}
+}
+
+func unwrapTLS(c net.Conn) net.Conn {
 	if t, ok := c.(*tls.Conn); ok {
-		c = t.NetConn()
+		return t.NetConn()
 	}
-	return context.WithValue(ctx, connKey{}, c)
-}
-
-// hasAsked notes that a request has come on its connection.
-func hasAsked(ctx context.Context) {
-	if c, ok := ctx.Value(connKey{}).(*limitedConn); ok {
-		c.asked.Store(true)
-	}
-}
-
-// noise logs what strangers cause: a line a second, and how many were left out since the one before.
-type noise struct {
-	log   *slog.Logger
-	clock timeservice.Clock
-
-	mu      sync.Mutex // guards what follows
-	last    flow.Time
-	dropped int
-}
-
-// noiseEvery is the least time between two lines, in milliseconds.
-const noiseEvery flow.Time = 1000
-
-func (n *noise) say(text string, args ...any) {
-	n.mu.Lock()
-	now := n.clock.Now()
-	if n.last != 0 && now >= n.last && now < n.last.Add(noiseEvery) {
-		n.dropped++
-		n.mu.Unlock()
-		return
-	}
-	if n.dropped > 0 {
-		args = append(args, "left-out", n.dropped)
-	}
-	n.last, n.dropped = now, 0
-	n.mu.Unlock()
-	n.log.Warn(text, args...)
-}
-
-// Write takes what net/http logs, such as TLS handshakes that fail.
-func (n *noise) Write(b []byte) (int, error) {
-	n.say(strings.TrimSpace(string(b)))
-	return len(b), nil
+	return c
 }
