@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/weirstream/weir/connectors/iceberg/internal/keyindex"
 	"github.com/weirstream/weir/sql/column"
 )
 
@@ -112,12 +113,15 @@ func (t *table) deleteIndex(manifests []manifest) (deleteIndex, error) {
 	return index, nil
 }
 
+// keyMemory is how many bytes of deleted keys an equalitySet keeps in memory before it spills them.
+const keyMemory = 16 << 20
+
 // equalitySet merges the files that delete by the same columns, so that a row takes one lookup however many there are. It does not
 // change once it is loaded.
 type equalitySet struct {
 	ids    []int64
 	fields []field // one top-level field for each id
-	keys   *keyIndex
+	keys   *keyindex.Index
 	newest int64
 	users  atomic.Int32 // a deleteCache, and the filters of open files
 }
@@ -125,7 +129,7 @@ type equalitySet struct {
 func release(sets []*equalitySet) {
 	for _, s := range sets {
 		if s.users.Add(-1) == 0 {
-			s.keys.close()
+			s.keys.Close()
 		}
 	}
 }
@@ -141,7 +145,7 @@ func (s *equalitySet) accessors(at []int) []accessor {
 }
 
 func (t *table) newEqualitySet(ids []int64) (*equalitySet, error) {
-	s := &equalitySet{ids: ids, keys: newKeyIndex(keyMemory)}
+	s := &equalitySet{ids: ids, keys: keyindex.New(keyMemory)}
 	for _, id := range ids {
 		fields, path := t.find(int(id))
 		if path == nil || !fieldAt(fields, path).sql().Comparable() {
@@ -164,7 +168,7 @@ func (s *equalitySet) load(ctx context.Context, t *table, f deleteFile) error {
 	return t.readDeletes(ctx, f, s.fields, func(b *column.Batch) (err error) {
 		for i := 0; i < b.N && err == nil; i++ {
 			key = rowKey(key[:0], accessors, b, i)
-			err = s.keys.add(key, f.sequence)
+			err = s.keys.Add(key, f.sequence)
 		}
 		return err
 	})
@@ -184,7 +188,7 @@ func (t *table) loadEqualities(ctx context.Context, files []deleteFile) (sets []
 		err = sets[at].load(ctx, t, files[i])
 	}
 	for i := 0; i < len(sets) && err == nil; i++ {
-		err = sets[i].keys.seal(ctx)
+		err = sets[i].keys.Seal(ctx)
 	}
 	if err != nil {
 		release(sets)
@@ -313,7 +317,7 @@ func (f *deleteFilter) apply(b *column.Batch, first int64) error {
 		gone := f.positions.has(first + int64(i))
 		for n := 0; n < len(f.sets) && !gone; n++ {
 			f.key = rowKey(f.key[:0], f.accessors[n], b, i)
-			sequence, err := f.sets[n].keys.lookup(f.key)
+			sequence, err := f.sets[n].keys.Lookup(f.key)
 			if err != nil {
 				return err
 			}

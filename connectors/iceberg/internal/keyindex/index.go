@@ -1,4 +1,4 @@
-package iceberg
+package keyindex
 
 import (
 	"bytes"
@@ -12,8 +12,6 @@ import (
 )
 
 const (
-	// keyMemory is how many bytes of deleted keys an index keeps in a hash table, and how many it sorts in memory.
-	keyMemory = 16 << 20
 	// keyOverhead estimates what an entry of the hash table takes in addition to its key, in bytes.
 	keyOverhead = 48
 	// minPageSize is in bytes. A lookup reads and scans one page.
@@ -22,28 +20,30 @@ const (
 	maxPages = 1 << 17
 )
 
-// keyIndex maps the keys of equality deletes to their highest sequence number. Beyond its memory it is a sorted temporary file.
-// One goroutine calls add and then seal. After that, any may call lookup.
-type keyIndex struct {
-	memory int // in bytes
-	recent map[string]int64
-	used   int // bytes of recent
+// Index maps keys to their highest sequence number. One goroutine calls Add and then Seal. After that, any goroutine
+// may call Lookup.
+type Index struct {
+	memory int              // the limit of used
+	recent map[string]int64 // the keys that have not been spilled
+	used   int              // bytes of recent
 
-	// Guards the fields below after seal, because a Space is for one goroutine at a time.
-	mu      sync.Mutex
-	space   *scratch.Space // nil while all keys fit into recent
-	sorter  scratch.RecordSorter
-	spilled int // bytes given to sorter
-	pages   *scratch.Log
-	firsts  []string // the first key of each page
-	buffer  []byte
+	// Guards the fields below after Seal, because a Space is not safe for concurrent use.
+	mu        sync.Mutex
+	space     *scratch.Space // nil while all keys fit into recent
+	sorter    scratch.RecordSorter
+	spilled   int // bytes given to sorter
+	pages     *scratch.Log
+	firstKeys []string // the first key of each page
+	buffer    []byte
 }
 
-func newKeyIndex(memory int) *keyIndex { return &keyIndex{memory: memory, recent: map[string]int64{}} }
+// New returns an index that keeps up to memory bytes in its hash table, and sorts as many in memory.
+func New(memory int) *Index { return &Index{memory: memory, recent: map[string]int64{}} }
 
 // spillFailure carries an error of the temporary file out of package scratch, whose functions return none.
 type spillFailure struct{ err error }
 
+// catchSpillFailure, when deferred, turns a panic with a spillFailure into an error.
 func catchSpillFailure(err *error) {
 	switch p := recover().(type) {
 	case nil:
@@ -54,7 +54,8 @@ func catchSpillFailure(err *error) {
 	}
 }
 
-func (x *keyIndex) add(key []byte, sequence int64) error {
+// Add records the sequence number of a key, unless the key has a higher one.
+func (x *Index) Add(key []byte, sequence int64) error {
 	old, known := x.recent[string(key)]
 	if !known {
 		x.used += len(key) + keyOverhead
@@ -69,7 +70,7 @@ func (x *keyIndex) add(key []byte, sequence int64) error {
 }
 
 // spill moves the recent keys to the sorter.
-func (x *keyIndex) spill() (err error) {
+func (x *Index) spill() (err error) {
 	defer catchSpillFailure(&err)
 	if x.space == nil {
 		x.space = scratch.NewPool("", int64(x.memory)).Open(func(err error) { panic(spillFailure{err}) }, nil)
@@ -85,8 +86,9 @@ func (x *keyIndex) spill() (err error) {
 	return nil
 }
 
-// seal writes the pages of an index that has spilled. A page has entries of a key's length, the key and its sequence number.
-func (x *keyIndex) seal(ctx context.Context) (err error) {
+// Seal prepares the index for lookups. If it has spilled, Seal merges the sorted keys and writes them to pages. An entry
+// of a page is the key's length, the key, and its highest sequence number.
+func (x *Index) Seal(ctx context.Context) (err error) {
 	if x.space == nil {
 		return nil
 	}
@@ -104,7 +106,7 @@ func (x *keyIndex) seal(ctx context.Context) (err error) {
 			highest = max(highest, sequence)
 		}
 		if len(page) == 0 {
-			x.firsts = append(x.firsts, strings.Clone(key))
+			x.firstKeys = append(x.firstKeys, strings.Clone(key))
 		}
 		page = binary.AppendVarint(append(binary.AppendUvarint(page, uint64(len(key))), key...), highest)
 		if len(page) >= pageSize || !more {
@@ -118,19 +120,20 @@ func (x *keyIndex) seal(ctx context.Context) (err error) {
 	return nil
 }
 
-// lookup returns the sequence number of a key, or 0.
-func (x *keyIndex) lookup(key []byte) (int64, error) {
+// Lookup returns the sequence number of a key, or 0.
+func (x *Index) Lookup(key []byte) (int64, error) {
 	if x.space == nil {
 		return x.recent[string(key)], nil
 	}
 	return x.search(key)
 }
 
-func (x *keyIndex) search(key []byte) (_ int64, err error) {
+// search finds the page of a key by binary search, and scans it.
+func (x *Index) search(key []byte) (_ int64, err error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	defer catchSpillFailure(&err)
-	after := sort.Search(len(x.firsts), func(i int) bool { return x.firsts[i] > string(key) })
+	after := sort.Search(len(x.firstKeys), func(i int) bool { return x.firstKeys[i] > string(key) })
 	if after == 0 {
 		return 0, nil
 	}
@@ -146,5 +149,5 @@ func (x *keyIndex) search(key []byte) (_ int64, err error) {
 	return 0, nil
 }
 
-// close deletes the temporary file.
-func (x *keyIndex) close() { _ = x.space.Close() } // nothing in it is needed any more
+// Close deletes the temporary file.
+func (x *Index) Close() { _ = x.space.Close() } // nothing in it is needed any more
