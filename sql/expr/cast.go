@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/sql/expr/internal/javatext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -168,14 +169,14 @@ func toText(from, to types.Type, zone *time.Location) converter {
 // fit cuts a text, or bytes, to the length of its type; CHAR and BINARY are filled up with pad.
 func fit(t types.Type, s, pad string) string {
 	if t.IsText() {
-		s = firstRunes(s, t.Length)
+		s = javatext.FirstRunes(s, t.Length)
 	} else if len(s) > t.Length {
 		s = s[:t.Length]
 	}
 	if t.Kind == types.Char || t.Kind == types.Binary {
 		have := len(s)
 		if t.IsText() {
-			have = runes(s)
+			have = javatext.RuneCount(s)
 		}
 		if have < t.Length {
 			s += repeat(pad, t.Length-have)

@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"math/rand/v2"
 	"regexp"
 	"strings"
 	"testing"
@@ -84,25 +83,6 @@ func TestNestingCostsNoMoreThanItsLength(t *testing.T) {
 	}
 	if got := Compile(bound, nil)(batch, batch.Selected()).Value(bound.Type(), 0); got != int64(2) {
 		t.Fatal(got)
-	}
-}
-
-// TestLetters holds the quick ways for texts against the plain ones.
-func TestLetters(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
-	letters := []rune("azAZ@[`{09äÄ東 ")
-	for range 20_000 {
-		s := make([]rune, r.IntN(20))
-		for i := range s {
-			s[i] = letters[r.IntN(len(letters)-r.IntN(2)*4)]
-		}
-		text, n := string(s), r.IntN(22)
-		if lower(text) != strings.ToLower(text) || upper(text) != strings.ToUpper(text) {
-			t.Fatalf("%q: %q, %q", text, lower(text), upper(text))
-		}
-		if want := string(s[:min(n, len(s))]); firstRunes(text, n) != want || cutRunes(text, n) != string(s[min(n, len(s)):]) {
-			t.Fatalf("%q, %d: %q, not %q", text, n, firstRunes(text, n), want)
-		}
 	}
 }
 

@@ -3,29 +3,14 @@ package expr
 import (
 	"fmt"
 	"reflect"
-	"strings"
 	"testing"
 	"unicode/utf16"
 	"unsafe"
 
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/expr/internal/javatext"
 	"github.com/weirstream/weir/sql/types"
 )
-
-func FuzzURLAndCase(f *testing.F) {
-	for _, s := range []string{"https://u@[::1]:80/c/1?a=%zz&b=2?#x", "jar:file:/a!/b?c", "url:mailto:a?b", "@AZ[`az{ ABCDEFGHÄ", "AΣ\xce"} {
-		f.Add(s)
-	}
-	f.Fuzz(func(t *testing.T, s string) {
-		if lower(s) != lowerUnicode(s) || upper(s) != upperUnicode(s) {
-			t.Errorf("%q: got %q and %q", s, lower(s), upper(s))
-		}
-		var u javaURL
-		if u.parse(s) && (!strings.Contains(s, u.authority.text+u.file) || !strings.HasPrefix(u.file, u.path)) {
-			t.Errorf("%q: got %+v", s, u)
-		}
-	})
-}
 
 func TestFieldReaderEqualsUnpack(t *testing.T) {
 	text, whole := types.Of(types.Varchar), types.Of(types.BigInt)
@@ -83,7 +68,8 @@ func FuzzTextsByWords(f *testing.F) {
 			hash = 31*hash + int32(c)
 		}
 		r := &row{args: []*column.Column{{Texts: []string{s}}}, types: []types.Type{types.Of(types.Varchar)}}
-		got := fmt.Sprintf("%s %s %d %d", appendHex(nil, []byte(s), 'a'), appendHex(nil, []byte(s), 'A'), runes(s), hashCode(r))
+		got := fmt.Sprintf("%s %s %d %d", javatext.AppendHex(nil, []byte(s), 'a'), javatext.AppendHex(nil, []byte(s), 'A'),
+			javatext.RuneCount(s), hashCode(r))
 		want := fmt.Sprintf("%x %X %d %d", s, s, len([]rune(s)), max(hash, -hash))
 		if got, want = got+fmt.Sprintln(parseDouble(s)), want+fmt.Sprintln(types.ParseFloat(s, 64)); got != want {
 			t.Errorf("%q: got %s, want %s", s, got, want)
@@ -100,23 +86,5 @@ func TestRoundClockEqualsRoundMoment(t *testing.T) {
 				t.Errorf("%d, up %v: got %d, want %d", v, up, got, want)
 			}
 		}
-	}
-}
-
-func TestPlainURLsEqualOthers(t *testing.T) {
-	parts, plain := []string{"", "a.b", "/", "//", "?", "q=1", "#", "@", ":", " ", "*_", "ü"}, 0
-	for i := range 2 * 12 * 12 * 12 * 12 {
-		s := []string{"http://", "https://"}[i%2] + parts[i/2%12] + parts[i/24%12] + parts[i/288%12] + parts[i/3456]
-		var quick, general javaURL
-		if !quick.parsePlain(s) {
-			continue
-		}
-		plain++
-		if !general.parse(s) || quick != general {
-			t.Fatalf("%q: got %+v, want %+v", s, quick, general)
-		}
-	}
-	if plain == 0 {
-		t.Error("no URL is plain")
 	}
 }

@@ -2,8 +2,8 @@ package expr
 
 import (
 	"math"
-	"unicode/utf16"
 
+	"github.com/weirstream/weir/sql/expr/internal/javatext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -17,21 +17,7 @@ func hashCode(r *row) (h int32) {
 	ofLong := func(v int64) int32 { return int32(v ^ v>>32) }
 	switch t := &r.types[0]; {
 	case t.IsText():
-		s := r.text(0)
-		for ; len(s) >= 8 && load64(s)&highs == 0; s = s[8:] { // eight steps at once: pairs, then fours
-			const bytes, halves, fourth = 0x00ff00ff00ff00ff, 0x0000ffff0000ffff, 31 * 31 * 31 * 31
-			w := load64(s)
-			w = w&bytes*31 + w>>8&bytes
-			w = w&halves*(31*31) + w>>16&halves
-			h = (h*fourth+int32(w))*fourth + int32(w>>32)
-		}
-		for _, c := range s {
-			if c > math.MaxUint16 {
-				high, low := utf16.EncodeRune(c)
-				h, c = 31*h+high, low
-			}
-			h = 31*h + c
-		}
+		h = javatext.HashCode(r.text(0))
 		return max(h, -h)
 	case t.Kind == types.Boolean && r.bool(0):
 		return 1231

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/expr/internal/javamath"
+	"github.com/weirstream/weir/sql/expr/internal/javatext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -18,26 +20,28 @@ func init() {
 	one := func(name string, f func(float64) float64) {
 		define(name+"(double) double", floatFunc(func(r *row) float64 { return f(r.float(0)) }))
 	}
-	for name, f := range map[string]func(float64) float64{"SQRT": math.Sqrt, "LN": logarithm, "LOG10": logarithm10, "EXP": exponential,
-		"SIN": sine, "COS": cosine, "TAN": tangent, "ASIN": arcSine, "ACOS": arcCosine, "ATAN": arcTangent,
-		"SINH": hyperbolicSine, "COSH": hyperbolicCosine, "TANH": hyperbolicTangent, "LOG": logarithm} {
+	for name, f := range map[string]func(float64) float64{
+		"SQRT": math.Sqrt, "LN": javamath.Log, "LOG10": javamath.Log10, "EXP": javamath.Exp,
+		"SIN": javamath.Sin, "COS": javamath.Cos, "TAN": javamath.Tan, "ASIN": javamath.Asin, "ACOS": javamath.Acos, "ATAN": javamath.Atan,
+		"SINH": javamath.Sinh, "COSH": javamath.Cosh, "TANH": javamath.Tanh, "LOG": javamath.Log,
+	} {
 		one(name, f)
 	}
-	one("LOG2", func(x float64) float64 { return logarithm(x) / math.Ln2 })
-	one("COT", func(x float64) float64 { return 1 / tangent(x) })
+	one("LOG2", func(x float64) float64 { return javamath.Log(x) / math.Ln2 })
+	one("COT", func(x float64) float64 { return 1 / javamath.Tan(x) })
 	one("DEGREES", func(x float64) float64 { return x * (180 / math.Pi) })
 	one("RADIANS", func(x float64) float64 { return x * (math.Pi / 180) })
 	define("LOG(double, double) double", prepared(func(*Call, *Env) any {
 		base, divisor := math.NaN(), 0.0 // of the previous row
 		return floatFunc(func(r *row) float64 {
 			if r.float(0) != base {
-				base, divisor = r.float(0), logarithm(r.float(0))
+				base, divisor = r.float(0), javamath.Log(r.float(0))
 			}
-			return logarithm(r.float(1)) / divisor
+			return javamath.Log(r.float(1)) / divisor
 		})
 	}))
-	define("POWER(double, double) double", floatFunc(func(r *row) float64 { return power(r.float(0), r.float(1)) }))
-	define("ATAN2(double, double) double", floatFunc(func(r *row) float64 { return arcTangent2(r.float(0), r.float(1)) }))
+	define("POWER(double, double) double", floatFunc(func(r *row) float64 { return javamath.Pow(r.float(0), r.float(1)) }))
+	define("ATAN2(double, double) double", floatFunc(func(r *row) float64 { return javamath.Atan2(r.float(0), r.float(1)) }))
 	define("PI() double!", floatFunc(func(*row) float64 { return math.Pi }))
 	define("E() double!", floatFunc(func(*row) float64 { return math.E }))
 	define("ABS(number) first", prepared(func(c *Call, _ *Env) any { return sign(c, false) }))
@@ -49,7 +53,7 @@ func init() {
 		var number [8]byte
 		var digits [16]byte
 		binary.BigEndian.PutUint64(number[:], uint64(r.int(0)))
-		return string(appendHex(digits[:0], number[:], 'A')[bits.LeadingZeros64(uint64(r.int(0))|1)/4:])
+		return string(javatext.AppendHex(digits[:0], number[:], 'A')[bits.LeadingZeros64(uint64(r.int(0))|1)/4:])
 	}))
 	define("RAND() double!", prepared(func(_ *Call, env *Env) any {
 		source := env.random()

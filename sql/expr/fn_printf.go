@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/sql/expr/internal/javatext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -107,7 +108,7 @@ func javaInt(digits string) (n int, ok bool) {
 }
 
 func padded(s, flags string, width int) string {
-	missing := width - runes(s)
+	missing := width - javatext.RuneCount(s)
 	switch {
 	case missing <= 0:
 		return s
@@ -144,7 +145,7 @@ func (r *row) formatted(i int, flags string, precision int, conversion string) (
 	case "s":
 		s := types.JavaText(t, v)
 		if precision >= 0 {
-			s = firstRunes(s, digits)
+			s = javatext.FirstRunes(s, digits)
 		}
 		return s, true
 	case "b":
@@ -156,7 +157,7 @@ func (r *row) formatted(i int, flags string, precision int, conversion string) (
 		if n, ok := v.(int64); ok && t.IsWhole() {
 			return string(rune(n)), true
 		}
-		if s, ok := v.(string); ok && runes(s) == 1 {
+		if s, ok := v.(string); ok && javatext.RuneCount(s) == 1 {
 			return s, true
 		}
 		return "", false

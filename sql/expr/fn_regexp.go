@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/column"
+	"github.com/weirstream/weir/sql/expr/internal/javatext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -29,7 +30,7 @@ func init() {
 		if m == nil {
 			return 0
 		}
-		return int64(runes(r.text(0)[:m[0]])) + 1
+		return int64(javatext.RuneCount(r.text(0)[:m[0]])) + 1
 	}), takesPatterns(1))
 	define("REGEXP_SUBSTR(text, text) text?", withPattern[string, textFunc](func(r *row, p *pattern) string {
 		return extract(r, p, 0)
@@ -110,7 +111,7 @@ func (b *binder) like(e *ast.Like) (Expr, error) {
 		}
 	}
 	if len(args) == 3 {
-		if s, ok := constantText(args[2]); ok && runes(s) != 1 {
+		if s, ok := constantText(args[2]); ok && javatext.RuneCount(s) != 1 {
 			return nil, wrong(e.Escape, "ESCAPE needs one character, not '"+shorten(s)+"'", "")
 		}
 	}

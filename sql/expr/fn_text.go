@@ -15,6 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/sql/expr/internal/javatext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -35,11 +36,11 @@ func map1(f func(string) string) textFunc {
 }
 
 func defineCases() {
-	define("UPPER(text) first", map1(upper))
-	define("LOWER(text) first", map1(lower))
+	define("UPPER(text) first", map1(javatext.Upper))
+	define("LOWER(text) first", map1(javatext.Lower))
 	define("INITCAP(text) first", map1(initcap))
 	define("REVERSE(text) text?", map1(reverse))
-	define("CHAR_LENGTH(text) int", intFunc(func(r *row) int64 { return int64(runes(r.text(0))) }))
+	define("CHAR_LENGTH(text) int", intFunc(func(r *row) int64 { return int64(javatext.RuneCount(r.text(0))) }))
 	alias("CHARACTER_LENGTH", "CHAR_LENGTH")
 	define("TRIM(word, text) varying", trimFunc("", 1, 1))
 	define("TRIM(word, text, text)", textFunc(func(r *row) string {
@@ -107,10 +108,10 @@ func defineParts() {
 	define("SUBSTRING(text, bigint) varying?", textFunc(func(r *row) string { return substring(r, r.text(0), r.int(1), whole) }))
 	define("SUBSTRING(text, bigint, bigint) varying?", textFunc(func(r *row) string { return substring(r, r.text(0), r.int(1), r.int(2)) }))
 	alias("SUBSTR", "SUBSTRING")
-	define("LEFT(text, bigint) varying?", textFunc(func(r *row) string { return firstRunes(r.text(0), int(max(r.int(1), 0))) }))
+	define("LEFT(text, bigint) varying?", textFunc(func(r *row) string { return javatext.FirstRunes(r.text(0), int(max(r.int(1), 0))) }))
 	define("RIGHT(text, bigint) varying?", textFunc(func(r *row) string {
 		s := r.text(0)
-		return cutRunes(s, max(runes(s)-int(max(r.int(1), 0)), 0))
+		return javatext.SkipRunes(s, max(javatext.RuneCount(s)-int(max(r.int(1), 0)), 0))
 	}))
 	locate := intFunc(func(r *row) int64 {
 		from := int64(1)
@@ -138,7 +139,7 @@ func defineParts() {
 		return instr(r.text(0), r.text(1), from, nth)
 	}))
 	define("OVERLAY(text, text, int[, int])", textFunc(func(r *row) string {
-		n := int64(runes(r.text(1)))
+		n := int64(javatext.RuneCount(r.text(1)))
 		if len(r.args) == 4 {
 			n = r.int(3)
 		}
@@ -188,11 +189,11 @@ func substring(r *row, s string, from, n int64) string {
 	case from > 0:
 		from--
 	case from < 0:
-		if from += int64(runes(s)); from < 0 {
+		if from += int64(javatext.RuneCount(s)); from < 0 {
 			return ""
 		}
 	}
-	return firstRunes(cutRunes(s, int(from)), int(n))
+	return javatext.FirstRunes(javatext.SkipRunes(s, int(from)), int(n))
 }
 
 // find is the place of part in s, counted in characters from 1, not before from; 0 for none.
@@ -200,15 +201,15 @@ func find(s, part string, from int64) int64 {
 	if from < 1 {
 		from = 1
 	}
-	head := firstRunes(s, int(min(from-1, math.MaxInt32)))
-	if int64(runes(head)) < from-1 {
+	head := javatext.FirstRunes(s, int(min(from-1, math.MaxInt32)))
+	if int64(javatext.RuneCount(head)) < from-1 {
 		return 0
 	}
 	i := strings.Index(s[len(head):], part)
 	if i < 0 {
 		return 0
 	}
-	return int64(runes(s[:len(head)+i])) + 1
+	return int64(javatext.RuneCount(s[:len(head)+i])) + 1
 }
 
 func instr(s, part string, from, nth int64) int64 {
@@ -220,7 +221,7 @@ func instr(s, part string, from, nth int64) int64 {
 		if at == 0 {
 			return 0
 		}
-		return int64(runes(s)) + 2 - at - int64(runes(part))
+		return int64(javatext.RuneCount(s)) + 2 - at - int64(javatext.RuneCount(part))
 	}
 	at := int64(0)
 	for range nth {
@@ -233,15 +234,15 @@ func instr(s, part string, from, nth int64) int64 {
 }
 
 func overlay(s, with string, from, n int64) string {
-	length := int64(runes(s))
+	length := int64(javatext.RuneCount(s))
 	if from <= 0 || from > length {
 		return s
 	}
 	tail := ""
 	if n > 0 && from+n <= length {
-		tail = cutRunes(s, int(from-1+n))
+		tail = javatext.SkipRunes(s, int(from-1+n))
 	}
-	return firstRunes(s, int(from-1)) + with + tail
+	return javatext.FirstRunes(s, int(from-1)) + with + tail
 }
 
 func part(r *row, s, by string, i int64) string {
@@ -250,7 +251,7 @@ func part(r *row, s, by string, i int64) string {
 		return ""
 	}
 	if len(by) == 1 {
-		s, i = skipSeparators(s, by[0], i)
+		s, i = javatext.SkipSeparators(s, by[0], i)
 	}
 	for ; ; i-- {
 		head, rest, more := cutAt(s, by)
@@ -356,13 +357,13 @@ func pad(r *row, left bool) string {
 		r.setNull()
 		return ""
 	}
-	s = firstRunes(s, int(n))
-	missing := int(n) - runes(s)
+	s = javatext.FirstRunes(s, int(n))
+	missing := int(n) - javatext.RuneCount(s)
 	if missing == 0 {
 		return s
 	}
-	each := runes(with)
-	times, rest := missing/each, firstRunes(with, missing%each)
+	each := javatext.RuneCount(with)
+	times, rest := missing/each, javatext.FirstRunes(with, missing%each)
 	b := r.bufferFor(int64(len(s)) + int64(times)*int64(len(with)) + int64(len(rest)))
 	if left {
 		return r.finish(append(append(appendRepeated(b, with, times), rest...), s...))
@@ -447,7 +448,7 @@ type hashFunction struct {
 
 func (h hashFunction) of(r *row) string { return h.digits(r, bytesOf(r.text(0))) }
 
-func (r *row) hex(sum []byte) string { return r.finish(appendHex(r.buffer(), sum, 'a')) }
+func (r *row) hex(sum []byte) string { return r.finish(javatext.AppendHex(r.buffer(), sum, 'a')) }
 
 func defineHashes() {
 	hashes := map[string]hashFunction{
@@ -494,7 +495,7 @@ func defineCodes() {
 		return textFunc(func(*row) string { return env.Catalog })
 	}), isVolatile)
 	define("HEX(string) text", textFunc(func(r *row) string {
-		return r.finish(appendHex(r.bufferFor(2*int64(len(r.text(0)))), bytesOf(r.text(0)), 'A'))
+		return r.finish(javatext.AppendHex(r.bufferFor(2*int64(len(r.text(0)))), bytesOf(r.text(0)), 'A'))
 	}))
 	define("UNHEX(text) bytes?", textFunc(func(r *row) string {
 		s := r.text(0)
@@ -537,7 +538,7 @@ func defineCodes() {
 	}))
 	define("ENCODE(text, text) bytes", textFunc(func(r *row) string {
 		r.reserveRecoded()
-		b, ok := encode(r.text(0), r.text(1))
+		b, ok := javatext.Encode(r.text(0), r.text(1))
 		if !ok {
 			r.call.fail("write 'UTF-8'", "unknown character set '%s'", shorten(r.text(1)))
 		}
@@ -545,7 +546,7 @@ func defineCodes() {
 	}))
 	define("DECODE(bytes, text) text", textFunc(func(r *row) string {
 		r.reserveRecoded()
-		s, ok := decode(r.text(0), r.text(1))
+		s, ok := javatext.Decode(r.text(0), r.text(1))
 		if !ok {
 			r.call.fail("write 'UTF-8'", "unknown character set '%s'", shorten(r.text(1)))
 		}
@@ -557,7 +558,7 @@ func defineCodes() {
 		if err != nil {
 			r.setNull()
 		}
-		return decodeUTF8(s)
+		return javatext.DecodeUTF8(s)
 	}))
 	define("PARSE_URL(text, text[, text]) text?", textFunc(parseURL))
 	is := func(name string, text func(string) bool, number func(types.Type) bool) {

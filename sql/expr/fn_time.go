@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/expr/internal/javatext"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -303,7 +304,7 @@ func toTimestamp(r *row, cache *datePatterns) (int64, bool) {
 		if m, ok := parseMoment(cache.of(r, r.text(1), false), s); ok {
 			return ts.At(m.days, m.nanos), true // an offset is dropped, as in Flink
 		}
-		m, ok := parseJDBC(trimControls(s))
+		m, ok := parseJDBC(javatext.Trim(s))
 		return ts.At(m.days, m.nanos), ok
 	}
 	return ts.ParseTimestamp(s, ' ')

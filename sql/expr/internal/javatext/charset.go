@@ -1,4 +1,4 @@
-package expr
+package javatext
 
 import (
 	"encoding/binary"
@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// charset is the form in which a character set has its texts.
-func charset(name string) string {
+// CanonicalCharset resolves the aliases of a character set's name. It returns "" for an unknown one.
+func CanonicalCharset(name string) string {
 	switch strings.ToUpper(strings.ReplaceAll(name, "_", "-")) {
 	case "UTF-8", "UTF8":
 		return "UTF-8"
@@ -22,26 +22,16 @@ func charset(name string) string {
 	return ""
 }
 
-// recodedGrowth is the most memory that encode and decode take for each byte of input, unless it is UTF-8.
-const recodedGrowth = 8
-
-// reserveRecoded reserves the memory to convert argument 0 from or to the character set in argument 1.
-func (r *row) reserveRecoded() {
-	if n := len(r.text(0)); n > maxBuffer && charset(r.text(1)) != "UTF-8" {
-		r.reserve(recodedGrowth * int64(n))
-	}
-}
-
-// encode is a text as bytes of a character set. Characters that the set lacks are question marks.
-func encode(s, set string) (string, bool) {
-	switch form := charset(set); form {
+// Encode returns the bytes of s in a character set, or false if that is unknown. Unmappable characters become '?'.
+func Encode(s, charset string) (string, bool) {
+	switch canonical := CanonicalCharset(charset); canonical {
 	case "":
 		return "", false
 	case "UTF-8":
 		return s, true
 	case "ASCII", "LATIN1":
 		limit := rune(0x80)
-		if form == "LATIN1" {
+		if canonical == "LATIN1" {
 			limit = 0x100
 		}
 		out := make([]byte, 0, len(s))
@@ -53,9 +43,9 @@ func encode(s, set string) (string, bool) {
 		}
 		return string(out), true
 	default:
-		order := byteOrder(form)
+		order := byteOrder(canonical)
 		var out []byte
-		if !strings.HasSuffix(form, "E") && s != "" {
+		if !strings.HasSuffix(canonical, "E") && s != "" { // without BE or LE in its name, UTF-16 starts with a byte order mark
 			out = append(out, 0xfe, 0xff)
 		}
 		for _, u := range utf16.Encode([]rune(s)) {
@@ -70,33 +60,33 @@ type appendOrder interface {
 	binary.AppendByteOrder
 }
 
-func byteOrder(form string) appendOrder {
-	if strings.HasSuffix(form, "LE") {
+func byteOrder(canonical string) appendOrder {
+	if strings.HasSuffix(canonical, "LE") {
 		return binary.LittleEndian
 	}
 	return binary.BigEndian
 }
 
-// decode is the text of bytes in a character set.
-func decode(b, set string) (string, bool) {
-	switch form := charset(set); form {
+// Decode converts bytes from a character set to UTF-8. It reports false if the character set is unknown.
+func Decode(b, charset string) (string, bool) {
+	switch canonical := CanonicalCharset(charset); canonical {
 	case "":
 		return "", false
 	case "UTF-8":
-		return decodeUTF8(b), true
+		return DecodeUTF8(b), true
 	case "ASCII", "LATIN1":
 		out := make([]rune, len(b))
 		for i, c := range []byte(b) {
 			out[i] = rune(c)
-			if form == "ASCII" && c >= 0x80 {
+			if canonical == "ASCII" && c >= 0x80 {
 				out[i] = utf8.RuneError
 			}
 		}
 		return string(out), true
 	default:
-		order := byteOrder(form)
+		order := byteOrder(canonical)
 		switch {
-		case strings.HasSuffix(form, "E"):
+		case strings.HasSuffix(canonical, "E"): // the name gives the byte order
 		case strings.HasPrefix(b, "\xff\xfe"):
 			order, b = binary.LittleEndian, b[2:]
 		case strings.HasPrefix(b, "\xfe\xff"):
@@ -110,9 +100,9 @@ func decode(b, set string) (string, bool) {
 	}
 }
 
-// decodeUTF8 replaces each malformed sequence by U+FFFD, as Java does. Such a sequence is an incomplete character, a
+// DecodeUTF8 replaces each malformed sequence by U+FFFD, as Java does. Such a sequence is an incomplete character, a
 // surrogate, or else one byte.
-func decodeUTF8(b string) string {
+func DecodeUTF8(b string) string {
 	if utf8.ValidString(b) {
 		return b
 	}
@@ -128,6 +118,7 @@ func decodeUTF8(b string) string {
 	return out.String()
 }
 
+// malformedBytes returns the length of the malformed sequence at the start of b.
 func malformedBytes(b string) int {
 	if b[0] == 0xed { // Java reads a surrogate like another character of three bytes
 		b = "\xec" + b[1:min(len(b), 3)]

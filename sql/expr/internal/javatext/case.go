@@ -1,4 +1,4 @@
-package expr
+package javatext
 
 import (
 	"strings"
@@ -6,10 +6,30 @@ import (
 	"unicode/utf8"
 )
 
-// This file changes the case of text beyond ASCII, as Java's String does in an English locale.
+// Lower is Java's String.toLowerCase in an English locale.
+func Lower(s string) string {
+	if !hasRangeOrNonASCII(s, 'A', 'Z') {
+		return s
+	}
+	if out, ok := swapCase(s, 'A', 'Z'); ok {
+		return out
+	}
+	return lowerUnicode(s)
+}
 
-// longCapitals has the letters whose capital is several characters, from Unicode's SpecialCasing.txt.
-var longCapitals = map[rune]string{
+// Upper is Java's String.toUpperCase in an English locale.
+func Upper(s string) string {
+	if !hasRangeOrNonASCII(s, 'a', 'z') {
+		return s
+	}
+	if out, ok := swapCase(s, 'a', 'z'); ok {
+		return out
+	}
+	return upperUnicode(s)
+}
+
+// specialUpper has the letters whose upper case has several characters, from Unicode's SpecialCasing.txt.
+var specialUpper = map[rune]string{
 	'ß': "SS", 'ŉ': "\u02bcN", 'ǰ': "J\u030c", 'ΐ': "\u0399\u0308\u0301", 'ΰ': "\u03a5\u0308\u0301", 'և': "\u0535\u0552",
 	'ẖ': "H\u0331", 'ẗ': "T\u0308", 'ẘ': "W\u030a", 'ẙ': "Y\u030a", 'ẚ': "A\u02be", 'ὐ': "\u03a5\u0313",
 	'ὒ': "\u03a5\u0313\u0300", 'ὔ': "\u03a5\u0313\u0301", 'ὖ': "\u03a5\u0313\u0342", 'ᾲ': "\u1fba\u0399", 'ᾳ': "\u0391\u0399",
@@ -22,14 +42,15 @@ var longCapitals = map[rune]string{
 	'ﬔ': "\u0544\u0535", 'ﬕ': "\u0544\u053b", 'ﬖ': "\u054e\u0546", 'ﬗ': "\u0544\u053d",
 }
 
+// upperUnicode is Upper for any string.
 func upperUnicode(s string) string {
 	out := make([]byte, 0, len(s))
 	for _, c := range s {
 		switch {
 		case c >= 'ᾀ' && c <= 'ᾯ': // alpha, eta and omega with eight accents each and a subscript iota, in two cases
 			out = append(utf8.AppendRune(out, [...]rune{'Ἀ', 'Ἠ', 'Ὠ'}[(c-'ᾀ')/16]+c%8), "Ι"...)
-		case c >= 'ß' && longCapitals[c] != "":
-			out = append(out, longCapitals[c]...)
+		case c >= 'ß' && specialUpper[c] != "":
+			out = append(out, specialUpper[c]...)
 		default:
 			out = utf8.AppendRune(out, unicode.ToUpper(c))
 		}
@@ -37,6 +58,8 @@ func upperUnicode(s string) string {
 	return string(out)
 }
 
+// lowerUnicode is Lower for any string. Java differs from package strings in two letters: a dotted capital I keeps its
+// dot, and a sigma at the end of a word takes its final form.
 func lowerUnicode(s string) string {
 	if !strings.Contains(s, "Σ") && !strings.Contains(s, "İ") {
 		return strings.ToLower(s)
@@ -55,10 +78,11 @@ func lowerUnicode(s string) string {
 	return string(out)
 }
 
-// casedInWord reports whether the word of a letter has another letter with a case in s, which is the text before or after it. As in
-// Java's BreakIterator, a word has letters and numbers. One hyphen, apostrophe or the like may join two letters, or two digits.
+// casedInWord reports whether the word that contains a sigma has a cased letter in s. s is the text after the sigma, or
+// before it if backward is set. As in Java's BreakIterator, a word consists of letters and digits, and a single joiner
+// may stand between two letters or two digits.
 func casedInWord(s string, backward bool) bool {
-	// joined says that the last character was such a sign. marked says that marks have been passed, which belong to the next one.
+	// joined: the previous character was a joiner. marked: combining marks were skipped, and their base character is next.
 	var inNumber, joined, marked bool
 	for s != "" {
 		var c rune
@@ -72,10 +96,10 @@ func casedInWord(s string, backward bool) bool {
 		}
 		letter, digit := isWordLetter(c), unicode.IsNumber(c)
 		switch mark := unicode.In(c, unicode.Mn, unicode.Me); {
-		case unicode.Is(unicode.Cf, c) && c != softHyphen:
+		case unicode.Is(unicode.Cf, c) && c != softHyphen: // format characters are ignored
 		case mark && (backward || !joined):
 			marked = backward
-		case !joined && !marked && joins(c, inNumber):
+		case !joined && !marked && isWordJoiner(c, inNumber):
 			joined = true
 		case !letter && !digit, joined && digit != inNumber:
 			return false
@@ -90,20 +114,21 @@ func casedInWord(s string, backward bool) bool {
 
 const softHyphen = '\u00ad'
 
-func joins(c rune, digits bool) bool {
+// isWordJoiner reports whether c may join two digits, or else two letters, in a word: a hyphen, an apostrophe or the like.
+func isWordJoiner(c rune, digits bool) bool {
 	if digits {
 		return strings.ContainsRune("\"',.\u066b", c)
 	}
 	return strings.ContainsRune("\"'.\u00ad\u2027", c) || unicode.In(c, unicode.Pd, unicode.Pc)
 }
 
-// isWordLetter leaves out the scripts of Japanese, each of which makes words of its own.
+// isWordLetter excludes the Japanese scripts, each of which forms separate words.
 func isWordLetter(c rune) bool {
 	return unicode.In(c, unicode.L, unicode.Mc) && !unicode.In(c, unicode.Han, unicode.Hiragana, unicode.Katakana) && c != 'ー'
 }
 
 // otherCased has the modifier letters and Roman numerals that Java counts as cased.
 var otherCased = &unicode.RangeTable{R16: []unicode.Range16{
-	{Lo: 0x2b0, Hi: 0x2b8, Stride: 1}, {Lo: 0x2c0, Hi: 0x2c1, Stride: 1}, {Lo: 0x2e0, Hi: 0x2e4, Stride: 1}, {Lo: 0x37a, Hi: 0x37a, Stride: 1},
-	{Lo: 0x1d2c, Hi: 0x1d61, Stride: 1}, {Lo: 0x2160, Hi: 0x217f, Stride: 1},
+	{Lo: 0x2b0, Hi: 0x2b8, Stride: 1}, {Lo: 0x2c0, Hi: 0x2c1, Stride: 1}, {Lo: 0x2e0, Hi: 0x2e4, Stride: 1},
+	{Lo: 0x37a, Hi: 0x37a, Stride: 1}, {Lo: 0x1d2c, Hi: 0x1d61, Stride: 1}, {Lo: 0x2160, Hi: 0x217f, Stride: 1},
 }}

@@ -1,0 +1,8 @@
+// Package javamath has the elementary functions of SQL, with the results of java.lang.Math.
+//
+// Java's Sin, Cos, Tan, Exp, Log, Log10 and Pow are almost always correctly rounded, while those of package math are
+// often off by one unit in the last place (ulp). So these functions compute with twice the precision, and round once.
+//
+// Reading order: functions.go (those seven), doubledouble.go (the arithmetic), estimate.go (their fast paths),
+// series.go (their slow paths), fdlibm.go (the inverse trigonometric and the hyperbolic functions). All are pure.
+package javamath

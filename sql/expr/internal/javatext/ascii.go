@@ -1,0 +1,143 @@
+package javatext
+
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"unicode/utf16"
+	"unicode/utf8"
+	"unsafe"
+)
+
+// This file has the fast paths for ASCII. They process eight bytes at a time in a 64-bit word (SWAR).
+
+const (
+	eachByte = 0x0101010101010101 // a byte times this is that byte in all eight positions
+	highBits = 0x80 * eachByte    // none of these is set in ASCII
+)
+
+// load64 returns the first eight bytes of s, in little-endian order.
+func load64(s string) uint64 {
+	_ = s[7] // one bounds check for all
+	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
+		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
+}
+
+// hasRangeOrNonASCII reports whether s has a byte from first to last, or one that is not ASCII.
+func hasRangeOrNonASCII(s string, first, last byte) bool {
+	for ; len(s) >= 8; s = s[8:] {
+		w := load64(s)
+		// The first sum sets the high bit of each byte that is at least first, the second that of each byte above last.
+		if w&highBits != 0 || (w+uint64(0x80-first)*eachByte)&^(w+uint64(0x7f-last)*eachByte)&highBits != 0 {
+			return true
+		}
+	}
+	for i := range len(s) {
+		if s[i] >= utf8.RuneSelf || s[i] >= first && s[i] <= last {
+			return true
+		}
+	}
+	return false
+}
+
+// swapCase flips the case of the letters from first to last. It reports false if s is not ASCII.
+func swapCase(s string, first, last uint64) (string, bool) {
+	out := make([]byte, len(s)+8)
+	copy(out, s)
+	for b := out; len(b) > 8; b = b[8:] {
+		w := binary.LittleEndian.Uint64(b)
+		if w&highBits != 0 {
+			return "", false
+		}
+		letters := (w + (0x80-first)*eachByte) &^ (w + (0x7f-last)*eachByte) & highBits
+		binary.LittleEndian.PutUint64(b, w^letters>>2) // 0x80>>2 is the bit that distinguishes the cases
+	}
+	return unsafe.String(&out[0], len(s)), true
+}
+
+// RuneCount returns the number of code points in s.
+func RuneCount(s string) int {
+	ascii := 0
+	for len(s)-ascii >= 8 && load64(s[ascii:])&highBits == 0 {
+		ascii += 8
+	}
+	return ascii + utf8.RuneCountInString(s[ascii:])
+}
+
+// FirstRunes returns the first n code points of s.
+func FirstRunes(s string, n int) string {
+	if len(s) <= n {
+		return s
+	}
+	i := 0
+	for i < n && s[i] < utf8.RuneSelf {
+		i++
+	}
+	if i == n {
+		return s[:n]
+	}
+	n -= i
+	for j := range s[i:] {
+		if n == 0 {
+			return s[:i+j]
+		}
+		n--
+	}
+	return s
+}
+
+// SkipRunes returns s without its first n code points.
+func SkipRunes(s string, n int) string { return s[len(FirstRunes(s, n)):] }
+
+// SkipSeparators returns s after its first n separators. It stops early when fewer than eight bytes remain, and
+// returns the number of separators that the caller must still skip.
+func SkipSeparators(s string, separator byte, n int64) (string, int64) {
+	for ; n > 0 && len(s) >= 8; s = s[8:] {
+		w := load64(s) ^ uint64(separator)*eachByte
+		// found has the high bit of each byte of w that is zero, which is where s has a separator.
+		for found := ^(w&^highBits + 0x7f*eachByte | w) & highBits; found != 0; found &= found - 1 {
+			n--
+			if n == 0 {
+				return s[bits.TrailingZeros64(found)/8+1:], 0
+			}
+		}
+	}
+	return s, n
+}
+
+// AppendHex appends two hexadecimal digits for each byte. ten is the digit for 10: 'a' or 'A'.
+func AppendHex(b, data []byte, ten uint64) []byte {
+	// digits spreads the eight nibbles of four bytes over eight bytes, and turns each into its digit.
+	digits := func(w uint64) uint64 {
+		w = (w | w<<16) & 0x0000ffff0000ffff
+		w = (w | w<<8) & 0x00ff00ff00ff00ff
+		w = (w>>4 | w<<8) & (0x0f * eachByte)
+		return w + '0'*eachByte + (w+6*eachByte)>>4&eachByte*(ten-'0'-10)
+	}
+	for ; len(data) >= 4; data = data[4:] {
+		b = binary.LittleEndian.AppendUint64(b, digits(uint64(binary.LittleEndian.Uint32(data))))
+	}
+	for _, c := range data {
+		b = binary.LittleEndian.AppendUint16(b, uint16(digits(uint64(c))))
+	}
+	return b
+}
+
+// HashCode is Java's String.hashCode: a polynomial in 31 over the UTF-16 code units of s.
+func HashCode(s string) (h int32) {
+	for ; len(s) >= 8 && load64(s)&highBits == 0; s = s[8:] { // eight ASCII bytes at once: combine pairs, then groups of four
+		const bytes, halves, fourth = 0x00ff00ff00ff00ff, 0x0000ffff0000ffff, 31 * 31 * 31 * 31
+		w := load64(s)
+		w = w&bytes*31 + w>>8&bytes
+		w = w&halves*(31*31) + w>>16&halves
+		h = (h*fourth+int32(w))*fourth + int32(w>>32)
+	}
+	for _, c := range s {
+		if c > math.MaxUint16 {
+			high, low := utf16.EncodeRune(c)
+			h, c = 31*h+high, low
+		}
+		h = 31*h + c
+	}
+	return h
+}
