@@ -49,7 +49,7 @@ func checkDirection(r *Repo, report func(*File, token.Pos, string, ...any)) {
 // plugin, and cannot leave the package, whose unexported flags and errors they share.
 var taggedCommands = []string{
 	"cleanup.go", "kafka.go", "kafka_brokers.go", "kafka_transactions.go", "python.go", "sql.go", "sql_cases.go", "sql_gateway.go",
-	"sql_infer.go", "sql_shell.go", "sql_standin.go", "sql_upgrade.go", "sqlprofile.go", "standalone.go", "yarn.go",
+	"sql_infer.go", "sql_shell.go", "sql_upgrade.go", "sqlprofile.go", "standalone.go", "yarn.go",
 }
 
 var weirTag = regexp.MustCompile(`(?m)^//go:build .*\bweir_`)

@@ -1,14 +1,15 @@
-//go:build !weir_lean || weir_sql
-
-package cli
+package sqlcases
 
 import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/weirstream/weir/connectors"
@@ -22,44 +23,59 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// inputSuffix ends the name of a file with the rows that a test case gives a table.
+// inputSuffix ends the name of a file with the input rows of a table.
 const inputSuffix = ".input.jsonl"
 
-// standIns take the place of all connectors of a script that is tested with given rows. So the script is the one of production, and
-// reaches none of its systems.
-type standIns struct {
-	prefix string // of the files with rows
+// mockTables replaces all connectors of a script: sources read input files, and sinks collect their rows. So a
+// production script can be tested unchanged, without access to external systems.
+type mockTables struct {
+	prefix string // of the paths of the input files
 	// mu guards written: each sink has a goroutine of its own.
 	mu      sync.Mutex
 	written map[string]*results.Collected
 }
 
-// standIn is the connector of one table.
-type standIn struct {
-	*standIns
+// mockTables returns the mocks of a case, or nil if it has no input files.
+func (c *Case) mockTables() *mockTables {
+	prefix := strings.TrimSuffix(filepath.Base(c.expected), "expected.jsonl")
+	files, _ := os.ReadDir(c.dir) // it has just been copied
+	if !slices.ContainsFunc(files, func(f fs.DirEntry) bool {
+		return strings.HasPrefix(f.Name(), prefix) && strings.HasSuffix(f.Name(), inputSuffix)
+	}) {
+		return nil
+	}
+	return &mockTables{prefix: c.dir + string(filepath.Separator) + prefix, written: map[string]*results.Collected{}}
+}
+
+// mockTable is the connector of one table.
+type mockTable struct {
+	*mockTables
 	name      string
 	changelog plan.Changelog
 }
 
-func (s *standIns) connect(path []string, def *ast.CreateTable) (plan.Connector, error) {
-	c := standIn{standIns: s, name: path[len(path)-1]}
-	if def.PrimaryKey != nil { // a given row takes the place of the one before with its key
+func (s *mockTables) connect(path []string, def *ast.CreateTable) (plan.Connector, error) {
+	c := mockTable{mockTables: s, name: path[len(path)-1]}
+	if def.PrimaryKey != nil { // an input row replaces the previous row with its key
 		c.changelog = plan.Upserts
 	}
 	return c, nil
 }
 
-// Scan reads JSON with a member for each column, metadata columns too.
-func (s standIn) Scan() (*plan.Scan, error) {
+// Scan reads the table's input file: JSON lines with a field for each column, including metadata columns.
+func (s mockTable) Scan() (*plan.Scan, error) {
 	file := s.prefix + s.name + inputSuffix
 	if _, err := os.Stat(file); err != nil {
 		return nil, fmt.Errorf("the test case has no rows for this table: write them to %s", file)
 	}
 	source := func(columns []plan.Column) (connectors.Source[column.Batch], error) {
-		def := &ast.CreateTable{Options: []ast.Option{{Key: "connector", Value: "filesystem"}, {Key: "format", Value: "json"}, {Key: "path", Value: file}}}
+		def := &ast.CreateTable{Options: []ast.Option{
+			{Key: "connector", Value: "filesystem"}, {Key: "format", Value: "json"}, {Key: "path", Value: file},
+		}}
 		var physical []plan.Column
 		for _, c := range columns {
-			def.Columns, physical = append(def.Columns, ast.ColumnDef{Name: c.Name, Type: c.Type}), append(physical, plan.Column{Name: c.Name, Type: c.Type})
+			def.Columns = append(def.Columns, ast.ColumnDef{Name: c.Name, Type: c.Type})
+			physical = append(physical, plan.Column{Name: c.Name, Type: c.Type})
 		}
 		files, err := table.New([]string{s.name}, def, table.Env{})
 		if err != nil {
@@ -77,8 +93,8 @@ func (s standIn) Scan() (*plan.Scan, error) {
 	}}, nil
 }
 
-// Write keeps the rows that are left of all changes.
-func (s standIn) Write(w plan.Write) (*plan.Sink, error) {
+// Write returns a sink that applies its changelog to a table in memory.
+func (s mockTable) Write(w plan.Write) (*plan.Sink, error) {
 	fields := make([]types.Field, len(w.Columns))
 	for i, c := range w.Columns {
 		fields[i] = types.Field{Name: c.Name, Type: c.Type}
@@ -99,8 +115,8 @@ func (s standIn) Write(w plan.Write) (*plan.Sink, error) {
 	})}, nil
 }
 
-// lines are the rows of all tables that were written. Those of several tables stand behind their names.
-func (s *standIns) lines(ordered bool) (lines []string) {
+// lines returns the rows of all written tables. If there are several, each row is wrapped as {"table":row}.
+func (s *mockTables) lines(ordered bool) (lines []string) {
 	for _, name := range slices.Sorted(maps.Keys(s.written)) {
 		for _, line := range s.written[name].Lines(ordered) {
 			if len(s.written) > 1 {

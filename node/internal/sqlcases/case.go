@@ -1,0 +1,154 @@
+package sqlcases
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/node/sqlengine"
+	"github.com/weirstream/weir/sql/catalog"
+	"github.com/weirstream/weir/sql/results"
+	sql "github.com/weirstream/weir/sql/session"
+)
+
+// Case is a SQL script with its expected rows.
+type Case struct {
+	name     string
+	dir      string // its inputs; ${DIR} in the script
+	script   string // the path of the script
+	expected string // the path of the expected rows, which are JSON lines
+}
+
+// Find returns the cases below a directory. A script without expected rows is a case only if write is set.
+func Find(root string, write bool) ([]Case, error) {
+	var all []Case
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || filepath.Ext(path) != ".sql" {
+			return err
+		}
+		c := Case{name: path, dir: filepath.Dir(path), script: path, expected: strings.TrimSuffix(path, ".sql") + ".expected.jsonl"}
+		if filepath.Base(path) == "job.sql" {
+			c.name, c.expected = c.dir, filepath.Join(c.dir, "expected.jsonl")
+		}
+		if _, err := os.Stat(c.expected); err != nil && !write {
+			return nil
+		}
+		all = append(all, c)
+		return nil
+	})
+	return all, err
+}
+
+// Check runs the case, prints any error or difference to out, and reports whether it passed. If write is set, it saves
+// the result as the expected rows instead of comparing it.
+func (c *Case) Check(ctx context.Context, out io.Writer, write bool) bool {
+	old, err := os.ReadFile(c.expected)
+	if err != nil && !write {
+		fmt.Fprintf(out, "%s: %v\n", c.name, err)
+		return false
+	}
+	first, rest, _ := strings.Cut(string(old), "\n")
+	ordered := strings.HasPrefix(first, "//") && strings.Contains(first, "ordered")
+	if ordered {
+		old = []byte(rest)
+	}
+	got, err := c.run(ctx, ordered)
+	if err != nil {
+		fmt.Fprintf(out, "%s: %v\n", c.name, err)
+		return false
+	}
+	if write {
+		text := strings.Join(got, "\n") + "\n"
+		if ordered {
+			text = first + "\n" + text
+		}
+		err := os.WriteFile(c.expected, []byte(text), 0o666)
+		fmt.Fprintf(out, "%s: %d rows written\n", c.name, len(got))
+		return err == nil
+	}
+	want := slices.DeleteFunc(strings.Split(string(old), "\n"), func(l string) bool { return strings.TrimSpace(l) == "" })
+	unifyFormatting(want, got)
+	if !ordered {
+		slices.Sort(want)
+		slices.Sort(got)
+	}
+	if slices.Equal(want, got) {
+		return true
+	}
+	fmt.Fprintf(out, "%s: expected %d rows, got %d\n", c.name, len(want), len(got))
+	printDiff(out, want, got)
+	return false
+}
+
+// run runs the script in a copy of its directory. It returns the rows of the last statement if that is a SELECT, and
+// otherwise the rows that the script has written.
+func (c *Case) run(ctx context.Context, ordered bool) ([]string, error) {
+	script, err := os.ReadFile(c.script)
+	if err != nil {
+		return nil, err
+	}
+	work, err := os.MkdirTemp("", "weir-sql-*")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(work) // it is in the system's temporary directory
+	if err := os.CopyFS(filepath.Join(work, "case"), os.DirFS(c.dir)); err != nil {
+		return nil, err
+	}
+	work = filepath.Join(work, "case")
+	if err := os.RemoveAll(filepath.Join(work, "out")); err != nil { // output of a manual run
+		return nil, err
+	}
+	var rows results.Collected
+	selected := false
+	cfg := sql.Config{
+		Store: catalog.NewMemory(), Engine: &sqlengine.Local{}, Out: io.Discard, Err: io.Discard,
+		Settings: sql.Settings{"parallelism.default": "1"},
+		Output: func(sql.Settings, bool) (results.Output, error) {
+			selected = true
+			return &rows, nil
+		},
+		Started: func(_ string, query bool) { selected = selected && query },
+	}
+	mocks := c.mockTables()
+	if mocks != nil {
+		cfg.Connect = mocks.connect
+	}
+	if err := sql.New(cfg).Run(ctx, strings.ReplaceAll(string(script), "${DIR}", work)); err != nil && !errors.Is(err, sql.ErrQuit) {
+		return nil, err
+	}
+	if selected {
+		return rows.Lines(ordered), nil
+	}
+	if mocks != nil {
+		return mocks.lines(ordered), nil
+	}
+	return readLines(filepath.Join(work, "out"))
+}
+
+// readLines returns the sorted lines of all files below a directory, except hidden ones.
+func readLines(dir string) ([]string, error) {
+	var lines []string
+	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() || d.Name()[0] == '.' || d.Name()[0] == '_' {
+			return err
+		}
+		b, err := os.ReadFile(path)
+		for _, l := range bytes.Split(bytes.TrimSpace(b), []byte{'\n'}) {
+			lines = append(lines, string(l))
+		}
+		return err
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, errors.New("the script has no SELECT, and writes nothing to ${DIR}/out")
+	}
+	slices.Sort(lines)
+	return lines, err
+}
