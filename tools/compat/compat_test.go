@@ -29,13 +29,13 @@ func TestCompare(t *testing.T) {
 			t.Fatalf("git %s: %v: %s", args, err, out)
 		}
 	}
-	if findings, err := compare(root, "HEAD", "HEAD"); err != nil || len(findings) > 0 {
+	if findings, err := compare(root, "HEAD", "HEAD", false); err != nil || len(findings) > 0 {
 		t.Fatalf("the release differs from itself: %q, %v", findings, err)
 	}
 
 	write("stream/a.go", "package stream\n\n"+long+"y\nfunc Kept() {}\nfunc Added() {}\nfunc Changed(string) {}\n")
 	write("actors/a.go", "package actors\n\n"+long+"\n")
-	got, err := compare(root, "HEAD", "HEAD")
+	got, err := compare(root, "HEAD", "HEAD", false)
 	want := []string{
 		"stream/a.go:3: 144 characters, and the limit is 140: wrap the line",
 		"incompatible API change: ./stream.Changed: changed from func(int) to func(string)",
@@ -44,7 +44,10 @@ func TestCompare(t *testing.T) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v\nwant %q", got, err, want)
 	}
-	if _, err := compare(root, "missing", "HEAD"); err == nil {
+	if got, err := compare(root, "HEAD", "HEAD", true); err != nil || !slices.Equal(got, want[:1]) {
+		t.Errorf("lines only: got %q, %v", got, err)
+	}
+	if _, err := compare(root, "missing", "HEAD", false); err == nil {
 		t.Error("a release that is not in the history is accepted")
 	}
 }
