@@ -16,7 +16,12 @@
 //   - restorecheck.go: the checks before a job starts from a checkpoint.
 //   - env.go, jobs.go, events.go, stats.go, insight.go, progress.go and failure.go.
 //
-// Packages local and node start a Node. The dispatcher runs the mailboxes, except that a worker (workers.go) runs those
+// The package is large because its actors form one supervision tree with one protocol of unexported messages, and most
+// features (rescaling, adoption, unaligned checkpoints) have a part in the job master, the TaskManager and the subtask.
+// Even the mailbox knows some of these messages. What needs none of them is in other packages: the transports (control,
+// dataplane, shuffle), the work-stealing pool (internal/workpool), and the state machines (scheduler, checkpoint).
+//
+// Packages local and node start a Node. The dispatcher runs the mailboxes, except that Workers (workers.go) run those
 // of subtasks. An actor handles one message at a time. Blocking work (uploads, manifests, commits, split discovery)
 // runs through Env.Go, and its result comes back as a message. Invariants:
 //

@@ -7,7 +7,12 @@
 // route.go (which node answers a request), access.go (permissions), forward.go (forwarding to the leader, one member or
 // all), trigger.go (work that outlives its request), ids.go (32-digit hex ids), then flink_*.go and weir_*.go, each with
 // the declarations of its routes and their handlers. watch.go, holds.go and waits.go diagnose a job's problems. page.go
-// serves the web UI, whose sources are in ui.
+// serves the web UI, whose sources are in ui. Package internal/connlimit limits open connections.
+//
+// The package is large because it declares every route of two APIs next to its handler and its response types. The
+// handlers share the unexported request and route types, which do the forwarding and authorization, and each is
+// independent of most others. The diagnosis reads the same job and checkpoint types that the handlers return, and these
+// contain its types in turn.
 //
 // The node creates a Server for its Cluster and calls Serve with a listener. Each request runs on its own goroutine,
 // and so does each triggered operation, until Shutdown. Invariants:

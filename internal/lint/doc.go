@@ -4,8 +4,8 @@
 //
 // Reading order: repo.go (the parsed source, and findings), layers.go, imports.go (owners), direction.go, clocks.go
 // (concurrency, clocks and random numbers), seam.go (operators must not depend on disk state), names.go, examples.go,
-// sizes.go (files, functions, package comments, formatting). Exemptions are listed next to their rule, each with its
-// reason. Invariants:
+// sizes.go (files, functions, packages, package comments, formatting). Exemptions are listed next to their rule, each
+// with its reason. Invariants:
 //
 //	I1  Every rule has a snippet in lint_test.go that violates it.
 //	I2  A finding names the file, the line, the rule and the fix.

@@ -70,6 +70,7 @@ func Rules() []Rule {
 		{"examples", checkExamples},
 		{"aliases", checkAliases},
 		{"size", checkSizes},
+		{"size", checkPackageSizes},
 		{"gofmt", checkFormat},
 	}
 }
