@@ -173,7 +173,8 @@ func (o *Outbox) await(full func() bool) {
 		if o.attend != nil {
 			o.attend()
 		}
-		if o.drain(); !full() {
+		o.drain()
+		if !full() {
 			return
 		}
 		select {

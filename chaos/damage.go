@@ -89,7 +89,8 @@ func damageStore(ctx context.Context, s *strike) error {
 		}
 		s.run.cluster.end(nodes[0], syscall.SIGKILL, 0)
 		repair, err := s.damageOneOf(s.run.storedFiles(id))
-		if failure = s.again(ctx, nodes...); err != nil {
+		failure = s.again(ctx, nodes...)
+		if err != nil {
 			return err
 		}
 		pause(ctx, s.upTo(2*time.Second, maxBad))

@@ -274,7 +274,8 @@ func (r *Run) rounds(ctx context.Context) {
 		r.print("round %d: %s, %d records%s", round, id, r.config().Count, how)
 		var end ending
 		for ended := false; !ended; ended = r.endRound(end.job) {
-			if end = r.follow(ctx, round); end.job == "" {
+			end = r.follow(ctx, round)
+			if end.job == "" {
 				return
 			}
 		}

@@ -241,7 +241,7 @@ func TestClusterOnS3(t *testing.T) {
 			t.Logf("the job: %+v\nlog of the leader:\n%s", j, lead.log)
 		}
 	}()
-	wait.Until(t, "it goes on from a checkpoint in the bucket", func() bool {
+	wait.Until(t, "it resumes from a checkpoint in the bucket", func() bool {
 		j = state()
 		return j.Restarts >= 1 && j.State == "RUNNING" && checkpoints().Restored != nil && j.Vertices[0].Subtasks[0].Host != host
 	})

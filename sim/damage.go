@@ -121,7 +121,8 @@ func (d *damage) spoil(name, how string) (kind string) {
 	next := d.next
 	d.next = ""
 	data, err := checkpoint.ReadAll(d.memory, name, checkpoint.MaxManifest)
-	if d.next = next; err != nil {
+	d.next = next
+	if err != nil {
 		panic(err)
 	}
 	d.cluster.world.trace.note("damage", "%s is %s", name, how)

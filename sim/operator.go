@@ -92,7 +92,8 @@ func (o *operator) completed(id flow.CheckpointID) {
 	done := checkpoint.Completion{Submitted: spec.Submitted, ID: id}
 	insist(func() error { return checkpoint.MarkCompleted(c.store, spec.Dir, done) })
 	insist(func() error { return checkpoint.UnmarkBefore(c.store, spec.Dir, done) })
-	if c.damage.badReads = 0; c.damage.next != "" {
+	c.damage.badReads = 0
+	if c.damage.next != "" {
 		c.damage.badReads++
 	}
 	if c.raft.record.Spec.Dir == o.dir {

@@ -115,7 +115,8 @@ func (c *Cold) MakeRoom() {
 // NoteInput tells about how many bytes of records the subtask has got. Tables otherwise measure themselves by the number of rows and
 // look-ups, and a few large records can fill the memory.
 func (c *Cold) NoteInput(bytes int64) {
-	if c.input += bytes; c.input < minMeasuredInput || c.input < c.budget.piece() {
+	c.input += bytes
+	if c.input < minMeasuredInput || c.input < c.budget.piece() {
 		return
 	}
 	c.input = 0

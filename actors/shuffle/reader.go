@@ -54,7 +54,8 @@ func read(f checkpoint.File, channel int, from int64, take func(block []byte, en
 	end := int64(0)
 	for entry := range slices.Chunk(index, indexEntry) {
 		offset := end
-		if end += int64(binary.LittleEndian.Uint32(entry[4:])); int(binary.LittleEndian.Uint32(entry)) != channel || offset < from {
+		end += int64(binary.LittleEndian.Uint32(entry[4:]))
+		if int(binary.LittleEndian.Uint32(entry)) != channel || offset < from {
 			continue
 		}
 		if block, err = readAt(f, block, offset, end-offset); err != nil {

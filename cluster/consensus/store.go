@@ -62,7 +62,8 @@ func openStore(path string) (*store, error) {
 	fresh := false
 	err = db.View(func(tx *bbolt.Tx) error {
 		first, _ := tx.Cursor().First() // only the key matters
-		if fresh = first == nil; fresh {
+		fresh = first == nil
+		if fresh {
 			return nil
 		}
 		return checkBuckets(tx)

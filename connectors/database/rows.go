@@ -95,7 +95,8 @@ func (b *Batch) Write(ctx context.Context) error {
 	var fenced error // not returned through Again, which would make it permanent
 	err := b.db.Again(ctx, "write to "+b.batch.table.name, func(ctx context.Context) error {
 		if b.lease != nil {
-			if fenced = b.lease(); fenced != nil { // it is returned below
+			fenced = b.lease()
+			if fenced != nil { // it is returned below
 				return nil
 			}
 		}

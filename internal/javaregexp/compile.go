@@ -40,7 +40,8 @@ func compile(pattern string, whole bool) (*Regexp, error) {
 	}
 	re := &Regexp{source: pattern, groups: groups, slots: 2*groups + 2}
 	c := &compiler{re: re, references: t.contains(func(t *tree) bool { return t.kind == kindReference })}
-	if re.start = c.compile(t, matchNode); c.nodes > maxNodes {
+	re.start = c.compile(t, matchNode)
+	if c.nodes > maxNodes {
 		return nil, &UnsupportedError{Construct: fmt.Sprintf("a pattern of more than %d parts, with each repeated group written out,", maxNodes)}
 	}
 	if !c.memoizable(t) {
@@ -135,13 +136,15 @@ func (c *compiler) run(s set, least, most int, g greed, next *node) *node {
 		n.op = opChar
 		return n
 	}
-	if n.final = least == most || g == possessive || !of.first.overlaps(next.first); g == lazy && !n.final {
+	n.final = least == most || g == possessive || !of.first.overlaps(next.first)
+	if g == lazy && !n.final {
 		n.op = opLazyRun
 	}
 	if least == 0 {
 		n.first = n.first.union(next.first)
 	}
-	if c.re.size += min(least, maxRunSize); most != unlimited {
+	c.re.size += min(least, maxRunSize)
+	if most != unlimited {
 		c.re.size += min(most-least, maxRunSize)
 	}
 	return c.numbered(n)
@@ -192,7 +195,8 @@ func (c *compiler) look(t *tree, next *node) *node {
 		end = behindEndNode
 	}
 	n := &node{op: opLook, behind: t.behind, negated: t.negated, least: t.least, most: t.most, next: next, first: next.first}
-	if n.other = c.enclosed(t, func() *node { return c.compile(t.subs[0], end) }); t.captures() {
+	n.other = c.enclosed(t, func() *node { return c.compile(t.subs[0], end) })
+	if t.captures() {
 		n.first = allBytes // it captures even if next fails
 	}
 	return n
@@ -247,7 +251,8 @@ func (c *compiler) iteration(t *tree, required bool, next, exit *node) *node {
 	checked := body.mayBeEmpty() && !t.optional() && (backtracks || !required)
 	if checked {
 		c.mark = c.newSlot()
-		if next = (&node{op: opProgress, mark: c.mark, next: next, first: next.first}); backtracks {
+		next = &node{op: opProgress, mark: c.mark, next: next, first: next.first}
+		if backtracks {
 			next.other, next.first = exit, next.first.union(exit.first)
 		}
 	}

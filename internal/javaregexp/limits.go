@@ -20,7 +20,8 @@ const (
 // begin prepares for the searches in one text, which share the limit.
 func (m *Matcher) begin(text string) {
 	m.text, m.previousEnd, m.err, m.lastRound = text, 0, nil, false
-	if m.steps = stepsBeforeMemo * (int64(len(text)) + 8); m.eager {
+	m.steps = stepsBeforeMemo * (int64(len(text)) + 8)
+	if m.eager {
 		m.steps = 0
 	}
 	if len(text) > math.MaxInt32 { // frames have offsets of 32 bits
@@ -35,7 +36,8 @@ func (m *Matcher) end() {
 }
 
 func (m *Matcher) abandon(limit int64, unit string) {
-	if m.steps = -1; m.err == nil {
+	m.steps = -1
+	if m.err == nil {
 		m.err = &LimitError{Limit: limit, Unit: unit}
 	}
 }

@@ -53,7 +53,8 @@ const failed = -1
 func (m *Matcher) match(n *node, at int) int {
 	s, base := m.text, len(m.stack)
 	for {
-		if m.steps--; m.steps < 0 && !m.extend() {
+		m.steps--
+		if m.steps < 0 && !m.extend() {
 			m.stack = m.stack[:base]
 			return failed
 		}
@@ -93,11 +94,13 @@ func (m *Matcher) match(n *node, at int) int {
 		default:
 			next, at = m.rareStep(n, at)
 		}
-		if n = next; at == failed {
+		n = next
+		if at == failed {
 			if len(m.stack) == base {
 				return failed
 			}
-			if n, at = m.backtrack(base); at == failed {
+			n, at = m.backtrack(base)
+			if at == failed {
 				return failed
 			}
 		}
@@ -110,7 +113,8 @@ func (m *Matcher) rareStep(n *node, at int) (*node, int) {
 	switch n.op {
 	case opLazyRun:
 		end, count := m.longest(n.class, at, n.least)
-		if ok = count == n.least && (m.visited == nil || !m.revisits(n, end)); ok {
+		ok = count == n.least && (m.visited == nil || !m.revisits(n, end))
+		if ok {
 			at = m.lengthen(n, end, n.most-n.least)
 		}
 	case opCapture:
@@ -153,11 +157,13 @@ func (m *Matcher) backtrack(base int) (*node, int) {
 		case opCapture:
 			m.slots[n.slot], m.slots[n.slot+1] = at, limit
 		case opRun:
-			if at = m.shorten(n, m.before(at), limit); at != failed {
+			at = m.shorten(n, m.before(at), limit)
+			if at != failed {
 				return n.next, at
 			}
 		case opLazyRun:
-			if at = m.grow(n, at); at != failed {
+			at = m.grow(n, at)
+			if at != failed {
 				at = m.lengthen(n, at, limit-1)
 			}
 			if at != failed {
@@ -272,11 +278,13 @@ func (m *Matcher) unvisitedRun(n *node, at int) int {
 func (m *Matcher) shorten(n *node, end, shortest int) int {
 	s, first, at := m.text, n.next.first, end
 	for at > shortest && at < len(s) && !first[s[at]] {
-		if at--; s[at] >= utf8.RuneSelf {
+		at--
+		if s[at] >= utf8.RuneSelf {
 			at = m.before(at + 1)
 		}
 	}
-	if m.steps -= int64(end - at); at > shortest {
+	m.steps -= int64(end - at)
+	if at > shortest {
 		m.push(n, at, shortest)
 	}
 	return at
@@ -285,7 +293,8 @@ func (m *Matcher) shorten(n *node, end, shortest int) int {
 // lengthen returns the first position from at on, and within room characters, at which the node after a lazy run may match.
 func (m *Matcher) lengthen(n *node, at, room int) int {
 	for ; room > 0 && !m.mayBegin(n.next, at); room-- {
-		if at = m.grow(n, at); at == failed {
+		at = m.grow(n, at)
+		if at == failed {
 			return failed
 		}
 	}
@@ -297,7 +306,8 @@ func (m *Matcher) lengthen(n *node, at, room int) int {
 
 // grow adds a character to a lazy run.
 func (m *Matcher) grow(n *node, at int) int {
-	if m.steps--; at < len(m.text) && n.class.ascii[m.text[at]] {
+	m.steps--
+	if at < len(m.text) && n.class.ascii[m.text[at]] {
 		at++
 	} else {
 		at = m.char(n.class, at)
@@ -319,7 +329,8 @@ func (m *Matcher) looks(n *node, at int) (found bool) {
 	outer := m.behindEnd
 	m.behindEnd = at
 	for count := 0; count <= n.most && m.err == nil; count++ {
-		if found = count >= n.least && m.mayBegin(n.other, at) && m.match(n.other, at) != failed; found || at == 0 {
+		found = count >= n.least && m.mayBegin(n.other, at) && m.match(n.other, at) != failed
+		if found || at == 0 {
 			break
 		}
 		at = m.before(at)

@@ -53,7 +53,8 @@ func parse(pattern string) (t *tree, groups int, err error) {
 		return nil, 0, &UnsupportedError{Construct: "a pattern of more than 1 MiB"}
 	}
 	p := &parser{in: expandQuotes([]rune(pattern))}
-	if t = p.choice(); p.peek() != eof {
+	t = p.choice()
+	if p.peek() != eof {
 		p.invalid("a ) has no opening (")
 	}
 	return t, p.groups, p.err
@@ -160,7 +161,8 @@ func (p *parser) folding() folding {
 
 // counted returns s, which the tree will keep.
 func (p *parser) counted(s set) set {
-	if p.spans += len(s); p.spans > maxSpans {
+	p.spans += len(s)
+	if p.spans > maxSpans {
 		p.unsupported("a pattern whose classes have more than %d ranges", maxSpans)
 	}
 	return s
@@ -168,7 +170,8 @@ func (p *parser) counted(s set) set {
 
 // nest enters a group or brackets. The caller calls the result when it leaves them.
 func (p *parser) nest() (leave func()) {
-	if p.depth++; p.depth > maxNesting {
+	p.depth++
+	if p.depth > maxNesting {
 		p.unsupported("nesting of more than %d levels", maxNesting)
 	}
 	return func() { p.depth-- }
@@ -254,9 +257,11 @@ func (p *parser) literals() (chars []rune) {
 		case eof, '$', '.', '^', '(', ')', '[', '|':
 			return chars
 		}
-		if p.at++; c == '\\' {
+		p.at++
+		if c == '\\' {
 			var ok bool
-			if c, ok = p.escapedChar(); !ok {
+			c, ok = p.escapedChar()
+			if !ok {
 				p.at = start
 				return chars
 			}
@@ -314,8 +319,10 @@ func (p *parser) counts() (least, most int) {
 		p.invalid(`a { does not begin a count such as {2,5}; write \{ for the character`)
 	}
 	least = p.count()
-	if most = least; p.accept(',') {
-		if most = unlimited; p.peek() != '}' {
+	most = least
+	if p.accept(',') {
+		most = unlimited
+		if p.peek() != '}' {
 			most = p.count()
 		}
 	}
@@ -331,7 +338,8 @@ func (p *parser) counts() (least, most int) {
 func (p *parser) count() int {
 	var n int64
 	for isDigit(p.peek()) {
-		if n = 10*n + int64(p.take()-'0'); n > unlimited {
+		n = 10*n + int64(p.take()-'0')
+		if n > unlimited {
 			p.invalid("a count is above %d", unlimited)
 		}
 	}

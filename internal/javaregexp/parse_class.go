@@ -7,7 +7,8 @@ func (p *parser) brackets() set {
 		p.at++
 	}
 	s := p.members()
-	if p.at++; negated {
+	p.at++
+	if negated {
 		return s.complement()
 	}
 	return s
@@ -80,7 +81,8 @@ func (p *parser) member() set {
 
 // rangeEnd reads a character. At an escape of another kind it stops after the backslash. In a range, \v is the vertical tab.
 func (p *parser) rangeEnd(inRange bool) (c rune, ok bool) {
-	switch c = p.take(); {
+	c = p.take()
+	switch {
 	case c != '\\':
 		return c, true
 	case inRange && p.raw(0) == 'v':

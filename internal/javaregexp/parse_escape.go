@@ -68,7 +68,8 @@ func (p *parser) hexadecimal() rune {
 	}
 	c := p.hexDigits(1)
 	for p.err == nil && !p.accept('}') {
-		if c = 16*c + p.hexDigits(1); c > unicode.MaxRune {
+		c = 16*c + p.hexDigits(1)
+		if c > unicode.MaxRune {
 			p.invalid(`\x{…} is above 10FFFF`)
 		}
 	}

@@ -71,7 +71,8 @@ func (re *Regexp) Matcher() *Matcher {
 func (m *Matcher) Find(s string) ([]int, error) {
 	m.begin(s)
 	found := m.search(0)
-	if m.end(); !found || m.err != nil {
+	m.end()
+	if !found || m.err != nil {
 		return nil, m.err
 	}
 	return m.slots[:2*m.re.groups+2], nil
@@ -98,7 +99,8 @@ func (m *Matcher) FindAll(s string, most int) ([][]int, error) {
 	if cap(offsets) <= maxKept {
 		m.offsets, m.matches = offsets, matches
 	}
-	if m.end(); m.err != nil {
+	m.end()
+	if m.err != nil {
 		return nil, m.err
 	}
 	return matches, nil

@@ -100,7 +100,8 @@ func (m *Matcher) search(at int) bool {
 	}
 	for found := -1; ; {
 		if re.needle != "" && found < at {
-			if found = at + strings.Index(s[at:], re.needle); found < at {
+			found = at + strings.Index(s[at:], re.needle)
+			if found < at {
 				return false
 			}
 			at = max(at, found-re.lead)
@@ -137,7 +138,8 @@ func (m *Matcher) searchAfterPrefix(at int) bool {
 		if skipped < 0 {
 			break
 		}
-		if from += skipped; m.attempt(from + len(prefix)) {
+		from += skipped
+		if m.attempt(from + len(prefix)) {
 			return true
 		}
 	}

@@ -14,7 +14,8 @@ func Standard(pattern string) (*regexp.Regexp, error) {
 		return nil, err
 	}
 	var w translator
-	if w.write(t, true); w.missing != "" {
+	w.write(t, true)
+	if w.missing != "" {
 		return nil, &UnsupportedError{Construct: w.missing}
 	}
 	re, err := regexp.Compile("^(?:" + w.String() + ")$")
@@ -57,7 +58,8 @@ func (w *translator) write(t *tree, last bool) {
 		if last && (c == lastLineEnd || c == lineEnd) {
 			c = textEnd
 		}
-		if w.WriteString(standardConditions[c]); standardConditions[c] == "" {
+		w.WriteString(standardConditions[c])
+		if standardConditions[c] == "" {
 			w.missing = "$ before the end of the pattern, or ^ with (?m),"
 		}
 	case kindLook:
@@ -88,7 +90,8 @@ func (w *translator) writeRepeat(t *tree, last bool) {
 		w.missing = "a possessive quantifier"
 	}
 	w.WriteString("(?:")
-	if w.write(t.subs[0], last && t.most == 1); t.most == unlimited {
+	w.write(t.subs[0], last && t.most == 1)
+	if t.most == unlimited {
 		fmt.Fprintf(w, "){%d,}", t.least)
 	} else {
 		fmt.Fprintf(w, "){%d,%d}", t.least, t.most)

@@ -81,8 +81,11 @@ func (p *Pattern) Parse(text string, local *time.Location) (_ Parsed, ok bool) {
 	var clock int64
 	if p.dialect == SimpleDateFormat {
 		date, clock, ok = s.calendarDate(), s.calendarClock(), true
-	} else if date, ok = s.date(); ok {
-		clock, ok = s.clock()
+	} else {
+		date, ok = s.date()
+		if ok {
+			clock, ok = s.clock()
+		}
 	}
 	at := time.Unix(date.Unix()+clock, s.values[nano]).UTC()
 	if s.named.zone != nil {
@@ -97,7 +100,8 @@ const maxYear = 200_000
 func (s *parser) fields(fields []field) bool {
 	for i := 0; i < len(fields); i++ {
 		f, ok := &fields[i], true
-		if s.blanks = 0; f.pad > 0 || s.dialect == SimpleDateFormat && f.letter != literal {
+		s.blanks = 0
+		if f.pad > 0 || s.dialect == SimpleDateFormat && f.letter != literal {
 			rest := strings.TrimLeft(s.rest, " \t")
 			s.rest, s.blanks = rest, len(s.rest)-len(rest)
 		}
@@ -182,7 +186,8 @@ func (s *parser) digits(f *field) (v int64, n int) {
 	}
 	switch {
 	case simple && f.abutsNext: // the width includes blanks and the sign
-		if least, most = 1, f.n-s.blanks; sign != 0 {
+		least, most = 1, f.n-s.blanks
+		if sign != 0 {
 			most--
 		}
 	case simple:

@@ -39,15 +39,18 @@ func (s *parser) date() (_ time.Time, ok bool) {
 	case s.has(julianDay):
 		date = time.Unix((v[julianDay]-modifiedJulianEpoch)*86400, 0).UTC()
 	case s.has(month) && s.has(day):
-		if date = dateOf(y, v[month], v[day]); date.Day() != int(v[day]) { // the month is shorter
+		date = dateOf(y, v[month], v[day])
+		if date.Day() != int(v[day]) { // the month is shorter
 			return dateOf(y, v[month]+1, 0), s.dialect != Files && s.agrees(dateOf(y, v[month]+1, 0), day)
 		}
 	case s.has(dayOfYear):
-		if date = dateOf(y, 1, v[dayOfYear]); date.Year() != int(y) {
+		date = dateOf(y, 1, v[dayOfYear])
+		if date.Year() != int(y) {
 			return date, false
 		}
 	case s.has(week) && s.has(weekYear) && (s.has(weekday) || !s.has(month)):
-		if date = inWeek(dateOf(v[weekYear], 1, 1), v[week], v[weekday]); endOfWeek(date).Year() != int(v[weekYear]) { // it has no week 53
+		date = inWeek(dateOf(v[weekYear], 1, 1), v[week], v[weekday])
+		if endOfWeek(date).Year() != int(v[weekYear]) { // it has no week 53
 			return date.AddDate(0, 0, -7), s.agrees(date.AddDate(0, 0, -7), week)
 		}
 	case s.has(week) && !s.has(month):

@@ -104,7 +104,8 @@ func (s *parser) readZoneName() bool {
 		try(own, func() (*time.Location, error) { return s.local, nil })
 	}
 	for _, z := range namedZones().all {
-		if try(z, z.first); simple && size > 0 {
+		try(z, z.first)
+		if simple && size > 0 {
 			break
 		}
 	}

@@ -82,7 +82,8 @@ const (
 )
 
 func (s *parser) setOffset(seconds int) {
-	if s.zone, s.named = time.UTC, (namedZone{}); seconds != 0 {
+	s.zone, s.named = time.UTC, namedZone{}
+	if seconds != 0 {
 		s.zone = time.FixedZone("", seconds)
 	}
 }

@@ -125,7 +125,8 @@ func (o *Outlet) Relay(r io.Reader) {
 		}
 		_, _ = o.Write(ready) // it never fails
 		buf = buf[:copy(buf, buf[len(ready):])]
-		if o.Flush(); err != nil {
+		o.Flush()
+		if err != nil {
 			return
 		}
 	}

@@ -191,7 +191,8 @@ func viewText(path []string, v *ast.CreateView) string {
 	if len(v.Columns) > 0 {
 		columns := make([]string, len(v.Columns))
 		for i, name := range v.Columns {
-			if columns[i] = Quote(name); v.ColumnComments[name] != "" {
+			columns[i] = Quote(name)
+			if v.ColumnComments[name] != "" {
 				columns[i] += " COMMENT " + quoteText(v.ColumnComments[name])
 			}
 		}

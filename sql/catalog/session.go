@@ -304,7 +304,8 @@ func (s *Session) Names(catalog, database, kind string) ([]string, error) {
 		if name, ok := strings.CutPrefix(key, prefix); ok && s.temporary[key] == nil {
 			e, err := s.permanent(key, all[key], []string{catalog, database, name})
 			if err != nil { // using it reports the error
-				if e = (&Entry{}); strings.HasPrefix(all[key], "CREATE VIEW") {
+				e = &Entry{}
+				if strings.HasPrefix(all[key], "CREATE VIEW") {
 					e.View = &ast.CreateView{}
 				}
 			}

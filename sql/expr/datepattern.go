@@ -73,7 +73,8 @@ func parseJDBC(s string) (_ moment, ok bool) {
 		clock, fraction, fractional := strings.Cut(clock, ".")
 		hour, clock, _ := strings.Cut(clock, ":")
 		minute, second, _ := strings.Cut(clock, ":")
-		if seconds = 3600*number(hour, 0) + 60*number(minute, 0) + number(second, 0); fractional {
+		seconds = 3600*number(hour, 0) + 60*number(minute, 0) + number(second, 0)
+		if fractional {
 			ok = ok && len(fraction) >= 1 && len(fraction) <= 9 && fraction[0] >= '0'
 			nanos = number((fraction + "000000000")[:9], 0)
 		}

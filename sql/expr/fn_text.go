@@ -189,7 +189,8 @@ func substring(r *row, s string, from, n int64) string {
 	case from > 0:
 		from--
 	case from < 0:
-		if from += int64(javatext.RuneCount(s)); from < 0 {
+		from += int64(javatext.RuneCount(s))
+		if from < 0 {
 			return ""
 		}
 	}

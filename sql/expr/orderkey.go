@@ -106,7 +106,8 @@ func appendAscending(b []byte, v types.Value) []byte {
 		return append(b, types.PackDecimal(v)...)
 	case string:
 		for i := range len(v) {
-			if b = append(b, v[i]); v[i] == 0 {
+			b = append(b, v[i])
+			if v[i] == 0 {
 				b = append(b, 1)
 			}
 		}

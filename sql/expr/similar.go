@@ -21,17 +21,20 @@ func similarMatcher(c *Call, sql, escape string) func(string) bool {
 	var out strings.Builder
 	for rest, inBrackets := sql, false; rest != ""; {
 		var char string
-		switch char, rest = cutRune(rest); {
+		char, rest = cutRune(rest)
+		switch {
 		case char == escape:
 			if rest == "" {
 				c.fail("", "'%s' ends with its ESCAPE character", shorten(sql))
 			}
-			if char, rest = cutRune(rest); strings.Contains(`[]()|^-+*?{}\$`, char) {
+			char, rest = cutRune(rest)
+			if strings.Contains(`[]()|^-+*?{}\$`, char) {
 				char = `\` + char
 			}
 		case inBrackets && char == "[" && strings.HasPrefix(rest, ":"):
 			name, after, closed := strings.Cut(rest[1:], ":]")
-			if char, rest = similarClasses[strings.ToLower(name)], after; char == "" || !closed {
+			char, rest = similarClasses[strings.ToLower(name)], after
+			if char == "" || !closed {
 				c.fail("", "'%s' has an unknown class [:%s:]", shorten(sql), shorten(name))
 			}
 		case inBrackets && char == "[", !inBrackets && (char == `\` || char == "$"):

@@ -97,7 +97,8 @@ func (s *Session) pinVersion(job *Job, j *plan.Job, older func() (Job, error)) e
 
 // OlderScript returns a Job's Script as earlier releases plan it. ok is false if that is the same plan, or the user has chosen a version.
 func OlderScript(script string) (older string, ok bool) {
-	if older, ok = strings.CutPrefix(script, correctedLine); ok {
+	older, ok = strings.CutPrefix(script, correctedLine)
+	if ok {
 		return older, true
 	}
 	return strings.CutPrefix(script, defaultVersionLine)

@@ -51,7 +51,8 @@ func newKafka(t *connector.Table, upserts bool) (_ plan.Connector, err error) {
 	o := t.Options
 	k := &kafkaTable{upserts: upserts, from: kafka.Committed("", kafka.Earliest())}
 	k.topics = o.List("topic", ";")
-	if k.matches = o.Pattern("topic-pattern"); k.matches != nil && o.String("topic-pattern") != "" {
+	k.matches = o.Pattern("topic-pattern")
+	if k.matches != nil && o.String("topic-pattern") != "" {
 		k.pattern = k.matches.String() // the source takes Go's syntax
 	}
 	if len(k.topics) == 0 && k.pattern == "" {

@@ -35,7 +35,8 @@ func (d *database) throttle() {
 			d.widest = 0
 		}
 		wait = d.tooDeep(sublevels)
-		if d.stalled.Store(wait); wait {
+		d.stalled.Store(wait)
+		if wait {
 			d.pause(maxPause, nil)
 		}
 	}

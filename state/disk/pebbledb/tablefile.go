@@ -107,7 +107,8 @@ func (f *files) discard(t *tableFile) {
 		e.extents.forget(e, t, true)
 		return
 	}
-	if _ = e.FS.Remove(t.path); t.origin == "" { // or it goes with the store's directory
+	_ = e.FS.Remove(t.path) // or it goes with the store's directory
+	if t.origin == "" {
 		e.limiter.local.Add(-t.size)
 	}
 }
