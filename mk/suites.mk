@@ -1,6 +1,6 @@
 # The suites of `make test-suite`.
 
-compat: ## the API of the users' packages against the last release, the length of new lines, and that the commit is a valid module archive
+compat: ## the API of the users' packages against the last release, the rules for new lines, and that the commit is a valid module archive
 	cd tools && go vet ./compat && go test ./compat
 	@if git cat-file -e $(RELEASE) && git cat-file -e $(LINES_SINCE); then \
 	  cd tools && go run ./compat -root .. -release $(RELEASE) -lines-since $(LINES_SINCE); \
@@ -87,7 +87,7 @@ test-install: ## installs the last commit from a git URL, and the packages into 
 	WEIR_TEST_DIST=$(CURDIR)/out/dist go test -count=1 -timeout 60m -v -run TestInstall ./cmd/weir
 
 # These read stored formats that were written on amd64, have assembly there, or compute with floating point, which arm64 may fuse.
-EMULATED = ./flow ./codec ./checkpoint ./state ./state/keyed ./internal/bytescan ./sql/expr ./sql/session ./ml
+EMULATED = ./flow ./codec ./checkpoint ./state ./state/keyed ./internal/bytescan ./sql/expr/... ./sql/session ./ml
 
 test-platforms: ## builds the release for all four platforms, and runs linux/arm64 and some packages' tests in QEMU. Needs root on Debian
 	@which rpm skopeo umoci qemu-aarch64 >/dev/null || $(call install,rpm skopeo umoci qemu-user)

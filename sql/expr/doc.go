@@ -7,8 +7,8 @@
 // limit.go bounds what they build.
 //
 // The package is large because it defines all built-in scalar functions, in the fn_ files. They use the unexported
-// binder and row types, and the binder in turn calls them to cast and to fold constants. Their algorithms that need no
-// SQL types are in internal/javamath and internal/javatext.
+// binder and row types, and the binder in turn calls them to cast and to fold constants. Java's math and string functions,
+// which need no SQL types, are in internal/javamath and internal/javatext.
 //
 // A kernel is used by one goroutine. Invariants:
 //

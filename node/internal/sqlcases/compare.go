@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/sql/jsontext"
 )
 
+// This file compares a case's expected rows (want) with its actual rows (got). Each row is one line of JSON.
+
 // unifyFormatting replaces each line by the line of got that has the same JSON value, if there is one. Equal rows are
 // then equal strings.
 func unifyFormatting(want, got []string) {

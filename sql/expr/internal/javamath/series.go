@@ -29,7 +29,7 @@ func sinCosSeries(x float64) (sin, cos doubleDouble, ok bool) {
 	r, quadrant := reduceAngle(x)
 	sq := r.mul(r)
 	s, c := doubleDouble{}, doubleDouble{}
-	for n := len(invFactorial) - 1; n >= 2; n -= 2 { // by Horner's rule; odd n for the sine, even ones for the cosine
+	for n := len(invFactorial) - 1; n >= 2; n -= 2 { // by Horner's rule; odd n for the sine, even n for the cosine
 		sign := 1.0
 		if n/2%2 == 1 {
 			sign = -1
