@@ -28,7 +28,7 @@ func TestSortBufferTreeChangesNoOutput(t *testing.T) {
 		for i := range 400 {
 			events = append(events, ot.Record(rng.IntN(lanes), exectest.Inserted(fmt.Sprintf("1 %d %d", (i+rng.IntN(80))/4*4, i)), 0))
 		}
-		return exectest.Spaced(events, func(i int) (marks []ot.Event) {
+		return exectest.EveryTenth(events, func(i int) (marks []ot.Event) {
 			for lane := range lanes {
 				marks = append(marks, ot.Watermark(lane, flow.Time(i)))
 			}

@@ -21,7 +21,7 @@ import (
 // from the restore on, or for ever.
 func TestTimeToLiveChangesAtARestore(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
-	count := exectest.BindTo(t, 1, aggregate.Call{Name: "COUNT", Args: ts[1:], Distinct: true})
+	count := exectest.AggregateOf(t, 1, aggregate.Call{Name: "COUNT", Args: ts[1:], Distinct: true})
 	for name, with := range map[string]func(ttl flow.Time) operators.Operator{
 		"group": func(ttl flow.Time) operators.Operator {
 			return aggregation.NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{count}, Due: -1, TTL: ttl})

@@ -58,8 +58,8 @@ func (o *singleValue) Open(ctx *operators.Context) (err error) {
 	o.emit = rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
 	o.conflicts = map[string]flow.Time{}
 	o.in.Record = o.processBatch
-	if o.spec.Asked != nil {
-		o.requested = o.spec.Asked(opspec.NewRuntime(ctx))
+	if o.spec.Requested != nil {
+		o.requested = o.spec.Requested(opspec.NewRuntime(ctx))
 	}
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (o *singleValue) isConflict(rows []string) bool {
 	return len(rows) > 1 && IsRequested(o.requested, o.out.Form, rows[0])
 }
 
-// IsRequested reports whether a packed row passes the filter of opspec.SingleSpec.Asked. A nil filter passes all rows.
+// IsRequested reports whether a packed row passes the filter of opspec.SingleSpec.Requested. A nil filter passes all rows.
 func IsRequested(filter opspec.Filter, form rowdata.Form, row string) bool {
 	if filter == nil {
 		return true

@@ -17,7 +17,7 @@ func TestDistinctValuesExpire(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer, exectest.Text}
 	for _, retract := range []bool{false, true} {
 		count := func(column int) opspec.Aggregate {
-			return exectest.BindTo(t, column, aggregate.Call{Name: "COUNT", Args: ts[column : column+1], Distinct: true, Retract: retract})
+			return exectest.AggregateOf(t, column, aggregate.Call{Name: "COUNT", Args: ts[column : column+1], Distinct: true, Retract: retract})
 		}
 		spec := opspec.GroupSpec{
 			Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{count(1), count(2)}, Due: -1, TTL: 800, Changes: retract,
@@ -34,7 +34,7 @@ func TestDistinctValuesExpire(t *testing.T) {
 // The result of MAX outlives its time to live. Other values expire, and do not return when it is retracted.
 func TestExtremeValuesExpire(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
-	maximum := exectest.BindTo(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
+	maximum := exectest.AggregateOf(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
 	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{maximum}, Due: -1, TTL: 800, Changes: true}
 	exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, ts, ot.Script(
 		exectest.Inserts("1 9", "1 8", "2 9", "2 8"), ot.Clock(10_500), exectest.Inserts("1 5", "2 5"), ot.Clock(11_000),
@@ -45,7 +45,7 @@ func TestExtremeValuesExpire(t *testing.T) {
 // The retraction of an expired value does not cancel a later row with that value.
 func TestExpiredExtremeValueIsRetracted(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
-	maximum := exectest.BindTo(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
+	maximum := exectest.AggregateOf(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
 	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{maximum}, Due: -1, TTL: 800, Changes: true}
 	for _, spec.MiniBatch = range []bool{false, true} {
 		exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, ts, ot.Script(

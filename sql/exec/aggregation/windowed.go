@@ -73,7 +73,7 @@ func (o *windowGroup) Watermark(mark flow.Watermark) bool {
 	for ; len(b.Windows) > 0 && b.Windows[0].Due <= mark.Time; b.DropFirst() {
 		w := b.Windows[0]
 		for i := range w.Ends {
-			o.emitFinal(w.Key(i), &groupState{b.Memo(w, i)})
+			o.emitFinal(w.Key(i), &groupState{b.Accumulators(w, i)})
 		}
 		o.writer.Flush()
 	}

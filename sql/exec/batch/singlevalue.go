@@ -16,7 +16,7 @@ type singleValue struct {
 }
 
 // NewSingleValue returns a batch operator that fails the job if a requested key has several rows. Of the spec it uses
-// Types, Key and Asked.
+// Types, Key and Requested.
 func NewSingleValue(spec opspec.SingleSpec) operators.Operator {
 	o := &singleValue{spec: spec}
 	o.out.Form = rowdata.FormOf(spec.Types...)
@@ -28,8 +28,8 @@ func (o *singleValue) Open(ctx *operators.Context) error {
 	form := o.out.Form
 	key, all := rowdata.Project(form, o.spec.Key), rowdata.UpTo(len(form))
 	var requested opspec.Filter
-	if o.spec.Asked != nil {
-		requested = o.spec.Asked(opspec.NewRuntime(ctx))
+	if o.spec.Requested != nil {
+		requested = o.spec.Requested(opspec.NewRuntime(ctx))
 	}
 	var sorter scratch.RecordSorter
 	var buf []byte

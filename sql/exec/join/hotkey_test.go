@@ -14,6 +14,12 @@ import (
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
+// Hints about conditions over exectest.JoinTypes, by which a join narrows its candidates.
+var (
+	equalOrNullColumns = []opspec.Comparison{{Columns: [2]int{1, 1}, Op: "=", OrNull: true}, {Columns: [2]int{2, 2}, Op: "="}}
+	nearBand           = &opspec.Band{Columns: [2]int{1, 1}, Low: -5}
+)
+
 // near is the condition 0 ≤ b - a ≤ 5 ms on two timestamps. It counts the pairs that it sees.
 func near(a, b int, pairs *int) func(*opspec.Runtime) opspec.Filter {
 	return func(*opspec.Runtime) opspec.Filter {
@@ -48,7 +54,7 @@ func equalOrNull(pairs *int) func(*opspec.Runtime) opspec.Filter {
 
 func intervalJoinOf(kind opspec.JoinKind, pairs *int) opspec.JoinSpec {
 	spec := exectest.JoinOf(kind)
-	spec.Interval, spec.Condition, spec.Band = true, near(1, 4, pairs), exectest.NearBand
+	spec.Interval, spec.Condition, spec.Band = true, near(1, 4, pairs), nearBand
 	spec.Left.Rowtime, spec.Left.Keep, spec.Right.Rowtime, spec.Right.Keep = 1, 6, 1, 1
 	return spec
 }
@@ -73,26 +79,26 @@ func TestJoinIndexesChangeNothing(t *testing.T) {
 				if spec.Right.AppendOnly {
 					var right []ot.Event
 					for i := range 40 {
-						right = append(right, exectest.One(1, fmt.Sprintf("%d %d x", i%2, (i*7+3)%25-5)))
+						right = append(right, exectest.OneRow(1, fmt.Sprintf("%d %d x", i%2, (i*7+3)%25-5)))
 					}
-					script = exectest.Interleaved(exectest.Churn(rng, 0, 200, row), append(right, exectest.One(1, "1 - x")))
+					script = exectest.Interleaved(exectest.Churn(rng, 0, 200, row), append(right, exectest.OneRow(1, "1 - x")))
 				}
 				switch shape {
 				case "or", "exists or":
-					spec.Condition, spec.AnyOf = equalOrNull(new(int)), exectest.EqualOrNullColumns
+					spec.Condition, spec.AnyOf = equalOrNull(new(int)), equalOrNullColumns
 				case "exists":
 					spec.Condition = near(1, 4, new(int))
 				case "band", "exists band":
-					spec.Condition, spec.Band = near(1, 4, new(int)), exectest.NearBand
+					spec.Condition, spec.Band = near(1, 4, new(int)), nearBand
 				case "ttl":
 					spec.Left.TTL, spec.Right.TTL = 1600, 200
-					script = exectest.Spaced(script, func(i int) []ot.Event { return []ot.Event{ot.Clock(flow.Time(10_000 + 30*i))} })
+					script = exectest.EveryTenth(script, func(i int) []ot.Event { return []ot.Event{ot.Clock(flow.Time(10_000 + 30*i))} })
 				case "interval":
 					spec, script = intervalJoinOf(kind, new(int)), nil
 					for i := range 300 {
-						script = append(script, exectest.One(rng.IntN(2), fmt.Sprintf("%d %d a", rng.IntN(8)/7, i+rng.IntN(50))))
+						script = append(script, exectest.OneRow(rng.IntN(2), fmt.Sprintf("%d %d a", rng.IntN(8)/7, i+rng.IntN(50))))
 					}
-					script = exectest.Spaced(script, func(i int) []ot.Event {
+					script = exectest.EveryTenth(script, func(i int) []ot.Event {
 						return []ot.Event{ot.Watermark(0, flow.Time(i)), ot.Watermark(1, flow.Time(i))}
 					})
 				}
@@ -130,16 +136,16 @@ func TestJoinWorkOnAHotKey(t *testing.T) {
 	}
 	pairs := 0
 	banded := exectest.JoinOf(opspec.Anti)
-	banded.Condition, banded.Band = near(1, 4, &pairs), exectest.NearBand
+	banded.Condition, banded.Band = near(1, 4, &pairs), nearBand
 	notIn, exists := exectest.JoinOf(opspec.Anti), exectest.JoinOf(opspec.Semi)
-	notIn.Condition, notIn.AnyOf, notIn.Right.AppendOnly = equalOrNull(&pairs), exectest.EqualOrNullColumns[:1], true
+	notIn.Condition, notIn.AnyOf, notIn.Right.AppendOnly = equalOrNull(&pairs), equalOrNullColumns[:1], true
 	exists.Condition, exists.Right.AppendOnly = equalOrNull(&pairs), true
 	latest := exectest.JoinOf(opspec.Anti) // NOT EXISTS a later row
 	latest.Right.AppendOnly, latest.AnyOf = true, []opspec.Comparison{{Columns: [2]int{1, 1}, Op: "<"}}
 	latest.Condition = func(r *opspec.Runtime) opspec.Filter {
 		return func(b *column.Batch, rows []int32) []int32 {
 			pairs += len(rows)
-			return exectest.Less(1, 4)(r)(b, rows)
+			return exectest.LessFilter(1, 4)(r)(b, rows)
 		}
 	}
 	nulls := func(h *ot.Harness, n int) {

@@ -32,7 +32,7 @@ func TestJoinAtEnd(t *testing.T) {
 					result = ts
 				}
 				if conditional {
-					spec.Condition = exectest.Less(1, 3)
+					spec.Condition = exectest.LessFilter(1, 3)
 				}
 				got := ot.Verify(t, ot.Case{
 					New:    func() operators.Operator { return exectest.ByRow(New(spec), result, ts, ts) },
@@ -66,7 +66,7 @@ func TestJoin(t *testing.T) {
 					result = ts
 				}
 				if conditional {
-					spec.Condition = exectest.Less(1, 3)
+					spec.Condition = exectest.LessFilter(1, 3)
 				}
 				got := ot.Verify(t, ot.Case{
 					New:    func() operators.Operator { return exectest.ByRow(New(spec), result, ts, ts) },

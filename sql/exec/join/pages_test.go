@@ -61,7 +61,7 @@ func TestJoinPagesChangeNothing(t *testing.T) {
 					p.spec.Condition = near(1, 4, new(int))
 				case "ttl":
 					p.spec.Left.TTL, p.spec.Right.TTL = 1200, 400
-					script = exectest.Spaced(script, func(i int) []ot.Event { return []ot.Event{ot.Clock(flow.Time(10_000 + 30*i))} })
+					script = exectest.EveryTenth(script, func(i int) []ot.Event { return []ot.Event{ot.Clock(flow.Time(10_000 + 30*i))} })
 				}
 				const every = 13
 				want, _ := exectest.Play(t, p.new, script, every)
@@ -127,7 +127,7 @@ func TestJoinSideLargerThanMemory(t *testing.T) {
 	}
 	feedAll(exectest.Inserted, 1)
 	h = exectest.Restart(t, h, s)
-	h.Do(exectest.One(1, "7 0 y"))
+	h.Do(exectest.OneRow(1, "7 0 y"))
 	if got := len(ot.Take[exectest.Change](h, 0)); got != 2*rows {
 		t.Errorf("a right row gave %d changes, want %d", got, 2*rows)
 	}

@@ -25,7 +25,7 @@ func TestDecodeJoinPages(t *testing.T) {
 	description := outputs[0].(*exec.Out).Description
 	h := ot.Open(t, ot.Setup{New: func() operators.Operator { return exectest.InBatches(exectest.JoinByRow(op, opspec.Inner)) }, Disk: true})
 	for i := range 10 {
-		h.Do(exectest.One(1, fmt.Sprintf("7 %d word", i)))
+		h.Do(exectest.OneRow(1, fmt.Sprintf("7 %d word", i)))
 	}
 	data, key, lines := h.Snapshot().Bytes(), "7", ""
 	f, err := state.OpenSnapshot("join", strings.NewReader(string(data)), int64(len(data)))

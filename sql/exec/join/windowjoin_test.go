@@ -15,7 +15,9 @@ import (
 func TestWindowJoin(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Datetime}
 	side := opspec.Side{Types: ts, Keys: []int{1}, Rowtime: 1, Keep: -1}
-	spec := opspec.JoinSpec{Kind: opspec.FullOuter, Left: side, Right: side, Interval: true, Windows: true, Condition: exectest.Less(0, 2)}
+	spec := opspec.JoinSpec{
+		Kind: opspec.FullOuter, Left: side, Right: side, Interval: true, Windows: true, Condition: exectest.LessFilter(0, 2),
+	}
 	got := ot.Verify(t, ot.Case{
 		New: func() operators.Operator { return exectest.ByRow(New(spec), slices.Concat(ts, ts), ts, ts) },
 		Script: ot.Script(
@@ -25,7 +27,7 @@ func TestWindowJoin(t *testing.T) {
 		),
 		Routes: []any{exectest.RouteBy(ts, 1), exectest.RouteBy(ts, 1)}, AnyOrder: true,
 	})
-	exectest.Check(t, got[0], exectest.Once("1 10 3 10; 5 10 - -; - - 4 20"))
+	exectest.Check(t, got[0], exectest.RowSet("1 10 3 10; 5 10 - -; - - 4 20"))
 }
 
 // Held windows give the same results as keyed state, whenever a checkpoint moves them there.
@@ -33,7 +35,7 @@ func TestWindowJoinOfUniqueKeys(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer, exectest.Datetime}
 	for unique := range 2 {
 		side := opspec.Side{Types: ts, Keys: []int{0, 2}, Rowtime: 2, Keep: -1}
-		spec := opspec.JoinSpec{Left: side, Right: side, Interval: true, Windows: true, Condition: exectest.Less(3*unique+1, 4-3*unique)}
+		spec := opspec.JoinSpec{Left: side, Right: side, Interval: true, Windows: true, Condition: exectest.LessFilter(3*unique+1, 4-3*unique)}
 		spec.Left.Unique, spec.Right.Unique = unique == 0, unique == 1
 		one := func(row string) ot.Event { return ot.Record(unique, exectest.Inserted(row), 0) }
 		many := func(row string) ot.Event { return ot.Record(1-unique, exectest.Inserted(row), 0) }
@@ -47,6 +49,6 @@ func TestWindowJoinOfUniqueKeys(t *testing.T) {
 			Routes: []any{exectest.RouteBy(ts, 0, 2), exectest.RouteBy(ts, 0, 2)}, AnyOrder: true,
 		})
 		want := []string{"1 5 10 1 6 10; 1 5 10 1 7 10; 1 5 20 1 8 20", "1 6 10 1 5 10; 1 7 10 1 5 10; 1 8 20 1 5 20"}[unique]
-		exectest.Check(t, got[0], exectest.Once(want))
+		exectest.Check(t, got[0], exectest.RowSet(want))
 	}
 }

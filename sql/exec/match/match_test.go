@@ -19,8 +19,8 @@ func TestMatch(t *testing.T) {
 	ts := []types.Type{exectest.Text, exectest.Integer, exectest.Datetime}
 	price := opspec.MatchRead{Vars: ^uint64(0), Column: 1, Type: exectest.Integer}
 	before := opspec.MatchRead{Vars: ^uint64(0), Column: 1, Offset: 1, Type: exectest.Integer}
-	down := &opspec.MatchExpr{Reads: []opspec.MatchRead{price, before}, Filter: exectest.Less(0, 1)}
-	up := &opspec.MatchExpr{Reads: []opspec.MatchRead{before, price}, Filter: exectest.Less(0, 1)}
+	down := &opspec.MatchExpr{Reads: []opspec.MatchRead{price, before}, Filter: exectest.LessFilter(0, 1)}
+	up := &opspec.MatchExpr{Reads: []opspec.MatchRead{before, price}, Filter: exectest.LessFilter(0, 1)}
 	first := func(*opspec.Runtime) opspec.Kernel {
 		return func(b *column.Batch, _ []int32) *column.Column { return &b.Columns[0] }
 	}

@@ -9,6 +9,6 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 	}
 	rows := p.Rows[0]
 	return statetext.Show(stateCodec, func(v *matchState) statetext.Object {
-		return statetext.Object{"waiting": rows.Ranked(sortedRowsOf(v.waiting.All())), "rows": rows.Ranked(sortedRowsOf(v.open.Rows))}
+		return statetext.Object{"waiting": rows.SortedRows(sortedRowsOf(v.waiting.All())), "rows": rows.SortedRows(sortedRowsOf(v.open.Rows))}
 	})
 }

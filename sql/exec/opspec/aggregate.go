@@ -125,8 +125,8 @@ type SingleSpec struct {
 	Changes bool
 	// Batch says that only the rows at the end of the input count.
 	Batch bool
-	// Asked passes the rows whose key the outer query may ask for; nil passes all. Other keys may have several rows.
-	Asked func(*Runtime) Filter
+	// Requested passes the rows whose key the outer query may ask for; nil passes all. Other keys may have several rows.
+	Requested func(*Runtime) Filter
 	// TTL is for how many milliseconds a key is kept after its last row; 0 is for ever.
 	TTL flow.Time
 }

@@ -117,7 +117,7 @@ func TestOverByChangeEqualsOnePass(t *testing.T) {
 func TestOverWhenTheFirstRowsReturn(t *testing.T) {
 	var all, first, back []ot.Event
 	for i := range 10 * minMarkSpacing {
-		all = append(all, exectest.One(0, fmt.Sprint(i, " 1")))
+		all = append(all, exectest.OneRow(0, fmt.Sprint(i, " 1")))
 		if i < minMarkSpacing {
 			first = append(first, ot.Record(0, []exectest.Change{exectest.Deleted(fmt.Sprint(i, " 1"))}, 0))
 			back = append(back, all[i])
@@ -144,7 +144,7 @@ func TestOverRestoresWithAnotherLimit(t *testing.T) {
 		spec.Top = top
 		h := ot.Open(t, ot.Setup{New: overByRow(spec), Restore: restore})
 		for k := range 10 {
-			h.Do(exectest.One(0, fmt.Sprint(10*i+k, " 0")))
+			h.Do(exectest.OneRow(0, fmt.Sprint(10*i+k, " 0")))
 		}
 		restore = []*ot.Snapshot{h.Snapshot()}
 		changes = append(changes, ot.Take[exectest.Change](h, 0)...)
@@ -177,7 +177,7 @@ func TestOverWorkFollowsTheChanges(t *testing.T) {
 	}
 	tied := func(h *ot.Harness, n int) {
 		exectest.Feed(h, 80, func(i int) { ot.Push(h, 0, exectest.Inserted(fmt.Sprint(-10-i, " 0")), 0) })
-		exectest.Counts(h, n, -1)
+		exectest.UpdateCounts(h, n, -1)
 	}
 	for _, c := range []struct {
 		shape string

@@ -56,5 +56,5 @@ func TestOver(t *testing.T) {
 
 // oneByOne is exectest.ByRow with batches of one row, for operators that would merge the changes of a larger batch.
 func oneByOne(op operators.Operator, result []types.Type, inputs ...[]types.Type) operators.Operator {
-	return exectest.NewRowwise(op, true, result, inputs)
+	return exectest.NewRowAdapter(op, true, result, inputs)
 }

@@ -9,6 +9,6 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 	}
 	rows := p.Rows[0]
 	return statetext.Show((&overAggregate{aggs: p.Aggs}).codec(), func(v *partition) statetext.Object {
-		return p.WithResults(statetext.Object{"waiting": rows.Ranked(v.pending()), "frame": rows.Ranked(v.frame)}, v.accs)
+		return p.WithResults(statetext.Object{"waiting": rows.SortedRows(v.pending()), "frame": rows.SortedRows(v.frame)}, v.accs)
 	})
 }

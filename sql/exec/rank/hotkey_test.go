@@ -24,7 +24,7 @@ func TestRankIndexesChangeNothing(t *testing.T) {
 		row := func() string { return fmt.Sprintf("%d %c", rng.IntN(6), 'a'+rng.IntN(4)) }
 		script := exectest.Churn(rng, 0, 500, row)
 		for i := 0; i < len(script) && !spec.Changes; i++ {
-			script[i] = exectest.One(0, fmt.Sprintf("%d a", rng.IntN(i+1)))
+			script[i] = exectest.OneRow(0, fmt.Sprintf("%d a", rng.IntN(i+1)))
 		}
 		spec.Types, spec.By, spec.Due = ts, []rowdata.Order{{Column: 0, Desc: true}}, -1
 		if spec.Number {
@@ -49,7 +49,7 @@ func TestRankWorkOnChangingInput(t *testing.T) {
 		var r *topN
 		spec := opspec.RankSpec{Types: ts, By: []rowdata.Order{{Column: 0, Desc: true}}, End: 10, Changes: true, Due: -1}
 		s.New = func() operators.Operator { r = NewTopN(spec).(*topN); return exectest.ByRow(r, ts, ts) }
-		exectest.Counts(ot.Open(t, s), n, 1)
+		exectest.UpdateCounts(ot.Open(t, s), n, 1)
 		return r.layout.Visits
 	})
 }

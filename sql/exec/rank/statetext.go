@@ -15,7 +15,7 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 			return statetext.Object{"rows": rows.Stored(r.layout, v.rows.List)}
 		})
 	case "sort2":
-		return statetext.Show(sortCodec, func(v *sortState) statetext.Object { return statetext.Object{"rows": rows.Ranked(v.rows)} })
+		return statetext.Show(sortCodec, func(v *sortState) statetext.Object { return statetext.Object{"rows": rows.SortedRows(v.rows)} })
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func countAndRemind(c *opspec.ProcessCall) (*opspec.ProcessReply, error) {
 
 func newQueueOperator(kind string) queueOperator {
 	if kind == "calc" {
-		calc := opspec.CalcSpec{Types: rowTypes, Filters: []func(*opspec.Runtime) opspec.Filter{exectest.Less(0, 1)}}
+		calc := opspec.CalcSpec{Types: rowTypes, Filters: []func(*opspec.Runtime) opspec.Filter{exectest.LessFilter(0, 1)}}
 		return NewCalc(CalcSpec{Calc: calc, Input: rowTypes}).(queueOperator)
 	}
 	return NewProcess(opspec.ProcessSpec{

@@ -122,7 +122,7 @@ func (o *bufferedHop) mergeStored(due flow.Time) bool {
 
 // merge adds accumulators to the key's group in merged.
 func (o *bufferedHop) merge(key string, hash uint64, accs unsafe.Pointer) {
-	o.aggs.Merge(o.buffer.Memo(&o.merged, o.merged.Group(key, hash, o.buffer.Words)), accs)
+	o.aggs.Merge(o.buffer.Accumulators(&o.merged, o.merged.Group(key, hash, o.buffer.Words)), accs)
 }
 
 // emitMerged adds the buffered panes of a window to merged, and emits the window.
@@ -136,13 +136,13 @@ func (o *bufferedHop) emitMerged(due flow.Time) {
 			}
 			o.merged.Fetch(o.hashes)
 			for i, hash := range o.hashes {
-				o.merge(w.Key(from+i), hash, o.buffer.Memo(w, from+i))
+				o.merge(w.Key(from+i), hash, o.buffer.Accumulators(w, from+i))
 			}
 		}
 	}
 	end := int64(due) + 1
 	for i := range o.merged.Ends {
-		o.writer.Add(o.merged.Key(i), o.buffer.Memo(&o.merged, i), o.startOf(end)*1000, end*1000, int64(due)*1000)
+		o.writer.Add(o.merged.Key(i), o.buffer.Accumulators(&o.merged, i), o.startOf(end)*1000, end*1000, int64(due)*1000)
 	}
 	o.writer.Flush()
 	o.merged.Clear()

@@ -40,7 +40,7 @@ func TestPanes(t *testing.T) {
 				},
 				Script: c.script, Routes: []any{exectest.RouteBy(ts, 0)}, AnyOrder: true, Start: 100,
 			})
-			exectest.Check(t, got[0], exectest.Once(c.want))
+			exectest.Check(t, got[0], exectest.RowSet(c.want))
 		})
 	}
 }

@@ -101,7 +101,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 	case *logical.SingleOp:
 		spec := op.SingleSpec
 		if op.AskedKeys != nil {
-			spec.Asked = exec.Lenient(p.filter(expr.And(op.AskedKeys...)))
+			spec.Requested = exec.Lenient(p.filter(expr.And(op.AskedKeys...)))
 		}
 		return either(c, aggregation.NewSingleValue, batch.NewSingleValue, spec)
 	case *logical.UnnestOp:

@@ -19,11 +19,11 @@ type rowAdapter struct {
 // ByRow wraps an operator over batches so that it takes and emits Changes. result and inputs are the column types of
 // its output and of each input. Changes that arrive together become one batch.
 func ByRow(op operators.Operator, result []types.Type, inputs ...[]types.Type) operators.Operator {
-	return NewRowwise(op, false, result, inputs)
+	return NewRowAdapter(op, false, result, inputs)
 }
 
-// NewRowwise is ByRow with a choice: with oneRowBatches, each Change becomes a batch of its own.
-func NewRowwise(op operators.Operator, oneRowBatches bool, result []types.Type, inputs [][]types.Type) operators.Operator {
+// NewRowAdapter is ByRow with a choice: with oneRowBatches, each Change becomes a batch of its own.
+func NewRowAdapter(op operators.Operator, oneRowBatches bool, result []types.Type, inputs [][]types.Type) operators.Operator {
 	w := &rowAdapter{Operator: op}
 	ins, outs := op.Ports()
 	for i, p := range ins {

@@ -56,8 +56,8 @@ func SameRows(t *testing.T, got, want []Change) {
 	}
 }
 
-// Once returns the expected table for Check in which each row occurs once. The rows are separated by "; ".
-func Once(rows string) map[string]int {
+// RowSet returns the expected table for Check in which each row occurs once. The rows are separated by "; ".
+func RowSet(rows string) map[string]int {
 	all := map[string]int{}
 	for row := range strings.SplitSeq(rows, "; ") {
 		all[row] = 1

@@ -8,8 +8,6 @@ import (
 	"github.com/weirstream/weir/operators"
 	ot "github.com/weirstream/weir/operators/operatortest"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
-	"github.com/weirstream/weir/sql/exec/opspec"
-	"github.com/weirstream/weir/sql/types"
 )
 
 // ScanUpTo sets rowstore.MaxScannedRows, the size above which the rows of a key are indexed, until the test ends.
@@ -34,25 +32,6 @@ func SameWithIndexes(t *testing.T, op func() operators.Operator, script []ot.Eve
 			t.Fatalf("restored every %d events: the state differs", restoreEvery)
 		}
 	}
-}
-
-var (
-	EqualOrNullColumns = []opspec.Comparison{{Columns: [2]int{1, 1}, Op: "=", OrNull: true}, {Columns: [2]int{2, 2}, Op: "="}}
-
-	JoinTypes = []types.Type{Integer, Datetime, Text}
-	NearBand  = &opspec.Band{Columns: [2]int{1, 1}, Low: -5}
-)
-
-func JoinOf(kind opspec.JoinKind) opspec.JoinSpec {
-	side := opspec.Side{Types: JoinTypes, Keys: []int{0}}
-	return opspec.JoinSpec{Kind: kind, Left: side, Right: side}
-}
-
-func JoinByRow(op operators.Operator, kind opspec.JoinKind) operators.Operator {
-	if kind >= opspec.Semi {
-		return ByRow(op, JoinTypes, JoinTypes, JoinTypes)
-	}
-	return ByRow(op, slices.Concat(JoinTypes, JoinTypes), JoinTypes, JoinTypes)
 }
 
 // GrowsLinearly checks that eight times the input takes at most twelve times the work, on both state backends. run

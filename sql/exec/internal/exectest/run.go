@@ -43,9 +43,9 @@ func Feed(h *ot.Harness, n int, step func(i int)) {
 	h.Flush()
 }
 
-// Counts inserts the row (sign, item) for each of n items, and then updates each to (2*sign, item). So nearly all rows
+// UpdateCounts inserts the row (sign, item) for each of n items, and then updates each to (2*sign, item). So nearly all rows
 // are tied in the first column, as the counts of a Top-N often are.
-func Counts(h *ot.Harness, n, sign int) {
+func UpdateCounts(h *ot.Harness, n, sign int) {
 	Feed(h, n, func(i int) { ot.Push(h, 0, Inserted(fmt.Sprint(sign, " ", i)), 0) })
 	Feed(h, n, func(i int) {
 		item := i * 7919 % n

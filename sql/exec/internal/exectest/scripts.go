@@ -56,8 +56,8 @@ func Inserts(rows ...string) (script []ot.Event) {
 // Retraction returns an event that deletes a row from input 0.
 func Retraction(row string) ot.Event { return ot.Record(0, Deleted(row), 0) }
 
-// One returns an event for an operator from InBatches: a batch of one inserted row.
-func One(input int, row string) ot.Event { return ot.Record(input, []Change{Inserted(row)}, 0) }
+// OneRow returns an event for an operator from InBatches: a batch of one inserted row.
+func OneRow(input int, row string) ot.Event { return ot.Record(input, []Change{Inserted(row)}, 0) }
 
 // Churn returns a script for InBatches with n changes in small batches. The set of rows grows and then shrinks. Some
 // retractions are of rows that were never inserted.
@@ -82,8 +82,8 @@ func Churn(rng *rand.Rand, input, n int, row func() string) (script []ot.Event) 
 	return script
 }
 
-// Spaced returns script with the events of between inserted after every tenth event.
-func Spaced(script []ot.Event, between func(i int) []ot.Event) (all []ot.Event) {
+// EveryTenth returns script with the events of between inserted after every tenth event.
+func EveryTenth(script []ot.Event, between func(i int) []ot.Event) (all []ot.Event) {
 	for i, e := range script {
 		all = append(all, e)
 		if i%10 == 9 {

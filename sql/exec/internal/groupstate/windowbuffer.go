@@ -93,14 +93,14 @@ func (b *WindowBuffer) Find(keys *rowdata.BatchKeys, ends []int64) []unsafe.Poin
 		b.groups[k] = bufferedGroup{w, w.Group(keys.Keys[k], keys.Hashes[k], b.Words)}
 	}
 	for k, p := range b.groups { // accumulators do not move any more
-		b.found[k] = b.Memo(p.window, p.group)
+		b.found[k] = b.Accumulators(p.window, p.group)
 	}
 	clear(b.groups)
 	return b.found
 }
 
-// Memo returns the accumulators of a group. They move when the window gets another group.
-func (b *WindowBuffer) Memo(w *BufferedWindow, group int) unsafe.Pointer {
+// Accumulators returns the accumulators of a group. They move when the window gets another group.
+func (b *WindowBuffer) Accumulators(w *BufferedWindow, group int) unsafe.Pointer {
 	return unsafe.Pointer(&w.accs[group*b.Words])
 }
 

@@ -84,8 +84,8 @@ func (p *RowPrinter) unpack(row string) []types.Value {
 // Packed converts a packed row.
 func (p *RowPrinter) Packed(row string) any { return jsonOf(p.row, p.unpack(row)) }
 
-// Ranked converts rows with sort keys to a JSON array.
-func (p *RowPrinter) Ranked(rows []rowdata.SortedRow) any {
+// SortedRows converts rows with sort keys to a JSON array.
+func (p *RowPrinter) SortedRows(rows []rowdata.SortedRow) any {
 	return ListOf(rows, func(r rowdata.SortedRow) any { return p.Packed(r.Row) })
 }
 
