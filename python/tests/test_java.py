@@ -72,7 +72,7 @@ def sql(weir, jar, name, statements, *options):
         ("test.Functions$Bad", "SELECT f(how => 'print')", ["f takes no named arguments"]),
         ("test.Functions$LaterRows", "SELECT * FROM LATERAL TABLE(f(1))", ["AsyncTableFunction, a kind of function that Weir does not"]),
         ("test.Functions$Bad", "SELECT f('other')", ["returned a java.lang.String where its result has the type INT"]),
-        ("test.Functions$Bad", "SELECT f('flink')", ["MathUtils", "docs/JAVA.md"]),
+        ("test.Functions$Bad", "SELECT f('flink')", ["MathUtils", "docs/python-java/java.md"]),
         ("test.Functions$Bad", "SET 'table.exec.function.timeout' = '10 s'; SELECT f('hang')", ["has not answered", "Functions$Bad.eval"]),
         ("test.Functions$Bad", "SELECT f(1)", ["cannot be called with (INT NOT NULL): it takes (STRING)"]),
         ("test.Functions$Bad", "SET 'env.java.home' = '/nowhere'; SELECT f('')", ["cannot start Java", "env.java.home"]),

@@ -90,8 +90,8 @@ final class Definition {
             if (!missing.matches("org/apache/flink/table/functions/\\w+Function")) {
                 throw e;
             }
-            throw new Failure("%s needs %s, a kind of function that Weir does not support: docs/JAVA.md lists the supported ones", name,
-                    missing.substring(missing.lastIndexOf('/') + 1));
+            throw new Failure("%s needs %s, a kind of function that Weir does not support: "
+                    + "docs/python-java/java.md lists the supported ones", name, missing.substring(missing.lastIndexOf('/') + 1));
         }
         if (!UserDefinedFunction.class.isAssignableFrom(owner)) {
             throw new Failure("%s is no ScalarFunction, TableFunction or AggregateFunction of Flink", name);

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import org.apache.flink.table.api.ValidationException;
 import org.apache.flink.table.functions.FunctionContext;
 
-/** The worker for Java and Scala functions. docs/WORKERS.md defines its protocol. Its arguments are the user's jars. */
+/** The worker for Java and Scala functions. docs/internals/worker-protocol.md defines its protocol. Its arguments are the user's jars. */
 public final class Main {
     private static final int PROTOCOL = 1;
     private static final int HEADER = 9;
@@ -211,7 +211,7 @@ public final class Main {
             message += "\nSet env.java.home to a newer Java.";
         } else if (e instanceof NoClassDefFoundError || e instanceof IncompatibleClassChangeError || e instanceof TypeNotPresentException) {
             message += e.toString().matches("(?s).*org.apache.flink.*")
-                    ? "\nWeir has only a part of Flink's classes: docs/JAVA.md lists them."
+                    ? "\nWeir has only a part of Flink's classes: docs/python-java/java.md lists them."
                     : "\nAdd the jar with that class to USING JAR. A function in Scala needs scala-library.";
         }
         return Map.of("message", message, "permanent", e instanceof LinkageError || e instanceof TypeNotPresentException);

@@ -27,7 +27,10 @@ import org.apache.flink.table.data.StringData;
 import org.apache.flink.types.Row;
 import weir.worker.Type.Kind;
 
-/** Converts between Java's objects and the values of the protocol: integers, floats, and bytes. docs/WORKERS.md defines these. */
+/**
+ * Converts between Java's objects and the values of the protocol: integers, floats, and bytes.
+ * docs/internals/worker-protocol.md defines these.
+ */
 final class Values {
     static final int INTEGERS = 0;
     static final int FLOATS = 1;
