@@ -1,4 +1,4 @@
-"""Registers pickled code as a SQL function, and adds to the settings that ship files."""
+"""Writes names, literals and pickled functions as SQL, and adds to the settings that ship files."""
 
 from __future__ import annotations
 
@@ -14,6 +14,11 @@ from weir.common.configuration import Configuration
 
 # Larger pickles are uploaded as files, because the script of a job is limited to 1 MB.
 _MOST_INLINE_BYTES = 16 << 10
+
+
+def quote(name: str) -> str:
+    """Returns a name as a SQL identifier."""
+    return "`" + name.replace("`", "``") + "`"
 
 
 def literal(text: object) -> str:

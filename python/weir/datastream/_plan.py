@@ -7,15 +7,21 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
-from weir._shipping import definition, literal, with_clause
+from weir._session import Session
+from weir._shipping import definition, literal, quote, with_clause
 from weir.common.typeinfo import PICKLED, TypeInformation
 from weir.datastream._operators import AssignTimestamps, Map, Operator
 from weir.datastream._stage import KeyedTail, Stage, TaggedTail, Tail
 
-if TYPE_CHECKING:
-    from weir.table import Table, TableEnvironment
+
+class TableQuery(Protocol):
+    """What a stream needs of the Table that it reads."""
+
+    _session: Session
+
+    def _sql(self, session: Session) -> str: ...
 
 
 @dataclass
@@ -28,7 +34,7 @@ class Source:
     clauses: list[str] = field(default_factory=list)
     options: dict[str, Any] = field(default_factory=dict)
     query: str = ""
-    table: Table | None = None
+    table: TableQuery | None = None
     changes: bool = False
 
     def bounded(self) -> bool:
@@ -63,10 +69,6 @@ def upstream(nodes: Iterable[Node]) -> list[Node]:
     return list(found)
 
 
-def quote(name: str) -> str:
-    return "`" + name.replace("`", "``") + "`"
-
-
 def _names(columns: Iterable[tuple[str, str]]) -> str:
     return ", ".join(quote(name) for name, _ in columns)
 
@@ -82,15 +84,15 @@ class _Chain:
 
 
 class Planner:
-    """Creates temporary tables, functions and views in an environment. Their names depend only on the graph, as savepoints need."""
+    """Creates temporary tables, functions and views in a session. Their names depend only on the graph, as savepoints need."""
 
-    def __init__(self, env: TableEnvironment, ends: list[Node]) -> None:
-        self._env, nodes = env, upstream(ends)
+    def __init__(self, session: Session, ends: list[Node]) -> None:
+        self._session, nodes = session, upstream(ends)
         self._readers = Counter([*ends, *(source for node in nodes for source in node.inputs)])
         self._tagged = {node.inputs[0] for node in nodes if node.tag}
         self._views: dict[Node, str] = {}
-        self._taken: set[str] = vars(env).setdefault("_stream_names", set())
-        self._batch_mode = env.get_config().get("execution.runtime-mode", "").lower() == "batch"
+        self._taken = session.stream_names
+        self._batch_mode = not session.is_streaming()
 
     def _name(self, label: str, unique: bool = False) -> str:
         label = re.sub(r"\W+", "_", label.lower())[:60]
@@ -102,7 +104,7 @@ class Planner:
     def table(self, uid: str, columns: list[tuple[str, str]], options: dict[str, Any], role: str, clauses: Iterable[str] = ()) -> str:
         name = self._name(uid or f"{options['connector']}_{role}", bool(uid))
         lines = ", ".join([*(f"{quote(column)} {sql}" for column, sql in columns), *clauses])
-        self._env.execute_sql(f"CREATE TEMPORARY TABLE {name} ({lines}) {with_clause(options)}")
+        self._session.execute(f"CREATE TEMPORARY TABLE {name} ({lines}) {with_clause(options)}")
         return name
 
     def query(self, node: Node, tail: Tail, rowtime: str = "") -> str:
@@ -129,7 +131,7 @@ class Planner:
         if node not in self._views:
             query = self._close(self._own_chain(node), TaggedTail() if node in self._tagged else Tail())
             self._views[node] = self._name("stream")
-            self._env.execute_sql(f"CREATE TEMPORARY VIEW {self._views[node]} AS {query}")
+            self._session.execute(f"CREATE TEMPORARY VIEW {self._views[node]} AS {query}")
         return self._views[node]
 
     def _own_chain(self, node: Node) -> _Chain:
@@ -139,7 +141,7 @@ class Planner:
                     table = self.table(node.uid, source.columns, source.options, "source", source.clauses)
                     self._views[node] = f"SELECT {_names(source.columns)} FROM {table}"
                 elif source.table is not None:
-                    self._views[node] = f"SELECT {_names(source.columns)} FROM (\n{source.table._sql(self._env)}\n)"
+                    self._views[node] = f"SELECT {_names(source.columns)} FROM (\n{source.table._sql(self._session)}\n)"
             return _Chain(self._views.get(node, source.query), Stage(source.reads, source.timed), changes=source.changes)
         if node.operator is None:
             return _Chain(self.query(node, Tail()), Stage("pickled"))
@@ -176,5 +178,5 @@ class Planner:
             name = self._name("_".join(labels) or "convert")
         result = "ROW<" + ", ".join(f"{quote(column)} {sql}" for column, sql in tail.columns) + ">"
         code = definition(" -> ".join(labels) or "convert", stage, description, {"result": result})
-        self._env.execute_sql(f"CREATE TEMPORARY SYSTEM FUNCTION {name} {code}")
+        self._session.execute(f"CREATE TEMPORARY SYSTEM FUNCTION {name} {code}")
         return f"SELECT {_names(tail.columns)} FROM TABLE({name}(TABLE ({chain.query}){' PARTITION BY k' if stage.keyed else ''}))"

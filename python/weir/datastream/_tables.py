@@ -1,172 +1,35 @@
-"""Converts between tables and streams."""
+"""Turns the records of a stream into the rows of a table. This runs in the workers; ``weir.table._streams`` plans the conversion."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any
 
-from weir._unsupported import Partial, UnsupportedError, note
-from weir._worker.values import Type
 from weir.common.time import Instant
-from weir.common.typeinfo import RowTypeInfo, TupleTypeInfo, TypeInformation, row_of
-from weir.datastream._operators import AssignTimestamps
-from weir.datastream._plan import Node, Planner, Source, quote, upstream
+from weir.common.typeinfo import RowTypeInfo, TupleTypeInfo, TypeInformation
 from weir.datastream._stage import ColumnsTail
-from weir.datastream.data_stream import DataStream, declared
 
-if TYPE_CHECKING:
-    from weir.table import StreamTableEnvironment, Table
-
-_ROWTIME = "$rowtime"
-_TIMESTAMP = Type({"kind": "TIMESTAMP", "precision": 3})
-_UNITS = {"SECOND": 1000, "MINUTE": 60_000, "HOUR": 3_600_000, "DAY": 86_400_000}
+# The column with the timestamps of the records.
+ROWTIME = "$rowtime"
 
 
-def stream_of(env: StreamTableEnvironment, table: Table, changes: bool = False) -> DataStream:
-    columns = [(c.name, c.sql) for c in table._columns]
-    row = row_of([(name, sql.removesuffix(" NOT NULL")) for name, sql in columns])
-    return DataStream(env._streams, Node([], row, source=Source("row", columns=columns, table=table, changes=changes)))
+def fields_tail(t: TypeInformation, types: dict[str, str], rowtime: str) -> ColumnsTail:
+    """Returns a tail with a column for each field of records of the type t.
 
-
-def _query(env: StreamTableEnvironment, node: Node, tail: ColumnsTail, rowtime: str) -> str:
-    pending = env._streams._operators
-    pending |= {operator: True for operator in upstream([node]) if operator in pending}
-    return Planner(env, [node]).query(node, tail, rowtime)
-
-
-def _physical(env: StreamTableEnvironment, stream: DataStream, types: dict[str, str], rowtime: str, is_attribute: bool) -> Table:
-    """Returns the fields of the records, as types says, and their timestamps as a column of the type rowtime unless that is empty."""
-    t = stream.get_type()
+    types overrides the SQL types of some fields. Unless rowtime is empty, it is the SQL type of a last column with the timestamps.
+    """
     fields: Callable[[Any], tuple[Any, ...]] = tuple if isinstance(t, (RowTypeInfo, TupleTypeInfo)) else lambda value: (value,)
     columns = t._columns() if isinstance(t, (RowTypeInfo, TupleTypeInfo)) else [("f0", t._sql())]
     if unknown := types.keys() - dict(columns).keys():
         raise ValueError(f"the stream has no field {min(unknown)}: its fields are {', '.join(dict(columns))}")
     columns = [(name, types.get(name, sql)) for name, sql in columns]
-    tail = ColumnsTail(columns, lambda value, _: fields(value))
     if rowtime:
-        tail = ColumnsTail([*columns, (_ROWTIME, rowtime)], lambda value, time: (*fields(value), _instant(time)))
-    return env.sql_query(_query(env, stream._node, tail, _ROWTIME if is_attribute else ""))
+        return ColumnsTail([*columns, (ROWTIME, rowtime)], lambda value, time: (*fields(value), _instant(time)))
+    return ColumnsTail(columns, lambda value, _: fields(value))
 
 
+# The pickles of released jobs refer to this function by its module and name.
 def _instant(timestamp: int | None) -> Instant:
     if timestamp is None:
         raise ValueError("the table has a rowtime column, and a record has no timestamp: call assign_timestamps_and_watermarks")
     return Instant.of_epoch_milli(timestamp)
-
-
-def _of_source(watermark: str) -> bool:
-    return re.sub(r"[\s`()]", "", watermark).upper() == "SOURCE_WATERMARK"
-
-
-def _with_watermark(env: StreamTableEnvironment, table: Table, column: str, expression: str) -> Table:
-    stream, tail = stream_of(env, table), ColumnsTail([(c.name, c.sql) for c in table._columns], lambda row, _: tuple(row))
-    if _of_source(expression):
-        return env.sql_query(_query(env, stream._node, tail, column))
-    found = re.fullmatch(
-        r"\(?\s*`?([^`]+?)`?\s*(?:-\s*INTERVAL\s+'([\d.]+)'\s+(SECOND|MINUTE|HOUR|DAY)S?(?:\(.*?\))?)?\s*\)?", expression, re.I
-    )
-    if not found or found[1] != column:
-        raise UnsupportedError(f"the watermark {expression} on a stream", f"use SOURCE_WATERMARK(), or {column} - INTERVAL 'n' SECOND")
-    delay = round(float(found[2]) * _UNITS[found[3].upper()]) if found[2] else 0
-
-    def timestamp(row: Any, _: int) -> int:
-        return int(_TIMESTAMP.encode(row[column])) // 1000
-
-    stream = stream._then(AssignTimestamps(timestamp, delay - 1, 0), stream.get_type())  # SQL subtracts no further millisecond
-    return env.sql_query(_query(env, stream._node, tail, column))
-
-
-def _with_schema(env: StreamTableEnvironment, stream: DataStream, schema: Any) -> Table:
-    if schema._primary_key:
-        note("the primary key in the schema of a stream has no effect")
-    lines = schema._definitions(env)
-    physical = {c.name: c.definition for c in schema._columns if c.kind == "physical"}
-    metadata = [c for c in schema._columns if c.kind == "metadata"]
-    if len(metadata) > 1 or any("'rowtime'" not in c.clause and c.name != "rowtime" for c in metadata):
-        raise ValueError("a stream has one metadata column: rowtime")
-    watermark = schema._watermark and lines[-1].removeprefix(f"WATERMARK FOR {quote(schema._watermark[0])} AS ").strip()
-    own = bool(watermark) and _of_source(watermark) and [c.name for c in metadata] == [schema._watermark[0]]
-    table = _physical(env, stream, physical, metadata[0].definition if metadata else "", own)
-    items = [] if physical else [quote(c.name) for c in table._columns if c.name != _ROWTIME]
-    for c, line in zip(schema._columns, lines):
-        value = line.removeprefix(f"{quote(c.name)} AS ") if c.kind == "computed" else quote(c.name if c.kind == "physical" else _ROWTIME)
-        items.append(f"{value} AS {quote(c.name)}")
-    named = "".join(f", {quote(_ROWTIME)} AS {quote(c.name)}" for c in metadata)  # computed columns may read it
-    inner = ", ".join(quote(c.name) for c in table._columns)
-    table = env.sql_query(f"SELECT {', '.join(items)} FROM (SELECT {inner}{named} FROM ({table._sql(env)}))")
-    return _with_watermark(env, table, schema._watermark[0], watermark) if watermark and not own else table
-
-
-def _with_fields(env: StreamTableEnvironment, stream: DataStream, fields: list[Any]) -> Table:
-    """Takes the fields by name if the stream has them all, and otherwise by position. A time attribute replaces a field, or is added."""
-    items = []  # (the field's name, the column's name, "col" or the kind of time attribute)
-    for e in fields:
-        inner = e._args[0] if e._op == "as" else e
-        field = inner._args[0] if inner._op in ("rowtime", "proctime") else inner
-        if field._op != "col":
-            raise UnsupportedError(f"the field {e} in from_data_stream", "describe the table with a Schema")
-        items.append((field._data, e._data[0] if e._op == "as" else field._data, inner._op))
-    timed = any(kind == "rowtime" for *_, kind in items)
-    table = _physical(env, stream, {}, "TIMESTAMP(3)" if timed else "", timed)
-    own = [c.name for c in table._columns if c.name != _ROWTIME]
-    by_name, columns = all(field in own for field, _, kind in items if kind == "col"), []
-    for position, (field, name, kind) in enumerate(items):
-        if kind != "col":
-            value = quote(_ROWTIME) if kind == "rowtime" else "PROCTIME()"
-        elif by_name or position < len(own):
-            value = quote(field if by_name else own[position])
-        else:
-            raise ValueError(f"{len(items)} names for the {len(own)} fields of the stream")
-        columns.append(f"{value} AS {quote(name)}")
-    return env.sql_query(f"SELECT {', '.join(columns)} FROM ({table._sql(env)})")
-
-
-def _check_changelog(call: str, schema: Any, changelog_mode: Any) -> None:
-    if schema is not None:
-        raise UnsupportedError(f"a schema in {call}", "leave it out, and use select on the table")
-    if changelog_mode is not None and not changelog_mode._retracts:
-        raise UnsupportedError(f"this changelog_mode in {call}", "leave it out: an update is then an UPDATE_BEFORE and an UPDATE_AFTER")
-
-
-class StreamConversions(Partial):
-    """The methods of StreamTableEnvironment that take or return a DataStream."""
-
-    def _stream_environment(self) -> StreamTableEnvironment:
-        return cast("StreamTableEnvironment", self)
-
-    def from_data_stream(self, data_stream: DataStream, *fields_or_schema: Any) -> Table:
-        """Returns the records of a stream as a table.
-
-        Takes a Schema, or the fields as expressions or strings."""
-        env = self._stream_environment()
-        if len(fields_or_schema) == 1 and hasattr(type(fields_or_schema[0]), "_definitions"):
-            return _with_schema(env, data_stream, fields_or_schema[0])
-        if not fields_or_schema:
-            return _physical(env, data_stream, {}, "", False)
-        return _with_fields(env, data_stream, [e for f in fields_or_schema for e in (env._parse(f) if isinstance(f, str) else [f])])
-
-    def to_data_stream(self, table: Table) -> DataStream:
-        """Returns the rows of a table that is not updating. A rowtime column gives them their timestamps."""
-        return stream_of(self._stream_environment(), table)
-
-    def from_changelog_stream(self, data_stream: DataStream, schema: Any = None, changelog_mode: Any = None) -> Table:
-        """Applies the kinds of the rows. An update needs its UPDATE_BEFORE."""
-        _check_changelog("from_changelog_stream", schema, changelog_mode)
-        env, rows = self._stream_environment(), data_stream.get_type()
-        if not isinstance(rows, RowTypeInfo):
-            raise TypeError(f"from_changelog_stream takes a stream of Types.ROW, not of {rows}")
-        tail = ColumnsTail([*rows._columns(), ("$op", "STRING")], lambda row, _: (*row, row.get_row_kind().name))
-        changes = _query(env, data_stream._node, tail, "")
-        return env.sql_query(f"SELECT * FROM TABLE(FROM_CHANGELOG(input => TABLE ({changes}), op => DESCRIPTOR(`$op`)))")
-
-    def to_changelog_stream(self, table: Table, target_schema: Any = None, changelog_mode: Any = None) -> DataStream:
-        _check_changelog("to_changelog_stream", target_schema, changelog_mode)
-        return stream_of(self._stream_environment(), table, changes=True)
-
-    def to_append_stream(self, table: Table, type_info: TypeInformation) -> DataStream:
-        return self.to_data_stream(table).map(lambda row: row, declared(type_info))
-
-    def to_retract_stream(self, table: Table, type_info: TypeInformation) -> DataStream:
-        convert = declared(type_info)._converter() or (lambda row: row[0])
-        return self.to_changelog_stream(table).map(lambda row: (row.get_row_kind().value in (0, 2), convert(row)))

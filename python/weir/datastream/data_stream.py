@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import base64
 import functools
 import itertools
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from weir._pickling import loads
+from weir._results import Rows
 from weir._unsupported import Partial, UnsupportedError, note
 from weir.common.execution_config import ExecutionConfig
 from weir.common.time import Span, milliseconds_of
@@ -22,7 +24,7 @@ from weir.datastream.connectors.base import PrintSink, Sink
 from weir.datastream.output_tag import OutputTag
 from weir.datastream.window import CountSlidingWindowAssigner, _Assigner
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # in PyFlink's API, a stream and its environment name each other
     from weir.datastream.stream_execution_environment import StreamExecutionEnvironment
 
 __all__ = ["AllWindowedStream", "ConnectedStreams", "DataStream", "DataStreamSink", "KeyedStream", "WindowedStream"]
@@ -183,12 +185,12 @@ class DataStream(_Configurable):
 
     def execute_and_collect(self, job_execution_name: str | None = None, limit: int | None = None) -> Any:
         """Runs this stream on the client, without the sinks. Returns an iterator of its records, or with a limit a list."""
-        env = self._env._table_environment([self._node])
+        session = self._env._session_for([self._node])
         for node in upstream([self._node]):
             self._env._operators.pop(node, None)
         if self._env._sinks or not all(self._env._operators.values()):
             note("execute_and_collect runs only its own stream: call env.execute for the other operators and sinks")
-        records = CloseableIterator(env.execute_sql(Planner(env, [self._node]).query(self._node, Tail())).collect())
+        records = CloseableIterator(session.execute(Planner(session, [self._node]).query(self._node, Tail())).rows)
         if limit is None:
             return records
         with records:
@@ -198,11 +200,12 @@ class DataStream(_Configurable):
 class CloseableIterator(Iterator[Any]):
     """Closing it cancels the job."""
 
-    def __init__(self, rows: Any) -> None:
+    def __init__(self, rows: Rows) -> None:
         self._rows = rows
 
     def __next__(self) -> Any:
-        return loads(next(self._rows)[0])
+        _kind, pickled, _timestamp = next(self._rows)
+        return loads(base64.b64decode(pickled))
 
     next = __next__
 

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import Enum
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from weir._results import Result
+from weir._session import MODE, Session
 from weir._shipping import add_file, literal
 from weir._unsupported import Partial, UnsupportedError, note
 from weir.common.configuration import Configuration
@@ -25,13 +27,8 @@ from weir.datastream.execution_mode import RuntimeExecutionMode
 from weir.datastream.state_backend import StateBackend
 from weir.util.exceptions import TableException
 
-if TYPE_CHECKING:
-    from weir.table import TableEnvironment, TableResult
-
 # A collection is read in at most so many parts, between which checkpoints can be taken.
 _COLLECTION_PARTS = 1000
-
-_MODE = "execution.runtime-mode"
 
 
 class TimeCharacteristic(Enum):
@@ -54,7 +51,7 @@ class StreamExecutionEnvironment(Partial):
         """Clears what the next job would run."""
         self._sinks: list[DataStreamSink] = []
         self._operators: dict[Node, bool] = {}  # those with a function of the user, and whether a table reads them
-        self._inserts: list[tuple[TableEnvironment, str]] = []  # of attached statement sets
+        self._inserts: list[tuple[Session, str]] = []  # of attached statement sets
 
     @staticmethod
     def get_execution_environment(configuration: Configuration | None = None) -> StreamExecutionEnvironment:
@@ -93,7 +90,7 @@ class StreamExecutionEnvironment(Partial):
         """Has nothing to release. Jobs keep running."""
 
     def set_runtime_mode(self, execution_mode: RuntimeExecutionMode) -> StreamExecutionEnvironment:
-        return self._set(_MODE, execution_mode.name)
+        return self._set(MODE, execution_mode.name)
 
     def set_stream_time_characteristic(self, characteristic: TimeCharacteristic) -> StreamExecutionEnvironment:
         return self._set("pipeline.time-characteristic", characteristic.name)
@@ -147,7 +144,7 @@ class StreamExecutionEnvironment(Partial):
 
     def _inherited(self, key: str) -> str:
         """Returns a setting, which may come from the command line."""
-        return self._table_environment([]).get_config().get(key, "")
+        return self._session_for([]).setting(key, "")
 
     def get_config(self) -> ExecutionConfig:
         return ExecutionConfig(self._config)
@@ -184,17 +181,15 @@ class StreamExecutionEnvironment(Partial):
     def read_text_file(self, file_path: str, charset_name: str = "UTF-8") -> DataStream:
         return self.add_source(FileSource(StreamFormat.text_line_format(charset_name), file_path), "Text File")
 
-    def _table_environment(self, ends: list[Node]) -> TableEnvironment:
-        """Returns the environment of the tables that some streams read, or else a new one."""
-        from weir.table import StreamTableEnvironment  # the one import that goes up: see tests/test_imports.py
-
+    def _session_for(self, ends: list[Node]) -> Session:
+        """Returns the session of the tables that some streams read, or else a new one."""
         sources = [node.source for node in plan.upstream(ends) if node.source]
         if tables := [source.table for source in sources if source.table is not None]:
-            return tables[0]._env
-        env = StreamTableEnvironment.create(self)
-        if env.get_config().get(_MODE, "").upper() == "AUTOMATIC":
-            env.get_config().set(_MODE, "BATCH" if all(source.bounded() for source in sources) else "STREAMING")
-        return env
+            return tables[0]._session
+        session = Session(Configuration(), self._config)
+        if session.setting(MODE, "").upper() == "AUTOMATIC":
+            session.own_settings.set_string(MODE, "BATCH" if all(source.bounded() for source in sources) else "STREAMING")
+        return session
 
     def _loose_ends(self) -> list[Node]:
         """Returns the last operators of the streams without a sink. Flink runs them too, and programs rely on their effects."""
@@ -204,15 +199,15 @@ class StreamExecutionEnvironment(Partial):
         read = set(plan.upstream([*(sink._node for sink in self._sinks), *(source for node in pending for source in node.inputs)]))
         return [node for node in pending if node not in read]
 
-    def _statements(self) -> tuple[TableEnvironment, str]:
+    def _statements(self) -> tuple[Session, str]:
         sinks = [*self._sinks, *(DataStreamSink(node, DiscardingSink()) for node in self._loose_ends())]
         if not sinks and not self._inserts:
             raise TableException("No operators defined in streaming topology: end a stream with print or sink_to before execute")
         ends = [sink._node.inputs[0] for sink in sinks]
-        env = self._inserts[0][0] if self._inserts else self._table_environment(ends)
-        if any(other is not env for other, _ in self._inserts):
+        session = self._inserts[0][0] if self._inserts else self._session_for(ends)
+        if any(other is not session for other, _ in self._inserts):
             raise TableException("the attached statement sets belong to different table environments")
-        planner, inserts = plan.Planner(env, ends), "".join(f"{insert};\n" for _, insert in self._inserts)
+        planner, inserts = plan.Planner(session, ends), "".join(f"{insert};\n" for _, insert in self._inserts)
         for sink, end in zip(sinks, ends):
             target = sink._sink._target(end.type)
             metadata = {name: f" METADATA FROM {literal(key)}" for name, key in target.metadata.items()}
@@ -220,24 +215,24 @@ class StreamExecutionEnvironment(Partial):
             options = target.options | {"sink.parallelism": sink._node.parallelism or None}
             table = planner.table(sink._node.uid, columns, options, "sink", target.clauses)
             inserts += f"INSERT INTO {table} {planner.query(end, target.tail)};\n"
-        return env, f"STATEMENT SET BEGIN\n{inserts}END"
+        return session, f"STATEMENT SET BEGIN\n{inserts}END"
 
-    def _submit(self, job_name: str | None) -> TableResult:
+    def _submit(self, job_name: str | None) -> Result:
         try:
-            env, statements = self._statements()
+            session, statements = self._statements()
         finally:
             self._forget()
-        config = env.get_config().get_configuration()
+        config = session.own_settings
         before = config.get_string("pipeline.name", "")
-        config.set_string("pipeline.name", job_name or env.get_config().get("pipeline.name", "Flink Streaming Job"))
+        config.set_string("pipeline.name", job_name or session.setting("pipeline.name", "Flink Streaming Job"))
         try:
-            return env.execute_sql("EXECUTE " + statements)
+            return session.execute("EXECUTE " + statements)
         finally:
             config.set_string("pipeline.name", before) if before else config.remove_config("pipeline.name")
 
     def execute_async(self, job_name: str | None = None) -> JobClient:
         """Submits the operators and sinks that were added since the last job."""
-        client = self._submit(job_name).get_job_client()
+        client = self._submit(job_name).client
         assert client is not None
         return client
 
@@ -247,5 +242,5 @@ class StreamExecutionEnvironment(Partial):
 
     def get_execution_plan(self) -> str:
         """Returns the plan as EXPLAIN prints it."""
-        env, statements = self._statements()
-        return env.explain_sql(statements)
+        session, statements = self._statements()
+        return session.explain(statements)

@@ -5,17 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from datetime import datetime, time
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from weir._session import Session
 from weir.common.types import Row, RowKind
 from weir.table import _literals
 from weir.table import types as t
-from weir.table._scope import Scope
+from weir.table._scope import MoreRows, Scope
 from weir.table.expression import Expression
-from weir.table.table import MoreRows, Table
-
-if TYPE_CHECKING:
-    from weir.table.table_environment import TableEnvironment
+from weir.table.table import Table
 
 _DTYPES = {
     "bool": "BOOLEAN", "boolean": "BOOLEAN", "int8": "TINYINT", "int16": "SMALLINT", "int32": "INT", "int64": "BIGINT",
@@ -26,14 +24,14 @@ _DTYPES = {
 _PRECISIONS = {"s": 0, "ms": 3, "us": 6, "ns": 9}
 
 
-def from_elements(env: TableEnvironment, elements: Iterable[Any], schema: t.DataType | Sequence[str] | None) -> Table:
+def from_elements(session: Session, elements: Iterable[Any], schema: t.DataType | Sequence[str] | None) -> Table:
     rows = list(elements)
     if isinstance(schema, str):
         raise TypeError(f"the schema must be a list of names or a type, such as [{schema!r}]")
     if isinstance(schema, t.DataType) and not isinstance(schema, t.RowType):
         rows, schema = [(value,) for value in rows], t.RowType().add("value", schema)
     if rows and all(isinstance(row, Expression) for row in rows):
-        return _from_expressions(env, rows, schema)
+        return _from_expressions(session, rows, schema)
     if not isinstance(schema, t.RowType):
         if not rows:
             raise ValueError("cannot infer the types of a table without rows: pass a DataTypes.ROW as its schema")
@@ -47,21 +45,21 @@ def from_elements(env: TableEnvironment, elements: Iterable[Any], schema: t.Data
         schema = inferred
     if changed := next((row for row in rows if isinstance(row, Row) and row.get_row_kind() != RowKind.INSERT), None):
         raise ValueError(f"from_elements takes inserted rows only, and {changed!r} is {changed.get_row_kind()}")
-    return _table(env, [_literals.field_values(row, schema.names) for row in rows], schema)
+    return _table(session, [_literals.field_values(row, schema.names) for row in rows], schema)
 
 
-def _from_expressions(env: TableEnvironment, rows: list[Expression], schema: t.RowType | Sequence[str] | None) -> Table:
-    scope, lines = Scope(env, []), []
+def _from_expressions(session: Session, rows: list[Expression], schema: t.RowType | Sequence[str] | None) -> Table:
+    scope, lines = Scope(session, []), []
     for row in rows:
         values = [scope.sql(value) for value in (row._args if row._op == "row" else [row])]
         if isinstance(schema, t.RowType) and len(values) == len(schema):
             values = [f"CAST({value} AS {field.data_type._sql()})" for value, field in zip(values, schema)]
         lines.append(f"({', '.join(values)})")
     names = schema.names if isinstance(schema, t.RowType) else schema or [f"f{i}" for i in range(len(values))]
-    return Table(env, f"SELECT * FROM (VALUES {', '.join(lines)}) AS elements ({', '.join(map(t.quote, names))})")
+    return Table(session, f"SELECT * FROM (VALUES {', '.join(lines)}) AS elements ({', '.join(map(t.quote, names))})")
 
 
-def _table(env: TableEnvironment, rows: Sequence[Sequence[Any]], schema: t.RowType) -> Table:
+def _table(session: Session, rows: Sequence[Sequence[Any]], schema: t.RowType) -> Table:
     for field in schema:
         if _literals.unknown(field.data_type):
             raise ValueError(f"cannot infer the type of {field.name} from None and empty values: pass a DataTypes.ROW as the schema")
@@ -82,9 +80,9 @@ def _table(env: TableEnvironment, rows: Sequence[Sequence[Any]], schema: t.RowTy
     names = ", ".join(map(t.quote, schema.names))
     if not rows:
         nulls = ", ".join(f"CAST(NULL AS {field.data_type._sql()})" for field in schema)
-        return Table(env, f"SELECT * FROM (VALUES ({nulls})) AS elements ({names}) WHERE FALSE")
+        return Table(session, f"SELECT * FROM (VALUES ({nulls})) AS elements ({names}) WHERE FALSE")
     first, more = line(1, rows[0]), MoreRows("".join(f",\n{line(number, row)}" for number, row in enumerate(rows[1:], 2)))
-    return Table(env, f"SELECT * FROM (VALUES {first}{more.marker}) AS elements ({names})", rows=[more])
+    return Table(session, f"SELECT * FROM (VALUES {first}{more.marker}) AS elements ({names})", rows=[more])
 
 
 def _type_of_series(series: Any, values: list[Any]) -> t.DataType:
@@ -118,7 +116,7 @@ def _values_of_series(series: Any, data_type: t.DataType | None, zone: str) -> l
     return values
 
 
-def from_pandas(env: TableEnvironment, frame: Any, schema: t.RowType | Sequence[str] | Sequence[t.DataType] | None) -> Table:
+def from_pandas(session: Session, frame: Any, schema: t.RowType | Sequence[str] | Sequence[t.DataType] | None) -> Table:
     import pandas
 
     if not isinstance(frame, pandas.DataFrame):
@@ -129,6 +127,6 @@ def from_pandas(env: TableEnvironment, frame: Any, schema: t.RowType | Sequence[
     for (label, series), given in zip(frame.items(), [None] * len(frame.columns) if schema is None else schema):
         name = given.name if isinstance(given, t.RowField) else given if isinstance(given, str) else str(label)
         data_type = given.data_type if isinstance(given, t.RowField) else given if isinstance(given, t.DataType) else None
-        columns.append(_values_of_series(series, data_type, env.get_config().get_local_timezone()))
+        columns.append(_values_of_series(series, data_type, session.time_zone()))
         fields.append(t.RowField(name, _type_of_series(series, columns[-1]) if data_type is None else data_type))
-    return _table(env, list(zip(*columns)), t.RowType(fields))
+    return _table(session, list(zip(*columns)), t.RowType(fields))

@@ -2,27 +2,23 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any
 
+from weir._session import Session, quote_path
 from weir._shipping import add_file
 from weir._unsupported import Partial
 from weir.table import udf
 
-if TYPE_CHECKING:
-    from weir.table.table_environment import TableEnvironment
-
 
 class FunctionRegistry(Partial):
-    def _environment(self) -> TableEnvironment:
-        return cast("TableEnvironment", self)
+    _session: Session
 
     def _create_python_function(self, kind: str, name: str, function: Any) -> None:
         if isinstance(function, udf.ImperativeAggregateFunction):
             function = (udf.udaf if isinstance(function, udf.AggregateFunction) else udf.udtaf)(function)
         if not isinstance(function, udf.UserDefinedFunctionWrapper):
             raise TypeError(f"expected a function that was made with udf, udtf or udaf, not {function!r}")
-        env = self._environment()
-        env.execute_sql(f"CREATE {kind} FUNCTION {env._path(name)} {function._definition()}")
+        self._session.execute(f"CREATE {kind} FUNCTION {quote_path(name)} {function._definition()}")
 
     def create_temporary_system_function(self, name: str, function: Any) -> None:
         """Registers a function that takes precedence over a built-in one of its name."""
@@ -35,10 +31,9 @@ class FunctionRegistry(Partial):
 
     def drop_function(self, path: str) -> bool:
         """Drops a function, and reports whether it existed."""
-        env = self._environment()
-        before = env.list_user_defined_functions()
-        env.execute_sql(f"DROP FUNCTION IF EXISTS {env._path(path)}")
-        return before != env.list_user_defined_functions()
+        before = self._session.show("SHOW USER FUNCTIONS")
+        self._session.execute(f"DROP FUNCTION IF EXISTS {quote_path(path)}")
+        return before != self._session.show("SHOW USER FUNCTIONS")
 
     drop_temporary_function = drop_function
 
@@ -46,8 +41,7 @@ class FunctionRegistry(Partial):
         return self.drop_function(name)
 
     def _add_file(self, key: str, path: str, suffix: str | None = None, replace: bool = False) -> None:
-        config = self._environment().get_config()
-        add_file(config.get_configuration(), "" if replace else config.get(key, ""), key, path, suffix)
+        add_file(self._session.own_settings, "" if replace else self._session.setting(key, ""), key, path, suffix)
 
     def add_python_file(self, file_path: str) -> None:
         """Ships a module, a directory or a zip file, from which functions can import."""

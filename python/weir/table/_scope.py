@@ -4,20 +4,18 @@ from __future__ import annotations
 
 import copy
 import re
+import uuid
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
+from weir._session import Checked, Session, quote_path
 from weir.table import _strings
 from weir.table.expression import Expression, as_expression, name_of
-from weir.table.expressions import col
+from weir.table.expressions import UNBOUNDED_RANGE, col
 from weir.table.table_schema import Column
 from weir.table.types import quote
+from weir.table.window import GroupWindow, OverWindow
 from weir.util.exceptions import TableException
-
-if TYPE_CHECKING:
-    from weir.table.table import Table
-    from weir.table.table_environment import TableEnvironment
-    from weir.table.window import GroupWindow, OverWindow
 
 BOUNDS = ("start", "end", "rowtime", "proctime")
 
@@ -27,13 +25,28 @@ _NOT_STRINGS = ("minus", "times", "divide", "mod", "power", "sum", "count", "avg
 _RANKS = ("lag", "lead", "row_number", "rank", "dense_rank", "ntile", "cume_dist", "percent_rank")
 
 
+class MoreRows:
+    """The rows of a VALUES clause after its first. Only a comment marks their place until the query runs, so checks stay quick."""
+
+    def __init__(self, sql: str) -> None:
+        self.marker, self.sql = f"/*{uuid.uuid4().hex}*/", sql
+
+
+class Subquery(Protocol):
+    """What an operation needs of a Table that one of its expressions reads."""
+
+    _text: str
+    _query: Checked
+    _rows: list[MoreRows]
+
+
 class Scope:
     """The names that the expressions of one operation can refer to."""
 
-    def __init__(self, env: TableEnvironment, columns: Sequence[Column], source: str = "", operation: str = "") -> None:
-        self.env, self.source, self.operation = env, source, operation
+    def __init__(self, session: Session, columns: Sequence[Column], source: str = "", operation: str = "") -> None:
+        self.session, self.source, self.operation = session, source, operation
         self.columns = {column.name: column for column in columns}
-        self.inputs: list[Table] = []  # the tables of subqueries
+        self.inputs: list[Subquery] = []  # the tables of subqueries
         self.qualifier = ""  # written before each column
         self.keys: dict[str, str] | None = None  # of a grouped table: the SQL of each key, by its name or text
         self.window: GroupWindow | None = None
@@ -98,7 +111,7 @@ class Scope:
         """Resolves the names that only the Table API has, such as ``upperCase``."""
         if _AGGREGATES.fullmatch(e._data) and e._data.lower() != "sum0":
             return e._with(_aggregate=True)
-        if e._args and _strings.is_member(e._data) and e._data.lower() not in map(str.lower, self.env.list_functions()):
+        if e._args and _strings.is_member(e._data) and e._data.lower() not in map(str.lower, self.session.show("SHOW FUNCTIONS")):
             return _strings.member(e._args[0], e._data, e._args[1:])
         return e
 
@@ -118,7 +131,7 @@ class Scope:
     def describe(self, sql: str) -> Column | None:
         """Asks the engine for the type of an expression. If it is invalid, the statement that has it reports why."""
         try:
-            return Column(self.env._request("describe", f"SELECT {sql} {self.source}")["columns"][0])
+            return Column(self.session.describe(f"SELECT {sql} {self.source}")["columns"][0])
         except TableException:
             return None
 
@@ -160,8 +173,8 @@ class Scope:
 
     def _function(self, function: Any) -> str:
         if isinstance(function, str):
-            return self.env._path(function)
-        return quote(self.env._inline_function(function, row_input=False))
+            return quote_path(function)
+        return quote(self.session.inline_function(function, row_input=False))
 
     def reference(self, name: str) -> str:
         if self.keys is not None and name in self.keys:
@@ -172,7 +185,7 @@ class Scope:
             raise self.error(f"{name} is neither a key of group_by nor inside an aggregate")
         return self.qualifier + quote(self.column(name).name)
 
-    def subquery(self, table: Table) -> str:
+    def subquery(self, table: Subquery) -> str:
         self.inputs.append(table)
         return f"\n{table._text}\n"
 
@@ -188,7 +201,7 @@ class Scope:
             raise self.error(f"{e._args[0]} is computed over {e._data}, and over_window has declared no window of that name")
         call = e._args[0]
         framed = str(call._data if call._op == "call" else call._op).lower() not in _RANKS
-        return f"{self.sql(call)} OVER ({self.overs[e._data]._sql(self, framed)})"
+        return f"{self.sql(call)} OVER ({_over_clause(self, self.overs[e._data], framed)})"
 
     # Names.
 
@@ -222,6 +235,29 @@ class Scope:
         if not fields:
             raise self.error("a table needs at least one column")
         return ",\n".join(f"{self.sql(field)} AS {quote(name)}" for field, name in zip(fields, self.names(fields)))
+
+
+def _over_clause(scope: Scope, window: OverWindow, framed: bool) -> str:
+    if window._order is None:
+        raise scope.error(f"the over window {window._name} needs order_by")
+    sql = f"PARTITION BY {', '.join(map(scope.sql, scope.resolve(window._partition)))} " if window._partition else ""
+    sql += f"ORDER BY {scope.sql(scope.resolve_one(window._order))}"
+    if not framed:
+        return sql
+    unit, start = _bound(scope, UNBOUNDED_RANGE if window._preceding is None else window._preceding, "PRECEDING")
+    other, end = (unit, "CURRENT ROW") if window._following is None else _bound(scope, window._following, "FOLLOWING")
+    if other != unit:
+        raise scope.error(f"preceding and following of the over window {window._name} must both count rows, or both be ranges")
+    return f"{sql} {unit} BETWEEN {start} AND {end}"
+
+
+def _bound(scope: Scope, field: Any, side: str) -> tuple[str, str]:
+    e = scope.resolve_one(field)
+    unit = "ROWS" if e._op in ("rowInterval", "unboundedRow", "currentRow") else "RANGE"
+    if e._op in ("currentRow", "currentRange"):
+        return unit, "CURRENT ROW"
+    distance = "UNBOUNDED" if e._op.startswith("unbounded") else int(e._data) if e._op == "rowInterval" else scope.sql(e)
+    return unit, f"{distance} {side}"
 
 
 def _extracted(e: Expression) -> Iterator[Expression]:

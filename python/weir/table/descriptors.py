@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping
-from typing import TYPE_CHECKING, TypeVar
+from collections.abc import Callable, Mapping
+from typing import TypeVar
 
 from weir._unsupported import Partial
 from weir.table import schema as declared
 from weir.table._literals import interval
 from weir.table.table_descriptor import TableDescriptor, option_text
 from weir.table.types import DataType, quote, sql_of
-
-if TYPE_CHECKING:
-    from weir.table.table_environment import TableEnvironment
 
 _D = TypeVar("_D", bound="Descriptor")
 
@@ -186,8 +183,8 @@ class Schema(Partial):
 class ConnectTableDescriptor(Partial):
     """The result of ``TableEnvironment.connect``."""
 
-    def __init__(self, env: TableEnvironment, connector: ConnectorDescriptor) -> None:
-        self._env, self._options, self._schema = env, dict(connector._options), Schema()
+    def __init__(self, create_table: Callable[[str, TableDescriptor], None], connector: ConnectorDescriptor) -> None:
+        self._create_table, self._options, self._schema = create_table, dict(connector._options), Schema()
 
     def with_format(self, format_descriptor: FormatDescriptor) -> ConnectTableDescriptor:
         self._options |= format_descriptor._options
@@ -201,7 +198,7 @@ class ConnectTableDescriptor(Partial):
         return self
 
     def create_temporary_table(self, path: str) -> ConnectTableDescriptor:
-        self._env.create_temporary_table(path, TableDescriptor(self._options, self._schema._declared()))
+        self._create_table(path, TableDescriptor(self._options, self._schema._declared()))
         return self
 
     register_table_source = register_table_sink = register_table_source_and_sink = create_temporary_table

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
+from weir._session import CATALOG, DATABASE, MODE
 from weir._unsupported import Partial
 from weir.common.configuration import Configuration
-
-MODE = "execution.runtime-mode"
-CATALOG = "table.builtin-catalog-name"
-DATABASE = "table.builtin-database-name"
 
 
 class EnvironmentSettings(Partial):

@@ -1,5 +1,6 @@
 """The options of ``explain``."""
 
+from collections.abc import Iterable
 from enum import IntEnum
 
 
@@ -8,3 +9,8 @@ class ExplainDetail(IntEnum):
     CHANGELOG_MODE = 1
     JSON_EXECUTION_PLAN = 2
     PLAN_ADVICE = 3
+
+
+def detail_list(details: Iterable[ExplainDetail]) -> str:
+    """Returns the details as EXPLAIN takes them."""
+    return ", ".join(ExplainDetail(detail).name for detail in details)

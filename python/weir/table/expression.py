@@ -5,17 +5,48 @@ from __future__ import annotations
 import copy
 from collections.abc import Callable, Sequence
 from enum import Enum
-from typing import TYPE_CHECKING, Any, NoReturn, Union
+from typing import Any, NoReturn, Protocol, Union
 
 from weir._unsupported import UnsupportedError
 from weir.table import _literals
+from weir.table.table_schema import Column
 from weir.table.types import DataType, DataTypes, parse_type, quote
+from weir.util.exceptions import TableException
 
-if TYPE_CHECKING:
-    from weir.table._scope import Scope
+
+class SqlWriter(Protocol):
+    """What an expression needs in order to write itself as SQL. ``Scope`` in ``_scope.py`` implements it."""
+
+    def sql(self, e: Expression) -> str:
+        """Writes an operand."""
+
+    def reference(self, name: str) -> str:
+        """Writes a reference to a column or a grouping key."""
+
+    def subquery(self, table: Any) -> str:
+        """Writes the query of a Table."""
+
+    def bound(self, e: Expression) -> str:
+        """Writes the start, the end or the time attribute of a group window."""
+
+    def over(self, e: Expression) -> str:
+        """Writes an aggregate with its OVER clause."""
+
+    def field_name(self, e: Expression) -> str:
+        """Returns the name of the field that a ``get`` reads."""
+
+    def is_string(self, e: Expression) -> bool:
+        """Reports whether an expression has a string type."""
+
+    def describe(self, sql: str) -> Column | None:
+        """Returns the type of a SQL expression, or None if it is invalid."""
+
+    def error(self, message: str) -> TableException:
+        """Returns an error that names the current operation."""
+
 
 # How an expression is written in SQL: the name of a function, a template with {0}, {1} and so on, or a function that writes it.
-Form = Union[str, Callable[["Scope", "Expression"], str]]
+Form = Union[str, Callable[[SqlWriter, "Expression"], str]]
 
 
 class TimeIntervalUnit(Enum):
@@ -85,13 +116,13 @@ def _unit(unit: str, milliseconds: int = 0, months: int = 0) -> Any:
     return property(interval)
 
 
-def _plus(scope: Scope, e: Expression) -> str:
+def _plus(scope: SqlWriter, e: Expression) -> str:
     if not scope.is_string(e):
         return "({} + {})".format(*map(scope.sql, e._args))
     return "({} || {})".format(*(scope.sql(a) if scope.is_string(a) else f"CAST({scope.sql(a)} AS STRING)" for a in e._args))
 
 
-def _in(scope: Scope, e: Expression) -> str:
+def _in(scope: SqlWriter, e: Expression) -> str:
     first, *others = map(scope.sql, e._args)
     return f"({first} IN ({', '.join(others) if others else scope.subquery(e._data)}))"
 

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from weir.table import _literals
-from weir.table.expression import Expression, JsonOnNull, TimePointUnit, as_expression, function_call, given
+from weir.table.expression import Expression, JsonOnNull, SqlWriter, TimePointUnit, as_expression, function_call, given
 from weir.table.types import DataType
-
-if TYPE_CHECKING:
-    from weir.table._scope import Scope
 
 # As in PyFlink, a star import leaves out json, which would hide the module of that name.
 __all__ = [
@@ -35,7 +32,7 @@ def _joined(op: str, before: str, separator: str, after: str, args: list[Any]) -
 
 
 def _only_in(op: str, place: str, data: Any = None) -> Expression:
-    def refuse(scope: Scope, e: Expression) -> str:
+    def refuse(scope: SqlWriter, e: Expression) -> str:
         raise scope.error(f"{e} belongs in {place}")
 
     return Expression(op, refuse, data=data)
@@ -191,7 +188,7 @@ def array(head: Any, *tail: Any) -> Expression:
     return _joined("array", "ARRAY[", ", ", "]", [head, *tail])
 
 
-def _row(scope: Scope, e: Expression) -> str:
+def _row(scope: SqlWriter, e: Expression) -> str:
     """Writes a ROW with the field names f0, f1 and so on, where SQL would choose others."""
     sql = f"ROW({', '.join(map(scope.sql, e._args))})"
     if column := scope.describe(sql):

@@ -4,17 +4,15 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+from weir._session import Session
 from weir._unsupported import Partial
 from weir.table._literals import string
 from weir.table._scope import Scope
 from weir.table.expression import Expression
 from weir.table.table_schema import Column, ResolvedSchema
 from weir.table.types import DataType, RowType, quote, sql_of
-
-if TYPE_CHECKING:
-    from weir.table.table_environment import TableEnvironment
 
 __all__ = ["Schema"]
 
@@ -99,11 +97,12 @@ class Schema(Partial):
     def new_builder() -> Schema.Builder:
         return Schema.Builder()
 
-    def _definitions(self, env: TableEnvironment | None) -> list[str]:
-        """Returns the lines between the parentheses of CREATE TABLE. Without an environment, expressions are only described."""
+    def _definitions(self, session: Session | None) -> list[str]:
+        """Returns the lines between the parentheses of CREATE TABLE. Without a session, expressions are only described."""
         types = {c.name: "NULL" if c.kind == "computed" else str(c.definition).upper() for c in self._columns}
-        scope = env and Scope(env, [Column({"name": name, "type": sql}) for name, sql in types.items()], operation="Schema")
-        if scope:
+        scope = None
+        if session is not None:
+            scope = Scope(session, [Column({"name": name, "type": sql}) for name, sql in types.items()], operation="Schema")
             nulls = [f"CAST(NULL AS {c.definition}) AS {quote(c.name)}" for c in self._columns if c.kind != "computed"]
             scope.source = f"FROM (SELECT {', '.join(nulls)})"
 

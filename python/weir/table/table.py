@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import itertools
 import re
-import uuid
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
+from weir._session import Checked, Session, quote_path
 from weir._unsupported import UnsupportedError
 from weir.common.types import RowKind
-from weir.table._scope import BOUNDS, Scope, aggregates
-from weir.table.explain_detail import ExplainDetail
+from weir.table._scope import BOUNDS, MoreRows, Scope, Subquery, aggregates
+from weir.table.explain_detail import ExplainDetail, detail_list
 from weir.table.expression import Expression, function_call, name_of
 from weir.table.expressions import col
 from weir.table.table_descriptor import TableDescriptor
@@ -22,39 +22,12 @@ from weir.table.types import quote
 from weir.table.window import GroupWindow, OverWindow
 from weir.util.exceptions import TableException
 
-if TYPE_CHECKING:
-    from weir.table.table_environment import TableEnvironment
-
 _unnamed = itertools.count()
 
 _DTYPES = {"TINYINT": "int8", "SMALLINT": "int16", "INT": "int32", "BIGINT": "int64", "FLOAT": "float32", "DOUBLE": "float64"}
 
 # The name of a function's result in the queries that take it apart.
 _RESULT = "$result"
-
-
-class Checked:
-    """A statement that is run later. Flink binds its tables at once, so it is refused if they have changed by then."""
-
-    def __init__(self, env: TableEnvironment, statement: str, kind: str) -> None:
-        self.env, self.described = env, env._request("describe", statement)
-        if self.described["kind"] != kind:
-            raise TableException(f"expected {'a query' if kind == 'query' else 'an INSERT'}: run other statements with execute_sql")
-
-    def sql(self, env: TableEnvironment) -> str:
-        statement: str = self.described["statement"]
-        if env is not self.env:
-            raise TableException("the Table belongs to another TableEnvironment")
-        if env._request("describe", statement)["definitions"] != self.described["definitions"]:
-            raise TableException(f"a table, view or the current database has changed since this was defined; define it again: {statement}")
-        return statement
-
-
-class MoreRows:
-    """The rows of a VALUES clause after its first. Only a comment marks their place until the query runs, so checks stay quick."""
-
-    def __init__(self, sql: str) -> None:
-        self.marker, self.sql = f"/*{uuid.uuid4().hex}*/", sql
 
 
 class _Sorting(NamedTuple):
@@ -69,9 +42,9 @@ class _Sorting(NamedTuple):
 class Table:
     """A query that has been checked, and not run yet. Its text is the name of a view, for use in other statements."""
 
-    def __init__(self, env: TableEnvironment, query: str, rows: Sequence[MoreRows] = (), unchecked: str = "") -> None:
+    def __init__(self, session: Session, query: str, rows: Sequence[MoreRows] = (), unchecked: str = "") -> None:
         """Checks query. A sort is valid in streaming mode only once it has a limit, so it is passed as unchecked."""
-        self._env, self._query, self._view, self._rows = env, Checked(env, query, "query"), "", list(rows)
+        self._session, self._query, self._view, self._rows = session, Checked(session, query, "query"), "", list(rows)
         self._columns = [Column(c) for c in self._query.described["columns"]]
         self._text: str = self._query.described["statement"] + unchecked
         # Filters, joins and the SELECT that follows them share one FROM clause, as they would in SQL that is written by hand.
@@ -83,7 +56,7 @@ class Table:
     def __str__(self) -> str:
         if not self._view:
             name = f"UnnamedTable${next(_unnamed)}"
-            self._env.create_temporary_view(name, self)
+            self._session.execute(f"CREATE TEMPORARY VIEW {quote(name)} AS\n{self._sql()}")
             self._view = name
         return self._view
 
@@ -99,9 +72,9 @@ class Table:
     def _names(self) -> list[str]:
         return [column.name for column in self._columns]
 
-    def _sql(self, env: TableEnvironment | None = None) -> str:
+    def _sql(self, session: Session | None = None) -> str:
         """Returns the query to run."""
-        self._query.sql(env or self._env)
+        self._query.sql(session or self._session)
         text = self._text
         for rows in self._rows:
             text = text.replace(rows.marker, rows.sql)
@@ -111,14 +84,14 @@ class Table:
         return f"FROM {self._from}" + ("\nWHERE " + "\nAND ".join(self._where) if self._where else "")
 
     def _scope(self, operation: str) -> Scope:
-        return Scope(self._env, self._columns, self._source(), operation)
+        return Scope(self._session, self._columns, self._source(), operation)
 
     def _derive(self, scope: Scope, query: str, *others: Table, unchecked: str = "") -> Table:
-        inputs = [self, *others, *scope.inputs]
+        inputs: list[Subquery] = [self, *others, *scope.inputs]
         try:
             for table in inputs:
-                table._query.sql(self._env)
-            return Table(self._env, query, list({id(rows): rows for table in inputs for rows in table._rows}.values()), unchecked)
+                table._query.sql(self._session)
+            return Table(self._session, query, list({id(rows): rows for table in inputs for rows in table._rows}.values()), unchecked)
         except TableException as error:
             raise scope.error(re.sub(r"^line \d+, column \d+: ", "", str(error))) from None
 
@@ -130,7 +103,7 @@ class Table:
         return table
 
     def _keeps_order(self) -> bool:
-        return bool(self._order) and not self._env._streaming()
+        return bool(self._order) and not self._session.is_streaming()
 
     def _sorted(self, table: Table, items: str, where: str = "") -> Table:
         """Gives the order of this table to the result of a projection or a filter."""
@@ -139,12 +112,12 @@ class Table:
         rows = f"SELECT\n{items},\n{', '.join(self._sorting.keys)}\nFROM (\n{self._sorting.rows}\n){where}"
         query = f"SELECT {', '.join(map(quote, table._names()))} FROM (\n{rows}\n){self._sorting.clause}"
         try:
-            self._env._request("describe", f"{query}\nLIMIT 1")
+            self._session.describe(f"{query}\nLIMIT 1")
         except TableException:
             return table  # a function turned out to be an aggregate
         table._sorting = self._sorting._replace(rows=rows)
         table._limit = (query, 0, None)
-        if not self._keeps_order() and not (self._sorting.limited and self._env._streaming()):  # a changelog has no order
+        if not self._keeps_order() and not (self._sorting.limited and self._session.is_streaming()):  # a changelog has no order
             table._text = query
         return table
 
@@ -245,7 +218,7 @@ class Table:
         if shared := [column.name for column in columns if column.name in self._names()]:
             raise TableException(f"{operation}: both sides have the columns {', '.join(shared)}: rename those of one side with alias")
         from_ = f"{self._joinable()}\n{kind} JOIN {right}"
-        scope = Scope(self._env, self._columns + columns, f"FROM {from_} ON TRUE", operation)
+        scope = Scope(self._session, self._columns + columns, f"FROM {from_} ON TRUE", operation)
         condition = "TRUE" if predicate is None else scope.sql(scope.resolve_one(predicate))
         return self._open(scope, f"{from_}\nON {condition}", [], *others)
 
@@ -275,7 +248,7 @@ class Table:
             return scope.sql(e), names
         fields = ", ".join(f"{quote(column.name)} {column.sql}" for column in self._columns)
         row = f"CAST(ROW({', '.join(map(quote, self._names()))}) AS ROW<{fields}>)"
-        return f"{quote(self._env._inline_function(e._data, row_input=True))}({row})", names
+        return f"{quote(self._session.inline_function(e._data, row_input=True))}({row})", names
 
     def _lateral(self, operation: str, function: Any) -> tuple[str, Table]:
         """Returns a table function for a FROM clause, and the table of its results alone."""
@@ -390,23 +363,23 @@ class Table:
 
     # Results.
 
-    def _insert(self, env: TableEnvironment, target: str | TableDescriptor, overwrite: bool) -> str:
-        query = self._sql(env)
-        path = env._anonymous_table(target, self._columns) if isinstance(target, TableDescriptor) else env._path(target)
+    def _insert(self, session: Session, target: str | TableDescriptor, overwrite: bool) -> str:
+        query = self._sql(session)
+        path = target._create_anonymous(session, self._columns) if isinstance(target, TableDescriptor) else quote_path(target)
         return f"INSERT {'OVERWRITE' if overwrite else 'INTO'} {path}\n{query}"
 
     def execute(self) -> TableResult:
-        return self._env.execute_sql(self._sql())
+        return TableResult(self._session.execute(self._sql()), self._session)
 
     def execute_insert(self, table_path_or_descriptor: str | TableDescriptor, overwrite: bool = False) -> TableResult:
-        return self._env.execute_sql(self._insert(self._env, table_path_or_descriptor, overwrite))
+        return TableResult(self._session.execute(self._insert(self._session, table_path_or_descriptor, overwrite)), self._session)
 
     def insert_into(self, table_path_or_descriptor: str | TableDescriptor, overwrite: bool = False) -> TablePipeline:
         """Returns an INSERT that runs when it is executed."""
-        return TablePipeline(self._env, Checked(self._env, self._insert(self._env, table_path_or_descriptor, overwrite), "insert"))
+        return TablePipeline(self._session, self._insert(self._session, table_path_or_descriptor, overwrite))
 
     def explain(self, *extra_details: ExplainDetail) -> str:
-        return self._env.explain_sql(self._sql(), *extra_details)
+        return self._session.explain(self._sql(), detail_list(extra_details))
 
     def print_explain(self, *extra_details: ExplainDetail) -> None:
         print(self.explain(*extra_details))
@@ -438,7 +411,7 @@ class Table:
         for c in self._columns:
             if c.root == "TIMESTAMP_LTZ":  # as in PyFlink: the time in the session's zone, without the zone
                 instants = pandas.to_datetime(frame[c.name], utc=True)
-                frame[c.name] = instants.dt.tz_convert(self._env.get_config().get_local_timezone()).dt.tz_localize(None)
+                frame[c.name] = instants.dt.tz_convert(self._session.time_zone()).dt.tz_localize(None)
         return frame.astype({c.name: _DTYPES[c.root] for c in self._columns if c.root in _DTYPES and not frame[c.name].hasnans})
 
 

@@ -19,8 +19,8 @@ class SqlDialect(IntEnum):
 class TableConfig(Partial):
     """Overrides the settings that the environment inherits from the command line and its StreamExecutionEnvironment."""
 
-    def __init__(self, inherited: Callable[[], dict[str, str]] = dict) -> None:
-        self._inherited, self._own = inherited, Configuration()
+    def __init__(self, inherited: Callable[[], dict[str, str]] = dict, own: Configuration | None = None) -> None:
+        self._inherited, self._own = inherited, Configuration() if own is None else own
 
     @staticmethod
     def get_default() -> TableConfig:

@@ -4,17 +4,14 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
+from weir._session import Session
 from weir._unsupported import Partial
 from weir.table._literals import string
 from weir.table.schema import Schema
 from weir.table.table_schema import Column
 from weir.table.types import quote
 from weir.util.exceptions import TableException
-
-if TYPE_CHECKING:
-    from weir.table.table_environment import TableEnvironment
 
 __all__ = ["FormatDescriptor", "TableDescriptor"]
 
@@ -107,7 +104,13 @@ class TableDescriptor(Partial):
     def get_comment(self) -> str | None:
         return self._comment
 
-    def _sql(self, env: TableEnvironment, columns: Sequence[Column] = ()) -> str:
+    def _create_anonymous(self, session: Session, columns: Sequence[Column] = ()) -> str:
+        """Creates a temporary table with a generated name, and returns its full name."""
+        path = session.anonymous_table_path(self.get_options().get("connector"))
+        session.execute(f"CREATE TEMPORARY TABLE {path} {self._sql(session, columns)}")
+        return path
+
+    def _sql(self, session: Session, columns: Sequence[Column] = ()) -> str:
         """Returns what follows the name in CREATE TABLE. A sink without physical columns gets those of its query."""
         schema = self._schema or Schema()
         if all(column.kind != "physical" for column in schema._columns) and columns:
@@ -117,7 +120,7 @@ class TableDescriptor(Partial):
             schema = builder.from_schema(schema).build()
         if not schema._columns:
             raise TableException("the TableDescriptor has no columns: give it a schema")
-        sql = "(\n" + ",\n".join(schema._definitions(env)) + "\n)"
+        sql = "(\n" + ",\n".join(schema._definitions(session)) + "\n)"
         if self._comment is not None:
             sql += f"\nCOMMENT {string(self._comment)}"
         if self._partition_keys:

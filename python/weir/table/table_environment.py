@@ -2,63 +2,39 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from weir._engine import PROTOCOL, Reply, engine
+from weir._session import MODE, Session, quote_path
 from weir._shipping import with_clause
-from weir._unsupported import UnsupportedError
 from weir.common.configuration import Configuration
 from weir.datastream import DataStream, StreamExecutionEnvironment
-from weir.datastream._tables import StreamConversions
-from weir.table import _elements, _strings
+from weir.table import _elements
 from weir.table._functions import FunctionRegistry
 from weir.table._literals import string
+from weir.table._streams import StreamConversions
 from weir.table.catalog import CatalogDescriptor
 from weir.table.descriptors import ConnectorDescriptor, ConnectTableDescriptor
-from weir.table.environment_settings import CATALOG, DATABASE, MODE, EnvironmentSettings
-from weir.table.explain_detail import ExplainDetail
+from weir.table.environment_settings import EnvironmentSettings
+from weir.table.explain_detail import ExplainDetail, detail_list
 from weir.table.statement_set import StatementSet
-from weir.table.table import Checked, Table
+from weir.table.table import Table
 from weir.table.table_config import TableConfig
 from weir.table.table_descriptor import TableDescriptor
 from weir.table.table_pipeline import TablePipeline
 from weir.table.table_result import TableResult
-from weir.table.table_schema import Column
 from weir.table.types import DataType, RowType, quote
 from weir.util.exceptions import TableException
 
-_SYNC = "table.dml-sync"
 _JOB_NAME = "pipeline.name"
-_WIDTH = "table.display.max-column-width"
-
-# The settings that this package applies itself.
-_OWN_KEYS = (_SYNC, _WIDTH, CATALOG, DATABASE)
-
-# The names of the tables and functions that the program has not named begin with this, and are not listed.
-_ANONYMOUS = "anonymous$"
-
-_NAME = r"`(?:[^`]|``)+`|[^`.\s]+"
 
 
 class TableEnvironment(FunctionRegistry):
     """Runs SQL. It has its own in-memory catalog, which ends with the program."""
 
     def __init__(self, settings: Configuration, inherited: Configuration) -> None:
-        opened = engine().call("open", protocol=PROTOCOL)
-        self._session: int = opened["session"]
-        self._config = TableConfig(lambda: opened["settings"] | inherited.to_dict())
-        self._config.add_configuration(settings)
-        self._anonymous_tables = 0
-        self._inline_functions: dict[tuple[int, bool], tuple[str, Any]] = {}  # keeps the function, so that its id stays unique
-        self._pending: list[TablePipeline] = []
-        catalog, database = self._config.get(CATALOG, "default_catalog"), self._config.get(DATABASE, "default_database")
-        if catalog != "default_catalog":
-            self.execute_sql(f"CREATE CATALOG {quote(catalog)} WITH ('type' = 'generic_in_memory')")
-        if (catalog, database) != ("default_catalog", "default_database"):
-            self.execute_sql(f"CREATE DATABASE IF NOT EXISTS {quote(catalog)}.{quote(database)}")
-            self.execute_sql(f"USE {quote(catalog)}.{quote(database)}")
+        self._session = Session(settings, inherited)
+        self._config = TableConfig(self._session.inherited_settings, self._session.own_settings)
 
     @staticmethod
     def create(environment_settings: EnvironmentSettings | Configuration) -> TableEnvironment:
@@ -66,105 +42,57 @@ class TableEnvironment(FunctionRegistry):
             environment_settings = environment_settings.get_configuration()
         return TableEnvironment(environment_settings, Configuration())
 
-    def _request(self, op: str, statement: str) -> Reply:
-        settings = {key: value for key, value in self._config.to_map().items() if key not in _OWN_KEYS}
-        reply = engine().call(op, session=self._session, statement=statement, settings=settings)
-        if "settings" in reply:  # after SET or RESET
-            for key in settings.keys() - reply["settings"].keys():
-                self._config.get_configuration().remove_config(key)
-            for key, value in reply["settings"].items() - settings.items():
-                self._config.set(key, value)
-        return reply
-
-    @staticmethod
-    def _path(path: str) -> str:
-        """Quotes each part of ``catalog.database.table``, so that a name cannot be read as SQL."""
-        if not isinstance(path, str):
-            raise UnsupportedError(f"a {type(path).__name__} in place of a table's name", "create the table with execute_sql")
-        if not re.fullmatch(rf"(?:{_NAME})(?:\.(?:{_NAME})){{0,2}}", path):
-            raise TableException(f"invalid SQL identifier {path!r}: put backticks around a name with blanks")
-        return ".".join(part if part.startswith("`") else quote(part) for part in re.findall(_NAME, path))
-
-    def _names(self, statement: str) -> list[str]:
-        names, of_streams = [row[1] for row in self._request("execute", statement).get("rows", ())], vars(self).get("_stream_names", ())
-        return [name for name in names if not name.startswith(_ANONYMOUS) and name not in of_streams]
-
-    def _streaming(self) -> bool:
-        return self._config.get(MODE, "streaming").lower() != "batch"
-
-    def _inline_function(self, function: Any, row_input: bool) -> str:
-        """Returns the name of a Python function that an expression calls, and registers it on first use."""
-        key = (id(function), row_input)
-        if key not in self._inline_functions:
-            name = f"{_ANONYMOUS}{re.sub('[^a-z0-9_]', '', function._name.lower())}${len(self._inline_functions)}"
-            function._register(self, name, row_input)
-            self._inline_functions[key] = name, function
-        return self._inline_functions[key][0]
-
-    def _anonymous_table(self, descriptor: TableDescriptor, columns: Sequence[Column] = ()) -> str:
-        """Creates a table, which has the given columns if its descriptor has none, and returns its full name."""
-        self._anonymous_tables += 1
-        name = f"{_ANONYMOUS}{descriptor.get_options().get('connector')}${self._anonymous_tables}"
-        path = ".".join(map(quote, (self.get_current_catalog(), self.get_current_database(), name)))
-        self.execute_sql(f"CREATE TEMPORARY TABLE {path} {descriptor._sql(self, columns)}")
-        return path
-
     def get_config(self) -> TableConfig:
         return self._config
 
     def execute_sql(self, stmt: str) -> TableResult:
         """Runs one statement. A query or an INSERT is submitted, and runs on while the program continues."""
-        reply = self._request("execute", stmt)
-        result = TableResult(reply, self._streaming(), int(self._config.get(_WIDTH, "30")))
-        if reply["kind"] == "insert" and self._config.get(_SYNC, "false").lower() == "true":
-            result.wait()
-        return result
+        return TableResult(self._session.execute(stmt), self._session)
 
     def sql_query(self, query: str) -> Table:
         """Checks a query, and returns it as a table. Nothing runs until the table is executed or inserted."""
-        return Table(self, query)
+        return Table(self._session, query)
 
     def from_path(self, path: str) -> Table:
-        return Table(self, f"SELECT * FROM {self._path(path)}")
+        return Table(self._session, f"SELECT * FROM {quote_path(path)}")
 
     def from_descriptor(self, descriptor: TableDescriptor) -> Table:
-        return Table(self, f"SELECT * FROM {self._anonymous_table(descriptor)}")
+        return Table(self._session, f"SELECT * FROM {descriptor._create_anonymous(self._session)}")
 
     def from_elements(self, elements: Iterable[Any], schema: DataType | Sequence[str] | None = None, verify_schema: bool = True) -> Table:
         """Returns a table of tuples, Rows or dicts. The schema is a ROW type or a list of names. Values are always verified."""
-        return _elements.from_elements(self, elements, schema)
+        return _elements.from_elements(self._session, elements, schema)
 
     def from_pandas(self, pdf: Any, schema: RowType | Sequence[str] | Sequence[DataType] | None = None, splits_num: int = 1) -> Table:
         """Returns a table of the rows of a DataFrame, without its index. They are read in order, whatever splits_num is."""
-        return _elements.from_pandas(self, pdf, schema)
+        return _elements.from_pandas(self._session, pdf, schema)
 
     def create_temporary_table(self, path: str, descriptor: TableDescriptor, ignoreIfExists: bool = False) -> None:
-        self.execute_sql(f"CREATE TEMPORARY TABLE {_unless_exists(ignoreIfExists)}{self._path(path)} {descriptor._sql(self)}")
+        self.execute_sql(f"CREATE TEMPORARY TABLE {_unless_exists(ignoreIfExists)}{quote_path(path)} {descriptor._sql(self._session)}")
 
     def create_table(self, path: str, descriptor: TableDescriptor, ignoreIfExists: bool = False) -> None:
-        self.execute_sql(f"CREATE TABLE {_unless_exists(ignoreIfExists)}{self._path(path)} {descriptor._sql(self)}")
+        self.execute_sql(f"CREATE TABLE {_unless_exists(ignoreIfExists)}{quote_path(path)} {descriptor._sql(self._session)}")
 
     def create_view(self, view_path: str, table: Table, ignore_if_exists: bool = False) -> None:
-        self.execute_sql(f"CREATE VIEW {_unless_exists(ignore_if_exists)}{self._path(view_path)} AS\n{table._sql(self)}")
+        self.execute_sql(f"CREATE VIEW {_unless_exists(ignore_if_exists)}{quote_path(view_path)} AS\n{table._sql(self._session)}")
 
     def create_java_function(self, path: str, function_class_name: str, ignore_if_exists: bool | None = None) -> None:
-        self.execute_sql(f"CREATE FUNCTION {_unless_exists(bool(ignore_if_exists))}{self._path(path)} AS {string(function_class_name)}")
+        self.execute_sql(f"CREATE FUNCTION {_unless_exists(bool(ignore_if_exists))}{quote_path(path)} AS {string(function_class_name)}")
 
     def create_java_temporary_function(self, path: str, function_class_name: str) -> None:
-        self.execute_sql(f"CREATE TEMPORARY FUNCTION {self._path(path)} AS {string(function_class_name)}")
+        self.execute_sql(f"CREATE TEMPORARY FUNCTION {quote_path(path)} AS {string(function_class_name)}")
 
     def create_java_temporary_system_function(self, name: str, function_class_name: str) -> None:
         self.execute_sql(f"CREATE TEMPORARY SYSTEM FUNCTION {quote(name)} AS {string(function_class_name)}")
 
     def create_statement_set(self) -> StatementSet:
-        return StatementSet(self)
+        return StatementSet(self._session)
 
     def explain_sql(self, stmt: str, *extra_details: ExplainDetail) -> str:
-        details = ", ".join(ExplainDetail(detail).name for detail in extra_details)
-        return self._names(f"EXPLAIN {details} {stmt}")[0]
+        return self._session.explain(stmt, detail_list(extra_details))
 
     def create_temporary_view(self, view_path: str, table_or_data_stream: Table) -> None:
-        self.execute_sql(f"CREATE TEMPORARY VIEW {self._path(view_path)} AS\n{table_or_data_stream._sql(self)}")
+        self.execute_sql(f"CREATE TEMPORARY VIEW {quote_path(view_path)} AS\n{table_or_data_stream._sql(self._session)}")
 
     def drop_table(self, table_path: str, ignore_if_not_exists: bool = True) -> bool:
         return self._drop("TABLE", table_path, ignore_if_not_exists)
@@ -180,7 +108,7 @@ class TableEnvironment(FunctionRegistry):
 
     def _drop(self, kind: str, path: str, may_be_missing: bool = True) -> bool:
         """Drops an object, and reports whether it existed."""
-        name = self._path(path)
+        name = quote_path(path)
         try:
             self.execute_sql(f"DROP {kind} {name}")
         except TableException:
@@ -191,16 +119,16 @@ class TableEnvironment(FunctionRegistry):
         return True
 
     def list_catalogs(self) -> list[str]:
-        return self._names("SHOW CATALOGS")
+        return self._session.show("SHOW CATALOGS")
 
     def list_databases(self) -> list[str]:
-        return self._names("SHOW DATABASES")
+        return self._session.show("SHOW DATABASES")
 
     def list_tables(self) -> list[str]:
-        return self._names("SHOW TABLES")
+        return self._session.show("SHOW TABLES")
 
     def list_views(self) -> list[str]:
-        return self._names("SHOW VIEWS")
+        return self._session.show("SHOW VIEWS")
 
     def list_temporary_tables(self) -> list[str]:
         """Returns the temporary tables and views."""
@@ -211,22 +139,22 @@ class TableEnvironment(FunctionRegistry):
         return [name for name in self.list_views() if self._is_temporary("VIEW", name)]
 
     def _is_temporary(self, kind: str, name: str) -> bool:
-        return self._names(f"SHOW CREATE {kind} {quote(name)}")[0].startswith("CREATE TEMPORARY")
+        return self._session.show(f"SHOW CREATE {kind} {quote(name)}")[0].startswith("CREATE TEMPORARY")
 
     def list_modules(self) -> list[str]:
-        return self._names("SHOW MODULES")
+        return self._session.show("SHOW MODULES")
 
     def list_functions(self) -> list[str]:
-        return self._names("SHOW FUNCTIONS")
+        return self._session.show("SHOW FUNCTIONS")
 
     def list_user_defined_functions(self) -> list[str]:
-        return self._names("SHOW USER FUNCTIONS")
+        return self._session.show("SHOW USER FUNCTIONS")
 
     def get_current_catalog(self) -> str:
-        return self._names("SHOW CURRENT CATALOG")[0]
+        return self._session.show("SHOW CURRENT CATALOG")[0]
 
     def get_current_database(self) -> str:
-        return self._names("SHOW CURRENT DATABASE")[0]
+        return self._session.show("SHOW CURRENT DATABASE")[0]
 
     def create_catalog(self, catalog_name: str, catalog_descriptor: CatalogDescriptor) -> None:
         self.execute_sql(f"CREATE CATALOG {quote(catalog_name)} {with_clause(catalog_descriptor._options)}")
@@ -258,24 +186,24 @@ class TableEnvironment(FunctionRegistry):
         return self.from_path(".".join(map(quote, table_path)))
 
     def connect(self, connector_descriptor: ConnectorDescriptor) -> ConnectTableDescriptor:
-        return ConnectTableDescriptor(self, connector_descriptor)
+        return ConnectTableDescriptor(self.create_temporary_table, connector_descriptor)
 
     def insert_into(self, target_path: str, table: Table) -> None:
         table.insert_into(target_path)
 
     def sql_update(self, stmt: str) -> None:
         """Runs a statement, or keeps an INSERT for ``execute``."""
-        if self._request("describe", stmt)["kind"] == "insert":
-            TablePipeline(self, Checked(self, stmt, "insert"))
+        if self._session.describe(stmt)["kind"] == "insert":
+            TablePipeline(self._session, stmt)
         else:
             self.execute_sql(stmt)
 
     def execute(self, job_name: str) -> Any:
         """Runs the INSERTs of ``insert_into`` and ``sql_update`` as one job, and waits for its end."""
-        if not self._pending:
+        if not self._session.pending_inserts:
             raise TableException("there is no INSERT of insert_into or sql_update to run: execute_sql and execute_insert run by themselves")
         inserts = self.create_statement_set()
-        inserts._inserts, self._pending = [pipeline._insert for pipeline in self._pending], []
+        inserts._inserts, self._session.pending_inserts = self._session.pending_inserts, []
         own = self._config.get_configuration()
         before = own.to_dict().get(_JOB_NAME)
         own.set_string(_JOB_NAME, job_name)
@@ -309,9 +237,6 @@ class BatchTableEnvironment(TableEnvironment):
 class StreamTableEnvironment(TableEnvironment, StreamConversions):
     """A table environment that inherits the settings of a StreamExecutionEnvironment."""
 
-    _streams: StreamExecutionEnvironment
-    _parse = staticmethod(_strings.parse)  # for StreamConversions, whose package is below this one
-
     @staticmethod
     def create(  # type: ignore[override]  # PyFlink's signature
         stream_execution_environment: StreamExecutionEnvironment | None = None,
@@ -328,6 +253,9 @@ class StreamTableEnvironment(TableEnvironment, StreamConversions):
         created = StreamTableEnvironment(settings, streams._config)
         created._streams = streams
         return created
+
+    def create_statement_set(self) -> StatementSet:
+        return StatementSet(self._session, self._streams)
 
     def create_temporary_view(self, view_path: str, table_or_data_stream: Table | DataStream, *fields_or_schema: Any) -> None:
         if isinstance(table_or_data_stream, DataStream):

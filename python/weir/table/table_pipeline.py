@@ -2,31 +2,26 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
+from weir._session import Checked, Session
 from weir._unsupported import Partial
-from weir.table.explain_detail import ExplainDetail
+from weir.table.explain_detail import ExplainDetail, detail_list
 from weir.table.table_result import TableResult
-
-if TYPE_CHECKING:
-    from weir.table.table import Checked
-    from weir.table.table_environment import TableEnvironment
 
 
 class TablePipeline(Partial):
     """The result of ``Table.insert_into``. Until it is executed, PyFlink 1's ``TableEnvironment.execute`` would run it."""
 
-    def __init__(self, env: TableEnvironment, insert: Checked) -> None:
-        self._env, self._insert = env, insert
+    def __init__(self, session: Session, insert: str) -> None:
+        self._session, self._insert = session, Checked(session, insert, "insert")
         self.explain()  # reports a mistake here, as Flink does
-        env._pending.append(self)
+        session.pending_inserts.append(self._insert)
 
     def execute(self) -> TableResult:
-        self._env._pending = [pipeline for pipeline in self._env._pending if pipeline is not self]
-        return self._env.execute_sql(self._insert.sql(self._env))
+        self._session.pending_inserts = [insert for insert in self._session.pending_inserts if insert is not self._insert]
+        return TableResult(self._session.execute(self._insert.sql(self._session)), self._session)
 
     def explain(self, *extra_details: ExplainDetail) -> str:
-        return self._env.explain_sql(self._insert.sql(self._env), *extra_details)
+        return self._session.explain(self._insert.sql(self._session), detail_list(extra_details))
 
     def print_explain(self, *extra_details: ExplainDetail) -> None:
         print(self.explain(*extra_details))

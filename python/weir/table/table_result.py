@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import weakref
-from collections import deque
-from collections.abc import Iterator
-from typing import Any
-
-from weir._engine import Reply, engine
+from weir._engine import engine
+from weir._results import Result, Rows
+from weir._session import COLUMN_WIDTH, Session
 from weir._unsupported import Partial
 from weir.common.job_client import JobClient
 from weir.common.types import Row, RowKind
@@ -19,41 +16,13 @@ from weir.util.exceptions import TableException
 
 _KINDS = list(RowKind)
 
-
-class _Rows:
-    """The rows of a result as the engine sends them: the change kind, and then the values. A query that is dropped is canceled."""
-
-    def __init__(self, reply: Reply) -> None:
-        self.handle: int = reply.get("result", 0)
-        self.buffered: deque[list[Any]] = deque(reply.get("rows", ()))
-        self.open = reply["kind"] == "query"
-        self.text = False
-        if self.open:
-            weakref.finalize(self, engine().abandoned.append, self.handle)
-
-    def __iter__(self) -> Iterator[list[Any]]:
-        return self
-
-    def __next__(self) -> list[Any]:
-        while self.open and not self.buffered:
-            reply = engine().call("fetch", result=self.handle, text=self.text)
-            self.buffered.extend(reply.get("rows", ()))
-            self.open = not reply["done"]
-        if not self.buffered:
-            raise StopIteration
-        return self.buffered.popleft()
-
-    def close(self) -> None:
-        self.buffered.clear()
-        if self.open:
-            self.open = False
-            engine().call("cancel", result=self.handle)
+_Rows = Rows  # its path in the pickles of released jobs
 
 
 class CloseableIterator:
     """Yields the rows of a result. Closing it cancels a query that still runs."""
 
-    def __init__(self, rows: _Rows, columns: list[Column]) -> None:
+    def __init__(self, rows: Rows, columns: list[Column]) -> None:
         self._rows, self._converters = rows, [converter(c) for c in columns]
 
     def __iter__(self) -> CloseableIterator:
@@ -78,16 +47,11 @@ class CloseableIterator:
 class TableResult(Partial):
     """The result of ``execute_sql``. A query or INSERT has been submitted, and may still run."""
 
-    def __init__(self, reply: Reply, streaming: bool, max_width: int) -> None:
-        self._kind, self._streaming, self._max_width = reply["kind"], streaming, max_width
-        if self._kind == "ok":
-            reply |= {"columns": [{"name": "result", "type": "STRING"}], "rows": [[0, "OK"]]}
-        elif self._kind == "insert":  # as in Flink, -1 stands for an unknown number of rows
-            sinks = reply["sinks"]
-            reply |= {"columns": [{"name": sink, "type": "BIGINT"} for sink in sinks], "rows": [[0] + [-1] * len(sinks)]}
-        self._columns = [Column(c) for c in reply["columns"]]
-        self._rows, self._read = _Rows(reply), False
-        self._client = JobClient(reply["job"], self._rows.handle, self._rows) if "job" in reply else None
+    def __init__(self, result: Result, session: Session) -> None:
+        self._kind, self._rows, self._client = result.kind, result.rows, result.client
+        self._streaming, self._max_width = session.is_streaming(), int(session.setting(COLUMN_WIDTH, "30"))
+        self._columns = [Column(c) for c in result.columns]
+        self._read = False
 
     def get_job_client(self) -> JobClient | None:
         return self._client
@@ -108,10 +72,10 @@ class TableResult(Partial):
                 "wait" if self._kind == "insert" else "ready", timeout_ms / 1000 if timeout_ms else None, result=self._rows.handle
             )
 
-    def _take_rows(self) -> _Rows:
+    def _take_rows(self) -> Rows:
         if self._kind != "query":
             self.wait()
-            return _Rows({"kind": self._kind, "rows": self._rows.buffered})
+            return Rows({"kind": self._kind, "rows": self._rows.buffered})
         if self._read:
             raise TableException("the rows of a query can be read once: keep the rows, or execute it again")
         self._read = True

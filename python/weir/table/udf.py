@@ -6,17 +6,14 @@ import abc
 import functools
 import inspect
 from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, Union
+from typing import Any, Generic, TypeVar, Union
 
 from weir._context import TaskContext
 from weir._shipping import definition
 from weir._unsupported import UnsupportedError
 from weir._worker.functions import Code
 from weir.table.expression import Expression, function_call
-from weir.table.types import DataType, RowType, parse_type, quote, sql_of
-
-if TYPE_CHECKING:
-    from weir.table.table_environment import TableEnvironment
+from weir.table.types import DataType, RowType, parse_type, sql_of
 
 __all__ = [
     "AggregateFunction",
@@ -151,9 +148,6 @@ class UserDefinedFunctionWrapper:
     def _definition(self, row_input: bool = False) -> str:
         signature = self._signature() | ({"arguments": None} if row_input else {})
         return definition(self._name, self._code(), self._description(), signature)
-
-    def _register(self, env: TableEnvironment, name: str, row_input: bool) -> None:
-        env.execute_sql(f"CREATE TEMPORARY SYSTEM FUNCTION {quote(name)} {self._definition(row_input)}")
 
 
 def _wrap(kind: str, f: Any, *arguments: Any) -> Any:

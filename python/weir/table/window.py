@@ -3,13 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from weir.table.expression import Expression, name_of
-from weir.table.expressions import UNBOUNDED_RANGE
-
-if TYPE_CHECKING:
-    from weir.table._scope import Scope
 
 __all__ = ["GroupWindow", "Over", "OverWindow", "Session", "Slide", "Tumble"]
 
@@ -78,28 +74,6 @@ class OverWindow:
 
     def alias(self, alias: str) -> OverWindow:
         return replace(self, _name=name_of(alias))
-
-    def _sql(self, scope: Scope, framed: bool) -> str:
-        if self._order is None:
-            raise scope.error(f"the over window {self._name} needs order_by")
-        sql = f"PARTITION BY {', '.join(map(scope.sql, scope.resolve(self._partition)))} " if self._partition else ""
-        sql += f"ORDER BY {scope.sql(scope.resolve_one(self._order))}"
-        if not framed:
-            return sql
-        unit, start = _bound(scope, UNBOUNDED_RANGE if self._preceding is None else self._preceding, "PRECEDING")
-        other, end = (unit, "CURRENT ROW") if self._following is None else _bound(scope, self._following, "FOLLOWING")
-        if other != unit:
-            raise scope.error(f"preceding and following of the over window {self._name} must both count rows, or both be ranges")
-        return f"{sql} {unit} BETWEEN {start} AND {end}"
-
-
-def _bound(scope: Scope, field: Any, side: str) -> tuple[str, str]:
-    e = scope.resolve_one(field)
-    unit = "ROWS" if e._op in ("rowInterval", "unboundedRow", "currentRow") else "RANGE"
-    if e._op in ("currentRow", "currentRange"):
-        return unit, "CURRENT ROW"
-    distance = "UNBOUNDED" if e._op.startswith("unbounded") else int(e._data) if e._op == "rowInterval" else scope.sql(e)
-    return unit, f"{distance} {side}"
 
 
 class Over:

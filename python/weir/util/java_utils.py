@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TypeVar
 
-if TYPE_CHECKING:
-    from weir.common.configuration import Configuration
+_Settings = TypeVar("_Settings")
 
 
-def get_j_env_configuration(j_env: Configuration) -> Configuration:
+def get_j_env_configuration(j_env: _Settings) -> _Settings:
     """Takes ``env._j_stream_execution_environment``. Pass the result to ``Configuration(j_configuration=...)``."""
     return j_env

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from weir._shipping import quote
 from weir._unsupported import UnsupportedError
 from weir.common.typeinfo import RowTypeInfo, TypeInformation
-from weir.datastream._plan import quote
 from weir.datastream.connectors.base import Options, Sink, Target, tail_for
 
 __all__ = ["JdbcConnectionOptions", "JdbcExecutionOptions", "JdbcSink"]

@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from weir._shipping import quote
 from weir._unsupported import UnsupportedError
 from weir.common.serialization import DeserializationSchema, SerializationSchema
 from weir.common.typeinfo import row_of
-from weir.datastream._plan import quote
 
 __all__ = ["AvroRowDeserializationSchema", "AvroRowSerializationSchema"]
 
