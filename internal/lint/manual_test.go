@@ -77,10 +77,9 @@ func TestManualReferences(t *testing.T) {
 }
 
 // Every page is in the site's navigation, which tools/site/build.py derives from the folders that docs/README.md links.
-// Directly in docs/ there are only the one-line pages at the paths that released binaries print.
 func TestManualNavigation(t *testing.T) {
 	home, readme := readFromRoot(t, "docs/README.md"), readFromRoot(t, "README.md")
-	title, moved := regexp.MustCompile(`(?m)^# \S`), regexp.MustCompile(`^This page has moved: \[.+\]\(.+/.+\.md\)\.\n$`)
+	title := regexp.MustCompile(`(?m)^# \S`)
 	for _, page := range manualPages(t) {
 		name, inDocs := strings.CutPrefix(page, "docs/")
 		if !inDocs || name == "README.md" {
@@ -90,9 +89,7 @@ func TestManualNavigation(t *testing.T) {
 		part, _, inPart := strings.Cut(name, "/")
 		switch {
 		case !inPart:
-			if !moved.MatchString(text) {
-				t.Errorf("%s is not in the navigation: move it into one of the folders of docs/", page)
-			}
+			t.Errorf("%s is not in the navigation: move it into one of the folders of docs/", page)
 		case !strings.Contains(home, "]("+part+"/README.md)"):
 			t.Errorf("%s is not in the navigation: link %s/README.md in docs/README.md", page, part)
 		case !strings.Contains(readme, "](docs/"+part+"/README.md)"):

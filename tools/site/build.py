@@ -35,6 +35,16 @@ OUTSIDE = {
     "CONTRIBUTING.md": "internals/contributing.md",
 }
 
+# A static host cannot send redirects, so a page does it. The script keeps the anchor.
+REDIRECT = """<!doctype html>
+<meta charset="utf-8">
+<title>This page has moved</title>
+<link rel="canonical" href="{url}">
+<script>location.replace("{url}" + location.hash)</script>
+<noscript><meta http-equiv="refresh" content="0; url={url}"></noscript>
+<p>This page has moved to <a href="{url}">{url}</a>.</p>
+"""
+
 # Matches code first, so that what looks like a link in code is skipped.
 LINK = re.compile(r"^ *```.*?^ *```|`[^`\n]+`|\]\((?P<path>[^):#\s]+)(?P<anchor>#[^)]*)?\)", re.MULTILINE | re.DOTALL)
 GITHUB = MarkdownIt("commonmark").enable("table")
@@ -56,11 +66,11 @@ def links(source: str) -> list[str]:
 
 
 def site_files() -> dict[str, str]:
-    """Maps each file that is on the site to its path there. The one-line pages at the paths of earlier releases are left out."""
+    """Maps each file that is on the site to its path there."""
     files = {"docs/README.md": "README.md", **OUTSIDE}
     for path in sorted((ROOT / "docs").rglob("*")):
         name = path.relative_to(ROOT / "docs").as_posix()
-        if path.is_file() and ("/" in name or path.suffix != ".md"):
+        if path.is_file():
             files["docs/" + name] = name
     for source in OUTSIDE:
         for target in links(source):
@@ -122,10 +132,27 @@ def navigation(files: dict[str, str]) -> Navigation:
     return parts
 
 
+def html_path(page: str) -> str:
+    """Returns the file that Zensical writes for a page."""
+    return re.sub(r"\.md$", ".html", page.replace("README.md", "index.md"))
+
+
+def write_redirects() -> None:
+    """Writes a page at each old URL of redirects.txt, which forwards to the new one."""
+    for line in (HERE / "redirects.txt").read_text(encoding="utf-8").splitlines():
+        if not line or line.startswith("#"):
+            continue
+        old, new = map(html_path, line.split())
+        if not (SITE / new).is_file():
+            sys.exit(f"tools/site/redirects.txt leads to {new}, which is not on the site")
+        url = posixpath.relpath(new, posixpath.dirname(old) or ".")
+        (SITE / old).write_text(REDIRECT.format(url=url), encoding="utf-8")
+
+
 def check_structure(source: str, path: str) -> list[str]:
     """Reports where the site has rendered a page differently from GitHub."""
     expected = GITHUB.render(read(source))
-    page = (SITE / re.sub(r"\.md$", ".html", path.replace("README.md", "index.md"))).read_text(encoding="utf-8")
+    page = (SITE / html_path(path)).read_text(encoding="utf-8")
     actual = page[page.index("<article") : page.index("</article>")]
     findings = []
     for tag in ("h2", "h3", "li", "pre", "td", "img", "code", "strong"):
@@ -157,6 +184,7 @@ def main() -> None:
         sys.exit("Zensical could not build the site")
     shutil.move(WORK / "site", SITE)
     shutil.rmtree(WORK)
+    write_redirects()
     if findings := [finding for source, path in pages.items() for finding in check_structure(source, path)]:
         sys.exit("\n".join(findings))
     print(f"{len(pages)} pages: open {SITE / 'index.html'}")
