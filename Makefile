@@ -9,7 +9,7 @@ FLAGS = -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false -vet=off
 export CGO_ENABLED = 0
 export GOFLAGS    := $(filter-out $(FLAGS),$(shell go env GOFLAGS)) $(FLAGS)
 
-# The go command stamps a program with its revision (node version). GOGC makes the compiler an eighth faster.
+# The go command stamps a program with its revision (weir version). GOGC makes the compiler an eighth faster.
 BUILD  = GOGC=400 GOMEMLIMIT=2GiB go build -buildvcs=auto -ldflags "-s -w"
 GOTEST = go run ./internal/testing/gotest
 
@@ -34,7 +34,8 @@ help:
 env:
 	@echo "export CGO_ENABLED=0 GOFLAGS='$(strip $(GOFLAGS))'"
 
-build: ## build bin/node, the full binary
+# The binary is called weir. cmd/node is the same program, and scripts rely on the path bin/node.
+build: ## build weir, as bin/node
 	$(BUILD) -o bin/node ./cmd/node
 
 # The example jobs need no SQL, no cloud and few connectors. Without those, there is half as much to compile.
