@@ -86,7 +86,7 @@ func Compare(old, now *jobgraph.Description) *Changes {
 	for _, s := range has {
 		switch {
 		case s.partner == nil && taken[s.UID]: // by the state of another step
-			c.Names[s.UID] = s.base + "-" + logical.Digest(s.UID+now.Job)
+			c.Names[s.UID] = s.base + "-" + logical.ShortHash(s.UID+now.Job)
 		case s.partner != nil && s.partner.UID != s.UID:
 			c.Names[s.UID] = s.partner.UID
 		}

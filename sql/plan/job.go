@@ -153,7 +153,7 @@ func (j *Job) Explain(changelog bool) string {
 // Explain is the plan as a tree of operators, the last first. An operator that several read is written once, and named
 // by its number elsewhere. With changelog it says which operators retract rows.
 func (q *Query) Explain(changelog bool) string {
-	out := &logical.Node{Kind: "Output", Inputs: []*logical.Node{q.node}, Columns: q.node.Columns, Changes: q.Changes}
+	out := &logical.Node{Kind: logical.KindOutput, Inputs: []*logical.Node{q.node}, Columns: q.node.Columns, Changes: q.Changes}
 	p := q.job.lower(out)
 	return q.job.explain(p, out.Inputs[0], changelog)
 }

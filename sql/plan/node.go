@@ -43,7 +43,7 @@ func (n *Node) Explain(changelog bool) string {
 
 func (n *Node) logical(known map[*Node]*logical.Node) *logical.Node {
 	if known[n] == nil {
-		known[n] = &logical.Node{Kind: n.Kind, Text: n.Text}
+		known[n] = logical.NewCustom(n.Kind, n.Text)
 		for _, in := range n.Inputs {
 			known[n].Inputs = append(known[n].Inputs, in.logical(known))
 		}

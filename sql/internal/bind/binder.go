@@ -89,7 +89,7 @@ func (b *Binder) Records(in *logical.Node, q ast.Node, r *contract.Records) (*lo
 		return nil, err
 	}
 	op := &logical.RecordsOp{Records: r, Time: time}
-	return &logical.Node{Kind: "Records", Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: in.Changes, Op: op}, nil
+	return &logical.Node{Kind: logical.KindRecords, Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: in.Changes, Op: op}, nil
 }
 
 // Planner returns the planner that has created the latest plan.

@@ -46,7 +46,7 @@ func (p *pass) changelog(t *ast.TableFunc, name string) (rel, error) {
 	}
 	columns := logical.Timeless(r.scope.leaves[0].columns)
 	in := p.Pick(r.node, logical.UpTo(len(columns)))
-	n := &logical.Node{Kind: "ProcessTableFunction", Text: name, Inputs: []*logical.Node{in}}
+	n := &logical.Node{Kind: logical.KindChangelogFunction, Text: name, Inputs: []*logical.Node{in}}
 	switch k := slices.IndexFunc(columns, func(f logical.Field) bool { return f.Name == op && f.Type.IsText() }); {
 	case name == "TO_CHANGELOG":
 		n.Columns = logical.UniqueNames(slices.Insert(columns, 0, logical.Field{Name: op, Type: types.Of(types.Varchar)}))

@@ -199,11 +199,11 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	spec.Right = logical.Side{Types: r.node.Types(), Keys: right, Rowtime: rowtime}
 	spec.Right.TTL, _ = p.hintedTTL(r) // the setting alone would make rarely used keys of a dimension table vanish
 	n := &logical.Node{
-		Kind: "TemporalJoin", Inputs: []*logical.Node{l.node, r.node}, Op: spec, Changes: l.node.Changes,
-		Text: fmt.Sprintf("%s = %s", logical.ColumnNames(l.node, left), logical.ColumnNames(r.node, right)),
+		Kind: logical.KindTemporalJoin, Inputs: []*logical.Node{l.node, r.node}, Op: spec, Changes: l.node.Changes,
+		Text: fmt.Sprintf(logical.EqualKeysText, logical.ColumnNames(l.node, left), logical.ColumnNames(r.node, right)),
 		State: logical.State{
 			TTLs: []flow.Time{0, spec.Right.TTL},
-			Meaning: fmt.Sprintf("%s with versions of %s by %s = %s", strings.Join(l.node.Tables(), ", "), strings.Join(r.node.Tables(), ", "),
+			Meaning: fmt.Sprintf(logical.TemporalJoinState, l.node.TableList(), r.node.TableList(),
 				logical.KeyNames(l.node, left), logical.KeyNames(r.node, right)),
 		},
 	}
@@ -348,13 +348,14 @@ func (p *pass) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *
 		kind = logical.LeftOuter
 	}
 	n := &logical.Node{
-		Kind: "LookupJoin", Text: strings.Join(found.Path, ".") + " by " + logical.ColumnNames(r.node, right),
+		Kind: logical.KindLookupJoin, Text: fmt.Sprintf(logical.LookupJoinText, strings.Join(found.Path, "."), logical.ColumnNames(r.node, right)),
 		Inputs: []*logical.Node{l.node}, Changes: l.node.Changes,
 		Columns: logical.JoinedColumns(l.node, r.node, kind, true), Op: spec,
 	}
 	if n.Changes && p.Settings.RememberLookups {
 		spec.Remember = slices.DeleteFunc(logical.UpTo(len(spec.Types)), func(k int) bool { return n.Columns[k].Time == logical.Proctime })
-		n.Meaning, n.How = "rows of "+strings.Join(l.node.Tables(), ", ")+" with those found in "+n.Text, fmt.Sprint(n.Text, spec.Found)
+		n.Meaning = fmt.Sprintf(logical.LookupJoinState, l.node.TableList(), n.Text)
+		n.How = fmt.Sprint(n.Text, spec.Found)
 		n.KeyBy(spec.Remember)
 		spec.TTL = flow.Duration(p.Settings.TTL)
 		n.TTLs = []flow.Time{spec.TTL}
@@ -398,7 +399,7 @@ func (p *pass) unnest(l rel, t *ast.Unnest, outer bool) (rel, error) {
 		added, names = append(added, types.Type{Kind: types.Int, NotNull: true}), append(names, "ORDINALITY")
 	}
 	spec.Added = added
-	n := &logical.Node{Kind: "Correlate", Text: "UNNEST(" + b.Text + ")", Inputs: []*logical.Node{l.node}, Changes: l.node.Changes,
+	n := &logical.Node{Kind: logical.KindCorrelate, Text: fmt.Sprintf(logical.UnnestText, b.Text), Inputs: []*logical.Node{l.node}, Changes: l.node.Changes,
 		Columns: slices.Clone(l.node.Columns)}
 	first := len(n.Columns)
 	for i, a := range added {

@@ -17,7 +17,7 @@ import (
 func (p *pass) fed(t *contract.Relation, ref *ast.TableRef, from *contract.Scan) (*logical.Node, error) {
 	name := strings.Join(t.Path, ".")
 	shown, read := p.needs.columns(t.Table)
-	scan := &logical.Node{Kind: "StreamScan", Text: name, Changes: from.Changelog != contract.Appends}
+	scan := &logical.Node{Kind: logical.KindStreamScan, Text: name, Changes: from.Changelog != contract.Appends}
 	var columns []contract.Column
 	for _, def := range read {
 		c, known := connectorColumn(def), true
@@ -93,7 +93,7 @@ func (p *pass) fedWatermark(in, scan *logical.Node, t *ast.CreateTable, ref *ast
 	}
 	spec.KeyDeletes = in.Changes && t.PrimaryKey != nil
 	return &logical.Node{
-		Kind: "WatermarkAssigner", Text: rowtime.Name, Inputs: []*logical.Node{in}, Columns: n.Columns, Changes: in.Changes, Unique: in.Unique,
+		Kind: logical.KindWatermarkAssigner, Text: rowtime.Name, Inputs: []*logical.Node{in}, Columns: n.Columns, Changes: in.Changes, Unique: in.Unique,
 		Op: (*logical.WatermarkOp)(spec),
 	}, nil
 }

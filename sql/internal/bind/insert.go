@@ -241,7 +241,7 @@ func splitsUpdates(top *logical.Node) bool {
 			return false
 		case last != nil:
 			return !last.Retired
-		case n.Kind == "Join":
+		case n.Kind == logical.KindJoin:
 			return true
 		}
 		return slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Changes })
@@ -255,7 +255,7 @@ func upsertKeyWithin(n *logical.Node, columns []int) bool {
 	switch {
 	case logical.UniqueBy(n, columns):
 		return true
-	case n.Kind == "Names" || n.IsFilter():
+	case n.Kind == logical.KindAlias || n.IsFilter():
 		return upsertKeyWithin(n.Inputs[0], columns)
 	case n.IsCalc():
 		var below []int
@@ -263,7 +263,7 @@ func upsertKeyWithin(n *logical.Node, columns []int) bool {
 			below = append(below, logical.LosslessColumn(n.Expressions[c]))
 		}
 		return upsertKeyWithin(n.Inputs[0], below)
-	case n.Kind == "Rank" || n.Kind == "Deduplicate":
+	case n.Kind == logical.KindRank || n.Kind == logical.KindDeduplicate:
 		number := len(n.Inputs[0].Columns)
 		return slices.Contains(columns, number) && logical.ContainsAll(columns, slices.Concat(n.Keys...))
 	}

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -96,11 +97,11 @@ func (p *pass) match(t *ast.MatchRecognize) (rel, error) {
 	source := m.in.node
 	spec.Types = source.Types()
 	n := &logical.Node{
-		Kind: "Match", Inputs: []*logical.Node{source}, Columns: logical.UniqueNames(fields),
+		Kind: logical.KindMatch, Inputs: []*logical.Node{source}, Columns: logical.UniqueNames(fields),
 		Text: "partitionBy=[" + logical.ColumnNames(source, spec.Partition) + "]",
 		Op:   spec,
 		State: logical.State{
-			Meaning: "patterns in " + strings.Join(source.Tables(), ", ") + " by " + logical.KeyNames(source, spec.Partition),
+			Meaning: fmt.Sprintf(logical.MatchState, source.TableList(), logical.KeyNames(source, spec.Partition)),
 			How:     digest([]any{t.OrderBy, t.Pattern, t.Define, t.Measures, t.Subsets}, func(*ast.Ref) string { return "" }),
 		},
 	}

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
@@ -20,13 +21,17 @@ func (p *pass) mirror(t *contract.Relation, ref *ast.TableRef, from *contract.Sc
 	if op.Source, err = from.Source(op.Read); err != nil {
 		return nil, at(ref, "table %s cannot be read: %s", name, err)
 	}
-	in := &logical.Node{Kind: "TableSourceScan", Text: name, Op: op, State: logical.State{Meaning: "how far " + name + " was read"}}
+	in := &logical.Node{
+		Kind: logical.KindTableScan, Text: name, Op: op,
+		State: logical.State{Meaning: fmt.Sprintf(logical.ScanState, name)},
+	}
 	for i, c := range op.Read {
 		b := logical.Plain(i, logical.Field{Name: c.Name, Type: c.Type})
 		in.Columns, in.Expressions = append(in.Columns, b.Field), append(in.Expressions, b.X)
 	}
 	n := &logical.Node{
-		Kind: "TableChanges", Text: name, Inputs: []*logical.Node{in}, Changes: true, State: logical.State{Meaning: "copy of " + name},
+		Kind: logical.KindTableChanges, Text: name, Inputs: []*logical.Node{in}, Changes: true,
+		State: logical.State{Meaning: fmt.Sprintf(logical.TableChangesState, name)},
 	}
 	for _, c := range t.Table.Columns {
 		n.Columns = append(n.Columns, logical.Field{Name: c.Name, Type: c.Type, Lineage: t.Path[len(t.Path)-1] + "." + c.Name})

@@ -250,10 +250,10 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	spec.Types, spec.Partition, spec.By = in.Types(), partition, by
 	spec.Rows, spec.Preceding, spec.Span, spec.Reverse = f.rows, f.preceding, f.span, f.reverse
 	n := &logical.Node{
-		Kind: "OverAggregate", Inputs: []*logical.Node{in}, Columns: slices.Clone(in.Columns), Windows: in.Windows, Calls: specs,
+		Kind: logical.KindOverAggregate, Inputs: []*logical.Node{in}, Columns: slices.Clone(in.Columns), Windows: in.Windows, Calls: specs,
 		Op: spec, MayBlock: p.Mode.Blocking,
 		Text:  logical.RankText(in, partition, by, 0, 1<<62),
-		State: logical.State{Meaning: "rows of " + strings.Join(in.Tables(), ", ") + " over " + logical.KeyNames(in, partition)},
+		State: logical.State{Meaning: fmt.Sprintf(logical.OverState, in.TableList(), logical.KeyNames(in, partition))},
 	}
 	switch {
 	case p.Settings.Batch:
@@ -287,7 +287,7 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 		r.scope.learn(c, first+i, specs[i].Field)
 	}
 	spec.Numbers = len(calls) == 1 && strings.EqualFold(calls[0].Name.Last(), "ROW_NUMBER") && len(by) > 0
-	n.How += fmt.Sprintf("%s %v %d", n.Text, f.rows, f.preceding)
+	n.How += fmt.Sprintf(logical.OverParameters, n.Text, f.rows, f.preceding)
 	n.KeyBy(partition)
 	n.Hashed = [][]int{partition}
 	return rel{n, r.scope}, nil

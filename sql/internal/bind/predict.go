@@ -56,7 +56,7 @@ func (p *pass) predict(t *ast.TableFunc) (rel, error) {
 	for _, f := range m.Outputs {
 		fields = append(fields, logical.Field{Name: f.Name, Type: f.Type})
 	}
-	n := &logical.Node{Kind: "MLPredictTableFunction", Text: name, Inputs: []*logical.Node{in}, Columns: logical.UniqueNames(fields),
+	n := &logical.Node{Kind: logical.KindPredict, Text: name, Inputs: []*logical.Node{in}, Columns: logical.UniqueNames(fields),
 		Windows: in.Windows}
 	if m.Remote == nil {
 		n.Op, err = &logical.PredictOp{Model: m, Args: places}, checkLocalConfig(config)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/logical"
@@ -223,7 +222,7 @@ func (p *pass) ordered(q *ast.Query, r *result, by []logical.Order, skip, limit 
 	switch {
 	case p.Settings.Batch && len(r.lifted) == 0:
 		op := &logical.SortOp{Types: in.Types(), By: by, Rowtime: -1, Skip: skip, Limit: limit, AppendOnly: !in.Changes}
-		return p.Sort("Sort", in, by, op), nil
+		return p.Sort(logical.KindSort, in, by, op), nil
 	case limit >= 0 || skip > 0:
 		end := math.MaxInt
 		if limit >= 0 {
@@ -233,7 +232,7 @@ func (p *pass) ordered(q *ast.Query, r *result, by []logical.Order, skip, limit 
 	case !by[0].Desc && in.Columns[by[0].Column].Time == logical.Proctime: // the order in which rows come
 		return in, nil
 	case rowtime >= 0:
-		return p.Sort("TemporalSort", in, by, &logical.StreamSortOp{Types: in.Types(), By: by, Rowtime: rowtime, Limit: -1}), nil
+		return p.Sort(logical.KindTemporalSort, in, by, &logical.StreamSortOp{Types: in.Types(), By: by, Rowtime: rowtime, Limit: -1}), nil
 	}
 	return nil, at(q.OrderBy[0].X, "ORDER BY a column other than the event time needs all rows, and a stream has no end: add LIMIT n, "+
 		"order by the rowtime column, or SET 'execution.runtime-mode' = 'batch'")
@@ -273,8 +272,8 @@ func (p *pass) whole(r *result) *logical.Node {
 		return in
 	}
 	return &logical.Node{
-		Kind: "Final", Inputs: []*logical.Node{in}, Columns: in.Columns, Single: true,
+		Kind: logical.KindFinal, Inputs: []*logical.Node{in}, Columns: in.Columns, Single: true,
 		Op:    &logical.StreamSortOp{Types: in.Types(), Rowtime: -1, Limit: -1},
-		State: logical.State{Meaning: "result of " + strings.Join(in.Tables(), ", ")},
+		State: logical.State{Meaning: fmt.Sprintf(logical.FinalState, in.TableList())},
 	}
 }

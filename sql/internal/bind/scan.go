@@ -79,11 +79,11 @@ func (p *pass) newScan(t *contract.Relation, ref *ast.TableRef, from *contract.S
 	spec := &logical.ScanOp{Relation: t, Ref: ref, From: from, Read: columns}
 	spec.Source, spec.KeyDeletes = source, from.Changelog != contract.Appends && t.Table.PrimaryKey != nil
 	if len(ref.Hints) > 0 {
-		spec.Hints = logical.Digest(digest(ref.Hints, func(*ast.Ref) string { return "" }))
+		spec.Hints = logical.ShortHash(digest(ref.Hints, func(*ast.Ref) string { return "" }))
 	}
 	n := &logical.Node{
-		Kind: "TableSourceScan", Text: name, Op: spec,
-		State: logical.State{Meaning: "how far " + name + " was read"},
+		Kind: logical.KindTableScan, Text: name, Op: spec,
+		State: logical.State{Meaning: fmt.Sprintf(logical.ScanState, name)},
 	}
 	sc := scopeOfTable(t, read)
 	for _, c := range shown {
@@ -178,10 +178,11 @@ func (p *pass) normalize(in *logical.Node, ref *ast.TableRef, from *contract.Sca
 	}
 	spec := &logical.NormalizeOp{Types: in.Types(), Key: in.Unique[0], TTL: flow.Duration(p.Settings.TTL)}
 	spec.Upserts, spec.MarksInserts = from.Changelog == contract.Upserts, from.MarksInserts || from.Changelog != contract.Upserts
+	key := logical.ColumnNames(in, spec.Key)
 	n := &logical.Node{
-		Kind: "ChangelogNormalize", Text: "key=[" + logical.ColumnNames(in, spec.Key) + "]", Inputs: []*logical.Node{in}, Columns: in.Columns,
-		Op: spec, Changes: true, Unique: in.Unique,
-		State: logical.State{Meaning: "rows of " + in.Text + " by key", TTLs: []flow.Time{spec.TTL}},
+		Kind: logical.KindChangelogNormalize, Text: fmt.Sprintf(logical.NormalizeText, key), KeyText: key,
+		Inputs: []*logical.Node{in}, Columns: in.Columns, Op: spec, Changes: true, Unique: in.Unique,
+		State: logical.State{Meaning: fmt.Sprintf(logical.NormalizeState, in.Text), TTLs: []flow.Time{spec.TTL}},
 	}
 	n.KeyBy(spec.Key)
 	return n, nil

@@ -2,7 +2,6 @@ package bind
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/ast"
@@ -51,7 +50,7 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	if b, err = p.cast(b, to, s); err != nil {
 		return nil, err
 	}
-	n := &logical.Node{Kind: "Union", Inputs: []*logical.Node{a, b}, Changes: a.Changes || b.Changes}
+	n := &logical.Node{Kind: logical.KindUnion, Inputs: []*logical.Node{a, b}, Changes: a.Changes || b.Changes}
 	for i, c := range a.Columns {
 		c.Type = to[i]
 		if c.Time != b.Columns[i].Time {
@@ -80,13 +79,13 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		kind++
 	}
 	spec := &logical.SetOp{Kind: kind, Types: to, TTL: flow.Duration(p.Settings.TTL)}
-	n.Kind, n.Changes, n.TTLs = "SetOp", true, []flow.Time{spec.TTL, spec.TTL}
+	n.Kind, n.Changes, n.TTLs = logical.KindSetOp, true, []flow.Time{spec.TTL, spec.TTL}
 	n.Text = s.Op
 	spec.AtEnd = p.Mode.Blocking
 	if spec.AtEnd {
 		n.EmitAtEnd()
 	}
-	n.Meaning = fmt.Sprintf("%s of %s and %s", s.Op, strings.Join(a.Tables(), ", "), strings.Join(b.Tables(), ", "))
+	n.Meaning = fmt.Sprintf(logical.SetOpState, s.Op, a.TableList(), b.TableList())
 	for i := range n.Columns {
 		n.Columns[i].Time = logical.NoTime
 	}

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -255,9 +256,9 @@ func (p *pass) there() logical.Bound { return p.ofExpr(expr.And(), nil, &scope{}
 func (p *pass) one(in *logical.Node, spec *logical.SingleOp) *logical.Node {
 	key := spec.Key
 	n := &logical.Node{
-		Kind: "SingleValue", Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: in.Changes, Unique: [][]int{key},
+		Kind: logical.KindSingleValue, Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: in.Changes, Unique: [][]int{key},
 		Op: spec, MayBlock: p.Mode.Blocking,
-		State: logical.State{Meaning: "single row of " + strings.Join(in.Tables(), ", ") + " by " + logical.KeyNames(in, key)},
+		State: logical.State{Meaning: fmt.Sprintf(logical.SingleValueState, in.TableList(), logical.KeyNames(in, key))},
 	}
 	n.KeyBy(key)
 	if len(key) > 0 {
@@ -389,7 +390,7 @@ func (p *pass) mark(r rel, e ast.Expr, sub *result, in *ast.In) (rel, int, error
 // filters of the outer query on its join keys, rewritten for the columns of single, which is upstream of the join's right
 // input. Several rows for a key are an error only if the key is asked for.
 func askedKeys(join, single *logical.Node) (conditions []expr.Expr) {
-	if join.Kind != "Join" || join.Keys == nil {
+	if join.Kind != logical.KindJoin || join.Keys == nil {
 		return nil
 	}
 	left := join.Inputs[0]

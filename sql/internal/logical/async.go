@@ -41,7 +41,7 @@ func (n *Node) Queue() {
 
 // queuedColumns is exec.RemoteCalcSpec.Columns.
 func (n *Node) queuedColumns() string {
-	return " of " + Origins(n.Inputs[0], UpTo(len(n.Inputs[0].Columns)))
+	return fmt.Sprintf(queuedColumnsText, Origins(n.Inputs[0], UpTo(len(n.Inputs[0].Columns))))
 }
 
 // keepOrder partitions the updating input of an operator whose checkpoints have rows. After a rescale, those rows are then in the
@@ -87,7 +87,7 @@ func (p *Planner) offloadedGroups(n *Node, spec *GroupOp) *Node {
 // ProcessNode calls a function of a whole table, which keys partition.
 func ProcessNode(name string, in *Node, keys []int, f *contract.Process) *Node {
 	n := &Node{
-		Kind: "Process", Text: name, Inputs: []*Node{in}, Same: name + fmt.Sprint(keys),
+		Kind: KindProcess, Text: name, Inputs: []*Node{in}, Same: name + fmt.Sprint(keys),
 		State: State{How: name},
 	}
 	for _, c := range f.Columns {
@@ -100,7 +100,7 @@ func ProcessNode(name string, in *Node, keys []int, f *contract.Process) *Node {
 	spec.Input, spec.Output, spec.Keys, spec.Keyed = in.Types(), n.Types(), keys, keys != nil
 	if spec.Keyed {
 		n.KeyBy(keys)
-		n.Meaning = "state of " + name
+		n.Meaning = fmt.Sprintf(processState, name)
 	} else {
 		spec.Keys = n.keepOrder()
 	}

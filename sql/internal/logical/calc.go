@@ -43,10 +43,10 @@ func (p *Planner) Filter(in *Node, conditions ...Bound) *Node {
 		text = append(text, c.Text)
 	}
 	n := &Node{
-		Kind: "Calc", Text: "where=[" + strings.Join(text, " AND ") + "]", Inputs: []*Node{in}, Columns: in.Columns,
+		Kind: KindCalc, Text: filterText(text), Inputs: []*Node{in}, Columns: in.Columns,
 		Op: &FilterOp{conditions}, Changes: in.Changes, Expressions: expressionsOf(conditions),
 	}
-	n.Same, n.reads = sameExpressions("where", conditions)
+	n.Same, n.reads = calcDigest(conditions, true)
 	n.project(in, UpTo(len(in.Columns)))
 	n.Offload(n)
 	return n
@@ -59,7 +59,7 @@ func (p *Planner) Where(in *Node, conditions ...expr.Expr) *Node {
 
 // Project computes new columns.
 func (p *Planner) Project(in *Node, columns []Bound, fields []Field) *Node {
-	n := &Node{Kind: "Calc", Inputs: []*Node{in}, Columns: fields, Changes: in.Changes}
+	n := &Node{Kind: KindCalc, Inputs: []*Node{in}, Columns: fields, Changes: in.Changes}
 	through := make([]int, len(columns))
 	same := len(columns) == len(in.Columns)
 	var text []string
@@ -72,9 +72,9 @@ func (p *Planner) Project(in *Node, columns []Bound, fields []Field) *Node {
 	if same { // only names are new
 		return p.Alias(in, fields)
 	}
-	n.Same, n.reads = sameExpressions("select", columns)
+	n.Same, n.reads = calcDigest(columns, false)
 	n.Op, n.Expressions = &ProjectOp{columns}, expressionsOf(columns)
-	n.Text = "select=[" + strings.Join(text, ", ") + "]"
+	n.Text = projectionText(text)
 	n.Offload(n)
 	return n
 }
@@ -92,7 +92,7 @@ func (p *Planner) Select(in *Node, columns []expr.Expr, fields []Field) *Node {
 
 // Alias renames columns. It has no operator.
 func (p *Planner) Alias(in *Node, fields []Field) *Node {
-	n := &Node{Kind: "Names", Inputs: []*Node{in}, Columns: fields, Changes: in.Changes}
+	n := &Node{Kind: KindAlias, Inputs: []*Node{in}, Columns: fields, Changes: in.Changes}
 	n.project(in, UpTo(len(fields)))
 	return n
 }
@@ -158,11 +158,14 @@ func (p *Planner) WithColumn(n *Node, b Bound) (*Node, int) {
 	return n, len(n.Columns) - 1
 }
 
-// sameExpressions returns Node.Same and Node.reads of a filter or a projection.
-func sameExpressions(what string, all []Bound) (same string, reads []int) {
-	texts, repeatable := []string{what}, true
+// calcDigest returns Node.Same and Node.reads of a filter or a projection.
+func calcDigest(all []Bound, filter bool) (digest string, reads []int) {
+	texts, repeatable := []string{"select"}, true
+	if filter {
+		texts[0] = "where"
+	}
 	for _, b := range all {
-		if b.Column < 0 || what == "where" {
+		if b.Column < 0 || filter {
 			reads = append(reads, expr.Columns(b.X)...)
 		}
 		texts, repeatable = append(texts, b.X.String()), repeatable && expr.IsDeterministic(b.X)
@@ -211,7 +214,7 @@ func (p *Planner) WithInputs(n *Node, ins ...*Node) *Node {
 // NewValues is a source of constant rows. Each cell is a column with one value.
 func NewValues(fields []Field, rows [][]*column.Column) *Node {
 	op := &ValuesOp{Rows: len(rows), Batch: &column.Batch{N: len(rows)}}
-	n := &Node{Kind: "Values", Columns: fields, Text: fmt.Sprintf("%d rows", len(rows)), Op: op}
+	n := &Node{Kind: KindValues, Columns: fields, Text: fmt.Sprintf(valuesText, len(rows)), Op: op}
 	if len(fields) > 0 {
 		b := rowdata.NewRows(n.Types())
 		for _, row := range rows {

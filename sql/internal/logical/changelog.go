@@ -1,8 +1,8 @@
 package logical
 
 import (
+	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -15,9 +15,9 @@ func (p *Planner) Materialize(in *Node) *Node {
 		return in
 	}
 	n := &Node{
-		Kind: "Materialize", Inputs: []*Node{in}, Columns: in.Columns, Unique: in.Unique,
+		Kind: KindMaterialize, Inputs: []*Node{in}, Columns: in.Columns, Unique: in.Unique,
 		Op: &SetOp{Kind: opspec.Remaining, Types: in.Types(), AtEnd: true}, MayBlock: true,
-		State: State{Meaning: "final rows of " + strings.Join(in.Tables(), ", ")},
+		State: State{Meaning: fmt.Sprintf(materializeState, in.TableList())},
 	}
 	n.KeyBy(UpTo(len(in.Columns)))
 	return n
@@ -29,11 +29,11 @@ func (p *Planner) Materializer(in *Node, key []int, conflict opspec.Conflict) *N
 		Types: in.Types(), Key: key, OnConflict: conflict, InsertsOnly: !in.Changes, TTL: flow.Duration(p.Settings.TTL),
 	}
 	n := &Node{
-		Kind: "SinkMaterializer", Text: ColumnNames(in, key), Inputs: []*Node{in}, Columns: in.Columns, Op: &MaterializerOp{MaterializerSpec: spec},
-		Changes: in.Changes, Unique: [][]int{key},
+		Kind: KindSinkMaterializer, Text: ColumnNames(in, key), Inputs: []*Node{in}, Columns: in.Columns,
+		Op: &MaterializerOp{MaterializerSpec: spec}, Changes: in.Changes, Unique: [][]int{key},
 		State: State{
 			TTLs:    []flow.Time{spec.TTL},
-			Meaning: "last row of " + strings.Join(in.Tables(), ", ") + " by " + KeyNames(in, key),
+			Meaning: fmt.Sprintf(materializerState, in.TableList(), KeyNames(in, key)),
 		},
 	}
 	n.KeyBy(key)
@@ -55,11 +55,11 @@ func (n *Node) InsertsOnly(required []int, seen map[*Node]bool) bool {
 		below = required
 	case n.IsFilter():
 		below = slices.Concat(required, RequiredBy(expr.And(n.Expressions...)))
-	case n.Kind == "Calc":
+	case n.Kind == KindCalc:
 		for _, c := range required {
 			below = append(below, nullWith(n.Expressions[c])...)
 		}
-	case n.Kind == "Join":
+	case n.Kind == KindJoin:
 		return n.joinsInserts(required, seen)
 	default:
 		return false
@@ -78,8 +78,9 @@ func (n *Node) joinsInserts(required []int, seen map[*Node]bool) bool {
 			right = append(right, c-width)
 		}
 	}
-	kind := JoinKinds[n.How]
-	if kind == opspec.Anti || left == nil && (kind == opspec.RightOuter || kind == opspec.FullOuter) || right == nil && (kind == opspec.LeftOuter || kind == opspec.FullOuter) {
+	kind := n.Join().Kind
+	padsLeft, padsRight := kind == RightOuter || kind == FullOuter, kind == LeftOuter || kind == FullOuter
+	if kind == Anti || left == nil && padsLeft || right == nil && padsRight {
 		return false
 	}
 	return n.Inputs[0].InsertsOnly(left, seen) && n.Inputs[1].InsertsOnly(right, seen)
@@ -88,7 +89,7 @@ func (n *Node) joinsInserts(required []int, seen map[*Node]bool) bool {
 // NewSink writes the rows of in to the table, or other destination, of a name.
 func NewSink(in *Node, name string, op *SinkOp) *Node {
 	return &Node{
-		Kind: "Sink", Text: name, Inputs: []*Node{in}, Columns: in.Columns, Op: op, Changes: in.Changes,
-		State: State{Meaning: "output to " + name},
+		Kind: KindSink, Text: name, Inputs: []*Node{in}, Columns: in.Columns, Op: op, Changes: in.Changes,
+		State: State{Meaning: fmt.Sprintf(sinkState, name)},
 	}
 }

@@ -1,14 +1,17 @@
 // Package logical has the nodes of SQL plans, and the Planner that creates them. The binder builds a DAG of them, the
 // rules rewrite it, and package physical turns it into operators.
 //
-// Read node.go, then ops.go, which has one type for each kind of operator. calc.go, join.go, group.go, window.go and
-// rank.go create nodes, and derive their properties. expressions.go has the questions that all stages ask about
-// expressions, and origin.go the names by which state refers to columns. empty.go and contradiction.go find
-// the nodes that never have rows.
+// Read node.go, then kind.go and ops.go, which say what a node computes. field.go, properties.go and state.go describe
+// its columns, its output and its state, and traverse.go walks a plan. calc.go, join.go, group.go, window.go and rank.go
+// create nodes, and derive their properties. expressions.go has the questions that all stages ask about expressions, and
+// origin.go the names by which state refers to columns. empty.go and contradiction.go find the nodes that never have
+// rows. frozen.go has the strings that UIDs are made of.
 //
 // Invariants:
 //
-//   - I1. A node is data. It holds expressions, and no compiled code or operator of the planner's making.
-//   - I2. Kind, Text, State and the origins of columns are hashed into UIDs. They never change for a released plan.
-//     To show more in EXPLAIN, change Plan.Explain in package physical.
+//   - I1. A node is data. It holds expressions, and no compiled code or operator of the planner's making. This package
+//     imports the specs of the operators, and not the operators.
+//   - I2. The name of a node's Kind, its Text, its State and the origins of its columns go into UIDs and savepoints. They
+//     never change for a released plan. To show more in EXPLAIN, change Plan.Explain in package physical.
+//   - I3. The planner decides by Kind, Op and typed fields. It never looks into the strings of I2.
 package logical

@@ -53,7 +53,7 @@ func (c Call) Phases(column int) (partial, final Call) {
 }
 
 // groupNode begins a node that has the keys, then the aggregates.
-func groupNode(kind string, in *Node, keys []int, calls []Call) (n *Node, aggregates []opspec.Aggregate) {
+func groupNode(kind Kind, in *Node, keys []int, calls []Call) (n *Node, aggregates []opspec.Aggregate) {
 	n = &Node{Kind: kind, Inputs: []*Node{in}, Calls: calls, Same: fmt.Sprint(keys), Hashed: [][]int{UpTo(len(keys))}}
 	for _, k := range keys {
 		n.Columns = append(n.Columns, in.Columns[k])
@@ -68,8 +68,9 @@ func groupNode(kind string, in *Node, keys []int, calls []Call) (n *Node, aggreg
 		fmt.Fprintf(&same, " %q%v%d ", c.Spec.Name, c.Spec.Args, c.Spec.Filter)
 	}
 	n.Same += same.String()
-	n.Text = "groupBy=[" + ColumnNames(in, keys) + "], select=[" + strings.Join(names, ", ") + "]"
-	n.Meaning = "groups of " + strings.Join(in.Tables(), ", ") + " by " + KeyNames(in, keys)
+	n.KeyText = ColumnNames(in, keys)
+	n.Text = fmt.Sprintf(groupText, n.KeyText, strings.Join(names, ", "))
+	n.Meaning = fmt.Sprintf(groupState, in.TableList(), KeyNames(in, keys))
 	n.KeyBy(keys)
 	return n, aggregates
 }
@@ -77,7 +78,7 @@ func groupNode(kind string, in *Node, keys []int, calls []Call) (n *Node, aggreg
 // Aggregate is the node of a GROUP BY: the keys, then the aggregates. Groups that are no windows live for ttl.
 func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl flow.Time) *Node {
 	in, keys, calls = p.narrowGroups(in, keys, calls)
-	n, aggregates := groupNode("GroupAggregate", in, keys, calls)
+	n, aggregates := groupNode(KindGroupAggregate, in, keys, calls)
 	spec := &GroupOp{GroupSpec: opspec.GroupSpec{
 		Types: in.Types(), Keys: keys, Aggregates: aggregates, Changes: in.Changes, Due: -1, TTL: ttl, MiniBatch: p.Settings.MiniBatch,
 	}}
@@ -86,7 +87,7 @@ func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl
 	switch {
 	case w.complete() && slices.Contains(keys, w.Start) && slices.Contains(keys, w.End):
 		p.ignoreTTL(ttl)
-		n.Kind, n.Changes = "WindowAggregate", false
+		n.Kind, n.Changes = KindWindowAggregate, false
 		spec.Due, spec.Early, spec.Clock, spec.TTL = w.End, 1, w.Clock, 0
 		spec.Zone = w.Zone
 		n.Windows = &Windows{slices.Index(keys, w.Start), slices.Index(keys, w.End), slices.Index(keys, w.Time), w.Zone, w.Clock}
@@ -129,7 +130,7 @@ func (p *Planner) narrowGroups(in *Node, keys []int, calls []Call) (*Node, []int
 
 // LocalGroups is the first phase of an aggregation. Each subtask aggregates its own rows, so there is no exchange.
 func LocalGroups(in *Node, keys []int, calls []Call) *Node {
-	n, aggregates := groupNode("LocalGroupAggregate", in, keys, calls)
+	n, aggregates := groupNode(KindLocalGroupAggregate, in, keys, calls)
 	n.Keys, n.Single, n.Hashed, n.Meaning = nil, false, nil, ""
 	n.Op, n.MayBlock = &LocalGroupOp{Types: in.Types(), Keys: keys, Aggregates: aggregates}, true
 	return n
@@ -141,11 +142,11 @@ func (p *Planner) Distinct(in *Node, ttl flow.Time) *Node {
 		return p.Aggregate(in, UpTo(len(in.Columns)), nil, false, 0)
 	}
 	n := &Node{
-		Kind: "Distinct", Inputs: []*Node{in}, Columns: in.Columns, Changes: in.Changes,
+		Kind: KindDistinct, Inputs: []*Node{in}, Columns: in.Columns, Changes: in.Changes,
 		Op: &SetOp{Kind: opspec.Distinct, Types: in.Types(), TTL: ttl}, MayBlock: p.Mode.Blocking,
 		State: State{
 			TTLs:    []flow.Time{ttl},
-			Meaning: fmt.Sprintf("rows of %s in %s", KeyNames(in, UpTo(len(in.Columns))), strings.Join(in.Tables(), ", ")),
+			Meaning: fmt.Sprintf(distinctState, KeyNames(in, UpTo(len(in.Columns))), in.TableList()),
 		},
 	}
 	n.KeyBy(UpTo(len(in.Columns)))
@@ -156,12 +157,7 @@ func (p *Planner) Distinct(in *Node, ttl flow.Time) *Node {
 // NewExpand repeats each row for every grouping set.
 func NewExpand(in *Node, spec ExpandOp, columns []Field) *Node {
 	return &Node{
-		Kind: "Expand", Text: fmt.Sprintf("%d groupings", len(spec.Sets)), Inputs: []*Node{in}, Changes: in.Changes, Columns: columns,
+		Kind: KindExpand, Text: fmt.Sprintf(expandText, len(spec.Sets)), Inputs: []*Node{in}, Changes: in.Changes, Columns: columns,
 		Op: &spec,
 	}
-}
-
-// RestoresParts reports whether a kind of node can restore some of its State.Parts, and start the others empty.
-func RestoresParts(kind string) bool {
-	return kind == "GroupAggregate" || strings.HasSuffix(kind, "WindowAggregate")
 }

@@ -3,11 +3,9 @@ package logical
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/flow"
-	"github.com/weirstream/weir/sql/exec/batch"
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
 )
@@ -60,25 +58,27 @@ func (j *JoinOp) hasKey(pair [2]int, nullSafe bool) bool {
 	return false
 }
 
-// CanBroadcast reports whether the build side of a hash join can be broadcast.
+// CanBroadcast reports whether the build side of a hash join can be broadcast: none of its rows is emitted alone.
 func (j *JoinOp) CanBroadcast() bool {
-	spec := batch.HashJoinSpec{JoinSpec: opspec.JoinSpec{Kind: j.Kind}, BuildLeft: j.BuildLeft}
-	return spec.CanBroadcast()
+	if j.BuildLeft {
+		return !j.Kind.Keeps(LeftSide)
+	}
+	return !j.Kind.Keeps(RightSide)
 }
 
 // Join creates a join. ttls are those of its two inputs, unless time bounds its state.
 func (p *Planner) Join(l, r *Node, op JoinOp, ttls []flow.Time) *Node {
 	kind := op.Kind
 	op.Fields, op.AtEnd = [2][]Field{l.Columns, r.Columns}, false
+	keys := fmt.Sprintf(EqualKeysText, ColumnNames(l, op.Keys[0]), ColumnNames(r, op.Keys[1]))
 	node := &Node{
-		Kind: "Join", Inputs: []*Node{l, r}, Op: &op, MayBlock: p.Mode.Blocking,
-		Text:    fmt.Sprintf("%v, keys=[%s = %s]", kind, ColumnNames(l, op.Keys[0]), ColumnNames(r, op.Keys[1])),
+		Kind: KindJoin, Inputs: []*Node{l, r}, Op: &op, MayBlock: p.Mode.Blocking,
+		Text: fmt.Sprintf(joinText, kind, keys), KeyText: keys,
 		Columns: JoinedColumns(l, r, kind, op.Time != nil || kind >= opspec.Semi),
 		Changes: kind != opspec.Inner && kind != opspec.Semi || l.Changes || r.Changes,
 		State: State{
-			Meaning: fmt.Sprintf("%s with %s by %s = %s", strings.Join(l.Tables(), ", "), strings.Join(r.Tables(), ", "),
-				KeyNames(l, op.Keys[0]), KeyNames(r, op.Keys[1])),
-			How: kind.String(),
+			Meaning: fmt.Sprintf(joinState, l.TableList(), r.TableList(), KeyNames(l, op.Keys[0]), KeyNames(r, op.Keys[1])),
+			How:     kind.String(),
 		},
 	}
 	var text []string
@@ -86,13 +86,13 @@ func (p *Planner) Join(l, r *Node, op JoinOp, ttls []flow.Time) *Node {
 		text = append(text, b.Text)
 	}
 	if len(text) > 0 {
-		node.Text += ", where=[" + strings.Join(text, " AND ") + "]"
+		node.Text += joinConditionsText(text)
 	}
 	if op.Time != nil {
 		p.ignoreTTL(ttls...)
-		node.Kind, node.Changes = "IntervalJoin", l.Changes || r.Changes
+		node.Kind, node.Changes = KindIntervalJoin, l.Changes || r.Changes
 		if op.Time.Windows {
-			node.Kind = "WindowJoin"
+			node.Kind = KindWindowJoin
 		}
 	} else {
 		node.TTLs, op.AtEnd = ttls, node.Changes && p.Mode.Blocking
@@ -184,9 +184,9 @@ func JoinedColumns(l, r *Node, kind opspec.JoinKind, timed bool) []Field {
 	}
 	var all []Field
 	for s, n := range []*Node{l, r} {
-		maybe := s == 0 && (kind == opspec.RightOuter || kind == opspec.FullOuter) || s == 1 && (kind == opspec.LeftOuter || kind == opspec.FullOuter)
+		padded := kind == FullOuter || s == LeftSide && kind == RightOuter || s == RightSide && kind == LeftOuter
 		for _, c := range n.Columns {
-			if maybe {
+			if padded {
 				c.Type = c.Type.Nullable()
 			}
 			if !timed {
@@ -258,7 +258,7 @@ func (n *Node) groupedBy(key []int) bool {
 	for below.Through != nil {
 		below = below.Inputs[0]
 	}
-	return strings.HasSuffix(below.Kind, "WindowAggregate") && UniqueBy(n, key)
+	return below.Kind.IsWindowAggregate() && UniqueBy(n, key)
 }
 
 // DelayWatermarks holds the watermarks back behind a join with an interval of event time, for as long as it keeps rows.
@@ -269,7 +269,7 @@ func DelayWatermarks(join *Node, t *JoinTime) *Node {
 	}
 	by := max(t.Keep[0], t.Keep[1], 0)
 	return &Node{
-		Kind: "WatermarkDelay", Text: (time.Duration(by) * time.Millisecond).String(), Inputs: []*Node{join}, Columns: join.Columns,
+		Kind: KindWatermarkDelay, Text: (time.Duration(by) * time.Millisecond).String(), Inputs: []*Node{join}, Columns: join.Columns,
 		Op: &DelayOp{by},
 	}
 }

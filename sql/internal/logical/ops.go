@@ -185,6 +185,9 @@ type ProcessOp struct {
 	Parallelism int
 }
 
+// CustomOp is an operator that a program has named itself. It can only be explained.
+type CustomOp struct{ Name string }
+
 // DelayOp holds watermarks back.
 type DelayOp struct{ By flow.Time }
 

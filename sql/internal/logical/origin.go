@@ -1,24 +1,10 @@
 package logical
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"strings"
 
 	"github.com/weirstream/weir/sql/expr"
 )
-
-// idBytes are enough of a digest for the nodes of a job.
-const idBytes = 8
-
-// AnyTime leaves the precision of TIME out of the names of state. All lie in it in the same way.
-var AnyTime = strings.NewReplacer("TIME(1)", "TIME(0)", "TIME(2)", "TIME(0)", "TIME(3)", "TIME(0)")
-
-// Digest is the hash by which UIDs and origins abbreviate a text.
-func Digest(text string) string {
-	h := sha256.Sum256([]byte(AnyTime.Replace(text)))
-	return hex.EncodeToString(h[:idBytes])
-}
 
 // Origin says what a column is made of.
 func (f Field) Origin() string {
@@ -54,7 +40,7 @@ func originOf(x expr.Expr, fieldAt func(column int) (Field, bool)) string {
 		text, _, _ = strings.Cut(x.String(), ":"+x.Type().Nullable().String())
 	}
 	if len(text) > maxOrigin {
-		text = text[:maxOrigin/2] + "…" + Digest(text)
+		text = text[:maxOrigin/2] + "…" + ShortHash(text)
 	}
 	return text
 }
@@ -71,7 +57,7 @@ func Origins(n *Node, columns []int) string {
 // KeyNames are the names of columns; of those without one, what they are made of.
 func KeyNames(n *Node, columns []int) string {
 	if len(columns) == 0 {
-		return "nothing"
+		return noKeysText
 	}
 	names := make([]string, len(columns))
 	for i, c := range columns {

@@ -3,7 +3,6 @@ package logical
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/exec/opspec"
@@ -22,15 +21,15 @@ func (p *Planner) Window(in *Node, op WindowOp, column int) *Node {
 	if time.Type.Kind == types.TimestampLtz || time.Time == Proctime {
 		spec.Zone = p.zone()
 	}
-	n := &Node{Kind: "WindowTableFunction", Inputs: []*Node{in}, Changes: in.Changes && spec.Kind != opspec.Session}
+	n := &Node{Kind: KindWindowFunction, Inputs: []*Node{in}, Changes: in.Changes && spec.Kind != opspec.Session}
 	added := spec.Columns()
 	n.Columns = append(slices.Clone(in.Columns),
 		Field{Name: "window_start", Type: added[0]}, Field{Name: "window_end", Type: added[1]}, Field{Name: "window_time", Type: added[2], Time: time.Time})
 	k := len(in.Columns)
 	n.Windows = &Windows{Start: k, End: k + 1, Time: k + 2, Zone: spec.Zone, Clock: time.Time == Proctime}
-	n.Text = spec.Kind.String() + "(" + time.Name + ")"
+	n.Text = fmt.Sprintf(windowText, spec.Kind.String(), time.Name)
 	if spec.Kind == opspec.Session {
-		n.Meaning = "sessions of " + strings.Join(in.Tables(), ", ") + " by " + KeyNames(in, spec.Partition)
+		n.Meaning = fmt.Sprintf(sessionState, in.TableList(), KeyNames(in, spec.Partition))
 		n.How = fmt.Sprint(spec.Size)
 		n.KeyBy(spec.Partition)
 	}
@@ -155,12 +154,12 @@ func (p *Planner) AggregatePanes(in *Node, keys []int, calls []Call) (n *Node, o
 	for i := range calls {
 		ordered[i], columns = calls[order[i]], append(columns, k+3+slices.Index(order, i))
 	}
-	n, aggregates := groupNode("PaneWindowAggregate", rows, spec.Keys, ordered)
+	n, aggregates := groupNode(KindPaneWindowAggregate, rows, spec.Keys, ordered)
 	spec.Counts, spec.Aggregates = aggregates[:len(counts)], aggregates[len(counts):]
 	n.Columns = slices.Insert(n.Columns, k, function.Columns[function.Windows.Start:]...)
 	n.Windows, n.Unique = &Windows{k, k + 1, k + 2, w.Zone, w.Clock}, [][]int{UpTo(k + 2)}
 	n.Op = spec
 	n.How = fmt.Sprint(window.Kind, window.Size, window.Step, window.Offset, w.Clock)
-	n.Text, n.Same = "window=["+function.Text+"], "+n.Text, n.Same+fmt.Sprint(window)
+	n.Text, n.Same = fmt.Sprintf(paneText, function.Text, n.Text), n.Same+fmt.Sprint(window)
 	return p.Pick(n, columns), true
 }

@@ -11,23 +11,18 @@ import (
 // maxTitle is the most characters of an operator's title.
 const maxTitle = 120
 
-// titles has a verb for each kind of node, and the attribute of its text that follows. Other kinds keep their name.
-var titles = map[string]struct{ verb, attribute string }{
-	"GroupAggregate": {"aggregate by", "groupBy"}, "WindowAggregate": {"aggregate by", "groupBy"},
-	"LocalGroupAggregate": {"pre-aggregate by", "groupBy"}, "Join": {"join on", "keys"}, "Rank": {"rank by", "orderBy"},
-	"ChangelogNormalize": {"latest row by", "key"},
+// titleVerbs has the words that precede Node.KeyText in a title. Other kinds of nodes are titled by their name.
+var titleVerbs = map[logical.Kind]string{
+	logical.KindGroupAggregate:      "aggregate by",
+	logical.KindWindowAggregate:     "aggregate by",
+	logical.KindLocalGroupAggregate: "pre-aggregate by",
+	logical.KindJoin:                "join on",
+	logical.KindRank:                "rank by",
+	logical.KindChangelogNormalize:  "latest row by",
 }
 
 // about describes n in the terms of its query. Unlike a name, the result is in no metric, savepoint or fingerprint.
 func about(n *logical.Node) (a jobgraph.About) {
-	attribute := func(name string) string {
-		_, rest, _ := strings.Cut(n.Text, name+"=[")
-		value, _, more := strings.Cut(rest, "], ")
-		if !more {
-			value = strings.TrimSuffix(value, "]")
-		}
-		return value
-	}
 	switch op := n.Op.(type) {
 	case *logical.ScanOp:
 		a.Reads = strings.Join(op.Relation.Path, ".")
@@ -38,22 +33,23 @@ func about(n *logical.Node) (a jobgraph.About) {
 			a.Writes = n.Text
 		}
 	}
-	switch t, known := titles[n.Kind]; {
+	verb, hasVerb := titleVerbs[n.Kind]
+	switch {
 	case a.Writes != "":
 		a.Title = "write " + a.Writes
-	case n.Kind == "LookupJoin":
+	case n.Kind == logical.KindLookupJoin:
 		a.Title = "look up " + n.Text
 	case a.Reads != "":
 		a.Title = "read " + a.Reads
-	case n.Kind == "Calc" && attribute("where") != "":
+	case n.IsFilter():
 		a.Title = "filter"
-	case n.Kind == "Calc": // nearly every operator is followed by a projection
-	case known && attribute(t.attribute) != "":
-		a.Title = t.verb + " " + attribute(t.attribute)
-	case n.Kind == "WindowTableFunction":
+	case n.Kind == logical.KindCalc: // nearly every operator is followed by a projection
+	case hasVerb && n.KeyText != "":
+		a.Title = verb + " " + n.KeyText
+	case n.Kind == logical.KindWindowFunction:
 		a.Title = n.Text
 	default:
-		a.Title = n.Kind
+		a.Title = n.Kind.String()
 	}
 	a.Title = fmt.Sprintf("%.*s", maxTitle, strings.ReplaceAll(a.Title, "default_catalog.default_database.", ""))
 	return a

@@ -28,7 +28,7 @@ func (m *meter) String() string {
 // measured returns the function that makes the operator of n.
 func (b *builder) measured(n *logical.Node) factory {
 	newOperator := b.described(n)
-	if b.Meters == nil || n.Kind == "Sink" {
+	if b.Meters == nil || n.Kind == logical.KindSink {
 		return newOperator
 	}
 	m := &meter{}

@@ -26,7 +26,7 @@ type ExplainOptions struct {
 // its number.
 func (p *Plan) Explain(top *logical.Node, o ExplainOptions) string {
 	var text strings.Builder
-	readers, numbers := countReaders(top), map[*logical.Node]int{}
+	readers, numbers := logical.CountReaders(top), map[*logical.Node]int{}
 	var write func(n *logical.Node, depth int)
 	write = func(n *logical.Node, depth int) {
 		n = n.SkipNames()
@@ -37,7 +37,7 @@ func (p *Plan) Explain(top *logical.Node, o ExplainOptions) string {
 			fmt.Fprintf(&text, "Reused(step=[%d])\n", k)
 			return
 		}
-		fmt.Fprintf(&text, "%s(%s)", n.Kind, strings.Join(p.details(n, o.Changelog), ", "))
+		fmt.Fprintf(&text, "%s(%s)", n.Name(), strings.Join(p.details(n, o.Changelog), ", "))
 		if readers[n] > 1 {
 			numbers[n] = len(numbers) + 1
 			fmt.Fprintf(&text, " step=[%d]", numbers[n])
@@ -97,7 +97,7 @@ func rounded(rows float64) string {
 // mode.
 func (p *Plan) retention(n *logical.Node) (r exec.Retention, ok bool) {
 	sink := logical.OpOf[logical.SinkOp](n)
-	keyed := sink != nil && sink.Stored || n.Meaning != "" && !n.IsSource() && n.Kind != "Sink"
+	keyed := sink != nil && sink.Stored || n.HasKeyedState()
 	if p.planner.Settings.Batch || !keyed || p.of(n).retired {
 		return r, false
 	}

@@ -178,7 +178,7 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 		keys = n.Keys[input]
 	case feedsSteps(n): // whose order stays as it is
 		e.Record.Changes = n.Inputs[input].Changes
-	case n.Inputs[input].Changes && (b.graph.Nodes[from].Fixed || n.Kind == "Sink"):
+	case n.Inputs[input].Changes && (b.graph.Nodes[from].Fixed || n.Kind == logical.KindSink):
 		keys = logical.UpTo(len(ts)) // a row must not be taken away before it comes
 	}
 	if keys != nil {
@@ -209,17 +209,17 @@ func kindOf(n *logical.Node) string {
 	switch {
 	case n.IsSource():
 		return "source"
-	case n.Kind == "Sink":
+	case n.Kind == logical.KindSink:
 		return kindSink
 	}
-	return n.Kind
+	return n.Kind.String()
 }
 
 // maxName is the most bytes of a node's name.
 const maxName = 60
 
 func nameOf(n *logical.Node) string {
-	name := n.Kind
+	name := n.Kind.String()
 	if n.Text != "" {
 		name += "(" + n.Text + ")"
 	}
@@ -265,7 +265,7 @@ func (p *Plan) described(n *logical.Node) factory {
 	if p.of(n).retired {
 		return func() operators.Operator { return exec.NewRetired(create(), n.Types()) }
 	}
-	if !keepsRows(n) && !logical.RestoresParts(n.Kind) || n.Kind == "LookupJoin" {
+	if !n.StoresRows() && !n.Kind.RestoresParts() || n.Kind == logical.KindLookupJoin {
 		return create
 	}
 	d := descriptionOf(n)
@@ -278,7 +278,7 @@ func descriptionOf(n *logical.Node) (d exec.Description) {
 		d.Key = namedColumns(n.Inputs[0], n.Keys[0])
 	}
 	for _, in := range n.Inputs {
-		if keepsRows(n) {
+		if n.StoresRows() {
 			d.Rows = append(d.Rows, namedColumns(in, logical.UpTo(len(in.Columns))))
 		}
 	}

@@ -27,7 +27,8 @@ type demand struct {
 	limit int
 	// passing is how many rows that pass anyOf are enough. It is 0 if anyOf lacks a condition.
 	passing int
-	reach   reach
+	// reach summarizes the operators between the node and the sinks.
+	reach downstream
 	// watermarks says that a node above goes by watermarks. Rows that a filter drops move these, too.
 	watermarks bool
 }
@@ -63,7 +64,7 @@ func (p *Plan) pushDown() {
 		}
 		for _, in := range n.Inputs {
 			d := demandOn(n, in, c.used)
-			d.reach = c.used.reach.below(n, p.how(n))
+			d.reach = p.downstreamOfInputs(n, c.used.reach)
 			if other, shared := demands[in]; shared {
 				d = d.or(other)
 			}
@@ -84,7 +85,7 @@ func (d demand) or(other demand) demand {
 	if len(both.anyOf) > maxReaders {
 		both.anyOf = everyRow
 	}
-	both.reach, both.early = d.reach.or(other.reach), union(d.early, other.early)
+	both.reach, both.early = d.reach.merge(other.reach), union(d.early, other.early)
 	if d.limit > 0 && other.limit > 0 {
 		both.limit = max(d.limit, other.limit)
 	}
@@ -108,7 +109,7 @@ func demandOn(n *logical.Node, in *logical.Node, d demand) demand {
 		return d
 	case n.IsFilter():
 		return d.behind(n.Expressions)
-	case n.Kind == "Calc":
+	case n.Kind == logical.KindCalc:
 		return d.below(n.Expressions, len(in.Columns))
 	case countsRows(n):
 		return demand{anyOf: everyRow, columns: make([]bool, len(in.Columns)), watermarks: d.watermarks}
@@ -120,17 +121,17 @@ func demandOn(n *logical.Node, in *logical.Node, d demand) demand {
 // read in front.
 func countsRows(n *logical.Node) bool {
 	reads := func(c logical.Call) bool { return len(c.Spec.Args) > 0 || c.Spec.Filter >= 0 }
-	return n.Kind == "GroupAggregate" && len(n.Columns) == len(n.Calls) && !slices.ContainsFunc(n.Calls, reads)
+	return n.Kind == logical.KindGroupAggregate && len(n.Columns) == len(n.Calls) && !slices.ContainsFunc(n.Calls, reads)
 }
 
 // ignoresWatermarks says that a node gives the same rows whatever the watermarks are.
 func ignoresWatermarks(n *logical.Node) bool {
 	switch n.Kind {
-	case "GroupAggregate", "Distinct", "Join", "LookupJoin", "Rank", "Expand", "Correlate", "SingleValue", "SinkMaterializer",
-		"ChangelogNormalize", "Materialize":
+	case logical.KindGroupAggregate, logical.KindDistinct, logical.KindJoin, logical.KindLookupJoin, logical.KindRank, logical.KindExpand, logical.KindCorrelate, logical.KindSingleValue, logical.KindSinkMaterializer,
+		logical.KindChangelogNormalize, logical.KindMaterialize:
 		return true
 	}
-	return n.Kind == "Sink" && !logical.OpOf[logical.SinkOp](n).Partitioned && !feedsSteps(n)
+	return n.Kind == logical.KindSink && !logical.OpOf[logical.SinkOp](n).Partitioned && !feedsSteps(n)
 }
 
 // behind is the demand on the input of a filter.

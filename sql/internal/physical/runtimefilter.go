@@ -37,7 +37,7 @@ func (p *Plan) planRuntimeFilters() runtimeFilters {
 		return f
 	}
 	for _, n := range order {
-		selective[n] = n.IsFilter() || n.Sort() != nil && n.Sort().Limit >= 0 || n.Kind == "Values"
+		selective[n] = n.IsFilter() || n.Sort() != nil && n.Sort().Limit >= 0 || n.Kind == logical.KindValues
 		for _, in := range n.Inputs {
 			f.readers[in]++
 			selective[n] = selective[n] || selective[in]
@@ -96,9 +96,9 @@ func groupKeys(n *logical.Node) []int {
 	switch {
 	case n.Group() != nil:
 		return n.Group().Keys
-	case n.Kind == "Distinct":
+	case n.Kind == logical.KindDistinct:
 		return logical.UpTo(len(n.Columns))
-	case n.Kind == "LocalGroupAggregate":
+	case n.Kind == logical.KindLocalGroupAggregate:
 		return logical.OpOf[logical.LocalGroupOp](n).Keys
 	}
 	return nil
@@ -110,7 +110,7 @@ func (b *builder) filtered(at inputOf, from []int) (filtered []int) {
 	if len(uses) == 0 {
 		return from
 	}
-	const kind = "RuntimeFilter"
+	kind := logical.KindRuntimeFilter.String()
 	ts := in.Types()
 	for _, id := range from {
 		n := b.graph.AddNode(&jobgraph.Node{

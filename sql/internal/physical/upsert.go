@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/jobgraph"
 	"github.com/weirstream/weir/operators"
@@ -39,7 +38,7 @@ func (p *Plan) planUpserts() {
 		}
 		if last := p.of(n).last; last != nil {
 			last.Volatile = volatile[n.Inputs[0]]
-		} else if n.Kind == "Join" || n.Kind == "Rank" {
+		} else if n.Kind == logical.KindJoin || n.Kind == logical.KindRank {
 			p.stabilize(n, volatile)
 		}
 	}
@@ -129,7 +128,7 @@ func (p *Plan) deliverDeletes(sink *logical.Node, volatile map[*logical.Node][]b
 		switch {
 		case last != nil && (last == reader || !o.merged && o.injective()):
 			keys := &logical.Node{
-				Kind: "Calc", Text: "deleted keys of " + o.source.Inputs[0].Text, Inputs: []*logical.Node{o.source},
+				Kind: logical.KindCalc, Text: fmt.Sprintf(logical.DeletedKeysText, o.source.Inputs[0].Text), Inputs: []*logical.Node{o.source},
 				Columns: logical.Picked(in.Columns, op.Upserts), Changes: true, Op: creating(exec.NewCalc, p.keySpec(&o)),
 			}
 			c := p.of(last)
@@ -161,7 +160,10 @@ func (p *Plan) upsertFeed(sink, top *logical.Node, o *keyOrigin, retractByKey bo
 			return why
 		}
 	}
-	n := &logical.Node{Kind: "Calc", Text: "upserts for " + sink.Text, Inputs: []*logical.Node{o.source}, Columns: top.Columns, Changes: true}
+	n := &logical.Node{
+		Kind: logical.KindCalc, Text: fmt.Sprintf(logical.UpsertsText, sink.Text),
+		Inputs: []*logical.Node{o.source}, Columns: top.Columns, Changes: true,
+	}
 	n.Offload(o.steps...)
 	n.Op = creating(exec.NewUpsertCalc, spec)
 	if n.Async != nil {
@@ -172,7 +174,7 @@ func (p *Plan) upsertFeed(sink, top *logical.Node, o *keyOrigin, retractByKey bo
 
 // revision says how the operator of n differs from the plan.
 func (b *builder) revision(n *logical.Node) jobgraph.Revision {
-	switch _, planned := b.serves[n]; {
+	switch _, planned := b.sinksOf[n]; {
 	case !planned:
 		return jobgraph.Added
 	case !b.runs[n]:
@@ -222,11 +224,11 @@ func volatileColumns(n *logical.Node, known map[*logical.Node][]bool) []bool {
 		for c, x := range n.Expressions {
 			marks[c] = logical.IsVolatile(x, known[n.Inputs[0]])
 		}
-	case n.Kind == "LookupJoin" || n.Kind == "TemporalJoin" || n.Kind == "Correlate" || n.Kind == "WindowTableFunction":
+	case n.Kind == logical.KindLookupJoin || n.Kind == logical.KindTemporalJoin || n.Kind == logical.KindCorrelate || n.Kind == logical.KindWindowFunction:
 		in := n.Inputs[0]
 		copy(marks, known[in])
 		for c := len(in.Columns); c < len(marks); c++ {
-			marks[c] = known[in] != nil || strings.HasSuffix(n.Kind, "Join")
+			marks[c] = known[in] != nil || n.Kind == logical.KindLookupJoin || n.Kind == logical.KindTemporalJoin
 		}
 	}
 	if !slices.Contains(marks, true) {
@@ -250,11 +252,11 @@ func (p *Plan) stabilize(n *logical.Node, volatile map[*logical.Node][]bool) {
 			spec.TTL = n.TTLs[i]
 		}
 		feed := &logical.Node{
-			Kind: "Stabilize", Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: true,
+			Kind: logical.KindStabilize, Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: true,
 			Op: creating(changelog.NewStabilizer, spec),
 			State: logical.State{
 				How:     fmt.Sprintln(p.identity(n), i),
-				Meaning: "non-deterministic columns of " + strings.Join(in.Tables(), ", ") + " by " + logical.KeyNames(in, spec.Key),
+				Meaning: fmt.Sprintf(logical.StabilizeState, in.TableList(), logical.KeyNames(in, spec.Key)),
 			},
 		}
 		feed.KeyBy(spec.Key)

@@ -2,7 +2,6 @@ package physical
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/sql/exec/opspec"
 	"github.com/weirstream/weir/sql/expr"
@@ -74,7 +73,7 @@ func (t *keyTracer) trace(n *logical.Node, o keyOrigin) {
 		o.rewrite(func(x expr.Expr) expr.Expr { return expr.Over(x, n.Expressions) })
 		t.trace(n.Inputs[0], o)
 	default:
-		o.direct, o.merged = o.direct && n.Kind == "Names", o.merged || n.Kind == "Union"
+		o.direct, o.merged = o.direct && n.Kind == logical.KindAlias, o.merged || n.Kind == logical.KindUnion
 		for i, in := range n.Inputs {
 			if below := o; below.restrict(func(c int) int { return inputColumn(n, i, c) }) {
 				t.trace(in, below)
@@ -94,21 +93,21 @@ func indexIf(ok bool, c int) int {
 func inputColumn(n *logical.Node, input, c int) int {
 	width := len(n.Inputs[0].Columns)
 	switch n.Kind {
-	case "Names", "Union":
+	case logical.KindAlias, logical.KindUnion:
 		return c
-	case "Rank", "Distinct", "OverAggregate", "LookupJoin", "TemporalJoin", "Correlate":
+	case logical.KindRank, logical.KindDistinct, logical.KindOverAggregate, logical.KindLookupJoin, logical.KindTemporalJoin, logical.KindCorrelate:
 		return indexIf(input == 0 && c < width, c)
-	case "GroupAggregate":
+	case logical.KindGroupAggregate:
 		if n.Keys != nil && c < len(n.Keys[0]) {
 			return n.Keys[0][c]
 		}
-	case "Join":
+	case logical.KindJoin:
 		side := min(c/max(width, 1), 1)
 		c -= side * width
 		if side == input {
 			return c
 		}
-		if n.Keys != nil && strings.HasPrefix(n.How, opspec.Inner.String()) && slices.Contains(n.Keys[side], c) {
+		if n.Keys != nil && n.Join().Kind == opspec.Inner && slices.Contains(n.Keys[side], c) {
 			return n.Keys[input][slices.Index(n.Keys[side], c)]
 		}
 	}

@@ -8,32 +8,31 @@ import (
 )
 
 // Operators are the batch operators of a plan version: for each kind of node, the test that a node must pass to run as
-// one.
-// All other nodes run as streaming operators.
-type Operators map[string]func(n *logical.Node) bool
+// one. All other nodes run as streaming operators.
+type Operators map[logical.Kind]func(n *logical.Node) bool
 
 // batchOperators says which version has introduced each batch operator. A later entry replaces one of the same kind.
 var batchOperators = []struct {
 	since int
-	kind  string
+	kind  logical.Kind
 	test  func(n *logical.Node) bool
 }{
-	{contract.BatchV3, "Join", func(n *logical.Node) bool { return hasFinalInputs(n) && new(joinSpec(n)).ByEquality() }},
-	{contract.BatchV3, "GroupAggregate", hasFinalInputs},
-	{contract.BatchV3, "LocalGroupAggregate", hasFinalInputs},
-	{contract.BatchV3, "Distinct", hasFinalInputs},
-	{contract.BatchV3, "Sort", hasFinalInputs},
-	{contract.BatchV3, "LocalSort", hasFinalInputs},
+	{contract.BatchV3, logical.KindJoin, func(n *logical.Node) bool { return hasFinalInputs(n) && new(joinSpec(n)).ByEquality() }},
+	{contract.BatchV3, logical.KindGroupAggregate, hasFinalInputs},
+	{contract.BatchV3, logical.KindLocalGroupAggregate, hasFinalInputs},
+	{contract.BatchV3, logical.KindDistinct, hasFinalInputs},
+	{contract.BatchV3, logical.KindSort, hasFinalInputs},
+	{contract.BatchV3, logical.KindLocalSort, hasFinalInputs},
 
-	{contract.BatchV4, "Join", hasFinalInputs},
-	{contract.BatchV4, "OverAggregate", hasFinalInputs},
-	{contract.BatchV4, "SetOp", hasFinalInputs},
-	{contract.BatchV4, "Materialize", (*logical.Node).Bounded},
-	{contract.BatchV4, "Rank", isBatchRank},
-	{contract.BatchV4, "WindowRank", isBatchRank},
-	{contract.BatchV4, "Deduplicate", isBatchRank},
-	{contract.BatchV4, "WindowAggregate", func(n *logical.Node) bool { return !logical.OpOf[logical.GroupOp](n).Clock && mayWaitForEnd(n) }},
-	{contract.BatchV4, "SingleValue", func(n *logical.Node) bool { return n.Keys != nil && mayWaitForEnd(n) }}, // else it keeps one row
+	{contract.BatchV4, logical.KindJoin, hasFinalInputs},
+	{contract.BatchV4, logical.KindOverAggregate, hasFinalInputs},
+	{contract.BatchV4, logical.KindSetOp, hasFinalInputs},
+	{contract.BatchV4, logical.KindMaterialize, (*logical.Node).Bounded},
+	{contract.BatchV4, logical.KindRank, isBatchRank},
+	{contract.BatchV4, logical.KindWindowRank, isBatchRank},
+	{contract.BatchV4, logical.KindDeduplicate, isBatchRank},
+	{contract.BatchV4, logical.KindWindowAggregate, func(n *logical.Node) bool { return !logical.OpOf[logical.GroupOp](n).Clock && mayWaitForEnd(n) }},
+	{contract.BatchV4, logical.KindSingleValue, func(n *logical.Node) bool { return n.Keys != nil && mayWaitForEnd(n) }}, // else it keeps one row
 }
 
 // OperatorsOf returns the batch operators of a plan version. Streaming mode, which is 0, has none.

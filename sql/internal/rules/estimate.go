@@ -97,7 +97,7 @@ func (s estimator) derive(n *logical.Node) estimate {
 	switch {
 	case n.Scan() != nil:
 		return s.scan(n)
-	case n.Kind == "Values":
+	case n.Kind == logical.KindValues:
 		return estimate{rows: float64(logical.OpOf[logical.ValuesOp](n).Rows)}
 	case len(n.Inputs) == 0:
 		return estimate{rows: defaultRows}
@@ -117,11 +117,11 @@ func (s estimator) derive(n *logical.Node) estimate {
 		return joinEstimate(n.Join(), &in, s.estimate(n.Inputs[1]))
 	case n.Group() != nil:
 		return groupEstimate(&in, n.Group().Keys, len(n.Calls))
-	case n.Kind == "LocalGroupAggregate":
+	case n.Kind == logical.KindLocalGroupAggregate:
 		return groupEstimate(&in, logical.OpOf[logical.LocalGroupOp](n).Keys, len(n.Calls))
-	case n.Kind == "Distinct":
+	case n.Kind == logical.KindDistinct:
 		return groupEstimate(&in, logical.UpTo(len(n.Columns)), 0)
-	case n.Kind == "Union":
+	case n.Kind == logical.KindUnion:
 		return unionEstimate(&in, s.estimate(n.Inputs[1]))
 	case n.Expand() != nil:
 		e := estimate{in.rows * float64(len(n.Expand().Sets)), slices.Concat(in.columns, logical.Picked(in.columns, n.Expand().Keys))}
@@ -131,13 +131,13 @@ func (s estimator) derive(n *logical.Node) estimate {
 		return e
 	case n.Sort() != nil && n.Sort().Limit >= 0:
 		in.rows = min(in.rows, float64(n.Sort().Limit))
-	case len(n.Unique) > 0 && (n.Kind == "SingleValue" || n.Kind == "Rank"):
+	case len(n.Unique) > 0 && (n.Kind == logical.KindSingleValue || n.Kind == logical.KindRank):
 		in.rows = groupEstimate(&in, n.Unique[0], 0).rows
-	case n.Kind == "Rank":
+	case n.Kind == logical.KindRank:
 		in.rows *= rangeShare
-	case n.Kind == "Correlate":
+	case n.Kind == logical.KindCorrelate:
 		in.rows *= unnestedElements
-	case logical.RestoresParts(n.Kind):
+	case n.Kind.RestoresParts():
 		return estimate{rows: in.rows * otherShare}
 	}
 	return in

@@ -87,7 +87,7 @@ func (o *optimizer) pushLimits() {
 		in, spec := n.Inputs[0], *n.Sort()
 		spec.Skip, spec.Limit = 0, spec.Skip+spec.Limit
 		local := &logical.Node{
-			Kind: "LocalSort", Text: fmt.Sprintf("limit=[%d]", spec.Limit), Inputs: []*logical.Node{in}, Columns: in.Columns,
+			Kind: logical.KindLocalSort, Text: fmt.Sprintf(logical.LocalSortText, spec.Limit), Inputs: []*logical.Node{in}, Columns: in.Columns,
 			Op: &spec, MayBlock: true,
 		}
 		if len(spec.By) == 0 {

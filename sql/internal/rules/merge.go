@@ -15,7 +15,7 @@ func mergeCommon(sinks []*logical.Node) {
 			return m
 		}
 		as[n] = n
-		id := n.Kind + "\n" + n.Same
+		id := n.Kind.String() + "\n" + n.Same
 		for i, in := range n.Inputs {
 			n.Inputs[i] = visit(in)
 			id += fmt.Sprintf("\n%p", n.Inputs[i].SkipNames())

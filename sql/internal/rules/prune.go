@@ -91,12 +91,12 @@ func (p pruner) reads(n *logical.Node, input int) []int {
 		}
 	case n.Expand() != nil:
 		all = append(within(used, 0, width), n.Expand().Keys...)
-	case n.Kind == "Union":
+	case n.Kind == logical.KindUnion:
 		all = slices.Clone(used)
 	default:
 		return logical.UpTo(width)
 	}
-	if len(all) == 0 && width > 0 && (n.Join() != nil || n.Kind == "Union") { // stored rows have at least one column
+	if len(all) == 0 && width > 0 && (n.Join() != nil || n.Kind == logical.KindUnion) { // stored rows have at least one column
 		return []int{0}
 	}
 	slices.Sort(all)
@@ -123,7 +123,7 @@ func (p pruner) merging(in *logical.Node, columns []expr.Expr, fields []logical.
 			return p.Select(in, columns, fields)
 		}
 	}
-	if in.Kind == "Calc" && in.IsProjection() && !in.Changes && !p.shared(in) {
+	if in.Kind == logical.KindCalc && in.IsProjection() && !in.Changes && !p.shared(in) {
 		in, columns = in.Inputs[0], logical.Picked(in.Expressions, picks)
 	}
 	return p.Select(in, columns, fields)
@@ -157,7 +157,7 @@ func (p pruner) rebuild(n *logical.Node) pruned {
 		spec.Types, spec.Keys = in.node.Types(), in.positions(spec.Keys)
 		columns := slices.Concat(in.columns, whole[len(n.Inputs[0].Columns):])
 		return pruned{logical.NewExpand(in.node, spec, logical.Picked(n.Columns, columns)), columns}
-	case n.Kind == "Union":
+	case n.Kind == logical.KindUnion:
 		a, b := p.exactly(n, 0), p.exactly(n, 1)
 		union := &logical.Node{Kind: n.Kind, Inputs: []*logical.Node{a.node, b.node}, Columns: logical.Picked(n.Columns, a.columns)}
 		return pruned{union, a.columns}

@@ -53,7 +53,7 @@ func (p pusher) into(n *logical.Node, conditions []expr.Expr) *logical.Node {
 	}
 	from := groupingColumns(n)
 	below, above := logical.Split(conditions, func(c expr.Expr) bool {
-		return n.Kind == "Union" || readsOnly(c, func(k int) bool { return from(k) >= 0 && logical.Identical(n.Columns[k].Type) })
+		return n.Kind == logical.KindUnion || readsOnly(c, func(k int) bool { return from(k) >= 0 && logical.Identical(n.Columns[k].Type) })
 	})
 	ins := make([]*logical.Node, len(n.Inputs))
 	for i, in := range n.Inputs {
@@ -74,9 +74,9 @@ func groupingColumns(n *logical.Node) func(column int) int {
 			}
 			return -1
 		}
-	case n.Kind == "Union", n.Kind == "Distinct", n.Kind == "SetOp", n.Kind == "Correlate":
+	case n.Kind == logical.KindUnion, n.Kind == logical.KindDistinct, n.Kind == logical.KindSetOp, n.Kind == logical.KindCorrelate:
 		keys = logical.UpTo(len(n.Inputs[0].Columns))
-	case (n.Kind == "OverAggregate" || n.Kind == "Rank") && n.Keys != nil:
+	case (n.Kind == logical.KindOverAggregate || n.Kind == logical.KindRank) && n.Keys != nil:
 		keys = n.Keys[0]
 	}
 	return func(c int) int {

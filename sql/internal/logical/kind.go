@@ -1,0 +1,93 @@
+package logical
+
+// Kind is the type of a node's operator. Several kinds may share one type of Op, such as the regular, interval and
+// window joins. The numbers are not stored: UIDs use the names in frozen.go.
+type Kind uint8
+
+// The kinds of nodes.
+const (
+	KindCustom Kind = iota // has a CustomOp
+
+	// Sources and sinks.
+
+	KindTableScan  // reads a table from a connector
+	KindStreamScan // reads a table that other operators of the job feed
+	KindValues     // emits constant rows
+	KindSink       // writes a table or a query's result
+	KindRecords    // passes rows to other operators of the job
+	KindOutput     // is the root of a query that is only explained
+
+	// Operators that treat each row by itself.
+
+	KindAlias         // renames columns, and has no operator
+	KindUnion         // is UNION ALL, and has no operator
+	KindCalc          // is a filter or a projection
+	KindCorrelate     // is UNNEST
+	KindExpand        // repeats each row for every grouping set
+	KindRuntimeFilter // drops rows that a hash join downstream cannot match
+
+	// Event time.
+
+	KindWatermarkAssigner // generates the watermarks of a StreamScan
+	KindWatermarkDelay    // holds watermarks back after an interval join
+	KindWindowFunction    // is TUMBLE, HOP, CUMULATE or SESSION
+
+	// Aggregations and set operations.
+
+	KindGroupAggregate      // is GROUP BY without windows
+	KindLocalGroupAggregate // is the first phase of a two-phase aggregation
+	KindWindowAggregate     // is GROUP BY with windows
+	KindPaneWindowAggregate // is GROUP BY with windows that are merged from panes
+	KindOverAggregate       // is OVER
+	KindDistinct            // is DISTINCT
+	KindSetOp               // is INTERSECT or EXCEPT
+	KindSingleValue         // checks that a scalar subquery has at most one row
+
+	// Joins.
+
+	KindJoin         // is a regular join: time does not bound its state
+	KindIntervalJoin // joins rows whose times are close
+	KindWindowJoin   // joins rows of equal windows
+	KindTemporalJoin // joins with the versions of a table
+	KindLookupJoin   // looks rows up in an external table
+
+	// Ranking, sorting and patterns.
+
+	KindRank         // is Top-N
+	KindWindowRank   // is Top-N per window
+	KindDeduplicate  // keeps the first or last row of a key
+	KindSort         // is ORDER BY or LIMIT in batch mode
+	KindLocalSort    // applies a LIMIT in each subtask, before a Sort
+	KindTemporalSort // sorts a stream by a time attribute
+	KindMatch        // is MATCH_RECOGNIZE
+
+	// Changelogs.
+
+	KindChangelogNormalize // turns upserts into a changelog with retractions
+	KindSinkMaterializer   // chooses the row of each key for an upsert sink
+	KindStabilize          // retracts rows with the values that they were inserted with
+	KindMaterialize        // emits the final rows of a changelog, in batch mode
+	KindFinal              // does the same in one subtask, for a query's result
+	KindTableChanges       // derives the changelog of a materialized table
+
+	// Table functions.
+
+	KindProcess           // calls a user's function of a whole table
+	KindChangelogFunction // is TO_CHANGELOG or FROM_CHANGELOG
+	KindPredict           // is ML_PREDICT
+
+	numKinds
+)
+
+// IsAggregate reports whether k is a GROUP BY of any form, or an OVER.
+func (k Kind) IsAggregate() bool {
+	return k == KindGroupAggregate || k == KindLocalGroupAggregate || k == KindOverAggregate || k.IsWindowAggregate()
+}
+
+// IsWindowAggregate reports whether k is a GROUP BY with windows.
+func (k Kind) IsWindowAggregate() bool {
+	return k == KindWindowAggregate || k == KindPaneWindowAggregate
+}
+
+// RestoresParts reports whether a node of kind k can restore some of its State.Parts, and start the others empty.
+func (k Kind) RestoresParts() bool { return k == KindGroupAggregate || k.IsWindowAggregate() }

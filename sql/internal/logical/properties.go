@@ -1,0 +1,72 @@
+package logical
+
+// This file has the properties of a node's output that refer to its columns, and carries them through projections.
+
+import (
+	"slices"
+	"time"
+)
+
+// Windows locates the columns that a window table function has added.
+type Windows struct {
+	// The positions of window_start, window_end and window_time; -1 for a column that a projection has dropped.
+	Start, End, Time int
+	// Zone is the time zone of the window bounds; nil if the time attribute has none.
+	Zone *time.Location
+	// Clock says that the windows are in processing time.
+	Clock bool
+}
+
+// complete reports whether both bounds are there, so that the window of each row is known. w may be nil.
+func (w *Windows) complete() bool { return w != nil && w.Start >= 0 && w.End >= 0 }
+
+// UniqueBy reports whether key contains a unique key of n.
+func UniqueBy(n *Node, key []int) bool {
+	return slices.ContainsFunc(n.Unique, func(unique []int) bool { return ContainsAll(key, unique) })
+}
+
+// project sets the mapping of a filter, a projection or an alias, and derives its properties from those of its input.
+func (n *Node) project(in *Node, mapping []int) {
+	n.Through = mapping
+	if in.Windows != nil {
+		w := *in.Windows
+		w.Start, w.End, w.Time = Moved(mapping, w.Start), Moved(mapping, w.End), Moved(mapping, w.Time)
+		n.Windows = &w
+	}
+	n.Unique = MovedSets(mapping, in.Unique)
+	n.Hashed = MovedSets(mapping, in.Hashed)
+}
+
+// Moved returns the position of an input column after a projection with the given Node.Through. It returns -1 if the
+// projection drops the column, or if column is -1.
+func Moved(mapping []int, column int) int {
+	if column < 0 {
+		return -1
+	}
+	return slices.Index(mapping, column)
+}
+
+// MovedSets applies Moved to sets of columns. It omits each set of which the projection drops a column.
+func MovedSets(mapping []int, sets [][]int) (kept [][]int) {
+	for _, set := range sets {
+		mapped := make([]int, len(set))
+		for i, c := range set {
+			mapped[i] = Moved(mapping, c)
+		}
+		if !slices.Contains(mapped, -1) {
+			kept = append(kept, mapped)
+		}
+	}
+	return kept
+}
+
+// copies reports whether columns a and b of n are the same column, or copies that projections have made of one.
+func (n *Node) copies(a, b int) bool {
+	if a == b {
+		return true
+	}
+	if n.Through == nil || n.Through[a] < 0 || n.Through[b] < 0 {
+		return false
+	}
+	return n.Inputs[0].copies(n.Through[a], n.Through[b])
+}

@@ -1,0 +1,37 @@
+package logical
+
+import "github.com/weirstream/weir/flow"
+
+// State describes what the operator of a node stores. All fields but TTLs go into UIDs or savepoints (I2).
+type State struct {
+	// Meaning tells users what is stored, such as "groups of orders by customer". It is empty for a stateless node.
+	// frozen.go has the formats.
+	Meaning string
+	// Parts name the pieces that can be restored one by one after the query has changed: the aggregates of a GROUP BY.
+	Parts []string
+	// How renders the arguments that must stay the same for the state to be restored, such as the kind of a join or the
+	// size of a window. The tables and the keys must stay the same too, and need not be repeated here.
+	How string
+	// AtEnd says that the operator emits its final rows at the end of its input, instead of updating them.
+	AtEnd bool
+	// Revised marks a node for which older releases stored wrong rows. It gets another UID, and so starts empty.
+	Revised bool
+	// TTLs has the time to live of each input's state; 0 means forever.
+	TTLs []flow.Time
+}
+
+// HasState reports whether the operator stores anything, if only the position of a source or a sink.
+func (n *Node) HasState() bool { return n.Meaning != "" }
+
+// HasKeyedState reports whether n has state, and is neither a source nor a sink.
+func (n *Node) HasKeyedState() bool { return n.HasState() && !n.IsSource() && n.Kind != KindSink }
+
+// StoresRows reports whether the state of n is whole input rows, and not accumulators.
+func (n *Node) StoresRows() bool { return n.HasKeyedState() && !n.Kind.RestoresParts() }
+
+// EmitAtEnd makes an updating operator emit only its final rows, at the end of its input. That changes its UID, because
+// the state of the updating operator does not say which rows were emitted already.
+func (n *Node) EmitAtEnd() {
+	n.Changes = false
+	n.AtEnd = true
+}
