@@ -52,7 +52,7 @@ func (j *Job) Query(q *ast.Query) (*Query, error) {
 	if err != nil {
 		return nil, err
 	}
-	query := &Query{Changes: n.Changes, node: n, job: j}
+	query := &Query{Changes: n.Updating, node: n, job: j}
 	for _, c := range n.Columns {
 		query.Columns = append(query.Columns, Field{Name: c.Name, Type: c.Type, Time: c.Time})
 	}
@@ -64,10 +64,10 @@ func (q *Query) Bounded() bool { return q.node.Bounded() }
 
 // Key returns the columns by which a query updates its rows, such as those of GROUP BY; nil if it has none.
 func (q *Query) Key() []int {
-	if !q.Changes || len(q.node.Unique) == 0 || len(q.node.Unique[0]) == 0 {
+	if !q.Changes || len(q.node.UniqueKeys) == 0 || len(q.node.UniqueKeys[0]) == 0 {
 		return nil
 	}
-	return slices.Clone(q.node.Unique[0])
+	return slices.Clone(q.node.UniqueKeys[0])
 }
 
 // To sends the rows of a query to a sink, which has one subtask: their order is kept.
@@ -75,7 +75,7 @@ func (j *Job) To(q *Query, name string, sink connectors.Sink[column.Batch]) {
 	op := &logical.SinkOp{}
 	op.Sink = sink
 	n := logical.NewSink(q.node, name, op)
-	n.Single = true
+	n.Singleton = true
 	j.sinks = append(j.sinks, n)
 }
 
@@ -153,7 +153,7 @@ func (j *Job) Explain(changelog bool) string {
 // Explain is the plan as a tree of operators, the last first. An operator that several read is written once, and named
 // by its number elsewhere. With changelog it says which operators retract rows.
 func (q *Query) Explain(changelog bool) string {
-	out := &logical.Node{Kind: logical.KindOutput, Inputs: []*logical.Node{q.node}, Columns: q.node.Columns, Changes: q.Changes}
+	out := &logical.Node{Kind: logical.KindOutput, Inputs: []*logical.Node{q.node}, Columns: q.node.Columns, Updating: q.Changes}
 	p := q.job.lower(out)
 	return q.job.explain(p, out.Inputs[0], changelog)
 }

@@ -89,7 +89,7 @@ func (b *Binder) Records(in *logical.Node, q ast.Node, r *contract.Records) (*lo
 		return nil, err
 	}
 	op := &logical.RecordsOp{Records: r, Time: time}
-	return &logical.Node{Kind: logical.KindRecords, Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: in.Changes, Op: op}, nil
+	return &logical.Node{Kind: logical.KindRecords, Inputs: []*logical.Node{in}, Columns: in.Columns, Updating: in.Updating, Op: op}, nil
 }
 
 // Planner returns the planner that has created the latest plan.
@@ -122,8 +122,8 @@ type pass struct {
 	views       []string           // being planned
 	planned     map[string]*result // views, by their names
 	needs       needs
-	mine        *needs // of the INSERT at hand, without those of others; nil for none and within views, which all share
-	asked       *asked // of the SELECT at hand
+	insertNeeds *needs // of the current INSERT alone; nil outside an INSERT, and within views, which all INSERTs share
+	asked       *asked // of the current SELECT
 	alive       *lifetimes
 	complete    bool // all columns stay: an error can say more then
 	// needDomain has the queries that could not be planned without a domain. Each is tried once, or nested ones would double the work.

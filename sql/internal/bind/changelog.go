@@ -44,7 +44,7 @@ func (p *pass) changelog(t *ast.TableFunc, name string) (rel, error) {
 	if err != nil {
 		return rel{}, err
 	}
-	columns := logical.Timeless(r.scope.leaves[0].columns)
+	columns := logical.WithoutTimeAttributes(r.scope.leaves[0].columns)
 	in := p.Pick(r.node, logical.UpTo(len(columns)))
 	n := &logical.Node{Kind: logical.KindChangelogFunction, Text: name, Inputs: []*logical.Node{in}}
 	switch k := slices.IndexFunc(columns, func(f logical.Field) bool { return f.Name == op && f.Type.IsText() }); {
@@ -53,10 +53,10 @@ func (p *pass) changelog(t *ast.TableFunc, name string) (rel, error) {
 		n.Op = &logical.ChangelogOp{Column: -1, Codes: codes}
 	case k < 0:
 		return rel{}, at(t.Call, "the table has no column %s of the type STRING: name the one with the op codes by op => DESCRIPTOR(…)", op)
-	case in.Changes:
+	case in.Updating:
 		return rel{}, at(table, "FROM_CHANGELOG takes inserts only, and this table changes its rows: %s", in.RetractingNode())
 	default:
-		n.Columns, n.Changes = slices.Delete(columns, k, k+1), true
+		n.Columns, n.Updating = slices.Delete(columns, k, k+1), true
 		n.Op = &logical.ChangelogOp{Column: k, Codes: codes}
 	}
 	return p.under(&result{node: p.Materialize(n), fields: len(n.Columns)}, t.Alias, t)

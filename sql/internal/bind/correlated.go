@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // A query that names columns of the query around it is planned once, for all outer rows, and joined with them. Its conditions on outer
@@ -49,11 +50,11 @@ func (p *pass) lateral(l rel, x *ast.Derived, kind logical.JoinKind, t *ast.Join
 		witness = len(table.node.Columns)
 		table.node = p.Append(table.node, p.there())
 	}
-	r, err := p.joined(l, table, kind, append(slices.Clone(q.lifted), conjuncts(t.On)...), t)
+	r, err := p.joined(l, table, kind, append(slices.Clone(q.lifted), syntax.Conjuncts(t.On)...), t)
 	if err != nil || !scalar {
 		return r, err
 	}
-	r.node.Revised = true
+	r.node.State.Revised = true
 	m, first, columns := maker{x.At}, r.scope.leaves[len(l.scope.leaves)].first, p.Columns(r.node)
 	value := m.either(&ast.Is{X: numbered(x.At, first+witness), What: "NULL"}, q.ofNoRows, numbered(x.At, first))
 	if columns[first], err = p.bind(value, &scope{fields: r.node.Columns}); err != nil {
@@ -109,9 +110,9 @@ func (p *pass) lift(conditions []ast.Expr, r rel, items []ast.SelectItem) (out r
 	}
 	for _, c := range conditions {
 		if e := l.equation(c); e != nil {
-			l.on = append(l.on, &ast.Binary{At: e.At, Op: e.Op, L: rewrite(e.L, l.placed), R: l.hidden(e.At, e.R)})
+			l.on = append(l.on, &ast.Binary{At: e.At, Op: e.Op, L: syntax.ReplaceRefs(e.L, l.placed), R: l.hidden(e.At, e.R)})
 		} else {
-			l.on = append(l.on, rewrite(c, l.placed))
+			l.on = append(l.on, syntax.ReplaceRefs(c, l.placed))
 		}
 	}
 	return r, l.on, l.refs, l.err
@@ -119,7 +120,7 @@ func (p *pass) lift(conditions []ast.Expr, r rel, items []ast.SelectItem) (out r
 
 // namesOuter says whether an item has columns of the query around, and neither a query nor an aggregate.
 func (l *lifting) namesOuter(item ast.SelectItem) bool {
-	return !hasQuery(item.X) && l.scope.correlated(item.X) && !l.aggregating(&ast.Select{Items: []ast.SelectItem{item}})
+	return !syntax.HasQuery(item.X) && l.scope.correlated(item.X) && !l.aggregating(&ast.Select{Items: []ast.SelectItem{item}})
 }
 
 // equation is a condition as outer = inner; nil for one of another form.
@@ -133,7 +134,7 @@ func (l *lifting) equation(c ast.Expr) *ast.Binary {
 		e.L, e.R = e.R, e.L
 	}
 	ok = l.scope.has(e.R)
-	walk(e.L, func(n ast.Node) bool {
+	syntax.Walk(e.L, func(n ast.Node) bool {
 		if r, is := n.(*ast.Ref); is && l.scope.has(r) {
 			ok = false
 		}
@@ -202,13 +203,13 @@ func (l *lifting) byValues(conditions []ast.Expr, items []ast.SelectItem, r rel)
 	}
 	var on []ast.Expr
 	for _, c := range conditions {
-		on = append(on, rewrite(c, sided))
+		on = append(on, syntax.ReplaceRefs(c, sided))
 	}
 	var naming []int // of items
 	for i, item := range items {
 		if l.namesOuter(item) {
 			naming = append(naming, i)
-			rewrite(item.X, sided) // which notes its columns
+			syntax.ReplaceRefs(item.X, sided) // which notes its columns
 		}
 	}
 	if l.err != nil {
@@ -221,7 +222,7 @@ func (l *lifting) byValues(conditions []ast.Expr, items []ast.SelectItem, r rel)
 	}
 	for _, i := range naming {
 		items[i].Alias = nameOfItem(items[i], i)
-		items[i].X = rewrite(items[i].X, func(ref *ast.Ref) ast.Expr {
+		items[i].X = syntax.ReplaceRefs(items[i].X, func(ref *ast.Ref) ast.Expr {
 			if f := l.resolve(ref); f.outer {
 				return withRest(numbered(ref.At, first+valueOf(f)), f.rest)
 			}
@@ -244,10 +245,10 @@ func withRest(e ast.Expr, rest []string) ast.Expr {
 // ofNoRows is what an expression over aggregates gives where there is no row: COUNT is 0 then, and all others are null. It is nil for an
 // expression that is plainly null. sc knows the aggregates, and zero says which of them are 0.
 func (p *pass) ofNoRows(e ast.Expr, sc *scope, zero func(*ast.Call) bool) ast.Expr {
-	if c, ok := e.(*ast.Call); ok && p.isAggregate(c) && !zero(c) || hasQuery(e) {
+	if c, ok := e.(*ast.Call); ok && p.isAggregate(c) && !zero(c) || syntax.HasQuery(e) {
 		return nil
 	}
-	return replace(e, func(e ast.Expr) ast.Expr {
+	return syntax.Replace(e, func(e ast.Expr) ast.Expr {
 		c, ok := e.(*ast.Call)
 		if !ok || !p.isAggregate(c) {
 			return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -37,7 +38,7 @@ func (p *pass) dependent(l rel, t *ast.Join, kind logical.JoinKind) (r rel, ok b
 		if err = p.Refuse(refuseByNames(l, r, t)); err != nil {
 			return r, false, err
 		}
-		for _, c := range conjuncts(t.On) {
+		for _, c := range syntax.Conjuncts(t.On) {
 			if isTrue(c) {
 				continue
 			}
@@ -104,7 +105,7 @@ func tableCall(f *ast.TableFunc) *ast.Unnest {
 
 // temporalUsing is temporal under the conditions of ON, or of USING.
 func (p *pass) temporalUsing(l rel, t *ast.TableRef, outer bool, j *ast.Join) (rel, error) {
-	on := conjuncts(j.On)
+	on := syntax.Conjuncts(j.On)
 	for _, name := range j.Using {
 		left, ok, _ := l.scope.inLeaves([]string{name}, ast.Name{At: j.At}) // an ambiguous name is refused below
 		if !ok {
@@ -142,7 +143,7 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 			return rel{}, err
 		case !ok:
 			return rel{}, p.unknown(ref, l.scope)
-		case f.field.Time == logical.NoTime && !f.field.Clock:
+		case f.field.Time == logical.NoTime && !f.field.FromProctime:
 			return rel{}, at(ref, "FOR SYSTEM_TIME AS OF takes a time attribute of the left table, and %s is a plain %v: declare a WATERMARK for it, "+
 				"or use a column AS PROCTIME()", f.field.Name, f.field.Type)
 		}
@@ -181,11 +182,11 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 		return rel{}, err
 	}
 	if !logical.UniqueBy(r.node, right) && !clock {
-		if len(r.node.Unique) == 0 {
+		if len(r.node.UniqueKeys) == 0 {
 			return rel{}, at(t, "%s has no primary key, and a versioned table needs one: declare PRIMARY KEY (…) NOT ENFORCED, or join a view that keeps "+
 				"the last row of each key by ROW_NUMBER", t.Name.Last())
 		}
-		return rel{}, at(t, "the join with %s must compare its whole key: %s", t.Name.Last(), logical.ColumnNames(r.node, r.node.Unique[0]))
+		return rel{}, at(t, "the join with %s must compare its whole key: %s", t.Name.Last(), logical.ColumnNames(r.node, r.node.UniqueKeys[0]))
 	}
 	if outer {
 		rest = p.beforeJoin(&l, &r, rest, logical.LeftSide, logical.RightSide)
@@ -199,11 +200,11 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 	spec.Right = logical.Side{Types: r.node.Types(), Keys: right, Rowtime: rowtime}
 	spec.Right.TTL, _ = p.hintedTTL(r) // the setting alone would make rarely used keys of a dimension table vanish
 	n := &logical.Node{
-		Kind: logical.KindTemporalJoin, Inputs: []*logical.Node{l.node, r.node}, Op: spec, Changes: l.node.Changes,
+		Kind: logical.KindTemporalJoin, Inputs: []*logical.Node{l.node, r.node}, Op: spec, Updating: l.node.Updating,
 		Text: fmt.Sprintf(logical.EqualKeysText, logical.ColumnNames(l.node, left), logical.ColumnNames(r.node, right)),
 		State: logical.State{
 			TTLs: []flow.Time{0, spec.Right.TTL},
-			Meaning: fmt.Sprintf(logical.TemporalJoinState, l.node.TableList(), r.node.TableList(),
+			Description: fmt.Sprintf(logical.TemporalJoinState, l.node.TableList(), r.node.TableList(),
 				logical.KeyNames(l.node, left), logical.KeyNames(r.node, right)),
 		},
 	}
@@ -222,7 +223,7 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 
 // filtersChanges reports whether the last operators of n include a filter of a changelog.
 func filtersChanges(n *logical.Node) bool {
-	for n = n.SkipNames(); n.IsCalc() && n.Changes; n = n.Inputs[0].SkipNames() {
+	for n = n.SkipAliases(); n.IsCalc() && n.Updating; n = n.Inputs[0].SkipAliases() {
 		if n.IsFilter() {
 			return true
 		}
@@ -348,17 +349,18 @@ func (p *pass) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *
 		kind = logical.LeftOuter
 	}
 	n := &logical.Node{
-		Kind: logical.KindLookupJoin, Text: fmt.Sprintf(logical.LookupJoinText, strings.Join(found.Path, "."), logical.ColumnNames(r.node, right)),
-		Inputs: []*logical.Node{l.node}, Changes: l.node.Changes,
+		Kind:   logical.KindLookupJoin,
+		Text:   fmt.Sprintf(logical.LookupJoinText, strings.Join(found.Path, "."), logical.ColumnNames(r.node, right)),
+		Inputs: []*logical.Node{l.node}, Updating: l.node.Updating,
 		Columns: logical.JoinedColumns(l.node, r.node, kind, true), Op: spec,
 	}
-	if n.Changes && p.Settings.RememberLookups {
+	if n.Updating && p.Settings.RememberLookups {
 		spec.Remember = slices.DeleteFunc(logical.UpTo(len(spec.Types)), func(k int) bool { return n.Columns[k].Time == logical.Proctime })
-		n.Meaning = fmt.Sprintf(logical.LookupJoinState, l.node.TableList(), n.Text)
-		n.How = fmt.Sprint(n.Text, spec.Found)
+		n.State.Description = fmt.Sprintf(logical.LookupJoinState, l.node.TableList(), n.Text)
+		n.State.Parameters = fmt.Sprint(n.Text, spec.Found)
 		n.KeyBy(spec.Remember)
 		spec.TTL = flow.Duration(p.Settings.TTL)
-		n.TTLs = []flow.Time{spec.TTL}
+		n.State.TTLs = []flow.Time{spec.TTL}
 	} else if _, remote := find.(contract.RemoteLookup); remote {
 		n.Queue()
 	}
@@ -399,7 +401,8 @@ func (p *pass) unnest(l rel, t *ast.Unnest, outer bool) (rel, error) {
 		added, names = append(added, types.Type{Kind: types.Int, NotNull: true}), append(names, "ORDINALITY")
 	}
 	spec.Added = added
-	n := &logical.Node{Kind: logical.KindCorrelate, Text: fmt.Sprintf(logical.UnnestText, b.Text), Inputs: []*logical.Node{l.node}, Changes: l.node.Changes,
+	n := &logical.Node{Kind: logical.KindCorrelate, Text: fmt.Sprintf(logical.UnnestText, b.Text),
+		Inputs: []*logical.Node{l.node}, Updating: l.node.Updating,
 		Columns: slices.Clone(l.node.Columns)}
 	first := len(n.Columns)
 	for i, a := range added {
@@ -439,7 +442,7 @@ func refuseByNames(l, joined rel, t *ast.Join) error {
 func isNow(e ast.Expr, outer *scope) bool {
 	if ref, ok := e.(*ast.Ref); ok && outer != nil {
 		f, known, err := outer.lookup(ref.Name)
-		return err == nil && known && f.field.Time != logical.Rowtime && (f.field.Time != logical.NoTime || f.field.Clock)
+		return err == nil && known && f.field.Time != logical.Rowtime && (f.field.Time != logical.NoTime || f.field.FromProctime)
 	}
 	c, ok := e.(*ast.Call)
 	return ok && slices.Contains([]string{"PROCTIME", "NOW", "CURRENT_TIMESTAMP", "LOCALTIMESTAMP"}, strings.ToUpper(c.Name.Last()))

@@ -10,4 +10,8 @@
 // tree: needs.go and narrow.go prune columns by their names, and joinkeys.go and joinorder.go rewrite joins in batch
 // mode.
 // revised.go decides which subqueries stay compatible with the state of older releases.
+//
+// The package is large because SQL's clauses nest in each other: a SELECT binds its FROM and its expressions, and both
+// bind queries. So the files for the clauses are mutually recursive methods of one type, pass. What needs no binder is in
+// package syntax, and the properties of nodes are derived in package logical.
 package bind

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/flow"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // This file is the general form of a correlated query, for those whose conditions cannot be lifted (correlated.go). The distinct values of the
@@ -26,7 +27,7 @@ func nameKey(n ast.Name) string { return strings.Join(n.Parts, "\x00") }
 // domainOf is nil if q has no name of a column of r. A name that q's own tables have too is among the columns, which does not change the result.
 func (p *pass) domainOf(q *ast.Query, r rel) *domain {
 	d := &domain{names: map[string]found{}}
-	walk(q, func(n ast.Node) bool {
+	syntax.Walk(q, func(n ast.Node) bool {
 		ref, ok := n.(*ast.Ref)
 		if !ok {
 			return true
@@ -54,7 +55,7 @@ func (p *pass) domainOf(q *ast.Query, r rel) *domain {
 // distinctValues has each combination of values of some columns once.
 func (p *pass) distinctValues(n *logical.Node, columns []int) *logical.Node {
 	n = p.Pick(n, columns)
-	return p.Distinct(p.Alias(n, logical.Timeless(n.Columns)), flow.Duration(p.Settings.TTL))
+	return p.Distinct(p.Alias(n, logical.WithoutTimeAttributes(n.Columns)), flow.Duration(p.Settings.TTL))
 }
 
 // general says whether a query within s has the general form. s may be nil.
@@ -99,7 +100,7 @@ func (d *domain) from(first int) []int { return logical.UpTo(first + len(d.colum
 
 // namedIn says whether a part of the query may name an outer column.
 func (d *domain) namedIn(part any) (yes bool) {
-	walk(part, func(n ast.Node) bool {
+	syntax.Walk(part, func(n ast.Node) bool {
 		if ref, ok := n.(*ast.Ref); ok && !yes {
 			_, yes = d.names[nameKey(ref.Name)]
 		}
@@ -110,7 +111,7 @@ func (d *domain) namedIn(part any) (yes bool) {
 
 // placed names the outer columns of a condition by their place in a side of a join. own has the tables whose names come first.
 func (d *domain) placed(c ast.Expr, own *scope, side, first int) ast.Expr {
-	return rewrite(c, func(ref *ast.Ref) ast.Expr {
+	return syntax.ReplaceRefs(c, func(ref *ast.Ref) ast.Expr {
 		_, inner, err := own.inLeaves(ref.Name.Parts, ref.Name)
 		if f, ok := d.names[nameKey(ref.Name)]; ok && !inner && err == nil {
 			return withRest(place(ref.At, side, first+f.column), f.rest)
@@ -184,7 +185,7 @@ func (p *pass) correlatedJoin(l, r rel, on []ast.Expr, pool *[]ast.Expr, outer *
 	kind, both := logical.JoinKinds[t.Kind], &scope{outer: outer}
 	both.leaves = slices.DeleteFunc(slices.Concat(l.scope.leaves, r.scope.leaves), func(l leaf) bool { return l.domain })
 	if kind == logical.Inner && pool != nil {
-		*pool = append(*pool, take(&on, func(c ast.Expr) bool { return !hasQuery(c) && both.correlated(c) })...)
+		*pool = append(*pool, take(&on, func(c ast.Expr) bool { return !syntax.HasQuery(c) && both.correlated(c) })...)
 	}
 	right, named := r.scope.domainAt(), both.correlated(on)
 	switch {
@@ -233,6 +234,6 @@ func (p *pass) withEmptyGroups(groups *logical.Node, calls []*ast.Call, d *domai
 		columns = append(columns, k)
 	}
 	n := p.Pick(r.node, columns)
-	n.Unique = [][]int{keys}
+	n.UniqueKeys = [][]int{keys}
 	return n, nil
 }

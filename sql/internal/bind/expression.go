@@ -120,10 +120,10 @@ func (p *pass) ofExpr(x expr.Expr, e ast.Expr, s *scope) logical.Bound {
 		return f.field, ok
 	})
 	if k, f, ok := s.knows(e); ok && k == b.Column {
-		b.Field.Time, b.Field.Clock = f.Time, f.Clock
+		b.Field.Time, b.Field.FromProctime = f.Time, f.FromProctime
 	}
 	if c, ok := e.(*ast.Call); ok && strings.EqualFold(c.Name.Last(), "PROCTIME") {
-		b.Field.Time, b.Field.Clock = logical.Proctime, true
+		b.Field.Time, b.Field.FromProctime = logical.Proctime, true
 	}
 	return b
 }
@@ -273,7 +273,7 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 	out.Text = call.Name + "(" + strings.Join(names, ", ") + ")"
 	out.Spec.Func, out.Spec.Type, out.Spec.Name = f, f.Result, logical.AnyTime.Replace(partName(call, of)+suffix)
 	out.Field = logical.Field{Name: "$" + call.Name, Type: f.Result, Lineage: out.Spec.Name}
-	out.Field.Clock = f.Result.IsTimestamp() && len(c.Args) == 1 && n.Columns[out.Spec.Args[0]].Clock
+	out.Field.FromProctime = f.Result.IsTimestamp() && len(c.Args) == 1 && n.Columns[out.Spec.Args[0]].FromProctime
 	if rows.some && c.Filter == nil && aggregate.Filled(call) {
 		out.Field.Type.NotNull = true
 	}

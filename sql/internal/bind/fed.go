@@ -17,7 +17,7 @@ import (
 func (p *pass) fed(t *contract.Relation, ref *ast.TableRef, from *contract.Scan) (*logical.Node, error) {
 	name := strings.Join(t.Path, ".")
 	shown, read := p.needs.columns(t.Table)
-	scan := &logical.Node{Kind: logical.KindStreamScan, Text: name, Changes: from.Changelog != contract.Appends}
+	scan := &logical.Node{Kind: logical.KindStreamScan, Text: name, Updating: from.Changelog != contract.Appends}
 	var columns []contract.Column
 	for _, def := range read {
 		c, known := connectorColumn(def), true
@@ -37,7 +37,7 @@ func (p *pass) fed(t *contract.Relation, ref *ast.TableRef, from *contract.Scan)
 	if step.Rowtime >= 0 {
 		scan.Columns[step.Rowtime].Time = logical.Rowtime
 	}
-	scan.Op, scan.Single, scan.Unique = step, step.Single, primaryKey(t.Table, scan)
+	scan.Op, scan.Singleton, scan.UniqueKeys = step, step.Single, primaryKey(t.Table, scan)
 	n, err := p.castMetadata(scan, read)
 	if err == nil && slices.ContainsFunc(shown, func(c ast.ColumnDef) bool { return c.As != nil }) {
 		n, err = p.withCalls(n, t, shown)
@@ -45,7 +45,7 @@ func (p *pass) fed(t *contract.Relation, ref *ast.TableRef, from *contract.Scan)
 	if err == nil && t.Table.Watermark != nil {
 		n, err = p.fedWatermark(n, scan, t.Table, ref)
 	}
-	if err == nil && (from.Changelog == contract.Upserts || n.Changes && p.Settings.Duplicates && n.Unique != nil) {
+	if err == nil && (from.Changelog == contract.Upserts || n.Updating && p.Settings.Duplicates && n.UniqueKeys != nil) {
 		n = p.Alias(n, n.Columns)
 		n.Text = name
 		return p.normalize(n, ref, from)
@@ -91,9 +91,10 @@ func (p *pass) fedWatermark(in, scan *logical.Node, t *ast.CreateTable, ref *ast
 	case push.FromSource:
 		return nil, at(ref, "the connector of table %s has no SOURCE_WATERMARK(): write %s - INTERVAL '5' SECOND", scan.Text, rowtime.Name)
 	}
-	spec.KeyDeletes = in.Changes && t.PrimaryKey != nil
+	spec.KeyDeletes = in.Updating && t.PrimaryKey != nil
 	return &logical.Node{
-		Kind: logical.KindWatermarkAssigner, Text: rowtime.Name, Inputs: []*logical.Node{in}, Columns: n.Columns, Changes: in.Changes, Unique: in.Unique,
+		Kind: logical.KindWatermarkAssigner, Text: rowtime.Name, Inputs: []*logical.Node{in}, Columns: n.Columns,
+		Updating: in.Updating, UniqueKeys: in.UniqueKeys,
 		Op: (*logical.WatermarkOp)(spec),
 	}, nil
 }

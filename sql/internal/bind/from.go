@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/sql/column"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // from plans a FROM clause. pool are the conditions of WHERE: those that it can use are taken out.
@@ -24,7 +25,7 @@ func (p *pass) from(t ast.TableExpr, pool *[]ast.Expr, outer *scope) (rel, error
 	}
 	r.scope.outer = outer
 	if outer.general() && r.scope.domainAt() < 0 {
-		on := take(pool, func(c ast.Expr) bool { return !hasQuery(c) && r.scope.correlated(c) })
+		on := take(pool, func(c ast.Expr) bool { return !syntax.HasQuery(c) && r.scope.correlated(c) })
 		return p.joinDomain(r, on, outer, t)
 	}
 	return r, nil
@@ -86,7 +87,7 @@ func (p *pass) use(r rel, pool *[]ast.Expr) (rel, error) {
 		return r, nil
 	}
 	var filters []logical.Bound
-	for _, c := range take(pool, func(c ast.Expr) bool { return r.scope.has(c) && !hasQuery(c) }) {
+	for _, c := range take(pool, func(c ast.Expr) bool { return r.scope.has(c) && !syntax.HasQuery(c) }) {
 		if err := p.noAggregate(c, "WHERE"); err != nil {
 			return r, err
 		}
@@ -111,7 +112,7 @@ func (s *scope) has(e ast.Expr) bool {
 	own := *s
 	own.outer, own.known = nil, nil
 	some, all := false, true
-	walk(e, func(n ast.Node) bool {
+	syntax.Walk(e, func(n ast.Node) bool {
 		if r, ok := n.(*ast.Ref); ok {
 			_, ok, err := own.lookup(r.Name)
 			some, all = true, all && ok && err == nil
@@ -238,10 +239,10 @@ func (p *pass) view(v *contract.Relation, t *ast.TableRef) (*result, error) {
 		return q, nil
 	}
 	p.needs.of(query, len(v.Columns) > 0)
-	saved, mine := p.with, p.mine
-	p.views, p.with, p.mine = append(p.views, name), nil, nil
+	saved, mine := p.with, p.insertNeeds
+	p.views, p.with, p.insertNeeds = append(p.views, name), nil, nil
 	q, err := p.query(query, nil, false)
-	p.views, p.with, p.mine = p.views[:len(p.views)-1], saved, mine
+	p.views, p.with, p.insertNeeds = p.views[:len(p.views)-1], saved, mine
 	if err != nil {
 		return nil, at(t, "view %s: %s", name, err)
 	}
@@ -360,7 +361,7 @@ func placedArgs(c *ast.Call, names []string) ([]ast.Expr, error) {
 		if i < 0 || i >= len(args) {
 			return nil, at(c, "%s takes %s", strings.ToUpper(c.Name.Last()), strings.Join(names, ", "))
 		}
-		if args[i] != nil && !sameText(args[i], a) {
+		if args[i] != nil && !syntax.Equal(args[i], a) {
 			return nil, at(a, "the argument %s is given twice", names[i])
 		}
 		args[i] = a

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -32,14 +33,14 @@ func (p *pass) aggregates(exprs []any, sc *scope) (calls []*ast.Call, err error)
 				if d := sc.digest(c); !seen[d] {
 					seen[d], calls = true, append(calls, c)
 				}
-				walk(c, visit(c))
+				syntax.Walk(c, visit(c))
 				return false
 			}
 			return true
 		}
 	}
 	for _, e := range exprs {
-		walk(e, visit(nil))
+		syntax.Walk(e, visit(nil))
 	}
 	return calls, err
 }
@@ -111,7 +112,7 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 			return r, err
 		}
 	}
-	specs, changes := make([]logical.Call, len(calls)), r.node.Changes
+	specs, changes := make([]logical.Call, len(calls)), r.node.Updating
 	for i, c := range calls {
 		rows := rowsOf{retract: changes, some: len(g.columns) > 0 && (g.sets == nil || !p.Settings.Batch)}
 		if r.node, specs[i], err = p.aggregate(r.node, r.scope, c, rows); err != nil {
@@ -123,7 +124,7 @@ func (p *pass) group(s *ast.Select, r rel, exprs []any, refs []ast.Expr) (rel, e
 		r.node, ids = p.expand(r, g, exprs)
 	}
 	n := p.aggregation(r, g.columns, specs)
-	n.Revised = n.Revised || g.deduplicated
+	n.State.Revised = n.State.Revised || g.deduplicated
 	if r.scope.outer.general() && g.sets == nil && len(g.keys) == len(refs) {
 		if n, err = p.withEmptyGroups(n, calls, r.scope.outer.domain, s); err != nil {
 			return r, err
@@ -229,7 +230,7 @@ func (p *pass) groupings(s *ast.Select, r rel) (*grouping, error) {
 		sets = cross(sets, more)
 	}
 	var err error
-	walk([]any{s.Items, s.Having}, func(n ast.Node) bool {
+	syntax.Walk([]any{s.Items, s.Having}, func(n ast.Node) bool {
 		if c, ok := n.(*ast.Call); ok && isGrouping(c) {
 			several, g.identified = true, true
 			for _, a := range c.Args {
@@ -335,7 +336,7 @@ func (p *pass) expand(r rel, g *grouping, exprs []any) (*logical.Node, []ast.Exp
 	idOf = append(idOf, nil)
 	seen := map[string]bool{}
 	for _, e := range exprs {
-		walk(e, func(n ast.Node) bool {
+		syntax.Walk(e, func(n ast.Node) bool {
 			c, ok := n.(*ast.Call)
 			if !ok {
 				return true

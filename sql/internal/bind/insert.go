@@ -25,10 +25,10 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 	if t.Connector == nil {
 		return nil, at(i.Table, "table %s cannot be written: it has no connector", name)
 	}
-	p.mine = &needs{}
-	p.mine.of(i.Query, true)
+	p.insertNeeds = &needs{}
+	p.insertNeeds.of(i.Query, true)
 	r, err := p.query(i.Query, nil, true)
-	p.mine = nil
+	p.insertNeeds = nil
 	if err != nil {
 		return nil, err
 	}
@@ -44,14 +44,14 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 	for _, c := range i.Columns {
 		w.Listed = append(w.Listed, slices.Index(columnsOf(w.Columns), c.Last()))
 	}
-	if n.Changes && len(w.Key) == 0 && n.InsertsOnly(nil, map[*logical.Node]bool{}) {
+	if n.Updating && len(w.Key) == 0 && n.InsertsOnly(nil, map[*logical.Node]bool{}) {
 		n = p.Alias(n, n.Columns)
-		n.Changes = false
+		n.Updating = false
 	}
-	if n.Changes {
+	if n.Updating {
 		w.Changelog = contract.Retracts
-		if _, ok := t.Connector.(contract.QueryKeyed); ok && len(w.Key) == 0 && len(n.Unique) > 0 {
-			w.Key = n.Unique[0]
+		if _, ok := t.Connector.(contract.QueryKeyed); ok && len(w.Key) == 0 && len(n.UniqueKeys) > 0 {
+			w.Key = n.UniqueKeys[0]
 		}
 	}
 	sink, err := t.Connector.Write(w)
@@ -74,10 +74,10 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 		n = p.Materializer(n, w.Key, conflict)
 	}
 	switch {
-	case n.Changes && sink.Changelog == contract.Appends:
+	case n.Updating && sink.Changelog == contract.Appends:
 		return nil, at(i.Table, "table %s takes inserts only, and the query changes its rows: %s. Write to a table that takes changes "+
 			"(upsert-kafka, jdbc with a primary key, a debezium format), or group by windows, whose results are final", name, n.RetractingNode())
-	case n.Changes && sink.Changelog == contract.Upserts:
+	case n.Updating && sink.Changelog == contract.Upserts:
 		if len(w.Key) == 0 {
 			return nil, at(i.Table, "table %s takes changes by primary key, and has none: declare PRIMARY KEY (…) NOT ENFORCED", name)
 		}
@@ -87,16 +87,16 @@ func (p *pass) insert(i *ast.Insert) (*logical.Node, error) {
 		spec.Upserts, spec.FlushRows, spec.FlushInterval = w.Key, sink.FlushRows, flow.Duration(sink.FlushInterval)
 	}
 	out := logical.NewSink(n, name, spec)
-	if n.Changes && len(w.Key) > 0 {
+	if n.Updating && len(w.Key) > 0 {
 		out.KeyBy(w.Key)
 	}
-	out.Single = out.Single || sink.Parallelism == 1
+	out.Singleton = out.Singleton || sink.Parallelism == 1
 	return out, nil
 }
 
 // store returns the sink of a materialized table. Its rows are partitioned as they are stored, so a reader finds a key.
 func (p *pass) store(n *logical.Node, name string, key []int, spec *logical.SinkOp) *logical.Node {
-	if key != nil && n.Changes {
+	if key != nil && n.Updating {
 		n = p.upsertInto(n, contract.Write{Key: key}, &contract.Sink{}, spec)
 	}
 	spec.Stored, spec.Upserts = true, key
@@ -237,14 +237,14 @@ func (p *pass) upsertInto(n *logical.Node, w contract.Write, sink *contract.Sink
 func splitsUpdates(top *logical.Node) bool {
 	return slices.ContainsFunc(logical.InputsFirst(top), func(n *logical.Node) bool {
 		switch last := logical.OpOf[logical.MaterializerOp](n); {
-		case !n.Changes || n.Op == nil || n.IsCalc() || logical.OpOf[logical.NormalizeOp](n) != nil:
+		case !n.Updating || n.Op == nil || n.IsCalc() || logical.OpOf[logical.NormalizeOp](n) != nil:
 			return false
 		case last != nil:
 			return !last.Retired
 		case n.Kind == logical.KindJoin:
 			return true
 		}
-		return slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Changes })
+		return slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Updating })
 	})
 }
 
@@ -265,7 +265,7 @@ func upsertKeyWithin(n *logical.Node, columns []int) bool {
 		return upsertKeyWithin(n.Inputs[0], below)
 	case n.Kind == logical.KindRank || n.Kind == logical.KindDeduplicate:
 		number := len(n.Inputs[0].Columns)
-		return slices.Contains(columns, number) && logical.ContainsAll(columns, slices.Concat(n.Keys...))
+		return slices.Contains(columns, number) && logical.ContainsAll(columns, slices.Concat(n.PartitionKeys...))
 	}
 	return false
 }

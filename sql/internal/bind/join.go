@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // join plans l JOIN r. pool are conditions of WHERE, of which inner joins use those that are about both sides.
@@ -36,7 +37,7 @@ func (p *pass) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 		}
 		return p.use(r, theirs)
 	}
-	on := p.withImpliedKeys(conjuncts(t.On))
+	on := p.withImpliedKeys(syntax.Conjuncts(t.On))
 	var own *[]ast.Expr // of ON, about the right alone
 	if kind == logical.Inner || kind == logical.LeftOuter {
 		own = &on
@@ -77,13 +78,13 @@ func (p *pass) join(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error) {
 	}
 	if kind == logical.Inner && pool != nil {
 		both := scope{leaves: append(slices.Clone(l.scope.leaves), r.scope.moved(len(l.node.Columns)).leaves...)}
-		on = append(on, take(pool, func(c ast.Expr) bool { return both.has(c) && !hasQuery(c) })...)
+		on = append(on, take(pool, func(c ast.Expr) bool { return both.has(c) && !syntax.HasQuery(c) })...)
 	}
 	for i, c := range on {
 		if err := p.noAggregate(c, "ON"); err != nil {
 			return rel{}, err
 		}
-		if hasQuery(c) && kind == logical.Inner && pool != nil { // as good in WHERE
+		if syntax.HasQuery(c) && kind == logical.Inner && pool != nil { // as good in WHERE
 			*pool, on[i] = append(*pool, c), nil
 		}
 	}
@@ -119,7 +120,7 @@ func (p *pass) joinedUsing(l, r rel, kind logical.JoinKind, on []ast.Expr, using
 // useQueries filters the right of a LEFT JOIN by those conditions with a query that can be planned without the left. The join refuses others.
 func (p *pass) useQueries(r rel, on *[]ast.Expr) rel {
 	take(on, func(c ast.Expr) bool {
-		if !hasQuery(c) {
+		if !syntax.HasQuery(c) {
 			return false
 		}
 		next, err := p.restrict(r, c)
@@ -134,10 +135,10 @@ func (p *pass) useQueries(r rel, on *[]ast.Expr) rel {
 // valuesOfLeft makes columns of the left of a join of the queries in its conditions that can be planned without the right.
 func (p *pass) valuesOfLeft(l rel, on []ast.Expr) rel {
 	for i, c := range on {
-		if !hasQuery(c) {
+		if !syntax.HasQuery(c) {
 			continue
 		}
-		on[i] = replace(c, func(e ast.Expr) ast.Expr {
+		on[i] = syntax.Replace(c, func(e ast.Expr) ast.Expr {
 			switch e.(type) {
 			case *ast.Subquery, *ast.Exists, *ast.In:
 				next, err := p.queries(l, []ast.Expr{e})

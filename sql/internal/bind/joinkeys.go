@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // This file finds equalities within ORs, so that a join need not test all pairs of rows.
@@ -51,7 +52,7 @@ func sidesOf(equality ast.Expr) [2]string {
 // safeKey reports whether an expression names a column, and can be evaluated without the conditions that may guard it.
 func safeKey(e ast.Expr) bool {
 	some, safe := false, true
-	walk(e, func(n ast.Node) bool {
+	syntax.Walk(e, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.Ref:
 			some = true

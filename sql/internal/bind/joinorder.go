@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // Join reordering, for batch mode: inner joins run in the order in which they are written, except that a table without an
@@ -49,7 +50,7 @@ func (j *innerJoins) flatten(t ast.TableExpr) {
 	from := len(j.operands)
 	j.flatten(join.L)
 	j.flatten(join.R)
-	for _, c := range conjuncts(join.On) {
+	for _, c := range syntax.Conjuncts(join.On) {
 		j.on = append(j.on, onCondition{c, from, len(j.operands)})
 	}
 }
@@ -101,7 +102,7 @@ func (p *pass) joinTree(t *ast.Join, pool *[]ast.Expr, outer *scope) (rel, error
 // several.
 func (j *innerJoins) owners(e ast.Expr) (owners []int, all, unique bool) {
 	all, unique = true, true
-	walk(e, func(n ast.Node) bool {
+	syntax.Walk(e, func(n ast.Node) bool {
 		if ref, ok := n.(*ast.Ref); ok {
 			before := len(owners)
 			for i, s := range j.scopes {
@@ -119,10 +120,10 @@ func (j *innerJoins) owners(e ast.Expr) (owners []int, all, unique bool) {
 
 // order returns the operands in the order in which to join them; nil where names might mean other columns in another order.
 func (j *innerJoins) order(p *pass, where []ast.Expr) (order []int) {
-	conditions := slices.DeleteFunc(slices.Clone(where), func(c ast.Expr) bool { return c == nil || hasQuery(c) })
+	conditions := slices.DeleteFunc(slices.Clone(where), func(c ast.Expr) bool { return c == nil || syntax.HasQuery(c) })
 	for _, c := range j.on {
 		owners, all, _ := j.owners(c.Expr)
-		if !all || hasQuery(c.Expr) || len(owners) > 0 && (owners[0] < c.from || owners[len(owners)-1] >= c.to) {
+		if !all || syntax.HasQuery(c.Expr) || len(owners) > 0 && (owners[0] < c.from || owners[len(owners)-1] >= c.to) {
 			return nil
 		}
 		conditions = append(conditions, p.withImpliedKeys([]ast.Expr{c.Expr})...)

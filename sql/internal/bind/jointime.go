@@ -14,7 +14,7 @@ import (
 
 // interval describes a join whose conditions bound the distance of the rows' times. It returns nil for other joins.
 func (p *pass) interval(l, r *logical.Node, on []ast.Expr, both *scope, n int) *logical.JoinTime {
-	if l.Changes || r.Changes || p.Settings.Batch { // which has no watermarks
+	if l.Updating || r.Updating || p.Settings.Batch { // which has no watermarks
 		return nil
 	}
 	left, right, low, high, ok := p.timeBounds(on, both, n, func(a, b logical.Field) bool {
@@ -25,13 +25,13 @@ func (p *pass) interval(l, r *logical.Node, on []ast.Expr, both *scope, n int) *
 	}
 	// One millisecond more: as in Flink, a row still matches whose time is just that of the watermark.
 	keep := [2]flow.Time{flow.Time(1 - low), flow.Time(1 + high)}
-	return &logical.JoinTime{Clock: l.Columns[left].Time == logical.Proctime, Rowtime: [2]int{left, right}, Keep: keep}
+	return &logical.JoinTime{Proctime: l.Columns[left].Time == logical.Proctime, Rowtime: [2]int{left, right}, Keep: keep}
 }
 
 // band finds two timestamps whose distance the conditions bound, whether or not they are time attributes; nil if there are none.
 func (p *pass) band(on []ast.Expr, both *scope, n int) *logical.Band {
 	left, right, low, high, ok := p.timeBounds(on, both, n, func(a, b logical.Field) bool {
-		return a.Type.IsTimestamp() && a.Type.Kind == b.Type.Kind && !a.Clock && !b.Clock && a.Time != logical.Proctime &&
+		return a.Type.IsTimestamp() && a.Type.Kind == b.Type.Kind && !a.FromProctime && !b.FromProctime && a.Time != logical.Proctime &&
 			b.Time != logical.Proctime
 	})
 	if !ok {

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -67,7 +68,7 @@ func (p *pass) match(t *ast.MatchRecognize) (rel, error) {
 		return rel{}, at(t, "MATCH_RECOGNIZE needs ORDER BY a time attribute, ascending, first")
 	}
 	spec.Clock = m.in.node.Columns[spec.By[0].Column].Time == logical.Proctime && !p.Settings.Batch
-	if spec.Clock && in.node.Changes {
+	if spec.Clock && in.node.Updating {
 		return rel{}, at(t, "MATCH_RECOGNIZE by processing time takes inserts only, and its rows change: %s. "+
 			"Order by a column with a WATERMARK", in.node.RetractingNode())
 	}
@@ -101,8 +102,8 @@ func (p *pass) match(t *ast.MatchRecognize) (rel, error) {
 		Text: "partitionBy=[" + logical.ColumnNames(source, spec.Partition) + "]",
 		Op:   spec,
 		State: logical.State{
-			Meaning: fmt.Sprintf(logical.MatchState, source.TableList(), logical.KeyNames(source, spec.Partition)),
-			How:     digest([]any{t.OrderBy, t.Pattern, t.Define, t.Measures, t.Subsets}, func(*ast.Ref) string { return "" }),
+			Description: fmt.Sprintf(logical.MatchState, source.TableList(), logical.KeyNames(source, spec.Partition)),
+			Parameters:  syntax.Digest([]any{t.OrderBy, t.Pattern, t.Define, t.Measures, t.Subsets}, syntax.Unresolved),
 		},
 	}
 	n.KeyBy(spec.Partition)
@@ -158,7 +159,7 @@ func (p *pass) defines(m *matching, t *ast.MatchRecognize, spec *logical.MatchOp
 			return at(d.X, "DEFINE %s: the pattern has no such variable", d.Alias)
 		}
 		first := t.Define[slices.IndexFunc(t.Define, func(other ast.SelectItem) bool { return other.Alias == d.Alias })]
-		if !sameText(first.X, d.X) {
+		if !syntax.Equal(first.X, d.X) {
 			if err := p.Refuse(at(d.X, "DEFINE has %s twice: join its conditions with AND", d.Alias)); err != nil {
 				return err
 			}
@@ -216,7 +217,7 @@ func (p *pass) matchExpr(m *matching, e ast.Expr) (logical.MatchExpr, logical.Bo
 		f.Type = f.Type.Nullable()
 		return read(logical.MatchRead{Vars: vars, Column: k, First: first, Offset: offset, Type: f.Type}, f)
 	}
-	bare := replace(e, func(x ast.Expr) ast.Expr {
+	bare := syntax.Replace(e, func(x ast.Expr) ast.Expr {
 		if err != nil { // err is returned after the walk
 			return x
 		}
@@ -301,7 +302,7 @@ func (p *pass) matchAggregate(m *matching, c *ast.Call) (r logical.MatchRead, f 
 func (m *matching) of(e ast.Expr) (vars uint64, row ast.Expr, err error) {
 	const all = ^uint64(0)
 	vars = all
-	row = rewrite(e, func(r *ast.Ref) ast.Expr {
+	row = syntax.ReplaceRefs(e, func(r *ast.Ref) ast.Expr {
 		if v := m.vars[r.Name.Parts[0]]; v != 0 && len(r.Name.Parts) > 1 {
 			if vars != all && vars != v {
 				err = at(r, "an aggregate, FIRST, LAST or PREV reads the rows of one pattern variable, and this one names two: "+

@@ -23,22 +23,22 @@ func (p *pass) mirror(t *contract.Relation, ref *ast.TableRef, from *contract.Sc
 	}
 	in := &logical.Node{
 		Kind: logical.KindTableScan, Text: name, Op: op,
-		State: logical.State{Meaning: fmt.Sprintf(logical.ScanState, name)},
+		State: logical.State{Description: fmt.Sprintf(logical.ScanState, name)},
 	}
 	for i, c := range op.Read {
 		b := logical.Plain(i, logical.Field{Name: c.Name, Type: c.Type})
 		in.Columns, in.Expressions = append(in.Columns, b.Field), append(in.Expressions, b.X)
 	}
 	n := &logical.Node{
-		Kind: logical.KindTableChanges, Text: name, Inputs: []*logical.Node{in}, Changes: true,
-		State: logical.State{Meaning: fmt.Sprintf(logical.TableChangesState, name)},
+		Kind: logical.KindTableChanges, Text: name, Inputs: []*logical.Node{in}, Updating: true,
+		State: logical.State{Description: fmt.Sprintf(logical.TableChangesState, name)},
 	}
 	for _, c := range t.Table.Columns {
 		n.Columns = append(n.Columns, logical.Field{Name: c.Name, Type: c.Type, Lineage: t.Path[len(t.Path)-1] + "." + c.Name})
 	}
 	n.Op = (&logical.MirrorOp{Types: n.Types(), Key: from.MirroredBy})
 	if from.MirroredBy != nil {
-		n.Unique = [][]int{from.MirroredBy}
+		n.UniqueKeys = [][]int{from.MirroredBy}
 	}
 	n.KeyBy([]int{0})
 	p.scans[name] = n

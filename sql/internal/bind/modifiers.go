@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/aggregate"
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -16,7 +17,7 @@ type modifiers = []expr.Modifier
 // those that could change the result, and warns of the others. Package expr checks scalar functions. Queries within q
 // are checked when they are planned.
 func (p *pass) checkCalls(q *ast.Query) (err error) {
-	walk(q, func(n ast.Node) bool {
+	syntax.Walk(q, func(n ast.Node) bool {
 		if err != nil {
 			return false
 		}

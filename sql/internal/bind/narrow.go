@@ -50,7 +50,7 @@ func (p *pass) narrow(r rel) rel {
 		return r
 	}
 	keep := map[int]bool{}
-	for _, k := range slices.Concat(r.node.Unique...) {
+	for _, k := range slices.Concat(r.node.UniqueKeys...) {
 		keep[k] = true
 	}
 	if w := r.node.Windows; w != nil {
@@ -81,10 +81,10 @@ func (p *pass) narrow(r rel) rel {
 
 // share is what one query wants of a scan that it shares with others.
 func (p *pass) share(n *logical.Node, t *ast.CreateTable) *logical.Node {
-	if p.mine == nil || p.complete {
+	if p.insertNeeds == nil || p.complete {
 		return n
 	}
-	shown, _ := p.mine.columns(t)
+	shown, _ := p.insertNeeds.columns(t)
 	if len(shown) == len(n.Columns) {
 		return n
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/sql/ast"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // needs is the names that a statement has: tables are asked for no other columns.
@@ -25,7 +26,7 @@ func (n *needs) of(q *ast.Query, whole bool) {
 		n.all = true
 	}
 	stars, placed := false, false
-	walk(q, func(x ast.Node) bool {
+	syntax.Walk(q, func(x ast.Node) bool {
 		switch x := x.(type) {
 		case *ast.Ref:
 			for _, p := range x.Name.Parts {
@@ -119,7 +120,7 @@ func (n *needs) has(column string) bool { return n.all || n.names[column] }
 func (n *needs) columns(t *ast.CreateTable) (shown, read []ast.ColumnDef) {
 	own := needs{all: n.all, names: map[string]bool{}}
 	used := func(e ast.Expr) {
-		walk(e, func(x ast.Node) bool {
+		syntax.Walk(e, func(x ast.Node) bool {
 			if r, ok := x.(*ast.Ref); ok {
 				for _, p := range r.Name.Parts {
 					own.names[p] = true

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // oldWindowKind says whether an expression of GROUP BY is a window in the form before table functions: TUMBLE(ts, INTERVAL '5' MINUTE).
@@ -88,7 +89,7 @@ func (p *pass) windowCalls(s *ast.Select, exprs []any, in, known *scope, n *logi
 		}
 	}
 	for _, e := range exprs {
-		walk(e, func(x ast.Node) bool {
+		syntax.Walk(e, func(x ast.Node) bool {
 			c, ok := x.(*ast.Call)
 			if !ok || err != nil {
 				return err == nil

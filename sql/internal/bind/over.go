@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -18,7 +19,7 @@ import (
 func overCalls(exprs []any, sc *scope) (calls []*ast.Call) {
 	seen := map[string]bool{}
 	for _, e := range exprs {
-		walk(e, func(n ast.Node) bool {
+		syntax.Walk(e, func(n ast.Node) bool {
 			if _, ok := n.(*ast.Query); ok {
 				return false
 			}
@@ -237,7 +238,7 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 			plain := *c
 			plain.Over = nil
 			r.node, specs[i], err = p.aggregate(r.node, r.scope, &plain, rowsOf{
-				retract: r.node.Changes || f.preceding >= 0 || f.span != nil && !f.span.From.Unbounded,
+				retract: r.node.Updating || f.preceding >= 0 || f.span != nil && !f.span.From.Unbounded,
 				some:    f.span == nil || f.span.From.Unbounded && f.span.To.Unbounded, over: true,
 			})
 		}
@@ -253,13 +254,13 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 		Kind: logical.KindOverAggregate, Inputs: []*logical.Node{in}, Columns: slices.Clone(in.Columns), Windows: in.Windows, Calls: specs,
 		Op: spec, MayBlock: p.Mode.Blocking,
 		Text:  logical.RankText(in, partition, by, 0, 1<<62),
-		State: logical.State{Meaning: fmt.Sprintf(logical.OverState, in.TableList(), logical.KeyNames(in, partition))},
+		State: logical.State{Description: fmt.Sprintf(logical.OverState, in.TableList(), logical.KeyNames(in, partition))},
 	}
 	switch {
 	case p.Settings.Batch:
 		spec.Time = logical.AtTheEnd
-	case in.Changes:
-		spec.Time, n.Changes = logical.ByChange, true
+	case in.Updating:
+		spec.Time, n.Updating = logical.ByChange, true
 	case time == logical.Rowtime:
 		spec.Time = logical.ByWatermark
 	case time == logical.Proctime:
@@ -267,29 +268,29 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	case len(by) == 0:
 		return r, at(calls[0].Over, "OVER needs ORDER BY a time attribute")
 	default:
-		spec.Time, n.Changes = logical.ByChange, true
+		spec.Time, n.Updating = logical.ByChange, true
 	}
-	if n.Changes { // a row may go when its window has ended
+	if n.Updating { // a row may go when its window has ended
 		n.Windows = nil
 	}
 	if !spec.EndsWithRange() { // a time to live would drop rows that are still in the range
 		spec.TTL = flow.Duration(p.Settings.TTL)
 	}
-	n.TTLs = []flow.Time{spec.TTL}
+	n.State.TTLs = []flow.Time{spec.TTL}
 	first := len(in.Columns)
 	r.scope = r.scope.clone()
 	for i, c := range calls {
 		if spec.Time == logical.ByChange && f.preceding < 0 {
 			specs[i].NeverRetracts()
 		}
-		n.How += cmp.Or(specs[i].Spec.Name, specs[i].Text) + "\n"
+		n.State.Parameters += cmp.Or(specs[i].Spec.Name, specs[i].Text) + "\n"
 		n.Columns = append(n.Columns, specs[i].Field)
 		r.scope.learn(c, first+i, specs[i].Field)
 	}
 	spec.Numbers = len(calls) == 1 && strings.EqualFold(calls[0].Name.Last(), "ROW_NUMBER") && len(by) > 0
-	n.How += fmt.Sprintf(logical.OverParameters, n.Text, f.rows, f.preceding)
+	n.State.Parameters += fmt.Sprintf(logical.OverParameters, n.Text, f.rows, f.preceding)
 	n.KeyBy(partition)
-	n.Hashed = [][]int{partition}
+	n.Distributions = [][]int{partition}
 	return rel{n, r.scope}, nil
 }
 
@@ -364,10 +365,10 @@ func (p *pass) top(r rel, c ast.Expr) (rel, bool) {
 	}
 	at, k := r.node, column // the step that numbers the rows
 	for !numbersRows(at, k) {
-		if at.Through == nil || at.Through[k] < 0 {
+		if at.Mapping == nil || at.Mapping[k] < 0 {
 			return r, false
 		}
-		at, k = at.Inputs[0], at.Through[k]
+		at, k = at.Inputs[0], at.Mapping[k]
 	}
 	over, end := logical.OpOf[logical.OverOp](at), int(max(high, 0))
 	top := p.Rank(at.Inputs[0], over.Partition, over.By, int(max(low, 1))-1, end, true)

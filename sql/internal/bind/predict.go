@@ -44,7 +44,7 @@ func (p *pass) predict(t *ast.TableFunc) (rel, error) {
 	if err != nil {
 		return rel{}, err
 	}
-	if r.node.Changes {
+	if r.node.Updating {
 		return rel{}, at(table, "ML_PREDICT takes inserts only, and this table changes its rows: %s", r.node.RetractingNode())
 	}
 	fields := slices.Clone(r.scope.leaves[0].columns)

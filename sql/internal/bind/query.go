@@ -91,7 +91,7 @@ func (p *pass) attempt(q *ast.Query, outer *scope, top bool) (*result, error) {
 		return nil, err
 	}
 	order, limited := q.OrderBy, limit >= 0 || skip > 0
-	matters := limited || top && (p.Settings.Batch || p.mine == nil)
+	matters := limited || top && (p.Settings.Batch || p.insertNeeds == nil)
 	if inner, ok := q.Body.(*ast.Query); ok && order == nil && matters && onlyOrders(inner) && p.Corrects("ORDER BY in parentheses") {
 		whole := *inner
 		whole.Offset, whole.Limit = q.Offset, q.Limit
@@ -221,7 +221,7 @@ func (p *pass) ordered(q *ast.Query, r *result, by []logical.Order, skip, limit 
 	}
 	switch {
 	case p.Settings.Batch && len(r.lifted) == 0:
-		op := &logical.SortOp{Types: in.Types(), By: by, Rowtime: -1, Skip: skip, Limit: limit, AppendOnly: !in.Changes}
+		op := &logical.SortOp{Types: in.Types(), By: by, Rowtime: -1, Skip: skip, Limit: limit, AppendOnly: !in.Updating}
 		return p.Sort(logical.KindSort, in, by, op), nil
 	case limit >= 0 || skip > 0:
 		end := math.MaxInt
@@ -268,12 +268,12 @@ func (p *pass) own(r *result) *logical.Node {
 // whole is the result of a query: of one that ends and is run as such, the rows that are left in the end.
 func (p *pass) whole(r *result) *logical.Node {
 	in := p.own(r)
-	if !p.Settings.Batch || !in.Changes {
+	if !p.Settings.Batch || !in.Updating {
 		return in
 	}
 	return &logical.Node{
-		Kind: logical.KindFinal, Inputs: []*logical.Node{in}, Columns: in.Columns, Single: true,
+		Kind: logical.KindFinal, Inputs: []*logical.Node{in}, Columns: in.Columns, Singleton: true,
 		Op:    &logical.StreamSortOp{Types: in.Types(), Rowtime: -1, Limit: -1},
-		State: logical.State{Meaning: fmt.Sprintf(logical.FinalState, in.TableList())},
+		State: logical.State{Description: fmt.Sprintf(logical.FinalState, in.TableList())},
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // records has the columns of in as r takes them, and says what the event time of a row is.
 func (p *pass) records(in *logical.Node, q ast.Node, r *contract.Records) (*logical.Node, *logical.RecordTime, error) {
-	if in.Changes && !r.Changes {
+	if in.Updating && !r.Changes {
 		return nil, nil, at(q, "the query changes its rows, and an insert-only stream cannot retract them: %s. Use sql.QueryChanges, "+
 			"or group by windows, whose results are final", in.RetractingNode())
 	}
@@ -77,7 +77,7 @@ func timeColumn(n *logical.Node) (from int, size int64) {
 	}
 	w := n.Windows
 	switch {
-	case w == nil || w.Clock:
+	case w == nil || w.Proctime:
 		return -1, 0
 	case w.End >= 0:
 		return w.End, 0

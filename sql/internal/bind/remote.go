@@ -77,7 +77,7 @@ func (p *pass) process(t *ast.TableFunc) (_ rel, ok bool, err error) {
 	if err != nil {
 		return rel{}, true, at(c, "%s", err)
 	}
-	if in.node.Changes && !bound.Changes {
+	if in.node.Updating && !bound.Changes {
 		return rel{}, true, at(c, "the table is updating, and an insert-only stream cannot retract its rows: %s. Use "+
 			"to_changelog_stream, or group by windows", in.node.RetractingNode())
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // This file moves calls of workers out of the operators that would block on them, into filters and projections, which do not
@@ -17,7 +18,7 @@ import (
 
 // callsWorker reports whether an expression calls a scalar function that runs in a worker.
 func (p *pass) callsWorker(e ast.Expr) (yes bool) {
-	walk(e, func(n ast.Node) bool {
+	syntax.Walk(e, func(n ast.Node) bool {
 		if c, ok := n.(*ast.Call); ok && !yes {
 			f, _ := p.Function(c.Name.Last()) // binding the call reports the error
 			yes = f.Call != nil
@@ -67,7 +68,7 @@ func (p *pass) callsOfSide(r *rel, side int, conditions []ast.Expr) []ast.Expr {
 	}
 	for i, c := range conditions {
 		where := ast.At{Start: c.Pos(), End: c.Pos()}
-		conditions[i] = replace(c, func(e ast.Expr) ast.Expr {
+		conditions[i] = syntax.Replace(c, func(e ast.Expr) ast.Expr {
 			if !p.callsWorker(e) {
 				return e
 			}

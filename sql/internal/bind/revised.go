@@ -2,13 +2,13 @@ package bind
 
 import (
 	"fmt"
-	"math"
 	"reflect"
 	"slices"
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // Older releases gave wrong results for some subqueries. Their state must be refused, as the job would take back rows that it has never emitted.
@@ -37,17 +37,17 @@ func (p *pass) unifySubqueries(r rel, conditions []ast.Expr, parts ...any) {
 		}
 	}
 	firsts, same := map[string]ast.Expr{}, map[ast.Expr]ast.Expr{}
-	walk(parts, func(n ast.Node) bool {
+	syntax.Walk(parts, func(n ast.Node) bool {
 		q := queryOf(n)
 		if q == nil || semi[q] {
 			_, inner := n.(*ast.Query)
 			return !inner
 		}
-		e, d := n.(ast.Expr), digester{limit: math.MaxInt, intoQueries: true}
-		digestValue(&d, reflect.ValueOf(e), r.scope.digestName)
-		switch first := firsts[d.String()]; {
+		e := n.(ast.Expr)
+		digest := syntax.DigestIntoQueries(e, r.scope.digestName)
+		switch first := firsts[digest]; {
 		case first == nil:
-			firsts[d.String()] = e
+			firsts[digest] = e
 		case r.scope.digest(first) == r.scope.digest(e):
 		case p.planDigest(first, r) == p.planDigest(e, r):
 			same[e] = first
@@ -60,7 +60,7 @@ func (p *pass) unifySubqueries(r rel, conditions []ast.Expr, parts ...any) {
 		return
 	}
 	for _, part := range parts {
-		replaceIn(reflect.ValueOf(part).Elem(), func(e ast.Expr) ast.Expr { return same[e] })
+		syntax.ReplaceIn(part, func(e ast.Expr) ast.Expr { return same[e] })
 	}
 }
 
@@ -72,7 +72,7 @@ func (p *pass) planDigest(e ast.Expr, r rel) string {
 	}
 	var steps []any
 	for _, n := range logical.InputsFirst(joined.node) {
-		steps = append(steps, n.Kind, n.Text, n.Same, n.Keys, logical.Origins(n, logical.UpTo(len(n.Columns))))
+		steps = append(steps, n.Kind, n.Text, n.Digest, n.PartitionKeys, logical.Origins(n, logical.UpTo(len(n.Columns))))
 	}
 	return fmt.Sprintln(steps...)
 }
@@ -126,13 +126,14 @@ func (p *pass) tellsFromNull(table *scope, value ast.Expr) bool {
 		return ok && x == no && y == no
 	}
 	body := s.Body.(*ast.Select)
-	return t.differs(body.From) || !slices.ContainsFunc(conjuncts(body.Where), dropsBoth) && (anyStar(body) || t.differs(body) || t.named(s.OrderBy) || t.named(body.Qualify))
+	return t.differs(body.From) || !slices.ContainsFunc(syntax.Conjuncts(body.Where), dropsBoth) &&
+		(anyStar(body) || t.differs(body) || t.named(s.OrderBy) || t.named(body.Qualify))
 }
 
 // results are those of e for null and for the value. ok is false if e depends on more than the column.
 func (t nullTest) results(e ast.Expr) (ofNull, ofValue any, ok bool) {
 	with := func(v ast.Expr) (any, bool) {
-		return t.constant(rewrite(e, func(r *ast.Ref) ast.Expr {
+		return t.constant(syntax.ReplaceRefs(e, func(r *ast.Ref) ast.Expr {
 			if f, ok, _ := t.table.inLeaves(r.Name.Parts, r.Name); ok && len(f.rest) == 0 { // an ambiguous name stays, so e is not constant
 				return &ast.Cast{X: v, To: t.column.Type.Nullable()}
 			}
@@ -148,7 +149,7 @@ func (t nullTest) results(e ast.Expr) (ofNull, ofValue any, ok bool) {
 
 // named says whether a part of the query may name the column.
 func (t nullTest) named(part any) (yes bool) {
-	walk(part, func(n ast.Node) bool {
+	syntax.Walk(part, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.Ref:
 			yes = yes || slices.Contains(n.Name.Parts, t.column.Name)
@@ -162,7 +163,7 @@ func (t nullTest) named(part any) (yes bool) {
 
 // differs says whether a part of the query may tell the value from null.
 func (t nullTest) differs(part any) (yes bool) {
-	walk(part, func(n ast.Node) bool {
+	syntax.Walk(part, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.Query, *ast.Ref, *ast.Star:
 			yes = yes || t.named(n)

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/contract"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -16,7 +17,7 @@ import (
 func (p *pass) scan(t *contract.Relation, ref *ast.TableRef) (*logical.Node, error) {
 	name := strings.Join(t.Path, ".")
 	shown, _ := p.needs.columns(t.Table)
-	id := name + digest(ref.Hints, func(*ast.Ref) string { return "" }) + fmt.Sprint(names(shown))
+	id := name + syntax.Digest(ref.Hints, syntax.Unresolved) + fmt.Sprint(names(shown))
 	if n := p.scans[id]; n != nil {
 		return n, nil
 	}
@@ -43,7 +44,7 @@ func (p *pass) scan(t *contract.Relation, ref *ast.TableRef) (*logical.Node, err
 	if err != nil {
 		return nil, err
 	}
-	if from.Changelog == contract.Upserts || n.Changes && p.Settings.Duplicates && n.Unique != nil {
+	if from.Changelog == contract.Upserts || n.Updating && p.Settings.Duplicates && n.UniqueKeys != nil {
 		if n, err = p.normalize(n, ref, from); err != nil {
 			return nil, err
 		}
@@ -79,11 +80,11 @@ func (p *pass) newScan(t *contract.Relation, ref *ast.TableRef, from *contract.S
 	spec := &logical.ScanOp{Relation: t, Ref: ref, From: from, Read: columns}
 	spec.Source, spec.KeyDeletes = source, from.Changelog != contract.Appends && t.Table.PrimaryKey != nil
 	if len(ref.Hints) > 0 {
-		spec.Hints = logical.ShortHash(digest(ref.Hints, func(*ast.Ref) string { return "" }))
+		spec.Hints = logical.ShortHash(syntax.Digest(ref.Hints, syntax.Unresolved))
 	}
 	n := &logical.Node{
 		Kind: logical.KindTableScan, Text: name, Op: spec,
-		State: logical.State{Meaning: fmt.Sprintf(logical.ScanState, name)},
+		State: logical.State{Description: fmt.Sprintf(logical.ScanState, name)},
 	}
 	sc := scopeOfTable(t, read)
 	for _, c := range shown {
@@ -101,7 +102,7 @@ func (p *pass) newScan(t *contract.Relation, ref *ast.TableRef, from *contract.S
 	if err := p.watermark(t.Table, n, spec); err != nil {
 		return nil, err
 	}
-	n.Unique, n.Changes = primaryKey(t.Table, n), from.Changelog != contract.Appends
+	n.UniqueKeys, n.Updating = primaryKey(t.Table, n), from.Changelog != contract.Appends
 	return n, nil
 }
 
@@ -173,16 +174,16 @@ func primaryKey(t *ast.CreateTable, n *logical.Node) [][]int {
 
 // normalize makes a changelog of all ops of rows that come by key.
 func (p *pass) normalize(in *logical.Node, ref *ast.TableRef, from *contract.Scan) (*logical.Node, error) {
-	if len(in.Unique) == 0 {
+	if len(in.UniqueKeys) == 0 {
 		return nil, at(ref, "%s is read by primary key, and has none: declare PRIMARY KEY (…) NOT ENFORCED", in.Text)
 	}
-	spec := &logical.NormalizeOp{Types: in.Types(), Key: in.Unique[0], TTL: flow.Duration(p.Settings.TTL)}
+	spec := &logical.NormalizeOp{Types: in.Types(), Key: in.UniqueKeys[0], TTL: flow.Duration(p.Settings.TTL)}
 	spec.Upserts, spec.MarksInserts = from.Changelog == contract.Upserts, from.MarksInserts || from.Changelog != contract.Upserts
 	key := logical.ColumnNames(in, spec.Key)
 	n := &logical.Node{
 		Kind: logical.KindChangelogNormalize, Text: fmt.Sprintf(logical.NormalizeText, key), KeyText: key,
-		Inputs: []*logical.Node{in}, Columns: in.Columns, Op: spec, Changes: true, Unique: in.Unique,
-		State: logical.State{Meaning: fmt.Sprintf(logical.NormalizeState, in.Text), TTLs: []flow.Time{spec.TTL}},
+		Inputs: []*logical.Node{in}, Columns: in.Columns, Op: spec, Updating: true, UniqueKeys: in.UniqueKeys,
+		State: logical.State{Description: fmt.Sprintf(logical.NormalizeState, in.Text), TTLs: []flow.Time{spec.TTL}},
 	}
 	n.KeyBy(spec.Key)
 	return n, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 	"github.com/weirstream/weir/sql/types"
 )
 
@@ -262,7 +263,7 @@ func (s *scope) names() string {
 func (s *scope) digest(e any) string { return s.digestUpTo(e, math.MaxInt) }
 
 // digestUpTo is digest, but may stop once that is longer than limit.
-func (s *scope) digestUpTo(e any, limit int) string { return digestUpTo(e, limit, s.digestName) }
+func (s *scope) digestUpTo(e any, limit int) string { return syntax.DigestUpTo(e, limit, s.digestName) }
 
 // digestName is the column that a name stands for; empty for none of s.
 func (s *scope) digestName(n *ast.Ref) string {
@@ -354,7 +355,7 @@ func (s *scope) usingFirst(left, right *scope, using []string) {
 
 // correlated says whether an expression names columns of the query around.
 func (s *scope) correlated(e any) (yes bool) {
-	walk(e, func(n ast.Node) bool {
+	syntax.Walk(e, func(n ast.Node) bool {
 		if r, ok := n.(*ast.Ref); ok {
 			f, ok, _ := s.lookup(r.Name) // binding the name reports the error
 			yes = yes || ok && f.outer
@@ -388,7 +389,7 @@ func unambiguous(condition ast.Expr, scopes ...*scope) (err error) {
 	if len(all.leaves) < 2 {
 		return nil
 	}
-	walk(condition, func(n ast.Node) bool {
+	syntax.Walk(condition, func(n ast.Node) bool {
 		if ref, ok := n.(*ast.Ref); ok && err == nil {
 			_, _, err = all.inLeaves(ref.Name.Parts, ref.Name)
 		}

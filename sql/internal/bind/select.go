@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // rel is a step and the tables whose columns it has.
@@ -21,7 +22,7 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 	if s.From == nil && s.Where != nil {
 		return nil, nil, at(s.Where, "WHERE needs a FROM clause")
 	}
-	pool := p.withImpliedKeys(conjuncts(s.Where))
+	pool := p.withImpliedKeys(syntax.Conjuncts(s.Where))
 	done := p.asks(s, order, &pool)
 	around, selecting := p.alive, p.selecting
 	defer func() { p.alive, p.selecting = around, selecting }()
@@ -40,13 +41,13 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 	}
 	tables, own := r.scope, *s
 	s = &own
-	p.unifySubqueries(r, slices.Concat(pool, conjuncts(s.Having)), &pool, &s.Items, &s.GroupBy, &s.Having, &s.Qualify, &order)
+	p.unifySubqueries(r, slices.Concat(pool, syntax.Conjuncts(s.Having)), &pool, &s.Items, &s.GroupBy, &s.Having, &s.Qualify, &order)
 	var lifted []ast.Expr
 	for _, c := range pool {
 		if err := p.noAggregate(c, "WHERE"); err != nil {
 			return nil, nil, err
 		}
-		if outer != nil && !outer.general() && !hasQuery(c) && r.scope.correlated(c) {
+		if outer != nil && !outer.general() && !syntax.HasQuery(c) && r.scope.correlated(c) {
 			lifted = append(lifted, c)
 			continue
 		}
@@ -79,7 +80,7 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 	if r, err = p.group(s, r, exprs, refs); err != nil {
 		return nil, nil, err
 	}
-	for _, c := range conjuncts(s.Having) {
+	for _, c := range syntax.Conjuncts(s.Having) {
 		if r, err = p.restrict(r, c); err != nil {
 			return nil, nil, err
 		}
@@ -87,7 +88,7 @@ func (p *pass) selects(s *ast.Select, order []ast.OrderItem, outer *scope) (*res
 	if r, err = p.overs(s, r, exprs, refs); err != nil {
 		return nil, nil, err
 	}
-	for _, c := range conjuncts(qualify) {
+	for _, c := range syntax.Conjuncts(qualify) {
 		if r, err = p.restrict(r, c); err != nil {
 			return nil, nil, err
 		}
@@ -186,7 +187,8 @@ func (p *pass) items(items []ast.SelectItem, sc *scope) ([]ast.SelectItem, error
 				if star.Table == nil && slices.Contains(l.merged, c.Name) || l.hides(c) {
 					continue
 				}
-				if l.element && (p.depth == 1 && p.mine == nil || p.complete) { // elsewhere the name is part of the names of state, and nobody has asked for it
+				// Elsewhere the name is part of the names of state, and no user sees it.
+				if l.element && (p.depth == 1 && p.insertNeeds == nil || p.complete) {
 					c.Name = l.alias
 				}
 				all = append(all, ast.SelectItem{X: numbered(star.At, l.first+k), Alias: c.Name})
@@ -245,7 +247,7 @@ func aliased(e ast.Expr, items []ast.SelectItem, sc *scope) (ast.Expr, error) {
 
 // withAliases is e with the items of SELECT in place of those of their aliases that are no columns of sc.
 func withAliases(e ast.Expr, items []ast.SelectItem, sc *scope) ast.Expr {
-	return rewrite(e, func(r *ast.Ref) ast.Expr {
+	return syntax.ReplaceRefs(e, func(r *ast.Ref) ast.Expr {
 		for k, item := range items {
 			if len(r.Name.Parts) == 1 && nameOfItem(item, k) == r.Name.Parts[0] && !sc.has(r) {
 				return item.X

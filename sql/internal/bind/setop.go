@@ -50,7 +50,7 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 	if b, err = p.cast(b, to, s); err != nil {
 		return nil, err
 	}
-	n := &logical.Node{Kind: logical.KindUnion, Inputs: []*logical.Node{a, b}, Changes: a.Changes || b.Changes}
+	n := &logical.Node{Kind: logical.KindUnion, Inputs: []*logical.Node{a, b}, Updating: a.Updating || b.Updating}
 	for i, c := range a.Columns {
 		c.Type = to[i]
 		if c.Time != b.Columns[i].Time {
@@ -59,7 +59,7 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		n.Columns = append(n.Columns, c)
 	}
 	if s.Op == "UNION" {
-		n.Branches = max(1, a.SkipNames().Branches) + max(1, b.SkipNames().Branches)
+		n.Branches = max(1, a.SkipAliases().Branches) + max(1, b.SkipAliases().Branches)
 		if n.Branches > maxBranches {
 			return nil, at(s, "UNION has more than %d parts, which is the limit: write rows as VALUES, or make several jobs", maxBranches)
 		}
@@ -79,13 +79,13 @@ func (p *pass) setOp(s *ast.SetOp, outer *scope) (*result, error) {
 		kind++
 	}
 	spec := &logical.SetOp{Kind: kind, Types: to, TTL: flow.Duration(p.Settings.TTL)}
-	n.Kind, n.Changes, n.TTLs = logical.KindSetOp, true, []flow.Time{spec.TTL, spec.TTL}
+	n.Kind, n.Updating, n.State.TTLs = logical.KindSetOp, true, []flow.Time{spec.TTL, spec.TTL}
 	n.Text = s.Op
 	spec.AtEnd = p.Mode.Blocking
 	if spec.AtEnd {
 		n.EmitAtEnd()
 	}
-	n.Meaning = fmt.Sprintf(logical.SetOpState, s.Op, a.TableList(), b.TableList())
+	n.State.Description = fmt.Sprintf(logical.SetOpState, s.Op, a.TableList(), b.TableList())
 	for i := range n.Columns {
 		n.Columns[i].Time = logical.NoTime
 	}

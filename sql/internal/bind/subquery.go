@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/sql/ast"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/internal/logical"
+	"github.com/weirstream/weir/sql/internal/syntax"
 )
 
 // membership is a condition that asks whether a query has a row: EXISTS, IN, = ANY, < ALL and their like.
@@ -110,13 +111,13 @@ func (p *pass) semi(r rel, c ast.Expr) (out rel, ok bool, err error) {
 
 // beside joins r with a query whose columns have no names for it. The columns of r stay where they are; column is the query's first.
 func (p *pass) beside(r rel, sub *logical.Node, kind logical.JoinKind, on []ast.Expr, t ast.Node) (out rel, column int, err error) {
-	sub = p.Alias(sub, logical.Timeless(sub.Columns))
+	sub = p.Alias(sub, logical.WithoutTimeAttributes(sub.Columns))
 	j, err := p.joined(rel{r.node, &scope{}}, rel{sub, &scope{}}, kind, on, t)
 	if err != nil {
 		return r, 0, err
 	}
 	if p.revised[queryOf(t)] {
-		j.node.Revised = true
+		j.node.State.Revised = true
 	}
 	column = len(j.node.Columns) - len(j.node.Inputs[1].Columns)
 	sc := r.scope.clone()
@@ -145,7 +146,7 @@ func (p *pass) placeOf(r *rel, b logical.Bound, e ast.Expr) ast.Expr {
 func (p *pass) queries(r rel, exprs []ast.Expr) (rel, error) {
 	var err error
 	for _, e := range exprs {
-		walk(e, func(n ast.Node) bool {
+		syntax.Walk(e, func(n ast.Node) bool {
 			if err != nil {
 				return false
 			}
@@ -226,7 +227,7 @@ func (p *pass) scalar(r rel, q *ast.Subquery) (rel, error) {
 	n := sub.node
 	key := p.liftedColumns(sub)
 	spec := &logical.SingleOp{}
-	spec.Types, spec.Key, spec.Changes, spec.Batch = n.Types(), key, n.Changes, p.Settings.Batch
+	spec.Types, spec.Key, spec.Changes, spec.Batch = n.Types(), key, n.Updating, p.Settings.Batch
 	if !logical.UniqueBy(n, key) {
 		n = p.one(n, spec)
 	}
@@ -256,14 +257,14 @@ func (p *pass) there() logical.Bound { return p.ofExpr(expr.And(), nil, &scope{}
 func (p *pass) one(in *logical.Node, spec *logical.SingleOp) *logical.Node {
 	key := spec.Key
 	n := &logical.Node{
-		Kind: logical.KindSingleValue, Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: in.Changes, Unique: [][]int{key},
+		Kind: logical.KindSingleValue, Inputs: []*logical.Node{in}, Columns: in.Columns, Updating: in.Updating, UniqueKeys: [][]int{key},
 		Op: spec, MayBlock: p.Mode.Blocking,
-		State: logical.State{Meaning: fmt.Sprintf(logical.SingleValueState, in.TableList(), logical.KeyNames(in, key))},
+		State: logical.State{Description: fmt.Sprintf(logical.SingleValueState, in.TableList(), logical.KeyNames(in, key))},
 	}
 	n.KeyBy(key)
 	if len(key) > 0 {
 		spec.TTL = flow.Duration(p.Settings.TTL)
-		n.TTLs = []flow.Time{spec.TTL}
+		n.State.TTLs = []flow.Time{spec.TTL}
 	}
 	return n
 }
@@ -359,7 +360,7 @@ func (p *pass) mark(r rel, e ast.Expr, sub *result, in *ast.In) (rel, int, error
 	}
 	n := p.Distinct(p.Project(sub.node, columns, fields), flow.Duration(p.Settings.TTL))
 	for i := range on { // the key has moved
-		on[i] = rewrite(on[i], func(x *ast.Ref) ast.Expr {
+		on[i] = syntax.ReplaceRefs(on[i], func(x *ast.Ref) ast.Expr {
 			f, ok := (&scope{side: 2, fields: sub.node.Columns}).placed(strings.TrimPrefix(x.Name.Parts[0], "\x00"))
 			if !ok || !strings.HasPrefix(x.Name.Parts[0], "\x001.") {
 				return x
@@ -390,18 +391,18 @@ func (p *pass) mark(r rel, e ast.Expr, sub *result, in *ast.In) (rel, int, error
 // filters of the outer query on its join keys, rewritten for the columns of single, which is upstream of the join's right
 // input. Several rows for a key are an error only if the key is asked for.
 func askedKeys(join, single *logical.Node) (conditions []expr.Expr) {
-	if join.Kind != logical.KindJoin || join.Keys == nil {
+	if join.Kind != logical.KindJoin || join.PartitionKeys == nil {
 		return nil
 	}
 	left := join.Inputs[0]
 	as := make([]expr.Expr, len(left.Columns)) // for each column of left, the column of single that it equals
-	for i, l := range join.Keys[0] {
-		c := columnIn(join.Inputs[1], single, join.Keys[1][i])
+	for i, l := range join.PartitionKeys[0] {
+		c := columnIn(join.Inputs[1], single, join.PartitionKeys[1][i])
 		if c >= 0 && single.Columns[c].Type.Nullable().String() == left.Columns[l].Type.Nullable().String() {
 			as[l] = &expr.Column{Index: c, Name: single.Columns[c].Name, T: single.Columns[c].Type}
 		}
 	}
-	for n := left; n.Through != nil; n = n.Inputs[0] {
+	for n := left; n.Mapping != nil; n = n.Inputs[0] {
 		if n.IsFilter() {
 			for _, c := range expr.Conjuncts(expr.And(n.Expressions...)) {
 				if !logical.Unpushable(c) && !slices.ContainsFunc(expr.Columns(c), func(k int) bool { return as[k] == nil }) {
@@ -410,7 +411,7 @@ func askedKeys(join, single *logical.Node) (conditions []expr.Expr) {
 			}
 		}
 		upstream := make([]expr.Expr, len(n.Inputs[0].Columns))
-		for k, from := range n.Through {
+		for k, from := range n.Mapping {
 			if from >= 0 && as[k] != nil {
 				upstream[from] = as[k]
 			}
@@ -423,10 +424,10 @@ func askedKeys(join, single *logical.Node) (conditions []expr.Expr) {
 // columnIn follows a column of n upstream through projections, and returns its position in origin, or -1.
 func columnIn(n *logical.Node, origin *logical.Node, column int) int {
 	for ; n != origin && column >= 0; n = n.Inputs[0] {
-		if n.Through == nil {
+		if n.Mapping == nil {
 			return -1
 		}
-		column = n.Through[column]
+		column = n.Mapping[column]
 	}
 	return column
 }

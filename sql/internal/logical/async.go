@@ -36,7 +36,7 @@ func (n *Node) Offload(steps ...*Node) {
 // Queue makes n asynchronous.
 func (n *Node) Queue() {
 	n.Async = &Async{Input: n.Inputs[0].Types(), Columns: n.queuedColumns(), Keys: n.keepOrder()}
-	n.Hashed = nil
+	n.Distributions = nil
 }
 
 // queuedColumns is exec.RemoteCalcSpec.Columns.
@@ -48,14 +48,14 @@ func (n *Node) queuedColumns() string {
 // subtask that gets their retractions. It returns the key, or nil for none.
 func (n *Node) keepOrder() []int {
 	in := n.Inputs[0]
-	if !in.Changes {
+	if !in.Updating {
 		return nil
 	}
-	n.KeyBy(slices.Concat(in.Hashed, in.Unique, [][]int{nil})[0])
-	if n.Single {
+	n.KeyBy(slices.Concat(in.Distributions, in.UniqueKeys, [][]int{nil})[0])
+	if n.Singleton {
 		return nil
 	}
-	return n.Keys[0]
+	return n.PartitionKeys[0]
 }
 
 // offloadsGroups reports whether a GROUP BY with these aggregates gets an operator that does not wait for a worker.
@@ -87,8 +87,8 @@ func (p *Planner) offloadedGroups(n *Node, spec *GroupOp) *Node {
 // ProcessNode calls a function of a whole table, which keys partition.
 func ProcessNode(name string, in *Node, keys []int, f *contract.Process) *Node {
 	n := &Node{
-		Kind: KindProcess, Text: name, Inputs: []*Node{in}, Same: name + fmt.Sprint(keys),
-		State: State{How: name},
+		Kind: KindProcess, Text: name, Inputs: []*Node{in}, Digest: name + fmt.Sprint(keys),
+		State: State{Parameters: name},
 	}
 	for _, c := range f.Columns {
 		n.Columns = append(n.Columns, Field{Name: c.Name, Type: c.Type})
@@ -100,13 +100,13 @@ func ProcessNode(name string, in *Node, keys []int, f *contract.Process) *Node {
 	spec.Input, spec.Output, spec.Keys, spec.Keyed = in.Types(), n.Types(), keys, keys != nil
 	if spec.Keyed {
 		n.KeyBy(keys)
-		n.Meaning = fmt.Sprintf(processState, name)
+		n.State.Description = fmt.Sprintf(processState, name)
 	} else {
 		spec.Keys = n.keepOrder()
 	}
 	op := &ProcessOp{ProcessSpec: spec}
-	n.Single = n.Single || f.Parallelism == 1
-	if !n.Single {
+	n.Singleton = n.Singleton || f.Parallelism == 1
+	if !n.Singleton {
 		op.Parallelism = f.Parallelism
 	}
 	n.Op = op

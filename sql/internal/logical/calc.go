@@ -12,7 +12,7 @@ import (
 )
 
 // IsProjection includes nodes that only rename columns.
-func (n *Node) IsProjection() bool { return n.Through != nil && !n.IsFilter() }
+func (n *Node) IsProjection() bool { return n.Mapping != nil && !n.IsFilter() }
 
 // Projection returns the expressions of a projection. For any other node it returns the node's own columns.
 func (n *Node) Projection() []expr.Expr {
@@ -44,9 +44,9 @@ func (p *Planner) Filter(in *Node, conditions ...Bound) *Node {
 	}
 	n := &Node{
 		Kind: KindCalc, Text: filterText(text), Inputs: []*Node{in}, Columns: in.Columns,
-		Op: &FilterOp{conditions}, Changes: in.Changes, Expressions: expressionsOf(conditions),
+		Op: &FilterOp{conditions}, Updating: in.Updating, Expressions: expressionsOf(conditions),
 	}
-	n.Same, n.reads = calcDigest(conditions, true)
+	n.Digest, n.reads = calcDigest(conditions, true)
 	n.project(in, UpTo(len(in.Columns)))
 	n.Offload(n)
 	return n
@@ -59,7 +59,7 @@ func (p *Planner) Where(in *Node, conditions ...expr.Expr) *Node {
 
 // Project computes new columns.
 func (p *Planner) Project(in *Node, columns []Bound, fields []Field) *Node {
-	n := &Node{Kind: KindCalc, Inputs: []*Node{in}, Columns: fields, Changes: in.Changes}
+	n := &Node{Kind: KindCalc, Inputs: []*Node{in}, Columns: fields, Updating: in.Updating}
 	through := make([]int, len(columns))
 	same := len(columns) == len(in.Columns)
 	var text []string
@@ -72,7 +72,7 @@ func (p *Planner) Project(in *Node, columns []Bound, fields []Field) *Node {
 	if same { // only names are new
 		return p.Alias(in, fields)
 	}
-	n.Same, n.reads = calcDigest(columns, false)
+	n.Digest, n.reads = calcDigest(columns, false)
 	n.Op, n.Expressions = &ProjectOp{columns}, expressionsOf(columns)
 	n.Text = projectionText(text)
 	n.Offload(n)
@@ -81,7 +81,7 @@ func (p *Planner) Project(in *Node, columns []Bound, fields []Field) *Node {
 
 // Select projects in. It bypasses projections below that compute nothing.
 func (p *Planner) Select(in *Node, columns []expr.Expr, fields []Field) *Node {
-	for in.IsProjection() && !slices.Contains(in.Through, -1) && !in.Changes {
+	for in.IsProjection() && !slices.Contains(in.Mapping, -1) && !in.Updating {
 		columns, in = Substituted(columns, in.Projection()), in.Inputs[0]
 	}
 	if len(columns) == len(in.Columns) && len(columns) == 0 {
@@ -92,7 +92,7 @@ func (p *Planner) Select(in *Node, columns []expr.Expr, fields []Field) *Node {
 
 // Alias renames columns. It has no operator.
 func (p *Planner) Alias(in *Node, fields []Field) *Node {
-	n := &Node{Kind: KindAlias, Inputs: []*Node{in}, Columns: fields, Changes: in.Changes}
+	n := &Node{Kind: KindAlias, Inputs: []*Node{in}, Columns: fields, Updating: in.Updating}
 	n.project(in, UpTo(len(fields)))
 	return n
 }
@@ -158,7 +158,7 @@ func (p *Planner) WithColumn(n *Node, b Bound) (*Node, int) {
 	return n, len(n.Columns) - 1
 }
 
-// calcDigest returns Node.Same and Node.reads of a filter or a projection.
+// calcDigest returns Node.Digest and Node.reads of a filter or a projection.
 func calcDigest(all []Bound, filter bool) (digest string, reads []int) {
 	texts, repeatable := []string{"select"}, true
 	if filter {
@@ -197,7 +197,7 @@ func (p *Planner) WithInputs(n *Node, ins ...*Node) *Node {
 	switch {
 	case slices.Equal(ins, n.Inputs):
 		return n
-	case n.Changes:
+	case n.Updating:
 	case n.IsFilter():
 		return p.Where(ins[0], n.Conditions()...)
 	case n.IsProjection():

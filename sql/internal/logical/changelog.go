@@ -11,42 +11,42 @@ import (
 
 // Materialize returns the rows that remain of a changelog, if operators block; otherwise it returns in.
 func (p *Planner) Materialize(in *Node) *Node {
-	if !in.Changes || !p.Mode.Blocking {
+	if !in.Updating || !p.Mode.Blocking {
 		return in
 	}
 	n := &Node{
-		Kind: KindMaterialize, Inputs: []*Node{in}, Columns: in.Columns, Unique: in.Unique,
+		Kind: KindMaterialize, Inputs: []*Node{in}, Columns: in.Columns, UniqueKeys: in.UniqueKeys,
 		Op: &SetOp{Kind: opspec.Remaining, Types: in.Types(), AtEnd: true}, MayBlock: true,
-		State: State{Meaning: fmt.Sprintf(materializeState, in.TableList())},
+		State: State{Description: fmt.Sprintf(materializeState, in.TableList())},
 	}
 	n.KeyBy(UpTo(len(in.Columns)))
 	return n
 }
 
-// Materializer shows one row of each key, and the next one when that is taken away.
+// Materializer creates a SinkMaterializer. It emits one row for each key, and the next one when that is retracted.
 func (p *Planner) Materializer(in *Node, key []int, conflict opspec.Conflict) *Node {
 	spec := opspec.MaterializerSpec{
-		Types: in.Types(), Key: key, OnConflict: conflict, InsertsOnly: !in.Changes, TTL: flow.Duration(p.Settings.TTL),
+		Types: in.Types(), Key: key, OnConflict: conflict, InsertsOnly: !in.Updating, TTL: flow.Duration(p.Settings.TTL),
 	}
 	n := &Node{
 		Kind: KindSinkMaterializer, Text: ColumnNames(in, key), Inputs: []*Node{in}, Columns: in.Columns,
-		Op: &MaterializerOp{MaterializerSpec: spec}, Changes: in.Changes, Unique: [][]int{key},
+		Op: &MaterializerOp{MaterializerSpec: spec}, Updating: in.Updating, UniqueKeys: [][]int{key},
 		State: State{
-			TTLs:    []flow.Time{spec.TTL},
-			Meaning: fmt.Sprintf(materializerState, in.TableList(), KeyNames(in, key)),
+			TTLs:        []flow.Time{spec.TTL},
+			Description: fmt.Sprintf(materializerState, in.TableList(), KeyNames(in, key)),
 		},
 	}
 	n.KeyBy(key)
 	return n
 }
 
-// An outer join of inserts takes back only rows that it has filled with nulls. If a condition above drops those, inserts are all that is
-// left, and a sink for inserts can take them.
-
-// InsertsOnly says whether a node takes back no row that has values in all of the required columns.
+// InsertsOnly reports whether n retracts no row in which all required columns are non-null.
+//
+// An outer join of insert-only inputs retracts only rows that it has padded with nulls. If a filter downstream drops
+// those, the result is insert-only, and can go to an append-only sink.
 func (n *Node) InsertsOnly(required []int, seen map[*Node]bool) bool {
-	if !n.Changes || seen[n] {
-		return !n.Changes
+	if !n.Updating || seen[n] {
+		return !n.Updating
 	}
 	seen[n] = true
 	var below []int
@@ -68,7 +68,7 @@ func (n *Node) InsertsOnly(required []int, seen map[*Node]bool) bool {
 	return !slices.ContainsFunc(n.Inputs, func(in *Node) bool { return !in.InsertsOnly(below, seen) })
 }
 
-// joinsInserts is insertsOnly of a join.
+// joinsInserts is InsertsOnly for a regular join.
 func (n *Node) joinsInserts(required []int, seen map[*Node]bool) bool {
 	var left, right []int
 	for _, c := range required {
@@ -89,7 +89,7 @@ func (n *Node) joinsInserts(required []int, seen map[*Node]bool) bool {
 // NewSink writes the rows of in to the table, or other destination, of a name.
 func NewSink(in *Node, name string, op *SinkOp) *Node {
 	return &Node{
-		Kind: KindSink, Text: name, Inputs: []*Node{in}, Columns: in.Columns, Op: op, Changes: in.Changes,
-		State: State{Meaning: fmt.Sprintf(sinkState, name)},
+		Kind: KindSink, Text: name, Inputs: []*Node{in}, Columns: in.Columns, Op: op, Updating: in.Updating,
+		State: State{Description: fmt.Sprintf(sinkState, name)},
 	}
 }

@@ -11,7 +11,7 @@ import (
 // constants so that no row passes, as in a = 1 AND a > 2.
 func contradictory(n *Node) bool {
 	var all []comparison
-	for ; n.IsCalc(); n = n.Inputs[0].SkipNames() {
+	for ; n.IsCalc(); n = n.Inputs[0].SkipAliases() {
 		for _, x := range n.Conditions() {
 			if c, ok := comparisonOf(x); ok {
 				all = append(all, c)

@@ -49,7 +49,7 @@ func (n *Node) empty(known map[*Node]bool) bool {
 	case *WindowOp, *PaneOp, *OverOp, *UnnestOp, *ExpandOp, *LookupJoinOp, *TemporalJoinOp, *MatchOp, *StreamSortOp:
 		answer = input(0)
 	default:
-		answer = n.Kind == KindUnion && input(0) && input(1) || n.Through != nil && input(0)
+		answer = n.Kind == KindUnion && input(0) && input(1) || n.Mapping != nil && input(0)
 	}
 	known[n] = answer
 	return answer

@@ -16,9 +16,9 @@ type Field struct {
 	Time TimeKind
 	// Lineage is the column's expression in terms of the tables' columns. It is empty if that is Name: see Origin.
 	Lineage string
-	// Clock says that the value is PROCTIME(), even if the column is no longer a time attribute. A lookup join accepts
-	// such a column in FOR SYSTEM_TIME AS OF.
-	Clock bool
+	// FromProctime says that the value is PROCTIME(), even if the column is no longer a time attribute. A lookup join
+	// accepts such a column in FOR SYSTEM_TIME AS OF.
+	FromProctime bool
 }
 
 // TimeKind says whether a column is a time attribute, and of which kind.
@@ -52,8 +52,8 @@ func ColumnNames(n *Node, columns []int) string {
 	return strings.Join(names, ", ")
 }
 
-// Timeless returns a copy of columns in which time attributes are ordinary timestamps.
-func Timeless(columns []Field) []Field {
+// WithoutTimeAttributes returns a copy of columns in which time attributes are ordinary timestamps.
+func WithoutTimeAttributes(columns []Field) []Field {
 	columns = slices.Clone(columns)
 	for i := range columns {
 		columns[i].Time = NoTime

@@ -90,7 +90,7 @@ const (
 	UpsertsText     = "upserts for %s"     // sink table
 )
 
-// Formats of State.Meaning, with their arguments. "tables" is Node.TableList of an input.
+// Formats of State.Description, with their arguments. "tables" is Node.TableList of an input.
 const (
 	ScanState         = "how far %s was read"                   // table
 	sinkState         = "output to %s"                          // table
@@ -117,7 +117,7 @@ const (
 
 // Other fragments.
 const (
-	// OverParameters ends State.How of an OVER: its RankText, whether the frame counts rows, and how far it reaches back.
+	// OverParameters ends State.Parameters of an OVER: its RankText, whether the frame counts rows, and its length.
 	OverParameters = "%s %v %d"
 	// queuedColumnsText is Async.Columns, given the origins of the input's columns.
 	queuedColumnsText = " of %s"
@@ -170,19 +170,19 @@ func (n *Node) TableList() string { return strings.Join(n.tables(), ", ") }
 // batch says that n runs as a batch operator, which cannot restore the state of the streaming one.
 func (n *Node) Identity(batch bool) string {
 	if !n.HasKeyedState() {
-		return n.Kind.String() + "\n" + n.Meaning
+		return n.Kind.String() + "\n" + n.State.Description
 	}
-	id := n.Kind.String() + "\n" + n.TableList() + "\n" + n.How
-	if n.AtEnd {
+	id := n.Kind.String() + "\n" + n.TableList() + "\n" + n.State.Parameters
+	if n.State.AtEnd {
 		id += ", at the end"
 	}
 	if batch {
 		id += ", batch"
 	}
-	if n.Revised {
+	if n.State.Revised {
 		id += ", revised"
 	}
-	for i, keys := range n.Keys {
+	for i, keys := range n.PartitionKeys {
 		id += "\n" + Origins(n.Inputs[i], keys)
 	}
 	if n.StoresRows() {
@@ -210,11 +210,11 @@ func (n *Node) StateFormat(sinks []string) string {
 	if !n.HasState() {
 		return ""
 	}
-	parts := n.Parts
+	parts := n.State.Parts
 	if n.StoresRows() {
 		parts = n.storedColumns()
 	}
-	return strings.Join(append([]string{n.Meaning, "for " + strings.Join(sinks, ", ")}, parts...), "\n")
+	return strings.Join(append([]string{n.State.Description, "for " + strings.Join(sinks, ", ")}, parts...), "\n")
 }
 
 // storedColumns returns the name and the type of each column of the inputs of n.
@@ -237,7 +237,7 @@ func subplanText(top *Node) string {
 	readers, numbers := CountReaders(top), map[*Node]int{}
 	var write func(n *Node, depth int)
 	write = func(n *Node, depth int) {
-		n = n.SkipNames()
+		n = n.SkipAliases()
 		if depth > 0 {
 			text.WriteString(strings.Repeat("   ", depth-1) + "+- ")
 		}

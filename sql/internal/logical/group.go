@@ -16,7 +16,7 @@ type Call struct {
 	Field     Field
 	Text      string
 	Signature aggregate.Call
-	// Lag is the offset of LAG or LEAD. lagRequired says that its default is not null.
+	// Lag is the offset of LAG or LEAD. LagRequired says that its default is not null.
 	Lag         int
 	LagRequired bool
 }
@@ -52,61 +52,62 @@ func (c Call) Phases(column int) (partial, final Call) {
 	return partial, final
 }
 
-// groupNode begins a node that has the keys, then the aggregates.
+// groupNode returns an aggregation without its Op. Its columns are the keys, then the aggregates.
 func groupNode(kind Kind, in *Node, keys []int, calls []Call) (n *Node, aggregates []opspec.Aggregate) {
-	n = &Node{Kind: kind, Inputs: []*Node{in}, Calls: calls, Same: fmt.Sprint(keys), Hashed: [][]int{UpTo(len(keys))}}
+	n = &Node{Kind: kind, Inputs: []*Node{in}, Calls: calls, Digest: fmt.Sprint(keys), Distributions: [][]int{UpTo(len(keys))}}
 	for _, k := range keys {
 		n.Columns = append(n.Columns, in.Columns[k])
 	}
-	n.Columns = Timeless(n.Columns)
+	n.Columns = WithoutTimeAttributes(n.Columns)
 	var names []string
 	var same strings.Builder
 	for _, c := range calls {
 		aggregates = append(aggregates, c.Spec)
-		n.Revised = n.Revised || c.Signature.Ordered // or it would start empty beside the state of a release that ignored its ORDER BY
-		n.Columns, names, n.Parts = append(n.Columns, c.Field), append(names, c.Text), append(n.Parts, c.Spec.Name)
+		// Otherwise the aggregate would start empty beside the state of a release that ignored its ORDER BY.
+		n.State.Revised = n.State.Revised || c.Signature.Ordered
+		n.Columns, names, n.State.Parts = append(n.Columns, c.Field), append(names, c.Text), append(n.State.Parts, c.Spec.Name)
 		fmt.Fprintf(&same, " %q%v%d ", c.Spec.Name, c.Spec.Args, c.Spec.Filter)
 	}
-	n.Same += same.String()
+	n.Digest += same.String()
 	n.KeyText = ColumnNames(in, keys)
 	n.Text = fmt.Sprintf(groupText, n.KeyText, strings.Join(names, ", "))
-	n.Meaning = fmt.Sprintf(groupState, in.TableList(), KeyNames(in, keys))
+	n.State.Description = fmt.Sprintf(groupState, in.TableList(), KeyNames(in, keys))
 	n.KeyBy(keys)
 	return n, aggregates
 }
 
-// Aggregate is the node of a GROUP BY: the keys, then the aggregates. Groups that are no windows live for ttl.
+// Aggregate creates a GROUP BY. Its columns are the keys, then the aggregates. ttl applies unless the groups are windows.
 func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl flow.Time) *Node {
 	in, keys, calls = p.narrowGroups(in, keys, calls)
 	n, aggregates := groupNode(KindGroupAggregate, in, keys, calls)
 	spec := &GroupOp{GroupSpec: opspec.GroupSpec{
-		Types: in.Types(), Keys: keys, Aggregates: aggregates, Changes: in.Changes, Due: -1, TTL: ttl, MiniBatch: p.Settings.MiniBatch,
+		Types: in.Types(), Keys: keys, Aggregates: aggregates, Changes: in.Updating, Due: -1, TTL: ttl, MiniBatch: p.Settings.MiniBatch,
 	}}
-	n.Op, n.Changes, n.MayBlock = spec, true, p.Mode.Blocking
+	n.Op, n.Updating, n.MayBlock = spec, true, p.Mode.Blocking
 	w := in.Windows
 	switch {
 	case w.complete() && slices.Contains(keys, w.Start) && slices.Contains(keys, w.End):
 		p.ignoreTTL(ttl)
-		n.Kind, n.Changes = KindWindowAggregate, false
-		spec.Due, spec.Early, spec.Clock, spec.TTL = w.End, 1, w.Clock, 0
+		n.Kind, n.Updating = KindWindowAggregate, false
+		spec.Due, spec.Early, spec.Clock, spec.TTL = w.End, 1, w.Proctime, 0
 		spec.Zone = w.Zone
-		n.Windows = &Windows{slices.Index(keys, w.Start), slices.Index(keys, w.End), slices.Index(keys, w.Time), w.Zone, w.Clock}
+		n.Windows = &Windows{slices.Index(keys, w.Start), slices.Index(keys, w.End), slices.Index(keys, w.Time), w.Zone, w.Proctime}
 		if t := n.Windows.Time; t >= 0 {
 			n.Columns[t].Time = in.Columns[w.Time].Time
 		}
 	case p.Settings.Batch:
-		n.Changes, spec.AtEnd, spec.Empty = false, true, global
+		n.Updating, spec.AtEnd, spec.Empty = false, true, global
 	}
-	n.Unique, n.TTLs = [][]int{UpTo(len(keys))}, []flow.Time{spec.TTL}
-	n.Same += fmt.Sprint(spec.Due, spec.Clock, spec.AtEnd, spec.Empty, spec.TTL)
+	n.UniqueKeys, n.State.TTLs = [][]int{UpTo(len(keys))}, []flow.Time{spec.TTL}
+	n.Digest += fmt.Sprint(spec.Due, spec.Clock, spec.AtEnd, spec.Empty, spec.TTL)
 	if p.offloadsGroups(calls) {
 		return p.offloadedGroups(n, spec)
 	}
 	return n
 }
 
-// narrowGroups takes out the columns that a GROUP BY does not read, so that its exchange does not carry them. It returns the keys and the
-// calls as they are over the new node.
+// narrowGroups prunes the columns that a GROUP BY does not read, so that its exchange does not carry them. It returns
+// the new input, and the keys and calls rewritten for it.
 func (p *Planner) narrowGroups(in *Node, keys []int, calls []Call) (*Node, []int, []Call) {
 	read := slices.Clone(keys)
 	for _, c := range calls {
@@ -123,41 +124,41 @@ func (p *Planner) narrowGroups(in *Node, keys []int, calls []Call) (*Node, []int
 	calls = slices.Clone(calls)
 	for i := range calls {
 		s := &calls[i].Spec
-		s.Args, s.Filter = MovedSets(read, [][]int{s.Args})[0], Moved(read, s.Filter)
+		s.Args, s.Filter = MapColumnSets(read, [][]int{s.Args})[0], MapColumn(read, s.Filter)
 	}
-	return p.Pick(in, read), MovedSets(read, [][]int{keys})[0], calls
+	return p.Pick(in, read), MapColumnSets(read, [][]int{keys})[0], calls
 }
 
 // LocalGroups is the first phase of an aggregation. Each subtask aggregates its own rows, so there is no exchange.
 func LocalGroups(in *Node, keys []int, calls []Call) *Node {
 	n, aggregates := groupNode(KindLocalGroupAggregate, in, keys, calls)
-	n.Keys, n.Single, n.Hashed, n.Meaning = nil, false, nil, ""
+	n.PartitionKeys, n.Singleton, n.Distributions, n.State.Description = nil, false, nil, ""
 	n.Op, n.MayBlock = &LocalGroupOp{Types: in.Types(), Keys: keys, Aggregates: aggregates}, true
 	return n
 }
 
-// Distinct has each row once. Rows are known for ttl.
+// Distinct removes duplicate rows. It remembers a row for ttl.
 func (p *Planner) Distinct(in *Node, ttl flow.Time) *Node {
-	if in.Windows.complete() { // which are forgotten when they end
+	if in.Windows.complete() { // the state of a window is dropped when it ends
 		return p.Aggregate(in, UpTo(len(in.Columns)), nil, false, 0)
 	}
 	n := &Node{
-		Kind: KindDistinct, Inputs: []*Node{in}, Columns: in.Columns, Changes: in.Changes,
+		Kind: KindDistinct, Inputs: []*Node{in}, Columns: in.Columns, Updating: in.Updating,
 		Op: &SetOp{Kind: opspec.Distinct, Types: in.Types(), TTL: ttl}, MayBlock: p.Mode.Blocking,
 		State: State{
-			TTLs:    []flow.Time{ttl},
-			Meaning: fmt.Sprintf(distinctState, KeyNames(in, UpTo(len(in.Columns))), in.TableList()),
+			TTLs:        []flow.Time{ttl},
+			Description: fmt.Sprintf(distinctState, KeyNames(in, UpTo(len(in.Columns))), in.TableList()),
 		},
 	}
 	n.KeyBy(UpTo(len(in.Columns)))
-	n.Unique = [][]int{UpTo(len(in.Columns))}
+	n.UniqueKeys = [][]int{UpTo(len(in.Columns))}
 	return n
 }
 
 // NewExpand repeats each row for every grouping set.
 func NewExpand(in *Node, spec ExpandOp, columns []Field) *Node {
 	return &Node{
-		Kind: KindExpand, Text: fmt.Sprintf(expandText, len(spec.Sets)), Inputs: []*Node{in}, Changes: in.Changes, Columns: columns,
+		Kind: KindExpand, Text: fmt.Sprintf(expandText, len(spec.Sets)), Inputs: []*Node{in}, Updating: in.Updating, Columns: columns,
 		Op: &spec,
 	}
 }

@@ -16,7 +16,7 @@ const (
 	RightSide = 1
 )
 
-// JoinKinds are the kinds by their words, but for Inner.
+// JoinKinds maps SQL keywords to kinds of joins. Any other keyword gives the zero value, Inner.
 var JoinKinds = map[string]opspec.JoinKind{
 	"LEFT": opspec.LeftOuter, "RIGHT": opspec.RightOuter, "FULL": opspec.FullOuter, "SEMI": opspec.Semi, "ANTI": opspec.Anti,
 }
@@ -74,11 +74,11 @@ func (p *Planner) Join(l, r *Node, op JoinOp, ttls []flow.Time) *Node {
 	node := &Node{
 		Kind: KindJoin, Inputs: []*Node{l, r}, Op: &op, MayBlock: p.Mode.Blocking,
 		Text: fmt.Sprintf(joinText, kind, keys), KeyText: keys,
-		Columns: JoinedColumns(l, r, kind, op.Time != nil || kind >= opspec.Semi),
-		Changes: kind != opspec.Inner && kind != opspec.Semi || l.Changes || r.Changes,
+		Columns:  JoinedColumns(l, r, kind, op.Time != nil || kind >= opspec.Semi),
+		Updating: kind != opspec.Inner && kind != opspec.Semi || l.Updating || r.Updating,
 		State: State{
-			Meaning: fmt.Sprintf(joinState, l.TableList(), r.TableList(), KeyNames(l, op.Keys[0]), KeyNames(r, op.Keys[1])),
-			How:     kind.String(),
+			Description: fmt.Sprintf(joinState, l.TableList(), r.TableList(), KeyNames(l, op.Keys[0]), KeyNames(r, op.Keys[1])),
+			Parameters:  kind.String(),
 		},
 	}
 	var text []string
@@ -90,19 +90,19 @@ func (p *Planner) Join(l, r *Node, op JoinOp, ttls []flow.Time) *Node {
 	}
 	if op.Time != nil {
 		p.ignoreTTL(ttls...)
-		node.Kind, node.Changes = KindIntervalJoin, l.Changes || r.Changes
+		node.Kind, node.Updating = KindIntervalJoin, l.Updating || r.Updating
 		if op.Time.Windows {
 			node.Kind = KindWindowJoin
 		}
 	} else {
-		node.TTLs, op.AtEnd = ttls, node.Changes && p.Mode.Blocking
+		node.State.TTLs, op.AtEnd = ttls, node.Updating && p.Mode.Blocking
 	}
 	if op.AtEnd {
 		node.EmitAtEnd()
 	}
 	node.inherit(&op)
 	if op.Broadcast {
-		node.Hashed = nil
+		node.Distributions = nil
 	} else {
 		node.KeyBy(op.Keys[0], op.Keys[1])
 	}
@@ -155,29 +155,29 @@ func (p *Planner) JoinOn(l, r *Node, op JoinOp, conditions []expr.Expr) *Node {
 	return p.Pick(n, own)
 }
 
-// inherit notes what still holds of the rows of a join's inputs.
+// inherit derives the windows, unique keys and distributions of a join from its inputs.
 func (n *Node) inherit(op *JoinOp) {
 	left := n.Inputs[0]
 	if op.Time != nil && op.Time.Windows && op.Kind != opspec.RightOuter && op.Kind != opspec.FullOuter {
 		n.Windows = left.Windows
 	}
-	if op.Kind >= opspec.Semi && !left.Changes { // the two rows of an update may take different ways, and overtake each other
-		n.Unique = left.Unique
+	if op.Kind >= opspec.Semi && !left.Updating { // the two rows of an update may take different ways, and overtake each other
+		n.UniqueKeys = left.UniqueKeys
 	}
 	if op.Kind != opspec.RightOuter && op.Kind != opspec.FullOuter {
-		n.Hashed = append(n.Hashed, op.Keys[0])
+		n.Distributions = append(n.Distributions, op.Keys[0])
 	}
 	if op.Kind == opspec.Inner || op.Kind == opspec.RightOuter {
 		keys := slices.Clone(op.Keys[1])
 		for i := range keys {
 			keys[i] += len(left.Columns)
 		}
-		n.Hashed = append(n.Hashed, keys)
+		n.Distributions = append(n.Distributions, keys)
 	}
 }
 
-// JoinedColumns are those of both sides; one that may have no match may be null. Joins that do not go by time end event
-// time.
+// JoinedColumns returns the columns of a join. Those of a side that may be padded become nullable. Time attributes
+// become ordinary columns unless timed is set.
 func JoinedColumns(l, r *Node, kind opspec.JoinKind, timed bool) []Field {
 	if kind >= opspec.Semi {
 		return l.Columns
@@ -229,7 +229,7 @@ func SideOf(x expr.Expr, width int) int {
 // WindowJoin describes a join of rows of equal windows. It returns nil for other joins.
 func (p *Planner) WindowJoin(l, r *Node, leftKeys, rightKeys []int) *JoinTime {
 	a, b := l.Windows, r.Windows
-	if !a.complete() || !b.complete() || a.Clock || b.Clock || l.Changes || r.Changes {
+	if !a.complete() || !b.complete() || a.Proctime || b.Proctime || l.Updating || r.Updating {
 		return nil
 	}
 	if p.Mode.HashesWindows && !l.HasWatermarks() && !r.HasWatermarks() { // a hash join does the same, and spills
@@ -252,19 +252,20 @@ func (p *Planner) WindowJoin(l, r *Node, leftKeys, rightKeys []int) *JoinTime {
 	}
 }
 
-// groupedBy says whether the rows are groups of windows, no two of which have the same key. A declared primary key does not count: it is not enforced.
+// groupedBy reports whether the rows come from a window aggregation, and key is unique among them. A declared primary key
+// does not count: it is not enforced.
 func (n *Node) groupedBy(key []int) bool {
 	below := n
-	for below.Through != nil {
+	for below.Mapping != nil {
 		below = below.Inputs[0]
 	}
 	return below.Kind.IsWindowAggregate() && UniqueBy(n, key)
 }
 
-// DelayWatermarks holds the watermarks back behind a join with an interval of event time, for as long as it keeps rows.
+// DelayWatermarks delays the watermarks after an event-time interval join, by as long as the join stores rows.
 // Its results would be late for the next window or join otherwise.
 func DelayWatermarks(join *Node, t *JoinTime) *Node {
-	if t == nil || t.Windows || t.Clock {
+	if t == nil || t.Windows || t.Proctime {
 		return join
 	}
 	by := max(t.Keep[0], t.Keep[1], 0)

@@ -1,8 +1,6 @@
 package logical
 
-import (
-	"github.com/weirstream/weir/sql/expr"
-)
+import "github.com/weirstream/weir/sql/expr"
 
 // Node is an operator of a logical plan, like a RelNode in Calcite. A plan is a DAG: several nodes may read one, so that
 // equal parts of a query run once. Columns are identified by their position.
@@ -26,30 +24,31 @@ type Node struct {
 
 	// How the operator runs.
 
-	// Keys has, for each input, the columns by which it is hash-partitioned. It is nil if rows stay in their subtask.
-	Keys [][]int
-	// Single says that the operator has one subtask, which gets all rows.
-	Single bool
+	// PartitionKeys has, for each input, the columns by which it is hash-partitioned.
+	// It is nil if rows stay in their subtask.
+	PartitionKeys [][]int
+	// Singleton says that the operator has one subtask, which gets all rows.
+	Singleton bool
 	// MayBlock says that the node was planned with Mode.Blocking, and so may run as a batch operator.
 	MayBlock bool
 	// Async is set if the operator calls a worker process without waiting for the answer.
 	Async *Async
 	// State describes what the operator stores.
-	State
+	State State
 
 	// What is known about the output. The Planner derives it from the inputs.
 
-	// Changes is the changelog mode: true if the output has retractions, false if it is insert-only.
-	Changes bool
-	// Unique are the sets of columns in which no two rows are equal.
-	Unique [][]int
-	// Hashed are the sets of columns by which the output is already hash-partitioned.
-	Hashed [][]int
+	// Updating is the changelog mode: true if the output has retractions, false if it is insert-only.
+	Updating bool
+	// UniqueKeys are the sets of columns in which no two rows are equal.
+	UniqueKeys [][]int
+	// Distributions are the sets of columns by which the output is already hash-partitioned.
+	Distributions [][]int
 	// Windows locates the window columns. It is nil unless the rows come from a window table function.
 	Windows *Windows
-	// Through has, for each column, the input column that it copies, or -1 if it is computed. It is nil unless the node
+	// Mapping has, for each column, the input column that it copies, or -1 if it is computed. It is nil unless the node
 	// is a filter, a projection or an alias.
-	Through []int
+	Mapping []int
 	// reads are the input columns that a projection, a filter or a window function computes with.
 	reads []int
 	// computed has the columns that Planner.Compute has added, by the text of their expressions.
@@ -61,9 +60,9 @@ type Node struct {
 	Text string
 	// KeyText is the part of Text that names the grouping keys, join keys or sort keys. The web UI shows it.
 	KeyText string
-	// Same is equal for nodes of one Kind that compute the same from the same inputs, so that they can be merged. It is
+	// Digest is equal for nodes of one Kind that compute the same from the same inputs, so that they can be merged. It is
 	// empty for a node that is never merged.
-	Same string
+	Digest string
 }
 
 // Name returns the operator's name in EXPLAIN.
@@ -77,8 +76,8 @@ func (n *Node) Name() string {
 // KeyBy partitions each input by some of its columns. Without columns, one subtask gets all rows.
 func (n *Node) KeyBy(columns ...[]int) {
 	if len(columns[0]) == 0 {
-		n.Single = true
+		n.Singleton = true
 		return
 	}
-	n.Keys = columns
+	n.PartitionKeys = columns
 }

@@ -69,8 +69,8 @@ type JoinOp struct {
 
 // JoinTime bounds the state of a join by time.
 type JoinTime struct {
-	// Windows says that rows of equal windows are joined, and Clock that the interval is one of processing time.
-	Windows, Clock bool
+	// Windows says that rows of equal windows are joined, and Proctime that the interval is one of processing time.
+	Windows, Proctime bool
 	// The other fields describe the two inputs, as in exec.Side. Zones are those of the windows.
 	Rowtime [2]int
 	Keep    [2]flow.Time

@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 )
 
-// Origin says what a column is made of.
+// Origin returns the column's expression in terms of the tables' columns. State refers to a column by its origin, so
+// that renaming the column in a query does not lose the state. UIDs hash origins (I2).
 func (f Field) Origin() string {
 	if f.Lineage != "" {
 		return f.Lineage
@@ -14,10 +15,10 @@ func (f Field) Origin() string {
 	return f.Name
 }
 
-// maxOrigin is the most bytes of an origin. Longer ones are digested: views over views would make them grow without end.
+// maxOrigin is the maximum length of an origin in bytes. Longer ones are hashed, since nested views multiply the length.
 const maxOrigin = 120
 
-// originOf says what an expression is made of.
+// originOf renders x with each input column replaced by its origin.
 func originOf(x expr.Expr, fieldAt func(column int) (Field, bool)) string {
 	text := ""
 	switch x := x.(type) {
@@ -45,7 +46,7 @@ func originOf(x expr.Expr, fieldAt func(column int) (Field, bool)) string {
 	return text
 }
 
-// Origins say what some columns are made of.
+// Origins returns the origins of some columns of n, separated by commas.
 func Origins(n *Node, columns []int) string {
 	all := make([]string, len(columns))
 	for i, c := range columns {
@@ -54,7 +55,7 @@ func Origins(n *Node, columns []int) string {
 	return strings.Join(all, ", ")
 }
 
-// KeyNames are the names of columns; of those without one, what they are made of.
+// KeyNames is ColumnNames, but has the origin in place of a generated name, which begins with "$".
 func KeyNames(n *Node, columns []int) string {
 	if len(columns) == 0 {
 		return noKeysText

@@ -13,8 +13,8 @@ type Windows struct {
 	Start, End, Time int
 	// Zone is the time zone of the window bounds; nil if the time attribute has none.
 	Zone *time.Location
-	// Clock says that the windows are in processing time.
-	Clock bool
+	// Proctime says that the windows are in processing time.
+	Proctime bool
 }
 
 // complete reports whether both bounds are there, so that the window of each row is known. w may be nil.
@@ -22,36 +22,36 @@ func (w *Windows) complete() bool { return w != nil && w.Start >= 0 && w.End >= 
 
 // UniqueBy reports whether key contains a unique key of n.
 func UniqueBy(n *Node, key []int) bool {
-	return slices.ContainsFunc(n.Unique, func(unique []int) bool { return ContainsAll(key, unique) })
+	return slices.ContainsFunc(n.UniqueKeys, func(unique []int) bool { return ContainsAll(key, unique) })
 }
 
 // project sets the mapping of a filter, a projection or an alias, and derives its properties from those of its input.
 func (n *Node) project(in *Node, mapping []int) {
-	n.Through = mapping
+	n.Mapping = mapping
 	if in.Windows != nil {
 		w := *in.Windows
-		w.Start, w.End, w.Time = Moved(mapping, w.Start), Moved(mapping, w.End), Moved(mapping, w.Time)
+		w.Start, w.End, w.Time = MapColumn(mapping, w.Start), MapColumn(mapping, w.End), MapColumn(mapping, w.Time)
 		n.Windows = &w
 	}
-	n.Unique = MovedSets(mapping, in.Unique)
-	n.Hashed = MovedSets(mapping, in.Hashed)
+	n.UniqueKeys = MapColumnSets(mapping, in.UniqueKeys)
+	n.Distributions = MapColumnSets(mapping, in.Distributions)
 }
 
-// Moved returns the position of an input column after a projection with the given Node.Through. It returns -1 if the
-// projection drops the column, or if column is -1.
-func Moved(mapping []int, column int) int {
+// MapColumn returns the position of an input column after a projection with the given Node.Mapping. It returns -1
+// if the projection drops the column, or if column is -1.
+func MapColumn(mapping []int, column int) int {
 	if column < 0 {
 		return -1
 	}
 	return slices.Index(mapping, column)
 }
 
-// MovedSets applies Moved to sets of columns. It omits each set of which the projection drops a column.
-func MovedSets(mapping []int, sets [][]int) (kept [][]int) {
+// MapColumnSets applies MapColumn to sets of columns. It omits each set of which the projection drops a column.
+func MapColumnSets(mapping []int, sets [][]int) (kept [][]int) {
 	for _, set := range sets {
 		mapped := make([]int, len(set))
 		for i, c := range set {
-			mapped[i] = Moved(mapping, c)
+			mapped[i] = MapColumn(mapping, c)
 		}
 		if !slices.Contains(mapped, -1) {
 			kept = append(kept, mapped)
@@ -65,8 +65,8 @@ func (n *Node) copies(a, b int) bool {
 	if a == b {
 		return true
 	}
-	if n.Through == nil || n.Through[a] < 0 || n.Through[b] < 0 {
+	if n.Mapping == nil || n.Mapping[a] < 0 || n.Mapping[b] < 0 {
 		return false
 	}
-	return n.Inputs[0].copies(n.Through[a], n.Through[b])
+	return n.Inputs[0].copies(n.Mapping[a], n.Mapping[b])
 }

@@ -14,60 +14,60 @@ import (
 // Sort orders all rows in one subtask. op is a *SortOp or a *StreamSortOp.
 func (p *Planner) Sort(kind Kind, in *Node, by []rowdata.Order, op Op) *Node {
 	return &Node{
-		Kind: kind, Inputs: []*Node{in}, Columns: in.Columns, Op: op, Single: true, MayBlock: p.Mode.Blocking,
-		State: State{Meaning: fmt.Sprintf(sortState, in.TableList()), How: fmt.Sprint(by)},
+		Kind: kind, Inputs: []*Node{in}, Columns: in.Columns, Op: op, Singleton: true, MayBlock: p.Mode.Blocking,
+		State: State{Description: fmt.Sprintf(sortState, in.TableList()), Parameters: fmt.Sprint(by)},
 	}
 }
 
 // Rank is Top-N: the rows with ranks offset < n ≤ end of each partition.
 func (p *Planner) Rank(in *Node, partition []int, by []rowdata.Order, offset, end int, number bool) *Node {
 	spec := &RankOp{RankSpec: opspec.RankSpec{
-		Types: in.Types(), Partition: partition, By: by, Offset: offset, End: end, Number: number, Changes: in.Changes, Due: -1,
+		Types: in.Types(), Partition: partition, By: by, Offset: offset, End: end, Number: number, Changes: in.Updating, Due: -1,
 		TTL: flow.Duration(p.Settings.TTL), MiniBatch: p.Settings.MiniBatch,
 	}}
 	n := &Node{
-		Kind: KindRank, Inputs: []*Node{in}, Columns: slices.Clone(in.Columns), Op: spec, Changes: true, MayBlock: p.Mode.Blocking,
+		Kind: KindRank, Inputs: []*Node{in}, Columns: slices.Clone(in.Columns), Op: spec, Updating: true, MayBlock: p.Mode.Blocking,
 		Text: RankText(in, partition, by, offset, end), KeyText: orderText(in, by),
-		State: State{Meaning: fmt.Sprintf(rankState, in.TableList(), KeyNames(in, partition))},
+		State: State{Description: fmt.Sprintf(rankState, in.TableList(), KeyNames(in, partition))},
 	}
-	n.How = n.Text
+	n.State.Parameters = n.Text
 	time := NoTime
 	if len(by) == 1 {
 		time = in.Columns[by[0].Column].Time
 	}
 	w := in.Windows
 	switch {
-	case len(by) == 0 && !in.Changes:
-		n.Changes = false // the first rows to arrive are final
+	case len(by) == 0 && !in.Updating:
+		n.Updating = false // the first rows to arrive are final
 		if len(partition) == 0 && end < math.MaxInt {
 			n.Limit = max(end, 1)
 		}
-	case w.complete() && slices.Contains(partition, w.Start) && slices.Contains(partition, w.End) && !w.Clock && !in.Changes:
+	case w.complete() && slices.Contains(partition, w.Start) && slices.Contains(partition, w.End) && !w.Proctime && !in.Updating:
 		spec.Due, spec.Early, spec.Zone, spec.TTL = w.End, 1, w.Zone, 0
-		n.Changes, n.Kind = false, KindWindowRank
-	case time != NoTime && end == 1 && !in.Changes:
+		n.Updating, n.Kind = false, KindWindowRank
+	case time != NoTime && end == 1 && !in.Updating:
 		n.Kind = KindDeduplicate
 		spec.NewestFirst = by[0].Desc
-		n.Changes = by[0].Desc
+		n.Updating = by[0].Desc
 		if !by[0].Desc && time == Rowtime {
 			spec.Due, spec.Remember = by[0].Column, true
 		}
 	}
 	if end == 1 {
-		n.Unique = [][]int{partition}
+		n.UniqueKeys = [][]int{partition}
 	}
 	if number {
 		n.Columns = append(n.Columns, Field{Name: "$n", Type: types.Type{Kind: types.BigInt, NotNull: true}})
 	}
 	switch {
-	case !n.Changes: // otherwise a row may be retracted after its window has ended
+	case !n.Updating: // otherwise a row may be retracted after its window has ended
 		n.Windows = w
 	case p.Mode.Blocking:
 		spec.AtEnd = true
 		n.EmitAtEnd()
 	}
 	n.KeyBy(partition)
-	n.TTLs = []flow.Time{spec.TTL}
-	n.Hashed = [][]int{partition}
+	n.State.TTLs = []flow.Time{spec.TTL}
+	n.Distributions = [][]int{partition}
 	return n
 }

@@ -4,14 +4,14 @@ import "github.com/weirstream/weir/flow"
 
 // State describes what the operator of a node stores. All fields but TTLs go into UIDs or savepoints (I2).
 type State struct {
-	// Meaning tells users what is stored, such as "groups of orders by customer". It is empty for a stateless node.
-	// frozen.go has the formats.
-	Meaning string
+	// Description tells users what is stored, such as "groups of orders by customer".
+	// It is empty for a stateless node. frozen.go has the formats.
+	Description string
 	// Parts name the pieces that can be restored one by one after the query has changed: the aggregates of a GROUP BY.
 	Parts []string
-	// How renders the arguments that must stay the same for the state to be restored, such as the kind of a join or the
-	// size of a window. The tables and the keys must stay the same too, and need not be repeated here.
-	How string
+	// Parameters renders the arguments that must stay the same for the state to be restored, such as the kind of a join
+	// or the size of a window. The tables and the keys must stay the same too, and are not repeated here.
+	Parameters string
 	// AtEnd says that the operator emits its final rows at the end of its input, instead of updating them.
 	AtEnd bool
 	// Revised marks a node for which older releases stored wrong rows. It gets another UID, and so starts empty.
@@ -21,7 +21,7 @@ type State struct {
 }
 
 // HasState reports whether the operator stores anything, if only the position of a source or a sink.
-func (n *Node) HasState() bool { return n.Meaning != "" }
+func (n *Node) HasState() bool { return n.State.Description != "" }
 
 // HasKeyedState reports whether n has state, and is neither a source nor a sink.
 func (n *Node) HasKeyedState() bool { return n.HasState() && !n.IsSource() && n.Kind != KindSink }
@@ -32,6 +32,6 @@ func (n *Node) StoresRows() bool { return n.HasKeyedState() && !n.Kind.RestoresP
 // EmitAtEnd makes an updating operator emit only its final rows, at the end of its input. That changes its UID, because
 // the state of the updating operator does not say which rows were emitted already.
 func (n *Node) EmitAtEnd() {
-	n.Changes = false
-	n.AtEnd = true
+	n.Updating = false
+	n.State.AtEnd = true
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// Plans and operators share these terms. Package exec documents them.
+// Plans and operators share these terms. Packages opspec and rowdata document them.
 type (
 	Aggregate   = opspec.Aggregate
 	Band        = opspec.Band

@@ -37,8 +37,8 @@ func (n *Node) preorder(seen map[*Node]bool, visit func(n *Node)) {
 	}
 }
 
-// SkipNames returns the first node, from n upstream, that does more than rename columns.
-func (n *Node) SkipNames() *Node {
+// SkipAliases returns the first node, from n upstream, that does more than rename columns.
+func (n *Node) SkipAliases() *Node {
 	for n.Kind == KindAlias {
 		n = n.Inputs[0]
 	}
@@ -53,7 +53,7 @@ func CountReaders(top *Node) map[*Node]int {
 			continue
 		}
 		for _, in := range n.Inputs {
-			readers[in.SkipNames()]++
+			readers[in.SkipAliases()]++
 		}
 	}
 	return readers
@@ -94,7 +94,7 @@ func (n *Node) HasWatermarks() bool {
 // RetractingNode names the node at which the retractions of n originate, for error messages.
 func (n *Node) RetractingNode() string {
 	for {
-		updating := slices.IndexFunc(n.Inputs, func(in *Node) bool { return in.Changes })
+		updating := slices.IndexFunc(n.Inputs, func(in *Node) bool { return in.Updating })
 		if updating < 0 {
 			return n.Kind.String() + " " + n.Text
 		}

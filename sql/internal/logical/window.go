@@ -21,19 +21,19 @@ func (p *Planner) Window(in *Node, op WindowOp, column int) *Node {
 	if time.Type.Kind == types.TimestampLtz || time.Time == Proctime {
 		spec.Zone = p.zone()
 	}
-	n := &Node{Kind: KindWindowFunction, Inputs: []*Node{in}, Changes: in.Changes && spec.Kind != opspec.Session}
+	n := &Node{Kind: KindWindowFunction, Inputs: []*Node{in}, Updating: in.Updating && spec.Kind != opspec.Session}
 	added := spec.Columns()
 	n.Columns = append(slices.Clone(in.Columns),
 		Field{Name: "window_start", Type: added[0]}, Field{Name: "window_end", Type: added[1]}, Field{Name: "window_time", Type: added[2], Time: time.Time})
 	k := len(in.Columns)
-	n.Windows = &Windows{Start: k, End: k + 1, Time: k + 2, Zone: spec.Zone, Clock: time.Time == Proctime}
+	n.Windows = &Windows{Start: k, End: k + 1, Time: k + 2, Zone: spec.Zone, Proctime: time.Time == Proctime}
 	n.Text = fmt.Sprintf(windowText, spec.Kind.String(), time.Name)
 	if spec.Kind == opspec.Session {
-		n.Meaning = fmt.Sprintf(sessionState, in.TableList(), KeyNames(in, spec.Partition))
-		n.How = fmt.Sprint(spec.Size)
+		n.State.Description = fmt.Sprintf(sessionState, in.TableList(), KeyNames(in, spec.Partition))
+		n.State.Parameters = fmt.Sprint(spec.Size)
 		n.KeyBy(spec.Partition)
 	}
-	n.Same, n.Op, n.reads = fmt.Sprint(spec), (*WindowOp)(&spec), []int{column}
+	n.Digest, n.Op, n.reads = fmt.Sprint(spec), (*WindowOp)(&spec), []int{column}
 	return n
 }
 
@@ -68,7 +68,7 @@ func windowBelow(in *Node) *Node {
 			return at
 		}
 		w := at.Windows
-		if at.Through == nil || w == nil {
+		if at.Mapping == nil || w == nil {
 			return nil
 		}
 		for _, c := range at.reads {
@@ -88,7 +88,7 @@ func wholeSessions(in, function *Node, keys []int) bool {
 			return false
 		}
 		for i, k := range keys {
-			keys[i] = at.Through[k]
+			keys[i] = at.Mapping[k]
 		}
 	}
 	slices.Sort(keys)
@@ -102,18 +102,18 @@ func (p *Planner) paneFunction(in *Node, keys []int, calls []Call) (function *No
 		return nil, nil
 	}
 	function = windowBelow(in)
-	if function == nil || function.Inputs[0].Changes {
+	if function == nil || function.Inputs[0].Updating {
 		return nil, nil
 	}
 	ofWindow := func(k int) bool { // also a second copy of such a column
 		for at := in; at != function && k >= 0; at = at.Inputs[0] {
-			k = at.Through[k]
+			k = at.Mapping[k]
 		}
 		return k >= function.Windows.Start
 	}
 	others = slices.DeleteFunc(slices.Clone(keys), func(k int) bool { return k == w.Start || k == w.End || k == w.Time })
 	switch spec := OpOf[WindowOp](function); {
-	case spec.Kind == opspec.Tumble && !w.Clock, // the plain form does no more
+	case spec.Kind == opspec.Tumble && !w.Proctime, // the plain form does no more
 		spec.Kind == opspec.Hop && spec.Size%spec.Step != 0,
 		spec.Kind == opspec.Session && !wholeSessions(in, function, others),
 		slices.ContainsFunc(others, ofWindow),
@@ -137,7 +137,7 @@ func (p *Planner) AggregatePanes(in *Node, keys []int, calls []Call) (n *Node, o
 	rows := p.Rebase(in, function, p.Window(function.Inputs[0], step, function.reads[0]))
 	rows, read, calls := p.narrowGroups(rows, append(slices.Clone(others), w.Start), calls)
 	window.Types, window.Partition = nil, nil
-	if !w.Clock {
+	if !w.Proctime {
 		window.Rowtime = read[k]
 	}
 	spec := &PaneOp{Types: rows.Types(), Keys: read[:k], Window: window}
@@ -150,16 +150,16 @@ func (p *Planner) AggregatePanes(in *Node, keys []int, calls []Call) (n *Node, o
 		}
 	}
 	order, ordered := append(counts, rest...), make([]Call, len(calls))
-	columns := MovedSets(append(others, w.Start, w.End, w.Time), [][]int{keys})[0]
+	columns := MapColumnSets(append(others, w.Start, w.End, w.Time), [][]int{keys})[0]
 	for i := range calls {
 		ordered[i], columns = calls[order[i]], append(columns, k+3+slices.Index(order, i))
 	}
 	n, aggregates := groupNode(KindPaneWindowAggregate, rows, spec.Keys, ordered)
 	spec.Counts, spec.Aggregates = aggregates[:len(counts)], aggregates[len(counts):]
 	n.Columns = slices.Insert(n.Columns, k, function.Columns[function.Windows.Start:]...)
-	n.Windows, n.Unique = &Windows{k, k + 1, k + 2, w.Zone, w.Clock}, [][]int{UpTo(k + 2)}
+	n.Windows, n.UniqueKeys = &Windows{k, k + 1, k + 2, w.Zone, w.Proctime}, [][]int{UpTo(k + 2)}
 	n.Op = spec
-	n.How = fmt.Sprint(window.Kind, window.Size, window.Step, window.Offset, w.Clock)
-	n.Text, n.Same = fmt.Sprintf(paneText, function.Text, n.Text), n.Same+fmt.Sprint(window)
+	n.State.Parameters = fmt.Sprint(window.Kind, window.Size, window.Step, window.Offset, w.Proctime)
+	n.Text, n.Digest = fmt.Sprintf(paneText, function.Text, n.Text), n.Digest+fmt.Sprint(window)
 	return p.Pick(n, columns), true
 }

@@ -32,7 +32,8 @@ func (p *Plan) combining(n *logical.Node) *exec.Combining {
 	}
 	s := &p.planner.Settings
 	needsRows := func(c logical.Call) bool { return !c.Mergeable() || !isAssociative(c) && !s.TwoPhase }
-	if s.Batch || slices.Contains(s.Disabled, contract.TwoPhaseAggregation) || n.Inputs[0].Changes || slices.ContainsFunc(n.Calls, needsRows) {
+	if s.Batch || slices.Contains(s.Disabled, contract.TwoPhaseAggregation) || n.Inputs[0].Updating ||
+		slices.ContainsFunc(n.Calls, needsRows) {
 		return nil
 	}
 	return &c

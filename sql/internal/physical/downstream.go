@@ -18,7 +18,7 @@ type downstream struct {
 
 // downstreamOfInputs adds n to d, which is downstream of n.
 func (p *Plan) downstreamOfInputs(n *logical.Node, d downstream) downstream {
-	waits := n.AtEnd && !p.of(n).batch && !n.Revised
+	waits := n.State.AtEnd && !p.of(n).batch && !n.State.Revised
 	return downstream{
 		limited:           d.limited || n.Limit > 0,
 		blocks:            d.blocks || n.Sort() != nil || n.Kind.IsAggregate() || waits,

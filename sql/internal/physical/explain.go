@@ -29,7 +29,7 @@ func (p *Plan) Explain(top *logical.Node, o ExplainOptions) string {
 	readers, numbers := logical.CountReaders(top), map[*logical.Node]int{}
 	var write func(n *logical.Node, depth int)
 	write = func(n *logical.Node, depth int) {
-		n = n.SkipNames()
+		n = n.SkipAliases()
 		if depth > 0 {
 			text.WriteString(strings.Repeat("   ", depth-1) + "+- ")
 		}
@@ -60,14 +60,14 @@ func (p *Plan) details(n *logical.Node, changelog bool) (all []string) {
 		all = append(all, n.Text)
 	}
 	all = append(all, p.of(n).notes...)
-	if changelog && n.Changes {
+	if changelog && n.Updating {
 		all = append(all, "changelogMode=[I,UB,UA,D]")
 	} else if changelog {
 		all = append(all, "changelogMode=[I]")
 	}
 	if hasTTL(n) {
-		ttls := make([]string, len(n.TTLs))
-		for i, ttl := range n.TTLs {
+		ttls := make([]string, len(n.State.TTLs))
+		for i, ttl := range n.State.TTLs {
 			ttls[i] = (time.Duration(ttl) * time.Millisecond).String()
 		}
 		all = append(all, "stateTTL=["+strings.Join(ttls, ", ")+"]")
@@ -79,7 +79,7 @@ func (p *Plan) details(n *logical.Node, changelog bool) (all []string) {
 }
 
 func hasTTL(n *logical.Node) bool {
-	return slices.ContainsFunc(n.TTLs, func(ttl flow.Time) bool { return ttl > 0 })
+	return slices.ContainsFunc(n.State.TTLs, func(ttl flow.Time) bool { return ttl > 0 })
 }
 
 // rounded writes an estimate with two significant digits.

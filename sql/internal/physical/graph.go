@@ -78,8 +78,8 @@ func (b *builder) add(n *logical.Node) []int {
 		b.ports[n] = all
 		return all
 	}
-	if n.Keys == nil && !n.IsSource() && len(ins) > 0 && !slices.ContainsFunc(ins, func(from []int) bool { return !b.single(from) }) {
-		n.Single = true // more subtasks would only bring rows out of order
+	if n.PartitionKeys == nil && !n.IsSource() && len(ins) > 0 && !slices.ContainsFunc(ins, func(from []int) bool { return !b.single(from) }) {
+		n.Singleton = true // more subtasks would only bring rows out of order
 	}
 	uid := b.unique(b.uids, b.Scope+b.uid(n), "-")
 	if other := b.Renamed[uid]; other != "" {
@@ -90,7 +90,7 @@ func (b *builder) add(n *logical.Node) []int {
 		New: b.measured(n), Source: b.source(n), Check: func() error { return nil }, Format: b.format(n), Text: rowsText(n),
 		NoChainBefore: n.Async != nil, Revision: b.revision(n), Collects: collects(n, c), About: about(n),
 	})
-	if n.Single {
+	if n.Singleton {
 		step.Parallelism, step.Fixed = 1, true
 	}
 	for i, from := range ins {
@@ -167,19 +167,19 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 	var keys []int
 	combining := b.combining(n)
 	switch {
-	case n.Single:
+	case n.Singleton:
 		if combining != nil {
 			e.Route = &exec.Route{Types: ts, Combining: combining}
 		}
-	case len(n.Keys) == 1 && slices.ContainsFunc(n.Inputs[0].Hashed, func(by []int) bool { return slices.Equal(by, n.Keys[0]) }):
+	case len(n.PartitionKeys) == 1 && isPartitionedBy(n.Inputs[0], n.PartitionKeys[0]):
 		e.Auto, e.Strategy = false, operators.Forward // each row is in the subtask of its key already
 		b.tie(from)
-	case n.Keys != nil:
-		keys = n.Keys[input]
+	case n.PartitionKeys != nil:
+		keys = n.PartitionKeys[input]
 	case feedsSteps(n): // whose order stays as it is
-		e.Record.Changes = n.Inputs[input].Changes
-	case n.Inputs[input].Changes && (b.graph.Nodes[from].Fixed || n.Kind == logical.KindSink):
-		keys = logical.UpTo(len(ts)) // a row must not be taken away before it comes
+		e.Record.Changes = n.Inputs[input].Updating
+	case n.Inputs[input].Updating && (b.graph.Nodes[from].Fixed || n.Kind == logical.KindSink):
+		keys = logical.UpTo(len(ts)) // a retraction must not overtake its row
 	}
 	if keys != nil {
 		form := make(rowdata.Form, len(keys))
@@ -188,8 +188,13 @@ func (b *builder) edge(n *logical.Node, input, from, to int) *jobgraph.Edge {
 		}
 		e.Auto, e.Strategy, e.Route = false, operators.Hash, &exec.Route{Form: form, Columns: keys, Types: ts, Combining: combining}
 	}
-	e.Tied = e.Auto && !n.Single && n.Inputs[input].Changes && !b.graph.Nodes[from].Fixed
+	e.Tied = e.Auto && !n.Singleton && n.Inputs[input].Updating && !b.graph.Nodes[from].Fixed
 	return e
+}
+
+// isPartitionedBy reports whether the output of n is already hash-partitioned by exactly these columns.
+func isPartitionedBy(n *logical.Node, keys []int) bool {
+	return slices.ContainsFunc(n.Distributions, func(by []int) bool { return slices.Equal(by, keys) })
 }
 
 // tie keeps the rows that reach a node in the subtasks to which the last hash exchange has sent them.
@@ -274,8 +279,8 @@ func (p *Plan) described(n *logical.Node) factory {
 
 // descriptionOf names the keys, rows and aggregates in the state of a node.
 func descriptionOf(n *logical.Node) (d exec.Description) {
-	if n.Keys != nil {
-		d.Key = namedColumns(n.Inputs[0], n.Keys[0])
+	if n.PartitionKeys != nil {
+		d.Key = namedColumns(n.Inputs[0], n.PartitionKeys[0])
 	}
 	for _, in := range n.Inputs {
 		if n.StoresRows() {

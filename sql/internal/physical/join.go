@@ -18,13 +18,13 @@ func joinSpec(n *logical.Node) opspec.JoinSpec {
 	for i, side := range []*opspec.Side{&spec.Left, &spec.Right} {
 		side.Types, side.Keys = logical.TypesOf(op.Fields[i]), op.Keys[i]
 		if t := op.Time; t != nil {
-			spec.Interval, spec.Windows, spec.Clock = true, t.Windows, t.Clock
+			spec.Interval, spec.Windows, spec.Clock = true, t.Windows, t.Proctime
 			side.Rowtime, side.Keep, side.Unique, side.ToEpoch = t.Rowtime[i], t.Keep[i], t.Unique[i], toEpoch(t.Zones[i])
 		} else {
-			side.TTL = n.TTLs[i]
+			side.TTL = n.State.TTLs[i]
 		}
 	}
-	spec.Right.AppendOnly = !n.Inputs[logical.RightSide].Changes
+	spec.Right.AppendOnly = !n.Inputs[logical.RightSide].Updating
 	fields, width := slices.Concat(op.Fields[:]...), len(op.Fields[logical.LeftSide])
 	spec.AnyOf = anyOf(op.Conditions, fields, width, false)
 	if spec.AnyOf == nil && op.Kind >= opspec.Semi && spec.Right.AppendOnly { // a range has many rows, but one match is enough here
@@ -79,7 +79,7 @@ next:
 func alternatives(e expr.Expr, both []logical.Field, n int, ranges bool) (pairs []opspec.Comparison, nulls []int, ok bool) {
 	column := func(x expr.Expr) (int, bool) {
 		k := logical.ColumnOf(x)
-		return k, k >= 0 && !both[k].Clock && both[k].Time != logical.Proctime
+		return k, k >= 0 && !both[k].FromProctime && both[k].Time != logical.Proctime
 	}
 	c, isCall := e.(*expr.Call)
 	switch {

@@ -41,10 +41,10 @@ func rises(c logical.Call, o rowdata.Order) bool {
 // column of n copies, or -1.
 func beforeProjections(n *logical.Node) (_ *logical.Node, origin []int) {
 	origin = logical.UpTo(len(n.Columns))
-	for n = n.SkipNames(); n.IsCalc() && !n.IsFilter() && n.Async == nil && n.Through != nil; n = n.Inputs[0].SkipNames() {
+	for n = n.SkipAliases(); n.IsCalc() && !n.IsFilter() && n.Async == nil && n.Mapping != nil; n = n.Inputs[0].SkipAliases() {
 		for i, c := range origin {
 			if c >= 0 {
-				origin[i] = n.Through[c]
+				origin[i] = n.Mapping[c]
 			}
 		}
 	}

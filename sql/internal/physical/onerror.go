@@ -33,7 +33,7 @@ func (p *Plan) planErrors() {
 	for _, n := range logical.InputsFirst(p.sinks...) {
 		switch op := n.Op.(type) {
 		case *logical.NormalizeOp:
-			for in := n.Inputs[0].SkipNames(); ; in = in.Inputs[0].SkipNames() {
+			for in := n.Inputs[0].SkipAliases(); ; in = in.Inputs[0].SkipAliases() {
 				p.of(in).upserts = true
 				if !in.IsCalc() && logical.OpOf[logical.WatermarkOp](in) == nil {
 					break
@@ -48,7 +48,7 @@ func (p *Plan) planErrors() {
 				continue
 			}
 			top, _ := beforeProjections(n.Inputs[0])
-			for in := n.Inputs[0].SkipNames(); in != top; in = in.Inputs[0].SkipNames() {
+			for in := n.Inputs[0].SkipAliases(); in != top; in = in.Inputs[0].SkipAliases() {
 				p.of(in).rising = true
 			}
 		}
@@ -66,7 +66,7 @@ func (p *Plan) planVersions() {
 		passes := c.versions && (n.IsCalc() || n.Op == nil || logical.OpOf[logical.WatermarkOp](n) != nil)
 		for i, in := range n.Inputs {
 			switch input := p.of(in); {
-			case join != nil && i == 1 && in.Changes:
+			case join != nil && i == 1 && in.Updating:
 				input.versions, input.versionKey = true, union(input.versionKey, join.Right.Keys)
 				if !join.Now {
 					input.versionKey = union(input.versionKey, []int{join.Right.Rowtime})
@@ -99,14 +99,15 @@ func (p *Plan) planKeyDeletes(in *logical.Node, key []int) {
 		in = in.Inputs[0]
 	}
 	scan, origin := beforeProjections(in)
-	if scan.Scan() == nil || !scan.Changes || scan.Unique == nil || !logical.ContainsAll(logical.Picked(origin, key), scan.Unique[0]) {
+	if scan.Scan() == nil || !scan.Updating || scan.UniqueKeys == nil ||
+		!logical.ContainsAll(logical.Picked(origin, key), scan.UniqueKeys[0]) {
 		return
 	}
 	p.of(scan).keyDeletes = true
-	if len(p.sinks) > 1 || len(key) != len(scan.Unique[0]) { // other readers need exact retractions
+	if len(p.sinks) > 1 || len(key) != len(scan.UniqueKeys[0]) { // other readers need exact retractions
 		return
 	}
-	for n := in.SkipNames(); n != scan; n = n.Inputs[0].SkipNames() {
+	for n := in.SkipAliases(); n != scan; n = n.Inputs[0].SkipAliases() {
 		p.of(n).upserts = true
 	}
 	p.of(scan).upserts = true
@@ -148,9 +149,9 @@ func (p *Plan) calcPolicy(n *logical.Node) opspec.ErrorPolicy {
 			return versionKeyFailure
 		case c.upserts && !c.versions && !copiesKey(n):
 			return keylessFailure
-		case c.upserts || !n.Changes:
+		case c.upserts || !n.Updating:
 			return ""
-		case f.Expr == nil && n.Unique != nil:
+		case f.Expr == nil && n.UniqueKeys != nil:
 			return untimedFailure
 		case f.Expr == nil && c.volatile != nil, isPartOf(f, volatileExpressions(n, c)):
 			return volatileFailure
@@ -190,7 +191,7 @@ func isPartOf(f *expr.Failure, all []expr.Expr) bool {
 // copiesKey reports whether n passes its primary key on without computing it.
 func copiesKey(n *logical.Node) bool {
 	computed := func(c int) bool { _, call := n.Expressions[c].(*expr.Call); return call }
-	return n.Expressions == nil || len(n.Unique) > 0 && !slices.ContainsFunc(n.Unique[0], computed)
+	return n.Expressions == nil || len(n.UniqueKeys) > 0 && !slices.ContainsFunc(n.UniqueKeys[0], computed)
 }
 
 // deletion makes a Delete of an upsert that n skips; nil if the rows of n are no upserts. Its computed columns are NULL,
@@ -216,7 +217,7 @@ func (p *Plan) joinCondition(n *logical.Node, conditions []expr.Expr, fields []l
 		return nil
 	}
 	policy := p.errorPolicy(fields)
-	if slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Changes }) {
+	if slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Updating }) {
 		volatile := slices.DeleteFunc(slices.Clone(conditions), expr.IsDeterministic)
 		policy.Unsound = func(f *expr.Failure, _ operators.Op) string {
 			if isPartOf(f, volatile) {

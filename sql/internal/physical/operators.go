@@ -61,7 +61,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(join.New, p.compiledJoin(n))
 	case *logical.TemporalJoinOp:
 		spec := op.TemporalSpec
-		spec.Condition, spec.Stepwise = p.joinCondition(n, op.Conditions, n.Columns), !c.used.reach.seesOrder
+		spec.Condition, spec.Stepwise = p.joinCondition(n, op.Conditions, n.Columns), !c.used.downstream.seesOrder
 		return creating(join.NewTemporal, spec)
 	case *logical.LookupJoinOp:
 		return p.lookupJoin(n, op)
@@ -108,7 +108,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(exec.NewUnnest, opspec.UnnestSpec(*op))
 	case *logical.MatchOp:
 		spec := p.matchSpec(op)
-		spec.Stepwise, spec.OnError = !c.used.reach.seesOrder, p.errorPolicy(n.Inputs[0].Columns)
+		spec.Stepwise, spec.OnError = !c.used.downstream.seesOrder, p.errorPolicy(n.Inputs[0].Columns)
 		return creating(match.New, spec)
 	case *logical.ProcessOp:
 		return creating(remote.NewProcess, op.ProcessSpec)
@@ -129,7 +129,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(changelog.NewUpsertMaterializer, *c.last)
 	case *logical.WatermarkOp:
 		spec := op.ScanSpec
-		spec.Calc.Types, spec.Watermark, spec.Coalesce = n.Types(), p.kernel(op.WatermarkExpr), !c.used.reach.seesEachWatermark
+		spec.Calc.Types, spec.Watermark, spec.Coalesce = n.Types(), p.kernel(op.WatermarkExpr), !c.used.downstream.seesEachWatermark
 		spec.Calc.OnError, spec.Calc.Deletion = p.calcPolicy(n), p.deletion(n)
 		return creating(exec.NewWatermarkAssigner, spec)
 	case *logical.SinkOp:
@@ -215,7 +215,7 @@ func (p *Plan) calcSpec(n *logical.Node) *opspec.CalcSpec {
 		spec.Columns = []func(*opspec.Runtime) opspec.Kernel{}
 	}
 	if n.IsCalc() && n.Async == nil {
-		spec.Fallback = p.sparing(n.Expressions, len(n.Inputs[0].Columns), spec.Types, p.of(n).used)
+		spec.Fallback = p.prunedProjection(n.Expressions, len(n.Inputs[0].Columns), spec.Types, p.of(n).used)
 	}
 	return spec
 }
@@ -231,7 +231,7 @@ func remoteCalc(n *logical.Node, calc opspec.CalcSpec, upserts *exec.UpsertCalcS
 // overSpec adds the functions of an OVER to its spec. used is what its readers use.
 func overSpec(n *logical.Node, used demand) opspec.OverSpec {
 	spec := logical.OpOf[logical.OverOp](n).OverSpec
-	spec.Stepwise = !used.reach.seesOrder
+	spec.Stepwise = !used.downstream.seesOrder
 	for _, c := range n.Calls {
 		a := c.Spec
 		switch name := c.Signature.Name; {

@@ -15,10 +15,10 @@ func prefilterOf(n *logical.Node, d demand) *prefilter.Filter {
 	if op.WatermarkExpr != nil {
 		d.early = union(d.early, append(expr.Columns(op.WatermarkExpr), op.Rowtime))
 	}
-	if n.Changes { // a delete that has only its key bypasses the filters before an upsert sink
-		d.early = union(d.early, slices.Concat(n.Unique...))
+	if n.Updating { // a delete that has only its key bypasses the filters before an upsert sink
+		d.early = union(d.early, slices.Concat(n.UniqueKeys...))
 	}
-	d = d.below(n.Expressions, len(op.Read))
+	d = d.beforeProjection(n.Expressions, len(op.Read))
 	var readers []prefilter.Test
 	for _, conditions := range d.anyOf {
 		readers = append(readers, prefilter.And(testsOf(conditions)))

@@ -12,8 +12,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// When a job is planned, each node is told what the nodes above it use of its rows. Sources read less then, and
-// projections do not fail for values that nobody sees. No node is moved or taken out, so state keeps its names.
+// This file does filter, projection and limit pushdown. It computes, from the sinks towards the sources, what the readers
+// of each node use of its rows. Sources then read less, and projections do not fail for values that are never used.
+// No node is moved or removed, so UIDs do not change.
 
 // demand is what the readers of a node use.
 type demand struct {
@@ -27,13 +28,13 @@ type demand struct {
 	limit int
 	// passing is how many rows that pass anyOf are enough. It is 0 if anyOf lacks a condition.
 	passing int
-	// reach summarizes the operators between the node and the sinks.
-	reach downstream
-	// watermarks says that a node above goes by watermarks. Rows that a filter drops move these, too.
+	// downstream summarizes the operators between the node and the sinks.
+	downstream downstream
+	// watermarks says that an operator downstream uses watermarks. Rows that a filter drops advance them too.
 	watermarks bool
 }
 
-// These limits keep planning linear. What is beyond them is not handed down.
+// These limits keep planning linear. Conditions beyond them are not pushed down.
 const (
 	maxReaders    = 16
 	maxConditions = 32 // of one reader
@@ -64,7 +65,7 @@ func (p *Plan) pushDown() {
 		}
 		for _, in := range n.Inputs {
 			d := demandOn(n, in, c.used)
-			d.reach = p.downstreamOfInputs(n, c.used.reach)
+			d.downstream = p.downstreamOfInputs(n, c.used.downstream)
 			if other, shared := demands[in]; shared {
 				d = d.or(other)
 			}
@@ -79,13 +80,13 @@ func (p *Plan) filterStep(step *contract.Step, d demand) {
 	}
 }
 
-// or is what two readers use together.
+// or returns what two readers use together.
 func (d demand) or(other demand) demand {
 	both := demand{anyOf: slices.Concat(d.anyOf, other.anyOf), watermarks: d.watermarks || other.watermarks}
 	if len(both.anyOf) > maxReaders {
 		both.anyOf = everyRow
 	}
-	both.reach, both.early = d.reach.merge(other.reach), union(d.early, other.early)
+	both.downstream, both.early = d.downstream.merge(other.downstream), union(d.early, other.early)
 	if d.limit > 0 && other.limit > 0 {
 		both.limit = max(d.limit, other.limit)
 	}
@@ -102,40 +103,41 @@ func (d demand) filters() bool {
 	return !slices.ContainsFunc(d.anyOf, func(all []expr.Expr) bool { return len(all) == 0 })
 }
 
-// demandOn is what a node uses of an input, when d is used of the node.
+// demandOn returns what n uses of its input in, given that its own readers use d.
 func demandOn(n *logical.Node, in *logical.Node, d demand) demand {
 	switch {
-	case n.Op == nil: // a union, or other names
+	case n.Op == nil: // a union or an alias
 		return d
 	case n.IsFilter():
-		return d.behind(n.Expressions)
+		return d.beforeFilter(n.Expressions)
 	case n.Kind == logical.KindCalc:
-		return d.below(n.Expressions, len(in.Columns))
+		return d.beforeProjection(n.Expressions, len(in.Columns))
 	case countsRows(n):
 		return demand{anyOf: everyRow, columns: make([]bool, len(in.Columns)), watermarks: d.watermarks}
 	}
 	return demand{anyOf: everyRow, limit: n.Limit, passing: n.Limit, watermarks: d.watermarks || !ignoresWatermarks(n)}
 }
 
-// countsRows says that a node is an aggregate that reads no column. Other aggregates have a projection of what they
-// read in front.
+// countsRows reports whether n is an aggregation that reads no column, such as COUNT(*). Other aggregations follow a
+// projection of the columns that they read.
 func countsRows(n *logical.Node) bool {
 	reads := func(c logical.Call) bool { return len(c.Spec.Args) > 0 || c.Spec.Filter >= 0 }
 	return n.Kind == logical.KindGroupAggregate && len(n.Columns) == len(n.Calls) && !slices.ContainsFunc(n.Calls, reads)
 }
 
-// ignoresWatermarks says that a node gives the same rows whatever the watermarks are.
+// ignoresWatermarks reports whether a node gives the same rows whatever the watermarks are.
 func ignoresWatermarks(n *logical.Node) bool {
 	switch n.Kind {
-	case logical.KindGroupAggregate, logical.KindDistinct, logical.KindJoin, logical.KindLookupJoin, logical.KindRank, logical.KindExpand, logical.KindCorrelate, logical.KindSingleValue, logical.KindSinkMaterializer,
+	case logical.KindGroupAggregate, logical.KindDistinct, logical.KindJoin, logical.KindLookupJoin, logical.KindRank,
+		logical.KindExpand, logical.KindCorrelate, logical.KindSingleValue, logical.KindSinkMaterializer,
 		logical.KindChangelogNormalize, logical.KindMaterialize:
 		return true
 	}
 	return n.Kind == logical.KindSink && !logical.OpOf[logical.SinkOp](n).Partitioned && !feedsSteps(n)
 }
 
-// behind is the demand on the input of a filter.
-func (d demand) behind(conditions []expr.Expr) demand {
+// beforeFilter is the demand on the input of a filter.
+func (d demand) beforeFilter(conditions []expr.Expr) demand {
 	in := demand{columns: slices.Clone(d.columns), watermarks: d.watermarks}
 	if d.filters() {
 		in.early = d.early
@@ -157,8 +159,8 @@ func (d demand) behind(conditions []expr.Expr) demand {
 	return in
 }
 
-// below is the demand on the input of a projection. That input has width columns.
-func (d demand) below(columns []expr.Expr, width int) demand {
+// beforeProjection is the demand on the input of a projection. That input has width columns.
+func (d demand) beforeProjection(columns []expr.Expr, width int) demand {
 	in := demand{columns: make([]bool, width), limit: d.limit, passing: d.passing, watermarks: d.watermarks}
 	for i, x := range columns {
 		if d.columns == nil || d.columns[i] {
@@ -196,8 +198,9 @@ func (d *demand) use(x expr.Expr) {
 	})
 }
 
-// sparing is a projection that works out only what is used; nil if all is. Unused columns are null.
-func (p *Plan) sparing(columns []expr.Expr, width int, ts []types.Type, d demand) *opspec.CalcSpec {
+// prunedProjection returns a projection that computes only the rows and columns that are used, or nil if all are.
+// Unused columns are null.
+func (p *Plan) prunedProjection(columns []expr.Expr, width int, ts []types.Type, d demand) *opspec.CalcSpec {
 	computes := slices.ContainsFunc(columns, func(x expr.Expr) bool { _, call := x.(*expr.Call); return call })
 	if !computes || !d.filters() && !slices.Contains(d.columns, false) {
 		return nil
@@ -209,7 +212,7 @@ func (p *Plan) sparing(columns []expr.Expr, width int, ts []types.Type, d demand
 		}
 		spec.Columns = append(spec.Columns, p.kernel(x))
 	}
-	if in := d.below(columns, width); in.filters() {
+	if in := d.beforeProjection(columns, width); in.filters() {
 		spec.Filters = append(spec.Filters, p.usedRows(in))
 	}
 	return spec

@@ -73,8 +73,8 @@ func (f runtimeFilters) push(filter *batch.RuntimeFilter, at inputOf, c int) {
 			f.push(filter, inputOf{n, i}, c)
 		}
 		return
-	case n.IsCalc() && n.Through != nil && n.Through[c] >= 0:
-		f.push(filter, inputOf{n, 0}, n.Through[c])
+	case n.IsCalc() && n.Mapping != nil && n.Mapping[c] >= 0:
+		f.push(filter, inputOf{n, 0}, n.Mapping[c])
 		return
 	case f.plan.of(n).batch && c < len(groupKeys(n)):
 		f.push(filter, inputOf{n, 0}, groupKeys(n)[c])

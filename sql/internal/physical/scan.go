@@ -20,15 +20,15 @@ func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *opspec.ScanSpec, notes []
 	spec := op.ScanSpec
 	spec.Calc = *p.calcSpec(n)
 	spec.Prefilter = prefilterOf(n, d)
-	spec.SkipNullRetractions = n.Changes && !p.of(n).upserts && !p.of(n).keyDeletes
+	spec.SkipNullRetractions = n.Updating && !p.of(n).upserts && !p.of(n).keyDeletes
 	browses := p.protectQueue(&spec, op, d)
 	if op.WatermarkExpr != nil {
 		d = p.planScanWatermarks(&spec, op, d)
 	}
-	spec.Calc.Fallback = p.sparing(n.Expressions, len(op.Read), n.Types(), d)
+	spec.Calc.Fallback = p.prunedProjection(n.Expressions, len(op.Read), n.Types(), d)
 
 	// So far d was about the table's columns, including computed ones. The connector knows only those that it reads.
-	d = d.below(n.Expressions, len(op.Read))
+	d = d.beforeProjection(n.Expressions, len(op.Read))
 	notes = p.pushIntoConnector(&spec, op, d)
 	if d.limit > 0 && (browses || op.From.Generated || spec.Source.Bounded()) {
 		spec.Limit = d.limit
@@ -41,7 +41,7 @@ func (p *Plan) scanSpec(n *logical.Node, d demand) (_ *opspec.ScanSpec, notes []
 // all rows if an operator downstream uses the watermarks, since a row that is filtered out advances them too.
 func (p *Plan) planScanWatermarks(spec *opspec.ScanSpec, op *logical.ScanOp, d demand) demand {
 	spec.Watermark = p.kernel(op.WatermarkExpr)
-	spec.Coalesce = !d.reach.seesEachWatermark
+	spec.Coalesce = !d.downstream.seesEachWatermark
 	// A null event time fails the job only in a row that reaches an operator which needs it. Timed selects those rows.
 	switch {
 	case op.From.NullRowtimes && !d.watermarks:

@@ -18,15 +18,15 @@ func (p *Plan) storedGroup(top *logical.Node) (_ *logical.Node, spec aggregation
 	if p.of(n).retired {
 		n = n.Inputs[0]
 	}
-	for n = n.SkipNames(); n.IsCalc() && n.Async == nil; n = n.Inputs[0].SkipNames() {
+	for n = n.SkipAliases(); n.IsCalc() && n.Async == nil; n = n.Inputs[0].SkipAliases() {
 		spec.Calcs = slices.Insert(spec.Calcs, 0, *p.calcSpec(n))
 		if n.IsFilter() {
 			continue
 		}
-		if n.Through == nil || slices.Contains(key, -1) {
+		if n.Mapping == nil || slices.Contains(key, -1) {
 			return nil, spec
 		}
-		key = logical.Picked(n.Through, key)
+		key = logical.Picked(n.Mapping, key)
 	}
 	group := logical.OpOf[logical.GroupOp](n)
 	if group == nil || !p.keepsSmallGroups(n, group) || !slices.Equal(key, logical.UpTo(len(group.Keys))) {

@@ -22,11 +22,11 @@ func (p *Plan) protectQueue(spec *opspec.ScanSpec, op *logical.ScanOp, d demand)
 	if op.From.Limited == nil {
 		return false
 	}
-	if d.reach.blocks && p.planner.Settings.Batch {
+	if d.downstream.blocks && p.planner.Settings.Batch {
 		spec.Source = failingSource{spec.Source, errQueueNeverEnds}
 		return false
 	}
-	if !d.reach.limited {
+	if !d.downstream.limited {
 		return false
 	}
 	source, err := op.From.Limited(op.Read, d.limit)

@@ -122,14 +122,14 @@ func (p *Plan) deliverDeletes(sink *logical.Node, volatile map[*logical.Node][]b
 		// A restored job starts such a feed empty. That is harmless only if each delete of the source ends its key in the sink.
 		if last == nil && !o.direct && !o.merged && o.injective() {
 			last = p.planner.Materializer(in, op.Upserts, opspec.KeepNewest)
-			last.How += p.identity(sink)
+			last.State.Parameters += p.identity(sink)
 			p.of(last).last.Upserts, p.of(last).last.Volatile, feeds[0] = true, volatile[in], last
 		}
 		switch {
 		case last != nil && (last == reader || !o.merged && o.injective()):
 			keys := &logical.Node{
 				Kind: logical.KindCalc, Text: fmt.Sprintf(logical.DeletedKeysText, o.source.Inputs[0].Text), Inputs: []*logical.Node{o.source},
-				Columns: logical.Picked(in.Columns, op.Upserts), Changes: true, Op: creating(exec.NewCalc, p.keySpec(&o)),
+				Columns: logical.Picked(in.Columns, op.Upserts), Updating: true, Op: creating(exec.NewCalc, p.keySpec(&o)),
 			}
 			c := p.of(last)
 			c.deletes, c.last.Deletes, p.of(keys).output = append(c.deletes, keys), true, opspec.DeletesOutput
@@ -162,7 +162,7 @@ func (p *Plan) upsertFeed(sink, top *logical.Node, o *keyOrigin, retractByKey bo
 	}
 	n := &logical.Node{
 		Kind: logical.KindCalc, Text: fmt.Sprintf(logical.UpsertsText, sink.Text),
-		Inputs: []*logical.Node{o.source}, Columns: top.Columns, Changes: true,
+		Inputs: []*logical.Node{o.source}, Columns: top.Columns, Updating: true,
 	}
 	n.Offload(o.steps...)
 	n.Op = creating(exec.NewUpsertCalc, spec)
@@ -197,7 +197,7 @@ func (b *builder) addRevisedEdges(n *logical.Node, to int) {
 		}
 	}
 	for _, keys := range b.of(n).deletes {
-		byKey := &logical.Node{Inputs: []*logical.Node{keys}, Keys: [][]int{logical.UpTo(len(keys.Columns))}}
+		byKey := &logical.Node{Inputs: []*logical.Node{keys}, PartitionKeys: [][]int{logical.UpTo(len(keys.Columns))}}
 		add(b.edge(byKey, 0, b.ports[keys][0], to), 1)
 	}
 }
@@ -207,7 +207,7 @@ func (b *builder) addRevisedEdges(n *logical.Node, to int) {
 
 // volatileColumns marks the volatile columns of n; nil if there are none. known has those of its inputs.
 func volatileColumns(n *logical.Node, known map[*logical.Node][]bool) []bool {
-	if !n.Changes {
+	if !n.Updating {
 		return nil
 	}
 	marks := make([]bool, len(n.Columns))
@@ -224,7 +224,8 @@ func volatileColumns(n *logical.Node, known map[*logical.Node][]bool) []bool {
 		for c, x := range n.Expressions {
 			marks[c] = logical.IsVolatile(x, known[n.Inputs[0]])
 		}
-	case n.Kind == logical.KindLookupJoin || n.Kind == logical.KindTemporalJoin || n.Kind == logical.KindCorrelate || n.Kind == logical.KindWindowFunction:
+	case n.Kind == logical.KindLookupJoin || n.Kind == logical.KindTemporalJoin,
+		n.Kind == logical.KindCorrelate || n.Kind == logical.KindWindowFunction:
 		in := n.Inputs[0]
 		copy(marks, known[in])
 		for c := len(in.Columns); c < len(marks); c++ {
@@ -242,21 +243,21 @@ func volatileColumns(n *logical.Node, known map[*logical.Node][]bool) []bool {
 func (p *Plan) stabilize(n *logical.Node, volatile map[*logical.Node][]bool) {
 	for i, in := range n.Inputs {
 		spec := opspec.MaterializerSpec{Types: in.Types(), Volatile: volatile[in]}
-		if n.Keys != nil {
-			spec.Key = n.Keys[i]
+		if n.PartitionKeys != nil {
+			spec.Key = n.PartitionKeys[i]
 		}
 		if spec.Volatile == nil || slices.ContainsFunc(spec.Key, func(c int) bool { return spec.Volatile[c] }) {
 			continue
 		}
-		if i < len(n.TTLs) {
-			spec.TTL = n.TTLs[i]
+		if i < len(n.State.TTLs) {
+			spec.TTL = n.State.TTLs[i]
 		}
 		feed := &logical.Node{
-			Kind: logical.KindStabilize, Inputs: []*logical.Node{in}, Columns: in.Columns, Changes: true,
+			Kind: logical.KindStabilize, Inputs: []*logical.Node{in}, Columns: in.Columns, Updating: true,
 			Op: creating(changelog.NewStabilizer, spec),
 			State: logical.State{
-				How:     fmt.Sprintln(p.identity(n), i),
-				Meaning: fmt.Sprintf(logical.StabilizeState, in.TableList(), logical.KeyNames(in, spec.Key)),
+				Parameters:  fmt.Sprintln(p.identity(n), i),
+				Description: fmt.Sprintf(logical.StabilizeState, in.TableList(), logical.KeyNames(in, spec.Key)),
 			},
 		}
 		feed.KeyBy(spec.Key)

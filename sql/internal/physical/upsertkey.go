@@ -55,8 +55,8 @@ func (t *keyTracer) trace(n *logical.Node, o keyOrigin) {
 		if o.restrict(func(c int) int { return indexIf(slices.Contains(key, c), c) }) && logical.ContainsAll(o.reads(), key) {
 			t.found = append(t.found, o)
 		}
-	case n.Scan() != nil && n.Changes && n.Unique != nil:
-		known := func(c int) bool { return slices.Contains(n.Unique[0], c) || n.Scan().Unstable[c] }
+	case n.Scan() != nil && n.Updating && n.UniqueKeys != nil:
+		known := func(c int) bool { return slices.Contains(n.UniqueKeys[0], c) || n.Scan().Unstable[c] }
 		for _, x := range o.conditions {
 			o.tested = append(o.tested, slices.DeleteFunc(expr.Columns(x), known)...)
 		}
@@ -95,11 +95,12 @@ func inputColumn(n *logical.Node, input, c int) int {
 	switch n.Kind {
 	case logical.KindAlias, logical.KindUnion:
 		return c
-	case logical.KindRank, logical.KindDistinct, logical.KindOverAggregate, logical.KindLookupJoin, logical.KindTemporalJoin, logical.KindCorrelate:
+	case logical.KindRank, logical.KindDistinct, logical.KindOverAggregate,
+		logical.KindLookupJoin, logical.KindTemporalJoin, logical.KindCorrelate:
 		return indexIf(input == 0 && c < width, c)
 	case logical.KindGroupAggregate:
-		if n.Keys != nil && c < len(n.Keys[0]) {
-			return n.Keys[0][c]
+		if n.PartitionKeys != nil && c < len(n.PartitionKeys[0]) {
+			return n.PartitionKeys[0][c]
 		}
 	case logical.KindJoin:
 		side := min(c/max(width, 1), 1)
@@ -107,8 +108,8 @@ func inputColumn(n *logical.Node, input, c int) int {
 		if side == input {
 			return c
 		}
-		if n.Keys != nil && n.Join().Kind == opspec.Inner && slices.Contains(n.Keys[side], c) {
-			return n.Keys[input][slices.Index(n.Keys[side], c)]
+		if n.PartitionKeys != nil && n.Join().Kind == opspec.Inner && slices.Contains(n.PartitionKeys[side], c) {
+			return n.PartitionKeys[input][slices.Index(n.PartitionKeys[side], c)]
 		}
 	}
 	return -1
@@ -157,7 +158,7 @@ func (o *keyOrigin) injective() bool {
 	for _, x := range o.key {
 		kept = append(kept, logical.LosslessColumn(x))
 	}
-	return logical.ContainsAll(kept, o.source.Unique[0])
+	return logical.ContainsAll(kept, o.source.UniqueKeys[0])
 }
 
 // keySpec computes the sink's key from rows of the source that may have nothing but their key.

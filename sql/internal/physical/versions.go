@@ -31,8 +31,8 @@ var batchOperators = []struct {
 	{contract.BatchV4, logical.KindRank, isBatchRank},
 	{contract.BatchV4, logical.KindWindowRank, isBatchRank},
 	{contract.BatchV4, logical.KindDeduplicate, isBatchRank},
-	{contract.BatchV4, logical.KindWindowAggregate, func(n *logical.Node) bool { return !logical.OpOf[logical.GroupOp](n).Clock && mayWaitForEnd(n) }},
-	{contract.BatchV4, logical.KindSingleValue, func(n *logical.Node) bool { return n.Keys != nil && mayWaitForEnd(n) }}, // else it keeps one row
+	{contract.BatchV4, logical.KindWindowAggregate, isBatchWindowAggregate},
+	{contract.BatchV4, logical.KindSingleValue, isBatchSingleValue},
 }
 
 // OperatorsOf returns the batch operators of a plan version. Streaming mode, which is 0, has none.
@@ -51,11 +51,18 @@ func (o Operators) Batch(n *logical.Node) bool { return n.MayBlock && o[n.Kind] 
 
 // hasFinalInputs reports whether the inputs of n end, and have no retractions.
 func hasFinalInputs(n *logical.Node) bool {
-	return !slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Changes || !in.Bounded() })
+	return !slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Updating || !in.Bounded() })
 }
 
 // mayWaitForEnd is hasFinalInputs for a node whose streaming operator emits rows by watermarks.
 func mayWaitForEnd(n *logical.Node) bool { return hasFinalInputs(n) && !n.HasWatermarks() }
+
+func isBatchWindowAggregate(n *logical.Node) bool {
+	return !logical.OpOf[logical.GroupOp](n).Clock && mayWaitForEnd(n)
+}
+
+// isBatchSingleValue is false without keys: the streaming operator then stores only one row.
+func isBatchSingleValue(n *logical.Node) bool { return n.PartitionKeys != nil && mayWaitForEnd(n) }
 
 func isBatchRank(n *logical.Node) bool {
 	return logical.OpOf[logical.RankOp](n).AtEnd && hasFinalInputs(n) || n.Limit == 0 && mayWaitForEnd(n)

@@ -13,7 +13,7 @@ import (
 // observesWatermarks reports whether results could change if n got fewer watermarks, although the same rows of the sources are late.
 // ordered says that the order of its output matters.
 func observesWatermarks(n *logical.Node, ordered bool) bool {
-	changes := slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Changes })
+	changes := slices.ContainsFunc(n.Inputs, func(in *logical.Node) bool { return in.Updating })
 	if changes && !ignoresWatermarks(n) && !ignoresOrder(n) { // a retraction has the time of an older row, and may be late
 		return true
 	}

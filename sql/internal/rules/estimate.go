@@ -131,8 +131,8 @@ func (s estimator) derive(n *logical.Node) estimate {
 		return e
 	case n.Sort() != nil && n.Sort().Limit >= 0:
 		in.rows = min(in.rows, float64(n.Sort().Limit))
-	case len(n.Unique) > 0 && (n.Kind == logical.KindSingleValue || n.Kind == logical.KindRank):
-		in.rows = groupEstimate(&in, n.Unique[0], 0).rows
+	case len(n.UniqueKeys) > 0 && (n.Kind == logical.KindSingleValue || n.Kind == logical.KindRank):
+		in.rows = groupEstimate(&in, n.UniqueKeys[0], 0).rows
 	case n.Kind == logical.KindRank:
 		in.rows *= rangeShare
 	case n.Kind == logical.KindCorrelate:

@@ -36,7 +36,7 @@ func (o *optimizer) chooseBuildSides() {
 			l, r := o.bytes(n.Inputs[0]), o.bytes(n.Inputs[1])
 			op.BuildLeft = l < r
 			// Without keys, the alternative is a single subtask.
-			op.Broadcast = min(l, r) <= threshold && (n.Single || max(l, r) >= minBroadcastRatio*min(l, r))
+			op.Broadcast = min(l, r) <= threshold && (n.Singleton || max(l, r) >= minBroadcastRatio*min(l, r))
 		}
 		op.Broadcast = op.Broadcast && op.CanBroadcast()
 		return o.BatchJoin(n.Inputs[0], n.Inputs[1], op)
@@ -65,7 +65,7 @@ func (o *optimizer) splitAggregates() {
 			return n
 		}
 		in, keys := n.Inputs[0], n.Group().Keys
-		partitioned := slices.ContainsFunc(in.Hashed, func(by []int) bool { return slices.Equal(by, keys) })
+		partitioned := slices.ContainsFunc(in.Distributions, func(by []int) bool { return slices.Equal(by, keys) })
 		if partitioned || o.estimate(in).rows < minGroupRows*o.estimate(n).rows {
 			return n
 		}

@@ -15,12 +15,12 @@ func mergeCommon(sinks []*logical.Node) {
 			return m
 		}
 		as[n] = n
-		id := n.Kind.String() + "\n" + n.Same
+		id := n.Kind.String() + "\n" + n.Digest
 		for i, in := range n.Inputs {
 			n.Inputs[i] = visit(in)
-			id += fmt.Sprintf("\n%p", n.Inputs[i].SkipNames())
+			id += fmt.Sprintf("\n%p", n.Inputs[i].SkipAliases())
 		}
-		if n.Same == "" {
+		if n.Digest == "" {
 			return n
 		}
 		if m := known[id]; m != nil {

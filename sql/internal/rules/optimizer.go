@@ -38,7 +38,7 @@ func (o *optimizer) shared(n *logical.Node) bool { return o.readers[n] > 1 }
 func (o *optimizer) bottomUp(rewrite func(n *logical.Node) *logical.Node) {
 	o.topDown(func(n *logical.Node, visit func(*logical.Node) *logical.Node) *logical.Node {
 		n = o.withVisited(n, visit)
-		if n.Changes {
+		if n.Updating {
 			return n
 		}
 		return rewrite(n)

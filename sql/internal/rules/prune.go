@@ -37,9 +37,9 @@ type pruned struct {
 	columns []int
 }
 
-func (r pruned) position(old int) int { return logical.Moved(r.columns, old) }
+func (r pruned) position(old int) int { return logical.MapColumn(r.columns, old) }
 
-func (r pruned) positions(old []int) []int { return logical.MovedSets(r.columns, [][]int{old})[0] }
+func (r pruned) positions(old []int) []int { return logical.MapColumnSets(r.columns, [][]int{old})[0] }
 
 func columnsIn(all []expr.Expr) (columns []int) {
 	for _, x := range all {
@@ -72,7 +72,7 @@ func (p pruner) reads(n *logical.Node, input int) []int {
 	used, width := p.used[n], len(n.Inputs[input].Columns)
 	var all []int
 	switch {
-	case n.Changes:
+	case n.Updating:
 		return logical.UpTo(width)
 	case n.IsFilter():
 		all = slices.Concat(used, columnsIn(n.Expressions))
@@ -123,7 +123,7 @@ func (p pruner) merging(in *logical.Node, columns []expr.Expr, fields []logical.
 			return p.Select(in, columns, fields)
 		}
 	}
-	if in.Kind == logical.KindCalc && in.IsProjection() && !in.Changes && !p.shared(in) {
+	if in.Kind == logical.KindCalc && in.IsProjection() && !in.Updating && !p.shared(in) {
 		in, columns = in.Inputs[0], logical.Picked(in.Expressions, picks)
 	}
 	return p.Select(in, columns, fields)
@@ -132,7 +132,7 @@ func (p pruner) merging(in *logical.Node, columns []expr.Expr, fields []logical.
 func (p pruner) rebuild(n *logical.Node) pruned {
 	used, whole := p.used[n], logical.UpTo(len(n.Columns))
 	switch {
-	case n.Changes:
+	case n.Updating:
 	case n.Scan() != nil:
 		return p.rescan(n, used)
 	case n.IsFilter():

@@ -32,7 +32,7 @@ func (p pusher) push(n *logical.Node, conditions []expr.Expr) *logical.Node {
 // into is push for a node that may be specialized.
 func (p pusher) into(n *logical.Node, conditions []expr.Expr) *logical.Node {
 	switch {
-	case n.Changes:
+	case n.Updating:
 		return p.Where(p.withVisited(n, p.visit), conditions...)
 	case n.IsFilter():
 		own, fixed := logical.Split(n.Conditions(), logical.Movable)
@@ -76,8 +76,8 @@ func groupingColumns(n *logical.Node) func(column int) int {
 		}
 	case n.Kind == logical.KindUnion, n.Kind == logical.KindDistinct, n.Kind == logical.KindSetOp, n.Kind == logical.KindCorrelate:
 		keys = logical.UpTo(len(n.Inputs[0].Columns))
-	case (n.Kind == logical.KindOverAggregate || n.Kind == logical.KindRank) && n.Keys != nil:
-		keys = n.Keys[0]
+	case (n.Kind == logical.KindOverAggregate || n.Kind == logical.KindRank) && n.PartitionKeys != nil:
+		keys = n.PartitionKeys[0]
 	}
 	return func(c int) int {
 		if slices.Contains(keys, c) {
@@ -199,14 +199,14 @@ func (p pusher) holding(n *logical.Node) []expr.Expr {
 		own, _ := logical.Split(n.Conditions(), logical.Movable)
 		return append(own, from(n.Inputs[0])...)
 	case n.IsProjection(), n.Group() != nil:
-		through := n.Through
+		through := n.Mapping
 		if n.Group() != nil {
 			through = n.Group().Keys
 		}
 		kept, _ := logical.Split(from(n.Inputs[0]), func(c expr.Expr) bool {
-			return readsOnly(c, func(k int) bool { return logical.Moved(through, k) >= 0 })
+			return readsOnly(c, func(k int) bool { return logical.MapColumn(through, k) >= 0 })
 		})
-		return logical.MovedAll(kept, func(k int) int { return logical.Moved(through, k) })
+		return logical.MovedAll(kept, func(k int) int { return logical.MapColumn(through, k) })
 	case n.Join() != nil:
 		var all []expr.Expr
 		if !n.Join().Pads(logical.LeftSide) {

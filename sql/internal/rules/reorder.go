@@ -81,16 +81,16 @@ const (
 
 // flattens reports whether n is a join that can be reordered, apart from filters and projections.
 func (g *joinGraph) flattens(n *logical.Node) bool {
-	for inlined := g.inlined; (n == g.root || !g.shared(n)) && !n.Changes; n = n.Inputs[0] {
+	for inlined := g.inlined; (n == g.root || !g.shared(n)) && !n.Updating; n = n.Inputs[0] {
 		switch {
 		case !expr.IsDeterministic(expr.And(n.Conditions()...)):
 			return false
 		case n.Join() != nil:
 			same := !slices.ContainsFunc(n.Join().Keys[0], func(k int) bool { return !logical.Identical(n.Inputs[0].Columns[k].Type) })
 			return same && n.Join().Kind != logical.FullOuter && n.Join().Band == nil && n.Join().Hint == logical.JoinHint{}
-		case n.Through == nil:
+		case n.Mapping == nil:
 			return false
-		case slices.Contains(n.Through, -1):
+		case slices.Contains(n.Mapping, -1):
 			large := func(x expr.Expr) bool { return !logical.Movable(x) || len(x.String()) > maxInlinedText }
 			inlined++
 			if inlined > maxInlined || slices.ContainsFunc(n.Expressions, large) {
@@ -111,7 +111,7 @@ func (g *joinGraph) flatten(n *logical.Node, room int) []expr.Expr {
 		g.restrict(logical.Substituted(n.Conditions(), columns))
 		return columns
 	case n.IsProjection():
-		if slices.Contains(n.Through, -1) {
+		if slices.Contains(n.Mapping, -1) {
 			g.inlined++
 		}
 		return logical.Substituted(n.Projection(), g.flatten(n.Inputs[0], room))

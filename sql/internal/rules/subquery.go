@@ -80,10 +80,10 @@ func (o *optimizer) reduceAggregates() {
 // is no aggregation by that key, or if too many groups would stay.
 func (o *optimizer) reduced(n *logical.Node, key int, other *logical.Node, column int) *logical.Node {
 	switch {
-	case o.shared(n) || n.Changes || key < 0:
+	case o.shared(n) || n.Updating || key < 0:
 		return nil
-	case n.Through != nil:
-		if in := o.reduced(n.Inputs[0], n.Through[key], other, column); in != nil {
+	case n.Mapping != nil:
+		if in := o.reduced(n.Inputs[0], n.Mapping[key], other, column); in != nil {
 			return o.WithInputs(n, in)
 		}
 		return nil
@@ -111,7 +111,7 @@ func (o *optimizer) narrowest(n *logical.Node, column int) (best *logical.Node, 
 	case !o.joinsBelow(n):
 		return n, column
 	case n.Join() == nil:
-		return o.narrowest(n.Inputs[0], n.Through[column])
+		return o.narrowest(n.Inputs[0], n.Mapping[column])
 	}
 	try := func(side, column int) {
 		x, c := o.narrowest(n.Inputs[side], column)
@@ -132,7 +132,7 @@ func (o *optimizer) narrowest(n *logical.Node, column int) (best *logical.Node, 
 
 // joinsBelow reports whether n is a join with one reader, apart from filters and projections.
 func (o *optimizer) joinsBelow(n *logical.Node) bool {
-	for !o.shared(n) && n.Through != nil {
+	for !o.shared(n) && n.Mapping != nil {
 		n = n.Inputs[0]
 	}
 	return !o.shared(n) && n.Join() != nil

@@ -1,0 +1,4 @@
+package logical
+
+// NumKinds is the number of kinds.
+const NumKinds = numKinds
