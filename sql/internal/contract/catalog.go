@@ -63,7 +63,7 @@ type Scan struct {
 	// Narrowed replaces Source and Filtered in the final plan. limit is how many rows that pass the filter are enough,
 	// or 0. The notes are for EXPLAIN.
 	Narrowed func(columns []Column, used Filter, limit int) (source connectors.Source[column.Batch], notes []string)
-	// Mirrored says that Source emits the input of exec.NewMirror, for a materialized table with the key MirroredBy.
+	// Mirrored says that Source emits the input of matview.NewMirror, for a materialized table with the key MirroredBy.
 	Mirrored   bool
 	MirroredBy []int
 	// Generated says that rows are made up, in a fixed number of splits: the source ends when a LIMIT has enough of them.

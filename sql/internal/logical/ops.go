@@ -71,7 +71,7 @@ type JoinOp struct {
 type JoinTime struct {
 	// Windows says that rows of equal windows are joined, and Proctime that the interval is one of processing time.
 	Windows, Proctime bool
-	// The other fields describe the two inputs, as in exec.Side. Zones are those of the windows.
+	// The other fields describe the two inputs, as in opspec.Side. Zones are those of the windows.
 	Rowtime [2]int
 	Keep    [2]flow.Time
 	Unique  [2]bool

@@ -39,7 +39,7 @@ func (p *Planner) Window(in *Node, op WindowOp, column int) *Node {
 
 // A GROUP BY over a window function has a plain form: the function gives each row once for each of its windows, and these rows are
 // grouped. Where it can, the planner makes one node of both, which adds a row to one pane, and merges panes to windows:
-// see exec.PaneSpec.
+// see opspec.PaneSpec.
 
 // byPanes says whether a call's result for a window is made of its panes.
 func (c *Call) byPanes(w *WindowOp) bool {
@@ -55,7 +55,7 @@ func (c *Call) byPanes(w *WindowOp) bool {
 	return !c.Signature.Distinct && slices.Contains([]string{"COUNT", "SUM", "AVG", "MIN", "MAX"}, c.Signature.Name)
 }
 
-// byCoverage says whether a call is one of exec.PaneSpec.Counts.
+// byCoverage says whether a call is one of opspec.PaneSpec.Counts.
 func (p *Planner) byCoverage(c *Call, w *WindowOp) bool {
 	return !p.Settings.Batch && p.Settings.StreamingVersion >= contract.StreamingV2 && c.Signature.IsDistinctCount() &&
 		(w.Kind == opspec.Hop || w.Kind == opspec.Cumulate) && w.Rowtime >= 0

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/sql/internal/logical"
 )
 
-// This file decides where a source may coalesce its watermarks: see exec.ScanSpec.Coalesce.
+// This file decides where a source may coalesce its watermarks: see opspec.ScanSpec.Coalesce.
 
 // observesWatermarks reports whether results could change if n got fewer watermarks, although the same rows of the sources are late.
 // ordered says that the order of its output matters.
