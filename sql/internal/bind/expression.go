@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -250,7 +251,7 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 		var k int
 		n, k = p.WithColumn(n, key)
 		out.Spec.Args, call.Args, names = append(out.Spec.Args, k), append(call.Args, key.Field.Type), append(names, key.Text)
-		suffix = " ORDER BY " + key.Field.Origin()
+		suffix = fmt.Sprintf(logical.OrderedPartSuffix, key.Field.Origin())
 	}
 	if c.Filter != nil {
 		b, err := p.condition(c.Filter, s)
@@ -258,7 +259,7 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 			return n, out, err
 		}
 		n, out.Spec.Filter = p.WithColumn(n, b)
-		suffix += " FILTER (WHERE " + b.Field.Origin() + ")"
+		suffix += fmt.Sprintf(logical.FilteredPartSuffix, b.Field.Origin())
 	}
 	f, err := aggregate.Bind(call)
 	if err != nil {
@@ -271,7 +272,7 @@ func (p *pass) aggregate(n *logical.Node, s *scope, c *ast.Call, rows rowsOf) (*
 	}
 	out.Signature = call
 	out.Text = call.Name + "(" + strings.Join(names, ", ") + ")"
-	out.Spec.Func, out.Spec.Type, out.Spec.Name = f, f.Result, logical.AnyTime.Replace(partName(call, of)+suffix)
+	out.Spec.Func, out.Spec.Type, out.Spec.Name = f, f.Result, logical.PartName(call, of, suffix)
 	out.Field = logical.Field{Name: "$" + call.Name, Type: f.Result, Lineage: out.Spec.Name}
 	out.Field.FromProctime = f.Result.IsTimestamp() && len(c.Args) == 1 && n.Columns[out.Spec.Args[0]].FromProctime
 	if rows.some && c.Filter == nil && aggregate.Filled(call) {
@@ -316,27 +317,6 @@ func (p *pass) fitted(c *ast.Call, s *scope, choose func(args []expr.Expr) ([]ty
 		}
 	}
 	return all, nil
-}
-
-// partName tells the state of a call from that of others: of says what its arguments are made of.
-func partName(c aggregate.Call, of []string) string {
-	name := c.Name + "("
-	if c.Distinct {
-		name += "DISTINCT "
-	}
-	name += strings.Join(of, ", ")
-	if len(of) == 0 {
-		name += "*"
-	}
-	for _, x := range []struct {
-		is   bool
-		text string
-	}{{c.IgnoreNulls, " IGNORE NULLS"}, {c.OnNull != "", " " + c.OnNull + " ON NULL"}, {c.Nested, " JSON"}, {c.Retract, " of changes"}} {
-		if x.is {
-			name += x.text
-		}
-	}
-	return name + ")"
 }
 
 // isShare refuses constants that are no share for PERCENTILE.

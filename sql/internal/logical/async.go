@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Async describes the queue of an operator that does not wait for its calls of a worker. See exec.RemoteCalcSpec.
+// Async describes the queue of an operator that does not wait for its calls of a worker. See remote.CalcSpec.
 type Async struct {
 	Input      []types.Type
 	Columns    string
@@ -39,7 +39,7 @@ func (n *Node) Queue() {
 	n.Distributions = nil
 }
 
-// queuedColumns is exec.RemoteCalcSpec.Columns.
+// queuedColumns is remote.CalcSpec.Columns.
 func (n *Node) queuedColumns() string {
 	return fmt.Sprintf(queuedColumnsText, Origins(n.Inputs[0], UpTo(len(n.Inputs[0].Columns))))
 }

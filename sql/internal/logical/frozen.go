@@ -5,6 +5,9 @@ package logical
 //
 // They are output only. Other code builds strings from them, but decides by Kind, Op and typed fields:
 // TestFrozenStringsAreNotInspected checks that. To add an operator, add a kind with its name and its formats here.
+//
+// The values that fill the formats must stay the same too: the text and the origin of an expression (origin.go),
+// syntax.Digest, and the specs that State.Parameters prints with fmt.
 
 import (
 	"crypto/sha256"
@@ -12,6 +15,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"github.com/weirstream/weir/sql/aggregate"
 )
 
 // kindNames has the name of each kind, which is Flink's where Flink has the operator.
@@ -119,6 +124,9 @@ const (
 const (
 	// OverParameters ends State.Parameters of an OVER: its RankText, whether the frame counts rows, and its length.
 	OverParameters = "%s %v %d"
+	// OrderedPartSuffix and FilteredPartSuffix end a PartName, given the origin of the sort key or the condition.
+	OrderedPartSuffix  = " ORDER BY %s"
+	FilteredPartSuffix = " FILTER (WHERE %s)"
 	// queuedColumnsText is Async.Columns, given the origins of the input's columns.
 	queuedColumnsText = " of %s"
 	// noKeysText is KeyNames of no columns.
@@ -158,6 +166,32 @@ func orderText(in *Node, by []Order) string {
 		}
 	}
 	return strings.Join(keys, ", ")
+}
+
+// PartName returns the name by which an aggregate finds its accumulator: an element of State.Parts. args have the origin
+// and the type of each argument.
+func PartName(c aggregate.Call, args []string, suffix string) string {
+	name := c.Name + "("
+	if c.Distinct {
+		name += "DISTINCT "
+	}
+	name += strings.Join(args, ", ")
+	if len(args) == 0 {
+		name += "*"
+	}
+	if c.IgnoreNulls {
+		name += " IGNORE NULLS"
+	}
+	if c.OnNull != "" {
+		name += " " + c.OnNull + " ON NULL"
+	}
+	if c.Nested {
+		name += " JSON"
+	}
+	if c.Retract {
+		name += " of changes"
+	}
+	return anyTime.Replace(name + ")" + suffix)
 }
 
 // TableList returns the names of the tables upstream of n, separated by commas.
@@ -259,14 +293,14 @@ func subplanText(top *Node) string {
 	return text.String()
 }
 
-// AnyTime removes the precision of TIME from the names of state. All precisions are stored in the same way.
-var AnyTime = strings.NewReplacer("TIME(1)", "TIME(0)", "TIME(2)", "TIME(0)", "TIME(3)", "TIME(0)")
+// anyTime removes the precision of TIME from the names of state. All precisions are stored in the same way.
+var anyTime = strings.NewReplacer("TIME(1)", "TIME(0)", "TIME(2)", "TIME(0)", "TIME(3)", "TIME(0)")
 
 // shortHashBytes are enough of a hash to tell the nodes of a job apart.
 const shortHashBytes = 8
 
 // ShortHash returns the hash by which UIDs and origins abbreviate a string.
 func ShortHash(text string) string {
-	h := sha256.Sum256([]byte(AnyTime.Replace(text)))
+	h := sha256.Sum256([]byte(anyTime.Replace(text)))
 	return hex.EncodeToString(h[:shortHashBytes])
 }

@@ -66,7 +66,8 @@ func TestKindsHaveDistinctNames(t *testing.T) {
 const logicalPath = module + "sql/internal/logical"
 
 // checker resolves the names in the planner's source. It loads no package outside sql/internal and sql/plan, which keeps
-// it fast, and ignores the type errors that follow from that.
+// it fast, and ignores the type errors that follow from that. It misses a field of a variable whose type only another
+// package determines, such as an element of slices.Backward.
 type checker struct {
 	t        *testing.T
 	fset     *token.FileSet
