@@ -97,7 +97,7 @@ func (c *combiner) combine(b *column.Batch, rows []int32) (partials *column.Batc
 
 // pickFrequentKeys creates accumulators for the frequent keys, and divides the rows into combined and rest.
 func (c *combiner) pickFrequentKeys(b *column.Batch, rows []int32) {
-	c.batchKeys.Number(c.key, b, c.by, rows)
+	c.batchKeys.AssignNumbers(c.key, b, c.by, rows)
 	c.keyAccs = rowdata.Resize(c.keyAccs, len(c.batchKeys.Counts))
 	c.firstRows, c.counts = c.firstRows[:0], c.counts[:0]
 	for k, n := range c.batchKeys.Counts {

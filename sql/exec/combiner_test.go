@@ -38,7 +38,7 @@ func TestPartialRowsGiveTheSameResultsAndLateCounts(t *testing.T) {
 	group := func(due int) func() operators.Operator {
 		return func() operators.Operator {
 			return aggregation.NewGroup(opspec.GroupSpec{
-				Types: ts, Keys: []int{0, 2}, Aggregates: sums, Due: due, Early: 1, MiniBatch: true, Partials: true,
+				Types: ts, Keys: []int{0, 2}, Aggregates: sums, DueColumn: due, Early: 1, MiniBatch: true, Partials: true,
 			})
 		}
 	}

@@ -24,7 +24,7 @@ func TestTimeToLiveChangesAtARestore(t *testing.T) {
 	count := exectest.AggregateOf(t, 1, aggregate.Call{Name: "COUNT", Args: ts[1:], Distinct: true})
 	for name, with := range map[string]func(ttl flow.Time) operators.Operator{
 		"group": func(ttl flow.Time) operators.Operator {
-			return aggregation.NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{count}, Due: -1, TTL: ttl})
+			return aggregation.NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{count}, DueColumn: -1, TTL: ttl})
 		},
 		"distinct": func(ttl flow.Time) operators.Operator {
 			return aggregation.NewSetOp(opspec.SetSpec{Types: ts, TTL: ttl})
@@ -37,7 +37,7 @@ func TestTimeToLiveChangesAtARestore(t *testing.T) {
 		},
 		"rank": func(ttl flow.Time) operators.Operator {
 			return rank.NewTopN(opspec.RankSpec{
-				Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, End: 1, Changes: true, Due: -1, TTL: ttl,
+				Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, End: 1, Updating: true, DueColumn: -1, TTL: ttl,
 			})
 		},
 	} {

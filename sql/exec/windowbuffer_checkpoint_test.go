@@ -51,7 +51,7 @@ func TestWriteBuffer(t *testing.T) {
 	}{
 		{
 			"group", func() operators.Operator {
-				return aggregation.NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 2}, Aggregates: sum, Due: 2, Early: 1})
+				return aggregation.NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 2}, Aggregates: sum, DueColumn: 2, Early: 1})
 			},
 			[]types.Type{exectest.Text, exectest.Datetime, exectest.Integer}, []int{0, 2}, func(ms int) []int { return []int{ms} },
 			func(key, end, sum int) string { return fmt.Sprint(key, end, sum) },

@@ -376,7 +376,7 @@ func afterScan(op func() operators.Operator) func(t *testing.T, in *input) *jobg
 func workerGroup() operators.Operator {
 	count, _ := aggregate.Bind(aggregate.Call{Name: "COUNT"}) // it takes no argument
 	return aggregation.NewRemoteGroup(opspec.GroupSpec{
-		Types: []types.Type{bigint}, Keys: []int{0}, Due: -1, TTL: flow.Duration(timeToLive),
+		Types: []types.Type{bigint}, Keys: []int{0}, DueColumn: -1, TTL: flow.Duration(timeToLive),
 		Aggregates: []opspec.Aggregate{{Func: count, Filter: -1, Type: bigint, Name: "count"}},
 	}, "k")
 }

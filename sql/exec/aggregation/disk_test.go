@@ -52,7 +52,7 @@ func TestAggregatesChangePlacesOnDisk(t *testing.T) {
 	a.Name, b.Name = "a", "b"
 	query := func(aggregates ...opspec.Aggregate) func() operators.Operator {
 		return func() operators.Operator {
-			return exectest.ByRow(NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: aggregates, Due: 1, Early: 1}), result, ts)
+			return exectest.ByRow(NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: aggregates, DueColumn: 1, Early: 1}), result, ts)
 		}
 	}
 	onDisk(t, func(t *testing.T, s ot.Setup) {
@@ -115,7 +115,7 @@ func TestWindowsFireAfterACheckpointIsRewritten(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Datetime, exectest.Integer}
 	query := func() operators.Operator {
 		sums := []opspec.Aggregate{exectest.SumOf(2, false)}
-		return exectest.ByRow(NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: sums, Due: 1, Early: 1}), ts, ts)
+		return exectest.ByRow(NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: sums, DueColumn: 1, Early: 1}), ts, ts)
 	}
 	onDisk(t, func(t *testing.T, s ot.Setup) {
 		s.New = query

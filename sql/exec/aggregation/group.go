@@ -26,7 +26,7 @@ func (v *groupState) header() *accum.GroupHeader { return (*accum.GroupHeader)(v
 
 func (v *groupState) empty() bool { return v.accs == nil }
 
-// groupAggregate is the streaming GROUP BY. It emits a changelog, unless spec.Due or spec.AtEnd is set: then it emits
+// groupAggregate is the streaming GROUP BY. It emits a changelog, unless spec.DueColumn or spec.AtEnd is set: then it emits
 // each group once, when its window or the input ends.
 type groupAggregate struct {
 	spec   opspec.GroupSpec
@@ -39,7 +39,7 @@ type groupAggregate struct {
 	table  *opstate.Table[groupState]
 	emit   func(b *column.Batch) // emits changes
 	ttl    opstate.TTL
-	dueKey int             // the index of spec.Due among the keys
+	dueKey int             // the index of spec.DueColumn among the keys
 	unit   int64           // units of that column per millisecond
 	wm     flow.Time       // the current watermark
 	timers *opstate.Timers // one for each group of a window
@@ -65,7 +65,7 @@ type groupAggregate struct {
 func NewGroup(spec opspec.GroupSpec) operators.Operator {
 	g := &groupAggregate{spec: spec}
 	g.out.Form = rowdata.FormOf(g.resultTypes()...)
-	if spec.Due >= 0 && !spec.Clock && spec.TTL == 0 {
+	if spec.DueColumn >= 0 && !spec.ProcessingTime && spec.TTL == 0 {
 		return &windowGroup{groupAggregate: g}
 	}
 	if spec.Deferred {
@@ -115,17 +115,17 @@ func (g *groupAggregate) Open(ctx *operators.Context) error {
 	}
 	g.ttl.Open(ctx, g.spec.TTL)
 	var shift flow.Time // a timer's offset from the window end; a timer snapshot is valid only for the same offset
-	if g.spec.Due >= 0 {
-		g.dueKey = slices.Index(g.spec.Keys, g.spec.Due)
-		g.unit = rowdata.MillisUnit(g.spec.Types[g.spec.Due])
+	if g.spec.DueColumn >= 0 {
+		g.dueKey = slices.Index(g.spec.Keys, g.spec.DueColumn)
+		g.unit = rowdata.MillisUnit(g.spec.Types[g.spec.DueColumn])
 		shift = g.dueAt(0)
 	}
 	err := g.table.RestoreTimers(ctx, shift, func(key string, v *groupState) {
 		g.ttl.Restored(key, v.header().LastAccess)
-		if g.spec.Due >= 0 {
+		if g.spec.DueColumn >= 0 {
 			g.timers.Add(g.dueAt(g.key.Int(key, g.dueKey)), key)
 		}
-	}, g.ttl.Timers, g.timers.If(g.spec.Due >= 0))
+	}, g.ttl.Timers, g.timers.If(g.spec.DueColumn >= 0))
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (g *groupAggregate) dueAt(end int64) flow.Time {
 
 // scheduleWakeUp requests a call of ProcessingTime for the next processing-time window.
 func (g *groupAggregate) scheduleWakeUp() {
-	if g.spec.Clock {
+	if g.spec.ProcessingTime {
 		g.timers.ScheduleWakeUp(g.ctx)
 	}
 }
@@ -170,7 +170,7 @@ func (g *groupAggregate) scheduleWakeUp() {
 // dropLate returns the rows whose window has not ended, and counts the others as late.
 func (g *groupAggregate) dropLate(b *column.Batch, rows []int32) []int32 {
 	g.onTime = rowdata.Resize(g.onTime, len(rows))
-	ends := b.Columns[g.spec.Due].Ints
+	ends := b.Columns[g.spec.DueColumn].Ints
 	onTime := g.onTime
 	n := 0
 	var dropped, lastEnd int64
@@ -202,8 +202,8 @@ func (g *groupAggregate) loadGroups(b *column.Batch, rows []int32) {
 		fresh := v.empty()
 		if fresh {
 			v.accs = g.aggs.NewGroup()
-			if g.spec.Due >= 0 {
-				g.timers.Add(g.dueAt(b.Columns[g.spec.Due].Ints[g.batchKeys.FirstRow[k]]), g.batchKeys.Keys[k])
+			if g.spec.DueColumn >= 0 {
+				g.timers.Add(g.dueAt(b.Columns[g.spec.DueColumn].Ints[g.batchKeys.FirstRow[k]]), g.batchKeys.Keys[k])
 			}
 		}
 		if g.spec.TTL > 0 && g.ttl.Renew(g.batchKeys.Keys[k], &v.header().LastAccess, now) && !fresh {
@@ -218,7 +218,7 @@ func (g *groupAggregate) processBatch(b *column.Batch, _ flow.Time) {
 
 // processRows drops late rows, and adds the others to their groups in keyed state.
 func (g *groupAggregate) processRows(b *column.Batch, rows []int32) {
-	if g.spec.Due >= 0 && !g.spec.Clock && len(rows) > 0 {
+	if g.spec.DueColumn >= 0 && !g.spec.ProcessingTime && len(rows) > 0 {
 		rows = g.dropLate(b, rows)
 	}
 	if len(rows) > 0 {
@@ -230,7 +230,7 @@ func (g *groupAggregate) processRows(b *column.Batch, rows []int32) {
 func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 	g.loadGroups(b, rows)
 	g.aggs.SetInput(b)
-	if g.spec.Due >= 0 || g.spec.AtEnd {
+	if g.spec.DueColumn >= 0 || g.spec.AtEnd {
 		g.accumulate(b, rows, g.batchKeys.KeyOfRow)
 		g.scheduleWakeUp()
 		return
@@ -291,8 +291,8 @@ func (g *groupAggregate) fireTimers(now flow.Time) bool {
 func (g *groupAggregate) Watermark(w flow.Watermark) bool {
 	g.wm = max(g.wm, w.Time)
 	switch {
-	case g.spec.Due >= 0:
-		return g.spec.Clock || g.fireTimers(w.Time)
+	case g.spec.DueColumn >= 0:
+		return g.spec.ProcessingTime || g.fireTimers(w.Time)
 	case g.spec.AtEnd && w.Time == flow.MaxTime:
 		g.emitAll()
 	}
@@ -303,20 +303,20 @@ func (g *groupAggregate) Watermark(w flow.Watermark) bool {
 func (g *groupAggregate) emitAll() {
 	hasRows := false // a group may remain whose rows were all retracted
 	g.table.ForEach(func(_ string, v *groupState) { hasRows = hasRows || v.header().Rows > 0 })
-	if g.spec.Empty && !hasRows {
+	if g.spec.EmitIfEmpty && !hasRows {
 		empty := groupState{g.aggs.NewGroup()}
 		empty.header().Rows = 1
 		g.emitFinal("", &empty)
 	}
 	g.table.ForEach(g.emitFinal)
 	g.table.Rows.Reset()
-	g.spec.Empty = false
+	g.spec.EmitIfEmpty = false
 	g.writer.Flush()
 }
 
 // ProcessingTime implements operators.Operator.
 func (g *groupAggregate) ProcessingTime(now flow.Time) bool {
-	done := !g.spec.Clock || g.fireTimers(now)
+	done := !g.spec.ProcessingTime || g.fireTimers(now)
 	g.scheduleWakeUp()
 	opstate.ExpireKeys(&g.ttl, now, g.table, func(v *groupState) flow.Time { return v.header().LastAccess })
 	return done

@@ -39,7 +39,7 @@ func TestGroup(t *testing.T) {
 				rng := rand.New(rand.NewPCG(3, 3))
 				script, live := exectest.Changelog(rng, 0, 50, func() string { return fmt.Sprintf("%c %d", 'a'+rng.IntN(3), rng.IntN(4)) })
 				sums := []opspec.Aggregate{exectest.SumOf(1, distinct)}
-				spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: sums, Changes: true, Due: -1, AtEnd: atEnd}
+				spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: sums, Updating: true, DueColumn: -1, AtEnd: atEnd}
 				got := ot.Verify(t, ot.Case{
 					New:    func() operators.Operator { return exectest.ByRow(NewGroup(spec), ts, ts) },
 					Script: script, Routes: []any{exectest.RouteBy(ts, 0)}, AnyOrder: true,
@@ -53,7 +53,7 @@ func TestGroup(t *testing.T) {
 // A window is emitted once, when the watermark reaches 1 ms before its end. Late rows are dropped.
 func TestWindowGroup(t *testing.T) {
 	ts := []types.Type{exectest.Text, exectest.Integer, exectest.Datetime}
-	spec := opspec.GroupSpec{Types: ts, Keys: []int{0, 2}, Aggregates: []opspec.Aggregate{exectest.SumOf(1, false)}, Due: 2, Early: 1}
+	spec := opspec.GroupSpec{Types: ts, Keys: []int{0, 2}, Aggregates: []opspec.Aggregate{exectest.SumOf(1, false)}, DueColumn: 2, Early: 1}
 	got := ot.Verify(t, ot.Case{
 		New: func() operators.Operator {
 			return exectest.ByRow(NewGroup(spec), []types.Type{exectest.Text, exectest.Datetime, exectest.Integer}, ts)

@@ -65,7 +65,7 @@ func NewMaterializedGroup(spec MaterializedGroupSpec) operators.Operator {
 	}
 	o.out.Form = rowdata.FormOf(o.resultTypes()...)
 	o.checks = exec.SinkCheck(spec.Sink)
-	o.resets = spec.Group.Changes && slices.ContainsFunc(spec.Group.Aggregates, func(a opspec.Aggregate) bool { return a.Func.Inexact() })
+	o.resets = spec.Group.Updating && slices.ContainsFunc(spec.Group.Aggregates, func(a opspec.Aggregate) bool { return a.Func.Inexact() })
 	exec.Describe(o.groupAggregate, spec.Description)
 	return o
 }

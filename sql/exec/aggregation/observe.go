@@ -22,7 +22,7 @@ func (g *groupAggregate) Retention() exec.Retention {
 	collected := exec.KeptValues(s.Aggregates, opspec.Aggregate.Collects)
 	values := exec.KeptValues(s.Aggregates, opspec.Aggregate.HasValues)
 	switch {
-	case s.Due >= 0:
+	case s.DueColumn >= 0:
 		return exec.Retention{Bound: exec.BoundByWindow}
 	case collected != "":
 		return exec.RetainedDespiteTTL(collected+" in a group that keeps getting rows", "use a window")
@@ -59,7 +59,7 @@ func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	switch {
 	case b.RowCount() == 0:
 		return
-	case g.spec.Due >= 0:
+	case g.spec.DueColumn >= 0:
 		g.out.HoldTrace(t, 0, v, g.spec.Keys, 0, exec.WaitsForWindow)
 	case g.spec.AtEnd:
 		g.out.HoldTrace(t, 0, v, g.spec.Keys, 0, exec.WaitsForEnd)
@@ -89,7 +89,7 @@ func (o *setOperator) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 
 // Waits implements operators.Waiter.
 func (g *groupAggregate) Waits() (operators.Waits, bool) {
-	return opstate.WaitsOf("window", g.timers), g.spec.Due >= 0 && !g.spec.Clock
+	return opstate.WaitsOf("window", g.timers), g.spec.DueColumn >= 0 && !g.spec.ProcessingTime
 }
 
 // Waits implements operators.Waiter. A materialized group has no timers.

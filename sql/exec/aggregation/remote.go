@@ -112,7 +112,7 @@ func (g *remoteGroup) selectRows() bool {
 	selectUpTo := func(to int) {
 		rows := all[from:to]
 		from = to
-		if len(rows) > 0 && inner.spec.Due >= 0 && !inner.spec.Clock {
+		if len(rows) > 0 && inner.spec.DueColumn >= 0 && !inner.spec.ProcessingTime {
 			rows = inner.dropLate(&g.Call, rows)
 		}
 		g.rows = append(g.rows, rows...)
@@ -159,7 +159,7 @@ func (g *remoteGroup) copyGroups() {
 func (g *remoteGroup) runDry() {
 	dry := &g.dryRun
 	dry.aggs.SetInput(&g.Call)
-	if dry.spec.Due >= 0 {
+	if dry.spec.DueColumn >= 0 {
 		dry.accumulate(&g.Call, g.rows, dry.batchKeys.KeyOfRow)
 		return
 	}
@@ -174,7 +174,7 @@ func (g *remoteGroup) advanceWatermark() {
 	}
 	g.watermark = g.CallMarks[len(g.CallMarks)-1].Watermark
 	due, ok := g.inner.timers.Next()
-	g.firing = ok && !g.inner.spec.Clock && due <= g.watermark.Time
+	g.firing = ok && !g.inner.spec.ProcessingTime && due <= g.watermark.Time
 	if !g.firing {
 		g.EmitWatermark(g.watermark)
 	}
@@ -183,7 +183,7 @@ func (g *remoteGroup) advanceWatermark() {
 // ProcessingTime implements operators.Operator. Processing-time windows and state expiry wait for the rows that were
 // queued earlier.
 func (g *remoteGroup) ProcessingTime(now flow.Time) bool {
-	if g.pendingTime == flow.MinTime && (g.inner.spec.Clock || g.inner.spec.TTL > 0) {
+	if g.pendingTime == flow.MinTime && (g.inner.spec.ProcessingTime || g.inner.spec.TTL > 0) {
 		g.pendingTime = now
 		g.rowsAhead = g.Waiting()
 	}

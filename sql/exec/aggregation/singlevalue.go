@@ -65,7 +65,7 @@ func (o *singleValue) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.table.ForEach(func(_ string, v *opstate.KeyRows) { // the query that wrote this state may have asked for fewer keys
-		if (!o.spec.Batch || !o.spec.Changes) && o.isConflict(v.Rows) {
+		if (!o.spec.Batch || !o.spec.Updating) && o.isConflict(v.Rows) {
 			err = ErrSeveralRows
 		}
 	})
@@ -134,7 +134,7 @@ func (o *singleValue) trackConflict(key string, rows []string) {
 		o.table.Remove(key)
 	case !o.isConflict(rows):
 		delete(o.conflicts, key)
-	case !o.spec.Changes:
+	case !o.spec.Updating:
 		o.ctx.Fail(ErrSeveralRows)
 	case !known && !o.spec.Batch:
 		o.conflicts[key] = o.ctx.Clock.Now()
@@ -169,7 +169,7 @@ func (o *singleValue) ProcessingTime(now flow.Time) bool {
 // Finish implements operators.Operator.
 func (o *singleValue) Finish() bool {
 	o.failOnConflict(flow.MaxTime)
-	if o.spec.Batch && o.spec.Changes {
+	if o.spec.Batch && o.spec.Updating {
 		o.table.ForEach(func(_ string, v *opstate.KeyRows) {
 			if o.isConflict(v.Rows) {
 				o.ctx.Fail(ErrSeveralRows)

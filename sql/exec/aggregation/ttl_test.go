@@ -20,7 +20,7 @@ func TestDistinctValuesExpire(t *testing.T) {
 			return exectest.AggregateOf(t, column, aggregate.Call{Name: "COUNT", Args: ts[column : column+1], Distinct: true, Retract: retract})
 		}
 		spec := opspec.GroupSpec{
-			Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{count(1), count(2)}, Due: -1, TTL: 800, Changes: retract,
+			Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{count(1), count(2)}, DueColumn: -1, TTL: 800, Updating: retract,
 		}
 		result := []types.Type{exectest.Integer, exectest.Integer, exectest.Integer}
 		exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, result, ot.Script(
@@ -35,7 +35,7 @@ func TestDistinctValuesExpire(t *testing.T) {
 func TestExtremeValuesExpire(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
 	maximum := exectest.AggregateOf(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
-	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{maximum}, Due: -1, TTL: 800, Changes: true}
+	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{maximum}, DueColumn: -1, TTL: 800, Updating: true}
 	exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, ts, ot.Script(
 		exectest.Inserts("1 9", "1 8", "2 9", "2 8"), ot.Clock(10_500), exectest.Inserts("1 5", "2 5"), ot.Clock(11_000),
 		exectest.Inserts("1 1", "2 1"), exectest.Retraction("2 9"),
@@ -46,7 +46,7 @@ func TestExtremeValuesExpire(t *testing.T) {
 func TestExpiredExtremeValueIsRetracted(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
 	maximum := exectest.AggregateOf(t, 1, aggregate.Call{Name: "MAX", Args: ts[1:], Retract: true})
-	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{maximum}, Due: -1, TTL: 800, Changes: true}
+	spec := opspec.GroupSpec{Types: ts, Keys: []int{0}, Aggregates: []opspec.Aggregate{maximum}, DueColumn: -1, TTL: 800, Updating: true}
 	for _, spec.MiniBatch = range []bool{false, true} {
 		exectest.VerifyByKey(t, func() operators.Operator { return NewGroup(spec) }, ts, ts, ot.Script(
 			exectest.Inserts("1 9", "1 8", "2 9"), ot.Clock(10_500), exectest.Inserts("1 5", "2 5"), ot.Clock(11_000),

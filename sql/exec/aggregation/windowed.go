@@ -33,7 +33,7 @@ func (o *windowGroup) Open(ctx *operators.Context) error {
 }
 
 func (o *windowGroup) processBatch(b *column.Batch, _ flow.Time) {
-	ends := b.Columns[o.spec.Due].Ints
+	ends := b.Columns[o.spec.DueColumn].Ints
 	older, newer := o.buffer.Split(o.ctx, ends, rowdata.RowsOf(b), o.wm)
 	o.processRows(b, older)
 	if len(newer) == 0 {

@@ -184,7 +184,7 @@ func (g *hashAggregate) Watermark(w flow.Watermark) bool {
 		return true
 	}
 	g.done = true
-	if g.spec.Empty && g.table.n == 0 {
+	if g.spec.EmitIfEmpty && g.table.n == 0 {
 		g.table.add(nil, []int32{0})
 	}
 	g.emitAll()

@@ -163,7 +163,7 @@ func (o *sortOver) evaluatePartition(from, to int) {
 		head = o.advance(&o.head, accs, head, to, nil, func(k int) bool { return !o.frame.endsBefore(&o.current, i, &o.head, k) })
 		if !o.frame.From.Unbounded {
 			newTail := o.advance(&o.tail, accs, tail, head, o.deletes, func(k int) bool { return o.frame.startsAfter(&o.current, i, &o.tail, k) })
-			stacks.Left += newTail - tail
+			stacks.Evicted += newTail - tail
 			tail = newTail
 		}
 		if i == from || head+tail != before { // the frame has moved

@@ -32,7 +32,7 @@ type upsertMaterializer struct {
 	all     []int // the indexes of all columns
 	buf     []byte
 
-	conflicts    map[string]flow.Time // with opspec.Refuse: the keys that have several rows, and since when
+	conflicts    map[string]flow.Time // with opspec.FailOnConflict: the keys that have several rows, and since when
 	checkpointed bool                 // the job takes checkpoints, so conflicts need no timeout
 }
 
@@ -98,7 +98,7 @@ func (o *upsertMaterializer) batch(b *column.Batch, _ flow.Time) {
 			v.Set(at, o.pack(o.out.Form, b, o.all, rows[0]), now)
 		}
 		o.emitChange(before, o.visibleRow(v))
-		if o.spec.OnConflict == opspec.Refuse {
+		if o.spec.OnConflict == opspec.FailOnConflict {
 			o.noteConflict(key, len(v.Rows) > 1)
 		}
 		o.renewOrRemove(key, v, now)

@@ -16,12 +16,12 @@ func (j *symmetricJoin) stampRows(side *joinSide) {
 		return
 	}
 	t := side.ttl.Now()
-	if j.spec.Clock {
+	if j.spec.ProcessingTime {
 		t = j.ctx.Clock.Now().Add(side.Keep)
 	}
 	for i := range side.input.Len() {
 		row := side.layout.Row(&side.input, i)
-		if j.spec.Interval && !j.spec.Clock {
+		if j.spec.Interval && !j.spec.ProcessingTime {
 			t = rowdata.EpochTime(side.layout.Int(row, side.Rowtime), side.unit, side.ToEpoch).Add(side.Keep)
 		}
 		*row.Word(rowstore.TimeWord) = int64(t)
@@ -31,7 +31,7 @@ func (j *symmetricJoin) stampRows(side *joinSide) {
 // Watermark implements operators.Operator.
 func (j *symmetricJoin) Watermark(w flow.Watermark) bool {
 	j.wm = max(j.wm, w.Time)
-	return j.spec.Clock && w.Time < flow.MaxTime || j.fireTimers(w.Time)
+	return j.spec.ProcessingTime && w.Time < flow.MaxTime || j.fireTimers(w.Time)
 }
 
 // ProcessingTime implements operators.Operator. Rows whose time to live has ended are removed without a retraction.
@@ -48,7 +48,7 @@ func (j *symmetricJoin) ProcessingTime(now flow.Time) bool {
 			}
 		})
 	}
-	done := !j.spec.Clock || j.fireTimers(now)
+	done := !j.spec.ProcessingTime || j.fireTimers(now)
 	j.scheduleWakeUp()
 	return done
 }
@@ -149,7 +149,7 @@ func (j *symmetricJoin) scheduleTTL(s int, key string, rows *rowstore.Bag, last 
 
 // scheduleWakeUp requests a call of ProcessingTime for the next timer of a processing-time interval join.
 func (j *symmetricJoin) scheduleWakeUp() {
-	if j.spec.Clock {
+	if j.spec.ProcessingTime {
 		j.timers.ScheduleWakeUp(j.ctx)
 	}
 }

@@ -32,7 +32,7 @@ type lookupJoin struct {
 	input     *column.Batch // the current batch
 	inputRows []int32       // for each row that joinAll has added to emit, its row in input
 	// results maps an input row to the packed rows emitted for it, terminated by an empty string. A duplicate input row
-	// adds another such list. It is nil unless spec.Remember is set.
+	// adds another such list. It is nil unless spec.StoreResultsBy is set.
 	results *opstate.Table[opstate.KeyRows]
 	ttl     opstate.TTL
 	now     flow.Time // processing time of the current batch
@@ -74,7 +74,7 @@ func (o *lookupJoin) Open(ctx *operators.Context) (err error) {
 	if o.spec.Condition != nil {
 		o.test = o.spec.Condition(opspec.NewRuntime(ctx))
 	}
-	if o.spec.Remember != nil {
+	if o.spec.StoreResultsBy != nil {
 		o.results, err = opstate.OpenKeyRows(ctx, "found", "found1:"+o.out.Form.Fingerprint(), &o.ttl, o.spec.TTL)
 	}
 	o.in.Record = o.processBatch
@@ -186,7 +186,7 @@ func (o *lookupJoin) addPassed(pairs *column.Batch, i int) {
 // rememberResult stores passed for an inserted row. For a retracted row it replaces passed with the stored result,
 // because the external table may have changed since.
 func (o *lookupJoin) rememberResult(b *column.Batch, i int) {
-	key := string(rowdata.Project(o.out.Form, o.spec.Remember).Append(nil, b, o.spec.Remember, i))
+	key := string(rowdata.Project(o.out.Form, o.spec.StoreResultsBy).Append(nil, b, o.spec.StoreResultsBy, i))
 	v, _ := o.results.GetOrCreate(key)
 	if !b.Op(i).Retracts() {
 		v.Rows = append(append(v.Rows, o.passed...), "")

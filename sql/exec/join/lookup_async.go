@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// AsyncLookupSpec describes a lookup join that does not wait for its requests. Remember must be nil.
+// AsyncLookupSpec describes a lookup join that does not wait for its requests. StoreResultsBy must be nil.
 type AsyncLookupSpec struct {
 	opspec.LookupSpec
 	// Capacity is the maximum number of rows in one call of Find.

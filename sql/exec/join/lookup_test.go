@@ -31,7 +31,7 @@ func (f *fakeLookup) Close() error { return nil }
 func TestLookupRemembers(t *testing.T) {
 	ts := []types.Type{exectest.Integer}
 	op := NewLookup(opspec.LookupSpec{
-		Types: ts, Keys: []int{0}, Found: ts, Outer: true, Condition: exectest.LessFilter(0, 1), Remember: []int{0},
+		Types: ts, Keys: []int{0}, Found: ts, Outer: true, Condition: exectest.LessFilter(0, 1), StoreResultsBy: []int{0},
 		Open: func() (opspec.LookupConn, error) { return &fakeLookup{}, nil },
 	}).(*lookupJoin)
 	var got []exectest.Change

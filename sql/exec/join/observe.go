@@ -16,7 +16,7 @@ func (j *symmetricJoin) Retention() exec.Retention {
 	switch {
 	case s.Windows:
 		return exec.Retention{Bound: exec.BoundByWindow}
-	case s.Interval && s.Clock:
+	case s.Interval && s.ProcessingTime:
 		return exec.Retention{Bound: exec.BoundByClock}
 	case s.Interval:
 		return exec.Retention{Bound: exec.BoundByWatermark}
@@ -38,7 +38,7 @@ func (o *temporalJoin) Retention() exec.Retention {
 
 // Retention implements exec.Retainer.
 func (o *lookupJoin) Retention() exec.Retention {
-	if o.spec.Remember == nil {
+	if o.spec.StoreResultsBy == nil {
 		return exec.Retention{Bound: exec.BoundBySize}
 	}
 	return exec.RetainedByTTL(o.spec.TTL, "every row until it is retracted", exec.AdviceTTL)
@@ -58,7 +58,7 @@ func (j *symmetricJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time
 func (o *temporalJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
 	if input == 1 {
 		o.out.HoldTrace(t, 1, v, o.all[1], len(o.spec.Left.Types), exec.WaitsForMatch)
-	} else if !o.spec.Now {
+	} else if !o.spec.ProcessingTime {
 		o.out.HoldTrace(t, 0, v, o.all[0], 0, exec.WaitsForWatermark)
 	}
 	side := []*opspec.Side{&o.spec.Left, &o.spec.Right}[input]
@@ -71,13 +71,13 @@ func (o *temporalJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time)
 
 // Waits reports the timers that wait for the watermark.
 func (o *temporalJoin) Waits() (operators.Waits, bool) {
-	return opstate.WaitsOf("join", o.timers), !o.spec.Now
+	return opstate.WaitsOf("join", o.timers), !o.spec.ProcessingTime
 }
 
 // Waits reports the timers that wait for the watermark.
 func (j *symmetricJoin) Waits() (operators.Waits, bool) {
 	if j.spec.Kind == opspec.Inner && !j.spec.Windows { // an inner join emits its results at once
-		return operators.Waits{Kind: "join", Next: flow.MaxTime}, j.spec.Interval && !j.spec.Clock
+		return operators.Waits{Kind: "join", Next: flow.MaxTime}, j.spec.Interval && !j.spec.ProcessingTime
 	}
-	return opstate.WaitsOf("join", j.timers), j.spec.Interval && !j.spec.Clock
+	return opstate.WaitsOf("join", j.timers), j.spec.Interval && !j.spec.ProcessingTime
 }

@@ -71,7 +71,7 @@ func (j *symmetricJoin) updateState(s int, k int32, v *joinState, row rowstore.R
 	case op == operators.Delete:
 		side.layout.Retract(&v.sides[s], row)
 		return
-	case j.spec.Interval && !j.spec.Clock && t <= j.wm: // expired on arrival
+	case j.spec.Interval && !j.spec.ProcessingTime && t <= j.wm: // expired on arrival
 		j.expireRow(s, row)
 		return
 	case j.spec.Interval && (v.empty() || t < v.due):

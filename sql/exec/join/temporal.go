@@ -98,7 +98,7 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 	for s, side := range []*opspec.Side{&o.spec.Left, &o.spec.Right} {
 		o.rows[s], o.all[s] = rowdata.FormOf(side.Types...), rowdata.UpTo(len(side.Types))
 		o.keys[s] = rowdata.Project(o.rows[s], side.Keys)
-		if !o.spec.Now {
+		if !o.spec.ProcessingTime {
 			o.unit[s] = rowdata.MillisUnit(side.Types[side.Rowtime])
 		}
 	}
@@ -152,7 +152,7 @@ func (o *temporalJoin) codec() opstate.Codec[temporalState] {
 
 // processProbes buffers probe rows until the watermark passes them, or joins them at once in processing time.
 func (o *temporalJoin) processProbes(b *column.Batch, _ flow.Time) {
-	if o.spec.Now {
+	if o.spec.ProcessingTime {
 		o.joinNow(b)
 		return
 	}
@@ -218,7 +218,7 @@ func (o *temporalJoin) processVersions(b *column.Batch, _ flow.Time) {
 		r := version{row: string(buf), deleted: op == operators.Delete}
 		v, _ := o.table.GetOrCreate(key)
 		o.ttl.Renew(key, &v.lastAccess, now)
-		if o.spec.Now {
+		if o.spec.ProcessingTime {
 			v.versions = []version{r}
 			if r.deleted {
 				o.table.Remove(key)
@@ -239,7 +239,7 @@ func (o *temporalJoin) processVersions(b *column.Batch, _ flow.Time) {
 // join emits a probe row with the version that was valid at its time.
 func (o *temporalJoin) join(row version, versions []version) {
 	at := len(versions)
-	if !o.spec.Now {
+	if !o.spec.ProcessingTime {
 		at = sort.Search(at, func(k int) bool { return versions[k].time > row.time })
 	}
 	matches := at > 0 && !versions[at-1].deleted
@@ -270,7 +270,7 @@ func (o *temporalJoin) join(row version, versions []version) {
 // Watermark implements operators.Operator. It joins the probe rows that are due, and removes obsolete versions.
 func (o *temporalJoin) Watermark(w flow.Watermark) bool {
 	now := o.ttl.Now()
-	o.rounds.Begin(w.Time, o.spec.Stepwise)
+	o.rounds.Begin(w.Time, o.spec.EmitInTimeOrder)
 	done := o.table.FireTimers(o.ctx, o.timers, w.Time, (*temporalState).empty, func(at flow.Time, key string, v *temporalState) {
 		if !o.rounds.IsFirstVisit(&v.round, at) {
 			return

@@ -229,7 +229,7 @@ func (x *evaluator) measure(k int, rows []matchRow, variables []int32) *column.C
 				if r.Covers(int(variable)) {
 					x.load(rows[at].Row)
 					r.aggs.SetInput(&x.row)
-					r.aggs.AddOne(accs, &x.row, 0, false)
+					r.aggs.AddRow(accs, &x.row, 0)
 				}
 			}
 			r.aggs.Results([]unsafe.Pointer{accs}, out)

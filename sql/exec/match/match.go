@@ -100,7 +100,7 @@ func (m *matchOperator) Open(ctx *operators.Context) (err error) {
 	m.timers = opstate.NewPerKeyTimers(ctx)
 	m.table.Prefetch = prefetchStates
 	var timeout flow.Time
-	if m.spec.Clock {
+	if m.spec.ProcessingTime {
 		timeout = flow.Time(m.spec.Within)
 	}
 	m.idle.Open(ctx, timeout)
@@ -134,7 +134,7 @@ func (m *matchOperator) timeOf(r *matchRow) flow.Time {
 // deadline returns when WITHIN ends for the oldest partial match of a partition. The partition is visited then, so that
 // a key without further rows is removed.
 func (m *matchOperator) deadline(v *matchState) (t flow.Time, ok bool) {
-	if m.spec.Within <= 0 || m.spec.Clock || len(v.open.Rows) == 0 {
+	if m.spec.Within <= 0 || m.spec.ProcessingTime || len(v.open.Rows) == 0 {
 		return 0, false
 	}
 	first := v.open.Rows[0] // a copy, because timeOf writes to it and a restore must only read
@@ -148,7 +148,7 @@ func (m *matchOperator) dropLate(b *column.Batch) []int32 {
 	for _, i := range rowdata.RowsOf(b) {
 		switch {
 		case times.Null(int(i)):
-		case !m.spec.Clock && flow.Time(rowdata.FloorDiv(times.Ints[i], m.unit)) <= m.wm:
+		case !m.spec.ProcessingTime && flow.Time(rowdata.FloorDiv(times.Ints[i], m.unit)) <= m.wm:
 			m.ctx.Counters.LateDropped.Add(1)
 		default:
 			m.onTime = append(m.onTime, i)
@@ -183,7 +183,7 @@ func (m *matchOperator) processRow(key string, v *matchState, b *column.Batch, i
 	m.packed = m.rows.Append(order, b, m.all, i)
 	r := (matchRow{SortedRow: rowdata.SplitSortedRow(m.packed, len(order))})
 	switch {
-	case m.spec.Clock:
+	case m.spec.ProcessingTime:
 		v.open.Rows = append(v.open.Rows, r)
 		m.advance(key, v, flow.MinTime)
 	case b.Op(i).Retracts():
@@ -210,7 +210,7 @@ func (m *matchOperator) Watermark(w flow.Watermark) bool {
 			}
 		})
 	}
-	m.rounds.Begin(m.wm, m.spec.Stepwise)
+	m.rounds.Begin(m.wm, m.spec.EmitInTimeOrder)
 	done := m.table.FireTimers(m.ctx, m.timers, w.Time, (*matchState).empty, func(at flow.Time, key string, v *matchState) {
 		if !m.rounds.IsFirstVisit(&v.round, at) {
 			return

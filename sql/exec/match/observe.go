@@ -12,7 +12,7 @@ func (m *matchOperator) Retention() exec.Retention {
 	switch {
 	case m.spec.Within == 0:
 		return exec.RetainedDespiteTTL("every partial match", "add WITHIN to the pattern")
-	case m.spec.Clock:
+	case m.spec.ProcessingTime:
 		return exec.Retention{Bound: exec.BoundByClock}
 	}
 	return exec.Retention{Bound: exec.BoundByWatermark}
@@ -29,5 +29,5 @@ func (m *matchOperator) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 
 // Waits implements operators.Waiter.
 func (m *matchOperator) Waits() (operators.Waits, bool) {
-	return opstate.WaitsOf("timers", m.timers), !m.spec.Clock
+	return opstate.WaitsOf("timers", m.timers), !m.spec.ProcessingTime
 }

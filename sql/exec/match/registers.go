@@ -53,7 +53,7 @@ func (x *evaluator) accumulated(r *boundRead, part string, add bool) (accs unsaf
 	}
 	if add {
 		r.aggs.SetInput(&x.row)
-		r.aggs.AddOne(accs, &x.row, 0, false)
+		r.aggs.AddRow(accs, &x.row, 0)
 	}
 	return accs
 }

@@ -15,7 +15,7 @@ import (
 func TestMatchTimesOutInProcessingTime(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Datetime}
 	spec := opspec.MatchSpec{
-		Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, Clock: true, Within: 800,
+		Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, ProcessingTime: true, Within: 800,
 		Pattern: opspec.Pattern{Var: 0, Min: 2, Max: 2}, Defines: []*opspec.MatchExpr{nil},
 	}
 	exectest.VerifyByKey(t, func() operators.Operator { return New(spec) }, ts, ts[:1], ot.Script(

@@ -52,18 +52,18 @@ type GroupSpec struct {
 	Types      []types.Type
 	Keys       []int
 	Aggregates []Aggregate
-	// Changes says that the input has retractions.
-	Changes bool
-	// Due is the key column with the end of a window. The groups of a window are emitted once, when the watermark reaches
+	// Updating says that the input has retractions.
+	Updating bool
+	// DueColumn is the key column with the end of a window. The groups of a window are emitted once, when the watermark reaches
 	// its end minus Early milliseconds. Due is -1 without windows, and each row then updates the result of its group.
-	Due   int
-	Early flow.Time
+	DueColumn int
+	Early     flow.Time
 	// ToEpoch converts Due, in milliseconds of local time, to the time of watermarks; nil if they are the same.
 	ToEpoch func(ms int64) int64
-	// Clock says that windows end in processing time, not by the watermark.
-	Clock bool
+	// ProcessingTime says that windows end in processing time, not by the watermark.
+	ProcessingTime bool
 	// AtEnd emits the groups only at the end of the input. Empty emits one row even if the input had none.
-	AtEnd, Empty bool
+	AtEnd, EmitIfEmpty bool
 	// MiniBatch emits one change of a group for all its rows in a batch.
 	MiniBatch bool
 	TTL       flow.Time // in milliseconds; 0 for none
@@ -72,6 +72,9 @@ type GroupSpec struct {
 	// Deferred emits only the newest result of a group before each barrier, and retracts nothing. It needs append-only input and no TTL.
 	Deferred bool
 }
+
+// HasWindows reports whether groups belong to windows, and are emitted once when their window ends.
+func (s *GroupSpec) HasWindows() bool { return s.DueColumn >= 0 }
 
 // SetKind is the kind of a set operation.
 type SetKind uint8
@@ -120,9 +123,9 @@ type SetSpec struct {
 type SingleSpec struct {
 	Types []types.Type
 	Key   []int
-	// Changes says that rows are retracted. A key's new row may then overtake the retraction of its old one, so a second
+	// Updating says that rows are retracted. A key's new row may then overtake the retraction of its old one, so a second
 	// row is an error only if it is still there at a checkpoint or at the end of the input, as with Refuse.
-	Changes bool
+	Updating bool
 	// Batch says that only the rows at the end of the input count.
 	Batch bool
 	// Requested passes the rows whose key the outer query may ask for; nil passes all. Other keys may have several rows.

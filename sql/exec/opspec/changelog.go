@@ -13,10 +13,10 @@ type Conflict uint8
 const (
 	KeepNewest Conflict = iota // DEDUPLICATE
 	KeepOldest                 // NOTHING
-	// Refuse is ERROR, and fails the job. In an updating input, the new row of a key may overtake the retraction of the
+	// FailOnConflict is ERROR, and fails the job. In an updating input, the new row of a key may overtake the retraction of the
 	// old one. So a conflict counts only if it still exists at a checkpoint or at the end of the input. Until then the
 	// oldest row is visible.
-	Refuse
+	FailOnConflict
 )
 
 // MaterializerSpec describes an upsert materializer, which makes only one row of each key of a changelog visible.

@@ -29,10 +29,16 @@ func (k JoinKind) String() string {
 	return [...]string{"INNER", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI"}[k]
 }
 
+// IsSemiOrAnti reports whether the join only filters its left input, so that its result has no columns of the right.
+func (k JoinKind) IsSemiOrAnti() bool { return k >= Semi }
+
+// EmitsPairs reports whether the join emits a row for each matching pair, as inner and outer joins do.
+func (k JoinKind) EmitsPairs() bool { return k < Semi }
+
 // Keeps reports whether rows of side s (0 is left, 1 is right) may be emitted without a partner, depending on whether
 // they have a match.
 func (k JoinKind) Keeps(s int) bool {
-	return k == FullOuter || s == 0 && (k == LeftOuter || k >= Semi) || s == 1 && k == RightOuter
+	return k == FullOuter || s == 0 && (k == LeftOuter || k.IsSemiOrAnti()) || s == 1 && k == RightOuter
 }
 
 // Side is one input of a join.
@@ -68,8 +74,8 @@ type JoinSpec struct {
 	Interval bool
 	// Windows says that the interval is a window, which is among the keys. Its rows are joined when it ends, and later ones are dropped.
 	Windows bool
-	// Clock says that the interval is one of processing time.
-	Clock bool
+	// ProcessingTime says that the interval is one of processing time.
+	ProcessingTime bool
 	// AtEnd says that rows without a match are emitted at the end of the input, which has no retractions.
 	AtEnd bool
 	// Band is a bound that Condition implies; nil for none.
@@ -81,7 +87,7 @@ type JoinSpec struct {
 // ByEquality reports whether a join needs no index by a range, and no check for pairs that several indexes find.
 func (s *JoinSpec) ByEquality() bool {
 	ranged := slices.ContainsFunc(s.AnyOf, func(c Comparison) bool { return c.Op != "=" })
-	return !s.Interval && !s.Windows && s.Band == nil && (s.AnyOf == nil || s.Kind >= Semi && !ranged)
+	return !s.Interval && !s.Windows && s.Band == nil && (s.AnyOf == nil || s.Kind.IsSemiOrAnti() && !ranged)
 }
 
 // Band says that the condition of a join only holds where two timestamps are near each other. It narrows the candidates; the
@@ -143,10 +149,10 @@ type LookupSpec struct {
 	Condition func(*Runtime) Filter
 	Open      func() (LookupConn, error)
 	Retry     LookupRetry
-	// Remember are the columns that identify a row of the input. If they are set, the result of each row is stored until
+	// StoreResultsBy are the columns that identify a row of the input. If they are set, the result of each row is stored until
 	// the row is retracted, so that the same result is retracted even if the table has changed. If it is nil, the join has
 	// no state.
-	Remember []int
+	StoreResultsBy []int
 	// TTL is for how many milliseconds a result is stored at most; 0 for ever. After that, a retraction is looked up
 	// again.
 	TTL flow.Time
@@ -175,8 +181,8 @@ type TemporalSpec struct {
 	Outer bool
 	// Condition is the non-equi condition on a row and its version; nil for none.
 	Condition func(*Runtime) Filter
-	// Now joins each row on arrival with the newest version so far, as in a processing-time temporal join.
-	Now bool
-	// Stepwise keeps the output roughly in the order of time, however far a watermark advances.
-	Stepwise bool
+	// ProcessingTime joins each row on arrival with the newest version so far, as in a processing-time temporal join.
+	ProcessingTime bool
+	// EmitInTimeOrder keeps the output roughly in the order of time, however far a watermark advances.
+	EmitInTimeOrder bool
 }

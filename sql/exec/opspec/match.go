@@ -15,8 +15,8 @@ type MatchSpec struct {
 	Partition []int
 	// By is the ORDER BY, which begins with the column of event time. With Clock, rows are matched in the order of arrival
 	// instead.
-	By    []rowdata.Order
-	Clock bool
+	By             []rowdata.Order
+	ProcessingTime bool
 	// The variables of Pattern are indexes into Defines. A nil definition is true for every row.
 	Pattern Pattern
 	Defines []*MatchExpr
@@ -28,8 +28,8 @@ type MatchSpec struct {
 	// Skip is the AFTER MATCH SKIP strategy. SkipTo has a bit for each variable that ToFirst or ToLast refers to.
 	Skip   Skip
 	SkipTo uint64
-	// Stepwise keeps the output roughly in the order of time, however far a watermark advances.
-	Stepwise bool
+	// EmitInTimeOrder keeps the output roughly in the order of time, however far a watermark advances.
+	EmitInTimeOrder bool
 }
 
 // Skip says where the search for the next match resumes.

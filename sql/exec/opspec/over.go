@@ -27,10 +27,10 @@ type OverSpec struct {
 	Reverse bool
 	// TTL is for how many milliseconds a partition is kept after its last row; 0 is for ever.
 	TTL flow.Time
-	// Top lets ByChange omit rows that a filter downstream drops anyway; nil emits all.
+	// Top lets OnEveryChange omit rows that a filter downstream drops anyway; nil emits all.
 	Top *OverTop
-	// Stepwise keeps the output roughly in the order of time, however far a watermark advances.
-	Stepwise bool
+	// EmitInTimeOrder keeps the output roughly in the order of time, however far a watermark advances.
+	EmitInTimeOrder bool
 }
 
 // EndsWithRange reports whether the frame is a bounded RANGE of time, so that a partition can be dropped once its last
@@ -71,8 +71,8 @@ const (
 	ByWatermark OverTime = iota
 	// ByArrival processes rows in the order of arrival.
 	ByArrival
-	// ByChange orders rows by any columns. Results are updated when a row is inserted among the others.
-	ByChange
+	// OnEveryChange orders rows by any columns. Results are updated when a row is inserted among the others.
+	OnEveryChange
 	// AtTheEnd orders rows by any columns when the input has ended.
 	AtTheEnd
 )

@@ -21,20 +21,20 @@ type RankSpec struct {
 	Number bool
 	// NewestFirst ranks a row before older ones that are equal in the order.
 	NewestFirst bool
-	// Changes says that the input has retractions. All rows are then stored, because any may move into the top N.
-	Changes bool
-	// Rising says that the changes are updates that never move a row down. Rows outside the top N then need not be stored.
-	Rising bool
-	// Due is a column with a time, such as the end of a window. The final rows of a partition are emitted when the
+	// Updating says that the input has retractions. All rows are then stored, because any may move into the top N.
+	Updating bool
+	// OnlyMovesUp says that the changes are updates that never move a row down. Rows outside the top N then need not be stored.
+	OnlyMovesUp bool
+	// DueColumn is a column with a time, such as the end of a window. The final rows of a partition are emitted when the
 	// watermark reaches that time minus Early milliseconds. If Due is -1, each change is emitted at once.
-	Due   int
-	Early flow.Time
+	DueColumn int
+	Early     flow.Time
 	// ToEpoch converts Due, in milliseconds of local time, to the time of watermarks; nil if they are the same.
 	ToEpoch func(ms int64) int64
 	// AtEnd says that all partitions are emitted at the end of the input, which has no retractions. Due is -1 then.
 	AtEnd bool
-	// Remember keeps a marker for each partition that was emitted, so that its later rows are dropped.
-	Remember bool
+	// MarkEmitted keeps a marker for each partition that was emitted, so that its later rows are dropped.
+	MarkEmitted bool
 	// MiniBatch emits at most one change of each rank for all rows of a batch.
 	MiniBatch bool
 	TTL       flow.Time // in milliseconds; 0 for none
@@ -52,16 +52,16 @@ func (s *RankSpec) ResultTypes() []types.Type {
 // Capacity is the number of rows that a partition keeps.
 func (s *RankSpec) Capacity() int {
 	switch {
-	case !s.Changes || s.End == math.MaxInt:
+	case !s.Updating || s.End == math.MaxInt:
 		return s.End
-	case s.Rising:
+	case s.OnlyMovesUp:
 		return s.End + 1 // the extra row fills the last rank between the two rows of an update
 	}
 	return math.MaxInt
 }
 
 // StampsRows reports whether each row has its arrival time in its rowstore.TimeWord.
-func (s *RankSpec) StampsRows() bool { return s.Changes && s.TTL > 0 }
+func (s *RankSpec) StampsRows() bool { return s.Updating && s.TTL > 0 }
 
 // SortSpec describes an ORDER BY of all rows, at a parallelism of 1.
 type SortSpec struct {

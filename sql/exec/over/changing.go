@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// With opspec.ByChange, a row may be inserted or retracted anywhere in the order.
+// With opspec.OnEveryChange, a row may be inserted or retracted anywhere in the order.
 //
 // The results are those of one pass over the sorted partition. To avoid repeating that pass, some rows carry a mark:
 // the accumulators as they were before the row. A change is replayed from the preceding mark, until the accumulators

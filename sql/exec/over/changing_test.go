@@ -46,7 +46,7 @@ func overShapes() map[string]opspec.OverSpec {
 		"top dense":     {Preceding: -1, Rows: true, Aggregates: []opspec.Aggregate{dense}, Top: &opspec.OverTop{Last: 2}},
 	}
 	for name, spec := range shapes {
-		spec.Types, spec.By, spec.Time = overTypes, []rowdata.Order{{Column: 0}}, opspec.ByChange
+		spec.Types, spec.By, spec.Time = overTypes, []rowdata.Order{{Column: 0}}, opspec.OnEveryChange
 		shapes[name] = spec
 	}
 	return shapes

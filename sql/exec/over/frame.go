@@ -37,7 +37,7 @@ func (o *overAggregate) advance(v *partition, rows []rowdata.SortedRow, emit fun
 			o.shrinkFrame(v, r.Row)
 		}
 		o.load(&o.current, r.Row)
-		o.aggs.AddOne(v.accs, &o.current, 0, false)
+		o.aggs.AddRow(v.accs, &o.current, 0)
 		if o.spec.Preceding >= 0 {
 			v.frame = append(v.frame, r)
 		}
@@ -74,11 +74,11 @@ func (o *overAggregate) shrinkFrame(v *partition, next string) {
 	}
 	for _, r := range v.frame[:n] {
 		o.load(&o.leaving, r.Row)
-		o.aggs.AddOne(v.accs, &o.leaving, 0, true)
+		o.aggs.RetractRow(v.accs, &o.leaving, 0)
 	}
 	clear(v.frame[:n])
 	v.frame = v.frame[n:]
-	v.stacks.Left = v.stacks.Left + n
+	v.stacks.Evicted = v.stacks.Evicted + n
 }
 
 // resultOf returns the packed results of a partition's accumulators.

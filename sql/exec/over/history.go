@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// history is the in-memory form of a partition with opspec.ByChange: all its rows in order, with their results. It is
+// history is the in-memory form of a partition with opspec.OnEveryChange: all its rows in order, with their results. It is
 // encoded as partition.frame and partition.results. Everything else is derived, and rebuilt by one full pass after
 // decoding.
 type history struct {

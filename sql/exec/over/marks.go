@@ -131,7 +131,7 @@ func (o *overAggregate) accumulatorsOf(signature string, frame []rowdata.SortedR
 	accs := o.aggs.NewGroup()
 	for _, r := range frame {
 		o.load(&o.current, r.Row)
-		o.aggs.AddOne(accs, &o.current, 0, false)
+		o.aggs.AddRow(accs, &o.current, 0)
 	}
 	for i := range o.aggs.Specs {
 		signature = signature[copy(o.exactSum(accs, i), signature):]

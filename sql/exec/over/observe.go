@@ -18,7 +18,7 @@ func (o *overAggregate) Retention() exec.Retention {
 	s := &o.spec
 	values := exec.KeptValues(s.Aggregates, func(a opspec.Aggregate) bool { return a.Collects() || a.HasValues() })
 	switch {
-	case s.Time == opspec.ByChange:
+	case s.Time == opspec.OnEveryChange:
 		return exec.RetainedDespiteTTL("every row of a partition that keeps getting rows", "order append-only input by a time attribute")
 	case s.EndsWithRange() && s.Time == opspec.ByArrival:
 		return exec.Retention{Bound: exec.BoundByClock}

@@ -52,7 +52,7 @@ type overAggregate struct {
 	accs      [1]unsafe.Pointer
 	packed    []byte
 
-	// For opspec.ByChange.
+	// For opspec.OnEveryChange.
 	sumSizes []uintptr // see sumSizes
 	changes  resultChanges
 	dirty    []int               // scratch memory of applyChanges
@@ -163,7 +163,7 @@ func (o *overAggregate) processBatch(b *column.Batch, _ flow.Time) {
 	for i, k := range o.batchKeys.KeyOfRow {
 		o.processRow(o.batchKeys.Keys[k], values[k], b, int(rows[i]))
 	}
-	if o.spec.Time == opspec.ByChange {
+	if o.spec.Time == opspec.OnEveryChange {
 		for _, v := range values {
 			o.applyChanges(v)
 			if v.history.rows.Len() == 0 {
@@ -179,7 +179,7 @@ func (o *overAggregate) processBatch(b *column.Batch, _ flow.Time) {
 func (o *overAggregate) processRow(key string, v *partition, b *column.Batch, i int) {
 	retracts := b.Op(i).Retracts()
 	buf := o.packed[:0]
-	if o.spec.Time == opspec.ByChange { // applyChanges reads this prefix at the end of the batch
+	if o.spec.Time == opspec.OnEveryChange { // applyChanges reads this prefix at the end of the batch
 		if retracts {
 			buf = append(buf, '-')
 		} else {
@@ -194,7 +194,7 @@ func (o *overAggregate) processRow(key string, v *partition, b *column.Batch, i 
 		o.ctx.Counters.LateDropped.Add(1)
 	case o.spec.Time == opspec.ByArrival && !retracts:
 		o.advance(v, []rowdata.SortedRow{r}, o.emitInsert)
-	case retracts && o.spec.Time != opspec.ByChange:
+	case retracts && o.spec.Time != opspec.OnEveryChange:
 		v.retract(r.Row)
 	default:
 		v.waiting.Add(r)
@@ -232,7 +232,7 @@ func (o *overAggregate) Watermark(w flow.Watermark) bool {
 	if o.spec.Time == opspec.AtTheEnd && w.Time == flow.MaxTime && o.timers.Len() == 0 { // timers remain if this call resumes after a pause
 		o.table.ForEach(func(key string, _ *partition) { o.timers.Add(o.wm, key) })
 	}
-	o.rounds.Begin(w.Time, o.spec.Stepwise)
+	o.rounds.Begin(w.Time, o.spec.EmitInTimeOrder)
 	now := o.ttl.Now()
 	done := o.table.FireTimers(o.ctx, o.timers, w.Time, (*partition).empty, func(at flow.Time, key string, v *partition) {
 		if o.rounds.IsFirstVisit(&v.round, at) {

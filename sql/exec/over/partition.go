@@ -17,8 +17,8 @@ type partition struct {
 	frame       []rowdata.SortedRow                    // the rows in the frame of the last result, if the frame is bounded
 	accs        unsafe.Pointer                         `heap:"typed"` // the accumulators of that frame
 	stacks      accum.TwoStacks                        // computes floating-point aggregates without subtracting
-	results     []string                               // with ByChange, the result for each row of frame; empty if it was not emitted
-	history     *history                               // with ByChange, replaces frame and results at the first change
+	results     []string                               // with OnEveryChange, the result for each row of frame; empty if it was not emitted
+	history     *history                               // with OnEveryChange, replaces frame and results at the first change
 	lastSortKey string                                 // with a bounded frame, the sort key of the last row emitted
 	lastAccess  flow.Time
 	round       uint64              // the last round that visited the partition: see opstate.VisitRounds

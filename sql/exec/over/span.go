@@ -145,7 +145,7 @@ func (o *overAggregate) advanceSpan(rows []rowdata.SortedRow, emit func(row, res
 	bounds := o.frameBounds(rows)
 	accumulate := func(row string, retract bool) {
 		o.load(&o.current, row)
-		o.aggs.AddOne(v.accs, &o.current, 0, retract)
+		o.aggs.AddOrRetractRow(v.accs, &o.current, 0, retract)
 	}
 	end, start := 0, 0 // rows[start:end] are in the accumulators
 	for i, r := range rows {
@@ -155,7 +155,7 @@ func (o *overAggregate) advanceSpan(rows []rowdata.SortedRow, emit func(row, res
 		}
 		for ; start < min(from, end); start++ {
 			accumulate(rows[start].Row, true)
-			v.stacks.Left++
+			v.stacks.Evicted++
 		}
 		v.frame = rows[start:end]
 		emit(r.Row, o.resultOf(&v))

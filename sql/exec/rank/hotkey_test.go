@@ -17,16 +17,16 @@ import (
 func TestRankIndexesChangeNothing(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Text}
 	for _, spec := range []opspec.RankSpec{
-		{End: 3, Changes: true}, {Offset: 2, End: 9, Number: true, Changes: true}, {End: 20}, {Offset: 5, End: everything},
-		{End: 1, Changes: true}, {End: 6, Number: true},
+		{End: 3, Updating: true}, {Offset: 2, End: 9, Number: true, Updating: true}, {End: 20}, {Offset: 5, End: everything},
+		{End: 1, Updating: true}, {End: 6, Number: true},
 	} {
 		rng, result := rand.New(rand.NewPCG(3, 3)), ts
 		row := func() string { return fmt.Sprintf("%d %c", rng.IntN(6), 'a'+rng.IntN(4)) }
 		script := exectest.Churn(rng, 0, 500, row)
-		for i := 0; i < len(script) && !spec.Changes; i++ {
+		for i := 0; i < len(script) && !spec.Updating; i++ {
 			script[i] = exectest.OneRow(0, fmt.Sprintf("%d a", rng.IntN(i+1)))
 		}
-		spec.Types, spec.By, spec.Due = ts, []rowdata.Order{{Column: 0, Desc: true}}, -1
+		spec.Types, spec.By, spec.DueColumn = ts, []rowdata.Order{{Column: 0, Desc: true}}, -1
 		if spec.Number {
 			result = append(slices.Clone(ts), exectest.Integer)
 		}
@@ -47,7 +47,7 @@ func TestRankWorkOnChangingInput(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Integer}
 	exectest.GrowsLinearly(t, func(t *testing.T, s ot.Setup, n int) int {
 		var r *topN
-		spec := opspec.RankSpec{Types: ts, By: []rowdata.Order{{Column: 0, Desc: true}}, End: 10, Changes: true, Due: -1}
+		spec := opspec.RankSpec{Types: ts, By: []rowdata.Order{{Column: 0, Desc: true}}, End: 10, Updating: true, DueColumn: -1}
 		s.New = func() operators.Operator { r = NewTopN(spec).(*topN); return exectest.ByRow(r, ts, ts) }
 		exectest.UpdateCounts(ot.Open(t, s), n, 1)
 		return r.layout.Visits

@@ -14,11 +14,11 @@ import (
 func (r *topN) Retention() exec.Retention {
 	s := &r.spec
 	switch {
-	case s.Due >= 0 && !s.Remember:
+	case s.DueColumn >= 0 && !s.MarkEmitted:
 		return exec.Retention{Bound: exec.BoundByWindow}
 	case s.End == math.MaxInt:
 		return exec.RetainedDespiteTTL("every row", "add a LIMIT")
-	case s.Changes:
+	case s.Updating:
 		return exec.RetainedByTTL(s.TTL, "every row until it is retracted", exec.AdviceTTL)
 	case len(s.Partition) > 0:
 		return exec.RetainedByTTL(s.TTL, "every key", exec.AdviceTTLOrWindow)
@@ -45,7 +45,7 @@ func (o *sorter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 
 // Trace implements operators.Traceable.
 func (r *topN) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	if r.spec.Due >= 0 {
+	if r.spec.DueColumn >= 0 {
 		r.out.HoldTrace(t, 0, v, rowdata.UpTo(len(r.spec.Types)), 0, "for a place among the first rows, which the watermark decides")
 	}
 	opstate.TraceKey(t, r.table, v, r.spec.Types, r.spec.Partition, func(stored *topNState, show opstate.ShowFunc) {
@@ -55,5 +55,5 @@ func (r *topN) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 
 // Waits implements operators.Waiter.
 func (r *topN) Waits() (operators.Waits, bool) {
-	return opstate.WaitsOf("timers", r.timers), r.spec.Due >= 0
+	return opstate.WaitsOf("timers", r.timers), r.spec.DueColumn >= 0
 }

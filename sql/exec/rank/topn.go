@@ -15,7 +15,7 @@ import (
 // topNState is the Top-N state of one partition.
 type topNState struct {
 	rows       rowstore.Bag // see order.go
-	done       bool         // the partition was emitted for good, so later rows are dropped; only with spec.Remember
+	done       bool         // the partition was emitted for good, so later rows are dropped; only with spec.MarkEmitted
 	lastAccess flow.Time
 }
 
@@ -33,7 +33,7 @@ type topN struct {
 	emit   *rowstore.Output
 	ttl    opstate.TTL
 	timers *opstate.Timers // one for each partition, if emitsOnce
-	unit   int64           // units of the column spec.Due per millisecond
+	unit   int64           // units of the column spec.DueColumn per millisecond
 	wm     flow.Time       // the current watermark
 
 	// Scratch memory for the current batch.
@@ -71,8 +71,8 @@ func (r *topN) Open(ctx *operators.Context) (err error) {
 	}
 	r.ttl.Open(ctx, r.spec.TTL)
 	var shift flow.Time // a timer's offset from the window end; a timer snapshot is valid only for the same offset
-	if r.spec.Due >= 0 {
-		r.unit = rowdata.MillisUnit(r.spec.Types[r.spec.Due])
+	if r.spec.DueColumn >= 0 {
+		r.unit = rowdata.MillisUnit(r.spec.Types[r.spec.DueColumn])
 		shift = rowdata.EpochTime(0, r.unit, r.spec.ToEpoch).Add(-r.spec.Early)
 	}
 	err = r.table.RestoreTimers(ctx, shift, func(key string, v *topNState) {
@@ -106,14 +106,14 @@ func (r *topN) codec() opstate.Codec[topNState] {
 }
 
 // emitsOnce reports whether a partition is emitted only once, when it is due, instead of as a changelog.
-func (r *topN) emitsOnce() bool { return r.spec.Due >= 0 || r.spec.AtEnd }
+func (r *topN) emitsOnce() bool { return r.spec.DueColumn >= 0 || r.spec.AtEnd }
 
 // due returns when a partition is emitted whose first row is row.
 func (r *topN) due(row rowstore.Row) flow.Time {
 	if r.spec.AtEnd {
 		return flow.MaxTime
 	}
-	return rowdata.EpochTime(r.layout.Int(row, r.spec.Due), r.unit, r.spec.ToEpoch).Add(-r.spec.Early)
+	return rowdata.EpochTime(r.layout.Int(row, r.spec.DueColumn), r.unit, r.spec.ToEpoch).Add(-r.spec.Early)
 }
 
 // maxMergedRanks is the largest N for which processByPartition is used, which visits every rank of a partition.
@@ -128,14 +128,14 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 	values := r.table.GetOrCreateAll(r.batchKeys.Keys, r.batchKeys.Hashes)
 	now := r.ttl.Now()
 	for k, v := range values {
-		if s.TTL > 0 && r.ttl.Renew(r.batchKeys.Keys[k], &v.lastAccess, now) && s.Changes {
+		if s.TTL > 0 && r.ttl.Renew(r.batchKeys.Keys[k], &v.lastAccess, now) && s.Updating {
 			r.expireRows(&v.rows, now)
 		}
 	}
-	if s.End == 1 && !s.Changes && !r.emitsOnce() && s.TTL == 0 && !r.ctx.State().Budgeted() {
+	if s.End == 1 && !s.Updating && !r.emitsOnce() && s.TTL == 0 && !r.ctx.State().Budgeted() {
 		r.allocateFromSlab(values)
 	}
-	if s.MiniBatch && s.Number && !s.Changes && !r.emitsOnce() && s.End <= maxMergedRanks {
+	if s.MiniBatch && s.Number && !s.Updating && !r.emitsOnce() && s.End <= maxMergedRanks {
 		r.processByPartition(b, rows, values)
 	} else {
 		r.processByRow(b, rows, values)
@@ -273,7 +273,7 @@ func (r *topN) insert(part *rowstore.Bag, row rowstore.Row) {
 
 // remove retracts a row from a partition if it is there, and emits the changes.
 func (r *topN) remove(part *rowstore.Bag, row rowstore.Row) {
-	if r.spec.Rising && part.Len() > 0 && r.precedes(r.rowAt(part, part.Len()-1), row) {
+	if r.spec.OnlyMovesUp && part.Len() > 0 && r.precedes(r.rowAt(part, part.Len()-1), row) {
 		return
 	}
 	at := r.find(part, row)
@@ -296,7 +296,7 @@ func (r *topN) Watermark(w flow.Watermark) bool {
 		}
 		r.lists.Release(r.layout, &v.rows.List)
 		v.rows = rowstore.Bag{}
-		v.done = r.spec.Remember
+		v.done = r.spec.MarkEmitted
 		r.ttl.Renew(key, &v.lastAccess, now)
 	})
 	r.emit.Flush()

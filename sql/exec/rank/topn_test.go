@@ -23,7 +23,7 @@ func TestRankAtEnd(t *testing.T) {
 	ts, n := []types.Type{exectest.Text, exectest.Integer}, 0
 	script, _ := exectest.Insertions(0, 10, func() string { n++; return fmt.Sprintf("%c %d", 'a'+n%2, n) })
 	spec := opspec.RankSpec{
-		Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1, Desc: true}}, Offset: 1, End: 3, Number: true, Due: -1, AtEnd: true,
+		Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1, Desc: true}}, Offset: 1, End: 3, Number: true, DueColumn: -1, AtEnd: true,
 	}
 	got := ot.Verify(t, ot.Case{
 		New: func() operators.Operator {
@@ -65,7 +65,7 @@ func TestRank(t *testing.T) {
 			}
 			spec := opspec.RankSpec{
 				Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1, Desc: true}, {Column: 2}}, Offset: c.offset, End: c.end,
-				Number: c.number, Changes: c.changes, Due: -1,
+				Number: c.number, Updating: c.changes, DueColumn: -1,
 			}
 			got := ot.Verify(t, ot.Case{
 				New:    func() operators.Operator { return exectest.ByRow(NewTopN(spec), result, ts) },

@@ -27,7 +27,7 @@ type BatchKeys struct {
 // Find sets all exported fields for some rows of b. columns are the key, and f is their form. The results are valid
 // until the next call.
 func (d *BatchKeys) Find(f Form, b *column.Batch, columns []int, rows []int32) {
-	d.Number(f, b, columns, rows)
+	d.AssignNumbers(f, b, columns, rows)
 	d.Pack(f, b, columns)
 }
 
@@ -44,9 +44,9 @@ func (d *BatchKeys) Pack(f Form, b *column.Batch, columns []int) {
 	}
 }
 
-// Number sets KeyOfRow, FirstRow and Counts. It skips the columns that are the same in all rows, as the bounds of a
+// AssignNumbers sets KeyOfRow, FirstRow and Counts. It skips the columns that are the same in all rows, as the bounds of a
 // window mostly are.
-func (d *BatchKeys) Number(f Form, b *column.Batch, columns []int, rows []int32) {
+func (d *BatchKeys) AssignNumbers(f Form, b *column.Batch, columns []int, rows []int32) {
 	d.fastHashes, d.KeyOfRow, d.varying = Resize(d.fastHashes, len(rows)), Resize(d.KeyOfRow, len(rows)), d.varying[:0]
 	for k, at := range columns {
 		if !IsUniform(&b.Columns[at], f[k], rows) {

@@ -64,7 +64,7 @@ func (o *bufferedHop) processBatch(b *column.Batch, _ flow.Time) {
 		o.processRows(b, older)
 	}
 	if len(newer) > 0 {
-		o.batchKeys.Number(o.out.Form[:len(o.keys)], b, o.keys, newer)
+		o.batchKeys.AssignNumbers(o.out.Form[:len(o.keys)], b, o.keys, newer)
 		o.batchKeys.Pack(o.key, b, o.spec.Keys)
 		o.input = b
 		o.aggs.SetInput(b)

@@ -99,7 +99,7 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	o.fired = ctx.RestoredWatermark
 	o.timers = opstate.NewTimers(ctx)
 	o.aggs = accum.Open(ctx, o.spec.Aggregates)
-	o.timers.Stepwise = true
+	o.timers.OneTimePerCall = true
 	if o.inProcessingTime() {
 		o.fired = flow.MinTime
 	}

@@ -88,7 +88,7 @@ func (o *sessionAssigner) Open(ctx *operators.Context) (err error) {
 	if o.table, err = opstate.OpenTable(ctx, "sessions", o.codec()); err != nil {
 		return err
 	}
-	o.timers.Stepwise = true
+	o.timers.OneTimePerCall = true
 	err = o.table.RestoreTimers(ctx, nil, func(key string, v *openSessions) { o.timers.Add(v.due, key) }, o.timers)
 	if err != nil {
 		return err

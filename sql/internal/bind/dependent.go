@@ -172,7 +172,7 @@ func (p *pass) temporal(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *as
 			"use a regular JOIN, or FOR SYSTEM_TIME AS OF an event time")
 	}
 	spec := &logical.TemporalJoinOp{}
-	spec.Outer, spec.Now = outer, clock
+	spec.Outer, spec.ProcessingTime = outer, clock
 	rowtime := slices.IndexFunc(r.node.Columns, func(f logical.Field) bool { return f.Time == logical.Rowtime })
 	if rowtime < 0 && !clock {
 		return rel{}, at(t, "%s has no versions by event time: declare a WATERMARK in its CREATE TABLE", t.Name.Last())
@@ -355,10 +355,10 @@ func (p *pass) lookupJoin(l rel, t *ast.TableRef, outer bool, on []ast.Expr, j *
 		Columns: logical.JoinedColumns(l.node, r.node, kind, true), Op: spec,
 	}
 	if n.Updating && p.Settings.RememberLookups {
-		spec.Remember = slices.DeleteFunc(logical.UpTo(len(spec.Types)), func(k int) bool { return n.Columns[k].Time == logical.Proctime })
+		spec.StoreResultsBy = slices.DeleteFunc(logical.UpTo(len(spec.Types)), func(k int) bool { return n.Columns[k].Time == logical.Proctime })
 		n.State.Description = fmt.Sprintf(logical.LookupJoinState, l.node.TableList(), n.Text)
 		n.State.Parameters = fmt.Sprint(n.Text, spec.Found)
-		n.KeyBy(spec.Remember)
+		n.KeyBy(spec.StoreResultsBy)
 		spec.TTL = flow.Duration(p.Settings.TTL)
 		n.State.TTLs = []flow.Time{spec.TTL}
 	} else if _, remote := find.(contract.RemoteLookup); remote {

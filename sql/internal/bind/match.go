@@ -67,8 +67,8 @@ func (p *pass) match(t *ast.MatchRecognize) (rel, error) {
 	if len(spec.By) == 0 || spec.By[0].Desc || !p.ordersTime(m.in.node.Columns[spec.By[0].Column]) {
 		return rel{}, at(t, "MATCH_RECOGNIZE needs ORDER BY a time attribute, ascending, first")
 	}
-	spec.Clock = m.in.node.Columns[spec.By[0].Column].Time == logical.Proctime && !p.Settings.Batch
-	if spec.Clock && in.node.Updating {
+	spec.ProcessingTime = m.in.node.Columns[spec.By[0].Column].Time == logical.Proctime && !p.Settings.Batch
+	if spec.ProcessingTime && in.node.Updating {
 		return rel{}, at(t, "MATCH_RECOGNIZE by processing time takes inserts only, and its rows change: %s. "+
 			"Order by a column with a WATERMARK", in.node.RetractingNode())
 	}

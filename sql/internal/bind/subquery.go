@@ -227,7 +227,7 @@ func (p *pass) scalar(r rel, q *ast.Subquery) (rel, error) {
 	n := sub.node
 	key := p.liftedColumns(sub)
 	spec := &logical.SingleOp{}
-	spec.Types, spec.Key, spec.Changes, spec.Batch = n.Types(), key, n.Updating, p.Settings.Batch
+	spec.Types, spec.Key, spec.Updating, spec.Batch = n.Types(), key, n.Updating, p.Settings.Batch
 	if !logical.UniqueBy(n, key) {
 		n = p.one(n, spec)
 	}

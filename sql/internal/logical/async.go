@@ -67,7 +67,7 @@ func (p *Planner) offloadsGroups(calls []Call) bool {
 // the results.
 func (p *Planner) offloadedGroups(n *Node, spec *GroupOp) *Node {
 	n.Async = &Async{Columns: n.queuedColumns()}
-	if spec.Due < 0 {
+	if spec.DueColumn < 0 {
 		return n
 	}
 	fields, columns := slices.Clone(n.Columns), ColumnsAt(n.Columns, 0)

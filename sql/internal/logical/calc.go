@@ -205,7 +205,7 @@ func (p *Planner) WithInputs(n *Node, ins ...*Node) *Node {
 	case n.Join() != nil:
 		return p.BatchJoin(ins[0], ins[1], *n.Join())
 	case n.Group() != nil:
-		return p.Aggregate(ins[0], n.Group().Keys, n.Calls, n.Group().Empty, 0)
+		return p.Aggregate(ins[0], n.Group().Keys, n.Calls, n.Group().EmitIfEmpty, 0)
 	}
 	n.Inputs = ins
 	return n

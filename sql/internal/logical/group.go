@@ -81,7 +81,7 @@ func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl
 	in, keys, calls = p.narrowGroups(in, keys, calls)
 	n, aggregates := groupNode(KindGroupAggregate, in, keys, calls)
 	spec := &GroupOp{GroupSpec: opspec.GroupSpec{
-		Types: in.Types(), Keys: keys, Aggregates: aggregates, Changes: in.Updating, Due: -1, TTL: ttl, MiniBatch: p.Settings.MiniBatch,
+		Types: in.Types(), Keys: keys, Aggregates: aggregates, Updating: in.Updating, DueColumn: -1, TTL: ttl, MiniBatch: p.Settings.MiniBatch,
 	}}
 	n.Op, n.Updating, n.MayBlock = spec, true, p.Mode.Blocking
 	w := in.Windows
@@ -89,17 +89,17 @@ func (p *Planner) Aggregate(in *Node, keys []int, calls []Call, global bool, ttl
 	case w.complete() && slices.Contains(keys, w.Start) && slices.Contains(keys, w.End):
 		p.ignoreTTL(ttl)
 		n.Kind, n.Updating = KindWindowAggregate, false
-		spec.Due, spec.Early, spec.Clock, spec.TTL = w.End, 1, w.Proctime, 0
+		spec.DueColumn, spec.Early, spec.ProcessingTime, spec.TTL = w.End, 1, w.Proctime, 0
 		spec.Zone = w.Zone
 		n.Windows = &Windows{slices.Index(keys, w.Start), slices.Index(keys, w.End), slices.Index(keys, w.Time), w.Zone, w.Proctime}
 		if t := n.Windows.Time; t >= 0 {
 			n.Columns[t].Time = in.Columns[w.Time].Time
 		}
 	case p.Settings.Batch:
-		n.Updating, spec.AtEnd, spec.Empty = false, true, global
+		n.Updating, spec.AtEnd, spec.EmitIfEmpty = false, true, global
 	}
 	n.UniqueKeys, n.State.TTLs = [][]int{UpTo(len(keys))}, []flow.Time{spec.TTL}
-	n.Digest += fmt.Sprint(spec.Due, spec.Clock, spec.AtEnd, spec.Empty, spec.TTL)
+	n.Digest += fmt.Sprint(spec.DueColumn, spec.ProcessingTime, spec.AtEnd, spec.EmitIfEmpty, spec.TTL)
 	if p.offloadsGroups(calls) {
 		return p.offloadedGroups(n, spec)
 	}

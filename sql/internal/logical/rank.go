@@ -22,7 +22,7 @@ func (p *Planner) Sort(kind Kind, in *Node, by []rowdata.Order, op Op) *Node {
 // Rank is Top-N: the rows with ranks offset < n ≤ end of each partition.
 func (p *Planner) Rank(in *Node, partition []int, by []rowdata.Order, offset, end int, number bool) *Node {
 	spec := &RankOp{RankSpec: opspec.RankSpec{
-		Types: in.Types(), Partition: partition, By: by, Offset: offset, End: end, Number: number, Changes: in.Updating, Due: -1,
+		Types: in.Types(), Partition: partition, By: by, Offset: offset, End: end, Number: number, Updating: in.Updating, DueColumn: -1,
 		TTL: flow.Duration(p.Settings.TTL), MiniBatch: p.Settings.MiniBatch,
 	}}
 	n := &Node{
@@ -43,14 +43,14 @@ func (p *Planner) Rank(in *Node, partition []int, by []rowdata.Order, offset, en
 			n.Limit = max(end, 1)
 		}
 	case w.complete() && slices.Contains(partition, w.Start) && slices.Contains(partition, w.End) && !w.Proctime && !in.Updating:
-		spec.Due, spec.Early, spec.Zone, spec.TTL = w.End, 1, w.Zone, 0
+		spec.DueColumn, spec.Early, spec.Zone, spec.TTL = w.End, 1, w.Zone, 0
 		n.Updating, n.Kind = false, KindWindowRank
 	case time != NoTime && end == 1 && !in.Updating:
 		n.Kind = KindDeduplicate
 		spec.NewestFirst = by[0].Desc
 		n.Updating = by[0].Desc
 		if !by[0].Desc && time == Rowtime {
-			spec.Due, spec.Remember = by[0].Column, true
+			spec.DueColumn, spec.MarkEmitted = by[0].Column, true
 		}
 	}
 	if end == 1 {

@@ -15,7 +15,7 @@ func (p *Plan) combining(n *logical.Node) *exec.Combining {
 	var c exec.Combining
 	switch op := n.Op.(type) {
 	case *logical.GroupOp:
-		if op.Due < 0 && !op.MiniBatch { // each row causes a change
+		if op.DueColumn < 0 && !op.MiniBatch { // each row causes a change
 			return nil
 		}
 		c.By, c.Aggregates = op.Keys, op.Aggregates

@@ -8,7 +8,7 @@ import (
 
 // isOnlyStored reports whether the groups of n are the rows of a materialized table, each under a key that never changes.
 func (p *Plan) isOnlyStored(n *logical.Node, group *logical.GroupOp) bool {
-	if len(p.sinks) != 1 || group.Changes || group.TTL > 0 || group.Due >= 0 || group.AtEnd {
+	if len(p.sinks) != 1 || group.Updating || group.TTL > 0 || group.DueColumn >= 0 || group.AtEnd {
 		return false
 	}
 	sink := logical.OpOf[logical.SinkOp](p.sinks[0])

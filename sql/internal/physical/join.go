@@ -18,7 +18,7 @@ func joinSpec(n *logical.Node) opspec.JoinSpec {
 	for i, side := range []*opspec.Side{&spec.Left, &spec.Right} {
 		side.Types, side.Keys = logical.TypesOf(op.Fields[i]), op.Keys[i]
 		if t := op.Time; t != nil {
-			spec.Interval, spec.Windows, spec.Clock = true, t.Windows, t.Proctime
+			spec.Interval, spec.Windows, spec.ProcessingTime = true, t.Windows, t.Proctime
 			side.Rowtime, side.Keep, side.Unique, side.ToEpoch = t.Rowtime[i], t.Keep[i], t.Unique[i], toEpoch(t.Zones[i])
 		} else {
 			side.TTL = n.State.TTLs[i]

@@ -14,7 +14,7 @@ import (
 func onlyRises(n *logical.Node, spec *opspec.RankSpec) bool {
 	in, origin := beforeProjections(n.Inputs[0])
 	group := logical.OpOf[logical.GroupOp](in)
-	if group == nil || group.Changes || group.TTL > 0 || spec.TTL > 0 || !spec.Changes {
+	if group == nil || group.Updating || group.TTL > 0 || spec.TTL > 0 || !spec.Updating {
 		return false
 	}
 	varies := func(c int) bool { return origin[c] < 0 || origin[c] >= len(group.Keys) }

@@ -68,7 +68,7 @@ func (p *Plan) planVersions() {
 			switch input := p.of(in); {
 			case join != nil && i == 1 && in.Updating:
 				input.versions, input.versionKey = true, union(input.versionKey, join.Right.Keys)
-				if !join.Now {
+				if !join.ProcessingTime {
 					input.versionKey = union(input.versionKey, []int{join.Right.Rowtime})
 				}
 			case passes:

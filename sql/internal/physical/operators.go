@@ -61,7 +61,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(join.New, p.compiledJoin(n))
 	case *logical.TemporalJoinOp:
 		spec := op.TemporalSpec
-		spec.Condition, spec.Stepwise = p.joinCondition(n, op.Conditions, n.Columns), !c.used.downstream.seesOrder
+		spec.Condition, spec.EmitInTimeOrder = p.joinCondition(n, op.Conditions, n.Columns), !c.used.downstream.seesOrder
 		return creating(join.NewTemporal, spec)
 	case *logical.LookupJoinOp:
 		return p.lookupJoin(n, op)
@@ -85,7 +85,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(exec.NewExpand, opspec.ExpandSpec(*op))
 	case *logical.RankOp:
 		spec := op.RankSpec
-		spec.ToEpoch, spec.Rising = toEpoch(op.Zone), onlyRises(n, &spec)
+		spec.ToEpoch, spec.OnlyMovesUp = toEpoch(op.Zone), onlyRises(n, &spec)
 		return either(c, rank.NewTopN, batch.NewTopN, spec)
 	case *logical.OverOp:
 		return either(c, over.New, batch.NewOver, overSpec(n, c.used))
@@ -108,7 +108,7 @@ func (p *Plan) factory(n *logical.Node) factory {
 		return creating(exec.NewUnnest, opspec.UnnestSpec(*op))
 	case *logical.MatchOp:
 		spec := p.matchSpec(op)
-		spec.Stepwise, spec.OnError = !c.used.downstream.seesOrder, p.errorPolicy(n.Inputs[0].Columns)
+		spec.EmitInTimeOrder, spec.OnError = !c.used.downstream.seesOrder, p.errorPolicy(n.Inputs[0].Columns)
 		return creating(match.New, spec)
 	case *logical.ProcessOp:
 		return creating(remote.NewProcess, op.ProcessSpec)
@@ -231,7 +231,7 @@ func remoteCalc(n *logical.Node, calc opspec.CalcSpec, upserts *exec.UpsertCalcS
 // overSpec adds the functions of an OVER to its spec. used is what its readers use.
 func overSpec(n *logical.Node, used demand) opspec.OverSpec {
 	spec := logical.OpOf[logical.OverOp](n).OverSpec
-	spec.Stepwise = !used.downstream.seesOrder
+	spec.EmitInTimeOrder = !used.downstream.seesOrder
 	for _, c := range n.Calls {
 		a := c.Spec
 		switch name := c.Signature.Name; {
@@ -247,7 +247,7 @@ func overSpec(n *logical.Node, used demand) opspec.OverSpec {
 		}
 		spec.Aggregates = append(spec.Aggregates, a)
 	}
-	if spec.Time == opspec.ByChange {
+	if spec.Time == opspec.OnEveryChange {
 		spec.Top = usedRanks(used, n.Calls, len(spec.Types))
 	}
 	return spec

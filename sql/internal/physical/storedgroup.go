@@ -40,7 +40,7 @@ func (p *Plan) storedGroup(top *logical.Node) (_ *logical.Node, spec aggregation
 // keepsSmallGroups reports whether an aggregation keeps each group as long as it has rows, in accumulators that do not grow.
 func (p *Plan) keepsSmallGroups(n *logical.Node, group *logical.GroupOp) bool {
 	mayGrow := func(a opspec.Aggregate) bool { return !a.Func.Bounded }
-	return !p.of(n).batch && group.TTL == 0 && group.Due < 0 && !group.AtEnd && !slices.ContainsFunc(group.Aggregates, mayGrow)
+	return !p.of(n).batch && group.TTL == 0 && group.DueColumn < 0 && !group.AtEnd && !slices.ContainsFunc(group.Aggregates, mayGrow)
 }
 
 // addSink adds a sink and all upstream of it. An aggregation that can do the sink's work takes its place.

@@ -94,11 +94,11 @@ func emitsOnlyAtEnd(n *logical.Node) bool {
 	case *logical.SortOp, *logical.StreamSortOp, *logical.OverOp:
 		return true
 	case *logical.GroupOp:
-		return !op.Clock
+		return !op.ProcessingTime
 	case *logical.PaneOp:
 		return op.Window.Rowtime >= 0
 	case *logical.RankOp:
-		return op.AtEnd || op.Due >= 0
+		return op.AtEnd || op.DueColumn >= 0
 	case *logical.SetOp:
 		return op.AtEnd
 	}

@@ -58,7 +58,7 @@ func hasFinalInputs(n *logical.Node) bool {
 func mayWaitForEnd(n *logical.Node) bool { return hasFinalInputs(n) && !n.HasWatermarks() }
 
 func isBatchWindowAggregate(n *logical.Node) bool {
-	return !logical.OpOf[logical.GroupOp](n).Clock && mayWaitForEnd(n)
+	return !logical.OpOf[logical.GroupOp](n).ProcessingTime && mayWaitForEnd(n)
 }
 
 // isBatchSingleValue is false without keys: the streaming operator then stores only one row.

@@ -52,6 +52,6 @@ func (o *optimizer) expandDistinct() {
 				return n
 			}
 		}
-		return o.Aggregate(o.Aggregate(n.Inputs[0], keys, partials, false, 0), logical.UpTo(len(n.Group().Keys)), finals, n.Group().Empty, 0)
+		return o.Aggregate(o.Aggregate(n.Inputs[0], keys, partials, false, 0), logical.UpTo(len(n.Group().Keys)), finals, n.Group().EmitIfEmpty, 0)
 	})
 }

@@ -73,7 +73,7 @@ func (o *optimizer) splitAggregates() {
 		for i, c := range n.Calls {
 			partials[i], finals[i] = c.Phases(len(keys) + i)
 		}
-		return o.Aggregate(logical.LocalGroups(in, keys, partials), logical.UpTo(len(keys)), finals, n.Group().Empty, 0)
+		return o.Aggregate(logical.LocalGroups(in, keys, partials), logical.UpTo(len(keys)), finals, n.Group().EmitIfEmpty, 0)
 	})
 }
 

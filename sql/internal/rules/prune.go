@@ -151,7 +151,7 @@ func (p pruner) rebuild(n *logical.Node) pruned {
 			s := &calls[i].Spec
 			s.Args, s.Filter, columns = in.positions(s.Args), in.position(s.Filter), append(columns, len(n.Group().Keys)+kept[i])
 		}
-		return pruned{p.Aggregate(in.node, in.positions(n.Group().Keys), calls, n.Group().Empty, 0), columns}
+		return pruned{p.Aggregate(in.node, in.positions(n.Group().Keys), calls, n.Group().EmitIfEmpty, 0), columns}
 	case n.Expand() != nil:
 		in, spec := p.exactly(n, 0), *n.Expand()
 		spec.Types, spec.Keys = in.node.Types(), in.positions(spec.Keys)

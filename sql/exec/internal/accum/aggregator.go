@@ -40,7 +40,7 @@ type Aggregator struct {
 	// partialWidth is the number of columns of a batch of partial rows, or 0 if the input has none.
 	partialWidth int
 
-	// Scratch memory of filtered and AddOne.
+	// Scratch memory of filtered and AddOrRetractRow.
 	accs     []unsafe.Pointer
 	rows     []int32
 	oneRow   [1]int32
@@ -160,8 +160,18 @@ func (a *Aggregator) filtered(accs []unsafe.Pointer, rows []int32, by *column.Co
 	return to[:n], some[:n]
 }
 
-// AddOne accumulates row i of b in the group p, or retracts it.
-func (a *Aggregator) AddOne(p unsafe.Pointer, b *column.Batch, i int, retract bool) {
+// AddRow accumulates row i of b in the group p. SetInput must have been called with b.
+func (a *Aggregator) AddRow(p unsafe.Pointer, b *column.Batch, i int) {
+	a.AddOrRetractRow(p, b, i, false)
+}
+
+// RetractRow removes row i of b from the group p. SetInput must have been called with b.
+func (a *Aggregator) RetractRow(p unsafe.Pointer, b *column.Batch, i int) {
+	a.AddOrRetractRow(p, b, i, true)
+}
+
+// AddOrRetractRow is RetractRow if retract is set, and AddRow otherwise.
+func (a *Aggregator) AddOrRetractRow(p unsafe.Pointer, b *column.Batch, i int, retract bool) {
 	a.oneRow[0] = int32(i)
 	var ops []operators.Op
 	if retract {

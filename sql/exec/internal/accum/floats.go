@@ -14,7 +14,7 @@ type TwoStacks struct {
 	// back accumulates the backRows rows after that part.
 	back     []uint64
 	backRows int
-	Left     int // rows that have left the frame since the last result
+	Evicted  int // rows that have left the frame since the last result
 }
 
 // FloatFrames computes the inexact aggregates of an OVER with a sliding frame.
@@ -55,13 +55,13 @@ func (f *FloatFrames) Refresh(s *TwoStacks, accs unsafe.Pointer, n int, row func
 	add := func(to []uint64, k int) {
 		b, i := row(k)
 		f.aggs.SetInput(b)
-		f.aggs.AddOne(unsafe.Pointer(&to[0]), b, i, false)
+		f.aggs.AddRow(unsafe.Pointer(&to[0]), b, i)
 	}
 	if s.back == nil {
 		s.back = make([]uint64, words)
 	}
-	if s.Left*words <= len(s.front) {
-		s.front = s.front[:len(s.front)-s.Left*words]
+	if s.Evicted*words <= len(s.front) {
+		s.front = s.front[:len(s.front)-s.Evicted*words]
 	} else {
 		s.front, s.backRows = s.front[:0], 0
 		clear(s.back)
@@ -75,7 +75,7 @@ func (f *FloatFrames) Refresh(s *TwoStacks, accs unsafe.Pointer, n int, row func
 		add(s.back, k)
 		s.backRows++
 	}
-	s.Left = 0
+	s.Evicted = 0
 	if len(s.front) == 0 {
 		copy(f.merged, s.back)
 	} else {

@@ -25,9 +25,9 @@ type Timers struct {
 	blocks   uint64                                // how many blocks were ever made, which numbers them
 	n        int                                   // the number of keys in the blocks of service
 	byKey    bool                                  // service has one timer for each key and time, and there are no blocks
-	// Stepwise makes takeDue return the keys of one time only. It is for visitors that add a key again, for a time that
+	// OneTimePerCall makes takeDue return the keys of one time only. It is for visitors that add a key again, for a time that
 	// may already have come.
-	Stepwise bool
+	OneTimePerCall bool
 
 	inherited []inheritedBlocks
 
@@ -135,7 +135,7 @@ func (ts *Timers) takeDue(now flow.Time) bool {
 		timers, old := ts.earliest()
 		next, some := timers.Next()
 		until := now
-		if ts.Stepwise && len(ts.keys) > 0 {
+		if ts.OneTimePerCall && len(ts.keys) > 0 {
 			until = ts.times[0]
 		}
 		if some && next <= min(until, ts.buffer.next()) { // at equal times, the service's keys were added first
@@ -161,7 +161,7 @@ func (ts *Timers) takeBuffered(until flow.Time) bool {
 			break
 		}
 		ts.appendTaken(t, key, flow.HashString(key))
-		if ts.Stepwise {
+		if ts.OneTimePerCall {
 			until = t
 		}
 	}
