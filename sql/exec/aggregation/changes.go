@@ -6,6 +6,16 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file computes the changelog of a GROUP BY for one input batch.
+//
+// The distinct keys of the batch are numbered, and g.groups[k] is the group of key k. Every result that a group has
+// during the batch, starting with the one from before it, is appended to the batch g.results. g.lastResult[k] is the
+// row there with the latest result of key k. A change refers to its result by that row, and flush copies keys and
+// results to the output.
+
+// noResult in groupAggregate.lastResult stands for a group without rows, which has no result.
+const noResult = -1
+
 // groupChanges lists the changelog rows that wait to be emitted.
 type groupChanges struct {
 	ops     []operators.Op
@@ -13,13 +23,14 @@ type groupChanges struct {
 	results []int32 // for each change, its row of groupAggregate.results
 }
 
-func (c *groupChanges) add(op operators.Op, key, value int32) {
+func (c *groupChanges) add(op operators.Op, keyRow, result int32) {
 	c.ops = append(c.ops, op)
-	c.keys = append(c.keys, key)
-	c.results = append(c.results, value)
+	c.keys = append(c.keys, keyRow)
+	c.results = append(c.results, result)
 }
 
-// update applies rows to their groups, and records the resulting changes for flush.
+// update applies rows to their groups, and records the resulting changes for flush. With mini-batching, a key has one
+// change for the whole batch.
 func (g *groupAggregate) update(b *column.Batch, rows []int32) {
 	g.recordOldResults()
 	if g.spec.MiniBatch {
@@ -36,7 +47,7 @@ func (g *groupAggregate) recordOldResults() {
 	g.lastResult = rowdata.Resize(g.lastResult, len(g.groups))
 	g.resultGroups = g.resultGroups[:0]
 	for k, v := range g.groups {
-		g.lastResult[k] = -1
+		g.lastResult[k] = noResult
 		if v.header().Rows > 0 {
 			g.lastResult[k] = int32(len(g.resultGroups))
 			g.resultGroups = append(g.resultGroups, v.accs)
@@ -48,10 +59,12 @@ func (g *groupAggregate) recordOldResults() {
 }
 
 // rowByRow records a change for each row. To keep the aggregates vectorized, it processes runs of rows whose keys are
-// all different.
+// all different. The keys a, b, a, c make the runs (a, b) and (a, c).
 func (g *groupAggregate) rowByRow(b *column.Batch, rows []int32) {
 	g.inRun = rowdata.Resize(g.inRun, len(g.groups))
 	clear(g.inRun)
+	// Aggregates in a worker compute their result after each row in one call, instead of one call for each run. A dry run,
+	// which exists only to make such calls, may then have nothing left to do.
 	g.computeRunningResults(b, rows)
 	for keys := g.batchKeys.KeyOfRow; len(keys) > 0 && !g.dryRunComplete(); {
 		n := 0
@@ -64,7 +77,7 @@ func (g *groupAggregate) rowByRow(b *column.Batch, rows []int32) {
 			g.inRun[k] = false
 		}
 		rows, keys = rows[n:], keys[n:]
-		g.aggs.Running.Next += n
+		g.aggs.Running.Next += n // the precomputed results of this run are used up
 	}
 	g.aggs.Running.Results = nil
 }
@@ -83,25 +96,25 @@ func (g *groupAggregate) recordChanges(b *column.Batch, keys []int32) {
 	g.results.Gather(g.aggs.Forms, &g.newResults, column.All(len(g.resultGroups)))
 	g.resultGroups = g.resultGroups[:0]
 	for _, k := range keys {
-		if len(g.changes.ops) >= column.BatchRows-1 {
+		if len(g.changes.ops) >= column.BatchRows-1 { // an update needs room for two rows
 			g.flush(b)
 		}
-		v, key, old := g.groups[k], g.batchKeys.FirstRow[k], g.lastResult[k]
+		v, keyRow, old := g.groups[k], g.batchKeys.FirstRow[k], g.lastResult[k]
 		switch {
-		case v.header().Rows == 0 && old < 0:
+		case v.header().Rows == 0 && old == noResult:
 			continue
 		case v.header().Rows == 0: // a later row of the batch starts with fresh accumulators
-			g.changes.add(operators.Delete, key, old)
+			g.changes.add(operators.Delete, keyRow, old)
 			head := *v.header()
 			v.accs = g.aggs.NewGroup()
-			g.lastResult[k] = -1
+			g.lastResult[k] = noResult
 			*v.header() = head
 			continue
-		case old < 0:
-			g.changes.add(operators.Insert, key, next)
+		case old == noResult:
+			g.changes.add(operators.Insert, keyRow, next)
 		case !g.sameResult(old, next):
-			g.changes.add(operators.UpdateBefore, key, old)
-			g.changes.add(operators.UpdateAfter, key, next)
+			g.changes.add(operators.UpdateBefore, keyRow, old)
+			g.changes.add(operators.UpdateAfter, keyRow, next)
 		}
 		g.lastResult[k] = next
 		next++

@@ -28,13 +28,14 @@ type deferredGroup struct {
 	hashes []uint64
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It replaces the handler of input batches.
 func (o *deferredGroup) Open(ctx *operators.Context) error {
 	err := o.groupAggregate.Open(ctx)
 	o.in.Record = o.processBatch
 	return err
 }
 
+// processBatch accumulates rows without emitting, and notes each changed key once.
 func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 	rows := rowdata.RowsOf(b)
 	if len(rows) == 0 {
@@ -48,7 +49,7 @@ func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 		if h.LastAccess != changedMark {
 			h.LastAccess = changedMark
 			o.changed = rowdata.AppendText(o.changed, o.batchKeys.Keys[k])
-			o.waiting = o.waiting + 1
+			o.waiting++
 		}
 	}
 	if o.waiting >= maxDeferredKeys || len(o.changed) >= maxDeferredBytes {
@@ -56,7 +57,8 @@ func (o *deferredGroup) processBatch(b *column.Batch, _ flow.Time) {
 	}
 }
 
-// EmitDeferred implements operators.Deferrer.
+// EmitDeferred implements operators.Deferrer. The subtask calls it before each barrier. It emits the current result of
+// each changed group, a batch of keys at a time.
 func (o *deferredGroup) EmitDeferred() {
 	for d := (rowdata.Decoder{Buf: o.changed}); len(d.Buf) > 0; {
 		o.keys, o.hashes = o.keys[:0], o.hashes[:0]
@@ -66,11 +68,11 @@ func (o *deferredGroup) EmitDeferred() {
 			o.hashes = append(o.hashes, flow.HashString(key))
 		}
 		for k, v := range o.table.GetOrCreateAll(o.keys, o.hashes) {
-			v.header().LastAccess = 0
+			v.header().LastAccess = 0 // clears changedMark
 			o.emitFinal(o.keys[k], v)
 		}
 		o.writer.Flush()
-		o.ctx.State().Trim()
+		o.ctx.State().Trim() // keeps the state within its memory budget during this long call
 	}
 	o.changed, o.waiting = o.changed[:0], 0
 }

@@ -25,6 +25,12 @@
 // setop.go is DISTINCT, INTERSECT and EXCEPT: its state is how often each input has a row. singlevalue.go fails if a scalar
 // subquery has several rows for a key.
 //
+// Terms: a form (rowdata.Form) lists the physical types of some columns, and a packed row is their values encoded as
+// one string. A parameter named rows of type []int32 selects rows of a batch by index. A window is due when the
+// watermark, or the clock in processing time, reaches its last millisecond. A partial row is several input rows that
+// were pre-aggregated before the exchange, and its weight is their number. Watermark and ProcessingTime return false to
+// pause, for example when the output is full, and the subtask then calls them again.
+//
 // observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
 // exec apply.
 package aggregation

@@ -17,7 +17,12 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// groupState is the state of one group. It points to an accum.GroupHeader, which the accumulators follow in memory.
+// This file has the basic GROUP BY operator: its state, the accumulation of rows, and the timers of windows. changes.go
+// turns the updated groups into a changelog.
+
+// groupState is the state of one group. accs points to a struct whose type is built at run time: an accum.GroupHeader,
+// with the number of rows and the last access time, and then one accumulator for each aggregate. The tag lets heap
+// measurement follow the pointer.
 type groupState struct {
 	accs unsafe.Pointer `heap:"typed"`
 }
@@ -26,8 +31,11 @@ func (v *groupState) header() *accum.GroupHeader { return (*accum.GroupHeader)(v
 
 func (v *groupState) empty() bool { return v.accs == nil }
 
-// groupAggregate is the streaming GROUP BY. It emits a changelog, unless spec.DueColumn or spec.AtEnd is set: then it emits
-// each group once, when its window or the input ends.
+// groupAggregate is the streaming GROUP BY. It has three modes:
+//
+//   - By default, it emits a changelog.
+//   - With windows, it emits each group once, when a timer fires at the end of its window.
+//   - With spec.AtEnd, it emits each group once, at the end of the input.
 type groupAggregate struct {
 	spec   opspec.GroupSpec
 	in     operators.Input[column.Batch]
@@ -39,7 +47,7 @@ type groupAggregate struct {
 	table  *opstate.Table[groupState]
 	emit   func(b *column.Batch) // emits changes
 	ttl    opstate.TTL
-	dueKey int             // the index of spec.DueColumn among the keys
+	dueKey int             // the index of the window end among the keys
 	unit   int64           // units of that column per millisecond
 	wm     flow.Time       // the current watermark
 	timers *opstate.Timers // one for each group of a window
@@ -61,11 +69,13 @@ type groupAggregate struct {
 	batchOut     column.Batch
 }
 
-// NewGroup returns a streaming GROUP BY. Its result has the keys, then the aggregates.
+// NewGroup returns a streaming GROUP BY. Its result has the keys, then the aggregates. Event-time windows get a write
+// buffer (windowGroup), and results that are read only from checkpoints are emitted once for each barrier
+// (deferredGroup).
 func NewGroup(spec opspec.GroupSpec) operators.Operator {
 	g := &groupAggregate{spec: spec}
 	g.out.Form = rowdata.FormOf(g.resultTypes()...)
-	if spec.DueColumn >= 0 && !spec.ProcessingTime && spec.TTL == 0 {
+	if g.hasEventTimeWindows() && spec.TTL == 0 {
 		return &windowGroup{groupAggregate: g}
 	}
 	if spec.Deferred {
@@ -73,6 +83,12 @@ func NewGroup(spec opspec.GroupSpec) operators.Operator {
 	}
 	return g
 }
+
+// hasWindows reports whether one of the keys, the column spec.DueColumn, is the end of a window.
+func (g *groupAggregate) hasWindows() bool { return g.spec.DueColumn >= 0 }
+
+// hasEventTimeWindows reports whether the groups have windows that the watermark ends. Only then can a row be late.
+func (g *groupAggregate) hasEventTimeWindows() bool { return g.hasWindows() && !g.spec.ProcessingTime }
 
 func (g *groupAggregate) resultTypes() []types.Type {
 	var keyTypes []types.Type
@@ -94,7 +110,7 @@ func (g *groupAggregate) prepare(ctx *operators.Context) {
 	g.key = rowdata.Project(rowdata.FormOf(g.spec.Types...), g.spec.Keys)
 	g.aggs = accum.Open(ctx, g.spec.Aggregates)
 	if g.spec.TTL > 0 {
-		g.aggs.ExpireValues()
+		g.aggs.ExpireValues() // the single values of MIN, COUNT(DISTINCT) and the like expire too
 	}
 	if g.spec.Partials {
 		g.aggs.AcceptPartials(g.spec.Types)
@@ -104,7 +120,8 @@ func (g *groupAggregate) prepare(ctx *operators.Context) {
 	g.batchOut.Columns = make([]column.Column, len(g.out.Form))
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It restores the groups, and the timers of their windows and of their time to
+// live.
 func (g *groupAggregate) Open(ctx *operators.Context) error {
 	g.prepare(ctx)
 	g.writer = groupstate.NewResultWriter(g.key, &g.aggs, &g.out)
@@ -114,18 +131,20 @@ func (g *groupAggregate) Open(ctx *operators.Context) error {
 		return err
 	}
 	g.ttl.Open(ctx, g.spec.TTL)
-	var shift flow.Time // a timer's offset from the window end; a timer snapshot is valid only for the same offset
-	if g.spec.DueColumn >= 0 {
+	// Stored timers are used only if they have the same shift, which is a timer's offset from its window end. Otherwise
+	// RestoreTimers calls the function for each group, to register its timers again.
+	var shift flow.Time
+	if g.hasWindows() {
 		g.dueKey = slices.Index(g.spec.Keys, g.spec.DueColumn)
 		g.unit = rowdata.MillisUnit(g.spec.Types[g.spec.DueColumn])
 		shift = g.dueAt(0)
 	}
 	err := g.table.RestoreTimers(ctx, shift, func(key string, v *groupState) {
 		g.ttl.Restored(key, v.header().LastAccess)
-		if g.spec.DueColumn >= 0 {
+		if g.hasWindows() {
 			g.timers.Add(g.dueAt(g.key.Int(key, g.dueKey)), key)
 		}
-	}, g.ttl.Timers, g.timers.If(g.spec.DueColumn >= 0))
+	}, g.ttl.Timers, g.timers.If(g.hasWindows()))
 	if err != nil {
 		return err
 	}
@@ -141,6 +160,8 @@ func (g *groupAggregate) openTable() (err error) {
 	return err
 }
 
+// codec encodes a group as its number of rows, its last access time and its accumulators. Each accumulator is a
+// separate part, so that a query with other aggregates can restore those that it still has.
 func (g *groupAggregate) codec() opstate.Codec[groupState] {
 	return opstate.Codec[groupState]{
 		Name: "group2:" + g.key.Fingerprint(),
@@ -155,7 +176,8 @@ func (g *groupAggregate) codec() opstate.Codec[groupState] {
 	}
 }
 
-// dueAt returns the time at which the window with the given end is emitted.
+// dueAt returns the time at which a window is emitted: its end, converted from the column's unit and time zone to epoch
+// milliseconds, minus spec.Early.
 func (g *groupAggregate) dueAt(end int64) flow.Time {
 	return rowdata.EpochTime(end, g.unit, g.spec.ToEpoch).Add(-g.spec.Early)
 }
@@ -202,10 +224,12 @@ func (g *groupAggregate) loadGroups(b *column.Batch, rows []int32) {
 		fresh := v.empty()
 		if fresh {
 			v.accs = g.aggs.NewGroup()
-			if g.spec.DueColumn >= 0 {
+			if g.hasWindows() {
 				g.timers.Add(g.dueAt(b.Columns[g.spec.DueColumn].Ints[g.batchKeys.FirstRow[k]]), g.batchKeys.Keys[k])
 			}
 		}
+		// Renew returns true when the rounded access time has advanced. The expired values inside the accumulators are
+		// dropped only then, and not for each batch.
 		if g.spec.TTL > 0 && g.ttl.Renew(g.batchKeys.Keys[k], &v.header().LastAccess, now) && !fresh {
 			g.aggs.Expire(v.accs, g.ttl.ExpiredUntil(now))
 		}
@@ -218,7 +242,7 @@ func (g *groupAggregate) processBatch(b *column.Batch, _ flow.Time) {
 
 // processRows drops late rows, and adds the others to their groups in keyed state.
 func (g *groupAggregate) processRows(b *column.Batch, rows []int32) {
-	if g.spec.DueColumn >= 0 && !g.spec.ProcessingTime && len(rows) > 0 {
+	if g.hasEventTimeWindows() && len(rows) > 0 {
 		rows = g.dropLate(b, rows)
 	}
 	if len(rows) > 0 {
@@ -230,7 +254,7 @@ func (g *groupAggregate) processRows(b *column.Batch, rows []int32) {
 func (g *groupAggregate) processOnTime(b *column.Batch, rows []int32) {
 	g.loadGroups(b, rows)
 	g.aggs.SetInput(b)
-	if g.spec.DueColumn >= 0 || g.spec.AtEnd {
+	if g.hasWindows() || g.spec.AtEnd {
 		g.accumulate(b, rows, g.batchKeys.KeyOfRow)
 		g.scheduleWakeUp()
 		return
@@ -287,11 +311,12 @@ func (g *groupAggregate) fireTimers(now flow.Time) bool {
 	return done
 }
 
-// Watermark implements operators.Operator.
+// Watermark implements operators.Operator. It emits the event-time windows that have ended. flow.MaxTime is the end of
+// the input.
 func (g *groupAggregate) Watermark(w flow.Watermark) bool {
 	g.wm = max(g.wm, w.Time)
 	switch {
-	case g.spec.DueColumn >= 0:
+	case g.hasWindows():
 		return g.spec.ProcessingTime || g.fireTimers(w.Time)
 	case g.spec.AtEnd && w.Time == flow.MaxTime:
 		g.emitAll()
@@ -299,22 +324,24 @@ func (g *groupAggregate) Watermark(w flow.Watermark) bool {
 	return true
 }
 
-// emitAll emits and removes all groups at the end of the input. With spec.Empty, an empty input has one result row.
+// emitAll emits and removes all groups at the end of the input. With spec.EmitIfEmpty, an empty input has one result
+// row, as for SELECT COUNT(*) without GROUP BY.
 func (g *groupAggregate) emitAll() {
 	hasRows := false // a group may remain whose rows were all retracted
 	g.table.ForEach(func(_ string, v *groupState) { hasRows = hasRows || v.header().Rows > 0 })
 	if g.spec.EmitIfEmpty && !hasRows {
 		empty := groupState{g.aggs.NewGroup()}
-		empty.header().Rows = 1
+		empty.header().Rows = 1 // emitFinal skips a group without rows
 		g.emitFinal("", &empty)
 	}
 	g.table.ForEach(g.emitFinal)
 	g.table.Rows.Reset()
-	g.spec.EmitIfEmpty = false
+	g.spec.EmitIfEmpty = false // a further call must not mistake the cleared table for an empty input
 	g.writer.Flush()
 }
 
-// ProcessingTime implements operators.Operator.
+// ProcessingTime implements operators.Operator. It emits the processing-time windows that have ended, and removes the
+// groups whose time to live is over.
 func (g *groupAggregate) ProcessingTime(now flow.Time) bool {
 	done := !g.spec.ProcessingTime || g.fireTimers(now)
 	g.scheduleWakeUp()

@@ -27,14 +27,17 @@ type MaterializedGroupSpec struct {
 	Group opspec.GroupSpec
 	// Calcs turn the result of a group into its row, or drop it.
 	Calcs []opspec.CalcSpec
-	// Sink has the keys of Group as its Upserts, in the same order.
+	// Sink describes the table. Its primary key, Sink.Upserts, is the keys of Group in the same order.
 	Sink opspec.SinkSpec
-	// Description is that of the GROUP BY.
+	// Description names the keys and aggregates of the GROUP BY, so that stored state can be printed.
 	Description exec.Description
 }
 
 // materializedGroup fuses a GROUP BY with the store of a materialized table. One entry of matview.StoreState holds a
 // group's row and its accumulators, so an update costs one lookup, and a checkpoint writes each key once.
+//
+// For each batch it updates the accumulators, computes the results of the affected groups, passes these through Calcs
+// and the constraints of the table, and stores what remains as the rows of those groups.
 type materializedGroup struct {
 	*groupAggregate
 	tableSpec MaterializedGroupSpec
@@ -75,12 +78,13 @@ func (o *materializedGroup) Ports() ([]operators.InputPort, []operators.OutputPo
 	return []operators.InputPort{&o.in}, nil
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It adds the row's fields to the layout of a group, chains the Calcs, and opens
+// the table's state in place of that of a plain GROUP BY.
 func (o *materializedGroup) Open(ctx *operators.Context) (err error) {
 	o.prepare(ctx)
-	o.emit = func(*column.Batch) {}
+	o.emit = func(*column.Batch) {} // nobody reads the changelog
 	o.in.Record = o.processBatch
-	o.inlineSize = 8 * (len(o.form) + 1)
+	o.inlineSize = 8 * (len(o.form) + 1) // eight bytes for each column, and eight for the null bits
 	o.rowOffset = o.aggs.Extend(reflect.TypeFor[[]byte]())
 	if slices.Contains(o.form, types.Texts) {
 		o.inlineSize += inlineTextBytes
@@ -89,6 +93,7 @@ func (o *materializedGroup) Open(ctx *operators.Context) (err error) {
 	o.run = opspec.NewRuntime(ctx)
 	o.run.SetWatermark(ctx.RestoredWatermark)
 	o.apply = o.storeRows
+	// Each Calc passes its output to the next, and the last one to storeRows.
 	for i := range slices.Backward(o.tableSpec.Calcs) {
 		o.apply = exec.GuardCalc(&o.tableSpec.Calcs[i], o.run, o.apply).Run
 	}
@@ -103,6 +108,7 @@ func (o *materializedGroup) row(v *groupState) *[]byte {
 	return (*[]byte)(unsafe.Add(v.accs, o.rowOffset))
 }
 
+// setRow copies a packed row into a group. The copy is in the group's inline bytes until a row outgrows them.
 func (o *materializedGroup) setRow(v *groupState, packed []byte) {
 	row := o.row(v)
 	if *row == nil {
@@ -113,7 +119,8 @@ func (o *materializedGroup) setRow(v *groupState, packed []byte) {
 }
 
 // appendEntry encodes a group as an entry of matview.StoreState: the packed row, the negated size of the rest, the
-// number of input rows, and the accumulators.
+// number of input rows, and the accumulators. A plain entry has a positive count of copies after its row, so the
+// negative size tells readers of the table to skip the rest.
 func (o *materializedGroup) appendEntry(buf []byte, v *groupState) []byte {
 	buf = rowdata.AppendText(slices.Grow(buf, 2*o.inlineSize), rowdata.View(*o.row(v)))
 	from := len(buf)
@@ -122,8 +129,9 @@ func (o *materializedGroup) appendEntry(buf []byte, v *groupState) []byte {
 	return slices.Insert(buf, from, rowdata.AppendInt(size[:0], int64(from-len(buf)))...)
 }
 
+// readEntry decodes what appendEntry has written.
 func (o *materializedGroup) readEntry(d *rowdata.Decoder, v *groupState) {
-	row, _, n := d.Bytes(), d.Int(), d.Int()
+	row, _, n := d.Bytes(), d.Int(), d.Int() // the size of the rest is not needed here
 	v.accs = o.aggs.Read(d)
 	v.header().Rows = n
 	o.setRow(v, row)
@@ -137,6 +145,7 @@ func (o *materializedGroup) processBatch(b *column.Batch, _ flow.Time) {
 	o.loadGroups(b, rows)
 	o.aggs.SetInput(b)
 	if o.resets {
+		// The path that computes a changelog also resets the accumulators. flush discards that changelog.
 		o.update(b, rows)
 		o.flush(b)
 	} else {
@@ -169,7 +178,8 @@ func (o *materializedGroup) liveResults(b *column.Batch) *column.Batch {
 	return out
 }
 
-// storeRows stores the output of Calcs. Row i of b belongs to group live[i].
+// storeRows stores the output of Calcs. A filter only deselects rows of a batch and does not move them, so row i of b
+// still belongs to group live[i].
 func (o *materializedGroup) storeRows(b *column.Batch) {
 	b, err := o.checks(b)
 	if err != nil {
@@ -186,7 +196,7 @@ func (o *materializedGroup) storeRows(b *column.Batch) {
 
 // Watermark implements operators.Operator.
 func (o *materializedGroup) Watermark(w flow.Watermark) bool {
-	o.run.SetWatermark(w.Time)
+	o.run.SetWatermark(w.Time) // for CURRENT_WATERMARK in Calcs
 	return true
 }
 

@@ -13,22 +13,36 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file has what the operators report about themselves. None of it affects results.
+//
+//   - Retention says what bounds the size of the state, for EXPLAIN and for warnings. For unbounded state it names what
+//     is kept, and gives advice.
+//   - Trace is called before a traced row is processed, with v as a batch of that one row. It shows the state of the
+//     row's key. HoldTrace suspends the trace until a result with the same values in the given columns is emitted.
+//   - Waits reports the number of pending timers and the time of the next one. Its second result is false if there is
+//     nothing in event time to report.
+
+// Arguments of HoldTrace: the input at which the row arrived, and where the given columns start in the result.
+const onlyInput, firstResultColumn = 0, 0
+
 // HeapType returns the type that groupState.accs points to, for measuring the heap.
 func (g *groupAggregate) HeapType() reflect.Type { return g.aggs.GroupType }
 
 // Retention implements exec.Retainer.
 func (g *groupAggregate) Retention() exec.Retention {
 	s := &g.spec
+	// These are texts such as "every value of MIN", or empty if the query has no such aggregate. A time to live cannot
+	// remove single collected values from an accumulator. It can remove the other values.
 	collected := exec.KeptValues(s.Aggregates, opspec.Aggregate.Collects)
 	values := exec.KeptValues(s.Aggregates, opspec.Aggregate.HasValues)
 	switch {
-	case s.DueColumn >= 0:
+	case g.hasWindows():
 		return exec.Retention{Bound: exec.BoundByWindow}
 	case collected != "":
 		return exec.RetainedDespiteTTL(collected+" in a group that keeps getting rows", "use a window")
 	case len(s.Keys) > 0:
 		return exec.RetainedByTTL(s.TTL, "every group", exec.AdviceTTLOrWindow)
-	case values != "":
+	case values != "": // without keys there is one group, and only its values can grow
 		return exec.RetainedByTTL(s.TTL, values, exec.AdviceTTLOrWindow)
 	}
 	return exec.Retention{Bound: exec.BoundBySize}
@@ -59,10 +73,10 @@ func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	switch {
 	case b.RowCount() == 0:
 		return
-	case g.spec.DueColumn >= 0:
-		g.out.HoldTrace(t, 0, v, g.spec.Keys, 0, exec.WaitsForWindow)
+	case g.hasWindows():
+		g.out.HoldTrace(t, onlyInput, v, g.spec.Keys, firstResultColumn, exec.WaitsForWindow)
 	case g.spec.AtEnd:
-		g.out.HoldTrace(t, 0, v, g.spec.Keys, 0, exec.WaitsForEnd)
+		g.out.HoldTrace(t, onlyInput, v, g.spec.Keys, firstResultColumn, exec.WaitsForEnd)
 	}
 	key := string(g.key.Append(nil, b, g.spec.Keys, int(rowdata.RowsOf(b)[0])))
 	t.ShowState(func(show opstate.ShowFunc) {
@@ -79,18 +93,20 @@ func (g *groupAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 func (o *setOperator) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	opstate.TraceKey(t, o.table, v, o.spec.Types, o.all, func(stored *setCounts, show opstate.ShowFunc) {
 		if o.spec.Kind == opspec.Distinct {
-			show("rows", stored.n[0])
+			show("rows", stored.n[leftInput])
 			return
 		}
-		show("left", stored.n[0])
-		show("right", stored.n[1])
+		show("left", stored.n[leftInput])
+		show("right", stored.n[rightInput])
 	})
 }
 
 // Waits implements operators.Waiter.
-func (g *groupAggregate) Waits() (operators.Waits, bool) {
-	return opstate.WaitsOf("window", g.timers), g.spec.DueColumn >= 0 && !g.spec.ProcessingTime
+func (g *groupAggregate) Waits() (waits operators.Waits, inEventTime bool) {
+	return opstate.WaitsOf("window", g.timers), g.hasEventTimeWindows()
 }
 
 // Waits implements operators.Waiter. A materialized group has no timers.
-func (o *materializedGroup) Waits() (operators.Waits, bool) { return operators.Waits{}, false }
+func (o *materializedGroup) Waits() (waits operators.Waits, inEventTime bool) {
+	return operators.Waits{}, false
+}

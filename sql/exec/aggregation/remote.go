@@ -18,6 +18,10 @@ import (
 // the calls on the queue's goroutine, with copies of the accumulators, and records the responses. Then inner processes
 // the batch on the subtask's goroutine, and replays them. So state never waits for a call, and a snapshot taken during
 // a call has the state before the batch, plus the batch.
+//
+// The embedded Queue buffers the input. Queue.TakeCall moves the next rows to Call, and the watermarks among them to
+// CallMarks. Busy is set while a call is in flight, Ending once the input has ended, and Stopped after the last
+// checkpoint. Timers must not overtake the rows that were queued before them, so they fire only between calls.
 type remoteGroup struct {
 	remote.Queue
 	inner      *groupAggregate
@@ -26,14 +30,17 @@ type remoteGroup struct {
 	rows       []int32        // the rows of the current call that are not late
 
 	watermark   flow.Watermark // the last watermark among the processed rows
-	firing      bool           // watermark ends windows, and is held until they have fired
+	firing      bool           // the field watermark ends some windows, and is not emitted until they have fired
 	pendingTime flow.Time      // a processing time that inner has yet to see; flow.MinTime for none
 	rowsAhead   int            // the queued rows that must be processed before pendingTime
 }
 
 // NewRemoteGroup is NewGroup for a streaming job with aggregates that run in a worker. It must be the head of a chain.
-// The aggregates of windows must not need the worker for their results: see aggregate.Remote.Unfinished. columns has
-// the meaning of remote.CalcSpec.Columns.
+//
+// Windows fire on the subtask's goroutine, which must not wait for a worker. So for windows the planner passes
+// aggregates whose result is the accumulator itself (aggregate.Remote.Unfinished), and finishes them downstream.
+//
+// columns describes how the input's columns are computed. Queued rows are restored only if it is unchanged.
 func NewRemoteGroup(spec opspec.GroupSpec, columns string) operators.Operator {
 	spec.Aggregates = slices.Clone(spec.Aggregates) // Open replaces their functions
 	g := &remoteGroup{
@@ -52,12 +59,14 @@ func (g *remoteGroup) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&g.In}, []operators.OutputPort{&g.inner.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It opens inner, and builds the dry run from the remote aggregates.
 func (g *remoteGroup) Open(ctx *operators.Context) error {
 	var specs []opspec.Aggregate
 	for i, s := range g.inner.spec.Aggregates {
-		if s.Func.Rehearse != nil {
-			s.Func, g.inner.spec.Aggregates[i].Func = s.Func.Rehearse(ctx)
+		if s.Func.Rehearse != nil { // the aggregate runs in a worker
+			recording, replaying := s.Func.Rehearse(ctx) // the first calls the worker, and the second repeats its responses
+			s.Func = recording
+			g.inner.spec.Aggregates[i].Func = replaying
 			specs = append(specs, s)
 			g.remoteAggs = append(g.remoteAggs, i)
 		}
@@ -82,7 +91,8 @@ func (g *remoteGroup) Open(ctx *operators.Context) error {
 // where the subtask lets them pause and takes no snapshot in between.
 func (g *remoteGroup) startNextCall() {
 	for !g.Busy && !g.Stopped {
-		if !g.Ending && (g.firing || g.pendingTime != flow.MinTime && g.rowsAhead <= 0) {
+		timersAreDue := g.firing || g.pendingTime != flow.MinTime && g.rowsAhead <= 0
+		if !g.Ending && timersAreDue {
 			g.Ctx.Task.WakeAt(g.Ctx.Clock.Now())
 			return
 		}
@@ -94,11 +104,11 @@ func (g *remoteGroup) startNextCall() {
 			g.copyGroups()
 			g.StartCall(g.Call.N, g.runDry, func() {
 				g.inner.processOnTime(&g.Call, g.rows)
-				g.Ctx.State().Trim()
+				g.Ctx.State().Trim() // keeps the state within its memory budget
 				g.advanceWatermark()
 			})
 		} else {
-			g.Call.N = 0
+			g.Call.N = 0 // there are only watermarks and late rows, so no call is made
 			g.advanceWatermark()
 		}
 	}
@@ -112,14 +122,14 @@ func (g *remoteGroup) selectRows() bool {
 	selectUpTo := func(to int) {
 		rows := all[from:to]
 		from = to
-		if len(rows) > 0 && inner.spec.DueColumn >= 0 && !inner.spec.ProcessingTime {
+		if len(rows) > 0 && inner.hasEventTimeWindows() {
 			rows = inner.dropLate(&g.Call, rows)
 		}
 		g.rows = append(g.rows, rows...)
 	}
 	g.rows = g.rows[:0]
 	for _, m := range g.CallMarks {
-		selectUpTo(m.Rows)
+		selectUpTo(m.Rows) // the number of rows before the watermark
 		inner.wm = max(inner.wm, m.Time)
 	}
 	selectUpTo(len(all))
@@ -149,7 +159,7 @@ func (g *remoteGroup) copyGroups() {
 				_, err = dry.aggs.Specs[i].Func.Read(buf[start:], unsafe.Add(copies[k].accs, dry.aggs.Offsets[i]))
 			}
 			if err != nil {
-				panic(err) // invariant I3 of package aggregate rules this out
+				panic(err) // cannot happen: package aggregate guarantees that every accumulator can be encoded
 			}
 		}
 	}
@@ -159,7 +169,7 @@ func (g *remoteGroup) copyGroups() {
 func (g *remoteGroup) runDry() {
 	dry := &g.dryRun
 	dry.aggs.SetInput(&g.Call)
-	if dry.spec.DueColumn >= 0 {
+	if dry.hasWindows() { // a window has no results until it fires
 		dry.accumulate(&g.Call, g.rows, dry.batchKeys.KeyOfRow)
 		return
 	}
@@ -213,7 +223,8 @@ func (g *remoteGroup) fireProcessingTime() bool {
 	return true
 }
 
-// Watermark implements operators.Operator. It is called only at the end of the input, and waits for all rows.
+// Watermark implements operators.Operator. The queue takes all other watermarks, so this is called only for the end of
+// the input. It returns false until all queued rows are processed.
 func (g *remoteGroup) Watermark(w flow.Watermark) bool {
 	g.Ending = true
 	g.startNextCall()

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// The indexes of the inputs.
+const leftInput, rightInput = 0, 1
+
 // setCounts is the state of one distinct row.
 type setCounts struct {
 	n          [2]int64 // the row's multiplicity in the left and the right input
@@ -20,7 +23,11 @@ type setCounts struct {
 func (v *setCounts) empty() bool { return v.n == [2]int64{} }
 
 // setOperator implements DISTINCT, INTERSECT and EXCEPT. When a row's multiplicity in the result changes, it emits the
-// difference as inserts or deletes.
+// difference as inserts or deletes. The key of its state is the whole packed row. The kind opspec.Remaining only
+// cancels rows against their retractions.
+//
+// With spec.AtEnd it only counts, and emits the final result at the end of the input. Each key then has a timer at
+// flow.MaxTime, because firing timers can pause when the output is full.
 type setOperator struct {
 	spec   opspec.SetSpec
 	in     [2]operators.Input[column.Batch]
@@ -40,9 +47,9 @@ func NewSetOp(spec opspec.SetSpec) operators.Operator {
 
 // Ports implements operators.Operator.
 func (o *setOperator) Ports() ([]operators.InputPort, []operators.OutputPort) {
-	in := []operators.InputPort{&o.in[0]}
-	if o.spec.Kind != opspec.Distinct && o.spec.Kind != opspec.Remaining {
-		in = append(in, &o.in[1])
+	in := []operators.InputPort{&o.in[leftInput]}
+	if o.spec.Kind != opspec.Distinct && o.spec.Kind != opspec.Remaining { // those two have only one input
+		in = append(in, &o.in[rightInput])
 	}
 	return in, []operators.OutputPort{&o.out}
 }
@@ -61,6 +68,7 @@ func (o *setOperator) Open(ctx *operators.Context) (err error) {
 	if o.spec.AtEnd {
 		o.timers = opstate.NewTimers(ctx)
 	}
+	// If the checkpoint has no usable timers, the function registers them again for each key.
 	err = o.table.RestoreTimers(ctx, nil, func(key string, v *setCounts) {
 		o.ttl.Restored(key, v.lastAccess)
 		if o.spec.AtEnd {
@@ -71,8 +79,8 @@ func (o *setOperator) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	o.ttl.ScheduleWakeUp()
-	for s := range o.in {
-		o.in[s].Record = func(b *column.Batch, _ flow.Time) { o.processBatch(s, b) }
+	for input := range o.in {
+		o.in[input].Record = func(b *column.Batch, _ flow.Time) { o.processBatch(input, b) }
 	}
 	return nil
 }
@@ -81,14 +89,14 @@ func (o *setOperator) codec() opstate.Codec[setCounts] {
 	return opstate.Codec[setCounts]{
 		Name: "set1:" + o.out.Form.Fingerprint(),
 		Encode: func(buf []byte, v *setCounts) []byte {
-			return rowdata.AppendInt(rowdata.AppendInt(rowdata.AppendInt(buf, v.n[0]), v.n[1]), int64(v.lastAccess))
+			return rowdata.AppendInt(rowdata.AppendInt(rowdata.AppendInt(buf, v.n[leftInput]), v.n[rightInput]), int64(v.lastAccess))
 		},
 		Decode: func(d *rowdata.Decoder, v *setCounts) { *v = setCounts{[2]int64{d.Int(), d.Int()}, flow.Time(d.Int())} },
 	}
 }
 
-// processBatch handles a batch from input s.
-func (o *setOperator) processBatch(s int, b *column.Batch) {
+// processBatch handles a batch from one input.
+func (o *setOperator) processBatch(input int, b *column.Batch) {
 	now := o.ttl.Now()
 	var buf []byte
 	for _, i := range rowdata.RowsOf(b) {
@@ -96,37 +104,37 @@ func (o *setOperator) processBatch(s int, b *column.Batch) {
 		key := string(buf)
 		v, fresh := o.table.GetOrCreate(key)
 		if o.spec.AtEnd {
-			o.countOnly(key, v, fresh, s, b.Op(int(i)))
+			o.countOnly(key, v, fresh, input, b.Op(int(i)))
 			continue
 		}
 		o.ttl.Renew(key, &v.lastAccess, now)
-		before := o.spec.Kind.Multiplicity(v.n[0], v.n[1])
+		before := o.spec.Kind.Multiplicity(v.n[leftInput], v.n[rightInput])
 		if b.Ops != nil && b.Ops[i].Retracts() {
-			v.n[s] = max(0, v.n[s]-1)
+			v.n[input] = max(0, v.n[input]-1)
 		} else {
-			v.n[s]++
+			v.n[input]++
 		}
-		after := o.spec.Kind.Multiplicity(v.n[0], v.n[1])
+		after := o.spec.Kind.Multiplicity(v.n[leftInput], v.n[rightInput])
 		for ; before < after; before++ {
 			o.emit.Packed(operators.Insert, key)
 		}
 		for ; before > after; before-- {
 			o.emit.Packed(operators.Delete, key)
 		}
-		if v.n[0]+v.n[1] == 0 {
+		if v.n[leftInput]+v.n[rightInput] == 0 {
 			o.table.Remove(key)
 		}
 	}
 	o.emit.Flush()
 }
 
-// countOnly applies a change from input s without emitting, for spec.AtEnd. A count may be negative for a while,
+// countOnly applies a change from one input without emitting, for spec.AtEnd. A count may be negative for a while,
 // because a retraction can arrive before its row.
-func (o *setOperator) countOnly(key string, v *setCounts, fresh bool, s int, op operators.Op) {
+func (o *setOperator) countOnly(key string, v *setCounts, fresh bool, input int, op operators.Op) {
 	if op.Retracts() {
-		v.n[s]--
+		v.n[input]--
 	} else {
-		v.n[s]++
+		v.n[input]++
 	}
 	if v.empty() {
 		o.table.Remove(key)
@@ -135,13 +143,13 @@ func (o *setOperator) countOnly(key string, v *setCounts, fresh bool, s int, op 
 	}
 }
 
-// Watermark implements operators.Operator.
+// Watermark implements operators.Operator. With spec.AtEnd, the final watermark emits and clears all keys.
 func (o *setOperator) Watermark(w flow.Watermark) bool {
 	if !o.spec.AtEnd || w.Time < flow.MaxTime {
 		return true
 	}
 	done := o.table.FireTimers(o.ctx, o.timers, w.Time, (*setCounts).empty, func(_ flow.Time, key string, v *setCounts) {
-		for range o.spec.Kind.Multiplicity(v.n[0], v.n[1]) {
+		for range o.spec.Kind.Multiplicity(v.n[leftInput], v.n[rightInput]) {
 			o.emit.Packed(operators.Insert, key)
 		}
 		*v = setCounts{}

@@ -23,6 +23,14 @@ var ErrSeveralRows = connectors.Permanent(errors.New("a scalar subquery returned
 // With retractions a conflict may be transient, since a new row can overtake the retraction of the old one. It then
 // fails the job only at a checkpoint, at the end of the input, or after opstate.ConflictTimeout if no checkpoint has
 // been taken.
+//
+// The key is the columns by which the subquery is correlated. In
+//
+//	SELECT (SELECT v FROM b WHERE b.k = a.k) FROM a WHERE a.k > 10
+//
+// it is b.k. The operator sees all keys of b, but the outer query can request only those above 10, and the others may
+// have several rows. spec.Requested is that condition, where the planner has derived one. spec.Updating says that the
+// input has retractions, and spec.Batch that only the rows at the end of the input count.
 type singleValue struct {
 	spec      opspec.SingleSpec
 	in        operators.Input[column.Batch]
@@ -64,13 +72,17 @@ func (o *singleValue) Open(ctx *operators.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.table.ForEach(func(_ string, v *opstate.KeyRows) { // the query that wrote this state may have asked for fewer keys
-		if (!o.spec.Batch || !o.spec.Updating) && o.isConflict(v.Rows) {
+	// Check the restored keys: the query that wrote them may have requested fewer keys, and so tolerated a conflict.
+	o.table.ForEach(func(_ string, v *opstate.KeyRows) {
+		if !o.checksOnlyAtEnd() && o.isConflict(v.Rows) {
 			err = ErrSeveralRows
 		}
 	})
 	return err
 }
+
+// checksOnlyAtEnd reports whether conflicts are tolerated until the input ends, as in a batch job with retractions.
+func (o *singleValue) checksOnlyAtEnd() bool { return o.spec.Batch && o.spec.Updating }
 
 // isConflict reports whether rows are several rows of a key that the outer query may request.
 func (o *singleValue) isConflict(rows []string) bool {
@@ -87,6 +99,7 @@ func IsRequested(filter opspec.Filter, form rowdata.Form, row string) bool {
 	return len(filter(&b, []int32{0})) > 0
 }
 
+// processBatch stores all rows of a key, and emits only the oldest.
 func (o *singleValue) processBatch(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	now := o.ttl.Now()
@@ -134,7 +147,7 @@ func (o *singleValue) trackConflict(key string, rows []string) {
 		o.table.Remove(key)
 	case !o.isConflict(rows):
 		delete(o.conflicts, key)
-	case !o.spec.Updating:
+	case !o.spec.Updating: // no retraction can resolve the conflict
 		o.ctx.Fail(ErrSeveralRows)
 	case !known && !o.spec.Batch:
 		o.conflicts[key] = o.ctx.Clock.Now()
@@ -169,7 +182,7 @@ func (o *singleValue) ProcessingTime(now flow.Time) bool {
 // Finish implements operators.Operator.
 func (o *singleValue) Finish() bool {
 	o.failOnConflict(flow.MaxTime)
-	if o.spec.Batch && o.spec.Updating {
+	if o.checksOnlyAtEnd() {
 		o.table.ForEach(func(_ string, v *opstate.KeyRows) {
 			if o.isConflict(v.Rows) {
 				o.ctx.Fail(ErrSeveralRows)

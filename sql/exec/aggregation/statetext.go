@@ -5,12 +5,17 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// ValuePrinter returns the printer for a state format of this package, or nil. format has the parts of a codec's name.
+// ValuePrinter returns the function that decodes one value of keyed state and converts it to JSON, for package
+// statedump. It returns nil if the format is not one of this package. format is the name of the value's codec, split at
+// colons: "group2:row1:t" is a GROUP BY with one string key, in version 2 of its format. p has the columns and
+// aggregates that the snapshot describes. The operator is never opened: only its codec is used.
+//
+// A group is printed as {"SUM(v)":7,"rows":2}, and a row of a set operation as {"left":2,"right":1}.
 func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter {
 	switch format[0] {
-	case "storedgroup1":
+	case "storedgroup1": // a GROUP BY that also stores a materialized table
 		return func(d *rowdata.Decoder) statetext.Object {
-			_, _, n := d.Bytes(), d.Int(), d.Int()
+			_, _, n := d.Bytes(), d.Int(), d.Int() // the table's row, the size of the rest, the number of input rows
 			return p.WithResults(statetext.Object{"rows": statetext.CountJSON(n)}, p.Aggs.Read(d))
 		}
 	case "group2":
@@ -21,7 +26,7 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		return statetext.Show((&setOperator{}).codec(), func(v *setCounts) statetext.Object {
 			return statetext.Object{"left": statetext.CountJSON(v.n[0]), "right": statetext.CountJSON(v.n[1])}
 		})
-	case "single1":
+	case "single1": // a scalar subquery: the rows of a key
 		return p.KeyRows()
 	}
 	return nil

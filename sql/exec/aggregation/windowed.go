@@ -12,7 +12,9 @@ import (
 )
 
 // windowGroup is a GROUP BY of event-time windows with a write buffer. The groups of new windows stay in a
-// groupstate.WindowBuffer, and move to keyed state only when it is full or a checkpoint is taken.
+// groupstate.WindowBuffer, and move to keyed state only when it is full or a checkpoint is taken. A window that ends
+// before that is emitted from the buffer, and never costs an access to keyed state. Each window is entirely in one
+// place, and those in keyed state are older than those in the buffer.
 type windowGroup struct {
 	*groupAggregate
 	buffer groupstate.WindowBuffer
@@ -32,14 +34,16 @@ func (o *windowGroup) Open(ctx *operators.Context) error {
 	return err
 }
 
+// processBatch passes late rows, and those of windows in keyed state, to groupAggregate. It accumulates the others in
+// the buffer.
 func (o *windowGroup) processBatch(b *column.Batch, _ flow.Time) {
 	ends := b.Columns[o.spec.DueColumn].Ints
-	older, newer := o.buffer.Split(o.ctx, ends, rowdata.RowsOf(b), o.wm)
-	o.processRows(b, older)
-	if len(newer) == 0 {
+	forState, forBuffer := o.buffer.Split(o.ctx, ends, rowdata.RowsOf(b), o.wm)
+	o.processRows(b, forState)
+	if len(forBuffer) == 0 {
 		return
 	}
-	o.batchKeys.Find(o.key, b, o.spec.Keys, newer)
+	o.batchKeys.Find(o.key, b, o.spec.Keys, forBuffer)
 	o.buffered = rowdata.Resize(o.buffered, len(o.batchKeys.Keys))
 	o.pointers = rowdata.Resize(o.pointers, len(o.batchKeys.Keys))
 	for k, accs := range o.buffer.Find(&o.batchKeys, ends) {
@@ -48,7 +52,7 @@ func (o *windowGroup) processBatch(b *column.Batch, _ flow.Time) {
 	}
 	o.groups = o.pointers
 	o.aggs.SetInput(b)
-	o.accumulate(b, newer, o.batchKeys.KeyOfRow)
+	o.accumulate(b, forBuffer, o.batchKeys.KeyOfRow)
 	if o.buffer.Full(o.ctx) {
 		o.moveToState()
 	}
@@ -64,7 +68,8 @@ func (o *windowGroup) moveToState() {
 	})
 }
 
-// Watermark implements operators.Operator.
+// Watermark implements operators.Operator. It emits the windows that have ended: first from keyed state, then from the
+// buffer.
 func (o *windowGroup) Watermark(mark flow.Watermark) bool {
 	if !o.groupAggregate.Watermark(mark) {
 		return false
@@ -72,7 +77,7 @@ func (o *windowGroup) Watermark(mark flow.Watermark) bool {
 	b := &o.buffer
 	for ; len(b.Windows) > 0 && b.Windows[0].Due <= mark.Time; b.DropFirst() {
 		w := b.Windows[0]
-		for i := range w.Ends {
+		for i := range w.Ends { // one element for each group
 			o.emitFinal(w.Key(i), &groupState{b.Accumulators(w, i)})
 		}
 		o.writer.Flush()
@@ -80,8 +85,10 @@ func (o *windowGroup) Watermark(mark flow.Watermark) bool {
 	return true
 }
 
-// Waits implements operators.Waiter.
-func (o *windowGroup) Waits() (operators.Waits, bool) { return o.buffer.Waits(flow.MinTime), true }
+// Waits implements operators.Waiter. It reports the pending windows of keyed state and of the buffer, for monitoring.
+func (o *windowGroup) Waits() (waits operators.Waits, inEventTime bool) {
+	return o.buffer.Waits(flow.MinTime), true
+}
 
 // Snapshot implements operators.Operator.
 func (o *windowGroup) Snapshot(s *state.Snapshot, b flow.Barrier) error {

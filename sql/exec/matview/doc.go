@@ -15,5 +15,9 @@
 // rows of a bucket, emits how they differ from the copy in its state, and replaces that copy. So a bucket may be sent
 // twice, or skip versions.
 //
+// A form (rowdata.Form) lists the physical types of some columns, and a packed row is their values encoded as one
+// string. A parameter named rows of type []int32 selects rows of a batch by index. A packed row starts with one null
+// bit for each column, and then has a cell, the encoded value, for each column that is not null.
+//
 // observe.go reports retention. The invariants of package exec apply.
 package matview

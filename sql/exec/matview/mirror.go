@@ -12,7 +12,8 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// mirror keeps a copy of a materialized table, bucket by bucket, and emits the changes to that copy.
+// mirror keeps a copy of a materialized table, bucket by bucket, and emits the changes to that copy. The contents of a
+// bucket are "stored rows": a sequence of packed rows, each with its length and its number of copies.
 type mirror struct {
 	operators.Stateless
 	spec  opspec.MirrorSpec
@@ -20,7 +21,7 @@ type mirror struct {
 	out   exec.Out
 	ctx   *operators.Context
 	table *opstate.Table[string] // the stored rows of each bucket, by its packed number
-	keys  *StoredKeys
+	keys  *StoredKeys            // iterates over stored rows, with the key of each
 	emit  *rowdata.Builder
 }
 
@@ -39,7 +40,7 @@ func (o *mirror) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // Open implements operators.Operator.
 func (o *mirror) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
-	o.in.Record = o.batch
+	o.in.Record = o.processBatch
 	o.emit = rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
 	o.table, err = opstate.OpenTable(ctx, "buckets", opstate.Codec[string]{
 		Name:   "mirror1:" + StoreFormat(o.spec.Types, o.spec.Key),
@@ -49,10 +50,12 @@ func (o *mirror) Open(ctx *operators.Context) (err error) {
 	return err
 }
 
-func (o *mirror) batch(b *column.Batch, _ flow.Time) {
+// processBatch replaces the copy of each bucket in b, and emits the difference.
+func (o *mirror) processBatch(b *column.Batch, _ flow.Time) {
+	const bucketColumn, rowsColumn = 0, 1
 	for _, i := range rowdata.RowsOf(b) {
-		bucket := string(rowdata.Form{types.Ints}.Append(nil, b, []int{0}, int(i)))
-		rows := []byte(b.Columns[1].Texts[i])
+		bucket := string(rowdata.Form{types.Ints}.Append(nil, b, []int{bucketColumn}, int(i)))
+		rows := []byte(b.Columns[rowsColumn].Texts[i])
 		v, _ := o.table.GetOrCreate(bucket)
 		old := []byte(*v)
 		*v = string(rows)
@@ -68,19 +71,20 @@ func (o *mirror) batch(b *column.Batch, _ flow.Time) {
 func (o *mirror) emitDifference(old, current []byte) {
 	read := func(encoded []byte) storedRow {
 		d := rowdata.Decoder{Buf: encoded}
-		return storedRow{d.Text(), d.Int()}
+		return storedRow{row: d.Text(), copies: d.Int()}
 	}
 	oldRows := map[string]storedRow{}
 	o.keys.Each(old, func(key, encoded []byte) { oldRows[string(key)] = read(encoded) })
 	o.keys.Each(current, func(key, encoded []byte) {
 		before, after := oldRows[string(key)], read(encoded)
 		delete(oldRows, string(key))
-		if before.copies > 0 && before.row != after.row {
+		if before.copies > 0 && before.row != after.row { // only with a primary key, where a row has one copy
 			o.emit.Packed(operators.UpdateBefore, before.row)
 			o.emit.Packed(operators.UpdateAfter, after.row)
 		}
 		o.emitCopies(after.row, after.copies-before.copies)
 	})
+	// The keys left in oldRows were removed. Iterating over old, and not the map, keeps the order deterministic.
 	o.keys.Each(old, func(key, _ []byte) {
 		removed := oldRows[string(key)] // zero if current has the key
 		o.emitCopies(removed.row, -removed.copies)

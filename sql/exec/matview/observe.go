@@ -2,6 +2,9 @@ package matview
 
 import "github.com/weirstream/weir/sql/exec"
 
+// Retention tells EXPLAIN and the warnings of a session what bounds the state of an operator. Nothing bounds the state
+// here, not even a time to live. The two texts say what is kept, and what the user can do about it.
+
 // Retention implements exec.Retainer.
 func (*store) Retention() exec.Retention { return StoreRetention() }
 

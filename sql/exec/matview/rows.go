@@ -15,8 +15,14 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// This file reads the state of a materialized table. Readers exchange "stored rows": a sequence of packed rows, each
-// preceded by its length and followed by the number of its copies.
+// This file reads the state of a materialized table from a checkpoint. It deals with two encodings:
+//
+//   - An entry is a key and a value of the keyed state StoreState. A section is the entries that a snapshot has
+//     together.
+//   - "Stored rows" are what readers exchange: a sequence of packed rows, each preceded by its length and followed by
+//     the number of its copies.
+//
+// StoreScan filters entries into stored rows, and StoredRows decodes those into batches.
 
 // StoreBuckets is the number of ranges into which the hashes of a table's keys are divided. The state of a mirror
 // depends on it.
@@ -42,7 +48,7 @@ type StoreTest struct {
 	Text   []byte `json:"text,omitempty"`
 }
 
-// holds evaluates the test for a cell of rowdata.Form.Cells. It is false for null.
+// holds evaluates the test for a cell of physical type p. An empty cell is null, for which no test holds.
 func (t *StoreTest) holds(p types.Physical, cell string) bool {
 	if cell == "" {
 		return false
@@ -51,16 +57,17 @@ func (t *StoreTest) holds(p types.Physical, cell string) bool {
 	if p == types.Ints {
 		order = cmp.Compare(int64(rowdata.LoadUint64(cell)), t.Int)
 	} else {
-		_, w := rowdata.Uvarint(cell)
+		_, w := rowdata.Uvarint(cell) // skips the length of the string
 		order = strings.Compare(cell[w:], string(t.Text))
 	}
-	// Op has a character for each outcome that it accepts.
+	// order is -1, 0 or 1, which selects <, = or >. Op contains the character of each outcome that it accepts.
 	return strings.IndexByte(t.Op, "<=>"[order+1]) >= 0
 }
 
-// packCells packs some columns of a result of rowdata.Form.Cells into a row. It reuses the memory of buf.
+// packCells builds a packed row from the cells of the given columns. An empty cell is null. It reuses the memory of
+// buf.
 func packCells(buf []byte, cells []string, columns []int) []byte {
-	buf = append(buf[:0], make([]byte, (len(columns)+7)/8)...)
+	buf = append(buf[:0], make([]byte, (len(columns)+7)/8)...) // the null bits
 	for k, c := range columns {
 		buf = append(buf, cells[c]...)
 		if cells[c] == "" {
@@ -102,7 +109,11 @@ func (s *StoreScan) Done() bool { return s.filter.Limit > 0 && s.passed >= s.fil
 // Needs reports whether a key group may have further rows for the scan. groups is the number of key groups.
 func (s *StoreScan) Needs(group, groups int) bool {
 	b := s.filter.Buckets
-	return !s.Done() && (b.To == 0 || group*StoreBuckets < b.To*groups && b.From*groups < (group+1)*StoreBuckets)
+	allBuckets := b.To == 0
+	// Key groups and buckets divide the same range of hashes. This compares the fractions group/groups and
+	// bucket/StoreBuckets without dividing.
+	overlaps := group*StoreBuckets < b.To*groups && b.From*groups < (group+1)*StoreBuckets
+	return !s.Done() && (allBuckets || overlaps)
 }
 
 // Add appends the row of an entry of StoreState to Rows, if it passes the filter.
@@ -132,11 +143,13 @@ func (s *StoreScan) Add(key, value []byte) {
 	s.passed += int(copies)
 }
 
-// rowOfEntry decodes a value of StoreState, which is a row and an integer.
+// rowOfEntry returns the row of an entry, and its number of copies. The value starts with a packed row and an integer,
+// whose sign tells which operator wrote it:
 //
-// A positive integer counts copies, and an empty row then stands for the key. A negative one is written by an
-// aggregation that stores its own results. It is minus the length of the accumulators that follow, and an empty row
-// then means that the key has no row.
+//   - The table's sink writes the number of copies. In a table without a primary key, it leaves the row empty, because
+//     the key is the row.
+//   - A GROUP BY that stores its own results writes minus the size of the accumulators that follow. The group has one
+//     row, or none if the row is empty because a filter has dropped it.
 func rowOfEntry(key, value []byte) (row []byte, copies int64) {
 	d := rowdata.Decoder{Buf: value}
 	row, copies = d.Bytes(), d.Int()
@@ -162,12 +175,14 @@ func AppendStoredEntry(rows, key, value []byte) []byte {
 	return appendStoredRow(rows, row, copies)
 }
 
-// StoredKey converts a packed key to the form that a state.RunFinder takes.
+// StoredKey converts a packed key to the form by which a state.RunFinder looks up one entry in the files of a
+// checkpoint.
 func StoredKey(key []byte) []byte {
 	return state.AppendStoredKey(nil, flow.HashBytes(key), append(binary.AppendUvarint(nil, uint64(len(key))), key...))
 }
 
-// EachStoredEntry visits the entries in a section of StoreState.
+// EachStoredEntry visits the entries in a section of StoreState. A section is the number of entries in four bytes, and
+// then each length-prefixed key with its value. A value has no length, so it is parsed to find its end.
 func EachStoredEntry(section []byte, visit func(key, value []byte) error) error {
 	if len(section) < 4 {
 		return state.ErrDamaged
@@ -180,12 +195,12 @@ func EachStoredEntry(section []byte, visit func(key, value []byte) error) error 
 		}
 		key, rest := d.Buf[w:][:size], d.Buf[w:][size:]
 		d.Buf = rest
-		d.Bytes()
+		d.Bytes() // skips the row
 		copies := d.Int()
 		if d.Damaged || copies < -int64(len(d.Buf)) {
 			return state.ErrDamaged
 		}
-		d.Buf = d.Buf[max(-copies, 0):]
+		d.Buf = d.Buf[max(-copies, 0):] // a negative count is the size of the accumulators that follow
 		if err := visit(key, rest[:len(rest)-len(d.Buf)]); err != nil {
 			return err
 		}
@@ -214,7 +229,7 @@ func NewStoredKeys(ts []types.Type, key []int) *StoredKeys {
 func (k *StoredKeys) Each(rows []byte, visit func(key, encoded []byte)) {
 	for d := (rowdata.Decoder{Buf: rows}); len(d.Buf) > 0; rows = d.Buf {
 		k.cells = k.form.Cells(k.cells[:0], d.Text())
-		d.Int()
+		d.Int() // skips the number of copies
 		k.buf = packCells(k.buf, k.cells, k.key)
 		visit(k.buf, rows[:len(rows)-len(d.Buf)])
 	}

@@ -27,7 +27,8 @@ func StoreUID(table string) string {
 	return fmt.Sprintf("MaterializedTable-%x", sum[:16])
 }
 
-// StoreFormat returns the end of the format name of StoreState, for rows of these types and this key.
+// StoreFormat returns the name of the encoding of a table with these column types and this primary key. A restore or a
+// reader compares it with the end of the stored name, and so detects a table of another shape.
 func StoreFormat(ts []types.Type, key []int) string {
 	return rowdata.ShortenFormat(fmt.Sprintf("store1:%s:%x", rowdata.FormOf(ts...).Fingerprint(), fmt.Sprint(key)))
 }
@@ -59,8 +60,8 @@ type store struct {
 	last          []int32 // for each key of a batch, its last row
 }
 
-// NewStore returns the sink of a materialized table. The rows are its keyed state, which queries read
-// from checkpoints. Its input is partitioned by spec.Upserts, or without that by all columns.
+// NewStore returns the sink of a materialized table. The rows are its keyed state, which queries read from checkpoints.
+// spec.Upserts is the primary key, or nil. The input must be partitioned by that key, or else by all columns.
 func NewStore(spec opspec.SinkSpec) operators.Operator {
 	o := &store{spec: spec, form: rowdata.FormOf(spec.Types...), all: rowdata.UpTo(len(spec.Types)), key: spec.Upserts}
 	if o.key == nil {
@@ -77,7 +78,8 @@ func (o *store) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *store) Open(ctx *operators.Context) (err error) {
-	o.ctx, o.in.Record = ctx, o.batch
+	o.ctx = ctx
+	o.in.Record = o.processBatch
 	o.table, err = opstate.OpenTable(ctx, StoreState, opstate.Codec[storedRow]{
 		Name: StoreFormat(o.spec.Types, o.spec.Upserts), Encode: appendRowEntry,
 		Decode: func(d *rowdata.Decoder, v *storedRow) { *v = storedRow{d.Text(), d.Int()} },
@@ -88,12 +90,13 @@ func (o *store) Open(ctx *operators.Context) (err error) {
 var errUnknownRow = errors.New("the query retracts a row that the materialized table does not have: a column is not deterministic, " +
 	"or the changelog began after the row was inserted. Declare a PRIMARY KEY")
 
-func (o *store) batch(b *column.Batch, _ flow.Time) {
+// processBatch enforces the constraints, and applies the changes of b to the table.
+func (o *store) processBatch(b *column.Batch, _ flow.Time) {
 	b, err := o.enforce(b)
 	if err != nil {
 		o.ctx.Fail(err)
 	}
-	if b == nil {
+	if b == nil { // no row is left
 		return
 	}
 	rows := rowdata.RowsOf(b)
@@ -114,10 +117,10 @@ func (o *store) upsert(b *column.Batch, rows []int32, values []*storedRow) {
 		o.last[k] = rows[i]
 	}
 	for k, i := range o.last {
-		*values[k] = storedRow{}
+		*values[k] = storedRow{} // without copies, the key is removed
 		if !b.Op(int(i)).Retracts() {
 			o.buf = o.form.Append(o.buf[:0], b, o.all, int(i))
-			*values[k] = storedRow{string(o.buf), 1}
+			*values[k] = storedRow{row: string(o.buf), copies: 1}
 		}
 	}
 }

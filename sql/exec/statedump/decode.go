@@ -25,9 +25,12 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// Decode prints a section of keyed state, with the help of its exec.Description. It is an inspect.Decoder. It calls
-// visit with a line {"key":{…},"value":{…}} for each entry, in which rows are objects of their columns. key, unless it
-// is nil, selects entries by the value of the key's first column, or by the whole key as JSON.
+// Decode prints one section of keyed state. It is an inspect.Decoder.
+//
+// description is the exec.Description in JSON that the snapshot has for the operator, and format is the name of the
+// section's encoding. Decode calls visit for each entry, with the hash of its key and a line {"key":{…},"value":{…}} in
+// which rows are objects of their columns. key, unless it is nil, selects entries by the value of the key's first
+// column, or by the whole key as JSON.
 func Decode(description []byte, format string, key *string, section []byte, visit func(hash uint64, line []byte) error) (err error) {
 	defer func() {
 		if r := recover(); r != nil { // packed rows are read without checks
@@ -38,18 +41,23 @@ func Decode(description []byte, format string, key *string, section []byte, visi
 	if err != nil {
 		return err
 	}
+	// The name of the value's codec follows the first comma. Its first part, such as group2 in "group2:row1:t", identifies
+	// the operator.
 	_, name, _ := strings.Cut(format, ",")
 	parts := strings.Split(name, ":")
 	value := valuePrinterOf(p, parts)
 	if value == nil {
 		return fmt.Errorf("the format %s is not known to this version", format)
 	}
+	// A section is the number of entries in four bytes, and then each length-prefixed key with its value.
 	d := rowdata.Decoder{Buf: section[4:]}
 	for range binary.LittleEndian.Uint32(section) {
 		size, w := binary.Uvarint(d.Buf)
 		packed := string(d.Buf[w:][:size])
 		d.Buf = d.Buf[w+len(packed):]
 		hash := flow.HashString(packed)
+		// A join may spread the rows of a key over several entries, called pages. The key of such an entry is the join key
+		// and a suffix, which the printer of the value needs.
 		if join.IsPageFormat(parts[0]) {
 			hash = join.PageHash(&packed)
 			packed, p.Suffix = join.SplitPageKey(packed)
@@ -84,7 +92,7 @@ func newStatePrinter(description []byte) (p *statetext.Printer, err error) {
 		specs[i], err = bindAggregate(d.Aggregates[i])
 	}
 	p.Aggs = accum.New(specs)
-	p.Aggs.Written = rowdata.UpTo(len(specs))
+	p.Aggs.Written = rowdata.UpTo(len(specs)) // the stored accumulators are exactly those of specs, in that order
 	return p, err
 }
 
@@ -103,6 +111,8 @@ func valuePrinterOf(p *statetext.Printer, format []string) statetext.ValuePrinte
 
 // bindAggregate returns an Aggregate that can decode the accumulator of a call.
 func bindAggregate(a exec.NamedAggregate) (spec opspec.Aggregate, err error) {
+	// The functions of OVER have accumulators of their own. These are decoded only to skip them, so the arguments of their
+	// constructors do not matter.
 	switch a.Call.Name {
 	case "ROW_NUMBER":
 		return opspec.Aggregate{New: over.NewRowNumber}, nil
