@@ -16,6 +16,12 @@
 // of its run (registers.go), so that its cost does not grow with the match. row.go caches a row's time and the results
 // of its simple conditions.
 //
+// Terms: a variable is a name of the pattern, such as A, identified by its index. A run is one way to map the rows so
+// far to variables. A read is a place where an expression refers to rows, such as FIRST(B.price) or SUM(B.price). A
+// form (rowdata.Form) lists the physical types of some columns, and a packed row is their values encoded as one string.
+// A row's sort key is a string that compares as ORDER BY does. Watermark and ProcessingTime return false to pause, for
+// example when the output is full, and the subtask then calls them again.
+//
 // observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
 // exec apply.
 package match

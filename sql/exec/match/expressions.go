@@ -13,10 +13,13 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// evaluator evaluates DEFINE and MEASURES.
+// evaluator evaluates DEFINE and MEASURES.  A measure reads the rows of a complete match. A condition must not, or a
+// long match would take quadratic time. It reads the memory of the NFA's run instead: a string with one length-prefixed
+// part for each register.
 //
-// A measure reads the rows of a complete match. A condition must not, or a long match would take quadratic time. It
-// reads the memory of the NFA's run instead: a string with one length-prefixed part for each register.
+// Either expression is evaluated over a batch of one row, with a column for each of its reads. For B.price <
+// LAST(B.price, 1), test fills in the price of the current row and that of the previous B, and then runs the compiled
+// filter.
 type evaluator struct {
 	rows      rowdata.Form // the form of input rows
 	defines   []*boundExpr // by variable; nil for one that matches every row
@@ -29,8 +32,8 @@ type evaluator struct {
 	buf    []byte       // scratch memory of remember, as is part
 	part   []byte
 
-	guard *exec.Guard // applies the error policy to compute
-	// The arguments and results of compute.
+	guard *exec.Guard // calls compute, and on an error skips the row or fails the job
+	// The inputs and results of compute. They are fields because its signature, as a callback of guard, is fixed.
 	condition *boundExpr   // nil for the measures
 	fits      bool         // whether the condition holds
 	matched   []matchRow   // the rows of the match
@@ -46,8 +49,12 @@ type boundExpr struct {
 	kernel opspec.Kernel // of a measure
 }
 
-// boundRead is an opspec.MatchRead instantiated for one subtask. In a condition it may have a register: the accumulator
-// of an aggregate, or a list of the first or last values of a column, each packed and length-prefixed.
+// boundRead is a read instantiated for one subtask. It considers the rows that are mapped to the variables in the bit
+// set Vars, which Covers tests. It is an Aggregate over them, or else the Column of the row at Offset from the first
+// (if First is set) or the last of them.
+//
+// In a condition it may have a register: the accumulator of the aggregate, or a list of the first or last values of the
+// column, each packed and length-prefixed.
 type boundRead struct {
 	opspec.MatchRead
 	form      rowdata.Form      // of one value
@@ -56,6 +63,8 @@ type boundRead struct {
 	maxValues int               // the maximum number of values in the register
 }
 
+// newEvaluator compiles the measures and conditions, and assigns a register to each read of a condition that needs
+// earlier rows.
 func newEvaluator(spec *opspec.MatchSpec, rows rowdata.Form, run *opspec.Runtime) *evaluator {
 	x := &evaluator{rows: rows, defines: make([]*boundExpr, len(spec.Defines))}
 	x.row.Columns = make([]column.Column, len(rows))
@@ -104,7 +113,9 @@ func bindMatchExpr(e *opspec.MatchExpr) *boundExpr {
 	return b
 }
 
-// conditions returns the Conditions and Remember of nfa.RowRules. remember is nil if no condition has registers.
+// conditions returns the NFA's callbacks: the condition of each variable, and the function that updates a run's memory.
+// A simple condition depends only on the row, and an iterative one also on the memory. remember is nil if all are
+// simple.
 func (x *evaluator) conditions() (conditions []nfa.RowCondition[matchRow], remember func(string, int, *matchRow) string) {
 	conditions = make([]nfa.RowCondition[matchRow], len(x.defines))
 	for variable, e := range x.defines {
@@ -133,8 +144,8 @@ func (x *evaluator) load(row string) {
 	}
 }
 
-// testOnce is test for a condition without registers. Overlapping attempts test the same row again, so the row caches
-// the result.
+// testOnce is test for a condition without registers. The NFA may test a row again when it looks for the next match, so
+// the row caches the result.
 func (x *evaluator) testOnce(variable int, row *matchRow) bool {
 	bit := uint16(1) << variable // 0 beyond the first 16 variables, which are not cached
 	if row.tested&bit != 0 {
@@ -160,18 +171,19 @@ func (x *evaluator) test(variable int, row *matchRow) bool {
 			part = x.parts[r.register]
 		}
 		if r.aggs != nil {
-			r.aggs.Results([]unsafe.Pointer{x.accumulated(r, part, r.Covers(variable))}, out)
+			withCurrentRow := r.Covers(variable)
+			r.aggs.Results([]unsafe.Pointer{x.accumulated(r, part, withCurrentRow)}, out)
 			continue
 		}
 		n := countParts(part)
 		switch {
-		case r.Offset < 0:
+		case r.Offset < 0: // refers to no row
 			rowdata.AppendNull(&out[0], r.form[0], 0)
 		case r.register < 0 || r.First && n == r.Offset && r.Covers(variable): // the current row
 			rowdata.AppendValue(&out[0], r.form[0], 0, &x.row.Columns[r.Column], 0)
 		case n < r.maxValues: // too few rows were mapped so far
 			rowdata.AppendNull(&out[0], r.form[0], 0)
-		default:
+		default: // the list is full: LAST wants its oldest value, and FIRST its newest
 			value, rest := cutPart(part)
 			for r.First && rest != "" {
 				value, rest = cutPart(rest)
@@ -181,9 +193,9 @@ func (x *evaluator) test(variable int, row *matchRow) bool {
 	}
 	e.batch.N = 1
 	x.condition = e
-	f := x.guard.Try(&x.row)
-	if f != nil {
-		x.guard.Reject(&x.row, f)
+	failure := x.guard.Try(&x.row)
+	if failure != nil {
+		x.guard.Reject(&x.row, failure)
 		return false
 	}
 	return x.fits
@@ -193,7 +205,7 @@ func (x *evaluator) test(variable int, row *matchRow) bool {
 func (x *evaluator) compute(*column.Batch) {
 	e := x.condition
 	if e != nil {
-		x.fits = len(e.filter(&e.batch, rowdata.Identity[:1:1])) > 0
+		x.fits = len(e.filter(&e.batch, rowdata.Identity[:1:1])) > 0 // Identity[:1] selects row 0
 		return
 	}
 	for k := range x.measures {
@@ -208,12 +220,12 @@ func (x *evaluator) measureAll(rows []matchRow, variables []int32) *column.Batch
 	x.matched = rows
 	x.variables = variables
 	x.values.N = 1
-	f := x.guard.Try(&x.values)
-	if f == nil {
+	failure := x.guard.Try(&x.values)
+	if failure == nil {
 		return &x.values
 	}
 	x.load(rows[len(variables)-1].Row)
-	x.guard.Reject(&x.row, f)
+	x.guard.Reject(&x.row, failure)
 	return nil
 }
 

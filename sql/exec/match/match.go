@@ -22,6 +22,10 @@ import (
 
 // matchOperator implements MATCH_RECOGNIZE. It sorts each partition's rows by event time, and feeds them to the NFA as
 // the watermark passes them. In processing time it feeds them on arrival.
+//
+// A partition's state v has the rows that wait for the watermark in v.waiting, each with a timer. Those that the NFA
+// has seen, and that may still be part of a match, are in v.open. spec.By[0] is the time column, and spec.Within the
+// WITHIN interval, or 0.
 type matchOperator struct {
 	spec   opspec.MatchSpec
 	in     operators.Input[column.Batch]
@@ -37,14 +41,17 @@ type matchOperator struct {
 	unit   int64     // units of the time column per millisecond
 	wm     flow.Time // the current watermark
 	exprs  *evaluator
-	// idle times out partitions in processing time. It counts from the arrival of a row, not from its time column: under
-	// backpressure that column lags the clock, and rows that are within the pattern's time of each other would not meet.
+	// idle implements WITHIN in processing time: it ends the partial matches of a partition that has had no row for that
+	// long. It counts from the arrival of a row. The time column lags the clock under backpressure, so counting from that
+	// could end a match whose next row is already on its way.
 	idle opstate.TTL
 
 	matcher   *nfa.RowMatcher[matchRow]
 	partition string // the key that the matcher is working on
 	ending    bool   // the input has ended, and every partition has its final timer
-	rounds    opstate.VisitRounds
+	// rounds avoids a visit for each timer: the first visit of a partition takes all its rows up to rounds.Horizon. That is
+	// the watermark, or with spec.EmitInTimeOrder one of several steps towards it.
+	rounds opstate.VisitRounds
 
 	// Scratch memory for the current batch.
 	batchKeys rowdata.BatchKeys
@@ -75,7 +82,8 @@ func (m *matchOperator) Ports() ([]operators.InputPort, []operators.OutputPort) 
 	return []operators.InputPort{&m.in}, []operators.OutputPort{&m.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It builds the NFA from the pattern and the compiled conditions, and restores the
+// partitions.
 func (m *matchOperator) Open(ctx *operators.Context) (err error) {
 	m.ctx = ctx
 	m.wm = ctx.RestoredWatermark
@@ -104,6 +112,7 @@ func (m *matchOperator) Open(ctx *operators.Context) (err error) {
 		timeout = flow.Time(m.spec.Within)
 	}
 	m.idle.Open(ctx, timeout)
+	// Stored timers are used only if WITHIN is unchanged. Otherwise the function registers them again for each partition.
 	err = m.table.RestoreTimers(ctx, m.spec.Within, func(key string, v *matchState) {
 		m.idle.Restored(key, v.lastAccess)
 		t, ok := m.deadline(v)
@@ -179,14 +188,14 @@ func (m *matchOperator) processBatch(b *column.Batch, _ flow.Time) {
 
 // processRow applies row i of b to its partition.
 func (m *matchOperator) processRow(key string, v *matchState, b *column.Batch, i int) {
-	order := m.order.Append(m.packed[:0], b, i)
-	m.packed = m.rows.Append(order, b, m.all, i)
-	r := (matchRow{SortedRow: rowdata.SplitSortedRow(m.packed, len(order))})
+	sortKey := m.order.Append(m.packed[:0], b, i)
+	m.packed = m.rows.Append(sortKey, b, m.all, i)
+	r := matchRow{SortedRow: rowdata.SplitSortedRow(m.packed, len(sortKey))}
 	switch {
 	case m.spec.ProcessingTime:
 		v.open.Rows = append(v.open.Rows, r)
-		m.advance(key, v, flow.MinTime)
-	case b.Op(i).Retracts():
+		m.advance(key, v, flow.MinTime) // no time has passed for WITHIN: idle takes care of that
+	case b.Op(i).Retracts(): // only a row that still waits can be retracted
 		all := v.waiting.All()
 		at := slices.IndexFunc(all, func(w matchRow) bool { return w.SortedRow == r.SortedRow })
 		if at >= 0 {
@@ -198,14 +207,15 @@ func (m *matchOperator) processRow(key string, v *matchState, b *column.Batch, i
 	}
 }
 
-// Watermark implements operators.Operator.
+// Watermark implements operators.Operator. It feeds the rows that the watermark has passed to the NFA, and sets the
+// timer for WITHIN.
 func (m *matchOperator) Watermark(w flow.Watermark) bool {
 	m.wm = max(m.wm, w.Time)
 	if w.Time == flow.MaxTime && !m.ending {
 		// No row can extend an open match any more, so the matches that waited for one are decided.
 		m.ending = true
 		m.table.ForEach(func(key string, v *matchState) {
-			if v.waiting.Len() == 0 {
+			if v.waiting.Len() == 0 { // other partitions have the timers of their rows
 				m.timers.Add(flow.MaxTime, key)
 			}
 		})
@@ -217,7 +227,7 @@ func (m *matchOperator) Watermark(w flow.Watermark) bool {
 		}
 		ready := v.waiting.TakeDue(compareRows, func(r matchRow) bool { return m.timeOf(&r) <= m.rounds.Horizon })
 		v.open.Rows = append(v.open.Rows, ready...)
-		v.waiting.Reuse(ready)
+		v.waiting.Reuse(ready) // recycles the memory
 		m.advance(key, v, m.rounds.Horizon)
 		t, ok := m.deadline(v)
 		if ok {
@@ -258,11 +268,12 @@ func (m *matchOperator) emitMatch(rows []matchRow, variables []int32) (skip int)
 	case opspec.ToNextRow:
 		return 1
 	}
+	// SKIP TO FIRST or LAST of a variable: the search resumes at that row.
 	to := nthOf(variables, m.spec.SkipTo, m.spec.Skip == opspec.ToFirst, 0)
 	if to == 0 {
 		m.ctx.Fail(errSkip)
 	}
-	if to < 0 {
+	if to < 0 { // no row is mapped to the variable
 		return len(rows)
 	}
 	return to

@@ -15,12 +15,16 @@ type matchState struct {
 	waiting    rowstore.SortBuffer[matchRow] // rows that wait for the watermark
 	open       nfa.Rows[matchRow]            // rows that may still be part of a match, with the NFA's runs
 	lastAccess flow.Time                     // when the last row arrived, with WITHIN in processing time
-	round      uint64                        // the last round that visited the partition: see opstate.VisitRounds
-	within     opstate.SingleTimer           // the timer for the deadline of WITHIN
+	// round numbers the watermark, or the step of one, for which the partition was last visited. Each waiting row has a
+	// timer, and all but the first of a round are skipped.
+	round  uint64
+	within opstate.SingleTimer // the timer for the deadline of WITHIN
 }
 
 func (v *matchState) empty() bool { return v.waiting.Len()+len(v.open.Rows) == 0 }
 
+// stateCodec encodes the last access time, the waiting rows and the open rows. It has no Name yet, because that depends
+// on the input's types.
 var stateCodec = opstate.Codec[matchState]{
 	Encode: func(buf []byte, v *matchState) []byte {
 		return appendMatchRows(appendMatchRows(rowdata.AppendLastAccess(buf, v.lastAccess), v.waiting.All()), v.open.Rows)
@@ -33,6 +37,7 @@ var stateCodec = opstate.Codec[matchState]{
 }
 
 // prefetchStates touches the memory that Watermark reads first, so that the cache misses of several partitions overlap.
+// The sum has no meaning: it only keeps the compiler from removing the reads.
 func prefetchStates(values []*matchState) {
 	var sum flow.Time
 	for _, v := range values {

@@ -7,14 +7,20 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// With opspec.OnEveryChange, a row may be inserted or retracted anywhere in the order.
+// This file implements the mode OnEveryChange, in which a row may be inserted or retracted anywhere in the order. The
+// partition's history has all its rows, sorted, each with the result that was emitted for it. Serial numbers count the
+// rows in the order of arrival.
 //
 // The results are those of one pass over the sorted partition. To avoid repeating that pass, some rows carry a mark:
 // the accumulators as they were before the row. A change is replayed from the preceding mark, until the accumulators
 // agree with a later mark again. So the work is proportional to the number of results that change, not to the size of
 // the partition.
 //
-// Peers are rows with equal sort keys.
+// spec.Top is set if the query keeps only the rows up to some rank, as in WHERE rank <= 3. Rows beyond that limit have
+// no result, and a replay stops at the first of them.
+
+// These prefix the sort key of a waiting row, and say which kind of change it is.
+const insertPrefix, retractPrefix = '+', '-'
 
 // resultChanges are the changes of the result that a batch causes in one partition.
 type resultChanges struct {
@@ -23,8 +29,8 @@ type resultChanges struct {
 	lastOldSerial    int64    // higher serial numbers belong to the current batch
 }
 
-// applyChanges applies the changes in v.waiting, whose sort keys are prefixed with + or -, and emits the results that
-// differ.
+// applyChanges applies the changes that a batch has left in v.waiting to the partition's history, replays the affected
+// rows, and emits the results that differ.
 func (o *overAggregate) applyChanges(v *partition) {
 	c := &o.changes
 	if v.history == nil { // the partition is new, or was just decoded
@@ -39,7 +45,7 @@ func (o *overAggregate) applyChanges(v *partition) {
 	h := v.history
 	c.lastOldSerial = h.serial
 	for _, r := range v.waiting.Recent {
-		if r.SortKey[0] == '+' {
+		if r.SortKey[0] == insertPrefix {
 			c.dirty = append(c.dirty, h.insert(r.SortKey[1:], r.Row))
 			continue
 		}
@@ -77,13 +83,15 @@ func (o *overAggregate) replay(h *history, dirty []int) []int {
 	if o.spec.Top != nil && dirty[0] > 0 && h.rows.At(dirty[0]-1).result == "" { // all remaining rows are beyond the limit
 		return nil
 	}
+	// p is the pass, with its frame and accumulators, as it was just before the row at position at.
 	p, at := o.resume(h, dirty[0])
 	changed := dirty[0] // the last dirty position that was reached, or else the first one
 	for at < h.rows.Len() {
 		for ; len(dirty) > 0 && dirty[0] <= at; dirty = dirty[1:] {
 			changed = dirty[0]
 		}
-		if o.updateMark(p, h.rows.At(at), changed < at-len(p.frame)) {
+		frameUnchanged := changed < at-len(p.frame)         // the last change lies before the first row of the frame
+		if o.updateMark(p, h.rows.At(at), frameUnchanged) { // the accumulators agree with the row's mark
 			return dirty
 		}
 		peers := o.peers(h, at)
@@ -91,7 +99,7 @@ func (o *overAggregate) replay(h *history, dirty []int) []int {
 		beyondLimit := false
 		o.advance(&p.partition, peers, func(_, result string) {
 			top := o.spec.Top
-			if top != nil && o.value.Columns[top.Aggregate].Ints[0] > top.Last {
+			if top != nil && o.value.Columns[top.Aggregate].Ints[0] > top.Last { // o.value has the unpacked result, with the rank
 				beyondLimit = true
 				return
 			}
@@ -109,6 +117,7 @@ func (o *overAggregate) replay(h *history, dirty []int) []int {
 		}
 	}
 	h.tail = nil
+	// Keep the pass that has reached the end, so that appending a row needs no replay. A short partition is not worth it.
 	if at >= fewRows {
 		h.tail, h.tailOf = p, h.rows.At(at-1).serial
 	}
@@ -118,9 +127,10 @@ func (o *overAggregate) replay(h *history, dirty []int) []int {
 // peers returns the rows that enter the frame together, starting at a position: all peers for RANGE, and one row for
 // ROWS.
 func (o *overAggregate) peers(h *history, at int) []rowdata.SortedRow {
+	isRange := !o.spec.Rows
 	first := h.rows.At(at)
 	o.peerRows = append(o.peerRows[:0], rowdata.SortedRow{SortKey: first.sortKey, Row: first.row})
-	for at++; !o.spec.Rows && at < h.rows.Len(); at++ {
+	for at++; isRange && at < h.rows.Len(); at++ {
 		r := h.rows.At(at)
 		if r.sortKey != first.sortKey {
 			break
@@ -183,6 +193,7 @@ func (o *overAggregate) emitChanges() {
 // cancelPairs finds the pairs of a retracted and an added row that are equal, and clears their results so that neither
 // is emitted.
 func cancelPairs(retracted, added []overRow) {
+	// Avoid the map in the common cases that have no pair.
 	if len(added) == 0 || len(retracted) == 1 && len(added) == 1 && retracted[0].result != added[0].result {
 		return
 	}

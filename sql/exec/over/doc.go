@@ -21,6 +21,19 @@
 // functions.go has ROW_NUMBER, RANK and LAG. retractions.go removes waiting rows in bulk, and rangeexpiry.go drops a
 // partition that a RANGE of time has passed.
 //
+// OverSpec.Time is one of four modes, which say when a row gets its result:
+//
+//   - ByWatermark: in event time, when the watermark has passed the row.
+//   - ByArrival: in processing time, at once.
+//   - OnEveryChange: at once, with any ORDER BY. Results are corrected when other rows are inserted or retracted.
+//   - AtTheEnd: when the input has ended, in batch mode.
+//
+// Terms: a form (rowdata.Form) lists the physical types of some columns, and a packed row is their values encoded as
+// one string. A parameter named rows of type []int32 selects rows of a batch by index. A sorted row is a packed row
+// with its sort key, a string that compares as ORDER BY does. Peers are rows with equal sort keys. A frame is bounded
+// if it starts at n PRECEDING, and not with the partition. Watermark and ProcessingTime return false to pause, for
+// example when the output is full, and the subtask then calls them again.
+//
 // observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
 // exec apply.
 package over

@@ -6,9 +6,13 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file slides the frame of a partition over its rows. v.accs has the accumulators of the current frame. If the
+// frame is bounded, v.frame has its rows, so that they can be retracted when they leave. spec.Rows is set for a ROWS
+// frame, and not for RANGE. spec.Preceding is the frame's reach, in rows or in milliseconds.
+
 // advanceAll computes the results of sorted rows, one group of peers at a time.
 func (o *overAggregate) advanceAll(v *partition, rows []rowdata.SortedRow, emit func(row, result string)) {
-	if o.spec.Span != nil {
+	if o.spec.Span != nil { // a frame that does not end with the current row
 		o.advanceSpan(rows, emit)
 		return
 	}
@@ -38,7 +42,7 @@ func (o *overAggregate) advance(v *partition, rows []rowdata.SortedRow, emit fun
 		}
 		o.load(&o.current, r.Row)
 		o.aggs.AddRow(v.accs, &o.current, 0)
-		if o.spec.Preceding >= 0 {
+		if o.hasBoundedFrame() {
 			v.frame = append(v.frame, r)
 		}
 		if !together {
@@ -53,20 +57,21 @@ func (o *overAggregate) advance(v *partition, rows []rowdata.SortedRow, emit fun
 	}
 }
 
-// shrinkFrame retracts the rows that are not in the frame of the row next.
-func (o *overAggregate) shrinkFrame(v *partition, next string) {
-	if o.spec.Preceding < 0 {
+// shrinkFrame retracts the oldest rows of the frame, as far as they are out of reach of the row that is about to enter.
+func (o *overAggregate) shrinkFrame(v *partition, entering string) {
+	if !o.hasBoundedFrame() {
 		return
 	}
-	n := 0
+	n := 0 // the number of rows that leave
 	if o.spec.Rows {
 		n = max(0, len(v.frame)-int(o.spec.Preceding))
 	} else {
 		by := o.spec.By[0]
-		from := rowdata.FloorDiv(o.rows.Int(next, by.Column), o.unit)
+		current := rowdata.FloorDiv(o.rows.Int(entering, by.Column), o.unit)
 		for n < len(v.frame) {
 			t := rowdata.FloorDiv(o.rows.Int(v.frame[n].Row, by.Column), o.unit)
-			if !by.Desc && t >= from-o.spec.Preceding || by.Desc && t <= from+o.spec.Preceding {
+			inRange := !by.Desc && t >= current-o.spec.Preceding || by.Desc && t <= current+o.spec.Preceding
+			if inRange {
 				break
 			}
 			n++
@@ -78,7 +83,7 @@ func (o *overAggregate) shrinkFrame(v *partition, next string) {
 	}
 	clear(v.frame[:n])
 	v.frame = v.frame[n:]
-	v.stacks.Evicted = v.stacks.Evicted + n
+	v.stacks.Evicted += n // refreshFloats drops them later
 }
 
 // resultOf returns the packed results of a partition's accumulators.
@@ -92,7 +97,8 @@ func (o *overAggregate) resultOf(v *partition) string {
 	return string(o.packed)
 }
 
-// refreshFloats computes the inexact aggregates from the rows in the frame.
+// refreshFloats computes the floating-point aggregates from the rows in the frame, because retracting from them would
+// accumulate rounding errors. v.stacks caches partial results, so that few rows are read.
 func (o *overAggregate) refreshFloats(v *partition) {
 	o.floats.Refresh(&v.stacks, v.accs, len(v.frame), func(k int) (*column.Batch, int) {
 		rowdata.Reset(&o.framed)
@@ -102,7 +108,7 @@ func (o *overAggregate) refreshFloats(v *partition) {
 	})
 }
 
-// load unpacks a row into the batch to, and makes that the input of the aggregates.
+// load unpacks a row as row 0 of the batch to, and makes that batch the input of the aggregates.
 func (o *overAggregate) load(to *column.Batch, row string) {
 	rowdata.Reset(to)
 	o.rows.Unpack(row, to.Columns, 0)

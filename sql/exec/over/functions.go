@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// These functions depend on the order of rows, so they exist only in OVER. Each implements opspec.Accumulator, and sees
-// all rows since the start of the partition.
+// These functions depend on the order of rows, so they exist only in OVER. Each sees all rows since the start of the
+// partition, and implements opspec.Accumulator: Add takes row i of the argument columns, Result appends the value for
+// that row to a column of n rows, and Append and Read encode and decode the state.
 
 // rowNumber is ROW_NUMBER.
 type rowNumber struct {
@@ -53,7 +54,8 @@ func (a *ranking) Add(args []*column.Column, i int) {
 	key := string(a.form.Append(nil, &b, rowdata.UpTo(len(args)), i))
 	first := a.n == 0
 	a.n++
-	// DENSE_RANK needs no count. Without one, a replay can stop where the ranks are unchanged.
+	// DENSE_RANK needs no count of rows. Leaving it out keeps the state equal wherever the ranks are, so that a
+	// recomputation after a change can stop early.
 	if a.dense {
 		a.n = 1
 	}

@@ -8,9 +8,11 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// history is the in-memory form of a partition with opspec.OnEveryChange: all its rows in order, with their results. It is
-// encoded as partition.frame and partition.results. Everything else is derived, and rebuilt by one full pass after
-// decoding.
+// history is the in-memory form of a partition in the mode OnEveryChange: all its rows in order, with their results.
+// Only those are encoded. Everything else is derived, and rebuilt by one full pass after decoding.
+//
+// A pass slides the frame over the rows to compute their results. After a change, a replay repeats the part of the pass
+// that the change affects.
 type history struct {
 	rows   rowstore.Sequence[overRow] // sorted by rowKey
 	serial int64                      // the serial number of the newest row
@@ -38,7 +40,7 @@ type overRow struct {
 	rowKey
 	row    string // packed
 	result string // the packed aggregates that were emitted for it; empty for none
-	mark   *mark  // nil for most rows
+	mark   *mark  // the accumulators before this row, from which a replay can start; nil for most rows
 }
 
 // find returns the position of the first row that is not before key.
@@ -74,7 +76,8 @@ func (h *history) remove(sortKey, row string) (removed overRow, ok bool) {
 	return removed, true
 }
 
-// locate returns the position of the oldest row that equals the given one, or -1.
+// locate returns the position of the oldest row that equals the given one, or -1. It scans the first few peers. If
+// there are more, it builds the index serials, and uses that from then on.
 func (h *history) locate(sortKey, row string) int {
 	if h.serials == nil {
 		first := h.find(rowKey{sortKey: sortKey})

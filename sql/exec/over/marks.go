@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
+// In the mode OnEveryChange, a partition's history has all its rows in order, and a pass slides the frame over them to
+// compute their results. This file saves the state of a pass at every few rows, as a mark. After a change at some
+// position, called dirty, a pass resumes from the preceding mark, and stops at a later mark that it agrees with.
+
 // mark is the saved state of a pass just before a row. In a RANGE frame only the first of a group of peers has one.
 type mark struct {
 	frame     int    // number of preceding rows that are in the frame
@@ -35,6 +39,8 @@ const (
 func (o *overAggregate) resume(h *history, dirty int) (*pass, int) {
 	if h.tail != nil && dirty > 0 {
 		last := h.rows.At(dirty - 1)
+		// h.tail is the pass that last reached the end. It can continue if it ended just before the change, unless the
+		// changed row is a peer of its last row in a RANGE frame, where peers share their result.
 		if last.serial == h.tailOf && (o.spec.Rows || dirty == h.rows.Len() || h.rows.At(dirty).sortKey != last.sortKey) {
 			return h.tail, dirty
 		}
@@ -70,12 +76,13 @@ func (o *overAggregate) updateMark(p *pass, r *overRow, frameUnchanged bool) (st
 	if p.unmarked == 0 && !frameUnchanged { // the pass begins here, so the mark is valid
 		return false
 	}
-	if old == nil && p.unmarked < p.spacing {
+	if old == nil && p.unmarked < p.spacing { // no mark is due yet
 		return false
 	}
 	if old != nil && frameUnchanged && old.frame == len(p.frame) && old.signature == o.signature(p.accs) {
 		return true
 	}
+	// Replace the outdated mark, or drop it if it is too close to the previous one.
 	r.mark = nil
 	if p.unmarked >= p.spacing/2 {
 		r.mark = &mark{frame: len(p.frame), signature: o.signature(p.accs)}
@@ -86,10 +93,13 @@ func (o *overAggregate) updateMark(p *pass, r *overRow, frameUnchanged bool) (st
 }
 
 // signature encodes accumulators for a mark. Equal signatures give equal results from here on, provided that the frames
-// hold the same rows. In a bounded frame, collections are left out: their contents follow from the rows, while their
-// layout depends on the rows that have left. So are floating-point sums, which are computed from the frame alone.
+// hold the same rows.
+//
+// In a bounded frame, it has only the exact accumulators of fixed size, such as COUNT or an integer SUM. The others
+// follow from the rows of the frame, and their bytes could differ for equal results: the layout of a collection depends
+// on the rows that have left, and so does the rounding of a floating-point sum.
 func (o *overAggregate) signature(accs unsafe.Pointer) string {
-	if o.spec.Preceding < 0 {
+	if !o.hasBoundedFrame() {
 		return string(o.aggs.Append(nil, accs))
 	}
 	var buf []byte
@@ -120,7 +130,7 @@ func sumSizes(specs []opspec.Aggregate) []uintptr {
 
 // accumulatorsOf rebuilds accumulators from their signature and the rows of their frame.
 func (o *overAggregate) accumulatorsOf(signature string, frame []rowdata.SortedRow) unsafe.Pointer {
-	if o.spec.Preceding < 0 {
+	if !o.hasBoundedFrame() {
 		d := rowdata.Decoder{Buf: []byte(signature)}
 		accs := o.aggs.Read(&d)
 		if d.Damaged {
@@ -133,8 +143,9 @@ func (o *overAggregate) accumulatorsOf(signature string, frame []rowdata.SortedR
 		o.load(&o.current, r.Row)
 		o.aggs.AddRow(accs, &o.current, 0)
 	}
-	for i := range o.aggs.Specs {
-		signature = signature[copy(o.exactSum(accs, i), signature):]
+	for i := range o.aggs.Specs { // overwrite the exact sums with their saved bytes
+		n := copy(o.exactSum(accs, i), signature)
+		signature = signature[n:]
 	}
 	return accs
 }

@@ -17,7 +17,12 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// overAggregate is the streaming OVER aggregation. spec.Time selects when a row gets its result.
+// overAggregate is the streaming OVER aggregation. This file receives rows, and decides when they enter the frame:
+//
+//   - ByWatermark: a row waits in its partition, with a timer for its time. Watermark then visits the partition.
+//   - ByArrival: a row enters at once.
+//   - OnEveryChange: the rows of a batch are collected, and applyChanges corrects the partition's results.
+//   - AtTheEnd: all rows wait for the final watermark.
 type overAggregate struct {
 	spec       opspec.OverSpec
 	in         operators.Input[column.Batch]
@@ -41,6 +46,8 @@ type overAggregate struct {
 	framed     column.Batch // a row of the frame, for refreshFloats
 	value      column.Batch // the results for the current row
 
+	// rounds avoids a visit for each timer: the first visit of a partition takes all its rows up to rounds.Horizon. That is
+	// the watermark, or with spec.EmitInTimeOrder one of several steps towards it.
 	rounds opstate.VisitRounds
 
 	// Scratch memory for the current batch.
@@ -53,7 +60,7 @@ type overAggregate struct {
 	packed    []byte
 
 	// For opspec.OnEveryChange.
-	sumSizes []uintptr // see sumSizes
+	sumSizes []uintptr // the size of each accumulator that is saved as plain bytes; 0 for the others
 	changes  resultChanges
 	dirty    []int               // scratch memory of applyChanges
 	peerRows []rowdata.SortedRow // the result of peers
@@ -104,7 +111,10 @@ func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 	o.timers = opstate.NewPerKeyTimers(ctx)
 	o.table.Prefetch = prefetchPartitions
 	o.ttl.Open(ctx, o.spec.Lifetime())
-	var layout any // invalidates the timer snapshots of older releases, which lack the timers of expireRange
+	// If the frame is a bounded RANGE of time (EndsWithRange), a partition also has a timer that drops it. Stored timers
+	// are used only if they have the same layout, which keeps out those of releases without that timer. Otherwise
+	// RestoreTimers calls the function for each partition, to register its timers again.
+	var layout any
 	if o.spec.EndsWithRange() {
 		layout = o.spec.Preceding
 	}
@@ -127,6 +137,9 @@ func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 	return nil
 }
 
+// hasBoundedFrame reports whether the frame starts at n PRECEDING, and not at UNBOUNDED PRECEDING.
+func (o *overAggregate) hasBoundedFrame() bool { return o.spec.Preceding >= 0 }
+
 // timeOf returns the time of a packed row, which is its first ORDER BY column.
 func (o *overAggregate) timeOf(row string) flow.Time {
 	return flow.Time(rowdata.FloorDiv(o.rows.Int(row, o.spec.By[0].Column), o.unit))
@@ -138,7 +151,7 @@ func (o *overAggregate) dropLate(b *column.Batch, rows []int32) []int32 {
 	times := &b.Columns[o.spec.By[0].Column]
 	o.onTime = o.onTime[:0]
 	for _, i := range rows {
-		if !times.Null(int(i)) && (o.spec.Preceding >= 0 || flow.Time(rowdata.FloorDiv(times.Ints[i], o.unit)) > o.wm) {
+		if !times.Null(int(i)) && (o.hasBoundedFrame() || flow.Time(rowdata.FloorDiv(times.Ints[i], o.unit)) > o.wm) {
 			o.onTime = append(o.onTime, i)
 		}
 	}
@@ -167,7 +180,7 @@ func (o *overAggregate) processBatch(b *column.Batch, _ flow.Time) {
 		for _, v := range values {
 			o.applyChanges(v)
 			if v.history.rows.Len() == 0 {
-				*v = partition{}
+				*v = partition{} // RemoveEmpty drops it
 			}
 		}
 	}
@@ -181,17 +194,17 @@ func (o *overAggregate) processRow(key string, v *partition, b *column.Batch, i 
 	buf := o.packed[:0]
 	if o.spec.Time == opspec.OnEveryChange { // applyChanges reads this prefix at the end of the batch
 		if retracts {
-			buf = append(buf, '-')
+			buf = append(buf, retractPrefix)
 		} else {
-			buf = append(buf, '+')
+			buf = append(buf, insertPrefix)
 		}
 	}
 	buf = o.order.Append(buf, b, i)
 	o.packed = o.rows.Append(buf, b, o.all, i)
 	r := rowdata.SplitSortedRow(o.packed, len(buf))
 	switch {
-	case o.spec.Time == opspec.ByWatermark && o.spec.Preceding >= 0 && v.lastSortKey != "" && r.SortKey <= v.lastSortKey:
-		o.ctx.Counters.LateDropped.Add(1)
+	case o.spec.Time == opspec.ByWatermark && o.hasBoundedFrame() && v.lastSortKey != "" && r.SortKey <= v.lastSortKey:
+		o.ctx.Counters.LateDropped.Add(1) // the partition has already emitted this position in the order
 	case o.spec.Time == opspec.ByArrival && !retracts:
 		o.advance(v, []rowdata.SortedRow{r}, o.emitInsert)
 	case retracts && o.spec.Time != opspec.OnEveryChange:
@@ -229,7 +242,8 @@ func (o *overAggregate) emitRow(op operators.Op, row, result string) {
 // Watermark implements operators.Operator.
 func (o *overAggregate) Watermark(w flow.Watermark) bool {
 	o.wm = max(o.wm, w.Time)
-	if o.spec.Time == opspec.AtTheEnd && w.Time == flow.MaxTime && o.timers.Len() == 0 { // timers remain if this call resumes after a pause
+	// At the end of the input, give each partition a timer. If timers exist, this call resumes after a pause.
+	if o.spec.Time == opspec.AtTheEnd && w.Time == flow.MaxTime && o.timers.Len() == 0 {
 		o.table.ForEach(func(key string, _ *partition) { o.timers.Add(o.wm, key) })
 	}
 	o.rounds.Begin(w.Time, o.spec.EmitInTimeOrder)
@@ -250,11 +264,11 @@ func (o *overAggregate) visit(key string, v *partition, watermark flow.Time) {
 	ready := v.waiting.TakeDue(rowdata.CompareSortedRows, func(r rowdata.SortedRow) bool {
 		return o.spec.Time != opspec.ByWatermark || o.timeOf(r.Row) <= watermark
 	})
-	if o.spec.Reverse {
+	if o.spec.Reverse { // LEAD is LAG in reverse order
 		slices.Reverse(ready)
 	}
 	o.advanceAll(v, ready, o.emitInsert)
-	if len(ready) > 0 && o.spec.Preceding >= 0 {
+	if len(ready) > 0 && o.hasBoundedFrame() {
 		v.lastSortKey = ready[len(ready)-1].SortKey
 	}
 	v.waiting.Reuse(ready)
@@ -265,7 +279,7 @@ func (o *overAggregate) visit(key string, v *partition, watermark flow.Time) {
 	}
 }
 
-// ProcessingTime implements operators.Operator.
+// ProcessingTime implements operators.Operator. It drops the partitions that have been idle for their lifetime.
 func (o *overAggregate) ProcessingTime(now flow.Time) bool {
 	o.ttl.Expire(now, func(key string) flow.Time {
 		v := o.table.Find(key)

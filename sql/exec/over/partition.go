@@ -12,17 +12,28 @@ import (
 
 // partition is the state of one OVER partition.
 type partition struct {
-	waiting     rowstore.SortBuffer[rowdata.SortedRow] // the rows that have no result yet
-	retracted   *retractions                           // retractions not yet applied to waiting.Recent; nil for none
-	frame       []rowdata.SortedRow                    // the rows in the frame of the last result, if the frame is bounded
-	accs        unsafe.Pointer                         `heap:"typed"` // the accumulators of that frame
-	stacks      accum.TwoStacks                        // computes floating-point aggregates without subtracting
-	results     []string                               // with OnEveryChange, the result for each row of frame; empty if it was not emitted
-	history     *history                               // with OnEveryChange, replaces frame and results at the first change
-	lastSortKey string                                 // with a bounded frame, the sort key of the last row emitted
-	lastAccess  flow.Time
-	round       uint64              // the last round that visited the partition: see opstate.VisitRounds
-	rangeTimer  opstate.SingleTimer // the timer of expireRange
+	// waiting has the rows that have no result yet. waiting.Recent is the part of them that is a plain slice.
+	waiting   rowstore.SortBuffer[rowdata.SortedRow]
+	retracted *retractions // retractions not yet applied to waiting; nil for none
+
+	frame []rowdata.SortedRow // the rows in the frame of the last result, if the frame is bounded
+	// accs points to the accumulators of that frame, a struct whose type is built at run time. The tag lets heap
+	// measurement follow the pointer.
+	accs   unsafe.Pointer  `heap:"typed"`
+	stacks accum.TwoStacks // computes floating-point aggregates without subtracting
+
+	// The mode OnEveryChange keeps all rows with their emitted results, to correct those later. After decoding, the rows
+	// are in frame, and results[i] belongs to frame[i]; it is empty if none was emitted. The first change moves both into
+	// history, which supports inserts at any position.
+	results []string
+	history *history
+
+	lastSortKey string    // with a bounded frame, the sort key of the last row emitted; rows up to it are late
+	lastAccess  flow.Time // for the time to live
+	// round numbers the watermark, or the step of one, for which the partition was last visited. Each waiting row has a
+	// timer, and all but the first of a round are skipped.
+	round      uint64
+	rangeTimer opstate.SingleTimer // drops the partition when the watermark has passed its RANGE of time
 }
 
 func (v *partition) empty() bool {
@@ -33,6 +44,9 @@ func (v *partition) empty() bool {
 func (v *partition) pending() []rowdata.SortedRow { return v.retracted.applied(v.waiting.All()) }
 
 // retract removes a waiting row. Retractions are collected until they amount to half of the rows.
+//
+// Only the mode AtTheEnd retracts waiting rows. No watermark takes rows from it before the end, so all are in
+// waiting.Recent, in the order of arrival. Positions there are therefore also those in waiting.All, which pending uses.
 func (v *partition) retract(row string) {
 	if v.retracted == nil {
 		v.retracted = &retractions{}
@@ -47,11 +61,13 @@ func (v *partition) retract(row string) {
 func (v *partition) applyRetractions() {
 	if v.retracted != nil {
 		v.waiting.Recent = v.retracted.applied(v.waiting.Recent)
-		v.waiting.Sorted = 0
+		v.waiting.Sorted = 0 // no prefix is known to be sorted any more
 		v.retracted = nil
 	}
 }
 
+// codec encodes a partition as its last access time, its waiting rows, its frame, lastSortKey, its results, and a byte
+// that says whether accumulators follow.
 func (o *overAggregate) codec() opstate.Codec[partition] {
 	return opstate.Codec[partition]{
 		Name: "over2:" + o.rows.Fingerprint() + o.aggs.Fingerprint(),

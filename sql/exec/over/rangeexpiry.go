@@ -8,16 +8,18 @@ import (
 )
 
 // A partition whose frame is a RANGE of time is dropped once no later row can have any of its rows in its frame.
+// In event time a timer does that (expireRange), and in processing time the time to live (dropIdle).
 
 // rangeEnd returns the watermark at which a partition is dropped. It is rounded up, so that a busy partition has few timers.
 func (o *overAggregate) rangeEnd(v *partition) flow.Time {
 	if len(v.frame) == 0 {
-		return flow.MinTime + 1
+		return flow.MinTime + 1 // at any watermark
 	}
-	lifetime := o.spec.RangeLifetime()
+	lifetime := o.spec.RangeLifetime() // one and a half times the range, as in Flink
 	step := max(1, lifetime/opstate.TTLSteps)
 	last := o.timeOf(v.frame[len(v.frame)-1].Row)
-	return flow.Time(rowdata.FloorDiv(int64(last), int64(step)) * int64(step)).Add(step - 1).Add(lifetime)
+	roundedUp := flow.Time(rowdata.FloorDiv(int64(last), int64(step)) * int64(step)).Add(step - 1)
+	return roundedUp.Add(lifetime)
 }
 
 // expireRange empties a partition if the watermark has passed its range, and otherwise sets a timer for that time.
@@ -32,8 +34,9 @@ func (o *overAggregate) expireRange(key string, v *partition, watermark flow.Tim
 	}
 }
 
-// dropIdle drops a partition whose lifetime is over, unless its last row is still within a range of processing time.
-// That happens after a restore: older releases rounded the time of a partition down by a step of the time to live.
+// dropIdle drops a partition whose time to live is over. There is one exception, for a RANGE of processing time: if the
+// last row is still within the range, the partition gets a new time to live. That can happen after a restore from a
+// release that stored access times rounded further down.
 func (o *overAggregate) dropIdle(key string, now flow.Time) {
 	if o.spec.Time == opspec.ByArrival && o.spec.EndsWithRange() {
 		v, _ := o.table.GetOrCreate(key)

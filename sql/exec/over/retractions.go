@@ -27,16 +27,17 @@ func (r *retractions) applied(rows []rowdata.SortedRow) []rowdata.SortedRow {
 		return rows
 	}
 	remaining := make([]rowdata.SortedRow, 0, max(0, len(rows)-r.n))
-	used := make(map[string]int, len(r.lengths))
+	used := make(map[string]int, len(r.lengths)) // for each row, how many of its retractions are consumed
 	for i, row := range rows {
 		lengths, k := r.lengths[row.Row], used[row.Row]
+		// Skip the retractions that arrived when the list had at most i rows. They precede this row, and cancel nothing.
 		for k < len(lengths) && lengths[k] <= i {
 			k++
 		}
 		if k == len(lengths) {
 			remaining = append(remaining, row)
 		} else {
-			k++
+			k++ // retraction k cancels this row
 		}
 		if k > 0 {
 			used[row.Row] = k

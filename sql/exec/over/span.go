@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file computes frames with two free bounds, such as BETWEEN 2 PRECEDING AND 3 FOLLOWING. They need all rows of a
+// partition, sorted, and so the end of the input. spec.Span has the bounds From and To. Each is unbounded, or an offset
+// from the current row that is negative for PRECEDING. It counts rows if spec.Rows is set, and otherwise, for RANGE,
+// units of the first ORDER BY column.
+
 // rangeValues holds the first ORDER BY column of a sorted partition, for finding the bounds of a RANGE frame.
 type rangeValues struct {
 	values []int64 // ascending, so negated for DESC; times are in milliseconds
@@ -37,7 +42,7 @@ func (o *overAggregate) rangeValuesOf(rows []rowdata.SortedRow) rangeValues {
 	normalize := func(v int64) int64 { return rowdata.FloorDiv(v, o.unit) }
 	t := o.spec.Types[by.Column]
 	switch {
-	case t.IsWhole():
+	case t.IsWhole(): // an integer type
 		normalize = func(v int64) int64 { return v }
 	case t.IsNumber():
 		p.compare = o.fractionalCompare(rows, t, by)
@@ -70,11 +75,14 @@ func (o *overAggregate) fractionalCompare(rows []rowdata.SortedRow, t types.Type
 		if t.IsFloating() {
 			return sign * cmp.Compare(rowdata.OrderedFloat(values[k].(float64)), rowdata.OrderedFloat(values[i].(float64)+float64(offset)))
 		}
-		edge := types.Pow10(t.Scale).Big()
+		edge := types.Pow10(t.Scale).Big() // a decimal is an integer scaled by this factor, so the offset is scaled too
 		edge.Mul(edge, big.NewInt(offset)).Add(edge, values[i].(types.Int128).Big())
 		return sign * values[k].(types.Int128).Big().Cmp(edge)
 	}
 }
+
+// Values of the parameter after of search.
+const atOrAfter, strictlyAfter = false, true
 
 // search returns the first row whose value is at least that of row i plus offset, or greater if after is set.
 func (p *rangeValues) search(i int, offset int64, after bool) int {
@@ -90,7 +98,7 @@ func (p *rangeValues) search(i int, offset int64, after bool) int {
 		return p.high
 	}
 	v := p.values[i] + offset
-	if offset > 0 && v < p.values[i] {
+	if offset > 0 && v < p.values[i] { // the sum has overflowed
 		v = math.MaxInt64
 	} else if offset < 0 && v > p.values[i] {
 		v = math.MinInt64
@@ -123,10 +131,10 @@ func (o *overAggregate) frameBounds(rows []rowdata.SortedRow) func(i int) (from,
 		default:
 			from, to = peers(i)
 			if s.From.Offset != 0 {
-				from = p.search(i, s.From.Offset, false)
+				from = p.search(i, s.From.Offset, atOrAfter)
 			}
 			if s.To.Offset != 0 {
-				to = p.search(i, s.To.Offset, true)
+				to = p.search(i, s.To.Offset, strictlyAfter)
 			}
 		}
 		if s.From.Unbounded {
@@ -143,6 +151,7 @@ func (o *overAggregate) frameBounds(rows []rowdata.SortedRow) func(i int) (from,
 func (o *overAggregate) advanceSpan(rows []rowdata.SortedRow, emit func(row, result string)) {
 	v := partition{accs: o.aggs.NewGroup()}
 	bounds := o.frameBounds(rows)
+	const asInsert, asRetraction = false, true
 	accumulate := func(row string, retract bool) {
 		o.load(&o.current, row)
 		o.aggs.AddOrRetractRow(v.accs, &o.current, 0, retract)
@@ -151,11 +160,11 @@ func (o *overAggregate) advanceSpan(rows []rowdata.SortedRow, emit func(row, res
 	for i, r := range rows {
 		from, to := bounds(i)
 		for ; end < to; end++ {
-			accumulate(rows[end].Row, false)
+			accumulate(rows[end].Row, asInsert)
 		}
 		for ; start < min(from, end); start++ {
-			accumulate(rows[start].Row, true)
-			v.stacks.Evicted++
+			accumulate(rows[start].Row, asRetraction)
+			v.stacks.Evicted++ // resultOf drops the row from the floating-point aggregates
 		}
 		v.frame = rows[start:end]
 		emit(r.Row, o.resultOf(&v))

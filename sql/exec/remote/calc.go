@@ -15,9 +15,10 @@ import (
 // CalcSpec describes filters and a projection that call functions in a worker.
 type CalcSpec struct {
 	Calc opspec.CalcSpec
-	// Upserts, if it is set, replaces the filters and columns of Calc.
+	// Upserts, if it is set, replaces the filters and columns of Calc. It is for an input of upserts, whose deletes may
+	// have only a key.
 	Upserts *exec.UpsertCalcSpec
-	Input   []types.Type
+	Input   []types.Type // of the input's columns
 	// Columns describes how the input's columns are computed. Queued rows are restored only if it is unchanged.
 	Columns string
 	// Keys partition the input; nil for none.
@@ -32,9 +33,10 @@ type calc struct {
 	Queue
 	spec  CalcSpec
 	run   *opspec.Runtime
-	guard *exec.Guard
-	// result is the output of the call in flight. indexes has, for each of its rows, the index of the input row in the
-	// call, or a smaller one. Watermarks are placed by it.
+	guard *exec.Guard // evaluates the expressions, and skips a failing row or fails the job
+	// result is the output of the call in flight. indexes[i] is the position in the call of the input row that gave row i
+	// of result, and decides between which watermarks that row is emitted. For upserts that position is unknown, and i
+	// stands in for it. It is never greater, so a row may move ahead of a watermark, but never becomes late.
 	result  column.Batch
 	indexes []int32
 	emit    func(b *column.Batch)
@@ -49,7 +51,8 @@ func NewCalc(spec CalcSpec) operators.Operator {
 	}}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It compiles the expressions into guard, whose output is collected in result and
+// indexes.
 func (c *calc) Open(ctx *operators.Context) error {
 	c.run = opspec.NewRuntime(ctx)
 	c.run.SetWatermark(ctx.RestoredWatermark)
@@ -68,7 +71,7 @@ func (c *calc) Open(ctx *operators.Context) error {
 			c.indexes = append(c.indexes, rowdata.RowsOf(b)...)
 		})
 	}
-	c.guard.Detached = true
+	c.guard.Detached = true // it runs on the goroutine of the call, so it holds skipped rows back for emitResult
 	return c.OpenQueue(ctx, c.next)
 }
 
@@ -87,10 +90,10 @@ func (c *calc) next() {
 
 // emitResult emits the result of the call, with the watermarks between its rows.
 func (c *calc) emitResult() {
-	c.guard.FlushLetters()
+	c.guard.FlushLetters() // passes the skipped rows to the dead-letter sink
 	out, rows := &c.result, rowdata.RowsOf(&c.result)
-	c.Ctx.NoteRowBytes(out.TextBytesPerRow())
-	emit := func(n int) {
+	c.Ctx.NoteRowBytes(out.TextBytesPerRow()) // wide results make later input batches smaller
+	emit := func(n int) {                     // emits the next n of rows
 		if n > 0 {
 			part := *out
 			part.Rows, rows = rows[:n], rows[n:]
@@ -98,7 +101,9 @@ func (c *calc) emitResult() {
 		}
 	}
 	for _, m := range c.CallMarks {
-		n, _ := slices.BinarySearch(c.indexes[out.N-len(rows):], int32(m.Rows))
+		// m.Rows input rows precede the watermark. Count their results among those that are not emitted yet.
+		emitted := out.N - len(rows)
+		n, _ := slices.BinarySearch(c.indexes[emitted:], int32(m.Rows))
 		emit(n)
 		c.run.SetWatermark(m.Time)
 		c.EmitWatermark(m.Watermark)

@@ -18,5 +18,14 @@
 // which it sends with each call and updates from the reply. Asynchronous lookups in package join, and remote aggregates in
 // package aggregation, embed Queue too. observe.go reports retention.
 //
+// An operator drives its Queue in a loop. Unless a call is in flight (Busy) or the last checkpoint is taken (Stopped),
+// TakeCall moves the next rows to Call, and the watermarks among them to CallMarks. StartCall then runs the work, and
+// afterwards a completion on the subtask's goroutine. The Queue receives all watermarks but the final one, so an
+// operator's Watermark method means the end of the input (Ending). It returns false, to be called again, until all
+// calls are done.
+//
+// A form (rowdata.Form) lists the physical types of some columns, and a packed row is their values encoded as one
+// string.
+//
 // An operator with a Queue must be the head of its chain. The invariants of package exec apply.
 package remote

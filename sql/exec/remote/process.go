@@ -19,13 +19,18 @@ import (
 const (
 	// MaxCallRows is the most rows or timers of a call. A key's state crosses the pipe once for all of them.
 	MaxCallRows = 4 * column.BatchRows
-	// At the end of the input, timers may register others for ever. They fire endTimerFactor times as often as there were timers,
-	// and endTimerSlack times more.
+	// At the end of the input all event-time timers fire, and each may register another, without end. So at most
+	// endTimerFactor*n + endTimerSlack fire, where n is the number of timers when the input ended.
 	endTimerFactor, endTimerSlack = 100, 1000
 )
 
 // process runs a process function in a worker, and keeps its state and timers. It applies each reply as a whole. So a
 // snapshot during a call has the state from before that call, with the call's rows and timers.
+//
+// It is the counterpart of Flink's KeyedProcessFunction, or without spec.Keyed of a ProcessFunction, which has neither
+// state nor timers. The state of a key is one string that only the worker interprets. A call has either rows or timers,
+// with the state of their keys. Normally the input's watermark is forwarded once its timers have fired. With
+// spec.OwnWatermarks, the function generates the watermarks instead.
 type process struct {
 	Queue
 	spec   opspec.ProcessSpec
@@ -33,10 +38,10 @@ type process struct {
 	emit   func(b *column.Batch)
 	key    rowdata.Form
 	states *opstate.Table[string]
-	timers [2]*timeservice.Timers[string, struct{}] // by operators.TimeDomain
+	timers [2]*timeservice.Timers[string, struct{}] // indexed by operators.EventTime and operators.ProcessingTime
 
 	input          flow.Watermark // the watermark that the function has seen
-	firing         bool           // input has advanced, and its timers must fire before it is emitted
+	firing         bool           // that watermark has advanced, and its timers must fire before it is emitted
 	processingTime flow.Time      // timers in processing time are due up to this time
 	timersLeft     int            // how many more timers may fire after the end of the input
 
@@ -60,7 +65,9 @@ func NewProcess(spec opspec.ProcessSpec) operators.Operator {
 // Open implements operators.Operator.
 func (p *process) Open(ctx *operators.Context) (err error) {
 	p.emit = p.out.Emitter()
-	p.processingTime, p.sendAt, p.activeAt = flow.MinTime, flow.MaxTime, ctx.Clock.Now()
+	p.processingTime = flow.MinTime
+	p.sendAt = flow.MaxTime
+	p.activeAt = ctx.Clock.Now()
 	p.input.Time, p.own.Time, p.sent.Time = ctx.RestoredWatermark, ctx.RestoredWatermark, ctx.RestoredWatermark
 	if p.spec.Keyed {
 		p.key = rowdata.Project(p.Form, p.spec.Keys)
@@ -88,7 +95,7 @@ func (p *process) next() {
 	for !p.Busy && !p.Stopped {
 		switch {
 		case p.firing && p.fireTimers(operators.EventTime, p.input.Time): // a call has started
-		case p.firing:
+		case p.firing: // all timers of the watermark have fired
 			p.firing = false
 			if !p.spec.OwnWatermarks {
 				p.EmitWatermark(p.input)
@@ -100,7 +107,7 @@ func (p *process) next() {
 			} else {
 				p.advanceWatermark()
 			}
-		case p.Ending && p.input.Time < flow.MaxTime:
+		case p.Ending && p.input.Time < flow.MaxTime: // all rows are done, so the final watermark comes
 			p.input.Time, p.firing = flow.MaxTime, true
 			if p.spec.Keyed {
 				p.timersLeft = endTimerFactor*p.timers[operators.EventTime].Len() + endTimerSlack
@@ -112,13 +119,14 @@ func (p *process) next() {
 	}
 }
 
-// advanceWatermark advances to the last watermark among the rows that are done. Earlier ones are skipped, to keep calls large.
+// advanceWatermark takes the last watermark of the completed call, so that next fires its timers. Earlier watermarks
+// are skipped: ending a call at each would make calls small.
 func (p *process) advanceWatermark() {
 	if len(p.CallMarks) == 0 {
 		return
 	}
 	last := p.CallMarks[len(p.CallMarks)-1].Watermark
-	if p.spec.OwnWatermarks && last.Idle != p.input.Idle {
+	if p.spec.OwnWatermarks && last.Idle != p.input.Idle { // the idleness of the input is still passed on
 		p.own.Idle = last.Idle
 		p.emitOwnWatermark()
 	}
@@ -149,10 +157,13 @@ func (p *process) fireTimers(domain operators.TimeDomain, now flow.Time) bool {
 	if !p.spec.Keyed {
 		return false
 	}
-	if next, ok := p.timers[domain].Next(); !ok || next > now || now == flow.MaxTime && p.timersLeft <= 0 {
+	next, ok := p.timers[domain].Next()
+	limitReached := now == flow.MaxTime && p.timersLeft <= 0
+	if !ok || next > now || limitReached {
 		return false
 	}
-	c, index := &p.current, map[string]int{}
+	c := &p.current
+	index := map[string]int{} // the position of each key in callKeys
 	c.Rows, c.Timers, p.callKeys = nil, c.Timers[:0], p.callKeys[:0]
 	for len(c.Timers) < p.callRows {
 		t, ok := p.timers[domain].PopDue(now)
@@ -181,11 +192,11 @@ func (p *process) startCall(items int, done func()) {
 	c.Watermark, c.Now, c.States = p.input.Time, p.Ctx.Clock.Now(), c.States[:0]
 	c.Keys.Columns = rowdata.Resize(c.Keys.Columns, len(p.key))
 	rowdata.Reset(&c.Keys)
-	for _, name := range p.callKeys {
-		p.key.Unpack(name, c.Keys.Columns, c.Keys.N)
+	for _, key := range p.callKeys {
+		p.key.Unpack(key, c.Keys.Columns, c.Keys.N)
 		c.Keys.N++
 		c.States = append(c.States, "")
-		if v := p.states.Find(name); v != nil {
+		if v := p.states.Find(key); v != nil {
 			c.States[len(c.States)-1] = *v
 		}
 	}
@@ -210,9 +221,9 @@ func (p *process) apply(r *opspec.ProcessReply) {
 			*v = strings.Clone(r.States[i]) // it must not keep the whole reply alive
 		}
 	}
-	p.setTimers(r.Timers, false)
+	p.setTimers(r.Timers, asRequested)
 	if p.spec.Keyed {
-		p.Ctx.State().Trim()
+		p.Ctx.State().Trim() // keeps the state within its memory budget
 	}
 	for rows := range slices.Chunk(rowdata.RowsOf(&r.Rows), column.BatchRows) {
 		var part column.Batch
@@ -220,12 +231,15 @@ func (p *process) apply(r *opspec.ProcessReply) {
 		p.Ctx.NoteRowBytes(part.TextBytesPerRow())
 		p.emit(&part)
 	}
-	if r.Watermark > p.own.Time {
+	if r.Watermark > p.own.Time { // the function's watermark is emitted periodically, not after each call
 		p.own.Time = r.Watermark
 		p.sendAt = min(p.sendAt, p.Ctx.Clock.Now().Add(exec.WatermarkInterval))
 	}
 	p.scheduleWakeUp()
 }
+
+// Values of the parameter remove of setTimers.
+const asRequested, deleteAll = false, true
 
 // setTimers registers or deletes timers of the current call's keys. With remove, it deletes all of them.
 func (p *process) setTimers(timers []opspec.ProcessTimer, remove bool) {
@@ -275,7 +289,8 @@ func (p *process) ProcessingTime(now flow.Time) bool {
 		return true
 	}
 	idle := now >= p.idleAt()
-	p.processingTime, p.own.Idle = now, p.own.Idle || idle
+	p.processingTime = now
+	p.own.Idle = p.own.Idle || idle
 	if idle || now >= p.sendAt {
 		p.emitOwnWatermark()
 	}
@@ -306,7 +321,9 @@ func (p *process) Snapshot(s *state.Snapshot, b flow.Barrier) error {
 	if err := p.Queue.Snapshot(s, b); err != nil {
 		return err
 	}
-	p.setTimers(p.current.Timers, false) // those in flight have not fired yet
-	defer p.setTimers(p.current.Timers, true)
+	// The timers of the call in flight were removed from the state, but their effects are not applied yet. Put them back
+	// for the duration of the snapshot, so that they fire again after a restore.
+	p.setTimers(p.current.Timers, asRequested)
+	defer p.setTimers(p.current.Timers, deleteAll)
 	return p.Ctx.State().Snapshot(s)
 }

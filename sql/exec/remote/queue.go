@@ -42,8 +42,8 @@ type Queue struct {
 
 	Call                column.Batch      // the rows of the call in flight; empty if there is no call, or it has no rows
 	CallMarks           []queuedWatermark // the watermarks among and directly after the rows of Call
-	watermarkBeforeCall flow.Time
-	spanRows            []int32 // the result of span
+	watermarkBeforeCall flow.Time         // the last one before the rows of Call, for snapshots
+	spanRows            []int32           // the result of span
 
 	callRows, MaxRows int  // the current and the largest size of a call
 	FixedSize         bool // callRows is always MaxRows, and does not adapt to callTime
@@ -56,7 +56,7 @@ type Queue struct {
 type queuedWatermark struct {
 	flow.Watermark
 	Rows int // the number of rows that precede it
-	// splitsCalls keeps the rows before and after the watermark in different calls.
+	// splitsCalls keeps the rows before and after the watermark in different calls. It is set for restored watermarks.
 	splitsCalls bool
 }
 
@@ -65,7 +65,7 @@ type queuedWatermark struct {
 func (p *Queue) OpenQueue(ctx *operators.Context, advance func()) error {
 	p.Ctx, p.advance = ctx, advance
 	p.inputWatermark, p.watermarkBeforeCall = flow.MinTime, flow.MinTime
-	p.callRows = 1
+	p.callRows = 1 // grows once the duration of a call is known
 	if p.FixedSize {
 		p.callRows = p.MaxRows
 	}
@@ -82,7 +82,8 @@ func (p *Queue) OpenQueue(ctx *operators.Context, advance func()) error {
 	if err := p.restore(); err != nil {
 		return err
 	}
-	ctx.Task.Go(func(<-chan struct{}) {}, advance) // not now: nothing may be emitted during Open
+	// Nothing may be emitted during Open. The completion of an empty task calls advance afterwards, for the restored rows.
+	ctx.Task.Go(func(<-chan struct{}) {}, advance)
 	return nil
 }
 
@@ -91,26 +92,30 @@ func (p *Queue) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&p.In}, []operators.OutputPort{&p.out}
 }
 
-// OwnsWatermarks implements operators.WatermarkOwner.
+// OwnsWatermarks implements operators.WatermarkOwner. It keeps the subtask from forwarding watermarks, which would
+// overtake the queued rows.
 func (p *Queue) OwnsWatermarks() {}
 
-// HearWatermark implements operators.WatermarkHearer.
+// HearWatermark implements operators.WatermarkHearer. It queues a watermark of the input after the rows so far.
 func (p *Queue) HearWatermark(w flow.Watermark) {
-	p.queueWatermark(w, false)
+	const splitsCalls = false
+	p.queueWatermark(w, splitsCalls)
 	p.advance()
 }
 
 // queueWatermark appends a watermark. It replaces the previous one if no row is between them.
 func (p *Queue) queueWatermark(w flow.Watermark, splitsCalls bool) {
 	if n := len(p.watermarks); n > 0 && p.watermarks[n-1].Rows == p.rows.N {
-		splitsCalls, p.watermarks = splitsCalls || p.watermarks[n-1].splitsCalls, p.watermarks[:n-1]
+		splitsCalls = splitsCalls || p.watermarks[n-1].splitsCalls
+		p.watermarks = p.watermarks[:n-1]
 	}
 	w.Time = max(w.Time, p.inputWatermark) // after a restore, the input may start from an older one
 	p.inputWatermark = w.Time
 	p.watermarks = append(p.watermarks, queuedWatermark{w, p.rows.N, splitsCalls})
 }
 
-// Blocked implements operators.Blocker.
+// Blocked implements operators.Blocker. While it returns true the subtask reads no input, which is how a slow function
+// causes backpressure.
 func (p *Queue) Blocked() bool {
 	return p.Busy && (p.Ending || p.Waiting() >= max(minQueuedRows, 2*p.callRows))
 }
@@ -136,7 +141,7 @@ func (p *Queue) add(b *column.Batch, rows []int32) {
 // TakeCall moves the next rows to Call, and their watermarks to CallMarks. It reports whether there were rows or
 // watermarks. The two rows of an update stay in one call.
 func (p *Queue) TakeCall() bool {
-	to := min(p.rows.N, p.from+p.callRows)
+	to := min(p.rows.N, p.from+p.callRows) // the call gets the rows [p.from, to)
 	for i := 0; i < len(p.watermarks) && p.watermarks[i].Rows < to; i++ {
 		if p.watermarks[i].splitsCalls {
 			to = p.watermarks[i].Rows
@@ -146,7 +151,8 @@ func (p *Queue) TakeCall() bool {
 		to++
 	}
 	if n := len(p.CallMarks); n > 0 {
-		p.watermarkBeforeCall, p.CallMarks = p.CallMarks[n-1].Time, p.CallMarks[:0]
+		p.watermarkBeforeCall = p.CallMarks[n-1].Time
+		p.CallMarks = p.CallMarks[:0]
 	}
 	for ; len(p.watermarks) > 0 && p.watermarks[0].Rows <= to; p.watermarks = p.watermarks[1:] {
 		p.CallMarks = append(p.CallMarks, queuedWatermark{Watermark: p.watermarks[0].Watermark, Rows: p.watermarks[0].Rows - p.from})
@@ -156,7 +162,8 @@ func (p *Queue) TakeCall() bool {
 	}
 	rowdata.CopyRows(&p.Call, &p.rows, p.Form, p.span(p.from, to))
 	p.from = to
-	if p.from >= p.Waiting() { // moving the rest costs no more than what was taken
+	// Compact the queue once at least half of it is taken, so that the cost of copying is amortized.
+	if p.from >= p.Waiting() {
 		rowdata.CopyRows(&p.spare, &p.rows, p.Form, p.span(p.from, p.rows.N))
 		for i := range p.watermarks {
 			p.watermarks[i].Rows -= p.from
@@ -190,6 +197,7 @@ func (p *Queue) StartCall(items int, work, done func()) {
 			return
 		}
 		fits := int(int64(items) * int64(callTime) / max(1, took)) // how many items would take callTime
+		// A call that was neither full nor too slow says nothing about the right size.
 		if !p.FixedSize && (items >= p.callRows || took > int64(callTime)) {
 			p.callRows = max(1, min(fits, p.MaxRows, callGrowth*p.callRows))
 		}
@@ -199,8 +207,8 @@ func (p *Queue) StartCall(items int, work, done func()) {
 	})
 }
 
-// EmitWatermark emits a watermark, unless the input has ended. The subtask would then turn it into the final one too
-// early.
+// EmitWatermark emits a watermark, unless the input has ended. From then on the subtask would replace it by the final
+// watermark, ahead of the rows that are still queued.
 func (p *Queue) EmitWatermark(w flow.Watermark) {
 	if !p.Ending {
 		p.Ctx.Task.EmitWatermark(w)

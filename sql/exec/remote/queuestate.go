@@ -32,9 +32,10 @@ func (p *Queue) format() string {
 	return "queue1:" + p.Form.Fingerprint() + rowdata.ShortenFormat(p.Columns)
 }
 
-// Snapshot implements operators.Operator.
+// Snapshot implements operators.Operator. It stores the rows of the call in flight and the queued rows. Its sections
+// are of the kind state.Split: after a rescale, restore decides which subtask takes what.
 func (p *Queue) Snapshot(s *state.Snapshot, b flow.Barrier) (err error) {
-	p.Stopped = p.Stopped || b.Kind != flow.Periodic
+	p.Stopped = p.Stopped || b.Kind != flow.Periodic // any other barrier is the last of the job
 	empty := p.Call.N+p.Waiting() == 0
 	if p.Keys != nil || !empty {
 		s.AddBytes(p.Ctx.Section(watermarkState, state.Split, watermarkFormat), binary.AppendVarint(nil, int64(p.inputWatermark)))
@@ -43,7 +44,8 @@ func (p *Queue) Snapshot(s *state.Snapshot, b flow.Barrier) (err error) {
 		return nil
 	}
 	body, watermark := []byte(nil), p.watermarkBeforeCall
-	// write encodes the rows from index at on, in batches that end at each watermark.
+	// write encodes the rows from index at on, in batches that end at each of marks. Each batch is preceded by the latest
+	// watermark before it. A mark's Rows is the number of rows before it.
 	write := func(rows column.Batch, at int, marks []queuedWatermark) {
 		for err == nil {
 			for ; len(marks) > 0 && min(marks[0].Rows, rows.N) <= at; marks = marks[1:] {
@@ -56,7 +58,8 @@ func (p *Queue) Snapshot(s *state.Snapshot, b flow.Barrier) (err error) {
 			if len(marks) > 0 {
 				to = min(to, marks[0].Rows)
 			}
-			rows.Rows, at = p.span(at, to), to
+			rows.Rows = p.span(at, to) // selects the rows to encode
+			at = to
 			body, err = column.Codec{}.Append(binary.AppendVarint(body, int64(watermark)), &rows)
 		}
 	}
@@ -72,29 +75,30 @@ type storedRows struct {
 	after flow.Time
 }
 
-// restoredInputWatermark returns the minimum of the input watermarks of the old subtasks whose input this one takes
-// over.
+// restoredInputWatermark returns the oldest input watermark among the old subtasks whose input this one takes over, or
+// flow.MinTime if it is unknown.
 func (p *Queue) restoredInputWatermark() (flow.Time, error) {
-	common := flow.MaxTime
+	oldest := flow.MaxTime
 	err := p.Ctx.Restore.All(p.Ctx.UID, watermarkState, watermarkFormat, func(body []byte) error {
 		t, n := binary.Varint(body)
-		common = min(common, flow.Time(t))
+		oldest = min(oldest, flow.Time(t))
 		if n <= 0 {
 			return state.ErrDamaged
 		}
 		return nil
 	})
-	if common == flow.MaxTime || p.Keys == nil && !p.Ctx.Restore.Kept { // without keys, a new subtask has another input
-		common = flow.MinTime
+	rescaled := !p.Ctx.Restore.Kept
+	if oldest == flow.MaxTime || p.Keys == nil && rescaled { // without keys, a rescaled subtask has another input
+		oldest = flow.MinTime
 	}
-	return common, err
+	return oldest, err
 }
 
 // restore queues the stored rows. After a rescale, keyed rows go to the subtask of their key, and others stay together.
 func (p *Queue) restore() error {
 	ctx := p.Ctx
-	section := -1 // the index of the current section
-	part, parts := ctx.Restore.Share(ctx.Subtask, ctx.Parallelism)
+	section := -1                                                  // the index of the current section
+	part, parts := ctx.Restore.Share(ctx.Subtask, ctx.Parallelism) // without keys, the sections are dealt out in turn
 	route := exec.Route{Form: rowdata.Project(p.Form, p.Keys), Columns: p.Keys}
 	ownsKey := func(hash uint64) bool { return ctx.Groups.Contains(flow.KeyGroup(hash, ctx.MaxParallelism)) }
 	var stored []storedRows
@@ -120,20 +124,23 @@ func (p *Queue) restore() error {
 		}
 		return nil
 	})
-	common, watermarkErr := p.restoredInputWatermark()
+	limit, watermarkErr := p.restoredInputWatermark()
 	if err = cmp.Or(err, watermarkErr); err != nil {
 		return err
 	}
-	mark := func(t flow.Time) {
+	const splitsCalls = true // the rows after a restored watermark start a new call
+	queueIfNewer := func(t flow.Time) {
 		if t > max(p.inputWatermark, ctx.RestoredWatermark) {
-			p.queueWatermark(flow.Watermark{Time: t}, true)
+			p.queueWatermark(flow.Watermark{Time: t}, splitsCalls)
 		}
 	}
-	slices.SortStableFunc(stored, func(a, b storedRows) int { return cmp.Compare(min(a.after, common), min(b.after, common)) })
+	// Merge the rows of the old subtasks in the order of their watermarks. No watermark may exceed limit, or it would make
+	// rows late that the input has yet to deliver.
+	slices.SortStableFunc(stored, func(a, b storedRows) int { return cmp.Compare(min(a.after, limit), min(b.after, limit)) })
 	for _, rows := range stored {
-		mark(min(rows.after, common))
+		queueIfNewer(min(rows.after, limit))
 		p.add(rows.Batch, rowdata.RowsOf(rows.Batch))
 	}
-	mark(common)
+	queueIfNewer(limit)
 	return nil
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// microsPerMilli converts between window bounds, in milliseconds, and timestamp columns, in microseconds.
+const microsPerMilli = 1000
+
 // stepWindows caches the windows of the local times in [from, until). The slices have the values of the columns
 // window_start, window_end and window_time, in microseconds.
 type stepWindows struct {
@@ -27,9 +30,9 @@ func (w *stepWindows) at(s *opspec.WindowSpec, ms int64) *stepWindows {
 	}
 	w.starts, w.ends, w.times = w.starts[:0], w.ends[:0], w.times[:0]
 	s.EachWindow(ms, func(start, end int64) {
-		w.starts = append(w.starts, start*1000)
-		w.ends = append(w.ends, end*1000)
-		w.times = append(w.times, int64(s.LastTime(end))*1000)
+		w.starts = append(w.starts, start*microsPerMilli)
+		w.ends = append(w.ends, end*microsPerMilli)
+		w.times = append(w.times, int64(s.LastTime(end))*microsPerMilli)
 	})
 	if s.Kind != opspec.Tumble && s.Size%s.Step == 0 {
 		w.from = s.Floor(ms, s.Step)
@@ -69,10 +72,12 @@ func (o *assigner) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It installs the handler of batches. With TUMBLE each row has one window, so the
+// input batch only gains three columns. Otherwise, or if rows with a NULL time must be dropped, the rows are copied
+// once for each of their windows.
 func (o *assigner) Open(ctx *operators.Context) error {
 	next := o.out.Next()
-	if o.spec.Rowtime >= 0 {
+	if o.spec.Rowtime >= 0 { // the index of the time column; -1 for processing time
 		o.unit = rowdata.MillisUnit(o.spec.Types[o.spec.Rowtime])
 	}
 	o.in.Record = func(b *column.Batch, t flow.Time) {
@@ -98,6 +103,9 @@ func (o *assigner) Open(ctx *operators.Context) error {
 	return nil
 }
 
+// hasTimeColumn reports whether rows bring their event time. Otherwise windows are in processing time.
+func (o *assigner) hasTimeColumn() bool { return o.unit != 0 }
+
 // withWindowColumns returns b with starts, ends and times appended as columns.
 func (o *assigner) withWindowColumns(b *column.Batch) *column.Batch {
 	columns := append(o.result.Columns[:0], b.Columns...)
@@ -117,16 +125,16 @@ func (o *assigner) tumble(b *column.Batch, rowtime *column.Column, ms int64) {
 	}
 	o.filled = 0
 	starts, ends, times := o.starts, o.ends, o.times
-	var start, end, last int64 // the window of the previous row
+	var start, end, last int64 // the window of the previous row, and its last epoch millisecond
 	for _, r := range rowdata.RowsOf(b) {
-		if o.unit != 0 {
+		if o.hasTimeColumn() {
 			ms = rowdata.ToMillis(rowtime.Ints[r], o.unit)
 		}
 		local := o.spec.LocalTime(ms)
 		if local < start || local >= end {
 			o.spec.EachWindow(local, func(from, to int64) { start, end, last = from, to, int64(o.spec.LastTime(to)) })
 		}
-		starts[r], ends[r], times[r] = start*1000, end*1000, last*1000
+		starts[r], ends[r], times[r] = start*microsPerMilli, end*microsPerMilli, last*microsPerMilli
 	}
 }
 
@@ -134,24 +142,27 @@ func (o *assigner) tumble(b *column.Batch, rowtime *column.Column, ms int64) {
 // any other batch.
 func (o *assigner) tumbleUniform(b *column.Batch, rowtime *column.Column, ms int64) bool {
 	rows, size := rowdata.RowsOf(b), o.spec.Size
-	if o.unit != 0 {
+	if o.hasTimeColumn() {
 		ms = rowdata.ToMillis(rowtime.Ints[rows[0]], o.unit)
 	}
 	start := o.spec.Floor(o.spec.LocalTime(ms), size)
-	if o.unit != 0 && (o.spec.Zone != nil && o.spec.Zone != time.UTC || !rowdata.AllWithin(rowtime.Ints, rows, start*o.unit, size*o.unit)) {
+	shifted := o.spec.Zone != nil && o.spec.Zone != time.UTC // start is in local time, and cannot be compared with the column
+	if o.hasTimeColumn() && (shifted || !rowdata.AllWithin(rowtime.Ints, rows, start*o.unit, size*o.unit)) {
 		return false
 	}
-	if o.filled < b.N || o.starts[0] != start*1000 {
+	// The columns may still hold this window from the previous batch.
+	if o.filled < b.N || o.starts[0] != start*microsPerMilli {
 		last := int64(o.spec.LastTime(start + size))
 		for i := range b.N {
-			o.starts[i], o.ends[i], o.times[i] = start*1000, (start+size)*1000, last*1000
+			o.starts[i], o.ends[i], o.times[i] = start*microsPerMilli, (start+size)*microsPerMilli, last*microsPerMilli
 		}
 		o.filled = b.N
 	}
 	return true
 }
 
-// repeat copies each row once for each of its windows, until a batch is full. It returns the remaining rows.
+// repeat copies each row once for each of its windows, until a batch is full. It returns the remaining rows. With
+// processing time, ms is the time of all rows.
 func (o *assigner) repeat(b *column.Batch, rows []int32, rowtime *column.Column, ms int64) []int32 {
 	o.starts, o.ends, o.times, o.rows = o.starts[:0], o.ends[:0], o.times[:0], o.rows[:0]
 	o.filled = 0
@@ -159,7 +170,7 @@ func (o *assigner) repeat(b *column.Batch, rows []int32, rowtime *column.Column,
 		if rowtime.Null(int(rows[0])) {
 			continue
 		}
-		if o.unit != 0 {
+		if o.hasTimeColumn() {
 			ms = rowdata.ToMillis(rowtime.Ints[rows[0]], o.unit)
 		}
 		w := o.step.at(&o.spec, o.spec.LocalTime(ms))

@@ -9,12 +9,16 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// distinctCounts computes the COUNT(DISTINCT) calls of opspec.PaneSpec.Counts. For each call, a key has an
-// aggregate.Coverage in addition to its panes, which records the windows that contain each distinct value.
+// distinctCounts computes the COUNT(DISTINCT) calls of a HOP or CUMULATE in event time, without a set of values in each
+// pane.
+//
+// A window is identified by its end, and a span is a range of such ends. A row adds its value to the span of the
+// windows that contain the row. For each call, a key has a coverage (aggregate.Coverage), which keeps the spans of each
+// value, and returns the number of values in a window when that is closed.
 type distinctCounts struct {
 	specs  []opspec.Aggregate
-	names  []int64 // hashes of the specs' names, by which a changed query identifies restored coverages
-	inputs []*aggregate.CoverageInput
+	names  []int64                    // hashes of the specs' names, by which a changed query identifies restored coverages
+	inputs []*aggregate.CoverageInput // for each call, adds a batch of its arguments to coverages
 
 	// Scratch memory for the current batch. The first three have an element for each row that is counted.
 	targets []*aggregate.Coverage
@@ -49,7 +53,7 @@ func (c *distinctCounts) coverages(v *keyPanes) []aggregate.Coverage {
 }
 
 // countDistinct adds the rows of the current batch that are not late to their keys' coverages. The state for rows[i] is
-// values[o.batchKeys.KeyOfRow[i]].
+// values[o.batchKeys.KeyOfRow[i]]. times is the batch's time column.
 func (o *paneAggregate) countDistinct(values []*keyPanes, rows []int32, times []int64) {
 	c, w, b := &o.counts, o.window, o.input
 	for n, s := range c.specs {
@@ -61,12 +65,13 @@ func (o *paneAggregate) countDistinct(values []*keyPanes, rows []int32, times []
 		var late bool
 		for i, r := range rows {
 			if s.Filter >= 0 && (b.Columns[s.Filter].Null(int(r)) || b.Columns[s.Filter].Ints[r]&1 == 0) {
-				continue
+				continue // the call has a FILTER clause, which is NULL or FALSE for this row
 			}
-			ms := times[r] / 1000
+			ms := times[r] / microsPerMilli
+			// Rows of one pane share a span, which starts at the end of that pane. Compute it only when the pane changes.
 			if span == (aggregate.Span{}) || ms < span.From-w.Step || ms >= span.From {
 				span = o.windowsOf(ms)
-				late = w.LastTime(span.To-w.Step) <= o.fired
+				late = w.LastTime(span.To-w.Step) <= o.fired // even the last window of the span has ended
 			}
 			if !late {
 				c.targets = append(c.targets, &c.coverages(values[o.batchKeys.KeyOfRow[i]])[n])
@@ -82,7 +87,8 @@ func (o *paneAggregate) countDistinct(values []*keyPanes, rows []int32, times []
 	}
 }
 
-// windowsOf returns the range of the ends of the windows that contain the local time ms.
+// windowsOf returns the span of the windows that contain the local time ms. From is the end of the first, and To is one
+// step after the end of the last.
 func (o *paneAggregate) windowsOf(ms int64) aggregate.Span {
 	w := o.window
 	start := w.Floor(ms, w.Step)

@@ -23,6 +23,12 @@
 //
 // Window bounds are in milliseconds of local time: the time in the window's zone, read as if it were UTC. Timers and
 // watermarks are in epoch time, to which opspec.WindowSpec.LastTime converts. Timestamp columns are in microseconds.
+//
+// Terms: a form (rowdata.Form) lists the physical types of some columns, and a packed row is their values encoded as
+// one string. A parameter named rows of type []int32 selects rows of a batch by index. A window is due when the
+// watermark, or the clock in processing time, reaches its last millisecond. Watermark and ProcessingTime return false
+// to pause, for example when the output is full, and the subtask then calls them again.
+//
 // observe.go reports retention, traces and pending timers, and statetext.go prints stored state. The invariants of package
 // exec apply.
 package window

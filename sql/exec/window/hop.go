@@ -18,9 +18,13 @@ import (
 // keyed state.
 const maxMergedKeys = 1 << 17
 
-// bufferedHop aggregates event-time HOP windows, and keeps the newest panes in a groupstate.WindowBuffer instead of
-// keyed state. Each window of the buffer is one pane of all keys, and is due with the first window that contains it. A
-// result merges the panes of the buffer with those in keyed state.
+// bufferedHop aggregates event-time HOP windows, and keeps the newest panes in an in-memory write buffer instead of
+// keyed state. They move to keyed state only at a checkpoint, or when the buffer is full.
+//
+// The buffer was made for tumbling windows, so each element of buffer.Windows is here one pane, with a group for each
+// key. Its Due is the pane's last millisecond, when the first window that contains it ends. The embedded paneAggregate
+// has the older panes, in keyed state. To emit a window, the panes from both places are merged by key into the hash
+// table merged.
 type bufferedHop struct {
 	*paneAggregate
 	buffer groupstate.WindowBuffer
@@ -33,7 +37,8 @@ type bufferedHop struct {
 // fitsBuffer reports whether bufferedHop can compute the windows. Their panes must be of equal length, and few enough
 // that several windows fit into the buffer.
 func fitsBuffer(s *opspec.WindowSpec) bool {
-	return s.Kind == opspec.Hop && s.Rowtime >= 0 && (s.Zone == nil || s.Zone == time.UTC) &&
+	inEventTime := s.Rowtime >= 0
+	return s.Kind == opspec.Hop && inEventTime && (s.Zone == nil || s.Zone == time.UTC) &&
 		s.Size/s.Step <= groupstate.MaxBufferedWindows/2
 }
 
@@ -42,7 +47,9 @@ func (o *bufferedHop) Open(ctx *operators.Context) error {
 	err := o.paneAggregate.Open(ctx)
 	o.closed = o.fired
 	o.keys = append(slices.Clone(o.spec.Keys), o.window.Rowtime)
-	o.buffer = groupstate.NewWindowBuffer(&o.aggs, o.timers, func(micros int64) flow.Time { return o.dueAt(flow.Time(micros / 1000)) })
+	o.buffer = groupstate.NewWindowBuffer(&o.aggs, o.timers, func(micros int64) flow.Time {
+		return o.dueAt(flow.Time(micros / microsPerMilli))
+	})
 	if o.aggs.Words > 0 { // only accumulators without pointers can be buffered
 		o.in.Record = o.processBatch
 	}
@@ -57,19 +64,25 @@ func (o *bufferedHop) dueAt(t flow.Time) flow.Time {
 // overlap returns the time between the ends of the first and the last window that contain a pane.
 func (o *bufferedHop) overlap() flow.Time { return flow.Time(o.window.Size - o.window.Step) }
 
+// processBatch passes late rows, and those of panes in keyed state, to paneAggregate. It accumulates the others in the
+// buffer.
 func (o *bufferedHop) processBatch(b *column.Batch, _ flow.Time) {
 	times := b.Columns[o.window.Rowtime].Ints
-	older, newer := o.buffer.Split(o.ctx, times, rowdata.RowsOf(b), o.fired.Add(-o.overlap()))
-	if len(older) > 0 {
-		o.processRows(b, older)
+	lateUntil := o.fired.Add(-o.overlap()) // all windows of the panes up to this time have ended
+	forState, forBuffer := o.buffer.Split(o.ctx, times, rowdata.RowsOf(b), lateUntil)
+	if len(forState) > 0 {
+		o.processRows(b, forState)
 	}
-	if len(newer) > 0 {
-		o.batchKeys.AssignNumbers(o.out.Form[:len(o.keys)], b, o.keys, newer)
+	if len(forBuffer) > 0 {
+		// Group the rows by key and time, so that each group lies in one pane, but pack only the key. The output starts with
+		// the key and a timestamp too, so its form fits these columns.
+		o.batchKeys.AssignNumbers(o.out.Form[:len(o.keys)], b, o.keys, forBuffer)
 		o.batchKeys.Pack(o.key, b, o.spec.Keys)
 		o.input = b
 		o.aggs.SetInput(b)
-		o.addByKey(o.buffer.Find(&o.batchKeys, times), newer)
+		o.addByKey(o.buffer.Find(&o.batchKeys, times), forBuffer)
 	}
+	// The timers count the keys in keyed state, all of which mergeStored may have to copy to memory.
 	if o.buffer.Full(o.ctx) || o.timers.Len() > maxMergedKeys || o.ctx.State().NeedsTrim(o.timers.Len()) {
 		o.moveToState()
 	}
@@ -92,7 +105,8 @@ func (o *bufferedHop) nextDue() flow.Time {
 	return o.dueAt(max(o.buffer.Windows[0].Due, o.closed+1))
 }
 
-// Watermark implements operators.Operator.
+// Watermark implements operators.Operator. It emits the windows that contain a buffered pane one at a time. Before
+// each, fireTimers emits the earlier windows, which are entirely in keyed state.
 func (o *bufferedHop) Watermark(mark flow.Watermark) bool {
 	for len(o.buffer.Windows) > 0 && o.nextDue() <= mark.Time {
 		due := o.nextDue()
@@ -101,7 +115,7 @@ func (o *bufferedHop) Watermark(mark flow.Watermark) bool {
 		}
 		o.emitMerged(due)
 		o.closed = due
-		if o.buffer.Windows[0].Due+o.overlap() <= due {
+		if o.buffer.Windows[0].Due+o.overlap() <= due { // no later window contains the oldest pane
 			o.buffer.DropFirst()
 		}
 		if o.ctx.Task.Full() {
@@ -112,8 +126,8 @@ func (o *bufferedHop) Watermark(mark flow.Watermark) bool {
 	return o.fireTimers(mark.Time)
 }
 
-// mergeStored merges into merged what keyed state has of the window that is due at the given time. It returns false if
-// it paused.
+// mergeStored adds the panes in keyed state to merged, for the window that ends at due. It fires their timers, and
+// diverts the results that would be emitted. It returns false if it paused.
 func (o *bufferedHop) mergeStored(due flow.Time) bool {
 	o.divert = func(key string, accs unsafe.Pointer) { o.merge(key, flow.HashString(key), accs) }
 	defer func() { o.divert = nil }()
@@ -141,15 +155,18 @@ func (o *bufferedHop) emitMerged(due flow.Time) {
 		}
 	}
 	end := int64(due) + 1
-	for i := range o.merged.Ends {
-		o.writer.Add(o.merged.Key(i), o.buffer.Accumulators(&o.merged, i), o.startOf(end)*1000, end*1000, int64(due)*1000)
+	for i := range o.merged.Ends { // one element for each key
+		accs := o.buffer.Accumulators(&o.merged, i)
+		o.writer.Add(o.merged.Key(i), accs, o.startOf(end)*microsPerMilli, end*microsPerMilli, int64(due)*microsPerMilli)
 	}
 	o.writer.Flush()
 	o.merged.Clear()
 }
 
-// Waits implements operators.Waiter.
-func (o *bufferedHop) Waits() (operators.Waits, bool) { return o.buffer.Waits(o.nextDue()), true }
+// Waits implements operators.Waiter. It reports the pending windows of keyed state and of the buffer, for monitoring.
+func (o *bufferedHop) Waits() (waits operators.Waits, inEventTime bool) {
+	return o.buffer.Waits(o.nextDue()), true
+}
 
 // Snapshot implements operators.Operator.
 func (o *bufferedHop) Snapshot(s *state.Snapshot, b flow.Barrier) error {

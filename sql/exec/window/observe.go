@@ -11,6 +11,18 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file has what the operators report about themselves. None of it affects results.
+//
+//   - Retention says what bounds the size of the state, for EXPLAIN and for warnings. For unbounded state it names what
+//     is kept, and gives advice.
+//   - Trace is called before a traced row is processed, with v as a batch of that one row. It shows the state of the
+//     row's key. HoldTrace suspends the trace until a result with the same values in the given columns is emitted.
+//   - Waits reports the number of pending timers and the time of the next one. Its second result is false if there is
+//     nothing in event time to report.
+
+// Arguments of HoldTrace: the input at which the row arrived, and where the given columns start in the result.
+const onlyInput, firstResultColumn = 0, 0
+
 // HeapType returns the type that pane.accs points to, for measuring the heap.
 func (o *paneAggregate) HeapType() reflect.Type { return o.aggs.GroupType }
 
@@ -22,7 +34,7 @@ func (*sessionAssigner) Retention() exec.Retention { return exec.Retention{Bound
 
 // Trace implements operators.Traceable.
 func (o *sessionAssigner) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	o.out.HoldTrace(t, 0, v, rowdata.UpTo(len(o.spec.Types)), 0, exec.WaitsForWindow)
+	o.out.HoldTrace(t, onlyInput, v, rowdata.UpTo(len(o.spec.Types)), firstResultColumn, exec.WaitsForWindow)
 	opstate.TraceKey(t, o.table, v, o.spec.Types, o.spec.Partition, func(stored *openSessions, show opstate.ShowFunc) {
 		show("sessions", operators.ListState(len(stored.all), func(i int) string {
 			s := &stored.all[i]
@@ -33,7 +45,7 @@ func (o *sessionAssigner) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) 
 
 // Trace implements operators.Traceable. The trace continues with the next window of the row's key.
 func (o *paneAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	o.out.HoldTrace(t, 0, v, o.spec.Keys, 0, exec.WaitsForWindow)
+	o.out.HoldTrace(t, onlyInput, v, o.spec.Keys, firstResultColumn, exec.WaitsForWindow)
 	opstate.TraceKey(t, o.table, v, o.spec.Types, o.spec.Keys, func(stored *keyPanes, show opstate.ShowFunc) {
 		show("panes", operators.ListState(len(stored.all), func(i int) string {
 			p := &stored.all[i]
@@ -43,7 +55,7 @@ func (o *paneAggregate) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 }
 
 // Waits implements operators.Waiter.
-func (o *paneAggregate) Waits() (operators.Waits, bool) {
+func (o *paneAggregate) Waits() (waits operators.Waits, inEventTime bool) {
 	if o.window.Kind == opspec.Session {
 		return opstate.WaitsOf("session", o.timers), !o.inProcessingTime()
 	}
@@ -51,6 +63,6 @@ func (o *paneAggregate) Waits() (operators.Waits, bool) {
 }
 
 // Waits implements operators.Waiter.
-func (o *sessionAssigner) Waits() (operators.Waits, bool) {
-	return opstate.WaitsOf("session", o.timers), o.spec.Rowtime >= 0
+func (o *sessionAssigner) Waits() (waits operators.Waits, inEventTime bool) {
+	return opstate.WaitsOf("session", o.timers), !o.inProcessingTime()
 }

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
+// This file finds or creates the pane to which a row is added. v.all has the open panes of the row's key, sorted by
+// time. The key has one timer, for the window that ends at v.next. o.fired is the time up to which windows have ended,
+// and LastTime(end) is when the window with that end does. For sessions, window.Size is the gap.
+
 // paneOf returns the pane of key k of the batch for the local time ms, and creates it if necessary. It returns nil if
 // the time is late.
 func (o *paneAggregate) paneOf(k int, v *keyPanes, ms int64) *pane {
@@ -33,6 +37,7 @@ func (o *paneAggregate) stepPane(key string, v *keyPanes, ms int64) *pane {
 	if found {
 		return &v.all[at]
 	}
+	// Go through the ends of the windows that contain the pane, and find the first that is still open.
 	for end := start + w.Step; o.startOf(end) <= start; end += w.Step {
 		if w.LastTime(end) > o.fired {
 			return o.insertPane(key, v, at, pane{start: start, end: start + w.Step}, end)
@@ -45,8 +50,9 @@ func (o *paneAggregate) stepPane(key string, v *keyPanes, ms int64) *pane {
 // would start a session that has already ended.
 func (o *paneAggregate) sessionPane(key string, v *keyPanes, start int64) *pane {
 	end := start + o.window.Size
+	// The row alone is the session [start, end). Find the first session that does not end before it.
 	at := sort.Search(len(v.all), func(i int) bool { return v.all[i].end >= start })
-	if at == len(v.all) || v.all[at].start > end {
+	if at == len(v.all) || v.all[at].start > end { // the row touches no session
 		if o.window.LastTime(end) <= o.fired {
 			return nil
 		}
@@ -54,7 +60,7 @@ func (o *paneAggregate) sessionPane(key string, v *keyPanes, start int64) *pane 
 	}
 	p := &v.all[at]
 	p.start, p.end = min(p.start, start), max(p.end, end)
-	if at+1 < len(v.all) && v.all[at+1].start <= end {
+	if at+1 < len(v.all) && v.all[at+1].start <= end { // the row closes the gap to the next session
 		o.flushRows() // collected rows may point to the accumulators that are merged away
 		o.aggs.Merge(p.accs, v.all[at+1].accs)
 		p.end = v.all[at+1].end

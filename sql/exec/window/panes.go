@@ -18,7 +18,8 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// pane holds the accumulators of the rows whose local time is in [start, end).
+// pane holds the accumulators of the rows whose local time is in [start, end). accs points to a struct whose type is
+// built at run time, and the tag lets heap measurement follow it.
 type pane struct {
 	start, end int64
 	accs       unsafe.Pointer `heap:"typed"`
@@ -28,7 +29,8 @@ type pane struct {
 type keyPanes struct {
 	all  []pane // sorted by time
 	next int64  // the window end for which the key's timer is set; none of its windows ends earlier
-	// counts has a coverage for each of opspec.PaneSpec.Counts, or is nil.
+	// counts has the distinct values of each COUNT(DISTINCT), which are kept outside the panes. It is nil if there are
+	// none.
 	counts []aggregate.Coverage
 }
 
@@ -40,7 +42,9 @@ func (v *keyPanes) dropFirst(n int) {
 	v.all = v.all[n:]
 }
 
-// paneAggregate aggregates over HOP, CUMULATE, TUMBLE and SESSION windows by slicing them into panes.
+// paneAggregate aggregates over HOP, CUMULATE, TUMBLE and SESSION windows by slicing them into panes. Each key has one
+// timer, for its next window. When that fires, the window's panes are merged and emitted, and the timer is set for the
+// following window. The time column already has local time, and window.Step is the length of a pane.
 type paneAggregate struct {
 	spec   opspec.PaneSpec
 	window *opspec.WindowSpec
@@ -68,7 +72,7 @@ type paneAggregate struct {
 }
 
 // NewAggregate returns a window aggregate. Its result has the keys, the three window columns, the distinct counts and
-// the other aggregates.
+// the other aggregates. A tumbling window is a single pane. A HOP gets a write buffer if it can.
 func NewAggregate(spec opspec.PaneSpec) operators.Operator {
 	if spec.Window.Kind == opspec.Tumble {
 		spec.Window.Step = spec.Window.Size
@@ -99,9 +103,9 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	o.fired = ctx.RestoredWatermark
 	o.timers = opstate.NewTimers(ctx)
 	o.aggs = accum.Open(ctx, o.spec.Aggregates)
-	o.timers.OneTimePerCall = true
+	o.timers.OneTimePerCall = true // a firing timer sets the next, which may be due before others that wait
 	if o.inProcessingTime() {
-		o.fired = flow.MinTime
+		o.fired = flow.MinTime // the restored watermark says nothing about the clock
 	}
 	if o.spec.Partials {
 		o.aggs.AcceptPartials(o.spec.Types)
@@ -112,6 +116,8 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	restore := func(key string, v *keyPanes) { o.timers.Add(o.window.LastTime(v.next), key) }
+	// Stored timers are used only if LastTime(0), which depends on the time zone, is unchanged. Otherwise restore
+	// registers each key's timer again.
 	err = o.table.RestoreTimers(ctx, o.window.LastTime(0), restore, o.timers)
 	if err != nil {
 		return err
@@ -121,6 +127,7 @@ func (o *paneAggregate) Open(ctx *operators.Context) (err error) {
 	return nil
 }
 
+// codec encodes a key as the end of its next window, its distinct counts, and the bounds and accumulators of each pane.
 func (o *paneAggregate) codec() opstate.Codec[keyPanes] {
 	return opstate.Codec[keyPanes]{
 		Name: "panes1:" + o.key.Fingerprint(),
@@ -167,9 +174,10 @@ func (o *paneAggregate) processRows(b *column.Batch, rows []int32) {
 	o.aggs.SetInput(b)
 	o.batchKeys.Find(o.key, b, o.spec.Keys, rows)
 	values := o.table.GetOrCreateAll(o.batchKeys.Keys, o.batchKeys.Hashes)
+	// times is nil in processing time. AllWithin with a width of 1 tests whether all rows have the same time.
 	if w.Kind != opspec.Session && len(rows) > 0 && (times == nil || rowdata.AllWithin(times, rows, times[rows[0]], 1)) {
 		if times != nil {
-			ms = times[rows[0]] / 1000
+			ms = times[rows[0]] / microsPerMilli
 		}
 		o.addToOnePane(values, rows, ms)
 	} else {
@@ -185,7 +193,7 @@ func (o *paneAggregate) addToOnePane(values []*keyPanes, rows []int32, ms int64)
 	o.keyAccs = rowdata.Resize(o.keyAccs, len(values))
 	for k, v := range values {
 		p := o.paneOf(k, v, ms)
-		if p == nil {
+		if p == nil { // late rows must be counted one by one
 			o.addEach(values, rows, nil, ms)
 			return
 		}
@@ -208,7 +216,7 @@ func (o *paneAggregate) addByKey(keyAccs []unsafe.Pointer, rows []int32) {
 func (o *paneAggregate) addEach(values []*keyPanes, rows []int32, times []int64, ms int64) {
 	for i, k := range o.batchKeys.KeyOfRow {
 		if times != nil {
-			ms = times[rows[i]] / 1000
+			ms = times[rows[i]] / microsPerMilli
 		}
 		p := o.paneOf(int(k), values[k], ms)
 		if p != nil {
@@ -246,10 +254,11 @@ func (o *paneAggregate) fireTimers(now flow.Time) bool {
 			o.closeWindow(key, v, t)
 		} else if v.all[0].end == v.next { // otherwise the session has grown since the timer was set
 			p := v.all[0]
-			o.writer.Add(key, p.accs, p.start*1000, p.end*1000, int64(t)*1000)
+			o.writer.Add(key, p.accs, p.start*microsPerMilli, p.end*microsPerMilli, int64(t)*microsPerMilli)
 			v.dropFirst(1)
 		}
 		if !v.empty() {
+			// The next window ends one step later, or with the oldest pane if the windows in between are empty.
 			o.schedule(key, v, max(v.all[0].end, v.next+o.window.Step))
 		}
 	})
@@ -262,7 +271,7 @@ func (o *paneAggregate) fireTimers(now flow.Time) bool {
 func (o *paneAggregate) closeWindow(key string, v *keyPanes, t flow.Time) {
 	end := v.next
 	accs := v.all[0].accs
-	n := 1
+	n := 1 // the window consists of the key's first n panes
 	for n < len(v.all) && v.all[n].start < end {
 		n++
 	}
@@ -275,7 +284,8 @@ func (o *paneAggregate) closeWindow(key string, v *keyPanes, t flow.Time) {
 	if o.divert != nil {
 		o.divert(key, accs)
 	} else {
-		o.numbers = o.counts.closeWindow(append(o.numbers[:0], o.startOf(end)*1000, end*1000, int64(t)*1000), v, end)
+		bounds := append(o.numbers[:0], o.startOf(end)*microsPerMilli, end*microsPerMilli, int64(t)*microsPerMilli)
+		o.numbers = o.counts.closeWindow(bounds, v, end)
 		o.writer.Add(key, accs, o.numbers...)
 	}
 	if o.window.Kind == opspec.Cumulate { // the next window contains all of this one, so its panes stay merged

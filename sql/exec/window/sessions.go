@@ -23,8 +23,8 @@ type openSessions struct {
 // session holds rows that are at most one gap apart. It extends from the time of the first row to one gap after the
 // last.
 type session struct {
-	start, end int64
-	rows       rowstore.Bag
+	start, end int64        // in local time
+	rows       rowstore.Bag // a multiset, which gets an index for retractions when it is large
 }
 
 func (v *openSessions) empty() bool { return len(v.all) == 0 }
@@ -36,7 +36,7 @@ type sessionAssigner struct {
 	in     operators.Input[column.Batch]
 	out    exec.Out
 	ctx    *operators.Context
-	layout *rowstore.Layout
+	layout *rowstore.Layout // how rows are stored, and the operations on them
 	key    rowdata.Form
 	unit   int64 // units of the Rowtime column per millisecond
 	table  *opstate.Table[openSessions]
@@ -78,9 +78,10 @@ func (o *sessionAssigner) Ports() ([]operators.InputPort, []operators.OutputPort
 func (o *sessionAssigner) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
 	o.wm = ctx.RestoredWatermark
-	o.layout = rowstore.NewLayout(rowdata.FormOf(o.spec.Types...), 0)
+	const extraWords = 0 // a stored row has nothing but its columns
+	o.layout = rowstore.NewLayout(rowdata.FormOf(o.spec.Types...), extraWords)
 	o.key = rowdata.Project(o.layout.Form, o.spec.Partition)
-	if o.spec.Rowtime >= 0 {
+	if !o.inProcessingTime() {
 		o.unit = rowdata.MillisUnit(o.spec.Types[o.spec.Rowtime])
 	}
 	o.emit = rowstore.NewOutput(o.out.Form, o.out.Emitter())
@@ -88,7 +89,7 @@ func (o *sessionAssigner) Open(ctx *operators.Context) (err error) {
 	if o.table, err = opstate.OpenTable(ctx, "sessions", o.codec()); err != nil {
 		return err
 	}
-	o.timers.OneTimePerCall = true
+	o.timers.OneTimePerCall = true // a firing timer sets the next, which may be due before others that wait
 	err = o.table.RestoreTimers(ctx, nil, func(key string, v *openSessions) { o.timers.Add(v.due, key) }, o.timers)
 	if err != nil {
 		return err
@@ -98,9 +99,12 @@ func (o *sessionAssigner) Open(ctx *operators.Context) (err error) {
 	return nil
 }
 
+// inProcessingTime reports whether rows get the time of their arrival. Otherwise spec.Rowtime is their time column.
+func (o *sessionAssigner) inProcessingTime() bool { return o.spec.Rowtime < 0 }
+
 // scheduleWakeUp requests a call of ProcessingTime for the next processing-time session.
 func (o *sessionAssigner) scheduleWakeUp() {
-	if o.spec.Rowtime < 0 {
+	if o.inProcessingTime() {
 		o.timers.ScheduleWakeUp(o.ctx)
 	}
 }
@@ -132,7 +136,8 @@ func (o *sessionAssigner) processBatch(b *column.Batch, _ flow.Time) {
 
 // add stores a row of key k of the batch, whose local time is start, and merges the sessions that it connects.
 func (o *sessionAssigner) add(k int32, v *openSessions, start int64, row rowstore.Row) {
-	end := start + o.spec.Size
+	gap := o.spec.Size
+	end := start + gap
 	to := len(v.all)
 	// Find the sessions v.all[from:to] that touch [start, end].
 	for to > 0 && v.all[to-1].start > end {
@@ -142,9 +147,9 @@ func (o *sessionAssigner) add(k int32, v *openSessions, start int64, row rowstor
 	for from > 0 && v.all[from-1].end >= start {
 		from--
 	}
-	if from == to {
+	if from == to { // the row starts a new session
 		due := o.spec.LastTime(end)
-		if due <= o.wm && o.spec.Rowtime >= 0 {
+		if due <= o.wm && !o.inProcessingTime() {
 			o.ctx.Counters.LateDropped.Add(1)
 			return
 		}
@@ -157,6 +162,8 @@ func (o *sessionAssigner) add(k int32, v *openSessions, start int64, row rowstor
 	}
 	s := &v.all[from]
 	s.start, s.end = min(s.start, start), max(end, v.all[to-1].end)
+	// Merge the following sessions into s. AddAll appends to the plain list and would leave an index stale, so the bag is
+	// first rebuilt from its live rows, without one.
 	for ; to > from+1; to-- {
 		s.rows = rowstore.Bag{List: *o.layout.LiveRows(&s.rows)}
 		o.layout.AddAll(&s.rows.List, o.layout.LiveRows(&v.all[from+1].rows))
@@ -179,7 +186,7 @@ func (o *sessionAssigner) fireTimers(now flow.Time) bool {
 		if v.due != t { // the timer was superseded
 			return
 		}
-		if o.spec.LastTime(v.all[0].end) <= t {
+		if o.spec.LastTime(v.all[0].end) <= t { // otherwise the session has grown since the timer was set
 			o.emitSession(&v.all[0])
 			v.all[0] = session{}
 			v.all = v.all[1:]
@@ -193,15 +200,15 @@ func (o *sessionAssigner) fireTimers(now flow.Time) bool {
 	return done
 }
 
-// emitSession emits the rows of a session.
+// emitSession emits each row of a session, followed by window_start, window_end and window_time.
 func (o *sessionAssigner) emitSession(s *session) {
 	n, last := len(o.spec.Types), int64(o.spec.LastTime(s.end))
 	rows := o.layout.LiveRows(&s.rows)
 	for i := range rows.Len() {
 		o.emit.Put(0, o.layout, o.layout.Row(rows, i))
-		o.emit.PutInt(n, s.start*1000)
-		o.emit.PutInt(n+1, s.end*1000)
-		o.emit.PutInt(n+2, last*1000)
+		o.emit.PutInt(n, s.start*microsPerMilli)
+		o.emit.PutInt(n+1, s.end*microsPerMilli)
+		o.emit.PutInt(n+2, last*microsPerMilli)
 		o.emit.EndRow(operators.Insert)
 	}
 }
@@ -209,12 +216,12 @@ func (o *sessionAssigner) emitSession(s *session) {
 // Watermark implements operators.Operator.
 func (o *sessionAssigner) Watermark(w flow.Watermark) bool {
 	o.wm = max(o.wm, w.Time)
-	return o.spec.Rowtime < 0 || o.fireTimers(w.Time)
+	return o.inProcessingTime() || o.fireTimers(w.Time)
 }
 
 // ProcessingTime implements operators.Operator.
 func (o *sessionAssigner) ProcessingTime(now flow.Time) bool {
-	if o.spec.Rowtime >= 0 {
+	if !o.inProcessingTime() {
 		return true
 	}
 	done := o.fireTimers(now)

@@ -5,9 +5,14 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 )
 
-// ValuePrinter returns the printer for a state format of this package, or nil. format has the parts of a codec's name.
+// ValuePrinter returns the function that decodes one value of keyed state and converts it to JSON, for package
+// statedump. It returns nil if the format is not one of this package. format is the name of the value's codec, split at
+// colons: "panes1:row1:t" is a window aggregate with one string key, in version 1 of its format. p has the columns and
+// aggregates that the snapshot describes. The operator is never opened: only its codec is used.
+//
+// A key is printed as {"panes":[{"SUM(v)":7,"from":…,"to":…}]}, or as {"sessions":[{"from":…,"rows":[…],"to":…}]}.
 func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter {
-	rows := p.Rows[0]
+	rows := p.Rows[0] // prints rows of the operator's only input
 	switch format[0] {
 	case "panes1":
 		return statetext.Show((&paneAggregate{aggs: p.Aggs}).codec(), func(v *keyPanes) statetext.Object {
