@@ -26,7 +26,7 @@ func (c *chunks) add(form rowdata.Form, b *column.Batch, rows []int32) {
 	chunk := &(*c)[n]
 	chunk.Columns, chunk.N = rowdata.Resize(chunk.Columns, len(form)), len(rows)
 	for k, p := range form {
-		copied := rows
+		copied := rows // or only the first of them, if the column is constant
 		if len(rows) >= minChunkRows && p == types.Ints && rowdata.IsUniform(&b.Columns[k], p, rows) {
 			copied = rows[:1]
 		}
@@ -45,7 +45,7 @@ func (r *chunkReader) read(chunk *column.Batch) *column.Batch {
 	r.batch.N, r.batch.Columns = chunk.N, append(r.batch.Columns[:0], chunk.Columns...)
 	r.repeats = rowdata.Resize(r.repeats, len(chunk.Columns))
 	for k := range r.batch.Columns {
-		if c := &r.batch.Columns[k]; len(c.Ints) == 1 && chunk.N > 1 {
+		if c := &r.batch.Columns[k]; len(c.Ints) == 1 && chunk.N > 1 { // a constant column
 			if len(r.repeats[k]) < chunk.N || r.repeats[k][0] != c.Ints[0] {
 				r.repeats[k] = slices.Repeat(c.Ints, chunk.N)
 			}

@@ -1,5 +1,15 @@
 // Package join has the streaming joins.
 //
+// # Terms
+//
+// Side 0 is the left input and side 1 the right. In the code, s is the side of the current row, so 1-s is the other
+// side. A partner of a row is a stored row of the other side with the same key. It is a match if the pair also
+// satisfies the condition, which is the part of ON that is not an equality of keys.
+//
+// The stored rows of one side of a key are a rowstore.Bag: a list, in which a row is known by its position. A large bag
+// also has indexes, and leaves a tombstone where a row was removed. Each stored row begins with up to two header words:
+// TimeWord, from which its expiry follows, and MatchesWord, its number of matches.
+//
 // # Regular, interval and window joins
 //
 // These are one symmetric hash join (join.go). Both inputs are partitioned by the join key, and the state of a key

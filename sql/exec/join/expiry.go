@@ -9,8 +9,16 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// stampRows sets the TimeWord of each row in the current batch: to its expiry time in an interval join, and otherwise
-// to the arrival time that its time to live counts from.
+// This file removes the rows of a symmetricJoin that are no longer needed:
+//   - An interval or window join has one timer for each key, at joinState.due, when the key's earliest row can no
+//     longer match. The watermark fires it, or the clock in a processing-time interval join. A window join counts as an
+//     interval join.
+//   - A join of bounded inputs may hold back its unmatched rows until the input ends. Its timers are at flow.MaxTime.
+//   - A regular join with a time to live (TTL) removes each row that long after its arrival, in processing time.
+
+// stampRows sets the TimeWord of each row in the current batch. In an interval join, that is when the row expires: its
+// event time or its arrival time, plus side.Keep, the time for which the other side can still match it. In other joins
+// it is the arrival time, from which the TTL counts.
 func (j *symmetricJoin) stampRows(side *joinSide) {
 	if !j.spec.Interval && side.TTL == 0 {
 		return
@@ -28,7 +36,8 @@ func (j *symmetricJoin) stampRows(side *joinSide) {
 	}
 }
 
-// Watermark implements operators.Operator.
+// Watermark implements operators.Operator. It fires the timers that are due. In a processing-time interval join only
+// the final watermark does so, to emit the remaining unmatched rows.
 func (j *symmetricJoin) Watermark(w flow.Watermark) bool {
 	j.wm = max(j.wm, w.Time)
 	return j.spec.ProcessingTime && w.Time < flow.MaxTime || j.fireTimers(w.Time)
@@ -42,7 +51,7 @@ func (j *symmetricJoin) ProcessingTime(now flow.Time) bool {
 			if v.paged(s) {
 				j.expirePaged(s, key, v, at)
 			}
-			j.side[s].layout.Expire(&v.sides[s], at, func(rowstore.Row) {})
+			j.side[s].layout.Expire(&v.sides[s], at, func(rowstore.Row) {}) // nothing is emitted
 			if v.empty() {
 				j.table.Remove(key)
 			}
@@ -57,7 +66,7 @@ func (j *symmetricJoin) ProcessingTime(now flow.Time) bool {
 // if it paused and must be called again.
 func (j *symmetricJoin) fireTimers(now flow.Time) bool {
 	done := j.table.FireTimers(j.ctx, j.timers, now, (*joinState).empty, func(t flow.Time, key string, v *joinState) {
-		if v.due != t {
+		if v.due != t { // the timer was superseded by an earlier one
 			return
 		}
 		if j.spec.Windows {
@@ -85,7 +94,8 @@ func (j *symmetricJoin) fireTimers(now flow.Time) bool {
 	return done
 }
 
-// closeWindow joins the rows of a key whose window has ended.
+// closeWindow joins the rows of a key whose window has ended. It matches each left row against the right side, as if
+// the left row had just arrived. fireTimers then emits the rows that found no match.
 func (j *symmetricJoin) closeWindow(v *joinState) {
 	left := &j.side[0]
 	rows := &v.sides[0].List // the input of a window join has no retractions, so there are no tombstones
@@ -94,6 +104,7 @@ func (j *symmetricJoin) closeWindow(v *joinState) {
 	}
 	for i := range rows.Len() {
 		row := left.layout.Row(rows, i)
+		// Semi and anti joins have two shortcuts: counting the partners, and stopping at the first match.
 		if j.matchesByKeyOnly() {
 			j.matchKey(0, v, row, operators.Insert)
 			continue
@@ -114,7 +125,8 @@ func (j *symmetricJoin) expireRow(s int, row rowstore.Row) {
 	}
 }
 
-// restored registers the timers of a restored key.
+// restored registers the timers of a restored key. If the key has rows in pages, Open schedules their expiry
+// afterwards.
 func (j *symmetricJoin) restored(key string, v *joinState) {
 	paged := v.pagedSides() != 0
 	switch {
@@ -131,7 +143,8 @@ func (j *symmetricJoin) restored(key string, v *joinState) {
 	}
 }
 
-// scheduleTTL schedules the expiry of restored rows. last is the latest time scheduled so far, and is returned updated.
+// scheduleTTL schedules the expiry of restored rows, once for each run of rows with the same arrival time. last is the
+// arrival time that was scheduled last, or flow.MinTime. scheduleTTL returns its new value.
 func (j *symmetricJoin) scheduleTTL(s int, key string, rows *rowstore.Bag, last flow.Time) flow.Time {
 	side := &j.side[s]
 	for _, k := range rows.Positions(&j.positions) {

@@ -16,6 +16,8 @@ import (
 
 // symmetricJoin is the operator for regular, interval and window joins. Throughout, s is the side of the current row, 0
 // for left and 1 for right, and 1-s is the other side. A partner is a row of the other side with the same key.
+//
+// This file has the setup, and processBatch, the loop over the input rows.
 type symmetricJoin struct {
 	spec   opspec.JoinSpec
 	in     [2]operators.Input[column.Batch]
@@ -24,7 +26,7 @@ type symmetricJoin struct {
 	table  *opstate.Table[joinState]
 	side   [2]joinSide
 	emit   *rowstore.Output // builds the result
-	pairs  *rowstore.Output // feeds candidate pairs to the condition; nil for an inner join, or without a condition
+	pairs  *rowstore.Output // feeds candidate pairs to the condition; nil unless testsPairs
 	timers *opstate.Timers  // event time, or processing time if spec.Clock
 	wm     flow.Time        // the current watermark
 
@@ -35,23 +37,23 @@ type symmetricJoin struct {
 	// Scratch memory for the current batch.
 	batchKeys rowdata.BatchKeys
 	passed    []bool  // for each pair written to pairs, whether it satisfies the condition
-	positions []int32 // the result of partners
-	tested    []bool  // the result of testPartners
+	positions []int32 // the memory of the slice that the method partners returns
+	tested    []bool  // the memory of the slice that testPartners returns
 }
 
 // joinSide describes one input of a symmetricJoin.
 type joinSide struct {
 	*opspec.Side
 	layout        *rowstore.Layout
-	key           rowdata.Form
+	key           rowdata.Form // the physical types of the key columns
 	nulls         rowstore.Row // an all-NULL row, which pads the other side's unmatched rows
 	outer         bool         // unmatched rows are emitted, padded with NULLs
 	countsMatches bool         // each stored row has a match count
 	firstColumn   int          // the side's first column in the result
 	unit          int64        // units of the Rowtime column per millisecond
 	ttl           opstate.TTL
-	input         rowstore.List // the current batch, in the stored layout
-	lists         rowstore.ListPool
+	input         rowstore.List     // the current batch, in the stored layout
+	lists         rowstore.ListPool // recycles the memory of the row lists of removed keys
 }
 
 // New returns a regular, interval or window join. Its result has the columns of the left input, followed, except in a
@@ -64,6 +66,7 @@ func New(spec opspec.JoinSpec) operators.Operator {
 	}
 	j.out.Form = rowdata.FormOf(resultTypes...)
 	if spec.Windows && spec.Kind == opspec.Inner && (spec.Left.Unique || spec.Right.Unique) {
+		// This kind of window join can usually do without keyed state.
 		return &windowJoin{symmetricJoin: j}
 	}
 	return j
@@ -92,11 +95,14 @@ func (j *symmetricJoin) Open(ctx *operators.Context) (err error) {
 	j.openOutputs()
 	j.table, err = opstate.OpenTable(ctx, "join", j.codec())
 	if err == nil && !j.defersUnmatched() && j.spec.Kind < opspec.Semi {
+		// Only regular inner and outer joins can move the rows of a huge key to pages.
 		err = j.openPages()
 	}
 	if err != nil {
 		return err
 	}
+	// Restore the TTL timers of both sides and, if the join uses them, the keys' timers. If the snapshot has no usable
+	// timers, j.restored rebuilds them from the state of each key.
 	err = j.table.RestoreTimers(ctx, nil, j.restored, left.ttl.Timers, right.ttl.Timers, j.timers.If(j.defersUnmatched()))
 	if err != nil {
 		return err
@@ -110,8 +116,12 @@ func (j *symmetricJoin) Open(ctx *operators.Context) (err error) {
 }
 
 // defersUnmatched reports whether an unmatched row is emitted only once no match can arrive, so that it is never
-// retracted.
+// retracted. That is when the row's interval or window ends, or when a bounded input does.
 func (j *symmetricJoin) defersUnmatched() bool { return j.spec.Interval || j.spec.AtEnd }
+
+// testsPairs reports whether the condition is evaluated before a pair counts as a match. An outer, semi or anti join
+// with a condition must do so, because it counts matches.
+func (j *symmetricJoin) testsPairs() bool { return j.pairs != nil }
 
 // openOutputs creates emit and pairs. An inner join counts no matches, so its condition is just a filter on its output.
 func (j *symmetricJoin) openOutputs() {
@@ -130,6 +140,7 @@ func (j *symmetricJoin) openOutputs() {
 		}
 		return
 	}
+	// Whenever pairs is full or flushed, this callback tests its pairs, and appends one result for each to j.passed.
 	j.pairs = rowstore.NewOutput(slices.Concat(j.side[0].layout.Form, j.side[1].layout.Form), func(b *column.Batch) {
 		from := len(j.passed)
 		j.passed = append(j.passed, make([]bool, b.N)...)
@@ -146,9 +157,9 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 	j.batchKeys.Find(side.key, b, side.Keys, rows)
 	side.layout.Load(&side.input, b, rows)
 	j.stampRows(side)
-	values := j.table.GetOrCreateAll(j.batchKeys.Keys, j.batchKeys.Hashes)
-	nullKeys := slices.ContainsFunc(side.Keys, func(k int) bool { return b.Columns[k].Nulls != nil })
-	pretest := j.pairs != nil && !j.spec.Windows
+	values := j.table.GetOrCreateAll(j.batchKeys.Keys, j.batchKeys.Hashes) // the state of each distinct key of the batch
+	mayHaveNullKeys := slices.ContainsFunc(side.Keys, func(k int) bool { return b.Columns[k].Nulls != nil })
+	pretest := j.testsPairs() && !j.spec.Windows
 	for i := 0; i < len(rows); {
 		// The condition is vectorized, so it is evaluated in advance for the candidates of rows i to end.
 		end := len(rows)
@@ -167,16 +178,16 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 				j.ctx.Counters.LateDropped.Add(1)
 				continue
 			case j.spec.Windows: // closeWindow matches the row later
-			case nullKeys && j.hasNullKey(side, row): // can never match, so it is not stored
+			case mayHaveNullKeys && j.hasNullKey(side, row): // can never match, so it is not stored
 				j.emitUnmatched(s, row, op)
 				continue
 
-			// Special cases of match. testCandidates has no results for them.
-			case values[k].paged(1 - s):
+			// Special cases of match, which use no results of testCandidates.
+			case values[k].paged(1 - s): // some of the partners are in pages
 				j.matchPaged(s, j.batchKeys.Keys[k], values[k], row, op)
-			case j.matchesByKeyOnly():
+			case j.matchesByKeyOnly(): // a semi or anti join without a condition
 				j.matchKey(s, values[k], row, op)
-			case j.stopsAtFirst(s, values[k]):
+			case j.stopsAtFirst(s, values[k]): // a semi or anti join in which one match is enough
 				j.matchFirst(s, values[k], row, op)
 			case values[k].sides[1-s].List.N == 0 && !side.countsMatches: // no partner, and nothing to emit without one
 
@@ -185,7 +196,7 @@ func (j *symmetricJoin) processBatch(s int, b *column.Batch) {
 				partners := j.partners(s, row, values[k])
 				j.match(s, values[k], row, op, partners, passed)
 				if pretest {
-					passed = passed[len(partners):]
+					passed = passed[len(partners):] // each row consumes one result for each of its partners
 				}
 			}
 			j.updateState(s, k, values[k], row, op)

@@ -14,28 +14,37 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// lookupJoin joins each input row with the rows that an external table has for its key. It waits for each request.
+// lookupJoin joins each input row with the rows that an external table has for its key. It makes one request for each
+// batch, and waits for it. spec.Types are the input's columns, and spec.Found the external table's. A packed row is a
+// row encoded as a string.
 type lookupJoin struct {
 	operators.Stateless
-	spec      opspec.LookupSpec
-	in        operators.Input[column.Batch]
-	out       exec.Out
-	ctx       *operators.Context
-	conn      opspec.LookupConn
-	skips     skipper // nil unless conn implements it
-	emit      *rowdata.Builder
-	test      opspec.Filter    // nil for no condition
-	pairs     *rowdata.Builder // feeds the current row, paired with each row found, to filterPairs
-	passed    []string         // the packed results for the current row
-	all       []int            // the indexes of all result columns
-	buf       []byte
-	input     *column.Batch // the current batch
-	inputRows []int32       // for each row that joinAll has added to emit, its row in input
-	// results maps an input row to the packed rows emitted for it, terminated by an empty string. A duplicate input row
-	// adds another such list. It is nil unless spec.StoreResultsBy is set.
+	spec       opspec.LookupSpec
+	in         operators.Input[column.Batch]
+	out        exec.Out
+	ctx        *operators.Context
+	conn       opspec.LookupConn
+	skips      skipper // nil unless conn implements it
+	emit       *rowdata.Builder
+	test       opspec.Filter    // nil for no condition
+	pairs      *rowdata.Builder // feeds the current row, paired with each row found, to filterPairs
+	passed     []string         // the packed results for the current row
+	allColumns []int            // the indexes of all result columns
+	buf        []byte
+	input      *column.Batch // the current batch
+	inputRows  []int32       // for each row that joinAll has added to emit, its row in input
+	// results lets a retraction repeat what was emitted for its row. Its key is the columns that identify an input row,
+	// spec.StoreResultsBy, and it is nil if those are not set. Its value lists the packed result rows, followed by an empty
+	// string. A duplicate input row appends another such list.
 	results *opstate.Table[opstate.KeyRows]
 	ttl     opstate.TTL
 	now     flow.Time // processing time of the current batch
+}
+
+// skipper is a LookupConn that may give up on keys instead of failing.
+type skipper interface {
+	// Skipped returns the reason for each key skipped since the last call.
+	Skipped() []error
 }
 
 // NewLookup returns a synchronous lookup join. Its result has the columns of the input, then those of the external
@@ -49,7 +58,8 @@ func (o *lookupJoin) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It connects to the external table, and builds the path of a row: through pairs to
+// the condition, from there to passed, and then to emit.
 func (o *lookupJoin) Open(ctx *operators.Context) (err error) {
 	if o.conn, err = o.spec.Open(); err != nil {
 		return err
@@ -68,7 +78,7 @@ func (o *lookupJoin) Open(ctx *operators.Context) (err error) {
 	both := slices.Concat(o.spec.Types, o.spec.Found)
 	next := o.out.Emitter()
 	o.ctx = ctx
-	o.all = rowdata.UpTo(len(both))
+	o.allColumns = rowdata.UpTo(len(both))
 	o.pairs = rowdata.NewBuilder(both, o.filterPairs)
 	o.emit = rowdata.NewBuilder(both, func(b *column.Batch) { next(o.addInputColumns(b)) })
 	if o.spec.Condition != nil {
@@ -112,7 +122,7 @@ func (o *lookupJoin) report(err error) {
 		return
 	}
 	for _, why := range o.skips.Skipped() {
-		if n := o.ctx.Counters.Rejected.Add(1); n&(n-1) == 0 {
+		if n := o.ctx.Counters.Rejected.Add(1); n&(n-1) == 0 { // n is a power of two
 			o.ctx.Log.Warn("responses are skipped", "operator", o.ctx.Name, "count", n, "last", why)
 		}
 	}
@@ -152,8 +162,9 @@ func (o *lookupJoin) join(b *column.Batch, i int, found *column.Batch) {
 		o.pairs.AddRow(n, found, int(f))
 		o.pairs.EndRow(operators.Insert)
 	}
-	o.pairs.Flush()
+	o.pairs.Flush() // filterPairs fills o.passed
 	if len(o.passed) == 0 && o.spec.Outer {
+		// The row padded with NULLs must bypass the condition, so pairs only builds it, and is not flushed.
 		o.pairs.AddRow(0, b, i)
 		o.pairs.AddNulls(n, len(o.spec.Found))
 		o.addPassed(&o.pairs.Batch, 0)
@@ -179,12 +190,12 @@ func (o *lookupJoin) filterPairs(pairs *column.Batch) {
 }
 
 func (o *lookupJoin) addPassed(pairs *column.Batch, i int) {
-	o.buf = o.out.Form.Append(o.buf[:0], pairs, o.all, i)
+	o.buf = o.out.Form.Append(o.buf[:0], pairs, o.allColumns, i)
 	o.passed = append(o.passed, string(o.buf))
 }
 
-// rememberResult stores passed for an inserted row. For a retracted row it replaces passed with the stored result,
-// because the external table may have changed since.
+// rememberResult stores o.passed as the result of an inserted row. For a retracted row it replaces o.passed with the
+// stored result, because the external table may have changed since. If that result has expired, the new lookup stands.
 func (o *lookupJoin) rememberResult(b *column.Batch, i int) {
 	key := string(rowdata.Project(o.out.Form, o.spec.StoreResultsBy).Append(nil, b, o.spec.StoreResultsBy, i))
 	v, _ := o.results.GetOrCreate(key)

@@ -13,10 +13,10 @@ import (
 type retryingConn struct {
 	opspec.LookupConn
 	retry       opspec.LookupRetry
-	keys, found []types.Physical
+	keys, found []types.Physical // the column types of the keys, and of the external table
 }
 
-// Find implements opspec.LookupConn.
+// Find implements opspec.LookupConn. It collects the results of all attempts, and only then calls found for each key.
 func (c retryingConn) Find(keys *column.Batch, found func(i int, rows *column.Batch)) error {
 	results := make([]column.Batch, keys.N)
 	pending, indexes := keys, rowdata.UpTo(keys.N) // indexes[i] is the row in keys of row i of pending

@@ -6,10 +6,17 @@ import (
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
-// matchesByKeyOnly reports whether this is a semi or anti join without a condition.
-func (j *symmetricJoin) matchesByKeyOnly() bool { return j.spec.Kind >= opspec.Semi && j.pairs == nil }
+// This file matches one row against its partners, and emits the changes of the result. op is Insert if the row is being
+// added, and Delete if it is being retracted.
+//
+// The condition is evaluated for many pairs at once. writeCandidates writes pairs to j.pairs. When that buffer is full
+// or flushed, its callback evaluates the condition, and appends one bool for each pair to j.passed.
 
-// hasNullKey reports whether a NULL in its key prevents a row from matching.
+// matchesByKeyOnly reports whether this is a semi or anti join without a condition.
+func (j *symmetricJoin) matchesByKeyOnly() bool { return j.spec.Kind >= opspec.Semi && !j.testsPairs() }
+
+// hasNullKey reports whether a NULL in its key prevents a row from matching. In a null-safe key column, which is
+// compared by IS NOT DISTINCT FROM, it does not.
 func (j *symmetricJoin) hasNullKey(side *joinSide, row rowstore.Row) bool {
 	for k, c := range side.Keys {
 		if side.layout.IsNull(row, c) && (j.spec.NullSafe == nil || !j.spec.NullSafe[k]) {
@@ -24,17 +31,19 @@ func (j *symmetricJoin) hasNullKey(side *joinSide, row rowstore.Row) bool {
 const maxPairs = 1 << 14
 
 // testCandidates evaluates the condition for the rows of the current batch from i on, each paired with its partners,
-// and leaves the results in passed. It stops after about maxPairs pairs, and returns the first row that it has not
-// tested.
-func (j *symmetricJoin) testCandidates(s, i int, values []*joinState) int {
+// and leaves the results in j.passed. values has the state of each distinct key of the batch. It stops after about
+// maxPairs pairs, and returns the first row that it has not tested.
+func (j *symmetricJoin) testCandidates(s, i int, values []*joinState) (end int) {
 	side := &j.side[s]
 	for j.passed = j.passed[:0]; i < side.input.Len() && len(j.passed) < maxPairs; i++ {
 		row, v := side.layout.Row(&side.input, i), values[j.batchKeys.KeyOfRow[i]]
+		// Skip the rows that processBatch does not pass to match. A row with a NULL key matches nothing, and matchFirst
+		// and matchPaged test their own pairs.
 		if !j.hasNullKey(side, row) && !j.stopsAtFirst(s, v) && !v.paged(1-s) {
 			j.writeCandidates(s, row, v, j.partners(s, row, v))
 		}
 	}
-	j.pairs.Flush()
+	j.pairs.Flush() // completes j.passed
 	return i
 }
 
@@ -45,8 +54,8 @@ func (j *symmetricJoin) writeCandidates(s int, row rowstore.Row, v *joinState, p
 	}
 }
 
-// match emits the changes that adding or retracting a row causes. partners are the positions of its candidates. If
-// pairs is set, passed[k] is the result of the condition for partners[k].
+// match emits the changes that adding or retracting a row causes. partners are the positions of its candidates. If the
+// join tests pairs, passed[k] is the result of the condition for partners[k]. Otherwise all partners count as matches.
 func (j *symmetricJoin) match(s int, v *joinState, row rowstore.Row, op operators.Op, partners []int32, passed []bool) {
 	n := j.matchPartners(s, v, row, op, partners, passed)
 	if j.side[s].countsMatches {
@@ -57,9 +66,9 @@ func (j *symmetricJoin) match(s int, v *joinState, row rowstore.Row, op operator
 // matchPartners emits the pairs for match, and updates the partners' match counts. It returns the number of matches.
 func (j *symmetricJoin) matchPartners(s int, v *joinState, row rowstore.Row, op operators.Op, partners []int32, passed []bool) (n int64) {
 	other, others := &j.side[1-s], &v.sides[1-s].List
-	other.layout.Visits += len(partners)
+	other.layout.Visits += len(partners) // a measure of work, for tests
 	for k, at := range partners {
-		if j.pairs != nil && !passed[k] {
+		if j.testsPairs() && !passed[k] {
 			continue
 		}
 		n++
@@ -67,27 +76,29 @@ func (j *symmetricJoin) matchPartners(s int, v *joinState, row rowstore.Row, op 
 		if other.countsMatches && op == operators.Insert {
 			*partner.Word(rowstore.MatchesWord)++
 			if *partner.Word(rowstore.MatchesWord) == 1 {
-				j.emitMatchChange(1-s, partner, operators.Insert, operators.Delete)
+				j.emitFirstMatch(1-s, partner)
 			}
 		}
 		if j.spec.Kind < opspec.Semi {
 			j.writePair(j.emit, s, row, partner, op)
 		}
 		if other.countsMatches && op == operators.Delete {
+			// While the right input was append-only, a semi or anti join stopped counting at a row's first match. Such
+			// a count cannot be decremented. This happens only after a restore with a changed query.
 			if *partner.Word(rowstore.MatchesWord) == rowstore.Uncounted {
 				j.ctx.Fail(errUncounted)
 			}
 			*partner.Word(rowstore.MatchesWord)--
 			if *partner.Word(rowstore.MatchesWord) == 0 {
-				j.emitMatchChange(1-s, partner, operators.Delete, operators.Insert)
+				j.emitLastMatchLost(1-s, partner)
 			}
 		}
 	}
 	return n
 }
 
-// recordMatches stores a row's match count n. It emits the row if it is unmatched in an outer or anti join, or matched
-// in a semi join.
+// recordMatches stores a row's match count n. A semi join emits the row if it has a match. An outer or anti join emits
+// the row if it has none, unless the join holds unmatched rows back until they expire (defersUnmatched).
 func (j *symmetricJoin) recordMatches(s int, row rowstore.Row, op operators.Op, n int64) {
 	*row.Word(rowstore.MatchesWord) = n
 	if n == 0 && !j.defersUnmatched() {
@@ -97,13 +108,22 @@ func (j *symmetricJoin) recordMatches(s int, row rowstore.Row, op operators.Op, 
 	}
 }
 
-// emitMatchChange emits the change when a stored row gains its first match or loses its last. matched is the op for a
-// result that requires a match (semi join), and unmatched is the op for one that requires none (outer and anti joins).
-func (j *symmetricJoin) emitMatchChange(s int, row rowstore.Row, matched, unmatched operators.Op) {
+// emitFirstMatch emits the change when a stored row gains its first match. A semi join inserts the row. An outer or
+// anti join retracts the unmatched row, unless it has held that row back.
+func (j *symmetricJoin) emitFirstMatch(s int, row rowstore.Row) {
 	if j.spec.Kind == opspec.Semi {
-		j.emitLeft(row, matched)
+		j.emitLeft(row, operators.Insert)
 	} else if !j.defersUnmatched() {
-		j.emitUnmatched(s, row, unmatched)
+		j.emitUnmatched(s, row, operators.Delete)
+	}
+}
+
+// emitLastMatchLost emits the change when a stored row loses its last match. It undoes emitFirstMatch.
+func (j *symmetricJoin) emitLastMatchLost(s int, row rowstore.Row) {
+	if j.spec.Kind == opspec.Semi {
+		j.emitLeft(row, operators.Delete)
+	} else if !j.defersUnmatched() {
+		j.emitUnmatched(s, row, operators.Insert)
 	}
 }
 
@@ -131,15 +151,18 @@ func (j *symmetricJoin) emitUnmatched(s int, row rowstore.Row, op operators.Op) 
 }
 
 // testPartners evaluates the condition for a row and each of partners. It returns nil if the join does not test pairs.
-// It preserves passed, which may hold results for later rows of the batch.
+// The result is valid until the next call.
 func (j *symmetricJoin) testPartners(s int, row rowstore.Row, v *joinState, partners []int32) []bool {
-	if j.pairs == nil {
+	if !j.testsPairs() {
 		return nil
 	}
-	passed := j.passed
+	// The callback of j.pairs appends to j.passed, which may still hold the results for later rows of the batch. Set those
+	// aside, and let the callback fill j.tested instead.
+	batchResults := j.passed
 	j.passed = j.tested[:0]
 	j.writeCandidates(s, row, v, partners)
 	j.pairs.Flush()
-	j.passed, j.tested = passed, j.passed
+	j.tested = j.passed
+	j.passed = batchResults
 	return j.tested
 }

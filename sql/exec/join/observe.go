@@ -9,9 +9,18 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file lets users inspect the operators of this package. None of it affects results.
+//   - Retention says what bounds an operator's state. EXPLAIN prints it. If nothing does, it names what is kept and
+//     gives advice.
+//   - Trace is called for a row that a user traces, which arrives as a batch of its own, v. It shows the state that the
+//     row meets. If the row's result comes later, HoldTrace suspends the trace until an emitted row repeats the traced
+//     row's values.
+//   - Waits reports the timers that wait for the watermark, and whether the operator uses event time at all.
+
 // Retention implements exec.Retainer.
 func (j *symmetricJoin) Retention() exec.Retention {
 	const advice = exec.AdviceTTL + ", or join within a time interval"
+	const noTTL = 0
 	s := &j.spec
 	switch {
 	case s.Windows:
@@ -20,12 +29,12 @@ func (j *symmetricJoin) Retention() exec.Retention {
 		return exec.Retention{Bound: exec.BoundByClock}
 	case s.Interval:
 		return exec.Retention{Bound: exec.BoundByWatermark}
-	case s.Left.TTL > 0:
+	case s.Left.TTL > 0: // bounded only if the right side has a time to live too
 		return exec.RetainedByTTL(s.Right.TTL, "every row of its right input", advice)
-	case s.Right.TTL > 0:
-		return exec.RetainedByTTL(0, "every row of its left input", advice)
+	case s.Right.TTL > 0: // the left side has none
+		return exec.RetainedByTTL(noTTL, "every row of its left input", advice)
 	}
-	return exec.RetainedByTTL(0, "every row of both inputs", advice)
+	return exec.RetainedByTTL(noTTL, "every row of both inputs", advice)
 }
 
 // Retention implements exec.Retainer.
@@ -38,7 +47,7 @@ func (o *temporalJoin) Retention() exec.Retention {
 
 // Retention implements exec.Retainer.
 func (o *lookupJoin) Retention() exec.Retention {
-	if o.spec.StoreResultsBy == nil {
+	if o.spec.StoreResultsBy == nil { // the join has no state
 		return exec.Retention{Bound: exec.BoundBySize}
 	}
 	return exec.RetainedByTTL(o.spec.TTL, "every row until it is retracted", exec.AdviceTTL)
@@ -46,7 +55,9 @@ func (o *lookupJoin) Retention() exec.Retention {
 
 // Trace implements operators.Traceable.
 func (j *symmetricJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
-	j.out.HoldTrace(t, input, v, rowdata.UpTo(len(j.side[input].Types)), input*len(j.spec.Left.Types), exec.WaitsForMatch)
+	allColumns := rowdata.UpTo(len(j.side[input].Types))
+	firstInResult := input * len(j.spec.Left.Types) // the right side's columns follow the left side's
+	j.out.HoldTrace(t, input, v, allColumns, firstInResult, exec.WaitsForMatch)
 	opstate.TraceKey(t, j.table, v, j.side[input].Types, j.side[input].Keys, func(stored *joinState, show opstate.ShowFunc) {
 		for s, name := range []string{"left", "right"} {
 			show(name, j.side[s].layout.TraceValue(j.side[s].layout.LiveRows(&stored.sides[s]), j.side[s].Types))
@@ -56,10 +67,12 @@ func (j *symmetricJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time
 
 // Trace implements operators.Traceable.
 func (o *temporalJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time) {
-	if input == 1 {
-		o.out.HoldTrace(t, 1, v, o.all[1], len(o.spec.Left.Types), exec.WaitsForMatch)
-	} else if !o.spec.ProcessingTime {
-		o.out.HoldTrace(t, 0, v, o.all[0], 0, exec.WaitsForWatermark)
+	const probeInput, tableInput = 0, 1
+	firstInResult := input * len(o.spec.Left.Types) // the table's columns follow the probe row's
+	if input == tableInput {
+		o.out.HoldTrace(t, tableInput, v, o.all[tableInput], firstInResult, exec.WaitsForMatch)
+	} else if !o.spec.ProcessingTime { // only in event time does a probe row wait
+		o.out.HoldTrace(t, probeInput, v, o.all[probeInput], firstInResult, exec.WaitsForWatermark)
 	}
 	side := []*opspec.Side{&o.spec.Left, &o.spec.Right}[input]
 	opstate.TraceKey(t, o.table, v, side.Types, side.Keys, func(stored *temporalState, show opstate.ShowFunc) {
@@ -69,14 +82,14 @@ func (o *temporalJoin) Trace(t *operators.Tracer, input int, v any, _ flow.Time)
 	})
 }
 
-// Waits reports the timers that wait for the watermark.
-func (o *temporalJoin) Waits() (operators.Waits, bool) {
+// Waits implements operators.Waiter.
+func (o *temporalJoin) Waits() (waits operators.Waits, usesEventTime bool) {
 	return opstate.WaitsOf("join", o.timers), !o.spec.ProcessingTime
 }
 
-// Waits reports the timers that wait for the watermark.
-func (j *symmetricJoin) Waits() (operators.Waits, bool) {
-	if j.spec.Kind == opspec.Inner && !j.spec.Windows { // an inner join emits its results at once
+// Waits implements operators.Waiter.
+func (j *symmetricJoin) Waits() (waits operators.Waits, usesEventTime bool) {
+	if j.spec.Kind == opspec.Inner && !j.spec.Windows { // it emits results at once, so its timers delay nothing
 		return operators.Waits{Kind: "join", Next: flow.MaxTime}, j.spec.Interval && !j.spec.ProcessingTime
 	}
 	return opstate.WaitsOf("join", j.timers), j.spec.Interval && !j.spec.ProcessingTime

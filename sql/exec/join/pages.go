@@ -19,9 +19,16 @@ import (
 // rows of a large side to pages. Each page is a separate entry in the key's key group, so the state backend evicts it
 // like any other entry.
 //
-// The pages of a side form a circular list in arrival order, whose head is page 0. The newest rows stay in joinState. A
-// retraction finds its page through an index from a hash of the row to the newest page that has this hash. That page
-// links to the next older one.
+// The pages of a side are numbered in arrival order, and form a circular, doubly linked list. Page 0 is the head of
+// that list, and has no rows. The newest rows stay in joinState.
+//
+// A retraction must find its row without reading every page. So the pages that contain a row with a given hash form a
+// hash chain, from the newest page to the oldest. A second table, the index, maps the hash to the start of its chain. A
+// "link" is a page's entry in one such chain:
+//
+//	index[hash] -> link in page 9 -> link in page 4 -> 0
+//
+// An append-only side expects no retractions, and writes its pages without links.
 
 // These limits are variables so that tests can lower them.
 var (
@@ -34,22 +41,23 @@ var (
 // page holds consecutive rows of one side of a key.
 type page struct {
 	previous, next int64 // page numbers
-	// rows is encoded, so that the budget knows its size. The head has none.
+	// rows has the encoded rows. As a string, their size is known to the memory budget. It is empty in the head.
 	rows string
-	// links is sorted by hash. It is empty if the side was append-only when the page was written.
+	// links has a link for each distinct row hash, sorted by hash. It is empty if the page was written without links.
 	links []pageLink
 	// unindexed is set in the head once a page has been written without links.
 	unindexed bool
 }
 
-// pageLink counts the rows of a page that have one hash.
+// pageLink is a page's entry in the chain of one hash.
 type pageLink struct {
-	hash, rows int64
-	older      int64 // the next older page with this hash, or 0. It may have expired since
+	hash  int64
+	rows  int64 // how many rows of the page have this hash
+	older int64 // the next older page with this hash, or 0. It may have expired since
 }
 
-// link returns the position of a hash in links, or where to insert it.
-func (p *page) link(hash int64) (at int, found bool) {
+// findLink returns the position of a hash in links, or where to insert it.
+func (p *page) findLink(hash int64) (at int, found bool) {
 	return slices.BinarySearchFunc(p.links, hash, func(l pageLink, hash int64) int { return cmp.Compare(l.hash, hash) })
 }
 
@@ -87,7 +95,8 @@ var pageIndexCodec = opstate.Codec[int64]{
 	Decode: func(d *rowdata.Decoder, n *int64) { *n = d.Int() },
 }
 
-// The key of a page or an index entry is the join's key and a suffix of 8 bytes: the page's number or the hash, times 2, plus the side.
+// pageSuffix is the length of the suffix that turns a join key into the key of a page or of an index entry. The suffix
+// is the big-endian integer n<<1 | side, where n is the page number or the row hash.
 const pageSuffix = 8
 
 // SplitPageKey splits the key of a page or an index entry into the join key and the suffix.
@@ -99,8 +108,11 @@ func SplitPageKey(k string) (key string, suffix uint64) {
 	return k[:at], suffix
 }
 
-// PageHash hashes the key of a page or an index entry. The upper 32 bits, which select the key group, are those of the
-// join key's hash. The lower 32 bits are a permutation of those of the suffix. Checkpoints depend on this function.
+// PageHash hashes the key of a page or an index entry. Checkpoints depend on this function, so it must not change.
+//
+// The upper 32 bits select the key group. They are those of the join key's hash, so a key's pages stay with the key
+// when the job is rescaled. The lower 32 bits scramble the suffix. Each step of that is reversible, so two pages of one
+// key get different hashes.
 func PageHash(k *string) uint64 {
 	key, suffix := SplitPageKey(*k)
 	h := flow.HashString(key)
@@ -109,6 +121,7 @@ func PageHash(k *string) uint64 {
 	return h>>32<<32 | uint64(low^low>>15)
 }
 
+// pageKey is the key codec of both tables: that of ordinary packed keys, but hashed by PageHash.
 var pageKey = func() codec.Key[string] {
 	k := opstate.PackedKey
 	k.Hash = PageHash
@@ -128,8 +141,8 @@ type joinPages struct {
 	fail   func(error)
 }
 
-// pagedSide accesses the pages of one side of one key. A page or an index entry is valid until the next call on its
-// table.
+// pagedSide accesses the pages of one side of one key. A pointer to a page or to an index entry is valid only until the
+// next call on its table, which is why the methods look a page up again instead of keeping it.
 type pagedSide struct {
 	*joinPages
 	joinKey string
@@ -157,7 +170,8 @@ func (p pagedSide) edit(n int64) *page {
 	return v
 }
 
-// trim keeps both tables within the budget. The values of the join's own table stay valid.
+// trim lets the backend evict pages and index entries, to stay within the memory budget. That invalidates all pointers
+// into those two tables. Pointers to a joinState stay valid.
 func (p pagedSide) trim() {
 	p.pages.Rows.Trim()
 	p.index.Rows.Trim()
@@ -187,7 +201,8 @@ func (p pagedSide) first() int64 {
 	return 0
 }
 
-// write replaces the rows of page n. It deletes a page without rows, and the head with the last page.
+// write replaces the rows of page n. If rows is empty, it deletes the page instead. If that was the only page of the
+// side, it also deletes the head.
 func (p pagedSide) write(n int64, rows *rowstore.List) {
 	v := p.edit(n)
 	if rows.N > 0 {
@@ -204,11 +219,14 @@ func (p pagedSide) write(n int64, rows *rowstore.List) {
 	p.edit(next).previous = previous
 }
 
-// add appends a page. Without indexed, retracting its rows takes a scan.
+// add appends a page with the given rows. If indexed is set, the page joins the chain of each of its row hashes.
+// Otherwise a retraction can find its rows only by a scan.
 func (p pagedSide) add(rows *rowstore.List, indexed bool) {
 	p.trim()
 	last := p.edit(0).previous
-	indexed = indexed || len(p.get(last).links) > 0 // so that pages without links are the oldest ones
+	// Once a page has links, all later pages get them too. retract searches the chains before it scans, so it finds the
+	// newest equal row only if the pages without links are the oldest ones.
+	indexed = indexed || len(p.get(last).links) > 0
 	head := p.edit(0)
 	v := page{previous: last, rows: string(p.layout.Append(nil, rows))}
 	head.previous = last + 1
@@ -216,7 +234,7 @@ func (p pagedSide) add(rows *rowstore.List, indexed bool) {
 	p.edit(last).next = last + 1
 	for i := 0; indexed && i < rows.Len(); i++ {
 		hash := p.layout.IndexHash(p.layout.Row(rows, i))
-		at, found := v.link(hash)
+		at, found := v.findLink(hash)
 		if !found {
 			newest, _ := p.index.Upsert(p.keyOf(hash))
 			v.links = slices.Insert(v.links, at, pageLink{hash: hash, older: *newest})
@@ -230,18 +248,18 @@ func (p pagedSide) add(rows *rowstore.List, indexed bool) {
 // linkOf returns the link of page n for a hash, or nil if there is no such page or link.
 func (p pagedSide) linkOf(n, hash int64) *pageLink {
 	if v := p.get(n); v != nil {
-		if at, found := v.link(hash); found {
+		if at, found := v.findLink(hash); found {
 			return &v.links[at]
 		}
 	}
 	return nil
 }
 
-// decrementLink subtracts one row from the link of page n for a hash. If that was the last row, it removes the link and
-// returns the page that the link pointed to.
+// decrementLink records that page n has one row fewer with this hash. If no such row is left, it removes the page's
+// link, and returns the next older page of the chain. The caller must then repair the chain.
 func (p pagedSide) decrementLink(n, hash int64) (older int64, unlinked bool) {
 	v := p.edit(n)
-	at, found := v.link(hash)
+	at, found := v.findLink(hash)
 	if !found {
 		return 0, false
 	}
@@ -261,7 +279,7 @@ func (p pagedSide) retract(r rowstore.Row) {
 	if newest != nil {
 		n = *newest
 	}
-	// Follow the links for the hash, from the newest page to the oldest.
+	// Follow the hash's chain. n is the current page, and newer the one before it in the chain, or 0 at the start.
 	for newer := int64(0); p.linkOf(n, hash) != nil; newer, n = n, p.linkOf(n, hash).older {
 		rows, removed := p.without(n, r)
 		if !removed {
@@ -273,7 +291,7 @@ func (p pagedSide) retract(r rowstore.Row) {
 		p.write(n, &rows)
 		return
 	}
-	// Scan the pages, because some have no links.
+	// The chain does not have the row. If some pages have no links, scan all pages, from the newest to the oldest.
 	head := p.get(0)
 	if !head.unindexed {
 		return
@@ -294,14 +312,15 @@ func (p pagedSide) without(n int64, r rowstore.Row) (rows rowstore.List, removed
 	return rows, rows.N < before
 }
 
-// relink points the link of page newer at page older. If newer is 0, it updates the index entry instead.
+// relink closes the gap in the chain of a hash after a link was removed between the pages newer and older. If newer is
+// 0, the removed link was the first, so the index entry changes instead.
 func (p pagedSide) relink(newer, hash, older int64) {
 	switch {
 	case newer != 0:
 		v := p.edit(newer)
-		at, _ := v.link(hash)
+		at, _ := v.findLink(hash)
 		v.links[at].older = older
-	case p.linkOf(older, hash) == nil:
+	case p.linkOf(older, hash) == nil: // the chain is now empty
 		p.index.Delete(p.keyOf(hash))
 	default:
 		newest, _ := p.index.Upsert(p.keyOf(hash))
@@ -309,7 +328,8 @@ func (p pagedSide) relink(newer, hash, older int64) {
 	}
 }
 
-// expire removes the oldest rows while their TimeWord is at most until.
+// expire removes the rows that arrived at or before until. They are the oldest rows, so they end their chains. A link
+// that still points to them is harmless, because linkOf returns nil for it.
 func (p pagedSide) expire(until flow.Time) {
 	for n := p.first(); n != 0; n = p.first() {
 		rows, _ := p.read(n)
@@ -339,7 +359,8 @@ func (j *symmetricJoin) openPages() (err error) {
 	if err == nil {
 		j.pages.index, err = keyed.OpenTable(store, "join.index", pageKey, pageIndexCodec)
 	}
-	// A join with Band or AnyOf probes an index in memory. With pages it would have to read all of them for each row.
+	// A condition with a time range, or with alternative comparisons, is served by sorted indexes over the rows in
+	// memory. With pages, such a join would have to read all pages for each row.
 	j.usesPages = j.spec.Band == nil && j.spec.AnyOf == nil
 	j.pages.fail = j.ctx.Fail
 	return err

@@ -9,11 +9,15 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 )
 
+// This file connects a regular join to its pages. When state has a memory budget and one side of a key grows too large,
+// the older rows of that side move from joinState to pages: separate state entries of a bounded size, which the backend
+// can evict. v.paged(s) says whether side s has pages. Pages are numbered from 1, and the number 0 means no page.
+
 // pageOut moves the oldest rows of side s to pages, for each key of the current batch that has grown too large.
 func (j *symmetricJoin) pageOut(s int, values []*joinState) {
 	const sampled = 8 // rows that estimate the size; fewer are never worth a page
 	side, limit := &j.side[s], splitBytes(j.ctx.State())
-	if limit == math.MaxInt {
+	if limit == math.MaxInt { // state has no memory budget
 		return
 	}
 	for k, v := range values {
@@ -26,6 +30,7 @@ func (j *symmetricJoin) pageOut(s int, values []*joinState) {
 			size += side.layout.Bytes(side.layout.Row(&bag.List, (bag.List.Len()-1)*(i+1)/sampled))
 		}
 		size = size * bag.Len() / sampled
+		// A side gets its first pages when it reaches the limit. From then on, rows move as soon as they fill a page.
 		if size >= limit || v.paged(s) && (size >= pageBytes || bag.Len() >= pageRows) {
 			j.pageOutKey(j.batchKeys.Keys[k], s, v)
 		}
@@ -43,18 +48,21 @@ func (j *symmetricJoin) pageOutKey(key string, s int, v *joinState) {
 	for i := 0; i < all.Len() && moved < maxMovedRows; i++ {
 		size += side.layout.Bytes(side.layout.Row(&all, i))
 		if size >= pageBytes || i+1-moved == pageRows {
-			pages.add(sublist(moved, i+1), !side.AppendOnly)
+			indexed := !side.AppendOnly // only retractions need to find a row by its hash
+			pages.add(sublist(moved, i+1), indexed)
 			v.setPaged(s, true)
 			moved, size = i+1, 0
 		}
 	}
+	// Copy the remaining rows to a new list, so that the memory of the old one is freed.
 	v.sides[s] = rowstore.Bag{}
 	if moved < all.Len() {
 		side.layout.AddAll(&v.sides[s].List, sublist(moved, all.Len()))
 	}
 }
 
-// matchPaged is match for a key whose other side has pages.
+// matchPaged matches a row whose other side has pages, and emits the changes. It visits the partners in arrival order:
+// page by page, and then those in v.
 func (j *symmetricJoin) matchPaged(s int, key string, v *joinState, row rowstore.Row, op operators.Op) {
 	pages, matches := j.pagesOf(key, 1-s), int64(0)
 	var part joinState // holds one page at a time
@@ -65,7 +73,7 @@ func (j *symmetricJoin) matchPaged(s int, key string, v *joinState, row rowstore
 		found := j.matchPartners(s, &part, row, op, partners, j.testPartners(s, row, &part, partners))
 		matches += found
 		if found > 0 && j.side[1-s].countsMatches {
-			pages.write(n, rows)
+			pages.write(n, rows) // the partners' match counts have changed
 		}
 	}
 	partners := j.partners(s, row, v)
@@ -79,7 +87,7 @@ func (j *symmetricJoin) matchPaged(s int, key string, v *joinState, row rowstore
 func (j *symmetricJoin) retractPaged(s int, key string, v *joinState, row rowstore.Row) {
 	before := v.sides[s].Len()
 	j.side[s].layout.Retract(&v.sides[s], row)
-	if v.sides[s].Len() == before {
+	if v.sides[s].Len() == before { // the row was not among the newest rows, which are in v
 		pages := j.pagesOf(key, s)
 		pages.retract(row)
 		v.setPaged(s, pages.first() != 0)

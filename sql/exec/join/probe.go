@@ -9,6 +9,15 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file finds the partners that a row must be tested against. Normally those are all rows of the other side with
+// the same key. For a hot key, sorted indexes narrow them down, if the planner has found one of these in the condition:
+//   - spec.Band, a range of time: l.ts BETWEEN r.ts - INTERVAL '1' MINUTE AND r.ts.
+//   - spec.AnyOf, comparisons of which at least one must hold: l.a = r.a OR l.b < r.b. A comparison with OrNull also
+//     holds if either value is NULL, as NOT IN requires.
+//
+// Both name their columns by side, in Columns[s]. An index may return too many rows, because the condition still
+// decides.
+
 // partners returns the positions of the rows of the other side that a row of side s may match, in arrival order. The
 // result is valid until the next call.
 func (j *symmetricJoin) partners(s int, row rowstore.Row, v *joinState) []int32 {
@@ -22,6 +31,7 @@ func (j *symmetricJoin) partners(s int, row rowstore.Row, v *joinState) []int32 
 // rows of a hot key. If it returns limit positions or more, the result may be incomplete.
 func (j *symmetricJoin) probe(s int, row rowstore.Row, v *joinState, limit int) []int32 {
 	layout, others, found := j.side[s].layout, &v.sides[1-s], j.positions[:0]
+	// A NULL in the row satisfies an OrNull comparison with every partner, so no index can narrow them down.
 	matchesAll := func(e opspec.Comparison) bool { return e.OrNull && layout.IsNull(row, e.Columns[s]) }
 	band := j.spec.Band
 	switch {
@@ -41,9 +51,11 @@ func (j *symmetricJoin) probe(s int, row rowstore.Row, v *joinState, limit int) 
 				found = order.Between(found, rowstore.NullValue, rowstore.NullValue, limit)
 			}
 		}
-	case s == 1 && j.stopsAtFirst(s, v): // only the left rows that are still unmatched
+	// In a semi or anti join that stops at the first match, a right row needs only the left rows that are still
+	// unmatched. Their index has no sort column: all its entries have the value 0.
+	case s == 1 && j.stopsAtFirst(s, v):
 		found = j.sortedIndex(0, others, rowstore.NoColumn).Between(found, 0, 0, limit)
-	default:
+	default: // all rows, except for tombstones
 		for at := int32(0); at < others.List.N && len(found) < limit; at++ {
 			if others.Index == nil || !others.Index.Dead[at] {
 				found = append(found, at)
@@ -52,6 +64,7 @@ func (j *symmetricJoin) probe(s int, row rowstore.Row, v *joinState, limit int) 
 		j.positions = found
 		return found
 	}
+	// Restore the arrival order, and drop the rows that several comparisons have found.
 	slices.Sort(found)
 	j.positions = slices.Compact(found)
 	return j.positions
@@ -64,8 +77,9 @@ func (j *symmetricJoin) bandOf(s int, row rowstore.Row) (from, to int64) {
 	return band.Bounds(s, j.side[s].layout.Int(row, band.Columns[s]), units)
 }
 
-// sortedIndex returns an index by a column over a large bag of side s. For the left side of an existential join, it
-// covers only the unmatched rows.
+// sortedIndex returns an index by a column over a large bag of side s, and builds it on first use. Where the first
+// match decides a left row for good (existential), an index of the left side covers only the unmatched rows.
 func (j *symmetricJoin) sortedIndex(s int, b *rowstore.Bag, column int) *rowstore.SortedIndex {
-	return j.side[s].layout.OrderBy(b, column, s == 0 && j.existential())
+	onlyUnmatched := s == 0 && j.existential()
+	return j.side[s].layout.OrderBy(b, column, onlyUnmatched)
 }

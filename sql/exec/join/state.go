@@ -16,8 +16,11 @@ import (
 // be in pages instead: see pages.go.
 type joinState struct {
 	sides [2]rowstore.Bag
-	// due is the time of the key's timer, which is when its earliest row expires. Only joins that defer unmatched rows
-	// have one. The others store flags here: see pagedSides.
+	// due has one of two meanings, depending on the join:
+	//   - A join that holds back unmatched rows, such as an interval join, has one timer for each key. due is the time of
+	//     that timer, which is when the key's earliest row expires.
+	//   - A regular join has no such timer, and uses the field to record which sides have pages. Only pagedSides and
+	//     setPaged know that encoding.
 	due flow.Time
 }
 
@@ -35,6 +38,7 @@ func (j *symmetricJoin) layOutSides() {
 	left.countsMatches = left.outer || kind >= opspec.Semi
 	right.countsMatches = right.outer
 	for s := range j.side {
+		// TimeWord and MatchesWord are indexes of header words, so a row that has one needs that index plus 1 words.
 		side, headerWords := &j.side[s], rowstore.TimeWord+1
 		if side.countsMatches {
 			headerWords = rowstore.MatchesWord + 1
@@ -45,6 +49,8 @@ func (j *symmetricJoin) layOutSides() {
 	}
 }
 
+// codec returns the stored format of a key: the left rows, the right rows, and due. Its name has the kind of join and
+// the column types, so that another join cannot restore the state by mistake.
 func (j *symmetricJoin) codec() opstate.Codec[joinState] {
 	kind, left, right := j.spec.Kind, &j.side[0], &j.side[1]
 	return opstate.Codec[joinState]{
@@ -74,13 +80,14 @@ func (j *symmetricJoin) updateState(s int, k int32, v *joinState, row rowstore.R
 	case j.spec.Interval && !j.spec.ProcessingTime && t <= j.wm: // expired on arrival
 		j.expireRow(s, row)
 		return
-	case j.spec.Interval && (v.empty() || t < v.due):
+	case j.spec.Interval && (v.empty() || t < v.due): // the row is the first of its key to expire
 		v.due = t
 		j.timers.Add(t, j.batchKeys.Keys[k])
-	case j.spec.AtEnd && v.empty():
+	case j.spec.AtEnd && v.empty(): // unmatched rows are emitted at the end of the input
 		v.due = flow.MaxTime
 		j.timers.Add(v.due, j.batchKeys.Keys[k])
 	case side.TTL > 0 && (list.N == 0 || *side.layout.Row(list, list.Len()-1).Word(rowstore.TimeWord) != int64(t)):
+		// Rows with the same arrival time share a TTL timer, and this row is the first with its time.
 		side.ttl.Touch(j.batchKeys.Keys[k], t)
 	}
 	if list.N == list.Capacity {
@@ -89,11 +96,11 @@ func (j *symmetricJoin) updateState(s int, k int32, v *joinState, row rowstore.R
 	side.layout.Put(&v.sides[s], row)
 }
 
-// bothPaged is the largest value of pagedSides.
-const bothPaged = 3
+// bothPaged is the result of pagedSides when both sides have pages.
+const bothPaged = 0b11
 
-// pagedSides returns a bit for each side that has pages. Only joins without timers use pages, so the bits are stored in
-// v.due, as an offset from flow.MinTime.
+// pagedSides returns a bit mask in which bit s is set if side s has pages. The mask is stored in v.due, as an offset
+// from flow.MinTime. Any later time means that there are no pages.
 func (v *joinState) pagedSides() flow.Time {
 	if v.due > flow.MinTime+bothPaged {
 		return 0

@@ -7,12 +7,24 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// IsPageFormat reports whether the keys of a state format are those of a join, followed by the suffix of a page.
+// This file prints the stored state of joins as JSON, for users who inspect a checkpoint or savepoint. The name of a
+// state's codec says how to decode it. Its parts are separated by colons, and "..." stands for the column types:
+//
+//	join2:LEFT:...             the rows of a key     {"left": [{"id": 1}], "right": []}
+//	joinpages1:join2:LEFT:...  a page of one side    {"right": [{"id": 1}]}
+//	joinindex1:page            an index of pages     {"page": 3}
+//	temporal1:...              a temporal join       {"waiting": [], "versions": [{"row": {"id": 1}, "deleted": false}]}
+//
+// Pages hold the older rows of a key that is too large for memory.
+
+// IsPageFormat reports whether name, the first part of a codec's name, is that of pages or of their index. A key of
+// such state is a join key followed by a suffix, which SplitPageKey separates.
 func IsPageFormat(name string) bool { return name == pagesFormat || name == pageIndexFormat }
 
 // describedJoin returns a join of the named kind with the row layouts that p describes. It serves only for decoding.
 func describedJoin(p *statetext.Printer, kind string) *symmetricJoin {
 	j := &symmetricJoin{spec: opspec.JoinSpec{Left: opspec.Side{Types: p.Rows[0].Types}, Right: opspec.Side{Types: p.Rows[1].Types}}}
+	// Find the JoinKind with this name, by trying each in turn. The kind decides which sides store match counts.
 	for j.spec.Kind.String() != kind {
 		j.spec.Kind++
 	}
@@ -20,7 +32,8 @@ func describedJoin(p *statetext.Printer, kind string) *symmetricJoin {
 	return j
 }
 
-// ValuePrinter returns the printer for a state format of this package, or nil. format has the parts of a codec's name.
+// ValuePrinter returns the printer for a state format of this package, or nil. format is the codec's name, split at its
+// colons. p.Rows describes the columns of each input.
 func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter {
 	left, right := p.Rows[0], p.Rows[1]
 	switch format[0] {
@@ -34,7 +47,10 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 		})
 	case pagesFormat:
 		j := describedJoin(p, format[2])
-		return func(d *rowdata.Decoder) statetext.Object { return printPage(p, j, int(p.Suffix&1), d) }
+		return func(d *rowdata.Decoder) statetext.Object {
+			side := int(p.Suffix & 1) // the current entry's key ends in a suffix, whose lowest bit is the side
+			return printPage(p, j, side, d)
+		}
 	case pageIndexFormat:
 		return statetext.Show(pageIndexCodec, func(n *int64) statetext.Object { return statetext.Object{"page": statetext.CountJSON(*n)} })
 	case "temporal1":
@@ -55,10 +71,11 @@ func printPage(p *statetext.Printer, j *symmetricJoin, s int, d *rowdata.Decoder
 	var v page
 	pageCodec("").Decode(d, &v)
 	var rows rowstore.List
-	if v.rows != "" {
+	if v.rows != "" { // the head of a list of pages has no rows
 		in := rowdata.Decoder{Buf: []byte(v.rows)}
 		rows = j.side[s].layout.Read(&in)
 		d.Damaged = d.Damaged || in.Damaged
 	}
-	return statetext.Object{[]string{"left", "right"}[s]: p.Rows[s].Stored(j.side[s].layout, rows)}
+	sideName := []string{"left", "right"}[s]
+	return statetext.Object{sideName: p.Rows[s].Stored(j.side[s].layout, rows)}
 }

@@ -21,7 +21,7 @@ type temporalState struct {
 	waiting    rowstore.SortBuffer[version] // probe rows that wait for the watermark
 	versions   []version                    // the table's versions, sorted by time
 	lastAccess flow.Time
-	round      uint64 // the last round that visited the key: see opstate.VisitRounds
+	round      uint64 // lets Watermark skip further timers of a key that it has just processed
 }
 
 func (v *temporalState) empty() bool { return v.waiting.Len()+len(v.versions) == 0 }
@@ -58,16 +58,19 @@ func readVersions(d *rowdata.Decoder) (all []version) {
 }
 
 // temporalJoin implements FOR SYSTEM_TIME AS OF. Input 0 has the probe rows, and input 1 the versioned table. The
-// arrays are indexed by input.
+// arrays are indexed by input, and rows are stored packed, that is, encoded as strings.
+//
+// In event time, probe rows and versions each register a timer, and Watermark does the joining. In processing time, a
+// key has only its newest version, and a probe row is joined when it arrives.
 type temporalJoin struct {
 	spec   opspec.TemporalSpec
 	in     [2]operators.Input[column.Batch]
 	out    exec.Out
 	ctx    *operators.Context
-	rows   [2]rowdata.Form
-	keys   [2]rowdata.Form
-	all    [2][]int // the indexes of all columns
-	unit   [2]int64 // units of the Rowtime column per millisecond
+	rows   [2]rowdata.Form // the physical types of all columns
+	keys   [2]rowdata.Form // the physical types of the key columns
+	all    [2][]int        // the indexes of all columns
+	unit   [2]int64        // units of the Rowtime column per millisecond
 	table  *opstate.Table[temporalState]
 	emit   *rowdata.Builder
 	test   opspec.Filter    // nil for no condition
@@ -115,9 +118,10 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 	}
 	o.timers = opstate.NewPerKeyTimers(ctx)
 	o.ttl.Open(ctx, o.spec.Right.TTL)
-	// The layout name invalidates the timer snapshots of older releases, which kept deletes without a timer.
-	const layout = "deletes"
-	if err = o.table.RestoreTimers(ctx, layout, o.restored, o.timers, o.ttl.Timers); err != nil {
+	// Stored timers are used only if they were written with this tag, and are otherwise rebuilt by o.restored. Older
+	// releases did not write it, and had no timers for deleted versions.
+	const timersTag = "deletes"
+	if err = o.table.RestoreTimers(ctx, timersTag, o.restored, o.timers, o.ttl.Timers); err != nil {
 		return err
 	}
 	o.ttl.ScheduleWakeUp()
@@ -125,7 +129,8 @@ func (o *temporalJoin) Open(ctx *operators.Context) (err error) {
 	return nil
 }
 
-// restored registers the timers of a key: for its waiting rows, and for each version that ends another one or the key.
+// restored registers the timers of a key: for each waiting row, and for each version that supersedes an earlier one or
+// deletes the key.
 func (o *temporalJoin) restored(key string, v *temporalState) {
 	o.ttl.Restored(key, v.lastAccess)
 	for _, r := range v.waiting.All() {
@@ -185,7 +190,7 @@ func (o *temporalJoin) joinNow(b *column.Batch) {
 		stored := o.table.Find(key)
 		if stored != nil && !o.keys[0].HasNull(key) {
 			v = *stored
-			if stored.lastAccess != now {
+			if stored.lastAccess != now { // renewing writes to the state, and what Find returns is read-only
 				stored, _ = o.table.GetOrCreate(key)
 				o.ttl.Renew(key, &stored.lastAccess, now)
 			}
@@ -238,7 +243,7 @@ func (o *temporalJoin) processVersions(b *column.Batch, _ flow.Time) {
 
 // join emits a probe row with the version that was valid at its time.
 func (o *temporalJoin) join(row version, versions []version) {
-	at := len(versions)
+	at := len(versions) // versions[at-1] is the valid version, if at > 0
 	if !o.spec.ProcessingTime {
 		at = sort.Search(at, func(k int) bool { return versions[k].time > row.time })
 	}
@@ -248,7 +253,7 @@ func (o *temporalJoin) join(row version, versions []version) {
 		o.pair.AddPacked(0, o.rows[0], row.row)
 		o.pair.AddPacked(len(o.rows[0]), o.rows[1], versions[at-1].row)
 		o.pair.EndRow(operators.Insert)
-		o.pair.Flush()
+		o.pair.Flush() // evaluates the condition, and sets o.passed
 		matches = o.passed
 	}
 	if !matches && !o.spec.Outer {
@@ -270,13 +275,16 @@ func (o *temporalJoin) join(row version, versions []version) {
 // Watermark implements operators.Operator. It joins the probe rows that are due, and removes obsolete versions.
 func (o *temporalJoin) Watermark(w flow.Watermark) bool {
 	now := o.ttl.Now()
+	// A key has a timer for each row, but one visit handles all its rows up to o.rounds.Horizon, so its other timers up
+	// to that time are skipped. The horizon is the watermark. If the output must stay roughly in the order of time, the
+	// horizon instead advances to the watermark in small steps, called rounds.
 	o.rounds.Begin(w.Time, o.spec.EmitInTimeOrder)
 	done := o.table.FireTimers(o.ctx, o.timers, w.Time, (*temporalState).empty, func(at flow.Time, key string, v *temporalState) {
 		if !o.rounds.IsFirstVisit(&v.round, at) {
 			return
 		}
 		versions := v.versions
-		if o.keys[0].HasNull(key) {
+		if o.keys[0].HasNull(key) { // a NULL key matches nothing
 			versions = nil
 		}
 		ready := v.waiting.TakeDue(byTime, func(row version) bool { return row.time <= o.rounds.Horizon })

@@ -16,11 +16,12 @@ import (
 const (
 	maxHeldValues  = 1 << 21
 	maxHeldWindows = 16
+	maxFreeWindows = 2
 )
 
 // heldWindow buffers the rows of both sides of one window.
 type heldWindow struct {
-	due   flow.Time
+	due   flow.Time // the watermark at which the window is joined
 	sides [2]chunks
 }
 
@@ -42,11 +43,11 @@ type windowJoin struct {
 	hashes               []uint64     // the key hash of each row of build
 	slots                []int32      // an open-addressing table of row numbers in build, plus 1; 0 is empty
 	probeHashes          []uint64     // the key hashes of the current chunk of the probe side
-	partners, matched    []int32      // see probe
+	partners, matched    []int32      // for each row of that chunk, its row in build; the rows that have one
 	buildColumns, result column.Batch // the build side's columns for the current chunk; both sides' columns
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It redirects both inputs to hold, unless state has a memory budget.
 func (j *windowJoin) Open(ctx *operators.Context) error {
 	err := j.symmetricJoin.Open(ctx)
 	if err != nil || ctx.State().Budgeted() { // held rows would be outside the budget
@@ -61,13 +62,13 @@ func (j *windowJoin) Open(ctx *operators.Context) error {
 	return nil
 }
 
-// hold buffers a batch from side s by window. Rows that are late, or whose window may be in keyed state, take the
-// ordinary path.
+// hold buffers a batch from side s by window. Rows that are late, or whose window may already be in keyed state, go to
+// processBatch of the symmetricJoin instead.
 func (j *windowJoin) hold(s int, b *column.Batch) {
 	side, part := &j.side[s], *b
-	ends := b.Columns[side.Rowtime].Ints
+	ends := b.Columns[side.Rowtime].Ints // the end of each row's window
 	for rows := rowdata.RowsOf(b); len(rows) > 0; rows = rows[len(part.Rows):] {
-		n := rowdata.RunLength(ends, rows)
+		n := rowdata.RunLength(ends, rows) // the leading rows that belong to one window
 		part.Rows = rows[:n]
 		due := rowdata.EpochTime(ends[rows[0]], side.unit, side.ToEpoch).Add(side.Keep)
 		if due <= max(j.storedUntil, j.wm) {
@@ -107,7 +108,7 @@ func (j *windowJoin) dropFirst() {
 		w.sides[s] = side[:0]
 	}
 	j.held = slices.Delete(j.held, 0, 1)
-	if len(j.free) < 2 {
+	if len(j.free) < maxFreeWindows {
 		j.free = append(j.free, w)
 	}
 }
@@ -143,6 +144,7 @@ func (j *windowJoin) joinWindow(w *heldWindow) {
 		rowdata.CopyRows(&j.buildColumns, &j.build, j.side[buildSide].layout.Form, j.partners)
 		copy(j.result.Columns[j.side[buildSide].firstColumn:], j.buildColumns.Columns)
 		copy(j.result.Columns[j.side[probeSide].firstColumn:], b.Columns)
+		// The result shares the probe chunk's columns, and selects only the matched rows. Emit applies the condition.
 		j.result.N, j.result.Rows = b.N, j.matched
 		j.emit.Emit(&j.result)
 	}
@@ -166,7 +168,7 @@ func (j *windowJoin) buildTable(s int, rows chunks) {
 		j.build.Gather(j.side[s].layout.Form, b, rowdata.RowsOf(b))
 		j.hashes = j.hash(j.hashes, s, b, rowdata.RowsOf(b))
 	}
-	j.slots = rowdata.Resize(j.slots, 1<<bits.Len(uint(2*j.build.N)))
+	j.slots = rowdata.Resize(j.slots, 1<<bits.Len(uint(2*j.build.N))) // a power of two, less than half full
 	clear(j.slots)
 	for r, h := range j.hashes {
 		at := j.firstSlot(h)
@@ -177,7 +179,8 @@ func (j *windowJoin) buildTable(s int, rows chunks) {
 	}
 }
 
-// firstSlot returns the slot at which linear probing for a hash starts.
+// firstSlot returns the slot at which linear probing for a hash starts. It scales the upper 32 bits to the table's
+// size.
 func (j *windowJoin) firstSlot(hash uint64) int { return int(hash >> 32 * uint64(len(j.slots)) >> 32) }
 
 // probe looks up a chunk of side s. It sets matched to the chunk's rows that have a partner, and partners[r] to the row
