@@ -22,5 +22,15 @@
 // internal/scratch, and embed the operator of operator.go. rowlog.go stores rows in blocks, in memory or on disk, and
 // partitions.go divides rows among such logs. keys.go hashes and compares key columns.
 //
+// Terms that all files use:
+//   - Side 0 of a join is the left input, and side 1 the right. The build side is the one in the hash table, and the
+//     probe side is the other. A candidate is a pair of rows that an index has found, and that has yet to be tested.
+//   - A log (rowLog) is an append-only sequence of rows, in blocks. It is sealed before it is read.
+//   - An operator accounts for its memory with its scratch space. Reserve may refuse, Take always succeeds, and Release
+//     gives memory back. Check aborts a long loop if the job is being stopped.
+//   - A form (rowdata.Form) lists the physical types of columns. A packed row is a row encoded as a string. A sort key
+//     is a string whose byte order is the order of the rows.
+//   - The final watermark, flow.MaxTime, marks the end of the input.
+//
 // The invariants of package exec apply.
 package batch

@@ -16,11 +16,15 @@ const (
 	slabGroups = column.BatchRows
 	// maxGroups keeps the slots of one groupTable within 32 bits of a hash.
 	maxGroups = 1 << 30
+	// stringHeaderBytes is the size of a string without its contents.
+	stringHeaderBytes = 16
 )
 
-// groupTable is a hash table that numbers groups in order of appearance, and holds their keys and accumulators.
+// groupTable is a hash table that numbers groups in order of appearance, and holds their keys and accumulators. The
+// accumulators of a group are one value of groupType, which is known only at run time. They are allocated in slabs that
+// never move, and are passed around as unsafe pointers.
 type groupTable struct {
-	form      rowdata.Form
+	form      rowdata.Form     // the physical types of the key
 	columns   []int            // the key columns of the input
 	groupType reflect.Type     // the type of a group's accumulators
 	n         int              // the number of groups
@@ -32,8 +36,10 @@ type groupTable struct {
 	shift uint // hash >> shift is the first slot to try
 
 	// Scratch memory of find.
-	hashes                 []uint64
-	groups, fresh, unequal []int32
+	hashes  []uint64
+	groups  []int32 // the result
+	fresh   []int32 // the rows that start a new group
+	unequal []int32 // the indexes into rows at which the hash led to a group with another key
 }
 
 // find returns the group of each of rows. It adds groups if insert is set, and otherwise returns -1 for rows without
@@ -41,7 +47,7 @@ type groupTable struct {
 // differ.
 func (t *groupTable) find(b *column.Batch, rows []int32, insert bool) []int32 {
 	t.groups = rowdata.Resize(t.groups, len(rows))
-	if len(t.form) == 0 {
+	if len(t.form) == 0 { // without a key, all rows are in group 0
 		clear(t.groups)
 		if t.n == 0 {
 			t.add(b, rows[:1])
@@ -62,9 +68,10 @@ func (t *groupTable) find(b *column.Batch, rows []int32, insert bool) []int32 {
 		}
 		if slots[at] == 0 && insert {
 			t.fresh = append(t.fresh, rows[i])
-			slots[at] = h>>32<<32 | uint64(t.n+len(t.fresh))
+			slots[at] = h>>32<<32 | uint64(t.n+len(t.fresh)) // the group that add creates below
 		}
-		groups[i] = max(0, int32(slots[at])-1) // an empty slot gives group 0, whose key then differs
+		// If the slot is empty, assume group 0. The comparison below then fails, and findOne returns -1.
+		groups[i] = max(0, int32(slots[at])-1)
 	}
 	t.add(b, t.fresh)
 	for k, p := range t.form {
@@ -115,7 +122,7 @@ func (t *groupTable) add(b *column.Batch, rows []int32) {
 			copies.WriteString(s)
 			texts[i] = copies.String()[copies.Len()-len(s):]
 		}
-		t.textBytes += int64(size + 16*len(texts))
+		t.textBytes += int64(size + stringHeaderBytes*len(texts))
 	}
 	t.n += len(rows)
 	for len(t.slabs)*slabGroups < t.n {
@@ -127,7 +134,7 @@ func (t *groupTable) add(b *column.Batch, rows []int32) {
 	}
 }
 
-// grow makes room for n groups in slots.
+// grow makes room for n groups in slots, which is kept at most two thirds full.
 func (t *groupTable) grow(n int) {
 	if n+n/2 < len(t.slots) {
 		return

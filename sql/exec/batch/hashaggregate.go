@@ -60,7 +60,8 @@ func (g *hashAggregate) Ports() ([]operators.InputPort, []operators.OutputPort) 
 	return []operators.InputPort{&g.in}, []operators.OutputPort{&g.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It estimates the memory of a group and of a row, by which makeRoom decides when
+// the table is full.
 func (g *hashAggregate) Open(ctx *operators.Context) error {
 	g.space.Space = ctx.OpenScratch()
 	g.emit = g.out.Emitter()
@@ -113,7 +114,8 @@ func (g *hashAggregate) processBatch(b *column.Batch) {
 		if g.overflow == nil && len(g.spec.Keys) > 0 && !g.makeRoom(len(rows)) {
 			g.overflow = g.space.newPartitions(g.form, g.spec.Keys, g.depth)
 		}
-		groups := g.table.find(b, rows, g.overflow == nil)
+		addGroups := g.overflow == nil
+		groups := g.table.find(b, rows, addGroups) // -1 for a row whose group is not in the table
 		if g.overflow != nil {
 			g.present, g.absent = g.present[:0], g.absent[:0]
 			for i, r := range rows {
@@ -129,7 +131,7 @@ func (g *hashAggregate) processBatch(b *column.Batch) {
 		}
 		if len(g.spec.Aggregates) > 0 {
 			g.accs = g.table.accumulators(g.accs, groups)
-			g.aggs.Add(g.accs, b, rows, nil)
+			g.aggs.Add(g.accs, b, rows, nil) // no ops: all rows are inserts
 			g.collected += g.rowBytes * int64(len(rows))
 		}
 	})
@@ -141,7 +143,7 @@ func (g *hashAggregate) makeRoom(n int) bool {
 	needed := int64(t.n+n)*g.groupBytes + t.textBytes + g.collected - g.reserved
 	switch {
 	case needed <= 0:
-	case t.n == 0:
+	case t.n == 0: // exceed the budget if necessary, so that each pass completes some groups
 		g.space.Take(needed)
 		g.reserved += needed
 	case t.n+n <= maxGroups && g.space.Reserve(needed):
@@ -185,6 +187,7 @@ func (g *hashAggregate) Watermark(w flow.Watermark) bool {
 	}
 	g.done = true
 	if g.spec.EmitIfEmpty && g.table.n == 0 {
+		// An aggregation without GROUP BY has one result row even for an empty input. Its group has no key to read.
 		g.table.add(nil, []int32{0})
 	}
 	g.emitAll()

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file indexes the build side of a hash join. Most joins have one index, on the join key. A condition with
+// alternatives, such as l.a = r.a OR l.b = r.b, has one for each alternative.
+
 const (
 	// indexRowBytes is an upper estimate of the memory that a hashIndex takes for a row.
 	indexRowBytes = 32
@@ -18,12 +21,16 @@ const (
 	denseFactor, denseSpan = 96, 1 << 20
 )
 
-// planIndexes defines one index of a hash join: which rows of the two sides are candidates for each other.
+// noColumn stands for no column in indexKeys.onlyNull.
+const noColumn = -1
+
+// indexKeys defines one index of a hash join: which rows of the two sides are candidates for each other.
 type indexKeys struct {
-	columns  [2][]int // of the left and the right side
+	columns  [2][]int // the key columns of the left and of the right side
 	form     rowdata.Form
 	nullSafe []bool // for each key, whether NULL matches NULL
-	// onlyNull has for each side a column that must be NULL, or -1. NOT IN needs it.
+	// onlyNull restricts a side to the rows in which the given column is NULL, unless it is noColumn. NOT IN needs such
+	// an index, because there a NULL is a candidate for every row of the other side.
 	onlyNull [2]int
 	// ranged narrows the candidates within a key to a range of values; nil for no range.
 	ranged *keyRange
@@ -31,27 +38,29 @@ type indexKeys struct {
 
 // usable returns the rows of side s that can have candidates, given their NULLs. The result may use the memory of *buf.
 func (k *indexKeys) usable(s int, b *column.Batch, rows []int32, buf *[]int32) []int32 {
-	keep := func(c *column.Column, null bool) {
+	// keep narrows rows to those in which c is NULL, or to those in which it is not.
+	const nulls, nonNulls = true, false
+	keep := func(c *column.Column, wantNull bool) {
 		*buf = rowdata.Resize(*buf, len(rows))
 		n := 0
 		for _, r := range rows {
 			(*buf)[n] = r
-			if c.Null(int(r)) == null {
+			if c.Null(int(r)) == wantNull {
 				n++
 			}
 		}
 		rows = (*buf)[:n]
 	}
-	if k.onlyNull[s] >= 0 {
-		keep(&b.Columns[k.onlyNull[s]], true)
+	if k.onlyNull[s] != noColumn {
+		keep(&b.Columns[k.onlyNull[s]], nulls)
 	}
 	if k.ranged != nil {
-		keep(&b.Columns[k.ranged.columns[s]], false)
+		keep(&b.Columns[k.ranged.columns[s]], nonNulls)
 	}
 	for i, at := range k.columns[s] {
 		c := &b.Columns[at]
 		if c.Nulls != nil && !k.nullSafe[i] {
-			keep(c, false)
+			keep(c, nonNulls)
 		}
 	}
 	return rows
@@ -70,12 +79,12 @@ type hashIndex struct {
 	dense []denseWord
 	heads []int32
 
-	// Other keys have an open-addressing table. A slot holds 32 bits of the hash, and the first link. Keys must still be
-	// compared.
+	// Other keys have an open-addressing table. The upper half of a slot is a 32-bit tag of the hash, and the lower
+	// half is the first link. An empty slot is 0. Different keys may share a chain, so keys must still be compared.
 	slots []uint64
-	shift uint
+	shift uint // hash >> shift is the first slot to try
 
-	// An index with a range has its rows sorted instead: see rangeindex.go. Keys must still be compared.
+	// An index with a range has its rows sorted by key hash and value, for binary search. Keys must still be compared.
 	sorted []rangeEntry
 	values []int64 // the range column of the build side
 	highs  []int64 // for each row of the last lookup, the upper bound of its range
@@ -118,6 +127,7 @@ func (x *hashIndex) fillDense(values []int64, rows []int32) bool {
 	if len(rows) == 0 || span >= max(denseFactor*uint64(len(rows)), denseSpan) {
 		return false
 	}
+	// Set the bit of each value, count the set bits before each word, and then chain the rows of each value.
 	dense := make([]denseWord, span/64+1)
 	for _, r := range rows {
 		v := uint64(values[r] - low)
@@ -146,7 +156,7 @@ func (w *denseWord) headIndex(v uint64) int32 {
 
 // fillSlots builds the open-addressing table.
 func (x *hashIndex) fillSlots(b *column.Batch, all []int32) {
-	width := bits.Len(uint(len(all) + len(all)/2 + 1))
+	width := bits.Len(uint(len(all) + len(all)/2 + 1)) // the table is at most two thirds full
 	x.slots = make([]uint64, 1<<width)
 	x.shift = uint(64 - width)
 	for rows := range slices.Chunk(all, column.BatchRows) {
@@ -154,7 +164,7 @@ func (x *hashIndex) fillSlots(b *column.Batch, all []int32) {
 		for i, h := range x.hashes {
 			slot := x.slot(h)
 			x.next[rows[i]] = int32(*slot)
-			*slot = (h^h>>32)<<32 | uint64(rows[i]+1)
+			*slot = (h^h>>32)<<32 | uint64(rows[i]+1) // the tag, and the new first link
 		}
 	}
 }
@@ -171,7 +181,7 @@ func (x *hashIndex) slot(h uint64) *uint64 {
 
 // lookup returns the rows of the probe side that have candidates, and the first link for each. It writes them to found
 // and links, whose capacity must be at least len(rows).
-func (x *hashIndex) lookup(b *column.Batch, rows, found, links []int32) (_, _ []int32) {
+func (x *hashIndex) lookup(b *column.Batch, rows, found, links []int32) (foundRows, firstLinks []int32) {
 	probe := 1 - x.side
 	n := 0
 	rows = x.usable(probe, b, rows, &x.rows)
@@ -189,6 +199,7 @@ func (x *hashIndex) lookup(b *column.Batch, rows, found, links []int32) (_, _ []
 		}
 		return found[:n], links[:n]
 	}
+	// The bitmap: first select the rows whose bit is set, without branching on the bit. Then fetch their links.
 	values, dense, low := b.Columns[x.columns[probe][0]].Ints, x.dense, x.low
 	for _, r := range rows {
 		v := uint64(values[r] - low)
@@ -204,8 +215,9 @@ func (x *hashIndex) lookup(b *column.Batch, rows, found, links []int32) (_, _ []
 	return found[:n], links[:n]
 }
 
-// skipMarked returns the first link from link on whose row is not marked, and unlinks the marked rows after link. That
-// keeps a semi join linear when both sides have a hot key.
+// skipMarked follows a chain from link, and returns the first link whose row is not marked, or 0. A semi or anti join
+// marks the build rows that have a match, and need not visit them again. The skipped rows are made to point at the
+// result, which keeps the join linear when both sides have a hot key.
 func (x *hashIndex) skipMarked(link int32, marked []bool) int32 {
 	if link == 0 || !marked[link-1] {
 		return link
@@ -214,7 +226,7 @@ func (x *hashIndex) skipMarked(link int32, marked []bool) int32 {
 	for to != 0 && marked[to-1] {
 		to = x.next[to-1]
 	}
-	for link != to { // update all of them, because a range may start at any
+	for link != to { // shorten the path from each skipped row, because a lookup by range may start at any of them
 		link, x.next[link-1] = x.next[link-1], to
 	}
 	return to

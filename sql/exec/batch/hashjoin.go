@@ -13,8 +13,9 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// HashJoinSpec describes a join of two bounded inputs without retractions. Of the JoinSpec it uses Kind, the Types and Keys of
-// both sides, NullSafe, Condition, Band and AnyOf. Without keys, Band or AnyOf it tests all pairs.
+// HashJoinSpec describes a join of two bounded inputs without retractions. Of the JoinSpec it uses Kind, the Types and
+// Keys of both sides, NullSafe, Condition, Band and AnyOf. Band and AnyOf are parts of the condition that an index can
+// serve: planIndexes has examples. Without them and without keys, the join tests all pairs.
 type HashJoinSpec struct {
 	opspec.JoinSpec
 	// BuildLeft builds the hash table on the left input instead of the right. Any kind of join can build on either side.
@@ -24,7 +25,8 @@ type HashJoinSpec struct {
 	// Broadcast means that every subtask receives the whole build side, and any part of the probe side. It requires
 	// CanBroadcast.
 	Broadcast bool
-	// Filters receive the keys of the build side. They require NeedsMatch of the probe side.
+	// Filters receive the keys of the build side, and drop probe rows upstream that cannot match. They require
+	// NeedsMatch of the probe side.
 	Filters []*RuntimeFilter
 }
 
@@ -36,10 +38,13 @@ func (s *HashJoinSpec) BuildInput() int {
 	return 1
 }
 
-// CanBroadcast reports whether the build side can be broadcast: the join never emits one of its rows without a partner.
+// CanBroadcast reports whether the build side can be broadcast. It cannot if the join emits build rows on their own, as
+// an outer, semi or anti join does, because no subtask would know all matches of such a row.
 func (s *HashJoinSpec) CanBroadcast() bool { return !s.Kind.Keeps(s.BuildInput()) }
 
-// NeedsMatch reports whether the unmatched rows of an input have no effect on the result.
+// NeedsMatch reports whether the unmatched rows of an input have no effect on the result. That holds for an input whose
+// rows are emitted only in pairs. It also holds in a semi join, which emits left rows on their own, but only matched
+// ones.
 func (s *HashJoinSpec) NeedsMatch(input int) bool {
 	return !s.Kind.Keeps(input) || s.Kind == opspec.Semi
 }
@@ -61,10 +66,10 @@ type hashJoin struct {
 	indexDefs []*indexKeys // one for each index of a table
 	space     workspace
 	logs      [2]*rowLog
-	done      bool           // both inputs have ended
-	rounds    []*filterRound // one for each of spec.Filters
-	published bool           // the filters have received the build side's keys
-	table     *joinTable     // set while the probe side streams
+	done      bool             // both inputs have ended
+	filters   []*filterAttempt // the shared state of each of spec.Filters
+	published bool             // the filters have received the build side's keys
+	table     *joinTable       // set while the probe side streams
 	emit      func(b *column.Batch)
 	test      opspec.Filter // nil for no condition
 
@@ -105,7 +110,8 @@ func (j *hashJoin) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&j.in[0], &j.in[1]}, []operators.OutputPort{&j.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. Each input goes to its log, until EndInput has built the table. From then on only
+// probe rows arrive, and they are joined at once.
 func (j *hashJoin) Open(ctx *operators.Context) error {
 	j.space.Space = ctx.OpenScratch()
 	j.emit = j.out.Emitter()
@@ -114,11 +120,11 @@ func (j *hashJoin) Open(ctx *operators.Context) error {
 		j.test = j.spec.Condition(opspec.NewRuntime(ctx))
 	}
 	for _, f := range j.spec.Filters {
-		parts := ctx.Parallelism
+		parts := ctx.Parallelism // how many subtasks must contribute their keys to the filter
 		if j.spec.Broadcast {
 			parts = 1
 		}
-		j.rounds = append(j.rounds, f.open(ctx, parts))
+		j.filters = append(j.filters, f.open(ctx, parts))
 	}
 	width := len(j.forms[0]) + len(j.forms[1])
 	j.pairs.Columns, j.padded.Columns = make([]column.Column, width), make([]column.Column, width)
@@ -137,14 +143,20 @@ func (j *hashJoin) Open(ctx *operators.Context) error {
 	return nil
 }
 
-// planIndexes lists the indexes that together find all candidates of a row. An OR has one for each branch. NOT IN has
-// three: equal values, NULLs on the left, and NULLs on the right.
+// planIndexes lists the indexes that together find all candidates of a row. Each index covers the join key, and may
+// narrow the candidates further by a part of the condition:
+//   - spec.Band is a range of time, as in l.ts BETWEEN r.ts - INTERVAL '1' MINUTE AND r.ts. It gives one index, in
+//     which the rows of a key are sorted by time.
+//   - spec.AnyOf lists comparisons of which at least one must hold, as in l.a = r.a OR l.b < r.b. Each gets an index.
+//     An equality adds its column to the key, and an inequality sorts the rows of a key by its column.
+//   - A comparison with OrNull also holds if either value is NULL, as l.a NOT IN (SELECT r.a ...) requires. It gets two
+//     more indexes: one that pairs the left NULLs with all right rows of their key, and one for the reverse.
 func (j *hashJoin) planIndexes() (all []*indexKeys) {
-	plain := indexKeys{
+	plain := indexKeys{ // the index on the join key alone
 		columns:  j.keys,
 		form:     rowdata.Project(j.forms[0], j.keys[0]),
 		nullSafe: make([]bool, len(j.keys[0])),
-		onlyNull: [2]int{-1, -1},
+		onlyNull: [2]int{noColumn, noColumn},
 	}
 	copy(plain.nullSafe, j.spec.NullSafe)
 	band := j.spec.Band
@@ -158,27 +170,28 @@ func (j *hashJoin) planIndexes() (all []*indexKeys) {
 	for _, c := range j.spec.AnyOf {
 		for s, at := range c.Columns {
 			if c.OrNull {
-				nulls := plain
-				nulls.onlyNull[s] = at
-				all = append(all, &nulls)
+				nullRows := plain
+				nullRows.onlyNull[s] = at
+				all = append(all, &nullRows)
 			}
 		}
-		branch := plain
-		all = append(all, &branch)
+		compared := plain // the index for c, which the rest of the loop completes
+		all = append(all, &compared)
 		if c.Op != "=" {
-			branch.ranged = &keyRange{c.Columns, c.Bounds}
+			compared.ranged = &keyRange{c.Columns, c.Bounds}
 			continue
 		}
 		for s, at := range c.Columns {
-			branch.columns[s] = append(slices.Clone(j.keys[s]), at)
+			compared.columns[s] = append(slices.Clone(j.keys[s]), at)
 		}
-		branch.form = rowdata.Project(j.forms[0], branch.columns[0])
-		branch.nullSafe = append(slices.Clone(plain.nullSafe), false)
+		compared.form = rowdata.Project(j.forms[0], compared.columns[0])
+		compared.nullSafe = append(slices.Clone(plain.nullSafe), false) // in the added column, NULL equals nothing
 	}
 	return all
 }
 
-// cost returns the memory that a table of the given rows needs.
+// cost returns the memory that a table of the given rows needs: their columns, and for each row a byte in marked and an
+// entry in each index.
 func (j *hashJoin) cost(size blockSize) int64 {
 	return size.bytes + int64(size.rows)*int64(1+indexRowBytes*len(j.indexDefs))
 }
@@ -202,14 +215,15 @@ func (j *hashJoin) EndInput(s int) {
 	}
 	j.table = j.buildTable(s, build, 0, len(build.blocks), build.total)
 	build.log.Free()
+	// Join the probe rows that arrived before the build side ended.
 	j.logs[1-s].drain(j.probeBatch)
 }
 
 // publishFilters passes the keys of the sealed build side to the runtime filters, once.
 func (j *hashJoin) publishFilters() {
 	s := j.spec.BuildInput()
-	for i := 0; !j.published && i < len(j.rounds); i++ {
-		j.rounds[i].publish(j.logs[s], j.keys[s][j.spec.Filters[i].Key])
+	for i := 0; !j.published && i < len(j.filters); i++ {
+		j.filters[i].publish(j.logs[s], j.keys[s][j.spec.Filters[i].Key])
 	}
 	j.published = true
 }
@@ -254,6 +268,7 @@ func (j *hashJoin) buildTable(s int, l *rowLog, from, to int, size blockSize) *j
 		t.indexes = append(t.indexes, newHashIndex(keys, s, &t.rows))
 	}
 	if j.spec.Kind.Keeps(s) {
+		// Rows of this side may be emitted on their own, depending on whether they have a match.
 		t.marked = make([]bool, t.rows.N)
 	}
 	return t
@@ -265,17 +280,19 @@ func (j *hashJoin) finishTable(t *joinTable) {
 	if t.marked != nil {
 		var selected column.Batch
 		rowRanges(t.rows.N, func(rows []int32) {
-			rows = slices.DeleteFunc(rows, func(r int32) bool { return t.marked[r] != (j.spec.Kind == opspec.Semi) })
+			wantMatched := j.spec.Kind == opspec.Semi
+			rows = slices.DeleteFunc(rows, func(r int32) bool { return t.marked[r] != wantMatched })
 			if len(rows) > 0 {
 				rowdata.CopyRows(&selected, &t.rows, j.forms[t.side], rows)
-				j.emitPadded(t.side, &selected, nil)
+				j.emitPadded(t.side, &selected, nil) // nil selects all rows
 			}
 		})
 	}
 	j.space.Release(t.bytes)
 }
 
-// Watermark implements operators.Operator.
+// Watermark implements operators.Operator. The final watermark completes the join. If the probe side has streamed, only
+// build rows without a partner remain. Otherwise both inputs are still in their logs, and are joined now.
 func (j *hashJoin) Watermark(w flow.Watermark) bool {
 	if w.Time != flow.MaxTime || j.done {
 		return true
@@ -287,7 +304,8 @@ func (j *hashJoin) Watermark(w flow.Watermark) bool {
 		j.logs[0].seal()
 		j.logs[1].seal()
 		j.publishFilters()
-		j.joinLogs(j.logs, 0, 0)
+		const depth, previousCost = 0, 0 // nothing has been partitioned yet
+		j.joinLogs(j.logs, depth, previousCost)
 	}
 	j.table, j.logs = nil, [2]*rowLog{}
 	_ = j.space.Close() // nothing is read from the file any more
@@ -301,8 +319,8 @@ func (j *hashJoin) Snapshot(_ *state.Snapshot, b flow.Barrier) error {
 
 // Close implements operators.Operator.
 func (j *hashJoin) Close() error {
-	for i, r := range j.rounds { // the spec outlives the job
-		j.spec.Filters[i].round.CompareAndSwap(r, nil)
+	for i, r := range j.filters { // the spec outlives the job, and must not keep the filters' memory alive
+		j.spec.Filters[i].current.CompareAndSwap(r, nil)
 	}
 	return j.space.Close()
 }

@@ -11,6 +11,10 @@ import (
 
 // Probing is vectorized. It collects candidate pairs, and then compares keys, tests the condition and copies values
 // column by column.
+//
+// An index chains the build rows of a key. A link is a row number plus 1, x.next[link-1] is the next link, and 0 ends the
+// chain. A lookup returns found, the probe rows that have a chain, and links, the first link for each. Candidate pair i is
+// row j.candidates[0][i] of the left side with row j.candidates[1][i] of the right.
 
 // probe joins a batch of the probe side with a table. It emits the matching pairs, and records the matched rows of b in
 // hits, and those of the table in t.marked.
@@ -27,7 +31,8 @@ func (j *hashJoin) probe(t *joinTable, b *column.Batch, hits []bool) {
 	})
 }
 
-// allPairs visits all candidates of the found rows. A semi or anti join skips those that are already marked.
+// allPairs visits all candidates of the found rows, and passes them to matchCandidates a batch at a time. A semi or
+// anti join gets here if it builds on its left side. It skips the build rows that already have a match.
 func (j *hashJoin) allPairs(t *joinTable, x *hashIndex, b *column.Batch, found, links []int32, hits []bool) {
 	probes, builds := j.candidates[1-t.side], j.candidates[t.side]
 	n := 0
@@ -57,7 +62,7 @@ func (j *hashJoin) allPairs(t *joinTable, x *hashIndex, b *column.Batch, found, 
 // untilFirst is for a semi or anti join that probes with its left side, where one match decides a row. It visits the
 // candidates in rounds of doubling size, and drops a row as soon as it has a match.
 func (j *hashJoin) untilFirst(t *joinTable, x *hashIndex, b *column.Batch, found, links []int32, hits []bool) {
-	if x.dense != nil && j.test == nil {
+	if x.dense != nil && j.test == nil { // a bitmap index finds only equal keys, so each found row has a match
 		for _, r := range found {
 			hits[r] = true
 		}
@@ -88,19 +93,21 @@ func (j *hashJoin) untilFirst(t *joinTable, x *hashIndex, b *column.Batch, found
 func (j *hashJoin) matchCandidates(t *joinTable, x *hashIndex, b *column.Batch, n int, hits []bool) {
 	var sides [2]*column.Batch
 	sides[t.side], sides[1-t.side] = &t.rows, b
-	if x.dense == nil {
+	if x.dense == nil { // other indexes go by hash, and may pair different keys
 		n = j.dropUnequal(x, sides, n)
 	}
 	if j.spec.Kind < opspec.Semi && x != t.indexes[0] {
+		// A pair that several indexes find must be emitted only once.
 		n = j.dropRepeated(x, sides, n)
 	}
 	j.space.Check()
 	if n == 0 {
 		return
 	}
-	passed := rowdata.Identity[:n]
+	passed := rowdata.Identity[:n] // 0 to n-1: all candidates, until the condition narrows them
 	j.pairs.N, j.pairs.Rows = n, nil
 	if j.test != nil || j.spec.Kind < opspec.Semi {
+		// The condition or the output needs the pairs' values: the left columns, then the right.
 		columns := j.pairs.Columns
 		for s, side := range sides {
 			for k, p := range j.forms[s] {
@@ -153,18 +160,19 @@ func (j *hashJoin) dropUnequal(x *hashIndex, sides [2]*column.Batch, n int) int 
 	return n
 }
 
-// emitUnpaired emits the rows of side s that are in the result without a partner, once all their matches are known.
+// emitUnpaired emits the rows of side s that are in the result without a partner: the matched rows of a semi join, or
+// the unmatched rows of an outer or anti join. hits must have all matches of the rows of b.
 func (j *hashJoin) emitUnpaired(s int, b *column.Batch, hits []bool) {
 	if !j.spec.Kind.Keeps(s) {
 		return
 	}
 	rows := rowdata.RowsOf(b)
-	wanted := j.spec.Kind == opspec.Semi
+	wantMatched := j.spec.Kind == opspec.Semi
 	n := 0
 	j.selected = rowdata.Resize(j.selected, len(rows))
 	for _, r := range rows {
 		j.selected[n] = r
-		if hits[r] == wanted {
+		if hits[r] == wantMatched {
 			n++
 		}
 	}
@@ -187,6 +195,7 @@ func (j *hashJoin) emitPadded(s int, b *column.Batch, rows []int32) {
 	}
 	copy(own, b.Columns)
 	if len(other) > 0 {
+		// Set the first b.N bits of the NULL bitmap, which all padded columns share.
 		j.nulls.Nulls = rowdata.Resize(j.nulls.Nulls, (b.N+63)/64)
 		for i := range j.nulls.Nulls {
 			j.nulls.Nulls[i] = ^uint64(0) >> max(0, 64*(i+1)-b.N)

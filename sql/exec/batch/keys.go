@@ -22,8 +22,8 @@ func hashKeys(to []uint64, key rowdata.Form, b *column.Batch, columns []int, row
 			v := uint64(rowdata.NullMark)
 			s := c.Texts[r]
 			switch {
-			case c.Nulls != nil && c.Null(int(r)):
-			case len(s) == 1: // flags and status codes
+			case c.Nulls != nil && c.Null(int(r)): // v stays the hash of NULL
+			case len(s) == 1: // a flag or status code: its byte is cheaper than a string hash
 				v = uint64(s[0])
 			default:
 				v = flow.HashString(s)
@@ -34,7 +34,8 @@ func hashKeys(to []uint64, key rowdata.Form, b *column.Batch, columns []int, row
 	return to
 }
 
-// appendUnequal appends to found each i for which row a[i] of c and row b[i] of d are not equal as keys.
+// appendUnequal compares the columns c and d, both of physical type p, at pairs of rows. It appends to found each i for
+// which row a[i] of c differs from row b[i] of d. Two NULLs count as equal.
 func appendUnequal(found []int32, c, d *column.Column, p types.Physical, a, b []int32) []int32 {
 	b = b[:len(a)]
 	noNulls := c.Nulls == nil && d.Nulls == nil
@@ -50,6 +51,7 @@ func appendUnequal(found []int32, c, d *column.Column, p types.Physical, a, b []
 		x, y := c.Texts, d.Texts
 		for i, r := range a {
 			s, t := x[r], y[b[i]]
+			// This is s != t, with a shortcut for equal strings of one byte.
 			if (len(s) != 1 || len(t) != 1 || s[0] != t[0]) && s != t {
 				found = append(found, int32(i))
 			}

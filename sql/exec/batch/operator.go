@@ -57,7 +57,8 @@ func (o *blockingOperator) Watermark(w flow.Watermark) bool {
 	return true
 }
 
-// Snapshot implements operators.Operator.
+// Snapshot implements operators.Operator. A batch operator stores nothing, and refuses a checkpoint before its input
+// ends.
 func (o *blockingOperator) Snapshot(_ *state.Snapshot, b flow.Barrier) error {
 	return operators.BatchSnapshot(b)
 }
@@ -84,12 +85,13 @@ func rowChunks(b *column.Batch, visit func(rows []int32)) {
 	}
 }
 
-// eachPartitioned visits sorted records whose keys start with a packed partition key. index counts from 0 in each
-// partition.
+// eachPartitioned visits sorted records whose keys start with a packed partition key, of the form key. index is the
+// record's position in its partition, from 0.
 func eachPartitioned(sorted *scratch.Cursor[scratch.Record], key rowdata.Form, visit func(index int, r scratch.Record)) {
 	partition, index := "", 0
 	for r, ok := sorted.Next(); ok; r, ok = sorted.Next() {
 		if index == 0 || !strings.HasPrefix(r.Key(), partition) {
+			// A new partition begins. Its key is the prefix up to the end of the last key column.
 			partition, index = r.Key()[:key.Offset(r.Key(), len(key))], 0
 		}
 		visit(index, r)

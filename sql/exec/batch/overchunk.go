@@ -5,7 +5,8 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// chunk holds the sorted rows of one or more whole partitions.
+// chunk holds the sorted rows of one or more whole partitions, which OVER evaluates together. Its rows are numbered
+// from 0.
 type chunk struct {
 	batch column.Batch // all rows, if log is nil
 	log   *rowLog      // the rows, if they exceed one batch
@@ -41,7 +42,7 @@ func (c *chunkCursor) reset(ch *chunk) {
 	if c.log != nil {
 		c.batch = &c.read
 		c.read.N = 0
-		c.block = -1
+		c.block = -1 // no block is loaded yet
 	}
 }
 
@@ -50,6 +51,7 @@ func (c *chunkCursor) seek(k int) int {
 	if k >= c.first && k < c.first+c.batch.N {
 		return k - c.first
 	}
+	// Only a chunk in a log gets here. Step backward or forward to the block with row k.
 	blocks := c.log.blocks
 	c.block = max(c.block, 0)
 	for k < c.first {

@@ -13,9 +13,9 @@ const partitionBits = 4
 type partitions struct {
 	logs   [1 << partitionBits]*rowLog
 	rows   [1 << partitionBits][]int32 // scratch memory of add
-	keys   []int
-	key    rowdata.Form
-	seed   uint64 // differs for each depth
+	keys   []int                       // the key columns
+	key    rowdata.Form                // their physical types
+	seed   uint64                      // differs for each depth
 	hashes []uint64
 }
 
@@ -28,6 +28,8 @@ func (w *workspace) newPartitions(form rowdata.Form, keys []int, depth int) *par
 	return p
 }
 
+// add appends each of rows to the log of its partition. It mixes the seed into the key's hash, and takes the upper
+// bits.
 func (p *partitions) add(b *column.Batch, rows []int32) {
 	p.hashes = hashKeys(p.hashes, p.key, b, p.keys, rows)
 	for i, h := range p.hashes {

@@ -9,10 +9,15 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file extends hashIndex to inequalities, such as l.b < r.b or a range of time. The build rows of a key are
+// chained in the order of the compared column. A lookup finds the start of its range by binary search, and the caller
+// follows the chain until beyondRange. A link of a chain is a row number plus 1, and x.next has the next link for each
+// row.
+
 // keyRange lets a hash join find candidates by a range of values within a key. It bounds an integer column of one side
 // by a column of the other.
 type keyRange struct {
-	columns [2]int
+	columns [2]int // the compared column of each side
 	// bounds returns the values of the other side that may match a value of side s, inclusive.
 	bounds func(s int, value int64) (low, high int64)
 }
@@ -45,9 +50,9 @@ func (x *hashIndex) fillSorted(b *column.Batch, all []int32) {
 	}
 }
 
-// lookupSorted is lookup for an index with a range. A link leads to the lowest value in the range, and beyondRange
-// detects its end.
-func (x *hashIndex) lookupSorted(b *column.Batch, rows, found, links []int32) (_, _ []int32) {
+// lookupSorted returns the probe rows that have a candidate in their range, and for each the link to the candidate with
+// the lowest value. It writes them to found and links, and records the end of each range for beyondRange.
+func (x *hashIndex) lookupSorted(b *column.Batch, rows, found, links []int32) (foundRows, firstLinks []int32) {
 	probe := 1 - x.side
 	n := 0
 	x.hashes = hashKeys(x.hashes, x.form, b, x.columns[probe], rows)
@@ -75,10 +80,13 @@ func (x *hashIndex) beyondRange(link, r int32) bool {
 	return x.values != nil && x.values[link-1] > x.highs[r]
 }
 
-// isCandidate reports whether this index finds a pair of rows whose join keys are equal.
+// isCandidate reports whether this index finds a pair of rows, which is given as a row number in each of sides. A join
+// with one index for each alternative of an OR uses it to emit a pair only once. The pair's join keys are known to be
+// equal, so only what the index adds to them is checked: a column that must be NULL, a range, or one more key column,
+// the last.
 func (k *indexKeys) isCandidate(sides [2]*column.Batch, pair [2]int32) bool {
 	for s, at := range k.onlyNull {
-		if at >= 0 {
+		if at != noColumn {
 			return sides[s].Columns[at].Null(int(pair[s]))
 		}
 	}

@@ -18,14 +18,18 @@ type workspace struct {
 	words []int64 // the block that is being encoded
 }
 
-// rowLog stores rows in order, in memory or in a temporary file. A block consists of 64-bit words: the number of rows,
-// and for each column the length of its null bitmap, the bitmap, and a word for each row. For strings that word is the
-// length, and their bytes follow.
+// rowLog stores rows in order, in memory or in a temporary file. It encodes them in blocks of 64-bit words:
+//
+//	the number of rows
+//	for each column:
+//	    the number of words in its null bitmap, and the bitmap
+//	    a word for each row: its value, or the length of its string
+//	    for strings, the bytes of all of them, padded to a whole word
 type rowLog struct {
 	form    rowdata.Form
 	space   *workspace
 	log     *scratch.Log
-	blocks  []blockSize
+	blocks  []blockSize // the size of each block in log
 	total   blockSize
 	pending column.Batch // rows that are not in a block yet
 	bytes   int64        // the memory of pending
@@ -55,11 +59,11 @@ func (l *rowLog) add(b *column.Batch, rows []int32) {
 			l.bytes += 8 * int64(n)
 			if p == types.Texts {
 				for _, s := range c.Texts[l.pending.N:] {
-					l.bytes += 8 + int64(len(s))
+					l.bytes += 8 + int64(len(s)) // a string header has a second word
 				}
 			}
 		}
-		l.pending.N = l.pending.N + n
+		l.pending.N += n
 		rows = rows[n:]
 		if l.pending.N == column.BatchRows || l.bytes >= rowBlockBytes {
 			l.flush()
@@ -85,7 +89,7 @@ func (l *rowLog) flush() {
 			size := 0
 			for _, s := range c.Texts {
 				w = append(w, int64(len(s)))
-				size = size + len(s)
+				size += len(s)
 			}
 			from := len(w)
 			w = append(w, make([]int64, (size+7)/8)...)
@@ -138,10 +142,10 @@ func (l *rowLog) read(i int, b *column.Batch, buf *[]byte) {
 	w = w[1:]
 	for k, p := range l.form {
 		c := &b.Columns[k]
-		nulls := 1 + int(w[0])
-		c.Nulls = recast[uint64](w[1:nulls])
-		values := w[nulls : nulls+n : nulls+n]
-		w = w[nulls+n:]
+		valuesAt := 1 + int(w[0]) // the values follow the length of the null bitmap, and the bitmap
+		c.Nulls = recast[uint64](w[1:valuesAt])
+		values := w[valuesAt : valuesAt+n : valuesAt+n]
+		w = w[valuesAt+n:]
 		switch p {
 		case types.Ints:
 			c.Ints = values

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// A runtime filter has three steps. Each subtask of the join registers with open. When its build side has ended, it
+// contributes its keys with publish, and the last subtask to do so builds a keySet. The operator runtimeFilters,
+// upstream of the probe side, picks that set up in resolve, and from then on drops the rows whose key is not in it.
+
 const (
 	// maxFilterKeys is the largest build side, in rows, that gets a runtime filter. A larger filter would miss the
 	// processor's caches.
@@ -31,19 +35,20 @@ const (
 // of the join must be in this process. Otherwise it passes all rows.
 type RuntimeFilter struct {
 	// Key is the index among the join's keys. That key must not be null-safe.
-	Key   int
-	round atomic.Pointer[filterRound]
+	Key     int
+	current atomic.Pointer[filterAttempt] // shared by the subtasks of the join and of the filtering operator
 }
 
-// filterRound is the state of a RuntimeFilter in one attempt of a job.
-type filterRound struct {
-	run               string
-	attempt           flow.Attempt
-	parts             []filterPart  // one for each subtask of the join, or just one if each has the whole build side
-	opened, published atomic.Int32  // the subtasks that have opened; the parts that are published
-	claimed           atomic.Int32  // the next index in parts
-	ready             chan struct{} // closed when all parts are published, and set is final
-	set               *keySet       // nil passes all rows
+// filterAttempt is the state of a RuntimeFilter in one attempt of a job.
+type filterAttempt struct {
+	run       string
+	attempt   flow.Attempt
+	parts     []filterPart  // one for each subtask of the join, or just one if each has the whole build side
+	opened    atomic.Int32  // how many subtasks of the join have opened
+	published atomic.Int32  // how many parts are filled
+	claimed   atomic.Int32  // the next index in parts
+	ready     chan struct{} // closed when all parts are published, and set is final
+	set       *keySet       // nil passes all rows
 }
 
 // filterPart holds the build keys of one subtask.
@@ -52,13 +57,14 @@ type filterPart struct {
 	complete bool // false if the keys were too many, which disables the filter
 }
 
-// open registers a subtask of the join. The filter is complete when the given number of parts are published.
-func (f *RuntimeFilter) open(ctx *operators.Context, parts int) *filterRound {
+// open registers a subtask of the join, and returns the state of the current attempt, which the first subtask creates.
+// The filter is complete when the given number of parts are published.
+func (f *RuntimeFilter) open(ctx *operators.Context, parts int) *filterAttempt {
 	for {
-		r := f.round.Load()
+		r := f.current.Load()
 		if !r.belongsTo(ctx) {
-			fresh := &filterRound{run: ctx.Run, attempt: ctx.Attempt, parts: make([]filterPart, parts), ready: make(chan struct{})}
-			f.round.CompareAndSwap(r, fresh)
+			fresh := &filterAttempt{run: ctx.Run, attempt: ctx.Attempt, parts: make([]filterPart, parts), ready: make(chan struct{})}
+			f.current.CompareAndSwap(r, fresh)
 			continue
 		}
 		r.opened.Add(1)
@@ -67,17 +73,18 @@ func (f *RuntimeFilter) open(ctx *operators.Context, parts int) *filterRound {
 }
 
 // belongsTo reports whether r, which may be nil, is of the current attempt.
-func (r *filterRound) belongsTo(ctx *operators.Context) bool {
+func (r *filterAttempt) belongsTo(ctx *operators.Context) bool {
 	return r != nil && r.run == ctx.Run && r.attempt == ctx.Attempt
 }
 
-// local reports whether the filter will be completed in this process. All subtasks of a region open before any of them starts.
-func (r *filterRound) local() bool { return int(r.opened.Load()) >= len(r.parts) }
+// local reports whether enough subtasks of the join run in this process to complete the filter. The answer is final
+// once rows flow, because all subtasks of a region open before any of them starts.
+func (r *filterAttempt) local() bool { return int(r.opened.Load()) >= len(r.parts) }
 
 // publish adds the keys of one subtask, from column at of its whole build side. The last subtask builds the filter.
-func (r *filterRound) publish(build *rowLog, at int) {
+func (r *filterAttempt) publish(build *rowLog, at int) {
 	index := int(r.claimed.Add(1)) - 1
-	if index >= len(r.parts) || !r.local() {
+	if index >= len(r.parts) || !r.local() { // with a broadcast, only the first subtask contributes
 		return
 	}
 	size := 8 * int64(build.total.rows)
@@ -101,8 +108,9 @@ func (r *filterRound) publish(build *rowLog, at int) {
 	}
 }
 
-// keySet is a superset of some integers: a bitmap in which the bit (v - low) * factor >> shift is set for each value v.
-// It is exact if factor is 1, and otherwise a Bloom filter with one hash function.
+// keySet is a set of integers that may have false positives. It is a bitmap in which the bit (v - low) * factor >>
+// shift is set for each value v. If the values have a small range, factor is 1 and shift is 0, and the set is exact.
+// Otherwise the product is a hash, and the set is a Bloom filter with one hash function.
 type keySet struct {
 	low    int64
 	factor uint64
@@ -124,12 +132,12 @@ func newKeySet(parts []filterPart) *keySet {
 		}
 	}
 	s := &keySet{low: low, factor: 1}
-	width := bits.Len(uint(max(n, 4) * filterBitsPerKey))
+	width := bits.Len(uint(max(n, 4) * filterBitsPerKey)) // a Bloom filter would have 1<<width bits
 	span := uint64(high) - uint64(low)
 	if span < max(exactFilterBits, uint64(1)<<width) {
 		s.bits = make([]uint64, span/64+1)
 	} else {
-		s.factor = rowdata.MixHash(0, 1)
+		s.factor = rowdata.MixHash(0, 1) // the multiplier of the hash function
 		s.shift = uint(64 - width)
 		s.bits = make([]uint64, 1<<width/64)
 	}
@@ -149,7 +157,7 @@ func (s *keySet) filter(to []int32, values []int64, rows []int32) []int32 {
 		at := uint64(values[r]-low) * factor >> shift
 		if at>>6 < uint64(len(set)) {
 			to[n] = r
-			n += int(set[at>>6] >> (at & 63) & 1)
+			n += int(set[at>>6] >> (at & 63) & 1) // keeps the row if its bit is set, without a branch
 		}
 	}
 	return to[:n]
@@ -166,13 +174,13 @@ type FilterUse struct {
 // runtimeFilters is the operator upstream of a join's probe side that applies runtime filters.
 type runtimeFilters struct {
 	operators.Stateless
-	uses []filterUse
+	uses []activeFilter
 	in   operators.Input[column.Batch]
 	out  exec.Out
 }
 
-// filterUse is a FilterUse in one subtask.
-type filterUse struct {
+// activeFilter is a FilterUse in one subtask.
+type activeFilter struct {
 	FilterUse
 	set      *keySet
 	resolved bool // set is final
@@ -183,7 +191,7 @@ type filterUse struct {
 func NewRuntimeFilters(ts []types.Type, uses []FilterUse) operators.Operator {
 	o := &runtimeFilters{out: exec.Out{Form: rowdata.FormOf(ts...)}}
 	for _, u := range uses {
-		o.uses = append(o.uses, filterUse{FilterUse: u})
+		o.uses = append(o.uses, activeFilter{FilterUse: u})
 	}
 	return o
 }
@@ -193,7 +201,8 @@ func (o *runtimeFilters) Ports() ([]operators.InputPort, []operators.OutputPort)
 	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. Each batch passes through the filters that are ready, which narrow its selected
+// rows.
 func (o *runtimeFilters) Open(ctx *operators.Context) error {
 	next := o.out.Next()
 	var out column.Batch
@@ -209,6 +218,7 @@ func (o *runtimeFilters) Open(ctx *operators.Context) error {
 			}
 			before := len(rows)
 			rows = u.set.filter(kept, b.Columns[u.Column].Ints, rows)
+			// A filter that drops less than a sixteenth of a sizeable batch is not worth its cost, so pause it.
 			if before >= column.BatchRows/16 && len(rows) > before-before/16 {
 				u.idle = idleBatches
 			}
@@ -223,16 +233,17 @@ func (o *runtimeFilters) Open(ctx *operators.Context) error {
 }
 
 // resolve fetches the filter's set if it is complete, and reports whether there is a set to test with.
-func (u *filterUse) resolve(ctx *operators.Context) bool {
+func (u *activeFilter) resolve(ctx *operators.Context) bool {
 	if u.resolved {
 		return u.set != nil
 	}
-	r := u.Filter.round.Load()
+	r := u.Filter.current.Load()
+	// If the join does not run wholly in this process, no set will ever come.
 	u.resolved = !r.belongsTo(ctx) || !r.local()
 	if u.resolved {
 		return false
 	}
-	if u.Waits && ctx.Wait != nil {
+	if u.Waits && ctx.Wait != nil { // ctx.Wait is nil where one goroutine runs all subtasks, which must not block
 		select {
 		case <-r.ready:
 		case <-ctx.Stopped:

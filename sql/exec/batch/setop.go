@@ -12,8 +12,11 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// setOperator is a set operation over bounded inputs. It is a hash aggregation that groups by all columns, and sums two
-// added columns: a row's weight in the left and in the right input. An insert weighs 1, and a retraction -1.
+// setOperator is a set operation, such as INTERSECT or EXCEPT, over bounded inputs. It counts how often each distinct
+// row occurs in each input, and kind.Multiplicity turns the two counts into the number of copies to emit.
+//
+// The counting is a hash aggregation that groups by all columns, and sums two added columns: the row's weight in the
+// left input and in the right. An insert weighs 1 in its own input, a retraction -1, and both weigh 0 in the other.
 type setOperator struct {
 	*hashAggregate
 	kind  opspec.SetKind
@@ -38,8 +41,9 @@ func NewSetOp(spec opspec.SetSpec) operators.Operator {
 		panic(err) // SUM always accepts a BIGINT
 	}
 	group := opspec.GroupSpec{Types: slices.Concat(spec.Types, []types.Type{weight, weight}), Keys: rowdata.UpTo(width)}
+	const noFilter = -1 // the sums have no FILTER clause
 	for s := range 2 {
-		group.Aggregates = append(group.Aggregates, opspec.Aggregate{Func: sum, Args: []int{width + s}, Filter: -1, Type: sum.Result})
+		group.Aggregates = append(group.Aggregates, opspec.Aggregate{Func: sum, Args: []int{width + s}, Filter: noFilter, Type: sum.Result})
 	}
 	o := &setOperator{hashAggregate: newHashAggregate(group), kind: spec.Kind, width: width}
 	o.out.Form = rowdata.FormOf(spec.Types...)
@@ -49,13 +53,14 @@ func NewSetOp(spec opspec.SetSpec) operators.Operator {
 // Ports implements operators.Operator.
 func (o *setOperator) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	in := []operators.InputPort{&o.sides[0]}
-	if o.kind != opspec.Distinct && o.kind != opspec.Remaining {
+	if o.kind != opspec.Distinct && o.kind != opspec.Remaining { // those two kinds have only one input
 		in = append(in, &o.sides[1])
 	}
 	return in, []operators.OutputPort{&o.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It wraps the aggregation: rows get their weights on the way in, and groups are
+// expanded to rows on the way out.
 func (o *setOperator) Open(ctx *operators.Context) error {
 	if err := o.hashAggregate.Open(ctx); err != nil {
 		return err

@@ -9,7 +9,11 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// singleValue checks a correlated scalar subquery over a bounded input without retractions, by sorting its rows by key.
+// singleValue checks that a correlated scalar subquery has at most one row for each key, over a bounded input without
+// retractions. It sorts the rows by key, and emits the first row of each.
+//
+// The subquery is computed for all keys, including some that the outer query never asks for. Several rows are an error
+// only for a key that it may ask for. The filter spec.Requested passes the rows of such keys, and nil passes all.
 type singleValue struct {
 	blockingOperator
 	spec opspec.SingleSpec
@@ -33,17 +37,18 @@ func (o *singleValue) Open(ctx *operators.Context) error {
 	}
 	var sorter scratch.RecordSorter
 	var buf []byte
-	o.open(ctx, func(b *column.Batch) {
+	add := func(b *column.Batch) {
 		for _, r := range rowdata.RowsOf(b) {
 			buf = key.Append(buf[:0], b, o.spec.Key, int(r))
 			keyLen := len(buf)
 			buf = form.Append(buf, b, all, int(r))
 			sorter.Add(buf, keyLen)
 		}
-	}, func() {
+	}
+	finish := func() {
 		out := rowdata.NewBuilder(o.spec.Types, o.emit)
 		sorted := sorter.Sorted()
-		sorter = scratch.RecordSorter{}
+		sorter = scratch.RecordSorter{} // drop the reference, so that the memory can be freed
 		eachPartitioned(sorted, key, func(index int, r scratch.Record) {
 			if index == 0 {
 				out.Packed(operators.Insert, r.Value())
@@ -52,7 +57,8 @@ func (o *singleValue) Open(ctx *operators.Context) error {
 			}
 		})
 		out.Flush()
-	})
-	sorter = scratch.NewRecordSorter(o.space.Space, -1)
+	}
+	o.open(ctx, add, finish) // also opens the scratch space, which the sorter needs
+	sorter = scratch.NewRecordSorter(o.space.Space, noLimit)
 	return nil
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// noLimit makes a scratch.RecordSorter deliver all of its records.
+const noLimit = -1
+
 // externalSort is ORDER BY for a bounded input without retractions.
 type externalSort struct {
 	blockingOperator
@@ -23,9 +26,10 @@ func NewSort(spec opspec.SortSpec) operators.Operator {
 	return o
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. Each row becomes a record of the sorter: its sort key, followed by the packed
+// row.
 func (o *externalSort) Open(ctx *operators.Context) error {
-	limit := -1
+	limit := noLimit
 	if o.spec.Limit >= 0 {
 		limit = o.spec.Skip + o.spec.Limit // an overflow is negative, and so no limit
 	}
@@ -34,7 +38,7 @@ func (o *externalSort) Open(ctx *operators.Context) error {
 	o.open(ctx, func(b *column.Batch) {
 		for _, r := range rowdata.RowsOf(b) {
 			buf = order.Append(buf[:0], b, int(r))
-			if o.sorter.Wants(buf) {
+			if o.sorter.Wants(buf) { // false if the row is already known to be beyond the limit
 				keyLen := len(buf)
 				buf = o.out.Form.Append(buf, b, all, int(r))
 				o.sorter.Add(buf, keyLen)

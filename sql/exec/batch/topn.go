@@ -17,12 +17,17 @@ import (
 const (
 	// candidateBytes is the memory of a candidate without its data, including the spare capacity of a growing slice.
 	candidateBytes = 2 * int64(unsafe.Sizeof(candidate{}))
-	// partitionBytes is the memory of a partition's entry in a groupTable, without its keys.
+	// partitionBytes is the memory of a partition in a groupTable, without its key: its candidates, and 24 bytes of
+	// slots.
 	partitionBytes = int64(unsafe.Sizeof(candidates{})) + 24
+	// keyColumnBytes is the memory of one column of a partition's key, without the contents of a string.
+	keyColumnBytes = 16
 )
 
 // topN is Top-N and deduplication for a bounded input without retractions. A hash table holds the best rows of each
 // partition. When memory runs out, they move to an external sort, and the table starts again.
+//
+// The result is the rows of each partition with the ranks [spec.Offset, spec.End), counted from 0. So N is spec.End.
 type topN struct {
 	blockingOperator
 	spec  opspec.RankSpec
@@ -85,32 +90,33 @@ func (r *topN) reset() {
 // add adds rows to their partitions' candidates. It moves the table to the sorter when memory runs out.
 func (r *topN) add(b *column.Batch, rows []int32) {
 	t, end := &r.table, r.spec.End
-	r.accs = t.accumulators(r.accs, t.find(b, rows, true))
+	const addGroups = true
+	r.accs = t.accumulators(r.accs, t.find(b, rows, addGroups))
 	for i, row := range rows {
 		arrival := r.arrivals
 		r.arrivals++
-		if r.spec.NewestFirst {
+		if r.spec.NewestFirst { // among ties, the later row sorts first
 			arrival = ^arrival
 		}
 		c := (*candidates)(r.accs[i])
 		r.buf = binary.BigEndian.AppendUint64(r.order.Append(r.buf[:0], b, int(row)), arrival)
-		if c.full && string(r.buf) > c.rows[end-1].key() {
+		if c.full && string(r.buf) > c.rows[end-1].key() { // the row sorts after the Nth best so far
 			continue
 		}
 		keyLen := len(r.buf)
 		r.buf = r.form.Append(r.buf, b, r.all, int(row))
-		if c.full && end == 1 {
+		if c.full && end == 1 { // deduplication: replace the only candidate
 			r.used += int64(len(r.buf) - len(c.rows[0].data))
 			c.rows[0] = candidate{string(r.buf), keyLen}
 			continue
 		}
 		c.rows = append(c.rows, candidate{string(r.buf), keyLen})
-		r.used = r.used + int64(len(r.buf)) + candidateBytes
-		if len(c.rows) == end || len(c.rows)/2 >= end {
+		r.used += int64(len(r.buf)) + candidateBytes
+		if len(c.rows) == end || len(c.rows)/2 >= end { // sort on reaching N candidates, and then only at 2N
 			r.prune(c)
 		}
 	}
-	needed := r.used + int64(t.n)*(partitionBytes+16*int64(len(t.form))) + t.textBytes - r.reserved
+	needed := r.used + int64(t.n)*(partitionBytes+keyColumnBytes*int64(len(t.form))) + t.textBytes - r.reserved
 	switch {
 	case needed <= 0:
 	case t.n+column.BatchRows <= maxGroups && r.space.Reserve(needed):
@@ -132,8 +138,8 @@ func (r *topN) prune(c *candidates) {
 	}
 }
 
-// drain visits the first rows of each partition in order, and empties the table. The partition's key is row group of
-// keys.
+// drain empties the table. It calls visit for each partition, with the partition's best rows in order. keys has the
+// keys of all partitions, and group is the row of keys that belongs to this one.
 func (r *topN) drain(visit func(keys *column.Batch, group int, rows []candidate)) {
 	t := r.table
 	r.reset()
@@ -152,10 +158,11 @@ func (r *topN) drain(visit func(keys *column.Batch, group int, rows []candidate)
 	r.used = 0
 }
 
-// moveToSorter empties the table into the sorter.
+// moveToSorter empties the table into the sorter. A record's key is the packed partition key followed by the
+// candidate's sort key, so the sorter brings the candidates of a partition together again, in order.
 func (r *topN) moveToSorter() {
 	if r.sorter == nil {
-		r.sorter = new(scratch.NewRecordSorter(r.space.Space, -1))
+		r.sorter = new(scratch.NewRecordSorter(r.space.Space, noLimit))
 	}
 	form, all := r.table.form, rowdata.UpTo(len(r.spec.Partition))
 	r.drain(func(keys *column.Batch, group int, rows []candidate) {
