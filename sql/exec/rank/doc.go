@@ -15,6 +15,10 @@
 // With the rank as a column, each row that changes its rank is an update (changes.go). Top-N of a window emits nothing
 // until its timer fires, and then each row once. In the code, ranks count from 0.
 //
+// The result is the ranks [spec.Offset, spec.End), so N is spec.End. spec.Number adds the rank as a column. The rows of
+// a partition, called part in the code, are a rowstore.Bag: a list, which gets an index once it is large. A packed row
+// is a row encoded as a string, and a sort key is a string whose byte order is the order of the rows.
+//
 // order.go keeps a small partition in a sorted list and a large one in a B-tree. ttl.go expires the rows after the first N.
 // sort.go is ORDER BY in a single subtask: it emits rows as the watermark passes them, or at the end of the input.
 //

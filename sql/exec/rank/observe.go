@@ -10,15 +10,26 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file lets users inspect the operators of this package. None of it affects results.
+//   - Retention says what bounds an operator's state. EXPLAIN prints it. If nothing does, it names what is kept and
+//     gives advice.
+//   - Trace is called for a row that a user traces, which arrives as a batch of its own, v. It shows the state that the
+//     row meets. If the row's result comes later, HoldTrace suspends the trace until an emitted row repeats the traced
+//     row's values.
+//   - Waits reports the timers that wait for the watermark, and whether the operator uses event time at all.
+
+// Arguments of HoldTrace. These operators have one input, whose columns come first in the result.
+const onlyInput, firstInResult = 0, 0
+
 // Retention implements exec.Retainer.
 func (r *topN) Retention() exec.Retention {
 	s := &r.spec
 	switch {
-	case s.DueColumn >= 0 && !s.MarkEmitted:
+	case r.hasDueColumn() && !s.MarkEmitted: // a partition is emitted when its window ends, and leaves no marker behind
 		return exec.Retention{Bound: exec.BoundByWindow}
-	case s.End == math.MaxInt:
+	case s.End == math.MaxInt: // N has no limit
 		return exec.RetainedDespiteTTL("every row", "add a LIMIT")
-	case s.Updating:
+	case s.Updating: // with retractions, any row may move up into the first N
 		return exec.RetainedByTTL(s.TTL, "every row until it is retracted", exec.AdviceTTL)
 	case len(s.Partition) > 0:
 		return exec.RetainedByTTL(s.TTL, "every key", exec.AdviceTTLOrWindow)
@@ -28,7 +39,7 @@ func (r *topN) Retention() exec.Retention {
 
 // Retention implements exec.Retainer.
 func (o *sorter) Retention() exec.Retention {
-	if o.spec.Rowtime >= 0 {
+	if o.byEventTime() {
 		return exec.Retention{Bound: exec.BoundByWatermark}
 	}
 	return exec.RetainedDespiteTTL("every row", "order by event time")
@@ -36,7 +47,7 @@ func (o *sorter) Retention() exec.Retention {
 
 // Trace implements operators.Traceable.
 func (o *sorter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	o.out.HoldTrace(t, 0, v, o.all, 0, "for its turn in the order")
+	o.out.HoldTrace(t, onlyInput, v, o.all, firstInResult, "for its turn in the order")
 	t.ShowState(func(show opstate.ShowFunc) {
 		show("waiting", opstate.TraceSorted(o.rows.All(), o.spec.Types))
 		show("retracted", len(o.retracted)) // these are removed from the list later, in bulk
@@ -45,8 +56,9 @@ func (o *sorter) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 
 // Trace implements operators.Traceable.
 func (r *topN) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
-	if r.spec.DueColumn >= 0 {
-		r.out.HoldTrace(t, 0, v, rowdata.UpTo(len(r.spec.Types)), 0, "for a place among the first rows, which the watermark decides")
+	if r.hasDueColumn() {
+		allColumns := rowdata.UpTo(len(r.spec.Types))
+		r.out.HoldTrace(t, onlyInput, v, allColumns, firstInResult, "for a place among the first rows, which the watermark decides")
 	}
 	opstate.TraceKey(t, r.table, v, r.spec.Types, r.spec.Partition, func(stored *topNState, show opstate.ShowFunc) {
 		show("top", r.layout.TraceValue(r.layout.LiveRows(&stored.rows), r.spec.Types))
@@ -54,6 +66,6 @@ func (r *topN) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 }
 
 // Waits implements operators.Waiter.
-func (r *topN) Waits() (operators.Waits, bool) {
-	return opstate.WaitsOf("timers", r.timers), r.spec.DueColumn >= 0
+func (r *topN) Waits() (waits operators.Waits, usesEventTime bool) {
+	return opstate.WaitsOf("timers", r.timers), r.hasDueColumn()
 }

@@ -7,10 +7,13 @@ import (
 )
 
 // The rows of a partition are ordered in one of two ways. A small partition is a sorted list. A large one appends to its
-// list, and keeps the order in a B-tree of positions in that list, Index.Ranks.
+// list, and keeps the order in a B-tree of positions in that list, Index.Ranks. The field At of an entry is that position,
+// and rows that tie are ordered by it. An entry also has an abbreviated key: a fixed-size prefix of the sort order, which
+// decides most comparisons without reading the row.
 
-// search returns the rank of the first row of a large partition that sorts after row, or that ties with it and has a list
-// position of at least from. key is the abbreviated sort key of row.
+// search finds the place of row in a large partition, as if row had the list position from. It returns the rank of the
+// first stored row that does not sort before that place. So a from of 0 gives the first row that ties with row. key is
+// the abbreviated key of row.
 func (r *topN) search(part *rowstore.Bag, row rowstore.Row, key *rowstore.AbbreviatedKey, from int32) int {
 	return r.ranksOf(part).Search(func(e *rowstore.RankEntry) bool {
 		for i := range key {
@@ -54,14 +57,14 @@ func (r *topN) insertSorted(part *rowstore.Bag, row rowstore.Row) int {
 		return n
 	}
 	key := r.layout.Abbreviate(r.spec.By, row)
-	n := r.search(part, row, &key, part.List.N)
+	n := r.search(part, row, &key, part.List.N) // after all rows that tie with it
 	part.Index.Ranks.Insert(n, rowstore.RankEntry{Key: key, At: part.List.N})
 	r.layout.Put(part, row)
 	return n
 }
 
-// find returns the lowest rank of a row that equals row, or -1. The caller must then call removeAt with that rank,
-// because find may have unlinked the row from the hash chains.
+// find returns the lowest rank of a row that equals row in all columns, or -1. The caller must then call removeAt with
+// that rank, because find may already have taken the row out of the partition's hash index.
 func (r *topN) find(part *rowstore.Bag, row rowstore.Row) int {
 	order := func(at int) int { return r.layout.Compare(r.spec.By, row, r.layout.Row(&part.List, at)) }
 	if !part.IsLarge() || r.spec.NewestFirst {
@@ -73,13 +76,15 @@ func (r *topN) find(part *rowstore.Bag, row rowstore.Row) int {
 		return -1
 	}
 	key := r.layout.Abbreviate(r.spec.By, row)
-	if part.Index == nil || part.Index.Chains == nil { // hash chains are built only once rows tie
+	// Usually the first row with this sort key is the wanted one. If it is not, many rows may tie. Unlink then builds a
+	// hash index of whole rows, Chains, which serves this search and the later ones.
+	if part.Index == nil || part.Index.Chains == nil {
 		n := r.search(part, row, &key, 0)
 		if n < part.Len() && r.layout.Equal(row, r.rowAt(part, n)) {
 			return n
 		}
 	}
-	found := r.layout.Unlink(part, row)
+	found := r.layout.Unlink(part, row) // the row's position in the list
 	if found == rowstore.NoRow {
 		return -1
 	}
@@ -92,7 +97,7 @@ func (r *topN) removeAt(part *rowstore.Bag, n int) {
 		r.layout.Remove(&part.List, n)
 		return
 	}
-	r.layout.MarkDeleted(part, part.Index.Ranks.At(n).At)
+	r.layout.MarkDeleted(part, part.Index.Ranks.At(n).At) // leaves a tombstone, so that other positions stay valid
 	part.Index.Ranks.Remove(n)
-	r.layout.Compact(part)
+	r.layout.Compact(part) // returns to a sorted list once most rows are tombstones
 }

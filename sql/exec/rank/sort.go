@@ -18,8 +18,10 @@ import (
 
 // sortState is the state of a sorter.
 type sortState struct {
-	// last is the time of the last row emitted. Without a Rowtime, it is instead the number of rows to which the state was
-	// pruned, or flow.MinTime if it is complete.
+	// last has one of two meanings:
+	//   - In a sort by event time, it is the time of the last row emitted. Rows up to that time are late.
+	//   - In a sort of bounded input, it is the number of rows that were kept when the others were dropped as beyond the
+	//     LIMIT. It is flow.MinTime if none were dropped. A restore uses it to refuse a query that needs more rows.
 	last flow.Time
 	rows []rowdata.SortedRow
 }
@@ -31,8 +33,9 @@ var sortCodec = opstate.Codec[sortState]{
 	Decode: func(d *rowdata.Decoder, v *sortState) { *v = sortState{flow.Time(d.Int()), rowdata.ReadSortedRows(d)} },
 }
 
-// sorter is the streaming ORDER BY. It buffers rows in memory, and emits them in order when the watermark passes them,
-// or at the end of the input.
+// sorter is the streaming ORDER BY. It buffers rows in memory. If the order begins with the event time, it emits rows
+// as the watermark passes them. Otherwise the input must be bounded, and it emits all rows at the end, applying OFFSET
+// (spec.Skip) and LIMIT. A negative spec.Limit means no limit.
 type sorter struct {
 	spec      opspec.SortSpec
 	in        operators.Input[column.Batch]
@@ -56,12 +59,15 @@ func NewSort(spec opspec.SortSpec) operators.Operator {
 	return &sorter{spec: spec, out: exec.Out{Form: rowdata.FormOf(spec.Types...)}}
 }
 
+// byEventTime reports whether the order begins with the event time column, spec.Rowtime.
+func (o *sorter) byEventTime() bool { return o.spec.Rowtime >= 0 }
+
 // Ports implements operators.Operator.
 func (o *sorter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 	return []operators.InputPort{&o.in}, []operators.OutputPort{&o.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It restores the buffered rows from the table, whose only key is the empty string.
 func (o *sorter) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
 	o.last = flow.MinTime
@@ -70,7 +76,7 @@ func (o *sorter) Open(ctx *operators.Context) (err error) {
 	o.order = rowdata.NewSortKey(o.spec.By, o.spec.Types)
 	next := o.out.Next()
 	o.emit = rowdata.NewBuilder(o.spec.Types, func(b *column.Batch) { next(b, flow.MinTime) })
-	if o.spec.Rowtime >= 0 {
+	if o.byEventTime() {
 		o.unit = rowdata.MillisUnit(o.spec.Types[o.spec.Rowtime])
 	}
 	c := sortCodec
@@ -83,7 +89,7 @@ func (o *sorter) Open(ctx *operators.Context) (err error) {
 		o.last = v.last
 	})
 	s := o.spec
-	pruned := s.Rowtime < 0 && o.last != flow.MinTime
+	pruned := !o.byEventTime() && o.last != flow.MinTime
 	if pruned && (!s.AppendOnly || s.Limit < 0 || s.Limit > int(o.last)-s.Skip) {
 		return connectors.Permanent(fmt.Errorf("the state of ORDER BY holds only the first %d rows, and this query needs more: "+
 			"restore its previous LIMIT and OFFSET, or run it from scratch", int64(o.last)))
@@ -92,10 +98,12 @@ func (o *sorter) Open(ctx *operators.Context) (err error) {
 	return nil
 }
 
+// processBatch buffers the inserted rows, except for those that are late or beyond the limit. It only counts
+// retractions, which are applied later in bulk.
 func (o *sorter) processBatch(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	for _, i := range rowdata.RowsOf(b) {
-		if o.spec.Rowtime >= 0 && flow.Time(rowdata.FloorDiv(b.Columns[o.spec.Rowtime].Ints[i], o.unit)) <= o.last {
+		if o.byEventTime() && flow.Time(rowdata.FloorDiv(b.Columns[o.spec.Rowtime].Ints[i], o.unit)) <= o.last {
 			o.ctx.Counters.LateDropped.Add(1)
 			continue
 		}
@@ -112,7 +120,7 @@ func (o *sorter) processBatch(b *column.Batch, _ flow.Time) {
 		}
 		o.retracted[r]++
 	}
-	if o.spec.Rowtime < 0 && o.rows.Len() >= o.shrinkAt {
+	if !o.byEventTime() && o.rows.Len() >= o.shrinkAt {
 		o.shrink()
 		o.shrinkAt = 2*o.rows.Len() + column.BatchRows
 	}
@@ -121,7 +129,8 @@ func (o *sorter) processBatch(b *column.Batch, _ flow.Time) {
 // shrink drops the rows that were retracted, and those that are known to be beyond the limit.
 func (o *sorter) shrink() {
 	o.applyRetractions()
-	rows, end := o.rows.Recent, o.spec.Skip+o.spec.Limit
+	rows, end := o.rows.Recent, o.spec.Skip+o.spec.Limit // Recent has all rows, because none were taken yet
+	// With retractions, any row may still move within the limit. A negative end is an overflow.
 	if !o.spec.AppendOnly || o.spec.Limit < 0 || end < 0 || len(rows) <= end {
 		return
 	}
@@ -131,15 +140,15 @@ func (o *sorter) shrink() {
 	o.rows.Recent = slices.Delete(rows, end, len(rows))
 }
 
-// Watermark implements operators.Operator.
+// Watermark implements operators.Operator. It emits the rows that are due, in order.
 func (o *sorter) Watermark(w flow.Watermark) bool {
-	if o.spec.Rowtime < 0 && w.Time != flow.MaxTime || o.rows.Len() == 0 {
+	if !o.byEventTime() && w.Time != flow.MaxTime || o.rows.Len() == 0 {
 		return true
 	}
 	o.finishRetractions()
-	due := o.rows.TakeDue(rowdata.CompareSortedRows, func(r rowdata.SortedRow) bool { return o.spec.Rowtime < 0 || o.timeOf(r) <= w.Time })
+	due := o.rows.TakeDue(rowdata.CompareSortedRows, func(r rowdata.SortedRow) bool { return !o.byEventTime() || o.timeOf(r) <= w.Time })
 	n := len(due)
-	if n > 0 && o.spec.Rowtime >= 0 {
+	if n > 0 && o.byEventTime() {
 		o.last = o.timeOf(due[n-1])
 	}
 	if o.spec.Skip > 0 {

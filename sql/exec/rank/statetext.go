@@ -5,12 +5,18 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/statetext"
 )
 
-// ValuePrinter returns the printer for a state format of this package, or nil. format has the parts of a codec's name.
+// This file prints stored state as JSON, for users who inspect a checkpoint or savepoint. The name of a state's codec
+// says how to decode it: "rank2:..." is a partition of a Top-N, and "sort2:..." the buffer of an ORDER BY. Both print
+// as {"rows": [{"id": 1}, {"id": 2}]}.
+
+// ValuePrinter returns the printer for a state format of this package, or nil. format is the codec's name, split at its
+// colons. p.Rows[0] describes the input's columns.
 func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter {
 	rows := p.Rows[0]
 	switch format[0] {
 	case "rank2":
-		r := &topN{layout: rowstore.NewLayout(rows.Form, 0)}
+		const headerWords = 0 // the codec drops the rows' arrival times, if they have any
+		r := &topN{layout: rowstore.NewLayout(rows.Form, headerWords)}
 		return statetext.Show(r.codec(), func(v *topNState) statetext.Object {
 			return statetext.Object{"rows": rows.Stored(r.layout, v.rows.List)}
 		})

@@ -14,14 +14,18 @@ import (
 
 // topNState is the Top-N state of one partition.
 type topNState struct {
-	rows       rowstore.Bag // see order.go
-	done       bool         // the partition was emitted for good, so later rows are dropped; only with spec.MarkEmitted
+	rows       rowstore.Bag // in rank order; read them with rowAt
+	done       bool         // the partition was emitted, and is remembered so that later rows are dropped
 	lastAccess flow.Time
 }
 
 func (v *topNState) empty() bool { return v.rows.List.N == 0 && !v.done }
 
-// topN is the streaming Top-N and deduplication.
+// topN is the streaming Top-N and deduplication. It has two modes:
+//   - Normally it emits a changelog: each input row that changes the first N of its partition causes output at once.
+//   - If emitsOnce, it collects the rows of a partition, and emits the first N as inserts when the partition is due.
+//     That is when the watermark reaches the time in the column spec.DueColumn, such as the end of a window, or when the
+//     input ends.
 type topN struct {
 	spec   opspec.RankSpec
 	in     operators.Input[column.Batch]
@@ -42,8 +46,8 @@ type topN struct {
 	sorted, starts []int32        // the rows grouped by key; the offset of each key's rows
 	best           []rowstore.Row // the new top rows of a partition in mergeRows
 
-	lists rowstore.ListPool
-	slab  rowstore.List // preallocated rows for future partitions: see allocateFromSlab
+	lists rowstore.ListPool // recycles the memory of the row lists of emitted partitions
+	slab  rowstore.List     // preallocated rows for future partitions: see allocateFromSlab
 }
 
 // NewTopN returns a streaming Top-N. Its result has the input's columns, and the rank if spec.Number is set.
@@ -70,8 +74,10 @@ func (r *topN) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	r.ttl.Open(ctx, r.spec.TTL)
-	var shift flow.Time // a timer's offset from the window end; a timer snapshot is valid only for the same offset
-	if r.spec.DueColumn >= 0 {
+	// shift is the offset of a timer from the time in the column spec.DueColumn. Stored timers are used only if it is
+	// unchanged. Otherwise the callback of RestoreTimers rebuilds them from the state of each partition.
+	var shift flow.Time
+	if r.hasDueColumn() {
 		r.unit = rowdata.MillisUnit(r.spec.Types[r.spec.DueColumn])
 		shift = rowdata.EpochTime(0, r.unit, r.spec.ToEpoch).Add(-r.spec.Early)
 	}
@@ -105,10 +111,13 @@ func (r *topN) codec() opstate.Codec[topNState] {
 	}
 }
 
-// emitsOnce reports whether a partition is emitted only once, when it is due, instead of as a changelog.
-func (r *topN) emitsOnce() bool { return r.spec.DueColumn >= 0 || r.spec.AtEnd }
+// hasDueColumn reports whether a partition waits until the watermark reaches the time in one of its columns.
+func (r *topN) hasDueColumn() bool { return r.spec.DueColumn >= 0 }
 
-// due returns when a partition is emitted whose first row is row.
+// emitsOnce reports whether a partition is emitted only once, when it is due, instead of as a changelog.
+func (r *topN) emitsOnce() bool { return r.hasDueColumn() || r.spec.AtEnd }
+
+// due returns the watermark at which a partition is emitted, given its first row.
 func (r *topN) due(row rowstore.Row) flow.Time {
 	if r.spec.AtEnd {
 		return flow.MaxTime
@@ -119,6 +128,8 @@ func (r *topN) due(row rowstore.Row) flow.Time {
 // maxMergedRanks is the largest N for which processByPartition is used, which visits every rank of a partition.
 const maxMergedRanks = 128
 
+// processBatch fetches the state of each distinct partition of the batch, renews its time to live, and applies the
+// rows.
 func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 	rows, s := rowdata.RowsOf(b), &r.spec
 	if s.End <= s.Offset {
@@ -129,13 +140,16 @@ func (r *topN) processBatch(b *column.Batch, _ flow.Time) {
 	now := r.ttl.Now()
 	for k, v := range values {
 		if s.TTL > 0 && r.ttl.Renew(r.batchKeys.Keys[k], &v.lastAccess, now) && s.Updating {
+			// With retractions a partition stores rows beyond the first N, which expire one by one.
 			r.expireRows(&v.rows, now)
 		}
 	}
 	if s.End == 1 && !s.Updating && !r.emitsOnce() && s.TTL == 0 && !r.ctx.State().Budgeted() {
+		// This is deduplication in which each partition keeps one row in memory for ever.
 		r.allocateFromSlab(values)
 	}
 	if s.MiniBatch && s.Number && !s.Updating && !r.emitsOnce() && s.End <= maxMergedRanks {
+		// With the rank as a column, a single row can update all N ranks. Merging the batch first saves that output.
 		r.processByPartition(b, rows, values)
 	} else {
 		r.processByRow(b, rows, values)
@@ -168,13 +182,14 @@ func (r *topN) processByRow(b *column.Batch, rows []int32, values []*topNState) 
 	r.layout.Load(&r.input, b, rows)
 	if r.spec.StampsRows() {
 		for i, k := range r.batchKeys.KeyOfRow {
+			// Record the arrival time, from which the row's own time to live counts.
 			*r.layout.Row(&r.input, i).Word(rowstore.TimeWord) = int64(values[k].lastAccess)
 		}
 	}
 	for i, k := range r.batchKeys.KeyOfRow {
 		v, row := values[k], r.layout.Row(&r.input, i)
 		switch {
-		case v.done:
+		case v.done: // the partition was already emitted, so drop the row
 		case b.Op(int(rows[i])).Retracts():
 			r.remove(&v.rows, row)
 		case !r.emitsOnce():
@@ -209,6 +224,7 @@ func (r *topN) mergeRows(part *rowstore.List, from, to int) {
 	for n := range best {
 		best[n] = r.layout.Row(part, n)
 	}
+	// Insertion-sort the new rows into best, which only refers to rows, so part still has the old ranking.
 	for i := from; i < to; i++ {
 		row, at := r.layout.Row(&r.input, i), len(best)
 		for at > 0 && r.precedes(row, best[at-1]) {
@@ -240,7 +256,8 @@ func (r *topN) precedes(row, other rowstore.Row) bool {
 	return c < 0 || c == 0 && r.spec.NewestFirst
 }
 
-// insertDeferred is insert if emitsOnce. It drops a late row, and sets the partition's timer.
+// insertDeferred inserts a row into a partition that is emitted only when it is due. It drops a late row, and sets the
+// partition's timer.
 func (r *topN) insertDeferred(key string, part *rowstore.Bag, row rowstore.Row) {
 	due := r.due(row)
 	if due <= r.wm {
@@ -256,7 +273,7 @@ func (r *topN) insertDeferred(key string, part *rowstore.Bag, row rowstore.Row) 
 
 // insert adds a row to a partition, emits the changes, and evicts the rows beyond the capacity.
 func (r *topN) insert(part *rowstore.Bag, row rowstore.Row) {
-	capacity := r.spec.Capacity()
+	capacity := r.spec.Capacity() // how many rows a partition must keep
 	full := part.Len() >= capacity
 	switch {
 	case full && !r.precedes(row, r.rowAt(part, part.Len()-1)): // the row can never enter the result
@@ -264,7 +281,7 @@ func (r *topN) insert(part *rowstore.Bag, row rowstore.Row) {
 		r.emitReplacement(part.List.First, row, 0)
 		r.layout.Set(part.List.First, row)
 	default:
-		r.emitShift(part, r.insertSorted(part, row), false)
+		r.emitShift(part, r.insertSorted(part, row), afterInsert)
 		for full && part.Len() > capacity {
 			r.removeAt(part, part.Len()-1)
 		}
@@ -273,12 +290,13 @@ func (r *topN) insert(part *rowstore.Bag, row rowstore.Row) {
 
 // remove retracts a row from a partition if it is there, and emits the changes.
 func (r *topN) remove(part *rowstore.Bag, row rowstore.Row) {
+	// If updates only move rows up, rows beyond the capacity are not stored, and the retraction of one is ignored.
 	if r.spec.OnlyMovesUp && part.Len() > 0 && r.precedes(r.rowAt(part, part.Len()-1), row) {
 		return
 	}
 	at := r.find(part, row)
 	if at >= 0 {
-		r.emitShift(part, at, true)
+		r.emitShift(part, at, beforeRemove)
 		r.removeAt(part, at)
 	}
 }

@@ -9,11 +9,13 @@ import (
 // A Top-N over input with retractions stores all rows of a partition, so a time to live also applies to single rows. Rows
 // in the result live as long as their partition, so that they can be retracted. The others are stamped with their arrival
 // time, and are checked whenever the partition's time to live is renewed.
+//
+// The stamp is a header word, rowstore.TimeWord, before the row's columns. spec.StampsRows says whether rows have it.
 
 // rankLayout returns the layout of stored rows. Stamped rows have their arrival time in rowstore.TimeWord.
 func rankLayout(form rowdata.Form, stamped bool) *rowstore.Layout {
 	if stamped {
-		return rowstore.NewLayout(form, rowstore.TimeWord+1)
+		return rowstore.NewLayout(form, rowstore.TimeWord+1) // the number of header words
 	}
 	return rowstore.NewLayout(form, 0)
 }
@@ -38,6 +40,8 @@ func (r *topN) readRows(d *rowdata.Decoder) rowstore.List {
 	r.layout.Reserve(&list, written.Len())
 	list.N = written.N
 	for i := range list.Len() {
+		// Copy all but the header: the words from NullWord on, which are the NULL bitmap and the numbers, and the
+		// strings. A new stamp stays 0.
 		old, row := from.Row(&written, i), r.layout.Row(&list, i)
 		for k := range from.Words - from.NullWord {
 			*row.Word(r.layout.NullWord + k) = *old.Word(from.NullWord + k)
@@ -54,7 +58,7 @@ func (r *topN) expireRows(part *rowstore.Bag, now flow.Time) {
 	if part.Len() <= r.spec.End {
 		return
 	}
-	*part = rowstore.Bag{List: *r.layout.LiveRows(part)}
+	*part = rowstore.Bag{List: *r.layout.LiveRows(part)} // a plain list in rank order, without an index
 	until, rank := r.ttl.ExpiredUntil(now), 0
 	r.layout.Filter(&part.List, func(row rowstore.Row) bool {
 		if *row.Word(rowstore.TimeWord) == 0 {
