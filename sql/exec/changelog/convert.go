@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// TO_CHANGELOG and FROM_CHANGELOG convert between a changelog and an append-only table in which a string column, the op
+// code, says what kind of change each row is. For example, the change -D (1, a) corresponds to the row ('DELETE', 1,
+// a). The parameter codes lists the pairs of a code and an op.
+
 // converter turns the ops of rows into a column, or a column into ops.
 type converter struct {
 	operators.Stateless
@@ -31,18 +35,19 @@ func NewToChangelog(ts []types.Type, codes opspec.OpCodes) operators.Operator {
 		texts, to.Rows = rowdata.Resize(texts, from.N), to.Rows[:0]
 		for _, i := range rowdata.RowsOf(from) {
 			if at := slices.IndexFunc(codes, func(c opspec.OpCode) bool { return c.Op == from.Op(int(i)) }); at >= 0 {
-				texts[i], to.Rows = codes[at].Text, append(to.Rows, i)
+				texts[i] = codes[at].Text
+				to.Rows = append(to.Rows, i)
 			}
 		}
 		to.Columns = append(append(to.Columns[:0], column.Column{Texts: texts}), from.Columns...)
 	}}
 }
 
-// NewFromChangelog returns the operator of FROM_CHANGELOG. Column op has the code of each row's op, and is removed. An
-// unknown code fails the job. ts are the types of the result.
-func NewFromChangelog(ts []types.Type, op int, codes opspec.OpCodes) operators.Operator {
+// NewFromChangelog returns the operator of FROM_CHANGELOG. The column with index codeAt has each row's op code, and is
+// removed. An unknown code fails the job. ts are the types of the result.
+func NewFromChangelog(ts []types.Type, codeAt int, codes opspec.OpCodes) operators.Operator {
 	return &converter{out: exec.Out{Form: rowdata.FormOf(ts...)}, convert: func(to, from *column.Batch) {
-		codeColumn := &from.Columns[op]
+		codeColumn := &from.Columns[codeAt]
 		to.Ops, to.Rows = rowdata.Resize(to.Ops, from.N), rowdata.RowsOf(from)
 		for _, i := range to.Rows {
 			at := slices.IndexFunc(codes, func(c opspec.OpCode) bool { return !codeColumn.Null(int(i)) && c.Text == codeColumn.Texts[i] })
@@ -53,7 +58,7 @@ func NewFromChangelog(ts []types.Type, op int, codes opspec.OpCodes) operators.O
 			}
 			to.Ops[i] = codes[at].Op
 		}
-		to.Columns = append(append(to.Columns[:0], from.Columns[:op]...), from.Columns[op+1:]...)
+		to.Columns = append(append(to.Columns[:0], from.Columns[:codeAt]...), from.Columns[codeAt+1:]...)
 	}}
 }
 

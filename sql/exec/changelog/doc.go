@@ -15,5 +15,7 @@
 // stabilize.go retracts each row with the values that it was inserted with, when some columns are non-deterministic.
 // convert.go is TO_CHANGELOG and FROM_CHANGELOG, which have no state.
 //
+// State holds packed rows: rows encoded as strings, so that equal rows are equal strings.
+//
 // observe.go reports retention and traces, and statetext.go prints stored state. The invariants of package exec apply.
 package changelog

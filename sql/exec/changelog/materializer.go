@@ -18,11 +18,17 @@ import (
 	"github.com/weirstream/weir/state"
 )
 
-// upsertMaterializer stores all rows of each key that are not retracted, and emits the changes of the visible one.
+// upsertMaterializer stores all rows of each key that are not retracted, oldest first. One of them is visible, which
+// means that the sink has it, and the operator emits the changes of that row. The ON CONFLICT clause selects it:
+//   - DO DEDUPLICATE (KeepNewest): the newest row.
+//   - DO NOTHING (KeepOldest): the oldest row.
+//   - DO ERROR (FailOnConflict): the oldest row, but a key with several rows is a conflict, which fails the job. A new row may
+//     merely have overtaken the retraction of the old one. So a conflict counts only if it lasts until a checkpoint or
+//     the end of the input, or for opstate.ConflictTimeout in a job without checkpoints.
 type upsertMaterializer struct {
 	spec    opspec.MaterializerSpec
 	in      operators.Input[column.Batch]
-	deletes operators.Input[column.Batch] // the second input, with spec.Deletes
+	deletes operators.Input[column.Batch] // an optional second input: keys to delete from the sink
 	out     exec.Out
 	ctx     *operators.Context
 	table   *opstate.Table[opstate.KeyRows]
@@ -56,16 +62,19 @@ func (o *upsertMaterializer) Open(ctx *operators.Context) (err error) {
 	o.emit = rowdata.NewBuilder(o.spec.Types, o.out.Emitter())
 	o.key, o.all = rowdata.Project(o.out.Form, o.spec.Key), rowdata.UpTo(len(o.spec.Types))
 	o.table, err = opstate.OpenKeyRows(ctx, "rows", "all1:"+o.out.Form.Fingerprint(), &o.ttl, o.spec.TTL)
-	o.in.Record, o.deletes.Record = o.batch, o.deleteUnknown
+	o.in.Record, o.deletes.Record = o.processBatch, o.deleteUnknown
 	return err
 }
 
+// pack encodes the given columns of row i as a string. f has their physical types.
 func (o *upsertMaterializer) pack(f rowdata.Form, b *column.Batch, columns []int, i int32) string {
 	o.buf = f.Append(o.buf[:0], b, columns, int(i))
 	return string(o.buf)
 }
 
-func (o *upsertMaterializer) batch(b *column.Batch, _ flow.Time) {
+// processBatch applies each change to the rows of its key, and emits the change of the visible row. It handles the two
+// rows of an update together if they are adjacent, so that the sink does not see the state in between.
+func (o *upsertMaterializer) processBatch(b *column.Batch, _ flow.Time) {
 	now := o.ttl.Now()
 	o.table.ReadAhead(b, o.key, o.spec.Key)
 	for rows := rowdata.RowsOf(b); len(rows) > 0; rows = rows[1:] {
@@ -80,10 +89,12 @@ func (o *upsertMaterializer) batch(b *column.Batch, _ flow.Time) {
 		}
 		switch {
 		case !op.Retracts():
+			// If the oldest row wins and is never retracted, later rows can never become visible, and are not stored.
 			if len(v.Rows) == 0 || !o.spec.InsertsOnly || o.spec.OnConflict != opspec.KeepOldest {
 				v.Add(row, now)
 			}
 		case at < 0: // a retraction of an unknown row
+			// The row may have expired from the state and still be in the sink, so pass the delete on.
 			if o.spec.Upserts && len(v.Rows) == 0 && !o.isUpdateOfKey(b, rows, key) {
 				o.emit.Packed(operators.Delete, row)
 			}
@@ -104,8 +115,8 @@ func (o *upsertMaterializer) batch(b *column.Batch, _ flow.Time) {
 		o.renewOrRemove(key, v, now)
 	}
 	o.emit.Flush()
-	if o.spec.InsertsOnly {
-		o.failOnConflict(flow.MaxTime)
+	if o.spec.InsertsOnly { // no retraction can resolve a conflict
+		o.failOnAnyConflict()
 	}
 }
 
@@ -123,8 +134,8 @@ func (o *upsertMaterializer) renewOrRemove(key string, v *opstate.KeyRows, now f
 	}
 }
 
-// findRetracted returns the position of the row that a retraction is for: the newest equal one, or else the oldest that
-// differs only in volatile columns. It returns -1 if there is none.
+// findRetracted returns the position of the row that a retraction is for, or -1. That is the newest equal row. Failing
+// that, it is the oldest row that differs only in volatile columns: those with non-deterministic values, such as NOW().
 func (o *upsertMaterializer) findRetracted(v *opstate.KeyRows, row string) int {
 	for at, stored := range slices.Backward(v.Rows) {
 		if stored == row {
@@ -137,7 +148,8 @@ func (o *upsertMaterializer) findRetracted(v *opstate.KeyRows, row string) int {
 	return slices.IndexFunc(v.Rows, func(stored string) bool { return o.out.Form.EqualExcept(stored, row, o.spec.Volatile) })
 }
 
-// deleteUnknown handles the second input. It emits a Delete for each key that has no rows.
+// deleteUnknown handles the second input, whose rows consist of a key. It carries deletes that could not travel as
+// retractions, because the deleted row was unknown upstream. It emits a Delete for each key that has no rows here.
 func (o *upsertMaterializer) deleteUnknown(b *column.Batch, _ flow.Time) {
 	for _, i := range rowdata.RowsOf(b) {
 		if o.table.Find(o.pack(o.key, b, o.all[:len(o.key)], i)) == nil {
@@ -191,7 +203,10 @@ func (o *upsertMaterializer) noteConflict(key string, conflicting bool) {
 	}
 }
 
-// failOnConflict fails the job if a key has had several rows since the processing time by, or longer.
+// failOnAnyConflict fails the job if a key has several rows now.
+func (o *upsertMaterializer) failOnAnyConflict() { o.failOnConflict(flow.MaxTime) }
+
+// failOnConflict fails the job if a key has a conflict that began at or before the processing time by.
 func (o *upsertMaterializer) failOnConflict(by flow.Time) {
 	for _, key := range slices.Sorted(maps.Keys(o.conflicts)) {
 		if o.conflicts[key] > by {
@@ -222,13 +237,13 @@ func (o *upsertMaterializer) ProcessingTime(now flow.Time) bool {
 
 // Finish implements operators.Operator.
 func (o *upsertMaterializer) Finish() bool {
-	o.failOnConflict(flow.MaxTime)
+	o.failOnAnyConflict()
 	return true
 }
 
 // Snapshot implements operators.Operator.
 func (o *upsertMaterializer) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
-	o.failOnConflict(flow.MaxTime)
+	o.failOnAnyConflict()
 	o.checkpointed = true
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)
 }

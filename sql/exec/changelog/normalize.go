@@ -17,8 +17,16 @@ type lastRow struct {
 	lastAccess flow.Time
 }
 
-// normalizer turns upserts into a changelog. It has the three outputs that opspec.ChangelogOutput and its siblings
-// describe.
+// normalizer turns upserts into a changelog, by storing the last row of each key.
+//
+// A sink may have a row that this state lacks, for example because the state has expired. The delete of such a row
+// cannot become a retraction, but must still reach the sink. It is passed on as a "delete by key". So there are three
+// outputs, of which a plan reads those that it needs:
+//   - ChangelogOutput has inserts, and retractions of the rows as they were inserted.
+//   - UpsertsOutput has both the changelog and the deletes by key, which it tells apart by their ops. UpdateBefore is
+//     any retraction, and Delete is a delete by key. UpdateAfter is a row whose earlier version the state may have
+//     missed, and Insert is any other row.
+//   - DeletesOutput has only the deletes by key.
 type normalizer struct {
 	spec  opspec.NormalizeSpec
 	in    operators.Input[column.Batch]
@@ -51,8 +59,9 @@ func (o *normalizer) Ports() ([]operators.InputPort, []operators.OutputPort) {
 func (o *normalizer) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
 	o.replays = ctx.Restore != nil || ctx.Attempt > 1
+	unspecified := o.spec.Outputs == [opspec.NormalizeOutputs]bool{} // then only the changelog is read
 	for i, out := range []*exec.Out{&o.out, &o.upserts, &o.deletes} {
-		if o.spec.Outputs[i] || o.spec.Outputs == [opspec.NormalizeOutputs]bool{} && i == opspec.ChangelogOutput {
+		if o.spec.Outputs[i] || unspecified && i == opspec.ChangelogOutput {
 			o.emit[i] = rowdata.NewBuilder(o.spec.Types, out.Emitter())
 		}
 	}
@@ -68,16 +77,16 @@ func (o *normalizer) Open(ctx *operators.Context) (err error) {
 	o.ttl.ScheduleWakeUp()
 	o.key = rowdata.Project(o.out.Form, o.spec.Key)
 	o.all = rowdata.UpTo(len(o.spec.Types))
-	o.in.Record = o.batch
+	o.in.Record = o.processBatch
 	return nil
 }
 
-func (o *normalizer) batch(b *column.Batch, _ flow.Time) {
+func (o *normalizer) processBatch(b *column.Batch, _ flow.Time) {
 	now := o.ttl.Now()
 	o.table.ReadAhead(b, o.key, o.spec.Key)
 	for _, i := range rowdata.RowsOf(b) {
 		op := b.Op(int(i))
-		if op == operators.UpdateBefore {
+		if op == operators.UpdateBefore { // the stored row is retracted instead, when its replacement arrives
 			continue
 		}
 		o.buf = o.key.Append(o.buf[:0], b, o.spec.Key, int(i))
@@ -92,7 +101,9 @@ func (o *normalizer) batch(b *column.Batch, _ flow.Time) {
 		o.buf = o.out.Form.Append(o.buf[:0], b, o.all, int(i))
 		row := string(o.buf)
 		switch {
-		case fresh && op == operators.UpdateAfter && (o.spec.MarksInserts || o.spec.TTL > 0): // the state has missed or lost an earlier version
+		// An update of an unknown key. If the source marks the first row of a key as an Insert, the state has missed an
+		// earlier version. With a time to live, that version may have expired.
+		case fresh && op == operators.UpdateAfter && (o.spec.MarksInserts || o.spec.TTL > 0):
 			v.row = row
 			o.emitTo(opspec.ChangelogOutput, operators.Insert, row)
 			o.emitTo(opspec.UpsertsOutput, operators.UpdateAfter, row)
@@ -126,7 +137,10 @@ func (o *normalizer) emitToBoth(op operators.Op, row string) {
 	o.emitTo(opspec.UpsertsOutput, op, row)
 }
 
-// delete handles the Delete in row i. stored is the row of its key; empty if there is none.
+// delete handles the Delete in row i. stored is the row of its key. If it is empty, there is only a delete by key.
+//
+// After a restart, the delete of a known row is also passed on by key. The failed attempt may have written a version of
+// the row to the sink that this attempt filters out downstream, so that the retraction would not reach the sink.
 func (o *normalizer) delete(stored string, b *column.Batch, i int32) {
 	if stored == "" {
 		row := string(o.out.Form.Append(o.buf[:0], b, o.all, int(i)))
@@ -138,7 +152,7 @@ func (o *normalizer) delete(stored string, b *column.Batch, i int32) {
 	if o.replays {
 		o.emitTo(opspec.DeletesOutput, operators.Delete, stored)
 	}
-	if o.replays && o.spec.Filtered {
+	if o.replays && o.spec.Filtered { // the reader of the upserts filters rows by columns outside the key
 		o.emitTo(opspec.UpsertsOutput, operators.Delete, stored)
 	} else {
 		o.emitTo(opspec.UpsertsOutput, operators.UpdateBefore, stored)

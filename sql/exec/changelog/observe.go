@@ -7,6 +7,12 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/opstate"
 )
 
+// This file lets users inspect the operators of this package. None of it affects results.
+//   - Retention says what bounds an operator's state. EXPLAIN prints it. If nothing does, it names what is kept and
+//     gives advice.
+//   - Trace is called for a row that a user traces, which arrives as a batch of its own, v. It shows the state that the
+//     row meets.
+
 // Retention implements exec.Retainer.
 func (o *normalizer) Retention() exec.Retention {
 	return exec.RetainedByTTL(o.spec.TTL, "every key until it is deleted", exec.AdviceTTL)
@@ -27,6 +33,7 @@ func (o *upsertMaterializer) Trace(t *operators.Tracer, _ int, v any, _ flow.Tim
 // Trace implements operators.Traceable.
 func (o *normalizer) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	opstate.TraceKey(t, o.table, v, o.spec.Types, o.spec.Key, func(kept *lastRow, show opstate.ShowFunc) {
-		show("kept", opstate.TracePacked(min(1, len(kept.row)), o.spec.Types, func(int) string { return kept.row }))
+		rowCount := min(1, len(kept.row)) // the row is empty if the key has none
+		show("kept", opstate.TracePacked(rowCount, o.spec.Types, func(int) string { return kept.row }))
 	})
 }
