@@ -99,7 +99,7 @@ func NewHashJoin(spec HashJoinSpec) operators.Operator {
 	j := &hashJoin{spec: spec, forms: [2]rowdata.Form{rowdata.FormOf(spec.Left.Types...), rowdata.FormOf(spec.Right.Types...)}}
 	j.keys = [2][]int{spec.Left.Keys, spec.Right.Keys}
 	j.out.Form = j.forms[0]
-	if spec.Kind < opspec.Semi {
+	if spec.Kind.EmitsPairs() {
 		j.out.Form = slices.Concat(j.forms[0], j.forms[1])
 	}
 	return j

@@ -22,7 +22,7 @@ func (j *hashJoin) probe(t *joinTable, b *column.Batch, hits []bool) {
 	rowChunks(b, func(rows []int32) {
 		for _, x := range t.indexes {
 			found, links := x.lookup(b, rows, j.found, j.links)
-			if j.spec.Kind >= opspec.Semi && t.side == 1 {
+			if j.spec.Kind.IsSemiOrAnti() && t.side == 1 {
 				j.untilFirst(t, x, b, found, links, hits)
 			} else {
 				j.allPairs(t, x, b, found, links, hits)
@@ -36,7 +36,7 @@ func (j *hashJoin) probe(t *joinTable, b *column.Batch, hits []bool) {
 func (j *hashJoin) allPairs(t *joinTable, x *hashIndex, b *column.Batch, found, links []int32, hits []bool) {
 	probes, builds := j.candidates[1-t.side], j.candidates[t.side]
 	n := 0
-	skips := j.spec.Kind >= opspec.Semi
+	skips := j.spec.Kind.IsSemiOrAnti()
 	for i, link := range links {
 		for ; link != 0; link = x.next[link-1] {
 			if skips {
@@ -96,7 +96,7 @@ func (j *hashJoin) matchCandidates(t *joinTable, x *hashIndex, b *column.Batch, 
 	if x.dense == nil { // other indexes go by hash, and may pair different keys
 		n = j.dropUnequal(x, sides, n)
 	}
-	if j.spec.Kind < opspec.Semi && x != t.indexes[0] {
+	if j.spec.Kind.EmitsPairs() && x != t.indexes[0] {
 		// A pair that several indexes find must be emitted only once.
 		n = j.dropRepeated(x, sides, n)
 	}
@@ -106,7 +106,7 @@ func (j *hashJoin) matchCandidates(t *joinTable, x *hashIndex, b *column.Batch, 
 	}
 	passed := rowdata.Identity[:n] // 0 to n-1: all candidates, until the condition narrows them
 	j.pairs.N, j.pairs.Rows = n, nil
-	if j.test != nil || j.spec.Kind < opspec.Semi {
+	if j.test != nil || j.spec.Kind.EmitsPairs() {
 		// The condition or the output needs the pairs' values: the left columns, then the right.
 		columns := j.pairs.Columns
 		for s, side := range sides {
@@ -121,7 +121,7 @@ func (j *hashJoin) matchCandidates(t *joinTable, x *hashIndex, b *column.Batch, 
 		j.pairs.Rows = passed
 	}
 	probes := j.candidates[1-t.side]
-	if j.spec.Kind.Keeps(1 - t.side) {
+	if j.spec.Kind.Keeps(1 - t.side) { // probe rows may be emitted on their own, depending on hits
 		for _, i := range passed {
 			hits[probes[i]] = true
 		}
@@ -132,7 +132,7 @@ func (j *hashJoin) matchCandidates(t *joinTable, x *hashIndex, b *column.Batch, 
 			t.marked[builds[i]] = true
 		}
 	}
-	if j.spec.Kind < opspec.Semi && len(passed) > 0 {
+	if j.spec.Kind.EmitsPairs() && len(passed) > 0 {
 		j.emit(&j.pairs)
 	}
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // This file lets users inspect the operators of this package. None of it affects results.
-//   - Retention says what bounds an operator's state. EXPLAIN prints it. If nothing does, it names what is kept and
-//     gives advice.
+//   - Retention says what bounds an operator's state. EXPLAIN prints it. For unbounded state, it names what is kept
+//     and gives advice.
 //   - Trace is called for a row that a user traces, which arrives as a batch of its own, v. It shows the state that the
 //     row meets.
 

@@ -40,7 +40,10 @@ func (j *symmetricJoin) stampRows(side *joinSide) {
 // the final watermark does so, to emit the remaining unmatched rows.
 func (j *symmetricJoin) Watermark(w flow.Watermark) bool {
 	j.wm = max(j.wm, w.Time)
-	return j.spec.ProcessingTime && w.Time < flow.MaxTime || j.fireTimers(w.Time)
+	if j.spec.ProcessingTime && w.Time < flow.MaxTime {
+		return true
+	}
+	return j.fireTimers(w.Time)
 }
 
 // ProcessingTime implements operators.Operator. Rows whose time to live has ended are removed without a retraction.

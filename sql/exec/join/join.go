@@ -27,7 +27,7 @@ type symmetricJoin struct {
 	side   [2]joinSide
 	emit   *rowstore.Output // builds the result
 	pairs  *rowstore.Output // feeds candidate pairs to the condition; nil unless testsPairs
-	timers *opstate.Timers  // event time, or processing time if spec.Clock
+	timers *opstate.Timers  // event time, or processing time if spec.ProcessingTime
 	wm     flow.Time        // the current watermark
 
 	pages     joinPages
@@ -61,7 +61,7 @@ type joinSide struct {
 func New(spec opspec.JoinSpec) operators.Operator {
 	j := &symmetricJoin{spec: spec}
 	resultTypes := spec.Left.Types
-	if spec.Kind < opspec.Semi {
+	if spec.Kind.EmitsPairs() {
 		resultTypes = append(slices.Clone(resultTypes), spec.Right.Types...)
 	}
 	j.out.Form = rowdata.FormOf(resultTypes...)
@@ -94,7 +94,7 @@ func (j *symmetricJoin) Open(ctx *operators.Context) (err error) {
 	}
 	j.openOutputs()
 	j.table, err = opstate.OpenTable(ctx, "join", j.codec())
-	if err == nil && !j.defersUnmatched() && j.spec.Kind < opspec.Semi {
+	if err == nil && !j.defersUnmatched() && j.spec.Kind.EmitsPairs() {
 		// Only regular inner and outer joins can move the rows of a huge key to pages.
 		err = j.openPages()
 	}

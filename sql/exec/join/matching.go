@@ -13,7 +13,7 @@ import (
 // or flushed, its callback evaluates the condition, and appends one bool for each pair to j.passed.
 
 // matchesByKeyOnly reports whether this is a semi or anti join without a condition.
-func (j *symmetricJoin) matchesByKeyOnly() bool { return j.spec.Kind >= opspec.Semi && !j.testsPairs() }
+func (j *symmetricJoin) matchesByKeyOnly() bool { return j.spec.Kind.IsSemiOrAnti() && !j.testsPairs() }
 
 // hasNullKey reports whether a NULL in its key prevents a row from matching. In a null-safe key column, which is
 // compared by IS NOT DISTINCT FROM, it does not.
@@ -79,7 +79,7 @@ func (j *symmetricJoin) matchPartners(s int, v *joinState, row rowstore.Row, op 
 				j.emitFirstMatch(1-s, partner)
 			}
 		}
-		if j.spec.Kind < opspec.Semi {
+		if j.spec.Kind.EmitsPairs() {
 			j.writePair(j.emit, s, row, partner, op)
 		}
 		if other.countsMatches && op == operators.Delete {

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
-	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
 // This file has two shortcuts for semi joins (EXISTS, IN) and anti joins (NOT EXISTS, NOT IN), which only ask whether a
@@ -18,7 +17,7 @@ import (
 // existential reports whether a row's first match decides its result for good. That holds in a semi or anti join with a
 // condition whose right side is append-only.
 func (j *symmetricJoin) existential() bool {
-	return j.spec.Kind >= opspec.Semi && j.testsPairs() && j.spec.Right.AppendOnly
+	return j.spec.Kind.IsSemiOrAnti() && j.testsPairs() && j.spec.Right.AppendOnly
 }
 
 // stopsAtFirst reports whether matchFirst handles a row of side s. A small other side is cheaper to test in bulk.

@@ -35,7 +35,7 @@ func (j *symmetricJoin) layOutSides() {
 	right.firstColumn = len(j.spec.Left.Types)
 	left.outer = kind == opspec.LeftOuter || kind == opspec.FullOuter
 	right.outer = kind == opspec.RightOuter || kind == opspec.FullOuter
-	left.countsMatches = left.outer || kind >= opspec.Semi
+	left.countsMatches = left.outer || kind.IsSemiOrAnti()
 	right.countsMatches = right.outer
 	for s := range j.side {
 		// TimeWord and MatchesWord are indexes of header words, so a row that has one needs that index plus 1 words.
