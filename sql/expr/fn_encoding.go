@@ -6,7 +6,13 @@ import (
 	"github.com/weirstream/weir/sql/expr/internal/javatext"
 )
 
-// parseURL is PARSE_URL(url, part[, key]). With a key, the only valid part is QUERY.
+// This file adapts the URL and character set functions of package javatext to SQL. Each function is called for one row:
+// r.text(i) is its argument i, and setting r.null makes its result NULL. A function reserves memory before it builds a
+// large result, so that a value that does not fit fails the row instead of the process. Arguments of up to maxBuffer
+// bytes are too small to need that.
+
+// parseURL is PARSE_URL(url, part[, key]). With a key, it returns that parameter of the query, and part must be QUERY.
+// The result is NULL if the URL is malformed, or lacks the part or the key.
 func parseURL(r *row) string {
 	name := r.text(1)
 	part, ok := javatext.URLPart(r.text(0), name)
@@ -21,7 +27,7 @@ func parseURL(r *row) string {
 	return part
 }
 
-// encodeURL is URL_ENCODE. It reserves the memory of a large result first.
+// encodeURL is URL_ENCODE. It builds the result in the row's reusable buffer, which finish turns into a string.
 func encodeURL(r *row) string {
 	b, s := r.buffer(), r.text(0)
 	if len(s) > maxBuffer {
@@ -30,7 +36,8 @@ func encodeURL(r *row) string {
 	return r.finish(javatext.AppendURLEncoded(b, s))
 }
 
-// recodedGrowth is the most memory that ENCODE and DECODE take for each byte of input, unless it is UTF-8.
+// recodedGrowth is the most bytes that ENCODE and DECODE allocate for each byte of input. Nothing is reserved for the
+// character set UTF-8, which is how strings are stored already.
 const recodedGrowth = 8
 
 // reserveRecoded reserves the memory to convert argument 0 from or to the character set in argument 1.
@@ -40,5 +47,5 @@ func (r *row) reserveRecoded() {
 	}
 }
 
-// bytesOf returns the bytes of s, which must not be modified.
+// bytesOf returns the bytes of s without copying them. The caller must not modify them.
 func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }

@@ -3,6 +3,11 @@
 // Java's Sin, Cos, Tan, Exp, Log, Log10 and Pow are almost always correctly rounded, while those of package math are
 // often off by one unit in the last place (ulp). So these functions compute with twice the precision, and round once.
 //
+// The extra precision comes from doubleDouble, a number that is the sum of two doubles, hi and lo. An "estimate" is a
+// fast approximation with a known error bound; a "series" is a slow computation to almost the full double-double
+// precision. halfPi is π/2 as a sum of three doubles, in decreasing size. Conditions of the form !(x < limit) are also
+// true for NaN.
+//
 // Reading order: functions.go (those seven), doubledouble.go (the arithmetic), estimate.go (their fast paths),
 // series.go (their slow paths), fdlibm.go (the inverse trigonometric and the hyperbolic functions). All are pure.
 package javamath

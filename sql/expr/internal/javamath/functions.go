@@ -2,14 +2,22 @@ package javamath
 
 import "math"
 
-// Each function here first tries an estimate, and then a series. Special and extreme arguments are left to package math.
+// Each function here first tries a fast estimate. Its method rounded reports ok if an error of up to estimateError
+// cannot change the rounded result. It never does for an argument outside the estimate's range. Otherwise the function
+// sums a slow series. Special and extreme arguments, such as NaN and the infinities, are left to package math.
+
+// The second argument of estimateSin: the number of right angles that it adds to x.
+const (
+	sine   = 0
+	cosine = 1 // cos(x) = sin(x + π/2)
+)
 
 // Sin returns the sine of x.
 func Sin(x float64) float64 {
-	if v, ok := estimateSin(x, 0).rounded(estimateError); ok {
+	if v, ok := estimateSin(x, sine).rounded(estimateError); ok {
 		return v
 	}
-	if s, _, ok := sinCosSeries(x); ok && x != 0 {
+	if s, _, ok := sinCosSeries(x); ok && x != 0 { // package math keeps the sign of a zero
 		return s.value()
 	}
 	return math.Sin(x)
@@ -17,7 +25,7 @@ func Sin(x float64) float64 {
 
 // Cos returns the cosine of x.
 func Cos(x float64) float64 {
-	if v, ok := estimateSin(x, 1).rounded(estimateError); ok {
+	if v, ok := estimateSin(x, cosine).rounded(estimateError); ok {
 		return v
 	}
 	if _, c, ok := sinCosSeries(x); ok {
@@ -28,7 +36,7 @@ func Cos(x float64) float64 {
 
 // Tan returns the tangent of x.
 func Tan(x float64) float64 {
-	if v, ok := estimateSin(x, 0).estimateDiv(estimateSin(x, 1)).rounded(estimateError); ok {
+	if v, ok := estimateSin(x, sine).estimateDiv(estimateSin(x, cosine)).rounded(estimateError); ok {
 		return v
 	}
 	if s, c, ok := sinCosSeries(x); ok && x != 0 {
@@ -42,10 +50,10 @@ func Exp(x float64) float64 {
 	if v, ok := estimateExp(doubleDouble{x, 0}).rounded(estimateError); ok {
 		return v
 	}
-	if !(math.Abs(x) < 700) {
+	if !(math.Abs(x) < 700) { // near overflow or underflow, or NaN
 		return math.Exp(x)
 	}
-	e, k := expSeries(doubleDouble{x, 0})
+	e, k := expSeries(doubleDouble{x, 0}) // the result is e·2^k
 	return math.Ldexp(e.value(), k)
 }
 
@@ -71,25 +79,29 @@ func Log10(x float64) float64 {
 	return logSeries(x).div(ln10).value()
 }
 
-// Pow returns x to the power of y.
+// Pow returns x to the power of y, computed as exp(y·log(x)).
 func Pow(x, y float64) float64 {
-	if y == 2 { // the product is correctly rounded; a near tie takes the general path
+	if y == 2 {
+		// x·x is correctly rounded by itself. The shortcut is not taken for extreme magnitudes, or if the rounding error p.lo
+		// is within 0.1% of half an ulp: in such a near tie, the general path below could round the other way.
 		if p := twoProduct(x, x); p.hi > 1e-200 && p.hi < 1e200 && p.hi+1.001*p.lo == p.hi {
 			return p.hi
 		}
 	}
 	exponent := estimateLog(x).mul(doubleDouble{y, 0})
+	// exp turns the absolute error of its argument into a relative error, so the bound grows with the exponent.
 	if v, ok := estimateExp(exponent).rounded(estimateError * (1 + math.Abs(exponent.hi))); ok {
 		return v
 	}
+	// Package math decides the special cases, overflow and underflow. It also gives the sign for a negative x.
 	approx := math.Pow(x, y)
 	if x == 1 || math.IsNaN(approx) || math.IsInf(approx, 0) || math.Abs(approx) < 1e-300 || x == 0 || y == 0 {
 		if (x == 1 || x == -1) && (math.IsNaN(y) || math.IsInf(y, 0)) {
-			return math.NaN() // as in Java
+			return math.NaN() // as in Java; Go returns 1 for most of these
 		}
 		return approx
 	}
-	l := logSeries(math.Abs(x)).mul(doubleDouble{y, 0})
-	e, k := expSeries(l)
+	preciseExponent := logSeries(math.Abs(x)).mul(doubleDouble{y, 0})
+	e, k := expSeries(preciseExponent)
 	return math.Copysign(math.Ldexp(e.value(), k), approx)
 }

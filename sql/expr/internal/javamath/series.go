@@ -18,7 +18,7 @@ var (
 	}()
 )
 
-// maxReduced bounds the angles whose argument reduction leaves enough precision.
+// maxReduced bounds the angles that are handled here. For larger ones, reduceAngle would lose too much precision.
 const maxReduced = 1e5
 
 // sinCosSeries returns the sine and the cosine of x. ok is false for angles that are too large.
@@ -27,9 +27,16 @@ func sinCosSeries(x float64) (sin, cos doubleDouble, ok bool) {
 		return sin, cos, false
 	}
 	r, quadrant := reduceAngle(x)
+	// Sum the Taylor series by Horner's rule, from the highest term down:
+	//
+	//	sin(r) = r·(1 - r²/3! + r⁴/5! - …)
+	//	cos(r) = 1 - r²/2! + r⁴/4! - …
+	//
+	// Each iteration adds the term of an odd n to the sine s, and that of n-1 to the cosine c. The term of n is negative
+	// if n/2 is odd. The leading 1 of both series is added after the loop.
 	sq := r.mul(r)
 	s, c := doubleDouble{}, doubleDouble{}
-	for n := len(invFactorial) - 1; n >= 2; n -= 2 { // by Horner's rule; odd n for the sine, even n for the cosine
+	for n := len(invFactorial) - 1; n >= 2; n -= 2 {
 		sign := 1.0
 		if n/2%2 == 1 {
 			sign = -1
@@ -46,7 +53,7 @@ func sinCosSeries(x float64) (sin, cos doubleDouble, ok bool) {
 	return sin, cos, true
 }
 
-// reduceAngle subtracts the nearest multiple of π/2.
+// reduceAngle writes x as k·π/2 + r, with the smallest possible r. quadrant is k modulo 4.
 func reduceAngle(x float64) (r doubleDouble, quadrant int64) {
 	k := math.Round(x / halfPi[0])
 	r = doubleDouble{x, 0}
@@ -59,19 +66,20 @@ func reduceAngle(x float64) (r doubleDouble, quadrant int64) {
 // inQuadrant returns the sine and cosine of an angle, given those of its reduced angle.
 func inQuadrant(s, c doubleDouble, quadrant int64) (sin, cos doubleDouble) {
 	for range quadrant {
-		s, c = c, s.neg()
+		s, c = c, s.neg() // adds π/2 to the angle
 	}
 	return s, c
 }
 
-// expSeries returns exp(x) as e * 2^k.
+// expSeries returns exp(x) as e·2^k. It writes x as k·ln2 + r, and sums the Taylor series of exp(r).
 func expSeries(x doubleDouble) (e doubleDouble, k int) {
 	n := math.Round(x.hi / ln2.hi)
 	r := x.add(ln2.mul(doubleDouble{-n, 0}))
-	const halvings = 6 // r is halved this many times, and the result is squared as many times
+	// The series converges faster for a smaller r. Each halving of r is undone by squaring the sum: exp(r) = exp(r/2)².
+	const halvings, degree = 6, 14
 	r = doubleDouble{math.Ldexp(r.hi, -halvings), math.Ldexp(r.lo, -halvings)}
 	e = doubleDouble{}
-	for i := 14; i >= 0; i-- {
+	for i := degree; i >= 0; i-- {
 		e = e.mul(r).add(invFactorial[i])
 	}
 	for range halvings {
@@ -80,7 +88,8 @@ func expSeries(x doubleDouble) (e doubleDouble, k int) {
 	return e, int(n)
 }
 
-// logSeries returns the natural logarithm of a positive, finite x. It refines math.Log by Newton's method.
+// logSeries returns the natural logarithm of a positive, finite x. With x = m·2^k, that is log(m) + k·ln2.
+// It starts from y = math.Log(m), and refines y by two steps of Newton's method: y += m·exp(-y) - 1.
 func logSeries(x float64) doubleDouble {
 	m, k := math.Frexp(x)
 	y := doubleDouble{math.Log(m), 0}

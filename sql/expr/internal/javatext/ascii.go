@@ -10,11 +10,22 @@ import (
 )
 
 // This file has the fast paths for ASCII. They process eight bytes at a time in a 64-bit word (SWAR).
+//
+// The recurring trick is a comparison by addition. An ASCII byte is below 0x80, so adding 0x80-n to it sets its high
+// bit exactly if it is at least n, and never carries into the next byte. One addition thus compares all eight bytes,
+// and leaves the answers in their high bits.
 
 const (
 	eachByte = 0x0101010101010101 // a byte times this is that byte in all eight positions
 	highBits = 0x80 * eachByte    // none of these is set in ASCII
 )
+
+// inRange returns a word with the high bit set in each byte where w has a value from first to last. w must be ASCII.
+func inRange(w, first, last uint64) uint64 {
+	atLeastFirst := w + (0x80-first)*eachByte
+	aboveLast := w + (0x7f-last)*eachByte
+	return atLeastFirst &^ aboveLast & highBits
+}
 
 // load64 returns the first eight bytes of s, in little-endian order.
 func load64(s string) uint64 {
@@ -27,8 +38,7 @@ func load64(s string) uint64 {
 func hasRangeOrNonASCII(s string, first, last byte) bool {
 	for ; len(s) >= 8; s = s[8:] {
 		w := load64(s)
-		// The first sum sets the high bit of each byte that is at least first, the second that of each byte above last.
-		if w&highBits != 0 || (w+uint64(0x80-first)*eachByte)&^(w+uint64(0x7f-last)*eachByte)&highBits != 0 {
+		if w&highBits != 0 || inRange(w, uint64(first), uint64(last)) != 0 {
 			return true
 		}
 	}
@@ -41,16 +51,16 @@ func hasRangeOrNonASCII(s string, first, last byte) bool {
 }
 
 // swapCase flips the case of the letters from first to last. It reports false if s is not ASCII.
-func swapCase(s string, first, last uint64) (string, bool) {
-	out := make([]byte, len(s)+8)
+func swapCase(s string, first, last uint64) (swapped string, isASCII bool) {
+	out := make([]byte, len(s)+8) // the padding lets the loop treat the end of s as a full word
 	copy(out, s)
 	for b := out; len(b) > 8; b = b[8:] {
 		w := binary.LittleEndian.Uint64(b)
 		if w&highBits != 0 {
 			return "", false
 		}
-		letters := (w + (0x80-first)*eachByte) &^ (w + (0x7f-last)*eachByte) & highBits
-		binary.LittleEndian.PutUint64(b, w^letters>>2) // 0x80>>2 is the bit that distinguishes the cases
+		letters := inRange(w, first, last)
+		binary.LittleEndian.PutUint64(b, w^(letters>>2)) // 0x80>>2 is 0x20, the bit in which the two cases differ
 	}
 	return unsafe.String(&out[0], len(s)), true
 }
@@ -69,7 +79,7 @@ func FirstRunes(s string, n int) string {
 	if len(s) <= n {
 		return s
 	}
-	i := 0
+	i := 0 // the length of the ASCII prefix, in which each byte is a code point
 	for i < n && s[i] < utf8.RuneSelf {
 		i++
 	}
@@ -91,11 +101,13 @@ func SkipRunes(s string, n int) string { return s[len(FirstRunes(s, n)):] }
 
 // SkipSeparators returns s after its first n separators. It stops early when fewer than eight bytes remain, and
 // returns the number of separators that the caller must still skip.
-func SkipSeparators(s string, separator byte, n int64) (string, int64) {
+func SkipSeparators(s string, separator byte, n int64) (rest string, toSkip int64) {
 	for ; n > 0 && len(s) >= 8; s = s[8:] {
-		w := load64(s) ^ uint64(separator)*eachByte
-		// found has the high bit of each byte of w that is zero, which is where s has a separator.
-		for found := ^(w&^highBits + 0x7f*eachByte | w) & highBits; found != 0; found &= found - 1 {
+		w := load64(s) ^ uint64(separator)*eachByte // has a zero byte where s has a separator
+		// Adding 0x7f to the low seven bits of a byte sets its high bit, unless they are all zero.
+		nonZero := ((w &^ highBits) + 0x7f*eachByte) | w
+		// found has one high bit for each separator. Each iteration clears the lowest, which is the first in s.
+		for found := ^nonZero & highBits; found != 0; found &= found - 1 {
 			n--
 			if n == 0 {
 				return s[bits.TrailingZeros64(found)/8+1:], 0
@@ -109,10 +121,11 @@ func SkipSeparators(s string, separator byte, n int64) (string, int64) {
 func AppendHex(b, data []byte, ten uint64) []byte {
 	// digits spreads the eight nibbles of four bytes over eight bytes, and turns each into its digit.
 	digits := func(w uint64) uint64 {
-		w = (w | w<<16) & 0x0000ffff0000ffff
-		w = (w | w<<8) & 0x00ff00ff00ff00ff
-		w = (w>>4 | w<<8) & (0x0f * eachByte)
-		return w + '0'*eachByte + (w+6*eachByte)>>4&eachByte*(ten-'0'-10)
+		w = (w | w<<16) & 0x0000ffff0000ffff           // two input bytes in each 32 bits
+		w = (w | w<<8) & 0x00ff00ff00ff00ff            // one input byte in each 16 bits
+		w = (w>>4 | w<<8) & (0x0f * eachByte)          // one nibble in each byte, the high nibble first
+		isLetter := ((w + 6*eachByte) >> 4) & eachByte // 1 in each byte whose nibble is at least 10
+		return w + '0'*eachByte + isLetter*(ten-'0'-10)
 	}
 	for ; len(data) >= 4; data = data[4:] {
 		b = binary.LittleEndian.AppendUint64(b, digits(uint64(binary.LittleEndian.Uint32(data))))
@@ -123,17 +136,17 @@ func AppendHex(b, data []byte, ten uint64) []byte {
 	return b
 }
 
-// HashCode is Java's String.hashCode: a polynomial in 31 over the UTF-16 code units of s.
+// HashCode is Java's String.hashCode: h = 31*h + c for each UTF-16 code unit c of s.
 func HashCode(s string) (h int32) {
-	for ; len(s) >= 8 && load64(s)&highBits == 0; s = s[8:] { // eight ASCII bytes at once: combine pairs, then groups of four
-		const bytes, halves, fourth = 0x00ff00ff00ff00ff, 0x0000ffff0000ffff, 31 * 31 * 31 * 31
+	for ; len(s) >= 8 && load64(s)&highBits == 0; s = s[8:] { // eight ASCII bytes at once
+		const evenBytes, evenPairs, pow4 = 0x00ff00ff00ff00ff, 0x0000ffff0000ffff, 31 * 31 * 31 * 31
 		w := load64(s)
-		w = w&bytes*31 + w>>8&bytes
-		w = w&halves*(31*31) + w>>16&halves
-		h = (h*fourth+int32(w))*fourth + int32(w>>32)
+		w = (w&evenBytes)*31 + (w>>8)&evenBytes       // each 16 bits have the hash of two bytes
+		w = (w&evenPairs)*(31*31) + (w>>16)&evenPairs // each 32 bits have the hash of four bytes
+		h = (h*pow4+int32(w))*pow4 + int32(w>>32)
 	}
 	for _, c := range s {
-		if c > math.MaxUint16 {
+		if c > math.MaxUint16 { // two code units: a surrogate pair
 			high, low := utf16.EncodeRune(c)
 			h, c = 31*h+high, low
 		}

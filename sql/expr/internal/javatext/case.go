@@ -6,6 +6,10 @@ import (
 	"unicode/utf8"
 )
 
+// Lower and Upper try three ways in turn: return s if it is ASCII and has no letter to convert, flip the letters of an
+// ASCII string eight at a time (swapCase), or apply Unicode's rules. Most of this file is about the few rules that Java
+// applies and Go's package strings does not.
+
 // Lower is Java's String.toLowerCase in an English locale.
 func Lower(s string) string {
 	if !hasRangeOrNonASCII(s, 'A', 'Z') {
@@ -47,9 +51,12 @@ func upperUnicode(s string) string {
 	out := make([]byte, 0, len(s))
 	for _, c := range s {
 		switch {
-		case c >= 'ᾀ' && c <= 'ᾯ': // alpha, eta and omega with eight accents each and a subscript iota, in two cases
-			out = append(utf8.AppendRune(out, [...]rune{'Ἀ', 'Ἠ', 'Ὠ'}[(c-'ᾀ')/16]+c%8), "Ι"...)
-		case c >= 'ß' && specialUpper[c] != "":
+		case c >= 'ᾀ' && c <= 'ᾯ':
+			// Greek vowels with a subscript iota: 16 code points each for alpha, eta and omega, namely eight accents in two
+			// cases. The upper case is the capital vowel with the same accent, followed by a capital iota.
+			vowel, accent := [...]rune{'Ἀ', 'Ἠ', 'Ὠ'}[(c-'ᾀ')/16], c%8
+			out = append(utf8.AppendRune(out, vowel+accent), "Ι"...)
+		case c >= 'ß' && specialUpper[c] != "": // ß is the lowest key, so ASCII skips the lookup
 			out = append(out, specialUpper[c]...)
 		default:
 			out = utf8.AppendRune(out, unicode.ToUpper(c))
@@ -69,7 +76,7 @@ func lowerUnicode(s string) string {
 		switch {
 		case c == 'İ':
 			out = append(out, "i\u0307"...)
-		case c == 'Σ' && casedInWord(s[:i], true) && !casedInWord(s[i+len("Σ"):], false):
+		case c == 'Σ' && isFinalSigma(s[:i], s[i+len("Σ"):]):
 			out = append(out, "ς"...)
 		default:
 			out = utf8.AppendRune(out, unicode.ToLower(c))
@@ -78,12 +85,25 @@ func lowerUnicode(s string) string {
 	return string(out)
 }
 
-// casedInWord reports whether the word that contains a sigma has a cased letter in s. s is the text after the sigma, or
-// before it if backward is set. As in Java's BreakIterator, a word consists of letters and digits, and a single joiner
-// may stand between two letters or two digits.
+// isFinalSigma reports whether a sigma between two texts ends a word: the word has a cased letter before the sigma, and
+// none after it. A cased letter is one that is upper, lower or title case.
+func isFinalSigma(before, after string) bool {
+	const backward, forward = true, false
+	return casedInWord(before, backward) && !casedInWord(after, forward)
+}
+
+// casedInWord scans away from a sigma, and reports whether it finds a cased letter before the word ends. s is the text
+// after the sigma, or the text before it if backward is set.
+//
+// As in Java's BreakIterator, a word consists of letters and digits. A single joiner may stand between two letters or
+// two digits, as in "it's" and "1,000". A combining mark belongs to the letter or digit before it in the text, its
+// base.
 func casedInWord(s string, backward bool) bool {
-	// joined: the previous character was a joiner. marked: combining marks were skipped, and their base character is next.
-	var inNumber, joined, marked bool
+	var (
+		inNumber    bool // the last letter or digit of the scan was a digit
+		afterJoiner bool // the scan has just passed a joiner
+		baseIsNext  bool // a backward scan has just passed combining marks, so a letter or digit must come next
+	)
 	for s != "" {
 		var c rune
 		var size int
@@ -97,16 +117,18 @@ func casedInWord(s string, backward bool) bool {
 		letter, digit := isWordLetter(c), unicode.IsNumber(c)
 		switch mark := unicode.In(c, unicode.Mn, unicode.Me); {
 		case unicode.Is(unicode.Cf, c) && c != softHyphen: // format characters are ignored
-		case mark && (backward || !joined):
-			marked = backward
-		case !joined && !marked && isWordJoiner(c, inNumber):
-			joined = true
-		case !letter && !digit, joined && digit != inNumber:
+		case mark && (backward || !afterJoiner): // skip a mark, unless it would have a joiner as its base
+			baseIsNext = backward
+		case !afterJoiner && !baseIsNext && isWordJoiner(c, inNumber):
+			afterJoiner = true
+		case !letter && !digit: // the word ends
+			return false
+		case afterJoiner && digit != inNumber: // a joiner between a letter and a digit also ends the word
 			return false
 		case unicode.In(c, unicode.LC, otherCased):
 			return true
-		default:
-			inNumber, joined, marked = digit, false, false
+		default: // a digit, or a letter without case: the word continues
+			inNumber, afterJoiner, baseIsNext = digit, false, false
 		}
 	}
 	return false
@@ -114,7 +136,8 @@ func casedInWord(s string, backward bool) bool {
 
 const softHyphen = '\u00ad'
 
-// isWordJoiner reports whether c may join two digits, or else two letters, in a word: a hyphen, an apostrophe or the like.
+// isWordJoiner reports whether c may stand within a word: between two digits if digits is set, and otherwise between
+// two letters. Examples are the decimal point, the apostrophe and the hyphen.
 func isWordJoiner(c rune, digits bool) bool {
 	if digits {
 		return strings.ContainsRune("\"',.\u066b", c)
@@ -122,7 +145,8 @@ func isWordJoiner(c rune, digits bool) bool {
 	return strings.ContainsRune("\"'.\u00ad\u2027", c) || unicode.In(c, unicode.Pd, unicode.Pc)
 }
 
-// isWordLetter excludes the Japanese scripts, each of which forms separate words.
+// isWordLetter reports whether c is a letter that continues a word. The Japanese scripts do not: each forms separate
+// words.
 func isWordLetter(c rune) bool {
 	return unicode.In(c, unicode.L, unicode.Mc) && !unicode.In(c, unicode.Han, unicode.Hiragana, unicode.Katakana) && c != 'ー'
 }

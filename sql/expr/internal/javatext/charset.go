@@ -7,6 +7,9 @@ import (
 	"unicode/utf8"
 )
 
+// This file implements ENCODE and DECODE for the six standard character sets of Java: UTF-8, US-ASCII, ISO-8859-1,
+// UTF-16, UTF-16BE and UTF-16LE. Bytes are passed as Go strings.
+
 // CanonicalCharset resolves the aliases of a character set's name. It returns "" for an unknown one.
 func CanonicalCharset(name string) string {
 	switch strings.ToUpper(strings.ReplaceAll(name, "_", "-")) {
@@ -42,10 +45,10 @@ func Encode(s, charset string) (string, bool) {
 			out = append(out, byte(r))
 		}
 		return string(out), true
-	default:
+	default: // a form of UTF-16
 		order := byteOrder(canonical)
 		var out []byte
-		if !strings.HasSuffix(canonical, "E") && s != "" { // without BE or LE in its name, UTF-16 starts with a byte order mark
+		if !namesByteOrder(canonical) && s != "" { // plain UTF-16 starts with a byte order mark
 			out = append(out, 0xfe, 0xff)
 		}
 		for _, u := range utf16.Encode([]rune(s)) {
@@ -55,11 +58,16 @@ func Encode(s, charset string) (string, bool) {
 	}
 }
 
+// namesByteOrder reports whether the name of a form of UTF-16 ends in BE or LE.
+func namesByteOrder(canonical string) bool { return strings.HasSuffix(canonical, "E") }
+
+// appendOrder is a byte order that can both read and append integers.
 type appendOrder interface {
 	binary.ByteOrder
 	binary.AppendByteOrder
 }
 
+// byteOrder returns the byte order of a form of UTF-16. The default is big-endian, as in Java.
 func byteOrder(canonical string) appendOrder {
 	if strings.HasSuffix(canonical, "LE") {
 		return binary.LittleEndian
@@ -83,10 +91,10 @@ func Decode(b, charset string) (string, bool) {
 			}
 		}
 		return string(out), true
-	default:
+	default: // a form of UTF-16
 		order := byteOrder(canonical)
 		switch {
-		case strings.HasSuffix(canonical, "E"): // the name gives the byte order
+		case namesByteOrder(canonical): // only plain UTF-16 looks for a byte order mark
 		case strings.HasPrefix(b, "\xff\xfe"):
 			order, b = binary.LittleEndian, b[2:]
 		case strings.HasPrefix(b, "\xfe\xff"):
@@ -100,8 +108,8 @@ func Decode(b, charset string) (string, bool) {
 	}
 }
 
-// DecodeUTF8 replaces each malformed sequence by U+FFFD, as Java does. Such a sequence is an incomplete character, a
-// surrogate, or else one byte.
+// DecodeUTF8 replaces each malformed sequence by one U+FFFD, as Java does; Go would replace each of its bytes. A
+// malformed sequence is a truncated character, an encoded surrogate, or any other single invalid byte.
 func DecodeUTF8(b string) string {
 	if utf8.ValidString(b) {
 		return b
@@ -120,12 +128,15 @@ func DecodeUTF8(b string) string {
 
 // malformedBytes returns the length of the malformed sequence at the start of b.
 func malformedBytes(b string) int {
-	if b[0] == 0xed { // Java reads a surrogate like another character of three bytes
+	if b[0] == 0xed {
+		// 0xed starts the encoding of a surrogate. Go rejects that at its second byte, while Java consumes all three. With
+		// 0xec in place of the first byte, Go accepts the same continuation bytes as Java.
 		b = "\xec" + b[1:min(len(b), 3)]
 		if utf8.ValidString(b) {
 			return len(b)
 		}
 	}
+	// Take the longest prefix that could still become a valid character. FullRuneInString is false for exactly those.
 	n := 1
 	for n < len(b) && !utf8.FullRuneInString(b[:n+1]) {
 		n++

@@ -6,8 +6,14 @@ import (
 	"strings"
 )
 
-// url has the parts of a URL as java.net.URL parses them. ref is the fragment.
-// Nothing is unescaped, and few characters are checked.
+// This file implements PARSE_URL and URL_ENCODE. It reproduces java.net.URL and its protocol handlers, including their
+// quirks, because net/url accepts and splits URLs differently.
+
+// url has the parts of a URL as java.net.URL parses them. Nothing is unescaped, and few characters are checked.
+//
+//	protocol://user@host:port/path?query#ref
+//
+// The authority is user@host:port, and the file is /path?query.
 type url struct {
 	protocol, host, path string
 	file                 string // the path with its query
@@ -50,7 +56,7 @@ func URLPart(s, name string) (part string, ok bool) {
 
 // QueryParameter returns the first value of a key in the query of a URL.
 func QueryParameter(query, key string) (value string, ok bool) {
-	for more := true; more; _, query, more = strings.Cut(query, "&") {
+	for more := true; more; _, query, more = strings.Cut(query, "&") { // each iteration drops the first parameter
 		if len(query) > len(key) && query[len(key)] == '=' && query[:len(key)] == key {
 			value, _, _ = strings.Cut(query[len(key)+1:], "&")
 			return value, true
@@ -59,7 +65,7 @@ func QueryParameter(query, key string) (value string, ok bool) {
 	return "", false
 }
 
-// Trim is Java's String.trim.
+// Trim is Java's String.trim: it removes spaces and ASCII control characters below the space from both ends.
 func Trim(s string) string {
 	for s != "" && s[0] <= ' ' {
 		s = s[1:]
@@ -73,7 +79,7 @@ func Trim(s string) string {
 // parsePlain is the fast path of parse, for HTTP URLs without a user, port or fragment. For any other string it
 // reports false, and leaves u unchanged.
 func (u *url) parsePlain(s string) (ok bool) {
-	start := len("http://")
+	start := len("http://") // the host is s[start:end]
 	if strings.HasPrefix(s, "https://") {
 		start++
 	} else if !strings.HasPrefix(s, "http://") {
@@ -84,7 +90,10 @@ func (u *url) parsePlain(s string) (ok bool) {
 		end++
 	}
 	file := s[end:]
-	if end == start || file != "" && file[0] != '/' && file[0] != '?' || s[len(s)-1] <= ' ' || strings.IndexByte(file, '#') >= 0 {
+	if end == start || file != "" && file[0] != '/' && file[0] != '?' { // no host, or the authority has more than a plain host
+		return false
+	}
+	if s[len(s)-1] <= ' ' || strings.IndexByte(file, '#') >= 0 { // s needs trimming, or has a fragment
 		return false
 	}
 	u.protocol, u.host, u.file, u.path = s[:start-len("://")], s[start:end], file, file
@@ -95,10 +104,10 @@ func (u *url) parsePlain(s string) (ok bool) {
 	return true
 }
 
-// parse reports whether s is a URL with a protocol that Java knows.
+// parse fills u from s. It reports whether s is a valid URL with a protocol that Java knows.
 func (u *url) parse(s string) (ok bool) {
 	protocol, rest, found := strings.Cut(Trim(s), ":")
-	if len(protocol) == len("url") && Lower(protocol) == "url" {
+	if len(protocol) == len("url") && Lower(protocol) == "url" { // Java ignores the prefix "url:"
 		protocol, rest, found = strings.Cut(rest, ":")
 	}
 	if !found {
@@ -110,24 +119,30 @@ func (u *url) parse(s string) (ok bool) {
 	case "http", "https", "ftp", "file", "jrt", "jmod":
 		ok = u.parseHierarchy()
 	case "mailto":
-		u.ref = optionalString{}
+		u.ref = optionalString{} // Java drops the fragment of a mail address
 		u.splitAtLastQuestionMark()
 		ok = strings.TrimSpace(u.file) != ""
 	case "jar":
-		ok = Lower(s[:len("jar:")]) == "jar:" && u.parseJar(s)
+		ok = Lower(s[:len("jar:")]) == "jar:" && u.parseJar(s) // s itself must start so, without spaces or "url:"
 	}
 	return ok
 }
 
-// parseJar checks jar:URL!/entry. Java does not trim the fragment of such a URL.
+// parseJar finishes parsing s, which has the form jar:ARCHIVE!/entry. ARCHIVE must be a valid URL, and not a jar URL
+// itself.
 func (u *url) parseJar(s string) (ok bool) {
-	_, u.ref.text, _ = strings.Cut(s, "#")
+	_, u.ref.text, _ = strings.Cut(s, "#") // from the untrimmed s: Java keeps trailing spaces in this fragment
 	u.splitAtLastQuestionMark()
 	var archive url
 	end := strings.LastIndex(u.file, "!/")
-	return end >= 0 && !strings.Contains(Lower(u.file[:min(end, len("url:jar:"))]), "jar:") && archive.parse(u.file[:end])
+	if end < 0 {
+		return false
+	}
+	nestedJar := strings.Contains(Lower(u.file[:min(end, len("url:jar:"))]), "jar:")
+	return !nestedJar && archive.parse(u.file[:end])
 }
 
+// splitAtLastQuestionMark splits u.file into the path and the query, for the protocols without an authority.
 func (u *url) splitAtLastQuestionMark() {
 	u.path = u.file
 	if i := strings.LastIndexByte(u.file, '?'); i >= 0 {
@@ -135,10 +150,11 @@ func (u *url) splitAtLastQuestionMark() {
 	}
 }
 
-// parseHierarchy splits u.file into the authority, the path and the query.
+// parseHierarchy splits u.file, which so far is all between the protocol and the fragment, into the authority, the path
+// and the query. It removes the authority from u.file.
 func (u *url) parseHierarchy() (ok bool) {
 	u.path, u.query.text, u.query.present = strings.Cut(u.file, "?")
-	if !strings.HasPrefix(u.path, "//") || strings.HasPrefix(u.path, "////") {
+	if !strings.HasPrefix(u.path, "//") || strings.HasPrefix(u.path, "////") { // no authority; Java takes four slashes for a UNC path
 		return true
 	}
 	authority, _, _ := strings.Cut(u.path[2:], "/")
@@ -158,7 +174,7 @@ const hostDelimiters = "\u2047\u2048\u2049\u2100\u2101\u2105\u2106\u2a74\ufe55\u
 // parseHost sets u.host, and reports whether the host and the port are valid.
 func (u *url) parseHost(hostAndPort string) (ok bool) {
 	var port string
-	if strings.HasPrefix(hostAndPort, "[") {
+	if strings.HasPrefix(hostAndPort, "[") { // an IPv6 address
 		end := strings.IndexByte(hostAndPort, ']') + 1
 		if end == 0 || end < len(hostAndPort) && hostAndPort[end] != ':' {
 			return false
@@ -171,12 +187,13 @@ func (u *url) parseHost(hostAndPort string) (ok bool) {
 		u.host, port, _ = strings.Cut(hostAndPort, ":")
 	}
 	if port != "" {
-		if n, err := strconv.ParseInt(port, 10, 32); err != nil || n < -1 {
+		if n, err := strconv.ParseInt(port, 10, 32); err != nil || n < -1 { // Java accepts -1, its value for "no port"
 			return false
 		}
 	}
 	for _, c := range u.host {
-		if c < ' ' || c >= 0x7f && (c == 0x7f || strings.ContainsRune(hostDelimiters, c)) {
+		isControl := c < ' ' || c == 0x7f
+		if isControl || c > 0x7f && strings.ContainsRune(hostDelimiters, c) {
 			return false
 		}
 	}
@@ -196,7 +213,7 @@ func URLEncodedLen(s string) int64 {
 	n := int64(len(s))
 	for i := range len(s) {
 		if !unreserved[s[i]] && s[i] != ' ' {
-			n += 2
+			n += 2 // the byte becomes %XX
 		}
 	}
 	return n
