@@ -1,4 +1,7 @@
-"""A SQL session in the engine. Both APIs are translated to SQL, so ``weir.table`` and ``weir.datastream`` are built on this module."""
+"""A SQL session in the engine. Both APIs are translated to SQL, so ``weir.table`` and ``weir.datastream`` are built on this module.
+
+The engine is the weir process that runs this program's SQL. ``engine().call(op, ...)`` sends it a request, and returns its reply as a dict.
+"""
 
 from __future__ import annotations
 
@@ -18,12 +21,13 @@ DATABASE = "table.builtin-database-name"
 COLUMN_WIDTH = "table.display.max-column-width"
 _DML_SYNC = "table.dml-sync"
 
-# The settings that this package applies itself.
+# The settings that this package applies itself, and does not send to the engine.
 _CLIENT_KEYS = (_DML_SYNC, COLUMN_WIDTH, CATALOG, DATABASE)
 
-# The names of the tables and functions that the program has not named begin with this, and are not listed.
+# The prefix of generated names, for tables and functions that the program has not named. Session.show hides them.
 _ANONYMOUS = "anonymous$"
 
+# One part of a qualified name: either in backticks, where a backtick is doubled, or without backticks, dots and whitespace.
 _NAME = r"`(?:[^`]|``)+`|[^`.\s]+"
 
 
@@ -39,20 +43,22 @@ def quote_path(path: str) -> str:
 class Session:
     """Runs statements. It has settings and an in-memory catalog of its own, and ends with the program.
 
-    Its settings are those of the command line, overridden by the inherited ones, overridden by its own.
+    Settings have three layers, each of which overrides the previous one: the command line, the settings inherited from a
+    StreamExecutionEnvironment, and own_settings, which SET and RESET change. They are kept here, and sent with each statement.
     """
 
     def __init__(self, settings: Configuration, inherited: Configuration) -> None:
-        """Copies settings. Later changes to inherited, the settings of a StreamExecutionEnvironment, take effect."""
+        """settings is copied into own_settings. inherited is not copied, so later changes to it take effect."""
         opened = engine().call("open", protocol=PROTOCOL)
         self._id: int = opened["session"]
         self._command_line: dict[str, str] = opened["settings"]
         self._inherited = inherited
         self.own_settings = Configuration().add_all(settings)
-        self.pending_inserts: list[Checked] = []  # which PyFlink 1's TableEnvironment.execute would run
-        self.stream_names: set[str] = set()  # of the tables, views and functions that implement streams; they are not listed
+        self.pending_inserts: list[Checked] = []  # the INSERTs that PyFlink 1's TableEnvironment.execute would run
+        self.stream_names: set[str] = set()  # the generated tables, views and functions that implement DataStreams; show hides them
         self._anonymous_tables = 0
-        self._inline_functions: dict[tuple[int, bool], tuple[str, Any]] = {}  # keeps the function, so that its id stays unique
+        # Maps (id(function), row_input) to (SQL name, function). Holding the function keeps Python from reusing its id.
+        self._inline_functions: dict[tuple[int, bool], tuple[str, Any]] = {}
         catalog, database = self.setting(CATALOG, "default_catalog"), self.setting(DATABASE, "default_database")
         if catalog != "default_catalog":
             self.execute(f"CREATE CATALOG {quote(catalog)} WITH ('type' = 'generic_in_memory')")
@@ -80,9 +86,10 @@ class Session:
     # Statements.
 
     def _request(self, op: str, statement: str) -> Reply:
+        """Sends a statement with the current settings. op is "describe" or "execute"."""
         settings = {key: value for key, value in self._settings().items() if key not in _CLIENT_KEYS}
         reply = engine().call(op, session=self._id, statement=statement, settings=settings)
-        if "settings" in reply:  # after SET or RESET
+        if "settings" in reply:  # after SET or RESET the engine returns all settings: copy what it has removed or changed
             for key in settings.keys() - reply["settings"].keys():
                 self.own_settings.remove_config(key)
             for key, value in reply["settings"].items() - settings.items():
@@ -102,7 +109,7 @@ class Session:
 
     def show(self, statement: str) -> list[str]:
         """Returns the first column of a SHOW or an EXPLAIN, without the names that this package has generated."""
-        names = [row[1] for row in self._request("execute", statement).get("rows", ())]
+        names = [row[1] for row in self._request("execute", statement).get("rows", ())]  # row[0] is the row's RowKind
         return [name for name in names if not name.startswith(_ANONYMOUS) and name not in self.stream_names]
 
     def explain(self, statement: str, details: str = "") -> str:
@@ -111,7 +118,10 @@ class Session:
     # Objects that the program has not named.
 
     def inline_function(self, function: Any, row_input: bool) -> str:
-        """Returns the name of a Python function that an expression calls, and registers it on first use."""
+        """Returns the name of a Python function that an expression calls, and registers it on first use.
+
+        row_input says that the function takes its arguments as one Row. Each of the two forms is registered separately.
+        """
         key = (id(function), row_input)
         if key not in self._inline_functions:
             name = f"{_ANONYMOUS}{re.sub('[^a-z0-9_]', '', function._name.lower())}${len(self._inline_functions)}"
@@ -127,9 +137,14 @@ class Session:
 
 
 class Checked:
-    """A statement that is run later. Flink binds its tables at once, so it is refused if they have changed by then."""
+    """A statement that has been validated, and is run later: the query of a Table, or an INSERT of a statement set.
+
+    Flink resolves a statement's tables when it is defined, while the engine resolves them when it runs. So this class remembers the
+    definitions that the statement depends on, and refuses to run it if they have changed since.
+    """
 
     def __init__(self, session: Session, statement: str, kind: str) -> None:
+        """kind is what the statement must be: "query" or "insert"."""
         self.session, self.described = session, session.describe(statement)
         if self.described["kind"] != kind:
             raise TableException(f"expected {'a query' if kind == 'query' else 'an INSERT'}: run other statements with execute_sql")
