@@ -128,7 +128,7 @@ func (j *Job) Build(name string) (*stream.Job, error) {
 	}
 	job := stream.NewJob(name)
 	j.AddTo(job)
-	if err := j.built.CheckEnds(); err != nil {
+	if err := j.built.CheckQueriesEmit(); err != nil {
 		return nil, err
 	}
 	return job, nil
@@ -205,4 +205,4 @@ type Growth = physical.Growth
 func (j *Job) Growth() []Growth { return j.running().Growth() }
 
 // InsertNeverWrites says why an INSERT in batch mode will never write a row, or returns nil. Call it after the job is built.
-func (j *Job) InsertNeverWrites() error { return j.running().InsertNeverWrites() }
+func (j *Job) InsertNeverWrites() error { return j.running().CheckInsertsEmit() }

@@ -7,6 +7,10 @@
 // origin.go the names by which state refers to columns. empty.go and contradiction.go find the nodes that never have
 // rows. frozen.go has the strings that UIDs are made of.
 //
+// Terms: a node's readers are the nodes that have it as an input. An alias is a node that only renames columns. The
+// origin of a column is its expression in terms of the tables' columns, which renaming does not change. A UID is the
+// name under which a savepoint has the state of an operator. It is a hash of strings that describe the node.
+//
 // Invariants:
 //
 //   - I1. A node is data. It holds expressions, and no compiled code or operator of the planner's making. This package

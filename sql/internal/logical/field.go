@@ -14,7 +14,8 @@ type Field struct {
 	Type types.Type
 	// Time says whether the column is a time attribute.
 	Time TimeKind
-	// Lineage is the column's expression in terms of the tables' columns. It is empty if that is Name: see Origin.
+	// Lineage is the column's expression in terms of the tables' columns. It is empty if that expression is just Name.
+	// State refers to a column by this expression, its origin, so that renaming the column in a query loses no state.
 	Lineage string
 	// FromProctime says that the value is PROCTIME(), even if the column is no longer a time attribute. A lookup join
 	// accepts such a column in FOR SYSTEM_TIME AS OF.
@@ -24,11 +25,11 @@ type Field struct {
 // TimeKind says whether a column is a time attribute, and of which kind.
 type TimeKind uint8
 
-// A column is no time attribute, one of event time, or one of processing time.
+// The kinds of time attributes.
 const (
-	NoTime TimeKind = iota
-	Rowtime
-	Proctime
+	NoTime   TimeKind = iota // an ordinary column
+	Rowtime                  // an event-time attribute
+	Proctime                 // a processing-time attribute
 )
 
 // Types returns the types of the node's columns.
@@ -64,10 +65,11 @@ func WithoutTimeAttributes(columns []Field) []Field {
 // UniqueNames returns a copy of fields in which repeated names are numbered, as in Flink: id, id0, id1.
 func UniqueNames(fields []Field) []Field {
 	fields = slices.Clone(fields)
-	taken := map[string]bool{}
+	taken := map[string]bool{} // all original names and those generated so far; a generated name must avoid them
 	for _, f := range fields {
 		taken[f.Name] = true
 	}
+	// seen has the final names of the fields before i. A field is renamed until its name is not among them.
 	seen, nextSuffix := map[string]bool{}, map[string]int{}
 	for i := range fields {
 		name := fields[i].Name

@@ -3,11 +3,16 @@ package logical
 // THE STRINGS IN THIS FILE NEVER CHANGE. Running jobs and savepoints find their state by UIDs and state formats that are
 // made of them, so another spelling would lose users' state. sql/suite/released pins the results.
 //
-// They are output only. Other code builds strings from them, but decides by Kind, Op and typed fields:
+// The file has three parts: the names of operators, the fmt formats from which the planner builds Node.Text and
+// Node.State, and the functions that combine those strings into a UID. For example, in SELECT k, COUNT(*) FROM t GROUP
+// BY k the aggregation has the name "GroupAggregate" and the state "groups of t by k". Its UID is that name, a hyphen,
+// and a hash of its Identity.
+//
+// The strings are output only. The planner never compares or searches them, but decides by Kind, Op and typed fields;
 // TestFrozenStringsAreNotInspected checks that. To add an operator, add a kind with its name and its formats here.
 //
 // The values that fill the formats must stay the same too: the text and the origin of an expression (origin.go),
-// syntax.Digest, and the specs that State.Parameters prints with fmt.
+// the result of syntax.Digest, and the structs of operator arguments that fmt prints into State.Parameters.
 
 import (
 	"crypto/sha256"
@@ -70,15 +75,16 @@ var kindNames = [numKinds]string{
 // String returns the operator's name.
 func (k Kind) String() string { return kindNames[k] }
 
-// NewCustom returns a node that a program has named itself. It has no columns, and can only be explained.
+// NewCustom returns a node with an operator name that the caller chooses. It has no columns and cannot run: it only
+// appears in EXPLAIN.
 func NewCustom(name, text string) *Node {
-	if name == KindAlias.String() { // EXPLAIN omits it
+	if name == KindAlias.String() { // the name of an alias yields a real alias, which EXPLAIN omits
 		return &Node{Kind: KindAlias, Text: text}
 	}
 	return &Node{Kind: KindCustom, Text: text, Op: &CustomOp{Name: name}}
 }
 
-// Formats of Node.Text, with their arguments.
+// Formats of Node.Text, the operator's arguments as EXPLAIN shows them. The comments list the values that fill them.
 const (
 	valuesText      = "%d rows"
 	expandText      = "%d groupings"
@@ -95,7 +101,8 @@ const (
 	UpsertsText     = "upserts for %s"     // sink table
 )
 
-// Formats of State.Description, with their arguments. "tables" is Node.TableList of an input.
+// Formats of State.Description. The comments list the values that fill them; "tables" are the names of all tables
+// upstream of an input.
 const (
 	ScanState         = "how far %s was read"                   // table
 	sinkState         = "output to %s"                          // table
@@ -122,14 +129,17 @@ const (
 
 // Other fragments.
 const (
-	// OverParameters ends State.Parameters of an OVER: its RankText, whether the frame counts rows, and its length.
+	// OverParameters is the last part of an OVER's State.Parameters, after the names of its aggregates. Its values are
+	// the node's Text, whether the frame is ROWS and not RANGE, and how far the frame reaches back.
 	OverParameters = "%s %v %d"
-	// OrderedPartSuffix and FilteredPartSuffix end a PartName, given the origin of the sort key or the condition.
+	// OrderedPartSuffix and FilteredPartSuffix form the suffix argument of PartName, for an aggregate with ORDER BY or
+	// FILTER. Their value is the origin of the sort key or of the condition.
 	OrderedPartSuffix  = " ORDER BY %s"
 	FilteredPartSuffix = " FILTER (WHERE %s)"
-	// queuedColumnsText is Async.Columns, given the origins of the input's columns.
+	// queuedColumnsText identifies the columns of the rows that an asynchronous operator has queued (Async.Columns). Its
+	// value is the origins of the input's columns.
 	queuedColumnsText = " of %s"
-	// noKeysText is KeyNames of no columns.
+	// noKeysText stands for an empty list of keys, as in "groups of t by nothing".
 	noKeysText = "nothing"
 )
 
@@ -142,7 +152,8 @@ func projectionText(columns []string) string { return "select=[" + strings.Join(
 // joinConditionsText follows joinText if the join has conditions beside its keys.
 func joinConditionsText(conditions []string) string { return ", " + filterText(conditions) }
 
-// RankText returns Node.Text of a Top-N or an OVER.
+// RankText returns Node.Text of a Top-N or an OVER. The node keeps the ranks from offset+1 to end; end is math.MaxInt
+// if there is no upper bound.
 func RankText(in *Node, partition []int, by []Order, offset, end int) string {
 	var b strings.Builder
 	if len(partition) > 0 {
@@ -168,7 +179,8 @@ func orderText(in *Node, by []Order) string {
 	return strings.Join(keys, ", ")
 }
 
-// PartName returns the name by which an aggregate finds its accumulator: an element of State.Parts. args have the origin
+// PartName returns the name under which the accumulator of an aggregate is stored, as an element of State.Parts. It
+// looks like the call, such as "COUNT(*)", and includes each option that changes the accumulator. args have the origin
 // and the type of each argument.
 func PartName(c aggregate.Call, args []string, suffix string) string {
 	name := c.Name + "("
@@ -185,21 +197,22 @@ func PartName(c aggregate.Call, args []string, suffix string) string {
 	if c.OnNull != "" {
 		name += " " + c.OnNull + " ON NULL"
 	}
-	if c.Nested {
+	if c.Nested { // the last argument is already JSON
 		name += " JSON"
 	}
-	if c.Retract {
+	if c.Retract { // the accumulator supports retractions
 		name += " of changes"
 	}
-	return anyTime.Replace(name + ")" + suffix)
+	return withoutTimePrecision.Replace(name + ")" + suffix)
 }
 
 // TableList returns the names of the tables upstream of n, separated by commas.
 func (n *Node) TableList() string { return strings.Join(n.tables(), ", ") }
 
-// Identity returns the string by which n finds its state, also after the query has changed. For keyed state it consists
-// of the kind, the tables upstream, the parameters and the origins of the keys. If the state is whole rows, their
-// columns are part of it too, because rows with other columns cannot be read.
+// Identity returns the string that is hashed into the UID of n. It has only what must stay the same for the state to be
+// usable, so that n still finds its state after other parts of the query have changed. For keyed state that is the
+// kind, the tables upstream, the parameters and the origins of the keys. If the state is whole rows, their columns are
+// included too, because rows with other columns cannot be read.
 //
 // batch says that n runs as a batch operator, which cannot restore the state of the streaming one.
 func (n *Node) Identity(batch bool) string {
@@ -207,13 +220,13 @@ func (n *Node) Identity(batch bool) string {
 		return n.Kind.String() + "\n" + n.State.Description
 	}
 	id := n.Kind.String() + "\n" + n.TableList() + "\n" + n.State.Parameters
-	if n.State.AtEnd {
+	if n.State.AtEnd { // the operator emits only final rows, and stores other state than one that emits updates
 		id += ", at the end"
 	}
 	if batch {
 		id += ", batch"
 	}
-	if n.State.Revised {
+	if n.State.Revised { // older releases stored wrong rows for this node, which must not be restored
 		id += ", revised"
 	}
 	for i, keys := range n.PartitionKeys {
@@ -225,7 +238,8 @@ func (n *Node) Identity(batch bool) string {
 	return id
 }
 
-// UID returns the UID of n, given its Identity.
+// UID returns the UID of n, given its Identity. The Identity of a stateless node has only its kind, so its Text is
+// added.
 func (n *Node) UID(identity string) string {
 	if !n.HasState() {
 		identity += n.Text
@@ -239,7 +253,8 @@ func (n *Node) UIDSuffix(sinks []string) string {
 }
 
 // StateFormat describes the state of n in a savepoint: one line for its description, one for the sinks that it feeds,
-// and one for each part. plan.Compare reads these lines. The result is empty for a stateless node.
+// and one for each stored aggregate or column. plan.Compare reads these lines, to tell users what a changed query can
+// restore. The result is empty for a stateless node.
 func (n *Node) StateFormat(sinks []string) string {
 	if !n.HasState() {
 		return ""
@@ -265,7 +280,9 @@ func (n *Node) storedColumns() (all []string) {
 	return all
 }
 
-// subplanText renders the plan upstream of top. EXPLAIN has a rendering of its own, which may change.
+// subplanText renders the plan upstream of top as an indented tree. A node with several readers is printed once, with a
+// number (step=[1]), and referred to as Reused(step=[1]) after that. EXPLAIN has a rendering of its own, which may
+// change.
 func subplanText(top *Node) string {
 	var text strings.Builder
 	readers, numbers := CountReaders(top), map[*Node]int{}
@@ -293,14 +310,15 @@ func subplanText(top *Node) string {
 	return text.String()
 }
 
-// anyTime removes the precision of TIME from the names of state. All precisions are stored in the same way.
-var anyTime = strings.NewReplacer("TIME(1)", "TIME(0)", "TIME(2)", "TIME(0)", "TIME(3)", "TIME(0)")
+// withoutTimePrecision rewrites TIME(1) to TIME(3) as TIME(0). All precisions are stored in the same way, so a change
+// of precision must not change a UID or the name of an accumulator.
+var withoutTimePrecision = strings.NewReplacer("TIME(1)", "TIME(0)", "TIME(2)", "TIME(0)", "TIME(3)", "TIME(0)")
 
 // shortHashBytes are enough of a hash to tell the nodes of a job apart.
 const shortHashBytes = 8
 
 // ShortHash returns the hash by which UIDs and origins abbreviate a string.
 func ShortHash(text string) string {
-	h := sha256.Sum256([]byte(anyTime.Replace(text)))
+	h := sha256.Sum256([]byte(withoutTimePrecision.Replace(text)))
 	return hex.EncodeToString(h[:shortHashBytes])
 }

@@ -1,20 +1,21 @@
 package logical
 
-// Kind is the type of a node's operator. Several kinds may share one type of Op, such as the regular, interval and
-// window joins. The numbers are not stored: UIDs use the names in frozen.go.
+// Kind is the type of a node's operator. The operator's arguments are in Node.Op. Several kinds may share one type of
+// Op: the regular, interval and window joins all have a JoinOp. The numbers of the kinds are not stored, and may
+// change: UIDs use the names in frozen.go.
 type Kind uint8
 
 // The kinds of nodes.
 const (
-	KindCustom Kind = iota // has a CustomOp
+	KindCustom Kind = iota // only appears in EXPLAIN, under a name that its creator chooses
 
 	// Sources and sinks.
 
 	KindTableScan  // reads a table from a connector
-	KindStreamScan // reads a table that other operators of the job feed
+	KindStreamScan // reads a stream of the job's non-SQL operators as a table
 	KindValues     // emits constant rows
 	KindSink       // writes a table or a query's result
-	KindRecords    // passes rows to other operators of the job
+	KindRecords    // passes rows to the job's non-SQL operators
 	KindOutput     // is the root of a query that is only explained
 
 	// Operators that treat each row by itself.
@@ -37,7 +38,7 @@ const (
 	KindGroupAggregate      // is GROUP BY without windows
 	KindLocalGroupAggregate // is the first phase of a two-phase aggregation
 	KindWindowAggregate     // is GROUP BY with windows
-	KindPaneWindowAggregate // is GROUP BY with windows that are merged from panes
+	KindPaneWindowAggregate // is GROUP BY with windows that are merged from shared panes (Flink's slices)
 	KindOverAggregate       // is OVER
 	KindDistinct            // is DISTINCT
 	KindSetOp               // is INTERSECT or EXCEPT
@@ -65,14 +66,14 @@ const (
 
 	KindChangelogNormalize // turns upserts into a changelog with retractions
 	KindSinkMaterializer   // chooses the row of each key for an upsert sink
-	KindStabilize          // retracts rows with the values that they were inserted with
+	KindStabilize          // makes a retraction repeat the non-deterministic values of its insert
 	KindMaterialize        // emits the final rows of a changelog, in batch mode
-	KindFinal              // does the same in one subtask, for a query's result
+	KindFinal              // is KindMaterialize in one subtask, for a query's result
 	KindTableChanges       // derives the changelog of a materialized table
 
 	// Table functions.
 
-	KindProcess           // calls a user's function of a whole table
+	KindProcess           // calls a user's process table function
 	KindChangelogFunction // is TO_CHANGELOG or FROM_CHANGELOG
 	KindPredict           // is ML_PREDICT
 
@@ -89,5 +90,6 @@ func (k Kind) IsWindowAggregate() bool {
 	return k == KindWindowAggregate || k == KindPaneWindowAggregate
 }
 
-// RestoresParts reports whether a node of kind k can restore some of its State.Parts, and start the others empty.
+// RestoresParts reports whether a node of kind k stores one accumulator for each aggregate (State.Parts). After
+// the query has changed, it restores the aggregates that remain, and starts new ones empty.
 func (k Kind) RestoresParts() bool { return k == KindGroupAggregate || k.IsWindowAggregate() }

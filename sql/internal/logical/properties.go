@@ -1,6 +1,11 @@
 package logical
 
-// This file has the properties of a node's output that refer to its columns, and carries them through projections.
+// This file has the properties of a node's output that are positions of its columns: the window columns, the unique
+// keys, and the distributions, which are the sets of columns by which the rows are already hash-partitioned.
+//
+// A projection moves and drops columns, so it must translate these positions. Its mapping (Node.Mapping) has, for each
+// output column, the input column that it copies, or -1 if it is computed. For SELECT c, a + 1, a over the columns
+// (a, b, c), the mapping is [2, -1, 0].
 
 import (
 	"slices"
@@ -20,7 +25,7 @@ type Windows struct {
 // complete reports whether both bounds are there, so that the window of each row is known. w may be nil.
 func (w *Windows) complete() bool { return w != nil && w.Start >= 0 && w.End >= 0 }
 
-// UniqueBy reports whether key contains a unique key of n.
+// UniqueBy reports whether no two rows of n are equal in the columns of key: that is, key contains a unique key of n.
 func UniqueBy(n *Node, key []int) bool {
 	return slices.ContainsFunc(n.UniqueKeys, func(unique []int) bool { return ContainsAll(key, unique) })
 }
@@ -60,7 +65,8 @@ func MapColumnSets(mapping []int, sets [][]int) (kept [][]int) {
 	return kept
 }
 
-// copies reports whether columns a and b of n are the same column, or copies that projections have made of one.
+// copies reports whether columns a and b of n are the same column, or are both copies of one column upstream,
+// as in SELECT x AS a, x AS b.
 func (n *Node) copies(a, b int) bool {
 	if a == b {
 		return true

@@ -2,7 +2,8 @@ package logical
 
 import "github.com/weirstream/weir/flow"
 
-// State describes what the operator of a node stores. All fields but TTLs go into UIDs or savepoints (I2).
+// State describes what the operator of a node stores. All fields except TTLs are hashed into the operator's UID or
+// written to savepoints. Their values must therefore never change for a query that a release could run.
 type State struct {
 	// Description tells users what is stored, such as "groups of orders by customer".
 	// It is empty for a stateless node. frozen.go has the formats.
@@ -14,7 +15,8 @@ type State struct {
 	Parameters string
 	// AtEnd says that the operator emits its final rows at the end of its input, instead of updating them.
 	AtEnd bool
-	// Revised marks a node for which older releases stored wrong rows. It gets another UID, and so starts empty.
+	// Revised marks a node whose results a bug fix has changed, so that the state of older releases is wrong for it. An
+	// example is an aggregate with ORDER BY, which older releases ignored. The node gets another UID, and so starts empty.
 	Revised bool
 	// TTLs has the time to live of each input's state; 0 means forever.
 	TTLs []flow.Time
@@ -26,11 +28,11 @@ func (n *Node) HasState() bool { return n.State.Description != "" }
 // HasKeyedState reports whether n has state, and is neither a source nor a sink.
 func (n *Node) HasKeyedState() bool { return n.HasState() && !n.IsSource() && n.Kind != KindSink }
 
-// StoresRows reports whether the state of n is whole input rows, and not accumulators.
+// StoresRows reports whether the state of n is whole input rows, and not the accumulators of a GROUP BY.
 func (n *Node) StoresRows() bool { return n.HasKeyedState() && !n.Kind.RestoresParts() }
 
-// EmitAtEnd makes an updating operator emit only its final rows, at the end of its input. That changes its UID, because
-// the state of the updating operator does not say which rows were emitted already.
+// EmitAtEnd makes an updating operator emit only its final rows, at the end of its input. That changes its UID on
+// purpose. With the state of the updating operator, it would emit rows again that were already emitted.
 func (n *Node) EmitAtEnd() {
 	n.Updating = false
 	n.State.AtEnd = true

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/sql/internal/contract"
 )
 
-// InputsFirst lists some nodes and all upstream of them in topological order: each once, and after its inputs.
+// InputsFirst lists tops and all nodes upstream of them in topological order: each once, and after its inputs.
 func InputsFirst(tops ...*Node) (order []*Node) {
 	seen := map[*Node]bool{}
 	var visit func(all []*Node)
@@ -45,7 +45,8 @@ func (n *Node) SkipAliases() *Node {
 	return n
 }
 
-// CountReaders returns the number of readers of each node upstream of top. It looks through aliases.
+// CountReaders returns, for each node upstream of top, how many nodes have it as an input. An alias does not count as a
+// reader: the readers of the alias count for the node behind it.
 func CountReaders(top *Node) map[*Node]int {
 	readers := map[*Node]int{}
 	for _, n := range InputsFirst(top) {
@@ -59,11 +60,15 @@ func CountReaders(top *Node) map[*Node]int {
 	return readers
 }
 
-// tables returns the names of the tables upstream of n, each once. UIDs depend on their order (I2).
+// isStreamScan reports whether n reads a stream of a Go program as a table. Such a node has a contract.Step as its Op,
+// and IsSource is false for it.
+func (n *Node) isStreamScan() bool { return n.Step() != nil }
+
+// tables returns the names of the tables upstream of n, each once. UIDs hash this list, so its order must never change.
 func (n *Node) tables() []string {
 	var all []string
 	n.preorder(map[*Node]bool{}, func(n *Node) {
-		if (n.IsSource() || n.Step() != nil) && !slices.Contains(all, n.Text) {
+		if (n.IsSource() || n.isStreamScan()) && !slices.Contains(all, n.Text) { // the Text of a scan is its table's name
 			all = append(all, n.Text)
 		}
 	})
@@ -77,21 +82,22 @@ func (n *Node) Bounded() bool {
 		switch op := n.Op.(type) {
 		case *ScanOp:
 			bounded = bounded && op.Source.Bounded()
-		case *contract.Step:
+		case *contract.Step: // a stream of a Go program
 			bounded = bounded && op.Bounded
 		}
 	})
 	return bounded
 }
 
-// HasWatermarks reports whether a node of a batch plan may get watermarks before the end of its input. Only the streams
-// of a Go program have them. An operator that emits by watermarks must then still do so, or its rows would be late
-// downstream.
+// HasWatermarks reports whether a node of a batch plan may get watermarks before the end of its input. In batch mode,
+// tables have no watermarks, but the streams of a Go program do. Downstream of such a stream, an operator such as a
+// window must still emit as the watermark advances. If it waited for the end of its input, its rows would be late.
 func (n *Node) HasWatermarks() bool {
-	return slices.ContainsFunc(InputsFirst(n), func(n *Node) bool { return n.Step() != nil })
+	return slices.ContainsFunc(InputsFirst(n), (*Node).isStreamScan)
 }
 
-// RetractingNode names the node at which the retractions of n originate, for error messages.
+// RetractingNode names the node at which the retractions of n originate, for error messages. It follows updating
+// inputs upstream, until it reaches a node whose inputs are all insert-only.
 func (n *Node) RetractingNode() string {
 	for {
 		updating := slices.IndexFunc(n.Inputs, func(in *Node) bool { return in.Updating })

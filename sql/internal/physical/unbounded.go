@@ -1,6 +1,8 @@
 package physical
 
-// This file guards against jobs that would read an unbounded table without ever emitting its rows.
+// This file guards against jobs that would read an unbounded table without ever emitting its rows. In batch mode, an
+// operator such as a sort emits only at the end of its input, and an unbounded table has no end. That is worst for a
+// message queue such as RabbitMQ's, where reading a message removes it: the job would lose the messages.
 
 import (
 	"errors"
@@ -15,21 +17,28 @@ import (
 var errQueueNeverEnds = errors.New("in batch mode the query gives its result at the end of its input, and a queue has no end. Reading it " +
 	"would only remove its messages: SET 'execution.runtime-mode' = 'streaming'")
 
-// protectQueue keeps a job from consuming messages that it never emits. A queue is a table with contract.Scan.Limited:
-// reading it removes its rows. If a batch operator would wait for the queue's end, the job fails when it starts. If all
-// rows go to a LIMIT, the scan gets a source that browses the queue and removes nothing; the result reports that case.
+// isQueue reports whether reading a table removes its rows. The connector of such a table declares that by offering a
+// second source, Limited, which only browses: it reads rows for a LIMIT, and removes none.
+func isQueue(op *logical.ScanOp) bool { return op.From.Limited != nil }
+
+// protectQueue keeps a job from removing messages of a queue that it never emits. It replaces spec.Source in two cases:
+//
+//   - If an operator of a batch job would wait for the end of the queue, the new source fails the job when it starts.
+//   - If all rows go to a LIMIT, which drops most of them, the new source only browses the queue.
+//
+// The result is true in the second case. d describes what the operators downstream do with the rows of the scan.
 func (p *Plan) protectQueue(spec *opspec.ScanSpec, op *logical.ScanOp, d demand) (browses bool) {
-	if op.From.Limited == nil {
+	if !isQueue(op) {
 		return false
 	}
-	if d.downstream.blocks && p.planner.Settings.Batch {
+	if d.downstream.waitsForEnd && p.planner.Settings.Batch {
 		spec.Source = failingSource{spec.Source, errQueueNeverEnds}
 		return false
 	}
-	if !d.downstream.limited {
+	if !d.downstream.allLimited {
 		return false
 	}
-	source, err := op.From.Limited(op.Read, d.limit)
+	source, err := op.From.Limited(op.Read, d.limit) // the columns to read, and how many rows are enough (0 if unknown)
 	if err != nil {
 		source = failingSource{spec.Source, err}
 	}
@@ -37,7 +46,8 @@ func (p *Plan) protectQueue(spec *opspec.ScanSpec, op *logical.ScanOp, d demand)
 	return true
 }
 
-// failingSource fails the job when it starts. Pushdown has no way to return an error.
+// failingSource fails the job when it starts. It reports an error that is found while a scan is planned, where
+// none can be returned.
 type failingSource struct {
 	connectors.Source[column.Batch]
 	err error
@@ -47,22 +57,27 @@ func (s failingSource) Reader(connectors.ReaderContext) (connectors.Reader[colum
 	return nil, connectors.Permanent(s.err)
 }
 
-// CheckEnds refuses a query in batch mode that would never show a row, because an operator waits for the end of an
-// unbounded table. An INSERT is not refused: released jobs of that kind must still be planned.
-func (p *Plan) CheckEnds() error { return p.endlessWait(false) }
+// CheckQueriesEmit returns an error for a SELECT in batch mode that would never show a row, because an operator waits
+// for the end of an unbounded table.
+func (p *Plan) CheckQueriesEmit() error { return p.endlessWait(false) }
 
-// InsertNeverWrites is CheckEnds for the INSERTs. Its error is only a warning.
-func (p *Plan) InsertNeverWrites() error { return p.endlessWait(true) }
+// CheckInsertsEmit makes the same check for INSERTs. Callers show its error only as a warning, because earlier releases
+// accepted such jobs, and those must still start.
+func (p *Plan) CheckInsertsEmit() error { return p.endlessWait(true) }
 
 // endlessWait returns an error for the first unbounded table whose end an operator waits for. It looks upstream of the
-// INSERTs if inserts is set, and otherwise upstream of the queries.
+// INSERTs if inserts is set, and otherwise upstream of the SELECTs.
 func (p *Plan) endlessWait(inserts bool) error {
 	if !p.planner.Settings.Batch {
 		return nil
 	}
 	for _, sink := range p.sinks {
 		op := logical.OpOf[logical.SinkOp](sink)
-		if op == nil || op.Table != inserts {
+		if op == nil { // not a sink of SQL: the rows go on to other operators, or the query is only explained
+			continue
+		}
+		isInsert := op.Table // the sink writes to a table, instead of returning rows to the client
+		if isInsert != inserts {
 			continue
 		}
 		for _, n := range logical.InputsFirst(sink) {
@@ -80,7 +95,7 @@ func (p *Plan) endlessWait(inserts bool) error {
 // unboundedScan returns the first unbounded scan upstream of top, or nil. It leaves queues to protectQueue.
 func (p *Plan) unboundedScan(top *logical.Node) *logical.Node {
 	for _, n := range logical.InputsFirst(top) {
-		if n.Scan() != nil && n.Scan().From.Limited == nil && !p.source(n).Bounded {
+		if n.Scan() != nil && !isQueue(n.Scan()) && !p.source(n).Bounded {
 			return n
 		}
 	}
@@ -93,13 +108,13 @@ func emitsOnlyAtEnd(n *logical.Node) bool {
 	switch op := n.Op.(type) {
 	case *logical.SortOp, *logical.StreamSortOp, *logical.OverOp:
 		return true
-	case *logical.GroupOp:
+	case *logical.GroupOp: // GROUP BY; only its processing-time windows end without the input
 		return !op.ProcessingTime
-	case *logical.PaneOp:
+	case *logical.PaneOp: // a window aggregation; Rowtime is its event-time column, or -1 in processing time
 		return op.Window.Rowtime >= 0
-	case *logical.RankOp:
+	case *logical.RankOp: // Top-N; with a DueColumn, it waits until the watermark reaches the time in that column
 		return op.AtEnd || op.DueColumn >= 0
-	case *logical.SetOp:
+	case *logical.SetOp: // DISTINCT, INTERSECT or EXCEPT
 		return op.AtEnd
 	}
 	return false

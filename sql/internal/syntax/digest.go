@@ -22,7 +22,8 @@ func Unresolved(*ast.Ref) string { return "" }
 // The digest of a MATCH_RECOGNIZE is hashed into its UID, so the rendering must never change.
 func Digest(tree any, resolve Resolver) string { return DigestUpTo(tree, math.MaxInt, resolve) }
 
-// DigestUpTo is Digest, but may stop early once the result is longer than limit bytes.
+// DigestUpTo is Digest, but may stop early once the result is longer than limit bytes. That saves time if the caller
+// compares the result with digests of at most that length.
 func DigestUpTo(tree any, limit int, resolve Resolver) string {
 	d := digester{limit: limit}
 	d.write(reflect.ValueOf(tree), resolve)
@@ -43,14 +44,16 @@ func Equal(a, b any) bool { return Digest(a, Unresolved) == Digest(b, Unresolved
 // digester builds a digest.
 type digester struct {
 	strings.Builder
-	limit       int  // see DigestUpTo
-	intoQueries bool // see DigestIntoQueries
+	limit       int  // write skips all further nodes once the digest is longer than this
+	intoQueries bool // references within subqueries are resolved too
 }
 
+// positionType is the type of a node's position in the SQL text.
 var positionType = reflect.TypeFor[ast.At]()
 
 // write appends the digest of v. It omits the fields of a struct that have their zero value, so adding a field to a node
-// does not change the digests of trees that do not use it.
+// does not change the digests of trees that do not use it. A struct is written as Type{Field:value }, a slice as
+// [a,b,], and nil as a hyphen.
 func (d *digester) write(v reflect.Value, resolve Resolver) {
 	if d.Len() > d.limit {
 		return
@@ -77,7 +80,7 @@ func (d *digester) write(v reflect.Value, resolve Resolver) {
 			resolve = Unresolved
 		}
 		if c, ok := v.Interface().(*ast.Call); ok {
-			upper := *c
+			upper := *c // a copy, with the function's name in upper case
 			upper.Name.Parts = []string{strings.ToUpper(strings.Join(c.Name.Parts, "."))}
 			d.write(reflect.ValueOf(upper), resolve)
 			return

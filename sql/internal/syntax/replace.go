@@ -29,21 +29,28 @@ func Replace(e ast.Expr, f func(e ast.Expr) ast.Expr) ast.Expr {
 	if v.Kind() != reflect.Pointer || v.IsNil() {
 		return e
 	}
-	c := reflect.New(v.Type().Elem())
-	c.Elem().Set(v.Elem())
+	c := shallowCopy(v)
 	replaceIn(c.Elem(), f)
 	return c.Interface().(ast.Expr)
 }
 
-// ReplaceIn is Replace for the expressions in the clause that pointer points to. It stores the copy there, and does not
-// modify the original expressions.
+// ReplaceIn is Replace for a part of a statement that contains expressions, such as a select list. pointer points to a
+// variable with that part. ReplaceIn stores the rewritten copy in the variable, and does not modify the original nodes.
 func ReplaceIn(pointer any, f func(e ast.Expr) ast.Expr) {
 	replaceIn(reflect.ValueOf(pointer).Elem(), f)
 }
 
+// shallowCopy returns a pointer to a copy of the value that pointer points to.
+func shallowCopy(pointer reflect.Value) reflect.Value {
+	c := reflect.New(pointer.Type().Elem())
+	c.Elem().Set(pointer.Elem())
+	return c
+}
+
 var exprType = reflect.TypeFor[ast.Expr]()
 
-// replaceIn applies Replace within v, which must be settable. It copies pointers and slices before it writes to them.
+// replaceIn applies Replace within v, which must be settable. Before it descends through a pointer or a slice, it
+// makes v refer to a copy, so that the original tree is never written to.
 func replaceIn(v reflect.Value, f func(e ast.Expr) ast.Expr) {
 	switch v.Kind() {
 	case reflect.Interface:
@@ -52,8 +59,7 @@ func replaceIn(v reflect.Value, f func(e ast.Expr) ast.Expr) {
 		}
 	case reflect.Pointer:
 		if _, query := v.Interface().(*ast.Query); !query && !v.IsNil() {
-			c := reflect.New(v.Type().Elem())
-			c.Elem().Set(v.Elem())
+			c := shallowCopy(v)
 			replaceIn(c.Elem(), f)
 			v.Set(c)
 		}

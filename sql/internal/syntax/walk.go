@@ -10,6 +10,7 @@ import (
 // or any slice or struct that contains nodes.
 func Walk(n any, f func(n ast.Node) bool) { walkValue(reflect.ValueOf(n), f) }
 
+// walkValue is Walk by reflection. Nodes are pointers, so f is called only in that case; the others just descend.
 func walkValue(v reflect.Value, f func(n ast.Node) bool) {
 	switch v.Kind() {
 	case reflect.Interface:
