@@ -12,7 +12,8 @@ import (
 //
 //	if n++; n > limit {
 //
-// A header may declare variables with :=, and may assign an error.
+// A header may declare variables with :=, and may assign an error. old has the lines of the last release, which are
+// exempt.
 func hiddenStatements(f *sourceFile, old baseline) (findings []string, err error) {
 	if !f.isGo() || strings.HasSuffix(f.path, "_test.go") {
 		return nil, nil
@@ -47,6 +48,7 @@ func header(node ast.Node) (keyword string, statement ast.Stmt) {
 	return "", nil
 }
 
+// allowedInHeader accepts a declaration with :=, and an assignment whose last target is an error, as in "n, err = f()".
 func allowedInHeader(statement ast.Stmt) bool {
 	assignment, ok := statement.(*ast.AssignStmt)
 	return ok && (assignment.Tok == token.DEFINE || isError(assignment.Lhs[len(assignment.Lhs)-1]))

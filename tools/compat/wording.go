@@ -7,7 +7,10 @@ import (
 	"strings"
 )
 
-// phrase is wording that a reader who knows Flink cannot search for, with the usual term.
+// This file checks the wording of comments, messages and documentation. It rejects a list of unusual phrases, and
+// suggests the conventional term for each.
+
+// phrase is a rejected wording. replacement is the advice that a finding gives, after "write".
 type phrase struct {
 	pattern     *regexp.Regexp
 	replacement string
@@ -18,12 +21,13 @@ func words(pattern string) *regexp.Regexp { return regexp.MustCompile(`(?i)\b(?:
 
 // Parts of the patterns below.
 const (
+	// take matches the forms of that verb.
 	take = `(?:takes?|taken|taking|took)`
-	// object is a short object between a verb and its particle.
+	// object matches an optional short object between a verb and its particle, such as " it" or " the row".
 	object = `(?: (?:it|them|(?:a|an|the|its|their) \w+))?`
 )
 
-// phrases has only wording that a pattern finds with few false alarms.
+// phrases lists the rejected wordings. It is limited to those that a pattern can find with few false alarms.
 var phrases = []phrase{
 	{words(`anew`), `"again" or "from scratch"`},
 	{words(`(?:go|goes|going|gone|went) on from`), `"resume from" or "restore from"`},
@@ -40,10 +44,11 @@ var phrases = []phrase{
 		`"cannot parse … as" and the type, or "is not a"`},
 }
 
-// phraseFiles starts the paths of this file and its test, which must quote the phrases.
+// phraseFiles is the path prefix of this file and its test. They are exempt, because they must quote the phrases.
 const phraseFiles = "tools/compat/wording"
 
-// refusedPhrases reports the phrases in the new lines of f. In Go, only comments and strings count.
+// refusedPhrases reports the rejected phrases in f, except in lines that the last release (old) already has. In Go
+// files, only comments and strings are checked.
 func refusedPhrases(f *sourceFile, old baseline) (findings []string) {
 	if strings.HasPrefix(f.path, phraseFiles) {
 		return nil
@@ -65,7 +70,7 @@ func refusedPhrases(f *sourceFile, old baseline) (findings []string) {
 	return findings
 }
 
-// commentsAndStrings returns the lines of a Go file without their code.
+// commentsAndStrings returns, for each line of a Go file, the text of its comments and string literals.
 func commentsAndStrings(f *sourceFile) []string {
 	prose := make([]string, len(f.lines))
 	file := token.NewFileSet().AddFile(f.path, -1, len(f.text))
@@ -77,7 +82,7 @@ func commentsAndStrings(f *sourceFile) []string {
 		case token.EOF:
 			return prose
 		case token.COMMENT, token.STRING:
-			first := file.PositionFor(pos, false).Line - 1
+			first := file.PositionFor(pos, false).Line - 1 // lines count from 1; a token may span several
 			for i, part := range strings.Split(text, "\n") {
 				prose[first+i] += part
 			}

@@ -9,7 +9,11 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// Most tasks take 10 to 200 µs.
+// A worker normally has one goroutine, which runs the tasks of its queue in order. If a task blocks, the worker starts
+// another goroutine for the remaining tasks. The goroutines of a worker are numbered by generation. Only the newest
+// generation takes tasks from the queue; an older goroutine finishes its blocked task, and exits.
+
+// These thresholds suit typical tasks, which take 10 to 200 µs.
 const (
 	// stealAfter is how long, in nanoseconds, a task must have run before a single task that waits for it may be stolen.
 	stealAfter = int64(200 * time.Microsecond)
@@ -21,7 +25,7 @@ const (
 type Pool struct {
 	workers    []*Worker
 	clock      timeservice.Clock
-	throughput int
+	throughput int          // see Worker.Throughput
 	idle       atomic.Int32 // workers without a goroutine
 }
 
@@ -32,21 +36,23 @@ type Worker struct {
 	mainFunc, checkBlockedFunc func()
 
 	mu      sync.Mutex // guards all below
-	queue   []func()
+	queue   []func()   // the waiting tasks are queue[head:]
 	head    int
-	running bool
-	// generation identifies the current goroutine. One of an older generation has been replaced, and exits after its task.
-	generation int
-	claimed    int   // the newest generation that a goroutine has claimed
-	tasks      int   // how many have started
-	taskStart  int64 // when the last of them started, in Clock.Nanos
+	running bool // the worker has a goroutine; false if it is idle
+	// generation is the number of the goroutine that may take tasks.
+	generation   int
+	claimed      int   // the newest generation whose goroutine has begun to run: see main
+	tasksStarted int   // changes whenever the goroutine moves on to another task
+	taskStart    int64 // when the current task started, in Clock.Nanos
 
-	// The watchdog is a timer that detects a blocked task. It remembers generation and tasks from when it was set.
+	// The watchdog is a timer that detects a blocked task. It remembers the values that generation and tasksStarted
+	// had when it was set. If both are unchanged when it fires, the same task is still running.
 	watchdogSet                     bool
 	watchedGeneration, watchedTasks int
 }
 
-// New returns a pool with a worker for each core that Go may use now. Workers report throughput to their mailboxes.
+// New returns a pool with a worker for each core that Go may use now. throughput is the most messages that a
+// mailbox may deliver in one task.
 func New(clock timeservice.Clock, throughput int) *Pool {
 	p := &Pool{clock: clock, throughput: throughput}
 	for range runtime.GOMAXPROCS(0) {
@@ -89,8 +95,9 @@ func (w *Worker) Schedule(task func()) {
 	}
 }
 
-// hasBacklog reports whether other workers may steal from w. A single task first waits briefly, because it would lose
-// its warm caches on another core. w.mu is held.
+// hasBacklog reports whether other workers may steal from w: several tasks are waiting, or one is waiting behind a task
+// that has run for stealAfter. A single task is not stolen sooner, because it would lose its warm caches on another
+// core. w.mu is held.
 func (w *Worker) hasBacklog() bool {
 	n := len(w.queue) - w.head
 	return n > 1 || n == 1 && w.pool.clock.Nanos()-w.taskStart > stealAfter
@@ -119,8 +126,15 @@ func (w *Worker) start() {
 	go w.mainFunc() // exits when it finds no task, or has been replaced
 }
 
-// main is the body of a worker's goroutine. If several have been started and none has run yet, the first to run claims
-// the newest generation, and the others exit.
+// startSuccessor is start for a worker that is not idle, but whose goroutine is blocked or has exited. w.mu is held.
+func (w *Worker) startSuccessor() {
+	w.pool.idle.Add(1) // cancels the decrement in start: the number of idle workers does not change
+	w.start()
+}
+
+// main is the body of a worker's goroutine. It takes no argument, so that starting it allocates nothing, and reads its
+// generation from w instead. Two goroutines may thus read the same generation, if the second was started before the
+// first began to run. The one that reads it first claims it, and the other exits.
 func (w *Worker) main() {
 	w.mu.Lock()
 	generation := w.generation
@@ -142,7 +156,7 @@ func (w *Worker) run(generation int) {
 	}()
 	for task := w.next(generation); task != nil; task = w.next(generation) {
 		task()
-		runtime.Gosched() // lets the control actors run
+		runtime.Gosched() // a busy worker must not starve goroutines outside the pool, such as the actors that control jobs
 	}
 	returned = true
 }
@@ -155,7 +169,7 @@ func (w *Worker) next(generation int) func() {
 		return nil
 	}
 	task := w.pop()
-	w.tasks++
+	w.tasksStarted++
 	w.taskStart = w.pool.clock.Nanos()
 	w.mu.Unlock()
 	if task != nil {
@@ -216,7 +230,7 @@ func (w *Worker) setWatchdog() {
 	if w.watchdogSet {
 		return
 	}
-	w.watchdogSet, w.watchedGeneration, w.watchedTasks = true, w.generation, w.tasks
+	w.watchdogSet, w.watchedGeneration, w.watchedTasks = true, w.generation, w.tasksStarted
 	w.pool.clock.AfterFunc(blockedAfter, w.checkBlockedFunc)
 }
 
@@ -225,12 +239,11 @@ func (w *Worker) setWatchdog() {
 func (w *Worker) checkBlocked() {
 	w.mu.Lock()
 	w.watchdogSet = false
-	blocked := w.running && w.generation == w.watchedGeneration && w.tasks == w.watchedTasks
+	blocked := w.running && w.generation == w.watchedGeneration && w.tasksStarted == w.watchedTasks
 	if w.head < len(w.queue) {
 		w.setWatchdog()
 		if blocked && w.pool.idle.Load() == 0 {
-			w.pool.idle.Add(1) // start subtracts it again
-			w.start()
+			w.startSuccessor()
 		}
 	}
 	w.mu.Unlock()
@@ -244,7 +257,6 @@ func (w *Worker) replace(generation int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.generation == generation {
-		w.pool.idle.Add(1) // start subtracts it again
-		w.start()
+		w.startSuccessor()
 	}
 }

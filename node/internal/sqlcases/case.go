@@ -18,15 +18,17 @@ import (
 	sql "github.com/weirstream/weir/sql/session"
 )
 
-// Case is a SQL script with its expected rows.
+// Case is a SQL script with its expected rows: either NAME.sql next to NAME.expected.jsonl, or a directory with job.sql
+// and expected.jsonl. The order of the rows is compared only if the expected file begins with the line "// ordered".
 type Case struct {
 	name     string
-	dir      string // its inputs; ${DIR} in the script
+	dir      string // the directory with the script and its input files; ${DIR} in the script
 	script   string // the path of the script
 	expected string // the path of the expected rows, which are JSON lines
 }
 
-// Find returns the cases below a directory. A script without expected rows is a case only if write is set.
+// Find returns the cases below a directory. write says that the caller will create the files of expected rows, so that
+// a script counts as a case even if it has no such file yet.
 func Find(root string, write bool) ([]Case, error) {
 	var all []Case
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -49,15 +51,15 @@ func Find(root string, write bool) ([]Case, error) {
 // Check runs the case, prints any error or difference to out, and reports whether it passed. If write is set, it saves
 // the result as the expected rows instead of comparing it.
 func (c *Case) Check(ctx context.Context, out io.Writer, write bool) bool {
-	old, err := os.ReadFile(c.expected)
+	expectedText, err := os.ReadFile(c.expected)
 	if err != nil && !write {
 		fmt.Fprintf(out, "%s: %v\n", c.name, err)
 		return false
 	}
-	first, rest, _ := strings.Cut(string(old), "\n")
-	ordered := strings.HasPrefix(first, "//") && strings.Contains(first, "ordered")
+	firstLine, rest, _ := strings.Cut(string(expectedText), "\n")
+	ordered := strings.HasPrefix(firstLine, "//") && strings.Contains(firstLine, "ordered")
 	if ordered {
-		old = []byte(rest)
+		expectedText = []byte(rest)
 	}
 	got, err := c.run(ctx, ordered)
 	if err != nil {
@@ -67,14 +69,14 @@ func (c *Case) Check(ctx context.Context, out io.Writer, write bool) bool {
 	if write {
 		text := strings.Join(got, "\n") + "\n"
 		if ordered {
-			text = first + "\n" + text
+			text = firstLine + "\n" + text
 		}
 		err := os.WriteFile(c.expected, []byte(text), 0o666)
 		fmt.Fprintf(out, "%s: %d rows written\n", c.name, len(got))
 		return err == nil
 	}
-	want := slices.DeleteFunc(strings.Split(string(old), "\n"), func(l string) bool { return strings.TrimSpace(l) == "" })
-	unifyFormatting(want, got)
+	want := slices.DeleteFunc(strings.Split(string(expectedText), "\n"), func(l string) bool { return strings.TrimSpace(l) == "" })
+	unifyFormatting(want, got) // rows with equal JSON values become equal strings
 	if !ordered {
 		slices.Sort(want)
 		slices.Sort(got)
@@ -107,6 +109,8 @@ func (c *Case) run(ctx context.Context, ordered bool) ([]string, error) {
 		return nil, err
 	}
 	var rows results.Collected
+	// selected says whether the last job was a SELECT. The session calls Output before each result, and Started when a
+	// job has begun. So a SELECT sets selected, and a later INSERT clears it.
 	selected := false
 	cfg := sql.Config{
 		Store: catalog.NewMemory(), Engine: &sqlengine.Local{}, Out: io.Discard, Err: io.Discard,
@@ -117,7 +121,7 @@ func (c *Case) run(ctx context.Context, ordered bool) ([]string, error) {
 		},
 		Started: func(_ string, query bool) { selected = selected && query },
 	}
-	mocks := c.mockTables()
+	mocks := c.mockTables() // nil unless the case has input files, which then replace the script's connectors
 	if mocks != nil {
 		cfg.Connect = mocks.connect
 	}
@@ -133,7 +137,8 @@ func (c *Case) run(ctx context.Context, ordered bool) ([]string, error) {
 	return readLines(filepath.Join(work, "out"))
 }
 
-// readLines returns the sorted lines of all files below a directory, except hidden ones.
+// readLines returns the sorted lines of all files below a directory, except hidden ones, whose names begin with
+// "." or "_".
 func readLines(dir string) ([]string, error) {
 	var lines []string
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {

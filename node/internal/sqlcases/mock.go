@@ -29,16 +29,17 @@ const inputSuffix = ".input.jsonl"
 // mockTables replaces all connectors of a script: sources read input files, and sinks collect their rows. So a
 // production script can be tested unchanged, without access to external systems.
 type mockTables struct {
-	prefix string // of the paths of the input files
+	prefix string // the input file of a table is prefix + the table's name + inputSuffix
 	// mu guards written: each sink has a goroutine of its own.
 	mu      sync.Mutex
-	written map[string]*results.Collected
+	written map[string]*results.Collected // the current rows of each sink table, by its name
 }
 
 // mockTables returns the mocks of a case, or nil if it has no input files.
 func (c *Case) mockTables() *mockTables {
+	// The input files of NAME.sql begin with "NAME.", as its expected file does. Those of job.sql have no prefix.
 	prefix := strings.TrimSuffix(filepath.Base(c.expected), "expected.jsonl")
-	files, _ := os.ReadDir(c.dir) // it has just been copied
+	files, _ := os.ReadDir(c.dir) // the directory is readable: the caller has just copied it
 	if !slices.ContainsFunc(files, func(f fs.DirEntry) bool {
 		return strings.HasPrefix(f.Name(), prefix) && strings.HasSuffix(f.Name(), inputSuffix)
 	}) {
@@ -51,11 +52,12 @@ func (c *Case) mockTables() *mockTables {
 type mockTable struct {
 	*mockTables
 	name      string
-	changelog plan.Changelog
+	changelog plan.Changelog // how the input rows are interpreted: as inserts, or as upserts
 }
 
-func (s *mockTables) connect(path []string, def *ast.CreateTable) (plan.Connector, error) {
-	c := mockTable{mockTables: s, name: path[len(path)-1]}
+// connect returns the mock for a CREATE TABLE, whatever connector its options name. path is the table's qualified name.
+func (m *mockTables) connect(path []string, def *ast.CreateTable) (plan.Connector, error) {
+	c := mockTable{mockTables: m, name: path[len(path)-1]}
 	if def.PrimaryKey != nil { // an input row replaces the previous row with its key
 		c.changelog = plan.Upserts
 	}
@@ -63,11 +65,13 @@ func (s *mockTables) connect(path []string, def *ast.CreateTable) (plan.Connecto
 }
 
 // Scan reads the table's input file: JSON lines with a field for each column, including metadata columns.
-func (s mockTable) Scan() (*plan.Scan, error) {
-	file := s.prefix + s.name + inputSuffix
+func (m mockTable) Scan() (*plan.Scan, error) {
+	file := m.prefix + m.name + inputSuffix
 	if _, err := os.Stat(file); err != nil {
 		return nil, fmt.Errorf("the test case has no rows for this table: write them to %s", file)
 	}
+	// source delegates to the filesystem connector. It declares a JSON table with the columns that the query reads, all
+	// as physical columns, so that metadata columns come from the file too.
 	source := func(columns []plan.Column) (connectors.Source[column.Batch], error) {
 		def := &ast.CreateTable{Options: []ast.Option{
 			{Key: "connector", Value: "filesystem"}, {Key: "format", Value: "json"}, {Key: "path", Value: file},
@@ -77,7 +81,7 @@ func (s mockTable) Scan() (*plan.Scan, error) {
 			def.Columns = append(def.Columns, ast.ColumnDef{Name: c.Name, Type: c.Type})
 			physical = append(physical, plan.Column{Name: c.Name, Type: c.Type})
 		}
-		files, err := table.New([]string{s.name}, def, table.Env{})
+		files, err := table.New([]string{m.name}, def, table.Env{})
 		if err != nil {
 			return nil, err
 		}
@@ -87,39 +91,42 @@ func (s mockTable) Scan() (*plan.Scan, error) {
 		}
 		return scan.Source(physical)
 	}
-	return &plan.Scan{Source: source, Changelog: s.changelog, Lookup: func([]plan.Column, []int) (plan.Lookup, error) {
+	refuseLookup := func([]plan.Column, []int) (plan.Lookup, error) {
 		return nil, errors.New("input files do not support lookups: test a lookup join against its database, in " +
 			"a case without " + inputSuffix + " files")
-	}}, nil
+	}
+	return &plan.Scan{Source: source, Changelog: m.changelog, Lookup: refuseLookup}, nil
 }
 
 // Write returns a sink that applies its changelog to a table in memory.
-func (s mockTable) Write(w plan.Write) (*plan.Sink, error) {
+func (m mockTable) Write(w plan.Write) (*plan.Sink, error) {
 	fields := make([]types.Field, len(w.Columns))
 	for i, c := range w.Columns {
 		fields[i] = types.Field{Name: c.Name, Type: c.Type}
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	rows := s.written[s.name]
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	rows := m.written[m.name]
 	if rows == nil {
 		rows = &results.Collected{}
-		s.written[s.name] = rows
-		_ = rows.Begin(fields, true) // Collected has no errors
+		m.written[m.name] = rows
+		_ = rows.Begin(fields, true) // Collected ignores the flag, and returns no errors
 	}
-	return &plan.Sink{Changelog: plan.Retracts, Sink: print.Sink(io.Discard, func(buf []byte, b *column.Batch, _ flow.Time) []byte {
-		s.mu.Lock()
-		defer s.mu.Unlock()
+	// The print sink serves only as a way to get a callback for each batch. collect is its format, and prints nothing.
+	collect := func(buf []byte, b *column.Batch, _ flow.Time) []byte {
+		m.mu.Lock()
+		defer m.mu.Unlock()
 		_ = rows.Rows(b) // Collected has no errors
 		return buf
-	})}, nil
+	}
+	return &plan.Sink{Changelog: plan.Retracts, Sink: print.Sink(io.Discard, collect)}, nil
 }
 
 // lines returns the rows of all written tables. If there are several, each row is wrapped as {"table":row}.
-func (s *mockTables) lines(ordered bool) (lines []string) {
-	for _, name := range slices.Sorted(maps.Keys(s.written)) {
-		for _, line := range s.written[name].Lines(ordered) {
-			if len(s.written) > 1 {
+func (m *mockTables) lines(ordered bool) (lines []string) {
+	for _, name := range slices.Sorted(maps.Keys(m.written)) {
+		for _, line := range m.written[name].Lines(ordered) {
+			if len(m.written) > 1 {
 				line = fmt.Sprintf("{%q:%s}", name, line)
 			}
 			lines = append(lines, line)

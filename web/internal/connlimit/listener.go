@@ -15,18 +15,22 @@ func NewListener(l net.Listener, n int, log *Log) net.Listener {
 	return &listener{Listener: l, log: log, tokens: make(chan struct{}, n), closed: make(chan struct{}), idle: map[*conn]int64{}}
 }
 
+// listener counts its open connections, and tracks which are idle: those that are waiting for their first or next
+// request. The server reports the changes through ConnState.
 type listener struct {
 	net.Listener
 	log       *Log
 	tokens    chan struct{} // a semaphore, with one token for each open connection
 	closeOnce sync.Once
-	closed    chan struct{}
+	closed    chan struct{} // closed by Close, to wake an Accept that waits for a token
 
 	mu       sync.Mutex      // guards all below
-	idle     map[*conn]int64 // connections without a request, and the order in which they became idle
-	sequence int64           // the highest value that idle has had
+	idle     map[*conn]int64 // the idle connections, each with a sequence number: the lowest has been idle for longest
+	sequence int64           // the last sequence number that was assigned
 }
 
+// Accept returns the next connection. At the limit, it evicts an idle connection. If none is idle, it waits until a
+// connection is closed.
 func (l *listener) Accept() (net.Conn, error) {
 	accepted, err := l.Listener.Accept()
 	if err != nil {
@@ -72,6 +76,7 @@ func (l *listener) evictOldestIdle() {
 	}
 }
 
+// setIdle makes c the newest idle connection, or marks it as busy with a request.
 func (l *listener) setIdle(c *conn, idle bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -82,6 +87,7 @@ func (l *listener) setIdle(c *conn, idle bool) {
 	}
 }
 
+// remove forgets a closed connection, and keeps a late call of setIdle from adding it again.
 func (l *listener) remove(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -93,10 +99,10 @@ func (l *listener) remove(c *conn) {
 type conn struct {
 	net.Conn
 	listener   *listener
-	closed     bool // guarded by listener.mu
-	release    func()
+	closed     bool   // guarded by listener.mu
+	release    func() // removes the connection from the listener and frees its token; only the first call has an effect
 	bytesRead  atomic.Int64
-	hadRequest atomic.Bool
+	hadRequest atomic.Bool // set by MarkRequest
 }
 
 func (c *conn) Read(b []byte) (int, error) {
@@ -107,6 +113,7 @@ func (c *conn) Read(b []byte) (int, error) {
 
 func (c *conn) Close() error {
 	err := c.Conn.Close()
+	// Close may be called twice. Resetting the count keeps the second call from logging again.
 	if n := c.bytesRead.Swap(0); n > 0 && !c.hadRequest.Load() {
 		c.listener.log.Warn("closed a connection that sent no HTTP request", "from", c.RemoteAddr().String(), "bytes", n)
 	}
@@ -122,6 +129,7 @@ func ConnState(c net.Conn, state http.ConnState) {
 	}
 }
 
+// connKey is the context key of a request's connection.
 type connKey struct{}
 
 // ConnContext is the hook for http.Server.ConnContext. It lets MarkRequest find the connection of a request.
@@ -129,7 +137,8 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, unwrapTLS(c))
 }
 
-// MarkRequest records that the connection of a request's context has carried a valid HTTP request.
+// MarkRequest records that the connection of a request's context has carried a valid HTTP request. Closing the
+// connection then logs no warning.
 func MarkRequest(ctx context.Context) {
 	if c, ok := ctx.Value(connKey{}).(*conn); ok {
 		c.hadRequest.Store(true)

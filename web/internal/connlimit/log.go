@@ -19,7 +19,7 @@ type Log struct {
 
 	mu      sync.Mutex // guards all below
 	last    flow.Time  // when the last line was written
-	dropped int        // lines since then
+	dropped int        // the number of lines that were dropped since then
 }
 
 // NewLog returns a Log that writes to log.
@@ -29,6 +29,8 @@ func NewLog(log *slog.Logger, clock timeservice.Clock) *Log { return &Log{log: l
 func (l *Log) Warn(text string, args ...any) {
 	l.mu.Lock()
 	now := l.clock.Now()
+	// last is 0 before the first line. If the clock was set back, the line is written, so that the log does not fall
+	// silent.
 	if l.last != 0 && now >= l.last && now < l.last.Add(logInterval) {
 		l.dropped++
 		l.mu.Unlock()
@@ -42,7 +44,8 @@ func (l *Log) Warn(text string, args ...any) {
 	l.log.Warn(text, args...)
 }
 
-// Write logs b as a warning. It receives the errors of net/http, such as failed TLS handshakes.
+// Write logs b as a warning. It makes Log an io.Writer for the error log of net/http, which reports events such as
+// failed TLS handshakes.
 func (l *Log) Write(b []byte) (int, error) {
 	l.Warn(strings.TrimSpace(string(b)))
 	return len(b), nil

@@ -23,24 +23,25 @@ const (
 // Index maps keys to their highest sequence number. One goroutine calls Add and then Seal. After that, any goroutine
 // may call Lookup.
 type Index struct {
-	memory int              // the limit of used
-	recent map[string]int64 // the keys that have not been spilled
-	used   int              // bytes of recent
+	recent   map[string]int64 // the hash table: the keys that have not been spilled
+	used     int              // the estimated size of recent, in bytes
+	maxBytes int              // recent is spilled when used exceeds this
 
-	// Guards the fields below after Seal, because a Space is not safe for concurrent use.
-	mu        sync.Mutex
-	space     *scratch.Space // nil while all keys fit into recent
-	sorter    scratch.RecordSorter
-	spilled   int // bytes given to sorter
-	pages     *scratch.Log
-	firstKeys []string // the first key of each page
-	buffer    []byte
+	// mu guards the fields below after Seal, because a scratch.Space is not safe for concurrent use.
+	mu           sync.Mutex
+	space        *scratch.Space       // owns the temporary file; nil while all keys fit into recent
+	sorter       scratch.RecordSorter // has the spilled keys until Seal; a key occurs once for each spill that had it
+	spilledBytes int                  // the size of the records in sorter
+	pages        *scratch.Log         // the sorted entries after Seal; each block of the log is a page
+	firstKeys    []string             // the first key of each page
+	buffer       []byte               // reused for a record in spill, and for a page in search
 }
 
-// New returns an index that keeps up to memory bytes in its hash table, and sorts as many in memory.
-func New(memory int) *Index { return &Index{memory: memory, recent: map[string]int64{}} }
+// New returns an index that keeps up to maxBytes in its hash table. Its sorter may use the same amount again.
+func New(maxBytes int) *Index { return &Index{maxBytes: maxBytes, recent: map[string]int64{}} }
 
-// spillFailure carries an error of the temporary file out of package scratch, whose functions return none.
+// spillFailure is the value of a panic that carries an I/O error. The functions of package scratch return no errors:
+// they call a callback that must not return. The callback in spill panics, and catchSpillFailure recovers.
 type spillFailure struct{ err error }
 
 // catchSpillFailure, when deferred, turns a panic with a spillFailure into an error.
@@ -63,7 +64,7 @@ func (x *Index) Add(key []byte, sequence int64) error {
 	if !known || old < sequence {
 		x.recent[string(key)] = sequence
 	}
-	if x.used > x.memory {
+	if x.used > x.maxBytes {
 		return x.spill()
 	}
 	return nil
@@ -73,13 +74,15 @@ func (x *Index) Add(key []byte, sequence int64) error {
 func (x *Index) spill() (err error) {
 	defer catchSpillFailure(&err)
 	if x.space == nil {
-		x.space = scratch.NewPool("", int64(x.memory)).Open(func(err error) { panic(spillFailure{err}) }, nil)
-		x.sorter = scratch.NewRecordSorter(x.space, -1)
+		const systemTempDir, allRecords = "", -1
+		fail := func(err error) { panic(spillFailure{err}) }
+		x.space = scratch.NewPool(systemTempDir, int64(x.maxBytes)).Open(fail, nil) // nil: no channel interrupts the sort
+		x.sorter = scratch.NewRecordSorter(x.space, allRecords)
 	}
 	for key, sequence := range x.recent {
 		x.buffer = binary.AppendVarint(append(x.buffer[:0], key...), sequence)
-		x.sorter.Add(x.buffer, len(key))
-		x.spilled += len(x.buffer)
+		x.sorter.Add(x.buffer, len(key)) // a record is the key, followed by the sequence number as its value
+		x.spilledBytes += len(x.buffer)
 	}
 	clear(x.recent)
 	x.used = 0
@@ -96,10 +99,11 @@ func (x *Index) Seal(ctx context.Context) (err error) {
 		return err
 	}
 	defer catchSpillFailure(&err)
-	sorted, pageSize := x.sorter.Sorted(), max(minPageSize, x.spilled/maxPages)
+	sorted, pageSize := x.sorter.Sorted(), max(minPageSize, x.spilledBytes/maxPages)
 	x.recent, x.sorter, x.pages = nil, scratch.RecordSorter{}, x.space.NewLog()
 	var page []byte
 	for r, more := sorted.Next(); more; {
+		// Consume all records of one key. The inner loop leaves r at the first record of the next key.
 		key, highest := r.Key(), int64(0)
 		for ; more && r.Key() == key; r, more = sorted.Next() {
 			sequence, _ := binary.Varint([]byte(r.Value()))
@@ -134,7 +138,7 @@ func (x *Index) search(key []byte) (_ int64, err error) {
 	defer x.mu.Unlock()
 	defer catchSpillFailure(&err)
 	after := sort.Search(len(x.firstKeys), func(i int) bool { return x.firstKeys[i] > string(key) })
-	if after == 0 {
+	if after == 0 { // the key sorts before the first page; otherwise only page after-1 can have it
 		return 0, nil
 	}
 	for page := x.pages.Read(after-1, &x.buffer); len(page) > 0; {
