@@ -26,7 +26,8 @@ type Combining struct {
 	Aggregates []opspec.Aggregate
 }
 
-// ExtendedFormat implements operators.ExtendedRoute.
+// ExtendedFormat implements operators.ExtendedRoute. It names the encoding of the partial rows, which depends on the
+// aggregates. It is empty if the exchange does not pre-aggregate.
 func (r *Route) ExtendedFormat() string {
 	if r.Combining == nil {
 		return ""
@@ -34,7 +35,8 @@ func (r *Route) ExtendedFormat() string {
 	return " partial1" + new(accum.New(r.Combining.Aggregates)).Fingerprint()
 }
 
-// IsExtended implements operators.ExtendedRoute.
+// IsExtended implements operators.ExtendedRoute. It reports whether the batch v has partial rows, which have extra
+// columns.
 func (r *Route) IsExtended(v any) bool {
 	return r.Combining != nil && len(v.(*column.Batch).Columns) > len(r.Types)
 }

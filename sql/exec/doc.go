@@ -30,6 +30,11 @@
 //   - retention.go, description.go and trace.go are how an operator declares its state's bound, names its columns in
 //     snapshots, and continues a trace.
 //
+// Terms: the selected rows of a batch are those in Batch.Rows, which filters have left. The op of a row is Flink's RowKind.
+// A kernel is a compiled expression over a batch. A rowdata.Form lists the physical type (integer, float or string) of each
+// column, and a packed row or key is the binary encoding of such columns. The time that accompanies a batch is flow.MinTime
+// for none. A Guard calls an operator's Compute function, again for parts of the batch if a row fails, and then its emit.
+//
 // A subtask's goroutine makes all calls. Kernels have scratch memory, so each subtask compiles its own when it opens.
 // These invariants hold in the subpackages too:
 //

@@ -13,13 +13,21 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// This file connects SQL operators to the engine's exchanges. The engine routes whole records, but a record here is a
+// batch of rows with different keys. So a partitioner divides each batch first:
+//
+//	operator -> Out -> partitioner -> the engine's exchange -> partitioner (as Shipper) -> the engine's Shipper
+//
+// A channel leads to one consumer subtask. A piece is those rows of a batch that are sent to one channel in one step. A
+// frame is the engine's network buffer: the batches that have collected for one channel, which are shipped together.
+
 // frameRows is the number of rows per channel after which an exchange is flushed. The engine counts a batch as one
 // record, so its own limits would let millions of rows wait in a channel, far from the processor's caches. Rows that a
 // filter has dropped count too, so that the sparse side of a join keeps up with the busy one.
 const frameRows = 2 * column.BatchRows
 
-// frameBytes bounds a frame of wide rows, unless it has only one row or update. Debloating knows only the width of earlier rows, and
-// a frame that is too large for another node fails the job.
+// frameBytes bounds the size of a frame, unless it has only one row or one update. The limits of buffer debloating are
+// not enough: they follow the width of earlier rows, and a frame that is too large for another node fails the job.
 const frameBytes = 8 << 20
 
 // Route describes a hash exchange: the columns by which it partitions rows.
@@ -28,8 +36,8 @@ type Route struct {
 	Columns []int        // of the key
 	// Types are those of all columns of the rows. Traces need them to print keys.
 	Types []types.Type
-	// Combining is set if the exchange pre-aggregates frequent keys. An exchange that leads to a single subtask has a
-	// Route only for that.
+	// Combining is set if the exchange pre-aggregates frequent keys. An exchange that leads to a single subtask needs no
+	// key, so it has a Route only if it pre-aggregates.
 	Combining *Combining
 }
 
@@ -39,7 +47,8 @@ func (r *Route) hash(buf []byte, b *column.Batch, i int) (uint64, []byte) {
 	return flow.HashBytes(buf), buf
 }
 
-// Select implements operators.BundleRoute.
+// Select implements operators.BundleRoute. It returns a view of the batch v with only the rows for whose key hash keep
+// is true.
 func (r *Route) Select(v any, keep func(hash uint64) bool) any {
 	b := v.(*column.Batch)
 	part, key := *b, []byte(nil)
@@ -59,8 +68,8 @@ func (r *Route) Select(v any, keep func(hash uint64) bool) any {
 type Out struct {
 	operators.Output[column.Batch]
 	Form        rowdata.Form
-	held        [2]heldRows // traced rows that wait for their results, for each input
-	Description []byte      // of the operator's state: see Describe
+	held        [2]heldRows // for each input, the traces of stored rows whose results are not emitted yet
+	Description []byte      // JSON that names the columns of the operator's state, for snapshots; set by Describe
 }
 
 // Emitter returns the function that emits a batch. Call it in Open.
@@ -69,15 +78,20 @@ func (o *Out) Emitter() func(b *column.Batch) {
 	return func(b *column.Batch) { next(b, flow.MinTime) }
 }
 
-// Partition implements operators.OutputPort.
+// Partition implements operators.OutputPort. The engine calls it once for each exchange that leaves the operator. It
+// creates a partitioner that receives the batches of o, and behind the partitioner the exchange of the engine, which it
+// returns.
 func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (operators.Partition, error) {
 	s := &partitioner{
-		sizingShipper: newSizingShipper(ship), form: o.Form, limit: frameRows * spec.Channels, limits: spec.Limits, channels: spec.Channels,
+		sizingShipper: newSizingShipper(ship), form: o.Form, flushAtRows: frameRows * spec.Channels,
+		consumerLimits: spec.Limits, numChannels: spec.Channels,
 	}
-	ship = s
+	ship = s                                  // the exchange ships through the partitioner, whose Empty recycles batches
 	if spec.Strategy == operators.Broadcast { // a batch is in several channels at once, so Empty must not recycle it
 		ship = s.sizingShipper
 	}
+	// Pre-aggregate if the route asks for it, except in a hash exchange with a single consumer. Partial rows have extra
+	// columns.
 	if route, ok := spec.Route.(*Route); ok && route.Combining != nil && (spec.Channels > 1 || spec.Strategy != operators.Hash) {
 		s.combiner = newCombiner(route.Combining, o.Form)
 		s.form = slices.Concat(o.Form, accum.PartialForm)
@@ -88,20 +102,21 @@ func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (o
 			return nil, fmt.Errorf("HASH: batches are routed by a %T", spec.Route)
 		}
 		s.route = route
-		s.parts = make([][]int32, spec.Channels)
-		s.texts = make([]int, spec.Channels)
-		s.channel = make([]uint16, spec.MaxParallelism)
-		for g := range s.channel {
-			s.channel[g] = uint16(flow.SubtaskOf(g, spec.Channels, spec.MaxParallelism))
+		s.rowsByChannel = make([][]int32, spec.Channels)
+		s.lastTextBytes = make([]int, spec.Channels)
+		s.channelOfGroup = make([]uint16, spec.MaxParallelism)
+		for g := range s.channelOfGroup {
+			s.channelOfGroup[g] = uint16(flow.SubtaskOf(g, spec.Channels, spec.MaxParallelism))
 		}
+		// The partitioner hashes the rows itself, so the engine is only told the channel of each piece.
 		spec.Strategy = operators.Custom
 		spec.Route = func(*column.Batch, int) int { return s.target }
 	}
-	p, err := s.out.Partition(spec, ship)
+	p, err := s.engineOut.Partition(spec, ship)
 	if err != nil {
 		return nil, err
 	}
-	s.next, s.exchange = s.out.Next(), p
+	s.next, s.exchange = s.engineOut.Next(), p
 	return p, o.Attach(&operators.Input[column.Batch]{Record: s.record})
 }
 
@@ -109,27 +124,35 @@ func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (o
 // one batch for each channel, and tells the exchange the channel through a custom route. It is also the exchange's
 // Shipper, so that it can reuse the batches of returned frames.
 type partitioner struct {
-	*sizingShipper
+	*sizingShipper // wraps the engine's Shipper
+
+	// The engine's side.
+	engineOut      operators.Output[column.Batch] // owns exchange
+	next           operators.Next[column.Batch]   // passes a batch to exchange
 	exchange       operators.Partition
-	limits         operators.Limits // nil for none
-	channels       int
-	waiting, limit int                            // rows since the exchange was flushed, and how many make it flush
-	bytes          int                            // the size of the rows that were sent since the exchange was flushed
-	free           []column.Batch                 // batches for reuse, which their consumers are done with
-	out            operators.Output[column.Batch] // the engine's output, which owns exchange
-	next           operators.Next[column.Batch]
-	form           rowdata.Form
-	route          *Route       // nil if a batch stays whole
-	combiner       *combiner    // nil for none
-	channel        []uint16     // the channel of each key group
-	parts          [][]int32    // the rows of each channel
-	texts          []int        // the bytes of strings in the last batch of each channel
-	target         int          // the channel of the batch that is being sent
-	key            []byte       // scratch memory for a packed key
-	copy           column.Batch // the batch that is being sent
+	consumerLimits operators.Limits // the rows per frame that buffer debloating allows each channel; nil for no limit
+	numChannels    int
+
+	form     rowdata.Form // the physical types of the columns that are sent
+	combiner *combiner    // pre-aggregates frequent keys; nil for none
+
+	// Only for a hash exchange with several channels. Otherwise route is nil, and the exchange picks the channel.
+	route          *Route
+	channelOfGroup []uint16  // the channel of each key group
+	rowsByChannel  [][]int32 // the rows of the current batch, divided by channel
+	lastTextBytes  []int     // for each channel, the bytes of the strings in the last batch that was sent to it
+	target         int       // the channel of the piece that is being sent
+	key            []byte    // scratch memory for a packed key
+
+	unflushedRows, unflushedBytes int // since the exchange was last flushed
+	flushAtRows                   int // the value of unflushedRows at which it is flushed
+
+	outgoing column.Batch   // the copy of the piece that is being sent
+	free     []column.Batch // batches for reuse, which their consumers are done with
 }
 
-// record takes a batch that the operator has emitted.
+// record takes a batch that the operator has emitted, and sends its rows. With a combiner, the rows of frequent keys
+// are replaced by pre-aggregated rows, which are sent first.
 func (s *partitioner) record(b *column.Batch, t flow.Time) {
 	rows := rowdata.RowsOf(b)
 	if len(rows) == 0 {
@@ -143,17 +166,17 @@ func (s *partitioner) record(b *column.Batch, t flow.Time) {
 		}
 	}
 	s.split(b, rows, t)
-	s.waiting += b.N
-	if s.waiting >= s.limit {
+	s.unflushedRows += b.N
+	if s.unflushedRows >= s.flushAtRows {
 		s.flush()
 	}
 }
 
 // flush ships all open frames.
 func (s *partitioner) flush() {
-	s.waiting, s.bytes = 0, 0
+	s.unflushedRows, s.unflushedBytes = 0, 0
 	s.exchange.Flush()
-	s.wide = false
+	s.hasWideRows = false
 }
 
 // split sends each row to the channel of its key.
@@ -162,16 +185,16 @@ func (s *partitioner) split(b *column.Batch, rows []int32, t flow.Time) {
 		s.send(b, rows, t)
 		return
 	}
-	for c := range s.parts {
-		s.parts[c] = s.parts[c][:0]
+	for c := range s.rowsByChannel {
+		s.rowsByChannel[c] = s.rowsByChannel[c][:0]
 	}
 	for _, r := range rows {
 		var h uint64
 		h, s.key = s.route.hash(s.key, b, int(r))
-		c := s.channel[flow.KeyGroup(h, len(s.channel))]
-		s.parts[c] = append(s.parts[c], r)
+		c := s.channelOfGroup[flow.KeyGroup(h, len(s.channelOfGroup))]
+		s.rowsByChannel[c] = append(s.rowsByChannel[c], r)
 	}
-	for c, rows := range s.parts {
+	for c, rows := range s.rowsByChannel {
 		if len(rows) > 0 {
 			s.target = c
 			s.send(b, rows, t)
@@ -179,18 +202,18 @@ func (s *partitioner) split(b *column.Batch, rows []int32, t flow.Time) {
 	}
 }
 
-// pieceRows returns the most rows that the consumer of the next batch accepts at once. Without a route the exchange
-// picks the channel, so the smallest limit applies.
+// pieceRows returns the most rows that the consumer of the next piece accepts at once. Without a route the exchange
+// picks the channel, so the smallest limit of all channels applies.
 func (s *partitioner) pieceRows() int {
 	most := math.MaxInt
-	if s.limits == nil {
+	if s.consumerLimits == nil {
 		return most
 	}
 	if s.route != nil {
-		return s.limits.FrameRows(s.target)
+		return s.consumerLimits.FrameRows(s.target)
 	}
-	for c := range s.channels {
-		most = min(most, s.limits.FrameRows(c))
+	for c := range s.numChannels {
+		most = min(most, s.consumerLimits.FrameRows(c))
 	}
 	return most
 }
@@ -214,11 +237,12 @@ func (s *partitioner) sendPiece(b *column.Batch, rows []int32, t flow.Time) {
 			return
 		}
 	}
-	if s.bytes+bytes > frameBytes {
+	if s.unflushedBytes+bytes > frameBytes {
 		s.flush()
 	}
-	s.bytes += bytes
-	s.wide = s.wide || bytes >= wideRowBytes*len(rows)
+	s.unflushedBytes += bytes
+	// Tell the sizingShipper that the open frames may be large, so that it measures them.
+	s.hasWideRows = s.hasWideRows || bytes >= wideRowBytes*len(rows)
 	if s.route == nil || !s.extend(b, rows, t) {
 		s.sendCopy(b, rows, t)
 	}
@@ -228,14 +252,17 @@ func (s *partitioner) sendPiece(b *column.Batch, rows []int32, t flow.Time) {
 // rows within their limit.
 const maxExtendedTextBytes = 64 << 10
 
-// extend appends rows to the last batch of the target channel, and reports whether it could. Without it, each exchange
-// would divide the size of batches by the parallelism.
+// extend appends rows to the last batch in the open frame of the target channel, and reports whether it could. Without
+// it, each exchange would divide the size of batches by the parallelism.
 func (s *partitioner) extend(b *column.Batch, rows []int32, t flow.Time) bool {
-	return s.texts[s.target] < maxExtendedTextBytes && operators.Extend(s.exchange, s.target, len(rows), t, func(last *column.Batch) bool {
+	if s.lastTextBytes[s.target] >= maxExtendedTextBytes {
+		return false
+	}
+	return operators.Extend(s.exchange, s.target, len(rows), t, func(last *column.Batch) bool {
 		if last.N+len(rows) > column.BatchRows || len(last.Columns) != len(b.Columns) {
 			return false
 		}
-		s.texts[s.target] += appendRows(last, b, s.form, rows)
+		s.lastTextBytes[s.target] += appendRows(last, b, s.form, rows)
 		return true
 	})
 }
@@ -246,28 +273,28 @@ func (s *partitioner) sendCopy(b *column.Batch, rows []int32, t flow.Time) {
 		s.free = append(s.free, column.Batch{})
 	}
 	last := len(s.free) - 1
-	s.copy, s.free = s.free[last], s.free[:last]
-	rowdata.CopyRows(&s.copy, b, s.form, rows)
+	s.outgoing, s.free = s.free[last], s.free[:last]
+	rowdata.CopyRows(&s.outgoing, b, s.form, rows)
 	if s.route != nil {
-		s.texts[s.target] = 0
-		for k := range s.copy.Columns {
-			s.texts[s.target] += textBytes(s.copy.Columns[k].Texts)
+		s.lastTextBytes[s.target] = 0
+		for k := range s.outgoing.Columns {
+			s.lastTextBytes[s.target] += textBytes(s.outgoing.Columns[k].Texts)
 		}
 	}
-	s.next(&s.copy, t)
+	s.next(&s.outgoing, t)
 }
 
 // freePerChannel is how many batches are kept for reuse, for each channel: about as many full ones as can be in flight.
 const freePerChannel = 32
 
-// Empty implements operators.Shipper. A returned frame still holds the batches that it carried, and Empty moves them to
-// free.
+// Empty implements operators.Shipper: it returns a frame that a consumer is done with, for the exchange to fill again.
+// The memory of such a frame still holds the batches that it carried, and Empty moves them to s.free.
 func (s *partitioner) Empty(channel int) flow.Batch {
 	frame := s.Shipper.Empty(channel)
 	if r, ok := frame.(*flow.Records[column.Batch]); ok {
 		carried := r.Values[:cap(r.Values)]
 		for i := 0; i < len(carried) && carried[i].N > 0; i++ {
-			if len(s.free) < freePerChannel*max(1, len(s.parts)) {
+			if len(s.free) < freePerChannel*max(1, len(s.rowsByChannel)) {
 				s.free = append(s.free, carried[i])
 				releaseWideTexts(&carried[i])
 			}
@@ -277,7 +304,8 @@ func (s *partitioner) Empty(channel int) flow.Batch {
 	return frame
 }
 
-// releaseWideTexts keeps an unused batch from holding on to large strings, which no budget counts. Small ones are not worth the writes.
+// releaseWideTexts drops the references of a free batch to large strings, because no memory budget counts them.
+// Clearing small strings would cost more than it saves.
 func releaseWideTexts(b *column.Batch) {
 	const wide = 256 // bytes per row
 	if b.TextBytesPerRow() < wide {

@@ -6,7 +6,10 @@ import (
 	"github.com/weirstream/weir/sql/column"
 )
 
-// wideRowBytes is the average row size from which a full frame counts as large.
+// A frame is the network buffer of an exchange: the batches that are shipped to one consumer together. The engine
+// limits the bytes of large frames in flight, but cannot see the size of a batch. This file measures frames for it.
+
+// wideRowBytes is the average size from which rows count as wide: a full frame of them (frameRows) is large.
 const wideRowBytes = operators.LargeFrameBytes / frameRows
 
 // sizingShipper wraps a Shipper. It measures the strings of each frame that may be large, and ships a large one with
@@ -14,8 +17,9 @@ const wideRowBytes = operators.LargeFrameBytes / frameRows
 type sizingShipper struct {
 	operators.Shipper
 	large operators.LargeFrameShipper // nil if the Shipper does not implement this
-	// wide is set while unshipped frames may have wide rows. Other frames are not worth a pass over their strings.
-	wide bool
+	// hasWideRows is set by the partitioner while unshipped frames may have wide rows. Other frames are not worth a pass
+	// over their strings.
+	hasWideRows bool
 }
 
 func newSizingShipper(ship operators.Shipper) *sizingShipper {
@@ -25,7 +29,7 @@ func newSizingShipper(ship operators.Shipper) *sizingShipper {
 
 // Ship implements operators.Shipper.
 func (w *sizingShipper) Ship(channel int, e flow.Element) {
-	if frame, ok := e.(*flow.Records[column.Batch]); ok && w.wide && w.large != nil {
+	if frame, ok := e.(*flow.Records[column.Batch]); ok && w.hasWideRows && w.large != nil {
 		bytes := 0
 		for i := range frame.Values { // these are compact copies, without unselected rows
 			for k := range frame.Values[i].Columns {

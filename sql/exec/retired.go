@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// retired stands in for an operator that the plan does not need.
+// retired is a pass-through in the place of a stateful operator that the plan no longer needs.
 type retired struct {
 	operators.Stateless
 	old operators.Operator
@@ -28,7 +28,8 @@ func (o *retired) Ports() ([]operators.InputPort, []operators.OutputPort) {
 
 // Open implements operators.Operator.
 func (o *retired) Open(ctx *operators.Context) error {
-	if ctx.Restore.IsDryRun() { // the check before a restore refuses state that no operator declares
+	// A dry run checks before a restore that some operator declares each state of the checkpoint. Opening old declares its state.
+	if ctx.Restore.IsDryRun() {
 		return o.old.Open(ctx)
 	}
 	o.in.Record = o.out.Next()

@@ -186,16 +186,16 @@ type scanReader struct {
 	rowtime    int
 	unit       int64        // how many units of the rowtime column are a millisecond
 	piece      column.Batch // the part of the current batch that is being emitted
-	limit      int          // of emitted; 0 for none
+	limit      int          // the value of emitted at which all splits end; 0 for no limit
 	emitted    int          // rows after the filter
 	rowsRead   int64        // rows before the filter
 	guard      *Guard
 
 	// The current batch.
-	split *scanSplit
-	emit  func(b *column.Batch, t flow.Time)
-	out   *column.Batch  // the result of calc; nil if no row is left
-	marks *column.Column // the watermark expression for each row of out
+	split         *scanSplit
+	emit          func(b *column.Batch, t flow.Time)
+	out           *column.Batch  // the result of calc; nil if no row is left
+	rowWatermarks *column.Column // the watermark expression for each row of out
 }
 
 // open creates the Guard. It must be called before the kernels are compiled.
@@ -220,7 +220,7 @@ func (r *scanReader) Open(s connectors.Split) (connectors.SplitReader[column.Bat
 	return &scanSplit{SplitReader: inner, reader: r}, nil
 }
 
-// compute is Guard.Compute. It sets out and marks.
+// compute is Guard.Compute. It sets out and rowWatermarks.
 func (r *scanReader) compute(b *column.Batch) {
 	r.out = r.calc(b)
 	if r.out == nil || r.watermark == nil {
@@ -230,7 +230,7 @@ func (r *scanReader) compute(b *column.Batch) {
 	if r.lacksRowtime(r.out, rows) {
 		panic(&operators.Failed{Err: errRowtimeNull})
 	}
-	r.marks = r.watermark(r.out, rows)
+	r.rowWatermarks = r.watermark(r.out, rows)
 }
 
 // emitComputed is Guard.emit.

@@ -11,10 +11,16 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// UpsertCalcSpec describes the filters and projections between an upsert source and a sink with the same key.
+// UpsertCalcSpec describes the filters and projections between an upsert source and a sink with the same key, as in
 //
-// A Delete of the input may carry only its key, so Steps, which could drop it or fail on its nulls, do not see it. Key computes the
-// sink's key for it, and its other columns are null. An UpdateAfter becomes such a Delete if Steps drop it.
+//	INSERT INTO sink SELECT id, price * 2 FROM upserts WHERE price > 10
+//
+// Each row takes one of two paths. A whole row goes through Steps. A Delete goes "by key" instead: it may carry only
+// its key, so Steps could drop it or fail on its nulls. Key computes the sink's key for it, and its other columns
+// become null.
+//
+// An UpdateAfter that Steps drop also becomes a Delete by key, because the sink may have an earlier version that
+// passed.
 type UpsertCalcSpec struct {
 	// Steps are applied to whole rows, one after the other.
 	Steps []*opspec.CalcSpec
@@ -25,26 +31,27 @@ type UpsertCalcSpec struct {
 	KeyColumns []int
 	// RetractByKey treats UpdateBefore like Delete. A non-deterministic filter could drop the retraction of a row that it once passed.
 	RetractByKey bool
-	// Tested is set if the input is a changelog of whole rows, and lists the columns outside the key that Steps filter on. Only a Delete in
-	// which all of them are null, zero or empty then goes by key: Debezium writes these for values that the database has not logged.
-	Tested  []int
-	OnError opspec.ErrorPolicy
-	// DeleteSkipped replaces every row that OnError skips by a Delete, because no retraction of the key's previous row
-	// may come. Without it such a row is like one that Steps drop.
+	// FilteredColumns is nil if the input is upserts. It is set if the input is a changelog whose retractions are whole
+	// rows, and lists the columns outside the key that Steps filter on. A Delete then goes by key only if all these
+	// columns are null, zero or empty: Debezium writes such values for columns that the database has not logged.
+	FilteredColumns []int
+	OnError         opspec.ErrorPolicy
+	// DeleteSkipped replaces every row that OnError skips by a Delete, because the key's previous row may never be
+	// retracted otherwise. Without it, a skipped row is treated like a row that Steps drop.
 	DeleteSkipped bool
 }
 
 // upsertCalc applies Steps to whole rows, and Key to the rows that delete by key. It then merges both results in the
 // order of the input.
 type upsertCalc struct {
-	calc
-	upserts     UpsertCalcSpec
-	steps       []func(*column.Batch) *column.Batch
-	key         func(*column.Batch) *column.Batch
-	emit        *rowdata.Builder
-	whole, keys []int32 // the rows of the current batch that Steps and Key get
+	calc                 // for its ports, runtime and guard
+	upserts              UpsertCalcSpec
+	steps                []func(*column.Batch) *column.Batch
+	computeKey           func(*column.Batch) *column.Batch
+	builder              *rowdata.Builder
+	wholeRows, byKeyRows []int32 // the rows of the current batch that Steps and Key get
 
-	// The current batch, and the results of Steps and Key. These are nil if they have no rows.
+	// The current batch, and the results of Steps and Key. A result is nil if it has no rows.
 	input, passed, deleted *column.Batch
 }
 
@@ -62,65 +69,80 @@ func (o *upsertCalc) Open(ctx *operators.Context) error {
 	return nil
 }
 
-// compile creates the Guard, and compiles Steps and Key.
+// compile compiles Steps and Key, and creates the Guard that runs them. For each batch the Guard calls compute and then
+// emitComputed. For a row that fails and is skipped, it calls skipped instead.
 func (o *upsertCalc) compile(emit func(b *column.Batch)) {
 	o.guard = NewGuard(o.upserts.OnError, o.run)
 	o.guard.Compute, o.guard.emit, o.guard.skipped = o.compute, o.emitComputed, o.skipped
 	for _, s := range o.upserts.Steps {
 		o.steps = append(o.steps, compileCalc(s, o.run))
 	}
-	o.key = compileCalc(&o.upserts.Key, o.run)
-	o.emit = rowdata.NewBuilder(o.upserts.Types, emit)
+	o.computeKey = compileCalc(&o.upserts.Key, o.run)
+	o.builder = rowdata.NewBuilder(o.upserts.Types, emit)
 }
 
-// GuardUpsertCalc is GuardCalc for upserts. No row of the result has a later position than it had.
+// GuardUpsertCalc returns a Guard whose Run applies s to a batch and passes the result to emit, for use inside another
+// operator. A row's index in the result is never greater than its index in the input.
 func GuardUpsertCalc(s *UpsertCalcSpec, run *opspec.Runtime, emit func(b *column.Batch)) *Guard {
 	o := &upsertCalc{calc: calc{run: run}, upserts: *s}
 	o.compile(emit)
 	return o.guard
 }
 
-// skipped deletes the key of the only row of b. The sink has no row of a key for which Key fails.
+// inputIsChangelog reports whether the input retracts each old row in full, as opposed to being upserts.
+func (o *upsertCalc) inputIsChangelog() bool { return o.upserts.FilteredColumns != nil }
+
+// deletesIfDropped reports whether a row with this op becomes a Delete by key if Steps drop it. In a changelog none does,
+// because the old row has its own retraction.
+func (o *upsertCalc) deletesIfDropped(op operators.Op) bool {
+	return op == operators.UpdateAfter && !o.inputIsChangelog()
+}
+
+// skipped handles the only row of b, for which an expression has failed. It emits a Delete for the row's key if the
+// sink could otherwise keep an outdated row. If Key fails too, the sink cannot have a row with that key, so nothing is
+// emitted.
 func (o *upsertCalc) skipped(b *column.Batch) {
 	row := int(rowdata.RowsOf(b)[0])
-	if !o.upserts.DeleteSkipped && (b.Op(row) != operators.UpdateAfter || o.upserts.Tested != nil) {
+	if !o.upserts.DeleteSkipped && !o.deletesIfDropped(b.Op(row)) {
 		return
 	}
 	var key *column.Batch
-	o.guard.budget.Begin(1)
-	if try(func(b *column.Batch) { key = o.key(b) }, b) == nil && key != nil {
-		o.emit.AddKeyOnly(o.upserts.KeyColumns, key, row)
-		o.emit.EndRow(operators.Delete)
-		o.emit.Flush()
+	o.guard.budget.Begin(1) // reset the memory budget of expressions, for one row
+	failure := try(func(b *column.Batch) { key = o.computeKey(b) }, b)
+	if failure == nil && key != nil {
+		o.builder.AddKeyOnly(o.upserts.KeyColumns, key, row)
+		o.builder.EndRow(operators.Delete)
+		o.builder.Flush()
 	}
 }
 
-// compute is Guard.Compute. It sets input, passed and deleted.
+// compute runs Steps over the whole rows of b, and Key over the rows that delete by key. It stores the results in
+// o.passed and o.deleted, and emits nothing, so the Guard can repeat it.
 func (o *upsertCalc) compute(b *column.Batch) {
-	o.whole, o.keys = o.whole[:0], o.keys[:0]
+	o.wholeRows, o.byKeyRows = o.wholeRows[:0], o.byKeyRows[:0]
 	byKey := func(i int) bool {
 		op := b.Op(i)
-		if o.upserts.Tested != nil {
-			return op == operators.Delete && isBlank(b, o.upserts.Tested, i)
+		if o.inputIsChangelog() {
+			return op == operators.Delete && isBlank(b, o.upserts.FilteredColumns, i)
 		}
 		return op == operators.Delete || op == operators.UpdateBefore && o.upserts.RetractByKey
 	}
 	for _, i := range rowdata.RowsOf(b) {
 		if !byKey(int(i)) {
-			o.whole = append(o.whole, i)
+			o.wholeRows = append(o.wholeRows, i)
 		}
 	}
-	o.input, o.passed = b, applyTo(b, o.whole, o.steps...)
-	passed := selected(o.passed)
+	o.input, o.passed = b, applyTo(b, o.wholeRows, o.steps...)
+	passed := selected(o.passed) // ascending, and consumed as the loop meets its rows
 	for _, i := range rowdata.RowsOf(b) {
 		op := b.Op(int(i))
 		if len(passed) > 0 && passed[0] == i {
 			passed = passed[1:]
-		} else if byKey(int(i)) || op == operators.UpdateAfter && o.upserts.Tested == nil {
-			o.keys = append(o.keys, i)
+		} else if byKey(int(i)) || o.deletesIfDropped(op) {
+			o.byKeyRows = append(o.byKeyRows, i)
 		}
 	}
-	o.deleted = applyTo(b, o.keys, o.key)
+	o.deleted = applyTo(b, o.byKeyRows, o.computeKey)
 }
 
 // selected returns the rows of a result of applyTo, which may be nil.
@@ -131,13 +153,14 @@ func selected(b *column.Batch) []int32 {
 	return b.Rows
 }
 
-// emitComputed is Guard.emit. It emits the rows of passed and deleted in the order of the input.
+// emitComputed emits the results of compute. Rows keep their indexes in o.passed and o.deleted, so both can be merged
+// in the order of the input.
 func (o *upsertCalc) emitComputed() {
 	b, whole, keys := o.input, o.passed, o.deleted
 	wholeRows, keyRows := selected(whole), selected(keys)
 	if len(keyRows) == 0 {
 		if len(wholeRows) > 0 {
-			o.emit.Emit(whole)
+			o.builder.Emit(whole)
 		}
 		return
 	}
@@ -146,19 +169,19 @@ func (o *upsertCalc) emitComputed() {
 		switch {
 		case len(wholeRows) > 0 && wholeRows[0] == i:
 			wholeRows = wholeRows[1:]
-			o.emit.AddRow(0, whole, int(i))
+			o.builder.AddRow(0, whole, int(i))
 		case len(keyRows) > 0 && keyRows[0] == i:
 			keyRows = keyRows[1:]
-			o.emit.AddKeyOnly(o.upserts.KeyColumns, keys, int(i))
+			o.builder.AddKeyOnly(o.upserts.KeyColumns, keys, int(i))
 			if op == operators.UpdateAfter {
 				op = operators.Delete
 			}
 		default:
 			continue
 		}
-		o.emit.EndRow(op)
+		o.builder.EndRow(op)
 	}
-	o.emit.Flush()
+	o.builder.Flush()
 }
 
 // isBlank reports whether row i is null, zero or empty in all these columns.

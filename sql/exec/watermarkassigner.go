@@ -9,7 +9,8 @@ import (
 )
 
 // watermarkAssigner generates watermarks for the output of another operator. It treats its input as the only split of a
-// source, and so reuses scanSplit.
+// source, and so reuses scanSplit. That emits a watermark between rows when event time has advanced by more than
+// WatermarkInterval. ProcessingTime emits the smaller advances.
 type watermarkAssigner struct {
 	operators.Stateless
 	spec      opspec.ScanSpec
@@ -32,7 +33,8 @@ func (a *watermarkAssigner) Ports() ([]operators.InputPort, []operators.OutputPo
 	return []operators.InputPort{&a.in}, []operators.OutputPort{&a.out}
 }
 
-// Open implements operators.Operator.
+// Open implements operators.Operator. It builds a scanSplit that neither filters nor projects, and passes each input
+// batch to it.
 func (a *watermarkAssigner) Open(ctx *operators.Context) error {
 	run := opspec.NewRuntime(ctx)
 	next := a.out.Next()
@@ -42,8 +44,9 @@ func (a *watermarkAssigner) Open(ctx *operators.Context) error {
 		clock: ctx.Clock, calc: func(b *column.Batch) *column.Batch { return b }, delay: a.spec.Delay,
 		rowtime: a.spec.Rowtime, unit: rowdata.MillisUnit(a.spec.TimeType), coalesce: a.spec.Coalesce, keyDeletes: a.spec.KeyDeletes,
 	}}
-	a.split.reader.open(&a.spec.Calc, run)
+	a.split.reader.open(&a.spec.Calc, run) // sets up the error policy, and must precede compiling the expression
 	a.split.reader.watermark = a.spec.Watermark(run)
+	// The split calls emit with some rows, which may be none, and the watermark that follows them, or flow.MinTime.
 	emit := func(b *column.Batch, watermark flow.Time) {
 		if b.N > 0 {
 			next(b, flow.MinTime)
@@ -55,7 +58,7 @@ func (a *watermarkAssigner) Open(ctx *operators.Context) error {
 	a.in.Record = func(b *column.Batch, _ flow.Time) {
 		a.setIdle(false)
 		a.split.process(b, emit)
-		if a.split.pending {
+		if a.split.pending { // a coalesced watermark waits no longer than the end of its batch
 			a.split.emitWithWatermark(nil, emit)
 		}
 		a.lastRowAt = ctx.Clock.Now()
@@ -68,13 +71,14 @@ func (a *watermarkAssigner) Open(ctx *operators.Context) error {
 // ProcessingTime emits a watermark that had advanced too little to be emitted directly after its row. It also detects
 // idleness.
 func (a *watermarkAssigner) ProcessingTime(now flow.Time) bool {
+	// highest is the largest watermark that a row has produced, and current the last one that was emitted.
 	if s := &a.split; s.highest > s.current {
 		s.current = s.highest
 		a.ctx.Task.EmitWatermark(flow.Watermark{Time: s.current, Idle: a.idle})
 	}
 	due := a.lastRowAt.Add(flow.Duration(a.spec.Idleness))
 	switch {
-	case a.spec.Idleness == 0:
+	case a.spec.Idleness == 0: // no idle timeout
 	case now >= due:
 		a.setIdle(true)
 	default:
@@ -91,7 +95,7 @@ func (a *watermarkAssigner) setIdle(idle bool) {
 	}
 }
 
-// OwnsWatermarks implements operators.WatermarkOwner.
+// OwnsWatermarks implements operators.WatermarkOwner: the engine does not forward the watermarks of the input.
 func (a *watermarkAssigner) OwnsWatermarks() {}
 
 // HearWatermark implements operators.WatermarkHearer. An idle input makes the operator idle until its next row.

@@ -34,10 +34,11 @@ func (d *watermarkDelay) Open(ctx *operators.Context) error {
 	return nil
 }
 
-// OwnsWatermarks implements operators.WatermarkOwner.
+// OwnsWatermarks implements operators.WatermarkOwner: the engine does not forward the watermarks of the input.
 func (d *watermarkDelay) OwnsWatermarks() {}
 
-// HearWatermark implements operators.WatermarkHearer.
+// HearWatermark implements operators.WatermarkHearer. It receives each watermark of the input, and emits the delayed
+// one.
 func (d *watermarkDelay) HearWatermark(w flow.Watermark) {
 	w.Time = w.Time.Add(-d.by)
 	d.ctx.Task.EmitWatermark(w)

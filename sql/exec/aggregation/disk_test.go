@@ -52,7 +52,8 @@ func TestAggregatesChangePlacesOnDisk(t *testing.T) {
 	a.Name, b.Name = "a", "b"
 	query := func(aggregates ...opspec.Aggregate) func() operators.Operator {
 		return func() operators.Operator {
-			return exectest.ByRow(NewGroup(opspec.GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: aggregates, DueColumn: 1, Early: 1}), result, ts)
+			spec := opspec.GroupSpec{Types: ts, Keys: []int{0, 1}, Aggregates: aggregates, DueColumn: 1, Early: 1}
+			return exectest.ByRow(NewGroup(spec), result, ts)
 		}
 	}
 	onDisk(t, func(t *testing.T, s ot.Setup) {

@@ -21,7 +21,8 @@ type Aggregate struct {
 	Name string
 }
 
-// HasValues reports whether the accumulator has an entry for each value, which a time to live can remove.
+// HasValues reports whether the accumulator has an entry for each distinct value, as that of COUNT(DISTINCT) has. A
+// time to live can remove such entries one by one.
 func (s Aggregate) HasValues() bool { return s.Func != nil && s.Func.NewExpirer != nil }
 
 // Collects reports whether the accumulator keeps values that no time to live removes.
@@ -54,22 +55,27 @@ type GroupSpec struct {
 	Aggregates []Aggregate
 	// Updating says that the input has retractions.
 	Updating bool
-	// DueColumn is the key column with the end of a window. The groups of a window are emitted once, when the watermark reaches
-	// its end minus Early milliseconds. Due is -1 without windows, and each row then updates the result of its group.
+	// DueColumn is the key column with the end of a window. The groups of a window are emitted once, when the watermark
+	// reaches that end minus Early milliseconds. DueColumn is -1 without windows, and each row then updates the result of
+	// its group.
 	DueColumn int
 	Early     flow.Time
-	// ToEpoch converts Due, in milliseconds of local time, to the time of watermarks; nil if they are the same.
+	// ToEpoch converts a value of DueColumn from milliseconds of local time to the time of watermarks; nil if they are the
+	// same.
 	ToEpoch func(ms int64) int64
 	// ProcessingTime says that windows end in processing time, not by the watermark.
 	ProcessingTime bool
-	// AtEnd emits the groups only at the end of the input. Empty emits one row even if the input had none.
+	// AtEnd emits the groups only at the end of the input. EmitIfEmpty emits one row even if the input had none, as SELECT
+	// COUNT(*) without GROUP BY must.
 	AtEnd, EmitIfEmpty bool
 	// MiniBatch emits one change of a group for all its rows in a batch.
 	MiniBatch bool
 	TTL       flow.Time // in milliseconds; 0 for none
-	// Partials says that the input may have partial rows: see exec.Combining.
+	// Partials says that the exchange before the operator may pre-aggregate. The input then also has partial rows, each of
+	// which stands for several rows of one key, and carries their accumulators.
 	Partials bool
-	// Deferred emits only the newest result of a group before each barrier, and retracts nothing. It needs append-only input and no TTL.
+	// Deferred holds results back until the next checkpoint barrier. It then emits only the newest result of each changed
+	// group, and no retraction. It needs append-only input and no TTL.
 	Deferred bool
 }
 
@@ -124,11 +130,12 @@ type SingleSpec struct {
 	Types []types.Type
 	Key   []int
 	// Updating says that rows are retracted. A key's new row may then overtake the retraction of its old one, so a second
-	// row is an error only if it is still there at a checkpoint or at the end of the input, as with Refuse.
+	// row is an error only if it is still there at a checkpoint or at the end of the input.
 	Updating bool
 	// Batch says that only the rows at the end of the input count.
 	Batch bool
-	// Requested passes the rows whose key the outer query may ask for; nil passes all. Other keys may have several rows.
+	// Requested passes the rows whose key the outer query may ask for; nil passes all. For any other key, a second row is
+	// no error.
 	Requested func(*Runtime) Filter
 	// TTL is for how many milliseconds a key is kept after its last row; 0 is for ever.
 	TTL flow.Time

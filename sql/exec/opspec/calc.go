@@ -24,13 +24,13 @@ type CalcSpec struct {
 	Columns []func(*Runtime) Kernel
 	// Types are those of the result.
 	Types []types.Type
-	// Fallback takes over when an expression fails for a row; nil for none. It omits the rows and columns that no
-	// downstream operator uses, so the job fails only for a value that matters. It is not used from the start, because
-	// downstream operators check its conditions again.
+	// Fallback replaces this spec once an expression has failed for a row; nil for none. It omits the rows and columns
+	// that no downstream operator uses, so the job fails only for a value that matters. It is not used from the start,
+	// because it omits rows by conditions that downstream operators evaluate again.
 	Fallback *CalcSpec
 	OnError  ErrorPolicy
-	// Deletion is set if the rows are upserts. It computes the Delete that replaces a skipped one, so that the previous row
-	// of its key does not stay. If it fails, so does the job.
+	// Deletion is set if the rows are upserts. When OnError skips a row, Deletion computes a Delete for its key, so that
+	// the key's previous row does not stay in the result. If Deletion fails too, so does the job.
 	Deletion *CalcSpec
 }
 
@@ -41,7 +41,8 @@ type ErrorPolicy struct {
 	// Skip drops the row, and counts it. Letters, unless it is nil, gets it as a dead letter.
 	Skip    bool
 	Letters connectors.Sink[deadletter.Letter]
-	// Unsound returns why skipping a row with this op would make the result inconsistent, or "". It may be nil.
+	// Unsound returns the reason why a row with this op must not be skipped, because the result would become inconsistent.
+	// The job then fails despite Skip. It returns "" if the row may be skipped, and may be nil.
 	Unsound func(f *expr.Failure, op operators.Op) string
 }
 

@@ -19,7 +19,9 @@ const (
 	FailOnConflict
 )
 
-// MaterializerSpec describes an upsert materializer, which makes only one row of each key of a changelog visible.
+// MaterializerSpec describes an upsert materializer, like SinkUpsertMaterializer in Flink. Its input may have several
+// rows with the same key at a time. It stores them all, and emits a changelog in which each key has only one: the
+// visible row.
 type MaterializerSpec struct {
 	Types      []types.Type
 	Key        []int
@@ -30,7 +32,8 @@ type MaterializerSpec struct {
 	// Volatile marks the non-deterministic columns, whose values may differ between a row and its retraction; nil for
 	// none.
 	Volatile []bool
-	// Upserts says that the result is applied by key. A retraction for a key without rows is then passed on: the state may have expired.
+	// Upserts says that the consumer applies the result by key. A retraction for a key without rows is then passed on,
+	// because the state of the key may have expired while the consumer still has its row.
 	Upserts bool
 	// Deletes adds a second input, whose columns are those of Key. Each of its keys is deleted unless it has a row.
 	Deletes bool
@@ -44,7 +47,8 @@ type NormalizeSpec struct {
 	TTL   flow.Time // in milliseconds; 0 for none
 	// Upserts says that the input has no UpdateBefore.
 	Upserts bool
-	// MarksInserts says that the first row of a key is an Insert.
+	// MarksInserts says that the source marks the first row of each key as an Insert. An UpdateAfter for an unknown key
+	// then shows that the state has missed a row.
 	MarksInserts bool
 	// Filtered says that a reader of UpsertsOutput drops rows by columns outside the key.
 	Filtered bool
@@ -54,14 +58,20 @@ type NormalizeSpec struct {
 
 // The outputs of a normalize operator.
 //
-// A sink may have a row that the state lacks: the source began at its latest offset, the state expired or was dropped, or the row was
-// written after the checkpoint that the job restored. The delete of such a row cannot be a retraction, so it is passed on by key. After a
-// restore every delete is, because the lost attempt may have written a version of the row that this one filters out or finds no match for.
+// A sink may have a row that the operator's state lacks: the source began at its latest offset, the state expired or
+// was dropped, or the row was written after the checkpoint that the job restored. The operator cannot retract such a
+// row, because it does not know its columns. It passes on a "delete by key" instead, of which only the key counts.
+//
+// After a restore, every delete is passed on by key. The failed run may have written a version of the row to the sink
+// that the restored run never emits, because a filter drops it or a join finds no match.
 const (
 	// ChangelogOutput has inserts, and retractions of the rows as they were inserted.
 	ChangelogOutput = iota
-	// UpsertsOutput is for exec.UpsertCalcSpec. It is the changelog with UpdateBefore for every retraction, and Delete for a delete by key.
-	// UpdateAfter is only for a row whose earlier version the state may have missed or lost; all others are Insert.
+	// UpsertsOutput is for filters and projections that lead to an upsert sink (exec.UpsertCalcSpec). Its ops mean:
+	//   - UpdateBefore: the retraction of a whole row, whether it was updated or deleted
+	//   - Delete: a delete by key
+	//   - UpdateAfter: a row of which the sink may have an earlier version that the state lacks
+	//   - Insert: any other row
 	UpsertsOutput
 	// DeletesOutput has only the deletes by key.
 	DeletesOutput
@@ -69,8 +79,8 @@ const (
 	NormalizeOutputs
 )
 
-// OpCodes maps ops to the strings that stand for them in a column. Several strings may stand for one op, and one string
-// for several.
+// OpCodes maps ops to the strings that stand for them in a column, such as "c" for Insert. Several strings may stand
+// for one op, and one string for several ops.
 type OpCodes []OpCode
 
 // OpCode is one entry of OpCodes.

@@ -5,6 +5,10 @@
 // passes the spec to a constructor in package exec or one of its subpackages. A spec that only the physical planner
 // chooses, such as that of a hash join, is declared beside its operator.
 //
+// In a spec, Types are the column types of the input unless its comment says otherwise, and TTL is table.exec.state.ttl. The op
+// of a row is Flink's RowKind. A retraction is an UpdateBefore or a Delete. In upserts, a row replaces the previous row of its
+// key. A worker is a separate process that runs user-defined functions, such as those in Python.
+//
 // Columns are indexes into a row, and times are milliseconds. An expression is a func(*Runtime) Kernel or Filter, which each
 // subtask calls once, because compiled expressions have scratch memory. Start with calc.go and runtime.go; each other file
 // has the specs of one family of operators.

@@ -35,8 +35,8 @@ func (k JoinKind) IsSemiOrAnti() bool { return k >= Semi }
 // EmitsPairs reports whether the join emits a row for each matching pair, as inner and outer joins do.
 func (k JoinKind) EmitsPairs() bool { return k < Semi }
 
-// Keeps reports whether rows of side s (0 is left, 1 is right) may be emitted without a partner, depending on whether
-// they have a match.
+// Keeps reports whether rows of side s (0 is left, 1 is right) may be emitted on their own, without a row of the other
+// side. That holds for the preserved sides of an outer join, and for the left side of a semi or anti join.
 func (k JoinKind) Keeps(s int) bool {
 	return k == FullOuter || s == 0 && (k == LeftOuter || k.IsSemiOrAnti()) || s == 1 && k == RightOuter
 }
@@ -72,26 +72,30 @@ type JoinSpec struct {
 	// Interval says that the condition bounds the distance between the times of two rows. A row is removed when no other
 	// can match it any more, and only then is it emitted as unmatched.
 	Interval bool
-	// Windows says that the interval is a window, which is among the keys. Its rows are joined when it ends, and later ones are dropped.
+	// Windows says that this is a window join: the interval is a window, whose bounds are among the keys. The rows of a
+	// window are joined when it ends, and rows that arrive later are dropped.
 	Windows bool
 	// ProcessingTime says that the interval is one of processing time.
 	ProcessingTime bool
 	// AtEnd says that rows without a match are emitted at the end of the input, which has no retractions.
 	AtEnd bool
-	// Band is a bound that Condition implies; nil for none.
+	// Band is a bound on the distance of two timestamps that Condition implies; nil for none.
 	Band *Band
-	// AnyOf lists comparisons of which Condition implies at least one; nil for none.
+	// AnyOf lists comparisons of which at least one holds whenever Condition does, as for ON l.a = r.a OR l.b = r.b; nil
+	// for none. A join can index its rows by each of them, and so need not test all pairs.
 	AnyOf []Comparison
 }
 
-// ByEquality reports whether a join needs no index by a range, and no check for pairs that several indexes find.
+// ByEquality reports whether all candidates for a match can be found by looking up equal values, with no search of a
+// range. With AnyOf, several lookups may find the same pair. Only a semi or anti join tolerates that, because it emits
+// no pairs.
 func (s *JoinSpec) ByEquality() bool {
 	ranged := slices.ContainsFunc(s.AnyOf, func(c Comparison) bool { return c.Op != "=" })
 	return !s.Interval && !s.Windows && s.Band == nil && (s.AnyOf == nil || s.Kind.IsSemiOrAnti() && !ranged)
 }
 
-// Band says that the condition of a join only holds where two timestamps are near each other. It narrows the candidates; the
-// condition still decides.
+// Band says that the condition of a join only holds where two timestamps are near each other, as in l.t BETWEEN r.t -
+// INTERVAL '1' SECOND AND r.t. It narrows the candidates; the condition still decides.
 type Band struct {
 	// Columns are a TIMESTAMP or TIMESTAMP_LTZ column of the left side, and one of the same kind of the right.
 	Columns [2]int
@@ -99,11 +103,11 @@ type Band struct {
 	Low, High int64
 }
 
-// Bounds returns the range of the other side's times that can match a time of side s. units has the rowdata.MillisUnit
-// of each column.
+// Bounds returns the range of the other side's times that can match the time value of side s (0 is left, 1 is right).
+// units says for the column of each side how many of its units are a millisecond.
 func (b *Band) Bounds(s int, value int64, units [2]int64) (from, to int64) {
 	ms, low, high, unit := flow.Time(rowdata.FloorDiv(value, units[s])), b.Low, b.High, units[1-s]
-	if s == 0 {
+	if s == 0 { // Low and High bound left minus right, and this needs right minus left
 		low, high = -high, -low
 	}
 	return rowdata.FromMillis(ms.Add(flow.Time(low)), unit), rowdata.FromMillis(ms.Add(flow.Time(high+1)), unit)
@@ -124,7 +128,7 @@ func (c Comparison) Bounds(s int, value int64) (low, high int64) {
 	strict := c.Op == "<" || c.Op == ">"
 	switch {
 	case c.Op == "=":
-	case (c.Op[0] == '<') == (s == 0):
+	case (c.Op[0] == '<') == (s == 0): // the other side's value must be the greater one
 		high = math.MaxInt64
 		if strict && low < high {
 			low++
@@ -149,9 +153,9 @@ type LookupSpec struct {
 	Condition func(*Runtime) Filter
 	Open      func() (LookupConn, error)
 	Retry     LookupRetry
-	// StoreResultsBy are the columns that identify a row of the input. If they are set, the result of each row is stored until
-	// the row is retracted, so that the same result is retracted even if the table has changed. If it is nil, the join has
-	// no state.
+	// StoreResultsBy are the columns that identify a row of the input. If they are set, the result of each row is stored
+	// until the row is retracted, so that the same result is retracted even if the table has changed. If it is nil, the
+	// join has no state.
 	StoreResultsBy []int
 	// TTL is for how many milliseconds a result is stored at most; 0 for ever. After that, a retraction is looked up
 	// again.
@@ -183,6 +187,8 @@ type TemporalSpec struct {
 	Condition func(*Runtime) Filter
 	// ProcessingTime joins each row on arrival with the newest version so far, as in a processing-time temporal join.
 	ProcessingTime bool
-	// EmitInTimeOrder keeps the output roughly in the order of time, however far a watermark advances.
+	// EmitInTimeOrder makes the operator process a large advance of the watermark in small steps of time, so that the
+	// output of all keys stays roughly in the order of time. Otherwise it emits all due rows of one key before those of
+	// the next.
 	EmitInTimeOrder bool
 }

@@ -21,15 +21,18 @@ type OverSpec struct {
 	// Preceding is how far before the row the frame begins, in rows or in milliseconds of the first sort column; -1 for
 	// UNBOUNDED.
 	Preceding int64
-	// Span is a frame that Preceding cannot express; nil for none.
+	// Span is a frame that Preceding cannot express, such as one that ends at 2 FOLLOWING; nil for none.
 	Span *Span
 	// Reverse processes the sorted rows from the last to the first, for LEAD. Time must be AtTheEnd.
 	Reverse bool
 	// TTL is for how many milliseconds a partition is kept after its last row; 0 is for ever.
 	TTL flow.Time
-	// Top lets OnEveryChange omit rows that a filter downstream drops anyway; nil emits all.
+	// Top is set if a filter downstream keeps only the first ranks, as in WHERE rownum <= 10. With OnEveryChange, the
+	// operator may then omit the other rows. It is nil if all rows are needed.
 	Top *OverTop
-	// EmitInTimeOrder keeps the output roughly in the order of time, however far a watermark advances.
+	// EmitInTimeOrder makes the operator process a large advance of the watermark in small steps of time, so that the
+	// output of all keys stays roughly in the order of time. Otherwise it emits all due rows of one key before those of
+	// the next.
 	EmitInTimeOrder bool
 }
 
@@ -40,8 +43,8 @@ func (s *OverSpec) EndsWithRange() bool {
 		!slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool { return a.Func == nil }) // functions such as RANK depend on all earlier rows
 }
 
-// RangeLifetime is for how long a partition outlives its last row. Like Flink it adds half of the range, in which a
-// late row still finds its frame.
+// RangeLifetime is for how long a partition is kept after its last row, if EndsWithRange. As in Flink it is one and a
+// half times the range, so that a late row still finds the rows of its frame.
 func (s *OverSpec) RangeLifetime() flow.Time {
 	return flow.Time(s.Preceding).Add(flow.Time(s.Preceding/2) + 1)
 }

@@ -26,12 +26,13 @@ type RankSpec struct {
 	// OnlyMovesUp says that the changes are updates that never move a row down. Rows outside the top N then need not be stored.
 	OnlyMovesUp bool
 	// DueColumn is a column with a time, such as the end of a window. The final rows of a partition are emitted when the
-	// watermark reaches that time minus Early milliseconds. If Due is -1, each change is emitted at once.
+	// watermark reaches that time minus Early milliseconds. If DueColumn is -1, each change is emitted at once.
 	DueColumn int
 	Early     flow.Time
-	// ToEpoch converts Due, in milliseconds of local time, to the time of watermarks; nil if they are the same.
+	// ToEpoch converts a value of DueColumn from milliseconds of local time to the time of watermarks; nil if they are the
+	// same.
 	ToEpoch func(ms int64) int64
-	// AtEnd says that all partitions are emitted at the end of the input, which has no retractions. Due is -1 then.
+	// AtEnd says that all partitions are emitted at the end of the input, which has no retractions. DueColumn is -1 then.
 	AtEnd bool
 	// MarkEmitted keeps a marker for each partition that was emitted, so that its later rows are dropped.
 	MarkEmitted bool
@@ -49,18 +50,18 @@ func (s *RankSpec) ResultTypes() []types.Type {
 	return ts
 }
 
-// Capacity is the number of rows that a partition keeps.
+// Capacity is the number of rows that a partition keeps; math.MaxInt for all.
 func (s *RankSpec) Capacity() int {
 	switch {
 	case !s.Updating || s.End == math.MaxInt:
 		return s.End
 	case s.OnlyMovesUp:
-		return s.End + 1 // the extra row fills the last rank between the two rows of an update
+		return s.End + 1 // between an UpdateBefore and its UpdateAfter, the extra row fills the last rank
 	}
 	return math.MaxInt
 }
 
-// StampsRows reports whether each row has its arrival time in its rowstore.TimeWord.
+// StampsRows reports whether each row is stored with its arrival time, so that rows can expire one by one.
 func (s *RankSpec) StampsRows() bool { return s.Updating && s.TTL > 0 }
 
 // SortSpec describes an ORDER BY of all rows, at a parallelism of 1.

@@ -13,11 +13,12 @@ import (
 type Runtime struct {
 	clock     timeservice.Clock
 	watermark flow.Time
-	// Operator is nil where functions that run in a worker cannot be called.
+	// Operator is the context of the subtask. It is nil where functions that run in a worker cannot be called.
 	Operator *operators.Context
-	// Shared is set while the expressions of a CalcSpec are compiled.
+	// Shared lets the expressions of one CalcSpec compute their common subexpressions once. It is set only while they are
+	// compiled.
 	Shared *expr.Shared
-	// Budget is the memory budget of the exec.Guard that calls the kernels.
+	// Budget limits the memory of the results of kernels. It belongs to the exec.Guard that calls them.
 	Budget *expr.Budget
 }
 

@@ -24,13 +24,14 @@ type ScanSpec struct {
 	Timed func(*Runtime) Filter
 	// KeyDeletes says that a Delete may have only its key, and so needs no event time.
 	KeyDeletes bool
-	// SkipNullRetractions says that a retraction has all columns of its row. It is skipped if a NOT NULL column is NULL
-	// and the source skips such input, because the row was never inserted.
+	// SkipNullRetractions is for a source whose retractions have all columns of their rows. If such a source skips inserts
+	// with NULL in a NOT NULL column, the scan skips the retractions of those rows too, because they were never inserted.
 	SkipNullRetractions bool
 	// Delay is subtracted from the result of Watermark, in milliseconds.
 	Delay flow.Time
-	// Coalesce lets a watermark wait for the end of the poll, or for the first row that it makes late. The same rows are
-	// late, and batches stay whole. The planner sets it if results depend on watermarks only through which rows are late.
+	// Coalesce lets the scan delay a watermark until the end of its current poll of the source, or until the first row
+	// that the watermark makes late. The same rows are late, but batches need not be cut at each watermark. The planner
+	// sets it if results depend on watermarks only through which rows are late.
 	Coalesce bool
 	// Idleness is the time without a row after which a split no longer holds the watermark back; 0 for never.
 	Idleness time.Duration
@@ -53,7 +54,8 @@ type SinkSpec struct {
 	Upserts []int
 	// KeyDeletes says that a retraction may have null in all columns but those of Upserts.
 	KeyDeletes bool
-	// Moves, unless it is nil, reports whether an update needs a Delete although its key is unchanged.
+	// Moves reports whether an update moves its row within the external system although its key is unchanged, so that the
+	// old row needs a Delete. before and after are the indexes of the update's two rows in b. It may be nil.
 	Moves func(b *column.Batch, before, after int) bool
 	// DeleteDelay is how long a Delete waits for a new row of its key, in milliseconds; 0 writes it at once. It needs Upserts.
 	DeleteDelay flow.Time

@@ -43,11 +43,11 @@ type WindowSpec struct {
 // Columns returns the types of window_start, window_end and window_time.
 func (s *WindowSpec) Columns() []types.Type {
 	t := types.Type{Kind: types.Timestamp, Precision: 3, NotNull: true}
-	of := t
+	windowTime := t
 	if s.Zone != nil {
-		of.Kind = types.TimestampLtz
+		windowTime.Kind = types.TimestampLtz
 	}
-	return []types.Type{t, t, of}
+	return []types.Type{t, t, windowTime}
 }
 
 // Floor rounds ms down to a multiple of step, counted from Offset.
@@ -106,6 +106,8 @@ func EpochOf(local int64, zone *time.Location) int64 {
 	if zone == nil || zone == time.UTC {
 		return local
 	}
+	// Near a change of the clocks, the offset is either that of a day later or that of a day earlier. Prefer the later
+	// one, if it is already in effect at the last millisecond of the window.
 	after := offsetAt(local+rowdata.MillisPerDay, zone)
 	if offsetAt(local-1-after, zone) == after {
 		return local - after
@@ -113,9 +115,11 @@ func EpochOf(local int64, zone *time.Location) int64 {
 	return local - offsetAt(local-rowdata.MillisPerDay, zone)
 }
 
-// PaneSpec describes aggregates over windows that are made of panes: the steps of HOP and CUMULATE, sessions, or the windows of TUMBLE.
-// A row is added to one pane, however many windows have it. Rows are only inserted. The result has the keys, window_start, window_end,
-// window_time, the counts, and the aggregates.
+// PaneSpec describes a window aggregation that slices time into panes. A pane is one step of HOP or CUMULATE, one
+// window of TUMBLE, or one session. A row is added to a single pane, however many windows contain it, and the result of
+// a window merges its panes.
+//
+// The input is append-only. The result has the keys, window_start, window_end, window_time, Counts, and Aggregates.
 type PaneSpec struct {
 	Types      []types.Type
 	Keys       []int
@@ -125,6 +129,7 @@ type PaneSpec struct {
 	// Window has a Size that is a multiple of its Step. Its Rowtime is a TIMESTAMP(3) column with a local time that lies
 	// in the row's pane, or -1 for processing time. Its Types and Partition are not used.
 	Window WindowSpec
-	// Partials says that the input may have partial rows: see exec.Combining.
+	// Partials says that the exchange before the operator may pre-aggregate. The input then also has partial rows, each of
+	// which stands for several rows of one key, and carries their accumulators.
 	Partials bool
 }

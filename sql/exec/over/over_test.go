@@ -25,8 +25,9 @@ func TestOver(t *testing.T) {
 		"rows":     {opspec.OverSpec{By: by, Preceding: -1, Rows: true}, "a 1 10 1; a 2 20 3; a 3 20 6; b 4 15 4; a 5 40 11"},
 		"one row":  {opspec.OverSpec{By: by, Preceding: 1, Rows: true}, "a 1 10 1; a 2 20 3; a 3 20 5; b 4 15 4; a 5 40 8"},
 		"interval": {opspec.OverSpec{By: by, Preceding: 10}, "a 1 10 1; a 2 20 6; a 3 20 6; b 4 15 4; a 5 40 5"},
-		"changes":  {opspec.OverSpec{By: by, Preceding: -1, Time: opspec.OnEveryChange}, "a 1 10 1; a 2 20 6; a 3 20 6; b 4 15 4; a 5 40 11; a 9 5 -"},
-		"end":      {opspec.OverSpec{By: by, Preceding: -1, Time: opspec.AtTheEnd}, "a 1 10 1; a 2 20 6; a 3 20 6; b 4 15 4; a 5 40 11; a 9 5 -"},
+		"changes": {opspec.OverSpec{By: by, Preceding: -1, Time: opspec.OnEveryChange},
+			"a 1 10 1; a 2 20 6; a 3 20 6; b 4 15 4; a 5 40 11; a 9 5 -"},
+		"end": {opspec.OverSpec{By: by, Preceding: -1, Time: opspec.AtTheEnd}, "a 1 10 1; a 2 20 6; a 3 20 6; b 4 15 4; a 5 40 11; a 9 5 -"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := c.spec

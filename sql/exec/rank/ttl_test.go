@@ -30,7 +30,9 @@ func TestRankedRowsExpire(t *testing.T) {
 // The first row of a key waits for the watermark for longer than the time to live.
 func TestWaitingRowDoesNotExpire(t *testing.T) {
 	ts := []types.Type{exectest.Integer, exectest.Datetime}
-	spec := opspec.RankSpec{Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, End: 1, DueColumn: 1, MarkEmitted: true, TTL: 800}
+	spec := opspec.RankSpec{
+		Types: ts, Partition: []int{0}, By: []rowdata.Order{{Column: 1}}, End: 1, DueColumn: 1, MarkEmitted: true, TTL: 800,
+	}
 	exectest.VerifyByKey(t, func() operators.Operator { return NewTopN(spec) }, ts, ts, ot.Script(
 		exectest.Inserts("1 100"), ot.Clock(20_000), ot.Watermark(0, 100), exectest.Inserts("1 200"), ot.Watermark(0, 200),
 		ot.Clock(30_000), exectest.Inserts("1 300"),

@@ -20,7 +20,7 @@ type BatchKeys struct {
 
 	fastHashes []uint64 // for each of the given rows
 	varying    []int    // the key columns that may differ between rows
-	slots      []int32  // open addressing: the number of a key, plus 1
+	slots      []int32  // open addressing: the number of a key plus 1, or 0 for a free slot
 	bytes      []byte   // the memory of Keys
 }
 
@@ -31,7 +31,7 @@ func (d *BatchKeys) Find(f Form, b *column.Batch, columns []int, rows []int32) {
 	d.Pack(f, b, columns)
 }
 
-// Pack sets Keys and Hashes from FirstRow.
+// Pack sets Keys and Hashes, by packing the first row of each key. It follows AssignNumbers.
 func (d *BatchKeys) Pack(f Form, b *column.Batch, columns []int) {
 	d.bytes, d.Keys, d.Hashes = d.bytes[:0], Resize(d.Keys, len(d.FirstRow)), Resize(d.Hashes, len(d.FirstRow))
 	for k, r := range d.FirstRow {
@@ -44,8 +44,9 @@ func (d *BatchKeys) Pack(f Form, b *column.Batch, columns []int) {
 	}
 }
 
-// AssignNumbers sets KeyOfRow, FirstRow and Counts. It skips the columns that are the same in all rows, as the bounds of a
-// window mostly are.
+// AssignNumbers gives each distinct key of the rows a number, and sets KeyOfRow, FirstRow and Counts. It groups the
+// rows by a fast hash of their key columns, and then checks that no two keys have shared a hash. It skips the columns
+// that are the same in all rows, as the bounds of a window mostly are.
 func (d *BatchKeys) AssignNumbers(f Form, b *column.Batch, columns []int, rows []int32) {
 	d.fastHashes, d.KeyOfRow, d.varying = Resize(d.fastHashes, len(rows)), Resize(d.KeyOfRow, len(rows)), d.varying[:0]
 	for k, at := range columns {
@@ -53,7 +54,7 @@ func (d *BatchKeys) AssignNumbers(f Form, b *column.Batch, columns []int, rows [
 			d.varying = append(d.varying, k)
 		}
 	}
-	if len(d.varying) == 0 && len(rows) > 0 {
+	if len(d.varying) == 0 && len(rows) > 0 { // all rows have one key; without rows, the code below finds no keys
 		clear(d.KeyOfRow)
 		d.FirstRow, d.Counts = append(d.FirstRow[:0], rows[0]), append(d.Counts[:0], int32(len(rows)))
 		return
@@ -65,7 +66,8 @@ func (d *BatchKeys) AssignNumbers(f Form, b *column.Batch, columns []int, rows [
 	d.numberByHash(rows)
 	for _, k := range d.varying {
 		c := &b.Columns[columns[k]]
-		exact := len(d.varying) == 1 && f[k] != types.Texts && c.Nulls == nil // MixHash is one-to-one, so no keys collide
+		// MixHash of a single number is one-to-one, so such keys cannot collide.
+		exact := len(d.varying) == 1 && f[k] != types.Texts && c.Nulls == nil
 		if !exact && !d.matchesFirstRows(c, f[k], rows) {
 			d.numberByBytes(f, b, columns, rows)
 			return
@@ -75,13 +77,13 @@ func (d *BatchKeys) AssignNumbers(f Form, b *column.Batch, columns []int, rows [
 
 // numberByHash numbers the keys as if rows with equal fast hashes had equal keys. It uses Hashes as scratch memory.
 func (d *BatchKeys) numberByHash(rows []int32) {
-	width := bits.Len(uint(3 * len(rows)))
+	width := bits.Len(uint(3 * len(rows))) // the bits of a slot index, for a table that is at most a third full
 	d.slots = Resize(d.slots, 1<<width)
 	clear(d.slots)
 	slots, keyOfRow, keyHashes := d.slots, d.KeyOfRow, Resize(d.Hashes, len(rows))
 	first, counts, n := Resize(d.FirstRow, len(rows)), Resize(d.Counts, len(rows)), int32(0)
 	for i, h := range d.fastHashes {
-		at := int(h >> ((64 - width) & 63))
+		at := int(h >> ((64 - width) & 63)) // the upper bits of h; the mask spares the check for a shift by 64
 		for slots[at] != 0 && keyHashes[slots[at]-1] != h {
 			at = (at + 1) & (len(slots) - 1)
 		}
@@ -101,6 +103,7 @@ func (d *BatchKeys) numberByHash(rows []int32) {
 func (d *BatchKeys) matchesFirstRows(c *column.Column, p types.Physical, rows []int32) bool {
 	first, keyOfRow := d.FirstRow, d.KeyOfRow[:len(rows)]
 	switch {
+	// Each row is the first of its own key, so there is nothing to compare.
 	case len(first) == len(rows):
 	case c.Nulls == nil && p == types.Ints:
 		ints, differ := c.Ints, int64(0)
@@ -171,7 +174,7 @@ func MixColumn(hashes []uint64, c *column.Column, p types.Physical, rows []int32
 		}
 		return
 	}
-	last, lastHash := "", flow.HashString("")
+	last, lastHash := "", flow.HashString("") // a string that repeats is hashed only once
 	for i, r := range rows {
 		var v uint64
 		switch {

@@ -114,7 +114,7 @@ func Gather(out, c *column.Column, p types.Physical, rows []int32) {
 // picked returns the values of rows. It reuses the memory of to if that is large enough.
 func picked[T any](to, from []T, rows []int32) []T {
 	to = Resize(to, len(rows))
-	if len(rows) > 0 && &rows[0] == &Identity[0] {
+	if len(rows) > 0 && &rows[0] == &Identity[0] { // rows is a prefix of Identity, so the values are contiguous
 		copy(to, from)
 		return to
 	}
@@ -150,7 +150,7 @@ func IsUniform(c *column.Column, p types.Physical, rows []int32) bool {
 // AllWithin reports whether from ≤ v < from + size for the values v of all rows.
 func AllWithin(values []int64, rows []int32, from, size int64) bool {
 	for _, r := range rows {
-		if uint64(values[r]-from) >= uint64(size) {
+		if uint64(values[r]-from) >= uint64(size) { // a value below from wraps around to a large number
 			return false
 		}
 	}

@@ -73,8 +73,9 @@ func (d *Decoder) KeyGroups() flow.KeyGroupRange {
 	return flow.KeyGroupRange{From: int(d.Int()), To: int(d.Int())}
 }
 
-// StampMarker precedes an encoded value that has times which older releases did not write. It is the varint -1, and
-// values without it begin with a count.
+// StampMarker is a byte that precedes an encoded value if that includes access times ("stamps") for a time to live. A
+// value without them has no marker, as in older releases. The two cannot be confused: the byte 1 is the signed varint
+// -1, and a value without a marker begins with a count, which is never negative.
 const StampMarker = 1
 
 // StampMarker consumes a StampMarker, and reports whether there was one.

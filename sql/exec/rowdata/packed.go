@@ -34,12 +34,13 @@ func Project(f Form, columns []int) Form {
 	return p
 }
 
-// Fingerprint identifies the form in the name of a state format.
+// Fingerprint identifies the form in the name of a state format, which a restore compares with that of the stored state. For
+// a BIGINT and a STRING it is "row1:it".
 func (f Form) Fingerprint() string {
 	var b strings.Builder
 	b.WriteString("row1:")
 	for _, p := range f {
-		b.WriteByte("ift"[p])
+		b.WriteByte("ift"[p]) // for types.Ints, types.Floats and types.Texts
 	}
 	return ShortenFormat(b.String())
 }
@@ -60,7 +61,7 @@ func ShortenFormat(text string) string {
 
 // Append packs row i of the given columns of b, and appends it to buf. f is the form of those columns.
 func (f Form) Append(buf []byte, b *column.Batch, columns []int, i int) []byte {
-	nulls := len(buf)
+	nulls := len(buf) // where the null bitmap begins
 	for range (len(f) + 7) / 8 {
 		buf = append(buf, 0)
 	}
@@ -195,7 +196,7 @@ func FloatBits(v float64) uint64 {
 
 // LoadUint64 reads a little-endian number from the first 8 bytes of s.
 func LoadUint64(s string) uint64 {
-	_ = s[7]
+	_ = s[7] // one bounds check for all bytes
 	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
 		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
 }

@@ -101,7 +101,8 @@ func AppendOrdered(buf []byte, s string) []byte {
 // SortedRow is a packed row with its SortKey.
 type SortedRow struct{ SortKey, Row string }
 
-// SplitSortedRow copies both, which is a sort key of orderBytes followed by a packed row, in one allocation.
+// SplitSortedRow makes a SortedRow with one allocation. both is a sort key of orderBytes bytes, followed by a packed
+// row.
 func SplitSortedRow(both []byte, orderBytes int) SortedRow {
 	s := string(both)
 	return SortedRow{s[:orderBytes], s[orderBytes:]}

@@ -26,7 +26,7 @@ func ValueText(c *column.Column, t types.Type, i int) string {
 	if t.IsNumber() && json.Valid([]byte(text)) { // not NaN or Infinity
 		return text
 	}
-	return preview.JSON(preview.Cut(text, MaxShownValue), 8*MaxShownValue)
+	return preview.JSON(preview.Cut(text, MaxShownValue), 8*MaxShownValue) // the second limit leaves room for JSON escapes
 }
 
 // TupleText joins JSON values into an array. A single value is returned as it is.

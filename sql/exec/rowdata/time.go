@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// microPrecision is the largest precision of times that are stored in microseconds. Others are stored in nanoseconds.
+// microPrecision is the largest precision of times that are stored in microseconds. Finer times are stored in nanoseconds.
 const microPrecision = 6
 
 // MillisPerDay is the length of a day, and so the distance between two consecutive dates in a RANGE frame.

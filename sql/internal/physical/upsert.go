@@ -146,7 +146,7 @@ func (p *Plan) deliverDeletes(sink *logical.Node, volatile map[*logical.Node][]b
 // upsertFeed returns the node that replaces the steps of a direct path, which end with top.
 func (p *Plan) upsertFeed(sink, top *logical.Node, o *keyOrigin, retractByKey bool) *logical.Node {
 	spec := exec.UpsertCalcSpec{
-		Types: top.Types(), Key: p.keySpec(o), KeyColumns: logical.OpOf[logical.SinkOp](sink).Upserts, Tested: o.tested,
+		Types: top.Types(), Key: p.keySpec(o), KeyColumns: logical.OpOf[logical.SinkOp](sink).Upserts, FilteredColumns: o.tested,
 		RetractByKey: retractByKey, OnError: p.errorPolicy(o.source.Columns), DeleteSkipped: !logical.OpOf[logical.SinkOp](sink).WholeDeletes,
 	}
 	for _, step := range slices.Backward(o.steps) {

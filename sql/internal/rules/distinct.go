@@ -52,6 +52,7 @@ func (o *optimizer) expandDistinct() {
 				return n
 			}
 		}
-		return o.Aggregate(o.Aggregate(n.Inputs[0], keys, partials, false, 0), logical.UpTo(len(n.Group().Keys)), finals, n.Group().EmitIfEmpty, 0)
+		inner := o.Aggregate(n.Inputs[0], keys, partials, false, 0)
+		return o.Aggregate(inner, logical.UpTo(len(n.Group().Keys)), finals, n.Group().EmitIfEmpty, 0)
 	})
 }

@@ -32,12 +32,12 @@ type Aggregator struct {
 	Words     int       // the size of GroupType in 64-bit words if it has no pointers, and otherwise 0
 	order     []int     // indexes of Specs, sorted so that those with the same filter are adjacent
 	Offsets   []uintptr // of each accumulator in a group; an opspec.Accumulator is stored as an interface
-	// Written maps each accumulator in the input of ReadParts to its index in Specs, or to -1 if the query no longer has
-	// it.
+	// Written says how to read stored groups, which an earlier version of the query may have written. For each stored
+	// accumulator, in order, it has the index of its aggregate in Specs, or -1 if the query no longer has it.
 	Written  []int
-	Running  runningResults
-	ValueTTL valueExpiry
-	// partialWidth is the number of columns of a batch of partial rows, or 0 if the input has none.
+	Running  runningResults // results that a worker has computed in advance for the current batch
+	ValueTTL valueExpiry    // expires single values within a group
+	// partialWidth is the number of columns of a batch of pre-aggregated rows, or 0 if the input has none.
 	partialWidth int
 
 	// Scratch memory of filtered and AddOrRetractRow.
@@ -70,6 +70,7 @@ func New(specs []opspec.Aggregate) Aggregator {
 		if s.Func != nil {
 			t = s.Func.Type
 		}
+		// The name only has to be unique: it is F and the index in base 26.
 		fields[i] = reflect.StructField{Name: "F" + string(rune('A'+i%26)) + string(rune('a'+i/26%26)) + string(rune('a'+i/676)), Type: t}
 	}
 	head := reflect.StructField{Name: "Head", Type: reflect.TypeFor[GroupHeader]()}
@@ -88,7 +89,7 @@ func New(specs []opspec.Aggregate) Aggregator {
 // Extend adds a field for the caller after the accumulators of each group, and returns its offset. No group may exist yet.
 func (a *Aggregator) Extend(t reflect.Type) uintptr {
 	a.GroupType = reflect.StructOf([]reflect.StructField{{Name: "Group", Type: a.GroupType}, {Name: "Extra", Type: t}})
-	a.Words = 0
+	a.Words = 0 // t may have pointers
 	return a.GroupType.Field(1).Offset
 }
 
@@ -99,12 +100,15 @@ func (a *Aggregator) NewGroup() unsafe.Pointer {
 	}
 	p := reflect.New(a.GroupType).UnsafePointer()
 	for i := range a.Specs {
-		if a.Specs[i].Func == nil {
+		if a.isOrdered(i) {
 			*a.ordered(p, i) = a.Specs[i].New()
 		}
 	}
 	return p
 }
+
+// isOrdered reports whether aggregate i depends on the order of rows, as RANK does.
+func (a *Aggregator) isOrdered(i int) bool { return a.Specs[i].Func == nil }
 
 // ordered returns accumulator i of a group, which belongs to a function that depends on the order of rows.
 func (a *Aggregator) ordered(p unsafe.Pointer, i int) *opspec.Accumulator {
@@ -123,10 +127,11 @@ func (a *Aggregator) SetInput(b *column.Batch) {
 // Add accumulates rows[k] of b in the group accs[k], or retracts it if its op says so. ops may be nil for inserts.
 // SetInput must have been called with b.
 func (a *Aggregator) Add(accs []unsafe.Pointer, b *column.Batch, rows []int32, ops []operators.Op) {
-	if a.IsPartial(b) {
+	if a.IsPartial(b) { // the rows were pre-aggregated by an exchange
 		a.addPartials(accs, b, rows)
 		return
 	}
+	// some are the rows that pass the current FILTER, and to are their groups. a.order begins with the aggregates without one.
 	to, some, filter := accs, rows, -1
 	for _, i := range a.order {
 		s := &a.Specs[i]
@@ -134,10 +139,10 @@ func (a *Aggregator) Add(accs []unsafe.Pointer, b *column.Batch, rows []int32, o
 			filter = s.Filter
 			to, some = a.filtered(accs, rows, &b.Columns[filter])
 		}
-		if a.usesRunningResults(i) {
+		if a.usesRunningResults(i) { // the worker has added these rows already
 			continue
 		}
-		if s.Func != nil {
+		if !a.isOrdered(i) {
 			a.addStamped(i, to, some, ops)
 			continue
 		}
@@ -152,7 +157,7 @@ func (a *Aggregator) filtered(accs []unsafe.Pointer, rows []int32, by *column.Co
 	a.accs, a.rows = rowdata.Resize(a.accs, len(rows)), rowdata.Resize(a.rows, len(rows))
 	to, some, n := a.accs, a.rows, 0
 	for k, r := range rows {
-		to[n], some[n] = accs[k], r
+		to[n], some[n] = accs[k], r // overwritten by the next row unless n advances
 		if !by.Null(int(r)) {
 			n += int(by.Ints[r] & 1)
 		}
@@ -175,7 +180,7 @@ func (a *Aggregator) AddOrRetractRow(p unsafe.Pointer, b *column.Batch, i int, r
 	a.oneRow[0] = int32(i)
 	var ops []operators.Op
 	if retract {
-		ops = a.oneOp[:]
+		ops = a.oneOp[:] // ops is indexed by row, so it needs i+1 entries
 		if i > 0 {
 			ops = make([]operators.Op, i+1)
 		}
@@ -197,11 +202,11 @@ func (a *Aggregator) Results(accs []unsafe.Pointer, out []column.Column) {
 	for i := range a.Specs {
 		c := &out[i]
 		c.Ints, c.Floats, c.Texts, c.Nulls = c.Ints[:0], c.Floats[:0], c.Texts[:0], nil
-		if a.usesRunningResults(i) {
+		if a.usesRunningResults(i) { // copy the next len(accs) of the results that were computed in advance
 			c.Gather(a.Forms[i], 0, &a.Running.Results[i], a.Running.Rows[a.Running.Next:][:len(accs)])
 			continue
 		}
-		if a.Specs[i].Func != nil {
+		if !a.isOrdered(i) {
 			c.Grow(a.Forms[i], len(accs))
 			a.Specs[i].Func.Value(accs, a.Offsets[i], c)
 			continue

@@ -9,5 +9,9 @@
 // holds the results of remote functions after each row. floats.go recomputes floating-point sums of a sliding frame, because
 // subtraction would not undo them exactly.
 //
+// There are two kinds of aggregates. Most have a Func (an aggregate.Function), whose accumulator lies directly in the group. An
+// ordered aggregate, such as RANK or LAG, depends on the order of rows and occurs only in OVER. Its Func is nil, and the group
+// holds an opspec.Accumulator for it. A worker is a separate process that runs user-defined functions.
+//
 // An Aggregator belongs to one goroutine, except that a snapshot may encode frozen groups on another.
 package accum

@@ -9,16 +9,26 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
+// This file has two encodings of the accumulators of a group.
+//
+// Append and Read simply concatenate them, so the reader must have the same aggregates as the writer. OVER,
+// MATCH_RECOGNIZE, the GROUP BY that is stored with its materialized table, and the pre-aggregation in exchanges use
+// this one.
+//
+// AppendParts and ReadParts put each accumulator in a "part" that begins with its length, and AppendNames stores once
+// which aggregate each part belongs to. A changed query can therefore keep the accumulators that it still has. The
+// other GROUP BYs and window aggregation use this one. They have no ordered aggregates, so every Func is set.
+
 // Append encodes the accumulators of a group, one after the other.
 func (a *Aggregator) Append(buf []byte, p unsafe.Pointer) []byte {
 	for i := range a.Specs {
-		if a.Specs[i].Func == nil {
+		if a.isOrdered(i) {
 			buf = (*a.ordered(p, i)).Append(buf)
 			continue
 		}
 		var err error
 		if buf, err = a.Specs[i].Func.Append(buf, unsafe.Add(p, a.Offsets[i])); err != nil {
-			panic(err) // I3 of package aggregate
+			panic(err) // cannot happen: package aggregate guarantees that every accumulator can be encoded
 		}
 	}
 	return buf
@@ -29,7 +39,7 @@ func (a *Aggregator) Read(d *rowdata.Decoder) unsafe.Pointer {
 	p := a.NewGroup()
 	for i := range a.Specs {
 		var err error
-		if a.Specs[i].Func == nil {
+		if a.isOrdered(i) {
 			d.Buf, err = (*a.ordered(p, i)).Read(d.Buf)
 		} else {
 			d.Buf, err = a.Specs[i].Func.Read(d.Buf, unsafe.Add(p, a.Offsets[i]))
@@ -45,8 +55,8 @@ func (a *Aggregator) Read(d *rowdata.Decoder) unsafe.Pointer {
 // lengthBytes is the size of the length that precedes each accumulator in AppendParts.
 const lengthBytes = 4
 
-// AppendParts is like Append, but writes the length of each accumulator, so that a reader can skip it. Two goroutines
-// may call it at once: see state.Frozen.
+// AppendParts encodes the accumulators of a group as parts. A part is its length, the accumulator, and the access times
+// of its values if those expire one by one. AppendParts only reads, so a snapshot may call it on another goroutine.
 func (a *Aggregator) AppendParts(buf []byte, p unsafe.Pointer) []byte {
 	for i := range a.Specs {
 		from := len(buf) + lengthBytes
@@ -55,7 +65,7 @@ func (a *Aggregator) AppendParts(buf []byte, p unsafe.Pointer) []byte {
 			part, err = a.appendStamps(part, p, i)
 		}
 		if err != nil {
-			panic(err) // I3 of package aggregate
+			panic(err) // cannot happen: package aggregate guarantees that every accumulator can be encoded
 		}
 		binary.LittleEndian.PutUint32(part[from-lengthBytes:], uint32(len(part)-from))
 		buf = part
@@ -63,8 +73,8 @@ func (a *Aggregator) AppendParts(buf []byte, p unsafe.Pointer) []byte {
 	return buf
 }
 
-// ReadParts decodes what AppendParts has written into a new group, as Written maps it. Accumulators that were not
-// written stay empty.
+// ReadParts decodes what AppendParts has written into a new group. Stored part k belongs to the aggregate
+// Specs[Written[k]]. Aggregates without a stored part stay empty.
 func (a *Aggregator) ReadParts(d *rowdata.Decoder) unsafe.Pointer {
 	p := a.NewGroup()
 	for _, i := range a.Written {
@@ -75,7 +85,7 @@ func (a *Aggregator) ReadParts(d *rowdata.Decoder) unsafe.Pointer {
 		end := lengthBytes + int(binary.LittleEndian.Uint32(d.Buf))
 		part := d.Buf[lengthBytes:end:end]
 		d.Buf = d.Buf[end:]
-		if i < 0 {
+		if i < 0 { // the query no longer has this aggregate
 			continue
 		}
 		rest, err := a.Specs[i].Func.Read(part, unsafe.Add(p, a.Offsets[i]))
@@ -99,14 +109,15 @@ func (a *Aggregator) AppendNames(buf []byte) []byte {
 	return buf
 }
 
-// MatchNames returns a value for Written: the index in Specs of each name that AppendNames has written, or -1.
+// MatchNames computes Written from the output of AppendNames. For each stored name it returns the index of the
+// aggregate in Specs with that name, or -1 if there is none.
 func (a *Aggregator) MatchNames(names []byte) ([]int, error) {
 	d := rowdata.Decoder{Buf: names}
 	taken, to := make([]bool, len(a.Specs)), []int{}
 	for range d.Count() {
 		name := d.Text()
 		at := slices.IndexFunc(a.Specs, func(s opspec.Aggregate) bool { return s.Name == name })
-		for at >= 0 && taken[at] { // two may have the same name
+		for at >= 0 && taken[at] { // two aggregates may have the same name: take the first that is still free
 			next := slices.IndexFunc(a.Specs[at+1:], func(s opspec.Aggregate) bool { return s.Name == name })
 			if next < 0 {
 				at = -1

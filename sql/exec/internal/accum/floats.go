@@ -7,14 +7,18 @@ import (
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
-// TwoStacks is the derived state of one frame. The zero value is valid for any frame, so it is not stored.
+// TwoStacks is the state of the two-stacks algorithm for one frame. The frame's rows are divided into an older part,
+// the front, and a newer part, the back. The aggregate of the frame is that of the front merged with that of the back.
+//
+// The zero value is valid for any frame, so it is not stored in checkpoints.
 type TwoStacks struct {
-	// front has the accumulators of each suffix of the frame's older part, one after the other. The last covers all of it.
+	// front is a stack with one group of accumulators for each row of the older part. Each group covers its row and all
+	// newer rows of that part. The top belongs to the oldest row, so evicting a row pops a group.
 	front []uint64
-	// back accumulates the backRows rows after that part.
+	// back is one group of accumulators, which covers the backRows rows of the newer part.
 	back     []uint64
 	backRows int
-	Evicted  int // rows that have left the frame since the last result
+	Evicted  int // rows that have left the frame since the last Refresh; the caller counts them
 }
 
 // FloatFrames computes the inexact aggregates of an OVER with a sliding frame.
@@ -30,7 +34,8 @@ type FloatFrames struct {
 
 // NewFloatFrames returns nil if no row ever leaves a frame, or if all aggregates are exact.
 func NewFloatFrames(spec *opspec.OverSpec, all *Aggregator) *FloatFrames {
-	if spec.Span == nil && spec.Preceding < 0 || spec.Span != nil && spec.Span.From.Unbounded {
+	unboundedPreceding := spec.Span == nil && spec.Preceding < 0 || spec.Span != nil && spec.Span.From.Unbounded
+	if unboundedPreceding {
 		return nil
 	}
 	f := &FloatFrames{}
@@ -51,7 +56,7 @@ func NewFloatFrames(spec *opspec.OverSpec, all *Aggregator) *FloatFrames {
 // Refresh replaces the inexact accumulators in the group accs by those of a frame of n rows. row returns the batch and
 // the index of the frame's row k.
 func (f *FloatFrames) Refresh(s *TwoStacks, accs unsafe.Pointer, n int, row func(k int) (*column.Batch, int)) {
-	words := f.aggs.Words
+	words := f.aggs.Words // the size of one group
 	add := func(to []uint64, k int) {
 		b, i := row(k)
 		f.aggs.SetInput(b)
@@ -60,6 +65,7 @@ func (f *FloatFrames) Refresh(s *TwoStacks, accs unsafe.Pointer, n int, row func
 	if s.back == nil {
 		s.back = make([]uint64, words)
 	}
+	// Pop the evicted rows. If the front has too few, rebuild it from all rows of the frame, the newest first.
 	if s.Evicted*words <= len(s.front) {
 		s.front = s.front[:len(s.front)-s.Evicted*words]
 	} else {
@@ -71,11 +77,13 @@ func (f *FloatFrames) Refresh(s *TwoStacks, accs unsafe.Pointer, n int, row func
 			s.front = append(s.front, f.merged...)
 		}
 	}
+	// Add the rows that are new since the last call.
 	for k := len(s.front)/words + s.backRows; k < n; k++ {
 		add(s.back, k)
 		s.backRows++
 	}
 	s.Evicted = 0
+	// Merge the top of the front with the back, and copy the accumulators to their places in accs.
 	if len(s.front) == 0 {
 		copy(f.merged, s.back)
 	} else {

@@ -10,8 +10,12 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// PartialForm is the form of the two extra columns of a partial row, which an exchange has pre-aggregated: the number
-// of rows that it stands for, and their encoded accumulators.
+// An exchange before an aggregation may replace the rows of a frequent key by one partial row, as Flink's local
+// aggregation does. Partial rows come in batches of their own, which have two more columns than the input. This file
+// recognizes such batches, and merges their accumulators into the groups.
+
+// PartialForm is the form of the two extra columns of a partial row: the number of rows that it stands for, and their
+// encoded accumulators.
 var PartialForm = rowdata.Form{types.Ints, types.Texts}
 
 // AcceptPartials prepares the aggregator for partial rows of an input with these types.

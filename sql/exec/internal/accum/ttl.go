@@ -12,11 +12,13 @@ import (
 	"github.com/weirstream/weir/sql/exec/opspec"
 )
 
-// valueExpiry applies a time to live to the values inside a group, by stamping each with its access time. An idle group
-// expires as a whole. A busy one is scanned at its first row in each step of the time to live, so a value is visited
-// about opstate.TTLSteps times and needs no timer.
+// valueExpiry applies a time to live to the single values inside a group, such as those of COUNT(DISTINCT). Each value
+// has a stamp: the processing time of its last row. The stamps of an aggregate are an extra field of the group.
+//
+// An idle group expires as a whole. For a busy one, the operator calls Expire a few times in each time to live
+// (opstate.TTLSteps), which scans all stamps. So values need no timers.
 type valueExpiry struct {
-	expirers []aggregate.Expirer // for each aggregate, or nil; nil as a whole if no value expires
+	expirers []aggregate.Expirer // by aggregate, nil for one without values; the slice is nil if no value expires
 	offsets  []uintptr           // of each aggregate's aggregate.Stamps in a group
 	Now      flow.Time           // the access time of the current rows
 }
@@ -31,7 +33,7 @@ func (a *Aggregator) ExpireValues() {
 	e := valueExpiry{expirers: make([]aggregate.Expirer, len(a.Specs)), offsets: make([]uintptr, len(a.Specs))}
 	fields := slices.Collect(a.GroupType.Fields())
 	for i, s := range a.Specs {
-		if s.HasValues() {
+		if s.HasValues() { // its accumulator is fields[i+1], because the header comes first
 			fields = append(fields, reflect.StructField{Name: "Stamps" + fields[i+1].Name, Type: reflect.TypeFor[aggregate.Stamps]()})
 			a.GroupType = reflect.StructOf(fields)
 			e.expirers[i], e.offsets[i] = s.Func.NewExpirer(), a.GroupType.Field(len(fields)-1).Offset
@@ -51,6 +53,8 @@ func (a *Aggregator) stamps(group unsafe.Pointer, i int) *aggregate.Stamps {
 // addStamped adds rows to aggregate i, and renews the stamps of their values if those expire.
 func (a *Aggregator) addStamped(i int, groups []unsafe.Pointer, rows []int32, ops []operators.Op) {
 	f, expires := a.Specs[i].Func, a.ValueTTL.expirers != nil && a.ValueTTL.expirers[i] != nil
+	// Forgotten counts the rows of a MIN or MAX whose values have expired. Their retractions may still come, and Stamp
+	// must cancel each before the next row is added. Otherwise the whole batch is added first.
 	rowByRow := expires && slices.ContainsFunc(groups, func(group unsafe.Pointer) bool { return a.stamps(group, i).Forgotten > 0 })
 	if !rowByRow {
 		f.Add(groups, a.Offsets[i], a.Args[i], rows, ops)
@@ -75,7 +79,7 @@ func (a *Aggregator) Expire(group unsafe.Pointer, until flow.Time) {
 	}
 }
 
-// appendStamps writes what follows accumulator i in its part: its stamps, if it has any.
+// appendStamps encodes the stamps of aggregate i in a group, if it has any. They are stored after its accumulator.
 func (a *Aggregator) appendStamps(buf []byte, group unsafe.Pointer, i int) ([]byte, error) {
 	if s := a.stamps(group, i); s != nil {
 		return stampsCodec.Append(buf, s)
@@ -83,7 +87,8 @@ func (a *Aggregator) appendStamps(buf []byte, group unsafe.Pointer, i int) ([]by
 	return buf, nil
 }
 
-// readStamps reads what appendStamps has written. A job without a time to live drops it.
+// readStamps reads what appendStamps has written. If the restored job has no time to live, the stamps are read and
+// discarded.
 func (a *Aggregator) readStamps(buf []byte, group unsafe.Pointer, i int) ([]byte, error) {
 	if len(buf) == 0 {
 		return nil, nil

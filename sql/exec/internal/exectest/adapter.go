@@ -34,11 +34,12 @@ func NewRowAdapter(op operators.Operator, oneRowBatches bool, result []types.Typ
 				c.Add(&b, ts)
 			}
 			to.Record(&b, times[0])
-			for k := range b.Columns { // exposes an operator that keeps its input (I1 of package exec)
+			for k := range b.Columns { // an operator must copy what it keeps of a batch: this exposes one that does not
 				clear(b.Columns[k].Ints)
 				clear(b.Columns[k].Texts)
 			}
 		}
+		// The harness passes several records to Many if that is set, and otherwise each to Record.
 		in := &operators.Input[Change]{Many: many}
 		if oneRowBatches {
 			in.Many = nil
@@ -46,6 +47,7 @@ func NewRowAdapter(op operators.Operator, oneRowBatches bool, result []types.Typ
 		in.Record = func(v *Change, t flow.Time) { many([]Change{*v}, []flow.Time{t}) }
 		w.in = append(w.in, in)
 	}
+	// Emit each row of the operator's first output as a Change, with the time 0.
 	err := outs[0].Attach(&operators.Input[column.Batch]{Record: func(b *column.Batch, _ flow.Time) {
 		for _, c := range ChangesOf(b, result) {
 			w.out.Emit(&c, 0)
@@ -59,7 +61,7 @@ func NewRowAdapter(op operators.Operator, oneRowBatches bool, result []types.Typ
 
 // Open implements operators.Operator.
 func (w *rowAdapter) Open(ctx *operators.Context) error {
-	w.out.Next()
+	w.out.Next() // connects the output to its consumers, which Emit requires
 	return w.Operator.Open(ctx)
 }
 

@@ -49,7 +49,7 @@ func (c Change) Add(b *column.Batch, ts []types.Type) {
 				panic(err)
 			}
 			if ts[i].Kind == types.Timestamp {
-				n *= 1000
+				n *= 1000 // timestamps are stored in microseconds
 			}
 			col.Ints = append(col.Ints, n)
 		}

@@ -42,7 +42,7 @@ func VerifyByKey(t *testing.T, op func() operators.Operator, ts, result []types.
 		New:    func() operators.Operator { return ByRow(op(), result, ts) },
 		Script: script, Routes: []any{RouteBy(ts, 0)}, AnyOrder: true, Start: 10_000,
 	})
-	Check(t, got[0], want)
+	Check(t, got[0], want) // the lines of the first output
 }
 
 // SameRows checks that two lists have the same changes in any order. It sorts both.
@@ -70,6 +70,7 @@ func RowSet(rows string) map[string]int {
 func applyChangelog(lines []string) (map[string]int, error) {
 	rows := map[string]int{}
 	for _, l := range lines {
+		// ByRow emits each change with the time 0, as in "+I a 1 at 1970-…". Other lines, such as watermarks, are skipped.
 		l, ok := strings.CutSuffix(l, " at 1970-01-01T00:00:00.000Z")
 		if !ok {
 			continue

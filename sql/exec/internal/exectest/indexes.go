@@ -20,10 +20,10 @@ func ScanUpTo(t *testing.T, rows int) {
 // SameWithIndexes checks that indexes change neither the changelog nor, with sameState, the bytes of the state.
 func SameWithIndexes(t *testing.T, op func() operators.Operator, script []ot.Event, sameState bool) {
 	t.Helper()
-	for _, restoreEvery := range []int{len(script), 37} {
-		ScanUpTo(t, math.MaxInt)
+	for _, restoreEvery := range []int{len(script), 37} { // restore only at the end, and then often
+		ScanUpTo(t, math.MaxInt) // no key gets an index
 		want, wantState := Play(t, op, script, restoreEvery)
-		ScanUpTo(t, 2)
+		ScanUpTo(t, 2) // nearly every key gets one
 		got, state := Play(t, op, script, restoreEvery)
 		if len(want) == 0 || !slices.Equal(got, want) {
 			t.Fatalf("restored every %d events: the changelog differs (%d changes, want %d)", restoreEvery, len(got), len(want))

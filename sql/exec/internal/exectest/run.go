@@ -31,7 +31,8 @@ func Play(t *testing.T, op func() operators.Operator, script []ot.Event, restore
 	return append(out, ot.Take[Change](h, 0)...), state
 }
 
-// Feed calls step n times, and discards the operator's output.
+// Feed calls step n times, which is to push rows into h. It discards the operator's output every few steps, so that it
+// does not pile up.
 func Feed(h *ot.Harness, n int, step func(i int)) {
 	for i := range n {
 		step(i)
@@ -43,13 +44,16 @@ func Feed(h *ot.Harness, n int, step func(i int)) {
 	h.Flush()
 }
 
-// UpdateCounts inserts the row (sign, item) for each of n items, and then updates each to (2*sign, item). So nearly all rows
-// are tied in the first column, as the counts of a Top-N often are.
+// UpdateCounts imitates the counts that feed a Top-N, where nearly all rows are tied. It inserts the row (count, item)
+// with a count of 1 for each of n items, and then updates each count to 2, in a scattered order. sign is 1, or -1 to
+// negate the counts.
 func UpdateCounts(h *ot.Harness, n, sign int) {
-	Feed(h, n, func(i int) { ot.Push(h, 0, Inserted(fmt.Sprint(sign, " ", i)), 0) })
+	const stride = 7919 // a prime, so i*stride%n visits each item once
+	const input, eventTime = 0, 0
+	Feed(h, n, func(i int) { ot.Push(h, input, Inserted(fmt.Sprint(sign, " ", i)), eventTime) })
 	Feed(h, n, func(i int) {
-		item := i * 7919 % n
-		ot.Push(h, 0, Deleted(fmt.Sprint(sign, " ", item)), 0)
-		ot.Push(h, 0, Inserted(fmt.Sprint(2*sign, " ", item)), 0)
+		item := i * stride % n
+		ot.Push(h, input, Deleted(fmt.Sprint(sign, " ", item)), eventTime)
+		ot.Push(h, input, Inserted(fmt.Sprint(2*sign, " ", item)), eventTime)
 	})
 }

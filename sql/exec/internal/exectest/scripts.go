@@ -20,7 +20,7 @@ func Insertions(input, n int, row func() string) (script []ot.Event, rows []stri
 // Changelog returns a script of n random insertions and deletions, and the rows that are left after it.
 func Changelog(rng *rand.Rand, input, n int, row func() string) (script []ot.Event, live []string) {
 	for i := range n {
-		if at := rng.IntN(2*len(live) + 3); at < len(live) {
+		if at := rng.IntN(2*len(live) + 3); at < len(live) { // delete with a probability just under a half
 			script = append(script, ot.Record(input, Deleted(live[at]), flow.Time(i)))
 			live = slices.Delete(live, at, at+1)
 			continue
@@ -66,16 +66,16 @@ func Churn(rng *rand.Rand, input, n int, row func() string) (script []ot.Event) 
 	var batch []Change
 	for i := range n {
 		switch {
-		case rng.IntN(30) == 0:
+		case rng.IntN(30) == 0: // a random row, which may not exist
 			batch = append(batch, Deleted(row()))
-		case len(live) > 0 && rng.IntN(n) < i:
+		case len(live) > 0 && rng.IntN(n) < i: // ever more likely towards the end
 			at := rng.IntN(len(live))
 			batch, live = append(batch, Deleted(live[at])), slices.Delete(live, at, at+1)
 		default:
 			live = append(live, row())
 			batch = append(batch, Inserted(live[len(live)-1]))
 		}
-		if rng.IntN(4) == 0 {
+		if rng.IntN(4) == 0 { // end the batch
 			script, batch = append(script, ot.Record(input, batch, 0)), nil
 		}
 	}

@@ -55,7 +55,7 @@ func JoinOf(kind opspec.JoinKind) opspec.JoinSpec {
 
 // JoinByRow is ByRow for the operator of a JoinOf.
 func JoinByRow(op operators.Operator, kind opspec.JoinKind) operators.Operator {
-	if kind >= opspec.Semi {
+	if kind.IsSemiOrAnti() { // the result has only the columns of the left side
 		return ByRow(op, JoinTypes, JoinTypes, JoinTypes)
 	}
 	return ByRow(op, slices.Concat(JoinTypes, JoinTypes), JoinTypes, JoinTypes)

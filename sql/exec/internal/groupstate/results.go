@@ -30,9 +30,12 @@ func NewResultWriter(key rowdata.Form, aggs *accum.Aggregator, out *exec.Out) *R
 	return w
 }
 
-// Add adds the row of a group, whose accumulators must not change until Flush.
+// Add adds the row of a group, whose accumulators must not change until Flush. numbers are the integer columns after
+// the key.
 func (w *ResultWriter) Add(key string, accs unsafe.Pointer, numbers ...int64) {
-	if w.hasStrings { // a string that is kept downstream must not keep its whole block of timers alive
+	// key may be a slice of a large buffer with the keys of many timers. Unpacked strings share its memory, and would keep all
+	// of that buffer alive if an operator downstream stored them.
+	if w.hasStrings {
 		key = strings.Clone(key)
 	}
 	w.key.Unpack(key, w.batch.Columns, len(w.groups))

@@ -12,16 +12,19 @@ import (
 	"github.com/weirstream/weir/state/keyed"
 )
 
-// The section with the names of the aggregates. By them a changed query finds the accumulators that it still has. Its
-// other aggregates start empty.
+// A snapshot has a section with the names of the aggregates, in the order in which each group stores their
+// accumulators. By these names a changed query finds the accumulators that it still has. Its other aggregates start
+// empty.
 const (
 	namesState  = "aggregates"
 	namesFormat = "names1"
 )
 
-// OpenTable opens a table of groups, whose codec uses a.AppendParts and a.ReadParts. If the aggregates differ from
-// those of the restored state, it converts each entry.
+// OpenTable opens a table of groups. The codec c must use a.AppendParts and a.ReadParts. If the restored state was
+// written with other aggregates, OpenTable reads and rewrites each entry.
 func OpenTable[V any](ctx *operators.Context, a *accum.Aggregator, c opstate.Codec[V]) (*opstate.Table[V], error) {
+	// a.Written tells ReadParts for each stored accumulator the index of its aggregate in the current query. It is 0, 1,
+	// 2… unless the restored names say otherwise.
 	a.Written = rowdata.UpTo(len(a.Specs))
 	err := ctx.Restore.All(ctx.UID, namesState, namesFormat, func(body []byte) (err error) {
 		a.Written, err = a.MatchNames(body)
@@ -31,7 +34,7 @@ func OpenTable[V any](ctx *operators.Context, a *accum.Aggregator, c opstate.Cod
 		return nil, err
 	}
 	const name = "groups"
-	if slices.Equal(a.Written, rowdata.UpTo(len(a.Specs))) {
+	if slices.Equal(a.Written, rowdata.UpTo(len(a.Specs))) { // the aggregates are unchanged
 		return opstate.OpenTable(ctx, name, c)
 	}
 	t, err := keyed.ConvertTable(ctx.State(), name, opstate.PackedKey, c)

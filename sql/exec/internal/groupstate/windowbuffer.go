@@ -29,14 +29,18 @@ const (
 // comes or the buffer is full, and stay there.
 //
 // It takes only accumulators without pointers, because others have no fixed size.
+//
+// The operator calls Split for each batch, and Find for the rows that go to the buffer. It emits Windows[0] when that
+// is due, and calls DropFirst. It calls Drain before a checkpoint, and when the buffer is Full. No window is in both
+// places.
 type WindowBuffer struct {
-	Words       int                       // the size of a group's accumulators
+	Words       int                       // the size of a group's accumulators, in 64-bit words
 	dueAt       func(end int64) flow.Time // when a window fires, given its value of the column that identifies windows
-	timers      *opstate.Timers           // of keyed state
+	timers      *opstate.Timers           // one for each group in keyed state
 	storedUntil flow.Time                 // keyed state has no window that is due later
 	Windows     []*BufferedWindow         // in the order of time, all due after storedUntil
 	free        *BufferedWindow           // an empty window for reuse, or nil
-	Traced      bool                      // the next batch is a traced row
+	Traced      bool                      // set by the operator if the next batch is a single row that is being traced
 
 	// Scratch memory for the current batch.
 	forState, forBuffer []int32 // the result of Split
@@ -56,17 +60,19 @@ func NewWindowBuffer(aggs *accum.Aggregator, timers *opstate.Timers, dueAt func(
 	return WindowBuffer{Words: aggs.Words, timers: timers, dueAt: dueAt, storedUntil: flow.MaxTime}
 }
 
-// Split divides rows into those for keyed state and those for the buffer. ends is the column that identifies windows.
-// Windows that are due at or before late are never buffered.
+// Split divides rows into those for keyed state and those for the buffer. ends is the column that identifies the window
+// of each row. Windows that are due at or before the time late are never buffered.
 func (b *WindowBuffer) Split(ctx *operators.Context, ends []int64, rows []int32, late flow.Time) (forState, forBuffer []int32) {
-	if b.timers.Len() == 0 {
+	if b.timers.Len() == 0 { // keyed state is empty
 		b.storedUntil = flow.MinTime
 	}
+	// A small batch means a slow stream, which does not start to use the buffer. But batches are also small while a job
+	// ramps up, so the size is ignored then, unless the row is traced: a trace shows only keyed state.
 	tooFewRows := len(b.Windows) == 0 && len(rows) < MinBufferedRows && (b.Traced || !ctx.RampingUp())
 	b.Traced = false
 	b.forState, b.forBuffer = b.forState[:0], b.forBuffer[:0]
 	for len(rows) > 0 {
-		n := rowdata.RunLength(ends, rows)
+		n := rowdata.RunLength(ends, rows) // the next n rows have the same window
 		if due := b.dueAt(ends[rows[0]]); tooFewRows || due <= max(b.storedUntil, late) {
 			b.forState = append(b.forState, rows[:n]...)
 			b.storedUntil = max(b.storedUntil, due)
@@ -92,7 +98,7 @@ func (b *WindowBuffer) Find(keys *rowdata.BatchKeys, ends []int64) []unsafe.Poin
 		}
 		b.groups[k] = bufferedGroup{w, w.Group(keys.Keys[k], keys.Hashes[k], b.Words)}
 	}
-	for k, p := range b.groups { // accumulators do not move any more
+	for k, p := range b.groups { // take addresses only now, because adding a group may move the accumulators
 		b.found[k] = b.Accumulators(p.window, p.group)
 	}
 	clear(b.groups)
@@ -120,8 +126,8 @@ func (b *WindowBuffer) window(due flow.Time) *BufferedWindow {
 	return w
 }
 
-// Full reports whether the buffer must be drained. Drain moves all groups in one call, so there must be no more than
-// keyed state can take without a trim.
+// Full reports whether the buffer must be drained. Drain moves all groups in one call, so there must be no more of them
+// than keyed state can take before it has to evict entries to disk.
 func (b *WindowBuffer) Full(ctx *operators.Context) bool {
 	size, groups := 0, 0
 	for _, w := range b.Windows {
@@ -148,8 +154,8 @@ func (b *WindowBuffer) Drain(to func(due flow.Time, key string) unsafe.Pointer) 
 	b.Windows, b.free = nil, nil
 }
 
-// Waits is opstate.WaitsOf for the groups in keyed state and in the buffer together. No buffered window counts as due
-// before from.
+// Waits reports for the metrics how many groups wait for a watermark, in keyed state and in the buffer together, and
+// when the next is due. A buffered window that is due before from is reported as due at from.
 func (b *WindowBuffer) Waits(from flow.Time) operators.Waits {
 	waits := opstate.WaitsOf("window", b.timers)
 	for _, w := range b.Windows {
@@ -162,12 +168,14 @@ func (b *WindowBuffer) Waits(from flow.Time) operators.Waits {
 // BufferedWindow is a hash table of the groups of one window, or of one step of HOP. Groups are numbered in insertion
 // order.
 type BufferedWindow struct {
-	Due   flow.Time // when the window fires
-	keys  []byte    // the packed keys, concatenated
-	Ends  []uint32  // where each group's key ends in keys
-	accs  []uint64  // the accumulators of each group
-	slots []uint64  // open addressing: the lower half of a key's hash, then the number of its group plus 1
-	sink  uint64    // keeps the reads of Fetch from being optimized away
+	Due  flow.Time // when the window fires
+	keys []byte    // the packed keys, concatenated
+	Ends []uint32  // where each group's key ends in keys; its length is the number of groups
+	accs []uint64  // the accumulators of each group
+	// slots is the hash table, with linear probing. The upper 32 bits of a slot are the lower 32 bits of a key's hash, and
+	// its lower 32 bits are the number of the key's group plus 1. A free slot is 0.
+	slots []uint64
+	sink  uint64 // keeps the reads of Fetch from being optimized away
 }
 
 // Key returns the packed key of a group. It shares the window's memory.
@@ -180,7 +188,7 @@ func (w *BufferedWindow) Key(group int) string {
 
 // Group returns the number of a key's group. For a new key it adds a group with the given words of empty accumulators.
 func (w *BufferedWindow) Group(key string, hash uint64, words int) int {
-	if 4*len(w.Ends) >= 3*len(w.slots) {
+	if 4*len(w.Ends) >= 3*len(w.slots) { // three quarters full
 		w.reserve(len(w.Ends)+1, len(w.keys), words)
 	}
 	mask := uint64(len(w.slots) - 1)
@@ -223,7 +231,7 @@ func (w *BufferedWindow) reserve(groups, bytes, words int) {
 		if s == 0 {
 			continue
 		}
-		at := s >> 32 & mask
+		at := s >> 32 & mask // by the part of the hash that the slot holds
 		for w.slots[at] != 0 {
 			at = (at + 1) & mask
 		}

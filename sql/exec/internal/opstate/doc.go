@@ -10,5 +10,10 @@
 // TTL (ttl.go) expires idle keys in processing time. keyrows.go is a value with several rows of a key, each of which can
 // expire. trace.go shows a key's state in a trace.
 //
+// Terms: a packed key or row has its columns encoded in one string (package rowdata). To visit a key is to call the operator
+// with the key's value because a timer is due. The access time of a key is the processing time of its last row, and a stamp is
+// the access time of a single row. The timer service (package timeservice) is the engine's queue of timers, which checkpoints
+// can store. A section is a named part of a snapshot. To trim state is to evict cached entries to disk.
+//
 // Everything runs on the subtask's goroutine.
 package opstate

@@ -18,13 +18,13 @@ type KeyRows struct {
 	stamps []flow.Time
 }
 
-// AccessTime returns LastAccess, for ExpireKeys.
+// AccessTime returns LastAccess. It is a method so that it can be passed to ExpireKeys.
 func (v *KeyRows) AccessTime() flow.Time { return v.LastAccess }
 
 // Add appends a row. now is 0 without a time to live.
 func (v *KeyRows) Add(row string, now flow.Time) {
 	if now != 0 && len(v.Rows) > 0 {
-		for len(v.stamps) < len(v.Rows) {
+		for len(v.stamps) < len(v.Rows) { // rows without a stamp get the access time of the key
 			v.stamps = append(v.stamps, cmp.Or(v.LastAccess, now))
 		}
 		v.stamps = append(v.stamps, now)
@@ -66,11 +66,13 @@ func (v *KeyRows) Expire(until flow.Time, keep int) {
 	v.Rows, v.stamps = v.Rows[:n], v.stamps[:n]
 }
 
-// KeyRowsCodec returns the codec of KeyRows, with the given name.
+// KeyRowsCodec returns the codec of KeyRows, with the given name. A value has one of three formats:
 //
-// The basic format is the list of rows. With a time to live, an empty list and LastAccess precede it, which is
-// unambiguous because no stored key has an empty list. With stamps, rowdata.StampMarker precedes all that, and the
-// stamps follow the rows.
+//	no time to live:  count, rows
+//	time to live:     0, LastAccess, count, rows
+//	with stamps:      rowdata.StampMarker, 0, LastAccess, count, rows, LastAccess minus each stamp
+//
+// The 0 cannot be mistaken for a count, because a value without rows is always written in the second format.
 func KeyRowsCodec(name string) Codec[KeyRows] {
 	appendRows := func(buf []byte, rows []string) []byte {
 		buf = rowdata.AppendInt(buf, int64(len(rows)))
@@ -103,7 +105,7 @@ func KeyRowsCodec(name string) Codec[KeyRows] {
 		Decode: func(d *rowdata.Decoder, v *KeyRows) {
 			stamped := d.StampMarker()
 			*v = KeyRows{Rows: readRows(d)}
-			if len(v.Rows) == 0 {
+			if len(v.Rows) == 0 { // that was the 0 before LastAccess
 				v.LastAccess = flow.Time(d.Int())
 				v.Rows = readRows(d)
 			}
@@ -114,7 +116,8 @@ func KeyRowsCodec(name string) Codec[KeyRows] {
 	}
 }
 
-// OpenKeyRows opens a table of KeyRows, and opens e so that its keys expire after ttl, which may be 0.
+// OpenKeyRows opens a table of KeyRows, whose codec has the name format. It also opens e with the time to live ttl,
+// which may be 0 for none, and restores the timers at which the keys expire.
 func OpenKeyRows(ctx *operators.Context, name, format string, e *TTL, ttl flow.Time) (*Table[KeyRows], error) {
 	t, err := OpenTable(ctx, name, KeyRowsCodec(format))
 	if err != nil {
@@ -126,6 +129,7 @@ func OpenKeyRows(ctx *operators.Context, name, format string, e *TTL, ttl flow.T
 	return t, err
 }
 
-// ConflictTimeout is for how many milliseconds a key may have several rows where only one is allowed, in a job that has
-// taken no checkpoint. Other jobs check for such conflicts at each checkpoint.
+// ConflictTimeout applies to operators that allow only one row for each key, but must tolerate a second one until the
+// retraction of the first arrives. They fail the job if such a conflict still exists at a checkpoint. In a job that has
+// taken no checkpoint, they do so after this many milliseconds.
 const ConflictTimeout flow.Time = 60_000

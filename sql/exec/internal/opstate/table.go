@@ -55,8 +55,9 @@ func (t *Table[V]) Remove(key string) { t.Delete(flow.HashString(key), &key) }
 
 // ForEach visits all entries, for reading.
 func (t *Table[V]) ForEach(visit func(key string, v *V)) {
+	const entriesPerRead = 1 << 16
 	for at, done := 0, false; !done; {
-		at, done = t.Read(at, 1<<16, func(k *string, v *V) bool { visit(*k, v); return true })
+		at, done = t.Read(at, entriesPerRead, func(k *string, v *V) bool { visit(*k, v); return true })
 	}
 }
 
@@ -67,8 +68,8 @@ func (t *Table[V]) GetOrCreateAll(keys []string, hashes []uint64) []*V {
 	return t.values
 }
 
-// ReadAhead starts to load the entries of the rows of b, for the calls of GetOrCreate that follow. columns are the key,
-// and form is theirs.
+// ReadAhead starts to load the entries for the rows of b from disk, for the calls of GetOrCreate that follow. columns
+// are the key columns, and form has their physical types.
 func (t *Table[V]) ReadAhead(b *column.Batch, form rowdata.Form, columns []int) {
 	if rows := rowdata.RowsOf(b); len(rows) > 1 {
 		state.ReadAhead(t.Rows, len(rows), func(i int) string { return string(form.Append(nil, b, columns, int(rows[i]))) })
@@ -95,7 +96,8 @@ func (t *Table[V]) FireTimers(
 	ctx *operators.Context, timers *Timers, now flow.Time, empty func(v *V) bool, visit func(at flow.Time, key string, v *V),
 ) (done bool) {
 	visited := 0
-	for timers.takeDue(now) {
+	for timers.takeDue(now) { // puts the next due keys in timers.keys, with their hashes and times
+		// Timers cannot be deleted, so a key may be gone. It is then created empty, skipped, and removed again below.
 		values := t.GetOrCreateAll(timers.keys, timers.hashes)
 		if t.Prefetch != nil {
 			t.Prefetch(values)
@@ -120,7 +122,8 @@ func shouldPause(ctx *operators.Context, visited int) bool {
 	return ctx.Task.Full() || ctx.State().NeedsTrim(visited)
 }
 
-// AddToSnapshot adds all keyed state of the operator to a snapshot, with the exec.Description of its output.
+// AddToSnapshot adds all keyed state of the operator to a snapshot. It also adds out.Description, which names the
+// columns of that state so that tools can print it without the query.
 func (t *Table[V]) AddToSnapshot(s *state.Snapshot, ctx *operators.Context, out *exec.Out) error {
 	if out.Description != nil && ctx.State().MayHaveKeys(t.Rows) {
 		s.AddBytes(ctx.Section(exec.DescriptionState, state.Task, exec.DescriptionFormat), out.Description)

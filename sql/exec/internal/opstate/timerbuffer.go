@@ -13,6 +13,9 @@ import (
 // timerBuffer is the write buffer of Timers: a priority queue of keys by time, made of sorted runs. Most keys are due
 // soon after they were added, and leave it without ever reaching the timer service. Keys of one time leave in the order
 // in which they were added.
+//
+// As in an LSM tree, new entries collect unsorted. They are sorted into a run when there are many of them or one is
+// due, and runs of similar lengths are merged. pop takes the earliest head of the few runs.
 type timerBuffer struct {
 	byKey bool // keys of one time leave in the order of their bytes instead
 
@@ -21,7 +24,7 @@ type timerBuffer struct {
 	runs     []sortedRun   // the oldest first; each is more than twice as long as the next was when that was made
 	keys     []byte        // append-only, so that popped keys stay valid
 	n        int           // the number of entries
-	live     int           // the bytes of their keys
+	keyBytes int           // the bytes of their keys
 
 	spare    [][]bufferEntry // emptied runs, for allocRun
 	sortKeys []uint64        // scratch memory of sorted
@@ -42,7 +45,7 @@ type sortedRun struct {
 func (r *sortedRun) rest() []bufferEntry { return r.entries[r.next:] }
 
 const (
-	entryBytes = 16
+	entryBytes = 16 // the size of a bufferEntry
 	// unsortedBits is the width of an index into timerBuffer.unsorted, which is sorted when it has 1<<unsortedBits
 	// entries.
 	unsortedBits = 11
@@ -53,7 +56,7 @@ const (
 )
 
 // bytes is the size of the entries and their keys.
-func (q *timerBuffer) bytes() int { return q.n*entryBytes + q.live }
+func (q *timerBuffer) bytes() int { return q.n*entryBytes + q.keyBytes }
 
 func (q *timerBuffer) key(e bufferEntry) []byte { return q.keys[e.at:][:e.size] }
 
@@ -67,7 +70,7 @@ func (q *timerBuffer) add(t flow.Time, key string) {
 	}
 	q.unsorted = append(q.unsorted, bufferEntry{t, uint32(len(q.keys)), uint32(len(key))})
 	q.keys = append(q.keys, key...)
-	q.n, q.live = q.n+1, q.live+len(key)
+	q.n, q.keyBytes = q.n+1, q.keyBytes+len(key)
 	if len(q.unsorted) == 1<<unsortedBits {
 		q.sortIntoRun()
 	}
@@ -75,7 +78,7 @@ func (q *timerBuffer) add(t flow.Time, key string) {
 
 // compactKeys copies the keys of the remaining entries to new memory, with room for at least more bytes.
 func (q *timerBuffer) compactKeys(more int) {
-	keys := make([]byte, 0, max(minKeyBytes, 3*q.live+more))
+	keys := make([]byte, 0, max(minKeyBytes, 3*q.keyBytes+more))
 	move := func(entries []bufferEntry) {
 		for i, e := range entries {
 			entries[i].at, keys = uint32(len(keys)), append(keys, q.key(e)...)
@@ -110,7 +113,7 @@ func (q *timerBuffer) pop(now flow.Time) (t flow.Time, key string, ok bool) {
 	if len(q.unsorted) > 0 && q.least <= now {
 		q.sortIntoRun()
 	}
-	first, e := -1, bufferEntry{}
+	first, e := -1, bufferEntry{} // the run with the earliest due entry, and that entry
 	for i := range q.runs {
 		r := &q.runs[i]
 		if head := r.entries[r.next]; head.time <= now && (first < 0 || q.before(head, e)) {
@@ -126,7 +129,7 @@ func (q *timerBuffer) pop(now flow.Time) (t flow.Time, key string, ok bool) {
 		q.releaseRun(r.entries)
 		q.runs = slices.Delete(q.runs, first, first+1)
 	}
-	q.n, q.live = q.n-1, q.live-int(e.size)
+	q.n, q.keyBytes = q.n-1, q.keyBytes-int(e.size)
 	return e.time, rowdata.View(q.key(e)), true
 }
 
@@ -147,10 +150,11 @@ func (q *timerBuffer) sortIntoRun() {
 	q.runs = append(q.runs, sortedRun{entries: run})
 }
 
-// sorted returns a sorted copy of the unsorted entries. It sorts plain integers, each a time offset followed by an
-// index, unless the times are too far apart for that.
+// sorted returns a sorted copy of the unsorted entries. Sorting plain integers is fastest, so it packs each entry into
+// one: the upper bits are its time minus the earliest time, and the lower unsortedBits its index. If the times are too
+// far apart to fit, it sorts the entries themselves.
 func (q *timerBuffer) sorted() []bufferEntry {
-	var span uint64
+	var span uint64 // the OR of all time offsets, which has as many bits as the largest
 	q.sortKeys = rowdata.Resize(q.sortKeys, len(q.unsorted))
 	for i, e := range q.unsorted {
 		ahead := uint64(e.time - q.least)
@@ -166,6 +170,7 @@ func (q *timerBuffer) sorted() []bufferEntry {
 			run[i] = q.unsorted[s&(1<<unsortedBits-1)]
 		}
 	}
+	// With byKey, sort each range run[from:to] of equal times by key.
 	for from, to := 0, 1; q.byKey && to <= len(run); to++ {
 		if to < len(run) && run[to].time == run[from].time {
 			continue
@@ -181,6 +186,7 @@ func (q *timerBuffer) sorted() []bufferEntry {
 // merged merges two runs into a new one. Of equal entries, the older ones come first.
 func (q *timerBuffer) merged(older, newer []bufferEntry) []bufferEntry {
 	run, n := q.allocRun(len(older)+len(newer)), 0
+	// Mostly all newer entries follow all older ones, and the runs are only concatenated.
 	if q.before(newer[0], older[len(older)-1]) {
 		for ; len(older) > 0 && len(newer) > 0; n++ {
 			if q.before(newer[0], older[0]) {
@@ -195,7 +201,8 @@ func (q *timerBuffer) merged(older, newer []bufferEntry) []bufferEntry {
 	return run
 }
 
-// allocRun returns memory for a run of n entries.
+// allocRun returns memory for a run of n entries: a spare run that is not much too large, or a new one whose capacity
+// is a power of two.
 func (q *timerBuffer) allocRun(n int) []bufferEntry {
 	for i, run := range q.spare {
 		if n <= cap(run) && cap(run) <= 4*n {

@@ -14,19 +14,23 @@ import (
 // Timers holds the keys of a Table that must be visited when a time has come. Keys with the same time fire in the order
 // in which they were added. A key that is added twice may fire twice, and no timer can be deleted.
 //
-// New keys wait in a write buffer. They move to the timer service when the buffer is full or a checkpoint stores them.
-// There a block of keys with the same time shares one timer, whose key is the encoded block.
+// A key is in one of three places, which takeDue merges by time:
 //
-// Timers are derived from the table: see Table.RestoreTimers.
+//   - buffer, a write buffer in memory, where all new keys begin.
+//   - service, the engine's timer service. Keys move there when the buffer is full or a checkpoint stores them. To need
+//     fewer timers, keys with the same time are concatenated into a block, and the block is the key of a single timer.
+//   - inherited, the timer services of the subtasks from before a rescale.
+//
+// If a checkpoint has no usable timers, Table.RestoreTimers rebuilds them from the entries of the table.
 type Timers struct {
-	buffer   timerBuffer
-	capacity int                                   // of the buffer, in bytes
-	service  *timeservice.Timers[string, struct{}] // its keys are blocks, unless byKey is set
-	blocks   uint64                                // how many blocks were ever made, which numbers them
-	n        int                                   // the number of keys in the blocks of service
-	byKey    bool                                  // service has one timer for each key and time, and there are no blocks
-	// OneTimePerCall makes takeDue return the keys of one time only. It is for visitors that add a key again, for a time that
-	// may already have come.
+	buffer       timerBuffer
+	capacity     int                                   // of the buffer, in bytes
+	service      *timeservice.Timers[string, struct{}] // its keys are blocks, unless byKey is set
+	lastBlock    uint64                                // the number of the newest block; blocks are numbered from 1
+	keysInBlocks int                                   // the number of keys in the blocks of service
+	byKey        bool                                  // service has one timer for each key and time, and there are no blocks
+	// OneTimePerCall makes takeDue return the keys of one time only. An operator sets it if a visit may add a timer that
+	// is due already. That timer then still fires before those of later times.
 	OneTimePerCall bool
 
 	inherited []inheritedBlocks
@@ -43,8 +47,8 @@ type inheritedBlocks struct {
 	timers    *timeservice.Timers[string, struct{}]
 	groups    flow.KeyGroupRange // the key groups whose keys belong to this subtask
 	maxGroups int                // the maximum parallelism
-	width     int                // the number of key groups that the blocks have keys of
-	n         int                // an estimate of the number of keys in groups
+	width     int                // how many key groups the blocks have keys of, including other subtasks' groups
+	n         int                // an estimate of how many of their keys belong to this subtask
 }
 
 const (
@@ -54,8 +58,8 @@ const (
 	// blockBytes is the size from which a block is full. It is small because a block is the key of a timer, and an
 	// in-memory index may hold some of those keys.
 	blockBytes = 512
-	// The capacity of the write buffer, without and with a memory budget, in which it does not count. Flushing it pauses
-	// the subtask for some milliseconds.
+	// The capacity of the write buffer, for state on the heap and for state with a memory budget. The budget does not
+	// count the buffer, so the second is small. Flushing a buffer pauses the subtask for some milliseconds.
 	heapBufferBytes, budgetedBufferBytes = 2 << 20, 128 << 10
 	// maxTakenKeys is about how many keys takeDue collects, so that a table can look them up in one batch.
 	maxTakenKeys = 128
@@ -111,11 +115,11 @@ func (ts *Timers) flushBuffer() {
 			block = block[:0]
 		}
 		if len(block) == 0 {
-			ts.blocks++
-			block, due = binary.BigEndian.AppendUint64(block, ts.blocks), t
+			ts.lastBlock++
+			block, due = binary.BigEndian.AppendUint64(block, ts.lastBlock), t
 		}
 		block = append(binary.AppendUvarint(block, uint64(len(key))), key...)
-		ts.n++
+		ts.keysInBlocks++
 	}
 	if len(block) > 0 {
 		ts.register(due, rowdata.View(block))
@@ -126,23 +130,24 @@ func (ts *Timers) register(t flow.Time, key string) {
 	ts.service.Register(t, flow.HashString(key), strings.Clone(key), struct{}{})
 }
 
-// takeDue moves some of the earliest keys that are due at now to times, keys and hashes, and reports whether there were
-// any. The keys share memory, so a caller that keeps one must copy it.
+// takeDue removes some of the earliest keys that are due at now, and reports whether there were any. It leaves them in
+// ts.keys, with ts.times and ts.hashes. The keys share memory, so a caller that keeps one must copy it.
 func (ts *Timers) takeDue(now flow.Time) bool {
 	clear(ts.keys)
 	ts.times, ts.keys, ts.hashes = ts.times[:0], ts.keys[:0], ts.hashes[:0]
 	for len(ts.keys) < maxTakenKeys {
 		timers, old := ts.earliest()
-		next, some := timers.Next()
+		next, hasTimer := timers.Next()
 		until := now
 		if ts.OneTimePerCall && len(ts.keys) > 0 {
 			until = ts.times[0]
 		}
-		if some && next <= min(until, ts.buffer.next()) { // at equal times, the service's keys were added first
+		if hasTimer && next <= min(until, ts.buffer.next()) { // at equal times, the service's keys were added first
 			ts.takeTimer(timers, old, next)
 			continue
 		}
-		if some && next <= until {
+		// The buffer is next, but only for the times before the service's next timer.
+		if hasTimer && next <= until {
 			until = next - 1
 		}
 		if !ts.takeBuffered(until) {
@@ -178,7 +183,7 @@ func (ts *Timers) takeTimer(timers *timeservice.Timers[string, struct{}], old *i
 	}
 	had := len(ts.keys)
 	for rest := timer.Key[blockHeaderBytes:]; rest != ""; {
-		size, w := rowdata.Uvarint(rest)
+		size, w := rowdata.Uvarint(rest) // the length of the key, and the width of that length
 		key := rest[w : w+size]
 		if hash := flow.HashString(key); old == nil || old.groups.Contains(flow.KeyGroup(hash, old.maxGroups)) {
 			ts.appendTaken(t, key, hash)
@@ -186,7 +191,7 @@ func (ts *Timers) takeTimer(timers *timeservice.Timers[string, struct{}], old *i
 		rest = rest[w+size:]
 	}
 	if old == nil {
-		ts.n -= len(ts.keys) - had
+		ts.keysInBlocks -= len(ts.keys) - had
 		return
 	}
 	old.n -= len(ts.keys) - had
@@ -223,12 +228,12 @@ func (ts *Timers) Next() (flow.Time, bool) {
 
 // Len is the number of keys. After a rescale it is an estimate.
 func (ts *Timers) Len() int {
-	n := ts.n + ts.buffer.n
+	n := ts.keysInBlocks + ts.buffer.n
 	if ts.byKey {
 		n += ts.service.Len()
 	}
 	for _, b := range ts.inherited {
-		n += max(b.n, 1)
+		n += max(b.n, 1) // an inherited service is never empty, whatever the estimate says
 	}
 	return n
 }
@@ -247,8 +252,8 @@ type SingleTimer struct {
 	set bool
 }
 
-// Set makes sure that a key is visited at t or earlier. now is the time of the current visit. A visit may come early,
-// so the visitor must call Set again each time.
+// Set makes sure that a key is visited at t or earlier. It adds a timer unless the remembered one is still to come at
+// now, and no later than t. So a visit may come early, and the visitor must then call Set again.
 func (x *SingleTimer) Set(ts *Timers, t, now flow.Time, key string) {
 	if !x.set || x.at <= now || t < x.at {
 		*x = SingleTimer{t, true}
@@ -262,7 +267,8 @@ type timerQueue interface {
 	Len() int
 }
 
-// WaitsOf reports how many timers are pending and when the next one fires, for an operator's metrics.
+// WaitsOf reports how many timers are pending and when the next one fires, for an operator's metrics. kind says what
+// they wait for, such as "window". A timer is at the last millisecond of its window, so the reported time is one later.
 func WaitsOf(kind string, timers timerQueue) operators.Waits {
 	w := operators.Waits{Kind: kind, Next: flow.MaxTime, Count: int64(timers.Len())}
 	if next, ok := timers.Next(); ok {

@@ -11,11 +11,15 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// A trace follows one row through a job, and has a span for each operator that the row passes. The functions of this
+// file add to a span what the operator has stored for the row's key. A traced row travels in a batch of its own.
+
 // ShowFunc adds one named part of a key's state to a span: see operators.Tracer.ShowState.
 type ShowFunc = func(name string, v any)
 
-// TraceKey adds the state of a traced row's key to the span. v is the traced batch, ts are the types of its columns,
-// and columns are the key. parts shows the value, which is the zero V if the table does not have the key.
+// TraceKey adds the state of a traced row's key to the span. v is the *column.Batch with the row, ts are the types of
+// its columns, and columns are the key. TraceKey calls parts with the key's value, or the zero V if the table has none,
+// and parts calls show for each thing that it wants to display.
 func TraceKey[V any](
 	t *operators.Tracer, table *Table[V], v any, ts []types.Type, columns []int, parts func(v *V, show ShowFunc),
 ) {
@@ -47,7 +51,7 @@ func TraceSorted(rows []rowdata.SortedRow, ts []types.Type) any {
 	return TracePacked(len(rows), ts, func(i int) string { return rows[i].Row })
 }
 
-// TraceWindow formats a session or a pane for a trace, with its contents held under the given name. start and end are
+// TraceWindow formats a session or a pane for a trace, as {"window":"[start, end)","name":held}. start and end are
 // milliseconds of local time in the window's zone.
 func TraceWindow(start, end int64, name string, held any) string {
 	text := func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000") }

@@ -28,13 +28,16 @@ func (e *TTL) Open(ctx *operators.Context, ttl flow.Time) {
 	}
 }
 
+// step is the granularity of access times.
+func (e *TTL) step() flow.Time { return max(1, e.duration/TTLSteps) }
+
 // Now returns the access time for the current rows: the processing time, rounded down to a step. It is 0 if nothing
 // expires.
 func (e *TTL) Now() flow.Time {
 	if e.duration == 0 {
 		return 0
 	}
-	step := max(1, e.duration/TTLSteps)
+	step := e.step()
 	return e.ctx.Clock.Now() / step * step
 }
 
@@ -45,7 +48,7 @@ func (e *TTL) Touch(key string, at flow.Time) {
 		return
 	}
 	e.Timers.Add(at, key)
-	if e.wakeAt == flow.MaxTime {
+	if e.wakeAt == flow.MaxTime { // otherwise a wake-up for an earlier key is scheduled already
 		e.ScheduleWakeUp()
 	}
 }
@@ -70,18 +73,20 @@ func (e *TTL) Restored(key string, lastAccess flow.Time) {
 	e.Touch(key, lastAccess)
 }
 
-// ExpiredUntil returns the latest access time that has expired at now.
+// ExpiredUntil returns the latest access time that has expired at now. It allows one more step, because access times
+// are rounded down.
 func (e *TTL) ExpiredUntil(now flow.Time) flow.Time {
-	return now.Add(-e.duration - max(1, e.duration/TTLSteps))
+	return now.Add(-e.duration - e.step())
 }
 
-// ScheduleWakeUp asks for a call of ProcessingTime when the first key expires. Call it after restoring keys.
+// ScheduleWakeUp asks the engine to call the operator's ProcessingTime when the first key expires. Call it after
+// restoring keys.
 func (e *TTL) ScheduleWakeUp() {
 	if e.duration == 0 {
 		return
 	}
 	if at, ok := e.Timers.Next(); ok {
-		e.wakeAt = at.Add(e.duration + max(1, e.duration/TTLSteps))
+		e.wakeAt = at.Add(e.duration + e.step())
 		e.ctx.Task.WakeAt(e.wakeAt)
 	}
 }
@@ -90,14 +95,14 @@ func (e *TTL) ScheduleWakeUp() {
 // key no longer exists.
 func (e *TTL) Expire(now flow.Time, lastAccess func(key string) flow.Time, drop func(key string)) {
 	e.ForEachDue(now, func(key string, at flow.Time) {
-		if last := lastAccess(key); last == at || last == 0 {
+		if last := lastAccess(key); last == at || last == 0 { // no row since this timer was set; 0 is a key restored without an access time
 			drop(key)
 		}
 	})
 }
 
-// ForEachDue calls f with the arguments of each call of Touch whose time has expired at now. The key may have been
-// accessed again since.
+// ForEachDue fires the timers that have expired at now. It calls f with the key and the access time that Touch has
+// registered. The key may have been accessed again since, which f must check.
 func (e *TTL) ForEachDue(now flow.Time, f func(key string, at flow.Time)) {
 	if e.duration == 0 || now < e.wakeAt {
 		if e.duration > 0 && e.wakeAt < flow.MaxTime {

@@ -30,7 +30,8 @@ const (
 	MatchesWord
 )
 
-// Uncounted is the MatchesWord of a row that has at least one match, but whose matches are no longer counted.
+// Uncounted is the MatchesWord of a row that has at least one match, but whose matches are no longer counted. A semi or
+// anti join with an append-only right side uses it, because there a row's first match decides its result for good.
 const Uncounted = 1 << 40
 
 // NoRow is the position of no row. It ends a chain.
@@ -48,11 +49,14 @@ type bagIndex struct {
 
 	Orders []*SortedIndex // at most one for each column
 
-	// Ranks is the order of a Top-N: its sort order, then the position.
+	// Ranks lists the live rows of a Top-N by rank: in its sort order, and equal rows by position. Package rank maintains
+	// it.
 	Ranks *Sequence[RankEntry]
 
-	// Semi and anti joins without a condition change the match counts of all rows at once. Pending has yet to be added to
-	// each row's MatchesWord, and no row has fewer than Fewest matches.
+	// Pending and Fewest serve semi and anti joins without a condition, where each right row changes the match count of
+	// every left row. The join adds such a change only to Pending, so the true count of a row is its MatchesWord plus
+	// Pending. Fewest is a lower bound of the true counts, by which the join knows that no row gains its first match or
+	// loses its last.
 	Pending, Fewest int64
 }
 
@@ -78,11 +82,12 @@ func (b *Bag) EnsureIndex() *bagIndex {
 	return b.Index
 }
 
-// Positions returns the positions of the live rows, in order. The result is read-only, and may use scratch.
+// Positions returns the positions of the live rows: by rank if the bag has that index, and otherwise ascending. The
+// result is read-only, and may use the memory of scratch.
 func (b *Bag) Positions(scratch *[]int32) []int32 {
 	n := b.List.Len()
 	if b.Index == nil && n <= len(rowdata.Identity) {
-		return rowdata.Identity[:n]
+		return rowdata.Identity[:n] // 0, 1, 2 and so on
 	}
 	all := (*scratch)[:0]
 	if b.Index != nil && b.Index.Ranks != nil {
@@ -136,7 +141,7 @@ func (l *Layout) indexLast(b *Bag) {
 	for _, o := range x.Orders {
 		o.add(l, r, at)
 	}
-	if x.Pending != 0 || x.Fewest > 0 {
+	if x.Pending != 0 || x.Fewest > 0 { // store the new row's true count relative to Pending
 		x.Fewest = min(x.Fewest, *r.Word(MatchesWord))
 		*r.Word(MatchesWord) -= x.Pending
 	}
@@ -154,14 +159,15 @@ func (l *Layout) hash(r Row) (h uint64) {
 	return h
 }
 
-// link adds a row to its chain. Of equal rows a Top-N retracts the oldest, and a join the newest.
+// link adds the row at a position to the chain of its hash. Unlink finds the first equal row of a chain. A Top-N
+// retracts the oldest of equal rows, so it appends. A join retracts the newest, so it prepends.
 func (x *bagIndex) link(hash uint64, at int32) {
 	c, ok := x.Chains[hash]
 	x.next[at] = NoRow
 	switch {
 	case !ok:
 		c = chain{at, at}
-	case x.Ranks != nil:
+	case x.Ranks != nil: // a Top-N
 		x.next[c.last], c.last = at, at
 	default:
 		x.next[at], c.first = c.first, at
@@ -173,7 +179,7 @@ func (x *bagIndex) link(hash uint64, at int32) {
 // returns NoRow if there is none.
 func (l *Layout) Unlink(b *Bag, r Row) int32 {
 	x := b.Index
-	if x.Chains == nil {
+	if x.Chains == nil { // build the hash index on first use
 		x.Chains, x.next = make(map[uint64]chain, b.Len()), make([]int32, b.List.N)
 		for at := range b.List.N {
 			if !x.Dead[at] {
@@ -187,6 +193,7 @@ func (l *Layout) Unlink(b *Bag, r Row) int32 {
 		return NoRow
 	}
 	found, previous := int32(NoRow), int32(NoRow)
+	// Walk the chain, and unlink the first equal row and all tombstones before it. previous is the last row that stays.
 	for at := c.first; at != NoRow && found == NoRow; at = x.next[at] {
 		if !x.Dead[at] {
 			if !l.Equal(l.Row(&b.List, int(at)), r) {
@@ -219,7 +226,7 @@ func (l *Layout) MarkDeleted(b *Bag, at int32) {
 		o.Remove(l, r, at)
 	}
 	for k := range l.Texts {
-		*r.Text(k) = ""
+		*r.Text(k) = "" // release the string
 	}
 	x.Dead[at] = true
 	x.nDead++
@@ -252,9 +259,10 @@ func (l *Layout) Expire(b *Bag, until flow.Time, expired func(r Row)) (earliest 
 	if !b.IsLarge() {
 		return l.ExpireByScan(&b.List, until, expired)
 	}
-	byTime := l.OrderBy(b, timeColumn, false)
+	const onlyUnmatched = false
+	byTime := l.OrderBy(b, timeColumn, onlyUnmatched)
 	due := byTime.Between(nil, math.MinInt64, int64(until), math.MaxInt)
-	slices.Sort(due)
+	slices.Sort(due) // by position
 	for _, at := range due {
 		expired(l.Row(&b.List, int(at)))
 		l.MarkDeleted(b, at)

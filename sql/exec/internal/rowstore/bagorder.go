@@ -8,21 +8,25 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// SortedIndex lists the live rows of a bag, sorted by the SortValue of one column and then by position.
+// SortedIndex lists the live rows of a bag, sorted by the SortValue of one column and then by position. A join uses it
+// to find the rows with a value in a range, and Expire to find the oldest rows.
 type SortedIndex struct {
 	column int
-	// Unmatched omits the rows that have a match. Their MatchesWord becomes Uncounted.
+	// Unmatched makes the index omit the rows that have a match on the other side of the join. It is for a semi or anti
+	// join in which a row's first match decides its result for good. An omitted row gets no further matches, so its count
+	// of matches (MatchesWord) is set to the marker Uncounted.
 	Unmatched bool
 	rows      Sequence[valueAt]
 }
 
 // Pseudo-columns, for an index that is not sorted by a column of the rows.
 const (
-	timeColumn = -1 // by TimeWord
+	timeColumn = -1 // by the operator's TimeWord: when the row arrived, or until when it can match
 	NoColumn   = -2 // by position alone
 )
 
-// NullValue is the SortValue of NULL. A value that collides with it only adds candidates.
+// NullValue is the SortValue of NULL. A real value may be equal to it. That is harmless, because the rows that an index
+// finds are only candidates, which the join then tests.
 const NullValue = math.MinInt64
 
 // SortValue returns what a SortedIndex sorts by: the stored integer of a column, or the hash of its string.
@@ -53,7 +57,8 @@ func (a valueAt) compare(b valueAt) int {
 	return cmp.Compare(a.at, b.at)
 }
 
-// OrderBy returns the index of a bag by a column, which it creates on first use.
+// OrderBy returns the index of a bag by a column, which it creates on first use. unmatched sets SortedIndex.Unmatched
+// of a new index.
 func (l *Layout) OrderBy(b *Bag, column int, unmatched bool) *SortedIndex {
 	x := b.EnsureIndex()
 	for _, o := range x.Orders {

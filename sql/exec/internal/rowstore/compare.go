@@ -10,15 +10,16 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
-// Compare orders two rows as their rowdata.SortKeys would.
+// Compare orders two rows by the columns of an ORDER BY. The result agrees with comparing their binary sort keys
+// (rowdata.SortKey).
 func (l *Layout) Compare(by []rowdata.Order, a, b Row) int {
-	l.Visits++
+	l.Visits++ // counts work, for tests
 	for _, o := range by {
-		c, at := 0, l.offsets[o.Column]
-		switch x, y := l.IsNull(a, o.Column), l.IsNull(b, o.Column); {
-		case x != y && x == o.NullsLast:
+		c, at := 0, l.offsets[o.Column] // at is the index of the column's word or string
+		switch aNull, bNull := l.IsNull(a, o.Column), l.IsNull(b, o.Column); {
+		case aNull != bNull && aNull == o.NullsLast:
 			return 1
-		case x != y:
+		case aNull != bNull:
 			return -1
 		case l.Form[o.Column] == types.Ints:
 			c = cmp.Compare(*a.Word(at), *b.Word(at))
@@ -42,23 +43,25 @@ func (l *Layout) Compare(by []rowdata.Order, a, b Row) int {
 // rows do.
 type AbbreviatedKey [3]uint64
 
-// Abbreviate returns the AbbreviatedKey of a row in an order.
+// Abbreviate returns the AbbreviatedKey of a row in an order. It encodes columns as a sort key does until it has enough
+// bytes: a byte that orders NULL against other values, and then the value in a form whose bytes compare correctly.
 func (l *Layout) Abbreviate(by []rowdata.Order, r Row) (key AbbreviatedKey) {
 	const size = 8 * len(key)
-	var array [4 * size]byte
+	const notNull = 1        // sorts between the bytes of NULLS FIRST and NULLS LAST
+	var array [4 * size]byte // has room for the column that crosses size, so buf never leaves it
 	buf := array[:0]
 	for ; len(by) > 0 && len(buf) < size; by = by[1:] {
-		o, at, from := by[0], l.offsets[by[0].Column], len(buf)+1
+		o, at, from := by[0], l.offsets[by[0].Column], len(buf)+1 // the value begins at from, after the null byte
 		switch {
 		case l.IsNull(r, o.Column):
 			buf = append(buf, o.NullByte())
 		case l.Form[o.Column] == types.Ints:
-			buf = binary.BigEndian.AppendUint64(append(buf, 1), uint64(*r.Word(at))^rowdata.SignBit)
+			buf = binary.BigEndian.AppendUint64(append(buf, notNull), uint64(*r.Word(at))^rowdata.SignBit)
 		case l.Form[o.Column] == types.Floats:
-			buf = binary.BigEndian.AppendUint64(append(buf, 1), rowdata.OrderedFloat(math.Float64frombits(uint64(*r.Word(at)))))
+			buf = binary.BigEndian.AppendUint64(append(buf, notNull), rowdata.OrderedFloat(math.Float64frombits(uint64(*r.Word(at)))))
 		default:
 			text := *r.Text(at)
-			buf = rowdata.AppendOrdered(append(buf, 1), text[:min(len(text), size)])
+			buf = rowdata.AppendOrdered(append(buf, notNull), text[:min(len(text), size)])
 		}
 		o.ApplyDirection(buf[from:])
 	}

@@ -9,5 +9,10 @@
 //
 // sequence.go is the counted B-tree of those indexes. sortbuffer.go holds rows that wait for a watermark.
 //
+// The words of a row are, in this order: the operator's own words (such as TimeWord and MatchesWord), the null bitmap from
+// Layout.NullWord on, and the numeric columns. The position of a row is its index in its List. A row that was removed from an
+// indexed Bag stays in the list as a tombstone, and all other rows are live. A rowdata.Form lists the physical type of each
+// column: Ints, Floats or Texts.
+//
 // The subtask's goroutine owns all values. Reading modifies none, so a snapshot may be encoded on another goroutine.
 package rowstore

@@ -28,7 +28,7 @@ func NewLayout(form rowdata.Form, operatorWords int) *Layout {
 	l := &Layout{Form: form, NullWord: operatorWords, firstWord: operatorWords + len(form)/64 + 1, offsets: make([]int, len(form))}
 	l.Words = l.firstWord
 	for k, p := range form {
-		next := &l.Words
+		next := &l.Words // the counter from which this column gets its index
 		if p == types.Texts {
 			next = &l.Texts
 		}
@@ -215,7 +215,7 @@ func (l *Layout) Load(s *List, b *column.Batch, rows []int32) {
 		if c.Nulls == nil {
 			continue
 		}
-		for i, r := range rows {
+		for i, r := range rows { // set the bit of each null, and zero its value
 			if !c.Null(int(r)) {
 				continue
 			}
@@ -263,7 +263,7 @@ func (l *Layout) Append(buf []byte, s *List) []byte {
 // Read decodes what Append has written.
 func (l *Layout) Read(d *rowdata.Decoder) (s List) {
 	n := d.Count()
-	if n*(l.Words+l.Texts) > len(d.Buf) {
+	if n*(l.Words+l.Texts) > len(d.Buf) { // each word and string takes at least a byte
 		d.Damaged, d.Buf = true, nil
 		return s
 	}
@@ -304,8 +304,8 @@ func (l *Layout) TraceValue(s *List, ts []types.Type) any {
 	})
 }
 
-// IndexHash returns 31 bits of the hash of a row, which fit the lower half of the suffix of a join's page key.
-// Checkpoints depend on it.
+// IndexHash returns a 31-bit hash of the columns of a row. A join stores it in the keys of its state, to find the row
+// again for a retraction, so checkpoints depend on its value.
 func (l *Layout) IndexHash(r Row) int64 { return int64(l.hash(r) >> 33) }
 
 // Bytes estimates the memory of a row.

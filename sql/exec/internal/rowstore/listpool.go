@@ -12,15 +12,16 @@ const (
 // ListPool reuses the memory of the lists of one layout. Most keys outgrow a list or expire soon after it was
 // allocated, while it is still in the processor's cache. The zero value is empty.
 type ListPool struct {
-	free [listClasses][]List
+	free [listClasses][]List // free[c] has empty lists with room for at least 1<<c rows
 }
 
-// Reserve is Layout.Reserve with pooled memory. No other list may share the memory of s.
+// Reserve grows the capacity of s to at least n rows, with memory from the pool if it has some. The old memory of s
+// goes to the pool, so no other list may share it.
 func (p *ListPool) Reserve(l *Layout, s *List, n int) {
 	if n <= int(s.Capacity) {
 		return
 	}
-	class := bits.Len(uint(n - 1))
+	class := bits.Len(uint(n - 1)) // log2 of n, rounded up
 	if class >= listClasses {
 		l.Reserve(s, n)
 		return
@@ -37,7 +38,8 @@ func (p *ListPool) Reserve(l *Layout, s *List, n int) {
 	p.move(l, s, larger)
 }
 
-// ReserveUpTo is Reserve for a list that never has more than maxRows rows.
+// ReserveUpTo is Reserve for a list that never has more than maxRows rows. If rounding up to a power of two could
+// exceed maxRows, it allocates exactly maxRows.
 func (p *ListPool) ReserveUpTo(l *Layout, s *List, n, maxRows int) {
 	n = min(n, maxRows)
 	if n <= int(s.Capacity) || 2*n <= maxRows {
@@ -60,8 +62,8 @@ func (p *ListPool) move(l *Layout, s *List, larger List) {
 
 // Release empties a list, and keeps its memory for reuse if the pool has room.
 func (p *ListPool) Release(l *Layout, s *List) {
-	class := bits.Len32(uint32(s.Capacity)) - 1
-	bytes := int(s.Capacity) * (8*l.Words + 16*l.Texts)
+	class := bits.Len32(uint32(s.Capacity)) - 1         // log2, rounded down; -1 for a list without memory
+	bytes := int(s.Capacity) * (8*l.Words + 16*l.Texts) // a string header takes 16 bytes
 	if class >= 0 && class < listClasses && len(p.free[class])*bytes < pooledBytes && bytes <= largestPooled {
 		l.truncate(s, 0)
 		p.free[class] = append(p.free[class], *s)

@@ -15,6 +15,9 @@ const outputValues = 64 << 10
 
 // Output builds batches from stored rows, and emits them when they are full. All numeric columns share one slice, and
 // all string columns another, so that a row is written by two short loops.
+//
+// Both slices are in column-major order. Each column takes capacity elements, so the value of row n in the next column
+// of the same slice is capacity elements further on.
 type Output struct {
 	form     rowdata.Form
 	words    []int64
@@ -22,7 +25,7 @@ type Output struct {
 	capacity int            // the number of rows that each column has room for
 	offsets  []outputOffset // for each column, and for the end
 	ops      []operators.Op
-	changes  bool // an op is not Insert
+	changes  bool // some op of the batch is not Insert
 	batch    column.Batch
 	Emit     func(b *column.Batch)
 }
@@ -50,15 +53,18 @@ func NewOutput(form rowdata.Form, emit func(b *column.Batch)) *Output {
 	return o
 }
 
-// Put writes a stored row to the columns from first on. Call EndRow when all columns have a value.
+// Put writes the columns of the stored row r, which has the layout l, to the output columns from first on. Call EndRow
+// when all columns have a value.
 func (o *Output) Put(first int, l *Layout, r Row) {
 	n, capacity, words, texts := o.batch.N, o.capacity, o.words, o.texts
+	// The numeric columns of r are its words from firstWord on.
 	for k, at := l.firstWord, o.offsets[first].words+n; k < l.Words; k, at = k+1, at+capacity {
 		words[at] = *r.Word(k)
 	}
 	for k, at := 0, o.offsets[first].texts+n; k < l.Texts; k, at = k+1, at+capacity {
 		texts[at] = *r.Text(k)
 	}
+	// Mark a null for each bit that is set in the row's null bitmap.
 	for k := l.NullWord; k < l.firstWord; k++ {
 		for nulls := uint64(*r.Word(k)); nulls != 0; nulls &= nulls - 1 {
 			o.batch.Columns[first+(k-l.NullWord)*64+bits.TrailingZeros64(nulls)].SetNull(n)
@@ -74,7 +80,7 @@ func (o *Output) EndRow(op operators.Op) {
 	o.ops[o.batch.N] = op
 	o.changes = o.changes || op != operators.Insert
 	o.batch.N++
-	if o.batch.N >= o.capacity-1 && op != operators.UpdateBefore {
+	if o.batch.N >= o.capacity-1 && op != operators.UpdateBefore { // the last place is reserved for an UpdateAfter
 		o.Flush()
 	}
 }

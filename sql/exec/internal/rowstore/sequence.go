@@ -123,7 +123,7 @@ func (s *Sequence[T]) removeBelow(i int) {
 		s.children = slices.Delete(s.children, k, k+1)
 		return
 	}
-	k = min(k, len(s.children)-2)
+	k = min(k, len(s.children)-2) // the left one of the pair that may be merged
 	if k < 0 {
 		return
 	}
@@ -140,6 +140,7 @@ func (s *Sequence[T]) From(i int) iter.Seq[*T] {
 	return func(yield func(*T) bool) { s.walk(i, yield) }
 }
 
+// walk yields the items of a subtree from position i on. It returns false if yield has stopped the iteration.
 func (s *Sequence[T]) walk(i int, yield func(*T) bool) bool {
 	for ; i < len(s.items); i++ {
 		if !yield(&s.items[i]) {

@@ -8,6 +8,9 @@ import (
 // SortBuffer holds rows that wait for a watermark, and releases them in a sort order. Equal rows leave in the order of
 // their arrival. The cost of a watermark depends on the rows that have arrived since the previous one and on those that
 // leave, not on those that keep waiting.
+//
+// New rows are appended to the slice Recent, which each watermark sorts. If more than MaxScannedRows of them have to
+// keep waiting, they move to the B-tree older, so that later watermarks need not shift them.
 type SortBuffer[T any] struct {
 	Recent []T          // the rows that are not in older
 	Sorted int          // the length of the prefix of Recent that is known to be sorted
@@ -37,8 +40,8 @@ func (b *SortBuffer[T]) All() []T {
 	return append(all, b.Recent...)
 }
 
-// sort sorts Recent. Rows of a partition that is read ahead of the others outlast many watermarks, and are not compared
-// again.
+// sort sorts Recent. If at least half of it is sorted already, it only inserts the new rows. That is common, because
+// the rows of a source partition that is read ahead of the others outlast many watermarks.
 func (b *SortBuffer[T]) sort(compare func(a, b T) int) {
 	rows := b.Recent
 	if len(rows) > 2*b.Sorted {
@@ -53,7 +56,8 @@ func (b *SortBuffer[T]) sort(compare func(a, b T) int) {
 	}
 }
 
-// TakeDue removes the rows that are due, and returns them sorted. These must be a prefix of the order.
+// TakeDue removes the rows that are due, and returns them sorted. In the order of compare, all due rows must precede
+// all others.
 func (b *SortBuffer[T]) TakeDue(compare func(a, b T) int, due func(row T) bool) []T {
 	b.sort(compare)
 	n := 0
@@ -61,9 +65,10 @@ func (b *SortBuffer[T]) TakeDue(compare func(a, b T) int, due func(row T) bool) 
 		n++
 	}
 	ready, rest := b.Recent[:n], b.Recent[n:]
+	// If few rows keep waiting, they stay in Recent.
 	if b.older == nil && len(rest) <= MaxScannedRows {
 		b.Sorted, b.Recent = len(rest), rest
-		if len(rest) < n {
+		if len(rest) < n { // do not hold a large array for a few rows
 			b.Recent = append([]T(nil), rest...)
 		}
 		return ready
@@ -72,6 +77,7 @@ func (b *SortBuffer[T]) TakeDue(compare func(a, b T) int, due func(row T) bool) 
 	if b.older == nil {
 		b.older = &Sequence[T]{}
 	}
+	// Merge the due rows of older with ready. Of equal rows, those of older arrived first.
 	merged := make([]T, 0, len(ready))
 	for b.older.Len() > 0 && due(*b.older.At(0)) {
 		row := *b.older.At(0)
@@ -81,6 +87,7 @@ func (b *SortBuffer[T]) TakeDue(compare func(a, b T) int, due func(row T) bool) 
 		merged = append(merged, row)
 		b.older.Remove(0)
 	}
+	// Move the rows that keep waiting to older. Mostly they belong at its end.
 	for _, row := range rest {
 		at := b.older.Len()
 		if at > 0 && compare(*b.older.At(at - 1), row) > 0 {
@@ -94,8 +101,9 @@ func (b *SortBuffer[T]) TakeDue(compare func(a, b T) int, due func(row T) bool) 
 	return append(merged, ready...)
 }
 
-// Reuse recycles the result of TakeDue, so that a key with an occasional row allocates nothing. Until it is called, the
-// rows that still wait may keep the taken ones alive.
+// Reuse takes back a result of TakeDue that the caller is done with. It clears the rows, which may share an array with
+// the waiting ones and would stay reachable. It keeps a tiny slice as Recent, so that a key with an occasional row
+// allocates nothing.
 func (b *SortBuffer[T]) Reuse(taken []T) {
 	clear(taken)
 	if b.Recent == nil && cap(taken) <= 2 {

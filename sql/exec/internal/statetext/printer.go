@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/sql/types"
 )
 
+// Package statedump prints the state in a checkpoint without the query. It fills a Printer with the columns and
+// aggregates that the operator has described in its snapshot. The operator's package then builds a ValuePrinter from
+// the helpers in this file. The rows of a key, for example, are printed as {"rows": [{"id": 1, "name": "a"}]}.
+
 // Object is a JSON object, in the form that jsontext.Append takes.
 type Object = map[string]any
 
@@ -25,10 +29,14 @@ type Printer struct {
 	Rows [2]*RowPrinter // for each input
 	Aggs accum.Aggregator
 
-	Suffix uint64 // the suffix of the current entry's key, if the entry is a page of a join
+	// Suffix is for a join that stores the rows of a key in several entries, called pages. It is the number after the join
+	// key in the current entry's key, and says among other things which side the page belongs to.
+	Suffix uint64
 }
 
-// WithResults adds the result of each aggregate to an object, and returns the object. accs may be nil.
+// WithResults adds the result of each aggregate to an object, under the aggregate's name, and returns the object. accs
+// points to the accumulators of a group, and may be nil. Functions that depend on the order of rows, such as RANK, have
+// no Func and are left out.
 func (p *Printer) WithResults(to Object, accs unsafe.Pointer) Object {
 	for i, s := range p.Aggs.Specs {
 		if s.Func != nil && accs != nil {
@@ -41,7 +49,7 @@ func (p *Printer) WithResults(to Object, accs unsafe.Pointer) Object {
 	return to
 }
 
-// KeyRows returns the ValuePrinter for opstate.KeyRows.
+// KeyRows returns the ValuePrinter for a state that is a list of rows for each key (opstate.KeyRows).
 func (p *Printer) KeyRows() ValuePrinter {
 	return Show(opstate.KeyRowsCodec(""), func(v *opstate.KeyRows) Object { return Object{"rows": ListOf(v.Rows, p.Rows[0].Packed)} })
 }
@@ -104,6 +112,7 @@ func (p *RowPrinter) Matches(key, wanted string) bool {
 	if len(values) > 0 && types.Text(p.Types[0], values[0], nil) == wanted {
 		return true
 	}
+	// Variant normalizes JSON, so that spaces and the order of fields do not matter.
 	want, err := jsontext.Variant(wanted, true)
 	have, _ := jsontext.Variant(string(jsonOf(p.row, values)), true) // jsonOf writes valid JSON
 	return err == nil && want == have
@@ -113,7 +122,7 @@ func jsonOf(t types.Type, v types.Value) jsontext.Raw {
 	return jsontext.Raw(results.AppendJSON(nil, t, v))
 }
 
-// TimeJSON converts milliseconds to a timestamp in JSON.
+// TimeJSON converts milliseconds to a timestamp in JSON. The value of a TIMESTAMP(3) is in microseconds.
 func TimeJSON(ms int64) any { return jsonOf(types.Type{Kind: types.Timestamp, Precision: 3}, ms*1000) }
 
 // CountJSON converts an integer to JSON.
