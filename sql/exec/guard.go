@@ -212,7 +212,7 @@ func (g *Guard) FlushLetters() {
 	}
 	g.ctx.Counters.DeadLetters.Add(int64(len(g.pending)))
 	g.pending = nil
-	now := flow.MaxTime
+	now := flow.MaxTime // write the queue at once, unless the subtask will do so when it is due
 	if g.flushedBySubtask {
 		now = flow.MinTime
 	}

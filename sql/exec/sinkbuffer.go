@@ -66,6 +66,8 @@ func (w *packedWriter) pack(b *column.Batch, i int32) bufferedRow {
 // Joins, Top-N and aggregates over changing rows emit an update as a delete and an insert. The two may be many batches apart, or come from
 // different subtasks. So a delete waits until the subtask has been idle for the delay: while it is busy, the insert may be in its input.
 // Later rows queue up after the delete, because they may depend on it by a unique constraint of the table.
+//
+// Idle time is measured in pauses. A pause begins with a Flush, and ends with the next Write or Flush.
 type deleteDelayer struct {
 	*packedWriter
 	delay   flow.Time
@@ -112,7 +114,7 @@ func (w *deleteDelayer) Write(b *column.Batch, t flow.Time) error {
 			if r.op == operators.Delete {
 				w.deletes[r.key] = q
 			}
-		case r.op != operators.Delete:
+		case r.op != operators.Delete: // the new row takes the place of the waiting delete
 			q.row, q.op = r.row, operators.UpdateAfter
 			delete(w.deletes, r.key)
 		}

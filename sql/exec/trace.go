@@ -93,7 +93,7 @@ func (h *heldRows) hash(b *column.Batch, columns []int, rows []int32) []uint64 {
 			continue
 		}
 		hashed++
-		c, factor := &b.Columns[columns[k]], uint64(hashed)<<21|1
+		c, factor := &b.Columns[columns[k]], uint64(hashed)<<21|1 // an odd factor that differs by column
 		if values := c.Ints; p == types.Ints && c.Nulls == nil {
 			for n, i := range rows {
 				hashes[n] += uint64(values[i]) * factor
@@ -106,7 +106,7 @@ func (h *heldRows) hash(b *column.Batch, columns []int, rows []int32) []uint64 {
 			case p == types.Ints:
 				hashes[n] += uint64(c.Ints[i]) * factor
 			default:
-				hashes[n] += flow.HashString(c.Texts[i][max(0, len(c.Texts[i])-16):]) * factor
+				hashes[n] += flow.HashString(c.Texts[i][max(0, len(c.Texts[i])-16):]) * factor // only the last 16 bytes
 			}
 		}
 	}

@@ -101,7 +101,7 @@ func (b *SortBuffer[T]) TakeDue(compare func(a, b T) int, due func(row T) bool) 
 	return append(merged, ready...)
 }
 
-// Reuse takes back a result of TakeDue that the caller is done with. It clears the rows, which may share an array with
+// Reuse recycles a result of TakeDue that the caller is done with. It clears the rows, which may share an array with
 // the waiting ones and would stay reachable. It keeps a tiny slice as Recent, so that a key with an occasional row
 // allocates nothing.
 func (b *SortBuffer[T]) Reuse(taken []T) {
