@@ -279,7 +279,7 @@ func (p pagedSide) retract(r rowstore.Row) {
 	if newest != nil {
 		n = *newest
 	}
-	// Follow the hash's chain. n is the current page, and newer the one before it in the chain, or 0 at the start.
+	// Follow the hash's chain. n is the current page, and newer the previous page of the chain, or 0 at the start.
 	for newer := int64(0); p.linkOf(n, hash) != nil; newer, n = n, p.linkOf(n, hash).older {
 		rows, removed := p.without(n, r)
 		if !removed {
