@@ -47,6 +47,12 @@ func (r *Route) hash(buf []byte, b *column.Batch, i int) (uint64, []byte) {
 	return flow.HashBytes(buf), buf
 }
 
+// combinesIn reports whether an exchange with this route pre-aggregates. It does if the route asks for it, except in a
+// hash exchange with a single consumer.
+func (r *Route) combinesIn(spec operators.PartitionSpec) bool {
+	return r.Combining != nil && (spec.Channels > 1 || spec.Strategy != operators.Hash)
+}
+
 // Select implements operators.BundleRoute. It returns a view of the batch v with only the rows for whose key hash keep
 // is true.
 func (r *Route) Select(v any, keep func(hash uint64) bool) any {
@@ -67,9 +73,11 @@ func (r *Route) Select(v any, keep func(hash uint64) bool) any {
 // and partitions them row by row.
 type Out struct {
 	operators.Output[column.Batch]
-	Form        rowdata.Form
-	held        [2]heldRows // for each input, the traces of stored rows whose results are not emitted yet
-	Description []byte      // JSON that names the columns of the operator's state, for snapshots; set by Describe
+	Form rowdata.Form
+	// held serves the tracing of single rows. If the operator stores a traced row and emits its result later, the trace
+	// waits here until then. There is one element for each input of the operator.
+	held        [2]heldRows
+	Description []byte // JSON that names the columns of the operator's state, for snapshots; set by Describe
 }
 
 // Emitter returns the function that emits a batch. Call it in Open.
@@ -86,33 +94,22 @@ func (o *Out) Partition(spec operators.PartitionSpec, ship operators.Shipper) (o
 		sizingShipper: newSizingShipper(ship), form: o.Form, flushAtRows: frameRows * spec.Channels,
 		consumerLimits: spec.Limits, numChannels: spec.Channels,
 	}
-	ship = s                                  // the exchange ships through the partitioner, whose Empty recycles batches
-	if spec.Strategy == operators.Broadcast { // a batch is in several channels at once, so Empty must not recycle it
-		ship = s.sizingShipper
-	}
-	// Pre-aggregate if the route asks for it, except in a hash exchange with a single consumer. Partial rows have extra
-	// columns.
-	if route, ok := spec.Route.(*Route); ok && route.Combining != nil && (spec.Channels > 1 || spec.Strategy != operators.Hash) {
+	if route, ok := spec.Route.(*Route); ok && route.combinesIn(spec) {
 		s.combiner = newCombiner(route.Combining, o.Form)
-		s.form = slices.Concat(o.Form, accum.PartialForm)
+		s.form = slices.Concat(o.Form, accum.PartialForm) // pre-aggregated rows have extra columns
 	}
+	engineSpec := spec
 	if spec.Strategy == operators.Hash && spec.Channels > 1 {
 		route, ok := spec.Route.(*Route)
 		if !ok {
 			return nil, fmt.Errorf("HASH: batches are routed by a %T", spec.Route)
 		}
-		s.route = route
-		s.rowsByChannel = make([][]int32, spec.Channels)
-		s.lastTextBytes = make([]int, spec.Channels)
-		s.channelOfGroup = make([]uint16, spec.MaxParallelism)
-		for g := range s.channelOfGroup {
-			s.channelOfGroup[g] = uint16(flow.SubtaskOf(g, spec.Channels, spec.MaxParallelism))
-		}
+		s.routeByHash(route, spec.MaxParallelism)
 		// The partitioner hashes the rows itself, so the engine is only told the channel of each piece.
-		spec.Strategy = operators.Custom
-		spec.Route = func(*column.Batch, int) int { return s.target }
+		engineSpec.Strategy = operators.Custom
+		engineSpec.Route = func(*column.Batch, int) int { return s.target }
 	}
-	p, err := s.engineOut.Partition(spec, ship)
+	p, err := s.engineOut.Partition(engineSpec, s.shipperFor(spec))
 	if err != nil {
 		return nil, err
 	}
@@ -151,6 +148,26 @@ type partitioner struct {
 	free     []column.Batch // batches for reuse, which their consumers are done with
 }
 
+// routeByHash prepares s to send each row to the channel that owns the row's key group.
+func (s *partitioner) routeByHash(route *Route, maxParallelism int) {
+	s.route = route
+	s.rowsByChannel = make([][]int32, s.numChannels)
+	s.lastTextBytes = make([]int, s.numChannels)
+	s.channelOfGroup = make([]uint16, maxParallelism)
+	for g := range s.channelOfGroup {
+		s.channelOfGroup[g] = uint16(flow.SubtaskOf(g, s.numChannels, maxParallelism))
+	}
+}
+
+// shipperFor returns the Shipper for the engine's exchange. That is normally s, whose Empty recycles batches. A
+// broadcast bypasses s: its batches are in several channels at once, so they must not be recycled.
+func (s *partitioner) shipperFor(spec operators.PartitionSpec) operators.Shipper {
+	if spec.Strategy == operators.Broadcast {
+		return s.sizingShipper
+	}
+	return s
+}
+
 // record takes a batch that the operator has emitted, and sends its rows. With a combiner, the rows of frequent keys
 // are replaced by pre-aggregated rows, which are sent first.
 func (s *partitioner) record(b *column.Batch, t flow.Time) {
@@ -176,7 +193,7 @@ func (s *partitioner) record(b *column.Batch, t flow.Time) {
 func (s *partitioner) flush() {
 	s.unflushedRows, s.unflushedBytes = 0, 0
 	s.exchange.Flush()
-	s.hasWideRows = false
+	s.sizingShipper.stopMeasuring()
 }
 
 // split sends each row to the channel of its key.
@@ -241,15 +258,16 @@ func (s *partitioner) sendPiece(b *column.Batch, rows []int32, t flow.Time) {
 		s.flush()
 	}
 	s.unflushedBytes += bytes
-	// Tell the sizingShipper that the open frames may be large, so that it measures them.
-	s.hasWideRows = s.hasWideRows || bytes >= wideRowBytes*len(rows)
+	if bytes >= wideRowBytes*len(rows) { // the open frames may become so large that the engine must know their size
+		s.sizingShipper.startMeasuring()
+	}
 	if s.route == nil || !s.extend(b, rows, t) {
 		s.sendCopy(b, rows, t)
 	}
 }
 
-// maxExtendedTextBytes is the size of a batch's strings from which extend adds no more rows. That keeps frames of wide
-// rows within their limit.
+// maxExtendedTextBytes limits extend: once the strings of a batch take this many bytes, no more rows are appended to
+// the batch. This keeps frames of wide rows within their size limit.
 const maxExtendedTextBytes = 64 << 10
 
 // extend appends rows to the last batch in the open frame of the target channel, and reports whether it could. Without

@@ -17,8 +17,7 @@ const wideRowBytes = operators.LargeFrameBytes / frameRows
 type sizingShipper struct {
 	operators.Shipper
 	large operators.LargeFrameShipper // nil if the Shipper does not implement this
-	// hasWideRows is set by the partitioner while unshipped frames may have wide rows. Other frames are not worth a pass
-	// over their strings.
+	// hasWideRows is set while unshipped frames may have wide rows. Other frames are not worth a pass over their strings.
 	hasWideRows bool
 }
 
@@ -26,6 +25,12 @@ func newSizingShipper(ship operators.Shipper) *sizingShipper {
 	large, _ := ship.(operators.LargeFrameShipper)
 	return &sizingShipper{Shipper: ship, large: large}
 }
+
+// startMeasuring is called when wide rows enter a frame. Each frame is then measured as it is shipped.
+func (w *sizingShipper) startMeasuring() { w.hasWideRows = true }
+
+// stopMeasuring is called when all frames have been shipped, so that none has wide rows.
+func (w *sizingShipper) stopMeasuring() { w.hasWideRows = false }
 
 // Ship implements operators.Shipper.
 func (w *sizingShipper) Ship(channel int, e flow.Element) {

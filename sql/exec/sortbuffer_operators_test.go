@@ -53,9 +53,9 @@ func TestSortBufferTreeChangesNoOutput(t *testing.T) {
 		for _, op := range ops {
 			rng = rand.New(rand.NewPCG(4, 4))
 			events := script(lanes)
-			exectest.ScanUpTo(t, math.MaxInt)
+			exectest.SetMaxScannedRows(t, math.MaxInt)
 			want, _ := exectest.Play(t, op, events, len(events))
-			exectest.ScanUpTo(t, 2)
+			exectest.SetMaxScannedRows(t, 2)
 			if got, _ := exectest.Play(t, op, events, 97); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("%d inputs: got %v\nwant %v", lanes, got, want)
 			}

@@ -36,8 +36,9 @@ func encodeURL(r *row) string {
 	return r.finish(javatext.AppendURLEncoded(b, s))
 }
 
-// recodedGrowth is the most bytes that ENCODE and DECODE allocate for each byte of input. Nothing is reserved for the
-// character set UTF-8, which is how strings are stored already.
+// recodedGrowth estimates the bytes that ENCODE and DECODE need for each byte of input. The worst case is ENCODE of
+// ASCII text to UTF-16: each byte becomes a rune (4 bytes), then a code unit (2), and then output (2). Nothing is
+// reserved for the character set UTF-8, which is how strings are stored already.
 const recodedGrowth = 8
 
 // reserveRecoded reserves the memory to convert argument 0 from or to the character set in argument 1.

@@ -37,7 +37,11 @@ type mockTables struct {
 
 // mockTables returns the mocks of a case, or nil if it has no input files.
 func (c *Case) mockTables() *mockTables {
-	// The input files of NAME.sql begin with "NAME.", as its expected file does. Those of job.sql have no prefix.
+	// A case has one of two layouts. In both, its input files have the same prefix as its expected file:
+	//
+	//	script         expected file         input of table orders     prefix
+	//	daily.sql      daily.expected.jsonl  daily.orders.input.jsonl  "daily."
+	//	daily/job.sql  daily/expected.jsonl  daily/orders.input.jsonl  ""
 	prefix := strings.TrimSuffix(filepath.Base(c.expected), "expected.jsonl")
 	files, _ := os.ReadDir(c.dir) // the directory is readable: the caller has just copied it
 	if !slices.ContainsFunc(files, func(f fs.DirEntry) bool {

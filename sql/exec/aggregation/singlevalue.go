@@ -157,10 +157,10 @@ func (o *singleValue) trackConflict(key string, rows []string) {
 	}
 }
 
-// failOnConflict fails the job if a conflict began at or before the given time.
-func (o *singleValue) failOnConflict(deadline flow.Time) {
+// failOnConflict fails the job if a conflict began at or before the time beganBy.
+func (o *singleValue) failOnConflict(beganBy flow.Time) {
 	for _, since := range o.conflicts {
-		if since <= deadline {
+		if since <= beganBy {
 			o.ctx.Fail(ErrSeveralRows)
 		}
 	}

@@ -77,7 +77,7 @@ func (o *windowGroup) Watermark(mark flow.Watermark) bool {
 	b := &o.buffer
 	for ; len(b.Windows) > 0 && b.Windows[0].Due <= mark.Time; b.DropFirst() {
 		w := b.Windows[0]
-		for i := range w.Ends { // one element for each group
+		for i := range w.NumGroups() {
 			o.emitFinal(w.Key(i), &groupState{b.Accumulators(w, i)})
 		}
 		o.writer.Flush()

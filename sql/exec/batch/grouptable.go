@@ -14,7 +14,8 @@ import (
 const (
 	// slabGroups is the number of groups whose accumulators are allocated together.
 	slabGroups = column.BatchRows
-	// maxGroups keeps the slots of one groupTable within 32 bits of a hash.
+	// maxGroups limits the groups of one groupTable, so that it has fewer than 2^32 slots. A slot stores only 32 bits of
+	// its hash, and these must be enough to find its new position when the table grows.
 	maxGroups = 1 << 30
 	// stringHeaderBytes is the size of a string without its contents.
 	stringHeaderBytes = 16
@@ -60,6 +61,7 @@ func (t *groupTable) find(b *column.Batch, rows []int32, insert bool) []int32 {
 	t.hashes = hashKeys(t.hashes, t.form, b, t.columns, rows)
 	t.fresh = t.fresh[:0]
 	t.unequal = t.unequal[:0]
+	// shift is below 64. The mask tells the compiler so, which then omits its check for larger shifts.
 	slots, groups, shift := t.slots, t.groups, t.shift&63
 	for i, h := range t.hashes {
 		at := h >> shift
@@ -85,7 +87,7 @@ func (t *groupTable) find(b *column.Batch, rows []int32, insert bool) []int32 {
 
 // findOne is find for a single row, and compares keys while it probes.
 func (t *groupTable) findOne(b *column.Batch, row []int32, h uint64, insert bool) int32 {
-	at := h >> (t.shift & 63)
+	at := h >> (t.shift & 63) // the mask only saves a check, as in find
 	for ; t.slots[at] != 0; at = (at + 1) & uint64(len(t.slots)-1) {
 		group := int32(t.slots[at]) - 1
 		equal := t.slots[at]>>32 == h>>32

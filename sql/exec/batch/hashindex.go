@@ -21,7 +21,7 @@ const (
 	denseFactor, denseSpan = 96, 1 << 20
 )
 
-// noColumn stands for no column in indexKeys.onlyNull.
+// noColumn stands for no column in indexKeys.mustBeNull.
 const noColumn = -1
 
 // indexKeys defines one index of a hash join: which rows of the two sides are candidates for each other.
@@ -29,9 +29,9 @@ type indexKeys struct {
 	columns  [2][]int // the key columns of the left and of the right side
 	form     rowdata.Form
 	nullSafe []bool // for each key, whether NULL matches NULL
-	// onlyNull restricts a side to the rows in which the given column is NULL, unless it is noColumn. NOT IN needs such
-	// an index, because there a NULL is a candidate for every row of the other side.
-	onlyNull [2]int
+	// mustBeNull restricts a side to the rows in which the given column is NULL, unless it is noColumn. NOT IN needs
+	// such an index, because there a NULL is a candidate for every row of the other side.
+	mustBeNull [2]int
 	// ranged narrows the candidates within a key to a range of values; nil for no range.
 	ranged *keyRange
 }
@@ -51,8 +51,8 @@ func (k *indexKeys) usable(s int, b *column.Batch, rows []int32, buf *[]int32) [
 		}
 		rows = (*buf)[:n]
 	}
-	if k.onlyNull[s] != noColumn {
-		keep(&b.Columns[k.onlyNull[s]], nulls)
+	if k.mustBeNull[s] != noColumn {
+		keep(&b.Columns[k.mustBeNull[s]], nulls)
 	}
 	if k.ranged != nil {
 		keep(&b.Columns[k.ranged.columns[s]], nonNulls)
@@ -64,6 +64,36 @@ func (k *indexKeys) usable(s int, b *column.Batch, rows []int32, buf *[]int32) [
 		}
 	}
 	return rows
+}
+
+// isCandidate reports whether this index finds a pair of rows, which is given as a row number in each of sides. A join
+// with one index for each alternative of an OR uses it to emit a pair only once. The pair's join keys are known to be
+// equal, so only what the index adds to them is checked. In ON l.k = r.k AND (l.a = r.a OR l.b < r.b OR ...):
+//   - l.a = r.a adds one more key column, the last.
+//   - l.b < r.b adds a range.
+//   - l.a IS NULL, which NOT IN adds to l.a = r.a, is a column that must be NULL.
+func (k *indexKeys) isCandidate(sides [2]*column.Batch, pair [2]int32) bool {
+	for s, nullColumn := range k.mustBeNull {
+		if nullColumn != noColumn {
+			return sides[s].Columns[nullColumn].Null(int(pair[s]))
+		}
+	}
+	last := len(k.form) - 1
+	var compared [2]int // a column of each side
+	if k.ranged != nil {
+		compared = k.ranged.columns
+	} else {
+		compared = [2]int{k.columns[0][last], k.columns[1][last]}
+	}
+	l, r := &sides[0].Columns[compared[0]], &sides[1].Columns[compared[1]]
+	switch {
+	case l.Null(int(pair[0])) || r.Null(int(pair[1])):
+		return false
+	case k.ranged == nil:
+		return rowdata.EqualValues(l, r, k.form[last], pair[0], pair[1])
+	}
+	low, high := k.ranged.bounds(0, l.Ints[pair[0]])
+	return low <= r.Ints[pair[1]] && r.Ints[pair[1]] <= high
 }
 
 // hashIndex finds the rows of a join's build side by key. Rows with the same key form a chain, in arrival order. A link

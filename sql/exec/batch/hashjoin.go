@@ -153,10 +153,10 @@ func (j *hashJoin) Open(ctx *operators.Context) error {
 //     more indexes: one that pairs the left NULLs with all right rows of their key, and one for the reverse.
 func (j *hashJoin) planIndexes() (all []*indexKeys) {
 	plain := indexKeys{ // the index on the join key alone
-		columns:  j.keys,
-		form:     rowdata.Project(j.forms[0], j.keys[0]),
-		nullSafe: make([]bool, len(j.keys[0])),
-		onlyNull: [2]int{noColumn, noColumn},
+		columns:    j.keys,
+		form:       rowdata.Project(j.forms[0], j.keys[0]),
+		nullSafe:   make([]bool, len(j.keys[0])),
+		mustBeNull: [2]int{noColumn, noColumn},
 	}
 	copy(plain.nullSafe, j.spec.NullSafe)
 	band := j.spec.Band
@@ -171,7 +171,7 @@ func (j *hashJoin) planIndexes() (all []*indexKeys) {
 		for s, at := range c.Columns {
 			if c.OrNull {
 				nullRows := plain
-				nullRows.onlyNull[s] = at
+				nullRows.mustBeNull[s] = at
 				all = append(all, &nullRows)
 			}
 		}

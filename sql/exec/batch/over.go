@@ -69,7 +69,7 @@ func (o *sortOver) Open(ctx *operators.Context) error {
 	o.result.Columns = make([]column.Column, len(o.out.Form))
 	o.deletes = slices.Repeat([]operators.Op{operators.Delete}, column.BatchRows)
 	input := o.form[:len(s.Types)]
-	order := rowdata.NewSortKey(s.By, s.Types)
+	order := rowdata.NewSortKeyEncoder(s.By, s.Types)
 	all := rowdata.UpTo(len(s.Types))
 	key := rowdata.Project(input, s.Partition)
 	arrivals := uint64(0)

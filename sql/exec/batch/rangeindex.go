@@ -61,13 +61,13 @@ func (x *hashIndex) lookupSorted(b *column.Batch, rows, found, links []int32) (f
 	for i, r := range rows {
 		h := x.hashes[i]
 		low, high := x.ranged.bounds(probe, values[r])
-		at := sort.Search(len(x.sorted), func(k int) bool {
+		first := sort.Search(len(x.sorted), func(k int) bool {
 			e := &x.sorted[k]
 			return e.hash > h || e.hash == h && e.value >= low
 		})
-		if at < len(x.sorted) && x.sorted[at].hash == h && x.sorted[at].value <= high {
+		if first < len(x.sorted) && x.sorted[first].hash == h && x.sorted[first].value <= high {
 			found[n] = r
-			links[n] = x.sorted[at].row + 1
+			links[n] = x.sorted[first].row + 1
 			x.highs[r] = high
 			n++
 		}
@@ -78,32 +78,4 @@ func (x *hashIndex) lookupSorted(b *column.Batch, rows, found, links []int32) (f
 // beyondRange reports whether a link, and so the rest of its chain, lies above the range of row r of the last lookup.
 func (x *hashIndex) beyondRange(link, r int32) bool {
 	return x.values != nil && x.values[link-1] > x.highs[r]
-}
-
-// isCandidate reports whether this index finds a pair of rows, which is given as a row number in each of sides. A join
-// with one index for each alternative of an OR uses it to emit a pair only once. The pair's join keys are known to be
-// equal, so only what the index adds to them is checked: a column that must be NULL, a range, or one more key column,
-// the last.
-func (k *indexKeys) isCandidate(sides [2]*column.Batch, pair [2]int32) bool {
-	for s, at := range k.onlyNull {
-		if at != noColumn {
-			return sides[s].Columns[at].Null(int(pair[s]))
-		}
-	}
-	last := len(k.form) - 1
-	var at [2]int
-	if k.ranged != nil {
-		at = k.ranged.columns
-	} else {
-		at = [2]int{k.columns[0][last], k.columns[1][last]}
-	}
-	l, r := &sides[0].Columns[at[0]], &sides[1].Columns[at[1]]
-	switch {
-	case l.Null(int(pair[0])) || r.Null(int(pair[1])):
-		return false
-	case k.ranged == nil:
-		return rowdata.EqualValues(l, r, k.form[last], pair[0], pair[1])
-	}
-	low, high := k.ranged.bounds(0, l.Ints[pair[0]])
-	return low <= r.Ints[pair[1]] && r.Ints[pair[1]] <= high
 }

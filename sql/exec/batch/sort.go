@@ -33,7 +33,7 @@ func (o *externalSort) Open(ctx *operators.Context) error {
 	if o.spec.Limit >= 0 {
 		limit = o.spec.Skip + o.spec.Limit // an overflow is negative, and so no limit
 	}
-	order, all := rowdata.NewSortKey(o.spec.By, o.spec.Types), rowdata.UpTo(len(o.spec.Types))
+	order, all := rowdata.NewSortKeyEncoder(o.spec.By, o.spec.Types), rowdata.UpTo(len(o.spec.Types))
 	var buf []byte
 	o.open(ctx, func(b *column.Batch) {
 		for _, r := range rowdata.RowsOf(b) {

@@ -32,7 +32,7 @@ type topN struct {
 	blockingOperator
 	spec  opspec.RankSpec
 	form  rowdata.Form
-	order rowdata.SortKey
+	order rowdata.SortKeyEncoder
 	all   []int // the indexes of all columns
 
 	table          groupTable            // the accumulator of a group is its candidates
@@ -69,7 +69,7 @@ func NewTopN(spec opspec.RankSpec) operators.Operator {
 
 // Open implements operators.Operator.
 func (r *topN) Open(ctx *operators.Context) error {
-	r.order, r.all = rowdata.NewSortKey(r.spec.By, r.spec.Types), rowdata.UpTo(len(r.form))
+	r.order, r.all = rowdata.NewSortKeyEncoder(r.spec.By, r.spec.Types), rowdata.UpTo(len(r.form))
 	r.open(ctx, func(b *column.Batch) {
 		if r.spec.End > r.spec.Offset {
 			rowChunks(b, func(rows []int32) { r.add(b, rows) })

@@ -33,7 +33,10 @@ func (o *upsertMaterializer) Trace(t *operators.Tracer, _ int, v any, _ flow.Tim
 // Trace implements operators.Traceable.
 func (o *normalizer) Trace(t *operators.Tracer, _ int, v any, _ flow.Time) {
 	opstate.TraceKey(t, o.table, v, o.spec.Types, o.spec.Key, func(kept *lastRow, show opstate.ShowFunc) {
-		rowCount := min(1, len(kept.row)) // the row is empty if the key has none
+		rowCount := 0
+		if kept.row != "" { // a key has at most one row, which is packed into a string
+			rowCount = 1
+		}
 		show("kept", opstate.TracePacked(rowCount, o.spec.Types, func(int) string { return kept.row }))
 	})
 }

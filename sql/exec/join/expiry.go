@@ -15,6 +15,17 @@ import (
 //     interval join.
 //   - A join of bounded inputs may hold back its unmatched rows until the input ends. Its timers are at flow.MaxTime.
 //   - A regular join with a time to live (TTL) removes each row that long after its arrival, in processing time.
+//
+// The flags of j.spec select the mode:
+//
+//	mode                            Interval  Windows  ProcessingTime  AtEnd  defersUnmatched()
+//	event-time interval join        yes       -        -               -      yes
+//	processing-time interval join   yes       -        yes             -      yes
+//	window join                     yes       yes      -               -      yes
+//	join that waits for the end     -         -        -               yes    yes
+//	regular join                    -         -        -               -      -
+//
+// defersUnmatched means that a row without a match is emitted only when it expires. Exactly those joins use j.timers.
 
 // stampRows sets the TimeWord of each row in the current batch. In an interval join, that is when the row expires: its
 // event time or its arrival time, plus side.Keep, the time for which the other side can still match it. In other joins
@@ -77,16 +88,18 @@ func (j *symmetricJoin) fireTimers(now flow.Time) bool {
 		}
 		v.due = flow.MaxTime
 		for s := range v.sides {
-			rows := j.side[s].layout
+			layout := j.side[s].layout
 			expire := func(row rowstore.Row) { j.expireRow(s, row) }
-			if j.spec.Windows || j.spec.AtEnd { // all rows expire at once, so no index is worth building
-				v.sides[s] = rowstore.Bag{List: *rows.LiveRows(&v.sides[s])}
-				v.due = min(v.due, rows.ExpireByScan(&v.sides[s].List, now, expire))
+			if j.spec.Windows || j.spec.AtEnd {
+				// All rows expire at once, so one scan is cheapest. It needs a plain list: drop the bag's index, and the
+				// tombstones that removed rows have left.
+				v.sides[s] = rowstore.Bag{List: *layout.LiveRows(&v.sides[s])}
+				v.due = min(v.due, layout.ExpireByScan(&v.sides[s].List, now, expire))
 			} else {
-				v.due = min(v.due, rows.Expire(&v.sides[s], now, expire))
+				v.due = min(v.due, layout.Expire(&v.sides[s], now, expire))
 			}
 			if v.sides[s].List.N == 0 {
-				j.side[s].lists.Release(rows, &v.sides[s].List)
+				j.side[s].lists.Release(layout, &v.sides[s].List)
 			}
 		}
 		if !v.empty() {
@@ -128,9 +141,12 @@ func (j *symmetricJoin) expireRow(s int, row rowstore.Row) {
 	}
 }
 
-// restored registers the timers of a restored key. If the key has rows in pages, Open schedules their expiry
-// afterwards.
-func (j *symmetricJoin) restored(key string, v *joinState) {
+// scheduleRestoredKey registers the timers of a restored key.
+//   - A join that defers unmatched rows has one timer for the key. Such a join never moves rows to pages, the separate
+//     state entries for the older rows of a huge key. A key with pages was therefore written by a regular join, and
+//     this join would miss its paged rows, so the job fails.
+//   - A regular join has only the timers of its TTL. Open schedules those of paged rows afterwards, from j.pagedKeys.
+func (j *symmetricJoin) scheduleRestoredKey(key string, v *joinState) {
 	paged := v.pagedSides() != 0
 	switch {
 	case j.defersUnmatched() && paged:

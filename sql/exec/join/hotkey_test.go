@@ -114,7 +114,7 @@ func TestJoinWithIndexes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("repeats a slow test")
 	}
-	exectest.ScanUpTo(t, 1)
+	exectest.SetMaxScannedRows(t, 1)
 	TestJoin(t)
 }
 
@@ -186,7 +186,7 @@ func TestJoinWorkOnAHotKey(t *testing.T) {
 
 // A join that stopped counting matches refuses retractions of the rows that it did not count.
 func TestExistentialStateRefusesRetractions(t *testing.T) {
-	exectest.ScanUpTo(t, 2)
+	exectest.SetMaxScannedRows(t, 2)
 	spec := exectest.JoinOf(opspec.Semi)
 	spec.Condition, spec.Right.AppendOnly = near(1, 4, new(int)), true
 	s := ot.Setup{New: func() operators.Operator { return exectest.JoinByRow(New(spec), opspec.Semi) }}

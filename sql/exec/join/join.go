@@ -102,12 +102,12 @@ func (j *symmetricJoin) Open(ctx *operators.Context) (err error) {
 		return err
 	}
 	// Restore the TTL timers of both sides and, if the join uses them, the keys' timers. If the snapshot has no usable
-	// timers, j.restored rebuilds them from the state of each key.
-	err = j.table.RestoreTimers(ctx, nil, j.restored, left.ttl.Timers, right.ttl.Timers, j.timers.If(j.defersUnmatched()))
+	// timers, j.scheduleRestoredKey rebuilds them from the state of each key.
+	err = j.table.RestoreTimers(ctx, nil, j.scheduleRestoredKey, left.ttl.Timers, right.ttl.Timers, j.timers.If(j.defersUnmatched()))
 	if err != nil {
 		return err
 	}
-	j.restoredPages(j.pagedKeys)
+	j.scheduleRestoredPages(j.pagedKeys)
 	j.pagedKeys = nil
 	left.ttl.ScheduleWakeUp()
 	right.ttl.ScheduleWakeUp()

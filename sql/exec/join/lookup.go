@@ -69,9 +69,9 @@ func (o *lookupJoin) Open(ctx *operators.Context) (err error) {
 	}
 	o.skips, _ = o.conn.(skipper)
 	if o.spec.Retry.Attempts > 0 {
-		c := retryingConn{LookupConn: o.conn, retry: o.spec.Retry, found: column.Forms(o.spec.Found)}
+		c := retryingConn{LookupConn: o.conn, retry: o.spec.Retry, rowForm: column.Forms(o.spec.Found)}
 		for _, k := range o.spec.Keys {
-			c.keys = append(c.keys, o.out.Form[k])
+			c.keyForm = append(c.keyForm, o.out.Form[k])
 		}
 		o.conn = c
 	}

@@ -34,8 +34,8 @@ import (
 var (
 	// pageRows and pageBytes bound a page, which is decoded as a whole for each retraction.
 	pageRows, pageBytes = 128, 32 << 10
-	// splitBytes is the size at which a side begins to move to pages.
-	splitBytes = (*keyed.Store).HugeValue
+	// pagingThreshold is the size at which a side begins to move to pages.
+	pagingThreshold = (*keyed.Store).HugeValue
 )
 
 // page holds consecutive rows of one side of a key.

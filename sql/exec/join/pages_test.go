@@ -19,14 +19,14 @@ import (
 
 // TinyPages makes a side of four rows move to pages of three, until the test ends.
 func TinyPages(t *testing.T) {
-	rows, split := pageRows, splitBytes
-	pageRows, splitBytes = 3, func(s *keyed.Store) int {
+	rows, split := pageRows, pagingThreshold
+	pageRows, pagingThreshold = 3, func(s *keyed.Store) int {
 		if !s.Budgeted() {
 			return split(s)
 		}
 		return 200
 	}
-	t.Cleanup(func() { pageRows, splitBytes = rows, split })
+	t.Cleanup(func() { pageRows, pagingThreshold = rows, split })
 }
 
 // pagedJoin opens joins, and remembers the latest one.

@@ -16,7 +16,7 @@ import (
 // pageOut moves the oldest rows of side s to pages, for each key of the current batch that has grown too large.
 func (j *symmetricJoin) pageOut(s int, values []*joinState) {
 	const sampled = 8 // rows that estimate the size; fewer are never worth a page
-	side, limit := &j.side[s], splitBytes(j.ctx.State())
+	side, limit := &j.side[s], pagingThreshold(j.ctx.State())
 	if limit == math.MaxInt { // state has no memory budget
 		return
 	}
@@ -101,8 +101,8 @@ func (j *symmetricJoin) expirePaged(s int, key string, v *joinState, until flow.
 	v.setPaged(s, pages.first() != 0)
 }
 
-// restoredPages schedules the expiry of the paged rows of restored keys.
-func (j *symmetricJoin) restoredPages(keys []string) {
+// scheduleRestoredPages schedules the expiry of the paged rows of restored keys.
+func (j *symmetricJoin) scheduleRestoredPages(keys []string) {
 	for _, key := range keys {
 		for s := range j.side {
 			pages, last := j.pagesOf(key, s), flow.MinTime

@@ -69,7 +69,7 @@ func ValuePrinter(p *statetext.Printer, format []string) statetext.ValuePrinter 
 // printPage prints a page of side s.
 func printPage(p *statetext.Printer, j *symmetricJoin, s int, d *rowdata.Decoder) statetext.Object {
 	var v page
-	pageCodec("").Decode(d, &v)
+	pageCodec("").Decode(d, &v) // the argument only completes the codec's name, which decoding does not use
 	var rows rowstore.List
 	if v.rows != "" { // the head of a list of pages has no rows
 		in := rowdata.Decoder{Buf: []byte(v.rows)}

@@ -34,7 +34,7 @@ type matchOperator struct {
 	rows   rowdata.Form // the form of input rows
 	key    rowdata.Form
 	all    []int // the indexes of all input columns
-	order  rowdata.SortKey
+	order  rowdata.SortKeyEncoder
 	table  *opstate.Table[matchState]
 	emit   *rowdata.Builder
 	timers *opstate.Timers
@@ -90,7 +90,7 @@ func (m *matchOperator) Open(ctx *operators.Context) (err error) {
 	m.rows = rowdata.FormOf(m.spec.Types...)
 	m.all = rowdata.UpTo(len(m.spec.Types))
 	m.key = rowdata.Project(m.rows, m.spec.Partition)
-	m.order = rowdata.NewSortKey(m.spec.By, m.spec.Types)
+	m.order = rowdata.NewSortKeyEncoder(m.spec.By, m.spec.Types)
 	m.unit = rowdata.MillisUnit(m.spec.Types[m.spec.By[0].Column])
 	m.exprs = newEvaluator(&m.spec, m.rows, opspec.NewRuntime(ctx))
 	rules := nfa.RowRules[matchRow]{

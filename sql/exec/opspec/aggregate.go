@@ -79,9 +79,6 @@ type GroupSpec struct {
 	Deferred bool
 }
 
-// HasWindows reports whether groups belong to windows, and are emitted once when their window ends.
-func (s *GroupSpec) HasWindows() bool { return s.DueColumn >= 0 }
-
 // SetKind is the kind of a set operation.
 type SetKind uint8
 

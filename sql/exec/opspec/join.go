@@ -171,7 +171,7 @@ type LookupConn interface {
 
 // LookupRetry says how often a key without rows is looked up again, and after what pause.
 type LookupRetry struct {
-	Attempts int
+	Attempts int // the number of retries, which does not include the first lookup
 	Delay    time.Duration
 }
 

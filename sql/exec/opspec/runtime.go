@@ -13,7 +13,8 @@ import (
 type Runtime struct {
 	clock     timeservice.Clock
 	watermark flow.Time
-	// Operator is the context of the subtask. It is nil where functions that run in a worker cannot be called.
+	// Operator is the context of the subtask. A function that runs in a worker process, such as a Python UDF, needs it.
+	// NewRuntime always sets it, so it is nil only in a zero Runtime, where a call of such a function fails.
 	Operator *operators.Context
 	// Shared lets the expressions of one CalcSpec compute their common subexpressions once. It is set only while they are
 	// compiled.

@@ -67,9 +67,9 @@ func (o *overAggregate) shrinkFrame(v *partition, entering string) {
 		n = max(0, len(v.frame)-int(o.spec.Preceding))
 	} else {
 		by := o.spec.By[0]
-		current := rowdata.FloorDiv(o.rows.Int(entering, by.Column), o.unit)
+		current := rowdata.FloorDiv(o.rowForm.Int(entering, by.Column), o.unit)
 		for n < len(v.frame) {
-			t := rowdata.FloorDiv(o.rows.Int(v.frame[n].Row, by.Column), o.unit)
+			t := rowdata.FloorDiv(o.rowForm.Int(v.frame[n].Row, by.Column), o.unit)
 			inRange := !by.Desc && t >= current-o.spec.Preceding || by.Desc && t <= current+o.spec.Preceding
 			if inRange {
 				break
@@ -102,7 +102,7 @@ func (o *overAggregate) resultOf(v *partition) string {
 func (o *overAggregate) refreshFloats(v *partition) {
 	o.floats.Refresh(&v.stacks, v.accs, len(v.frame), func(k int) (*column.Batch, int) {
 		rowdata.Reset(&o.framed)
-		o.rows.Unpack(v.frame[k].Row, o.framed.Columns, 0)
+		o.rowForm.Unpack(v.frame[k].Row, o.framed.Columns, 0)
 		o.framed.N = 1
 		return &o.framed, 0
 	})
@@ -111,7 +111,7 @@ func (o *overAggregate) refreshFloats(v *partition) {
 // load unpacks a row as row 0 of the batch to, and makes that batch the input of the aggregates.
 func (o *overAggregate) load(to *column.Batch, row string) {
 	rowdata.Reset(to)
-	o.rows.Unpack(row, to.Columns, 0)
+	o.rowForm.Unpack(row, to.Columns, 0)
 	to.N = 1
 	o.aggs.SetInput(to)
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/sql/exec/rowdata"
 )
 
-// history is the in-memory form of a partition in the mode OnEveryChange: all its rows in order, with their results.
-// Only those are encoded. Everything else is derived, and rebuilt by one full pass after decoding.
+// history is the in-memory form of a partition in the mode OnEveryChange, in which an inserted or retracted row at once
+// updates the results of the rows around it. It holds all rows of the partition in order, each with its result. A
+// checkpoint stores only the rows and their results. All else is rebuilt from them, by one full pass after decoding.
 //
 // A pass slides the frame over the rows to compute their results. After a change, a replay repeats the part of the pass
 // that the change affects.

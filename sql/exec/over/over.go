@@ -28,10 +28,10 @@ type overAggregate struct {
 	in         operators.Input[column.Batch]
 	out        exec.Out
 	ctx        *operators.Context
-	rows       rowdata.Form // the form of input rows
+	rowForm    rowdata.Form // the form of input rows
 	key        rowdata.Form
 	resultForm rowdata.Form // the form of the aggregates' results
-	order      rowdata.SortKey
+	order      rowdata.SortKeyEncoder
 	all        []int // the indexes of all input columns
 	aggs       accum.Aggregator
 	floats     *accum.FloatFrames // nil if all aggregates can be retracted exactly
@@ -86,17 +86,17 @@ func (o *overAggregate) Ports() ([]operators.InputPort, []operators.OutputPort) 
 func (o *overAggregate) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
 	o.wm = ctx.RestoredWatermark
-	o.rows = rowdata.FormOf(o.spec.Types...)
+	o.rowForm = rowdata.FormOf(o.spec.Types...)
 	o.all = rowdata.UpTo(len(o.spec.Types))
-	o.key = rowdata.Project(o.rows, o.spec.Partition)
+	o.key = rowdata.Project(o.rowForm, o.spec.Partition)
 	o.resultForm = rowdata.FormOf(opspec.ResultTypes(o.spec.Aggregates)...)
-	o.order = rowdata.NewSortKey(o.spec.By, o.spec.Types)
+	o.order = rowdata.NewSortKeyEncoder(o.spec.By, o.spec.Types)
 	o.aggs = accum.Open(ctx, o.spec.Aggregates)
 	o.sumSizes = sumSizes(o.spec.Aggregates)
 	o.floats = accum.NewFloatFrames(&o.spec, &o.aggs)
-	o.current.Columns = make([]column.Column, len(o.rows))
-	o.leaving.Columns = make([]column.Column, len(o.rows))
-	o.framed.Columns = make([]column.Column, len(o.rows))
+	o.current.Columns = make([]column.Column, len(o.rowForm))
+	o.leaving.Columns = make([]column.Column, len(o.rowForm))
+	o.framed.Columns = make([]column.Column, len(o.rowForm))
 	o.value.Columns = make([]column.Column, len(o.resultForm))
 	o.allValues = rowdata.UpTo(len(o.resultForm))
 	if len(o.spec.By) > 0 {
@@ -142,7 +142,7 @@ func (o *overAggregate) hasBoundedFrame() bool { return o.spec.Preceding >= 0 }
 
 // timeOf returns the time of a packed row, which is its first ORDER BY column.
 func (o *overAggregate) timeOf(row string) flow.Time {
-	return flow.Time(rowdata.FloorDiv(o.rows.Int(row, o.spec.By[0].Column), o.unit))
+	return flow.Time(rowdata.FloorDiv(o.rowForm.Int(row, o.spec.By[0].Column), o.unit))
 }
 
 // dropLate drops the rows whose time is NULL. If the frame is unbounded, it also drops those that the watermark has
@@ -200,7 +200,7 @@ func (o *overAggregate) processRow(key string, v *partition, b *column.Batch, i 
 		}
 	}
 	buf = o.order.Append(buf, b, i)
-	o.packed = o.rows.Append(buf, b, o.all, i)
+	o.packed = o.rowForm.Append(buf, b, o.all, i)
 	r := rowdata.SplitSortedRow(o.packed, len(buf))
 	switch {
 	case o.spec.Time == opspec.ByWatermark && o.hasBoundedFrame() && v.lastSortKey != "" && r.SortKey <= v.lastSortKey:
@@ -234,8 +234,8 @@ func prefetchPartitions(values []*partition) {
 func (o *overAggregate) emitInsert(row, result string) { o.emitRow(operators.Insert, row, result) }
 
 func (o *overAggregate) emitRow(op operators.Op, row, result string) {
-	o.emit.AddPacked(0, o.rows, row)
-	o.emit.AddPacked(len(o.rows), o.resultForm, result)
+	o.emit.AddPacked(0, o.rowForm, row)
+	o.emit.AddPacked(len(o.rowForm), o.resultForm, result)
 	o.emit.EndRow(op)
 }
 

@@ -70,7 +70,7 @@ func (v *partition) applyRetractions() {
 // that says whether accumulators follow.
 func (o *overAggregate) codec() opstate.Codec[partition] {
 	return opstate.Codec[partition]{
-		Name: "over2:" + o.rows.Fingerprint() + o.aggs.Fingerprint(),
+		Name: "over2:" + o.rowForm.Fingerprint() + o.aggs.Fingerprint(),
 		Encode: func(buf []byte, v *partition) []byte {
 			frame, results := v.frame, v.results
 			if v.history != nil {

@@ -51,7 +51,7 @@ func (o *overAggregate) rangeValuesOf(rows []rowdata.SortedRow) rangeValues {
 		normalize = func(v int64) int64 { return v * rowdata.MillisPerDay }
 	}
 	for i := p.low; i < p.high; i++ {
-		p.values[i] = normalize(o.rows.Int(rows[i].Row, by.Column))
+		p.values[i] = normalize(o.rowForm.Int(rows[i].Row, by.Column))
 		if by.Desc {
 			p.values[i] = -p.values[i]
 		}

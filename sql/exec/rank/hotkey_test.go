@@ -39,7 +39,7 @@ func TestRankWithIndexes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("repeats a slow test")
 	}
-	exectest.ScanUpTo(t, 1)
+	exectest.SetMaxScannedRows(t, 1)
 	TestRank(t)
 }
 

@@ -14,9 +14,12 @@ import (
 //   - Retention says what bounds an operator's state. EXPLAIN prints it. For unbounded state, it names what is kept
 //     and gives advice.
 //   - Trace is called for a row that a user traces, which arrives as a batch of its own, v. It shows the state that the
-//     row meets. If the row's result comes later, HoldTrace suspends the trace until an emitted row repeats the traced
-//     row's values.
+//     row meets. If the operator stores the row and emits it later, HoldTrace suspends the trace. The trace resumes at
+//     the first emitted row that has the same values. HoldTrace's last argument completes the note "it waits …".
 //   - Waits reports the timers that wait for the watermark, and whether the operator uses event time at all.
+//
+// A topN has a due column if it emits each partition only once, when the watermark reaches the time in that column. The
+// column is the end of the window in a window Top-N, and the event time in a deduplication that keeps the first row.
 
 // Arguments of HoldTrace. These operators have one input, whose columns come first in the result.
 const onlyInput, firstInResult = 0, 0
@@ -25,7 +28,9 @@ const onlyInput, firstInResult = 0, 0
 func (r *topN) Retention() exec.Retention {
 	s := &r.spec
 	switch {
-	case r.hasDueColumn() && !s.MarkEmitted: // a partition is emitted when its window ends, and leaves no marker behind
+	case r.hasDueColumn() && !s.MarkEmitted:
+		// A partition is emitted and deleted when its window ends. With MarkEmitted its key would stay, marked as emitted,
+		// so that later rows of the key are dropped.
 		return exec.Retention{Bound: exec.BoundByWindow}
 	case s.End == math.MaxInt: // N has no limit
 		return exec.RetainedDespiteTTL("every row", "add a LIMIT")

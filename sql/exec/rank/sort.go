@@ -18,19 +18,16 @@ import (
 
 // sortState is the state of a sorter.
 type sortState struct {
-	// last has one of two meanings:
-	//   - In a sort by event time, it is the time of the last row emitted. Rows up to that time are late.
-	//   - In a sort of bounded input, it is the number of rows that were kept when the others were dropped as beyond the
-	//     LIMIT. It is flow.MinTime if none were dropped. A restore uses it to refuse a query that needs more rows.
-	last flow.Time
-	rows []rowdata.SortedRow
+	// progress is sorter.lastEmitted in a sort by event time, and sorter.keptRows in a sort of bounded input.
+	progress int64
+	rows     []rowdata.SortedRow
 }
 
 var sortCodec = opstate.Codec[sortState]{
 	Encode: func(buf []byte, v *sortState) []byte {
-		return rowdata.AppendSortedRows(rowdata.AppendInt(buf, int64(v.last)), v.rows)
+		return rowdata.AppendSortedRows(rowdata.AppendInt(buf, v.progress), v.rows)
 	},
-	Decode: func(d *rowdata.Decoder, v *sortState) { *v = sortState{flow.Time(d.Int()), rowdata.ReadSortedRows(d)} },
+	Decode: func(d *rowdata.Decoder, v *sortState) { *v = sortState{d.Int(), rowdata.ReadSortedRows(d)} },
 }
 
 // sorter is the streaming ORDER BY. It buffers rows in memory. If the order begins with the event time, it emits rows
@@ -42,17 +39,25 @@ type sorter struct {
 	out       exec.Out
 	ctx       *operators.Context
 	all       []int // the indexes of all columns
-	order     rowdata.SortKey
+	order     rowdata.SortKeyEncoder
 	table     *opstate.Table[sortState]
 	emit      *rowdata.Builder
 	rows      rowstore.SortBuffer[rowdata.SortedRow] // the buffered rows; copied to the table at each checkpoint
 	retracted map[rowdata.SortedRow]int              // retractions not yet applied to rows, with their counts
 	unit      int64                                  // units of the Rowtime column per millisecond
-	last      flow.Time                              // see sortState.last
 
+	// Only for a sort by event time.
+	lastEmitted flow.Time // the time of the last row emitted; rows up to that time are late
+
+	// Only for a sort of bounded input. keptRows is the number of rows that were kept when the others were dropped as
+	// beyond the LIMIT, or nothingDropped. A restore uses it to refuse a query that needs more rows.
+	keptRows int64
 	shrinkAt int    // the number of rows at which shrink is called next
 	cutoff   string // rows with this sort key or a greater one are beyond the limit; empty while unknown
 }
+
+// nothingDropped is the value of sorter.keptRows while no row was dropped. It is stored in checkpoints.
+const nothingDropped = int64(flow.MinTime)
 
 // NewSort returns a streaming ORDER BY, which must run at a parallelism of 1.
 func NewSort(spec opspec.SortSpec) operators.Operator {
@@ -70,10 +75,10 @@ func (o *sorter) Ports() ([]operators.InputPort, []operators.OutputPort) {
 // Open implements operators.Operator. It restores the buffered rows from the table, whose only key is the empty string.
 func (o *sorter) Open(ctx *operators.Context) (err error) {
 	o.ctx = ctx
-	o.last = flow.MinTime
+	o.lastEmitted, o.keptRows = flow.MinTime, nothingDropped
 	o.all = rowdata.UpTo(len(o.spec.Types))
 	o.retracted = map[rowdata.SortedRow]int{}
-	o.order = rowdata.NewSortKey(o.spec.By, o.spec.Types)
+	o.order = rowdata.NewSortKeyEncoder(o.spec.By, o.spec.Types)
 	next := o.out.Next()
 	o.emit = rowdata.NewBuilder(o.spec.Types, func(b *column.Batch) { next(b, flow.MinTime) })
 	if o.byEventTime() {
@@ -86,13 +91,17 @@ func (o *sorter) Open(ctx *operators.Context) (err error) {
 	}
 	o.table.ForEach(func(_ string, v *sortState) {
 		o.rows.Recent = append(o.rows.Recent, v.rows...)
-		o.last = v.last
+		if o.byEventTime() {
+			o.lastEmitted = flow.Time(v.progress)
+		} else {
+			o.keptRows = v.progress
+		}
 	})
 	s := o.spec
-	pruned := !o.byEventTime() && o.last != flow.MinTime
-	if pruned && (!s.AppendOnly || s.Limit < 0 || s.Limit > int(o.last)-s.Skip) {
+	pruned := o.keptRows != nothingDropped
+	if pruned && (!s.AppendOnly || s.Limit < 0 || s.Limit > int(o.keptRows)-s.Skip) {
 		return connectors.Permanent(fmt.Errorf("the state of ORDER BY holds only the first %d rows, and this query needs more: "+
-			"restore its previous LIMIT and OFFSET, or run it from scratch", int64(o.last)))
+			"restore its previous LIMIT and OFFSET, or run it from scratch", o.keptRows))
 	}
 	o.in.Record = o.processBatch
 	return nil
@@ -103,7 +112,7 @@ func (o *sorter) Open(ctx *operators.Context) (err error) {
 func (o *sorter) processBatch(b *column.Batch, _ flow.Time) {
 	var buf []byte
 	for _, i := range rowdata.RowsOf(b) {
-		if o.byEventTime() && flow.Time(rowdata.FloorDiv(b.Columns[o.spec.Rowtime].Ints[i], o.unit)) <= o.last {
+		if o.byEventTime() && flow.Time(rowdata.FloorDiv(b.Columns[o.spec.Rowtime].Ints[i], o.unit)) <= o.lastEmitted {
 			o.ctx.Counters.LateDropped.Add(1)
 			continue
 		}
@@ -129,14 +138,17 @@ func (o *sorter) processBatch(b *column.Batch, _ flow.Time) {
 // shrink drops the rows that were retracted, and those that are known to be beyond the limit.
 func (o *sorter) shrink() {
 	o.applyRetractions()
-	rows, end := o.rows.Recent, o.spec.Skip+o.spec.Limit // Recent has all rows, because none were taken yet
+	// The buffer moves rows out of its unsorted list, Recent, only in TakeDue. A sort of bounded input calls that only
+	// at the end, so Recent still has all rows.
+	rows := o.rows.Recent
+	end := o.spec.Skip + o.spec.Limit // the number of rows that the result needs
 	// With retractions, any row may still move within the limit. A negative end is an overflow.
 	if !o.spec.AppendOnly || o.spec.Limit < 0 || end < 0 || len(rows) <= end {
 		return
 	}
 	slices.SortStableFunc(rows, rowdata.CompareSortedRows)
 	o.cutoff = rows[max(end-1, 0)].SortKey
-	o.last = flow.Time(end)
+	o.keptRows = int64(end)
 	o.rows.Recent = slices.Delete(rows, end, len(rows))
 }
 
@@ -149,7 +161,7 @@ func (o *sorter) Watermark(w flow.Watermark) bool {
 	due := o.rows.TakeDue(rowdata.CompareSortedRows, func(r rowdata.SortedRow) bool { return !o.byEventTime() || o.timeOf(r) <= w.Time })
 	n := len(due)
 	if n > 0 && o.byEventTime() {
-		o.last = o.timeOf(due[n-1])
+		o.lastEmitted = o.timeOf(due[n-1])
 	}
 	if o.spec.Skip > 0 {
 		due = due[min(o.spec.Skip, n):]
@@ -200,7 +212,10 @@ func (o *sorter) Finish() bool { return true }
 func (o *sorter) Snapshot(s *state.Snapshot, _ flow.Barrier) error {
 	o.finishRetractions()
 	v, _ := o.table.GetOrCreate("")
-	v.rows, v.last = slices.Clone(o.rows.All()), o.last
+	v.rows, v.progress = slices.Clone(o.rows.All()), o.keptRows
+	if o.byEventTime() {
+		v.progress = int64(o.lastEmitted)
+	}
 	return o.table.AddToSnapshot(s, o.ctx, &o.out)
 }
 

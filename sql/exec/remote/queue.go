@@ -173,7 +173,7 @@ func (p *Queue) TakeCall() bool {
 	return true
 }
 
-// span returns the indexes from, from+1, … to-1. The result is valid until the next call.
+// span returns the row numbers from, from+1, … to-1, as a selection for CopyRows. The next call of span overwrites them.
 func (p *Queue) span(from, to int) []int32 {
 	p.spanRows = p.spanRows[:0]
 	for ; from < to; from++ {
@@ -207,8 +207,8 @@ func (p *Queue) StartCall(items int, work, done func()) {
 	})
 }
 
-// EmitWatermark emits a watermark, unless the input has ended. From then on the subtask would replace it by the final
-// watermark, ahead of the rows that are still queued.
+// EmitWatermark emits a watermark, unless the input has ended. After the end of the input, the subtask turns any
+// watermark that the operator emits into the final watermark. That one would overtake the rows that are still queued.
 func (p *Queue) EmitWatermark(w flow.Watermark) {
 	if !p.Ending {
 		p.Ctx.Task.EmitWatermark(w)

@@ -31,15 +31,15 @@ func (o Order) ApplyDirection(value []byte) {
 	}
 }
 
-// SortKey encodes the columns of an ORDER BY so that the bytes compare as the rows do.
-type SortKey struct {
+// SortKeyEncoder encodes the columns of an ORDER BY so that the bytes compare as the rows do.
+type SortKeyEncoder struct {
 	by    []Order
 	types []types.Type
 }
 
-// NewSortKey returns the encoder for an order of rows with these columns.
-func NewSortKey(by []Order, columns []types.Type) SortKey {
-	k := SortKey{by: by}
+// NewSortKeyEncoder returns the encoder for an order of rows with these columns.
+func NewSortKeyEncoder(by []Order, columns []types.Type) SortKeyEncoder {
+	k := SortKeyEncoder{by: by}
 	for _, o := range by {
 		k.types = append(k.types, columns[o.Column])
 	}
@@ -51,7 +51,7 @@ const SignBit = 1 << 63
 
 // Append appends the sort key of row i to buf. Each column has a byte that orders nulls, and then its value, which is
 // inverted if the order is descending.
-func (k *SortKey) Append(buf []byte, b *column.Batch, i int) []byte {
+func (k *SortKeyEncoder) Append(buf []byte, b *column.Batch, i int) []byte {
 	for n, o := range k.by {
 		c := &b.Columns[o.Column]
 		if c.Nulls != nil && c.Null(i) {
@@ -98,7 +98,7 @@ func AppendOrdered(buf []byte, s string) []byte {
 	return append(buf, 0, 0)
 }
 
-// SortedRow is a packed row with its SortKey.
+// SortedRow is a packed row with its sort key, which a SortKeyEncoder has written.
 type SortedRow struct{ SortKey, Row string }
 
 // SplitSortedRow makes a SortedRow with one allocation. both is a sort key of orderBytes bytes, followed by a packed

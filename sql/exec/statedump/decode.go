@@ -41,8 +41,9 @@ func Decode(description []byte, format string, key *string, section []byte, visi
 	if err != nil {
 		return err
 	}
-	// The name of the value's codec follows the first comma. Its first part, such as group2 in "group2:row1:t", identifies
-	// the operator.
+	// A format such as "entries1(w1:string,group2:row1:i)" names the key's codec and, after the first comma, the value's.
+	// The first part of the value's codec, here group2, identifies the operator. The closing parenthesis stays on the
+	// last part.
 	_, name, _ := strings.Cut(format, ",")
 	parts := strings.Split(name, ":")
 	value := valuePrinterOf(p, parts)

@@ -143,19 +143,19 @@ func (o *bufferedHop) merge(key string, hash uint64, accs unsafe.Pointer) {
 func (o *bufferedHop) emitMerged(due flow.Time) {
 	const keysAtOnce = 256 // their hash slots are prefetched together
 	for _, w := range o.buffer.Windows {
-		for from := 0; from < len(w.Ends) && w.Due <= due; from += keysAtOnce {
-			o.hashes = rowdata.Resize(o.hashes, min(keysAtOnce, len(w.Ends)-from))
+		for from := 0; from < w.NumGroups() && w.Due <= due; from += keysAtOnce {
+			o.hashes = rowdata.Resize(o.hashes, min(keysAtOnce, w.NumGroups()-from))
 			for i := range o.hashes {
 				o.hashes[i] = flow.HashString(w.Key(from + i))
 			}
-			o.merged.Fetch(o.hashes)
+			o.merged.Prefetch(o.hashes)
 			for i, hash := range o.hashes {
 				o.merge(w.Key(from+i), hash, o.buffer.Accumulators(w, from+i))
 			}
 		}
 	}
 	end := int64(due) + 1
-	for i := range o.merged.Ends { // one element for each key
+	for i := range o.merged.NumGroups() {
 		accs := o.buffer.Accumulators(&o.merged, i)
 		o.writer.Add(o.merged.Key(i), accs, o.startOf(end)*microsPerMilli, end*microsPerMilli, int64(due)*microsPerMilli)
 	}

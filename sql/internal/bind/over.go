@@ -260,7 +260,7 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	case p.Settings.Batch:
 		spec.Time = logical.AtTheEnd
 	case in.Updating:
-		spec.Time, n.Updating = logical.ByChange, true
+		spec.Time, n.Updating = logical.OnEveryChange, true
 	case time == logical.Rowtime:
 		spec.Time = logical.ByWatermark
 	case time == logical.Proctime:
@@ -268,7 +268,7 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	case len(by) == 0:
 		return r, at(calls[0].Over, "OVER needs ORDER BY a time attribute")
 	default:
-		spec.Time, n.Updating = logical.ByChange, true
+		spec.Time, n.Updating = logical.OnEveryChange, true
 	}
 	if n.Updating { // a row may go when its window has ended
 		n.Windows = nil
@@ -280,7 +280,7 @@ func (p *pass) over(r rel, f *frame, calls []*ast.Call) (rel, error) {
 	first := len(in.Columns)
 	r.scope = r.scope.clone()
 	for i, c := range calls {
-		if spec.Time == logical.ByChange && f.preceding < 0 {
+		if spec.Time == logical.OnEveryChange && f.preceding < 0 {
 			specs[i].NeverRetracts()
 		}
 		n.State.Parameters += cmp.Or(specs[i].Spec.Name, specs[i].Text) + "\n"

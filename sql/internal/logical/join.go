@@ -237,7 +237,7 @@ func (p *Planner) WindowJoin(l, r *Node, leftKeys, rightKeys []int) *JoinTime {
 	}
 	paired := func(x, y int) bool {
 		for i, k := range leftKeys {
-			if l.copies(k, x) && r.copies(rightKeys[i], y) {
+			if l.sameColumn(k, x) && r.sameColumn(rightKeys[i], y) {
 				return true
 			}
 		}

@@ -65,14 +65,14 @@ func MapColumnSets(mapping []int, sets [][]int) (kept [][]int) {
 	return kept
 }
 
-// copies reports whether columns a and b of n are the same column, or are both copies of one column upstream,
+// sameColumn reports whether columns a and b of n are the same column, or are both copies of one column upstream,
 // as in SELECT x AS a, x AS b.
-func (n *Node) copies(a, b int) bool {
+func (n *Node) sameColumn(a, b int) bool {
 	if a == b {
 		return true
 	}
 	if n.Mapping == nil || n.Mapping[a] < 0 || n.Mapping[b] < 0 {
 		return false
 	}
-	return n.Inputs[0].copies(n.Mapping[a], n.Mapping[b])
+	return n.Inputs[0].sameColumn(n.Mapping[a], n.Mapping[b])
 }

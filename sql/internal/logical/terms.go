@@ -36,7 +36,7 @@ const (
 
 // When OVER emits a row, where MATCH_RECOGNIZE looks for the next match, and which row of a key a sink gets.
 const (
-	ByWatermark, ByArrival, ByChange, AtTheEnd = opspec.ByWatermark, opspec.ByArrival, opspec.OnEveryChange, opspec.AtTheEnd
-	PastLastRow, ToNextRow, ToFirst, ToLast    = opspec.PastLastRow, opspec.ToNextRow, opspec.ToFirst, opspec.ToLast
-	KeepNewest, KeepOldest, Refuse             = opspec.KeepNewest, opspec.KeepOldest, opspec.FailOnConflict
+	ByWatermark, ByArrival, OnEveryChange, AtTheEnd = opspec.ByWatermark, opspec.ByArrival, opspec.OnEveryChange, opspec.AtTheEnd
+	PastLastRow, ToNextRow, ToFirst, ToLast         = opspec.PastLastRow, opspec.ToNextRow, opspec.ToFirst, opspec.ToLast
+	KeepNewest, KeepOldest, Refuse                  = opspec.KeepNewest, opspec.KeepOldest, opspec.FailOnConflict
 )

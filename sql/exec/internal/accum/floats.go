@@ -34,6 +34,7 @@ type FloatFrames struct {
 
 // NewFloatFrames returns nil if no row ever leaves a frame, or if all aggregates are exact.
 func NewFloatFrames(spec *opspec.OverSpec, all *Aggregator) *FloatFrames {
+	// A spec gives its frame either as a Span, or as the distance Preceding, which is negative for UNBOUNDED PRECEDING.
 	unboundedPreceding := spec.Span == nil && spec.Preceding < 0 || spec.Span != nil && spec.Span.From.Unbounded
 	if unboundedPreceding {
 		return nil

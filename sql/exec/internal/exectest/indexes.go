@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/sql/exec/internal/rowstore"
 )
 
-// ScanUpTo sets rowstore.MaxScannedRows, the size above which the rows of a key are indexed, until the test ends.
-func ScanUpTo(t *testing.T, rows int) {
+// SetMaxScannedRows sets rowstore.MaxScannedRows, the size above which the rows of a key are indexed, until the
+// test ends.
+func SetMaxScannedRows(t *testing.T, rows int) {
 	before := rowstore.MaxScannedRows
 	rowstore.MaxScannedRows = rows
 	t.Cleanup(func() { rowstore.MaxScannedRows = before })
@@ -21,9 +22,9 @@ func ScanUpTo(t *testing.T, rows int) {
 func SameWithIndexes(t *testing.T, op func() operators.Operator, script []ot.Event, sameState bool) {
 	t.Helper()
 	for _, restoreEvery := range []int{len(script), 37} { // restore only at the end, and then often
-		ScanUpTo(t, math.MaxInt) // no key gets an index
+		SetMaxScannedRows(t, math.MaxInt) // no key gets an index
 		want, wantState := Play(t, op, script, restoreEvery)
-		ScanUpTo(t, 2) // nearly every key gets one
+		SetMaxScannedRows(t, 2) // nearly every key gets one
 		got, state := Play(t, op, script, restoreEvery)
 		if len(want) == 0 || !slices.Equal(got, want) {
 			t.Fatalf("restored every %d events: the changelog differs (%d changes, want %d)", restoreEvery, len(got), len(want))
@@ -43,7 +44,7 @@ func GrowsLinearly(t *testing.T, run func(t *testing.T, s ot.Setup, n int) (work
 			continue
 		}
 		s := ot.Setup{Disk: disk, Memory: 64 << 20, Start: 10_000}
-		ScanUpTo(t, 8)
+		SetMaxScannedRows(t, 8)
 		if small, large := run(t, s, 300), run(t, s, 2400); small == 0 || large > 12*small {
 			t.Errorf("disk=%v: the work is %d for 300 rows, and %d for 2400", disk, small, large)
 		}

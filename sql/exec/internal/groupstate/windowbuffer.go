@@ -60,20 +60,23 @@ func NewWindowBuffer(aggs *accum.Aggregator, timers *opstate.Timers, dueAt func(
 	return WindowBuffer{Words: aggs.Words, timers: timers, dueAt: dueAt, storedUntil: flow.MaxTime}
 }
 
-// Split divides rows into those for keyed state and those for the buffer. ends is the column that identifies the window
-// of each row. Windows that are due at or before the time late are never buffered.
-func (b *WindowBuffer) Split(ctx *operators.Context, ends []int64, rows []int32, late flow.Time) (forState, forBuffer []int32) {
+// Split divides rows into those for keyed state and those for the buffer. windowEnds is the column that identifies
+// the window of each row. Windows that are due at or before lateUntil are late, and are never buffered.
+func (b *WindowBuffer) Split(
+	ctx *operators.Context, windowEnds []int64, rows []int32, lateUntil flow.Time,
+) (forState, forBuffer []int32) {
 	if b.timers.Len() == 0 { // keyed state is empty
 		b.storedUntil = flow.MinTime
 	}
-	// A small batch means a slow stream, which does not start to use the buffer. But batches are also small while a job
-	// ramps up, so the size is ignored then, unless the row is traced: a trace shows only keyed state.
-	tooFewRows := len(b.Windows) == 0 && len(rows) < MinBufferedRows && (b.Traced || !ctx.RampingUp())
+	// A small batch means a slow stream, which does not start to use the buffer.
+	smallFirstBatch := len(b.Windows) == 0 && len(rows) < MinBufferedRows
+	tooFewRows := smallFirstBatch && !b.exemptsSmallBatch(ctx)
 	b.Traced = false
 	b.forState, b.forBuffer = b.forState[:0], b.forBuffer[:0]
 	for len(rows) > 0 {
-		n := rowdata.RunLength(ends, rows) // the next n rows have the same window
-		if due := b.dueAt(ends[rows[0]]); tooFewRows || due <= max(b.storedUntil, late) {
+		n := rowdata.RunLength(windowEnds, rows) // the next n rows have the same window
+		due := b.dueAt(windowEnds[rows[0]])
+		if tooFewRows || due <= max(b.storedUntil, lateUntil) {
 			b.forState = append(b.forState, rows[:n]...)
 			b.storedUntil = max(b.storedUntil, due)
 		} else {
@@ -84,17 +87,23 @@ func (b *WindowBuffer) Split(ctx *operators.Context, ends []int64, rows []int32,
 	return b.forState, b.forBuffer
 }
 
+// exemptsSmallBatch reports whether the current batch may start the buffer although it is small. While a job ramps up,
+// even a fast stream has small batches. A traced row is never exempt, because a trace shows only keyed state.
+func (b *WindowBuffer) exemptsSmallBatch(ctx *operators.Context) bool {
+	return !b.Traced && ctx.RampingUp()
+}
+
 // Find returns the accumulators of each key, in the window of the key's first row. It adds the missing groups. The
 // result is valid until the next call.
-func (b *WindowBuffer) Find(keys *rowdata.BatchKeys, ends []int64) []unsafe.Pointer {
+func (b *WindowBuffer) Find(keys *rowdata.BatchKeys, windowEnds []int64) []unsafe.Pointer {
 	b.groups = rowdata.Resize(b.groups, len(keys.Keys))
 	b.found = rowdata.Resize(b.found, len(keys.Keys))
-	end := ends[keys.FirstRow[0]]
+	end := windowEnds[keys.FirstRow[0]]
 	w := b.window(b.dueAt(end))
-	w.Fetch(keys.Hashes)
+	w.Prefetch(keys.Hashes)
 	for k, r := range keys.FirstRow {
-		if ends[r] != end {
-			end, w = ends[r], b.window(b.dueAt(ends[r]))
+		if windowEnds[r] != end {
+			end, w = windowEnds[r], b.window(b.dueAt(windowEnds[r]))
 		}
 		b.groups[k] = bufferedGroup{w, w.Group(keys.Keys[k], keys.Hashes[k], b.Words)}
 	}
@@ -118,7 +127,7 @@ func (b *WindowBuffer) window(due flow.Time) *BufferedWindow {
 	}
 	w := cmp.Or(b.free, &BufferedWindow{})
 	if b.free == nil && at > 0 && at == len(b.Windows) { // it will be about as large as the previous window
-		w.reserve(len(b.Windows[at-1].Ends), len(b.Windows[at-1].keys), b.Words)
+		w.reserve(b.Windows[at-1].NumGroups(), len(b.Windows[at-1].keys), b.Words)
 	}
 	w.Due = due
 	b.free = nil
@@ -131,7 +140,7 @@ func (b *WindowBuffer) window(due flow.Time) *BufferedWindow {
 func (b *WindowBuffer) Full(ctx *operators.Context) bool {
 	size, groups := 0, 0
 	for _, w := range b.Windows {
-		size, groups = size+len(w.keys)+8*len(w.accs), groups+len(w.Ends)
+		size, groups = size+len(w.keys)+8*len(w.accs), groups+w.NumGroups()
 	}
 	return size > maxBufferedBytes || len(b.Windows) > MaxBufferedWindows || ctx.State().NeedsTrim(groups)
 }
@@ -143,11 +152,12 @@ func (b *WindowBuffer) DropFirst() {
 	b.Windows = slices.Delete(b.Windows, 0, 1)
 }
 
-// Drain moves all groups to keyed state. It copies the accumulators of each to the memory that to returns.
-func (b *WindowBuffer) Drain(to func(due flow.Time, key string) unsafe.Pointer) {
+// Drain moves all groups to keyed state. It copies the accumulators of each to the memory that
+// storedGroup returns, which is that of the same group in keyed state.
+func (b *WindowBuffer) Drain(storedGroup func(due flow.Time, key string) unsafe.Pointer) {
 	for _, w := range b.Windows {
-		for i := range w.Ends {
-			copy(unsafe.Slice((*uint64)(to(w.Due, w.Key(i))), b.Words), w.accs[i*b.Words:])
+		for i := range w.NumGroups() {
+			copy(unsafe.Slice((*uint64)(storedGroup(w.Due, w.Key(i))), b.Words), w.accs[i*b.Words:])
 		}
 		b.storedUntil = w.Due
 	}
@@ -155,12 +165,14 @@ func (b *WindowBuffer) Drain(to func(due flow.Time, key string) unsafe.Pointer) 
 }
 
 // Waits reports for the metrics how many groups wait for a watermark, in keyed state and in the buffer together, and
-// when the next is due. A buffered window that is due before from is reported as due at from.
-func (b *WindowBuffer) Waits(from flow.Time) operators.Waits {
+// when the next is due. nextFiring is the earliest time at which the operator can emit, so no buffered window is
+// reported as due before it.
+func (b *WindowBuffer) Waits(nextFiring flow.Time) operators.Waits {
 	waits := opstate.WaitsOf("window", b.timers)
 	for _, w := range b.Windows {
-		waits.Next = min(waits.Next, max(from, w.Due).Add(1))
-		waits.Count += int64(len(w.Ends))
+		// Due is the last millisecond of a window. The metric shows the window's end, which is one later.
+		waits.Next = min(waits.Next, max(nextFiring, w.Due).Add(1))
+		waits.Count += int64(w.NumGroups())
 	}
 	return waits
 }
@@ -168,28 +180,31 @@ func (b *WindowBuffer) Waits(from flow.Time) operators.Waits {
 // BufferedWindow is a hash table of the groups of one window, or of one step of HOP. Groups are numbered in insertion
 // order.
 type BufferedWindow struct {
-	Due  flow.Time // when the window fires
-	keys []byte    // the packed keys, concatenated
-	Ends []uint32  // where each group's key ends in keys; its length is the number of groups
-	accs []uint64  // the accumulators of each group
+	Due        flow.Time // when the window fires
+	keys       []byte    // the packed keys, concatenated
+	keyOffsets []uint32  // for each group, the offset in keys just after its key
+	accs       []uint64  // the accumulators of each group
 	// slots is the hash table, with linear probing. The upper 32 bits of a slot are the lower 32 bits of a key's hash, and
 	// its lower 32 bits are the number of the key's group plus 1. A free slot is 0.
 	slots []uint64
-	sink  uint64 // keeps the reads of Fetch from being optimized away
+	sink  uint64 // keeps the reads of Prefetch from being optimized away
 }
+
+// NumGroups returns the number of groups.
+func (w *BufferedWindow) NumGroups() int { return len(w.keyOffsets) }
 
 // Key returns the packed key of a group. It shares the window's memory.
 func (w *BufferedWindow) Key(group int) string {
 	if group == 0 {
-		return rowdata.View(w.keys[:w.Ends[0]])
+		return rowdata.View(w.keys[:w.keyOffsets[0]])
 	}
-	return rowdata.View(w.keys[w.Ends[group-1]:w.Ends[group]])
+	return rowdata.View(w.keys[w.keyOffsets[group-1]:w.keyOffsets[group]])
 }
 
 // Group returns the number of a key's group. For a new key it adds a group with the given words of empty accumulators.
 func (w *BufferedWindow) Group(key string, hash uint64, words int) int {
-	if 4*len(w.Ends) >= 3*len(w.slots) { // three quarters full
-		w.reserve(len(w.Ends)+1, len(w.keys), words)
+	if 4*w.NumGroups() >= 3*len(w.slots) { // three quarters full
+		w.reserve(w.NumGroups()+1, len(w.keys), words)
 	}
 	mask := uint64(len(w.slots) - 1)
 	at := hash & mask
@@ -199,13 +214,13 @@ func (w *BufferedWindow) Group(key string, hash uint64, words int) int {
 		}
 	}
 	w.keys, w.accs = append(w.keys, key...), append(w.accs, make([]uint64, words)...)
-	w.Ends = append(w.Ends, uint32(len(w.keys)))
-	w.slots[at] = hash<<32 | uint64(len(w.Ends))
-	return len(w.Ends) - 1
+	w.keyOffsets = append(w.keyOffsets, uint32(len(w.keys)))
+	w.slots[at] = hash<<32 | uint64(w.NumGroups())
+	return w.NumGroups() - 1
 }
 
-// Fetch loads the slots of some keys into the processor's cache, so that the cache misses overlap.
-func (w *BufferedWindow) Fetch(hashes []uint64) {
+// Prefetch loads the slots of some keys into the processor's cache, so that the cache misses overlap.
+func (w *BufferedWindow) Prefetch(hashes []uint64) {
 	if len(w.slots) == 0 {
 		return
 	}
@@ -220,8 +235,8 @@ func (w *BufferedWindow) Fetch(hashes []uint64) {
 func (w *BufferedWindow) reserve(groups, bytes, words int) {
 	w.keys = slices.Grow(w.keys, bytes)
 	w.accs = slices.Grow(w.accs, groups*words)
-	w.Ends = slices.Grow(w.Ends, groups)
-	old, size := w.slots, max(16, 1<<bits.Len(uint((len(w.Ends)+groups)*5/4)))
+	w.keyOffsets = slices.Grow(w.keyOffsets, groups)
+	old, size := w.slots, max(16, 1<<bits.Len(uint((w.NumGroups()+groups)*5/4)))
 	if size <= len(old) {
 		return
 	}
@@ -241,9 +256,9 @@ func (w *BufferedWindow) reserve(groups, bytes, words int) {
 
 // Clear drops all groups, and keeps their memory unless that is far too large.
 func (w *BufferedWindow) Clear() {
-	if 16*len(w.Ends) < len(w.slots) {
+	if 16*w.NumGroups() < len(w.slots) {
 		*w = BufferedWindow{}
 	}
 	clear(w.slots)
-	w.keys, w.Ends, w.accs = w.keys[:0], w.Ends[:0], w.accs[:0]
+	w.keys, w.keyOffsets, w.accs = w.keys[:0], w.keyOffsets[:0], w.accs[:0]
 }

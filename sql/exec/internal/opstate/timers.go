@@ -44,11 +44,11 @@ type Timers struct {
 // inheritedBlocks are the timers of a subtask from before a rescale. They are restored as a whole, and the keys of
 // other subtasks are skipped when a block fires.
 type inheritedBlocks struct {
-	timers    *timeservice.Timers[string, struct{}]
-	groups    flow.KeyGroupRange // the key groups whose keys belong to this subtask
-	maxGroups int                // the maximum parallelism
-	width     int                // how many key groups the blocks have keys of, including other subtasks' groups
-	n         int                // an estimate of how many of their keys belong to this subtask
+	timers        *timeservice.Timers[string, struct{}]
+	ownedGroups   flow.KeyGroupRange // the key groups whose keys belong to this subtask
+	maxGroups     int                // the maximum parallelism
+	spannedGroups int                // how many key groups the blocks have keys of, including other subtasks' groups
+	keyCount      int                // an estimate of how many of their keys belong to this subtask
 }
 
 const (
@@ -185,7 +185,7 @@ func (ts *Timers) takeTimer(timers *timeservice.Timers[string, struct{}], old *i
 	for rest := timer.Key[blockHeaderBytes:]; rest != ""; {
 		size, w := rowdata.Uvarint(rest) // the length of the key, and the width of that length
 		key := rest[w : w+size]
-		if hash := flow.HashString(key); old == nil || old.groups.Contains(flow.KeyGroup(hash, old.maxGroups)) {
+		if hash := flow.HashString(key); old == nil || old.ownedGroups.Contains(flow.KeyGroup(hash, old.maxGroups)) {
 			ts.appendTaken(t, key, hash)
 		}
 		rest = rest[w+size:]
@@ -194,7 +194,7 @@ func (ts *Timers) takeTimer(timers *timeservice.Timers[string, struct{}], old *i
 		ts.keysInBlocks -= len(ts.keys) - had
 		return
 	}
-	old.n -= len(ts.keys) - had
+	old.keyCount -= len(ts.keys) - had
 	if timers.Len() == 0 {
 		timers.Clear() // frees their memory
 		ts.inherited = slices.DeleteFunc(ts.inherited, func(b inheritedBlocks) bool { return b.timers == timers })
@@ -233,7 +233,7 @@ func (ts *Timers) Len() int {
 		n += ts.service.Len()
 	}
 	for _, b := range ts.inherited {
-		n += max(b.n, 1) // an inherited service is never empty, whatever the estimate says
+		n += max(b.keyCount, 1) // an inherited service is never empty, whatever the estimate says
 	}
 	return n
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/timeservice"
 )
 
-// This file stores the Timers of a table in checkpoints, and restores them. Timers are only an index of the table, so a
+// This file stores the Timers of a table in checkpoints, and restores them. Timers are derived from the table, so a
 // restore can always rebuild them by reading all entries. A checkpoint stores them if its restore would not read the
 // table anyway, as with state on disk.
 //
@@ -21,11 +21,16 @@ import (
 // rescale cannot divide it. Instead each new subtask inherits the whole timer service of every old subtask that had
 // some of its keys, and skips the foreign keys as they fire. A Timers therefore consists of parts: its own service, and
 // the inherited ones.
+//
+// For example, one subtask has the key groups 0-127 and 1,000 keys, and is rescaled to two. The first new subtask
+// inherits the old service as a part that spans 128 key groups. It owns 0-63 of them, with an estimated 500 keys.
+//
+// In the names that are stored, a Timers is called an "index".
 
 // The name and the format of the section that a timerSnapshot writes. Timers in another format are rebuilt.
 const (
-	indexesState  = "indexes"
-	indexesFormat = "indexes2"
+	timersSection = "indexes"
+	timersFormat  = "indexes2"
 )
 
 // If returns the receiver if used is true, and otherwise nil. It lets an operator pass optional Timers to
@@ -37,15 +42,15 @@ func (a *Timers) If(used bool) *Timers {
 	return a
 }
 
-// RestoreTimers restores the Timers of a table, which are passed as indexes, and registers them for later snapshots.
-// Those that are nil are ignored. Where the checkpoint has no usable timers, it calls fill with each key of the table,
-// and fill must add the key's timers again.
+// RestoreTimers restores all Timers of a table, and registers them for later snapshots. It ignores those that are nil.
+// Where the checkpoint has no usable timers, it calls fill with each key of the table, and fill must add the key's
+// timers again.
 //
-// layout is any value that prints the settings which the times depend on, such as the size of a window. Timers that
-// were stored with another layout are rebuilt.
-func (t *Table[V]) RestoreTimers(ctx *operators.Context, layout any, fill func(key string, v *V), indexes ...*Timers) error {
+// layout stands for the operator's settings that determine the times, such as the size of a window. It may be any
+// value: its printed form is stored with the timers. If the stored text differs, the timers are rebuilt.
+func (t *Table[V]) RestoreTimers(ctx *operators.Context, layout any, fill func(key string, v *V), all ...*Timers) error {
 	snapshot := &timerSnapshot{ctx: ctx, layout: fmt.Sprint(layout)}
-	for i, a := range indexes {
+	for i, a := range all {
 		if a != nil {
 			snapshot.timers = append(snapshot.timers, a)
 			snapshot.layout = fmt.Sprint(snapshot.layout, " ", i) // which Timers are in use is part of the layout
@@ -54,9 +59,9 @@ func (t *Table[V]) RestoreTimers(ctx *operators.Context, layout any, fill func(k
 	if len(snapshot.timers) == 0 {
 		return nil
 	}
-	snapshot.parts = make([][]storedBlocks, len(snapshot.timers))
+	snapshot.parts = make([][]storedPart, len(snapshot.timers))
 	err := ctx.State().Derive(keyed.Derived{
-		Table: t.Name, Name: indexesState, Format: indexesFormat, Write: snapshot.write, Read: snapshot.read,
+		Table: t.Name, Name: timersSection, Format: timersFormat, Write: snapshot.write, Read: snapshot.read,
 	})
 	if err != nil || ctx.Restore == nil {
 		return err
@@ -83,7 +88,7 @@ func (t *Table[V]) RestoreTimers(ctx *operators.Context, layout any, fill func(k
 //	the layout, and the key groups of the subtask
 //	for each Timers that uses blocks:
 //	    the number of its newest block, and how many parts it has
-//	    for each part, the subtask's own first: the groups, width and n of storedBlocks
+//	    for each part, the subtask's own first: the ownedGroups, spannedGroups and keyCount of storedPart
 type timerSnapshot struct {
 	ctx    *operators.Context
 	timers []*Timers
@@ -91,38 +96,42 @@ type timerSnapshot struct {
 
 	// What read has found for the key groups of this subtask.
 	writers []flow.KeyGroupRange // the key groups of the old subtasks that have stored their timers
-	parts   [][]storedBlocks     // for each element of timers
+	parts   [][]storedPart       // for each element of timers
 }
 
-// storedBlocks describes one part of a Timers in a checkpoint.
-type storedBlocks struct {
-	name   string             // of the state that has its timers
-	groups flow.KeyGroupRange // the key groups for which the writer used the part
-	width  int                // how many key groups its blocks have keys of, including foreign ones
-	n      int                // the number of its keys in groups
-	own    bool               // it has exactly the keys of this subtask
+// storedPart describes one part of a Timers in a checkpoint.
+type storedPart struct {
+	name          string             // of the state that has its timers
+	ownedGroups   flow.KeyGroupRange // the key groups for which the writer used the part
+	spannedGroups int                // how many key groups its blocks have keys of, including foreign ones
+	keyCount      int                // the number of its keys in ownedGroups
+	isOwnService  bool               // it was the own service of a subtask with the same key groups as this one
 }
 
-// blocksName names one part of a Timers. The key groups of the writer distinguish it from the parts of other subtasks.
-func blocksName(index, part int, writer flow.KeyGroupRange) string {
-	return fmt.Sprintf("index %d.%d of %d-%d", index, part, writer.From, writer.To)
+// partName names one part of Timers number timersNumber. The key groups of the writer distinguish it from the parts
+// of other subtasks.
+func partName(timersNumber, part int, writer flow.KeyGroupRange) string {
+	return fmt.Sprintf("index %d.%d of %d-%d", timersNumber, part, writer.From, writer.To)
 }
 
 // write adds the timers to s, and returns the body of the section.
 func (x *timerSnapshot) write(s *state.Snapshot) []byte {
-	own := x.ctx.Groups
-	body := rowdata.AppendKeyGroups(rowdata.AppendText(nil, x.layout), own)
+	myGroups := x.ctx.Groups
+	body := rowdata.AppendKeyGroups(rowdata.AppendText(nil, x.layout), myGroups)
 	for i, a := range x.timers {
 		a.flushBuffer()
 		if a.byKey { // one timer for each key, and no blocks
 			x.keyTimers(i).Snapshot(s)
 			continue
 		}
-		parts := append([]inheritedBlocks{{timers: a.service, groups: own, width: own.Len(), n: a.keysInBlocks}}, a.inherited...)
+		ownPart := inheritedBlocks{timers: a.service, ownedGroups: myGroups, spannedGroups: myGroups.Len(), keyCount: a.keysInBlocks}
+		parts := append([]inheritedBlocks{ownPart}, a.inherited...)
 		body = rowdata.AppendInt(rowdata.AppendInt(body, int64(a.lastBlock)), int64(len(parts)))
 		for k, p := range parts {
-			x.blockTimers(blocksName(i, k, own), p.timers).Snapshot(s)
-			body = rowdata.AppendInt(rowdata.AppendInt(rowdata.AppendKeyGroups(body, p.groups), int64(p.width)), int64(p.n))
+			x.blockTimers(partName(i, k, myGroups), p.timers).Snapshot(s)
+			body = rowdata.AppendKeyGroups(body, p.ownedGroups)
+			body = rowdata.AppendInt(body, int64(p.spannedGroups))
+			body = rowdata.AppendInt(body, int64(p.keyCount))
 		}
 	}
 	return body
@@ -130,9 +139,9 @@ func (x *timerSnapshot) write(s *state.Snapshot) []byte {
 
 // read takes the section of one old subtask, and notes the parts that have keys of this one.
 func (x *timerSnapshot) read(body []byte) error {
-	d, own := rowdata.Decoder{Buf: body}, x.ctx.Groups
+	d, myGroups := rowdata.Decoder{Buf: body}, x.ctx.Groups
 	layout, writer := d.Text(), d.KeyGroups()
-	if layout != x.layout || writer.Intersect(own).Len() == 0 {
+	if layout != x.layout || writer.Intersect(myGroups).Len() == 0 {
 		return nil
 	}
 	x.writers = append(x.writers, writer)
@@ -142,10 +151,11 @@ func (x *timerSnapshot) read(body []byte) error {
 		}
 		a.lastBlock = max(a.lastBlock, uint64(d.Int()))
 		for k := range d.Count() {
-			p := storedBlocks{
-				name: blocksName(i, k, writer), groups: d.KeyGroups(), width: int(d.Int()), n: int(d.Int()), own: k == 0 && writer == own,
+			p := storedPart{
+				name: partName(i, k, writer), ownedGroups: d.KeyGroups(), spannedGroups: int(d.Int()), keyCount: int(d.Int()),
+				isOwnService: k == 0 && writer == myGroups,
 			}
-			if p.groups.Intersect(own).Len() > 0 {
+			if p.ownedGroups.Intersect(myGroups).Len() > 0 {
 				x.parts[i] = append(x.parts[i], p)
 			}
 		}
@@ -157,12 +167,14 @@ func (x *timerSnapshot) read(body []byte) error {
 // usable reports whether stored timers were found, and restoring them is cheaper than rebuilding them.
 func (x *timerSnapshot) usable() bool {
 	for _, parts := range x.parts {
-		var widths []int
+		var spans []int
 		for _, p := range parts {
-			widths = append(widths, p.width)
+			spans = append(spans, p.spannedGroups)
 		}
-		// Kept means that the parallelism is unchanged. After a rescale, the parts may have too many foreign keys.
-		if !x.ctx.Restore.Kept && !state.WorthInheriting(x.ctx.Groups, widths) {
+		// Restore.Kept says that the operator has kept its parallelism, so each subtask continues with its own state.
+		// After a rescale, the parts may have so many foreign keys that rebuilding is cheaper than skipping them.
+		rescaled := !x.ctx.Restore.Kept
+		if rescaled && !state.WorthInheriting(x.ctx.Groups, spans) {
 			return false
 		}
 	}
@@ -180,19 +192,19 @@ func (x *timerSnapshot) restore() error {
 		}
 		for _, p := range x.parts[i] {
 			timers := a.service
-			if !p.own {
+			if !p.isOwnService {
 				timers = newBlockTimers(ctx)
 			}
 			if err := x.blockTimers(p.name, timers).Restore(ctx.Restore); err != nil {
 				return err
 			}
-			common := p.groups.Intersect(ctx.Groups)
-			if p.own {
-				a.keysInBlocks = p.n
+			common := p.ownedGroups.Intersect(ctx.Groups)
+			if p.isOwnService {
+				a.keysInBlocks = p.keyCount
 			} else if timers.Len() > 0 {
 				a.inherited = append(a.inherited, inheritedBlocks{
-					timers: timers, groups: common, maxGroups: ctx.MaxParallelism, width: p.width,
-					n: p.n * common.Len() / p.groups.Len(), // assumes that keys are spread evenly over key groups
+					timers: timers, ownedGroups: common, maxGroups: ctx.MaxParallelism, spannedGroups: p.spannedGroups,
+					keyCount: p.keyCount * common.Len() / p.ownedGroups.Len(), // assumes that keys are spread evenly over key groups
 				})
 			}
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // Compare orders two rows by the columns of an ORDER BY. The result agrees with comparing their binary sort keys
-// (rowdata.SortKey).
+// (see rowdata.SortKeyEncoder).
 func (l *Layout) Compare(by []rowdata.Order, a, b Row) int {
 	l.Visits++ // counts work, for tests
 	for _, o := range by {
@@ -39,7 +39,7 @@ func (l *Layout) Compare(by []rowdata.Order, a, b Row) int {
 	return 0
 }
 
-// AbbreviatedKey is the first 24 bytes of a rowdata.SortKey, as big-endian words. If two differ, they compare as their
+// AbbreviatedKey is the first 24 bytes of a binary sort key, as big-endian words. If two differ, they compare as their
 // rows do.
 type AbbreviatedKey [3]uint64
 
