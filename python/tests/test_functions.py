@@ -20,6 +20,14 @@ def test_local(weir, program, tmp_path):
     check(program, weir.call("run", "--local", "-py", program, "--output", tmp_path / "out"))
 
 
+def test_a_primary_key_leaves_the_watermark_of_a_stream(weir, tmp_path):
+    program, keyed = HOME / "functions" / "stream_tables.py", tmp_path / "keyed.py"
+    text = program.read_text(encoding="utf-8")
+    assert text.count("    .build()") == 1
+    keyed.write_text(text.replace("    .build()", '    .primary_key("who").build()'), encoding="utf-8")
+    check(program, weir.call("run", "--local", "-py", keyed))
+
+
 @pytest.mark.parametrize("name", ["udf_module", "stream_word_count"])  # the others run on the client, or print on the node
 def test_on_a_cluster(weir, cluster, name, tmp_path):
     program = HOME / "functions" / f"{name}.py"

@@ -94,11 +94,13 @@ def _with_schema(env: StreamConversions, stream: DataStream, schema: Any) -> Tab
     definitions = schema._definitions(env._session)  # as in CREATE TABLE: one for each column, then WATERMARK, then PRIMARY KEY
     physical = {c.name: c.definition for c in schema._columns if c.kind == "physical"}  # their SQL types
     metadata = [c for c in schema._columns if c.kind == "metadata"]
-    if len(metadata) > 1 or any("'rowtime'" not in c.clause and c.name != "rowtime" for c in metadata):
+    if len(metadata) > 1 or not all(c.name == "rowtime" or "'rowtime'" in c.clause for c in metadata):
         raise ValueError("a stream has one metadata column: rowtime")
 
-    # schema._watermark is (column, expression), if there is one. watermark is the expression as SQL, cut out of the last definition.
-    watermark = schema._watermark and definitions[-1].removeprefix(f"WATERMARK FOR {quote(schema._watermark[0])} AS ").strip()
+    watermark = ""  # its expression, as SQL
+    if schema._watermark:
+        column, _ = schema._watermark
+        watermark = definitions[len(schema._columns)].removeprefix(f"WATERMARK FOR {quote(column)} AS ").strip()
     # WATERMARK FOR rowtime AS SOURCE_WATERMARK() keeps the stream's timestamps and watermarks. Any other is applied at the end.
     keeps_watermarks = bool(watermark) and _is_source_watermark(watermark) and [c.name for c in metadata] == [schema._watermark[0]]
     table = _fields_table(env, stream, physical, metadata[0].definition if metadata else "", keeps_watermarks)
