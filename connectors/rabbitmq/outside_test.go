@@ -128,7 +128,13 @@ func testBatchMode(t *testing.T, s *server) {
 	bounded := s.table(`'stream' = '` + log + `', 'scan.bounded.mode' = 'latest-offset', 'scan.prefetch-count' = '10'`)
 	st.Equal(t, st.Select(t, batch+bounded, "COUNT(DISTINCT v)", "t"), "50")
 	queue := s.table(`'queue' = '` + s.queue(t, "classic", nil) + `'`)
-	for _, from := range []string{"(SELECT * FROM t LIMIT 2)", "(SELECT MAX(v) AS v FROM t)", "(SELECT v FROM t EXCEPT SELECT 'a')"} {
+	for _, from := range []string{
+		"(SELECT * FROM t LIMIT 2)",
+		"(SELECT MAX(v) AS v FROM t)",
+		"(SELECT v FROM t EXCEPT SELECT 'a')",
+		"(SELECT v FROM (SELECT v, ROW_NUMBER() OVER (PARTITION BY v ORDER BY v) AS n FROM t) WHERE n = 1)",
+		"(SELECT MAX(v) OVER (PARTITION BY v) AS v FROM t)",
+	} {
 		_, err := st.TrySelect(t, batch+queue, "v", from)
 		st.Fails(t, err, "a queue has no end")
 	}

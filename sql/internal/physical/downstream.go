@@ -17,18 +17,23 @@ type downstream struct {
 	seesOrder bool
 }
 
-// downstreamOfInputs returns the summary for the inputs of n: that of n itself, d, extended by the operator of n.
+// downstreamOfInputs returns the summary for the inputs of n. d is the summary of n, and the result adds n's operator.
 func (p *Plan) downstreamOfInputs(n *logical.Node, d downstream) downstream {
-	// Besides sorts and aggregations, a join, a Top-N or a set operation waits if it was planned to emit only final rows
-	// (AtEnd). It is not counted if it runs as a spilling batch operator, or if a bug fix has given it a new UID
-	// (Revised). Counting those would make protectQueue fail jobs that earlier releases ran.
-	emitsAtEnd := n.State.AtEnd && !p.of(n).batch && !n.State.Revised
 	return downstream{
 		allLimited:        d.allLimited || n.Limit > 0,
-		waitsForEnd:       d.waitsForEnd || n.Sort() != nil || n.Kind.IsAggregate() || emitsAtEnd,
+		waitsForEnd:       d.waitsForEnd || p.waitsForEnd(n),
 		seesEachWatermark: d.seesEachWatermark || observesWatermarks(n, d.seesOrder),
 		seesOrder:         d.seesOrder || !ignoresOrder(n),
 	}
+}
+
+// waitsForEnd reports whether n, in batch mode, holds rows back until its input ends. protectQueue refuses to read a
+// message queue upstream of such an operator.
+func (p *Plan) waitsForEnd(n *logical.Node) bool {
+	// A streaming join with State.AtEnd holds its unmatched rows back. A hash join does not count, because it emits its
+	// probe rows as they arrive.
+	holdsUnmatched := n.State.AtEnd && !p.of(n).batch
+	return n.Kind.IsAggregate() || emitsOnlyAtEnd(n) || holdsUnmatched
 }
 
 // merge combines the summaries of two operators that read the same node.
