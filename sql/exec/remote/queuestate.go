@@ -87,9 +87,12 @@ func (p *Queue) restoredInputWatermark() (flow.Time, error) {
 		}
 		return nil
 	})
+	if oldest == flow.MaxTime { // nothing was restored
+		return flow.MinTime, err
+	}
 	rescaled := !p.Ctx.Restore.Kept
-	if oldest == flow.MaxTime || p.Keys == nil && rescaled { // without keys, a rescaled subtask has another input
-		oldest = flow.MinTime
+	if p.Keys == nil && rescaled { // without keys, a rescaled subtask has another input
+		return flow.MinTime, err
 	}
 	return oldest, err
 }
