@@ -236,9 +236,15 @@ func TestUnalignedBarriersPassAFullQueue(t *testing.T) {
 	wait.Until(t, "two more checkpoints", func() bool { last := x.Status().Last; return last.Completed && last.ID > before+1 })
 	x.Cancel()
 	<-x.Done()
+	last := x.Status().Last.ID
 	x.Close()
+	out.rollBack(last) // the barrier may also have passed results on their way to the sink, which the restore delivers again
 	t.Setenv(worker.FakeHangEnv, "")
-	got := finish(t, script, tables{rows: 5000, out: out}, local.Config{CheckpointDir: dir, Restore: "latest", Parallelism: 2})
+	found, err := filepath.Glob(filepath.Join(dir, "*", last.String()))
+	if err != nil || len(found) != 1 {
+		t.Fatal(found, err)
+	}
+	got := finish(t, script, tables{rows: 5000, out: out}, local.Config{Restore: found[0], Parallelism: 2})
 	expectBuiltIn(t, got, script, tables{rows: 5000})
 }
 

@@ -130,13 +130,24 @@ func (t table) Write(w plan.Write) (*plan.Sink, error) {
 
 // output has the rows that are left of all changes so far.
 type output struct {
-	// mu guards counts and byKey.
+	// mu guards all fields.
 	mu     sync.Mutex
 	counts map[string]int
 	byKey  map[types.Value]string
+	// countsAt has a copy of counts for each checkpoint, from the time of the sink's snapshot.
+	countsAt map[flow.CheckpointID]map[string]int
 }
 
-func newOutput() *output { return &output{counts: map[string]int{}, byKey: map[types.Value]string{}} }
+func newOutput() *output {
+	return &output{counts: map[string]int{}, byKey: map[types.Value]string{}, countsAt: map[flow.CheckpointID]map[string]int{}}
+}
+
+// rollBack undoes what a single sink without a key has written after its snapshot for a checkpoint.
+func (o *output) rollBack(id flow.CheckpointID) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.counts = o.countsAt[id]
+}
 
 func (o *output) rows() []string {
 	o.mu.Lock()
@@ -185,7 +196,13 @@ func (s *sink) Write(b *column.Batch, _ flow.Time) error {
 	return nil
 }
 
-func (s *sink) Flush() error                                      { return nil }
-func (s *sink) Prepare(flow.CheckpointID, bool) ([][]byte, error) { return nil, nil }
-func (s *sink) Snapshot() ([][]byte, error)                       { return nil, nil }
-func (s *sink) Close() error                                      { return nil }
+func (s *sink) Prepare(id flow.CheckpointID, _ bool) ([][]byte, error) {
+	s.out.mu.Lock()
+	defer s.out.mu.Unlock()
+	s.out.countsAt[id] = maps.Clone(s.out.counts)
+	return nil, nil
+}
+
+func (s *sink) Flush() error                { return nil }
+func (s *sink) Snapshot() ([][]byte, error) { return nil, nil }
+func (s *sink) Close() error                { return nil }
