@@ -112,6 +112,11 @@ type ReaderContext struct {
 	// RequestCheckpoint asks for a checkpoint before the interval has elapsed. Call it from Poll if the reader cannot
 	// continue without one. The job's minimum pause between checkpoints still applies. It is nil outside of a job.
 	RequestCheckpoint func()
+	// HoldCheckpoint keeps checkpoints out of a run of records that belong together, such as a transaction. Call it from
+	// Poll, with true at the start of the run and false at its end. In between the reader is polled as usual, and a
+	// barrier waits, as does a stop that ends the input. It reports whether one is waiting: Poll should then return as
+	// soon as it has called it with false. The reader must bound the wait. It is nil outside of a job.
+	HoldCheckpoint func(hold bool) (waiting bool)
 	// Await orders splits across readers. Call it from Poll: it reports whether a completed checkpoint includes the end
 	// of the split named earlier. If it returns false, return Idle; Poll is called again when the answer changes. Until
 	// then, split holds back the watermark and is not marked idle.

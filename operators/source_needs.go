@@ -14,6 +14,8 @@ type ReaderNeeds struct {
 	coveredBy  flow.CheckpointID // the first barrier after the request; 0 before it
 	waiting    map[string]string // the awaited split, by the split that waits
 	ended      map[string]bool
+	held       bool // see HoldCheckpoint of connectors.ReaderContext
+	delayed    bool // a barrier or the end of input waits until held is false
 }
 
 // Needs implements SourceHead.
@@ -40,7 +42,13 @@ func (n *ReaderNeeds) Ended(split string) {
 
 func (n *ReaderNeeds) requestCheckpoint() { n.checkpoint, n.coveredBy = true, 0 }
 
+func (n *ReaderNeeds) holdCheckpoint(hold bool) (waiting bool) {
+	n.held = hold
+	return n.delayed
+}
+
 func (n *ReaderNeeds) barrier(id flow.CheckpointID) {
+	n.delayed = false
 	if n.checkpoint && n.coveredBy == 0 {
 		n.coveredBy = id
 	}

@@ -80,7 +80,15 @@ func (t *TaskRunner) Trigger(b flow.Barrier) {
 		t.host.Decline(t.trigger, fmt.Sprintf("%v overtook it", b))
 	}
 	t.trigger, t.triggered = b, true
+	if t.sourceHolds() {
+		t.source.Needs().delayed = true
+	}
 	t.Resume()
+}
+
+// sourceHolds reports whether the source is within a run of records that no barrier may divide.
+func (t *TaskRunner) sourceHolds() bool {
+	return t.source != nil && t.phase == Running && t.source.Needs().held
 }
 
 // Abort says that checkpoint id will not be completed.

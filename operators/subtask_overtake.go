@@ -189,7 +189,7 @@ func (t *TaskRunner) SnapshotDue(id flow.CheckpointID, in QueuedInput) bool {
 	case id <= t.unaligned.passed || !t.gate.expects(id):
 		return false
 	case t.source != nil:
-		return id >= t.sent
+		return id >= t.sent && !t.sourceHolds()
 	}
 	for lane := range t.lanes {
 		if t.gate.holds(lane, id) {

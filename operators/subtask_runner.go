@@ -110,6 +110,7 @@ type TaskRunner struct {
 	finishStep int
 	trigger    flow.Barrier // for sources: barrier to be sent next
 	triggered  bool
+	ending     bool              // for sources: EndInput waits for the reader
 	sent       flow.CheckpointID // newest checkpoint triggered here
 
 	last      flow.Barrier      // newest Stop or Final barrier passed
@@ -276,7 +277,7 @@ func (t *TaskRunner) next() work {
 		return workReplay
 	case t.phase == Finishing:
 		return workFinish
-	case t.triggered:
+	case t.triggered && !t.sourceHolds():
 		return workBarrier
 	}
 	return workNone
@@ -453,7 +454,9 @@ func (t *TaskRunner) advance() bool {
 // EndInput ends a source as if its input had come to its end: all windows and timers fire. A subtask without a source ends
 // when its inputs have.
 func (t *TaskRunner) EndInput() {
-	if t.source != nil && t.phase == Running {
+	if t.sourceHolds() {
+		t.ending, t.source.Needs().delayed = true, true
+	} else if t.source != nil && t.phase == Running {
 		t.end()
 		t.Resume()
 	}
@@ -503,7 +506,7 @@ func (t *TaskRunner) Poll(max int) (next flow.Time) {
 	}
 	t.debloat.start()
 	next, ended := t.source.Poll(max)
-	if ended {
+	if ended || t.ending && !t.sourceHolds() {
 		t.end()
 		t.Resume()
 	}

@@ -199,6 +199,7 @@ func (s *Source[T]) openReader(ctx *Context, rejects Next[connectors.Reject]) (e
 		BeforeCheckpoint: func(flush func() error) { s.flushes = append(s.flushes, flush) },
 
 		RequestCheckpoint: s.needs.requestCheckpoint,
+		HoldCheckpoint:    s.needs.holdCheckpoint,
 		Await:             s.needs.await,
 	})
 	if a, ok := s.reader.(connectors.Acknowledged); ok && s.hears == nil {
