@@ -1,0 +1,134 @@
+package database
+
+import (
+	"context"
+	"errors"
+
+	"github.com/weirstream/weir/connectors"
+	"github.com/weirstream/weir/flow"
+)
+
+// CaptureConfig configures Capture. The server needs the settings and privileges that ChangesConfig lists.
+type CaptureConfig struct {
+	Server Server
+	// Tables lists tables to capture. They must exist when the job first starts.
+	Tables []TableName
+	// Filter selects further tables, also those that are created later. It is not asked about system schemas, partitions,
+	// the table weir_commits, and the working tables of online schema change tools. Any goroutine may call it.
+	Filter func(TableName) bool
+	// Slot and Publication are as in ChangesConfig. Tables are added to the publication only if it has the slot's name.
+	Slot, Publication string
+	// SkipSnapshot omits the rows that exist when the job first starts.
+	SkipSnapshot bool
+}
+
+// TableSchema describes a table at one point of a stream of events. It is never modified.
+type TableSchema struct {
+	TableName
+	// ID stays the same when the table is renamed. A table that is dropped and created again has another.
+	ID      uint64
+	Columns []ColumnSchema
+	// Key has the indexes in Columns of the primary key, or of PostgreSQL's replica identity index, in the key's order.
+	// It is empty for a table without a key, which may have equal rows.
+	Key     []int  `json:",omitempty"`
+	Comment string `json:",omitempty"`
+}
+
+// ColumnSchema describes a column of a captured table.
+type ColumnSchema struct {
+	// ID stays the same when the column is renamed or gets another type. It is never used for another column of the table.
+	ID   int
+	Name string
+	// Type is as in ColumnInfo: "numeric(8,2)", "timestamp(3) with time zone", "integer[]". A domain has its base type.
+	Type    string
+	NotNull bool `json:",omitempty"`
+	// Default is the expression of the column's default in the server's SQL, or empty.
+	Default string `json:",omitempty"`
+	// Initial is for a column that was added while its table was captured. It is the value that the column has in the
+	// rows emitted before then, in the form of Event.Values.
+	Initial *string `json:",omitempty"`
+	Comment string  `json:",omitempty"`
+}
+
+// EventKind says what an Event reports. Later releases may add kinds, which a consumer may ignore.
+type EventKind uint8
+
+const (
+	// EventSchema precedes the first row of a table, and the first row after a change of its name, columns or key.
+	// Event.Previous is nil for a new table. After a restore each table is announced again, with Previous equal to Table.
+	EventSchema EventKind = iota + 1
+	// EventRead is a row of a snapshot.
+	EventRead
+	// EventInsert is a new row.
+	EventInsert
+	// EventUpdate replaces a row. If its key has changed, Event.Before has the old one.
+	EventUpdate
+	// EventDelete removes the row Event.Before.
+	EventDelete
+	// EventTruncate removes all rows of the table.
+	EventTruncate
+	// EventReload voids all rows of the table, because a new snapshot follows. It reports a change whose rows the log does
+	// not list, such as a rewritten column, another key, or a dropped partition. It precedes that change's EventSchema.
+	EventReload
+	// EventDrop says that the table was dropped, or is no longer selected. It is the table's last event.
+	EventDrop
+	// EventSnapshotEnd follows the last EventRead of a snapshot of the table.
+	EventSnapshotEnd
+	// EventConsistent says that all snapshots are read, and that the log is replayed up to their end. From here to the next
+	// new table or EventReload, each checkpoint has the tables as they were after one transaction. It has no Table.
+	EventConsistent
+)
+
+// Event is a row, or a change of a table.
+//
+// The rows of a table with a key are applied by that key. Before EventConsistent, changes that a snapshot has already
+// seen are replayed, so an update or a delete may find no row. In a table without a key, each event is applied once:
+// an update or a delete removes one row that equals Before.
+type Event struct {
+	Kind EventKind
+	// Table is the schema that the rows have. All events between two EventSchema of a table share one pointer.
+	Table *TableSchema
+	// Previous is the schema that an EventSchema replaces. Compare their columns by ID.
+	Previous *TableSchema
+	// Values is the new row, with a value for each column in the form of Change.Values. It is always complete.
+	Values []*string
+	// Before is the old row of a delete, and of an update that changes the key. Only its key is certain to be set, except
+	// in a table without a key. Other updates have it if the server logs whole rows (REPLICA IDENTITY FULL).
+	Before []*string
+	// Replaces says that a row with the key of Values may have been emitted before. If it is false, the key is new.
+	Replaces bool
+	// Time is the commit time of a change that the log reports, and otherwise 0.
+	Time flow.Time
+}
+
+// Capture returns an unbounded source of many tables of one PostgreSQL database, which it reads through one replication
+// slot. It emits their schemas, snapshots and changes as one ordered stream, from one subtask.
+//
+// A job that restores a checkpoint continues with the event after it. Checkpoints wait for the end of a transaction, as
+// with Changes.
+func Capture(c CaptureConfig) connectors.Source[Event] { return &captureSource{c} }
+
+type captureSource struct{ CaptureConfig }
+
+var errUnfinished = errors.New("database: Capture is not available yet")
+
+func (s *captureSource) Check() error                               { return errUnfinished }
+func (s *captureSource) Bounded() bool                              { return false }
+func (s *captureSource) Enumerator() (connectors.Enumerator, error) { return nil, errUnfinished }
+func (s *captureSource) Reader(connectors.ReaderContext) (connectors.Reader[Event], error) {
+	return nil, errUnfinished
+}
+
+// CapturePlan is what Capture would read if it started now.
+type CapturePlan struct {
+	// Tables are the selected tables in the order of their names, including those with problems.
+	Tables []*TableSchema
+	// Problems would make a job without state fail. Each says what to do, with the statement if there is one.
+	Problems []error
+}
+
+// DescribeCapture checks the server, the user's privileges and the selected tables. It changes nothing on the server.
+// Its error says that the configuration is invalid, or that the server could not be asked.
+func DescribeCapture(ctx context.Context, c CaptureConfig) (CapturePlan, error) {
+	return CapturePlan{}, errUnfinished
+}

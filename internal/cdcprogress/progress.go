@@ -1,0 +1,43 @@
+package cdcprogress
+
+import "encoding/json"
+
+// Progress describes the output of a source up to one checkpoint.
+type Progress struct {
+	// Filling says that a snapshot is still to be read, or that the log has not been replayed to the end of one. The
+	// source requests a checkpoint when that is over.
+	Filling bool `json:"filling,omitempty"`
+	// InTransaction says that the checkpoint has a part of a transaction that was too large to wait for. The source
+	// requests a checkpoint at its end.
+	InTransaction bool `json:"inTransaction,omitempty"`
+	// Pending names the tables whose snapshots are not read to their end, as schema.table. The first is being read.
+	Pending []string `json:"pending,omitempty"`
+	// Rows counts the rows that snapshots have read since the source was last complete. EstimatedRows is the server's
+	// estimate of their total, or 0.
+	Rows          int64 `json:"rows,omitempty"`
+	EstimatedRows int64 `json:"estimatedRows,omitempty"`
+	// LSN is the position in PostgreSQL's log before which all commits were emitted.
+	LSN uint64 `json:"lsn,omitempty"`
+	// Committed is the commit time of the last transaction that was emitted, in milliseconds since 1970; 0 for none.
+	Committed int64 `json:"committed,omitempty"`
+	// Stalled is the error after which the source is trying to connect again. It is empty while the source is connected.
+	Stalled string `json:"stalled,omitempty"`
+}
+
+// Complete reports whether the output is the state of the database after one of its transactions.
+func (p Progress) Complete() bool { return !p.Filling && !p.InTransaction }
+
+// State is embedded in the JSON state of a split.
+type State struct {
+	Progress *Progress `json:"cdcProgress,omitempty"`
+}
+
+// Of reads the progress from the state of a split, which may be one that no reader has opened yet. It reports false for
+// the splits of other sources, and for those of earlier releases.
+func Of(state []byte) (Progress, bool) {
+	var s State
+	if json.Unmarshal(state, &s) != nil || s.Progress == nil {
+		return Progress{}, false
+	}
+	return *s.Progress, true
+}
