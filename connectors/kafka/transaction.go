@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"strings"
 	"sync"
 	"time"
 
@@ -248,19 +247,4 @@ func (c *coordinator) abort(ctx context.Context, id string) error {
 		}
 		return kerr.ErrorForCode(resp.ErrorCode)
 	})
-}
-
-// open lists the transactions of a prefix that are under way.
-func (c *coordinator) open(ctx context.Context, prefix string) ([]string, error) {
-	listed, err := c.admin().ListTransactions(ctx, nil, []string{"Ongoing"})
-	if err != nil {
-		return nil, err
-	}
-	var ids []string
-	for _, t := range listed.Sorted() {
-		if t.State == "Ongoing" && strings.HasPrefix(t.TxnID, prefix) {
-			ids = append(ids, t.TxnID)
-		}
-	}
-	return ids, nil
 }
