@@ -247,7 +247,7 @@ func (j *job) worthPreloading() bool {
 
 // stateBytes is the size of the files from which the subtasks of v restore.
 func stateBytes(m *checkpoint.Manifest, v *jobgraph.Vertex) (n int64) {
-	uids := v.UIDs()
+	uids := v.StateUIDs()
 	for i := range m.Vertices {
 		if old := &m.Vertices[i]; slices.ContainsFunc(old.UIDs, func(uid string) bool { return slices.Contains(uids, uid) }) {
 			for _, t := range old.Subtasks {

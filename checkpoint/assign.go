@@ -122,13 +122,13 @@ func Assign(m *Manifest, at string, g *jobgraph.JobGraph, held map[string]Held, 
 		}
 	}
 	for _, v := range g.Vertices {
-		if k := keep(v, from[v.ID], at); k != nil {
+		added := slices.DeleteFunc(v.StateUIDs(), func(uid string) bool { return m.Operator(uid) != nil })
+		a.Added = append(a.Added, added...)
+		if len(added) > 0 && g.Coordination != nil {
+			// Earlier releases did not list the inner operators of a jar's chains, so any file may have their state.
+			a.Files[v.ID] = allFiles(m, at)
+		} else if k := keep(v, from[v.ID], at); k != nil {
 			a.kept[v.ID] = k
-		}
-		for _, uid := range v.UIDs() {
-			if m.Operator(uid) == nil {
-				a.Added = append(a.Added, uid)
-			}
 		}
 	}
 	if len(a.Dropped) > 0 && !allowNonRestored {
@@ -144,7 +144,7 @@ func Assign(m *Manifest, at string, g *jobgraph.JobGraph, held map[string]Held, 
 func vertexOf(g *jobgraph.JobGraph) map[string]*jobgraph.Vertex {
 	of := map[string]*jobgraph.Vertex{}
 	for _, v := range g.Vertices {
-		for _, uid := range v.UIDs() {
+		for _, uid := range v.StateUIDs() {
 			of[uid] = v
 		}
 	}
@@ -156,6 +156,13 @@ func filesOf(v *VertexState, at string) (files []string) {
 		if t.File != "" {
 			files = append(files, Locate(at, t.File))
 		}
+	}
+	return files
+}
+
+func allFiles(m *Manifest, at string) (files []string) {
+	for i := range m.Vertices {
+		files = append(files, filesOf(&m.Vertices[i], at)...)
 	}
 	return files
 }

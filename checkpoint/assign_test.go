@@ -149,6 +149,27 @@ func TestAssignFindsStateByOperator(t *testing.T) {
 }
 
 // TestPart: a subtask that goes on as it was opens its own file, and those that have more than their writers need.
+// A manifest lists inner operators, unless an earlier release has written it.
+func TestAssignFollowsInnerOperators(t *testing.T) {
+	s := NewMemory(nil)
+	listed, unlisted := checkpointOf(t, s, graph("src,list/1", "count/1")), checkpointOf(t, NewMemory(nil), graph("src/1", "count/1"))
+	g := graph("src/1", "count/1")
+	g.Coordination = new(jobgraph.Coordination)
+	if _, err := listed.Assign(s, g, false); err == nil || !strings.Contains(err.Error(), `state of "list"`) {
+		t.Errorf("without the operator: %v", err)
+	}
+	g.Vertices[1].Inner = []string{"list"}
+	for _, f := range []*Found{listed, unlisted} {
+		a, err := Assign(f.Manifest, f.At, g, nil, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if stayed, moved := a.Part(flow.SubtaskID{}), a.Part(flow.SubtaskID{Vertex: 1}); !stayed.Kept || moved.Kept || len(moved.Files) != 2 {
+			t.Errorf("from %v: %+v and %+v", f.Manifest.Vertices[0].UIDs, stayed, moved)
+		}
+	}
+}
+
 func TestPart(t *testing.T) {
 	old := graph("count,list/3")
 	f := checkpointOf(t, NewMemory(nil), old)

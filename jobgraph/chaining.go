@@ -46,6 +46,8 @@ type Vertex struct {
 	Group          string
 	// Steps are the chain in topological order, without Exits: those depend on the subtask.
 	Steps []operators.Step
+	// Inner has Node.Inner of all steps.
+	Inner []string
 	// Source is set when the head is a source.
 	Source *Source
 	// In and Out are indexes into JobGraph.Edges, in a fixed order.
@@ -64,6 +66,9 @@ func (v *Vertex) UIDs() []string {
 	}
 	return u
 }
+
+// StateUIDs are those under which the vertex stores state: UIDs, and then Inner.
+func (v *Vertex) StateUIDs() []string { return append(v.UIDs(), v.Inner...) }
 
 // JobEdge leads from an output of a vertex' step to an input of another vertex' head.
 type JobEdge struct {
@@ -154,11 +159,11 @@ func (c *chainer) chain() *JobGraph {
 			v := j.Vertices[c.vertex[e.From]]
 			s.Inputs = []operators.Link{{From: c.step[e.From], Output: e.Output, Input: e.Input}}
 			c.vertex[i], c.step[i] = v.ID, len(v.Steps)
-			v.Steps, v.Commits = append(v.Steps, s), v.Commits || n.Kind == kindSink
+			v.Steps, v.Inner, v.Commits = append(v.Steps, s), append(v.Inner, n.Inner...), v.Commits || n.Kind == kindSink
 			continue
 		}
 		v := &Vertex{ID: flow.VertexID(len(j.Vertices)), Parallelism: n.Parallelism, MaxParallelism: n.MaxParallelism, Group: n.Group, Source: n.Source}
-		v.Steps, v.Collects, v.Commits = []operators.Step{s}, n.Collects, n.Kind == kindSink
+		v.Steps, v.Inner, v.Collects, v.Commits = []operators.Step{s}, slices.Clone(n.Inner), n.Collects, n.Kind == kindSink
 		c.vertex[i] = v.ID
 		j.Vertices = append(j.Vertices, v)
 	}

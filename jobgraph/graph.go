@@ -41,6 +41,8 @@ type Node struct {
 	Kind string // map, filter, window …; the default name
 	Name string // for people; unique names read better but are not required
 	UID  string // for state; unique
+	// Inner are the UIDs of further operators that run inside this one, and store their state under their own UIDs.
+	Inner []string
 	// Parallelism is the number of subtasks; 0 is the job's default.
 	Parallelism int
 	// Fixed says that Options.Override must leave Parallelism as it is.
