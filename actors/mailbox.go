@@ -36,6 +36,7 @@ type Mailbox struct {
 	lanes     []lane
 	next      int // lane to look at first
 	frames    int // in all lanes that are not held
+	paused    int // how many of the first lanes give no frames for now, held or not
 	suspended bool
 	scheduled atomic.Int32
 	wakes     atomic.Uint32
@@ -347,13 +348,16 @@ func (m *Mailbox) popFrame() *flow.Frame {
 		return nil
 	}
 	for range m.lanes {
-		l := &m.lanes[m.next]
+		l, paused := &m.lanes[m.next], m.next < m.paused
 		if m.next++; m.next == len(m.lanes) {
 			m.next = 0
 		}
-		if l.n > 0 && !l.held {
+		if l.n > 0 && !l.held && !paused {
 			return m.take(l)
 		}
+	}
+	if m.paused > 0 {
+		return nil
 	}
 	panic("mailbox: frames are counted that are in no lane")
 }

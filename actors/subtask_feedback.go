@@ -29,6 +29,14 @@ func (s *subtask) channels() []*channel {
 	return slices.Concat(s.outbox.channels, s.loop.channels)
 }
 
+// PauseLanes stops taking frames from the first n lanes, and resumes the others. The runner calls it while the head of a
+// feedback edge has enough input: see operators/subtask_rounds.go.
+func (s *subtask) PauseLanes(n int) {
+	s.mailbox.mu.Lock()
+	defer s.mailbox.mu.Unlock()
+	s.mailbox.paused = n
+}
+
 // feedbackEdge implements operators.FeedbackShipper.
 type feedbackEdge struct{ *edge }
 

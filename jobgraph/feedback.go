@@ -13,6 +13,8 @@ type Feedback struct {
 	// Input is the operator's input for the edge. It follows all other inputs.
 	Input  int
 	Record Record
+	// Streaming says that the operator works while its input arrives, which therefore need not end.
+	Streaming bool
 }
 
 // addFeedback adds the feedback edges, after all others.
@@ -39,7 +41,7 @@ func (g *Graph) checkFeedback() error {
 		if g.Staged {
 			errs = append(errs, fmt.Errorf("%s is an iteration, whose subtasks must run at the same time: use pipelined shuffles", n.Name))
 		}
-		if source := g.unboundedSourceOf(i); source != nil {
+		if source := g.unboundedSourceOf(i); source != nil && !n.Feedback.Streaming {
 			errs = append(errs, fmt.Errorf("%s is an iteration, which begins at the end of its input, and %s never ends: bound it",
 				n.Name, source.Name))
 		}

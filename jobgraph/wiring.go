@@ -36,8 +36,9 @@ type WiringNode struct {
 	Revision       Revision      `json:"revision,omitempty"`
 	Collects       []int         `json:"collects,omitempty"`
 	// FeedbackInput is Feedback.Input, which is never 0; 0 for no feedback.
-	FeedbackInput int    `json:"feedbackInput,omitempty"`
-	Unbounded     string `json:"unbounded,omitempty"`
+	FeedbackInput     int    `json:"feedbackInput,omitempty"`
+	FeedbackStreaming bool   `json:"feedbackStreaming,omitempty"`
+	Unbounded         string `json:"unbounded,omitempty"`
 }
 
 // WiringSource is a Source, and how its enumerator deals out splits.
@@ -71,7 +72,7 @@ func (g *Graph) Wiring() (*Wiring, error) {
 			Revision: n.Revision, Collects: n.Collects, Unbounded: n.Unbounded,
 		}
 		if n.Feedback != nil {
-			wn.FeedbackInput = n.Feedback.Input
+			wn.FeedbackInput, wn.FeedbackStreaming = n.Feedback.Input, n.Feedback.Streaming
 		}
 		if n.Source != nil {
 			e, err := n.Source.Enumerator()
@@ -104,7 +105,7 @@ func (w *Wiring) Graph(enumerator func(uid string, a connectors.Assignment) (con
 			Revision: n.Revision, Collects: n.Collects, Unbounded: n.Unbounded,
 		}
 		if n.FeedbackInput > 0 {
-			node.Feedback = &Feedback{Input: n.FeedbackInput}
+			node.Feedback = &Feedback{Input: n.FeedbackInput, Streaming: n.FeedbackStreaming}
 		}
 		if s := n.Source; s != nil {
 			node.Source = &Source{Bounded: s.Bounded, Enumerator: func() (connectors.Enumerator, error) { return enumerator(n.UID, s.Assignment) }}

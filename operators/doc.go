@@ -25,6 +25,7 @@
 //  7. subtask_overtake.go, subtask_inflight.go, subtask_replay.go: unaligned checkpoints.
 //  8. probe.go, source_insight.go: time and dropped records per operator, and the progress of sources.
 //  9. subtask_batch.go: operators that collect an input to its end. subtask_feedback.go: iterations.
+//     subtask_rounds.go: operators that use a feedback edge while their input arrives.
 //
 // The operators can then be read independently:
 //

@@ -182,6 +182,8 @@ type limitedLane struct {
 	origin Limiter // nil until a frame has come
 	told   channelLimit
 	used   bool
+	// unlimited marks a lane whose operator bounds the data in flight itself.
+	unlimited bool
 }
 
 func newDebloater(c *Debloat, clock timeservice.Clock, lanes int) *debloater {
@@ -253,6 +255,9 @@ func (d *debloater) consumed(f *flow.Frame, rows int) {
 
 // limitOf is the limit of a lane. One that has no share of the budget keeps the limit with which it began.
 func (d *debloater) limitOf(l *limitedLane) channelLimit {
+	if l.unlimited {
+		return channelLimit{0, MaxChannelFrames}
+	}
 	if l.used || d.disabled || len(d.lanes) <= fewLanes {
 		return d.limit
 	}
@@ -370,7 +375,11 @@ func (t *TaskRunner) Measure(now int64) {
 }
 
 // Starved tells buffer debloating that the subtask could take input and has none.
-func (t *TaskRunner) Starved() { t.debloat.stop() }
+func (t *TaskRunner) Starved() {
+	if !t.waitsForRound() {
+		t.debloat.stop()
+	}
+}
 
 // LaneFrames is how many frames may be in flight on each lane at present.
 func (t *TaskRunner) LaneFrames() int {

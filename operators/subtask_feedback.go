@@ -67,6 +67,7 @@ const (
 	loopWait loopTurn = iota
 	loopSend
 	loopBarrier
+	loopWatermark
 	loopWork
 	loopEnd
 )
@@ -83,6 +84,10 @@ func (t *TaskRunner) nextLoopTurn() loopTurn {
 		return loopWait
 	case l.head.Unsent():
 		return loopSend
+	case t.rounds != nil && paused:
+		return t.nextRoundsTurn(b.Checkpoint)
+	case t.rounds != nil:
+		return t.nextRoundsTurn(0)
 	case paused:
 		return loopBarrier
 	case t.phase != Running || l.ended || slices.Contains(t.gate.ended[:l.inputs], false):
@@ -106,10 +111,16 @@ func (t *TaskRunner) Iterate() {
 	case loopBarrier:
 		l.barrier = t.gate.barrier.Checkpoint
 		l.broadcast(t.gate.barrier)
+	case loopWatermark:
+		t.rounds.sent = t.rounds.next
+		l.broadcast(t.rounds.sent)
 	case loopWork:
 		l.head.Work()
 		t.state.trim()
-		t.pause()
+		t.pauseIfSaturated()
+		if t.rounds == nil { // the work of a round grows with its input, so buffer debloating counts it
+			t.pause()
+		}
 	case loopEnd:
 		l.ended = true
 		l.broadcast(flow.EndOfInput{})

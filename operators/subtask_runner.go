@@ -127,6 +127,7 @@ type TaskRunner struct {
 	debloat *debloater
 	standby *standby
 	loop    *feedbackLoop // nil unless the head is an Iterator
+	rounds  *roundsLoop   // nil unless it is a streamingIterator
 
 	laneEdges     []int
 	unaligned     overtaker
@@ -169,6 +170,7 @@ func NewTaskRunner(spec TaskSpec, host Host) (*TaskRunner, error) {
 		from = flow.MinTime
 	}
 	t.gate = NewGate(len(spec.Lanes), from)
+	t.openRounds(from)
 	if spec.Standby {
 		t.standby = &standby{}
 		spec.Context.standby = t.standby
@@ -340,9 +342,12 @@ func (t *TaskRunner) consume() bool {
 	f := t.frame
 	switch e := f.Element.(type) {
 	case flow.Batch:
-		if !t.begun {
+		if !t.begun && !t.carriesRounds(f.Lane) {
 			t.begun = true
 			t.gate.Active(f.Lane)
+			if t.rounds != nil {
+				t.rounds.inputs.Active(f.Lane)
+			}
 			t.count(t.lanes[f.Lane], e)
 		}
 		marks := e.Watermarks()
@@ -387,6 +392,7 @@ func (t *TaskRunner) consume() bool {
 	t.frame = nil
 	t.debloat.consumed(f, t.rows)
 	t.noteInput(f)
+	t.pauseIfSaturated()
 	f.Origin.Recycle(f)
 	if t.unaligned.parked != nil {
 		t.unpark()
@@ -426,6 +432,9 @@ func (t *TaskRunner) follow(lane int, b flow.Batch) {
 }
 
 func (t *TaskRunner) laneWatermark(lane int, w flow.Watermark) {
+	if t.rounds != nil && !t.carriesRounds(lane) {
+		t.rounds.inputs.Set(lane, w.Time, w.Idle)
+	}
 	if merged, changed := t.gate.Advance(lane, w); changed {
 		t.inputWatermark(merged)
 	}
@@ -535,6 +544,9 @@ func (t *TaskRunner) Rest() (open bool) {
 // pause keeps the time just spent out of the measured rate, because it does not grow with the input. A wait for the outputs that
 // follows still counts.
 func (t *TaskRunner) pause() {
+	if t.waitsForRound() {
+		return
+	}
 	if t.debloat.stop(); t.debloat != nil && t.host.Full() {
 		t.debloat.start()
 	}
