@@ -35,6 +35,7 @@ const (
 // binlogFollower captures tables of MySQL or MariaDB by reading the binary log as a replica does.
 type binlogFollower struct {
 	*follower
+	*selection
 	pool       *sql.DB
 	config     *mysql.Config
 	single     tableName // the table, unless there is a pattern
@@ -72,6 +73,9 @@ func (f *binlogFollower) session(ctx context.Context) (err error) {
 		return err
 	}
 	f.here = binlogPlace{f.at.File, f.at.LSN}
+	if err := f.savePosition(ctx); err != nil {
+		return err
+	}
 	return f.read(ctx, f.here, f.gtids, f.handle)
 }
 
@@ -318,6 +322,11 @@ func (f *binlogFollower) handle(ctx context.Context, e *replication.BinlogEvent)
 		if !f.txn.open && f.gtids == nil {
 			return f.commit(ctx)
 		}
+	case *replication.HeartbeatEvent: // the log may end with events that belong to no transaction
+		if h := f.at.Horizon; h != nil && !f.txn.open && !(binlogPlace{f.here.File, uint64(e.Header.LogPos)}).before(*h) {
+			f.at.Horizon = &binlogPlace{}
+			return f.save(ctx)
+		}
 	case *replication.GenericEvent:
 		if e.Header.EventType == replication.XA_PREPARE_LOG_EVENT && len(x.Data) > 0 && x.Data[0] == 0 { // else it commits in one phase
 			f.rememberPrepared()
@@ -345,8 +354,24 @@ func (f *binlogFollower) commit(ctx context.Context) error {
 		f.at.GTIDs = new(f.gtids.String())
 	}
 	f.txn, f.at.File, f.at.LSN = binlogTransaction{}, f.here.File, f.here.Offset
-	if err := f.save(ctx); err != nil || !f.at.snapshotDue() {
+	if err := f.savePosition(ctx); err != nil || !f.at.snapshotDue() {
 		return err
 	}
 	return errNewSession
+}
+
+// savePosition is save between two transactions.
+func (f *binlogFollower) savePosition(ctx context.Context) error {
+	err := f.findHorizon(ctx, func(ctx context.Context) (binlogPlace, error) {
+		end, _, err := f.end(ctx)
+		return end, err
+	})
+	if err != nil {
+		return err
+	}
+	return f.save(ctx)
+}
+
+func (f *binlogFollower) sendGap(ctx context.Context, table tableName, what string) error {
+	return f.send(ctx, f.gap(f.selection, table, what))
 }

@@ -77,7 +77,7 @@ func (f *binlogFollower) describe(ctx context.Context, name tableName) (*mysqlTa
 		}
 		return nil, err
 	}
-	t := &mysqlTable{rowOrigin: rowOrigin{tableName: name}}
+	t := &mysqlTable{rowOrigin: rowOrigin{tableName: name, of: f.selection}}
 	var err error
 	ask := func(columns, view, order string, add func(row []*string)) {
 		if err == nil {
@@ -230,7 +230,7 @@ func (f *binlogFollower) reconcile(ctx context.Context) error {
 				captured.Hidden = new(f.at.Hidden)
 			}
 			f.at.capture(id, captured.withSizesOf(t.all))
-			f.scheduleFirst(id, t.order)
+			f.scheduleFirst(f.selection, id, t.order)
 		default:
 			if err := f.assume(ctx, t.tableName); err != nil {
 				return err

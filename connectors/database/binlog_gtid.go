@@ -108,7 +108,7 @@ func (f *binlogFollower) begin(ctx context.Context) error {
 			captured.Described, captured.Hidden = end, &t.hidden
 		}
 		f.at.capture(f.id(t.tableName), captured)
-		f.scheduleFirst(f.id(t.tableName), t.order)
+		f.scheduleFirst(f.selection, f.id(t.tableName), t.order)
 	}
 	switch {
 	case f.Start.GTIDs != "" && !f.hasGTIDs:
@@ -143,7 +143,7 @@ func (f *binlogFollower) resume(ctx context.Context) (err error) {
 		return err
 	}
 	f.ctx.Log.Info("resuming on another server", "server_id", f.serverID, "previous", f.at.ServerID, "gtids", *f.at.GTIDs)
-	f.at.ServerID, f.at.File, f.at.LSN = f.serverID, "", 0
+	f.at.ServerID, f.at.File, f.at.LSN, f.at.Horizon = f.serverID, "", 0, nil
 	for _, id := range f.at.capturedIDs() {
 		t := *f.at.Captured[id]
 		t.Described = binlogPlace{}

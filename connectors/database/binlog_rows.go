@@ -38,7 +38,7 @@ func (f *binlogFollower) rows(ctx context.Context, h *replication.EventHeader, e
 		if err != nil {
 			return err
 		}
-		d = &rowDecoder{rowOrigin{name, columns.encodings()}, f.id(name), e.TableID, columns}
+		d = &rowDecoder{rowOrigin{tableName: name, encodings: columns.encodings(), of: f.selection}, f.id(name), e.TableID, columns}
 		f.decoders[d.id] = d
 	}
 	return f.sendRows(ctx, d, e, flow.Time(h.Timestamp)*1000)
@@ -90,13 +90,14 @@ func (f *binlogFollower) columnsOf(ctx context.Context, m *replication.TableMapE
 
 // sendRows emits the changes of an event. An update has the old and the new version of each row.
 func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replication.RowsEvent, at flow.Time) error {
-	kind := rowUpdated
+	f.at.Committed = at
+	kind := EventUpdate
 	if e.Type() == replication.EnumRowsEventTypeDelete {
-		kind = rowDeleted
+		kind = EventDelete
 	} else if e.Type() == replication.EnumRowsEventTypeInsert {
-		kind = rowInserted
+		kind = EventInsert
 	}
-	updates := kind == rowUpdated
+	updates := kind == EventUpdate
 	var old []*string
 	for i, values := range e.Rows {
 		row, err := f.decodeRow(ctx, d, e.Table, values)
@@ -108,7 +109,7 @@ func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replica
 			continue
 		}
 		if updates && !sameKey(old, row, f.keyAt) {
-			err = f.sendChange(ctx, d, old, rowDeleted, at)
+			err = f.sendChange(ctx, d, old, EventDelete, at)
 		}
 		if err == nil {
 			err = f.sendChange(ctx, d, row, kind, at)
@@ -120,7 +121,7 @@ func (f *binlogFollower) sendRows(ctx context.Context, d *rowDecoder, e *replica
 	return nil
 }
 
-func (f *binlogFollower) sendChange(ctx context.Context, d *rowDecoder, row []*string, kind rowKind, at flow.Time) error {
+func (f *binlogFollower) sendChange(ctx context.Context, d *rowDecoder, row []*string, kind EventKind, at flow.Time) error {
 	if f.txn.revocable {
 		f.txn.touch(d.id, rowKey(row, f.keyAt))
 	}

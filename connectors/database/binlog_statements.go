@@ -227,7 +227,7 @@ func (f *binlogFollower) noteRewrites(name tableName, c tableChange, before layo
 		switch {
 		case !captured(change.from) && !captured(change.to):
 		case !strings.EqualFold(change.from, change.to), change.generated, converts(before, after, change.to):
-			f.scheduleAgain(snapshot{Table: f.id(name)}, cmp.Or(change.from, change.to))
+			f.scheduleAgain(f.selection, snapshot{Table: f.id(name)}, cmp.Or(change.from, change.to))
 			return
 		default:
 			f.ctx.Log.Warn("a captured column was redefined: if that has truncated its values outside of strict mode, existing rows keep "+

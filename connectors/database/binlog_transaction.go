@@ -148,14 +148,14 @@ func (f *binlogFollower) repairRow(ctx context.Context, t *mysqlTable, key []str
 		return err
 	}
 	if len(rows) > 0 && slices.Equal(rowKey(rows[0], f.keyAt), key) { // the collation may find a key in another case
-		return f.sendRow(ctx, &t.rowOrigin, rows[0], rowUpdated, 0)
+		return f.sendRow(ctx, &t.rowOrigin, rows[0], EventUpdate, 0)
 	}
 	row := make([]*string, len(f.columns))
 	for i, at := range f.keyAt {
 		row[at] = &key[i]
 	}
-	if err := f.sendRow(ctx, &t.rowOrigin, row, rowDeleted, 0); err != nil || len(rows) == 0 {
+	if err := f.sendRow(ctx, &t.rowOrigin, row, EventDelete, 0); err != nil || len(rows) == 0 {
 		return err
 	}
-	return f.sendRow(ctx, &t.rowOrigin, rows[0], rowUpdated, 0)
+	return f.sendRow(ctx, &t.rowOrigin, rows[0], EventUpdate, 0)
 }

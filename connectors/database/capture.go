@@ -1,8 +1,9 @@
 package database
 
 import (
-	"context"
+	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/weirstream/weir/connectors"
 	"github.com/weirstream/weir/flow"
@@ -101,7 +102,7 @@ type Event struct {
 	Time flow.Time
 }
 
-// Capture returns an unbounded source of many tables of one PostgreSQL database, which it reads through one replication
+// Capture returns an unbounded source of many tables of one PostgreSQL database (version 12 or later), which it reads through one replication
 // slot. It emits their schemas, snapshots and changes as one ordered stream, from one subtask.
 //
 // A job that restores a checkpoint continues with the event after it. Checkpoints wait for the end of a transaction, as
@@ -110,25 +111,53 @@ func Capture(c CaptureConfig) connectors.Source[Event] { return &captureSource{c
 
 type captureSource struct{ CaptureConfig }
 
-var errUnfinished = errors.New("database: Capture is not available yet")
+var errNothingSelected = errors.New("no table is selected: check the names or the filter, and the database")
 
-func (s *captureSource) Check() error                               { return errUnfinished }
-func (s *captureSource) Bounded() bool                              { return false }
-func (s *captureSource) Enumerator() (connectors.Enumerator, error) { return nil, errUnfinished }
-func (s *captureSource) Reader(connectors.ReaderContext) (connectors.Reader[Event], error) {
-	return nil, errUnfinished
+func (c *CaptureConfig) check() error {
+	switch err := c.Server.check(); {
+	case err != nil:
+		return err
+	case c.Server.isMySQL():
+		return errors.New("database: Capture reads only PostgreSQL; read tables of MySQL with Changes")
+	case len(c.Tables) == 0 && c.Filter == nil:
+		return errors.New("database: Capture needs Tables or Filter")
+	case !slotName.MatchString(c.Slot):
+		return errSlotName(c.Slot)
+	}
+	return nil
 }
 
-// CapturePlan is what Capture would read if it started now.
-type CapturePlan struct {
-	// Tables are the selected tables in the order of their names, including those with problems.
-	Tables []*TableSchema
-	// Problems would make a job without state fail. Each says what to do, with the statement if there is one.
-	Problems []error
+func (c *CaptureConfig) reader() *changeReader {
+	return &changeReader{
+		Server: c.Server, Slot: c.Slot, Publication: cmp.Or(c.Publication, c.Slot),
+		selections: []*selection{{capture: c, SkipSnapshot: c.SkipSnapshot}},
+	}
 }
 
-// DescribeCapture checks the server, the user's privileges and the selected tables. It changes nothing on the server.
-// Its error says that the configuration is invalid, or that the server could not be asked.
-func DescribeCapture(ctx context.Context, c CaptureConfig) (CapturePlan, error) {
-	return CapturePlan{}, errUnfinished
+// missing returns an error for each listed table that was not found.
+func (c *CaptureConfig) missing(found []*pgTable) (all []error) {
+	for _, name := range c.Tables {
+		if !slices.ContainsFunc(found, func(t *pgTable) bool { return t.tableName == tableName(name) }) {
+			all = append(all, errMissingTable(tableName(name).String()))
+		}
+	}
+	return all
+}
+
+func (s *captureSource) Check() error { return s.check() }
+
+func (s *captureSource) Bounded() bool { return false }
+
+func (s *captureSource) Enumerator() (connectors.Enumerator, error) {
+	return logEnumerator(s.Slot, s.SkipSnapshot), nil
+}
+
+func (s *captureSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Event], error) {
+	return newLogReader(ctx, s.reader(), func(e *event, _ bool, record *Event) bool {
+		*record = Event{Kind: e.kind, Previous: e.previous, Values: e.row, Before: e.before, Replaces: e.replaces, Time: e.time}
+		if e.from != nil {
+			record.Table = e.from.schema
+		}
+		return e.kind != 0
+	}), nil
 }

@@ -2,16 +2,11 @@ package database
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"regexp"
-	"sync/atomic"
 
 	"github.com/weirstream/weir/connectors"
-	"github.com/weirstream/weir/connectors/kit"
 	"github.com/weirstream/weir/flow"
 )
 
@@ -30,7 +25,8 @@ type ChangesConfig struct {
 	Columns []string
 	// Key lists the columns of the primary key, or in PostgreSQL those of the replica identity index.
 	Key []string
-	// Slot names the replication slot of PostgreSQL, which is created if it is missing. Each source needs its own.
+	// Slot names the replication slot of PostgreSQL, which is created if it is missing. Each source needs its own;
+	// see SharedChanges and Capture for several tables in one.
 	// The server retains its log from the last completed checkpoint on, until the slot is dropped.
 	Slot string
 	// Publication names the publication of PostgreSQL, and defaults to Slot. It is created if it is missing, which
@@ -79,12 +75,17 @@ type Encoding struct {
 // It does not lock the table.
 //
 // Applying the changes by key and in order reproduces the table. A row may briefly return to an older version,
-// because changes made during a snapshot are replayed after it, and so is a transaction that a failure interrupted.
+// because changes made during a snapshot are replayed after it. The source requests a checkpoint when that is over.
 // A change that the log reports without its rows, such as TRUNCATE, is passed to ReaderContext.Reject.
+//
+// A checkpoint waits for the end of a transaction, for up to a million rows or a minute. If it divides a transaction of
+// MySQL, a restored job reads that again from its start.
 //
 // A job without state requests a checkpoint as soon as it has its position in the log, and emits nothing until that
 // has completed. A restart would otherwise begin at a later position, and miss the deletes of rows already emitted.
-func Changes(c ChangesConfig) connectors.Source[Change] {
+func Changes(c ChangesConfig) connectors.Source[Change] { return newChangeSource(c) }
+
+func newChangeSource(c ChangesConfig) *changeSource {
 	c.Publication = cmp.Or(c.Publication, c.Slot)
 	c.SkipSnapshot = c.SkipSnapshot || c.Start != BinlogStart{}
 	return &changeSource{c}
@@ -94,12 +95,16 @@ type changeSource struct{ ChangesConfig }
 
 var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
 
+func errSlotName(name string) error {
+	return fmt.Errorf("database: invalid slot name %q: use 1 to 63 lower-case letters, digits and underscores", name)
+}
+
 func (s *changeSource) Check() error {
 	switch {
-	case (s.Table != "") == s.byPattern() || len(s.Key) == 0:
+	case (s.Table != "") == (s.Tables != TablePattern{}) || len(s.Key) == 0:
 		return errors.New("database: Changes needs Key, and either Table or Tables")
 	case !s.Server.isMySQL() && !slotName.MatchString(s.Slot):
-		return fmt.Errorf("database: invalid slot name %q: use 1 to 63 lower-case letters, digits and underscores", s.Slot)
+		return errSlotName(s.Slot)
 	case !s.Server.isMySQL() && s.Start != BinlogStart{}:
 		return errors.New("database: Start is a position in the binary log of MySQL; PostgreSQL starts at its replication slot")
 	case s.Start != BinlogStart{} && s.Start.GTIDs == "" && s.Start.File == "":
@@ -109,138 +114,29 @@ func (s *changeSource) Check() error {
 	return cmp.Or(err, s.Server.check())
 }
 
-func (c *ChangesConfig) byPattern() bool { return c.Tables != TablePattern{} }
-
-// name identifies the selected tables in messages and in the position.
-func (c *ChangesConfig) name() string { return cmp.Or(c.Table, c.Tables.Schema+"."+c.Tables.Table) }
-
 func (s *changeSource) Bounded() bool { return false }
 
 func (s *changeSource) Enumerator() (connectors.Enumerator, error) {
-	first := logPosition{singleTable: singleTable{Copied: s.SkipSnapshot}}
-	return connectors.Fixed(connectors.Eager, []connectors.Split{{ID: s.name(), State: first.encode(), Watermark: flow.MinTime}}), nil
+	return logEnumerator((&selection{Table: s.Table, Tables: s.Tables}).name(), s.SkipSnapshot), nil
 }
 
 func (s *changeSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[Change], error) {
-	ctx.Log = cmp.Or(ctx.Log, slog.New(slog.DiscardHandler)).With("connector", "cdc") // so marked, local SQL jobs print it
-	r := &changeReader{ChangesConfig: &s.ChangesConfig, ctx: ctx}
-	if ctx.Acknowledge != nil {
-		ctx.Acknowledge(r)
-	}
-	return r, nil
-}
-
-type changeReader struct {
-	*ChangesConfig
-	ctx connectors.ReaderContext
-	// durable is the LSN of the last completed checkpoint. The server may discard its log up to there.
-	durable atomic.Uint64
-	// unsaved is set from when the first position is known until a completed checkpoint has it.
-	unsaved atomic.Bool
-}
-
-// Completed implements connectors.Acknowledged.
-func (r *changeReader) Completed(_ flow.CheckpointID, splits []connectors.Split) {
-	var at struct {
-		LSN       uint64
-		Selection string
-	}
-	if len(splits) == 0 || json.Unmarshal(splits[0].State, &at) != nil {
-		return
-	}
-	if r.durable.Store(at.LSN); at.Selection != "" && r.unsaved.Swap(false) {
-		r.ctx.Wake()
-	}
-}
-
-func (r *changeReader) Close() error { return nil }
-
-func (r *changeReader) Open(s connectors.Split) (connectors.SplitReader[Change], error) {
-	at := &logPosition{}
-	if err := json.Unmarshal(s.State, at); err != nil {
-		return nil, fmt.Errorf("database: cannot decode the state of split %s: %w", s.ID, err)
-	}
-	f, err := newFollower(r, s.ID, at)
+	selected, err := newSelection(&s.ChangesConfig)
 	if err != nil {
 		return nil, err
 	}
-	if !r.Server.isMySQL() && r.ctx.CheckpointInterval == 0 {
-		r.ctx.Log.Warn("the job takes no checkpoints, so its replication slot never advances and the server keeps all of its log: "+
-			"set execution.checkpointing.interval, and drop the slot when it is no longer needed", "slot", r.Slot)
+	r := &changeReader{Server: s.Server, Slot: s.Slot, Publication: s.Publication, selections: []*selection{selected}}
+	return newLogReader(ctx, r, toChange), nil
+}
+
+// toChange is the converter of Changes.
+func toChange(e *event, restored bool, c *Change) bool {
+	if e.row == nil {
+		return false
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	// Ends with an error, at the latest when Close cancels ctx.
-	go func() { f.queue.close(kit.Guard(func() error { return f.run(ctx) })) }()
-	return &changeSplit{changeReader: r, queue: f.queue, keyAt: f.keyAt, at: at, restored: at.LSN != 0 || at.Selection != "", stop: stop}, nil
-}
-
-// changeSplit passes the events of a follower to the subtask.
-type changeSplit struct {
-	*changeReader
-	queue *changeQueue
-	keyAt []int
-	stop  context.CancelFunc
-
-	batch  []event // taken from the queue
-	next   int     // index in batch
-	change Change
-
-	restored bool // an earlier attempt may have emitted rows beyond the position
-	at       *logPosition
-	copied   []*string // the last row of the snapshot in progress, if it is newer than at
-}
-
-func (s *changeSplit) Poll(most int, emit func(*Change, flow.Time)) (connectors.Status, flow.Time, error) {
-	for range most {
-		if s.unsaved.Load() {
-			return connectors.Idle, flow.MaxTime, nil
-		}
-		if s.next == len(s.batch) {
-			var err error
-			s.batch, err = s.queue.take(s.batch)
-			if s.next = 0; len(s.batch) == 0 {
-				return connectors.Idle, flow.MaxTime, err
-			}
-		}
-		e := &s.batch[s.next]
-		if s.next++; e.row != nil {
-			s.change = Change{
-				Deleted: e.kind == rowDeleted, Replaces: e.kind == rowUpdated || e.kind == rowCopied && s.restored,
-				Values: e.row[:len(s.Columns)], Time: e.time,
-				Encodings: e.from.encodings, Schema: e.from.Schema, Table: e.from.Name,
-			}
-			if emit(&s.change, cmp.Or(e.time, flow.MinTime)); e.kind == rowCopied {
-				s.copied = e.row
-			}
-		}
-		if e.at != nil {
-			s.advance(e.at)
-		}
-		if e.gap != nil {
-			return connectors.More, flow.MinTime, s.ctx.Reject(*e.gap)
-		}
+	*c = Change{
+		Deleted: e.kind == EventDelete, Replaces: e.kind == EventUpdate || e.kind == EventRead && restored,
+		Values: e.row[:e.from.of.width], Time: e.time, Encodings: e.from.encodings, Schema: e.from.Schema, Table: e.from.Name,
 	}
-	return connectors.More, flow.MinTime, nil
-}
-
-func (s *changeSplit) advance(to *logPosition) {
-	if s.at.Selection == "" && s.at.LSN == 0 && s.ctx.Acknowledge != nil && s.ctx.RequestCheckpoint != nil {
-		s.unsaved.Store(true)
-		s.ctx.RequestCheckpoint()
-	}
-	s.at, s.copied = to, nil
-}
-
-func (s *changeSplit) Position() []byte {
-	at := *s.at
-	if s.copied != nil {
-		at.copiedUpTo(rowKey(s.copied, s.keyAt))
-	}
-	return at.encode()
-}
-
-func (s *changeSplit) Close() error {
-	s.stop()
-	<-s.queue.closed // the follower has released its connections
-	return nil
+	return true
 }

@@ -58,9 +58,14 @@ var (
 	workingTable = regexp.MustCompile(`^_.+_(gho|ghc|ghk|del|new|old|chkpnt)$`)
 )
 
+// isAuxiliary reports whether a table serves Weir's sinks or an online schema change.
+func isAuxiliary(n tableName) bool {
+	return n.Name == "weir_commits" || workingTable.MatchString(n.Name)
+}
+
 // matches also accepts a name that equals its pattern, for tables that have special characters in their names.
 func (m *tableMatcher) matches(n tableName) bool {
-	if n.Schema != m.Schema && systemSchema.MatchString(n.Schema) || n.Name == "weir_commits" || workingTable.MatchString(n.Name) {
+	if n.Schema != m.Schema && systemSchema.MatchString(n.Schema) || isAuxiliary(n) {
 		return false
 	}
 	return (n.Name == m.Table || m.matchesName(m.table, n.Name)) && m.matchesSchema(n.Schema)

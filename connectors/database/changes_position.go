@@ -6,9 +6,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/weirstream/weir/flow"
+	"github.com/weirstream/weir/internal/cdcprogress"
 )
 
-// logPosition is the state of the only split of Changes. It always lies between two transactions.
+// logPosition is the state of the only split of a source that reads a log.
 //
 // Copies share their maps and slices, so these are replaced and never modified.
 type logPosition struct {
@@ -18,16 +21,62 @@ type logPosition struct {
 	ServerID uint32 `json:"server,omitempty"`
 	// GTIDs is the set of MySQL transactions that were read. It takes precedence over File, and is nil if unknown.
 	GTIDs *string `json:"gtids,omitempty"`
+	// Within is set if a part of the next transaction of PostgreSQL was emitted.
+	Within *partialTransaction `json:"within,omitempty"`
+	// Committed is the time of the last transaction.
+	Committed flow.Time `json:"committed,omitempty"`
 
 	// Selection is the name or pattern by which Captured was listed. It is empty until the first listing.
 	Selection string                    `json:"selection,omitempty"`
 	Captured  map[string]*capturedTable `json:"captured,omitempty"`
+	// Members has the IDs of the members of SharedChanges whose tables were listed.
+	Members []string `json:"members,omitempty"`
+	// Catalog is a digest of the catalog from which Capture has taken the definitions of Captured.
+	Catalog string `json:"catalog,omitempty"`
 	// Snapshots lists the snapshots still to be read. Only the first may be in progress.
 	Snapshots []snapshot `json:"snapshots,omitempty"`
 	// Prepared has the rows that were emitted for each XA transaction of MySQL whose outcome is still open.
 	Prepared map[string]touchedRows `json:"prepared,omitempty"`
 
+	replay
 	singleTable
+	cdcprogress.State // only in checkpoints
+}
+
+// partialTransaction counts the messages of a transaction that were emitted, by the OIDs of their relations.
+type partialTransaction struct {
+	Commit   uint64         `json:"commit"` // the LSN of its commit record
+	Messages map[uint64]int `json:"messages"`
+}
+
+// replay is set while the output is no state that the database has had.
+type replay struct {
+	// Behind says that rows were read from the tables, or found missing there, ahead of the log. That ends when no
+	// snapshot is pending and the log has reached Horizon, which is nil until it is known.
+	Behind  bool         `json:"behind,omitempty"`
+	Horizon *binlogPlace `json:"horizon,omitempty"`
+	// Filling says that snapshots are the reason.
+	Filling       bool  `json:"filling,omitempty"`
+	Rows          int64 `json:"rows,omitempty"`
+	EstimatedRows int64 `json:"estimatedRows,omitempty"`
+	// Seen has the transactions that the snapshot of each table without a key has seen, by the table's key in Captured.
+	Seen map[string]*pgVisibility `json:"seen,omitempty"`
+}
+
+func (p *logPosition) filling() bool { return p.Filling || len(p.Snapshots) > 0 || p.Selection == "" }
+
+// complete reports whether the output is the state of the database after a transaction.
+func (p *logPosition) complete() bool { return !p.filling() && !p.Behind && p.Within == nil }
+
+// fill notes that a snapshot is being read.
+func (p *logPosition) fill() { p.Behind, p.Filling, p.Horizon = true, true, nil }
+
+// lists reports whether Captured has the tables of a selection.
+func (p *logPosition) lists(s *selection) bool {
+	if s.member != "" {
+		return slices.Contains(p.Members, s.member)
+	}
+	return p.Selection == s.name()
 }
 
 // singleTable is the state in the format that had only one table. A new split also starts in this format.
@@ -59,6 +108,10 @@ type capturedTable struct {
 	tableName
 	pgTableState
 	binlogTableState
+	Member string `json:"member,omitempty"`
+	// Definition is the schema that Capture has last emitted.
+	Definition *TableSchema `json:"definition,omitempty"`
+	History    *pgHistory   `json:"history,omitempty"`
 }
 
 // snapshot is a pending read of the rows of a table.
@@ -89,17 +142,27 @@ func (p *logPosition) capture(id string, t capturedTable) {
 func (p *logPosition) release(id string) {
 	p.Captured = maps.Clone(p.Captured)
 	delete(p.Captured, id)
+	p.unschedule(id)
+}
+
+// unschedule forgets the snapshots of a table.
+func (p *logPosition) unschedule(id string) {
+	p.Seen = maps.Clone(p.Seen)
+	delete(p.Seen, id)
 	p.Snapshots = slices.DeleteFunc(slices.Clone(p.Snapshots), func(s snapshot) bool { return s.Table == id })
 }
 
 // capturedIDs lists the keys of Captured in order.
 func (p *logPosition) capturedIDs() []string { return slices.Sorted(maps.Keys(p.Captured)) }
 
-func (p *logPosition) schedule(s snapshot) { p.Snapshots = append(slices.Clip(p.Snapshots), s) }
+func (p *logPosition) schedule(s snapshot) {
+	p.Snapshots = append(slices.Clip(p.Snapshots), s)
+	p.fill()
+}
 
 // snapshotDue reports whether a snapshot must be read before more of the log.
 func (p *logPosition) snapshotDue() bool {
-	return len(p.Snapshots) > 0 && p.Snapshots[0].NotBefore <= p.LSN
+	return len(p.Snapshots) > 0 && p.Snapshots[0].NotBefore <= p.LSN && p.Within == nil
 }
 
 // copiedUpTo records the progress of the first snapshot.
@@ -108,7 +171,7 @@ func (p *logPosition) copiedUpTo(key []string) {
 	p.Snapshots[0].After = key
 }
 
-// binlogPlace is an offset in a file of the binary log.
+// binlogPlace is an offset in a file of the binary log, or an LSN of PostgreSQL without a file.
 type binlogPlace struct {
 	File   string `json:"file"`
 	Offset uint64 `json:"offset"`

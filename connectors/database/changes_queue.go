@@ -10,30 +10,25 @@ import (
 // A follower pauses while this many events, or this many bytes of values, wait for the subtask.
 const queueEvents, queueBytes = 8192, 16 << 20
 
-// event is a row, a gap or a new position. A row or a gap may also carry the position that follows it.
+// event is what an Event describes, a gap or a new position. The first two may also carry the position that follows them.
 type event struct {
-	row  []*string // the follower's columns
-	from *rowOrigin
-	time flow.Time
-	kind rowKind
-	gap  *connectors.Reject // rows have changed that the log does not list
-	at   *logPosition
+	kind     EventKind // 0 for a gap or a position
+	replaces bool      // see Event
+	row      []*string // the selection's columns. Only Capture has a deleted row in before instead.
+	before   []*string
+	from     *rowOrigin
+	previous *TableSchema
+	time     flow.Time
+	gap      *connectors.Reject // rows have changed that the log does not list
+	at       *logPosition
 }
-
-// rowKind says what has happened to a row.
-type rowKind uint8
-
-const (
-	rowInserted rowKind = iota
-	rowUpdated
-	rowDeleted
-	rowCopied // by a snapshot
-)
 
 // rowOrigin holds the metadata that the rows of one table share.
 type rowOrigin struct {
 	tableName
 	encodings []Encoding
+	of        *selection
+	schema    *TableSchema // only for Capture
 }
 
 // changeQueue carries events from a follower to its subtask, which takes all waiting events at once.
@@ -47,6 +42,7 @@ type changeQueue struct {
 	events []event
 	bytes  int
 	err    error
+	stall  string // why the follower is connecting again
 }
 
 func newChangeQueue(wake func()) *changeQueue {
@@ -57,10 +53,10 @@ func newChangeQueue(wake func()) *changeQueue {
 func (q *changeQueue) push(e event) (full bool) {
 	q.mu.Lock()
 	n := len(q.events)
-	if n > 0 && e.row == nil && e.gap == nil {
+	if n > 0 && e.kind == 0 && e.gap == nil {
 		q.events[n-1].at = e.at
 	} else {
-		q.events, q.bytes = append(q.events, e), q.bytes+rowBytes(e.row)
+		q.events, q.bytes = append(q.events, e), q.bytes+rowBytes(e.row)+rowBytes(e.before)
 	}
 	if full = len(q.events) >= queueEvents || q.bytes >= queueBytes; full && len(q.room) > 0 {
 		<-q.room // a signal from before the queue filled up
@@ -82,6 +78,19 @@ func (q *changeQueue) take(used []event) (events []event, _ error) {
 		q.room <- struct{}{}
 	}
 	return events, q.err
+}
+
+// setStall records why the follower is connecting again, or with "" that it is connected.
+func (q *changeQueue) setStall(reason string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.stall = reason
+}
+
+func (q *changeQueue) stalled() string {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.stall
 }
 
 // close ends the queue with the follower's error.

@@ -15,3 +15,10 @@ func LowerSlotWarning(t *testing.T, bytes uint64) {
 	slotWarning = bytes
 	t.Cleanup(func() { slotWarning = before })
 }
+
+// LowerHeldRows sets the size of a transaction that a checkpoint waits for, until a test ends. The test must not be a parallel one.
+func LowerHeldRows(t *testing.T, rows int) {
+	before := mostHeldRows
+	mostHeldRows = rows
+	t.Cleanup(func() { mostHeldRows = before })
+}

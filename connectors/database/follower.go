@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -20,10 +19,9 @@ const statusEvery = time.Second
 type follower struct {
 	*changeReader
 	splitID string
-	matcher *tableMatcher // nil for a single table
-	columns []string      // Columns, then the columns of Key that are not among them
-	keyAt   []int         // index in columns of each column of Key
 	queue   *changeQueue
+	full    bool // the last event has filled the queue
+	stalled bool // the last session has failed, and this one has not yet passed on a position
 	watch   *watchdog
 	// keepAlive is called regularly while the subtask has no room. It may be nil.
 	keepAlive func(context.Context) error
@@ -32,17 +30,8 @@ type follower struct {
 	saved *logPosition // the last position passed to the subtask; a new session starts from it
 }
 
-func newFollower(r *changeReader, splitID string, at *logPosition) (f *follower, err error) {
-	f = &follower{changeReader: r, splitID: splitID, columns: slices.Clone(r.Columns), queue: newChangeQueue(r.ctx.Wake), saved: at}
-	f.watch = newWatchdog(&r.Server)
-	for _, name := range r.Key {
-		if !slices.Contains(f.columns, name) {
-			f.columns = append(f.columns, name)
-		}
-		f.keyAt = append(f.keyAt, slices.Index(f.columns, name))
-	}
-	f.matcher, err = r.Tables.compile()
-	return f, err
+func newFollower(r *changeReader, splitID string, at *logPosition) *follower {
+	return &follower{changeReader: r, splitID: splitID, queue: newChangeQueue(r.ctx.Wake), watch: newWatchdog(&r.Server), at: *at, saved: at}
 }
 
 // errNewSession ends a session so that the next one can check the tables again, or read a snapshot.
@@ -52,15 +41,23 @@ var errNewSession = errors.New("the session must be restarted")
 func (f *follower) run(ctx context.Context) (err error) {
 	session := (&pgFollower{follower: f}).session
 	if f.Server.isMySQL() {
-		session = (&binlogFollower{follower: f, warned: map[string]bool{}}).session
+		session = (&binlogFollower{follower: f, selection: f.selections[0], warned: map[string]bool{}}).session
 	}
-	for err == nil {
-		err = f.Server.again(ctx, "capture changes of "+f.name(), func(ctx context.Context) error {
+	name := f.selections[0].name()
+	if len(f.selections) > 1 {
+		name = "the tables of the slot " + f.Slot
+	}
+	for err = f.announce(ctx); err == nil; {
+		err = f.Server.again(ctx, "capture changes of "+name, func(ctx context.Context) error {
 			f.at = *f.saved
 			before := f.at.encode()
 			err := session(ctx)
 			if errors.Is(err, errSilent) {
-				f.ctx.Log.Warn("the source connects again", "table", f.name(), "reason", err)
+				f.ctx.Log.Warn("the source connects again", "table", name, "reason", err)
+			}
+			if !errors.Is(err, errNewSession) {
+				f.stalled = true
+				f.queue.setStall(err.Error())
 			}
 			if ctx.Err() == nil && (errors.Is(err, errNewSession) || passing(err) && !bytes.Equal(before, f.saved.encode())) {
 				return nil
@@ -74,22 +71,31 @@ func (f *follower) run(ctx context.Context) (err error) {
 	return err
 }
 
+// push passes an event to the subtask, even if the queue is full.
+func (f *follower) push(e event) { f.full = f.queue.push(e) }
+
 // send passes an event to the subtask, and waits while the queue is full.
 func (f *follower) send(ctx context.Context, e event) error {
-	if err := f.matcher.err(); err != nil {
+	if err := f.selections[0].matcher.err(); err != nil {
 		return err
 	}
-	for full := f.queue.push(e); full; {
+	f.push(e)
+	return f.awaitRoom(ctx)
+}
+
+// awaitRoom waits if the last event has filled the queue.
+func (f *follower) awaitRoom(ctx context.Context) error {
+	for f.full {
 		wait, cancel := context.WithTimeout(ctx, statusEvery)
 		select {
 		case <-f.queue.room:
-			full = false
+			f.full = false
 		case <-wait.Done():
 		}
 		if cancel(); ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if full && f.keepAlive != nil {
+		if f.full && f.keepAlive != nil {
 			if err := f.keepAlive(ctx); err != nil {
 				return err
 			}
@@ -100,18 +106,40 @@ func (f *follower) send(ctx context.Context, e event) error {
 
 // save makes the current position the one that checkpoints record.
 func (f *follower) save(ctx context.Context) error {
+	if h := f.at.Horizon; h != nil && f.at.Within == nil && !(binlogPlace{f.at.File, f.at.LSN}).before(*h) {
+		if f.at.Filling {
+			f.push(event{kind: EventConsistent})
+		}
+		f.at.replay = replay{}
+	}
+	if f.stalled {
+		f.stalled = false
+		f.queue.setStall("")
+	}
 	f.saved = new(f.at)
 	return f.send(ctx, event{at: f.saved})
 }
 
-func (f *follower) sendRow(ctx context.Context, from *rowOrigin, row []*string, kind rowKind, at flow.Time) error {
+// findHorizon finds out how far the log must be replayed, once no snapshot is pending. logEnd returns the end of the log.
+func (f *follower) findHorizon(ctx context.Context, logEnd func(context.Context) (binlogPlace, error)) error {
+	if !f.at.Behind || f.at.Horizon != nil || len(f.at.Snapshots) > 0 {
+		return nil
+	}
+	end, err := logEnd(ctx)
+	if err == nil {
+		f.at.Horizon = &end
+	}
+	return err
+}
+
+func (f *follower) sendRow(ctx context.Context, from *rowOrigin, row []*string, kind EventKind, at flow.Time) error {
 	return f.send(ctx, event{row: row, from: from, kind: kind, time: at})
 }
 
-// sendGap reports that rows of a table have changed without being listed in the log.
-func (f *follower) sendGap(ctx context.Context, table tableName, what string) error {
+// gap is the event for rows of a table that have changed without being listed in the log.
+func (f *follower) gap(of *selection, table tableName, what string) event {
 	reason := what + ", and the log does not list the affected rows: empty the sink and start the job without its state"
-	return f.send(ctx, event{gap: &connectors.Reject{Source: table.String(), Offset: int64(f.at.LSN), Reason: reason}})
+	return event{from: &rowOrigin{of: of}, gap: &connectors.Reject{Source: table.String(), Offset: int64(f.at.LSN), Reason: reason}}
 }
 
 // rowKey returns the key of a row, or nil if a part of it is missing.
@@ -135,54 +163,21 @@ func sameKey(old, row []*string, keyAt []int) bool {
 	return !slices.ContainsFunc(keyAt, func(at int) bool { return old[at] == nil || *old[at] != *row[at] })
 }
 
-// keyOrder returns the index in Key of each column of a table's key, or an error if the two keys differ.
-func (f *follower) keyOrder(table tableName, key []string, same func(a, b string) bool) ([]int, error) {
-	order := make([]int, len(key))
-	for i, name := range key {
-		order[i] = slices.IndexFunc(f.Key, func(declared string) bool { return same(declared, name) })
-	}
-	switch {
-	case len(key) == 0:
-		return nil, fmt.Errorf("table %s has no primary key or other replica identity: add a primary key to it", table)
-	case len(key) != len(f.Key) || slices.Contains(order, -1):
-		return nil, fmt.Errorf("the declared key is %q, but table %s identifies its rows by %q: declare its primary key", f.Key, table, key)
-	}
-	return order, nil
-}
-
-// checkColumns verifies that each column exists in at least one of the tables. has looks into all of them.
-func (f *follower) checkColumns(has func(column string) bool) error {
-	for _, name := range f.columns {
-		if !has(name) {
-			return fmt.Errorf("%s has no column %s: correct the name, or remove the column from the job", f.name(), name)
-		}
-	}
-	return nil
-}
-
-func (f *follower) errNoTable() error {
-	if f.byPattern() {
-		return fmt.Errorf("no table that the user may read matches the schema %q and the table %q; both are regular expressions, "+
-			"in which .* stands for any text", f.Tables.Schema, f.Tables.Table)
-	}
-	return fmt.Errorf("table %s does not exist, or the user may not read it", f.Table)
-}
-
 // scheduleFirst schedules the initial snapshot of a table, or the rest of it.
-func (f *follower) scheduleFirst(id string, order []int) {
-	if f.at.Copied {
+func (f *follower) scheduleFirst(of *selection, id string, order []int) {
+	if f.at.Copied || of.member != "" && of.SkipSnapshot {
 		return
 	}
 	s := snapshot{Table: id}
-	if slices.IsSorted(order) && !f.byPattern() { // the single-table format read rows in the order of the declared key
+	if slices.IsSorted(order) && !of.byPattern() { // the single-table format read rows in the order of the declared key
 		s.After = f.at.After
 	}
 	f.at.schedule(s)
 }
 
 // scheduleAgain schedules a new snapshot of a table in which DDL has changed the values of a captured column.
-func (f *follower) scheduleAgain(s snapshot, column string) {
-	if f.SkipSnapshot {
+func (f *follower) scheduleAgain(of *selection, s snapshot, column string) {
+	if of.SkipSnapshot {
 		f.ctx.Log.Warn("DDL has changed the values of a column, and the job takes no snapshots: existing rows keep their old values downstream",
 			"table", s.Table, "column", column)
 		return
@@ -222,15 +217,17 @@ func (f *follower) copyTable(ctx context.Context, from *rowOrigin, read func(*sn
 		if err := read(&p); err != nil {
 			return err
 		}
+		f.at.Rows += int64(len(p.rows))
 		for _, row := range p.rows {
-			if err := f.send(ctx, event{row: row, from: from, kind: rowCopied}); err != nil {
+			if err := f.send(ctx, event{row: row, from: from, kind: EventRead, replaces: f.at.Snapshots[0].Partition != 0}); err != nil {
 				return err
 			}
 		}
 		if len(p.rows) < p.limit && !p.overflows() {
+			f.push(event{kind: EventSnapshotEnd, from: from})
 			return f.endSnapshot(ctx)
 		}
-		f.at.copiedUpTo(rowKey(p.rows[len(p.rows)-1], f.keyAt))
+		f.at.copiedUpTo(rowKey(p.rows[len(p.rows)-1], from.of.keyAt))
 		if err := f.save(ctx); err != nil {
 			return err
 		}
@@ -240,6 +237,7 @@ func (f *follower) copyTable(ctx context.Context, from *rowOrigin, read func(*sn
 
 func (f *follower) endSnapshot(ctx context.Context) error {
 	f.at.Snapshots = f.at.Snapshots[1:]
+	f.at.fill()
 	return f.save(ctx)
 }
 

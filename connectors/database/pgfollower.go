@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,14 +27,19 @@ type pgFollower struct {
 	slab   rowSlab
 	buffer []byte
 
-	tables   map[uint64]*pgTable // the captured tables, by their OIDs and those of their partitions
-	catalog  string              // the fingerprint of the catalog when the session began
-	statuses int                 // how many status updates were sent
-	checkDue bool                // the catalog is to be compared at the end of the current transaction
-	warnedAt uint64              // how many bytes of log the slot retained at the last warning
+	tables   map[uint64][]*pgTable // the captured tables of all selections, by their OIDs and those of their partitions
+	catalog  string                // the fingerprint of the catalog when the session began
+	statuses int                   // how many status updates were sent
+	checkDue bool                  // the catalog is to be compared at the end of the current transaction
+	warnedAt uint64                // how many bytes of log the slot retained at the last warning
 
 	quiet  time.Duration // how long the replication connection has been waited for since its last message
 	sender uint32        // the server's process of the last replication connection; 0 before the first
+
+	holder slotHolder
+
+	adoptAt uint64 // where in the log Capture adopts a catalog that has changed; 0 for nowhere
+	adopts  bool   // the next session does so at once
 
 	partitioned bool // one of the tables is
 	synchronous bool // the server counts the replication connection as a synchronous standby
@@ -67,12 +72,21 @@ func (f *pgFollower) session(ctx context.Context) (err error) {
 		return err
 	}
 	defer f.db.Close(ctx) // the session has ended, and its error is returned
-	f.log, f.decoding, f.keepAlive = nil, decoding{relations: map[uint64]pgRelation{}}, nil
+	f.log, f.decoding, f.keepAlive = nil, decoding{relations: map[uint64][]pgRelation{}, emitted: map[uint64]int{}}, nil
 	if err := f.endOldSender(ctx); err != nil {
+		return err
+	}
+	if err := f.checkHolder(ctx); err != nil {
 		return err
 	}
 	for err = f.prepare(ctx); err == nil && f.at.snapshotDue(); {
 		err = f.snapshot(ctx, f.at.Snapshots[0])
+	}
+	if err == nil {
+		err = f.findHorizon(ctx, f.logEnd)
+	}
+	if err == nil {
+		err = f.save(ctx)
 	}
 	if err != nil {
 		return err
@@ -89,6 +103,9 @@ func (f *pgFollower) session(ctx context.Context) (err error) {
 		f.Slot, f.at.LSN>>32, uint32(f.at.LSN), strings.ReplaceAll(enclose(`"`, f.Publication), "'", "''"))})
 	for err == nil {
 		err = f.receive(ctx)
+	}
+	if f.inside { // the next session continues after the last message
+		f.markWithin()
 	}
 	return err
 }
@@ -148,124 +165,43 @@ func (f *pgFollower) query(ctx context.Context, text string, args ...string) (ro
 	return rows, err
 }
 
-// findSlot creates the slot at the first start. Later it checks that the slot still has all unread changes.
-func (f *pgFollower) findSlot(ctx context.Context) error {
-	rows, err := f.query(ctx, "SELECT confirmed_flush_lsn - '0/0', to_jsonb(s) ->> 'wal_status' = 'lost' FROM pg_replication_slots s "+
-		"WHERE slot_name = $1", f.Slot)
-	if err == nil && len(rows) == 0 && f.at.LSN == 0 {
-		rows, err = f.query(ctx, "SELECT lsn - '0/0', false FROM pg_create_logical_replication_slot($1, 'pgoutput')", f.Slot)
-	}
-	switch {
-	case err != nil:
-		return err
-	case len(rows) == 0:
-		return fmt.Errorf("the slot %s is gone, and with it the changes since the checkpoint: start the job without its state", f.Slot)
-	case isTrue(rows[0][1]):
-		return fmt.Errorf("the server has invalidated the slot %s and discarded its changes: raise max_slot_wal_keep_size, drop the slot, "+
-			"empty the sink, and start the job without its state", f.Slot)
-	case rows[0][0] == nil:
-		return &pgconn.PgError{Severity: "ERROR", Code: "55006", Message: "the slot " + f.Slot + " is still being created, or is not logical"}
-	}
-	begins, err := strconv.ParseUint(*rows[0][0], 10, 64)
-	if f.at.LSN = cmp.Or(f.at.LSN, begins); begins > f.at.LSN {
-		return fmt.Errorf("the slot %s has discarded changes that this job has not read: another job uses it, "+
-			"or the job was restored from a checkpoint that is not the latest", f.Slot)
-	}
-	return err
-}
-
-// selectFrom is a query for the follower's columns, up to and including the word WHERE.
-func (f *pgFollower) selectFrom(t *pgTable) string {
-	list := make([]string, len(f.columns))
-	for i, name := range f.columns {
-		if list[i] = "NULL"; t.has(name) {
-			list[i] = enclose(`"`, name)
-		}
-	}
-	return "SELECT " + strings.Join(list, ", ") + " FROM " + t.quoted(`"`) + " WHERE "
-}
-
-// keyLists returns the key's columns and their parameters in the order of its index. Parameters are numbered as in Key.
-func (f *pgFollower) keyLists(t *pgTable) (columns, params string) {
-	var names, places []string
-	for _, i := range t.order {
-		names, places = append(names, enclose(`"`, f.Key[i])), append(places, fmt.Sprint("$", i+1))
-	}
-	return strings.Join(names, ", "), strings.Join(places, ", ")
-}
-
-// snapshot reads the first pending snapshot.
-func (f *pgFollower) snapshot(ctx context.Context, s snapshot) error {
-	t, condition := f.tables[f.at.Captured[s.Table].OID], "TRUE"
-	if s.Partition != 0 { // read through the parent, since the user may have no privileges on the partition
-		rows, err := f.query(ctx, "SELECT COALESCE(pg_get_partition_constraintdef(oid), 'TRUE') FROM pg_class WHERE oid = $1",
-			fmt.Sprint(s.Partition))
-		if err != nil {
-			return err
-		} else if len(rows) == 0 {
-			return f.endSnapshot(ctx)
-		}
-		condition = "(" + *rows[0][0] + ")"
-	}
-	if s.NotBefore != 0 && s.After == nil {
-		if err := f.awaitWriters(ctx, t); err != nil {
-			return err
-		}
-	}
-	key, params := f.keyLists(t)
-	return f.copyTable(ctx, &t.rowOrigin, func(p *snapshotPage) error {
-		text := f.selectFrom(t) + condition
-		if p.after != nil {
-			text += fmt.Sprintf(" AND (%s) > (%s)", key, params)
-		}
-		return f.each(ctx, fmt.Sprintf("%s ORDER BY %s LIMIT %d", text, key, p.limit), p.after, p.add)
-	})
-}
-
-// awaitWriters waits for the transactions that are now writing to a table. What they wrote before the table was
-// published is not in the log, so the snapshot must see it.
-func (f *pgFollower) awaitWriters(ctx context.Context, t *pgTable) error {
-	const writers = " FROM pg_locks WHERE relation = ANY ($1::oid[]) AND mode = 'RowExclusiveLock' AND granted " +
-		"AND database = (SELECT oid FROM pg_database WHERE datname = current_database())"
-	relations := oidArray(append([]uint64{t.OID}, t.Partitions...))
-	rows, err := f.query(ctx, "SELECT array_agg(virtualtransaction)"+writers, relations)
-	if err != nil || rows[0][0] == nil {
-		return err
-	}
-	for waitFor := *rows[0][0]; err == nil && len(rows) > 0; {
-		rows, err = f.query(ctx, "SELECT pg_sleep(0.1)"+writers+" AND virtualtransaction = ANY ($2::text[]) LIMIT 1", relations, waitFor)
-	}
-	return err
-}
-
 // awaitVisible waits until queries see the current transaction. It appears in the log a moment earlier, and holds the
 // lock on its ID until then.
 func (f *pgFollower) awaitVisible(ctx context.Context) error {
-	for f.xid != 0 {
+	for !f.visible {
 		held, err := f.query(ctx, "SELECT pg_sleep(0.01) FROM pg_locks WHERE transactionid = $1::xid AND mode = 'ExclusiveLock'",
 			fmt.Sprint(f.xid))
 		if err != nil {
 			return err
 		}
-		if len(held) == 0 {
-			f.xid = 0
-		}
+		f.visible = len(held) == 0
 	}
 	return nil
 }
 
-// tableOf returns the captured table that a relation of the log is, or is a partition of. It is nil if there is none.
-func (f *pgFollower) tableOf(ctx context.Context, oid uint64) (*pgTable, error) {
-	if t := f.tables[oid]; t != nil || !f.partitioned {
-		return t, nil
+// index makes tables those of the session.
+func (f *pgFollower) index(tables []*pgTable) {
+	f.tables = map[uint64][]*pgTable{}
+	f.partitioned = slices.ContainsFunc(tables, func(t *pgTable) bool { return t.Partitioned })
+	for _, t := range tables {
+		for _, oid := range append([]uint64{t.OID}, t.Partitions...) {
+			f.tables[oid] = append(f.tables[oid], t)
+		}
+	}
+}
+
+// tablesOf returns the captured tables that a relation of the log is, or is a partition of.
+func (f *pgFollower) tablesOf(ctx context.Context, oid uint64) ([]*pgTable, error) {
+	if tables := f.tables[oid]; tables != nil || !f.partitioned {
+		return tables, nil
 	}
 	if err := f.awaitVisible(ctx); err != nil { // it may be a partition that is newer than the session
 		return nil, err
 	}
 	rows, err := f.query(ctx, "SELECT relid::oid FROM pg_partition_ancestors($1::oid::regclass)", fmt.Sprint(oid))
 	for _, row := range rows {
-		if t := f.tables[toNumber(row[0])]; t != nil {
-			return t, err
+		if tables := f.tables[toNumber(row[0])]; tables != nil {
+			return tables, err
 		}
 	}
 	return nil, err
@@ -276,8 +212,9 @@ func (f *pgFollower) lookUp(ctx context.Context, t *pgTable, key []string) ([][]
 	if err := f.awaitVisible(ctx); err != nil {
 		return nil, err
 	}
-	columns, params := f.keyLists(t)
-	return f.query(ctx, fmt.Sprintf("%s(%s) = (%s)", f.selectFrom(t), columns, params), key...)
+	columns, params := t.keyLists()
+	rows, err := f.query(ctx, fmt.Sprintf("%s(%s) = (%s)", t.selectFrom(), columns, params), key...)
+	return rows, f.unlessAltered(ctx, t, err)
 }
 
 func (f *pgFollower) write(m pgproto3.FrontendMessage) error {
@@ -336,9 +273,12 @@ func (f *pgFollower) receive(ctx context.Context) error {
 		}
 		switch m := m.(type) {
 		case *pgproto3.CopyBothResponse: // the slot is ours now, but another reader may have advanced it before
-			err = f.findSlot(ctx)
+			_, err = f.findSlot(ctx)
 		case *pgproto3.CopyData:
 			if err = f.decode(ctx, &message{b: m.Data}); err == nil {
+				err = f.awaitRoom(ctx)
+			}
+			if err == nil {
 				err = f.betweenTransactions(ctx)
 			}
 		case *pgproto3.ErrorResponse:
@@ -348,7 +288,8 @@ func (f *pgFollower) receive(ctx context.Context) error {
 		}
 	}
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Code == "55000" { // the slot may have been invalidated
-		return cmp.Or(f.findSlot(ctx), err)
+		_, lost := f.findSlot(ctx)
+		return cmp.Or(lost, err)
 	}
 	return err
 }
@@ -359,12 +300,22 @@ func (f *pgFollower) betweenTransactions(ctx context.Context) error {
 	case f.inside:
 	case f.at.snapshotDue():
 		return errNewSession
+	case f.adoptAt != 0:
+		if f.at.LSN >= f.adoptAt {
+			f.adopts = true
+			return errNewSession
+		}
 	case f.checkDue:
 		f.checkDue = false
 		now, err := f.readCatalog(ctx)
-		if err == nil && now.fingerprint() != f.catalog {
+		if err != nil || now.fingerprint() == f.catalog {
+			return err
+		}
+		if f.selections[0].capture == nil {
 			return errNewSession
 		}
+		end, err := f.logEnd(ctx)
+		f.adoptAt = end.Offset
 		return err
 	}
 	return nil

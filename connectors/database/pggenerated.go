@@ -44,14 +44,14 @@ func (f *pgFollower) definitions(ctx context.Context, t *pgTable) (map[string]pg
 
 // generate has the server compute the omitted values of row from its tuple in the log. It reports false if one of them
 // is not generated, or depends on a value that the tuple lacks.
-func (f *pgFollower) generate(ctx context.Context, r pgRelation, tuple message, row []*string) (done bool, _ error) {
+func (f *pgFollower) generate(ctx context.Context, r *pgRelation, tuple message, row []*string) (done bool, _ error) {
 	defined, err := f.definitions(ctx, r.table)
 	if err != nil {
 		return false, err
 	}
 	var outputs, inputs, args []string
 	for i, v := range row {
-		if d := defined[f.columns[i]]; v == omitted && d.expression == nil {
+		if d := defined[r.table.of.columns[i]]; v == omitted && d.expression == nil {
 			return false, nil
 		} else if v == omitted {
 			outputs = append(outputs, fmt.Sprintf("(%s)::%s", *d.expression, d.typeName))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -15,19 +16,21 @@ import (
 // postgresEpoch is 2000-01-01, from which the log counts its times.
 const postgresEpoch = flow.Time(946_684_800_000)
 
+// withinEvery is the number of messages between two positions within a transaction.
+const withinEvery = 1024
+
 // decoding is the state of one replication connection, which speaks version 1 of the pgoutput protocol.
 type decoding struct {
 	inside    bool      // a transaction is open
 	committed flow.Time // its commit time
-	xid       uint64    // its ID, or 0 once queries are known to see it
-	relations map[uint64]pgRelation
-}
+	commit    uint64    // the LSN of its commit record
+	xid       uint32    // its ID
+	visible   bool      // queries are known to see it
+	// emitted counts its messages by relation, including those of earlier sessions. repeated counts those that are still to come again.
+	emitted, repeated map[uint64]int
+	messages          int
 
-// pgRelation is a table or a partition that the log has described.
-type pgRelation struct {
-	table  *pgTable // nil unless it is captured
-	names  []string // of the values in a tuple
-	places []int    // index of each of the follower's columns in a tuple, or -1
+	relations map[uint64][]pgRelation // empty for a relation that is not captured
 }
 
 // omitted stands for a value that is not in the log: an unchanged TOAST value, or that of a generated column.
@@ -62,19 +65,6 @@ func (m *message) name() string {
 	name, rest, ok := bytes.Cut(m.b, []byte{0})
 	m.b, m.short = rest, m.short || !ok
 	return string(name)
-}
-
-// columns reads a Relation message, and returns the names of the values in its tuples.
-func (m *message) columns() (names []string) {
-	m.name()  // schema
-	m.name()  // table
-	m.take(1) // replica identity
-	for n := m.number(2); n > 0 && !m.short; n-- {
-		m.take(1) // flags
-		names = append(names, m.name())
-		m.take(8) // type and its modifier
-	}
-	return names
 }
 
 // tuplePlaces returns the index of each column in names, or -1.
@@ -126,39 +116,32 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 	m.take(24) // two positions, and the time
 	switch kind := m.number(1); kind {
 	case 'B':
-		m.take(8)
-		f.inside, f.committed = true, postgresEpoch+flow.Time(m.number(8)/1000)
-		f.xid = m.number(4)
+		f.begin(m)
 	case 'C':
 		m.take(9) // flags, and the start of the commit record
-		f.inside = false
-		return f.reach(ctx, m.number(8))
-	case 'R':
-		oid := m.number(4)
-		t, err := f.tableOf(ctx, oid)
-		if err != nil {
+		if err := f.findHorizon(ctx, f.logEnd); err != nil {
 			return err
 		}
-		names := m.columns()
-		f.relations[oid] = pgRelation{t, names, tuplePlaces(f.columns, names)}
-	case 'I', 'U', 'D':
-		if r, described := f.relations[m.number(4)]; !described {
-			return errShort
-		} else if r.table != nil {
-			return f.decodeRow(ctx, r, m, kind)
+		f.inside, f.at.Committed = false, f.committed
+		return f.reach(ctx, m.number(8))
+	case 'R':
+		if oid, d := m.number(4), m.description(); !m.short {
+			return f.describe(ctx, oid, d)
 		}
+	case 'I', 'U', 'D':
+		err := f.once(m.number(4), func(r *pgRelation) error {
+			rest := *m
+			return f.decodeRow(ctx, r, &rest, kind)
+		})
+		if f.messages++; err == nil && f.messages%withinEvery == 0 {
+			f.markWithin()
+		}
+		return err
 	case 'T':
 		m.take(5) // the number of tables, and options
-		for reported := map[*pgTable]bool{nil: true}; len(m.b) > 0; {
-			if t := f.relations[m.number(4)].table; !reported[t] {
-				reported[t] = true
-				what := "the table was truncated"
-				if t.partitioned {
-					what += ", as a whole or in a partition"
-				}
-				if err := f.sendGap(ctx, t.tableName, what); err != nil {
-					return err
-				}
+		for reported := map[*pgTable]bool{}; len(m.b) > 0; {
+			if err := f.once(m.number(4), func(r *pgRelation) error { return f.truncate(ctx, r.table, reported) }); err != nil {
+				return err
 			}
 		}
 	}
@@ -168,36 +151,102 @@ func (f *pgFollower) decode(ctx context.Context, m *message) error {
 	return nil
 }
 
+// begin handles the start of a transaction.
+func (f *pgFollower) begin(m *message) {
+	f.commit, f.committed, f.xid = m.number(8), postgresEpoch+flow.Time(m.number(8)/1000), uint32(m.number(4))
+	f.inside, f.visible, f.messages, f.repeated = true, false, 0, nil
+	clear(f.emitted)
+	if w := f.at.Within; w != nil && w.Commit == f.commit {
+		maps.Copy(f.emitted, w.Messages)
+		f.repeated = maps.Clone(w.Messages)
+	}
+}
+
+// once handles a message about a relation for each of its captured tables, unless an earlier session has done so.
+func (f *pgFollower) once(oid uint64, handle func(*pgRelation) error) error {
+	relations, described := f.relations[oid]
+	if !described {
+		return errShort
+	}
+	if f.repeated[oid] > 0 {
+		f.repeated[oid]--
+		return nil
+	}
+	for i := range relations {
+		if f.ignores(relations[i].table) {
+			continue
+		}
+		if err := handle(&relations[i]); err != nil {
+			return err
+		}
+	}
+	f.emitted[oid]++
+	return nil
+}
+
+// ignores reports whether a snapshot of a table has, or will have, the changes of the current transaction.
+func (f *pgFollower) ignores(t *pgTable) bool {
+	if t.reloading || len(f.at.Seen) == 0 || len(t.key) > 0 {
+		return t.reloading
+	}
+	seen := f.at.Seen[t.id()]
+	return seen != nil && seen.sees(f.xid)
+}
+
+// markWithin passes on a position within the current transaction. It does not wait for room.
+func (f *pgFollower) markWithin() {
+	f.at.Within = &partialTransaction{f.commit, maps.Clone(f.emitted)}
+	f.saved = new(f.at)
+	f.push(event{at: f.saved})
+}
+
 // reach advances the position, unless a transaction is open.
 func (f *pgFollower) reach(ctx context.Context, lsn uint64) error {
 	if f.inside || lsn <= f.at.LSN {
 		return nil
 	}
-	f.at.LSN = lsn
+	if f.at.LSN = lsn; f.at.Within != nil && lsn > f.at.Within.Commit {
+		f.at.Within = nil
+	}
 	return f.save(ctx)
+}
+
+// truncate handles the TRUNCATE of a table, or of one of its partitions. reported has the tables that the message has named.
+func (f *pgFollower) truncate(ctx context.Context, t *pgTable, reported map[*pgTable]bool) error {
+	switch {
+	case reported[t]:
+	case t.schema != nil && t.Partitioned:
+		return f.reloadNow(ctx, t, "it was truncated, as a whole or in a partition")
+	case t.schema != nil:
+		f.push(event{kind: EventTruncate, from: &t.rowOrigin, time: f.committed})
+	case t.Partitioned:
+		f.push(f.gap(t.of, t.tableName, "the table was truncated, as a whole or in a partition"))
+	default:
+		f.push(f.gap(t.of, t.tableName, "the table was truncated"))
+	}
+	reported[t] = true
+	return nil
 }
 
 // decodeRow handles an insert, an update or a delete. The old row is logged whole ('O'), as its key ('K'),
 // or not at all.
-func (f *pgFollower) decodeRow(ctx context.Context, r pgRelation, m *message, letter uint64) error {
+func (f *pgFollower) decodeRow(ctx context.Context, r *pgRelation, m *message, letter uint64) error {
 	var old []*string
-	t, deleted, kind := r.table, letter == 'D', rowInserted
-	if letter == 'U' {
-		kind = rowUpdated
-	}
+	t, keyAt := r.table, r.table.of.keyAt
 	form := m.number(1)
 	logged := *m // at the tuple of row
-	row := m.tuple(r.places, &f.slab)
+	row := r.tuple(m, &f.slab)
 	if form != 'N' {
-		if old = row; !deleted {
+		if old = row; letter != 'D' {
 			m.take(1)
 			logged = *m
-			row = m.tuple(r.places, &f.slab)
+			row = r.tuple(m, &f.slab)
 		}
 	}
 	if m.short {
 		return errShort
 	}
+	unidentified := len(keyAt) == 0 && (letter != 'I' && form != 'O' || slices.Contains(old, omitted))
 	for i, v := range old {
 		if row[i] == omitted && v != nil { // an omitted value is never NULL, but a partition may log a key as a "whole" row
 			row[i] = v
@@ -206,30 +255,54 @@ func (f *pgFollower) decodeRow(ctx context.Context, r pgRelation, m *message, le
 			old[i] = nil
 		}
 	}
-	if !hasKey(row, f.keyAt) {
+	switch unidentified = unidentified || !hasKey(row, keyAt) || len(keyAt) == 0 && slices.Contains(row, omitted); {
+	case unidentified && t.schema != nil:
+		return f.reloadNow(ctx, t, "the log has a change that does not identify its row")
+	case unidentified:
 		return fmt.Errorf("a change of %s lacks the key %q: its primary key or replica identity was altered; "+
-			"drop the slot, empty the sink, and start the job without its state", t.tableName, f.Key)
+			"drop the slot, empty the sink, and start the job without its state", t.tableName, t.of.Key)
+	case letter == 'D':
+		f.emit(t, EventDelete, nil, old)
+		return nil
 	}
-	if old != nil && (deleted || !sameKey(old, row, f.keyAt)) {
-		if err := f.sendRow(ctx, &t.rowOrigin, old, rowDeleted, f.committed); err != nil || deleted {
-			return err
-		}
-	}
+	moved := old != nil && !sameKey(old, row, keyAt)
 	found, err := f.complete(ctx, t, row)
 	if err == nil && !found {
 		found, err = f.generate(ctx, r, logged, row)
 	}
-	if err != nil || !found {
+	if err != nil {
 		return err
 	}
-	return f.sendRow(ctx, &t.rowOrigin, row, kind, f.committed)
+	if moved && (t.schema == nil || !found) {
+		f.emit(t, EventDelete, nil, old)
+	}
+	switch {
+	case !found:
+		f.at.Behind, f.at.Horizon = true, nil
+	case letter == 'I':
+		f.emit(t, EventInsert, row, nil)
+	case t.schema != nil && (moved || form == 'O'):
+		f.emit(t, EventUpdate, row, old)
+	default:
+		f.emit(t, EventUpdate, row, nil)
+	}
+	return nil
+}
+
+// emit passes on a change of the current transaction.
+func (f *pgFollower) emit(t *pgTable, kind EventKind, row, before []*string) {
+	if t.schema == nil && kind == EventDelete {
+		row, before = before, nil
+	}
+	replaces := kind == EventUpdate || kind == EventInsert && f.at.Filling && len(t.key) > 0
+	f.push(event{kind: kind, row: row, before: before, from: &t.rowOrigin, time: f.committed, replaces: replaces})
 }
 
 // complete fills in the omitted values of a row from the table, which has these values or newer ones. If the row is not
 // found, a delete follows in the log.
 func (f *pgFollower) complete(ctx context.Context, t *pgTable, row []*string) (found bool, err error) {
 	for i, v := range row {
-		if v == omitted && !t.has(f.columns[i]) {
+		if v == omitted && !t.has(t.of.columns[i]) {
 			row[i] = nil
 		}
 	}
@@ -239,8 +312,8 @@ func (f *pgFollower) complete(ctx context.Context, t *pgTable, row []*string) (f
 			continue
 		}
 		if current == nil {
-			current, err = f.lookUp(ctx, t, rowKey(row, f.keyAt))
-			if pg, ok := errors.AsType[*pgconn.PgError](err); ok && (pg.Code == "42703" || pg.Code == "42P01") {
+			current, err = f.lookUp(ctx, t, rowKey(row, t.of.keyAt))
+			if pg, ok := errors.AsType[*pgconn.PgError](err); ok && t.schema == nil && (pg.Code == "42703" || pg.Code == "42P01") {
 				return false, errNewSession // the column or the table is gone
 			}
 			if err != nil || len(current) == 0 {

@@ -1,0 +1,118 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// CapturePlan is what Capture would read if it started now.
+type CapturePlan struct {
+	// Tables are the selected tables in the order of their names, including those with problems.
+	Tables []*TableSchema
+	// Problems would make a job without state fail. Each says what to do, with the statement if there is one.
+	Problems []error
+}
+
+// DescribeCapture checks the server, the user's privileges and the selected tables. It changes nothing on the server.
+// Its error says that the configuration is invalid, or that the server could not be asked.
+func DescribeCapture(ctx context.Context, c CaptureConfig) (plan CapturePlan, err error) {
+	if err := c.check(); err != nil {
+		return plan, err
+	}
+	err = inspect(ctx, c.reader(), "describe the tables", func(ctx context.Context, f *pgFollower) error {
+		catalog, err := f.stableCatalog(ctx)
+		if err != nil {
+			return err
+		}
+		plan = CapturePlan{Problems: c.missing(catalog.tables)}
+		if len(catalog.tables) == 0 && plan.Problems == nil {
+			plan.Problems = append(plan.Problems, errNothingSelected)
+		}
+		for _, t := range catalog.tables {
+			plan.Tables, plan.Problems = append(plan.Tables, t.schema), append(plan.Problems, f.checkTable(t))
+		}
+		server, err := f.serverProblems(ctx)
+		if err != nil {
+			return err
+		}
+		rights, err := f.rightsProblems(ctx, &catalog)
+		plan.Problems = slices.DeleteFunc(slices.Concat(server, plan.Problems, rights), func(err error) bool { return err == nil })
+		return err
+	})
+	return plan, err
+}
+
+// pgServerQuery returns what serverProblems checks. $1 is the slot. Amazon RDS grants replication through a role.
+const pgServerQuery = `SELECT current_setting('wal_level'),
+		(SELECT rolsuper OR rolreplication FROM pg_roles WHERE rolname = current_user)
+			OR EXISTS (SELECT FROM pg_roles WHERE rolname = 'rds_replication' AND pg_has_role(oid, 'MEMBER')),
+		slot_name IS NULL AND (SELECT count(*) FROM pg_replication_slots) >= current_setting('max_replication_slots')::int,
+		slot_name IS NOT NULL AND (plugin IS DISTINCT FROM 'pgoutput' OR database <> current_database()),
+		to_jsonb(s) ->> 'wal_status' = 'lost', active_pid
+	FROM (SELECT) one LEFT JOIN pg_replication_slots s ON slot_name = $1`
+
+func (f *pgFollower) serverProblems(ctx context.Context) (problems []error, _ error) {
+	rows, err := f.query(ctx, pgServerQuery, f.Slot)
+	if err != nil {
+		return nil, err
+	}
+	row := rows[0]
+	if *row[0] != "logical" {
+		problems = append(problems, fmt.Errorf("the server's wal_level is %s: run ALTER SYSTEM SET wal_level = logical, and restart it", *row[0]))
+	}
+	if !isTrue(row[1]) {
+		problems = append(problems, fmt.Errorf("the user may not replicate: run ALTER ROLE %s REPLICATION", f.user()))
+	}
+	switch {
+	case isTrue(row[2]):
+		problems = append(problems, errors.New("the server has no free replication slot: drop one that is unused with "+
+			"pg_drop_replication_slot, or raise max_replication_slots"))
+	case isTrue(row[3]):
+		problems = append(problems, fmt.Errorf("the slot %s belongs to another database, or does not use pgoutput: choose another name", f.Slot))
+	case isTrue(row[4]):
+		problems = append(problems, errSlotLost(f.Slot))
+	case row[5] != nil:
+		problems = append(problems, errors.New(slotInUse(f.Slot, *row[5])))
+	}
+	return problems, nil
+}
+
+// pgRightsQuery says for each table whether row-level security hides rows, and whether the user may publish it in $2.
+const pgRightsQuery = `SELECT oid, row_security_active(oid), pg_has_role(relowner, 'USAGE') AND COALESCE(
+		(SELECT pg_has_role(pubowner, 'USAGE') FROM pg_publication WHERE pubname = $2), has_database_privilege(current_database(), 'CREATE'))
+	FROM pg_class WHERE oid = ANY ($1::oid[])`
+
+// rightsProblems checks that the tables can be published, and read whole.
+func (f *pgFollower) rightsProblems(ctx context.Context, c *pgCatalog) (problems []error, _ error) {
+	var oids []uint64
+	for _, t := range c.tables {
+		oids = append(oids, t.OID)
+	}
+	secured, publishable := map[uint64]bool{}, map[uint64]bool{}
+	err := f.each(ctx, pgRightsQuery, []string{oidArray(oids), f.Publication}, func(row []*string) bool {
+		secured[toNumber(row[0])], publishable[toNumber(row[0])] = isTrue(row[1]), isTrue(row[2])
+		return true
+	})
+	switch {
+	case c.hasPublication && !c.complete:
+		problems = append(problems, f.errIncomplete())
+	case !c.hasPublication && slices.ContainsFunc(oids, func(oid uint64) bool { return !publishable[oid] }):
+		problems = append(problems, errors.New("the user may not publish the tables: let their owner run "+f.createStatement(c.tables)))
+	}
+	for _, t := range c.tables {
+		if secured[t.OID] {
+			problems = append(problems, fmt.Errorf("row-level security hides rows of %s: run ALTER ROLE %s BYPASSRLS", t.tableName, f.user()))
+		}
+		switch {
+		case t.published || !c.hasPublication:
+		case publishable[t.OID]:
+			problems = append(problems, f.mayPublish(t))
+		default:
+			problems = append(problems, fmt.Errorf("the user may not publish %s: let its owner run ALTER PUBLICATION %s ADD TABLE %s",
+				t.tableName, enclose(`"`, f.Publication), t.quoted(`"`)))
+		}
+	}
+	return problems, err
+}

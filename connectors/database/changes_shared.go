@@ -1,0 +1,85 @@
+package database
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/connectors"
+)
+
+// SharedChange is a record of SharedChanges.
+type SharedChange struct {
+	// Member is the ID of the configuration that has selected the table.
+	Member string
+	Change
+	// Reject, unless it is nil, replaces Change. It is what Changes would pass to ReaderContext.Reject.
+	Reject *connectors.Reject
+}
+
+// SharedChanges is Changes for several configurations with the same PostgreSQL server, slot and publication. Their changes
+// form one stream, in which a checkpoint falls between two transactions for all of them. They may select the same table.
+//
+// The keys of members are IDs that checkpoints record. A member whose ID is new in a restored job reads its snapshot, and the
+// others continue. Give a member another ID when its columns change.
+func SharedChanges(members map[string]ChangesConfig) connectors.Source[SharedChange] {
+	s := &sharedSource{ids: slices.Sorted(maps.Keys(members))}
+	for _, id := range s.ids {
+		s.members = append(s.members, newChangeSource(members[id]))
+	}
+	return s
+}
+
+// sharedSelection is logPosition.Selection for SharedChanges.
+const sharedSelection = "shared"
+
+type sharedSource struct {
+	ids     []string
+	members []*changeSource
+}
+
+func (s *sharedSource) Check() error {
+	if len(s.ids) == 0 || s.ids[0] == "" {
+		return errors.New("database: SharedChanges needs members, each with an ID")
+	}
+	for _, m := range s.members {
+		switch first := s.members[0]; {
+		case m.Server.isMySQL():
+			return cmp.Or(m.Check(), errors.New("database: only tables of PostgreSQL can share a source"))
+		case m.Server.URL != first.Server.URL || m.Slot != first.Slot || m.Publication != first.Publication:
+			return fmt.Errorf("database: the tables that share the slot %s must have the same server, user, password, TLS options "+
+				"and publication", first.Slot)
+		}
+		if err := m.Check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *sharedSource) Bounded() bool { return false }
+
+func (s *sharedSource) Enumerator() (connectors.Enumerator, error) {
+	return logEnumerator(s.members[0].Slot, false), nil
+}
+
+func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[SharedChange], error) {
+	r := &changeReader{Server: s.members[0].Server, Slot: s.members[0].Slot, Publication: s.members[0].Publication}
+	for i, m := range s.members {
+		selected, err := newSelection(&m.ChangesConfig)
+		if err != nil {
+			return nil, err
+		}
+		selected.member = s.ids[i]
+		r.selections = append(r.selections, selected)
+	}
+	return newLogReader(ctx, r, func(e *event, restored bool, c *SharedChange) bool {
+		if e.gap == nil && !toChange(e, restored, &c.Change) {
+			return false
+		}
+		c.Member, c.Reject = e.from.of.member, e.gap
+		return true
+	}), nil
+}

@@ -1,0 +1,118 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"slices"
+)
+
+// pgDescription is a Relation message: a table or a partition as it was at that point of the log.
+type pgDescription struct {
+	tableName
+	identity byte // as in pg_class.relreplident
+	names    []string
+	columns  []pgLoggedColumn
+}
+
+type pgLoggedColumn struct {
+	inKey         bool
+	typ, modifier uint64
+}
+
+// description reads a Relation message after its OID.
+func (m *message) description() (d pgDescription) {
+	d.Schema, d.Name, d.identity = m.name(), m.name(), byte(m.number(1))
+	for n := m.number(2); n > 0 && !m.short; n-- {
+		inKey := m.number(1)&1 != 0
+		d.names = append(d.names, m.name())
+		d.columns = append(d.columns, pgLoggedColumn{inKey, m.number(4), m.number(4)})
+	}
+	return d
+}
+
+// pgRelation says how the rows of a table or a partition in the log become those of a captured table.
+type pgRelation struct {
+	table  *pgTable
+	names  []string // of the values in a tuple
+	places []int    // index of each of the table's selected columns in a tuple, or -1
+	added  []int    // the selected columns that were added after these rows
+}
+
+// tuple reads a row.
+func (r *pgRelation) tuple(m *message, slab *rowSlab) []*string {
+	row := m.tuple(r.places, slab)
+	for _, i := range r.added {
+		row[i] = r.table.schema.Columns[i].Initial
+	}
+	return row
+}
+
+// describe handles a Relation message.
+func (f *pgFollower) describe(ctx context.Context, oid uint64, d pgDescription) error {
+	tables, err := f.tablesOf(ctx, oid)
+	relations := make([]pgRelation, len(tables))
+	for i := 0; err == nil && i < len(tables); i++ {
+		t := tables[i]
+		relations[i] = pgRelation{table: t, names: d.names, places: tuplePlaces(t.of.columns, d.names)}
+		if t.schema != nil && !t.reloading {
+			err = f.convertOlder(ctx, &relations[i], d, oid != t.OID)
+		}
+	}
+	f.relations[oid] = relations
+	return err
+}
+
+// convertOlder handles a description that differs from the schema which Capture has emitted. If it is newer, the session ends
+// and the next adopts the catalog. If it is older, r is made to convert its rows.
+func (f *pgFollower) convertOlder(ctx context.Context, r *pgRelation, d pgDescription, partition bool) error {
+	t := r.table
+	exact, known := r.locate(d, partition)
+	if exact && known && (partition || d.tableName == t.tableName) {
+		return nil
+	}
+	if err := f.awaitVisible(ctx); err != nil {
+		return err
+	}
+	if err := f.unlessAltered(ctx, t, nil); err != nil || known {
+		return err
+	}
+	return f.reloadNow(ctx, t, "the log has rows with columns or a key that it had only in between")
+}
+
+// locate finds the table's columns in a description, by their present and former names. exact says that it has the table's
+// definition, and known that its rows can be converted to that. A partition has its own order of columns, and its own key.
+func (r *pgRelation) locate(d pgDescription, partition bool) (exact, known bool) {
+	t, history := r.table, cmp.Or(r.table.history, &pgHistory{Columns: r.table.Numbers})
+	exact, known = true, true
+	numbers := make([]uint64, len(d.names))
+	for i, name := range d.names {
+		numbers[i] = cmp.Or(t.Attributes[name].Number, history.Former[name])
+		exact = exact && t.has(name)
+		known = known && numbers[i] != 0 && (partition || i == 0 || numbers[i] > numbers[i-1])
+	}
+	checksKey, keyColumns := !partition && d.identity != 'f', 0
+	for i, c := range t.schema.Columns {
+		is := t.Attributes[c.Name]
+		r.places[i] = slices.Index(numbers, is.Number)
+		switch {
+		case r.places[i] >= 0:
+			logged := d.columns[r.places[i]]
+			exact = exact && logged.typ == is.Type && logged.modifier == is.Modifier
+			known = known && printsAlike(logged.typ, is.Type) && (!checksKey || logged.inKey == slices.Contains(t.schema.Key, i))
+			if logged.inKey {
+				keyColumns++
+			}
+		case is.Generated:
+		case is.Number > history.Columns:
+			exact, r.added = false, append(r.added, i)
+		default: // dropped since, or not in the publication's column list
+			exact = false
+		}
+	}
+	for _, logged := range d.columns {
+		if logged.inKey {
+			keyColumns--
+		}
+	}
+	return exact, known && (!checksKey || keyColumns == 0)
+}

@@ -1,0 +1,309 @@
+package database
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Capture follows the schemas of its tables. The log has no DDL, and the catalog has only the present. So the follower
+// decodes with the definitions of its position for as long as the log agrees with them. It adopts the catalog's when the
+// log describes a table differently, or has reached the place at which the catalog was seen to differ. Rows that are
+// older than the adopted definitions are converted to them (pgrelation.go). Where the catalog leaves any doubt about the
+// values of existing rows, the table is read again.
+
+// pgHistory says how rows that were logged before Until differ from a table's definition.
+type pgHistory struct {
+	Until uint64 `json:"until"`
+	// Former has the numbers of the columns that were renamed or dropped, by their old names.
+	Former map[string]uint64 `json:"former,omitempty"`
+	// Columns is the highest number of a column that all such rows have.
+	Columns uint64 `json:"columns"`
+}
+
+const (
+	// pgSignatureQuery returns a text that changes with the name, the columns or the key of a table.
+	pgSignatureQuery = `SELECT c.oid, md5(concat_ws(' ', nspname, relname, relreplident,
+			(SELECT string_agg(xmin::text, ' ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0),
+			(SELECT string_agg(indkey::text, ',' ORDER BY indisprimary) FROM pg_index
+				WHERE indrelid = c.oid AND (indisprimary OR indisreplident)))), relnatts
+		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = ANY ($1::oid[])`
+	// pgSchemaQuery returns the fields of ColumnSchema, and the table's comment. It may wait for a table's lock.
+	pgSchemaQuery = `SELECT attrelid, attnum, attname, (WITH RECURSIVE base (type, modifier, depth) AS (SELECT atttypid, atttypmod, 0
+				UNION ALL SELECT typbasetype, typtypmod, depth + 1 FROM base JOIN pg_type t ON t.oid = type AND typtype = 'd')
+			SELECT format_type(type, modifier) FROM base ORDER BY depth DESC LIMIT 1) || repeat('[]', attndims - 1), attnotnull,
+			COALESCE((SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = attrelid AND adnum = attnum AND attgenerated = ''), ''),
+			COALESCE(col_description(attrelid, attnum), ''), COALESCE(obj_description(attrelid, 'pg_class'), '')
+		FROM pg_attribute a WHERE attrelid = ANY ($1::oid[]) AND attnum > 0 AND NOT attisdropped ORDER BY 1, 2`
+	// pgMissingQuery returns the values that ADD COLUMN has given to existing rows without rewriting them.
+	pgMissingQuery = `SELECT attrelid, attname, array_to_string(attmissingval, '') FROM pg_attribute
+		WHERE attrelid = ANY ($1::oid[]) AND atthasmissing AND NOT attisdropped`
+)
+
+// readSchemas sets the schema of each table, and the values of its added columns.
+func (f *pgFollower) readSchemas(ctx context.Context, tables []*pgTable) error {
+	var roots []uint64
+	byOID := map[uint64]*pgTable{}
+	for _, t := range tables {
+		t.schema, t.missing = &TableSchema{TableName: TableName(t.tableName), ID: t.OID}, map[string]*string{}
+		roots, byOID[t.OID] = append(roots, t.OID), t
+		for _, oid := range t.leaves {
+			byOID[oid] = cmp.Or(byOID[oid], t)
+		}
+	}
+	err := f.each(ctx, pgSchemaQuery, []string{oidArray(roots)}, func(row []*string) bool {
+		s := byOID[toNumber(row[0])].schema
+		s.Comment, s.Columns = *row[7], append(s.Columns, ColumnSchema{
+			ID: int(toNumber(row[1])), Name: *row[2], Type: *row[3], NotNull: isTrue(row[4]), Default: *row[5], Comment: *row[6],
+		})
+		return true
+	})
+	for _, t := range tables {
+		for _, name := range t.key {
+			t.schema.Key = append(t.schema.Key, slices.IndexFunc(t.schema.Columns, func(c ColumnSchema) bool { return c.Name == name }))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return f.each(ctx, pgMissingQuery, []string{oidArray(slices.Sorted(maps.Keys(byOID)))}, func(row []*string) bool {
+		byOID[toNumber(row[0])].missing[*row[1]] = row[2]
+		return true
+	})
+}
+
+// unlessAltered returns the error of a query on a table, which may be nil. If the table no longer has the definition that
+// Capture has emitted, neither that error nor the query's rows count, and the session ends.
+func (f *pgFollower) unlessAltered(ctx context.Context, t *pgTable, failure error) error {
+	if t.schema == nil || failure != nil && (passing(failure) || !errors.As(failure, new(*pgconn.PgError))) {
+		return failure
+	}
+	if failure != nil {
+		if _, err := f.query(ctx, "ROLLBACK"); err != nil {
+			return err
+		}
+	}
+	rows, err := f.query(ctx, pgSignatureQuery, oidArray([]uint64{t.OID}))
+	if err == nil && (len(rows) == 0 || *rows[0][1] != t.Signature) {
+		f.adopts = true
+		return errNewSession
+	}
+	return cmp.Or(err, failure)
+}
+
+// follow is reconcile for Capture.
+func (f *pgFollower) follow(tables []*pgTable, now uint64) {
+	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(f.catalog)))
+	switch f.adoptAt = 0; {
+	case digest == f.at.Catalog:
+	case f.adopts || f.at.Selection == "" || f.at.snapshotDue():
+		f.adopt(tables, now)
+		f.at.Catalog, f.at.Selection, f.at.singleTable = digest, f.selections[0].name(), singleTable{}
+	default:
+		f.adoptAt = now
+	}
+	f.adopts = false
+	tables = nil
+	for _, id := range f.at.capturedIDs() {
+		tables = append(tables, f.tableAt(id))
+	}
+	f.index(tables)
+}
+
+// tableAt returns a table as the position defines it.
+func (f *pgFollower) tableAt(id string) *pgTable {
+	c, of := f.at.Captured[id], *f.selections[0]
+	t := &pgTable{rowOrigin: rowOrigin{tableName: c.tableName, of: &of, schema: c.Definition}, pgTableState: c.pgTableState, history: c.History}
+	var columns []string
+	for _, column := range c.Definition.Columns {
+		columns = append(columns, column.Name)
+	}
+	for i, at := range c.Definition.Key {
+		t.key, t.order = append(t.key, columns[at]), append(t.order, i)
+	}
+	of.read(columns, t.key)
+	t.reloading = slices.ContainsFunc(f.at.Snapshots, func(s snapshot) bool { return s.Table == id && s.Partition == 0 })
+	return t
+}
+
+// announce emits the schemas of a restored position again.
+func (f *follower) announce(ctx context.Context) error {
+	for _, id := range f.at.capturedIDs() {
+		if s := f.at.Captured[id].Definition; s != nil {
+			f.push(event{kind: EventSchema, from: &rowOrigin{schema: s}, previous: s})
+		}
+	}
+	if f.at.Catalog == "" {
+		return nil
+	}
+	return f.save(ctx)
+}
+
+// adopt replaces the definitions of the position with those of the catalog, and emits the differences. No two tables have
+// the same name at any point of these events.
+func (f *pgFollower) adopt(tables []*pgTable, now uint64) {
+	kept, fresh := f.orderRenames(tables)
+	captured := map[string]*capturedTable{}
+	for _, t := range kept {
+		captured[t.id()] = f.at.Captured[t.id()]
+	}
+	for _, id := range f.at.capturedIDs() {
+		if captured[id] == nil {
+			f.push(event{kind: EventDrop, from: &rowOrigin{schema: f.at.Captured[id].Definition}})
+			f.at.unschedule(id)
+		}
+	}
+	for _, t := range kept {
+		captured[t.id()] = f.alter(captured[t.id()], t, now)
+	}
+	for _, t := range fresh {
+		f.push(event{kind: EventSchema, from: &t.rowOrigin})
+		if f.at.Selection != "" {
+			f.schedule(t, snapshot{NotBefore: now})
+		} else if !f.at.Copied {
+			f.schedule(t, snapshot{})
+		}
+		captured[t.id()] = t.captured()
+	}
+	f.at.Captured = captured
+}
+
+// orderRenames returns the tables that the position has, in an order in which each finds its name free. Tables that have
+// exchanged their names are returned with the new ones.
+func (f *pgFollower) orderRenames(tables []*pgTable) (kept, fresh []*pgTable) {
+	var waiting []*pgTable
+	holders := map[tableName]*pgTable{}
+	for _, t := range tables {
+		if old := f.at.Captured[t.id()]; old == nil {
+			fresh = append(fresh, t)
+		} else {
+			waiting, holders[old.tableName] = append(waiting, t), t
+		}
+	}
+	for before := -1; before != len(kept); {
+		before = len(kept)
+		waiting = slices.DeleteFunc(waiting, func(t *pgTable) bool {
+			if holder := holders[t.tableName]; holder != nil && holder != t {
+				return false
+			}
+			delete(holders, f.at.Captured[t.id()].tableName)
+			kept = append(kept, t)
+			return true
+		})
+	}
+	return kept, append(fresh, waiting...)
+}
+
+// alter emits the changes of one table, and returns its new entry in the position.
+func (f *pgFollower) alter(old *capturedTable, t *pgTable, now uint64) *capturedTable {
+	history := pgHistory{Columns: old.Numbers}
+	if old.History != nil && old.History.Until > f.at.LSN {
+		history = *old.History
+	}
+	reason := t.whyReload(old, history.Former)
+	for i := range t.schema.Columns {
+		c := &t.schema.Columns[i]
+		if was := slices.IndexFunc(old.Definition.Columns, func(o ColumnSchema) bool { return o.ID == c.ID }); was >= 0 {
+			c.Initial = old.Definition.Columns[was].Initial
+		} else {
+			c.Initial = t.missing[c.Name]
+		}
+	}
+	if reason != "" {
+		f.reload(t, old.Definition, reason, now)
+	}
+	for _, oid := range t.Partitions {
+		if reason == "" && !slices.Contains(old.Partitions, oid) { // it may have been attached with rows
+			f.at.schedule(snapshot{Table: t.id(), Partition: oid, NotBefore: now})
+		}
+	}
+	if reflect.DeepEqual(t.schema, old.Definition) {
+		t.schema = old.Definition
+	} else {
+		f.push(event{kind: EventSchema, from: &t.rowOrigin, previous: old.Definition})
+		former := map[string]uint64{}
+		maps.Copy(former, history.Former)
+		for name, was := range old.Attributes {
+			former[name] = was.Number
+		}
+		maps.DeleteFunc(former, func(name string, _ uint64) bool { return t.has(name) })
+		history.Former, history.Until = former, now
+	}
+	entry := t.captured()
+	if reason == "" && history.Until != 0 {
+		entry.History = &history
+	}
+	return entry
+}
+
+// whyReload says why the rows that were emitted for a table may differ from those that it has now. It is empty if they do not.
+func (t *pgTable) whyReload(old *capturedTable, former map[string]uint64) string {
+	keyIDs := func(s *TableSchema) (ids []int) {
+		for _, at := range s.Key {
+			ids = append(ids, s.Columns[at].ID)
+		}
+		return ids
+	}
+	rewritten := t.Files != old.Files
+	switch {
+	case !slices.Equal(keyIDs(t.schema), keyIDs(old.Definition)):
+		return "its key has changed"
+	case slices.ContainsFunc(old.Partitions, func(oid uint64) bool { return !slices.Contains(t.Partitions, oid) }):
+		return "a partition was dropped or detached"
+	case len(t.key) == 0 && len(t.Partitions) > len(old.Partitions):
+		return "it has a new partition, and no key"
+	case rewritten && t.hidesTruncate:
+		return "it may have been truncated, which its publication does not report"
+	}
+	byNumber, added := map[uint64]pgAttribute{}, uint64(0)
+	for _, was := range old.Attributes {
+		byNumber[was.Number] = was
+	}
+	for _, c := range t.schema.Columns {
+		is := t.Attributes[c.Name]
+		was, existed := byNumber[is.Number]
+		switch {
+		case cmp.Or(old.Attributes[c.Name].Number, former[c.Name], is.Number) != is.Number:
+			return "the name " + c.Name + " has passed to another column"
+		case is.Version != was.Version && (rewritten || !existed && is.Generated), existed && !printsAlike(was.Type, is.Type):
+			return "the values of the column " + c.Name + " were computed or converted"
+		case !existed:
+			added++
+		}
+	}
+	if added > 0 && added != t.Numbers-old.Numbers {
+		return "columns were added and dropped again"
+	}
+	return ""
+}
+
+// printsAlike reports whether a value has the same text in two types, between which a column was altered without a rewrite.
+func printsAlike(a, b uint64) bool {
+	const text, varchar = 25, 1043
+	return a == b || (a == text || a == varchar) && (b == text || b == varchar)
+}
+
+// reload voids the rows of a table, and schedules a snapshot for when the log has reached now. Until then its changes are skipped.
+func (f *pgFollower) reload(t *pgTable, emitted *TableSchema, reason string, now uint64) {
+	f.ctx.Log.Info("a table is read again, because "+reason, "table", t.String())
+	f.push(event{kind: EventReload, from: &rowOrigin{schema: emitted}})
+	f.at.unschedule(t.id())
+	f.schedule(t, snapshot{NotBefore: now})
+	t.reloading = true
+}
+
+// reloadNow is reload for a reason that the log has given.
+func (f *pgFollower) reloadNow(ctx context.Context, t *pgTable, reason string) error {
+	now, err := f.logEnd(ctx)
+	if err == nil {
+		f.reload(t, t.schema, reason, now.Offset)
+	}
+	return err
+}
