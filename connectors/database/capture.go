@@ -102,8 +102,8 @@ type Event struct {
 	Time flow.Time
 }
 
-// Capture returns an unbounded source of many tables of one PostgreSQL database (version 12 or later), which it reads through one replication
-// slot. It emits their schemas, snapshots and changes as one ordered stream, from one subtask.
+// Capture returns an unbounded source of many tables of one PostgreSQL database (version 12 or later), which it reads
+// through one replication slot. It emits their schemas, snapshots and changes as one ordered stream, from one subtask.
 //
 // A job that restores a checkpoint continues with the event after it. Checkpoints wait for the end of a transaction, as
 // with Changes.

@@ -33,7 +33,8 @@ var reportedCases = map[string]func(c *changeCase){
 		c.exec(partitioned)
 		m := c.mirror().started()
 		c.exec("CREATE TABLE t2 (note TEXT, n INT, id INT PRIMARY KEY); INSERT INTO t2 VALUES ('IA', 200, 10); " +
-			"ALTER TABLE t ATTACH PARTITION t2 FOR VALUES FROM (10) TO (20); INSERT INTO t VALUES (11, 404, 'CA'); UPDATE t SET id = 12 WHERE id = 1")
+			"ALTER TABLE t ATTACH PARTITION t2 FOR VALUES FROM (10) TO (20); " +
+			"INSERT INTO t VALUES (11, 404, 'CA'); UPDATE t SET id = 12 WHERE id = 1")
 		m.converges()
 		c.exec("ALTER TABLE t ADD a INT DEFAULT 7; INSERT INTO t VALUES (2, 2, '', 2)")
 		if m.converges(); m.counts[database.EventReload] != 0 {

@@ -22,6 +22,7 @@ func TestCapture(t *testing.T) {
 	database.LowerHeldRows(t, 3000)
 	cases := maps.Clone(captureCases)
 	maps.Copy(cases, reportedCases)
+	maps.Copy(cases, sqlCases)
 	for seed := range *captureSeeds {
 		cases[fmt.Sprint("random_", seed)] = func(c *changeCase) { randomHistory(c, uint64(seed)) }
 	}

@@ -79,6 +79,9 @@ func (s *sharedSource) Reader(ctx connectors.ReaderContext) (connectors.Reader[S
 		if e.gap == nil && !toChange(e, restored, &c.Change) {
 			return false
 		}
+		if e.gap != nil {
+			c.Change = Change{}
+		}
 		c.Member, c.Reject = e.from.of.member, e.gap
 		return true
 	}), nil

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -210,8 +211,9 @@ func (s *changeSplit[T]) Position() []byte {
 	if s.copied.row != nil {
 		at.copiedUpTo(rowKey(s.copied.row, s.copied.from.of.keyAt))
 	}
+	unlisted := slices.ContainsFunc(s.selections, func(of *selection) bool { return !at.lists(of) }) // new in this version of the job
 	p := &cdcprogress.Progress{
-		Filling: at.filling(), InTransaction: s.ahead || at.Within != nil || at.Behind && !at.filling(),
+		Filling: at.filling() || unlisted, InTransaction: s.ahead || at.Within != nil || at.Behind && !at.filling(),
 		Rows: at.Rows, EstimatedRows: at.EstimatedRows, Committed: int64(at.Committed), Stalled: s.queue.stalled(),
 	}
 	if !s.Server.isMySQL() {

@@ -11,8 +11,11 @@
 // position.go, finder.go. Package jdbc builds on these, and so do sink.go, source.go and lookup.go, which map structs to
 // rows with columns.go.
 //
-// Change data capture starts in changes.go, with changes_position.go (the state), changes_pattern.go, changes_queue.go
-// and follower.go (what both databases share). PostgreSQL: pgfollower.go, pgcatalog.go, pgoutput.go, pggenerated.go.
+// Change data capture has three sources: changes.go (declared columns), changes_shared.go (several of those through one
+// slot), and capture.go with capture_describe.go (whole tables and their schemas). They share changes_selection.go,
+// changes_pattern.go, changes_position.go (the state), changes_split.go (the subtask's side), changes_queue.go and
+// follower.go (what both databases share). PostgreSQL: pgfollower.go (a session), pgcatalog.go, pgprepare.go, pgslot.go,
+// pgsnapshot.go, pgoutput.go, pggenerated.go, and for schema changes pgschema.go and pgrelation.go.
 // MySQL: binlog.go, binlog_gtid.go (positions and failover), binlog_catalog.go, binlog_rows.go, binlog_columns.go,
 // binlog_transaction.go (rollbacks), and for DDL binlog_statements.go, binlog_ddl.go and binlog_tokens.go.
 //
@@ -23,5 +26,7 @@
 //	I1  With a Key a statement that runs twice changes nothing the second time.
 //	I2  Exactly once: rows are written in the transaction that enters them into the ledger, and an entry is made once.
 //	I3  A slot is moved only to the position of a completed checkpoint. A slot that is further than the reader fails the job.
-//	I4  No change is emitted before a completed checkpoint has a position in the log.
+//	I4  No row is emitted before a completed checkpoint has a position in the log.
+//	I5  A checkpoint has exactly the events that precede its position. Only a transaction of MySQL may be read again.
+//	I6  A checkpoint whose progress is complete has the tables as they were after one transaction, except for looked-up values.
 package database

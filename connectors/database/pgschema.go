@@ -120,7 +120,8 @@ func (f *pgFollower) follow(tables []*pgTable, now uint64) {
 // tableAt returns a table as the position defines it.
 func (f *pgFollower) tableAt(id string) *pgTable {
 	c, of := f.at.Captured[id], *f.selections[0]
-	t := &pgTable{rowOrigin: rowOrigin{tableName: c.tableName, of: &of, schema: c.Definition}, pgTableState: c.pgTableState, history: c.History}
+	t := &pgTable{rowOrigin: rowOrigin{tableName: c.tableName, of: &of, schema: c.Definition}}
+	t.pgTableState, t.history = c.pgTableState, c.History
 	var columns []string
 	for _, column := range c.Definition.Columns {
 		columns = append(columns, column.Name)

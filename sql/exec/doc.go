@@ -23,7 +23,8 @@
 //     splits a batch whose results are too large.
 //   - exchange.go has Out, the output of each operator, which partitions batches by key. combiner.go pre-aggregates frequent
 //     keys there, and largeframes.go reports the size of frames with wide rows.
-//   - scan.go and values.go are sources, and scansplit.go generates the watermarks of a source. watermarkassigner.go
+//   - scan.go, sharedscan.go and values.go are sources.
+//     scansplit.go generates the watermarks of a source. watermarkassigner.go
 //     generates watermarks downstream of a source, and watermarkdelay.go holds them back.
 //   - sink.go enforces a table's constraints, and sinkbuffer.go compacts upserts. upsertcalc.go is a Calc for upserts.
 //   - expand.go is GROUPING SETS, and unnest.go is UNNEST. retired.go keeps the UID of an operator that a plan has dropped.

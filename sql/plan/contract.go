@@ -32,6 +32,10 @@ type (
 
 	// Scan describes how a table is read.
 	Scan = contract.Scan
+	// SharedScan lets tables that read one log have one source.
+	SharedScan = contract.SharedScan
+	// SharedMember is a table of such a source.
+	SharedMember = contract.SharedMember
 	// Step makes the rows of a table from the output of other operators of the job.
 	Step = contract.Step
 	// StepWatermark is the WATERMARK FOR of a table that a Step reads.

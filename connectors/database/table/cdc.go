@@ -28,6 +28,7 @@ type changesTable struct {
 	config  database.ChangesConfig
 	pgName  string   // the database of PostgreSQL; empty for MySQL
 	varying []string // the metadata keys in which the tables of a pattern differ
+	shared  bool     // the option slot.shared
 	onError connector.OnError
 	zone    *time.Location // in which a TIMESTAMP shows an instant
 }
@@ -36,7 +37,7 @@ func newPostgresCDC(t *connector.Table) (plan.Connector, error) {
 	o := t.Options
 	p := &changesTable{SourceOnly: connector.SourceOnly{Name: "postgres-cdc"}, zone: time.UTC, onError: t.OnError()}
 	db, schema, table := o.Require("database-name"), o.String("schema-name"), o.Require("table-name")
-	p.pgName = db
+	p.pgName, p.shared = db, o.Bool("slot.shared")
 	debezium := o.WithPrefix("debezium.")
 	at := serverOf(o, "postgres", db)
 	tls := url.Values{}
@@ -151,25 +152,45 @@ func (p *changesTable) keyed(t *connector.Table) (plan.Connector, error) {
 }
 
 func (p *changesTable) Scan() (*plan.Scan, error) {
-	return &plan.Scan{Changelog: plan.Upserts, MarksInserts: true, Source: p.onError.Guard(p.source)}, nil
+	source := p.onError.Guard(p.gathering(database.Changes))
+	return &plan.Scan{Changelog: plan.Upserts, MarksInserts: true, Source: source, Shared: p.sharedScan()}, nil
 }
 
-func (p *changesTable) source(columns []plan.Column) (connectors.Source[column.Batch], error) {
-	config, g := p.config, connector.Gather[database.Change]{Names: connector.ColumnNames(columns)}
+// configOf is the configuration that reads some columns.
+func (p *changesTable) configOf(columns []plan.Column) database.ChangesConfig {
+	config := p.config
+	for _, c := range columns {
+		if c.Metadata == "" {
+			config.Columns = append(config.Columns, c.Name)
+		}
+	}
+	return config
+}
+
+// changesMaker is database.Changes, or what replaces it for a table with a shared source.
+type changesMaker = func(database.ChangesConfig) connectors.Source[database.Change]
+
+// gathering makes sources of rows from sources of changes.
+func (p *changesTable) gathering(changes changesMaker) connector.SourceMaker {
+	return func(columns []plan.Column) (connectors.Source[column.Batch], error) {
+		return p.source(columns, changes)
+	}
+}
+
+func (p *changesTable) source(columns []plan.Column, changes changesMaker) (connectors.Source[column.Batch], error) {
+	config, g := p.configOf(columns), connector.Gather[database.Change]{Names: connector.ColumnNames(columns)}
 	for _, c := range columns {
 		switch g.Types = append(g.Types, c.Type); {
 		case !p.reads(c.Type):
 			return nil, fmt.Errorf("column %s: %s cannot read the type %s; declare the column as STRING", c.Name, p.Name, c.Type)
-		case c.Metadata == "":
-			config.Columns = append(config.Columns, c.Name)
-		case c.Metadata == "op_ts" && c.Type.IsTimestamp(), p.isName(c.Metadata) && c.Type.IsText():
+		case c.Metadata == "", c.Metadata == "op_ts" && c.Type.IsTimestamp(), p.isName(c.Metadata) && c.Type.IsText():
 		default:
 			return nil, fmt.Errorf("column %s: the metadata columns are op_ts, a timestamp, and the strings database_name, table_name "+
 				"and, for PostgreSQL, schema_name", c.Name)
 		}
 	}
 	g.Start = func(_ connectors.ReaderContext, rows *formats.Rows) (connectors.Source[database.Change], func(*database.Change) error, error) {
-		return database.Changes(config), func(c *database.Change) error { return p.add(rows, columns, c) }, nil
+		return changes(config), func(c *database.Change) error { return p.add(rows, columns, c) }, nil
 	}
 	return g.Source()
 }

@@ -52,7 +52,12 @@ var serverOptions = slices.Concat([]connector.Option{
 var postgresOptions = slices.Concat([]connector.Option{
 	{Key: "port", Type: connector.Int, Min: 1, Default: "5432", Description: "The server's port."},
 	{Key: "schema-name", Default: "public", Description: "The table's schema, or a regular expression."},
-	{Key: "slot.name", Description: "The replication slot. The default is `weir_SCHEMA_TABLE`, or `weir_pattern_` and a hash."},
+	{Key: "slot.name", Description: "The replication slot, which the tables of one job can share. " +
+		"The default is `weir_SCHEMA_TABLE`, or `weir_pattern_` and a hash."},
+	{
+		Key: "slot.shared", Type: connector.Bool, Default: "false",
+		Description: "Reads the slot as a shared one even if no other table names it, so that a later version of the job can add tables.",
+	},
 	{
 		Key: "scan.startup.mode", Choices: []string{"initial", "latest-offset", "committed-offset"}, Default: "initial",
 		Description: "Only `initial` reads a snapshot first.",

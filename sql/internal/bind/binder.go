@@ -26,7 +26,7 @@ func New(c contract.Catalog, s contract.Settings, mode func(history bool) logica
 func (b *Binder) restart(n needs) {
 	b.last = &pass{
 		Planner: &logical.Planner{Settings: b.settings, Mode: b.mode(n.history)}, catalog: b.catalog, withHistory: b.mode(true), needs: n,
-		scans: map[string]*logical.Node{}, planned: map[string]*result{},
+		scans: map[string]*logical.Node{}, planned: map[string]*result{}, logs: map[string]map[string]*ast.CreateTable{},
 		needDomain: map[*ast.Query]bool{}, failures: map[*ast.Query]int{}, revised: map[*ast.Query]bool{},
 	}
 }
@@ -115,7 +115,8 @@ type pass struct {
 	catalog contract.Catalog
 	// withHistory is the mode after needHistory.
 	withHistory logical.Mode
-	scans       map[string]*logical.Node // by table, columns and options: equal ones run once
+	scans       map[string]*logical.Node               // by table, columns and options: equal ones run once
+	logs        map[string]map[string]*ast.CreateTable // the tables that read each shared log, by name and options
 	with        *named
 	depth       int
 	constants   *expr.Budget       // of all VALUES together; nil before the first

@@ -39,6 +39,7 @@ func (p *pass) scan(t *contract.Relation, ref *ast.TableRef) (*logical.Node, err
 		p.scans[id] = p.Materialize(n)
 		return p.scans[id], nil
 	}
+	p.noteShared(t, ref, from.Shared)
 	read, needed := p.withoutCalls(t, from.Changelog != contract.Appends)
 	n, err := p.newScan(read, ref, from, needed)
 	if err != nil {
@@ -56,6 +57,27 @@ func (p *pass) scan(t *contract.Relation, ref *ast.TableRef) (*logical.Node, err
 	}
 	p.scans[id] = p.Materialize(n)
 	return p.scans[id], nil
+}
+
+// noteShared makes the tables that share a source read all their columns, in the next pass. A job that resumes with another query then
+// finds the state of their rows, and need not read their snapshots again. log may be nil.
+func (p *pass) noteShared(t *contract.Relation, ref *ast.TableRef, log *contract.SharedScan) {
+	if log == nil || p.needs.all {
+		return
+	}
+	key := log.Server + " " + log.Log
+	if p.logs[key] == nil {
+		p.logs[key] = map[string]*ast.CreateTable{}
+	}
+	p.logs[key][strings.Join(t.Path, ".")+syntax.Digest(ref.Hints, syntax.Unresolved)] = t.Table
+	if len(p.logs[key]) == 1 && !log.Always && !p.Settings.SharedCapture {
+		return
+	}
+	for _, table := range p.logs[key] {
+		for _, c := range table.Columns {
+			p.needs.names[c.Name] = true
+		}
+	}
 }
 
 // newScan creates a source of the columns that are needed of a table.

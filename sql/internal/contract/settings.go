@@ -19,6 +19,8 @@ type Settings struct {
 	StreamingVersion int
 	// LegacyPlan is table.optimizer.legacy-plan: the job keeps the operators of release 0.4 where they give wrong results.
 	LegacyPlan bool
+	// SharedCapture sets SharedScan.Always for all tables. No key sets it.
+	SharedCapture bool
 	// Disabled is table.optimizer.disabled-rules.
 	Disabled []Rule
 	// TwoPhase is table.optimizer.agg-phase-strategy = TWO_PHASE: streaming jobs also pre-aggregate floating-point sums, whose rounding

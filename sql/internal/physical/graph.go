@@ -36,13 +36,14 @@ type builder struct {
 	uids    map[string]int
 	runs    map[*logical.Node]bool
 	filters runtimeFilters
+	sources map[*scanGroup]int // the graph's nodes of shared sources
 }
 
 // AddTo adds the operators of the plan to a graph, which may have others.
 func (p *Plan) AddTo(g *jobgraph.Graph, o GraphOptions) {
 	b := &builder{
 		naming: newNaming(p), GraphOptions: o, graph: g, runs: p.runningNodes(),
-		ports: map[*logical.Node][]int{}, names: map[string]int{}, uids: map[string]int{},
+		ports: map[*logical.Node][]int{}, names: map[string]int{}, uids: map[string]int{}, sources: map[*scanGroup]int{},
 	}
 	for _, n := range g.Nodes {
 		b.names[n.Name], b.uids[n.UID] = 1, 1
@@ -63,6 +64,10 @@ func (b *builder) add(n *logical.Node) []int {
 		return at
 	}
 	c := b.of(n)
+	if c.group != nil {
+		b.ports[n] = b.addSharedScan(n)
+		return b.ports[n]
+	}
 	ins := make([][]int, len(n.Inputs))
 	for i, in := range n.Inputs {
 		ins[i] = b.filtered(inputOf{n, i}, b.add(in))

@@ -32,6 +32,9 @@ type choice struct {
 	normalize *opspec.NormalizeSpec
 	last      *opspec.MaterializerSpec
 
+	// group is set for a scan that shares its source.
+	group *scanGroup
+
 	// feeds run in place of the inputs with the same index. They have the same columns, and are not part of the plan.
 	feeds map[int]*logical.Node
 	// deletes emit keys whose source row is gone. They are the second input of a SinkMaterializer.
@@ -67,6 +70,7 @@ func New(planner *logical.Planner, sinks []*logical.Node) *Plan {
 	p.planErrors()
 	p.pushDown()
 	p.planUpserts()
+	p.planSharedScans()
 	return p
 }
 

@@ -1,0 +1,108 @@
+package database_test
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/testing/wait"
+	"github.com/weirstream/weir/local"
+	st "github.com/weirstream/weir/sql/storetest"
+)
+
+// sqlCases run SQL jobs whose tables share a slot.
+var sqlCases = map[string]func(c *changeCase){
+	"sql_transfers": func(c *changeCase) { // each transaction has many batches of both tables, and keeps their sum
+		c.exec("CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (LIKE a INCLUDING ALL); " +
+			"INSERT INTO a SELECT generate_series(1, 1400), 0; INSERT INTO b SELECT * FROM a")
+		const query = "SELECT CAST(SUM(n) AS STRING) || ' ' || CAST(MAX(n) AS STRING) || ' ' || CAST(COUNT(*) AS STRING) " +
+			"FROM (SELECT n FROM a UNION ALL SELECT n FROM b)"
+		x := c.startSQL(c.declare("a", "a", "id INT, n INT", "")+c.declare("b", "b", "id INT, n INT", ""), query, local.Config{})
+		x.becomes("0 0 2800")
+		const transfers = 8
+		for i := range transfers {
+			if i == transfers/2 {
+				x.Inject(x.Actors()[len(x.Actors())-1], "a failure")
+			}
+			c.exec("UPDATE a SET n = n + 1; UPDATE b SET n = n - 1")
+			x.until("the transfer", func(rows []string) bool {
+				if len(rows) != 1 || !strings.HasPrefix(rows[0], "0 ") || !strings.HasSuffix(rows[0], " 2800") {
+					c.t.Fatalf("a checkpoint has %q", rows)
+				}
+				return rows[0] == fmt.Sprint("0 ", i+1, " 2800")
+			})
+		}
+		st.Equal(c.t, c.column("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()"), c.name)
+	},
+	"sql_job_grows": func(c *changeCase) { // by a column of t, a new table, and a second reading of t with a watermark
+		c.exec("CREATE TABLE u (k TEXT PRIMARY KEY); INSERT INTO u VALUES ('x'); ALTER TABLE t ADD at TIMESTAMP(3) DEFAULT '2026-01-01'")
+		tables := c.declare("t", "t", "id INT, n INT, note STRING", ", 'slot.shared' = 'true'") +
+			c.declare("u", "u", "k STRING, big AS UPPER(k)", ", 'scan.on-error' = 'skip'") +
+			c.declare("timed", "t", "id INT, `at` TIMESTAMP(3), WATERMARK FOR `at` AS `at`", "")
+		dir := c.t.TempDir()
+		x := c.startSQL(tables, "SELECT CAST(n AS STRING) FROM t", local.Config{CheckpointDir: dir})
+		x.becomes("0")
+		x.Stop()
+		_, err := x.Wait()
+		st.Must(c.t, err)
+		c.exec("INSERT INTO t VALUES (2, 5, 'b', '2026-01-01'); INSERT INTO u VALUES ('y')")
+		x = c.startSQL(tables, "SELECT note FROM t UNION ALL SELECT big FROM u UNION ALL "+
+			"SELECT CAST(window_start AS STRING) FROM TUMBLE(TABLE timed, DESCRIPTOR(`at`), INTERVAL '1' DAY) "+
+			"GROUP BY window_start, window_end", local.Config{CheckpointDir: dir, Restore: "latest"})
+		x.becomes("X", "Y", "b") // the first row of t is not read again
+		c.exec("INSERT INTO t VALUES (3, 0, 'c', '2026-01-03')")
+		x.becomes("2026-01-01 00:00:00.000", "X", "Y", "b", "c")
+		c.exec("TRUNCATE u; INSERT INTO u VALUES ('z'); TRUNCATE t")
+		_, err = x.Wait()
+		st.Fails(c.t, err, "public.t, at")
+	},
+}
+
+// declare returns the CREATE TABLE of a table in the case's slot. Its key is its first column.
+func (c *changeCase) declare(name, table, columns, options string) string {
+	host, port, err := net.SplitHostPort(c.Address)
+	st.Must(c.t, err)
+	return fmt.Sprintf(`CREATE TABLE %s (%s, PRIMARY KEY (%s) NOT ENFORCED) WITH ('connector' = 'postgres-cdc', 'hostname' = '%s',
+		'port' = '%s', 'username' = 'weir', 'database-name' = '%s', 'slot.name' = '%[6]s', 'table-name' = '%s'%s);`,
+		name, columns, strings.Fields(columns)[0], host, port, c.name, table, options)
+}
+
+// sqlJob is a running query. Its result has what its checkpoints have committed.
+type sqlJob struct {
+	*local.Execution
+	result st.Result
+	t      *testing.T
+}
+
+func (c *changeCase) startSQL(tables, query string, config local.Config) sqlJob {
+	job, result := st.Query(tables, "SELECT COALESCE(line, 'NULL') FROM ("+query+") q (line)")
+	config.CheckpointInterval = 20 * time.Millisecond
+	x, err := local.Start(job, config)
+	st.Must(c.t, err)
+	c.t.Cleanup(x.Close)
+	return sqlJob{x, result, c.t}
+}
+
+func (x sqlJob) until(what string, holds func(rows []string) bool) {
+	x.t.Helper()
+	st.Must(x.t, wait.Within(*changesPatience, func() error {
+		select {
+		case <-x.Done():
+			_, err := x.Wait()
+			x.t.Fatalf("the job has ended before %s: %v", what, err)
+		default:
+		}
+		if rows := x.result.Rows(); !holds(rows) {
+			return fmt.Errorf("waiting for %s: the result is %q", what, rows)
+		}
+		return nil
+	}))
+}
+
+func (x sqlJob) becomes(want ...string) {
+	x.t.Helper()
+	x.until(fmt.Sprintf("%q", want), func(rows []string) bool { return slices.Equal(rows, want) })
+}
