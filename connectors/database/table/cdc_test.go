@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/connectors/database"
+	"github.com/weirstream/weir/connectors/internal/plainvalue"
 	"github.com/weirstream/weir/connectors/jdbc"
 	"github.com/weirstream/weir/operators"
 	"github.com/weirstream/weir/sql/ast"
@@ -75,7 +76,7 @@ func FuzzPlainValues(f *testing.F) {
 		rows := formats.NewRows(ts)
 		rows.Begin(operators.Insert)
 		for i := range ts {
-			if !setPlain(rows, i, &ts[i], text) || !printed.MatchString(text) {
+			if !plainvalue.Set(rows, i, &ts[i], text) || !printed.MatchString(text) {
 				continue
 			}
 			want, err := jdbc.ParseValue(ts[i], text, time.UTC)
